@@ -187,29 +187,20 @@ func (j *judge) reportPaths() []Path {
 			}
 		}
 		o.RTT = RTT{s.RTT.Known, Seconds(s.RTT.Smoothed), Seconds(s.RTT.Var), Seconds(s.RTT.Latest), Seconds(s.RTT.Min)}
-		o.Trips, o.Total, o.Windows = s.Trips, s.Total, j.windows(p, i)
+		o.Trips, o.Total, o.Windows = s.Trips, s.Total, j.windows(p)
 		o.Full = FullSize{s.Full.Size, s.Full.Sent, s.Full.Received, Seconds(s.Full.RTT), p.obs.FullErr, p.obs.MTU, p.obs.Largest.Out, p.obs.Largest.Both}
 		o.Flows, o.Way, o.Authenticated = p.obs.Flows, p.obs.Way, s.Authenticated
 	}
 	return out
 }
 
-// windowsEvery is how often the windows of a path in the Report are updated. Each Step updates a few paths.
-const windowsEvery = 400 * time.Millisecond
-
-// windows returns the windows of path number i for the Report.
-func (j *judge) windows(p *path, i int) []Window {
-	from := p.obs.Summary.Windows
-	m := p.memo
-	if m.windows != nil && len(m.windows) == len(from) && j.ago(m.windowsAt) < windowsEvery {
+// windows returns the windows of a path for the Report. Reports share them until the prober has computed new ones.
+func (j *judge) windows(p *path) []Window {
+	from, m := p.obs.Summary.Windows, p.memo
+	if m.windows != nil && m.windowsOf == first(from) {
 		return m.windows
 	}
-	if m.windows == nil {
-		m.windowsAt = j.now().Add(-time.Duration(i%16) * windowsEvery / 16) // spread the updates over several Steps
-	} else {
-		m.windowsAt = j.now()
-	}
-	m.windows = make([]Window, len(from))
+	m.windows, m.windowsOf = make([]Window, len(from)), first(from)
 	for k := range from {
 		w, q, out := &from[k], &from[k].RTT, &m.windows[k]
 		out.Length, out.Covered, out.Counters, out.LossRatio = Seconds(w.Length), Seconds(w.Covered), w.Counters, lossRatio(w.Counters)

@@ -25,7 +25,7 @@ type Input struct {
 	ConfigErr     string                  // why the newest corosync.conf cannot be used; the last good one stays in force
 	KeyErr        string                  // why the key for probes cannot be used; the last good one stays in force, and without one nothing is probed
 	Status        corosync.Status
-	Paths         []Observation // any order
+	Paths         []Observation // any order; Step does not keep the slice
 	Views         []PeerView    // newest of each peer, any order
 	Host          HostPauses
 	Counters      []counters.Counter // of this host that rose in the last 10 s (counters.Rises)

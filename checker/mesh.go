@@ -9,10 +9,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// meshEvery is how often the rows of the mesh are rebuilt. Peers send their bulletins twice a second.
-const meshEvery = 500 * time.Millisecond
+// meshEvery is how often the rows of the mesh are rebuilt. They are for display; the rules read the bulletins themselves.
+const meshEvery = time.Second
 
-// readMesh converts the paths in the peers' bulletins to rows. The Reports of half a second share them.
+// readMesh converts the paths in the peers' bulletins to rows. The Reports of a second share them.
 func (j *judge) readMesh() {
 	j.next.mesh = j.prev.mesh
 	if len(j.views) == 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 	"github.com/quorumwatch/quorumwatch/probe/route"
+	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
 // State is what one Step passes to the next: start times, hysteresis and the histories of paths, ring and membership. The zero value is the
@@ -99,16 +100,16 @@ type pathMemo struct {
 	Heard        bool // an answer was ever received since the agent started, also before a reload that replaced the path
 	Remote       netip.Addr
 	Route        route.Route
-	TTL          uint8     // of its packets
-	ttlSince     time.Time // when they last had it
-	Traced       time.Time // time of the newest traceroute
-	stalledSince time.Time // since when silence is attributed to this host's own stalls
-	recovered    time.Time // when the last outage ended
-	backAt       time.Time // in an outage: since when answers arrive again, too few so far to end it
-	hole         bool      // full-size packets are lost, and none has been answered since
-	received     uint64    // in an outage: number of answers when the path was last certainly out
-	windows      []Window  // as last reported
-	windowsAt    time.Time
+	TTL          uint8         // of its packets
+	ttlSince     time.Time     // when they last had it
+	Traced       time.Time     // time of the newest traceroute
+	stalledSince time.Time     // since when silence is attributed to this host's own stalls
+	recovered    time.Time     // when the last outage ended
+	backAt       time.Time     // in an outage: since when answers arrive again, too few so far to end it
+	hole         bool          // full-size packets are lost, and none has been answered since
+	received     uint64        // in an outage: number of answers when the path was last certainly out
+	windows      []Window      // as last reported
+	windowsOf    *stats.Window // their source
 }
 
 // peerMemo is the history of one peer.

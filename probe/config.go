@@ -34,8 +34,8 @@ type Config struct {
 	MaxPeers    int     // peers per socket that only Allow admits (default 256)
 
 	// WindowsAge is the maximum age of the windows in an Observation while nothing happens on the path. Computing them
-	// is most of the cost of an Observation. They are always current during an outage and after a loss or a stall. Zero
-	// disables the cache.
+	// is most of the cost of an Observation. They are always current during an outage, and after a loss, a stall or a change
+	// of the round-trip time. Zero disables the cache.
 	WindowsAge time.Duration
 
 	// LostAfter is stats.Config.LostAfter of all paths.

@@ -372,3 +372,19 @@ func TestTroubledAndOldWindows(t *testing.T) {
 		}
 	})
 }
+
+// TestSlowerRenewsWindows checks that cached windows do not hide a longer round trip, even if no probe is overdue.
+func TestSlowerRenewsWindows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := newPairWith(t, func(c *probe.Config) { c.WindowsAge = time.Hour })
+		time.Sleep(10 * time.Second)
+		before := x.summary(0).Windows[1].RTT.Max
+		slower := healthy
+		slower.Delay += 5 * time.Millisecond
+		x.net.Set(addrA, addrB, slower)
+		time.Sleep(5 * interval)
+		if got := x.summary(0).Windows[1].RTT.Max; got < before+4*time.Millisecond {
+			t.Errorf("longest round trip %v, before %v", got, before)
+		}
+	})
+}

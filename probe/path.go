@@ -48,15 +48,17 @@ type windowCache struct {
 	at        time.Time // zero: invalid
 	undecided bool      // during an outage
 	lost      uint64
+	rtt       time.Duration // smoothed
 }
 
 // summary returns the path's Summary, with windows that are at most Config.WindowsAge old. The caller holds q.mu.
 func (q *path) summary(now time.Time) stats.Summary {
 	c := &q.windows
 	s := q.stats.Present(now)
-	if c.at.IsZero() || now.Sub(c.at) >= q.windowsAge || c.undecided || s.Outage.For > 0 || s.Total.Lost != c.lost {
+	changed := c.undecided || s.Outage.For > 0 || s.Total.Lost != c.lost || (s.RTT.Smoothed-c.rtt).Abs() > time.Millisecond
+	if changed || c.at.IsZero() || now.Sub(c.at) >= q.windowsAge {
 		s = q.stats.Summary(now)
-		*c = windowCache{windows: s.Windows, at: now, undecided: s.Outage.For > 0, lost: s.Total.Lost}
+		*c = windowCache{windows: s.Windows, at: now, undecided: s.Outage.For > 0, lost: s.Total.Lost, rtt: s.RTT.Smoothed}
 	}
 	s.Windows = c.windows
 	return s

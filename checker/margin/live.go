@@ -43,7 +43,7 @@ type Input struct {
 	Status corosync.Status      // of the local Corosync
 	Silent map[uint32]time.Time // running nodes whose agents do not answer, and since when: from then on their losses in the trace are ignored
 	Dead   []trace.Path         // sorted paths that knet has long reported as down although probes pass: something blocks Corosync's packets only
-	Links  []LinkReport         // of all nodes, since the last Step
+	Links  []LinkReport         // of all nodes, since the last Step, which does not keep the slice
 	Cut    bool                 // a node is unreachable. That is reported as critical by itself, so its effects are no trend
 }
 

@@ -81,6 +81,9 @@ func FromConfig(c *corosync.Config, sites map[string]string, libknet string) (Cl
 
 // Index returns the model's number of a node, or -1.
 func (c Cluster) Index(node uint32) int {
+	if i := int(node) - 1; i >= 0 && i < len(c.Nodes) && c.Nodes[i].ID == node { // most clusters count from 1
+		return i
+	}
 	return slices.IndexFunc(c.Nodes, func(n Node) bool { return n.ID == node })
 }
 
@@ -104,7 +107,7 @@ func (c Cluster) LinkIndex(number int) int {
 
 // Paths returns the directed paths between the nodes, in order.
 func (c Cluster) Paths() []trace.Path {
-	var out []trace.Path
+	out := make([]trace.Path, 0, len(c.Nodes)*len(c.Nodes)*len(c.Links))
 	for _, from := range c.Nodes {
 		for _, to := range c.Nodes {
 			for _, l := range c.Links {

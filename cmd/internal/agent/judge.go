@@ -22,7 +22,7 @@ const (
 	calmAfter     = 3 * time.Second
 	bulletinEvery = 250 * time.Millisecond
 	viewsEvery    = 100 * time.Millisecond
-	windowsAge    = 250 * time.Millisecond
+	windowsAge    = time.Second
 	mergeEvery    = time.Second
 	freshView     = 5 * time.Second
 )
@@ -86,13 +86,14 @@ type judge struct {
 	kept     time.Time // last writing of the memory
 	leaving  bool      // as sent in the bulletin
 	sequence uint32
-	seen     []probe.Observation // buffer of observations
-	viewed   []checker.PeerView  // newest bulletins of the other nodes
-	viewedAt time.Time           // when these were collected
-	decoded  map[uint32]decoded  // by node
-	record   *recorder           // nil until corosync.conf has been read
-	recalled *trace.Trace        // the record of an earlier run, until it is continued
-	recorded time.Time           // when the record was last written
+	seen     []probe.Observation   // buffer of observations
+	paths    []checker.Observation // buffer of checker.Input.Paths
+	viewed   []checker.PeerView    // newest bulletins of the other nodes
+	viewedAt time.Time             // when these were collected
+	decoded  map[uint32]decoded    // by node
+	record   *recorder             // nil until corosync.conf has been read
+	recalled *trace.Trace          // the record of an earlier run, until it is continued
+	recorded time.Time             // when the record was last written
 	margin   liveMargin
 	weak     lintMemo
 	sites    sites

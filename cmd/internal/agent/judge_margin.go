@@ -28,6 +28,7 @@ type liveMargin struct {
 	linksAt time.Time                // Status.LinksAt of these
 	read    map[uint32]time.Time     // by peer: when the last bulletin arrived whose links were read
 	blocked map[trace.Path]time.Time // since when knet reports paths as down although probes pass
+	reports []margin.LinkReport      // buffer of margin.Input.Links
 }
 
 // linkState is the state of a link, and when it last changed.
@@ -90,10 +91,11 @@ func (m *liveMargin) configure(j *judge) {
 
 // input collects everything besides the record that the margin depends on.
 func (m *liveMargin) input(now time.Time, j *judge, status corosync.Status, rep *checker.Report) margin.Input {
+	m.reports = m.appendLocal(m.reports[:0], now, uint32(j.plan.local), status)
+	m.reports = m.appendRemote(m.reports, j.viewed, j.decoded)
 	in := margin.Input{
-		Now: now, Status: status, Silent: map[uint32]time.Time{}, Dead: m.blockedPaths(now, rep),
-		Links: append(m.localLinks(now, uint32(j.plan.local), status), m.remoteLinks(j.viewed, j.decoded)...),
-		Cut:   slices.ContainsFunc(rep.Findings, func(f checker.Finding) bool { return f.Code == checker.CodePeerCut && f.Severity == checker.Critical }),
+		Now: now, Status: status, Silent: map[uint32]time.Time{}, Dead: m.blockedPaths(now, rep), Links: m.reports,
+		Cut: slices.ContainsFunc(rep.Findings, func(f checker.Finding) bool { return f.Code == checker.CodePeerCut && f.Severity == checker.Critical }),
 	}
 	for i := range rep.Cluster.Nodes {
 		n := &rep.Cluster.Nodes[i]
@@ -174,12 +176,11 @@ func (m *liveMargin) unchanged(now time.Time, node uint32, link int) time.Durati
 	return 0
 }
 
-// localLinks reports the links of this node.
-func (m *liveMargin) localLinks(now time.Time, local uint32, status corosync.Status) []margin.LinkReport {
+// appendLocal appends the links of this node.
+func (m *liveMargin) appendLocal(out []margin.LinkReport, now time.Time, local uint32, status corosync.Status) []margin.LinkReport {
 	if status.Daemon != corosync.DaemonRunning || status.Stale {
-		return nil
+		return out
 	}
-	var out []margin.LinkReport
 	for i := range status.Links {
 		l := &status.Links[i]
 		out = append(out, margin.LinkReport{
@@ -199,12 +200,11 @@ func (m *liveMargin) share(v *mesh.View, now time.Time, clock time.Duration) {
 	}
 }
 
-// remoteLinks reports the links of the other nodes from bulletins that are new since the last call.
-func (m *liveMargin) remoteLinks(views []checker.PeerView, bulletins map[uint32]decoded) []margin.LinkReport {
+// appendRemote appends the links of the other nodes from bulletins that are new since the last call.
+func (m *liveMargin) appendRemote(out []margin.LinkReport, views []checker.PeerView, bulletins map[uint32]decoded) []margin.LinkReport {
 	if m.read == nil {
 		m.read = map[uint32]time.Time{}
 	}
-	var out []margin.LinkReport
 	for i := range views {
 		v := &views[i]
 		if !v.Corosync || v.Leaving || !v.At.After(m.read[v.Node]) {

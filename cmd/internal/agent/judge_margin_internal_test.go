@@ -23,7 +23,7 @@ func TestLinkReports(t *testing.T) {
 	own.follow(status(0, true))
 	own.follow(status(700*time.Millisecond, false))
 	now := start.Add(time.Second)
-	links := own.localLinks(now, 1, status(700*time.Millisecond, false))
+	links := own.appendLocal(nil, now, 1, status(700*time.Millisecond, false))
 	if len(links) != 2 || links[0].Connected || links[0].For != 300*time.Millisecond || links[0].Downs != 3 || !links[1].Connected || links[1].For != 0 {
 		t.Fatalf("%+v", links)
 	}
@@ -31,11 +31,11 @@ func TestLinkReports(t *testing.T) {
 	own.share(&v, now, clock+time.Second)
 	left, came := now.Add(400*time.Millisecond), now.Add(405*time.Millisecond)
 	views := []checker.PeerView{{View: v, At: came}}
-	links = peer.remoteLinks(views, map[uint32]decoded{1: {left: left, clock: clock + 1400*time.Millisecond}})
+	links = peer.appendRemote(nil, views, map[uint32]decoded{1: {left: left, clock: clock + 1400*time.Millisecond}})
 	if len(links) != 2 || links[0].Connected || links[0].For != 705*time.Millisecond || !links[0].At.Equal(came) || links[1].For != 0 {
 		t.Fatalf("%+v", links)
 	}
-	if links = peer.remoteLinks(views, nil); len(links) > 0 {
+	if links = peer.appendRemote(nil, views, nil); len(links) > 0 {
 		t.Errorf("the same bulletin again: %+v", links)
 	}
 	v.Paths[0].KnetTurn = 0

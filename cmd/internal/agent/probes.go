@@ -92,27 +92,27 @@ func (a *Agent) probeUntilRekeyed(ctx context.Context) error {
 	}
 }
 
-// observations returns what the prober measured on each path, with the node and link.
+// observations returns what the prober measured on each path, with the node and link. The next call overwrites the result.
 func (j *judge) observations(now time.Time) []checker.Observation {
 	prober := j.agent.prober.Load()
 	if prober == nil || j.plan == nil {
 		return nil
 	}
 	j.seen = prober.AppendObservations(j.seen[:0], now)
-	out := make([]checker.Observation, 0, len(j.seen))
+	j.paths = j.paths[:0]
 	for i := range j.seen {
 		o := &j.seen[i]
 		whose, ok := j.plan.owners[o.Path]
 		if !ok {
 			continue // just removed
 		}
-		out = append(out, checker.Observation{
+		j.paths = append(j.paths, checker.Observation{
 			Node: whose.node, Link: whose.link, Local: o.Local, Remote: o.Remote,
 			Since: o.Since, Interval: j.plan.settings.Interval, Summary: o.Summary,
 			Err: o.Err, Blind: o.Blind, FullErr: o.FullErr, MTU: o.MTU, Hop: o.Hop, Largest: o.Largest, Flows: o.Flows, Interface: j.agent.interfaceMTU(o.Local), Refused: o.Refused, Way: j.agent.way(o),
 		})
 	}
-	return out
+	return j.paths
 }
 
 // views returns the newest bulletins of the other nodes.
