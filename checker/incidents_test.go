@@ -1,6 +1,7 @@
 package checker_test
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -161,5 +162,30 @@ func TestAgentBeforeCorosync(t *testing.T) {
 	s.run(2 * time.Second)
 	if open := s.last.Incidents; len(open) != 1 || open[0].Cause != incident.Cut {
 		t.Errorf("%+v", open)
+	}
+}
+
+// TestUnexplainedIncidentSurvives checks that a restart keeps an incident without a place: a lost token that nothing explains.
+func TestUnexplainedIncidentSurvives(t *testing.T) {
+	s := newScene(t, t125, 1, stretched...)
+	s.run(30 * time.Second)
+	s.edit = func(in *checker.Input) { in.Status.SRP.OperationalTokenLost++ }
+	s.run(10 * time.Second)
+	before := s.last.Incidents
+	if len(before) != 1 || len(before[0].Place.Side) > 0 {
+		t.Fatalf("before the restart: %+v", before)
+	}
+	text, err := json.Marshal(s.state)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var stored checker.State
+	if err := json.Unmarshal(text, &stored); err != nil {
+		t.Fatal(err)
+	}
+	s.state = stored.Resume(s.last.At)
+	s.run(time.Second)
+	if after := s.last.Incidents; len(after) != 1 || after[0].Key != before[0].Key || after[0].TokenLosses != 1 {
+		t.Errorf("after the restart: %+v", after)
 	}
 }

@@ -138,7 +138,7 @@ const (
 // Sound returns s without values that no Step can have produced, for a State that was read from a file.
 func (s State) Sound() State {
 	broken := func(i Incident) bool {
-		return i.Key == "" || len(i.Place.Side) == 0 || len(i.Named.Side) == 0 || len(i.Timeline) == 0 || i.Evidence == nil
+		return i.Key == "" || len(i.Timeline) == 0 || i.Evidence == nil
 	}
 	s.Open, s.Past = slices.DeleteFunc(s.Open, broken), slices.DeleteFunc(s.Past, broken)
 	slices.SortFunc(s.Open, func(a, b Incident) int { return cmp.Compare(a.Key, b.Key) })
