@@ -124,8 +124,12 @@ func ruleLoss(j *judge) {
 		if heavy || only && (level == lossMatters || j.lossFlaps(n, share)) {
 			d.Severity = Warning
 			if only && j.clustered() {
-				d.Title += "; it is the only link, and one lost heartbeat takes it down"
-				d.Advice = "look for errors and drops at both ends with `ip -s link` and `ethtool -S`; `quorumwatch advise` shows settings that tolerate some loss; add a second link"
+				link, remedy := "link", "add a second link"
+				if len(p.paths) > 1 {
+					link, remedy = "working link", "repair the other link"
+				}
+				d.Title += "; it is the only " + link + ", and one lost heartbeat takes it down"
+				d.Advice = "look for errors and drops at both ends with `ip -s link` and `ethtool -S`; `quorumwatch advise` shows settings that tolerate some loss; " + remedy
 			}
 		}
 		if d.Severity == Warning && ten != nil && ten.Lost > 0 { // the loss continues
