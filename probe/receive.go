@@ -143,6 +143,7 @@ func (s *socket) answer(p *peer, pkt []byte, m *Message) {
 	}
 	if r.SSID == q.sizes.ssid {
 		q.sized(r, m.At)
+		s.p.counters.replies.Add(1)
 		return
 	}
 	full := r.SSID == q.full.ssid

@@ -140,7 +140,7 @@ func newPeersRole() (run func(context.Context) error, answer func() string, err 
 	}
 	var probers []*probe.Prober
 	for node := 2; node <= meshNodes; node++ {
-		p, err := probe.New(probe.Config{Network: network(), NewPacer: newPacer, Key: key, Priority: 6, TOS: 0x10})
+		p, err := probe.New(probe.Config{Network: network(), NewPacer: newPacer, Key: key, Flows: probe.Flows, Priority: 6, TOS: 0x10})
 		if err != nil {
 			return nil, nil, err
 		}

@@ -110,10 +110,6 @@ func (r *role) end() {
 // counts are the packet counters of the peers.
 type counts struct{ Sent, Replies, Requests, Reflected uint64 }
 
-func (c counts) since(o counts) counts {
-	return counts{c.Sent - o.Sent, c.Replies - o.Replies, c.Requests - o.Requests, c.Reflected - o.Reflected}
-}
-
 func (r *role) counters() (c counts) {
 	r.b.Helper()
 	if err := json.Unmarshal([]byte(r.ask("counters")), &c); err != nil {
@@ -213,8 +209,8 @@ func newAgentRole(dir string) (run func(context.Context) error, answer func() st
 	a := agent.New(agent.Config{
 		Software: "bench", Hostname: meshName(1), LocalAddrs: meshAddrs,
 		ReadConf: agent.ConfFile(file), ConfEvents: agent.WatchFile(file),
-		Daemon: daemon,
-		Probe:  agent.Probe{Network: network(), NewPacer: newPacer, Port: probe.DefaultPort},
+		Daemon: daemon, Host: agent.Machine(),
+		Probe: agent.Probe{Network: network(), NewPacer: newPacer, Port: probe.DefaultPort},
 		Settings: agent.Settings{
 			Sites: meshSites(), Interval: meshInterval, FullSize: fullSize, FullSizeInterval: fullInterval, Key: meshKey,
 		},

@@ -73,7 +73,7 @@ func benchAgent(b *testing.B) {
 		var rep checker.Report
 		fetch(b, self.ask("where")+"/api/v1/report", &rep)
 		scraped()
-		u.report(b, 2*after.since(before).Sent) // the agent receives as many probes as it sends
+		u.report(b, after.Requests-before.Requests+after.Replies-before.Replies) // sent and answered by the agent
 		seconds := u.elapsed.Seconds()
 		b.ReportMetric(float64(after.Requests-before.Requests)/seconds, "sent/s")
 		b.ReportMetric(float64(after.Sent-before.Sent)/seconds, "received/s")
