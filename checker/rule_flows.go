@@ -25,6 +25,9 @@ func ruleFlows(j *judge) {
 		case f.Filtered:
 			d.Severity, d.cause = Info, incident.Unknown
 			d.Advice = "nothing to do for Corosync; to let the agents find sick members of bonds, allow UDP from the probe port and the seven after it"
+		case f.Overrun: // still a warning, because anybody can make a socket drop packets
+			d.cause = incident.Loss
+			d.Advice = "look at the receive buffers and drops of the probe ports with `ss -uam`; if strangers cause the drops, look for a sick member of a bond or an equal-cost path"
 		case l.knet == KnetDisconnected:
 			d.Title += "; Corosync's own packets are among them: knet has the link down"
 		case l.knet == KnetConnected:
@@ -40,6 +43,8 @@ func (p *path) flows() string {
 	switch {
 	case f.Sick == 0:
 		return ""
+	case f.Overrun:
+		return fmt.Sprintf("%d of %d flows lose %s of their packets, and their sockets on this host drop packets", f.Sick, f.Of, units.Percent(f.Loss))
 	case f.Filtered:
 		return "only packets from the probe port pass, those from other ports are lost: a firewall"
 	case f.Loss > 0.95:

@@ -93,7 +93,10 @@ func (p *Prober) checkDrops(now time.Time) {
 	}
 	var n uint64
 	for _, s := range p.list() {
-		n += s.kernelDrops()
+		if more := s.kernelDrops(); more > 0 {
+			n += more
+			s.dropped.Store(new(now))
+		}
 	}
 	p.counters.dropped[KernelDropped].Add(n)
 	if !w.at.IsZero() && float64(n) >= floodRate*since.Seconds() {

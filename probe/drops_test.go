@@ -76,3 +76,22 @@ func TestKernelDrops(t *testing.T) {
 		}
 	})
 }
+
+// TestOverrunFlows checks that sick flows are marked while their sockets drop packets, and that the drops do not hide them.
+func TestOverrunFlows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var leaky []*leakyNetwork
+		x := newPairWith(t, func(c *probe.Config) {
+			leaky = append(leaky, &leakyNetwork{Network: c.Network})
+			c.Network, c.Flows = leaky[len(leaky)-1], probe.Flows
+		})
+		x.net.SetBoth(addrA, addrB, simnet.Link{Down: true, Flow: member(4, 1)})
+		for _, drops := range []uint64{0, 1, 0} {
+			time.Sleep(30 * time.Second)
+			leaky[0].drops.Add(drops)
+			if f := x.observe(0).Flows; f.Sick != 2 || f.Overrun != (drops > 0) {
+				t.Errorf("after %d drops: %+v", drops, f)
+			}
+		}
+	})
+}

@@ -3,6 +3,7 @@ package probe
 import (
 	"math"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/probe/size"
@@ -14,8 +15,9 @@ import (
 const Flows = 8
 
 const (
-	flowIntervals = 6           // intervals between probes of other flows than the path's own
-	askAgain      = time.Second // time after which all flows of a silent path are tried again
+	flowIntervals = 6                // intervals between probes of other flows than the path's own
+	askAgain      = time.Second      // time after which all flows of a silent path are tried again
+	overrunFor    = 10 * time.Second // how long drops of its socket explain the losses of a flow
 )
 
 // flow is one source port of a path. path.mu guards it.
@@ -142,12 +144,17 @@ func (q *path) flowPassed(seq uint32) {
 }
 
 // flowLoss compares the flows. The caller holds q.mu.
-func (q *path) flowLoss() stats.FlowLoss {
+func (q *path) flowLoss(now time.Time) stats.FlowLoss {
 	var all [Flows]stats.Flow
 	for i := range q.flows {
 		all[i] = q.flows[i].account
 	}
-	return stats.CompareFlows(all[:len(q.flows)])
+	out := stats.CompareFlows(all[:len(q.flows)])
+	out.Overrun = out.Sick > 0 && slices.ContainsFunc(q.flows, func(f flow) bool {
+		at := f.socket.dropped.Load()
+		return f.account.Lost() > 0 && at != nil && now.Sub(*at) < overrunFor
+	})
+	return out
 }
 
 // detour tries all flows of a path whose own one is silent. As soon as one of them is answered, the sessions of the path move there, so that a sick member does

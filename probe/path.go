@@ -170,7 +170,7 @@ func (q *path) observe(now time.Time) Observation {
 	open, why, blind := q.socket.Load().state()
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	o := Observation{Path: q.target.Path, Since: q.start, Summary: q.summary(now), FullErr: q.fullErr, MTU: q.mtu, Hop: q.hop, Largest: q.sizes.result, Flows: q.flowLoss(), TTL: q.ttl}
+	o := Observation{Path: q.target.Path, Since: q.start, Summary: q.summary(now), FullErr: q.fullErr, MTU: q.mtu, Hop: q.hop, Largest: q.sizes.result, Flows: q.flowLoss(now), TTL: q.ttl}
 	if q.large != nil {
 		o.Full = q.large.Summary(now)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -44,6 +45,8 @@ type socket struct {
 
 	dropsOf Conn // the Conn that drops refers to; both guarded by Prober.drops
 	drops   uint64
+
+	dropped atomic.Pointer[time.Time] // when drops last rose; nil: never
 
 	send sync.Mutex // serializes batches; guards sent
 	out  []Message

@@ -50,6 +50,7 @@ type FlowLoss struct {
 	Of       int     `json:"of"`                 // 0: there is one flow only
 	Loss     float64 `json:"loss_ratio"`         // share of the last eight probes of the sick ones that were lost
 	Filtered bool    `json:"filtered,omitempty"` // all but the first one are sick: a firewall
+	Overrun  bool    `json:"overrun,omitempty"`  // the socket of a flow with losses dropped packets, so this host may be the cause
 }
 
 // CompareFlows compares the flows of a path.
