@@ -429,3 +429,27 @@ func TestForgedRefusal(t *testing.T) {
 		}
 	})
 }
+
+// TestForeignSender checks the TLVs of RFC 8972 that only other implementations request.
+func TestForeignSender(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := newPairWith(t, func(c *probe.Config) { c.Key = stamp.Master{} })
+		time.Sleep(time.Second)
+		seen := x.record(addrB, addrA)
+		for seq := range uint32(3) {
+			p := stamp.AppendRequest(nil, stamp.Request{Seq: seq, Sent: stamp.NewTimestamp(time.Now(), stamp.NTP), Error: 1}, nil)
+			p = append(p, byte(stamp.FlagU), byte(stamp.TypeDirect), 0, 12, 0, 0, 0, 9, 0, 0, 0, 0, 0, 0, 0, 0)
+			p = append(p, byte(stamp.FlagU), byte(stamp.TypeTimestampInfo), 0, 4, 0, 0, 0, 0)
+			x.net.Inject(netip.AddrPortFrom(addrA, 40000), port(addrB), p)
+			time.Sleep(interval)
+		}
+		x.net.Tap(nil)
+		want := []byte{
+			0, 5, 0, 12, 0, 0, 0, 9, 0, 0, 0, 3, 0, 0, 0, 3, // the sender's count, three received, three sent
+			0, 3, 0, 4, 5, 2, 5, 2, // a free-running clock and software timestamps
+		}
+		if !slices.ContainsFunc(*seen, func(p []byte) bool { return bytes.HasSuffix(p, want) }) {
+			t.Errorf("no reply ends with % x", want)
+		}
+	})
+}

@@ -31,6 +31,7 @@ type reflection struct {
 	ssid   uint16
 	port   uint16 // source port in open mode for a session without a number, which nothing else identifies; else 0
 	seq    uint32 // of the next reply
+	count  uint32 // of accepted requests
 	window window
 	heard  time.Time
 	left   stamp.FollowUp // when the kernel sent the newest reply with a transmit timestamp
@@ -179,6 +180,7 @@ func (s *socket) reflect(p *peer, q stamp.Request, m *Message) (reply, bool) {
 		return reply{}, false
 	}
 	s.p.counters.requests.Add(1)
+	r.count++
 	if !r.doubted {
 		s.requested(p, q, m, r.window.top == q.Seq)
 	}
@@ -190,6 +192,8 @@ func (s *socket) reflect(p *peer, q stamp.Request, m *Message) (reply, bool) {
 	}
 	a := stamp.Answer{Seq: r.seq, Error: s.p.clock, TTL: m.TTL, TOS: m.TOS, ReplyTOS: s.listen.TOS, FollowUp: r.left}
 	r.seq++
+	a.Direct = stamp.Direct{Rx: r.count, Tx: r.seq}
+	a.Clock = stamp.TimestampInfo{SourceIn: stamp.SourceLocal, MethodIn: stamp.MethodSoftware, SourceOut: stamp.SourceLocal, MethodOut: stamp.MethodSoftware}
 	return reply{m: m, q: q, a: a, mac: p.requests, session: r}, true
 }
 
