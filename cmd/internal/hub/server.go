@@ -28,6 +28,13 @@ type Server struct {
 
 // Run answers requests until ctx ends.
 func (s *Server) Run(ctx context.Context) error {
+	if s.URL == "" {
+		_, port, err := net.SplitHostPort(s.Listen)
+		if err != nil {
+			return &failure{reason: fmt.Sprintf("invalid address %q", s.Listen), hint: "use HOST:PORT or :PORT"}
+		}
+		s.URL = "http://127.0.0.1:" + port
+	}
 	s.URL = strings.TrimSuffix(s.URL, "/")
 	if u, err := url.Parse(s.URL); err != nil || u.Host == "" || u.Path != "" || u.Scheme != "https" && (u.Scheme != "http" || !local(u.Hostname())) {
 		return &failure{reason: fmt.Sprintf("invalid URL %q", s.URL), hint: "use https://NAME; http only works on this machine"}

@@ -70,7 +70,7 @@ func scanReport(scan func(...any) error, r *Report) error {
 	return scan(&r.ID, &r.Owner, &r.Audience, &r.Cluster, &r.Node, &r.Title, &r.Severity, &r.Size)
 }
 
-// visible selects the reports that the account $1 may see; ” is a visitor without an account.
+// visible selects the reports that the account $1 may see; an empty name is a visitor without an account.
 const visible = "(owner = $1 OR audience = 'public' OR audience IN (SELECT team FROM members WHERE name = $1))"
 
 // Upload is a new report.
