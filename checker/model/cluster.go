@@ -150,8 +150,7 @@ func (c Cluster) Best(links uint16) int {
 func (c Cluster) Freeze() time.Duration { return c.Timeouts.Freeze(c.Quorum.Device != nil) }
 
 // Traffic is the time between messages of each node on Proxmox VE. pvestatd sends some for each guest and storage every ten seconds, and the HA
-// stack adds others. With one message a second the model loses the token as often as real Corosync daemons do. With fewer messages it loses it far
-// too seldom, because messages end the time for which the token is held.
+// stack adds others. The rate of token losses hardly depends on the traffic (TestTraffic), so one value serves for any number of guests.
 const Traffic = time.Second
 
 // Settings are the conditions under which a ring runs.
