@@ -397,6 +397,7 @@ func TestFaults(t *testing.T) {
 				}
 				t.Logf("the machine stalled, repeating: %v: %v", r, r.odd)
 			}
+			t.Logf("right: %v; %v; at most %d lines; doubts: %v", f.right(r), r, r.lines, r.odd) // the table comes hours later
 			if kinds[f.name] == nil {
 				kinds[f.name] = &tally{}
 			}
