@@ -4,7 +4,7 @@ GO       ?= go
 VERSION  ?= $(shell git log -1 --format=v0.0.0-%ct.%h --abbrev=12)
 FUZZTIME ?= 10s
 SPEC     ?= examples/lab/stretched.yaml
-# The model computes only, on values of its own (the architecture tests see to it): under the race detector it would take 50 times as long.
+# The model is pure, which the architecture tests check: under the race detector it would take 50 times as long.
 MODEL     = corosync/totem checker/incident checker/model checker/margin checker/forecast checker/whatif
 RACE      = $(if $(shell command -v gcc 2>/dev/null),-race $(MODEL:%=-gcflags=github.com/quorumwatch/quorumwatch/%=-race=false))
 BUILD     = CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X main.version=$(VERSION)'
@@ -14,7 +14,7 @@ export SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct)
 NOTICES   = $(GO) list -deps -f '{{with .Module}}{{if .Version}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/quorumwatch ./cmd/quorumlab | sort -u | \
               while read -r path version dir; do printf '%s %s\n\n' "$$path" "$$version"; cat "$$dir"/LICENSE* "$$dir"/NOTICE* 2>/dev/null || true; echo; done
 NFPM      = $(GO) tool -modfile=.ci/nfpm.mod nfpm
-# Packages that deal with a real Corosync: only one of them can run at a time. Long tests measure, and so want the machine for themselves.
+# Packages that deal with a real Corosync: only one of them can run at a time. Long tests measure times, so they need an idle machine.
 PACKAGES  = $(GO) list -f '{{.ImportPath}} {{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}' ./...
 LAB       = $(shell $(PACKAGES) | awk '/corosync\/lab/ {print $$1}')
 UNIT      = $(shell $(PACKAGES) | awk '!/corosync\/lab/ {print $$1}')
@@ -22,35 +22,35 @@ UNIT      = $(shell $(PACKAGES) | awk '!/corosync\/lab/ {print $$1}')
 LONG      = $(shell grep -rl --include='*_test.go' 'testing.Short()' . | xargs dirname | sort -u | sed 's|^\.|github.com/quorumwatch/quorumwatch|')
 # The names of these tests: an architecture test checks that nothing else calls testing.Short.
 LONGER    = '^($(shell grep -rl --include='*_test.go' 'testing.Short()' . | xargs awk -F'[^A-Za-z0-9_]' '/^func / {f = $$2} /testing.Short/ {print f}' | sort -u | paste -sd '|'))$$'
-# Packages without a real Corosync and with goroutines: the rest computes only, the architecture tests see to it, and a race detector finds nothing there.
-MOVING    = grep -E '/(alerts(/.*)?|cmd/.*|corosync/sim|probe(/udp|/nic|/simnet)?|proxmox(/.*)?|checker/(metrics|web))$$'
-RACED     = $(shell $(PACKAGES) | awk '!/corosync\/lab/ && !/testing\/synctest/ {print $$1}' | $(MOVING))
+# Packages without a real Corosync and with goroutines: the others are pure, so they cannot have races.
+CONCURRENT = grep -E '/(alerts(/.*)?|cmd/.*|corosync/sim|probe(/udp|/nic|/simnet)?|proxmox(/.*)?|checker/(metrics|web))$$'
+RACED     = $(shell $(PACKAGES) | awk '!/corosync\/lab/ && !/testing\/synctest/ {print $$1}' | $(CONCURRENT))
 # In synctest bubbles Go 1.26's race detector crashes where a timer fires on two threads at once (golang/go#78156), so one at a time.
-BUBBLED   = $(shell $(PACKAGES) | awk '!/corosync\/lab/ && /testing\/synctest/ {print $$1}' | $(MOVING))
-# Long courses of whole clusters run the same goroutines as the short ones, and scripts those of the packages.
+BUBBLED   = $(shell $(PACKAGES) | awk '!/corosync\/lab/ && /testing\/synctest/ {print $$1}' | $(CONCURRENT))
+# Long scenarios and scripts are skipped: shorter tests cover the same goroutines.
 RACES     = $(if $(RACE),$(RACE) -short -timeout 20m -skip 'TestScripts|TestLedger|TestNothingLost' $(RACED) then $(RACE) -short -timeout 20m -cpu 1 -skip 'TestNoMessage|TestSiteCut|TestFaults|TestRestarts|TestNoise|TestNothingLost|TestContinue' $(BUBBLED))
 TEST      = $(GO) run .ci/test.go
-help: ## list what can be made
+help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 10
 build: ## bin/quorumwatch and bin/quorumlab
 	@mkdir -p bin
 	$(BUILD) -o bin/ ./cmd/quorumwatch ./cmd/quorumlab
 run: build ## a five-node stretched cluster in one process: no root, no Corosync; http://127.0.0.1:8412
 	bin/quorumwatch demo
-lab: build ## five real Corosync nodes with a sick link, in network namespaces (root; SPEC=...)
+lab: build ## five real Corosync nodes with a degraded link, in network namespaces (root; SPEC=...)
 	bin/quorumlab up $(SPEC)
 test: deps ## the tests without long ones (-short), and a real Corosync where root and apt allow it: minutes
 	@$(TEST) -short -timeout 20m $(UNIT) and -short -p 1 -count=1 -timeout 20m $(LAB)
 test-all: deps ## the rest: long tests, race detector, the whole laboratory
 	@$(TEST) -run $(LONGER) -timeout 20m $(filter $(LONG),$(UNIT)) $(if $(RACE),then $(RACES)) then -run $(LONGER) -p 1 -parallel 6 -count=1 -timeout 20m $(filter $(LONG),$(LAB))
-nightly: deps ## what takes hours: every fault, loss, cut and partition of real clusters, more mutants of corosync.conf, fuzzing
+nightly: deps ## tests that take hours: every fault, loss, cut and partition of real clusters, more mutants of corosync.conf, fuzzing
 	@NIGHTLY=$$(date +%s) $(TEST) -run 'TestVotequorum|TestMutants|TestSlowPath|TestPingInterval' -p 1 -count=1 -timeout 3h $(LAB)
 	NIGHTLY=$$(date +%s) $(GO) test -v -count=1 -timeout 16h ./corosync/lab/proof
 	NIGHTLY=$$(date +%s) $(TEST) -run 'TestRestarts|TestNoise|TestFaults' -count=1 -timeout 3h ./cmd/internal/agent
 	$(MAKE) fuzz FUZZTIME=5m
-deps: ## install what the tests need (root, apt), else say what will be skipped
+deps: ## install what the tests need (root, apt), or print what will be skipped
 	@.ci/deps
-check: lint ## what a change has to pass, short of the real Corosync: lint, race detector, random order
+check: lint ## checks before a commit: lint, race detector, random order
 	@$(TEST) -short -shuffle=on -timeout 20m $(UNIT) then -short -shuffle=on -p 1 -timeout 20m $(LAB)
 	@$(if $(RACE),$(TEST) -shuffle=on $(subst then,then -shuffle=on,$(RACES)))
 lint: ## gofmt, vet, staticcheck, go.mod, architecture

@@ -81,7 +81,7 @@ func (j *judge) cluster() Cluster {
 // staticCluster returns the part of the Cluster that changes only with the configuration.
 func (j *judge) staticCluster() Cluster {
 	in := &j.in.Cluster
-	c := Cluster{Nodes: make([]Node, 0, len(in.Nodes)), Links: make([]Link, 0, len(in.Links))}
+	c := Cluster{Nodes: make([]Node, 0, len(in.Nodes)), Links: make([]Link, 0, len(in.Links)), Sites: in.Sites}
 	for i := range in.Nodes {
 		n := &in.Nodes[i]
 		node := Node{NodeRef: NodeRef{ID: n.ID, Name: n.Name}, Site: n.Site, Votes: n.Votes, Addresses: make([]string, 0, len(n.Addrs))}
@@ -92,14 +92,12 @@ func (j *judge) staticCluster() Cluster {
 		}
 		c.Nodes = append(c.Nodes, node)
 	}
-	for _, s := range in.Sites {
-		c.Sites = append(c.Sites, Site{s.Name, s.Nodes, s.Found, Seconds(s.Within), Seconds(s.Between)})
-	}
 	for _, l := range in.Links {
 		t := timersOr(l.Timers, j.token)
+		earliest, latest := t.Detection()
 		c.Links = append(c.Links, Link{
 			Number: l.Number, Port: l.Port, Priority: l.Priority, PingInterval: Seconds(t.EffectiveInterval), PingTimeout: Seconds(t.PingTimeout),
-			PongCount: t.PongCount, DetectionEarliest: Seconds(max(0, t.PingTimeout-t.EffectiveInterval)), DetectionLatest: Seconds(t.PingTimeout + 200*time.Millisecond),
+			PongCount: t.PongCount, DetectionEarliest: Seconds(earliest), DetectionLatest: Seconds(latest),
 		})
 	}
 	return c
@@ -165,7 +163,7 @@ func (j *judge) timeouts() Timeouts {
 		Hold: Seconds(t.Hold), Consensus: Seconds(t.Consensus), Membership: Seconds(t.Membership()),
 	}
 	if t.Token > 0 {
-		out.SafeOutage, out.FatalOutage = Seconds(j.share(safeShare)), Seconds(j.share(fatalShare))
+		out.SafeOutage, out.FatalOutage = Seconds(j.timers.SafeOutage()), Seconds(j.timers.FatalOutage())
 	}
 	return out
 }
@@ -181,7 +179,7 @@ func (j *judge) reportPaths() []Path {
 		o.State, o.Reason, o.Knet, o.KnetDowns = p.state, p.reason(), p.knet, p.downs
 		o.LastHeard = s.LastHeard
 		if p.out {
-			o.Gap, o.GapShare, o.GapDirection, o.Outage = Seconds(p.gap), units.Ratio(p.gap, j.token), p.which, p.since
+			o.Gap, o.GapShare, o.GapDirection, o.Outage = Seconds(p.gap), units.Ratio(p.gap, j.token), p.direction, p.since
 			if p.obs.Err == "" {
 				o.GapForward, o.GapBackward = Seconds(s.Forward.Gap), Seconds(s.Backward.Gap)
 			}

@@ -176,7 +176,7 @@ func (p *peer) lost() bool { return p.memo.Left == leftByLoss && p.member != Yes
 // token confirms the cut earlier. If the state of knet is unknown, the limit is the outage that is fatal for the token.
 func (j *judge) unconfirmed(p *peer) time.Duration {
 	if !j.status.fresh || p.knet == KnetUnknown {
-		return max(j.share(fatalShare), 10*p.interval)
+		return max(j.timers.FatalOutage(), 10*p.interval)
 	}
 	wait := j.share(0.8)
 	for _, l := range p.paths {
@@ -228,9 +228,9 @@ func ruleCut(j *judge) {
 			case p.verdict == muted:
 				d.cause = incident.Knet
 				d.Title = "the paths to " + p.node.Name + " work again, but knet does not use them yet"
-			case which == WhichForward:
+			case which == DirectionForward:
 				d.Title += "; its packets still arrive"
-			case which == WhichBackward:
+			case which == DirectionBackward:
 				d.Title += "; it still receives packets from this node"
 			}
 			d.Evidence = map[string]string{
@@ -248,16 +248,16 @@ func ruleCut(j *judge) {
 	}
 }
 
-// direction returns the direction that is dead on all paths to the peer, or WhichUnknown if they differ.
-func (p *peer) direction() Which {
-	which := WhichUnknown
+// direction returns the direction that is dead on all paths to the peer, or DirectionUnknown if they differ.
+func (p *peer) direction() Direction {
+	which := DirectionUnknown
 	for _, l := range p.paths {
 		switch {
 		case !l.out:
-		case which == WhichUnknown:
-			which = l.which
-		case which != l.which:
-			return WhichUnknown
+		case which == DirectionUnknown:
+			which = l.direction
+		case which != l.direction:
+			return DirectionUnknown
 		}
 	}
 	return which

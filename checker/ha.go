@@ -65,7 +65,7 @@ func (j *judge) readHA() {
 		f := proxmox.FenceOf(in)
 		m.Nodes = append(m.Nodes, memo)
 		j.fences = append(j.fences, nodeFence{in, f})
-		n := HANode{Name: name, Armed: Tri(f.Armed), Counting: Tri(f.Counting), Reason: f.Why, Basis: f.From, Guests: len(m.guests[name])}
+		n := HANode{Name: name, Armed: f.Armed, Counting: f.Counting, Reason: f.Why, Basis: f.From, Guests: len(m.guests[name])}
 		if f.Counting == proxmox.Yes {
 			n.NoReturn, n.Reset = j.until(f.NoReturn), j.until(f.Reset)
 		}

@@ -39,7 +39,7 @@ func (j *judge) incidentTitle(i *Incident) string {
 	case incident.MTU:
 		what = where + " drops large packets"
 	case incident.Flows:
-		what = where + " loses the packets of some flows: a member of a bond, or one of several equal-cost paths, is sick"
+		what = where + " loses the packets of some flows: a member of a bond, or one of several equal-cost paths, is faulty"
 	case incident.Stall:
 		what = fmt.Sprintf("%s stalled for up to %s", side, units.Time(i.WorstGap.Duration()))
 	case incident.Interface:

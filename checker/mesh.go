@@ -9,17 +9,21 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// meshEvery is how often the rows of the mesh are rebuilt. They are for display; the rules read the bulletins themselves.
-const meshEvery = time.Second
+// meshEvery is how often the rows of the mesh are rebuilt during an incident: peers send their bulletins twice a second.
+const meshEvery = 500 * time.Millisecond
 
-// readMesh converts the paths in the peers' bulletins to rows. The Reports of a second share them.
+// readMesh converts the paths in the peers' bulletins to rows. They are for display, so consecutive Reports share them.
 func (j *judge) readMesh() {
 	j.next.mesh = j.prev.mesh
 	if len(j.views) == 0 {
 		j.next.mesh = meshMemo{}
 		return
 	}
-	if j.now().Sub(j.prev.mesh.at) < meshEvery && j.prev.mesh.rows != nil {
+	every := meshEvery
+	if len(j.prev.Incidents.Open) == 0 {
+		every *= 2
+	}
+	if j.now().Sub(j.prev.mesh.at) < every && j.prev.mesh.rows != nil {
 		return
 	}
 	m := meshMemo{at: j.now(), rows: make([]MeshRow, 0, len(j.prev.mesh.rows))}

@@ -19,7 +19,7 @@ type path struct {
 	out         bool      // two probes or more in a row are overdue, or nothing can be sent
 	since       time.Time // of the outage
 	gap         time.Duration
-	which       Which
+	direction   Direction
 	hostStalled bool // probes are overdue, but this host stalled or cannot probe
 	heard       bool
 	knet        KnetState
@@ -87,17 +87,17 @@ func (j *judge) readPath(p *path) {
 	}
 	switch {
 	case !p.memo.errSince.IsZero():
-		p.out, p.since, p.which = true, p.memo.errSince, WhichUnknown
+		p.out, p.since, p.direction = true, p.memo.errSince, DirectionUnknown
 		if p.heard && s.Backward.Known && s.Backward.Gap < 3*p.interval {
-			p.which = WhichForward
+			p.direction = DirectionForward
 		}
 		if o := s.Outage.Since; !o.IsZero() && o.Before(p.since) {
 			p.since = o
 		}
 	case p.memo.Out && p.heard && (s.EverHeard || !p.obs.Blind) && j.notBack(p): // a blind agent that never received an answer on the path has not seen it fail either
-		p.out, p.since, p.which = true, p.memo.OutSince, WhichUnknown
+		p.out, p.since, p.direction = true, p.memo.OutSince, DirectionUnknown
 		if s.Unanswered >= 2 && !s.Outage.HostPaused {
-			p.which = direction(s, p.interval)
+			p.direction = direction(s, p.interval)
 		}
 	case p.obs.Blind, s.Unanswered >= 2 && s.Outage.HostPaused:
 		p.hostStalled = true
@@ -112,7 +112,7 @@ func (j *judge) readPath(p *path) {
 		if p.since.IsZero() {
 			p.since = j.now().Add(-s.Outage.For)
 		}
-		p.which = direction(s, p.interval)
+		p.direction = direction(s, p.interval)
 	}
 	if p.out || s.Unanswered == 0 && !p.obs.Blind {
 		p.memo.stalledSince = time.Time{}
@@ -154,35 +154,35 @@ func (j *judge) notBack(p *path) bool {
 	return s.Unanswered > 0 || s.Total.Received-m.received < backAnswers || j.ago(m.backAt) < backIntervals*p.interval
 }
 
-// steady keeps the direction of an outage at WhichUnknown until it has been the same for a few intervals: when an outage ends, packets of
+// steady keeps the direction of an outage at DirectionUnknown until it has been the same for a few intervals: when an outage ends, packets of
 // the peer arrive a moment before its answers do.
 func (j *judge) steady(p *path) {
 	m := p.memo
 	if p.obs.Err != "" {
-		m.which = WhichNone
+		m.direction = DirectionNone
 		return
 	}
-	if p.which != m.which {
-		m.which, m.whichSince = p.which, j.now()
+	if p.direction != m.direction {
+		m.direction, m.directionSince = p.direction, j.now()
 	}
-	if (p.which == WhichForward || p.which == WhichBackward) && j.ago(m.whichSince) < 4*p.interval {
-		p.which = WhichUnknown
+	if (p.direction == DirectionForward || p.direction == DirectionBackward) && j.ago(m.directionSince) < 4*p.interval {
+		p.direction = DirectionUnknown
 	}
 }
 
 // direction returns which direction of a path with an outage is dead.
-func direction(s *stats.Summary, interval time.Duration) Which {
+func direction(s *stats.Summary, interval time.Duration) Direction {
 	alive := func(d stats.Direction) bool { return d.Known && d.Gap < 3*interval }
 	dead := func(d stats.Direction) bool { return d.Known && d.Gap >= 3*interval }
 	switch {
 	case alive(s.Backward):
-		return WhichForward
+		return DirectionForward
 	case alive(s.Forward):
-		return WhichBackward
+		return DirectionBackward
 	case dead(s.Forward) && dead(s.Backward):
-		return WhichBoth
+		return DirectionBoth
 	}
-	return WhichUnknown
+	return DirectionUnknown
 }
 
 // remember records the outage for the next Step.
@@ -249,17 +249,14 @@ func (j *judge) knetState(p *path, l *corosync.LinkStatus) {
 	m.knet, m.downCount = p.knet, l.DownCount
 }
 
-// setDetect computes how long knet may take to detect a dead link: ping timeout times back-off, plus the interval in which its last ping
-// may just have been answered, plus two heartbeat ticks (libknet threads_heartbeat.c). Back-off is 10 when a link is configured or goes
-// down, and falls by one a second.
+// setDetect computes how long knet may take to detect a dead link.
 func (j *judge) setDetect(p *path) {
 	l, _ := j.in.Cluster.Link(p.obs.Link)
-	t := timersOr(l.Timers, j.token)
-	backoff := time.Duration(1)
+	age := totem.BackOff
 	if !p.memo.knetFlap.IsZero() && !p.since.IsZero() {
-		backoff = max(1, 10-max(0, p.since.Sub(p.memo.knetFlap))/time.Second)
+		age = p.since.Sub(p.memo.knetFlap)
 	}
-	p.detect = t.PingTimeout*backoff + t.EffectiveInterval + 2*totem.HeartbeatTick
+	p.detect = timersOr(l.Timers, j.token).DetectionLimit(age)
 }
 
 // timersOr returns t, or Corosync's defaults if t is unknown.

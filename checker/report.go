@@ -8,10 +8,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/margin"
 	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/route"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // SchemaVersion is the version of the JSON form of a Report. It increases when a field is removed or changes its meaning, not for new
@@ -52,20 +54,11 @@ func (r *Report) Clustered() bool { return r.Corosync.State != withoutCorosync }
 
 // Cluster is the configured cluster with the present state of each node.
 type Cluster struct {
-	Name          string `json:"name"`
-	ConfigVersion uint64 `json:"config_version"`
-	Nodes         []Node `json:"nodes"` // ascending by id
-	Links         []Link `json:"links"` // ascending by number
-	Sites         []Site `json:"sites,omitempty"`
-}
-
-// Site is a place whose nodes fail together. If the configuration names no sites, they are derived from round-trip times.
-type Site struct {
-	Name    string   `json:"name"`
-	Nodes   []uint32 `json:"nodes"`                 // ascending
-	Found   bool     `json:"found"`                 // derived from round-trip times
-	Within  Seconds  `json:"rtt_within,omitempty"`  // longest usual round trip between two of its nodes; found sites only; 0: not known
-	Between Seconds  `json:"rtt_between,omitempty"` // shortest to a node of another site
+	Name          string          `json:"name"`
+	ConfigVersion uint64          `json:"config_version"`
+	Nodes         []Node          `json:"nodes"` // ascending by id
+	Links         []Link          `json:"links"` // ascending by number
+	Sites         []topology.Site `json:"sites,omitempty"`
 }
 
 // Node is one configured node.
@@ -167,7 +160,7 @@ type Path struct {
 	KnetDowns     uint64         `json:"knet_downs"`       // since the daemon started
 	Gap           Seconds        `json:"gap"`              // present time without a round trip; 0: none
 	GapShare      float64        `json:"gap_share"`        // of the effective token
-	GapDirection  Which          `json:"gap_direction"`    // which direction is dead
+	GapDirection  Direction      `json:"gap_direction"`    // which direction is dead
 	GapForward    Seconds        `json:"gap_forward"`      // present delivery gap towards the peer
 	GapBackward   Seconds        `json:"gap_backward"`
 	Outage        time.Time      `json:"outage_since,omitzero"`
@@ -325,13 +318,13 @@ const (
 )
 
 // Tri is a value that may be unknown. Unknown is never shown as yes or as no.
-type Tri = units.Enum[triWords]
+type Tri = proxmox.Tri
 
 // The values of a Tri.
 const (
-	Unknown Tri = iota
-	Yes
-	No
+	Unknown = proxmox.Unknown
+	Yes     = proxmox.Yes
+	No      = proxmox.No
 )
 
 // Reach is the state of a peer over all links, according to the probes.
@@ -378,28 +371,28 @@ const (
 	KnetDisconnected
 )
 
-// Which names a direction of a path as seen from here.
-type Which = units.Enum[whichWords]
+// Direction names a direction of a path as seen from here.
+type Direction = units.Enum[directionWords]
 
 // The directions.
 const (
-	WhichNone     Which = iota // no gap
-	WhichUnknown               // there is a gap in an unknown direction
-	WhichForward               // towards the peer only
-	WhichBackward              // from the peer only
-	WhichBoth
+	DirectionNone     Direction = iota // no gap
+	DirectionUnknown                   // there is a gap in an unknown direction
+	DirectionForward                   // towards the peer only
+	DirectionBackward                  // from the peer only
+	DirectionBoth
 )
 
-type triWords struct{}
 type reachWords struct{}
 type agentWords struct{}
 type pathWords struct{}
 type knetWords struct{}
-type whichWords struct{}
+type directionWords struct{}
 
-func (triWords) Words() []string   { return []string{"unknown", "yes", "no"} }
 func (reachWords) Words() []string { return []string{"unknown", "up", "degraded", "down", "local"} }
 func (agentWords) Words() []string { return []string{"unknown", "heard", "stopped", "silent"} }
 func (pathWords) Words() []string  { return []string{"unknown", "up", "degraded", "down"} }
 func (knetWords) Words() []string  { return []string{"unknown", "connected", "disconnected"} }
-func (whichWords) Words() []string { return []string{"none", "unknown", "forward", "backward", "both"} }
+func (directionWords) Words() []string {
+	return []string{"none", "unknown", "forward", "backward", "both"}
+}

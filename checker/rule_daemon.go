@@ -125,8 +125,8 @@ func ruleToken(j *judge) {
 	if shown(m.evidence) {
 		j.add(Finding{
 			Code: CodeTokenWarning, Severity: Warning, Subject: "ring", Since: m.evidence,
-			Title:    fmt.Sprintf("Corosync waited for its token for %s or more, %s ago", units.Time(j.tokenWarning()), units.Time(j.ago(m.evidence))),
-			Evidence: map[string]string{"token": units.Time(j.token), "warning_at": units.Time(j.tokenWarning())},
+			Title:    fmt.Sprintf("Corosync waited for its token for %s or more, %s ago", units.Time(j.timers.Late()), units.Time(j.ago(m.evidence))),
+			Evidence: map[string]string{"token": units.Time(j.token), "warning_at": units.Time(j.timers.Late())},
 		})
 	}
 }
@@ -209,7 +209,7 @@ func (j *judge) readToken(m *daemonMemo) {
 			m.lostAt = s.At
 		}
 		m.lost, m.lostKnown = s.SRP.OperationalTokenLost, true
-		if s.SRP.TimeSinceToken >= j.tokenWarning() {
+		if s.SRP.TimeSinceToken >= j.timers.Late() {
 			m.evidence = later(m.evidence, s.At)
 		}
 	}
@@ -230,15 +230,6 @@ func (j *judge) logged(at time.Time) time.Time {
 		return j.now().Add(-age)
 	}
 	return j.now()
-}
-
-// tokenWarning returns the age of the token at which Corosync logs a warning, or three quarters of the token timeout if that is switched
-// off.
-func (j *judge) tokenWarning() time.Duration {
-	if w := j.in.Cluster.Timeouts.TokenWarning; w > 0 {
-		return w
-	}
-	return j.token * 3 / 4
 }
 
 // member reports whether a node is in the membership.

@@ -24,10 +24,10 @@ func ruleFlows(j *judge) {
 		switch {
 		case f.Filtered:
 			d.Severity, d.cause = Info, incident.Unknown
-			d.Advice = "nothing to do for Corosync; to let the agents find sick members of bonds, allow UDP from the probe port and the seven after it"
+			d.Advice = "nothing to do for Corosync; to let the agents find faulty members of bonds, allow UDP from the probe port and the seven after it"
 		case f.Overrun: // still a warning, because anybody can make a socket drop packets
 			d.cause = incident.Loss
-			d.Advice = "look at the receive buffers and drops of the probe ports with `ss -uam`; if strangers cause the drops, look for a sick member of a bond or an equal-cost path"
+			d.Advice = "look at the receive buffers and drops of the probe ports with `ss -uam`; if unrelated traffic causes the drops, look for a faulty member of a bond or an equal-cost path"
 		case l.knet == KnetDisconnected:
 			d.Title += "; Corosync's own packets are among them: knet has the link down"
 		case l.knet == KnetConnected:

@@ -33,10 +33,10 @@ func (j *judge) gapFinding(p *peer, l *path) {
 	link, _ := j.in.Cluster.Link(l.obs.Link)
 	matters := !j.hasOther(p, l) || l.gap >= timersOr(link.Timers, j.token).PingTimeout || l.knet == KnetDisconnected
 	what := "no answer"
-	switch l.which {
-	case WhichForward:
+	switch l.direction {
+	case DirectionForward:
 		what = "nothing reaches it, but its packets arrive"
-	case WhichBackward:
+	case DirectionBackward:
 		what = "nothing comes back, but it receives this node's packets"
 	}
 	if l.obs.Err != "" {
@@ -47,7 +47,7 @@ func (j *judge) gapFinding(p *peer, l *path) {
 		path: j.edge(l), cause: incident.Cut, gap: l.gap,
 		Title: fmt.Sprintf("%s link %d: %s for %s%s", p.node.Name, l.obs.Link, what, units.Time(l.gap), j.ofToken(l.gap)),
 		Evidence: map[string]string{
-			"gap": units.Time(l.gap), "share_of_token": units.Percent(units.Ratio(l.gap, j.token)), "direction": l.which.String(),
+			"gap": units.Time(l.gap), "share_of_token": units.Percent(units.Ratio(l.gap, j.token)), "direction": l.direction.String(),
 			"unanswered": strconv.Itoa(l.obs.Summary.Unanswered), "knet": l.knet.String(),
 		},
 	}

@@ -51,7 +51,7 @@ func (j *judge) knetGone(p *peer) {
 	switch {
 	case p.member == Yes && (gone >= j.token*6/5 || late && gone >= j.token/4):
 		d.Severity = Critical
-	case gone >= j.share(fatalShare):
+	case gone >= j.timers.FatalOutage():
 		d.Severity = Warning
 	}
 	d.Title = fmt.Sprintf("knet has had no link to %s for %s, but probes pass: Corosync's packets to it are not sent", p.node.Name, units.Time(gone))

@@ -94,7 +94,7 @@ func (j *judge) scattered(w *stats.Window) (runs uint64, share float64) {
 		runs += n
 		lost += n * uint64(i+1)
 	}
-	if long >= outagesAreLoss && w.WorstGap < max(j.share(fatalShare), 500*time.Millisecond) {
+	if long >= outagesAreLoss && w.WorstGap < max(j.timers.FatalOutage(), 500*time.Millisecond) {
 		return runs + long, lossRatio(w.Counters)
 	}
 	return runs, float64(lost) / float64(max(w.Received+lost, 1))

@@ -172,7 +172,7 @@ func ruleMargin(j *judge) {
 	}
 	for _, p := range j.peers {
 		worst, link := j.bestGap(p, 10*time.Minute)
-		if worst < j.share(safeShare) || p.memo.InCut {
+		if worst < j.timers.SafeOutage() || p.memo.InCut {
 			continue
 		}
 		often := 0

@@ -85,31 +85,31 @@ type clusterMemo struct {
 
 // pathMemo is the history of one path.
 type pathMemo struct {
-	Node         uint32
-	Link         int
-	errSince     time.Time // since when nothing can be sent
-	knet         KnetState
-	knetSince    time.Time // when knet's present state was first seen
-	knetFlap     time.Time // when knet last brought the link down, or the link was first seen: back-off starts there
-	downCount    uint64
-	silentUntil  time.Time // when the last silence that was not the path's fault ended: older windows do not count
-	Out          bool
-	OutSince     time.Time // of the outage, while out
-	which        Which     // direction of the outage, as last seen
-	whichSince   time.Time
-	Heard        bool // an answer was ever received since the agent started, also before a reload that replaced the path
-	Remote       netip.Addr
-	Route        route.Route
-	TTL          uint8         // of its packets
-	ttlSince     time.Time     // when they last had it
-	Traced       time.Time     // time of the newest traceroute
-	stalledSince time.Time     // since when silence is attributed to this host's own stalls
-	recovered    time.Time     // when the last outage ended
-	backAt       time.Time     // in an outage: since when answers arrive again, too few so far to end it
-	hole         bool          // full-size packets are lost, and none has been answered since
-	received     uint64        // in an outage: number of answers when the path was last certainly out
-	windows      []Window      // as last reported
-	windowsOf    *stats.Window // their source
+	Node           uint32
+	Link           int
+	errSince       time.Time // since when nothing can be sent
+	knet           KnetState
+	knetSince      time.Time // when knet's present state was first seen
+	knetFlap       time.Time // when knet last brought the link down, or the link was first seen: back-off starts there
+	downCount      uint64
+	silentUntil    time.Time // when the last silence that was not the path's fault ended: older windows do not count
+	Out            bool
+	OutSince       time.Time // of the outage, while out
+	direction      Direction // direction of the outage, as last seen
+	directionSince time.Time
+	Heard          bool // an answer was ever received since the agent started, also before a reload that replaced the path
+	Remote         netip.Addr
+	Route          route.Route
+	TTL            uint8         // of its packets
+	ttlSince       time.Time     // when they last had it
+	Traced         time.Time     // time of the newest traceroute
+	stalledSince   time.Time     // since when silence is attributed to this host's own stalls
+	recovered      time.Time     // when the last outage ended
+	backAt         time.Time     // in an outage: since when answers arrive again, too few so far to end it
+	hole           bool          // full-size packets are lost, and none has been answered since
+	received       uint64        // in an outage: number of answers when the path was last certainly out
+	windows        []Window      // as last reported
+	windowsOf      *stats.Window // their source
 }
 
 // peerMemo is the history of one peer.

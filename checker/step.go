@@ -48,13 +48,6 @@ var (
 	}
 )
 
-// Shares of the effective token T that decide about outages in a cluster with one link. In measurements, an outage of up to 0.15 T never
-// lost the token, and one of 0.4 T always did (kronosnet takes the link down and is slow to take it up again).
-const (
-	safeShare  = 0.15
-	fatalShare = 0.4
-)
-
 // defaultInterval is the interval between probes if an Observation has none.
 const defaultInterval = 50 * time.Millisecond
 
@@ -137,7 +130,7 @@ func grade(serious bool) Severity {
 // warnAfter returns how long an outage without another link may last before it is a warning: as long as is certainly safe, but at least
 // five intervals.
 func (j *judge) warnAfter(interval time.Duration) time.Duration {
-	return max(j.share(safeShare), 5*interval)
+	return max(j.timers.SafeOutage(), 5*interval)
 }
 
 // nodeName returns the name of a node, or "node" and its id.

@@ -13,12 +13,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
+// MaxKnetNodeID is the highest nodeid that knet accepts (libknet/libknet.h, KNET_MAX_HOST - 1).
+const MaxKnetNodeID = 65535
+
 const (
 	maxLink        = totem.MaxLinks - 1
 	defaultPort    = 5405                     // DEFAULT_PORT, exec/totemconfig.c
 	defaultKeyFile = "/etc/corosync/authkey"  // totem_config_keyread
 	maxNodes       = 384                      // PROCESSOR_COUNT_MAX
-	maxKnetNodeID  = 65535                    // KNET_MAX_HOST - 1
 	lmsWindow      = 10000 * time.Millisecond // DEFAULT_LMS_WIN, exec/votequorum.c
 	deviceTimeout  = 10000 * time.Millisecond // VOTEQUORUM_QDEVICE_DEFAULT_TIMEOUT
 	deviceSync     = 30000 * time.Millisecond // VOTEQUORUM_QDEVICE_DEFAULT_SYNC_TIMEOUT

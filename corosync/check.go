@@ -198,8 +198,8 @@ func (k *checker) nodes() {
 		switch {
 		case k.Transport == "knet" && n.ID == 0:
 			k.add(id, "knet needs a nodeid for every node", "add `nodeid: N` with a unique number")
-		case k.Transport == "knet" && n.ID > maxKnetNodeID:
-			k.add(id, fmt.Sprintf("knet needs a nodeid below %d", maxKnetNodeID+1), "")
+		case k.Transport == "knet" && n.ID > MaxKnetNodeID:
+			k.add(id, fmt.Sprintf("knet needs a nodeid below %d", MaxKnetNodeID+1), "")
 		case n.ID == 0:
 			if a, ok := literalOf(n.Addrs[0], k.IPVersion); ok && a.Is6() {
 				k.add(id, "IPv6 needs a nodeid", "add `nodeid: N` with a unique number")

@@ -40,7 +40,7 @@
 // path answers the probes before and after it. Package stats finds the flows that lose more than the others.
 //
 // If no probe of a path is answered, all of its flows are tried at once. The sessions of the path move to one that is
-// answered, so a sick member does not look like an outage. That requires a peer that probes from several ports too.
+// answered, so a faulty member does not look like an outage. That requires a peer that probes from several ports too.
 //
 // # Excused losses
 //

@@ -11,7 +11,7 @@ import (
 )
 
 // Flows is the number of source ports, Port and those after it, from which an agent probes. Bonds and routers with several equal-cost paths choose one of them
-// by addresses and ports, so a sick member affects some flows only. Each flow has its own account; the statistics of a path are those of one flow that works.
+// by addresses and ports, so a faulty member affects some flows only. Each flow has its own account; the statistics of a path are those of one flow that works.
 const Flows = 8
 
 const (
@@ -157,7 +157,7 @@ func (q *path) flowLoss(now time.Time) stats.FlowLoss {
 	return out
 }
 
-// detour tries all flows of a path whose own one is silent. As soon as one of them is answered, the sessions of the path move there, so that a sick member does
+// detour tries all flows of a path whose own one is silent. As soon as one of them is answered, the sessions of the path move there, so that a faulty member does
 // not look like an outage of the path. Whether Corosync's own flow uses that member shows in the state of knet's link. It requires that the peer accepts
 // sessions from all ports.
 func (p *Prober) detour(q *path, now time.Time) {

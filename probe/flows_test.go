@@ -86,7 +86,7 @@ func TestFlowsSimulated(t *testing.T) {
 	}
 }
 
-// TestFlowsInTime: sick members are found within ten seconds in 95 % of cases, at any phase of the probes.
+// TestFlowsInTime: faulty members are found within ten seconds in 95 % of cases, at any phase of the probes.
 func TestFlowsInTime(t *testing.T) {
 	const runs = 20
 	for _, loss := range []float64{0.6, 1} {

@@ -103,7 +103,6 @@ type ListenConfig struct {
 	Addr     netip.AddrPort
 	TOS      uint8
 	Priority int
-	DF       bool // set Don't Fragment on all datagrams (IP_PMTUDISC_PROBE)
 	Polled   bool // the caller will use Poll instead of ReadBatch if the Conn supports it
 }
 

@@ -131,7 +131,7 @@ func (p *Prober) setSockets(targets []Target) {
 		delete(home, all[0])
 		for _, at := range all {
 			if _, ok := want[at]; !ok {
-				want[at] = ListenConfig{Addr: at, TOS: t.TOS, Priority: t.Priority, DF: true}
+				want[at] = ListenConfig{Addr: at, TOS: t.TOS, Priority: t.Priority}
 				if at != all[0] {
 					home[at] = all[0]
 				}
@@ -141,7 +141,7 @@ func (p *Prober) setSockets(targets []Target) {
 	for _, a := range p.cfg.Reflect {
 		at := netip.AddrPortFrom(a, p.cfg.Port)
 		if _, ok := want[at]; !ok {
-			want[at] = ListenConfig{Addr: at, TOS: p.cfg.TOS, Priority: p.cfg.Priority, DF: true}
+			want[at] = ListenConfig{Addr: at, TOS: p.cfg.TOS, Priority: p.cfg.Priority}
 		}
 	}
 	for at, s := range p.sockets {

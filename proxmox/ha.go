@@ -46,13 +46,6 @@ type Service struct {
 	State  string // the manager's state: started, stopped, freeze, fence, recovery, error, ...
 }
 
-// A timestamp older than staleStamp means that its writer is dead, and one further than futureStamp in the future that a clock is wrong
-// (API2/HA/Status.pm, timestamp_to_status).
-const (
-	staleStamp  = 30 * time.Second
-	futureStamp = 2 * time.Second
-)
-
 // Age returns the age of a timestamp, and whether its writer is alive. now is by the writer's clock.
 func Age(now, stamp time.Time) (time.Duration, Tri) {
 	if stamp.IsZero() {

@@ -1,6 +1,7 @@
 package proxmox
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"time"
@@ -210,4 +211,18 @@ func (t Tri) String() string {
 		return "no"
 	}
 	return "unknown"
+}
+
+// MarshalText writes String.
+func (t Tri) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
+
+// UnmarshalText reads what MarshalText wrote.
+func (t *Tri) UnmarshalText(text []byte) error {
+	for _, v := range []Tri{Unknown, Yes, No} {
+		if v.String() == string(text) {
+			*t = v
+			return nil
+		}
+	}
+	return fmt.Errorf("invalid value %q: want yes, no or unknown", text)
 }

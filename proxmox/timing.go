@@ -36,3 +36,10 @@ const (
 	muxSlack     = 2 * time.Second           // watchdog-mux compares whole seconds, once a second
 	deviceResets = 10 * time.Second          // watchdog_timeout, from the last keepalive, up to a second before watchdog-mux gives up
 )
+
+// A timestamp older than staleStamp means that its writer is dead, and one further than futureStamp in the future that a clock is wrong
+// (API2/HA/Status.pm, timestamp_to_status).
+const (
+	staleStamp  = 30 * time.Second
+	futureStamp = 2 * time.Second
+)

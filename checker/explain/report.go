@@ -100,14 +100,14 @@ func (l *Logs) Explain() *Report {
 			r.Advice = append(r.Advice, l.fill(t, shown[i]))
 		}
 		if revived := l.revived(shown[i]); len(revived) > 0 {
-			r.Unknown = append(r.Unknown, fmt.Sprintf("how and why %s %s restarted", list(revived), units.Plural(len(revived), "was", "were")))
+			r.Unknown = append(r.Unknown, fmt.Sprintf("how and why %s %s restarted", units.List(revived), units.Plural(len(revived), "was", "were")))
 		}
 		if shown[i].link != incident.AllLinks {
 			r.Advice = append(r.Advice, "until this link is repaired, give the other one a higher knet_link_priority in corosync.conf")
 		}
 	}
 	if guests := l.stranded(main); len(guests) > 0 {
-		r.Advice = append(r.Advice, fmt.Sprintf("put %s on shared or replicated storage, or tie them to their node with a strict HA rule; then take them out of the error state (ha-manager set ID --state disabled, move the configuration back, start)", list(guests)))
+		r.Advice = append(r.Advice, fmt.Sprintf("put %s on shared or replicated storage, or tie them to their node with a strict HA rule; then take them out of the error state (ha-manager set ID --state disabled, move the configuration back, start)", units.List(guests)))
 	}
 	if l.pair() && len(main.spells) > 0 {
 		r.Advice = append(r.Advice, "give the cluster a third vote, so that one of the two nodes may fail: a quorum device (pvecm qdevice setup ADDRESS)")
@@ -149,7 +149,7 @@ func (l *Logs) answer(main, earlier *fault) (out []string) {
 		if !fenced[0].node.sparse() {
 			why = " at " + l.clock(fenced[0].At) + why
 		}
-		out = append(out, fmt.Sprintf("%s %s %sreset by Proxmox HA's watchdog%s", list(endNames(fenced)), units.Plural(len(fenced), "was", "were"), perhaps(fenced), why))
+		out = append(out, fmt.Sprintf("%s %s %sreset by Proxmox HA's watchdog%s", units.List(endNames(fenced)), units.Plural(len(fenced), "was", "were"), perhaps(fenced), why))
 	}
 	out = append(out, what)
 	var back []end
@@ -160,14 +160,14 @@ func (l *Logs) answer(main, earlier *fault) (out []string) {
 		}
 	}
 	if len(back) > 0 {
-		out = append(out, fmt.Sprintf("%s %s back after %s.", list(endNames(back)), units.Plural(len(back), "was", "were"), lasted(away)))
+		out = append(out, fmt.Sprintf("%s %s back after %s.", units.List(endNames(back)), units.Plural(len(back), "was", "were"), lasted(away)))
 	}
 	if len(main.ends) == 0 && earlier == nil && main.name != "unknown" {
 		out = append(out, l.deprived(main.spells)...)
 		out = append(out, l.unharmed()...)
 	}
 	if guests := l.stranded(main); len(guests) > 0 {
-		out = append(out, fmt.Sprintf("%s did not start on another node.", list(guests)))
+		out = append(out, fmt.Sprintf("%s did not start on another node.", units.List(guests)))
 	}
 	if earlier != nil {
 		out = append(out, fmt.Sprintf("Before that, on %s: %s", earlier.from.Format("2 January at 15:04"), l.fill(earlier.what, earlier)))
@@ -189,7 +189,7 @@ func (l *Logs) deprived(all []spell) []string {
 		return []string{fmt.Sprintf("%s had no quorum (contact with the majority) %s.", names[0], l.lasted(longest))}
 	}
 	slices.Sort(names)
-	return []string{fmt.Sprintf("%s had no quorum (contact with the majority) for up to %s.", list(names), lasted(longest.to.Sub(longest.sign.At)))}
+	return []string{fmt.Sprintf("%s had no quorum (contact with the majority) for up to %s.", units.List(names), lasted(longest.to.Sub(longest.sign.At)))}
 }
 
 // perhaps returns the qualifier for ends whose cause is not proven.
@@ -205,7 +205,7 @@ func (l *Logs) unharmed() []string {
 	unclear := l.unclear()
 	for _, n := range l.nodes {
 		for _, s := range n.spells {
-			if !s.back && !s.stop && s.to.Sub(s.sign.At) < proxmox.WatchdogTimeout+10*time.Second { // its log ends before HA would have reset it
+			if !s.back && !s.stop && s.to.Sub(s.sign.At) < proxmox.ResetLatest { // its log ends before HA would have reset it
 				unclear = append(unclear, n.name)
 			}
 		}
@@ -217,7 +217,7 @@ func (l *Logs) unharmed() []string {
 	case len(unclear) == 0 && len(l.missing()) == 0:
 		return []string{"No node was reset."}
 	}
-	return []string{fmt.Sprintf("%s %s not reset.", list(names), units.Plural(len(names), "was", "were"))}
+	return []string{fmt.Sprintf("%s %s not reset.", units.List(names), units.Plural(len(names), "was", "were"))}
 }
 
 // clock formats a time of day, with the date if the logs cover more than a day.
@@ -241,9 +241,9 @@ func endNames(ends []end) []string {
 func (l *Logs) fill(text string, f *fault) string {
 	between := "all nodes"
 	if f.sides[0] != nil {
-		between = list(l.names(slices.Concat(f.sides[0], f.sides[1])))
+		between = units.List(l.names(slices.Concat(f.sides[0], f.sides[1])))
 		if len(f.sides[0])+len(f.sides[1]) > 2 {
-			between = list(l.names(f.sides[0])) + " on one side and " + list(l.names(f.sides[1])) + " on the other"
+			between = units.List(l.names(f.sides[0])) + " on one side and " + units.List(l.names(f.sides[1])) + " on the other"
 		}
 	}
 	link := ""
@@ -279,7 +279,7 @@ func (l *Logs) fill(text string, f *fault) string {
 	if to.Equal(from) {
 		span = "from then on, as far as these logs go"
 	}
-	text = strings.NewReplacer("{nodes}", list(nodeNames(f.nodes)), "{peers}", list(l.names(f.ids)), "{between}", between, "{link}", link, "{for}", span,
+	text = strings.NewReplacer("{nodes}", units.List(nodeNames(f.nodes)), "{peers}", units.List(l.names(f.ids)), "{between}", between, "{link}", link, "{for}", span,
 		"{at}", l.clock(f.from), "{clock}", l.clock(from), "{stall}", units.Time(stall), "{line}", line, "{blamed}", f.blamed, "{back}", back, "{did}", did, "{stopped}", stopped).Replace(text)
 	if len(f.signs) > 0 {
 		text = values(text, f.signs[0])

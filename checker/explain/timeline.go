@@ -40,8 +40,8 @@ var happenings = map[logs.Kind]happening{
 	logs.TokenLate:         {"token-late", "the nodes' regular sign of life, the token, was late", false},
 	logs.TokenLost:         {"token-lost", "the token was lost; the nodes looked for each other", false},
 	logs.NewMembership:     {"membership-formed", "the cluster formed again, with the same nodes", false},
-	logs.QuorumLost:        {"quorum-lost", "{nodes} lost quorum, the contact with the majority", true},
-	logs.PmxcfsNoQuorum:    {"quorum-lost", "{nodes} lost quorum, the contact with the majority", true},
+	logs.QuorumLost:        {"quorum-lost", "{nodes} lost quorum (no contact with a majority)", true},
+	logs.PmxcfsNoQuorum:    {"quorum-lost", "{nodes} lost quorum (no contact with a majority)", true},
 	logs.QuorumGained:      {"quorum-gained", "{nodes} gained quorum", false},
 	logs.PmxcfsQuorum:      {"quorum-gained", "{nodes} gained quorum", false},
 	logs.LinkDown:          {"links-down", "{one} lost contact with {other}", false},
@@ -284,7 +284,7 @@ func shorten(all []Event, faults []*fault) []Event {
 func (l *Logs) finish(e *Event) {
 	slices.SortFunc(e.nodes, func(a, b *node) int { return strings.Compare(a.name, b.name) })
 	names := nodeNames(e.nodes)
-	e.Node = list(names)
+	e.Node = units.List(names)
 	if len(e.nodes) == len(l.nodes) && len(e.nodes) > 1 {
 		e.Node = "all"
 		names = []string{"all nodes"}
@@ -298,9 +298,9 @@ func (l *Logs) finish(e *Event) {
 		if slices.ContainsFunc(e.nodes, func(n *node) bool { return slices.Contains(b, n.id) }) {
 			a, b = b, a
 		}
-		one, other = list(l.names(a)), list(l.names(b))
+		one, other = units.List(l.names(a)), units.List(l.names(b))
 		if !slices.ContainsFunc(e.nodes, func(n *node) bool { return slices.Contains(b, n.id) }) { // only one side logged it
-			one = list(names)
+			one = units.List(names)
 		}
 	}
 	if len(e.nodes) > 1 && slices.ContainsFunc(e.nodes, func(n *node) bool { return slices.Contains(e.peers, n.id) }) {
@@ -313,7 +313,7 @@ func (l *Logs) finish(e *Event) {
 			e.Text = "the nodes were one cluster again"
 		}
 	}
-	e.Text = strings.NewReplacer("{nodes}", list(names), "{peers}", list(e.Peers), "{one}", one, "{other}", other).Replace(e.Text)
+	e.Text = strings.NewReplacer("{nodes}", units.List(names), "{peers}", units.List(e.Peers), "{one}", one, "{other}", other).Replace(e.Text)
 	if slices.Contains([]string{"shutdown-requested", "watchdog-disarmed", "corosync-stopped"}, e.Event) || e.Count < 2 || e.Until.Sub(e.At) < clockNoise {
 		e.Count, e.Until = 0, time.Time{}
 	}
@@ -326,12 +326,4 @@ func nodeNames(nodes []*node) []string {
 	}
 	slices.Sort(out)
 	return out
-}
-
-// list joins names: "a, b and c".
-func list(names []string) string {
-	if len(names) < 2 {
-		return strings.Join(names, "")
-	}
-	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }

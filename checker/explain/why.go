@@ -92,7 +92,7 @@ func (l *Logs) reasons(f *fault) (out []string) {
 			}
 		}
 		if len(idle) > 0 {
-			out = append(out, fmt.Sprintf("HA was not active on %s, so its watchdog did not reset %s.", list(endNames(idle)), units.Plural(len(idle), "it", "them")))
+			out = append(out, fmt.Sprintf("HA was not active on %s, so its watchdog did not reset %s.", units.List(endNames(idle)), units.Plural(len(idle), "it", "them")))
 		}
 	case "authkey":
 		for _, s := range f.nodes[0].between(f.from.Add(-time.Hour), f.from, logs.CorosyncStart) {
@@ -121,7 +121,7 @@ func (l *Logs) shape(f *fault) (out []string) {
 	case a == nil && f.name == "network-cut":
 		out = append(out, "All nodes lost contact with all others at the same time, so the shared network failed, not a node.")
 	case len(a)+len(b) > 2 && slices.ContainsFunc(b, func(id uint32) bool { return l.byID(id) != nil }):
-		out = append(out, fmt.Sprintf("Contact broke off only between these two sides, never within %s.", list(l.names(b))))
+		out = append(out, fmt.Sprintf("Contact broke off only between these two sides, never within %s.", units.List(l.names(b))))
 	}
 	if f.confidence == Certain && a != nil {
 		out = append(out, "Both ends went on logging, so neither failed: the fault is between them.")
@@ -131,16 +131,16 @@ func (l *Logs) shape(f *fault) (out []string) {
 		carriers = unite(carriers, s.node.name)
 	}
 	if len(carriers) > 1 {
-		out = append(out, fmt.Sprintf("The network cards of %s lost their carrier at the same time, so the switch failed or was restarted.", list(carriers)))
+		out = append(out, fmt.Sprintf("The network cards of %s lost their carrier at the same time, so the switch failed or was restarted.", units.List(carriers)))
 	} else if len(carriers) == 1 {
 		out = append(out, fmt.Sprintf("The network card of %s lost its carrier: the cable, the card or the port of the switch.", carriers[0]))
 	}
 	if again := l.restarted(f); len(again) > 0 {
-		out = append(out, fmt.Sprintf("%s restarted meanwhile: its pmxcfs (/etc/pve) has had another process number since.", list(l.names(again))))
+		out = append(out, fmt.Sprintf("%s restarted meanwhile: its pmxcfs (/etc/pve) has had another process number since.", units.List(l.names(again))))
 	}
 	for _, side := range f.sides {
 		if lost := l.bystanders(f, side); len(lost) > 1 {
-			out = append(out, fmt.Sprintf("%s lost each other as members of the cluster without any fault between them: a bad path to a third node is enough.", list(l.names(lost))))
+			out = append(out, fmt.Sprintf("%s lost each other as members of the cluster without any fault between them: a bad path to a third node is enough.", units.List(l.names(lost))))
 		}
 	}
 	if f.link != incident.AllLinks {
@@ -200,7 +200,7 @@ func (l *Logs) healthy(f *fault) []string {
 	if len(others) < 2 || !l.has("corosync") {
 		return nil
 	}
-	return []string{list(nodeNames(others)) + " never lost contact with each other."}
+	return []string{units.List(nodeNames(others)) + " never lost contact with each other."}
 }
 
 // hints returns evidence for the cause of a sudden stop.
@@ -241,13 +241,13 @@ func (l *Logs) effects(f *fault) (out []string) {
 	fenced := endNames(f.by(ByWatchdog))
 	if len(fenced) > 0 {
 		out = append(out, fmt.Sprintf("%s %s %sreset because HA guests ran there: HA resets a node that could not renew its lock for a minute, so that its guests can start elsewhere. This was not a crash.",
-			list(fenced), units.Plural(len(fenced), "was", "were"), perhaps(f.by(ByWatchdog))))
+			units.List(fenced), units.Plural(len(fenced), "was", "were"), perhaps(f.by(ByWatchdog))))
 		if !slices.ContainsFunc(f.nodes, func(n *node) bool { return n.has(f.from.Add(-time.Hour), f.to, logs.WatchdogDisarmed) }) && f.name == "corosync-stopped" {
 			out = append(out, "HA was not disarmed before.")
 		}
 	}
 	if names := l.revived(f); len(names) > 0 {
-		out = append(out, fmt.Sprintf("%s %s then restarted without a shutdown, perhaps by somebody who wanted to revive %s.", list(names), units.Plural(len(names), "was", "were"), units.Plural(len(names), "it", "them")))
+		out = append(out, fmt.Sprintf("%s %s then restarted without a shutdown, perhaps by somebody who wanted to revive %s.", units.List(names), units.Plural(len(names), "was", "were"), units.Plural(len(names), "it", "them")))
 	}
 	out = append(out, l.quorum(f, fenced)...)
 	if f.token && !f.left && !f.lostQuorum() {
@@ -281,7 +281,7 @@ func (l *Logs) quorum(f *fault, fenced []string) (out []string) {
 		case !s.back:
 		case slices.ContainsFunc(f.ends, func(e end) bool { return e.node == s.node }):
 		case d < proxmox.WatchdogTimeout:
-			text += "; it was over before HA would have reset a node with HA guests (60 s)"
+			text += fmt.Sprintf("; it was over before HA would have reset a node with HA guests (%.0f s)", proxmox.WatchdogTimeout.Seconds())
 		default:
 			text += " and continued to run, so HA was not active there"
 		}
@@ -310,7 +310,7 @@ func (l *Logs) quorum(f *fault, fenced []string) (out []string) {
 		if device {
 			with += " with the extra vote of the quorum device"
 		}
-		out = append(out, fmt.Sprintf("%s kept quorum%s.", list(nodeNames(kept)), with))
+		out = append(out, fmt.Sprintf("%s kept quorum%s.", units.List(nodeNames(kept)), with))
 	}
 	return out
 }
@@ -338,7 +338,7 @@ func (l *Logs) takeover(f *fault) (out []string) {
 		out = append(out, "\"fence\" and \"fencing\" in the log of the HA manager only mean that it started the guests elsewhere: no node was reset.")
 	}
 	if guests := l.stranded(f); len(guests) > 0 {
-		out = append(out, fmt.Sprintf("HA could not start %s elsewhere%s. A guest can only move if its disks are on shared or replicated storage.", list(guests), why))
+		out = append(out, fmt.Sprintf("HA could not start %s elsewhere%s. A guest can only move if its disks are on shared or replicated storage.", units.List(guests), why))
 	}
 	return out
 }
@@ -372,10 +372,10 @@ func (l *Logs) has(program string) bool {
 // blind lists what these logs do not cover.
 func (l *Logs) blind(f *fault) (out []string) {
 	if unclear := l.unclear(); len(unclear) > 0 {
-		out = append(out, fmt.Sprintf("whether %s crashed, %s reset or shut down before Corosync started: the log has no lines of the kernel and HA", list(unclear), units.Plural(len(unclear), "was", "were")))
+		out = append(out, fmt.Sprintf("whether %s crashed, %s reset or shut down before Corosync started: the log has no lines of the kernel and HA", units.List(unclear), units.Plural(len(unclear), "was", "were")))
 	}
 	if missing := l.missing(); len(missing) > 0 {
-		out = append(out, fmt.Sprintf("what happened on %s: the log is missing", list(missing)))
+		out = append(out, fmt.Sprintf("what happened on %s: the log is missing", units.List(missing)))
 	}
 	if f != nil && len(l.nodes) == 1 && f.sides[0] != nil && f.name != "unknown" {
 		out = append(out, fmt.Sprintf("whether the network failed only for %s or also for others: their logs would show it", l.nodes[0].name))

@@ -37,7 +37,7 @@ func TestForecastWithFewAgents(t *testing.T) {
 		want            string // reason; empty: there is a forecast
 	}{
 		{"all agents", one, false, all, 1, 0, 0, ""},
-		{"one of five in one place", one, false, seenBy(1), 0.4, 0, 12, "the fate of 60 % of the packets is unknown; 12 of 20 paths were not measured"},
+		{"one of five in one place", one, false, seenBy(1), 0.4, 0, 12, "no measurements for 60 % of the packets; 12 of 20 paths were not measured"},
 		{"two of five in one place", one, false, func(p trace.Path) bool { return seenBy(1)(p) || seenBy(2)(p) }, 0.7, 0, 6, ""},
 		{"one of five, two sites", sites, true, seenBy(1), 0.8, 10, 2, ""},
 		{"one direction of one path", sites, true, func(p trace.Path) bool { return p == trace.Path{From: 1, To: 4} }, 1.0 / 9, 11, 8, "19 of 20 paths were not measured"},

@@ -131,7 +131,7 @@ func (f Fitted) lacks() (reason string, wait time.Duration) {
 	case f.Known == 0:
 		return "not enough data: no path was measured", 0
 	case f.Known < enoughKnown:
-		reason = fmt.Sprintf("not enough data: the fate of %.0f %% of the packets is unknown", 100*(1-f.Known))
+		reason = fmt.Sprintf("not enough data: no measurements for %s of the packets", units.Percent(1-f.Known))
 		if n := len(f.Blind); n > 0 {
 			reason += fmt.Sprintf("; %d of %d paths were not measured", n+len(f.Guessed), n+len(f.Guessed)+f.Probed)
 		}

@@ -189,7 +189,7 @@ func TestNotEnoughData(t *testing.T) {
 		wait time.Duration
 	}{
 		{Fitted{Window: time.Hour}, "no path was measured", 0},
-		{Fitted{Window: time.Hour, Known: 0.3}, "70 % of the packets is unknown", 0},
+		{Fitted{Window: time.Hour, Known: 0.3}, "no measurements for 70 % of the packets", 0},
 		{Fitted{Window: 40 * time.Second, Known: 1}, "40 s of probes; a first figure after 10 min", 560 * time.Second},
 		{Fitted{Window: 90 * time.Second, Known: 1, Lost: 1000}, "1.5 min of probes", 510 * time.Second},
 		{Fitted{Window: 3 * time.Minute, Known: 1, Lost: 1000}, "", 0},

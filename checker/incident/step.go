@@ -11,21 +11,21 @@ import (
 
 // Times of incidents. With 34 recorded faults, half and double of each value gave the same incidents, except for activeFor.
 const (
-	badFor    = 3 * time.Second        // paths that were bad within it are explained together
-	activeFor = 10 * time.Second       // for so long after its last evidence an incident takes every bad path between its sides
+	badFor    = 3 * time.Second        // paths that were bad within this time are explained together
+	activeFor = 10 * time.Second       // how long after its last evidence an incident absorbs bad paths between its sides
 	settleFor = 750 * time.Millisecond // from the first sign to the opening: by then every node has a bulletin of the others
 	cardFor   = 4 * time.Second        // loss between a node and another site: by then a faulty card shows on the paths inside of its own site, too
 	standFor  = 300 * time.Millisecond // a path without answers must have been a warning for this long
 	adoptFor  = 5 * time.Second        // age at which a node without evidence of its own adopts a peer's incident
 	breakFor  = 500 * time.Millisecond // longest break in a continuous warning
-	deadFor   = time.Minute            // a path is dead, not lossy, after so long without three answers in a row
-	alikeFor  = 10 * time.Second       // loss and delay that begin on several links within it are one fault
-	partsFor  = time.Minute            // bad paths that begin within it are one fault if one place explains them: a node may see a part later
+	deadFor   = time.Minute            // a path is dead, not lossy, after this time without three answers in a row
+	alikeFor  = 10 * time.Second       // loss and delay that begin on several links within this time are one fault
+	partsFor  = time.Minute            // bad paths that begin within this time are one fault if one place explains them: a node may see a part later
 	costWaits = 5 * time.Second        // how long a cost waits for the incident that it belongs to
-	ownWithin = 20 * time.Second       // a fault of a node itself explains a silence that began within it
+	ownWithin = 20 * time.Second       // a fault of a node itself explains a silence that began within this time
 	leastCalm = time.Minute
 	mostCalm  = time.Hour
-	lossesIn  = 10 * time.Minute // the second lost token within it is critical
+	lossesIn  = 10 * time.Minute // the second lost token within this time is critical
 	oftenLost = time.Minute      // a token loss that is expected this soon is critical
 	timeError = 2 * time.Second  // greatest error of a time that a bulletin contained
 	stalled   = 5 * time.Second  // a longer time between two Steps is a stall of the agent, in which nothing was measured

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
 // TestCases covers what the rules report, or do not, beyond the examples of TestEveryRule.
@@ -19,7 +20,7 @@ func TestCases(t *testing.T) {
 	cut := knet(8885, 1397)
 	cut.Status.Links[1].Connected = false
 	six := knet(1365, 1365)
-	six.Interfaces = []Interface{{Link: 0, Name: "eno1", Address: netip.MustParseAddr("2001:db8::1"), MTU: 1500}}
+	six.Interfaces = []nic.Interface{{Link: 0, Name: "eno1", Address: netip.MustParseAddr("2001:db8::1"), MTU: 1500}}
 	near := func(host string) conf { return conf{nodes: 4, links: 1, quorum: qdevice(host, "ffsplit", 1)} }
 	for _, tt := range []struct {
 		name string
@@ -35,24 +36,24 @@ func TestCases(t *testing.T) {
 		{"a link that is down", example{three, cut}, "mtu-differs", ""},
 		{"IPv6 has larger headers", example{three, six}, "mtu-path", ""},
 		{"a tunnel on the path", example{three, onMTU(1500, knet(1317, 1317))}, "mtu-path", "on link 0 knet's MTU to n2, n3 is 1317 bytes, but eno1 has an MTU of 1500"},
-		{"addresses with routes of their own", example{three, Input{Interfaces: []Interface{on(0, "lo", "10.0.0.1/32"), on(1, "vmbr1", "10.0.0.2/24")}}}, "networks-overlap", ""},
-		{"another rule covers a common interface", example{three, Input{Interfaces: []Interface{on(0, "vmbr0", "10.0.0.1/24"), on(1, "vmbr0", "10.0.0.2/24")}}}, "networks-overlap", ""},
-		{"in either order", example{three, Input{Interfaces: []Interface{on(1, "vmbr1", "10.0.0.2/24"), on(0, "vmbr0", "10.0.0.1/24")}}}, "networks-overlap",
+		{"addresses with routes of their own", example{three, Input{Interfaces: []nic.Interface{on(0, "lo", "10.0.0.1/32"), on(1, "vmbr1", "10.0.0.2/24")}}}, "networks-overlap", ""},
+		{"another rule covers a common interface", example{three, Input{Interfaces: []nic.Interface{on(0, "vmbr0", "10.0.0.1/24"), on(1, "vmbr0", "10.0.0.2/24")}}}, "networks-overlap", ""},
+		{"in either order", example{three, Input{Interfaces: []nic.Interface{on(1, "vmbr1", "10.0.0.2/24"), on(0, "vmbr0", "10.0.0.1/24")}}}, "networks-overlap",
 			"10.0.0.0/24 of link 0 on vmbr0 and 10.0.0.0/24 of link 1 on vmbr1 overlap"},
-		{"three in any order", example{three, Input{Interfaces: []Interface{on(1, "b", "10.0.0.2/24"), on(2, "c", "10.0.0.3/24"), on(0, "a", "10.0.0.1/24")}}}, "networks-overlap",
+		{"three in any order", example{three, Input{Interfaces: []nic.Interface{on(1, "b", "10.0.0.2/24"), on(2, "c", "10.0.0.3/24"), on(0, "a", "10.0.0.1/24")}}}, "networks-overlap",
 			"10.0.0.0/24 of link 0 on a and 10.0.0.0/24 of link 1 on b overlap\n10.0.0.0/24 of link 0 on a and 10.0.0.0/24 of link 2 on c overlap\n" +
 				"10.0.0.0/24 of link 1 on b and 10.0.0.0/24 of link 2 on c overlap"},
 		{"small networks that are known", example{conf{nodes: 3, links: 2, network: "10.0.0.1%d%d"},
-			Input{Interfaces: []Interface{on(0, "vmbr0", "10.0.0.101/29"), on(1, "vmbr1", "10.0.0.111/29")}}}, "links-one-network", ""},
+			Input{Interfaces: []nic.Interface{on(0, "vmbr0", "10.0.0.101/29"), on(1, "vmbr1", "10.0.0.111/29")}}}, "links-one-network", ""},
 		{"many behind a router", example{conf{nodes: 7}, routed("10.0.0.1/24", "10.9.0.2", "10.9.0.3", "10.9.0.4", "10.9.0.5", "10.9.0.6", "10.9.0.7")}, "link-routed",
 			"link 0 reaches n2, n3, n4 and 3 more through a router: vmbr0 has 10.0.0.0/24"},
 		{"an address with a route of its own", example{three, routed("10.0.0.1/32", "10.0.0.2")}, "link-routed", ""},
 		{"sites by nodeid", example{conf{nodes: 5}, Input{Sites: map[string]string{"1": "a", "2": "a", "3": "a", "n4": "b", "n5": "b"}}}, "site-decides",
 			"without site a the other 2 nodes have 2 of 5 votes and need 3"},
 		{"this node's id is unknown", example{three, func() Input { in := routed("10.0.0.1/24", "10.9.0.2"); in.Local = 0; return in }()}, "link-routed", ""},
-		{"VLANs of one bridge without ports", example{three, Input{Interfaces: []Interface{
+		{"VLANs of one bridge without ports", example{three, Input{Interfaces: []nic.Interface{
 			{Link: 0, Name: "vmbr0.10", Below: []string{"vmbr0"}}, {Link: 1, Name: "vmbr0.20", Below: []string{"vmbr0"}}}}}, "links-one-port", "links 0 and 1 both use vmbr0 on this node"},
-		{"a VLAN above the other link's bridge", example{three, Input{Interfaces: []Interface{
+		{"a VLAN above the other link's bridge", example{three, Input{Interfaces: []nic.Interface{
 			{Link: 0, Name: "vmbr0"}, {Link: 1, Name: "vmbr0.20", Below: []string{"vmbr0"}}}}}, "links-one-port", "links 0 and 1 both use vmbr0 on this node"},
 		{"in a stretched network the site of the device is unknown", example{near("10.0.0.9"), Input{Sites: sites(2, 4)}}, "qdevice-near", ""},
 		{"another rule covers a device on a node", example{near("10.0.0.2"), Input{Sites: sites(2, 4)}}, "qdevice-near", ""},
@@ -95,7 +96,7 @@ func TestArmed(t *testing.T) {
 func TestInputKept(t *testing.T) {
 	in := routed("10.0.0.1/24", "10.9.0.2")
 	in.Config = conf{nodes: 3}.parse(t)
-	in.Interfaces = append([]Interface{{Link: 1, Name: "x"}}, in.Interfaces...)
+	in.Interfaces = append([]nic.Interface{{Link: 1, Name: "x"}}, in.Interfaces...)
 	in.Status.Links = []corosync.LinkStatus{{Node: 3, Connected: true, MTU: 1397}, {Node: 2, Connected: true, MTU: 8885}}
 	Check(in)
 	if in.Interfaces[0].Name != "x" || in.Interfaces[1].Name != "vmbr0" || in.Status.Links[0].Node != 3 {

@@ -23,14 +23,14 @@ type Input struct {
 	Sites      map[string]string // site by node name or nodeid, from the configuration or detected
 	Addresses  []corosync.Address
 	Status     corosync.Status
-	Local      uint32       // nodeid of this node; 0: not on a node
-	Interfaces []Interface  // of this node, one for each ring address
-	Unsynced   bool         // according to the kernel, this host's clock is not synchronized
-	Key        KeyFile      // of this node
-	Proxmox    bool         // a cluster of Proxmox VE, whose fence budget applies
-	Armed      bool         // Proxmox VE's HA is armed: nodes that lose quorum reset themselves
-	Routes     []Route      // from this node's ring addresses to those of the others
-	Migration  netip.Prefix // destination of guest migrations: a network, or a single address of this node; invalid: unknown
+	Local      uint32          // nodeid of this node; 0: not on a node
+	Interfaces []nic.Interface // of this node, one for each ring address
+	Unsynced   bool            // according to the kernel, this host's clock is not synchronized
+	Key        KeyFile         // of this node
+	Proxmox    bool            // a cluster of Proxmox VE, whose fence budget applies
+	Armed      bool            // Proxmox VE's HA is armed: nodes that lose quorum reset themselves
+	Routes     []Route         // from this node's ring addresses to those of the others
+	Migration  netip.Prefix    // destination of guest migrations: a network, or a single address of this node; invalid: unknown
 }
 
 // Route is the route to another node.
@@ -46,13 +46,6 @@ type KeyFile struct {
 	Mode  uint32 // permission bits
 	Owner uint32 // user id
 }
-
-// Interface, Bond and Port describe what carries the ring addresses of this node.
-type (
-	Interface = nic.Interface
-	Bond      = nic.Bond
-	Port      = nic.Port
-)
 
 // Finding is one weak point.
 type Finding struct {

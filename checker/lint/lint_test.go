@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 
@@ -72,7 +73,7 @@ func runtimeWith(timeout time.Duration) corosync.Status {
 	}}
 }
 
-func port(name string) Port { return Port{Name: name, MTU: 1500, Speed: 1000, Driver: "igb"} }
+func port(name string) nic.Port { return nic.Port{Name: name, MTU: 1500, Speed: 1000, Driver: "igb"} }
 
 // example is the input of a test of a rule.
 type example struct {
@@ -89,11 +90,11 @@ func examples() map[string]struct {
 		bad, good example
 		title     string
 	}
-	bonded := func(b Bond) Input {
-		return Input{Interfaces: []Interface{{Link: 0, Name: b.Name, Bonds: []Bond{b}, Ports: []Port{port("eno1"), port("eno2")}}}}
+	bonded := func(b nic.Bond) Input {
+		return Input{Interfaces: []nic.Interface{{Link: 0, Name: b.Name, Bonds: []nic.Bond{b}, Ports: []nic.Port{port("eno1"), port("eno2")}}}}
 	}
-	iface := func(link int, name string, ports ...Port) Interface {
-		return Interface{Link: link, Name: name, MTU: 1500, Ports: ports}
+	iface := func(link int, name string, ports ...nic.Port) nic.Interface {
+		return nic.Interface{Link: link, Name: name, MTU: 1500, Ports: ports}
 	}
 	three := conf{nodes: 3, links: 2}
 	return map[string]pair{
@@ -113,32 +114,32 @@ func examples() map[string]struct {
 		"two-nodes":         {bad: example{conf{nodes: 2}, Input{}}, good: example{conf{nodes: 2, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "no third vote"},
 		"start-apart":       {bad: example{conf{nodes: 2, quorum: "two_node: 1;wait_for_all: 0"}, Input{}}, good: example{conf{nodes: 2, quorum: "two_node: 1"}, Input{}}, title: "n1, n2 each become quorate when they start alone: two_node without"},
 		"route-elsewhere": {
-			bad:  example{three, Input{Interfaces: []Interface{on(0, "vmbr0", "10.0.0.1/24")}, Routes: []Route{{0, 2, route.Route{Interface: "tailscale0", Tunnel: "tuntap"}}, {0, 3, route.Route{Interface: "vmbr0"}}}}},
-			good: example{three, Input{Interfaces: []Interface{on(0, "dummy0", "10.0.0.1/32")}, Routes: []Route{{0, 2, route.Route{Interface: "eno1"}}}}}, title: "packets to n2 on link 0 leave through tailscale0 (tunnel: tuntap), not through vmbr0",
+			bad:  example{three, Input{Interfaces: []nic.Interface{on(0, "vmbr0", "10.0.0.1/24")}, Routes: []Route{{0, 2, route.Route{Interface: "tailscale0", Tunnel: "tuntap"}}, {0, 3, route.Route{Interface: "vmbr0"}}}}},
+			good: example{three, Input{Interfaces: []nic.Interface{on(0, "dummy0", "10.0.0.1/32")}, Routes: []Route{{0, 2, route.Route{Interface: "eno1"}}}}}, title: "packets to n2 on link 0 leave through tailscale0 (tunnel: tuntap), not through vmbr0",
 		},
 		"qdevice-odd":           {bad: example{conf{nodes: 3, quorum: qdevice("10.9.9.9", "lms", 0)}, Input{}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "2 votes and 3 nodes: without the device 0 nodes"},
 		"qdevice-inside":        {bad: example{conf{nodes: 4, quorum: qdevice("10.0.0.2", "ffsplit", 1)}, Input{}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "is node n2"},
 		"votes-uneven":          {bad: example{conf{nodes: 3, votes: map[int]int{1: 2}}, Input{}}, good: example{three, Input{}}, title: "between 1 and 2"},
-		"links-one-port":        {bad: example{three, Input{Interfaces: []Interface{iface(0, "vmbr0.10", port("eno1")), iface(1, "vmbr0.20", port("eno1"))}}}, good: example{three, Input{Interfaces: []Interface{iface(0, "vmbr0", port("eno1")), iface(1, "vmbr1", port("eno2"))}}}, title: "use eno1"},
-		"bond-mode":             {bad: example{three, bonded(Bond{Name: "bond0", Mode: "balance-rr"})}, good: example{three, bonded(Bond{Name: "bond0", Mode: "802.3ad"})}, title: "balance-rr"},
-		"bond-lacp-slow":        {bad: example{three, bonded(Bond{Name: "bond0", Mode: "802.3ad", SlowLACP: true})}, good: example{three, bonded(Bond{Name: "bond0", Mode: "802.3ad"})}, title: "slow LACP"},
-		"bond-active-backup":    {bad: example{three, bonded(Bond{Name: "bond0", Mode: "active-backup"})}, good: example{three, bonded(Bond{Name: "bond0", Mode: "802.3ad"})}, title: "bond0"},
-		"shared-with-guests":    {bad: example{conf{nodes: 3}, Input{Interfaces: []Interface{{Link: 0, Name: "vmbr0", Guests: true}}}}, good: example{conf{nodes: 3}, Input{Interfaces: []Interface{{Link: 0, Name: "vmbr0"}}}}, title: "bridge vmbr0 with guests"},
+		"links-one-port":        {bad: example{three, Input{Interfaces: []nic.Interface{iface(0, "vmbr0.10", port("eno1")), iface(1, "vmbr0.20", port("eno1"))}}}, good: example{three, Input{Interfaces: []nic.Interface{iface(0, "vmbr0", port("eno1")), iface(1, "vmbr1", port("eno2"))}}}, title: "use eno1"},
+		"bond-mode":             {bad: example{three, bonded(nic.Bond{Name: "bond0", Mode: "balance-rr"})}, good: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad"})}, title: "balance-rr"},
+		"bond-lacp-slow":        {bad: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad", SlowLACP: true})}, good: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad"})}, title: "slow LACP"},
+		"bond-active-backup":    {bad: example{three, bonded(nic.Bond{Name: "bond0", Mode: "active-backup"})}, good: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad"})}, title: "bond0"},
+		"shared-with-guests":    {bad: example{conf{nodes: 3}, Input{Interfaces: []nic.Interface{{Link: 0, Name: "vmbr0", Guests: true}}}}, good: example{conf{nodes: 3}, Input{Interfaces: []nic.Interface{{Link: 0, Name: "vmbr0"}}}}, title: "bridge vmbr0 with guests"},
 		"shared-with-migration": {bad: example{three, migrating("10.0.0.0/24")}, good: example{three, migrating("10.9.0.0/24")}, title: "link 0, 10.0.0.0/24"},
 		"networks-overlap": {
-			bad:  example{three, Input{Interfaces: []Interface{on(0, "vmbr0", "10.0.0.1/24"), on(1, "vmbr1", "10.0.0.129/16")}}},
-			good: example{three, Input{Interfaces: []Interface{on(0, "vmbr0", "10.0.0.1/24"), on(1, "vmbr1", "10.0.1.1/24")}}}, title: "10.0.0.0/24 of link 0 on vmbr0 and 10.0.0.0/16 of link 1 on vmbr1",
+			bad:  example{three, Input{Interfaces: []nic.Interface{on(0, "vmbr0", "10.0.0.1/24"), on(1, "vmbr1", "10.0.0.129/16")}}},
+			good: example{three, Input{Interfaces: []nic.Interface{on(0, "vmbr0", "10.0.0.1/24"), on(1, "vmbr1", "10.0.1.1/24")}}}, title: "10.0.0.0/24 of link 0 on vmbr0 and 10.0.0.0/16 of link 1 on vmbr1",
 		},
 		"link-routed": {
 			bad:  example{three, routed("10.0.0.1/24", "10.9.0.2", "10.0.0.3")},
 			good: example{three, routed("10.0.0.1/24", "10.0.0.2", "10.0.0.3")}, title: "reaches n2 through a router: vmbr0 has 10.0.0.0/24",
 		},
 		"address-leased": {
-			bad:  example{three, Input{Interfaces: []Interface{{Link: 1, Name: "eno1", Address: netip.MustParseAddr("10.0.1.1"), Leased: true}}}},
-			good: example{three, Input{Interfaces: []Interface{iface(1, "eno1")}}}, title: "address 10.0.1.1 of link 1 on eno1",
+			bad:  example{three, Input{Interfaces: []nic.Interface{{Link: 1, Name: "eno1", Address: netip.MustParseAddr("10.0.1.1"), Leased: true}}}},
+			good: example{three, Input{Interfaces: []nic.Interface{iface(1, "eno1")}}}, title: "address 10.0.1.1 of link 1 on eno1",
 		},
-		"bond-alone":     {bad: example{three, bonded(Bond{Name: "bond0", Mode: "802.3ad", Alone: true, Ports: 2})}, good: example{three, bonded(Bond{Name: "bond0", Mode: "802.3ad", Ports: 2})}, title: "it uses one of its 2 ports"},
-		"bond-port-down": {bad: example{three, bonded(Bond{Name: "bond0", Mode: "802.3ad", Ports: 2, Down: []string{"eno2"}})}, good: example{three, bonded(Bond{Name: "bond0", Mode: "802.3ad", Ports: 2})}, title: "lost eno2: 1 of 2 ports"},
+		"bond-alone":     {bad: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad", Alone: true, Ports: 2})}, good: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad", Ports: 2})}, title: "it uses one of its 2 ports"},
+		"bond-port-down": {bad: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad", Ports: 2, Down: []string{"eno2"}})}, good: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad", Ports: 2})}, title: "lost eno2: 1 of 2 ports"},
 		"mtu-differs":    {bad: example{three, knet(8885, 1397)}, good: example{three, knet(8885, 8885)}, title: "knet's MTU to n3 is only 1397 bytes, to others 8885"},
 		"mtu-path":       {bad: example{three, onMTU(9000, knet(1397, 1397))}, good: example{three, onMTU(1500, knet(1397, 1397))}, title: "knet's MTU to n2, n3 is 1397 bytes, but eno1 has an MTU of 9000"},
 		"qdevice-near": {
@@ -153,10 +154,10 @@ func examples() map[string]struct {
 			bad:  example{conf{nodes: 4, quorum: strings.Replace(qdevice("10.9.9.9", "ffsplit", 1), "model", "master_wins: 1;model", 1)}, Input{}},
 			good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "master_wins is 1",
 		},
-		"mtu-port":    {bad: example{three, Input{Interfaces: []Interface{{Link: 0, Name: "vmbr0", MTU: 9000, Ports: []Port{port("eno1")}}}}}, good: example{three, Input{Interfaces: []Interface{iface(0, "vmbr0", port("eno1"))}}}, title: "MTU of 9000"},
-		"port-slow":   {bad: example{three, Input{Interfaces: []Interface{iface(0, "eno1", Port{Name: "eno1", Speed: 100})}}}, good: example{three, Input{Interfaces: []Interface{iface(0, "eno1", port("eno1"))}}}, title: "100 Mbit/s"},
-		"nic-driver":  {bad: example{three, Input{Interfaces: []Interface{iface(0, "eno1", Port{Name: "eno1", Driver: "e1000e"})}}}, good: example{three, Input{Interfaces: []Interface{iface(0, "eno1", port("eno1"))}}}, title: "e1000e"},
-		"link-tunnel": {bad: example{three, Input{Interfaces: []Interface{{Link: 0, Name: "wg0", Tunnel: "wireguard"}}}}, good: example{three, Input{Interfaces: []Interface{iface(0, "eno1", port("eno1"))}}}, title: "wg0, wireguard"},
+		"mtu-port":    {bad: example{three, Input{Interfaces: []nic.Interface{{Link: 0, Name: "vmbr0", MTU: 9000, Ports: []nic.Port{port("eno1")}}}}}, good: example{three, Input{Interfaces: []nic.Interface{iface(0, "vmbr0", port("eno1"))}}}, title: "MTU of 9000"},
+		"port-slow":   {bad: example{three, Input{Interfaces: []nic.Interface{iface(0, "eno1", nic.Port{Name: "eno1", Speed: 100})}}}, good: example{three, Input{Interfaces: []nic.Interface{iface(0, "eno1", port("eno1"))}}}, title: "100 Mbit/s"},
+		"nic-driver":  {bad: example{three, Input{Interfaces: []nic.Interface{iface(0, "eno1", nic.Port{Name: "eno1", Driver: "e1000e"})}}}, good: example{three, Input{Interfaces: []nic.Interface{iface(0, "eno1", port("eno1"))}}}, title: "e1000e"},
+		"link-tunnel": {bad: example{three, Input{Interfaces: []nic.Interface{{Link: 0, Name: "wg0", Tunnel: "wireguard"}}}}, good: example{three, Input{Interfaces: []nic.Interface{iface(0, "eno1", port("eno1"))}}}, title: "wg0, wireguard"},
 		"key-exposed": {
 			bad: example{three, Input{Key: KeyFile{Name: "/k", Mode: 0o444}}}, good: example{three, Input{Key: KeyFile{Name: "/k", Mode: 0o400}}}, title: "mode is 0444",
 		},
@@ -165,14 +166,14 @@ func examples() map[string]struct {
 }
 
 // on returns an interface with an address and its network.
-func on(link int, name, address string) Interface {
+func on(link int, name, address string) nic.Interface {
 	p := netip.MustParsePrefix(address)
-	return Interface{Link: link, Name: name, Address: p.Addr(), Network: p.Masked(), MTU: 1500}
+	return nic.Interface{Link: link, Name: name, Address: p.Addr(), Network: p.Masked(), MTU: 1500}
 }
 
 // routed returns the input of node 1 with the given address, and the addresses of the other nodes on link 0.
 func routed(own string, others ...string) Input {
-	in := Input{Local: 1, Interfaces: []Interface{on(0, "vmbr0", own)}}
+	in := Input{Local: 1, Interfaces: []nic.Interface{on(0, "vmbr0", own)}}
 	for i, a := range others {
 		in.Addresses = append(in.Addresses, corosync.Address{Node: uint32(i + 2), Addr: netip.MustParseAddr(a)})
 	}
@@ -190,7 +191,7 @@ func knet(mtu ...int) Input {
 
 // onMTU adds an interface for link 0 with an MTU.
 func onMTU(mtu int, in Input) Input {
-	in.Interfaces = []Interface{{Link: 0, Name: "eno1", Address: netip.MustParseAddr("10.0.0.1"), MTU: mtu}}
+	in.Interfaces = []nic.Interface{{Link: 0, Name: "eno1", Address: netip.MustParseAddr("10.0.0.1"), MTU: mtu}}
 	return in
 }
 

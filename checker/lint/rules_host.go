@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
 var hostRules = []Rule{
@@ -96,7 +98,7 @@ var hostRules = []Rule{
 		Why:   "Guests share this link's bridge. A backup, a migration or a busy guest delays the token. This is the most common reason why clusters lose quorum.",
 		Fix:   "give Corosync its own port (1 Gbit/s is enough), and use this network for the second link",
 		check: func(c *check) {
-			free := slices.ContainsFunc(c.Interfaces, func(i Interface) bool { return !i.Guests })
+			free := slices.ContainsFunc(c.Interfaces, func(i nic.Interface) bool { return !i.Guests })
 			for _, i := range c.Interfaces {
 				if i.Guests {
 					c.add(!free, linkName(i.Link), nil, "link %d shares bridge %s with guests", i.Link, i.Name)
@@ -197,16 +199,16 @@ var hostRules = []Rule{
 }
 
 // bonds returns the bonds below the ring addresses, each with the first link that runs over it.
-func (c *check) bonds() iter.Seq2[int, Bond] {
-	return below(c, func(i Interface) []Bond { return i.Bonds }, func(b Bond) string { return b.Name })
+func (c *check) bonds() iter.Seq2[int, nic.Bond] {
+	return below(c, func(i nic.Interface) []nic.Bond { return i.Bonds }, func(b nic.Bond) string { return b.Name })
 }
 
 // ports returns the ports below the ring addresses, each with the first link that runs over it.
-func (c *check) ports() iter.Seq2[int, Port] {
-	return below(c, func(i Interface) []Port { return i.Ports }, func(p Port) string { return p.Name })
+func (c *check) ports() iter.Seq2[int, nic.Port] {
+	return below(c, func(i nic.Interface) []nic.Port { return i.Ports }, func(p nic.Port) string { return p.Name })
 }
 
-func below[T any](c *check, parts func(Interface) []T, name func(T) string) iter.Seq2[int, T] {
+func below[T any](c *check, parts func(nic.Interface) []T, name func(T) string) iter.Seq2[int, T] {
 	return func(yield func(int, T) bool) {
 		seen := map[string]bool{}
 		for _, i := range c.Interfaces {
@@ -221,13 +223,13 @@ func below[T any](c *check, parts func(Interface) []T, name func(T) string) iter
 }
 
 // shared returns the ports that two interfaces have in common, or their uppermost common interface if no port is known.
-func shared(x, y Interface) []string {
+func shared(x, y nic.Interface) []string {
 	if x.Name == y.Name {
 		return []string{x.Name}
 	}
 	var out []string
 	for _, p := range x.Ports {
-		if slices.ContainsFunc(y.Ports, func(q Port) bool { return q.Name == p.Name }) {
+		if slices.ContainsFunc(y.Ports, func(q nic.Port) bool { return q.Name == p.Name }) {
 			out = append(out, p.Name)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
 var linkRules = []Rule{
@@ -24,9 +26,10 @@ var linkRules = []Rule{
 			if c.Armed {
 				armed = "; HA is armed: nodes without quorum will reset"
 			}
-			share := func(of float64) time.Duration { return time.Duration(of * float64(token)).Round(10 * time.Millisecond) }
-			// Measured with knet's default timers: an outage of 0.15 T never lost the token, an outage of 0.4 T always did.
-			c.add(c.Armed, linkName(link), nil, "link %d is the only link: an outage of %s may lose the token, one of %s will%s", link, share(0.15), share(0.4), armed)
+			const unit = 10 * time.Millisecond
+			t := totem.Timeouts{Token: token}
+			c.add(c.Armed, linkName(link), nil, "link %d is the only link: an outage of %s may lose the token, one of %s will%s",
+				link, t.SafeOutage().Round(unit), t.FatalOutage().Round(unit), armed)
 		},
 	},
 	{
@@ -36,7 +39,7 @@ var linkRules = []Rule{
 		Fix:   "give each link its own network on its own hardware",
 		check: func(c *check) {
 			known := func(link int) bool { // networks-overlap uses the real networks
-				return slices.ContainsFunc(c.Interfaces, func(i Interface) bool { return i.Link == link && i.Network.IsValid() })
+				return slices.ContainsFunc(c.Interfaces, func(i nic.Interface) bool { return i.Link == link && i.Network.IsValid() })
 			}
 			for i, y := range c.Config.Links {
 				for _, x := range c.Config.Links[:i] {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
 var networkRules = []Rule{
@@ -121,7 +123,7 @@ var networkRules = []Rule{
 		Fix:   "set the MTU of the interface to that of the path, or set knet_mtu (Corosync 3.1.7 and later)",
 		check: func(c *check) {
 			for _, r := range c.reached() {
-				if i := slices.IndexFunc(c.Interfaces, func(i Interface) bool { return i.Link == r.link }); i >= 0 && r.most < c.Interfaces[i].MTU-c.overhead(c.Interfaces[i]) {
+				if i := slices.IndexFunc(c.Interfaces, func(i nic.Interface) bool { return i.Link == r.link }); i >= 0 && r.most < c.Interfaces[i].MTU-c.overhead(c.Interfaces[i]) {
 					c.add(false, r.subject(), nil, "on link %d knet's MTU to %s is %d bytes, but %s has an MTU of %d", r.link, c.nodeList(r.nodes), r.most, c.Interfaces[i].Name, c.Interfaces[i].MTU)
 				}
 			}
@@ -131,7 +133,7 @@ var networkRules = []Rule{
 
 // hasNetwork reports whether an interface has a network that is known. A single address (/32, /128) has none: it belongs to a routed fabric, whose packets may leave
 // through any port.
-func hasNetwork(i Interface) bool { return i.Network.IsValid() && !i.Network.IsSingleIP() }
+func hasNetwork(i nic.Interface) bool { return i.Network.IsValid() && !i.Network.IsSingleIP() }
 
 // reached holds the MTUs that knet found to the nodes of one site on a link.
 type reached struct {
@@ -174,7 +176,7 @@ func (c *check) reached() (out []reached) {
 
 // overhead returns the most that headers, encryption and rounding take from a packet. With libknet 1.25 it was 103 bytes of 1500 and 115 of 9000
 // over IPv4 with aes256 and sha256. IPv6 takes 32 more, a longer hash up to 32.
-func (c *check) overhead(i Interface) int {
+func (c *check) overhead(i nic.Interface) int {
 	n := 120
 	if i.Address.Is6() {
 		n += 32

@@ -194,7 +194,7 @@ func (h *heldRings) refute() {
 		h.rings[i].doubted = h.rings[i].Now() + t.Token
 	}
 	for _, i := range lost {
-		h.mend(i)
+		h.restore(i)
 	}
 }
 
@@ -217,9 +217,9 @@ func (h *heldRings) replace(rings, wrong []int, since, most time.Duration) {
 	}
 }
 
-// mend replaces a ring that lost its token with a whole one, like the real ring, whose links have the reported state. It counts as soon as it could
+// restore replaces a ring that lost its token with a whole one, like the real ring, whose links have the reported state. It counts as soon as it could
 // have lost its first token.
-func (h *heldRings) mend(i int) {
+func (h *heldRings) restore(i int) {
 	old, r := h.rings[i], h.newRing(h.at)
 	if r == nil {
 		return

@@ -79,7 +79,7 @@ func (r *ring) counts() bool { return r.Now() >= max(r.settled, r.doubted) }
 // broken reports whether the ring has been broken for longer than the real one could have been without a report.
 func (r *ring) broken() bool {
 	t := &r.cluster.Timeouts
-	return r.Now()-r.wholeAt > 2*(t.Token+t.Consensus)+settleFor
+	return r.Now()-r.wholeAt > 2*t.Membership()+settleFor
 }
 
 // longest returns the longest gap of any node.

@@ -31,7 +31,7 @@ func (s *sender) path(p *checker.Path, peer, link string) {
 			s.gauge(pathGapRatio, p.GapShare, peer, link)
 		}
 	}
-	if p.GapDirection == checker.WhichForward || p.GapDirection == checker.WhichBackward {
+	if p.GapDirection == checker.DirectionForward || p.GapDirection == checker.DirectionBackward {
 		s.seconds(pathDirectionGap, p.GapForward, peer, link, "forward")
 		s.seconds(pathDirectionGap, p.GapBackward, peer, link, "backward")
 	}

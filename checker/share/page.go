@@ -76,7 +76,7 @@ func (s sheet) Peers() (out []peer) {
 	return out
 }
 
-// way returns what a host knows about the way to a peer, or nil.
+// way returns what a host knows about the route to a peer, or nil.
 func (d *Document) way(from, to uint32, link int) *Peer {
 	for _, h := range d.Hosts {
 		for i := range h.Peers {

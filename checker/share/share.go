@@ -52,7 +52,7 @@ type Series struct {
 	Points []history.Point  `json:"points"`
 }
 
-// Host is what a host knows about itself and about the way to its peers.
+// Host is what a host knows about itself and about the route to its peers.
 type Host struct {
 	Node       checker.NodeRef    `json:"node"`
 	Interfaces []nic.Interface    `json:"interfaces,omitempty"` // those with an address of a path
@@ -60,7 +60,7 @@ type Host struct {
 	Peers      []Peer             `json:"peers,omitempty"`
 }
 
-// Peer is the way to a peer on one link.
+// Peer is the route to a peer on one link.
 type Peer struct {
 	Node      checker.NodeRef `json:"node"`
 	Link      int             `json:"link"`
@@ -84,7 +84,7 @@ type Ping struct {
 	Most     checker.Seconds `json:"rtt_max,omitempty"`
 }
 
-// Hop is one router on the way to a peer, or the peer.
+// Hop is one router on the route to a peer, or the peer.
 type Hop struct {
 	TTL  int             `json:"ttl"`
 	Addr netip.Addr      `json:"addr,omitzero"` // absent: no answer

@@ -5,15 +5,17 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 // Site is a place whose nodes fail together, because they share power, switches and the connection to other places.
 type Site struct {
-	Name    string
-	Nodes   []uint32      // ascending
-	Found   bool          // derived from round-trip times; false: configured
-	Within  time.Duration // longest usual round trip between two of its nodes, on the fastest link; 0: unknown
-	Between time.Duration // shortest to a node of another site; 0: unknown
+	Name    string        `json:"name"`
+	Nodes   []uint32      `json:"nodes"`                 // ascending
+	Found   bool          `json:"found"`                 // derived from round-trip times; false: configured
+	Within  units.Seconds `json:"rtt_within,omitempty"`  // longest usual round trip between two of its nodes, on the fastest link; 0: unknown
+	Between units.Seconds `json:"rtt_between,omitempty"` // shortest to a node of another site; 0: unknown
 }
 
 // RoundTrip is the round-trip time between two nodes.
@@ -168,17 +170,17 @@ func (m matrix) describe(nodes []Node, sites []Site) {
 	}
 	for a := range m {
 		for b := range a {
-			x, y := at[a], at[b]
-			if m[a][b] == 0 || x < 0 || y < 0 {
+			x, y, rtt := at[a], at[b], units.Seconds(m[a][b])
+			if rtt == 0 || x < 0 || y < 0 {
 				continue
 			}
 			if x == y {
-				sites[x].Within = max(sites[x].Within, m[a][b])
+				sites[x].Within = max(sites[x].Within, rtt)
 				continue
 			}
 			for _, s := range []*Site{&sites[x], &sites[y]} {
-				if s.Between == 0 || m[a][b] < s.Between {
-					s.Between = m[a][b]
+				if s.Between == 0 || rtt < s.Between {
+					s.Between = rtt
 				}
 			}
 		}

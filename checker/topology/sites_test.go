@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 // ms parses a list of round trips in milliseconds: "12=0.2 13=5" for nodes below 10.
@@ -97,8 +98,8 @@ func TestFindSites(t *testing.T) {
 func TestFoundSite(t *testing.T) {
 	got := topology.FindSites(nodes(3), ms("12=0.2 13=5 23=7"))
 	want := []topology.Site{
-		{Name: "near n1", Nodes: []uint32{1, 2}, Found: true, Within: 200 * time.Microsecond, Between: 5 * time.Millisecond},
-		{Name: "near n3", Nodes: []uint32{3}, Found: true, Between: 5 * time.Millisecond},
+		{Name: "near n1", Nodes: []uint32{1, 2}, Found: true, Within: units.Seconds(200 * time.Microsecond), Between: units.Seconds(5 * time.Millisecond)},
+		{Name: "near n3", Nodes: []uint32{3}, Found: true, Between: units.Seconds(5 * time.Millisecond)},
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("%+v", got)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Word returns the name of an enumerated value.
@@ -41,4 +42,12 @@ func (e *Enum[W]) UnmarshalText(b []byte) error {
 	i, err := ParseWord("value", e.words(), b)
 	*e = Enum[W](i)
 	return err
+}
+
+// List joins names: "a, b and c".
+func List(names []string) string {
+	if len(names) < 2 {
+		return strings.Join(names, "")
+	}
+	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }

@@ -22,8 +22,8 @@ type Path struct {
 	From, To checker.NodeRef
 	Link     int
 	State    checker.PathState
-	Silent   time.Duration // present time without an answer
-	Share    float64       // of the token timeout that this takes, or the longest such time of the last minute
+	Silent   time.Duration // time since the last answer
+	Share    float64       // Silent, or the longest gap of the last minute, as a fraction of the token timeout
 	Loss     float64
 	RTT      time.Duration // 0: unknown
 	Reason   string

@@ -153,11 +153,8 @@ func Names(nodes []checker.NodeRef) string {
 		return "no node"
 	case n > most:
 		return fmt.Sprintf("%d nodes", n)
-	case n == 1:
-		return names[0]
-	default:
-		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
 	}
+	return units.List(names)
 }
 
 // Side is a set of nodes that reach each other, and their votes.

@@ -12,6 +12,7 @@ import (
 )
 
 // Changes describes changes of a cluster in the form of the command line. The zero value changes nothing.
+// A new field must also appear in the methods "String" and "and": a value with an empty String counts as no change.
 type Changes struct {
 	Add    []string // nodes: NAME, or NAME:SITE
 	Remove []string // nodes, by name

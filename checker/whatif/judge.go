@@ -139,7 +139,7 @@ func (j *judge) read(r *Report) (err error) {
 	case r.Record.Length < Seconds(least):
 		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: the record is %s long, and at least %s are needed", units.Time(r.Record.Length.Duration()), units.Round(least))
 	case 1-r.Record.Unknown < known:
-		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: the fate of %s of the packets is unknown. Does an agent run on every node?", units.Percent(r.Record.Unknown))
+		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: no measurements for %s of the packets. Does an agent run on every node?", units.Percent(r.Record.Unknown))
 	}
 	return nil
 }

@@ -23,8 +23,8 @@ type question struct {
 	all     bool // list every case
 }
 
-const exitStatuses = "Exit status: 0 good; 1 something should be changed, and the answer lists it; 2 bad: no tested change helps; 3 no answer: an invalid command\n" +
-	"line, an invalid file or not enough data."
+const exitStatuses = "Exit status: 0 good; 1 something should be changed, and the answer lists it; 2 bad: Corosync refuses the file, or no tested change helps;\n" +
+	"3 no answer: an invalid command line, an invalid file or not enough data."
 
 // newQuestion makes cmd a question, which ask answers. An answer that cannot be written has status 3, too, so that a
 // full disk is not mistaken for an answer.

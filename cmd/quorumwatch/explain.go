@@ -50,7 +50,7 @@ Clocks and time zones of the nodes may differ. Lines without a time zone are rea
 	cmd.Flags().StringVar(&agent, "agent", "", "add the last hour of measurements of the agent at this `URL`")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON (docs/explain.md)")
 	cmd.Flags().BoolVar(&html, "html", false, "print a self-contained HTML page")
-	cmd.Flags().BoolVar(&redact, "redact", false, "replace names and addresses, each always with the same word, so that the answer can be published")
+	cmd.Flags().BoolVar(&redact, "redact", false, "replace names and addresses with consistent pseudonyms, so that the answer can be published")
 	cmd.Flags().IntVar(&columns, "columns", 0, "output width in `columns` (default: that of the terminal)")
 	cmd.MarkFlagsMutuallyExclusive("json", "html")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {

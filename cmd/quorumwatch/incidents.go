@@ -24,7 +24,7 @@ with its first sign, its development and its consequences.`,
 		Args: arguments(cobra.NoArgs),
 	}
 	find := agentFlag(p, cmd)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON: `open` and `past`, as in the report (docs/report-schema.md)")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON: the lists \"open\" and \"past\", as in the report (docs/report-schema.md)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		url, err := find()
 		if err != nil {

@@ -18,9 +18,7 @@ func newLintCommand(p *process) *cobra.Command {
 		Long: `lint checks a corosync.conf on any machine, without Corosync and without a cluster: whether Corosync starts with it, which settings Corosync ignores, and which are
 dangerous. It shows the corrections as a diff, and changes nothing itself. Without a FILE it checks that of this machine; - is standard input.
 
-With several files, one from each node, it also shows the differences between them. On a node of the cluster it also checks the interfaces and routes of the links.
-
-Status 1 means that something serious was found, status 2 that Corosync does not start with a file.`,
+With several files, one from each node, it also shows the differences between them. On a node of the cluster it also checks the interfaces and routes of the links.`,
 		Example: `  quorumwatch lint
   quorumwatch lint new.conf && mv new.conf /etc/pve/corosync.conf
   ssh pve2 cat /etc/corosync/corosync.conf | quorumwatch lint /etc/corosync/corosync.conf -`,

@@ -22,7 +22,7 @@ import (
 func newPlanCommand(p *process) *cobra.Command {
 	var (
 		config, deviceSite, ha  string
-		watchdog, today         string
+		watchdog, statusFile    string
 		sites, down, shared     []string
 		network                 whatif.Network
 		noDevice, all, thorough bool
@@ -38,7 +38,7 @@ both.
 
 Quorum follows votequorum's own rules; link failures and token losses come from a model of Totem and knet. Proposed changes were evaluated in the same way.
 
-The answer is good if no single failure has avoidable consequences. Unavoidable are the loss of its own nodes or of the smaller side of a cut, and a pause.`,
+The answer is good if no single failure has avoidable consequences. A pause is unavoidable, and so is the loss of the failed nodes or of the smaller side of a cut.`,
 		Example: `  quorumwatch plan --site a=pve1,pve2 --site b=pve3,pve4          # this machine's corosync.conf
   quorumwatch plan --site a:3,b:3 --links 2 --rtt 5ms             # a new cluster
   quorumwatch plan --site a:3,b:3 --links 2 --qdevice 192.0.2.9   # without and with a quorum device
@@ -60,7 +60,7 @@ The answer is good if no single failure has avoidable consequences. Unavoidable 
 	flags.StringVar(&ha, "ha", "all", "`nodes` that HA resets when they lose quorum: all, none, or a list")
 	flags.StringVar(&watchdog, "watchdog", "", "what resets nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: that of this machine if its corosync.conf is used, else proxmox)")
 	flags.StringArrayVar(&down, "down", nil, "assume that this `node` is down; repeat for more")
-	flags.StringVar(&today, "status", "", "`file` with the output of corosync-quorumtool or pvecm status, for the nodes that are down; - for standard input")
+	flags.StringVar(&statusFile, "status", "", "`file` with the output of corosync-quorumtool or pvecm status, for the nodes that are down; - for standard input")
 	flags.StringArrayVar(&shared, "shared", nil, "links that fail together because they share a switch, port or provider: `name=link0,link1`; repeat for more")
 	flags.StringArrayVar(&changes.Add, "add-node", nil, "add a node: `name[:site]`")
 	flags.StringArrayVar(&changes.Remove, "remove-node", nil, "remove this `node`")
@@ -80,7 +80,7 @@ The answer is good if no single failure has avoidable consequences. Unavoidable 
 		case err != nil:
 			return whatif.Cluster{}, err
 		case len(nodes) > 0 && config != "":
-			return whatif.Cluster{}, usage("use --site a=NODE,NODE for the nodes of the configuration", "--config and --site with numbers of nodes exclude each other")
+			return whatif.Cluster{}, usage("use --site a=NODE,NODE for the nodes of the configuration", "--config and --site with numbers of nodes are mutually exclusive")
 		case len(nodes) > 0:
 			return whatif.NewCluster(nodes, places, max(changes.Links, 1))
 		}
@@ -137,8 +137,8 @@ The answer is good if no single failure has avoidable consequences. Unavoidable 
 			}
 			c.Shared = append(c.Shared, s)
 		}
-		if today != "" {
-			if err := q.today(c, today); err != nil {
+		if statusFile != "" {
+			if err := q.markAbsent(c, statusFile); err != nil {
 				return 0, err
 			}
 		}
@@ -187,8 +187,8 @@ The answer is good if no single failure has avoidable consequences. Unavoidable 
 	return cmd
 }
 
-// today marks nodes as down that are missing in the output of corosync-quorumtool or pvecm status.
-func (q *question) today(c *whatif.Cluster, file string) error {
+// markAbsent marks nodes as down that are missing in the output of corosync-quorumtool or pvecm status.
+func (q *question) markAbsent(c *whatif.Cluster, file string) error {
 	text, err := []byte(nil), error(nil)
 	if file == "-" {
 		text, err = io.ReadAll(q.in)

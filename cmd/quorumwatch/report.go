@@ -35,8 +35,8 @@ func newReportCommand(p *process) *cobra.Command {
 	var publish, key string
 	cmd := &cobra.Command{
 		Use:   "report",
-		Short: "Write a page for a colleague or a provider: state, history, and the way to each peer",
-		Long: `report asks the agent of this node for its report and history. Then it looks at the way to each peer: it sends pings, a traceroute and packets of many sizes,
+		Short: "Write a page for a colleague or a provider: state, history, and the route to each peer",
+		Long: `report asks the agent of this node for its report and history. Then it looks at the route to each peer: it sends pings, a traceroute and packets of many sizes,
 and reads the interfaces, their counters and the routes. The result is one HTML page, which needs neither a server nor the network.
 
 The page goes to standard output, or to a new file if that is a terminal. With --publish it is sent to a hub ('quorumwatch hub'), and report prints its URL.
@@ -50,7 +50,7 @@ The page contains names, addresses and corosync.conf without its secrets. --reda
 	find := agentFlag(p, cmd)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "write JSON (docs/report.md)")
 	cmd.Flags().BoolVar(&asYAML, "yaml", false, "write YAML")
-	cmd.Flags().BoolVar(&redact, "redact", false, "replace names and addresses, each always with the same one")
+	cmd.Flags().BoolVar(&redact, "redact", false, "replace names and addresses with consistent pseudonyms")
 	cmd.Flags().StringVar(&publish, "publish", "", "send the report to the hub at this `URL`, and print the URL of the report")
 	cmd.Flags().StringVar(&key, "key", "", "API `key` of the hub: file:/path or env:NAME")
 	cmd.MarkFlagsMutuallyExclusive("json", "yaml", "publish")
@@ -127,7 +127,7 @@ func saveReport(dir string, d *share.Document, mode os.FileMode) (string, error)
 	return name, os.WriteFile(name, page.Bytes(), mode)
 }
 
-// addWays adds what this host knows about the way to each peer, with the key of the agents that the report is about. It returns false if the document is that of
+// addWays adds what this host knows about the route to each peer, with the key of the agents that the report is about. It returns false if the document is that of
 // another host.
 func addWays(ctx context.Context, c config.Config, d *share.Document) (bool, error) {
 	h, err := measure.Look(ctx, c, "")

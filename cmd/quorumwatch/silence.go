@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
@@ -34,8 +35,9 @@ It needs root and a running agent on this node. The other nodes follow within a 
   quorumwatch silence off`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "`text` that is shown with the state of the cluster")
 	config.RegisterFlags(cmd.Flags())
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Hidden = f.Name != "config" && f.Name != "state-dir" }) // only these locate the agent
+	cmd.Flags().StringVar(&reason, "reason", "", "`text` that is shown with the state of the cluster")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, err := p.config(cmd.Flags())
 		if err != nil {

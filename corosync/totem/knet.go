@@ -25,6 +25,20 @@ const (
 // BackOff is the time by which the ping timeout of a link that went down is extended.
 const BackOff = backoffStart * time.Second
 
+// Detection returns the shortest and the longest time from the start of an outage until knet takes a stable link down
+// (libknet/threads_heartbeat.c).
+func (t LinkTimeouts) Detection() (earliest, latest time.Duration) {
+	return max(0, t.PingTimeout-t.EffectiveInterval), t.PingTimeout + HeartbeatTick
+}
+
+// DetectionLimit returns the length of an outage after which knet has certainly taken the link down. age is the time
+// from when the link was configured or last went down to the start of the outage. The limit adds the back-off to
+// Detection, and a ping interval and a heartbeat as a reserve.
+func (t LinkTimeouts) DetectionLimit(age time.Duration) time.Duration {
+	backoff := max(1, backoffStart-max(0, age)/time.Second)
+	return t.PingTimeout*backoff + t.EffectiveInterval + 2*HeartbeatTick
+}
+
 // FastDataUp reports whether a libknet of this version ("1.32", "1.25-2") marks a link as up when data arrives on it
 // (libknet/threads_rx.c, _fast_data_up, since 1.27). An unreadable version counts as new.
 func FastDataUp(libknet string) bool {

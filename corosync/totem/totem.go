@@ -65,6 +65,22 @@ type Timeouts struct {
 // Token + Consensus.
 func (t Timeouts) Membership() time.Duration { return t.Token + t.Consensus }
 
+// SafeOutage returns the longest outage of the only link that never lost the token in measurements with knet's default
+// timers.
+func (t Timeouts) SafeOutage() time.Duration { return t.Token * 15 / 100 }
+
+// FatalOutage returns the shortest outage of the only link that always lost the token in these measurements: knet takes
+// the link down, and is slow to take it up again.
+func (t Timeouts) FatalOutage() time.Duration { return t.Token * 40 / 100 }
+
+// Late returns the age from which on the token is late: TokenWarning, or its default if the warning is switched off.
+func (t Timeouts) Late() time.Duration {
+	if t.TokenWarning > 0 {
+		return t.TokenWarning
+	}
+	return t.Token * defaultTokenWarning / 100
+}
+
 // Time that services need after a new membership before they respond again, and the additional time with a quorum
 // device, which took 0.6 to 2.3 s to answer.
 const (

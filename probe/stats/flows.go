@@ -9,7 +9,7 @@ import (
 )
 
 // Flow is the account of probes from one source port: the fates of the last 64. Devices that spread traffic over a bond or over
-// equal-cost paths choose by ports, so one sick member affects some flows only.
+// equal-cost paths choose by ports, so one faulty member affects some flows only.
 type Flow struct {
 	lost uint64 // one bit for each probe, the newest lowest
 	n    int

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -70,7 +69,7 @@ func tasks(s proxmox.Snapshot) (out []counters.Counter) {
 }
 
 // states returns the states of ports and bonds that explain lost packets.
-func states(interfaces []lint.Interface) (out []counters.Counter) {
+func states(interfaces []nic.Interface) (out []counters.Counter) {
 	for _, i := range interfaces {
 		add := func(owner, state string) {
 			out = append(out, counters.Counter{Links: 1 << i.Link, Owner: owner, Name: state})

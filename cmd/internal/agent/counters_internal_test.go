@@ -4,15 +4,15 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
 // TestStates checks the states of ports and bonds that are reported beside counters.
 func TestStates(t *testing.T) {
 	var got []string
-	for _, c := range states([]lint.Interface{
-		{Link: 0, Name: "ens1", Ports: []lint.Port{{Name: "ens1", Speed: 1000}}, Bonds: []lint.Bond{{Name: "bond1"}}},
-		{Link: 2, Name: "vmbr0", Ports: []lint.Port{{Name: "ens2", HalfDuplex: true, Speed: 100}}, Bonds: []lint.Bond{{Name: "bond0", Down: []string{"ens8", "ens9"}}}},
+	for _, c := range states([]nic.Interface{
+		{Link: 0, Name: "ens1", Ports: []nic.Port{{Name: "ens1", Speed: 1000}}, Bonds: []nic.Bond{{Name: "bond1"}}},
+		{Link: 2, Name: "vmbr0", Ports: []nic.Port{{Name: "ens2", HalfDuplex: true, Speed: 100}}, Bonds: []nic.Bond{{Name: "bond0", Down: []string{"ens8", "ens9"}}}},
 	}) {
 		if c.Links != 1<<2 {
 			t.Errorf("%+v belongs to another link", c)

@@ -82,7 +82,7 @@ func (h *historian) note(r *checker.Report) {
 	}
 	h.losses = r.Corosync.TokenLost
 	if r.Quorum.Known {
-		p.Quorum = max(p.Quorum, checker.Tri(proxmox.TriOf(r.Quorum.Quorate)))
+		p.Quorum = max(p.Quorum, proxmox.TriOf(r.Quorum.Quorate))
 	}
 }
 

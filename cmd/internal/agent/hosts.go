@@ -147,10 +147,9 @@ func addHost(text []byte, name string, addrs [families]netip.Addr) []byte {
 			_, _ = id.Write(x.AsSlice())
 		}
 	}
-	const most = 65535 // knet's limit
-	n.ID = id.Sum32()%most + 1
+	n.ID = id.Sum32()%corosync.MaxKnetNodeID + 1
 	for bytes.Contains(text, fmt.Appendf(nil, "nodeid: %d\n", n.ID)) { // two hosts have the same id in about one of a thousand lists of ten
-		n.ID = n.ID%most + 1
+		n.ID = n.ID%corosync.MaxKnetNodeID + 1
 	}
 	return corosync.AddNode(text, n)
 }

@@ -24,10 +24,10 @@ const (
 	routesFile   = "routes.json"
 )
 
-// ways is what is known about the way to the other nodes. It does not change once it is published.
+// ways is what is known about the route to the other nodes. It does not change once it is published.
 type ways map[probe.Path]route.Way
 
-// keepRoutes follows the way to the other nodes: the routes of this host, and the routers behind them. These are found by a traceroute once a day, and when an
+// keepRoutes follows the route to the other nodes: the routes of this host, and the routers behind them. These are found by a traceroute once a day, and when an
 // incident opens.
 func (a *Agent) keepRoutes(ctx context.Context) error {
 	a.awaitConfig(ctx)

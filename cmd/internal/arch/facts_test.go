@@ -136,7 +136,7 @@ func copies(own []fact, known map[string][]fact) (faults []string) {
 }
 
 // TestOneHome: a constant of Corosync, libknet or Proxmox VE is defined once. The laboratory, which compares these with the real programs, and packages
-// that may not import a home have their own.
+// that may not import a home have their own. The test finds named values, not numbers inside of expressions or texts.
 func TestOneHome(t *testing.T) {
 	all := map[string][]fact{}
 	for _, p := range goList(t, "./...") {

@@ -32,7 +32,7 @@ func allowed() map[string][]string {
 		"probe/echo":       {},
 
 		// Judgement: pure.
-		"checker/topology": {"corosync", "corosync/totem", "corosync/votequorum", "proxmox", "probe/mesh"},
+		"checker/topology": {"checker/units", "corosync", "corosync/totem", "corosync/votequorum", "proxmox", "probe/mesh"},
 		"checker/model":    {"corosync", "corosync/totem", "corosync/votequorum", "probe/trace"},
 		"checker/margin":   {"checker/model", "checker/units", "corosync", "corosync/totem", "probe/trace"},
 		"checker/forecast": {"checker/model", "checker/units", "corosync/totem", "probe/trace"},

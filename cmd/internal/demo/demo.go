@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/cmd/internal/agent"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
@@ -63,7 +64,7 @@ func New(c Config) (*Demo, error) {
 		agents: map[string]*agent.Agent{}, network: simnet.New(1), pve: newPVE(parsed.Nodes),
 	}
 	cluster, err := sim.New(sim.Config{
-		Corosync: parsed, Start: d.begin, Path: d.path(parsed), Software: "simulated", Traffic: time.Second, Seed: 1,
+		Corosync: parsed, Start: d.begin, Path: d.path(parsed), Software: "simulated", Traffic: model.Traffic, Seed: 1,
 	})
 	if err != nil {
 		return nil, err

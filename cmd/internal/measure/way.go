@@ -27,7 +27,7 @@ const (
 	tracePort  = 33434 // of traceroute(8): nothing listens there
 )
 
-// AddWays adds a description of this host to a document, and measures the way to each peer: with pings, a traceroute and, through largest, packets of many sizes.
+// AddWays adds a description of this host to a document, and measures the route to each peer: with pings, a traceroute and, through largest, packets of many sizes.
 // It returns false if the document is that of another host.
 func AddWays(ctx context.Context, d *share.Document, largest func(context.Context, Target) (size.Result, error)) bool {
 	h := share.Host{Node: d.Report.Node}
@@ -62,7 +62,7 @@ func AddWays(ctx context.Context, d *share.Document, largest func(context.Contex
 	return true
 }
 
-// way measures the way to one peer.
+// way measures the route to one peer.
 func way(ctx context.Context, p *share.Peer, largest func(context.Context, Target) (size.Result, error)) {
 	var faults []string
 	note := func(err error) {

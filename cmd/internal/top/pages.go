@@ -308,7 +308,7 @@ func (x *screen) help() {
 		x.add("", "  M     find the largest packet that passes on the selected path")
 	}
 	if x.Save != nil {
-		x.add("", "  r     measure the way to each peer, and write a page for other people")
+		x.add("", "  r     measure the route to each peer, and write a page for other people")
 	}
 	x.add("", "")
 	for _, text := range []string{

@@ -85,7 +85,7 @@ func (x *screen) press(key string) (quit bool) {
 		}
 	case "r":
 		if x.Save != nil {
-			x.note = "measuring the way to each peer for the report"
+			x.note = "measuring the route to each peer for the report"
 			x.task = func(ctx context.Context) string { return "report: " + textOf(x.Save(ctx)) }
 		}
 	}
