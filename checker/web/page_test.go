@@ -58,7 +58,7 @@ func whatIf(rep *checker.Report, links int) func(context.Context, whatif.Changes
 		for _, n := range rep.Cluster.Nodes {
 			names, sites[n.Name] = append(names, n.Name), n.Site
 		}
-		cluster, err := whatif.NewCluster(names, sites, links)
+		cluster, err := whatif.NewCluster(names, sites, links, "")
 		if err != nil {
 			return nil, err
 		}

@@ -87,8 +87,8 @@ func (e *RefusedError) Unwrap() error { return e.ParseError }
 // Planned is the name of a corosync.conf from NewCluster.
 const Planned = "the planned corosync.conf"
 
-// NewCluster returns a cluster as Proxmox VE creates it today, with a number of links.
-func NewCluster(nodes []string, sites map[string]string, links int) (Cluster, error) {
+// NewCluster returns a cluster as Proxmox VE creates it today, with a number of links and a version of libknet ("": a new one).
+func NewCluster(nodes []string, sites map[string]string, links int, libknet string) (Cluster, error) {
 	if links < 1 || links > totem.MaxLinks {
 		return Cluster{}, refuse("", "%d links: knet supports 1 to %d", links, totem.MaxLinks)
 	}
@@ -100,7 +100,7 @@ func NewCluster(nodes []string, sites map[string]string, links int) (Cluster, er
 		}
 		text = corosync.AddNode(text, corosync.Node{ID: uint32(i + 1), Name: name, Votes: 1, Addrs: addrs})
 	}
-	c, err := Cluster{Text: text, Sites: sites}.read(Planned)
+	c, err := Cluster{Text: text, Sites: sites, Libknet: libknet}.read(Planned)
 	if err != nil {
 		return c, err
 	}

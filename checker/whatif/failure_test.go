@@ -20,7 +20,7 @@ func planned(t testing.TB, site string, links int, changes Changes) Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := NewCluster(nodes, sites, links)
+	c, err := NewCluster(nodes, sites, links, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -290,7 +290,7 @@ func TestRefused(t *testing.T) {
 		return func() error { _, _, err := ReadSites(texts); return err }
 	}
 	for want, f := range map[string]func() error{
-		"9 links": func() error { _, err := NewCluster([]string{"a"}, nil, 9); return err },
+		"9 links": func() error { _, err := NewCluster([]string{"a"}, nil, 9, ""); return err },
 		"totem.transport is udpu": func() error {
 			c, err := ReadCluster("c", []byte(udpu), nil, "")
 			if err != nil {

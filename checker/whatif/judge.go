@@ -208,6 +208,7 @@ func (j *judge) assumed(c *Cluster) string {
 		if t := c.Links[c.Best(1<<len(c.Links)-1)].Timeouts; most.Duration() > forgives(t) {
 			text += fmt.Sprintf(" (from %s on knet tolerates a single lost ping, so that a slower path can lose the token less often)", units.Time(forgives(t)))
 		}
+		text += "; libknet " + cmp.Or(c.Libknet, "1.27 or later")
 	}
 	who := "Proxmox VE's HA"
 	if c.Watchdog > 0 {

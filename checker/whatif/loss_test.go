@@ -9,10 +9,11 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
 // TestLossAgainstCorosync checks that the token losses that plan computes are within a factor of two of those of real daemons, given the
-// uncertainty of both.
+// uncertainty of the measurement.
 func TestLossAgainstCorosync(t *testing.T) {
 	file, err := os.Open("../../corosync/lab/proof/testdata/measured.jsonl")
 	if err != nil {
@@ -46,13 +47,14 @@ func TestLossAgainstCorosync(t *testing.T) {
 		cluster := planned(t, strings.TrimSuffix(sites, ","), c.Links, Changes{Set: []string{
 			fmt.Sprintf("totem.token=%d", token), fmt.Sprintf("totem.token_coefficient=%d", coefficient),
 		}})
+		cluster.FastDataUp = totem.FastDataUp("1.25") // as in the laboratory
 		network, err := Network{RTT: []string{"10ms"}, Loss: []string{fmt.Sprint(percent / 100)}}.of(&cluster)
 		if err != nil {
 			t.Fatal(err)
 		}
 		real := forecast.RateOf(float64(c.Disruptions), time.Duration(c.Seconds*float64(c.Runs)*float64(time.Second)))
 		model := expect(cluster.Cluster, network.assumed(), usualRuns)
-		if model == nil || model.High < real.Low/2 || model.Low > real.High*2 {
+		if model == nil || model.PerHour < real.Low/2 || model.PerHour > real.High*2 {
 			t.Errorf("%+v: Corosync lost the token %s, the model %s", c, real, model)
 		}
 	}

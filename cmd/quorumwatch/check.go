@@ -362,7 +362,7 @@ func (f *checkFlags) joined(ctx context.Context, h *measure.Host) (c whatif.Clus
 		}
 	default:
 		sites["here"] = "here"
-		if c, err = whatif.NewCluster([]string{"here"}, sites, links); err == nil {
+		if c, err = whatif.NewCluster([]string{"here"}, sites, links, ""); err == nil {
 			c, err = c.With(changes)
 		}
 	}

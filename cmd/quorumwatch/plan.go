@@ -17,16 +17,17 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/internal/measure"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 )
 
 func newPlanCommand(p *process) *cobra.Command {
 	var (
-		config, deviceSite, ha  string
-		watchdog, statusFile    string
-		sites, down, shared     []string
-		network                 whatif.Network
-		noDevice, all, thorough bool
-		changes                 whatif.Changes
+		config, deviceSite, ha        string
+		watchdog, statusFile, libknet string
+		sites, down, shared           []string
+		network                       whatif.Network
+		noDevice, all, thorough       bool
+		changes                       whatif.Changes
 	)
 	cmd := &cobra.Command{
 		Use:   "plan",
@@ -57,6 +58,7 @@ The answer is good if no single failure has avoidable consequences. A pause is u
 	flags.StringArrayVar(&sites, "site", nil, "`site`s: a=node,node for nodes of the configuration, or a:3,b:2 without one; repeat for more")
 	flags.StringArrayVar(&network.RTT, "rtt", nil, "round trip `time` between sites (5ms), within sites (within=1ms), of a pair (a-b=8ms) or of a link (/1=20ms, a-b/1=20ms)")
 	flags.StringArrayVar(&network.Loss, "loss", nil, "`ratio` of packets lost between sites (1% or 0.01), or in the forms of --rtt")
+	flags.StringVar(&libknet, "libknet", "", "`version` of libknet, such as 1.25 (default: that of this machine if its corosync.conf is used, else a current one)")
 	flags.StringVar(&ha, "ha", "all", "`nodes` that HA resets when they lose quorum: all, none, or a list")
 	flags.StringVar(&watchdog, "watchdog", "", "what resets nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: that of this machine if its corosync.conf is used, else proxmox)")
 	flags.StringArrayVar(&down, "down", nil, "assume that this `node` is down; repeat for more")
@@ -82,13 +84,16 @@ The answer is good if no single failure has avoidable consequences. A pause is u
 		case len(nodes) > 0 && config != "":
 			return whatif.Cluster{}, usage("use --site a=NODE,NODE for the nodes of the configuration", "--config and --site with numbers of nodes are mutually exclusive")
 		case len(nodes) > 0:
-			return whatif.NewCluster(nodes, places, max(changes.Links, 1))
+			return whatif.NewCluster(nodes, places, max(changes.Links, 1), libknet)
 		}
 		name, text, err := readCorosync(config)
 		if err != nil {
 			return whatif.Cluster{}, err
 		}
-		c, err := whatif.ReadCluster(name, text, places, "")
+		if libknet == "" && config == "" {
+			libknet = ctl.Libknet(cmd.Context(), ctl.Exec{})
+		}
+		c, err := whatif.ReadCluster(name, text, places, libknet)
 		if err != nil {
 			return c, err
 		}
@@ -124,7 +129,10 @@ The answer is good if no single failure has avoidable consequences. A pause is u
 
 	newQuestion(p, cmd, func(ctx context.Context, q *question, _ []string) (whatif.Answer, error) {
 		in := whatif.Input{Network: network, Failures: true, Propose: true}
-		var err error
+		err := checkLibknet(libknet)
+		if err != nil {
+			return 0, err
+		}
 		if in.Cluster, err = cluster(); err != nil {
 			return 0, err
 		}

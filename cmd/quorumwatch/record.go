@@ -33,11 +33,19 @@ func (r *record) register(cmd *cobra.Command) {
 	_ = cmd.MarkFlagFilename("config", "conf")
 }
 
+// checkLibknet checks the value of --libknet, which may be empty.
+func checkLibknet(version string) error {
+	var major, minor int
+	if n, _ := fmt.Sscanf(version, "%d.%d", &major, &minor); version != "" && n != 2 {
+		return usage("use the form of dpkg: 1.28 or 1.28-pve1", "--libknet: invalid version %q", version)
+	}
+	return nil
+}
+
 // input reads the trace and the configuration.
 func (r *record) input(ctx context.Context, args []string) (in whatif.Input, err error) {
-	var major, minor int
-	if n, _ := fmt.Sscanf(r.libknet, "%d.%d", &major, &minor); r.libknet != "" && n != 2 {
-		return in, usage("use the form of dpkg: 1.28 or 1.28-pve1", "--libknet: invalid version %q", r.libknet)
+	if err := checkLibknet(r.libknet); err != nil {
+		return in, err
 	}
 	in.Seed = r.seed
 	if in.Source = r.agent; len(args) == 1 {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
 // job is a kind of query.
@@ -96,8 +98,8 @@ func (l *loop) command(which job) (name string, args []string) {
 		return "corosync-cmapctl", []string{"-m", "stats", "stats.srp.", "stats.schedmiss."}
 	case jobRuntime:
 		return "corosync-cmapctl", []string{"runtime.config.", "runtime.votequorum.", "config.", "totem.", "nodelist.", "quorum.", "system."}
-	case jobLibknet: // the package of Debian 12 and before, and the one since
-		return "dpkg-query", []string{"--show", `--showformat=${Version}\n`, "libknet1", "libknet1t64"}
+	case jobLibknet:
+		return libknetQuery()
 	default:
 		return "corosync", []string{"-v"}
 	}
@@ -137,4 +139,16 @@ func (l *loop) start(which job, now time.Time) {
 		out, err := l.f.cfg.Runner.Run(ctx, name, args...)
 		l.f.report(report{job: which, out: out, err: err})
 	})
+}
+
+// libknetQuery returns the command that prints the version of libknet's package: that of Debian 12 and before, or the one since.
+func libknetQuery() (name string, args []string) {
+	return "dpkg-query", []string{"--show", `--showformat=${Version}\n`, "libknet1", "libknet1t64"}
+}
+
+// Libknet returns the version of the installed libknet, or "" if it is unknown. It needs neither root nor a running daemon.
+func Libknet(ctx context.Context, r Runner) string {
+	name, args := libknetQuery()
+	out, _ := r.Run(ctx, name, args...) // not every system has dpkg
+	return corosync.ParseLibknet(out.Stdout)
 }
