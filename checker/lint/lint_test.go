@@ -282,6 +282,10 @@ func page() string {
 // head is the beginning of the page.
 const head = `# Lint
 
+To check a new corosync.conf before the cluster uses it:
+
+    quorumwatch lint new.conf && mv new.conf /etc/pve/corosync.conf
+
 ` + "`quorumwatch lint FILE...`" + ` checks corosync.conf files on any machine, without Corosync: whether Corosync starts with them, which mistakes it ignores, and which settings are risky. It proposes
 corrections as a diff. ` + "`-`" + ` is standard input. If there are several files, one from each node, it also shows their differences. On a node of the cluster it also checks the interfaces and routes of
 the links.
