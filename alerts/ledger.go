@@ -64,6 +64,7 @@ type ledger struct {
 	node    uint32 // this one
 	began   time.Time
 	open    map[string]bool // keys of open incidents
+	behind  map[string]bool // keys of incidents whose last message another node has missed
 	due     map[string]*due // by the key used in the messages to the receiver
 	hold    time.Time       // the receiver asked for no calls until then
 	failing bool            // the last call failed
@@ -304,10 +305,14 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 	if l.config.Everyone {
 		return
 	}
+	l.behind = map[string]bool{}
 	for k := range peers {
 		p := &peers[k]
 		for _, n := range p.Notices {
 			e := l.Sent[n.Incident]
+			if n.Receiver == l.id && n.Stamp < e.Stamp {
+				l.behind[n.Incident] = true
+			}
 			if n.Receiver != l.id || n.By == 0 || n.Stamp < e.Stamp || n.Stamp == e.Stamp && n.By >= e.By || n.Stamp > uint32(now.Add(missedFor).Unix()) {
 				continue
 			}
@@ -327,7 +332,7 @@ func (l *ledger) notices(now time.Time) []mesh.Notice {
 		return nil
 	}
 	for name, e := range l.Sent {
-		if e.Over && now.Sub(e.At) > time.Hour {
+		if e.Over && now.Sub(e.At) > time.Hour && !l.behind[name] {
 			continue
 		}
 		n := mesh.Notice{Receiver: l.id, Incident: name, Severity: uint8(e.Severity), Over: e.Over, Stands: l.open[name], By: e.By, Stamp: e.Stamp, Ago: now.Sub(e.At)}
