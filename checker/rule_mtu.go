@@ -58,6 +58,11 @@ func (j *judge) holeFinding(p *peer, l *path) Finding {
 	if r.Sharp() {
 		d.Advice = MTUAdvice(r.Packet(l.obs.Remote), l.obs.Interface)
 		d.Evidence["passes"] = strconv.Itoa(r.Packet(l.obs.Remote))
+		if set := j.in.Cluster.KnetMTU; set > r.Packet(l.obs.Remote) {
+			d.Title += fmt.Sprintf("; totem.knet_mtu (%d) is too large for that", set)
+		} else if set > 0 {
+			d.Title += fmt.Sprintf("; totem.knet_mtu (%d) is within that limit", set)
+		}
 	}
 	if l.obs.Interface > 0 {
 		d.Evidence["interface"] = strconv.Itoa(l.obs.Interface)

@@ -183,6 +183,11 @@ func networkRules() []ruleTest {
 			l := s.linesTo("b1", nil)[0]
 			l.full, l.largest = stats.Full{Size: 1472, Sent: 20, Received: 18}, size.Result{Out: 1392, Both: 1392, Most: 1472}
 		}, want: []string{"mtu-black-hole:b1/link0 warning"}, title: "up to 1420 bytes pass, larger ones are lost on the way there"},
+		{name: "mtu black hole below knet_mtu", setup: func(s *scene) {
+			l := s.linesTo("b1", nil)[0]
+			l.full, l.largest = stats.Full{Size: 1472, Sent: 20}, size.Result{Out: 1392, Both: 1392, Most: 1472}
+		}, edit: func(in *checker.Input, _ time.Duration) { in.Cluster.KnetMTU = 1421 },
+			want: []string{"mtu-black-hole:b1/link0 warning"}, title: "totem.knet_mtu (1421) is too large"},
 		{name: "a device that drops large packets", setup: func(s *scene) {
 			l := s.linesTo("b1", nil)[0]
 			l.full, l.largest = stats.Full{Size: 1472, Sent: 20, Received: 1}, size.Result{Out: 1472, Both: 1470, Most: 1472, Lost: 0.6}

@@ -61,7 +61,7 @@ func (m *merger) report(code Code, subject, format string, args ...any) {
 // fromConfig adds nodes, links and votes of the file, and the nodes' addresses.
 func (m *merger) fromConfig() {
 	cfg := m.in.Config
-	m.c.Name, m.c.ConfigVersion = cfg.ClusterName, cfg.Version
+	m.c.Name, m.c.ConfigVersion, m.c.KnetMTU = cfg.ClusterName, cfg.Version, cfg.NetMTU
 	for _, n := range cfg.Nodes {
 		name := cmp.Or(n.Name, n.Addrs[0], fmt.Sprintf("node %d", n.ID))
 		m.c.Nodes = append(m.c.Nodes, Node{ID: n.ID, Name: name, Votes: n.Votes, Addrs: map[int]netip.Addr{}})

@@ -24,6 +24,7 @@ type Cluster struct {
 	Timeouts      totem.Timeouts // from the running daemon, or else from the file
 	TimeoutsFrom  string         // "runtime", "corosync.conf" or "" (unknown)
 	Quorum        votequorum.Config
+	KnetMTU       int // totem.knet_mtu of the file; 0: knet discovers the MTU
 }
 
 // Node is one configured node.

@@ -44,7 +44,7 @@ var meanings = []meaning{
 	{1, "dropped", "packet", []string{"drop", "disc", "missed", "no_buf", "nobuf", "buf_err", "alloc_err", "wqe_err", "no_dma", "fifo", "overflow", "over_err", "underrun", "out_of_buf", "exceeded", "rxbds_empty", "OOB", "RcvbufErrors", "SndbufErrors", "MemErrors"}},
 	{2, "counted", "error", []string{"rx_errors", "tx_errors", "carrier_err", "InErrors", "OutErrors"}},
 	{2, "left packets waiting", "time", []string{"time_squeeze"}},
-	{2, "has", "", []string{"ports down"}},
+	{2, "has", "", []string{"ports down", "no LACP partner"}},
 	{3, waited, "ms for the hypervisor", []string{"steal"}},
 	{3, waited, "ms for a processor", []string{"pressure/cpu"}},
 	{3, waited, "ms for the disk", []string{"pressure/io"}},

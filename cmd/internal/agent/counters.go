@@ -83,6 +83,9 @@ func states(interfaces []nic.Interface) (out []counters.Counter) {
 			}
 		}
 		for _, b := range i.Bonds {
+			if b.Alone {
+				add(b.Name, "no LACP partner")
+			}
 			if len(b.Down) > 0 {
 				add(b.Name, "ports down: "+strings.Join(b.Down, ", "))
 			}
