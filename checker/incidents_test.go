@@ -189,3 +189,18 @@ func TestUnexplainedIncidentSurvives(t *testing.T) {
 		t.Errorf("after the restart: %+v", after)
 	}
 }
+
+// TestLostUntilKnown checks that lost nodes stay lost while the membership is unknown, as it is just after the agent has started.
+func TestLostUntilKnown(t *testing.T) {
+	s := newScene(t, t125, 1, stretched...)
+	s.run(30 * time.Second)
+	s.cutSite()
+	s.run(15 * time.Second)
+	s.edit = func(in *checker.Input) { in.Status = corosync.Status{} }
+	s.run(time.Second)
+	s.edit = nil
+	s.run(2 * time.Minute)
+	if open := s.last.Incidents; len(open) != 1 || len(open[0].Lost) != 2 || open[0].Severity != checker.Critical {
+		t.Errorf("%+v", open)
+	}
+}

@@ -175,7 +175,9 @@ func (j *judge) readDaemon() {
 	m.joins = j.readJoins(m.joins)
 	j.countSpare(m)
 	if d.fresh && s.Quorum.Known {
-		m.wasQuorate, m.noQuorum = m.wasQuorate || s.Quorum.Quorate, !s.Quorum.Quorate
+		m.wasQuorate = m.wasQuorate || s.Quorum.Quorate
+		failed := slices.ContainsFunc(s.Departures, func(d corosync.Departure) bool { return d.Failed })
+		m.noQuorum = !s.Quorum.Quorate && (m.wasQuorate || failed || j.ago(m.runningAt) >= formTime)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
@@ -107,7 +108,7 @@ func ruleQuorum(j *judge) {
 			Code: CodeNotQuorate, Severity: Critical, Subject: j.local.Name, Title: j.local.Name + " has no quorum: " + votes,
 			Evidence: map[string]string{"votes": strconv.Itoa(q.Total), "expected": strconv.Itoa(q.Expected), "needed": strconv.Itoa(q.Quorum)},
 		}
-		if !m.wasQuorate && j.ago(m.runningAt) < formTime {
+		if !m.noQuorum {
 			d.Severity = Warning // it has just started and is still looking for the others
 		}
 		j.add(d)
@@ -142,7 +143,17 @@ func ruleMembers(j *judge) {
 				d.Severity = Info
 			}
 		}
+		if j.lostEarlier(p) {
+			d.cause, d.path, d.gap = incident.Cut, incident.PathOf(j.local.ID, p.node.ID, incident.AllLinks), j.ago(p.knetSince)
+		}
 		d.Evidence = map[string]string{"agent": j.agentState(p).String(), "votes": strconv.Itoa(p.node.Votes)}
 		j.add(d)
 	}
+}
+
+// lostEarlier reports whether a peer was cut off before this agent started, so that no probe saw it happen. Corosync's log must show that the
+// peer was lost, or this node must lack quorum: otherwise the peer may have been switched off on purpose.
+func (j *judge) lostEarlier(p *peer) bool {
+	unreached := p.verdict == neverHeard && p.member == No && p.knet == KnetDisconnected && j.ago(j.next.started) >= confirmFor
+	return unreached && (p.lost() || p.memo.Left == notLeft && j.next.daemon.noQuorum)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -20,7 +21,7 @@ func (j *judge) readIncidents() {
 		Now: j.now(), Links: len(j.in.Cluster.Links), Signs: j.signs(), Costs: j.costs(), Changes: j.next.Changes, Peers: j.peerIncidents(),
 		Quorate: j.status.fresh && j.in.Status.Quorum.Known && j.in.Status.Quorum.Quorate,
 		Name:    j.nodeName, Pair: j.pair,
-		Absent: func(node uint32) bool { return j.member(node) == No },
+		Absent: j.absent,
 		Site: func(node uint32) string {
 			if n := j.node(node); n != nil {
 				return n.Site
@@ -123,6 +124,18 @@ func (j *judge) peerSigns(out []incident.Sign, v *PeerView) []incident.Sign {
 	return out
 }
 
+// absent reports whether a node is not in the membership. Until a running Corosync has answered, the last known state counts.
+func (j *judge) absent(node uint32) bool {
+	if member := j.member(node); member != Unknown {
+		return member == No
+	}
+	switch j.in.Status.Daemon {
+	case corosync.DaemonUnknown, corosync.DaemonStarting, corosync.DaemonRunning:
+		return slices.ContainsFunc(j.peers, func(p *peer) bool { return p.node.ID == node && p.memo.Member == No })
+	}
+	return false
+}
+
 // departed reports whether a node has left the membership in order, so that its silence is expected.
 func (j *judge) departed(node uint32) bool {
 	return slices.ContainsFunc(j.peers, func(p *peer) bool { return p.node.ID == node && p.memo.Left == leftInOrder })
@@ -135,11 +148,11 @@ func (j *judge) costs() []incident.Cost {
 		out = append(out, incident.Cost{At: lost})
 	}
 	for _, p := range j.peers {
-		if p.memo.Left == leftByLoss && p.memo.leftAt.Equal(j.now()) {
+		if p.memo.Left == leftByLoss && p.memo.leftAt.Equal(j.now()) || j.lostEarlier(p) && p.lost() {
 			out = append(out, incident.Cost{At: j.now(), Node: p.node.ID})
 		}
 	}
-	if had, has := j.next.daemon.wasQuorate, j.in.Status.Quorum; had && j.status.fresh && has.Known && !has.Quorate && !j.prev.daemon.noQuorum {
+	if j.next.daemon.noQuorum && !j.prev.daemon.noQuorum {
 		out = append(out, incident.Cost{At: j.now(), Quorum: true})
 	}
 	return out

@@ -165,7 +165,7 @@ type daemonMemo struct {
 	logged     corosync.TokenEvents
 	joins      joinMemo
 	wasQuorate bool // in this run of the daemon
-	noQuorum   bool // it runs without quorum
+	noQuorum   bool // it has lost quorum, or has not found it within formTime
 	spare      votequorum.Spare
 	spareOf    spareKey
 	spareKnown bool

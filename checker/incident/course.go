@@ -18,7 +18,7 @@ func (s *State) merge(e Evidence) {
 		if i == nil {
 			i = s.match(e, t)
 		}
-		if i == nil && (own || e.Now.Sub(t.Since) >= adoptFor) && e.Now.Sub(t.Warned) < activeFor {
+		if i == nil && (own || e.Now.Sub(t.Since) >= adoptFor) && e.Now.Sub(t.Warned) < activeFor && !s.over(t) {
 			i = s.begin(e, t.Named, t.Named, t.Cause, t.Since)
 		}
 		if i == nil {
@@ -39,6 +39,14 @@ func (s *State) merge(e Evidence) {
 		}
 	}
 	s.unite(e)
+}
+
+// over reports whether a peer's incident has already ended here: the peer's agent did not run at that time.
+func (s *State) over(t PeerIncident) bool {
+	return slices.ContainsFunc(s.Past, func(p Incident) bool {
+		same := p.Named.contains(t.Named) || t.Named.contains(p.Named) || p.Key == t.Named.Key() || slices.Contains(p.Former, t.Named.Key())
+		return same && t.Since.Before(p.Warned.Add(timeError))
+	})
 }
 
 // unite makes one incident of two with the same cause if one place explains the bad paths of both: this node began to see parts of the place at
@@ -186,6 +194,9 @@ func (p Place) before(o Place) bool {
 func (s *State) charge(e Evidence) {
 	var wait []Cost
 	for _, c := range s.costs {
+		if slices.ContainsFunc(s.Open, func(i Incident) bool { return c.Quorum && i.NoQuorum || slices.Contains(i.Lost, c.Node) }) {
+			continue // already charged
+		}
 		i := s.worst(e, c)
 		if i == nil && e.Now.Sub(c.At) < costWaits {
 			wait = append(wait, c)

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -22,6 +23,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
+	"github.com/quorumwatch/quorumwatch/corosync/lab/agents"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
 )
@@ -141,6 +143,8 @@ func labFaults() []cell {
 			}
 			return b.restart(ctx, 2*time.Second, "a1", "a2", "a3", "b1", "b2")
 		}},
+		{name: "agents start without state during a cut", lasts: 30 * time.Second, rules: between(impair.Rule{Blackout: true, Start: impair.Instant(2 * time.Second)}), want: cut,
+			do: startAnew(14 * time.Second)},
 		{name: "loss, and a host stands still", lasts: 40 * time.Second, rules: between(impair.Rule{Loss: 0.15}), want: map[string]string{"4,5": "loss", "2": "stall"},
 			do: func(ctx context.Context, b *bench) error {
 				if err := sleep(ctx, 15*time.Second); err != nil {
@@ -286,6 +290,23 @@ func (b *bench) restart(ctx context.Context, after time.Duration, nodes ...strin
 		}
 	}
 	return nil
+}
+
+// startAnew kills all agents, removes their state, and starts them again after a while.
+func startAnew(after time.Duration) func(ctx context.Context, b *bench) error {
+	return func(ctx context.Context, b *bench) error {
+		var errs []error
+		for _, a := range b.agents {
+			errs = append(errs, a.Do(scenario.Kill))
+			_, err := a.Node.Run(ctx, "rm", "-r", agents.StateDir)
+			errs = append(errs, err)
+		}
+		errs = append(errs, sleep(ctx, after))
+		for _, a := range b.agents {
+			errs = append(errs, a.Do(scenario.Start))
+		}
+		return errors.Join(errs...)
+	}
 }
 
 // flood sends invalid packets to the probe port of a node: a few thousand a second.
