@@ -33,7 +33,7 @@ type Net struct {
 // Errors of links and hosts.
 var (
 	ErrNoAddress = errors.New("simnet: no such address on this host")
-	ErrInUse     = errors.New("simnet: address already in use")
+	ErrInUse     = fmt.Errorf("simnet: %w", syscall.EADDRINUSE)
 	ErrRefused   = fmt.Errorf("simnet: %w", syscall.ECONNREFUSED)
 	ErrTooLong   = errors.New("simnet: message too long")
 	ErrNoRoute   = errors.New("simnet: no route to host")

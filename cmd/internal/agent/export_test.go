@@ -15,3 +15,6 @@ func (a *Agent) Mute() {
 
 // Trace is the record of the paths.
 func (a *Agent) Trace(ctx context.Context) *trace.Trace { return a.snapshot(ctx) }
+
+// SetRival sets whether another agent owns the control socket.
+func (a *Agent) SetRival(is bool) { a.rival.Store(is) }

@@ -84,6 +84,7 @@ type judge struct {
 	merged   time.Time
 	sentAt   time.Time // last renewal of the bulletin
 	kept     time.Time // last writing of the memory
+	silence  uint32    // stamp of the silence at that time
 	leaving  bool      // as sent in the bulletin
 	sequence uint32
 	seen     []probe.Observation   // buffer of observations
@@ -130,7 +131,12 @@ func (j *judge) step(now time.Time) {
 		Silence: quiet.report(now), Undelivered: a.undelivered(), ConfigErr: *a.confErr.Load(), KeyErr: *a.keyErr.Load(),
 	}
 	seeing := func(o checker.Observation) bool { return !o.Blind }
-	a.second.Store(a.rival.Load() && len(in.Paths) > 0 && !slices.ContainsFunc(in.Paths, seeing))
+	second := a.rival.Load() && len(in.Paths) > 0 && !slices.ContainsFunc(in.Paths, seeing)
+	if a.second.Load() && !second { // the first agent has ended: continue with its state
+		j.state = checker.State{}
+		j.recall(now)
+	}
+	a.second.Store(second)
 	if j.plan != nil {
 		in.Warnings = j.plan.warnings
 	}
@@ -209,7 +215,7 @@ func (a *Agent) publish(rep *checker.Report) (old *checker.Report) {
 // renewBulletin renews the bulletin that is sent with the probes. The last one of a stopping agent announces that the silence to come is no outage.
 func (j *judge) renewBulletin(rep *checker.Report, status corosync.Status) {
 	prober := j.agent.prober.Load()
-	if prober == nil {
+	if prober == nil || j.agent.second.Load() {
 		return
 	}
 	s := j.agent.settings.Load()

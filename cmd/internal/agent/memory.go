@@ -76,19 +76,20 @@ func (j *judge) remember(now time.Time, old, rep *checker.Report) {
 	if len(rep.Incidents) > 0 {
 		every = memoryEveryOpen
 	}
-	if now.Sub(j.kept) < every && !incidentsChanged(old, rep) && (old == nil || (old.Silence == nil) == (rep.Silence == nil)) {
+	silence := j.agent.silence.Load()
+	if now.Sub(j.kept) < every && !incidentsChanged(old, rep) && (old == nil || silence.Stamp == j.silence) {
 		return
 	}
-	j.kept = now
+	j.kept, j.silence = now, silence.Stamp
 	j.handMemory(now.Sub(j.recorded) >= recordFileEvery || j.agent.config.Trace.File != "")
 }
 
 // handMemory hands over the memory, with the record of the last hour or without.
 func (j *judge) handMemory(record bool) {
-	if j.agent.second.Load() {
+	if j.agent.second.Load() || j.plan == nil { // without corosync.conf, nothing is known that should replace the stored state
 		return
 	}
-	m := &memory{Cluster: j.cluster.Name, Node: j.cluster.Local, State: j.state, Sites: j.sites.found, Trips: j.sites.places.Usual(), Silence: *j.agent.silence.Load()}
+	m := &memory{Cluster: j.plan.config.ClusterName, Node: j.plan.local, State: j.state, Sites: j.sites.found, Trips: j.sites.places.Usual(), Silence: *j.agent.silence.Load()}
 	if record && j.record != nil {
 		j.recorded = time.Now()
 		m.record = j.record.record.Snapshot()

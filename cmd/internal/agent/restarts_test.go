@@ -1,14 +1,18 @@
 package agent_test
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
 // TestRestarts: agents are killed and restarted at any point of a fault. In the end every node has one incident with the same key, and it is over.
@@ -103,4 +107,143 @@ func (c *cluster) kill(n *node) {
 	} else if err := os.WriteFile(file, text, 0o600); err != nil {
 		c.t.Error(err)
 	}
+}
+
+// halt stops the agents of some nodes in order.
+func (c *cluster) halt(names ...string) {
+	for _, name := range names {
+		n := c.nodes[name]
+		n.stop()
+		if err := <-n.ended; err != nil {
+			c.t.Error(err)
+		}
+	}
+}
+
+// revive starts new agents on nodes whose agents have ended.
+func (c *cluster) revive(names ...string) {
+	for _, name := range names {
+		c.nodes[name].rebuild()
+		c.start(c.nodes[name])
+	}
+}
+
+// expect checks the keys and statuses of all messages so far.
+func (p *pager) expect(t *testing.T, want ...string) {
+	t.Helper()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !slices.EqualFunc(p.got, want, func(got, want string) bool { return strings.Contains(got, " "+want+" ") }) {
+		t.Errorf("messages %q, want %q", p.got, want)
+	}
+}
+
+// TestRestartsAfterTheEnd: an agent that missed the end of an incident does not bring it back, and repeats no message.
+func TestRestartsAfterTheEnd(t *testing.T) {
+	for _, away := range []time.Duration{0, 62 * time.Minute} {
+		t.Run(away.String(), func(t *testing.T) {
+			pagedCluster(t, 1, func(c *cluster, p *pager) {
+				c.cut("a1 a2 w1", "b1 b2", 0, true)
+				c.pass(15 * time.Second)
+				c.halt("b2")
+				c.cut("a1 a2 w1", "b1 b2", 0, false)
+				c.pass(100 * time.Second)
+				if away > 0 { // without agents, virtual time passes faster
+					c.halt("a1", "a2", "b1", "w1")
+					c.pass(away)
+					c.revive("a1", "a2", "b1", "w1")
+					c.pass(10 * time.Second)
+				}
+				c.revive("b2")
+				c.pass(90 * time.Second)
+				p.expect(t, "3,4 firing", "3,4 firing", "3,4 resolved")
+				for name, n := range c.nodes {
+					if r := n.Report(); len(r.Incidents) != 0 || len(r.Past) != 1 {
+						t.Errorf("%s:\n%s", name, timelines(r))
+					}
+				}
+			})
+		})
+	}
+}
+
+// TestRestartsWithoutConfig: a run without corosync.conf leaves the stored incidents as they are.
+func TestRestartsWithoutConfig(t *testing.T) {
+	pagedCluster(t, 1, func(c *cluster, p *pager) {
+		c.cut("a1 a2 b1 w1", "b2", 0, true)
+		c.pass(15 * time.Second)
+		for _, err := range []error{errors.New("input/output error"), nil} {
+			c.halt("b2")
+			c.nodes["b2"].err = err
+			c.revive("b2")
+			c.pass(10 * time.Second)
+		}
+		p.expect(t, "4 firing", "4 firing")
+		if r := c.nodes["b2"].Report(); len(r.Incidents) != 1 || r.At.Sub(r.Incidents[0].Since) < 30*time.Second {
+			t.Error(timelines(r))
+		}
+	})
+}
+
+// TestRestartsWithoutState: agents that start during a split without any state report it as if they had seen it begin.
+func TestRestartsWithoutState(t *testing.T) {
+	for _, fresh := range []string{"b1 b2", "a1 a2 b1 b2 w1"} {
+		t.Run(fresh, func(t *testing.T) {
+			pagedCluster(t, 1, func(c *cluster, p *pager) {
+				names := strings.Fields(fresh)
+				c.halt(names...)
+				for _, name := range names {
+					c.nodes[name].config.StateDir += "-new"
+				}
+				c.cut("a1 a2 w1", "b1 b2", 0, true)
+				c.pass(15 * time.Second)
+				c.revive(names...)
+				c.pass(15 * time.Second)
+				p.expect(t, "3,4 firing", "3,4 firing")
+				c.cut("a1 a2 w1", "b1 b2", 0, false)
+				c.pass(100 * time.Second)
+				p.expect(t, "3,4 firing", "3,4 firing", "3,4 resolved")
+				for name, n := range c.nodes {
+					if r := n.Report(); len(r.Incidents) != 0 || len(r.Past) != 1 || r.Past[0].Cause != incident.Cut {
+						t.Errorf("%s:\n%s", name, timelines(r))
+					}
+				}
+			})
+		})
+	}
+}
+
+// TestSilenceIsStored: a silence that replaces another one is written at once.
+func TestSilenceIsStored(t *testing.T) {
+	pagedCluster(t, 1, func(c *cluster, _ *pager) {
+		n := c.nodes["a1"]
+		for _, reason := range []string{"new switch", "new cables"} {
+			n.Silence(time.Hour, reason)
+			c.pass(2 * time.Second)
+			if text, err := os.ReadFile(filepath.Join(n.config.StateDir, "incidents.json")); !strings.Contains(string(text), reason) {
+				t.Errorf("%q is not stored: %v", reason, err)
+			}
+		}
+	})
+}
+
+// TestSecondAgentTakesOver: when the first agent of a node ends, a second one continues its incidents, and adds none about its own wait.
+func TestSecondAgentTakesOver(t *testing.T) {
+	pagedCluster(t, 2, func(c *cluster, _ *pager) {
+		first := c.nodes["a2"]
+		second := &node{id: first.id, host: first.host, config: first.config}
+		second.rebuild()
+		second.SetRival(true)
+		c.start(second)
+		c.cut("a1 a2 w1", "b1 b2", 0, true)
+		c.pass(20 * time.Second)
+		c.halt("a2")
+		c.nodes["a2"] = second
+		c.pass(20 * time.Second)
+		for name, n := range c.nodes {
+			if r := n.Report(); len(r.Incidents) != 1 || r.Incidents[0].Key != "3,4@0" {
+				t.Errorf("%s:\n%s", name, timelines(r))
+			}
+		}
+	})
 }
