@@ -89,7 +89,7 @@ func labFaults() []cell {
 			do: firewall("b2", "iifname != lo meta l4proto udp drop", 20*time.Second)},
 		{name: "conntrack is full", lasts: 25 * time.Second, want: map[string]string{"2": "interface"}, names: "nf_conntrack drop", prepare: fillConntrack("a2"),
 			do: firewall("a2", "ct state invalid drop", 20*time.Second)},
-		{name: "receive buffers overrun", lasts: 40 * time.Second, want: map[string]string{"2": "loss"}, names: "RcvbufErrors", do: shrinkBuffers("a2")},
+		{name: "receive buffers overrun", lasts: 40 * time.Second, want: map[string]string{"2": "loss"}, names: "RcvbufErrors", do: shrinkBuffers("a2", 40*time.Second)},
 		{name: "a neighbour starves a host", lasts: 30 * time.Second, want: map[string]string{"2": "stall"}, names: "the host of a2 stalled for", do: func(ctx context.Context, b *bench) error {
 			for range 10 {
 				if err := cmp.Or(standStill("a2", 2*time.Second)(ctx, b), sleep(ctx, 500*time.Millisecond)); err != nil {
@@ -233,37 +233,42 @@ func fillConntrack(node string) func(ctx context.Context, b *bench) error {
 	}
 }
 
-// shrinkBuffers gives all UDP sockets of a node the smallest receive buffer.
-func shrinkBuffers(node string) func(ctx context.Context, b *bench) error {
+// shrinkBuffers gives all UDP sockets of a node the smallest receive buffer for a while.
+func shrinkBuffers(node string, lasts time.Duration) func(ctx context.Context, b *bench) error {
 	return func(ctx context.Context, b *bench) error {
-		for _, pid := range []int{b.lab.Node(node).Corosync().PID(), b.agent(node).PID()} {
-			files, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
+		return cmp.Or(b.setBuffers(node, 0), sleep(ctx, lasts), b.setBuffers(node, 8<<20))
+	}
+}
+
+// setBuffers sets the size of the receive buffers of all UDP sockets of a node's Corosync and agent, in bytes.
+func (b *bench) setBuffers(node string, size int) error {
+	for _, pid := range []int{b.lab.Node(node).Corosync().PID(), b.agent(node).PID()} {
+		files, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
+		if err != nil {
+			return err
+		}
+		process, err := unix.PidfdOpen(pid, 0)
+		if err != nil {
+			return err
+		}
+		defer unix.Close(process)
+		for _, f := range files {
+			number, _ := strconv.Atoi(f.Name())
+			fd, err := unix.PidfdGetfd(process, number, 0)
+			if err != nil {
+				continue // closed
+			}
+			protocol, _ := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_PROTOCOL) // 0 if it is not a socket
+			if protocol == unix.IPPROTO_UDP {
+				err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, size)
+			}
+			unix.Close(fd)
 			if err != nil {
 				return err
-			}
-			process, err := unix.PidfdOpen(pid, 0)
-			if err != nil {
-				return err
-			}
-			defer unix.Close(process)
-			for _, f := range files {
-				number, _ := strconv.Atoi(f.Name())
-				fd, err := unix.PidfdGetfd(process, number, 0)
-				if err != nil {
-					continue // closed
-				}
-				protocol, _ := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_PROTOCOL) // 0 if it is not a socket
-				if protocol == unix.IPPROTO_UDP {
-					err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, 0)
-				}
-				unix.Close(fd)
-				if err != nil {
-					return err
-				}
 			}
 		}
-		return nil
 	}
+	return nil
 }
 
 // downFor ends a Corosync with end, and starts it again after 20 s.
