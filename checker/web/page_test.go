@@ -184,3 +184,20 @@ func TestOthers(t *testing.T) {
 		}
 	}
 }
+
+// TestPathSizes checks that the page of a path shows what happens to large packets.
+func TestPathSizes(t *testing.T) {
+	for want, full := range map[string]checker.FullSize{
+		"Up to 1472 bytes reach the other node, and up to 1372 also return": {Bytes: 1472, PassesOut: 1472, Passes: 1372},
+		"1472 bytes of UDP payload take 810 ms":                             {Bytes: 1472, Received: 20, RTT: checker.Seconds(810 * time.Millisecond)},
+	} {
+		rep := checkertest.Report(time.Now(), checkertest.Healthy, 5, 1)
+		for i := range rep.Paths {
+			rep.Paths[i].Full = full
+		}
+		h := New(Config{Report: func() *checker.Report { return rep }, History: history.New("")})
+		if !strings.Contains(get(t, h, "/path?from=a1&to=b1"), want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
+}
