@@ -86,7 +86,7 @@ func (p *play) run(ctx context.Context) error {
 	if err != nil || !p.stay {
 		return err
 	}
-	fmt.Fprint(p.w, "\nthe lab is still running; press Ctrl-C to end it\n")
+	fmt.Fprint(p.w, "\nthe lab stays up until you press Ctrl-C\n") // scripts wait for this line
 	err = p.collect(ctx, time.Time{})
 	p.table.flush(time.Now())
 	fmt.Fprintln(p.w, "\n"+p.lab.Quality().String())
