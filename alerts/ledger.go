@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -34,7 +35,7 @@ type Entry struct {
 	Severity checker.Severity `json:"severity"`
 	Over     bool             `json:"over,omitempty"` // the message was about the end. The incident may still be open here, up to Severity, without a new message
 	Cause    checker.Cause    `json:"cause"`
-	Title    string           `json:"title"`
+	Title    units.Text       `json:"title"`
 	Since    time.Time        `json:"since"` // of the incident
 	At       time.Time        `json:"at"`    // of the message
 	Thread   string           `json:"thread,omitempty"`
@@ -107,7 +108,7 @@ func (l *ledger) update(now time.Time, s Input) {
 	for k := range s.Report.Incidents {
 		i := &s.Report.Incidents[k]
 		name := l.keyOf(i)
-		if e, ok := l.Sent[name]; ok && e.Title == "" { // another node sent it
+		if e, ok := l.Sent[name]; ok && e.Title.IsZero() { // another node sent it
 			e.Title, e.Cause, e.Since = i.Title, i.Cause, i.Since
 			l.Sent[name] = e
 		}

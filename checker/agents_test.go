@@ -119,7 +119,7 @@ func TestNodeShutdown(t *testing.T) {
 	if w := s.worst(0); w > checker.Warning {
 		t.Errorf("worst %v\n%s", w, s.log())
 	}
-	if f, ok := s.finding("member-missing:b1"); !ok || !strings.Contains(f.Title, "in order") {
+	if f, ok := s.finding("member-missing:b1"); !ok || !strings.Contains(f.Title.String(), "in order") {
 		t.Errorf("member-missing: %+v\n%s", f, s.log())
 	}
 }

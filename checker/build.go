@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 )
@@ -157,14 +158,8 @@ func (j *judge) timeouts() Timeouts {
 	if !j.clustered() {
 		return Timeouts{}
 	}
-	t := j.in.Cluster.Timeouts
-	out := Timeouts{
-		From: j.in.Cluster.TimeoutsFrom, Token: Seconds(t.Token), TokenWarning: Seconds(t.TokenWarning), Retransmit: Seconds(t.TokenRetransmit),
-		Hold: Seconds(t.Hold), Consensus: Seconds(t.Consensus), Membership: Seconds(t.Membership()),
-	}
-	if t.Token > 0 {
-		out.SafeOutage, out.FatalOutage = Seconds(j.timers.SafeOutage()), Seconds(j.timers.FatalOutage())
-	}
+	out := model.TimeoutsOf(j.in.Cluster.Timeouts)
+	out.From = j.in.Cluster.TimeoutsFrom
 	return out
 }
 

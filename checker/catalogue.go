@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
 )
 
 // RunbookBase is the page with the runbooks. Finding.Runbook is this URL, # and the code.
@@ -60,7 +61,7 @@ const (
 	CodeNoSpareVotes      = "no-spare-votes"
 	CodeConfigError       = "config-error"
 	CodeProbeKey          = "probe-key"
-	CodeConfigWarning     = "config-warning"
+	CodeConfigWarning     = lint.CodeMistake
 	CodeFence             = "fence-countdown"
 	CodeDisarmed          = "ha-disarmed"
 	CodeProxmox           = "proxmox-unread"
@@ -70,7 +71,7 @@ const (
 // settle is how long sources must disagree before that is reported: during a reload they differ for a moment.
 const settle = 10 * time.Second
 
-// catalogue is sorted by subject. The codes without a constant here are defined in package topology.
+// catalogue is sorted by subject.
 var catalogue = append([]Entry{
 	{Code: CodePathGap, Severity: Warning, Advice: "check whether the other paths to this peer, and the other peers on this link, are down as well; check switches, cables and tunnels in between"},
 	{Code: CodePeerCut, Severity: Critical, Advice: "check whether the node is off (console, IPMI) or its paths are down; do not restart Corosync on other nodes"},
@@ -111,22 +112,22 @@ var catalogue = append([]Entry{
 	{Code: CodeDisarmed, Severity: Warning, Advice: "when the work is done: `ha-manager crm-command arm-ha`"},
 	{Code: CodeProxmox, Severity: Warning, delay: settle, Advice: "without it, resets and guests are unknown; everything else continues"},
 	{Code: CodeNobodyNotified, Severity: Critical, Advice: "the agent's log has the answer of each receiver: correct its address, token or network; add a second receiver that uses another route"},
-	{Code: "local-unknown", Severity: Warning, Advice: "name or ring0_addr of one node{} must be this host's"},
-	{Code: "member-unknown", Severity: Warning, delay: settle, Advice: "compare corosync.conf on all nodes"},
-	{Code: "runtime-drift", Severity: Warning, delay: settle, Advice: "`corosync-cfgtool -R` reloads; some keys need a restart; Corosync before 3.1.10-pve1 applies derived knet timers only at the second reload"},
-	{Code: "config-version", Severity: Warning, delay: settle, Advice: "compare the files before any Corosync is restarted: a node with an older version may be refused, or stop the others"},
-	{Code: "token-differs", Severity: Warning, delay: settle, Advice: "reload with `corosync-cfgtool -R`; compare corosync.conf on all nodes"},
-	{Code: "expected-votes", Severity: Warning, delay: settle, Advice: "start the missing nodes and restore the number: with a lower one both halves of a cluster can have quorum"},
-	{Code: "node-votes", Severity: Warning, delay: settle, Advice: "compare quorum_votes on all nodes, then reload"},
-	{Code: "quorum-options", Severity: Warning, Advice: "see votequorum(5); drop one of the options"},
-	{Code: "proxmox-config", Severity: Warning, delay: 3 * settle, Advice: "`diff /etc/pve/corosync.conf /etc/corosync/corosync.conf`; edit only the one in /etc/pve, which pmxcfs copies when its config_version is higher: `systemctl status pve-cluster`"},
-	{Code: "proxmox-nodes", Severity: Warning, delay: 3 * settle, Advice: "compare `pvecm nodes`, /etc/pve/nodes and the nodelist; a node that was removed leaves its directory behind"},
-	{Code: "proxmox-members", Severity: Warning, delay: 2 * settle, Advice: "on that node: `systemctl status pve-cluster`"},
-	{Code: "proxmox-quorum", Severity: Warning, delay: 2 * settle, Advice: "compare `cat /etc/pve/.members` with `corosync-quorumtool -s`; a restart of pve-cluster updates the first"},
-	{Code: "proxmox-status", Severity: Info, delay: 2 * settle, Advice: "do not rely on GET /cluster/status; `pvecm status` is correct"},
-	{Code: "address-unresolved", Severity: Warning, delay: settle, Advice: "use addresses instead of names, or put the name into /etc/hosts on every node"},
-	{Code: "address-duplicate", Severity: Warning, Advice: "give each its own address"},
-	{Code: "address-not-local", Severity: Warning, delay: 2 * time.Second, Advice: "bring the interface up or correct the file: `ip -br addr`"},
+	{Code: topology.LocalUnknown, Severity: Warning, Advice: "name or ring0_addr of one node{} must be this host's"},
+	{Code: topology.MemberUnknown, Severity: Warning, delay: settle, Advice: "compare corosync.conf on all nodes"},
+	{Code: topology.RuntimeDrift, Severity: Warning, delay: settle, Advice: "`corosync-cfgtool -R` reloads; some keys need a restart; Corosync before 3.1.10-pve1 applies derived knet timers only at the second reload"},
+	{Code: topology.ConfigVersion, Severity: Warning, delay: settle, Advice: "compare the files before any Corosync is restarted: a node with an older version may be refused, or stop the others"},
+	{Code: topology.TokenDiffers, Severity: Warning, delay: settle, Advice: "reload with `corosync-cfgtool -R`; compare corosync.conf on all nodes"},
+	{Code: topology.ExpectedVotes, Severity: Warning, delay: settle, Advice: "start the missing nodes and restore the number: with a lower one both halves of a cluster can have quorum"},
+	{Code: topology.NodeVotes, Severity: Warning, delay: settle, Advice: "compare quorum_votes on all nodes, then reload"},
+	{Code: topology.QuorumOptions, Severity: Warning, Advice: "see votequorum(5); drop one of the options"},
+	{Code: topology.ProxmoxConfig, Severity: Warning, delay: 3 * settle, Advice: "`diff /etc/pve/corosync.conf /etc/corosync/corosync.conf`; edit only the one in /etc/pve, which pmxcfs copies when its config_version is higher: `systemctl status pve-cluster`"},
+	{Code: topology.ProxmoxNodes, Severity: Warning, delay: 3 * settle, Advice: "compare `pvecm nodes`, /etc/pve/nodes and the nodelist; a node that was removed leaves its directory behind"},
+	{Code: topology.ProxmoxMembers, Severity: Warning, delay: 2 * settle, Advice: "on that node: `systemctl status pve-cluster`"},
+	{Code: topology.ProxmoxQuorum, Severity: Warning, delay: 2 * settle, Advice: "compare `cat /etc/pve/.members` with `corosync-quorumtool -s`; a restart of pve-cluster updates the first"},
+	{Code: topology.ProxmoxStatus, Severity: Info, delay: 2 * settle, Advice: "do not rely on GET /cluster/status; `pvecm status` is correct"},
+	{Code: topology.AddressUnresolved, Severity: Warning, delay: settle, Advice: "use addresses instead of names, or put the name into /etc/hosts on every node"},
+	{Code: topology.AddressDuplicate, Severity: Warning, Advice: "give each its own address"},
+	{Code: topology.AddressNotLocal, Severity: Warning, delay: 2 * time.Second, Advice: "bring the interface up or correct the file: `ip -br addr`"},
 }, lintEntries()...)
 
 // lintEntries returns the entries for the rules of package lint. They have no delay: such a finding holds until its cause is fixed.

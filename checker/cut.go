@@ -215,30 +215,30 @@ func ruleCut(j *judge) {
 		for _, p := range c.peers {
 			d := Finding{
 				Code: CodePeerCut, Severity: p.severity, Subject: p.node.Name, Since: p.since,
-				Title: p.node.Name + " has been unreachable on all links for " + units.Time(p.gap),
-				path:  incident.PathOf(j.local.ID, p.node.ID, incident.AllLinks), cause: incident.Cut, gap: p.gap,
+				Title: units.Textf("%s has been unreachable on all links for %s", p.node.Name, p.gap),
+				Path:  incident.PathOf(j.local.ID, p.node.ID, incident.AllLinks), Cause: incident.Cut, Gap: p.gap,
 			}
 			if !j.clustered() && len(p.paths) == 1 { // a host without addresses of both families
-				d.path.Link = p.paths[0].obs.Link
+				d.Path.Link = p.paths[0].obs.Link
 			}
 			if j.mayBeAgent(p) {
-				d.cause = incident.Unknown
+				d.Cause = incident.Unknown
 			}
 			switch which := p.direction(); {
 			case p.verdict == muted:
-				d.cause = incident.Knet
-				d.Title = "the paths to " + p.node.Name + " work again, but knet does not use them yet"
+				d.Cause = incident.Knet
+				d.Title = units.Textf("the paths to %s work again, but knet does not use them yet", p.node.Name)
 			case which == DirectionForward:
-				d.Title += "; its packets still arrive"
+				d.Title.Addf("; its packets still arrive")
 			case which == DirectionBackward:
-				d.Title += "; it still receives packets from this node"
+				d.Title.Addf("; it still receives packets from this node")
 			}
-			d.Evidence = map[string]string{
-				"gap": units.Time(p.gap), "share_of_token": units.Percent(units.Ratio(p.gap, j.token)), "direction": p.direction().String(),
+			d.Evidence = units.Values{
+				"gap": p.gap, "share_of_token": j.tokenShare(p.gap), "direction": p.direction(),
 				"confirmed_by": p.basis,
 			}
 			if p.basis == "" && j.in.Probing.Flooded {
-				d.Title += "; only probes show it, and their port is flooded"
+				d.Title.Addf("; only probes show it, and their port is flooded")
 			}
 			if others := j.otherAccounts(p); others != "" {
 				d.Evidence["other_nodes"] = others
@@ -287,10 +287,10 @@ func (j *judge) otherAccounts(p *peer) string {
 	return strings.Join(parts, "; ")
 }
 
-// atStake describes the partitions if all paths across a place failed; "" if one side would have no members.
-func (j *judge) atStake(place incident.Place) string {
+// atStake describes the partitions if all paths across a place failed. It is empty if one side would have no members.
+func (j *judge) atStake(place incident.Place) units.Text {
 	if !j.clustered() {
-		return ""
+		return units.Text{}
 	}
 	memo := j.cutMemory(nil)
 	var parts [2][]uint32
@@ -302,8 +302,9 @@ func (j *judge) atStake(place incident.Place) string {
 		parts[side] = append(parts[side], n)
 	}
 	if len(parts[0]) == 0 || len(parts[1]) == 0 {
-		return ""
+		return units.Text{}
 	}
-	o := &Outcome{Transitive: true}
-	return strings.TrimPrefix(outcomeText(o, j.divide(o, memo, parts[:])), "if this lasts: ")
+	o := Outcome{Transitive: true}
+	expected := j.divide(&o, memo, parts[:])
+	return units.Textf("if it fails, %s", sides{o, expected})
 }

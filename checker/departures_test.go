@@ -44,7 +44,7 @@ func TestDepartures(t *testing.T) {
 		}
 		s.run(8 * time.Second)
 		f, ok := s.finding("member-missing:b1")
-		if lost := strings.Contains(f.Title, "lost"); !ok || lost != tt.lost {
+		if lost := strings.Contains(f.Title.String(), "lost"); !ok || lost != tt.lost {
 			t.Errorf("%s: %q", tt.name, f.Title)
 		}
 	}

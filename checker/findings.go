@@ -16,16 +16,8 @@ type tracked struct {
 	since time.Time
 }
 
-// explain adds what explains the finding; "" adds nothing.
-func (f *Finding) explain(reason string) {
-	if reason != "" {
-		f.Title += "; " + reason
-		f.Evidence["reason"], f.reason = reason, reason
-	}
-}
-
-// add adds a finding that holds at this instant. Without Since it begins when it is first added.
-func (j *judge) add(f Finding) { j.drafts = append(j.drafts, f) }
+// add adds findings that hold at this instant. One without Since begins when it is first added.
+func (j *judge) add(f ...Finding) { j.drafts = append(j.drafts, f...) }
 
 // findings returns the drafts that have held for the delay of their kind, worst first. Of two drafts with the same key it keeps the worse.
 func (j *judge) findings() []Finding {
@@ -62,14 +54,14 @@ func (r *Report) Troubles() []mesh.Trouble {
 	var out []mesh.Trouble
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		if f.Severity < Warning || !f.cause.Steady() || f.path.Link == incident.AllLinks {
+		if f.Severity < Warning || !f.Cause.Steady() || f.Path.Link == incident.AllLinks {
 			continue
 		}
-		peer := f.path.A
+		peer := f.Path.A
 		if peer == r.Node.ID {
-			peer = f.path.B
+			peer = f.Path.B
 		}
-		out = append(out, mesh.Trouble{Node: peer, Link: f.path.Link, Cause: uint8(f.cause)})
+		out = append(out, mesh.Trouble{Node: peer, Link: f.Path.Link, Cause: uint8(f.Cause)})
 	}
 	return out
 }

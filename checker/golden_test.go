@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/margin"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -48,8 +49,8 @@ var scenes = map[string]func(*testing.T) checker.Report{
 		s := newScene(t, 3375*time.Millisecond, 1, "a1", "a2", "a3", "b1", "b2")
 		addWindows(s)
 		withHA(s, proxmox.HAArmed, "a2 b1")
-		s.in.Lint = []lint.Finding{{
-			Code: "bond-lacp-slow", Serious: true, Subject: "bond0", Title: "link 0 runs over bond bond0 with the slow LACP rate", Fix: "set bond-lacp-rate fast",
+		s.in.Lint = []checker.Finding{{
+			Code: "bond-lacp-slow", Severity: checker.Warning, Subject: "bond0", Title: units.TextOf("link 0 runs over bond bond0 with the slow LACP rate"), Advice: "set bond-lacp-rate fast",
 		}}
 		s.run(20 * time.Second)
 		s.cutSite()

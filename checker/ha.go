@@ -74,7 +74,9 @@ func (j *judge) readHA() {
 	for _, c := range j.cuts {
 		if t := j.toll(c); t != nil {
 			c.outcome.Toll = t
-			c.outcome.Text += tollText(t)
+			if len(t.Resets) > 0 {
+				c.outcome.Text.Addf("; %s", *t)
+			}
 		}
 	}
 }

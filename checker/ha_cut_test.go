@@ -94,7 +94,7 @@ func TestFrozen(t *testing.T) {
 	})
 	s.run(30 * time.Second)
 	f, ok := s.finding("fence-countdown:a1")
-	if !ok || f.Incident != "1" || f.Evidence["basis"] != "lock" {
+	if !ok || f.Incident != "1" || f.Evidence.Strings()["basis"] != "lock" {
 		t.Fatalf("%+v\n%s", f, s.log())
 	}
 	if left := haNode(t, s, "a1").Reset.Likely.Duration(); left < 28*time.Second || left > 42*time.Second {
@@ -145,7 +145,7 @@ func TestAlreadyReset(t *testing.T) {
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(75 * time.Second)
-	if o := s.last.Outcome; o == nil || !strings.Contains(o.Text, "b1 b2 should have reset by now") {
+	if o := s.last.Outcome; o == nil || !strings.Contains(o.Text.String(), "b1 b2 should have reset by now") {
 		t.Errorf("outcome %+v", o)
 	}
 	s.run(15 * time.Second)
@@ -169,7 +169,7 @@ func TestNoSideLeft(t *testing.T) {
 	if o == nil || o.Toll == nil || len(o.Toll.Resets) != 4 || o.Toll.Restarts != 0 || o.Toll.Stuck != 4 || o.Toll.Guests != 8 {
 		t.Fatalf("%+v", o)
 	}
-	if !strings.Contains(o.Text, "no side has quorum; a1 a2 b1 b2 reset in ") || !strings.Contains(o.Text, "4 can start nowhere") {
+	if !strings.Contains(o.Text.String(), "no side has quorum; a1 a2 b1 b2 reset in ") || !strings.Contains(o.Text.String(), "4 can start nowhere") {
 		t.Errorf("%q", o.Text)
 	}
 }
@@ -230,7 +230,7 @@ func TestDisarmedCut(t *testing.T) {
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(20 * time.Second)
-	if o := s.last.Outcome; o == nil || o.Toll == nil || len(o.Toll.Resets) != 0 || strings.Contains(o.Text, "reset") {
+	if o := s.last.Outcome; o == nil || o.Toll == nil || len(o.Toll.Resets) != 0 || strings.Contains(o.Text.String(), "reset") {
 		t.Errorf("%+v", o)
 	}
 	if n := haNode(t, s, "b1"); n.Armed != checker.No || n.Reason != "HA is disarmed" {

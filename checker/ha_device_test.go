@@ -79,7 +79,7 @@ func TestDeviceInCut(t *testing.T) {
 			if o == nil || o.Happened || o.Toll == nil {
 				t.Fatalf("%+v\n%s", o, s.log())
 			}
-			if refs(o.Keeps) != tt.keeps || refs(o.Toll.Resets) != tt.resets || !strings.Contains(o.Text, tt.text) {
+			if refs(o.Keeps) != tt.keeps || refs(o.Toll.Resets) != tt.resets || !strings.Contains(o.Text.String(), tt.text) {
 				t.Errorf("keeps %q, resets %q: %s", refs(o.Keeps), refs(o.Toll.Resets), o.Text)
 			}
 			device := map[bool]string{true: "the quorum device decides", false: "the quorum device's vote is missing"}[tt.votes]

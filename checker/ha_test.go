@@ -63,7 +63,7 @@ func TestToll(t *testing.T) {
 	if in := o.Toll.In; in == nil || in.Likely.Duration() < 50*time.Second || in.Likely.Duration() > 70*time.Second {
 		t.Errorf("reset in %+v, want within a minute or so", in)
 	}
-	if !strings.Contains(o.Text, "; b1 resets in ") || !strings.Contains(o.Text, ": 2 guests go down, 1 starts again elsewhere") {
+	if !strings.Contains(o.Text.String(), "; b1 resets in ") || !strings.Contains(o.Text.String(), ": 2 guests go down, 1 starts again elsewhere") {
 		t.Errorf("text %q", o.Text)
 	}
 
@@ -102,7 +102,7 @@ func TestDisarmed(t *testing.T) {
 	}
 	s.now += 61 * time.Minute
 	s.step()
-	if f, ok := s.finding("ha-disarmed:HA"); !ok || f.Severity != checker.Warning || !strings.Contains(f.Title, "1 h") {
+	if f, ok := s.finding("ha-disarmed:HA"); !ok || f.Severity != checker.Warning || !strings.Contains(f.Title.String(), "1 h") {
 		t.Errorf("%+v", f)
 	}
 }

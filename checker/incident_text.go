@@ -1,9 +1,7 @@
 package checker
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
@@ -11,80 +9,86 @@ import (
 
 // incidentTitle describes an incident in one sentence: what is broken, how, and the consequences. A semicolon separates these parts: pages and notifications show the
 // first one as a headline.
-func (j *judge) incidentTitle(i *Incident) string {
-	var what, link string
+func (j *judge) incidentTitle(i *Incident) units.Text {
+	var what, link units.Text
 	if i.Place.Link != incident.AllLinks {
-		link = fmt.Sprintf(" on link %d", i.Place.Link)
+		link = units.Textf(" on link %d", i.Place.Link)
 	}
-	side, where := Names(j.refs(i.Place.Side)), j.where(i)+link
+	side, where := Names(j.refs(i.Place.Side)), units.Textf("%s%s", j.where(i), link)
 	outcome := j.outcomeAcross(i)
 	switch i.Cause {
 	case incident.Cut:
-		what = where + " is down"
+		what = units.Textf("%s is down", where)
 		if i.Ended.IsZero() && j.now().Sub(i.Warned) >= recent {
-			what = where + " was down"
+			what = units.Textf("%s was down", where)
 		}
 	case incident.Knet:
-		what = "knet does not use " + where + ", although probes pass"
+		what = units.Textf("knet does not use %s, although probes pass", where)
 	case incident.Loss:
-		what = where + " loses packets"
+		what = units.Textf("%s loses packets", where)
 		if i.Loss > 0 {
-			what = fmt.Sprintf("%s loses up to %s of its packets", where, units.Percent(i.Loss))
+			what = units.Textf("%s loses up to %s of its packets", where, units.Share(i.Loss))
 		}
-		if outcome != "" || i.Silent {
-			what = where + " lost packets, and now nothing passes"
+		if !outcome.IsZero() || i.Silent {
+			what = units.Textf("%s lost packets, and now nothing passes", where)
 		}
 	case incident.Delay:
-		what = where + " delays packets"
+		what = units.Textf("%s delays packets", where)
 	case incident.MTU:
-		what = where + " drops large packets"
+		what = units.Textf("%s drops large packets", where)
 	case incident.Flows:
-		what = where + " loses the packets of some flows: a member of a bond, or one of several equal-cost paths, is faulty"
+		what = units.Textf("%s loses the packets of some flows: a member of a bond, or one of several equal-cost paths, is faulty", where)
 	case incident.Stall:
-		what = fmt.Sprintf("%s stalled for up to %s", side, units.Time(i.WorstGap.Duration()))
+		what = units.Textf("%s stalled for up to %s", side, i.WorstGap)
 	case incident.Interface:
-		what = side + " cannot send" + link
+		what = units.Textf("%s cannot send%s", side, link)
 	case incident.Corosync:
-		what = "Corosync does not run on " + side
+		what = units.Textf("Corosync does not run on %s", side)
 	default:
-		what = "the ring had a problem, and no fault of paths or hosts explains it"
+		what = units.Textf("the ring had a problem, and no fault of paths or hosts explains it")
 		if side != "" {
-			what = "the ring has lost " + side + ", and no fault of paths or hosts explains it"
+			what = units.Textf("the ring has lost %s, and no fault of paths or hosts explains it", side)
 		}
 	}
 	if i.TokenLosses > 0 {
-		what += "; Corosync lost the token " + times(i.TokenLosses)
+		what.Addf("; Corosync lost the token %s", times(i.TokenLosses))
 	}
-	if outcome == "" {
-		outcome = j.follows(i)
-	}
-	for _, more := range []string{outcome, i.Reason} {
-		if more != "" {
-			what += "; " + more
+	if outcome.IsZero() && len(i.Place.Side) > 0 { // what may follow
+		if f := i.Outlook; f != nil && f.TokenLoss.Every > 0 {
+			what.Addf("; if this continues, the token is lost %s", f.TokenLoss.Text())
 		}
+		if i.Place.Link == incident.AllLinks && i.Severity >= Warning && !i.Cause.Own() {
+			outcome = j.atStake(i.Place)
+		}
+	}
+	if !outcome.IsZero() {
+		what.Addf("; %s", outcome)
+	}
+	if i.Reason != "" {
+		what.Addf("; %s", i.Reason)
 	}
 	return what
 }
 
-// outcomeAcross returns the outcome of the present cut across the incident's place; "" if there is none, or if a newer incident has cut the
+// outcomeAcross returns the outcome of the present cut across the incident's place. It is empty if there is none, or if a newer incident has cut the
 // last link.
-func (j *judge) outcomeAcross(i *Incident) string {
+func (j *judge) outcomeAcross(i *Incident) units.Text {
 	newer := slices.ContainsFunc(j.next.Incidents.Open, func(o Incident) bool {
 		return o.Since.After(i.Since) && slices.Equal(o.Place.Side, i.Place.Side)
 	})
 	if newer || len(i.Place.Side) == 0 {
-		return ""
+		return units.Text{}
 	}
 	for _, c := range j.cuts {
 		if c.outcome != nil && slices.ContainsFunc(c.peers, func(p *peer) bool { return i.Place.Has(p.node.ID) != i.Place.Has(j.local.ID) }) {
 			return c.outcome.Text
 		}
 	}
-	return ""
+	return units.Text{}
 }
 
 // where names the faulty paths: the line between two sites, the path between two nodes, or the network of some nodes.
-func (j *judge) where(i *Incident) string {
+func (j *judge) where(i *Incident) units.Text {
 	ends := i.Ends
 	if len(ends) == 0 {
 		ends = i.Place.Side
@@ -92,13 +96,13 @@ func (j *judge) where(i *Incident) string {
 	near, far := j.siteOf(ends), j.siteOf(i.Across)
 	switch {
 	case len(ends) == 1 && len(i.Across) == 1:
-		return fmt.Sprintf("the path between %s and %s", j.nodeName(min(ends[0], i.Across[0])), j.nodeName(max(ends[0], i.Across[0])))
+		return units.Textf("the path between %s and %s", j.nodeName(min(ends[0], i.Across[0])), j.nodeName(max(ends[0], i.Across[0])))
 	case near != "" && far != "" && near != far:
-		return fmt.Sprintf("the line between sites %s and %s", min(near, far), max(near, far))
+		return units.Textf("the line between sites %s and %s", min(near, far), max(near, far))
 	case near != "" && len(ends) > 1:
-		return "the line to site " + near
+		return units.Textf("the line to site %s", near)
 	}
-	return "the network of " + Names(j.refs(ends))
+	return units.Textf("the network of %s", Names(j.refs(ends)))
 }
 
 // siteOf returns the site that consists of exactly these nodes, or "".
@@ -121,21 +125,4 @@ func (j *judge) refs(nodes []uint32) []NodeRef {
 		out[i] = j.ref(n)
 	}
 	return out
-}
-
-// follows describes what the incident may do to the cluster.
-func (j *judge) follows(i *Incident) string {
-	if len(i.Place.Side) == 0 {
-		return ""
-	}
-	var parts []string
-	if f := i.Outlook; f != nil && f.TokenLoss.Every > 0 {
-		parts = append(parts, "if this continues, the token is lost "+f.TokenLoss.Text())
-	}
-	if i.Place.Link == incident.AllLinks && i.Severity >= Warning && !i.Cause.Own() {
-		if stake := j.atStake(i.Place); stake != "" {
-			parts = append(parts, "if it fails, "+stake)
-		}
-	}
-	return strings.Join(parts, "; ")
 }

@@ -4,7 +4,6 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
@@ -20,10 +19,10 @@ type Input struct {
 	Now           time.Time // should have a monotonic reading, because the wall clock may be stepped
 	Software      string    // quorumwatch version
 	Cluster       topology.Cluster
-	Disagreements []topology.Disagreement // what the sources of Cluster disagree on
-	Warnings      []corosync.Problem      // of corosync.conf (corosync.Config.Warnings)
-	ConfigErr     string                  // why the newest corosync.conf cannot be used; the last good one stays in force
-	KeyErr        string                  // why the key for probes cannot be used; the last good one stays in force, and without one nothing is probed
+	Disagreements []Finding          // what the sources of Cluster disagree on
+	Warnings      []corosync.Problem // of corosync.conf (corosync.Config.Warnings)
+	ConfigErr     string             // why the newest corosync.conf cannot be used; the last good one stays in force
+	KeyErr        string             // why the key for probes cannot be used; the last good one stays in force, and without one nothing is probed
 	Status        corosync.Status
 	Paths         []Observation // any order; Step does not keep the slice
 	Views         []PeerView    // newest of each peer, any order
@@ -35,7 +34,7 @@ type Input struct {
 	Expected      map[string]*Forecast // by key of an incident: the forecast if it stays as it is
 	Proxmox       proxmox.Snapshot     // state of Proxmox VE; the zero value: unknown
 	FenceLog      proxmox.FenceLog     // events in this node's log about its fencing
-	Lint          []lint.Finding       // weak points of file, daemon and this node's interfaces
+	Lint          []Finding            // weak points of file, daemon and this node's interfaces
 	Silence       *Silence             // requested by an operator; nil: none
 	Undelivered   Undelivered
 }

@@ -74,7 +74,7 @@ func TestLowMargin(t *testing.T) {
 			t.Errorf("%s: %v %+v, want %v", c.name, ok, f, c.found)
 		}
 		for _, want := range c.title {
-			if !strings.Contains(f.Title, want) {
+			if !strings.Contains(f.Title.String(), want) {
 				t.Errorf("%s: %q lacks %q", c.name, f.Title, want)
 			}
 		}
@@ -127,7 +127,7 @@ func TestMarginFalling(t *testing.T) {
 	m.Trend = &margin.Trend{Before: 0.8, Now: 0.35, Falling: true}
 	s.run(5 * time.Second)
 	f, ok := s.finding("margin-falling:ring")
-	if !ok || f.Severity != checker.Info || !strings.Contains(f.Title, "from 80 % to 35 %") {
+	if !ok || f.Severity != checker.Info || !strings.Contains(f.Title.String(), "from 80 % to 35 %") {
 		t.Errorf("%v %+v", ok, f)
 	}
 	if tr := s.last.Margin.Trend; tr == nil || !tr.Falling {

@@ -30,7 +30,11 @@ func (j *judge) outcome(c *cut) *Outcome {
 		o.TokenLossIn = Seconds(max(0, first.Sub(j.now())))
 		o.MembershipIn = Seconds(max(0, first.Add(j.timers.Consensus).Sub(j.now())))
 	}
-	o.Text = outcomeText(o, expected)
+	when := "if this lasts"
+	if o.Happened {
+		when = "the cluster has split"
+	}
+	o.Text = units.Textf("%s: %s", when, sides{*o, expected})
 	return o
 }
 
@@ -146,14 +150,14 @@ func (j *judge) lastConnected(a, b uint32) bool {
 	})
 }
 
-// outcomeText describes the outcome in one sentence.
-func outcomeText(o *Outcome, expected int) string {
+// sides describes the quorum of each partition of an Outcome.
+type sides struct {
+	Outcome
+	expected int // votes
+}
+
+func (o sides) String() string {
 	var b strings.Builder
-	if o.Happened {
-		b.WriteString("the cluster has split: ")
-	} else {
-		b.WriteString("if this lasts: ")
-	}
 	quorate := 0
 	for i, p := range o.Partitions {
 		if i > 0 {
@@ -163,14 +167,14 @@ func outcomeText(o *Outcome, expected int) string {
 		switch {
 		case p.Quorate && o.Happened:
 			quorate++
-			fmt.Fprintf(&b, " %s quorum with %d of %d votes", units.Plural(len(p.Nodes), "has", "have"), p.Votes, expected)
+			fmt.Fprintf(&b, " %s quorum with %d of %d votes", units.Plural(len(p.Nodes), "has", "have"), p.Votes, o.expected)
 		case p.Quorate:
 			quorate++
-			fmt.Fprintf(&b, " %s quorum with %d of %d votes", units.Plural(len(p.Nodes), "keeps", "keep"), p.Votes, expected)
+			fmt.Fprintf(&b, " %s quorum with %d of %d votes", units.Plural(len(p.Nodes), "keeps", "keep"), p.Votes, o.expected)
 		case o.Happened:
-			fmt.Fprintf(&b, " %s none (%d of %d, %d needed)", units.Plural(len(p.Nodes), "has", "have"), p.Votes, expected, p.Needed)
+			fmt.Fprintf(&b, " %s none (%d of %d, %d needed)", units.Plural(len(p.Nodes), "has", "have"), p.Votes, o.expected, p.Needed)
 		default:
-			fmt.Fprintf(&b, " %s quorum (%d of %d, %d needed)", units.Plural(len(p.Nodes), "loses", "lose"), p.Votes, expected, p.Needed)
+			fmt.Fprintf(&b, " %s quorum (%d of %d, %d needed)", units.Plural(len(p.Nodes), "loses", "lose"), p.Votes, o.expected, p.Needed)
 		}
 	}
 	switch {

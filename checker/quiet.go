@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -30,8 +29,8 @@ func ruleUndelivered(j *judge) {
 	if u := j.in.Undelivered; !u.Since.IsZero() && j.ago(u.Since) >= undeliveredAfter {
 		j.add(Finding{
 			Code: CodeNobodyNotified, Severity: Critical, Subject: "alerts", Since: u.Since,
-			Title:    fmt.Sprintf("nobody is being notified: for %s no receiver has accepted a critical incident", units.Time(j.ago(u.Since))),
-			Evidence: map[string]string{"answers": u.Why},
+			Title:    units.Textf("nobody is being notified: for %s no receiver has accepted a critical incident", j.ago(u.Since)),
+			Evidence: units.Values{"answers": u.Why},
 		})
 	}
 }

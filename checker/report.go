@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/margin"
@@ -99,19 +100,6 @@ type Corosync struct {
 	TokenLost   uint64    `json:"token_losses"`       // since the daemon started
 	Retransmits uint64    `json:"retransmits"`        // messages sent again since the daemon started
 	LastLoss    time.Time `json:"last_loss,omitzero"` // when a token loss was last seen
-}
-
-// Timeouts are the effective timeouts, from a gap to the new membership.
-type Timeouts struct {
-	From         string  `json:"from"`          // runtime or corosync.conf; "" unknown
-	Token        Seconds `json:"token"`         // the effective token timeout T
-	TokenWarning Seconds `json:"token_warning"` // age of the token at which Corosync logs a warning; 0: never
-	Retransmit   Seconds `json:"token_retransmit"`
-	Hold         Seconds `json:"hold"`
-	Consensus    Seconds `json:"consensus"`
-	Membership   Seconds `json:"membership"`   // T + consensus
-	SafeOutage   Seconds `json:"safe_outage"`  // 0.15 T: with one link, an outage up to this is safe
-	FatalOutage  Seconds `json:"fatal_outage"` // 0.4 T: with one link, an outage from this on loses the token
 }
 
 // Quorum is votequorum's state.
@@ -250,7 +238,7 @@ type Outcome struct {
 	TokenLossIn  Seconds     `json:"token_loss_in"`  // earliest, from now; 0: due or over
 	MembershipIn Seconds     `json:"membership_in"`  // earliest new membership without the other side
 	Toll         *Toll       `json:"toll,omitempty"` // cost of the resets; absent: Proxmox VE's HA is unknown
-	Text         string      `json:"text"`
+	Text         units.Text  `json:"text"`
 }
 
 // Partition is one set of nodes that reach each other.
@@ -275,37 +263,17 @@ type Drop struct {
 	Count  uint64 `json:"count"`
 }
 
-// Finding is one judgement with its evidence and advice.
-type Finding struct {
-	Code     string            `json:"code"` // from the catalogue, stable
-	Severity Severity          `json:"severity"`
-	Subject  string            `json:"subject"` // what it is about: a path, link, node or the cluster
-	Title    string            `json:"title"`   // one line for people
-	Since    time.Time         `json:"since"`   // first seen
-	Evidence map[string]string `json:"evidence,omitempty"`
-	Advice   string            `json:"advice,omitempty"`   // what to do next
-	Key      string            `json:"key"`                // stable identity: code and subject
-	Incident string            `json:"incident,omitempty"` // key of the incident that it is evidence of
-	Runbook  string            `json:"runbook,omitempty"`
-
-	// path is the subject. If both of its ends are the same node, that node is the subject. A finding with a cause is evidence of an incident
-	// there.
-	path   incident.Path
-	cause  Cause
-	gap    time.Duration
-	loss   float64
-	reason string // what explains it, according to counters, tasks and routes; "": unknown
-}
-
 // Parts of a Report that other packages define.
 type (
 	Seconds  = units.Seconds
 	Severity = incident.Severity
+	Finding  = finding.Finding
 	Incident = incident.Incident
 	Cause    = incident.Cause
 	Forecast = forecast.Forecast
 	Rate     = forecast.Rate
 	Margin   = margin.Margin
+	Timeouts = model.Timeouts
 	NodeRef  = model.NodeRef
 )
 

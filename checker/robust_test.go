@@ -38,7 +38,7 @@ func TestAnyInput(t *testing.T) {
 		}
 		seen := map[string]bool{}
 		for i, f := range r.Findings {
-			if seen[f.Key] || !declared[f.Code] || f.Title == "" || f.Severity == checker.OK {
+			if seen[f.Key] || !declared[f.Code] || f.Title.String() == "" || f.Severity == checker.OK {
 				t.Fatalf("finding %+v", f)
 			}
 			seen[f.Key] = true

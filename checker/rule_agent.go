@@ -1,9 +1,9 @@
 package checker
 
 import (
-	"fmt"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
@@ -16,14 +16,14 @@ func ruleAgent(j *judge) {
 		d := Finding{Code: CodeAgentSilent, Severity: Info, Subject: p.node.Name, Since: p.since}
 		switch p.verdict {
 		case stoppedAgent:
-			d.Code, d.Title = CodeAgentStopped, fmt.Sprintf("the agent on %s was stopped, and has been silent for %s", p.node.Name, units.Time(p.gap))
+			d.Code, d.Title = CodeAgentStopped, units.Textf("the agent on %s was stopped, and has been silent for %s", p.node.Name, p.gap)
 		case silentAgent:
-			d.Title = fmt.Sprintf("%s has not answered probes for %s, but its node lives: knet is connected", p.node.Name, units.Time(p.gap))
+			d.Title = units.Textf("%s has not answered probes for %s, but its node lives: knet is connected", p.node.Name, p.gap)
 			if p.refused() {
-				d.Title = fmt.Sprintf("%s has not answered probes for %s, but its host reports that only the agent is gone (port closed)", p.node.Name, units.Time(p.gap))
-				d.Severity = grade(p.knet != KnetConnected)
+				d.Title = units.Textf("%s has not answered probes for %s, but its host reports that only the agent is gone (port closed)", p.node.Name, p.gap)
+				d.Severity = finding.Grade(p.knet != KnetConnected)
 				if p.knet != KnetConnected && j.clustered() {
-					d.Title += "; knet cannot confirm it"
+					d.Title.Addf("; knet cannot confirm it")
 				}
 			}
 		case neverHeard:
@@ -36,9 +36,9 @@ func ruleAgent(j *judge) {
 			if d.Since.IsZero() || j.ago(d.Since) < helloTime {
 				continue
 			}
-			d.Title = fmt.Sprintf("no agent has ever answered on %s: its paths are unknown", p.node.Name)
+			d.Title = units.Textf("no agent has ever answered on %s: its paths are unknown", p.node.Name)
 			if !j.clustered() {
-				d.Severity, d.Title = Warning, p.node.Name+" has never answered"
+				d.Severity, d.Title = Warning, units.Textf("%s has never answered", p.node.Name)
 				d.Advice = "run 'quorumwatch mesh' or 'quorumwatch reflect' there with the same key, and let UDP port 5412 pass in both directions"
 			}
 		case reachable:
@@ -47,9 +47,9 @@ func ruleAgent(j *judge) {
 		default:
 			continue
 		}
-		d.Evidence = map[string]string{"knet": p.knet.String(), "member": p.member.String()}
+		d.Evidence = units.Values{"knet": p.knet, "member": p.member}
 		if p.verdict == silentAgent {
-			d.Evidence["silent_for"] = units.Time(p.gap)
+			d.Evidence["silent_for"] = p.gap
 		}
 		j.add(d)
 	}
@@ -63,14 +63,14 @@ func (j *judge) linksSilent(p *peer) {
 		case l.out && l.excused != notExcused:
 			j.add(Finding{
 				Code: CodeAgentSilent, Severity: Info, Subject: subject(p, l), Since: l.since,
-				Title:    fmt.Sprintf("probes to %s on link %d are not answered, but knet's are", p.node.Name, l.obs.Link),
-				Evidence: map[string]string{"knet": l.knet.String(), "silent_for": units.Time(l.gap)},
+				Title:    units.Textf("probes to %s on link %d are not answered, but knet's are", p.node.Name, l.obs.Link),
+				Evidence: units.Values{"knet": l.knet, "silent_for": l.gap},
 			})
 		case !l.heard && l.knet == KnetConnected && j.ago(l.obs.Since) >= helloTime:
 			j.add(Finding{
 				Code: CodeAgentSilent, Severity: Info, Subject: subject(p, l), Since: l.obs.Since,
-				Title:    fmt.Sprintf("probes to %s on link %d were never answered, but knet's are", p.node.Name, l.obs.Link),
-				Evidence: map[string]string{"knet": l.knet.String()},
+				Title:    units.Textf("probes to %s on link %d were never answered, but knet's are", p.node.Name, l.obs.Link),
+				Evidence: units.Values{"knet": l.knet},
 			})
 		}
 	}

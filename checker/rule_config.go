@@ -2,11 +2,12 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
@@ -14,9 +15,9 @@ import (
 func ruleConfig(j *judge) {
 	if j.in.ConfigErr != "" {
 		d := Finding{Code: CodeConfigError, Severity: Warning, Subject: "corosync.conf"}
-		d.Title = "corosync.conf cannot be used, the last good one stays in force: " + j.in.ConfigErr
+		d.Title = units.Textf("corosync.conf cannot be used, the last good one stays in force: %s", j.in.ConfigErr)
 		if len(j.in.Cluster.Nodes) == 0 {
-			d.Title = "corosync.conf cannot be used, and no good one was read before, so nothing is monitored: " + j.in.ConfigErr
+			d.Title = units.Textf("corosync.conf cannot be used, and no good one was read before, so nothing is monitored: %s", j.in.ConfigErr)
 			d.Advice = "correct the file; `corosync -t` checks it. The agent reads it again when it changes"
 		}
 		j.add(d)
@@ -28,21 +29,15 @@ func ruleConfig(j *judge) {
 		}
 		serious := w.Weight >= corosync.Serious || !j.clustered() // without Corosync, the warning is about a host that cannot be probed
 		j.add(Finding{
-			Code: CodeConfigWarning, Severity: grade(serious), Subject: where, Title: where + ": " + w.Reason, Advice: w.Hint,
-			Evidence: map[string]string{"file": w.File, "line": strconv.Itoa(w.Line)},
+			Code: CodeConfigWarning, Severity: finding.Grade(serious), Subject: where, Line: w.Line, Title: units.Textf("%s: %s", where, w.Reason), Advice: w.Hint,
+			Evidence: units.Values{"file": w.File, "line": w.Line},
 		})
 	}
-	for _, f := range j.in.Lint {
-		j.add(Finding{Code: f.Code, Severity: grade(f.Serious), Subject: f.Subject, Title: f.Title, Advice: f.Fix, Evidence: f.Evidence})
-	}
+	j.add(j.in.Lint...)
 }
 
 // ruleDisagreements reports differences between the sources of the topology.
-func ruleDisagreements(j *judge) {
-	for _, d := range j.in.Disagreements {
-		j.add(Finding{Code: string(d.Code), Severity: grade(d.Serious), Subject: d.Subject, Title: d.Text})
-	}
-}
+func ruleDisagreements(j *judge) { j.add(j.in.Disagreements...) }
 
 // dropsMany is the number of discarded packets per minute from which on they are a warning.
 const dropsMany = 60
@@ -52,7 +47,7 @@ func ruleProbing(j *judge) {
 	if j.in.Probing.Unauthenticated {
 		j.add(Finding{
 			Code: CodeUnauthenticated, Severity: Info, Subject: j.local.Name,
-			Title: "probes are not authenticated: anybody on the network could forge answers",
+			Title: units.Textf("probes are not authenticated: anybody on the network could forge answers"),
 		})
 	}
 	j.next.drops = make([]dropMemo, 0, len(j.in.Probing.Drops))
@@ -72,12 +67,12 @@ func ruleProbing(j *judge) {
 			continue
 		}
 		f := Finding{
-			Code: CodeProbeDrops, Severity: grade(n >= dropsMany), Subject: reason,
-			Title:    fmt.Sprintf("%d probe packets were discarded in a minute: %s", n, reason),
-			Evidence: map[string]string{"reason": reason, "per_minute": strconv.FormatUint(n, 10)},
+			Code: CodeProbeDrops, Severity: finding.Grade(n >= dropsMany), Subject: reason,
+			Title:    units.Textf("%d probe packets were discarded in a minute: %s", n, reason),
+			Evidence: units.Values{"reason": reason, "per_minute": n},
 		}
 		if reason == "kernel_drops" {
-			f.Title = fmt.Sprintf("the kernel discarded %d packets for the probe port in a minute: their checksum was wrong, or the buffer was full", n)
+			f.Title = units.Textf("the kernel discarded %d packets for the probe port in a minute: their checksum was wrong, or the buffer was full", n)
 			f.Advice = "somebody floods the port, or this host is overloaded; the firewall should open it to the cluster's nodes only. To see the senders: tcpdump -ni any udp port 5412"
 		}
 		j.add(f)
@@ -91,6 +86,6 @@ func ruleKey(j *judge) {
 	}
 	j.add(Finding{
 		Code: CodeProbeKey, Severity: Warning, Subject: "key",
-		Title: "the key for probes cannot be used: " + j.in.KeyErr,
+		Title: units.Textf("the key for probes cannot be used: %s", j.in.KeyErr),
 	})
 }

@@ -2,7 +2,6 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -23,38 +22,38 @@ const restartShown = 5 * time.Minute
 func ruleDaemon(j *judge) {
 	s, m := &j.in.Status, &j.next.daemon
 	lasted := j.ago(m.since)
-	d := Finding{Subject: j.local.Name, Since: m.since, Severity: Warning, path: own(j.local.ID), gap: lasted}
+	d := Finding{Subject: j.local.Name, Since: m.since, Severity: Warning, Path: own(j.local.ID), Gap: lasted}
 	switch s.Daemon {
 	case corosync.DaemonStopped:
-		d.Code, d.Title = CodeCorosyncStopped, "Corosync does not run on this node"
+		d.Code, d.Title = CodeCorosyncStopped, units.Textf("Corosync does not run on this node")
 		if !s.Ended && (!m.runningAt.IsZero() || lasted >= daemonDown) { // when a node boots, its agent may start first
-			d.cause = incident.Corosync
+			d.Cause = incident.Corosync
 		}
 	case corosync.DaemonHanging:
-		d.Code, d.Title = CodeCorosyncHanging, "Corosync does not answer on this node"
+		d.Code, d.Title = CodeCorosyncHanging, units.Textf("Corosync does not answer on this node")
 		if lasted >= daemonDown && j.lostByPeers() {
-			d.cause = incident.Corosync
+			d.Cause = incident.Corosync
 		}
 	case corosync.DaemonStarting:
-		d.Code, d.Title = CodeCorosyncStarting, "Corosync is starting or synchronising"
+		d.Code, d.Title = CodeCorosyncStarting, units.Textf("Corosync is starting or synchronising")
 		if lasted < 30*time.Second {
 			d.Severity = Info
 		}
 	case corosync.DaemonAbsent:
-		d.Code, d.Title, d.Severity = CodeCorosyncAbsent, "Corosync is not installed on this machine", Info
+		d.Code, d.Title, d.Severity = CodeCorosyncAbsent, units.Textf("Corosync is not installed on this machine"), Info
 	case corosync.DaemonDenied:
-		d.Code, d.Title = CodeCorosyncDenied, "the agent has no permission to query Corosync"
+		d.Code, d.Title = CodeCorosyncDenied, units.Textf("the agent has no permission to query Corosync")
 	case corosync.DaemonRunning:
 		if s.Stale {
 			j.add(Finding{
 				Code: CodeCorosyncStale, Severity: Warning, Subject: j.local.Name, Since: s.At,
-				Title: "Corosync has not answered for " + units.Time(j.ago(s.At)) + ": membership and quorum are unknown",
+				Title: units.Textf("Corosync has not answered for %s: membership and quorum are unknown", j.ago(s.At)),
 			})
 		}
 		if !m.restarted.IsZero() && j.ago(m.restarted) < restartShown {
 			j.add(Finding{
 				Code: CodeCorosyncRestarted, Severity: Info, Subject: j.local.Name, Since: m.restarted,
-				Title: "Corosync was restarted on this node " + units.Time(j.ago(m.restarted)) + " ago",
+				Title: units.Textf("Corosync was restarted on this node %s ago", j.ago(m.restarted)),
 			})
 		}
 		return
@@ -63,10 +62,10 @@ func ruleDaemon(j *judge) {
 	}
 	if (d.Code == CodeCorosyncStopped || d.Code == CodeCorosyncHanging) && lasted >= daemonDown {
 		d.Severity = Critical
-		d.Title += " for " + units.Time(lasted)
+		d.Title.Addf(" for %s", lasted)
 	}
 	if s.Reason != "" {
-		d.Title += ": " + s.Reason
+		d.Title.Addf(": %s", s.Reason)
 	}
 	j.add(d)
 }
@@ -100,9 +99,9 @@ func rulePeerDaemons(j *judge) {
 		}
 		j.add(Finding{
 			Code: CodePeerCorosync, Severity: Warning, Subject: p.node.Name, Since: p.knetSince,
-			path:     own(p.node.ID),
-			Title:    fmt.Sprintf("Corosync does not run or answer on %s; the network to it is fine", p.node.Name),
-			Evidence: map[string]string{"knet": p.knet.String(), "member": p.member.String()},
+			Path:     own(p.node.ID),
+			Title:    units.Textf("Corosync does not run or answer on %s; the network to it is fine", p.node.Name),
+			Evidence: units.Values{"knet": p.knet, "member": p.member},
 		})
 	}
 }
@@ -117,16 +116,16 @@ func ruleToken(j *judge) {
 	if shown(m.lostAt) || !m.lostAt.IsZero() && shown(m.evidence) && m.evidence.Sub(m.lostAt) < 3*j.token {
 		j.add(Finding{
 			Code: CodeTokenLost, Severity: Warning, Subject: "ring", Since: m.lostAt,
-			Title:    "Corosync lost its token " + units.Time(j.ago(m.lostAt)) + " ago; the ring re-forms" + j.membershipNote(),
-			Evidence: map[string]string{"token": units.Time(j.token), "losses_since_start": fmt.Sprint(m.lost)},
+			Title:    units.Textf("Corosync lost its token %s ago; the ring re-forms%s", j.ago(m.lostAt), j.membershipNote()),
+			Evidence: units.Values{"token": j.token, "losses_since_start": m.lost},
 		})
 		return
 	}
 	if shown(m.evidence) {
 		j.add(Finding{
 			Code: CodeTokenWarning, Severity: Warning, Subject: "ring", Since: m.evidence,
-			Title:    fmt.Sprintf("Corosync waited for its token for %s or more, %s ago", units.Time(j.timers.Late()), units.Time(j.ago(m.evidence))),
-			Evidence: map[string]string{"token": units.Time(j.token), "warning_at": units.Time(j.timers.Late())},
+			Title:    units.Textf("Corosync waited for its token for %s or more, %s ago", j.timers.Late(), j.ago(m.evidence)),
+			Evidence: units.Values{"token": j.token, "warning_at": j.timers.Late()},
 		})
 	}
 }

@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -31,23 +30,23 @@ func ruleDelay(j *judge) {
 		if s, text := j.bySize(l, w); s > severity || s == severity && s > OK {
 			severity, what = s, text
 		}
-		d := Finding{Code: CodePathDelay, Severity: severity, Subject: subject(p, l), path: j.edge(l)}
+		d := Finding{Code: CodePathDelay, Severity: severity, Subject: subject(p, l), Path: j.edge(l)}
 		minute := j.clean(l, time.Minute)
 		if severity == Warning { // the delay continues
-			d.cause = incident.Delay
+			d.Cause = incident.Delay
 		} else if s, text := j.slowness(minute); s > severity {
 			w, d.Severity, what = minute, s, text
 		}
 		if d.Severity == OK {
 			continue
 		}
-		d.Title = fmt.Sprintf("%s link %d: %s", p.node.Name, l.obs.Link, what)
-		d.Evidence = map[string]string{
-			"p50": units.Time(w.RTT.P50), "p99": units.Time(w.RTT.P99), "max": units.Time(w.RTT.Max), "jitter": units.Time(w.Jitter),
-			"share_of_token": units.Percent(units.Ratio(w.RTT.P99, j.token)),
+		d.Title = units.Textf("%s link %d: %s", p.node.Name, l.obs.Link, what)
+		d.Evidence = units.Values{
+			"p50": w.RTT.P50, "p99": w.RTT.P99, "max": w.RTT.Max, "jitter": w.Jitter,
+			"share_of_token": j.tokenShare(w.RTT.P99),
 		}
 		if large := l.obs.Summary.Full.RTT; large > 0 {
-			d.Evidence["large"] = units.Time(large)
+			d.Evidence["large"] = large
 		}
 		j.add(d)
 	}
@@ -73,8 +72,8 @@ func ruleDistance(j *judge) {
 		if len(far) > 0 {
 			j.add(Finding{
 				Code: CodePathDelay, Severity: Info, Subject: linkName(link.Number),
-				Title:    fmt.Sprintf("link %d: a round trip takes up to %s; Proxmox documents 5 ms, and considers 10 ms unlikely to be stable with more than three nodes", link.Number, units.Time(worst)),
-				Evidence: map[string]string{"peers": strings.Join(far, " "), "p50": units.Time(worst)},
+				Title:    units.Textf("link %d: a round trip takes up to %s; Proxmox documents 5 ms, and considers 10 ms unlikely to be stable with more than three nodes", link.Number, worst),
+				Evidence: units.Values{"peers": strings.Join(far, " "), "p50": worst},
 			})
 		}
 	}
@@ -85,37 +84,37 @@ func ruleDistance(j *judge) {
 const lateMany = 5
 
 // slowness returns the severity of a window's round-trip times, and its description.
-func (j *judge) slowness(w *stats.Window) (Severity, string) {
+func (j *judge) slowness(w *stats.Window) (Severity, units.Text) {
 	if w == nil {
-		return OK, ""
+		return OK, units.Text{}
 	}
 	spread := w.RTT.P99 - w.RTT.P50
 	switch {
 	case w.Length <= 10*time.Second && w.Late >= lateMany && 4*w.Late >= w.Lost:
-		return Warning, fmt.Sprintf("%d answers in %s came too late to count", w.Late, units.Time(w.Length))
+		return Warning, units.Textf("%d answers in %s came too late to count", w.Late, w.Length)
 	case w.RTT.Count < 50:
-		return OK, ""
+		return OK, units.Text{}
 	case j.clustered() && w.RTT.P99 >= j.timers.TokenRetransmit:
-		return Warning, fmt.Sprintf("one round trip in a hundred takes %s or more, as long as the token's retransmit timer (%s)", units.Time(w.RTT.P99), units.Time(j.timers.TokenRetransmit))
+		return Warning, units.Textf("one round trip in a hundred takes %s or more, as long as the token's retransmit timer (%s)", w.RTT.P99, j.timers.TokenRetransmit)
 	case spread >= j.share(spreadMatters):
-		return Warning, fmt.Sprintf("round trips vary between %s and %s", units.Time(w.RTT.P50), units.Time(w.RTT.P99))
+		return Warning, units.Textf("round trips vary between %s and %s", w.RTT.P50, w.RTT.P99)
 	case spread >= max(20*time.Millisecond, j.share(spreadSome)):
-		return Info, fmt.Sprintf("round trips vary between %s and %s", units.Time(w.RTT.P50), units.Time(w.RTT.P99))
+		return Info, units.Textf("round trips vary between %s and %s", w.RTT.P50, w.RTT.P99)
 	}
-	return OK, ""
+	return OK, units.Text{}
 }
 
 // bySize returns the severity of an additional delay of full-size packets, and its description.
-func (j *judge) bySize(l *path, w *stats.Window) (Severity, string) {
+func (j *judge) bySize(l *path, w *stats.Window) (Severity, units.Text) {
 	f := l.obs.Summary.Full
 	if w == nil || w.RTT.Count < 50 || f.RTT == 0 || f.Received == 0 {
-		return OK, ""
+		return OK, units.Text{}
 	}
 	more := f.RTT - w.RTT.P50
 	if more < max(20*time.Millisecond, j.share(spreadSome)) {
-		return OK, ""
+		return OK, units.Text{}
 	}
-	text := fmt.Sprintf("packets of %d bytes take %s longer than small ones: a device delays packets by size, such as a traffic shaper; the MTU is not the cause", f.Size, units.Time(more))
+	text := units.Textf("packets of %d bytes take %s longer than small ones: a device delays packets by size, such as a traffic shaper; the MTU is not the cause", f.Size, more)
 	if more < j.share(spreadMatters) {
 		return Info, text
 	}

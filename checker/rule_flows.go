@@ -2,7 +2,6 @@ package checker
 
 import (
 	"fmt"
-	"strconv"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
@@ -17,21 +16,21 @@ func ruleFlows(j *judge) {
 			continue
 		}
 		d := Finding{
-			Code: CodePathFlows, Severity: Warning, Subject: subject(p, l), path: j.edge(l), cause: incident.Flows,
-			Title:    fmt.Sprintf("%s link %d: %s", p.node.Name, l.obs.Link, l.flows()),
-			Evidence: map[string]string{"sick": strconv.Itoa(f.Sick), "of": strconv.Itoa(f.Of), "loss": units.Percent(f.Loss), "knet": l.knet.String()},
+			Code: CodePathFlows, Severity: Warning, Subject: subject(p, l), Path: j.edge(l), Cause: incident.Flows,
+			Title:    units.Textf("%s link %d: %s", p.node.Name, l.obs.Link, l.flows()),
+			Evidence: units.Values{"sick": f.Sick, "of": f.Of, "loss": units.Share(f.Loss), "knet": l.knet},
 		}
 		switch {
 		case f.Filtered:
-			d.Severity, d.cause = Info, incident.Unknown
+			d.Severity, d.Cause = Info, incident.Unknown
 			d.Advice = "nothing to do for Corosync; to let the agents find faulty members of bonds, allow UDP from the probe port and the seven after it"
 		case f.Overrun: // still a warning, because anybody can make a socket drop packets
-			d.cause = incident.Loss
+			d.Cause = incident.Loss
 			d.Advice = "look at the receive buffers and drops of the probe ports with `ss -uam`; if unrelated traffic causes the drops, look for a faulty member of a bond or an equal-cost path"
 		case l.knet == KnetDisconnected:
-			d.Title += "; Corosync's own packets are among them: knet has the link down"
+			d.Title.Addf("; Corosync's own packets are among them: knet has the link down")
 		case l.knet == KnetConnected:
-			d.Title += "; Corosync's own packets pass: knet has the link up"
+			d.Title.Addf("; Corosync's own packets pass: knet has the link up")
 		}
 		j.add(d)
 	}

@@ -3,6 +3,7 @@ package checker
 import (
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
@@ -25,9 +26,9 @@ func ruleForecast(j *judge) {
 		return
 	}
 	d := Finding{
-		Code: CodeLossForecast, Severity: grade(loss.Most > 0 && loss.Most.Duration() < lossSoon), Subject: "cluster",
-		Title: "if the network stays as it is, a token loss is expected " + loss.Text(),
-		Evidence: map[string]string{
+		Code: CodeLossForecast, Severity: finding.Grade(loss.Most > 0 && loss.Most.Duration() < lossSoon), Subject: "cluster",
+		Title: units.Textf("if the network stays as it is, a token loss is expected %s", loss.Text()),
+		Evidence: units.Values{
 			"link_flap": f.LinkFlap.Text(), "token_loss": loss.Text(), "split": f.Split.Text(), "quorum_loss": f.QuorumLoss.Text(),
 			"rests_on": units.Rough(f.Window.Duration()) + " of probes" + f.Assumed(),
 		},

@@ -2,10 +2,10 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
@@ -22,8 +22,8 @@ func ruleGap(j *judge) {
 			down := j.ago(l.memo.knetSince)
 			j.add(Finding{
 				Code: CodePathGap, Severity: Warning, Subject: subject(p, l), Since: l.memo.knetSince,
-				Title: fmt.Sprintf("%s link %d: knet has had it down for %s; no agent answers there", p.node.Name, l.obs.Link, units.Time(down)),
-				path:  j.edge(l), cause: incident.Cut, gap: down,
+				Title: units.Textf("%s link %d: knet has had it down for %s; no agent answers there", p.node.Name, l.obs.Link, down),
+				Path:  j.edge(l), Cause: incident.Cut, Gap: down,
 			})
 		}
 	}
@@ -43,16 +43,16 @@ func (j *judge) gapFinding(p *peer, l *path) {
 		what = "cannot send: " + l.obs.Err
 	}
 	d := Finding{
-		Code: CodePathGap, Severity: grade(matters && j.longOut(l) && !j.mayBeAgent(p)), Subject: subject(p, l), Since: l.since,
-		path: j.edge(l), cause: incident.Cut, gap: l.gap,
-		Title: fmt.Sprintf("%s link %d: %s for %s%s", p.node.Name, l.obs.Link, what, units.Time(l.gap), j.ofToken(l.gap)),
-		Evidence: map[string]string{
-			"gap": units.Time(l.gap), "share_of_token": units.Percent(units.Ratio(l.gap, j.token)), "direction": l.direction.String(),
-			"unanswered": strconv.Itoa(l.obs.Summary.Unanswered), "knet": l.knet.String(),
+		Code: CodePathGap, Severity: finding.Grade(matters && j.longOut(l) && !j.mayBeAgent(p)), Subject: subject(p, l), Since: l.since,
+		Path: j.edge(l), Cause: incident.Cut, Gap: l.gap,
+		Title: units.Textf("%s link %d: %s for %s%s", p.node.Name, l.obs.Link, what, l.gap, j.ofToken(l.gap)),
+		Evidence: units.Values{
+			"gap": l.gap, "share_of_token": j.tokenShare(l.gap), "direction": l.direction,
+			"unanswered": l.obs.Summary.Unanswered, "knet": l.knet,
 		},
 	}
 	l.counted = j.counted(l)
-	d.explain(cmp.Or(j.lastHop(l), l.counted))
+	d.Explain(cmp.Or(j.lastHop(l), l.counted))
 	j.add(d)
 }
 

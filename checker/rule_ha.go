@@ -2,10 +2,9 @@ package checker
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -27,43 +26,43 @@ func ruleFence(j *judge) {
 		d := Finding{Code: CodeFence, Severity: Critical, Subject: n.Name, Title: fenceTitle(n)}
 		for _, m := range j.in.Cluster.Nodes {
 			if m.Name == n.Name {
-				d.path = own(m.ID)
+				d.Path = own(m.ID)
 				if m.ID == j.local.ID && j.in.Status.Daemon == corosync.DaemonStopped {
-					d.cause = incident.Corosync // even if it was stopped in order: it has to run while HA is armed
+					d.Cause = incident.Corosync // even if it was stopped in order: it has to run while HA is armed
 				}
 			}
 		}
-		d.Evidence = map[string]string{"reason": n.Reason, "basis": n.Basis, "guests": strconv.Itoa(n.Guests)}
+		d.Evidence = units.Values{"reason": n.Reason, "basis": n.Basis, "guests": n.Guests}
 		if n.Reset != nil {
-			d.Evidence["reset_in"] = untilText(*n.Reset)
+			d.Evidence["reset_in"] = *n.Reset
 		}
 		if n.NoReturn != nil {
-			d.Evidence["no_return_in"] = untilText(*n.NoReturn)
+			d.Evidence["no_return_in"] = *n.NoReturn
 		}
 		j.add(d)
 	}
 }
 
-func fenceTitle(n HANode) string {
-	guests := ""
+func fenceTitle(n HANode) units.Text {
+	var guests units.Text
 	if n.Guests > 0 {
-		guests = fmt.Sprintf(", with %d guests", n.Guests)
+		guests = units.Textf(", with %d guests", n.Guests)
 	}
 	switch {
 	case n.Reset == nil:
-		return fmt.Sprintf("%s has no quorum and its watchdog is armed: it resets within about a minute%s", n.Name, guests)
+		return units.Textf("%s has no quorum and its watchdog is armed: it resets within about a minute%s", n.Name, guests)
 	case n.Reset.Latest <= 0:
-		return fmt.Sprintf("%s should have reset by now%s", n.Name, guests)
+		return units.Textf("%s should have reset by now%s", n.Name, guests)
 	case n.NoReturn != nil && n.NoReturn.Latest <= 0:
-		return fmt.Sprintf("%s resets in %s, which can no longer be prevented%s", n.Name, untilText(*n.Reset), guests)
+		return units.Textf("%s resets in %s, which can no longer be prevented%s", n.Name, *n.Reset, guests)
 	case n.NoReturn != nil:
-		return fmt.Sprintf("%s resets in %s unless it has quorum again within %s%s", n.Name, untilText(*n.Reset), wholeSeconds(max(0, n.NoReturn.Earliest)), guests)
+		return units.Textf("%s resets in %s unless it has quorum again within %s%s", n.Name, *n.Reset, wholeSeconds(max(0, n.NoReturn.Earliest)), guests)
 	}
-	return fmt.Sprintf("%s resets in %s%s", n.Name, untilText(*n.Reset), guests)
+	return units.Textf("%s resets in %s%s", n.Name, *n.Reset, guests)
 }
 
-// untilText is "41 s" or "36 to 46 s".
-func untilText(u Until) string {
+// String returns "41 s" or "36 to 46 s".
+func (u Until) String() string {
 	low, high := max(0, u.Earliest), max(0, u.Latest)
 	if high.Duration()-low.Duration() < 2*time.Second {
 		return wholeSeconds(max(0, u.Likely))
@@ -80,11 +79,11 @@ func ruleDisarmed(j *judge) {
 	if j.ha == nil || j.ha.State != string(proxmox.HADisarmed) && j.ha.State != string(proxmox.HADisarming) {
 		return
 	}
-	long, state := j.ago(j.ha.Since), "is "+j.ha.State
+	long, state := j.ago(j.ha.Since), units.Textf("is %s", j.ha.State)
 	if long >= disarmedLong {
-		state = fmt.Sprintf("has been %s for %s", j.ha.State, units.Time(long.Truncate(time.Minute)))
+		state = units.Textf("has been %s for %s", j.ha.State, long.Truncate(time.Minute))
 	}
-	j.add(Finding{Code: CodeDisarmed, Severity: grade(long >= disarmedLong), Subject: "HA", Title: "HA " + state + ": no node is fenced, no service recovered"})
+	j.add(Finding{Code: CodeDisarmed, Severity: finding.Grade(long >= disarmedLong), Subject: "HA", Title: units.Textf("HA %s: no node is fenced, no service recovered", state)})
 }
 
 // ruleProxmox reports errors in reading Proxmox VE.
@@ -99,35 +98,30 @@ func ruleProxmox(j *judge) {
 			serious = true
 		}
 		j.add(Finding{
-			Code: CodeProxmox, Severity: grade(serious), Subject: string(f.Source) + " " + f.Where, Title: f.Error(), Advice: f.Hint,
-			Evidence: map[string]string{"kind": string(f.Kind), "part": f.Part.String()},
+			Code: CodeProxmox, Severity: finding.Grade(serious), Subject: string(f.Source) + " " + f.Where, Title: units.TextOf(f.Error()), Advice: f.Hint,
+			Evidence: units.Values{"kind": string(f.Kind), "part": f.Part},
 		})
 	}
 }
 
-// tollText returns the end of an Outcome's text, such as "; b1 b2 reset in 61 to 70 s: 14 guests go down, 9 start again elsewhere".
-func tollText(t *Toll) string {
-	if t == nil || len(t.Resets) == 0 {
-		return ""
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "; %s %s", Names(t.Resets), units.Plural(len(t.Resets), "resets", "reset"))
+// String describes the resets, such as "b1 b2 reset in 61 to 70 s: 14 guests go down, 9 start again elsewhere".
+func (t Toll) String() string {
+	text := Names(t.Resets) + units.Plural(len(t.Resets), " resets", " reset")
 	switch {
 	case t.In == nil:
 	case t.In.Latest <= 0:
-		b.Reset()
-		fmt.Fprintf(&b, "; %s should have reset by now", Names(t.Resets))
+		text = Names(t.Resets) + " should have reset by now"
 	default:
-		b.WriteString(" in " + untilText(*t.In))
+		text += " in " + t.In.String()
 	}
 	if t.Guests > 0 {
-		fmt.Fprintf(&b, ": %d %s down", t.Guests, units.Plural(t.Guests, "guest goes", "guests go"))
+		text += fmt.Sprintf(": %d %s down", t.Guests, units.Plural(t.Guests, "guest goes", "guests go"))
 	}
 	if t.Restarts > 0 {
-		fmt.Fprintf(&b, ", %d %s elsewhere", t.Restarts, units.Plural(t.Restarts, "starts again", "start again"))
+		text += fmt.Sprintf(", %d %s elsewhere", t.Restarts, units.Plural(t.Restarts, "starts again", "start again"))
 	}
 	if t.Stuck > 0 {
-		fmt.Fprintf(&b, ", %d can start nowhere", t.Stuck)
+		text += fmt.Sprintf(", %d can start nowhere", t.Stuck)
 	}
-	return b.String()
+	return text
 }

@@ -1,11 +1,11 @@
 package checker
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
@@ -25,14 +25,14 @@ func ruleHost(j *judge) {
 	stalled := slices.ContainsFunc(j.paths, func(l *path) bool { return l.hostStalled && !l.obs.Blind })
 	if h.Pause >= max(j.share(pauseSome), 100*time.Millisecond) || stalled {
 		d := Finding{
-			Code: CodeHostPause, Severity: grade(h.Pause >= j.share(stallMatters)), Subject: j.local.Name, Since: h.At, path: own(j.local.ID),
-			Title:    fmt.Sprintf("this host stalled for %s%s", units.Time(h.Pause), j.ofToken(h.Pause)),
-			Evidence: map[string]string{"stall": units.Time(h.Pause), "share_of_token": units.Percent(units.Ratio(h.Pause, j.token)), "worst_10_min": units.Time(j.worst(&j.next.pauses, 10*time.Minute))},
+			Code: CodeHostPause, Severity: finding.Grade(h.Pause >= j.share(stallMatters)), Subject: j.local.Name, Since: h.At, Path: own(j.local.ID),
+			Title:    units.Textf("this host stalled for %s%s", h.Pause, j.ofToken(h.Pause)),
+			Evidence: units.Values{"stall": h.Pause, "share_of_token": j.tokenShare(h.Pause), "worst_10_min": j.worst(&j.next.pauses, 10*time.Minute)},
 		}
 		if !h.At.IsZero() && j.ago(h.At) < recent {
-			d.cause, d.gap = incident.Stall, h.Pause
+			d.Cause, d.Gap = incident.Stall, h.Pause
 		}
-		d.explain(j.stallReason(j.local.ID, h.Pause, j.in.Counters))
+		d.Explain(j.stallReason(j.local.ID, h.Pause, j.in.Counters))
 		j.add(d)
 	}
 	for _, v := range j.views {
@@ -41,11 +41,11 @@ func ruleHost(j *judge) {
 		}
 		name := j.nodeName(v.Node)
 		d := Finding{
-			Code: CodePeerPause, Severity: Info, Subject: name, path: own(v.Node),
-			Title:    fmt.Sprintf("the host of %s stalled for %s%s", name, units.Time(v.Pause), j.ofToken(v.Pause)),
-			Evidence: map[string]string{"stall": units.Time(v.Pause), "share_of_token": units.Percent(units.Ratio(v.Pause, j.token))},
+			Code: CodePeerPause, Severity: Info, Subject: name, Path: own(v.Node),
+			Title:    units.Textf("the host of %s stalled for %s%s", name, v.Pause, j.ofToken(v.Pause)),
+			Evidence: units.Values{"stall": v.Pause, "share_of_token": j.tokenShare(v.Pause)},
 		}
-		d.explain(j.stallReason(v.Node, v.Pause, v.Counters))
+		d.Explain(j.stallReason(v.Node, v.Pause, v.Counters))
 		j.add(d)
 	}
 }

@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
@@ -65,7 +64,7 @@ func ruleJoins(j *judge) {
 	}
 	j.add(Finding{
 		Code: CodeJoinStorm, Severity: Warning, Subject: "ring", Since: m.since,
-		Title:    fmt.Sprintf("Corosync has been sending %.0f join messages a second for %s: the nodes do not agree on a ring", m.rate, units.Time(j.ago(m.since))),
-		Evidence: map[string]string{"joins_per_second": fmt.Sprintf("%.0f", m.rate), "usual_at_most": fmt.Sprintf("%.0f", j.usualJoins())},
+		Title:    units.Textf("Corosync has been sending %.0f join messages a second for %s: the nodes do not agree on a ring", m.rate, j.ago(m.since)),
+		Evidence: units.Values{"joins_per_second": units.Textf("%.0f", m.rate), "usual_at_most": units.Textf("%.0f", j.usualJoins())},
 	})
 }

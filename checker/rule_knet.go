@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -33,9 +32,9 @@ func ruleKnet(j *judge) {
 				continue
 			}
 			j.add(Finding{
-				Code: CodeKnetDown, Severity: Warning, Subject: subject(p, l), Since: l.memo.knetSince, path: j.edge(l), cause: incident.Knet,
-				Title:    fmt.Sprintf("knet has link %d to %s down, but probes pass; another link works", l.obs.Link, p.node.Name),
-				Evidence: map[string]string{"down_for": units.Time(j.ago(l.memo.knetSince))},
+				Code: CodeKnetDown, Severity: Warning, Subject: subject(p, l), Since: l.memo.knetSince, Path: j.edge(l), Cause: incident.Knet,
+				Title:    units.Textf("knet has link %d to %s down, but probes pass; another link works", l.obs.Link, p.node.Name),
+				Evidence: units.Values{"down_for": j.ago(l.memo.knetSince)},
 			})
 		}
 	}
@@ -45,7 +44,7 @@ func (j *judge) knetGone(p *peer) {
 	gone := j.ago(p.knetSince)
 	d := Finding{
 		Code: CodeKnetDown, Severity: Info, Subject: p.node.Name, Since: p.knetSince,
-		path: incident.PathOf(j.local.ID, p.node.ID, incident.AllLinks), cause: incident.Knet, gap: gone,
+		Path: incident.PathOf(j.local.ID, p.node.ID, incident.AllLinks), Cause: incident.Knet, Gap: gone,
 	}
 	late := j.next.daemon.evidence.After(p.knetSince)
 	switch {
@@ -54,8 +53,8 @@ func (j *judge) knetGone(p *peer) {
 	case gone >= j.timers.FatalOutage():
 		d.Severity = Warning
 	}
-	d.Title = fmt.Sprintf("knet has had no link to %s for %s, but probes pass: Corosync's packets to it are not sent", p.node.Name, units.Time(gone))
-	d.Evidence = map[string]string{"down_for": units.Time(gone), "share_of_token": units.Percent(units.Ratio(gone, j.token)), "member": p.member.String()}
+	d.Title = units.Textf("knet has had no link to %s for %s, but probes pass: Corosync's packets to it are not sent", p.node.Name, gone)
+	d.Evidence = units.Values{"down_for": gone, "share_of_token": j.tokenShare(gone), "member": p.member}
 	j.add(d)
 }
 
@@ -69,18 +68,18 @@ func ruleLocalLink(j *judge) {
 		p := j.paths[first]
 		d := Finding{
 			Code: CodeLocalLink, Severity: Warning, Subject: linkName(link.Number),
-			path: incident.Path{A: j.local.ID, B: j.local.ID, Link: link.Number}, cause: incident.Interface,
-			Since: p.memo.errSince, Title: fmt.Sprintf("this node cannot send on link %d: %s", link.Number, p.obs.Err),
-			Evidence: map[string]string{"address": p.obs.Local.String(), "error": p.obs.Err},
+			Path: incident.Path{A: j.local.ID, B: j.local.ID, Link: link.Number}, Cause: incident.Interface,
+			Since: p.memo.errSince, Title: units.Textf("this node cannot send on link %d: %s", link.Number, p.obs.Err),
+			Evidence: units.Values{"address": p.obs.Local, "error": p.obs.Err},
 		}
 		if len(j.in.Cluster.Links) < 2 {
-			d.path.Link = incident.AllLinks
+			d.Path.Link = incident.AllLinks
 		}
 		if p.obs.Blind {
-			d.Title = fmt.Sprintf("this agent cannot probe on link %d, so its paths are unknown: %s", link.Number, p.obs.Err)
+			d.Title = units.Textf("this agent cannot probe on link %d, so its paths are unknown: %s", link.Number, p.obs.Err)
 			d.Advice = "only one agent can run on a node: check whether another one runs, or set probe.port on all nodes"
 		}
-		d.explain(j.counted(p))
+		d.Explain(j.counted(p))
 		j.add(d)
 	}
 }

@@ -2,9 +2,7 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -118,9 +116,9 @@ func ruleLoss(j *judge) {
 			}
 		}
 		n, share := j.scattered(w)
-		d := Finding{Code: CodePathLoss, Severity: Info, Subject: subject(p, l), path: j.edge(l)}
+		d := Finding{Code: CodePathLoss, Severity: Info, Subject: subject(p, l), Path: j.edge(l)}
 		only := !j.hasOther(p, l)
-		d.Title = fmt.Sprintf("%s link %d loses %s of packets (over %s)", p.node.Name, l.obs.Link, units.Percent(share), units.Time(w.Length))
+		d.Title = units.Textf("%s link %d loses %s of packets (over %s)", p.node.Name, l.obs.Link, units.Share(share), w.Length)
 		if heavy || only && (level == lossMatters || j.lossFlaps(n, share)) {
 			d.Severity = Warning
 			if only && j.clustered() {
@@ -128,25 +126,25 @@ func ruleLoss(j *judge) {
 				if len(p.paths) > 1 {
 					link, remedy = "working link", "repair the other link"
 				}
-				d.Title += "; it is the only " + link + ", and one lost heartbeat takes it down"
+				d.Title.Addf("; it is the only %s, and one lost heartbeat takes it down", link)
 				d.Advice = "look for errors and drops at both ends with `ip -s link` and `ethtool -S`; `quorumwatch advise` shows settings that tolerate some loss; " + remedy
 			}
 		}
 		if d.Severity == Warning && ten != nil && ten.Lost > 0 { // the loss continues
-			d.cause, d.loss, d.gap = incident.Loss, share, ten.WorstGap
+			d.Cause, d.Loss, d.Gap = incident.Loss, share, ten.WorstGap
 		}
 		if j.in.Probing.Flooded {
-			d.Title += "; the probe port of this node is flooded, which may be the cause"
+			d.Title.Addf("; the probe port of this node is flooded, which may be the cause")
 		}
-		d.Evidence = map[string]string{
-			"lost": strconv.FormatUint(w.Lost, 10), "of": strconv.FormatUint(w.Received+w.Lost, 10),
-			"forward": strconv.FormatUint(w.LostForward, 10), "backward": strconv.FormatUint(w.LostBackward, 10),
-			"runs": strconv.FormatUint(n, 10), "worst_gap": units.Time(w.WorstGap),
+		d.Evidence = units.Values{
+			"lost": w.Lost, "of": w.Received + w.Lost,
+			"forward": w.LostForward, "backward": w.LostBackward,
+			"runs": n, "worst_gap": w.WorstGap,
 		}
 		if ten != nil && ten.Lost > 0 {
 			l.counted = j.counted(l)
 		}
-		d.explain(cmp.Or(l.counted, j.lastHop(l)))
+		d.Explain(cmp.Or(l.counted, j.lastHop(l)))
 		j.add(d)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/margin"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
@@ -185,11 +186,11 @@ func ruleMargin(j *judge) {
 		if several {
 			times = fmt.Sprintf(", %d times or more", often)
 		}
-		share := units.Percent(units.Ratio(worst, j.token))
+		share := j.tokenShare(worst)
 		j.add(Finding{
-			Code: CodeLowMargin, Severity: grade(several), Subject: p.node.Name,
-			Title:    fmt.Sprintf("%s was unreachable for up to %s in the last 10 min%s: %s of the token timeout", p.node.Name, units.Time(worst), times, share),
-			Evidence: map[string]string{"worst_gap": units.Time(worst), "share_of_token": share, "link": linkName(link)},
+			Code: CodeLowMargin, Severity: finding.Grade(several), Subject: p.node.Name,
+			Title:    units.Textf("%s was unreachable for up to %s in the last 10 min%s: %s of the token timeout", p.node.Name, worst, times, share),
+			Evidence: units.Values{"worst_gap": worst, "share_of_token": share, "link": linkName(link)},
 		})
 	}
 }
@@ -204,29 +205,29 @@ func (j *judge) virtualMargin() {
 	if t := j.virtual.Trend; t != nil && t.Falling && len(j.cuts) == 0 {
 		j.add(Finding{
 			Code: CodeMarginFalling, Severity: Info, Subject: "ring",
-			Title:    fmt.Sprintf("the margin has fallen from %s to %s within the hour", units.Percent(t.Before), units.Percent(t.Now)),
-			Evidence: map[string]string{"usual_gap": units.Time(t.GapBefore), "gap_now": units.Time(t.GapNow)},
+			Title:    units.Textf("the margin has fallen from %s to %s within the hour", units.Share(t.Before), units.Share(t.Now)),
+			Evidence: units.Values{"usual_gap": t.GapBefore, "gap_now": t.GapNow},
 		})
 	}
 	w := &j.virtual.Windows[margin.TenMinutes]
 	if !w.Threatened() && w.Margin >= lowMargin {
 		return
 	}
-	d := Finding{Code: CodeLowMargin, Severity: grade(w.Threatened()), Subject: "ring"}
-	d.Title = "the token came within " + units.Percent(w.Margin) + " of its timeout in the last 10 min"
+	d := Finding{Code: CodeLowMargin, Severity: finding.Grade(w.Threatened()), Subject: "ring"}
+	d.Title = units.Textf("the token came within %s of its timeout in the last 10 min", units.Share(w.Margin))
 	switch {
 	case w.TokenLosses > 0:
-		d.Title = fmt.Sprintf("Corosync lost the token %s in the last 10 min", times(w.TokenLosses))
+		d.Title = units.Textf("Corosync lost the token %s in the last 10 min", times(w.TokenLosses))
 	case w.LossShare > 0 && w.Threatened():
-		d.Title = fmt.Sprintf("the paths were bad enough to lose the token: %.0f of %d virtual rings lost it in the last 10 min", w.LossShare*float64(j.virtual.Rings), j.virtual.Rings)
+		d.Title = units.Textf("the paths were bad enough to lose the token: %.0f of %d virtual rings lost it in the last 10 min", w.LossShare*float64(j.virtual.Rings), j.virtual.Rings)
 	}
-	d.Evidence = map[string]string{
-		"token_gap": units.Time(w.Gap.Duration()), "share_of_token": units.Percent(units.Ratio(w.Gap.Duration(), j.token)), "worst_ring": units.Time(w.WorstGap.Duration()), "spells": strconv.Itoa(w.Spells),
-		"virtual_losses": strconv.FormatFloat(w.Losses, 'f', 2, 64), "token_losses": strconv.Itoa(w.TokenLosses), "coverage": units.Percent(j.virtual.Coverage),
+	d.Evidence = units.Values{
+		"token_gap": w.Gap, "share_of_token": j.tokenShare(w.Gap.Duration()), "worst_ring": w.WorstGap, "spells": w.Spells,
+		"virtual_losses": units.Textf("%.2f", w.Losses), "token_losses": w.TokenLosses, "coverage": units.Share(j.virtual.Coverage),
 	}
 	if w.From.ID != 0 {
-		hop := fmt.Sprintf("%s to %s on link %d", w.From.Name, w.To.Name, w.Link)
-		d.Title += "; it was delayed from " + hop
+		hop := units.Textf("%s to %s on link %d", w.From.Name, w.To.Name, w.Link)
+		d.Title.Addf("; it was delayed from %s", hop)
 		d.Evidence["hop"], d.Evidence["hop_cause"], d.Evidence["at"] = hop, w.Cause, w.At.Format("15:04:05")
 	}
 	j.add(d)

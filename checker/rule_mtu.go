@@ -2,10 +2,10 @@ package checker
 
 import (
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 )
 
@@ -39,36 +39,36 @@ func (j *judge) hole(l *path) bool {
 func (j *judge) holeFinding(p *peer, l *path) Finding {
 	f, r := l.obs.Summary.Full, l.obs.Largest
 	d := Finding{
-		Code: CodeMTU, Severity: Warning, Subject: subject(p, l), path: j.edge(l), cause: incident.MTU,
-		Title: fmt.Sprintf("%s link %d: packets of %d bytes are lost, small ones pass: some hop has a smaller MTU and does not report it", p.node.Name, l.obs.Link, f.Size),
-		Evidence: map[string]string{
-			"bytes": strconv.Itoa(f.Size), "sent": strconv.FormatUint(f.Sent, 10), "received": strconv.FormatUint(f.Received, 10),
+		Code: CodeMTU, Severity: Warning, Subject: subject(p, l), Path: j.edge(l), Cause: incident.MTU,
+		Title: units.Textf("%s link %d: packets of %d bytes are lost, small ones pass: some hop has a smaller MTU and does not report it", p.node.Name, l.obs.Link, f.Size),
+		Evidence: units.Values{
+			"bytes": f.Size, "sent": f.Sent, "received": f.Received,
 		},
 	}
 	if r.Both == 0 {
 		return d
 	}
-	d.Title = fmt.Sprintf("%s link %d: %s", p.node.Name, l.obs.Link, r.Text(l.obs.Remote))
+	d.Title = units.Textf("%s link %d: %s", p.node.Name, l.obs.Link, r.Text(l.obs.Remote))
 	if l.obs.MTU > 0 && l.obs.Hop.IsValid() {
-		d.Title += fmt.Sprintf("; %s reports an MTU of %d", l.obs.Hop, l.obs.MTU) // anybody can forge that, so it decides nothing
+		d.Title.Addf("; %s reports an MTU of %d", l.obs.Hop, l.obs.MTU) // anybody can forge that, so it decides nothing
 	}
 	if l.obs.Way.Now.Bytes > 0 {
-		d.explain(j.lastHop(l))
+		d.Explain(j.lastHop(l))
 	}
 	if r.Sharp() {
 		d.Advice = MTUAdvice(r.Packet(l.obs.Remote), l.obs.Interface)
-		d.Evidence["passes"] = strconv.Itoa(r.Packet(l.obs.Remote))
+		d.Evidence["passes"] = r.Packet(l.obs.Remote)
 		if set := j.in.Cluster.KnetMTU; set > r.Packet(l.obs.Remote) {
-			d.Title += fmt.Sprintf("; totem.knet_mtu (%d) is too large for that", set)
+			d.Title.Addf("; totem.knet_mtu (%d) is too large for that", set)
 		} else if set > 0 {
-			d.Title += fmt.Sprintf("; totem.knet_mtu (%d) is within that limit", set)
+			d.Title.Addf("; totem.knet_mtu (%d) is within that limit", set)
 		}
 	}
 	if l.obs.Interface > 0 {
-		d.Evidence["interface"] = strconv.Itoa(l.obs.Interface)
+		d.Evidence["interface"] = l.obs.Interface
 	}
 	if link, _ := findLink(j.in.Status.Links, 0, l.obs.Node, l.obs.Link); link != nil && link.MTU > 0 {
-		d.Evidence["knet"] = strconv.Itoa(link.MTU)
+		d.Evidence["knet"] = link.MTU
 	}
 	return d
 }

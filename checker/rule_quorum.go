@@ -2,12 +2,12 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
@@ -95,18 +95,18 @@ func ruleQuorum(j *judge) {
 		return
 	}
 	m := &j.next.daemon
-	votes := fmt.Sprintf("%d of %d votes, %d needed", q.Total, q.Expected, q.Quorum)
+	votes := units.Textf("%d of %d votes, %d needed", q.Total, q.Expected, q.Quorum)
 	switch {
 	case !q.Quorate:
 		if j.waitingForAll() {
 			j.add(Finding{
 				Code: CodeWaitForAll, Severity: Warning, Subject: "quorum",
-				Title: fmt.Sprintf("votequorum waits for all %d votes; %d are present", q.Expected, q.Total),
+				Title: units.Textf("votequorum waits for all %d votes; %d are present", q.Expected, q.Total),
 			})
 		}
 		d := Finding{
-			Code: CodeNotQuorate, Severity: Critical, Subject: j.local.Name, Title: j.local.Name + " has no quorum: " + votes,
-			Evidence: map[string]string{"votes": strconv.Itoa(q.Total), "expected": strconv.Itoa(q.Expected), "needed": strconv.Itoa(q.Quorum)},
+			Code: CodeNotQuorate, Severity: Critical, Subject: j.local.Name, Title: units.Textf("%s has no quorum: %s", j.local.Name, votes),
+			Evidence: units.Values{"votes": q.Total, "expected": q.Expected, "needed": q.Quorum},
 		}
 		if !m.noQuorum {
 			d.Severity = Warning // it has just started and is still looking for the others
@@ -115,11 +115,11 @@ func ruleQuorum(j *judge) {
 	case m.spareKnown && j.votesAgree() && m.spare.Nodes == 0 && len(j.in.Cluster.Nodes) > 1:
 		missing := slices.ContainsFunc(j.peers, func(p *peer) bool { return p.member == No })
 		d := Finding{
-			Code: CodeNoSpareVotes, Severity: grade(missing), Subject: "quorum", Title: "no node may be lost any more: " + votes,
-			Evidence: map[string]string{"spare_votes": strconv.Itoa(m.spare.Votes)},
+			Code: CodeNoSpareVotes, Severity: finding.Grade(missing), Subject: "quorum", Title: units.Textf("no node may be lost any more: %s", votes),
+			Evidence: units.Values{"spare_votes": m.spare.Votes},
 		}
 		if !missing {
-			d.Title += "; the configuration allows no more"
+			d.Title.Addf("; the configuration allows no more")
 		}
 		j.add(d)
 	}
@@ -131,22 +131,22 @@ func ruleMembers(j *judge) {
 		if p.member != No {
 			continue
 		}
-		d := Finding{Code: CodeMemberMissing, Severity: Warning, Subject: p.node.Name, Since: p.memo.leftAt, path: own(p.node.ID)}
-		d.Title = p.node.Name + " is not in the membership"
+		d := Finding{Code: CodeMemberMissing, Severity: Warning, Subject: p.node.Name, Since: p.memo.leftAt, Path: own(p.node.ID)}
+		d.Title = units.Textf("%s is not in the membership", p.node.Name)
 		switch p.memo.Left {
 		case leftByLoss:
-			d.Title = p.node.Name + " was lost from the membership"
+			d.Title = units.Textf("%s was lost from the membership", p.node.Name)
 		case leftInOrder:
-			d.Title = p.node.Name + " left the membership in order"
+			d.Title = units.Textf("%s left the membership in order", p.node.Name)
 		case notLeft:
 			if j.ago(j.next.daemon.runningAt) < formTime {
 				d.Severity = Info
 			}
 		}
 		if j.lostEarlier(p) {
-			d.cause, d.path, d.gap = incident.Cut, incident.PathOf(j.local.ID, p.node.ID, incident.AllLinks), j.ago(p.knetSince)
+			d.Cause, d.Path, d.Gap = incident.Cut, incident.PathOf(j.local.ID, p.node.ID, incident.AllLinks), j.ago(p.knetSince)
 		}
-		d.Evidence = map[string]string{"agent": j.agentState(p).String(), "votes": strconv.Itoa(p.node.Votes)}
+		d.Evidence = units.Values{"agent": j.agentState(p), "votes": p.node.Votes}
 		j.add(d)
 	}
 }

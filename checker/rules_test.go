@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/size"
@@ -92,7 +92,7 @@ func (tt ruleTest) check(t *testing.T) {
 			t.Errorf("%s is %v, want %s", key, got.Severity, f[1])
 		case len(f) > 2 && got.Incident != f[2]:
 			t.Errorf("%s belongs to incident %q, want %q", key, got.Incident, f[2])
-		case i == 0 && !strings.Contains(got.Title, tt.title):
+		case i == 0 && !strings.Contains(got.Title.String(), tt.title):
 			t.Errorf("%s has title %q, want %q in it", key, got.Title, tt.title)
 		}
 	}
@@ -123,7 +123,7 @@ func networkRules() []ruleTest {
 	return []ruleTest{
 		{name: "healthy", worst: checker.OK},
 		{name: "lint findings are copied", setup: func(s *scene) {
-			s.in.Lint = []lint.Finding{{Code: "single-link", Subject: "link0", Title: "t"}, {Code: "bond-mode", Serious: true, Subject: "bond0", Title: "t"}}
+			s.in.Lint = []checker.Finding{{Code: "single-link", Severity: checker.Info, Subject: "link0", Title: units.TextOf("t")}, {Code: "bond-mode", Severity: checker.Warning, Subject: "bond0", Title: units.TextOf("t")}}
 		}, want: []string{"single-link:link0 info", "bond-mode:bond0 warning"}, worst: checker.Warning},
 		{name: "one percent on the only link", setup: withWindows(one), want: []string{"path-loss:b1/link0 warning"}, title: "1.0 % of packets"},
 		{name: "one percent beside a healthy link", links: 2, setup: withWindows(one, 0), want: []string{"path-loss:b1/link0 info", "!path-loss:b1/link1"}},
@@ -389,11 +389,11 @@ func configRules() []ruleTest {
 			in.Warnings = []corosync.Problem{{File: "c", Line: 3, Key: "totem.tokn", Reason: "unknown key", Hint: "token?"}}
 		}, want: []string{"config-warning:totem.tokn info"}, title: "unknown key"},
 		{name: "disagreement that lasts", edit: func(in *checker.Input, _ time.Duration) {
-			in.Disagreements = []topology.Disagreement{{Code: topology.ConfigVersion, Subject: "b1", Text: "b1 has 4", Serious: true}}
+			in.Disagreements = []checker.Finding{{Code: topology.ConfigVersion, Subject: "b1", Title: units.TextOf("b1 has 4"), Severity: checker.Warning}}
 		}, want: []string{"config-version:b1 warning"}},
 		{name: "disagreement of a reload", edit: func(in *checker.Input, now time.Duration) {
 			if now > 10*time.Second {
-				in.Disagreements = []topology.Disagreement{{Code: topology.ConfigVersion, Subject: "b1", Text: "b1 has 4", Serious: true}}
+				in.Disagreements = []checker.Finding{{Code: topology.ConfigVersion, Subject: "b1", Title: units.TextOf("b1 has 4"), Severity: checker.Warning}}
 			}
 		}, want: []string{"!config-version:b1"}},
 		{name: "unauthenticated", edit: func(in *checker.Input, _ time.Duration) { in.Probing.Unauthenticated = true }, want: []string{"unauthenticated:a1 info"}},
@@ -418,7 +418,7 @@ func TestCatalogue(t *testing.T) {
 		}
 		seen[e.Code] = true
 	}
-	for _, c := range []topology.Code{
+	for _, c := range []string{
 		topology.LocalUnknown, topology.MemberUnknown, topology.RuntimeDrift, topology.ConfigVersion, topology.TokenDiffers,
 		topology.ExpectedVotes, topology.NodeVotes, topology.QuorumOptions, topology.AddressUnresolved, topology.AddressDuplicate, topology.AddressNotLocal,
 	} {

@@ -28,7 +28,7 @@ func (s *scene) note(r checker.Report) {
 			s.t.Errorf("at %v: %s is %v; the catalogue allows at most %v (declared %v)", s.now, f.Key, f.Severity, most, ok)
 		}
 		if b, ok := before[f.Key]; !ok || b.Severity != f.Severity {
-			s.seen = append(s.seen, event{at: s.now, key: f.Key, severity: f.Severity, title: f.Title})
+			s.seen = append(s.seen, event{at: s.now, key: f.Key, severity: f.Severity, title: f.Title.String()})
 		}
 		delete(before, f.Key)
 	}

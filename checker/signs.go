@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -60,11 +61,11 @@ func (j *judge) signs() []incident.Sign {
 	var out []incident.Sign
 	for i := range j.drafts {
 		d := &j.drafts[i]
-		if d.cause == incident.Unknown {
+		if d.Cause == incident.Unknown {
 			continue
 		}
-		s := incident.Sign{Cause: d.cause, Severity: d.Severity, Path: d.path, Gap: d.gap, Loss: d.loss, Reason: d.reason}
-		if d.path.Link != incident.AllLinks || d.cause.Own() {
+		s := incident.Sign{Cause: d.Cause, Severity: d.Severity, Path: d.Path, Gap: d.Gap, Loss: d.Loss, Reason: d.Reason}
+		if d.Path.Link != incident.AllLinks || d.Cause.Own() {
 			out = append(out, s)
 			continue
 		}
@@ -85,7 +86,7 @@ func (j *judge) signs() []incident.Sign {
 func (j *judge) peerSigns(out []incident.Sign, v *PeerView) []incident.Sign {
 	if v.Pause > 0 && v.PauseAgo+j.ago(v.At) < recent {
 		out = append(out, incident.Sign{
-			Cause: incident.Stall, Severity: grade(v.Pause >= j.share(stallMatters)), Path: own(v.Node), Gap: v.Pause, Reason: j.stallReason(v.Node, v.Pause, v.Counters),
+			Cause: incident.Stall, Severity: finding.Grade(v.Pause >= j.share(stallMatters)), Path: own(v.Node), Gap: v.Pause, Reason: j.stallReason(v.Node, v.Pause, v.Counters),
 		})
 	}
 	for k := range v.Paths {
@@ -186,7 +187,7 @@ func (j *judge) incidentOf(f *Finding, e *Entry) string {
 	worst := OK
 	for k := range j.next.Incidents.Open {
 		i := &j.next.Incidents.Open[k]
-		if i.Place.Concerns(f.path) {
+		if i.Place.Concerns(f.Path) {
 			return i.Key
 		}
 		if i.Severity > worst || i.Severity == worst && i.Since.After(newest) {

@@ -211,7 +211,7 @@ func TestAloneWithoutCorosync(t *testing.T) {
 // TestNoConfigYet checks that no finding claims a last good corosync.conf if there never was one.
 func TestNoConfigYet(t *testing.T) {
 	_, r := checker.Step(checker.State{}, checker.Input{Now: time.Unix(1e9, 0), ConfigErr: "corosync.conf: no such file"})
-	if len(r.Findings) == 0 || strings.Contains(r.Findings[0].Title, "stays in force") {
+	if len(r.Findings) == 0 || strings.Contains(r.Findings[0].Title.String(), "stays in force") {
 		t.Errorf("%+v", r.Findings)
 	}
 }
@@ -256,7 +256,7 @@ func TestFlood(t *testing.T) {
 		}
 		s.cutSite()
 		s.run(1500 * time.Millisecond)
-		if f, ok := s.finding("peer-cut:b1"); !ok || f.Severity < checker.Warning || !strings.Contains(f.Title, "flooded") {
+		if f, ok := s.finding("peer-cut:b1"); !ok || f.Severity < checker.Warning || !strings.Contains(f.Title.String(), "flooded") {
 			t.Errorf("real %v: %+v\n%s", real, f, s.log())
 		}
 		s.run(5 * time.Second) // the membership changes after it
@@ -335,7 +335,7 @@ func TestBlind(t *testing.T) {
 			}
 		}
 		s.run(20 * time.Second)
-		if f, ok := s.finding("local-link:link0"); !ok || f.Severity != checker.Warning || !strings.Contains(f.Title, "unknown") || s.last.Severity > checker.Warning {
+		if f, ok := s.finding("local-link:link0"); !ok || f.Severity != checker.Warning || !strings.Contains(f.Title.String(), "unknown") || s.last.Severity > checker.Warning {
 			t.Errorf("%+v\n%s", f, s.log())
 		}
 		for _, e := range s.seen {

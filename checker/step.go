@@ -108,24 +108,19 @@ func (j *judge) begin() {
 // clustered reports whether the nodes run Corosync. Without it the thresholds are those of a cluster with the default token timeout.
 func (j *judge) clustered() bool { return j.in.Status.Daemon != corosync.DaemonNone }
 
-// ofToken returns a time as a share of the token timeout, for the end of a title; "" without Corosync.
-func (j *judge) ofToken(d time.Duration) string {
+// tokenShare returns a time as a share of the token timeout.
+func (j *judge) tokenShare(d time.Duration) units.Share { return units.Share(units.Ratio(d, j.token)) }
+
+// ofToken describes a tokenShare for the end of a title. It is empty without Corosync.
+func (j *judge) ofToken(d time.Duration) units.Text {
 	if !j.clustered() {
-		return ""
+		return units.Text{}
 	}
-	return ", " + units.Percent(units.Ratio(d, j.token)) + " of the token timeout"
+	return units.Textf(", %s of the token timeout", j.tokenShare(d))
 }
 
 // share returns that share of the effective token.
 func (j *judge) share(s float64) time.Duration { return time.Duration(s * float64(j.token)) }
-
-// grade returns the severity of a finding that is a warning if it is serious, and information otherwise.
-func grade(serious bool) Severity {
-	if serious {
-		return Warning
-	}
-	return Info
-}
 
 // warnAfter returns how long an outage without another link may last before it is a warning: as long as is certainly safe, but at least
 // five intervals.

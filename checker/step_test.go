@@ -36,7 +36,7 @@ func TestSiteCut(t *testing.T) {
 				t.Errorf("critical after %v, want well before the membership changes at 2.1 T\n%s", at-cut, s.log())
 			}
 			o := s.last.Outcome
-			if o == nil || !o.Happened || o.Text != "the cluster has split: a1 a2 a3 have quorum with 3 of 5 votes; b1 b2 have none (2 of 5, 3 needed)" {
+			if o == nil || !o.Happened || o.Text.String() != "the cluster has split: a1 a2 a3 have quorum with 3 of 5 votes; b1 b2 have none (2 of 5, 3 needed)" {
 				t.Errorf("outcome after the membership changed: %+v", o)
 			}
 			if f, ok := s.finding("member-missing:b1"); !ok || f.Incident != "4,5" {
@@ -54,7 +54,7 @@ func TestWouldSplit(t *testing.T) {
 	s.run(3 * time.Second)
 	o := s.last.Outcome
 	want := "if this lasts: a1 a2 a3 keep quorum with 3 of 5 votes; b1 b2 lose quorum (2 of 5, 3 needed)"
-	if o == nil || o.Happened || o.Text != want {
+	if o == nil || o.Happened || o.Text.String() != want {
 		t.Fatalf("got %+v, want %q", o, want)
 	}
 	if o.MembershipIn <= 0 || o.MembershipIn.Duration() > 2200*3375*time.Microsecond-3*time.Second {
@@ -132,7 +132,7 @@ func TestIsolated(t *testing.T) {
 		t.Errorf("%d findings without an incident, want one incident\n%s", roots, s.log())
 	}
 	want := "if this lasts: a1 loses quorum (1 of 5, 3 needed); a2 a3 b1 b2 keep quorum with 4 of 5 votes"
-	if o := s.last.Outcome; o == nil || o.Text != want {
+	if o := s.last.Outcome; o == nil || o.Text.String() != want {
 		t.Errorf("outcome %+v, want %q", o, want)
 	}
 	s.run(3 * time.Second)
@@ -149,7 +149,7 @@ func TestOneDirection(t *testing.T) {
 	s.linesTo("b1", nil)[0].backwardAlive = true
 	s.run(4 * time.Second)
 	f, ok := s.finding("peer-cut:b1")
-	if !ok || f.Evidence["direction"] != "forward" || !strings.Contains(f.Title, "its packets still arrive") {
+	if !ok || f.Evidence.Strings()["direction"] != "forward" || !strings.Contains(f.Title.String(), "its packets still arrive") {
 		t.Errorf("%+v\n%s", f, s.log())
 	}
 }
@@ -161,10 +161,10 @@ func TestBadPair(t *testing.T) {
 	s.cut("b1")
 	s.run(4 * time.Second)
 	o := s.last.Outcome
-	if o == nil || o.Transitive || !strings.Contains(o.Text, "still reach both sides") {
+	if o == nil || o.Transitive || !strings.Contains(o.Text.String(), "still reach both sides") {
 		t.Errorf("outcome %+v", o)
 	}
-	if f, _ := s.finding("peer-cut:b1"); !strings.Contains(f.Evidence["other_nodes"], "a2 a3 b2 reach it") {
+	if f, _ := s.finding("peer-cut:b1"); !strings.Contains(f.Evidence.Strings()["other_nodes"], "a2 a3 b2 reach it") {
 		t.Errorf("evidence %v", f.Evidence)
 	}
 }

@@ -37,7 +37,7 @@ func New(n alerts.Notification, full bool) Message {
 			i = n.Report.Past[k] // its title describes the whole incident
 		}
 	}
-	what, more, _ := strings.Cut(i.Title, "; ")
+	what, more, _ := strings.Cut(i.Title.String(), "; ")
 	m := Message{Subject: subject(n, what), Runbook: checker.RunbookBase}
 	if n.Status == alerts.Resolved {
 		m.add("Lasted", "%s, from %s to %s", units.Time(n.At.Sub(n.Since)), clock(n.Since, n.At), clock(n.At, n.At))
@@ -89,7 +89,7 @@ func (m *Message) outcome(o *checker.Outcome, full bool) {
 	if o.Happened {
 		m.add("Now", "%s", o.Text)
 	} else {
-		m.add("If it lasts", "%s", strings.TrimPrefix(o.Text, "if this lasts: "))
+		m.add("If it lasts", "%s", strings.TrimPrefix(o.Text.String(), "if this lasts: "))
 		m.add("Time left", "%s until the token is lost, %s until the cluster splits", units.Round(o.TokenLossIn.Duration()), units.Round(o.MembershipIn.Duration()))
 	}
 	t := o.Toll

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -20,13 +21,13 @@ var update = flag.Bool("update", false, "rewrite the golden files")
 func TestMessage(t *testing.T) {
 	worse := alertstest.Firing()
 	worse.Reason, worse.Thread = alerts.Worse, "1"
-	worse.Report.Outcome.Happened, worse.Report.Outcome.Text = true, "the cluster has split: s1, s2 have none (2 of 5, 3 needed); n1, n2, n3 have quorum with 3 of 5 votes"
+	worse.Report.Outcome.Happened, worse.Report.Outcome.Text = true, units.TextOf("the cluster has split: s1, s2 have none (2 of 5, 3 needed); n1, n2, n3 have quorum with 3 of 5 votes")
 	worse.Report.Quorum = checker.Quorum{Known: true, Total: 2, Needed: 3}
 	worse.Side = []checker.NodeRef{{ID: 4, Name: "s1"}, {ID: 5, Name: "s2"}}
 	loss := alertstest.Firing()
 	loss.Severity, loss.Reason, loss.Report.Outcome = checker.Warning, alerts.Recause, nil
 	loss.Incident.Cause = incident.Loss
-	loss.Incident.Title = `the path between 192.0.2.1 and <b>2001:db8::1</b> loses up to 4.5 % of its packets; if this continues, the token is lost every 40 s (20 s to 1.5 min)`
+	loss.Incident.Title = units.TextOf(`the path between 192.0.2.1 and <b>2001:db8::1</b> loses up to 4.5 % of its packets; if this continues, the token is lost every 40 s (20 s to 1.5 min)`)
 	for name, n := range map[string]alerts.Notification{
 		"new": alertstest.Firing(), "worse": worse, "cause": loss, "over": alertstest.Resolved(), "bare": {},
 	} {

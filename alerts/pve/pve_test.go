@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/alerts/pve"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 // node simulates a node of Proxmox VE. For each connection it starts the program, as systemd would, with a PVE::Notify that writes to a file.
@@ -174,7 +175,7 @@ func TestFails(t *testing.T) {
 	const scene = `{"fails": "ipcc_send_rec failed: Connection refused"}`
 	n := newNode(t, scene, true)
 	note := alertstest.Firing()
-	note.Severity, note.Incident.Title = checker.Warning, "a path is slow: 300 µs"
+	note.Severity, note.Incident.Title = checker.Warning, units.TextOf("a path is slow: 300 µs")
 	if _, err := n.Notify(t.Context(), note); err != nil || !strings.HasSuffix(n.Route(), "ipcc_send_rec failed: Connection refused") {
 		t.Errorf("route %q, error %v", n.Route(), err)
 	}

@@ -16,35 +16,27 @@ const BodyVersion = 1
 // Body is the JSON object for a receiver. Durations are in seconds, ratios in [0,1], times in RFC 3339. Unknown values
 // are null, never zero.
 type Body struct {
-	Version  int              `json:"version"`
-	Key      string           `json:"key"`    // of the incident, the same from its start to its end
-	Status   alerts.Status    `json:"status"` // firing or resolved
-	Reason   alerts.Reason    `json:"reason"` // new, worse, cause, repeat or over
-	Severity checker.Severity `json:"severity"`
-	Worst    checker.Severity `json:"worst"` // the highest severity that the incident has had
-	Cause    checker.Cause    `json:"cause"`
-	Title    string           `json:"title"`   // what happened, in one sentence
-	Subject  string           `json:"subject"` // severity, cluster and what happened, in one line
-	Text     string           `json:"text"`    // all other facts, in several lines
-	Runbook  string           `json:"runbook"` // URL of the page that describes the remedy
-	Since    time.Time        `json:"since"`
-	At       time.Time        `json:"at"`
-	Timeline []incident.Event `json:"timeline"`
-	Findings []Finding        `json:"findings"` // the current evidence, worst first
+	Version  int               `json:"version"`
+	Key      string            `json:"key"`    // of the incident, the same from its start to its end
+	Status   alerts.Status     `json:"status"` // firing or resolved
+	Reason   alerts.Reason     `json:"reason"` // new, worse, cause, repeat or over
+	Severity checker.Severity  `json:"severity"`
+	Worst    checker.Severity  `json:"worst"` // the highest severity that the incident has had
+	Cause    checker.Cause     `json:"cause"`
+	Title    string            `json:"title"`   // what happened, in one sentence
+	Subject  string            `json:"subject"` // severity, cluster and what happened, in one line
+	Text     string            `json:"text"`    // all other facts, in several lines
+	Runbook  string            `json:"runbook"` // URL of the page that describes the remedy
+	Since    time.Time         `json:"since"`
+	At       time.Time         `json:"at"`
+	Timeline []incident.Event  `json:"timeline"`
+	Findings []checker.Finding `json:"findings"` // the current evidence, worst first
 
 	Cluster  string          `json:"cluster"`
 	Reporter checker.NodeRef `json:"reporter"` // the node that sends the message
 	Token    Token           `json:"token"`
 	Votes    Votes           `json:"votes"`
 	Outcome  *Outcome        `json:"outcome"` // of the current cut; null without one
-}
-
-// Finding is evidence of the incident.
-type Finding struct {
-	Code     string           `json:"code"`
-	Severity checker.Severity `json:"severity"`
-	Subject  string           `json:"subject"`
-	Title    string           `json:"title"`
 }
 
 // Token describes how much of the token timeout is used.
@@ -77,8 +69,8 @@ func NewBody(n alerts.Notification, full bool) Body {
 	m := message.New(n, full)
 	b := Body{
 		Version: BodyVersion, Key: n.Key, Status: n.Status, Reason: n.Reason, Severity: n.Severity, Worst: n.Worst,
-		Cause: n.Incident.Cause, Title: n.Incident.Title, Subject: m.Subject, Text: m.Text(), Runbook: m.Runbook,
-		Since: n.Since.UTC(), At: n.At.UTC(), Timeline: n.Incident.Timeline, Findings: []Finding{},
+		Cause: n.Incident.Cause, Title: n.Incident.Title.String(), Subject: m.Subject, Text: m.Text(), Runbook: m.Runbook,
+		Since: n.Since.UTC(), At: n.At.UTC(), Timeline: n.Incident.Timeline, Findings: []checker.Finding{},
 	}
 	if n.Report != nil {
 		b.addReport(n.Report)
@@ -90,7 +82,7 @@ func (b *Body) addReport(r *checker.Report) {
 	b.Cluster, b.Reporter = r.Cluster.Name, r.Node
 	for _, f := range r.Findings {
 		if f.Incident != "" && strings.HasSuffix(b.Key, "/"+f.Incident) {
-			b.Findings = append(b.Findings, Finding{Code: f.Code, Severity: f.Severity, Subject: f.Subject, Title: f.Title})
+			b.Findings = append(b.Findings, checker.Finding{Code: f.Code, Severity: f.Severity, Subject: f.Subject, Title: f.Title}) // not the evidence, which has addresses
 		}
 	}
 	if r.Timeouts.Token > 0 {
@@ -110,7 +102,7 @@ func (b *Body) addReport(r *checker.Report) {
 	}
 	if o := r.Outcome; o != nil {
 		b.Outcome = &Outcome{
-			Happened: o.Happened, Text: o.Text, Keeps: names(o.Keeps), Loses: names(o.Loses),
+			Happened: o.Happened, Text: o.Text.String(), Keeps: names(o.Keeps), Loses: names(o.Loses),
 			TokenLossIn: o.TokenLossIn, MembershipIn: o.MembershipIn,
 		}
 	}

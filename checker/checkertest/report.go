@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 // State is the state of a cluster.
@@ -78,7 +79,7 @@ func Report(at time.Time, state State, nodes, links int) *checker.Report {
 		r.Incidents = append(r.Incidents, trouble(at.Add(-90*time.Second), incident.Loss, checker.Warning, "b@1",
 			fmt.Sprintf("the line between sites a and b on link %d loses up to 2.4 %% of its packets; if this continues, the token is lost every 4 h (2 h to 9 h)", links-1)))
 		r.Findings = append(r.Findings, checker.Finding{
-			Code: checker.CodePathLoss, Severity: checker.Warning, Subject: "b1", Title: "b1 loses 2.4 % of packets (over 60.0 s)", Since: at.Add(-90 * time.Second),
+			Code: checker.CodePathLoss, Severity: checker.Warning, Subject: "b1", Title: units.TextOf("b1 loses 2.4 % of packets (over 60.0 s)"), Since: at.Add(-90 * time.Second),
 			Key: "path-loss:b1", Incident: "b@1", Advice: "look for errors and drops with `ip -s link` and `ethtool -S`",
 		})
 	case Split:
@@ -113,7 +114,7 @@ func split(r *checker.Report) {
 	if here.Quorate {
 		o.Toll.Restarts = 3 * len(o.Loses)
 	}
-	o.Text = fmt.Sprintf("the cluster has split: %d nodes have no quorum", len(o.Loses))
+	o.Text = units.TextOf(fmt.Sprintf("the cluster has split: %d nodes have no quorum", len(o.Loses)))
 	r.Outcome, r.Quorum.Quorate, r.Quorum.Total = o, here.Quorate, here.Votes
 	r.Quorum.SpareNodes, r.Quorum.SpareVotes = max(0, here.Votes-here.Needed), max(0, here.Votes-here.Needed)
 	for i := range r.HA.Nodes {
@@ -122,10 +123,10 @@ func split(r *checker.Report) {
 			n.NoReturn = &checker.Until{Earliest: seconds(41 * time.Second), Likely: seconds(45 * time.Second), Latest: seconds(51 * time.Second)}
 		}
 	}
-	r.Incidents = append(r.Incidents, trouble(r.At.Add(-10*time.Second), incident.Cut, checker.Critical, "b", "the line between sites a and b is down; "+o.Text))
+	r.Incidents = append(r.Incidents, trouble(r.At.Add(-10*time.Second), incident.Cut, checker.Critical, "b", "the line between sites a and b is down; "+o.Text.String()))
 	for _, n := range there.Nodes {
 		r.Findings = append(r.Findings, checker.Finding{
-			Code: checker.CodePeerCut, Severity: checker.Critical, Subject: n.Name, Title: n.Name + " has been unreachable on all links for 10.0 s", Since: r.At.Add(-10 * time.Second),
+			Code: checker.CodePeerCut, Severity: checker.Critical, Subject: n.Name, Title: units.TextOf(n.Name + " has been unreachable on all links for 10.0 s"), Since: r.At.Add(-10 * time.Second),
 			Key: "peer-cut:" + n.Name, Incident: "b", Advice: "check whether the node is off (console, IPMI) or its paths are down; do not restart Corosync on other nodes",
 		})
 	}
@@ -163,7 +164,7 @@ func addPath(r *checker.Report, state State, from, to checker.Node, link, links 
 // trouble returns an open incident.
 func trouble(since time.Time, cause checker.Cause, severity checker.Severity, key, title string) checker.Incident {
 	return checker.Incident{
-		Key: key, Title: title, Cause: cause, Severity: severity, Worst: severity, Since: since, Opened: since.Add(time.Second), Warned: since.Add(time.Second),
+		Key: key, Title: units.TextOf(title), Cause: cause, Severity: severity, Worst: severity, Since: since, Opened: since.Add(time.Second), Warned: since.Add(time.Second),
 		Timeline: []incident.Event{{At: since, What: "first sign"}, {At: since.Add(time.Second), What: severity.String()}},
 	}
 }

@@ -10,14 +10,14 @@ import (
 // Incident is one fault, from its first sign to the end of a calm period: what is broken, why, how severe it is, and what it has cost. It
 // has the same Key on every node. A Step does not change Incidents that were returned before.
 type Incident struct {
-	Key      string   `json:"key"` // of the place when the incident opened; does not change when more becomes known
-	Title    string   `json:"title"`
-	Place    Place    `json:"place"`
-	Across   []uint32 `json:"across,omitempty"` // nodes at the other ends of the bad paths, ascending
-	Ends     []uint32 `json:"ends,omitempty"`   // nodes of Place.Side whose paths are bad, ascending
-	Cause    Cause    `json:"cause"`
-	Severity Severity `json:"severity"` // the worst of the calm period: it rises at once and falls slowly
-	Worst    Severity `json:"worst"`    // since it opened
+	Key      string     `json:"key"` // of the place when the incident opened; does not change when more becomes known
+	Title    units.Text `json:"title"`
+	Place    Place      `json:"place"`
+	Across   []uint32   `json:"across,omitempty"` // nodes at the other ends of the bad paths, ascending
+	Ends     []uint32   `json:"ends,omitempty"`   // nodes of Place.Side whose paths are bad, ascending
+	Cause    Cause      `json:"cause"`
+	Severity Severity   `json:"severity"` // the worst of the calm period: it rises at once and falls slowly
+	Worst    Severity   `json:"worst"`    // since it opened
 
 	Since  time.Time     `json:"since"`          // first sign
 	Opened time.Time     `json:"opened"`         // when it was first shown here

@@ -8,6 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
@@ -47,22 +50,6 @@ type KeyFile struct {
 	Owner uint32 // user id
 }
 
-// Finding is one weak point.
-type Finding struct {
-	Code     string            `json:"code"`
-	Serious  bool              `json:"serious"`           // should be fixed soon; otherwise for information
-	Refusal  bool              `json:"refusal,omitempty"` // Corosync does not start with it
-	Line     int               `json:"line,omitempty"`    // line in corosync.conf
-	Subject  string            `json:"subject"`           // link, node, interface or key
-	Title    string            `json:"title"`             // one line: the finding with its figures
-	Why      string            `json:"why,omitempty"`     // why it matters
-	Fix      string            `json:"fix"`
-	Evidence map[string]string `json:"evidence,omitempty"`
-}
-
-// Runbook returns the address of the finding's documentation.
-func (f Finding) Runbook() string { return RunbookBase + "#" + f.Code }
-
 // Rule is one kind of weak point.
 type Rule struct {
 	Code  string
@@ -78,7 +65,7 @@ func Rules() []Rule {
 }
 
 // Check runs all rules. It returns serious findings first, sorted by code and subject.
-func Check(in Input) []Finding {
+func Check(in Input) []finding.Finding {
 	if in.Config == nil {
 		return nil
 	}
@@ -89,14 +76,8 @@ func Check(in Input) []Finding {
 	for _, c.rule = range Rules() {
 		c.rule.check(&c)
 	}
-	slices.SortStableFunc(c.found, func(a, b Finding) int {
-		switch {
-		case a.Serious && !b.Serious:
-			return -1
-		case b.Serious && !a.Serious:
-			return 1
-		}
-		return cmp.Or(cmp.Compare(a.Code, b.Code), cmp.Compare(a.Subject, b.Subject))
+	slices.SortStableFunc(c.found, func(a, b finding.Finding) int {
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Code, b.Code), cmp.Compare(a.Subject, b.Subject))
 	})
 	return c.found
 }
@@ -104,12 +85,18 @@ func Check(in Input) []Finding {
 // CodeMistake is the code of the findings that Mistakes returns.
 const CodeMistake = "config-warning"
 
-// Mistakes converts the problems of a corosync.conf to findings, in the same order. It omits problems that only matter to Proxmox VE if proxmox is false.
-func Mistakes(problems []corosync.Problem, proxmox bool) (out []Finding) {
+// Mistakes converts the problems of a corosync.conf to findings, in the same order. A finding is critical if Corosync does not start
+// with it. Mistakes omits problems that only matter to Proxmox VE if proxmox is false.
+func Mistakes(problems []corosync.Problem, proxmox bool) (out []finding.Finding) {
 	for _, p := range problems {
-		if !p.Proxmox || proxmox {
-			out = append(out, Finding{Code: CodeMistake, Serious: p.Weight >= corosync.Serious, Refusal: p.Weight == corosync.Refusal, Line: p.Line, Subject: p.Key, Title: p.Reason, Fix: p.Hint})
+		if p.Proxmox && !proxmox {
+			continue
 		}
+		severity := finding.Grade(p.Weight >= corosync.Serious)
+		if p.Weight == corosync.Refusal {
+			severity = incident.Critical
+		}
+		out = append(out, finding.Finding{Code: CodeMistake, Severity: severity, Line: p.Line, Subject: p.Key, Title: units.TextOf(p.Reason), Advice: p.Hint})
 	}
 	return out
 }
@@ -119,14 +106,17 @@ type check struct {
 	*Input
 	quorum votequorum.Config // the effective one; without nodes and device if there is no quorum to examine
 	rule   Rule              // that is running
-	found  []Finding
+	found  []finding.Finding
 }
 
-type evidence = map[string]string
+type evidence = units.Values
 
 // add adds a finding of the running rule.
 func (c *check) add(serious bool, subject string, e evidence, title string, args ...any) {
-	c.found = append(c.found, Finding{Code: c.rule.Code, Serious: serious, Subject: subject, Title: fmt.Sprintf(title, args...), Why: c.rule.Why, Fix: c.rule.Fix, Evidence: e})
+	c.found = append(c.found, finding.Finding{
+		Code: c.rule.Code, Severity: finding.Grade(serious), Subject: subject, Title: units.Textf(title, args...),
+		Why: c.rule.Why, Advice: c.rule.Fix, Evidence: e, Runbook: RunbookBase + "#" + c.rule.Code,
+	})
 }
 
 func linkName(n int) string { return "link" + strconv.Itoa(n) }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
@@ -100,14 +101,14 @@ func examples() map[string]struct {
 	return map[string]pair{
 		"single-link":       {bad: example{conf{nodes: 3}, Input{}}, good: example{three, Input{}}, title: "link 0 is the only link"},
 		"links-one-network": {bad: example{conf{nodes: 3, links: 2, network: "10.0.0.1%d%d"}, Input{}}, good: example{three, Input{}}, title: "10.0.0.0/24"},
-		"no-link-0":         {bad: example{conf{nodes: 3, first: 1}, Input{}}, good: example{conf{nodes: 3}, Input{}}, title: "stays at 3s for 3 nodes"},
+		"no-link-0":         {bad: example{conf{nodes: 3, first: 1}, Input{}}, good: example{conf{nodes: 3}, Input{}}, title: "stays at 3.00 s for 3 nodes"},
 		"link-mode-rr":      {bad: example{conf{nodes: 3, links: 2, totem: "link_mode: rr"}, Input{}}, good: example{conf{nodes: 3, links: 2, totem: "link_mode: passive"}, Input{}}, title: "alternate"},
 		"ring-host-name":    {bad: example{conf{nodes: 3, network: "ring%d-n%d.example"}, Input{}}, good: example{three, Input{}}, title: "3 ring addresses"},
-		"fence-budget":      {bad: example{conf{nodes: 32}, Input{Proxmox: true}}, good: example{conf{nodes: 32, totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "51.5s, of the 1m0s"},
+		"fence-budget":      {bad: example{conf{nodes: 32}, Input{Proxmox: true}}, good: example{conf{nodes: 32, totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "51.5 s, of the 60 s"},
 		"token-coefficient": {bad: example{conf{nodes: 9}, Input{Proxmox: true}}, good: example{conf{nodes: 9, totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "9 nodes"},
-		"token-short":       {bad: example{conf{nodes: 3, totem: "token: 1000;token_coefficient: 0"}, Input{}}, good: example{three, Input{}}, title: "1s"},
+		"token-short":       {bad: example{conf{nodes: 3, totem: "token: 1000;token_coefficient: 0"}, Input{}}, good: example{three, Input{}}, title: "1.00 s"},
 		"failover-late":     {bad: example{conf{nodes: 3, links: 2, totem: "interface {;linknumber: 0;knet_ping_timeout: 3000;knet_ping_interval: 1000;}"}, Input{}}, good: example{three, Input{}}, title: "when link 0 dies"},
-		"knet-timers-stale": {bad: example{conf{nodes: 3}, Input{Status: runtimeWith(5325 * time.Millisecond)}}, good: example{conf{nodes: 3}, Input{Status: runtimeWith(1825 * time.Millisecond)}}, title: "knet waits 5.325s"},
+		"knet-timers-stale": {bad: example{conf{nodes: 3}, Input{Status: runtimeWith(5325 * time.Millisecond)}}, good: example{conf{nodes: 3}, Input{Status: runtimeWith(1825 * time.Millisecond)}}, title: "knet waits 5.33 s"},
 		"corosync-version":  {bad: example{three, Input{Status: corosync.Status{Software: "3.1.5"}}}, good: example{three, Input{Status: corosync.Status{Software: "3.1.10"}}}, title: "issue 660"},
 		"even-split":        {bad: example{conf{nodes: 4}, Input{}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "two halves of 2"},
 		"site-decides":      {bad: example{conf{nodes: 5}, Input{Sites: sites(3, 5)}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{Sites: sites(2, 4)}}, title: "without site a the other 2 nodes"},
@@ -148,7 +149,7 @@ func examples() map[string]struct {
 		},
 		"qdevice-sync": {
 			bad:  example{conf{nodes: 16, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{Proxmox: true}},
-			good: example{conf{nodes: 16, quorum: qdevice("10.9.9.9", "ffsplit", 1), totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "56.6s, including 30s",
+			good: example{conf{nodes: 16, quorum: qdevice("10.9.9.9", "ffsplit", 1), totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "56.6 s, including 30.0 s",
 		},
 		"qdevice-master-wins": {
 			bad:  example{conf{nodes: 4, quorum: strings.Replace(qdevice("10.9.9.9", "ffsplit", 1), "model", "master_wins: 1;model", 1)}, Input{}},
@@ -224,7 +225,7 @@ func TestEveryRule(t *testing.T) {
 			if len(bad) == 0 {
 				t.Fatal("nothing is found in the bad example")
 			}
-			if !strings.Contains(bad[0].Title, x.title) {
+			if !strings.Contains(bad[0].Title.String(), x.title) {
 				t.Errorf("title %q does not contain %q", bad[0].Title, x.title)
 			}
 			if good := of(r.Code, x.good.check(t)); len(good) > 0 {
@@ -240,14 +241,14 @@ func TestEveryRule(t *testing.T) {
 	}
 }
 
-func (x example) check(t *testing.T) []Finding {
+func (x example) check(t *testing.T) []finding.Finding {
 	in := x.in
 	in.Config = x.conf.parse(t)
 	return Check(in)
 }
 
-func of(code string, all []Finding) []Finding {
-	return slices.DeleteFunc(slices.Clone(all), func(f Finding) bool { return f.Code != code })
+func of(code string, all []finding.Finding) []finding.Finding {
+	return slices.DeleteFunc(slices.Clone(all), func(f finding.Finding) bool { return f.Code != code })
 }
 
 var update = flag.Bool("update", false, "rewrite docs/lint.md")
@@ -297,8 +298,8 @@ the links.
 | 2 | Corosync does not start with a file |
 | 3 | a file cannot be read |
 
-` + "`--json`" + ` prints for each file ` + "`answer`, `text`, `findings` and `cure`" + `, and the ` + "`differences`" + `. A finding has ` + "`code`, `subject`, `title`, `fix`, `line`, `serious`" + ` and, if Corosync does not start,
-` + "`refusal`" + `.
+` + "`--json`" + ` prints for each file ` + "`answer`, `text`, `findings` and `cure`" + `, and the ` + "`differences`" + `. A finding has ` + "`code`, `subject`, `title`, `advice`, `line` and `severity`" + `: info, warning or,
+if Corosync does not start, critical.
 
 Mistakes in the file, such as misspelled keys or options that cancel each other, have the code [config-warning](findings.md#config-warning). The other findings are weak points that are visible
 before anything fails: in corosync.conf, in the parameters of the running Corosync, and in the interfaces of a node. The agent reports them with the same codes.
@@ -326,7 +327,7 @@ func upper(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
 func TestSeriousFirst(t *testing.T) {
 	found := example{conf{nodes: 2, links: 1, totem: "token: 1000"}, Input{}}.check(t)
-	if len(found) < 2 || !found[0].Serious || found[len(found)-1].Serious {
+	if len(found) < 2 || !found[0].Serious() || found[len(found)-1].Serious() {
 		t.Errorf("%+v", found)
 	}
 }

@@ -7,7 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 var hostRules = []Rule{
@@ -27,7 +29,7 @@ var hostRules = []Rule{
 	{
 		Code:  "bond-lacp-slow",
 		Finds: "a link runs over an 802.3ad bond with the slow LACP rate",
-		Why:   "With LACP frames every 30 s the bond detects a dead member after 90 s; Proxmox VE's HA resets nodes after about 60 s.",
+		Why:   "With LACP frames every 30 s the bond detects a dead member after 90 s; Proxmox VE's HA resets nodes after about " + units.Round(proxmox.WatchdogTimeout) + ".",
 		Fix:   "set bond-lacp-rate fast on this node and on the switch: the bond then detects a dead member after 3 s",
 		check: func(c *check) {
 			for link, b := range c.bonds() {

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -152,7 +152,7 @@ var quorumRules = []Rule{
 	},
 	{
 		Code:  "qdevice-sync",
-		Finds: "token + consensus + the quorum device's sync_timeout take more than 50 s, the time that Proxmox VE's HA guarantees before it resets nodes",
+		Finds: "token + consensus + the quorum device's sync_timeout take more than " + units.Round(proxmox.SafeFreeze) + ", the time that Proxmox VE's HA guarantees before it resets nodes",
 		Why:   "After each change of the membership, votequorum waits up to sync_timeout (30 s) for the answer of the quorum device, and the cluster is frozen meanwhile. The answer usually arrives within one to three seconds. If the server is unreachable too, the wait may be long enough for armed nodes to reset.",
 		Fix:   "reduce quorum.device.sync_timeout, for example to 10000 ms, or shorten the token timeout",
 		check: func(c *check) {
@@ -161,7 +161,7 @@ var quorumRules = []Rule{
 				return
 			}
 			c.add(true, "quorum.device", nil, "a failure may freeze the cluster for %s, including %s of waiting for the quorum device; nodes may reset after %s",
-				(freeze + d.SyncTimeout).Round(100*time.Millisecond), d.SyncTimeout, proxmox.SafeFreeze)
+				freeze+d.SyncTimeout, d.SyncTimeout, proxmox.SafeFreeze)
 		},
 	},
 	{

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -12,8 +13,8 @@ import (
 var timerRules = []Rule{
 	{
 		Code:  "fence-budget",
-		Finds: "token, consensus and synchronization take more than half of the 60 s that Proxmox VE's HA gives a node; without Proxmox VE, more than 60 s",
-		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node resets itself about 60 s after the last renewal, even if it is healthy.",
+		Finds: "token, consensus and synchronization take more than half of the " + units.Round(proxmox.WatchdogTimeout) + " that Proxmox VE's HA gives a node; without Proxmox VE, more than " + units.Round(proxmox.WatchdogTimeout),
+		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node resets itself about " + units.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy.",
 		Fix:   "lower token_coefficient (Proxmox VE writes 125 into new clusters), or token; disarm HA while you change it",
 		check: func(c *check) {
 			frozen, nodes, others := c.freeze(c.Config.Totem), len(c.Config.Nodes), ""
@@ -23,7 +24,8 @@ var timerRules = []Rule{
 			if frozen > proxmox.SafeFreeze {
 				others = ": healthy nodes may reset too"
 			}
-			c.add(true, "totem.token", nil, "a dead node or path freezes the cluster of %d nodes for %s, of the %s that Proxmox VE's HA allows%s", nodes, frozen.Round(100*time.Millisecond), proxmox.WatchdogTimeout, others)
+			c.add(true, "totem.token", nil, "a dead node or path freezes the cluster of %d nodes for %s, of the %s that Proxmox VE's HA allows%s",
+				nodes, frozen, units.Round(proxmox.WatchdogTimeout), others)
 		},
 	},
 	{
@@ -39,7 +41,7 @@ var timerRules = []Rule{
 			better := now
 			better.TokenCoefficient = &less
 			c.add(false, "totem.token_coefficient", nil, "%d nodes with Corosync's default token_coefficient freeze for %s after a failure; with %d ms it would be %s",
-				len(c.Config.Nodes), c.freeze(now).Round(100*time.Millisecond), less.Milliseconds(), c.freeze(better).Round(100*time.Millisecond))
+				len(c.Config.Nodes), c.freeze(now), less.Milliseconds(), c.freeze(better))
 		},
 	},
 	{
@@ -65,7 +67,7 @@ var timerRules = []Rule{
 				// been held when the link died.
 				noticed := (l.Params.Timeouts(t.Token).PingTimeout + totem.HeartbeatTick - 1) / totem.HeartbeatTick * totem.HeartbeatTick
 				if worst := noticed + t.TokenRetransmit + t.Hold; worst > t.Token && len(c.Config.Links) > 1 {
-					c.add(true, linkName(l.Number), evidence{"knet_ping_timeout": noticed.String(), "token_retransmit": t.TokenRetransmit.String(), "hold": t.Hold.String()},
+					c.add(true, linkName(l.Number), evidence{"knet_ping_timeout": noticed, "token_retransmit": t.TokenRetransmit, "hold": t.Hold},
 						"the token may need %s to move from link %d to another when link %d dies, but the token timeout is %s", worst, l.Number, l.Number, t.Token)
 				}
 			}

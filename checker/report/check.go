@@ -22,7 +22,7 @@ func (a *answer) check() {
 	a.Wrap("headroom", labels, text)
 	var serious, others []string
 	for _, f := range v.Findings {
-		if text := f.Subject + ": " + f.Title; f.Serious {
+		if text := f.Subject + ": " + f.Title.String(); f.Serious() {
 			serious = append(serious, text)
 		} else {
 			others = append(others, text)

@@ -18,7 +18,7 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 		s.Wrap(strings.ToUpper(f.Answer.String()), labels, f.Name+": "+f.Text)
 		for _, serious := range []bool{true, false} {
 			for _, x := range f.Findings {
-				if x.Serious != serious {
+				if x.Serious() != serious {
 					continue
 				}
 				label := "note"
@@ -27,9 +27,9 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 				} else if serious {
 					label = "wrong"
 				}
-				text := strings.TrimPrefix(x.Subject+": "+x.Title, ": ")
-				if x.Fix != "" {
-					text += " (" + x.Fix + ")"
+				text := strings.TrimPrefix(x.Subject+": "+x.Title.String(), ": ")
+				if x.Advice != "" {
+					text += " (" + x.Advice + ")"
 				}
 				s.Wrap(label, labels, text)
 			}

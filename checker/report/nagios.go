@@ -115,7 +115,7 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		if p.first == "" && f.Severity == r.Severity && p.status > 0 {
-			p.first = f.Title
+			p.first = f.Title.String()
 		}
 		if f.Severity >= checker.Warning {
 			p.details = append(p.details, fmt.Sprintf("[%s] %s: %s", f.Severity, f.Code, f.Title))

@@ -81,7 +81,7 @@ func (p *printer) incidents() {
 	}
 	for _, i := range p.r.Incidents {
 		p.line("")
-		p.wrap(fmt.Sprintf("%-10s", strings.ToUpper(i.Severity.String())), i.Title)
+		p.wrap(fmt.Sprintf("%-10s", strings.ToUpper(i.Severity.String())), i.Title.String())
 		p.line("          incident %s  since %s (%s)", i.Key, i.Since.Format("15:04:05"), units.Time(p.r.At.Sub(i.Since)))
 		if i.Muted != "" {
 			p.wrap("          no notifications: ", i.Muted)
@@ -93,7 +93,7 @@ func (p *printer) incidents() {
 			continue
 		}
 		p.line("")
-		p.wrap(fmt.Sprintf("%-10s", strings.ToUpper(f.Severity.String())), f.Title)
+		p.wrap(fmt.Sprintf("%-10s", strings.ToUpper(f.Severity.String())), f.Title.String())
 		p.line("          %s  since %s (%s)", f.Key, f.Since.Format("15:04:05"), units.Time(p.r.At.Sub(f.Since)))
 		if f.Advice != "" && f.Severity >= checker.Warning {
 			p.wrap("          next: ", f.Advice)
@@ -115,7 +115,7 @@ func (p *printer) evidence(incident string) {
 			advice = f.Advice
 		}
 		if n++; n <= mostEvidence {
-			p.wrap(fmt.Sprintf("    %-9s ", f.Severity), f.Title)
+			p.wrap(fmt.Sprintf("    %-9s ", f.Severity), f.Title.String())
 		}
 	}
 	if n > mostEvidence {

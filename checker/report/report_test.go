@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -100,7 +101,7 @@ func TestWide(t *testing.T) {
 			r.Paths = append(r.Paths, checker.Path{Peer: ref, Link: l})
 			r.Mesh = append(r.Mesh, checker.MeshRow{From: ref, To: checker.NodeRef{ID: 1}, Link: l})
 		}
-		r.Findings = append(r.Findings, checker.Finding{Code: "x", Title: strings.Repeat("word ", 60), Severity: checker.Critical, Key: ref.Name})
+		r.Findings = append(r.Findings, checker.Finding{Code: "x", Title: units.TextOf(strings.Repeat("word ", 60)), Severity: checker.Critical, Key: ref.Name})
 	}
 	r.Cluster.Links = make([]checker.Link, 3)
 	var b bytes.Buffer
@@ -128,7 +129,7 @@ func TestWriteError(t *testing.T) {
 func TestControlCharacters(t *testing.T) {
 	r := &checker.Report{
 		Node: checker.NodeRef{Name: "a1\x1b]0;owned\a"}, Cluster: checker.Cluster{Name: "\x1b[2J"},
-		Findings: []checker.Finding{{Code: "x", Severity: checker.Warning, Title: "API error: \u009b31m\u202ered", Key: "x:y"}},
+		Findings: []checker.Finding{{Code: "x", Severity: checker.Warning, Title: units.TextOf("API error: \u009b31m\u202ered"), Key: "x:y"}},
 	}
 	var got bytes.Buffer
 	if err := report.Text(&got, r); err != nil {

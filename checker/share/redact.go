@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/explain"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 // Redact replaces the names of nodes, sites, guests and the cluster, and all addresses, each always with the same one. It removes what people or other programs
@@ -107,6 +108,14 @@ func edit(v reflect.Value, text func(string) string, address func(netip.Addr) ne
 		return
 	}
 	switch x := v.Interface().(type) {
+	case units.Text:
+		v.Set(reflect.ValueOf(units.TextOf(text(x.String()))))
+		return
+	case units.Values:
+		for name, value := range x.Strings() {
+			x[name] = text(value)
+		}
+		return
 	case netip.Addr:
 		v.Set(reflect.ValueOf(address(x)))
 		return

@@ -101,7 +101,7 @@ func (m *merger) proxmox() {
 		m.report(ProxmoxQuorum, "quorum", "votequorum reports %s, pmxcfs reports %s, which decides whether /etc/pve can be written", word[q.Quorate], word[!q.Quorate])
 	}
 	if p.StatusQuorate != proxmox.Unknown && p.StatusQuorate != p.Quorate {
-		m.found = append(m.found, Disagreement{ProxmoxStatus, "quorum", "GET /cluster/status reports " + word[p.StatusQuorate == proxmox.Yes] + ", which is wrong, and so are tools that use it", false})
+		m.add(ProxmoxStatus, false, "quorum", "GET /cluster/status reports "+word[p.StatusQuorate == proxmox.Yes]+", which is wrong, and so are tools that use it")
 	}
 }
 

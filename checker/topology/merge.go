@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -29,7 +31,7 @@ type Input struct {
 }
 
 // Merge returns the cluster, and what its sources disagree on.
-func Merge(in Input) (Cluster, []Disagreement) {
+func Merge(in Input) (Cluster, []finding.Finding) {
 	m := merger{in: in, current: in.Status.Daemon == corosync.DaemonRunning && !in.Status.Stale}
 	if in.Config != nil {
 		m.fromConfig()
@@ -50,12 +52,17 @@ type merger struct {
 	in      Input
 	current bool // the daemon runs, and its status is current
 	c       Cluster
-	found   []Disagreement
+	found   []finding.Finding
 }
 
 // report adds a serious disagreement.
-func (m *merger) report(code Code, subject, format string, args ...any) {
-	m.found = append(m.found, Disagreement{code, subject, fmt.Sprintf(format, args...), true})
+func (m *merger) report(code, subject, format string, args ...any) {
+	m.add(code, true, subject, fmt.Sprintf(format, args...)) // units.Textf would round the timeouts that differ
+}
+
+// add adds a disagreement. It is serious if the cluster may not behave as its file describes.
+func (m *merger) add(code string, serious bool, subject, title string) {
+	m.found = append(m.found, finding.Finding{Code: code, Severity: finding.Grade(serious), Subject: subject, Title: units.TextOf(title)})
 }
 
 // fromConfig adds nodes, links and votes of the file, and the nodes' addresses.
@@ -176,7 +183,7 @@ func (m *merger) timeouts() {
 	for _, p := range run.Drift {
 		if m.current { // these timers decide when a link or the token is lost
 			serious := strings.HasSuffix(p.Key, ".token") || strings.HasSuffix(p.Key, ".consensus") || strings.Contains(p.Key, "knet_ping_") || strings.Contains(p.Key, "knet_pong_")
-			m.found = append(m.found, Disagreement{RuntimeDrift, p.Key, p.Reason, serious})
+			m.add(RuntimeDrift, serious, p.Key, p.Reason)
 		}
 	}
 }

@@ -129,7 +129,7 @@ func TestDisagreements(t *testing.T) {
 	tests := []struct {
 		name string
 		edit func(*topology.Input)
-		want topology.Code
+		want string
 		text string
 	}{
 		{"not in the nodelist", func(in *topology.Input) {
@@ -178,7 +178,7 @@ func TestDisagreements(t *testing.T) {
 			in := input(t)
 			tt.edit(&in)
 			_, d := topology.Merge(in)
-			if len(d) != 1 || d[0].Code != tt.want || !strings.Contains(d[0].Text, tt.text) || d[0].Serious == (tt.want == topology.ProxmoxStatus) || d[0].Subject == "" {
+			if len(d) != 1 || d[0].Code != tt.want || !strings.Contains(d[0].Title.String(), tt.text) || d[0].Serious() == (tt.want == topology.ProxmoxStatus) || d[0].Subject == "" {
 				t.Errorf("got %+v, want one %s with %q", d, tt.want, tt.text)
 			}
 		})

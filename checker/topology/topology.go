@@ -64,33 +64,22 @@ func (c Cluster) Link(number int) (Link, bool) {
 	return Link{}, false
 }
 
-// Disagreement is a difference between the sources of a Cluster, or a fact that makes it doubtful.
-type Disagreement struct {
-	Code    Code
-	Subject string // node name, key or "cluster"
-	Text    string // one line for people
-	Serious bool   // the cluster may not behave as its file describes
-}
-
-// Code names a kind of disagreement.
-type Code string
-
-// The kinds of disagreements.
+// The codes of findings: differences between the sources of a Cluster, and facts that make it doubtful.
 const (
-	LocalUnknown      Code = "local-unknown"      // this host is not in the nodelist
-	MemberUnknown     Code = "member-unknown"     // Corosync has a member that is not in the nodelist
-	RuntimeDrift      Code = "runtime-drift"      // a running value differs from the file
-	ConfigVersion     Code = "config-version"     // config_version differs between nodes, or from the file
-	TokenDiffers      Code = "token-differs"      // the nodes run different effective tokens
-	ExpectedVotes     Code = "expected-votes"     // votequorum expects another number of votes than the file gives
-	NodeVotes         Code = "node-votes"         // a member has another number of votes than the file gives
-	QuorumOptions     Code = "quorum-options"     // quorum options that exclude each other
-	AddressUnresolved Code = "address-unresolved" // a ring address does not resolve
-	AddressDuplicate  Code = "address-duplicate"  // two nodes or links share an address
-	ProxmoxConfig     Code = "proxmox-config"     // /etc/pve/corosync.conf has another config_version than the file here
-	ProxmoxNodes      Code = "proxmox-nodes"      // the nodes of Proxmox VE and of the nodelist differ
-	ProxmoxMembers    Code = "proxmox-members"    // a member of Corosync's ring that pmxcfs does not reach
-	ProxmoxQuorum     Code = "proxmox-quorum"     // pmxcfs and votequorum disagree on quorum
-	ProxmoxStatus     Code = "proxmox-status"     // GET /cluster/status reports a wrong state of quorum
-	AddressNotLocal   Code = "address-not-local"  // the local node's ring address is on none of this host's interfaces
+	LocalUnknown      = "local-unknown"      // this host is not in the nodelist
+	MemberUnknown     = "member-unknown"     // Corosync has a member that is not in the nodelist
+	RuntimeDrift      = "runtime-drift"      // a running value differs from the file
+	ConfigVersion     = "config-version"     // config_version differs between nodes, or from the file
+	TokenDiffers      = "token-differs"      // the nodes run different effective tokens
+	ExpectedVotes     = "expected-votes"     // votequorum expects another number of votes than the file gives
+	NodeVotes         = "node-votes"         // a member has another number of votes than the file gives
+	QuorumOptions     = "quorum-options"     // quorum options that exclude each other
+	AddressUnresolved = "address-unresolved" // a ring address does not resolve
+	AddressDuplicate  = "address-duplicate"  // two nodes or links share an address
+	ProxmoxConfig     = "proxmox-config"     // /etc/pve/corosync.conf has another config_version than the file here
+	ProxmoxNodes      = "proxmox-nodes"      // the nodes of Proxmox VE and of the nodelist differ
+	ProxmoxMembers    = "proxmox-members"    // a member of Corosync's ring that pmxcfs does not reach
+	ProxmoxQuorum     = "proxmox-quorum"     // pmxcfs and votequorum disagree on quorum
+	ProxmoxStatus     = "proxmox-status"     // GET /cluster/status reports a wrong state of quorum
+	AddressNotLocal   = "address-not-local"  // the local node's ring address is on none of this host's interfaces
 )

@@ -80,14 +80,14 @@ type Trouble struct {
 func troubles(r *checker.Report) (now, later []Trouble) {
 	for _, i := range r.Incidents {
 		if r.Outcome != nil { // the steps and sides show it
-			i.Title = strings.TrimSuffix(i.Title, "; "+r.Outcome.Text)
+			i.Title = units.TextOf(strings.TrimSuffix(i.Title.String(), "; "+r.Outcome.Text.String()))
 		}
 		t := Incident(&i)
 		for _, f := range r.Findings {
 			if f.Incident != t.Key {
 				continue
 			}
-			t.Evidence = append(t.Evidence, Sentence(f.Title))
+			t.Evidence = append(t.Evidence, Sentence(f.Title.String()))
 			if t.Advice == "" {
 				t.Advice = Sentence(f.Advice)
 			}
@@ -99,7 +99,7 @@ func troubles(r *checker.Report) (now, later []Trouble) {
 			continue
 		}
 		t := Trouble{Mark: markOf(f.Severity), Key: f.Key, Since: f.Since, Advice: Sentence(f.Advice)}
-		t.Title, t.More = clauses(f.Title)
+		t.Title, t.More = clauses(f.Title.String())
 		if f.Severity >= checker.Warning {
 			now = append(now, t)
 		} else {
@@ -115,7 +115,7 @@ func Incident(i *checker.Incident) Trouble {
 	if !i.Ended.IsZero() {
 		t.Mark = markOf(i.Worst)
 	}
-	t.Title, t.More = clauses(i.Title)
+	t.Title, t.More = clauses(i.Title.String())
 	return t
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -24,7 +24,7 @@ type Measured struct {
 	Pause    time.Duration // longest time in which this host did not run
 	HA       string        // of Proxmox VE: "armed", "standby", "disarmed"; "none" without Proxmox VE, "" if unknown
 	Load     []string      // backups, migrations and replications during the measurement
-	Findings []lint.Finding
+	Findings []finding.Finding
 	Ways     []string // routes of the probes, as far as they are known
 	Missing  []string // what could not be examined, in sentences
 	Stopped  bool     // the measurement was interrupted
@@ -43,20 +43,20 @@ type FullSize struct {
 
 // Checked is what Check adds to a Report.
 type Checked struct {
-	At         time.Time      `json:"at"`
-	Confidence string         `json:"confidence"` // high, medium, low, none
-	Length     Seconds        `json:"length"`
-	Need       Seconds        `json:"needed"` // length of measurement that a good answer requires
-	HA         string         `json:"ha"`
-	Gap        Seconds        `json:"worst_gap"` // longest time without a delivery, or without the token in the model
-	Where      string         `json:"worst_gap_where,omitempty"`
-	Share      float64        `json:"worst_gap_share"` // of the token; 1: it would be lost
-	First      string         `json:"first_limit,omitempty"`
-	Limits     []Limit        `json:"limits"` // in the order of the constants below
-	Paths      []Path         `json:"paths"`
-	Ways       []string       `json:"ways"`
-	Load       []string       `json:"load"`
-	Findings   []lint.Finding `json:"findings"`
+	At         time.Time         `json:"at"`
+	Confidence string            `json:"confidence"` // high, medium, low, none
+	Length     Seconds           `json:"length"`
+	Need       Seconds           `json:"needed"` // length of measurement that a good answer requires
+	HA         string            `json:"ha"`
+	Gap        Seconds           `json:"worst_gap"` // longest time without a delivery, or without the token in the model
+	Where      string            `json:"worst_gap_where,omitempty"`
+	Share      float64           `json:"worst_gap_share"` // of the token; 1: it would be lost
+	First      string            `json:"first_limit,omitempty"`
+	Limits     []Limit           `json:"limits"` // in the order of the constants below
+	Paths      []Path            `json:"paths"`
+	Ways       []string          `json:"ways"`
+	Load       []string          `json:"load"`
+	Findings   []finding.Finding `json:"findings"`
 }
 
 // Limit is one requirement, and whether it is met.
@@ -116,7 +116,7 @@ func Check(in Measured) (*Report, error) {
 	first, next := in.Trace.Span()
 	c.Report.Check = &Checked{
 		At: in.At, Length: Seconds(in.Trace.At(next - first)), HA: cmp.Or(in.HA, "unknown"), Paths: c.paths, Ways: append([]string{}, in.Ways...), Load: append([]string{}, in.Load...),
-		Findings: append([]lint.Finding{}, in.Findings...),
+		Findings: append([]finding.Finding{}, in.Findings...),
 	}
 	c.limits()
 	c.conclude()
@@ -236,7 +236,7 @@ func (c *check) conclude() {
 		}
 		return nil
 	}
-	elsewhere := slices.IndexFunc(c.Findings, func(f lint.Finding) bool { return f.Code == "route-elsewhere" }) // explains missing answers
+	elsewhere := slices.IndexFunc(c.Findings, func(f finding.Finding) bool { return f.Code == "route-elsewhere" }) // explains missing answers
 	lost := slices.IndexFunc(v.Limits, func(l Limit) bool { return l.Status == Fail && l.Cure == "" })
 	first := cmp.Or(worst(true, Fail), worst(true, Warn), worst(false, Fail), worst(false, Warn))
 	if first != nil {
@@ -250,8 +250,8 @@ func (c *check) conclude() {
 	case worst(true, Fail) != nil && c.answered() > 0:
 		r.Text = first.Name + ": " + first.Text
 	case lacks != "" && c.answered() < len(c.paths) && elsewhere >= 0:
-		r.Text = c.Findings[elsewhere].Title
-		r.Next = []string{c.Findings[elsewhere].Fix}
+		r.Text = c.Findings[elsewhere].Title.String()
+		r.Next = []string{c.Findings[elsewhere].Advice}
 	case lacks != "":
 		r.Answer, r.Text = Unknown, "not enough was measured: "+lacks
 		if c.answered() > 0 {

@@ -229,7 +229,7 @@ func (c *check) cure(limit string) string {
 func (c *check) config() Limit {
 	n := 0
 	for _, f := range c.Findings {
-		if f.Serious {
+		if f.Serious() {
 			n++
 		}
 	}

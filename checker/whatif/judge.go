@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
-	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -23,12 +23,12 @@ type Input struct {
 	Trace    *trace.Trace // recorded network; nil: Network describes an assumed one
 	Source   string       // of Trace, for the report
 	Network  Network
-	Armed    []string       // nodes that HA resets when they lose quorum; nil: all
-	Findings []lint.Finding // about this host; some that concern its links are weak points
-	Failures bool           // examine all failures, single and in pairs
-	Propose  bool           // look for changes that help
-	Runs     int            // number of simulations of a record; 0: usualRuns. The accuracy of other figures grows with it
-	Seed     uint64         // of the phases of Corosync's timers
+	Armed    []string          // nodes that HA resets when they lose quorum; nil: all
+	Findings []finding.Finding // about this host; some that concern its links are weak points
+	Failures bool              // examine all failures, single and in pairs
+	Propose  bool              // look for changes that help
+	Runs     int               // number of simulations of a record; 0: usualRuns. The accuracy of other figures grows with it
+	Seed     uint64            // of the phases of Corosync's timers
 }
 
 // usualRuns is enough for a rough range; 200 runs give an accurate one.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -23,11 +25,11 @@ type Linted struct {
 
 // LintedFile is the result for one file.
 type LintedFile struct {
-	Name     string         `json:"name"`
-	Answer   Answer         `json:"answer"`
-	Text     string         `json:"text"` // the answer in a sentence
-	Findings []lint.Finding `json:"findings"`
-	Cure     *Proposal      `json:"cure,omitempty"` // smallest edit that removes as many serious findings as possible
+	Name     string            `json:"name"`
+	Answer   Answer            `json:"answer"`
+	Text     string            `json:"text"` // the answer in a sentence
+	Findings []finding.Finding `json:"findings"`
+	Cure     *Proposal         `json:"cure,omitempty"` // smallest edit that removes as many serious findings as possible
 	config   *corosync.Config
 }
 
@@ -39,15 +41,15 @@ type Difference struct {
 
 // Lint examines a corosync.conf. host is what is known about the host that it belongs to.
 func Lint(name string, text []byte, host lint.Input) LintedFile {
-	f := LintedFile{Name: name, Findings: []lint.Finding{}}
+	f := LintedFile{Name: name, Findings: []finding.Finding{}}
 	var problems []corosync.Problem
 	f.Findings, problems, f.config = examine(name, text, host)
-	serious := slices.DeleteFunc(slices.Clone(f.Findings), func(x lint.Finding) bool { return !x.Serious })
+	serious := slices.DeleteFunc(slices.Clone(f.Findings), func(x finding.Finding) bool { return !x.Serious() })
 	switch {
 	case len(serious) == 0:
 		f.Text = "nothing serious"
 		return f
-	case serious[0].Refusal:
+	case serious[0].Severity == incident.Critical:
 		f.Answer, f.Text = Bad, "Corosync does not start with this file"
 	default:
 		f.Answer, f.Text = Change, units.Count(len(serious), "serious weak point")
@@ -88,23 +90,23 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 }
 
 // examine returns the findings about a file, the worst first. The configuration is nil after a syntax error.
-func examine(name string, text []byte, host lint.Input) ([]lint.Finding, []corosync.Problem, *corosync.Config) {
+func examine(name string, text []byte, host lint.Input) ([]finding.Finding, []corosync.Problem, *corosync.Config) {
 	c, err := corosync.Parse(name, bytes.NewReader(text))
 	if refused, ok := errors.AsType[*corosync.ParseError](err); ok {
 		return lint.Mistakes(refused.Problems, true), refused.Problems, refused.Config
 	}
 	host.Config = c
 	found := append(lint.Mistakes(c.Warnings, host.Proxmox), lint.Check(host)...)
-	slices.SortStableFunc(found, func(a, b lint.Finding) int { return cmp.Compare(harmOf(&b), harmOf(&a)) })
+	slices.SortStableFunc(found, func(a, b finding.Finding) int { return cmp.Compare(harmOf(&b), harmOf(&a)) })
 	return found, c.Warnings, c
 }
 
 // harmOf ranks findings: not starting is worse than running twice, and that is worse than stopping.
-func harmOf(f *lint.Finding) float64 {
+func harmOf(f *finding.Finding) float64 {
 	switch {
-	case !f.Serious:
+	case !f.Serious():
 		return 0
-	case f.Refusal:
+	case f.Severity == incident.Critical:
 		return 4
 	case f.Code == "start-apart":
 		return 3
@@ -115,10 +117,10 @@ func harmOf(f *lint.Finding) float64 {
 }
 
 // weigh converts the serious findings to weak points.
-func weigh(found []lint.Finding) []Weak {
+func weigh(found []finding.Finding) []Weak {
 	var out []Weak
 	for i := range found {
-		if f := &found[i]; f.Serious {
+		if f := &found[i]; f.Serious() {
 			out = append(out, Weak{Name: f.Subject + " " + f.Code, harm: harmOf(f), cases: 1, layout: true})
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -28,24 +29,20 @@ type Setting struct {
 	cluster   *Cluster
 }
 
-// Timers are the effective timers.
+// Timers are Totem's effective timeouts, and the times that also depend on the links and the network.
 type Timers struct {
-	Token        Seconds `json:"token"`
-	Consensus    Seconds `json:"consensus"`
-	Retransmit   Seconds `json:"token_retransmit"`
-	Hold         Seconds `json:"hold"`
+	model.Timeouts
 	PingInterval Seconds `json:"knet_ping_interval"` // of the preferred link: effective value, rounded up to knet's tick
 	PingTimeout  Seconds `json:"knet_ping_timeout"`
-	Membership   Seconds `json:"membership"` // from the last token to a new membership: token + consensus
-	Freeze       Seconds `json:"freeze"`     // how long the death of a node or path stops the cluster, including synchronization
-	Round        Seconds `json:"round"`      // time of the token around the ring
+	Freeze       Seconds `json:"freeze"` // how long the death of a node or path stops the cluster, including synchronization
+	Round        Seconds `json:"round"`  // time of the token around the ring
 }
 
 func timersOf(c *Cluster, network paths) Timers {
-	t, best := c.Timeouts, c.Links[c.Best(1<<len(c.Links)-1)]
+	best := c.Links[c.Best(1<<len(c.Links)-1)]
 	out := Timers{
-		Token: Seconds(t.Token), Consensus: Seconds(t.Consensus), Retransmit: Seconds(t.TokenRetransmit), Hold: Seconds(t.Hold), PingInterval: Seconds(best.Timeouts.EffectiveInterval),
-		PingTimeout: Seconds(best.Timeouts.PingTimeout), Membership: Seconds(t.Membership()), Freeze: Seconds(c.Freeze()),
+		Timeouts: model.TimeoutsOf(c.Timeouts), Freeze: Seconds(c.Freeze()),
+		PingInterval: Seconds(best.Timeouts.EffectiveInterval), PingTimeout: Seconds(best.Timeouts.PingTimeout),
 	}
 	for i, a := range c.Nodes {
 		out.Round += Seconds(network[trace.Path{From: a.ID, To: c.Nodes[(i+1)%len(c.Nodes)].ID, Link: best.Number}].Delay.Usual)
@@ -87,7 +84,7 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 	}
 	for _, f := range j.Findings { // links that are not independent on this node
 		if slices.Contains([]string{"links-one-port", "networks-overlap", "route-elsewhere"}, f.Code) {
-			out = append(out, Weak{Limit: LimitLinks, Name: f.Code, Text: f.Title + ": " + f.Fix, cases: 1, layout: true})
+			out = append(out, Weak{Limit: LimitLinks, Name: f.Code, Text: f.Title.String() + ": " + f.Advice, cases: 1, layout: true})
 		}
 	}
 	failures, before := s.Failures, 0 // before: number of weak points that are not failures

@@ -122,7 +122,7 @@ func TestLint(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			f := Lint("c", []byte(tt.text), lint.Input{})
 			first, cure := "", ""
-			if len(f.Findings) > 0 && f.Findings[0].Serious {
+			if len(f.Findings) > 0 && f.Findings[0].Serious() {
 				first = f.Findings[0].Subject
 			}
 			if f.Cure != nil {

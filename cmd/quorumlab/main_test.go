@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 )
@@ -68,7 +69,7 @@ func waitFor(ts *testscript.TestScript, neg bool, args []string) {
 
 func TestTracker(t *testing.T) {
 	now := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
-	cut := checker.Incident{Key: "3,4", Severity: checker.Warning, Cause: incident.Cut, Title: "the line is down"}
+	cut := checker.Incident{Key: "3,4", Severity: checker.Warning, Cause: incident.Cut, Title: units.TextOf("the line is down")}
 	worse := cut
 	worse.Severity = checker.Critical
 	tr := tracker{node: "a1"}

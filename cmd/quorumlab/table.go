@@ -162,14 +162,14 @@ func (t *tracker) step(now time.Time, r *checker.Report) []entry {
 	for _, i := range r.Incidents {
 		switch old := find(t.known, i.Key); {
 		case old == nil:
-			list = append(list, t.entry(at, i.Severity, i.Key, i.Title))
+			list = append(list, t.entry(at, i.Severity, i.Key, i.Title.String()))
 		case i.Severity != old.Severity || i.Cause != old.Cause:
 			list = append(list, t.entry(at, i.Severity, i.Key, fmt.Sprintf("now %s, %s: %s", i.Severity, i.Cause, i.Title)))
 		}
 	}
 	for _, old := range t.known {
 		if find(r.Incidents, old.Key) == nil {
-			list = append(list, t.entry(at, checker.OK, old.Key, "over: "+old.Title))
+			list = append(list, t.entry(at, checker.OK, old.Key, "over: "+old.Title.String()))
 		}
 	}
 	t.known = r.Incidents

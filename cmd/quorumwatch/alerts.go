@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/pve"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/cmd/internal/config"
 	"github.com/quorumwatch/quorumwatch/cmd/internal/measure"
 )
@@ -133,7 +134,7 @@ func testNotification(now time.Time) alerts.Notification {
 	host := shortHostname()
 	return alerts.Notification{
 		Key: host + "/test", Severity: checker.Critical, Worst: checker.Critical, Since: now, At: now,
-		Incident: checker.Incident{Title: "this is a test, nothing is wrong", Severity: checker.Critical, Worst: checker.Critical},
+		Incident: checker.Incident{Title: units.TextOf("this is a test, nothing is wrong"), Severity: checker.Critical, Worst: checker.Critical},
 		Report:   &checker.Report{Node: checker.NodeRef{Name: host}, Cluster: checker.Cluster{Name: host}},
 	}
 }

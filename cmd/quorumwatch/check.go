@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/units"
@@ -192,7 +191,7 @@ func ofAgent(ctx context.Context, url string, sites map[string]string) (in whati
 	for _, rule := range lint.Rules() {
 		for i := range r.Findings {
 			if x := &r.Findings[i]; x.Code == rule.Code {
-				in.Findings = append(in.Findings, lint.Finding{Code: x.Code, Serious: x.Severity >= checker.Warning, Subject: x.Subject, Title: x.Title, Fix: x.Advice, Evidence: x.Evidence})
+				in.Findings = append(in.Findings, *x)
 			}
 		}
 	}

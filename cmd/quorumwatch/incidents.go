@@ -56,7 +56,7 @@ func writeIncidents(w io.Writer, r *checker.Report) {
 }
 
 func writeIncident(w io.Writer, i checker.Incident, state string) {
-	fmt.Fprintf(w, "%s  incident %s  %s\n  %s\n", i.Since.Local().Format(time.DateTime), i.Key, state, units.Plain(i.Title))
+	fmt.Fprintf(w, "%s  incident %s  %s\n  %s\n", i.Since.Local().Format(time.DateTime), i.Key, state, units.Plain(i.Title.String()))
 	if i.Muted != "" {
 		fmt.Fprintf(w, "  not notified: %s\n", units.Plain(i.Muted))
 	}

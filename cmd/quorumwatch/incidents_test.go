@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 func TestWriteIncidents(t *testing.T) {
@@ -14,10 +15,10 @@ func TestWriteIncidents(t *testing.T) {
 	r := &checker.Report{
 		At: at.Add(time.Minute),
 		Incidents: []checker.Incident{{
-			Key: "3,4", Title: "the line to site b is down\x1b[2J", Severity: checker.Critical, Since: at, Muted: "silence until 04:00: maintenance",
+			Key: "3,4", Title: units.TextOf("the line to site b is down\x1b[2J"), Severity: checker.Critical, Since: at, Muted: "silence until 04:00: maintenance",
 			Timeline: []incident.Event{{At: at, What: "first sign"}, {At: at.Add(1200 * time.Millisecond), What: "critical"}},
 		}},
-		Past: []checker.Incident{{Key: "2", Title: "a2 stood still", Worst: checker.Warning, Since: at.Add(-time.Hour), Ended: at.Add(-58 * time.Minute)}},
+		Past: []checker.Incident{{Key: "2", Title: units.TextOf("a2 stood still"), Worst: checker.Warning, Since: at.Add(-time.Hour), Ended: at.Add(-58 * time.Minute)}},
 	}
 	var b bytes.Buffer
 	writeIncidents(&b, r)

@@ -223,7 +223,7 @@ func (m *reportRules) due(r *checker.Report) (reason string) {
 	}
 	if m.rules.Incidents {
 		if i := slices.IndexFunc(r.Past, func(i checker.Incident) bool { return i.Ended.After(before) }); i >= 0 {
-			title, _, _ := strings.Cut(r.Past[i].Title, "; ")
+			title, _, _ := strings.Cut(r.Past[i].Title.String(), "; ")
 			reason = "An incident ended: " + title
 		}
 	}

@@ -61,11 +61,11 @@ func (a *Agent) logChanges(old, rep *checker.Report) {
 		was := incidentOf(old, now.Key)
 		switch {
 		case was == nil:
-			a.incidentEvent(now).Msg(now.Title)
+			a.incidentEvent(now).Msg(now.Title.String())
 		case now.Severity > was.Worst:
-			a.incidentEvent(now).Msg("worse: " + now.Title)
+			a.incidentEvent(now).Msg("worse: " + now.Title.String())
 		case now.Cause != was.Cause:
-			a.incidentEvent(now).Msg("cause: " + now.Title)
+			a.incidentEvent(now).Msg("cause: " + now.Title.String())
 		}
 	}
 	for i := range old.Incidents {
@@ -77,7 +77,7 @@ func (a *Agent) logChanges(old, rep *checker.Report) {
 			if p := &rep.Past[k]; p.Key == was.Key && p.Ended.Equal(rep.At) {
 				a.log.Info().Str("incident", p.Key).Stringer("cause", p.Cause).Stringer("worst", p.Worst).
 					Float64("lasted_s", p.Ended.Sub(p.Since).Seconds()).Float64("worst_gap_s", p.WorstGap.Duration().Seconds()).Int("token_losses", p.TokenLosses).
-					Msg("over: " + p.Title)
+					Msg("over: " + p.Title.String())
 				break
 			}
 		}
@@ -117,10 +117,10 @@ func (a *Agent) logFindings(old, rep *checker.Report) {
 		if stood && was.Severity == f.Severity {
 			continue
 		}
-		a.log.Debug().Str("code", f.Code).Str("subject", f.Subject).Stringer("severity", f.Severity).Str("incident", f.Incident).Msg(f.Title)
+		a.log.Debug().Str("code", f.Code).Str("subject", f.Subject).Stringer("severity", f.Severity).Str("incident", f.Incident).Msg(f.Title.String())
 	}
 	for _, f := range before {
-		a.log.Debug().Str("code", f.Code).Str("subject", f.Subject).Msg("cleared: " + f.Title)
+		a.log.Debug().Str("code", f.Code).Str("subject", f.Subject).Msg("cleared: " + f.Title.String())
 	}
 }
 

@@ -54,7 +54,7 @@ func TestCounters(t *testing.T) {
 			for _, p := range r.Paths { // a lost probe is the reason at times
 				key := name + " " + p.Peer.Name
 				finding := slices.ContainsFunc(r.Findings, func(f checker.Finding) bool {
-					return f.Key == "path-loss:"+p.Peer.Name+"/link0" && strings.HasSuffix(f.Title, missing[key])
+					return f.Key == "path-loss:"+p.Peer.Name+"/link0" && strings.HasSuffix(f.Title.String(), missing[key])
 				})
 				if finding && p.Reason == "loss"+missing[key] {
 					delete(missing, key)

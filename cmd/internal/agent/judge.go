@@ -80,7 +80,7 @@ type judge struct {
 	plan     *plan
 	status   corosync.Status
 	cluster  topology.Cluster
-	disagree []topology.Disagreement
+	disagree []checker.Finding
 	merged   time.Time
 	sentAt   time.Time // last renewal of the bulletin
 	kept     time.Time // last writing of the memory

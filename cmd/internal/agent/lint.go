@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
@@ -98,7 +99,7 @@ type lintMemo struct {
 	plan  *plan
 	ways  *ways
 	at    time.Time
-	found []lint.Finding
+	found []checker.Finding
 }
 
 // migration returns the network for migrations: the configured one, or the address of this node's host name.
@@ -124,7 +125,7 @@ func siteNames(c topology.Cluster) map[string]string {
 }
 
 // lint returns the weak points. It checks again from time to time, and after each change of corosync.conf.
-func (j *judge) lint(now time.Time) []lint.Finding {
+func (j *judge) lint(now time.Time) []checker.Finding {
 	p := j.plan
 	if p == nil || len(j.agent.config.Hosts) > 0 {
 		return nil

@@ -185,14 +185,14 @@ func (c *cluster) finds(node string, want apiFault) {
 			return false
 		}
 		i := slices.IndexFunc(r.Findings, func(f checker.Finding) bool {
-			return f.Code == checker.CodeProxmox && f.Evidence["kind"] == string(want.kind) && f.Severity == checker.Warning
+			return f.Code == checker.CodeProxmox && f.Evidence.Strings()["kind"] == string(want.kind) && f.Severity == checker.Warning
 		})
 		if i >= 0 {
 			last = r.Findings[i]
 		}
 		return i >= 0
 	}) {
-		if !strings.Contains(last.Title, want.text) || last.Advice == "" {
+		if !strings.Contains(last.Title.String(), want.text) || last.Advice == "" {
 			c.t.Errorf("%s, %s: %+v", node, want.kind, last)
 		}
 		return

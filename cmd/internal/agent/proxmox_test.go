@@ -94,7 +94,7 @@ func TestAPIFaults(t *testing.T) {
 			"a1": proxmox.Unreachable, "a2": proxmox.Certificate, "b1": proxmox.TokenExpired, "b2": proxmox.Forbidden, "w1": proxmox.Hanging,
 		} {
 			f, ok := has(c.nodes[name].Report(), checker.CodeProxmox)
-			if !ok || f.Severity != checker.Warning || f.Evidence["kind"] != string(kind) || f.Advice == "" {
+			if !ok || f.Severity != checker.Warning || f.Evidence.Strings()["kind"] != string(kind) || f.Advice == "" {
 				t.Errorf("%s, %s: %+v\n%s", name, kind, f, describe(c.nodes[name].Report()))
 			}
 		}

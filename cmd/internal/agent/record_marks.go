@@ -127,7 +127,7 @@ func (r *recorder) mark(now time.Time, status corosync.Status, rep *checker.Repo
 		}
 		if r.stood[x.Key] != x.Severity {
 			r.stood[x.Key] = x.Severity
-			r.note(trace.Mark{At: at, Node: r.record.Author, Kind: trace.KindFinding, Text: x.Severity.String() + " " + x.Key + ": " + x.Title})
+			r.note(trace.Mark{At: at, Node: r.record.Author, Kind: trace.KindFinding, Text: x.Severity.String() + " " + x.Key + ": " + x.Title.String()})
 		}
 	}
 	for key := range r.stood {

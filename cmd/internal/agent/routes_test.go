@@ -76,11 +76,11 @@ func TestRoutes(t *testing.T) {
 				t.Errorf("no %q in %+v", want, r.Incidents[0].Timeline)
 			}
 		}
-		if !strings.HasSuffix(r.Incidents[0].Title, "; hop 1, 10.0.0.1, and all behind it no longer answer") {
+		if !strings.HasSuffix(r.Incidents[0].Title.String(), "; hop 1, 10.0.0.1, and all behind it no longer answer") {
 			t.Error(r.Incidents[0].Title)
 		}
 		if !slices.ContainsFunc(r.Findings, func(f checker.Finding) bool {
-			return strings.Contains(f.Title, "leave through wg0 (tunnel: wireguard), not through ens1.7")
+			return strings.Contains(f.Title.String(), "leave through wg0 (tunnel: wireguard), not through ens1.7")
 		}) {
 			t.Error(describe(r))
 		}
@@ -100,7 +100,7 @@ func TestWhereMTUShrinks(t *testing.T) {
 		c.pass(10 * time.Second)
 		r := c.nodes["b1"].Report()
 		if !slices.ContainsFunc(r.Findings, func(f checker.Finding) bool {
-			return f.Code == checker.CodeMTU && strings.Contains(f.Title, "; large packets are lost before hop 2, ")
+			return f.Code == checker.CodeMTU && strings.Contains(f.Title.String(), "; large packets are lost before hop 2, ")
 		}) {
 			t.Error(describe(r))
 		}

@@ -84,7 +84,7 @@ func TestSitesFound(t *testing.T) {
 		agree("in a cut")
 		for _, name := range []string{"a1", "w1"} {
 			r := c.nodes[name].Report()
-			if len(r.Incidents) != 1 || !strings.Contains(r.Incidents[0].Title, "near b1") || r.Outcome == nil || len(r.Outcome.Loses) != 2 {
+			if len(r.Incidents) != 1 || !strings.Contains(r.Incidents[0].Title.String(), "near b1") || r.Outcome == nil || len(r.Outcome.Loses) != 2 {
 				t.Errorf("%s: %+v\n%s", name, r.Incidents, describe(r))
 			}
 		}

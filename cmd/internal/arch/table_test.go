@@ -32,19 +32,20 @@ func allowed() map[string][]string {
 		"probe/echo":       {},
 
 		// Judgement: pure.
-		"checker/topology": {"checker/units", "corosync", "corosync/totem", "corosync/votequorum", "proxmox", "probe/mesh"},
-		"checker/model":    {"corosync", "corosync/totem", "corosync/votequorum", "probe/trace"},
+		"checker/finding":  {"checker/incident", "checker/units"},
+		"checker/topology": {"checker/finding", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "proxmox", "probe/mesh"},
+		"checker/model":    {"checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace"},
 		"checker/margin":   {"checker/model", "checker/units", "corosync", "corosync/totem", "probe/trace"},
 		"checker/forecast": {"checker/model", "checker/units", "corosync/totem", "probe/trace"},
-		"checker/lint":     {"corosync", "corosync/totem", "corosync/votequorum", "probe/nic", "probe/route", "proxmox"},
+		"checker/lint":     {"checker/finding", "checker/incident", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/nic", "probe/route", "proxmox"},
 		"checker/whatif": {
-			"checker/forecast", "checker/lint", "checker/model", "checker/topology", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace", "proxmox",
+			"checker/finding", "checker/forecast", "checker/incident", "checker/lint", "checker/model", "checker/topology", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace", "proxmox",
 		},
 		"checker/explain":  {"checker/incident", "checker/units", "corosync", "corosync/logs", "probe/trace", "proxmox"},
 		"checker/units":    {},
 		"checker/incident": {"checker/forecast", "checker/units"},
 		"checker": {
-			"checker/incident", "checker/forecast", "checker/lint", "checker/margin", "checker/model", "checker/topology", "checker/units", "corosync",
+			"checker/incident", "checker/finding", "checker/forecast", "checker/lint", "checker/margin", "checker/model", "checker/topology", "checker/units", "corosync",
 			"corosync/totem", "corosync/votequorum", "probe/counters", "probe/mesh", "probe/route", "probe/size", "probe/stats", "proxmox",
 		},
 
@@ -57,10 +58,10 @@ func allowed() map[string][]string {
 		"checker/page":    {"checker", "checker/chart", "checker/history", "checker/units", "checker/view"},
 		"checker/share":   {"checker", "checker/explain", "checker/history", "checker/page", "checker/units", "checker/view", "probe/counters", "probe/nic"},
 		"checker/web":     {"checker", "checker/history", "checker/page", "checker/report", "checker/share", "checker/units", "checker/view", "checker/whatif"},
-		"alerts":          {"checker", "checker/incident", "probe/mesh"},
+		"alerts":          {"checker", "checker/incident", "checker/units", "probe/mesh"},
 		"alerts/message":  {"alerts", "checker", "checker/incident", "checker/units"},
 		"alerts/remote":   {},
-		"alerts/*":        {"alerts", "alerts/message", "alerts/remote", "checker", "checker/incident"},
+		"alerts/*":        {"alerts", "alerts/message", "alerts/remote", "checker", "checker/incident", "checker/units"},
 
 		// The program.
 		"cmd/internal/config": {"alerts", "alerts/*", "checker", "checker/*", "corosync", "corosync/*", "probe", "probe/*", "proxmox", "proxmox/*"},
@@ -86,7 +87,7 @@ func allowed() map[string][]string {
 		"cmd/quorumlab":         {"checker", "corosync/lab", "corosync/lab/*", "corosync/logs"},
 
 		// Test doubles.
-		"checker/checkertest":              {"checker", "checker/incident"},
+		"checker/checkertest":              {"checker", "checker/incident", "checker/units"},
 		"corosync/corosynctest":            {"corosync", "corosync/ctl"},
 		"proxmox/proxmoxtest":              {"proxmox", "proxmox/*"},
 		"probe/probetest":                  {"probe", "probe/simnet", "probe/stamp", "probe/stats"},
@@ -147,7 +148,7 @@ func doors() map[string][]string {
 func pure() []string {
 	return []string{
 		"corosync/totem", "corosync/votequorum", "probe/counters", "probe/route", "probe/size", "probe/stamp", "probe/stats", "probe/mesh", "probe/trace",
-		"checker", "checker/explain", "checker/incident", "checker/topology", "checker/lint", "checker/model", "checker/margin", "checker/forecast", "checker/whatif", "checker/view", "checker/chart", "checker/page", "checker/share",
+		"checker", "checker/explain", "checker/finding", "checker/incident", "checker/topology", "checker/lint", "checker/model", "checker/margin", "checker/forecast", "checker/whatif", "checker/view", "checker/chart", "checker/page", "checker/share",
 		"proxmox/blast.go", "proxmox/fence.go", "proxmox/fencelog.go", "proxmox/fences.go", "proxmox/ha.go", "proxmox/haparse.go", "proxmox/keep.go", "proxmox/limits.go",
 		"proxmox/loose.go", "proxmox/merge.go", "proxmox/online.go", "proxmox/rule.go", "proxmox/snapshot.go", "proxmox/span.go",
 		"alerts/ledger.go", "alerts/notification.go", "alerts/turn.go", "alerts/message",

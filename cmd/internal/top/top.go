@@ -174,7 +174,7 @@ func changes(w io.Writer, r *checker.Report, printed map[string]checker.Severity
 		stands[i.Key] = true
 		if old, ok := printed[i.Key]; !ok || old != i.Severity {
 			printed[i.Key] = i.Severity
-			fmt.Fprintf(w, "%s  %-8s  %s\n", at, i.Severity, units.Plain(i.Title))
+			fmt.Fprintf(w, "%s  %-8s  %s\n", at, i.Severity, units.Plain(i.Title.String()))
 		}
 	}
 	for key := range printed {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -108,7 +109,7 @@ func TestKeys(t *testing.T) {
 func TestLines(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
-	r := &checker.Report{Incidents: []checker.Incident{{Key: "1", Title: "b1\x1b[2J is unreachable"}}}
+	r := &checker.Report{Incidents: []checker.Incident{{Key: "1", Title: units.TextOf("b1\x1b[2J is unreachable")}}}
 	var out strings.Builder
 	err := Lines(ctx, Source{Report: func() *checker.Report { return r }}, &out)
 	if err != nil || strings.Contains(out.String(), "\x1b") || !strings.Contains(out.String(), "is unreachable") {

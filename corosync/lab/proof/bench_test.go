@@ -116,7 +116,7 @@ func (b *bench) calm(ctx context.Context) error {
 			}
 			for _, f := range r.Findings {
 				if slices.Contains([]string{checker.CodePathGap, checker.CodePeerCut, checker.CodeKnetDown, checker.CodeMemberMissing, checker.CodeAgentSilent}, f.Code) {
-					unrest = append(unrest, a.Node.Name()+": "+f.Title)
+					unrest = append(unrest, a.Node.Name()+": "+f.Title.String())
 				}
 			}
 		}

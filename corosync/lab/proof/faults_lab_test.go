@@ -531,7 +531,7 @@ func (c cell) run(t *testing.T, agent, name string, seed uint64, over bool) (r f
 func (b *bench) named(ctx context.Context, text string, until time.Time) string {
 	for text != "" {
 		for _, a := range b.agents {
-			if rep, err := a.Report(ctx); err == nil && slices.ContainsFunc(rep.Findings, func(f checker.Finding) bool { return strings.Contains(f.Title, text) }) {
+			if rep, err := a.Report(ctx); err == nil && slices.ContainsFunc(rep.Findings, func(f checker.Finding) bool { return strings.Contains(f.Title.String(), text) }) {
 				return ""
 			}
 		}

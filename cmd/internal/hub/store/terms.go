@@ -51,10 +51,10 @@ func terms(d *share.Document, asn func(netip.Addr) uint32) [][]byte {
 		text = append(text, n.Name, n.Site)
 	}
 	for _, i := range slices.Concat(r.Incidents, r.Past) {
-		text = append(text, i.Title)
+		text = append(text, i.Title.String())
 	}
 	for _, f := range r.Findings {
-		text = append(text, f.Code, f.Title)
+		text = append(text, f.Code, f.Title.String())
 	}
 	for _, h := range d.Hosts {
 		for _, p := range h.Peers {

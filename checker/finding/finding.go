@@ -1,0 +1,51 @@
+// Package finding defines the result of a rule. The rules are in checker, checker/lint and checker/topology.
+package finding
+
+import (
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+)
+
+// Finding is one observation with its evidence and advice.
+type Finding struct {
+	Code     string            `json:"code"` // the kind of finding; stable
+	Severity incident.Severity `json:"severity"`
+	Subject  string            `json:"subject"`        // a path, link, node, interface, key or the cluster
+	Line     int               `json:"line,omitempty"` // in corosync.conf
+	Title    units.Text        `json:"title"`          // one line for people
+	Why      string            `json:"why,omitempty"`  // why a weak point matters
+	Since    time.Time         `json:"since,omitzero"` // when an agent first saw it
+	Evidence units.Values      `json:"evidence,omitempty"`
+	Advice   string            `json:"advice,omitempty"`   // what to do next
+	Key      string            `json:"key,omitempty"`      // identity in an agent's Reports: code and subject
+	Incident string            `json:"incident,omitempty"` // key of the incident that it is evidence of
+	Runbook  string            `json:"runbook,omitempty"`
+
+	// A finding with a Cause is a sign of an incident on Path. See incident.Sign.
+	Path   incident.Path  `json:"-"`
+	Cause  incident.Cause `json:"-"`
+	Gap    time.Duration  `json:"-"`
+	Loss   float64        `json:"-"`
+	Reason string         `json:"-"`
+}
+
+// Grade returns Warning for a serious finding, and Info for any other.
+func Grade(serious bool) incident.Severity {
+	if serious {
+		return incident.Warning
+	}
+	return incident.Info
+}
+
+// Serious reports whether f needs action.
+func (f Finding) Serious() bool { return f.Severity >= incident.Warning }
+
+// Explain adds a reason that counters, tasks or routes show. An empty reason adds nothing.
+func (f *Finding) Explain(reason string) {
+	if reason != "" {
+		f.Title.Addf("; %s", reason)
+		f.Evidence["reason"], f.Reason = reason, reason
+	}
+}
