@@ -10,8 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
-// answered handles the answer to any job except ping. If there is none, ping determines why.
-func (l *loop) answered(r report, now time.Time) {
+// onAnswer handles the answer to any job except ping. If there is none, ping determines why.
+func (l *loop) onAnswer(r report, now time.Time) {
 	if r.job == jobLibknet { // an error is not the daemon's, and not every system has the package
 		if v := corosync.ParseLibknet(r.out.Stdout); v != l.cur.Libknet && r.err == nil {
 			l.cur.Libknet, l.dirty = v, true

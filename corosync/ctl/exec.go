@@ -69,7 +69,7 @@ func (e Exec) Run(ctx context.Context, name string, args ...string) (Output, err
 	if err == nil && stdout.cut {
 		err = fmt.Errorf("more than %d bytes of output", maxStdout)
 	}
-	return out, e.ended(ctx, name, out, err)
+	return out, e.runError(ctx, name, out, err)
 }
 
 // Stream implements Runner. It runs the tool under stdbuf to make its output line-buffered; otherwise corosync-cmapctl
@@ -95,7 +95,7 @@ func (e Exec) Stream(ctx context.Context, line func(string), name string, args .
 		return Output{}, fmt.Errorf("%s: %w", name, err)
 	}
 	if err := cmd.Start(); err != nil {
-		return Output{}, e.ended(ctx, name, Output{}, err)
+		return Output{}, e.runError(ctx, name, Output{}, err)
 	}
 	readErr := readLines(stdout, line)
 	if readErr != nil {
@@ -106,7 +106,7 @@ func (e Exec) Stream(ctx context.Context, line func(string), name string, args .
 		err = readErr
 	}
 	out := Output{Stderr: string(stderr.kept), Code: cmd.ProcessState.ExitCode()}
-	return out, e.ended(ctx, name, out, err)
+	return out, e.runError(ctx, name, out, err)
 }
 
 // command prepares a process in its own process group, so that all of it can be killed.
@@ -146,8 +146,8 @@ func (e Exec) path(name string) string {
 	return name
 }
 
-// ended converts an error of os/exec to one of Runner.
-func (e Exec) ended(ctx context.Context, name string, out Output, err error) error {
+// runError converts an error of os/exec to one of Runner.
+func (e Exec) runError(ctx context.Context, name string, out Output, err error) error {
 	exit, exited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case len(e.Prefix) > 0 && out.Code == 127 && strings.Contains(out.Stderr, "No such file or directory"): // the message of nsenter and stdbuf

@@ -15,10 +15,10 @@ type Follower struct {
 	status  atomic.Pointer[corosync.Status]
 	changed atomic.Pointer[chan struct{}]
 
-	hurry   chan struct{} // holds a token when a new reading is requested
+	hurry   chan struct{} // holds a value when a new reading is requested
 	reports chan report   // from the goroutines of jobs and streams
 	done    chan struct{} // closed when the loop has ended
-	beside  sync.WaitGroup
+	workers sync.WaitGroup
 }
 
 // Config configures a Follower. The zero value is suitable for a node with Corosync and systemd.
@@ -73,7 +73,7 @@ func (f *Follower) Run(ctx context.Context) error {
 	close(f.done)
 	ended := make(chan struct{})
 	go func() {
-		f.beside.Wait()
+		f.workers.Wait()
 		close(ended)
 	}()
 	select {
@@ -93,7 +93,7 @@ func (f *Follower) report(r report) {
 
 // hurryLinks and hurrySRP are the minimum times between two readings triggered by Hurry: knet checks its links every
 // 200 ms, and Totem updates its counters every 1.5 s (exec/main.c, corosync_totem_stats_updater). Reading the links of
-// a large cluster occupies the daemon's main loop for longer, so at most a hurryShare of the time is spent on it.
+// a large cluster occupies the daemon's main loop for longer, so at most 1/hurryShare of the time is spent on it.
 const (
 	hurryLinks = 250 * time.Millisecond
 	hurrySRP   = 1500 * time.Millisecond
@@ -109,8 +109,8 @@ func (f *Follower) Hurry() {
 	}
 }
 
-// hurried schedules the readings for Hurry.
-func (l *loop) hurried(now time.Time) {
+// onHurry schedules the readings for Hurry.
+func (l *loop) onHurry(now time.Time) {
 	if !l.running() {
 		return
 	}

@@ -46,7 +46,7 @@ type jobState struct {
 	due     time.Time     // zero: not scheduled
 	running bool
 	again   bool      // requested while it was running
-	slow    bool      // the running call has exceeded patience, and this was handled
+	slow    bool      // the running call has exceeded slowAfter, and this was handled
 	started time.Time // of the running or the last call
 	read    time.Time // when it last succeeded
 }
@@ -71,9 +71,9 @@ func (j *jobs) blocked(which job) bool {
 	return slices.Contains(large, which) && slices.ContainsFunc(large, func(other job) bool { return j[other].running })
 }
 
-// patience returns how long a call may take before the daemon is checked. A ping ends at its deadline, unless its
+// slowAfter returns how long a call may take before the daemon is checked. A ping ends at its deadline, unless its
 // process could not be killed.
-func patience(which job) time.Duration {
+func slowAfter(which job) time.Duration {
 	if which == jobPing {
 		return deadline + 2*killWait
 	}
@@ -112,10 +112,10 @@ type report struct {
 	job    job
 	out    Output
 	err    error
-	stream stream // 0: a job's
+	stream stream // 0 for the answer to a job
 	line   string
 	log    LogSource
-	ended  bool // of the stream
+	ended  bool // the stream has ended
 }
 
 // start runs a job in a new goroutine.
@@ -123,7 +123,7 @@ func (l *loop) start(which job, now time.Time) {
 	s := &l.jobs[which]
 	s.running, s.again, s.slow, s.due, s.started = true, false, false, time.Time{}, now
 	if which == jobLog {
-		l.f.beside.Go(func() {
+		l.f.workers.Go(func() {
 			at, err := l.f.cfg.LogNow()
 			l.f.report(report{job: which, log: at, err: err})
 		})
@@ -133,7 +133,7 @@ func (l *loop) start(which job, now time.Time) {
 	if which == jobLinks {
 		l.linksAll = len(l.linkKeys) == 0
 	}
-	l.f.beside.Go(func() {
+	l.f.workers.Go(func() {
 		ctx, cancel := context.WithTimeout(l.ctx, deadline)
 		defer cancel()
 		out, err := l.f.cfg.Runner.Run(ctx, name, args...)
@@ -141,7 +141,7 @@ func (l *loop) start(which job, now time.Time) {
 	})
 }
 
-// libknetQuery returns the command that prints the version of libknet's package: that of Debian 12 and before, or the one since.
+// libknetQuery returns the command that prints the version of libknet's package: libknet1 up to Debian 12, libknet1t64 since.
 func libknetQuery() (name string, args []string) {
 	return "dpkg-query", []string{"--show", `--showformat=${Version}\n`, "libknet1", "libknet1t64"}
 }

@@ -17,7 +17,7 @@ type Journal struct {
 // LastBoots calls line for the messages of all programs in the last three boots, oldest first, with a line of
 // journalctl before each boot. Of a long boot it reads only the end.
 func (j Journal) LastBoots(ctx context.Context, line func(logs.Event)) error {
-	const most = "200000"
+	const maxLines = "200000"
 	for _, boot := range []string{"-2", "-1", "0"} {
 		first := true
 		out, err := cmp.Or[Runner](j.Runner, Exec{}).Stream(ctx, func(text string) {
@@ -30,7 +30,7 @@ func (j Journal) LastBoots(ctx context.Context, line func(logs.Event)) error {
 			if ok {
 				line(e)
 			}
-		}, "journalctl", "-q", "-b", boot, "-n", most, "-o", "short-unix")
+		}, "journalctl", "-q", "-b", boot, "-n", maxLines, "-o", "short-unix")
 		if err != nil {
 			return err
 		}
@@ -41,7 +41,7 @@ func (j Journal) LastBoots(ctx context.Context, line func(logs.Event)) error {
 	return nil
 }
 
-// Follow calls line for each message that the units logged in the current boot during the last back, oldest first, and
+// Follow calls line for each message that the units logged in the current boot no longer ago than back, oldest first, and
 // then for each new message. It runs until ctx ends, and then returns nil, or until journalctl exits. Times are
 // wall-clock times. The error wraps ErrAbsent if there is no journalctl.
 func (j Journal) Follow(ctx context.Context, back time.Duration, line func(logs.Event), units ...string) error {

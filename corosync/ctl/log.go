@@ -17,7 +17,7 @@ type departures struct {
 }
 
 // add handles the next line. "A new membership (1.2f) was formed. Members left: 4 5" is followed directly by "Failed to
-// receive the leave message. failed: 4 5", or by any other line if the nodes left in order (exec/totemsrp.c
+// receive the leave message. failed: 4 5", or by any other line if the nodes left cleanly (exec/totemsrp.c
 // memb_state_operational_enter).
 func (d *departures) add(e logs.Event) {
 	if e.Kind == logs.CorosyncStart {
@@ -47,37 +47,37 @@ func (d *departures) add(e logs.Event) {
 	}
 }
 
-// logBack is the number of old log lines read at first. They show how the missing nodes left. They arrive in a burst,
-// which ends with the first line newer than the reading, after pastPause without a line, or after pastLongest.
+// backlogLines is the number of old log lines read at first. They show how the missing nodes left. They arrive in a burst,
+// which ends with the first line newer than the reading, after backlogPause without a line, or after backlogTimeout.
 const (
-	logBack     = "1000"
-	pastPause   = time.Second
-	pastLongest = 5 * time.Second
+	backlogLines   = "1000"
+	backlogPause   = time.Second
+	backlogTimeout = 5 * time.Second
 )
 
 // linkEventPause is the minimum time between two readings of the links that are triggered by log messages.
 const linkEventPause = 200 * time.Millisecond
 
-// logged handles a line of Corosync's log. Lines older than the stream are only used to find out which nodes left.
-func (l *loop) logged(e logs.Event, now time.Time) {
-	switch e.Kind { // a log that contains "Token has not been received" is not restricted to higher levels
+// onLog handles a line of Corosync's log. Lines older than the stream are only used to find out which nodes left.
+func (l *loop) onLog(e logs.Event, now time.Time) {
+	switch e.Kind { // these messages prove that the log level includes "Token has not been received"
 	case logs.NewMembership, logs.TokenLate, logs.TokenLost, logs.LinkDown, logs.LinkUp, logs.LinkReset:
 		if l.cur.LogSince.IsZero() {
 			l.cur.LogSince, l.dirty = now, true
 		}
 	}
 	begun := l.streams[streamLog].started
-	past := now.Before(l.past) && !e.At.After(begun)
-	if e.At.IsZero() && !past {
+	old := now.Before(l.backlogUntil) && !e.At.After(begun)
+	if e.At.IsZero() && !old {
 		e.At = now
 	}
 	l.departures.add(e)
-	if past {
-		l.past = now.Add(min(pastPause, begun.Add(pastLongest).Sub(now)))
+	if old {
+		l.backlogUntil = now.Add(min(backlogPause, begun.Add(backlogTimeout).Sub(now)))
 		return
 	}
-	l.past = now
-	l.tendPast(now)
+	l.backlogUntil = now
+	l.endBacklog(now)
 	switch e.Kind {
 	case logs.CorosyncStart:
 		l.jobs.want(jobPing, now)
@@ -105,12 +105,12 @@ func (l *loop) logged(e logs.Event, now time.Time) {
 	}
 }
 
-// tendPast publishes the departures once the old log lines are read; until then a node may prove to have returned.
-func (l *loop) tendPast(now time.Time) {
-	if l.past.IsZero() || now.Before(l.past) {
+// endBacklog publishes the departures once the old log lines are read; until then a node may prove to have returned.
+func (l *loop) endBacklog(now time.Time) {
+	if l.backlogUntil.IsZero() || now.Before(l.backlogUntil) {
 		return
 	}
-	l.past = time.Time{}
+	l.backlogUntil = time.Time{}
 	if !slices.Equal(l.cur.Departures, l.departures.known) {
 		l.cur.Departures, l.dirty = l.departures.known, true
 	}

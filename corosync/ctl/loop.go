@@ -18,8 +18,8 @@ type loop struct {
 	streams [streamCount]streamState
 	log     *LogSource // nil: unknown
 
-	departures departures
-	past       time.Time // log lines before this time may be older than the stream; zero: none are
+	departures   departures
+	backlogUntil time.Time // log lines that arrive before this time may be older than the stream; zero: none are
 
 	cur      corosync.Status // published when changed
 	dirty    bool
@@ -43,11 +43,11 @@ func (l *loop) follow() {
 	defer timer.Stop()
 	for {
 		now = time.Now()
-		l.tend(now)
+		l.startDue(now)
 		if l.dirty {
 			l.dirty = false
 			l.f.status.Store(new(l.cur))
-			close(*l.f.changed.Swap(new(make(chan struct{})))) // wakes those who wait for a change
+			close(*l.f.changed.Swap(new(make(chan struct{})))) // wakes the callers of Changed
 		}
 		timer.Reset(l.wake(now).Sub(now))
 		select {
@@ -63,23 +63,23 @@ func (l *loop) follow() {
 				l.jobEnded(r, now)
 			}
 		case <-l.f.hurry:
-			l.hurried(time.Now())
+			l.onHurry(time.Now())
 		case <-timer.C:
 		}
 	}
 }
 
-// tend starts jobs and streams that are due and checks for calls that take too long.
-func (l *loop) tend(now time.Time) {
-	l.tendStreams(now)
-	l.tendPast(now)
+// startDue starts jobs and streams that are due and checks for calls that take too long.
+func (l *loop) startDue(now time.Time) {
+	l.startStreams(now)
+	l.endBacklog(now)
 	for i := range l.jobs {
 		switch which, s := job(i), &l.jobs[i]; {
 		case !s.running:
 			if !s.due.IsZero() && !now.Before(s.due) && !l.jobs.blocked(which) {
 				l.start(which, now)
 			}
-		case s.slow || now.Sub(s.started) < patience(which):
+		case s.slow || now.Sub(s.started) < slowAfter(which):
 		case which == jobPing:
 			s.slow = true
 			l.setDaemon(corosync.DaemonHanging, "no response, and the querying tool cannot be killed", now)
@@ -88,7 +88,7 @@ func (l *loop) tend(now time.Time) {
 			l.jobs.want(jobPing, now)
 		}
 	}
-	l.judgeAge(now)
+	l.markStale(now)
 }
 
 // wake returns when the loop has to run again.
@@ -99,11 +99,11 @@ func (l *loop) wake(now time.Time) time.Time {
 			next = t
 		}
 	}
-	consider(l.past)
+	consider(l.backlogUntil)
 	for i := range l.jobs {
 		switch which, s := job(i), &l.jobs[i]; {
 		case s.running && !s.slow:
-			consider(s.started.Add(patience(which)))
+			consider(s.started.Add(slowAfter(which)))
 		case !s.running && !l.jobs.blocked(which):
 			consider(s.due)
 		}
@@ -124,12 +124,12 @@ func (l *loop) jobEnded(r report, now time.Time) {
 	s.running = false
 	switch {
 	case r.job == jobPing:
-		l.pinged(r, now)
+		l.onPing(r, now)
 	case r.job == jobLog:
-		l.logsTo(r)
+		l.setLogSource(r)
 	case r.job == jobMembers && s.again: // the members changed during the reading
 	case l.running():
-		l.answered(r, now)
+		l.onAnswer(r, now)
 	}
 	if !l.running() {
 		return
@@ -150,8 +150,8 @@ func (l *loop) jobEnded(r report, now time.Time) {
 
 func (l *loop) running() bool { return l.cur.Daemon == corosync.DaemonRunning }
 
-// pinged determines the state of the daemon. If it has just started, everything is read.
-func (l *loop) pinged(r report, now time.Time) {
+// onPing determines the state of the daemon. If it has just started, everything is read.
+func (l *loop) onPing(r report, now time.Time) {
 	if local, err := corosync.ParseLocalID(r.out.Stdout); r.err == nil && err == nil {
 		if l.cur.LocalID != local {
 			l.cur.LocalID, l.dirty = local, true
@@ -159,7 +159,7 @@ func (l *loop) pinged(r report, now time.Time) {
 		if !l.running() {
 			l.cur.Ended = false
 			l.setDaemon(corosync.DaemonRunning, "", now)
-			l.everything(now)
+			l.readAll(now)
 			l.jobs.want(jobVersion, now)
 			l.jobs.want(jobLibknet, now)
 		}
@@ -179,8 +179,8 @@ func (l *loop) pinged(r report, now time.Time) {
 	l.setDaemon(state, reason, now)
 }
 
-// everything schedules all readings, for a daemon that has just started.
-func (l *loop) everything(now time.Time) {
+// readAll schedules all readings, for a daemon that has just started.
+func (l *loop) readAll(now time.Time) {
 	l.linkKeys, l.linksAll = nil, false
 	for _, which := range []job{jobQuorum, jobMembers, jobLinks, jobSRP, jobRuntime, jobLog} {
 		l.jobs.want(which, now)
@@ -214,8 +214,8 @@ func (l *loop) setDaemon(state corosync.Daemon, reason string, now time.Time) {
 	l.jobs.want(jobPing, now.Add(l.backoff))
 }
 
-// judgeAge marks values as stale if they were not updated.
-func (l *loop) judgeAge(now time.Time) {
+// markStale marks values as stale if they were not updated.
+func (l *loop) markStale(now time.Time) {
 	stale := false
 	switch {
 	case l.cur.At.IsZero(): // there are no values yet

@@ -20,7 +20,7 @@ const (
 	streamCount
 )
 
-// streamPause is the minimum time between two starts of a following tool, and logPause that for the log. A reload reports
+// streamPause is the minimum time between two starts of a stream, and logPause that for the log. A reload reports
 // one key at a time; the values are read after reloadSettle, when it is complete.
 const (
 	streamPause  = time.Second
@@ -47,9 +47,9 @@ func (l *loop) tool(which stream) (name string, args []string) {
 	case which == streamMonitor:
 		return "corosync-quorumtool", []string{"-m", "-i"}
 	case l.log.File != "":
-		return "tail", []string{"-n", logBack, "-F", l.log.File}
+		return "tail", []string{"-n", backlogLines, "-F", l.log.File}
 	default:
-		return "journalctl", []string{"-f", "-n", logBack, "-o", "short-unix", "-u", "corosync.service"}
+		return "journalctl", []string{"-f", "-n", backlogLines, "-o", "short-unix", "-u", "corosync.service"}
 	}
 }
 
@@ -65,8 +65,8 @@ func (s streamState) pause(which stream) time.Duration {
 	}
 }
 
-// tendStreams starts the streams that should run but do not.
-func (l *loop) tendStreams(now time.Time) {
+// startStreams starts the streams that should run but do not.
+func (l *loop) startStreams(now time.Time) {
 	for which := streamTrack; which < streamCount; which++ {
 		s := &l.streams[which]
 		name, args := l.tool(which)
@@ -76,9 +76,9 @@ func (l *loop) tendStreams(now time.Time) {
 		ctx, cancel := context.WithCancel(l.ctx)
 		s.running, s.started, s.cancel = true, now, cancel
 		if which == streamLog {
-			l.departures, l.past = departures{}, now.Add(pastLongest)
+			l.departures, l.backlogUntil = departures{}, now.Add(backlogTimeout)
 		}
-		l.f.beside.Go(func() {
+		l.f.workers.Go(func() {
 			line := func(text string) { l.f.report(report{stream: which, line: text}) }
 			out, err := l.f.cfg.Runner.Stream(ctx, line, name, args...)
 			l.f.report(report{stream: which, ended: true, out: out, err: err})
@@ -99,12 +99,12 @@ func (l *loop) streamEnded(r report, now time.Time) {
 	}
 	l.jobs.want(jobPing, now)
 	if l.running() { // the daemon may have been restarted
-		l.everything(now)
+		l.readAll(now)
 	}
 }
 
-// logsTo restarts the log stream if LogNow returned another source.
-func (l *loop) logsTo(r report) {
+// setLogSource restarts the log stream if LogNow returned another source.
+func (l *loop) setLogSource(r report) {
 	at := r.log
 	if r.err != nil {
 		at = l.f.cfg.Log
@@ -124,20 +124,20 @@ func (l *loop) logsTo(r report) {
 func (l *loop) streamLine(r report, now time.Time) {
 	switch r.stream {
 	case streamTrack:
-		l.pushed(r.line, now)
+		l.onChange(r.line, now)
 	case streamMonitor:
 		if strings.HasPrefix(r.line, "Quorum information") {
 			l.jobs.want(jobQuorum, now)
 		}
 	case streamLog:
 		if e, ok := logs.Parse(r.line, now); ok && e.Program == "corosync" {
-			l.logged(e, now)
+			l.onLog(e, now)
 		}
 	}
 }
 
-// pushed handles a line of corosync-cmapctl.
-func (l *loop) pushed(line string, now time.Time) {
+// onChange handles a line of corosync-cmapctl.
+func (l *loop) onChange(line string, now time.Time) {
 	c, ok := corosync.ParseChange(line)
 	if !l.running() {
 		return
