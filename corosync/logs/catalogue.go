@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Message is an entry of the catalogue: a kind of message that a program logs. The comment behind an entry names the
-// program's source file, and its versions that log the message unless all since 2015 do.
+// Message is an entry of the catalogue: a kind of message that a program logs. The comment after an entry names the
+// program's source file and the versions that log the message; no versions means all since 2015.
 type Message struct {
 	Program string // name in the log; several are separated by spaces; "": any
 	Kind    Kind
@@ -86,13 +86,13 @@ type pattern struct {
 	literals []string // text before, between and after the values
 }
 
-// place is the index key of a pattern: program and first word. The word is "" if the text begins with a value.
-type place struct{ program, word string }
+// indexKey is the index key of a pattern: program and first word. The word is "" if the text begins with a value.
+type indexKey struct{ program, word string }
 
 var index = newIndex(Catalogue())
 
-func newIndex(all []Message) map[place][]pattern {
-	index := map[place][]pattern{}
+func newIndex(all []Message) map[indexKey][]pattern {
+	index := map[indexKey][]pattern{}
 	for i := range all {
 		p := pattern{Message: &all[i]}
 		for rest := p.Pattern; ; {
@@ -108,7 +108,7 @@ func newIndex(all []Message) map[place][]pattern {
 			word = ""
 		}
 		for _, program := range strings.Split(p.Program, " ") {
-			index[place{program, word}] = append(index[place{program, word}], p)
+			index[indexKey{program, word}] = append(index[indexKey{program, word}], p)
 		}
 	}
 	return index
@@ -125,7 +125,7 @@ func firstWord(s string) (word string, ends bool) {
 // identify finds the event's message in the catalogue.
 func (e *Event) identify() {
 	word, _ := firstWord(e.Text)
-	for _, at := range [...]place{{e.Program, word}, {e.Program, ""}, {"", word}, {"", ""}} {
+	for _, at := range [...]indexKey{{e.Program, word}, {e.Program, ""}, {"", word}, {"", ""}} {
 		for _, p := range index[at] {
 			if values, ok := p.match(e.Text); ok {
 				e.Kind, e.Message, e.values = p.Kind, p.Message, values

@@ -4,69 +4,69 @@ package logs
 var corosyncMessages = []Message{
 	// The ring and the process.
 	{"corosync", TokenLate, "Token has not been received in {silent} ms",
-		"three quarters of the token timeout passed without the token; repeats until it comes or a ring is formed"}, // exec/totemsrp.c, 3.0.0 on
+		"three quarters of the token timeout passed without the token; repeats until it comes or a ring is formed"}, // exec/totemsrp.c, since 3.0.0
 	{"corosync", TokenLost, "A processor failed, forming new configuration: token timed out ({token}ms), waiting {consensus}ms for consensus.",
-		"the token timeout ended on this node; no node need have failed"}, // exec/totemsrp.c, 3.1.0 on
+		"the token timeout expired on this node; this does not mean that a node failed"}, // exec/totemsrp.c, since 3.1.0
 	{"corosync", TokenLost, "A processor failed, forming new configuration.",
-		"the token timeout ended on this node; no node need have failed"}, // exec/totemsrp.c, 2.0 to 3.0.4
+		"the token timeout expired on this node; this does not mean that a node failed"}, // exec/totemsrp.c, 2.0 to 3.0.4
 	{"corosync", NewMembership, "A new membership ({ring}) was formed. Members joined: {joined} left: {left}",
 		"a new ring: some nodes joined and some are gone; a node in both lists was away for a moment"}, // exec/totemsrp.c, the ring id is hexadecimal since 3.0.3
 	{"corosync", NewMembership, "A new membership ({ring}) was formed. Members joined: {joined}",
 		"a new ring: nodes joined"}, // exec/totemsrp.c, the ring id is hexadecimal since 3.0.3
 	{"corosync", NewMembership, "A new membership ({ring}) was formed. Members left: {left}",
-		"a new ring: nodes are gone; the next line names those that did not leave in order"}, // exec/totemsrp.c, the ring id is hexadecimal since 3.0.3
+		"a new ring: nodes are gone; the next line names those that did not leave cleanly"}, // exec/totemsrp.c, the ring id is hexadecimal since 3.0.3
 	{"corosync", NewMembership, "A new membership ({ring}) was formed. Members",
-		"a new ring of the same nodes: the token was lost, but no node"}, // exec/totemsrp.c, the ring id is hexadecimal since 3.0.3
+		"a new ring of the same nodes: the token was lost, but no node left"}, // exec/totemsrp.c, the ring id is hexadecimal since 3.0.3
 	{"corosync", LeaveMissing, "Failed to receive the leave message. failed: {failed}",
-		"these nodes did not leave in order: a crash, a power loss, a cut or a stall"}, // exec/totemsrp.c, 2.3.5 on
+		"these nodes did not leave cleanly: a crash, a power loss, a cut or a stall"}, // exec/totemsrp.c, since 2.3.5
 	{"corosync", Retransmit, "Retransmit List: {messages}",
-		"a node missed messages; harmless, unless the same numbers come again and again"}, // exec/totemsrp.c
+		"a node missed messages; harmless, unless the same numbers keep repeating"}, // exec/totemsrp.c
 	{"corosync", "failed-to-receive", "FAILED TO RECEIVE",
-		"this node misses messages for good; it leaves the ring and joins again"}, // exec/totemsrp.c
+		"this node keeps missing messages; it leaves the ring and joins again"}, // exec/totemsrp.c
 	{"corosync", ProcessPause, "Process pause detected for {stall} ms, flushing membership messages.",
 		"Corosync on this node did not run for more than half the token timeout"}, // exec/totemsrp.c
 	{"corosync", Routine, "Discarding {message} message during flush, nodeid={node}",
-		"follows a pause of this node's Corosync"}, // exec/totemsrp.c, 2.3.5 on
+		"follows a pause of this node's Corosync"}, // exec/totemsrp.c, since 2.3.5
 	{"corosync", NotScheduled, "Corosync main process was not scheduled (@{end}) for {stall} ms (threshold is {threshold} ms). Consider token timeout increase.",
-		"Corosync on this node got no CPU time for more than 80 % of the token timeout: the host stalled or is overloaded"}, // exec/main.c, 3.0.4 on
+		"Corosync on this node got no CPU time for more than 80 % of the token timeout: the host stalled or is overloaded"}, // exec/main.c, since 3.0.4
 	{"corosync", NotScheduled, "Corosync main process was not scheduled for {stall} ms (threshold is {threshold} ms). Consider token timeout increase.",
 		"Corosync on this node got no CPU time for more than 80 % of the token timeout: the host stalled or is overloaded"}, // exec/main.c, 2.3.1 to 3.0.3
 	{"corosync", "cannot-form", "Totem is unable to form a cluster because of an operating system or network fault (reason: {reason}).{hint}",
-		"packets cannot be sent, or no ring was formed for very long"}, // exec/main.c, 2.4.3 on
+		"packets cannot be sent, or no ring was formed for very long"}, // exec/main.c, since 2.4.3
 	{"corosync", "cannot-form", "Totem is unable to form a cluster because of an operating system or network fault.{hint}",
 		"packets cannot be sent, or no ring was formed for very long"}, // exec/main.c, 2.1 to 2.4.2
 	{"corosync", "foreign-packet", "Message received from {address} has bad magic number{more}",
-		"another program or an old Corosync sends to this port"}, // exec/totemsrp.c, 3.0.0 on
+		"another program or an old Corosync sends to this port"}, // exec/totemsrp.c, since 3.0.0
 	{"corosync", "foreign-packet", "Message received from {address} is too short{more}",
-		"another program or an old Corosync sends to this port"}, // exec/totemsrp.c, 3.0.0 on
+		"another program or an old Corosync sends to this port"}, // exec/totemsrp.c, since 3.0.0
 	{"corosync", "foreign-packet", "Message received from {address} has wrong type{more}",
-		"another program or an old Corosync sends to this port"}, // exec/totemsrp.c, 3.0.0 on
+		"another program or an old Corosync sends to this port"}, // exec/totemsrp.c, since 3.0.0
 	{"corosync", Synchronized, "Completed service synchronization, ready to provide service.",
 		"the new ring works; if this does not follow a new membership, the cluster hangs although it looks quorate"}, // exec/main.c
 	{"corosync", CorosyncStart, "Corosync Cluster Engine {version} starting up",
-		"Corosync starts"}, // exec/main.c, 3.0.1 on
+		"Corosync starts"}, // exec/main.c, since 3.0.1
 	{"corosync", CorosyncStart, "Corosync Cluster Engine ('{version}'): started and ready to provide service.",
 		"Corosync starts"}, // exec/main.c, up to 3.0.0
 	{"corosync", Routine, "Corosync built-in features: {features}",
 		"Corosync starts"}, // exec/main.c
 	{"corosync", CorosyncExit, "Corosync Cluster Engine exiting normally",
-		"Corosync ended in order"}, // exec/util.c
+		"Corosync ended cleanly"}, // exec/util.c
 	{"corosync", CorosyncExit, "Corosync Cluster Engine exiting with status {status} at {place}.",
 		"Corosync refused to start or gave up; 8: configuration, 18: already running, 20: a service failed, 21: the ring id could not be stored"}, // exec/util.c
 	{"corosync", "corosync-signal", "Node was shut down by a signal",
-		"Corosync was stopped by a signal"}, // exec/main.c, 2.3.2 on
+		"Corosync was stopped by a signal"}, // exec/main.c, since 2.3.2
 	{"corosync", Routine, "Initializing transport ({transport}).",
 		"Corosync starts"}, // exec/totemnet.c
 	{"corosync", Routine, "totemknet initialized",
-		"Corosync starts"}, // exec/totemknet.c, 3.0.0 on
+		"Corosync starts"}, // exec/totemknet.c, since 3.0.0
 	{"corosync", Routine, "Configuring link {link}",
-		"Corosync starts or reads its configuration again"}, // exec/totemconfig.c, 3.0.0 on
+		"Corosync starts or reads its configuration again"}, // exec/totemconfig.c, since 3.0.0
 	{"corosync", "link-address", "Configured link number {link}: local addr: {address}, port={port}",
-		"the address that this node uses on the link"}, // exec/totemknet.c, 3.0.0 on
+		"the address that this node uses on the link"}, // exec/totemknet.c, since 3.0.0
 	{"corosync", "restart-needed", "new config has different address for link {link} (addr changed from {old} to {new}). Internal value was NOT changed.",
-		"a reload cannot change an address: Corosync has to be restarted"}, // exec/totemconfig.c, 3.0.0 on
+		"a reload cannot change an address: Corosync has to be restarted"}, // exec/totemconfig.c, since 3.0.0
 	{"corosync", "client-waits", "*** {function}() ({call}) {error}!",
-		"a client such as pmxcfs has to wait, mostly while the ring synchronizes"}, // exec/ipc_glue.c
+		"a client such as pmxcfs has to wait, usually while the ring synchronizes"}, // exec/ipc_glue.c
 	{"corosync", Routine, "Q empty, queued:{queued} sent:{sent}.",
 		"a waiting client continues"}, // exec/ipc_glue.c
 	{"corosync", "client-denied", "Denied connection attempt from {client}",
@@ -78,11 +78,11 @@ var corosyncMessages = []Message{
 	{"corosync", Routine, "downlist left_list: {count} received",
 		"comes with a new ring"}, // exec/cpg.c, up to 3.0.3
 	{"corosync", Routine, "withdrawing server sockets",
-		"Corosync ends"}, // libqb
+		"Corosync shuts down"}, // libqb
 	{"corosync", Routine, "server name: {name}",
 		"Corosync starts"}, // libqb
 	{"corosync", Routine, "Watchdog not enabled by configuration",
-		"Corosync starts; its own watchdog is not the one of HA"}, // exec/wd.c
+		"Corosync starts; its own watchdog is not the HA watchdog"}, // exec/wd.c
 	{"corosync", Routine, "resource {name} missing a recovery key.",
 		"Corosync starts"}, // exec/wd.c
 	{"corosync", Routine, "no resources configured.",
@@ -96,49 +96,49 @@ var corosyncMessages = []Message{
 	{"corosync", Members, "Members[{count}]: {nodes}",
 		"the members after synchronization; a long list continues in the next line"}, // exec/vsf_quorum.c
 	{"corosync", Routine, "Sync members[{count}]: {nodes}",
-		"the members before synchronization"}, // exec/vsf_quorum.c, 3.1.0 on
+		"the members before synchronization"}, // exec/vsf_quorum.c, since 3.1.0
 	{"corosync", Routine, "Sync joined[{count}]: {nodes}",
-		"the members that are new for this node"}, // exec/vsf_quorum.c, 3.1.0 on
+		"the members that are new for this node"}, // exec/vsf_quorum.c, since 3.1.0
 	{"corosync", Routine, "Sync left[{count}]: {nodes}",
-		"the nodes that are no longer in the ring, for whatever reason"}, // exec/vsf_quorum.c, 3.1.0 on
+		"the nodes that are no longer in the ring, for whatever reason"}, // exec/vsf_quorum.c, since 3.1.0
 	{"corosync", Routine, "Using quorum provider {provider}",
 		"Corosync starts"}, // exec/vsf_quorum.c
 	{"corosync", "waits-for-all", "Waiting for all cluster members. Current votes: {votes} expected_votes: {expected}",
 		"wait_for_all: no quorum until all nodes have been present at the same time"}, // exec/votequorum.c
 	{"corosync", "waits-for-device", "waiting for quorum device {device} poll (but maximum for {longest} ms)",
-		"the ring waits for the quorum device"}, // exec/votequorum.c, 2.3.4 on
+		"the ring waits for the quorum device"}, // exec/votequorum.c, since 2.3.4
 	{"corosync", DeviceLost, "lost contact with quorum device {device}",
 		"corosync-qdevice on this node does not answer: its vote is missing"}, // exec/votequorum.c
 	{"corosync", "config-error", "configuration error: {reason}",
 		"quorum settings contradict each other"}, // exec/votequorum.c
 	{"corosync", NodeShutdown, "Node {node} was shut down by sysadmin",
-		"Corosync was stopped in order on that node; all nodes log it"}, // exec/cfg.c
+		"Corosync was stopped cleanly on that node; all nodes log it"}, // exec/cfg.c
 	{"corosync", "node-killed", "Killed by node {node} : {reason}",
 		"another node ended this node's Corosync"}, // exec/cfg.c
 	{"corosync", ConfigReload, "Config reload requested by node {node}",
-		"all nodes read their corosync.conf again"}, // exec/cfg.c, 2.3.2 on
+		"all nodes read their corosync.conf again"}, // exec/cfg.c, since 2.3.2
 	{"corosync", "config-error", "Unable to reload config file: {reason}",
-		"corosync.conf has an error; the old settings stay"}, // exec/cfg.c, 2.3.2 on
+		"corosync.conf has an error; the old settings stay"}, // exec/cfg.c, since 2.3.2
 	{"corosync", "restart-needed", "Modified entry '{key}' in corosync.conf cannot be changed at run-time",
-		"a reload cannot change this setting: Corosync has to be restarted"}, // exec/cfg.c, 2.3.2 on
+		"a reload cannot change this setting: Corosync has to be restarted"}, // exec/cfg.c, since 2.3.2
 	{"corosync", ConfigVersion, "Received config version ({theirs}) is different than my config version ({own})! Exiting",
-		"this node's Corosync exits: the configuration was changed while the node was away"}, // exec/cmap.c, 2.3.4 on
+		"this node's Corosync exits: the configuration was changed while the node was away"}, // exec/cmap.c, since 2.3.4
 	{"corosync", CorosyncStop, "Unloading all Corosync service engines.",
-		"Corosync begins to end"}, // exec/service.c
+		"Corosync begins to shut down"}, // exec/service.c
 	{"corosync", Routine, "Service engine unloaded: {service}",
-		"Corosync ends"}, // exec/service.c
+		"Corosync shuts down"}, // exec/service.c
 	{"corosync", Routine, "Service engine loaded: {service}",
 		"Corosync starts"}, // exec/service.c
 	{"corosync", "config-error", "Service engine '{service}' failed to load for reason '{reason}'",
 		"Corosync does not start, for this reason"}, // exec/service.c
 	{"corosync-cfgtool", CorosyncStop, "Shutting down corosync",
-		"Corosync is stopped in order, as systemctl stop does"}, // tools/corosync-cfgtool.c
+		"Corosync is stopped cleanly, as systemctl stop does"}, // tools/corosync-cfgtool.c
 	{"corosync-cfgtool", Routine, "Could not initialize corosync configuration API error {error}",
 		"Corosync had exited before it was stopped; systemd reports that as a failure"}, // tools/corosync-cfgtool.c
 
 	// Kronosnet.
 	{"corosync", LinkDown, "link: host: {node} link: {link} is down",
-		"no answer to heartbeats on this link; both ends report alike, so the direction is unknown"}, // libknet/threads_heartbeat.c
+		"no answer to heartbeats on this link; both ends report the same, so the direction is unknown"}, // libknet/threads_heartbeat.c
 	{"corosync", LinkUp, "rx: host: {node} link: {link} is up",
 		"heartbeats are answered again"}, // libknet/threads_rx.c
 	{"corosync", LinkUp, "heartbeat: host: {node} link: {link} is up",
@@ -150,29 +150,29 @@ var corosyncMessages = []Message{
 	{"corosync", Routine, "host: host: {node} has {count} active links",
 		"how many links are used to that node"}, // libknet/host.c
 	{"corosync", LinkReset, "link: Resetting MTU for link {link} because host {node} joined",
-		"the link is up again"}, // libknet/links.c, 1.25 on
+		"the link is up again"}, // libknet/links.c, since 1.25
 	{"corosync", "link-mtu", "pmtud: PMTUD link change for host: {node} link: {link} from {old} to {new}",
 		"packets of another size fit through this link now"}, // libknet/threads_pmtud.c
 	{"corosync", "mtu", "pmtud: Global data MTU changed to: {mtu}",
 		"the packet size on all links; a small one hints at a tunnel"}, // libknet/threads_pmtud.c
 	{"corosync", Routine, "pmtud: MTU manually set to: {mtu}",
-		"Corosync starts; 0: the size is found out"}, // libknet/threads_pmtud.c, 1.11 on
+		"Corosync starts; 0: the size is discovered automatically"}, // libknet/threads_pmtud.c, since 1.11
 	{"corosync", "mtu-mismatch", "pmtud: possible MTU misconfiguration detected. kernel is reporting MTU: {mtu} bytes for host {node} link {link} but the other node is not acknowledging packets of this size.{hint}",
 		"large packets vanish on this link; logged minutes late or never"}, // libknet/threads_pmtud.c
 	{"corosync", "mtu-mismatch", "pmtud: Aborting PMTUD process: Too many attempts. MTU might have changed during discovery.",
-		"the packet size could not be found out"}, // libknet/threads_pmtud.c
+		"the packet size could not be determined"}, // libknet/threads_pmtud.c
 	{"corosync", AuthKey, "nsscrypto: Digest does not match. Check crypto key and configuration.",
-		"the sender has another authkey or cipher"}, // libknet/crypto_nss.c, 1.23 on
+		"the sender has a different authkey or cipher"}, // libknet/crypto_nss.c, since 1.23
 	{"corosync", AuthKey, "opensslcrypto: Digest does not match. Check crypto key and configuration.",
-		"the sender has another authkey or cipher"}, // libknet/crypto_openssl.c, 1.23 on
+		"the sender has a different authkey or cipher"}, // libknet/crypto_openssl.c, since 1.23
 	{"corosync", AuthKey, "nsscrypto: Digest does not match",
-		"the sender has another authkey or cipher"}, // libknet/crypto_nss.c, up to 1.22
+		"the sender has a different authkey or cipher"}, // libknet/crypto_nss.c, up to 1.22
 	{"corosync", AuthKey, "opensslcrypto: Digest does not match",
-		"the sender has another authkey or cipher"}, // libknet/crypto_openssl.c, up to 1.22
+		"the sender has a different authkey or cipher"}, // libknet/crypto_openssl.c, up to 1.22
 	{"corosync", AuthKey, "rx: Unable to decrypt packet from {address} (size {size})!",
-		"this sender has another authkey or cipher"}, // libknet/threads_rx.c, 1.23 on
+		"this sender has a different authkey or cipher"}, // libknet/threads_rx.c, since 1.23
 	{"corosync", "foreign-packet", "rx: Packet rejected from {address}",
-		"the sender's address is not configured: NAT, a second address or an old node"}, // libknet/threads_rx.c, 1.23 on
+		"the sender's address is not configured: NAT, a second address or an old node"}, // libknet/threads_rx.c, since 1.23
 	{"corosync", "address-unknown", "link: Unable to resolve host: {node} link: {link} destination addr/port: {address}",
 		"the address of that node cannot be found"}, // libknet/links.c
 	{"corosync", Routine, "common: {module} has been loaded from {file}",

@@ -6,7 +6,7 @@ var hostMessages = []Message{
 	{"journalctl", Boot, "-- Boot {id} --",
 		"another boot begins; the line before shows how the last one ended"},
 	{"journalctl", Boot, "-- Reboot --",
-		"another boot begins; the line before shows how the last one ended"}, // old
+		"another boot begins; the line before shows how the last one ended"}, // older versions
 	{"systemd-logind", Shutdown, "The system will {action} now!",
 		"requested by a user or a program"},
 	{"systemd-logind", Shutdown, "System is {action}.",
@@ -16,21 +16,21 @@ var hostMessages = []Message{
 	{"systemd-logind", "power-key", "Power key pressed short.",
 		"the power button, or a soft off of the BMC"},
 	{"systemd-logind", "power-key", "Power key pressed.",
-		"the power button, or a soft off of the BMC"}, // old
+		"the power button, or a soft off of the BMC"}, // older versions
 	{"systemd", Shutdown, "Shutting down.",
-		"the boot ended in order"},
+		"the node shut down cleanly"},
 	{"systemd", Shutdown, "Reached target shutdown.target{more}",
-		"the boot ended in order"},
+		"the node shut down cleanly"},
 	{"systemd", Shutdown, "Reached target poweroff.target{more}",
-		"the boot ended in order, to switch the node off"},
+		"the node shut down cleanly to power off"},
 	{"systemd", Shutdown, "Reached target reboot.target{more}",
-		"the boot ended in order, to start again"},
+		"the node shut down cleanly to reboot"},
 	{"systemd", Routine, "Reached target {target}",
 		"a group of services is done"},
 	{"systemd-journald", Shutdown, "Journal stopped",
-		"the boot ended in order"},
+		"the node shut down cleanly"},
 	{"systemd-journald", UncleanEnd, "File {file} corrupted or uncleanly shut down, renaming and replacing.",
-		"the boot before did not end in order"},
+		"the previous boot did not end cleanly"},
 	{"systemd", CorosyncCrash, "corosync.service: Main process exited, code={code}, status={status}",
 		"Corosync died: dumped or killed 11/SEGV, 6/ABRT, 9/KILL; systemd does not start it again"},
 	{"systemd", "service-died", "{unit}: Main process exited, code={code}, status={status}",
@@ -40,7 +40,7 @@ var hostMessages = []Message{
 	{"systemd", "service-failed", "{unit}: Failed with result '{result}'.",
 		"signal, core-dump, exit-code, timeout, oom-kill or watchdog"},
 	{"systemd", "service-stopped", "{unit}: Deactivated successfully.",
-		"the service ended in order"},
+		"the service ended cleanly"},
 	{"systemd", CorosyncStops, "Stopping corosync.service{more}",
 		"Corosync was stopped by a user or an update"},
 	{"systemd", CorosyncStops, "Stopping Corosync Cluster Engine...",
@@ -56,7 +56,7 @@ var hostMessages = []Message{
 
 	// The kernel.
 	{"kernel", "watchdog-left-armed", "watchdog: {device}: watchdog did not stop!",
-		"the watchdog was closed but not disarmed; every orderly shutdown logs it too"}, // drivers/watchdog/watchdog_dev.c, 4.x on
+		"the watchdog was closed but not disarmed; every orderly shutdown logs it too"}, // drivers/watchdog/watchdog_dev.c, since 4.x
 	{"kernel", "watchdog-fired", "softdog: Initiating system reboot",
 		"the software watchdog resets the node; seldom reaches the journal"}, // drivers/watchdog/softdog.c
 	{"kernel", KernelStart, "Linux version {version}",
@@ -64,7 +64,7 @@ var hostMessages = []Message{
 	{"kernel", Routine, "Command line: {options}",
 		"the node boots"}, // init/main.c
 	{"kernel", UncleanEnd, "EXT4-fs ({device}): recovery complete",
-		"the boot before did not end in order"}, // fs/ext4/super.c
+		"the previous boot did not end cleanly"}, // fs/ext4/super.c
 	{"kernel", Panic, "Kernel panic - not syncing: {reason}",
 		"the kernel gave up; seldom reaches the journal"}, // kernel/panic.c
 	{"kernel", CPUStuck, "watchdog: BUG: soft lockup - CPU#{cpu} stuck for {seconds}s! [{process}]",
@@ -78,15 +78,15 @@ var hostMessages = []Message{
 	{"kernel", "task-hangs", "INFO: task {process} blocked for more than {seconds} seconds.",
 		"a disk or network storage hangs"}, // kernel/hung_task.c
 	{"kernel", Routine, "hrtimer: interrupt took {ns} ns",
-		"harmless alone"}, // kernel/time/hrtimer.c
+		"harmless by itself"}, // kernel/time/hrtimer.c
 	{"kernel", Routine, "perf: interrupt took too long ({ns} > {limit}), lowering kernel.perf_event_max_sample_rate to {rate}",
-		"harmless alone"}, // kernel/events/core.c
+		"harmless by itself"}, // kernel/events/core.c
 	{"kernel", "clock-unstable", "clocksource: timekeeping watchdog on CPU{cpu}: Marking clocksource '{source}' as unstable because the skew is too large:",
 		"trouble with the clock, often after a pause"}, // kernel/time/clocksource.c
 	{"kernel", CorosyncCrash, "Out of memory: Killed process {pid} (corosync) total-vm:{more}",
 		"no memory left: the kernel killed Corosync"}, // mm/oom_kill.c
 	{"kernel", "out-of-memory", "Out of memory: Killed process {pid} ({process}) total-vm:{more}",
-		"no memory left; what was killed decides what follows"}, // mm/oom_kill.c
+		"no memory left; the effect depends on the process that was killed"}, // mm/oom_kill.c
 	{"kernel", "out-of-memory", "Memory cgroup out of memory: Killed process {pid} ({process}) total-vm:{more}",
 		"a container or service used up its memory"}, // mm/oom_kill.c
 	{"kernel", CorosyncCrash, "corosync[{pid}]: segfault at {address} ip {ip} sp {sp} error {error} in {file}",
@@ -98,13 +98,13 @@ var hostMessages = []Message{
 	{"kernel", HardwareError, "{source}[Hardware Error]: {error}",
 		"the firmware reports a hardware error"}, // drivers/acpi/apei/ghes.c
 	{"kernel", ResetReason, "x86/amd: Previous system reset reason [{code}]: {reason}",
-		"why the processor was last reset, as recorded by the processor"}, // arch/x86/kernel/cpu/amd.c, 6.16 on
+		"why the processor was last reset, as recorded by the processor"}, // arch/x86/kernel/cpu/amd.c, since 6.16
 	{"kernel", "carrier-down", "{card}: Link is down",
-		"a network card lost its carrier; on all nodes at once it is the switch"}, // drivers/net, tg3, r8169
+		"a network card lost its carrier; if on all nodes at once, suspect the switch"}, // drivers/net, tg3, r8169
 	{"kernel", "carrier-down", "{card}: {more}NIC Link is Down",
-		"a network card lost its carrier; on all nodes at once it is the switch"}, // drivers/net, e1000e, igb, ixgbe, i40e, ice, bnxt_en, bnx2x
+		"a network card lost its carrier; if on all nodes at once, suspect the switch"}, // drivers/net, e1000e, igb, ixgbe, i40e, ice, bnxt_en, bnx2x
 	{"kernel", "carrier-down", "{card}: Link down",
-		"a network card lost its carrier; on all nodes at once it is the switch"}, // drivers/net, mlx5_core
+		"a network card lost its carrier; if on all nodes at once, suspect the switch"}, // drivers/net, mlx5_core
 	{"kernel", "carrier-up", "{card}: Link is up at {speed}",
 		"a network card has a carrier"}, // drivers/net, tg3, r8169
 	{"kernel", "carrier-up", "{card}: {more}NIC Link is Up{speed}",
@@ -124,11 +124,11 @@ var hostMessages = []Message{
 	{"kernel", "bond-down", "{bond}: now running without any active interface!",
 		"all ports of a bond are down"}, // drivers/net/bonding/bond_main.c
 	{"kernel", "bridge-port", "{bridge}: port {number}({port}) entered {state} state",
-		"disabled: no carrier, or taken out; of guests' tap and veth ports this is normal"}, // net/bridge/br_stp.c
+		"disabled: no carrier, or removed; normal for the tap and veth ports of guests"}, // net/bridge/br_stp.c
 	{"kernel", "loop", "{bridge}: received packet on {port} with own address as source address{more}",
 		"a loop or an echo in the network"}, // net/bridge/br_fdb.c
 	{"kernel", "suppressed", "net_ratelimit: {count} callbacks suppressed",
-		"the previous line occurred more often"}, // net/core
+		"repetitions of the previous line were suppressed"}, // net/core
 
 	// What quorumwatch measured, from its traces.
 	{"quorumwatch", LinkDown, "no packet from node {node} arrives on link {link}",
@@ -140,7 +140,7 @@ var hostMessages = []Message{
 	{"quorumwatch", TokenLate, "Corosync: token has not been received",
 		"three quarters of the token timeout passed without the token"},
 	{"quorumwatch", TokenLost, "Corosync: a processor failed, forming new configuration",
-		"the token timeout ended on this node; no node need have failed"},
+		"the token timeout expired on this node; this does not mean that a node failed"},
 
 	// Power.
 	{"upsmon nut-monitor", OnBattery, "UPS {ups} on battery",

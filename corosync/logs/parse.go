@@ -7,10 +7,6 @@ import (
 	"unicode"
 )
 
-// maxLine is the maximum length of a line; the rest is ignored. Lines of Corosync have at most 512 bytes, those of the
-// kernel 1024.
-const maxLine = 4096
-
 // Parse reads one line of a log in any of these forms:
 //
 //	Nov 21 04:44:08 pve1 corosync[10]:   [TOTEM ] text                    syslog, journalctl
@@ -38,6 +34,10 @@ func Parse(line string, ref time.Time) (Event, bool) {
 	e.body()
 	return e, true
 }
+
+// maxLine is the maximum length of a line; the rest is ignored. Lines of Corosync have at most 512 bytes, those of the
+// kernel 1024.
+const maxLine = 4096
 
 // body parses the prefixes that programs add to their messages, and finds the rest in the catalogue.
 func (e *Event) body() {

@@ -8,7 +8,7 @@ var proxmoxMessages = []Message{
 	{"pmxcfs", PmxcfsQuorum, "node has quorum",
 		"/etc/pve can be written"}, // status.c
 	{"pmxcfs", PmxcfsMembers, "members: {members}",
-		"all pmxcfs in reach, as node id/process id; one that Corosync does not list makes pmxcfs hang"}, // dfsm.c
+		"all reachable pmxcfs instances, as node id/process id; one that Corosync does not list makes pmxcfs hang"}, // dfsm.c
 	{"pmxcfs", "pmxcfs-sync", "starting data syncronisation",
 		"if \"all data is up to date\" does not follow, pmxcfs hangs"}, // dfsm.c
 	{"pmxcfs", Routine, "received sync request (epoch {epoch})",
@@ -18,7 +18,7 @@ var proxmoxMessages = []Message{
 	{"pmxcfs", Routine, "leader is {member}",
 		"pmxcfs synchronizes"}, // dcdb.c
 	{"pmxcfs", Routine, "synced members: {members}",
-		"pmxcfs synchronizes"}, // dcdb.c, 5.0-31 on
+		"pmxcfs synchronizes"}, // dcdb.c, since 5.0-31
 	{"pmxcfs", Routine, "waiting for updates from leader",
 		"pmxcfs synchronizes"}, // dcdb.c
 	{"pmxcfs", "pmxcfs-synced", "all data is up to date",
@@ -28,11 +28,11 @@ var proxmoxMessages = []Message{
 	{"pmxcfs", Routine, "{function}: queue length {length}",
 		"messages had to wait for the synchronization"}, // dfsm.c
 	{"pmxcfs", "pmxcfs-waits", "cpg_send_message retry {count}",
-		"Corosync takes no messages: the ring is not synchronized"}, // dfsm.c
+		"Corosync accepts no messages: the ring is not synchronized"}, // dfsm.c
 	{"pmxcfs", "pmxcfs-waits", "cpg_send_message retried {count} times",
-		"Corosync took no messages for a tenth of a second each"}, // dfsm.c
+		"Corosync accepted no messages; each retry took a tenth of a second"}, // dfsm.c
 	{"pmxcfs", "pmxcfs-write-failed", "cpg_send_message failed: {error}",
-		"Corosync took no messages for ten seconds: a write to /etc/pve failed"}, // dfsm.c, errors have names since 9.0.1, numbers before
+		"Corosync accepted no messages for ten seconds: a write to /etc/pve failed"}, // dfsm.c, errors have names since 9.0.1, numbers before
 	{"pmxcfs", "pmxcfs-write-failed", "received write while not quorate - trigger resync",
 		"a consequence of the loss of quorum"}, // dcdb.c
 	{"pmxcfs", Routine, "leaving CPG group",
@@ -44,69 +44,69 @@ var proxmoxMessages = []Message{
 	{"pmxcfs", "pmxcfs-no-corosync", "cpg_dispatch failed: {error}",
 		"Corosync on this node has just ended"}, // dfsm.c
 	{"pmxcfs", "pmxcfs-no-corosync", "cpg_leave failed: {error}",
-		"Corosync on this node has gone"}, // dfsm.c
+		"Corosync on this node has exited"}, // dfsm.c
 	{"pmxcfs", "pmxcfs-no-corosync", "cpg_initialize failed: {error}",
-		"Corosync on this node does not run"}, // dfsm.c
+		"Corosync on this node is not running"}, // dfsm.c
 	{"pmxcfs", "pmxcfs-no-corosync", "quorum_dispatch failed: {error}",
 		"Corosync on this node has just ended"}, // quorum.c
 	{"pmxcfs", "pmxcfs-no-corosync", "quorum_initialize failed: {error}",
-		"Corosync on this node does not run; comes every six seconds"}, // quorum.c
+		"Corosync on this node is not running; repeats every six seconds"}, // quorum.c
 	{"pmxcfs", "pmxcfs-no-corosync", "cmap_initialize failed: {error}",
-		"Corosync on this node does not run"}, // confdb.c
+		"Corosync on this node is not running"}, // confdb.c
 	{"pmxcfs", "pmxcfs-no-corosync", "cmap_dispatch failed: {error}",
 		"Corosync on this node has just ended"}, // confdb.c
 	{"pmxcfs", "pmxcfs-no-corosync", "can't initialize service",
-		"Corosync on this node does not run, or pmxcfs connects to it again"}, // loop.c
+		"Corosync on this node is not running, or pmxcfs connects to it again"}, // loop.c
 	{"pmxcfs", "config-loaded", "update cluster info (cluster name  {cluster}, version = {version})",
 		"the config_version that Corosync has loaded"}, // status.c
 	{"pmxcfs", "config-written", "wrote new corosync config '{file}' (version = {version})",
-		"a change of corosync.conf reached this node"}, // dcdb.c, 4.0-2 on
+		"a change of corosync.conf reached this node"}, // dcdb.c, since 4.0-2
 	{"pmxcfs", "config-differs", "local corosync.conf is newer",
-		"the corosync.conf of this node differs from the one in /etc/pve"}, // dcdb.c, 4.0-2 on
-	{"pmxcfs", "pmxcfs-disk", "commit transaction failed: {error}#010", // the line end
+		"the corosync.conf of this node differs from the one in /etc/pve"}, // dcdb.c, since 4.0-2
+	{"pmxcfs", "pmxcfs-disk", "commit transaction failed: {error}#010", // #010: an escaped newline
 		"the disk is full or broken: every write to /etc/pve fails until pve-cluster is restarted"}, // database.c
 	{"pmxcfs", "pmxcfs-disk", "commit transaction failed: {error}",
 		"the disk is full or broken: every write to /etc/pve fails until pve-cluster is restarted"}, // database.c
 	{"pmxcfs", "pmxcfs-address", "Unable to resolve node name '{node}' to a non-loopback IP address - missing entry in '/etc/hosts' or DNS?",
-		"pmxcfs does not start"}, // pmxcfs.c, 8.0.2 on
+		"pmxcfs does not start"}, // pmxcfs.c, since 8.0.2
 	{"pmxcfs", "pmxcfs-start", "resolved node name '{node}' to '{address}' for default node IP address",
-		"pmxcfs starts"}, // pmxcfs.c, 8.0.2 on
+		"pmxcfs starts"}, // pmxcfs.c, since 8.0.2
 	{"pmxcfs", "pmxcfs-stop", "teardown filesystem",
-		"pmxcfs ends"}, // pmxcfs.c
+		"pmxcfs shuts down"}, // pmxcfs.c
 	{"pmxcfs", "pmxcfs-stop", "exit proxmox configuration filesystem ({status})",
-		"pmxcfs ends"}, // pmxcfs.c
+		"pmxcfs shuts down"}, // pmxcfs.c
 
 	// The watchdog that HA's daemons feed.
 	{"watchdog-mux", WatchdogWarning, "client (PID {pid}) watchdog is about to expire",
-		"an HA daemon did not respond for 50 s: the node is reset in 10 to 20 s"}, // watchdog-mux.c, 5.1.2 on
+		"an HA daemon did not respond for 50 s: the node is reset in 10 to 20 s"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogWarning, "client watchdog is about to expire",
 		"an HA daemon did not respond for 50 s: the node is reset in 10 to 20 s"}, // watchdog-mux.c, 5.0.1 to 5.1.1
 	{"watchdog-mux", WatchdogAverted, "client (PID {pid}) watchdog was updated before expiring",
-		"the HA daemon is back: no reset"}, // watchdog-mux.c, 5.1.2 on
+		"the HA daemon is back: no reset"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogAverted, "client watchdog was updated before expiring",
 		"the HA daemon is back: no reset"}, // watchdog-mux.c, 5.0.1 to 5.1.1
 	{"watchdog-mux", WatchdogExpired, "client (PID {pid}) watchdog expired - disable watchdog updates",
-		"HA resets this node within 10 s; nothing can stop that"}, // watchdog-mux.c, 5.1.2 on
+		"HA resets this node within 10 s; nothing can stop that"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogExpired, "client watchdog expired - disable watchdog updates",
 		"HA resets this node within 10 s; nothing can stop that"}, // watchdog-mux.c, up to 5.1.1
 	{"watchdog-mux", WatchdogAbandoned, "client (PID {pid}) did not stop watchdog - disable watchdog updates",
-		"an HA daemon died or was killed: the node is reset within 10 s, whether it has quorum or not"}, // watchdog-mux.c, 5.1.2 on
+		"an HA daemon died or was killed: the node is reset within 10 s, whether it has quorum or not"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogAbandoned, "client did not stop watchdog - disable watchdog updates",
 		"an HA daemon died or was killed: the node is reset within 10 s, whether it has quorum or not"}, // watchdog-mux.c, up to 5.1.1
 	{"watchdog-mux", WatchdogLast, "exit watchdog-mux with active connections",
 		"the last line of many nodes that HA reset"}, // watchdog-mux.c
 	{"watchdog-mux", WatchdogArmed, "added new client (PID {pid}) to watch",
-		"an HA daemon armed the watchdog"}, // watchdog-mux.c, 5.1.2 on
+		"an HA daemon armed the watchdog"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogDisarmed, "client (PID {pid}) has disconnected cleanly. Removing it gracefully from the watch",
-		"an HA daemon disarmed the watchdog"}, // watchdog-mux.c, 5.1.2 on
+		"an HA daemon disarmed the watchdog"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogDisarmed, "all watchdog client connections to the multiplexer closed",
-		"HA cannot reset this node now"}, // watchdog-mux.c, 5.1.2 on
+		"HA cannot reset this node now"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogOpened, "Watchdog driver '{driver}', version {version}",
-		"the watchdog device was opened, mostly at boot"}, // watchdog-mux.c
+		"the watchdog device was opened, usually at boot"}, // watchdog-mux.c
 	{"watchdog-mux", Routine, "Loading watchdog module '{module}'",
-		"boot, with a hardware watchdog"}, // watchdog-mux.c, 1.0-18 on
+		"boot, with a hardware watchdog"}, // watchdog-mux.c, since 1.0-18
 	{"watchdog-mux", Routine, "got terminate request",
-		"watchdog-mux ends"}, // watchdog-mux.c
+		"watchdog-mux shuts down"}, // watchdog-mux.c
 	{"watchdog-mux", WatchdogDisarmed, "clean exit",
 		"watchdog-mux ended without a reset"}, // watchdog-mux.c
 	{"watchdog-mux", WatchdogLast, "watchdog active - unable to restart watchdog-mux",
@@ -114,9 +114,9 @@ var proxmoxMessages = []Message{
 
 	// The HA manager.
 	{"pve-ha-lrm pve-ha-crm", LockLost, "lost lock '{lock} - {error}",
-		"for a lock of ha_agent, 60 s to the reset began at its last renewal; no quorum, or Corosync took no messages"}, // PVE/HA/Env/PVE2.pm
+		"for an ha_agent lock, the 60 s fence countdown began at its last renewal; no quorum, or Corosync accepted no messages"}, // PVE/HA/Env/PVE2.pm
 	{"pve-ha-lrm pve-ha-crm", LockAcquired, "successfully acquired lock '{lock}'",
-		"by the CRM for another node's agent: that node counts as dead"}, // PVE/HA/Env/PVE2.pm, 1.0-6 on
+		"if the CRM acquired another node's agent lock, that node counts as dead"}, // PVE/HA/Env/PVE2.pm, since 1.0-6
 	{"pve-ha-lrm pve-ha-crm", WatchdogArmed, "watchdog active",
 		"HA can reset this node"}, // PVE/HA/Env/PVE2.pm
 	{"pve-ha-lrm pve-ha-crm", WatchdogDisarmed, "watchdog closed (disabled)",
@@ -124,31 +124,31 @@ var proxmoxMessages = []Message{
 	{"pve-ha-lrm pve-ha-crm", "watchdog-not-fed", "watchdog update failed - {error}",
 		"the watchdog could not be updated"}, // PVE/HA/Env/PVE2.pm
 	{"pve-ha-lrm pve-ha-crm", "ha-slow", "loop took too long ({seconds} seconds)",
-		"the HA daemon hung, mostly in /etc/pve or a storage; more than 60 s mean a reset"}, // PVE/HA/Env/PVE2.pm, 3.3-3 on
+		"the HA daemon hung, usually in /etc/pve or a storage; more than 60 s mean a reset"}, // PVE/HA/Env/PVE2.pm, since 3.3-3
 	{"pve-ha-lrm pve-ha-crm", "ha-slow", "cluster file system update failed - {error}",
-		"/etc/pve does not answer"}, // PVE/HA/Env/PVE2.pm, 2.0-5 on
+		"/etc/pve does not answer"}, // PVE/HA/Env/PVE2.pm, since 2.0-5
 	{"pve-ha-lrm pve-ha-crm", "watchdog-not-fed", "unable to open watchdog socket - {error}",
 		"watchdog-mux does not run: no HA on this node"}, // PVE/HA/Env/PVE2.pm
 	{"pve-ha-lrm pve-ha-crm", HAStatus, "status change {old} => {new}",
 		"LRM: active can be reset, lost_agent_lock will be, wait_for_agent_lock cannot"}, // PVE/HA/LRM.pm, CRM.pm
 	{"pve-ha-lrm", Shutdown, "got shutdown request with shutdown policy '{policy}'",
-		"the node is shut down or rebooted on purpose"}, // PVE/HA/LRM.pm, 2.0-7 on
+		"the node is shut down or rebooted on purpose"}, // PVE/HA/LRM.pm, since 2.0-7
 	{"pve-ha-lrm", Shutdown, "reboot LRM, stop and freeze all services",
-		"the node is rebooted on purpose; its guests wait for it"}, // PVE/HA/LRM.pm, 2.0-2 on
+		"the node is rebooted on purpose; its guests wait for it"}, // PVE/HA/LRM.pm, since 2.0-2
 	{"pve-ha-lrm", Shutdown, "shutdown LRM, stop all services",
-		"the node is shut down on purpose; its guests move"}, // PVE/HA/LRM.pm, 1.0-15 on
+		"the node is shut down on purpose; its guests move"}, // PVE/HA/LRM.pm, since 1.0-15
 	{"pve-ha-lrm", Routine, "restart LRM, freeze all services",
-		"only the service restarts, as after an update"}, // PVE/HA/LRM.pm, 1.0-15 on
+		"only the service restarts, as after an update"}, // PVE/HA/LRM.pm, since 1.0-15
 	{"pve-ha-lrm", Shutdown, "{why} LRM, doing maintenance, removing this node from active list",
-		"the node is shut down on purpose; its guests move first"}, // PVE/HA/LRM.pm, 3.0-6 on
+		"the node is shut down on purpose; its guests move first"}, // PVE/HA/LRM.pm, since 3.0-6
 	{"pve-ha-lrm", "ha-fence", "node needs to be fenced - releasing agent_lock",
-		"the node releases its guests to be fenced"}, // PVE/HA/LRM.pm, 5.1.2 on
+		"the node releases its guests to be fenced"}, // PVE/HA/LRM.pm, since 5.1.2
 	{"pve-ha-lrm", "ha-fence", "node need to be fenced - releasing agent_lock",
 		"the node releases its guests to be fenced"}, // PVE/HA/LRM.pm, up to 5.1.1
 	{"pve-ha-lrm", WatchdogDisarmed, "HA disarm requested, releasing agent lock and watchdog",
-		"HA was disarmed on purpose"}, // PVE/HA/LRM.pm, 5.1.3 on
+		"HA was disarmed on purpose"}, // PVE/HA/LRM.pm, since 5.1.3
 	{"pve-ha-lrm", WatchdogDisarmed, "node had no service configured for {rounds} rounds, going idle.",
-		"no HA guests on this node: it cannot be reset"}, // PVE/HA/LRM.pm, 3.3-1 on
+		"no HA guests on this node: it cannot be reset"}, // PVE/HA/LRM.pm, since 3.3-1
 	{"pve-ha-lrm", "guest", "starting service {service}",
 		"HA starts a guest"}, // PVE/HA/LRM.pm
 	{"pve-ha-lrm", "guest", "stopping service {service}",
@@ -160,11 +160,11 @@ var proxmoxMessages = []Message{
 	{"pve-ha-lrm", GuestFailed, "unable to start service {service}",
 		"the guest did not start"}, // PVE/HA/LRM.pm
 	{"pve-ha-crm", WatchdogDisarmed, "cluster had no service configured for {rounds} rounds, going idle.",
-		"no HA guests in the cluster"}, // PVE/HA/CRM.pm, 4.0.6 on
+		"no HA guests in the cluster"}, // PVE/HA/CRM.pm, since 4.0.6
 	{"pve-ha-crm", WatchdogDisarmed, "HA stack fully disarmed, releasing CRM watchdog",
-		"HA was disarmed on purpose"}, // PVE/HA/CRM.pm, 5.1.3 on
+		"HA was disarmed on purpose"}, // PVE/HA/CRM.pm, since 5.1.3
 	{"pve-ha-crm", WatchdogArmed, "re-arming HA stack",
-		"HA was armed on purpose"}, // PVE/HA/CRM.pm, 5.1.3 on
+		"HA was armed on purpose"}, // PVE/HA/CRM.pm, since 5.1.3
 	{"pve-ha-crm", Routine, "server received shutdown request",
 		"the service ends or restarts"}, // PVE/HA/CRM.pm
 	{"pve-ha-crm", "ha-command", "got crm command: {command}",
@@ -172,13 +172,13 @@ var proxmoxMessages = []Message{
 	{"pve-ha-crm", "ha-node", "node '{node}': state changed from '{old}' => '{new}'",
 		"unknown: no longer a member; fence, a minute later: its guests are taken over"}, // PVE/HA/NodeStatus.pm
 	{"pve-ha-crm", HATakeover, "fencing: acknowledged - got agent lock for node '{node}'",
-		"the guests of that node are taken over; no proof that it was reset"}, // PVE/HA/NodeStatus.pm, 1.0-36 on
+		"the guests of that node are taken over; no proof that it was reset"}, // PVE/HA/NodeStatus.pm, since 1.0-36
 	{"pve-ha-crm", "guest", "service '{service}': state changed from '{old}' to '{new}'{more}",
 		"HA moves or restarts a guest"}, // PVE/HA/Manager.pm
 	{"pve-ha-crm", HATakeover, "recover service '{service}' from fenced node '{old}' to node '{new}'",
-		"the guest starts on another node"}, // PVE/HA/Manager.pm, 1.0-22 on
+		"the guest starts on another node"}, // PVE/HA/Manager.pm, since 1.0-22
 	{"pve-ha-crm", GuestFailed, "recovery policy for service {service} failed, entering error state. Failed nodes: {nodes}",
-		"the guest starts on none of these nodes"}, // PVE/HA/Manager.pm, 1.0-6 on
+		"the guest starts on none of these nodes"}, // PVE/HA/Manager.pm, since 1.0-6
 	{"pve-ha-lrm pve-ha-crm", Routine, "starting server",
 		"the daemon starts"}, // PVE/Daemon.pm
 	{"pve-ha-lrm pve-ha-crm", Routine, "received signal {signal}",
@@ -188,7 +188,7 @@ var proxmoxMessages = []Message{
 
 	// Other daemons.
 	{"", "write-no-quorum", "{task}: cfs-lock '{lock}' error: no quorum!",
-		"this node has no quorum; pvescheduler logs it every minute"}, // PVE/Cluster.pm, pve-cluster 6.4-1 on
+		"this node has no quorum; pvescheduler logs it every minute"}, // PVE/Cluster.pm, pve-cluster since 6.4-1
 	{"", "write-no-quorum", "error with cfs lock '{lock}': no quorum!",
 		"this node has no quorum; pvesr logs it every minute"}, // PVE/Cluster.pm, pve-cluster up to 6.3
 	{"", "write-timeout", "{task}: cfs-lock '{lock}' error: got lock request timeout",
@@ -200,15 +200,15 @@ var proxmoxMessages = []Message{
 	{"pvestatd", "slow", "status update time ({seconds} seconds)",
 		"more than five seconds: storage or network is slow"},
 	{"pvestatd", "storage-unreachable", "{storage}: error fetching datastores - 500 Can't connect to {address} ({error})",
-		"something outside the cluster cannot be reached either: a hint at the shared network"},
+		"something outside the cluster cannot be reached either: suspect the shared network"},
 	{"pvestatd", "write-timeout", "authkey rotation error: {error}",
 		"/etc/pve cannot be written"},
 	{"pve-guests", Shutdown, "all VMs and CTs stopped",
-		"the node is shut down in order"}, // PVE/API2/Nodes.pm
+		"the node is shut down cleanly"}, // PVE/API2/Nodes.pm
 	{"", Routine, "<{user}> starting task {task}",
 		"a task begins"},
 	{"", Routine, "<{user}> end task {task}: OK",
-		"a task ended well"},
+		"a task succeeded"},
 	{"", "task-failed", "<{user}> end task {task}: {error}",
 		"a task failed"},
 }

@@ -16,8 +16,8 @@ import (
 // export` and `-o verbose`. The input may have any size. No line may be later than latest, for example the modification
 // time of the file: it determines the year of lines without a year, and its time zone applies to lines without a zone.
 func Read(r io.Reader, latest time.Time, each func(Event)) error {
-	const longest = 64 << 10 // JSON needs about 1,500 bytes for a line of 100
-	b := bufio.NewReaderSize(r, longest)
+	const bufferSize = 64 << 10 // JSON needs about 1,500 bytes for a line of 100
+	b := bufio.NewReaderSize(r, bufferSize)
 	ref := latest.AddDate(0, -6, 1)
 	j := journal{each: each}
 	for {
@@ -63,7 +63,7 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 	}
 }
 
-// journal parses the output formats of journalctl for programs (systemd, Journal Export Formats).
+// journal parses the machine-readable output formats of journalctl (systemd, Journal Export Formats).
 type journal struct {
 	each   func(Event)
 	boot   string
@@ -109,9 +109,9 @@ func (j *journal) json(line []byte) {
 
 // pretty collects the lines of an entry of json-pretty, whose braces are on separate lines.
 func (j *journal) pretty(line []byte) bool {
-	const most = 1 << 20
+	const maxSize = 1 << 20
 	brace := string(bytes.TrimRight(line, "\r\n"))
-	if brace != "{" && j.object == nil || len(j.object) > most {
+	if brace != "{" && j.object == nil || len(j.object) > maxSize {
 		j.object = nil
 		return false
 	}
@@ -150,7 +150,7 @@ func (j *journal) header(line string) bool {
 // a newline. An empty line ends the entry. The verbose format indents its lines, and the continuation of a long text
 // further.
 func (j *journal) field(line []byte, r *bufio.Reader) error {
-	const most = 1 << 20
+	const maxSize = 1 << 20
 	text, verbose := strings.CutPrefix(strings.TrimRight(string(line), "\r\n"), "    ")
 	name, value, ok := strings.Cut(text, "=")
 	j.open = true
@@ -164,7 +164,7 @@ func (j *journal) field(line []byte, r *bufio.Reader) error {
 			return nil // truncated: use what is there
 		}
 		n := binary.LittleEndian.Uint64(size[:])
-		if n > most {
+		if n > maxSize {
 			return errors.New("damaged journal export: a field of more than 1 MiB")
 		}
 		raw := make([]byte, n+1)
@@ -177,8 +177,8 @@ func (j *journal) field(line []byte, r *bufio.Reader) error {
 		name string
 		to   *string
 	}{
-		{"__REALTIME_TIMESTAMP", &j.Time}, {"_BOOT_ID", &j.Boot}, {"_HOSTNAME", &j.Host}, {"SYSLOG_IDENTIFIER", &j.Program}, {"_COMM", &j.Command}, {"_PID", &j.PID},
-		{"MESSAGE", (*string)(&j.Message)},
+		{"__REALTIME_TIMESTAMP", &j.Time}, {"_BOOT_ID", &j.Boot}, {"_HOSTNAME", &j.Host},
+		{"SYSLOG_IDENTIFIER", &j.Program}, {"_COMM", &j.Command}, {"_PID", &j.PID}, {"MESSAGE", (*string)(&j.Message)},
 	} {
 		if name == f.name {
 			*f.to = value
@@ -206,7 +206,8 @@ func (j *journal) end() {
 	}
 	pid, _ := strconv.Atoi(e.PID)
 	first, _, _ := strings.Cut(string(e.Message), "\n")
-	event := Event{At: time.UnixMicro(micros), Host: printable(e.Host), Program: printable(e.Program), PID: pid, Text: strings.TrimLeft(printable(first[:min(len(first), maxLine)]), " ")}
+	first = strings.TrimLeft(printable(first[:min(len(first), maxLine)]), " ")
+	event := Event{At: time.UnixMicro(micros), Host: printable(e.Host), Program: printable(e.Program), PID: pid, Text: first}
 	event.body()
 	j.each(event)
 }
