@@ -13,25 +13,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
-// Path determines the fate of a packet that node from sends to node to on a link at an instant: it arrives after the
-// delay, or is lost if ok is false. It is called in order of time, and not for packets of a node to itself.
-type Path func(from, to uint32, link int, at time.Time) (after time.Duration, ok bool)
-
-// Config configures a Cluster.
-type Config struct {
-	Corosync *corosync.Config
-	Start    time.Time // time at the start
-	Path     Path
-	Libknet  string        // version, which determines how links come up again; "": a current one
-	Software string        // Corosync's version in Status; "": 3.1.10
-	Traffic  time.Duration // interval between multicasts of each node, as pmxcfs sends them; 0: none, so that the ring becomes idle
-	Seed     uint64        // of phases
-	Cold     bool          // no daemon runs at the start; otherwise all do, in a long-established membership
-
-	// Device reports whether the quorum device votes for the partition of a node; nil: it never votes.
-	Device func(partition []uint32) bool
-}
-
 // Cluster is a simulated cluster. It is not safe for concurrent use.
 type Cluster struct {
 	cfg   Config
@@ -43,6 +24,25 @@ type Cluster struct {
 	now   time.Time
 	out   []NodeEvent
 }
+
+// Config configures a Cluster.
+type Config struct {
+	Corosync *corosync.Config
+	Start    time.Time // time at the start
+	Path     Path
+	Libknet  string        // version, which determines how links come up again; "": a current one
+	Software string        // Corosync's version in Status; "": 3.1.10
+	Traffic  time.Duration // interval between multicasts of each node, as pmxcfs sends them; 0: none, so that the ring becomes idle
+	Seed     uint64        // seed for the phases of heartbeats and traffic
+	Cold     bool          // no daemon runs at the start; otherwise all do, in a long-established membership
+
+	// Device reports whether the quorum device votes for the partition of a node; nil: it never votes.
+	Device func(partition []uint32) bool
+}
+
+// Path determines the fate of a packet that node from sends to node to on a link at an instant: it arrives after the
+// delay, or is lost if ok is false. It is called in order of time, and not for packets of a node to itself.
+type Path func(from, to uint32, link int, at time.Time) (after time.Duration, ok bool)
 
 // NodeEvent is a log message of one node's daemon.
 type NodeEvent struct {
@@ -57,9 +57,7 @@ func New(cfg Config) (*Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sim: quorum: %w", err)
 	}
-	if cfg.Software == "" {
-		cfg.Software = "3.1.10"
-	}
+	cfg.Software = cmp.Or(cfg.Software, "3.1.10")
 	c := &Cluster{cfg: cfg, votes: votes, now: cfg.Start}
 	for _, l := range conf.Links {
 		c.links = append(c.links, l.Number)
@@ -137,22 +135,22 @@ func (c *Cluster) WorstGap() time.Duration {
 func (c *Cluster) Now() time.Time { return c.now }
 
 // StartDaemon starts a node's daemon if it is not running.
-func (c *Cluster) StartDaemon(node uint32) { c.with(node, func(i int) { c.ring.Start(i) }) }
+func (c *Cluster) StartDaemon(node uint32) { c.with(node, c.ring.Start) }
 
-// StopDaemon stops a node's daemon in order: it notifies the others.
+// StopDaemon stops a node's daemon cleanly: it notifies the others.
 func (c *Cluster) StopDaemon(node uint32) {
 	c.with(node, func(i int) {
-		c.nodes[i].orderly = true
+		c.nodes[i].stoppedCleanly = true
 		c.ring.Stop(i)
 	})
 }
 
 // KillDaemon ends a node's daemon without notice. Its host keeps running and reports the closed port to the peers by
 // ICMP.
-func (c *Cluster) KillDaemon(node uint32) { c.with(node, func(i int) { c.ring.Kill(i) }) }
+func (c *Cluster) KillDaemon(node uint32) { c.with(node, c.ring.Kill) }
 
 // PowerOff ends a node, which then no longer responds.
-func (c *Cluster) PowerOff(node uint32) { c.with(node, func(i int) { c.ring.PowerOff(i) }) }
+func (c *Cluster) PowerOff(node uint32) { c.with(node, c.ring.PowerOff) }
 
 // Pause stops a node for d, like a stalled virtual machine.
 func (c *Cluster) Pause(node uint32, d time.Duration) {
@@ -160,7 +158,7 @@ func (c *Cluster) Pause(node uint32, d time.Duration) {
 		n := c.nodes[i]
 		if n.state == corosync.DaemonRunning && d > 0 {
 			n.pausedSince, n.pausedUntil = c.now, c.now.Add(d)
-			n.turn(corosync.DaemonHanging, "the node is paused")
+			n.setState(corosync.DaemonHanging, "the node is paused")
 			c.ring.Pause(i, d)
 		}
 	})

@@ -21,8 +21,8 @@ type Driver struct {
 // DefaultStep is the default interval at which a Driver advances its cluster, and so the maximum delay of a Status.
 const DefaultStep = 20 * time.Millisecond
 
-// quiet is the interval at which a Status is updated without events, because counters change.
-const quiet = 500 * time.Millisecond
+// refreshEvery is the interval at which a Status is updated without events, because counters change.
+const refreshEvery = 500 * time.Millisecond
 
 // NewDriver returns a driver of c, which the caller must not use directly any more. The cluster's Start should be the
 // current time. A step of 0 means DefaultStep.
@@ -69,7 +69,7 @@ func (d *Driver) advance(f func(c *Cluster)) {
 		f(d.cluster)
 	}
 	for _, daemon := range d.daemons {
-		if f != nil || daemon.logged || now.Sub(daemon.published) >= quiet {
+		if f != nil || daemon.logged || now.Sub(daemon.published) >= refreshEvery {
 			daemon.logged, daemon.published = false, now
 			daemon.status.Store(new(d.cluster.Status(daemon.node)))
 			close(*daemon.changed.Swap(new(make(chan struct{}))))

@@ -26,18 +26,18 @@ type node struct {
 	ring    corosync.RingID
 	present []uint32                // of the newest membership
 	members map[uint32]*memberInfo  // runtime.members, including former members
-	peers   [][]corosync.LinkStatus // [peer's index][link's index]; the own entry is unused
+	peers   [][]corosync.LinkStatus // [peer's index][link's index]; the node's own entry is unused
 
-	history votequorum.History
-	result  votequorum.Result
-	decided []uint32 // the members of votequorum's last decision
-	ringOf  corosync.RingID
+	history     votequorum.History
+	result      votequorum.Result
+	decided     []uint32 // the members of votequorum's last decision
+	decidedRing corosync.RingID
 
 	srp       corosync.SRPStats
 	lastToken time.Time
 	tokenAt   corosync.TokenEvents
 
-	orderly                  bool // it was stopped in order
+	stoppedCleanly           bool
 	pausedSince, pausedUntil time.Time
 }
 
@@ -52,7 +52,7 @@ const dataMTU = 1397
 
 // begin sets the state at the start of the ring: either a long-established membership or no running daemon.
 func (n *node) begin() {
-	n.fresh()
+	n.reset()
 	if n.c.cfg.Cold {
 		return
 	}
@@ -68,13 +68,13 @@ func (n *node) begin() {
 	n.decide()
 }
 
-// fresh resets the state, for a new process.
-func (n *node) fresh() {
-	n.ring, n.ringOf, n.present, n.decided = corosync.RingID{}, corosync.RingID{}, nil, nil
+// reset resets the state, for a new process.
+func (n *node) reset() {
+	n.ring, n.decidedRing, n.present, n.decided = corosync.RingID{}, corosync.RingID{}, nil, nil
 	n.members = map[uint32]*memberInfo{}
 	n.history, n.result = votequorum.History{Members: []uint32{}, Waiting: n.c.cfg.Cold && n.c.votes.WaitForAll}, votequorum.Result{}
 	n.srp, n.lastToken = corosync.SRPStats{Known: true}, n.c.now
-	n.orderly, n.pausedUntil = false, time.Time{}
+	n.stoppedCleanly, n.pausedUntil = false, time.Time{}
 	n.peers = make([][]corosync.LinkStatus, len(n.c.nodes))
 	for i, m := range n.c.nodes {
 		n.peers[i] = make([]corosync.LinkStatus, len(n.c.links))
@@ -84,8 +84,8 @@ func (n *node) fresh() {
 	}
 }
 
-// turn sets the state of the daemon.
-func (n *node) turn(state corosync.Daemon, reason string) {
+// setState sets the state of the daemon.
+func (n *node) setState(state corosync.Daemon, reason string) {
 	if n.state != state {
 		n.state, n.since = state, n.c.now
 	}
@@ -96,16 +96,16 @@ func (n *node) turn(state corosync.Daemon, reason string) {
 func (n *node) apply(e totem.Event) {
 	switch e.Kind {
 	case totem.ProcessorStarted:
-		n.fresh()
+		n.reset()
 		n.history.Waiting = n.c.votes.WaitForAll
-		n.turn(corosync.DaemonRunning, "")
+		n.setState(corosync.DaemonRunning, "")
 		n.log("notice", "MAIN", "Corosync Cluster Engine %s starting up", n.c.cfg.Software)
 	case totem.ProcessorStopped:
-		if n.orderly {
+		if n.stoppedCleanly {
 			n.log("notice", "MAIN", "Corosync Cluster Engine exiting normally")
 		}
 		n.pausedUntil = time.Time{}
-		n.turn(corosync.DaemonStopped, "Could not initialize corosync configuration API error 2")
+		n.setState(corosync.DaemonStopped, "Could not initialize corosync configuration API error 2")
 	case totem.TokenReceived:
 		n.lastToken = n.c.now
 	case totem.TokenWarning:
@@ -191,7 +191,7 @@ func (n *node) resume() {
 	if n.state != corosync.DaemonHanging {
 		return
 	}
-	n.turn(corosync.DaemonRunning, "")
+	n.setState(corosync.DaemonRunning, "")
 	threshold := n.c.cfg.Corosync.Timeouts().Token * 4 / 5 // exec/main.c, corosync_main_config: 0.8 of the token
 	if d > threshold {
 		n.log("warning", "MAIN", "Corosync main process was not scheduled (@%d) for %0.4f ms (threshold is %0.4f ms). Consider token timeout increase.",

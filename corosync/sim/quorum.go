@@ -23,13 +23,13 @@ func (n *node) synchronized() {
 // decide computes the quorum of the current members.
 func (n *node) decide() {
 	device := n.c.cfg.Device != nil && n.c.cfg.Device(n.present)
-	served := func(m *node) bool { return slices.Contains(n.present, m.id) && m.result.Quorate && !m.history.Waiting }
-	if slices.ContainsFunc(n.c.nodes, served) {
+	quorate := func(m *node) bool { return slices.Contains(n.present, m.id) && m.result.Quorate && !m.history.Waiting }
+	if slices.ContainsFunc(n.c.nodes, quorate) {
 		n.history.Waiting = false // votequorum_exec_nodeinfo: a quorate peer that does not wait clears the flag
 	}
 	n.result = n.c.votes.Outcome(n.history, n.present, device)
 	n.history = n.c.votes.After(n.history, n.present, n.result)
-	n.decided, n.ringOf = n.present, n.ring
+	n.decided, n.decidedRing = n.present, n.ring
 }
 
 // flags returns the flags of corosync-quorumtool, in its order (tools/corosync-quorumtool.c display_quorum_data).
