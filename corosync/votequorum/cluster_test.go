@@ -238,7 +238,7 @@ func (d *device) reach(nodes []uint32, quorate func(uint32) bool) {
 	for _, n := range slices.Sorted(maps.Keys(d.members)) {
 		if d.connected(n) && !slices.Contains(nodes, n) {
 			delete(d.clients, n)
-			keeps := d.decides == twoNodeLMS || d.decides == lms && d.cfg.WaitForAll && quorate(n)
+			keeps := d.algorithm == twoNodeLMS || d.algorithm == lms && d.cfg.WaitForAll && quorate(n)
 			d.casts[n] = d.casts[n] && keeps
 			d.vote(nil)
 		}

@@ -48,14 +48,14 @@ func (c Config) describeDevice() string {
 	text := fmt.Sprintf("device %s %s: %d", d.Model, cmp.Or(d.Algorithm, "ffsplit"), c.DeviceVotes())
 	tie := cmp.Or(d.TieBreaker, "lowest")
 	switch {
-	case c.decides() == neverVotes:
+	case c.algorithm() == neverVotes:
 		return text
-	case d.named() != 0:
+	case d.tieBreakerID() != 0:
 		tie = "node " + tie
 	default:
 		tie = "the " + tie + " node"
 	}
-	if c.decides() == ffsplit && !d.ForgetActive {
+	if c.algorithm() == ffsplit && !d.ForgetActive {
 		return text + ", a draw is won by the previous holder of the vote, else by " + tie
 	}
 	return text + ", a draw is won by " + tie
@@ -78,7 +78,7 @@ func (c Config) describeSpare() string {
 	if c.Device == nil {
 		return nodes(false)
 	}
-	if c.decides() == neverVotes {
+	if c.algorithm() == neverVotes {
 		return nodes(false)
 	}
 	return nodes(true) + " while the device votes here; without it " + nodes(false)

@@ -6,6 +6,18 @@ import (
 	"strconv"
 )
 
+// device is the quorum device: its server (corosync-qnetd), and on every node a client (corosync-qdevice) that casts
+// the vote.
+type device struct {
+	cfg       Config
+	algorithm algorithm
+	members   map[uint32][]uint32 // of each running node, as reported to the server if the node reaches it
+	formed    map[uint32][]uint32 // new memberships that the server has not received yet
+	clients   map[uint32]verdict  // last answer of the server to each node that reaches it (last_result)
+	casts     map[uint32]bool     // the vote that corosync-qdevice passes to votequorum on each node
+	active    []uint32            // ffsplit: quorate_partition_node_list
+}
+
 // algorithm is a decision algorithm of the quorum device's server.
 type algorithm int
 
@@ -48,7 +60,7 @@ func (c Config) deviceAlgorithm() (a algorithm, refusal string) {
 	return neverVotes, "unknown algorithm"
 }
 
-func (c Config) decides() algorithm {
+func (c Config) algorithm() algorithm {
 	a, _ := c.deviceAlgorithm()
 	return a
 }
@@ -66,22 +78,10 @@ func (d Device) tieBreaker() (func(nodes []uint32) uint32, bool) {
 	return func([]uint32) uint32 { return uint32(id) }, err == nil && id > 0
 }
 
-// named returns the node id in tie_breaker, or 0 if there is none.
-func (d Device) named() uint32 {
+// tieBreakerID returns the node id in tie_breaker, or 0 if there is none.
+func (d Device) tieBreakerID() uint32 {
 	id, _ := strconv.ParseUint(d.TieBreaker, 10, 32)
 	return uint32(id)
-}
-
-// device is the quorum device: its server (corosync-qnetd), and on every node a client (corosync-qdevice) that casts
-// the vote.
-type device struct {
-	cfg     Config
-	decides algorithm
-	members map[uint32][]uint32 // of each running node, as reported to the server if the node reaches it
-	formed  map[uint32][]uint32 // new memberships that the server has not received yet
-	clients map[uint32]verdict  // last answer of the server to each node that reaches it (last_result)
-	casts   map[uint32]bool     // the vote that corosync-qdevice passes to votequorum on each node
-	active  []uint32            // ffsplit: quorate_partition_node_list
 }
 
 // verdict is last_result of qnetd-algo-lms.c; ffsplit does not use it.
@@ -94,7 +94,10 @@ const (
 )
 
 func newDevice(c Config) device {
-	return device{cfg: c, decides: c.decides(), members: map[uint32][]uint32{}, formed: map[uint32][]uint32{}, clients: map[uint32]verdict{}, casts: map[uint32]bool{}}
+	return device{
+		cfg: c, algorithm: c.algorithm(),
+		members: map[uint32][]uint32{}, formed: map[uint32][]uint32{}, clients: map[uint32]verdict{}, casts: map[uint32]bool{},
+	}
 }
 
 func (d *device) start(n uint32) {
@@ -141,9 +144,9 @@ func (d *device) reportAll() {
 }
 
 // vote lets the server decide after the changed memberships have formed. ffsplit decides again for all nodes; lms and
-// 2nodelms only answer the nodes that ask, here those that it knows first.
+// 2nodelms only answer the nodes that ask; here, existing clients ask before new ones.
 func (d *device) vote(changed [][]uint32) {
-	if d.decides == ffsplit {
+	if d.algorithm == ffsplit {
 		d.reportAll()
 		d.active = d.bestHalf()
 		for n := range d.clients {
@@ -151,27 +154,27 @@ func (d *device) vote(changed [][]uint32) {
 		}
 		return
 	}
-	old, come := d.asking(changed)
-	d.ask(slices.Concat(old, come))
+	old, newcomers := d.asking(changed)
+	d.ask(slices.Concat(old, newcomers))
 	d.reportAll()
 }
 
 // asking returns the nodes of the changed memberships that reach the server: those that have had an answer, and new ones.
-func (d *device) asking(changed [][]uint32) (old, come []uint32) {
+func (d *device) asking(changed [][]uint32) (old, newcomers []uint32) {
 	for _, n := range slices.Concat(changed...) {
 		if last, connected := d.clients[n]; connected && last == newcomer {
-			come = append(come, n)
+			newcomers = append(newcomers, n)
 		} else if connected {
 			old = append(old, n)
 		}
 	}
-	return old, come
+	return old, newcomers
 }
 
 // ask lets nodes ask lms or 2nodelms for the vote, in this order.
 func (d *device) ask(nodes []uint32) {
 	var decide func(uint32) (answer, keep verdict)
-	switch d.decides {
+	switch d.algorithm {
 	case lms:
 		d.reportAll() // until then it answers "wait" (qnetd_algo_all_ring_ids_match)
 		decide = d.lastMan
@@ -189,7 +192,7 @@ func (d *device) ask(nodes []uint32) {
 
 // bestHalf is qnetd_algo_ffsplit_select_partition: the vote goes to the partition with more than half of the configured
 // nodes. With exactly half it goes to the one with more clients, then to the previous one
-// (keep_active_partition_tie_breaker), then to that of the tie-breaker. The server only knows partitions with a client.
+// (keep_active_partition_tie_breaker), then to that of the tie-breaker. The server only sees partitions with a client.
 // Heuristics are assumed to have the same result on all nodes.
 func (d *device) bestHalf() []uint32 {
 	var best []uint32
@@ -290,7 +293,7 @@ func (d *device) largest(partitions [][]uint32) (largest []uint32, draw bool) {
 // node id, only that node gets it, because the server does not look up its ring id; the other nodes of its partition
 // are rejected.
 func (d *device) drawGoesTo(n uint32) bool {
-	if id := d.cfg.Device.named(); id != 0 {
+	if id := d.cfg.Device.tieBreakerID(); id != 0 {
 		return n == id
 	}
 	choose, _ := d.cfg.Device.tieBreaker()

@@ -9,18 +9,6 @@ import (
 	"strings"
 )
 
-// Errors with which votequorum does not start (votequorum_readconfig, "configuration error: ...").
-var (
-	ErrNoVotes            = errors.New("neither a nodelist nor quorum.expected_votes")
-	ErrTwoNodeDevice      = errors.New("two_node and quorum.device cannot be used together")
-	ErrTieBreakerLMS      = errors.New("auto_tie_breaker and last_man_standing need wait_for_all with an odd sum of votes")
-	ErrDeviceLMS          = errors.New("quorum.device and last_man_standing cannot be used together")
-	ErrDeviceTieBreaker   = errors.New("quorum.device and auto_tie_breaker cannot be used together")
-	ErrDeviceDownscale    = errors.New("quorum.device and allow_downscale cannot be used together")
-	ErrDeviceVotesUnknown = errors.New("quorum.device.votes must be set with expected_votes or when not all nodes have one vote")
-	ErrDeviceVotesHigh    = errors.New("quorum.device.votes is too high or expected_votes is too low")
-)
-
 // Effective returns c as votequorum uses it. Options that exclude each other are disabled, with a note for each. The
 // error is the one with which votequorum would not start. The checks are those of votequorum_readconfig, in its order.
 func (c Config) Effective() (Config, []string, error) {
@@ -59,6 +47,18 @@ func (c Config) Effective() (Config, []string, error) {
 	}
 	return c, notes, err
 }
+
+// Errors with which votequorum does not start (votequorum_readconfig, "configuration error: ...").
+var (
+	ErrNoVotes            = errors.New("neither a nodelist nor quorum.expected_votes")
+	ErrTwoNodeDevice      = errors.New("two_node and quorum.device cannot be used together")
+	ErrTieBreakerLMS      = errors.New("auto_tie_breaker and last_man_standing need wait_for_all with an odd sum of votes")
+	ErrDeviceLMS          = errors.New("quorum.device and last_man_standing cannot be used together")
+	ErrDeviceTieBreaker   = errors.New("quorum.device and auto_tie_breaker cannot be used together")
+	ErrDeviceDownscale    = errors.New("quorum.device and allow_downscale cannot be used together")
+	ErrDeviceVotesUnknown = errors.New("quorum.device.votes must be set with expected_votes or when not all nodes have one vote")
+	ErrDeviceVotesHigh    = errors.New("quorum.device.votes is too high or expected_votes is too low")
+)
 
 func (c Config) deviceError() error {
 	switch d := c.Device; {

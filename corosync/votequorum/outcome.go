@@ -207,13 +207,13 @@ func (c Config) SplitReach(h History, partitions [][]uint32, reach func(uint32) 
 	d.vote(partitions)
 	results := make([]Result, len(partitions))
 	for i, p := range partitions {
-		results[i] = c.partly(h, p, func(n uint32) bool { return d.casts[n] })
+		results[i] = c.partialVote(h, p, func(n uint32) bool { return d.casts[n] })
 	}
 	return results
 }
 
-// partly returns the result for a partition in which the device votes only on the nodes for which votes returns true.
-func (c Config) partly(h History, partition []uint32, votes func(uint32) bool) Result {
+// partialVote returns the result for a partition in which the device votes only on the nodes for which votes returns true.
+func (c Config) partialVote(h History, partition []uint32, votes func(uint32) bool) Result {
 	with := slices.DeleteFunc(slices.Clone(partition), func(n uint32) bool { return !votes(n) })
 	m := moment{h: h, members: partition, device: len(with) == len(partition) && len(with) > 0, master: len(with) > 0}
 	r := c.answer(m)
