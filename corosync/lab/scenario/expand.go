@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 )
@@ -18,7 +19,7 @@ import (
 func (e *step) expand(top impair.Topology, rng *rand.Rand) ([]Step, error) {
 	one, err := e.action(top)
 	if err == nil {
-		err = e.times()
+		err = e.checkTimes()
 	}
 	if err != nil {
 		return nil, err
@@ -27,15 +28,18 @@ func (e *step) expand(top impair.Topology, rng *rand.Rand) ([]Step, error) {
 		one.Name = e.What
 	}
 	var list []Step
-	for _, at := range phases(e.At, e.Every, e.Random, max(e.Repeat, 1), rng) {
+	for i := range max(e.Repeat, 1) {
 		next := one
-		next.At = at
+		next.At = e.At + time.Duration(i)*e.Every
+		if e.Random > 0 {
+			next.At += time.Duration(rng.Int64N(int64(e.Random)))
+		}
 		list = append(list, next)
 	}
 	return list, nil
 }
 
-func (e *step) times() error {
+func (e *step) checkTimes() error {
 	switch {
 	case e.At < 0 || e.For < 0 || e.Every < 0 || e.Random < 0:
 		return errors.New("at, for, every, random: want times of 0 or more")
@@ -58,16 +62,16 @@ func (e *step) action(top impair.Topology) (Step, error) {
 		add(e.impair(top))
 	}
 	if d := e.Corosync; d != nil {
-		add(Step{Name: fmt.Sprintf("corosync of %s: %s", d.Node, d.Do), Daemon: &Daemon{d.Node, d.Do}}, d.check("corosync", top))
+		add(Step{Name: fmt.Sprintf("corosync of %s: %s", d.Node, d.Do), Daemon: d}, d.check("corosync", top))
 	}
 	if d := e.Agent; d != nil {
-		add(Step{Name: fmt.Sprintf("agent of %s: %s", d.Node, d.Do), Agent: &Daemon{d.Node, d.Do}}, d.check("agent", top))
+		add(Step{Name: fmt.Sprintf("agent of %s: %s", d.Node, d.Do), Agent: d}, d.check("agent", top))
 	}
 	if d := e.Interface; d != nil {
 		add(Step{Name: fmt.Sprintf("interface of %s, link %d: %s", d.Node, d.Link, d.Do), Interface: &Interface{d.Node, d.Link, d.Do == "up"}}, d.check(top))
 	}
 	if c := e.Run; c != nil {
-		add(Step{Name: fmt.Sprintf("%s: %s", c.Node, strings.Join(c.Command, " ")), Run: &Run{c.Node, c.Command}}, c.check(top))
+		add(Step{Name: fmt.Sprintf("%s: %s", c.Node, strings.Join(c.Command, " ")), Run: c}, c.check(top))
 	}
 	if len(found) != 1 {
 		return Step{}, errors.New("want exactly one of impair, corosync, agent, interface, run")
@@ -88,12 +92,12 @@ func (e *step) impair(top impair.Topology) (Step, error) {
 	return s, r.Validate(top)
 }
 
-func (d *daemon) check(what string, top impair.Topology) error {
+func (d *Daemon) check(what string, top impair.Topology) error {
 	verbs := []Verb{Start, Stop, Restart, Kill, Pause, Resume}
 	if !slices.Contains(verbs, d.Do) {
 		return fmt.Errorf("%s: do: %q: want one of %v", what, d.Do, verbs)
 	}
-	return node(what, d.Node, top)
+	return checkNode(what, d.Node, top)
 }
 
 func (d *device) check(top impair.Topology) error {
@@ -103,17 +107,17 @@ func (d *device) check(top impair.Topology) error {
 	if d.Link < 0 || d.Link >= top.Links {
 		return fmt.Errorf("interface: link: no link %d: want 0 to %d", d.Link, top.Links-1)
 	}
-	return node("interface", d.Node, top)
+	return checkNode("interface", d.Node, top)
 }
 
-func (c *command) check(top impair.Topology) error {
+func (c *Run) check(top impair.Topology) error {
 	if len(c.Command) == 0 {
 		return errors.New("run: command: want program and arguments, as a list")
 	}
-	return node("run", c.Node, top)
+	return checkNode("run", c.Node, top)
 }
 
-func node(what, name string, top impair.Topology) error {
+func checkNode(what, name string, top impair.Topology) error {
 	var all []string
 	for _, n := range top.Nodes {
 		if n.Name == name {
@@ -124,9 +128,9 @@ func node(what, name string, top impair.Topology) error {
 	return fmt.Errorf("%s: node: no node %q: want one of %s", what, name, strings.Join(all, ", "))
 }
 
-// known returns the keys of a type, given its name in the YAML package.
-func known(typeName string) []string {
-	for _, v := range []any{file{}, site{}, step{}, daemon{}, device{}, command{}, impair.Rule{}, impair.Flow{}, impair.Burst{}} {
+// yamlKeys returns the keys of a type, given its name in the YAML package.
+func yamlKeys(typeName string) []string {
+	for _, v := range []any{file{}, site{}, step{}, Daemon{}, device{}, Run{}, impair.Rule{}, impair.Flow{}, impair.Burst{}} {
 		t := reflect.TypeOf(v)
 		if t.String() != typeName {
 			continue

@@ -22,12 +22,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 )
 
-// maxFile is the maximum size of a scenario file in bytes.
-const maxFile = 1 << 20
-
-// maxRepeat is the maximum number of repetitions of a step.
-const maxRepeat = 1000
-
 // file is the YAML form.
 type file struct {
 	Name      string            `yaml:"name"`
@@ -61,15 +55,10 @@ type step struct {
 	Every     time.Duration `yaml:"every"`
 	Random    time.Duration `yaml:"random"`
 	Impair    *impair.Rule  `yaml:"impair"`
-	Corosync  *daemon       `yaml:"corosync"`
-	Agent     *daemon       `yaml:"agent"`
+	Corosync  *Daemon       `yaml:"corosync"`
+	Agent     *Daemon       `yaml:"agent"`
 	Interface *device       `yaml:"interface"`
-	Run       *command      `yaml:"run"`
-}
-
-type daemon struct {
-	Node string `yaml:"node"`
-	Do   Verb   `yaml:"do"`
+	Run       *Run          `yaml:"run"`
 }
 
 type device struct {
@@ -78,10 +67,11 @@ type device struct {
 	Do   string `yaml:"do"` // up or down
 }
 
-type command struct {
-	Node    string   `yaml:"node"`
-	Command []string `yaml:"command"`
-}
+// maxFile is the maximum size of a scenario file in bytes.
+const maxFile = 1 << 20
+
+// maxRepeat is the maximum number of repetitions of a step.
+const maxRepeat = 1000
 
 // Parse parses a scenario. The name of the file is used only in messages.
 func Parse(name string, r io.Reader) (*Scenario, error) {
@@ -98,17 +88,13 @@ func Parse(name string, r io.Reader) (*Scenario, error) {
 	if err := dec.Decode(&f); err != nil {
 		return nil, yamlError(name, err)
 	}
-	lines(b, f.Timeline)
-	s, err := f.scenario(name)
-	if err != nil {
-		return nil, err
-	}
-	return s, nil
+	setLines(b, f.Timeline)
+	return f.scenario(name)
 }
 
-// lines sets the line of each timeline entry. An UnmarshalYAML method would lose the strictness of KnownFields, so the
-// lines come from a second pass over the document.
-func lines(b []byte, steps []step) {
+// setLines sets the line of each timeline entry. An UnmarshalYAML method would lose the strictness of KnownFields, so the
+// setLines come from a second pass over the document.
+func setLines(b []byte, steps []step) {
 	var doc struct {
 		Timeline []yaml.Node `yaml:"timeline"`
 	}
@@ -202,7 +188,7 @@ func yamlError(name string, err error) error {
 		}
 		reason := m[2]
 		if u := yamlUnknown.FindStringSubmatch(reason); u != nil {
-			reason = fmt.Sprintf("unknown key %s: want one of %s", strconv.Quote(u[1]), strings.Join(known(u[2]), ", "))
+			reason = fmt.Sprintf("unknown key %s: want one of %s", strconv.Quote(u[1]), strings.Join(yamlKeys(u[2]), ", "))
 		}
 		errs = append(errs, fmt.Errorf("%s:%s: %s", name, m[1], reason))
 	}

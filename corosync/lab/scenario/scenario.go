@@ -3,7 +3,6 @@
 package scenario
 
 import (
-	"math/rand/v2"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
@@ -33,8 +32,8 @@ type Step struct {
 
 // Daemon controls a node's Corosync or its agent.
 type Daemon struct {
-	Node string
-	Do   Verb
+	Node string `yaml:"node"`
+	Do   Verb   `yaml:"do"`
 }
 
 // Interface sets a node's device of a link up or down.
@@ -46,8 +45,8 @@ type Interface struct {
 
 // Run runs a command in a node.
 type Run struct {
-	Node    string
-	Command []string
+	Node    string   `yaml:"node"`
+	Command []string `yaml:"command"`
 }
 
 // Verb is an action on a daemon.
@@ -78,17 +77,4 @@ func (s *Scenario) Rules(t0 impair.Instant) []impair.Rule {
 		rules = append(rules, r)
 	}
 	return rules
-}
-
-// phases returns the times of a repeated step: at, at+every, ..., each with a random additional delay of up to spread.
-func phases(at, every, spread time.Duration, times int, rng *rand.Rand) []time.Duration {
-	list := make([]time.Duration, 0, times)
-	for i := range times {
-		t := at + time.Duration(i)*every
-		if spread > 0 {
-			t += time.Duration(rng.Int64N(int64(spread)))
-		}
-		list = append(list, t)
-	}
-	return list
 }
