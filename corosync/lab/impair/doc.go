@@ -12,5 +12,5 @@
 // A rule with a time window applies according to the packet's instant, not to a timer: from Start (inclusive) to End
 // (exclusive).
 //
-// Two deterministic sets with the same rules, topology and seed return the same verdicts for the same packets.
+// Two sets with the same rules, topology and seed return the same verdicts for the same packets.
 package impair

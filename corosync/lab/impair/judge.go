@@ -1,6 +1,7 @@
 package impair
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -19,12 +20,12 @@ type Verdict struct {
 
 // line is the state that paths share.
 type line struct {
-	seed uint64
-	rng  *rand.Rand
-	free Instant // when the last queued bit will have been sent (Rate)
-	last Instant // when the last packet arrived: a line preserves the order
-	bad  bool    // Burst: current state
-	turn Instant // Burst: end of the current state
+	seed  uint64
+	rng   *rand.Rand
+	free  Instant // when the last queued bit will have been sent (Rate)
+	last  Instant // when the last packet arrived: a line preserves the order
+	bad   bool    // Burst: current state
+	until Instant // Burst: end of the current state
 }
 
 // Judge returns the fate of a packet that enters the network at now. Instants must not decrease from call to call.
@@ -84,23 +85,28 @@ func (l *lane) apply(p *Packet, v *Verdict) (lost bool) {
 	if r.Rate > 0 && ln.queue(r, p.Size, v) {
 		return true
 	}
-	ln.carry(r, v)
-	ln.spoil(r, p, v)
+	ln.delay(r, v)
+	if r.Duplicate > 0 && ln.rng.Float64() < r.Duplicate {
+		v.Duplicate = true
+	}
+	if bits := (p.Size - p.Head) * 8; r.Corrupt > 0 && bits > 0 && ln.rng.Float64() < r.Corrupt {
+		v.Flip, v.Mend = ln.rng.IntN(bits), r.Mend
+	}
 	return false
 }
 
 // burst advances the Gilbert-Elliott state to the instant t and reports whether the packet is lost.
 func (ln *line) burst(t Instant, b *Burst) (lost bool) {
-	if ln.turn == 0 {
-		ln.turn = t + ln.sojourn(b.Good)
+	if ln.until == 0 {
+		ln.until = t + ln.sojourn(b.Good)
 	}
-	for ln.turn <= t {
+	for ln.until <= t {
 		ln.bad = !ln.bad
 		mean := b.Good
 		if ln.bad {
 			mean = b.Bad
 		}
-		ln.turn += ln.sojourn(mean)
+		ln.until += ln.sojourn(mean)
 	}
 	loss := b.LossGood
 	if ln.bad {
@@ -115,10 +121,7 @@ func (ln *line) sojourn(mean time.Duration) Instant {
 
 // queue delays the packet according to the rate of the line, and reports whether it was lost.
 func (ln *line) queue(r *Rule, size int, v *Verdict) (lost bool) {
-	limit := r.Queue
-	if limit == 0 {
-		limit = defaultQueue
-	}
+	limit := cmp.Or(r.Queue, defaultQueue)
 	begin := max(v.Due, ln.free)
 	if begin-v.Due > Instant(limit) {
 		return true
@@ -128,15 +131,11 @@ func (ln *line) queue(r *Rule, size int, v *Verdict) (lost bool) {
 	return false
 }
 
-// carry adds delay and jitter. It preserves the order of the line, except for packets that are reordered on purpose.
-func (ln *line) carry(r *Rule, v *Verdict) {
+// delay adds delay and jitter. It preserves the order of the line, except for packets that are reordered on purpose.
+func (ln *line) delay(r *Rule, v *Verdict) {
 	v.Due += Instant(r.Delay) + ln.jitter(v.Due, r.Jitter)
 	if r.Reorder > 0 && ln.rng.Float64() < r.Reorder {
-		by := r.ReorderBy
-		if by == 0 {
-			by = defaultReorderBy
-		}
-		v.Due += Instant(by)
+		v.Due += Instant(cmp.Or(r.ReorderBy, defaultReorderBy))
 		return
 	}
 	v.Due = max(v.Due, ln.last)
@@ -160,13 +159,4 @@ func (ln *line) point(step uint64) float64 {
 	z = (z ^ z>>27) * 0x94d049bb133111eb
 	z ^= z >> 31
 	return float64(z>>11) / (1 << 53)
-}
-
-func (ln *line) spoil(r *Rule, p *Packet, v *Verdict) {
-	if r.Duplicate > 0 && ln.rng.Float64() < r.Duplicate {
-		v.Duplicate = true
-	}
-	if bits := (p.Size - p.Head) * 8; r.Corrupt > 0 && bits > 0 && ln.rng.Float64() < r.Corrupt {
-		v.Flip, v.Mend = ln.rng.IntN(bits), r.Mend
-	}
 }

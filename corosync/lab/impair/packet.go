@@ -5,6 +5,19 @@ import (
 	"fmt"
 )
 
+// Packet contains the properties that rules match.
+type Packet struct {
+	From, To         int // indices into Topology.Nodes
+	Link             int
+	Size             int // bytes of the whole IP packet
+	Head             int // bytes of the IP header
+	Proto            uint8
+	SrcPort, DstPort uint16 // 0 unless UDP and not a later fragment
+	Src, Dst         [16]byte
+	DF               bool // must not be fragmented (always so for IPv6)
+	V6               bool
+}
+
 // Kind is the program that a packet belongs to. Records are kept by kind, so that a test can find out when the first
 // probe was lost.
 type Kind uint8
@@ -45,19 +58,6 @@ func (k *Kind) UnmarshalText(text []byte) error {
 		}
 	}
 	return fmt.Errorf("kind %q: want corosync, probe or other", text)
-}
-
-// Packet contains the properties that rules match.
-type Packet struct {
-	From, To         int // indices into Topology.Nodes
-	Link             int
-	Size             int // bytes of the whole IP packet
-	Head             int // bytes of the IP header
-	Proto            uint8
-	SrcPort, DstPort uint16 // 0 unless UDP and not a later fragment
-	Src, Dst         [16]byte
-	DF               bool // must not be fragmented (always so for IPv6)
-	V6               bool
 }
 
 const (

@@ -7,9 +7,6 @@ import (
 	"time"
 )
 
-// Instant is a moment on the hub's monotonic clock (CLOCK_MONOTONIC of the machine). Zero means "not set".
-type Instant time.Duration
-
 // Rule selects packets and specifies what happens to them. Empty selectors match everything; zero values have no
 // effect.
 type Rule struct {
@@ -45,6 +42,9 @@ type Rule struct {
 	Corrupt   float64       `json:"corrupt,omitempty" yaml:"corrupt"`     // ratio of packets with one bit flipped after the IP header
 	Mend      bool          `json:"mend,omitempty" yaml:"mend"`           // with Corrupt: adjust the UDP checksum, so that the receiver accepts the packet
 }
+
+// Instant is a moment on the hub's monotonic clock (CLOCK_MONOTONIC of the machine). Zero means "not set".
+type Instant time.Duration
 
 // Flow selects one of Of equal shares of all flows by a hash of addresses, ports and protocol, as a member of a bond or
 // a path of ECMP carries them. The hash depends on the direction: a flow and its replies may take different paths.
@@ -117,11 +117,7 @@ func (r *Rule) Validate(top Topology) error {
 	if r.MTU != 0 && r.MTU < minMTU {
 		add("mtu: %d: want at least %d", r.MTU, minMTU)
 	}
-	r.validateRanges(add)
-	return errors.Join(errs...)
-}
 
-func (r *Rule) validateRanges(add func(string, ...any)) {
 	ratio := func(key string, v float64) {
 		if !(v >= 0 && v <= 1) {
 			add("%s: %v: want a share from 0 to 1", key, v)
@@ -149,6 +145,7 @@ func (r *Rule) validateRanges(add func(string, ...any)) {
 			add("burst: good %v, bad %v: want mean durations above 0", b.Good, b.Bad)
 		}
 	}
+	return errors.Join(errs...)
 }
 
 func (t Topology) has(name string) bool {

@@ -70,13 +70,13 @@ func Compile(top Topology, seed uint64, rules []Rule, prev *Set) (*Set, error) {
 			errs = append(errs, err)
 			continue
 		}
-		c, err := s.adopt(r, prev)
+		c, err := s.compile(r, prev)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		s.rules = append(s.rules, c)
-		s.lay(c)
+		s.addLanes(c)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func Compile(top Topology, seed uint64, rules []Rule, prev *Set) (*Set, error) {
 	return s, nil
 }
 
-func (s *Set) adopt(r Rule, prev *Set) (*compiled, error) {
+func (s *Set) compile(r Rule, prev *Set) (*compiled, error) {
 	key, err := json.Marshal(r)
 	if err != nil {
 		return nil, fmt.Errorf("rule %q: %w", r.Name, err)
@@ -99,8 +99,8 @@ func (s *Set) adopt(r Rule, prev *Set) (*compiled, error) {
 	return &compiled{Rule: r, key: string(key), lines: make(map[lineKey]*line), drops: make([]dropCell, len(s.paths)*int(kinds))}, nil
 }
 
-// lay adds a rule to all paths that it matches.
-func (s *Set) lay(c *compiled) {
+// addLanes adds a rule to all paths that it matches.
+func (s *Set) addLanes(c *compiled) {
 	for from := range s.top.Nodes {
 		for to := range s.top.Nodes {
 			for link := range s.top.Links {
@@ -136,9 +136,9 @@ func (r *Rule) match(top Topology, from, to, link int) (lineKey, bool) {
 	if open := len(r.From) == 0 || len(r.To) == 0; open && a.Site == b.Site && !r.Inside && !byNode {
 		return lineKey{}, false
 	}
-	there := names(r.From, a) && names(r.To, b)
-	back := r.Both && names(r.From, b) && names(r.To, a)
-	if !there && !back {
+	forward := selects(r.From, a) && selects(r.To, b)
+	back := r.Both && selects(r.From, b) && selects(r.To, a)
+	if !forward && !back {
 		return lineKey{}, false
 	}
 	if byNode {
@@ -151,7 +151,7 @@ func (r *Rule) byNode(top Topology) bool {
 	return slices.ContainsFunc(r.From, top.isNode) || slices.ContainsFunc(r.To, top.isNode)
 }
 
-func names(list []string, n Node) bool {
+func selects(list []string, n Node) bool {
 	return len(list) == 0 || slices.Contains(list, n.Name) || slices.Contains(list, n.Site)
 }
 
