@@ -14,25 +14,25 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 )
 
-// examination is one line of the output of doctor.
-type examination struct {
-	name   string
-	needed bool // required for a laboratory
-	look   func() (string, error)
+// check is one line of the output of doctor.
+type check struct {
+	name     string
+	required bool // a laboratory cannot run without it
+	run      func() (string, error)
 }
 
-func examinations() []examination {
-	return []examination{
-		{"root, corosync, namespaces, tun", true, func() (string, error) { return "there", lab.Check() }},
+func checks() []check {
+	return []check{
+		{"root, corosync, namespaces, tun", true, func() (string, error) { return "available", lab.Check() }},
 		{"corosync's version", false, lab.Version},
-		{"real time for the hub", false, func() (string, error) { return "SCHED_FIFO granted", lab.CheckRealtime() }},
+		{"real-time scheduling for the hub", false, func() (string, error) { return "SCHED_FIFO granted", lab.CheckRealtime() }},
 		{"two cores or more", false, func() (string, error) {
 			if n := runtime.NumCPU(); n < 2 {
 				return "", fmt.Errorf("%d core: at most three nodes, with unreliable results", n)
 			}
 			return fmt.Sprintf("%d cores: about %d nodes", runtime.NumCPU(), runtime.NumCPU()*5/2), nil
 		}},
-		{"load (gcc, libcpg)", false, func() (string, error) { return "there", lab.CheckLoad() }},
+		{"load (gcc, libcpg)", false, func() (string, error) { return "available", lab.CheckLoad() }},
 		{"agent (quorumwatch)", false, func() (string, error) { return findAgent("") }},
 	}
 }
@@ -43,26 +43,26 @@ func newDoctorCommand() *cobra.Command {
 		Short: "Check whether this machine can run a lab",
 		Args:  arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return examine(cmd.OutOrStdout(), examinations())
+			return runChecks(cmd.OutOrStdout(), checks())
 		},
 	}
 }
 
-func examine(w io.Writer, list []examination) error {
-	unfit := false
-	for _, e := range list {
-		text, err := e.look()
+func runChecks(w io.Writer, list []check) error {
+	failed := false
+	for _, c := range list {
+		text, err := c.run()
 		switch {
 		case err == nil:
-			fmt.Fprintf(w, "ok    %s: %s\n", e.name, text)
-		case e.needed:
-			unfit = true
-			fmt.Fprintf(w, "FAIL  %s: %s\n", e.name, oneLine(err))
+			fmt.Fprintf(w, "ok    %s: %s\n", c.name, text)
+		case c.required:
+			failed = true
+			fmt.Fprintf(w, "FAIL  %s: %s\n", c.name, oneLine(err))
 		default:
-			fmt.Fprintf(w, "warn  %s: %s\n", e.name, oneLine(err))
+			fmt.Fprintf(w, "warn  %s: %s\n", c.name, oneLine(err))
 		}
 	}
-	if unfit {
+	if failed {
 		return errors.New("this machine cannot run a lab")
 	}
 	return nil

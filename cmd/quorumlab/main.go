@@ -24,7 +24,7 @@ import (
 func main() {
 	lab.Main()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	// The first signal ends the program in order, a second one kills it. Even then only the directory of the lab
+	// The first signal ends the program cleanly, a second one kills it. Even then only the directory of the lab
 	// remains.
 	context.AfterFunc(ctx, stop)
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
@@ -45,10 +45,10 @@ type usageError struct {
 func (e *usageError) Error() string { return e.err.Error() }
 func (e *usageError) Unwrap() error { return e.err }
 
-// endedError is the exit status of a command run by exec or enter. It is not printed.
-type endedError struct{ status int }
+// statusError is the exit status of a command run by exec or enter. It is not printed.
+type statusError struct{ status int }
 
-func (e *endedError) Error() string { return fmt.Sprintf("exit status %d", e.status) }
+func (e *statusError) Error() string { return fmt.Sprintf("exit status %d", e.status) }
 
 // run executes one command line and returns the exit status.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
@@ -60,8 +60,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		return 0
 	}
-	if ended, ok := errors.AsType[*endedError](err); ok {
-		return ended.status
+	if exit, ok := errors.AsType[*statusError](err); ok {
+		return exit.status
 	}
 	printError(stderr, err)
 	if usage, ok := errors.AsType[*usageError](err); ok {
@@ -112,9 +112,9 @@ It does not change the machine's own network or Corosync. It needs root, Corosyn
 }
 
 // arguments converts an error of an argument check to a usageError.
-func arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
+func arguments(validate cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
-		if err := check(cmd, args); err != nil {
+		if err := validate(cmd, args); err != nil {
 			return &usageError{err, "usage: " + cmd.UseLine()}
 		}
 		return nil

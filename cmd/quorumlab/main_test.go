@@ -125,27 +125,27 @@ func TestTableIsInOrder(t *testing.T) {
 	if diff := cmp.Diff(want, out.String()); diff != "" {
 		t.Error(diff)
 	}
-	if got := corosyncDid(tab.done, t0); got != "new ring +7.000 (a1), SPLIT +7.000 (a1)" {
+	if got := corosyncReaction(tab.done, t0); got != "new ring +7.000 (a1), SPLIT +7.000 (a1)" {
 		t.Error(got)
 	}
-	if got := reported(tab.done, t0); got != "CRITICAL in a report of +1.000 (a1: cut)" {
+	if got := agentReaction(tab.done, t0); got != "CRITICAL in a report of +1.000 (a1: cut)" {
 		t.Error(got)
 	}
-	if got := reported(nil, t0); got != "reported nothing" {
+	if got := agentReaction(nil, t0); got != "reported nothing" {
 		t.Error(got)
 	}
 }
 
-func TestExamine(t *testing.T) {
+func TestRunChecks(t *testing.T) {
 	var out bytes.Buffer
-	good := examination{"x", true, func() (string, error) { return "there", nil }}
-	bad := func(needed bool) examination {
-		return examination{"y", needed, func() (string, error) { return "", errors.Join(errors.New("one"), errors.New("two")) }}
+	good := check{"x", true, func() (string, error) { return "there", nil }}
+	bad := func(needed bool) check {
+		return check{"y", needed, func() (string, error) { return "", errors.Join(errors.New("one"), errors.New("two")) }}
 	}
-	if err := examine(&out, []examination{good, bad(false)}); err != nil {
+	if err := runChecks(&out, []check{good, bad(false)}); err != nil {
 		t.Error(err)
 	}
-	if err := examine(&out, []examination{bad(true)}); err == nil {
+	if err := runChecks(&out, []check{bad(true)}); err == nil {
 		t.Error("a machine without what is needed is fit")
 	}
 	s := bufio.NewScanner(&out)

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -34,12 +33,12 @@ type play struct {
 }
 
 const (
-	leadIn     = time.Second            // before the timeline starts, so that all its rules are set
-	turn       = 100 * time.Millisecond // of the loop that collects and prints
-	agentPoll  = 250 * time.Millisecond // of the reports
-	closePoll  = 40 * time.Millisecond  // of the reports while something has just happened
-	closeWatch = 2500 * time.Millisecond
-	runTimeout = 30 * time.Second
+	leadIn       = time.Second            // before the timeline starts, so that all its rules are set
+	collectEvery = 100 * time.Millisecond // interval at which logs are read and entries printed
+	agentPoll    = 250 * time.Millisecond // interval at which reports are requested
+	fastPoll     = 40 * time.Millisecond  // the same just after a step has started or ended
+	fastPollFor  = 2500 * time.Millisecond
+	runTimeout   = 30 * time.Second
 )
 
 func newPlay(w io.Writer, l *lab.Lab, s *scenario.Scenario, a []*agents.Agent, o upOptions) (*play, error) {
@@ -82,7 +81,7 @@ func (p *play) run(ctx context.Context) error {
 	}
 	wg.Go(func() { p.act(ctx) })
 	err := p.collect(ctx, p.table.t0.Add(p.scenario.Duration))
-	p.sum()
+	p.printSummary()
 	if err != nil || !p.stay {
 		return err
 	}
@@ -95,20 +94,20 @@ func (p *play) run(ctx context.Context) error {
 
 // collect adds entries to the table until end (unless zero) or until ctx ends.
 func (p *play) collect(ctx context.Context, end time.Time) error {
-	ticker := time.NewTicker(turn)
+	ticker := time.NewTicker(collectEvery)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
-			p.gather()
+			p.readLogs()
 			p.table.flush(time.Now())
 			return ctx.Err()
 		case list := <-p.entries:
 			p.table.add(list...)
 		case now := <-ticker.C:
-			p.gather()
-			p.table.flush(now.Add(-reorder))
-			if !end.IsZero() && now.After(end.Add(reorder)) {
+			p.readLogs()
+			p.table.flush(now.Add(-reorderWindow))
+			if !end.IsZero() && now.After(end.Add(reorderWindow)) {
 				p.table.flush(end)
 				return nil
 			}
@@ -116,8 +115,8 @@ func (p *play) collect(ctx context.Context, end time.Time) error {
 	}
 }
 
-// gather reads the new lines of all logs.
-func (p *play) gather() {
+// readLogs reads the new lines of all logs.
+func (p *play) readLogs() {
 	for i, n := range p.lab.Nodes() {
 		lines := n.Log().Lines(p.read[i])
 		p.read[i] += len(lines)
@@ -155,8 +154,8 @@ func (p *play) watch(ctx context.Context, a *agents.Agent) {
 // pollEvery returns a short interval if one of the moments has just passed.
 func pollEvery(moments []moment, now time.Time) time.Duration {
 	for _, m := range moments {
-		if d := now.Sub(m.at); d > -agentPoll && d < closeWatch {
-			return closePoll
+		if d := now.Sub(m.at); d > -agentPoll && d < fastPollFor {
+			return fastPoll
 		}
 	}
 	return agentPoll
@@ -182,7 +181,7 @@ func (p *play) act(ctx context.Context) {
 		e := entry{At: m.at, Source: sourceLab, Text: m.text}
 		if m.step != nil {
 			if err := p.do(ctx, m.step); err != nil {
-				e.Text += ": " + strings.ReplaceAll(err.Error(), "\n", "; ")
+				e.Text += ": " + oneLine(err)
 			}
 		}
 		if !p.send(ctx, e) {

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -18,11 +19,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/lab/agents"
 )
 
-// downGrace is how long down waits for a lab to tear itself down.
-const downGrace = 15 * time.Second
-
-// living returns the running lab with the given name, or the only one.
-func living(dir, name string) (lab.Record, error) {
+// runningLab returns the running lab with the given name, or the only one.
+func runningLab(dir, name string) (lab.Record, error) {
 	runs, err := lab.Runs(dir)
 	if err != nil {
 		return lab.Record{}, err
@@ -67,7 +65,7 @@ func newExecCommand() *cobra.Command {
 			if command[0] == "--" && len(command) > 1 {
 				command = command[1:]
 			}
-			return inside(cmd, name, args[0], command)
+			return runInNode(cmd, name, args[0], command)
 		},
 	}
 	cmd.Flags().StringVar(&name, "lab", "", "name of the lab if several are running")
@@ -82,20 +80,17 @@ func newEnterCommand() *cobra.Command {
 		Short: "Open a shell inside a node",
 		Args:  arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			shell := os.Getenv("SHELL")
-			if shell == "" {
-				shell = "/bin/sh"
-			}
-			return inside(cmd, name, args[0], []string{shell})
+			shell := cmp.Or(os.Getenv("SHELL"), "/bin/sh")
+			return runInNode(cmd, name, args[0], []string{shell})
 		},
 	}
 	cmd.Flags().StringVar(&name, "lab", "", "name of the lab if several are running")
 	return cmd
 }
 
-// inside runs a command in a node with this process's own input and output.
-func inside(cmd *cobra.Command, labName, node string, args []string) error {
-	r, err := living(dirOf(cmd), labName)
+// runInNode runs a command in a node with this process's own input and output.
+func runInNode(cmd *cobra.Command, labName, node string, args []string) error {
+	r, err := runningLab(dirOf(cmd), labName)
 	if err != nil {
 		return err
 	}
@@ -108,7 +103,7 @@ func inside(cmd *cobra.Command, labName, node string, args []string) error {
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(signals)
 	env := []string{"QUORUMWATCH_STATE_DIR=" + agents.StateDir} // an agent started manually continues with the state of the lab's own agent
-	p, err := n.Start(lab.Command{Args: args, Env: env, Stdin: os.Stdin, Stdout: cmd.OutOrStdout(), Stderr: cmd.ErrOrStderr(), Tied: true})
+	p, err := n.Start(lab.Command{Args: args, Env: env, Stdin: os.Stdin, Stdout: cmd.OutOrStdout(), Stderr: cmd.ErrOrStderr(), Foreground: true})
 	if err != nil {
 		return fmt.Errorf("%s: %w", node, err)
 	}
@@ -117,7 +112,7 @@ func inside(cmd *cobra.Command, labName, node string, args []string) error {
 		case <-p.Done():
 			err := p.Wait(context.Background())
 			if status, ok := lab.ExitStatus(err); ok {
-				return &endedError{status}
+				return &statusError{status}
 			}
 			return err
 		case sig := <-signals:
@@ -166,6 +161,9 @@ func printRun(ctx context.Context, w io.Writer, r lab.Record) {
 	}
 }
 
+// downGrace is how long down waits for a lab to tear itself down.
+const downGrace = 15 * time.Second
+
 func newDownCommand() *cobra.Command {
 	var name string
 	cmd := &cobra.Command{
@@ -173,7 +171,7 @@ func newDownCommand() *cobra.Command {
 		Short: "End the running lab",
 		Args:  arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			r, err := living(dirOf(cmd), name)
+			r, err := runningLab(dirOf(cmd), name)
 			if err != nil {
 				return err
 			}

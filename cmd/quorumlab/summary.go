@@ -15,7 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 )
 
-// moment is an announcement of the timeline. step is set if there is something to execute.
+// moment is the start or the end of a step. step is set if there is something to execute.
 type moment struct {
 	at   time.Time
 	text string
@@ -41,8 +41,8 @@ func (p *play) moments() []moment {
 	return list
 }
 
-// sum prints for each step of the hub the packets that it dropped, and when and how Corosync and quorumwatch reacted.
-func (p *play) sum() {
+// printSummary prints for each step of the hub the packets that it dropped, and when and how Corosync and quorumwatch reacted.
+func (p *play) printSummary() {
 	fmt.Fprint(p.w, "\nsummary (seconds since the first packet that the step dropped)\n")
 	stats, err := p.lab.Hub().Stats()
 	if err != nil {
@@ -57,12 +57,12 @@ func (p *play) sum() {
 		if i+1 < len(p.scenario.Steps) {
 			end = p.table.t0.Add(p.scenario.Steps[i+1].At)
 		}
-		p.sumStep(s, stats.Drops, end)
+		p.printStep(s, stats.Drops, end)
 	}
 	fmt.Fprintf(p.w, "\n%v\n", p.lab.Quality())
 }
 
-func (p *play) sumStep(s scenario.Step, drops []impair.Drop, end time.Time) {
+func (p *play) printStep(s scenario.Step, drops []impair.Drop, end time.Time) {
 	at := p.table.t0.Add(s.At)
 	fmt.Fprintf(p.w, "\n%s: at %+.3f", s.Name, s.At.Seconds())
 	if s.For > 0 {
@@ -72,33 +72,30 @@ func (p *play) sumStep(s scenario.Step, drops []impair.Drop, end time.Time) {
 	drops = slices.DeleteFunc(slices.Clone(drops), func(d impair.Drop) bool { return d.Rule != s.Name })
 	if len(drops) > 0 {
 		first := slices.MinFunc(drops, func(a, b impair.Drop) int { return cmp.Compare(a.First, b.First) })
-		origin, text = p.lab.Hub().Time(first.First), taken(drops, first)
+		origin = p.lab.Hub().Time(first.First)
+		n := map[impair.Kind]int64{}
+		for _, d := range drops {
+			n[d.Kind] += d.Count
+		}
+		text = fmt.Sprintf("dropped %d packets of corosync, %d probes, %d others; the first was %v from %s to %s, link %d",
+			n[impair.Corosync], n[impair.Probe], n[impair.Other], first.Kind, first.From, first.To, first.Link)
 	}
 	fmt.Fprintf(p.w, "; %s\n", text)
 	var window []entry
 	for _, e := range p.table.done {
-		if !e.At.Before(at.Add(-stampGrain)) && e.At.Before(end) {
+		if !e.At.Before(at.Add(-timestampResolution)) && e.At.Before(end) {
 			window = append(window, e)
 		}
 	}
-	fmt.Fprintf(p.w, "  corosync:    %s\n", corosyncDid(window, origin))
-	fmt.Fprintf(p.w, "  quorumwatch: %s\n", reported(window, origin))
+	fmt.Fprintf(p.w, "  corosync:    %s\n", corosyncReaction(window, origin))
+	fmt.Fprintf(p.w, "  quorumwatch: %s\n", agentReaction(window, origin))
 }
 
-// stampGrain is the resolution of Corosync's timestamps.
-const stampGrain = 10 * time.Millisecond
+// timestampResolution is the resolution of Corosync's timestamps.
+const timestampResolution = 10 * time.Millisecond
 
-func taken(drops []impair.Drop, first impair.Drop) string {
-	var n [3]int64
-	for _, d := range drops {
-		n[d.Kind] += d.Count
-	}
-	return fmt.Sprintf("dropped %d packets of corosync, %d probes, %d others; the first was %v from %s to %s, link %d",
-		n[impair.Corosync], n[impair.Probe], n[impair.Other], first.Kind, first.From, first.To, first.Link)
-}
-
-// corosyncDid returns the first event of each kind.
-func corosyncDid(window []entry, origin time.Time) string {
+// corosyncReaction returns the first event of each kind.
+func corosyncReaction(window []entry, origin time.Time) string {
 	var parts []string
 	note := func(what string, match func(entry) bool) {
 		var nodes []string
@@ -131,8 +128,8 @@ func corosyncDid(window []entry, origin time.Time) string {
 	return strings.Join(parts, ", ")
 }
 
-// reported returns the first new finding of each severity.
-func reported(window []entry, origin time.Time) string {
+// agentReaction returns the first incident of each severity.
+func agentReaction(window []entry, origin time.Time) string {
 	var parts []string
 	for _, s := range []checker.Severity{checker.Info, checker.Warning, checker.Critical} {
 		i := slices.IndexFunc(window, func(e entry) bool { return e.Source == sourceWatch && e.Severity == s && !e.At.Before(origin) })

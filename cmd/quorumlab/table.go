@@ -15,11 +15,27 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 )
 
-// reorder is how long an entry may be delayed relative to later events, because logs and reports are polled.
-const reorder = 1500 * time.Millisecond
+// table prints entries in order of time, and keeps them.
+type table struct {
+	w       io.Writer
+	json    io.Writer // may be nil
+	t0      time.Time
+	pending []entry
+	done    []entry
+}
 
-// columnWidth is the width of Corosync's column.
-const columnWidth = 44
+// entry is one line of the table.
+type entry struct {
+	At       time.Time        `json:"at"`
+	Since    float64          `json:"since"` // seconds since the start of the timeline
+	Node     string           `json:"node,omitempty"`
+	Source   source           `json:"source"`
+	Text     string           `json:"text"`
+	Event    logs.Kind        `json:"event,omitempty"`    // of Corosync
+	Severity checker.Severity `json:"severity,omitempty"` // of quorumwatch
+	Code     string           `json:"code,omitempty"`     // of quorumwatch
+	Left     []uint32         `json:"left,omitempty"`     // of a membership
+}
 
 // source is the program that an entry comes from.
 type source string
@@ -30,35 +46,15 @@ const (
 	sourceWatch    source = "quorumwatch"
 )
 
-// entry is one line of the table.
-type entry struct {
-	At       time.Time        `json:"at"`
-	Since    float64          `json:"since"` // seconds since the start of the timeline
-	Node     string           `json:"node,omitempty"`
-	Source   source           `json:"source"`
-	Text     string           `json:"text"`
-	Event    logs.Kind        `json:"-"`                  // of Corosync
-	Kind     string           `json:"event,omitempty"`    // name of Event
-	Severity checker.Severity `json:"severity,omitempty"` // of quorumwatch
-	Code     string           `json:"code,omitempty"`     // of quorumwatch
-	Left     []uint32         `json:"left,omitempty"`     // of a membership
-}
+// reorderWindow is how long an entry may be delayed relative to later events, because logs and reports are polled.
+const reorderWindow = 1500 * time.Millisecond
 
-// table prints entries in order of time, and keeps them.
-type table struct {
-	w       io.Writer
-	json    io.Writer // may be nil
-	t0      time.Time
-	pending []entry
-	done    []entry
-}
+// columnWidth is the width of Corosync's column.
+const columnWidth = 44
 
 func (t *table) add(list ...entry) {
 	for _, e := range list {
 		e.Since = e.At.Sub(t.t0).Seconds()
-		if e.Source == sourceCorosync {
-			e.Kind = string(e.Event)
-		}
 		t.pending = append(t.pending, e)
 	}
 }
@@ -152,7 +148,7 @@ type tracker struct {
 func (t *tracker) step(now time.Time, r *checker.Report) []entry {
 	var list []entry
 	at := r.At
-	if at.After(now) || now.Sub(at) > reorder {
+	if at.After(now) || now.Sub(at) > reorderWindow {
 		at = now
 	}
 	if !t.responds {

@@ -22,9 +22,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
 )
 
-// formTimeout is the maximum time for the nodes to form their first membership.
-const formTimeout = 2 * time.Minute
-
 // upOptions are the flags of the command up.
 type upOptions struct {
 	dir      string
@@ -82,7 +79,7 @@ func up(ctx context.Context, w io.Writer, file string, o upOptions) (err error) 
 	if err := lab.Check(); err != nil {
 		return fmt.Errorf("%w (see quorumlab doctor)", err)
 	}
-	if err := sweep(w, o.dir, s.Name); err != nil {
+	if err := cleanCrashed(w, o.dir, s.Name); err != nil {
 		return err
 	}
 	s.Spec.Dir, s.Spec.NoWait = o.dir, !o.wait
@@ -99,15 +96,15 @@ func up(ctx context.Context, w io.Writer, file string, o upOptions) (err error) 
 		}
 		err = errors.Join(err, l.Close())
 	}()
-	err = perform(ctx, w, l, s, o)
+	err = runLab(ctx, w, l, s, o)
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		return nil // Ctrl-C is the normal end of a lab
 	}
 	return err
 }
 
-// sweep removes the remains of a crashed run with the same name.
-func sweep(w io.Writer, dir, name string) error {
+// cleanCrashed removes the remains of a crashed run with the same name.
+func cleanCrashed(w io.Writer, dir, name string) error {
 	runs, err := lab.Runs(dir)
 	if err != nil {
 		return err
@@ -122,22 +119,25 @@ func sweep(w io.Writer, dir, name string) error {
 	return err
 }
 
-// perform runs the lab between the start and the end of its nodes.
-func perform(ctx context.Context, w io.Writer, l *lab.Lab, s *scenario.Scenario, o upOptions) error {
+// formTimeout is the maximum time for the nodes to form their first membership.
+const formTimeout = 2 * time.Minute
+
+// runLab starts the daemons and agents, waits for the cluster and plays the timeline.
+func runLab(ctx context.Context, w io.Writer, l *lab.Lab, s *scenario.Scenario, o upOptions) error {
 	if s.About != "" {
 		fmt.Fprintf(w, "%s\n\n", s.About)
 	}
 	if err := l.Start(ctx); err != nil {
 		return err
 	}
-	var cast []*agents.Agent
+	var started []*agents.Agent
 	if !o.noAgent {
 		var err error
-		if cast, err = agents.Start(l, o.agent, o.args...); err != nil {
+		if started, err = agents.Start(l, o.agent, o.args...); err != nil {
 			return err
 		}
 	}
-	if err := introduce(ctx, w, l, cast, o); err != nil {
+	if err := printNodes(ctx, w, l, started, o); err != nil {
 		return err
 	}
 	forming, cancel := context.WithTimeout(ctx, formTimeout)
@@ -150,7 +150,7 @@ func perform(ctx context.Context, w io.Writer, l *lab.Lab, s *scenario.Scenario,
 	if err := l.WaitSettled(ctx); err != nil {
 		return err
 	}
-	p, err := newPlay(w, l, s, cast, o)
+	p, err := newPlay(w, l, s, started, o)
 	if err != nil {
 		return err
 	}
@@ -160,14 +160,14 @@ func perform(ctx context.Context, w io.Writer, l *lab.Lab, s *scenario.Scenario,
 	return p.run(ctx)
 }
 
-// introduce prints the nodes and how to access them.
-func introduce(ctx context.Context, w io.Writer, l *lab.Lab, cast []*agents.Agent, o upOptions) error {
+// printNodes prints the nodes and how to access them.
+func printNodes(ctx context.Context, w io.Writer, l *lab.Lab, started []*agents.Agent, o upOptions) error {
 	fmt.Fprintf(w, "lab %s: %d nodes, directory %s, load %s\n", l.Name(), len(l.Nodes()), l.Dir(), l.Load())
 	for i, n := range l.Nodes() {
 		page := ""
 		if !o.noAgent {
 			var err error
-			if page, err = serve(ctx, cast[i], o.basePort+i); err != nil {
+			if page, err = serve(ctx, started[i], o.basePort+i); err != nil {
 				return err
 			}
 			if err := l.SetReport(n.Name(), page); err != nil {

@@ -9,12 +9,6 @@ import (
 	"strings"
 )
 
-// keyBytes is the size of an authkey created by corosync-keygen (tools/corosync-keygen.c DEFAULT_KEYFILE_LEN).
-const keyBytes = 256
-
-// logFile is the log file of a node's Corosync, inside the node.
-const logFile = "/var/log/corosync/corosync.log"
-
 // conf returns a corosync.conf like those of pvecm: sections and keys in alphabetical order, indented by two spaces
 // (PVE/Corosync.pm write_conf, create_conf). The laboratory adds a log file, and a system{} section that disables
 // SCHED_RR: several real-time daemons on few cores would starve each other and cause faults.
@@ -25,7 +19,11 @@ func (l *layout) conf() string {
 	}, nil)
 	section(&b, "", "nodelist", nil, func() {
 		for i, p := range l.nodes {
-			node := []Option{{"name", p.name}, {"nodeid", fmt.Sprint(p.id)}, {"quorum_votes", l.votes(i)}}
+			votes := 1
+			if i < len(l.Votes) {
+				votes = l.Votes[i]
+			}
+			node := []Option{{"name", p.name}, {"nodeid", fmt.Sprint(p.id)}, {"quorum_votes", fmt.Sprint(votes)}}
 			for link := range l.Links {
 				node = append(node, Option{fmt.Sprintf("ring%d_addr", link), p.addr(link, l.IPv6).String()})
 			}
@@ -38,12 +36,8 @@ func (l *layout) conf() string {
 	return strings.TrimRight(b.String(), "\n") + "\n"
 }
 
-func (l *layout) votes(node int) string {
-	if node < len(l.Votes) {
-		return fmt.Sprint(l.Votes[node])
-	}
-	return "1"
-}
+// logFile is the log file of a node's Corosync, inside the node.
+const logFile = "/var/log/corosync/corosync.log"
 
 func (l *layout) totem(b *strings.Builder) {
 	totem := merge([]Option{
@@ -102,6 +96,9 @@ func (l *layout) hosts() string {
 	}
 	return b.String()
 }
+
+// keyBytes is the size of an authkey created by corosync-keygen (tools/corosync-keygen.c DEFAULT_KEYFILE_LEN).
+const keyBytes = 256
 
 func newKey() []byte {
 	key := make([]byte, keyBytes)

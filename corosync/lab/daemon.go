@@ -38,7 +38,7 @@ func (d *Daemon) Start(context.Context) error {
 	if d.proc != nil && d.proc.Running() {
 		return fmt.Errorf("%s: corosync: already running", d.node.Name())
 	}
-	p, err := d.node.Start(Command{Args: []string{"corosync", "-f"}, Nice: niceMost})
+	p, err := d.node.Start(Command{Args: []string{"corosync", "-f"}, Nice: niceHighest})
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (d *Daemon) Start(context.Context) error {
 	return nil
 }
 
-// Stop stops the daemon as its service manager would: it leaves the cluster in order.
+// Stop stops the daemon as its service manager would: it leaves the cluster cleanly.
 func (d *Daemon) Stop() error {
 	if p := d.process(); p != nil {
 		return p.Stop(stopGrace)

@@ -18,13 +18,13 @@ import (
 func TestDueQueue(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	var q dueQueue
-	var want []parcel
+	var want []queuedPacket
 	for i := range 1000 {
-		p := parcel{due: impair.Instant(rng.IntN(50)), seq: uint64(i)}
+		p := queuedPacket{due: impair.Instant(rng.IntN(50)), seq: uint64(i)}
 		q.push(p)
 		want = append(want, p)
 	}
-	slices.SortFunc(want, func(a, b parcel) int {
+	slices.SortFunc(want, func(a, b queuedPacket) int {
 		if a.due != b.due {
 			return int(a.due - b.due)
 		}

@@ -15,6 +15,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// helper is a second process of this program, as holder or hub, with a control socket.
+type helper struct {
+	role    string
+	cmd     *exec.Cmd
+	control *os.File
+	in      *json.Decoder // of control
+	stderr  *lockedBuffer
+	id      ProcessID
+	done    chan struct{}
+}
+
 // roleEnv is the variable that contains the role of a helper process.
 const roleEnv = "QUORUMWATCH_LAB_ROLE"
 
@@ -23,14 +34,14 @@ const (
 	roleHub    = "hub"
 )
 
-// hooked is set by Main. Without that call a helper process of a test binary would run its tests again and start
+// mainCalled is set by Main. Without that call a helper process of a test binary would run its tests again and start
 // laboratories recursively.
-var hooked atomic.Bool
+var mainCalled atomic.Bool
 
 // Main must be called first in the main function or TestMain of a program that uses this package. It returns at once in
 // the program itself. In a helper process it runs the holder or hub and never returns.
 func Main() {
-	hooked.Store(true)
+	mainCalled.Store(true)
 	role := os.Getenv(roleEnv)
 	if role == "" {
 		return
@@ -51,23 +62,12 @@ func Main() {
 	os.Exit(0)
 }
 
-// helper is a second process of this program, as holder or hub, with a control socket.
-type helper struct {
-	role    string
-	cmd     *exec.Cmd
-	control *os.File
-	in      *json.Decoder // of control
-	stderr  *lockedBuffer
-	id      ProcessID
-	done    chan struct{}
-}
-
 // namespaces are the namespaces that are private to a node.
 const namespaces = unix.CLONE_NEWPID | unix.CLONE_NEWNET | unix.CLONE_NEWNS | unix.CLONE_NEWUTS | unix.CLONE_NEWIPC
 
 // startHelper starts a helper, sends it its first message and waits for its reply.
 func startHelper(s *spawner, role string, flags uintptr, first any) (*helper, error) {
-	if !hooked.Load() {
+	if !mainCalled.Load() {
 		return nil, errors.New("lab: call lab.Main first in main or TestMain")
 	}
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
@@ -88,13 +88,13 @@ func startHelper(s *spawner, role string, flags uintptr, first any) (*helper, er
 		ours.Close()
 		return nil, fmt.Errorf("%s: %w", role, err)
 	}
-	favour(h.cmd.Process.Pid, niceMost)
+	setAutogroupNice(h.cmd.Process.Pid, niceHighest)
 	go func() {
 		h.cmd.Wait()
 		close(h.done)
 	}()
 	if h.id, err = processID(h.cmd.Process.Pid); err == nil {
-		err = h.greet(first)
+		err = h.handshake(first)
 	}
 	if err != nil {
 		h.kill()
@@ -106,8 +106,8 @@ func startHelper(s *spawner, role string, flags uintptr, first any) (*helper, er
 	return h, nil
 }
 
-// greet sends the first message and waits for the answer.
-func (h *helper) greet(first any) error {
+// handshake sends the first message and waits for the answer.
+func (h *helper) handshake(first any) error {
 	if err := json.NewEncoder(h.control).Encode(first); err != nil {
 		return err
 	}

@@ -19,9 +19,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 )
 
-// controlFD is the descriptor of the socket between the lab and its helpers.
-const controlFD = 3
-
 // holderSpec configures a holder. It is the first message on its control socket.
 type holderSpec struct {
 	Hostname string
@@ -31,6 +28,9 @@ type holderSpec struct {
 
 // bind mounts From (in the run directory) over To in the node.
 type bind struct{ From, To string }
+
+// controlFD is the descriptor of the socket between the lab and its helpers.
+const controlFD = 3
 
 // privateMounts are initially empty in each node. /sys shows the node's own network devices, /proc its own processes.
 var privateMounts = []struct{ fstype, target, data string }{
@@ -48,7 +48,7 @@ func runHolder() error {
 	if err := json.NewDecoder(control).Decode(&spec); err != nil {
 		return fmt.Errorf("control socket: %w", err)
 	}
-	if err := furnish(spec); err != nil {
+	if err := setUpNode(spec); err != nil {
 		json.NewEncoder(control).Encode(reply{Err: err.Error()})
 		return err
 	}
@@ -71,7 +71,7 @@ const (
 // delay to the laboratory.
 func canary(enc *json.Encoder) {
 	runtime.LockOSThread()
-	_ = unix.Setpriority(unix.PRIO_PROCESS, 0, niceMost) // at normal priority it would measure more delay than the node has
+	_ = unix.Setpriority(unix.PRIO_PROCESS, 0, niceHighest) // at normal priority it would measure more delay than the node has
 	clock := newClock()
 	for {
 		due := clock.now() + impair.Instant(canaryStep)
@@ -95,7 +95,7 @@ func (r reply) error() error {
 	return errors.New(r.Err)
 }
 
-func furnish(spec holderSpec) error {
+func setUpNode(spec holderSpec) error {
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return fmt.Errorf("/: make private: %w", err)
 	}

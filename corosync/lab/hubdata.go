@@ -13,22 +13,22 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 )
 
-// parcel is a packet in transit.
-type parcel struct {
+// queuedPacket is a packet in transit.
+type queuedPacket struct {
 	due   impair.Instant
 	seq   uint64 // order of packets with the same due time
 	port  int
 	bytes []byte
 }
 
-// dueQueue is a binary heap ordered by due time. Package container/heap would allocate for each parcel.
-type dueQueue []parcel
+// dueQueue is a binary heap ordered by due time. Package container/heap would allocate for each packet.
+type dueQueue []queuedPacket
 
 func (q dueQueue) less(i, j int) bool {
 	return q[i].due < q[j].due || q[i].due == q[j].due && q[i].seq < q[j].seq
 }
 
-func (q *dueQueue) push(p parcel) {
+func (q *dueQueue) push(p queuedPacket) {
 	*q = append(*q, p)
 	h := *q
 	for i := len(h) - 1; i > 0; {
@@ -41,10 +41,10 @@ func (q *dueQueue) push(p parcel) {
 	}
 }
 
-func (q *dueQueue) pop() parcel {
+func (q *dueQueue) pop() queuedPacket {
 	h := *q
 	top, n := h[0], len(h)-1
-	h[0], h[n] = h[n], parcel{}
+	h[0], h[n] = h[n], queuedPacket{}
 	h = h[:n]
 	*q = h
 	for i := 0; ; {

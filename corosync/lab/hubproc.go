@@ -64,12 +64,9 @@ func runHub() error {
 		enc.Encode(hubReply{Err: err.Error()})
 		return err
 	}
-	ready := make(chan error)
+	ready := make(chan struct{})
 	go h.run(ready)
-	if err := <-ready; err != nil {
-		enc.Encode(hubReply{Err: err.Error()})
-		return err
-	}
+	<-ready
 	if err := enc.Encode(hubReply{}); err != nil {
 		return fmt.Errorf("control socket: %w", err)
 	}
@@ -171,12 +168,12 @@ func (h *hub) retire(drops []impair.Drop, rules []impair.Rule) {
 }
 
 // run is the hub's thread.
-func (h *hub) run(ready chan<- error) {
+func (h *hub) run(ready chan<- struct{}) {
 	runtime.LockOSThread()
 	// The parent sets SCHED_FIFO for the whole process, so that no other thread of the Go runtime can delay the hub.
 	attr, err := unix.SchedGetAttr(0, 0)
 	h.realtime = err == nil && attr.Policy == unix.SCHED_FIFO
-	ready <- nil
+	close(ready)
 	tick := h.clock.now() + impair.Instant(hubTick)
 	for {
 		now := h.deliver(h.clock.now())
@@ -217,7 +214,7 @@ func (h *hub) read(port int) {
 	}
 }
 
-// judge applies the rules to one packet. A packet that is due at once is written immediately unless others are waiting.
+// judge applies the rules to one packet, and queues it unless it is dropped.
 func (h *hub) judge(port int, now impair.Instant, b []byte) {
 	var p impair.Packet
 	from := &h.ports[port]
@@ -261,7 +258,7 @@ func (h *hub) push(due impair.Instant, port int, b []byte) {
 		return
 	}
 	h.seq++
-	h.queue.push(parcel{due: due, seq: h.seq, port: port, bytes: b})
+	h.queue.push(queuedPacket{due: due, seq: h.seq, port: port, bytes: b})
 	h.pending.Store(int64(len(h.queue)))
 }
 

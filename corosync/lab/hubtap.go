@@ -74,7 +74,7 @@ func (t *tap) add(k Token) {
 	t.n.Add(1)
 }
 
-// since returns the tokens with numbers from from on, in little-endian form, and the number of the next one.
+// since returns the tokens starting at number from, in little-endian form, and the number of the next one.
 func (t *tap) since(from uint64) (packed []byte, next uint64) {
 	next = t.n.Load()
 	for i := from; i < next; i++ {
@@ -98,7 +98,7 @@ func unpackTokens(b []byte) []Token {
 	return list
 }
 
-// Tokens returns the tokens with numbers from since on, and the number for the next call. The hub keeps them for some
+// Tokens returns the tokens starting at number since, and the number for the next call. The hub keeps them for a few
 // minutes; it returns an error if some of those requested are no longer available.
 func (h *Hub) Tokens(since uint64) ([]Token, uint64, error) {
 	h.mu.Lock()

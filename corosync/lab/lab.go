@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,22 +22,22 @@ import (
 
 // Lab is a running set of nodes and their network.
 type Lab struct {
-	layout  *layout
-	dir     string
-	key     []byte
-	conf    string
-	lock    *os.File
-	spawner *spawner
-	hubProc *helper
-	hub     *Hub
-	nodes   []*Node
-	qnetd   *Qnetd
-	load    string
-	mu      sync.Mutex // record
-	record  Record
-	closed  sync.Once
-	closing error
-	since   atomic.Pointer[mark] // start of the period that Quality covers
+	layout   *layout
+	dir      string
+	key      []byte
+	conf     string
+	lock     *os.File
+	spawner  *spawner
+	hubProc  *helper
+	hub      *Hub
+	nodes    []*Node
+	qnetd    *Qnetd
+	load     string
+	mu       sync.Mutex // guards record
+	record   Record
+	closed   sync.Once
+	closeErr error
+	since    atomic.Pointer[mark] // start of the period that Quality covers
 }
 
 // runs counts the laboratories of this program, for their names.
@@ -193,22 +194,22 @@ func (l *Lab) WaitFormed(ctx context.Context) error {
 // WaitMembers waits until each of the given nodes shows a quorate membership of exactly these nodes.
 func (l *Lab) WaitMembers(ctx context.Context, nodes ...*Node) error {
 	for {
-		var open []error
+		var pending []error
 		for _, n := range nodes {
 			m, err := n.Membership(ctx)
 			switch {
 			case err != nil:
-				open = append(open, fmt.Errorf("%s: %w", n.Name(), err))
-			case !m.Quorate || !sameNodes(m.Members, nodes):
-				open = append(open, fmt.Errorf("%s: %v", n.Name(), m))
+				pending = append(pending, fmt.Errorf("%s: %w", n.Name(), err))
+			case !m.Quorate || !slices.EqualFunc(m.Members, nodes, func(id uint32, n *Node) bool { return id == n.ID() }):
+				pending = append(pending, fmt.Errorf("%s: %v", n.Name(), m))
 			}
 		}
-		if len(open) == 0 {
+		if len(pending) == 0 {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("lab %s: no common membership: %w", l.Name(), errors.Join(append(open, ctx.Err())...))
+			return fmt.Errorf("lab %s: no common membership: %w", l.Name(), errors.Join(append(pending, ctx.Err())...))
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
@@ -254,28 +255,16 @@ func (l *Lab) lastLinkEvent() time.Time {
 	return last
 }
 
-func sameNodes(ids []uint32, nodes []*Node) bool {
-	if len(ids) != len(nodes) {
-		return false
-	}
-	for i, n := range nodes {
-		if ids[i] != n.ID() {
-			return false
-		}
-	}
-	return true
-}
-
 // Close stops everything and removes the run's directory. It may be called more than once.
 func (l *Lab) Close() error {
-	l.closed.Do(func() { l.closing = l.close(true) })
-	return l.closing
+	l.closed.Do(func() { l.closeErr = l.close(true) })
+	return l.closeErr
 }
 
 // CloseKeep is like Close, but keeps the run's directory with the logs. The next Clean removes it.
 func (l *Lab) CloseKeep() error {
-	l.closed.Do(func() { l.closing = l.close(false) })
-	return l.closing
+	l.closed.Do(func() { l.closeErr = l.close(false) })
+	return l.closeErr
 }
 
 func (l *Lab) close(remove bool) error {

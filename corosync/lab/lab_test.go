@@ -98,7 +98,7 @@ func watchSplit(ctx context.Context, t *testing.T, l *lab.Lab, at time.Time) {
 		if err != nil {
 			t.Fatalf("%s: %v", what, err)
 		}
-		if d := line.At.Sub(at); d < low || d > high && !l.Quality().Doubtful { // everything is later if the machine stalls
+		if d := line.At.Sub(at); d < low || d > high && !l.Quality().Doubtful() { // everything is later if the machine stalls
 			t.Errorf("%s: %s %v after the cut, want %v to %v", n.Name(), what, d, low, high)
 		}
 	}

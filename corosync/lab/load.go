@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 )
 
-// loadSource is the program behind Spec.Load. There is no CPG client in Go, so it is built from C when a lab wants it.
+// loadSource is the program behind Spec.Load. There is no CPG client in Go, so it is built from C when a lab needs it.
 //
 //go:embed cpgload.c.txt
 var loadSource []byte

@@ -134,7 +134,7 @@ func (l *Log) take(b []byte) []byte {
 	return bytes.Clone(b)
 }
 
-// Lines returns all lines from index i on.
+// Lines returns the lines starting at index i.
 func (l *Log) Lines(i int) []Line {
 	l.mu.Lock()
 	defer l.mu.Unlock()

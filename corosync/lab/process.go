@@ -4,6 +4,7 @@ package lab
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -22,14 +24,14 @@ import (
 
 // Command is a process to start inside a node.
 type Command struct {
-	Args   []string  // program and arguments
-	Env    []string  // in addition to the laboratory's own environment
-	Dir    string    // default: /
-	Stdin  io.Reader // default: none
-	Stdout io.Writer // default: the node's directory, PROGRAM.log
-	Stderr io.Writer // default: as Stdout
-	Nice   int       // -20 to 19; Corosync runs at -20
-	Tied   bool      // stays in the caller's session, so that it can use the terminal and receives Ctrl-C
+	Args       []string  // program and arguments
+	Env        []string  // in addition to the laboratory's own environment
+	Dir        string    // default: /
+	Stdin      io.Reader // default: none
+	Stdout     io.Writer // default: the node's directory, PROGRAM.log
+	Stderr     io.Writer // default: as Stdout
+	Nice       int       // -20 to 19; Corosync runs at -20
+	Foreground bool      // stays in the caller's session, so that it can use the terminal and receives Ctrl-C
 }
 
 // Process is a process inside a node. It ends with the node.
@@ -48,11 +50,8 @@ func startIn(holder int, dir string, c Command) (*Process, error) {
 	}
 	p := &Process{name: c.Args[0], cmd: exec.Command(c.Args[0], c.Args[1:]...), done: make(chan struct{})}
 	p.cmd.Env = append(childEnv(), c.Env...)
-	p.cmd.Dir, p.cmd.Stdin, p.cmd.Stdout, p.cmd.Stderr = c.Dir, c.Stdin, c.Stdout, c.Stderr
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: !c.Tied}
-	if c.Dir == "" {
-		p.cmd.Dir = "/"
-	}
+	p.cmd.Dir, p.cmd.Stdin, p.cmd.Stdout, p.cmd.Stderr = cmp.Or(c.Dir, "/"), c.Stdin, c.Stdout, c.Stderr
+	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: !c.Foreground}
 	if err := p.output(dir); err != nil {
 		return nil, err
 	}
@@ -70,8 +69,8 @@ func startIn(holder int, dir string, c Command) (*Process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", p.name, err)
 	}
-	if !c.Tied {
-		favour(p.cmd.Process.Pid, c.Nice)
+	if !c.Foreground {
+		setAutogroupNice(p.cmd.Process.Pid, c.Nice)
 	}
 	go func() {
 		p.err = p.cmd.Wait()
@@ -80,12 +79,12 @@ func startIn(holder int, dir string, c Command) (*Process, error) {
 	return p, nil
 }
 
-// niceMost is the highest priority of ordinary processes, and Corosync's own with "priority: max".
-const niceMost = -20
+// niceHighest is the highest priority of ordinary processes, and Corosync's own with "priority: max".
+const niceHighest = -20
 
-// favour makes the nice value effective across sessions. With autogroups (sched(7)) it otherwise applies only within a
+// setAutogroupNice makes the nice value effective across sessions. With autogroups (sched(7)) it otherwise applies only within a
 // session. Kernels without autogroups do not need this.
-func favour(pid, nice int) {
+func setAutogroupNice(pid, nice int) {
 	_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", pid), []byte(strconv.Itoa(nice)), 0)
 }
 
@@ -114,13 +113,7 @@ func (p *Process) output(dir string) error {
 
 // childEnv returns the environment without the role of a helper process.
 func childEnv() []string {
-	var env []string
-	for _, e := range os.Environ() {
-		if !strings.HasPrefix(e, roleEnv+"=") {
-			env = append(env, e)
-		}
-	}
-	return env
+	return slices.DeleteFunc(os.Environ(), func(e string) bool { return strings.HasPrefix(e, roleEnv+"=") })
 }
 
 // PID returns the process id on the machine, not in the node.
@@ -165,12 +158,10 @@ func (p *Process) Stop(grace time.Duration) error {
 	if err := p.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), grace)
-	defer cancel()
 	select {
 	case <-p.done:
 		return nil
-	case <-ctx.Done():
+	case <-time.After(grace):
 	}
 	if err := p.Signal(syscall.SIGKILL); err != nil {
 		return err

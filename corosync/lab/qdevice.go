@@ -16,9 +16,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-
-	"github.com/vishvananda/netlink"
-	"golang.org/x/sys/unix"
 )
 
 // Qdevice configures a quorum device: a corosync-qnetd in its own namespaces, and a corosync-qdevice on each node. The
@@ -43,7 +40,7 @@ func (q *Qdevice) write(b *strings.Builder) {
 	})
 }
 
-// qnetdPort is the server's (qdevices/qnet-config.h QNETD_DEFAULT_HOST_PORT).
+// qnetdPort is the server's port (qdevices/qnet-config.h QNETD_DEFAULT_HOST_PORT).
 const qnetdPort = "5403"
 
 // CheckQdevice reports the programs missing for a quorum device, in addition to those of Check.
@@ -62,7 +59,7 @@ type Qnetd struct {
 	dir     string
 	holder  *helper
 	process *Process
-	doors   map[string]*door // by node
+	proxies map[string]*proxy // by node
 }
 
 // StartDevice starts the server and then a corosync-qdevice on each node, where Corosync must already be running. It
@@ -76,11 +73,11 @@ func (l *Lab) StartDevice(ctx context.Context) error {
 		return fmt.Errorf("qnetd: %w", err)
 	}
 	for _, n := range l.nodes {
-		door, err := openDoor(ctx, n, q.holder.id.PID)
+		proxy, err := startProxy(ctx, n, q.holder.id.PID)
 		if err != nil {
 			return fmt.Errorf("qnetd: %w", err)
 		}
-		q.doors[n.Name()] = door
+		q.proxies[n.Name()] = proxy
 		if err := n.StartQdevice(); err != nil {
 			return err
 		}
@@ -93,7 +90,7 @@ func (l *Lab) Qnetd() *Qnetd { return l.qnetd }
 
 // StartQdevice starts the node's corosync-qdevice. It ends when the node's Corosync does.
 func (n *Node) StartQdevice() error {
-	_, err := n.Start(Command{Args: []string{"corosync-qdevice", "-f", "-S", runFiles("qdevice")}, Nice: niceMost})
+	_, err := n.Start(Command{Args: []string{"corosync-qdevice", "-f", "-S", runFiles("qdevice")}, Nice: niceHighest})
 	return err
 }
 
@@ -103,7 +100,7 @@ func runFiles(name string) string {
 }
 
 func (l *Lab) newQnetd() (*Qnetd, error) {
-	q := &Qnetd{dir: filepath.Join(l.dir, "qnetd"), doors: map[string]*door{}}
+	q := &Qnetd{dir: filepath.Join(l.dir, "qnetd"), proxies: map[string]*proxy{}}
 	l.qnetd = q // from now on, Close stops it
 	if err := os.MkdirAll(q.dir, 0o755); err != nil {
 		return nil, err
@@ -113,7 +110,7 @@ func (l *Lab) newQnetd() (*Qnetd, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := inNet(q.holder.id.PID, loopbackUp); err != nil {
+	if err := upLoopback(q.holder.id.PID); err != nil {
 		return nil, err
 	}
 	return q, q.Start()
@@ -122,7 +119,7 @@ func (l *Lab) newQnetd() (*Qnetd, error) {
 // Start starts the server again; StartDevice starts it for the first time.
 func (q *Qnetd) Start() error {
 	p, err := startIn(q.holder.id.PID, q.dir, Command{
-		Args: []string{"corosync-qnetd", "-f", "-s", "off", "-4", "-S", runFiles("qnetd")}, Nice: niceMost,
+		Args: []string{"corosync-qnetd", "-f", "-s", "off", "-4", "-S", runFiles("qnetd")}, Nice: niceHighest,
 	})
 	q.process = p
 	return err
@@ -137,40 +134,27 @@ func (q *Qnetd) Output() string {
 // Reach sets the nodes that can reach the server. Existing and new connections of the others are reset, as by a
 // firewall that rejects them.
 func (q *Qnetd) Reach(nodes ...string) {
-	near := map[string]bool{}
-	for _, n := range nodes {
-		near[n] = true
-	}
-	for name, d := range q.doors {
-		d.set(near[name])
+	for name, p := range q.proxies {
+		p.set(slices.Contains(nodes, name))
 	}
 }
 
 // Reaching returns the nodes that can reach the server.
 func (q *Qnetd) Reaching() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(q.doors)), func(n string) bool { return !q.doors[n].isOpen() })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(q.proxies)), func(n string) bool { return !q.proxies[n].isOpen() })
 }
 
 func (q *Qnetd) close() {
-	for _, d := range q.doors {
-		d.close()
+	for _, p := range q.proxies {
+		p.close()
 	}
 	if q.holder != nil {
 		q.holder.kill()
 	}
 }
 
-func loopbackUp() error {
-	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
-	if err != nil {
-		return err
-	}
-	defer h.Close()
-	return upLoopback(h)
-}
-
-// door is the server's port on the loopback interface of one node. It forwards connections to the server's namespace.
-type door struct {
+// proxy is the server's port on the loopback interface of one node. It forwards connections to the server's namespace.
+type proxy struct {
 	listener net.Listener
 	server   int // pid of the server's holder
 
@@ -179,87 +163,87 @@ type door struct {
 	conns map[net.Conn]bool
 }
 
-func openDoor(ctx context.Context, n *Node, server int) (*door, error) {
-	d := &door{server: server, open: true, conns: map[net.Conn]bool{}}
+func startProxy(ctx context.Context, n *Node, server int) (*proxy, error) {
+	p := &proxy{server: server, open: true, conns: map[net.Conn]bool{}}
 	err := n.Do(func() (err error) {
-		d.listener, err = new(net.ListenConfig).Listen(ctx, "tcp4", "127.0.0.1:"+qnetdPort)
+		p.listener, err = new(net.ListenConfig).Listen(ctx, "tcp4", "127.0.0.1:"+qnetdPort)
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", n.Name(), err)
 	}
-	go d.serve()
-	return d, nil
+	go p.serve()
+	return p, nil
 }
 
-func (d *door) serve() {
+func (p *proxy) serve() {
 	for {
-		in, err := d.listener.Accept()
+		in, err := p.listener.Accept()
 		if err != nil {
 			return // closed
 		}
-		go d.pass(in)
+		go p.forward(in)
 	}
 }
 
-// pass copies data in both directions until one side closes the connection or the door is closed.
-func (d *door) pass(in net.Conn) {
-	defer d.drop(in)
+// forward copies data in both directions until one side closes the connection or the proxy is blocked.
+func (p *proxy) forward(in net.Conn) {
+	defer p.drop(in)
 	var out net.Conn
-	err := inNet(d.server, func() (err error) {
+	err := inNet(p.server, func() (err error) {
 		out, err = net.Dial("tcp4", "127.0.0.1:"+qnetdPort)
 		return err
 	})
-	if err != nil || !d.keep(in, out) {
+	if err != nil || !p.track(in, out) {
 		return
 	}
-	defer d.drop(out)
+	defer p.drop(out)
 	go func() {
 		io.Copy(out, in)
-		d.drop(out)
+		p.drop(out)
 	}()
 	io.Copy(in, out)
 }
 
-func (d *door) keep(conns ...net.Conn) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
+func (p *proxy) track(conns ...net.Conn) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	for _, c := range conns {
-		d.conns[c] = true
+		p.conns[c] = true
 	}
-	if !d.open {
+	if !p.open {
 		for _, c := range conns {
 			c.Close()
 		}
 	}
-	return d.open
+	return p.open
 }
 
-func (d *door) drop(c net.Conn) {
+func (p *proxy) drop(c net.Conn) {
 	c.Close()
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	delete(d.conns, c)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.conns, c)
 }
 
-func (d *door) set(open bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.open = open
-	for c := range d.conns {
+func (p *proxy) set(open bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.open = open
+	for c := range p.conns {
 		if !open {
 			c.Close()
 		}
 	}
 }
 
-func (d *door) isOpen() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.open
+func (p *proxy) isOpen() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.open
 }
 
-func (d *door) close() {
-	d.listener.Close()
-	d.set(false)
+func (p *proxy) close() {
+	p.listener.Close()
+	p.set(false)
 }

@@ -11,6 +11,22 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 )
 
+// Quality describes how reliable a run was: whether the rules were the only cause of faults.
+type Quality struct {
+	Since   time.Time
+	Stalls  []Line        // "not scheduled" and "Process pause" of daemons that were not paused
+	Late    []Late        // delays of the hub of at least LateLimit in this period
+	Worst   time.Duration // the longest of them
+	Packets Lateness      // of packets in this period
+	Ticks   Lateness      // of the hub's wake-ups in this period
+	Starved []Late        // delays of ordinary processes of a node, such as its agent
+	Load    string        // the machine's load averages at the end
+	Doubts  []string      // reasons why the run is doubtful
+}
+
+// Doubtful reports whether the machine itself may have caused faults.
+func (q Quality) Doubtful() bool { return len(q.Doubts) > 0 }
+
 // mark is the start of the period that Quality covers.
 type mark struct {
 	at    time.Time
@@ -28,27 +44,14 @@ const (
 	loadAvgFile = "/proc/loadavg"
 )
 
-// Quality describes how reliable a run was: whether the rules were the only cause of faults.
-type Quality struct {
-	Since    time.Time
-	Stalls   []Line        // "not scheduled" and "Process pause" of daemons that were not paused
-	Late     []Late        // delays of the hub of at least LateLimit in this period
-	Worst    time.Duration // the longest of them
-	Packets  Lateness      // of packets in this period
-	Ticks    Lateness      // of the hub's wake-ups in this period
-	Starved  []Late        // delays of ordinary processes of a node, such as its agent
-	Load     string        // the machine's load averages at the end
-	Doubts   []string      // reasons why the run is doubtful
-	Doubtful bool
-}
-
 // String returns the quality as one line of text.
 func (q Quality) String() string {
 	verdict := "sound"
-	if q.Doubtful {
+	if q.Doubtful() {
 		verdict = "DOUBTFUL: " + strings.Join(q.Doubts, "; ")
 	}
-	return fmt.Sprintf("hub late by p50 %v p99 %v max %v over %d packets (wake-ups: p99 %v max %v), stalls of corosync: %d, of others: %d up to %v, load %s: %s",
+	return fmt.Sprintf("hub late by p50 %v p99 %v max %v over %d packets (wake-ups: p99 %v max %v), "+
+		"stalls of corosync: %d, of others: %d up to %v, load %s: %s",
 		q.Packets.Quantile(0.5), q.Packets.Quantile(0.99), q.Packets.Quantile(1), q.Packets.Count(),
 		q.Ticks.Quantile(0.99), q.Ticks.Quantile(1), len(q.Stalls), len(q.Starved), q.starved(), q.Load, verdict)
 }
@@ -133,7 +136,6 @@ func (q *Quality) starved() time.Duration {
 }
 
 func (q *Quality) doubt(format string, args ...any) {
-	q.Doubtful = true
 	q.Doubts = append(q.Doubts, fmt.Sprintf(format, args...))
 }
 

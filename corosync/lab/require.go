@@ -76,7 +76,7 @@ func checkNamespaces() error {
 		}
 		req.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
 		if err := unix.IoctlIfreq(fd, unix.TUNSETIFF, req); err != nil {
-			return fmt.Errorf("/dev/net/tun: make a device: %w", err)
+			return fmt.Errorf("/dev/net/tun: create a device: %w", err)
 		}
 		return nil
 	})

@@ -3,6 +3,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,12 +16,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-)
-
-const (
-	recordFile = "lab.json"
-	lockFile   = ".lock"
-	lockPoll   = 100 * time.Millisecond
 )
 
 // Record describes a run. It is stored in the run's directory, so that other commands can find the run and Clean can
@@ -49,6 +44,12 @@ type ProcessID struct {
 	PID   int    `json:"pid"`
 	Start uint64 `json:"start"` // clock ticks after boot: /proc/PID/stat, field 22
 }
+
+const (
+	recordFile = "lab.json"
+	lockFile   = ".lock"
+	lockPoll   = 100 * time.Millisecond
+)
 
 // Alive reports whether this process still runs.
 func (p ProcessID) Alive() bool {
@@ -99,9 +100,7 @@ func processID(pid int) (ProcessID, error) {
 
 // Runs returns the records of all runs in dir, including crashed ones. An empty dir is the default.
 func Runs(dir string) ([]Record, error) {
-	if dir == "" {
-		dir = defaultDir
-	}
+	dir = cmp.Or(dir, defaultDir)
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -205,18 +204,18 @@ func lockLabs(ctx context.Context, how int, wait bool, note string) (*os.File, e
 		}
 		if !wait {
 			defer f.Close()
-			return nil, fmt.Errorf("another lab runs on this machine: %s", whoHas(f))
+			return nil, fmt.Errorf("another lab runs on this machine: %s", lockOwner(f))
 		}
 		select {
 		case <-ctx.Done():
 			defer f.Close()
-			return nil, fmt.Errorf("waiting for another lab to end: %s: %w", whoHas(f), ctx.Err())
+			return nil, fmt.Errorf("waiting for another lab to end: %s: %w", lockOwner(f), ctx.Err())
 		case <-time.After(lockPoll):
 		}
 	}
 }
 
-func whoHas(f *os.File) string {
+func lockOwner(f *os.File) string {
 	b, err := io.ReadAll(io.NewSectionReader(f, 0, 1024))
 	if err != nil || len(b) == 0 {
 		return "single daemons"

@@ -3,6 +3,7 @@
 package lab
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -28,7 +29,7 @@ type Spec struct {
 	Votes  []int         // quorum_votes of the nodes, in order; default 1 each
 	Device *Qdevice      // quorum device; StartDevice starts it
 	Rules  []impair.Rule // initial rules of the hub
-	Seed   uint64        // of all random numbers of the hub; 0: 1
+	Seed   uint64        // seed of the hub's random numbers; default 1
 	Load   bool          // one CPG message per second and node, like pmxcfs
 	NoWait bool          // return an error immediately if another laboratory runs
 }
@@ -74,18 +75,10 @@ func (p place) addr(link int, v6 bool) netip.Addr {
 }
 
 func (s Spec) layout() (*layout, error) {
-	if s.Links == 0 {
-		s.Links = 1
-	}
-	if s.MTU == 0 {
-		s.MTU = defaultMTU
-	}
-	if s.Dir == "" {
-		s.Dir = defaultDir
-	}
-	if s.Seed == 0 {
-		s.Seed = 1
-	}
+	s.Links = cmp.Or(s.Links, 1)
+	s.MTU = cmp.Or(s.MTU, defaultMTU)
+	s.Dir = cmp.Or(s.Dir, defaultDir)
+	s.Seed = cmp.Or(s.Seed, 1)
 	if err := s.validate(); err != nil {
 		return nil, err
 	}
@@ -131,7 +124,7 @@ func (s *Spec) validate() error {
 		}
 	}
 	if total > maxNodes {
-		add("nodes: %d: want at most %d (two cores carry five)", total, maxNodes)
+		add("nodes: %d: want at most %d (two cores are enough for five)", total, maxNodes)
 	}
 	if s.Links < 1 || s.Links > maxLinks {
 		add("links: %d: want 1 to %d", s.Links, maxLinks)

@@ -28,7 +28,7 @@ func openTUN(pid int, name string) (fd int, err error) {
 		req.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
 		if err := unix.IoctlIfreq(fd, unix.TUNSETIFF, req); err != nil {
 			unix.Close(fd)
-			return fmt.Errorf("/dev/net/tun: make %s: %w", name, err)
+			return fmt.Errorf("/dev/net/tun: create %s: %w", name, err)
 		}
 		return nil
 	})
@@ -37,19 +37,10 @@ func openTUN(pid int, name string) (fd int, err error) {
 
 // upTUN sets the addresses of the device, and sets the device and the loopback interface up.
 func upTUN(pid int, name string, mtu int, addrs ...netip.Prefix) error {
-	return inNet(pid, func() error {
-		h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
-		if err != nil {
-			return err
-		}
-		defer h.Close()
-		if err := upLoopback(h); err != nil {
-			return err
-		}
-		dev, err := h.LinkByName(name)
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
+	if err := upLoopback(pid); err != nil {
+		return err
+	}
+	return withDevice(pid, name, func(h *netlink.Handle, dev netlink.Link) error {
 		if err := h.LinkSetMTU(dev, mtu); err != nil {
 			return fmt.Errorf("%s: mtu %d: %w", name, mtu, err)
 		}
@@ -65,12 +56,8 @@ func upTUN(pid int, name string, mtu int, addrs ...netip.Prefix) error {
 	})
 }
 
-func upLoopback(h *netlink.Handle) error {
-	lo, err := h.LinkByName("lo")
-	if err != nil {
-		return fmt.Errorf("lo: %w", err)
-	}
-	if err := h.LinkSetUp(lo); err != nil {
+func upLoopback(pid int) error {
+	if err := withDevice(pid, "lo", (*netlink.Handle).LinkSetUp); err != nil {
 		return fmt.Errorf("lo: up: %w", err)
 	}
 	return nil

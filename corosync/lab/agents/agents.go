@@ -42,7 +42,7 @@ const (
 	// separate machines.
 	Nice = -20
 
-	grace     = 5 * time.Second // to stop
+	grace     = 5 * time.Second // between SIGTERM and SIGKILL
 	timeout   = 2 * time.Second // of a request
 	maxAnswer = 64 << 20
 )
@@ -101,7 +101,7 @@ func (a *Agent) Do(verb scenario.Verb) (err error) {
 // PID returns the process id of the agent on the machine.
 func (a *Agent) PID() int { return a.proc.PID() }
 
-// Log returns the content of the agent's log.
+// Log returns the path of the agent's log file.
 func (a *Agent) Log() string {
 	return filepath.Join(a.Node.Dir(), filepath.Base(a.command.Args[0])+".log")
 }
