@@ -13,30 +13,17 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
-// MaxKnetNodeID is the highest nodeid that knet accepts (libknet/libknet.h, KNET_MAX_HOST - 1).
-const MaxKnetNodeID = 65535
-
-const (
-	maxLink        = totem.MaxLinks - 1
-	defaultPort    = 5405                     // DEFAULT_PORT, exec/totemconfig.c
-	defaultKeyFile = "/etc/corosync/authkey"  // totem_config_keyread
-	maxNodes       = 384                      // PROCESSOR_COUNT_MAX
-	lmsWindow      = 10000 * time.Millisecond // DEFAULT_LMS_WIN, exec/votequorum.c
-	deviceTimeout  = 10000 * time.Millisecond // VOTEQUORUM_QDEVICE_DEFAULT_TIMEOUT
-	deviceSync     = 30000 * time.Millisecond // VOTEQUORUM_QDEVICE_DEFAULT_SYNC_TIMEOUT
-)
-
 // build makes a Config from the parsed values, as totem_config_read of exec/totemconfig.c does.
 func build(file string, values Map, lines map[string]int) *Config {
 	c := &Config{File: file, Values: values, Lines: lines}
 	c.ClusterName, _ = values.str("totem.cluster_name")
 	c.Version, _ = values.unsigned("totem.config_version", typeU64)
-	c.Transport = stringOr(values, "totem.transport", "knet")
-	c.LinkMode = stringOr(values, "totem.link_mode", "passive")
+	c.Transport = values.strOr("totem.transport", "knet")
+	c.LinkMode = values.strOr("totem.link_mode", "passive")
 	c.IPVersion = ipVersion(values, c.Transport)
 	cipher, hash := cryptoOf(values)
 	c.Crypto = cipher != "none" || hash != "none"
-	c.KeyFile = stringOr(values, "totem.keyfile", defaultKeyFile)
+	c.KeyFile = values.strOr("totem.keyfile", defaultKeyFile)
 	if n, ok := values.unsigned("totem.ip_dscp", typeU8); ok {
 		c.DSCP = new(int(n))
 	}
@@ -49,12 +36,18 @@ func build(file string, values Map, lines map[string]int) *Config {
 	return c
 }
 
-func stringOr(values Map, key, def string) string {
-	if s, ok := values.str(key); ok {
-		return s
-	}
-	return def
-}
+// MaxKnetNodeID is the highest nodeid that knet accepts (libknet/libknet.h, KNET_MAX_HOST - 1).
+const MaxKnetNodeID = 65535
+
+const (
+	maxLink        = totem.MaxLinks - 1
+	defaultPort    = 5405                     // DEFAULT_PORT, exec/totemconfig.c
+	defaultKeyFile = "/etc/corosync/authkey"  // totem_config_keyread
+	maxNodes       = 384                      // PROCESSOR_COUNT_MAX
+	lmsWindow      = 10000 * time.Millisecond // DEFAULT_LMS_WIN, exec/votequorum.c
+	deviceTimeout  = 10000 * time.Millisecond // VOTEQUORUM_QDEVICE_DEFAULT_TIMEOUT
+	deviceSync     = 30000 * time.Millisecond // VOTEQUORUM_QDEVICE_DEFAULT_SYNC_TIMEOUT
+)
 
 func millis(values Map, key string, def time.Duration) time.Duration {
 	if n, ok := values.u32(key); ok {
@@ -69,8 +62,8 @@ func ipVersion(values Map, transport string) string {
 	if transport == "udp" {
 		def = "ipv4"
 	}
-	v := stringOr(values, "totem.ip_version", def)
-	if !slices.Contains(wordsOf("totem.ip_version"), v) {
+	v := values.strOr("totem.ip_version", def)
+	if !slices.Contains(allowedValues("totem.ip_version"), v) {
 		return def
 	}
 	return v
@@ -82,10 +75,10 @@ func cryptoOf(values Map) (cipher, hash string) {
 	if s, _ := values.str("totem.secauth"); s == "on" {
 		cipher, hash = "aes256", "sha256"
 	}
-	if s, _ := values.str("totem.crypto_cipher"); slices.Contains(wordsOf("totem.crypto_cipher"), s) {
+	if s, _ := values.str("totem.crypto_cipher"); slices.Contains(allowedValues("totem.crypto_cipher"), s) {
 		cipher = s
 	}
-	if s, _ := values.str("totem.crypto_hash"); slices.Contains(wordsOf("totem.crypto_hash"), s) {
+	if s, _ := values.str("totem.crypto_hash"); slices.Contains(allowedValues("totem.crypto_hash"), s) {
 		hash = s
 	}
 	return cipher, hash
@@ -223,7 +216,7 @@ func linksOf(values Map, members map[int]int, nodes []Node) []Link {
 	var links []Link
 	for _, n := range slices.Sorted(maps.Keys(configured)) {
 		prefix := fmt.Sprintf("totem.interface.%d.", n)
-		l := Link{Number: n, Transport: stringOr(values, prefix+"knet_transport", "udp"), Port: uint16(defaultPort + n), Priority: 1}
+		l := Link{Number: n, Transport: values.strOr(prefix+"knet_transport", "udp"), Port: uint16(defaultPort + n), Priority: 1}
 		if n >= firstBroadcast { // broadcast_use is global, and read link by link
 			l.Port += uint16(n)
 		}
@@ -258,12 +251,12 @@ func interfaceKey(key string) (link int, name string, ok bool) {
 // quorumOf fills in the quorum configuration as votequorum_readconfig of exec/votequorum.c reads it, before its checks.
 func quorumOf(values Map, nodes []Node) votequorum.Config {
 	q := votequorum.Config{
-		Provider:              stringOr(values, "quorum.provider", ""),
+		Provider:              values.strOr("quorum.provider", ""),
 		ExpectedVotes:         int(values.u32Or("quorum.expected_votes", 0)),
 		NodeVotes:             map[uint32]int{},
 		TwoNode:               values.flag("quorum.two_node"),
 		AutoTieBreaker:        values.flag("quorum.auto_tie_breaker"),
-		AutoTieBreakerNode:    stringOr(values, "quorum.auto_tie_breaker_node", "lowest"),
+		AutoTieBreakerNode:    values.strOr("quorum.auto_tie_breaker_node", "lowest"),
 		LastManStanding:       values.flag("quorum.last_man_standing"),
 		LastManStandingWindow: millis(values, "quorum.last_man_standing_window", lmsWindow),
 		AllowDownscale:        values.flag("quorum.allow_downscale"),
@@ -282,13 +275,13 @@ func quorumOf(values Map, nodes []Node) votequorum.Config {
 		q.ExpectedVotes = sum // Corosync counts positions, so nodes without a nodeid or with the same one count separately
 	}
 	if model, _ := values.str("quorum.device.model"); model != "" {
-		keep := strings.ToLower(stringOr(values, "quorum.device.net.keep_active_partition_tie_breaker", ""))
+		keep := strings.ToLower(values.strOr("quorum.device.net.keep_active_partition_tie_breaker", ""))
 		q.Device = &votequorum.Device{
 			Model:        model,
 			Votes:        int(values.u32Or("quorum.device.votes", 0)),
-			Algorithm:    stringOr(values, "quorum.device.net.algorithm", ""),
-			TieBreaker:   stringOr(values, "quorum.device.net.tie_breaker", ""),
-			Host:         stringOr(values, "quorum.device.net.host", ""),
+			Algorithm:    values.strOr("quorum.device.net.algorithm", ""),
+			TieBreaker:   values.strOr("quorum.device.net.tie_breaker", ""),
+			Host:         values.strOr("quorum.device.net.host", ""),
 			ForgetActive: slices.Contains([]string{"no", "off", "0"}, keep), // qdevices/utils.c utils_parse_bool_str
 			Timeout:      millis(values, "quorum.device.timeout", deviceTimeout),
 			SyncTimeout:  millis(values, "quorum.device.sync_timeout", deviceSync),

@@ -7,51 +7,54 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
-// checker collects the errors that Corosync reports after parsing a file: corosync_log_config_read, totem_config_read,
+// validator collects the errors that Corosync reports after parsing a file: corosync_log_config_read, totem_config_read,
 // totem_config_validate and totem_volatile_config_validate.
-type checker struct {
+type validator struct {
 	*Config
 	problems []Problem
 }
 
-// add blames a key of cmap, on the line that set it. The caller may add to the problem that it returns.
-func (k *checker) add(key, reason, hint string) *Problem {
-	return k.warnAt(k.Lines[key], key, reason, hint)
+// add records a problem with a key of cmap, at the line that set it. The caller may set more fields of the result.
+func (v *validator) add(key, reason, hint string) *Problem {
+	return v.addAt(v.Lines[key], key, reason, hint)
+}
+
+func (v *validator) addAt(line int, key, reason, hint string) *Problem {
+	v.problems = append(v.problems, Problem{File: v.File, Line: line, Key: key, Reason: reason, Hint: hint})
+	return &v.problems[len(v.problems)-1]
 }
 
 // check returns all errors that prevent Corosync from starting, in the order of the file.
 func check(c *Config) []Problem {
-	k := &checker{Config: c}
+	v := &validator{Config: c}
 	if len(c.Nodes) > maxNodes {
-		k.add("nodelist", fmt.Sprintf("%d nodes: Corosync supports at most %d", len(c.Nodes), maxNodes), "")
-		return k.problems
+		v.add("nodelist", fmt.Sprintf("%d nodes: Corosync supports at most %d", len(c.Nodes), maxNodes), "")
+		return v.problems
 	}
-	k.logging()
-	if !slices.Contains([]string{"knet", "udpu", "udp"}, k.Transport) {
-		k.add("totem.transport", excerpt(k.Transport)+" is not a transport", "use knet, which is the default")
+	v.logging()
+	if !slices.Contains([]string{"knet", "udpu", "udp"}, v.Transport) {
+		v.add("totem.transport", excerpt(v.Transport)+" is not a transport", "use knet, which is the default")
 		fixed := *c // other errors would only follow from this one
 		fixed.Transport = "knet"
-		k.Config = &fixed
+		v.Config = &fixed
 	}
-	k.crypto()
-	if !slices.Contains([]string{"passive", "active", "rr"}, k.LinkMode) {
-		k.add("totem.link_mode", excerpt(k.LinkMode)+" is not a link mode", "use passive, active or rr")
+	v.crypto()
+	if !slices.Contains([]string{"passive", "active", "rr"}, v.LinkMode) {
+		v.add("totem.link_mode", excerpt(v.LinkMode)+" is not a link mode", "use passive, active or rr")
 	}
-	k.interfaces()
-	k.nodes()
-	k.nodeIDs()
-	k.links()
-	k.families()
-	k.limits()
-	if v, ok := k.Values.u32("totem.version"); !ok || v != 2 {
-		k.add("totem.version", "Corosync supports only version 2", "write `version: 2` into totem{}")
+	v.interfaces()
+	v.nodes()
+	v.nodeIDs()
+	v.links()
+	v.families()
+	v.limits()
+	if version, ok := v.Values.u32("totem.version"); !ok || version != 2 {
+		v.add("totem.version", "Corosync supports only version 2", "write `version: 2` into totem{}")
 	}
-	sortProblems(k.problems)
-	return k.problems
+	sortProblems(v.problems)
+	return v.problems
 }
 
 func sortProblems(problems []Problem) {
@@ -59,75 +62,75 @@ func sortProblems(problems []Problem) {
 }
 
 // logging is corosync_main_config_read_logging of exec/logconfig.c, which rejects unknown values.
-func (k *checker) logging() {
-	for key := range k.Values {
+func (v *validator) logging() {
+	for key := range v.Values {
 		section, name := splitPath(key)
 		if outer, subsys := splitPath(section); outer == "logging.logger_subsys" && subsys != "" {
-			if _, ok := k.Values.str(section + ".subsys"); !ok {
+			if _, ok := v.Values.str(section + ".subsys"); !ok {
 				continue
 			}
 			section = outer
 		} else if section != "logging" {
 			continue
 		}
-		value, ok := k.Values.str(key)
+		value, ok := v.Values.str(key)
 		path, reason, compared := section+"."+name, " is not a valid value", value
 		if schemaOf(path) == logLevels { // logsys_priority_id_get of exec/logsys.c ignores case
 			reason, compared = " is not a log level", strings.ToLower(value)
 		}
-		if words := wordsOf(path); ok && words != nil && !slices.Contains(words, compared) {
-			k.add(key, excerpt(value)+reason, "use one of "+listOf(words))
+		if words := allowedValues(path); ok && words != nil && !slices.Contains(words, compared) {
+			v.add(key, excerpt(value)+reason, "use one of "+listOf(words))
 		}
 	}
 }
 
-func (k *checker) crypto() {
-	cipher, hash := cryptoOf(k.Values)
+func (v *validator) crypto() {
+	cipher, hash := cryptoOf(v.Values)
 	if cipher != "none" && hash == "none" {
-		k.add("totem.crypto_cipher", "a cipher needs a crypto_hash other than none", "add `crypto_hash: sha256`")
+		v.add("totem.crypto_cipher", "a cipher needs a crypto_hash other than none", "add `crypto_hash: sha256`")
 	}
-	if k.Crypto && k.Transport != "knet" {
+	if v.Crypto && v.Transport != "knet" {
 		key := "totem.crypto_cipher"
-		if _, written := k.Values[key]; !written {
+		if _, written := v.Values[key]; !written {
 			key = "totem.secauth"
 		}
-		k.add(key, "only knet supports encryption", "use `transport: knet`, or `secauth: off` without a cipher and a hash")
+		v.add(key, "only knet supports encryption", "use `transport: knet`, or `secauth: off` without a cipher and a hash")
 	}
 }
 
 // interfaces is get_interface_params with the checks of totem_config_validate.
-func (k *checker) interfaces() {
-	for _, l := range k.Links {
+func (v *validator) interfaces() {
+	for _, l := range v.Links {
 		prefix := fmt.Sprintf("totem.interface.%d.", l.Number)
 		if l.Number > maxLink {
-			if key := k.anyKey(prefix); key != "" {
-				k.add(key, fmt.Sprintf("link number %d is above %d", l.Number, maxLink), "links have the numbers 0 to 7")
+			if key := v.anyKey(prefix); key != "" {
+				v.add(key, fmt.Sprintf("link number %d is above %d", l.Number, maxLink), "links have the numbers 0 to 7")
 			}
 			continue
 		}
 		if t := l.Transport; t != "udp" && t != "sctp" {
-			k.add(prefix+"knet_transport", excerpt(t)+" is not a transport of knet", "use udp or sctp")
+			v.add(prefix+"knet_transport", excerpt(t)+" is not a transport of knet", "use udp or sctp")
 		}
-		if ttl, ok := k.Values.unsigned(prefix+"ttl", typeU8); ok && ttl != 1 && k.Transport != "udp" {
-			k.add(prefix+"ttl", "only the udp transport can have a ttl other than 1", "remove the line")
+		if ttl, ok := v.Values.unsigned(prefix+"ttl", typeU8); ok && ttl != 1 && v.Transport != "udp" {
+			v.add(prefix+"ttl", "only the udp transport can have a ttl other than 1", "remove the line")
 		}
-		if k.Transport != "knet" && l.Priority != 1 {
-			k.add(prefix+"knet_link_priority", "only knet has link priorities", "remove the line or use `transport: knet`")
+		if v.Transport != "knet" && l.Priority != 1 {
+			v.add(prefix+"knet_link_priority", "only knet has link priorities", "remove the line or use `transport: knet`")
 		}
-		if addr, ok := k.Values.str(prefix + "mcastaddr"); ok { // Corosync resolves it even if it does not use it
-			k.address(prefix+"mcastaddr", addr)
+		if addr, ok := v.Values.str(prefix + "mcastaddr"); ok { // Corosync resolves it even if it does not use it
+			v.address(prefix+"mcastaddr", addr)
 		}
-		if addr, ok := k.Values.str(prefix + "bindnetaddr"); ok && !k.bindnetReplaced(l.Number) {
-			k.address(prefix+"bindnetaddr", addr)
+		if addr, ok := v.Values.str(prefix + "bindnetaddr"); ok && !v.bindnetReplaced(l.Number) {
+			v.address(prefix+"bindnetaddr", addr)
 		}
 	}
-	k.multicast()
+	v.multicast()
 }
 
 // anyKey returns the first key with a prefix that the file sets.
-func (k *checker) anyKey(prefix string) string {
+func (v *validator) anyKey(prefix string) string {
 	found := ""
-	for key := range k.Values {
+	for key := range v.Values {
 		if strings.HasPrefix(key, prefix) && (found == "" || key < found) {
 			found = key
 		}
@@ -137,80 +140,80 @@ func (k *checker) anyKey(prefix string) string {
 
 // bindnetReplaced reports whether the local node's ringN_addr overwrites the bindnetaddr of link n. It does, unless
 // link 0 has a bindnetaddr but no ring0_addr (config_convert_nodelist_to_interface).
-func (k *checker) bindnetReplaced(n int) bool {
-	if _, bind := k.Values.str("totem.interface.0.bindnetaddr"); bind {
-		if _, ring := k.Values.str("nodelist.node.0.ring0_addr"); !ring {
+func (v *validator) bindnetReplaced(n int) bool {
+	if _, bind := v.Values.str("totem.interface.0.bindnetaddr"); bind {
+		if _, ring := v.Values.str("nodelist.node.0.ring0_addr"); !ring {
 			return false
 		}
 	}
-	return slices.ContainsFunc(k.Nodes, func(node Node) bool { _, ok := node.Addrs[n]; return ok })
+	return slices.ContainsFunc(v.Nodes, func(node Node) bool { _, ok := node.Addrs[n]; return ok })
 }
 
 // multicast checks what only the udp transport requires.
-func (k *checker) multicast() {
-	if k.Transport != "udp" || len(k.Links) == 0 || k.Links[0].Number > maxLink {
+func (v *validator) multicast() {
+	if v.Transport != "udp" || len(v.Links) == 0 || v.Links[0].Number > maxLink {
 		return
 	}
-	prefix := fmt.Sprintf("totem.interface.%d.", k.Links[0].Number)
-	if s, _ := k.Values.str(prefix + "broadcast"); s == "yes" {
+	prefix := fmt.Sprintf("totem.interface.%d.", v.Links[0].Number)
+	if s, _ := v.Values.str(prefix + "broadcast"); s == "yes" {
 		return
 	}
-	group, written := k.Values.str(prefix + "mcastaddr")
+	group, written := v.Values.str(prefix + "mcastaddr")
 	if !written {
-		if _, named := k.Values.str("totem.cluster_name"); !named {
-			k.add(prefix+"mcastaddr", "no multicast address", "write mcastaddr or a cluster_name, or use `transport: knet`")
+		if _, named := v.Values.str("totem.cluster_name"); !named {
+			v.add(prefix+"mcastaddr", "no multicast address", "write mcastaddr or a cluster_name, or use `transport: knet`")
 		}
 		return
 	}
-	if a, ok := literalOf(group, k.IPVersion); ok && !a.IsMulticast() {
-		k.add(prefix+"mcastaddr", group+" is not a multicast address", "use an address of 239.192.0.0/16, or `transport: knet`")
+	if a, ok := literalOf(group, v.IPVersion); ok && !a.IsMulticast() {
+		v.add(prefix+"mcastaddr", group+" is not a multicast address", "use an address of 239.192.0.0/16, or `transport: knet`")
 	}
 }
 
 // address reports addresses that are not valid for ip_version (totemip_parse). Resolve checks host names.
-func (k *checker) address(key, addr string) {
-	a, ok := literalOf(addr, k.IPVersion)
+func (v *validator) address(key, addr string) {
+	a, ok := literalOf(addr, v.IPVersion)
 	switch {
 	case !ok:
 		if reason, hint := badName(addr); reason != "" {
-			k.add(key, reason, hint)
+			v.add(key, reason, hint)
 		}
-	case k.IPVersion == "ipv4" && !a.Is4():
-		k.add(key, addr+" is an IPv6 address under ip_version ipv4", "use an IPv4 address or `ip_version: ipv4-6`")
-	case k.IPVersion == "ipv6" && a.Is4():
-		k.add(key, addr+" is an IPv4 address under ip_version ipv6", "use an IPv6 address or `ip_version: ipv6-4`")
+	case v.IPVersion == "ipv4" && !a.Is4():
+		v.add(key, addr+" is an IPv6 address under ip_version ipv4", "use an IPv4 address or `ip_version: ipv4-6`")
+	case v.IPVersion == "ipv6" && a.Is4():
+		v.add(key, addr+" is an IPv4 address under ip_version ipv6", "use an IPv6 address or `ip_version: ipv6-4`")
 	}
 }
 
 // nodes is put_nodelist_members_to_config.
-func (k *checker) nodes() {
-	if nodelistIgnored(k.Values) {
+func (v *validator) nodes() {
+	if nodelistIgnored(v.Values) {
 		return
 	}
-	for _, n := range k.Nodes {
+	for _, n := range v.Nodes {
 		if len(n.Addrs) == 0 {
 			continue
 		}
 		id := n.key("nodeid")
-		if _, ok := k.Lines[id]; !ok { // report the node itself
-			id = k.anyKey(n.key(""))
+		if _, ok := v.Lines[id]; !ok { // report the node itself
+			id = v.anyKey(n.key(""))
 		}
 		switch {
-		case k.Transport == "knet" && n.ID == 0:
-			k.add(id, "knet needs a nodeid for every node", "add `nodeid: N` with a unique number")
-		case k.Transport == "knet" && n.ID > MaxKnetNodeID:
-			k.add(id, fmt.Sprintf("knet needs a nodeid below %d", MaxKnetNodeID+1), "")
+		case v.Transport == "knet" && n.ID == 0:
+			v.add(id, "knet needs a nodeid for every node", "add `nodeid: N` with a unique number")
+		case v.Transport == "knet" && n.ID > MaxKnetNodeID:
+			v.add(id, fmt.Sprintf("knet needs a nodeid below %d", MaxKnetNodeID+1), "")
 		case n.ID == 0:
-			if a, ok := literalOf(n.Addrs[0], k.IPVersion); ok && a.Is6() {
-				k.add(id, "IPv6 needs a nodeid", "add `nodeid: N` with a unique number")
+			if a, ok := literalOf(n.Addrs[0], v.IPVersion); ok && a.Is6() {
+				v.add(id, "IPv6 needs a nodeid", "add `nodeid: N` with a unique number")
 			}
 		}
 		for link, addr := range n.Addrs {
 			if link > maxLink {
-				k.add(n.addrKey(link), fmt.Sprintf("link number %d is above %d", link, maxLink), "links have the numbers 0 to 7")
+				v.add(n.addrKey(link), fmt.Sprintf("link number %d is above %d", link, maxLink), "links have the numbers 0 to 7")
 				continue
 			}
-			k.address(n.addrKey(link), addr)
+			v.address(n.addrKey(link), addr)
 		}
 	}
 }
@@ -218,20 +221,20 @@ func (k *checker) nodes() {
 // nodeIDs is check_for_duplicate_nodeids. It compares a position with those before it in cmap until one is not smaller.
 // Keys are sorted as text (0, 1, 10, 2), so lists of more than ten nodes are only partly checked. The remaining
 // duplicates are warnings.
-func (k *checker) nodeIDs() {
-	for i, n := range k.Nodes {
-		for _, other := range k.Nodes[:i] {
+func (v *validator) nodeIDs() {
+	for i, n := range v.Nodes {
+		for _, other := range v.Nodes[:i] {
 			if n.ID == 0 || n.ID != other.ID {
 				continue
 			}
-			if _, explicit := k.Values.u32(other.key("nodeid")); !explicit {
+			if _, explicit := v.Values.u32(other.key("nodeid")); !explicit {
 				continue
 			}
-			skipped := slices.ContainsFunc(k.Nodes, func(x Node) bool {
+			skipped := slices.ContainsFunc(v.Nodes, func(x Node) bool {
 				return x.Position >= n.Position && strconv.Itoa(x.Position)+"." < strconv.Itoa(other.Position)+"."
 			})
 			if !skipped {
-				k.add(n.key("nodeid"), fmt.Sprintf("nodeid %d appears twice", n.ID), "give every node a unique number")
+				v.add(n.key("nodeid"), fmt.Sprintf("nodeid %d appears twice", n.ID), "give every node a unique number")
 				break
 			}
 		}
@@ -240,44 +243,44 @@ func (k *checker) nodeIDs() {
 
 // links checks that the links of all nodes match (totem_config_validate, totem_volatile_config_validate). Corosync only
 // compares their number; other differences are warnings.
-func (k *checker) links() {
+func (v *validator) links() {
 	const hint = "add a nodelist{} with a node{} for each node: name, nodeid and ring0_addr"
 	switch {
-	case len(k.Nodes) == 0:
-		k.add("nodelist", "there are no nodes", hint)
+	case len(v.Nodes) == 0:
+		v.add("nodelist", "there are no nodes", hint)
 		return
-	case len(k.Links) == 0:
-		k.add("nodelist", "no node has an address", hint)
+	case len(v.Links) == 0:
+		v.add("nodelist", "no node has an address", hint)
 		return
-	case len(k.Links) == 1:
+	case len(v.Links) == 1:
 		return
 	}
-	if k.Transport != "knet" {
-		k.add("totem.transport", fmt.Sprintf("%d links: the transport %s supports only one", len(k.Links), k.Transport), "use `transport: knet`")
+	if v.Transport != "knet" {
+		v.add("totem.transport", fmt.Sprintf("%d links: the transport %s supports only one", len(v.Links), v.Transport), "use `transport: knet`")
 	}
-	members := membersOf(k.Config)
-	want := members[k.Links[0].Number]
+	members := membersOf(v.Config)
+	want := members[v.Links[0].Number]
 	for position := range want {
-		if _, ok := k.Values.str(fmt.Sprintf("nodelist.node.%d.name", position)); !ok {
-			k.add(k.anyKey(fmt.Sprintf("nodelist.node.%d.", position)), "with several links every node needs a name", "add `name: ` with the node's host name")
+		if _, ok := v.Values.str(fmt.Sprintf("nodelist.node.%d.name", position)); !ok {
+			v.add(v.anyKey(fmt.Sprintf("nodelist.node.%d.", position)), "with several links every node needs a name", "add `name: ` with the node's host name")
 		}
 	}
-	for _, l := range k.Links {
+	for _, l := range v.Links {
 		if l.Number <= maxLink && members[l.Number] != want {
-			k.linkCount(l.Number, members[l.Number], k.Links[0].Number, want)
+			v.linkCount(l.Number, members[l.Number], v.Links[0].Number, want)
 		}
 	}
 }
 
 // linkCount reports the node or the interface{} that differs from the others.
-func (k *checker) linkCount(link, have, first, want int) {
+func (v *validator) linkCount(link, have, first, want int) {
 	reason := fmt.Sprintf("link %d has %d nodes, link %d has %d: every node must have the same links", link, have, first, want)
 	if have == 0 {
-		k.add(k.anyKey(fmt.Sprintf("totem.interface.%d.", link)), fmt.Sprintf("interface{} for link %d, where no node has a ring%d_addr", link, link),
+		v.add(v.anyKey(fmt.Sprintf("totem.interface.%d.", link)), fmt.Sprintf("interface{} for link %d, where no node has a ring%d_addr", link, link),
 			"remove the section or add the addresses")
 		return
 	}
-	for _, n := range k.Nodes {
+	for _, n := range v.Nodes {
 		_, a := n.Addrs[link]
 		_, b := n.Addrs[first]
 		if a != b {
@@ -285,25 +288,25 @@ func (k *checker) linkCount(link, have, first, want int) {
 			if a {
 				missing, at = first, n.addrKey(link)
 			}
-			k.add(at, reason, fmt.Sprintf("node %s has no ring%d_addr", nodeName(n), missing))
+			v.add(at, reason, fmt.Sprintf("node %s has no ring%d_addr", nodeName(n), missing))
 			return
 		}
 	}
-	k.add("nodelist", reason, "")
+	v.add("nodelist", reason, "")
 }
 
 // families reports literal addresses of different families on the same link. Resolve compares host names.
-func (k *checker) families() {
-	for _, l := range k.Links {
+func (v *validator) families() {
+	for _, l := range v.Links {
 		var first netip.Addr
-		for _, n := range k.Nodes {
-			a, ok := literalOf(n.Addrs[l.Number], k.IPVersion)
+		for _, n := range v.Nodes {
+			a, ok := literalOf(n.Addrs[l.Number], v.IPVersion)
 			switch {
 			case !ok:
 			case !first.IsValid():
 				first = a
 			case first.Is4() != a.Is4():
-				k.add(n.addrKey(l.Number), fmt.Sprintf("%s and %s on link %d are of different IP families", a, first, l.Number), "use one family on a link")
+				v.add(n.addrKey(l.Number), fmt.Sprintf("%s and %s on link %d are of different IP families", a, first, l.Number), "use one family on a link")
 				return
 			}
 		}
@@ -312,20 +315,19 @@ func (k *checker) families() {
 
 // limits is totem_volatile_config_validate. An invalid value that the file does not set is reported at the key from which it
 // is derived.
-func (k *checker) limits() {
+func (v *validator) limits() {
 	seen := map[string]bool{}
-	for _, err := range k.Totem.Check() {
-		limit := err.(*totem.LimitError)
+	for _, limit := range v.Totem.Check() {
 		key, reason, hint := "totem."+limit.Key, limit.Reason, "remove the line to use the default, or change the value"
-		if _, written := k.Values[key]; !written {
+		if _, written := v.Values[key]; !written {
 			reason, hint = limit.Error(), ""
 			sources := []string{"totem.token", "totem.token_retransmits_before_loss_const", "totem.token_retransmit", "totem.join"}
-			if i := slices.IndexFunc(sources, func(source string) bool { _, written := k.Values[source]; return written }); i >= 0 {
+			if i := slices.IndexFunc(sources, func(source string) bool { _, written := v.Values[source]; return written }); i >= 0 {
 				key, hint = sources[i], "remove the line to use the default, or use a larger value"
 			}
 		}
 		if !seen[key] {
-			k.add(key, reason, hint)
+			v.add(key, reason, hint)
 		}
 		seen[key] = true
 	}

@@ -34,6 +34,14 @@ func (m Map) str(key string) (string, bool) {
 	return v.Text, true
 }
 
+// strOr returns the text of a string key, or def if the key is missing.
+func (m Map) strOr(key, def string) string {
+	if s, ok := m.str(key); ok {
+		return s
+	}
+	return def
+}
+
 // unsigned returns the number of a key with exactly the given type, as icmap_get_uint32 and similar functions do.
 func (m Map) unsigned(key, typ string) (uint64, bool) {
 	v := m[key]

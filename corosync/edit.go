@@ -78,19 +78,19 @@ func (e Edit) holds(values Map) bool {
 
 // onlyEdited returns an error unless after is before with the edits, and nothing else.
 func onlyEdited(before, after Map, edits []Edit) error {
-	asked := map[string]bool{}
+	edited := map[string]bool{}
 	removed := func(key string) bool {
 		return slices.ContainsFunc(edits, func(e Edit) bool { return e.Value == "" && strings.HasPrefix(key, e.Key+".") })
 	}
 	for _, e := range edits {
-		asked[e.Key] = true
+		edited[e.Key] = true
 		if !e.holds(after) {
 			return fmt.Errorf("%s: cannot be set to %s: is it set twice, or written with a dotted name?", e.Key, excerpt(e.Value))
 		}
 	}
 	for _, pair := range [...][2]Map{{before, after}, {after, before}} {
 		for key, v := range pair[0] {
-			if other, ok := pair[1][key]; !asked[key] && !removed(key) && (!ok || other != v) {
+			if other, ok := pair[1][key]; !edited[key] && !removed(key) && (!ok || other != v) {
 				return fmt.Errorf("%s: the edit would also change this key", key)
 			}
 		}
@@ -133,18 +133,18 @@ func (c *Config) ReadEdits(texts ...string) (out []Edit, err error) {
 
 // isSection reports whether key is a section that an Edit can remove.
 func isSection(key string) bool {
-	place, _ := splitPath(key)
-	return place == "totem.interface" || key == "quorum.device" || key == "quorum.device.net"
+	list, _ := splitPath(key)
+	return list == "totem.interface" || key == "quorum.device" || key == "quorum.device.net"
 }
 
 // checkKey returns an error for a key that Corosync does not read.
 func checkKey(key string) error {
 	section, name := splitPath(key)
-	if place, number := splitPath(section); place == "totem.interface" || place == "nodelist.node" {
+	if list, number := splitPath(section); list == "totem.interface" || list == "nodelist.node" {
 		if _, err := strconv.ParseUint(number, 10, 16); err != nil && number != "*" {
-			return &EditError{fmt.Sprintf("%s: %q is not a number", key, number), "use a number as in " + place + ".0, or * for all"}
+			return &EditError{fmt.Sprintf("%s: %q is not a number", key, number), "use a number as in " + list + ".0, or * for all"}
 		}
-		section = place
+		section = list
 	}
 	known, free := knownKeys(section)
 	if free || slices.Contains(known, name) {

@@ -12,9 +12,11 @@ import (
 // LocalNode finds this machine in the nodelist by Corosync's rules (exec/totemconfig.c find_local_node). It compares,
 // in this order:
 //
-// the host name with each node's name and ring0_addr; the host name with its domain removed label by label; the host
-// name with names truncated at their first dot; the IPv4 addresses of this machine as text; and the resolved ring0_addr
-// with all addresses of this machine.
+//  1. the host name with each node's name and ring0_addr;
+//  2. the same with the host name's domain removed label by label;
+//  3. the host name with names truncated at their first dot;
+//  4. the IPv4 addresses of this machine as text;
+//  5. the resolved ring0_addr with all addresses of this machine.
 //
 // hostname is that of uname, addrs are the addresses of all interfaces, and resolved is the result of Resolve. The
 // error is a Problem with a hint. If the node is returned too, Corosync recognizes it but does not start on it.
@@ -71,7 +73,7 @@ func canStart(c *Config, n Node) error {
 		return p
 	}
 	for _, l := range c.Links {
-		if _, ok := n.Addrs[l.Number]; ok || givesPort(c.Values, l.Number) || ignored && len(n.Addrs) > 0 {
+		if _, ok := n.Addrs[l.Number]; ok || setsPort(c.Values, l.Number) || ignored && len(n.Addrs) > 0 {
 			continue
 		}
 		p.Reason = fmt.Sprintf("this machine, node %s, has no address on link %d: Corosync does not start here", nodeName(n), l.Number)
@@ -81,9 +83,9 @@ func canStart(c *Config, n Node) error {
 	return nil
 }
 
-// givesPort reports whether an interface{} section sets the port of its link. Any key does, even if the node has no
+// setsPort reports whether an interface{} section sets the port of its link. Any key does, even if the node has no
 // address there, unless the port is 0.
-func givesPort(values Map, link int) bool {
+func setsPort(values Map, link int) bool {
 	if v, ok := values[fmt.Sprintf("totem.interface.%d.mcastport", link)]; ok {
 		return v.Text != "0"
 	}
@@ -116,21 +118,22 @@ func notInNodelist(c *Config, hostname string, addrs []netip.Addr) Problem {
 		}
 	}
 	return Problem{
-		File:   c.File,
-		Line:   c.Lines["nodelist.node.0.name"],
-		Key:    "nodelist",
-		Reason: fmt.Sprintf("this machine is not in the nodelist: its host name is %q and its addresses are %s; the nodes are %s", hostname, orNone(own), orNone(names)),
-		Hint:   "a node's name must be the machine's host name, or its ring0_addr one of the machine's addresses",
+		File: c.File,
+		Line: c.Lines["nodelist.node.0.name"],
+		Key:  "nodelist",
+		Reason: fmt.Sprintf("this machine is not in the nodelist: its host name is %q and its addresses are %s; the nodes are %s",
+			hostname, orNone(own), orNone(names)),
+		Hint: "a node's name must be the machine's host name, or its ring0_addr one of the machine's addresses",
 	}
 }
 
 func orNone(words []string) string {
-	const most = 12
+	const maxShown = 12
 	switch {
 	case len(words) == 0:
 		return "none"
-	case len(words) > most:
-		return fmt.Sprintf("%s and %d more", listOf(words[:most]), len(words)-most)
+	case len(words) > maxShown:
+		return fmt.Sprintf("%s and %d more", listOf(words[:maxShown]), len(words)-maxShown)
 	}
 	return listOf(words)
 }

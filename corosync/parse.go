@@ -8,13 +8,6 @@ import (
 	"strings"
 )
 
-// maxFileBytes is the maximum size of a file. pmxcfs stores files of at most 1 MiB, and 400 nodes with eight links need
-// a tenth of that.
-const maxFileBytes = 1 << 20
-
-// mostWarnings is the maximum number of warnings about one file.
-const mostWarnings = 200
-
 // Parse parses a corosync.conf as Corosync does, without using the network, the key file or the user database. The name
 // is used only in messages. An error is a *ParseError unless reading r failed.
 //
@@ -48,12 +41,19 @@ func Parse(file string, r io.Reader) (*Config, error) {
 		c.Warnings = append(c.Warnings, problem)
 	}
 	sortProblems(c.Warnings)
-	if len(c.Warnings) > mostWarnings {
+	if len(c.Warnings) > maxWarnings {
 		more := Problem{File: file, Reason: "more warnings are not shown"}
-		c.Warnings = append(c.Warnings[:mostWarnings:mostWarnings], more)
+		c.Warnings = append(c.Warnings[:maxWarnings:maxWarnings], more)
 	}
 	return c, nil
 }
+
+// maxFileBytes is the maximum size of a file. pmxcfs stores files of at most 1 MiB, and 400 nodes with eight links need
+// a tenth of that.
+const maxFileBytes = 1 << 20
+
+// maxWarnings is the maximum number of warnings about one file.
+const maxWarnings = 200
 
 // refuse returns the error for a file with these problems. It adds a better hint to those caused by a damaged file.
 func refuse(problems []Problem, raw []byte) *ParseError {
@@ -61,11 +61,12 @@ func refuse(problems []Problem, raw []byte) *ParseError {
 	for i := range problems {
 		problems[i].Weight = Refusal
 		if nul >= 0 {
-			problems[i].Hint = fmt.Sprintf("the file is damaged or not a corosync.conf: it contains NUL bytes, the first on line %d", 1+bytes.Count(raw[:nul], []byte("\n")))
+			line := 1 + bytes.Count(raw[:nul], []byte("\n"))
+			problems[i].Hint = fmt.Sprintf("the file is damaged or not a corosync.conf: it contains NUL bytes, the first on line %d", line)
 		}
 	}
 	sortProblems(problems)
-	return &ParseError{Problems: problems[:min(len(problems), mostWarnings)]}
+	return &ParseError{Problems: problems[:min(len(problems), maxWarnings)]}
 }
 
 const (
@@ -131,7 +132,8 @@ func (p *parser) readSections(raw []byte) *Problem {
 			continue
 		}
 		if strings.IndexByte(line, 0xA0) >= 0 && !strings.Contains(line, "\xc2\xa0") { // only some releases treat it as a blank
-			p.warn("", "the line contains the byte 0xA0: Corosync before 3.1.8 treats it as a letter and may reject the file", "type the blanks of this line again")
+			p.warn("", "the line contains the byte 0xA0: Corosync before 3.1.8 treats it as a letter and may reject the file",
+				"type the blanks of this line again")
 		}
 		var problem *Problem
 		switch {
@@ -173,7 +175,7 @@ func (p *parser) keyValue(in section, line string) *Problem {
 		path = in.path + "." // how Corosync before 3.1.10 stores it
 		p.warn(in.path, "empty key: Corosync 3.1.10 and later reject it", "remove the line or write the key before the colon")
 	}
-	p.noteOddValue(path, value)
+	p.warnOddValue(path, value)
 	p.written = append(p.written, writtenKey{section: in.path, key: key, line: p.line})
 	return p.item(path, value, in.state)
 }

@@ -36,7 +36,7 @@ func (p *parser) fail(key, reason, hint string) *Problem {
 func (p *parser) warn(key, reason, hint string) { p.warnAt(p.line, key, reason, hint) }
 
 func (p *parser) warnAt(line int, key, reason, hint string) {
-	if len(p.warnings) <= mostWarnings {
+	if len(p.warnings) <= maxWarnings {
 		p.warnings = append(p.warnings, Problem{File: p.file, Line: line, Key: key, Reason: reason, Hint: hint, Weight: Serious})
 	}
 }
@@ -144,7 +144,7 @@ func (p *parser) item(path, value, state string) *Problem {
 	if typedIn(state, path) {
 		typ = typeOf(path)
 	}
-	if words := wordsOf(path); words != nil && !slices.Contains(words, value) && (state == "totem" || state == "system") {
+	if words := allowedValues(path); words != nil && !slices.Contains(words, value) && (state == "totem" || state == "system") {
 		hint := "use one of " + listOf(words)
 		if strings.Contains(value, "#") {
 			hint = "a comment needs a line of its own"

@@ -7,27 +7,8 @@ import (
 	"strings"
 )
 
-// splitPath splits "totem.interface.ttl" into section and key.
-func splitPath(path string) (section, key string) {
-	i := strings.LastIndexByte(path, '.')
-	if i < 0 {
-		return "", path
-	}
-	return path[:i], path[i+1:]
-}
-
-const (
-	switches  = "yes|on|no|off"
-	logLevels = "alert|crit|debug|emerg|err|error|info|notice|warning"
-
-	// loggerKeys are the keys of all logging sections.
-	loggerKeys = "to_stderr:" + switches + " to_syslog:" + switches + " to_file:" + switches + " to_logfile:" + switches + " logfile logfile_priority:" + logLevels +
-		" syslog_facility:auth|authpriv|cron|daemon|ftp|kern|lpr|mail|news|syslog|user|uucp|local0|local1|local2|local3|local4|local5|local6|local7" +
-		" syslog_level:" + logLevels + " syslog_priority:" + logLevels + " debug:on|off|trace "
-)
-
 // sectionKeys has the keys that Corosync, its tools or corosync-qdevice read, by section, each with its cmap type unless that is str
-// (main_config_parser_cb of exec/coroparse.c), or with the words that are allowed in some build of Corosync.
+// (main_config_parser_cb of exec/coroparse.c), or with the values that are allowed in some build of Corosync.
 var sectionKeys = map[string]string{
 	"totem": `version:u32 nodeid:u32 threads:u32 token:u32 token_coefficient:u32 token_retransmit:u32 token_warning:u32 hold:u32
 		token_retransmits_before_loss_const:u32 join:u32 send_join:u32 consensus:u32 merge:u32 downcheck:u32 fail_recv_const:u32
@@ -55,6 +36,26 @@ var sectionKeys = map[string]string{
 	"resources":              "watchdog_device watchdog_timeout:u32",
 	"nozzle":                 "name ipaddr ipprefix macaddr",
 	"pload":                  "count size start",
+}
+
+const (
+	switches  = "yes|on|no|off"
+	logLevels = "alert|crit|debug|emerg|err|error|info|notice|warning"
+
+	// loggerKeys are the keys of all logging sections.
+	loggerKeys = "to_stderr:" + switches + " to_syslog:" + switches + " to_file:" + switches + " to_logfile:" + switches +
+		" logfile logfile_priority:" + logLevels +
+		" syslog_facility:auth|authpriv|cron|daemon|ftp|kern|lpr|mail|news|syslog|user|uucp|local0|local1|local2|local3|local4|local5|local6|local7" +
+		" syslog_level:" + logLevels + " syslog_priority:" + logLevels + " debug:on|off|trace "
+)
+
+// splitPath splits "totem.interface.ttl" into section and key.
+func splitPath(path string) (section, key string) {
+	i := strings.LastIndexByte(path, '.')
+	if i < 0 {
+		return "", path
+	}
+	return path[:i], path[i+1:]
 }
 
 // knownKeys returns the names of the keys of a section, or nil for an unknown section. If free is true, the section may have any key.
@@ -98,8 +99,8 @@ func typeOf(path string) string {
 	}
 }
 
-// wordsOf returns the allowed values of a key, or nil if any value is allowed.
-func wordsOf(path string) []string {
+// allowedValues returns the allowed values of a key, or nil if any value is allowed.
+func allowedValues(path string) []string {
 	if schema := schemaOf(path); strings.Contains(schema, "|") {
 		return strings.Split(schema, "|")
 	}

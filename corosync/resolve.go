@@ -42,30 +42,30 @@ func Resolve(ctx context.Context, r Resolver, c *Config) ([]Address, []Problem) 
 	}
 	failed := lookupAll(ctx, r, c.IPVersion, hosts, resolved)
 	var addresses []Address
-	k := &checker{Config: c}
+	v := &validator{Config: c}
 	for _, n := range c.Nodes {
 		for link, addr := range n.Addrs {
 			if a, ok := resolved[addr]; ok {
 				addresses = append(addresses, Address{Node: n.ID, Link: link, Addr: a})
 				continue
 			}
-			k.add(n.addrKey(link), fmt.Sprintf("%s does not resolve: %s: Corosync does not start with it", addr, failed[addr]),
+			v.add(n.addrKey(link), fmt.Sprintf("%s does not resolve: %s: Corosync does not start with it", addr, failed[addr]),
 				"write the IP address, or add the name to /etc/hosts on every node")
 		}
 	}
 	slices.SortFunc(addresses, func(a, b Address) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Link, b.Link)) })
-	k.afterResolution(hosts, resolved)
-	sortProblems(k.problems)
-	return addresses, k.problems
+	v.afterResolution(hosts, resolved)
+	sortProblems(v.problems)
+	return addresses, v.problems
 }
 
 // afterResolution compares resolved addresses: one family on a link, no address twice. Problems between literal
 // addresses are reported earlier and not repeated here.
-func (k *checker) afterResolution(hosts map[string]bool, resolved map[string]netip.Addr) {
+func (v *validator) afterResolution(hosts map[string]bool, resolved map[string]netip.Addr) {
 	type holder struct{ who, addr string }
 	first := map[netip.Addr]holder{}
 	family := map[int]netip.Addr{}
-	for _, n := range k.Nodes {
+	for _, n := range v.Nodes {
 		for _, link := range slices.Sorted(maps.Keys(n.Addrs)) {
 			a, ok := resolved[n.Addrs[link]]
 			if !ok {
@@ -73,13 +73,15 @@ func (k *checker) afterResolution(hosts map[string]bool, resolved map[string]net
 			}
 			key := n.addrKey(link)
 			if other, seen := family[link]; seen && other.Is4() != a.Is4() {
-				k.add(key, fmt.Sprintf("%s and %s on link %d are of different IP families: Corosync does not start", a, other, link), "use one family on a link, or set ip_version")
+				v.add(key, fmt.Sprintf("%s and %s on link %d are of different IP families: Corosync does not start", a, other, link),
+					"use one family on a link, or set ip_version")
 			} else if !seen {
 				family[link] = a
 			}
 			if other, taken := first[a]; taken {
 				if hosts[n.Addrs[link]] || hosts[other.addr] {
-					k.add(key, fmt.Sprintf("%s is %s, which is also the address of %s", n.Addrs[link], a, other.who), "give every node a separate address on every link")
+					v.add(key, fmt.Sprintf("%s is %s, which is also the address of %s", n.Addrs[link], a, other.who),
+						"give every node a separate address on every link")
 				}
 				continue
 			}
@@ -88,7 +90,7 @@ func (k *checker) afterResolution(hosts map[string]bool, resolved map[string]net
 	}
 }
 
-// lookupAll sets resolved and returns why the other names failed.
+// lookupAll adds the addresses of hosts to resolved, and returns the reason for each name that failed.
 func lookupAll(ctx context.Context, r Resolver, ipVersion string, hosts map[string]bool, resolved map[string]netip.Addr) map[string]string {
 	failed := map[string]string{}
 	var mu sync.Mutex

@@ -12,6 +12,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
+// Runtime holds the daemon's effective values (runtime.config.totem.*).
+type Runtime struct {
+	Known    bool
+	Timeouts totem.Timeouts
+	Links    map[int]totem.LinkTimeouts // knet timers as cmap shows them
+	Values   Map                        // raw: runtime.config.*, runtime.votequorum.*, and the daemon's copy of the file (totem.*, nodelist.*, quorum.*, ...)
+	Drift    []Problem                  // differences between the running values and the file
+}
+
 const runtimePrefix = "runtime.config.totem."
 
 // runtimeValues returns the values of t by their names in runtime.config.totem.
@@ -62,8 +71,8 @@ func milliseconds(n uint64) time.Duration {
 	return time.Duration(min(n, longest)) * time.Millisecond
 }
 
-// longestModel is CONFIG_STRING_LEN_MAX of include/corosync/totem/totem.h: longer values are truncated.
-const longestModel = 128
+// maxModelLen is CONFIG_STRING_LEN_MAX of include/corosync/totem/totem.h: longer values are truncated.
+const maxModelLen = 128
 
 // RuntimeValues returns the runtime.config.totem.* keys, with types, of a daemon started with this file
 // (totem_volatile_config_read and totem_calc_knet_ping_timers of exec/totemconfig.c). interface.N.mcastport exists only
@@ -89,8 +98,8 @@ func (c *Config) RuntimeValues() Map {
 		level = v
 	}
 	m[runtimePrefix+"knet_compression_level"] = level
-	model := stringOr(c.Values, "totem.knet_compression_model", "none")
-	m[runtimePrefix+"knet_compression_model"] = Value{typeString, model[:min(len(model), longestModel)]}
+	model := c.Values.strOr("totem.knet_compression_model", "none")
+	m[runtimePrefix+"knet_compression_model"] = Value{typeString, model[:min(len(model), maxModelLen)]}
 	for _, l := range c.Links {
 		lt := l.Params.Timeouts(t.Token)
 		m.setU32(fmt.Sprintf("interface.%d.knet_ping_timeout", l.Number), uint64(lt.PingTimeout.Milliseconds()))
@@ -124,9 +133,9 @@ func (c *Config) yesNo(key string, def uint64) uint64 {
 // Drift compares the values of a running daemon with those of its file. running is the output of corosync-cmapctl,
 // complete or partial. Its runtime.config.totem.* keys are compared with the effective values of the file, its totem.*,
 // nodelist.* and quorum.* keys with the keys of the file. Keys that this version of Corosync does not have, or adds
-// itself, are ignored. The result is ordered by key; Line is the line of the file that differs.
+// itself, are ignored. The result is ordered by section and key; Line is the line of the file that differs.
 func Drift(c *Config, running Map) []Problem {
-	d := &checker{Config: c}
+	d := &validator{Config: c}
 	want := c.RuntimeValues()
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		if have, ok := running[key]; ok && have.Text != want[key].Text {
@@ -134,7 +143,8 @@ func Drift(c *Config, running Map) []Problem {
 			if strings.HasSuffix(key, ".knet_ping_timeout") || strings.HasSuffix(key, ".knet_ping_interval") {
 				hint = "before 3.1.10-pve1 a reload applies the knet timers of the previous reload: run `corosync-cfgtool -R` again"
 			}
-			d.add(strings.TrimPrefix(key, "runtime.config."), fmt.Sprintf("the daemon runs with %s, the file results in %s", have.Text, want[key].Text), hint).Key = key
+			reason := fmt.Sprintf("the daemon runs with %s, the file results in %s", have.Text, want[key].Text)
+			d.add(strings.TrimPrefix(key, "runtime.config."), reason, hint).Key = key
 		}
 	}
 	for _, section := range []string{"totem.", "nodelist.", "quorum."} {
@@ -144,41 +154,41 @@ func Drift(c *Config, running Map) []Problem {
 }
 
 // driftSection compares the keys that the parser stored. Keys of different types are equal if their text is.
-func (k *checker) driftSection(prefix string, running Map) {
+func (v *validator) driftSection(prefix string, running Map) {
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(running)), func(key string) bool { return strings.HasPrefix(key, prefix) }) {
 		return // not read
 	}
 	const hint = "the file was changed but not loaded: run `corosync-cfgtool -R`, or restart Corosync"
 	keys := map[string]bool{}
-	for _, m := range []Map{k.Values, running} {
+	for _, m := range []Map{v.Values, running} {
 		for key := range m {
-			if strings.HasPrefix(key, prefix) && !k.madeByDaemon(key) {
+			if strings.HasPrefix(key, prefix) && !v.setByDaemon(key) {
 				keys[key] = true
 			}
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		want, written := k.Values[key]
+		want, written := v.Values[key]
 		have, runs := running[key]
 		switch {
 		case !written:
-			k.add(key, fmt.Sprintf("the daemon runs with %s, the file does not have the key", have.Text), hint)
+			v.add(key, fmt.Sprintf("the daemon runs with %s, the file does not have the key", have.Text), hint)
 		case !runs:
-			k.add(key, fmt.Sprintf("the file has %s, the daemon does not have the key", want.Text), hint)
+			v.add(key, fmt.Sprintf("the file has %s, the daemon does not have the key", want.Text), hint)
 		case want.Text != have.Text:
-			k.add(key, fmt.Sprintf("the daemon runs with %s, the file has %s", have.Text, want.Text), hint)
+			v.add(key, fmt.Sprintf("the daemon runs with %s, the file has %s", have.Text, want.Text), hint)
 		}
 	}
 }
 
-// madeByDaemon reports whether Corosync itself writes or changes the key.
-func (k *checker) madeByDaemon(key string) bool {
+// setByDaemon reports whether Corosync itself writes or changes the key.
+func (v *validator) setByDaemon(key string) bool {
 	if key == "nodelist.local_node_pos" || key == "quorum.cancel_wait_for_all" || key == "totem.key" {
 		return true
 	}
 	if _, name, ok := interfaceKey(key); ok { // config_convert_nodelist_to_interface, and multicast with udp
-		return name == "bindnetaddr" || k.Transport == "udp" && (name == "mcastaddr" || name == "mcastport")
+		return name == "bindnetaddr" || v.Transport == "udp" && (name == "mcastaddr" || name == "mcastport")
 	}
 	_, name, ok := numbered(key, "nodelist.node.")
-	return ok && name == "nodeid" && k.Transport != "knet" // generated
+	return ok && name == "nodeid" && v.Transport != "knet" // generated
 }

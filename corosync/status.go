@@ -28,8 +28,8 @@ type Status struct {
 	LinksAt    time.Time    // when Links were read; zero: At
 	TokenAt    TokenEvents  // the newest problems with the token in Corosync's log
 	LogSince   time.Time    // since when that log has been followed; zero: it is not, so the absence of messages means nothing
-	Ended      bool         // Corosync was stopped in order, according to that log; valid while Daemon is DaemonStopped
-	Departures []Departure  // of the missing nodes, ascending by id, according to that log
+	Ended      bool         // Corosync was stopped cleanly, according to that log; valid while Daemon is DaemonStopped
+	Departures []Departure  // how the missing nodes left, ascending by id, according to that log
 	SRP        SRPStats     // totemsrp counters
 	Stalls     []Stall      // when Corosync's process got no CPU time, newest first; at most ten
 	Runtime    Runtime      // effective values of the daemon
@@ -54,7 +54,7 @@ type Stall struct {
 type Departure struct {
 	Node   uint32
 	At     time.Time // when the ring without it was formed
-	Failed bool      // without notice: a crash, a network failure or a stall; else its Corosync was stopped in order
+	Failed bool      // without notice: a crash, a network failure or a stall; else its Corosync was stopped cleanly
 }
 
 // Daemon is the state of the Corosync process.
@@ -127,15 +127,6 @@ type SRPStats struct {
 	JoinsSent            uint64 // memb_join_tx
 	McastRetx            uint64
 	TimeSinceToken       time.Duration // time_since_token_last_received
-}
-
-// Runtime holds the daemon's effective values (runtime.config.totem.*).
-type Runtime struct {
-	Known    bool
-	Timeouts totem.Timeouts
-	Links    map[int]totem.LinkTimeouts // knet timers as cmap shows them
-	Values   Map                        // raw: runtime.config.*, runtime.votequorum.*, and the daemon's copy of the file (totem.*, nodelist.*, quorum.*, ...)
-	Drift    []Problem                  // differences between the running values and the file
 }
 
 // Members reads the entries of runtime.members (exec/main.c member_object_joined, member_object_left), ascending by id.

@@ -81,7 +81,7 @@ func ParseQuorumTool(out []byte) (r QuorumReport, err error) {
 			return QuorumReport{}, fmt.Errorf("corosync-quorumtool: %s: %s: %w", name, excerpt(value), err)
 		}
 	}
-	if !q.Known { // people paste a part
+	if !q.Known { // a partial output, such as a pasted one, needs one of the two lines
 		return QuorumReport{}, errors.New("corosync-quorumtool: no quorum information in the output")
 	}
 	q.Votes = memberVotes(table)

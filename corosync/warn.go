@@ -8,30 +8,30 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
 // warnings returns settings that Corosync accepts, silently or with a log message, although an operator would not
 // expect their effect.
 func warnings(c *Config, written []writtenKey) []Problem {
-	w := &checker{Config: c}
-	w.unknownKeys(written)
-	w.transportWarnings()
-	w.cryptoWarnings()
-	w.timers()
-	w.linkTimers()
-	w.nodelist()
-	w.sameAddress()
-	w.quorum()
-	return w.problems
+	v := &validator{Config: c}
+	v.unknownKeys(written)
+	v.transportWarnings()
+	v.cryptoWarnings()
+	v.timers()
+	v.linkTimers()
+	v.nodelist()
+	v.sameAddress()
+	v.quorum()
+	return v.problems
 }
 
-// noteOddValue warns of values that probably contain a mistake. Numbers followed by other characters are errors anyway.
-func (p *parser) noteOddValue(path, value string) {
+// warnOddValue warns of values that probably contain a mistake. Numbers followed by other characters are errors anyway.
+func (p *parser) warnOddValue(path, value string) {
 	switch {
 	case strings.HasPrefix(value, "#"), strings.Contains(value, " #"), strings.Contains(value, "\t#"):
-		p.warn(path, "the comment is part of the value "+excerpt(value)+": Corosync does not support comments after a value", "put the comment on a line of its own")
+		p.warn(path, "the comment is part of the value "+excerpt(value)+": Corosync does not support comments after a value",
+			"put the comment on a line of its own")
 	case strings.HasSuffix(value, "}"):
 		p.warn(path, "the brace is part of the value "+excerpt(value), "put the closing brace on a line of its own")
 	case len(value) > 1 && strings.ContainsRune(`"'`, rune(value[0])) && value[len(value)-1] == value[0]:
@@ -39,124 +39,126 @@ func (p *parser) noteOddValue(path, value string) {
 	}
 }
 
-func (k *checker) warnAt(line int, key, reason, hint string) *Problem {
-	k.problems = append(k.problems, Problem{File: k.File, Line: line, Key: key, Reason: reason, Hint: hint})
-	return &k.problems[len(k.problems)-1]
-}
-
-func (k *checker) transportWarnings() {
-	if k.Transport != "knet" {
-		k.add("totem.transport", k.Transport+" is deprecated: one link, no encryption, and newer builds of Corosync reject it", "use `transport: knet`")
+func (v *validator) transportWarnings() {
+	if v.Transport != "knet" {
+		v.add("totem.transport", v.Transport+" is deprecated: one link, no encryption, and newer builds of Corosync reject it", "use `transport: knet`")
 	}
 	for _, key := range []string{"totem.block_unlisted_ips", "totem.cancel_token_hold_on_retransmit"} {
-		if s, ok := k.Values.str(key); ok && s != "yes" && s != "no" {
-			k.add(key, excerpt(s)+" is neither yes nor no: Corosync uses the default", "use yes or no")
+		if s, ok := v.Values.str(key); ok && s != "yes" && s != "no" {
+			v.add(key, excerpt(s)+" is neither yes nor no: Corosync uses the default", "use yes or no")
 		}
 	}
-	if _, ok := k.Values["totem.nodeid"]; ok {
-		k.add("totem.nodeid", "deprecated and ignored: the nodelist's nodeid counts", "remove the line")
+	if _, ok := v.Values["totem.nodeid"]; ok {
+		v.add("totem.nodeid", "deprecated and ignored: the nodelist's nodeid counts", "remove the line")
 	}
-	_, ring0 := k.Values.str("nodelist.node.0.ring0_addr")
-	for _, l := range k.Links {
+	_, ring0 := v.Values.str("nodelist.node.0.ring0_addr")
+	for _, l := range v.Links {
 		prefix := fmt.Sprintf("totem.interface.%d.", l.Number)
 		if l.Transport == "sctp" {
-			k.add(prefix+"knet_transport", "sctp is deprecated, and Corosync 3.1.8 and later do not start without SCTP in the kernel and in libknet", "use udp")
+			v.add(prefix+"knet_transport", "sctp is deprecated, and Corosync 3.1.8 and later do not start without SCTP in the kernel and in libknet", "use udp")
 		}
-		if _, ok := k.Values.str(prefix + "bindnetaddr"); ok && (ring0 || l.Number > 0) {
-			k.add(prefix+"bindnetaddr", "ignored: the nodelist's addresses are used", "remove the line")
+		if _, ok := v.Values.str(prefix + "bindnetaddr"); ok && (ring0 || l.Number > 0) {
+			v.add(prefix+"bindnetaddr", "ignored: the nodelist's addresses are used", "remove the line")
 		}
-		if _, ok := k.Values.str(prefix + "member.0"); ok {
-			k.add(prefix+"member.0", "member sections are deprecated, and ignored beside a nodelist", "remove them")
+		if _, ok := v.Values.str(prefix + "member.0"); ok {
+			v.add(prefix+"member.0", "member sections are deprecated, and ignored beside a nodelist", "remove them")
 		}
-		if s, _ := k.Values.str(prefix + "broadcast"); s == "yes" && k.Transport != "udp" {
-			k.add(prefix+"broadcast", fmt.Sprintf("%s does not broadcast, but the default ports of the links from this one on become 5405 + 2 x link", k.Transport), "remove the line")
+		if s, _ := v.Values.str(prefix + "broadcast"); s == "yes" && v.Transport != "udp" {
+			v.add(prefix+"broadcast", fmt.Sprintf("%s does not broadcast, but the default ports of the links from this one on become 5405 + 2 x link", v.Transport),
+				"remove the line")
 		}
 	}
 }
 
-func (k *checker) cryptoWarnings() {
-	if s, ok := k.Values.str("totem.secauth"); ok && s != "on" && s != "off" {
-		k.add("totem.secauth", excerpt(s)+" is not on: Corosync treats it as off", "use `secauth: on`").Weight = Serious
+func (v *validator) cryptoWarnings() {
+	if s, ok := v.Values.str("totem.secauth"); ok && s != "on" && s != "off" {
+		v.add("totem.secauth", excerpt(s)+" is not on: Corosync treats it as off", "use `secauth: on`").Weight = Serious
 	}
-	if cipher, hash := cryptoOf(k.Values); cipher == "none" && hash != "none" {
-		k.add("totem.crypto_hash", "traffic is authenticated but not encrypted", "add `crypto_cipher: aes256`")
+	if cipher, hash := cryptoOf(v.Values); cipher == "none" && hash != "none" {
+		v.add("totem.crypto_hash", "traffic is authenticated but not encrypted", "add `crypto_cipher: aes256`")
 	}
-	if s, _ := k.Values.str("totem.crypto_model"); s == "gcrypt" {
-		k.add("totem.crypto_model", "few builds of libknet support gcrypt: Corosync rejects the file on the others", "use openssl or nss")
+	if s, _ := v.Values.str("totem.crypto_model"); s == "gcrypt" {
+		v.add("totem.crypto_model", "few builds of libknet support gcrypt: Corosync rejects the file on the others", "use openssl or nss")
 	}
-	if !k.Crypto {
+	if !v.Crypto {
 		key := "totem.secauth"
-		if _, ok := k.Values[key]; !ok {
+		if _, ok := v.Values[key]; !ok {
 			key = "totem.crypto_cipher"
 		}
-		k.add(key, "the cluster's traffic is neither encrypted nor authenticated", "set `secauth: on` and distribute "+k.KeyFile)
+		v.add(key, "the cluster's traffic is neither encrypted nor authenticated", "set `secauth: on` and distribute "+v.KeyFile)
 	}
 }
 
 // timers warns of timers that Corosync accepts although its manual forbids them.
-func (k *checker) timers() {
-	t := k.Timeouts()
-	if k.Totem.Consensus != 0 && 10*t.Consensus < 12*t.Token {
-		k.add("totem.consensus", fmt.Sprintf("%v is less than 1.2 x the token of %v, the minimum in corosync.conf(5)", t.Consensus, t.Token),
+func (v *validator) timers() {
+	t := v.Timeouts()
+	if v.Totem.Consensus != 0 && 10*t.Consensus < 12*t.Token {
+		v.add("totem.consensus", fmt.Sprintf("%v is less than 1.2 x the token of %v, the minimum in corosync.conf(5)", t.Consensus, t.Token),
 			"remove the line: the default is 1.2 x token").Weight = Serious
 	}
 	if t.HeartbeatFailuresAllowed > 0 {
 		if least := time.Duration(t.HeartbeatFailuresAllowed)*t.TokenRetransmit + t.MaxNetworkDelay; least >= t.Token {
-			k.add("totem.heartbeat_failures_allowed", fmt.Sprintf("the heartbeat of %v is not below the token of %v: Corosync disables it", least, t.Token), "remove the line")
+			v.add("totem.heartbeat_failures_allowed", fmt.Sprintf("the heartbeat of %v is not below the token of %v: Corosync disables it", least, t.Token),
+				"remove the line")
 		}
 	}
 }
 
 // linkTimers warns of values that knet rejects when the daemon starts. `corosync -t` does not check them.
-func (k *checker) linkTimers() {
-	if k.Transport != "knet" {
+func (v *validator) linkTimers() {
+	if v.Transport != "knet" {
 		return
 	}
-	token := k.Timeouts().Token
-	for _, l := range k.Links {
+	token := v.Timeouts().Token
+	for _, l := range v.Links {
 		if t := l.Params.Timeouts(token); t.EffectiveInterval > t.PingTimeout {
 			key := fmt.Sprintf("totem.interface.%d.knet_ping_interval", l.Number)
-			if _, written := k.Values[key]; written {
-				k.add(key, fmt.Sprintf("knet pings every %v and waits %v for an answer: the link goes down again and again", t.EffectiveInterval, t.PingTimeout),
+			if _, written := v.Values[key]; written {
+				v.add(key,
+					fmt.Sprintf("knet pings every %v and waits %v for an answer: the link goes down again and again", t.EffectiveInterval, t.PingTimeout),
 					"remove the line: the default is a quarter of the token").Weight = Serious
 			}
 		}
-		for _, err := range l.Params.Check(token) {
-			limit := err.(*totem.LimitError)
+		for _, limit := range l.Params.Check(token) {
 			key, reason := fmt.Sprintf("totem.interface.%d.%s", l.Number, limit.Key), limit.Reason
-			if _, ok := k.Lines[key]; !ok {
+			if _, ok := v.Lines[key]; !ok {
 				key, reason = "totem.token", fmt.Sprintf("%s of link %d: %s", limit.Key, l.Number, reason)
 			}
-			k.add(key, reason, "use a larger value; the default is a share of the token").Weight = Refusal
+			v.add(key, reason, "use a larger value; the default is a share of the token").Weight = Refusal
 		}
 	}
 }
 
 // nodelist warns of nodes that Corosync ignores or confuses.
-func (k *checker) nodelist() {
-	if nodelistIgnored(k.Values) {
-		k.add(k.anyKey("nodelist.node."), "Corosync ignores the whole nodelist, because its first node has neither name nor ring0_addr, and does not start", "give every node a name").Weight = Refusal
+func (v *validator) nodelist() {
+	if nodelistIgnored(v.Values) {
+		v.add(v.anyKey("nodelist.node."), "Corosync ignores the whole nodelist, because its first node has neither name nor ring0_addr, and does not start",
+			"give every node a name").Weight = Refusal
 	}
-	links := slices.Sorted(maps.Keys(k.Nodes[0].Addrs))
-	for i, n := range k.Nodes {
-		key := k.anyKey(n.key(""))
+	links := slices.Sorted(maps.Keys(v.Nodes[0].Addrs))
+	for i, n := range v.Nodes {
+		key := v.anyKey(n.key(""))
 		switch {
 		case len(n.Addrs) == 0:
-			k.add(key, fmt.Sprintf("node %s has no address: it counts for quorum but cannot join", nodeName(n)), "add its ring0_addr, or remove the node").Weight = Serious
+			v.add(key, fmt.Sprintf("node %s has no address: it counts for quorum but cannot join", nodeName(n)),
+				"add its ring0_addr, or remove the node").Weight = Serious
 		case n.Name == "":
-			k.add(key, fmt.Sprintf("node %s has no name", nodeName(n)), "add `name: ` with the node's host name")
+			v.add(key, fmt.Sprintf("node %s has no name", nodeName(n)), "add `name: ` with the node's host name")
 		}
-		if slices.ContainsFunc(k.Nodes[:i], func(o Node) bool { return n.ID != 0 && o.ID == n.ID }) {
-			k.add(n.key("nodeid"), fmt.Sprintf("nodeid %d appears twice: Corosync does not detect this in a list of more than ten nodes, but 3.1.8 and later do not start", n.ID),
+		if slices.ContainsFunc(v.Nodes[:i], func(o Node) bool { return n.ID != 0 && o.ID == n.ID }) {
+			v.add(n.key("nodeid"),
+				fmt.Sprintf("nodeid %d appears twice: Corosync does not detect this in a list of more than ten nodes, but 3.1.8 and later do not start", n.ID),
 				"give every node a unique number").Weight = Refusal
 		}
-		if j := slices.IndexFunc(k.Nodes[:i], func(o Node) bool { return n.Name != "" && o.Name == n.Name }); j >= 0 {
-			k.add(n.key("name"), fmt.Sprintf("nodes %d and %d have the same name, %s: both machines identify themselves as the first", k.Nodes[j].ID, n.ID, n.Name),
+		if j := slices.IndexFunc(v.Nodes[:i], func(o Node) bool { return n.Name != "" && o.Name == n.Name }); j >= 0 {
+			v.add(n.key("name"),
+				fmt.Sprintf("nodes %d and %d have the same name, %s: both machines identify themselves as the first", v.Nodes[j].ID, n.ID, n.Name),
 				"use each node's own host name").Weight = Serious
 		}
 		// Corosync only compares the number of nodes on each link.
-		if have := slices.Sorted(maps.Keys(n.Addrs)); len(k.Links) > 1 && len(have) > 0 && !slices.Equal(have, links) {
-			k.add(key, fmt.Sprintf("node %s has the links %v, node %s has %v: two nodes use only the links that both have", nodeName(n), have, nodeName(k.Nodes[0]), links),
+		if have := slices.Sorted(maps.Keys(n.Addrs)); len(v.Links) > 1 && len(have) > 0 && !slices.Equal(have, links) {
+			v.add(key,
+				fmt.Sprintf("node %s has the links %v, node %s has %v: two nodes use only the links that both have", nodeName(n), have, nodeName(v.Nodes[0]), links),
 				"give every node an address on every link").Weight = Serious
 		}
 	}
@@ -164,17 +166,17 @@ func (k *checker) nodelist() {
 
 // sameAddress warns of an address that two nodes, or two links of a node, share. It compares host names as written;
 // Resolve compares their addresses.
-func (k *checker) sameAddress() {
+func (v *validator) sameAddress() {
 	first := map[string]string{}
-	for _, n := range k.Nodes {
+	for _, n := range v.Nodes {
 		for _, link := range slices.Sorted(maps.Keys(n.Addrs)) {
 			addr := n.Addrs[link]
-			if a, ok := literalOf(addr, k.IPVersion); ok {
+			if a, ok := literalOf(addr, v.IPVersion); ok {
 				addr = a.String()
 			}
 			who := fmt.Sprintf("node %s, link %d", nodeName(n), link)
 			if other, taken := first[addr]; taken {
-				k.add(n.addrKey(link), fmt.Sprintf("%s is also the address of %s", addr, other),
+				v.add(n.addrKey(link), fmt.Sprintf("%s is also the address of %s", addr, other),
 					"give every node a separate address on every link").Weight = Serious
 				continue
 			}
@@ -185,21 +187,21 @@ func (k *checker) sameAddress() {
 
 // quorum warns of contradictory options, with which votequorum does not start or ignores one of them (exec/votequorum.c
 // votequorum_readconfig).
-func (k *checker) quorum() {
-	q := k.Quorum
+func (v *validator) quorum() {
+	q := v.Quorum
 	if q.Provider != "corosync_votequorum" {
 		reason, hint, weight := "no quorum provider: after a split every partition continues to run", "add `provider: corosync_votequorum` to quorum{}", Serious
 		if q.Provider != "" {
 			reason, hint, weight = excerpt(q.Provider)+" is not a quorum provider: Corosync does not start", "use corosync_votequorum", Refusal
 		}
-		p := k.add("quorum.provider", reason, hint)
+		p := v.add("quorum.provider", reason, hint)
 		p.Weight, p.Cure = weight, "quorum.provider=corosync_votequorum"
 		return
 	}
 	effective, notes, err := q.Effective()
 	for _, note := range notes { // "two_node is ignored: ..."
 		option, _, _ := strings.Cut(note, " ")
-		k.add("quorum."+option, note, "remove the option or the one that it conflicts with").Weight = Serious
+		v.add("quorum."+option, note, "remove the option or the one that it conflicts with").Weight = Serious
 	}
 	if err != nil {
 		key := map[error]string{
@@ -208,40 +210,43 @@ func (k *checker) quorum() {
 			votequorum.ErrDeviceDownscale: "quorum.allow_downscale", votequorum.ErrDeviceVotesUnknown: "quorum.device.model",
 			votequorum.ErrDeviceVotesHigh: "quorum.device.votes",
 		}[err]
-		k.add(cmp.Or(key, "quorum.provider"), err.Error()+": Corosync does not start", "remove one of the two, or add what is missing").Weight = Refusal
+		v.add(cmp.Or(key, "quorum.provider"), err.Error()+": Corosync does not start", "remove one of the two, or add what is missing").Weight = Refusal
 	}
-	if effective.TwoNode && len(k.Nodes) > 2 {
-		k.add("quorum.two_node", fmt.Sprintf("there are %d nodes: with two_node every partition of one or two of them is quorate", len(k.Nodes)), "remove the line").Weight = Serious
+	if effective.TwoNode && len(v.Nodes) > 2 {
+		v.add("quorum.two_node", fmt.Sprintf("there are %d nodes: with two_node every partition of one or two of them is quorate", len(v.Nodes)),
+			"remove the line").Weight = Serious
 	}
-	if _, written := k.Values.str("quorum.auto_tie_breaker_node"); written && !q.AutoTieBreaker {
-		k.add("quorum.auto_tie_breaker_node", "no effect without `auto_tie_breaker: 1`", "remove the line or set auto_tie_breaker")
+	if _, written := v.Values.str("quorum.auto_tie_breaker_node"); written && !q.AutoTieBreaker {
+		v.add("quorum.auto_tie_breaker_node", "no effect without `auto_tie_breaker: 1`", "remove the line or set auto_tie_breaker")
 	}
 	if q.LastManStanding && !q.WaitForAll {
-		k.add("quorum.last_man_standing", "without wait_for_all a node that starts alone can become quorate separately from the others", "add `wait_for_all: 1`").Weight = Serious
+		v.add("quorum.last_man_standing", "without wait_for_all a node that starts alone can become quorate separately from the others",
+			"add `wait_for_all: 1`").Weight = Serious
 	}
 	votes := 0
-	for _, n := range k.Nodes {
+	for _, n := range v.Nodes {
 		votes += n.Votes
 	}
-	if n, ok := k.Values.u32("quorum.expected_votes"); ok && q.Device == nil && n != 0 && int(n) != votes {
+	if n, ok := v.Values.u32("quorum.expected_votes"); ok && q.Device == nil && n != 0 && int(n) != votes {
 		reason := fmt.Sprintf("%d, but the nodelist has %d votes: expected_votes wins", n, votes)
 		if q.WaitForAll && int(n) < votes {
 			reason += fmt.Sprintf(", and wait_for_all waits for %d only", n)
 		}
-		k.add("quorum.expected_votes", reason, "remove the line").Weight = Serious
+		v.add("quorum.expected_votes", reason, "remove the line").Weight = Serious
 	}
 	for _, key := range []string{"two_node", "wait_for_all", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking"} {
-		if n, ok := k.Values.unsigned("quorum."+key, typeU8); ok && n > 1 {
-			k.add("quorum."+key, fmt.Sprintf("%d counts as 1", n), "use 0 or 1")
+		if n, ok := v.Values.unsigned("quorum."+key, typeU8); ok && n > 1 {
+			v.add("quorum."+key, fmt.Sprintf("%d counts as 1", n), "use 0 or 1")
 		}
 	}
 	if q.Device == nil {
 		return
 	}
-	if votes, written := k.Values.u32("quorum.device.votes"); written && votes == 0 {
-		k.add("quorum.device.votes", "a quorum device without a vote changes nothing", "use 1 vote, or remove the device").Weight = Serious
+	if votes, written := v.Values.u32("quorum.device.votes"); written && votes == 0 {
+		v.add("quorum.device.votes", "a quorum device without a vote changes nothing", "use 1 vote, or remove the device").Weight = Serious
 	}
 	if q.Device.Model == "net" && q.Device.Host == "" {
-		k.add("quorum.device.model", "no net.host: corosync-qdevice does not start", "add net{} with `host: ` and the address of the qnetd server").Weight = Serious
+		v.add("quorum.device.model", "no net.host: corosync-qdevice does not start",
+			"add net{} with `host: ` and the address of the qnetd server").Weight = Serious
 	}
 }

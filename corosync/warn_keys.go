@@ -9,41 +9,41 @@ import (
 
 // unknownKeys finds keys and sections that Corosync stores but never reads, usually because of a typing error. Typed keys that are
 // written with a dotted name outside their section are among them: Corosync stores them as strings.
-func (k *checker) unknownKeys(written []writtenKey) {
+func (v *validator) unknownKeys(written []writtenKey) {
 	seen := map[string]bool{}
 	for _, w := range written {
-		if len(k.problems) > mostWarnings {
+		if len(v.problems) > maxWarnings {
 			return
 		}
 		path, dotted := join(w.section, w.key), strings.Contains(w.key, ".")
 		w.section, w.key = splitPath(path)
 		known, free := knownKeys(w.section)
 		switch {
-		case free || w.key == "" || isPlace(w.section):
+		case free || w.key == "" || isNumberedSection(w.section):
 		case known == nil:
 			if !seen[w.section] {
 				seen[w.section] = true
-				k.unknownSection(w)
+				v.unknownSection(w)
 			}
 		case !slices.Contains(known, w.key):
-			k.unknownKey(w, known)
+			v.unknownKey(w, known)
 		}
 		if dotted && typeOf(path) != typeString {
-			k.warnAt(w.line, path, "a dotted key has no effect, because Corosync stores it as text", "write the key inside its section").Weight = Serious
+			v.addAt(w.line, path, "a dotted key has no effect, because Corosync stores it as text", "write the key inside its section").Weight = Serious
 		}
 	}
 }
 
-// isPlace reports whether a dotted name such as nodelist.node.1 is where Corosync stores nodes and links.
-func isPlace(section string) bool {
+// isNumberedSection reports whether a dotted name such as nodelist.node.1 is where Corosync stores nodes and links.
+func isNumberedSection(section string) bool {
 	list, number := splitPath(section)
 	_, err := strconv.Atoi(number)
 	return err == nil && (list == "nodelist.node" || list == "totem.interface")
 }
 
-func (k *checker) unknownSection(w writtenKey) {
+func (v *validator) unknownSection(w writtenKey) {
 	if w.section == "" {
-		k.warnAt(w.line, w.key, "a key outside of any section: Corosync ignores it", "move it into its section, for example totem{}")
+		v.addAt(w.line, w.key, "a key outside of any section: Corosync ignores it", "move it into its section, for example totem{}")
 		return
 	}
 	reason, hint := "unknown section: Corosync ignores it", ""
@@ -54,12 +54,12 @@ func (k *checker) unknownSection(w writtenKey) {
 	} else if near := nearest(w.section, slices.Sorted(maps.Keys(sectionKeys))); near != "" {
 		hint = "did you mean " + near + "?"
 	}
-	if p := k.warnAt(w.line, w.section, reason, hint); hint != "remove it" {
+	if p := v.addAt(w.line, w.section, reason, hint); hint != "remove it" {
 		p.Weight = Serious
 	}
 }
 
-func (k *checker) unknownKey(w writtenKey, known []string) {
+func (v *validator) unknownKey(w writtenKey, known []string) {
 	reason, hint, weight := "unknown key: Corosync ignores it", "", Serious
 	cure, path := "", join(w.section, w.key)
 	if why, old := obsolete(w.section, w.key); old {
@@ -70,13 +70,14 @@ func (k *checker) unknownKey(w writtenKey, known []string) {
 	} else if near := nearest(w.key, known); near != "" {
 		hint = "did you mean " + near + "?"
 		right := join(w.section, near)
-		if _, taken := k.Values[right]; !taken && slices.Contains([]string{"totem", "quorum", "quorum.device", "quorum.device.net"}, w.section) && !strings.Contains(k.Values[path].Text, " ") {
-			cure = path + "= " + right + "=" + k.Values[path].Text
+		editable := slices.Contains([]string{"totem", "quorum", "quorum.device", "quorum.device.net"}, w.section)
+		if _, taken := v.Values[right]; !taken && editable && !strings.Contains(v.Values[path].Text, " ") {
+			cure = path + "= " + right + "=" + v.Values[path].Text
 		}
 	} else if other := sectionOf(w.key); other != "" {
 		hint = "did you mean to write it in " + other + "{}?"
 	}
-	p := k.warnAt(w.line, path, reason, hint)
+	p := v.addAt(w.line, path, reason, hint)
 	p.Weight, p.Cure = weight, cure
 }
 
@@ -84,7 +85,7 @@ func (k *checker) unknownKey(w writtenKey, known []string) {
 func obsolete(section, key string) (string, bool) {
 	const since3 = "ignored since Corosync 3"
 	switch {
-	case section == "totem" && (key == "rrp_mode" || strings.HasPrefix(key, "rrp_")):
+	case section == "totem" && strings.HasPrefix(key, "rrp_"):
 		return "redundant rings are gone: " + since3 + ", which has links instead", true
 	case section == "totem" && key == "vsftype":
 		return since3, true

@@ -11,11 +11,11 @@ import (
 // parse_conf and verify_conf) for a file that Corosync accepts. pvecm and the API then use other values than the
 // daemon, or do not work. sections are the interface{} sections by number.
 func proxmoxWarnings(c *Config, raw string, sections map[string]int) []Problem {
-	w := &checker{Config: c}
+	v := &validator{Config: c}
 	seen, reason := proxmoxRead(raw)
 	if reason != "" {
-		w.warnAt(0, "", "Proxmox VE's tools cannot read this file: "+reason, "pvecm and the cluster API fail until it is corrected")
-		return w.problems
+		v.addAt(0, "", "Proxmox VE's tools cannot read this file: "+reason, "pvecm and the cluster API fail until it is corrected")
+		return v.problems
 	}
 	for _, key := range []string{"totem.cluster_name", "totem.config_version", "totem.ip_version", "totem.token_coefficient", "totem.link_mode", "totem.secauth"} {
 		ours, written := c.Values[key]
@@ -24,11 +24,12 @@ func proxmoxWarnings(c *Config, raw string, sections map[string]int) []Problem {
 			theirs = n
 		}
 		if written && theirs != ours.Text {
-			w.add(key, fmt.Sprintf("Corosync reads %s, Proxmox VE's tools read %s", excerpt(ours.Text), excerpt(theirs)), "use a single word, without a comment after it")
+			v.add(key, fmt.Sprintf("Corosync reads %s, Proxmox VE's tools read %s", excerpt(ours.Text), excerpt(theirs)),
+				"use a single word, without a comment after it")
 		}
 	}
-	w.proxmoxLinks(sections)
-	return w.problems
+	v.proxmoxLinks(sections)
+	return v.problems
 }
 
 // proxmoxRead is a tokenizer like parse_conf: comments end at the end of the line, blanks separate tokens, and line
@@ -59,7 +60,8 @@ func proxmoxRead(raw string) (seen map[string]string, reason string) {
 			}
 			path = path[:len(path)-1]
 		case !strings.HasSuffix(token, ":"):
-			return nil, fmt.Sprintf("%s is not followed by ':' (a value with blanks, a key without a blank after the colon, or a section without one before its brace)", excerpt(token))
+			return nil, fmt.Sprintf("%s is not followed by ':' "+
+				"(a value with blanks, a key without a blank after the colon, or a section without one before its brace)", excerpt(token))
 		case i+1 == len(tokens):
 			return nil, "no value for " + excerpt(token)
 		default:
@@ -72,20 +74,22 @@ func proxmoxRead(raw string) (seen map[string]string, reason string) {
 
 // proxmoxLinks warns if only some links have an interface{} section: pvecm then requires one for every link of every
 // node, and no other.
-func (k *checker) proxmoxLinks(sections map[string]int) {
+func (v *validator) proxmoxLinks(sections map[string]int) {
 	if len(sections) == 0 {
 		return
 	}
-	for _, l := range k.Links {
+	for _, l := range v.Links {
 		if _, ok := sections[strconv.Itoa(l.Number)]; !ok {
-			k.add("", fmt.Sprintf("link %d has no interface{} section with its linknumber, while there are others: Proxmox VE's tools refuse to change such a cluster", l.Number),
+			v.add("",
+				fmt.Sprintf("link %d has no interface{} section with its linknumber, while there are others: Proxmox VE's tools refuse to change such a cluster", l.Number),
 				fmt.Sprintf("add interface{} with `linknumber: %d` to totem{}", l.Number))
 		}
 	}
 	for number, line := range sections {
 		n, err := strconv.Atoi(number)
-		if _, ok := k.Link(n); err == nil && !ok {
-			k.warnAt(line, "totem.interface", fmt.Sprintf("interface{} for link %d, where no node has a ring%d_addr: Proxmox VE's tools refuse to change such a cluster", n, n),
+		if _, ok := v.Link(n); err == nil && !ok {
+			v.addAt(line, "totem.interface",
+				fmt.Sprintf("interface{} for link %d, where no node has a ring%d_addr: Proxmox VE's tools refuse to change such a cluster", n, n),
 				"remove the section or add the addresses")
 		}
 	}

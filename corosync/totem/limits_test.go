@@ -1,18 +1,16 @@
 package totem
 
 import (
-	"errors"
 	"slices"
 	"testing"
 	"time"
 )
 
-func keysOf(errs []error) []string {
+func keysOf(errs []*LimitError) []string {
 	var keys []string
-	for _, err := range errs {
-		limit, ok := errors.AsType[*LimitError](err)
-		if !ok || limit.Reason == "" {
-			keys = append(keys, "not a LimitError: "+err.Error())
+	for _, limit := range errs {
+		if limit.Reason == "" {
+			keys = append(keys, "no reason: "+limit.Key)
 			continue
 		}
 		keys = append(keys, limit.Key)
