@@ -6,6 +6,26 @@ import (
 	"time"
 )
 
+// link is a processor's state of one link to one peer (struct knet_link, libknet/internals.h). Each end decides
+// independently.
+type link struct {
+	pingLast    int64
+	pongLast    int64 // never: no pong since the link went down
+	adj         int64 // pong_timeout_adj
+	latency     int64 // status.latency: mean latency of pings, in microseconds
+	samples     int64
+	backoff     int8
+	pongs       uint8 // received_pong: number of pongs in time since the link went down
+	connected   bool
+	unreachable bool // transport_connected == 0: the host reported the port as closed
+}
+
+// peer is a processor's state of its links to another one (struct knet_host).
+type peer struct {
+	usable uint8 // links that are connected
+	chosen uint8 // Passive: the one to use; RoundRobin: the one used last
+}
+
 const (
 	// backoffStart multiplies the ping timeout of a link that was just configured or went down (libknet/links.h,
 	// KNET_LINK_PONG_TIMEOUT_BACKOFF). The factor decreases by one every second.
@@ -22,7 +42,7 @@ const (
 	never          = -1 << 63 // earlier than any time
 )
 
-// BackOff is the time by which the ping timeout of a link that went down is extended.
+// BackOff is how long the ping timeout of a link stays extended after the link went down.
 const BackOff = backoffStart * time.Second
 
 // Detection returns the shortest and the longest time from the start of an outage until knet takes a stable link down
@@ -72,26 +92,6 @@ func knetParamsOf(links []Link) []knetParams {
 		}
 	}
 	return out
-}
-
-// link is a processor's state of one link to one peer (struct knet_link, libknet/internals.h). Each end decides
-// independently.
-type link struct {
-	pingLast    int64
-	pongLast    int64 // never: no pong since the link went down
-	adj         int64 // pong_timeout_adj
-	latency     int64 // status.latency: mean latency of pings, in microseconds
-	samples     int64
-	backoff     int8
-	pongs       uint8 // received_pong: number of pongs in time since the link went down
-	connected   bool
-	unreachable bool // transport_connected == 0: the host reported the port as closed
-}
-
-// peer is a processor's state of its links to another one (struct knet_host).
-type peer struct {
-	usable uint8 // links that are connected
-	chosen uint8 // Passive: the one to use; RoundRobin: the one used last
 }
 
 func (r *Ring) peer(from, to int) *peer { return &r.peers[from*r.cfg.Nodes+to] }

@@ -2,6 +2,12 @@ package totem
 
 import "time"
 
+// Network decides the fate of packets. Deliver returns how long after p.At the packet arrives, or false if it is lost.
+// A Ring calls it in order of p.At, except while the network is calm (see Calm).
+type Network interface {
+	Deliver(p Packet) (after time.Duration, ok bool)
+}
+
 // Class is the kind of a packet, for networks that treat them differently.
 type Class uint8
 
@@ -21,12 +27,6 @@ type Packet struct {
 	Class          Class
 }
 
-// Network decides the fate of packets. Deliver returns how long after p.At the packet arrives, or false if it is lost.
-// A Ring calls it in order of p.At, except while the network is calm (see Calm).
-type Network interface {
-	Deliver(p Packet) (after time.Duration, ok bool)
-}
-
 // Calm can be implemented by a Network to let a Ring skip undisturbed periods in one step.
 type Calm interface {
 	// CalmUntil returns a time until which every packet is delivered with a delay that depends only on From, To, Link
@@ -43,6 +43,6 @@ func (f NetworkFunc) Deliver(p Packet) (time.Duration, bool) { return f(p) }
 
 func nanos(ns int64) time.Duration { return time.Duration(ns) }
 
-// JitterStep is the time between the instants for which a Line's jitter is drawn. Queues change gradually, and packets
+// JitterStep is the interval at which a simulated network draws its jitter. Queues change gradually, and packets
 // of one path rarely overtake each other.
 const JitterStep = 20 * time.Millisecond

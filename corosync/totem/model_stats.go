@@ -2,15 +2,6 @@ package totem
 
 import "time"
 
-// gap is a Gap in nanoseconds.
-type gap struct{ ns, at int64 }
-
-// Gap is a period in which a processor did not receive the token.
-type Gap struct {
-	Length time.Duration
-	End    time.Duration // when the token arrived
-}
-
 // Stats counts events since the start.
 type Stats struct {
 	Tokens            uint64 // accepted
@@ -32,6 +23,12 @@ type Stats struct {
 	Muted             uint64 // packets of Totem that knet did not send or deliver
 }
 
+// Gap is a period in which a processor did not receive the token.
+type Gap struct {
+	Length time.Duration
+	End    time.Duration // when the token arrived
+}
+
 // Stats returns the counters.
 func (r *Ring) Stats() Stats { return r.stats }
 
@@ -39,20 +36,20 @@ func (r *Ring) Stats() Stats { return r.stats }
 // the current one.
 func (r *Ring) LongestGap(i int) Gap {
 	p := &r.procs[i]
-	if running := r.now - p.lastToken; p.alive && running > p.longest.ns {
-		return Gap{nanos(running), nanos(r.now)}
+	if running := nanos(r.now - p.lastToken); p.alive && running > p.longest.Length {
+		return Gap{running, nanos(r.now)}
 	}
-	return Gap{nanos(p.longest.ns), nanos(p.longest.at)}
+	return p.longest
 }
 
 // ResetGaps starts a new window for LongestGap.
 func (r *Ring) ResetGaps() {
 	for i := range r.procs {
-		r.procs[i].longest = gap{}
+		r.procs[i].longest = Gap{}
 	}
 }
 
-// leftOperational, reachedOperational and backInService record disruptions and freezes.
+// leftOperational and backInService record disruptions and freezes.
 func (r *Ring) leftOperational(p *proc) {
 	if r.whole() {
 		r.stats.Disruptions++

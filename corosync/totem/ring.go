@@ -7,82 +7,6 @@ import (
 	"time"
 )
 
-// LinkMode determines how knet uses several links to a peer (totem.link_mode).
-type LinkMode uint8
-
-// MaxProcessors is the maximum number of processors of a Ring, so that a Set fits into a machine word.
-const MaxProcessors = 64
-
-// MaxLinks is knet's maximum number of links (libknet/libknet.h, KNET_MAX_LINK).
-const MaxLinks = 8
-
-// DefaultHandling is the default of Config.Handling. Measured: the token of an idle ring of three nodes over veth took
-// hold + 0.7 ms per rotation, including the network.
-const DefaultHandling = 100 * time.Microsecond
-
-// The link modes (libknet/host.c, _host_dstcache_update_sync; libknet/threads_tx.c, _dispatch_to_links).
-const (
-	Passive    LinkMode = iota // only the usable link with the highest priority, or else the lowest number
-	Active                     // every packet on every usable link; the receiver drops duplicates
-	RoundRobin                 // the usable links in turn
-)
-
-// Link is the configuration of a knet link, which is the same on all processors.
-type Link struct {
-	Timeouts LinkTimeouts
-	Priority int // knet_link_priority: the highest is used in Passive mode
-}
-
-// Traffic is the multicast traffic of the services, on Proxmox mainly pmxcfs.
-type Traffic struct {
-	Every time.Duration // per processor; zero: none, so that the ring becomes idle
-	Until time.Duration // since the start; zero: unlimited
-}
-
-// Config configures a Ring. Processors are numbered from 0 to Nodes-1 in ascending order of nodeid, since only the
-// order matters to Totem.
-type Config struct {
-	Nodes      int
-	Timeouts   Timeouts
-	Links      []Link // in order of number; at least one
-	Mode       LinkMode
-	FastDataUp bool // libknet 1.27 and later: data forces a link up; see FastDataUp
-	Traffic    Traffic
-	Handling   time.Duration // processing time of a packet: receive, decrypt and handle it; zero: DefaultHandling
-	Network    Network
-	Rand       *rand.Rand    // phases of heartbeats and traffic; nil: all phases zero
-	Spread     time.Duration // maximum difference between the phases of processors, for daemons started together; zero: unlimited
-	Cold       bool          // no processor runs; use Start. Otherwise the ring starts with all processors and all links up
-	Tokens     bool          // also report every accepted token as an Event; slows down long runs
-}
-
-// validate returns the errors in c.
-func (c *Config) validate() error {
-	var errs []error
-	if c.Nodes < 1 || c.Nodes > MaxProcessors {
-		errs = append(errs, fmt.Errorf("totem: ring: %d processors, want 1 to %d", c.Nodes, MaxProcessors))
-	}
-	if len(c.Links) < 1 || len(c.Links) > MaxLinks {
-		errs = append(errs, fmt.Errorf("totem: ring: %d links, want 1 to %d", len(c.Links), MaxLinks))
-	}
-	if c.Network == nil {
-		errs = append(errs, errors.New("totem: ring: no network"))
-	}
-	t := c.Timeouts
-	if t.Token <= 0 || t.TokenRetransmit <= 0 || t.Join <= 0 || t.Consensus <= 0 || t.Merge <= 0 {
-		errs = append(errs, errors.New("totem: ring: token, token_retransmit, join, consensus and merge must be above zero"))
-	}
-	if t.Hold < 0 || t.TokenWarning < 0 || c.Traffic.Every < 0 || c.Handling < 0 || c.Spread < 0 {
-		errs = append(errs, errors.New("totem: ring: hold, token warning, traffic, handling and spread must not be negative"))
-	}
-	for i, l := range c.Links {
-		if l.Timeouts.PingInterval <= 0 || l.Timeouts.PingTimeout <= 0 {
-			errs = append(errs, fmt.Errorf("totem: ring: link %d: ping interval and timeout must be above zero", i))
-		}
-	}
-	return errors.Join(errs...)
-}
-
 // Ring models a cluster's Totem ring and its knet links. It has no clock: time is the duration since its start and
 // advances with Run. It is not safe for concurrent use. Equal Configs, networks and calls produce equal
 // events.
@@ -124,6 +48,82 @@ type Ring struct {
 type timing struct {
 	token, warning, retransmit, hold, join, consensus, merge, handling int64
 	every, until                                                       int64
+}
+
+// Config configures a Ring. Processors are numbered from 0 to Nodes-1 in ascending order of nodeid, since only the
+// order matters to Totem.
+type Config struct {
+	Nodes      int
+	Timeouts   Timeouts
+	Links      []Link // in order of number; at least one
+	Mode       LinkMode
+	FastDataUp bool // libknet 1.27 and later: data forces a link up; see FastDataUp
+	Traffic    Traffic
+	Handling   time.Duration // processing time of a packet: receive, decrypt and handle it; zero: DefaultHandling
+	Network    Network
+	Rand       *rand.Rand    // phases of heartbeats and traffic; nil: all phases zero
+	Spread     time.Duration // maximum difference between the phases of processors, for daemons started together; zero: unlimited
+	Cold       bool          // no processor runs; use Start. Otherwise the ring starts with all processors and all links up
+	Tokens     bool          // also report every accepted token as an Event; slows down long runs
+}
+
+// MaxProcessors is the maximum number of processors of a Ring, so that a Set fits into a machine word.
+const MaxProcessors = 64
+
+// MaxLinks is knet's maximum number of links (libknet/libknet.h, KNET_MAX_LINK).
+const MaxLinks = 8
+
+// DefaultHandling is the default of Config.Handling. Measured: the token of an idle ring of three nodes over veth took
+// hold + 0.7 ms per rotation, including the network.
+const DefaultHandling = 100 * time.Microsecond
+
+// LinkMode determines how knet uses several links to a peer (totem.link_mode).
+type LinkMode uint8
+
+// The link modes (libknet/host.c, _host_dstcache_update_sync; libknet/threads_tx.c, _dispatch_to_links).
+const (
+	Passive    LinkMode = iota // only the usable link with the highest priority, or else the lowest number
+	Active                     // every packet on every usable link; the receiver drops duplicates
+	RoundRobin                 // the usable links in turn
+)
+
+// Link is the configuration of a knet link, which is the same on all processors.
+type Link struct {
+	Timeouts LinkTimeouts
+	Priority int // knet_link_priority: the highest is used in Passive mode
+}
+
+// Traffic is the multicast traffic of the services, on Proxmox mainly pmxcfs.
+type Traffic struct {
+	Every time.Duration // per processor; zero: none, so that the ring becomes idle
+	Until time.Duration // since the start; zero: unlimited
+}
+
+// validate returns the errors in c.
+func (c *Config) validate() error {
+	var errs []error
+	if c.Nodes < 1 || c.Nodes > MaxProcessors {
+		errs = append(errs, fmt.Errorf("totem: ring: %d processors, want 1 to %d", c.Nodes, MaxProcessors))
+	}
+	if len(c.Links) < 1 || len(c.Links) > MaxLinks {
+		errs = append(errs, fmt.Errorf("totem: ring: %d links, want 1 to %d", len(c.Links), MaxLinks))
+	}
+	if c.Network == nil {
+		errs = append(errs, errors.New("totem: ring: no network"))
+	}
+	t := c.Timeouts
+	if t.Token <= 0 || t.TokenRetransmit <= 0 || t.Join <= 0 || t.Consensus <= 0 || t.Merge <= 0 {
+		errs = append(errs, errors.New("totem: ring: token, token_retransmit, join, consensus and merge must be above zero"))
+	}
+	if t.Hold < 0 || t.TokenWarning < 0 || c.Traffic.Every < 0 || c.Handling < 0 || c.Spread < 0 {
+		errs = append(errs, errors.New("totem: ring: hold, token warning, traffic, handling and spread must not be negative"))
+	}
+	for i, l := range c.Links {
+		if l.Timeouts.PingInterval <= 0 || l.Timeouts.PingTimeout <= 0 {
+			errs = append(errs, fmt.Errorf("totem: ring: link %d: ping interval and timeout must be above zero", i))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // New returns a ring at time zero.
@@ -217,9 +217,7 @@ func (r *Ring) drain() {
 }
 
 func (r *Ring) emit(e Event) {
-	if r.drained { // events of a change between two runs are returned by the next run
-		r.out, r.drained = r.out[:0], false
-	}
+	r.drain() // events of a change between two runs are returned by the next run
 	e.At = time.Duration(r.now)
 	r.out = append(r.out, e)
 }
@@ -232,8 +230,7 @@ func (r *Ring) random(below int64) int64 {
 	return r.cfg.Rand.Int64N(below)
 }
 
-// phase returns a processor's phase in a cycle: any phase, or with Config.Spread one close to common, which is in [0,
-// 1).
+// phase returns a processor's phase in a cycle: any phase, or with Config.Spread one close to common, which is in [0, 1).
 func (r *Ring) phase(cycle int64, common float64) int64 {
 	spread := int64(r.cfg.Spread)
 	if spread == 0 || spread >= cycle {

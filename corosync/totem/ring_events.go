@@ -1,5 +1,18 @@
 package totem
 
+// event is an internal event. It is a value, so that a run does not allocate.
+type event struct {
+	at   int64
+	arg  uint64
+	idx  int32
+	ord  uint32 // order of creation of events with the same time
+	kind kind
+	node uint8 // the processor
+	from uint8 // packets: sender
+	link uint8
+	meta uint8
+}
+
 // kind is the kind of an internal event.
 type kind uint8
 
@@ -18,19 +31,6 @@ const (
 	kindBatch                   // idx: index in batches: one packet for each of several processors, all arriving now
 	kindPongs                   // idx: index in batches: pongs of several processors, arriving now
 )
-
-// event is an internal event. It is a value, so that a run does not allocate.
-type event struct {
-	at   int64
-	arg  uint64
-	idx  int32
-	ord  uint32 // order of creation of events with the same time
-	kind kind
-	node uint8 // the processor
-	from uint8 // packets: sender
-	link uint8
-	meta uint8
-}
 
 func (e *event) before(o *event) bool {
 	return e.at < o.at || e.at == o.at && e.ord < o.ord
@@ -104,7 +104,7 @@ func (r *Ring) push(e event) {
 }
 
 // pushToken is push for the token. It writes the fields in place, because copying the event so shortly before it is
-// read would stall the processor's store buffer.
+// read would stall the CPU's store buffer.
 func (r *Ring) pushToken(p *proc, at int64, l int) {
 	if r.full || len(r.queue) > 0 && r.queue[0].at <= at {
 		r.push(event{at: at, kind: kindToken, node: uint8(p.next), from: uint8(p.index), link: uint8(l), idx: p.sentNo})
@@ -200,7 +200,7 @@ const (
 	timerCount
 )
 
-// arm sets a timer. Setting the same time again replaces the event, as in Corosync (qb_loop_timer_del,
+// arm sets a timer. Setting it again replaces the deadline, as in Corosync (qb_loop_timer_del,
 // qb_loop_timer_add).
 func (r *Ring) arm(p *proc, which int, at int64) {
 	t := &p.timers[which]

@@ -23,7 +23,7 @@ func (r *Ring) Start(i int) {
 	r.enterGather(p, CauseStart)
 }
 
-// Stop stops the daemon of processor i in order: it notifies the others (memb_leave_message_send).
+// Stop stops the daemon of processor i cleanly: it notifies the others (memb_leave_message_send).
 func (r *Ring) Stop(i int) {
 	p := &r.procs[i]
 	if !p.alive {

@@ -7,7 +7,7 @@ type join struct {
 	ringSeq uint64
 	proc    Set
 	failed  Set
-	leave   bool // header.nodeid is LEAVE_DUMMY_NODEID: the sender stops in order
+	leave   bool // header.nodeid is LEAVE_DUMMY_NODEID: the sender stops cleanly
 }
 
 // Cause is the reason why a processor entered gather (exec/totemsrp.h, enum gather_state_from).
@@ -94,7 +94,7 @@ func (r *Ring) enterGather(p *proc, cause Cause) {
 
 // joinEcho is the minimum time between two equal joins of a processor. Two gathering processors from different rings
 // that disagree about failed processors answer each other's joins endlessly, and each answer triggers one from every
-// peer. Real daemons do this as fast as their processors allow. The model reproduces the livelock but not its speed.
+// peer. Real daemons do this as fast as their CPUs allow. The model reproduces the livelock but not its speed.
 const joinEcho = 2 * time.Millisecond
 
 // sendJoin is memb_join_message_send. Knet also delivers a copy to the sender.

@@ -6,78 +6,6 @@ import (
 	"math/bits"
 )
 
-// Set is a set of processors, by number.
-type Set uint64
-
-func setOf(n int) Set {
-	if n >= MaxProcessors {
-		return ^Set(0)
-	}
-	return 1<<n - 1
-}
-
-func only(i int) Set { return 1 << i }
-
-// Has reports whether processor i is in s.
-func (s Set) Has(i int) bool { return s&(1<<i) != 0 }
-
-// Len returns the number of processors in s.
-func (s Set) Len() int { return bits.OnesCount64(uint64(s)) }
-
-// All returns an iterator over s in ascending order.
-func (s Set) All() iter.Seq[int] {
-	return func(yield func(int) bool) {
-		for s != 0 {
-			if !yield(s.lowest()) {
-				return
-			}
-			s &= s - 1
-		}
-	}
-}
-
-func (s Set) lowest() int { return bits.TrailingZeros64(uint64(s)) }
-
-func (s Set) holds(sub Set) bool { return sub&^s == 0 }
-
-// after returns the successor of processor i in the ring s.
-func (s Set) after(i int) int {
-	if up := s &^ (1<<(i+1) - 1); up != 0 && i+1 < MaxProcessors {
-		return up.lowest()
-	}
-	return s.lowest()
-}
-
-// RingID identifies a ring by its representative and a number that increases with every ring.
-type RingID uint64
-
-func ringOf(rep int, seq uint64) RingID { return RingID(seq<<8 | uint64(rep)) }
-
-// Rep returns the representative: the lowest processor of the ring.
-func (id RingID) Rep() int { return int(id & 0xff) }
-
-// Seq returns the ring's number. It increases by 4 with every attempt to form a ring.
-func (id RingID) Seq() uint64 { return uint64(id >> 8) }
-
-// String returns rep.seq, both in hexadecimal, as Corosync does. The representative is counted from 1.
-func (id RingID) String() string { return fmt.Sprintf("%x.%x", id.Rep()+1, id.Seq()) }
-
-// State is a state of the membership protocol (exec/totemsrp.c, enum memb_state).
-type State uint8
-
-// The states.
-const (
-	StateOperational State = iota // in service
-	StateGather                   // searches for other processors with joins
-	StateCommit                   // passes on the commit token
-	StateRecovery                 // exchanges the messages of the old ring
-)
-
-// String returns Corosync's name of the state.
-func (s State) String() string {
-	return [...]string{"operational", "gather", "commit", "recovery"}[s]
-}
-
 // proc is a processor. It contains the fields of struct totemsrp_instance (exec/totemsrp.c) that affect time and
 // membership; comments give their names there.
 type proc struct {
@@ -88,7 +16,7 @@ type proc struct {
 	ring         RingID // my_ring_id
 	tokenSeq     int64  // my_token_seq
 	lastToken    int64  // when it last accepted a token
-	longest      gap
+	longest      Gap
 	sent         token // the last token sent (orf_token_retransmit), unless sentCommit
 	sentNo       int32 // number of tokens sent
 	lastSeq      int32 // my_last_seq
@@ -178,4 +106,76 @@ func (p *proc) queue() *sortQueue {
 		return &p.recovery
 	}
 	return &p.regular
+}
+
+// Set is a set of processors, by number.
+type Set uint64
+
+func setOf(n int) Set {
+	if n >= MaxProcessors {
+		return ^Set(0)
+	}
+	return 1<<n - 1
+}
+
+func only(i int) Set { return 1 << i }
+
+// Has reports whether processor i is in s.
+func (s Set) Has(i int) bool { return s&(1<<i) != 0 }
+
+// Len returns the number of processors in s.
+func (s Set) Len() int { return bits.OnesCount64(uint64(s)) }
+
+// All returns an iterator over s in ascending order.
+func (s Set) All() iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for s != 0 {
+			if !yield(s.lowest()) {
+				return
+			}
+			s &= s - 1
+		}
+	}
+}
+
+func (s Set) lowest() int { return bits.TrailingZeros64(uint64(s)) }
+
+func (s Set) holds(sub Set) bool { return sub&^s == 0 }
+
+// after returns the successor of processor i in the ring s.
+func (s Set) after(i int) int {
+	if up := s &^ (1<<(i+1) - 1); up != 0 && i+1 < MaxProcessors {
+		return up.lowest()
+	}
+	return s.lowest()
+}
+
+// RingID identifies a ring by its representative and a number that increases with every ring.
+type RingID uint64
+
+func ringOf(rep int, seq uint64) RingID { return RingID(seq<<8 | uint64(rep)) }
+
+// Rep returns the representative: the lowest processor of the ring.
+func (id RingID) Rep() int { return int(id & 0xff) }
+
+// Seq returns the ring's number. It increases by 4 with every attempt to form a ring.
+func (id RingID) Seq() uint64 { return uint64(id >> 8) }
+
+// String returns rep.seq, both in hexadecimal, as Corosync does. The representative is counted from 1.
+func (id RingID) String() string { return fmt.Sprintf("%x.%x", id.Rep()+1, id.Seq()) }
+
+// State is a state of the membership protocol (exec/totemsrp.c, enum memb_state).
+type State uint8
+
+// The states.
+const (
+	StateOperational State = iota // in service
+	StateGather                   // searches for other processors with joins
+	StateCommit                   // passes on the commit token
+	StateRecovery                 // exchanges the messages of the old ring
+)
+
+// String returns Corosync's name of the state.
+func (s State) String() string {
+	return [...]string{"operational", "gather", "commit", "recovery"}[s]
 }

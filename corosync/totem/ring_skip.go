@@ -24,7 +24,7 @@ func (r *Ring) skip(rep *proc, t *token, ev *event) bool {
 	if turns <= 0 {
 		return false
 	}
-	r.passOver(rep, ev, turns, turn)
+	r.skipRotations(rep, ev, turns, turn)
 	return true
 }
 
@@ -38,7 +38,7 @@ func (r *Ring) horizon() int64 {
 }
 
 // healthyUntil returns the time before which no heartbeat can change how from and to exchange data, while the network
-// is calm. This is when a pong lost earlier would take a link down, or never if a link is about to come up.
+// is calm. This is when a pong lost earlier would take a link down, or now if a link is down or about to change.
 func (r *Ring) healthyUntil(from, to int) int64 {
 	until := int64(off)
 	for l := range r.linksOf(from, to) {
@@ -91,8 +91,8 @@ func (p *proc) quiet(t *token) bool {
 		p.seqUnchanged > 0 && !p.sentCommit
 }
 
-// passOver advances the state by whole rotations.
-func (r *Ring) passOver(rep *proc, ev *event, turns, turn int64) {
+// skipRotations advances the state by whole rotations.
+func (r *Ring) skipRotations(rep *proc, ev *event, turns, turn int64) {
 	by := turns * turn
 	seqs := turns * int64(rep.members.Len())
 	for i := range rep.members.All() {
@@ -106,8 +106,8 @@ func (r *Ring) passOver(rep *proc, ev *event, turns, turn int64) {
 				p.timers[which].deadline += by
 			}
 		}
-		if turn > p.longest.ns {
-			p.longest = gap{ns: turn, at: p.lastToken}
+		if nanos(turn) > p.longest.Length {
+			p.longest = Gap{nanos(turn), nanos(p.lastToken)}
 		}
 	}
 	r.stats.Tokens += uint64(seqs)

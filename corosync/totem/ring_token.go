@@ -96,7 +96,7 @@ func (r *Ring) accept(p *proc, received *token, forward bool) {
 		r.sendToken(p)
 	}
 	if p.state == StateOperational {
-		r.handUp(p)
+		r.deliverMessages(p)
 	}
 	r.resetTokenTimers(p)
 	r.resetRetransmit(p)
@@ -140,14 +140,14 @@ func (r *Ring) exchange(p *proc, t *token) bool {
 
 // noteToken records the token gap.
 func (r *Ring) noteToken(p *proc) {
-	ns := r.now - p.lastToken
+	gap := nanos(r.now - p.lastToken)
 	p.lastToken = r.now
 	r.stats.Tokens++
-	if ns > p.longest.ns {
-		p.longest = gap{ns: ns, at: r.now}
+	if gap > p.longest.Length {
+		p.longest = Gap{gap, nanos(r.now)}
 	}
 	if r.cfg.Tokens {
-		r.emit(Event{Kind: TokenReceived, Node: p.index, Gap: nanos(ns)})
+		r.emit(Event{Kind: TokenReceived, Node: p.index, Gap: gap})
 	}
 }
 
@@ -256,7 +256,7 @@ func (r *Ring) onMessage(p *proc, ev *event) {
 	if q.add(ev.idx, ev.meta) {
 		p.queue().updateAru()
 		if p.state == StateOperational {
-			r.handUp(p)
+			r.deliverMessages(p)
 		}
 	}
 }
@@ -274,8 +274,8 @@ func (r *Ring) foreign(p *proc, from int, operational, gather Cause) {
 	}
 }
 
-// handUp delivers messages in order (messages_deliver_to_app). Only synchronization messages matter here.
-func (r *Ring) handUp(p *proc) {
+// deliverMessages delivers messages in order (messages_deliver_to_app). Only synchronization messages matter here.
+func (r *Ring) deliverMessages(p *proc) {
 	q := &p.regular
 	for q.delivered < q.aru {
 		q.delivered++

@@ -1,9 +1,38 @@
 package totem
 
 import (
+	"cmp"
 	"math"
 	"time"
 )
+
+// Timeouts computes the effective values as totem_volatile_config_read of exec/totemconfig.c does: in unsigned 32-bit
+// milliseconds, with every conversion of the C code. For most keys, zero means the default. It never fails; Check
+// returns the values that Corosync would reject.
+func (p Params) Timeouts() Timeouts {
+	n := cmp.Or(count(p.TokenRetransmitsBeforeLossConst), defaultTokenRetransmits)
+	token := p.effectiveToken()
+	rtx := cmp.Or(millis(p.TokenRetransmit), retransmitOf(token, n))
+	return Timeouts{
+		Token:                           duration(token),
+		TokenWarning:                    duration(p.TokenWarningPercent() * token / 100), // totemsrp.c reset_token_warning
+		TokenRetransmitsBeforeLossConst: int(n),
+		TokenRetransmit:                 duration(rtx),
+		Hold:                            duration(cmp.Or(millis(p.Hold), holdOf(rtx))),
+		Join:                            duration(cmp.Or(millis(p.Join), defaultJoin)),
+		SendJoin:                        duration(millis(p.SendJoin)),
+		Consensus:                       duration(cmp.Or(millis(p.Consensus), consensusOf(token))),
+		Merge:                           duration(cmp.Or(millis(p.Merge), defaultMerge)),
+		Downcheck:                       duration(cmp.Or(millis(p.Downcheck), defaultDowncheck)),
+		FailRecvConst:                   int(cmp.Or(count(p.FailRecvConst), defaultFailRecvConst)),
+		SeqnoUnchangedConst:             int(cmp.Or(count(p.SeqnoUnchangedConst), defaultSeqnoUnchangedConst)),
+		HeartbeatFailuresAllowed:        int(count(p.HeartbeatFailuresAllowed)),
+		MaxNetworkDelay:                 duration(cmp.Or(millis(p.MaxNetworkDelay), defaultMaxNetworkDelay)),
+		WindowSize:                      int(cmp.Or(count(p.WindowSize), defaultWindowSize)),
+		MaxMessages:                     int(cmp.Or(count(p.MaxMessages), defaultMaxMessages)),
+		MissCountConst:                  int(cmp.Or(count(p.MissCountConst), defaultMissCountConst)),
+	}
+}
 
 // Defaults of Corosync 3.1 from exec/totemconfig.c, with the C symbols. Times are in milliseconds.
 const (
@@ -34,34 +63,6 @@ const HeartbeatTick = 200 * time.Millisecond
 // (totem_volatile_config_read).
 const coefficientFrom = 2
 
-// Timeouts computes the effective values as totem_volatile_config_read of exec/totemconfig.c does: in unsigned 32-bit
-// milliseconds, with every conversion of the C code. It never fails; Check returns the values that Corosync would
-// reject.
-func (p Params) Timeouts() Timeouts {
-	n := orDefault(count(p.TokenRetransmitsBeforeLossConst), defaultTokenRetransmits)
-	token := p.effectiveToken()
-	rtx := orDefault(millis(p.TokenRetransmit), retransmitOf(token, n))
-	return Timeouts{
-		Token:                           duration(token),
-		TokenWarning:                    duration(p.TokenWarningPercent() * token / 100), // totemsrp.c reset_token_warning
-		TokenRetransmitsBeforeLossConst: int(n),
-		TokenRetransmit:                 duration(rtx),
-		Hold:                            duration(orDefault(millis(p.Hold), holdOf(rtx))),
-		Join:                            duration(orDefault(millis(p.Join), defaultJoin)),
-		SendJoin:                        duration(millis(p.SendJoin)),
-		Consensus:                       duration(orDefault(millis(p.Consensus), consensusOf(token))),
-		Merge:                           duration(orDefault(millis(p.Merge), defaultMerge)),
-		Downcheck:                       duration(orDefault(millis(p.Downcheck), defaultDowncheck)),
-		FailRecvConst:                   int(orDefault(count(p.FailRecvConst), defaultFailRecvConst)),
-		SeqnoUnchangedConst:             int(orDefault(count(p.SeqnoUnchangedConst), defaultSeqnoUnchangedConst)),
-		HeartbeatFailuresAllowed:        int(count(p.HeartbeatFailuresAllowed)),
-		MaxNetworkDelay:                 duration(orDefault(millis(p.MaxNetworkDelay), defaultMaxNetworkDelay)),
-		WindowSize:                      int(orDefault(count(p.WindowSize), defaultWindowSize)),
-		MaxMessages:                     int(orDefault(count(p.MaxMessages), defaultMaxMessages)),
-		MissCountConst:                  int(orDefault(count(p.MissCountConst), defaultMissCountConst)),
-	}
-}
-
 // TokenWarningPercent returns totem.token_warning or its default: the percentage of the token after which Corosync logs
 // that the token is late. 0 disables the warning.
 func (p Params) TokenWarningPercent() uint32 {
@@ -73,7 +74,7 @@ func (p Params) TokenWarningPercent() uint32 {
 
 // effectiveToken returns token + (members of link 0 - 2) * token_coefficient for more than two members.
 func (p Params) effectiveToken() uint32 {
-	token := orDefault(millis(p.Token), defaultToken)
+	token := cmp.Or(millis(p.Token), defaultToken)
 	if !p.HasLink0 || p.Nodes <= coefficientFrom {
 		return token
 	}
@@ -92,7 +93,7 @@ func consensusOf(token uint32) uint32 { return cInt(float64(float32(1.2 * float6
 // exec/totemconfig.c does.
 func (p LinkParams) Timeouts(token time.Duration) LinkTimeouts {
 	t := millis(token)
-	pongs := orDefault(count(p.PongCount), defaultPongCount)
+	pongs := cmp.Or(count(p.PongCount), defaultPongCount)
 	interval := millis(p.PingInterval)
 	if interval == 0 && pongs*2 != 0 { // C would divide by zero; the parser rejects such a count
 		interval = t / (pongs * 2)
@@ -100,8 +101,8 @@ func (p LinkParams) Timeouts(token time.Duration) LinkTimeouts {
 	return LinkTimeouts{
 		PingInterval:      duration(interval),
 		EffectiveInterval: roundUpToTick(duration(interval)),
-		PingTimeout:       duration(orDefault(millis(p.PingTimeout), t/pongs)),
-		PingPrecision:     int(orDefault(count(p.PingPrecision), defaultPingPrecision)),
+		PingTimeout:       duration(cmp.Or(millis(p.PingTimeout), t/pongs)),
+		PingPrecision:     int(cmp.Or(count(p.PingPrecision), defaultPingPrecision)),
 		PongCount:         int(pongs),
 	}
 }
@@ -110,14 +111,6 @@ func (p LinkParams) Timeouts(token time.Duration) LinkTimeouts {
 func roundUpToTick(d time.Duration) time.Duration {
 	ticks := (d + HeartbeatTick - 1) / HeartbeatTick
 	return max(ticks, 1) * HeartbeatTick
-}
-
-// orDefault is Corosync's rule for most keys: both a missing value and zero mean the default.
-func orDefault(v, def uint32) uint32 {
-	if v == 0 {
-		return def
-	}
-	return v
 }
 
 // millis returns d in whole milliseconds, limited to 32 bits.

@@ -70,10 +70,10 @@ func (t Timeouts) Membership() time.Duration { return t.Token + t.Consensus }
 func (t Timeouts) SafeOutage() time.Duration { return t.Token * 15 / 100 }
 
 // FatalOutage returns the shortest outage of the only link that always lost the token in these measurements: knet takes
-// the link down, and is slow to take it up again.
+// the link down, and is slow to bring it up again.
 func (t Timeouts) FatalOutage() time.Duration { return t.Token * 40 / 100 }
 
-// Late returns the age from which on the token is late: TokenWarning, or its default if the warning is switched off.
+// Late returns the age at which the token counts as late: TokenWarning, or its default if the warning is switched off.
 func (t Timeouts) Late() time.Duration {
 	if t.TokenWarning > 0 {
 		return t.TokenWarning
