@@ -185,7 +185,7 @@ func Fault(stderr string) Daemon {
 	switch {
 	case strings.Contains(stderr, "CS_ERR_TRY_AGAIN"), code("6"):
 		return DaemonStarting
-	case strings.Contains(stderr, "CS_ERR_ACCESS"), strings.Contains(stderr, "CS_ERR_SECURITY"), code("11"), code("29"):
+	case strings.Contains(stderr, "CS_ERR_ACCESS"), strings.Contains(stderr, "CS_ERR_SECURITY"), code("11"), code("100"):
 		return DaemonDenied
 	case strings.Contains(stderr, "CS_ERR_LIBRARY"), code("2"):
 		return DaemonStopped

@@ -137,7 +137,7 @@ func TestFault(t *testing.T) {
 		{"Could not initialize corosync configuration API error 2\n", corosync.DaemonStopped},
 		{"Could not initialize corosync configuration API error 6\n", corosync.DaemonStarting},
 		{"Could not initialize corosync configuration API error 11\n", corosync.DaemonDenied},
-		{"Could not initialize corosync configuration API error 29\n", corosync.DaemonDenied},
+		{"Could not initialize corosync configuration API error 100\n", corosync.DaemonDenied},
 		{"Failed to initialize the cmap API. Error CS_ERR_LIBRARY\n", corosync.DaemonStopped},
 		{"Failed to initialize the cmap API. Error CS_ERR_ACCESS\n", corosync.DaemonDenied},
 		{"Dispatch error CS_ERR_LIBRARY\n", corosync.DaemonStopped},
