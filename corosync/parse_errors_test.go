@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -144,5 +145,18 @@ func TestParseEveryTruncation(t *testing.T) {
 		if _, err := corosync.Parse("c", strings.NewReader(small[:i])); err == nil && !strings.HasSuffix(small[:i], "}\n") && !strings.HasSuffix(small[:i], "}") {
 			t.Errorf("cut at byte %d, after %q: accepted", i, small[max(0, i-20):i])
 		}
+	}
+}
+
+// TestDeviceThatNeverVotes checks that the warning points to the device.
+func TestDeviceThatNeverVotes(t *testing.T) {
+	const device = "device {\nmodel: net\nvotes: 2\nnet {\nhost: 10.0.0.9\n}\n}\n"
+	c, err := corosync.Parse("c", strings.NewReader(strings.Replace(small, "quorum {\n", "quorum {\n"+device, 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "c:20: quorum.device: the quorum device never votes"
+	if !slices.ContainsFunc(c.Warnings, func(p corosync.Problem) bool { return strings.HasPrefix(p.Error(), want) }) {
+		t.Errorf("got %q, want %q", c.Warnings, want)
 	}
 }

@@ -199,9 +199,12 @@ func (v *validator) quorum() {
 		return
 	}
 	effective, notes, err := q.Effective()
-	for _, note := range notes { // "two_node is ignored: ..."
-		option, _, _ := strings.Cut(note, " ")
-		v.add("quorum."+option, note, "remove the option or the one that it conflicts with").Weight = Serious
+	for _, note := range notes {
+		if option, _, ok := strings.Cut(note, " is ignored: "); ok {
+			v.add("quorum."+option, note, "remove the option or the one that it conflicts with").Weight = Serious
+		} else { // "the quorum device never votes: ..."
+			v.addAt(v.Lines["quorum.device.model"], "quorum.device", note, "correct the settings, or remove the device").Weight = Serious
+		}
 	}
 	if err != nil {
 		key := map[error]string{
