@@ -160,3 +160,12 @@ func TestDeviceThatNeverVotes(t *testing.T) {
 		t.Errorf("got %q, want %q", c.Warnings, want)
 	}
 }
+
+// TestParseTwoSigns checks that a number has at most one sign, as for strtoull.
+func TestParseTwoSigns(t *testing.T) {
+	for _, value := range []string{"-+5", "+-5", "--5", "++5"} {
+		if _, err := corosync.Parse("c", strings.NewReader(strings.Replace(small, "tokn: 5", "config_version: "+value, 1))); err == nil {
+			t.Errorf("%s: accepted", value)
+		}
+	}
+}

@@ -110,10 +110,9 @@ func allowedValues(path string) []string {
 // number parses a decimal integer as safe_atoq and str_to_ull of exec/coroparse.c do, and returns it in normal form.
 func number(s, typ string) (string, bool) {
 	digits := strings.TrimLeft(s, " \t\n\v\f\r") // strtoll skips isspace
-	negative := strings.HasPrefix(digits, "-")
-	digits = strings.TrimPrefix(strings.TrimPrefix(digits, "-"), "+")
-	if strings.HasPrefix(digits, "+") || strings.HasPrefix(digits, "-") {
-		return "", false
+	digits, negative := strings.CutPrefix(digits, "-")
+	if !negative {
+		digits = strings.TrimPrefix(digits, "+")
 	}
 	n, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil {
