@@ -176,7 +176,9 @@ func (s Silence) encode() []byte {
 	}
 	r := binary.BigEndian.AppendUint32([]byte{flags(s.Off)}, s.Stamp)
 	r = binary.AppendUvarint(r, uint64(max(s.Left, 0)/time.Second))
-	return append(r, strings.ToValidUTF8(s.Reason[:min(len(s.Reason), maxReason)], "")...)
+	reason := strings.ToValidUTF8(s.Reason[:min(len(s.Reason), maxReason)], "")
+	reason = strings.Join(strings.FieldsFunc(reason, unicode.IsControl), " ") // Decode rejects control characters
+	return append(r, reason...)
 }
 
 // readAdditions decodes the output of appendAdditions.

@@ -165,3 +165,13 @@ func (d version4) paths() (out []string, err error) {
 	}
 	return out, nil
 }
+
+// TestControlCharactersInReason checks that a tab or a line break in the reason of a silence does not make peers reject the whole view.
+func TestControlCharactersInReason(t *testing.T) {
+	v := newer()
+	v.Silence.Reason = "new\tswitch\nin rack 2"
+	got, err := Decode(Encode(nil, v))
+	if want := "new switch in rack 2"; err != nil || got.Silence.Reason != want {
+		t.Errorf("got %q, %v; want %q", got.Silence.Reason, err, want)
+	}
+}
