@@ -20,12 +20,12 @@ import (
 // fault converts the error of a path to a Fault.
 func (c *client) fault(path string, err error) proxmox.Fault {
 	f := proxmox.Fault{Source: proxmox.FromAPI, Where: c.where(path)}
-	if refusal, ok := pve.AsAPIError(err); ok {
-		c.explain(&f, refusal)
+	if apiErr, ok := pve.AsAPIError(err); ok {
+		c.explain(&f, apiErr)
 		f.Reason = printable(f.Reason)
 		return f
 	}
-	network, ofNetwork := errors.AsType[net.Error](err) // every *url.Error is one too: there was no answer
+	network, isNetwork := errors.AsType[net.Error](err) // every *url.Error is one too: there was no answer
 	if ue, ok := errors.AsType[*url.Error](err); ok {
 		err = ue.Err // the URL is already in Where
 	}
@@ -40,12 +40,13 @@ func (c *client) fault(path string, err error) proxmox.Fault {
 		f.Kind, f.Reason = proxmox.TooLarge, fmt.Sprintf("the answer is larger than %d MiB", maxAnswer>>20)
 	case badCertificate || badFingerprint:
 		f.Kind = proxmox.Certificate
-		f.Hint = "configure the cluster's CA (" + clusterCA + ") or the node's fingerprint (pvenode cert info); renew an expired certificate: pvecm updatecerts -f"
-	case errors.Is(err, context.DeadlineExceeded) || ofNetwork && network.Timeout():
+		f.Hint = "configure the cluster's CA (" + clusterCA + ") or the node's fingerprint (pvenode cert info); " +
+			"renew an expired certificate: pvecm updatecerts -f"
+	case errors.Is(err, context.DeadlineExceeded) || isNetwork && network.Timeout():
 		f.Kind, f.Reason, f.Hint = proxmox.TimedOut, "no answer in "+c.timeout.String(), "systemctl status pveproxy pvedaemon pve-cluster"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		f.Kind, f.Hint = proxmox.Unreachable, "systemctl status pveproxy"
-	case ofNetwork:
+	case isNetwork:
 		f.Kind, f.Hint = proxmox.Unreachable, "is the node up, and port 8006 open to this host?"
 	default:
 		f.Kind, f.Reason, f.Hint = proxmox.Malformed, "not an answer of Proxmox VE: "+f.Reason, "is the endpoint a Proxmox VE node?"
@@ -57,18 +58,19 @@ func (c *client) fault(path string, err error) proxmox.Fault {
 func (c *client) explain(f *proxmox.Fault, e *pve.APIError) {
 	f.Reason = strings.TrimSuffix(fmt.Sprintf("status %d: %s", e.StatusCode, e.Message), ": ")
 	switch status := e.StatusCode; {
-	case status == http.StatusUnauthorized && (c.token.accepted || strings.Contains(e.Message, "expired")):
+	case pve.IsForbidden(e): // before IsNotAuthorized, which also matches 403
+		f.Kind, f.Hint = proxmox.Forbidden, "the token needs Sys.Audit on /, with propagation, for its user too; see docs/proxmox.md"
+	case pve.IsNotAuthorized(e) && (c.token.accepted || strings.Contains(e.Message, "expired")):
 		// Proxmox VE 9 has the same message for all reasons, but the token was accepted before, so it is not misspelled.
 		f.Kind, f.Hint = proxmox.TokenExpired, "it has expired, or was removed or changed: pveum user token list USER"
-	case status == http.StatusUnauthorized:
+	case pve.IsNotAuthorized(e):
 		f.Kind, f.Hint = proxmox.TokenRefused, "check the token file against: pveum user token list USER; an expired token gives the same message"
-	case status == http.StatusForbidden:
-		f.Kind, f.Hint = proxmox.Forbidden, "the token needs Sys.Audit on /, with propagation, for its user too; see docs/proxmox.md"
 	case status == http.StatusFailedDependency:
 		f.Kind, f.Hint = proxmox.NotClustered, "the node is not in a cluster"
 	case status == http.StatusNotFound || status == http.StatusNotImplemented || strings.Contains(e.Message, "migrated to rules"):
+		// pve.IsNotFound also matches errors 500 such as "no such cluster node", which are not harmless.
 		f.Kind = proxmox.Unsupported
-	case status >= 595 && status <= 599: // of AnyEvent::HTTP, with which pveproxy forwards requests
+	case status >= pve.StatusNodeConnectFailed && status <= 599: // pveproxy could not forward the request; pve.IsNodeUnreachable omits 597 to 599
 		f.Kind, f.Hint = proxmox.PeerDown, "pvedaemon does not answer there: systemctl status pvedaemon"
 	case status >= 300 && status < 400:
 		f.Kind, f.Hint = proxmox.Misconfigured, "the endpoint redirects; use the address of the node itself, with port 8006"
