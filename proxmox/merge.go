@@ -89,7 +89,7 @@ func (s *Snapshot) takeHA(fresh []Snapshot) {
 	if best == nil {
 		return
 	}
-	s.Origins[PartHA], s.HA, s.Services = best.Origins[PartHA], best.HA, best.Services
+	s.copyPart(PartHA, best)
 	s.HA.LRMs = slices.Clone(best.HA.LRMs)
 	for _, src := range fresh {
 		for _, l := range src.HA.LRMs {

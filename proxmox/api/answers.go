@@ -33,9 +33,7 @@ func (c clusterStatus) fill(s *proxmox.Snapshot) error {
 			s.StatusQuorate = e.Quorate.Tri
 		case "node":
 			n := proxmox.Node{ID: uint32(e.NodeID.Uint()), Name: string(e.Name), Local: e.Local.Tri == proxmox.Yes, Online: e.Online.Tri}
-			if ip, err := netip.ParseAddr(string(e.IP)); err == nil {
-				n.IP = ip
-			}
+			n.IP, _ = netip.ParseAddr(string(e.IP))
 			if n.Local {
 				s.View = n.Name
 			}

@@ -11,6 +11,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -119,10 +120,8 @@ func tlsConfig(pins []fingerprint, caFile string) (*tls.Config, error) {
 			InsecureSkipVerify: true, // VerifyConnection verifies the certificate
 			VerifyConnection: func(state tls.ConnectionState) error {
 				got := fingerprint(sha256.Sum256(state.PeerCertificates[0].Raw))
-				for _, pin := range pins {
-					if got == pin {
-						return nil
-					}
+				if slices.Contains(pins, got) {
+					return nil
 				}
 				return &wrongFingerprint{got}
 			},

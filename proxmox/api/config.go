@@ -1,7 +1,9 @@
 package api
 
 import (
+	"cmp"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net"
 	"net/url"
@@ -49,19 +51,15 @@ func endpoint(text string) (string, error) {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil:
-		return "", fmt.Errorf("invalid host or URL (want e.g. https://pve1:8006)")
+		return "", errors.New("invalid host or URL (want e.g. https://pve1:8006)")
 	case u.Scheme != "https":
 		return "", fmt.Errorf("%s would send the token unencrypted; use https", u.Scheme)
 	case u.User != nil:
-		return "", fmt.Errorf("user and password are not allowed here; use the token file")
+		return "", errors.New("user and password are not allowed here; use the token file")
 	case u.Hostname() == "" || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "":
-		return "", fmt.Errorf("only host and port are allowed (want e.g. https://pve1:8006)")
+		return "", errors.New("only host and port are allowed (want e.g. https://pve1:8006)")
 	}
-	port := u.Port()
-	if port == "" {
-		port = defaultPort
-	}
-	return "https://" + net.JoinHostPort(u.Hostname(), port), nil
+	return "https://" + net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), defaultPort)), nil
 }
 
 // fingerprints reads "7E:C7:38:..." or plain hexadecimal.

@@ -31,6 +31,11 @@ func (p *pass) readMembers() bool {
 		p.Faults = append(p.Faults, f)
 		return false
 	}
+	detached := func(reason, hint string) { // pmxcfs runs in a cluster, but without Corosync
+		p.Faults = append(p.Faults, proxmox.Fault{
+			Source: proxmox.FromFiles, Part: proxmox.PartMembers, Kind: proxmox.Detached, Where: "/" + membersFile, Reason: reason, Hint: hint,
+		})
+	}
 	configured := exists(p.dir, pveDir+"/corosync.conf") || exists(p.dir, "etc/corosync/corosync.conf")
 	switch {
 	case p.Standalone == proxmox.No:
@@ -42,19 +47,12 @@ func (p *pass) readMembers() bool {
 	case p.writable() == proxmox.No:
 		p.Quorate = proxmox.No
 		p.know(proxmox.PartQuorum)
-		p.detached("pmxcfs has not reached Corosync", "systemctl status corosync")
+		detached("pmxcfs has not reached Corosync", "systemctl status corosync")
 	default: // in local mode pmxcfs is writable without quorum
-		p.detached("pmxcfs has no members, although corosync.conf exists and /etc/pve is writable: local mode (pmxcfs -l)",
+		detached("pmxcfs has no members, although corosync.conf exists and /etc/pve is writable: local mode (pmxcfs -l)",
 			"end local mode: killall pmxcfs; systemctl start pve-cluster")
 	}
 	return true
-}
-
-// detached notes that pmxcfs runs in a cluster, but without Corosync.
-func (p *pass) detached(reason, hint string) {
-	p.Faults = append(p.Faults, proxmox.Fault{
-		Source: proxmox.FromFiles, Part: proxmox.PartMembers, Kind: proxmox.Detached, Where: "/" + membersFile, Reason: reason, Hint: hint,
-	})
 }
 
 // writable returns whether pmxcfs has quorum, from the mode of the link "local" (cfs-plug-link.c cfs_plug_link_getattr).

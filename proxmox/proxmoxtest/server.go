@@ -18,9 +18,6 @@ import (
 	"time"
 )
 
-// Token is the token that a Server accepts, in the format of a token file.
-const Token = "quorumwatch@pve!agent=5f1c0d3e-8a77-4f0e-9d10-0c7a4f3b2e19"
-
 // Server answers like a node's pveproxy, over TLS. Its methods may be called while it runs.
 type Server struct {
 	*httptest.Server
@@ -32,6 +29,9 @@ type Server struct {
 	asked   map[string]int
 	release chan struct{} // closed when the server ends, which ends hanging answers
 }
+
+// Token is the token that a Server accepts, in the format of a token file.
+const Token = "quorumwatch@pve!agent=5f1c0d3e-8a77-4f0e-9d10-0c7a4f3b2e19"
 
 // NewServer starts a Server that ends with the test.
 func NewServer(t testing.TB, state string) *Server {

@@ -1,6 +1,7 @@
 package proxmoxtest
 
 import (
+	"cmp"
 	"embed"
 	"encoding/json"
 	"fmt"
@@ -38,8 +39,8 @@ func States() []string {
 
 // Load returns a state by name. It panics for an unknown name.
 func Load(name string) State {
-	if make, ok := invented()[name]; ok {
-		s := make()
+	if derive, ok := invented()[name]; ok {
+		s := derive()
 		s.Name = name
 		return s
 	}
@@ -47,10 +48,7 @@ func Load(name string) State {
 	at := map[string]int64{
 		"healthy": 1795178869, "isolated_t30": 1795178936, "disarmed": 1795179657, "corosync_down": 1795179720, "standalone": 1795180060,
 	}
-	node := map[string]string{"corosync_down": "pve3", "standalone": "pve4"}[name]
-	if node == "" {
-		node = "pve1"
-	}
+	node := cmp.Or(map[string]string{"corosync_down": "pve3", "standalone": "pve4"}[name], "pve1")
 	s := State{Name: name, At: time.Unix(at[name], 0), Node: node, answers: map[string]func() Answer{}}
 	dir := path.Join("testdata/pve-9.2", name)
 	files, err := captures.ReadDir(dir)
@@ -83,9 +81,9 @@ func recorded(text string) Answer {
 	if _, err := fmt.Sscanf(trailer, "%d]", &a.Status); err != nil {
 		panic(err)
 	}
-	var said struct{ Message string }
-	if json.Unmarshal([]byte(a.Body), &said) == nil {
-		a.Reason = strings.TrimSpace(said.Message)
+	var envelope struct{ Message string }
+	if json.Unmarshal([]byte(a.Body), &envelope) == nil {
+		a.Reason = strings.TrimSpace(envelope.Message)
 	}
 	return a
 }
