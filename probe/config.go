@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"errors"
 	"math/rand/v2"
 	"net/netip"
@@ -28,10 +29,8 @@ type Config struct {
 	// Allow lists the prefixes that may probe this node, in addition to the remote addresses of targets.
 	Allow []netip.Prefix
 
-	PeerRate    float64 // replies per second to one peer (default 500; 2500 with a key)
-	TotalRate   float64 // replies per second in total (default 20000)
-	MaxSessions int     // sessions of one peer at a time (default 32): an agent uses 3
-	MaxPeers    int     // peers per socket that only Allow admits (default 256)
+	PeerRate float64 // replies per second to one peer (default 500; 2500 with a key)
+	MaxPeers int     // peers per socket that only Allow admits (default 256)
 
 	// WindowsAge is the maximum age of the windows in an Observation while nothing happens on the path. Computing them
 	// is most of the cost of an Observation. They are always current during an outage, and after a loss, a stall or a change
@@ -45,29 +44,26 @@ type Config struct {
 	Wall func() time.Time // wall clock for the timestamps in packets, never used to measure; nil: time.Now
 }
 
+const (
+	totalRate   = 20000 // replies per second to all peers together
+	maxSessions = 32    // sessions of one peer at a time; an agent uses 3
+)
+
 // withDefaults checks c and fills in the defaults.
 func (c Config) withDefaults() (Config, error) {
 	if c.Network == nil {
 		return c, errors.New("probe: config: Network is missing")
 	}
 	if c.NewPacer == nil {
-		c.NewPacer = func() (Pacer, error) { return newSleeper(), nil }
+		c.NewPacer = func() (Pacer, error) { return &sleeper{done: make(chan struct{})}, nil }
 	}
-	if c.Port == 0 {
-		c.Port = DefaultPort
-	}
+	c.Port = cmp.Or(c.Port, DefaultPort)
 	c.Flows = min(max(c.Flows, 1), Flows)
 	if c.PeerRate <= 0 {
 		c.PeerRate = 500
 		if c.Key.Authenticated() {
 			c.PeerRate = 2500 // 'quorumwatch check --burst' sends two packet sizes at 1000 per second each
 		}
-	}
-	if c.TotalRate <= 0 {
-		c.TotalRate = 20000
-	}
-	if c.MaxSessions <= 0 {
-		c.MaxSessions = 32
 	}
 	if c.MaxPeers <= 0 {
 		c.MaxPeers = 256

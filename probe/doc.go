@@ -54,7 +54,7 @@
 // key, unless Config.Key is zero, and is answered once: each session of an address has a window of 1024 sequence numbers.
 // A new session must not be older than the newest request from the peer, unless the peer's replies show that its clock
 // was set. If the peer was silent for 10 s and the request is close to the local time, the session is answered but has no
-// other effect. Config.PeerRate and TotalRate limit the replies. A reply is as long as its request. All other packets are
+// other effect. Replies are rate-limited per peer and in total. A reply is as long as its request. All other packets are
 // dropped and counted by Reason. A sender that has not proved the key cannot create any state.
 //
 // # Errors

@@ -1,6 +1,8 @@
 package probe
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -91,8 +93,11 @@ func (p *Prober) checkDrops(now time.Time) {
 	if since < dropsEvery {
 		return
 	}
+	p.mu.Lock()
+	sockets := slices.Collect(maps.Values(p.sockets))
+	p.mu.Unlock()
 	var n uint64
-	for _, s := range p.list() {
+	for _, s := range sockets {
 		if more := s.kernelDrops(); more > 0 {
 			n += more
 			s.dropped.Store(new(now))

@@ -10,6 +10,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
+// flow is one source port of a path. path.mu guards it.
+type flow struct {
+	socket  *socket
+	account stats.Flow
+	seq     uint32
+	sent    time.Time // when the newest probe was sent; zero: its fate is decided
+	passed  time.Time // when the newest answered one was sent
+}
+
 // Flows is the number of source ports, Port and those after it, from which an agent probes. Bonds and routers with several equal-cost paths choose one of them
 // by addresses and ports, so a faulty member affects some flows only. Each flow has its own account; the statistics of a path are those of one flow that works.
 const Flows = 8
@@ -19,15 +28,6 @@ const (
 	askAgain      = time.Second      // time after which all flows of a silent path are tried again
 	overrunFor    = 10 * time.Second // how long drops of its socket explain the losses of a flow
 )
-
-// flow is one source port of a path. path.mu guards it.
-type flow struct {
-	socket  *socket
-	account stats.Flow
-	seq     uint32
-	sent    time.Time // when the newest probe was sent; zero: its fate is decided
-	passed  time.Time // when the newest answered one was sent
-}
 
 // sources returns the local addresses and ports from which a target is probed, the main one first.
 func (p *Prober) sources(t Target) []netip.AddrPort {

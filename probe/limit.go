@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// windowBits is how far a request may be behind the newest one, in sequence numbers.
-const windowBits = 1024
-
 // window records which sequence numbers were received (as RFC 4303 section 3.4.3 does).
 type window struct {
 	begun bool
 	top   uint32
 	bits  [windowBits / 64]uint64
 }
+
+// windowBits is how far a request may be behind the newest one, in sequence numbers.
+const windowBits = 1024
 
 // verdict is a window's result for a sequence number.
 type verdict uint8

@@ -12,9 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 
-// idleWait is the longest wait of the pacer, and so the maximum delay until a new plan takes effect.
-const idleWait = 100 * time.Millisecond
-
 // shot is a Shot in progress.
 type shot struct {
 	Shot
@@ -23,14 +20,16 @@ type shot struct {
 	next   time.Time
 }
 
+// idleWait is the longest wait of the pacer, and so the maximum delay until a new plan takes effect.
+const idleWait = 100 * time.Millisecond
+
 // setPlan computes the plan. The caller holds p.mu. Each path keeps its own start time, so changing one path does not
 // shift the others.
 func (p *Prober) setPlan(now time.Time) {
 	targets := make([]Target, 0, len(p.paths))
-	for _, q := range p.paths {
+	for _, q := range p.ordered {
 		targets = append(targets, q.target)
 	}
-	slices.SortFunc(targets, func(a, b Target) int { return comparePaths(a.Path, b.Path) })
 	type key struct {
 		path *path
 		full bool
@@ -40,6 +39,7 @@ func (p *Prober) setPlan(now time.Time) {
 		old[key{s.path, s.Full}] = s.next
 	}
 	var plan []*shot
+	p.beat = maxBeat
 	for _, s := range Plan(targets) {
 		x := &shot{Shot: s, path: p.paths[s.Path]}
 		x.socket = x.path.socket.Load()
@@ -50,11 +50,12 @@ func (p *Prober) setPlan(now time.Time) {
 			x.skip(now)
 		}
 		plan = append(plan, x)
+		p.beat = min(p.beat, s.Interval/slots)
 	}
 	slices.SortStableFunc(plan, func(a, b *shot) int {
 		return cmp.Or(a.socket.listen.Addr.Compare(b.socket.listen.Addr), a.Remote.Compare(b.Remote), cmp.Compare(b.Interval, a.Interval))
 	})
-	p.plan, p.beat, p.bursts = plan, beat(plan), slices.ContainsFunc(targets, func(t Target) bool { return t.Burst > 0 })
+	p.plan, p.bursts = plan, slices.ContainsFunc(targets, func(t Target) bool { return t.Burst > 0 })
 	p.next = first(plan)
 }
 
@@ -212,8 +213,6 @@ type sleeper struct {
 	done chan struct{}
 	once sync.Once
 }
-
-func newSleeper() *sleeper { return &sleeper{done: make(chan struct{})} }
 
 // Wait implements Pacer.
 func (s *sleeper) Wait(until time.Time) (time.Time, error) {

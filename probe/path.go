@@ -170,15 +170,15 @@ func (q *path) observe(now time.Time) Observation {
 	open, why, blind := q.socket.Load().state()
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	o := Observation{Path: q.target.Path, Since: q.start, Summary: q.summary(now), FullErr: q.fullErr, MTU: q.mtu, Hop: q.hop, Largest: q.sizes.result, Flows: q.flowLoss(now), TTL: q.ttl}
+	o := Observation{
+		Path: q.target.Path, Since: q.start, Summary: q.summary(now), Err: q.sendErr, FullErr: q.fullErr,
+		MTU: q.mtu, Hop: q.hop, Largest: q.sizes.result, Flows: q.flowLoss(now), TTL: q.ttl,
+	}
 	if q.large != nil {
 		o.Full = q.large.Summary(now)
 	}
-	switch {
-	case !open:
+	if !open {
 		o.Err, o.Blind = why, blind
-	default:
-		o.Err = q.sendErr
 	}
 	if now.Sub(q.refused) < refusedAge {
 		o.Refused = q.refused
@@ -204,9 +204,16 @@ func (q *path) setSendErr(full bool, err error) {
 	}
 }
 
-// lastBulletin returns the newest bulletin. Its Data is nil if there is none.
-func (q *path) lastBulletin() Bulletin {
+// depart records that a probe is being sent.
+func (q *path) depart(full bool, seq uint32, now time.Time) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.bulletin
+	if full {
+		q.stats.FullSent(seq, now)
+		if q.large != nil {
+			q.large.Sent(seq, now)
+		}
+	} else {
+		q.stats.Sent(seq, now)
+	}
 }

@@ -7,6 +7,14 @@ import (
 	"time"
 )
 
+// Shot is one periodic probe of a plan. It is sent at Phase, Phase+Interval, ... after the start of its path.
+type Shot struct {
+	Path
+	Full     bool
+	Phase    time.Duration
+	Interval time.Duration
+}
+
 // Limits and defaults of targets.
 const (
 	DefaultPort         = 5412
@@ -20,14 +28,6 @@ const (
 // for each instant is the largest cost of this process. With all probes in one instant, 93 paths would measure their
 // own queueing (median 905 us instead of 99).
 const slots = 5
-
-// Shot is one periodic probe of a plan. It is sent at Phase, Phase+Interval, ... after the start of its path.
-type Shot struct {
-	Path
-	Full     bool
-	Phase    time.Duration
-	Interval time.Duration
-}
 
 // Plan returns when the probes of each target are sent, in ascending order of phase. The phase is a hash of both
 // addresses, so it does not change when other targets do, and nodes do not send at the same time. With the default
@@ -52,12 +52,8 @@ func Plan(targets []Target) []Shot {
 // rare.
 func (t Target) withDefaults() Target {
 	t.Local, t.Remote = t.Local.Unmap(), t.Remote.Unmap()
-	if t.Port == 0 {
-		t.Port = DefaultPort
-	}
-	if t.From == 0 {
-		t.From = t.Port
-	}
+	t.Port = cmp.Or(t.Port, DefaultPort)
+	t.From = cmp.Or(t.From, t.Port)
 	if t.Interval <= 0 {
 		t.Interval = DefaultInterval
 	}

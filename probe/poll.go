@@ -6,12 +6,6 @@ import "time"
 // it wakes up to send. The kernel's timestamps show when each datagram arrived, and the sender subtracts the residence
 // time of its request.
 
-// maxBatches is the maximum number of batches read from one socket before the next probes are sent.
-const maxBatches = 8
-
-// maxBeat is the maximum time between two reads of a polled socket.
-const maxBeat = 10 * time.Millisecond
-
 // lookout reads the polled sockets. Only the pacer's goroutine uses it.
 type lookout struct {
 	in      *inbox
@@ -20,6 +14,12 @@ type lookout struct {
 	every   time.Duration
 	next    time.Time // time of the next read
 }
+
+// maxBatches is the maximum number of batches read from one socket before the next probes are sent.
+const maxBatches = 8
+
+// maxBeat is the maximum time between two reads of a polled socket.
+const maxBeat = 10 * time.Millisecond
 
 // until returns when the pacer has to wake up to read the sockets: at before or earlier. The caller holds p.mu.
 func (l *lookout) until(p *Prober, before time.Time) time.Time {
@@ -52,15 +52,6 @@ func (l *lookout) look(now time.Time, all bool) {
 	}
 }
 
-// beat returns the interval between reads: the shortest time between two instants of the plan.
-func beat(plan []*shot) time.Duration {
-	d := maxBeat
-	for _, s := range plan {
-		d = min(d, s.Interval/slots)
-	}
-	return d
-}
-
 // polled returns the socket's Conn if the pacer reads it, else nil.
 func (s *socket) polled() Poller {
 	s.mu.Lock()
@@ -77,7 +68,14 @@ func (s *socket) drain(b *inbox) (more bool) {
 	for range maxBatches {
 		n, err := conn.Poll(b.in)
 		if err != nil {
-			s.fail(err)
+			// Stop polling, and make the socket's goroutine reopen it.
+			s.mu.Lock()
+			s.poll = nil
+			s.mu.Unlock()
+			select {
+			case s.failed <- err:
+			default:
+			}
 			return false
 		}
 		s.take(conn, b, n)
@@ -86,15 +84,4 @@ func (s *socket) drain(b *inbox) (more bool) {
 		}
 	}
 	return true
-}
-
-// fail stops polling and reopens the socket.
-func (s *socket) fail(err error) {
-	s.mu.Lock()
-	s.poll = nil
-	s.mu.Unlock()
-	select {
-	case s.failed <- err:
-	default:
-	}
 }

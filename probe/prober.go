@@ -21,26 +21,28 @@ type Prober struct {
 	bulletin atomic.Pointer[[]byte]
 	total    bucketLock // for all replies
 	watch    watch
-	trouble  chan struct{} // holds a token after Troubled has changed
-	troubled int           // used only by the pacer's goroutine, as are guard and unsent
-	guard    guard
-	unsent   bool      // a probe could not be sent since the last check
-	searches []*path   // on which the largest packet is being looked for; like seekAt, used only by the pacer's goroutine
-	seekAt   time.Time // when one of them continues; zero: none
-	flowsAt  time.Time // when the next probes of other flows are due; like turn, used only by the pacer's goroutine
-	turn     int       // number of the flow whose turn it is
+	trouble  chan struct{} // receives a value when Troubled changes
 	drops    dropWatch
 	clock    stamp.ErrorEstimate
+
+	// Only the pacer's goroutine uses these fields.
+	guard    guard
+	troubled int       // number of paths in trouble
+	unsent   bool      // a probe could not be sent since the last check
+	searches []*path   // paths with a size search in progress
+	seekAt   time.Time // when one of them continues; zero: none
+	flowsAt  time.Time // when the next probes of other flows are due
+	turn     int       // selects the flow to probe next
 
 	mu      sync.Mutex
 	paths   map[Path]*path
 	ordered []*path // ascending by address; replaced, never modified
 	version int     // incremented with each replacement
 	sockets map[netip.AddrPort]*socket
-	plan    []*shot   // grouped by socket
-	next    time.Time // when the first of them is due; zero: no plan
-	bursts  bool      // some of them are limited in number
-	beat    time.Duration
+	plan    []*shot       // grouped by socket
+	next    time.Time     // when the first of them is due; zero: no plan
+	bursts  bool          // some of them are limited in number
+	beat    time.Duration // between two reads of polled sockets
 	run     func(*socket) // starts a socket; nil unless Run is active
 }
 
@@ -55,7 +57,7 @@ func New(cfg Config) (*Prober, error) {
 		// The clock may not be synchronized and is assumed to be up to a second off. Nothing here depends on it.
 		clock: stamp.NewErrorEstimate(false, stamp.NTP, time.Second),
 	}
-	p.total.bucket.rate = cfg.TotalRate
+	p.total.bucket.rate = totalRate
 	p.SetTargets(nil)
 	return p, nil
 }
@@ -115,7 +117,9 @@ func (p *Prober) SetTargets(targets []Target) {
 		paths[t.Path] = old
 	}
 	p.paths = paths
-	p.ordered = slices.SortedFunc(maps.Values(paths), func(a, b *path) int { return comparePaths(a.target.Path, b.target.Path) })
+	p.ordered = slices.SortedFunc(maps.Values(paths), func(a, b *path) int {
+		return cmp.Or(a.target.Local.Compare(b.target.Local), a.target.Remote.Compare(b.target.Remote))
+	})
 	p.setSockets(targets)
 	p.version++
 	p.setPlan(now)
@@ -237,9 +241,11 @@ func (p *Prober) Bulletins() []Bulletin {
 	paths := p.all()
 	out := make([]Bulletin, 0, len(paths))
 	for _, q := range paths {
-		if b := q.lastBulletin(); b.Data != nil {
-			out = append(out, b)
+		q.mu.Lock()
+		if q.bulletin.Data != nil {
+			out = append(out, q.bulletin)
 		}
+		q.mu.Unlock()
 	}
 	return out
 }
@@ -254,15 +260,4 @@ func (p *Prober) PeerPause(path Path, from, to time.Time, longest time.Duration)
 	defer q.mu.Unlock()
 	q.stats.PeerPause(from, to, longest)
 	q.windows.at = time.Time{}
-}
-
-// list returns the sockets.
-func (p *Prober) list() []*socket {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Collect(maps.Values(p.sockets))
-}
-
-func comparePaths(a, b Path) int {
-	return cmp.Or(a.Local.Compare(b.Local), a.Remote.Compare(b.Remote))
 }

@@ -10,31 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
-// depart records that a probe is being sent.
-func (q *path) depart(full bool, seq uint32, now time.Time) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if full {
-		q.stats.FullSent(seq, now)
-		if q.large != nil {
-			q.large.Sent(seq, now)
-		}
-	} else {
-		q.stats.Sent(seq, now)
-	}
-}
-
-// sendOK records that the local stack accepted a probe.
-func (q *path) sendOK(full bool) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if full {
-		q.fullErr = ""
-	} else {
-		q.sendErr = ""
-	}
-}
-
 // receive handles a batch of messages and appends the replies to send to due. The replies share the buffers of ms.
 func (s *socket) receive(ms []Message, due []reply, now time.Time) []reply {
 	for i := range ms {
@@ -218,21 +193,15 @@ func (s *socket) refuse(p *peer, err error, at time.Time) {
 	switch {
 	case errors.Is(err, stamp.ErrHMAC):
 		s.p.counters.drop(BadHMAC)
-		p.corrupt(at)
 	case errors.Is(err, stamp.ErrUnauthenticated):
 		s.p.counters.drop(Unauthenticated)
+		return
 	default:
 		s.p.counters.drop(Malformed)
-		p.corrupt(at)
 	}
-}
-
-// corrupt counts a damaged packet of a peer.
-func (p *peer) corrupt(at time.Time) {
-	if p.path == nil {
-		return
+	if q := p.path; q != nil {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		q.stats.Corrupt(at)
 	}
-	p.path.mu.Lock()
-	defer p.path.mu.Unlock()
-	p.path.stats.Corrupt(at)
 }

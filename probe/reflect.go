@@ -250,7 +250,11 @@ func (s *socket) session(p *peer, q stamp.Request, m *Message) *reflection {
 		r.doubted = r.doubted && s.trust(p, q, m) != trusted
 	case seen:
 		s.p.counters.drop(Replayed)
-		p.duplicated(m.At)
+		if p.path != nil {
+			p.path.mu.Lock()
+			p.path.stats.Duplicated(m.At)
+			p.path.mu.Unlock()
+		}
 		return nil
 	default: // the sequence numbers start again
 		t := s.trust(p, q, m)
@@ -272,7 +276,7 @@ func (s *socket) begin(p *peer, q stamp.Request, m *Message) *reflection {
 		s.p.counters.drop(Replayed)
 		return nil
 	}
-	if len(p.sessions) >= s.p.cfg.MaxSessions {
+	if len(p.sessions) >= maxSessions {
 		oldest := slices.MinFunc(p.sessions, func(a, b *reflection) int { return a.heard.Compare(b.heard) })
 		if m.At.Sub(oldest.heard) < sessionSilence {
 			s.p.counters.drop(TooMany)
@@ -297,14 +301,4 @@ func (p *peer) accept(r *reflection, q stamp.Request, m *Message) {
 	if p.newest == 0 || p.newer(q) {
 		p.newest = q.Sent
 	}
-}
-
-// duplicated counts a request that arrived twice.
-func (p *peer) duplicated(at time.Time) {
-	if p.path == nil {
-		return
-	}
-	p.path.mu.Lock()
-	defer p.path.mu.Unlock()
-	p.path.stats.Duplicated(at)
 }

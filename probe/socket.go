@@ -13,17 +13,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 
-const (
-	batch      = 32      // datagrams per system call
-	bufferSize = 9 << 10 // a jumbo frame
-	keyRing    = 1 << 11 // sent datagrams whose transmit timestamps may still arrive
-	backoffMin = 100 * time.Millisecond
-	backoffMax = time.Second
-)
-
-// ownErrors are errors of opening a socket that concern only this process, not the path.
-var ownErrors = [...]error{syscall.EADDRINUSE, syscall.EACCES, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.ENOBUFS}
-
 // socket is one local address and port from which probes are sent and on which they are received. Its goroutine reopens
 // it after errors, and reads it unless the pacer does (Poller).
 type socket struct {
@@ -52,6 +41,17 @@ type socket struct {
 	out  []Message
 	sent []departure // keyRing of them, once the first was recorded
 }
+
+const (
+	batch      = 32      // datagrams per system call
+	bufferSize = 9 << 10 // a jumbo frame
+	keyRing    = 1 << 11 // sent datagrams whose transmit timestamps may still arrive
+	backoffMin = 100 * time.Millisecond
+	backoffMax = time.Second
+)
+
+// ownErrors are errors of opening a socket that concern only this process, not the path.
+var ownErrors = [...]error{syscall.EADDRINUSE, syscall.EACCES, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.ENOBUFS}
 
 // departure identifies the datagram of a transmit timestamp: a probe of a path, or a reply in a session.
 type departure struct {
@@ -276,7 +276,7 @@ func (s *socket) write(conn Conn, due []*shot) {
 		n, err := conn.WriteBatch(ms[i:])
 		for k := i; k < i+n; k++ {
 			s.record(departure{key: ms[k].Key, path: due[k].path, seq: seqs[k], full: due[k].Full})
-			due[k].path.sendOK(due[k].Full)
+			due[k].path.setSendErr(due[k].Full, nil)
 		}
 		i += n
 		if err == nil || i >= len(ms) {

@@ -10,6 +10,15 @@ import (
 // The rules here decide whether a request may start a session, or restart the sequence numbers of one, because a
 // recorded packet of an old session must not do so.
 
+// trust is the degree to which a request that would start a session is trusted.
+type trust uint8
+
+const (
+	refused trust = iota
+	doubted       // answered, but without other effect
+	trusted
+)
+
 const (
 	// sessionSilence is how long a peer must have been silent before it can start a session with timestamps that are
 	// older than its previous ones and not confirmed by its clock. It is also how long a session must have been silent
@@ -26,15 +35,6 @@ const (
 	vouchRTT = 2 * time.Second
 )
 
-// trust is the degree to which a request that would start a session is trusted.
-type trust uint8
-
-const (
-	refused trust = iota
-	doubted       // answered, but without other effect
-	trusted
-)
-
 // trust judges the T1 of a request. A request that is not older than the newest one from this peer is not a replay of
 // an old session. (Equal times are fine: a peer stamps small and full-size probes that it sends together with the same
 // time, and the windows detect the others.)
@@ -42,7 +42,7 @@ const (
 // An older request may come from a peer whose clock was set back. It is trusted if the peer's clock shows that time
 // now. A recording can match only if the clock was set back by the age of the recording, within vouchSlack. Even then
 // it cannot start a session that is still remembered (windows, renews). A recording of a session that was forgotten
-// because of Config.MaxSessions is accepted, with its bulletins, for as long as it is replayed in step. The peer's own
+// because of maxSessions is accepted, with its bulletins, for as long as it is replayed in step. The peer's own
 // sessions are still answered, and a dead peer does not appear alive, because its clock is no longer confirmed once its
 // replies end.
 func (s *socket) trust(p *peer, q stamp.Request, m *Message) trust {

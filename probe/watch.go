@@ -5,13 +5,16 @@ import (
 	"time"
 )
 
-// stallAfter is how late this process must wake up to count as a stall of the host. Measurements during a stall are not
-// valid for the network. Corosync itself warns when it was not scheduled for 0.8 of the token timeout. A busy but
-// healthy machine with two cores woke up within 14 ms in 999 of 1000 cases.
-const stallAfter = 30 * time.Millisecond
+// watch compares when the pacer should have woken up with when it did.
+type watch struct {
+	mu     sync.Mutex
+	due    time.Time // when the pacer should run; zero before the first wait
+	recent []stall
+	pauses Pauses
+}
 
-// pauseWindow is the period that Pauses.Longest covers.
-const pauseWindow = 10 * time.Second
+// stall is one period without processor time.
+type stall struct{ from, to time.Time }
 
 // Pauses describes when this host was stalled.
 type Pauses struct {
@@ -22,16 +25,13 @@ type Pauses struct {
 	Total   time.Duration
 }
 
-// stall is one period without processor time.
-type stall struct{ from, to time.Time }
+// stallAfter is how late this process must wake up to count as a stall of the host. Measurements during a stall are not
+// valid for the network. Corosync itself warns when it was not scheduled for 0.8 of the token timeout. A busy but
+// healthy machine with two cores woke up within 14 ms in 999 of 1000 cases.
+const stallAfter = 30 * time.Millisecond
 
-// watch compares when the pacer should have woken up with when it did.
-type watch struct {
-	mu     sync.Mutex
-	due    time.Time // when the pacer should run; zero before the first wait
-	recent []stall
-	pauses Pauses
-}
+// pauseWindow is the period that Pauses.Longest covers.
+const pauseWindow = 10 * time.Second
 
 // expect sets when the pacer should run next.
 func (w *watch) expect(at time.Time) {

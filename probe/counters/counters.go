@@ -34,14 +34,20 @@ type meaning struct {
 // meanings lists what the names of counters mean. The first entry that fits a name applies. Counters without a verb do not explain lost packets: they count bytes, frames for
 // other hosts or protocols, or packets that arrive nevertheless.
 var meanings = []meaning{
-	{parts: []string{"bytes", "csum", "chksum", "checksum", "xdp", "roce", "rdma", "smbus", "filter", "steer", "veb.", "mf_tag", "mtu", "runt", "_too_", "tcp_length", "irq", "arq", "fdir", "admin", "ecc", "parity", "duration", "transition", "resume", "continuous", "constant", "xon", "deferred"}},
+	{parts: []string{
+		"bytes", "csum", "chksum", "checksum", "xdp", "roce", "rdma", "smbus", "filter", "steer", "veb.", "mf_tag", "mtu", "runt", "_too_",
+		"tcp_length", "irq", "arq", "fdir", "admin", "ecc", "parity", "duration", "transition", "resume", "continuous", "constant", "xon", "deferred",
+	}},
 	{0, "lost its link", "time", []string{"link_down_event", "carrier_down", "local_fault", "remote_fault", "interface_down"}},
 	{0, "hung and was reset", "time", []string{"tx_timeout", "tx timeout"}},
 	{0, "runs at", "", []string{"half duplex", "Mbit/s"}},
 	{1, "received", "damaged frame", []string{"crc", "fcs", "symbol", "align", "jabber", "frame_err"}},
 	{2, "was paused by the other end", "time", []string{"rx_pause", "rx_xoff", "rx_flow_control_xoff", "rx_global_pause", "rx pause", "xoff_rx", "rx_pb", "rx_priority"}},
 	{2, "paused the other end", "time", []string{"pause", "xoff"}},
-	{1, "dropped", "packet", []string{"drop", "disc", "missed", "no_buf", "nobuf", "buf_err", "alloc_err", "wqe_err", "no_dma", "fifo", "overflow", "over_err", "underrun", "out_of_buf", "exceeded", "rxbds_empty", "OOB", "RcvbufErrors", "SndbufErrors", "MemErrors"}},
+	{1, "dropped", "packet", []string{
+		"drop", "disc", "missed", "no_buf", "nobuf", "buf_err", "alloc_err", "wqe_err", "no_dma", "fifo", "overflow", "over_err", "underrun",
+		"out_of_buf", "exceeded", "rxbds_empty", "OOB", "RcvbufErrors", "SndbufErrors", "MemErrors",
+	}},
 	{2, "counted", "error", []string{"rx_errors", "tx_errors", "carrier_err", "InErrors", "OutErrors"}},
 	{2, "left packets waiting", "time", []string{"time_squeeze"}},
 	{2, "has", "", []string{"ports down", "no LACP partner"}},

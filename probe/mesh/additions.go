@@ -213,7 +213,8 @@ func (v *View) readAdditions(all []byte) error {
 			v.Counters = append(v.Counters, c)
 		}
 		switch {
-		case d.invalid || len(v.Troubles) > maxTroubles || len(v.Incidents) > maxIncidents || len(v.Receivers) > maxReceivers || len(v.Notices) > maxNotices || len(v.Counters) > counters.Most:
+		case d.invalid || len(v.Troubles) > maxTroubles || len(v.Incidents) > maxIncidents ||
+			len(v.Receivers) > maxReceivers || len(v.Notices) > maxNotices || len(v.Counters) > counters.Most:
 			return ErrInvalid
 		case d.short:
 			return ErrTruncated

@@ -6,6 +6,26 @@ import (
 	"time"
 )
 
+// Search finds the largest payload that passes. Create one with New.
+type Search struct {
+	most  int
+	first uint32 // sequence number of sent[0]
+	sent  []record
+
+	both, out bound
+	copies    bool // the reflector copies our sequence numbers, so the direction is unknown
+	round     []int
+	begin     int // index of the round's first probe
+	left      int // waves of the round to send
+	tries     int
+	patience  time.Duration
+	start     time.Time
+	last      time.Time // when the last probe was sent
+	next      time.Time // when Send has something to do
+	done      bool
+	result    Result
+}
+
 // Least is the size of marks, and the smallest size that a Search finds. It is larger than a token-sized probe.
 const Least = 200
 
@@ -42,26 +62,6 @@ const mostLost = 0.25
 type Probe struct {
 	Seq  uint32
 	Size int // UDP payload in bytes
-}
-
-// Search finds the largest payload that passes. Create one with New.
-type Search struct {
-	most  int
-	first uint32 // sequence number of sent[0]
-	sent  []record
-
-	both, out bound
-	copies    bool // the reflector copies our sequence numbers, so the direction is unknown
-	round     []int
-	begin     int // index of the round's first probe
-	left      int // waves of the round to send
-	tries     int
-	patience  time.Duration
-	start     time.Time
-	last      time.Time // when the last probe was sent
-	next      time.Time // when Send has something to do
-	done      bool
-	result    Result
 }
 
 // record is a probe that was sent.

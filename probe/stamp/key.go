@@ -9,14 +9,6 @@ import (
 	"net/netip"
 )
 
-// minKey is the minimum length of key material in bytes: the 128 bits to which the HMAC is truncated.
-const minKey = 16
-
-const (
-	masterSalt   = "quorumwatch stamp master key v1"
-	sessionLabel = "quorumwatch stamp session key v1"
-)
-
 // Key is the HMAC key of one session. It is comparable and does not print its content. The zero Key means open mode.
 type Key struct{ k string }
 
@@ -25,6 +17,14 @@ type Key struct{ k string }
 type Master struct {
 	prk string // HKDF pseudorandom key
 }
+
+// minKey is the minimum length of key material in bytes: the 128 bits to which the HMAC is truncated.
+const minKey = 16
+
+const (
+	masterSalt   = "quorumwatch stamp master key v1"
+	sessionLabel = "quorumwatch stamp session key v1"
+)
 
 // DeriveKey returns the master key that HKDF-SHA256 (RFC 5869) extracts from a secret shared by all nodes: the content
 // of /etc/corosync/authkey. The secret itself never authenticates a packet, so probes reveal nothing about Corosync's

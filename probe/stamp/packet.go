@@ -2,33 +2,9 @@ package stamp
 
 import (
 	"encoding/binary"
+	"slices"
 	"time"
 )
-
-// Sizes of base packets, in bytes: sender's and reflector's are equal (RFC 8762 4.2, 4.3).
-const (
-	OpenSize = 44  // unauthenticated mode
-	AuthSize = 112 // authenticated mode
-)
-
-const (
-	tagSize = 16 // of an HMAC in a packet
-	covered = 96 // bytes under the base HMAC, which follows them
-)
-
-// layout holds the offsets of a base packet's fields. Sender packets use the first four.
-type layout struct {
-	sent, ee, ssid                                 int
-	received, senderSeq, senderSent, senderEE, ttl int
-}
-
-// The offsets of RFC 8762 figures 2, 3 (open: 4.2.1, 4.3.1) and 4, 5 (authenticated: 4.2.2, 4.3.2), with RFC 8972 3's SSID.
-func (m *MAC) layout() layout {
-	if m == nil {
-		return layout{sent: 4, ee: 12, ssid: 14, received: 16, senderSeq: 24, senderSent: 28, senderEE: 36, ttl: 40}
-	}
-	return layout{sent: 16, ee: 24, ssid: 26, received: 32, senderSeq: 48, senderSent: 64, senderEE: 72, ttl: 80}
-}
 
 // Request is a Session-Sender's packet.
 type Request struct {
@@ -57,6 +33,31 @@ type Reply struct {
 
 	Ext    TLVs  // view into the packet, up to a TLV that the reflector marked as malformed
 	ExtErr error // a TLV error; Ext is empty for all but ErrPeerTLV
+}
+
+// Sizes of base packets, in bytes: sender's and reflector's are equal (RFC 8762 4.2, 4.3).
+const (
+	OpenSize = 44  // unauthenticated mode
+	AuthSize = 112 // authenticated mode
+)
+
+const (
+	tagSize = 16 // of an HMAC in a packet
+	covered = 96 // bytes under the base HMAC, which follows them
+)
+
+// layout holds the offsets of a base packet's fields. Sender packets use the first four.
+type layout struct {
+	sent, ee, ssid                                 int
+	received, senderSeq, senderSent, senderEE, ttl int
+}
+
+// The offsets of RFC 8762 figures 2, 3 (open: 4.2.1, 4.3.1) and 4, 5 (authenticated: 4.2.2, 4.3.2), with RFC 8972 3's SSID.
+func (m *MAC) layout() layout {
+	if m == nil {
+		return layout{sent: 4, ee: 12, ssid: 14, received: 16, senderSeq: 24, senderSent: 28, senderEE: 36, ttl: 40}
+	}
+	return layout{sent: 16, ee: 24, ssid: 26, received: 32, senderSeq: 48, senderSent: 64, senderEE: 72, ttl: 80}
 }
 
 // Residence returns T3 - T2, the time between the arrival of the request and the reply. Both come from the reflector's
@@ -90,13 +91,9 @@ func AppendRequest(pkt []byte, r Request, m *MAC) []byte {
 
 // extend grows b by n zero bytes.
 func extend(b []byte, n int) []byte {
-	l := len(b)
-	if l+n <= cap(b) {
-		b = b[:l+n]
-		clear(b[l:])
-		return b
-	}
-	return append(b, make([]byte, n)...)
+	b = slices.Grow(b, n)[:len(b)+n]
+	clear(b[len(b)-n:])
+	return b
 }
 
 // sign writes the base HMAC.

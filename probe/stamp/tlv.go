@@ -5,6 +5,16 @@ import (
 	"iter"
 )
 
+// TLV is one extension of a packet. Value is a view into the packet.
+type TLV struct {
+	Flags Flags
+	Type  Type
+	Value []byte
+}
+
+// TLVs is a view of the part of a packet behind the base packet. Use All or Next to read it.
+type TLVs []byte
+
 // Type is a TLV's type (RFC 8972 5.1 and its IANA registry).
 type Type uint8
 
@@ -42,16 +52,6 @@ const (
 
 // tlvHeader is the size of flags, type and length in bytes.
 const tlvHeader = 4
-
-// TLV is one extension of a packet. Value is a view into the packet.
-type TLV struct {
-	Flags Flags
-	Type  Type
-	Value []byte
-}
-
-// TLVs is a view of the part of a packet behind the base packet. Use All or Next to read it.
-type TLVs []byte
 
 // Next returns the first TLV and the rest. The error is ErrTLV if the TLV is truncated, and also if t is empty.
 func (t TLVs) Next() (TLV, TLVs, error) {

@@ -5,12 +5,6 @@ import (
 	"time"
 )
 
-// fullRing is the number of full-size probes kept: more than the ten seconds of Full at the shortest sensible interval.
-const fullRing = 64
-
-// fullWindow is the period that Full covers.
-const fullWindow = 10 * time.Second
-
 // fullSize counts full-size probes, separately from all others.
 type fullSize struct {
 	size   int
@@ -24,6 +18,12 @@ type fullSize struct {
 	twins     bool   // there is one
 	overtaken bool   // it was answered first
 }
+
+// fullRing is the number of full-size probes kept: more than the ten seconds of Full at the shortest sensible interval.
+const fullRing = 64
+
+// fullWindow is the period that Full covers.
+const fullWindow = 10 * time.Second
 
 // ResizeFull sets a new size of full-size probes and resets their statistics.
 func (p *Path) ResizeFull(size int) { p.full = fullSize{size: size} }

@@ -5,18 +5,8 @@ import (
 	"errors"
 	"math"
 	"math/bits"
+	"slices"
 	"time"
-)
-
-// The histogram is log-linear, like HdrHistogram and Prometheus' native histograms: each power of two has subBins equal
-// bins. This package has its own implementation because it must not import other packages, because two histograms must
-// merge exactly, and because it takes 1.5 KB and about 2 ns per sample.
-const (
-	unitShift = 6                       // values are counted in units of 64 ns
-	subBits   = 4                       // 16 bins in each power of two: a bin is at most 1/16 wide, and its middle at most 1/32 off
-	subBins   = 1 << subBits            //
-	octaves   = 23                      // the last one ends at 2^33 ns, 8.6 s; longer values fall into the last bin
-	binCount  = subBins * (octaves + 1) // with the linear part below 1 us
 )
 
 // Histogram counts durations. Its quantiles are within 1/32 (3.2 %) of a sample of that rank, for durations from 1 us to 8.6 s
@@ -27,6 +17,17 @@ type Histogram struct {
 	min, max time.Duration
 	bins     [binCount]uint32
 }
+
+// The histogram is log-linear, like HdrHistogram and Prometheus' native histograms: each power of two has subBins equal
+// bins. This package has its own implementation because it must not import other packages, because two histograms must
+// merge exactly, and because it takes 1.5 KB and about 2 ns per sample.
+const (
+	unitShift = 6 // values are counted in units of 64 ns
+	subBits   = 4 // 16 bins in each power of two: a bin is at most 1/16 wide, and its middle at most 1/32 off
+	subBins   = 1 << subBits
+	octaves   = 23                      // the last one ends at 2^33 ns, 8.6 s; longer values fall into the last bin
+	binCount  = subBins * (octaves + 1) // with the linear part below 1 us
+)
 
 // Add counts one duration. Negative ones count as zero.
 func (h *Histogram) Add(d time.Duration) {
@@ -196,10 +197,7 @@ type Trips struct {
 
 func (t *Trips) add(d time.Duration) {
 	t.Sum += d
-	i := 0
-	for i < len(tripBounds) && d > tripBounds[i] {
-		i++
-	}
+	i, _ := slices.BinarySearch(tripBounds[:], d)
 	t.Counts[i]++
 }
 

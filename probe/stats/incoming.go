@@ -57,8 +57,6 @@ func (m *minimum) add(t, v int64) {
 
 func (m *minimum) value() int64 { return min(m.now, m.past) }
 
-func (m *minimum) shift(by int64) { m.now, m.past = m.now+by, m.past+by }
-
 // clockSlack is the maximum difference between the peer's clock and the pace of its packets. A larger one means that
 // the clock was set.
 const clockSlack = 10 * time.Millisecond
@@ -125,7 +123,8 @@ func (in *incoming) reconcile(t, sent int64, step int32) {
 	came, left := t-in.lastAt, sent-in.sent
 	paced := time.Duration(came-pace).Abs() < in.interval/4
 	if diff := time.Duration(came - left); diff.Abs() > clockSlack && (paced || left < 0) {
-		in.offset.shift(int64(diff))
+		in.offset.now += int64(diff)
+		in.offset.past += int64(diff)
 	}
 }
 

@@ -5,6 +5,49 @@ import (
 	"time"
 )
 
+// Path keeps the statistics of one probed path. It is not safe for concurrent use. Times may go back only by as much as
+// packets are reordered. Every method takes O(1) time and does not allocate once the Path is full, except Summary. The
+// rare methods for pauses take time proportional to the number of probes kept. A Path takes about 20 KB at 20 probes
+// per second.
+type Path struct {
+	cfg    Config
+	ring   []record // by sequence number
+	next   uint32   // expected sequence number of the next probe
+	begun  bool     // a probe was sent
+	total  [tallies]uint64
+	levels [len(spans)]level
+	before []recalled
+
+	settled uint32 // probes below it are settled, and their run of losses is closed or equal to run
+	run     run
+	runs    uint32 // number of the current run
+	longest uint32 // longest closed run of losses
+	ended   int64  // when probing ended; 0: it continues
+	anchor  mark   // the newest settled probe that was answered
+
+	newest    mark // the newest probe that was answered
+	lastReply int64
+
+	rtt      estimator // without the reflector's residence time
+	response estimator // total time until a reply arrives, which determines when a probe is overdue
+	latest   time.Duration
+	least    time.Duration
+	jitter   time.Duration
+
+	held      held
+	holds     bool // replies have follow-ups
+	gap       openGap
+	gaps      []gap   // the newest closed ones, oldest first
+	pauses    []pause // the newest ones, oldest first
+	heard     heard
+	incoming  incoming
+	trips     minimum // round trips
+	outgoing  phase
+	full      fullSize
+	hasLatest bool
+	sampled   Trips
+}
+
 // Config describes a Path.
 type Config struct {
 	Start         time.Time     // when probing began; the origin of all instants, so it should have a monotonic reading
@@ -58,49 +101,6 @@ type record struct {
 	took      uint16 // round trip in tookUnits if it was answered
 }
 
-// Path keeps the statistics of one probed path. It is not safe for concurrent use. Times may go back only by as much as
-// packets are reordered. Every method takes O(1) time and does not allocate once the Path is full, except Summary. The
-// rare methods for pauses take time proportional to the number of probes kept. A Path takes about 20 KB at 20 probes
-// per second.
-type Path struct {
-	cfg    Config
-	ring   []record // by sequence number
-	next   uint32   // expected sequence number of the next probe
-	begun  bool     // a probe was sent
-	total  [tallies]uint64
-	levels [len(spans)]level
-	before []recalled
-
-	settled uint32 // probes below it are settled, and their run of losses is closed or equal to run
-	run     run
-	runs    uint32 // number of the current run
-	longest uint32 // longest closed run of losses
-	ended   int64  // when probing ended; 0: it continues
-	anchor  mark   // the newest settled probe that was answered
-
-	newest    mark // the newest probe that was answered
-	lastReply int64
-
-	rtt      estimator // without the reflector's residence time
-	response estimator // total time until a reply arrives, which determines when a probe is overdue
-	latest   time.Duration
-	least    time.Duration
-	jitter   time.Duration
-
-	held      held
-	holds     bool // replies have follow-ups
-	gap       openGap
-	gaps      []gap   // the newest closed ones, oldest first
-	pauses    []pause // the newest ones, oldest first
-	heard     heard
-	incoming  incoming
-	trips     minimum // round trips
-	outgoing  phase
-	full      fullSize
-	hasLatest bool
-	sampled   Trips
-}
-
 // mark is an answered probe and the reflector's sequence number in the reply.
 type mark struct {
 	known     bool
@@ -147,7 +147,10 @@ func (p *Path) Sent(seq uint32, at time.Time) {
 	}
 	p.advance(t)
 	for ; p.next != seq+1; p.next++ {
-		p.evict(p.next - uint32(len(p.ring)))
+		if p.settled == p.oldest() { // settle the probe that is overwritten
+			p.settle(p.record(p.settled))
+			p.settled++
+		}
 		*p.record(p.next) = record{at: t}
 	}
 	p.record(seq).fate = pending
@@ -171,15 +174,6 @@ func (p *Path) restart(seq uint32, t int64) {
 	p.run = run{}
 	p.runs++
 	p.gap = openGap{seq: seq}
-}
-
-// evict makes room for a new probe and settles the one that is dropped.
-func (p *Path) evict(seq uint32) {
-	if p.settled != seq {
-		return
-	}
-	p.settle(p.record(seq))
-	p.settled++
 }
 
 // Departed corrects the time at which a probe was sent, once the kernel has reported it.
@@ -252,7 +246,13 @@ func (p *Path) Reply(r Reply) Fate {
 		p.count(e.at, reordered, 1)
 	}
 	start, open := p.waiting()
-	p.answer(e, t)
+	if e.fate == gone || e.fate == excused {
+		p.restore(e, true)
+	}
+	p.count(e.at, received, 1)
+	if time.Duration(t-e.at) > p.lostAfter() {
+		p.count(e.at, late, 1)
+	}
 	e.fate, e.reflector, e.took = answered, r.Reflector, tookOf(r.RTT)
 	p.trips.add(t, int64(max(r.RTT, 0)))
 	if !before(r.Seq, p.newest.seq+1) {
@@ -271,17 +271,6 @@ func (p *Path) Reply(r Reply) Fate {
 	p.respond(t, e.at, r.RTT)
 	p.advance(t)
 	return Fresh
-}
-
-// answer counts the arrival of a reply and revises the fate of its probe.
-func (p *Path) answer(e *record, t int64) {
-	if e.fate == gone || e.fate == excused {
-		p.restore(e, true)
-	}
-	p.count(e.at, received, 1)
-	if time.Duration(t-e.at) > p.lostAfter() {
-		p.count(e.at, late, 1)
-	}
 }
 
 // respond updates the estimates with a reply. If a follow-up is expected, its RTT is held back until then.

@@ -130,7 +130,11 @@ func (p *Path) inRun(r *record) bool {
 func (p *Path) endRun(b mark) {
 	if p.run.lost > 0 {
 		p.longest = max(p.longest, p.run.lost)
-		p.burst(p.run)
+		for i := range p.levels {
+			if s := p.levels[i].at(p.run.last); s != nil {
+				s.bursts[min(p.run.lost, longestBurst)-1]++
+			}
+		}
 		if out, ok := lostOut(p.anchor, b); ok {
 			p.direct(out, b.seq)
 		}
@@ -151,16 +155,6 @@ func lostOut(a, b mark) (out uint32, ok bool) {
 		return 0, false
 	}
 	return ds - dr, true
-}
-
-// burst counts the run by its length.
-func (p *Path) burst(r run) {
-	i := min(r.lost, longestBurst) - 1
-	for k := range p.levels {
-		if s := p.levels[k].at(r.last); s != nil {
-			s.bursts[i]++
-		}
-	}
 }
 
 // direct attributes the losses of the current run: the first out of them to the way out, the rest to the way back.

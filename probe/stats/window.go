@@ -5,6 +5,39 @@ import (
 	"time"
 )
 
+// level is one sliding window: its slots, and the histogram of the current slot.
+type level struct {
+	width int64
+	slots []slot
+	asked *slot // the last result of at and its start time: usually the next one requested, and divisions are slow
+	begin int64
+	open  int64 // number of the slot that dense belongs to; -1: none
+	dense [binCount]uint16
+	first int // bins from first to last are in use
+	last  int
+}
+
+// slot holds the events that began in one period (RTT samples: that arrived in it).
+type slot struct {
+	number   int64 // start of the period / width; -1: empty
+	count    [tallies]uint32
+	run      uint32 // the run of lost probes that runLost refers to
+	runLost  uint32
+	bursts   [longestBurst]uint16
+	round    int64 // worst gaps that ended here, in ns
+	forward  int64
+	backward int64
+
+	samples uint32
+	sum     time.Duration
+	min     time.Duration
+	max     time.Duration
+	bins    []bin // of a closed slot
+}
+
+// bin is one non-empty bin of a closed slot's histogram.
+type bin struct{ index, n uint16 }
+
 // spans are the sliding windows of a Summary. Each has slots of its own width, so that the cost of an event does not
 // depend on the length. A window covers its length and at most one slot more.
 var spans = [...]struct{ length, width time.Duration }{
@@ -34,39 +67,6 @@ const (
 	paused
 	tallies
 )
-
-// slot holds the events that began in one period (RTT samples: that arrived in it).
-type slot struct {
-	number   int64 // start of the period / width; -1: empty
-	count    [tallies]uint32
-	run      uint32 // the run of lost probes that runLost refers to
-	runLost  uint32
-	bursts   [longestBurst]uint16
-	round    int64 // worst gaps that ended here, in ns
-	forward  int64
-	backward int64
-
-	samples uint32
-	sum     time.Duration
-	min     time.Duration
-	max     time.Duration
-	bins    []bin // of a closed slot
-}
-
-// bin is one non-empty bin of a closed slot's histogram.
-type bin struct{ index, n uint16 }
-
-// level is one sliding window: its slots, and the histogram of the current slot.
-type level struct {
-	width int64
-	slots []slot
-	asked *slot // the last result of at and its start time: usually the next one requested, and divisions are slow
-	begin int64
-	open  int64 // number of the slot that dense belongs to; -1: none
-	dense [binCount]uint16
-	first int // bins from first to last are in use
-	last  int
-}
 
 func newLevel(length, width time.Duration) level {
 	l := level{width: int64(width), slots: make([]slot, length/width+1), begin: -int64(width), open: -1, first: binCount}

@@ -7,6 +7,15 @@ import (
 	"time"
 )
 
+// Series is the record of one path: samples of consecutive slots. The zero value is an empty Series that begins at slot
+// 0. Delays have a resolution of one microsecond and a maximum of 17 minutes.
+type Series struct {
+	first int   // slot of the first sample kept
+	next  int   // slot after the newest
+	base  int   // slot from which runs are counted
+	runs  []run // ascending, without holes; runs are never modified, so a copy of the Series can be read concurrently
+}
+
 // State is the fate of a packet.
 type State uint8
 
@@ -21,15 +30,6 @@ const (
 type Sample struct {
 	State State
 	Delay time.Duration // estimated one-way delay (half of the round trip, plus the additional time of this packet); valid if Arrived
-}
-
-// Series is the record of one path: samples of consecutive slots. The zero value is an empty Series that begins at slot
-// 0. Delays have a resolution of one microsecond and a maximum of 17 minutes.
-type Series struct {
-	first int   // slot of the first sample kept
-	next  int   // slot after the newest
-	base  int   // slot from which runs are counted
-	runs  []run // ascending, without holes; runs are never modified, so a copy of the Series can be read concurrently
 }
 
 // run is a sequence of equal samples, up to the next run. It is small because an impaired cluster has hundreds of
@@ -220,7 +220,7 @@ func (s *Series) Forget(before int) {
 func (s *Series) cut(from, to int) *Series {
 	out := &Series{}
 	for v := range s.Between(from, to) {
-		out.Append(v.Until-v.From, v.Sample)
+		out.Append(v.Len(), v.Sample)
 	}
 	return out
 }

@@ -7,6 +7,19 @@ import (
 	"time"
 )
 
+// Trace is a record of all paths of a cluster, from the view of one agent.
+type Trace struct {
+	Start    time.Time     // of slot 0
+	Slot     time.Duration // length of a slot: the probe interval
+	Software string        // quorumwatch version
+	Author   uint32        // the node whose agent recorded it
+	Libknet  string        // version, "" if unknown
+	Config   []byte        // corosync.conf in force, without totem.key; nil if unknown
+	Nodes    []Node        // ascending by ID
+	Paths    map[Path]*Series
+	Marks    []Mark // ascending by At
+}
+
 // Path is one direction of one link.
 type Path struct {
 	From, To uint32 // nodeids
@@ -46,19 +59,6 @@ const (
 	KindCleared      = "cleared"   // that finding ended
 	KindTruncated    = "truncated" // samples before this were dropped because there were too many
 )
-
-// Trace is a record of all paths of a cluster, from the view of one agent.
-type Trace struct {
-	Start    time.Time     // of slot 0
-	Slot     time.Duration // length of a slot: the probe interval
-	Software string        // quorumwatch version
-	Author   uint32        // the node whose agent recorded it
-	Libknet  string        // version, "" if unknown
-	Config   []byte        // corosync.conf in force, without totem.key; nil if unknown
-	Nodes    []Node        // ascending by ID
-	Paths    map[Path]*Series
-	Marks    []Mark // ascending by At
-}
 
 // At returns when a slot begins, since Start.
 func (t *Trace) At(slot int) time.Duration { return time.Duration(slot) * t.Slot }

@@ -1,6 +1,18 @@
 package udp
 
-import "time"
+import (
+	"math"
+	"time"
+)
+
+// clock converts the kernel's wall-clock timestamps to instants. It accepts a timestamp if the wall clock was not
+// stepped between the timestamp and its reading (two steps that cancel out are not detected), and if its age is
+// possible: a datagram read from a queue arrived after the queue was last empty.
+type clock struct {
+	base   time.Time
+	offset int64         // wall - mono of the last reading
+	gap    time.Duration // of the last reading
+}
 
 // reading is the wall clock and the monotonic clock, read together.
 type reading struct {
@@ -24,15 +36,6 @@ const (
 	behind = 100 * time.Millisecond
 )
 
-// clock converts the kernel's wall-clock timestamps to instants. It accepts a timestamp if the wall clock was not
-// stepped between the timestamp and its reading (two steps that cancel out are not detected), and if its age is
-// possible: a datagram read from a queue arrived after the queue was last empty.
-type clock struct {
-	base   time.Time
-	offset int64         // wall - mono of the last reading
-	gap    time.Duration // of the last reading
-}
-
 func newClock(now time.Time) *clock {
 	c := &clock{base: now}
 	r := c.read()
@@ -42,7 +45,7 @@ func newClock(now time.Time) *clock {
 
 // read reads both clocks, close together if possible.
 func (c *clock) read() reading {
-	best := reading{gap: time.Duration(1<<63 - 1)}
+	best := reading{gap: math.MaxInt64}
 	for range 4 {
 		// time.Now reads the wall clock, then the monotonic one: the second wall reading lies between the two monotonic ones.
 		before, now := time.Now(), time.Now()

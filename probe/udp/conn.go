@@ -159,7 +159,7 @@ func (c *Conn) took(err error) (int, error) {
 		return r.n, nil
 	case c.shut.Load():
 		return 0, net.ErrClosed
-	case notPollable(err):
+	case err.Error() == "not pollable": // internal/poll.ErrNotPollable, which is not exported
 		// The runtime returns this error if only the error queue can be read and the send buffer is full. Retry after a
 		// short wait.
 		time.Sleep(time.Millisecond)
@@ -167,6 +167,3 @@ func (c *Conn) took(err error) (int, error) {
 	}
 	return 0, fmt.Errorf("udp: read %s: %w", c.local, err)
 }
-
-// notPollable reports whether err is internal/poll.ErrNotPollable, which is not exported.
-func notPollable(err error) bool { return err.Error() == "not pollable" }

@@ -15,6 +15,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe"
 )
 
+// Network opens real UDP sockets.
+type Network struct{}
+
+var _ probe.Network = Network{}
+
 // bufferBytes is the size of the send and the receive buffer, the same as knet's (8 MiB): a second of packets of a
 // large mesh.
 const bufferBytes = 8 << 20
@@ -27,11 +32,6 @@ const (
 		unix.SOF_TIMESTAMPING_TX_SOFTWARE | unix.SOF_TIMESTAMPING_OPT_TSONLY
 	stampByID = stampFlags | unix.SOF_TIMESTAMPING_OPT_ID
 )
-
-// Network opens real UDP sockets.
-type Network struct{}
-
-var _ probe.Network = Network{}
 
 // Listen opens a socket on c.Addr, which must be an address of this host. Port 0 selects any free port. The result is a
 // *Conn. Priorities above 6 need CAP_NET_ADMIN.
@@ -129,10 +129,8 @@ func setOptions(fd int, c probe.ListenConfig, addr netip.Addr) (stamps bool, err
 			_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, o[1], bufferBytes) // limited by net.core.[rw]mem_max
 		}
 	}
-	if unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPING, stampByID) == nil {
-		return true, nil
-	}
-	return false, nil // not available in some sandboxes; timestamps are then taken in this process
+	// Some sandboxes have no kernel timestamps. They are then taken in this process.
+	return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPING, stampByID) == nil, nil
 }
 
 // zone is the IPv6 zone of a socket's own address, by name (as configured) and by index. Received addresses of the same

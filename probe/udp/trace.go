@@ -18,16 +18,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 
-// Limits of Trace: at most 60 packets in 18 s.
-const (
-	maxHops   = 30
-	maxTries  = 2 // packets for each hop
-	maxSilent = 3 // consecutive hops without an answer that end a trace
-	hopWait   = 300 * time.Millisecond
-
-	leastTrace = 32 // bytes in a small packet
-)
-
 // Trace finds the routers between an address of this host and another host (traceroute). It sends UDP packets with an increasing TTL to a port that should be
 // closed. They carry the given number of bytes and may not be fragmented, so large ones show where the MTU shrinks; 0 is a small packet. All of them belong to one flow, so that they take the same of several equal paths. Each call with the source port 0 uses another flow. No
 // privileges are needed.
@@ -52,6 +42,16 @@ func Trace(ctx context.Context, from, to netip.AddrPort, bytes int) (route.Trace
 	t.Hops = t.hops[1 : t.last+1]
 	return t.Trace, nil
 }
+
+// Limits of Trace: at most 60 packets in 18 s.
+const (
+	maxHops   = 30
+	maxTries  = 2 // packets for each hop
+	maxSilent = 3 // consecutive hops without an answer that end a trace
+	hopWait   = 300 * time.Millisecond
+
+	leastTrace = 32 // bytes in a small packet
+)
 
 // tracer is the state of Trace.
 type tracer struct {

@@ -110,7 +110,14 @@ func (t tree) descend(l netlink.Link, into *nic.Interface, seen map[int]bool) {
 	}
 	switch v := l.(type) {
 	case *netlink.Bridge:
-		t.bridge(a.Index, into, seen)
+		for _, s := range t.slaves[a.Index] {
+			switch s.Type() {
+			case "tuntap", "veth":
+				into.Guests = true
+			default:
+				t.descend(s, into, seen)
+			}
+		}
 		return
 	case *netlink.Bond:
 		into.Bonds = append(into.Bonds, describeBond(v, t.slaves[a.Index]))
@@ -136,10 +143,9 @@ func describeBond(v *netlink.Bond, ports []netlink.Link) nic.Bond {
 	lacp := v.Mode == netlink.BOND_MODE_802_3AD && v.AdInfo != nil
 	b.Alone = lacp && !slices.ContainsFunc(v.AdInfo.PartnerMac, func(x byte) bool { return x != 0 })
 	for _, l := range ports {
-		if carries(l, lacp && !b.Alone, v.AdInfo) {
-			continue
+		if !carries(l, lacp && !b.Alone, v.AdInfo) {
+			b.Down = append(b.Down, l.Attrs().Name)
 		}
-		b.Down = append(b.Down, l.Attrs().Name)
 	}
 	slices.Sort(b.Down)
 	return b
@@ -157,17 +163,6 @@ func carries(port netlink.Link, lacp bool, used *netlink.BondAdInfo) bool {
 		return true
 	}
 	return s.MiiStatus != netlink.BondLinkDown && (!lacp || int(s.AggregatorId) == used.AggregatorId)
-}
-
-func (t tree) bridge(index int, into *nic.Interface, seen map[int]bool) {
-	for _, s := range t.slaves[index] {
-		switch s.Type() {
-		case "tuntap", "veth":
-			into.Guests = true
-		default:
-			t.descend(s, into, seen)
-		}
-	}
 }
 
 // hasParent reports whether an interface sends through its parent. The parent of a veth is its other end.
