@@ -13,7 +13,7 @@ import (
 // flow is one source port of a path. path.mu guards it.
 type flow struct {
 	socket  *socket
-	account stats.Flow
+	history stats.Flow
 	seq     uint32
 	sent    time.Time // when the newest probe was sent; zero: its fate is decided
 	passed  time.Time // when the newest answered one was sent
@@ -24,9 +24,9 @@ type flow struct {
 const Flows = 8
 
 const (
-	flowIntervals = 6                // intervals between probes of other flows than the path's own
-	askAgain      = time.Second      // time after which all flows of a silent path are tried again
-	overrunFor    = 10 * time.Second // how long drops of its socket explain the losses of a flow
+	flowIntervals   = 6                // intervals between probes of other flows than the path's own
+	retryFlowsAfter = time.Second      // time after which all flows of a silent path are tried again
+	overrunFor      = 10 * time.Second // how long drops of its socket explain the losses of a flow
 )
 
 // sources returns the local addresses and ports from which a target is probed, the main one first.
@@ -90,12 +90,12 @@ func (q *path) tryFlows(due []extra, turn int, now time.Time) []extra {
 				continue
 			}
 			if missed { // and the path's own flow passed at that time
-				f.account.Add(true)
+				f.history.Add(true)
 				q.passedOwn(f)
 			}
 			f.sent = time.Time{}
 		}
-		if turn%len(q.flows) == i || f.account.Changes() && q.stats.Unanswered(now) == 0 {
+		if turn%len(q.flows) == i || f.history.Unstable() && q.stats.Unanswered(now) == 0 {
 			due = q.try(due, f, now)
 		}
 	}
@@ -106,8 +106,8 @@ func (q *path) tryFlows(due []extra, turn int, now time.Time) []extra {
 // has just started need not wait for that. The caller holds q.mu.
 func (q *path) passedOwn(f *flow) {
 	for i := range q.flows {
-		if own := &q.flows[i]; own != f && own.socket == q.socket.Load() && own.account.Young() {
-			own.account.Add(false)
+		if own := &q.flows[i]; own != f && own.socket == q.socket.Load() && own.history.Sparse() {
+			own.history.Add(false)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func (q *path) unsent(seq uint32) {
 func (q *path) flowPassed(seq uint32) {
 	for i := range q.flows {
 		if f := &q.flows[i]; f.seq == seq && !f.sent.IsZero() {
-			f.account.Add(false)
+			f.history.Add(false)
 			f.passed, f.sent = f.sent, time.Time{}
 		}
 	}
@@ -147,20 +147,20 @@ func (q *path) flowPassed(seq uint32) {
 func (q *path) flowLoss(now time.Time) stats.FlowLoss {
 	var all [Flows]stats.Flow
 	for i := range q.flows {
-		all[i] = q.flows[i].account
+		all[i] = q.flows[i].history
 	}
 	out := stats.CompareFlows(all[:len(q.flows)])
 	out.Overrun = out.Sick > 0 && slices.ContainsFunc(q.flows, func(f flow) bool {
 		at := f.socket.dropped.Load()
-		return f.account.Lost() > 0 && at != nil && now.Sub(*at) < overrunFor
+		return f.history.Lost() > 0 && at != nil && now.Sub(*at) < overrunFor
 	})
 	return out
 }
 
-// detour tries all flows of a path whose own one is silent. As soon as one of them is answered, the sessions of the path move there, so that a faulty member does
+// switchFlow tries all flows of a path whose own one is silent. As soon as one of them is answered, the sessions of the path move there, so that a faulty member does
 // not look like an outage of the path. Whether Corosync's own flow uses that member shows in the state of knet's link. It requires that the peer accepts
 // sessions from all ports.
-func (p *Prober) detour(q *path, now time.Time) {
+func (p *Prober) switchFlow(q *path, now time.Time) {
 	best, due := q.alternatives(now)
 	p.sendExtra(due)
 	if best == nil {
@@ -180,7 +180,7 @@ func (p *Prober) detour(q *path, now time.Time) {
 func (q *path) alternatives(now time.Time) (best *socket, due []extra) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if !q.roams || len(q.flows) == 0 {
+	if !q.multiPort || len(q.flows) == 0 {
 		return nil, nil
 	}
 	since, least := q.stats.Present(now).Outage.Since, math.MaxInt
@@ -188,14 +188,14 @@ func (q *path) alternatives(now time.Time) (best *socket, due []extra) {
 		return nil, nil
 	}
 	for i := range q.flows {
-		if f := &q.flows[i]; f.socket != q.socket.Load() && f.passed.After(since) && f.account.Lost() < least {
-			best, least = f.socket, f.account.Lost()
+		if f := &q.flows[i]; f.socket != q.socket.Load() && f.passed.After(since) && f.history.Lost() < least {
+			best, least = f.socket, f.history.Lost()
 		}
 	}
-	if best != nil || now.Sub(q.asked) < askAgain {
+	if best != nil || now.Sub(q.triedAll) < retryFlowsAfter {
 		return best, nil
 	}
-	q.asked = now
+	q.triedAll = now
 	for i := range q.flows {
 		if f := &q.flows[i]; f.socket != q.socket.Load() {
 			due = q.try(due, f, now)

@@ -75,13 +75,13 @@ func (b *bucket) take(now time.Time) bool {
 	return true
 }
 
-// bucketLock is a bucket that is safe for concurrent use.
-type bucketLock struct {
+// lockedBucket is a bucket that is safe for concurrent use.
+type lockedBucket struct {
 	mu     sync.Mutex
 	bucket bucket
 }
 
-func (b *bucketLock) take(now time.Time) bool {
+func (b *lockedBucket) take(now time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.bucket.take(now)

@@ -39,7 +39,7 @@ func (p *Prober) setPlan(now time.Time) {
 		old[key{s.path, s.Full}] = s.next
 	}
 	var plan []*shot
-	p.beat = maxBeat
+	p.pollInterval = maxPollInterval
 	for _, s := range Plan(targets) {
 		x := &shot{Shot: s, path: p.paths[s.Path]}
 		x.socket = x.path.socket.Load()
@@ -50,7 +50,7 @@ func (p *Prober) setPlan(now time.Time) {
 			x.skip(now)
 		}
 		plan = append(plan, x)
-		p.beat = min(p.beat, s.Interval/slots)
+		p.pollInterval = min(p.pollInterval, s.Interval/slots)
 	}
 	slices.SortStableFunc(plan, func(a, b *shot) int {
 		return cmp.Or(a.socket.listen.Addr.Compare(b.socket.listen.Addr), a.Remote.Compare(b.Remote), cmp.Compare(b.Interval, a.Interval))
@@ -82,7 +82,7 @@ func (s *shot) skip(now time.Time) {
 // pacer fails earlier.
 func (p *Prober) pace(ctx context.Context, pacer Pacer) error {
 	var due []*shot
-	look := lookout{in: newInbox()}
+	polled := pollSet{in: newInbox()}
 	for ctx.Err() == nil {
 		p.mu.Lock()
 		if p.bursts {
@@ -93,10 +93,10 @@ func (p *Prober) pace(ctx context.Context, pacer Pacer) error {
 		if !p.next.IsZero() && p.next.Before(until) {
 			until = p.next
 		}
-		if !p.seekAt.IsZero() && p.seekAt.Before(until) {
-			until = p.seekAt
+		if !p.searchAt.IsZero() && p.searchAt.Before(until) {
+			until = p.searchAt
 		}
-		until = look.until(p, until)
+		until = polled.until(p, until)
 		p.mu.Unlock()
 		now, err := p.wait(pacer, until)
 		switch {
@@ -106,11 +106,11 @@ func (p *Prober) pace(ctx context.Context, pacer Pacer) error {
 			return fmt.Errorf("probe: pacer: %w", err)
 		}
 		due = p.due(due[:0], now)
-		p.fire(due, now)
-		look.look(now, p.troubled > 0 || !now.Before(p.flowsAt))
-		p.seek(now)
+		p.sendDue(due, now)
+		polled.read(now, p.troubled > 0 || !now.Before(p.flowsAt))
+		p.continueSearches(now)
 		p.tryFlows(now)
-		p.notice(now)
+		p.updateTrouble(now)
 	}
 	return nil
 }
@@ -147,14 +147,14 @@ func (p *Prober) due(due []*shot, now time.Time) []*shot {
 	return due
 }
 
-// fire sends the shots with one call for each socket.
-func (p *Prober) fire(due []*shot, now time.Time) {
+// sendDue sends the shots with one call for each socket.
+func (p *Prober) sendDue(due []*shot, now time.Time) {
 	for len(due) > 0 {
 		n := 1
 		for n < len(due) && n < batch && due[n].socket == due[0].socket {
 			n++
 		}
-		due[0].socket.shoot(due[:n], now)
+		due[0].socket.sendProbes(due[:n], now)
 		due = due[n:]
 	}
 }

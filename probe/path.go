@@ -23,23 +23,23 @@ type path struct {
 	small, full session
 	tx          *stamp.MAC // used only by the pacer's goroutine
 
-	mu       sync.Mutex
-	stats    *stats.Path
-	large    *stats.Path // full-size probes; nil except in a burst
-	sendErr  string      // why the last probe could not be sent; "" if it was
-	fullErr  string
-	refused  time.Time // when the network last reported the port as closed
-	mtu      int
-	ttl      uint8      // of the newest reply
-	hop      netip.Addr // that reported mtu
-	sizes    sizing
-	flows    []flow    // from all source ports; nil if there is only one
-	roams    bool      // the peer probes from several source ports too, and so accepts that of this node
-	asked    time.Time // when all flows were last tried because of an outage
-	bulletin Bulletin
-	last     lastReply
-	lastFull lastReply
-	windows  windowCache
+	mu        sync.Mutex
+	stats     *stats.Path
+	large     *stats.Path // full-size probes; nil except in a burst
+	sendErr   string      // why the last probe could not be sent; "" if it was
+	fullErr   string
+	refused   time.Time // when the network last reported the port as closed
+	mtu       int
+	ttl       uint8      // of the newest reply
+	hop       netip.Addr // that reported mtu
+	sizes     sizing
+	flows     []flow    // from all source ports; nil if there is only one
+	multiPort bool      // the peer probes from several source ports too, and so accepts that of this node
+	triedAll  time.Time // when all flows were last tried because of an outage
+	bulletin  Bulletin
+	last      lastReply
+	lastFull  lastReply
+	windows   windowCache
 }
 
 // windowCache holds the windows of an earlier Summary and the conditions under which they are still valid.

@@ -6,8 +6,8 @@ import "time"
 // it wakes up to send. The kernel's timestamps show when each datagram arrived, and the sender subtracts the residence
 // time of its request.
 
-// lookout reads the polled sockets. Only the pacer's goroutine uses it.
-type lookout struct {
+// pollSet reads the polled sockets. Only the pacer's goroutine uses it.
+type pollSet struct {
 	in      *inbox
 	sockets []*socket
 	side    []*socket // read only when the flows are compared, or while a path is silent
@@ -18,36 +18,36 @@ type lookout struct {
 // maxBatches is the maximum number of batches read from one socket before the next probes are sent.
 const maxBatches = 8
 
-// maxBeat is the maximum time between two reads of a polled socket.
-const maxBeat = 10 * time.Millisecond
+// maxPollInterval is the maximum time between two reads of a polled socket.
+const maxPollInterval = 10 * time.Millisecond
 
 // until returns when the pacer has to wake up to read the sockets: at before or earlier. The caller holds p.mu.
-func (l *lookout) until(p *Prober, before time.Time) time.Time {
-	l.sockets, l.side, l.every = l.sockets[:0], l.side[:0], p.beat
+func (ps *pollSet) until(p *Prober, before time.Time) time.Time {
+	ps.sockets, ps.side, ps.every = ps.sockets[:0], ps.side[:0], p.pollInterval
 	for _, s := range p.sockets {
 		switch {
 		case s.polled() == nil:
 		case s.side:
-			l.side = append(l.side, s)
+			ps.side = append(ps.side, s)
 		default:
-			l.sockets = append(l.sockets, s)
+			ps.sockets = append(ps.sockets, s)
 		}
 	}
-	if len(l.sockets) > 0 && l.next.Before(before) {
-		return l.next
+	if len(ps.sockets) > 0 && ps.next.Before(before) {
+		return ps.next
 	}
 	return before
 }
 
-// look reads what has arrived. It runs whenever the pacer is awake, which is mostly at the instants of the plan.
-func (l *lookout) look(now time.Time, all bool) {
-	l.next = now.Add(l.every)
+// read reads what has arrived. It runs whenever the pacer is awake, which is mostly at the instants of the plan.
+func (ps *pollSet) read(now time.Time, all bool) {
+	ps.next = now.Add(ps.every)
 	if all {
-		l.sockets = append(l.sockets, l.side...)
+		ps.sockets = append(ps.sockets, ps.side...)
 	}
-	for _, s := range l.sockets {
-		if more := s.drain(l.in); more {
-			l.next = now
+	for _, s := range ps.sockets {
+		if more := s.drain(ps.in); more {
+			ps.next = now
 		}
 	}
 }

@@ -19,31 +19,31 @@ type Prober struct {
 	cfg      Config
 	counters counters
 	bulletin atomic.Pointer[[]byte]
-	total    bucketLock // for all replies
+	total    lockedBucket // for all replies
 	watch    watch
 	trouble  chan struct{} // receives a value when Troubled changes
 	drops    dropWatch
 	clock    stamp.ErrorEstimate
 
 	// Only the pacer's goroutine uses these fields.
-	guard    guard
-	troubled int       // number of paths in trouble
-	unsent   bool      // a probe could not be sent since the last check
-	searches []*path   // paths with a size search in progress
-	seekAt   time.Time // when one of them continues; zero: none
-	flowsAt  time.Time // when the next probes of other flows are due
-	turn     int       // selects the flow to probe next
+	troubleCounter troubleCounter
+	troubled       int       // number of paths in trouble
+	unsent         bool      // a probe could not be sent since the last check
+	searches       []*path   // paths with a size search in progress
+	searchAt       time.Time // when one of them continues; zero: none
+	flowsAt        time.Time // when the next probes of other flows are due
+	turn           int       // selects the flow to probe next
 
-	mu      sync.Mutex
-	paths   map[Path]*path
-	ordered []*path // ascending by address; replaced, never modified
-	version int     // incremented with each replacement
-	sockets map[netip.AddrPort]*socket
-	plan    []*shot       // grouped by socket
-	next    time.Time     // when the first of them is due; zero: no plan
-	bursts  bool          // some of them are limited in number
-	beat    time.Duration // between two reads of polled sockets
-	run     func(*socket) // starts a socket; nil unless Run is active
+	mu           sync.Mutex
+	paths        map[Path]*path
+	ordered      []*path // ascending by address; replaced, never modified
+	version      int     // incremented with each replacement
+	sockets      map[netip.AddrPort]*socket
+	plan         []*shot       // grouped by socket
+	next         time.Time     // when the first of them is due; zero: no plan
+	bursts       bool          // some of them are limited in number
+	pollInterval time.Duration // between two reads of polled sockets
+	run          func(*socket) // starts a socket; nil unless Run is active
 }
 
 // New returns a Prober without targets.

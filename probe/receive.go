@@ -117,7 +117,7 @@ func (s *socket) answer(p *peer, pkt []byte, m *Message) {
 		return
 	}
 	if r.SSID == q.sizes.ssid {
-		q.sized(r, m.At)
+		q.extraReply(r, m.At)
 		s.p.counters.replies.Add(1)
 		return
 	}

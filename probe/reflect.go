@@ -212,7 +212,7 @@ func (s *socket) requested(p *peer, r stamp.Request, m *Message, newest bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if isSizing(r.SSID) {
-		q.roams = q.roams || m.Addr.Port() != q.remote.Port()
+		q.multiPort = q.multiPort || m.Addr.Port() != q.remote.Port()
 		return
 	}
 	clock := clockOf(r.Sent, r.Error.Format())

@@ -23,8 +23,8 @@ type sizing struct {
 // A search sends about 100 packets, and is repeated after each lost full-size probe, so that another limit is found. The
 // pause between searches is doubled as long as such losses continue.
 const (
-	leastSearchPause = time.Second
-	mostSearchPause  = 30 * time.Second
+	minSearchPause = time.Second
+	maxSearchPause = 30 * time.Second
 )
 
 // sizingMask selects the bits of a session number that are zero only in a session of searches.
@@ -40,8 +40,8 @@ func newSizing(ssid uint16, now time.Time) sizing {
 	return sizing{ssid: max(ssid&^sizingMask, sizingMask+1), seq: uint32(now.UnixMilli())}
 }
 
-// suspect starts a search if the last full-size probe was lost. It returns true if it did.
-func (q *path) suspect(now time.Time) bool {
+// startSearch starts a search if the last full-size probe was lost. It returns true if it did.
+func (q *path) startSearch(now time.Time) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	z := &q.sizes
@@ -49,9 +49,9 @@ func (q *path) suspect(now time.Time) bool {
 		return false
 	}
 	if now.Sub(z.ended) < 2*z.pause {
-		z.pause = min(2*z.pause, mostSearchPause)
+		z.pause = min(2*z.pause, maxSearchPause)
 	} else {
-		z.pause = leastSearchPause
+		z.pause = minSearchPause
 	}
 	z.search = size.New(z.seq, int(q.fullSize.Load()), now)
 	return true
@@ -65,8 +65,8 @@ func (z *sizing) pass() {
 	z.result = size.Result{}
 }
 
-// seek returns the probes of the search that are due, and when it continues. The time is zero if there is no search.
-func (q *path) seek(now time.Time) (due []size.Probe, next time.Time) {
+// searchProbes returns the probes of the search that are due, and when it continues. The time is zero if there is no search.
+func (q *path) searchProbes(now time.Time) (due []size.Probe, next time.Time) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	z := &q.sizes
@@ -85,8 +85,8 @@ func (q *path) seek(now time.Time) (due []size.Probe, next time.Time) {
 	return due, z.search.Next()
 }
 
-// sized records the reply to a probe of a search or of another flow.
-func (q *path) sized(r stamp.Reply, at time.Time) {
+// extraReply records the reply to a probe of a search or of another flow.
+func (q *path) extraReply(r stamp.Reply, at time.Time) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.flowPassed(r.SenderSeq)
@@ -95,20 +95,20 @@ func (q *path) sized(r stamp.Reply, at time.Time) {
 	}
 }
 
-// seek continues the searches. Only the pacer's goroutine calls it.
-func (p *Prober) seek(now time.Time) {
-	p.seekAt = time.Time{}
+// continueSearches continues the searches. Only the pacer's goroutine calls it.
+func (p *Prober) continueSearches(now time.Time) {
+	p.searchAt = time.Time{}
 	var all []extra
 	p.searches = slices.DeleteFunc(p.searches, func(q *path) bool {
 		if p.lookup(q.target.Path) != q {
 			return true
 		}
-		due, next := q.seek(now)
+		due, next := q.searchProbes(now)
 		if next.IsZero() {
 			return true
 		}
-		if p.seekAt.IsZero() || next.Before(p.seekAt) {
-			p.seekAt = next
+		if p.searchAt.IsZero() || next.Before(p.searchAt) {
+			p.searchAt = next
 		}
 		for _, x := range due {
 			all = append(all, extra{x, q, q.socket.Load()})

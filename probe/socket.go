@@ -182,9 +182,9 @@ func (s *socket) read(conn Conn) error {
 
 // inbox holds the buffers of a reader.
 type inbox struct {
-	in  []Message
-	due []reply
-	pen pen
+	in      []Message
+	due     []reply
+	batcher replyBatcher
 }
 
 func newInbox() *inbox {
@@ -196,16 +196,16 @@ func (s *socket) take(conn Conn, b *inbox, n int) {
 	now := time.Now()
 	b.due = s.receive(b.in[:n], b.due[:0], now)
 	for rest := b.due; len(rest) > 0; {
-		n := min(b.pen.size(now), len(rest))
-		s.answerAll(conn, &b.pen, rest[:n])
+		n := min(b.batcher.size(now), len(rest))
+		s.answerAll(conn, &b.batcher, rest[:n])
 		rest = rest[n:]
 	}
 }
 
-// pen determines how many replies are stamped and sent together. If the process loses the processor between stamping
+// replyBatcher determines how many replies are stamped and sent together. If the process loses the processor between stamping
 // and sending, T3 is wrong, and a busy kernel can do that between two datagrams of one call. So on a busy host each
 // reply is sent alone.
-type pen struct {
+type replyBatcher struct {
 	out  [replyBatch]Message
 	busy time.Time // when sending replies last took too long
 }
@@ -216,7 +216,7 @@ const (
 	busyFor    = 5 * time.Second
 )
 
-func (p *pen) size(now time.Time) int {
+func (p *replyBatcher) size(now time.Time) int {
 	if now.Sub(p.busy) < busyFor {
 		return 1
 	}
@@ -224,7 +224,7 @@ func (p *pen) size(now time.Time) int {
 }
 
 // answerAll stamps and sends up to replyBatch replies.
-func (s *socket) answerAll(conn Conn, p *pen, due []reply) {
+func (s *socket) answerAll(conn Conn, p *replyBatcher, due []reply) {
 	begin := time.Now()
 	for i := range due {
 		p.out[i] = due[i].message(s.p.cfg.Wall)
@@ -235,8 +235,8 @@ func (s *socket) answerAll(conn Conn, p *pen, due []reply) {
 	}
 }
 
-// shoot sends probes.
-func (s *socket) shoot(due []*shot, now time.Time) {
+// sendProbes sends probes.
+func (s *socket) sendProbes(due []*shot, now time.Time) {
 	s.mu.Lock()
 	conn, tried := s.conn, s.tried
 	s.mu.Unlock()
@@ -250,7 +250,7 @@ func (s *socket) shoot(due []*shot, now time.Time) {
 		m := &s.out[i]
 		b, seq := s.p.request(m.Buf, x, wall)
 		m.Buf, m.N, m.Addr, m.Key = b, len(b), x.path.remote, seq
-		if x.Full && x.path.suspect(now) {
+		if x.Full && x.path.startSearch(now) {
 			s.p.searches = append(s.p.searches, x.path)
 		}
 		x.path.depart(x.Full, seq, now)

@@ -27,12 +27,12 @@ const (
 	// nearClock is the maximum difference between such a timestamp and the local clock, which excludes older
 	// recordings.
 	nearClock = 5 * time.Minute
-	// vouchSlack is the maximum difference between a timestamp and the peer's clock as shown by its replies to our
+	// confirmSlack is the maximum difference between a timestamp and the peer's clock as shown by its replies to our
 	// probes. It is shorter than sessionSilence, so packets recorded before a silence are too old.
-	vouchSlack = 5 * time.Second
-	// vouchFor is how long such a reply remains valid, and vouchRTT its maximum round-trip time.
-	vouchFor = sessionSilence
-	vouchRTT = 2 * time.Second
+	confirmSlack = 5 * time.Second
+	// confirmFor is how long such a reply remains valid, and confirmRTT its maximum round-trip time.
+	confirmFor = sessionSilence
+	confirmRTT = 2 * time.Second
 )
 
 // trust judges the T1 of a request. A request that is not older than the newest one from this peer is not a replay of
@@ -40,7 +40,7 @@ const (
 // time, and the windows detect the others.)
 //
 // An older request may come from a peer whose clock was set back. It is trusted if the peer's clock shows that time
-// now. A recording can match only if the clock was set back by the age of the recording, within vouchSlack. Even then
+// now. A recording can match only if the clock was set back by the age of the recording, within confirmSlack. Even then
 // it cannot start a session that is still remembered (windows, renews). A recording of a session that was forgotten
 // because of maxSessions is accepted, with its bulletins, for as long as it is replayed in step. The peer's own
 // sessions are still answered, and a dead peer does not appear alive, because its clock is no longer confirmed once its
@@ -49,7 +49,7 @@ func (s *socket) trust(p *peer, q stamp.Request, m *Message) trust {
 	f := q.Error.Format()
 	near := q.Sent.Sub(stamp.NewTimestamp(s.p.cfg.Wall(), f), f).Abs() <= nearClock
 	switch {
-	case p.newer(q) || p.clock.vouches(q, m.At) || p.newest == 0 && near:
+	case p.newer(q) || p.clock.confirms(q, m.At) || p.newest == 0 && near:
 		return trusted
 	case p.newest != 0 && m.At.Sub(p.heard) < sessionSilence:
 		return refused
@@ -81,16 +81,16 @@ type peerClock struct {
 
 // update records the first reply to a probe that was sent at left.
 func (c *peerClock) update(r stamp.Reply, left, at time.Time) {
-	if at.Sub(left) <= vouchRTT {
+	if at.Sub(left) <= confirmRTT {
 		*c = peerClock{sent: r.Sent, format: r.Error.Format(), at: at}
 	}
 }
 
-// vouches reports whether the T1 of a request is close to the current time of the peer's clock.
-func (c *peerClock) vouches(q stamp.Request, at time.Time) bool {
+// confirms reports whether the T1 of a request is close to the current time of the peer's clock.
+func (c *peerClock) confirms(q stamp.Request, at time.Time) bool {
 	since := at.Sub(c.at)
-	if c.at.IsZero() || since > vouchFor || q.Error.Format() != c.format {
+	if c.at.IsZero() || since > confirmFor || q.Error.Format() != c.format {
 		return false
 	}
-	return (q.Sent.Sub(c.sent, c.format) - since).Abs() <= vouchSlack
+	return (q.Sent.Sub(c.sent, c.format) - since).Abs() <= confirmSlack
 }

@@ -22,7 +22,7 @@ type Fence struct {
 // quorum they advance with each renewal.
 func FenceOf(in FenceInput) Fence {
 	f := Fence{Node: in.Node}
-	if in.Quorate == Unknown && (in.logHasWatchdog() || in.stands(in.Log.LostQuorum)) {
+	if in.Quorate == Unknown && (in.logHasWatchdog() || in.stillValid(in.Log.LostQuorum)) {
 		in.Quorate = No
 	}
 	f.Armed, f.Why = in.armed()

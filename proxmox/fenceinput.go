@@ -199,7 +199,7 @@ func (in *FenceInput) fromStatus() Span {
 // fromLostLock uses the time at which the LRM lost its lock. The first failed renewal was due one round after the last successful one, and took as long as the write to
 // pmxcfs hung.
 func (in *FenceInput) fromLostLock() Span {
-	if !in.stands(in.Log.LostLock) {
+	if !in.stillValid(in.Log.LostLock) {
 		return Span{}
 	}
 	due := in.Log.LostLock.Add(-LRMRound)
@@ -215,7 +215,7 @@ func (in *FenceInput) fromCut() Span {
 // Corosync is stopped cleanly, there is no such delay.
 func (in *FenceInput) fromQuorum() Span {
 	lost := in.Lost.whole()
-	if at := in.Log.LostQuorum; in.stands(at) {
+	if at := in.Log.LostQuorum; in.stillValid(at) {
 		lost = lost.within(around(at, time.Second, 0))
 	}
 	return lost.plus(-in.membership()-LRMRound, -in.Membership-LRMRound/2, 0)
@@ -224,11 +224,13 @@ func (in *FenceInput) fromQuorum() Span {
 // logHasWatchdog reports whether the log shows an LRM that holds its watchdog and cannot renew it: it lost its lock (HA/LRM.pm
 // lost_agent_lock), or watchdog-mux warned.
 func (in *FenceInput) logHasWatchdog() bool {
-	return in.stands(in.Log.LostLock) || in.stands(in.Log.Warned)
+	return in.stillValid(in.Log.LostLock) || in.stillValid(in.Log.Warned)
 }
 
-// stands reports whether an event was logged and is not outdated by a renewal.
-func (in *FenceInput) stands(logged time.Time) bool { return !logged.IsZero() && !in.outdated(logged) }
+// stillValid reports whether an event was logged and is not outdated by a renewal.
+func (in *FenceInput) stillValid(logged time.Time) bool {
+	return !logged.IsZero() && !in.outdated(logged)
+}
 
 // outdated reports whether the LRM has renewed or written after an event, which requires quorum.
 func (in *FenceInput) outdated(logged time.Time) bool {

@@ -30,7 +30,7 @@ const (
 func RuleFrom(kind, id string, keys map[string]string) (Rule, bool) {
 	r := Rule{
 		ID: id, Kind: RuleKind(kind), Services: splitList(keys["resources"]),
-		Strict: truth(keys["strict"]), Disabled: truth(keys["disable"]), Together: keys["affinity"] == "positive",
+		Strict: isTrue(keys["strict"]), Disabled: isTrue(keys["disable"]), Together: keys["affinity"] == "positive",
 	}
 	if r.Kind == NodeAffinity {
 		r.Nodes = nodePriorities(keys["nodes"])
@@ -40,7 +40,7 @@ func RuleFrom(kind, id string, keys map[string]string) (Rule, bool) {
 
 // GroupRule creates a Rule from an HA group, a section of groups.cfg or an entry of /cluster/ha/groups. services are the SIDs of its members.
 func GroupRule(id string, keys map[string]string, services []string) Rule {
-	return Rule{ID: id, Kind: NodeAffinity, Services: services, Nodes: nodePriorities(keys["nodes"]), Strict: truth(keys["restricted"])}
+	return Rule{ID: id, Kind: NodeAffinity, Services: services, Nodes: nodePriorities(keys["nodes"]), Strict: isTrue(keys["restricted"])}
 }
 
 // splitList splits a list at commas, semicolons and white space (PVE::Tools::split_list).
@@ -62,4 +62,4 @@ func nodePriorities(text string) map[string]int {
 	return nodes
 }
 
-func truth(text string) bool { return slices.Contains([]string{"1", "on", "yes", "true"}, text) }
+func isTrue(text string) bool { return slices.Contains([]string{"1", "on", "yes", "true"}, text) }

@@ -25,14 +25,14 @@ type Snapshot struct {
 	Quorate       Tri // for the partition of View; Yes on a standalone node, whose /etc/pve is writable
 	StatusQuorate Tri // from /cluster/status, which can be wrong: see the package documentation
 
-	HA        HA           // PartHA
-	Services  []Service    // PartHA, ascending by SID
-	Guests    []Guest      // PartGuests, ascending by ID
-	Rules     []Rule       // PartRules, in the order of the file
-	Tasks     []Task       // PartTasks: those of View that load the network, latest first; only from its own files
-	Conf      Conf         // PartConf
-	Migration MigrationWay // only from a node's files
-	Watchdog  Watchdog     // PartWatchdog: that of View, only from its own files
+	HA        HA              // PartHA
+	Services  []Service       // PartHA, ascending by SID
+	Guests    []Guest         // PartGuests, ascending by ID
+	Rules     []Rule          // PartRules, in the order of the file
+	Tasks     []Task          // PartTasks: those of View that load the network, latest first; only from its own files
+	Conf      Conf            // PartConf
+	Migration MigrationConfig // only from a node's files
+	Watchdog  Watchdog        // PartWatchdog: that of View, only from its own files
 }
 
 // Part is a piece of a Snapshot that comes from one source as a whole.
@@ -133,8 +133,8 @@ type Watchdog struct {
 	Mux    Tri // watchdog-mux listens (/run/watchdog-mux.sock)
 }
 
-// MigrationWay holds the settings for migrations between nodes (/etc/pve/datacenter.cfg).
-type MigrationWay struct {
+// MigrationConfig holds the settings for migrations between nodes (/etc/pve/datacenter.cfg).
+type MigrationConfig struct {
 	Known   bool
 	Network netip.Prefix // destination network; invalid: that of the nodes' host names
 }

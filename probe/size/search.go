@@ -30,14 +30,14 @@ type Search struct {
 const Least = 200
 
 const (
-	steps     = 8 // sizes in a round
-	waves     = 3 // times that each is sent
-	spacing   = 5 * time.Millisecond
-	patience  = 10 * time.Millisecond // extra time for large packets after the reply to a mark
-	noAnswer  = time.Second           // until a mark is lost, before the round trip is known
-	linger    = 400 * time.Millisecond
-	mostTries = 3                // rounds in a row without an answered mark
-	mostTime  = 10 * time.Second // of a search
+	steps    = 8 // sizes in a round
+	waves    = 3 // times that each is sent
+	spacing  = 5 * time.Millisecond
+	patience = 10 * time.Millisecond // extra time for large packets after the reply to a mark
+	noAnswer = time.Second           // until a mark is lost, before the round trip is known
+	linger   = 400 * time.Millisecond
+	maxTries = 3                // rounds in a row without an answered mark
+	maxTime  = 10 * time.Second // of a search
 )
 
 // Result is the result of a Search. Sizes are UDP payloads in bytes.
@@ -53,10 +53,10 @@ func (r Result) Limited() bool { return r.Both > 0 && r.Both < r.Most }
 
 // Sharp reports whether Both is a limit as an MTU sets it, which passes everything below. A device that drops many large
 // packets has no such limit.
-func (r Result) Sharp() bool { return r.Limited() && r.Lost < mostLost }
+func (r Result) Sharp() bool { return r.Limited() && r.Lost < maxLost }
 
-// mostLost is the largest Result.Lost of an MTU: some probes may be lost for other reasons.
-const mostLost = 0.25
+// maxLost is the largest Result.Lost of an MTU: some probes may be lost for other reasons.
+const maxLost = 0.25
 
 // Probe is a packet to send now.
 type Probe struct {
@@ -146,8 +146,8 @@ func (s *Search) plan(now time.Time) bool {
 	s.begin, s.left = len(s.sent), waves
 	switch {
 	case len(s.sent) == 0: // marks alone measure the round trip
-	case s.tries >= mostTries || now.Sub(s.start) > mostTime:
-		s.finish(s.tries < mostTries)
+	case s.tries >= maxTries || now.Sub(s.start) > maxTime:
+		s.finish(s.tries < maxTries)
 		return false
 	case s.tries > 0: // no mark was answered: repeat the round
 	case s.both.open():

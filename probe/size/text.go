@@ -22,7 +22,7 @@ func (r Result) Text(to netip.Addr) string {
 	switch {
 	case r.Both == 0:
 		return "no packet was answered"
-	case !r.Sharp() && r.Lost >= mostLost:
+	case !r.Sharp() && r.Lost >= maxLost:
 		return fmt.Sprintf("%.0f %% of large packets are lost, whatever their size: a device drops or limits them, and the MTU is not the cause", 100*r.Lost)
 	case !r.Limited():
 		return fmt.Sprintf("IP packets of up to %d bytes pass, the largest that were tried", r.Both+h)

@@ -33,15 +33,15 @@ func (f *Flow) Add(lost bool) {
 // Lost returns the number of lost probes among the last 16.
 func (f *Flow) Lost() int { return int(f.last(recentFates).lost) }
 
-// Changes reports whether some of the last 16 probes were lost, but not all: more probes are needed soon.
-func (f *Flow) Changes() bool { return f.Lost() > 0 && f.Lost() < recentFates }
+// Unstable reports whether some of the last 16 probes were lost, but not all: more probes are needed soon.
+func (f *Flow) Unstable() bool { return f.Lost() > 0 && f.Lost() < recentFates }
 
-// Young reports whether there are fewer probes than show the present state.
-func (f *Flow) Young() bool { return f.n < recentFates }
+// Sparse reports whether there are fewer probes than show the present state.
+func (f *Flow) Sparse() bool { return f.n < recentFates }
 
-// surely is the logarithm of the likelihood ratio from which on a difference between flows is not chance. Outages that affect the flows in turn make
+// minLogRatio is the logarithm of the likelihood ratio from which on a difference between flows is not chance. Outages that affect the flows in turn make
 // ratios of more than 20.
-const surely = 30
+const minLogRatio = 30
 
 // FlowLoss describes the flows of a path that lose more packets than the others. Flows have different source ports, so that
 // bonds and routers may send them over different members or equal-cost paths.
@@ -56,26 +56,26 @@ type FlowLoss struct {
 // CompareFlows compares the flows of a path.
 func CompareFlows(flows []Flow) FlowLoss {
 	out := FlowLoss{Of: len(flows)}
-	sick := split(flows, recentFates) // a change shows in the last few probes, little loss only in many
-	if sick == 0 {
-		sick = split(flows, 64)
+	lossy := split(flows, recentFates) // a change shows in the last few probes, little loss only in many
+	if lossy == 0 {
+		lossy = split(flows, 64)
 	}
-	var recent odds
+	var recent lossCount
 	for i := range flows {
-		if sick>>i&1 == 1 && flows[i].Lost() > 0 { // else it has recovered
+		if lossy>>i&1 == 1 && flows[i].Lost() > 0 { // else it has recovered
 			out.Sick++
 			recent = recent.plus(flows[i].last(lossFates))
 		}
 	}
 	out.Loss = recent.lost / max(recent.n, 1)
-	out.Filtered = out.Of > 1 && out.Sick == out.Of-1 && sick&1 == 0
+	out.Filtered = out.Of > 1 && out.Sick == out.Of-1 && lossy&1 == 0
 	return out
 }
 
 // split compares two explanations for the last n fates of each flow: one loss ratio for all, and one for each of two groups. It returns the group that loses
 // more, or 0 if one ratio explains the fates as well.
 func split(flows []Flow, n int) (group uint64) {
-	var all odds
+	var all lossCount
 	for i := range flows {
 		all = all.plus(flows[i].last(n))
 	}
@@ -88,11 +88,11 @@ func split(flows []Flow, n int) (group uint64) {
 	}
 	share := func(i int) float64 { o := flows[i].last(n); return o.lost / max(o.n, 1) }
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(share(b), share(a)) })
-	var worse odds
-	most, members := float64(surely), uint64(0)
+	var worse lossCount
+	most, members := float64(minLogRatio), uint64(0)
 	for _, i := range order[:len(order)-1] {
 		worse, members = worse.plus(flows[i].last(n)), members|1<<i
-		better := odds{all.lost - worse.lost, all.n - worse.n}
+		better := lossCount{all.lost - worse.lost, all.n - worse.n}
 		if gain := worse.log() + better.log() - all.log(); gain > most {
 			most, group = gain, members
 		}
@@ -100,18 +100,18 @@ func split(flows []Flow, n int) (group uint64) {
 	return group
 }
 
-// odds counts probes.
-type odds struct{ lost, n float64 }
+// lossCount counts probes.
+type lossCount struct{ lost, n float64 }
 
 // last returns the counts of the last n probes.
-func (f *Flow) last(n int) odds {
-	return odds{float64(bits.OnesCount64(f.lost & (math.MaxUint64 >> (64 - n)))), float64(min(f.n, n))}
+func (f *Flow) last(n int) lossCount {
+	return lossCount{float64(bits.OnesCount64(f.lost & (math.MaxUint64 >> (64 - n)))), float64(min(f.n, n))}
 }
 
-func (o odds) plus(x odds) odds { return odds{o.lost + x.lost, o.n + x.n} }
+func (o lossCount) plus(x lossCount) lossCount { return lossCount{o.lost + x.lost, o.n + x.n} }
 
 // log returns the logarithm of the likelihood of these fates at the loss ratio that fits best.
-func (o odds) log() float64 {
+func (o lossCount) log() float64 {
 	if o.lost == 0 || o.lost == o.n {
 		return 0
 	}

@@ -123,18 +123,18 @@ func (f *fullSize) summary(now int64, lostAfter time.Duration) Full {
 	return s
 }
 
-// leastOf is the number of full-size probes whose shortest round trip counts, so that neither loss nor a busy host look like a delay of large packets.
-const leastOf = 8
+// minRTTProbes is the number of full-size probes whose shortest round trip counts, so that neither loss nor a busy host look like a delay of large packets.
+const minRTTProbes = 8
 
 // least returns the shortest round trip of the newest answered probes, or 0 if there are too few.
 func (f *fullSize) least() time.Duration {
 	n, out := 0, uint16(math.MaxUint16)
-	for i := uint32(1); i <= fullRing && n < leastOf; i++ {
+	for i := uint32(1); i <= fullRing && n < minRTTProbes; i++ {
 		if r := &f.probes[(f.next-i)%fullRing]; r.fate == answered {
 			n, out = n+1, min(out, r.took)
 		}
 	}
-	if n < leastOf {
+	if n < minRTTProbes {
 		return 0
 	}
 	return time.Duration(out) * tookUnit

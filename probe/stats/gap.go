@@ -110,7 +110,7 @@ const (
 
 // remember keeps a gap until it is too old to be excused.
 func (p *Path) remember(g gap) {
-	p.bury(g.end)
+	p.storeOldGaps(g.end)
 	if len(p.gaps) == recentGaps {
 		p.store(p.gaps[0])
 		p.gaps = slices.Delete(p.gaps, 0, 1)
@@ -118,8 +118,8 @@ func (p *Path) remember(g gap) {
 	p.gaps = append(p.gaps, g)
 }
 
-// bury adds to the windows the gaps that are too old to be excused.
-func (p *Path) bury(now int64) {
+// storeOldGaps adds to the windows the gaps that are too old to be excused.
+func (p *Path) storeOldGaps(now int64) {
 	for len(p.gaps) > 0 && time.Duration(now-p.gaps[0].end) > recentGapAge {
 		p.store(p.gaps[0])
 		p.gaps = slices.Delete(p.gaps, 0, 1)

@@ -64,20 +64,20 @@ func (p *Path) Heard(h Heard) {
 	}
 	took := t - last.at
 	if step == 1 {
-		n.rhythm(time.Duration(took))
+		n.updateInterval(time.Duration(took))
 		return
 	}
-	away := took * (step - 1) / step
+	length := took * (step - 1) / step
 	if i := int64(last.interval); i > 0 {
-		away = min(away, i*(step-1))
+		length = min(length, i*(step-1))
 	}
 	pace := last.interval
 	if pace == 0 {
 		pace = time.Duration(took / step)
 	}
-	away = p.heard.unseen(n, pace, away) - p.stalled(last.at, t, p.next)
-	if away > 0 {
-		p.remember(gap{start: last.at, end: t, backward: away})
+	length = p.heard.unseen(n, pace, length) - p.stalled(last.at, t, p.next)
+	if length > 0 {
+		p.remember(gap{start: last.at, end: t, backward: length})
 	}
 }
 
@@ -100,7 +100,7 @@ func (h *heard) find(session uint16) *numbering {
 // unseen returns the part of a gap in session n that no other session fills. A session with rare probes (full-size
 // ones) shows no gap beside a more frequent one, which is more precise. If both are equally frequent, the backward
 // direction worked until the newest packet of the other one.
-func (h *heard) unseen(n *numbering, pace time.Duration, away int64) int64 {
+func (h *heard) unseen(n *numbering, pace time.Duration, length int64) int64 {
 	for i := range h.sessions {
 		o := &h.sessions[i]
 		if o == n || !o.known || o.interval == 0 || time.Duration(n.at-o.at) > heardFor || o.interval >= 2*pace {
@@ -109,13 +109,13 @@ func (h *heard) unseen(n *numbering, pace time.Duration, away int64) int64 {
 		if pace >= 2*o.interval {
 			return 0
 		}
-		away = min(away, n.at-o.at)
+		length = min(length, n.at-o.at)
 	}
-	return max(away, 0)
+	return max(length, 0)
 }
 
-// rhythm measures the interval of the session's probes from two consecutive ones, excluding pauses.
-func (n *numbering) rhythm(took time.Duration) {
+// updateInterval measures the interval of the session's probes from two consecutive ones, excluding pauses.
+func (n *numbering) updateInterval(took time.Duration) {
 	switch {
 	case n.interval == 0:
 		n.interval = took

@@ -78,15 +78,15 @@ func (p *Path) take(h Heard) {
 	}
 	in.reconcile(t, sent, step)
 	in.offset.add(t, t-sent)
-	way := p.oneWay(t - sent)
-	a := arrival{left: max(t-int64(way), in.last.left), delay: microsOf(way), arrived: true}
+	delay := p.oneWay(t - sent)
+	a := arrival{left: max(t-int64(delay), in.last.left), delay: microsOf(delay), arrived: true}
 	if in.next == in.oldest {
 		in.last.left = a.left
 	}
 	p.missing(a.left, step)
 	in.put(a)
 	if step == 1 {
-		in.rhythm(time.Duration(a.left - in.last.left))
+		in.updateInterval(time.Duration(a.left - in.last.left))
 	}
 	in.last, in.lastAt, in.sent = a, t, sent
 }
@@ -105,9 +105,9 @@ func (p *Path) begin(h Heard) {
 	}
 }
 
-// rhythm estimates the peer's interval from two consecutive packets. It converges from any first guess. A pause of the
+// updateInterval estimates the peer's interval from two consecutive packets. It converges from any first guess. A pause of the
 // peer counts as at most four intervals, so that a single one does not spoil the estimate (reconcile).
-func (in *incoming) rhythm(took time.Duration) {
+func (in *incoming) updateInterval(took time.Duration) {
 	if took > 0 {
 		in.interval += (min(took, 4*in.interval) - in.interval) / 16
 	}

@@ -65,11 +65,11 @@ const (
 	// reflector and a reader that are not scheduled at once. On two cores with four busy loops 99 % of wake-ups took
 	// less than 8 ms.
 	overdueSlack = 10 * time.Millisecond
-	// A probe is lost when it is lostAfterRTTs smoothed RTTs old, but not before lostAfterLeast nor later than
-	// lostAfterMost. A later reply makes it late instead of lost.
-	lostAfterRTTs  = 4
-	lostAfterLeast = time.Second
-	lostAfterMost  = 5 * time.Second
+	// A probe is lost when it is lostAfterRTTs smoothed RTTs old, but not before minLostAfter nor later than
+	// maxLostAfter. A later reply makes it late instead of lost.
+	lostAfterRTTs = 4
+	minLostAfter  = time.Second
+	maxLostAfter  = 5 * time.Second
 	// idleAfter is the time without a reply after which the next RTT may include address resolution, the setup of a
 	// route or the wake-up of a NIC. That sample is excluded from the RTT statistics; the probe itself counts as
 	// received.
@@ -97,7 +97,7 @@ type record struct {
 	at        int64 // when it was sent
 	reflector uint32
 	fate      fate
-	way       tally  // lostForward or lostBackward if the loss was attributed, else 0
+	direction tally  // lostForward or lostBackward if the loss was attributed, else 0
 	took      uint16 // round trip in tookUnits if it was answered
 }
 
@@ -134,7 +134,7 @@ func New(cfg Config) *Path {
 
 // ringSize returns the number of probes to keep: enough to recognize late replies for twice the longest decision time.
 func ringSize(interval time.Duration) int {
-	n := uint64(2 * lostAfterMost / interval)
+	n := uint64(2 * maxLostAfter / interval)
 	return min(max(1<<bits.Len64(n), 64), 4096)
 }
 

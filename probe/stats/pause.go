@@ -14,10 +14,10 @@ type pause struct {
 // recentPauses is the number of stalls kept.
 const recentPauses = 8
 
-// In a stall shorter than leastPause packets wait in socket buffers, so losses are caused by the network.
-const leastPause = 200 * time.Millisecond
+// In a stall shorter than minPause packets wait in socket buffers, so losses are caused by the network.
+const minPause = 200 * time.Millisecond
 
-func (x pause) long() bool { return x.to-x.from >= int64(leastPause) }
+func (x pause) long() bool { return x.to-x.from >= int64(minPause) }
 
 // silentPauses is the maximum number of consecutive stalls without a reply in between that excuse a silence. After more
 // of them the network is down too.
@@ -79,8 +79,8 @@ func (p *Path) silentPauses(before int64) int {
 
 // Limits for what a peer's stall can excuse.
 const (
-	// A peer that is silent for longer than mostPeerPause is down, whatever it reports later.
-	mostPeerPause = 5 * time.Second
+	// A peer that is silent for longer than maxPeerPause is down, whatever it reports later.
+	maxPeerPause = 5 * time.Second
 	// peerPauseSlack is the maximum uncertainty about the time of the stall.
 	peerPauseSlack = 2 * time.Second
 )
@@ -91,13 +91,13 @@ const (
 // stalls below 200 ms are ignored. Of a longer stall at most 5 s count, and of the time between the instants the last 7
 // s.
 func (p *Path) PeerPause(from, to time.Time, longest time.Duration) {
-	if longest < leastPause || !p.begun {
+	if longest < minPause || !p.begun {
 		return
 	}
-	longest = min(longest, mostPeerPause)
+	longest = min(longest, maxPeerPause)
 	overdue := p.overdue()
 	b := p.since(to)
-	a := max(p.since(from), b-int64(mostPeerPause+peerPauseSlack)) - int64(overdue)
+	a := max(p.since(from), b-int64(maxPeerPause+peerPauseSlack)) - int64(overdue)
 	reach := int64(longest + overdue)
 	for seq := p.oldest(); seq != p.next; {
 		first := seq
@@ -165,15 +165,15 @@ func (p *Path) stalled(start, end int64, except uint32) int64 {
 	var sum int64
 	for _, x := range p.pauses {
 		cut := overlap(start, end, x.from, x.to)
-		if cut > 0 && !p.awayAfter(x, end, except) {
+		if cut > 0 && !p.overdueAfter(x, end, except) {
 			sum += cut
 		}
 	}
 	return sum
 }
 
-// awayAfter reports whether the first probe sent after a stall is overdue at an instant.
-func (p *Path) awayAfter(x pause, at int64, except uint32) bool {
+// overdueAfter reports whether the first probe sent after a stall is overdue at an instant.
+func (p *Path) overdueAfter(x pause, at int64, except uint32) bool {
 	if x.next == except || x.next == p.next {
 		return false
 	}

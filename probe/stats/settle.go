@@ -4,7 +4,7 @@ import "time"
 
 // lostAfter returns the age at which a probe is lost.
 func (p *Path) lostAfter() time.Duration {
-	return min(max(lostAfterRTTs*p.response.smoothed, lostAfterLeast), lostAfterMost)
+	return min(max(lostAfterRTTs*p.response.smoothed, minLostAfter), maxLostAfter)
 }
 
 // advance settles probes in order of their numbers. A probe is settled when it was answered or is old enough to be
@@ -85,13 +85,13 @@ func (p *Path) restore(r *record, replied bool) {
 	if in {
 		p.run.lost--
 	}
-	way := r.way
-	r.way = 0
-	if way != 0 && replied {
-		way = lostBackward // the reflector had answered it; in a mixed run another probe was attributed in its place
+	direction := r.direction
+	r.direction = 0
+	if direction != 0 && replied {
+		direction = lostBackward // the reflector had answered it; in a mixed run another probe was attributed in its place
 	}
-	if way != 0 {
-		takeBack(&p.total, way)
+	if direction != 0 {
+		takeBack(&p.total, direction)
 	}
 	for i := range p.levels {
 		s := p.levels[i].at(r.at)
@@ -101,18 +101,18 @@ func (p *Path) restore(r *record, replied bool) {
 		if in && s.run == p.runs && s.runLost > 0 {
 			s.runLost--
 		}
-		if way != 0 {
-			takeBack(&s.count, way)
+		if direction != 0 {
+			takeBack(&s.count, direction)
 		}
 	}
 }
 
 // takeBack subtracts one loss from a direction, or from the other one if the probes of a mixed run were attributed in
 // another order.
-func takeBack[T uint32 | uint64](c *[tallies]T, way tally) {
-	other := lostForward + lostBackward - way
-	if c[way] > 0 {
-		c[way]--
+func takeBack[T uint32 | uint64](c *[tallies]T, direction tally) {
+	other := lostForward + lostBackward - direction
+	if c[direction] > 0 {
+		c[direction]--
 	} else if c[other] > 0 {
 		c[other]--
 	}
@@ -136,7 +136,7 @@ func (p *Path) endRun(b mark) {
 			}
 		}
 		if out, ok := lostOut(p.anchor, b); ok {
-			p.direct(out, b.seq)
+			p.attribute(out, b.seq)
 		}
 	}
 	p.anchor = b
@@ -157,15 +157,15 @@ func lostOut(a, b mark) (out uint32, ok bool) {
 	return ds - dr, true
 }
 
-// direct attributes the losses of the current run: the first out of them to the way out, the rest to the way back.
+// attribute attributes the losses of the current run: the first out of them to the way out, the rest to the way back.
 // Excused probes are not among the losses and are assumed to be lost on the way out. The order in a mixed run is
 // unknown.
-func (p *Path) direct(out, end uint32) {
+func (p *Path) attribute(out, end uint32) {
 	forward := min(out-min(out, p.run.excused), p.run.lost)
 	p.total[lostForward] += uint64(forward)
 	p.total[lostBackward] += uint64(p.run.lost - forward)
 	for k := range p.levels {
-		p.directLevel(&p.levels[k], forward)
+		p.attributeLevel(&p.levels[k], forward)
 	}
 	p.mark(end, forward)
 }
@@ -179,15 +179,15 @@ func (p *Path) mark(end, forward uint32) {
 		if r.fate != gone {
 			continue
 		}
-		r.way = lostForward
+		r.direction = lostForward
 		if left > forward {
-			r.way = lostBackward
+			r.direction = lostBackward
 		}
 		left--
 	}
 }
 
-func (p *Path) directLevel(l *level, forward uint32) {
+func (p *Path) attributeLevel(l *level, forward uint32) {
 	n := int64(len(l.slots))
 	first := max(p.run.first/l.width, p.run.last/l.width-n+1)
 	for number := first; number <= p.run.last/l.width; number++ {

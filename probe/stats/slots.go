@@ -130,7 +130,7 @@ func (p *Path) RoundTrips(out, back []Slot, g Grid, from int, now time.Time) (_,
 		case apart.Abs() > max(g.Slot, p.cfg.Interval)*3/4:
 			out, back = append(out, Slot{}), append(back, Slot{})
 		default:
-			a, b := e.ways()
+			a, b := e.slots()
 			out, back = append(out, a), append(back, b)
 		}
 	}
@@ -145,17 +145,17 @@ func (p *Path) remembered() remembered {
 	return r
 }
 
-// ways returns the fate of a probe in both directions.
-func (r *record) ways() (out, back Slot) {
+// slots returns the fate of a probe in both directions.
+func (r *record) slots() (out, back Slot) {
 	usual := Slot{SlotArrived, time.Duration(r.took) * tookUnit / 2}
 	switch {
 	case r.fate == answered:
 		return usual, usual
 	case r.fate != gone:
 		return Slot{}, Slot{}
-	case r.way == lostForward:
+	case r.direction == lostForward:
 		return Slot{State: SlotLost}, Slot{}
-	case r.way == lostBackward:
+	case r.direction == lostBackward:
 		return Slot{}, Slot{State: SlotLost}
 	}
 	return Slot{State: SlotLost}, Slot{State: SlotLost}

@@ -13,7 +13,7 @@ func (p *Path) Summary(now time.Time) Summary {
 func (p *Path) Present(now time.Time) Summary {
 	t := p.since(now)
 	p.advance(t)
-	p.bury(t)
+	p.storeOldGaps(t)
 	s := Summary{
 		At:            now,
 		RTT:           RTT{Known: p.rtt.known, Smoothed: p.rtt.smoothed, Var: p.rtt.dev, Latest: p.latest, Min: p.least},
@@ -63,7 +63,7 @@ func (p *Path) outage(now int64) Outage {
 	o := Outage{Since: p.cfg.Start.Add(time.Duration(at)), For: time.Duration(now - at)}
 	if n := len(p.pauses); n > 0 {
 		x := p.pauses[n-1]
-		o.HostPaused = x.to > at && !p.awayAfter(x, now, p.newest.seq)
+		o.HostPaused = x.to > at && !p.overdueAfter(x, now, p.newest.seq)
 	}
 	return o
 }

@@ -7,14 +7,14 @@ import (
 
 // level is one sliding window: its slots, and the histogram of the current slot.
 type level struct {
-	width int64
-	slots []slot
-	asked *slot // the last result of at and its start time: usually the next one requested, and divisions are slow
-	begin int64
-	open  int64 // number of the slot that dense belongs to; -1: none
-	dense [binCount]uint16
-	first int // bins from first to last are in use
-	last  int
+	width  int64
+	slots  []slot
+	cached *slot // the last result of at and its start time: usually the next one requested, and divisions are slow
+	begin  int64
+	open   int64 // number of the slot that dense belongs to; -1: none
+	dense  [binCount]uint16
+	first  int // bins from first to last are in use
+	last   int
 }
 
 // slot holds the events that began in one period (RTT samples: that arrived in it).
@@ -82,7 +82,7 @@ func (l *level) at(t int64) *slot {
 		return nil
 	}
 	if since := t - l.begin; since >= 0 && since < l.width {
-		return l.asked
+		return l.cached
 	}
 	number := t / l.width
 	s := &l.slots[number%int64(len(l.slots))]
@@ -92,7 +92,7 @@ func (l *level) at(t int64) *slot {
 	if s.number < number {
 		*s = slot{number: number, bins: s.bins[:0]}
 	}
-	l.asked, l.begin = s, number*l.width
+	l.cached, l.begin = s, number*l.width
 	return s
 }
 
@@ -190,7 +190,7 @@ const pastLevel = 2
 func (p *Path) Past(from, to, now time.Time) (Window, Histogram) {
 	t := p.since(now)
 	p.advance(t)
-	p.bury(t)
+	p.storeOldGaps(t)
 	l := &p.levels[pastLevel]
 	first := func(at time.Time) int64 { return (p.since(at) + l.width - 1) / l.width } // slot that begins at an instant or after it
 	w, h := Window{Length: to.Sub(from), Bursts: make([]uint64, longestBurst)}, Histogram{}

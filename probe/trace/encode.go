@@ -97,7 +97,7 @@ func (e *encoder) path(p Path, s *Series) {
 			end = s.base + int(s.runs[i+1].from)
 		}
 		e.uvarint(uint64(end - max(s.base+int(r.from), s.first)))
-		e.uvarint(uint64(r.what&mostDelay)<<2 | uint64(r.what>>delayBits))
+		e.uvarint(uint64(r.what&maxDelay)<<2 | uint64(r.what>>delayBits))
 	}
 	e.section(tagPath)
 }

@@ -44,7 +44,7 @@ type packed uint32
 
 const (
 	delayBits = 30
-	mostDelay = 1<<delayBits - 1
+	maxDelay  = 1<<delayBits - 1
 )
 
 func pack(v Sample) packed {
@@ -52,11 +52,11 @@ func pack(v Sample) packed {
 		return packed(v.State&3) << delayBits
 	}
 	us := max(v.Delay, 0).Round(time.Microsecond) / time.Microsecond
-	return packed(Arrived)<<delayBits | packed(min(us, mostDelay))
+	return packed(Arrived)<<delayBits | packed(min(us, maxDelay))
 }
 
 func (p packed) sample() Sample {
-	return Sample{State(p >> delayBits), time.Duration(p&mostDelay) * time.Microsecond}
+	return Sample{State(p >> delayBits), time.Duration(p&maxDelay) * time.Microsecond}
 }
 
 // First returns the first slot kept.

@@ -120,7 +120,7 @@ func TestWith(t *testing.T) {
 func TestDelays(t *testing.T) {
 	for _, c := range []struct{ in, want time.Duration }{
 		{0, 0}, {-time.Second, 0}, {1499 * time.Nanosecond, time.Microsecond}, {1501 * time.Nanosecond, 2 * time.Microsecond},
-		{time.Hour, mostDelay * time.Microsecond},
+		{time.Hour, maxDelay * time.Microsecond},
 	} {
 		if got := pack(Sample{Arrived, c.in}).sample(); got.Delay != c.want || got.State != Arrived {
 			t.Errorf("%v: %v, want %v", c.in, got, c.want)

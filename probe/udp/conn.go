@@ -20,11 +20,11 @@ import (
 // Conn is one UDP socket.
 type Conn struct {
 	handle
-	local netip.AddrPort
-	zone  zone
-	lazy  bool // not registered with the runtime's poller
-	r     reader
-	w     writer
+	local  netip.AddrPort
+	zone   zone
+	polled bool // not registered with the runtime's poller
+	r      reader
+	w      writer
 }
 
 var (
@@ -33,17 +33,17 @@ var (
 	_ probe.Poller      = (*Conn)(nil)
 )
 
-// newConn takes over a bound, non-blocking socket. A lazy one does not wake this process when a datagram arrives.
-func newConn(fd int, z zone, stamps, lazy bool) (*Conn, error) {
+// newConn takes over a bound, non-blocking socket. A polled one does not wake this process when a datagram arrives.
+func newConn(fd int, z zone, stamps, polled bool) (*Conn, error) {
 	sa, err := unix.Getsockname(fd)
-	if err == nil && lazy {
+	if err == nil && polled {
 		err = unix.SetNonblock(fd, false) // the runtime's poller only accepts non-blocking sockets; all calls use MSG_DONTWAIT
 	}
 	if err != nil {
 		unix.Close(fd)
 		return nil, os.NewSyscallError("socket", err)
 	}
-	c := &Conn{local: addrPort(sa, z), zone: z, lazy: lazy}
+	c := &Conn{local: addrPort(sa, z), zone: z, polled: polled}
 	if err := c.open(fd, "udp"); err != nil {
 		return nil, err
 	}
@@ -121,15 +121,15 @@ func (c *Conn) ReadBatch(ms []probe.Message) (int, error) {
 	for len(ms) > 0 {
 		c.r.begin(ms)
 		var err error
-		if c.lazy {
+		if c.polled {
 			err = c.rc.Control(c.r.once)
 		} else {
 			err = c.rc.Read(c.r.poll)
 		}
-		if n, err := c.took(err); n > 0 || err != nil {
+		if n, err := c.readResult(err); n > 0 || err != nil {
 			return n, err
 		}
-		if c.lazy {
+		if c.polled {
 			time.Sleep(time.Millisecond)
 		}
 	}
@@ -137,7 +137,7 @@ func (c *Conn) ReadBatch(ms []probe.Message) (int, error) {
 }
 
 // Polled reports whether the Conn must be read with Poll: this was requested, and the kernel supports timestamps.
-func (c *Conn) Polled() bool { return c.lazy }
+func (c *Conn) Polled() bool { return c.polled }
 
 // Poll is like ReadBatch but does not block: it returns 0 if nothing is available.
 func (c *Conn) Poll(ms []probe.Message) (int, error) {
@@ -145,11 +145,11 @@ func (c *Conn) Poll(ms []probe.Message) (int, error) {
 		return 0, nil
 	}
 	c.r.begin(ms)
-	return c.took(c.rc.Control(c.r.once))
+	return c.readResult(c.rc.Control(c.r.once))
 }
 
-// took returns the result of a read.
-func (c *Conn) took(err error) (int, error) {
+// readResult returns the result of a read.
+func (c *Conn) readResult(err error) (int, error) {
 	r := &c.r
 	if err == nil {
 		err = r.err

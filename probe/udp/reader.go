@@ -78,10 +78,10 @@ func (r *reader) errRoom() int {
 }
 
 // Anybody can send ICMP errors with a forged sender. Each makes the next call on the socket fail and takes room from
-// datagrams. So above icmpMost per second the socket ignores them for icmpPause.
+// datagrams. So above icmpMaxRate per second the socket ignores them for icmpPause.
 const (
-	icmpMost  = 1000 // a hundred hosts without an agent send about 600 in the first second
-	icmpPause = 10 * time.Second
+	icmpMaxRate = 1000 // a hundred hosts without an agent send about 600 in the first second
+	icmpPause   = 10 * time.Second
 )
 
 // icmpLimit counts ICMP errors.
@@ -98,7 +98,7 @@ func (r *reader) limit(fd uintptr, now time.Time) {
 	case l.off && since >= icmpPause:
 		*l = icmpLimit{since: now}
 		r.c.setICMP(fd, 1)
-	case !l.off && l.n > icmpMost:
+	case !l.off && l.n > icmpMaxRate:
 		*l = icmpLimit{since: now, off: true}
 		r.c.setICMP(fd, 0)
 	case !l.off && since >= time.Second:
@@ -188,7 +188,7 @@ func (r *reader) errors(fd uintptr, room int) (empty bool) {
 		}
 		if in.origin == unix.SO_EE_ORIGIN_TIMESTAMPING {
 			at, ok := r.tx.instant(now, in.stamp)
-			key, known := r.c.w.book.key(in.id, at)
+			key, known := r.c.w.sendLog.key(in.id, at)
 			if !ok || !known {
 				continue // the sender's own time is better than a wrong one
 			}

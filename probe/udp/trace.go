@@ -22,7 +22,7 @@ import (
 // closed. They carry the given number of bytes and may not be fragmented, so large ones show where the MTU shrinks; 0 is a small packet. All of them belong to one flow, so that they take the same of several equal paths. Each call with the source port 0 uses another flow. No
 // privileges are needed.
 func Trace(ctx context.Context, from, to netip.AddrPort, bytes int) (route.Trace, error) {
-	t := tracer{Trace: route.Trace{At: time.Now(), From: from.Addr(), To: to.Addr(), Bytes: bytes}, packet: make([]byte, max(bytes, leastTrace))}
+	t := tracer{Trace: route.Trace{At: time.Now(), From: from.Addr(), To: to.Addr(), Bytes: bytes}, packet: make([]byte, max(bytes, minTraceBytes))}
 	d := net.Dialer{LocalAddr: net.UDPAddrFromAddrPort(from), Control: func(_, _ string, c syscall.RawConn) error {
 		return cmp.Or(t.set(c, unix.IP_RECVERR, unix.IPV6_RECVERR, 1), t.set(c, unix.IP_MTU_DISCOVER, unix.IPV6_MTU_DISCOVER, unix.IP_PMTUDISC_PROBE))
 	}}
@@ -34,7 +34,7 @@ func Trace(ctx context.Context, from, to netip.AddrPort, bytes int) (route.Trace
 	t.conn = conn.(*net.UDPConn)
 	for ttl := 1; ttl <= maxHops && ttl-t.last <= maxSilent && !t.ended; ttl++ {
 		for try := 0; try < maxTries && !t.hops[ttl].Addr.IsValid(); try++ {
-			if err := cmp.Or(ctx.Err(), t.ask(ttl)); err != nil {
+			if err := cmp.Or(ctx.Err(), t.probeHop(ttl)); err != nil {
 				return t.Trace, fmt.Errorf("udp: trace %s -> %s: %w", from.Addr(), to.Addr(), err)
 			}
 		}
@@ -50,7 +50,7 @@ const (
 	maxSilent = 3 // consecutive hops without an answer that end a trace
 	hopWait   = 300 * time.Millisecond
 
-	leastTrace = 32 // bytes in a small packet
+	minTraceBytes = 32 // bytes in a small packet
 )
 
 // tracer is the state of Trace.
@@ -76,8 +76,8 @@ func (t *tracer) set(c syscall.RawConn, v4, v6, value int) (err error) {
 	return err
 }
 
-// ask sends a packet and waits for its answer.
-func (t *tracer) ask(ttl int) error {
+// probeHop sends a packet and waits for its answer.
+func (t *tracer) probeHop(ttl int) error {
 	raw, err := t.conn.SyscallConn()
 	if err != nil {
 		return err
@@ -87,8 +87,8 @@ func (t *tracer) ask(ttl int) error {
 	}
 	t.sent[ttl] = time.Now()
 	t.packet[0] = byte(ttl)
-	var no unix.Errno
-	if _, err := t.conn.Write(t.packet); err != nil && !(errors.As(err, &no) && pending(no)) {
+	var errno unix.Errno
+	if _, err := t.conn.Write(t.packet); err != nil && !(errors.As(err, &errno) && pending(errno)) {
 		return err
 	}
 	if err := t.conn.SetReadDeadline(t.sent[ttl].Add(hopWait)); err != nil {

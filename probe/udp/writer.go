@@ -14,9 +14,9 @@ import (
 
 // writer is the state of WriteBatch. Its closure is created once.
 type writer struct {
-	c      *Conn
-	stamps bool
-	book   book
+	c       *Conn
+	stamps  bool
+	sendLog sendLog
 
 	mu   sync.Mutex // one batch at a time
 	b    *batch
@@ -32,7 +32,7 @@ func (w *writer) init(c *Conn, stamps bool) {
 	if c.local.Addr().Is6() {
 		w.b.setControl(sourceControl(c.local.Addr(), c.zone))
 	}
-	w.book.start = time.Now()
+	w.sendLog.start = time.Now()
 	w.send = w.try
 }
 
@@ -58,9 +58,9 @@ func (c *Conn) WriteBatch(ms []probe.Message) (int, error) {
 	return done, nil
 }
 
-// mostTries is the maximum number of retries of a send whose error may come from an ICMP message for an earlier
+// maxSendRetries is the maximum number of retries of a send whose error may come from an ICMP message for an earlier
 // datagram. In a flood of such messages each retry can hit a new one.
-const mostTries = 8
+const maxSendRetries = 8
 
 // try sends at most maxBatch messages of w.ms.
 func (w *writer) try(fd uintptr) {
@@ -70,7 +70,7 @@ func (w *writer) try(fd uintptr) {
 	again := 0 // retries of the next message
 	for w.n < len(w.ms) {
 		todo := w.ms[w.n:]
-		n, err := w.shift(fd, todo)
+		n, err := w.transmit(fd, todo)
 		w.n += n
 		if n == len(todo) {
 			return
@@ -83,7 +83,7 @@ func (w *writer) try(fd uintptr) {
 		if err == nil {
 			continue // the failed datagram is now first and returns the reason
 		}
-		if again++; !pending(err) || again > mostTries {
+		if again++; !pending(err) || again > maxSendRetries {
 			w.err = err
 			return
 		}
@@ -109,12 +109,12 @@ func (w *writer) prepare() error {
 	return nil
 }
 
-// shift sends todo, the entries of the batch from w.n on.
-func (w *writer) shift(fd uintptr, todo []probe.Message) (int, error) {
+// transmit sends todo, the entries of the batch from w.n on.
+func (w *writer) transmit(fd uintptr, todo []probe.Message) (int, error) {
 	now := time.Now()
-	first := w.book.begin(now, len(todo))
+	first := w.sendLog.begin(now, len(todo))
 	n, err := w.b.call(unix.SYS_SENDMMSG, fd, w.n, len(todo), unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL)
-	w.book.end(n)
+	w.sendLog.end(n)
 	for i := range todo[:n] {
 		todo[i].Key, todo[i].At = first+uint32(i), now
 	}
@@ -128,45 +128,45 @@ func (w *writer) recount(fd uintptr) {
 	}
 	if unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_TIMESTAMPING, stampFlags) == nil &&
 		unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_TIMESTAMPING, stampByID) == nil {
-		w.book.restart()
+		w.sendLog.restart()
 	}
 }
 
-// remembered is the number of sent datagrams that the book keeps, a power of two. A timestamp arrives within
+// logSize is the number of sent datagrams that a sendLog keeps, a power of two. A timestamp arrives within
 // microseconds, or some milliseconds if a queue is long.
-const remembered = 1 << 10
+const logSize = 1 << 10
 
-// recounts is how many restarts of the kernel's count the book keeps.
+// recounts is how many restarts of the kernel's count a sendLog keeps.
 const recounts = 8
 
 // early is how much earlier than its sending a transmit timestamp may be because of clock rounding.
 const early = 200 * time.Microsecond
 
-// book maps the numbers in the kernel's transmit timestamps to the keys of datagrams. The kernel counts from zero.
+// sendLog maps the numbers in the kernel's transmit timestamps to the keys of datagrams. The kernel counts from zero.
 // Whether it counts a failed send depends on its version and on the cause, so the count is restarted after each
 // failure. A timestamp earlier than the sending of its datagram is ignored.
-type book struct {
+type sendLog struct {
 	mu    sync.Mutex
 	start time.Time
 	next  uint64           // key of the next datagram; 64 bits, because 32 bits wrap within days in a large mesh
 	top   uint64           // end of the keys that may have been sent: next, or more during a send
 	bases [recounts]uint64 // keys of the datagrams that the kernel counted as 0, newest first; older ones for timestamps still to arrive
-	sent  [remembered]time.Duration
+	sent  [logSize]time.Duration
 }
 
 // begin records that n datagrams are about to be sent and returns the key of the first.
-func (b *book) begin(now time.Time, n int) uint32 {
+func (b *sendLog) begin(now time.Time, n int) uint32 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for i := range uint64(n) {
-		b.sent[(b.next+i)%remembered] = now.Sub(b.start)
+		b.sent[(b.next+i)%logSize] = now.Sub(b.start)
 	}
 	b.top = b.next + uint64(n)
 	return uint32(b.next)
 }
 
 // end records how many of them were sent.
-func (b *book) end(n int) {
+func (b *sendLog) end(n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.next += uint64(n)
@@ -174,7 +174,7 @@ func (b *book) end(n int) {
 }
 
 // restart records that the kernel counts from zero again.
-func (b *book) restart() {
+func (b *sendLog) restart() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.bases[0] != b.next { // otherwise nothing was sent under that count
@@ -184,7 +184,7 @@ func (b *book) restart() {
 }
 
 // key returns the key of the datagram with the kernel's number id and transmit time at.
-func (b *book) key(id uint32, at time.Time) (uint32, bool) {
+func (b *sendLog) key(id uint32, at time.Time) (uint32, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	end := b.top
@@ -198,14 +198,14 @@ func (b *book) key(id uint32, at time.Time) (uint32, bool) {
 }
 
 // plausible returns the key in [base, end) with number id, if that datagram is still kept and was sent before at.
-func (b *book) plausible(id uint32, base, end uint64, at time.Time) (uint32, bool) {
+func (b *sendLog) plausible(id uint32, base, end uint64, at time.Time) (uint32, bool) {
 	if end == base {
 		return 0, false
 	}
 	// The last key before end whose distance from base is id modulo 2^32.
 	back := uint64(uint32(end-1-base) - id)
 	k := end - 1 - back
-	if back > end-1-base || b.top-k > remembered || at.Sub(b.start) < b.sent[k%remembered]-early {
+	if back > end-1-base || b.top-k > logSize || at.Sub(b.start) < b.sent[k%logSize]-early {
 		return 0, false
 	}
 	return uint32(k), true

@@ -182,11 +182,11 @@ func TestContext(t *testing.T) {
 
 // TestFailover checks that the first working endpoint is used, and used again later.
 func TestFailover(t *testing.T) {
-	dead, sick, good := proxmoxtest.NewServer(t, "healthy"), proxmoxtest.NewServer(t, "pmxcfs_down"), proxmoxtest.NewServer(t, "healthy")
+	dead, broken, good := proxmoxtest.NewServer(t, "healthy"), proxmoxtest.NewServer(t, "pmxcfs_down"), proxmoxtest.NewServer(t, "healthy")
 	dead.Close()
 	r, err := New(Config{
-		Endpoints: []string{dead.URL, sick.URL, good.URL}, TokenFile: good.TokenFile(t),
-		Fingerprints: []string{good.Fingerprint(), strings.ToLower(strings.ReplaceAll(sick.Fingerprint(), ":", ""))},
+		Endpoints: []string{dead.URL, broken.URL, good.URL}, TokenFile: good.TokenFile(t),
+		Fingerprints: []string{good.Fingerprint(), strings.ToLower(strings.ReplaceAll(broken.Fingerprint(), ":", ""))},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -195,11 +195,11 @@ func TestFailover(t *testing.T) {
 	if got := kinds(t, s); !slices.Equal(got, []proxmox.FaultKind{proxmox.PmxcfsDown, proxmox.Unreachable}) || s.Quorate != proxmox.Yes {
 		t.Errorf("%v, quorate %v", got, s.Quorate)
 	}
-	if s = r.Read(t.Context()); len(s.Faults) > 0 || sick.Asked("/cluster/status") != 1 || r.String() != good.URL {
+	if s = r.Read(t.Context()); len(s.Faults) > 0 || broken.Asked("/cluster/status") != 1 || r.String() != good.URL {
 		t.Errorf("the working endpoint was left: %v", s.Faults)
 	}
 	good.RefuseToken() // every other endpoint would refuse it too
-	if s = r.Read(t.Context()); sick.Asked("/cluster/status") != 1 || !slices.Equal(kinds(t, s), []proxmox.FaultKind{proxmox.TokenExpired}) {
+	if s = r.Read(t.Context()); broken.Asked("/cluster/status") != 1 || !slices.Equal(kinds(t, s), []proxmox.FaultKind{proxmox.TokenExpired}) {
 		t.Errorf("a token that had been accepted: %v", s.Faults)
 	}
 }

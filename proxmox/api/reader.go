@@ -22,8 +22,8 @@ type Reader struct {
 	answers map[string]answer // of the endpoint in use, by path
 }
 
-// backEvery is how long another endpoint is used before the first one is tried again.
-const backEvery = 5 * time.Minute
+// failbackAfter is how long another endpoint is used before the first one is tried again.
+const failbackAfter = 5 * time.Minute
 
 // New checks a configuration and returns a Reader. The token and the CA are read from their files later, so these may be created or changed at any time.
 func New(cfg Config) (*Reader, error) {
@@ -61,15 +61,15 @@ func (r *Reader) Read(ctx context.Context) proxmox.Snapshot {
 		r.token = &t
 		r.use(r.current)
 	}
-	if r.current != 0 && s.At.Sub(r.since) > backEvery {
+	if r.current != 0 && s.At.Sub(r.since) > failbackAfter {
 		r.use(0)
 	}
 	for range r.endpoints {
 		faults := s.Faults
-		var useless bool
-		s, useless = r.ask(ctx)
+		var tryNext bool
+		s, tryNext = r.readEndpoint(ctx)
 		s.Faults = append(faults, s.Faults...)
-		if !useless || ctx.Err() != nil {
+		if !tryNext || ctx.Err() != nil {
 			break
 		}
 		r.use((r.current + 1) % len(r.endpoints))
@@ -86,9 +86,9 @@ func (r *Reader) use(endpoint int) {
 	r.current, r.since, r.client, r.answers = endpoint, time.Now(), nil, map[string]answer{}
 }
 
-// ask makes one round at the endpoint in use. useless means that it returned nothing, and that another endpoint may
+// readEndpoint makes one round at the endpoint in use. tryNext means that it returned nothing, and that another endpoint may
 // work.
-func (r *Reader) ask(ctx context.Context) (s proxmox.Snapshot, useless bool) {
+func (r *Reader) readEndpoint(ctx context.Context) (s proxmox.Snapshot, tryNext bool) {
 	s.At = time.Now()
 	if r.client == nil {
 		tls, err := tlsConfig(r.pins, r.cfg.CAFile)
@@ -102,6 +102,6 @@ func (r *Reader) ask(ctx context.Context) (s proxmox.Snapshot, useless bool) {
 		r.client = newClient(r.endpoints[r.current], r.token, tls, r.cfg.Timeout)
 	}
 	q := round{ctx: ctx, client: r.client, answers: r.answers, Snapshot: s}
-	useless = q.read()
-	return q.Snapshot, useless
+	tryNext = q.read()
+	return q.Snapshot, tryNext
 }

@@ -30,9 +30,9 @@ type answer struct {
 	err     error
 }
 
-// ask returns the data of a path. It reuses an answer of an earlier round, or its error, if that is younger than every.
+// fetch returns the data of a path. It reuses an answer of an earlier round, or its error, if that is younger than every.
 // An error becomes a Fault of the part.
-func ask[T any](r *round, part proxmox.Part, path string, every time.Duration) (T, bool) {
+func fetch[T any](r *round, part proxmox.Part, path string, every time.Duration) (T, bool) {
 	a, ok := r.answers[path]
 	if !ok || r.At.Sub(a.at) >= every || a.version != r.ConfigVersion {
 		var data T
@@ -54,15 +54,15 @@ func (r *round) fail(part proxmox.Part, path string, err error) {
 	r.Faults = append(r.Faults, f)
 }
 
-// know sets the origin of parts that were read from a path.
-func (r *round) know(path string, parts ...proxmox.Part) {
+// markRead sets the origin of parts that were read from a path.
+func (r *round) markRead(path string, parts ...proxmox.Part) {
 	for _, p := range parts {
 		r.Origins[p] = proxmox.Origin{Source: proxmox.FromAPI, At: r.answers[path].at, View: r.View}
 	}
 }
 
-// read fills the Snapshot. useless means that the endpoint returned nothing, and that another one may work.
-func (r *round) read() (useless bool) {
+// read fills the Snapshot. tryNext means that the endpoint returned nothing, and that another one may work.
+func (r *round) read() (tryNext bool) {
 	if r.readMembers(); len(r.Faults) > 0 {
 		switch r.Faults[0].Kind {
 		case proxmox.Unreachable, proxmox.TimedOut, proxmox.Certificate, proxmox.PmxcfsDown, proxmox.Malformed, proxmox.Misconfigured:
@@ -87,7 +87,7 @@ func (r *round) read() (useless bool) {
 
 func (r *round) readMembers() {
 	const path = "/cluster/status"
-	status, ok := ask[clusterStatus](r, proxmox.PartMembers, path, always)
+	status, ok := fetch[clusterStatus](r, proxmox.PartMembers, path, always)
 	if !ok {
 		return
 	}
@@ -95,22 +95,22 @@ func (r *round) readMembers() {
 		r.fail(proxmox.PartMembers, path, err)
 		return
 	}
-	r.know(path, proxmox.PartMembers)
+	r.markRead(path, proxmox.PartMembers)
 }
 
 func (r *round) readHA() {
 	const path = "/cluster/ha/status/manager_status"
-	manager, ok := ask[haManager](r, proxmox.PartHA, path, always)
+	manager, ok := fetch[haManager](r, proxmox.PartHA, path, always)
 	if !ok {
 		return
 	}
 	if err := manager.fill(&r.Snapshot); err != nil {
 		r.fail(proxmox.PartHA, path, err)
 	} else {
-		r.know(path, proxmox.PartHA)
+		r.markRead(path, proxmox.PartHA)
 	}
 	if r.Quorate != proxmox.Unknown {
-		r.know(path, proxmox.PartQuorum)
+		r.markRead(path, proxmox.PartQuorum)
 	}
 }
 
@@ -120,27 +120,27 @@ func (r *round) readConf() {
 	if r.Standalone == proxmox.Yes {
 		return
 	}
-	if join, ok := ask[joinInfo](r, proxmox.PartConf, path, factsEvery); ok {
+	if join, ok := fetch[joinInfo](r, proxmox.PartConf, path, factsEvery); ok {
 		r.Conf = join.conf()
-		r.know(path, proxmox.PartConf)
+		r.markRead(path, proxmox.PartConf)
 	}
 }
 
 // readRules reads HA's rules, or the groups that Proxmox VE 8 has instead.
 func (r *round) readRules() {
 	path, members := "/cluster/ha/rules", map[string][]string{} // of groups
-	rules, ok := ask[haRules](r, proxmox.PartRules, path, factsEvery)
+	rules, ok := fetch[haRules](r, proxmox.PartRules, path, factsEvery)
 	if !ok && r.Faults[len(r.Faults)-1].Kind == proxmox.Unsupported {
 		path = "/cluster/ha/groups"
-		rules, ok = ask[haRules](r, proxmox.PartRules, path, factsEvery)
-		services, _ := ask[[]struct{ SID, Group proxmox.Text }](r, proxmox.PartRules, "/cluster/ha/status/current", factsEvery)
+		rules, ok = fetch[haRules](r, proxmox.PartRules, path, factsEvery)
+		services, _ := fetch[[]struct{ SID, Group proxmox.Text }](r, proxmox.PartRules, "/cluster/ha/status/current", factsEvery)
 		for _, v := range services {
 			members[string(v.Group)] = append(members[string(v.Group)], string(v.SID))
 		}
 	}
 	if ok {
 		r.Rules = rules.list(members)
-		r.know(path, proxmox.PartRules)
+		r.markRead(path, proxmox.PartRules)
 	}
 }
 
@@ -148,16 +148,16 @@ func (r *round) readRules() {
 // token may see.
 func (r *round) readGuests() {
 	const accessPath, path = "/access/permissions", "/cluster/resources"
-	allowed, ok := ask[access](r, proxmox.PartAccess, accessPath, factsEvery)
+	allowed, ok := fetch[access](r, proxmox.PartAccess, accessPath, factsEvery)
 	if ok {
 		r.Faults = append(r.Faults, allowed.faults(r.client.where(accessPath))...)
-		r.know(accessPath, proxmox.PartAccess)
+		r.markRead(accessPath, proxmox.PartAccess)
 	}
-	if list, ok := ask[resources](r, proxmox.PartGuests, path, listsEvery); ok {
+	if list, ok := fetch[resources](r, proxmox.PartGuests, path, listsEvery); ok {
 		guests := list.guests()
 		if allowed.guests() || allowed == nil && len(guests) > 0 {
 			r.Guests = guests
-			r.know(path, proxmox.PartGuests, proxmox.PartRunning)
+			r.markRead(path, proxmox.PartGuests, proxmox.PartRunning)
 		} else {
 			r.Faults = append(r.Faults, proxmox.Fault{
 				Source: proxmox.FromAPI, Part: proxmox.PartGuests, Kind: proxmox.Narrowed, Where: r.client.where(path),

@@ -53,7 +53,7 @@ func (p *pass) readGuests(known map[int]guest) {
 		}
 		p.Guests = append(p.Guests, g.Guest)
 	}
-	p.know(proxmox.PartGuests)
+	p.markRead(proxmox.PartGuests)
 
 	status, ok := p.file(proxmox.PartRunning, pveDir+"/.rrd")
 	if !ok || status == nil {
@@ -69,7 +69,7 @@ func (p *pass) readGuests(known map[int]guest) {
 			}
 		}
 	}
-	p.know(proxmox.PartRunning)
+	p.markRead(proxmox.PartRunning)
 }
 
 // readName reads name and template from a guest's configuration. A guest that has just moved has none here; the next pass finds its new node in

@@ -51,7 +51,7 @@ func (p *pass) readHA(last *managerFile) {
 		p.Nodes[i].HAState = status.Nodes[p.Nodes[i].Name]
 	}
 	p.readLocks()
-	p.know(proxmox.PartHA)
+	p.markRead(proxmox.PartHA)
 	p.readRules()
 }
 
@@ -95,7 +95,7 @@ func (p *pass) readRules() {
 			p.Rules = append(p.Rules, proxmox.GroupRule(s.ID, s.Keys, grouped[s.ID]))
 		}
 	}
-	p.know(proxmox.PartRules)
+	p.markRead(proxmox.PartRules)
 }
 
 // section is one block of Proxmox VE's section files (PVE::SectionConfig): resources.cfg, rules.cfg, groups.cfg.

@@ -39,14 +39,14 @@ func (p *pass) readMembers() bool {
 	configured := exists(p.dir, pveDir+"/corosync.conf") || exists(p.dir, "etc/corosync/corosync.conf")
 	switch {
 	case p.Standalone == proxmox.No:
-		p.know(proxmox.PartMembers, proxmox.PartQuorum)
+		p.markRead(proxmox.PartMembers, proxmox.PartQuorum)
 	case !configured:
 		p.Standalone, p.Quorate = proxmox.Yes, p.writable()
 		p.Nodes = []proxmox.Node{{Name: p.View, Local: true, Online: proxmox.Yes}}
-		p.know(proxmox.PartMembers, proxmox.PartQuorum)
+		p.markRead(proxmox.PartMembers, proxmox.PartQuorum)
 	case p.writable() == proxmox.No:
 		p.Quorate = proxmox.No
-		p.know(proxmox.PartQuorum)
+		p.markRead(proxmox.PartQuorum)
 		detached("pmxcfs has not reached Corosync", "systemctl status corosync")
 	default: // in local mode pmxcfs is writable without quorum
 		detached("pmxcfs has no members, although corosync.conf exists and /etc/pve is writable: local mode (pmxcfs -l)",

@@ -10,7 +10,7 @@ import (
 )
 
 func TestMigration(t *testing.T) {
-	for text, want := range map[string]proxmox.MigrationWay{
+	for text, want := range map[string]proxmox.MigrationConfig{
 		"":                  {Known: true},
 		"keyboard: en-us\n": {Known: true},
 		"keyboard: de\nmigration: secure,network=10.1.2.7/24\n":       {Known: true, Network: netip.MustParsePrefix("10.1.2.0/24")},

@@ -48,8 +48,8 @@ func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
 	return p.Snapshot
 }
 
-// know sets the origin of parts that were read.
-func (p *pass) know(parts ...proxmox.Part) {
+// markRead sets the origin of parts that were read.
+func (p *pass) markRead(parts ...proxmox.Part) {
 	for _, part := range parts {
 		p.Origins[part] = proxmox.Origin{Source: proxmox.FromFiles, At: p.At, View: p.View}
 	}
@@ -71,7 +71,7 @@ func (p *pass) readConf() {
 	if !ok {
 		return
 	}
-	p.know(proxmox.PartConf)
+	p.markRead(proxmox.PartConf)
 	if len(data) > 0 {
 		digest := sha1.Sum(data)
 		p.Conf = proxmox.Conf{Digest: hex.EncodeToString(digest[:]), Version: configVersion(string(data))}
@@ -95,8 +95,8 @@ func configVersion(text string) uint64 {
 
 // parseMigration parses "migration: secure,network=10.1.2.0/24" or "migration: type=insecure,network=..." (PVE/DataCenterConfig.pm). Both the
 // line and the network are optional.
-func parseMigration(text string) proxmox.MigrationWay {
-	m := proxmox.MigrationWay{Known: true}
+func parseMigration(text string) proxmox.MigrationConfig {
+	m := proxmox.MigrationConfig{Known: true}
 	for line := range strings.Lines(text) {
 		value, ok := strings.CutPrefix(strings.TrimSpace(line), "migration:")
 		if !ok {
