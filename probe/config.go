@@ -13,7 +13,7 @@ import (
 // Config configures a Prober. Only Network is required.
 type Config struct {
 	Network  Network
-	NewPacer func() (Pacer, error) // waits for send times; nil: time.Sleep, which is 0.5 to 1 ms late
+	NewPacer func() (Pacer, error) // waits for send times; nil: a time.Timer, which is 0.5 to 1 ms late
 
 	// Key authenticates all packets in both directions. The zero Master means open mode, in which any host that can
 	// send from a peer's address can forge measurements of the path.

@@ -45,7 +45,7 @@ type Counters struct {
 	Replies   uint64            // authentic replies received
 	Requests  uint64            // authentic requests received
 	Reflected uint64            // replies sent; never more than Requests
-	Dropped   map[Reason]uint64 // every reason is present, also with a count of 0
+	Dropped   map[Reason]uint64 // every reason is present, even with a count of 0
 }
 
 // counters are the live values behind Counters.

@@ -20,11 +20,11 @@ type flow struct {
 }
 
 // Flows is the number of source ports, Port and those after it, from which an agent probes. Bonds and routers with several equal-cost paths choose one of them
-// by addresses and ports, so a faulty member affects some flows only. Each flow has its own account; the statistics of a path are those of one flow that works.
+// by addresses and ports, so a faulty member affects some flows only. Losses are counted for each flow; the statistics of a path come from one flow that works.
 const Flows = 8
 
 const (
-	flowIntervals   = 6                // intervals between probes of other flows than the path's own
+	flowIntervals   = 6                // intervals between probes of flows other than the path's own
 	retryFlowsAfter = time.Second      // time after which all flows of a silent path are tried again
 	overrunFor      = 10 * time.Second // how long drops of its socket explain the losses of a flow
 )
@@ -102,8 +102,8 @@ func (q *path) tryFlows(due []extra, turn int, now time.Time) []extra {
 	return due
 }
 
-// passedOwn adds a passed probe to the account of the path's own flow, unless f is that flow or the account has enough to compare others with: an agent that
-// has just started need not wait for that. The caller holds q.mu.
+// passedOwn records a delivered probe for the path's own flow while that has too few samples, unless f is that flow. This lets an agent compare flows soon
+// after its start. The caller holds q.mu.
 func (q *path) passedOwn(f *flow) {
 	for i := range q.flows {
 		if own := &q.flows[i]; own != f && own.socket == q.socket.Load() && own.history.Sparse() {
@@ -114,7 +114,7 @@ func (q *path) passedOwn(f *flow) {
 
 // try appends a probe from the port of a flow. The caller holds q.mu.
 func (q *path) try(due []extra, f *flow, now time.Time) []extra {
-	if q.sizes.search != nil { // it counts the packets of its session
+	if q.sizes.search != nil { // a search counts the packets of this session
 		return due
 	}
 	f.seq, f.sent = q.sizes.seq, now
@@ -157,9 +157,9 @@ func (q *path) flowLoss(now time.Time) stats.FlowLoss {
 	return out
 }
 
-// switchFlow tries all flows of a path whose own one is silent. As soon as one of them is answered, the sessions of the path move there, so that a faulty member does
-// not look like an outage of the path. Whether Corosync's own flow uses that member shows in the state of knet's link. It requires that the peer accepts
-// sessions from all ports.
+// switchFlow tries all flows of a path whose current flow is silent. As soon as one of them is answered, the sessions of the path move
+// there, so that a faulty member does not look like an outage of the path. Whether Corosync's own flow uses that member shows in the state
+// of knet's link. It requires that the peer accepts sessions from all ports.
 func (p *Prober) switchFlow(q *path, now time.Time) {
 	best, due := q.alternatives(now)
 	p.sendExtra(due)
@@ -176,7 +176,8 @@ func (p *Prober) switchFlow(q *path, now time.Time) {
 	}
 }
 
-// alternatives returns the socket of the best other flow that was answered since the path is silent, or nil. Without one it returns the probes with which to try all of them.
+// alternatives returns the socket of the best other flow that was answered since the path went silent, or nil. If there is none, it returns
+// probes for all other flows.
 func (q *path) alternatives(now time.Time) (best *socket, due []extra) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -208,7 +208,7 @@ func BulletinRoom(fullSize int) int {
 	return max(fullSize-stamp.AuthSize-stamp.BulletinOverhead-2*tlvHeader-16, 0)
 }
 
-// sleeper is a Pacer based on time.Sleep.
+// sleeper is a Pacer based on time.Timer.
 type sleeper struct {
 	done chan struct{}
 	once sync.Once

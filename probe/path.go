@@ -34,7 +34,7 @@ type path struct {
 	hop       netip.Addr // that reported mtu
 	sizes     sizing
 	flows     []flow    // from all source ports; nil if there is only one
-	multiPort bool      // the peer probes from several source ports too, and so accepts that of this node
+	multiPort bool      // the peer probes from several source ports too, and so accepts sessions from any port of this node
 	triedAll  time.Time // when all flows were last tried because of an outage
 	bulletin  Bulletin
 	last      lastReply
@@ -102,7 +102,7 @@ func newPath(cfg *Config, t Target, now time.Time) *path {
 		q.full.ssid = newSSID(cfg, t.Path, now)
 	}
 	q.sizes = newSizing(q.full.ssid, now)
-	// Sequence numbers start at random: a reflector with the same numbers as ours then certainly copies them.
+	// Sequence numbers start at random: if the reflector's numbers equal ours, it must be copying them.
 	q.small.seq, q.full.seq = cfg.Rand.Uint32(), cfg.Rand.Uint32()
 	return q
 }

@@ -21,7 +21,7 @@ const maxBatches = 8
 // maxPollInterval is the maximum time between two reads of a polled socket.
 const maxPollInterval = 10 * time.Millisecond
 
-// until returns when the pacer has to wake up to read the sockets: at before or earlier. The caller holds p.mu.
+// until returns when the pacer has to wake up to read the sockets: no later than before. The caller holds p.mu.
 func (ps *pollSet) until(p *Prober, before time.Time) time.Time {
 	ps.sockets, ps.side, ps.every = ps.sockets[:0], ps.side[:0], p.pollInterval
 	for _, s := range p.sockets {

@@ -123,7 +123,7 @@ type Network interface {
 }
 
 // Pacer waits until given instants with more precision than the runtime's timers, which are 0.5 to 1 ms late. Package
-// probe/udp provides one based on a kernel timer. The default is time.Sleep, which tests under testing/synctest
+// probe/udp provides one based on a kernel timer. The default uses a time.Timer, which tests under testing/synctest
 // require. A Pacer is for one goroutine.
 type Pacer interface {
 	// Wait blocks until the given instant, or returns at once if it has passed, and returns the current time. Close

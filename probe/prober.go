@@ -98,7 +98,7 @@ func (p *Prober) Run(ctx context.Context) error {
 }
 
 // SetTargets sets the paths to probe. Paths that were already probed with the same settings keep their statistics;
-// those of removed paths are deleted. If two targets have the same path, the first one counts. TOS, priority and port
+// those of removed paths are deleted. If two targets have the same path, the first one wins. TOS, priority and port
 // of a local address are those of its first target.
 func (p *Prober) SetTargets(targets []Target) {
 	p.mu.Lock()

@@ -163,7 +163,7 @@ func (q *path) count(r stamp.Reply, full bool, at time.Time) (left time.Time, fa
 	return measure(q.large, &q.lastFull, r, at)
 }
 
-// measure adds a reply to an account. It subtracts only instants of this host's monotonic clock, and uses the
+// measure adds a reply to the given statistics. It subtracts only instants of this host's monotonic clock, and uses the
 // reflector's residence time only if that fits between them. So setting a clock does not disturb it.
 func measure(to *stats.Path, last *lastReply, r stamp.Reply, at time.Time) (left time.Time, fate stats.Fate) {
 	left, ok := to.SentAt(r.SenderSeq)

@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 
-// sizing finds the largest packet that passes a path, from the first lost full-size probe on. path.mu guards it.
+// sizing finds the largest packet that passes a path, once a full-size probe is lost. path.mu guards it.
 type sizing struct {
 	ssid   uint16
 	seq    uint32       // of the next search
@@ -20,7 +20,7 @@ type sizing struct {
 	pause  time.Duration // until the next one
 }
 
-// A search sends about 100 packets, and is repeated after each lost full-size probe, so that another limit is found. The
+// A search sends about 100 packets, and is repeated after each lost full-size probe, in case the limit has changed. The
 // pause between searches is doubled as long as such losses continue.
 const (
 	minSearchPause = time.Second
@@ -30,11 +30,11 @@ const (
 // sizingMask selects the bits of a session number that are zero only in a session of searches.
 const sizingMask = 0xff
 
-// isSizing reports whether a session has packets of a search. They are answered but say nothing about the path between
-// agents: most of them are expected to be lost.
+// isSizing reports whether a session has packets of a search. They are answered but excluded from the statistics of the
+// path: most of them are expected to be lost.
 func isSizing(ssid uint16) bool { return ssid != 0 && ssid&sizingMask == 0 }
 
-// newSizing returns the state for a path whose other sessions include ssid. Numbers begin with the time, so that those of
+// newSizing returns the state for a path whose other sessions include ssid. Sequence numbers start at the current time, so that those of
 // a later Prober are greater even if it has the same session number.
 func newSizing(ssid uint16, now time.Time) sizing {
 	return sizing{ssid: max(ssid&^sizingMask, sizingMask+1), seq: uint32(now.UnixMilli())}
@@ -57,7 +57,7 @@ func (q *path) startSearch(now time.Time) bool {
 	return true
 }
 
-// pass records that a full-size probe was answered. If there was a limit, it is gone, and the next one is looked for at once.
+// pass records that a full-size probe was answered. If there was a limit, it is gone, and the next loss starts a search at once.
 func (z *sizing) pass() {
 	if z.result.Sharp() {
 		z.pause = 0

@@ -17,7 +17,7 @@ import (
 // it after errors, and reads it unless the pacer does (Poller).
 type socket struct {
 	p      *Prober
-	home   *socket // the main one of the same address, which has the peers; itself for a main one
+	home   *socket // the main socket of this address, which holds the peers; may be this one
 	listen ListenConfig
 	cancel context.CancelFunc // guarded by Prober.mu
 	side   bool               // only for probes of other flows; guarded by Prober.mu

@@ -18,7 +18,7 @@
 //   - A node is online if pmxcfs can reach it. pmxcfs does not update this when the local Corosync dies: Online is then Unknown.
 //   - The HA status of an isolated node shows the watchdogs as "standby" 30 s after the cut, while they count down to the reset. So
 //     the armed state of a node comes from the LRM's own file, and on the node itself from watchdog-mux.
-//   - On a node without quorum the files are out of date. Of two copies of an HA status the later one counts, and Merge prefers a
+//   - On a node without quorum the files are out of date. Of two copies of an HA status the later one wins, and Merge prefers a
 //     source whose node has quorum, except for the local node's own membership and quorum.
 //
 // # Fencing

@@ -17,7 +17,7 @@ type FaultKind string
 const (
 	Unreachable   FaultKind = "unreachable"   // connections are not accepted
 	TimedOut      FaultKind = "timeout"       // no answer in time
-	Certificate   FaultKind = "certificate"   // another certificate than expected
+	Certificate   FaultKind = "certificate"   // the certificate is not the expected one
 	TokenRefused  FaultKind = "token-refused" // 401: the token is wrong, or its user is disabled
 	TokenExpired  FaultKind = "token-expired" // 401: expired, or refused after it had been accepted
 	TokenMissing  FaultKind = "token-missing" // the token's file cannot be read, or has no token
@@ -36,7 +36,7 @@ const (
 	Hanging       FaultKind = "hanging"       // a read does not return
 	Denied        FaultKind = "denied"        // the file system refuses access
 	NotProxmox    FaultKind = "not-proxmox"   // this machine has no Proxmox VE
-	Misconfigured FaultKind = "misconfigured" // the configuration of this program
+	Misconfigured FaultKind = "misconfigured" // the configuration of this program is wrong
 )
 
 // Error returns place, part and reason in one line.

@@ -71,7 +71,7 @@ func (f *Fence) count(in FenceInput) {
 		switch {
 		case in.Watchdog == Yes: // it has not, so the evidence is wrong
 			f.Counting = Unknown
-			f.Why += "; going by its last known renewal it should have reset"
+			f.Why += "; based on its last known renewal it should have reset"
 		case in.Quorate == Unknown: // it may be unreachable but have quorum
 			f.Counting = Unknown
 			f.Why = "its state is unknown"

@@ -88,7 +88,7 @@ func (s *Snapshot) QuorateOf(node string) Tri {
 	return Unknown
 }
 
-// FenceNodes returns the nodes that may have a countdown: those of the cluster and those with an LRM, in order.
+// FenceNodes returns the nodes that may have a countdown: those of the cluster and those with an LRM, sorted by name.
 func (s *Snapshot) FenceNodes() []string {
 	var names []string
 	for _, n := range s.Nodes {
@@ -196,8 +196,8 @@ func (in *FenceInput) fromStatus() Span {
 	return around(in.LRM.Stamp, lrmWork, LRMRound+time.Second)
 }
 
-// fromLostLock uses the time at which the LRM lost its lock. The first failed renewal was due one round after the last successful one, and took as long as the write to
-// pmxcfs hung.
+// fromLostLock uses the time at which the LRM lost its lock. The first failed renewal was due one round after the last successful one, and
+// took as long as the write to pmxcfs hung.
 func (in *FenceInput) fromLostLock() Span {
 	if !in.stillValid(in.Log.LostLock) {
 		return Span{}

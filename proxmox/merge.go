@@ -8,8 +8,8 @@ import (
 // Merge combines the data of several sources. The sources closest to the local node must come first: files before the API.
 //
 // Membership, quorum, watchdog and tasks come from the first source that has them, because they belong to the local node. Everything else comes from the
-// first source whose node has quorum, otherwise from the first source that has it, because a node's files are out of date without quorum. Of the HA
-// status the latest timestamp of each writer counts. Merge does not modify its arguments, but the result shares slices with them.
+// first source whose node has quorum, otherwise from the first source that has it, because a node's files are out of date without quorum. For the HA
+// status, the latest entry of each writer wins. Merge does not modify its arguments, but the result shares slices with them.
 func Merge(sources ...Snapshot) Snapshot {
 	var m Snapshot
 	take := func(p Part, from []Snapshot) (view string) {

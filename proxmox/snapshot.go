@@ -74,7 +74,7 @@ const (
 	FromAPI   Source = "api"
 )
 
-// Origin is the origin of a part. The zero value means that the part is unknown.
+// Origin records where and when a part was read. The zero value means that the part is unknown.
 type Origin struct {
 	Source Source
 	At     time.Time // when it was read

@@ -2,7 +2,7 @@ package proxmox
 
 import "time"
 
-// The times of Proxmox VE's HA stack (pve-ha-manager) and of its clusters.
+// The timing of Proxmox VE's HA stack (pve-ha-manager) and of its clusters.
 //
 // An armed node's LRM renews its agent lock and its watchdog together, at the start of each round, and can renew neither without quorum. The
 // last renewal determines everything else: watchdog-mux gives up after WatchdogTimeout, the node resets when the watchdog device
@@ -16,7 +16,7 @@ const (
 	// LRMRound is the time between two renewals (HA/LRM.pm work, $max_time), and so the maximum age of the last one when a node or path fails.
 	LRMRound = 10 * time.Second
 
-	// ResetEarliest and ResetLatest limit the time from the loss of contact to the reset of an armed node.
+	// ResetEarliest and ResetLatest bound the time from the loss of contact to the reset of an armed node.
 	ResetEarliest = WatchdogTimeout - LRMRound + deviceResets
 	ResetLatest   = WatchdogTimeout + deviceResets
 

@@ -1,5 +1,5 @@
 // Package counters finds the counters of interfaces and of the kernel that rose while packets were lost, and describes what they mean. It only compares:
-// package nic reads the counters.
+// package nic/kernel reads the counters.
 package counters
 
 import (
@@ -23,7 +23,7 @@ const AllLinks = 0xff
 // Most is the maximum number of counters that Rises returns.
 const Most = 6
 
-// meaning is what it means if a counter with such a name rises.
+// meaning describes a class of counters.
 type meaning struct {
 	rank  int      // 0: explains lost packets best
 	verb  string   // what its owner did
@@ -31,8 +31,8 @@ type meaning struct {
 	parts []string // a name has this meaning if it contains one of these
 }
 
-// meanings lists what the names of counters mean. The first entry that fits a name applies. Counters without a verb do not explain lost packets: they count bytes, frames for
-// other hosts or protocols, or packets that arrive nevertheless.
+// meanings lists what the names of counters mean. The first entry that fits a name applies. Counters without a verb do not explain lost
+// packets: they count bytes, frames for other hosts or protocols, or packets that arrive nevertheless.
 var meanings = []meaning{
 	{parts: []string{
 		"bytes", "csum", "chksum", "checksum", "xdp", "roce", "rdma", "smbus", "filter", "steer", "veb.", "mf_tag", "mtu", "runt", "_too_",
@@ -72,7 +72,7 @@ func meaningOf(name string) meaning {
 	return meaning{}
 }
 
-// Name returns the name that a Counter has for a statistic of a driver. The queues of a card share one. It returns "" if the statistic does not explain lost
+// Name returns the Counter name for a driver statistic. All queues of a card share one name. It returns "" if the statistic does not explain lost
 // packets.
 func Name(statistic string) string {
 	name := strings.TrimSpace(statistic[strings.LastIndex(statistic, ": ")+1:]) // "[3]: rx_discards"
@@ -94,7 +94,8 @@ func Name(statistic string) string {
 	return b.String()
 }
 
-// Rises returns the counters that rose between two readings, and the states of the second one: those that explain lost packets best first, one for each owner.
+// Rises returns the counters that rose between two readings, and the states of the second one. It returns one for each owner, with the most
+// likely cause of loss first.
 func Rises(before, after []Counter) []Counter {
 	type key struct{ owner, name string }
 	old := make(map[key]uint64, len(before))

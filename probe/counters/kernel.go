@@ -60,7 +60,7 @@ func column(rows string, i int) (sum uint64) {
 	return sum
 }
 
-// Waits returns for how long programs of this host have waited, in milliseconds. The arguments are the contents of /proc/stat and of cpu, io and memory in
+// Waits returns how long programs of this host have waited, in milliseconds. The arguments are the contents of /proc/stat and of cpu, io and memory in
 // /proc/pressure; each may be empty.
 func Waits(stat, cpu, io, memory string) []Counter {
 	var out []Counter
@@ -81,7 +81,7 @@ func Waits(stat, cpu, io, memory string) []Counter {
 	return out
 }
 
-// Waited returns for how long programs waited, for a rise of a result of Waits; 0 for other counters.
+// Waited returns the value of a counter from Waits as a duration, and 0 for other counters.
 func (c Counter) Waited() time.Duration {
 	if m := meaningOf(c.Name); m.verb != waited {
 		return 0
@@ -89,7 +89,7 @@ func (c Counter) Waited() time.Duration {
 	return time.Duration(c.Value) * time.Millisecond
 }
 
-// Running returns the state of a host that runs a task, such as "the backup of guest 104".
+// Running returns a pseudo-counter for a task that runs on the host, such as "the backup of guest 104".
 func Running(task string) Counter { return Counter{Links: AllLinks, Owner: task, Name: meanwhile} }
 
 // Task reports whether c is a result of Running.

@@ -62,7 +62,7 @@ func Run(ctx context.Context, local, remote netip.Addr) (sent int, trips []time.
 	return len(at), trips, ctx.Err()
 }
 
-// listen opens a raw socket, or one for echo requests only if this process has no right to that (net.ipv4.ping_group_range). The kernel then sets the id.
+// listen opens a raw socket, or else an unprivileged ping socket (net.ipv4.ping_group_range), for which the kernel sets the id.
 func listen(local, remote netip.Addr) (*icmp.PacketConn, net.Addr, error) {
 	raw, datagram := "ip4:icmp", "udp4"
 	if remote.Is6() {

@@ -53,7 +53,7 @@ type Notice struct {
 
 // Silence is a period without notifications.
 type Silence struct {
-	Stamp  uint32        // the newest counts; seconds of the clock of the node that set it; 0: no silence
+	Stamp  uint32        // the newest wins; seconds of the clock of the node that set it; 0: no silence
 	Left   time.Duration // rounded down to seconds
 	Off    bool          // it was ended early
 	Reason string        // at most maxReason bytes
@@ -250,7 +250,7 @@ func (d *decoder) notice() Notice {
 	return n
 }
 
-// text reads the remaining bytes, at most most. The result is safe for logs and terminals.
+// text reads the remaining bytes, up to the given limit. The result is safe for logs and terminals.
 func (d *decoder) text(most int) string {
 	s := string(d.data)
 	d.invalid = d.invalid || len(s) > most || !utf8.ValidString(s) || strings.ContainsFunc(s, unicode.IsControl)

@@ -97,7 +97,7 @@ type Run struct {
 	Delay time.Duration // one-way delay; valid if Fate is Late
 }
 
-// Fate is the fate of a packet.
+// Fate is what happened to a packet.
 type Fate uint8
 
 // Fates of packets.
@@ -105,7 +105,7 @@ const (
 	Usual Fate = iota // arrived, after about half of the path's RTT
 	Late              // arrived, after Delay
 	Lost
-	UnknownFate // unknown
+	UnknownFate
 )
 
 // State is the author's judgement of a path.

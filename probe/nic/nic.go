@@ -16,8 +16,8 @@ type Interface struct {
 	Below   []string     `json:"below,omitempty"`  // names of all interfaces below this one
 	Bonds   []Bond       `json:"bonds,omitempty"`  // at or below this interface
 	Ports   []Port       `json:"ports,omitempty"`  // physical ones, ascending by name
-	Guests  bool         `json:"guests,omitempty"` // virtual machines or containers are attached to a bridge on the way
-	Tunnel  string       `json:"tunnel,omitempty"` // kind of the tunnel on the way, "" if none
+	Guests  bool         `json:"guests,omitempty"` // virtual machines or containers are attached to a bridge at or below this interface
+	Tunnel  string       `json:"tunnel,omitempty"` // type of the tunnel at or below this interface, "" if none
 }
 
 // Bond is a bonding device.
@@ -39,7 +39,7 @@ type Port struct {
 	Driver     string `json:"driver,omitempty"` // kernel module; "": unknown
 }
 
-// Chains returns the names of all interfaces that carry a link, with the links of each as bits.
+// Chains returns the names of all interfaces that carry a link, each with a bit mask of its links.
 func Chains(interfaces []Interface) map[string]uint8 {
 	out := map[string]uint8{}
 	for _, i := range interfaces {

@@ -1,5 +1,5 @@
-// Package route describes the way of packets to another host: how they leave this one, and the routers behind it. Function Route of package kernel and function
-// Trace of package udp find these.
+// Package route describes the route to another host: the outgoing interface and the routers beyond it. kernel.Route and udp.Trace produce
+// these values.
 package route
 
 import (
@@ -21,8 +21,8 @@ type Way struct {
 // Route is how packets leave this host. The zero value is unknown.
 type Route struct {
 	Interface string     `json:"interface"`
-	Tunnel    string     `json:"tunnel,omitempty"` // kind of the tunnel that the interface is, such as wireguard; "": none
-	Gateway   netip.Addr `json:"gateway,omitzero"` // invalid: the other host is in the network of the interface
+	Tunnel    string     `json:"tunnel,omitempty"` // tunnel type of the interface, such as wireguard; "": none
+	Gateway   netip.Addr `json:"gateway,omitzero"` // invalid: the other host is directly connected
 	Source    netip.Addr `json:"source,omitzero"`
 	MTU       int        `json:"mtu"`
 }
@@ -39,7 +39,7 @@ func (r Route) String() string {
 	return fmt.Sprintf("%s, MTU %d", text, r.MTU)
 }
 
-// Hop is a router on the way of a Trace, or its destination.
+// Hop is a router in a Trace, or its destination.
 type Hop struct {
 	Addr netip.Addr    `json:"address,omitzero"` // invalid: no answer
 	RTT  time.Duration `json:"-"`                // until the answer
@@ -89,7 +89,7 @@ func (w Way) Difference() string {
 		switch {
 		case !old.Addr.IsValid():
 		case !slices.ContainsFunc(now[min(i, len(now)):], func(h Hop) bool { return h.Addr.IsValid() }):
-			if i == 0 && i+1 == len(usual) { // a host without routers on the way
+			if i == 0 && i+1 == len(usual) { // a directly connected host
 				return ""
 			}
 			if w.Now.Bytes > 0 {

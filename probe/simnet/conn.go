@@ -16,7 +16,7 @@ type conn struct {
 	cfg  probe.ListenConfig
 
 	// Guarded by host.net.mu:
-	queue  []item // by arrival, and those with the same time in the order in which they were put there
+	queue  []item // by arrival time; ties keep their insertion order
 	key    uint32
 	closed bool
 	drops  uint64
@@ -48,7 +48,7 @@ func (c *conn) put(it item) {
 		c.host.net.release(it.buf)
 		return
 	}
-	i := len(c.queue) // nearly always its place
+	i := len(c.queue) // most items belong at the end
 	for i > 0 && c.queue[i-1].at.After(it.at) {
 		i--
 	}

@@ -16,7 +16,7 @@
 //
 // # Devices that treat large packets differently
 //
-// A size that is answered late passes. The search waits 400 ms before it reports a limit, and starts again with more
-// patience if a reply arrives meanwhile. A limit loses every packet above it and none below: Result.Lost and
+// A size that is answered late passes. The search waits 400 ms before it reports a limit, and starts again with a longer
+// timeout if a reply arrives meanwhile. A limit loses every packet above it and none below: Result.Lost and
 // Result.Delay show a device that drops or delays by size.
 package size

@@ -44,14 +44,14 @@ const (
 type Result struct {
 	Out, Both int           // largest payload that reaches the peer, and that also returns; Both 0: nothing was answered, Out 0: unknown
 	Most      int           // largest payload that was tried; equal to Both if there is no limit
-	Lost      float64       // ratio of the probes of up to Both bytes that were lost, less that of the marks
-	Delay     time.Duration // by which the largest probes return later than the marks
+	Lost      float64       // ratio of the probes of up to Both bytes that were lost, minus that of the marks
+	Delay     time.Duration // additional round-trip time of the largest probes, compared with the marks
 }
 
 // Limited reports whether some size does not pass.
 func (r Result) Limited() bool { return r.Both > 0 && r.Both < r.Most }
 
-// Sharp reports whether Both is a limit as an MTU sets it, which passes everything below. A device that drops many large
+// Sharp reports whether Both is a hard limit like an MTU, below which everything passes. A device that drops many large
 // packets has no such limit.
 func (r Result) Sharp() bool { return r.Limited() && r.Lost < maxLost }
 
@@ -88,7 +88,7 @@ func (b bound) sizes() []int {
 	return out
 }
 
-// learn records that of ascending sizes only the first n passed.
+// learn records that only the first n of the ascending sizes passed.
 func (b *bound) learn(sizes []int, n int) {
 	if n > 0 {
 		b.pass = max(b.pass, sizes[n-1])

@@ -139,11 +139,11 @@ func TestMeaning(t *testing.T) {
 		mtu, below int
 		want       string
 	}{
-		{1492, 1500, "8 bytes less than 1500 are usual for PPPoE, as on DSL"},
-		{1450, 1500, "50 bytes less than 1500 are usual for VXLAN, as in Proxmox VE's SDN"},
-		{8950, 9000, "50 bytes less than 9000 are usual for VXLAN, as in Proxmox VE's SDN"},
-		{1420, 0, "80 bytes less than 1500 are usual for WireGuard as wg-quick sets it up"},
-		{1500, 9000, "jumbo frames are enabled here, but not at the other end or on a switch between"},
+		{1492, 1500, "8 bytes less than 1500 is typical of PPPoE, as on DSL"},
+		{1450, 1500, "50 bytes less than 1500 is typical of VXLAN, as in Proxmox VE's SDN"},
+		{8950, 9000, "50 bytes less than 9000 is typical of VXLAN, as in Proxmox VE's SDN"},
+		{1420, 0, "80 bytes less than 1500 is typical of WireGuard as wg-quick sets it up"},
+		{1500, 9000, "jumbo frames are enabled here, but not at the other end or on a switch in between"},
 		{1438, 1500, "IPsec and OpenVPN take between 50 and 120 bytes, depending on the cipher"},
 		{1000, 1500, ""},
 	} {

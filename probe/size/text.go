@@ -41,33 +41,33 @@ var causes = []struct {
 	overhead int // in bytes
 	text     string
 }{
-	{4, "a switch or card without room for a VLAN tag"},                        // IEEE 802.1Q: the tag has 4 bytes
-	{8, "PPPoE, as on DSL"},                                                    // RFC 2516, 7
-	{20, "an IPv4 tunnel (IPIP, 6in4)"},                                        // RFC 2003, 3.1; RFC 4213, 3.2
-	{24, "a GRE tunnel"},                                                       // RFC 2784, 2: 20 + 4
-	{28, "a GRE tunnel with a key, or IPIP over PPPoE"},                        // RFC 2890, 2: 20 + 8
-	{38, "Ethernet over GRE (gretap)"},                                         // RFC 2784, 2: 20 + 4, and 14 for Ethernet
-	{40, "DS-Lite or another tunnel over IPv6, and for Google Cloud"},          // RFC 6333, 5.3; cloud.google.com/vpc/docs/mtu
-	{48, "DS-Lite over PPPoE"},                                                 // the two above
-	{50, "VXLAN, as in Proxmox VE's SDN"},                                      // RFC 7348, 5: 20 + 8 + 8 + 14; Proxmox VE, SDN, VXLAN zones
-	{58, "Geneve, as in OVN"},                                                  // RFC 8926, 3: as VXLAN, and 8 for OVN's option
-	{60, "WireGuard over IPv4"},                                                // wireguard.com/protocol: 20 + 8 + 32
-	{70, "VXLAN over IPv6"},                                                    // RFC 7348, 5: 40 + 8 + 8 + 14
-	{80, "WireGuard as wg-quick sets it up"},                                   // wg-quick(8): 40 + 8 + 32
-	{88, "WireGuard over PPPoE"},                                               // the two above
-	{220, "Tailscale, and for networks with the least size that IPv6 permits"}, // tailscale: net/tstun/mtu.go; RFC 8200, 5
+	{4, "a switch or card without room for a VLAN tag"},              // IEEE 802.1Q: the tag has 4 bytes
+	{8, "PPPoE, as on DSL"},                                          // RFC 2516, 7
+	{20, "an IPv4 tunnel (IPIP, 6in4)"},                              // RFC 2003, 3.1; RFC 4213, 3.2
+	{24, "a GRE tunnel"},                                             // RFC 2784, 2: 20 + 4
+	{28, "a GRE tunnel with a key, or IPIP over PPPoE"},              // RFC 2890, 2: 20 + 8
+	{38, "Ethernet over GRE (gretap)"},                               // RFC 2784, 2: 20 + 4, and 14 for Ethernet
+	{40, "DS-Lite or another tunnel over IPv6, and of Google Cloud"}, // RFC 6333, 5.3; cloud.google.com/vpc/docs/mtu
+	{48, "DS-Lite over PPPoE"},                                       // the two above
+	{50, "VXLAN, as in Proxmox VE's SDN"},                            // RFC 7348, 5: 20 + 8 + 8 + 14; Proxmox VE, SDN, VXLAN zones
+	{58, "Geneve, as in OVN"},                                        // RFC 8926, 3: as VXLAN, and 8 for OVN's option
+	{60, "WireGuard over IPv4"},                                      // wireguard.com/protocol: 20 + 8 + 32
+	{70, "VXLAN over IPv6"},                                          // RFC 7348, 5: 40 + 8 + 8 + 14
+	{80, "WireGuard as wg-quick sets it up"},                         // wg-quick(8): 40 + 8 + 32
+	{88, "WireGuard over PPPoE"},                                     // the two above
+	{220, "Tailscale, and of networks with the minimum MTU of IPv6"}, // tailscale: net/tstun/mtu.go; RFC 8200, 5
 }
 
 // Meaning returns what a limit of mtu bytes, including the IP header, usually means, or "" if the size is not typical.
 // below is the MTU of the interface, or 0 if it is unknown.
 func Meaning(mtu, below int) string {
 	if mtu == 1500 && below > 1500 {
-		return "jumbo frames are enabled here, but not at the other end or on a switch between"
+		return "jumbo frames are enabled here, but not at the other end or on a switch in between"
 	}
 	for _, base := range []int{1500, 9000} {
 		for _, c := range causes {
 			if base-c.overhead == mtu && (below == 0 || below > mtu) {
-				return fmt.Sprintf("%d bytes less than %d are usual for %s", c.overhead, base, c.text)
+				return fmt.Sprintf("%d bytes less than %d is typical of %s", c.overhead, base, c.text)
 			}
 		}
 	}

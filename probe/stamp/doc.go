@@ -5,7 +5,7 @@
 // A Session-Sender builds a request in its own buffer:
 //
 //	pkt := stamp.AppendRequest(buf[:0], stamp.Request{Seq: n, Sent: t1, Error: ee, SSID: id}, mac)
-//	pkt = stamp.AppendTLV(pkt, stamp.TypeBulletin, summary) // optional
+//	pkt = stamp.AppendBulletin(pkt, summary)                // optional
 //	pkt, err := stamp.Seal(pkt, 1472, mac)                  // pads to size, authenticates the TLVs
 //
 // A Session-Reflector turns the same bytes into the reply, which is never longer than the request:

@@ -19,7 +19,7 @@ var (
 var (
 	// ErrTLV: a TLV runs past the end of the packet.
 	ErrTLV = errors.New("stamp: tlv: longer than the packet")
-	// ErrTLVHMAC: the HMAC TLV does not verify, is misplaced, or no key is at hand to check it.
+	// ErrTLVHMAC: the HMAC TLV does not verify, is misplaced, or no key is available to check it.
 	ErrTLVHMAC = errors.New("stamp: tlv: HMAC does not verify")
 	// ErrTLVUnauthenticated: authenticated mode, TLVs other than padding, and no HMAC TLV.
 	ErrTLVUnauthenticated = errors.New("stamp: tlv: not authenticated")

@@ -46,13 +46,13 @@ const (
 	covered = 96 // bytes under the base HMAC, which follows them
 )
 
-// layout holds the offsets of a base packet's fields. Sender packets use the first four.
+// layout holds the offsets of a base packet's fields. Sender packets use the first three.
 type layout struct {
 	sent, ee, ssid                                 int
 	received, senderSeq, senderSent, senderEE, ttl int
 }
 
-// The offsets of RFC 8762 figures 2, 3 (open: 4.2.1, 4.3.1) and 4, 5 (authenticated: 4.2.2, 4.3.2), with RFC 8972 3's SSID.
+// layout returns the offsets of RFC 8762 figures 2, 3 (open: 4.2.1, 4.3.1) and 4, 5 (authenticated: 4.2.2, 4.3.2), with RFC 8972 3's SSID.
 func (m *MAC) layout() layout {
 	if m == nil {
 		return layout{sent: 4, ee: 12, ssid: 14, received: 16, senderSeq: 24, senderSent: 28, senderEE: 36, ttl: 40}

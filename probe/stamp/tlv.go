@@ -12,13 +12,13 @@ type TLV struct {
 	Value []byte
 }
 
-// TLVs is a view of the part of a packet behind the base packet. Use All or Next to read it.
+// TLVs is a view of the part of a packet after the base packet. Use All or Next to read it.
 type TLVs []byte
 
 // Type is a TLV's type (RFC 8972 5.1 and its IANA registry).
 type Type uint8
 
-// TLV types. Reflect handles those without a remark. It copies the others, and all that are not listed, with the U flag
+// TLV types. Reflect handles those not marked as unsupported or refused. It copies the others, and all that are not listed, with the U flag
 // set.
 const (
 	TypePadding       Type = 1  // Extra Padding

@@ -8,18 +8,16 @@ import (
 	"time"
 )
 
-// Flow is the account of probes from one source port: the fates of the last 64. Devices that spread traffic over a bond or over
+// Flow records which of the last 64 probes from one source port were lost. Devices that spread traffic over a bond or over
 // equal-cost paths choose by ports, so one faulty member affects some flows only.
 type Flow struct {
 	lost uint64 // one bit for each probe, the newest lowest
 	n    int
 }
 
-// recentFates is the number of probes that show the present state of a flow, lossFates the number from which its loss is calculated: it has fewer from before
-// the fault.
 const (
-	recentFates = 16
-	lossFates   = 8
+	recentFates = 16 // probes that determine the current state of a flow
+	lossFates   = 8  // probes in its loss ratio; fewer, so that those from before a fault drop out quickly
 )
 
 // Add records the fate of a probe.
@@ -33,13 +31,13 @@ func (f *Flow) Add(lost bool) {
 // Lost returns the number of lost probes among the last 16.
 func (f *Flow) Lost() int { return int(f.last(recentFates).lost) }
 
-// Unstable reports whether some of the last 16 probes were lost, but not all: more probes are needed soon.
+// Unstable reports whether some of the last 16 probes were lost, but not all. Such a flow is probed more often.
 func (f *Flow) Unstable() bool { return f.Lost() > 0 && f.Lost() < recentFates }
 
-// Sparse reports whether there are fewer probes than show the present state.
+// Sparse reports whether there are too few probes to determine the current state.
 func (f *Flow) Sparse() bool { return f.n < recentFates }
 
-// minLogRatio is the logarithm of the likelihood ratio from which on a difference between flows is not chance. Outages that affect the flows in turn make
+// minLogRatio is the log-likelihood ratio above which a difference between flows is significant. Outages that affect the flows in turn produce
 // ratios of more than 20.
 const minLogRatio = 30
 
@@ -48,15 +46,15 @@ const minLogRatio = 30
 type FlowLoss struct {
 	Sick     int     `json:"sick"`               // lose more than the others
 	Of       int     `json:"of"`                 // 0: there is one flow only
-	Loss     float64 `json:"loss_ratio"`         // share of the last eight probes of the sick ones that were lost
-	Filtered bool    `json:"filtered,omitempty"` // all but the first one are sick: a firewall
+	Loss     float64 `json:"loss_ratio"`         // share of the last eight probes of those flows that were lost
+	Filtered bool    `json:"filtered,omitempty"` // all flows but the first lose packets, which suggests a firewall
 	Overrun  bool    `json:"overrun,omitempty"`  // the socket of a flow with losses dropped packets, so this host may be the cause
 }
 
 // CompareFlows compares the flows of a path.
 func CompareFlows(flows []Flow) FlowLoss {
 	out := FlowLoss{Of: len(flows)}
-	lossy := split(flows, recentFates) // a change shows in the last few probes, little loss only in many
+	lossy := split(flows, recentFates) // a sudden change shows in the last few probes; low loss needs all 64
 	if lossy == 0 {
 		lossy = split(flows, 64)
 	}
@@ -118,7 +116,7 @@ func (o lossCount) log() float64 {
 	return o.lost*math.Log(o.lost/o.n) + (o.n-o.lost)*math.Log(1-o.lost/o.n)
 }
 
-// Missed judges a packet outside the account that was sent on the same path and has not been answered. The result is decided once an answer would be overdue.
+// Missed classifies an unanswered packet that was sent on the same path but not recorded with Sent. The result is decided once an answer would be overdue.
 // The packet is missed if the probes sent just before and after it were answered.
 func (p *Path) Missed(at, now time.Time) (missed, decided bool) {
 	if now.Sub(at) < p.overdue()+2*p.cfg.Interval {

@@ -30,7 +30,7 @@ func (p *Path) follow(r Reply) {
 	p.release()
 }
 
-// lateness limits how late a reply was sent to the time that it took.
+// lateness returns late, or 0 if it is implausible: negative or longer than the round trip.
 func lateness(late, rtt time.Duration) time.Duration {
 	if late < 0 || late > rtt {
 		return 0

@@ -66,7 +66,7 @@ func (f *fullSize) compare(seq uint32) {
 	}
 }
 
-// FullReply records an authentic reply to a full-size probe, which stayed at the reflector for a while, and returns its fate.
+// FullReply records an authentic reply to a full-size probe and returns its fate. residence is the time spent in the reflector.
 func (p *Path) FullReply(seq uint32, at time.Time, residence time.Duration) Fate {
 	f := &p.full
 	if !f.begun || f.next-seq-1 >= fullRing {
@@ -123,7 +123,7 @@ func (f *fullSize) summary(now int64, lostAfter time.Duration) Full {
 	return s
 }
 
-// minRTTProbes is the number of full-size probes whose shortest round trip counts, so that neither loss nor a busy host look like a delay of large packets.
+// minRTTProbes is the number of full-size probes whose shortest round trip counts, so that neither loss nor a busy host looks like a delay of large packets.
 const minRTTProbes = 8
 
 // least returns the shortest round trip of the newest answered probes, or 0 if there are too few.

@@ -95,7 +95,7 @@ func (p *Path) direction(length int64, x *ending) (forward, backward int64) {
 	return forward, backward
 }
 
-// gap is a closed gap; the three lengths are net.
+// gap is a closed gap; the three lengths exclude the usual round trip and stalls.
 type gap struct {
 	start, end               int64
 	round, forward, backward int64

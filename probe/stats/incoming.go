@@ -6,7 +6,7 @@ import "time"
 type incoming struct {
 	known    bool
 	session  uint16
-	previous uint16 // a late packet of it does not start a session while the current one is active
+	previous uint16 // the session before; its late packets are ignored while the current one is active
 	ring     []arrival
 	oldest   uint32 // number of the oldest one kept
 	next     uint32 // after the newest

@@ -57,7 +57,7 @@ type Config struct {
 	LostAfter     time.Duration // age at which a probe is lost if a newer one was answered; 0: the same as for others
 }
 
-// Limits for the fate of a probe.
+// Timeouts of a probe.
 const (
 	// initialOverdue is when a probe is overdue as long as no RTT is known: RFC 6298 section 2 (2.1).
 	initialOverdue = time.Second
@@ -76,7 +76,7 @@ const (
 	idleAfter = time.Second
 )
 
-// fate is the fate of a probe.
+// fate is the state of a probe.
 type fate uint8
 
 const (
@@ -163,7 +163,7 @@ func (p *Path) Sent(seq uint32, at time.Time) {
 // Ended records the end of probing. An open gap then stops growing.
 func (p *Path) Ended(at time.Time) { p.ended = max(p.since(at), 1) }
 
-// restart starts a new numbering.
+// restart resets the sequence numbers.
 func (p *Path) restart(seq uint32, t int64) {
 	clear(p.ring)
 	p.begun = true

@@ -88,8 +88,7 @@ const (
 // PeerPause records that the peer reported stalls of at most longest between two instants. Runs of lost probes in that
 // time that are no longer than this count as HostPaused, and their gaps do not count, because the peer's machine may
 // have been frozen. If only the peer's process stalled while its kernel ran, the residence time already covers that, so
-// stalls below 200 ms are ignored. Of a longer stall at most 5 s count, and of the time between the instants the last 7
-// s.
+// stalls below 200 ms are ignored. At most 5 s of a stall count, and only the last 7 s between from and to.
 func (p *Path) PeerPause(from, to time.Time, longest time.Duration) {
 	if longest < minPause || !p.begun {
 		return

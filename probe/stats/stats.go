@@ -33,7 +33,7 @@
 //
 // # Windows and quantiles
 //
-// Windows consist of slots (a tenth of a second for windows up to 5 minutes), so a window covers its length and at most one
+// Windows consist of slots (from 100 ms in the shortest window to 5 minutes in the longest), so a window covers its length and at most one
 // slot more. RTT histograms are log-linear with 16 bins in each power of two, so quantiles are within 1/32. The first
 // reply after a second of silence may include address resolution: it counts as received, but its RTT is ignored.
 package stats
@@ -85,9 +85,9 @@ type Direction struct {
 	Known bool          // the direction can currently be distinguished from the other one
 }
 
-// Outage is the current time without round trips, from the first overdue probe on. It is zero if no probe is overdue.
+// Outage is the current time without round trips, starting at the first overdue probe. It is zero if no probe is overdue.
 type Outage struct {
-	Since      time.Time // when the first overdue probe was sent after which nothing was answered
+	Since      time.Time // send time of the first overdue probe after the last answered one
 	For        time.Duration
 	HostPaused bool // this host stalled during the outage, so the network is not at fault until a probe sent after the stall is overdue too
 }

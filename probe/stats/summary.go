@@ -2,14 +2,14 @@ package stats
 
 import "time"
 
-// Summary returns the state at an instant, which must not precede the recorded events by more than packets take.
+// Summary returns the state at an instant, which must not precede the recorded events by more than a packet's transit time.
 func (p *Path) Summary(now time.Time) Summary {
 	s := p.Present(now)
 	s.Windows = p.windows(p.since(now), &s)
 	return s
 }
 
-// Present returns the Summary without its Windows, which take nearly all of the time.
+// Present returns the Summary without its Windows, which are expensive to compute.
 func (p *Path) Present(now time.Time) Summary {
 	t := p.since(now)
 	p.advance(t)

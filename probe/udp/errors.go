@@ -109,7 +109,7 @@ func hasIPv4(fd uintptr, a netip.Addr) bool {
 // ifreq and ifconf are struct ifreq and struct ifconf of netdevice(7).
 type ifreq struct {
 	_ [unix.IFNAMSIZ]byte
-	_ struct { // a union; struct ifmap is its longest
+	_ struct { // a union; struct ifmap is its largest member
 		_, _ uintptr
 		_    [8]byte
 	}

@@ -111,7 +111,7 @@ func setOptions(fd int, c probe.ListenConfig, addr netip.Addr) (stamps bool, err
 			{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, 1, "v6only"},
 			{unix.IPPROTO_IPV6, unix.IPV6_TCLASS, int(c.TOS), "traffic class"},
 			{unix.IPPROTO_IPV6, unix.IPV6_MTU_DISCOVER, unix.IPV6_PMTUDISC_PROBE, "path MTU discovery"},
-			{unix.IPPROTO_IPV6, unix.IPV6_DONTFRAG, 1, "don't fragment"}, // on this host either
+			{unix.IPPROTO_IPV6, unix.IPV6_DONTFRAG, 1, "don't fragment"}, // not even on this host
 			{unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1, "receive hop limit"},
 			{unix.IPPROTO_IPV6, unix.IPV6_RECVTCLASS, 1, "receive traffic class"},
 			{unix.IPPROTO_IPV6, unix.IPV6_RECVERR, 1, "receive errors"},

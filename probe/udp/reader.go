@@ -64,7 +64,7 @@ func (r *reader) try(fd uintptr) bool {
 	return true // ReadBatch retries
 }
 
-// errRoom returns how many messages entries of the error queue may fill. It leaves room for datagrams during a flood of
+// errRoom returns how many messages may be filled from the error queue. It leaves room for datagrams during a flood of
 // timestamps.
 func (r *reader) errRoom() int {
 	if len(r.ms) == 1 {

@@ -18,9 +18,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 
-// Trace finds the routers between an address of this host and another host (traceroute). It sends UDP packets with an increasing TTL to a port that should be
-// closed. They carry the given number of bytes and may not be fragmented, so large ones show where the MTU shrinks; 0 is a small packet. All of them belong to one flow, so that they take the same of several equal paths. Each call with the source port 0 uses another flow. No
-// privileges are needed.
+// Trace finds the routers between an address of this host and another host (traceroute). It sends UDP packets with an increasing TTL to a
+// port that should be closed. They carry the given number of bytes and may not be fragmented, so large ones show where the MTU shrinks; 0
+// is a small packet. All of them belong to one flow, so that they all take the same equal-cost path. Each call with the source port 0 uses
+// a different flow. No privileges are needed.
 func Trace(ctx context.Context, from, to netip.AddrPort, bytes int) (route.Trace, error) {
 	t := tracer{Trace: route.Trace{At: time.Now(), From: from.Addr(), To: to.Addr(), Bytes: bytes}, packet: make([]byte, max(bytes, minTraceBytes))}
 	d := net.Dialer{LocalAddr: net.UDPAddrFromAddrPort(from), Control: func(_, _ string, c syscall.RawConn) error {
@@ -60,11 +61,11 @@ type tracer struct {
 	packet []byte                 // the first byte is the TTL
 	sent   [maxHops + 1]time.Time // by TTL
 	hops   [maxHops + 1]route.Hop
-	last   int // hop that answered
+	last   int // farthest hop that answered
 	ended  bool
 }
 
-// set sets the option of the address family.
+// set sets the socket option v4 or v6, depending on the address family.
 func (t *tracer) set(c syscall.RawConn, v4, v6, value int) (err error) {
 	level, name := unix.IPPROTO_IP, v4
 	if t.To.Is6() {
@@ -117,7 +118,7 @@ func (t *tracer) receive(fd, ttl int) bool {
 	case err == nil && !in.hop.IsValid():
 		return true // an error of this host
 	case err == nil:
-		if n > 0 && buf[0] > 0 && int(buf[0]) < ttl { // a late answer. Some routers return no content, and then this cannot be seen
+		if n > 0 && buf[0] > 0 && int(buf[0]) < ttl { // a late answer; undetectable if the router does not quote the payload
 			ttl = int(buf[0])
 		}
 	default:

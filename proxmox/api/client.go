@@ -69,7 +69,7 @@ var errNoPmxcfs = errors.New("status 500 without a message: pmxcfs is not runnin
 // transport makes the requests of go-proxmox. It limits the size of answers, recognizes a missing pmxcfs and compares the clocks.
 type transport struct {
 	*http.Transport
-	ahead time.Duration // the server's clock less the local one, to a second
+	ahead time.Duration // the server's clock minus the local one, to a second
 }
 
 // RoundTrip makes one request.
@@ -134,7 +134,7 @@ func tlsConfig(pins []fingerprint, caFile string) (*tls.Config, error) {
 		}
 		pool := x509.NewCertPool()
 		if !pool.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("%s: no certificate in it", caFile)
+			return nil, fmt.Errorf("%s: no PEM certificate found", caFile)
 		}
 		return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pool}, nil
 	}

@@ -8,8 +8,6 @@ import (
 )
 
 // Reader reads the API. It is not safe for concurrent use.
-//
-// It changes endpoints itself, because go-proxmox's failover does so within a round and would mix the states of several nodes in one Snapshot.
 type Reader struct {
 	cfg       Config
 	endpoints []string
@@ -77,7 +75,7 @@ func (r *Reader) Read(ctx context.Context) proxmox.Snapshot {
 	return s
 }
 
-// use chooses an endpoint and forgets the answers of the one before. The CA is read again with the next client: /etc/pve may have
+// use chooses an endpoint and discards the cached answers. The CA is read again with the next client: /etc/pve may have
 // been missing.
 func (r *Reader) use(endpoint int) {
 	if r.client != nil {

@@ -22,7 +22,7 @@ const (
 	factsEvery = 5 * time.Minute  // configuration, rules, privileges
 )
 
-// answer is the answer of a path.
+// answer is the cached result of a request.
 type answer struct {
 	at      time.Time
 	version uint64 // config_version at that time; a new one makes the answer outdated

@@ -15,7 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 )
 
-// Meter reads the counters that can explain lost packets. The zero value is ready. It remembers which statistics of a card these are, because some cards have
+// Meter reads the counters that can explain lost packets. The zero value is ready to use. It caches which statistics of a card matter, because some cards have
 // thousands.
 type Meter struct {
 	cards map[string]card // by interface
@@ -28,7 +28,8 @@ type card struct {
 	wanted map[int]string // name of the counter by position
 }
 
-// Read returns the counters of the kernel and of the given interfaces. Each interface comes with its links, as in Counter.Links. What cannot be read is left out.
+// Read returns the counters of the kernel and of the given interfaces. Each interface comes with its links, as in Counter.Links. What
+// cannot be read is left out.
 func (m *Meter) Read(interfaces map[string]uint8) []counters.Counter {
 	file := func(name string) string {
 		text, _ := os.ReadFile(filepath.Join("/proc", name)) // some do not exist on every host
@@ -56,7 +57,7 @@ func (m *Meter) Read(interfaces map[string]uint8) []counters.Counter {
 	return out
 }
 
-// generic adds the counters that every interface has. A driver may have given the same.
+// generic adds the counters that every interface has. If the driver reported one of them too, the larger value wins.
 func generic(name string, into map[string]uint64) {
 	if text, err := os.ReadFile(filepath.Join(sysNet, name, "carrier_down_count")); err == nil {
 		if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil {
@@ -121,7 +122,7 @@ func statistics(fd int, name string, size uint32) map[int]string {
 }
 
 // ethtool sends a request and returns the array of size elements that the kernel appends to its head. The kernel ignores the given size and writes as many
-// elements as the driver has at that moment, so there is room for a card whose queues are being increased.
+// elements as the driver has at that moment, so the buffer has spare room in case queues were just added.
 func ethtool(fd int, name string, head []uint32, size uint32, width int) ([]byte, error) {
 	buf := make([]byte, 4*len(head)+(2*int(size)+4096)*width)
 	for i, x := range head {

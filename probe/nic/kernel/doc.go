@@ -1,2 +1,2 @@
-// Package kernel reads what carries the addresses of this host, by netlink and from /sys.
+// Package kernel reads the interfaces, routes and counters of this host from netlink, /sys and /proc.
 package kernel

@@ -19,7 +19,7 @@ import (
 
 const sysNet = "/sys/class/net"
 
-// Read returns the interfaces of this host's ring addresses, by link. Given are the links of the addresses. Addresses that no interface has are left out.
+// Read returns the interfaces of this host's ring addresses, sorted by link. ring maps each address to its link. Addresses that no interface has are left out.
 func Read(ring map[netip.Addr]int) ([]nic.Interface, error) {
 	links, err := netlink.LinkList()
 	if err != nil {
