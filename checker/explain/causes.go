@@ -21,7 +21,8 @@ const (
 	None     Confidence = "none"
 )
 
-// cause is an entry of the table of causes. Its texts may contain {placeholders}: those that Logs.fill replaces, or the name of a value in the message that proves the cause.
+// cause is an entry of the table of causes. Its texts may contain {placeholders}: those that Logs.fill replaces, or the name of a value in
+// the message that proves the cause.
 type cause struct {
 	name       Cause
 	signs      []logs.Kind // messages that prove it; none: the cause follows from the pattern of events
@@ -41,7 +42,7 @@ var causes = []*cause{
 		name: "disk-full", signs: []logs.Kind{"pmxcfs-disk"}, confidence: Certain, until: []logs.Kind{"pmxcfs-start"},
 		what:    "The disk of {nodes} is full or broken ({error}), so nothing below /etc/pve can be changed there.",
 		why:     []string{"/etc/pve is a database on the root disk. Once a write has failed, all fail until pve-cluster is restarted, with or without quorum."},
-		unknown: []string{"what filled the disk", "whether HA guests run on {nodes}: HA could not renew its lock either, and would reset the node after a minute"},
+		unknown: []string{"what filled the disk", "whether HA guests run on {nodes}: HA could not renew its lock either, and would reset the node after " + watchdogTimeout},
 		advice:  []string{"free space on / (df -h /, journalctl --disk-usage), then systemctl restart pve-cluster", "set an alert for disks that are 80 % full"},
 	},
 	{
@@ -57,14 +58,14 @@ var causes = []*cause{
 		why:     []string{"Corosync's links went down and came back each time this happened."},
 		unknown: []string{"where the loop is"},
 		advice: []string{
-			"look for a device with two connections to the network (an access point with cable and radio, a second patch cable), and switch on loop protection or STP",
+			"look for a device with two connections to the network (an access point with both Ethernet and Wi-Fi, a second patch cable), and switch on loop protection or STP",
 			"a dedicated Corosync link on another switch",
 		},
 	},
 	{
 		name: "corosync-crash", signs: []logs.Kind{logs.CorosyncCrash}, confidence: Certain, until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second,
 		what:    "Corosync, the program that holds the cluster together, crashed on {nodes}.",
-		why:     []string{"The node itself went on, but without quorum: systemd does not start Corosync again by itself."},
+		why:     []string{"The node itself kept running, but without quorum: systemd does not start Corosync again by itself."},
 		unknown: []string{"where in the program it crashed (coredumpctl info corosync may show it), and the version of libknet"},
 		advice:  []string{"install the updates, among them those of corosync and libknet1: apt update && apt full-upgrade", "set an alert on corosync.service"},
 	},
@@ -99,19 +100,19 @@ var causes = []*cause{
 	{
 		name: "kernel-panic", signs: []logs.Kind{logs.Panic}, confidence: Certain, reach: time.Hour,
 		what:   "The kernel of {nodes} crashed ({reason}).",
-		advice: []string{"look at the lines around the panic, and in /var/lib/systemd/pstore", "install the newest kernel, or boot the one before"},
+		advice: []string{"look at the lines around the panic, and in /var/lib/systemd/pstore", "install the newest kernel, or boot the previous one"},
 	},
 	{
 		name: "ha-daemon-died", signs: []logs.Kind{logs.WatchdogAbandoned}, confidence: Certain,
 		what:    "A daemon of Proxmox HA died or was killed on {nodes} while it held the watchdog, and that resets a node within seconds.",
 		why:     []string{"This needs no loss of quorum, and no fault of the network."},
-		unknown: []string{"what ended the daemon, if no line above it shows that"},
+		unknown: []string{"what terminated the daemon, unless an earlier line shows it"},
 		advice:  []string{"never kill pve-ha-lrm or watchdog-mux; stop them with systemctl", "look for a lack of memory before the reset"},
 	},
 	{
 		name: "clock-step", signs: []logs.Kind{"clock-stepped"}, confidence: Likely,
 		when:   func(_ *Logs, s *sign) bool { return s.node.has(s.At, s.At.Add(2*time.Minute), logs.WatchdogExpired) },
-		what:   "The clock of {nodes} jumped forward, and HA's watchdog took this for a minute without a sign of life.",
+		what:   "The clock of {nodes} jumped forward, and HA's watchdog mistook the jump for " + watchdogTimeout + " without a renewal.",
 		advice: []string{"let chrony correct the clock early at boot, and slowly afterwards (makestep 1 3)", "check the BIOS clock and its battery"},
 	},
 	{
@@ -145,7 +146,7 @@ var causes = []*cause{
 	{
 		name: "admin-shutdown", signs: []logs.Kind{logs.NodeShutdown, logs.CorosyncStop}, confidence: Likely, reach: time.Minute,
 		when: func(l *Logs, s *sign) bool {
-			return s.Kind == logs.NodeShutdown && l.byID(s.ID("node")) == nil || gone(s)
+			return s.Kind == logs.NodeShutdown && l.byID(s.ID("node")) == nil || rebooted(s)
 		},
 		what:    "{peers} left the cluster cleanly: somebody shut it down, or stopped its Corosync.",
 		unknown: []string{"whether the whole node was shut down, or Corosync alone: all lines of the log of {peers} would show it"},
@@ -153,7 +154,7 @@ var causes = []*cause{
 	{
 		name: "storage-hang", signs: []logs.Kind{"task-hangs", "ha-slow"}, confidence: Likely,
 		when:    func(_ *Logs, s *sign) bool { return s.Kind != "ha-slow" || s.Int("seconds") >= 30 },
-		what:    "A disk or a network storage hung on {nodes}, and programs that used it with it.",
+		what:    "A disk or a network storage hung on {nodes}, and blocked the programs that used it.",
 		unknown: []string{"which storage hung"},
 		advice:  []string{"check the storages that {nodes} used at {at}: SMART, the NFS or iSCSI server, ZFS and Ceph"},
 	},
@@ -182,13 +183,14 @@ var (
 // stoppedAlone reports whether Corosync was stopped on request, neither by a shutdown of the node nor after an error of its own.
 func stoppedAlone(_ *Logs, s *sign) bool {
 	n := s.node
-	return !gone(s) && !n.has(s.At.Add(-5*time.Minute), s.At.Add(2*time.Minute), logs.Shutdown) &&
+	return !rebooted(s) && !n.has(s.At.Add(-5*time.Minute), s.At.Add(2*time.Minute), logs.Shutdown) &&
 		!n.has(s.At.Add(-10*time.Second), s.At.Add(time.Second), logs.ConfigVersion, logs.CorosyncCrash, "config-error", "node-killed")
 }
 
-// gone reports whether a node whose log has only Corosync's lines started again after Corosync had stopped.
-func gone(s *sign) bool {
-	return s.Kind == logs.CorosyncStop && s.node.sparse() && slices.ContainsFunc(s.node.ends, func(e end) bool { return e.At.Sub(s.At).Abs() < alike && !e.Back.IsZero() })
+// rebooted reports whether a node whose log has only Corosync's lines started again after Corosync had stopped.
+func rebooted(s *sign) bool {
+	return s.Kind == logs.CorosyncStop && s.node.sparse() &&
+		slices.ContainsFunc(s.node.ends, func(e end) bool { return e.At.Sub(s.At).Abs() < nearby && !e.Back.IsZero() })
 }
 
 // Causes that follow from the pattern of events.
@@ -208,7 +210,7 @@ var (
 		name: "power-loss", confidence: Likely, reach: time.Hour,
 		what:    "{nodes} stopped suddenly, most likely because the power failed.",
 		why:     []string{"There is no shutdown, no watchdog and no panic in the log before it ends."},
-		unknown: []string{"power supply, socket, fuse or somebody's hand; a freeze until somebody cut the power looks the same in a log"},
+		unknown: []string{"whether the power supply, the socket or a fuse failed, or somebody pulled the plug; a freeze until somebody cut the power looks the same in a log"},
 		advice: []string{
 			"read the event log of the node's management board (BMC, iDRAC, iLO); if it was off itself for that time, standby power was gone too",
 			"check the circuit and the power supply, not Proxmox",
@@ -241,10 +243,10 @@ var (
 		name: "unknown", confidence: None,
 		what:    "{nodes} started at {clock} after it had stopped without a shutdown, but the log from before that start is missing.",
 		why:     []string{"The file system or the journal had to be repaired: {line}"},
-		unknown: []string{"why {nodes} stopped: the log of the boot before shows it"},
-		advice:  []string{"get the log of the boot before (journalctl -b -1), and run this again"},
+		unknown: []string{"why {nodes} stopped: the log of the previous boot shows it"},
+		advice:  []string{"get the log of the previous boot (journalctl -b -1), and run this again"},
 	}
-	lonely = &cause{
+	isolated = &cause{
 		name: "unknown", confidence: None,
 		what:    "{nodes} had no contact with the majority of the cluster (no quorum) at {clock}, {for}. These logs do not show why.",
 		unknown: []string{"why the other nodes were unreachable: their logs show it"},

@@ -20,14 +20,14 @@ type fault struct {
 	sides      [2][]uint32
 	link       int     // the only affected link, or incident.AllLinks
 	blamed     string  // node whose key differs
-	dark       stretch // period in which no link worked; zero: there was none, or it is unknown
+	blackout   stretch // period in which no link worked; zero: there was none, or it is unknown
 	from, to   time.Time
 	signs      []*sign
-	costs
+	impact
 }
 
-// lull is the quiet period after which the same trouble counts as a new fault.
-const lull = 5 * time.Minute
+// quietPeriod is the quiet period after which the same trouble counts as a new fault.
+const quietPeriod = 5 * time.Minute
 
 // find returns all faults, the oldest first.
 func (l *Logs) find() []*fault {
@@ -35,7 +35,7 @@ func (l *Logs) find() []*fault {
 	faults = append(faults, l.stops(faults)...)
 	faults = append(faults, l.outages(faults)...)
 	for _, f := range faults {
-		f.costs = l.costsOf(f)
+		f.impact = l.impactOf(f)
 	}
 	faults = append(faults, l.unexplained(faults)...)
 	slices.SortStableFunc(faults, func(a, b *fault) int { return a.from.Compare(b.from) })
@@ -46,20 +46,20 @@ func (l *Logs) find() []*fault {
 func (l *Logs) unexplained(known []*fault) (out []*fault) {
 	add := func(c *cause, n *node, from, to time.Time, s *sign) {
 		f := &fault{cause: c, confidence: c.confidence, from: from, to: to, nodes: []*node{n}, ids: []uint32{n.id}, link: incident.AllLinks, signs: []*sign{s}}
-		f.costs = l.costsOf(f)
+		f.impact = l.impactOf(f)
 		out = append(out, f)
 	}
 	for _, n := range l.nodes {
 		for _, s := range n.spells {
-			if !slices.ContainsFunc(known, func(f *fault) bool {
+			explained := slices.ContainsFunc(known, func(f *fault) bool {
 				return slices.ContainsFunc(f.spells, func(o spell) bool { return o.sign == s.sign })
-			}) &&
-				!n.has(s.sign.At.Add(-lull), s.to.Add(alike), logs.Shutdown) {
-				add(lonely, n, s.sign.At, s.to, s.sign)
+			})
+			if !explained && !n.has(s.sign.At.Add(-quietPeriod), s.to.Add(nearby), logs.Shutdown) {
+				add(isolated, n, s.sign.At, s.to, s.sign)
 			}
 		}
 		for _, s := range n.signs {
-			if s.Kind == logs.UncleanEnd && n.lastBefore(s.At.Add(-alike)).IsZero() {
+			if s.Kind == logs.UncleanEnd && n.lastBefore(s.At.Add(-nearby)).IsZero() {
 				add(unseen, n, s.At, s.At, s)
 				break
 			}
@@ -83,7 +83,7 @@ func (l *Logs) proven() (out []*fault) {
 		var f *fault
 		for _, s := range found {
 			hangs := f != nil && f.name == "nic-hang" && slices.Contains(f.nodes, s.node) && s.At.Sub(f.to) < 2*time.Hour // it hangs again
-			if f == nil || s.At.Sub(f.to) > lull && !hangs {
+			if f == nil || s.At.Sub(f.to) > quietPeriod && !hangs {
 				f = &fault{cause: c, confidence: c.confidence, from: s.At, link: incident.AllLinks}
 				out = append(out, f)
 			}
@@ -92,7 +92,7 @@ func (l *Logs) proven() (out []*fault) {
 	}
 	for _, f := range out {
 		if f.name == "authkey" {
-			l.blameKey(f)
+			f.blameKey()
 		}
 		if len(f.until) > 0 {
 			f.to = maxTime(f.to, f.nodes[0].next(f.to, f.until...))
@@ -103,9 +103,7 @@ func (l *Logs) proven() (out []*fault) {
 
 func (f *fault) add(s *sign) {
 	f.signs = append(f.signs, s)
-	if s.last.After(f.to) {
-		f.to = s.last
-	}
+	f.to = maxTime(s.last, f.to)
 	begun := s.At.Add(-max(s.Millis("stall"), 0))
 	if begun.Before(f.from) {
 		f.from = begun
@@ -129,7 +127,7 @@ func (n *node) next(after time.Time, kinds ...logs.Kind) time.Time {
 }
 
 // blameKey finds the node whose key differs: the one that rejects packets from the most nodes. If two nodes reject each other, it is the one that started last.
-func (l *Logs) blameKey(f *fault) {
+func (f *fault) blameKey() {
 	senders, started := map[*node]map[string]bool{}, map[*node]time.Time{}
 	for _, s := range f.signs {
 		if senders[s.node] == nil {
@@ -144,7 +142,9 @@ func (l *Logs) blameKey(f *fault) {
 		return cmp.Or(cmp.Compare(len(senders[a]), len(senders[b])), started[a].Compare(started[b]))
 	})
 	f.nodes, f.ids, f.blamed = []*node{worst}, []uint32{worst.id}, worst.name
-	if delete(senders[worst], ""); len(senders) == 1 && len(senders[worst]) == 1 && len(worst.members) > 2 { // only one sender is rejected, so the key of this node is right
+	delete(senders[worst], "")
+	// If only one sender is rejected, the key of this node is right.
+	if len(senders) == 1 && len(senders[worst]) == 1 && len(worst.members) > 2 {
 		for address := range senders[worst] {
 			f.blamed, _, _ = strings.Cut(address, ":")
 		}
@@ -156,7 +156,7 @@ func (l *Logs) stops(known []*fault) (out []*fault) {
 	for _, n := range l.nodes {
 		for _, e := range n.ends {
 			if e.By != ByStop || slices.ContainsFunc(known, func(f *fault) bool {
-				return slices.Contains(f.nodes, n) && !f.from.After(e.At) && e.At.Sub(f.to) < lull
+				return slices.Contains(f.nodes, n) && !f.from.After(e.At) && e.At.Sub(f.to) < quietPeriod
 			}) {
 				continue
 			}
@@ -195,12 +195,12 @@ func (l *Logs) outages(known []*fault) (out []*fault) {
 	for _, n := range l.nodes {
 		for _, s := range n.signs {
 			peer := s.ID("node")
-			if s.Kind == logs.LinkDown && !l.excused(known, n, peer, s.At) {
+			if s.Kind == logs.LinkDown && !l.explainsLinkDown(known, n, peer, s.At) {
 				all = append(all, down{s, peer, s.Int("link")})
 			}
 			if s.Kind == logs.LeaveMissing && !n.has(s.At.Add(-time.Minute), s.At, logs.LinkDown) { // Corosync 2 has no links
 				for _, peer := range s.IDs("failed") {
-					if !l.excused(known, n, peer, s.At) {
+					if !l.explainsLinkDown(known, n, peer, s.At) {
 						all = append(all, down{s, peer, 0})
 					}
 				}
@@ -210,17 +210,17 @@ func (l *Logs) outages(known []*fault) (out []*fault) {
 	slices.SortStableFunc(all, func(a, b down) int { return a.At.Compare(b.At) })
 	for len(all) > 0 {
 		i := 1
-		for i < len(all) && all[i].At.Sub(all[i-1].At) < lull {
+		for i < len(all) && all[i].At.Sub(all[i-1].At) < quietPeriod {
 			i++
 		}
-		out = append(out, l.between(all[:i]))
+		out = append(out, l.networkFault(all[:i]))
 		all = all[i:]
 	}
 	return out
 }
 
-// excused reports whether a link went down because of a known fault at one of its ends, or because one of the two nodes had just stopped or started.
-func (l *Logs) excused(known []*fault, n *node, peer uint32, at time.Time) bool {
+// explainsLinkDown reports whether a link went down because of a known fault at one of its ends, or because one of the two nodes had just stopped or started.
+func (l *Logs) explainsLinkDown(known []*fault, n *node, peer uint32, at time.Time) bool {
 	other := l.byID(peer)
 	for _, f := range known {
 		if at.After(f.from.Add(-5*time.Second)) && at.Before(f.to.Add(f.reach)) &&
@@ -233,7 +233,7 @@ func (l *Logs) excused(known []*fault, n *node, peer uint32, at time.Time) bool 
 			continue
 		}
 		for _, e := range x.ends {
-			if at.After(e.At.Add(-2*time.Second)) && at.Before(e.away().Add(time.Minute)) {
+			if at.After(e.At.Add(-2*time.Second)) && at.Before(e.awayUntil().Add(time.Minute)) {
 				return true
 			}
 		}
@@ -251,24 +251,25 @@ func (f *fault) lostQuorum() bool {
 	})
 }
 
-// between turns links that went down at about the same time into one fault. It determines the nodes on both sides, and whether the network was cut or lost packets.
-func (l *Logs) between(downs []down) *fault {
+// networkFault turns links that went down at about the same time into one fault. It determines the nodes on both sides, and whether the
+// network was cut or lost packets.
+func (l *Logs) networkFault(downs []down) *fault {
 	f := &fault{cause: cut, confidence: Possible, link: downs[0].link, from: downs[0].At}
 	times := map[[3]uint32]int{}
 	var paths []incident.Path
 	seen := map[uint32]bool{} // nodes at either end
 	for _, d := range downs {
 		f.signs = append(f.signs, d.sign)
-		f.nodes = unite(f.nodes, d.node)
-		up := l.upAgain(d)
+		f.nodes = appendNew(f.nodes, d.node)
+		up := d.upAgain()
 		unlinked := func(s *sign) bool { return s.Kind == logs.NoLinks && s.ID("node") == d.peer }
 		if d.Kind == logs.LeaveMissing || slices.ContainsFunc(d.node.between(d.At.Add(-time.Second), d.At.Add(time.Second)), unlinked) {
 			f.link = incident.AllLinks
-			if f.dark.first.IsZero() {
-				f.dark = stretch{d.At, d.At}
+			if f.blackout.first.IsZero() {
+				f.blackout = stretch{d.At, d.At}
 			}
 			if up.After(d.At) {
-				f.dark.last = maxTime(f.dark.last, up)
+				f.blackout.last = maxTime(f.blackout.last, up)
 			}
 		} else if d.link != f.link {
 			f.link = incident.AllLinks
@@ -285,8 +286,8 @@ func (l *Logs) between(downs []down) *fault {
 	f.sides[0], f.sides[1] = sides(paths)
 	most := slices.Max(slices.Collect(maps.Values(times)))
 	flaps := most >= 3 || len(downs) >= 2*len(times) && most > 1
-	silent := slices.DeleteFunc(slices.Clone(f.ids), func(id uint32) bool { return l.logged(f, id) })
-	bothEnds := slices.ContainsFunc(paths, func(p incident.Path) bool { return l.logged(f, p.A) && l.logged(f, p.B) })
+	silent := slices.DeleteFunc(slices.Clone(f.ids), func(id uint32) bool { return f.loggedBy(id) })
+	bothEnds := slices.ContainsFunc(paths, func(p incident.Path) bool { return f.loggedBy(p.A) && f.loggedBy(p.B) })
 	switch {
 	case bothEnds:
 		f.confidence = Certain
@@ -301,13 +302,15 @@ func (l *Logs) between(downs []down) *fault {
 	return f
 }
 
-// sides returns the two groups of nodes that lost each other, the smaller one first. It returns nil if there are no two groups, for example if every node lost every other.
+// sides returns the two groups of nodes that lost each other, the smaller one first. It returns nil if there are no two groups, for example
+// if every node lost every other.
 func sides(paths []incident.Path) (a, b []uint32) {
 	ids := map[uint32]bool{}
 	for _, p := range paths {
 		ids[p.A], ids[p.B] = true, true
 	}
-	paths = slices.Compact(slices.SortedFunc(slices.Values(paths), func(a, b incident.Path) int { return cmp.Or(cmp.Compare(a.A, b.A), cmp.Compare(a.B, b.B)) }))
+	byEnds := func(a, b incident.Path) int { return cmp.Or(cmp.Compare(a.A, b.A), cmp.Compare(a.B, b.B)) }
+	paths = slices.Compact(slices.SortedFunc(slices.Values(paths), byEnds))
 	if n := len(ids); n > 2 && len(paths) == n*(n-1)/2 {
 		return nil, nil
 	}
@@ -319,12 +322,13 @@ func sides(paths []incident.Path) (a, b []uint32) {
 	return a, slices.DeleteFunc(slices.Sorted(maps.Keys(ids)), func(id uint32) bool { return slices.Contains(a, id) })
 }
 
-func (l *Logs) logged(f *fault, id uint32) bool {
+// loggedBy reports whether the node with this id logged the fault.
+func (f *fault) loggedBy(id uint32) bool {
 	return slices.ContainsFunc(f.nodes, func(n *node) bool { return n.id == id })
 }
 
 // upAgain returns when a link came back, or when it went down if the log does not show its return.
-func (l *Logs) upAgain(d down) time.Time {
+func (d down) upAgain() time.Time {
 	for _, s := range d.node.between(d.At, d.At.Add(24*time.Hour)) {
 		if s.Kind == logs.LinkUp && s.ID("node") == d.peer && s.Int("link") == d.link || d.Kind == logs.LeaveMissing && slices.Contains(s.IDs("joined"), d.peer) {
 			return s.At

@@ -44,7 +44,7 @@ func TestKinds(t *testing.T) {
 		{"one of two nodes is shut down", active + "0 elm corosync: [CFG   ] Node 2 was shut down by sysadmin\n" +
 			"0 elm corosync: [TOTEM ] A new membership (1.8d) was formed. Members left: 2\n0 elm corosync: [QUORUM] Members[1]: 1\n" +
 			"0 elm pmxcfs: [status] notice: node lost quorum\n56 elm watchdog-mux: client watchdog expired - disable watchdog updates\n" + boot,
-			"admin-shutdown", explain.Likely, explain.ByWatchdog, "(?s)for about a minute. Node 2 left the cluster cleanly.*third vote"},
+			"admin-shutdown", explain.Likely, explain.ByWatchdog, "(?s)for about 60 s. Node 2 left the cluster cleanly.*third vote"},
 		{"a network card loses its carrier", "-2 elm kernel: igb 0000:01:00.0 eno1: igb: eno1 NIC Link is Down\n" + cut,
 			"network-cut", explain.Likely, "", "card of elm lost its carrier: the cable, the card or the port"},
 		{"Corosync 2, without links", "0 elm corosync: [TOTEM ] A new membership (10.0.0.1:1184) was formed. Members left: 2 3\n" +

@@ -42,7 +42,7 @@ func (l *Logs) lanes(faults []*fault) (out []Lane) {
 		var same []Lane
 		for _, n := range l.nodes {
 			spans := slices.DeleteFunc(aspect.spans(n), func(s Span) bool {
-				return !slices.ContainsFunc(faults, func(f *fault) bool { return s.To.After(f.from.Add(-alike)) && s.From.Before(f.to.Add(2*alike)) })
+				return !slices.ContainsFunc(faults, func(f *fault) bool { return s.To.After(f.from.Add(-nearby)) && s.From.Before(f.to.Add(2*nearby)) })
 			})
 			if len(spans) == 0 {
 				continue
@@ -68,11 +68,11 @@ func (l *Logs) lanes(faults []*fault) (out []Lane) {
 
 // pairUp returns the spans between the signs that begin and end them. It joins spans that are less than ten seconds apart.
 func (n *node) pairUp(begin, end []logs.Kind, state, text string) (out []Span) {
-	const close = 10 * time.Second
+	const minGap = 10 * time.Second
 	var open time.Time
 	done := func(at time.Time) {
 		at = maxTime(at, open)
-		if last := len(out) - 1; last >= 0 && open.Sub(out[last].To) < close {
+		if last := len(out) - 1; last >= 0 && open.Sub(out[last].To) < minGap {
 			open, out = out[last].From, out[:last]
 		}
 		out = append(out, Span{open, at, state, text + " for " + lasted(at.Sub(open))})
@@ -112,7 +112,7 @@ func (n *node) nodeSpans() (out []Span) {
 		if !e.Back.IsZero() {
 			text += ", back after " + lasted(e.Back.Sub(e.At))
 		}
-		out = append(out, Span{e.At, e.away(), "critical", text})
+		out = append(out, Span{e.At, e.awayUntil(), "critical", text})
 	}
 	slices.SortFunc(out, func(a, b Span) int { return a.From.Compare(b.From) })
 	return out

@@ -21,12 +21,14 @@ type Logs struct {
 	span  stretch // of all logs, set by align
 }
 
-// Limits of what is kept. An incident of an hour has a few hundred signs on each node.
+// Limits on memory use. An incident of an hour has a few hundred signs on each node.
 const (
-	mostNodes = 64
-	mostSigns = 10_000 // per node; the older half is dropped
-	alike     = time.Minute
+	maxNodes = 64
+	maxSigns = 10_000 // per node; the older half is dropped
 )
+
+// nearby is the time within which two messages count as part of the same event.
+const nearby = time.Minute
 
 // Lines returns the number of lines that could be parsed, known messages or not.
 func (l *Logs) Lines() int { return l.lines }
@@ -46,7 +48,7 @@ type File struct {
 	runs map[*node]*stretch // lines of each node since the last boot
 }
 
-// stretch is the part of a node's log that comes from one boot.
+// stretch is a period, such as the part of a node's log that comes from one boot.
 type stretch struct{ first, last time.Time }
 
 // File begins a stream of lines. The order of streams does not matter.
@@ -80,7 +82,7 @@ func (f *File) Add(e logs.Event) {
 		delete(f.runs, n)
 	}
 	run := f.runs[n]
-	if run == nil || e.At.Before(run.last.Add(-alike)) { // another extract follows, or the clock was set back
+	if run == nil || e.At.Before(run.last.Add(-nearby)) { // another extract follows, or the clock was set back
 		run = &stretch{e.At, e.At}
 		f.runs[n] = run
 		n.runs = append(n.runs, run)
@@ -88,9 +90,7 @@ func (f *File) Add(e logs.Event) {
 	if e.At.Before(run.first) {
 		run.first = e.At
 	}
-	if e.At.After(run.last) {
-		run.last = e.At
-	}
+	run.last = maxTime(e.At, run.last)
 	n.learn(e)
 	if e.Kind != "" && e.Kind != logs.Routine && e.Kind != logs.KernelStart {
 		n.add(e)
@@ -104,7 +104,7 @@ func (l *Logs) node(host string) *node {
 	if ok {
 		return l.nodes[i]
 	}
-	if len(l.nodes) == mostNodes {
+	if len(l.nodes) == maxNodes {
 		return nil
 	}
 	n := &node{name: name, programs: map[string]bool{}, peers: map[uint32]bool{}, newest: map[string]*sign{}}
@@ -121,16 +121,14 @@ func (n *node) add(e logs.Event) {
 	case logs.Retransmit:
 		key, _, _ = strings.Cut(e.Value("messages"), " ") // the first number shows whether it is always the same message
 	}
-	if s := n.newest[key]; s != nil && key != "" && e.At.Sub(s.last).Abs() < alike {
+	if s := n.newest[key]; s != nil && key != "" && e.At.Sub(s.last).Abs() < nearby {
 		s.count++
-		if e.At.After(s.last) {
-			s.last = e.At
-		}
+		s.last = maxTime(e.At, s.last)
 		return
 	}
-	if len(n.signs) == mostSigns {
-		n.signs = slices.Clone(n.signs[mostSigns/2:])
-		n.cut = n.signs[0].At
+	if len(n.signs) == maxSigns {
+		n.signs = slices.Clone(n.signs[maxSigns/2:])
+		n.keptFrom = n.signs[0].At
 		clear(n.newest)
 	}
 	s := &sign{Event: e, node: n, last: e.At, count: 1}
@@ -158,18 +156,18 @@ func (l *Logs) AddTrace(t *trace.Trace) {
 		events = append(events, logs.New(t.Start.Add(at), names[node], "quorumwatch", fmt.Sprintf(format, args...)))
 	}
 	for path, series := range t.Paths {
-		dark := series.First()
-		for v := range series.Between(dark, series.Next()) {
+		blackout := series.First()
+		for v := range series.Between(blackout, series.Next()) {
 			if v.State != trace.Lost {
-				if lasted := t.At(v.From) - t.At(dark); lasted >= silence {
-					add(t.At(dark)+silence, path.To, "no packet from node %d arrives on link %d", path.From, path.Link)
+				if lasted := t.At(v.From) - t.At(blackout); lasted >= silence {
+					add(t.At(blackout)+silence, path.To, "no packet from node %d arrives on link %d", path.From, path.Link)
 					add(t.At(v.From), path.To, "packets from node %d arrive again on link %d", path.From, path.Link)
 				}
-				dark = v.Until
+				blackout = v.Until
 			}
 		}
-		if t.At(series.Next())-t.At(dark) >= silence {
-			add(t.At(dark)+silence, path.To, "no packet from node %d arrives on link %d", path.From, path.Link)
+		if t.At(series.Next())-t.At(blackout) >= silence {
+			add(t.At(blackout)+silence, path.To, "no packet from node %d arrives on link %d", path.From, path.Link)
 		}
 	}
 	for _, m := range t.Marks {

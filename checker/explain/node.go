@@ -25,7 +25,7 @@ type node struct {
 	runs     []*stretch
 	signs    []*sign // ascending after Explain has sorted them
 	newest   map[string]*sign
-	cut      time.Time      // older signs were dropped; zero: none were
+	keptFrom time.Time      // older signs were dropped; zero: none were
 	ahead    time.Duration  // how far its clock is ahead of the others
 	zone     *time.Location // of its log
 	ends     []end
@@ -47,11 +47,11 @@ func (n *node) learn(e logs.Event) {
 		if len(ids) == 1 && e.Int("count") == 1 { // alone
 			n.id = ids[0]
 		}
-		n.met(ids)
+		n.addMembers(ids)
 	case logs.NewMembership:
-		n.met(e.IDs("joined"))
-		n.met(e.IDs("left"))
-	case logs.PmxcfsMembers: // node/process: its own process gives its id
+		n.addMembers(e.IDs("joined"))
+		n.addMembers(e.IDs("left"))
+	case logs.PmxcfsMembers: // pairs of node id and PID: the node's own PID identifies it
 		for id, process := range processes(e) {
 			if process == strconv.Itoa(e.PID) {
 				n.id = id
@@ -60,7 +60,7 @@ func (n *node) learn(e logs.Event) {
 	}
 }
 
-// processes returns the process numbers of pmxcfs on all reachable nodes, by node id.
+// processes returns the PIDs of pmxcfs on all reachable nodes, by node id.
 func processes(e logs.Event) map[uint32]string {
 	out := map[uint32]string{}
 	for m := range strings.SplitSeq(e.Value("members"), ", ") {
@@ -72,13 +72,14 @@ func processes(e logs.Event) map[uint32]string {
 	return out
 }
 
-func (n *node) met(ids []uint32) {
+func (n *node) addMembers(ids []uint32) {
 	if len(n.members) < 1000 {
-		n.members = unite(n.members, ids...)
+		n.members = appendNew(n.members, ids...)
 	}
 }
 
-// identify assigns ids to the nodes that did not log their own: the id from the configuration, or one that no other node has and that the node never logged as a peer.
+// identify assigns ids to the nodes that did not log their own: the id from the configuration, or one that no other node has and that the
+// node never logged as a peer.
 func (l *Logs) identify() {
 	taken := map[uint32]bool{}
 	var all []uint32
@@ -123,7 +124,7 @@ func (l *Logs) identify() {
 }
 
 // noID is the first of the placeholder ids for nodes whose id cannot be found.
-const noID = math.MaxUint32 - mostNodes
+const noID = math.MaxUint32 - maxNodes
 
 // byID returns the node with an id, or nil if its log was not given.
 func (l *Logs) byID(id uint32) *node {
@@ -134,16 +135,16 @@ func (l *Logs) byID(id uint32) *node {
 	return l.nodes[i]
 }
 
-// names returns the sorted names of nodes. A guessed id gets a name only if the whole group is certain: viola and violin are 4 and 5, but it is unknown which is which.
+// names returns the sorted names of nodes. A guessed id gets a name only if the whole group is certain: two nodes may be known to have the
+// ids 4 and 5, but not which has which.
 func (l *Logs) names(ids []uint32) []string {
 	var out []string
 	for _, id := range ids {
 		n := l.byID(id)
-		switch {
-		case n != nil && (!n.guessed || l.wholeSet(ids)):
+		if n != nil && (!n.guessed || l.wholeSet(ids)) {
 			out = append(out, n.name)
-		default:
-			out = append(out, l.named(id))
+		} else {
+			out = append(out, l.configuredName(id))
 		}
 	}
 	slices.Sort(out)
@@ -168,7 +169,8 @@ func (l *Logs) wholeSet(ids []uint32) bool {
 // own converts a time to the node's own clock and time zone.
 func (n *node) own(t time.Time) time.Time { return t.Add(n.ahead).In(n.zone) }
 
-func (l *Logs) named(id uint32) string {
+// configuredName returns the name of a node in corosync.conf, or "node ID".
+func (l *Logs) configuredName(id uint32) string {
 	if l.Config != nil {
 		for _, c := range l.Config.Nodes {
 			if c.ID == id && c.Name != "" {
@@ -203,20 +205,20 @@ func (l *Logs) align() {
 		if len(formed) < 2 {
 			break
 		}
-		var real []time.Time // the times shown by clocks that are right, or whose difference is known
+		var reference []time.Time // the times shown by clocks that are right, or whose difference is known
 		for _, n := range l.nodes {
 			if at, ok := formed[n]; ok && (known[n] || len(known) == 0) {
-				real = append(real, at.Add(-n.ahead))
+				reference = append(reference, at.Add(-n.ahead))
 			}
 		}
-		if len(real) == 0 { // these nodes share no ring with the earlier ones
+		if len(reference) == 0 { // these nodes share no ring with the earlier ones
 			for _, at := range formed {
-				real = append(real, at)
+				reference = append(reference, at)
 			}
 		}
-		slices.SortFunc(real, time.Time.Compare)
+		slices.SortFunc(reference, time.Time.Compare)
 		for n, at := range formed {
-			if d := at.Sub(real[(len(real)-1)/2]); !known[n] && d.Abs() >= clockNoise {
+			if d := at.Sub(reference[(len(reference)-1)/2]); !known[n] && d.Abs() >= clockNoise {
 				n.ahead = d
 			}
 			known[n] = true

@@ -74,8 +74,8 @@ func NewRedactor() *Redactor {
 	return r
 }
 
-// usualWords are words of messages that are not in the catalogue: names of Corosync's errors (cs_strerror), errors of the system, reasons of panics and of the end of
-// processes.
+// usualWords are words of messages that are not in the catalogue: names of Corosync's errors (cs_strerror), errors of the system, reasons
+// of panics and of the end of processes.
 const usualWords = `can t get got set ERR LIBRARY INIT TIMEOUT TRY AGAIN PARAM BAD HANDLE EXIST NAME LONG SPACE INTERRUPT RESOURCES SUPPORTED OPERATION MESSAGE QUEUE FULL
 	NOT AVAILABLE EMPTY ITERATION SECURITY HW LOAD attempted to kill init exitcode fatal exception in interrupt hung task blocked tasks hard soft LOCKUP
 	machine check NMI watchdog core dump signal SEGV ABRT KILL TERM exited killed dumped failure success oom hangup broken pipe refused reset by peer
@@ -97,7 +97,8 @@ func (r *Redactor) Word(kind, old string) string {
 	return r.words[old]
 }
 
-// value redacts a value of a message. It replaces names as a whole, and known names and addresses within other values. In free text it keeps only the words of the vocabulary.
+// value redacts a value of a message. It replaces names as a whole, and known names and addresses within other values. In free text it
+// keeps only the words of the vocabulary.
 func (r *Redactor) value(name, text string) string {
 	free := false
 	switch name {

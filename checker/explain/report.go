@@ -76,8 +76,8 @@ func (l *Logs) Explain() *Report {
 		}
 		r.Why = []string{"The cluster worked normally in the period that the logs cover."}
 		r.Timeline = l.timeline(nil, nil)
-		r.Unknown = l.blind(nil)
-		r.Advice = []string{"if something did happen, take logs of that time, with all programs and of all nodes: journalctl --since TIME --until TIME"}
+		r.Unknown = l.notCovered(nil)
+		r.Advice = []string{"if something did happen, collect the logs of that time, with all programs and of all nodes: journalctl --since TIME --until TIME"}
 		return r
 	}
 	for _, e := range main.ends {
@@ -92,42 +92,44 @@ func (l *Logs) Explain() *Report {
 	r.Answer = l.answer(main, earlier)
 	r.Timeline = l.timeline(shown, faults)
 	r.Why = l.why(main, earlier, faults)
-	for i := len(shown) - 1; i >= 0; i-- {
-		for _, t := range shown[i].unknown {
-			r.Unknown = append(r.Unknown, l.fill(t, shown[i]))
+	for _, f := range slices.Backward(shown) {
+		for _, t := range f.unknown {
+			r.Unknown = append(r.Unknown, l.fill(t, f))
 		}
-		for _, t := range shown[i].advice {
-			r.Advice = append(r.Advice, l.fill(t, shown[i]))
+		for _, t := range f.advice {
+			r.Advice = append(r.Advice, l.fill(t, f))
 		}
-		if revived := l.revived(shown[i]); len(revived) > 0 {
-			r.Unknown = append(r.Unknown, fmt.Sprintf("how and why %s %s restarted", units.List(revived), units.Plural(len(revived), "was", "were")))
+		if revived := f.revived(); len(revived) > 0 {
+			r.Unknown = append(r.Unknown, fmt.Sprintf("how and why %s restarted", wasWere(revived)))
 		}
-		if shown[i].link != incident.AllLinks {
+		if f.link != incident.AllLinks {
 			r.Advice = append(r.Advice, "until this link is repaired, give the other one a higher knet_link_priority in corosync.conf")
 		}
 	}
 	if guests := l.stranded(main); len(guests) > 0 {
-		r.Advice = append(r.Advice, fmt.Sprintf("put %s on shared or replicated storage, or tie them to their node with a strict HA rule; then take them out of the error state (ha-manager set ID --state disabled, move the configuration back, start)", units.List(guests)))
+		r.Advice = append(r.Advice, fmt.Sprintf("put %s on shared or replicated storage, or tie them to their node with a strict HA rule; "+
+			"then take them out of the error state (ha-manager set ID --state disabled, move the configuration back, start)", units.List(guests)))
 	}
-	if l.pair() && len(main.spells) > 0 {
+	if l.twoNodes() && len(main.spells) > 0 {
 		r.Advice = append(r.Advice, "give the cluster a third vote, so that one of the two nodes may fail: a quorum device (pvecm qdevice setup ADDRESS)")
 	}
-	r.Unknown = append(r.Unknown, l.blind(main)...)
+	r.Unknown = append(r.Unknown, l.notCovered(main)...)
 	r.Evidence = l.evidence(shown)
 	r.Lanes = l.lanes(shown)
 	return r
 }
 
-// choose returns the main fault and an earlier one. The main fault has the worst consequences. Of faults that are equally bad, the last one counts, unless it closely
-// follows another: then it is probably a consequence. The earlier fault is the last one before it that has another cause and cost quorum or a node.
+// choose returns the main fault and an earlier one. The main fault has the worst consequences. Of faults that are equally bad, the last one
+// counts, unless it closely follows another: then it is probably a consequence. The earlier fault is the last one before it that has
+// another cause and cost quorum or a node.
 func choose(faults []*fault) (main, earlier *fault) {
 	for _, f := range faults {
-		if main == nil || f.severity > main.severity || f.severity == main.severity && f.from.Sub(main.to) > 2*lull {
+		if main == nil || f.severity > main.severity || f.severity == main.severity && f.from.Sub(main.to) > 2*quietPeriod {
 			main = f
 		}
 	}
 	for _, f := range faults {
-		if f.severity >= 2 && f.name != "unknown" && f.name != main.name && main.from.Sub(f.to) > 2*lull {
+		if f.severity >= 2 && f.name != "unknown" && f.name != main.name && main.from.Sub(f.to) > 2*quietPeriod {
 			earlier = f
 		}
 	}
@@ -141,15 +143,13 @@ func (l *Logs) answer(main, earlier *fault) (out []string) {
 		slices.SortFunc(fenced, func(a, b end) int { return a.At.Compare(b.At) })
 		why := "."
 		if len(main.spells) > 0 {
-			why = ", because they had no contact with the majority of the cluster (no quorum) for about a minute."
-			if len(fenced) == 1 {
-				why = strings.Replace(why, "they", "it", 1)
-			}
+			why = fmt.Sprintf(", because %s had no contact with the majority of the cluster (no quorum) for about %s.",
+				units.Plural(len(endNames(fenced)), "it", "they"), watchdogTimeout)
 		}
 		if !fenced[0].node.sparse() {
 			why = " at " + l.clock(fenced[0].At) + why
 		}
-		out = append(out, fmt.Sprintf("%s %s %sreset by Proxmox HA's watchdog%s", units.List(endNames(fenced)), units.Plural(len(fenced), "was", "were"), perhaps(fenced), why))
+		out = append(out, fmt.Sprintf("%s %sreset by Proxmox HA's watchdog%s", wasWere(endNames(fenced)), perhaps(fenced), why))
 	}
 	out = append(out, what)
 	var back []end
@@ -160,11 +160,11 @@ func (l *Logs) answer(main, earlier *fault) (out []string) {
 		}
 	}
 	if len(back) > 0 {
-		out = append(out, fmt.Sprintf("%s %s back after %s.", units.List(endNames(back)), units.Plural(len(back), "was", "were"), lasted(away)))
+		out = append(out, fmt.Sprintf("%s back after %s.", wasWere(endNames(back)), lasted(away)))
 	}
 	if len(main.ends) == 0 && earlier == nil && main.name != "unknown" {
-		out = append(out, l.deprived(main.spells)...)
-		out = append(out, l.unharmed()...)
+		out = append(out, l.withoutQuorum(main.spells)...)
+		out = append(out, l.notReset()...)
 	}
 	if guests := l.stranded(main); len(guests) > 0 {
 		out = append(out, fmt.Sprintf("%s did not start on another node.", units.List(guests)))
@@ -175,21 +175,26 @@ func (l *Logs) answer(main, earlier *fault) (out []string) {
 	return out
 }
 
-// deprived names the nodes that had no quorum, with the longest duration.
-func (l *Logs) deprived(all []spell) []string {
+// withoutQuorum names the nodes that had no quorum, with the longest duration.
+func (l *Logs) withoutQuorum(all []spell) []string {
 	if len(all) == 0 {
 		return nil
 	}
 	longest := slices.MaxFunc(all, func(a, b spell) int { return cmp.Compare(a.to.Sub(a.sign.At), b.to.Sub(b.sign.At)) })
 	var names []string
 	for _, s := range all {
-		names = unite(names, s.node.name)
+		names = appendNew(names, s.node.name)
 	}
 	if len(names) == 1 {
-		return []string{fmt.Sprintf("%s had no quorum (contact with the majority) %s.", names[0], l.lasted(longest))}
+		return []string{fmt.Sprintf("%s had no quorum (contact with the majority) %s.", names[0], l.howLong(longest))}
 	}
 	slices.Sort(names)
 	return []string{fmt.Sprintf("%s had no quorum (contact with the majority) for up to %s.", units.List(names), lasted(longest.to.Sub(longest.sign.At)))}
+}
+
+// wasWere returns "a was" or "a and b were".
+func wasWere(names []string) string {
+	return units.List(names) + " " + units.Plural(len(names), "was", "were")
 }
 
 // perhaps returns the qualifier for ends whose cause is not proven.
@@ -200,8 +205,8 @@ func perhaps(ends []end) string {
 	return ""
 }
 
-// unharmed names the nodes that were not reset, as far as the logs show it.
-func (l *Logs) unharmed() []string {
+// notReset names the nodes that were not reset, as far as the logs show it.
+func (l *Logs) notReset() []string {
 	unclear := l.unclear()
 	for _, n := range l.nodes {
 		for _, s := range n.spells {
@@ -217,7 +222,7 @@ func (l *Logs) unharmed() []string {
 	case len(unclear) == 0 && len(l.missing()) == 0:
 		return []string{"No node was reset."}
 	}
-	return []string{fmt.Sprintf("%s %s not reset.", units.List(names), units.Plural(len(names), "was", "were"))}
+	return []string{fmt.Sprintf("%s not reset.", wasWere(names))}
 }
 
 // clock formats a time of day, with the date if the logs cover more than a day.
@@ -267,20 +272,23 @@ func (l *Logs) fill(text string, f *fault) string {
 	stopped := "stopped"
 	if len(f.signs) > 0 {
 		line = f.signs[0].Text
-		if s := f.signs[0]; s.node.has(s.At, s.At.Add(alike), logs.CorosyncStart) {
+		if s := f.signs[0]; s.node.has(s.At, s.At.Add(nearby), logs.CorosyncStart) {
 			stopped = "restarted"
 		}
 	}
 	from, to := f.from, f.to
-	if !f.dark.first.IsZero() {
-		from, to = f.dark.first, f.dark.last
+	if !f.blackout.first.IsZero() {
+		from, to = f.blackout.first, f.blackout.last
 	}
 	span := "for " + lasted(to.Sub(from))
 	if to.Equal(from) {
 		span = "from then on, as far as these logs go"
 	}
-	text = strings.NewReplacer("{nodes}", units.List(nodeNames(f.nodes)), "{peers}", units.List(l.names(f.ids)), "{between}", between, "{link}", link, "{for}", span,
-		"{at}", l.clock(f.from), "{clock}", l.clock(from), "{stall}", units.Time(stall), "{line}", line, "{blamed}", f.blamed, "{back}", back, "{did}", did, "{stopped}", stopped).Replace(text)
+	text = strings.NewReplacer(
+		"{nodes}", units.List(nodeNames(f.nodes)), "{peers}", units.List(l.names(f.ids)), "{blamed}", f.blamed, "{between}", between, "{link}", link,
+		"{at}", l.clock(f.from), "{clock}", l.clock(from), "{for}", span, "{stall}", units.Time(stall),
+		"{line}", line, "{back}", back, "{did}", did, "{stopped}", stopped,
+	).Replace(text)
 	if len(f.signs) > 0 {
 		text = values(text, f.signs[0])
 	}
@@ -323,7 +331,7 @@ func (l *Logs) evidence(faults []*fault) (out []Line) {
 			}
 			if e.By == ByStop {
 				kinds := []logs.Kind{logs.Segfault, logs.HardwareError, logs.CPUStuck, logs.UncleanEnd, logs.ResetReason}
-				for _, s := range slices.Concat(e.node.between(e.At.Add(-24*time.Hour), e.At, kinds...), e.node.between(e.away(), e.away().Add(alike), kinds...)) {
+				for _, s := range slices.Concat(e.node.between(e.At.Add(-24*time.Hour), e.At, kinds...), e.node.between(e.awayUntil(), e.awayUntil().Add(nearby), kinds...)) {
 					add(s)
 				}
 			}
@@ -346,7 +354,7 @@ func (l *Logs) evidence(faults []*fault) (out []Line) {
 
 func (l *Logs) coverage() (out []Coverage) {
 	for _, n := range l.nodes {
-		from := maxTime(n.cut, slices.MinFunc(n.runs, func(a, b *stretch) int { return a.first.Compare(b.first) }).first)
+		from := maxTime(n.keptFrom, slices.MinFunc(n.runs, func(a, b *stretch) int { return a.first.Compare(b.first) }).first)
 		out = append(out, Coverage{n.name, from, n.until(), slices.Sorted(maps.Keys(n.programs)), units.Seconds(n.ahead)})
 	}
 	return out

@@ -27,14 +27,20 @@ type Reset struct {
 	Back   time.Time `json:"back,omitzero"`    // when the node started again; zero: not in the log
 }
 
+// The watchdog's times as they appear in texts.
+var (
+	watchdogTimeout = lasted(proxmox.WatchdogTimeout)
+	resetDelay      = lasted(proxmox.ResetLatest - proxmox.WatchdogTimeout) // from its expiry to the reset
+)
+
 // end is the end of a node's boot.
 type end struct {
 	node *node
 	Reset
 }
 
-// away returns when the node was back, or the end of its log.
-func (e end) away() time.Time {
+// awayUntil returns when the node was back, or the end of its log.
+func (e end) awayUntil() time.Time {
 	if e.Back.IsZero() {
 		return e.node.until()
 	}
@@ -47,15 +53,17 @@ func (n *node) until() time.Time { return n.runs[len(n.runs)-1].last }
 // findEnds finds out when and how each boot ended.
 func (l *Logs) findEnds(n *node) {
 	slices.SortStableFunc(n.runs, func(a, b *stretch) int { return a.last.Compare(b.last) })
-	var last *sign // boot
+	var last *sign // start of the previous boot
 	for _, s := range n.signs {
 		if s.Kind != logs.Boot && s.Kind != logs.KernelStart && !(s.Kind == logs.CorosyncStart && n.sparse() && !n.stoppedBefore(s.At)) {
 			continue
 		}
 		// Extracts of the same boot can begin at different lines.
-		same := last != nil && (last.Value("id") == s.Value("id") && s.Value("id") != "" || (last.Value("id") == "" || s.Value("id") == "") && s.At.Sub(last.At) < 2*time.Minute)
-		if same {
-			continue
+		if last != nil {
+			a, b := last.Value("id"), s.Value("id")
+			if a == b && a != "" || (a == "" || b == "") && s.At.Sub(last.At) < 2*time.Minute {
+				continue
+			}
 		}
 		last = s
 		if at := n.lastBefore(s.At); !at.IsZero() {
@@ -67,7 +75,7 @@ func (l *Logs) findEnds(n *node) {
 		}
 	}
 	at := n.until()
-	if by, likely := n.endedBy(at); by != ByStop || l.goneFor(n, at) { // otherwise only the log ends here
+	if by, likely := n.endedBy(at); by != ByStop || l.lostByOthers(n, at) { // otherwise only the log ends here
 		n.ends = append(n.ends, end{n, Reset{At: at, By: by, Likely: likely}})
 	}
 }
@@ -82,7 +90,7 @@ func (n *node) lastBefore(boot time.Time) (at time.Time) {
 	return at
 }
 
-// endedBy determines from the last lines how a boot ended. The watchdog resets a node within ten seconds of the last update, but the last lines may be missing from the log.
+// endedBy determines from the last lines how a boot ended. The watchdog resets a node seconds after it expires, but the last lines may be missing from the log.
 func (n *node) endedBy(at time.Time) (by By, likely bool) {
 	if n.has(at.Add(-30*time.Second), at, logs.WatchdogExpired, logs.WatchdogAbandoned) {
 		return ByWatchdog, false
@@ -107,12 +115,12 @@ func (n *node) sparse() bool { return !n.programs["kernel"] && !n.programs["watc
 // stoppedBefore reports whether the log shows why Corosync had ended before this start.
 func (n *node) stoppedBefore(start time.Time) bool {
 	last := n.lastBefore(start)
-	return n.has(last.Add(-alike), last, logs.CorosyncStop, logs.CorosyncCrash, logs.CorosyncExit, logs.ConfigVersion)
+	return n.has(last.Add(-nearby), last, logs.CorosyncStop, logs.CorosyncCrash, logs.CorosyncExit, logs.ConfigVersion)
 }
 
 // endedBetween determines from a sparse log how a boot ended, at an unknown time between its last line and the next boot.
 func (n *node) endedBetween(last, boot time.Time) (by By, likely bool) {
-	if n.has(last.Add(-alike), last, logs.CorosyncStop) {
+	if n.has(last.Add(-nearby), last, logs.CorosyncStop) {
 		return ByShutdown, true
 	}
 	const reboot = 15 * time.Minute // longest time from a reset to the next start of Corosync
@@ -144,8 +152,8 @@ func (n *node) armed(at time.Time) (armed, known bool) {
 	return armed, known
 }
 
-// goneFor reports whether the other nodes lost this one without notice when its log ended, while their own logs continued.
-func (l *Logs) goneFor(n *node, at time.Time) bool {
+// lostByOthers reports whether the other nodes lost this one without notice when its log ended, while their own logs continued.
+func (l *Logs) lostByOthers(n *node, at time.Time) bool {
 	for _, o := range l.nodes {
 		if o == n || o.until().Sub(at) < 2*time.Minute {
 			continue
@@ -170,7 +178,7 @@ func (n *node) between(from, to time.Time, kinds ...logs.Kind) []*sign {
 	return slices.DeleteFunc(slices.Clone(all), func(s *sign) bool { return !slices.Contains(kinds, s.Kind) })
 }
 
-// signs returns those of all nodes, node by node.
+// signs returns the signs of all nodes in a period, node by node.
 func (l *Logs) signs(from, to time.Time, kinds ...logs.Kind) (out []*sign) {
 	for _, n := range l.nodes {
 		out = append(out, n.between(from, to, kinds...)...)
@@ -183,8 +191,8 @@ func (n *node) has(from, to time.Time, kinds ...logs.Kind) bool {
 	return len(n.between(from, to, kinds...)) > 0
 }
 
-// costs are the consequences of a fault for the cluster.
-type costs struct {
+// impact holds the consequences of a fault for the cluster.
+type impact struct {
 	ends     []end   // boots that ended during the fault or soon after it
 	spells   []spell // times without quorum
 	token    bool    // the token was lost
@@ -201,8 +209,8 @@ type spell struct {
 	stop bool // the spell ended with the boot; otherwise with quorum or with the log
 }
 
-// lasted describes how long a spell was.
-func (l *Logs) lasted(s spell) string {
+// howLong describes the duration of a spell.
+func (l *Logs) howLong(s spell) string {
 	if s.stop && s.node.sparse() {
 		return "from " + l.clock(s.sign.At) + " until it restarted"
 	}
@@ -216,7 +224,7 @@ func (l *Logs) lasted(s spell) string {
 }
 
 // by returns the boots that ended in the given way.
-func (c costs) by(by By) (out []end) {
+func (c impact) by(by By) (out []end) {
 	for _, e := range c.ends {
 		if e.By == by {
 			out = append(out, e)
@@ -225,8 +233,8 @@ func (c costs) by(by By) (out []end) {
 	return out
 }
 
-// costsOf collects the consequences from the beginning of a fault until they are over.
-func (l *Logs) costsOf(f *fault) (c costs) {
+// impactOf collects the consequences from the beginning of a fault until they are over.
+func (l *Logs) impactOf(f *fault) (c impact) {
 	from, to := f.from.Add(-clockNoise), f.to.Add(proxmox.WatchdogTimeout+30*time.Second)
 	for _, n := range l.nodes {
 		for _, e := range n.ends {

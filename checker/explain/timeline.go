@@ -28,14 +28,14 @@ type Event struct {
 	always bool
 }
 
-// happening describes how a message appears in the timeline.
-type happening struct {
+// eventKind describes how a message appears in the timeline.
+type eventKind struct {
 	event  string
 	text   string // with {nodes}, {peers} and the values of the message
 	always bool   // shown even if it is far from the fault
 }
 
-var happenings = map[logs.Kind]happening{
+var eventKinds = map[logs.Kind]eventKind{
 	logs.Retransmit:        {"retransmits", "{nodes} requested missing messages again", false},
 	logs.TokenLate:         {"token-late", "the nodes' regular sign of life, the token, was late", false},
 	logs.TokenLost:         {"token-lost", "the token was lost; the nodes looked for each other", false},
@@ -55,10 +55,10 @@ var happenings = map[logs.Kind]happening{
 	"config-written":       {"config-changed", "the cluster's configuration was changed: version {version}", true},
 	"config-error":         {"config-error", "Corosync on {nodes} rejected its configuration: {reason}", true},
 	logs.LockLost:          {"ha-lock-lost", "HA on {nodes} could not renew its lock: the countdown to a reset had begun", false},
-	logs.WatchdogWarning:   {"watchdog-warning", "HA on {nodes} sent no sign of life for 50 s: the watchdog runs out in 10 s", true},
+	logs.WatchdogWarning:   {"watchdog-warning", "HA on {nodes} did not renew the watchdog: its timeout of " + watchdogTimeout + " was about to expire", true},
 	logs.WatchdogAverted:   {"watchdog-averted", "HA on {nodes} recovered in time: no reset", true},
-	logs.WatchdogExpired:   {"watchdog-expired", "the HA watchdog on {nodes} ran out: it resets the node within 10 s", true},
-	logs.WatchdogAbandoned: {"watchdog-abandoned", "an HA daemon on {nodes} ended without releasing the watchdog: it resets the node within 10 s", true},
+	logs.WatchdogExpired:   {"watchdog-expired", "the HA watchdog on {nodes} ran out: it resets the node within " + resetDelay, true},
+	logs.WatchdogAbandoned: {"watchdog-abandoned", "an HA daemon on {nodes} ended without releasing the watchdog: it resets the node within " + resetDelay, true},
 	logs.WatchdogArmed:     {"watchdog-armed", "HA on {nodes} armed the watchdog", false},
 	logs.WatchdogDisarmed:  {"watchdog-disarmed", "HA on {nodes} released the watchdog: from here on HA will not reset the node", true},
 	logs.HATakeover:        {"ha-recovery", "HA on {nodes} began to start the guests of {node} elsewhere", true},
@@ -91,7 +91,7 @@ func (l *Logs) timeline(faults, known []*fault) []Event {
 	var after, before time.Time
 	for _, o := range incidents(known, faults...) {
 		if o.to.Before(faults[0].from) {
-			after = maxTime(after, o.to.Add(lull))
+			after = maxTime(after, o.to.Add(quietPeriod))
 		}
 		if o.from.After(faults[len(faults)-1].to) && (before.IsZero() || o.from.Before(before)) {
 			before = o.from
@@ -100,7 +100,7 @@ func (l *Logs) timeline(faults, known []*fault) []Event {
 	var all []Event
 	for _, n := range l.nodes {
 		for _, s := range n.signs {
-			all = append(all, l.events(s)...)
+			all = append(all, s.events()...)
 		}
 		for _, e := range n.ends {
 			all = append(all, Event{At: e.At, Event: "log-ends", Text: "the log of {nodes} ends", nodes: []*node{n}, always: true})
@@ -113,7 +113,7 @@ func (l *Logs) timeline(faults, known []*fault) []Event {
 	out := merge(slices.DeleteFunc(all, func(e Event) bool {
 		return !e.At.After(after) || !before.IsZero() && !e.At.Before(before) || !e.always && !near(faults, e.At)
 	}))
-	out = append(out, l.keepers(out)...)
+	out = append(out, l.quorumKept(out)...)
 	for i := range out {
 		switch e := &out[i]; {
 		case e.Event == "links-down" && e.Count > 1:
@@ -130,8 +130,8 @@ func (l *Logs) timeline(faults, known []*fault) []Event {
 	return out
 }
 
-// keepers returns events for the nodes that kept quorum when others lost it.
-func (l *Logs) keepers(all []Event) (out []Event) {
+// quorumKept returns events for the nodes that kept quorum when others lost it.
+func (l *Logs) quorumKept(all []Event) (out []Event) {
 	for _, e := range all {
 		if e.Event != "quorum-lost" {
 			continue
@@ -139,7 +139,7 @@ func (l *Logs) keepers(all []Event) (out []Event) {
 		kept := Event{At: e.At, Until: e.At, Event: "quorum-kept", Text: "{nodes} kept quorum"}
 		for _, n := range l.nodes {
 			left := slices.ContainsFunc(n.between(e.At.Add(-clockNoise), e.At.Add(clockNoise), logs.NewMembership), func(s *sign) bool { return len(s.IDs("left")) > 0 })
-			if left && !slices.Contains(e.nodes, n) && !n.has(e.At.Add(-alike), e.At.Add(alike), logs.QuorumLost) {
+			if left && !slices.Contains(e.nodes, n) && !n.has(e.At.Add(-nearby), e.At.Add(nearby), logs.QuorumLost) {
 				kept.nodes = append(kept.nodes, n)
 			}
 		}
@@ -151,8 +151,8 @@ func (l *Logs) keepers(all []Event) (out []Event) {
 }
 
 // events converts a sign into events of the timeline.
-func (l *Logs) events(s *sign) []Event {
-	h, ok := happenings[s.Kind]
+func (s *sign) events() []Event {
+	h, ok := eventKinds[s.Kind]
 	e := Event{At: s.At, Event: h.event, Text: h.text, Count: s.count, Until: s.last, nodes: []*node{s.node}, always: h.always}
 	switch s.Kind {
 	case logs.LinkDown, logs.LinkUp:
@@ -224,15 +224,16 @@ func near(faults []*fault, at time.Time) bool {
 // merge combines equal events: those of several nodes at the same moment, and repetitions within a minute.
 func merge(all []Event) (out []Event) {
 	for _, e := range all {
-		if !merged(out, e) {
+		if !mergeInto(out, e) {
 			out = append(out, e)
 		}
 	}
 	return out
 }
 
-func merged(out []Event, e Event) bool {
-	for i := len(out) - 1; i >= 0 && e.At.Sub(out[i].At) < lull; i-- {
+// mergeInto adds e to an equal event in out, and reports whether there is one.
+func mergeInto(out []Event, e Event) bool {
+	for i := len(out) - 1; i >= 0 && e.At.Sub(out[i].At) < quietPeriod; i-- {
 		o := &out[i]
 		if o.Event != e.Event || e.Event == "log-ends" || e.Event == "boot" {
 			continue
@@ -241,15 +242,15 @@ func merged(out []Event, e Event) bool {
 		flap := e.Event == "links-down" || e.Event == "link-up"
 		switch {
 		case e.At.Sub(o.At) <= clockNoise:
-			o.nodes = unite(o.nodes, e.nodes...)
-		case same && (flap || e.At.Sub(o.Until) < alike):
+			o.nodes = appendNew(o.nodes, e.nodes...)
+		case same && (flap || e.At.Sub(o.Until) < nearby):
 			if e.nodes[0] == o.nodes[0] && slices.Equal(e.peers, o.peers[:min(1, len(o.peers))]) || !flap {
 				o.Count++
 			}
 		default:
 			continue
 		}
-		o.peers = unite(o.peers, e.peers...)
+		o.peers = appendNew(o.peers, e.peers...)
 		o.paths = append(o.paths, e.paths...)
 		o.Until = maxTime(o.Until, e.Until)
 		o.always = o.always || e.always
@@ -258,13 +259,13 @@ func merged(out []Event, e Event) bool {
 	return false
 }
 
-// mostEvents limits the length of a timeline, so that people can read it.
-const mostEvents = 40
+// maxEvents limits the length of a timeline, so that people can read it.
+const maxEvents = 40
 
 // shorten keeps the most important events, and of these the closest to the last fault.
 func shorten(all []Event, faults []*fault) []Event {
-	if len(all) <= mostEvents || len(faults) == 0 {
-		return all[:min(len(all), mostEvents)]
+	if len(all) <= maxEvents || len(faults) == 0 {
+		return all[:min(len(all), maxEvents)]
 	}
 	distance := func(e Event) time.Duration {
 		const far = 100 * 365 * 24 * time.Hour
@@ -275,7 +276,7 @@ func shorten(all []Event, faults []*fault) []Event {
 		return d
 	}
 	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Compare(distance(a), distance(b)) })
-	all = all[:mostEvents]
+	all = all[:maxEvents]
 	slices.SortStableFunc(all, func(a, b Event) int { return a.At.Compare(b.At) })
 	return all
 }

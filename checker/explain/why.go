@@ -31,7 +31,8 @@ func (l *Logs) why(main, earlier *fault, all []*fault) (out []string) {
 		for _, f := range slices.Backward(others[max(0, len(others)-most):]) {
 			texts = append(texts, string(f.name)+" on "+f.from.Format("2 January at 15:04"))
 		}
-		out = append(out, fmt.Sprintf("These logs contain other incidents (%d), the latest: %s. To explain one of them, pass only the lines from that time.", len(others), strings.Join(texts, ", ")))
+		out = append(out, fmt.Sprintf("These logs contain other incidents (%d), the latest: %s. To explain one of them, pass only the lines from that time.",
+			len(others), strings.Join(texts, ", ")))
 	}
 	for _, n := range l.nodes {
 		if n.ahead != 0 {
@@ -39,17 +40,18 @@ func (l *Logs) why(main, earlier *fault, all []*fault) (out []string) {
 			if n.ahead < 0 {
 				word = "behind"
 			}
-			out = append(out, fmt.Sprintf("The clock of %s is %s %s the others: both logged the same events at different times. All times here are those of the others, except in PROOF.", n.name, lasted(n.ahead.Abs()), word))
+			out = append(out, fmt.Sprintf("The clock of %s is %s %s the others: both logged the same events at different times. "+
+				"All times here are those of the others, except in PROOF.", n.name, lasted(n.ahead.Abs()), word))
 		}
 	}
-	return unite(nil, out...)
+	return appendNew(nil, out...)
 }
 
 // incidents returns the faults that cost quorum or nodes, without those that are close to the explained ones.
 func incidents(all []*fault, explained ...*fault) (out []*fault) {
 	for _, f := range all {
 		if f.severity >= 2 && !slices.ContainsFunc(explained, func(e *fault) bool {
-			return e != nil && f.from.Before(e.to.Add(2*lull)) && e.from.Before(f.to.Add(2*lull))
+			return e != nil && f.from.Before(e.to.Add(2*quietPeriod)) && e.from.Before(f.to.Add(2*quietPeriod))
 		}) {
 			out = append(out, f)
 		}
@@ -57,13 +59,13 @@ func incidents(all []*fault, explained ...*fault) (out []*fault) {
 	return out
 }
 
-// pair reports whether the cluster has two nodes and no quorum device.
-func (l *Logs) pair() bool {
+// twoNodes reports whether the cluster has two nodes and no quorum device.
+func (l *Logs) twoNodes() bool {
 	return !slices.ContainsFunc(l.nodes, func(n *node) bool { return len(n.members) != 2 || n.has(time.Time{}, n.until(), "waits-for-device") })
 }
 
-// unite appends the values that a list does not have yet.
-func unite[T comparable](list []T, more ...T) []T {
+// appendNew appends the values that a list does not have yet.
+func appendNew[T comparable](list []T, more ...T) []T {
 	for _, v := range more {
 		if !slices.Contains(list, v) {
 			list = append(list, v)
@@ -80,7 +82,7 @@ func (l *Logs) reasons(f *fault) (out []string) {
 	switch f.name {
 	case "network-cut", "packet-loss", "unknown":
 		for _, n := range f.nodes {
-			out = append(out, n.reason(f.from)...)
+			out = append(out, n.resetReason(f.from)...)
 		}
 		return append(out, l.shape(f)...)
 	case "host-hang", "power-loss":
@@ -92,7 +94,8 @@ func (l *Logs) reasons(f *fault) (out []string) {
 			}
 		}
 		if len(idle) > 0 {
-			out = append(out, fmt.Sprintf("HA was not active on %s, so its watchdog did not reset %s.", units.List(endNames(idle)), units.Plural(len(idle), "it", "them")))
+			out = append(out, fmt.Sprintf("HA was not active on %s, so its watchdog did not reset %s.",
+				units.List(endNames(idle)), units.Plural(len(idle), "it", "them")))
 		}
 	case "authkey":
 		for _, s := range f.nodes[0].between(f.from.Add(-time.Hour), f.from, logs.CorosyncStart) {
@@ -128,7 +131,7 @@ func (l *Logs) shape(f *fault) (out []string) {
 	}
 	var carriers []string
 	for _, s := range l.signs(f.from.Add(-30*time.Second), f.from.Add(10*time.Second), "carrier-down", "bond-down") {
-		carriers = unite(carriers, s.node.name)
+		carriers = appendNew(carriers, s.node.name)
 	}
 	if len(carriers) > 1 {
 		out = append(out, fmt.Sprintf("The network cards of %s lost their carrier at the same time, so the switch failed or was restarted.", units.List(carriers)))
@@ -136,11 +139,12 @@ func (l *Logs) shape(f *fault) (out []string) {
 		out = append(out, fmt.Sprintf("The network card of %s lost its carrier: the cable, the card or the port of the switch.", carriers[0]))
 	}
 	if again := l.restarted(f); len(again) > 0 {
-		out = append(out, fmt.Sprintf("%s restarted meanwhile: its pmxcfs (/etc/pve) has had another process number since.", units.List(l.names(again))))
+		out = append(out, fmt.Sprintf("%s restarted meanwhile: its pmxcfs (/etc/pve) has had a different PID since then.", units.List(l.names(again))))
 	}
 	for _, side := range f.sides {
 		if lost := l.bystanders(f, side); len(lost) > 1 {
-			out = append(out, fmt.Sprintf("%s lost each other as members of the cluster without any fault between them: a bad path to a third node is enough.", units.List(l.names(lost))))
+			out = append(out, fmt.Sprintf("%s lost each other as members of the cluster without any fault between them: a bad path to a third node is enough.",
+				units.List(l.names(lost))))
 		}
 	}
 	if f.link != incident.AllLinks {
@@ -149,12 +153,13 @@ func (l *Logs) shape(f *fault) (out []string) {
 		out = append(out, "The cluster has only one Corosync link, so nothing could take over.")
 	}
 	if s := l.signs(f.from.Add(-time.Minute), f.to, "storage-unreachable"); len(s) > 0 {
-		out = append(out, fmt.Sprintf("The storage %q (%s) was unreachable at the same moment, so Corosync shares the network with other traffic.", s[0].Value("storage"), s[0].Value("address")))
+		out = append(out, fmt.Sprintf("The storage %q (%s) was unreachable at the same moment, so Corosync shares the network with other traffic.",
+			s[0].Value("storage"), s[0].Value("address")))
 	}
 	return out
 }
 
-// restarted returns nodes without a log of their own whose pmxcfs had another process number after the fault.
+// restarted returns nodes without a log of their own whose pmxcfs had a different PID after the fault.
 func (l *Logs) restarted(f *fault) (out []uint32) {
 	for _, n := range l.nodes {
 		before := map[uint32]string{}
@@ -163,7 +168,7 @@ func (l *Logs) restarted(f *fault) (out []uint32) {
 				if s.At.Before(f.from) {
 					before[id] = process
 				} else if old := before[id]; old != "" && old != process && l.byID(id) == nil {
-					out = unite(out, id)
+					out = appendNew(out, id)
 				}
 			}
 		}
@@ -180,7 +185,7 @@ func (l *Logs) bystanders(f *fault, side []uint32) (out []uint32) {
 		}
 		for _, s := range n.between(f.from, f.to.Add(time.Minute), logs.LeaveMissing) {
 			if slices.ContainsFunc(s.IDs("failed"), func(p uint32) bool { return slices.Contains(side, p) }) {
-				out = unite(out, id)
+				out = appendNew(out, id)
 			}
 		}
 	}
@@ -219,18 +224,19 @@ func (n *node) hints(e end) (out []string) {
 		}
 	}
 	if len(crashed) > 1 {
-		out = append(out, fmt.Sprintf("%d programs had crashed before%s. This suggests faulty hardware (processor, memory, board), and therefore a freeze.", len(crashed), core))
+		out = append(out, fmt.Sprintf("%d programs had crashed before%s. This suggests faulty hardware (processor, memory, board), and therefore a freeze.",
+			len(crashed), core))
 	}
-	out = append(out, n.reason(e.Back)...)
+	out = append(out, n.resetReason(e.Back)...)
 	if away := e.Back.Sub(e.At); away > 24*time.Hour {
 		out = append(out, fmt.Sprintf("%s was off for %s. A reset takes much less time, so it most likely had no power.", n.name, lasted(away)))
 	}
 	return out
 }
 
-// reason returns why the node was reset, if the processor reported a reason at the next boot.
-func (n *node) reason(boot time.Time) (out []string) {
-	for _, s := range n.between(boot.Add(-alike), boot.Add(alike), logs.ResetReason) {
+// resetReason returns why the node was reset, if the processor reported a reason at the next boot.
+func (n *node) resetReason(boot time.Time) (out []string) {
+	for _, s := range n.between(boot.Add(-nearby), boot.Add(nearby), logs.ResetReason) {
 		out = append(out, fmt.Sprintf("The processor of %s reported why it was reset: %s.", n.name, s.Value("reason")))
 	}
 	return out
@@ -240,14 +246,16 @@ func (n *node) reason(boot time.Time) (out []string) {
 func (l *Logs) effects(f *fault) (out []string) {
 	fenced := endNames(f.by(ByWatchdog))
 	if len(fenced) > 0 {
-		out = append(out, fmt.Sprintf("%s %s %sreset because HA guests ran there: HA resets a node that could not renew its lock for a minute, so that its guests can start elsewhere. This was not a crash.",
-			units.List(fenced), units.Plural(len(fenced), "was", "were"), perhaps(f.by(ByWatchdog))))
+		out = append(out, fmt.Sprintf("%s %sreset because HA guests ran there: "+
+			"HA resets a node that could not renew its lock for %s, so that its guests can start elsewhere. This was not a crash.",
+			wasWere(fenced), perhaps(f.by(ByWatchdog)), watchdogTimeout))
 		if !slices.ContainsFunc(f.nodes, func(n *node) bool { return n.has(f.from.Add(-time.Hour), f.to, logs.WatchdogDisarmed) }) && f.name == "corosync-stopped" {
 			out = append(out, "HA was not disarmed before.")
 		}
 	}
-	if names := l.revived(f); len(names) > 0 {
-		out = append(out, fmt.Sprintf("%s %s then restarted without a shutdown, perhaps by somebody who wanted to revive %s.", units.List(names), units.Plural(len(names), "was", "were"), units.Plural(len(names), "it", "them")))
+	if names := f.revived(); len(names) > 0 {
+		out = append(out, fmt.Sprintf("%s then restarted without a shutdown, perhaps by somebody who wanted to revive %s.",
+			wasWere(names), units.Plural(len(names), "it", "them")))
 	}
 	out = append(out, l.quorum(f, fenced)...)
 	if f.token && !f.left && !f.lostQuorum() {
@@ -259,7 +267,7 @@ func (l *Logs) effects(f *fault) (out []string) {
 }
 
 // revived returns nodes that stopped without a shutdown while they had another fault.
-func (l *Logs) revived(f *fault) []string {
+func (f *fault) revived() []string {
 	if f.name == "host-hang" || f.name == "power-loss" || f.name == "kernel-panic" {
 		return nil
 	}
@@ -271,17 +279,17 @@ func (l *Logs) quorum(f *fault, fenced []string) (out []string) {
 	lost := map[string]bool{}
 	for _, s := range f.spells {
 		name, d := s.node.name, s.to.Sub(s.sign.At)
-		told := lost[name] || slices.Contains(fenced, name)
+		mentioned := lost[name] || slices.Contains(fenced, name)
 		lost[name] = true
-		if told {
+		if mentioned {
 			continue
 		}
-		text := fmt.Sprintf("%s had no quorum %s", name, l.lasted(s))
+		text := fmt.Sprintf("%s had no quorum %s", name, l.howLong(s))
 		switch {
 		case !s.back:
 		case slices.ContainsFunc(f.ends, func(e end) bool { return e.node == s.node }):
 		case d < proxmox.WatchdogTimeout:
-			text += fmt.Sprintf("; it was over before HA would have reset a node with HA guests (%.0f s)", proxmox.WatchdogTimeout.Seconds())
+			text += "; it was over before HA would have reset a node with HA guests (" + watchdogTimeout + ")"
 		default:
 			text += " and continued to run, so HA was not active there"
 		}
@@ -338,7 +346,8 @@ func (l *Logs) takeover(f *fault) (out []string) {
 		out = append(out, "\"fence\" and \"fencing\" in the log of the HA manager only mean that it started the guests elsewhere: no node was reset.")
 	}
 	if guests := l.stranded(f); len(guests) > 0 {
-		out = append(out, fmt.Sprintf("HA could not start %s elsewhere%s. A guest can only move if its disks are on shared or replicated storage.", units.List(guests), why))
+		out = append(out, fmt.Sprintf("HA could not start %s elsewhere%s. A guest can only move if its disks are on shared or replicated storage.",
+			units.List(guests), why))
 	}
 	return out
 }
@@ -346,7 +355,7 @@ func (l *Logs) takeover(f *fault) (out []string) {
 // stranded returns the guests that HA could not start on other nodes.
 func (l *Logs) stranded(f *fault) (out []string) {
 	for _, s := range l.signs(f.from, f.to.Add(15*time.Minute), logs.GuestFailed) {
-		out = unite(out, s.Value("service"))
+		out = appendNew(out, s.Value("service"))
 	}
 	slices.Sort(out)
 	return out
@@ -369,10 +378,11 @@ func (l *Logs) has(program string) bool {
 	return slices.ContainsFunc(l.nodes, func(n *node) bool { return n.programs[program] })
 }
 
-// blind lists what these logs do not cover.
-func (l *Logs) blind(f *fault) (out []string) {
+// notCovered lists what these logs do not cover.
+func (l *Logs) notCovered(f *fault) (out []string) {
 	if unclear := l.unclear(); len(unclear) > 0 {
-		out = append(out, fmt.Sprintf("whether %s crashed, %s reset or shut down before Corosync started: the log has no lines of the kernel and HA", units.List(unclear), units.Plural(len(unclear), "was", "were")))
+		out = append(out, fmt.Sprintf("whether %s crashed, %s reset or shut down before Corosync started: the log has no lines of the kernel and HA",
+			units.List(unclear), units.Plural(len(unclear), "was", "were")))
 	}
 	if missing := l.missing(); len(missing) > 0 {
 		out = append(out, fmt.Sprintf("what happened on %s: the log is missing", units.List(missing)))
@@ -384,8 +394,8 @@ func (l *Logs) blind(f *fault) (out []string) {
 		out = append(out, fmt.Sprintf("everything after %s, where the logs end; Corosync does not log short stalls and losses", l.span.last.Format(time.DateTime)))
 	}
 	for _, n := range l.nodes {
-		if !n.cut.IsZero() {
-			out = append(out, fmt.Sprintf("what %s logged before %s: the log is too large; pass a shorter period", n.name, n.cut.Format(time.DateTime)))
+		if !n.keptFrom.IsZero() {
+			out = append(out, fmt.Sprintf("what %s logged before %s: the log is too large; pass a shorter period", n.name, n.keptFrom.Format(time.DateTime)))
 		}
 	}
 	return out
@@ -397,7 +407,7 @@ func (l *Logs) missing() []string {
 	for _, n := range l.nodes {
 		for _, id := range n.members {
 			if l.byID(id) == nil && n.id < noID {
-				ids = unite(ids, id)
+				ids = appendNew(ids, id)
 			}
 		}
 	}

@@ -19,7 +19,7 @@ corosync-segfault:
   unknown: ['where in the program it crashed .*, and the version of libknet']
   advice: ['updates, among them those of corosync and libknet1', 'alert on corosync.service']
 corosync-stopped-ha-armed:
-  title: 'oak was reset.*for about a minute.*somebody stopped Corosync'
+  title: 'oak was reset.*for about 60 s.*somebody stopped Corosync'
   says: ['somebody stopped Corosync.*on oak.*on request', 'HA resets a node that could not renew its lock.*ash kept quorum|the network works.*HA resets a node', 'HA was not disarmed before']
   never: ['network.*failed', 'Corosync.*crashed|it crashed']
   unknown: ['who stopped it, and why']
@@ -34,7 +34,7 @@ lan-gone-two-reset:
   title: 'kiln and mill were reset.*network between all nodes failed.*3 min'
   says:
     - 'all nodes lost contact with all others at the same time, so the shared network failed, not a node'
-    - 'kiln and mill were reset by Proxmox HA.*no quorum.*for about a minute.*not a crash'
+    - 'kiln and mill were reset by Proxmox HA.*no quorum.*for about 60 s.*not a crash'
     - 'loom had no quorum .* and continued to run, so HA was not active there'
     - 'only one Corosync link.*10\.20\.8\.17.*was unreachable at the same moment'
   never: ['panic|power failed', 'kiln (failed|crashed)']
@@ -57,7 +57,7 @@ nothing-to-see:
   says: ['worked normally.*']
   never: ['because|failed|stood still|loses', 'no active links']
   unknown: ['everything after 2026-05-30 21:32:59, where the logs end; Corosync does not log short stalls']
-  advice: ['if something did happen, take logs of that time, with all programs']
+  advice: ['if something did happen, collect the logs of that time, with all programs']
 old-config-after-absence:
   title: 'refuses to run on delta.*changed while the node was away.*Before that.*network card of delta hung'
   says: ['network card of delta hung.*e1000e', 'version 22, that of the others 23', 'echo kept quorum \(5 of 6 nodes\)']
@@ -92,7 +92,7 @@ power-lost-for-days:
   title: 'quay stopped suddenly, most likely because the power failed.*11 days'
   says: ['no shutdown, no watchdog and no panic', 'off for 11 days. A reset takes much less time', 'rope kept quorum \(2 of 3 nodes\)']
   never: ['quay was reset by', 'network between']
-  unknown: ['power supply, socket, fuse or somebody''s hand; a freeze .* looks the same']
+  unknown: ['the power supply, the socket or a fuse failed, or somebody pulled the plug; a freeze .* looks the same']
   advice: ['event log of the node''s management board.*standby power', 'check the circuit']
 quorum-device-decides:
   title: 'between alto and viola failed.*viola had no quorum'
@@ -104,5 +104,5 @@ root-disk-full:
   title: 'disk of ruby is full.*nothing below /etc/pve can be changed'
   says: ['/etc/pve is a database on the root disk.*all fail.*with or without quorum', 'no node lost quorum']
   never: ['had no quorum|network']
-  unknown: ['what filled the disk', 'whether HA guests run on ruby.*after a minute']
+  unknown: ['what filled the disk', 'whether HA guests run on ruby.*after 60 s']
   advice: ['free space on /.*restart pve-cluster.*80 %']
