@@ -87,11 +87,11 @@ func TestForecastInShortPieces(t *testing.T) {
 		if !e.round() {
 			t.Fatal(e.err)
 		}
-		if piece := e.simulated - last; piece > 4*halfOf {
+		if piece := e.simulated - last; piece > 4*halfTrial {
 			t.Errorf("%v in one piece", piece)
 		}
 		last = e.simulated
-		cut += btoi(e.rare[0].time > e.rare[0].n*(4*halfOf).Hours())
+		cut += btoi(e.rare[0].time > e.rare[0].n*(4*halfTrial).Hours())
 	}
 	if cut == 0 {
 		t.Error("no burst was long")

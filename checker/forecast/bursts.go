@@ -82,22 +82,22 @@ func (g gilbert) vector() vector {
 
 func (v vector) gilbert() gilbert {
 	return gilbert{
-		p: bounded(1/(1+math.Exp(-v[0])), 1e-7, 0.999), q: bounded(1/(1+math.Exp(-v[1])), 0.05, 0.9999),
-		every: bounded(math.Exp(v[2]), 1, 1e8), mean: bounded(math.Exp(v[3]), 0.2, 1e5),
+		p: clamp(1/(1+math.Exp(-v[0])), 1e-7, 0.999), q: clamp(1/(1+math.Exp(-v[1])), 0.05, 0.9999),
+		every: clamp(math.Exp(v[2]), 1, 1e8), mean: clamp(math.Exp(v[3]), 0.2, 1e5),
 	}
 }
 
-func bounded(x, low, high float64) float64 { return max(low, min(high, x)) }
+func clamp(x, low, high float64) float64 { return max(low, min(high, x)) }
 
 func logit(p float64) float64 {
-	p = bounded(p, 1e-6, 1-1e-6)
+	p = clamp(p, 1e-6, 1-1e-6)
 	return math.Log(p / (1 - p))
 }
 
 // series is the fate of a path's packets.
 type series []trace.Stretch
 
-// seriesOf returns the stretches in [from, to): the newest ones if more than most are lost, unknown or between such stretches.
+// seriesOf returns the stretches in [from, to). If more than most/2 of them are lost or unknown, it drops the oldest.
 func seriesOf(s *trace.Series, from, to, most int) series {
 	out := slices.Collect(s.Between(from, to))
 	bad, first := 0, 0

@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// Digest is the part of a record that Fit needs: which packets of each path were lost or unknown, and how long the others took. It needs space only
-// for trouble, so it reaches back for a day, further than the record itself.
+// Digest is the part of a record that Fit needs: which packets of each path were lost or unknown, and how long the others took. Only losses and gaps
+// take space, so it reaches back for a day, further than the record itself.
 type Digest struct {
 	start       time.Time
 	slot        time.Duration
@@ -18,7 +18,7 @@ type Digest struct {
 	paths       map[trace.Path]*pathDigest
 }
 
-// pathDigest is one path.
+// pathDigest is the digest of one path.
 type pathDigest struct {
 	fates  trace.Series // without delays
 	delays delays
@@ -26,10 +26,10 @@ type pathDigest struct {
 
 // Limits of a Digest. The oldest stretches are dropped. That loses little, because trouble shows its pattern within minutes.
 const (
-	digestAge   = 24 * time.Hour
-	digestAll   = 600_000 // stretches of all paths, with those of packets that arrived
-	digestMost  = 8192    // of one path
-	digestLeast = 512     // of one path, however many there are
+	digestAge = 24 * time.Hour
+	digestAll = 600_000 // stretches of all paths, with those of packets that arrived
+	digestMax = 8192    // of one path
+	digestMin = 512     // of one path, however many there are
 )
 
 // NewDigest returns an empty digest.
@@ -62,7 +62,7 @@ func (d *Digest) Add(t *trace.Trace, until int) {
 			}
 			p.fates.AppendTo(v.Until, trace.Sample{State: v.State})
 		}
-		for most := max(digestLeast, min(digestMost, digestAll/len(d.paths))); p.fates.Runs() > most; {
+		for most := max(digestMin, min(digestMax, digestAll/len(d.paths))); p.fates.Runs() > most; {
 			first := p.fates.First()
 			p.fates.Forget(first + 1 + (until-first)/8)
 		}

@@ -20,22 +20,22 @@ type ensemble struct {
 	lines     model.Lines
 	rng       *rand.Rand
 	usual     stratum
-	network   usualNetwork // for which the results are kept
+	network   usualNetwork // the network that the results belong to
 	long      bool         // usual bursts are long enough to outlast the start of a ring
 	rare      []rareBurst
 	simulated time.Duration
 	err       error
 }
 
-// rareBurst is one kind of bursts of one line, and its trials.
+// rareBurst is one kind of burst of one line, and its trials.
 type rareBurst struct {
 	line, kind int
-	burst      model.Burst // with which the trials began
+	burst      model.Burst // its parameters when the trials began
 	rate, vary float64     // per hour, and the relative variance
 	stratum
 }
 
-// stratum is the sum of one kind of trials.
+// stratum is the sum of one kind of trial.
 type stratum struct {
 	n         float64
 	time      float64 // hours that the sums stand for
@@ -59,8 +59,8 @@ func eventsOf(o model.Outcome) [events]int {
 }
 
 const (
-	halfOf = 2 * time.Minute // half of a trial of the usual network
-	seldom = 12              // bursts are rare if they are further apart than this many trials
+	halfTrial  = 2 * time.Minute // half of a trial of the usual network
+	rareFactor = 12              // bursts are rare if they are further apart than this many trials
 	// slowShare: a delay matters if it differs by more than this fraction of the token's retransmit interval.
 	slowShare = 8
 	// modelError is the relative error of the model itself: see corosync/totem/DESIGN.md.
@@ -71,13 +71,13 @@ func newEnsemble(c model.Cluster, f Fitted, rng *rand.Rand) *ensemble {
 	e := &ensemble{c: c, lines: steadyDelays(f.Lines, c), rng: rng}
 	for i, l := range e.lines {
 		for k, b := range l.Process.Bursts {
-			if b.Every > seldom*e.trial(b.Mean) {
+			if b.Every > rareFactor*e.trial(b.Mean) {
 				vary := 0.0
 				if b.Seen > 0 {
 					vary = 1 / max(0.5, b.Seen)
 				}
 				e.rare = append(e.rare, rareBurst{line: i, kind: k, burst: b, rate: float64(time.Hour) / float64(b.Every+b.Mean), vary: vary})
-			} else if b.Every > 0 && b.Mean > halfOf/100 {
+			} else if b.Every > 0 && b.Mean > halfTrial/100 {
 				e.long = true
 			}
 		}
@@ -86,7 +86,7 @@ func newEnsemble(c model.Cluster, f Fitted, rng *rand.Rand) *ensemble {
 	return e
 }
 
-// steadyDelays makes delays constant whose variation is too short to matter to any timer. That is much faster.
+// steadyDelays replaces a delay by a constant if it varies too little to affect any timer, which is much faster to simulate.
 func steadyDelays(ls model.Lines, c model.Cluster) model.Lines {
 	out := slices.Clone(ls)
 	for i := range out {
@@ -137,9 +137,9 @@ func (e *ensemble) stretch() error {
 			begin = e.settling()
 			ring.Run(begin)
 		}
-		halves[i] = eventsOf(ring.Run(begin + halfOf))
+		halves[i] = eventsOf(ring.Run(begin + halfTrial))
 	}
-	e.simulated += 2 * halfOf
+	e.simulated += 2 * halfTrial
 	var both [events]int
 	var sum [events]float64
 	for i := range both {
@@ -147,7 +147,7 @@ func (e *ensemble) stretch() error {
 		sum[i] = float64(both[i])
 		e.usual.both[i] += float64(halves[0][i] * halves[1][i])
 	}
-	e.usual.add(both, sum, 2*halfOf.Hours())
+	e.usual.add(both, sum, 2*halfTrial.Hours())
 	return nil
 }
 
@@ -280,7 +280,7 @@ func draw(ls model.Lines, rng *rand.Rand) model.Lines {
 }
 
 func scaled(d time.Duration, by float64) time.Duration {
-	return time.Duration(bounded(float64(d)*by, 1, float64(100*365*24*time.Hour)))
+	return time.Duration(clamp(float64(d)*by, 1, float64(100*365*24*time.Hour)))
 }
 
 // gamma returns a random value of the gamma distribution with this shape and scale 1 (Marsaglia and Tsang 2000).

@@ -24,7 +24,7 @@ type Fitted struct {
 // enough.
 func (d *Digest) Fit(c model.Cluster) Fitted {
 	const shortest = 10 * time.Minute
-	for from, to := d.remembered(), d.next; ; from += (to - from + 1) / 2 {
+	for from, to := d.oldestSlot(), d.next; ; from += (to - from + 1) / 2 {
 		w := newWindow(&c, d, from, to)
 		steady := w.steady()
 		if !steady && time.Duration((to-from)/2)*d.slot >= shortest {
@@ -47,8 +47,8 @@ func (d *Digest) Fit(c model.Cluster) Fitted {
 	}
 }
 
-// remembered returns the first slot that at least half of the paths reach back to.
-func (d *Digest) remembered() int {
+// oldestSlot returns the first slot that at least half of the paths reach back to.
+func (d *Digest) oldestSlot() int {
 	var begins []int
 	for _, p := range d.paths {
 		begins = append(begins, p.fates.First())

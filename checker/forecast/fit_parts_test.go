@@ -86,7 +86,7 @@ func TestDigestForgets(t *testing.T) {
 	d := NewDigest()
 	d.Add(r, s.Next())
 	p := d.paths[trace.Path{From: 1, To: 2}]
-	if n := p.fates.Runs(); n > digestMost || n < digestMost/2 {
+	if n := p.fates.Runs(); n > digestMax || n < digestMax/2 {
 		t.Errorf("%d stretches", n)
 	}
 	if known, _ := p.fates.Count(0, p.fates.First()); known > 0 || p.fates.First() == 0 {

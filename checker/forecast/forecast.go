@@ -84,7 +84,7 @@ func (f *Forecast) Assumed() string {
 	return text + fmt.Sprintf(": %d are assumed to be like others, %d to lose nothing", f.Guessed, f.Blind)
 }
 
-// The least data for a forecast: ten minutes of probes, or two minutes with many losses, and the fate of half of the packets.
+// A forecast needs ten minutes of probes, or two minutes with many losses, and the fate of half of the packets.
 const (
 	enoughTime  = 10 * time.Minute
 	enoughSoon  = 2 * time.Minute
@@ -98,13 +98,14 @@ type Forecaster struct {
 	ensemble *ensemble
 }
 
-// Predict simulates the ring of c on networks that f allows for. After each round of a few simulated minutes it calls more, and stops when that
+// Predict simulates the ring of c on networks that are consistent with f. After each round of a few simulated minutes it calls more, and stops when that
 // returns false. Equal calls give equal forecasts if more returns the same.
 func (p *Forecaster) Predict(c model.Cluster, f Fitted, rng *rand.Rand, more func() bool) Forecast {
 	out := Forecast{
-		Window: units.Seconds(f.Window), Steady: f.Steady, Guessed: len(f.Guessed), Blind: len(f.Blind), Paths: f.Probed + len(f.Guessed) + len(f.Blind), Network: linesOf(f.Lines),
+		Window: units.Seconds(f.Window), Steady: f.Steady, Network: linesOf(f.Lines),
+		Guessed: len(f.Guessed), Blind: len(f.Blind), Paths: f.Probed + len(f.Guessed) + len(f.Blind),
 	}
-	if reason, wait := f.lacks(); reason != "" {
+	if reason, wait := f.insufficient(); reason != "" {
 		return out.fail(reason, wait)
 	}
 	e := newEnsemble(c, f, rng)
@@ -125,8 +126,8 @@ func Predict(c model.Cluster, f Fitted, rng *rand.Rand, more func() bool) Foreca
 	return new(Forecaster).Predict(c, f, rng, more)
 }
 
-// lacks returns why the data does not allow a forecast, and how long it takes until it does; "" if it does.
-func (f Fitted) lacks() (reason string, wait time.Duration) {
+// insufficient returns why the data does not allow a forecast, and how long it takes until it does; "" if it does.
+func (f Fitted) insufficient() (reason string, wait time.Duration) {
 	switch {
 	case f.Known == 0:
 		return "not enough data: no path was measured", 0
@@ -150,7 +151,7 @@ type Line struct {
 	Bursts []Burst `json:"bursts,omitempty"`
 }
 
-// Burst is one kind of loss bursts of a Line.
+// Burst is one kind of loss burst of a Line.
 type Burst struct {
 	Every   units.Seconds `json:"every"`      // mean time from the end of one burst to the beginning of the next
 	Mean    units.Seconds `json:"mean"`       // mean length
@@ -166,7 +167,7 @@ func linesOf(network model.Lines) []Line {
 	for _, l := range network {
 		line := Line{Name: l.Name, Paths: len(l.Paths), Loss: l.Process.Loss}
 		for _, b := range l.Process.Bursts {
-			line.Bursts = append(line.Bursts, Burst{units.Seconds(b.Every), units.Seconds(b.Mean), cmp.Or(b.Loss, 1), int(b.Seen + 0.5), units.Seconds(b.Longest)})
+			line.Bursts = append(line.Bursts, Burst{units.Seconds(b.Every), units.Seconds(b.Mean), lossIn(b), int(b.Seen + 0.5), units.Seconds(b.Longest)})
 		}
 		if line.total() > 0 {
 			out = append(out, line)

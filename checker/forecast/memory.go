@@ -11,9 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// fading is the weight that earlier results keep with each forecast: in the long run they weigh as much as twenty new ones.
-const fading = 0.95
-
 // inherit takes over the results of an earlier ensemble if cluster and network are still alike. The network is compared with the one that the
 // results began with, so that slow changes are noticed as well.
 func (e *ensemble) inherit(old *ensemble) {
@@ -27,7 +24,8 @@ func (e *ensemble) inherit(old *ensemble) {
 		for _, o := range old.rare {
 			a, b := &e.lines[r.line], &old.lines[o.line]
 			sameLine := a.Name == b.Name && slices.Equal(a.Paths, b.Paths)
-			sameEffect := likely(float64(r.burst.Mean), float64(o.burst.Mean), alikeBy) && likely(lossIn(r.burst), lossIn(o.burst), alikeBy) // however often it comes
+			// The rate of a burst does not affect its trials.
+			sameEffect := withinFactor(float64(r.burst.Mean), float64(o.burst.Mean), alikeBy) && withinFactor(lossIn(r.burst), lossIn(o.burst), alikeBy)
 			if r.n == 0 && sameLine && sameEffect {
 				r.burst, r.stratum = o.burst, o.faded()
 			}
@@ -35,6 +33,9 @@ func (e *ensemble) inherit(old *ensemble) {
 	}
 	e.simulated = time.Duration(fading * float64(old.simulated))
 }
+
+// fading is the weight that earlier results keep with each forecast: in the long run they weigh as much as twenty new ones.
+const fading = 0.95
 
 func (s stratum) faded() stratum {
 	s.n *= fading
@@ -50,10 +51,10 @@ func (s stratum) faded() stratum {
 
 // Two measurements of one network differ by less than alikeBy, or by what chance explains.
 const (
-	alikeBy   = 1.25
-	alikeMost = 2 // limit for how often bursts come and how long they last, however few were seen, and for the longest delay
-	byChance  = 3 // standard deviations, for single losses
-	inBursts  = 2 // standard deviations, for bursts
+	alikeBy  = 1.25
+	alikeMax = 2 // limit for how often bursts come and how long they last, however few were seen, and for the longest delay
+	byChance = 3 // standard deviations, for single losses
+	inBursts = 2 // standard deviations, for bursts
 )
 
 // usualNetwork is the network without its rare bursts.
@@ -97,7 +98,7 @@ func (e *ensemble) usualNetwork() usualNetwork {
 	return out
 }
 
-// like reports whether two networks do the same to every path, as far as measurements can tell. Delays that differ by less than short are equal.
+// like reports whether two networks do the same to every path, within the measurement error. Delays that differ by less than short are equal.
 func (n usualNetwork) like(o usualNetwork, short time.Duration) bool {
 	for key, u := range n {
 		if !u.like(o[key], short) {
@@ -113,29 +114,30 @@ func (n usualNetwork) like(o usualNetwork, short time.Duration) bool {
 }
 
 func (u usualLine) like(o usualLine, short time.Duration) bool {
-	if !likely(u.loss, o.loss, alikeBy) { // single losses vary a lot by chance if there are few
+	if !withinFactor(u.loss, o.loss, alikeBy) { // single losses vary a lot by chance if there are few
 		m, n := cmp.Or(u.packets, o.packets), cmp.Or(o.packets, u.packets) // a missing line was measured for as long as the other
 		if m == 0 || math.Abs(u.loss-o.loss) > byChance*math.Sqrt((u.lost+0.5)/(m*m)+(o.lost+0.5)/(n*n)) {
 			return false
 		}
 	}
-	for _, q := range [...]struct{ q, by float64 }{{0.5, alikeBy}, {0.99, alikeBy}, {0.999, alikeBy}, {1, alikeMost}} { // the longest delay may be that of a single packet
+	// The longest delay may be that of a single packet.
+	for _, q := range [...]struct{ q, by float64 }{{0.5, alikeBy}, {0.99, alikeBy}, {0.999, alikeBy}, {1, alikeMax}} {
 		a, b := u.delay.Quantile(q.q), o.delay.Quantile(q.q)
-		if (a-b).Abs() > short && !likely(float64(a), float64(b), q.by) {
+		if (a-b).Abs() > short && !withinFactor(float64(a), float64(b), q.by) {
 			return false
 		}
 	}
 	return slices.EqualFunc(u.bursts, o.bursts, func(a, b model.Burst) bool { // as frequent, as long, and with the same loss
 		by := alikeBy
 		if a.Seen > 0 && b.Seen > 0 {
-			by = bounded(math.Exp(inBursts*math.Sqrt(1/a.Seen+1/b.Seen)), alikeBy, alikeMost)
+			by = clamp(math.Exp(inBursts*math.Sqrt(1/a.Seen+1/b.Seen)), alikeBy, alikeMax)
 		}
-		return likely(float64(a.Every), float64(b.Every), by) && likely(float64(a.Mean), float64(b.Mean), by) && likely(lossIn(a), lossIn(b), alikeBy)
+		return withinFactor(float64(a.Every), float64(b.Every), by) && withinFactor(float64(a.Mean), float64(b.Mean), by) && withinFactor(lossIn(a), lossIn(b), alikeBy)
 	})
 }
 
-// likely reports whether two figures are equal within a factor.
-func likely(a, b, by float64) bool { return a <= by*b && b <= by*a }
+// withinFactor reports whether two figures are equal within a factor.
+func withinFactor(a, b, by float64) bool { return a <= by*b && b <= by*a }
 
 // lossIn is the share of packets that a burst loses.
 func lossIn(b model.Burst) float64 { return cmp.Or(b.Loss, 1) }

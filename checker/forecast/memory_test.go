@@ -71,7 +71,7 @@ func TestForecasterNoticesDrift(t *testing.T) {
 		f := m.Predict(c, Fitted{Lines: wan(c, model.Process{Loss: loss}), Window: 24 * time.Hour, Known: 1}, rng, rounds(1))
 		most, loss = max(most, f.Simulated.Duration()), loss*1.1
 	}
-	if most > 5*2*halfOf {
+	if most > 5*2*halfTrial {
 		t.Errorf("%v remembered", most)
 	}
 }
@@ -115,7 +115,7 @@ func TestForecasterRemembersThroughNoise(t *testing.T) {
 				d, memory := NewDigest(), 0.0
 				for i := range forecasts {
 					d.Add(r, int((10*time.Minute+time.Duration(i)*step)/testSlot))
-					memory = fading*memory + (2 * halfOf).Seconds()
+					memory = fading*memory + (2 * halfTrial).Seconds()
 					sum += m.Predict(c, d.Fit(c), rng, rounds(1)).Simulated.Duration().Seconds()
 					most += memory
 				}

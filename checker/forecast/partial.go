@@ -16,6 +16,8 @@ type blockLoss struct {
 	first, last int // first and last slot with a loss
 }
 
+// block is the number of slots in a block.
+//
 // If a failing scope loses only a part of its packets (congestion), single slots do not show which scope it is: half of six packets lost look like
 // all packets of a narrower scope. So blocks of half a second are examined as well. Failures found in them replace those found slot by slot.
 const block = 10
@@ -103,8 +105,8 @@ func (w *window) blocks() []blockLoss {
 		w.options = w.options[:0]
 		for _, k := range touched {
 			s, sum := &w.scopes[k], &sums[k]
-			lonely := 4*sum.most > 3*sum.lost // nearly all is lost on one path, so the scope is not the cause
-			if sum.lost < 2 || sum.lost < len(s.members) || lonely && s.kind != scopePath {
+			onePath := 4*sum.most > 3*sum.lost // nearly all is lost on one path, so the scope is not the cause
+			if sum.lost < 2 || sum.lost < len(s.members) || onePath && s.kind != scopePath {
 				continue
 			}
 			c := w.count(s, w.from+now*block, min(w.to, w.from+(now+1)*block))

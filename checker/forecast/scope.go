@@ -32,7 +32,7 @@ const (
 	scopeNodeAll                   // everything in and out of a node on all links: the host
 )
 
-// String returns a name for people.
+// String returns a readable name.
 func (s scope) String() string {
 	text := s.a
 	switch s.kind {

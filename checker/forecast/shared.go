@@ -15,12 +15,12 @@ import (
 // scope that explains it best. If a failure of that scope is much likelier than independent losses, the scope failed. All other losses belong to
 // single paths (lines.go).
 type window struct {
-	from, to int // slots
-	paths    []probedPath
-	scopes   []scopeState
-	lost     []int    // paths that lose packets at this point of the sweep
-	options  []option // scopes that may explain that
-	asked    int      // how often options has been filled
+	from, to   int // slots
+	paths      []probedPath
+	scopes     []scopeState
+	lost       []int    // paths that lose packets at this point of the sweep
+	options    []option // scopes that may explain that
+	generation int      // incremented each time options is filled
 }
 
 // probedPath is a path with measurements.
@@ -37,19 +37,19 @@ type probedPath struct {
 // scopeState is the state of a scope during a sweep.
 type scopeState struct {
 	scope
-	members  []int   // indices of window.paths, ascending
-	chance   float64 // mean independent loss of the members
-	now      packets
-	asked    int       // window.asked when it last became an option
-	failures []failure // found slot by slot
-	partial  []failure // with partial loss: see partial.go
+	members    []int   // indices of window.paths, ascending
+	chance     float64 // mean independent loss of the members
+	now        packets
+	generation int       // window.generation when it last became an option
+	failures   []failure // found slot by slot
+	partial    []failure // with partial loss: see partial.go
 }
 
 // failure is a period in which a scope failed.
 type failure struct {
 	from, until int // slots
 	known, lost int // packets
-	fewest      int // least number of paths that lost packets
+	fewest      int // minimum number of paths that lost packets
 	most        int // largest number of paths with known packets
 }
 
@@ -117,14 +117,14 @@ func (w *window) findFailures() {
 		}
 	}
 	w.lost = w.lost[:0]
-	turns := w.turns()
-	for i := 0; i < len(turns); {
-		slot, next := turns[i].slot, w.to
-		for ; i < len(turns) && turns[i].slot == slot; i++ {
-			w.turn(turns[i].path, turns[i].now)
+	transitions := w.transitions()
+	for i := 0; i < len(transitions); {
+		slot, next := transitions[i].slot, w.to
+		for ; i < len(transitions) && transitions[i].slot == slot; i++ {
+			w.transition(transitions[i].path, transitions[i].now)
 		}
-		if i < len(turns) {
-			next = turns[i].slot
+		if i < len(transitions) {
+			next = transitions[i].slot
 		}
 		if len(w.lost) > 1 {
 			w.attribute(slot, next)
@@ -135,29 +135,33 @@ func (w *window) findFailures() {
 		w.scopes[i].dropChance(w.to - w.from)
 	}
 	for i := range w.paths {
-		w.paths[i].estimate(w)
+		p := &w.paths[i]
+		known, lost := w.own(p).Count(w.from, w.to) // outside of the failures of its scopes
+		if r := float64(lost) / float64(known); known > 0 && (r < p.loss || p.loss == 0) {
+			p.loss = r
+		}
 	}
 }
 
-// turn is a point at which the fate of a path's packets changes.
-type turn struct {
+// transition is a point at which the fate of a path's packets changes.
+type transition struct {
 	slot, path int
 	now        trace.State
 }
 
-func (w *window) turns() []turn {
-	var out []turn
+func (w *window) transitions() []transition {
+	var out []transition
 	for i := range w.paths {
 		for v := range w.paths[i].fates.Between(w.from, w.to) {
-			out = append(out, turn{v.From, i, v.State})
+			out = append(out, transition{v.From, i, v.State})
 		}
 	}
-	slices.SortFunc(out, func(a, b turn) int { return cmp.Or(a.slot-b.slot, a.path-b.path) })
+	slices.SortFunc(out, func(a, b transition) int { return cmp.Or(a.slot-b.slot, a.path-b.path) })
 	return out
 }
 
-// turn updates the counts of all scopes.
-func (w *window) turn(path int, now trace.State) {
+// transition sets the state of a path, and updates the counts of its scopes.
+func (w *window) transition(path int, now trace.State) {
 	p := &w.paths[path]
 	lost, known := btoi(now == trace.Lost)-btoi(p.now == trace.Lost), btoi(now != trace.Unknown)-btoi(p.now != trace.Unknown)
 	p.now = now
@@ -179,17 +183,17 @@ func btoi(b bool) int {
 	return 0
 }
 
-// enoughEvidence is the logarithm of the least likelihood ratio between a failed scope and independent losses.
+// enoughEvidence is the logarithm of the minimum likelihood ratio between a failed scope and independent losses.
 const enoughEvidence = 7
 
 // attribute adds the slots [from, until) to the failures of the scopes that explain them.
 func (w *window) attribute(from, until int) {
 	w.options = w.options[:0]
-	w.asked++
+	w.generation++
 	for _, p := range w.lost {
 		for _, i := range w.paths[p].scopes {
-			if s := &w.scopes[i]; s.asked != w.asked && s.now.lost > 0 {
-				s.asked = w.asked
+			if s := &w.scopes[i]; s.generation != w.generation && s.now.lost > 0 {
+				s.generation = w.generation
 				w.options = append(w.options, option{i, s.now.lost == len(w.lost) && s.now.lost == s.now.known, s.now.evidence(whole)})
 			}
 		}
@@ -230,25 +234,14 @@ func atLeast(k, n int, p float64) float64 {
 	return min(1, sum+term)
 }
 
-// estimate measures the loss of the path outside of the failures of its scopes.
-func (p *probedPath) estimate(w *window) {
-	known, lost := w.own(p).Count(w.from, w.to)
-	if known == 0 {
-		return
-	}
-	if r := float64(lost) / float64(known); r < p.loss || p.loss == 0 {
-		p.loss = r
-	}
-}
-
 // bursts returns all failures of the scope. It joins those that are close to each other, because a few packets may pass during a burst.
 func (s *scopeState) bursts() []failure {
-	const close = 2 // slots
+	const maxGap = 2 // slots
 	all := slices.Concat(s.failures, s.partial)
 	slices.SortFunc(all, func(a, b failure) int { return cmp.Compare(a.from, b.from) })
 	var out []failure
 	for _, f := range all {
-		if n := len(out); n > 0 && f.from-out[n-1].until <= close {
+		if n := len(out); n > 0 && f.from-out[n-1].until <= maxGap {
 			b := &out[n-1]
 			gap := max(0, f.from-b.until) * f.most
 			b.until, b.known, b.lost = max(b.until, f.until), b.known+f.known+gap, b.lost+f.lost
@@ -270,7 +263,7 @@ type packets struct {
 type chance struct{ lost, passed float64 }
 
 func chanceOf(loss float64) chance {
-	loss = bounded(loss, 1e-4, 0.999)
+	loss = clamp(loss, 1e-4, 0.999)
 	return chance{math.Log(loss), math.Log(1 - loss)}
 }
 

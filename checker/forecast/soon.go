@@ -11,31 +11,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// Limits of Soon.
-const (
-	soonBlock = 100 * time.Millisecond // losses are counted in blocks of this length
-	soonLeast = 2 * time.Second        // shortest window
-	soonMost  = time.Minute            // longest window
-	soonSpan  = time.Minute            // longest trial
-	soonWork  = 40_000                 // simulated packets with five nodes on one link: a few milliseconds
-	soonRings = 4                      // least number of trials
-
-	// soonPower: the rate of token losses grows with this power of the loss. It is 1 if any lost packet costs the token, 2 if two have to coincide.
-	soonPower = 1.5
-
-	// silence: if nothing is known of a sick path for this long up to the end of the record, its receiver is out of reach, and the packets count as
-	// lost.
-	silence = 2 * time.Second
-)
-
-// Soon predicts the effect of the sick paths on the ring if they stay as they are; all other paths lose nothing. It uses the record of
-// these paths since their trouble began, two seconds to a minute. If trouble lasts, Rate.Every is the time to the next event for a ring
-// that is whole. Equal arguments give equal forecasts.
+// Soon predicts the effect of the impaired paths on the ring if they stay as they are; all other paths lose nothing. It uses the record of
+// these paths since their trouble began, two seconds to a minute. If trouble lasts, Rate.Every is the time to the next event for a
+// complete ring. Equal arguments give equal forecasts.
 //
 // It takes up to 10 ms of CPU time for five nodes and 50 ms for 32 nodes on three links, or 90 ms with a token timeout of more than 20 s.
-func Soon(c model.Cluster, recent *trace.Trace, sick []trace.Path, seed uint64) Forecast {
-	l := newRecentNetwork(&c, recent, sick)
-	out := Forecast{Window: units.Seconds(l.window()), Steady: true, Paths: len(l.sick)}
+func Soon(c model.Cluster, recent *trace.Trace, impaired []trace.Path, seed uint64) Forecast {
+	l := newRecentNetwork(&c, recent, impaired)
+	out := Forecast{Window: units.Seconds(l.window()), Steady: true, Paths: len(l.impaired)}
 	if l.known == 0 {
 		return out.fail("not enough data: the paths were not measured", 0)
 	}
@@ -54,6 +37,23 @@ func Soon(c model.Cluster, recent *trace.Trace, sick []trace.Path, seed uint64) 
 	return out.fill(simulated, func(event int) Rate { return l.rate(trials, event) })
 }
 
+// Limits of Soon.
+const (
+	soonBlock     = 100 * time.Millisecond // losses are counted in blocks of this length
+	soonMinWindow = 2 * time.Second        // shortest window
+	soonMaxWindow = time.Minute            // longest window
+	soonSpan      = time.Minute            // longest trial
+	soonWork      = 40_000                 // simulated packets with five nodes on one link: a few milliseconds
+	soonRings     = 4                      // minimum number of trials
+
+	// soonPower: the rate of token losses grows with this power of the loss. It is 1 if any lost packet costs the token, 2 if two have to coincide.
+	soonPower = 1.5
+
+	// silence: if nothing is known of an impaired path for this long up to the end of the record, its receiver is out of reach, and the packets count as
+	// lost.
+	silence = 2 * time.Second
+)
+
 // soonTrial is the result of one ring, by kind of event.
 type soonTrial struct {
 	length time.Duration
@@ -65,7 +65,7 @@ type soonTrial struct {
 // trial runs a ring for soonSpan, or until it has used its share of the work, because a large ring that keeps re-forming is expensive. It is always
 // long enough for a token that is lost at once.
 func (l *recentNetwork) trial(c model.Cluster, rng *rand.Rand, work uint64) (t soonTrial, err error) {
-	l.rng, l.turn = rng, 0
+	l.rng, l.nextJump = rng, 0
 	r, err := model.Start(c, l, model.Settings{Traffic: model.Traffic, Rand: rng})
 	if err != nil {
 		return t, err
@@ -103,7 +103,7 @@ func (l *recentNetwork) rate(trials []soonTrial, event int) Rate {
 		d := float64(trials[i].events[event]) - rate*trials[i].length.Hours()
 		scatter += d * d
 	}
-	variance := max(scatter, count)/(hours*hours) + rate*rate*(modelError*modelError+soonPower*soonPower*l.doubt)
+	variance := max(scatter, count)/(hours*hours) + rate*rate*(modelError*modelError+soonPower*soonPower*l.lossVariance)
 	low, high := gammaInterval(rate, variance)
 	out := newRate(rate, low, high, false)
 	if next := units.Seconds(calm) / units.Seconds(max(begun, 1)); next > 0 && out.Every > 0 {
@@ -113,28 +113,28 @@ func (l *recentNetwork) rate(trials []soonTrial, event int) Rate {
 	return out
 }
 
-// recentNetwork is a network on which the sick paths behave as they did in a window of a record. It plays the window from one random place to
-// another and then continues elsewhere, so that the window's length does not resonate with the timers of the ring.
+// recentNetwork is a network on which the impaired paths behave as they did in a window of a record. It replays random parts of the window
+// one after another, so that the window's length does not resonate with the timers of the ring.
 type recentNetwork struct {
 	nodes, links int
 	slot         time.Duration
 	slots        int       // length of the window
 	share        []float64 // by slot of the window: its loss divided by the mean loss
-	sick         []sickPath
-	paths        []*sickPath // [(from*nodes+to)*links+link]; nil: loses nothing
-	known        float64     // packets whose fate is known
-	doubt        float64     // relative variance of the loss
+	impaired     []impairedPath
+	paths        []*impairedPath // [(from*nodes+to)*links+link]; nil: loses nothing
+	known        float64         // packets whose fate is known
+	lossVariance float64         // relative variance of the loss
 
-	rng     *rand.Rand
-	place   int           // slot of the window at ring time 0
-	turn    time.Duration // when to continue elsewhere
-	packets uint64
+	rng      *rand.Rand
+	offset   int           // slot of the window at ring time 0
+	nextJump time.Duration // when to choose a new offset
+	packets  uint64
 }
 
 func (l *recentNetwork) window() time.Duration { return time.Duration(l.slots) * l.slot }
 
-// sickPath is a sick path in the window.
-type sickPath struct {
+// impairedPath is an impaired path in the window.
+type impairedPath struct {
 	series *trace.Series
 	loss   float64
 	usual  time.Duration   // shortest delay
@@ -142,7 +142,7 @@ type sickPath struct {
 	delays []time.Duration // by slot of the window; nil: always usual
 }
 
-func (p *sickPath) isSlow(v trace.Stretch) bool {
+func (p *impairedPath) isSlow(v trace.Stretch) bool {
 	return v.State == trace.Arrived && v.Delay > p.usual+p.slow
 }
 
@@ -153,11 +153,11 @@ func (l *recentNetwork) Deliver(p totem.Packet) (time.Duration, bool) {
 	if path == nil {
 		return totem.DefaultHandling, true
 	}
-	if p.At >= l.turn {
-		l.place = l.rng.IntN(l.slots) + l.slots - int(p.At/l.slot)%l.slots
-		l.turn = p.At + time.Duration(1+l.rng.IntN(l.slots))*l.slot
+	if p.At >= l.nextJump {
+		l.offset = l.rng.IntN(l.slots) + l.slots - int(p.At/l.slot)%l.slots
+		l.nextJump = p.At + time.Duration(1+l.rng.IntN(l.slots))*l.slot
 	}
-	slot := (l.place + int(p.At/l.slot)) % l.slots
+	slot := (l.offset + int(p.At/l.slot)) % l.slots
 	if loss := path.loss * l.share[slot]; loss >= 1 || loss > 0 && l.rng.Float64() < loss {
 		return 0, false
 	}
@@ -167,33 +167,33 @@ func (l *recentNetwork) Deliver(p totem.Packet) (time.Duration, bool) {
 	return max(path.usual, totem.DefaultHandling), true
 }
 
-// newRecentNetwork finds when the trouble of the sick paths began, and measures them since then.
-func newRecentNetwork(c *model.Cluster, t *trace.Trace, sick []trace.Path) *recentNetwork {
-	l := &recentNetwork{nodes: len(c.Nodes), links: len(c.Links), slot: t.Slot, sick: make([]sickPath, 0, len(sick))}
-	l.paths = make([]*sickPath, l.nodes*l.nodes*l.links)
+// newRecentNetwork finds when the trouble of the impaired paths began, and measures them since then.
+func newRecentNetwork(c *model.Cluster, t *trace.Trace, impaired []trace.Path) *recentNetwork {
+	l := &recentNetwork{nodes: len(c.Nodes), links: len(c.Links), slot: t.Slot, impaired: make([]impairedPath, 0, len(impaired))}
+	l.paths = make([]*impairedPath, l.nodes*l.nodes*l.links)
 	end := 0
-	for _, p := range sick {
+	for _, p := range impaired {
 		s, i := t.Paths[p], c.PathNumber(p)
 		if s == nil || i < 0 {
 			continue
 		}
 		var last trace.Stretch
-		for last = range s.Between(max(s.First(), s.Next()-t.SlotOf(soonMost)), s.Next()) {
+		for last = range s.Between(max(s.First(), s.Next()-t.SlotOf(soonMaxWindow)), s.Next()) {
 		}
 		if last.State == trace.Unknown && last.Len() >= t.SlotOf(silence) {
 			last.State = trace.Lost
 			s = s.With([]trace.Stretch{last})
 		}
-		l.sick = append(l.sick, sickPath{series: s, slow: c.Timeouts.TokenRetransmit / slowShare})
-		l.paths[i] = &l.sick[len(l.sick)-1]
+		l.impaired = append(l.impaired, impairedPath{series: s, slow: c.Timeouts.TokenRetransmit / slowShare})
+		l.paths[i] = &l.impaired[len(l.impaired)-1]
 		end = max(end, s.Next())
 	}
 	width := max(1, int(soonBlock/t.Slot))
-	all := make([]lossCount, max(1, int(soonMost/t.Slot)/width))
+	all := make([]lossCount, max(1, int(soonMaxWindow/t.Slot)/width))
 	first := end - len(all)*width
 	late := make([]lossCount, len(all)) // like all, but slow packets count as lost: trouble may begin with delay
-	for i := range l.sick {
-		p := &l.sick[i]
+	for i := range l.impaired {
+		p := &l.impaired[i]
 		for v := range p.series.Between(first, end) {
 			if v.State == trace.Arrived && (p.usual == 0 || v.Delay < p.usual) {
 				p.usual = v.Delay
@@ -209,7 +209,7 @@ func newRecentNetwork(c *model.Cluster, t *trace.Trace, sick []trace.Path) *rece
 			}
 		}
 	}
-	began := sickSince(late, int(soonLeast/t.Slot)/width)
+	began := onset(late, int(soonMinWindow/t.Slot)/width)
 	l.learn(all[began:], first+began*width, end)
 	return l
 }
@@ -253,10 +253,10 @@ func (s *blockSum) scatter() (chi, freedom float64) {
 	return (s.square - s.lost*r) / (r * (1 - r)), s.blocks - 1
 }
 
-// sickSince returns the first block of the present trouble, at least least blocks before the end: where the loss changed most clearly. Recurring
-// bursts are one trouble.
-func sickSince(all []lossCount, least int) int {
-	const evidence = 3 // low, because the paths are known to be sick
+// onset returns the block in which the loss changed most clearly, no later than minBlocks before the end. Recurring
+// bursts count as one period.
+func onset(all []lossCount, minBlocks int) int {
+	const evidence = 3 // low, because the paths are known to be impaired
 	var before, after blockSum
 	for _, n := range all {
 		before.add(n, 1)
@@ -266,7 +266,7 @@ func sickSince(all []lossCount, least int) int {
 	for i := len(all) - 1; i > 0; i-- {
 		before.add(all[i], -1)
 		after.add(all[i], 1)
-		if len(all)-i < least || before.known < 1 {
+		if len(all)-i < minBlocks || before.known < 1 {
 			continue
 		}
 		chi, freedom := before.scatter()
@@ -295,8 +295,8 @@ func (l *recentNetwork) learn(blocks []lossCount, first, end int) {
 			events = bursts(blocks, int(time.Second/l.slot)*len(blocks)/l.slots)
 		}
 	}
-	l.doubt = (1 - mean) / max(events, 0.5)
-	// The more packets are lost together, the more weight has the loss of the block itself, and the less the mean (beta-binomial).
+	l.lossVariance = (1 - mean) / max(events, 0.5)
+	// The more packets are lost together, the more the block's own loss counts, and the less the mean (beta-binomial).
 	size, others := sum.known/max(sum.blocks, 1), 0.0
 	if burst > 1 {
 		others = max(0, (size-1)/(burst-1)-1)
@@ -308,8 +308,8 @@ func (l *recentNetwork) learn(blocks []lossCount, first, end int) {
 			l.share[i] = (n.lost + others*mean) / (n.known + others) / mean
 		}
 	}
-	for i := range l.sick {
-		l.sick[i].learn(l, first, end, mean)
+	for i := range l.impaired {
+		l.impaired[i].learn(l, first, end, mean)
 	}
 }
 
@@ -328,7 +328,7 @@ func bursts(blocks []lossCount, apart int) (n float64) {
 }
 
 // learn measures the delays of the path and its loss: the mean of all paths, unless it clearly differs.
-func (p *sickPath) learn(l *recentNetwork, first, end int, mean float64) {
+func (p *impairedPath) learn(l *recentNetwork, first, end int, mean float64) {
 	k, lost := p.series.Count(first, end)
 	known, steady := float64(k), true
 	p.loss = mean

@@ -32,14 +32,14 @@ func crossing(c model.Cluster) func(p trace.Path) bool {
 	return func(p trace.Path) bool { return c.Nodes[c.Index(p.From)].Site != c.Nodes[c.Index(p.To)].Site }
 }
 
-// fallsSick returns a record of five minutes in which the paths between the sites begin to lose packets shortly before the end.
-func fallsSick(c model.Cluster, ls model.Lines, since time.Duration, rng *rand.Rand) *trace.Trace {
+// degrading returns a record of five minutes in which the paths between the sites begin to lose packets shortly before the end.
+func degrading(c model.Cluster, ls model.Lines, since time.Duration, rng *rand.Rand) *trace.Trace {
 	t := record(c, ls, since, crossing(c), 0, rng)
-	for p, sick := range t.Paths {
+	for p, impaired := range t.Paths {
 		s := &trace.Series{}
-		s.Append(int(5*time.Minute/testSlot)-sick.Next(), trace.Sample{State: trace.Arrived, Delay: 5 * time.Millisecond})
-		for slot := range sick.Next() {
-			s.Append(1, sick.At(slot))
+		s.Append(int(5*time.Minute/testSlot)-impaired.Next(), trace.Sample{State: trace.Arrived, Delay: 5 * time.Millisecond})
+		for slot := range impaired.Next() {
+			s.Append(1, impaired.At(slot))
 		}
 		t.Paths[p] = s
 	}
@@ -48,7 +48,7 @@ func fallsSick(c model.Cluster, ls model.Lines, since time.Duration, rng *rand.R
 
 // soonOf makes a forecast for the paths between the sites, some time after the loss began.
 func soonOf(c model.Cluster, ls model.Lines, since time.Duration, seed uint64) Forecast {
-	return Soon(c, fallsSick(c, ls, since, rand.New(rand.NewPCG(seed, 3))), in(c, crossing(c)), seed)
+	return Soon(c, degrading(c, ls, since, rand.New(rand.NewPCG(seed, 3))), in(c, crossing(c)), seed)
 }
 
 // Two and ten seconds after a loss begins, the mean forecast of token losses is within a factor of two of a real Corosync, and most intervals
@@ -92,7 +92,7 @@ func TestSoonDecides(t *testing.T) {
 		for _, loss := range []float64{0.01, 0.05} {
 			ls := wan(c, model.Process{Loss: loss, Delay: model.Delay{Usual: 5 * time.Millisecond}})
 			for seed := range uint64(4) {
-				whole := fallsSick(c, ls, time.Minute, rand.New(rand.NewPCG(seed, 7)))
+				whole := degrading(c, ls, time.Minute, rand.New(rand.NewPCG(seed, 7)))
 				decided := time.Duration(0)
 				for since := time.Second; since < time.Minute && decided == 0; since += max(500*time.Millisecond, since/4) {
 					end := whole.SlotOf(4*time.Minute + since)
@@ -151,7 +151,7 @@ func TestSoonKinds(t *testing.T) {
 		var next []time.Duration
 		rare := 0
 		for seed := range uint64(9) {
-			f := Soon(c, fallsSick(c, ls, 20*time.Second, rand.New(rand.NewPCG(seed, 3))), ls[0].Paths, seed)
+			f := Soon(c, degrading(c, ls, 20*time.Second, rand.New(rand.NewPCG(seed, 3))), ls[0].Paths, seed)
 			mean, least, most := f.TokenLoss.Every.Duration(), f.TokenLoss.Least.Duration(), f.TokenLoss.Most.Duration()
 			if !f.Enough || mean > 0 && (least > mean || most > 0 && most < mean) {
 				t.Errorf("%s: %+v", tt.name, f)
@@ -171,7 +171,7 @@ func TestSoonKinds(t *testing.T) {
 // TestSoonSilence checks that a path whose receiver has become silent counts as dead, and that a path without any data gives no forecast.
 func TestSoonSilence(t *testing.T) {
 	c := fitCluster(time.Second, 0, 1, 2, 1)
-	rec := fallsSick(c, wan(c, model.Process{}), time.Second, rand.New(rand.NewPCG(1, 3)))
+	rec := degrading(c, wan(c, model.Process{}), time.Second, rand.New(rand.NewPCG(1, 3)))
 	for _, s := range rec.Paths {
 		s.Append(int(3*time.Second/testSlot), trace.Sample{})
 	}
@@ -190,7 +190,7 @@ func BenchmarkSoon(b *testing.B) {
 		sizes []int
 	}{{"5x1", 1, []int{3, 2}}, {"32x3", 3, []int{16, 16}}} {
 		c := fitCluster(3*time.Second, 125*time.Millisecond, size.links, size.sizes...)
-		rec := fallsSick(c, wan(c, model.Process{Loss: 0.2}), 3*time.Second, rand.New(rand.NewPCG(1, 3)))
+		rec := degrading(c, wan(c, model.Process{Loss: 0.2}), 3*time.Second, rand.New(rand.NewPCG(1, 3)))
 		b.Run(size.name, func(b *testing.B) {
 			for b.Loop() {
 				Soon(c, rec, in(c, crossing(c)), 1)
