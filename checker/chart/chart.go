@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"html"
 	"html/template"
+	"iter"
 	"math"
 	"strings"
 	"time"
@@ -38,7 +39,7 @@ type Timeline struct {
 type Bar struct {
 	At     time.Time
 	Height float64 // from 0 to 1
-	Inner  float64 // a second value within, or 0
+	Inner  float64 // height of a second bar inside this one, or 0
 	Mark   view.Mark
 	Text   string
 }
@@ -54,7 +55,7 @@ type Flag struct {
 // Geometry of a Timeline: text above, bars, times below.
 const (
 	above, bars, below = 24, 112, 22
-	titles             = 96 // most bars, or groups of bars, with a title
+	titles             = 96 // maximum number of bars, or groups of bars, with a title
 )
 
 // SVG draws the chart.
@@ -64,7 +65,8 @@ func (t Timeline) SVG() template.HTML {
 	x := func(at time.Time) float64 { return 100 * float64(at.Sub(t.From)) / float64(span) }
 	fmt.Fprintf(&b, `<svg class="timeline" width="100%%" height="%d" role="img" aria-label="%s">`, above+bars+below, html.EscapeString(t.summary()))
 	n := int(span / t.Step)
-	fmt.Fprintf(&b, `<svg y="%d" width="100%%" height="%d" viewBox="0 0 %d 100" preserveAspectRatio="none"><rect class="well" width="%d" height="100"/>`, above, bars, n, n)
+	fmt.Fprintf(&b, `<svg y="%d" width="100%%" height="%d" viewBox="0 0 %d 100" preserveAspectRatio="none"><rect class="well" width="%d" height="100"/>`,
+		above, bars, n, n)
 	t.paths(&b, n)
 	b.WriteString(`</svg>`)
 	if t.Limit {
@@ -81,7 +83,8 @@ func (t Timeline) SVG() template.HTML {
 		if f.At.Before(t.From) || f.At.After(t.To) {
 			continue
 		}
-		fmt.Fprintf(&b, `<svg class="flag" x="%.2f%%" y="4"><a href="%s" class="%s"><title>%s</title>%s</a></svg>`, x(f.At), html.EscapeString(f.Link), f.Mark, html.EscapeString(f.Text), Mark(f.Mark, 15, -7.5))
+		fmt.Fprintf(&b, `<svg class="flag" x="%.2f%%" y="4"><a href="%s" class="%s"><title>%s</title>%s</a></svg>`,
+			x(f.At), html.EscapeString(f.Link), f.Mark, html.EscapeString(f.Text), Mark(f.Mark, 15, -7.5))
 	}
 	b.WriteString(`</svg>`)
 	return template.HTML(b.String())
@@ -160,7 +163,7 @@ func (t Timeline) clock(at time.Time) string {
 }
 
 // ticks yields the times that are written below the chart.
-func (t Timeline) ticks() func(func(time.Time, string) bool) {
+func (t Timeline) ticks() iter.Seq2[time.Time, string] {
 	span, every, layout := t.To.Sub(t.From), time.Minute, "15:04"
 	for _, e := range []time.Duration{5 * time.Minute, 15 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour, 24 * time.Hour, 5 * 24 * time.Hour} {
 		if span/every > 6 {
@@ -182,7 +185,7 @@ func (t Timeline) ticks() func(func(time.Time, string) bool) {
 	}
 }
 
-// Mark draws a mark of a size, shifted to the right by x.
+// Mark draws a status icon of the given size, shifted to the right by x.
 func Mark(m view.Mark, size, x float64) template.HTML {
 	shape := map[view.Mark]string{
 		view.Critical: `M5 .5h6L15.5 5v6L11 15.5H5L.5 11V5zM4.9 3.8 3.8 4.9 6.9 8l-3.1 3.1 1.1 1.1L8 9.1l3.1 3.1 1.1-1.1L9.1 8l3.1-3.1-1.1-1.1L8 6.9z`,
@@ -190,7 +193,8 @@ func Mark(m view.Mark, size, x float64) template.HTML {
 		view.Fine:     `M8 .5a7.5 7.5 0 1 0 0 15 7.5 7.5 0 0 0 0-15zm3.5 4.2 1.2 1L7.3 12 3.6 8.6l1.1-1.2 2.5 2.3z`,
 		view.Unknown:  `M8 .5a7.5 7.5 0 1 0 0 15 7.5 7.5 0 0 0 0-15zM8 2.2a5.8 5.8 0 1 1 0 11.6A5.8 5.8 0 0 1 8 2.2z`,
 	}[m]
-	return template.HTML(fmt.Sprintf(`<svg class="mark" x="%g" width="%g" height="%g" viewBox="0 0 16 16" role="img" aria-label="%s"><path fill-rule="evenodd" d="%s"/></svg>`, x, size, size, m, shape))
+	return template.HTML(fmt.Sprintf(`<svg class="mark" x="%g" width="%g" height="%g" viewBox="0 0 16 16" role="img" aria-label="%s"><path fill-rule="evenodd" d="%s"/></svg>`,
+		x, size, size, m, shape))
 }
 
 // Votes draws the votes of a side, and a line after those that quorum needs.

@@ -12,20 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 )
 
-// fewNodes is up to how many nodes a cell of the matrix has room for figures.
-const fewNodes = 8
-
-// grid is the geometry of a matrix.
-type grid struct {
-	width, height float64 // of a cell, with the space after it
-	link          float64 // height of a link
-	left, top     float64 // room for names
-	site          float64 // space between sites
-	dense         bool
-}
-
 // Matrix draws every path: a row for each node that probes, a column for each that answers, a bar for each link. A bar grows with the time without
-// an answer; when it is full, the token is lost. A cell has the given link; "": none.
+// an answer; when it is full, the token is lost. link returns the URL of a cell, or "" for none.
 func Matrix(m *view.Matrix, link func(from, to string) string) template.HTML {
 	n, longest := len(m.Nodes), 0.0
 	if n == 0 {
@@ -89,7 +77,8 @@ func Matrix(m *view.Matrix, link func(from, to string) string) template.HTML {
 	if g.dense {
 		class += " dense"
 	}
-	fmt.Fprintf(&b, `<svg class="%s" width="%g" height="%g" viewBox="0 0 %g %g" role="group" aria-label="State of every path: rows probe, columns answer">`, class, width, height, width, height)
+	fmt.Fprintf(&b, `<svg class="%s" width="%g" height="%g" viewBox="0 0 %g %g" role="group" aria-label="State of every path: rows probe, columns answer">`,
+		class, width, height, width, height)
 	for _, c := range classes {
 		if marks[c].Len() > 0 {
 			fmt.Fprintf(&b, `<path class="%s" d="%s"/>`, c, marks[c])
@@ -97,6 +86,18 @@ func Matrix(m *view.Matrix, link func(from, to string) string) template.HTML {
 	}
 	fmt.Fprintf(&b, `<g class="names">%s</g>%s<g class="cells">%s</g></svg>`, &names, &texts, &cells)
 	return template.HTML(b.String())
+}
+
+// fewNodes is the largest number of nodes for which a cell of the matrix has room for figures.
+const fewNodes = 8
+
+// grid is the geometry of a matrix.
+type grid struct {
+	width, height float64 // of a cell, with the space after it
+	link          float64 // height of a link
+	left, top     float64 // room for names
+	site          float64 // space between sites
+	dense         bool
 }
 
 // name writes a node's name beside its row and above its column, and that of its site above the first node there.

@@ -18,14 +18,26 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 )
 
-// Step is the length of the points that are added.
+// History keeps points. It is safe for concurrent use.
+type History struct {
+	file string // "": nothing is written
+
+	mu      sync.RWMutex
+	db      *bbolt.DB         // nil until the file could be opened
+	waiting map[string][]byte // points that are not written yet, by key
+}
+
+// New returns a history in a file. Without a file it keeps the last hour in memory.
+func New(file string) *History { return &History{file: file, waiting: map[string][]byte{}} }
+
+// Step is the duration of a point passed to Add.
 const Step = 15 * time.Second
 
 // tier is one of the two resolutions.
 type tier struct {
 	bucket string
 	step   time.Duration // of points
-	value  time.Duration // of the points that are written together
+	value  time.Duration // time covered by one database value
 	keep   time.Duration
 }
 
@@ -40,18 +52,6 @@ const (
 	maxWaiting = time.Hour
 )
 
-// History keeps points. It is safe for concurrent use.
-type History struct {
-	file string // "": nothing is written
-
-	mu      sync.RWMutex
-	db      *bbolt.DB         // nil until the file could be opened
-	waiting map[string][]byte // points that are not written yet, by key
-}
-
-// New returns a history in a file. Without a file it keeps the last hour in memory.
-func New(file string) *History { return &History{file: file, waiting: map[string][]byte{}} }
-
 // Add adds a point, which covers one Step.
 func (h *History) Add(s Series, p Point) {
 	begin := p.At.Truncate(fine.value)
@@ -61,7 +61,7 @@ func (h *History) Add(s Series, p Point) {
 	h.waiting[key] = p.append(h.waiting[key], begin)
 }
 
-// key returns the key of a value: its begin and its series.
+// key returns the key of a value: its start time and its series.
 func (t tier) key(at time.Time, s Series) []byte {
 	b := binary.BigEndian.AppendUint32(nil, uint32(at.Unix()/int64(t.value/time.Second)))
 	return append(binary.BigEndian.AppendUint32(b, s.Peer), byte(s.Link))
@@ -161,14 +161,14 @@ func (h *History) write(tx *bbolt.Tx, now time.Time) error {
 			return err
 		}
 	}
-	if err := thin(tx, now); err != nil {
+	if err := downsample(tx, now); err != nil {
 		return err
 	}
-	return errors.Join(fine.forget(tx, now), coarse.forget(tx, now))
+	return errors.Join(fine.prune(tx, now), coarse.prune(tx, now))
 }
 
-// thin merges the fine points of each complete hour into coarse points.
-func thin(tx *bbolt.Tx, now time.Time) error {
+// downsample merges the fine points of each complete hour into coarse points.
+func downsample(tx *bbolt.Tx, now time.Time) error {
 	from, to := tx.Bucket([]byte(fine.bucket)), tx.Bucket([]byte(coarse.bucket))
 	to.FillPercent = 0.95
 	begin := now.Add(-fine.keep).Truncate(coarse.value)
@@ -207,14 +207,14 @@ func thin(tx *bbolt.Tx, now time.Time) error {
 	return nil
 }
 
-// mostForgotten limits the deletions of one Write: a clock that is wrong for some minutes must not delete the whole history.
-const mostForgotten = 1000
+// maxPruned limits the deletions of one Write: a clock that is wrong for some minutes must not delete the whole history.
+const maxPruned = 1000
 
-// forget deletes values that are too old, and values from the future, which a wrong clock has left.
-func (t tier) forget(tx *bbolt.Tx, now time.Time) error {
+// prune deletes values that are too old, and values from the future, which a wrong clock has left.
+func (t tier) prune(tx *bbolt.Tx, now time.Time) error {
 	b := tx.Bucket([]byte(t.bucket))
 	oldest, newest := t.key(now.Add(-t.keep), Series{}), t.key(now.Add(2*t.value), Series{})
-	for range mostForgotten {
+	for range maxPruned {
 		c := b.Cursor()
 		key, _ := c.First()
 		if key == nil || bytes.Compare(key, oldest) >= 0 {
@@ -266,21 +266,21 @@ func (h *History) Points(s Series, from, to time.Time, step time.Duration) ([]Po
 
 // read passes the points of a series on disk to take. It prefers coarse points if the step allows them, and uses them if there are no fine ones.
 func read(tx *bbolt.Tx, s Series, from, to time.Time, step time.Duration, take func(*Point)) error {
-	few, many := tx.Bucket([]byte(coarse.bucket)), tx.Bucket([]byte(fine.bucket))
+	coarseBucket, fineBucket := tx.Bucket([]byte(coarse.bucket)), tx.Bucket([]byte(fine.bucket))
 	var err error
 	for hour := from.Truncate(coarse.value); hour.Before(to); hour = hour.Add(coarse.value) {
-		value := few.Get(coarse.key(hour, s))
+		value := coarseBucket.Get(coarse.key(hour, s))
 		if value != nil && step >= coarse.step {
 			err = errors.Join(err, points(value, hour, take))
 			continue
 		}
-		any := false
+		found := false
 		for at := hour; at.Before(hour.Add(coarse.value)); at = at.Add(fine.value) {
-			if v := many.Get(fine.key(at, s)); v != nil {
-				any, err = true, errors.Join(err, points(v, at, take))
+			if v := fineBucket.Get(fine.key(at, s)); v != nil {
+				found, err = true, errors.Join(err, points(v, at, take))
 			}
 		}
-		if !any {
+		if !found {
 			err = errors.Join(err, points(value, hour, take))
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
-// Series identifies what points are about: a link to a peer. The zero Series is the ring as a whole.
+// Series identifies a sequence of points: a link to a peer. The zero Series is the ring as a whole.
 type Series struct {
 	Peer uint32
 	Link int
@@ -80,7 +80,7 @@ func (p *Point) quantiles() {
 	p.Least, p.Median, p.P99, p.Most = checker.Seconds(q.Min), checker.Seconds(q.P50), checker.Seconds(q.P99), checker.Seconds(q.Max)
 }
 
-// numbers are a point's fields as they are written, in an order that never changes: new ones are added at the end.
+// numbers returns a point's fields as they are written, in an order that never changes: new ones are added at the end.
 func (p *Point) numbers(offset time.Duration) [11]uint64 {
 	us := func(d checker.Seconds) uint64 { return uint64(max(0, d.Duration()) / time.Microsecond) }
 	return [...]uint64{
