@@ -10,13 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/internal/hub/store"
 )
 
-// Wrong passwords of one account that are accepted from one address in a quarter of an hour.
-const (
-	maxRefused    = 10
-	refusedPeriod = 15 * time.Minute
-	refused       = "refused password"
-)
-
 // cookie returns the name of the session cookie. Browsers accept one with this prefix only from the hub itself, over TLS.
 func (h *hub) cookie() string {
 	if strings.HasPrefix(h.URL, "https://") {
@@ -25,7 +18,7 @@ func (h *hub) cookie() string {
 	return "session"
 }
 
-// setCookie sets a cookie that only this hub gets, and no script.
+// setCookie sets a cookie that is sent only to this hub and hidden from scripts.
 func (h *hub) setCookie(w http.ResponseWriter, name, value string, length time.Duration) {
 	http.SetCookie(w, &http.Cookie{
 		Name: name, Value: value, Path: "/", MaxAge: int(length.Seconds()),
@@ -35,11 +28,11 @@ func (h *hub) setCookie(w http.ResponseWriter, name, value string, length time.D
 
 // start begins a session, and shows the report that the visitor wanted to see, or the list.
 func (h *hub) start(w http.ResponseWriter, r *http.Request, account, report string) error {
-	secret, err := h.Store.Issue(r.Context(), store.Token{Owner: account, Scope: store.Session, Expires: time.Now().Add(sessionLength)})
+	secret, err := h.Store.Issue(r.Context(), store.Token{Owner: account, Scope: store.Session, Expires: time.Now().Add(sessionLifetime)})
 	if err != nil {
 		return err
 	}
-	h.setCookie(w, h.cookie(), secret, sessionLength)
+	h.setCookie(w, h.cookie(), secret, sessionLifetime)
 	r.SetPathValue("name", account) // for the audit log
 	next := "/"
 	if id := store.ParseID(report); id > 0 {
@@ -52,6 +45,13 @@ func (h *hub) loginPage(w http.ResponseWriter, r *http.Request, by store.Token) 
 	return h.show(w, http.StatusOK, "login", view{By: by, Title: "Sign in", Next: r.FormValue("report"), Data: h.OIDC != nil})
 }
 
+// An address may try maxRefused wrong passwords for an account in refusedPeriod. They are counted in the audit log.
+const (
+	maxRefused    = 10
+	refusedPeriod = 15 * time.Minute
+	refused       = "refused password"
+)
+
 func (h *hub) login(w http.ResponseWriter, r *http.Request, _ store.Token) error {
 	name := r.PostForm.Get("name")
 	wrong, err := h.Store.Count(r.Context(), store.Event{At: time.Now().Add(-refusedPeriod), Address: client(r), Action: refused, Subject: name})
@@ -61,9 +61,9 @@ func (h *hub) login(w http.ResponseWriter, r *http.Request, _ store.Token) error
 	if wrong >= maxRefused {
 		return &failure{http.StatusTooManyRequests, "too many wrong passwords", "try again in 15 minutes"}
 	}
-	h.oneByOne.Lock()
+	h.passwordMu.Lock()
 	err = h.Store.CheckPassword(r.Context(), name, r.PostForm.Get("password"))
-	h.oneByOne.Unlock()
+	h.passwordMu.Unlock()
 	if errors.Is(err, store.ErrNotFound) {
 		h.log(r, "", refused)
 		return &failure{http.StatusUnauthorized, "wrong name or password", "try again, or ask an administrator for a new password"}
@@ -103,10 +103,10 @@ func (h *hub) showAccount(w http.ResponseWriter, r *http.Request, by store.Token
 }
 
 func (h *hub) setPassword(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	h.oneByOne.Lock()
-	defer h.oneByOne.Unlock()
+	h.passwordMu.Lock()
+	defer h.passwordMu.Unlock()
 	if err := h.Store.CheckPassword(r.Context(), by.Owner, r.PostForm.Get("old")); errors.Is(err, store.ErrNotFound) {
-		return &failure{http.StatusForbidden, "wrong present password", "try again"}
+		return &failure{http.StatusForbidden, "wrong current password", "try again"}
 	} else if err != nil {
 		return err
 	}
@@ -122,7 +122,9 @@ func (h *hub) addKey(w http.ResponseWriter, r *http.Request, by store.Token) err
 	if err != nil {
 		return err
 	}
-	key, err := h.Store.Issue(r.Context(), store.Token{Owner: by.Owner, Scope: scope, Name: r.PostForm.Get("name"), Audience: r.PostForm.Get("audience"), Expires: expires})
+	key, err := h.Store.Issue(r.Context(), store.Token{
+		Owner: by.Owner, Scope: scope, Name: r.PostForm.Get("name"), Audience: r.PostForm.Get("audience"), Expires: expires,
+	})
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-// Package hub is the server that receives reports for other people, keeps them unchanged, and draws their pages itself. Nothing that was uploaded is executed
+// Package hub is the server that receives reports for other people, keeps them unchanged, and renders them as pages. Nothing that was uploaded is executed
 // or served as markup.
 //
 // The function routes lists every request and who may make it. The queries of package store decide which reports somebody may see, change or delete.
@@ -29,7 +29,7 @@ import (
 // Config configures a hub.
 type Config struct {
 	Store  *store.Store
-	URL    string                  // under which browsers reach the hub, without a slash at the end
+	URL    string                  // public URL of the hub, without a trailing slash
 	ASN    func(netip.Addr) uint32 // returns the number of an address's autonomous system, or 0
 	Limits store.Limits
 	OIDC   *OIDC // nil: passwords only
@@ -38,9 +38,9 @@ type Config struct {
 
 // Limits.
 const (
-	sessionLength = 7 * 24 * time.Hour
-	maxForm       = 64 << 10
-	maxList       = 50 // reports on one page
+	sessionLifetime = 7 * 24 * time.Hour
+	maxForm         = 64 << 10
+	maxList         = 50 // reports on one page
 )
 
 //go:embed pages.html
@@ -51,8 +51,8 @@ var style string
 
 type hub struct {
 	Config
-	pages    *template.Template
-	oneByOne sync.Mutex // one password is checked at a time, because that takes a processor 50 ms
+	pages      *template.Template
+	passwordMu sync.Mutex // one password is checked at a time, because each takes 50 ms of CPU time
 }
 
 // access is who may make a request.
@@ -164,7 +164,8 @@ func (h *hub) serve(route route) http.Handler {
 // log adds a request to the audit log. Its subject is the report, account or key in the request's path, else the name in its form.
 func (h *hub) log(r *http.Request, who, action string) {
 	subject := cmp.Or(r.PathValue("id"), r.PathValue("name"), r.PostForm.Get("name"))
-	if err := h.Store.Log(context.WithoutCancel(r.Context()), store.Event{At: time.Now(), Who: who, Address: client(r), Action: action, Subject: subject}); err != nil {
+	event := store.Event{At: time.Now(), Who: who, Address: client(r), Action: action, Subject: subject}
+	if err := h.Store.Log(context.WithoutCancel(r.Context()), event); err != nil {
 		h.Log.Error().Err(err).Msg("audit log")
 	}
 }
@@ -181,7 +182,7 @@ func (h *hub) fail(w http.ResponseWriter, r *http.Request, by store.Token, err e
 	if known, ok := errors.AsType[*failure](err); ok {
 		f = known
 	} else if errors.Is(err, store.ErrNotFound) {
-		f = &failure{http.StatusNotFound, "not found, or not visible for you", "a report may be private or deleted, and links expire"}
+		f = &failure{http.StatusNotFound, "not found, or not visible to you", "a report may be private or deleted, and links expire"}
 	} else if hinted, ok := errors.AsType[interface {
 		error
 		Hints() []string
@@ -216,7 +217,7 @@ func redirect(w http.ResponseWriter, r *http.Request, page string, err error) er
 
 // view is the data of a page.
 type view struct {
-	By    store.Token // who looks at it
+	By    store.Token // the viewer
 	Title string
 	Next  string // report to show after signing in
 	Data  any
@@ -250,18 +251,18 @@ func (h *hub) who(r *http.Request, need access) (store.Token, error) {
 	}
 	switch {
 	case isKey && by.Scope != store.Uploads && by.Scope != store.Reads:
-		return store.Token{}, &failure{http.StatusUnauthorized, "invalid or expired API key", "make a new key on the page of your account"}
+		return store.Token{}, &failure{http.StatusUnauthorized, "invalid or expired API key", "make a new key on your account page"}
 	case !isKey && by.Scope != store.Session:
 		by = store.Token{}
 	}
 	switch need {
 	case uploader:
 		if by.Scope != store.Uploads {
-			return by, &failure{http.StatusForbidden, "uploads need an API key for uploads", "make one on the page of your account, and send it as 'Authorization: Bearer KEY'"}
+			return by, &failure{http.StatusForbidden, "uploads need an API key for uploads", "make one on your account page, and send it as 'Authorization: Bearer KEY'"}
 		}
 	case anybody:
 		if by.Scope == store.Uploads {
-			return by, &failure{http.StatusForbidden, "this API key can only upload", "make a key for reading on the page of your account"}
+			return by, &failure{http.StatusForbidden, "this API key can only upload", "make a key for reading on your account page"}
 		}
 	case account, admin:
 		if by.Scope != store.Session {

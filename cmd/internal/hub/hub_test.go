@@ -308,7 +308,7 @@ func TestLink(t *testing.T) {
 		{path, time.Now(), http.StatusOK},
 		{path, time.Now(), http.StatusOK},
 		{"/reports/" + answer.ID, time.Now(), http.StatusNotFound},
-		{path, time.Now().Add(linkLength), http.StatusNotFound},
+		{path, time.Now().Add(linkLifetime), http.StatusNotFound},
 	} {
 		w.must(w.db.Expire(t.Context(), time.Unix(0, 0), step.now))
 		if got := w.request("anybody", "GET", step.path, nil).Code; got != step.want {

@@ -38,8 +38,8 @@ func NewOIDC(ctx context.Context, issuer, clientID, secret, hubURL string) (*OID
 
 // flow is the cookie of a sign-in that has begun: a state, which is also the nonce, the PKCE verifier and the report to show afterwards.
 const (
-	flow       = "oidc"
-	flowLength = 10 * time.Minute
+	flow         = "oidc"
+	flowLifetime = 10 * time.Minute
 )
 
 func (h *hub) oidcStart(w http.ResponseWriter, r *http.Request, _ store.Token) error {
@@ -47,7 +47,7 @@ func (h *hub) oidcStart(w http.ResponseWriter, r *http.Request, _ store.Token) e
 		return store.ErrNotFound
 	}
 	state, verifier := rand.Text(), oauth2.GenerateVerifier()
-	h.setCookie(w, flow, state+"."+verifier+"."+store.ParseID(r.FormValue("report")).String(), flowLength)
+	h.setCookie(w, flow, state+"."+verifier+"."+store.ParseID(r.FormValue("report")).String(), flowLifetime)
 	return redirect(w, r, h.OIDC.client.AuthCodeURL(state, oidc.Nonce(state), oauth2.S256ChallengeOption(verifier)), nil)
 }
 

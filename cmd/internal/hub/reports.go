@@ -13,12 +13,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/internal/hub/store"
 )
 
-// uploadTimeout is for a slow line; other requests have less time.
-const uploadTimeout = 2 * time.Minute
-
-// linkLength is how long the link works that an upload returns.
-const linkLength = 30 * 24 * time.Hour
-
 // upload stores a report and returns its address. It answers after the report is on disk.
 func (h *hub) upload(w http.ResponseWriter, r *http.Request, by store.Token) error {
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(uploadTimeout)) // not supported in tests without a connection
@@ -49,7 +43,7 @@ func (h *hub) upload(w http.ResponseWriter, r *http.Request, by store.Token) err
 	id := report.ID.String()
 	url := h.URL + "/reports/" + id
 	if by.Audience == store.ByLink {
-		secret, err := h.Store.Issue(r.Context(), store.Token{Owner: by.Owner, Scope: store.Link, Report: report.ID, Expires: time.Now().Add(linkLength)})
+		secret, err := h.Store.Issue(r.Context(), store.Token{Owner: by.Owner, Scope: store.Link, Report: report.ID, Expires: time.Now().Add(linkLifetime)})
 		if err != nil {
 			return err
 		}
@@ -59,6 +53,12 @@ func (h *hub) upload(w http.ResponseWriter, r *http.Request, by store.Token) err
 	reply(w, http.StatusCreated, map[string]string{"id": id, "url": url})
 	return nil
 }
+
+// uploadTimeout allows for slow connections; other requests have a shorter timeout.
+const uploadTimeout = 2 * time.Minute
+
+// linkLifetime is how long the link returned by an upload is valid.
+const linkLifetime = 30 * 24 * time.Hour
 
 // find returns the reports that a request asks for.
 func (h *hub) find(r *http.Request, by store.Token) ([]store.Report, error) {
@@ -141,12 +141,13 @@ func (h *hub) shared(w http.ResponseWriter, r *http.Request, _ store.Token) erro
 	return h.draw(w, r, "", found)
 }
 
-// read returns the document of a report. Who reads one that is not public is in the audit log, once a day.
+// read returns the document of a report. Reads of non-public reports are added to the audit log, once a day for each reader.
 func (h *hub) read(r *http.Request, who string, found store.Report) ([]byte, error) {
 	const action = "read a report"
 	if found.Audience != store.Public {
 		r.SetPathValue("id", found.ID.String()) // for the audit log
-		known, err := h.Store.Count(r.Context(), store.Event{At: time.Now().AddDate(0, 0, -1), Who: who, Address: client(r), Action: action, Subject: found.ID.String()})
+		yesterday := time.Now().AddDate(0, 0, -1)
+		known, err := h.Store.Count(r.Context(), store.Event{At: yesterday, Who: who, Address: client(r), Action: action, Subject: found.ID.String()})
 		if err != nil {
 			return nil, err
 		}
@@ -240,7 +241,7 @@ func (h *hub) addLink(w http.ResponseWriter, r *http.Request, by store.Token) er
 	return h.showSharing(w, r, by, found, h.URL+"/s/"+secret)
 }
 
-// expiry returns the end of the number of days in a form.
+// expiry returns the expiry time for the form's field "days".
 func expiry(r *http.Request) (time.Time, error) {
 	days, err := strconv.Atoi(r.PostForm.Get("days"))
 	if err != nil || days < 1 || days > 3650 {

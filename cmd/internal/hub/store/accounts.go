@@ -15,18 +15,18 @@ import (
 	"golang.org/x/crypto/bcrypt"
 )
 
-// Roles of an account.
-const (
-	User  = "user"
-	Admin = "admin"
-)
-
 // Account is a person who can sign in.
 type Account struct {
 	Name   string
 	Role   string
 	Groups []string // ascending
 }
+
+// Roles of an account.
+const (
+	User  = "user"
+	Admin = "admin"
+)
 
 const minPassword = 10
 
@@ -41,7 +41,7 @@ func checkName(name string) error {
 
 func hashPassword(password string) (string, error) {
 	if len(password) < minPassword || len(password) > 72 { // bcrypt ignores the rest
-		return "", &Error{fmt.Sprintf("a password has %d to 72 bytes", minPassword), "choose another password"}
+		return "", &Error{fmt.Sprintf("a password must have %d to 72 bytes", minPassword), "choose another password"}
 	}
 	sum, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.DefaultCost)
 	return string(sum), err
@@ -99,10 +99,7 @@ func (s *Store) CheckPassword(ctx context.Context, name, password string) error 
 
 // SignIn returns the account of a subject of OpenID Connect. The first time it adds one with the given name.
 func (s *Store) SignIn(ctx context.Context, subject, name string) (string, error) {
-	known := func() (string, error) {
-		return one(query(ctx, s, value[string], "SELECT name FROM accounts WHERE subject = $1", subject))
-	}
-	account, err := known()
+	account, err := one(query(ctx, s, value[string], "SELECT name FROM accounts WHERE subject = $1", subject))
 	if !errors.Is(err, ErrNotFound) {
 		return account, err
 	}
@@ -118,7 +115,7 @@ func (s *Store) SignIn(ctx context.Context, subject, name string) (string, error
 
 // RemoveAccount removes an account with its keys, links and private reports. Others keep the reports that it shared with them.
 func (s *Store) RemoveAccount(ctx context.Context, name string) error {
-	return s.change(ctx, func(tx *sql.Tx) error {
+	return s.transact(ctx, func(tx *sql.Tx) error {
 		for _, text := range []string{
 			"DELETE FROM reports WHERE owner = $1 AND audience = 'private'",
 			"UPDATE reports SET owner = '(removed)' WHERE owner = $1",
@@ -160,7 +157,7 @@ func (s *Store) SetGroups(ctx context.Context, name string, groups []string) err
 			return err
 		}
 	}
-	return s.change(ctx, func(tx *sql.Tx) error {
+	return s.transact(ctx, func(tx *sql.Tx) error {
 		_, err := tx.ExecContext(ctx, "DELETE FROM members WHERE name = $1", name)
 		for _, g := range slices.Compact(slices.Sorted(slices.Values(groups))) {
 			if err == nil {
@@ -194,7 +191,8 @@ type Token struct {
 	Expires  time.Time
 }
 
-const tokenQuery = "SELECT hash, owner, role, scope, tokens.name, audience, COALESCE(report, 0), expires FROM tokens JOIN accounts ON accounts.name = owner WHERE expires > $1 AND "
+const tokenQuery = "SELECT hash, owner, role, scope, tokens.name, audience, COALESCE(report, 0), expires " +
+	"FROM tokens JOIN accounts ON accounts.name = owner WHERE expires > $1 AND "
 
 func scanToken(scan func(...any) error, t *Token) error {
 	var sum []byte
@@ -225,7 +223,7 @@ func (s *Store) Token(ctx context.Context, secret string) (Token, error) {
 	return one(query(ctx, s, scanToken, tokenQuery+"hash = $2", time.Now().UnixMilli(), hash(secret)))
 }
 
-// Tokens returns the tokens of an account, those that expire last first.
+// Tokens returns the tokens of an account, latest expiry first.
 func (s *Store) Tokens(ctx context.Context, owner string) ([]Token, error) {
 	return query(ctx, s, scanToken, tokenQuery+"owner = $2 ORDER BY expires DESC", time.Now().UnixMilli(), owner)
 }
@@ -250,7 +248,8 @@ type Event struct {
 
 // Log adds a line to the audit log.
 func (s *Store) Log(ctx context.Context, e Event) error {
-	return exec(ctx, s.db, "INSERT INTO audit (at, who, address, action, subject) VALUES ($1, $2, $3, $4, $5)", e.At.UnixMilli(), e.Who, e.Address, e.Action, clean(e.Subject))
+	return exec(ctx, s.db, "INSERT INTO audit (at, who, address, action, subject) VALUES ($1, $2, $3, $4, $5)",
+		e.At.UnixMilli(), e.Who, e.Address, e.Action, clean(e.Subject))
 }
 
 // Events returns the newest lines of the audit log.
@@ -263,8 +262,9 @@ func (s *Store) Events(ctx context.Context, limit int) ([]Event, error) {
 	}, fmt.Sprintf("SELECT at, who, address, action, subject FROM audit ORDER BY at DESC LIMIT %d", limit))
 }
 
-// Count returns how often the audit log has a line since e.At.
+// Count returns the number of lines in the audit log since e.At that match the other fields of e.
 func (s *Store) Count(ctx context.Context, e Event) (int, error) {
 	return one(query(ctx, s, value[int],
-		"SELECT count(*) FROM audit WHERE at >= $1 AND who = $2 AND address = $3 AND action = $4 AND subject = $5", e.At.UnixMilli(), e.Who, e.Address, e.Action, clean(e.Subject)))
+		"SELECT count(*) FROM audit WHERE at >= $1 AND who = $2 AND address = $3 AND action = $4 AND subject = $5",
+		e.At.UnixMilli(), e.Who, e.Address, e.Action, clean(e.Subject)))
 }

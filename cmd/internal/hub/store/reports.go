@@ -10,12 +10,28 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/share"
 )
+
+// Report describes a stored document.
+type Report struct {
+	ID       ID     `json:"id"`
+	Owner    string `json:"owner"`
+	Audience string `json:"audience"`
+	Cluster  string `json:"cluster"`
+	Node     string `json:"node"`
+	Title    string `json:"title"`
+	Severity string `json:"severity"`
+	Size     int    `json:"size"` // of the document in bytes
+}
+
+// Uploaded returns the time of the upload.
+func (r Report) Uploaded() time.Time { return date(int64(r.ID) >> randomBits) }
 
 // Audiences of a report. Any other one is a group.
 const (
@@ -48,21 +64,6 @@ func (id ID) String() string { return strconv.FormatInt(int64(id), 36) }
 // MarshalText returns the form in JSON.
 func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
 
-// Report describes a stored document.
-type Report struct {
-	ID       ID     `json:"id"`
-	Owner    string `json:"owner"`
-	Audience string `json:"audience"`
-	Cluster  string `json:"cluster"`
-	Node     string `json:"node"`
-	Title    string `json:"title"`
-	Severity string `json:"severity"`
-	Size     int    `json:"size"` // of the document in bytes
-}
-
-// Uploaded returns the time of the upload.
-func (r Report) Uploaded() time.Time { return date(int64(r.ID) >> randomBits) }
-
 // columns are the columns of a Report in the order of scanReport.
 const columns = "id, owner, audience, cluster, node, title, severity, size"
 
@@ -82,10 +83,10 @@ type Upload struct {
 	Limits
 }
 
-// Limits are those of one account.
+// Limits are the upload limits of an account.
 type Limits struct {
-	PerHour   int // most reports in an hour
-	Megabytes int // largest size of all its reports together
+	PerHour   int // maximum number of reports in an hour
+	Megabytes int // maximum total size of its reports
 }
 
 // Add stores a report. It is on disk when Add returns.
@@ -94,9 +95,10 @@ func (s *Store) Add(ctx context.Context, u Upload) (Report, error) {
 	if err := s.mayShare(ctx, u.Owner, u.Audience); err != nil {
 		return r, err
 	}
-	err := s.change(ctx, func(tx *sql.Tx) error {
+	err := s.transact(ctx, func(tx *sql.Tx) error {
 		var recent, size int
-		row := tx.QueryRowContext(ctx, "SELECT COALESCE(sum(CASE WHEN id > $2 THEN 1 END), 0), COALESCE(sum(size), 0) FROM reports WHERE owner = $1", u.Owner, int64(firstID(time.Now().Add(-time.Hour))))
+		row := tx.QueryRowContext(ctx, "SELECT COALESCE(sum(CASE WHEN id > $2 THEN 1 END), 0), COALESCE(sum(size), 0) FROM reports WHERE owner = $1",
+			u.Owner, int64(firstID(time.Now().Add(-time.Hour))))
 		if err := row.Scan(&recent, &size); err != nil {
 			return err
 		}
@@ -104,7 +106,8 @@ func (s *Store) Add(ctx context.Context, u Upload) (Report, error) {
 			return &Error{fmt.Sprintf("more than %d reports in an hour", u.PerHour), "upload fewer reports, or use another account"}
 		}
 		if size+len(u.Text) > u.Megabytes<<20 {
-			return &Error{fmt.Sprintf("the reports of %s would have more than %d MB", u.Owner, u.Megabytes), "delete old reports, or ask an administrator for more space"}
+			return &Error{fmt.Sprintf("the reports of %s would have more than %d MB",
+				u.Owner, u.Megabytes), "delete old reports, or ask an administrator for more space"}
 		}
 		var err error
 		r, err = insert(ctx, tx, u, time.Now())
@@ -143,13 +146,13 @@ func insert(ctx context.Context, tx *sql.Tx, u Upload, now time.Time) (Report, e
 	return r, err
 }
 
-// clean makes a foreign text one that every database accepts, of at most 200 characters.
+// clean makes untrusted text valid for every database, and truncates it to 200 characters.
 func clean(text string) string {
 	runes := []rune(strings.ReplaceAll(strings.ToValidUTF8(text, "�"), "\x00", ""))
 	return string(runes[:min(len(runes), 200)])
 }
 
-// Search returns the newest reports that the account may see and that match q, at most limit, all older than the report before; 0: from the newest.
+// Search returns up to limit reports that match q and that the account may see, newest first. If before is not 0, they are older than that report.
 //
 // An index has the reports of each owner and audience in the order of their upload. So the query takes the newest matches from each of them.
 func (s *Store) Search(ctx context.Context, account string, q Query, before ID, limit int) ([]Report, error) {
@@ -164,7 +167,7 @@ func (s *Store) Search(ctx context.Context, account string, q Query, before ID, 
 		last = min(last, before-1)
 	}
 	filter, args := "id BETWEEN $1 AND $2", []any{int64(first), int64(last)}
-	var few []string // queries for the reports of rare terms; SQLite compares several lists of IN pair by pair, so there is one
+	var few []string // queries for the reports of rare terms; combined into one IN list, because SQLite compares several lists pair by pair
 	for _, p := range q.spans {
 		rare, err := s.rare(ctx, p)
 		if err != nil {
@@ -192,7 +195,8 @@ func (s *Store) Search(ctx context.Context, account string, q Query, before ID, 
 			column = "owner"
 		}
 		args = append(args, value)
-		parts = append(parts, fmt.Sprintf("SELECT * FROM (SELECT %s FROM reports WHERE %s = $%d AND %s ORDER BY id DESC LIMIT %d) AS part%d", columns, column, len(args), filter, limit, i))
+		parts = append(parts, fmt.Sprintf("SELECT * FROM (SELECT %s FROM reports WHERE %s = $%d AND %s ORDER BY id DESC LIMIT %d) AS part%d",
+			columns, column, len(args), filter, limit, i))
 	}
 	return query(ctx, s, scanReport, strings.Join(parts, " UNION ")+fmt.Sprintf(" ORDER BY id DESC LIMIT %d", limit), args...)
 }
@@ -234,10 +238,8 @@ func (s *Store) Share(ctx context.Context, account string, id ID, audience strin
 // mayShare checks that an account can share reports with an audience.
 func (s *Store) mayShare(ctx context.Context, account, audience string) error {
 	groups, err := s.Groups(ctx, account)
-	for _, g := range append(groups, Private, Public) {
-		if g == audience || err != nil {
-			return err
-		}
+	if err != nil || audience == Private || audience == Public || slices.Contains(groups, audience) {
+		return err
 	}
 	return &Error{fmt.Sprintf("%s is not a member of a group %q", account, audience), "choose private, public or one of your groups"}
 }
@@ -249,7 +251,7 @@ func (s *Store) Delete(ctx context.Context, account string, id ID) error {
 
 // Expire deletes reports and lines of the audit log from before a time, and the tokens that have expired by now.
 func (s *Store) Expire(ctx context.Context, before, now time.Time) error {
-	return s.change(ctx, func(tx *sql.Tx) error {
+	return s.transact(ctx, func(tx *sql.Tx) error {
 		for text, limit := range map[string]int64{
 			"DELETE FROM reports WHERE id < $1":      int64(firstID(before)),
 			"DELETE FROM audit WHERE at < $1":        before.UnixMilli(),

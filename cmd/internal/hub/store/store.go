@@ -20,7 +20,10 @@ import (
 	_ "modernc.org/sqlite"             // the driver sqlite
 )
 
-// ErrNotFound means that something does not exist, or that the person who asks may not know of it.
+// Store is the database. Its methods may be called concurrently.
+type Store struct{ db *sql.DB }
+
+// ErrNotFound means that something does not exist, or that the caller may not see it.
 var ErrNotFound = errors.New("not found")
 
 // Error is a request that the store refuses, with a hint for the person who made it.
@@ -33,9 +36,6 @@ func (e *Error) Hints() []string { return []string{e.Hint} }
 
 //go:embed schema.sql
 var schema string
-
-// Store is the database. Its methods may be called concurrently.
-type Store struct{ db *sql.DB }
 
 // Open opens a database and creates missing tables. The database is the name of an SQLite file, or the URL of a PostgreSQL database (postgres://...).
 func Open(ctx context.Context, database string) (*Store, error) {
@@ -64,7 +64,7 @@ func Open(ctx context.Context, database string) (*Store, error) {
 	}
 	db.SetMaxOpenConns(8)
 	s := &Store{db}
-	err = s.change(ctx, func(tx *sql.Tx) error {
+	err = s.transact(ctx, func(tx *sql.Tx) error {
 		if driver == "pgx" { // several hubs may start at the same time
 			if _, err := tx.ExecContext(ctx, "SELECT pg_advisory_xact_lock(5412)"); err != nil {
 				return err
@@ -85,8 +85,8 @@ func (s *Store) Close() error { return s.db.Close() }
 // Ping checks that the database responds.
 func (s *Store) Ping(ctx context.Context) error { return s.db.PingContext(ctx) }
 
-// change runs f in a transaction.
-func (s *Store) change(ctx context.Context, f func(*sql.Tx) error) error {
+// transact runs f in a transaction.
+func (s *Store) transact(ctx context.Context, f func(*sql.Tx) error) error {
 	tx, err := s.db.BeginTx(ctx, nil)
 	if err != nil {
 		return err

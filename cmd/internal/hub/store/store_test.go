@@ -64,7 +64,7 @@ func fill(ctx context.Context, s *Store, now time.Time) error {
 	r := checkertest.Report(now, checkertest.Sick, 4, 1)
 	d := &share.Document{Report: r, Hosts: []share.Host{{Peers: []share.Peer{{Hops: make([]share.Hop, 8)}}}}}
 	asn := func(a netip.Addr) uint32 { return 64512 + uint32(a.As16()[14]) }
-	err := s.change(ctx, func(tx *sql.Tx) error {
+	err := s.transact(ctx, func(tx *sql.Tx) error {
 		for i := range 1000 {
 			r.Cluster.Name = fmt.Sprint("cluster", i)
 			for j := range d.Hosts[0].Peers[0].Hops {

@@ -14,7 +14,16 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/share"
 )
 
-// A term is a byte for its kind and a value whose order makes networks and beginnings of words ranges.
+// Query is a parsed search. The zero Query finds every report.
+type Query struct {
+	from, to time.Time // of the upload; zero: open
+	spans    []span    // each must contain one of the report's terms
+}
+
+// span is a range of terms; both ends belong to it.
+type span struct{ first, last []byte }
+
+// A term is a kind byte followed by a value. Terms sort so that a network or a word prefix is a range.
 const (
 	termAddress = 'a' // 16 bytes
 	termNetwork = 's' // the AS number of an address, 4 bytes
@@ -24,15 +33,15 @@ const (
 )
 
 const (
-	mostTerms = 4000 // in one report; 32 nodes with routes have about 1000
-	mostSpans = 12   // in one search
+	maxTerms = 4000 // in one report; 32 nodes with routes have about 1000
+	maxSpans = 12   // in one search
 )
 
-// terms returns everything that a document is found by. The function asn returns the number of an address's autonomous system, or 0.
+// terms returns the search terms of a document. The function asn returns the number of an address's autonomous system, or 0.
 func terms(d *share.Document, asn func(netip.Addr) uint32) [][]byte {
 	all := map[string]bool{}
 	add := func(kind byte, value string) {
-		if value != "" && len(all) < mostTerms {
+		if value != "" && len(all) < maxTerms {
 			all[string(kind)+value[:min(len(value), 100)]] = true
 		}
 	}
@@ -86,23 +95,14 @@ func addressKey(a netip.Addr) []byte {
 	return b[:]
 }
 
-// Query is a parsed search. The zero Query finds every report.
-type Query struct {
-	from, to time.Time // of the upload; zero: open
-	spans    []span    // each must contain one of the report's terms
-}
-
-// span is a range of terms; both ends belong to it.
-type span struct{ first, last []byte }
-
 // exactly returns the span of one term.
 func exactly(kind byte, value string) span {
 	t := append([]byte{kind}, value...)
 	return span{t, t}
 }
 
-// Parse reads a search: addresses, networks such as 192.0.2.0/24, AS numbers such as AS64500, cluster:NAME, node:NAME, from:2026-12-01, to:2026-12-31, and words.
-// A report must match all of them. A word also matches the beginning of a longer one.
+// Parse reads a search: addresses, networks such as 192.0.2.0/24, AS numbers such as AS64500, cluster:NAME, node:NAME, from:2026-12-01,
+// to:2026-12-31, and words. A report must match all of them. A word also matches the beginning of a longer one.
 func Parse(text string) (Query, error) {
 	var q Query
 	for _, field := range strings.Fields(text) {
@@ -136,8 +136,8 @@ func Parse(text string) (Query, error) {
 			}
 		}
 	}
-	if len(q.spans) > mostSpans {
-		return Query{}, &Error{fmt.Sprintf("more than %d words", mostSpans), "use fewer words"}
+	if len(q.spans) > maxSpans {
+		return Query{}, &Error{fmt.Sprintf("more than %d words", maxSpans), "use fewer words"}
 	}
 	return q, nil
 }
