@@ -173,7 +173,7 @@ func runMesh(ctx context.Context, p *process, c agent.Config, plain bool) error 
 			if err != nil {
 				return "", err
 			}
-			measure.AddWays(ctx, d, find)
+			measure.AddRoutes(ctx, d, find)
 			return saveReport("", d, 0o600)
 		},
 	}, plain)

@@ -135,7 +135,7 @@ func addWays(ctx context.Context, c config.Config, d *share.Document) (bool, err
 		return false, err
 	}
 	key, keyless := (&checkFlags{open: !d.Report.Clustered() && c.Probe.KeyFile == ""}).key(h)
-	return measure.AddWays(ctx, d, func(ctx context.Context, t measure.Target) (size.Result, error) {
+	return measure.AddRoutes(ctx, d, func(ctx context.Context, t measure.Target) (size.Result, error) {
 		if keyless != nil {
 			return size.Result{}, keyless
 		}

@@ -117,7 +117,7 @@ func (h *Host) Targets() (out []Target) {
 }
 
 // Probes returns the configuration of a measurement that sends the same probes as an agent, marked as knet's packets. The
-// other ends use the given port, or with 0 that of the agents.
+// other ends use the given port, or the agents' port if it is 0.
 func (h *Host) Probes(key stamp.Master, port uint16) Config {
 	c := &h.Config.Probe
 	return Config{
@@ -167,16 +167,17 @@ func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosyn
 	facts := h.lint(targets)
 	facts.Status, facts.Armed = status, in.HA == string(proxmox.HAArmed)
 	for _, x := range facts.Interfaces {
-		way := fmt.Sprintf("link %d: from %s on %s (%s, MTU %d), marked as knet's packets (TOS 0x%02x, priority %d)", x.Link, x.Address, x.Name, x.Kind, x.MTU, h.Conf.TOS(), corosync.SocketPriority)
+		route := fmt.Sprintf("link %d: from %s on %s (%s, MTU %d), marked as knet's packets (TOS 0x%02x, priority %d)",
+			x.Link, x.Address, x.Name, x.Kind, x.MTU, h.Conf.TOS(), corosync.SocketPriority)
 		if len(x.Bonds) > 0 {
-			way += "; Corosync's packets may take another port of " + x.Bonds[0].Name
+			route += "; Corosync's packets may take another port of " + x.Bonds[0].Name
 		}
 		for _, r := range facts.Routes {
 			if r.Link == x.Link && r.Interface != x.Name {
-				way += fmt.Sprintf("; packets to %s leave through %s", nameOf(&in.Cluster, r.Node), r.Interface)
+				route += fmt.Sprintf("; packets to %s leave through %s", nameOf(&in.Cluster, r.Node), r.Interface)
 			}
 		}
-		in.Ways = append(in.Ways, way)
+		in.Ways = append(in.Ways, route)
 	}
 	if h.Conf != nil {
 		in.Findings = lint.Mistakes(h.Conf.Warnings, h.PVE)

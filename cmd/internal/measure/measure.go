@@ -57,39 +57,40 @@ type Progress struct {
 	Probes, Lost    uint64 // on paths that answer, as far as it is known whether they were lost
 }
 
-// mostPaths limits the paths that are probed at the same time in a burst. With two sizes and one probe of each a
+// maxPaths limits the paths that are probed at the same time in a burst. With two sizes and one probe of each a
 // millisecond, eight paths are 16,000 packets a second in each direction, which a busy node still sends in time. With
 // more, the result would depend on this host.
-const mostPaths = 8
+const maxPaths = 8
 
 // Run measures until the end of the measurement or until ctx ends. The latter is not an error: the result has the data
-// up to then. Its trace has both directions of each path. The cluster, and what is known of this host, are missing.
+// up to then. Its trace has both directions of each path. The caller adds the cluster and the facts about this host.
 func Run(ctx context.Context, cfg Config) (whatif.Measured, error) {
 	out := whatif.Measured{Local: cfg.Local, Source: "own probes"}
-	turns := [][]Target{cfg.Targets}
-	if cfg.Burst > 0 { // all links to a peer are in the same turn
-		turns = nil
+	batches := [][]Target{cfg.Targets}
+	if cfg.Burst > 0 { // all links to a peer are in the same batch
+		batches = nil
 		links := map[uint32][]Target{}
 		for _, t := range cfg.Targets {
 			links[t.Node] = append(links[t.Node], t)
 		}
 		for _, node := range slices.Sorted(maps.Keys(links)) {
-			if last := len(turns) - 1; last >= 0 && len(turns[last])+len(links[node]) <= mostPaths {
-				turns[last] = append(turns[last], links[node]...)
+			if last := len(batches) - 1; last >= 0 && len(batches[last])+len(links[node]) <= maxPaths {
+				batches[last] = append(batches[last], links[node]...)
 			} else {
-				turns = append(turns, links[node])
+				batches = append(batches, links[node])
 			}
 		}
 	}
-	if len(turns) > 1 {
-		out.Missing = append(out.Missing, fmt.Sprintf("the paths were probed in %d turns: faults that affect several of them at the same time may not be visible", len(turns)))
+	if len(batches) > 1 {
+		out.Missing = append(out.Missing, fmt.Sprintf("the paths were probed in %d turns: faults that affect several of them at the same time may not be visible",
+			len(batches)))
 	}
-	for i, targets := range turns {
+	for i, targets := range batches {
 		r := run{Config: cfg}
 		r.Targets = targets
 		if cfg.Progress != nil {
 			r.Progress = func(p Progress) {
-				p.Done, p.Of = p.Done+time.Duration(i)*p.Of, p.Of*time.Duration(len(turns))
+				p.Done, p.Of = p.Done+time.Duration(i)*p.Of, p.Of*time.Duration(len(batches))
 				cfg.Progress(p)
 			}
 		}
@@ -101,7 +102,7 @@ func Run(ctx context.Context, cfg Config) (whatif.Measured, error) {
 		if out.Trace == nil {
 			out.Trace = m.Trace
 		}
-		maps.Copy(out.Trace.Paths, m.Trace.Paths) // as if all turns had been recorded at the same time
+		maps.Copy(out.Trace.Paths, m.Trace.Paths) // as if all batches had been recorded at the same time
 		if out.Stopped {
 			break
 		}
@@ -110,7 +111,7 @@ func Run(ctx context.Context, cfg Config) (whatif.Measured, error) {
 	return out, nil
 }
 
-// run is one turn of a measurement.
+// run is one batch of a measurement.
 type run struct {
 	Config
 	prober *probe.Prober
@@ -123,9 +124,9 @@ type run struct {
 const (
 	collectEvery  = 200 * time.Millisecond
 	progressEvery = 500 * time.Millisecond
-	late          = 10 * time.Second // extra time for a burst: probes that this host could not send in time are sent later
-	leastSettle   = 1200 * time.Millisecond
-	mostSettle    = 5500 * time.Millisecond // by then the last probes are answered or lost, whatever the round trip
+	burstSlack    = 10 * time.Second // extra time for a burst: probes that this host could not send in time are sent later
+	minSettle     = 1200 * time.Millisecond
+	maxSettle     = 5500 * time.Millisecond // by then the last probes are answered or lost, whatever the round trip
 )
 
 func (r *run) run(ctx context.Context) (m whatif.Measured, err error) {
@@ -135,7 +136,10 @@ func (r *run) run(ctx context.Context) (m whatif.Measured, err error) {
 	}
 	var targets []probe.Target
 	for _, t := range r.Targets {
-		x := probe.Target{Path: t.path(), Port: r.Port, From: r.From, Interval: r.Interval, FullSize: r.FullSize, FullInterval: r.FullInterval, Burst: r.Burst, TOS: r.TOS, Priority: r.Priority}
+		x := probe.Target{
+			Path: t.path(), Port: r.Port, From: r.From, TOS: r.TOS, Priority: r.Priority,
+			Interval: r.Interval, FullSize: r.FullSize, FullInterval: r.FullInterval, Burst: r.Burst,
+		}
 		if x.FullSize > 0 && t.Remote.Is6() {
 			x.FullSize -= 20 // the IPv6 header is longer
 		}
@@ -148,7 +152,7 @@ func (r *run) run(ctx context.Context) (m whatif.Measured, err error) {
 	begin, most := time.Now(), r.For
 	if r.length = r.For; r.Burst > 0 {
 		r.length = time.Duration(r.Burst) * r.Interval
-		most = r.length + late
+		most = r.length + burstSlack
 	}
 	r.trace = &trace.Trace{Start: begin, Slot: min(r.Interval, probe.DefaultInterval), Author: r.Local, Paths: map[trace.Path]*trace.Series{}}
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -175,7 +179,7 @@ func (r *run) run(ctx context.Context) (m whatif.Measured, err error) {
 	r.length = min(r.length, time.Since(begin))
 	r.prober.StopSending()
 	stopped := time.Now()
-	for time.Since(stopped) < leastSettle || !r.decided(time.Now()) && time.Since(stopped) < mostSettle {
+	for time.Since(stopped) < minSettle || !r.decided(time.Now()) && time.Since(stopped) < maxSettle {
 		time.Sleep(collectEvery)
 	}
 	r.collect(time.Now())
@@ -250,7 +254,8 @@ func (r *run) full(now time.Time) (out []whatif.FullSize) {
 		}
 		if n := len(o.Full.Windows); n > 0 {
 			w := &o.Full.Windows[n-1]
-			f.Gap, f.P50, f.P99, f.P999, f.Max = whatif.Seconds(w.WorstGap), whatif.Seconds(w.RTT.P50), whatif.Seconds(w.RTT.P99), whatif.Seconds(w.RTT.P999), whatif.Seconds(w.RTT.Max)
+			f.Gap = whatif.Seconds(w.WorstGap)
+			f.P50, f.P99, f.P999, f.Max = whatif.Seconds(w.RTT.P50), whatif.Seconds(w.RTT.P99), whatif.Seconds(w.RTT.P999), whatif.Seconds(w.RTT.Max)
 		}
 		out = append(out, f)
 	}
@@ -272,7 +277,7 @@ func (r *run) progress(done time.Duration) Progress {
 }
 
 const (
-	mostSize     = 9 << 10 // larger than any network carries in one packet
+	maxSize      = 9 << 10 // larger than any network carries in one packet
 	searchEvery  = 100 * time.Millisecond
 	answerWithin = 5 * time.Second
 	foundWithin  = 20 * time.Second
@@ -287,7 +292,7 @@ func Largest(ctx context.Context, c Config, t Target) (o probe.Observation, err 
 		return o, err
 	}
 	p.SetTargets([]probe.Target{{
-		Path: t.path(), Port: c.Port, From: c.From, FullInterval: searchEvery, FullSize: mostSize, TOS: c.TOS, Priority: c.Priority,
+		Path: t.path(), Port: c.Port, From: c.From, FullInterval: searchEvery, FullSize: maxSize, TOS: c.TOS, Priority: c.Priority,
 	}})
 	ctx, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
@@ -307,7 +312,7 @@ func Largest(ctx context.Context, c Config, t Target) (o probe.Observation, err 
 		case o.Largest.Both > 0:
 			return o, nil
 		case o.Summary.Full.AllReceived > 0:
-			o.Largest = size.Result{Out: mostSize, Both: mostSize, Most: mostSize}
+			o.Largest = size.Result{Out: maxSize, Both: maxSize, Most: maxSize}
 			return o, nil
 		case o.Summary.Total.Received > 0:
 		case o.Err != "" && time.Since(begin) > time.Second:

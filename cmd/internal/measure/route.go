@@ -21,15 +21,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/udp"
 )
 
-const (
-	waysAtOnce = 8 // measured at the same time
-	namesWait  = 2 * time.Second
-	tracePort  = 33434 // of traceroute(8): nothing listens there
-)
-
-// AddWays adds a description of this host to a document, and measures the route to each peer: with pings, a traceroute and, through largest, packets of many sizes.
-// It returns false if the document is that of another host.
-func AddWays(ctx context.Context, d *share.Document, largest func(context.Context, Target) (size.Result, error)) bool {
+// AddRoutes adds a description of this host to a document, and measures the route to each peer: with pings, a traceroute and, through
+// largest, packets of many sizes. It returns false if the document is that of another host.
+func AddRoutes(ctx context.Context, d *share.Document, largest func(context.Context, Target) (size.Result, error)) bool {
 	h := share.Host{Node: d.Report.Node}
 	own, _ := agent.HostAddrs()
 	ring := map[netip.Addr]int{}
@@ -42,18 +36,18 @@ func AddWays(ctx context.Context, d *share.Document, largest func(context.Contex
 	if len(h.Peers) == 0 {
 		return false
 	}
-	h.Interfaces, _ = kernel.Read(ring) // without them the document has less
+	h.Interfaces, _ = kernel.Read(ring) // optional
 	h.Counters = slices.DeleteFunc(new(kernel.Meter).Read(nic.Chains(h.Interfaces)), func(c counters.Counter) bool { return c.Value == 0 || c.Waited() > 0 })
 	slices.SortFunc(h.Counters, func(a, b counters.Counter) int {
 		return cmp.Or(cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Name, b.Name))
 	})
 	var all sync.WaitGroup
-	turn := make(chan struct{}, waysAtOnce)
+	slots := make(chan struct{}, maxParallel)
 	for i := range h.Peers {
 		all.Go(func() {
-			turn <- struct{}{}
-			defer func() { <-turn }()
-			way(ctx, &h.Peers[i], largest)
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			measureRoute(ctx, &h.Peers[i], largest)
 		})
 	}
 	all.Wait()
@@ -62,8 +56,14 @@ func AddWays(ctx context.Context, d *share.Document, largest func(context.Contex
 	return true
 }
 
-// way measures the route to one peer.
-func way(ctx context.Context, p *share.Peer, largest func(context.Context, Target) (size.Result, error)) {
+const (
+	maxParallel   = 8 // routes measured at the same time
+	lookupTimeout = 2 * time.Second
+	tracePort     = 33434 // of traceroute(8): nothing listens there
+)
+
+// measureRoute measures the route to one peer.
+func measureRoute(ctx context.Context, p *share.Peer, largest func(context.Context, Target) (size.Result, error)) {
 	var faults []string
 	note := func(err error) {
 		if err != nil {
@@ -96,7 +96,7 @@ func way(ctx context.Context, p *share.Peer, largest func(context.Context, Targe
 
 // nameHops looks up the names of the routers.
 func nameHops(ctx context.Context, peers []share.Peer) {
-	ctx, cancel := context.WithTimeout(ctx, namesWait)
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	var all sync.WaitGroup
 	same := map[netip.Addr][]*share.Hop{}
