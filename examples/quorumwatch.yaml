@@ -42,7 +42,7 @@ proxmox:
   # SHA-256 fingerprints of the servers' certificates, as Proxmox VE shows them; they replace the CA.
   #fingerprints: []
 
-  # Time between two rounds of the API.
+  # Time between two polls of the API.
   # Values: 2s to 10m.
   #interval: 10s
 
@@ -178,10 +178,10 @@ alerts:
   #    details: brief
   #    timeout: 10s
 
-# Reports that the agent makes by itself (docs/report.md).
+# Reports that the agent creates automatically (docs/report.md).
 reports:
   # Make a report: never, incidents (when one ends), loss (when a path lost more than 10 % for a minute) or both.
-  # An hour passes between two reports. They include pings and traceroutes to the peers.
+  # Reports are at least an hour apart. They include pings and traceroutes to the peers.
   # Values: never, incidents, loss or both.
   #make: never
 

@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox/api"
 )
 
-// build converts text that its kind has accepted to typed values, and checks what concerns several keys.
+// build converts the validated text to typed values, and checks the rules that involve several keys.
 func (m *merged) build() Config {
 	text, duration := m.viper.GetString, m.viper.GetDuration
 	repeat, reports := duration("alerts.repeat_interval"), text("reports.make")
@@ -80,7 +80,7 @@ func (m *merged) buildProxmox() Proxmox {
 	}
 	if len(p.API.Endpoints) == 0 {
 		for _, key := range []string{"proxmox.token_file", "proxmox.ca_file", "proxmox.fingerprints"} {
-			if len(m.viper.GetStringSlice(key)) > 0 { // one element for each word of a text
+			if len(m.viper.GetStringSlice(key)) > 0 { // also true for a non-empty string
 				m.report(key, problem("set proxmox.endpoints", "has no effect without proxmox.endpoints"))
 			}
 		}

@@ -12,16 +12,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox/api"
 )
 
-// DefaultPath is the file that is read by default. It need not exist.
-const DefaultPath = "/etc/quorumwatch/quorumwatch.yaml"
-
 // Config is a complete, checked configuration.
 type Config struct {
 	File     string // the file that was read, "" if there was none
 	Corosync Corosync
 	Proxmox  Proxmox
 	Probe    Probe
-	Sites    map[string]string // by name or nodeid of each node
+	Sites    map[string]string // site of each node, by name or nodeid
 	Targets  []string          // hosts that are watched without Corosync
 	Web      Web
 	Log      Log
@@ -29,11 +26,14 @@ type Config struct {
 	Trace    Trace
 	Alerts   Alerts
 	Reports  Reports
-	Hint     string    // which key has a newer form; "" if none
+	Hint     string    // notice about a deprecated key; "" if none
 	Settings []Setting // every key with its effective value and origin, in the order of the example
 }
 
-// Reports configures the reports that the agent makes by itself.
+// DefaultPath is the file that is read by default. It need not exist.
+const DefaultPath = "/etc/quorumwatch/quorumwatch.yaml"
+
+// Reports configures the reports that the agent creates automatically.
 type Reports struct {
 	Incidents bool          // when an incident ends
 	Loss      bool          // when a path loses many packets
@@ -54,7 +54,7 @@ type Corosync struct {
 type Proxmox struct {
 	Files    bool          // read /etc/pve if it exists
 	API      api.Config    // without Endpoints the API is not used
-	Interval time.Duration // between two rounds of the API
+	Interval time.Duration // between two polls of the API
 }
 
 // Probe configures the probes.
@@ -107,7 +107,7 @@ var formatWords = []string{FormatAuto: "auto", FormatConsole: "console", FormatJ
 // Trace limits the record of the paths.
 type Trace struct {
 	Keep  time.Duration // in memory
-	Files int           // most files of incidents; 0: none
+	Files int           // maximum number of incident files; 0: none
 	Size  int64         // of all these files, in bytes
 }
 

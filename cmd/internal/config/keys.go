@@ -12,7 +12,7 @@ import (
 type key struct {
 	path     string // probe.interval
 	kind     kind
-	fallback string   // the default, as it would stand in a file
+	fallback string   // the default, as written in a file
 	doc      []string // the meaning, for the example and (first line) the help of the flag
 	sample   []string // for lists of objects: the YAML below the key in the example
 	old      bool     // still read, but not in the example
@@ -35,7 +35,7 @@ func sections() []section {
 		{"log", "Logs go to standard error."},
 		{"trace", "The record of all paths, which 'quorumwatch replay' runs through a model of Corosync."},
 		{"alerts", "Notifications about incidents (docs/alerts.md)."},
-		{"reports", "Reports that the agent makes by itself (docs/report.md)."},
+		{"reports", "Reports that the agent creates automatically (docs/report.md)."},
 	}
 }
 
@@ -66,7 +66,7 @@ func keys() []key {
 		{path: "proxmox.fingerprints", kind: fingerprints(), doc: []string{
 			"SHA-256 fingerprints of the servers' certificates, as Proxmox VE shows them; they replace the CA"}},
 		{path: "proxmox.interval", kind: timeSpan(2*time.Second, 10*time.Minute, ""), fallback: "10s", doc: []string{
-			"Time between two rounds of the API"}},
+			"Time between two polls of the API"}},
 
 		{path: "probe.port", kind: integer(1, 65535, ""), fallback: "5412", doc: []string{
 			"UDP port at both ends",
@@ -164,7 +164,7 @@ func keys() []key {
 		}},
 		{path: "reports.make", kind: choice("never", "incidents", "loss", "both"), fallback: "never", doc: []string{
 			"Make a report: never, incidents (when one ends), loss (when a path lost more than 10 % for a minute) or both",
-			"An hour passes between two reports. They include pings and traceroutes to the peers."}},
+			"Reports are at least an hour apart. They include pings and traceroutes to the peers."}},
 		{path: "reports.hub", kind: secretURL(), doc: []string{
 			"URL of the hub that gets these reports; empty: the last 20 are in the folder reports of state_dir"}},
 		{path: "reports.key_file", kind: secretFile(), doc: []string{

@@ -35,7 +35,7 @@ func (k kind) typ() reflect.Type {
 	return element
 }
 
-// parse returns the value that viper gets for a text, unless it has objects.
+// parse returns the value to store in viper for a text. It does not handle lists of objects.
 func (k kind) parse(text string) any {
 	if k.list {
 		return splitList(text)

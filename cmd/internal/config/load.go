@@ -62,7 +62,7 @@ func (s Source) parse(data []byte, path string) (Config, error) {
 		m.buildReceivers(0)
 	}
 	if len(m.problems) > 0 {
-		return Config{}, several(m.problems)
+		return Config{}, joinProblems(m.problems)
 	}
 	c.File = path
 	c.Settings = m.settings()
@@ -72,8 +72,8 @@ func (s Source) parse(data []byte, path string) (Config, error) {
 	return c, nil
 }
 
-// several joins problems, but shows at most 20.
-func several(problems []error) error {
+// joinProblems joins problems, but shows at most 20.
+func joinProblems(problems []error) error {
 	const limit = 20
 	if n := len(problems); n > limit {
 		problems = append(problems[:limit:limit], fmt.Errorf("and %d more problems", n-limit))

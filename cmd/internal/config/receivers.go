@@ -92,10 +92,9 @@ func (m *merged) buildReceivers(repeat time.Duration) []alerts.Config {
 			m.report(at+".type", choice(slices.Sorted(maps.Keys(receiverTypes))...).check(r.Type))
 			continue
 		}
-		fields := reflect.ValueOf(r)
-		for k := range fields.NumField() {
-			key := nameOf(fields.Type().Field(k))
-			if !fields.Field(k).IsZero() && !slices.Contains(keys, key) && !slices.Contains(receiverKeys, key) {
+		for field, value := range reflect.ValueOf(r).Fields() {
+			key := nameOf(field)
+			if !value.IsZero() && !slices.Contains(keys, key) && !slices.Contains(receiverKeys, key) {
 				m.report(at+"."+key, problem("", "not used with type %s", r.Type))
 			}
 		}

@@ -103,7 +103,7 @@ func AcceptExporterFlags(fs *pflag.FlagSet) {
 	})
 }
 
-// flagValue is a flag whose text its kind has accepted. It implements pflag.Value.
+// flagValue is a flag that is validated by its kind. It implements pflag.Value.
 type flagValue struct {
 	text string
 	kind kind

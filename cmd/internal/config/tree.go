@@ -20,7 +20,8 @@ type tree struct {
 	lines map[string]int // by path: "probe.interval", "sites[0].name"
 }
 
-// parseTree reads the YAML of a key's value, or of a whole file for the key "". What does not fit the table of keys is a Problem, and missing in the tree.
+// parseTree reads the YAML of a key's value, or of a whole file for the key "". Anything that does not match the table of keys is left out
+// and reported as a Problem.
 func parseTree(data []byte, name, key string, want reflect.Type) (tree, []error) {
 	t := tree{lines: map[string]int{}}
 	var doc, second yaml.Node
@@ -60,7 +61,7 @@ func yamlProblem(name string, err error) *Problem {
 	return p
 }
 
-// walker fits nodes to types.
+// walker checks YAML nodes against the expected types.
 type walker struct {
 	name     string
 	key      string // whose value is read; "": a whole file
@@ -169,7 +170,7 @@ func (w *walker) secret(path string) bool { return strings.HasPrefix(w.key+path,
 // plainWord matches what can only be a misspelled key, not a secret.
 var plainWord = regexp.MustCompile(`^[A-Za-z_]{1,20}$`)
 
-// clip shortens foreign text for an error.
+// clip shortens user input for an error.
 func clip(s string) string {
 	const limit = 60
 	if len(s) <= limit {
@@ -181,8 +182,8 @@ func clip(s string) string {
 // fieldsOf returns the keys of an object with their types.
 func fieldsOf(t reflect.Type) map[string]reflect.Type {
 	out := map[string]reflect.Type{}
-	for i := range t.NumField() {
-		out[nameOf(t.Field(i))] = t.Field(i).Type
+	for f := range t.Fields() {
+		out[nameOf(f)] = f.Type
 	}
 	return out
 }

@@ -2,6 +2,7 @@ package demo
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -25,12 +26,6 @@ import (
 	_ "embed"
 )
 
-//go:embed corosync.conf
-var conf []byte
-
-// confFile names the embedded corosync.conf in messages.
-const confFile = "demo:corosync.conf"
-
 // Config configures a Demo.
 type Config struct {
 	Software string
@@ -50,11 +45,15 @@ type Demo struct {
 	pve     *pve
 }
 
+//go:embed corosync.conf
+var conf []byte
+
+// confFile names the embedded corosync.conf in messages.
+const confFile = "demo:corosync.conf"
+
 // New builds the cluster.
 func New(c Config) (*Demo, error) {
-	if c.Node == "" {
-		c.Node = "a1"
-	}
+	c.Node = cmp.Or(c.Node, "a1")
 	parsed, err := corosync.Parse(confFile, bytes.NewReader(conf))
 	if err != nil {
 		return nil, err

@@ -12,15 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// pveEvery is the interval at which a node reads the files of the demo.
-const pveEvery = time.Second
-
-// guests returns the number of guests on each node. c1 has none: it only votes.
-func guests() map[string]int { return map[string]int{"a1": 5, "a2": 4, "b1": 8, "b2": 6} }
-
-// unmanaged is the number of a node's guests that HA does not manage.
-const unmanaged = 2
-
 // pve simulates Proxmox VE: it holds the files written by its nodes.
 type pve struct {
 	nodes []corosync.Node
@@ -30,6 +21,15 @@ type pve struct {
 
 func newPVE(nodes []corosync.Node) *pve { return &pve{nodes: nodes, lrms: map[string]proxmox.LRM{}} }
 
+// pveEvery is the interval at which a node reads the files of the demo.
+const pveEvery = time.Second
+
+// guests is the number of guests on each node. c1 has none: it only votes.
+var guests = map[string]int{"a1": 5, "a2": 4, "b1": 8, "b2": 6}
+
+// unmanaged is the number of a node's guests that HA does not manage.
+const unmanaged = 2
+
 // write starts a round of a node's LRM if one is due, and returns the states written by all LRMs.
 func (p *pve) write(node string, phase time.Duration, now time.Time) []proxmox.LRM {
 	p.mu.Lock()
@@ -37,7 +37,7 @@ func (p *pve) write(node string, phase time.Duration, now time.Time) []proxmox.L
 	l := p.lrms[node]
 	if round := now.Add(-phase).Truncate(proxmox.LRMRound).Add(phase); l.Stamp.Before(round) {
 		l = proxmox.LRM{Node: node, State: "wait_for_agent_lock", Mode: "active", Stamp: now.Truncate(time.Second)}
-		if n := guests()[node]; n > 0 {
+		if n := guests[node]; n > 0 {
 			l.State, l.Lock, l.Active = "active", l.Stamp, n-unmanaged
 		}
 		p.lrms[node] = l
@@ -101,7 +101,7 @@ func (n *pveNode) snapshot(now time.Time, status corosync.Status, seen []proxmox
 	}
 	s.Origins[proxmox.PartConf] = proxmox.Origin{}
 	s.Views = []proxmox.View{{Source: proxmox.FromFiles, Node: n.node.Name, Quorate: s.Quorate}}
-	s.Watchdog = proxmox.Watchdog{Active: proxmox.TriOf(guests()[n.node.Name] > 0), Mux: proxmox.Yes}
+	s.Watchdog = proxmox.Watchdog{Active: proxmox.TriOf(guests[n.node.Name] > 0), Mux: proxmox.Yes}
 	for _, l := range seen {
 		if l.Node == s.HA.Master {
 			s.HA.CRMStamp = l.Stamp
@@ -111,7 +111,7 @@ func (n *pveNode) snapshot(now time.Time, status corosync.Status, seen []proxmox
 	for _, other := range n.pve.nodes {
 		online := slices.ContainsFunc(status.Members, func(m corosync.Member) bool { return m.ID == other.ID && m.Joined })
 		s.Nodes = append(s.Nodes, proxmox.Node{ID: other.ID, Name: other.Name, Local: other.ID == n.node.ID, Online: proxmox.TriOf(online)})
-		for i := range guests()[other.Name] {
+		for i := range guests[other.Name] {
 			g := proxmox.Guest{ID: id, Kind: proxmox.VM, Node: other.Name, Running: proxmox.Yes}
 			s.Guests = append(s.Guests, g)
 			if i >= unmanaged {

@@ -8,10 +8,10 @@ import (
 
 // scene is one part of the script. Its link settings last until the next scene.
 type scene struct {
-	after time.Duration // since the beginning
-	text  string
-	links [2]simnet.Link // settings of site b's uplinks, in addition to their delay
-	until float64        // loss of the second link at the end of the scene, which it reaches gradually; zero: constant
+	after     time.Duration // since the beginning
+	text      string
+	links     [2]simnet.Link // settings of site b's uplinks, in addition to their delay
+	finalLoss float64        // loss of the second link at the end of the scene, which it reaches gradually; zero: constant
 }
 
 // lap is the duration of the script, which then starts again.
@@ -59,8 +59,8 @@ func rules(from, to, link int, since time.Duration) simnet.Link {
 	var l simnet.Link
 	if from == siteB || to == siteB {
 		l = scene.links[link]
-		if whole := next - since + since%lap - scene.after; link == 1 && scene.until > 0 {
-			l.Loss = scene.until * float64(since%lap-scene.after) / float64(whole)
+		if whole := next - since + since%lap - scene.after; link == 1 && scene.finalLoss > 0 {
+			l.Loss = scene.finalLoss * float64(since%lap-scene.after) / float64(whole)
 		}
 	}
 	l.Delay = delays(from, to) + time.Duration(link)*time.Millisecond // the second link has a longer path
