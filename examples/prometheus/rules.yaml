@@ -1,6 +1,6 @@
 # Recording rules and alerts for Prometheus; rules_test.yaml has their tests. docs/prometheus.md explains them.
 #
-# The agents notify people themselves, within seconds. These alerts are a second way, which also notices agents that are off. Group them by
+# The agents notify people themselves, within seconds. These alerts are a second channel, which also detects agents that are down. Group them by
 # cluster and incident, and send the critical ones with a group_wait of 0s.
 groups:
   - name: quorumwatch
@@ -65,5 +65,5 @@ groups:
         expr: min_over_time(quorumwatch_notifications_pending[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: receiver {{ $labels.receiver }} takes no notifications"
+          summary: "{{ $labels.cluster }}: receiver {{ $labels.receiver }} does not accept notifications"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#agent"

@@ -92,5 +92,5 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, instance: b, receiver: ntfy, severity: warning}
             exp_annotations:
-              summary: "c: receiver ntfy takes no notifications"
+              summary: "c: receiver ntfy does not accept notifications"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#agent
