@@ -75,18 +75,20 @@ func (t tier) read(key []byte) (begin time.Time, s Series) {
 
 const keySize = 9
 
-// Write writes the points that were added, and deletes old ones. The first call opens the file.
+// Write writes the points that were added, and deletes old ones. The first call opens the file. If it has to replace an unreadable
+// file, it reports that as an error, but still writes the points.
 func (h *History) Write(now time.Time) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	err := h.open()
 	if h.db != nil {
-		err = guarded(func() error {
+		writeErr := guarded(func() error {
 			return h.db.Update(func(tx *bbolt.Tx) error { return h.write(tx, now) })
 		})
-	}
-	if h.db != nil && err == nil {
-		clear(h.waiting)
+		if writeErr == nil {
+			clear(h.waiting)
+		}
+		err = errors.Join(err, writeErr)
 	}
 	oldest := string(fine.key(now.Add(-maxWaiting), Series{}))
 	maps.DeleteFunc(h.waiting, func(key string, _ []byte) bool { return key < oldest })

@@ -158,6 +158,9 @@ func TestUnreadable(t *testing.T) {
 			}
 			h := New(file)
 			first := h.Write(begin.Add(2 * time.Hour))
+			if _, err := os.Stat(file + ".old"); err == nil && first == nil {
+				t.Error("the file was replaced without an error")
+			}
 			h.Add(Series{Peer: 3}, Point{At: begin, Length: checker.Seconds(Step)})
 			if err := h.Write(begin.Add(2 * time.Hour)); err != nil {
 				t.Errorf("second write: %v (after %v)", err, first)
