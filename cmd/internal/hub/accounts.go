@@ -53,6 +53,9 @@ const (
 )
 
 func (h *hub) login(w http.ResponseWriter, r *http.Request, _ store.Token) error {
+	// Counting, checking and logging are one step; otherwise concurrent requests would all pass the limit.
+	h.passwordMu.Lock()
+	defer h.passwordMu.Unlock()
 	name := r.PostForm.Get("name")
 	wrong, err := h.Store.Count(r.Context(), store.Event{At: time.Now().Add(-refusedPeriod), Address: client(r), Action: refused, Subject: name})
 	if err != nil {
@@ -61,9 +64,7 @@ func (h *hub) login(w http.ResponseWriter, r *http.Request, _ store.Token) error
 	if wrong >= maxRefused {
 		return &failure{http.StatusTooManyRequests, "too many wrong passwords", "try again in 15 minutes"}
 	}
-	h.passwordMu.Lock()
 	err = h.Store.CheckPassword(r.Context(), name, r.PostForm.Get("password"))
-	h.passwordMu.Unlock()
 	if errors.Is(err, store.ErrNotFound) {
 		h.log(r, "", refused)
 		return &failure{http.StatusUnauthorized, "wrong name or password", "try again, or ask an administrator for a new password"}

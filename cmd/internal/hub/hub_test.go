@@ -13,6 +13,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -354,6 +356,24 @@ func TestLogin(t *testing.T) {
 	}
 	if got := login(password).StatusCode; got != http.StatusTooManyRequests {
 		t.Errorf("after many wrong passwords: status %d", got)
+	}
+}
+
+// TestConcurrentGuesses checks that the limit on wrong passwords also holds for requests that arrive together.
+func TestConcurrentGuesses(t *testing.T) {
+	w := newWorld(t, filepath.Join(t.TempDir(), "hub.db"))
+	var checked atomic.Int32
+	var all sync.WaitGroup
+	for range 3 * maxRefused {
+		all.Go(func() {
+			if w.request("anybody", "POST", "/login", []byte("name=owner&password=wrong")).Code == http.StatusUnauthorized {
+				checked.Add(1)
+			}
+		})
+	}
+	all.Wait()
+	if n := checked.Load(); n != maxRefused {
+		t.Errorf("%d passwords were checked, want %d", n, maxRefused)
 	}
 }
 
