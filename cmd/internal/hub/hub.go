@@ -189,7 +189,11 @@ func (h *hub) fail(w http.ResponseWriter, r *http.Request, by store.Token, err e
 	}](err); ok {
 		f = &failure{http.StatusUnprocessableEntity, hinted.Error(), hinted.Hints()[0]}
 	} else if r.Context().Err() == nil {
-		h.Log.Error().Err(err).Str("path", r.URL.Path).Msg("request failed")
+		path := r.URL.Path
+		if r.PathValue("secret") != "" {
+			path = "/s/***"
+		}
+		h.Log.Error().Err(err).Str("path", path).Msg("request failed")
 	}
 	if strings.HasPrefix(r.URL.Path, "/api/") {
 		reply(w, f.status, map[string]string{"error": f.reason, "hint": f.hint})

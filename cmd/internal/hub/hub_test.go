@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/share"
 	"github.com/quorumwatch/quorumwatch/cmd/internal/hub/store"
@@ -374,6 +376,19 @@ func TestConcurrentGuesses(t *testing.T) {
 	all.Wait()
 	if n := checked.Load(); n != maxRefused {
 		t.Errorf("%d passwords were checked, want %d", n, maxRefused)
+	}
+}
+
+// TestLinkNotLogged checks that a failed request does not put the secret of a link into the log.
+func TestLinkNotLogged(t *testing.T) {
+	w := newWorld(t, filepath.Join(t.TempDir(), "hub.db"))
+	var log strings.Builder
+	handler, err := New(Config{Store: w.db, URL: "https://hub.example.org", Log: zerolog.New(&log)})
+	w.must(err)
+	w.must(w.db.Close())
+	handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/s/opensesame", nil))
+	if got := log.String(); got == "" || strings.Contains(got, "opensesame") {
+		t.Errorf("log: %q", got)
 	}
 }
 
