@@ -21,6 +21,8 @@ func (j *judge) incidentTitle(i *Incident) units.Text {
 		what = units.Textf("%s is down", where)
 		if i.Ended.IsZero() && j.now().Sub(i.Warned) >= recent {
 			what = units.Textf("%s was down", where)
+		} else if i.Place.Inside { // a part of it may work again
+			what = units.Textf("%s has failed", where)
 		}
 	case incident.Knet:
 		what = units.Textf("knet does not use %s, although probes pass", where)
@@ -80,7 +82,7 @@ func (j *judge) outcomeAcross(i *Incident) units.Text {
 		return units.Text{}
 	}
 	for _, c := range j.cuts {
-		if c.outcome != nil && slices.ContainsFunc(c.peers, func(p *peer) bool { return i.Place.Has(p.node.ID) != i.Place.Has(j.local.ID) }) {
+		if c.outcome != nil && slices.ContainsFunc(c.peers, func(p *peer) bool { return i.Place.Separates(p.node.ID, j.local.ID) }) {
 			return c.outcome.Text
 		}
 	}
@@ -95,6 +97,10 @@ func (j *judge) where(i *Incident) units.Text {
 	}
 	near, far := j.siteOf(ends), j.siteOf(i.Across)
 	switch {
+	case i.Place.Inside && len(i.Place.Side) == len(j.in.Cluster.Nodes):
+		return units.Textf("the network of the whole cluster")
+	case i.Place.Inside:
+		ends = i.Place.Side
 	case len(ends) == 1 && len(i.Across) == 1:
 		return units.Textf("the path between %s and %s", j.nodeName(min(ends[0], i.Across[0])), j.nodeName(max(ends[0], i.Across[0])))
 	case near != "" && far != "" && near != far:

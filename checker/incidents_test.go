@@ -204,3 +204,26 @@ func TestLostUntilKnown(t *testing.T) {
 		t.Errorf("%+v", open)
 	}
 }
+
+// TestTokenLossCountsOnce checks that the log and the counter report the same loss, in any order: a second loss would be critical.
+func TestTokenLossCountsOnce(t *testing.T) {
+	for _, lag := range []time.Duration{-100 * time.Millisecond, 0, 100 * time.Millisecond, 8 * time.Second} { // of the counter
+		s := newScene(t, t125, 1, stretched...)
+		s.edit = func(in *checker.Input) {
+			for _, at := range []time.Duration{10 * time.Second, 30 * time.Second} {
+				if s.now >= at {
+					in.Status.TokenAt.Lost = s.start.Add(at)
+				}
+				if s.now >= at+lag {
+					in.Status.SRP.OperationalTokenLost++
+				}
+			}
+		}
+		for n, want := range []checker.Severity{checker.Warning, checker.Critical} {
+			s.run(25 * time.Second)
+			if open := s.last.Incidents; len(open) != 1 || open[0].TokenLosses != n+1 || open[0].Severity != want {
+				t.Errorf("counter %v late, loss %d: %+v", lag, n+1, open)
+			}
+		}
+	}
+}

@@ -202,20 +202,24 @@ func (j *judge) daemonRun(m *daemonMemo) {
 	m.running = running || m.running && s.Daemon != corosync.DaemonStopped
 }
 
-// readToken collects evidence of a late or lost token: counters, age and log lines.
+// readToken collects evidence of a late or lost token: counters, age and log lines. The counter and the log both show each loss, and
+// only the first of them counts. Two losses are at least a token timeout apart.
 func (j *judge) readToken(m *daemonMemo) {
 	s := &j.in.Status
 	if j.status.fresh && s.SRP.Known {
 		if m.lostKnown && s.SRP.OperationalTokenLost > m.lost {
-			m.lostAt = s.At
+			if !m.uncounted {
+				m.lostAt = s.At
+			}
+			m.uncounted = false
 		}
 		m.lost, m.lostKnown = s.SRP.OperationalTokenLost, true
 		if s.SRP.TimeSinceToken >= j.timers.Late() {
 			m.evidence = later(m.evidence, s.At)
 		}
 	}
-	if lost := s.TokenAt.Lost; !lost.Equal(m.logged.Lost) {
-		m.lostAt = later(m.lostAt, j.logged(lost))
+	if lost := s.TokenAt.Lost; !lost.Equal(m.logged.Lost) && j.logged(lost).Sub(m.lostAt) >= j.token/2 {
+		m.lostAt, m.uncounted = j.logged(lost), true
 	}
 	if warned := s.TokenAt.Warned; !warned.Equal(m.logged.Warned) {
 		m.evidence = later(m.evidence, j.logged(warned))

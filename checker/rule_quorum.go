@@ -154,6 +154,7 @@ func ruleMembers(j *judge) {
 // lostEarlier reports whether a peer was cut off before this agent started, so that no probe saw it happen. Corosync's log must show that the
 // peer was lost, or this node must lack quorum: otherwise the peer may have been switched off on purpose.
 func (j *judge) lostEarlier(p *peer) bool {
-	unreached := p.verdict == neverHeard && p.member == No && p.knet == KnetDisconnected && j.ago(j.next.started) >= confirmFor
+	silent := p.verdict == neverHeard || p.verdict == departed // the latter if an earlier run had answers
+	unreached := silent && p.member == No && p.knet == KnetDisconnected && j.ago(j.next.started) >= confirmFor
 	return unreached && (p.lost() || p.memo.Left == notLeft && j.next.daemon.noQuorum)
 }

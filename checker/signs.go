@@ -19,7 +19,7 @@ func own(node uint32) incident.Path { return incident.Path{A: node, B: node, Lin
 // readIncidents turns the findings of this instant and the peers' bulletins into incidents.
 func (j *judge) readIncidents() {
 	e := incident.Evidence{
-		Now: j.now(), Links: len(j.in.Cluster.Links), Signs: j.signs(), Costs: j.costs(), Changes: j.next.Changes, Peers: j.peerIncidents(),
+		Now: j.now(), Local: j.local.ID, Links: len(j.in.Cluster.Links), Signs: j.signs(), Costs: j.costs(), Changes: j.next.Changes, Peers: j.peerIncidents(),
 		Quorate: j.status.fresh && j.in.Status.Quorum.Known && j.in.Status.Quorum.Quorate,
 		Name:    j.nodeName, Pair: j.pair,
 		Absent: j.absent,
@@ -137,9 +137,11 @@ func (j *judge) absent(node uint32) bool {
 	return false
 }
 
-// departed reports whether a node has left the membership in order, so that its silence is expected.
+// departed reports whether a node has left the membership cleanly or has not joined it yet, so that its silence is expected.
 func (j *judge) departed(node uint32) bool {
-	return slices.ContainsFunc(j.peers, func(p *peer) bool { return p.node.ID == node && p.memo.Left == leftInOrder })
+	return slices.ContainsFunc(j.peers, func(p *peer) bool {
+		return p.node.ID == node && (p.memo.Left == leftInOrder || p.memo.Left == notLeft && p.member == No && !j.lostEarlier(p))
+	})
 }
 
 // costs returns what the ring has lost since the last Step.
@@ -169,7 +171,8 @@ func (j *judge) peerIncidents() []incident.PeerIncident {
 		for _, i := range v.Incidents {
 			ago := func(d time.Duration) time.Time { return v.At.Add(-d) }
 			t := incident.PeerIncident{
-				By: v.Node, Named: incident.Place{Side: i.Side, Link: i.Link, Host: i.Host}, Cause: Cause(i.Cause), Since: ago(i.Age), Warned: ago(i.Warned), Calm: i.Calm,
+				By: v.Node, Named: incident.Place{Side: i.Side, Link: i.Link, Host: i.Host, Inside: i.Inside},
+				Cause: Cause(i.Cause), Since: ago(i.Age), Warned: ago(i.Warned), Calm: i.Calm,
 			}
 			if i.Critical {
 				t.Paged = ago(i.Paged)

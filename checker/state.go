@@ -161,6 +161,7 @@ type daemonMemo struct {
 	lostKnown  bool
 	lost       uint64    // OperationalTokenLost
 	lostAt     time.Time // when the last token was lost, according to the counter or the log
+	uncounted  bool      // the log has a loss that the counter does not have yet
 	evidence   time.Time // newest sign that the token is late or lost
 	logged     corosync.TokenEvents
 	joins      joinMemo

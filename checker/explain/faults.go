@@ -311,11 +311,8 @@ func sides(paths []incident.Path) (a, b []uint32) {
 	}
 	byEnds := func(a, b incident.Path) int { return cmp.Or(cmp.Compare(a.A, b.A), cmp.Compare(a.B, b.B)) }
 	paths = slices.Compact(slices.SortedFunc(slices.Values(paths), byEnds))
-	if n := len(ids); n > 2 && len(paths) == n*(n-1)/2 {
-		return nil, nil
-	}
 	places := incident.Places(paths)
-	if len(places) != 1 {
+	if len(places) != 1 || places[0].Inside {
 		return nil, nil
 	}
 	a = places[0].Side

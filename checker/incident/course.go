@@ -20,6 +20,9 @@ func (s *State) merge(e Evidence) {
 		}
 		if i == nil && (own || e.Now.Sub(t.Since) >= adoptFor) && e.Now.Sub(t.Warned) < activeFor && !s.over(t) {
 			i = s.begin(e, t.Named, t.Named, t.Cause, t.Since)
+			if t.Cause == Cut { // or else knet, which needs a moment after a cut, would become the cause on a node that saw only the end
+				i.Evidence[Cut] = units.Seconds(activeFor)
+			}
 		}
 		if i == nil {
 			continue
@@ -361,7 +364,7 @@ func (i *Incident) parted(e Evidence) bool {
 	gone := func(node uint32) bool { return e.Absent(node) && !slices.Contains(i.Lost, node) } // gone for another reason
 	for _, a := range i.Place.Side {
 		for _, b := range e.Nodes {
-			if i.Place.Has(b) || gone(a) || gone(b) {
+			if a == b || !i.Place.Separates(a, b) || gone(a) || gone(b) {
 				continue
 			}
 			switch e.Pair(a, b) {

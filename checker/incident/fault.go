@@ -150,7 +150,7 @@ func (s *State) known(e Evidence, f fault) *Incident {
 			return i
 		default:
 			if p, ok := s.together(e, i, f.paths, f.since); ok {
-				i.Place = Place{Side: p.Side, Link: i.Place.Link}
+				i.Place = Place{Side: p.Side, Link: i.Place.Link, Inside: p.Inside}
 				i.Ends, i.Across = nil, nil
 				return i
 			}

@@ -16,6 +16,9 @@ type Place struct {
 	Side []uint32 `json:"side"`           // the smaller side, ascending; of two equal ones the one without the lowest id
 	Link int      `json:"link"`           // or AllLinks
 	Host bool     `json:"host,omitempty"` // the node itself, if the paths to it are another incident
+
+	// Inside means that the paths between the nodes of Side are bad, too, as behind a faulty switch. Side may then have all nodes.
+	Inside bool `json:"inside,omitempty"`
 }
 
 // Key returns a name made of node ids and link numbers, so that it is the same on every node: "3", "4,5", "17-32", "3@0" on link 0,
@@ -51,9 +54,12 @@ func (p Place) Key() string {
 // Has reports whether a node is on the smaller side.
 func (p Place) Has(node uint32) bool { return slices.Contains(p.Side, node) }
 
-// crosses reports whether a path leads from one side to the other.
+// Separates reports whether the fault lies between two different nodes.
+func (p Place) Separates(a, b uint32) bool { return p.Has(a) != p.Has(b) || p.Inside && p.Has(a) }
+
+// crosses reports whether the fault lies on a path.
 func (p Place) crosses(e Path) bool {
-	return p.Has(e.A) != p.Has(e.B) && (p.Link == AllLinks || p.Link == e.Link)
+	return p.Separates(e.A, e.B) && (p.Link == AllLinks || p.Link == e.Link)
 }
 
 // Concerns reports whether a path leads from one side to the other or, if both of its ends are the same node, whether that node is on the
@@ -65,7 +71,7 @@ func (p Place) Concerns(x Path) bool {
 	if x.A == x.B {
 		return p.Has(x.A)
 	}
-	return p.Has(x.A) != p.Has(x.B)
+	return p.Separates(x.A, x.B)
 }
 
 // Path is a link between two nodes, in both directions.
@@ -88,7 +94,7 @@ func Places(paths []Path) []Place {
 
 // explain returns the fewest places that explain why these paths of one link are bad. Connected paths that all lead from one set of nodes
 // to another are one fault between the two sets. If all lead from one site to another, the sets are these sites, unless only one node of them is affected. If there are no two such
-// sets, the node with the most bad paths is a fault, and the other paths are examined again. Evidence.Site returns "" for a node whose site is
+// sets and no shared device, the node with the most bad paths is a fault, and the other paths are examined again. Evidence.Site returns "" for a node whose site is
 // unknown.
 func (e Evidence) explain(edges []Path) []Place {
 	var out []Place
@@ -102,6 +108,10 @@ func (e Evidence) explain(edges []Path) []Place {
 			}
 			if ok {
 				out = append(out, Place{Side: smaller(a, b), Link: group[0].Link})
+				break
+			}
+			if p, ok := e.shared(group); ok {
+				out = append(out, p)
 				break
 			}
 			worst := mostEdges(group)

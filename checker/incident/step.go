@@ -59,6 +59,7 @@ func (o openIncidents) find(key string) *Incident {
 // Evidence is the input of a Step: all observations at one instant.
 type Evidence struct {
 	Now     time.Time
+	Local   uint32   // this node
 	Nodes   []uint32 // all of the cluster, ascending
 	Links   int      // number of its links
 	Signs   []Sign
@@ -164,6 +165,7 @@ func (s State) Step(e Evidence) State {
 	rest := next.take(e, passed)
 	next.hosts(e, passed)
 	next.faults(e, rest, passed)
+	next.widen(e)
 	next.merge(e)
 	next.charge(e)
 	next.relate(e)
@@ -249,6 +251,9 @@ func (i *Incident) add(now time.Time, passed time.Duration, b badPath) {
 		near, far = far, near
 	}
 	i.Ends, i.Across = with(i.Ends, near), with(i.Across, far)
+	if i.Place.Has(far) {
+		i.Ends, i.Across = with(i.Ends, far), with(i.Across, near)
+	}
 	for _, x := range b.seen {
 		i.count(now, passed, x)
 	}

@@ -24,6 +24,7 @@ type Incident struct {
 	Side     []uint32 // ascending
 	Link     int      // -1: all
 	Host     bool
+	Inside   bool // the paths between the nodes of Side are bad, too
 	Cause    uint8
 	Age      time.Duration // since its first sign
 	Warned   time.Duration // since the newest evidence
@@ -148,7 +149,7 @@ func (i Incident) encode() []byte {
 	if len(i.Side) > maxSide {
 		return nil
 	}
-	r := []byte{flags(i.Host, i.Critical), byte(i.Link + 1), i.Cause}
+	r := []byte{flags(i.Host, i.Critical, i.Inside), byte(i.Link + 1), i.Cause}
 	for _, d := range [...]time.Duration{i.Age, i.Warned, i.Paged, i.Calm} {
 		r = binary.BigEndian.AppendUint16(r, pack(d))
 	}
@@ -225,7 +226,7 @@ func (v *View) readAdditions(all []byte) error {
 
 func (d *decoder) incident() Incident {
 	set := d.byte()
-	i := Incident{Host: set&1 != 0, Critical: set&2 != 0, Link: int(d.byte()) - 1, Cause: d.byte()}
+	i := Incident{Host: set&1 != 0, Critical: set&2 != 0, Inside: set&4 != 0, Link: int(d.byte()) - 1, Cause: d.byte()}
 	i.Age, i.Warned, i.Paged, i.Calm = unpack(d.uint16()), unpack(d.uint16()), unpack(d.uint16()), unpack(d.uint16())
 	node := uint64(0)
 	for len(d.data) > 0 && !d.short && !d.invalid {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,6 +60,9 @@ func (a *Agent) logChanges(old, rep *checker.Report) {
 	for i := range rep.Incidents {
 		now := &rep.Incidents[i]
 		was := incidentOf(old, now.Key)
+		for _, former := range now.Former {
+			was = cmp.Or(was, incidentOf(old, former))
+		}
 		switch {
 		case was == nil:
 			a.incidentEvent(now).Msg(now.Title.String())
@@ -75,7 +79,7 @@ func (a *Agent) logChanges(old, rep *checker.Report) {
 		}
 		for k := range rep.Past {
 			if p := &rep.Past[k]; p.Key == was.Key && p.Ended.Equal(rep.At) {
-				a.log.Info().Str("incident", p.Key).Stringer("cause", p.Cause).Stringer("worst", p.Worst).
+				withKeys(a.log.Info(), p).Stringer("cause", p.Cause).Stringer("worst", p.Worst).
 					Float64("lasted_s", p.Ended.Sub(p.Since).Seconds()).Float64("worst_gap_s", p.WorstGap.Duration().Seconds()).Int("token_losses", p.TokenLosses).
 					Msg("over: " + p.Title.String())
 				break
@@ -92,7 +96,16 @@ func (a *Agent) incidentEvent(i *checker.Incident) *zerolog.Event {
 	if i.Severity == checker.Critical {
 		level = zerolog.ErrorLevel
 	}
-	return a.log.WithLevel(level).Str("incident", i.Key).Stringer("severity", i.Severity).Stringer("cause", i.Cause)
+	return withKeys(a.log.WithLevel(level), i).Stringer("severity", i.Severity).Stringer("cause", i.Cause)
+}
+
+// withKeys adds the key of an incident to a log line, and those under which earlier lines may have it.
+func withKeys(line *zerolog.Event, i *checker.Incident) *zerolog.Event {
+	line.Str("incident", i.Key)
+	if len(i.Former) > 0 {
+		line.Strs("former_keys", i.Former)
+	}
+	return line
 }
 
 // incidentOf returns the open incident with this key, or nil.

@@ -40,7 +40,7 @@ func (from) String() string { return "webhook pager" }
 func (f from) Notify(_ context.Context, n alerts.Notification) (string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.got = append(f.got, fmt.Sprint(f.node, " ", n.Incident.Key, " ", n.Status, " ", n.Reason, " for ", len(n.Side)))
+	f.got = append(f.got, fmt.Sprint(f.node, " ", strings.TrimPrefix(n.Key, n.Report.Cluster.Name+"/"), " ", n.Status, " ", n.Reason, " for ", len(n.Side)))
 	f.when = append(f.when, time.Now())
 	return "", nil
 }

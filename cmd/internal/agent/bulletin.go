@@ -48,7 +48,7 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 	for i := range rep.Incidents {
 		x := &rep.Incidents[i]
 		incident := mesh.Incident{
-			Side: x.Named.Side, Link: x.Named.Link, Host: x.Named.Host, Cause: uint8(x.Cause),
+			Side: x.Named.Side, Link: x.Named.Link, Host: x.Named.Host, Inside: x.Named.Inside, Cause: uint8(x.Cause),
 			Age: rep.At.Sub(x.Since), Warned: rep.At.Sub(x.Warned), Calm: x.Calm.Duration(),
 		}
 		if !x.Paged.IsZero() {

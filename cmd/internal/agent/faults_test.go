@@ -32,6 +32,8 @@ type faultTest struct {
 	quick bool              // one of the few that -short keeps
 }
 
+const everyNode = "a1 a2 b1 b2 w1"
+
 var siteOf = map[string]string{"a1": "a", "a2": "a", "b1": "b", "b2": "b", "w1": "w"}
 
 // between sets the paths between two groups of nodes, in both directions; all others are healthy.
@@ -72,6 +74,14 @@ func cutLink(as, bs string, dead bool, links ...int) func(c *cluster) {
 	}
 }
 
+// cutSites cuts link 0 between all sites.
+func cutSites(dead bool) func(c *cluster) {
+	return func(c *cluster) {
+		c.cut("a1 a2", "b1 b2 w1", 0, dead)
+		c.cut("b1 b2", "w1", 0, dead)
+	}
+}
+
 func faultTests() []faultTest {
 	return []faultTest{
 		{name: "nothing", links: 1, begin: func(*cluster) {}, lasts: 2 * time.Minute, want: map[string]string{}},
@@ -88,6 +98,14 @@ func faultTests() []faultTest {
 		{name: "a blink", quick: true, links: 1, begin: cutLink("a1 a2 w1", "b1 b2", true, 0), lasts: 150 * time.Millisecond, end: cutLink("a1 a2 w1", "b1 b2", false, 0), want: map[string]string{}},
 		{name: "one link of two goes dark", quick: true, links: 2, begin: cutLink("a1 a2 w1", "b1 b2", true, 0), lasts: 20 * time.Second, end: cutLink("a1 a2 w1", "b1 b2", false, 0), want: map[string]string{"3,4@0": "cut"}, worst: checker.Warning},
 		{name: "both links go dark", links: 2, begin: cutLink("a1 a2 w1", "b1 b2", true, 0, 1), lasts: 20 * time.Second, end: cutLink("a1 a2 w1", "b1 b2", false, 0, 1), want: map[string]string{"3,4": "cut"}, worst: checker.Critical},
+		{name: "switch of one link dies", quick: true, links: 2, begin: cutLink(everyNode, everyNode, true, 0), lasts: 20 * time.Second, end: cutLink(everyNode, everyNode, false, 0), want: map[string]string{"1-5@0": "cut"}, worst: checker.Warning},
+		{name: "switch of the only link dies", links: 1, begin: cutLink(everyNode, everyNode, true, 0), lasts: 20 * time.Second, end: cutLink(everyNode, everyNode, false, 0), want: map[string]string{"1-5": "cut"}, worst: checker.Critical},
+		{name: "switch of the only link stops for 3 s", links: 1, begin: cutLink(everyNode, everyNode, true, 0), lasts: 3 * time.Second, end: cutLink(everyNode, everyNode, false, 0), want: map[string]string{"1-5": "cut"}},
+		{name: "switch of the only link loses 10 %", links: 1, begin: between(everyNode, everyNode, simnet.Link{Loss: 0.1}), lasts: 30 * time.Second, end: calm, want: map[string]string{"1-5": "loss"}},
+		{name: "switch of a site dies on one link", links: 2, begin: cutLink(everyNode, "b1 b2", true, 0), lasts: 20 * time.Second, end: cutLink(everyNode, "b1 b2", false, 0), want: map[string]string{"3,4@0": "cut"}, worst: checker.Warning},
+		{name: "switch of a site dies", links: 1, begin: cutLink(everyNode, "b1 b2", true, 0), lasts: 20 * time.Second, end: cutLink(everyNode, "b1 b2", false, 0), want: map[string]string{"3,4": "cut"}, worst: checker.Critical},
+		{name: "switch between three sites dies", links: 1, begin: cutSites(true), lasts: 20 * time.Second, end: cutSites(false), want: map[string]string{"1-5": "cut"}, worst: checker.Critical},
+		{name: "switch between three sites dies on one link", links: 2, begin: cutSites(true), lasts: 20 * time.Second, end: cutSites(false), want: map[string]string{"1-5@0": "cut"}, worst: checker.Warning},
 		{name: "20 % loss to a site", quick: true, links: 1, begin: between("a1 a2 w1", "b1 b2", simnet.Link{Loss: 0.2}), lasts: time.Minute, end: calm, want: map[string]string{"3,4": "loss"}},
 		{name: "5 % loss to a site", links: 1, begin: between("a1 a2 w1", "b1 b2", simnet.Link{Loss: 0.05}), lasts: time.Minute, end: calm, want: map[string]string{"3,4": "loss"}},
 		{name: "60 % loss to a site", links: 1, begin: between("a1 a2 w1", "b1 b2", simnet.Link{Loss: 0.6}), lasts: time.Minute, end: calm, want: map[string]string{"3,4": "loss"}},

@@ -192,7 +192,9 @@ func affectedPaths(i *checker.Incident, links []topology.Link) []trace.Path {
 		}
 		for _, a := range i.Ends {
 			for _, b := range i.Across {
-				out = append(out, trace.Path{From: a, To: b, Link: l.Number}, trace.Path{From: b, To: a, Link: l.Number})
+				if a < b || !i.Place.Has(b) { // a pair inside of the place occurs twice
+					out = append(out, trace.Path{From: a, To: b, Link: l.Number}, trace.Path{From: b, To: a, Link: l.Number})
+				}
 			}
 		}
 	}
