@@ -27,6 +27,8 @@ func answer(r *checker.Report, v *View) Answer {
 		return a
 	case o != nil && o.Happened:
 		return Answer{Critical, "Not safe. The cluster has split.", consequence(o)}
+	case o != nil && len(o.Loses) == 0:
+		return Answer{Critical, "Not safe. The cluster is about to split.", consequence(o)}
 	case o != nil:
 		return Answer{Critical, "Not safe. " + Names(o.Loses) + units.Plural(len(o.Loses), " is", " are") + " about to lose quorum.", consequence(o)}
 	case !r.Corosync.Fresh || !r.Quorum.Known:
