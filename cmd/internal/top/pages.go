@@ -237,7 +237,7 @@ func (x *screen) matrix(r *checker.Report) {
 				row += pad(report.Clip(text, cell-1), -cell)
 			}
 			x.selectable(worst, "%s", row)
-			x.body[len(x.body)-1].text = row // the sign does not fit
+			x.body[len(x.body)-1].text = units.Plain(row) // the sign does not fit
 		}
 	}
 	x.add("", "")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/report"
@@ -108,7 +109,8 @@ func (x *screen) edit(key string) {
 	case key[0] == '\x1b' || key == "\x03":
 		x.typing, x.filter = false, ""
 	case key == "\x7f" || key == "\b":
-		x.filter = x.filter[:max(len(x.filter)-1, 0)]
+		_, size := utf8.DecodeLastRuneInString(x.filter)
+		x.filter = x.filter[:len(x.filter)-size]
 	case key >= " ":
 		x.filter += key
 	}

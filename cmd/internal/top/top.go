@@ -114,7 +114,10 @@ func paint(lines []line, columns int, ascii bool) string {
 		}
 		text := report.Clip(l.text, columns)
 		if ascii {
-			text = strings.NewReplacer("✕", "x", "✓", "+", "▸", ">", "●", "*", "○", "o", "━", "=", "─", "-", "┃", "|", "█", "#", "·", ".", "■", "#", "□", ".", "…", "~", "−", "-").Replace(text)
+			text = strings.NewReplacer(
+				"✕", "x", "✓", "+", "▸", ">", "●", "*", "○", "o", "━", "=", "─", "-", "┃", "|",
+				"█", "#", "·", ".", "■", "#", "□", ".", "…", "~", "−", "-", "µ", "u",
+			).Replace(text)
 		}
 		if color := colors[l.mark]; color != "" {
 			text = color + text + "\x1b[0m"

@@ -116,3 +116,30 @@ func TestLines(t *testing.T) {
 		t.Errorf("%q, error %v", out.String(), err)
 	}
 }
+
+func TestMatrixIsPlain(t *testing.T) {
+	r := readReport(t, "healthy")
+	r.Cluster.Nodes[1].Name = "a\x1b[2J"
+	x := screen{Source: Source{Report: func() *checker.Report { return r }}, page: matrix}
+	for _, l := range x.frame(r.At, 80, 24) {
+		if strings.Contains(l.text, "\x1b") {
+			t.Errorf("control character in %q", l.text)
+		}
+	}
+}
+
+func TestASCIIMicroseconds(t *testing.T) {
+	if got := paint([]line{{text: units.Time(200 * time.Microsecond)}}, 80, true); !strings.Contains(got, "200 us") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestFilterBackspace(t *testing.T) {
+	var x screen
+	for _, key := range []string{"/", "\x7f", "k", "ö", "\x7f"} {
+		x.press(key)
+	}
+	if x.filter != "k" {
+		t.Errorf("filter %q, want k", x.filter)
+	}
+}
