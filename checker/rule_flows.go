@@ -12,13 +12,13 @@ import (
 func ruleFlows(j *judge) {
 	for p, l := range j.links {
 		f := &l.obs.Flows
-		if f.Sick == 0 || l.out || l.hostStalled {
+		if f.Faulty == 0 || l.out || l.hostStalled {
 			continue
 		}
 		d := Finding{
 			Code: CodePathFlows, Severity: Warning, Subject: subject(p, l), Path: j.edge(l), Cause: incident.Flows,
 			Title:    units.Textf("%s link %d: %s", p.node.Name, l.obs.Link, l.flows()),
-			Evidence: units.Values{"sick": f.Sick, "of": f.Of, "loss": units.Share(f.Loss), "knet": l.knet},
+			Evidence: units.Values{"sick": f.Faulty, "of": f.Of, "loss": units.Share(f.Loss), "knet": l.knet},
 		}
 		switch {
 		case f.Filtered:
@@ -36,18 +36,18 @@ func ruleFlows(j *judge) {
 	}
 }
 
-// flows describes the sick flows of a path; "" if there are none.
+// flows describes the faulty flows of a path; "" if there are none.
 func (p *path) flows() string {
 	f := &p.obs.Flows
 	switch {
-	case f.Sick == 0:
+	case f.Faulty == 0:
 		return ""
 	case f.Overrun:
-		return fmt.Sprintf("%d of %d flows lose %s of their packets, and their sockets on this host drop packets", f.Sick, f.Of, units.Percent(f.Loss))
+		return fmt.Sprintf("%d of %d flows lose %s of their packets, and their sockets on this host drop packets", f.Faulty, f.Of, units.Percent(f.Loss))
 	case f.Filtered:
 		return "only packets from the probe port pass, those from other ports are lost: a firewall"
 	case f.Loss > 0.95:
-		return fmt.Sprintf("%d of %d flows are dead: a member of a bond or one of several equal-cost paths", f.Sick, f.Of)
+		return fmt.Sprintf("%d of %d flows are dead: a member of a bond or one of several equal-cost paths", f.Faulty, f.Of)
 	}
-	return fmt.Sprintf("%d of %d flows lose %s of their packets, the others pass: a member of a bond or one of several equal-cost paths", f.Sick, f.Of, units.Percent(f.Loss))
+	return fmt.Sprintf("%d of %d flows lose %s of their packets, the others pass: a member of a bond or one of several equal-cost paths", f.Faulty, f.Of, units.Percent(f.Loss))
 }

@@ -196,11 +196,11 @@ func networkRules() []ruleTest {
 			l := s.linesTo("b1", nil)[0]
 			l.full, l.largest, l.fullErr = stats.Full{Size: 1472, Sent: 20}, size.Result{Out: 1422, Both: 1422, Most: 1422}, "message too long"
 		}, want: []string{"!mtu-black-hole:b1/link0"}},
-		{name: "a member of a bond is dead", edit: withFlows(stats.FlowLoss{Sick: 2, Of: 8, Loss: 1}), want: []string{"path-flows:b1/link0 warning 4,5", "!path-flows:b2/link0"},
+		{name: "a member of a bond is dead", edit: withFlows(stats.FlowLoss{Faulty: 2, Of: 8, Loss: 1}), want: []string{"path-flows:b1/link0 warning 4,5", "!path-flows:b2/link0"},
 			worst: checker.Warning, title: "2 of 8 flows are dead: a member of a bond or one of several equal-cost paths; Corosync's own packets pass"},
-		{name: "the sockets of some flows overrun", edit: withFlows(stats.FlowLoss{Sick: 2, Of: 8, Loss: 0.5, Overrun: true}), run: 10 * time.Second,
+		{name: "the sockets of some flows overrun", edit: withFlows(stats.FlowLoss{Faulty: 2, Of: 8, Loss: 0.5, Overrun: true}), run: 10 * time.Second,
 			want: []string{"path-flows:b1/link0 warning 4,5"}, worst: checker.Warning, title: "their sockets on this host drop packets"},
-		{name: "a firewall", edit: withFlows(stats.FlowLoss{Sick: 7, Of: 8, Loss: 1, Filtered: true}), want: []string{"path-flows:b1/link0 info"}, title: "a firewall"},
+		{name: "a firewall", edit: withFlows(stats.FlowLoss{Faulty: 7, Of: 8, Loss: 1, Filtered: true}), want: []string{"path-flows:b1/link0 info"}, title: "a firewall"},
 		{name: "large packets are late", setup: func(s *scene) {
 			s.linesTo("b1", nil)[0].full = stats.Full{Size: 1472, Sent: 20, Received: 20, RTT: 900 * time.Millisecond}
 		}, want: []string{"path-delay:b1/link0 warning 4,5"}, title: "longer than small ones: a device delays packets by size"},

@@ -89,7 +89,7 @@ func TestOverrunFlows(t *testing.T) {
 		for _, drops := range []uint64{0, 1, 0} {
 			time.Sleep(30 * time.Second)
 			leaky[0].drops.Add(drops)
-			if f := x.observe(0).Flows; f.Sick != 2 || f.Overrun != (drops > 0) {
+			if f := x.observe(0).Flows; f.Faulty != 2 || f.Overrun != (drops > 0) {
 				t.Errorf("after %d drops: %+v", drops, f)
 			}
 		}

@@ -150,7 +150,7 @@ func (q *path) flowLoss(now time.Time) stats.FlowLoss {
 		all[i] = q.flows[i].history
 	}
 	out := stats.CompareFlows(all[:len(q.flows)])
-	out.Overrun = out.Sick > 0 && slices.ContainsFunc(q.flows, func(f flow) bool {
+	out.Overrun = out.Faulty > 0 && slices.ContainsFunc(q.flows, func(f flow) bool {
 		at := f.socket.dropped.Load()
 		return f.history.Lost() > 0 && at != nil && now.Sub(*at) < overrunFor
 	})

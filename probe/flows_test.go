@@ -31,11 +31,11 @@ type flowFault struct {
 
 func flowFaults() []flowFault {
 	return []flowFault{
-		{"one of four members is dead", simnet.Link{Down: true, Flow: member(4, 1)}, stats.FlowLoss{Sick: 2, Of: 8, Loss: 1}, 0},
-		{"one of four members, with the main flow", simnet.Link{Down: true, Flow: member(4, 0)}, stats.FlowLoss{Sick: 2, Of: 8, Loss: 1}, 4},
-		{"one of eight members is dead", simnet.Link{Down: true, Flow: member(8, 3)}, stats.FlowLoss{Sick: 1, Of: 8, Loss: 1}, 0},
-		{"one of two members loses 60 %", simnet.Link{Loss: 0.6, Flow: member(2, 0)}, stats.FlowLoss{Sick: 4, Of: 8, Loss: 0.6}, 12},
-		{"a firewall", simnet.Link{Down: true, Flow: func(from, to uint16) bool { return from != to }}, stats.FlowLoss{Sick: 7, Of: 8, Loss: 1, Filtered: true}, 0},
+		{"one of four members is dead", simnet.Link{Down: true, Flow: member(4, 1)}, stats.FlowLoss{Faulty: 2, Of: 8, Loss: 1}, 0},
+		{"one of four members, with the main flow", simnet.Link{Down: true, Flow: member(4, 0)}, stats.FlowLoss{Faulty: 2, Of: 8, Loss: 1}, 4},
+		{"one of eight members is dead", simnet.Link{Down: true, Flow: member(8, 3)}, stats.FlowLoss{Faulty: 1, Of: 8, Loss: 1}, 0},
+		{"one of two members loses 60 %", simnet.Link{Loss: 0.6, Flow: member(2, 0)}, stats.FlowLoss{Faulty: 4, Of: 8, Loss: 0.6}, 12},
+		{"a firewall", simnet.Link{Down: true, Flow: func(from, to uint16) bool { return from != to }}, stats.FlowLoss{Faulty: 7, Of: 8, Loss: 1, Filtered: true}, 0},
 	}
 }
 
@@ -62,13 +62,13 @@ func (f flowFault) play(t *testing.T, p *probe.Prober, real bool, set func(l sim
 	before := p.Observations(time.Now())[0].Summary.Total.Lost
 	set(f.link)
 	find(10*time.Second, func() bool {
-		return got.Sick == f.want.Sick && got.Of == f.want.Of && got.Filtered == f.want.Filtered && got.Loss > f.want.Loss-0.25
+		return got.Faulty == f.want.Faulty && got.Of == f.want.Of && got.Filtered == f.want.Filtered && got.Loss > f.want.Loss-0.25
 	})
 	if s := p.Observations(time.Now())[0].Summary; !real && (s.Total.Lost-before > f.lost || s.Unanswered >= 2 || s.Windows[2].WorstGap > 300*time.Millisecond) {
 		t.Errorf("the path: %+v, worst gap %v", s.Total, s.Windows[2].WorstGap)
 	}
 	set(simnet.Link{})
-	find(15*time.Second, func() bool { return got.Sick == 0 })
+	find(15*time.Second, func() bool { return got.Faulty == 0 })
 }
 
 func TestFlowsSimulated(t *testing.T) {
@@ -101,7 +101,7 @@ func TestFlowsInTime(t *testing.T) {
 					sick.Loss, sick.Flow = loss, member(4, uint16(i%4))
 					x.net.SetBoth(addrA, addrB, sick)
 					begin := time.Now()
-					for x.observe(0).Flows.Sick == 0 && time.Since(begin) < time.Minute {
+					for x.observe(0).Flows.Faulty == 0 && time.Since(begin) < time.Minute {
 						time.Sleep(50 * time.Millisecond)
 					}
 					took = append(took, time.Since(begin))
@@ -152,7 +152,7 @@ func TestEqualFlows(t *testing.T) {
 					} else if i%100 == 55 {
 						x.net.SetBoth(addrA, addrB, l)
 					}
-					if o := x.observe(0); o.Flows.Sick > 0 {
+					if o := x.observe(0); o.Flows.Faulty > 0 {
 						t.Fatalf("%+v after %d", o.Flows, i)
 					}
 				}

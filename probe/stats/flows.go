@@ -44,7 +44,7 @@ const minLogRatio = 30
 // FlowLoss describes the flows of a path that lose more packets than the others. Flows have different source ports, so that
 // bonds and routers may send them over different members or equal-cost paths.
 type FlowLoss struct {
-	Sick     int     `json:"sick"`               // lose more than the others
+	Faulty   int     `json:"sick"`               // lose more than the others
 	Of       int     `json:"of"`                 // 0: there is one flow only
 	Loss     float64 `json:"loss_ratio"`         // share of the last eight probes of those flows that were lost
 	Filtered bool    `json:"filtered,omitempty"` // all flows but the first lose packets, which suggests a firewall
@@ -61,12 +61,12 @@ func CompareFlows(flows []Flow) FlowLoss {
 	var recent lossCount
 	for i := range flows {
 		if lossy>>i&1 == 1 && flows[i].Lost() > 0 { // else it has recovered
-			out.Sick++
+			out.Faulty++
 			recent = recent.plus(flows[i].last(lossFates))
 		}
 	}
 	out.Loss = recent.lost / max(recent.n, 1)
-	out.Filtered = out.Of > 1 && out.Sick == out.Of-1 && lossy&1 == 0
+	out.Filtered = out.Of > 1 && out.Faulty == out.Of-1 && lossy&1 == 0
 	return out
 }
 
