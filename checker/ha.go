@@ -72,8 +72,8 @@ func (j *judge) readHA() {
 		j.ha.Nodes = append(j.ha.Nodes, n)
 	}
 	for _, c := range j.cuts {
-		if t := j.toll(c); t != nil {
-			c.outcome.Toll = t
+		if t := j.resetCost(c); t != nil {
+			c.outcome.ResetCost = t
 			if len(t.Resets) > 0 {
 				c.outcome.Text.Addf("; %s", *t)
 			}
@@ -152,8 +152,8 @@ func (j *judge) until(s proxmox.Span) *Until {
 	return &Until{Seconds(least), Seconds(likely), Seconds(most)}
 }
 
-// Toll is the cost of the resets after a cut, as Proxmox VE's HA would handle them.
-type Toll struct {
+// ResetCost is the cost of the resets after a cut, as Proxmox VE's HA would handle them.
+type ResetCost struct {
 	Resets   []NodeRef `json:"resets"`             // armed nodes that lose quorum
 	In       *Until    `json:"in,omitempty"`       // time until their resets, from the first to the last, if the cut lasts
 	Guests   int       `json:"guests"`             // guests that run or may run on those nodes
@@ -163,16 +163,16 @@ type Toll struct {
 	Complete bool      `json:"complete,omitempty"` // guests and services are known, so that the counts are complete
 }
 
-// mostNames bounds Toll.Names.
+// mostNames bounds ResetCost.Names.
 const mostNames = 20
 
-// toll returns the cost of a cut: the armed nodes that lose quorum reset, their guests go down, and HA restarts the services that it can.
-func (j *judge) toll(c *cut) *Toll {
+// resetCost returns the cost of a cut: the armed nodes that lose quorum reset, their guests go down, and HA restarts the services that it can.
+func (j *judge) resetCost(c *cut) *ResetCost {
 	o := c.outcome
 	if o == nil || j.ha == nil || len(o.Loses) == 0 {
 		return nil
 	}
-	t := &Toll{Resets: []NodeRef{}}
+	t := &ResetCost{Resets: []NodeRef{}}
 	var resets proxmox.Span
 	for _, n := range j.fences {
 		i := slices.IndexFunc(o.Loses, func(r NodeRef) bool { return r.Name == n.in.Node })
@@ -205,7 +205,7 @@ func (j *judge) toll(c *cut) *Toll {
 }
 
 // of counts the moves away from nodes that reset.
-func (t *Toll) of(moves []proxmox.Move) int {
+func (t *ResetCost) of(moves []proxmox.Move) int {
 	n := 0
 	for _, m := range moves {
 		if slices.ContainsFunc(t.Resets, func(r NodeRef) bool { return r.Name == m.From }) {
@@ -232,17 +232,17 @@ func span(a, b proxmox.Span) proxmox.Span {
 
 // blast returns what Proxmox VE's HA does when these nodes are lost. It is computed again only when the Snapshot or the nodes change.
 func (j *judge) blast(lost []NodeRef) proxmox.Blast {
-	old := j.prev.HA.toll
+	old := j.prev.HA.blast
 	if old != nil && old.at.Equal(j.in.Proxmox.At) && slices.Equal(old.loses, lost) {
-		j.next.HA.toll = old
+		j.next.HA.blast = old
 		return old.blast
 	}
 	names := make([]string, len(lost))
 	for i, n := range lost {
 		names[i] = n.Name
 	}
-	j.next.HA.toll = &tollMemo{j.in.Proxmox.At, lost, j.in.Proxmox.BlastRadius(names...)}
-	return j.next.HA.toll.blast
+	j.next.HA.blast = &blastMemo{j.in.Proxmox.At, lost, j.in.Proxmox.BlastRadius(names...)}
+	return j.next.HA.blast.blast
 }
 
 // haMemo is what one Step passes to the next about HA.
@@ -252,11 +252,11 @@ type haMemo struct {
 	Nodes    []haNodeMemo        // by name
 	guests   map[string][]string // names of the guests that run or may run, by node
 	guestsAt time.Time           // of the Snapshot that guests were counted in
-	toll     *tollMemo
+	blast    *blastMemo
 }
 
-// tollMemo caches the cost of a cut until its inputs change, because it takes longer to compute than the rest of a Step.
-type tollMemo struct {
+// blastMemo caches the cost of a cut until its inputs change, because it takes longer to compute than the rest of a Step.
+type blastMemo struct {
 	at    time.Time // of the Snapshot
 	loses []NodeRef
 	blast proxmox.Blast

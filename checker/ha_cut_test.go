@@ -166,7 +166,7 @@ func TestNoSideLeft(t *testing.T) {
 	s.node("a2").others[3], s.node("a2").others[4] = 2, 2
 	s.run(2 * time.Second)
 	o := s.last.Outcome
-	if o == nil || o.Toll == nil || len(o.Toll.Resets) != 4 || o.Toll.Restarts != 0 || o.Toll.Stuck != 4 || o.Toll.Guests != 8 {
+	if o == nil || o.ResetCost == nil || len(o.ResetCost.Resets) != 4 || o.ResetCost.Restarts != 0 || o.ResetCost.Stuck != 4 || o.ResetCost.Guests != 8 {
 		t.Fatalf("%+v", o)
 	}
 	if !strings.Contains(o.Text.String(), "no side has quorum; a1 a2 b1 b2 reset in ") || !strings.Contains(o.Text.String(), "4 can start nowhere") {
@@ -187,7 +187,7 @@ func TestNoTakeover(t *testing.T) {
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(2 * time.Second)
-	if o := s.last.Outcome; o == nil || o.Toll == nil || o.Toll.Guests != 1 || o.Toll.Restarts != 0 || o.Toll.Stuck != 1 {
+	if o := s.last.Outcome; o == nil || o.ResetCost == nil || o.ResetCost.Guests != 1 || o.ResetCost.Restarts != 0 || o.ResetCost.Stuck != 1 {
 		t.Errorf("%+v", o)
 	}
 }
@@ -230,7 +230,7 @@ func TestDisarmedCut(t *testing.T) {
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(20 * time.Second)
-	if o := s.last.Outcome; o == nil || o.Toll == nil || len(o.Toll.Resets) != 0 || strings.Contains(o.Text.String(), "reset") {
+	if o := s.last.Outcome; o == nil || o.ResetCost == nil || len(o.ResetCost.Resets) != 0 || strings.Contains(o.Text.String(), "reset") {
 		t.Errorf("%+v", o)
 	}
 	if n := haNode(t, s, "b1"); n.Armed != checker.No || n.Reason != "HA is disarmed" {

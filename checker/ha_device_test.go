@@ -76,11 +76,11 @@ func TestDeviceInCut(t *testing.T) {
 			cutHalf(s, names[0]+" "+names[1], names[2]+" "+names[3])
 			s.run(2 * time.Second)
 			o := s.last.Outcome
-			if o == nil || o.Happened || o.Toll == nil {
+			if o == nil || o.Happened || o.ResetCost == nil {
 				t.Fatalf("%+v\n%s", o, s.log())
 			}
-			if refs(o.Keeps) != tt.keeps || refs(o.Toll.Resets) != tt.resets || !strings.Contains(o.Text.String(), tt.text) {
-				t.Errorf("keeps %q, resets %q: %s", refs(o.Keeps), refs(o.Toll.Resets), o.Text)
+			if refs(o.Keeps) != tt.keeps || refs(o.ResetCost.Resets) != tt.resets || !strings.Contains(o.Text.String(), tt.text) {
+				t.Errorf("keeps %q, resets %q: %s", refs(o.Keeps), refs(o.ResetCost.Resets), o.Text)
 			}
 			device := map[bool]string{true: "the quorum device decides", false: "the quorum device's vote is missing"}[tt.votes]
 			for _, p := range o.Partitions {

@@ -43,8 +43,8 @@ func withHA(s *scene, state proxmox.HAState, armed string) {
 	}
 }
 
-// TestToll checks that the cost of a cut is reported before the split, and the countdown of the nodes without quorum after it.
-func TestToll(t *testing.T) {
+// TestResetCost checks that the cost of a cut is reported before the split, and the countdown of the nodes without quorum after it.
+func TestResetCost(t *testing.T) {
 	s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3", "b1", "b2")
 	withHA(s, proxmox.HAArmed, "a1 b1")
 	s.run(30 * time.Second)
@@ -54,13 +54,13 @@ func TestToll(t *testing.T) {
 	s.cutSite()
 	s.run(2 * time.Second)
 	o := s.last.Outcome
-	if o == nil || o.Happened || o.Toll == nil {
+	if o == nil || o.Happened || o.ResetCost == nil {
 		t.Fatalf("outcome %+v\n%s", o, s.log())
 	}
-	if r := o.Toll.Resets; len(r) != 1 || r[0].Name != "b1" || o.Toll.Guests != 2 || o.Toll.Restarts != 1 {
-		t.Errorf("toll %+v", o.Toll)
+	if r := o.ResetCost.Resets; len(r) != 1 || r[0].Name != "b1" || o.ResetCost.Guests != 2 || o.ResetCost.Restarts != 1 {
+		t.Errorf("cost %+v", o.ResetCost)
 	}
-	if in := o.Toll.In; in == nil || in.Likely.Duration() < 50*time.Second || in.Likely.Duration() > 70*time.Second {
+	if in := o.ResetCost.In; in == nil || in.Likely.Duration() < 50*time.Second || in.Likely.Duration() > 70*time.Second {
 		t.Errorf("reset in %+v, want within a minute or so", in)
 	}
 	if !strings.Contains(o.Text.String(), "; b1 resets in ") || !strings.Contains(o.Text.String(), ": 2 guests go down, 1 starts again elsewhere") {

@@ -237,7 +237,7 @@ type Outcome struct {
 	Transitive   bool        `json:"transitive"`     // false: some nodes reach both sides; the ring cannot agree and re-forms again and again
 	TokenLossIn  Seconds     `json:"token_loss_in"`  // earliest, from now; 0: due or over
 	MembershipIn Seconds     `json:"membership_in"`  // earliest new membership without the other side
-	Toll         *Toll       `json:"toll,omitempty"` // cost of the resets; absent: Proxmox VE's HA is unknown
+	ResetCost    *ResetCost  `json:"toll,omitempty"` // cost of the resets; absent: Proxmox VE's HA is unknown
 	Text         units.Text  `json:"text"`
 }
 

@@ -105,7 +105,7 @@ func ruleProxmox(j *judge) {
 }
 
 // String describes the resets, such as "b1 b2 reset in 61 to 70 s: 14 guests go down, 9 start again elsewhere".
-func (t Toll) String() string {
+func (t ResetCost) String() string {
 	text := Names(t.Resets) + units.Plural(len(t.Resets), " resets", " reset")
 	switch {
 	case t.In == nil:

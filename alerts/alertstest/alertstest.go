@@ -156,7 +156,7 @@ func report() *checker.Report {
 		Outcome: &checker.Outcome{
 			Text:  units.TextOf("if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed); s1, s2 reset in 61 to 67 s: 3 guests go down"),
 			Keeps: nodes("n1", "n2", "n3"), Loses: nodes("s1", "s2"),
-			Toll:        &checker.Toll{Resets: nodes("s1", "s2"), Guests: 3, Names: []string{"db", "mail"}},
+			ResetCost:   &checker.ResetCost{Resets: nodes("s1", "s2"), Guests: 3, Names: []string{"db", "mail"}},
 			TokenLossIn: checker.Seconds(1975 * time.Millisecond), MembershipIn: checker.Seconds(6025 * time.Millisecond),
 		},
 	}

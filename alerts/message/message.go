@@ -92,7 +92,7 @@ func (m *Message) outcome(o *checker.Outcome, full bool) {
 		m.add("If it lasts", "%s", strings.TrimPrefix(o.Text.String(), "if this lasts: "))
 		m.add("Time left", "%s until the token is lost, %s until the cluster splits", units.Round(o.TokenLossIn.Duration()), units.Round(o.MembershipIn.Duration()))
 	}
-	t := o.Toll
+	t := o.ResetCost
 	if t == nil || len(t.Names) == 0 || !full {
 		return
 	}

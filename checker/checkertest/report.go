@@ -110,9 +110,9 @@ func split(r *checker.Report) {
 		o.Loses = append(here.Nodes[:len(here.Nodes):len(here.Nodes)], there.Nodes...)
 	}
 	until := &checker.Until{Earliest: seconds(51 * time.Second), Likely: seconds(55 * time.Second), Latest: seconds(61 * time.Second)}
-	o.Toll = &checker.Toll{Resets: o.Loses, In: until, Guests: 4 * len(o.Loses), Complete: true}
+	o.ResetCost = &checker.ResetCost{Resets: o.Loses, In: until, Guests: 4 * len(o.Loses), Complete: true}
 	if here.Quorate {
-		o.Toll.Restarts = 3 * len(o.Loses)
+		o.ResetCost.Restarts = 3 * len(o.Loses)
 	}
 	o.Text = units.TextOf(fmt.Sprintf("the cluster has split: %d nodes have no quorum", len(o.Loses)))
 	r.Outcome, r.Quorum.Quorate, r.Quorum.Total = o, here.Quorate, here.Votes

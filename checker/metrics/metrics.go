@@ -301,10 +301,10 @@ func (s *sender) ha() {
 		s.until(fenceReset, n.Reset, n.Name)
 		s.until(fenceNoReturn, n.NoReturn, n.Name)
 	}
-	if o := s.r.Outcome; o != nil && o.Toll != nil {
-		s.gauge(cutResets, float64(len(o.Toll.Resets)))
-		if o.Toll.Complete { // otherwise the number may be too low
-			s.gauge(cutGuests, float64(o.Toll.Guests))
+	if o := s.r.Outcome; o != nil && o.ResetCost != nil {
+		s.gauge(cutResets, float64(len(o.ResetCost.Resets)))
+		if o.ResetCost.Complete { // otherwise the number may be too low
+			s.gauge(cutGuests, float64(o.ResetCost.Guests))
 		}
 	}
 }

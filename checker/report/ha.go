@@ -10,13 +10,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// toll writes the consequences of the resets that a cut causes.
-func (p *printer) toll() {
+// resetCost writes the consequences of the resets that a cut causes.
+func (p *printer) resetCost() {
 	o := p.r.Outcome
-	if o == nil || o.Toll == nil {
+	if o == nil || o.ResetCost == nil {
 		return
 	}
-	t := o.Toll
+	t := o.ResetCost
 	unsure := p.unsureOf(o.Loses)
 	if len(t.Resets) == 0 && unsure == "" {
 		p.wrap("          ", "no node resets: the nodes that lose quorum are not armed")

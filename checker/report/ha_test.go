@@ -9,24 +9,24 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/report"
 )
 
-// TestTollUnknown checks that unknown watchdogs and guests are not reported as none.
-func TestTollUnknown(t *testing.T) {
+// TestResetCostUnknown checks that unknown watchdogs and guests are not reported as none.
+func TestResetCostUnknown(t *testing.T) {
 	b1, b2 := checker.NodeRef{ID: 4, Name: "b1"}, checker.NodeRef{ID: 5, Name: "b2"}
 	for _, tt := range []struct {
-		name   string
-		armed  checker.Tri
-		toll   checker.Toll
-		want   string
-		absent string
+		name      string
+		armed     checker.Tri
+		resetCost checker.ResetCost
+		want      string
+		absent    string
 	}{
-		{"no node is armed", checker.No, checker.Toll{Complete: true}, "are not armed", "unknown"},
-		{"armed nodes unknown", checker.Unknown, checker.Toll{}, "whether they are armed, and would reset: b1", "are not armed"},
-		{"guests unknown", checker.Yes, checker.Toll{Resets: []checker.NodeRef{b1}}, "(the list of guests and services is incomplete)", "are not armed"},
-		{"guests known", checker.Yes, checker.Toll{Resets: []checker.NodeRef{b1}, Guests: 2, Complete: true}, "guests on them: 2", "incomplete"},
+		{"no node is armed", checker.No, checker.ResetCost{Complete: true}, "are not armed", "unknown"},
+		{"armed nodes unknown", checker.Unknown, checker.ResetCost{}, "whether they are armed, and would reset: b1", "are not armed"},
+		{"guests unknown", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}}, "(the list of guests and services is incomplete)", "are not armed"},
+		{"guests known", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}, Guests: 2, Complete: true}, "guests on them: 2", "incomplete"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := checker.Report{
-				Outcome: &checker.Outcome{Loses: []checker.NodeRef{b1, b2}, Toll: &tt.toll},
+				Outcome: &checker.Outcome{Loses: []checker.NodeRef{b1, b2}, ResetCost: &tt.resetCost},
 				HA:      &checker.HA{Known: true, Nodes: []checker.HANode{{Name: "b1", Armed: tt.armed}, {Name: "b2", Armed: checker.No}}},
 			}
 			var out bytes.Buffer

@@ -34,7 +34,7 @@ func Text(w io.Writer, r *checker.Report) error {
 	p.incidents()
 	if r.Clustered() {
 		p.outcome()
-		p.toll()
+		p.resetCost()
 		p.fence()
 		p.budget()
 		p.cluster()

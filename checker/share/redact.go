@@ -28,8 +28,8 @@ func (d *Document) Redact() {
 		name("s", n.Site) // pages have "site" before it
 	}
 	name("cluster-", d.Cluster())
-	if o := d.Report.Outcome; o != nil && o.Toll != nil {
-		for _, guest := range o.Toll.Names {
+	if o := d.Report.Outcome; o != nil && o.ResetCost != nil {
+		for _, guest := range o.ResetCost.Names {
 			name("guest-", guest)
 		}
 	}

@@ -85,7 +85,7 @@ func consequence(o *checker.Outcome) string {
 	if !o.Happened {
 		text = fmt.Sprintf("If this lasts %s more, %s%s quorum", left(o.MembershipIn), Names(o.Loses), units.Plural(len(o.Loses), " loses", " lose"))
 	}
-	switch t := o.Toll; {
+	switch t := o.ResetCost; {
 	case t == nil:
 	case len(t.Resets) == 0:
 		text += "; no node resets itself"

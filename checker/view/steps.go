@@ -82,7 +82,7 @@ func happening(r *checker.Report, o *checker.Outcome) []Step {
 		}
 	}
 	last := &out[4]
-	switch t := o.Toll; {
+	switch t := o.ResetCost; {
 	case t == nil:
 	case len(t.Resets) == 0:
 		last.When, last.Text = "never", "HA is not active on any node that loses quorum."
@@ -104,8 +104,8 @@ func happening(r *checker.Report, o *checker.Outcome) []Step {
 		now.Done = units.Ratio(elapsed, elapsed+token)
 	case at == 1:
 		now.Done = 1 - units.Ratio(members, r.Timeouts.Consensus.Duration())
-	case o.Toll != nil && o.Toll.In != nil:
-		now.Done = 1 - units.Ratio(o.Toll.In.Latest.Duration(), proxmox.ResetLatest)
+	case o.ResetCost != nil && o.ResetCost.In != nil:
+		now.Done = 1 - units.Ratio(o.ResetCost.In.Latest.Duration(), proxmox.ResetLatest)
 	}
 	now.Done = min(max(now.Done, 0), 1)
 	return out

@@ -47,10 +47,10 @@ func TestStory(t *testing.T) {
 			t.Errorf("after 15 s of a cut the members are %v, outcome %+v", r.Corosync.Members, r.Outcome)
 		}
 		o, fences := d.Report().Outcome, codes(d.Report())
-		if o == nil || o.Toll == nil || len(o.Toll.Resets) != 2 || o.Toll.Guests != 14 || o.Toll.Restarts != 10 || o.Toll.Stuck != 0 {
+		if o == nil || o.ResetCost == nil || len(o.ResetCost.Resets) != 2 || o.ResetCost.Guests != 14 || o.ResetCost.Restarts != 10 || o.ResetCost.Stuck != 0 {
 			t.Errorf("the consequences of the cut are %+v", o)
 		}
-		if left := o.Toll.In.Likely.Duration(); !strings.Contains(fences, checker.CodeFence) || left < 40*time.Second || left > 60*time.Second {
+		if left := o.ResetCost.In.Likely.Duration(); !strings.Contains(fences, checker.CodeFence) || left < 40*time.Second || left > 60*time.Second {
 			t.Errorf("15 s after the cut: %s, reset in %v", fences, left)
 		}
 		cancel()
