@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
-// TestAgentGone checks that when an agent goes away while its node lives, the node's paths are unknown and never a cut.
+// TestAgentGone checks that when an agent goes away while its node is up, the node's paths are unknown and never a cut.
 func TestAgentGone(t *testing.T) {
 	tests := []struct {
 		name  string
@@ -119,7 +119,7 @@ func TestNodeShutdown(t *testing.T) {
 	if w := s.worst(0); w > checker.Warning {
 		t.Errorf("worst %v\n%s", w, s.log())
 	}
-	if f, ok := s.finding("member-missing:b1"); !ok || !strings.Contains(f.Title.String(), "in order") {
+	if f, ok := s.finding("member-missing:b1"); !ok || !strings.Contains(f.Title.String(), "cleanly") {
 		t.Errorf("member-missing: %+v\n%s", f, s.log())
 	}
 }

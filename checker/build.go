@@ -106,21 +106,21 @@ func (j *judge) staticCluster() Cluster {
 
 // reach combines the states of a peer's paths.
 func (j *judge) reach(p *peer) Reach {
-	up, sick := 0, 0
+	up, faulty := 0, 0
 	for _, l := range p.paths {
 		switch l.state {
 		case PathUp:
 			up++
 		case PathDegraded, PathDown:
-			sick++
+			faulty++
 		}
 	}
 	switch {
 	case p.verdict == cutOff, p.verdict == silent && p.gap >= j.warnAfter(p.interval), p.verdict == departed && p.out:
 		return ReachDown
-	case up == 0 && sick == 0:
+	case up == 0 && faulty == 0:
 		return ReachUnknown
-	case sick > 0 || p.verdict == muted:
+	case faulty > 0 || p.verdict == muted:
 		return ReachDegraded
 	}
 	return ReachUp

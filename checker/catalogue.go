@@ -71,7 +71,7 @@ const (
 // settle is how long sources must disagree before that is reported: during a reload they differ for a moment.
 const settle = 10 * time.Second
 
-// catalogue is sorted by subject.
+// catalogue is grouped by subject.
 var catalogue = append([]Entry{
 	{Code: CodePathGap, Severity: Warning, Advice: "check whether the other paths to this peer, and the other peers on this link, are down as well; check switches, cables and tunnels in between"},
 	{Code: CodePeerCut, Severity: Critical, Advice: "check whether the node is off (console, IPMI) or its paths are down; do not restart Corosync on other nodes"},
@@ -80,7 +80,7 @@ var catalogue = append([]Entry{
 	{Code: CodeKnetDown, Severity: Critical, Advice: "check `corosync-cfgtool -n` and Corosync's log at both ends; a firewall may block its UDP ports 5405 to 5412"},
 	{Code: CodeLocalLink, Severity: Warning, Advice: "check the ring address, its interface and its route: `ip -br addr; ip route`"},
 	{Code: CodePathLoss, Severity: Warning, delay: 2 * time.Second, Advice: "look for errors and drops at both ends with `ip -s link` and `ethtool -S`, and ask whoever runs the line"},
-	{Code: CodePathFlows, Severity: Warning, Advice: "check each member of the bonds on the way (`cat /proc/net/bonding/*`, the switches' port counters), and ask the provider for equal-cost paths: their load is spread by addresses and ports, so most pings pass"},
+	{Code: CodePathFlows, Severity: Warning, Advice: "check each member of the bonds on the route (`cat /proc/net/bonding/*`, the switches' port counters), and ask the provider about equal-cost paths: their load is spread by addresses and ports, so most pings pass"},
 	{Code: CodePathDelay, Severity: Warning, delay: 2 * time.Second, Advice: "check what else uses the line (backup, replication, migration), and give Corosync a link of its own"},
 	{Code: CodeMTU, Severity: Warning, Advice: "some hop has a smaller MTU and does not report it: correct that, or set knet_mtu (Corosync 3.1.7 and later) or netmtu"},
 	{Code: CodeLowMargin, Severity: Warning, ring: true, Advice: "repair the path that is named before the next gap is longer: check errors and drops with `ip -s link`, and what else uses the line; `quorumwatch advise` shows whether other settings help; another, independent link helps most"},

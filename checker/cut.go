@@ -224,13 +224,13 @@ func ruleCut(j *judge) {
 			if j.mayBeAgent(p) {
 				d.Cause = incident.Unknown
 			}
-			switch which := p.direction(); {
+			switch dir := p.direction(); {
 			case p.verdict == muted:
 				d.Cause = incident.Knet
 				d.Title = units.Textf("the paths to %s work again, but knet does not use them yet", p.node.Name)
-			case which == DirectionForward:
+			case dir == DirectionForward:
 				d.Title.Addf("; its packets still arrive")
-			case which == DirectionBackward:
+			case dir == DirectionBackward:
 				d.Title.Addf("; it still receives packets from this node")
 			}
 			d.Evidence = units.Values{
@@ -240,7 +240,7 @@ func ruleCut(j *judge) {
 			if p.basis == "" && j.in.Probing.Flooded {
 				d.Title.Addf("; only probes show it, and their port is flooded")
 			}
-			if others := j.otherAccounts(p); others != "" {
+			if others := j.seenByOthers(p); others != "" {
 				d.Evidence["other_nodes"] = others
 			}
 			j.add(d)
@@ -250,22 +250,22 @@ func ruleCut(j *judge) {
 
 // direction returns the direction that is dead on all paths to the peer, or DirectionUnknown if they differ.
 func (p *peer) direction() Direction {
-	which := DirectionUnknown
+	dir := DirectionUnknown
 	for _, l := range p.paths {
 		switch {
 		case !l.out:
-		case which == DirectionUnknown:
-			which = l.direction
-		case which != l.direction:
+		case dir == DirectionUnknown:
+			dir = l.direction
+		case dir != l.direction:
 			return DirectionUnknown
 		}
 	}
-	return which
+	return dir
 }
 
-// otherAccounts lists the other nodes that still reach the lost peer, and those that have lost it too. That shows whether the node or the
+// seenByOthers lists the other nodes that still reach the lost peer, and those that have lost it too. That shows whether the node or the
 // path from here has failed.
-func (j *judge) otherAccounts(p *peer) string {
+func (j *judge) seenByOthers(p *peer) string {
 	var reach, lost, parts []string
 	for _, v := range j.views {
 		if v.Node == p.node.ID || v.At.Before(p.since) || j.ago(v.At) > viewFresh {

@@ -197,15 +197,15 @@ func (j *judge) resetCost(c *cut) *ResetCost {
 	}
 	t.In = j.until(resets)
 	b := j.blast(o.Loses) // a node without quorum takes over nothing, armed or not
-	t.Restarts, t.Stuck, t.Complete = t.of(b.Moves), t.of(b.Stuck), b.Known
+	t.Restarts, t.Stuck, t.Complete = t.count(b.Moves), t.count(b.Stuck), b.Known
 	if len(o.Keeps) == 0 { // no node can restart them
 		t.Restarts, t.Stuck = 0, t.Restarts+t.Stuck
 	}
 	return t
 }
 
-// of counts the moves away from nodes that reset.
-func (t *ResetCost) of(moves []proxmox.Move) int {
+// count returns the number of moves away from nodes that reset.
+func (t *ResetCost) count(moves []proxmox.Move) int {
 	n := 0
 	for _, m := range moves {
 		if slices.ContainsFunc(t.Resets, func(r NodeRef) bool { return r.Name == m.From }) {
@@ -309,8 +309,8 @@ func (m *haNodeMemo) place(in *proxmox.FenceInput) {
 	}
 }
 
-// livesWithout is the longest time that an armed node runs without quorum.
-const livesWithout = proxmox.ResetLatest + 5*time.Second
+// maxWithoutQuorum is the longest time that an armed node runs without quorum.
+const maxWithoutQuorum = proxmox.ResetLatest + 5*time.Second
 
 // lostSpan returns when a node lost quorum, estimated from when it was last seen with quorum and first seen without. The result is unknown
 // while the node has quorum or its state is unknown.
@@ -323,10 +323,10 @@ func (m *haNodeMemo) lostSpan(quorate proxmox.Tri, cut, now time.Time) proxmox.S
 		if m.Lost.IsZero() {
 			m.Lost = now
 		}
-		earliest := later(later(m.Had, m.Lost.Add(-livesWithout)), cut)
+		earliest := later(later(m.Had, m.Lost.Add(-maxWithoutQuorum)), cut)
 		likely := m.Lost
 		if m.Had.IsZero() && cut.IsZero() {
-			likely = m.Lost.Add(-livesWithout / 2)
+			likely = m.Lost.Add(-maxWithoutQuorum / 2)
 		}
 		return proxmox.Span{Earliest: earliest, Likely: likely, Latest: m.Lost}
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
-// incidentTitle describes an incident in one sentence: what is broken, how, and the consequences. A semicolon separates these parts: pages and notifications show the
-// first one as a headline.
+// incidentTitle describes an incident in one sentence: what is broken, how, and the consequences. A semicolon separates these parts:
+// pages and notifications show the first one as a headline.
 func (j *judge) incidentTitle(i *Incident) units.Text {
 	var what, link units.Text
 	if i.Place.Link != incident.AllLinks {

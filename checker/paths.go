@@ -217,7 +217,7 @@ func (j *judge) readKnet() {
 	}
 }
 
-// findLink searches from position at on and then from the start, because paths and links mostly have the same order.
+// findLink searches from position at, and then from the start, because paths and links mostly have the same order.
 func findLink(links []corosync.LinkStatus, at int, node uint32, link int) (*corosync.LinkStatus, int) {
 	for n := range links {
 		i := at + n

@@ -41,9 +41,9 @@ const (
 	silent       // out, for a reason that is not known yet
 	cutOff       // out, and confirmed by something besides the probes
 	muted        // probes pass again, but knet has not taken the links up
-	silentAgent  // the node lives, but its agent does not answer
+	silentAgent  // the node is up, but its agent does not answer
 	stoppedAgent // its agent announced that it was being stopped
-	departed     // it left the membership in order, or was no member when it became silent
+	departed     // it left the membership cleanly, or was no member when it became silent
 )
 
 // viewFresh is the greatest age of a current bulletin. Full-size probes carry one every half second.
@@ -181,7 +181,7 @@ func (j *judge) followMembership(p *peer) {
 
 // departure returns how a node left the membership. Corosync logs that some milliseconds later. Without the log it is inferred when the
 // node disappears: a leave message takes 0.3 s, but a loss takes T + consensus, and knet or the probes detect it long before. A node whose
-// paths still work has left in order.
+// paths still work has left cleanly.
 func (j *judge) departure(p *peer) departure {
 	logged := slices.IndexFunc(j.in.Status.Departures, func(d corosync.Departure) bool { return d.Node == p.node.ID })
 	switch {
@@ -201,7 +201,7 @@ func (j *judge) departure(p *peer) departure {
 		p.knet == KnetDisconnected && j.ago(p.knetSince) >= j.token/2:
 		return leftByLoss
 	}
-	return leftInOrder
+	return leftCleanly
 }
 
 // followAgent detects a restart of the peer's agent: the sequence numbers of its bulletins start again.
@@ -246,7 +246,7 @@ func (j *judge) knetContradicts(l *path, since time.Time) bool {
 
 // judgePeer explains the silence of a peer. Probes alone cannot distinguish a dead path from a dead agent, so a cut must be confirmed by
 // something else: knet here or at another node, the token, or the membership. Conversely, a link that knet has up proves that the peer
-// lives only after knet had the time to detect an outage.
+// is up only after knet had the time to detect an outage.
 func (j *judge) judgePeer(p *peer) verdict {
 	if !p.out && !p.hidden.IsZero() && j.beyondStalls(p) {
 		p.out, p.since, p.gap = true, p.hidden, j.ago(p.hidden)
@@ -258,7 +258,7 @@ func (j *judge) judgePeer(p *peer) verdict {
 	case p.lost() && !earlier:
 		p.basis = "Corosync's membership has lost it"
 		return cutOff
-	case !p.lost() && (p.memo.OutMember == No || p.memo.Left == leftInOrder):
+	case !p.lost() && (p.memo.OutMember == No || p.memo.Left == leftCleanly):
 		return departed
 	}
 	if p.memo.Agent != reachable {
@@ -295,7 +295,7 @@ func (j *judge) beyondStalls(p *peer) bool {
 	return p.lost() || j.knetConfirms(&q, q.since) || j.othersConfirm(&q)
 }
 
-// judgeAgentless judges a peer whose agent went away while its node lived. Its silence has meant nothing since, so only knet can reveal a
+// judgeAgentless judges a peer whose agent went away while its node was up. Its silence has meant nothing since, so only knet can reveal a
 // cut, which then began when knet lost the peer.
 func (j *judge) judgeAgentless(p *peer) verdict {
 	if p.knet == KnetDisconnected && j.running(p) {
@@ -352,7 +352,7 @@ func (p *peer) recovered() time.Time {
 	return t
 }
 
-// running reports whether Corosync may run here and on the peer: no current bulletin denies it.
+// running reports whether Corosync may run here and on the peer: neither is known to have stopped.
 func (j *judge) running(p *peer) bool {
 	return j.in.Status.Daemon != corosync.DaemonStopped && (p.view == nil || j.ago(p.view.At) > viewFresh || p.view.Corosync)
 }

@@ -43,14 +43,14 @@ func (j *judge) whyMuted(i *Incident) string {
 	if s := j.in.Silence; s != nil {
 		return "silence until " + s.Until.Format("15:04") + ": " + s.Reason
 	}
-	if len(i.Place.Side) > 0 && !slices.ContainsFunc(i.Place.Side, func(node uint32) bool { return !j.maintained(node) }) {
+	if len(i.Place.Side) > 0 && !slices.ContainsFunc(i.Place.Side, func(node uint32) bool { return !j.inMaintenance(node) }) {
 		return "planned work on " + Names(j.refs(i.Place.Side))
 	}
 	return ""
 }
 
-// maintained reports whether a node is in maintenance according to Proxmox VE, or is being shut down or rebooted.
-func (j *judge) maintained(node uint32) bool {
+// inMaintenance reports whether a node is in maintenance according to Proxmox VE, or is being shut down or rebooted.
+func (j *judge) inMaintenance(node uint32) bool {
 	if !j.in.Proxmox.Known(proxmox.PartHA) {
 		return false
 	}

@@ -163,7 +163,7 @@ type Path struct {
 	Authenticated bool           `json:"authenticated"`
 }
 
-// RTT is the round-trip estimate, less the reflector's residence, smoothed as in RFC 6298.
+// RTT is the round-trip estimate, without the time in the reflector, smoothed as in RFC 6298.
 type RTT struct {
 	Known    bool    `json:"known"`
 	Smoothed Seconds `json:"smoothed"`
@@ -199,7 +199,7 @@ type Quantiles struct {
 	Mean  Seconds `json:"mean"`
 }
 
-// FullSize is the fate of full-size probes in the last 10 s.
+// FullSize counts the full-size probes of the last 10 s.
 type FullSize struct {
 	Bytes    int     `json:"bytes"` // UDP payload; 0: none are sent
 	Sent     uint64  `json:"sent"`
@@ -315,7 +315,7 @@ const (
 	AgentUnknown Agent = iota // never answered
 	AgentHeard
 	AgentStopped // announced that it was being stopped, and has been silent since
-	AgentSilent  // silent although the node lives
+	AgentSilent  // silent although the node is up
 )
 
 // PathState is the judgement of one path.

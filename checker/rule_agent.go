@@ -10,7 +10,7 @@ import (
 // helloTime is how long a path is probed before it is reported that no answer ever came.
 const helloTime = 10 * time.Second
 
-// ruleAgent reports peers whose agent does not answer although the node lives. Their state is unknown, not cut.
+// ruleAgent reports peers whose agent does not answer although the node is up. Their state is unknown, not cut.
 func ruleAgent(j *judge) {
 	for _, p := range j.peers {
 		d := Finding{Code: CodeAgentSilent, Severity: Info, Subject: p.node.Name, Since: p.since}
@@ -18,7 +18,7 @@ func ruleAgent(j *judge) {
 		case stoppedAgent:
 			d.Code, d.Title = CodeAgentStopped, units.Textf("the agent on %s was stopped, and has been silent for %s", p.node.Name, p.gap)
 		case silentAgent:
-			d.Title = units.Textf("%s has not answered probes for %s, but its node lives: knet is connected", p.node.Name, p.gap)
+			d.Title = units.Textf("%s has not answered probes for %s, but its node is up: knet is connected", p.node.Name, p.gap)
 			if p.refused() {
 				d.Title = units.Textf("%s has not answered probes for %s, but its host reports that only the agent is gone (port closed)", p.node.Name, p.gap)
 				d.Severity = finding.Grade(p.knet != KnetConnected)

@@ -39,7 +39,7 @@ func ruleConfig(j *judge) {
 // ruleDisagreements reports differences between the sources of the topology.
 func ruleDisagreements(j *judge) { j.add(j.in.Disagreements...) }
 
-// dropsMany is the number of discarded packets per minute from which on they are a warning.
+// dropsMany is the number of discarded packets per minute at which they become a warning.
 const dropsMany = 60
 
 // ruleProbing reports unauthenticated probes and discarded packets.

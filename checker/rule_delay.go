@@ -79,8 +79,8 @@ func ruleDistance(j *judge) {
 	}
 }
 
-// lateMany is the number of answers within ten seconds, received after their probes had been given up, from which on the cause is a queue
-// rather than loss.
+// lateMany is the number of late answers within ten seconds that indicates a queue rather than loss. An answer is late if its probe has
+// already been counted as lost.
 const lateMany = 5
 
 // slowness returns the severity of a window's round-trip times, and its description.

@@ -28,7 +28,7 @@ func ruleFence(j *judge) {
 			if m.Name == n.Name {
 				d.Path = own(m.ID)
 				if m.ID == j.local.ID && j.in.Status.Daemon == corosync.DaemonStopped {
-					d.Cause = incident.Corosync // even if it was stopped in order: it has to run while HA is armed
+					d.Cause = incident.Corosync // even if it was stopped cleanly: it has to run while HA is armed
 				}
 			}
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 )
 
-// pauseSome and stallMatters are the shares of the token from which on a stall of a host is reported, and is a warning. The token survives
+// pauseSome and stallMatters are the shares of the token at which a stall of a host is reported, and becomes a warning. The token survives
 // a single shorter stall.
 const (
 	pauseSome    = 0.05

@@ -11,7 +11,7 @@ import (
 const (
 	stormFactor = 2 // times one per join timeout
 	stormAfter  = 10 * time.Second
-	stormAsked  = 12 * time.Second // greatest age of a usable counter
+	stormStale  = 12 * time.Second // greatest age of a usable counter
 )
 
 // joinMemo tracks Corosync's counter of join messages.
@@ -19,12 +19,12 @@ type joinMemo struct {
 	known bool
 	sent  uint64
 	at    time.Time // when sent was read
-	rate  float64   // a second, between the last two readings
+	rate  float64   // per second, between the last two readings
 	since time.Time // since when the rate has been too high; zero: it is not
 }
 
 // readJoins processes a new reading of the counter. The counter does not change while all is well, so an unchanged reading ends a storm only
-// after stormAsked.
+// after stormStale.
 func (j *judge) readJoins(m joinMemo) joinMemo {
 	s := &j.in.Status
 	if !j.status.fresh || !s.SRP.Known || s.SRP.JoinsSent < m.sent {
@@ -35,7 +35,7 @@ func (j *judge) readJoins(m joinMemo) joinMemo {
 	case !m.known:
 		return joinMemo{known: true, sent: s.SRP.JoinsSent, at: s.At}
 	case s.SRP.JoinsSent == m.sent:
-		if passed > stormAsked {
+		if passed > stormStale {
 			m.at, m.rate, m.since = s.At, 0, time.Time{}
 		}
 		return m
@@ -59,7 +59,7 @@ func (j *judge) usualJoins() float64 { return 1 / j.timers.Join.Seconds() }
 // ruleJoins reports a storm of join messages.
 func ruleJoins(j *judge) {
 	m := &j.next.daemon.joins
-	if m.since.IsZero() || m.at.Sub(m.since) < stormAfter || j.ago(m.at) > stormAsked {
+	if m.since.IsZero() || m.at.Sub(m.since) < stormAfter || j.ago(m.at) > stormStale {
 		return
 	}
 	j.add(Finding{

@@ -21,7 +21,7 @@ func ruleMTU(j *judge) {
 }
 
 // hole reports whether a path loses full-size packets only. The search for the largest packet shows that before enough of them are lost,
-// and whatever this host does meanwhile.
+// even if this host stalls meanwhile.
 func (j *judge) hole(l *path) bool {
 	f, largest := l.obs.Summary.Full, l.obs.Largest
 	small := j.clean(l, 10*time.Second)
@@ -73,12 +73,12 @@ func (j *judge) holeFinding(p *peer, l *path) Finding {
 	return d
 }
 
-// MTUAdvice returns what it usually means that a path carries IP packets of up to mtu bytes, and what to do. below is the MTU of the
+// MTUAdvice returns what it usually means that a path carries IP packets of up to mtu bytes, and what to do. ifaceMTU is the MTU of the
 // interface, or 0 if it is unknown.
-func MTUAdvice(mtu, below int) string {
-	cure := fmt.Sprintf("set the MTU of this link's interfaces to %d on all nodes, or totem.knet_mtu (Corosync 3.1.7 and later), until the path carries more", mtu)
-	if usual := size.Meaning(mtu, below); usual != "" {
-		return usual + "; " + cure
+func MTUAdvice(mtu, ifaceMTU int) string {
+	fix := fmt.Sprintf("set the MTU of this link's interfaces to %d on all nodes, or totem.knet_mtu (Corosync 3.1.7 and later), until the path carries more", mtu)
+	if usual := size.Meaning(mtu, ifaceMTU); usual != "" {
+		return usual + "; " + fix
 	}
-	return cure
+	return fix
 }

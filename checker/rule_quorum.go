@@ -136,8 +136,8 @@ func ruleMembers(j *judge) {
 		switch p.memo.Left {
 		case leftByLoss:
 			d.Title = units.Textf("%s was lost from the membership", p.node.Name)
-		case leftInOrder:
-			d.Title = units.Textf("%s left the membership in order", p.node.Name)
+		case leftCleanly:
+			d.Title = units.Textf("%s left the membership cleanly", p.node.Name)
 		case notLeft:
 			if j.ago(j.next.daemon.runningAt) < formTime {
 				d.Severity = Info

@@ -17,7 +17,7 @@ const (
 	tracedFor  = 10 * time.Minute // how long a traceroute explains what is wrong
 )
 
-// readRoutes records what has changed on the way to the peers. The same change for several peers is one event.
+// readRoutes records what has changed on the routes to the peers. The same change for several peers is one event.
 func (j *judge) readRoutes() {
 	changes := map[[2]string][]*path{} // by text before and after the names of the peers
 	for _, l := range j.paths {

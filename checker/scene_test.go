@@ -63,7 +63,7 @@ type nodeSim struct {
 	agentDead  time.Duration // <0: lives
 	leaving    bool
 	refused    bool
-	left       bool // it left the membership in order
+	left       bool // it left the membership cleanly
 	noAgent    bool
 	others     map[uint32]mesh.State // states of its paths to other nodes, if not Up
 	knetDown   map[uint32]bool

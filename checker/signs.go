@@ -140,7 +140,7 @@ func (j *judge) absent(node uint32) bool {
 // departed reports whether a node has left the membership cleanly or has not joined it yet, so that its silence is expected.
 func (j *judge) departed(node uint32) bool {
 	return slices.ContainsFunc(j.peers, func(p *peer) bool {
-		return p.node.ID == node && (p.memo.Left == leftInOrder || p.memo.Left == notLeft && p.member == No && !j.lostEarlier(p))
+		return p.node.ID == node && (p.memo.Left == leftCleanly || p.memo.Left == notLeft && p.member == No && !j.lostEarlier(p))
 	})
 }
 

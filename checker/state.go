@@ -14,7 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
-// State is what one Step passes to the next: start times, hysteresis and the histories of paths, ring and membership. The zero value is the
+// State is what one Step passes to the next: start times and the histories of paths, ring and membership. The zero value is the
 // state of an agent that has just started. A Step does not change the State that it is given.
 //
 // The JSON form has the exported fields only: what a restarted agent cannot observe again. Resume makes it usable.
@@ -37,7 +37,7 @@ type State struct {
 
 // Resume prepares a State that was read from JSON for a Step at now. It converts all times to the clock of now, so that later steps of the
 // wall clock have no effect on them. If the wall clock has been set back since the State was written, the times keep their distance from
-// the last Step. Resume removes what no Step can have written.
+// the last Step. Resume removes invalid entries.
 func (s State) Resume(now time.Time) State {
 	ref := now.Round(0)
 	if s.Incidents.At.After(ref) {
@@ -45,7 +45,7 @@ func (s State) Resume(now time.Time) State {
 	}
 	eachTime(reflect.ValueOf(&s), func(t time.Time) time.Time { return now.Add(min(t.Sub(ref), 0)) })
 	s.Cuts = slices.DeleteFunc(s.Cuts, func(c *cutMemo) bool { return c == nil })
-	s.Incidents = s.Incidents.Sound()
+	s.Incidents = s.Incidents.Sanitize()
 	return s
 }
 
@@ -138,7 +138,7 @@ type gapMemo struct {
 
 // worstGaps are the longest gaps that ended in each of the last ten minutes.
 type worstGaps [10]struct {
-	minute int64 // of the agent's life, from 1
+	minute int64 // since the agent started, from 1
 	gap    time.Duration
 }
 
@@ -147,7 +147,7 @@ type departure int
 
 const (
 	notLeft departure = iota
-	leftInOrder
+	leftCleanly
 	leftByLoss
 )
 

@@ -108,8 +108,8 @@ func (i *Incident) absorb(part Incident) {
 	i.Timeline = slices.Concat(i.Timeline, more)
 	i.Timeline[0].At = i.Since // the first sign
 	slices.SortStableFunc(i.Timeline, func(a, b Event) int { return a.At.Compare(b.At) })
-	if n := len(i.Timeline); n > mostTimes {
-		i.Timeline = slices.Delete(i.Timeline, mostTimes/2, mostTimes/2+n-mostTimes)
+	if n := len(i.Timeline); n > mostEvents {
+		i.Timeline = slices.Delete(i.Timeline, mostEvents/2, mostEvents/2+n-mostEvents)
 	}
 }
 
@@ -136,8 +136,8 @@ func (s *State) together(e Evidence, i *Incident, others []badPath, since time.T
 func (e Evidence) after(t, u time.Time) bool { return t.Sub(u) > timeError+e.Now.Sub(u)/500 }
 
 // match returns the local incident that a peer has under another key. The two sides of a cut may name it differently, and so may nodes that
-// saw its first signs in a different order. All nodes adopt the key of the older incident or, if they are of about the same age, the one that describes the
-// place as it turned out to be, else that of the larger place.
+// saw its first signs in a different order. All nodes adopt the key of the older incident. If both are of about the same age, they prefer
+// the key that describes the present place, and then that of the larger place.
 func (s *State) match(e Evidence, t PeerIncident) *Incident {
 	for k := range s.Open {
 		i := &s.Open[k]
@@ -258,8 +258,8 @@ func (s *State) worst(e Evidence, c Cost) *Incident {
 // note adds a line to the timeline. From a long timeline it removes a line in the middle.
 func (i *Incident) note(at time.Time, what string) {
 	i.Timeline = append(slices.Clip(i.Timeline), Event{at, what})
-	if len(i.Timeline) > mostTimes {
-		i.Timeline = slices.Delete(slices.Clone(i.Timeline), mostTimes/2, mostTimes/2+1)
+	if len(i.Timeline) > mostEvents {
+		i.Timeline = slices.Delete(slices.Clone(i.Timeline), mostEvents/2, mostEvents/2+1)
 	}
 }
 

@@ -10,19 +10,19 @@ import (
 
 // fault is a new explanation of bad paths.
 type fault struct {
-	place Place
-	since time.Time
-	paths []badPath
-	ripe  bool // it has been bad enough for long enough to be an incident
+	place     Place
+	since     time.Time
+	paths     []badPath
+	confirmed bool // it has been bad enough for long enough to be an incident
 }
 
-// faults explains the bad paths that belong to no active incident, and opens an incident for each fault that is ripe.
+// faults explains the bad paths that belong to no active incident, and opens an incident for each fault that is confirmed.
 func (s *State) faults(e Evidence, rest []badPath, passed time.Duration) {
 	if len(rest) == 0 {
 		return
 	}
 	for _, f := range s.find(e, rest) {
-		if !f.ripe {
+		if !f.confirmed {
 			continue
 		}
 		i := s.known(e, f)
@@ -77,8 +77,8 @@ func (s *State) fault(e Evidence, p Place, rest []badPath) fault {
 		if b.steady && oneEnd {
 			wait = max(wait, cardFor)
 		}
-		stands := e.Now.Sub(b.warned) < breakFor && (b.steady || b.warned.Sub(b.standing) >= standFor)
-		f.ripe = f.ripe || stands && e.Now.Sub(b.since) >= wait || costly && age >= settleFor
+		lasting := e.Now.Sub(b.warned) < breakFor && (b.steady || b.warned.Sub(b.standing) >= standFor)
+		f.confirmed = f.confirmed || lasting && e.Now.Sub(b.since) >= wait || costly && age >= settleFor
 	}
 	return f
 }
@@ -107,7 +107,7 @@ func (s *State) join(e Evidence, all []fault, f fault) []fault {
 		return append(all, f)
 	}
 	o.paths = append(slices.Clip(o.paths), f.paths...)
-	o.ripe = o.ripe || f.ripe
+	o.confirmed = o.confirmed || f.confirmed
 	if f.since.Before(o.since) {
 		o.since = f.since
 	}

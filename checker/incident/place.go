@@ -93,9 +93,9 @@ func Places(paths []Path) []Place {
 }
 
 // explain returns the fewest places that explain why these paths of one link are bad. Connected paths that all lead from one set of nodes
-// to another are one fault between the two sets. If all lead from one site to another, the sets are these sites, unless only one node of them is affected. If there are no two such
-// sets and no shared device, the node with the most bad paths is a fault, and the other paths are examined again. Evidence.Site returns "" for a node whose site is
-// unknown.
+// to another are one fault between the two sets. If all lead from one site to another, the sets are these sites, unless only one of
+// their nodes is affected. If there are no two such sets and no shared device, the node with the most bad paths is a fault, and
+// the other paths are examined again.
 func (e Evidence) explain(edges []Path) []Place {
 	var out []Place
 	for len(edges) > 0 {
@@ -164,8 +164,8 @@ func (e Evidence) betweenSites(edges []Path) (a, b []uint32, ok bool) {
 	return e.Members(one), e.Members(other), true
 }
 
-// neighbourReaches reports whether another node of the same site is known to reach a far end of a node's bad paths that the node itself does not reach. A path that
-// only loses packets proves nothing: a faulty card would show on the paths inside of the site, too.
+// neighbourReaches reports whether another node of the same site is known to reach a peer that node does not reach.
+// A path that only loses packets proves nothing: a faulty card would show on the paths inside of the site, too.
 func (e Evidence) neighbourReaches(node uint32, edges []Path) bool {
 	for _, p := range edges {
 		far := p.A + p.B - node

@@ -11,26 +11,26 @@ import (
 
 // Times of incidents. With 34 recorded faults, half and double of each value gave the same incidents, except for activeFor.
 const (
-	badFor    = 3 * time.Second        // paths that were bad within this time are explained together
-	activeFor = 10 * time.Second       // how long after its last evidence an incident absorbs bad paths between its sides
-	settleFor = 750 * time.Millisecond // from the first sign to the opening: by then every node has a bulletin of the others
-	cardFor   = 4 * time.Second        // loss between a node and another site: by then a faulty card shows on the paths inside of its own site, too
-	standFor  = 300 * time.Millisecond // a path without answers must have been a warning for this long
-	adoptFor  = 5 * time.Second        // age at which a node without evidence of its own adopts a peer's incident
-	breakFor  = 500 * time.Millisecond // longest break in a continuous warning
-	deadFor   = time.Minute            // a path is dead, not lossy, after this time without three answers in a row
-	alikeFor  = 10 * time.Second       // loss and delay that begin on several links within this time are one fault
-	partsFor  = time.Minute            // bad paths that begin within this time are one fault if one place explains them: a node may see a part later
-	costWaits = 5 * time.Second        // how long a cost waits for the incident that it belongs to
-	ownWithin = 20 * time.Second       // a fault of a node itself explains a silence that began within this time
-	leastCalm = time.Minute
-	mostCalm  = time.Hour
-	lossesIn  = 10 * time.Minute // the second lost token within this time is critical
-	oftenLost = time.Minute      // a token loss that is expected this soon is critical
-	timeError = 2 * time.Second  // greatest error of a time that a bulletin contained
-	stalled   = 5 * time.Second  // a longer time between two Steps is a stall of the agent, in which nothing was measured
-	mostPast  = 50               // number of ended incidents that are kept
-	mostTimes = 60               // greatest number of lines of a timeline
+	badFor     = 3 * time.Second        // paths that were bad within this time are explained together
+	activeFor  = 10 * time.Second       // how long after its last evidence an incident absorbs bad paths between its sides
+	settleFor  = 750 * time.Millisecond // from the first sign to the opening: by then every node has a bulletin of the others
+	cardFor    = 4 * time.Second        // loss between a node and another site: by then a faulty card shows on the paths inside of its own site, too
+	standFor   = 300 * time.Millisecond // a path without answers must have been a warning for this long
+	adoptFor   = 5 * time.Second        // age at which a node without evidence of its own adopts a peer's incident
+	breakFor   = 500 * time.Millisecond // longest break in a continuous warning
+	deadFor    = time.Minute            // a path is dead, not lossy, after this time without three answers in a row
+	alikeFor   = 10 * time.Second       // loss and delay that begin on several links within this time are one fault
+	partsFor   = time.Minute            // bad paths that begin within this time are one fault if one place explains them: a node may see a part later
+	costWaits  = 5 * time.Second        // how long a cost waits for the incident that it belongs to
+	ownWithin  = 20 * time.Second       // a fault of a node itself explains a silence that began within this time
+	leastCalm  = time.Minute
+	mostCalm   = time.Hour
+	lossesIn   = 10 * time.Minute // the second lost token within this time is critical
+	oftenLost  = time.Minute      // a token loss that is expected this soon is critical
+	timeError  = 2 * time.Second  // greatest error of a time that a bulletin contained
+	stalled    = 5 * time.Second  // a longer time between two Steps is a stall of the agent, in which nothing was measured
+	mostPast   = 50               // number of ended incidents that are kept
+	mostEvents = 60               // greatest number of lines of a timeline
 )
 
 // State is what one Step passes to the next. The zero value is the state of an agent that has just started.
@@ -69,11 +69,11 @@ type Evidence struct {
 	Quorate bool // this node is known to have quorum
 
 	Name    func(node uint32) string
-	Site    func(node uint32) string    // "": not known
+	Site    func(node uint32) string    // "": unknown
 	Members func(site string) []uint32  // ascending
 	Absent  func(node uint32) bool      // the node is not in the ring's membership
 	Pair    func(a, b uint32) PairState // over all links
-	Outlook func(key string) *Outlook   // of an open incident; nil: not known
+	Outlook func(key string) *Outlook   // of an open incident; nil: unknown
 }
 
 // Sign is one present problem, observed by this node or one of its peers.
@@ -86,8 +86,8 @@ type Sign struct {
 	Reason   string        // what explains it; "": unknown
 }
 
-// settles returns how long it takes from the first sign until all nodes have the same evidence. Loss and delay are detected at different
-// times, the lower the loss the later on some paths, and large packets and those of other flows are rare.
+// settles returns how long it takes from the first sign until all nodes have the same evidence. Nodes detect loss and delay at different
+// times. Low loss takes longer to show, and large packets and those of other flows are sent rarely.
 func (x Sign) settles() time.Duration {
 	switch x.Cause {
 	case Loss:
@@ -136,8 +136,8 @@ const (
 	PairLost
 )
 
-// Sound returns s without values that no Step can have produced, for a State that was read from a file.
-func (s State) Sound() State {
+// Sanitize returns s without invalid incidents. It is for a State that was read from a file.
+func (s State) Sanitize() State {
 	broken := func(i Incident) bool {
 		return i.Key == "" || len(i.Timeline) == 0 || i.Evidence == nil
 	}
@@ -156,7 +156,7 @@ func (s State) Step(e Evidence) State {
 	for _, i := range s.Open {
 		i.Timeline, i.Evidence = slices.Clip(i.Timeline), maps.Clone(i.Evidence)
 		if passed > stalled {
-			i.rest(passed)
+			i.skip(passed)
 			i.note(e.Now, "nothing was measured for "+units.Rough(passed))
 		}
 		next.Open = append(next.Open, i)
@@ -186,8 +186,8 @@ func (s *State) relate(e Evidence) {
 	}
 }
 
-// rest accounts for a time without measurements, which does not count as calm.
-func (i *Incident) rest(d time.Duration) {
+// skip accounts for a time without measurements, which does not count as calm.
+func (i *Incident) skip(d time.Duration) {
 	i.Warned = i.Warned.Add(d)
 	if !i.Paged.IsZero() {
 		i.Paged = i.Paged.Add(d)

@@ -67,7 +67,7 @@ type Past interface {
 type Overview struct {
 	Report *checker.Report
 	Past   Past
-	Asks   bool // the page has a link to what-if questions
+	WhatIf bool // the page has a link to what-if questions
 	File   bool // the page is a file, which has no other pages
 }
 
@@ -230,7 +230,7 @@ func (o Overview) pathCharts(s history.Series, last, step time.Duration) []Title
 				Text: fmt.Sprintf("%s, %d of %d; %d on the way to the peer, %d on the way back", units.Percent(lost(p)), p.Lost, p.Sent, p.LostForward, p.LostBackward),
 			}
 		}),
-		draw("Round trips: median, and 99 % within", units.Time(slowest), false, func(p *history.Point) chart.Bar {
+		draw("Round trips: median and 99th percentile", units.Time(slowest), false, func(p *history.Point) chart.Bar {
 			top := float64(max(slowest, 1))
 			return chart.Bar{
 				Height: float64(p.P99) / top, Inner: float64(p.Median) / top, Mark: view.Fine,

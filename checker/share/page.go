@@ -49,10 +49,10 @@ type peer struct {
 
 type link struct {
 	page.Link
-	Way *Peer // nil: unknown
+	Route *Peer // nil: unknown
 }
 
-// mostOpen is up to how many peers are all shown in full.
+// mostOpen is the greatest number of peers that are all shown in full.
 const mostOpen = 4
 
 // Peers returns the paths of the node that made the report.
@@ -68,7 +68,7 @@ func (s sheet) Peers() (out []peer) {
 			if l.Path.Own == nil { // the hosts have no such link
 				continue
 			}
-			p.Links = append(p.Links, link{l, s.Doc.way(s.Report.Node.ID, p.Node.ID, l.Path.Link)})
+			p.Links = append(p.Links, link{l, s.Doc.route(s.Report.Node.ID, p.Node.ID, l.Path.Link)})
 			p.Open = p.Open || l.Path.Mark() != view.Fine
 		}
 		out = append(out, p)
@@ -76,8 +76,8 @@ func (s sheet) Peers() (out []peer) {
 	return out
 }
 
-// way returns what a host knows about the route to a peer, or nil.
-func (d *Document) way(from, to uint32, link int) *Peer {
+// route returns the route from a host to a peer, or nil.
+func (d *Document) route(from, to uint32, link int) *Peer {
 	for _, h := range d.Hosts {
 		for i := range h.Peers {
 			if p := &h.Peers[i]; h.Node.ID == from && p.Node.ID == to && p.Link == link {
@@ -112,7 +112,7 @@ func (d *Document) Points(s history.Series, _, _ time.Time, step time.Duration) 
 func describe(i nic.Interface) string {
 	text := fmt.Sprintf("%s on %s (%s, MTU %d)", i.Address, i.Name, i.Kind, i.MTU)
 	if i.Tunnel != "" {
-		text += ", through a tunnel of " + i.Tunnel
+		text += ", through a tunnel (" + i.Tunnel + ")"
 	}
 	for _, b := range i.Bonds {
 		text += fmt.Sprintf("; %s is a bond of %d ports (%s)", b.Name, b.Ports, b.Mode)

@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
-// Redact replaces the names of nodes, sites, guests and the cluster, and all addresses, each always with the same one. It removes what people or other programs
-// have written: comments, reasons, answers of receivers and names of routers.
+// Redact replaces the names of nodes, sites, guests and the cluster, and all addresses, consistently. It removes free text from people
+// and other programs: comments, reasons, answers of receivers and names of routers.
 func (d *Document) Redact() {
 	r := explain.NewRedactor()
 	var odd []string // names that are more than one word, with their replacements
@@ -33,7 +33,7 @@ func (d *Document) Redact() {
 			name("guest-", guest)
 		}
 	}
-	d.forget()
+	d.removeFreeText()
 	for line := range strings.Lines(d.Config) { // the quorum device, and ring addresses
 		if key, value, _ := strings.Cut(strings.TrimSpace(line), ":"); key == "host" || strings.HasSuffix(key, "_addr") {
 			if _, err := netip.ParseAddr(strings.TrimSpace(value)); err != nil {
@@ -50,7 +50,7 @@ func (d *Document) Redact() {
 		if known, err := netip.ParseAddr(r.Text(key)); err == nil && known.String() != key {
 			return known
 		}
-		family, base := 0, netip.MustParseAddr("198.18.0.0") // for documents and tests
+		family, base := 0, netip.MustParseAddr("198.18.0.0") // reserved for tests and documentation
 		if a.Is6() {
 			family, base = 1, netip.MustParseAddr("2001:db8::")
 		}
@@ -72,8 +72,8 @@ func (d *Document) Redact() {
 	edit(reflect.ValueOf(d), func(text string) string { return r.Text(others.Replace(text)) }, func(a netip.Addr) netip.Addr { return a })
 }
 
-// forget removes foreign texts.
-func (d *Document) forget() {
+// removeFreeText removes text that people or other programs have written.
+func (d *Document) removeFreeText() {
 	if s := d.Report.Silence; s != nil {
 		s.Reason = ""
 	}

@@ -1,4 +1,4 @@
-// Package share defines the document that is given to other people: a Report with its history, and what a host knows about the network to its peers.
+// Package share defines the document that is given to other people: a Report with its history, and the routes from a host to its peers.
 // It reads and writes the document, and draws it as a page.
 package share
 
@@ -24,7 +24,7 @@ import (
 // SchemaVersion is the version of the JSON form of a Document. It increases when a field is removed or changes its meaning, not for new fields.
 const SchemaVersion = 1
 
-// Document is a report for other people: one instant of a cluster or of a mesh of hosts, its history, and what its hosts know about the network.
+// Document is a report for other people: one instant of a cluster or of a mesh of hosts, its history, and the interfaces and routes of its hosts.
 type Document struct {
 	Schema  int             `json:"schema"`
 	Made    time.Time       `json:"made"`
@@ -36,7 +36,7 @@ type Document struct {
 	Config  string          `json:"config,omitempty"` // corosync.conf without secrets
 }
 
-// History is the past of the ring or of paths, in equal steps. The agent's API returns it, too.
+// History holds past measurements of the ring or of paths, in equal steps. The agent's API returns it, too.
 type History struct {
 	Node   checker.NodeRef `json:"node"`
 	From   time.Time       `json:"from"`
@@ -45,14 +45,14 @@ type History struct {
 	Series []Series        `json:"series"`
 }
 
-// Series is the past of one link to a peer, or of the ring.
+// Series is the history of one link to a peer, or of the ring.
 type Series struct {
 	Peer   *checker.NodeRef `json:"peer,omitempty"` // nil: the ring
 	Link   int              `json:"link"`
 	Points []history.Point  `json:"points"`
 }
 
-// Host is what a host knows about itself and about the route to its peers.
+// Host describes the interfaces of a host and the routes to its peers.
 type Host struct {
 	Node       checker.NodeRef    `json:"node"`
 	Interfaces []nic.Interface    `json:"interfaces,omitempty"` // those with an address of a path
@@ -114,7 +114,7 @@ const (
 	hintVersion = "the file must come from 'quorumwatch report --json' of the same or an older version"
 )
 
-// Decode reads the JSON form of a Document. It refuses documents that are too large to be one of a cluster.
+// Decode reads the JSON form of a Document. It refuses documents that are too large to describe a real cluster.
 func Decode(r io.Reader) (*Document, error) {
 	text, err := io.ReadAll(io.LimitReader(r, MostBytes+1))
 	if err != nil {
@@ -298,7 +298,7 @@ func (d *Document) Name() string {
 // manyPaths is the number of paths above which their history has one point an hour, so that the document stays small.
 const manyPaths = 24
 
-// key returns what the points are about.
+// key returns the key of s in package history.
 func (s *Series) key() history.Series {
 	if s.Peer == nil {
 		return history.Series{}

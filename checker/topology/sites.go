@@ -39,7 +39,7 @@ func loose() nearness { return nearness{far: 700 * time.Microsecond, times: 2} }
 // Two nodes without probes between them are neighbours if their distances to all others are equal within this share or this time.
 const (
 	alikeShare = 0.1
-	alikeMuch  = 200 * time.Microsecond
+	alikeTime  = 200 * time.Microsecond
 )
 
 // FindSites derives sites from usual round-trip times. It sorts them and looks for the first wide gap between two of them. Nodes that are
@@ -72,8 +72,8 @@ func tripsOf(nodes []Node, trips []RoundTrip) matrix {
 	return m
 }
 
-func find(nodes []Node, m matrix, as nearness) []Site {
-	cut, ok := m.gap(as)
+func find(nodes []Node, m matrix, limit nearness) []Site {
+	cut, ok := m.gap(limit)
 	if !ok {
 		return nil
 	}
@@ -97,8 +97,8 @@ func find(nodes []Node, m matrix, as nearness) []Site {
 	return out
 }
 
-// gap returns the round trip from which on nodes are at different sites.
-func (m matrix) gap(as nearness) (time.Duration, bool) {
+// gap returns the shortest round trip that puts two nodes at different sites.
+func (m matrix) gap(limit nearness) (time.Duration, bool) {
 	var known []time.Duration
 	for a := range m {
 		for b := range a {
@@ -109,14 +109,14 @@ func (m matrix) gap(as nearness) (time.Duration, bool) {
 	}
 	slices.Sort(known)
 	for i := 1; i < len(known); i++ {
-		if known[i] >= as.far && float64(known[i]) >= as.times*float64(known[i-1]) {
+		if known[i] >= limit.far && float64(known[i]) >= limit.times*float64(known[i-1]) {
 			return known[i], true
 		}
 	}
 	return 0, false
 }
 
-// Groups gives n things numbers, so that those that are connected, directly or through others, have the same one.
+// Groups returns the connected components of a graph of n vertices: those of one component have the same number.
 func Groups(n int, connected func(a, b int) bool) []int {
 	group := make([]int, n)
 	for a := range group {
@@ -144,7 +144,7 @@ func (m matrix) near(a, b int, cut time.Duration) bool {
 		if x == 0 || y == 0 {
 			continue
 		}
-		if (x - y).Abs() > max(alikeMuch, time.Duration(alikeShare*float64(max(x, y)))) {
+		if (x - y).Abs() > max(alikeTime, time.Duration(alikeShare*float64(max(x, y)))) {
 			return false
 		}
 		compared = true

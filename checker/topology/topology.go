@@ -71,12 +71,12 @@ const (
 	RuntimeDrift      = "runtime-drift"      // a running value differs from the file
 	ConfigVersion     = "config-version"     // config_version differs between nodes, or from the file
 	TokenDiffers      = "token-differs"      // the nodes run different effective tokens
-	ExpectedVotes     = "expected-votes"     // votequorum expects another number of votes than the file gives
-	NodeVotes         = "node-votes"         // a member has another number of votes than the file gives
+	ExpectedVotes     = "expected-votes"     // votequorum expects a different number of votes than the file gives
+	NodeVotes         = "node-votes"         // a member has a different number of votes than the file gives
 	QuorumOptions     = "quorum-options"     // quorum options that exclude each other
 	AddressUnresolved = "address-unresolved" // a ring address does not resolve
 	AddressDuplicate  = "address-duplicate"  // two nodes or links share an address
-	ProxmoxConfig     = "proxmox-config"     // /etc/pve/corosync.conf has another config_version than the file here
+	ProxmoxConfig     = "proxmox-config"     // /etc/pve/corosync.conf has a different config_version than the file here
 	ProxmoxNodes      = "proxmox-nodes"      // the nodes of Proxmox VE and of the nodelist differ
 	ProxmoxMembers    = "proxmox-members"    // a member of Corosync's ring that pmxcfs does not reach
 	ProxmoxQuorum     = "proxmox-quorum"     // pmxcfs and votequorum disagree on quorum

@@ -1,4 +1,4 @@
-// Package units formats durations, ratios and foreign text for people. It is a leaf.
+// Package units formats durations, ratios and untrusted text for people. It is a leaf.
 package units
 
 import (

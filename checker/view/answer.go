@@ -111,7 +111,7 @@ func between(u *checker.Until) string {
 	return fmt.Sprintf("%d to %d s", int(least.Seconds()), int(most.Seconds()+0.5))
 }
 
-// left formats the time that is left, in whole seconds rounded down.
+// left formats the time that is left, rounded down.
 func left(s checker.Seconds) string {
 	d := max(0, s.Duration())
 	if d >= 10*time.Second {

@@ -33,7 +33,7 @@ type place struct{ Text, URL string }
 // frame creates links to the pages of the other nodes. It assumes that they use the same port, and uses the nodes' names if the browser used a name.
 // A page on the loopback address has no links, because such pages cannot be reached from other hosts.
 func (h handler) frame(rep *checker.Report, r *http.Request) frame {
-	f := frame{Overview: page.Overview{Report: rep, Past: h.History, Asks: h.WhatIf != nil}}
+	f := frame{Overview: page.Overview{Report: rep, Past: h.History, WhatIf: h.WhatIf != nil}}
 	host, port, err := net.SplitHostPort(r.Host)
 	if err != nil {
 		host, port = r.Host, ""

@@ -75,7 +75,8 @@ type handler struct {
 	drawing *sync.Mutex
 }
 
-// Secured adds headers that restrict what a browser does with the responses. Pages can load styles from the server itself, and what the rest of the policy allows.
+// Secured adds headers that restrict what a browser does with the responses. Pages can load styles from the server itself;
+// policy is appended to the Content-Security-Policy to allow more.
 func Secured(next http.Handler, policy string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
@@ -122,7 +123,7 @@ func (h handler) report(w http.ResponseWriter, r *http.Request) {
 		h.text(w, r)
 		return
 	default:
-		http.Error(w, "format "+f+" is not one of json, text", http.StatusBadRequest)
+		http.Error(w, fmt.Sprintf("invalid format %q (want json or text)", f), http.StatusBadRequest)
 		return
 	}
 	if rep := h.current(w); rep != nil {
@@ -228,8 +229,8 @@ func span(q url.Values) (last, step time.Duration, err error) {
 		if text == "" {
 			return usual
 		}
-		d, wrong := time.ParseDuration(text)
-		if (wrong != nil || d < least || d > most) && err == nil {
+		d, parseErr := time.ParseDuration(text)
+		if (parseErr != nil || d < least || d > most) && err == nil {
 			err = fmt.Errorf("%s: invalid duration %q (want %s to %s)", name, text, least, most)
 		}
 		return d

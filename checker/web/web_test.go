@@ -34,7 +34,7 @@ func TestAnswers(t *testing.T) {
 		{"health before the first report", "/healthz", nil, 503, "application/json", `"status":"starting"`},
 		{"before the first report", "/api/v1/report", nil, 503, "text/plain", "no report yet"},
 		{"text before the first report", "/report.txt", nil, 503, "text/plain", "no report yet"},
-		{"unknown format", "/api/v1/report?format=xml", fresh, 400, "text/plain", "not one of json, text"},
+		{"unknown format", "/api/v1/report?format=xml", fresh, 400, "text/plain", "want json or text"},
 		{"unknown path", "/admin", fresh, 404, "text/plain", "not found"},
 	} {
 		h := New(Config{Report: func() *checker.Report { return test.report }, Metrics: metrics, History: history.New("")})

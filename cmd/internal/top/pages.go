@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 )
 
-// overview is the first page: the next steps of the cluster, the nodes that keep quorum, the problems, and the paths of
+// overview is the first page: what happens next, the nodes that keep quorum, the problems, and the paths of
 // this node.
 func (x *screen) overview(r *checker.Report, v *view.View) {
 	if len(v.Steps) > 0 {
@@ -50,7 +50,7 @@ func (x *screen) overview(r *checker.Report, v *view.View) {
 
 // steps draws the steps from silence to a reset, and the time that has passed.
 func (x *screen) steps(steps []view.Step) {
-	wide := min((x.columns-2)/len(steps), 24)
+	columns := min((x.columns-2)/len(steps), 24)
 	var track string
 	titles, times := make([][]string, len(steps)), make([][]string, len(steps))
 	for i, s := range steps {
@@ -60,19 +60,19 @@ func (x *screen) steps(steps []view.Step) {
 		}
 		track += sign
 		if i < len(steps)-1 {
-			done := int(s.Done * float64(wide-1))
-			bar := []rune(strings.Repeat("━", done) + strings.Repeat("─", wide-1-done))
+			done := int(s.Done * float64(columns-1))
+			bar := []rune(strings.Repeat("━", done) + strings.Repeat("─", columns-1-done))
 			if s.Now != "" {
 				bar[min(done, len(bar)-1)] = '┃'
 			}
 			track += string(bar)
 		}
 		title := strings.TrimPrefix(s.Title, "The ")
-		titles[i], times[i] = report.Fold(strings.ToUpper(title[:1])+title[1:], wide-2), report.Fold(s.When, wide-2)
+		titles[i], times[i] = report.Fold(strings.ToUpper(title[:1])+title[1:], columns-2), report.Fold(s.When, columns-2)
 	}
 	x.add("", "  %s", track)
-	x.columnsOf(titles, wide)
-	x.columnsOf(times, wide)
+	x.columnsOf(titles, columns)
+	x.columnsOf(times, columns)
 	for _, s := range steps {
 		if s.Now != "" && s.Now != "now" {
 			x.add("", "  ┃ %s", s.Now)
@@ -81,7 +81,7 @@ func (x *screen) steps(steps []view.Step) {
 }
 
 // columnsOf writes texts side by side.
-func (x *screen) columnsOf(cells [][]string, wide int) {
+func (x *screen) columnsOf(cells [][]string, columns int) {
 	for row := 0; ; row++ {
 		text, more := "  ", false
 		for _, c := range cells {
@@ -89,7 +89,7 @@ func (x *screen) columnsOf(cells [][]string, wide int) {
 			if row < len(c) {
 				part, more = c[row], true
 			}
-			text += pad(part, wide)
+			text += pad(part, columns)
 		}
 		if !more {
 			return
@@ -149,7 +149,7 @@ func (x *screen) paths(r *checker.Report) {
 		if !r.Clustered() {
 			middle = pad(own.Remote.String(), barWidth)
 		}
-		state := map[view.Mark]string{view.Fine: "fine", view.Unknown: "? unknown", view.Warning: "! sick", view.Critical: "✕ silent"}[p.Mark()]
+		state := map[view.Mark]string{view.Fine: "fine", view.Unknown: "? unknown", view.Warning: "! lossy", view.Critical: "✕ silent"}[p.Mark()]
 		silent, loss, trip := "-", "-", "-"
 		if p.Silent > 0 {
 			silent = units.Round(p.Silent)
@@ -241,7 +241,7 @@ func (x *screen) matrix(r *checker.Report) {
 		}
 	}
 	x.add("", "")
-	x.add("", "✕ silent for   ! or − loses packets   ? not known")
+	x.add("", "✕ silent for   ! or − loses packets   ? unknown")
 }
 
 // events is the log: the events of all incidents, newest first.

@@ -93,7 +93,7 @@ func (x *screen) press(key string) (quit bool) {
 	return false
 }
 
-// textOf returns an error as text, if there is one.
+// textOf returns the message of err, or text if err is nil.
 func textOf(text string, err error) string {
 	if err != nil {
 		return err.Error()

@@ -172,16 +172,16 @@ func Lines(ctx context.Context, s Source, w io.Writer) error {
 
 // changes writes the incidents that opened, changed their severity or ended since the last call.
 func changes(w io.Writer, r *checker.Report, printed map[string]checker.Severity) {
-	stands, at := map[string]bool{}, r.At.Local().Format(time.TimeOnly)
+	open, at := map[string]bool{}, r.At.Local().Format(time.TimeOnly)
 	for _, i := range r.Incidents {
-		stands[i.Key] = true
+		open[i.Key] = true
 		if old, ok := printed[i.Key]; !ok || old != i.Severity {
 			printed[i.Key] = i.Severity
 			fmt.Fprintf(w, "%s  %-8s  %s\n", at, i.Severity, units.Plain(i.Title.String()))
 		}
 	}
 	for key := range printed {
-		if !stands[key] {
+		if !open[key] {
 			delete(printed, key)
 			fmt.Fprintf(w, "%s  over      incident %s\n", at, key)
 		}
