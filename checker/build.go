@@ -12,12 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
-var daemonNames = []string{
-	corosync.DaemonUnknown: "unknown", corosync.DaemonRunning: "running", corosync.DaemonStarting: "starting",
-	corosync.DaemonStopped: "stopped", corosync.DaemonHanging: "hanging", corosync.DaemonAbsent: "absent", corosync.DaemonDenied: "denied",
-	corosync.DaemonNone: withoutCorosync,
-}
-
 // report builds the Report of this Step.
 func (j *judge) report() Report {
 	r := Report{
@@ -139,6 +133,12 @@ func (j *judge) agentState(p *peer) Agent {
 	return AgentUnknown
 }
 
+var daemonNames = []string{
+	corosync.DaemonUnknown: "unknown", corosync.DaemonRunning: "running", corosync.DaemonStarting: "starting",
+	corosync.DaemonStopped: "stopped", corosync.DaemonHanging: "hanging", corosync.DaemonAbsent: "absent", corosync.DaemonDenied: "denied",
+	corosync.DaemonNone: withoutCorosync,
+}
+
 func (j *judge) corosync() Corosync {
 	s := &j.in.Status
 	c := Corosync{
@@ -215,7 +215,10 @@ func (p *path) reason() string {
 	case p.hostStalled:
 		return "this host stalled"
 	case !p.out:
-		notes := []string{p.counted, p.flows(), p.overtaking()}
+		notes := []string{p.counted, p.flows()}
+		if w := window(&p.obs.Summary, time.Minute); w != nil && w.Reordered >= 3 {
+			notes = append(notes, fmt.Sprintf("%d packets in a minute were overtaken by later ones", w.Reordered))
+		}
 		if p.state == PathDegraded {
 			notes = slices.Insert(notes, 0, "loss")
 		}
@@ -230,12 +233,4 @@ func (p *path) reason() string {
 		return "no answer, but knet has the link up"
 	}
 	return "no answer"
-}
-
-// overtaking describes how many packets of the last minute were overtaken; "" if there were few.
-func (p *path) overtaking() string {
-	if w := window(&p.obs.Summary, time.Minute); w != nil && w.Reordered >= 3 {
-		return fmt.Sprintf("%d packets in a minute were overtaken by later ones", w.Reordered)
-	}
-	return ""
 }

@@ -9,9 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 )
 
-// RunbookBase is the page with the runbooks. Finding.Runbook is this URL, # and the code.
-const RunbookBase = "https://github.com/quorumwatch/quorumwatch/blob/main/docs/findings.md"
-
 // Entry declares one kind of finding. docs/findings.md, or docs/lint.md, has a section for each.
 type Entry struct {
 	Code     string
@@ -21,6 +18,9 @@ type Entry struct {
 	ring     bool          // may be a symptom of any fault of the ring: belongs to the worst open incident
 	page     string        // with the runbook; "": RunbookBase
 }
+
+// RunbookBase is the page with the runbooks. Finding.Runbook is this URL, # and the code.
+const RunbookBase = "https://github.com/quorumwatch/quorumwatch/blob/main/docs/findings.md"
 
 // Runbook returns the URL of the page that describes what to do.
 func (e Entry) Runbook() string { return cmp.Or(e.page, RunbookBase) + "#" + e.Code }

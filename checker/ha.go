@@ -2,10 +2,12 @@ package checker
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -35,6 +37,19 @@ type Until struct {
 	Earliest Seconds `json:"earliest"`
 	Likely   Seconds `json:"likely"`
 	Latest   Seconds `json:"latest"`
+}
+
+// String returns "41 s" or "36 to 46 s".
+func (u Until) String() string {
+	low, high := max(0, u.Earliest), max(0, u.Latest)
+	if high.Duration()-low.Duration() < 2*time.Second {
+		return wholeSeconds(max(0, u.Likely))
+	}
+	return fmt.Sprintf("%d to %s", int(low.Duration().Round(time.Second).Seconds()), wholeSeconds(high))
+}
+
+func wholeSeconds(s Seconds) string {
+	return fmt.Sprintf("%d s", int(s.Duration().Round(time.Second).Seconds()))
 }
 
 // readHA evaluates every node's watchdog. If Proxmox VE's HA status is unknown, this node's files in /run and its log are still used.
@@ -161,6 +176,28 @@ type ResetCost struct {
 	Restarts int       `json:"restarts"`           // HA services that start again elsewhere
 	Stuck    int       `json:"stuck"`              // HA services that can start nowhere
 	Complete bool      `json:"complete,omitempty"` // guests and services are known, so that the counts are complete
+}
+
+// String describes the resets, such as "b1 b2 reset in 61 to 70 s: 14 guests go down, 9 start again elsewhere".
+func (t ResetCost) String() string {
+	text := Names(t.Resets) + units.Plural(len(t.Resets), " resets", " reset")
+	switch {
+	case t.In == nil:
+	case t.In.Latest <= 0:
+		text = Names(t.Resets) + " should have reset by now"
+	default:
+		text += " in " + t.In.String()
+	}
+	if t.Guests > 0 {
+		text += fmt.Sprintf(": %d %s down", t.Guests, units.Plural(t.Guests, "guest goes", "guests go"))
+	}
+	if t.Restarts > 0 {
+		text += fmt.Sprintf(", %d %s elsewhere", t.Restarts, units.Plural(t.Restarts, "starts again", "start again"))
+	}
+	if t.Stuck > 0 {
+		text += fmt.Sprintf(", %d can start nowhere", t.Stuck)
+	}
+	return text
 }
 
 // mostNames bounds ResetCost.Names.

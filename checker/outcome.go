@@ -13,10 +13,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-func deviceVotes(votes []corosync.MemberVotes) bool {
-	return slices.ContainsFunc(votes, func(v corosync.MemberVotes) bool { return v.ID == 0 && v.Votes > 0 })
-}
-
 // outcome returns the partitions that the cut creates, and which nodes keep quorum in them; nil if there is only one.
 func (j *judge) outcome(c *cut) *Outcome {
 	parts, whole := j.partitions(c)
@@ -69,6 +65,11 @@ func (j *judge) divide(o *Outcome, m *cutMemo, parts [][]uint32) (expected int) 
 		o.Partitions = append(o.Partitions, part)
 	}
 	return results[0].Expected
+}
+
+// deviceVotes reports whether the quorum device gives its votes.
+func deviceVotes(votes []corosync.MemberVotes) bool {
+	return slices.ContainsFunc(votes, func(v corosync.MemberVotes) bool { return v.ID == 0 && v.Votes > 0 })
 }
 
 // happened reports whether Corosync's membership, read after the cut began, has lost all peers of the cut. When its answers are stale, the

@@ -94,7 +94,8 @@ func (j *judge) readPath(p *path) {
 		if o := s.Outage.Since; !o.IsZero() && o.Before(p.since) {
 			p.since = o
 		}
-	case p.memo.Out && p.heard && (s.EverHeard || !p.obs.Blind) && j.notBack(p): // a blind agent that never received an answer on the path has not seen it fail either
+	case p.memo.Out && p.heard && (s.EverHeard || !p.obs.Blind) && j.notBack(p):
+		// A blind agent that never received an answer on the path has not seen it fail either.
 		p.out, p.since, p.direction = true, p.memo.OutSince, DirectionUnknown
 		if s.Unanswered >= 2 && !s.Outage.HostPaused {
 			p.direction = direction(s, p.interval)

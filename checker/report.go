@@ -17,10 +17,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// SchemaVersion is the version of the JSON form of a Report. It increases when a field is removed or changes its meaning, not for new
-// fields.
-const SchemaVersion = 1
-
 // Report is one immutable judgement of the cluster from the view of one node. Durations are seconds in JSON, ratios are in [0,1].
 // docs/report-schema.md describes every field.
 type Report struct {
@@ -46,6 +42,10 @@ type Report struct {
 	Findings  []Finding  `json:"findings"` // worst first
 	Severity  Severity   `json:"severity"` // of the worst incident, or finding that belongs to none
 }
+
+// SchemaVersion is the version of the JSON form of a Report. It increases when a field is removed or changes its meaning, not for new
+// fields.
+const SchemaVersion = 1
 
 // withoutCorosync is the state of Corosync in a Report about hosts without it.
 const withoutCorosync = "none"

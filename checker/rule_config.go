@@ -23,13 +23,11 @@ func ruleConfig(j *judge) {
 		j.add(d)
 	}
 	for _, w := range j.in.Warnings {
-		where := w.Key
-		if where == "" {
-			where = "line " + strconv.Itoa(w.Line)
-		}
+		where := cmp.Or(w.Key, "line "+strconv.Itoa(w.Line))
 		serious := w.Weight >= corosync.Serious || !j.clustered() // without Corosync, the warning is about a host that cannot be probed
 		j.add(Finding{
-			Code: CodeConfigWarning, Severity: finding.Grade(serious), Subject: where, Line: w.Line, Title: units.Textf("%s: %s", where, w.Reason), Advice: w.Hint,
+			Code: CodeConfigWarning, Severity: finding.Grade(serious), Subject: where, Line: w.Line,
+			Title: units.Textf("%s: %s", where, w.Reason), Advice: w.Hint,
 			Evidence: units.Values{"file": w.File, "line": w.Line},
 		})
 	}

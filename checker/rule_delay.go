@@ -9,16 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
-// Limits of delay. In measurements, a constant delay of 50 ms each way lost no token with T of 1650 ms or more. Delays close to the token's
-// retransmit timer, or that vary by a share of T, did.
-const (
-	spreadSome    = 0.05 // P99 - P50 as a share of T
-	spreadMatters = 0.15
-	// Proxmox's documentation requires less than 5 ms between all nodes, and considers more than 10 ms unlikely to be stable with more than
-	// three nodes (pvecm.adoc, "Cluster Network").
-	documentedRTT = 10 * time.Millisecond
-)
-
 // ruleDelay reports slow and uneven paths.
 func ruleDelay(j *judge) {
 	for p, l := range j.links {
@@ -52,6 +42,16 @@ func ruleDelay(j *judge) {
 	}
 }
 
+// Limits of delay. In measurements, a constant delay of 50 ms each way lost no token with T of 1650 ms or more. Delays close to the token's
+// retransmit timer, or that vary by a share of T, did.
+const (
+	spreadSome    = 0.05 // P99 - P50 as a share of T
+	spreadMatters = 0.15
+	// Proxmox's documentation requires less than 5 ms between all nodes, and considers more than 10 ms unlikely to be stable with more than
+	// three nodes (pvecm.adoc, "Cluster Network").
+	documentedRTT = 10 * time.Millisecond
+)
+
 // ruleDistance reports links whose round trip exceeds what Proxmox documents, in one finding for all peers on a link.
 func ruleDistance(j *judge) {
 	if len(j.in.Cluster.Nodes) <= 3 {
@@ -72,7 +72,8 @@ func ruleDistance(j *judge) {
 		if len(far) > 0 {
 			j.add(Finding{
 				Code: CodePathDelay, Severity: Info, Subject: linkName(link.Number),
-				Title:    units.Textf("link %d: a round trip takes up to %s; Proxmox documents 5 ms, and considers 10 ms unlikely to be stable with more than three nodes", link.Number, worst),
+				Title: units.Textf("link %d: a round trip takes up to %s; Proxmox documents 5 ms, and considers 10 ms unlikely to be stable with more than three nodes",
+					link.Number, worst),
 				Evidence: units.Values{"peers": strings.Join(far, " "), "p50": worst},
 			})
 		}
@@ -95,7 +96,8 @@ func (j *judge) slowness(w *stats.Window) (Severity, units.Text) {
 	case w.RTT.Count < 50:
 		return OK, units.Text{}
 	case j.clustered() && w.RTT.P99 >= j.timers.TokenRetransmit:
-		return Warning, units.Textf("one round trip in a hundred takes %s or more, as long as the token's retransmit timer (%s)", w.RTT.P99, j.timers.TokenRetransmit)
+		return Warning, units.Textf("one round trip in a hundred takes %s or more, as long as the token's retransmit timer (%s)",
+			w.RTT.P99, j.timers.TokenRetransmit)
 	case spread >= j.share(spreadMatters):
 		return Warning, units.Textf("round trips vary between %s and %s", w.RTT.P50, w.RTT.P99)
 	case spread >= max(20*time.Millisecond, j.share(spreadSome)):
@@ -114,7 +116,8 @@ func (j *judge) bySize(l *path, w *stats.Window) (Severity, units.Text) {
 	if more < max(20*time.Millisecond, j.share(spreadSome)) {
 		return OK, units.Text{}
 	}
-	text := units.Textf("packets of %d bytes take %s longer than small ones: a device delays packets by size, such as a traffic shaper; the MTU is not the cause", f.Size, more)
+	text := units.Textf("packets of %d bytes take %s longer than small ones: a device delays packets by size, such as a traffic shaper; the MTU is not the cause",
+		f.Size, more)
 	if more < j.share(spreadMatters) {
 		return Info, text
 	}

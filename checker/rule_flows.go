@@ -49,5 +49,6 @@ func (p *path) flows() string {
 	case f.Loss > 0.95:
 		return fmt.Sprintf("%d of %d flows are dead: a member of a bond or one of several equal-cost paths", f.Faulty, f.Of)
 	}
-	return fmt.Sprintf("%d of %d flows lose %s of their packets, the others pass: a member of a bond or one of several equal-cost paths", f.Faulty, f.Of, units.Percent(f.Loss))
+	return fmt.Sprintf("%d of %d flows lose %s of their packets, the others pass: a member of a bond or one of several equal-cost paths",
+		f.Faulty, f.Of, units.Percent(f.Loss))
 }

@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
@@ -61,19 +60,6 @@ func fenceTitle(n HANode) units.Text {
 	return units.Textf("%s resets in %s%s", n.Name, *n.Reset, guests)
 }
 
-// String returns "41 s" or "36 to 46 s".
-func (u Until) String() string {
-	low, high := max(0, u.Earliest), max(0, u.Latest)
-	if high.Duration()-low.Duration() < 2*time.Second {
-		return wholeSeconds(max(0, u.Likely))
-	}
-	return fmt.Sprintf("%d to %s", int(low.Duration().Round(time.Second).Seconds()), wholeSeconds(high))
-}
-
-func wholeSeconds(s Seconds) string {
-	return fmt.Sprintf("%d s", int(s.Duration().Round(time.Second).Seconds()))
-}
-
 // ruleDisarmed reports disarmed HA.
 func ruleDisarmed(j *judge) {
 	if j.ha == nil || j.ha.State != string(proxmox.HADisarmed) && j.ha.State != string(proxmox.HADisarming) {
@@ -83,7 +69,10 @@ func ruleDisarmed(j *judge) {
 	if long >= disarmedLong {
 		state = units.Textf("has been %s for %s", j.ha.State, long.Truncate(time.Minute))
 	}
-	j.add(Finding{Code: CodeDisarmed, Severity: finding.Grade(long >= disarmedLong), Subject: "HA", Title: units.Textf("HA %s: no node is fenced, no service recovered", state)})
+	j.add(Finding{
+		Code: CodeDisarmed, Severity: finding.Grade(long >= disarmedLong), Subject: "HA",
+		Title: units.Textf("HA %s: no node is fenced, no service recovered", state),
+	})
 }
 
 // ruleProxmox reports errors in reading Proxmox VE.
@@ -94,7 +83,8 @@ func ruleProxmox(j *judge) {
 		}
 		serious := f.Part != proxmox.PartAccess && !j.in.Proxmox.Known(f.Part) // no other source has that part
 		switch f.Kind {
-		case proxmox.Hanging, proxmox.PmxcfsDown, proxmox.Detached, proxmox.Certificate, proxmox.TokenRefused, proxmox.TokenExpired, proxmox.TooStrong, proxmox.TokenExposed:
+		case proxmox.Hanging, proxmox.PmxcfsDown, proxmox.Detached, proxmox.Certificate,
+			proxmox.TokenRefused, proxmox.TokenExpired, proxmox.TooStrong, proxmox.TokenExposed:
 			serious = true
 		}
 		j.add(Finding{
@@ -102,26 +92,4 @@ func ruleProxmox(j *judge) {
 			Evidence: units.Values{"kind": string(f.Kind), "part": f.Part},
 		})
 	}
-}
-
-// String describes the resets, such as "b1 b2 reset in 61 to 70 s: 14 guests go down, 9 start again elsewhere".
-func (t ResetCost) String() string {
-	text := Names(t.Resets) + units.Plural(len(t.Resets), " resets", " reset")
-	switch {
-	case t.In == nil:
-	case t.In.Latest <= 0:
-		text = Names(t.Resets) + " should have reset by now"
-	default:
-		text += " in " + t.In.String()
-	}
-	if t.Guests > 0 {
-		text += fmt.Sprintf(": %d %s down", t.Guests, units.Plural(t.Guests, "guest goes", "guests go"))
-	}
-	if t.Restarts > 0 {
-		text += fmt.Sprintf(", %d %s elsewhere", t.Restarts, units.Plural(t.Restarts, "starts again", "start again"))
-	}
-	if t.Stuck > 0 {
-		text += fmt.Sprintf(", %d can start nowhere", t.Stuck)
-	}
-	return text
 }

@@ -6,14 +6,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
-// A processor in the gather state sends one join message per join timeout (totemsrp.c, memb_state_gather_enter). Two processors that
-// disagree about the failed nodes answer each other's joins at once, and restart the consensus timeout each time (memb_join_process).
-const (
-	stormFactor = 2 // times one per join timeout
-	stormAfter  = 10 * time.Second
-	stormStale  = 12 * time.Second // greatest age of a usable counter
-)
-
 // joinMemo tracks Corosync's counter of join messages.
 type joinMemo struct {
 	known bool
@@ -22,6 +14,14 @@ type joinMemo struct {
 	rate  float64   // per second, between the last two readings
 	since time.Time // since when the rate has been too high; zero: it is not
 }
+
+// A processor in the gather state sends one join message per join timeout (totemsrp.c, memb_state_gather_enter). Two processors that
+// disagree about the failed nodes answer each other's joins at once, and restart the consensus timeout each time (memb_join_process).
+const (
+	stormFactor = 2 // times one per join timeout
+	stormAfter  = 10 * time.Second
+	stormStale  = 12 * time.Second // greatest age of a usable counter
+)
 
 // readJoins processes a new reading of the counter. The counter does not change while all is well, so an unchanged reading ends a storm only
 // after stormStale.

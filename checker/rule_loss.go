@@ -13,6 +13,55 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
+// ruleLoss reports paths that lose packets again and again, even during an outage of such a path.
+func ruleLoss(j *judge) {
+	for p, l := range j.links {
+		minute, ten := j.clean(l, time.Minute), j.clean(l, 10*time.Second)
+		level := j.lossLevel(minute, ten)
+		if level == lossNone || l.excused != notExcused || !l.heard {
+			continue
+		}
+		w, heavy := minute, false
+		if ten != nil {
+			_, share := j.scattered(ten)
+			if heavy = share >= lossTenSec; heavy || w == nil {
+				w = ten
+			}
+		}
+		n, share := j.scattered(w)
+		d := Finding{Code: CodePathLoss, Severity: Info, Subject: subject(p, l), Path: j.edge(l)}
+		only := !j.hasOther(p, l)
+		d.Title = units.Textf("%s link %d loses %s of packets (over %s)", p.node.Name, l.obs.Link, units.Share(share), w.Length)
+		if heavy || only && (level == lossMatters || j.lossFlaps(n, share)) {
+			d.Severity = Warning
+			if only && j.clustered() {
+				link, remedy := "link", "add a second link"
+				if len(p.paths) > 1 {
+					link, remedy = "working link", "repair the other link"
+				}
+				d.Title.Addf("; it is the only %s, and one lost heartbeat takes it down", link)
+				d.Advice = "look for errors and drops at both ends with `ip -s link` and `ethtool -S`; `quorumwatch advise` shows settings that tolerate some loss; " + remedy
+			}
+		}
+		if d.Severity == Warning && ten != nil && ten.Lost > 0 { // the loss continues
+			d.Cause, d.Loss, d.Gap = incident.Loss, share, ten.WorstGap
+		}
+		if j.in.Probing.Flooded {
+			d.Title.Addf("; the probe port of this node is flooded, which may be the cause")
+		}
+		d.Evidence = units.Values{
+			"lost": w.Lost, "of": w.Received + w.Lost,
+			"forward": w.LostForward, "backward": w.LostBackward,
+			"runs": n, "worst_gap": w.WorstGap,
+		}
+		if ten != nil && ten.Lost > 0 {
+			l.counted = j.counted(l)
+		}
+		d.Explain(cmp.Or(l.counted, j.lastHop(l)))
+		j.add(d)
+	}
+}
+
 // Limits of loss. With default timers a single lost ping or pong makes knet take a link down, even if the token would survive. In
 // measurements, 1 % of independent loss on the only link cost token losses within minutes.
 const (
@@ -99,55 +148,6 @@ func (j *judge) scattered(w *stats.Window) (runs uint64, share float64) {
 }
 
 func lossRatio(c stats.Counters) float64 { return float64(c.Lost) / float64(max(c.Received+c.Lost, 1)) }
-
-// ruleLoss reports paths that lose packets again and again, even during an outage of such a path.
-func ruleLoss(j *judge) {
-	for p, l := range j.links {
-		minute, ten := j.clean(l, time.Minute), j.clean(l, 10*time.Second)
-		level := j.lossLevel(minute, ten)
-		if level == lossNone || l.excused != notExcused || !l.heard {
-			continue
-		}
-		w, heavy := minute, false
-		if ten != nil {
-			_, share := j.scattered(ten)
-			if heavy = share >= lossTenSec; heavy || w == nil {
-				w = ten
-			}
-		}
-		n, share := j.scattered(w)
-		d := Finding{Code: CodePathLoss, Severity: Info, Subject: subject(p, l), Path: j.edge(l)}
-		only := !j.hasOther(p, l)
-		d.Title = units.Textf("%s link %d loses %s of packets (over %s)", p.node.Name, l.obs.Link, units.Share(share), w.Length)
-		if heavy || only && (level == lossMatters || j.lossFlaps(n, share)) {
-			d.Severity = Warning
-			if only && j.clustered() {
-				link, remedy := "link", "add a second link"
-				if len(p.paths) > 1 {
-					link, remedy = "working link", "repair the other link"
-				}
-				d.Title.Addf("; it is the only %s, and one lost heartbeat takes it down", link)
-				d.Advice = "look for errors and drops at both ends with `ip -s link` and `ethtool -S`; `quorumwatch advise` shows settings that tolerate some loss; " + remedy
-			}
-		}
-		if d.Severity == Warning && ten != nil && ten.Lost > 0 { // the loss continues
-			d.Cause, d.Loss, d.Gap = incident.Loss, share, ten.WorstGap
-		}
-		if j.in.Probing.Flooded {
-			d.Title.Addf("; the probe port of this node is flooded, which may be the cause")
-		}
-		d.Evidence = units.Values{
-			"lost": w.Lost, "of": w.Received + w.Lost,
-			"forward": w.LostForward, "backward": w.LostBackward,
-			"runs": n, "worst_gap": w.WorstGap,
-		}
-		if ten != nil && ten.Lost > 0 {
-			l.counted = j.counted(l)
-		}
-		d.Explain(cmp.Or(l.counted, j.lastHop(l)))
-		j.add(d)
-	}
-}
 
 // busyFor is how long programs must have waited in 10 s to explain lost packets.
 const busyFor = 3 * time.Second

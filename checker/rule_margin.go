@@ -219,7 +219,8 @@ func (j *judge) virtualMargin() {
 	case w.TokenLosses > 0:
 		d.Title = units.Textf("Corosync lost the token %s in the last 10 min", times(w.TokenLosses))
 	case w.LossShare > 0 && w.Threatened():
-		d.Title = units.Textf("the paths were bad enough to lose the token: %.0f of %d virtual rings lost it in the last 10 min", w.LossShare*float64(j.virtual.Rings), j.virtual.Rings)
+		d.Title = units.Textf("the paths were bad enough to lose the token: %.0f of %d virtual rings lost it in the last 10 min",
+			w.LossShare*float64(j.virtual.Rings), j.virtual.Rings)
 	}
 	d.Evidence = units.Values{
 		"token_gap": w.Gap, "share_of_token": j.tokenShare(w.Gap.Duration()), "worst_ring": w.WorstGap, "spells": w.Spells,

@@ -40,10 +40,9 @@ func (j *judge) holeFinding(p *peer, l *path) Finding {
 	f, r := l.obs.Summary.Full, l.obs.Largest
 	d := Finding{
 		Code: CodeMTU, Severity: Warning, Subject: subject(p, l), Path: j.edge(l), Cause: incident.MTU,
-		Title: units.Textf("%s link %d: packets of %d bytes are lost, small ones pass: some hop has a smaller MTU and does not report it", p.node.Name, l.obs.Link, f.Size),
-		Evidence: units.Values{
-			"bytes": f.Size, "sent": f.Sent, "received": f.Received,
-		},
+		Title: units.Textf("%s link %d: packets of %d bytes are lost, small ones pass: some hop has a smaller MTU and does not report it",
+			p.node.Name, l.obs.Link, f.Size),
+		Evidence: units.Values{"bytes": f.Size, "sent": f.Sent, "received": f.Received},
 	}
 	if r.Both == 0 {
 		return d

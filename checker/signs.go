@@ -86,7 +86,8 @@ func (j *judge) signs() []incident.Sign {
 func (j *judge) peerSigns(out []incident.Sign, v *PeerView) []incident.Sign {
 	if v.Pause > 0 && v.PauseAgo+j.ago(v.At) < recent {
 		out = append(out, incident.Sign{
-			Cause: incident.Stall, Severity: finding.Grade(v.Pause >= j.share(stallMatters)), Path: own(v.Node), Gap: v.Pause, Reason: j.stallReason(v.Node, v.Pause, v.Counters),
+			Cause: incident.Stall, Severity: finding.Grade(v.Pause >= j.share(stallMatters)), Path: own(v.Node), Gap: v.Pause,
+			Reason: j.stallReason(v.Node, v.Pause, v.Counters),
 		})
 	}
 	for k := range v.Paths {

@@ -41,7 +41,9 @@ func Step(prev State, in Input) (State, Report) {
 
 // rules draft the findings that hold now, clusterRules those about Corosync. Their order does not matter.
 var (
-	rules        = []func(*judge){ruleConfig, ruleKey, ruleHost, ruleLocalLink, ruleGap, ruleCut, ruleAgent, ruleLoss, ruleFlows, ruleDelay, ruleMTU, ruleProbing, ruleUndelivered}
+	rules = []func(*judge){
+		ruleConfig, ruleKey, ruleHost, ruleLocalLink, ruleGap, ruleCut, ruleAgent, ruleLoss, ruleFlows, ruleDelay, ruleMTU, ruleProbing, ruleUndelivered,
+	}
 	clusterRules = []func(*judge){
 		ruleDisagreements, ruleDaemon, rulePeerDaemons, ruleToken, ruleJoins, ruleQuorum, ruleMembers, ruleKnet, ruleDistance, ruleMargin, ruleForecast,
 		ruleFence, ruleDisarmed, ruleProxmox,

@@ -65,7 +65,7 @@ func (s *State) unite(e Evidence) {
 			if n == k || !alike || !whole.Named.contains(part.Named) && (part.Named.contains(whole.Named) || whole.Since.After(part.Since)) {
 				continue
 			}
-			place, ok := s.together(e, whole, s.pathsOf(e, &part), part.Since)
+			place, ok := s.together(e, whole, s.pathsOf(&part), part.Since)
 			if !ok {
 				continue
 			}
@@ -116,7 +116,7 @@ func (i *Incident) absorb(part Incident) {
 // together returns the place that explains the bad paths of an incident together with others that began at some other time, on any link. It
 // returns false if it takes several places.
 func (s *State) together(e Evidence, i *Incident, others []badPath, since time.Time) (Place, bool) {
-	mine := s.pathsOf(e, i)
+	mine := s.pathsOf(i)
 	if len(mine) == 0 || len(others) == 0 || since.Sub(i.Since).Abs() > partsFor {
 		return Place{}, false
 	}
@@ -155,7 +155,7 @@ func (s *State) match(e Evidence, t PeerIncident) *Incident {
 		}
 		i.Former = append(slices.Clip(i.Former), i.Key)
 		i.Key, i.Named = t.Named.Key(), t.Named
-		slices.SortFunc(s.Open, func(a, b Incident) int { return cmp.Compare(a.Key, b.Key) })
+		s.Open.sort()
 		return s.Open.find(t.Named.Key())
 	}
 	return nil
@@ -268,7 +268,7 @@ func (s *State) grade(e Evidence) {
 	var open []Incident
 	for _, i := range s.Open {
 		i.consequences(e)
-		silence := s.silence(e, &i)
+		silence := s.silence(&i)
 		i.Silent = silence >= badFor
 		if silence >= deadFor { // earlier causes no longer matter
 			for _, c := range []Cause{Loss, Delay, MTU, Flows} {
@@ -335,9 +335,9 @@ func (i *Incident) consequences(e Evidence) {
 }
 
 // silence returns for how long nothing has passed on any of the incident's bad paths; zero if something passes on one of them.
-func (s *State) silence(e Evidence, i *Incident) time.Duration {
+func (s *State) silence(i *Incident) time.Duration {
 	shortest := time.Duration(0)
-	for _, b := range s.pathsOf(e, i) {
+	for _, b := range s.pathsOf(i) {
 		if len(b.seen) == 0 {
 			continue
 		}

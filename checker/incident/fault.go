@@ -1,7 +1,6 @@
 package incident
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -139,7 +138,7 @@ func (s *State) known(e Evidence, f fault) *Incident {
 		if e.Now.Sub(i.Warned) > activeFor {
 			continue
 		}
-		mine := s.pathsOf(e, i)
+		mine := s.pathsOf(i)
 		switch {
 		case i.Place.Link != f.place.Link && f.steady() && slices.Equal(i.Place.Side, f.place.Side) && f.since.Sub(i.Since).Abs() < alikeFor:
 			i.Place.Link = AllLinks // loss on one link was detected a moment before that on the other
@@ -160,7 +159,7 @@ func (s *State) known(e Evidence, f fault) *Incident {
 }
 
 // pathsOf returns the bad paths that an incident explains.
-func (s *State) pathsOf(e Evidence, i *Incident) []badPath {
+func (s *State) pathsOf(i *Incident) []badPath {
 	var out []badPath
 	for _, b := range s.bad {
 		if i.Place.crosses(b.Path) {
@@ -191,7 +190,7 @@ func (s *State) begin(e Evidence, named, place Place, cause Cause, since time.Ti
 		Key: key, Named: named, Place: place, Cause: cause, Since: since, Opened: e.Now, Warned: e.Now, Calm: units.Seconds(leastCalm),
 		Evidence: map[Cause]units.Seconds{}, Timeline: []Event{{At: since, What: "first sign"}},
 	})
-	slices.SortFunc(s.Open, func(a, b Incident) int { return cmp.Compare(a.Key, b.Key) })
+	s.Open.sort()
 	return s.Open.find(key)
 }
 
@@ -205,11 +204,6 @@ func paths(bad []badPath, link int, match func(badPath) bool) (out []Path) {
 	return out
 }
 
-// silent reports whether nothing has passed for a while.
-func (b badPath) silent() bool {
-	return slices.ContainsFunc(b.seen, func(x Sign) bool { return x.Cause == Cut && x.Gap >= standFor })
-}
-
 // badPath is a path that has been bad within badFor.
 type badPath struct {
 	Path
@@ -220,4 +214,9 @@ type badPath struct {
 	steady   bool          // one of its causes is Steady
 	settles  time.Duration // the shortest Sign.settles of its signs
 	seen     []Sign        // in this Step
+}
+
+// silent reports whether nothing has passed for a while.
+func (b badPath) silent() bool {
+	return slices.ContainsFunc(b.seen, func(x Sign) bool { return x.Cause == Cut && x.Gap >= standFor })
 }

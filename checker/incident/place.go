@@ -8,9 +8,6 @@ import (
 	"strings"
 )
 
-// AllLinks is the Place.Link of a fault on all links.
-const AllLinks = -1
-
 // Place is where a fault is: on the paths between the nodes of Side and all others. An empty Side is the ring as a whole.
 type Place struct {
 	Side []uint32 `json:"side"`           // the smaller side, ascending; of two equal ones the one without the lowest id
@@ -20,6 +17,9 @@ type Place struct {
 	// Inside means that the paths between the nodes of Side are bad, too, as behind a faulty switch. Side may then have all nodes.
 	Inside bool `json:"inside,omitempty"`
 }
+
+// AllLinks is the Place.Link of a fault on all links.
+const AllLinks = -1
 
 // Key returns a name made of node ids and link numbers, so that it is the same on every node: "3", "4,5", "17-32", "3@0" on link 0,
 // "3/host", "ring".

@@ -9,30 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
-// Times of incidents. With 34 recorded faults, half and double of each value gave the same incidents, except for activeFor.
-const (
-	badFor     = 3 * time.Second        // paths that were bad within this time are explained together
-	activeFor  = 10 * time.Second       // how long after its last evidence an incident absorbs bad paths between its sides
-	settleFor  = 750 * time.Millisecond // from the first sign to the opening: by then every node has a bulletin of the others
-	cardFor    = 4 * time.Second        // loss between a node and another site: by then a faulty card shows on the paths inside of its own site, too
-	standFor   = 300 * time.Millisecond // a path without answers must have been a warning for this long
-	adoptFor   = 5 * time.Second        // age at which a node without evidence of its own adopts a peer's incident
-	breakFor   = 500 * time.Millisecond // longest break in a continuous warning
-	deadFor    = time.Minute            // a path is dead, not lossy, after this time without three answers in a row
-	alikeFor   = 10 * time.Second       // loss and delay that begin on several links within this time are one fault
-	partsFor   = time.Minute            // bad paths that begin within this time are one fault if one place explains them: a node may see a part later
-	costWaits  = 5 * time.Second        // how long a cost waits for the incident that it belongs to
-	ownWithin  = 20 * time.Second       // a fault of a node itself explains a silence that began within this time
-	leastCalm  = time.Minute
-	mostCalm   = time.Hour
-	lossesIn   = 10 * time.Minute // the second lost token within this time is critical
-	oftenLost  = time.Minute      // a token loss that is expected this soon is critical
-	timeError  = 2 * time.Second  // greatest error of a time that a bulletin contained
-	stalled    = 5 * time.Second  // a longer time between two Steps is a stall of the agent, in which nothing was measured
-	mostPast   = 50               // number of ended incidents that are kept
-	mostEvents = 60               // greatest number of lines of a timeline
-)
-
 // State is what one Step passes to the next. The zero value is the state of an agent that has just started.
 type State struct {
 	Open openIncidents
@@ -46,6 +22,10 @@ type State struct {
 
 // openIncidents are sorted by key.
 type openIncidents []Incident
+
+func (o openIncidents) sort() {
+	slices.SortFunc(o, func(a, b Incident) int { return cmp.Compare(a.Key, b.Key) })
+}
 
 // find returns the incident with that key, nil if there is none.
 func (o openIncidents) find(key string) *Incident {
@@ -136,13 +116,37 @@ const (
 	PairLost
 )
 
+// Times of incidents. With 34 recorded faults, half and double of each value gave the same incidents, except for activeFor.
+const (
+	badFor     = 3 * time.Second        // paths that were bad within this time are explained together
+	activeFor  = 10 * time.Second       // how long after its last evidence an incident absorbs bad paths between its sides
+	settleFor  = 750 * time.Millisecond // from the first sign to the opening: by then every node has a bulletin of the others
+	cardFor    = 4 * time.Second        // loss between a node and another site: by then a faulty card shows on the paths inside of its own site, too
+	standFor   = 300 * time.Millisecond // a path without answers must have been a warning for this long
+	adoptFor   = 5 * time.Second        // age at which a node without evidence of its own adopts a peer's incident
+	breakFor   = 500 * time.Millisecond // longest break in a continuous warning
+	deadFor    = time.Minute            // a path is dead, not lossy, after this time without three answers in a row
+	alikeFor   = 10 * time.Second       // loss and delay that begin on several links within this time are one fault
+	partsFor   = time.Minute            // bad paths that begin within this time are one fault if one place explains them: a node may see a part later
+	costWaits  = 5 * time.Second        // how long a cost waits for the incident that it belongs to
+	ownWithin  = 20 * time.Second       // a fault of a node itself explains a silence that began within this time
+	leastCalm  = time.Minute
+	mostCalm   = time.Hour
+	lossesIn   = 10 * time.Minute // the second lost token within this time is critical
+	oftenLost  = time.Minute      // a token loss that is expected this soon is critical
+	timeError  = 2 * time.Second  // greatest error of a time that a bulletin contained
+	stalled    = 5 * time.Second  // a longer time between two Steps is a stall of the agent, in which nothing was measured
+	mostPast   = 50               // number of ended incidents that are kept
+	mostEvents = 60               // greatest number of lines of a timeline
+)
+
 // Sanitize returns s without invalid incidents. It is for a State that was read from a file.
 func (s State) Sanitize() State {
 	broken := func(i Incident) bool {
 		return i.Key == "" || len(i.Timeline) == 0 || i.Evidence == nil
 	}
 	s.Open, s.Past = slices.DeleteFunc(s.Open, broken), slices.DeleteFunc(s.Past, broken)
-	slices.SortFunc(s.Open, func(a, b Incident) int { return cmp.Compare(a.Key, b.Key) })
+	s.Open.sort()
 	return s
 }
 
@@ -307,11 +311,9 @@ func (s *State) hosts(e Evidence, passed time.Duration) {
 		if !x.Cause.Own() {
 			continue
 		}
-		i := s.hostIncident(e, x)
-		if i == nil {
-			continue
+		if i := s.hostIncident(e, x); i != nil {
+			i.count(e.Now, passed, x)
 		}
-		i.count(e.Now, passed, x)
 	}
 }
 

@@ -3,6 +3,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"net/url"
@@ -18,6 +19,19 @@ import (
 
 	_ "embed"
 )
+
+// Overview is a Report with its history. Its methods compute only what a part of the page uses.
+type Overview struct {
+	Report *checker.Report
+	Past   Past
+	WhatIf bool // the page has a link to what-if questions
+	File   bool // the page is a file, which has no other pages
+}
+
+// Past returns measurements of the past. Each point covers a step.
+type Past interface {
+	Points(s history.Series, from, to time.Time, step time.Duration) ([]history.Point, error)
+}
 
 //go:embed parts.html
 var parts string
@@ -56,19 +70,6 @@ func code(text string) template.HTML {
 		parts[i] = "<code>" + parts[i] + "</code>"
 	}
 	return template.HTML(strings.Join(parts, ""))
-}
-
-// Past returns measurements of the past. Each point covers a step.
-type Past interface {
-	Points(s history.Series, from, to time.Time, step time.Duration) ([]history.Point, error)
-}
-
-// Overview is a Report with its history. Its methods compute only what a part of the page uses.
-type Overview struct {
-	Report *checker.Report
-	Past   Past
-	WhatIf bool // the page has a link to what-if questions
-	File   bool // the page is a file, which has no other pages
 }
 
 // View returns the report in the form that people read.
@@ -141,12 +142,10 @@ func (o Overview) ring(last, step time.Duration) template.HTML {
 		Top: "lost at " + units.Time(token), Empty: "no data yet", End: o.end(),
 	}
 	for _, p := range o.points(history.Series{}, t.From, t.To, step) {
-		timeout := p.Token.Duration()
-		if timeout == 0 {
-			timeout = token
-		}
+		timeout := cmp.Or(p.Token.Duration(), token)
 		share := float64(p.WorstGap.Duration()) / float64(max(timeout, 1))
-		bar := chart.Bar{At: p.At.In(to.Location()), Height: share, Mark: view.Fine, Text: fmt.Sprintf("%s, %s of the token timeout", units.Time(p.WorstGap.Duration()), units.Percent(min(share, 1)))}
+		bar := chart.Bar{At: p.At.In(to.Location()), Height: share, Mark: view.Fine}
+		bar.Text = fmt.Sprintf("%s, %s of the token timeout", units.Time(p.WorstGap.Duration()), units.Percent(min(share, 1)))
 		switch {
 		case p.TokenLosses > 0 || share >= 1:
 			bar.Mark, bar.Height, bar.Text = view.Critical, 1, "the token was lost"
@@ -160,7 +159,7 @@ func (o Overview) ring(last, step time.Duration) template.HTML {
 	}
 	for _, i := range slices.Concat(r.Past, r.Incidents) {
 		trouble := view.Incident(&i)
-		link := "#timeline-" + fmt.Sprintf("%s-%d", i.Key, i.Since.Unix())
+		link := fmt.Sprintf("#timeline-%s-%d", i.Key, i.Since.Unix())
 		if !i.Ended.IsZero() {
 			link = fmt.Sprintf("#past-%d", i.Since.Unix())
 		}
@@ -227,14 +226,16 @@ func (o Overview) pathCharts(s history.Series, last, step time.Duration) []Title
 		draw("Packets lost", units.Percent(mostLost), false, func(p *history.Point) chart.Bar {
 			return chart.Bar{
 				Height: lost(p) / mostLost, Mark: view.Warning,
-				Text: fmt.Sprintf("%s, %d of %d; %d on the way to the peer, %d on the way back", units.Percent(lost(p)), p.Lost, p.Sent, p.LostForward, p.LostBackward),
+				Text: fmt.Sprintf("%s, %d of %d; %d on the way to the peer, %d on the way back",
+					units.Percent(lost(p)), p.Lost, p.Sent, p.LostForward, p.LostBackward),
 			}
 		}),
 		draw("Round trips: median and 99th percentile", units.Time(slowest), false, func(p *history.Point) chart.Bar {
 			top := float64(max(slowest, 1))
 			return chart.Bar{
 				Height: float64(p.P99) / top, Inner: float64(p.Median) / top, Mark: view.Fine,
-				Text: fmt.Sprintf("%s, 99 %% within %s, at most %s", units.Time(p.Median.Duration()), units.Time(p.P99.Duration()), units.Time(p.Most.Duration())),
+				Text: fmt.Sprintf("%s, 99 %% within %s, at most %s",
+					units.Time(p.Median.Duration()), units.Time(p.P99.Duration()), units.Time(p.Most.Duration())),
 			}
 		}),
 	}

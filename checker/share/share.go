@@ -21,9 +21,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
-// SchemaVersion is the version of the JSON form of a Document. It increases when a field is removed or changes its meaning, not for new fields.
-const SchemaVersion = 1
-
 // Document is a report for other people: one instant of a cluster or of a mesh of hosts, its history, and the interfaces and routes of its hosts.
 type Document struct {
 	Schema  int             `json:"schema"`
@@ -35,6 +32,9 @@ type Document struct {
 	Hosts   []Host          `json:"hosts,omitempty"`
 	Config  string          `json:"config,omitempty"` // corosync.conf without secrets
 }
+
+// SchemaVersion is the version of the JSON form of a Document. It increases when a field is removed or changes its meaning, not for new fields.
+const SchemaVersion = 1
 
 // History holds past measurements of the ring or of paths, in equal steps. The agent's API returns it, too.
 type History struct {
@@ -124,7 +124,8 @@ func Decode(r io.Reader) (*Document, error) {
 		return nil, &DecodeError{"document", fmt.Sprintf("larger than %d MB", MostBytes>>20), hintSize}
 	}
 	if elements, depth := measure(text); elements > mostElements || depth > mostDepth {
-		return nil, &DecodeError{"document", fmt.Sprintf("lists with %d elements in %d levels; at most %d in %d are accepted", elements, depth, mostElements, mostDepth), hintSize}
+		reason := fmt.Sprintf("lists with %d elements in %d levels; at most %d in %d are accepted", elements, depth, mostElements, mostDepth)
+		return nil, &DecodeError{"document", reason, hintSize}
 	}
 	d := &Document{}
 	if err := json.Unmarshal(text, d); err != nil {

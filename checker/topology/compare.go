@@ -18,7 +18,8 @@ func (m *merger) votes() {
 	}
 	want := m.c.Quorum.Expected()
 	if withoutDevice := want - m.c.Quorum.DeviceVotes(); q.Expected != 0 && q.Expected != want && q.Expected != withoutDevice {
-		m.report(ExpectedVotes, "quorum", "votequorum expects %d votes, the file gives %d (somebody ran `pvecm expected` or `corosync-quorumtool -e`?)", q.Expected, want)
+		m.report(ExpectedVotes, "quorum", "votequorum expects %d votes, the file gives %d (somebody ran `pvecm expected` or `corosync-quorumtool -e`?)",
+			q.Expected, want)
 	}
 	for _, v := range q.Votes {
 		if configured, ok := m.c.Quorum.NodeVotes[v.ID]; ok && v.ID != 0 && configured != v.Votes {
@@ -71,7 +72,8 @@ func (m *merger) proxmoxVersion() {
 	case theirs.Version != mine:
 		m.report(ProxmoxConfig, "corosync.conf", "/etc/pve/corosync.conf has config_version %d, the file that Corosync reads here %d", theirs.Version, mine)
 	case theirs.Digest != "" && m.in.Digest != "" && theirs.Digest != m.in.Digest:
-		m.report(ProxmoxConfig, "corosync.conf", "/etc/pve/corosync.conf and the file that Corosync reads here have different contents under one config_version, %d: one was edited", mine)
+		m.report(ProxmoxConfig, "corosync.conf",
+			"/etc/pve/corosync.conf and the file that Corosync reads here have different contents under one config_version, %d: one was edited", mine)
 	}
 }
 
@@ -98,10 +100,12 @@ func (m *merger) proxmox() {
 	}
 	word := map[bool]string{true: "quorum", false: "no quorum"}
 	if p.Quorate != proxmox.TriOf(q.Quorate) {
-		m.report(ProxmoxQuorum, "quorum", "votequorum reports %s, pmxcfs reports %s, which decides whether /etc/pve can be written", word[q.Quorate], word[!q.Quorate])
+		m.report(ProxmoxQuorum, "quorum", "votequorum reports %s, pmxcfs reports %s, which decides whether /etc/pve can be written",
+			word[q.Quorate], word[!q.Quorate])
 	}
 	if p.StatusQuorate != proxmox.Unknown && p.StatusQuorate != p.Quorate {
-		m.add(ProxmoxStatus, false, "quorum", "GET /cluster/status reports "+word[p.StatusQuorate == proxmox.Yes]+", which is wrong, and so are tools that use it")
+		m.add(ProxmoxStatus, false, "quorum",
+			"GET /cluster/status reports "+word[p.StatusQuorate == proxmox.Yes]+", which is wrong, and so are tools that use it")
 	}
 }
 

@@ -182,7 +182,8 @@ func (m *merger) timeouts() {
 	}
 	for _, p := range run.Drift {
 		if m.current { // these timers decide when a link or the token is lost
-			serious := strings.HasSuffix(p.Key, ".token") || strings.HasSuffix(p.Key, ".consensus") || strings.Contains(p.Key, "knet_ping_") || strings.Contains(p.Key, "knet_pong_")
+			serious := strings.HasSuffix(p.Key, ".token") || strings.HasSuffix(p.Key, ".consensus") ||
+				strings.Contains(p.Key, "knet_ping_") || strings.Contains(p.Key, "knet_pong_")
 			m.add(RuntimeDrift, serious, p.Key, p.Reason)
 		}
 	}

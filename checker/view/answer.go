@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -32,10 +33,7 @@ func answer(r *checker.Report, v *View) Answer {
 	case o != nil:
 		return Answer{Critical, "Not safe. " + Names(o.Loses) + units.Plural(len(o.Loses), " is", " are") + " about to lose quorum.", consequence(o)}
 	case !r.Corosync.Fresh || !r.Quorum.Known:
-		reason := r.Corosync.Reason
-		if reason == "" {
-			reason = "Corosync there: " + r.Corosync.State
-		}
+		reason := cmp.Or(r.Corosync.Reason, "Corosync there: "+r.Corosync.State)
 		return Answer{Unknown, fmt.Sprintf("Unknown. %s gets no answer from Corosync.", r.Node.Name), Sentence(reason)}
 	case !r.Quorum.Quorate:
 		return Answer{Critical, fmt.Sprintf("Not safe. %s has no quorum.", r.Node.Name), v.Sides[0].Text}

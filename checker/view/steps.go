@@ -32,7 +32,7 @@ func steps(r *checker.Report) []Step {
 	if r.Quorum.Known {
 		q = fmt.Sprintf("Nodes with fewer than %d of %d votes stop.", r.Quorum.Needed, r.Quorum.Expected)
 	}
-	resets := Step{Title: "Nodes reset", When: fmt.Sprintf("after %d to %d s", seconds(proxmox.ResetEarliest), seconds(proxmox.ResetLatest))}
+	resets := Step{Title: "Nodes reset", When: fmt.Sprintf("after %d to %d s", proxmox.ResetEarliest/time.Second, proxmox.ResetLatest/time.Second)}
 	switch nodes := armed(r); {
 	case r.HA == nil || !r.HA.Known:
 		resets.When, resets.Text = "unknown", "The state of Proxmox VE's HA is unknown."
@@ -61,8 +61,9 @@ func steps(r *checker.Report) []Step {
 func happening(r *checker.Report, o *checker.Outcome) []Step {
 	elapsed := r.At.Sub(o.Since)
 	token, members := o.TokenLossIn.Duration(), o.MembershipIn.Duration()
+	unreachable := Names(o.Partitions[len(o.Partitions)-1].Nodes)
 	out := []Step{
-		{Title: "Packets stopped", When: units.Time(elapsed) + " ago", Text: Names(o.Partitions[len(o.Partitions)-1].Nodes) + " cannot be reached.", Past: true, Done: 1},
+		{Title: "Packets stopped", When: units.Time(elapsed) + " ago", Text: unreachable + " cannot be reached."},
 		{Title: "The token is lost", When: "in " + units.Time(token), Text: "All nodes wait while the ring forms again."},
 		{Title: "Membership changes", When: "in " + units.Time(members), Text: fmt.Sprintf("The cluster becomes %d parts.", len(o.Partitions))},
 		{Title: "Quorum is decided", When: "in " + units.Time(members), Text: quorumText(o)},
@@ -120,5 +121,3 @@ func quorumText(o *checker.Outcome) string {
 	}
 	return Names(o.Keeps) + units.Plural(len(o.Keeps), " keeps it, ", " keep it, ") + Names(o.Loses) + units.Plural(len(o.Loses), " does not.", " do not.")
 }
-
-func seconds(d time.Duration) int { return int(d / time.Second) }

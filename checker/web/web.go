@@ -83,7 +83,8 @@ func Secured(next http.Handler, policy string) http.Handler {
 		header.Set("X-Content-Type-Options", "nosniff")
 		header.Set("Cache-Control", "no-store")
 		header.Set("Referrer-Policy", "no-referrer")
-		header.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"+policy)
+		header.Set("Content-Security-Policy",
+			"default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"+policy)
 		next.ServeHTTP(w, r)
 	})
 }

@@ -50,7 +50,7 @@ func (x *screen) overview(r *checker.Report, v *view.View) {
 
 // steps draws the steps from silence to a reset, and the time that has passed.
 func (x *screen) steps(steps []view.Step) {
-	columns := min((x.columns-2)/len(steps), 24)
+	cellWidth := min((x.columns-2)/len(steps), 24)
 	var track string
 	titles, times := make([][]string, len(steps)), make([][]string, len(steps))
 	for i, s := range steps {
@@ -60,19 +60,19 @@ func (x *screen) steps(steps []view.Step) {
 		}
 		track += sign
 		if i < len(steps)-1 {
-			done := int(s.Done * float64(columns-1))
-			bar := []rune(strings.Repeat("━", done) + strings.Repeat("─", columns-1-done))
+			done := int(s.Done * float64(cellWidth-1))
+			bar := []rune(strings.Repeat("━", done) + strings.Repeat("─", cellWidth-1-done))
 			if s.Now != "" {
 				bar[min(done, len(bar)-1)] = '┃'
 			}
 			track += string(bar)
 		}
 		title := strings.TrimPrefix(s.Title, "The ")
-		titles[i], times[i] = report.Fold(strings.ToUpper(title[:1])+title[1:], columns-2), report.Fold(s.When, columns-2)
+		titles[i], times[i] = report.Fold(strings.ToUpper(title[:1])+title[1:], cellWidth-2), report.Fold(s.When, cellWidth-2)
 	}
 	x.add("", "  %s", track)
-	x.columnsOf(titles, columns)
-	x.columnsOf(times, columns)
+	x.columnsOf(titles, cellWidth)
+	x.columnsOf(times, cellWidth)
 	for _, s := range steps {
 		if s.Now != "" && s.Now != "now" {
 			x.add("", "  ┃ %s", s.Now)
@@ -81,7 +81,7 @@ func (x *screen) steps(steps []view.Step) {
 }
 
 // columnsOf writes texts side by side.
-func (x *screen) columnsOf(cells [][]string, columns int) {
+func (x *screen) columnsOf(cells [][]string, cellWidth int) {
 	for row := 0; ; row++ {
 		text, more := "  ", false
 		for _, c := range cells {
@@ -89,7 +89,7 @@ func (x *screen) columnsOf(cells [][]string, columns int) {
 			if row < len(c) {
 				part, more = c[row], true
 			}
-			text += pad(part, columns)
+			text += pad(part, cellWidth)
 		}
 		if !more {
 			return
@@ -107,7 +107,7 @@ func (x *screen) trouble(now time.Time, t *view.Trouble) {
 	if !x.matches(t.Title) || !x.selectable(t.Mark, "%s %s %s", sign, pad(t.Title, x.columns-6-width(since)-1), since) {
 		return
 	}
-	for _, text := range append(slices.Clone(t.More), t.Evidence...) {
+	for _, text := range slices.Concat(t.More, t.Evidence) {
 		x.wrap("", "      ", text)
 	}
 	if t.Advice != "" {
@@ -162,7 +162,8 @@ func (x *screen) paths(r *checker.Report) {
 		if p.RTT > 0 {
 			trip = units.Time(p.RTT)
 		}
-		if x.selectable(p.Mark(), "%s  %4d  %s %s  %s  %s  %s", pad(p.To.Name, name), p.Link, pad(state, 9), middle, pad(silent, -10), pad(loss, -6), pad(trip, -8)) {
+		if x.selectable(p.Mark(), "%s  %4d  %s %s  %s  %s  %s",
+			pad(p.To.Name, name), p.Link, pad(state, 9), middle, pad(silent, -10), pad(loss, -6), pad(trip, -8)) {
 			x.path = own
 			x.details(own)
 		}
@@ -179,8 +180,8 @@ func (x *screen) details(p *checker.Path) {
 			continue
 		}
 		share := func(lost uint64) string { return units.Percent(float64(lost) / float64(n)) }
-		x.add("", "      %s %s %s %s %s %s", pad(units.Round(w.Length.Duration()), 7), pad(share(w.LostForward), -10), pad(share(w.LostBackward), -7), pad(units.Time(w.WorstGap.Duration()), -12),
-			pad(units.Time(w.RTT.P50.Duration()), -8), pad(units.Time(w.RTT.P99.Duration()), -8))
+		x.add("", "      %s %s %s %s %s %s", pad(units.Round(w.Length.Duration()), 7), pad(share(w.LostForward), -10), pad(share(w.LostBackward), -7),
+			pad(units.Time(w.WorstGap.Duration()), -12), pad(units.Time(w.RTT.P50.Duration()), -8), pad(units.Time(w.RTT.P99.Duration()), -8))
 	}
 	if f := p.Full; f.Bytes > 0 {
 		text := fmt.Sprintf("%d of %d probes of %d bytes answered", f.Received, f.Sent, f.Bytes)
@@ -252,7 +253,7 @@ func (x *screen) events(r *checker.Report) {
 		title string
 	}
 	var all []event
-	for _, i := range append(slices.Clone(r.Incidents), r.Past...) {
+	for _, i := range slices.Concat(r.Incidents, r.Past) {
 		t := view.Incident(&i)
 		for _, e := range i.Timeline {
 			all = append(all, event{e, t.Mark, t.Title})

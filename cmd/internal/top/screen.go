@@ -14,17 +14,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 )
 
-// page is a page of the screen, identified by its key.
-type page string
-
-const (
-	overview page = ""
-	matrix   page = "m"
-	history  page = "h"
-	events   page = "l"
-	help     page = "?"
-)
-
 // screen is the content of the terminal, and the state that keys change.
 type screen struct {
 	Source
@@ -39,6 +28,17 @@ type screen struct {
 	body     []line
 	columns  int
 }
+
+// page is a page of the screen, identified by its key.
+type page string
+
+const (
+	overview page = ""
+	matrix   page = "m"
+	history  page = "h"
+	events   page = "l"
+	help     page = "?"
+)
 
 // line is a line of the screen.
 type line struct {

@@ -130,7 +130,7 @@ func paint(lines []line, columns int, ascii bool) string {
 
 // Print writes the first page once, as text.
 func Print(w io.Writer, r *checker.Report, columns int) error {
-	x := screen{Source: Source{Report: func() *checker.Report { return r }}, columns: columns}
+	x := screen{columns: columns}
 	v := view.New(r)
 	x.head(r, &v)
 	x.overview(r, &v)
