@@ -45,7 +45,7 @@ func ruleFence(j *judge) {
 func fenceTitle(n HANode) units.Text {
 	var guests units.Text
 	if n.Guests > 0 {
-		guests = units.Textf(", with %d guests", n.Guests)
+		guests = units.Textf(", with %s", units.Count(n.Guests, "guest"))
 	}
 	switch {
 	case n.Reset == nil:

@@ -119,7 +119,7 @@ func (j *judge) peerSigns(out []incident.Sign, v *PeerView) []incident.Sign {
 		}
 		for _, t := range v.Troubles {
 			if t.Node == p.Node && t.Link == p.Link {
-				out = append(out, incident.Sign{Cause: Cause(t.Cause), Severity: Warning, Path: s.Path, Gap: p.Gap, Loss: p.LossRatio})
+				out = append(out, incident.Sign{Cause: incident.CauseOf(t.Cause), Severity: Warning, Path: s.Path, Gap: p.Gap, Loss: p.LossRatio})
 			}
 		}
 	}
@@ -173,7 +173,7 @@ func (j *judge) peerIncidents() []incident.PeerIncident {
 			ago := func(d time.Duration) time.Time { return v.At.Add(-d) }
 			t := incident.PeerIncident{
 				By: v.Node, Named: incident.Place{Side: i.Side, Link: i.Link, Host: i.Host, Inside: i.Inside},
-				Cause: Cause(i.Cause), Since: ago(i.Age), Warned: ago(i.Warned), Calm: i.Calm,
+				Cause: incident.CauseOf(i.Cause), Since: ago(i.Age), Warned: ago(i.Warned), Calm: i.Calm,
 			}
 			if i.Critical {
 				t.Paged = ago(i.Paged)

@@ -20,9 +20,6 @@ func (s *State) merge(e Evidence) {
 		}
 		if i == nil && (own || e.Now.Sub(t.Since) >= adoptFor) && e.Now.Sub(t.Warned) < activeFor && !s.over(t) {
 			i = s.begin(e, t.Named, t.Named, t.Cause, t.Since)
-			if t.Cause == Cut { // or else knet, which needs a moment after a cut, would become the cause on a node that saw only the end
-				i.Evidence[Cut] = units.Seconds(activeFor)
-			}
 		}
 		if i == nil {
 			continue
@@ -143,6 +140,9 @@ func (s *State) match(e Evidence, t PeerIncident) *Incident {
 		i := &s.Open[k]
 		older := i.Since.Sub(t.Since)
 		alike := older.Abs() <= alikeFor
+		if alike && i.Named.Inside && slices.Contains(i.Former, t.Named.Key()) { // the peer will soon widen it, too
+			return i
+		}
 		if !t.Named.covers(i) && !i.Place.contains(t.Named) && !(alike && t.Named.contains(i.Place) && s.covered(i, t.Named)) {
 			continue
 		}
@@ -387,6 +387,9 @@ func (i *Incident) mostLikely() Cause {
 		most = max(most, s)
 	}
 	for cause := causes - 1; cause > Unknown; cause-- {
+		if cause == Knet && i.Cause == Cut && i.Bad.Duration() < deadFor { // after a short cut, knet may need longer than the cut lasted
+			break
+		}
 		if s := i.Evidence[cause]; s > 0 && (cause.Own() || 4*s >= most) {
 			return cause
 		}

@@ -68,6 +68,14 @@ const (
 	causes
 )
 
+// CauseOf returns the cause with a number from a bulletin, or Unknown if only a later version has it.
+func CauseOf(number uint8) Cause {
+	if Cause(number) >= causes {
+		return Unknown
+	}
+	return Cause(number)
+}
+
 var causeNames = []string{"unknown", "knet", "cut", "loss", "delay", "mtu", "flows", "stall", "interface", "corosync"}
 
 // String returns the cause's name.

@@ -110,7 +110,7 @@ func (e Evidence) explain(edges []Path) []Place {
 				out = append(out, Place{Side: smaller(a, b), Link: group[0].Link})
 				break
 			}
-			if p, ok := e.shared(group); ok {
+			if p, ok := e.shared(group); ok && !e.twoCards(p.Side) {
 				out = append(out, p)
 				break
 			}

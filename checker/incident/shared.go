@@ -1,7 +1,6 @@
 package incident
 
 import (
-	"cmp"
 	"slices"
 	"time"
 )
@@ -9,8 +8,8 @@ import (
 // This file handles faults without two sides. A faulty switch also separates the nodes behind it from each other, which looks like one
 // fault for each of them. Place.Inside describes such a fault.
 
-// shared returns the place of a device that several nodes share, if connected paths of one link are bad because of it: all paths of a site
-// or of at least three nodes, or all paths between at least three sites. Two nodes of different sites are two faults.
+// shared returns the place of a device that several nodes share, if that explains the bad paths of one link: they are all paths of at least two
+// nodes, or all paths between at least three sites.
 func (e Evidence) shared(edges []Path) (Place, bool) {
 	var nodes, cutOff []uint32
 	bad, sites := map[[2]uint32]bool{}, map[string]bool{}
@@ -34,8 +33,12 @@ func (e Evidence) shared(edges []Path) (Place, bool) {
 		cutOff = nodes
 	}
 	place := Place{Side: cutOff, Link: edges[0].Link, Inside: true}
-	site := len(cutOff) == 2 && e.Site(cutOff[0]) != "" && slices.Equal(cutOff, e.Members(e.Site(cutOff[0])))
-	return place, (site || len(cutOff) >= 3) && !slices.ContainsFunc(edges, func(p Path) bool { return !place.crosses(p) })
+	return place, len(cutOff) >= 2 && !slices.ContainsFunc(edges, func(p Path) bool { return !place.crosses(p) })
+}
+
+// twoCards reports whether these are two nodes that are not one site. It is more likely that each of them has a fault than that they share one.
+func (e Evidence) twoCards(side []uint32) bool {
+	return len(side) == 2 && (e.Site(side[0]) == "" || !slices.Equal(side, e.Members(e.Site(side[0]))))
 }
 
 // widen makes one incident of those that turn out to be parts of the fault of a shared device: loss is detected later on some paths than on
@@ -48,13 +51,14 @@ func (s *State) widen(e Evidence) {
 		}
 		place := i.Named
 		for _, o := range s.Open {
-			if i.cutWith(o.Named, o.Cause, o.Since) {
+			if i.Cause == Cut && i.beganWith(o.Named, o.Cause, o.Since) {
 				place = place.union(o.Named)
 			}
 		}
+		unheard := i.Named.Link == AllLinks && (i.Cause == Cut || i.Cause == MTU) // no bulletins passed: they are in large packets
 		for _, t := range e.Peers {
-			apart := i.Named.Link == AllLinks && i.Named.Has(e.Local) && t.Named.Has(t.By) && !t.Named.covers(&i) // each blames its own side
-			if apart && i.cutWith(t.Named, t.Cause, t.Since) || t.Named.Inside && i.partOf(t.Named, t.Since) {
+			apart := unheard && i.Named.Has(e.Local) && t.Named.Has(t.By) && !t.Named.covers(&i) // each blames its own side
+			if apart && i.beganWith(t.Named, t.Cause, t.Since) || t.Named.Inside && t.Named.contains(i.Named) && s.partOf(&i, t.Named, t.Since) {
 				place = place.union(t.Named)
 			}
 		}
@@ -62,7 +66,7 @@ func (s *State) widen(e Evidence) {
 			p, ok := e.shared(paths(s.bad, max(i.Place.Link, 0), func(b badPath) bool {
 				return e.Now.Sub(b.warned) < badFor && b.steady == i.Cause.Steady() && b.since.Sub(i.Since).Abs() <= alikeFor
 			}))
-			if p.Link = i.Place.Link; ok && p.contains(i.Place) {
+			if p.Link = i.Place.Link; ok && p.contains(i.Place) && (!e.twoCards(p.Side) || i.Named.contains(p)) {
 				place = place.union(p)
 			}
 		}
@@ -72,37 +76,45 @@ func (s *State) widen(e Evidence) {
 	}
 }
 
-// gather gives an incident a new place and key, and lets it absorb the other incidents that are parts of that place.
+// gather replaces an incident, and the others that are parts of a place, with one incident about that place. The oldest continues.
 func (s *State) gather(i Incident, place Place) {
-	old := i.Key
-	if i.Key = place.Key(); i.Key != old {
-		i.Former = append(slices.Clip(i.Former), old)
-	}
-	if i.Key != old || !i.Named.Inside {
-		i.Named, i.Place = place, place
-	}
-	s.Open = slices.DeleteFunc(s.Open, func(o Incident) bool {
-		part := o.Key != old && (o.Key == i.Key || o.partOf(place, i.Since))
-		if part {
-			i.absorb(o)
+	key := place.Key()
+	var parts, others []Incident
+	for _, o := range s.Open {
+		if o.Key == i.Key || o.Key == key || s.partOf(&o, place, i.Since) {
+			parts = append(parts, o)
+		} else {
+			others = append(others, o)
 		}
-		return part || o.Key == old
-	})
-	s.Open = append(s.Open, i)
-	slices.SortFunc(s.Open, func(a, b Incident) int { return cmp.Compare(a.Key, b.Key) })
+	}
+	slices.SortStableFunc(parts, func(a, b Incident) int { return a.Opened.Compare(b.Opened) })
+	whole := parts[0]
+	if whole.Key != key {
+		whole.Former = append(slices.Clip(whole.Former), whole.Key)
+	}
+	if whole.Key != key || !whole.Named.Inside {
+		whole.Key, whole.Named, whole.Place = key, place, place
+	}
+	for _, part := range parts[1:] {
+		whole.absorb(part)
+	}
+	s.Open = append(others, whole)
+	s.Open.sort()
 }
 
 // onPaths reports whether the incident is about paths, not about a host or the ring as a whole.
 func (i *Incident) onPaths() bool { return !i.Cause.Own() && !i.Place.Host && len(i.Place.Side) > 0 }
 
-// partOf reports whether the incident is a part of a fault at a place that began at about the same time.
-func (i *Incident) partOf(p Place, since time.Time) bool {
-	return i.onPaths() && p.contains(i.Named) && i.Since.Sub(since).Abs() <= alikeFor
+// partOf reports whether an incident is a part of a fault that began at about the same time: its nodes, or its bad paths, are in that place.
+func (s *State) partOf(i *Incident, p Place, since time.Time) bool {
+	bad := s.pathsOf(i)
+	explained := len(bad) > 0 && !slices.ContainsFunc(bad, func(b badPath) bool { return !p.crosses(b.Path) })
+	return i.onPaths() && i.Since.Sub(since).Abs() <= alikeFor && (explained || p.contains(i.Named))
 }
 
-// cutWith reports whether the incident is a cut, and another fault is one of other nodes on the same link at the same moment.
-func (i *Incident) cutWith(p Place, cause Cause, since time.Time) bool {
-	return i.Cause == Cut && cause == Cut && p.Link == i.Named.Link && i.Since.Sub(since).Abs() <= timeError && !p.contains(i.Named) && !i.Named.contains(p)
+// beganWith reports whether a fault of other nodes began at the same moment as the incident, on the same link and with the same cause.
+func (i *Incident) beganWith(p Place, cause Cause, since time.Time) bool {
+	return i.Cause == cause && p.Link == i.Named.Link && i.Since.Sub(since).Abs() <= timeError && !p.contains(i.Named) && !i.Named.contains(p)
 }
 
 // union returns the place of a device that the nodes of both places share.

@@ -175,6 +175,9 @@ func changes(w io.Writer, r *checker.Report, printed map[string]checker.Severity
 	open, at := map[string]bool{}, r.At.Local().Format(time.TimeOnly)
 	for _, i := range r.Incidents {
 		open[i.Key] = true
+		for _, former := range i.Former { // it continues under another key
+			open[former] = true
+		}
 		if old, ok := printed[i.Key]; !ok || old != i.Severity {
 			printed[i.Key] = i.Severity
 			fmt.Fprintf(w, "%s  %-8s  %s\n", at, i.Severity, units.Plain(i.Title.String()))
@@ -183,7 +186,7 @@ func changes(w io.Writer, r *checker.Report, printed map[string]checker.Severity
 	for key := range printed {
 		if !open[key] {
 			delete(printed, key)
-			fmt.Fprintf(w, "%s  over      incident %s\n", at, key)
+			fmt.Fprintf(w, "%s  over      incident %s\n", at, units.Plain(key))
 		}
 	}
 }

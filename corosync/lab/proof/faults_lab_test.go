@@ -68,6 +68,9 @@ func labFaults() []cell {
 		{name: "site cut off", lasts: 20 * time.Second, rules: between(impair.Rule{Blackout: true}), want: cut},
 		{name: "node cut off", lasts: 20 * time.Second, rules: around("b2", impair.Rule{Blackout: true}), want: map[string]string{"5": "cut"}},
 		{name: "one of two links cut", links: 2, lasts: 20 * time.Second, rules: between(impair.Rule{Blackout: true, Links: []int{0}}), want: map[string]string{"4,5@0": "cut"}},
+		{name: "switch dies", lasts: 20 * time.Second, rules: []impair.Rule{{Blackout: true}}, want: map[string]string{"1-5": "cut"}},
+		{name: "switch of one link dies", links: 2, lasts: 20 * time.Second, rules: []impair.Rule{{Blackout: true, Links: []int{0}}}, want: map[string]string{"1-5@0": "cut"}},
+		{name: "switch loses 10 %", lasts: 30 * time.Second, rules: []impair.Rule{{Loss: 0.1}}, want: map[string]string{"1-5": "loss"}},
 		{name: "cut in one direction", lasts: 20 * time.Second, rules: []impair.Rule{{From: []string{"a"}, To: []string{"b"}, Blackout: true}}, want: cut},
 		{name: "20 % loss", lasts: 40 * time.Second, rules: between(impair.Rule{Loss: 0.2}), want: loss},
 		{name: "loss grows from 0 to 60 %", lasts: time.Minute, rules: growing(0, 0.6, time.Minute), want: loss},
@@ -113,7 +116,7 @@ func labFaults() []cell {
 			defer b.lab.Node("a2").Corosync().Resume()
 			return sleep(ctx, 20*time.Second)
 		}},
-		{name: "Corosync stopped in order", lasts: 25 * time.Second, want: none, do: func(ctx context.Context, b *bench) error {
+		{name: "Corosync stopped cleanly", lasts: 25 * time.Second, want: none, do: func(ctx context.Context, b *bench) error {
 			return downFor(ctx, b.lab.Node("a2").Corosync(), b.lab.Node("a2").Corosync().Stop)
 		}},
 		{name: "interface down", lasts: 25 * time.Second, want: map[string]string{"2": "interface"}, do: func(ctx context.Context, b *bench) error {
