@@ -50,9 +50,8 @@ type gate struct {
 
 // visitor is the last answer of Proxmox VE about one user.
 type visitor struct {
-	at      time.Time
-	status  int       // of the answer
-	allowed time.Time // when access was last granted; zero: never
+	at     time.Time
+	status int // HTTP status
 }
 
 // newGate loads the certificate, and renews it until ctx ends.
@@ -170,7 +169,7 @@ func (g *gate) ask(ctx context.Context, who http.Header) (int, error) {
 		if err == nil {
 			err = errors.Join(errors.New(resp.Status), resp.Body.Close())
 		}
-		if time.Since(v.allowed) < admittedAlone {
+		if v.status == http.StatusOK && time.Since(v.at) < admittedAlone {
 			return http.StatusOK, nil
 		}
 		return 0, err
@@ -178,9 +177,6 @@ func (g *gate) ask(ctx context.Context, who http.Header) (int, error) {
 	defer resp.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 1<<20)) // so that the connection can be used again
 	v.at, v.status = time.Now(), resp.StatusCode
-	if v.status == http.StatusOK {
-		v.allowed = v.at
-	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(g.visitors) >= mostVisitors {

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/rs/zerolog"
@@ -19,12 +20,13 @@ import (
 
 // TestLogin: on the network only users of Proxmox VE may read, over TLS with the certificate of the node; on loopback nothing changes.
 func TestLogin(t *testing.T) {
+	var revoked atomic.Bool
 	proxmox := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		who := r.Header.Get("Cookie") + r.Header.Get("Authorization")
 		switch {
 		case r.URL.Path != "/api2/json/nodes/pve1/status":
 			t.Errorf("asked for %s", r.URL)
-		case strings.Contains(who, "guest"):
+		case strings.Contains(who, "guest"), strings.Contains(who, "former") && revoked.Load():
 			w.WriteHeader(http.StatusForbidden)
 		case !strings.Contains(who, "admin") || strings.Contains(who, "other"):
 			w.WriteHeader(http.StatusUnauthorized)
@@ -82,9 +84,25 @@ func TestLogin(t *testing.T) {
 	ask("without permission", "Cookie", "PVEAuthCookie=guest", 403, "Sys.Audit")
 	ask("API token", "Authorization", "PVEAPIToken=admin@pve!x=1", 200, "the report")
 	ask("API token as a bearer", "Authorization", "Bearer admin@pve!x=1", 200, "the report")
+	ask("before revocation", "Cookie", "PVEAuthCookie=former-admin", 200, "the report")
+	revoked.Store(true)
+	expireCache(g)
+	ask("revoked", "Cookie", "PVEAuthCookie=former-admin", 403, "Sys.Audit")
 	proxmox.Close()
+	expireCache(g)
+	ask("Proxmox VE down, revoked before", "Cookie", "PVEAuthCookie=former-admin", 503, "does not answer")
 	ask("Proxmox VE down, admitted before", "Cookie", "PVEAuthCookie=admin", 200, "the report")
 	ask("Proxmox VE down, unknown", "Cookie", "PVEAuthCookie=admin2", 503, "does not answer")
+}
+
+// expireCache makes the gate check all credentials with Proxmox VE again.
+func expireCache(g *gate) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for key, v := range g.visitors {
+		v.at = v.at.Add(-admittedFor)
+		g.visitors[key] = v
+	}
 }
 
 // TestNetworkNeedsLogin: without a certificate of Proxmox VE and without web.config_file the network gets nothing.
