@@ -75,8 +75,11 @@ func (t tier) read(key []byte) (begin time.Time, s Series) {
 
 const keySize = 9
 
+// ErrReplaced reports that the earlier points are lost because their file could not be read.
+var ErrReplaced = errors.New("the unreadable file was replaced")
+
 // Write writes the points that were added, and deletes old ones. The first call opens the file. If it has to replace an unreadable
-// file, it reports that as an error, but still writes the points.
+// file, it returns ErrReplaced, but still writes the points.
 func (h *History) Write(now time.Time) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -119,7 +122,7 @@ func (h *History) open() error {
 		if moved := os.Rename(h.file, h.file+".old"); moved != nil {
 			return errors.Join(err, moved)
 		}
-		return errors.Join(fmt.Errorf("%s cannot be read and is now %[1]s.old: %w", h.file, err), h.tryOpen())
+		return errors.Join(fmt.Errorf("%w, and kept as %s.old: %w", ErrReplaced, h.file, err), h.tryOpen())
 	}
 	return err
 }

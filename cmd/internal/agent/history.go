@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -121,8 +122,13 @@ func (h *historian) recall(now time.Time) {
 // write writes to the disk, and logs the first of several failures.
 func (h *historian) write(now time.Time) {
 	err := h.agent.history.Write(now)
+	if errors.Is(err, history.ErrReplaced) {
+		h.agent.log.Warn().Err(err).Msg("the earlier history is lost")
+		h.failed = false
+		return
+	}
 	if err != nil && !h.failed {
-		h.agent.log.Error().Err(err).Msg("the history is not written")
+		h.agent.log.Error().Err(err).Msg("cannot write the history")
 	}
 	h.failed = err != nil
 }
