@@ -19,12 +19,13 @@ const (
 
 // historian adds points to the history once they are final.
 type historian struct {
-	agent  *Agent
-	next   time.Time // begin of the next point of each path
-	prober *keyed    // whose windows have been filled
-	ring   history.Point
-	losses uint64 // tokens that Corosync had lost when it was last asked
-	failed bool   // the last write
+	agent   *Agent
+	next    time.Time // begin of the next point of each path
+	prober  *keyed    // whose windows have been filled
+	ring    history.Point
+	losses  uint64 // last value of Corosync's counter of token losses
+	counted bool   // losses is valid
+	failed  bool   // the last write
 }
 
 // keepHistory records the paths and the ring.
@@ -78,10 +79,12 @@ func (h *historian) note(r *checker.Report) {
 	if len(r.Margin.Windows) > 0 {
 		p.HighestGap = max(p.HighestGap, r.Margin.Windows[0].WorstGap)
 	}
-	if n := r.Corosync.TokenLost; n > h.losses && h.losses > 0 {
-		p.TokenLosses += n - h.losses
+	if c := &r.Corosync; c.TokenAge != nil { // otherwise Corosync's counters are unknown
+		if h.counted && c.TokenLost > h.losses {
+			p.TokenLosses += c.TokenLost - h.losses
+		}
+		h.losses, h.counted = c.TokenLost, true
 	}
-	h.losses = r.Corosync.TokenLost
 	if r.Quorum.Known {
 		p.Quorum = max(p.Quorum, proxmox.TriOf(r.Quorum.Quorate))
 	}
