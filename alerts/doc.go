@@ -1,7 +1,7 @@
 // Package alerts notifies people of incidents: one message for each incident, from one agent of the cluster.
 //
-// A Receiver has no queue of messages. It compares the present incidents with what was sent to its Notifier, and sends the most urgent difference. So a message always
-// describes the present, and a receiver that was out of reach for an hour gets one message for each incident. What was sent is saved after each
+// A Receiver has no queue of messages. It compares the current incidents with what was sent to its Notifier, and sends the most urgent difference. So a message always
+// describes the present, and a receiver that was unreachable for an hour gets one message for each incident. What was sent is saved after each
 // success, so a restarted agent neither loses nor repeats a message.
 //
 // # What is sent

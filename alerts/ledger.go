@@ -11,17 +11,44 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
+// ledger decides which messages one receiver gets. It has no clock and makes no calls.
+type ledger struct {
+	Memory
+	config  Config
+	id      uint32          // of the receiver
+	node    uint32          // id of this node
+	began   time.Time       // time of the first update
+	open    map[string]bool // keys of open incidents
+	behind  map[string]bool // keys of incidents whose last message another node has missed
+	due     map[string]*due // by the key used in the messages to the receiver
+	hold    time.Time       // the receiver asked for no calls until then
+	failing bool            // the last call failed
+	changed bool            // Memory has to be saved
+}
+
+// due is a message that the receiver should get.
+type due struct {
+	Notification
+	name    string    // key of the incident in the messages to the receiver
+	by      uint32    // node that sent the last message about it
+	since   time.Time // when it became due here
+	fails   int
+	after   time.Time // earliest time of the next call
+	claimed time.Time // when this node announced that it will send it
+	yielded time.Time // when this node began to wait for another one that announced it
+}
+
 const (
-	warnAfter = 10 * time.Minute // a warning is sent after this time
-	easeAfter = 5 * time.Minute  // an improvement is sent after this time
-	missedFor = 24 * time.Hour   // a critical incident that has ended is still sent for this time after the receiver was unreachable
-	keepFor   = 48 * time.Hour   // an entry about an incident that has ended; longer than missedFor
-	mostKept  = 256              // entries of a Memory
+	warnAfter  = 10 * time.Minute // a warning is sent after this time
+	easeAfter  = 5 * time.Minute  // an improvement is sent after this time
+	missedFor  = 24 * time.Hour   // a critical incident that the receiver missed is still sent this long after its end
+	keepFor    = 48 * time.Hour   // lifetime of the entry of an incident that has ended; longer than missedFor
+	maxEntries = 256              // in a Memory
 
 	// The pauses after failed calls about one incident double from the first to the longest.
-	firstPause        = time.Second
-	mostPause         = 5 * time.Minute // also the longest Retry-After that is honored
-	mostCriticalPause = 30 * time.Second
+	firstPause       = time.Second
+	maxPause         = 5 * time.Minute // also the longest Retry-After that is honored
+	maxCriticalPause = 30 * time.Second
 )
 
 // Memory records what was sent to a receiver. It is kept across restarts.
@@ -57,34 +84,7 @@ func (m *Memory) notAfter(now time.Time) {
 	}
 }
 
-// ledger decides which messages one receiver gets. It has no clock and makes no calls.
-type ledger struct {
-	Memory
-	config  Config
-	id      uint32
-	node    uint32 // this one
-	began   time.Time
-	open    map[string]bool // keys of open incidents
-	behind  map[string]bool // keys of incidents whose last message another node has missed
-	due     map[string]*due // by the key used in the messages to the receiver
-	hold    time.Time       // the receiver asked for no calls until then
-	failing bool            // the last call failed
-	changed bool            // Memory has to be saved
-}
-
-// due is a message that the receiver should get.
-type due struct {
-	Notification
-	name    string    // key of the incident in the messages to the receiver
-	by      uint32    // node that sent the last message about it
-	since   time.Time // when it became due here
-	fails   int
-	after   time.Time // not before this time
-	claimed time.Time // since when this node has announced that it will send it
-	yielded time.Time // since when this node waits for another one that has announced it
-}
-
-// update finds out which messages are due.
+// update determines which messages are due.
 func (l *ledger) update(now time.Time, s Input) {
 	if l.began.IsZero() {
 		l.began = now
@@ -134,7 +134,7 @@ func (l *ledger) update(now time.Time, s Input) {
 	l.forget(now)
 }
 
-// keyOf returns the key of an open incident in the messages to the receiver, which can be a former key.
+// keyOf returns the key of an open incident in the messages to the receiver, which can be a former key. It marks all its keys as open.
 func (l *ledger) keyOf(i *checker.Incident) string {
 	l.open[i.Key] = true
 	for _, former := range i.Former {
@@ -169,7 +169,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string) (Reason
 		return Eased, true
 	case l.config.Repeat > 0 && now.Sub(e.At) >= l.config.Repeat:
 		if i.Cause != e.Cause {
-			return Recause, true
+			return NewCause, true
 		}
 		return Repeat, true
 	}
@@ -219,8 +219,7 @@ func (l *ledger) next(now time.Time, s Input) *due {
 	var best *due
 	for _, name := range slices.Sorted(maps.Keys(l.due)) {
 		m := l.due[name]
-		urgent := m.Status == Firing && m.Severity == checker.Critical
-		if now.Before(m.after) || !urgent && now.Before(l.hold) || !l.turn(now, m, s) {
+		if now.Before(m.after) || !m.urgent() && now.Before(l.hold) || !l.turn(now, m, s) {
 			continue
 		}
 		if best == nil || cmp.Or(cmp.Compare(best.fails, m.fails), cmp.Compare(m.rank(), best.rank())) > 0 {
@@ -232,6 +231,9 @@ func (l *ledger) next(now time.Time, s Input) *due {
 	}
 	return best
 }
+
+// urgent reports whether the message is about an open critical incident.
+func (m *due) urgent() bool { return m.Status == Firing && m.Severity == checker.Critical }
 
 // rank orders by urgency: by severity, and open incidents before those that have ended.
 func (m *due) rank() int {
@@ -275,16 +277,16 @@ func (l *ledger) keep(name string, e Entry) {
 // failed records a failed call. asked is the pause that the receiver requested.
 func (l *ledger) failed(now time.Time, m due, asked time.Duration) {
 	l.failing = true
-	l.hold = now.Add(min(asked, mostPause))
+	l.hold = now.Add(min(asked, maxPause))
 	current := l.due[m.name]
 	if current == nil || current.since != m.since { // another message is due by now
 		return
 	}
-	most := mostPause
-	if m.Status == Firing && m.Severity == checker.Critical {
-		most = mostCriticalPause
+	limit := maxPause
+	if m.urgent() {
+		limit = maxCriticalPause
 	}
-	current.after = now.Add(min(max(firstPause<<min(current.fails, 20), asked), most))
+	current.after = now.Add(min(max(firstPause<<min(current.fails, 20), asked), limit))
 	current.fails++
 	current.claimed = time.Time{}
 }
@@ -292,11 +294,11 @@ func (l *ledger) failed(now time.Time, m due, asked time.Duration) {
 // forget removes old entries of incidents that have ended, and the oldest if there are too many.
 func (l *ledger) forget(now time.Time) {
 	maps.DeleteFunc(l.Sent, func(_ string, e Entry) bool { return e.Over && now.Sub(e.At) > keepFor })
-	if len(l.Sent) <= mostKept {
+	if len(l.Sent) <= maxEntries {
 		return
 	}
 	names := slices.SortedFunc(maps.Keys(l.Sent), func(a, b string) int { return l.Sent[a].At.Compare(l.Sent[b].At) })
-	for _, name := range names[:len(names)-mostKept] {
+	for _, name := range names[:len(names)-maxEntries] {
 		delete(l.Sent, name)
 	}
 }
@@ -329,14 +331,14 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 // notices returns the entries that the other nodes need for this receiver, newest first.
 func (l *ledger) notices(now time.Time) []mesh.Notice {
 	var out []mesh.Notice
-	if l.config.Everyone {
-		return nil
-	}
 	for name, e := range l.Sent {
 		if e.Over && now.Sub(e.At) > time.Hour && !l.behind[name] {
 			continue
 		}
-		n := mesh.Notice{Receiver: l.id, Incident: name, Severity: uint8(e.Severity), Over: e.Over, Stands: l.open[name], By: e.By, Stamp: e.Stamp, Ago: now.Sub(e.At)}
+		n := mesh.Notice{
+			Receiver: l.id, Incident: name, Severity: uint8(e.Severity), Over: e.Over, Stands: l.open[name],
+			By: e.By, Stamp: e.Stamp, Ago: now.Sub(e.At),
+		}
 		if m := l.due[name]; m != nil {
 			n.Trying = !m.claimed.IsZero()
 		}

@@ -45,15 +45,15 @@ type Reason int
 
 // The reasons.
 const (
-	New     Reason = iota // the receiver has no message about it yet. If Resolved: it was critical while the receiver was unreachable
-	Worse                 // it became more severe
-	Recause               // it is still open after the repeat interval, with another cause
-	Repeat                // it is still open after the repeat interval
-	Over                  // it has ended
-	Eased                 // it has been less severe for a while
+	New      Reason = iota // the receiver has no message about it yet. If Resolved: it was critical while the receiver was unreachable
+	Worse                  // it became more severe
+	NewCause               // it is still open after the repeat interval, with another cause
+	Repeat                 // it is still open after the repeat interval
+	Over                   // it has ended
+	Eased                  // it has been less severe for a while
 )
 
-var reasonNames = []string{New: "new", Worse: "worse", Recause: "cause", Repeat: "repeat", Over: "over", Eased: "eased"}
+var reasonNames = []string{New: "new", Worse: "worse", NewCause: "cause", Repeat: "repeat", Over: "over", Eased: "eased"}
 
 // String returns new, worse, cause, repeat, over or eased.
 func (r Reason) String() string { return nameOf("reason", reasonNames, int(r)) }

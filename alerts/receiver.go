@@ -14,16 +14,23 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-const (
-	callFor   = 125 * time.Second // bound of a call; the longest timeout of a receiver is 2 min
-	farewell  = 3 * time.Second   // time for a running call when the program ends
-	saveAgain = 10 * time.Second  // pause after a failed Save
-)
+// Receiver sends the messages for its Notifier.
+type Receiver struct {
+	config   Config
+	wake     chan struct{} // signals a new Input
+	memories chan Memory   // the latest Memory, waiting for save
+
+	mu     sync.Mutex // guards the fields below
+	ledger ledger
+	input  Input
+	stats  Stats
+	err    error // of the last call
+}
 
 // Config selects what a receiver gets.
 type Config struct {
 	Notifier     Notifier
-	MinSeverity  checker.Severity      // least severity that an incident must have reached
+	MinSeverity  checker.Severity      // lowest severity that an incident must have reached
 	SendResolved bool                  // also send the end of incidents
 	Repeat       time.Duration         // after which an open incident is sent again; 0: never
 	Everyone     bool                  // the receiver gets the messages of all nodes, and combines them; otherwise one agent sends for all
@@ -38,32 +45,22 @@ type Input struct {
 	Peers  []checker.PeerView // the latest bulletins of the other agents
 }
 
-// Receiver sends the messages for its Notifier.
-type Receiver struct {
-	config   Config
-	id       uint32
-	wake     chan struct{} // has a token when there is a new Input
-	memories chan Memory   // the latest Memory, waiting for save
-
-	mu     sync.Mutex // guards the fields below
-	ledger ledger
-	input  Input
-	stats  Stats
-	err    error // of the last call
-}
-
 // Stats are counters of one receiver.
 type Stats struct {
 	Pending   int    // messages due for the receiver, from any node
 	Delivered uint64 // by this node since the start
-	Failed    uint64 // failed calls, each of which is repeated
+	Failed    uint64 // failed calls, each of which is retried
 }
+
+const (
+	callTimeout = 125 * time.Second // just above the longest timeout that a receiver can have, 2 min
+	stopTimeout = 3 * time.Second   // for a call or Save that is in progress when Run ends
+	saveRetry   = 10 * time.Second  // pause after a failed Save
+)
 
 // NewReceiver returns a Receiver that does nothing until Run is called.
 func NewReceiver(c Config) *Receiver {
-	r := &Receiver{config: c, id: ID(c.Notifier), wake: make(chan struct{}, 1), memories: make(chan Memory, 1)}
-	r.ledger = ledger{config: c, id: r.id}
-	return r
+	return &Receiver{config: c, ledger: ledger{config: c, id: ID(c.Notifier)}, wake: make(chan struct{}, 1), memories: make(chan Memory, 1)}
 }
 
 // ID returns a number for the receiver's name, the same on every node.
@@ -76,7 +73,7 @@ func ID(n Notifier) uint32 {
 // Name returns the receiver's name, without secrets.
 func (r *Receiver) Name() string { return r.config.Notifier.String() }
 
-// Update sets the present Input. It must be called a few times a second, also if nothing changes, and never blocks.
+// Update sets the current Input. It must be called a few times a second, even if nothing changes, and never blocks.
 func (r *Receiver) Update(in Input) {
 	r.mu.Lock()
 	r.input = in
@@ -103,7 +100,7 @@ func (r *Receiver) Publish(now time.Time, v *mesh.View) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	v.Receivers = append(v.Receivers, mesh.Receiver{ID: r.id, Failing: r.ledger.failing})
+	v.Receivers = append(v.Receivers, mesh.Receiver{ID: r.ledger.id, Failing: r.ledger.failing})
 	v.Notices = append(v.Notices, r.ledger.notices(now)...)
 }
 
@@ -113,7 +110,7 @@ func (r *Receiver) Undelivered() (since time.Time, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, d := range r.ledger.due {
-		if d.Status == Firing && d.Severity == checker.Critical && (since.IsZero() || d.since.Before(since)) {
+		if d.urgent() && (since.IsZero() || d.since.Before(since)) {
 			since = d.since
 		}
 	}
@@ -129,7 +126,7 @@ func (r *Receiver) Run(ctx context.Context) {
 		close(r.memories)
 		select {
 		case <-saved:
-		case <-time.After(farewell): // the disk hangs
+		case <-time.After(stopTimeout): // the disk hangs
 		}
 	}()
 	for {
@@ -140,12 +137,12 @@ func (r *Receiver) Run(ctx context.Context) {
 		}
 		for ctx.Err() == nil {
 			d, ok := r.next(time.Now())
-			r.handOver()
+			r.queueSave()
 			if !ok {
 				break
 			}
 			r.send(ctx, d)
-			r.handOver()
+			r.queueSave()
 		}
 	}
 }
@@ -181,9 +178,9 @@ func (r *Receiver) next(now time.Time) (due, bool) {
 // send makes one call. When the program ends, the call may continue for a moment, because it would be unknown whether
 // an interrupted one succeeded.
 func (r *Receiver) send(ctx context.Context, d due) {
-	call, cancel := context.WithTimeout(context.WithoutCancel(ctx), callFor)
+	call, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(farewell, cancel) })()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopTimeout, cancel) })()
 	thread, err := r.config.Notifier.Notify(call, d.Notification)
 
 	log := r.config.Log.With().Str("receiver", r.Name()).Str("incident", d.Key).Stringer("reason", d.Reason).Stringer("severity", d.Severity).Logger()
@@ -209,8 +206,8 @@ func (r *Receiver) send(ctx context.Context, d due) {
 	log.Info().Msg("notification delivered")
 }
 
-// handOver gives the Memory to save, if it has changed.
-func (r *Receiver) handOver() {
+// queueSave passes the Memory to the goroutine that saves it, if it has changed.
+func (r *Receiver) queueSave() {
 	r.mu.Lock()
 	changed, m := r.ledger.changed, Memory{r.ledger.Begun, maps.Clone(r.ledger.Sent)}
 	r.ledger.changed = false
@@ -225,7 +222,7 @@ func (r *Receiver) handOver() {
 	r.memories <- m
 }
 
-// save saves each Memory, and repeats that until it succeeds. A disk that hangs or is full delays no message.
+// save saves each Memory, and retries until it succeeds. A disk that hangs or is full delays no message.
 func (r *Receiver) save() {
 	var m Memory
 	var again <-chan time.Time // nil: m is saved
@@ -248,7 +245,7 @@ func (r *Receiver) save() {
 		}
 		again = nil
 		if err != nil {
-			again = time.After(saveAgain)
+			again = time.After(saveRetry)
 		}
 	}
 }

@@ -2,19 +2,21 @@ package alerts
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
 // Times for the agreement on which agent sends. A bulletin usually reaches the others within 0.8 s.
 const (
 	listenFor = 3 * time.Second         // after its start an agent first receives what others have sent
 	stepIn    = 3 * time.Second         // additional wait for each agent that precedes this one
-	claimFor  = 1500 * time.Millisecond // an agent that steps in announces this for this time before it sends
-	yieldFor  = 30 * time.Second        // wait for an agent that has announced it
-	endAfter  = 5 * time.Second         // the end of an incident is sent when all nodes agree on it
+	claimFor  = 1500 * time.Millisecond // an agent that steps in announces its message this long before it sends it
+	yieldFor  = 30 * time.Second        // wait for another agent that has announced the message
+	endAfter  = 5 * time.Second         // delay before the end of an incident is sent, so that all nodes agree on it
 	freshFor  = 3 * time.Second         // maximum age of a bulletin from a running agent
 )
 
@@ -28,18 +30,18 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 	if now.Sub(l.began) < listenFor || m.Status == Resolved && now.Sub(m.since) < endAfter {
 		return false
 	}
-	ahead, slow, trying := 0, 0, false
+	ahead, aheadAndDue, trying := 0, 0, false
 	for k := range s.Peers {
 		p := &s.Peers[k]
-		failing, has := receiverOf(p, l.id)
-		if !has || !present(now, s.Report, p) {
+		same := slices.IndexFunc(p.Receivers, func(r mesh.Receiver) bool { return r.ID == l.id })
+		if same < 0 || !present(now, s.Report, p) {
 			continue
 		}
-		first := cmp.Or(compare(failing, l.failing), compare(p.Node != m.by, l.node != m.by), cmp.Compare(p.Node, l.node)) < 0
+		first := cmp.Or(compare(p.Receivers[same].Failing, l.failing), compare(p.Node != m.by, l.node != m.by), cmp.Compare(p.Node, l.node)) < 0
 		if first {
 			ahead++
-			if sees(p, m) {
-				slow++
+			if m.Status == Resolved || openAt(p, m.Incident.Key) { // the same message is due there
+				aheadAndDue++
 			}
 		}
 		for _, n := range p.Notices {
@@ -58,7 +60,7 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 		return false
 	case ahead == 0:
 		return true
-	case now.Sub(m.since) < time.Duration(max(slow, 1))*stepIn:
+	case now.Sub(m.since) < time.Duration(max(aheadAndDue, 1))*stepIn:
 		return false
 	case m.claimed.IsZero():
 		m.claimed = now
@@ -78,16 +80,6 @@ func compare(a, b bool) int {
 	return 1
 }
 
-// receiverOf reports whether a peer's agent has the same receiver, and whether it fails to reach it.
-func receiverOf(p *checker.PeerView, id uint32) (failing, has bool) {
-	for _, r := range p.Receivers {
-		if r.ID == id {
-			return r.Failing, true
-		}
-	}
-	return false, false
-}
-
 // present reports whether a peer's agent runs and can be reached.
 func present(now time.Time, r *checker.Report, p *checker.PeerView) bool {
 	if p.Leaving || now.Sub(p.At) >= freshFor {
@@ -101,11 +93,7 @@ func present(now time.Time, r *checker.Report, p *checker.PeerView) bool {
 	return false
 }
 
-// sees reports whether the same message is due for a peer.
-func sees(p *checker.PeerView, m *due) bool {
-	return m.Status == Resolved || openAt(p, m.Incident.Key)
-}
-
+// openAt reports whether an incident is open at a peer.
 func openAt(p *checker.PeerView, key string) bool {
 	for _, i := range p.Incidents {
 		if (incident.Place{Side: i.Side, Link: i.Link, Host: i.Host}).Key() == key {

@@ -21,13 +21,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// Repeat is the interval at which the alerts of open incidents are posted again. An alert that is not posted again ends
-// after endsAfter.
-const (
-	Repeat    = time.Minute
-	endsAfter = 5 * time.Minute
-)
-
 // Config describes the instances of one Alertmanager.
 type Config struct {
 	Name    string
@@ -42,6 +35,13 @@ type Notifier struct {
 	client *remote.Client
 	posted map[string]checker.Severity // severity of the open alert of an incident, by the incident's key
 }
+
+// Repeat is the interval at which the alerts of open incidents are posted again. An alert that is not posted again ends
+// after endsAfter.
+const (
+	Repeat    = time.Minute
+	endsAfter = 5 * time.Minute
+)
 
 // New checks the configuration.
 func New(c Config) (*Notifier, error) {

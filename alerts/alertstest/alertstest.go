@@ -18,8 +18,8 @@ import (
 // Secret must not appear in any error, name or log of a receiver.
 const Secret = "s3cr3t-t0ken"
 
-// Taken is the answer of a service that accepts a message, with the fields that services with threads return.
-const Taken = `{"ok": true, "ts": "1765981022.000100", "result": {"message_id": 42}}`
+// Accepted is the answer of a service that accepts a message, with the fields that services with threads return.
+const Accepted = `{"ok": true, "ts": "1765981022.000100", "result": {"message_id": 42}}`
 
 // Receiver returns a receiver that connects to the server at url, uses Secret for all its secrets, and has a timeout of
 // one second.
@@ -42,7 +42,7 @@ func answers(t *testing.T, newReceiver Receiver) {
 			case status >= 300: // a receiver may repeat the request, which must not appear in a log
 				_, _ = w.Write([]byte(`{"ok": false, "error": "` + Secret + `", "description": "` + Secret + `"}`))
 			default:
-				_, _ = w.Write([]byte(Taken))
+				_, _ = w.Write([]byte(Accepted))
 			}
 		}))
 		n := newReceiver(t, server.URL)

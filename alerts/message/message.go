@@ -25,7 +25,7 @@ type Message struct {
 	Runbook string // URL of the page that describes the remedy
 }
 
-// Fact is one line of a Message. Commands in Text stand between backticks.
+// Fact is one line of a Message. Commands in Text are enclosed in backticks.
 type Fact struct{ Name, Text string }
 
 // New formats a notification. Without full details it leaves out addresses and names of guests, for services outside
@@ -72,7 +72,7 @@ func subject(n alerts.Notification, what string) string {
 	if n.Report != nil {
 		cluster = n.Report.Cluster.Name
 	}
-	why := map[string]string{"worse": "worse: ", "cause": "other cause: ", "repeat": "still: ", "eased": "better: "}[n.Reason.String()]
+	why := map[alerts.Reason]string{alerts.Worse: "worse: ", alerts.NewCause: "other cause: ", alerts.Repeat: "still: ", alerts.Eased: "better: "}[n.Reason]
 	line := fmt.Sprintf("[%s] %s: %s%s", state, cmp.Or(cluster, "cluster"), why, what)
 	return strings.Join(strings.Fields(units.Plain(line)), " ")
 }
@@ -90,7 +90,8 @@ func (m *Message) outcome(o *checker.Outcome, full bool) {
 		m.add("Now", "%s", o.Text)
 	} else {
 		m.add("If it lasts", "%s", strings.TrimPrefix(o.Text.String(), "if this lasts: "))
-		m.add("Time left", "%s until the token is lost, %s until the cluster splits", units.Round(o.TokenLossIn.Duration()), units.Round(o.MembershipIn.Duration()))
+		m.add("Time left", "%s until the token is lost, %s until the cluster splits",
+			units.Round(o.TokenLossIn.Duration()), units.Round(o.MembershipIn.Duration()))
 	}
 	t := o.ResetCost
 	if t == nil || len(t.Names) == 0 || !full {

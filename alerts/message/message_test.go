@@ -25,7 +25,7 @@ func TestMessage(t *testing.T) {
 	worse.Report.Quorum = checker.Quorum{Known: true, Total: 2, Needed: 3}
 	worse.Side = []checker.NodeRef{{ID: 4, Name: "s1"}, {ID: 5, Name: "s2"}}
 	loss := alertstest.Firing()
-	loss.Severity, loss.Reason, loss.Report.Outcome = checker.Warning, alerts.Recause, nil
+	loss.Severity, loss.Reason, loss.Report.Outcome = checker.Warning, alerts.NewCause, nil
 	loss.Incident.Cause = incident.Loss
 	loss.Incident.Title = units.TextOf(`the path between 192.0.2.1 and <b>2001:db8::1</b> loses up to 4.5 % of its packets; if this continues, the token is lost every 40 s (20 s to 1.5 min)`)
 	for name, n := range map[string]alerts.Notification{

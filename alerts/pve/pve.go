@@ -23,17 +23,17 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// Socket is where systemd listens for notifications.
-const Socket = "/run/quorumwatch-notify.sock"
-
-// timeout is the time for reading Proxmox's configuration. Perl alone takes up to a second.
-const timeout = 10 * time.Second
-
 // Notifier hands notifications to Proxmox VE. It implements alerts.Notifier.
 type Notifier struct {
 	socket string
 	route  atomic.Pointer[string]
 }
+
+// Socket is where systemd listens for notifications.
+const Socket = "/run/quorumwatch-notify.sock"
+
+// timeout limits the wait for the program, which answers once it has read the configuration of Proxmox VE. Perl alone takes up to a second.
+const timeout = 10 * time.Second
 
 // New returns a Notifier that uses the socket.
 func New(socket string) *Notifier { return &Notifier{socket: socket} }

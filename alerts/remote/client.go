@@ -18,14 +18,14 @@ import (
 	"time"
 )
 
-// DefaultTimeout is the time for one call, from dialing to the answer.
-const DefaultTimeout = 10 * time.Second
-
 // Client makes HTTP calls.
 type Client struct {
 	http    *http.Client
 	timeout time.Duration
 }
+
+// DefaultTimeout is the time for one call, from dialing to the answer.
+const DefaultTimeout = 10 * time.Second
 
 // NewClient returns a Client with the given timeout for a call; 0: DefaultTimeout. It closes idle connections soon:
 // messages are rare, and a connection whose path has failed must not be tried first.
@@ -61,7 +61,8 @@ func (c *Client) Call(ctx context.Context, method, address string, header http.H
 		return nil, withoutURL(err)
 	}
 	defer resp.Body.Close()
-	answer, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // the status is sufficient; repeating the call because the rest is missing would duplicate a message
+	// A read error is ignored: the status is sufficient, and a retry would duplicate the message.
+	answer, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10))
 	if resp.StatusCode/100 != 2 {
 		return nil, &statusError{code: resp.StatusCode, after: retryAfter(resp.Header.Get("Retry-After"), time.Now()), answer: answer}
 	}

@@ -61,11 +61,11 @@ func New(c Config) (*Notifier, error) {
 			return nil, fmt.Errorf("%s: server: %q is not a port", c.Name, port)
 		}
 	}
-	_, from := mail.ParseAddress(c.From)
+	_, fromErr := mail.ParseAddress(c.From)
 	switch {
 	case n.host == "":
 		return nil, fmt.Errorf("%s: server: missing", c.Name)
-	case from != nil:
+	case fromErr != nil:
 		return nil, fmt.Errorf("%s: from: %q is not a mail address", c.Name, c.From)
 	case len(c.To) == 0:
 		return nil, fmt.Errorf("%s: to: missing", c.Name)
@@ -151,7 +151,8 @@ func (n *Notifier) mail(note alerts.Notification) (*gomail.Msg, error) {
 
 // withoutPassword replaces an answer of the server that contains the login data.
 func withoutPassword(err error, user, password string) error {
-	sent := []string{password, base64.StdEncoding.EncodeToString([]byte(password)), base64.StdEncoding.EncodeToString([]byte("\x00" + user + "\x00" + password))}
+	encode := base64.StdEncoding.EncodeToString
+	sent := []string{password, encode([]byte(password)), encode([]byte("\x00" + user + "\x00" + password))}
 	for _, s := range sent {
 		if s != "" && strings.Contains(err.Error(), s) {
 			return errors.New("rejected; the answer is not shown because it contains the password")

@@ -10,16 +10,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
-// BodyVersion is the version of Body.
-const BodyVersion = 1
-
 // Body is the JSON object for a receiver. Durations are in seconds, ratios in [0,1], times in RFC 3339. Unknown values
 // are null, never zero.
 type Body struct {
 	Version  int               `json:"version"`
 	Key      string            `json:"key"`    // of the incident, the same from its start to its end
 	Status   alerts.Status     `json:"status"` // firing or resolved
-	Reason   alerts.Reason     `json:"reason"` // new, worse, cause, repeat or over
+	Reason   alerts.Reason     `json:"reason"` // new, worse, cause, repeat, eased or over
 	Severity checker.Severity  `json:"severity"`
 	Worst    checker.Severity  `json:"worst"` // the highest severity that the incident has had
 	Cause    checker.Cause     `json:"cause"`
@@ -38,6 +35,9 @@ type Body struct {
 	Votes    Votes           `json:"votes"`
 	Outcome  *Outcome        `json:"outcome"` // of the current cut; null without one
 }
+
+// BodyVersion is the version of Body.
+const BodyVersion = 1
 
 // Token describes how much of the token timeout is used.
 type Token struct {
@@ -82,7 +82,8 @@ func (b *Body) addReport(r *checker.Report) {
 	b.Cluster, b.Reporter = r.Cluster.Name, r.Node
 	for _, f := range r.Findings {
 		if f.Incident != "" && strings.HasSuffix(b.Key, "/"+f.Incident) {
-			b.Findings = append(b.Findings, checker.Finding{Code: f.Code, Severity: f.Severity, Subject: f.Subject, Title: f.Title}) // not the evidence, which has addresses
+			// The evidence is left out because it contains addresses.
+			b.Findings = append(b.Findings, checker.Finding{Code: f.Code, Severity: f.Severity, Subject: f.Subject, Title: f.Title})
 		}
 	}
 	if r.Timeouts.Token > 0 {

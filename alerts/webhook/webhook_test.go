@@ -77,7 +77,7 @@ func capture(t *testing.T, c webhook.Config, n alerts.Notification) (request, th
 			}
 		}
 		request += "\n" + indented.String() + "\n"
-		_, _ = w.Write([]byte(alertstest.Taken))
+		_, _ = w.Write([]byte(alertstest.Accepted))
 	}))
 	defer server.Close()
 	if c.URL == "" {
