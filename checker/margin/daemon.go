@@ -89,15 +89,15 @@ func (d *daemon) read(s *corosync.Status) (n changes) {
 
 // tokenLog is what the local Corosync reported about its token, in the time of the trace.
 type tokenLog struct {
-	answered time.Duration   // last status
+	answered time.Duration   // time of the last valid status
 	followed bool            // its log is followed
 	since    time.Duration   // start of the log
 	lost     []time.Duration // recent token losses and new rings
 	warned   []time.Duration // recent warnings that the token has not been received for 75 % of its timeout
-	asked    int             // number of warnings that have been compared with the rings
+	checked  int             // number of warnings that have been compared with the rings
 }
 
-// add takes a status.
+// add records a status.
 func (l *tokenLog) add(now, start time.Time, s *corosync.Status, n changes) {
 	at := now.Sub(start)
 	if s.Daemon == corosync.DaemonRunning && !s.Stale && s.SRP.Known {
@@ -105,24 +105,24 @@ func (l *tokenLog) add(now, start time.Time, s *corosync.Status, n changes) {
 	}
 	l.followed, l.since = !s.LogSince.IsZero(), s.LogSince.Sub(start)
 	if n.ring || n.lost || n.losses > 0 {
-		l.lost = addFew(l.lost, at)
+		l.lost = appendRecent(l.lost, at)
 	}
 	if n.warnings > 0 {
 		const late = 2 * time.Second                                   // log lines can be late: some have whole seconds
 		if ago := now.Sub(s.TokenAt.Warned); ago >= 0 && ago <= late { // otherwise the clock of the log differs
 			at -= ago
 		}
-		if len(l.warned) == lastFew {
-			l.asked = max(0, l.asked-1)
+		if len(l.warned) == maxRecent {
+			l.checked = max(0, l.checked-1)
 		}
-		l.warned = addFew(l.warned, at)
+		l.warned = appendRecent(l.warned, at)
 	}
 }
 
 // kept reports whether the token was certainly not lost around at.
 func (l *tokenLog) kept(at, token time.Duration) bool {
-	const surely = 2 * time.Second // a running Corosync reports a loss within this time
-	return l.answered >= at+surely && !slices.ContainsFunc(l.lost, func(t time.Duration) bool { return t > at-token && t < at+hindsight })
+	const reportDelay = 2 * time.Second // a running Corosync reports a loss within this time
+	return l.answered >= at+reportDelay && !slices.ContainsFunc(l.lost, func(t time.Duration) bool { return t > at-token && t < at+hindsight })
 }
 
 // quiet reports whether Corosync certainly did not warn around at.
@@ -130,16 +130,16 @@ func (l *tokenLog) quiet(at, slack time.Duration) bool {
 	return l.followed && l.since <= at-slack && l.answered >= at && !around(l.warned, at, slack)
 }
 
-// due returns the next warning before an instant, once.
+// due returns the oldest unchecked warning up to at, and marks it as checked.
 func (l *tokenLog) due(at time.Duration) (warned time.Duration, ok bool) {
-	if l.asked >= len(l.warned) || l.warned[l.asked] > at {
+	if l.checked >= len(l.warned) || l.warned[l.checked] > at {
 		return 0, false
 	}
-	l.asked++
-	return l.warned[l.asked-1], true
+	l.checked++
+	return l.warned[l.checked-1], true
 }
 
 // around reports whether one of the instants is near at.
-func around(few []time.Duration, at, slack time.Duration) bool {
-	return slices.ContainsFunc(few, func(t time.Duration) bool { return (t - at).Abs() <= slack })
+func around(times []time.Duration, at, slack time.Duration) bool {
+	return slices.ContainsFunc(times, func(t time.Duration) bool { return (t - at).Abs() <= slack })
 }

@@ -212,7 +212,7 @@ func TestTokenLog(t *testing.T) {
 	if _, is := l.due(time.Hour); is {
 		t.Error("compared with one warning twice")
 	}
-	for i := range 2 * lastFew {
+	for i := range 2 * maxRecent {
 		st.TokenAt.Warned = start.Add(time.Minute + time.Duration(i)*time.Second)
 		l.add(start.Add(2*time.Minute), start, &st, changes{warnings: 1})
 	}
@@ -220,7 +220,7 @@ func TestTokenLog(t *testing.T) {
 	for _, is := l.due(time.Hour); is; _, is = l.due(time.Hour) {
 		n++
 	}
-	if n != lastFew || len(l.warned) != lastFew {
-		t.Errorf("%d of the last %d warnings, %d kept", n, lastFew, len(l.warned))
+	if n != maxRecent || len(l.warned) != maxRecent {
+		t.Errorf("%d of the last %d warnings, %d kept", n, maxRecent, len(l.warned))
 	}
 }

@@ -12,7 +12,7 @@ import (
 // heldRings are virtual rings that are corrected by what the real daemons report. They give the gap of a Margin; the free rings show what else
 // could have happened.
 //
-// It is chance whether a short outage hits a heartbeat of knet. It decides whether the link goes down, and so for how long the token is missing.
+// Whether a short outage hits a knet heartbeat is a matter of chance. It determines whether the link goes down, and so how long the token is missing.
 // Probes cannot show that, but the daemons report the result a few seconds later. So these rings run behind by hindsight, and use two sources.
 //
 // Links, from all nodes (linkLog): a virtual link goes down and comes up when the real one did. While an end reports the link as up, its heartbeats
@@ -35,10 +35,10 @@ type heldRings struct {
 	offset  time.Duration // from the time of the trace to the time of the history
 	links   linkLog
 	token   tokenLog
-	formed  []time.Duration // times after at when the real ring formed again
+	formed  []time.Duration // when the real ring re-formed; only times that these rings have not reached yet
 	standIn []int           // [ring]: the ring whose gaps count for it; its own number if it counts itself, -1 if there is none
-	any     bool            // a ring has counted since they began
-	most    time.Duration   // while no ring counts: the longest gap that Corosync has not contradicted; 0: unlimited
+	started bool            // a ring has counted since they began
+	limit   time.Duration   // while no ring counts: the longest gap that Corosync has not contradicted; 0: unlimited
 }
 
 const (
@@ -54,7 +54,7 @@ const (
 func (h *heldRings) begin(members model.Cluster, record *model.Recorded, random *rand.Rand, n int, at time.Duration) {
 	h.ringSet = ringSet{cluster: members, record: record, random: random, at: at}
 	h.network = heldNetwork{record, &h.links}
-	h.links, h.formed, h.any, h.most = newLinkLog(&h.cluster), nil, false, 0
+	h.links, h.formed, h.started, h.limit = newLinkLog(&h.cluster), nil, false, 0
 	h.start(n)
 	h.standIn = slices.Repeat([]int{-1}, len(h.rings))
 }
@@ -85,7 +85,7 @@ func (h heldNetwork) Deliver(p totem.Packet) (time.Duration, bool) {
 	return h.Expected(p), true
 }
 
-// follow runs the rings up to a time of the trace, as far as the work in a Step is allowed.
+// follow runs the rings up to a time of the trace, within the work limit of a Step.
 func (h *heldRings) follow(until time.Duration) {
 	if !h.advance(until, maxWork/2, h.step) {
 		h.links.take(until)
@@ -107,7 +107,7 @@ func (h *heldRings) step() {
 	n := len(h.formed)
 	h.formed = slices.DeleteFunc(h.formed, func(at time.Duration) bool { return at <= h.at })
 	if len(h.formed) < n {
-		h.renew(inPieces)
+		h.renew(isSplit)
 	}
 	h.renew((*ring).broken)
 }
@@ -115,7 +115,7 @@ func (h *heldRings) step() {
 // renew replaces some rings with new ones.
 func (h *heldRings) renew(which func(*ring) bool) {
 	if h.ringSet.renew(h.at, which) && h.another(nil) < 0 {
-		h.any, h.most = false, 0
+		h.started, h.limit = false, 0
 	}
 }
 
@@ -126,11 +126,11 @@ func (h *heldRings) fold(b *bucket) {
 			g := r.longest()
 			b.held[i] = max(b.held[i], g.Length)
 			b.note(r, g, h.offset)
-			h.any, h.most = true, 0
+			h.started, h.limit = true, 0
 		}
 		r.ResetGaps()
 	}
-	if h.any {
+	if h.started {
 		b.heldSeen = len(h.rings)
 	}
 	for i, r := range h.rings {
@@ -139,17 +139,17 @@ func (h *heldRings) fold(b *bucket) {
 			h.standIn[i] = i
 		case k < 0 || !h.rings[k].counts():
 			h.standIn[i] = h.another(nil)
-			b.held[i] = max(b.held[i], h.most)
+			b.held[i] = max(b.held[i], h.limit)
 		default:
 			b.held[i] = max(b.held[i], b.held[k])
 		}
 	}
 }
 
-// another returns a ring that counts and is not in not, or -1.
-func (h *heldRings) another(not []int) int {
+// another returns a ring that counts and is not in except, or -1.
+func (h *heldRings) another(except []int) int {
 	for i, r := range h.rings {
-		if r.counts() && !slices.Contains(not, i) {
+		if r.counts() && !slices.Contains(except, i) {
 			return i
 		}
 	}
@@ -173,7 +173,7 @@ func (h *heldRings) refute() {
 		isLost, isLate := s.Disruptions > r.stats.Disruptions, s.Warnings > r.stats.Warnings
 		r.stats = s
 		if isLate {
-			r.warned = addFew(r.warned, h.at)
+			r.warned = appendRecent(r.warned, h.at)
 		}
 		switch {
 		case isLost && h.token.kept(h.at, t.Token):
@@ -198,11 +198,11 @@ func (h *heldRings) refute() {
 	}
 }
 
-// replace gives rings, from an instant on, the gaps of a ring that is not wrong. If all are wrong, their gaps are cut to most until a ring counts.
-func (h *heldRings) replace(rings, wrong []int, since, most time.Duration) {
+// replace overwrites the gaps of rings after since with those of a ring that is not wrong. If all are wrong, their gaps are capped at limit until a ring counts.
+func (h *heldRings) replace(rings, wrong []int, since, limit time.Duration) {
 	other := h.another(wrong)
-	if other < 0 && len(rings) > 0 && (h.most == 0 || most < h.most) {
-		h.most = most
+	if other < 0 && len(rings) > 0 && (h.limit == 0 || limit < h.limit) {
+		h.limit = limit
 	}
 	for _, i := range rings {
 		if !h.rings[i].counts() {
@@ -210,14 +210,14 @@ func (h *heldRings) replace(rings, wrong []int, since, most time.Duration) {
 		}
 		for k, r := range h.rings {
 			if k == i || h.standIn[k] == i && !r.counts() {
-				h.history.correct(k, other, h.offset+since-time.Second, most)
+				h.history.correct(k, other, h.offset+since-time.Second, limit)
 				h.standIn[k] = other
 			}
 		}
 	}
 }
 
-// restore replaces a ring that lost its token with a whole one, like the real ring, whose links have the reported state. It counts as soon as it could
+// restore replaces a ring that lost its token with an intact one, like the real ring, whose links have the reported state. It counts as soon as it could
 // have lost its first token.
 func (h *heldRings) restore(i int) {
 	old, r := h.rings[i], h.newRing(h.at)

@@ -34,7 +34,7 @@ type bucket struct {
 	tight    [maxFree]uint32        // number of gaps close to the token timeout
 	held     [maxHeld]time.Duration // longest gap of each held ring
 	heldSeen int                    // number of held rings
-	spells   int                    // times at which free rings came close to the token timeout or exceeded it
+	spells   int                    // separate periods in which free rings came close to the token timeout or exceeded it
 	worst    worst
 	reported reported
 }
@@ -107,7 +107,7 @@ func (b *bucket) merge(o *bucket) {
 	b.reported.gap = max(b.reported.gap, o.reported.gap)
 }
 
-// sum returns what happened in the time that ends at t.
+// sum returns what happened in the period of the given length that ends at t.
 func (h *history) sum(length, t time.Duration) (sum bucket) {
 	h.recent.add(&sum, t, min(int(length/time.Second), recentFor+1))
 	for i := range h.older {
@@ -155,8 +155,8 @@ func (h *history) spell(b *bucket, now, apart time.Duration) {
 	h.tightAt = now
 }
 
-// takeBack deletes what the rings did from an instant on, in the recent buckets. Corosync's own reports stay.
-func (h *history) takeBack(since time.Duration) {
+// discardSince deletes the results of the rings after since from the recent buckets. Corosync's own reports stay.
+func (h *history) discardSince(since time.Duration) {
 	for i := range h.recent.buckets {
 		if b := &h.recent.buckets[i]; time.Duration(b.index+1)*time.Second > since {
 			*b = bucket{index: b.index, reported: b.reported}
@@ -164,8 +164,8 @@ func (h *history) takeBack(since time.Duration) {
 	}
 }
 
-// correct gives a held ring the gaps of another one from an instant on, in the recent buckets. Without another ring the gaps are cut to most.
-func (h *history) correct(ring, other int, since, most time.Duration) {
+// correct gives a held ring the gaps of another one in the recent buckets after since. Without another ring the gaps are capped at limit.
+func (h *history) correct(ring, other int, since, limit time.Duration) {
 	for i := range h.recent.buckets {
 		b := &h.recent.buckets[i]
 		switch {
@@ -173,7 +173,7 @@ func (h *history) correct(ring, other int, since, most time.Duration) {
 		case other >= 0:
 			b.held[ring] = b.held[other]
 		default:
-			b.held[ring] = min(b.held[ring], most)
+			b.held[ring] = min(b.held[ring], limit)
 		}
 	}
 }

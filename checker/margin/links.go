@@ -45,7 +45,7 @@ type linkEnd struct {
 	n           int     // number of spans so far
 }
 
-// span is a time in which a link was down. to is endless until the link is up again.
+// span is a period in which a link was down. to is endless until the link is up again.
 type span struct{ from, to time.Duration }
 
 const endless = 1<<63 - 1
@@ -58,7 +58,7 @@ func (l *linkLog) end(from, to, link int) *linkEnd {
 	return &l.ends[(from*len(l.cluster.Nodes)+to)*len(l.cluster.Links)+link]
 }
 
-// add takes a report. It ignores unknown nodes and links, and reports that are older than the last one or the trace.
+// add records a report. It ignores unknown nodes and links, and reports that are older than the last one or the trace.
 func (l *linkLog) add(r *LinkReport, at time.Duration) {
 	from, to, link := l.cluster.Index(r.From), l.cluster.Index(r.To), l.cluster.LinkIndex(r.Link)
 	if from < 0 || to < 0 || link < 0 || at < 0 {
@@ -80,14 +80,14 @@ func (l *linkLog) add(r *LinkReport, at time.Duration) {
 	}
 }
 
-// add takes a report, and returns when the link went down and came up since the last one. Unless the report has the time, that is in the middle
-// between the two reports. 0: it did not.
+// add records a report, and returns when the link went down and came up since the last one. A result is 0 if that did not happen. If the
+// report lacks the time of the change, the midpoint between the two reports is used.
 func (e *linkEnd) add(r *LinkReport, at time.Duration) (down, up time.Duration) {
 	const (
-		hole  = 3 * time.Second        // after a longer time without reports the state in between is unknown
-		least = 200 * time.Millisecond // a link that went down and came up between two reports was down for at least this long: a heartbeat
+		maxSilence = 3 * time.Second        // after a longer time without reports the state in between is unknown
+		minDown    = 200 * time.Millisecond // a link that went down and came up between two reports was down for at least this long: a heartbeat
 	)
-	if !e.known || at-e.last > hole {
+	if !e.known || at-e.last > maxSilence {
 		*e = linkEnd{known: true, since: at, last: at, turned: at, connected: r.Connected, counted: r.Counted, downs: r.Downs}
 		if !r.Connected {
 			e.open(at)
@@ -102,7 +102,7 @@ func (e *linkEnd) add(r *LinkReport, at time.Duration) (down, up time.Duration) 
 	case !e.connected && r.Connected:
 		up = turn
 	case e.connected && (counted && !e.early || exact): // the link went down and came up again
-		down, up, e.early = max(turn-least, e.turned+1), turn, !counted
+		down, up, e.early = max(turn-minDown, e.turned+1), turn, !counted
 	}
 	if counted && down == 0 {
 		e.early = false
@@ -118,7 +118,7 @@ func (e *linkEnd) add(r *LinkReport, at time.Duration) (down, up time.Duration) 
 	return down, up
 }
 
-// turn returns when the link last changed, if it has changed since the last report. exact: the time is in the report, so the link has changed.
+// turn returns when the link last changed, if it has changed since the last report. exact is true if the report contains the time of a new change.
 func (e *linkEnd) turn(r *LinkReport, at time.Duration) (turn time.Duration, exact bool) {
 	const same = 50 * time.Millisecond // two reports of one change differ by less, because bulletins take different times
 	if t := at - r.For; r.For > 0 && t > e.turned+same {
@@ -160,7 +160,7 @@ func (l *linkLog) down(at time.Duration) []linkChange {
 	return out
 }
 
-// take returns the changes up to an instant, once.
+// take removes and returns the changes up to an instant.
 func (l *linkLog) take(until time.Duration) []linkChange {
 	n := 0
 	for n < len(l.changes) && l.changes[n].at <= until {

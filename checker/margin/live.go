@@ -17,7 +17,7 @@ import (
 // bounded amount of work. NewLive returns one.
 //
 // The rings follow the real cluster: their nodes are its members, and the membership, rings and token losses that Corosync reports correct them. Up
-// to sixteen rings run freely, each with other phases of heartbeats and token, because the real phases are unknown. The worst of them shows what
+// to sixteen rings run freely, each with different phases of heartbeats and token, because the real phases are unknown. The worst of them shows what
 // could have happened, and warnings are based on it. A few more rings are corrected by what the daemons report: see heldRings.
 type Live struct {
 	random  *rand.Rand
@@ -44,7 +44,7 @@ type Input struct {
 	Silent map[uint32]time.Time // running nodes whose agents do not answer, and since when: from then on their losses in the trace are ignored
 	Dead   []trace.Path         // sorted paths that knet has long reported as down although probes pass: something blocks Corosync's packets only
 	Links  []LinkReport         // of all nodes, since the last Step, which does not keep the slice
-	Cut    bool                 // a node is unreachable. That is reported as critical by itself, so its effects are no trend
+	Cut    bool                 // a node is unreachable. That is reported as critical by itself, so its effects do not count as a trend
 }
 
 // Limits of Live.
@@ -66,7 +66,8 @@ func NewLive(seed uint64) *Live {
 // Configure sets the cluster. One without nodes has no ring over knet. The rings restart if anything that they depend on has changed.
 func (l *Live) Configure(c model.Cluster) {
 	old := &l.cluster
-	if !slices.Equal(c.Nodes, old.Nodes) || !slices.Equal(c.Links, old.Links) || c.Timeouts != old.Timeouts || c.Mode != old.Mode || c.FastDataUp != old.FastDataUp {
+	if !slices.Equal(c.Nodes, old.Nodes) || !slices.Equal(c.Links, old.Links) ||
+		c.Timeouts != old.Timeouts || c.Mode != old.Mode || c.FastDataUp != old.FastDataUp {
 		l.free.rings = nil
 	}
 	l.cluster = c
@@ -86,7 +87,7 @@ func (l *Live) Step(t *trace.Trace, known int, in Input) Margin {
 		l.cutUntil = in.Now.Sub(l.start)
 	}
 	members := l.members()
-	if reason := l.without(members); reason != "" {
+	if reason := l.whyNoRings(members); reason != "" {
 		l.free.rings, l.free.at, l.coverage = nil, until, 0
 		l.note(until, n)
 		return Margin{Basis: VirtualToken, Reason: reason}
@@ -96,9 +97,9 @@ func (l *Live) Step(t *trace.Trace, known int, in Input) Margin {
 	}
 	l.note(until, n)
 	l.excuse(in.Silent)
-	l.kill(in.Dead)
+	l.setDead(in.Dead)
 	if n.ring {
-		l.free.renew(until, inPieces)
+		l.free.renew(until, isSplit)
 		l.held.formed = append(l.held.formed, until)
 	}
 	l.held.token.add(in.Now, l.start, &in.Status, n)
@@ -110,7 +111,7 @@ func (l *Live) Step(t *trace.Trace, known int, in Input) Margin {
 		l.free.renew(until, every)
 	}
 	l.held.follow(min(until, in.Now.Add(-hindsight).Sub(l.start)))
-	if l.free.at-l.coveredAt >= coverageOf {
+	if l.free.at-l.coveredAt >= coverageWindow {
 		l.coveredAt, l.coverage = l.free.at, l.covers(t, known, in.Silent)
 	}
 	m := l.margin()
@@ -127,8 +128,8 @@ func (l *Live) Step(t *trace.Trace, known int, in Input) Margin {
 	return m
 }
 
-// without returns why there are no rings for these members, or "".
-func (l *Live) without(members model.Cluster) string {
+// whyNoRings returns why there are no rings for these members, or "".
+func (l *Live) whyNoRings(members model.Cluster) string {
 	switch {
 	case len(l.cluster.Nodes) == 0:
 		return "there is no corosync.conf with a ring over knet"
@@ -145,12 +146,7 @@ func (l *Live) without(members model.Cluster) string {
 // members returns the cluster without nodes that are not in the membership.
 func (l *Live) members() model.Cluster {
 	c := l.cluster
-	c.Nodes = nil
-	for _, n := range l.cluster.Nodes {
-		if slices.Contains(l.daemon.members, n.ID) {
-			c.Nodes = append(c.Nodes, n)
-		}
-	}
+	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(n model.Node) bool { return !slices.Contains(l.daemon.members, n.ID) })
 	return c
 }
 
@@ -176,7 +172,7 @@ func (l *Live) begin(members model.Cluster, t *trace.Trace, at time.Duration) {
 const recallFor = 25 * time.Hour
 
 // Recall adds the result of an earlier run for a stretch of time: the longest gap, that of the worst ring, and the token losses that Corosync
-// reported. The windows from ten minutes on continue from there. It may be called after the first Step.
+// reported. Windows of ten minutes and longer include it. It may be called after the first Step.
 func (l *Live) Recall(from time.Time, length, gap, worstGap time.Duration, losses int) {
 	at := from.Sub(l.origin)
 	if at < 0 {
@@ -223,7 +219,7 @@ func (l *Live) excuse(silent map[uint32]time.Time) {
 	for i, n := range l.free.cluster.Nodes {
 		since, is := silent[n.ID]
 		if is && !l.free.record.Excused[i] {
-			l.history.takeBack(since.Sub(l.origin))
+			l.history.discardSince(since.Sub(l.origin))
 			fresh = true
 		}
 		l.free.record.Excused[i], l.held.record.Excused[i] = is, is
@@ -233,8 +229,8 @@ func (l *Live) excuse(silent map[uint32]time.Time) {
 	}
 }
 
-// kill sets the paths that knet cannot use although probes can. The rings restart on the others, as the real ring did long ago.
-func (l *Live) kill(dead []trace.Path) {
+// setDead sets the paths that knet cannot use although probes can. The rings restart on the others, as the real ring did long ago.
+func (l *Live) setDead(dead []trace.Path) {
 	dead = slices.DeleteFunc(slices.Clone(dead), func(p trace.Path) bool { return l.free.cluster.PathNumber(p) < 0 }) // a node without Corosync is not a member
 	if !slices.Equal(dead, l.dead) {
 		l.dead = dead
@@ -251,7 +247,9 @@ func (l *Live) renewAll() {
 
 // step runs the free rings over a chunk, and stores the results. For trouble that began in a cut only the gap is stored.
 func (l *Live) step() {
-	const tight = 0.85 // share of the token timeout: less than a retransmit interval (0.238) was left. A failover to a second link usually takes 0.7, at worst 0.95
+	// A gap of this share of the token timeout leaves less than a retransmit interval (0.238). A failover to a second link usually takes 0.7,
+	// at worst 0.95.
+	const tight = 0.85
 	at, token := l.free.at, l.cluster.Timeouts.Token
 	b, counts := l.history.at(l.when(at)), false
 	for i, r := range l.free.rings {
@@ -283,8 +281,8 @@ func (l *Live) step() {
 	l.free.renew(at, (*ring).broken)
 }
 
-// coverageOf is the time in which a path must have known packets to count as covered.
-const coverageOf = time.Second
+// coverageWindow is the time in which a path must have known packets to count as covered.
+const coverageWindow = time.Second
 
 // covers returns the share of the paths between members with new data in the trace. Paths of silent nodes have none.
 func (l *Live) covers(t *trace.Trace, known int, silent map[uint32]time.Time) float64 {
@@ -296,7 +294,7 @@ func (l *Live) covers(t *trace.Trace, known int, silent map[uint32]time.Time) fl
 		if from || to || s == nil {
 			continue
 		}
-		for v := range s.Between(max(0, known-t.SlotOf(coverageOf)), known) {
+		for v := range s.Between(max(0, known-t.SlotOf(coverageWindow)), known) {
 			if v.State != trace.Unknown {
 				seen++
 				break
@@ -312,11 +310,12 @@ func (l *Live) margin() Margin {
 		Basis: VirtualToken, Coverage: l.coverage, Rings: len(l.free.rings), At: l.start.Add(l.free.at), Unlinked: l.unlinked(),
 		Trend: l.history.trend(l.when(l.free.at), len(l.free.rings), l.cluster.Timeouts.Token),
 	}
-	for _, length := range [...]time.Duration{TenSeconds: 10 * time.Second, Minute: time.Minute, TenMinutes: 10 * time.Minute, Hour: time.Hour, Day: 24 * time.Hour} {
+	lengths := [...]time.Duration{TenSeconds: 10 * time.Second, Minute: time.Minute, TenMinutes: 10 * time.Minute, Hour: time.Hour, Day: 24 * time.Hour}
+	for _, length := range lengths {
 		m.Windows = append(m.Windows, l.window(length))
 	}
 	ten, minute, now := &m.Windows[TenMinutes], &m.Windows[Minute], &m.Windows[TenSeconds]
-	if minute.Covered == 0 { // new rings have not counted yet, so the time before is all there is
+	if minute.Covered == 0 { // new rings have not counted yet, so only older results exist
 		minute = ten
 	}
 	if now.Covered == 0 {
@@ -331,7 +330,8 @@ func (l *Live) window(length time.Duration) Window {
 	b, rings, token := l.history.sum(length, l.when(l.free.at)), len(l.free.rings), l.cluster.Timeouts.Token
 	gap, worst := max(b.median(rings), b.reported.gap), max(b.worst.gap, b.reported.gap)
 	w := Window{
-		Length: units.Seconds(length), Covered: units.Seconds(min(length, b.covered)), Gap: units.Seconds(gap), WorstGap: units.Seconds(worst), Cause: cmp.Or(b.worst.cause, none),
+		Length: units.Seconds(length), Covered: units.Seconds(min(length, b.covered)),
+		Gap: units.Seconds(gap), WorstGap: units.Seconds(worst), Cause: cmp.Or(b.worst.cause, none),
 		Link: b.worst.path.Link, Spells: b.spells, TokenLosses: b.reported.losses, TokenWarnings: b.reported.warnings,
 	}
 	if b.reported.losses == 0 {

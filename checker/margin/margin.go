@@ -39,7 +39,7 @@ const (
 	Day
 )
 
-// Window is what happened to the virtual rings in a time that ends at Margin.At.
+// Window is what happened to the virtual rings in a period that ends at Margin.At.
 type Window struct {
 	Length        units.Seconds `json:"length"`
 	Covered       units.Seconds `json:"covered"`         // simulated part of it
@@ -54,7 +54,7 @@ type Window struct {
 	Link          int           `json:"link"`
 	LinkDowns     float64       `json:"link_downs"`     // mean of the rings; each end counts
 	Near          float64       `json:"near"`           // gaps of at least 0.85 of the token timeout: mean of the rings
-	Spells        int           `json:"spells"`         // number of separate times with such gaps in any ring: an outage is one
+	Spells        int           `json:"spells"`         // number of separate periods with such gaps in any ring: an outage is one
 	Losses        float64       `json:"losses"`         // virtual token losses: mean of the rings
 	LossShare     float64       `json:"loss_share"`     // share of the rings that lost the token
 	TokenLosses   int           `json:"token_losses"`   // reported by the local Corosync
@@ -64,13 +64,13 @@ type Window struct {
 // Pair is two nodes.
 type Pair struct{ A, B uint32 } // A < B
 
-// Threatened reports whether virtual rings lose the token, or nearly do, again and again, so that the real ring may be next. A single gap of any
+// Threatened reports whether virtual rings repeatedly lose the token, or nearly do, so that the real ring may be next. A single gap of any
 // length is an event, such as an outage or a failover: a failover takes 0.7 of the token timeout, at worst 0.95.
 func (w Window) Threatened() bool {
 	const (
-		withLosses = 2   // least Spells if a ring lost the token
-		without    = 4   // least Spells if none did: 3 % loss on one of two links causes up to three in ten minutes, but never a token loss
-		often      = 0.5 // least Near if none did
+		withLosses = 2   // minimum Spells if a ring lost the token
+		without    = 4   // minimum Spells if none did: 3 % loss on one of two links causes up to three in ten minutes, but never a token loss
+		often      = 0.5 // minimum Near if none did
 	)
 	return w.LossShare > 0 && w.Spells >= withLosses || w.Spells >= without && w.Near >= often
 }

@@ -10,14 +10,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// ring is one virtual ring with its recent events. Its own times are relative to begin. It is its own totem.Network: it passes packets on to the one that all rings share.
+// ring is one virtual ring with its recent events. Its own times are relative to begin.
+// It is its own totem.Network: it passes packets on to the one that all rings share.
 type ring struct {
 	*totem.Ring
 	cluster *model.Cluster
 	network totem.Network
 	begin   time.Duration   // in the time of the trace
-	settled time.Duration   // nothing counts before: the ring first finds out which links work
-	doubted time.Duration   // nothing counts before: Corosync has contradicted the present gap
+	settled time.Duration   // earlier results do not count: the ring first finds out which links work
+	doubted time.Duration   // earlier results do not count: Corosync has contradicted the present gap
 	wholeAt time.Duration   // when all nodes were last in service
 	stats   totem.Stats     // after the last chunk
 	warned  []time.Duration // recent warnings, in the time of the trace
@@ -45,10 +46,10 @@ const (
 	linkDown = "link-down" // knet had taken the link down
 )
 
-// lastFew is how many warnings and troubles of each kind are kept.
-const lastFew = 16
+// maxRecent is how many warnings and troubles of each kind are kept.
+const maxRecent = 16
 
-func addFew[T any](few []T, x T) []T { return append(few[max(0, len(few)-lastFew+1):], x) }
+func appendRecent[T any](s []T, x T) []T { return append(s[max(0, len(s)-maxRecent+1):], x) }
 
 // Deliver implements totem.Network.
 func (r *ring) Deliver(p totem.Packet) (time.Duration, bool) {
@@ -56,7 +57,7 @@ func (r *ring) Deliver(p totem.Packet) (time.Duration, bool) {
 	p.At += r.begin
 	after, ok := r.network.Deliver(p)
 	if !ok && p.Class == totem.ClassToken {
-		r.lost = addFew(r.lost, trouble{at, hop{lost, r.cluster.Path(p.From, p.To, p.Link)}})
+		r.lost = appendRecent(r.lost, trouble{at, hop{lost, r.cluster.Path(p.From, p.To, p.Link)}})
 	}
 	return after, ok
 }
@@ -65,7 +66,7 @@ func (r *ring) Deliver(p totem.Packet) (time.Duration, bool) {
 func (r *ring) run(until time.Duration) {
 	for _, e := range r.Run(until - r.begin) {
 		if e.Kind == totem.LinkDown {
-			r.downs = addFew(r.downs, trouble{e.At, hop{linkDown, r.cluster.Path(e.Node, e.Peer, e.Link)}})
+			r.downs = appendRecent(r.downs, trouble{e.At, hop{linkDown, r.cluster.Path(e.Node, e.Peer, e.Link)}})
 		}
 	}
 	if r.Together() {
@@ -124,7 +125,7 @@ func (r *ring) cause(g totem.Gap) hop {
 type ringSet struct {
 	cluster model.Cluster   // members only
 	record  *model.Recorded // what the probes measured
-	network totem.Network   // for the rings: record, or more than that
+	network totem.Network   // record, wrapped in a heldNetwork for held rings
 	random  *rand.Rand
 	rings   []*ring       // nil: not started
 	at      time.Duration // the rings have run up to this time of the trace
@@ -151,24 +152,24 @@ func (s *ringSet) start(n int) {
 }
 
 // renew replaces some rings with new ones that begin at a time of the trace, and reports whether there were any.
-func (s *ringSet) renew(at time.Duration, which func(*ring) bool) (any bool) {
+func (s *ringSet) renew(at time.Duration, which func(*ring) bool) (replaced bool) {
 	for i, r := range s.rings {
 		if which(r) {
 			if fresh := s.newRing(at); fresh != nil {
-				s.rings[i], any = fresh, true
+				s.rings[i], replaced = fresh, true
 			}
 		}
 	}
-	return any
+	return replaced
 }
 
-func every(*ring) bool      { return true }
-func inPieces(r *ring) bool { return !r.Together() }
+func every(*ring) bool     { return true }
+func isSplit(r *ring) bool { return !r.Together() }
 
 // advance calls step for each chunk up to an instant, as far as the limit of packets allows. It returns false if the rings have fallen too far
 // behind: then it skips the time in between.
 func (s *ringSet) advance(until time.Duration, packets uint64, step func()) bool {
-	for most := s.record.Packets + packets; s.at < until && until-s.at <= farLag && s.record.Packets < most; {
+	for limit := s.record.Packets + packets; s.at < until && until-s.at <= farLag && s.record.Packets < limit; {
 		s.at = min(until, s.at+chunk)
 		step()
 	}
