@@ -84,10 +84,6 @@ type Daemon interface {
 	Hurry()
 }
 
-// maxFarewell limits how long a stopping agent waits for its last bulletin to be sent. Bulletins travel in full-size
-// probes, which are sent at least once a second.
-const maxFarewell = 1200 * time.Millisecond
-
 // Agent monitors the cluster from one node.
 type Agent struct {
 	config    Config
@@ -258,6 +254,10 @@ func (a *Agent) Run(ctx context.Context) error {
 	})()
 	return runTasks(working, a.log, a.tasks())
 }
+
+// maxFarewell limits how long a stopping agent waits for its last bulletin to be sent. Bulletins travel in full-size
+// probes, which are sent at least once a second.
+const maxFarewell = 1200 * time.Millisecond
 
 // farewell is the time until every node has received the bulletin that announces the stop.
 func (a *Agent) farewell() time.Duration {

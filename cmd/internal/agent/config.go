@@ -29,14 +29,11 @@ func (a *Agent) followConfig(ctx context.Context) error {
 	}
 	a.loadConfig(ctx, true)
 	close(a.loaded)
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	for {
 		wait := recheck
 		if *a.confErr.Load() != "" || a.plan.Load() == nil || len(a.plan.Load().problems) > 0 {
 			wait = retry
 		}
-		timer.Reset(wait)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -45,7 +42,7 @@ func (a *Agent) followConfig(ctx context.Context) error {
 			a.loadConfig(ctx, true)
 		case <-events:
 			a.loadConfig(ctx, false)
-		case <-timer.C:
+		case <-time.After(wait):
 			a.loadConfig(ctx, false)
 		}
 	}

@@ -12,6 +12,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
+// reading is what the counters of this host showed at one time.
+type reading struct {
+	at       time.Time
+	counters []counters.Counter
+}
+
 // Counters are compared over about countOver, the window in which loss is judged. They are read seldom, because some drivers ask the firmware of the card, but
 // soon after this host has stalled.
 const (
@@ -20,20 +26,11 @@ const (
 	countOver  = 10 * time.Second
 )
 
-// reading is what the counters of this host showed at one time.
-type reading struct {
-	at       time.Time
-	counters []counters.Counter
-}
-
 // keepCounters follows the counters of this host. That is a separate task because the kernel can block the request while a port is configured.
 func (a *Agent) keepCounters(ctx context.Context) error {
 	var past []reading // oldest first; the first is the one to compare with
 	var last time.Time
-	for {
-		if !pause(ctx, countSoon) {
-			return nil
-		}
+	for pause(ctx, countSoon) {
 		h, prober := a.host.Load(), a.prober.Load()
 		if h == nil || time.Since(last) < countEvery-countSoon/2 && (prober == nil || !prober.Pauses().Last.After(last)) {
 			continue
@@ -48,6 +45,7 @@ func (a *Agent) keepCounters(ctx context.Context) error {
 		}
 		past = append(past, now)
 	}
+	return nil
 }
 
 // rose returns the counters that rose in the last seconds; nil if they could not be read lately.

@@ -16,6 +16,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
+// forecaster is the state of the task.
+type forecaster struct {
+	agent  *Agent
+	digest *forecast.Digest
+	model  forecast.Forecaster
+	rng    *rand.Rand
+	spent  time.Duration // time used in this step
+}
+
 // Limits for forecasts. They take less than 0.3 % of a CPU on average. The work is done in pieces with pauses, so that probes never wait for long.
 // A lower priority for the thread would be worse: on a busy host the garbage collector would wait for it, and the probes for the garbage collector.
 const (
@@ -33,25 +42,11 @@ const (
 // keepForecast makes forecasts.
 func (a *Agent) keepForecast(ctx context.Context) error {
 	f := forecaster{agent: a, digest: forecast.NewDigest()}
-	timer := time.NewTimer(forecastSoon)
-	defer timer.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-timer.C:
-			timer.Reset(f.step(ctx))
-		}
+	wait := forecastSoon
+	for pause(ctx, wait) {
+		wait = f.step(ctx)
 	}
-}
-
-// forecaster is the state of the task.
-type forecaster struct {
-	agent  *Agent
-	digest *forecast.Digest
-	model  forecast.Forecaster
-	rng    *rand.Rand
-	spent  time.Duration // time used in this step
+	return nil
 }
 
 // step reads what is new in the record, and makes a forecast unless a cut is in progress. It returns the time until the next step.
@@ -215,14 +210,7 @@ func (a *Agent) expected(now time.Time) map[string]*checker.Forecast {
 // expect answers the questions.
 func (a *Agent) expect(ctx context.Context) error {
 	x := &a.expects
-	rest := time.NewTimer(0)
-	defer rest.Stop()
 	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-rest.C:
-		}
 		select {
 		case <-ctx.Done():
 			return nil
@@ -236,7 +224,9 @@ func (a *Agent) expect(ctx context.Context) error {
 			}
 			next[q.key] = &f
 			x.newest.Store(&next)
-			rest.Reset(expectRest * time.Since(began))
+			if !pause(ctx, expectRest*time.Since(began)) {
+				return nil
+			}
 		}
 	}
 }

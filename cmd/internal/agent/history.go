@@ -11,12 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// The file of the history in state_dir, and how often it is written.
-const (
-	historyFile  = "history.db"
-	historyEvery = 5 * time.Minute
-)
-
 // historian adds points to the history once they are final.
 type historian struct {
 	agent   *Agent
@@ -27,6 +21,12 @@ type historian struct {
 	counted bool   // losses is valid
 	failed  bool   // the last write
 }
+
+// The file of the history in state_dir, and how often it is written.
+const (
+	historyFile  = "history.db"
+	historyEvery = 5 * time.Minute
+)
 
 // keepHistory records the paths and the ring.
 func (a *Agent) keepHistory(ctx context.Context) error {

@@ -1,28 +1,33 @@
 package agent
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"io"
 	"net"
 	"net/netip"
-	"os"
-	"path/filepath"
-	"syscall"
 	"time"
 
-	"github.com/fsnotify/fsnotify"
-
-	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/corosync/ctl"
-	"github.com/quorumwatch/quorumwatch/probe/stamp"
+	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/probe/counters"
+	"github.com/quorumwatch/quorumwatch/probe/nic"
+	"github.com/quorumwatch/quorumwatch/probe/nic/kernel"
+	"github.com/quorumwatch/quorumwatch/probe/route"
+	"github.com/quorumwatch/quorumwatch/probe/udp"
 )
 
-// maxFile is the largest size of a corosync.conf or key file. Real ones are much smaller.
-const maxFile = 10 << 20
+// Host provides facts about this host: the interfaces of its addresses and their counters, and whether its clock is synchronized.
+type Host struct {
+	Interfaces          func(ring map[netip.Addr]int) ([]nic.Interface, error) // by address of this node: its link
+	Route               func(from, to netip.Addr) (route.Route, error)
+	Trace               func(ctx context.Context, from, to netip.AddrPort, bytes int) (route.Trace, error)
+	ClockUnsynchronized func() bool
+	Counters            func(interfaces map[string]uint8) []counters.Counter // as kernel.Meter.Read
+}
+
+// Machine returns the real host.
+func Machine() *Host {
+	return &Host{kernel.Read, kernel.Route, udp.Trace, kernel.ClockUnsynchronized, new(kernel.Meter).Read}
+}
 
 // HostAddrs returns the addresses of this host's interfaces, without zones.
 func HostAddrs() ([]netip.Addr, error) {
@@ -39,136 +44,52 @@ func HostAddrs() ([]netip.Addr, error) {
 	return out, nil
 }
 
-// fileWait is the time limit for reading a file. A read never returns if the file system hangs, as /etc/pve does with pmxcfs.
-const fileWait = 3 * time.Second
+// hostEvery is how often the interfaces are read. That is a separate task because the kernel can block the request while a port is configured.
+const hostEvery = 30 * time.Second
 
-// ReadFile reads a regular file of at most 10 MiB. It gives up after 3 s.
-func ReadFile(name string) ([]byte, error) { return bounded(readRegular)(name) }
+// hostFacts are the last facts about this host.
+type hostFacts struct {
+	interfaces []nic.Interface
+	unsynced   bool
+	key        lint.KeyFile
+}
 
-func readRegular(name string) ([]byte, error) {
-	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // without O_NONBLOCK the open of a FIFO waits for a writer
+// keepHost updates the facts about this host.
+func (a *Agent) keepHost(ctx context.Context) error {
+	a.awaitConfig(ctx)
+	for {
+		if p := a.plan.Load(); p != nil {
+			a.host.Store(&hostFacts{a.interfaces(p), a.config.Host.ClockUnsynchronized(), LintKey(cmp.Or(p.settings.KeyFile, p.config.KeyFile))})
+		}
+		if !pause(ctx, hostEvery) {
+			return nil
+		}
+	}
+}
+
+// interfaces returns the interfaces of this node's ring addresses.
+func (a *Agent) interfaces(p *plan) []nic.Interface {
+	ring := map[netip.Addr]int{}
+	for _, x := range p.addresses {
+		if x.Node == p.local {
+			ring[x.Addr] = x.Link
+		}
+	}
+	all, err := a.config.Host.Interfaces(ring)
 	if err != nil {
-		return nil, err
+		a.log.Debug().Err(err).Msg("interfaces cannot be read")
 	}
-	defer f.Close()
-	if info, err := f.Stat(); err != nil {
-		return nil, err
-	} else if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s: not a regular file", name)
-	}
-	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(data) > maxFile {
-		return nil, fmt.Errorf("%s: larger than %d MiB", name, maxFile>>20)
-	}
-	return data, nil
+	return all
 }
 
-// bounded returns read with a time limit. A call that hangs keeps a thread, so there is no second one until it returns.
-func bounded(read func(name string) ([]byte, error)) func(name string) ([]byte, error) {
-	type result struct {
-		data []byte
-		err  error
-	}
-	free := make(chan struct{}, 1)
-	free <- struct{}{}
-	return func(name string) ([]byte, error) {
-		done := make(chan result, 1)
-		hangs := fmt.Errorf("%s: read timed out: the file system hangs", name)
-		timeout := time.NewTimer(fileWait)
-		defer timeout.Stop()
-		select {
-		case <-free:
-			go func() {
-				data, err := read(name)
-				free <- struct{}{}
-				done <- result{data, err}
-			}()
-		case <-timeout.C:
-			return nil, hangs
-		}
-		select {
-		case r := <-done:
-			return r.data, r.err
-		case <-timeout.C:
-			return nil, hangs
-		}
-	}
-}
-
-// ConfFile returns a function for Config.ReadConf that reads the named corosync.conf.
-func ConfFile(name string) func() (string, []byte, error) {
-	read := bounded(readRegular)
-	return func() (string, []byte, error) {
-		text, err := read(name)
-		if errors.Is(err, os.ErrNotExist) {
-			err = corosync.Problem{File: name, Reason: "no such file", Hint: "this host has no Corosync cluster yet, or its file is elsewhere: set corosync.config"}
-		}
-		return name, text, err
-	}
-}
-
-// WatchFile reports for Config.ConfEvents that the file or another one in its folder, such as the key, may have changed. It watches the folder
-// because pmxcfs and editors replace files by renaming.
-func WatchFile(name string) func(ctx context.Context) (<-chan struct{}, error) {
-	return func(ctx context.Context) (<-chan struct{}, error) {
-		watcher, err := fsnotify.NewWatcher()
-		if err != nil {
-			return nil, fmt.Errorf("watching %s: %w", name, err)
-		}
-		add := bounded(func(dir string) ([]byte, error) { return nil, watcher.Add(dir) })
-		if _, err := add(filepath.Dir(name)); err != nil {
-			_ = watcher.Close()
-			return nil, fmt.Errorf("watching %s: %w", filepath.Dir(name), err)
-		}
-		changed := make(chan struct{}, 1)
-		go func() { // ends with ctx
-			defer watcher.Close()
-			for {
-				select {
-				case <-ctx.Done():
-					return
-				case <-watcher.Events:
-					wake(changed)
-				case <-watcher.Errors: // events were lost: the next regular check finds the change
-				}
+// interfaceMTU returns the MTU of the interface with a local address, or 0 if it is unknown.
+func (a *Agent) interfaceMTU(local netip.Addr) int {
+	if h := a.host.Load(); h != nil {
+		for i := range h.interfaces {
+			if h.interfaces[i].Address == local {
+				return h.interfaces[i].MTU
 			}
-		}()
-		return changed, nil
-	}
-}
-
-// CorosyncKey derives the key for probes from a key file that all nodes share: the given one, or with "" the one that corosync.conf names.
-func CorosyncKey(file string) func(c *corosync.Config) (stamp.Master, error) {
-	read := bounded(readRegular)
-	return func(c *corosync.Config) (stamp.Master, error) {
-		secret, err := read(cmp.Or(file, c.KeyFile))
-		if err != nil {
-			return stamp.Master{}, err
 		}
-		return stamp.DeriveKey(secret)
 	}
-}
-
-// LogOf returns where Corosync logs: to the given file, else to the file that corosync.conf names and enables, else to the journal. It fails if
-// corosync.conf cannot be read.
-func LogOf(conf, file string) (ctl.LogSource, error) {
-	if file != "" {
-		return ctl.LogSource{File: file}, nil
-	}
-	text, err := ReadFile(conf)
-	if err != nil {
-		return ctl.LogSource{}, err
-	}
-	c, err := corosync.Parse(conf, bytes.NewReader(text))
-	if err != nil {
-		return ctl.LogSource{}, err
-	}
-	switch c.Values["logging.to_logfile"].Text {
-	case "yes", "on": // exec/mainconfig.c, corosync_main_config_log_destination_set
-		return ctl.LogSource{File: c.Values["logging.logfile"].Text}, nil
-	}
-	return ctl.LogSource{}, nil
+	return 0
 }

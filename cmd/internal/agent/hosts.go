@@ -89,7 +89,8 @@ func (a *Agent) hostsConf() (file string, text []byte, err error) {
 	lookups.Wait()
 	own, name := [families]netip.Addr{}, a.config.Hostname
 	for i, addrs := range found {
-		if slices.ContainsFunc(addrs[:], func(x netip.Addr) bool { return slices.Contains(here, x) }) { // this host is in the list, which may be the same on all hosts
+		// This host may be in the list, so that all hosts can use the same one.
+		if slices.ContainsFunc(addrs[:], func(x netip.Addr) bool { return slices.Contains(here, x) }) {
 			own, name = addrs, a.config.Hosts[i]
 			found[i] = [families]netip.Addr{}
 			break
@@ -166,7 +167,9 @@ func (a *Agent) readHosts(p *plan) {
 			}
 		}
 		if !known && n.ID != p.local {
-			p.problems = append(p.problems, corosync.Problem{Key: n.Name, Reason: "no address, or no route to it", Hint: "correct the name, or add it to /etc/hosts"})
+			p.problems = append(p.problems, corosync.Problem{
+				Key: n.Name, Reason: "no address, or no route to it", Hint: "correct the name, or add it to /etc/hosts",
+			})
 		}
 	}
 	p.warnings = p.problems

@@ -13,64 +13,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// A finding must appear within three probe intervals (150 ms) of the first lost packet. So the judge runs at once when trouble on a path begins or
-// ends, and every 25 ms for a while afterwards. Otherwise it runs less often, because in a large cluster it takes as much CPU time as the probes.
-// Bulletins are sent with full-size probes (every 500 ms), so they are renewed every 250 ms.
-const (
-	judgeEvery    = 25 * time.Millisecond
-	calmEvery     = 250 * time.Millisecond
-	calmAfter     = 3 * time.Second
-	bulletinEvery = 250 * time.Millisecond
-	viewsEvery    = 100 * time.Millisecond
-	windowsAge    = time.Second
-	mergeEvery    = time.Second
-	freshView     = 5 * time.Second
-)
-
-// judge makes a Report of everything that is known, many times a second.
-func (a *Agent) judge(ctx context.Context) error {
-	j := judge{agent: a, decoded: map[uint32]decoded{}}
-	defer j.endRecord()
-	a.awaitConfig(ctx)
-	j.recall(time.Now())
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
-		changed := a.config.Daemon.Changed()
-		var trouble <-chan struct{} // on a path, begins or ends; blocks without a prober
-		if p := a.prober.Load(); p != nil {
-			trouble = p.Trouble()
-		}
-		j.step(time.Now())
-		timer.Reset(j.rest())
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-timer.C:
-		case <-changed:
-		case <-a.hurry:
-		case <-trouble:
-			j.restless = time.Now()
-			timer.Reset(judgeEvery - time.Since(j.last)) // trouble can begin and end with each probe
-			select {
-			case <-ctx.Done():
-				return nil
-			case <-timer.C:
-			}
-		}
-	}
-}
-
-// awaitConfig waits up to a second for corosync.conf, so that the first Report has the name of the node. It does not wait for a name server.
-func (a *Agent) awaitConfig(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	select {
-	case <-a.loaded:
-	case <-ctx.Done():
-	}
-}
-
 // judge is the state of the judging task.
 type judge struct {
 	agent    *Agent
@@ -100,12 +42,66 @@ type judge struct {
 	sites    sites
 }
 
-// rest returns the time until the next step if nothing happens.
-func (j *judge) rest() time.Duration {
-	if j.last.Sub(j.restless) < calmAfter {
-		return judgeEvery
+// A finding must appear within three probe intervals (150 ms) of the first lost packet. So the judge runs at once when trouble on a path begins or
+// ends, and every 25 ms for a while afterwards. Otherwise it runs less often, because in a large cluster it takes as much CPU time as the probes.
+// Bulletins are sent with full-size probes (every 500 ms), so they are renewed every 250 ms.
+const (
+	judgeEvery    = 25 * time.Millisecond
+	calmEvery     = 250 * time.Millisecond
+	calmAfter     = 3 * time.Second
+	bulletinEvery = 250 * time.Millisecond
+	viewsEvery    = 100 * time.Millisecond
+	windowsAge    = time.Second
+	mergeEvery    = time.Second
+	freshView     = 5 * time.Second
+)
+
+// judge makes a Report of everything that is known, many times a second.
+func (a *Agent) judge(ctx context.Context) error {
+	j := judge{agent: a, decoded: map[uint32]decoded{}}
+	defer j.endRecord()
+	a.awaitConfig(ctx)
+	j.recall(time.Now())
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		changed := a.config.Daemon.Changed()
+		var trouble <-chan struct{} // on a path, begins or ends; blocks without a prober
+		if p := a.prober.Load(); p != nil {
+			trouble = p.Trouble()
+		}
+		j.step(time.Now())
+		if j.last.Sub(j.restless) < calmAfter {
+			timer.Reset(judgeEvery)
+		} else {
+			timer.Reset(calmEvery)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-timer.C:
+		case <-changed:
+		case <-a.hurry:
+		case <-trouble:
+			j.restless = time.Now()
+			timer.Reset(judgeEvery - time.Since(j.last)) // trouble can begin and end with each probe
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-timer.C:
+			}
+		}
 	}
-	return calmEvery
+}
+
+// awaitConfig waits up to a second for corosync.conf, so that the first Report has the name of the node. It does not wait for a name server.
+func (a *Agent) awaitConfig(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	select {
+	case <-a.loaded:
+	case <-ctx.Done():
+	}
 }
 
 func (j *judge) step(now time.Time) {
@@ -127,7 +123,7 @@ func (j *judge) step(now time.Time) {
 		Status: status, Paths: j.observations(now), Views: views,
 		Host: checker.HostPauses{Pause: pauses.Longest, At: pauses.Last}, Counters: a.rose(now), Probing: a.probing(),
 		Margin: j.margin.margin, Forecast: a.forecast.Load(), Expected: a.expected(now),
-		Proxmox: a.pve(), FenceLog: a.fenceLogged(), Lint: j.lint(now),
+		Proxmox: a.pve(), FenceLog: *a.fenceLog.Load(), Lint: j.lint(now),
 		Silence: quiet.report(now), Undelivered: a.undelivered(), ConfigErr: *a.confErr.Load(), KeyErr: *a.keyErr.Load(),
 	}
 	seeing := func(o checker.Observation) bool { return !o.Blind }
@@ -181,7 +177,10 @@ func (j *judge) merge(now time.Time, status corosync.Status, views []checker.Pee
 		return
 	}
 	j.plan, j.status, j.merged = p, status, now
-	in := topology.Input{Status: status, Hostname: j.agent.config.Hostname, Sites: j.agent.settings.Load().Sites, Found: j.sites.found, Proxmox: j.agent.pve()}
+	in := topology.Input{
+		Status: status, Hostname: j.agent.config.Hostname, Proxmox: j.agent.pve(),
+		Sites: j.agent.settings.Load().Sites, Found: j.sites.found,
+	}
 	for _, v := range views {
 		if now.Sub(v.At) < freshView { // older ones do not describe the present
 			in.Views = append(in.Views, v.View)

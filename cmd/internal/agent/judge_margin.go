@@ -91,7 +91,7 @@ func (m *liveMargin) configure(j *judge) {
 
 // input collects everything besides the record that the margin depends on.
 func (m *liveMargin) input(now time.Time, j *judge, status corosync.Status, rep *checker.Report) margin.Input {
-	m.reports = m.appendLocal(m.reports[:0], now, uint32(j.plan.local), status)
+	m.reports = m.appendLocal(m.reports[:0], now, j.plan.local, status)
 	m.reports = m.appendRemote(m.reports, j.viewed, j.decoded)
 	in := margin.Input{
 		Now: now, Status: status, Silent: map[uint32]time.Time{}, Dead: m.blockedPaths(now, rep), Links: m.reports,

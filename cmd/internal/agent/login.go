@@ -65,15 +65,8 @@ func newGate(ctx context.Context, l Login, next http.Handler) (*gate, error) {
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, VerifyConnection: g.isThisNode}, // the name in the certificate is not 127.0.0.1
 	}}
 	go func() { // ends with ctx; /etc/pve may hang
-		ticker := time.NewTicker(certificateEvery)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-ticker.C:
-				_ = g.load() // the old certificate stays
-			}
+		for pause(ctx, certificateEvery) {
+			_ = g.load() // on an error the old certificate stays
 		}
 	}()
 	return g, nil
@@ -196,5 +189,6 @@ func (g *gate) refuse(w http.ResponseWriter, r *http.Request, status int, reason
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
 	w.WriteHeader(status)
 	login := (&url.URL{Scheme: "https", Host: net.JoinHostPort(strings.Trim(host, "[]"), "8006"), Path: "/"}).String()
-	fmt.Fprintf(w, `<!doctype html><meta name="color-scheme" content="light dark"><title>quorumwatch</title><p>%s<p><a href="%s">%[2]s</a>`, reason, html.EscapeString(login))
+	fmt.Fprintf(w, `<!doctype html><meta name="color-scheme" content="light dark"><title>quorumwatch</title><p>%s<p><a href="%s">%[2]s</a>`,
+		reason, html.EscapeString(login))
 }

@@ -89,7 +89,10 @@ func (j *judge) handMemory(record bool) {
 	if j.agent.second.Load() || j.plan == nil { // without corosync.conf, nothing is known that should replace the stored state
 		return
 	}
-	m := &memory{Cluster: j.plan.config.ClusterName, Node: j.plan.local, State: j.state, Sites: j.sites.found, Trips: j.sites.places.Usual(), Silence: *j.agent.silence.Load()}
+	m := &memory{
+		Cluster: j.plan.config.ClusterName, Node: j.plan.local, State: j.state,
+		Sites: j.sites.found, Trips: j.sites.places.Usual(), Silence: *j.agent.silence.Load(),
+	}
 	if record && j.record != nil {
 		j.recorded = time.Now()
 		m.record = j.record.record.Snapshot()

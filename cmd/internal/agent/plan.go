@@ -15,12 +15,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe"
 )
 
-// ipv6Extra is the difference between the sizes of IPv6 and IPv4 headers.
-const ipv6Extra = 20
-
-// resolveTimeout limits the look-up of the host names in corosync.conf, so that a dead name server does not block the agent.
-const resolveTimeout = 5 * time.Second
-
 // plan is what one version of corosync.conf means for this agent.
 type plan struct {
 	config    *corosync.Config
@@ -41,6 +35,9 @@ type linkKey struct {
 	node uint32
 	link int
 }
+
+// resolveTimeout limits the look-up of the host names in corosync.conf, so that a dead name server does not block the agent.
+const resolveTimeout = 5 * time.Second
 
 // makePlan reads text as the corosync.conf of this host. It returns an error if no path can be probed.
 func (a *Agent) makePlan(ctx context.Context, file string, text []byte) (*plan, error) {
@@ -162,6 +159,9 @@ func (p *plan) addTargets(c Probe) {
 	}
 	slices.SortFunc(p.targets, func(x, y probe.Target) int { return x.Remote.Compare(y.Remote) })
 }
+
+// ipv6Extra is the difference between the sizes of IPv6 and IPv4 headers.
+const ipv6Extra = 20
 
 // fullSize is the payload of a full-size probe. IPv6 headers are 20 bytes longer than IPv4 headers, and knet adapts its fragments to one MTU.
 func (s *Settings) fullSize(local netip.Addr) int {

@@ -15,9 +15,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 
-// bulletinDelay is the largest age of a bulletin on arrival: it waits for the next full-size probe.
-const bulletinDelay = calmEvery + judgeEvery + time.Second
-
 // keyed is a prober with its key. A new key needs a new prober.
 type keyed struct {
 	*probe.Prober
@@ -106,14 +103,20 @@ func (j *judge) observations(now time.Time) []checker.Observation {
 		if !ok {
 			continue // just removed
 		}
+		route := (*j.agent.ways.Load())[o.Path]
+		route.TTL = o.TTL
 		j.paths = append(j.paths, checker.Observation{
 			Node: whose.node, Link: whose.link, Local: o.Local, Remote: o.Remote,
 			Since: o.Since, Interval: j.plan.settings.Interval, Summary: o.Summary,
-			Err: o.Err, Blind: o.Blind, FullErr: o.FullErr, MTU: o.MTU, Hop: o.Hop, Largest: o.Largest, Flows: o.Flows, Interface: j.agent.interfaceMTU(o.Local), Refused: o.Refused, Way: j.agent.way(o),
+			Err: o.Err, Blind: o.Blind, FullErr: o.FullErr, MTU: o.MTU, Hop: o.Hop, Largest: o.Largest, Flows: o.Flows,
+			Interface: j.agent.interfaceMTU(o.Local), Refused: o.Refused, Way: route,
 		})
 	}
 	return j.paths
 }
+
+// bulletinDelay is the largest age of a bulletin on arrival: it waits for the next full-size probe.
+const bulletinDelay = calmEvery + judgeEvery + time.Second
 
 // views returns the newest bulletins of the other nodes.
 func (j *judge) views(now time.Time) []checker.PeerView {

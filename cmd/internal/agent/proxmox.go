@@ -79,13 +79,9 @@ func (a *Agent) readFenceLog(ctx context.Context) error {
 				settled.Reset(logSettle)
 			}
 		case <-settled.C:
-			known := log
-			a.fenceLog.Store(&known)
+			a.fenceLog.Store(new(log))
 		case err := <-ended:
 			return err
 		}
 	}
 }
-
-// fenceLogged returns the present state according to the log.
-func (a *Agent) fenceLogged() proxmox.FenceLog { return *a.fenceLog.Load() }

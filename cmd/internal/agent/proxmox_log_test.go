@@ -55,13 +55,13 @@ func TestFenceLog(t *testing.T) {
 		a := New(Config{Journal: j})
 		ended := make(chan error, 1)
 		go func() { ended <- a.followFenceLog(ctx) }()
-		if got := a.fenceLogged(); got != (proxmox.FenceLog{}) {
+		if got := *a.fenceLog.Load(); got != (proxmox.FenceLog{}) {
 			t.Errorf("before anything was read: %+v", got)
 		}
 		time.Sleep(2 * logSettle)
 		at := func(s float64) time.Time { return time.Unix(0, 0).Add(time.Duration(s * float64(time.Second))) }
 		want := proxmox.FenceLog{LostQuorum: at(6.69), LostLock: at(7.1), Warned: at(44)}
-		got := a.fenceLogged()
+		got := *a.fenceLog.Load()
 		if got != want {
 			t.Errorf("%+v, want %+v", got, want)
 		}

@@ -12,30 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// Trace configures the record of the paths.
-type Trace struct {
-	Keep  time.Duration // length of the record in memory; 0: an hour
-	File  string        // holds the whole record, which continues after a restart; "": record.trace in StateDir
-	Dir   string        // folder for traces of incidents; "": none are written
-	Files int           // largest number of files; 0: 100
-	Size  int64         // largest total size in bytes; 0: 200 MiB
-}
-
-// Limits of the record.
-const (
-	recordEvery = 150 * time.Millisecond
-	fillEvery   = time.Second
-	leastSlot   = 50 * time.Millisecond
-	defaultKeep = time.Hour
-	// giveUp is the age at which a slot without data is final. A bulletin is made up to 150 ms after the slot, waits for 250 ms and for a full-size
-	// probe, and one in two may be lost.
-	giveUp = 3 * time.Second
-	// repeatFor is how much of the past each bulletin repeats, so that a lost one leaves no gap.
-	repeatFor = 2 * time.Second
-	// maxRuns limits the memory: a run takes eight bytes. An hour of five nodes on two links with 3 % loss has 170,000 runs.
-	maxRuns = 500_000
-)
-
 // recorder keeps the record of all directed paths in the cluster: what this node received from the others, and what they received from each other
 // according to their bulletins. It belongs to the judge's goroutine. A slot is as long as a probe interval, but at least 50 ms.
 type recorder struct {
@@ -59,6 +35,30 @@ type recorder struct {
 	trimmed  time.Time
 	open     troubleSpan
 }
+
+// Trace configures the record of the paths.
+type Trace struct {
+	Keep  time.Duration // length of the record in memory; 0: an hour
+	File  string        // holds the whole record, which continues after a restart; "": record.trace in StateDir
+	Dir   string        // folder for traces of incidents; "": none are written
+	Files int           // largest number of files; 0: 100
+	Size  int64         // largest total size in bytes; 0: 200 MiB
+}
+
+// Limits of the record.
+const (
+	recordEvery = 150 * time.Millisecond
+	fillEvery   = time.Second
+	leastSlot   = 50 * time.Millisecond
+	defaultKeep = time.Hour
+	// giveUp is the age at which a slot without data is final. A bulletin is made up to 150 ms after the slot, waits for 250 ms and for a full-size
+	// probe, and one in two may be lost.
+	giveUp = 3 * time.Second
+	// repeatFor is how much of the past each bulletin repeats, so that a lost one leaves no gap.
+	repeatFor = 2 * time.Second
+	// maxRuns limits the memory: a run takes eight bytes. An hour of five nodes on two links with 3 % loss has 170,000 runs.
+	maxRuns = 500_000
+)
 
 // track is the growing record of one path.
 type track struct {

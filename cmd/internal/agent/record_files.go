@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,19 +17,19 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// The trace of an incident includes some time before its first sign and after its last one. Its total length is limited.
-const (
-	incidentBefore = 5 * time.Minute
-	incidentAfter  = 2 * time.Minute
-	incidentMost   = 30 * time.Minute
-)
-
 // troubleSpan is a period that is written to disk when it is over.
 type troubleSpan struct {
 	dir      string    // "": nothing is written
 	from, to time.Time // zero: there is no trouble
 	why      string
 }
+
+// The trace of an incident includes some time before its first sign and after its last one. Its total length is limited.
+const (
+	incidentBefore = 5 * time.Minute
+	incidentAfter  = 2 * time.Minute
+	incidentMost   = 30 * time.Minute
+)
 
 // extend adds a sign of trouble: it starts a period or prolongs the present one.
 func (i *troubleSpan) extend(now time.Time, why string) {
@@ -168,9 +167,8 @@ func pruneTraces(c Trace) error {
 	if err != nil {
 		return err
 	}
-	var names []string
+	var files []fs.FileInfo // oldest first, because ReadDir sorts by name
 	var total int64
-	sizes := map[string]int64{}
 	for _, e := range entries {
 		name := e.Name()
 		info, err := e.Info()
@@ -184,18 +182,16 @@ func pruneTraces(c Trace) error {
 			return err
 		}
 		if strings.HasPrefix(name, tracePrefix) {
-			names = append(names, name)
-			sizes[name] = info.Size()
+			files = append(files, info)
 			total += info.Size()
 		}
 	}
-	slices.Sort(names) // by time
-	for len(names) > 0 && (len(names) >= cmp.Or(c.Files, defaultFiles) || total >= cmp.Or(c.Size, defaultSize)) {
-		if err := os.Remove(filepath.Join(c.Dir, names[0])); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	for len(files) > 0 && (len(files) >= cmp.Or(c.Files, defaultFiles) || total >= cmp.Or(c.Size, defaultSize)) {
+		if err := os.Remove(filepath.Join(c.Dir, files[0].Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		total -= sizes[names[0]]
-		names = names[1:]
+		total -= files[0].Size()
+		files = files[1:]
 	}
 	return nil
 }

@@ -11,6 +11,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
+// ownPath is a path between this node and a peer's address.
+type ownPath struct {
+	path probe.Path
+	in   trace.Path // from the peer
+	out  trace.Path // to the peer
+	from *track     // record of in; nil: none yet
+}
+
 // Limits for the time until silence has a cause.
 const (
 	// queueFor is the longest delay in a queue: later packets count as lost.
@@ -20,14 +28,6 @@ const (
 	// viewsFor: without bulletins for this time the paths to a peer are judged by this node's own round trips.
 	viewsFor = 2 * time.Second
 )
-
-// ownPath is a path between this node and a peer's address.
-type ownPath struct {
-	path probe.Path
-	in   trace.Path // from the peer
-	out  trace.Path // to the peer
-	from *track     // record of in; nil: none yet
-}
 
 func ownPaths(p *plan) []ownPath {
 	var out []ownPath

@@ -15,6 +15,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 
+// ways is what is known about the route to the other nodes. It does not change once it is published.
+type ways map[probe.Path]route.Way
+
 const (
 	routesAtOnce = 5 // read each second
 	traceEvery   = 24 * time.Hour
@@ -23,9 +26,6 @@ const (
 	troubleAgain = time.Minute      // between traceroutes of a path that fails again and again
 	routesFile   = "routes.json"
 )
-
-// ways is what is known about the route to the other nodes. It does not change once it is published.
-type ways map[probe.Path]route.Way
 
 // keepRoutes follows the route to the other nodes: the routes of this host, and the routers behind them. These are found by a traceroute once a day, and when an
 // incident opens.
@@ -40,10 +40,7 @@ func (a *Agent) keepRoutes(ctx context.Context) error {
 		a.ways.Store(&known)
 	}
 	tried, turn, unsaved := map[probe.Path]time.Time{}, 0, false
-	for {
-		if !pause(ctx, time.Second) {
-			return nil
-		}
+	for pause(ctx, time.Second) {
 		p, rep, known := a.plan.Load(), a.report.Load(), *a.ways.Load()
 		if p == nil || rep == nil {
 			continue
@@ -85,6 +82,7 @@ func (a *Agent) keepRoutes(ctx context.Context) error {
 		a.ways.Store(&next)
 		unsaved = unsaved || !trouble
 	}
+	return nil
 }
 
 // nextTrace returns a path whose routers should be found now: one with trouble if an incident has opened, else one that was not traced today. The result is
@@ -154,13 +152,6 @@ func (a *Agent) saveRoutes(known ways) {
 	if err := a.save(routesFile, usual); err != nil {
 		a.log.Debug().Err(err).Msg("routes cannot be saved")
 	}
-}
-
-// way returns what is known about the way to another node.
-func (a *Agent) way(o *probe.Observation) (w route.Way) {
-	w = (*a.ways.Load())[o.Path]
-	w.TTL = o.TTL
-	return w
 }
 
 // routes returns the routes to the other nodes.

@@ -25,26 +25,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// Limits for clients. All answers are small and fast.
-const (
-	readTimeout    = 5 * time.Second
-	writeTimeout   = 15 * time.Second
-	maxHeaderBytes = 16 << 10
-	maxConnections = 64
-	drainTimeout   = 2 * time.Second
-	serveAgain     = 5 * time.Second
-)
-
-// connections returns the largest number of open connections on each of some addresses. It leaves three quarters of the file descriptors of the
-// process for everything else, so that clients cannot block probes or alerts.
-func connections(addresses int) int {
-	most := maxConnections
-	if files := openFiles(); files > 0 {
-		most = int(min(files/4, maxConnections))
-	}
-	return max(most/max(addresses, 1), 4)
-}
-
 // Handler serves this agent's Report, history, metrics and health.
 func (a *Agent) Handler() http.Handler {
 	registry := prometheus.NewRegistry()
@@ -123,6 +103,26 @@ func (a *Agent) serveOn(ctx context.Context, address string, c ServeConfig) {
 			return
 		}
 	}
+}
+
+// Limits for clients. All answers are small and fast.
+const (
+	readTimeout    = 5 * time.Second
+	writeTimeout   = 15 * time.Second
+	maxHeaderBytes = 16 << 10
+	maxConnections = 64
+	drainTimeout   = 2 * time.Second
+	serveAgain     = 5 * time.Second
+)
+
+// connections returns the largest number of open connections on each of some addresses. It leaves three quarters of the file descriptors of the
+// process for everything else, so that clients cannot block probes or alerts.
+func connections(addresses int) int {
+	most := maxConnections
+	if files := openFiles(); files > 0 {
+		most = int(min(files/4, maxConnections))
+	}
+	return max(most/max(addresses, 1), 4)
 }
 
 // ServeConfig configures Serve.

@@ -4,15 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"sync"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
-
-// traceWait is how long a download waits for the judge, which answers four times a second.
-const traceWait = 2 * time.Second
 
 // traceHandler serves the record of the paths, or with ?last=10m its end, as a file for 'quorumwatch replay'. It compresses one file at a time to
 // leave CPU time for the probes.
@@ -50,13 +46,16 @@ func (h *traceHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	t = t.Cut(first, next)
 	header := w.Header()
 	header.Set("Content-Type", "application/octet-stream")
-	header.Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", filepath.Base(traceName(t))))
+	header.Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", traceName(t)))
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Cache-Control", "no-store")
 	if err := trace.Encode(w, t); err != nil {
 		h.agent.log.Debug().Err(err).Msg("download of the trace failed")
 	}
 }
+
+// traceWait is how long a download waits for the judge, which answers four times a second.
+const traceWait = 2 * time.Second
 
 // snapshot requests the record from the judge; nil if there is none.
 func (a *Agent) snapshot(ctx context.Context) *trace.Trace {

@@ -16,9 +16,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// MaxSilence is the longest silence that can be requested.
-const MaxSilence = 7 * 24 * time.Hour
-
 // silence is the newest silence requested on any node. After an early end it is kept for its full length, because nodes that have missed the end
 // would bring it back.
 type silence struct {
@@ -52,6 +49,9 @@ func (s silence) report(now time.Time) *checker.Silence {
 	}
 	return &checker.Silence{Until: s.Until, Left: checker.Seconds(s.Until.Sub(now)), Reason: s.Reason}
 }
+
+// MaxSilence is the longest silence that can be requested.
+const MaxSilence = 7 * 24 * time.Hour
 
 // Silence stops all notifications of the cluster's agents for a while; 0 ends the silence.
 func (a *Agent) Silence(last time.Duration, reason string) {

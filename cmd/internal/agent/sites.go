@@ -10,15 +10,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 )
 
-// sitesEvery is how often round trips are recorded.
-const sitesEvery = time.Second
-
 // sites finds sites from round trips if none are configured.
 type sites struct {
 	places topology.Places
 	at     time.Time
 	found  []topology.Site
 }
+
+// sitesEvery is how often round trips are recorded.
+const sitesEvery = time.Second
 
 // step records the round trips of a Report: those of this node, and those in the bulletins of others.
 func (s *sites) step(now time.Time, j *judge, rep *checker.Report) {
