@@ -57,7 +57,7 @@ func newHistory() history {
 	return history{recent: mk(time.Second, recentFor), older: [3]level{mk(30*time.Second, 20), mk(5*time.Minute, 12), mk(time.Hour, 24)}}
 }
 
-// at returns the bucket of the present second, and moves seconds that are a minute old to the wider buckets.
+// at returns the bucket of the current second, and moves seconds that are a minute old to the wider buckets.
 func (h *history) at(t time.Duration) *bucket {
 	second := int64(t / time.Second)
 	end := min(second-recentFor, h.settled+recentFor+1) // after a long pause there are no more than these

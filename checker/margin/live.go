@@ -26,7 +26,7 @@ type Live struct {
 	free    ringSet
 	held    heldRings
 	history history
-	start   time.Time // Trace.Start of the present trace
+	start   time.Time // Trace.Start of the current trace
 	origin  time.Time // zero of the history's time
 	skipped int       // how often the free rings fell too far behind
 

@@ -18,7 +18,7 @@ type ring struct {
 	network totem.Network
 	begin   time.Duration   // in the time of the trace
 	settled time.Duration   // earlier results do not count: the ring first finds out which links work
-	doubted time.Duration   // earlier results do not count: Corosync has contradicted the present gap
+	doubted time.Duration   // earlier results do not count: Corosync has contradicted the current gap
 	wholeAt time.Duration   // when all nodes were last in service
 	stats   totem.Stats     // after the last chunk
 	warned  []time.Duration // recent warnings, in the time of the trace

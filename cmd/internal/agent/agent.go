@@ -89,9 +89,9 @@ type Agent struct {
 	config    Config
 	log       zerolog.Logger
 	targets   *Agent // watches Config.Targets; nil: there are none
-	guest     bool   // this is the one that does
+	nested    bool   // this agent watches the Config.Targets of another one
 	settings  atomic.Pointer[Settings]
-	prober    atomic.Pointer[keyed] // nil until corosync.conf has been read
+	prober    atomic.Pointer[keyedProber] // nil until corosync.conf has been read
 	report    atomic.Pointer[checker.Report]
 	receivers atomic.Pointer[receivers]
 	ledgers   sync.Map // ledger of each receiver by file name
@@ -105,19 +105,19 @@ type Agent struct {
 	ringPast  atomic.Pointer[[]history.Point] // the ring's history of the last day, from an earlier run; the judge takes it
 	fenceLog  atomic.Pointer[proxmox.FenceLog]
 	host      atomic.Pointer[hostFacts] // nil: not read yet
-	risen     atomic.Pointer[reading]   // counters that rose until a time; nil: not read yet
-	ways      atomic.Pointer[ways]
+	risen     atomic.Pointer[reading]   // counters that rose recently; nil: not read yet
+	routes    atomic.Pointer[routeTable]
 	confErr   atomic.Pointer[string] // why the newest corosync.conf is not used; "": it is
 	keyErr    atomic.Pointer[string] // why the key for probes cannot be used; "": it can
 	leaving   atomic.Bool
 	rival     atomic.Bool // another agent owns the control socket
-	second    atomic.Bool // the other agent also owns the port for probes, so that one notifies people and stores the state
+	standby   atomic.Bool // the other agent also owns the port for probes, so that one notifies people and stores the state
 	reload    chan struct{}
 	loaded    chan struct{}            // closed after the first attempt to read corosync.conf
-	hurry     chan struct{}            // holds a token if the judge should run at once
-	rekeyed   chan struct{}            // holds a token if there is a new prober
-	published chan struct{}            // holds a token if there is a Report that the alerts have not seen
-	asking    chan struct{}            // holds a token while a what-if question is answered
+	hurry     chan struct{}            // signals that the judge should run at once
+	rekeyed   chan struct{}            // signals a new prober
+	published chan struct{}            // signals a Report that the alerts have not seen
+	asking    chan struct{}            // semaphore: one what-if question at a time
 	traceAsk  chan chan<- *trace.Trace // requests a snapshot of the record from the judge
 	traceJobs chan traceJob            // closed by the judge
 	memories  chan *memory             // to be written; closed by the judge
@@ -156,13 +156,13 @@ func New(c Config) *Agent {
 		a.config.ReadConf, a.config.ConfEvents, a.config.Daemon = a.hostsConf, nil, noCorosync{}
 	}
 	if len(c.Targets) > 0 {
-		a.targets = New(c.beside())
-		a.targets.guest = true
+		a.targets = New(c.forTargets())
+		a.targets.nested = true
 	}
 	a.settings.Store(&c.Settings)
 	a.silence.Store(&silence{})
 	a.fenceLog.Store(&proxmox.FenceLog{})
-	a.ways.Store(&ways{})
+	a.routes.Store(&routeTable{})
 	a.confErr.Store(new(string))
 	a.keyErr.Store(new(string))
 	a.receivers.Store(a.newReceivers())
@@ -178,7 +178,7 @@ func (a *Agent) Targets() *Agent { return a.targets }
 // Log returns the agent's logger.
 func (a *Agent) Log() *zerolog.Logger { return &a.log }
 
-// Settings returns the present settings.
+// Settings returns the current settings.
 func (a *Agent) Settings() Settings { return *a.settings.Load() }
 
 // Reload applies new settings, and reads corosync.conf and the key again. It never blocks.
@@ -190,7 +190,7 @@ func (a *Agent) Reload(s Settings) {
 	wake(a.reload)
 }
 
-// wake puts a token into a channel with room for one, unless it contains one.
+// wake signals on a channel of capacity one. It never blocks.
 func wake(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -211,11 +211,11 @@ func pause(ctx context.Context, d time.Duration) bool {
 // tasks returns what Run does concurrently.
 func (a *Agent) tasks() []task {
 	tasks := []task{
-		{"config", a.followConfig}, {"daemon", a.config.Daemon.Run}, {"probes", a.probeOn}, {"judge", a.judge},
+		{"config", a.followConfig}, {"daemon", a.config.Daemon.Run}, {"probes", a.runProbes}, {"judge", a.judge},
 		{"traces", a.keepTraces}, {"memory", a.keepMemory}, {"history", a.keepHistory}, {"alerts", a.alert},
 	}
-	if !a.guest {
-		tasks = append(tasks, task{"systemd", a.supervised})
+	if !a.nested {
+		tasks = append(tasks, task{"systemd", a.notifySystemd})
 	}
 	if a.targets != nil {
 		tasks = append(tasks, task{"targets", a.targets.Run})
@@ -250,22 +250,22 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() {
 		a.leaving.Store(true)
 		wake(a.hurry)
-		time.AfterFunc(a.farewell(), stop)
+		time.AfterFunc(a.stopDelay(), stop)
 	})()
 	return runTasks(working, a.log, a.tasks())
 }
 
-// maxFarewell limits how long a stopping agent waits for its last bulletin to be sent. Bulletins travel in full-size
+// maxStopDelay limits how long a stopping agent waits for its last bulletin to be sent. Bulletins travel in full-size
 // probes, which are sent at least once a second.
-const maxFarewell = 1200 * time.Millisecond
+const maxStopDelay = 1200 * time.Millisecond
 
-// farewell is the time until every node has received the bulletin that announces the stop.
-func (a *Agent) farewell() time.Duration {
+// stopDelay is the time until every node has received the bulletin that announces the stop.
+func (a *Agent) stopDelay() time.Duration {
 	s := a.settings.Load()
 	if s.FullSize == 0 || a.prober.Load() == nil {
 		return 0
 	}
-	return min(s.FullSizeInterval+2*judgeEvery, maxFarewell)
+	return min(s.FullSizeInterval+2*judgeEvery, maxStopDelay)
 }
 
 // task is something that an agent does concurrently with others. run runs until ctx ends, and then returns nil. It returns an error if the task

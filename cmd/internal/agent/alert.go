@@ -16,8 +16,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// alert passes the newest Report to every receiver. After a reload new receivers replace all old ones, and continue from the same ledgers. So they do when
-// the other agent of this node has ended, which sent the messages until then: its ledgers are in state_dir.
+// alert passes the newest Report to every receiver. After a reload new receivers replace all old ones, and continue from the same ledgers.
+// They are also replaced when this agent leaves standby, to continue from the ledgers that the other agent left in state_dir.
 func (a *Agent) alert(ctx context.Context) error {
 	stop := a.receivers.Load().run(ctx)
 	defer func() { stop() }()
@@ -36,7 +36,7 @@ func (a *Agent) alert(ctx context.Context) error {
 			return nil
 		case <-a.published:
 		}
-		if a.second.Load() {
+		if a.standby.Load() {
 			standby = true
 			continue
 		}
@@ -125,9 +125,9 @@ func (a *Agent) logFindings(old, rep *checker.Report) {
 		before[f.Key] = f
 	}
 	for _, f := range rep.Findings {
-		was, stood := before[f.Key]
+		was, existed := before[f.Key]
 		delete(before, f.Key)
-		if stood && was.Severity == f.Severity {
+		if existed && was.Severity == f.Severity {
 			continue
 		}
 		a.log.Debug().Str("code", f.Code).Str("subject", f.Subject).Stringer("severity", f.Severity).Str("incident", f.Incident).Msg(f.Title.String())
@@ -137,13 +137,13 @@ func (a *Agent) logFindings(old, rep *checker.Report) {
 	}
 }
 
-// receivers are the receivers of notifications under some settings.
+// receivers are the receivers that one version of the settings configures.
 type receivers struct {
 	settings *Settings
 	all      []*alerts.Receiver
 }
 
-// newReceivers returns the receivers of the present settings. Their ledgers are in state_dir, and in memory in case the disk is full.
+// newReceivers returns the receivers of the current settings. Their ledgers are in state_dir, and in memory in case the disk is full.
 func (a *Agent) newReceivers() *receivers {
 	out := &receivers{settings: a.settings.Load()}
 	for _, c := range out.settings.Receivers {
@@ -187,9 +187,9 @@ func newReceiverMetrics(a *Agent) prometheus.Collector {
 	return &receiverMetrics{
 		agent: a,
 		total: prometheus.NewDesc("quorumwatch_notifications_total",
-			"Notifications that this node sent to a receiver: delivered, or failed and made again.", []string{"receiver", "result"}, nil),
+			"Notifications that this node sent to a receiver: delivered, or failed and retried.", []string{"receiver", "result"}, nil),
 		pending: prometheus.NewDesc("quorumwatch_notifications_pending",
-			"Notifications that a receiver is yet to get, from whichever node.", []string{"receiver"}, nil),
+			"Notifications that a receiver has yet to get, from any node.", []string{"receiver"}, nil),
 	}
 }
 

@@ -38,7 +38,7 @@ func TestSecondAgentTakesOver(t *testing.T) {
 		begin := time.Now()
 		start := func(second bool) (a *Agent, stop func()) {
 			a = New(Config{StateDir: dir, Log: zerolog.Nop(), Settings: Settings{Receivers: []alerts.Config{{Notifier: &pager, SendResolved: true}}}})
-			a.second.Store(second)
+			a.standby.Store(second)
 			ctx, cancel := context.WithCancel(t.Context())
 			var running sync.WaitGroup
 			running.Go(func() { _ = a.alert(ctx) })
@@ -61,7 +61,7 @@ func TestSecondAgentTakesOver(t *testing.T) {
 		first, stopFirst := start(false)
 		run(first, second)
 		stopFirst()
-		second.second.Store(false)
+		second.standby.Store(false)
 		run(second)
 		stopSecond()
 		if want := []string{"new"}; !slices.Equal(pager.got, want) {

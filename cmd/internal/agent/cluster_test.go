@@ -179,7 +179,7 @@ func (c *cluster) wire() {
 	}
 }
 
-// link returns the present state of a path, for probes and for the daemons' packets.
+// link returns the current state of a path, for probes and for the daemons' packets.
 func (c *cluster) link(d direction) simnet.Link {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 
-// recheck is how often corosync.conf is checked without a notification, and how soon a broken one is tried again: a name or an address may have
-// been missing only for a while.
+// recheck is how often corosync.conf is checked without a notification, and retry how soon a broken one is read again: a name or an address may
+// have been missing only temporarily.
 const (
 	recheck = 30 * time.Second
 	retry   = 5 * time.Second

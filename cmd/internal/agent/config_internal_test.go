@@ -90,8 +90,8 @@ func TestWarningsOfProxmox(t *testing.T) {
 	}
 }
 
-// TestLively: Corosync is polled more often while something changes, but not during a stable problem.
-func TestLively(t *testing.T) {
+// TestChanging: Corosync is polled more often while something changes, but not during a stable problem.
+func TestChanging(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	incident := func(opened, quiet time.Duration) checker.Report {
 		return checker.Report{Incidents: []checker.Incident{{Opened: now.Add(-opened), Warned: now.Add(-quiet)}}}
@@ -110,7 +110,7 @@ func TestLively(t *testing.T) {
 		"one that stands":     {incident(time.Hour, 0), false},
 		"one that may end":    {incident(time.Hour, 10*time.Second), true},
 	} {
-		if got := lively(&c.rep, now); got != c.want {
+		if got := changing(&c.rep, now); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
@@ -217,7 +217,7 @@ func TestMarksOfSteppedClock(t *testing.T) {
 		{0, 0, 601 * time.Second}, {0, 900 * time.Millisecond, 601*time.Second - 900*time.Millisecond}, {0, time.Minute, 601 * time.Second},
 		{-time.Hour, 0, 601 * time.Second}, {time.Hour, 0, 601 * time.Second},
 	} {
-		r := newRecorder(begin, Trace{Dir: "x"}, "", leastSlot)
+		r := newRecorder(begin, Trace{Dir: "x"}, "", minSlot)
 		r.follow(testPlan(t, 2, 1), begin)
 		s := corosync.Status{At: begin.Add(600 * time.Second), Daemon: corosync.DaemonRunning}
 		s.TokenAt.Lost = begin.Add(-time.Minute).Round(0)

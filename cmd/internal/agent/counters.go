@@ -18,8 +18,8 @@ type reading struct {
 	counters []counters.Counter
 }
 
-// Counters are compared over about countOver, the window in which loss is judged. They are read seldom, because some drivers ask the firmware of the card, but
-// soon after this host has stalled.
+// Counters are compared over about countOver, the window in which loss is judged. They are read rarely, because some drivers query the
+// card's firmware, but soon after this host has stalled.
 const (
 	countEvery = 5 * time.Second
 	countSoon  = time.Second
@@ -36,7 +36,7 @@ func (a *Agent) keepCounters(ctx context.Context) error {
 			continue
 		}
 		last = time.Now()
-		now := reading{last, slices.Concat(a.config.Host.Counters(nic.Chains(h.interfaces)), states(h.interfaces), tasks(a.pve()))}
+		now := reading{last, slices.Concat(a.config.Host.Counters(nic.Chains(h.interfaces)), states(h.interfaces), runningTasks(a.pve()))}
 		for len(past) > 1 && now.at.Sub(past[1].at) >= countOver-countEvery/2 {
 			past = past[1:]
 		}
@@ -48,16 +48,16 @@ func (a *Agent) keepCounters(ctx context.Context) error {
 	return nil
 }
 
-// rose returns the counters that rose in the last seconds; nil if they could not be read lately.
-func (a *Agent) rose(now time.Time) []counters.Counter {
+// risenCounters returns the counters that rose in the last seconds; nil if they could not be read lately.
+func (a *Agent) risenCounters(now time.Time) []counters.Counter {
 	if r := a.risen.Load(); r != nil && now.Sub(r.at) < 2*countEvery {
 		return r.counters
 	}
 	return nil
 }
 
-// tasks returns the tasks of Proxmox VE that this host runs.
-func tasks(s proxmox.Snapshot) (out []counters.Counter) {
+// runningTasks returns the tasks of Proxmox VE that this host runs.
+func runningTasks(s proxmox.Snapshot) (out []counters.Counter) {
 	for _, t := range s.Tasks {
 		if t.Running == proxmox.Yes && t.Node == s.View {
 			out = append(out, counters.Running("the "+t.String()))

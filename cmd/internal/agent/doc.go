@@ -1,12 +1,12 @@
 // Package agent monitors the cluster from one node. It connects the sources (corosync.conf, the running Corosync, probes) to the judge, and the
 // judge's Report to the views (HTTP, metrics, alerts).
 //
-// It is the only package that may import all others. It runs these Tasks concurrently:
+// It is the only package that may import all others. It runs the tasks of Agent.tasks concurrently. The main ones are:
 //
 //	config    reads corosync.conf, at start, when it changes and on reload; keeps the last good one in force
 //	daemon    follows the running Corosync
 //	probes    sends, answers and counts probes
-//	judge     some 20 times a second: everything known -> checker.Step -> one immutable Report
+//	judge     4 to 40 times a second: all sources -> checker.Step -> one immutable Report
 //	traces    what the paths did around incidents -> files
 //	alerts    Report -> notifications -> receivers
 //	web       Report -> HTTP

@@ -26,12 +26,12 @@ func TestExpectations(t *testing.T) {
 		}
 		a := New(Config{})
 		a.modelled.Store(&cluster)
-		j := judge{agent: a, record: newRecorder(time.Now(), Trace{}, "test", leastSlot)}
+		j := judge{agent: a, record: newRecorder(time.Now(), Trace{}, "test", minSlot)}
 		paths := []trace.Path{{From: 1, To: 2}, {From: 2, To: 1}}
 		for _, p := range paths {
 			s := &trace.Series{}
-			s.Append(int(time.Minute/leastSlot), trace.Sample{State: trace.Arrived, Delay: time.Millisecond})
-			s.Append(int(3*time.Second/leastSlot), trace.Sample{State: trace.Lost})
+			s.Append(int(time.Minute/minSlot), trace.Sample{State: trace.Arrived, Delay: time.Millisecond})
+			s.Append(int(3*time.Second/minSlot), trace.Sample{State: trace.Lost})
 			j.record.record.Paths[p] = s
 		}
 		ctx, stop := context.WithCancel(t.Context())

@@ -93,8 +93,8 @@ func ConfFile(name string) func() (string, []byte, error) {
 	}
 }
 
-// WatchFile reports for Config.ConfEvents that the file or another one in its folder, such as the key, may have changed. It watches the folder
-// because pmxcfs and editors replace files by renaming.
+// WatchFile returns a function for Config.ConfEvents, which signals when the file or another one in its folder, such as the key, may have changed.
+// It watches the folder because pmxcfs and editors replace files by renaming.
 func WatchFile(name string) func(ctx context.Context) (<-chan struct{}, error) {
 	return func(ctx context.Context) (<-chan struct{}, error) {
 		watcher, err := fsnotify.NewWatcher()

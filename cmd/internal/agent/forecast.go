@@ -16,7 +16,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// forecaster is the state of the task.
+// forecaster is the state of the task that makes forecasts.
 type forecaster struct {
 	agent  *Agent
 	digest *forecast.Digest
@@ -28,15 +28,15 @@ type forecaster struct {
 // Limits for forecasts. They take less than 0.3 % of a CPU on average. The work is done in pieces with pauses, so that probes never wait for long.
 // A lower priority for the thread would be worse: on a busy host the garbage collector would wait for it, and the probes for the garbage collector.
 const (
-	forecastEvery = 2 * time.Minute
-	forecastSoon  = 30 * time.Second // until there is a forecast, and during a cut
-	forecastWork  = 250 * time.Millisecond
-	forecastLeast = 4 // rounds in a large cluster
-	forecastMost  = 40
-	forecastRest  = 4    // pause after each piece of work, as a multiple of its duration
-	forecastShare = 2e-3 // of a CPU
+	forecastEvery     = 2 * time.Minute
+	forecastSoon      = 30 * time.Second // until there is a forecast, and during a cut
+	forecastWork      = 250 * time.Millisecond
+	forecastMinRounds = 4 // rounds in a large cluster
+	forecastMaxRounds = 40
+	forecastRest      = 4    // pause after each piece of work, as a multiple of its duration
+	forecastShare     = 2e-3 // of a CPU
 	// settled is the age at which a slot is final: the record waits for bulletins, and for the state of links.
-	settled = mostPatience + giveUp
+	settled = maxKnetWait + giveUp
 )
 
 // keepForecast makes forecasts.
@@ -92,7 +92,7 @@ func (f *forecaster) predict(ctx context.Context, c model.Cluster, fit forecast.
 		model += piece
 		f.rest(ctx, piece)
 		began = time.Now()
-		return ctx.Err() == nil && rounds < forecastMost && (model < forecastWork || rounds < forecastLeast)
+		return ctx.Err() == nil && rounds < forecastMaxRounds && (model < forecastWork || rounds < forecastMinRounds)
 	})
 }
 
@@ -130,7 +130,7 @@ const (
 	expectRest    = 19               // pause after each simulation, as a multiple of its duration
 )
 
-// expectations predict what the present trouble of some paths will do to the ring. The judge asks questions, and a task of its own runs the
+// expectations predict what the current trouble of some paths will do to the ring. The judge asks questions, and a task of its own runs the
 // simulations.
 type expectations struct {
 	questions chan question
@@ -147,11 +147,11 @@ type question struct {
 	paths   []trace.Path
 }
 
-// asked is when a question was last asked.
+// asked is when a question was first and last asked.
 type asked struct{ first, last time.Time }
 
-// ask requests a prediction for an incident. It can be called in every step, because it does nothing while the last prediction is recent. The
-// result is in expected some milliseconds later.
+// ask requests a prediction for an incident. It can be called in every step, because it does nothing while the last prediction is recent.
+// Agent.expected returns the result a few milliseconds later.
 func (j *judge) ask(now time.Time, key string, paths []trace.Path) {
 	x, cluster := &j.agent.expects, j.agent.modelled.Load()
 	before, known := x.asked[key]

@@ -14,12 +14,12 @@ import (
 // historian adds points to the history once they are final.
 type historian struct {
 	agent   *Agent
-	next    time.Time // begin of the next point of each path
-	prober  *keyed    // whose windows have been filled
+	next    time.Time    // start of the next point of each path
+	prober  *keyedProber // the last one that recall has filled
 	ring    history.Point
 	losses  uint64 // last value of Corosync's counter of token losses
 	counted bool   // losses is valid
-	failed  bool   // the last write
+	failed  bool   // the last write failed
 }
 
 // The file of the history in state_dir, and how often it is written.
@@ -50,7 +50,7 @@ func (a *Agent) keepHistory(ctx context.Context) error {
 			h.note(rep)
 		}
 		h.recall(now)
-		if away := now.Sub(h.next); away < -time.Minute || away > time.Minute { // the clock was set, or the host stood still
+		if away := now.Sub(h.next); away < -time.Minute || away > time.Minute { // the clock was set, or the host stalled
 			h.next = now.Truncate(history.Step)
 		}
 		for now.Sub(h.next) >= history.Step+stats.SettledAfter {
@@ -96,9 +96,9 @@ func (h *historian) paths(now time.Time) {
 	if prober == nil || plan == nil {
 		return
 	}
-	for path, whose := range plan.owners {
+	for path, peer := range plan.owners {
 		if w, trips, known := prober.Past(path, h.next, h.next.Add(history.Step), now); known {
-			h.agent.history.Add(history.Series{Peer: whose.node, Link: whose.link}, history.NewPath(h.next, w, trips))
+			h.agent.history.Add(history.Series{Peer: peer.node, Link: peer.link}, history.NewPath(h.next, w, trips))
 		}
 	}
 }
@@ -110,10 +110,10 @@ func (h *historian) recall(now time.Time) {
 		return
 	}
 	h.prober = prober
-	for path, whose := range plan.owners {
-		points, err := h.agent.history.Points(history.Series{Peer: whose.node, Link: whose.link}, now.Add(-time.Hour), now, time.Minute)
+	for path, peer := range plan.owners {
+		points, err := h.agent.history.Points(history.Series{Peer: peer.node, Link: peer.link}, now.Add(-time.Hour), now, time.Minute)
 		if err != nil {
-			h.agent.log.Warn().Err(err).Msg("the last hour of a path is not recalled")
+			h.agent.log.Warn().Err(err).Msg("cannot read the last hour of a path from the history")
 		}
 		for i := range points {
 			w, trips := points[i].Path()

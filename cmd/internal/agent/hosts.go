@@ -30,9 +30,9 @@ func (noCorosync) Status() corosync.Status  { return corosync.Status{Daemon: cor
 func (noCorosync) Changed() <-chan struct{} { return nil }
 func (noCorosync) Hurry()                   {}
 
-// beside returns the configuration of the agent that monitors Config.Targets besides a cluster. It uses another source
+// forTargets returns the configuration of the agent that monitors Config.Targets besides a cluster. It uses another source
 // port, because the cluster's agent has the port for probes.
-func (c Config) beside() Config {
+func (c Config) forTargets() Config {
 	c.Hosts, c.Targets = c.Targets, nil
 	c.Proxmox, c.Journal, c.Host, c.Control, c.Listen = nil, nil, nil, "", nil
 	c.Probe.From = FreePort()
@@ -46,7 +46,7 @@ func (c Config) beside() Config {
 	return c
 }
 
-// FreePort returns a port in IANA's range of dynamic ports.
+// FreePort returns a random port in IANA's range of dynamic ports. It does not check that the port is unused.
 func FreePort() uint16 { return 49152 + uint16(rand.UintN(16000)) }
 
 // Route returns the address of this host from which the kernel would send to another address. It sends nothing.
@@ -62,7 +62,7 @@ func Route(to netip.Addr) (netip.Addr, error) {
 	return netip.Addr{}, errors.New("no route to this address")
 }
 
-// families are the links of hosts: 0 has the IPv4 addresses, 1 the IPv6 ones.
+// families is the number of links between hosts: link 0 has the IPv4 addresses, link 1 the IPv6 ones.
 const families = 2
 
 func familyOf(a netip.Addr) int {
@@ -73,7 +73,7 @@ func familyOf(a netip.Addr) int {
 }
 
 // hostsConf returns a corosync.conf with this host and Config.Hosts, so that their traces can be evaluated like those
-// of a cluster. An address that a host does not have is a name that does not resolve.
+// of a cluster. A missing address is written as a name that does not resolve.
 func (a *Agent) hostsConf() (file string, text []byte, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
 	defer cancel()
@@ -123,7 +123,7 @@ func (a *Agent) hostsConf() (file string, text []byte, err error) {
 func (a *Agent) lookup(ctx context.Context, host string) (out [families]netip.Addr) {
 	all, err := a.config.Resolver.LookupNetIP(ctx, "ip", host) // no name server is needed for a literal address
 	if err != nil {
-		a.log.Debug().Err(err).Msg("host name")
+		a.log.Debug().Err(err).Msg("cannot resolve a host name")
 	}
 	slices.SortStableFunc(all, netip.Addr.Compare) // the order of the answers is arbitrary
 	for _, x := range all {

@@ -15,31 +15,31 @@ import (
 
 // judge is the state of the judging task.
 type judge struct {
-	agent    *Agent
-	state    checker.State
-	last     time.Time // last step
-	restless time.Time // last report of trouble by the prober
-	plan     *plan
-	status   corosync.Status
-	cluster  topology.Cluster
-	disagree []checker.Finding
-	merged   time.Time
-	sentAt   time.Time // last renewal of the bulletin
-	kept     time.Time // last writing of the memory
-	silence  uint32    // stamp of the silence at that time
-	leaving  bool      // as sent in the bulletin
-	sequence uint32
-	seen     []probe.Observation   // buffer of observations
-	paths    []checker.Observation // buffer of checker.Input.Paths
-	viewed   []checker.PeerView    // newest bulletins of the other nodes
-	viewedAt time.Time             // when these were collected
-	decoded  map[uint32]decoded    // by node
-	record   *recorder             // nil until corosync.conf has been read
-	recalled *trace.Trace          // the record of an earlier run, until it is continued
-	recorded time.Time             // when the record was last written
-	margin   liveMargin
-	weak     lintMemo
-	sites    sites
+	agent     *Agent
+	state     checker.State
+	last      time.Time // last step
+	troubleAt time.Time // last report of trouble by the prober
+	plan      *plan
+	status    corosync.Status
+	cluster   topology.Cluster
+	disagree  []checker.Finding
+	merged    time.Time
+	sentAt    time.Time // last renewal of the bulletin
+	kept      time.Time // when the memory was last saved
+	silence   uint32    // stamp of the silence at that time
+	leaving   bool      // as sent in the bulletin
+	sequence  uint32
+	seen      []probe.Observation   // buffer of observations
+	paths     []checker.Observation // buffer of checker.Input.Paths
+	viewed    []checker.PeerView    // newest bulletins of the other nodes
+	viewedAt  time.Time             // when these were collected
+	decoded   map[uint32]decoded    // by node
+	record    *recorder             // nil until corosync.conf has been read
+	recalled  *trace.Trace          // the record of an earlier run, until it is continued
+	recorded  time.Time             // when the record was last written
+	margin    liveMargin
+	weak      lintMemo
+	sites     sites
 }
 
 // A finding must appear within three probe intervals (150 ms) of the first lost packet. So the judge runs at once when trouble on a path begins or
@@ -71,7 +71,7 @@ func (a *Agent) judge(ctx context.Context) error {
 			trouble = p.Trouble()
 		}
 		j.step(time.Now())
-		if j.last.Sub(j.restless) < calmAfter {
+		if j.last.Sub(j.troubleAt) < calmAfter {
 			timer.Reset(judgeEvery)
 		} else {
 			timer.Reset(calmEvery)
@@ -83,7 +83,7 @@ func (a *Agent) judge(ctx context.Context) error {
 		case <-changed:
 		case <-a.hurry:
 		case <-trouble:
-			j.restless = time.Now()
+			j.troubleAt = time.Now()
 			timer.Reset(judgeEvery - time.Since(j.last)) // trouble can begin and end with each probe
 			select {
 			case <-ctx.Done():
@@ -121,18 +121,18 @@ func (j *judge) step(now time.Time) {
 		Now: now, Software: a.config.Software,
 		Cluster: j.cluster, Disagreements: j.disagree,
 		Status: status, Paths: j.observations(now), Views: views,
-		Host: checker.HostPauses{Pause: pauses.Longest, At: pauses.Last}, Counters: a.rose(now), Probing: a.probing(),
+		Host: checker.HostPauses{Pause: pauses.Longest, At: pauses.Last}, Counters: a.risenCounters(now), Probing: a.probing(),
 		Margin: j.margin.margin, Forecast: a.forecast.Load(), Expected: a.expected(now),
 		Proxmox: a.pve(), FenceLog: *a.fenceLog.Load(), Lint: j.lint(now),
 		Silence: quiet.report(now), Undelivered: a.undelivered(), ConfigErr: *a.confErr.Load(), KeyErr: *a.keyErr.Load(),
 	}
-	seeing := func(o checker.Observation) bool { return !o.Blind }
-	second := a.rival.Load() && len(in.Paths) > 0 && !slices.ContainsFunc(in.Paths, seeing)
-	if a.second.Load() && !second { // the first agent has ended: continue with its state
+	canProbe := func(o checker.Observation) bool { return !o.Blind }
+	standby := a.rival.Load() && len(in.Paths) > 0 && !slices.ContainsFunc(in.Paths, canProbe)
+	if a.standby.Load() && !standby { // the first agent has ended: continue with its state
 		j.state = checker.State{}
 		j.recall(now)
 	}
-	a.second.Store(second)
+	a.standby.Store(standby)
 	if j.plan != nil {
 		in.Warnings = j.plan.warnings
 	}
@@ -149,7 +149,7 @@ func (j *judge) step(now time.Time) {
 	j.sites.step(now, j, &rep)
 	j.keepRecord(now, status, &rep)
 	j.margin.step(now, j, status, &rep)
-	if lively(&rep, now) {
+	if changing(&rep, now) {
 		a.config.Daemon.Hurry()
 	}
 	if leaving := a.leaving.Load(); leaving != j.leaving || now.Sub(j.sentAt) >= bulletinEvery {
@@ -158,15 +158,15 @@ func (j *judge) step(now time.Time) {
 	}
 }
 
-// livelyFor is how long after a change Corosync is asked more often than usual. An old problem can last for weeks.
-const livelyFor = time.Minute
+// changingFor is how long after a change Corosync is asked more often than usual. An old problem can last for weeks.
+const changingFor = time.Minute
 
-// lively reports whether something is changing: an outage or an incident has begun recently, or an incident may be about to end.
-func lively(rep *checker.Report, now time.Time) bool {
-	return slices.ContainsFunc(rep.Paths, func(p checker.Path) bool { return p.Gap > 0 && time.Duration(p.Gap) < livelyFor }) ||
+// changing reports whether something is changing: an outage or an incident has begun recently, or an incident may be about to end.
+func changing(rep *checker.Report, now time.Time) bool {
+	return slices.ContainsFunc(rep.Paths, func(p checker.Path) bool { return p.Gap > 0 && time.Duration(p.Gap) < changingFor }) ||
 		slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool {
 			quiet := now.Sub(i.Warned)
-			return now.Sub(i.Opened) < livelyFor || quiet > time.Second && quiet < livelyFor
+			return now.Sub(i.Opened) < changingFor || quiet > time.Second && quiet < changingFor
 		})
 }
 
@@ -211,10 +211,11 @@ func (a *Agent) publish(rep *checker.Report) (old *checker.Report) {
 	return old
 }
 
-// renewBulletin renews the bulletin that is sent with the probes. The last one of a stopping agent announces that the silence to come is no outage.
+// renewBulletin renews the bulletin that is sent with the probes. The last one of a stopping agent announces the stop, so that peers do not
+// mistake it for an outage.
 func (j *judge) renewBulletin(rep *checker.Report, status corosync.Status) {
 	prober := j.agent.prober.Load()
-	if prober == nil || j.agent.second.Load() {
+	if prober == nil || j.agent.standby.Load() {
 		return
 	}
 	s := j.agent.settings.Load()
@@ -225,7 +226,7 @@ func (j *judge) renewBulletin(rep *checker.Report, status corosync.Status) {
 	if slices.ContainsFunc(rep.Findings, func(f checker.Finding) bool { // the other end of the path loses the same packets
 		return f.Code == checker.CodePathLoss || f.Code == checker.CodeHostPause
 	}) {
-		v.Counters = j.agent.rose(rep.At)
+		v.Counters = j.agent.risenCounters(rep.At)
 	}
 	if j.record != nil {
 		j.record.share(&v, rep.At, prober.Clock())

@@ -34,13 +34,13 @@ type liveMargin struct {
 // linkState is the state of a link, and when it last changed.
 type linkState struct {
 	connected bool
-	changed   time.Time // zero: not since Corosync's status is followed
+	changed   time.Time // zero: no change has been seen
 }
 
 // shareFor is how long after a change of a link its time is sent to the other nodes. By then each has received it.
 const shareFor = 10 * time.Second
 
-// step runs the virtual rings over what is new in the record, some times a second.
+// step runs the virtual rings over what is new in the record, a few times a second.
 func (m *liveMargin) step(now time.Time, j *judge, status corosync.Status, rep *checker.Report) {
 	const every = 200 * time.Millisecond // the record is about a second late anyway: it waits for the bulletins of other nodes
 	if j.plan == nil || j.record == nil || len(j.agent.config.Hosts) > 0 || now.Sub(m.last) < every {
@@ -113,10 +113,10 @@ func (m *liveMargin) input(now time.Time, j *judge, status corosync.Status, rep 
 	return in
 }
 
-// blockedPaths returns the paths that knet has long reported as down although probes pass, in order: a firewall blocks Corosync alone. If one end of a link is
-// down, knet sends nothing in either direction.
+// blockedPaths returns the sorted paths that knet has long reported as down although probes pass: a firewall blocks only Corosync. If one end of
+// a link is down, knet sends nothing in either direction.
 func (m *liveMargin) blockedPaths(now time.Time, rep *checker.Report) []trace.Path {
-	const long = 20 * time.Second // after an outage knet takes the link up again with the third pong, which takes some seconds
+	const long = 20 * time.Second // after an outage knet brings the link up again with the third pong, which takes some seconds
 	blocked := map[trace.Path]time.Time{}
 	add := func(a, b uint32, link int) {
 		for _, p := range [2]trace.Path{{From: a, To: b, Link: link}, {From: b, To: a, Link: link}} {
@@ -218,7 +218,7 @@ func (m *liveMargin) appendRemote(out []margin.LinkReport, views []checker.PeerV
 			}
 			r := margin.LinkReport{From: v.Node, To: p.Node, Link: p.Link, Connected: !p.KnetDown, At: v.At}
 			if p.KnetTurn != 0 {
-				before := time.Duration(int32(uint32(d.clock/time.Millisecond)-p.KnetTurn)) * time.Millisecond // the bulletin was sent
+				before := time.Duration(int32(uint32(d.clock/time.Millisecond)-p.KnetTurn)) * time.Millisecond // age of the change in the bulletin
 				if ago := v.At.Sub(d.left) + before; before >= 0 && before < 2*shareFor {
 					r.For = max(ago, 1)
 				}

@@ -13,10 +13,10 @@ import (
 
 // lintMemo is the result of the last check for weak points.
 type lintMemo struct {
-	plan  *plan
-	ways  *ways
-	at    time.Time
-	found []checker.Finding
+	plan   *plan
+	routes *routeTable
+	at     time.Time
+	found  []checker.Finding
 }
 
 // lintEvery is how often weak points are checked while corosync.conf stays the same.
@@ -28,8 +28,8 @@ func (j *judge) lint(now time.Time) []checker.Finding {
 	if p == nil || len(j.agent.config.Hosts) > 0 {
 		return nil
 	}
-	known := j.agent.ways.Load()
-	if m := &j.weak; m.plan == p && m.ways == known && now.Sub(m.at) < lintEvery {
+	known := j.agent.routes.Load()
+	if m := &j.weak; m.plan == p && m.routes == known && now.Sub(m.at) < lintEvery {
 		return m.found
 	}
 	pve := j.agent.pve()
@@ -39,7 +39,7 @@ func (j *judge) lint(now time.Time) []checker.Finding {
 		Armed: pve.HA.State == proxmox.HAArmed,
 	}
 	if h := j.agent.host.Load(); h != nil {
-		in.Interfaces, in.Routes, in.Unsynced, in.Key = h.interfaces, j.agent.routes(p), h.unsynced, h.key
+		in.Interfaces, in.Routes, in.Unsynced, in.Key = h.interfaces, j.agent.lintRoutes(p), h.unsynced, h.key
 	}
 	j.weak = lintMemo{p, known, now, lint.Check(in)}
 	return j.weak.found

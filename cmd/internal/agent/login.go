@@ -22,19 +22,19 @@ import (
 
 // Login protects the web server with Proxmox VE's own certificate and accounts, where it listens on the network.
 type Login struct {
-	Dir  string // with the node's certificate, /etc/pve/local
-	API  string // of this node, https://127.0.0.1:8006
-	Node string // its name there
+	Dir  string // directory of the node's certificate, /etc/pve/local
+	API  string // URL of this node's API, https://127.0.0.1:8006
+	Node string // this node's name in Proxmox VE
 }
 
-// Rhythm of the login.
+// Timeouts of the login, and limits of its cache.
 const (
 	certificateEvery = 10 * time.Minute
 	loginTimeout     = 5 * time.Second
 	admittedFor      = time.Minute   // without asking Proxmox VE again
-	admittedAlone    = 2 * time.Hour // while Proxmox VE does not answer: the lifetime of its tickets
+	admittedOffline  = 2 * time.Hour // while Proxmox VE does not answer: the lifetime of its tickets
 	refusedFor       = 5 * time.Second
-	mostVisitors     = 1000
+	maxVisitors      = 1000
 )
 
 // gate admits requests of users who may see this node's status in Proxmox VE.
@@ -139,7 +139,7 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// ask returns the status with which Proxmox VE answers a user who asks for the status of this node.
+// ask requests this node's status from Proxmox VE with a user's credentials, and returns the HTTP status, which it caches.
 func (g *gate) ask(ctx context.Context, who http.Header) (int, error) {
 	key := sha256.Sum256(fmt.Append(nil, who))
 	g.mu.Lock()
@@ -162,7 +162,7 @@ func (g *gate) ask(ctx context.Context, who http.Header) (int, error) {
 		if err == nil {
 			err = errors.Join(errors.New(resp.Status), resp.Body.Close())
 		}
-		if v.status == http.StatusOK && time.Since(v.at) < admittedAlone {
+		if v.status == http.StatusOK && time.Since(v.at) < admittedOffline {
 			return http.StatusOK, nil
 		}
 		return 0, err
@@ -172,7 +172,7 @@ func (g *gate) ask(ctx context.Context, who http.Header) (int, error) {
 	v.at, v.status = time.Now(), resp.StatusCode
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.visitors) >= mostVisitors {
+	if len(g.visitors) >= maxVisitors {
 		clear(g.visitors)
 	}
 	g.visitors[key] = v

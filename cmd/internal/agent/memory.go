@@ -43,9 +43,9 @@ const (
 func (j *judge) recall(now time.Time) {
 	a := j.agent
 	j.kept = now.Add(10*time.Second - memoryEvery)         // the results of the first seconds are worth keeping
-	if text, err := ReadFile(a.recordPath()); err == nil { // "" does not exist
+	if text, err := ReadFile(a.recordPath()); err == nil { // also fails if the path is ""
 		if j.recalled, err = trace.Decode(bytes.NewReader(text)); err != nil {
-			a.log.Warn().Err(err).Msg("the record before this start is lost")
+			a.log.Warn().Err(err).Msg("the record of the previous run is lost")
 		}
 	}
 	var m memory
@@ -81,12 +81,12 @@ func (j *judge) remember(now time.Time, old, rep *checker.Report) {
 		return
 	}
 	j.kept, j.silence = now, silence.Stamp
-	j.handMemory(now.Sub(j.recorded) >= recordFileEvery || j.agent.config.Trace.File != "")
+	j.queueMemory(now.Sub(j.recorded) >= recordFileEvery || j.agent.config.Trace.File != "")
 }
 
-// handMemory hands over the memory, with the record of the last hour or without.
-func (j *judge) handMemory(record bool) {
-	if j.agent.second.Load() || j.plan == nil { // without corosync.conf, nothing is known that should replace the stored state
+// queueMemory passes the memory to the task that writes it, optionally with the record of the last hour.
+func (j *judge) queueMemory(record bool) {
+	if j.agent.standby.Load() || j.plan == nil { // without corosync.conf, nothing is known that should replace the stored state
 		return
 	}
 	m := &memory{
@@ -98,7 +98,7 @@ func (j *judge) handMemory(record bool) {
 		m.record = j.record.record.Snapshot()
 	}
 	select {
-	case old := <-j.agent.memories: // that was not written yet
+	case old := <-j.agent.memories: // replace one that has not been written yet
 		if m.record == nil {
 			m.record = old.record
 		}

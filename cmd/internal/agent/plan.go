@@ -39,7 +39,7 @@ type linkKey struct {
 // resolveTimeout limits the look-up of the host names in corosync.conf, so that a dead name server does not block the agent.
 const resolveTimeout = 5 * time.Second
 
-// makePlan reads text as the corosync.conf of this host. It returns an error if no path can be probed.
+// makePlan reads text as the corosync.conf of this host. It fails if the text is invalid or this host is not one of its nodes.
 func (a *Agent) makePlan(ctx context.Context, file string, text []byte) (*plan, error) {
 	config, err := corosync.Parse(file, bytes.NewReader(text))
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 
-// keyed is a prober with its key. A new key needs a new prober.
-type keyed struct {
+// keyedProber is a prober with its key. A new key needs a new prober.
+type keyedProber struct {
 	*probe.Prober
 	key stamp.Master
 }
@@ -39,7 +39,7 @@ func (a *Agent) setTargets(key stamp.Master, targets []probe.Target) error {
 	case from.From != 0 && from.From != from.Port: // an agent on this host may use the ports
 		c.Flows = 1
 	case len(a.config.Hosts) > 0: // the other end may know this host by another address
-		local, _ := a.config.LocalAddrs() // those of targets are there anyway
+		local, _ := a.config.LocalAddrs() // on an error the prober still answers on the local addresses of its targets
 		c.Reflect = slices.DeleteFunc(local, func(x netip.Addr) bool { return !x.IsGlobalUnicast() })
 	}
 	p, err := probe.New(c)
@@ -47,13 +47,13 @@ func (a *Agent) setTargets(key stamp.Master, targets []probe.Target) error {
 		return err
 	}
 	p.SetTargets(targets)
-	a.prober.Store(&keyed{p, key})
+	a.prober.Store(&keyedProber{p, key})
 	wake(a.rekeyed)
 	return nil
 }
 
-// probeOn runs the present prober: none until corosync.conf has been read, a new one after a change of the key.
-func (a *Agent) probeOn(ctx context.Context) error {
+// runProbes runs the current prober: none until corosync.conf has been read, a new one after a change of the key.
+func (a *Agent) runProbes(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := a.probeUntilRekeyed(ctx); err != nil {
 			return err
@@ -99,14 +99,14 @@ func (j *judge) observations(now time.Time) []checker.Observation {
 	j.paths = j.paths[:0]
 	for i := range j.seen {
 		o := &j.seen[i]
-		whose, ok := j.plan.owners[o.Path]
+		peer, ok := j.plan.owners[o.Path]
 		if !ok {
 			continue // just removed
 		}
-		route := (*j.agent.ways.Load())[o.Path]
+		route := (*j.agent.routes.Load())[o.Path]
 		route.TTL = o.TTL
 		j.paths = append(j.paths, checker.Observation{
-			Node: whose.node, Link: whose.link, Local: o.Local, Remote: o.Remote,
+			Node: peer.node, Link: peer.link, Local: o.Local, Remote: o.Remote,
 			Since: o.Since, Interval: j.plan.settings.Interval, Summary: o.Summary,
 			Err: o.Err, Blind: o.Blind, FullErr: o.FullErr, MTU: o.MTU, Hop: o.Hop, Largest: o.Largest, Flows: o.Flows,
 			Interface: j.agent.interfaceMTU(o.Local), Refused: o.Refused, Way: route,
@@ -130,14 +130,14 @@ func (j *judge) views(now time.Time) []checker.PeerView {
 	bulletins := prober.Bulletins()
 	newest := make(map[uint32]probe.Bulletin, len(j.decoded))
 	for _, b := range bulletins {
-		whose := j.plan.owners[b.Path].node
-		if old, ok := newest[whose]; !ok || b.At.After(old.At) {
-			newest[whose] = b
+		peer := j.plan.owners[b.Path].node
+		if old, ok := newest[peer]; !ok || b.At.After(old.At) {
+			newest[peer] = b
 		}
 	}
 	j.viewed, j.viewedAt = make([]checker.PeerView, 0, len(newest)), now
-	for whose, b := range newest {
-		d, isNew := j.decode(whose, b)
+	for peer, b := range newest {
+		d, isNew := j.decode(peer, b)
 		if !d.ok {
 			continue
 		}
@@ -148,7 +148,7 @@ func (j *judge) views(now time.Time) []checker.PeerView {
 		if pause := d.view.Pause; isNew && pause > 0 { // probes that the peer did not answer while it stalled are not losses
 			until := b.At.Add(-d.view.PauseAgo)
 			for path, to := range j.plan.owners {
-				if to.node == whose {
+				if to.node == peer {
 					prober.PeerPause(path, until.Add(-pause-bulletinDelay), until, pause)
 				}
 			}
@@ -158,8 +158,8 @@ func (j *judge) views(now time.Time) []checker.PeerView {
 }
 
 // decode decodes each bulletin once, although several steps see it and it may arrive several times.
-func (j *judge) decode(whose uint32, b probe.Bulletin) (d decoded, isNew bool) {
-	d, known := j.decoded[whose]
+func (j *judge) decode(peer uint32, b probe.Bulletin) (d decoded, isNew bool) {
+	d, known := j.decoded[peer]
 	if known && d.at.Equal(b.At) {
 		return d, false
 	}
@@ -171,12 +171,12 @@ func (j *judge) decode(whose uint32, b probe.Bulletin) (d decoded, isNew bool) {
 			j.agent.log.Debug().Err(err).Stringer("from", b.Remote).Msg("bulletin dropped")
 		}
 		if !j.agent.prober.Load().key.Authenticated() {
-			// anyone could send this, so it must have no effect
+			// Anyone could have sent this bulletin, so ignore the fields that can suppress or explain away an alert.
 			view.Leaving, view.Pause, view.Counters, view.Receivers, view.Notices, view.Silence = false, 0, nil, nil, nil, mesh.Silence{}
 		}
-		d.view, d.ok = view, err == nil && view.Node == whose
+		d.view, d.ok = view, err == nil && view.Node == peer
 	}
-	j.decoded[whose] = d
+	j.decoded[peer] = d
 	return d, isNew
 }
 

@@ -16,7 +16,7 @@ type Proxmox interface {
 	Latest() proxmox.Snapshot // never blocks
 }
 
-// pve returns the present state of the Proxmox VE cluster.
+// pve returns the current state of the Proxmox VE cluster.
 func (a *Agent) pve() proxmox.Snapshot {
 	if a.config.Proxmox == nil {
 		return proxmox.Snapshot{}
@@ -32,7 +32,7 @@ type Journal interface {
 // Limits for following the log. A countdown ends within two minutes, so older lines do not matter.
 const (
 	logBack   = 15 * time.Minute
-	logSettle = 100 * time.Millisecond // lines arrive in bursts, above all old ones: only the state after a burst counts
+	logSettle = 100 * time.Millisecond // lines arrive in bursts, especially old ones: only the state after a burst counts
 	logRetry  = 10 * time.Second
 	logAbsent = time.Minute
 )

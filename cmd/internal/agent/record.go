@@ -15,25 +15,25 @@ import (
 // recorder keeps the record of all directed paths in the cluster: what this node received from the others, and what they received from each other
 // according to their bulletins. It belongs to the judge's goroutine. A slot is as long as a probe interval, but at least 50 ms.
 type recorder struct {
-	keep     time.Duration
-	grid     stats.Grid
-	record   *trace.Trace // grows with each step, so other goroutines need a Snapshot
-	plan     *plan
-	status   corosync.Status // at the last mark
-	tracks   map[trace.Path]*track
-	own      []ownPath
-	peers    map[uint32]*author
-	stood    map[string]checker.Severity // incidents at the last mark
-	links    map[linkKey]linkMark
-	paths    map[linkKey]*checker.Path // paths of the present Report
-	ready    int                       // slot before which the record is complete
-	patience map[int]time.Duration     // see silence; by link
-	last     time.Time
-	filled   time.Time
-	buffer   []stats.Slot
-	other    []stats.Slot
-	trimmed  time.Time
-	open     troubleSpan
+	keep       time.Duration
+	grid       stats.Grid
+	record     *trace.Trace // grows with each step, so other goroutines need a Snapshot
+	plan       *plan
+	status     corosync.Status // at the last mark
+	tracks     map[trace.Path]*track
+	own        []ownPath
+	peers      map[uint32]*author
+	severities map[string]checker.Severity // incidents at the last mark
+	links      map[linkKey]linkMark
+	paths      map[linkKey]*checker.Path // paths of the current Report
+	ready      int                       // slot before which the record is complete
+	knetWait   map[int]time.Duration     // see silence; by link
+	last       time.Time
+	filled     time.Time
+	buffer     []stats.Slot
+	other      []stats.Slot
+	trimmed    time.Time
+	open       troubleSpan
 }
 
 // Trace configures the record of the paths.
@@ -49,7 +49,7 @@ type Trace struct {
 const (
 	recordEvery = 150 * time.Millisecond
 	fillEvery   = time.Second
-	leastSlot   = 50 * time.Millisecond
+	minSlot     = 50 * time.Millisecond
 	defaultKeep = time.Hour
 	// giveUp is the age at which a slot without data is final. A bulletin is made up to 150 ms after the slot, waits for 250 ms and for a full-size
 	// probe, and one in two may be lost.
@@ -68,11 +68,11 @@ type track struct {
 
 // newRecorder starts a record.
 func newRecorder(begin time.Time, c Trace, software string, interval time.Duration) *recorder {
-	slot := max(interval, leastSlot)
+	slot := max(interval, minSlot)
 	return &recorder{
 		keep: cmp.Or(c.Keep, defaultKeep), grid: stats.Grid{Begin: begin, Slot: slot}, open: troubleSpan{dir: c.Dir},
 		record: &trace.Trace{Start: begin, Slot: slot, Software: software, Paths: map[trace.Path]*trace.Series{}},
-		tracks: map[trace.Path]*track{}, peers: map[uint32]*author{}, stood: map[string]checker.Severity{}, links: map[linkKey]linkMark{},
+		tracks: map[trace.Path]*track{}, peers: map[uint32]*author{}, severities: map[string]checker.Severity{}, links: map[linkKey]linkMark{},
 		paths: map[linkKey]*checker.Path{},
 	}
 }
@@ -84,7 +84,7 @@ func (r *recorder) resume(t *trace.Trace, now time.Time) {
 	}
 	_, next := t.Span()
 	age := now.Round(0).Sub(t.Start)
-	if age < t.At(next) || age-t.At(next) > r.keep { // the clock was set back, or all is too old
+	if age < t.At(next) || age-t.At(next) > r.keep { // the clock was set back, or the whole record is too old
 		return
 	}
 	t.Start, t.Software = now.Add(-age), r.record.Software // with a monotonic reading
@@ -117,24 +117,24 @@ func (p *plan) has(node uint32, link int) bool {
 	return slices.ContainsFunc(p.config.Nodes, func(n corosync.Node) bool { return n.ID == node && n.Addrs[link] != "" })
 }
 
-// step adds what is new. It does so some times a second, however often it is called.
-func (r *recorder) step(now time.Time, p *plan, prober *keyed, status corosync.Status, rep *checker.Report) {
+// step adds what is new. It does so a few times a second, however often it is called.
+func (r *recorder) step(now time.Time, p *plan, prober *keyedProber, status corosync.Status, rep *checker.Report) {
 	if now.Sub(r.last) < recordEvery {
 		return
 	}
 	r.last = now
 	r.follow(p, now)
 	r.mark(now, status, rep)
-	r.patience = patienceOf(rep)
+	r.knetWait = knetWaits(rep)
 	clear(r.paths)
 	for i := range rep.Paths {
 		p := &rep.Paths[i]
 		r.paths[linkKey{p.Peer.ID, p.Link}] = p
 	}
-	least := r.receiveAll(now, prober)
-	for _, a := range r.peers { // nodes with recent bulletins have reported the paths to them until then
-		if a.least > 0 && now.Sub(a.at) < giveUp {
-			least = min(least, a.least)
+	complete := r.receiveAll(now, prober)
+	for _, a := range r.peers { // wait for the data of nodes that still send bulletins
+		if a.complete > 0 && now.Sub(a.at) < giveUp {
+			complete = min(complete, a.complete)
 		}
 	}
 	if now.Sub(r.filled) >= fillEvery {
@@ -145,7 +145,7 @@ func (r *recorder) step(now time.Time, p *plan, prober *keyed, status corosync.S
 			r.trim(now)
 		}
 	}
-	r.ready = max(r.ready, min(least, r.slotOf(now)), r.slotOf(now.Add(-giveUp-fillEvery)))
+	r.ready = max(r.ready, min(complete, r.slotOf(now)), r.slotOf(now.Add(-giveUp-fillEvery)))
 }
 
 // follow adapts nodes and paths to corosync.conf.
@@ -174,7 +174,7 @@ func (r *recorder) follow(p *plan, now time.Time) {
 
 // fill marks slots without data as unknown after some time. Paths to this node may have to wait for knet.
 func (r *recorder) fill(now time.Time) {
-	late, own := r.slotOf(now.Add(-giveUp)), r.slotOf(now.Add(-mostPatience))
+	late, own := r.slotOf(now.Add(-giveUp)), r.slotOf(now.Add(-maxKnetWait))
 	for p, k := range r.tracks {
 		if p.To == r.plan.local {
 			k.AppendTo(own, trace.Sample{})

@@ -28,10 +28,10 @@ type troubleSpan struct {
 const (
 	incidentBefore = 5 * time.Minute
 	incidentAfter  = 2 * time.Minute
-	incidentMost   = 30 * time.Minute
+	incidentMax    = 30 * time.Minute
 )
 
-// extend adds a sign of trouble: it starts a period or prolongs the present one.
+// extend adds a sign of trouble: it starts a period or prolongs the current one.
 func (i *troubleSpan) extend(now time.Time, why string) {
 	if i.dir == "" {
 		return
@@ -49,10 +49,10 @@ type traceJob struct {
 	why      string
 }
 
-// due returns the period to be written: one that is over or too long, or any at the end of the agent.
+// due returns the period to be written: one that is over or too long, or any if end is set.
 func (r *recorder) due(now time.Time, end bool) (job traceJob, ok bool) {
 	i := r.open
-	if i.from.IsZero() || !end && now.Before(i.to) && now.Sub(i.from) < incidentMost {
+	if i.from.IsZero() || !end && now.Before(i.to) && now.Sub(i.from) < incidentMax {
 		return traceJob{}, false
 	}
 	r.open = troubleSpan{dir: i.dir}
@@ -67,7 +67,7 @@ func (j *judge) keepRecord(now time.Time, status corosync.Status, rep *checker.R
 	if j.plan == nil || prober == nil {
 		return
 	}
-	interval := max(j.plan.settings.Interval, leastSlot)
+	interval := max(j.plan.settings.Interval, minSlot)
 	if j.record != nil && j.record.grid.Slot != interval {
 		j.endIncident(now, true)
 		j.record = nil
@@ -101,11 +101,11 @@ func (j *judge) endIncident(now time.Time, end bool) {
 	}
 }
 
-// endRecord writes the present incident when the judge ends.
+// endRecord writes the current incident when the judge ends.
 func (j *judge) endRecord() {
 	j.endIncident(time.Now(), true)
 	close(j.agent.traceJobs)
-	j.handMemory(true)
+	j.queueMemory(true)
 	close(j.agent.memories)
 }
 
@@ -115,7 +115,7 @@ const (
 	traceSuffix  = ".trace"
 	defaultFiles = 100
 	defaultSize  = 200 << 20
-	traceJobs    = 4 // that can wait for a slow disk
+	traceJobs    = 4 // length of the queue, for a slow disk
 )
 
 // keepTraces writes files until the judge has ended.

@@ -23,7 +23,7 @@ func testPlan(tb testing.TB, nodes, links int) *plan {
 	tb.Helper()
 	var b strings.Builder
 	b.WriteString("totem {\n version: 2\n cluster_name: x\n key: hush\n}\nquorum {\n provider: corosync_votequorum\n}\nnodelist {\n")
-	p := &plan{settings: &Settings{Interval: leastSlot, Sites: map[string]string{"n2": "south"}}, owners: map[probe.Path]linkKey{}, local: 1}
+	p := &plan{settings: &Settings{Interval: minSlot, Sites: map[string]string{"n2": "south"}}, owners: map[probe.Path]linkKey{}, local: 1}
 	addr := func(link, node int) netip.Addr { return netip.AddrFrom4([4]byte{10, byte(link), 0, byte(node)}) }
 	for n := 1; n <= nodes; n++ {
 		fmt.Fprintf(&b, " node {\n  nodeid: %d\n  name: n%d\n", n, n)
@@ -44,7 +44,7 @@ func testPlan(tb testing.TB, nodes, links int) *plan {
 	return p
 }
 
-func testProber(tb testing.TB, p *plan) *keyed {
+func testProber(tb testing.TB, p *plan) *keyedProber {
 	tb.Helper()
 	host := simnet.New(1).Host("n1")
 	prober, err := probe.New(probe.Config{Network: host, NewPacer: host.NewPacer})
@@ -56,7 +56,7 @@ func testProber(tb testing.TB, p *plan) *keyed {
 		targets = append(targets, probe.Target{Path: path})
 	}
 	prober.SetTargets(targets)
-	return &keyed{Prober: prober}
+	return &keyedProber{Prober: prober}
 }
 
 // viewFrom returns the bulletin of a node whose slot next begins at an instant of its clock. All paths but one are healthy.
@@ -87,10 +87,10 @@ func TestPeersSlots(t *testing.T) {
 		drift time.Duration // of its clock, per second
 		step  time.Duration // by which its clock is set after half of the time
 	}{
-		{leastSlot, 0, 0, 0}, {leastSlot, 24 * time.Millisecond, 0, 0}, {leastSlot, 25 * time.Millisecond, 50 * time.Microsecond, 0},
-		{leastSlot, 3 * time.Millisecond, -50 * time.Microsecond, time.Hour}, {100 * time.Millisecond, 7 * time.Millisecond, 0, -time.Minute},
+		{minSlot, 0, 0, 0}, {minSlot, 24 * time.Millisecond, 0, 0}, {minSlot, 25 * time.Millisecond, 50 * time.Microsecond, 0},
+		{minSlot, 3 * time.Millisecond, -50 * time.Microsecond, time.Hour}, {100 * time.Millisecond, 7 * time.Millisecond, 0, -time.Minute},
 	} {
-		r := newRecorder(begin, Trace{}, "test", leastSlot)
+		r := newRecorder(begin, Trace{}, "test", minSlot)
 		p := testPlan(t, 3, 1)
 		r.follow(p, begin)
 		const seconds = 100
@@ -127,7 +127,7 @@ func TestPeersSlots(t *testing.T) {
 		lost, other := 0, 0
 		for i := 100; i < s.Next(); i++ {
 			want := trace.Arrived
-			if at := r.record.At(i) + leastSlot/2 - c.phase; at/time.Second%4 == 0 && at > 0 {
+			if at := r.record.At(i) + minSlot/2 - c.phase; at/time.Second%4 == 0 && at > 0 {
 				want = trace.Lost
 			}
 			switch v := s.At(i); {
@@ -151,11 +151,11 @@ func TestPeersSlots(t *testing.T) {
 func TestHugeSlots(t *testing.T) {
 	for _, next := range []uint64{1, 1 << 30, 1<<40 - 100} {
 		begin := time.Now()
-		r := newRecorder(begin, Trace{}, "test", leastSlot)
+		r := newRecorder(begin, Trace{}, "test", minSlot)
 		r.follow(testPlan(t, 3, 1), begin)
 		for k := range uint64(3) {
 			now, clock := begin.Add(time.Duration(100+k)*time.Second), time.Duration(50+k)*time.Second
-			v := viewFrom(2, 3, 1, leastSlot, next+k*uint64(time.Second/leastSlot), clock, mesh.Path{})
+			v := viewFrom(2, 3, 1, minSlot, next+k*uint64(time.Second/minSlot), clock, mesh.Path{})
 			sent, err := mesh.Decode(mesh.EncodeMax(nil, v, 1400))
 			if err != nil {
 				t.Fatal(err)
@@ -175,7 +175,7 @@ func TestSharedRecord(t *testing.T) {
 	p := testPlan(t, 3, 2)
 	theirs := testPlan(t, 3, 2)
 	theirs.local = 2
-	a, b := newRecorder(begin, Trace{}, "", leastSlot), newRecorder(begin, Trace{}, "", leastSlot)
+	a, b := newRecorder(begin, Trace{}, "", minSlot), newRecorder(begin, Trace{}, "", minSlot)
 	a.follow(p, begin)
 	b.follow(theirs, begin)
 	path := trace.Path{From: 3, To: 2, Link: 1}
@@ -221,7 +221,7 @@ func TestSharedRecord(t *testing.T) {
 
 func TestRecordFollowsConfiguration(t *testing.T) {
 	begin := time.Now()
-	r := newRecorder(begin, Trace{}, "test", leastSlot)
+	r := newRecorder(begin, Trace{}, "test", minSlot)
 	r.follow(testPlan(t, 3, 2), begin)
 	if r.track(trace.Path{From: 3, To: 2, Link: 1}) == nil || r.track(trace.Path{From: 4, To: 2}) != nil || r.track(trace.Path{From: 3, To: 2, Link: 2}) != nil {
 		t.Error("paths are not those of corosync.conf")
@@ -238,7 +238,7 @@ func TestRecordFollowsConfiguration(t *testing.T) {
 // TestRecordIsBounded: the record stays within its limits for length and memory, and shows what was dropped.
 func TestRecordIsBounded(t *testing.T) {
 	begin := time.Now()
-	r := newRecorder(begin, Trace{Keep: 10 * time.Minute}, "", leastSlot)
+	r := newRecorder(begin, Trace{Keep: 10 * time.Minute}, "", minSlot)
 	r.follow(testPlan(t, 12, 3), begin)
 	for from := uint32(1); from <= 12; from++ {
 		for to := uint32(1); to <= 12; to++ {
@@ -264,7 +264,7 @@ func TestRecordIsBounded(t *testing.T) {
 
 func TestIncidents(t *testing.T) {
 	begin := time.Now()
-	r := newRecorder(begin, Trace{Dir: "somewhere"}, "", leastSlot)
+	r := newRecorder(begin, Trace{Dir: "somewhere"}, "", minSlot)
 	r.follow(testPlan(t, 2, 1), begin)
 	at := func(d time.Duration) time.Time { return begin.Add(d) }
 	r.track(trace.Path{From: 1, To: 2}).AppendTo(r.slotOf(at(time.Hour)), trace.Sample{})
@@ -301,7 +301,7 @@ func TestTraceFiles(t *testing.T) {
 		s := &trace.Series{}
 		s.Append(10, trace.Sample{State: trace.Lost})
 		return traceJob{record: &trace.Trace{
-			Start: time.Unix(int64(1e9+k), 0), Slot: leastSlot, Author: 7, Nodes: []trace.Node{{ID: 7, Name: "../x y"}},
+			Start: time.Unix(int64(1e9+k), 0), Slot: minSlot, Author: 7, Nodes: []trace.Node{{ID: 7, Name: "../x y"}},
 			Paths: map[trace.Path]*trace.Series{{From: 7, To: 8}: s},
 		}, to: 10}
 	}
@@ -353,7 +353,7 @@ func BenchmarkRecord(b *testing.B) {
 			begin := time.Now()
 			p := testPlan(b, 32, 3)
 			prober := testProber(b, p)
-			r := newRecorder(begin, Trace{}, "", leastSlot)
+			r := newRecorder(begin, Trace{}, "", minSlot)
 			rep := &checker.Report{}
 			for path, whose := range p.owners {
 				rep.Paths = append(rep.Paths, checker.Path{Peer: checker.NodeRef{ID: whose.node}, Link: whose.link, Remote: path.Remote, State: checker.PathUp})
@@ -374,7 +374,7 @@ func BenchmarkRecord(b *testing.B) {
 							odd.In.Runs = []mesh.Run{{Slots: 11}, {Slots: 1, Fate: mesh.Lost}, {Slots: 17}, {Slots: 1, Fate: mesh.Lost}, {Slots: 10}}
 						}
 						b.StopTimer()
-						v := viewFrom(node, 32, 3, leastSlot, uint64(at/leastSlot), at, odd)
+						v := viewFrom(node, 32, 3, minSlot, uint64(at/minSlot), at, odd)
 						data := mesh.EncodeMax(nil, v, 1<<16)
 						b.StartTimer()
 						got, err := mesh.Decode(data)

@@ -49,10 +49,10 @@ func (r *recorder) markDaemon(now time.Time, s corosync.Status) {
 			r.open.extend(now, kind)
 		}
 	}
-	if at, news := r.logged(now, s.TokenAt.Warned, old.TokenAt.Warned); news {
+	if at, isNew := r.logged(now, s.TokenAt.Warned, old.TokenAt.Warned); isNew {
 		add(at, trace.KindTokenWarning, "Corosync: token has not been received")
 	}
-	if at, news := r.logged(now, s.TokenAt.Lost, old.TokenAt.Lost); news {
+	if at, isNew := r.logged(now, s.TokenAt.Lost, old.TokenAt.Lost); isNew {
 		add(at, trace.KindTokenLost, "Corosync: a processor failed, forming new configuration")
 	}
 	if !first && s.Daemon == corosync.DaemonRunning && s.RingID != old.RingID && s.RingID.Seq > 0 && old.RingID.Seq > 0 {
@@ -67,7 +67,7 @@ func (r *recorder) markDaemon(now time.Time, s corosync.Status) {
 const logLag = 2 * time.Second
 
 // logged converts a time in Corosync's log to an instant of the record. It returns false if it equals the old one, or is from before the record.
-func (r *recorder) logged(now, at, old time.Time) (placed time.Time, news bool) {
+func (r *recorder) logged(now, at, old time.Time) (placed time.Time, isNew bool) {
 	first := r.status.At.IsZero()
 	if at.IsZero() || at.Equal(old) || first && at.Before(r.grid.Begin) {
 		return time.Time{}, false
@@ -125,14 +125,14 @@ func (r *recorder) mark(now time.Time, status corosync.Status, rep *checker.Repo
 		if x.Severity == checker.Critical && now.Sub(x.Paged) < time.Second {
 			r.open.extend(now, x.Key)
 		}
-		if r.stood[x.Key] != x.Severity {
-			r.stood[x.Key] = x.Severity
+		if r.severities[x.Key] != x.Severity {
+			r.severities[x.Key] = x.Severity
 			r.note(trace.Mark{At: at, Node: r.record.Author, Kind: trace.KindFinding, Text: x.Severity.String() + " " + x.Key + ": " + x.Title.String()})
 		}
 	}
-	for key := range r.stood {
+	for key := range r.severities {
 		if incidentOf(rep, key) == nil {
-			delete(r.stood, key)
+			delete(r.severities, key)
 			r.note(trace.Mark{At: at, Node: r.record.Author, Kind: trace.KindCleared, Text: key})
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // author is a node that sends bulletins.
 type author struct {
 	at       time.Time // when its newest one was sent, by our clock
-	least    int       // our slot before which it has reported all paths to it
+	complete int       // our slot before which it has reported all paths to it
 	shift    int       // our slot minus the author's, if both are of equal length
 	anchored bool
 	leaving  bool
@@ -29,10 +29,10 @@ func (a *author) in(r *recorder, i int, p trace.Path) *track {
 	return a.tracks[i]
 }
 
-// Limits for the clock in a bulletin.
+// Limits for the age of the slots in a bulletin.
 const (
-	oldestFates = 10 * time.Second
-	slackFates  = 100 * time.Millisecond
+	maxFatesAge = 10 * time.Second
+	fatesSlack  = 100 * time.Millisecond
 )
 
 // take adds a bulletin of another node to the record.
@@ -49,7 +49,7 @@ func (r *recorder) take(v *mesh.View, d decoded) {
 	}
 	// time from the beginning of slot Next until the bulletin was sent; the sender's clock may have been set in between
 	ago := time.Duration(int32(uint32(d.clock/time.Millisecond)-f.Clock)) * time.Millisecond
-	if ago < -slackFates || ago > oldestFates {
+	if ago < -fatesSlack || ago > maxFatesAge {
 		return
 	}
 	a.at = d.left
@@ -57,11 +57,11 @@ func (r *recorder) take(v *mesh.View, d decoded) {
 	if a.plan != r.plan {
 		a.plan, a.paths, a.tracks = r.plan, a.paths[:0], a.tracks[:0]
 	}
-	least := math.MaxInt
+	complete := math.MaxInt
 	for i := range v.Paths {
 		p := &v.Paths[i]
 		if in := a.in(r, i, trace.Path{From: p.Node, To: v.Node, Link: p.Link}); in != nil && r.merge(in, a, f, p.In, p.RTT/2) {
-			least = min(least, in.Next())
+			complete = min(complete, in.Next())
 		}
 		if p.Out != nil && !r.sendsBulletins(p.Node, d.left) {
 			if out := r.track(trace.Path{From: v.Node, To: p.Node, Link: p.Link}); out != nil {
@@ -69,8 +69,8 @@ func (r *recorder) take(v *mesh.View, d decoded) {
 			}
 		}
 	}
-	if !v.Partial && least != math.MaxInt {
-		a.least = max(a.least, least)
+	if !v.Partial && complete != math.MaxInt {
+		a.complete = max(a.complete, complete)
 	}
 }
 

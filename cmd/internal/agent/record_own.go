@@ -19,7 +19,7 @@ type ownPath struct {
 	from *track     // record of in; nil: none yet
 }
 
-// Limits for the time until silence has a cause.
+// Timeouts for classifying a slot without packets.
 const (
 	// queueFor is the longest delay in a queue: later packets count as lost.
 	queueFor = time.Second
@@ -31,11 +31,11 @@ const (
 
 func ownPaths(p *plan) []ownPath {
 	var out []ownPath
-	for path, whose := range p.owners {
+	for path, peer := range p.owners {
 		out = append(out, ownPath{
 			path: path,
-			in:   trace.Path{From: whose.node, To: p.local, Link: whose.link},
-			out:  trace.Path{From: p.local, To: whose.node, Link: whose.link},
+			in:   trace.Path{From: peer.node, To: p.local, Link: peer.link},
+			out:  trace.Path{From: p.local, To: peer.node, Link: peer.link},
 		})
 	}
 	slices.SortFunc(out, func(a, b ownPath) int { return cmp.Or(a.in.Compare(b.in), a.path.Remote.Compare(b.path.Remote)) })
@@ -45,8 +45,8 @@ func ownPaths(p *plan) []ownPath {
 func (o *ownPath) key() linkKey { return linkKey{o.in.From, o.in.Link} }
 
 // receiveAll adds what this node received, and returns the slot before which that is complete.
-func (r *recorder) receiveAll(now time.Time, prober *keyed) int {
-	least := r.slotOf(now)
+func (r *recorder) receiveAll(now time.Time, prober *keyedProber) int {
+	complete := r.slotOf(now)
 	for i := range r.own {
 		o := &r.own[i]
 		if o.from == nil {
@@ -57,14 +57,14 @@ func (r *recorder) receiveAll(now time.Time, prober *keyed) int {
 		}
 		r.receive(now, prober, o, o.from)
 		if p := r.paths[o.key()]; p != nil && p.State != checker.PathUnknown {
-			least = min(least, o.from.Next())
+			complete = min(complete, o.from.Next())
 		}
 	}
-	return least
+	return complete
 }
 
 // receive adds what is new on one path.
-func (r *recorder) receive(now time.Time, prober *keyed, o *ownPath, in *track) {
+func (r *recorder) receive(now time.Time, prober *keyedProber, o *ownPath, in *track) {
 	from := in.Next()
 	if from < r.slotOf(now.Add(-giveUp)) && from == 0 { // the agent or the path is new
 		in.AppendTo(r.slotOf(now.Add(-giveUp)), trace.Sample{})
@@ -89,7 +89,7 @@ func (r *recorder) receive(now time.Time, prober *keyed, o *ownPath, in *track) 
 }
 
 // judgeOut judges the path to a peer without bulletins by this node's own round trips.
-func (r *recorder) judgeOut(now time.Time, prober *keyed, o *ownPath) {
+func (r *recorder) judgeOut(now time.Time, prober *keyedProber, o *ownPath) {
 	k := r.track(o.out)
 	until := r.slotOf(now.Add(-viewsFor))
 	if k == nil || k.Next() >= until {
@@ -141,23 +141,23 @@ func (r *recorder) silence(now time.Time, o *ownPath, p *checker.Path, since tim
 		return lost, true
 	case p == nil || p.State == checker.PathUnknown:
 		return trace.Sample{}, true
-	case p.Knet == checker.KnetDisconnected, age >= r.patience[o.in.Link]:
+	case p.Knet == checker.KnetDisconnected, age >= r.knetWait[o.in.Link]:
 		return lost, true
 	}
 	return trace.Sample{}, false
 }
 
-// Limits for the time that silence on all links of a peer waits until knet has noticed it and has been asked.
+// If all links of a peer are silent, the recorder waits until knet has detected that and its state has been polled.
 const (
-	knetAsked    = 2 * time.Second
-	mostPatience = 6 * time.Second
+	knetPoll    = 2 * time.Second
+	maxKnetWait = 6 * time.Second
 )
 
-// patienceOf returns how long to wait for the state of the link, by link.
-func patienceOf(rep *checker.Report) map[int]time.Duration {
+// knetWaits returns how long to wait for the state of the link, by link.
+func knetWaits(rep *checker.Report) map[int]time.Duration {
 	out := map[int]time.Duration{}
 	for _, l := range rep.Cluster.Links {
-		out[l.Number] = min(max(l.DetectionLatest.Duration()+knetAsked, giveUp), mostPatience)
+		out[l.Number] = min(max(l.DetectionLatest.Duration()+knetPoll, giveUp), maxKnetWait)
 	}
 	return out
 }

@@ -15,48 +15,48 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 
-// ways is what is known about the route to the other nodes. It does not change once it is published.
-type ways map[probe.Path]route.Way
+// routeTable holds the route of each path. It is immutable once published.
+type routeTable map[probe.Path]route.Way
 
 const (
-	routesAtOnce = 5 // read each second
+	routesAtOnce = 5 // routes that are read each second
 	traceEvery   = 24 * time.Hour
 	traceAgain   = 10 * time.Minute // after trouble, a change or an error
-	mostTraces   = 3                // for each incident
-	troubleAgain = time.Minute      // between traceroutes of a path that fails again and again
+	maxTraces    = 3                // for each incident
+	troubleAgain = time.Minute      // between traceroutes of a path that fails repeatedly
 	routesFile   = "routes.json"
 )
 
-// keepRoutes follows the route to the other nodes: the routes of this host, and the routers behind them. These are found by a traceroute once a day, and when an
-// incident opens.
+// keepRoutes follows the routes to the other nodes: this host's routing table, and the routers along each path. A traceroute finds these once a
+// day, and when an incident opens.
 func (a *Agent) keepRoutes(ctx context.Context) error {
 	a.awaitConfig(ctx)
 	var usual []route.Trace
 	if err := a.load(routesFile, &usual); err == nil {
-		known := ways{}
+		known := routeTable{}
 		for _, t := range usual {
 			known[probe.Path{Local: t.From, Remote: t.To}] = route.Way{Usual: t}
 		}
-		a.ways.Store(&known)
+		a.routes.Store(&known)
 	}
 	tried, turn, unsaved := map[probe.Path]time.Time{}, 0, false
 	for pause(ctx, time.Second) {
-		p, rep, known := a.plan.Load(), a.report.Load(), *a.ways.Load()
+		p, rep, known := a.plan.Load(), a.report.Load(), *a.routes.Load()
 		if p == nil || rep == nil {
 			continue
 		}
 		path, bytes, trouble := nextTrace(rep, known, tried, time.Now())
-		var some []probe.Path
+		var sample []probe.Path
 		if trouble {
-			some = append(some, path)
+			sample = append(sample, path)
 		}
 		for range min(routesAtOnce, len(p.targets)) {
 			turn = (turn + 1) % len(p.targets)
-			some = append(some, p.targets[turn].Path)
+			sample = append(sample, p.targets[turn].Path)
 		}
-		if now := a.readRoutes(p, known, some); now != nil {
+		if now := a.readRoutes(p, known, sample); now != nil {
 			known = now
-			a.ways.Store(&now)
+			a.routes.Store(&now)
 		}
 		if !path.Local.IsValid() {
 			if unsaved {
@@ -73,13 +73,13 @@ func (a *Agent) keepRoutes(ctx context.Context) error {
 			continue
 		}
 		w := known[path]
-		lasts := w.Now.String() == t.String() // a route that changed is usual when it is found again
+		lasts := w.Now.String() == t.String() // a changed route becomes the usual one when it is found twice
 		if w.Now = t; !trouble && (lasts || w.Usual.At.IsZero() || w.Difference() == "") {
 			w.Usual = t
 		}
 		next := maps.Clone(known)
 		next[path] = w
-		a.ways.Store(&next)
+		a.routes.Store(&next)
 		unsaved = unsaved || !trouble
 	}
 	return nil
@@ -87,7 +87,7 @@ func (a *Agent) keepRoutes(ctx context.Context) error {
 
 // nextTrace returns a path whose routers should be found now: one with trouble if an incident has opened, else one that was not traced today. The result is
 // the zero Path if there is none. If only large packets are lost, it also returns how many bytes they carry.
-func nextTrace(rep *checker.Report, known ways, tried map[probe.Path]time.Time, now time.Time) (_ probe.Path, bytes int, trouble bool) {
+func nextTrace(rep *checker.Report, known routeTable, tried map[probe.Path]time.Time, now time.Time) (_ probe.Path, bytes int, trouble bool) {
 	for i := range rep.Incidents {
 		x := &rep.Incidents[i]
 		var next probe.Path
@@ -105,7 +105,7 @@ func nextTrace(rep *checker.Report, known ways, tried map[probe.Path]time.Time, 
 				next, bytes = path, p.Full.Bytes
 			}
 		}
-		if next.Local.IsValid() && traces < mostTraces {
+		if next.Local.IsValid() && traces < maxTraces {
 			return next, bytes, true
 		}
 	}
@@ -121,13 +121,13 @@ func nextTrace(rep *checker.Report, known ways, tried map[probe.Path]time.Time, 
 	return probe.Path{}, 0, false
 }
 
-// readRoutes returns the known ways with the present routes, or nil if those of some paths are still the same.
-func (a *Agent) readRoutes(p *plan, known ways, some []probe.Path) ways {
-	for _, path := range some {
+// readRoutes checks the routes of a sample of paths. If one has changed, it reads all routes and returns a new table, otherwise nil.
+func (a *Agent) readRoutes(p *plan, known routeTable, sample []probe.Path) routeTable {
+	for _, path := range sample {
 		if r, _ := a.config.Host.Route(path.Local, path.Remote); r == known[path].Route { // zero without a route
 			continue
 		}
-		out := make(ways, len(p.owners))
+		out := make(routeTable, len(p.owners))
 		for path := range p.owners {
 			w := known[path]
 			w.Route, _ = a.config.Host.Route(path.Local, path.Remote)
@@ -138,9 +138,9 @@ func (a *Agent) readRoutes(p *plan, known ways, some []probe.Path) ways {
 	return nil
 }
 
-// saveRoutes writes the usual ways.
-func (a *Agent) saveRoutes(known ways) {
-	if a.second.Load() {
+// saveRoutes writes the usual routes.
+func (a *Agent) saveRoutes(known routeTable) {
+	if a.standby.Load() {
 		return
 	}
 	var usual []route.Trace
@@ -154,9 +154,9 @@ func (a *Agent) saveRoutes(known ways) {
 	}
 }
 
-// routes returns the routes to the other nodes.
-func (a *Agent) routes(p *plan) (out []lint.Route) {
-	for path, w := range *a.ways.Load() {
+// lintRoutes returns the routes to the other nodes for package lint.
+func (a *Agent) lintRoutes(p *plan) (out []lint.Route) {
+	for path, w := range *a.routes.Load() {
 		if owner, ok := p.owners[path]; ok && w.Route.Interface != "" {
 			out = append(out, lint.Route{Link: owner.link, Node: owner.node, Route: w.Route})
 		}

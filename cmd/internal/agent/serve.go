@@ -49,7 +49,7 @@ func (a *Agent) Handler() http.Handler {
 	return mux
 }
 
-// Document returns what this agent knows, for other people.
+// Document returns the Report, the history and the redacted corosync.conf for sharing.
 func (a *Agent) Document() (*share.Document, error) {
 	r, p := a.Report(), a.plan.Load()
 	if r == nil || p == nil {
@@ -115,19 +115,19 @@ const (
 	serveAgain     = 5 * time.Second
 )
 
-// connections returns the largest number of open connections on each of some addresses. It leaves three quarters of the file descriptors of the
+// connections returns the limit of open connections per address. It leaves three quarters of the file descriptors of the
 // process for everything else, so that clients cannot block probes or alerts.
 func connections(addresses int) int {
-	most := maxConnections
+	limit := maxConnections
 	if files := openFiles(); files > 0 {
-		most = int(min(files/4, maxConnections))
+		limit = int(min(files/4, maxConnections))
 	}
-	return max(most/max(addresses, 1), 4)
+	return max(limit/max(addresses, 1), 4)
 }
 
 // ServeConfig configures Serve.
 type ServeConfig struct {
-	Connections int    // largest number of open ones; 0: as for a single address
+	Connections int    // limit of open connections; 0: as for a single address
 	WebConfig   string // exporter-toolkit's web configuration file; "": Login on the network, plain HTTP on the host itself
 	Login       Login  // the zero Login admits everybody
 	Handler     http.Handler
@@ -140,14 +140,14 @@ func Serve(ctx context.Context, l net.Listener, c ServeConfig) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	address, isTCP := l.Addr().(*net.TCPAddr)
-	l = &crowd{Listener: l, most: cmp.Or(c.Connections, connections(1))}
+	l = &limitListener{Listener: l, limit: cmp.Or(c.Connections, connections(1))}
 	switch {
 	case isTCP && address.IP.IsLoopback():
 		c.Handler = localOnly(c.Handler)
 	case c.WebConfig == "" && c.Login != (Login{}):
 		g, err := newGate(ctx, c.Login, c.Handler)
 		if err != nil {
-			return fmt.Errorf("addresses of the network need TLS and a login: set web.config_file, or run on Proxmox VE: %w", err)
+			return fmt.Errorf("non-loopback addresses need TLS and a login: set web.config_file, or run on Proxmox VE: %w", err)
 		}
 		l, c.Handler = g.listen(l), g
 	}
@@ -200,7 +200,7 @@ func localOnly(next http.Handler) http.Handler {
 		addr, err := netip.ParseAddr(host)
 		if host != "" && host != "localhost" && !strings.HasSuffix(host, ".localhost") && (err != nil || !addr.Unmap().IsLoopback()) {
 			http.Error(w, "this address is for programs on this host, and answers to localhost, 127.0.0.1 and [::1] only; "+
-				"let a proxy send one of these as Host, or add an address of the network to web.listen", http.StatusMisdirectedRequest)
+				"let a proxy send one of these as Host, or add a non-loopback address to web.listen", http.StatusMisdirectedRequest)
 			return
 		}
 		next.ServeHTTP(w, r)

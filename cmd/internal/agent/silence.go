@@ -54,15 +54,15 @@ func (s silence) report(now time.Time) *checker.Silence {
 const MaxSilence = 7 * 24 * time.Hour
 
 // Silence stops all notifications of the cluster's agents for a while; 0 ends the silence.
-func (a *Agent) Silence(last time.Duration, reason string) {
+func (a *Agent) Silence(length time.Duration, reason string) {
 	for now := time.Now(); ; {
 		old := a.silence.Load()
-		next := &silence{Stamp: max(old.Stamp+1, uint32(now.Unix())), Until: now.Add(last), Reason: reason}
-		if last == 0 {
+		next := &silence{Stamp: max(old.Stamp+1, uint32(now.Unix())), Until: now.Add(length), Reason: reason}
+		if length == 0 {
 			next.Until, next.Off = old.Until, true
 		}
 		if a.silence.CompareAndSwap(old, next) {
-			a.log.Info().Dur("lasts_ms", last).Str("reason", reason).Msg("silence requested")
+			a.log.Info().Dur("lasts_ms", length).Str("reason", reason).Msg("silence requested")
 			return
 		}
 	}
@@ -83,7 +83,7 @@ func (a *Agent) keepControl(ctx context.Context) error {
 // peerKey is the context key for the user at the other end of the socket.
 type peerKey struct{}
 
-// errRival: another agent listens on the control socket.
+// errRival means that another agent listens on the control socket.
 var errRival = errors.New("another agent listens there")
 
 func (a *Agent) serveControl(ctx context.Context) error {
@@ -95,14 +95,14 @@ func (a *Agent) serveControl(ctx context.Context) error {
 	server := &http.Server{
 		Handler: http.HandlerFunc(a.control), ReadTimeout: readTimeout, WriteTimeout: writeTimeout, MaxHeaderBytes: maxHeaderBytes,
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
-			if uid, known := socketUser(c.(*place).Conn.(*net.UnixConn)); known {
+			if uid, known := socketUser(c.(*limitedConn).Conn.(*net.UnixConn)); known {
 				return context.WithValue(ctx, peerKey{}, uid)
 			}
 			return ctx
 		},
 	}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-	return server.Serve(&crowd{Listener: l, most: 4})
+	return server.Serve(&limitListener{Listener: l, limit: 4})
 }
 
 // listenControl opens the socket. It replaces the socket of a dead agent, but not of a running one.
@@ -142,13 +142,13 @@ func (a *Agent) control(w http.ResponseWriter, r *http.Request) {
 	case http.MethodDelete:
 		a.Silence(0, "")
 	case http.MethodPut:
-		last, err := time.ParseDuration(r.FormValue("for"))
+		length, err := time.ParseDuration(r.FormValue("for"))
 		reason := strings.TrimSpace(r.FormValue("reason"))
-		if err != nil || last < time.Minute || last > MaxSilence || reason == "" {
+		if err != nil || length < time.Minute || length > MaxSilence || reason == "" {
 			http.Error(w, "a silence needs a reason and a duration from 1m to 168h", http.StatusBadRequest)
 			return
 		}
-		a.Silence(last, reason)
+		a.Silence(length, reason)
 	default:
 		http.Error(w, "use GET, PUT or DELETE", http.StatusMethodNotAllowed)
 		return

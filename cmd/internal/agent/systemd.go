@@ -7,8 +7,8 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 )
 
-// supervised reports readiness to systemd, and feeds its watchdog as long as the judge runs. It does nothing without systemd.
-func (a *Agent) supervised(ctx context.Context) error {
+// notifySystemd reports readiness to systemd, and feeds its watchdog as long as the judge runs. It does nothing without systemd.
+func (a *Agent) notifySystemd(ctx context.Context) error {
 	for _, begun := range []chan struct{}{a.loaded, a.judged, a.serving} {
 		select {
 		case <-begun:
