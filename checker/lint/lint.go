@@ -17,9 +17,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 
-// RunbookBase is the page that Finding.Runbook refers to; the finding's code is the anchor.
-const RunbookBase = "https://github.com/quorumwatch/quorumwatch/blob/main/docs/lint.md"
-
 // Input is the data that the rules examine. Only Config is required: a rule that lacks its data reports nothing.
 type Input struct {
 	Config     *corosync.Config
@@ -101,15 +98,18 @@ func Mistakes(problems []corosync.Problem, proxmox bool) (out []finding.Finding)
 	return out
 }
 
-// check is what the rules examine, and their findings.
+// check holds the input of the rules and collects their findings.
 type check struct {
 	*Input
 	quorum votequorum.Config // the effective one; without nodes and device if there is no quorum to examine
-	rule   Rule              // that is running
+	rule   Rule              // the rule that is running
 	found  []finding.Finding
 }
 
 type evidence = units.Values
+
+// RunbookBase is the page that Finding.Runbook refers to; the finding's code is the anchor.
+const RunbookBase = "https://github.com/quorumwatch/quorumwatch/blob/main/docs/lint.md"
 
 // add adds a finding of the running rule.
 func (c *check) add(serious bool, subject string, e evidence, title string, args ...any) {

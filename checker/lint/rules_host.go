@@ -73,7 +73,8 @@ var hostRules = []Rule{
 		check: func(c *check) {
 			for link, b := range c.bonds() {
 				if len(b.Down) > 0 {
-					c.add(true, b.Name, evidence{"down": strings.Join(b.Down, " ")}, "bond %s of link %d has lost %s: %d of %d ports work", b.Name, link, strings.Join(b.Down, ", "), b.Ports-len(b.Down), b.Ports)
+					c.add(true, b.Name, evidence{"down": strings.Join(b.Down, " ")},
+						"bond %s of link %d has lost %s: %d of %d ports work", b.Name, link, strings.Join(b.Down, ", "), b.Ports-len(b.Down), b.Ports)
 				}
 			}
 		},
@@ -88,7 +89,8 @@ var hostRules = []Rule{
 				for _, y := range c.Interfaces[:i] {
 					if shared := shared(x, y); x.Link != y.Link && len(shared) > 0 {
 						a, b := min(x.Link, y.Link), max(x.Link, y.Link)
-						c.add(true, fmt.Sprintf("links %d and %d", a, b), evidence{linkName(x.Link): x.Name, linkName(y.Link): y.Name}, "links %d and %d both use %s on this node", a, b, strings.Join(shared, ", "))
+						c.add(true, fmt.Sprintf("links %d and %d", a, b), evidence{linkName(x.Link): x.Name, linkName(y.Link): y.Name},
+							"links %d and %d both use %s on this node", a, b, strings.Join(shared, ", "))
 					}
 				}
 			}

@@ -45,7 +45,8 @@ var linkRules = []Rule{
 				for _, x := range c.Config.Links[:i] {
 					a, b := x.Number, y.Number
 					if network := sameNetwork(c.Config, a, b); network != "" && !(known(a) && known(b)) {
-						c.add(false, fmt.Sprintf("links %d and %d", a, b), evidence{"network": network}, "the addresses of links %d and %d lie in one network on every node, %s", a, b, network)
+						c.add(false, fmt.Sprintf("links %d and %d", a, b), evidence{"network": network},
+							"the addresses of links %d and %d lie in one network on every node, %s", a, b, network)
 					}
 				}
 			}

@@ -24,7 +24,8 @@ var networkRules = []Rule{
 					if a.Link > b.Link {
 						a, b = b, a
 					}
-					c.add(true, fmt.Sprintf("links %d and %d", a.Link, b.Link), evidence{linkName(a.Link): a.Network.String(), linkName(b.Link): b.Network.String()},
+					c.add(true, fmt.Sprintf("links %d and %d", a.Link, b.Link),
+						evidence{linkName(a.Link): a.Network.String(), linkName(b.Link): b.Network.String()},
 						"%s of link %d on %s and %s of link %d on %s overlap", a.Network, a.Link, a.Name, b.Network, b.Link, b.Name)
 				}
 			}
@@ -69,7 +70,8 @@ var networkRules = []Rule{
 					}
 				}
 				if hasNetwork(i) && len(far) > 0 {
-					c.add(false, linkName(i.Link), evidence{"network": i.Network.String(), "nodes": c.names(far)}, "link %d reaches %s through a router: %s has %s", i.Link, c.nodeList(far), i.Name, i.Network)
+					c.add(false, linkName(i.Link), evidence{"network": i.Network.String(), "nodes": c.names(far)},
+						"link %d reaches %s through a router: %s has %s", i.Link, c.nodeList(far), i.Name, i.Network)
 				}
 			}
 		},
@@ -108,10 +110,11 @@ var networkRules = []Rule{
 		Why:   "A node, or a switch in front of it, has another MTU than the rest. knet uses the smallest MTU that it found for all nodes, but needs minutes to find it after a change, and large packets are lost meanwhile. Migrations and storage on the same network keep losing them.",
 		Fix:   "compare the output of `ip link` on the nodes, and the switch ports; use the same MTU everywhere",
 		check: func(c *check) {
-			for _, r := range c.reached() {
+			for _, r := range c.siteMTUs() {
 				if r.least < r.most {
 					small := slices.DeleteFunc(r.nodes, func(id uint32) bool { return r.mtu[id] == r.most })
-					c.add(true, r.subject(), evidence{"nodes": c.names(small)}, "on link %d knet's MTU to %s is only %d bytes, to others %d", r.link, c.nodeList(small), r.least, r.most)
+					c.add(true, r.subject(), evidence{"nodes": c.names(small)},
+						"on link %d knet's MTU to %s is only %d bytes, to others %d", r.link, c.nodeList(small), r.least, r.most)
 				}
 			}
 		},
@@ -122,21 +125,23 @@ var networkRules = []Rule{
 		Why:   "Part of the path has a smaller MTU than the interface: a switch without jumbo frames, a tunnel or a provider's line. Large packets are lost while pings pass, until knet has found the path MTU, and again after each change of the path.",
 		Fix:   "set the MTU of the interface to that of the path, or set knet_mtu (Corosync 3.1.7 and later)",
 		check: func(c *check) {
-			for _, r := range c.reached() {
-				if i := slices.IndexFunc(c.Interfaces, func(i nic.Interface) bool { return i.Link == r.link }); i >= 0 && r.most < c.Interfaces[i].MTU-c.overhead(c.Interfaces[i]) {
-					c.add(false, r.subject(), nil, "on link %d knet's MTU to %s is %d bytes, but %s has an MTU of %d", r.link, c.nodeList(r.nodes), r.most, c.Interfaces[i].Name, c.Interfaces[i].MTU)
+			for _, r := range c.siteMTUs() {
+				i := slices.IndexFunc(c.Interfaces, func(i nic.Interface) bool { return i.Link == r.link })
+				if i >= 0 && r.most < c.Interfaces[i].MTU-c.overhead(c.Interfaces[i]) {
+					c.add(false, r.subject(), nil, "on link %d knet's MTU to %s is %d bytes, but %s has an MTU of %d",
+						r.link, c.nodeList(r.nodes), r.most, c.Interfaces[i].Name, c.Interfaces[i].MTU)
 				}
 			}
 		},
 	},
 }
 
-// hasNetwork reports whether an interface has a network that is known. A single address (/32, /128) has none: it belongs to a routed fabric, whose packets may leave
-// through any port.
+// hasNetwork reports whether an interface has a network that is known. A single address (/32, /128) has none: it belongs to a routed
+// fabric, whose packets may leave through any port.
 func hasNetwork(i nic.Interface) bool { return i.Network.IsValid() && !i.Network.IsSingleIP() }
 
-// reached holds the MTUs that knet found to the nodes of one site on a link.
-type reached struct {
+// siteMTU holds the MTUs that knet found to the nodes of one site on a link.
+type siteMTU struct {
 	link        int
 	site        string
 	nodes       []uint32
@@ -144,15 +149,15 @@ type reached struct {
 	most, least int
 }
 
-func (r *reached) subject() string {
+func (r *siteMTU) subject() string {
 	if r.site == "" {
 		return linkName(r.link)
 	}
 	return linkName(r.link) + " to site " + r.site
 }
 
-// reached groups the MTUs that knet found by link and site. It returns nothing if knet_mtu sets the MTU.
-func (c *check) reached() (out []reached) {
+// siteMTUs groups the MTUs that knet found by link and site. It returns nothing if knet_mtu sets the MTU.
+func (c *check) siteMTUs() (out []siteMTU) {
 	const least = 600 // until its discovery is finished, knet reports 469
 	site := map[uint32]string{}
 	for _, n := range c.Config.Nodes {
@@ -162,10 +167,10 @@ func (c *check) reached() (out []reached) {
 		if !l.Connected || l.MTU < least || l.Node == c.Local || c.Config.NetMTU != 0 {
 			continue
 		}
-		i := slices.IndexFunc(out, func(r reached) bool { return r.link == l.Link && r.site == site[l.Node] })
+		i := slices.IndexFunc(out, func(r siteMTU) bool { return r.link == l.Link && r.site == site[l.Node] })
 		if i < 0 {
 			i = len(out)
-			out = append(out, reached{link: l.Link, site: site[l.Node], mtu: map[uint32]int{}, least: l.MTU})
+			out = append(out, siteMTU{link: l.Link, site: site[l.Node], mtu: map[uint32]int{}, least: l.MTU})
 		}
 		r := &out[i]
 		r.nodes, r.mtu[l.Node] = append(r.nodes, l.Node), l.MTU
@@ -174,7 +179,7 @@ func (c *check) reached() (out []reached) {
 	return out
 }
 
-// overhead returns the most that headers, encryption and rounding take from a packet. With libknet 1.25 it was 103 bytes of 1500 and 115 of 9000
+// overhead returns the maximum number of bytes that headers, encryption and padding add. With libknet 1.25 it was 103 bytes of 1500 and 115 of 9000
 // over IPv4 with aes256 and sha256. IPv6 takes 32 more, a longer hash up to 32.
 func (c *check) overhead(i nic.Interface) int {
 	n := 120

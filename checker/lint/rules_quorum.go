@@ -37,7 +37,8 @@ var quorumRules = []Rule{
 					continue
 				}
 				if r := c.quorum.Split(votequorum.History{}, [][]uint32{rest})[0]; !r.Quorate {
-					c.add(true, "site "+site, evidence{"nodes": c.names(sites[site])}, "without site %s the other %d nodes have %d of %d votes and need %d", site, len(rest), r.Votes, r.Expected, r.Needed)
+					c.add(true, "site "+site, evidence{"nodes": c.names(sites[site])},
+						"without site %s the other %d nodes have %d of %d votes and need %d", site, len(rest), r.Votes, r.Expected, r.Needed)
 				}
 			}
 		},

@@ -40,7 +40,8 @@ var timerRules = []Rule{
 			}
 			better := now
 			better.TokenCoefficient = &less
-			c.add(false, "totem.token_coefficient", nil, "%d nodes with Corosync's default token_coefficient freeze for %s after a failure; with %d ms it would be %s",
+			c.add(false, "totem.token_coefficient", nil,
+				"%d nodes with Corosync's default token_coefficient freeze for %s after a failure; with %d ms it would be %s",
 				len(c.Config.Nodes), c.freeze(now), less.Milliseconds(), c.freeze(better))
 		},
 	},
@@ -63,8 +64,8 @@ var timerRules = []Rule{
 		check: func(c *check) {
 			t := c.Config.Timeouts()
 			for _, l := range c.Config.Links {
-				// libknet detects a dead link at its first tick at or after the ping timeout. Then the token has to wait for the next retransmit, and it may have
-				// been held when the link died.
+				// libknet detects a dead link at its first tick at or after the ping timeout. Then the token has to wait for the next retransmit, and it
+				// may have been held when the link died.
 				noticed := (l.Params.Timeouts(t.Token).PingTimeout + totem.HeartbeatTick - 1) / totem.HeartbeatTick * totem.HeartbeatTick
 				if worst := noticed + t.TokenRetransmit + t.Hold; worst > t.Token && len(c.Config.Links) > 1 {
 					c.add(true, linkName(l.Number), evidence{"knet_ping_timeout": noticed, "token_retransmit": t.TokenRetransmit, "hold": t.Hold},
@@ -83,7 +84,8 @@ var timerRules = []Rule{
 			for _, l := range c.Config.Links {
 				have, want := running.Links[l.Number].PingTimeout, l.Params.Timeouts(running.Timeouts.Token).PingTimeout
 				if running.Known && have > 0 && have != want {
-					c.add(true, linkName(l.Number), nil, "knet waits %s for a pong on link %d, but should wait %s with a token timeout of %s", have, l.Number, want, running.Timeouts.Token)
+					c.add(true, linkName(l.Number), nil,
+						"knet waits %s for a pong on link %d, but should wait %s with a token timeout of %s", have, l.Number, want, running.Timeouts.Token)
 				}
 			}
 		},

@@ -14,6 +14,17 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
+// Cluster is the part of a cluster's configuration that the model needs. What-if questions change a copy.
+type Cluster struct {
+	Nodes      []Node // ascending by ID
+	Links      []Link // ascending by Number; the index is the link's number in the model
+	Totem      totem.Params
+	Timeouts   totem.Timeouts // from Totem, or from the running daemon
+	Mode       totem.LinkMode
+	FastDataUp bool // libknet 1.27 and later
+	Quorum     votequorum.Config
+}
+
 // Node is a node of a cluster. Its index in Cluster.Nodes is its number in the model.
 type Node struct {
 	ID   uint32
@@ -33,17 +44,6 @@ func (n Node) String() string {
 type NodeRef struct {
 	ID   uint32 `json:"id"`
 	Name string `json:"name"`
-}
-
-// Cluster is the part of a cluster's configuration that the model needs. What-if questions change a copy.
-type Cluster struct {
-	Nodes      []Node // ascending by ID
-	Links      []Link // ascending by Number; the index is the link's number in the model
-	Totem      totem.Params
-	Timeouts   totem.Timeouts // from Totem, or from the running daemon
-	Mode       totem.LinkMode
-	FastDataUp bool // libknet 1.27 and later
-	Quorum     votequorum.Config
 }
 
 // Link is a knet link.
@@ -145,6 +145,9 @@ func (c Cluster) Best(links uint16) int {
 	}
 	return best
 }
+
+// Preferred returns the link that knet uses in passive mode while all links are up.
+func (c Cluster) Preferred() Link { return c.Links[c.Best(1<<len(c.Links)-1)] }
 
 // Freeze is how long the failure of a node or path stops the cluster: see totem.Timeouts.Freeze.
 func (c Cluster) Freeze() time.Duration { return c.Timeouts.Freeze(c.Quorum.Device != nil) }

@@ -1,12 +1,25 @@
 package model
 
 import (
+	"math"
 	"math/rand/v2"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
+
+// Lines is a network made of lines. A packet is lost if any line of its path loses it. Paths without a line lose nothing.
+type Lines []Line
+
+// Line is a part of the network that paths share, such as the route from one site to another or a node's interface. It may have a single path.
+type Line struct {
+	Name    string
+	Paths   []trace.Path // paths that use the line
+	Process Process      // if several lines of a path have a Delay, the last one counts
+	Packets float64      // sample size behind Process.Loss, without bursts; 0: the loss is assumed, and exact
+	Lost    float64      // number of Packets that were lost
+}
 
 // Process describes what happens to the packets of a line, measured or assumed.
 type Process struct {
@@ -15,7 +28,7 @@ type Process struct {
 	Delay  Delay   // one way
 }
 
-// Burst is one kind of loss bursts. It is a process with two states (Gilbert and Elliott) in time.
+// Burst is one kind of loss burst. It is a process with two states (Gilbert and Elliott) in time.
 type Burst struct {
 	Every   time.Duration // mean time from the end of one burst to the beginning of the next; 0: no bursts
 	Mean    time.Duration // mean length
@@ -33,18 +46,6 @@ type Delay struct {
 	Step  time.Duration // how long a high delay lasts; 0: totem.JitterStep
 }
 
-// Line is a part of the network that paths share, such as the way from one site to another or a node's interface. It may have a single path.
-type Line struct {
-	Name    string
-	Paths   []trace.Path // that run over it
-	Process Process      // if several lines of a path have a Delay, the last one counts
-	Packets float64      // with known fate outside of bursts, from which Process.Loss follows; 0: it is assumed, and exact
-	Lost    float64      // of these
-}
-
-// Lines is a network made of lines. A packet is lost if any line of its path loses it. Paths without a line lose nothing.
-type Lines []Line
-
 // Simulated is a totem.Network of Lines, for one ring.
 type Simulated struct {
 	cluster Cluster
@@ -61,7 +62,7 @@ type simPath struct {
 	delay  *simDelay
 }
 
-// simBurst is one kind of bursts of one line.
+// simBurst is one kind of burst of one line.
 type simBurst struct {
 	Burst
 	bad    bool
@@ -117,10 +118,10 @@ func (s *Simulated) CalmUntil(now time.Duration) time.Duration {
 	if now < s.calm {
 		return s.calm
 	}
-	s.calm = 1<<63 - 1
+	s.calm = math.MaxInt64
 	for i := range s.paths {
 		for _, b := range s.paths[i].bursts {
-			b.turn(now, s.rand)
+			b.advance(now, s.rand)
 			if b.bad {
 				s.calm = 0
 				return -1
@@ -138,7 +139,7 @@ func (s *Simulated) Deliver(p totem.Packet) (time.Duration, bool) {
 		return 0, false
 	}
 	for _, b := range path.bursts {
-		if b.turn(p.At, s.rand); b.bad && (b.Loss == 0 || s.rand.Float64() < b.Loss) {
+		if b.advance(p.At, s.rand); b.bad && (b.Loss == 0 || s.rand.Float64() < b.Loss) {
 			return 0, false
 		}
 	}
@@ -148,8 +149,8 @@ func (s *Simulated) Deliver(p totem.Packet) (time.Duration, bool) {
 	return path.delay.at(p.At, s.rand), true
 }
 
-// turn advances the burst process, which begins in its stationary state, to a time.
-func (b *simBurst) turn(at time.Duration, rng *rand.Rand) {
+// advance moves the burst process, which begins in its stationary state, to a time.
+func (b *simBurst) advance(at time.Duration, rng *rand.Rand) {
 	if !b.begun {
 		b.begun = true
 		b.bad = rng.Float64() < float64(b.Mean)/float64(b.Mean+b.Every)
@@ -161,6 +162,7 @@ func (b *simBurst) turn(at time.Duration, rng *rand.Rand) {
 	}
 }
 
+// stay draws the time until the next change of state.
 func (b *simBurst) stay(rng *rand.Rand) time.Duration {
 	if b.once > 0 {
 		if b.bad {
@@ -214,7 +216,7 @@ func (d Delay) Quantile(q float64) time.Duration {
 	return between(p999, most, 0.999, 1)
 }
 
-// Fail lets paths fail once, in [from, until). loss is the share of packets that they lose; 0: all.
+// Fail makes paths fail once, in [from, until). loss is the share of packets that they lose; 0: all.
 func (s *Simulated) Fail(paths []trace.Path, loss float64, from, until time.Duration) {
 	s.calm = 0 // it was computed without this failure
 	once := &simBurst{Burst: Burst{Loss: loss}, begun: true, change: from, once: until}

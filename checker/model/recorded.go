@@ -26,7 +26,7 @@ type cursor struct {
 	from, until int // slots in which sample holds
 	sample      trace.Sample
 	usual       time.Duration // delay of the last packet that arrived
-	dead        bool          // knet's packets are lost whatever the trace has
+	dead        bool          // knet's packets are lost regardless of the trace
 }
 
 // unmeasured is the assumed delay of a path without any data.

@@ -104,8 +104,8 @@ func (r *Ring) Run(until time.Duration) Outcome {
 	return out
 }
 
-// addOpen adds at to the length of each trouble that has not ended. The length is the sum of the ends minus the sum of the beginnings, and each Run
-// ends and begins what continues across its bounds.
+// addOpen adds at to the length of each token loss, split or quorum loss that has not ended. The length is the sum of the ends minus the
+// sum of the beginnings, and each Run ends and begins what continues across its bounds.
 func (o *Outcome) addOpen(r *Ring, at time.Duration) {
 	if r.loss != nil {
 		o.Broken += at
@@ -118,7 +118,7 @@ func (o *Outcome) addOpen(r *Ring, at time.Duration) {
 	}
 }
 
-// count counts an event.
+// count adds an event to the outcome.
 func (r *Ring) count(out *Outcome, e totem.Event) {
 	switch e.Kind {
 	case totem.TokenLost:

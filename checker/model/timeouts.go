@@ -14,8 +14,8 @@ type Timeouts struct {
 	Hold         units.Seconds `json:"hold"`
 	Consensus    units.Seconds `json:"consensus"`
 	Membership   units.Seconds `json:"membership"`   // T + consensus
-	SafeOutage   units.Seconds `json:"safe_outage"`  // 0.15 T: with one link, an outage up to this is safe
-	FatalOutage  units.Seconds `json:"fatal_outage"` // 0.4 T: with one link, an outage from this on loses the token
+	SafeOutage   units.Seconds `json:"safe_outage"`  // 0.15 T: with one link, an outage up to this length is safe
+	FatalOutage  units.Seconds `json:"fatal_outage"` // 0.4 T: with one link, an outage of this length or more loses the token
 }
 
 // TimeoutsOf returns Totem's timeouts as reports show them.

@@ -51,7 +51,8 @@ func (a *answer) check() {
 				continue
 			}
 			x := size.Probes
-			row := []string{name, size.bytes, fmt.Sprintf("%d of %d (%s)", x.Lost(), x.Sent, units.Percent(x.Loss())), fmt.Sprint(x.LostThere), fmt.Sprint(x.LostBack), fmt.Sprint(x.Burst),
+			row := []string{name, size.bytes, fmt.Sprintf("%d of %d (%s)", x.Lost(), x.Sent, units.Percent(x.Loss())),
+				fmt.Sprint(x.LostThere), fmt.Sprint(x.LostBack), fmt.Sprint(x.Burst),
 				share(x.Gap, token), units.Time(x.P50.Duration()), units.Time(x.P999.Duration()), units.Time(x.Max.Duration())}
 			if x.P50 == 0 {
 				row = append(row[:3], "", "", "", "", "", "", "")
@@ -67,6 +68,6 @@ func (a *answer) check() {
 		}
 	}
 	a.list("notes", others)
-	a.list("ways", v.Ways)
+	a.list("ways", v.Routes)
 	a.list("load", v.Load)
 }

@@ -17,7 +17,7 @@ func (p *printer) resetCost() {
 		return
 	}
 	t := o.ResetCost
-	unsure := p.unsureOf(o.Loses)
+	unsure := p.armedUnknown(o.Loses)
 	if len(t.Resets) == 0 && unsure == "" {
 		p.wrap("          ", "no node resets: the nodes that lose quorum are not armed")
 		return
@@ -42,8 +42,8 @@ func (p *printer) resetCost() {
 	p.wrap(fmt.Sprintf("          %-10s", "resets"), text)
 }
 
-// unsureOf returns the names of the nodes for which it is unknown whether they are armed.
-func (p *printer) unsureOf(nodes []checker.NodeRef) string {
+// armedUnknown returns the names of the nodes for which it is unknown whether they are armed.
+func (p *printer) armedUnknown(nodes []checker.NodeRef) string {
 	var out []string
 	for _, n := range nodes {
 		known := p.r.HA != nil && slices.ContainsFunc(p.r.HA.Nodes, func(h checker.HANode) bool { return h.Name == n.Name && h.Armed != checker.Unknown })

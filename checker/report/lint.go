@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -45,10 +46,7 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 	for _, d := range l.Differences {
 		var values []string
 		for i, v := range d.Values {
-			if v == "" {
-				v = "not set"
-			}
-			values = append(values, v+" in "+l.Files[i].Name)
+			values = append(values, cmp.Or(v, "not set")+" in "+l.Files[i].Name)
 		}
 		differences = append(differences, d.Key+": "+strings.Join(values, ", "))
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"regexp"
@@ -26,38 +27,33 @@ func (p *plugin) write(w io.Writer) error {
 	if p.checkmk {
 		return p.writeLocal(w, plain)
 	}
-	text := Clip(plain([]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}[p.status]+" - "+p.first), 79) + "\n"
-	for i, d := range p.details {
-		text += plain(d)
-		if i < len(p.details)-1 {
-			text += "\n"
-		}
+	first := Clip(plain([]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}[p.status]+" - "+p.first), 79) + "\n"
+	var details []string
+	for _, d := range p.details {
+		details = append(details, plain(d))
 	}
-	_, err := io.WriteString(w, units.Plain(text+" | "+strings.Join(p.data, " ")+"\n"))
+	_, err := io.WriteString(w, units.Plain(first+strings.Join(details, "\n")+" | "+strings.Join(p.data, " ")+"\n"))
 	return err
 }
 
 // writeLocal writes a local check of Checkmk: one line with status, name, values and text, in which \n separates lines.
 func (p *plugin) writeLocal(w io.Writer, plain func(string) string) error {
-	values := []string{}
+	var values []string
 	for _, d := range p.data {
 		values = append(values, quantity.ReplaceAllString(d, "$1=$2"))
-	}
-	if len(values) == 0 {
-		values = []string{"-"}
 	}
 	text := plain(p.first)
 	for _, d := range p.details {
 		text += `\n` + plain(d)
 	}
-	_, err := fmt.Fprintf(w, "%d quorumwatch %s %s\n", p.status, strings.Join(values, "|"), units.Plain(text))
+	_, err := fmt.Fprintf(w, "%d quorumwatch %s %s\n", p.status, cmp.Or(strings.Join(values, "|"), "-"), units.Plain(text))
 	return err
 }
 
 // quantity matches a value of a Nagios plug-in, which is quoted and has a unit.
 var quantity = regexp.MustCompile(`^'([^']*)'=([0-9.]+)[a-z%]*`)
 
-// add adds a value in the format of the plug-in guidelines: 'label'=value[unit];warning;critical;least;most.
+// add adds a value in the format of the plug-in guidelines: 'label'=value[unit];warning;critical;min;max.
 func (p *plugin) add(label, format string, args ...any) {
 	clean := strings.Map(func(r rune) rune {
 		if strings.ContainsRune("'=| ", r) {
@@ -95,11 +91,11 @@ func WhatIfNagios(w io.Writer, r *whatif.Report) error {
 	return p.write(w)
 }
 
-// MaxAge is the age from which a Report is outdated. An agent publishes several per second, so an older one means that it hangs.
+// MaxAge is the age after which a Report is outdated. An agent publishes several per second, so an older one means that it hangs.
 const MaxAge = 5 * time.Second
 
-// Status writes the report of a running agent as a monitoring plug-in and returns the exit status. It depends on the worst finding, and is Unknown if the report is
-// outdated or the state of quorum is unknown.
+// Status writes the report of a running agent as a monitoring plug-in and returns the exit status. It depends on the worst finding, and
+// is Unknown if the report is outdated or the state of quorum is unknown.
 func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif.Answer, error) {
 	p := plugin{checkmk: checkmk}
 	switch age := now.Sub(r.At); {

@@ -21,7 +21,8 @@ func (p *printer) paths() {
 	t := [][]string{{"PATH", "link", "state", "knet", "gap", "worst 1m", "of T", "loss ->", "loss <-", "rtt p50", "p99", "jitter"}}
 	for i := range p.r.Paths {
 		path := &p.r.Paths[i]
-		row := []string{cmp.Or(path.Peer.Name, fmt.Sprint(path.Peer.ID)), fmt.Sprint(path.Link), path.State.String(), cmp.Or(knet[path.Knet], "?"), "-", "-", "-", "-", "-", "-", "-", "-"}
+		row := []string{cmp.Or(path.Peer.Name, fmt.Sprint(path.Peer.ID)), fmt.Sprint(path.Link), path.State.String(),
+			cmp.Or(knet[path.Knet], "?"), "-", "-", "-", "-", "-", "-", "-", "-"}
 		if path.Gap > 0 {
 			row[4] = units.Time(path.Gap.Duration())
 		}
@@ -39,10 +40,11 @@ func (p *printer) paths() {
 	p.line("")
 	p.Table(t)
 	for i := range p.r.Paths {
-		if path := &p.r.Paths[i]; path.Reason != "" {
+		path := &p.r.Paths[i]
+		if path.Reason != "" {
 			p.line("          %s link %d: %s", path.Peer.Name, path.Link, path.Reason)
 		}
-		if path := &p.r.Paths[i]; path.Way.Difference() != "" {
+		if path.Way.Difference() != "" {
 			p.line("          %s link %d: traceroute: %s", path.Peer.Name, path.Link, path.Way.Difference())
 		}
 	}
@@ -57,7 +59,7 @@ func (p *printer) mesh() {
 	const best = ".~k?X" // the characters, the best first
 	signs := map[checker.PathState]byte{checker.PathUp: '.', checker.PathDegraded: '~', checker.PathDown: 'X', checker.PathUnknown: '?'}
 	cells := map[[2]uint32][]byte{}
-	speaks := map[uint32]bool{p.r.Node.ID: true}
+	reporting := map[uint32]bool{p.r.Node.ID: true}
 	put := func(from, to uint32, s checker.PathState, down bool) {
 		sign := signs[s]
 		if down && sign == '.' {
@@ -71,7 +73,7 @@ func (p *printer) mesh() {
 	}
 	for i := range p.r.Mesh {
 		m := &p.r.Mesh[i]
-		speaks[m.From.ID] = true
+		reporting[m.From.ID] = true
 		put(m.From.ID, m.To.ID, m.State, m.KnetDown)
 	}
 	wide, label := max(1, len(p.r.Cluster.Links)), 4
@@ -97,7 +99,7 @@ func (p *printer) mesh() {
 			switch {
 			case from.ID == to.ID:
 				text = "-"
-			case !speaks[from.ID]:
+			case !reporting[from.ID]:
 				text = " "
 			case len(links) > wide: // a peer is reachable if one link works
 				text = string(slices.MinFunc(links, func(a, b byte) int { return strings.IndexByte(best, a) - strings.IndexByte(best, b) }))

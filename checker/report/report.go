@@ -1,5 +1,5 @@
-// Package report writes a checker.Report as text for a terminal, as JSON and as HTML. It makes no judgements: it shows the contents
-// of the Report, the worst first, and shows unknown values as unknown.
+// Package report writes the reports of checker, whatif and explain as text, JSON, HTML or for monitoring systems. It makes no judgements:
+// it shows their contents, the worst first, and shows unknown values as unknown.
 package report
 
 import (
@@ -101,8 +101,8 @@ func (p *printer) incidents() {
 	}
 }
 
-// mostEvidence is the largest number of findings that are listed for an incident.
-const mostEvidence = 6
+// maxEvidence is the largest number of findings that are listed for an incident.
+const maxEvidence = 6
 
 // evidence writes the findings of an incident, and the advice of the worst one.
 func (p *printer) evidence(incident string) {
@@ -111,15 +111,13 @@ func (p *printer) evidence(incident string) {
 		if f.Incident != incident {
 			continue
 		}
-		if advice == "" {
-			advice = f.Advice
-		}
-		if n++; n <= mostEvidence {
+		advice = cmp.Or(advice, f.Advice)
+		if n++; n <= maxEvidence {
 			p.wrap(fmt.Sprintf("    %-9s ", f.Severity), f.Title.String())
 		}
 	}
-	if n > mostEvidence {
-		p.line("              and %d more", n-mostEvidence)
+	if n > maxEvidence {
+		p.line("              and %d more", n-maxEvidence)
 	}
 	if advice != "" {
 		p.wrap("          next: ", advice)
@@ -135,7 +133,8 @@ func (p *printer) outcome() {
 	if o.Happened {
 		p.line("OUTCOME   the membership has changed")
 	} else {
-		p.line("OUTCOME   if the cut lasts: token lost in %s at the earliest, new membership in %s", units.Time(o.TokenLossIn.Duration()), units.Time(o.MembershipIn.Duration()))
+		p.line("OUTCOME   if the cut lasts: token lost in %s at the earliest, new membership in %s",
+			units.Time(o.TokenLossIn.Duration()), units.Time(o.MembershipIn.Duration()))
 	}
 	for _, part := range o.Partitions {
 		word := "no quorum"
@@ -165,11 +164,13 @@ func (p *printer) budget() {
 		quorum = fmt.Sprintf("%d of %d votes, %d needed", q.Total, q.Expected, q.Needed)
 	}
 	p.line("")
-	p.line("BUDGET    gap %s -> token %s -> membership %s -> quorum %s", units.Time(now), units.Time(t.Token.Duration()), units.Time(t.Membership.Duration()), quorum)
+	p.line("BUDGET    gap %s -> token %s -> membership %s -> quorum %s",
+		units.Time(now), units.Time(t.Token.Duration()), units.Time(t.Membership.Duration()), quorum)
 	p.line("          %s", bar(now, t.Token.Duration(), t.Membership.Duration()))
 	p.margin()
 	if len(r.Cluster.Links) == 1 {
-		p.line("          with one link an outage of %s is safe, one of %s loses the token", units.Time(t.SafeOutage.Duration()), units.Time(t.FatalOutage.Duration()))
+		p.line("          with one link an outage of %s is safe, one of %s loses the token",
+			units.Time(t.SafeOutage.Duration()), units.Time(t.FatalOutage.Duration()))
 	}
 	p.forecast()
 }
@@ -232,7 +233,8 @@ func (p *printer) cluster() {
 	}
 	t := [][]string{{"NODE", "", "site", "votes", "member", "reach", "agent", "addresses"}}
 	for _, n := range r.Cluster.Nodes {
-		t = append(t, []string{"", n.Name, cmp.Or(n.Site, "-"), fmt.Sprint(n.Votes), n.Member.String(), n.Reach.String(), n.Agent.String(), strings.Join(n.Addresses, " ")})
+		t = append(t, []string{"", n.Name, cmp.Or(n.Site, "-"), fmt.Sprint(n.Votes), n.Member.String(), n.Reach.String(),
+			n.Agent.String(), strings.Join(n.Addresses, " ")})
 	}
 	p.Table(t)
 	p.sites()
@@ -352,7 +354,7 @@ func (p *printer) worstTen(m *checker.Margin) string {
 	return text
 }
 
-// oldForecast is the age from which the age of a forecast is shown: during a cut there are no new forecasts.
+// oldForecast is the age after which a forecast is marked as old: during a cut there are no new forecasts.
 const oldForecast = 10 * time.Minute
 
 // forecast writes what to expect if the network stays as it is.

@@ -30,7 +30,8 @@ func (s *Sheet) Line(format string, args ...any) {
 	s.b.WriteByte('\n')
 }
 
-// Wrap writes text after a label that is padded to a column. It breaks the text at blanks and indents further lines to that column. A label that is too long gets a line of its own.
+// Wrap writes text after a label that is padded to a column. It breaks the text at blanks and indents further lines to that column. A
+// label that is too long gets a line of its own.
 func (s *Sheet) Wrap(label string, column int, text string) {
 	line := label + strings.Repeat(" ", max(0, column-width(label)))
 	if width(strings.TrimRight(label, " ")) >= column && strings.TrimSpace(label) != "" {
@@ -64,8 +65,8 @@ func Fold(text string, columns int) []string {
 	return append(out, line)
 }
 
-// Table writes rows with aligned columns. It wraps the last column if the table is too wide. If that leaves too little room, it writes the first cell of each row on its own line,
-// followed by the other cells, each after the name of its column.
+// Table writes rows with aligned columns. It wraps the last column if the table is too wide. If that leaves too little room, it writes
+// the first cell of each row on its own line, followed by the other cells, each after the name of its column.
 func (s *Sheet) Table(rows [][]string) {
 	const least = 30 // the narrowest column that text is wrapped in
 	last := len(rows[0]) - 1
@@ -122,7 +123,8 @@ func (s *Sheet) list(title string, lines []string) {
 		if i == 0 {
 			s.Line("")
 		}
-		s.Wrap([...]string{title, ""}[min(i, 1)], labels, l)
+		s.Wrap(title, labels, l)
+		title = ""
 	}
 }
 

@@ -59,7 +59,8 @@ func (a *answer) record() {
 	if e == nil || a.Check != nil {
 		return
 	}
-	a.Wrap("record", labels, fmt.Sprintf("of %s, %s UTC, %s long; %s of the packets lost, %s unknown", e.Author, e.Start.Format("2006-01-02 15:04:05"), units.Time(e.Length.Duration()),
+	a.Wrap("record", labels, fmt.Sprintf("of %s, %s UTC, %s long; %s of the packets lost, %s unknown",
+		e.Author, e.Start.Format("2006-01-02 15:04:05"), units.Time(e.Length.Duration()),
 		units.Percent(e.Lost), units.Percent(e.Unknown)))
 	for _, l := range e.Links {
 		if l.Loss > 0 {
@@ -67,8 +68,9 @@ func (a *answer) record() {
 		}
 	}
 	if n := len(e.Outages); n > 0 {
-		longest := slices.MaxFunc(e.Outages, func(x, y whatif.Stall) int { return int(x.Length - y.Length) })
-		a.Wrap("", labels, fmt.Sprintf("ignored, because no setting helps against a cut: %s longer than the token, the longest of %s from %s to %s at %s", units.Count(n, "outage"), units.Time(longest.Length.Duration()),
+		longest := slices.MaxFunc(e.Outages, func(x, y whatif.Stall) int { return cmp.Compare(x.Length, y.Length) })
+		a.Wrap("", labels, fmt.Sprintf("ignored, because no setting helps against a cut: %s longer than the token, the longest of %s from %s to %s at %s",
+			units.Count(n, "outage"), units.Time(longest.Length.Duration()),
 			longest.From, longest.To, a.clock(longest.At)))
 	}
 	logged, losses := map[string]int{}, []string{}
@@ -92,7 +94,7 @@ func (a *answer) record() {
 }
 
 // clock formats a time of the record as time of day.
-func (a *answer) clock(at whatif.Seconds) string {
+func (a *answer) clock(at units.Seconds) string {
 	return a.Record.Start.Add(at.Duration()).Format("15:04:05.0")
 }
 
@@ -242,7 +244,7 @@ func figuresOf(s *whatif.Setting) []figure {
 func perHour(r checker.Rate) string { return strings.Replace(r.String(), " times an hour", "", 1) }
 
 // share formats a time and its share of the token timeout.
-func share(d, token whatif.Seconds) string {
+func share(d, token units.Seconds) string {
 	return fmt.Sprintf("%s (%s)", units.Time(d.Duration()), units.Percent(float64(d)/float64(token)))
 }
 
@@ -290,7 +292,8 @@ func (a *answer) failures() {
 	for i := range all {
 		for impact, others := range all[i].Then {
 			for _, name := range others {
-				if other := of[name]; slices.Contains(other.Then[impact], all[i].Name) && all[i].Name < name { // list each pair once, and only if neither failure has this impact alone
+				// list each pair once, and only if neither failure has this impact alone
+				if other := of[name]; slices.Contains(other.Then[impact], all[i].Name) && all[i].Name < name {
 					kinds := []string{all[i].Kind, other.Kind}
 					slices.Sort(kinds)
 					p := pair{impact, strings.Join(kinds, " + ")}
@@ -303,7 +306,8 @@ func (a *answer) failures() {
 		a.Line("\nIF TWO FAIL TOGETHER, with effects that neither has alone")
 	}
 	words := map[whatif.Impact]string{
-		whatif.Partial: "some lose quorum", whatif.Loose: "the ring does not settle", whatif.Stopped: "NO QUORUM", whatif.BothGo: "BOTH SIDES keep quorum",
+		whatif.Partial: "some lose quorum", whatif.Unstable: "the ring does not settle", whatif.Stopped: "NO QUORUM",
+		whatif.SplitBrain: "BOTH SIDES keep quorum",
 	}
 	worstFirst := func(x, y pair) int { return cmp.Or(cmp.Compare(y.impact, x.impact), cmp.Compare(x.kinds, y.kinds)) }
 	for _, p := range slices.SortedFunc(maps.Keys(cases), worstFirst) {
@@ -329,7 +333,7 @@ func (a *answer) events() {
 	slices.SortStableFunc(events, func(x, y whatif.Event) int { return y.Runs - x.Runs })
 	left := events[min(len(events), most):]
 	events = events[:len(events)-len(left)]
-	slices.SortFunc(events, func(x, y whatif.Event) int { return int(x.At - y.At) })
+	slices.SortFunc(events, func(x, y whatif.Event) int { return cmp.Compare(x.At, y.At) })
 	a.Line("\nTOKEN LOSSES IN THE MODEL")
 	for _, e := range events {
 		text := fmt.Sprintf("in %d of %d runs, for up to %s", e.Runs, s.Ring.Runs, units.Time(e.Stop.Duration()))

@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,7 +18,7 @@ type Changes struct {
 	Add    []string // nodes: NAME, or NAME:SITE
 	Remove []string // nodes, by name
 	Votes  []string // NODE=N,NODE=N
-	Links  int      // number of knet links; 0: as many as there are
+	Links  int      // number of knet links; 0: unchanged
 	Device string   // quorum device: HOST, or HOST:ALGORITHM; NoDevice: without one
 	Set    []string // any other key of corosync.conf: "totem.token=3000"; see corosync.Config.ReadEdits
 }
@@ -52,13 +53,9 @@ func (c Changes) String() string {
 
 // and returns both changes. If they contradict each other, d takes precedence.
 func (c Changes) and(d Changes) Changes {
-	c.Add, c.Remove, c.Votes, c.Set = slices.Concat(c.Add, d.Add), slices.Concat(c.Remove, d.Remove), slices.Concat(c.Votes, d.Votes), slices.Concat(c.Set, d.Set)
-	if d.Links != 0 {
-		c.Links = d.Links
-	}
-	if d.Device != "" {
-		c.Device = d.Device
-	}
+	c.Add, c.Remove = slices.Concat(c.Add, d.Add), slices.Concat(c.Remove, d.Remove)
+	c.Votes, c.Set = slices.Concat(c.Votes, d.Votes), slices.Concat(c.Set, d.Set)
+	c.Links, c.Device = cmp.Or(d.Links, c.Links), cmp.Or(d.Device, c.Device)
 	return c
 }
 
@@ -89,7 +86,8 @@ func (c Cluster) With(ch Changes) (Cluster, error) {
 	}
 	resized := len(ch.Add)+len(ch.Remove) > 0
 	if resized && c.Quorum.ExpectedVotes > 0 {
-		return c, refuse("remove expected_votes from corosync.conf: it follows from the nodelist", "quorum.expected_votes is set, so another number of nodes does not change it")
+		return c, refuse("remove expected_votes from corosync.conf: it follows from the nodelist",
+			"quorum.expected_votes is set, so another number of nodes does not change it")
 	}
 	edits, err := c.edits(ch)
 	if err != nil {
@@ -118,7 +116,8 @@ func (c Cluster) withNode(text string) (Cluster, error) {
 	case c.node(name) != nil:
 		return c, refuse("choose another name", "--add-node: node %s exists already", name)
 	case sites[0] != "" && site == "":
-		return c, refuse(fmt.Sprintf("--add-node %s:SITE; the sites are %s", name, strings.Join(sites, ", ")), "--add-node %s: the cluster has sites, so the node needs one", name)
+		return c, refuse(fmt.Sprintf("--add-node %s:SITE; the sites are %s", name, strings.Join(sites, ", ")),
+			"--add-node %s: the cluster has sites, so the node needs one", name)
 	case sites[0] == "" && site != "":
 		return c, refuse("name the sites of the other nodes with --site", "--add-node %s:%s: the cluster has no sites", name, site)
 	}
@@ -136,7 +135,7 @@ func (c Cluster) withNode(text string) (Cluster, error) {
 
 // edits returns the edits for votes, links and single keys.
 func (c *Cluster) edits(ch Changes) (out []corosync.Edit, err error) {
-	for _, text := range strings.FieldsFunc(strings.Join(ch.Votes, ","), func(r rune) bool { return r == ',' || r == ' ' }) {
+	for _, text := range SplitList(strings.Join(ch.Votes, ",")) {
 		name, number, _ := strings.Cut(text, "=")
 		n, votes := c.node(name), 0
 		if votes, err = strconv.Atoi(number); err != nil {
@@ -232,4 +231,9 @@ func (c Cluster) edited(edits []corosync.Edit) (Cluster, error) {
 		return c, err
 	}
 	return c.read(c.Conf.File)
+}
+
+// SplitList splits the value of a flag at commas and spaces.
+func SplitList(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
 }

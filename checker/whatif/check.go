@@ -25,7 +25,7 @@ type Measured struct {
 	HA       string        // of Proxmox VE: "armed", "standby", "disarmed"; "none" without Proxmox VE, "" if unknown
 	Load     []string      // backups, migrations and replications during the measurement
 	Findings []finding.Finding
-	Ways     []string // routes of the probes, as far as they are known
+	Routes   []string // routes of the probes, as far as they are known
 	Missing  []string // what could not be examined, in sentences
 	Stopped  bool     // the measurement was interrupted
 }
@@ -37,7 +37,7 @@ type FullSize struct {
 	Bytes int           // with headers
 	Error string        // why none could be sent
 	MTU   int           // of the path, if the network reported one
-	Last  time.Duration // only probes of this time before the record's end; 0: all
+	Last  time.Duration // the probes cover only this period at the end of the record; 0: all of it
 	Probes
 }
 
@@ -45,16 +45,16 @@ type FullSize struct {
 type Checked struct {
 	At         time.Time         `json:"at"`
 	Confidence string            `json:"confidence"` // high, medium, low, none
-	Length     Seconds           `json:"length"`
-	Need       Seconds           `json:"needed"` // length of measurement that a good answer requires
+	Length     units.Seconds     `json:"length"`
+	Need       units.Seconds     `json:"needed"` // length of measurement that a good answer requires
 	HA         string            `json:"ha"`
-	Gap        Seconds           `json:"worst_gap"` // longest time without a delivery, or without the token in the model
+	Gap        units.Seconds     `json:"worst_gap"` // longest time without a delivery, or without the token in the model
 	Where      string            `json:"worst_gap_where,omitempty"`
 	Share      float64           `json:"worst_gap_share"` // of the token; 1: it would be lost
 	First      string            `json:"first_limit,omitempty"`
 	Limits     []Limit           `json:"limits"` // in the order of the constants below
 	Paths      []Path            `json:"paths"`
-	Ways       []string          `json:"ways"`
+	Routes     []string          `json:"ways"`
 	Load       []string          `json:"load"`
 	Findings   []finding.Finding `json:"findings"`
 }
@@ -115,7 +115,8 @@ func Check(in Measured) (*Report, error) {
 	}
 	first, next := in.Trace.Span()
 	c.Report.Check = &Checked{
-		At: in.At, Length: Seconds(in.Trace.At(next - first)), HA: cmp.Or(in.HA, "unknown"), Paths: c.paths, Ways: append([]string{}, in.Ways...), Load: append([]string{}, in.Load...),
+		At: in.At, Length: units.Seconds(in.Trace.At(next - first)), HA: cmp.Or(in.HA, "unknown"), Paths: c.paths,
+		Routes: append([]string{}, in.Routes...), Load: append([]string{}, in.Load...),
 		Findings: append([]finding.Finding{}, in.Findings...),
 	}
 	c.limits()
@@ -128,7 +129,7 @@ type check struct {
 	Measured
 	*Report
 	paths []Path
-	gap   Seconds // longest time without a delivery on a path
+	gap   units.Seconds // longest time without a delivery on a path
 }
 
 // resets reports whether nodes may reset themselves: unknown counts as yes.
@@ -156,7 +157,7 @@ func (c *check) findSites() (err error) {
 	for _, p := range c.paths {
 		if p.Received > 0 {
 			trips = append(trips, topology.RoundTrip{A: c.Local, B: p.Node, RTT: p.P50.Duration()})
-			if p.P50 >= Seconds(time.Millisecond) {
+			if p.P50 >= units.Seconds(time.Millisecond) {
 				here[p.Peer], away = "away", true
 			}
 		}
@@ -164,7 +165,7 @@ func (c *check) findSites() (err error) {
 	found := map[string]string{}
 	for _, s := range topology.FindSites(nodes, trips) {
 		for _, id := range s.Nodes {
-			found[c.Cluster.Nodes[c.Cluster.Index(id)].Name] = s.Name
+			found[c.Cluster.Name(id)] = s.Name
 		}
 	}
 	switch {
@@ -226,11 +227,11 @@ func (c *check) probes() (n uint64) {
 // conclude determines the answer.
 func (c *check) conclude() {
 	r, v := c.Report, c.Check
-	v.Need = Seconds(c.need())
+	v.Need = units.Seconds(c.need())
 	lacks := c.lacks()
 	worst := func(measured bool, status Status) *Limit {
 		for i := range v.Limits {
-			if l := &v.Limits[i]; l.Status == status && i < measuredLimits == measured {
+			if l := &v.Limits[i]; l.Status == status && (i < measuredLimits) == measured {
 				return l
 			}
 		}
@@ -276,13 +277,14 @@ func (c *check) conclude() {
 	switch probes := c.probes(); {
 	case c.answered() == 0:
 		v.Confidence = "none"
-	case v.Length >= Seconds(23*time.Hour) && len(c.Load) > 0:
+	case v.Length >= units.Seconds(23*time.Hour) && len(c.Load) > 0:
 		v.Confidence = "high"
-	case v.Length >= Seconds(time.Hour) || probes >= 10_000:
+	case v.Length >= units.Seconds(time.Hour) || probes >= 10_000:
 		v.Confidence = "medium"
 	}
-	r.Reasons = []string{fmt.Sprintf("%s of %s: %d probes on %s, %s during that time", units.Round(v.Length.Duration()), cmp.Or(c.Source, "probes"), c.probes(), units.Count(c.answered(), "path"),
-		units.Count(len(c.Load), "backup, migration or replication"))}
+	r.Reasons = []string{fmt.Sprintf("%s of %s: %d probes on %s, %s during that time",
+		units.Round(v.Length.Duration()), cmp.Or(c.Source, "probes"), c.probes(), units.Count(c.answered(), "path"),
+		units.Count(len(c.Load), "backup, migration or replication job"))}
 	if c.Stopped {
 		r.Reasons = append(r.Reasons, "the measurement was interrupted: this is the answer so far")
 	}

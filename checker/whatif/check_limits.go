@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,14 +24,16 @@ func (c *check) limits() {
 	}
 	v.Share = min(1, float64(v.Gap)/float64(last.Timers.Token))
 	freeze := last.Timers.Freeze.Duration()
-	fence := Limit{Name: LimitFence, Status: Warn, Text: fmt.Sprintf("a failure stops the cluster for %s; a watchdog allows %s", units.Round(freeze), units.Round(proxmox.SafeFreeze))}
+	fence := Limit{Name: LimitFence, Status: Warn, Text: fmt.Sprintf("a failure stops the cluster for %s; a watchdog allows %s",
+		units.Round(freeze), units.Round(proxmox.SafeFreeze))}
 	if freeze > proxmox.SafeFreeze {
 		fence.Status = Fail
 	}
 	v.Limits = []Limit{
 		c.pause(), c.mtu(), c.oneWay(), c.loss(), c.delay(),
 		c.weak(Limit{Name: LimitLinks, Status: Warn, Text: units.Count(len(c.Cluster.Links), "link")}, "shorter knet_ping_timeout, or a longer token"),
-		c.weak(Limit{Name: LimitVotes, Status: Fail, Text: fmt.Sprintf("no single failure costs all nodes their quorum; %d of %d nodes may be lost at once", last.Layout.SpareNodes, len(c.Cluster.Nodes))},
+		c.weak(Limit{Name: LimitVotes, Status: Fail, Text: fmt.Sprintf("no single failure costs all nodes their quorum; %d of %d nodes may be lost at once",
+			last.Layout.SpareNodes, len(c.Cluster.Nodes))},
 			"a quorum device at a third site, or a third site with votes"),
 		c.weak(fence, "fewer nodes, or a shorter token"),
 		c.config(),
@@ -45,11 +48,12 @@ func (c *check) limits() {
 // measuredLimits is the number of limits that come from the measurement. They are the first.
 const measuredLimits = 5
 
-// pause checks for stalls of this host, which cost the token even on a perfect network. Corosync logs stalls from 0.8 of the token timeout
-// on (totemsrp.c, scheduling pause).
+// pause checks for stalls of this host, which cost the token even on a perfect network. Corosync logs stalls longer than 0.8 of the token
+// timeout (totemsrp.c, scheduling pause).
 func (c *check) pause() Limit {
 	share := float64(c.Pause) / float64(c.Last().Timers.Token)
-	l := Limit{Name: LimitPause, Status: Pass, Text: fmt.Sprintf("this host stalled for up to %s (%s of the token)", units.Round(c.Pause), units.Percent(share))}
+	l := Limit{Name: LimitPause, Status: Pass, Text: fmt.Sprintf("this host stalled for up to %s (%s of the token)",
+		units.Round(c.Pause), units.Percent(share))}
 	switch {
 	case share >= 0.8:
 		l.Status = Fail
@@ -65,9 +69,10 @@ func (c *check) mtu() Limit {
 	l := Limit{Name: LimitMTU, Status: NotKnown, Text: "no full-size probes were answered or lost"}
 	for _, p := range c.paths {
 		switch {
-		case p.hole():
+		case p.blackHole():
 			l.Status = Fail
-			l.Text = fmt.Sprintf("link %d to %s: packets of %d bytes are lost (%d of %d), small ones pass", p.Link, p.Peer, p.FullBytes, p.Full.Lost(), p.Full.Sent)
+			l.Text = fmt.Sprintf("link %d to %s: packets of %d bytes are lost (%d of %d), small ones pass",
+				p.Link, p.Peer, p.FullBytes, p.Full.Lost(), p.Full.Sent)
 			if p.Note != "" {
 				l.Text += ": " + p.Note
 			}
@@ -102,12 +107,12 @@ func (c *check) oneWay() Limit {
 	return l
 }
 
-// Limits of loss. muchLoss is half of Proxmox's former limit (less than 1 % of 10,000 omping packets), so that a path with 1 % does not
+// Limits of loss. highLoss is half of Proxmox's former limit (less than 1 % of 10,000 omping packets), so that a path with 1 % does not
 // pass by chance.
 const (
-	muchLoss     = 0.005
+	highLoss     = 0.005
 	hopelessLoss = 0.05
-	muchLost     = 10 // packets; fewer may be chance
+	minLost      = 10 // packets; fewer may be chance
 )
 
 // loss checks whether more packets are lost than the token tolerates.
@@ -138,10 +143,11 @@ func (c *check) loss() Limit {
 	ring, token, where := c.Last().Ring, c.Last().Timers.Token, fmt.Sprintf("link %d to %s", worst.path.Link, worst.path.Peer)
 	l := Limit{Name: LimitLoss, Status: Pass, Text: fmt.Sprintf("none of %d probes lost", c.probes()), Cure: c.cure(LimitLoss)}
 	if worst.Lost() > 0 {
-		l.Text = fmt.Sprintf("%d of %d %s lost on %s (%s); longest gap %s (%s of the token)", worst.Lost(), worst.Sent, worst.name, where, units.Percent(worst.Loss()),
+		l.Text = fmt.Sprintf("%d of %d %s lost on %s (%s); longest gap %s (%s of the token)",
+			worst.Lost(), worst.Sent, worst.name, where, units.Percent(worst.Loss()),
 			units.Time(c.gap.Duration()), units.Percent(float64(c.gap)/float64(token)))
 	}
-	if worst.Probes != &worst.path.Probes && worst.Lost() >= muchLost && worst.Loss() >= 5*worst.path.Loss() {
+	if worst.Probes != &worst.path.Probes && worst.Lost() >= minLost && worst.Loss() >= 5*worst.path.Loss() {
 		l.Text += "; small ones much less often: a rate limit, a full queue or a damaged line"
 	}
 	if ring != nil && ring.Lost > 0 {
@@ -149,23 +155,19 @@ func (c *check) loss() Limit {
 	}
 	repair := "repair " + where + ": the other links carry the token until then"
 	switch {
-	case pair >= hopelessLoss && worst.Lost() >= muchLost:
+	case pair >= hopelessLoss && worst.Lost() >= minLost:
 		l.Status, l.Cure = Fail, ""
 		l.Text += "; no setting can compensate for that: the path must be repaired"
 	case ring != nil && ring.Losses.PerHour*24 >= 5 || c.gap >= token:
 		l.Status = Fail
-	case pair >= muchLoss && worst.Lost() >= muchLost:
-		if l.Status = Fail; l.Cure == "" {
-			l.Cure = "repair the path, or add a link that does not share it"
-		}
-	case worst.Loss() >= hopelessLoss && worst.Lost() >= muchLost: // this link is not a reserve
+	case pair >= highLoss && worst.Lost() >= minLost:
+		l.Status, l.Cure = Fail, cmp.Or(l.Cure, "repair the path, or add a link that does not share it")
+	case worst.Loss() >= hopelessLoss && worst.Lost() >= minLost: // this link is useless as a fallback
 		l.Status, l.Cure = Fail, repair
 	case worst.Loss() >= hopelessLoss:
 		l.Status, l.Cure = Warn, repair
 	case ring != nil && ring.Lost > 0, c.Check.Gap*safety >= token:
-		if l.Status = Warn; l.Cure == "" {
-			l.Cure = "measure for longer, and find what loses packets"
-		}
+		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "measure for longer, and find what loses packets")
 	default:
 		l.Cure = ""
 	}
@@ -179,7 +181,8 @@ func (c *check) delay() Limit {
 	for _, p := range c.paths {
 		pair = max(pair, p.P50.Duration())
 	}
-	l := Limit{Name: LimitDelay, Status: Pass, Text: fmt.Sprintf("the token takes %s around the ring of %d nodes, and is sent again after %s", units.Round(t.Round.Duration()), nodes, units.Round(t.Retransmit.Duration()))}
+	l := Limit{Name: LimitDelay, Status: Pass, Text: fmt.Sprintf("the token takes %s around the ring of %d nodes, and is sent again after %s",
+		units.Round(t.Round.Duration()), nodes, units.Round(t.Retransmit.Duration()))}
 	const cure = "a shorter path, or the decision to run a cluster that Proxmox does not support"
 	switch {
 	case t.Round >= t.Retransmit:
@@ -195,8 +198,8 @@ func (c *check) delay() Limit {
 	return l
 }
 
-// weak returns l as passed unless there are weak points of its name. The cure is a proposal that removes one of them, or else usual.
-func (c *check) weak(l Limit, usual string) Limit {
+// weak returns l as passed unless there are weak points of its name. The cure is a proposal that removes one of them, or else fallback.
+func (c *check) weak(l Limit, fallback string) Limit {
 	var texts []string
 	for _, w := range c.Last().Weak {
 		if w.Limit == l.Name {
@@ -207,9 +210,7 @@ func (c *check) weak(l Limit, usual string) Limit {
 		l.Status = Pass
 		return l
 	}
-	if l.Text, l.Cure = strings.Join(texts, "; "), c.cure(l.Name); l.Cure == "" {
-		l.Cure = usual
-	}
+	l.Text, l.Cure = strings.Join(texts, "; "), cmp.Or(c.cure(l.Name), fallback)
 	return l
 }
 
@@ -236,5 +237,6 @@ func (c *check) config() Limit {
 	if n == 0 {
 		return Limit{Name: LimitConfig, Status: Pass, Text: "no serious weak points in the configuration and the interfaces of this host"}
 	}
-	return Limit{Name: LimitConfig, Status: Warn, Text: units.Count(n, "serious weak point") + " in the configuration or the interfaces of this host", Cure: "see the findings"}
+	return Limit{Name: LimitConfig, Status: Warn, Text: units.Count(n, "serious weak point") + " in the configuration or the interfaces of this host",
+		Cure: "see the findings"}
 }

@@ -23,9 +23,9 @@ type Cluster struct {
 	Conf          *corosync.Config // as it was read from Text
 	Text          []byte
 	Sites         map[string]string // by name or nodeid of the node
-	Libknet       string            // its version; "": a new one
+	Libknet       string            // its version; "": the newest
 	DeviceSite    string            // site of the quorum device's server; "": outside of all sites
-	Down          []string          // nodes that are down today
+	Down          []string          // nodes that are currently down
 	Shared        []Shared          // what several links have in common
 	Watchdog      time.Duration     // of SBD, which resets nodes without quorum; 0: Proxmox VE's HA does
 }
@@ -40,7 +40,7 @@ type Shared struct {
 func ReadShared(text string) (Shared, error) {
 	name, list, _ := strings.Cut(text, "=")
 	s := Shared{Name: name}
-	for _, link := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' }) {
+	for _, link := range SplitList(list) {
 		n, err := strconv.Atoi(strings.TrimPrefix(link, "link"))
 		if err != nil {
 			return s, refuse("--shared switch1=link0,link1", "--shared %q: %q is not a link", text, link)
@@ -87,7 +87,7 @@ func (e *RefusedError) Unwrap() error { return e.ParseError }
 // Planned is the name of a corosync.conf from NewCluster.
 const Planned = "the planned corosync.conf"
 
-// NewCluster returns a cluster as Proxmox VE creates it today, with a number of links and a version of libknet ("": a new one).
+// NewCluster returns a cluster as Proxmox VE creates it today, with a number of links and a version of libknet ("": the newest).
 func NewCluster(nodes []string, sites map[string]string, links int, libknet string) (Cluster, error) {
 	if links < 1 || links > totem.MaxLinks {
 		return Cluster{}, refuse("", "%d links: knet supports 1 to %d", links, totem.MaxLinks)
@@ -116,7 +116,7 @@ func NewConf() []byte {
 // unresolved returns a name for an address that has not been chosen yet.
 func unresolved(node string, link int) string { return fmt.Sprintf("%s-link%d", node, link) }
 
-// refuse returns an error about the question, with a hint what to ask instead.
+// refuse returns an error about the question, with a hint on how to correct it.
 func refuse(hint, format string, args ...any) error {
 	return &corosync.EditError{Reason: fmt.Sprintf(format, args...), Hint: hint}
 }
@@ -182,7 +182,8 @@ func (c *Cluster) check() error {
 	case errors.Is(err, votequorum.ErrTieBreakerLMS):
 		return refuse("add wait_for_all, or remove one of the two", "%v: votequorum refuses to start", err)
 	case errors.Is(err, votequorum.ErrDeviceVotesUnknown), errors.Is(err, votequorum.ErrDeviceVotesHigh):
-		return refuse("set quorum.device.votes, and remove quorum.expected_votes; --qdevice sets up the quorum device again, with votes", "%v: votequorum refuses to start", err)
+		return refuse("set quorum.device.votes, and remove quorum.expected_votes; --qdevice sets up the quorum device again, with votes",
+			"%v: votequorum refuses to start", err)
 	case err != nil:
 		return refuse("remove one of the two", "%v: votequorum refuses to start", err)
 	}

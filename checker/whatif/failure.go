@@ -12,30 +12,32 @@ import (
 
 // Failure is the failure of one part of the cluster, and its effect.
 type Failure struct {
-	Kind      string              `json:"kind"` // "site", "site cut off", "path" (between two sites, on all links), "path on link" (on one of several), "link", "shared" (links that fail together), "node", "node cut off", "qdevice", "start" (after all nodes were down)
+	// "site", "site cut off", "path" (between two sites, on all links), "path on link" (on one of several), "link", "shared" (links that fail
+	// together), "node", "node cut off", "qdevice", "start" (after all nodes were down)
+	Kind      string              `json:"kind"`
 	Name      string              `json:"name"` // "site a", "path a-b"
 	Impact    Impact              `json:"impact"`
 	Text      string              `json:"text"`                // the impact in words
-	Keep      []string            `json:"keep,omitempty"`      // living nodes with quorum
-	Lose      []string            `json:"lose,omitempty"`      // living nodes without quorum; they reset if HA is armed
-	Unsettled []string            `json:"unsettled,omitempty"` // living nodes of a ring that does not settle
+	Keep      []string            `json:"keep,omitempty"`      // running nodes with quorum
+	Lose      []string            `json:"lose,omitempty"`      // running nodes without quorum; they reset if HA is armed
+	Unsettled []string            `json:"unsettled,omitempty"` // running nodes of a ring that does not settle
 	Then      map[Impact][]string `json:"then,omitempty"`      // other failures that make it worse, by the impact of both together
-	Spare     int                 `json:"spare_nodes"`         // number of nodes, whichever they are, that may be lost at once afterwards
+	Spare     int                 `json:"spare_nodes"`         // number of arbitrary nodes that may be lost at once afterwards
 	fail      func(*connectivity) // applies the failure
 }
 
-// Impact is the effect of a failure on the living nodes, in order of increasing harm.
+// Impact is the effect of a failure on the running nodes, in order of increasing harm.
 type Impact = units.Enum[impacts]
 
 // The impacts.
 const (
-	Nothing  Impact = iota // neither the membership nor the traffic changes
-	Failover               // knet moves to another link; the token waits for it
-	Freeze                 // the membership changes; all living nodes keep quorum
-	Partial                // some living nodes lose quorum, the others keep it
-	Loose                  // not all nodes reach each other: the ring re-forms again and again
-	Stopped                // no partition has quorum
-	BothGo                 // more than one partition has quorum: only fencing keeps them apart
+	Nothing    Impact = iota // neither the membership nor the traffic changes
+	Failover                 // knet moves to another link; the token waits for it
+	Freeze                   // the membership changes; all running nodes keep quorum
+	Partial                  // some running nodes lose quorum, the others keep it
+	Unstable                 // not all nodes reach each other: the ring re-forms again and again
+	Stopped                  // no partition has quorum
+	SplitBrain               // more than one partition has quorum: only fencing keeps them apart
 )
 
 type impacts struct{}
@@ -62,7 +64,7 @@ func (l *layout) failures() (out []Failure) {
 				break // the same as cutting the path
 			}
 			add("site cut off", "site "+name+" cut off", func(w *connectivity) {
-				for t := range w.ways {
+				for t := range w.routes {
 					if t != s {
 						w.clear(s, t, ^uint16(0))
 					}
@@ -131,7 +133,7 @@ func (s *Setting) failAll(c *Cluster, armed []string, pairs bool) error {
 			switch names := l.names(p.nodes); {
 			case !p.Quorate:
 				f.Lose = append(f.Lose, names...)
-			case p.loose:
+			case p.unstable:
 				f.Unsettled = append(f.Unsettled, names...)
 			default:
 				f.Keep = append(f.Keep, names...)
@@ -148,7 +150,7 @@ func (s *Setting) failAll(c *Cluster, armed []string, pairs bool) error {
 		for k := range s.Failures[:i] {
 			a, b, w := &s.Failures[k], &s.Failures[i], l.whole
 			if a.fail == nil || b.fail == nil || a.Kind == "node cut off" || b.Kind == "node cut off" {
-				continue // the same node without power stands for it
+				continue // a node that is cut off is covered by the failure of that node
 			}
 			a.fail(&w)
 			b.fail(&w)
@@ -167,7 +169,7 @@ func (s *Setting) failAll(c *Cluster, armed []string, pairs bool) error {
 // starts returns the starts after a power cut whose results differ from those of failures in a running cluster.
 func (l *layout) starts() (out []Failure) {
 	if alone := l.quorum.Alone(); len(alone) > 1 {
-		f := Failure{Kind: "start", Name: "start without network", Impact: BothGo, Text: "BOTH SIDES start with quorum: only fencing keeps them apart"}
+		f := Failure{Kind: "start", Name: "start without network", Impact: SplitBrain, Text: "BOTH SIDES start with quorum: only fencing keeps them apart"}
 		for _, n := range l.Nodes {
 			if slices.Contains(alone, n.ID) {
 				f.Keep = append(f.Keep, n.Name)
@@ -236,9 +238,9 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 		return "the others keep quorum, after " + units.Time(l.Timeouts.Membership()) + spare
 	case Partial:
 		return who(f.Keep, "keep") + " quorum" + losers
-	case Loose:
+	case Unstable:
 		return "THE RING DOES NOT SETTLE: a third site reaches both"
-	case BothGo:
+	case SplitBrain:
 		return "BOTH SIDES keep quorum: only fencing keeps them apart"
 	}
 	if len(parts) == 0 {

@@ -67,9 +67,9 @@ func TestFailures(t *testing.T) {
 		{"the larger site goes, lms", 2, "a:3,b:2", device, "site a", Freeze, "b1 b2", ""},
 		{"the qdevice goes with a node, lms", 2, "a:3,b:2", device, "node a1 + qdevice", Stopped, "", ""},
 		{"one of three sites is cut off", 2, "a:2,b:2,c:1", Changes{}, "site a cut off", Partial, "b1 b2 c1", "a1 a2"},
-		{"two of three don't reach each other", 2, "a:2,b:2,c:1", Changes{}, "path a-b", Loose, "", ""},
+		{"two of three don't reach each other", 2, "a:2,b:2,c:1", Changes{}, "path a-b", Unstable, "", ""},
 		{"and the third goes", 2, "a:2,b:2,c:1", Changes{}, "path a-b + site c", Stopped, "", ""},
-		{"two_node split", 2, "a:1,b:1", Changes{Set: []string{"quorum.two_node=1"}}, "path a-b", BothGo, "a1 b1", ""},
+		{"two_node split", 2, "a:1,b:1", Changes{Set: []string{"quorum.two_node=1"}}, "path a-b", SplitBrain, "a1 b1", ""},
 		{"two_node, one goes", 2, "a:1,b:1", Changes{Set: []string{"quorum.two_node=1"}}, "node b1", Freeze, "a1", ""},
 		{"auto_tie_breaker", 2, "a:2,b:2", Changes{Set: []string{"quorum.auto_tie_breaker=1"}}, "path a-b", Partial, "a1 a2", "b1 b2"},
 		{"votes", 2, "a:2,b:1", Changes{Votes: []string{"b1=3"}}, "path a-b", Partial, "b1", "a1 a2"},
@@ -118,7 +118,7 @@ func TestPartitionsAgainstTwin(t *testing.T) {
 			}
 			got := map[string]bool{}
 			for _, p := range l.partitions(&w) {
-				got[strings.Join(l.names(p.nodes), " ")] = p.loose
+				got[strings.Join(l.names(p.nodes), " ")] = p.unstable
 			}
 			if want := slowPartitions(&c, names); !maps.Equal(got, want) {
 				t.Fatalf("%v %v: %v, want %v", sites, names, got, want)
@@ -157,14 +157,14 @@ func slowPartitions(c *Cluster, failed map[string]bool) map[string]bool {
 		}
 		slices.Sort(group)
 		var names []string
-		loose := false
+		unstable := false
 		for _, x := range group {
 			names = append(names, c.Nodes[x].Name)
 			for _, y := range group {
-				loose = loose || x != y && !hears(x, y)
+				unstable = unstable || x != y && !hears(x, y)
 			}
 		}
-		out[strings.Join(names, " ")] = loose
+		out[strings.Join(names, " ")] = unstable
 	}
 	return out
 }
@@ -316,8 +316,8 @@ func TestRefused(t *testing.T) {
 		"ffsplit needs one vote":              with(Changes{Votes: []string{"a1=2"}, Device: "w:ffsplit"}),
 		`"NaN" is not a ratio`:                assume(Network{Loss: []string{"NaN"}}),
 		`"95%" is not a ratio`:                assume(Network{Loss: []string{"a-b=95%"}}),
-		"beyond any network":                  assume(Network{RTT: []string{"3s"}}),
-		`"soon" is not a time`:                assume(Network{RTT: []string{"soon"}}),
+		"out of range":                        assume(Network{RTT: []string{"3s"}}),
+		`"soon" is not a duration`:            assume(Network{RTT: []string{"soon"}}),
 		`"3" is not a link`:                   assume(Network{RTT: []string{"/3=1ms"}}),
 		`"a-c" is neither a pair of sites`:    assume(Network{RTT: []string{"a-c=1ms"}}),
 		"neither nodes nor a count":           site("a:3,b"),

@@ -27,21 +27,22 @@ type Input struct {
 	Findings []finding.Finding // about this host; some that concern its links are weak points
 	Failures bool              // examine all failures, single and in pairs
 	Propose  bool              // look for changes that help
-	Runs     int               // number of simulations of a record; 0: usualRuns. The accuracy of other figures grows with it
+	Runs     int               // number of simulations of a record; 0: defaultRuns. The accuracy of other figures grows with it
 	Seed     uint64            // of the phases of Corosync's timers
 }
 
-// usualRuns is enough for a rough range; 200 runs give an accurate one.
-const usualRuns = 20
+// defaultRuns is enough for a rough range; 200 runs give an accurate one.
+const defaultRuns = 20
 
 // Judge answers a question. The answer is Good if there are no weak points, Change if a change that removes some is proposed, Bad if no
 // change does, and Unknown if the record has too little data. It is about the changed cluster if there is a change. With several changes,
 // Change means that some of them are good.
 func Judge(in Input) (*Report, error) {
 	r, j := &Report{Schema: Schema}, &judge{Input: in}
-	j.Runs = cmp.Or(j.Runs, usualRuns)
+	j.Runs = cmp.Or(j.Runs, defaultRuns)
 	if in.Cluster.Conf.Transport != "knet" && (in.Trace != nil || len(in.Network.Loss) > 0) {
-		return nil, refuse("the model of the token supports knet only; without losses, votes and failures can be examined", "totem.transport is %s", in.Cluster.Conf.Transport)
+		return nil, refuse("the model of the token supports knet only; without losses, votes and failures can be examined", "totem.transport is %s",
+			in.Cluster.Conf.Transport)
 	}
 	if in.Trace != nil {
 		if err := j.read(r); err != nil {
@@ -99,7 +100,7 @@ type judge struct {
 	fitted forecast.Fitted // the loss processes behind the record
 }
 
-// read prepares the record. For proposals it must be of these nodes, and long enough.
+// read prepares the record. Proposals require one that covers all nodes and is long enough.
 func (j *judge) read(r *Report) (err error) {
 	if j.record, err = newRecord(&j.Cluster, j.Source, j.Trace); err != nil {
 		return err
@@ -136,10 +137,12 @@ func (j *judge) read(r *Report) (err error) {
 	j.fitted = d.Fit(j.Cluster.Cluster)
 	const least, known = 2 * time.Minute, 0.5
 	switch {
-	case r.Record.Length < Seconds(least):
-		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: the record is %s long, and at least %s are needed", units.Time(r.Record.Length.Duration()), units.Round(least))
+	case r.Record.Length < units.Seconds(least):
+		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: the record is %s long, and at least %s are needed",
+			units.Time(r.Record.Length.Duration()), units.Round(least))
 	case 1-r.Record.Unknown < known:
-		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: no measurements for %s of the packets. Does an agent run on every node?", units.Percent(r.Record.Unknown))
+		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: no measurements for %s of the packets. Does an agent run on every node?",
+			units.Percent(r.Record.Unknown))
 	}
 	return nil
 }
@@ -157,8 +160,8 @@ func (j *judge) judge(s *Setting) error {
 			return err
 		}
 	}
-	if s.Timers.turns() && len(c.Nodes) > 1 {
-		if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/usualRuns)); err != nil {
+	if s.Timers.circulates() && len(c.Nodes) > 1 {
+		if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/defaultRuns)); err != nil {
 			return err
 		}
 		if j.record != nil {
@@ -187,14 +190,14 @@ func (j *judge) network(c *Cluster) (paths, error) {
 
 // assumed describes the assumed network.
 func (j *judge) assumed(c *Cluster) string {
-	where, least, most, loss := "between sites", Seconds(math.MaxInt64), Seconds(0), 0.0
+	where, least, most, loss := "between sites", units.Seconds(math.MaxInt64), units.Seconds(0), 0.0
 	if len(c.sites()) < 2 {
 		where = "between nodes"
 	}
 	network, _ := j.network(c) // it was valid before
 	for p, process := range network {
 		if from, to := c.Ends(p); from.Site != to.Site || len(c.sites()) < 2 {
-			least, most = min(least, Seconds(2*process.Delay.Usual)), max(most, Seconds(2*process.Delay.Usual))
+			least, most = min(least, units.Seconds(2*process.Delay.Usual)), max(most, units.Seconds(2*process.Delay.Usual))
 		}
 		loss = max(loss, process.Loss)
 	}
@@ -205,8 +208,8 @@ func (j *judge) assumed(c *Cluster) string {
 	text += " " + where
 	if loss > 0 {
 		text += "; a loss of up to " + units.Percent(loss)
-		if t := c.Links[c.Best(1<<len(c.Links)-1)].Timeouts; most.Duration() > forgives(t) {
-			text += fmt.Sprintf(" (from %s on knet tolerates a single lost ping, so that a slower path can lose the token less often)", units.Time(forgives(t)))
+		if t := c.Preferred().Timeouts; most.Duration() > tolerantRTT(t) {
+			text += fmt.Sprintf(" (above %s knet tolerates a single lost ping, so a slower path can lose the token less often)", units.Time(tolerantRTT(t)))
 		}
 		text += "; libknet " + cmp.Or(c.Libknet, "1.27 or later")
 	}
@@ -223,10 +226,10 @@ func (j *judge) assumed(c *Cluster) string {
 	return text + "; " + who + " resets " + strings.Join(c.named(j.Armed), " ")
 }
 
-// forgives returns the round-trip time from which on a single lost ping does not take a link down. After a lost ping there is no answer for
+// tolerantRTT returns the round-trip time above which a single lost ping does not take a link down. After a lost ping there is no answer for
 // two intervals less a round trip, and knet waits for its timeout and two round trips (libknet/threads_heartbeat.c). Real daemons behave
 // alike: corosync/lab, TestSlowPath.
-func forgives(t totem.LinkTimeouts) time.Duration {
+func tolerantRTT(t totem.LinkTimeouts) time.Duration {
 	return (2*t.EffectiveInterval - t.PingTimeout) / 3
 }
 
@@ -261,9 +264,10 @@ func (r *Report) conclude(in *Input) {
 		r.Answer = Change
 	case len(names) > 0:
 		r.Answer = Bad
-	case in.Propose && r.Record != nil && r.Record.Length < Seconds(quiet):
+	case in.Propose && r.Record != nil && r.Record.Length < units.Seconds(quiet):
 		r.Answer = Unknown
-		r.Text = fmt.Sprintf("not enough data: no problem was found, but the record is only %s long, and at least %s are needed", units.Time(r.Record.Length.Duration()), units.Round(quiet))
+		r.Text = fmt.Sprintf("not enough data: no problem was found, but the record is only %s long, and at least %s are needed",
+			units.Time(r.Record.Length.Duration()), units.Round(quiet))
 		return
 	}
 	switch {

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -22,10 +23,10 @@ type Layout struct {
 	Device     string   `json:"qdevice,omitempty"`
 	Expected   int      `json:"expected_votes"`
 	Needed     int      `json:"needed"`
-	Down       []string `json:"down,omitempty"`    // nodes that are down today
+	Down       []string `json:"down,omitempty"`    // nodes that are currently down
 	Stopped    string   `json:"stopped,omitempty"` // why there is no quorum at present
 	SpareVotes int      `json:"spare_votes"`       // above the threshold
-	SpareNodes int      `json:"spare_nodes"`       // number of nodes, whichever they are, that may be lost at once
+	SpareNodes int      `json:"spare_nodes"`       // number of arbitrary nodes that may be lost at once
 }
 
 // Node is a node of a Layout.
@@ -38,25 +39,26 @@ type Node struct {
 
 // connectivity describes what still works.
 type connectivity struct {
-	down   uint64                             // nodes without power
-	cut    uint64                             // living nodes without any network
-	device bool                               // the quorum device's server runs
-	ways   [MaxSites + 1][MaxSites + 1]uint16 // from site to site: a bit for each knet link, and anyWay. The last row is for a quorum device's server outside of all sites
+	down   uint64 // nodes without power
+	cut    uint64 // running nodes without any network
+	device bool   // the quorum device's server runs
+	// from site to site: a bit for each knet link, and otherTraffic. The last row is for a quorum device's server outside of all sites
+	routes [MaxSites + 1][MaxSites + 1]uint16
 }
 
-const anyWay = 1 << 15 // packets other than those of knet pass as well
+const otherTraffic = 1 << 15 // packets other than those of knet pass as well
 
-// clear removes bits from the ways between two sites.
+// clear removes bits from the routes between two sites.
 func (w *connectivity) clear(a, b int, mask uint16) {
-	w.ways[a][b] &^= mask
-	w.ways[b][a] &^= mask
+	w.routes[a][b] &^= mask
+	w.routes[b][a] &^= mask
 }
 
-// clearAll removes bits from all ways.
+// clearAll removes bits from all routes.
 func (w *connectivity) clearAll(mask uint16) {
-	for a := range w.ways {
-		for b := range w.ways {
-			w.ways[a][b] &^= mask
+	for a := range w.routes {
+		for b := range w.routes {
+			w.routes[a][b] &^= mask
 		}
 	}
 }
@@ -76,7 +78,7 @@ type layout struct {
 // part is a partition: nodes that reach each other, directly or through others.
 type part struct {
 	nodes, reach uint64 // reach: those that reach the quorum device's server
-	loose        bool   // not all nodes reach each other directly
+	unstable     bool   // not all nodes reach each other directly
 	votequorum.Result
 }
 
@@ -99,9 +101,9 @@ func newLayout(c *Cluster) (*layout, error) {
 			return nil, refuse("the sites are: "+strings.Join(l.places, ", "), "--qdevice-site: no site is named %q", c.DeviceSite)
 		}
 	}
-	for a := range l.whole.ways {
-		for b := range l.whole.ways {
-			l.whole.ways[a][b] = anyWay | l.links()
+	for a := range l.whole.routes {
+		for b := range l.whole.routes {
+			l.whole.routes[a][b] = otherTraffic | l.links()
 		}
 	}
 	for _, text := range c.Down {
@@ -116,7 +118,7 @@ func newLayout(c *Cluster) (*layout, error) {
 
 func (l *layout) links() uint16 { return 1<<len(l.Links) - 1 }
 
-// describe returns the Layout with all nodes present that are not down today.
+// describe returns the Layout with all nodes present that are not currently down.
 func (l *layout) describe() *Layout {
 	q := l.quorum
 	here, h := l.ids((1<<len(l.Nodes)-1)&^l.whole.down), votequorum.History{}
@@ -125,7 +127,8 @@ func (l *layout) describe() *Layout {
 		h = q.After(h, here, all)
 	}
 	spare := q.Spare(h, here, q.Device != nil)
-	out := &Layout{Options: []string{}, Down: l.names(l.whole.down), Expected: all.Expected, Needed: all.Needed, SpareVotes: spare.Votes, SpareNodes: spare.Nodes}
+	out := &Layout{Options: []string{}, Down: l.names(l.whole.down), Expected: all.Expected, Needed: all.Needed,
+		SpareVotes: spare.Votes, SpareNodes: spare.Nodes}
 	if !all.Quorate {
 		out.Stopped = fmt.Sprintf("%s. If the others are certainly off, `corosync-quorumtool -e %d` restores quorum until they return", all.Reason, all.Votes)
 	}
@@ -139,7 +142,8 @@ func (l *layout) describe() *Layout {
 		on   bool
 		name string
 	}{
-		{q.TwoNode, "two_node"}, {q.WaitForAll, "wait_for_all"}, {q.AutoTieBreaker, "auto_tie_breaker"}, {q.LastManStanding, "last_man_standing"}, {q.AllowDownscale, "allow_downscale"},
+		{q.TwoNode, "two_node"}, {q.WaitForAll, "wait_for_all"}, {q.AutoTieBreaker, "auto_tie_breaker"},
+		{q.LastManStanding, "last_man_standing"}, {q.AllowDownscale, "allow_downscale"},
 	} {
 		if o.on {
 			out.Options = append(out.Options, o.name)
@@ -151,7 +155,7 @@ func (l *layout) describe() *Layout {
 	return out
 }
 
-// notes returns facts that an operator should know and no failure shows.
+// notes returns remarks for the operator that the list of failures does not cover.
 func (l *layout) notes() []string {
 	_, out, _ := l.Quorum.Effective()
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
@@ -170,7 +174,8 @@ func (l *layout) notes() []string {
 	}
 	if d.Algorithm == "lms" {
 		with, without := l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), true), l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), false)
-		add("pvecm sets up a quorum device with lms only when forced. Once it is lost, no more than %s may be lost, instead of %d", units.Count(without.Nodes, "node"), with.Nodes)
+		add("pvecm sets up a quorum device with lms only when forced. Once it is lost, no more than %s may be lost, instead of %d",
+			units.Count(without.Nodes, "node"), with.Nodes)
 	}
 	if uneven := slices.ContainsFunc(l.Nodes, func(n model.Node) bool { return l.quorum.NodeVotes[n.ID] != 1 }); d.Algorithm == "lms" && (uneven || l.quorum.ExpectedVotes > 0) {
 		add("`votes: %d` must be written by hand into quorum.device: pvecm writes none with lms, and Corosync would not start", d.Votes)
@@ -189,16 +194,16 @@ func (l *layout) after(p part) votequorum.History {
 	return l.quorum.After(votequorum.History{}, l.ids(p.nodes), p.Result)
 }
 
-// partitions returns the sets of living nodes that still reach each other, with votequorum's result for each. The one with the lowest node
+// partitions returns the sets of running nodes that still reach each other, with votequorum's result for each. The one with the lowest node
 // comes first.
 func (l *layout) partitions(w *connectivity) (out []part) {
 	alone := w.cut
-	if w.ways[0][0]&l.links() == 0 {
+	if w.routes[0][0]&l.links() == 0 {
 		alone = ^uint64(0) // no link works anywhere
 	}
-	living := func(site int) uint64 { return l.nodes[site] &^ w.down &^ alone }
-	linked := func(a, b int) bool { return w.ways[a][b]&l.links() != 0 }
-	group := topology.Groups(len(l.places), func(a, b int) bool { return living(a) != 0 && living(b) != 0 && linked(a, b) })
+	running := func(site int) uint64 { return l.nodes[site] &^ w.down &^ alone }
+	linked := func(a, b int) bool { return w.routes[a][b]&l.links() != 0 }
+	group := topology.Groups(len(l.places), func(a, b int) bool { return running(a) != 0 && running(b) != 0 && linked(a, b) })
 	parts := map[int]int{} // index of the partition by group of sites
 	for i := range l.Nodes {
 		bit, s := uint64(1)<<i, l.site[i]
@@ -213,14 +218,14 @@ func (l *layout) partitions(w *connectivity) (out []part) {
 			}
 		}
 		out[k].nodes |= bit
-		if w.device && w.cut&bit == 0 && (s == l.server || w.ways[s][l.server]&anyWay != 0) {
+		if w.device && w.cut&bit == 0 && (s == l.server || w.routes[s][l.server]&otherTraffic != 0) {
 			out[k].reach |= bit
 		}
 	}
 	for a := range l.places {
 		for b := range a {
-			if group[a] == group[b] && living(a) != 0 && living(b) != 0 && !linked(a, b) {
-				out[parts[group[a]]].loose = true
+			if group[a] == group[b] && running(a) != 0 && running(b) != 0 && !linked(a, b) {
+				out[parts[group[a]]].unstable = true
 			}
 		}
 	}
@@ -243,20 +248,20 @@ func (l *layout) partitions(w *connectivity) (out []part) {
 
 // impact returns the impact of a failure that leaves these partitions.
 func (l *layout) impact(w *connectivity, parts []part) Impact {
-	quorate, lost, loose := 0, false, false
+	quorate, lost, unstable := 0, false, false
 	for _, p := range parts {
 		if p.Quorate {
 			quorate++
 		}
-		lost, loose = lost || !p.Quorate, loose || p.Quorate && p.loose
+		lost, unstable = lost || !p.Quorate, unstable || p.Quorate && p.unstable
 	}
 	switch {
 	case quorate > 1:
-		return BothGo
+		return SplitBrain
 	case quorate == 0:
 		return Stopped
-	case loose:
-		return Loose
+	case unstable:
+		return Unstable
 	case lost:
 		return Partial
 	case w.down != l.whole.down:
@@ -264,7 +269,7 @@ func (l *layout) impact(w *connectivity, parts []part) Impact {
 	}
 	for i, a := range l.site { // does any node use another link than before?
 		for _, b := range l.site[i+1:] {
-			if left := w.ways[a][b] & l.links(); left != l.links() && (l.Mode != 0 || l.Best(left) != l.Best(l.links())) {
+			if left := w.routes[a][b] & l.links(); left != l.links() && (l.Mode != totem.Passive || l.Best(left) != l.Best(l.links())) {
 				return Failover
 			}
 		}

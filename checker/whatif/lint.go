@@ -41,7 +41,7 @@ type Difference struct {
 
 // Lint examines a corosync.conf. host is what is known about the host that it belongs to.
 func Lint(name string, text []byte, host lint.Input) LintedFile {
-	f := LintedFile{Name: name, Findings: []finding.Finding{}}
+	f := LintedFile{Name: name}
 	var problems []corosync.Problem
 	f.Findings, problems, f.config = examine(name, text, host)
 	serious := slices.DeleteFunc(slices.Clone(f.Findings), func(x finding.Finding) bool { return !x.Serious() })
@@ -101,7 +101,7 @@ func examine(name string, text []byte, host lint.Input) ([]finding.Finding, []co
 	return found, c.Warnings, c
 }
 
-// harmOf ranks findings: not starting is worse than running twice, and that is worse than stopping.
+// harmOf ranks findings: a file that Corosync rejects is worse than a split brain, which is worse than a loss of quorum.
 func harmOf(f *finding.Finding) float64 {
 	switch {
 	case !f.Serious():

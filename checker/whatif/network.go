@@ -24,8 +24,8 @@ type Network struct {
 const (
 	withinSite   = 200 * time.Microsecond // default round trip
 	betweenSites = time.Millisecond
-	mostRTT      = 2 * time.Second // two satellite hops are 1.2 s
-	mostLoss     = 0.9
+	maxRTT       = 2 * time.Second // two satellite hops are 1.2 s
+	maxLoss      = 0.9
 )
 
 // paths maps each path between two nodes to its delay and loss.
@@ -51,7 +51,7 @@ func (n Network) of(c *Cluster) (paths, error) {
 		out[p] = model.Process{Delay: model.Delay{Usual: rtt / 2}}
 	}
 	apply := func(flag string, texts []string, read func(value string) (func(*model.Process), error)) error {
-		for _, text := range strings.FieldsFunc(strings.Join(texts, ","), func(r rune) bool { return r == ',' || r == ' ' }) {
+		for _, text := range SplitList(strings.Join(texts, ",")) {
 			where, value, ok := strings.Cut(text, "=")
 			if !ok {
 				where, value = "between", text
@@ -76,10 +76,11 @@ func (n Network) of(c *Cluster) (paths, error) {
 	if err := apply("--rtt", n.RTT, func(value string) (func(*model.Process), error) {
 		d, err := time.ParseDuration(value)
 		if err != nil {
-			return nil, refuse("--rtt 5ms, --rtt within=1ms, --rtt a-b=8ms or --rtt a-b/1=20ms", "--rtt %q is not a time", value)
+			return nil, refuse("--rtt 5ms, --rtt within=1ms, --rtt a-b=8ms or --rtt a-b/1=20ms", "--rtt %q is not a duration", value)
 		}
-		if d < 0 || d > mostRTT {
-			return nil, refuse("a millisecond per 100 km of fibre, twice that with detours; 600 ms over a satellite", "--rtt: a round trip of %s is beyond any network", units.Time(d))
+		if d < 0 || d > maxRTT {
+			return nil, refuse("a millisecond per 100 km of fibre, twice that with detours; 600 ms over a satellite",
+				"--rtt: a round trip of %s is out of range", units.Time(d))
 		}
 		return func(p *model.Process) { p.Delay.Usual = d / 2 }, nil
 	}); err != nil {
@@ -91,8 +92,9 @@ func (n Network) of(c *Cluster) (paths, error) {
 		if percent {
 			ratio /= 100
 		}
-		if err != nil || !(ratio >= 0 && ratio <= mostLoss) { // NaN is neither
-			return nil, refuse("--loss 1%, --loss 0.01, --loss within=0.1% or --loss a-b/1=2%", "--loss %q is not a ratio from 0 to %d %%", value, int(100*mostLoss))
+		if err != nil || !(ratio >= 0 && ratio <= maxLoss) { // NaN is neither
+			return nil, refuse("--loss 1%, --loss 0.01, --loss within=0.1% or --loss a-b/1=2%",
+				"--loss %q is not a ratio from 0 to %d %%", value, int(100*maxLoss))
 		}
 		return func(p *model.Process) { p.Loss = ratio }, nil
 	})
@@ -116,7 +118,8 @@ func (c *Cluster) place(flag, text string) (fits func(trace.Path) bool, err erro
 		return between(func(a, b string) bool { return a == b }), nil
 	case "between", "":
 		if len(sites) < 2 && flag == "--loss" {
-			return nil, refuse("--loss within=1% is for paths inside of a site; --site defines the sites of the nodes", "--loss between sites, but there is one site")
+			return nil, refuse("--loss within=1% is for paths inside of a site; --site defines the sites of the nodes",
+				"--loss between sites, but there is one site")
 		}
 		return between(func(a, b string) bool { return a != b }), nil
 	}
@@ -126,8 +129,8 @@ func (c *Cluster) place(flag, text string) (fits func(trace.Path) bool, err erro
 		}
 	}
 	if n := c.node(pair); n != nil {
-		any := between(func(string, string) bool { return true })
-		return func(p trace.Path) bool { return (p.From == n.ID || p.To == n.ID) && any(p) }, nil
+		onLink := between(func(string, string) bool { return true })
+		return func(p trace.Path) bool { return (p.From == n.ID || p.To == n.ID) && onLink(p) }, nil
 	}
 	return nil, refuse("the sites are: "+strings.Join(sites, ", "), "%s: %q is neither a pair of sites, as in a-b, nor a node", flag, pair)
 }
@@ -141,7 +144,7 @@ func ReadSites(texts []string) (sites map[string]string, nodes []string, err err
 	for _, text := range texts {
 		name, list, ok := strings.Cut(text, "=")
 		if _, err := strconv.Atoi(strings.Split(list, ",")[0]); ok && err != nil {
-			for _, node := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' }) {
+			for _, node := range SplitList(list) {
 				if sites[node] != "" {
 					return nil, nil, refuse("a node has one site", "node %s is in site %s and in site %s", node, sites[node], name)
 				}

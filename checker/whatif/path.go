@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -19,21 +20,21 @@ type Path struct {
 	Full      *Probes `json:"full_size,omitempty"`
 	FullBytes int     `json:"full_size_bytes,omitempty"`
 	Note      string  `json:"note,omitempty"`
-	beside    Probes  // small probes of the time in which the full-size ones were sent
+	baseline  Probes  // small probes of the time in which the full-size ones were sent
 }
 
 // Probes counts the probes of one size whose fate is known.
 type Probes struct {
-	Sent      uint64  `json:"sent"`
-	Received  uint64  `json:"received"`
-	LostThere uint64  `json:"lost_there"` // on the way to the peer, as far as that is known
-	LostBack  uint64  `json:"lost_back"`
-	Burst     int     `json:"longest_burst"` // largest number of probes lost in a row
-	Gap       Seconds `json:"worst_gap"`     // longest time without a round trip
-	P50       Seconds `json:"rtt_p50"`
-	P99       Seconds `json:"rtt_p99"`
-	P999      Seconds `json:"rtt_p999"`
-	Max       Seconds `json:"rtt_max"`
+	Sent      uint64        `json:"sent"`
+	Received  uint64        `json:"received"`
+	LostThere uint64        `json:"lost_there"` // on the way to the peer, as far as that is known
+	LostBack  uint64        `json:"lost_back"`
+	Burst     int           `json:"longest_burst"` // largest number of probes lost in a row
+	Gap       units.Seconds `json:"worst_gap"`     // longest time without a round trip
+	P50       units.Seconds `json:"rtt_p50"`
+	P99       units.Seconds `json:"rtt_p99"`
+	P999      units.Seconds `json:"rtt_p999"`
+	Max       units.Seconds `json:"rtt_max"`
 }
 
 // Lost returns the number of probes that were not answered.
@@ -43,18 +44,18 @@ func (p *Probes) Lost() uint64 { return p.Sent - p.Received }
 func (p *Probes) Loss() float64 { return float64(p.Lost()) / float64(max(p.Sent, 1)) }
 
 // comparable reports whether there are enough full-size probes to compare their loss with that of small ones.
-func (p *Path) comparable() bool { return p.Full != nil && p.Full.Sent*2 > p.Sent && !p.hole() }
+func (p *Path) comparable() bool { return p.Full != nil && p.Full.Sent*2 > p.Sent && !p.blackHole() }
 
-// hole reports whether small probes pass and full-size ones do not: of a few full-size probes at most half, of many at most a tenth.
-func (p *Path) hole() bool {
-	if p.beside.Received == 0 || p.Full == nil || p.Full.Sent < 3 {
+// blackHole reports whether small probes pass and full-size ones do not: of a few full-size probes at most half, of many at most a tenth.
+func (p *Path) blackHole() bool {
+	if p.baseline.Received == 0 || p.Full == nil || p.Full.Sent < 3 {
 		return false
 	}
 	most := 0.5
 	if p.Full.Sent >= 1000 {
 		most = 0.1
 	}
-	return float64(p.Full.Received) <= most*float64(p.Full.Sent)*(1-p.beside.Loss())
+	return float64(p.Full.Received) <= most*float64(p.Full.Sent)*(1-p.baseline.Loss())
 }
 
 // sample is the probes of one size on a path.
@@ -83,18 +84,19 @@ func (c *check) samples() (out []sample) {
 func pathsOf(in *Measured) (out []Path) {
 	for _, n := range in.Cluster.Nodes {
 		for _, l := range in.Cluster.Links {
-			there, back := in.Trace.Paths[trace.Path{From: in.Local, To: n.ID, Link: l.Number}], in.Trace.Paths[trace.Path{From: n.ID, To: in.Local, Link: l.Number}]
+			there, back := in.Trace.Paths[trace.Path{From: in.Local, To: n.ID, Link: l.Number}], in.Trace.Paths[trace.Path{From: n.ID,
+				To: in.Local, Link: l.Number}]
 			if n.ID == in.Local || there == nil || back == nil {
 				continue
 			}
 			p := Path{Peer: n.Name, Node: n.ID, Link: l.Number}
 			p.Probes, p.Unknown = roundTrips(there, back, in.Trace.Slot, 0)
-			p.beside = p.Probes
+			p.baseline = p.Probes
 			for _, f := range in.Full {
 				if f.Node == n.ID && f.Link == l.Number && f.Bytes > 0 {
 					p.Full, p.FullBytes, p.Note = &f.Probes, f.Bytes, f.Error
 					if f.Last > 0 {
-						p.beside, _ = roundTrips(there, back, in.Trace.Slot, there.Next()-in.Trace.SlotOf(f.Last))
+						p.baseline, _ = roundTrips(there, back, in.Trace.Slot, there.Next()-in.Trace.SlotOf(f.Last))
 					}
 				}
 			}
@@ -107,7 +109,7 @@ func pathsOf(in *Measured) (out []Path) {
 	return out
 }
 
-// roundTrips counts the round trips of a path, one per slot, from a slot on.
+// roundTrips counts the round trips of a path, one per slot, starting at slot from.
 func roundTrips(there, back *trace.Series, slot time.Duration, from int) (p Probes, unknown float64) {
 	type trips struct {
 		rtt time.Duration
@@ -136,14 +138,14 @@ func roundTrips(there, back *trace.Series, slot time.Duration, from int) (p Prob
 		}
 		p.Sent += uint64(n)
 		burst += n
-		p.Burst, p.Gap = max(p.Burst, burst), max(p.Gap, Seconds(time.Duration(burst)*slot))
+		p.Burst, p.Gap = max(p.Burst, burst), max(p.Gap, units.Seconds(time.Duration(burst)*slot))
 	}
 	slices.SortFunc(rtts, func(a, b trips) int { return cmp.Compare(a.rtt, b.rtt) })
 	seen := 0
 	for _, t := range rtts {
-		for share, value := range map[float64]*Seconds{0.5: &p.P50, 0.99: &p.P99, 0.999: &p.P999, 1: &p.Max} {
+		for share, value := range map[float64]*units.Seconds{0.5: &p.P50, 0.99: &p.P99, 0.999: &p.P999, 1: &p.Max} {
 			if float64(seen) < share*float64(p.Received) {
-				*value = Seconds(t.rtt)
+				*value = units.Seconds(t.rtt)
 			}
 		}
 		seen += t.n

@@ -74,7 +74,7 @@ func (c candidate) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// search tries changes, and then those that help together. It leaves out edits that a change does not need.
+// search tries each change alone, then the helpful ones combined. It leaves out edits that a change does not need.
 func search(candidates []candidate, before []Weak, try func(candidate) ([]Weak, error)) (out []Proposal) {
 	helps := func(x candidate) (p Proposal) {
 		if after, err := try(x); err == nil { // otherwise the change is not possible
@@ -183,7 +183,8 @@ func (c *Cluster) layouts() []candidate {
 	if d := c.Quorum.Device; d != nil && c.Watchdog > 0 {
 		out = append(out, set("a sync_timeout that SBD trusts", fmt.Sprintf("quorum.device.sync_timeout=%d", c.Watchdog.Milliseconds())))
 	}
-	device := candidate{Changes: Changes{Device: "HOST", Set: quorumOptions(c.Conf)}, text: "a quorum device at a separate place"} // votequorum refuses most options in combination with it
+	// votequorum refuses most options in combination with it
+	device := candidate{Changes: Changes{Device: "HOST", Set: quorumOptions(c.Conf)}, text: "a quorum device at a separate place"}
 	if c.Quorum.Device == nil {
 		out = append(out, device)
 		if sites := c.sites(); len(c.Nodes)%2 != 0 && len(sites) > 1 { // pvecm sets up a device only for an even number of nodes
@@ -238,7 +239,8 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		cures, leaves := compare(before, s.Weak)
 		if cured := len(cures) > 0 && len(leaves) == 0; cured || s.losses()*2 < losses {
 			losses = s.losses()
-			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Cures: cures, Leaves: leaves, Before: c.Text, After: changed.Text, Steps: steps(&changed)}
+			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Cures: cures, Leaves: leaves, Before: c.Text,
+				After: changed.Text, Steps: steps(&changed)}
 			if cured {
 				break
 			}
@@ -287,8 +289,9 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	if d := s.LinkDeath; d != nil && d.Lost > now.LinkDeath.Lost {
 		s.Refused = fmt.Sprintf("the death of link %d would cost the token in %d of %d trials", d.Link, d.Lost, d.Trials)
 		return nil
-	} else if late := Seconds(lateShare * float64(s.Timers.Token)); d != nil && d.WorstGap >= late && now.LinkDeath.WorstGap < late {
-		s.Refused = fmt.Sprintf("the death of link %d would delay the token by %s, and its timeout is %s", d.Link, units.Time(d.WorstGap.Duration()), units.Time(s.Timers.Token.Duration()))
+	} else if late := units.Seconds(lateShare * float64(s.Timers.Token)); d != nil && d.WorstGap >= late && now.LinkDeath.WorstGap < late {
+		s.Refused = fmt.Sprintf("the death of link %d would delay the token by %s, and its timeout is %s",
+			d.Link, units.Time(d.WorstGap.Duration()), units.Time(s.Timers.Token.Duration()))
 		return nil
 	}
 	if s.Expected = j.expect(c, network); worse() {
@@ -301,11 +304,11 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 // timers returns other settings of Corosync's timers, the cheapest first. A faster heartbeat of knet costs a few small packets, more
 // retransmits cost nothing else, and a longer token delays every new membership.
 func (c *Cluster) timers(r *record) (out []candidate) {
-	written, token, usualToken := c.Conf.Totem, c.Timeouts.Token, totem.Params{}.Timeouts().Token
+	written, token, defaultToken := c.Conf.Totem, c.Timeouts.Token, totem.Params{}.Timeouts().Token
 	ms := func(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 	tokenOf := func(base time.Duration) candidate { // configured timers that would contradict it are reset to their defaults
 		x := set("token "+ms(base)+" ms", "totem.token="+ms(base))
-		if base == usualToken {
+		if base == defaultToken {
 			x = set("", "totem.token=")
 		}
 		for _, t := range []struct {
@@ -324,33 +327,32 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		}
 		return x
 	}
-	base := written.Token
-	if base == 0 {
-		base = usualToken
-	}
+	base := cmp.Or(written.Token, defaultToken)
 	if c.Freeze() > proxmox.MostFreeze {
 		if written.Consensus > 0 {
 			out = append(out, set("", "totem.consensus="))
 		}
-		coefficient := set("token_coefficient "+ms(proxmox.TokenCoefficient)+" ms, as in new Proxmox VE clusters", "totem.token_coefficient="+ms(proxmox.TokenCoefficient))
+		coefficient := set("token_coefficient "+ms(proxmox.TokenCoefficient)+" ms, as in new Proxmox VE clusters",
+			"totem.token_coefficient="+ms(proxmox.TokenCoefficient))
 		if written.Coefficient() > proxmox.TokenCoefficient {
 			out = append(out, coefficient)
 		}
-		for _, shorter := range []time.Duration{usualToken, 10 * time.Second, 5 * time.Second} {
+		for _, shorter := range []time.Duration{defaultToken, 10 * time.Second, 5 * time.Second} {
 			if shorter < base {
 				out = append(out, tokenOf(shorter))
 			}
 		}
-		if base > usualToken {
-			out = append(out, tokenOf(usualToken).and(coefficient))
+		if base > defaultToken {
+			out = append(out, tokenOf(defaultToken).and(coefficient))
 		}
 		return out
 	}
 	if r != nil && len(c.Links) > 1 {
 		best := slices.MinFunc(r.Links, func(a, b Loss) int { return cmp.Compare(a.Loss, b.Loss) })
-		used := c.Links[c.Best(1<<len(c.Links)-1)]
+		used := c.Preferred()
 		if i := slices.IndexFunc(r.Links, func(l Loss) bool { return l.Link == used.Number }); r.Links[i].Loss > 3*best.Loss+0.001 && used.Priority < 255 {
-			out = append(out, set(fmt.Sprintf("link %d preferred", best.Link), fmt.Sprintf("totem.interface.%d.knet_link_priority=%d", best.Link, used.Priority+1)))
+			out = append(out, set(fmt.Sprintf("link %d preferred", best.Link),
+				fmt.Sprintf("totem.interface.%d.knet_link_priority=%d", best.Link, used.Priority+1)))
 		}
 	}
 	fast := set("knet pings every 200 ms", "totem.interface.*.knet_ping_interval="+ms(totem.HeartbeatTick))
@@ -393,7 +395,8 @@ func steps(c *Cluster) []string {
 		"on one node, keep a copy of /etc/pve/corosync.conf elsewhere; to go back, its config_version must be raised above the new one",
 		"cp /etc/pve/corosync.conf /etc/pve/corosync.conf.new, apply the diff to the copy (quorumwatch advise --diff | patch /etc/pve/corosync.conf.new), and mv it into place: " +
 			"all nodes reload it (without Proxmox VE: change the file on every node, then corosync-cfgtool -R)",
-		"on every node, corosync-cmapctl runtime.config.totem must show " + strings.Join(shown, ", ") + " (Corosync before 3.1.10-pve1 applies knet's timers only at the next reload: " +
+		"on every node, corosync-cmapctl runtime.config.totem must show " + strings.Join(shown,
+			", ") + " (Corosync before 3.1.10-pve1 applies knet's timers only at the next reload: " +
 			"corosync-cfgtool -R), and corosync-cfgtool -n all links connected",
 		"arm HA again: ha-manager crm-command arm-ha",
 		"after an hour, run quorumwatch advise on the new record",

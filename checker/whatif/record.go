@@ -8,21 +8,22 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // Record summarizes the trace of a cluster's network. All instants in a Report are seconds since Start.
 type Record struct {
-	Source  string    `json:"source"` // file, or URL of an agent
-	Author  string    `json:"author"` // node that recorded it
-	Start   time.Time `json:"start"`
-	Length  Seconds   `json:"length"`
-	Lost    float64   `json:"lost"`          // ratio of the packets whose fate is known
-	Unknown float64   `json:"unknown"`       // ratio of all packets
-	Links   []Loss    `json:"links"`         // the worst path of each link
-	Stall   Stall     `json:"longest_stall"` // without outages
-	Outages []Stall   `json:"outages"`       // stalls that last longer than the token, oldest first
-	Logged  []Mark    `json:"logged"`        // log lines of Corosync in that time
+	Source  string        `json:"source"` // file, or URL of an agent
+	Author  string        `json:"author"` // node that recorded it
+	Start   time.Time     `json:"start"`
+	Length  units.Seconds `json:"length"`
+	Lost    float64       `json:"lost"`          // ratio of the packets whose fate is known
+	Unknown float64       `json:"unknown"`       // ratio of all packets
+	Links   []Loss        `json:"links"`         // the worst path of each link
+	Stall   Stall         `json:"longest_stall"` // without outages
+	Outages []Stall       `json:"outages"`       // stalls that last longer than the token, oldest first
+	Logged  []Mark        `json:"logged"`        // log lines of Corosync in that time
 }
 
 // Loss is how much a path lost.
@@ -35,17 +36,17 @@ type Loss struct {
 
 // Stall is a time in which nothing that one node sent arrived at another, on any link.
 type Stall struct {
-	From   string  `json:"from"`
-	To     string  `json:"to"`
-	At     Seconds `json:"at"`
-	Length Seconds `json:"length"`
+	From   string        `json:"from"`
+	To     string        `json:"to"`
+	At     units.Seconds `json:"at"`
+	Length units.Seconds `json:"length"`
 }
 
 // Mark is a line of a log.
 type Mark struct {
-	At   Seconds `json:"at"`
-	Kind string  `json:"kind"` // see package trace
-	Text string  `json:"text"`
+	At   units.Seconds `json:"at"`
+	Kind string        `json:"kind"` // see package trace
+	Text string        `json:"text"`
 }
 
 // Errors for a record and a configuration that do not match.
@@ -63,7 +64,7 @@ type record struct {
 	slots   trace.Stretch
 	seed    uint64          // of the timers' phases
 	busy    []trace.Stretch // in which packets were lost or late: only these are simulated
-	usual   paths           // their usual delays; nothing is lost
+	usual   paths           // median delay of each path, without loss
 }
 
 func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
@@ -71,10 +72,11 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 	r := &record{cluster: c, trace: &copied, usual: paths{}}
 	r.slots.From, r.slots.Until = t.Span()
 	r.Record = Record{
-		Source: source, Author: r.cluster.Name(t.Author), Start: t.Start.UTC(), Length: Seconds(t.At(r.slots.Len())), Outages: []Stall{}, Logged: []Mark{},
+		Source: source, Author: r.cluster.Name(t.Author), Start: t.Start.UTC(), Length: units.Seconds(t.At(r.slots.Len())),
+		Outages: []Stall{}, Logged: []Mark{},
 	}
 	for _, m := range t.Marks {
-		r.Logged = append(r.Logged, Mark{Seconds(m.At), m.Kind, m.Text})
+		r.Logged = append(r.Logged, Mark{units.Seconds(m.At), m.Kind, m.Text})
 	}
 	copied.Paths = map[trace.Path]*trace.Series{}
 	lost, known, all, worst := 0, 0, c.Paths(), map[int]Loss{}
@@ -99,11 +101,11 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 	for _, l := range c.Links {
 		r.Links = append(r.Links, worst[l.Number])
 	}
-	r.busy = r.troubles()
+	r.busy = r.disturbances()
 	return r, nil
 }
 
-// usualDelay returns the median of some hundred samples spread over a series.
+// usualDelay returns the median of a few hundred samples spread over a series.
 func usualDelay(s *trace.Series) time.Duration {
 	delays := []time.Duration{}
 	for slot := s.First(); slot < s.Next(); slot += max(1, (s.Next()-s.First())/500) {
@@ -120,11 +122,11 @@ func usualDelay(s *trace.Series) time.Duration {
 
 // unknownAmidLosses returns the unknown stretches of up to most slots that lie between losses of three slots or more, as lost ones.
 func unknownAmidLosses(s *trace.Series, most int) (out []trace.Stretch) {
-	const piers = 3
+	const minRun = 3
 	before := 0 // slots in a row that were lost
 	for v := range s.Between(s.First(), s.Next()) {
 		next, end := s.Run(v.Until)
-		if v.State == trace.Unknown && v.Until-v.From <= most && before >= piers && next.State == trace.Lost && end-v.Until >= piers {
+		if v.State == trace.Unknown && v.Until-v.From <= most && before >= minRun && next.State == trace.Lost && end-v.Until >= minRun {
 			v.State = trace.Lost
 			out = append(out, v)
 		}
@@ -148,8 +150,8 @@ func (r *record) withoutOutages() *record {
 			}
 			var outages []trace.Stretch
 			for _, s := range r.stalls(a.ID, b.ID) {
-				stall := Stall{a.Name, b.Name, Seconds(r.trace.At(s.From)), Seconds(r.trace.At(s.Len()))}
-				if stall.Length > Seconds(r.cluster.Timeouts.Token) {
+				stall := Stall{a.Name, b.Name, units.Seconds(r.trace.At(s.From)), units.Seconds(r.trace.At(s.Len()))}
+				if stall.Length > units.Seconds(r.cluster.Timeouts.Token) {
 					outages = append(outages, trace.Stretch{From: s.From, Until: s.Until})
 					out.Outages = append(out.Outages, stall)
 				} else if stall.Length > out.Stall.Length {
@@ -165,7 +167,7 @@ func (r *record) withoutOutages() *record {
 		}
 	}
 	slices.SortStableFunc(out.Outages, func(a, b Stall) int { return cmp.Compare(a.At, b.At) })
-	out.busy = out.troubles()
+	out.busy = out.disturbances()
 	return &out
 }
 
@@ -182,9 +184,9 @@ func (r *record) stalls(from, to uint32) []trace.Stretch {
 	return out
 }
 
-// troubles returns the stretches in which packets were lost or late. Each begins five seconds earlier and ends when knet and Totem have
+// disturbances returns the stretches in which packets were lost or late. Each begins five seconds earlier and ends when knet and Totem have
 // recovered.
-func (r *record) troubles() (out []trace.Stretch) {
+func (r *record) disturbances() (out []trace.Stretch) {
 	token := r.cluster.Timeouts.Token
 	before, after := r.trace.SlotOf(5*time.Second), r.trace.SlotOf(15*time.Second+3*token)
 	var found []trace.Stretch
@@ -206,8 +208,8 @@ func (r *record) troubles() (out []trace.Stretch) {
 	return out
 }
 
-// Adopt returns a trace with the nodeids of the cluster, if it is about the same nodes under others: one that was recorded before there was a cluster. There a node is named as here, or by
-// one of its addresses.
+// Adopt renumbers the nodes of a trace that was recorded before the cluster existed, matching them by name or address.
+// It returns any other trace unchanged.
 func (c *Cluster) Adopt(t *trace.Trace) *trace.Trace {
 	ids := map[uint32]uint32{}
 	for _, n := range c.Conf.Nodes {

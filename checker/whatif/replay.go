@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -21,20 +22,21 @@ type Ring struct {
 	Losses    forecast.Rate `json:"token_losses"` // how often the ring re-formed, with or without all nodes
 	Splits    forecast.Rate `json:"splits"`       // of those: nodes left
 	LinkDowns forecast.Rate `json:"link_downs"`   // each end counts
-	WorstGap  Seconds       `json:"worst_gap"`    // longest time without the token, at any node; the token timeout if it was lost
-	Stop      Seconds       `json:"longest_stop"` // longest time from a node's last token until its services answered again
+	WorstGap  units.Seconds `json:"worst_gap"`    // longest time without the token, at any node; the token timeout if it was lost
+	Stop      units.Seconds `json:"longest_stop"` // longest time from a node's last token until its services answered again
 	Broken    float64       `json:"broken"`       // share of the time in which not all nodes were in service in one ring
 	Events    []Event       `json:"events,omitempty"`
-	Logged    []int         `json:"logged_losses,omitempty"` // for each token loss that Corosync logged: in how many runs the token was lost within a token timeout of it
+	// for each token loss that Corosync logged: in how many runs the token was lost within a token timeout of it
+	Logged []int `json:"logged_losses,omitempty"`
 }
 
 // Event is a token loss that occurred in one or more runs at about the same time.
 type Event struct {
-	At    Seconds `json:"at"`   // when the token timer expired, in the first of them
-	Runs  int     `json:"runs"` // number of runs
-	Split bool    `json:"split"`
-	Stop  Seconds `json:"longest_stop"`
-	Where string  `json:"where"` // paths that lost packets in the time before
+	At    units.Seconds `json:"at"`   // when the token timer expired, in the first of them
+	Runs  int           `json:"runs"` // number of runs
+	Split bool          `json:"split"`
+	Stop  units.Seconds `json:"longest_stop"`
+	Where string        `json:"where"` // paths that lost packets in the time before
 }
 
 // loss is a token loss in one run. Its instants are in the time of the trace.
@@ -43,8 +45,8 @@ type loss struct {
 	run int
 }
 
-// replay simulates rings of a cluster on the record, at most runs times and for at most this time in total. From a record with more trouble
-// it takes evenly spaced blocks.
+// replay simulates rings of a cluster on the record, at most runs times and for at most this time in total. If the disturbances last longer,
+// it samples evenly spaced blocks.
 func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, error) {
 	most = ringTime(len(c.Nodes), most)
 	blocks, length := r.busy, func(blocks []trace.Stretch) (d time.Duration) {
@@ -53,11 +55,11 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 		}
 		return d
 	}
-	if len(blocks) == 0 { // nothing was lost, so one minute shows how the ring turns
+	if len(blocks) == 0 { // nothing was lost, so one minute shows the normal rotation of the token
 		blocks = []trace.Stretch{{From: r.slots.From, Until: min(r.slots.Until, r.slots.From+r.trace.SlotOf(time.Minute))}}
 		runs = min(runs, 4)
 	}
-	total, stands := length(blocks), r.Length.Duration()
+	total, represented := length(blocks), r.Length.Duration()
 	if total > most {
 		var all []trace.Stretch
 		size := r.trace.SlotOf(3 * time.Minute)
@@ -70,7 +72,7 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 		for i, n := 0, max(1, int(float64(len(all))*float64(most)/float64(total))); i < n; i++ {
 			blocks = append(blocks, all[(2*i+1)*len(all)/(2*n)])
 		}
-		stands = time.Duration(float64(stands) * float64(length(blocks)) / float64(total))
+		represented = time.Duration(float64(represented) * float64(length(blocks)) / float64(total))
 	}
 	runs = min(runs, max(1, int(most/max(length(blocks), 1))))
 
@@ -87,19 +89,19 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 				return nil, err
 			}
 			disruptions, splits, downs, broken = disruptions+o.Disruptions, splits+o.Splits, downs+o.LinkDowns, broken+o.Broken
-			out.WorstGap = max(out.WorstGap, Seconds(o.Worst))
+			out.WorstGap = max(out.WorstGap, units.Seconds(o.Worst))
 			for _, l := range o.Losses {
 				l.At, l.Since, l.End = l.At+begin, l.Since+begin, l.End+begin
 				losses = append(losses, loss{l, run})
-				out.Stop = max(out.Stop, Seconds(l.Freeze))
+				out.Stop = max(out.Stop, units.Seconds(l.Freeze))
 			}
 		}
 		if len(losses) > lost {
 			out.Lost++
 		}
 	}
-	rate := func(n int) forecast.Rate { return forecast.RateOf(float64(n)/float64(runs), stands) }
-	out.Losses, out.Splits, out.LinkDowns, out.Broken = rate(disruptions), rate(splits), rate(downs), float64(broken)/float64(runs)/float64(max(stands, 1))
+	rate := func(n int) forecast.Rate { return forecast.RateOf(float64(n)/float64(runs), represented) }
+	out.Losses, out.Splits, out.LinkDowns, out.Broken = rate(disruptions), rate(splits), rate(downs), float64(broken)/float64(runs)/float64(max(represented, 1))
 	out.Events = r.events(c, losses)
 	for _, m := range r.Record.Logged {
 		if m.Kind == trace.KindTokenLost {
@@ -119,11 +121,11 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 func (r *record) events(c *model.Cluster, losses []loss) (out []Event) {
 	slices.SortStableFunc(losses, func(a, b loss) int { return cmp.Compare(a.At, b.At) })
 	for i := 0; i < len(losses); {
-		e, first, seen := Event{At: Seconds(losses[i].At)}, i, map[int]bool{}
+		e, first, seen := Event{At: units.Seconds(losses[i].At)}, i, map[int]bool{}
 		for ; i < len(losses) && (i == first || losses[i].At <= losses[i-1].At+c.Timeouts.TokenRetransmit); i++ {
 			l := losses[i]
 			seen[l.run] = true
-			e.Split, e.Stop = e.Split || l.Split, max(e.Stop, Seconds(l.Freeze))
+			e.Split, e.Stop = e.Split || l.Split, max(e.Stop, units.Seconds(l.Freeze))
 		}
 		middle := losses[(first+i)/2]
 		e.Runs, e.Where = len(seen), r.where(middle.Since, middle.At)

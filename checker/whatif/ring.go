@@ -12,8 +12,58 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// Seconds is a duration that is a number of seconds in JSON.
-type Seconds = units.Seconds
+// LinkDeath is the effect on the token when the preferred link dies and another one can replace it.
+type LinkDeath struct {
+	Link     int           `json:"link"`
+	Trials   int           `json:"trials"` // at random moments of knet's heartbeat, the token and the traffic
+	Lost     int           `json:"lost"`   // number of trials in which the token was lost
+	WorstGap units.Seconds `json:"worst_gap"`
+}
+
+// Weak reports whether the death costs the token in more than one of twenty cases, beyond chance. Such a loss stops the cluster for one membership, and links
+// die rarely.
+func (d *LinkDeath) Weak() bool {
+	const tolerated = 0.05
+	n := float64(d.Trials)
+	return float64(d.Lost) > tolerated*n+1.645*math.Sqrt(tolerated*(1-tolerated)*n)
+}
+
+// linkDies simulates rings on a network without losses until the preferred link dies. It returns nil if there is only one link. times
+// multiplies the usual number of trials.
+func linkDies(c model.Cluster, network paths, times int) (*LinkDeath, error) {
+	if len(c.Links) < 2 || len(c.Nodes) < 2 {
+		return nil, nil
+	}
+	out := &LinkDeath{Link: c.Preferred().Number, Trials: times * min(64, max(12, 1600/(len(c.Nodes)*len(c.Nodes))))}
+	dead := slices.DeleteFunc(c.Paths(), func(p trace.Path) bool { return p.Link != out.Link })
+	lines := network.lines()
+	for i := range lines {
+		lines[i].Process.Loss = 0
+	}
+	token := c.Timeouts.Token
+	for i := range out.Trials {
+		rng := rand.New(rand.NewPCG(uint64(i), 0x6465617468))
+		net := lines.Network(c, rng)
+		at := time.Second + time.Duration(rng.Float64()*float64(min(token, time.Minute)))
+		net.Fail(dead, 0, at, 1<<62)
+		// every other ring is idle: its token waits for a hold time
+		ring, err := c.Ring(net, model.Settings{Traffic: model.Traffic * time.Duration(i%2), Rand: rng})
+		if err != nil {
+			return nil, err
+		}
+		ring.Run(at)
+		ring.ResetGaps()
+		before := ring.Stats().Disruptions
+		ring.Run(at + token*5/4)
+		if ring.Stats().Disruptions > before {
+			out.Lost++
+		}
+		for node := range c.Nodes {
+			out.WorstGap = max(out.WorstGap, units.Seconds(ring.LongestGap(node).Length))
+		}
+	}
+	return out, nil
+}
 
 // ringTime converts the simulated time for a ring of five nodes to one that costs as much with another number of nodes.
 func ringTime(nodes int, five time.Duration) time.Duration {
@@ -35,56 +85,4 @@ func expect(c model.Cluster, network forecast.Fitted, runs int) *forecast.Rate {
 func (p paths) assumed() forecast.Fitted {
 	const forever = 1000 * time.Hour
 	return forecast.Fitted{Lines: p.lines(), Window: forever, Known: 1, Probed: len(p), Steady: true}
-}
-
-// LinkDeath is the effect on the token when the preferred link dies and another one can replace it.
-type LinkDeath struct {
-	Link     int     `json:"link"`
-	Trials   int     `json:"trials"` // at random moments of knet's heartbeat, the token and the traffic
-	Lost     int     `json:"lost"`   // number of trials in which the token was lost
-	WorstGap Seconds `json:"worst_gap"`
-}
-
-// Weak reports whether the death costs the token in more than one of twenty cases, beyond chance. Such a loss stops the cluster for one membership, and links
-// die rarely.
-func (d *LinkDeath) Weak() bool {
-	const tolerated = 0.05
-	n := float64(d.Trials)
-	return float64(d.Lost) > tolerated*n+1.645*math.Sqrt(tolerated*(1-tolerated)*n)
-}
-
-// linkDies simulates rings on a network without losses until the preferred link dies. It returns nil if there is only one link. times
-// multiplies the usual number of trials.
-func linkDies(c model.Cluster, network paths, times int) (*LinkDeath, error) {
-	if len(c.Links) < 2 || len(c.Nodes) < 2 {
-		return nil, nil
-	}
-	out := &LinkDeath{Link: c.Links[c.Best(1<<len(c.Links)-1)].Number, Trials: times * min(64, max(12, 1600/(len(c.Nodes)*len(c.Nodes))))}
-	dead := slices.DeleteFunc(c.Paths(), func(p trace.Path) bool { return p.Link != out.Link })
-	lines := network.lines()
-	for i := range lines {
-		lines[i].Process.Loss = 0
-	}
-	token := c.Timeouts.Token
-	for i := range out.Trials {
-		rng := rand.New(rand.NewPCG(uint64(i), 0x6465617468))
-		net := lines.Network(c, rng)
-		at := time.Second + time.Duration(rng.Float64()*float64(min(token, time.Minute)))
-		net.Fail(dead, 0, at, 1<<62)
-		ring, err := c.Ring(net, model.Settings{Traffic: model.Traffic * time.Duration(i%2), Rand: rng}) // every other ring is idle: its token waits for a hold time
-		if err != nil {
-			return nil, err
-		}
-		ring.Run(at)
-		ring.ResetGaps()
-		before := ring.Stats().Disruptions
-		ring.Run(at + token*5/4)
-		if ring.Stats().Disruptions > before {
-			out.Lost++
-		}
-		for node := range c.Nodes {
-			out.WorstGap = max(out.WorstGap, Seconds(ring.LongestGap(node).Length))
-		}
-	}
-	return out, nil
 }

@@ -32,28 +32,28 @@ type Setting struct {
 // Timers are Totem's effective timeouts, and the times that also depend on the links and the network.
 type Timers struct {
 	model.Timeouts
-	PingInterval Seconds `json:"knet_ping_interval"` // of the preferred link: effective value, rounded up to knet's tick
-	PingTimeout  Seconds `json:"knet_ping_timeout"`
-	Freeze       Seconds `json:"freeze"` // how long the death of a node or path stops the cluster, including synchronization
-	Round        Seconds `json:"round"`  // time of the token around the ring
+	PingInterval units.Seconds `json:"knet_ping_interval"` // of the preferred link: effective value, rounded up to knet's tick
+	PingTimeout  units.Seconds `json:"knet_ping_timeout"`
+	Freeze       units.Seconds `json:"freeze"` // how long the death of a node or path stops the cluster, including synchronization
+	Round        units.Seconds `json:"round"`  // time of the token around the ring
 }
 
 func timersOf(c *Cluster, network paths) Timers {
-	best := c.Links[c.Best(1<<len(c.Links)-1)]
+	best := c.Preferred()
 	out := Timers{
-		Timeouts: model.TimeoutsOf(c.Timeouts), Freeze: Seconds(c.Freeze()),
-		PingInterval: Seconds(best.Timeouts.EffectiveInterval), PingTimeout: Seconds(best.Timeouts.PingTimeout),
+		Timeouts: model.TimeoutsOf(c.Timeouts), Freeze: units.Seconds(c.Freeze()),
+		PingInterval: units.Seconds(best.Timeouts.EffectiveInterval), PingTimeout: units.Seconds(best.Timeouts.PingTimeout),
 	}
 	for i, a := range c.Nodes {
-		out.Round += Seconds(network[trace.Path{From: a.ID, To: c.Nodes[(i+1)%len(c.Nodes)].ID, Link: best.Number}].Delay.Usual)
+		out.Round += units.Seconds(network[trace.Path{From: a.ID, To: c.Nodes[(i+1)%len(c.Nodes)].ID, Link: best.Number}].Delay.Usual)
 	}
 	return out
 }
 
-// turns reports whether the token gets around the ring in time.
-func (t *Timers) turns() bool { return t.Round < t.Token/2 }
+// circulates reports whether the token gets around the ring in time.
+func (t *Timers) circulates() bool { return t.Round < t.Token/2 }
 
-// Weak is a weak point: something that costs more than is inevitable. The failure of a site or node always costs its own nodes, a cut costs
+// Weak is a weak point: something that causes avoidable damage. The failure of a site or node always costs its own nodes, a cut costs
 // the smaller side, and each of them costs a new membership.
 type Weak struct {
 	Limit string `json:"limit"` // the limit concerned, such as LimitVotes
@@ -73,7 +73,7 @@ func weakOf(all []Weak, layout bool) []Weak {
 // What counts as late.
 const (
 	safety    = 2   // the token timeout should be this many times the longest measured stall, because an hour does not show the worst one
-	lateShare = 0.8 // a token that is so late was nearly lost
+	lateShare = 0.8 // a token delayed by this share of its timeout was nearly lost
 )
 
 // weakPoints returns the weak points of a setting, as far as its figures are filled in.
@@ -96,27 +96,29 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 		}
 		before = len(out)
 		if s.Layout.Stopped != "" {
-			out = append(out, Weak{Limit: LimitVotes, Name: "now", Text: "NO QUORUM at present: " + s.Layout.Stopped, harm: float64(BothGo) + 1, cases: len(failures), layout: true})
+			out = append(out, Weak{Limit: LimitVotes, Name: "now", Text: "NO QUORUM at present: " + s.Layout.Stopped,
+				harm: float64(SplitBrain) + 1, cases: len(failures), layout: true})
 			failures = nil
 		}
 		// If votequorum may take longer to answer than SBD's watchdog allows, SBD treats every node as one without quorum (sbd-cluster.c,
 		// quorum_is_suspect_qdevice_timing).
 		if d, watchdog := s.cluster.Quorum.Device, s.cluster.Watchdog; watchdog > 0 && d != nil && d.SyncTimeout.Truncate(time.Second) > watchdog {
-			out = append(out, Weak{Limit: LimitFence, Name: "SBD", harm: float64(Stopped), cases: 1, layout: true, Text: fmt.Sprintf("SBD does not trust a quorum device with a sync_timeout of %s, "+
-				"longer than its watchdog's %s: every node counts as without quorum", units.Round(d.SyncTimeout), units.Round(watchdog))})
+			out = append(out, Weak{Limit: LimitFence, Name: "SBD", harm: float64(Stopped), cases: 1, layout: true,
+				Text: fmt.Sprintf("SBD does not trust a quorum device with a sync_timeout of %s, "+
+					"longer than its watchdog's %s: every node counts as without quorum", units.Round(d.SyncTimeout), units.Round(watchdog))})
 		}
 	}
 	for _, same := range Alike(failures) {
 		f := same[0]
 		w := Weak{Limit: LimitVotes, Name: NameOf(same, s.Failures), Text: f.Text, harm: float64(f.Impact), cases: len(same), layout: true}
 		switch {
-		case f.Kind == "node cut off" && len(out) > before: // the failure of a node without power is enough
+		case f.Kind == "node cut off" && len(out) > before: // already covered by the failure of the node
 		case f.Kind == "start" && f.Impact == Stopped: // that is the purpose of wait_for_all
 		case f.Kind == "link", f.Kind == "path on link", f.Kind == "shared":
 			if w.Limit = LimitLinks; f.Impact >= Freeze { // another link would help
 				out = append(out, w)
 			}
-		case f.Impact >= Stopped, f.Impact == Loose && len(s.Layout.Links) == 1: // with several links over different routes that takes more than one failure
+		case f.Impact >= Stopped, f.Impact == Unstable && len(s.Layout.Links) == 1: // with several links over different routes that takes more than one failure
 			out = append(out, w)
 		}
 	}
@@ -128,11 +130,13 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 		}
 		add(LimitFence, "fence", freeze.Seconds(), "a failure stops the cluster for %s: %s", units.Time(freeze), why)
 	}
-	if !s.Timers.turns() {
-		add(LimitDelay, "ring", 0, "the token takes %s around the ring, and its timeout is %s: no ring is stable", units.Time(s.Timers.Round.Duration()), units.Time(token))
+	if !s.Timers.circulates() {
+		add(LimitDelay, "ring", 0, "the token takes %s around the ring, and its timeout is %s: no ring is stable",
+			units.Time(s.Timers.Round.Duration()), units.Time(token))
 	}
 	if d := s.LinkDeath; d != nil && d.Weak() {
-		add(LimitLinks, fmt.Sprintf("link %d dies", d.Link), float64(d.Lost), "the token is lost in %d of %d trials, though another link could carry it", d.Lost, d.Trials)
+		add(LimitLinks, fmt.Sprintf("link %d dies", d.Link), float64(d.Lost),
+			"the token is lost in %d of %d trials, though another link could carry it", d.Lost, d.Trials)
 	}
 	late := time.Duration(0)
 	if s.Ring != nil {
@@ -140,7 +144,8 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 	}
 	switch {
 	case s.Ring != nil && s.Ring.Lost > 0:
-		add(LimitLoss, "token", 1+s.Ring.Losses.PerHour, "on the recorded network the token is lost in %d of %d runs of the model: %s", s.Ring.Lost, s.Ring.Runs, s.Ring.Losses)
+		add(LimitLoss, "token", 1+s.Ring.Losses.PerHour,
+			"on the recorded network the token is lost in %d of %d runs of the model: %s", s.Ring.Lost, s.Ring.Runs, s.Ring.Losses)
 	case s.Expected != nil && !s.Expected.Rare && s.Expected.PerHour*24 >= 1:
 		text := "token losses are expected " + s.Expected.String()
 		if j.record == nil {
@@ -148,18 +153,20 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 		}
 		add(LimitLoss, "token", 1+s.Expected.PerHour, "%s", text)
 	case late >= time.Duration(lateShare*float64(token)):
-		add(LimitLoss, "token", late.Seconds()/token.Seconds(), "on the recorded network the token is up to %s late, and its timeout is %s", units.Time(late), units.Time(token))
+		add(LimitLoss, "token", late.Seconds()/token.Seconds(),
+			"on the recorded network the token is up to %s late, and its timeout is %s", units.Time(late), units.Time(token))
 	}
 	if j.record != nil && j.Propose {
 		if stall := j.record.Stall; stall.Length*safety >= s.Timers.Token {
-			add(LimitLoss, "stall", 0, "nothing arrived from %s at %s for %s: the token timeout of %s should be more than twice that", stall.From, stall.To, units.Time(stall.Length.Duration()), units.Time(token))
+			add(LimitLoss, "stall", 0, "nothing arrived from %s at %s for %s: the token timeout of %s should be more than twice that",
+				stall.From, stall.To, units.Time(stall.Length.Duration()), units.Time(token))
 		}
 	}
 	return out
 }
 
 // compare reports which weak points a change removes and which it leaves. Both are empty if it makes anything worse. A new weak point is
-// acceptable if it means less harm in fewer cases than those that are removed: stopping is better than running twice.
+// acceptable if it means less harm in fewer cases than those that are removed: stopping is better than a split brain.
 func compare(before, after []Weak) (cures, leaves []string) {
 	old, worst, cases := map[string]Weak{}, 0.0, 0
 	cures, leaves = []string{}, []string{}

@@ -79,7 +79,7 @@ func runAgent(ctx context.Context, p *process, source config.Source) error {
 	defer stop()
 	go reloadOnHangup(ctx, a, source, c)
 	if c.Alerts.Heartbeat.URL != "" {
-		go heartbeat.New(c.Alerts.Heartbeat).Run(ctx, func() string { return judging(a.Report(), time.Now()) }, log)
+		go heartbeat.New(c.Alerts.Heartbeat).Run(ctx, func() string { return heartbeatName(a.Report(), time.Now()) }, log)
 	}
 	if c.Reports.Incidents || c.Reports.Loss {
 		go makeReports(ctx, a, c)
@@ -94,9 +94,9 @@ func runAgent(ctx context.Context, p *process, source config.Source) error {
 	return nil
 }
 
-// judging returns this node's name while the agent judges the cluster, and "" if its newest Report is old or there is
+// heartbeatName returns this node's name while the agent judges the cluster, and "" if its newest Report is old or there is
 // no cluster.
-func judging(r *checker.Report, now time.Time) string {
+func heartbeatName(r *checker.Report, now time.Time) string {
 	if r == nil || now.Sub(r.At) > 10*time.Second || len(r.Cluster.Nodes) == 0 {
 		return ""
 	}
@@ -129,7 +129,8 @@ func reloadOnHangup(ctx context.Context, a *agent.Agent, source config.Source, o
 
 // needRestart returns the changed keys that only take effect after a restart.
 func needRestart(old, next config.Config) []string {
-	live := []string{"corosync.authkey", "corosync.node", "probe.interval", "probe.full_size", "probe.auth", "probe.key_file", "sites", "alerts.proxmox", "alerts.receivers", "alerts.repeat_interval"}
+	live := []string{"corosync.authkey", "corosync.node", "probe.interval", "probe.full_size", "probe.auth",
+		"probe.key_file", "sites", "alerts.proxmox", "alerts.receivers", "alerts.repeat_interval"}
 	before := map[string]string{}
 	for _, s := range old.Settings {
 		before[s.Key] = s.Value
@@ -218,7 +219,7 @@ func newLogger(p *process, c config.Log) zerolog.Logger {
 	out := p.err
 	if c.Format == config.FormatConsole || c.Format == config.FormatAuto && isTerminal(p.err) {
 		out = zerolog.ConsoleWriter{Out: p.err, TimeFormat: "15:04:05.000", FormatPrepare: func(event map[string]any) error {
-			if text, ok := event[zerolog.MessageFieldName].(string); ok { // it may contain foreign text; fields are quoted anyway
+			if text, ok := event[zerolog.MessageFieldName].(string); ok { // it may contain untrusted text; fields are quoted anyway
 				event[zerolog.MessageFieldName] = units.Plain(strings.ReplaceAll(text, "\n", " "))
 			}
 			return nil

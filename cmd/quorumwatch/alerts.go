@@ -75,7 +75,7 @@ func allReceivers(c config.Alerts) []alerts.Config {
 	return append([]alerts.Config{proxmox}, c.Receivers...)
 }
 
-// beat makes a receiver of the dead man's switch for the test.
+// beat adapts the dead man's switch to alerts.Notifier.
 type beat struct{ *heartbeat.Heart }
 
 func (beat) String() string { return "heartbeat" }

@@ -19,7 +19,7 @@ func TestJudging(t *testing.T) {
 	}{
 		"judges": {report(time.Second, 3), "n1"}, "before the first report": {nil, ""}, "the judge hangs": {report(time.Minute, 3), ""}, "no corosync.conf": {report(0, 0), ""},
 	} {
-		if got := judging(test.report, now); got != test.want {
+		if got := heartbeatName(test.report, now); got != test.want {
 			t.Errorf("%s: %q, want %q", name, got, test.want)
 		}
 	}

@@ -26,6 +26,9 @@ type question struct {
 const exitStatuses = "Exit status: 0 good; 1 something should be changed, and the answer lists it; 2 bad: Corosync refuses the file, or no tested change helps;\n" +
 	"3 no answer: an invalid command line, an invalid file or not enough data."
 
+// setUsage is the help of --set.
+const setUsage = "change corosync.conf: `key=value`, such as totem.token=3000; an empty value removes the key, * stands for all links or nodes; repeat for more"
+
 // newQuestion makes cmd a question, which ask answers. An answer that cannot be written has status 3, too, so that a
 // full disk is not mistaken for an answer.
 func newQuestion(p *process, cmd *cobra.Command, ask func(ctx context.Context, q *question, args []string) (whatif.Answer, error)) *cobra.Command {
@@ -80,7 +83,9 @@ func (q *question) unanswered(err error) error {
 }
 
 // judge answers a question, or returns when ctx ends.
-func (q *question) judge(ctx context.Context, in whatif.Input) (r *whatif.Report, err error) {
+func (q *question) judge(ctx context.Context, in whatif.Input) (*whatif.Report, error) {
+	var r *whatif.Report // not named results: the goroutine may outlive the call
+	var err error
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

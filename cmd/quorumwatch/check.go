@@ -26,7 +26,7 @@ import (
 
 // checkFlags holds the flags of check.
 type checkFlags struct {
-	last          time.Duration
+	length        time.Duration
 	burst, nagios bool
 	own, open     bool
 	agent, config string
@@ -60,7 +60,7 @@ peers, which must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measureme
 		Args: unknownCommand,
 	}
 	flags := cmd.Flags()
-	flags.DurationVar(&f.last, "for", 0, "measurement `duration` (10m, 24h; default 10s); implies --own")
+	flags.DurationVar(&f.length, "for", 0, "measurement `duration` (10m, 24h; default 10s); implies --own")
 	flags.BoolVar(&f.burst, "burst", false, "send 10,000 small and 10,000 full-size probes at 1 ms on each path, like Proxmox's omping test")
 	flags.BoolVar(&f.own, "own", false, "measure even if an agent runs on this node")
 	flags.StringVar(&f.agent, "agent", "", "use the record of the agent at this `URL`")
@@ -68,7 +68,7 @@ peers, which must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measureme
 	flags.StringVar(&f.config, "config", "", "corosync.conf `file` (default: that of this node)")
 	flags.StringVar(&f.plan, "plan", "", "`file` with the planned corosync.conf")
 	flags.StringArrayVar(&f.peers, "peer", nil, "test the path to a node that will join: `name=address`, or name/1=address for link 1; repeat for more")
-	f.otherEnd(cmd)
+	f.registerPeer(cmd)
 	flags.StringArrayVar(&f.sites, "site", nil, "`site`s: a=node,node; repeat for more (default: those of the configuration, else found from round-trip times)")
 	flags.BoolVar(&f.nagios, "nagios", false, "print in the format of a monitoring plug-in")
 	_ = cmd.MarkFlagFilename("config", "conf")
@@ -79,8 +79,8 @@ peers, which must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measureme
 				fmt.Fprintf(q.out, "UNKNOWN - %v\n", err)
 			}
 		}()
-		if f.last < 2*time.Second && f.last != 0 {
-			return 0, usage("the minimum is 2s", "--for %v is too short", f.last)
+		if f.length < 2*time.Second && f.length != 0 {
+			return 0, usage("the minimum is 2s", "--for %v is too short", f.length)
 		}
 		in, err := f.measured(ctx, q)
 		if err != nil {
@@ -103,8 +103,8 @@ peers, which must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measureme
 	return cmd
 }
 
-// otherEnd adds the flags about the other end of the paths.
-func (f *checkFlags) otherEnd(cmd *cobra.Command) {
+// registerPeer adds the flags about the other end of the paths.
+func (f *checkFlags) registerPeer(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.code, "code", "", "`code` printed by 'quorumwatch reflect'")
 	cmd.Flags().StringVar(&f.keyFile, "key-file", "", "`file` with a key that both ends have")
 	cmd.Flags().BoolVar(&f.open, "open", false, "send probes without authentication, for 'quorumwatch reflect --open'")
@@ -138,7 +138,7 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 	if len(sites) > 0 {
 		h.Sites = sites
 	}
-	if f.last == 0 && !f.own && !f.burst && len(f.peers) == 0 {
+	if f.length == 0 && !f.own && !f.burst && len(f.peers) == 0 {
 		for _, url := range agentsOf(c) {
 			if in, err := ofAgent(ctx, url, sites); err == nil {
 				findings := in.Findings
@@ -149,19 +149,6 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 		}
 	}
 	return f.measure(ctx, q, h)
-}
-
-// agentsOf returns the URLs at which the agent of this node answers.
-func agentsOf(c config.Config) (out []string) {
-	for _, l := range c.Web.Listen {
-		if host, port, err := net.SplitHostPort(l); err == nil {
-			if host == "" || host == "0.0.0.0" || host == "::" {
-				host = "127.0.0.1"
-			}
-			out = append(out, "http://"+net.JoinHostPort(host, port))
-		}
-	}
-	return out
 }
 
 // ofAgent returns what an agent has measured.
@@ -186,7 +173,8 @@ func ofAgent(ctx context.Context, url string, sites map[string]string) (in whati
 	}
 	for i := range r.Paths {
 		p := &r.Paths[i]
-		in.Full = append(in.Full, whatif.FullSize{Node: p.Peer.ID, Link: p.Link, Bytes: p.Full.Bytes + 28, Error: p.Full.Error, MTU: p.Full.MTU, Last: 10 * time.Second, Probes: whatif.Probes{Sent: p.Full.Sent, Received: p.Full.Received}})
+		in.Full = append(in.Full, whatif.FullSize{Node: p.Peer.ID, Link: p.Link, Bytes: p.Full.Bytes + 28, Error: p.Full.Error,
+			MTU: p.Full.MTU, Last: 10 * time.Second, Probes: whatif.Probes{Sent: p.Full.Sent, Received: p.Full.Received}})
 	}
 	for _, rule := range lint.Rules() {
 		for i := range r.Findings {
@@ -223,17 +211,19 @@ func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host) 
 		return in, err
 	}
 	c := h.Probes(key, f.port)
-	c.Targets, c.For = targets, cmp.Or(f.last, 10*time.Second)
+	c.Targets, c.For = targets, cmp.Or(f.length, 10*time.Second)
 	if f.burst {
 		if !key.Authenticated() {
-			return in, usage("use --code or --key-file at both ends", "--burst needs authentication: the other end answers only 500 unauthenticated probes a second, and the others would count as lost")
+			return in, usage("use --code or --key-file at both ends",
+				"--burst needs authentication: the other end answers only 500 unauthenticated probes a second, and the others would count as lost")
 		}
 		c.Interval, c.Burst = time.Millisecond, 10_000
 	}
 	if isTerminal(q.err) {
 		c.Progress = func(x measure.Progress) {
 			columns, _ := terminalSize(q.err)
-			text := fmt.Sprintf("%3.0f %%, %s left, %d of %d paths answer, %d of %d probes lost", 100*float64(x.Done)/float64(x.Of), units.Round(x.Of-x.Done), x.Answered, x.Paths, x.Lost, x.Probes)
+			text := fmt.Sprintf("%3.0f %%, %s left, %d of %d paths answer, %d of %d probes lost",
+				100*float64(x.Done)/float64(x.Of), units.Round(x.Of-x.Done), x.Answered, x.Paths, x.Lost, x.Probes)
 			fmt.Fprintf(q.err, "\r\x1b[K%s", report.Clip(text, columns-1))
 		}
 		defer fmt.Fprint(q.err, "\r\x1b[K")
@@ -281,7 +271,8 @@ func (f *checkFlags) cluster(ctx context.Context, h *measure.Host) (c whatif.Clu
 		return c, nil, &hinted{fmt.Errorf("%s: no such file", h.File), "run check on a node of the cluster; for a site that will join, use --peer name=address"}
 	}
 	if h.Local == 0 {
-		return c, nil, &hinted{fmt.Errorf("%s: this host is not one of its nodes", h.File), "run check on a node, or set corosync.node; --agent URL works from any host"}
+		return c, nil, &hinted{fmt.Errorf("%s: this host is not one of its nodes", h.File),
+			"run check on a node, or set corosync.node; --agent URL works from any host"}
 	}
 	if targets = h.Targets(); len(targets) == 0 {
 		return c, nil, &hinted{fmt.Errorf("%s: no other node shares a link with this one", h.File), "a cluster of one node has no paths to check"}

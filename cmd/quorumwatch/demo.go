@@ -36,7 +36,7 @@ The agents are those of "quorumwatch agent"; the daemons lose links, token and q
 	flags.DurationVar(&length, "for", 0, "end after this `time` (default: at Ctrl-C)")
 	flags.BoolVar(&plain, "plain", false, "print changes line by line, as without a terminal")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		ctx, cancel := limited(cmd, length)
+		ctx, cancel := withTimeout(cmd, length)
 		defer cancel()
 		c.Software, c.Log = readVersion().Version, zerolog.Nop()
 		d, err := demo.New(c)

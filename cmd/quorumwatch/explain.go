@@ -121,9 +121,9 @@ func readFile(l *explain.Logs, in io.Reader, name string) error {
 	if name != "-" {
 		f, err := os.Open(name)
 		if err != nil {
-			return unwrapped(name, err)
+			return fileError(name, err)
 		}
-		defer func() { _ = f.Close() }() // only read
+		defer func() { _ = f.Close() }() // read-only
 		if info, err := f.Stat(); err == nil {
 			latest = info.ModTime()
 		}

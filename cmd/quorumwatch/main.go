@@ -4,7 +4,7 @@
 // Each subcommand has a file, which converts flags to values and calls the packages that do the work. Package config
 // checks flags, environment and file; the commands only add flags for a single run. Answers go to standard output,
 // everything else to standard error. The exit status is 0 on success, 2 for an invalid command line and 1 for any other
-// error.
+// error, except for status and the what-if commands, whose exit status is their answer (see ask.go).
 package main
 
 import (
@@ -25,7 +25,7 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	// The first signal ends the program in order, a second one kills it.
+	// The first signal ends the program cleanly, a second one kills it.
 	context.AfterFunc(ctx, stop)
 	os.Exit(run(ctx, os.Args[1:], &process{in: os.Stdin, out: os.Stdout, err: os.Stderr, environ: os.Environ()}))
 }
@@ -65,7 +65,7 @@ membership, its quorum and its nodes, before it happens.`,
 	root.SetOut(p.out)
 	root.SetErr(p.err)
 	root.SetVersionTemplate("quorumwatch {{.Version}}\n")
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return flagError(cmd, err) })
+	root.SetFlagErrorFunc(flagError)
 	add := func(group string, commands ...*cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: group, Title: group + ":"})
 		for _, cmd := range commands {
@@ -92,8 +92,8 @@ func parent(name, short string, subcommands ...*cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// limited returns the context of a command, which ends after a time; 0: only with the command.
-func limited(cmd *cobra.Command, after time.Duration) (context.Context, context.CancelFunc) {
+// withTimeout returns the context of a command with a timeout; 0: none.
+func withTimeout(cmd *cobra.Command, after time.Duration) (context.Context, context.CancelFunc) {
 	if after <= 0 {
 		return context.WithCancel(cmd.Context())
 	}

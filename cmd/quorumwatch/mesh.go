@@ -72,13 +72,13 @@ Keys: q quit, u and d select, + and - change the size of the large probes, M fin
 		if err != nil {
 			return err
 		}
-		ctx, cancel := limited(cmd, length)
+		ctx, cancel := withTimeout(cmd, length)
 		defer cancel()
 		if file != "" {
 			if file, err = filepath.Abs(file); err != nil {
 				return err
 			}
-			if err := continues(file, interval); err != nil {
+			if err := checkResumable(file, interval); err != nil {
 				return err
 			}
 		}
@@ -98,14 +98,14 @@ Keys: q quit, u and d select, + and - change the size of the large probes, M fin
 	return cmd
 }
 
-// continues checks that a new measurement can continue the file, if it exists.
-func continues(file string, interval time.Duration) error {
+// checkResumable checks that a new measurement can continue the file, if it exists.
+func checkResumable(file string, interval time.Duration) error {
 	text, err := agent.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
-		return unwrapped(file, err)
+		return fileError(file, err)
 	}
 	t, err := trace.Decode(bytes.NewReader(text))
 	if err != nil {
@@ -127,7 +127,7 @@ func sharedKey(code, file string) (key stamp.Master, err error) {
 	case file != "":
 		secret, err := agent.ReadFile(file)
 		if err != nil {
-			return key, unwrapped(file, err)
+			return key, fileError(file, err)
 		}
 		return stamp.DeriveKey(secret)
 	}

@@ -31,7 +31,7 @@ second for each address.`,
 		Args: arguments(cobra.ExactArgs(1)),
 	}
 	cmd.Flags().SortFlags = false
-	f.otherEnd(cmd)
+	f.registerPeer(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx := cmd.Context()
 		c, err := p.config(nil)
@@ -49,7 +49,8 @@ second for each address.`,
 				return err
 			}
 			if f.code == "" && f.keyFile == "" && !f.open {
-				return usage("give the --code that 'quorumwatch reflect' printed there, the --key-file that both have, or --open", "%s is not a node of this cluster, and its key is missing", args[0])
+				return usage("give the --code that 'quorumwatch reflect' printed there, the --key-file that both have, or --open",
+					"%s is not a node of this cluster, and its key is missing", args[0])
 			}
 		}
 		key, err := f.key(h)
@@ -105,8 +106,8 @@ func hostTargets(ctx context.Context, host string) (out []measure.Target, err er
 		return nil, &hinted{err, "name a node of this cluster, or a host that has an address"}
 	}
 	for _, a := range addrs {
-		local, routed := agent.Route(a.Unmap())
-		if err = routed; err == nil {
+		local, routeErr := agent.Route(a.Unmap())
+		if err = routeErr; err == nil {
 			out = append(out, measure.Target{Local: local, Remote: a.Unmap()})
 		}
 	}

@@ -56,7 +56,8 @@ The answer is good if no single failure has avoidable consequences. A pause is u
 	flags := cmd.Flags()
 	flags.StringVar(&config, "config", "", "corosync.conf `file` (default: that of this machine)")
 	flags.StringArrayVar(&sites, "site", nil, "`site`s: a=node,node for nodes of the configuration, or a:3,b:2 without one; repeat for more")
-	flags.StringArrayVar(&network.RTT, "rtt", nil, "round trip `time` between sites (5ms), within sites (within=1ms), of a pair (a-b=8ms) or of a link (/1=20ms, a-b/1=20ms)")
+	flags.StringArrayVar(&network.RTT, "rtt", nil,
+		"round trip `time` between sites (5ms), within sites (within=1ms), of a pair (a-b=8ms) or of a link (/1=20ms, a-b/1=20ms)")
 	flags.StringArrayVar(&network.Loss, "loss", nil, "`ratio` of packets lost between sites (1% or 0.01), or in the forms of --rtt")
 	flags.StringVar(&libknet, "libknet", "", "`version` of libknet, such as 1.25 (default: that of this machine if its corosync.conf is used, else a current one)")
 	flags.StringVar(&ha, "ha", "all", "`nodes` that HA resets when they lose quorum: all, none, or a list")
@@ -82,7 +83,8 @@ The answer is good if no single failure has avoidable consequences. A pause is u
 		case err != nil:
 			return whatif.Cluster{}, err
 		case len(nodes) > 0 && config != "":
-			return whatif.Cluster{}, usage("use --site a=NODE,NODE for the nodes of the configuration", "--config and --site with numbers of nodes are mutually exclusive")
+			return whatif.Cluster{}, usage("use --site a=NODE,NODE for the nodes of the configuration",
+				"--config and --site with numbers of nodes are mutually exclusive")
 		case len(nodes) > 0:
 			return whatif.NewCluster(nodes, places, max(changes.Links, 1), libknet)
 		}
@@ -180,9 +182,10 @@ The answer is good if no single failure has avoidable consequences. A pause is u
 		case "none":
 			in.Armed = []string{}
 		default:
-			in.Armed = strings.FieldsFunc(ha, func(r rune) bool { return r == ',' || r == ' ' })
+			in.Armed = whatif.SplitList(ha)
 		}
-		if q.all = all; thorough {
+		q.all = all
+		if thorough {
 			in.Runs = 400
 		}
 		r, err := q.judge(ctx, in)
@@ -204,18 +207,15 @@ func (q *question) markAbsent(c *whatif.Cluster, file string) error {
 		text, err = os.ReadFile(file)
 	}
 	if err != nil {
-		return unwrapped(file, err)
+		return fileError(file, err)
 	}
 	s, err := corosync.ParseQuorumTool(text)
 	if err != nil {
-		return &hinted{unwrapped(file, err), "use the complete output of corosync-quorumtool -s or pvecm status"}
+		return &hinted{fileError(file, err), "use the complete output of corosync-quorumtool -s or pvecm status"}
 	}
 	c.Down = append(c.Down, c.Absent(s)...)
 	return nil
 }
-
-// setUsage is the help of --set.
-const setUsage = "change corosync.conf: `key=value`, such as totem.token=3000; an empty value removes the key, * stands for all links or nodes; repeat for more"
 
 // readCorosync reads a corosync.conf: the named one, or with "" that of this machine.
 func readCorosync(name string) (string, []byte, error) {
@@ -230,7 +230,7 @@ func readCorosync(name string) (string, []byte, error) {
 			return n, text, nil
 		}
 		if name != "" || !errors.Is(err, os.ErrNotExist) {
-			return n, nil, &hinted{unwrapped(n, err), hint}
+			return n, nil, &hinted{fileError(n, err), hint}
 		}
 	}
 	return "", nil, &hinted{errors.New("this machine has no corosync.conf"), hint}

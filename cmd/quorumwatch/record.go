@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/cmd/internal/config"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -89,7 +91,7 @@ func clusterOf(t *trace.Trace, file string, sites map[string]string, libknet str
 func readCluster(read func(name string) ([]byte, error), file string, sites map[string]string, libknet string) (whatif.Cluster, error) {
 	text, err := read(file)
 	if err != nil {
-		return whatif.Cluster{}, unwrapped(file, err)
+		return whatif.Cluster{}, fileError(file, err)
 	}
 	return whatif.ReadCluster(file, text, sites, libknet)
 }
@@ -97,9 +99,9 @@ func readCluster(read func(name string) ([]byte, error), file string, sites map[
 func traceFile(name string) (*trace.Trace, error) {
 	file, err := os.Open(name)
 	if err != nil {
-		return nil, unwrapped(name, err)
+		return nil, fileError(name, err)
 	}
-	defer func() { _ = file.Close() }() // only read
+	defer func() { _ = file.Close() }() // read-only
 	t, err := trace.Decode(file)
 	hint := "download a trace from an agent: curl -o FILE http://127.0.0.1:8412/api/v1/trace"
 	switch {
@@ -113,12 +115,44 @@ func traceFile(name string) (*trace.Trace, error) {
 	return nil, &hinted{fmt.Errorf("%s: %w", name, err), hint}
 }
 
-// unwrapped returns an error about a file without the name of the system call.
-func unwrapped(name string, err error) error {
+// fileError returns an error about a file without the name of the system call.
+func fileError(name string, err error) error {
 	if e, ok := errors.AsType[*os.PathError](err); ok {
 		return fmt.Errorf("%s: %w", name, e.Err)
 	}
 	return err
+}
+
+// agentFlag adds --agent to a command that reads an agent's report. It returns a function that returns the agent's URL.
+func agentFlag(p *process, cmd *cobra.Command) func() (string, error) {
+	url := cmd.Flags().String("agent", "", "`URL` of the agent (default: that of this node)")
+	return func() (string, error) {
+		if *url != "" {
+			return *url, nil
+		}
+		c, err := p.config(nil)
+		if err != nil {
+			return "", err
+		}
+		agents := agentsOf(c)
+		if len(agents) == 0 {
+			return "", &hinted{errors.New("the agent of this node does not serve HTTP"), "set web.listen, or use --agent"}
+		}
+		return agents[0], nil
+	}
+}
+
+// agentsOf returns the URLs at which the agent of this node answers.
+func agentsOf(c config.Config) (out []string) {
+	for _, l := range c.Web.Listen {
+		if host, port, err := net.SplitHostPort(l); err == nil {
+			if host == "" || host == "0.0.0.0" || host == "::" {
+				host = "127.0.0.1"
+			}
+			out = append(out, "http://"+net.JoinHostPort(host, port))
+		}
+	}
+	return out
 }
 
 // traceOf downloads an agent's record of the paths.
@@ -154,7 +188,7 @@ func askAgent(ctx context.Context, agent, path string, wait time.Duration, read 
 	if err != nil {
 		return &hinted{err, "check that the agent runs and listens there (web.listen), or use --agent for another one"}
 	}
-	defer func() { _ = resp.Body.Close() }() // only read
+	defer func() { _ = resp.Body.Close() }() // read-only
 	if resp.StatusCode != http.StatusOK {
 		return &hinted{fmt.Errorf("%s: %s", url, resp.Status), "check that this is a quorumwatch agent of the same version"}
 	}

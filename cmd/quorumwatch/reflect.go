@@ -80,7 +80,7 @@ A reply is as long as its request, so it cannot be used to amplify traffic.`,
 		if c.Key, err = sharedKey(code, keyFile); err != nil {
 			return err
 		}
-		ctx, cancel := limited(cmd, last)
+		ctx, cancel := withTimeout(cmd, last)
 		defer cancel()
 		return runReflect(ctx, p, c, cmp.Or(name, shortHostname()), how)
 	}

@@ -74,10 +74,11 @@ The page contains names, addresses and corosync.conf without its secrets. --reda
 		if isTerminal(p.err) {
 			fmt.Fprintf(p.err, "measuring %d paths...\n", len(d.Report.Paths))
 		}
-		if here, err := addWays(ctx, c, d); err != nil {
+		if here, err := addRoutes(ctx, c, d); err != nil {
 			return err
 		} else if !here {
-			printError(p.err, &hinted{fmt.Errorf("%s is another host, so the report has no pings, routes and interfaces", d.Report.Node.Name), "run 'quorumwatch report' there"})
+			printError(p.err, &hinted{fmt.Errorf("%s is another host, so the report has no pings, routes and interfaces", d.Report.Node.Name),
+				"run 'quorumwatch report' there"})
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -127,17 +128,17 @@ func saveReport(dir string, d *share.Document, mode os.FileMode) (string, error)
 	return name, os.WriteFile(name, page.Bytes(), mode)
 }
 
-// addWays adds what this host knows about the route to each peer, with the key of the agents that the report is about. It returns false if the document is that of
-// another host.
-func addWays(ctx context.Context, c config.Config, d *share.Document) (bool, error) {
+// addRoutes adds the routes from this host to its peers, measured with the key of the agents that the report is about. It returns false
+// if the document is that of another host.
+func addRoutes(ctx context.Context, c config.Config, d *share.Document) (bool, error) {
 	h, err := measure.Look(ctx, c, "")
 	if err != nil {
 		return false, err
 	}
-	key, keyless := (&checkFlags{open: !d.Report.Clustered() && c.Probe.KeyFile == ""}).key(h)
+	key, keyErr := (&checkFlags{open: !d.Report.Clustered() && c.Probe.KeyFile == ""}).key(h)
 	return measure.AddRoutes(ctx, d, func(ctx context.Context, t measure.Target) (size.Result, error) {
-		if keyless != nil {
-			return size.Result{}, keyless
+		if keyErr != nil {
+			return size.Result{}, keyErr
 		}
 		o, err := measure.Largest(ctx, h.Probes(key, 0), t)
 		return o.Largest, err
@@ -190,10 +191,11 @@ func upload(ctx context.Context, hub string, key remote.Secret, d *share.Documen
 	}](err); ok {
 		text = refused.Answer()
 	}
-	_ = json.Unmarshal(text, &answer) // another server than a hub may answer anything
+	_ = json.Unmarshal(text, &answer) // a server that is not a hub may answer anything
 	switch {
 	case err != nil:
-		return "", &hinted{fmt.Errorf("%s: %s", hub, strings.TrimSuffix(err.Error()+": "+answer.Error, ": ")), cmp.Or(answer.Hint, "check the URL of the hub, and --key")}
+		return "", &hinted{fmt.Errorf("%s: %s", hub, strings.TrimSuffix(err.Error()+": "+answer.Error, ": ")),
+			cmp.Or(answer.Hint, "check the URL of the hub, and --key")}
 	case answer.URL == "":
 		return "", &hinted{fmt.Errorf("%s: the answer has no URL", hub), "check that this is a quorumwatch hub"}
 	}
@@ -201,10 +203,10 @@ func upload(ctx context.Context, hub string, key remote.Secret, d *share.Documen
 }
 
 const (
-	reportEvery  = 5 * time.Second // between two looks at the rules
-	reportsQuiet = time.Hour       // after a report
+	reportEvery  = 5 * time.Second // between evaluations of the rules
+	reportsQuiet = time.Hour       // minimum time between reports
 	reportsKept  = 20              // files
-	muchLoss     = 0.1
+	reportLoss   = 0.1
 )
 
 // reportRules decides when an agent makes a report by itself.
@@ -230,7 +232,7 @@ func (m *reportRules) due(r *checker.Report) (reason string) {
 	for i := range r.Paths {
 		p := &r.Paths[i]
 		for _, w := range p.Windows {
-			if m.rules.Loss && reason == "" && w.Length.Duration() == time.Minute && w.Covered >= w.Length*9/10 && w.LossRatio > muchLoss {
+			if m.rules.Loss && reason == "" && w.Length.Duration() == time.Minute && w.Covered >= w.Length*9/10 && w.LossRatio > reportLoss {
 				reason = fmt.Sprintf("The path to %s on link %d lost %s in a minute", p.Peer.Name, p.Link, units.Percent(w.LossRatio))
 			}
 		}
@@ -273,13 +275,14 @@ func makeReport(ctx context.Context, a *agent.Agent, c config.Config, reason str
 		return "", err
 	}
 	d.Reason = reason
-	if _, err := addWays(ctx, c, d); err != nil {
+	if _, err := addRoutes(ctx, c, d); err != nil {
 		return "", err
 	}
-	if hub, err := c.Reports.Hub.Value(); hub != "" || err != nil {
-		if err != nil {
-			return "", err
-		}
+	hub, err := c.Reports.Hub.Value()
+	if err != nil {
+		return "", err
+	}
+	if hub != "" {
 		return upload(ctx, hub, c.Reports.Key, d)
 	}
 	dir := filepath.Join(c.StateDir, "reports")

@@ -65,7 +65,7 @@ It needs root and a running agent on this node. The other nodes follow within a 
 			fmt.Fprintln(p.out, "no silence: notifications are sent")
 			return nil
 		}
-		fmt.Fprintf(p.out, "no notifications until %s (%s): %s\n", s.Until.Local().Format("2006-01-02 15:04:05"), units.Time(s.Left.Duration()), units.Plain(s.Reason))
+		fmt.Fprintf(p.out, "no notifications until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), units.Time(s.Left.Duration()), units.Plain(s.Reason))
 		return nil
 	}
 	return cmd
@@ -98,7 +98,7 @@ func askSilence(ctx context.Context, socket, method string, query url.Values) (*
 		}
 		return nil, &hinted{err, "run this as root on a node where the agent runs"}
 	}
-	defer func() { _ = resp.Body.Close() }() // only read
+	defer func() { _ = resp.Body.Close() }() // read-only
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<16))
 	if err != nil {
 		return nil, err
@@ -107,5 +107,6 @@ func askSilence(ctx context.Context, socket, method string, query url.Values) (*
 		return nil, errors.New(strings.TrimSpace(string(body)))
 	}
 	var s *checker.Silence
-	return s, json.Unmarshal(body, &s)
+	err = json.Unmarshal(body, &s)
+	return s, err
 }

@@ -177,7 +177,7 @@ func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosyn
 				route += fmt.Sprintf("; packets to %s leave through %s", nameOf(&in.Cluster, r.Node), r.Interface)
 			}
 		}
-		in.Ways = append(in.Ways, route)
+		in.Routes = append(in.Routes, route)
 	}
 	if h.Conf != nil {
 		in.Findings = lint.Mistakes(h.Conf.Warnings, h.PVE)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/size"
@@ -254,8 +255,8 @@ func (r *run) full(now time.Time) (out []whatif.FullSize) {
 		}
 		if n := len(o.Full.Windows); n > 0 {
 			w := &o.Full.Windows[n-1]
-			f.Gap = whatif.Seconds(w.WorstGap)
-			f.P50, f.P99, f.P999, f.Max = whatif.Seconds(w.RTT.P50), whatif.Seconds(w.RTT.P99), whatif.Seconds(w.RTT.P999), whatif.Seconds(w.RTT.Max)
+			f.Gap = units.Seconds(w.WorstGap)
+			f.P50, f.P99, f.P999, f.Max = units.Seconds(w.RTT.P50), units.Seconds(w.RTT.P99), units.Seconds(w.RTT.P999), units.Seconds(w.RTT.Max)
 		}
 		out = append(out, f)
 	}
