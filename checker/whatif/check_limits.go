@@ -226,7 +226,7 @@ func (c *check) cure(limit string) string {
 	return ""
 }
 
-// config checks the findings of package lint.
+// config checks the findings of package lint and the mistakes in corosync.conf, which the findings of a record do not include.
 func (c *check) config() Limit {
 	n := 0
 	for _, f := range c.Findings {
@@ -235,7 +235,8 @@ func (c *check) config() Limit {
 		}
 	}
 	if n == 0 {
-		return Limit{Name: LimitConfig, Status: Pass, Text: "no serious weak points in the configuration and the interfaces of this host"}
+		l := Limit{Name: LimitConfig, Status: Warn, Text: "no serious weak points in the configuration and the interfaces of this host"}
+		return c.weak(l, "correct the file; see 'quorumwatch lint'")
 	}
 	return Limit{Name: LimitConfig, Status: Warn, Text: units.Count(n, "serious weak point") + " in the configuration or the interfaces of this host",
 		Cure: "see the findings"}
