@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -76,7 +77,11 @@ peers, which must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measureme
 	newQuestion(p, cmd, func(ctx context.Context, q *question, _ []string) (a whatif.Answer, err error) {
 		defer func() {
 			if err != nil && f.nagios { // monitoring reads standard output
-				fmt.Fprintf(q.out, "UNKNOWN - %v\n", err)
+				state := "UNKNOWN"
+				if _, refused := errors.AsType[*whatif.RefusedError](err); refused {
+					state = "CRITICAL" // the answer is that of lint: Bad
+				}
+				fmt.Fprintf(q.out, "%s - %v\n", state, err)
 			}
 		}()
 		if f.length < 2*time.Second && f.length != 0 {
