@@ -61,12 +61,8 @@ func Judge(in Input) (*Report, error) {
 	if c := last.cluster; c.DeviceSite != "" && c.Quorum.Device == nil {
 		return nil, refuse("--qdevice HOST sets one up", "--qdevice-site %s, but there is no quorum device", c.DeviceSite)
 	}
-	for flag, names := range map[string][]string{"--ha": in.Armed, "--down": in.Cluster.Down} {
-		for _, name := range names {
-			if !slices.ContainsFunc(r.Settings, func(s Setting) bool { return s.cluster.node(name) != nil }) {
-				return nil, refuse("the nodes are "+in.Cluster.nodeNames(), "%s: no node is named %q", flag, name)
-			}
-		}
+	if err := in.checkAssumptions(r.Settings); err != nil {
+		return nil, err
 	}
 	for i := range r.Settings {
 		s := &r.Settings[i]
@@ -91,6 +87,32 @@ func Judge(in Input) (*Report, error) {
 	}
 	r.conclude(&in)
 	return r, nil
+}
+
+// checkAssumptions returns an error if the input refers to nodes, links or sites that none of the settings has.
+func (in *Input) checkAssumptions(settings []Setting) error {
+	for flag, names := range map[string][]string{"--ha": in.Armed, "--down": in.Cluster.Down} {
+		for _, name := range names {
+			if !slices.ContainsFunc(settings, func(s Setting) bool { return s.cluster.node(name) != nil }) {
+				return refuse("the nodes are "+in.Cluster.nodeNames(), "%s: no node is named %q", flag, name)
+			}
+		}
+	}
+	for _, shared := range in.Cluster.Shared {
+		for _, link := range shared.Links {
+			if !slices.ContainsFunc(settings, func(s Setting) bool { return s.cluster.LinkIndex(link) >= 0 }) {
+				return refuse("--links adds links", "--shared %s: the cluster has no link %d", shared.Name, link)
+			}
+		}
+	}
+	stretched := slices.ContainsFunc(settings, func(s Setting) bool { return len(s.cluster.sites()) > 1 })
+	for _, text := range SplitList(strings.Join(in.Network.RTT, ",")) {
+		where, _, placed := strings.Cut(text, "=")
+		if pair, _, _ := strings.Cut(where, "/"); !stretched && (!placed || pair == "" || pair == "between") {
+			return refuse("--rtt within=1ms is for paths inside of a site; --site defines the sites of the nodes", "--rtt between sites, but there is one site")
+		}
+	}
+	return nil
 }
 
 // judge is the working state of Judge.
