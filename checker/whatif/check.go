@@ -16,9 +16,10 @@ import (
 // Measured is the input of Check: a measurement of the paths from one node, or the record of an agent.
 type Measured struct {
 	At       time.Time
-	Cluster  Cluster // as it is, or as planned
-	Local    uint32  // nodeid of the node that measured
-	Source   string  // origin of the data, such as "own probes"
+	Cluster  Cluster   // as it is, or as planned
+	Changes  []Changes // to compare with; the answer is about the last one
+	Local    uint32    // nodeid of the node that measured
+	Source   string    // origin of the data, such as "own probes"
 	Trace    *trace.Trace
 	Full     []FullSize
 	Pause    time.Duration // longest time in which this host did not run
@@ -102,7 +103,7 @@ func Check(in Measured) (*Report, error) {
 	if err := c.findSites(); err != nil {
 		return nil, err
 	}
-	question := Input{Cluster: c.Cluster, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true}
+	question := Input{Cluster: c.Cluster, Changes: in.Changes, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true}
 	if !c.resets() {
 		question.Armed = []string{}
 	}

@@ -247,6 +247,9 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		}
 	}
 	if best != nil {
+		if j.record != nil {
+			best.Before = j.Cluster.Text // the diff must apply to the real file, so it includes Input.Changes
+		}
 		r.Proposals = append(r.Proposals, *best)
 	}
 	return nil

@@ -29,6 +29,14 @@ const exitStatuses = "Exit status: 0 good; 1 something should be changed, and th
 // setUsage is the help of --set.
 const setUsage = "change corosync.conf: `key=value`, such as totem.token=3000; an empty value removes the key, * stands for all links or nodes; repeat for more"
 
+// changesOf returns the values of --set as one change, or nil if there are none.
+func changesOf(set []string) []whatif.Changes {
+	if len(set) == 0 {
+		return nil
+	}
+	return []whatif.Changes{{Set: set}}
+}
+
 // newQuestion makes cmd a question, which ask answers. An answer that cannot be written has status 3, too, so that a
 // full disk is not mistaken for an answer.
 func newQuestion(p *process, cmd *cobra.Command, ask func(ctx context.Context, q *question, args []string) (whatif.Answer, error)) *cobra.Command {

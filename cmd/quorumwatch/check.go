@@ -36,7 +36,7 @@ type checkFlags struct {
 	plan          string
 	code, keyFile string
 	port          uint16
-	sites         []string
+	sites, set    []string
 }
 
 func newCheckCommand(p *process) *cobra.Command {
@@ -71,6 +71,7 @@ peers, which must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measureme
 	flags.StringArrayVar(&f.peers, "peer", nil, "test the path to a node that will join: `name=address`, or name/1=address for link 1; repeat for more")
 	f.registerPeer(cmd)
 	flags.StringArrayVar(&f.sites, "site", nil, "`site`s: a=node,node; repeat for more (default: those of the configuration, else found from round-trip times)")
+	flags.StringArrayVar(&f.set, "set", nil, setUsage)
 	flags.BoolVar(&f.nagios, "nagios", false, "print in the format of a monitoring plug-in")
 	_ = cmd.MarkFlagFilename("config", "conf")
 	_ = cmd.MarkFlagFilename("plan", "conf")
@@ -91,6 +92,7 @@ peers, which must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measureme
 		if err != nil {
 			return 0, err
 		}
+		in.Changes = changesOf(f.set)
 		r, err := whatif.Check(in)
 		if err != nil {
 			return 0, err
@@ -209,6 +211,9 @@ func (f *checkFlags) ofTrace(sites map[string]string) (in whatif.Measured, err e
 func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host) (in whatif.Measured, err error) {
 	cluster, targets, err := f.cluster(ctx, h)
 	if err != nil {
+		return in, err
+	}
+	if _, err := cluster.With(whatif.Changes{Set: f.set}); err != nil { // fail before a long measurement
 		return in, err
 	}
 	key, err := f.key(h)

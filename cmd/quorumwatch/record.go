@@ -25,6 +25,7 @@ import (
 type record struct {
 	agent, config, libknet string
 	seed                   uint64
+	set                    []string
 }
 
 func (r *record) register(cmd *cobra.Command) {
@@ -32,6 +33,7 @@ func (r *record) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.config, "config", "", "corosync.conf `file` to start from (default: the one in the trace)")
 	cmd.Flags().StringVar(&r.libknet, "libknet", "", "`version` of libknet, such as 1.28 (default: that in the trace)")
 	cmd.Flags().Uint64Var(&r.seed, "seed", 0, "`number` that determines the phases of Corosync's timers in the model")
+	cmd.Flags().StringArrayVar(&r.set, "set", nil, setUsage)
 	_ = cmd.MarkFlagFilename("config", "conf")
 }
 
@@ -49,7 +51,7 @@ func (r *record) input(ctx context.Context, args []string) (in whatif.Input, err
 	if err := checkLibknet(r.libknet); err != nil {
 		return in, err
 	}
-	in.Seed = r.seed
+	in.Seed, in.Changes = r.seed, changesOf(r.set)
 	if in.Source = r.agent; len(args) == 1 {
 		in.Source = args[0]
 		in.Trace, err = traceFile(args[0])

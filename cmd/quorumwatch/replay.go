@@ -11,9 +11,9 @@ import (
 
 func newReplayCommand(p *process) *cobra.Command {
 	var (
-		from         record
-		set, compare []string
-		passes       int
+		from    record
+		compare []string
+		passes  int
 	)
 	cmd := &cobra.Command{
 		Use:   "replay [trace]",
@@ -34,7 +34,6 @@ No record contains the phases of Corosync's timers, so the settings are run many
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	from.register(cmd)
-	cmd.Flags().StringArrayVar(&set, "set", nil, setUsage)
 	cmd.Flags().StringArrayVar(&compare, "compare", nil, "another set of `settings` to compare: key=value,key=value; repeat for more")
 	cmd.Flags().IntVar(&passes, "passes", 20, "`number` of runs for each set of settings, with different phases of Corosync's timers")
 	return newQuestion(p, cmd, func(ctx context.Context, q *question, args []string) (whatif.Answer, error) {
@@ -45,9 +44,6 @@ No record contains the phases of Corosync's timers, so the settings are run many
 		if err != nil {
 			return 0, err
 		}
-		if len(set) > 0 {
-			in.Changes = append(in.Changes, whatif.Changes{Set: set})
-		}
 		for _, text := range compare {
 			in.Changes = append(in.Changes, whatif.Changes{Set: strings.Split(text, ",")})
 		}
@@ -55,6 +51,9 @@ No record contains the phases of Corosync's timers, so the settings are run many
 		r, err := q.judge(ctx, in)
 		if err != nil {
 			return 0, err
+		}
+		if r.Answer == whatif.Bad {
+			r.Next = []string{"replay tests only the given settings; 'quorumwatch advise' searches for better ones"}
 		}
 		return q.write(r)
 	})
