@@ -122,3 +122,21 @@ func TestAdviseAgent(t *testing.T) {
 		}
 	}
 }
+
+// TestCheckAgentPlan: --plan also applies to the record of an agent.
+func TestCheckAgentPlan(t *testing.T) {
+	tr := lossyTrace(time.Minute, 0)
+	tr.Config = []byte(threeNodes)
+	mux := http.NewServeMux()
+	mux.HandleFunc("/api/v1/trace", func(w http.ResponseWriter, _ *http.Request) { _ = trace.Encode(w, tr) })
+	mux.HandleFunc("/api/v1/report", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"node": {"id": 1}}`) })
+	agent := httptest.NewServer(mux)
+	defer agent.Close()
+	plan := t.TempDir() + "/planned.conf"
+	if err := os.WriteFile(plan, []byte(strings.Replace(threeNodes, "totem {", "totem {\n  token: 5000", 1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, out, errs := runCommand(t, "check", "--agent", agent.URL, "--plan", plan, "--json"); !strings.Contains(out, `"token": 5.125`) {
+		t.Errorf("the planned token is missing:\n%s%s", out, errs)
+	}
+}

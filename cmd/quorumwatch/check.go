@@ -132,7 +132,7 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 	}
 	switch {
 	case f.agent != "":
-		return ofAgent(ctx, f.agent, sites)
+		return f.ofAgent(ctx, f.agent, sites)
 	case f.trace != "":
 		return f.ofTrace(sites)
 	}
@@ -147,7 +147,7 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 	}
 	if f.length == 0 && !f.own && !f.burst && len(f.peers) == 0 {
 		for _, url := range agentsOf(c) {
-			if in, err := ofAgent(ctx, url, sites); err == nil {
+			if in, err := f.ofAgent(ctx, url, sites); err == nil {
 				findings := in.Findings
 				h.Describe(ctx, &in, corosync.Status{}, h.Targets())
 				in.Findings = findings // the agent's findings include the running Corosync
@@ -159,7 +159,7 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 }
 
 // ofAgent returns what an agent has measured.
-func ofAgent(ctx context.Context, url string, sites map[string]string) (in whatif.Measured, err error) {
+func (f *checkFlags) ofAgent(ctx context.Context, url string, sites map[string]string) (in whatif.Measured, err error) {
 	r, err := reportOf(ctx, url)
 	if err != nil {
 		return in, err
@@ -172,7 +172,7 @@ func ofAgent(ctx context.Context, url string, sites map[string]string) (in whati
 		return in, &hinted{fmt.Errorf("%s: the agent has no valid corosync.conf", url), "the agent's log has the reason"}
 	}
 	in = whatif.Measured{At: time.Now(), Source: "the agent at " + url, Local: r.Node.ID, Pause: max(r.Host.Pause, r.Host.WorstPause).Duration()}
-	if in.Cluster, in.Trace, err = clusterOf(t, "", sites, ""); err != nil {
+	if in.Cluster, in.Trace, err = clusterOf(t, cmp.Or(f.plan, f.config), sites, ""); err != nil {
 		return in, err
 	}
 	if r.HA != nil {
