@@ -80,11 +80,15 @@ func newHubUserCommand(p *process, database *string) *cobra.Command {
 			},
 		}
 	}
-	role := store.User
+	var admin bool
 	add := withPassword("add name", "Add an account, with a password from standard input", func(ctx context.Context, db *store.Store, name, password string) error {
+		role := store.User
+		if admin {
+			role = store.Admin
+		}
 		return db.AddAccount(ctx, name, role, password)
 	})
-	add.Flags().BoolFunc("admin", "the account can manage others", func(string) error { role = store.Admin; return nil })
+	add.Flags().BoolVar(&admin, "admin", false, "the account can manage others")
 	change := withPassword("password name", "Change a password to one from standard input, and end the account's sessions", func(ctx context.Context, db *store.Store, name, password string) error {
 		return db.SetPassword(ctx, name, password)
 	})
