@@ -70,13 +70,11 @@ func (s *State) fault(e Evidence, p Place, rest []badPath) fault {
 	}
 	age := e.Now.Sub(f.since)
 	costly := slices.ContainsFunc(s.costs, func(c Cost) bool { return s.worst(e, c) == nil }) // no incident explains a loss of the ring
-	oneEnd, twoCards := f.oneEnd(), e.twoCards(p.Side)
+	cards := f.oneEnd() || len(p.Side) == 2 && e.Site(p.Side[0]) != e.Site(p.Side[1]) // more paths may show that cards are the cause
 	for _, b := range f.paths {
 		wait := b.settles
-		if b.steady && oneEnd {
+		if b.steady && cards {
 			wait = max(wait, cardFor)
-		} else if b.steady && twoCards { // the path between the two may be bad, too
-			wait += time.Second
 		}
 		lasting := e.Now.Sub(b.warned) < breakFor && (b.steady || b.warned.Sub(b.standing) >= standFor)
 		f.confirmed = f.confirmed || lasting && e.Now.Sub(b.since) >= wait || costly && age >= settleFor
