@@ -70,6 +70,11 @@ type Entry struct {
 	Stamp    uint32           `json:"stamp"` // see mesh.Notice
 }
 
+// mayBePart reports whether the message may be about a part of one of these incidents: that of a switch, which each node first had under a key of its own.
+func (e Entry) mayBePart(open []checker.Incident) bool {
+	return slices.ContainsFunc(open, func(i checker.Incident) bool { return i.Named.Inside && i.Since.Before(e.At) })
+}
+
 // notAfter corrects times in the future, which remain after a clock was set back. New incidents would otherwise seem
 // older than they are.
 func (m *Memory) notAfter(now time.Time) {
@@ -112,12 +117,15 @@ func (l *ledger) update(now time.Time, s Input) {
 			e.Title, e.Cause, e.Since = i.Title, i.Cause, i.Since
 			l.Sent[name] = e
 		}
-		if reason, ok := l.reason(now, i, name); ok {
+		if reason, ok := l.reason(now, i, name, s.Report.Incidents); ok {
 			add(Notification{Reason: reason, Severity: i.Severity, Incident: *i}, name)
 		}
 	}
 	for name, e := range l.Sent {
 		if e.Over || l.open[name] || l.openElsewhere(now, name, s.Peers) {
+			continue
+		}
+		if e.Title.IsZero() && e.mayBePart(s.Report.Incidents) { // the key that another node used while it was alone
 			continue
 		}
 		if l.config.SendResolved {
@@ -140,17 +148,21 @@ func (l *ledger) keyOf(i *checker.Incident) string {
 	for _, former := range i.Former {
 		l.open[former] = true
 	}
+	key, worst := i.Key, checker.OK
 	for _, known := range append([]string{i.Key}, i.Former...) {
-		if e, ok := l.Sent[known]; ok && !e.Over {
-			return known
+		if e, ok := l.Sent[known]; ok && !e.Over && e.Severity > worst {
+			key, worst = known, e.Severity
 		}
 	}
-	return i.Key
+	return key
 }
 
 // reason returns why a message about an open incident is due, if one is.
-func (l *ledger) reason(now time.Time, i *checker.Incident, name string) (Reason, bool) {
+func (l *ledger) reason(now time.Time, i *checker.Incident, name string, open []checker.Incident) (Reason, bool) {
 	e, known := l.Sent[name]
+	if i.Since.After(e.At) && e.mayBePart(open) {
+		known = false // the message was about a part of an older incident, which has another key now
+	}
 	if known && e.Over && !i.Opened.After(e.At) { // other nodes have already closed it, and this one will soon
 		if i.Severity <= e.Severity {
 			e.Severity = i.Severity

@@ -76,7 +76,7 @@ func (j *judge) incidentTitle(i *Incident) units.Text {
 // last link.
 func (j *judge) outcomeAcross(i *Incident) units.Text {
 	newer := slices.ContainsFunc(j.next.Incidents.Open, func(o Incident) bool {
-		return o.Since.After(i.Since) && slices.Equal(o.Place.Side, i.Place.Side)
+		return o.Since.After(i.Since) && (i.Place.Inside || slices.Equal(o.Place.Side, i.Place.Side))
 	})
 	if newer || len(i.Place.Side) == 0 {
 		return units.Text{}

@@ -197,7 +197,7 @@ func (j *judge) daemonRun(m *daemonMemo) {
 		if seen && (stepped || m.wasQuorate || m.lostKnown) {
 			m.restarted = j.now()
 		}
-		m.wasQuorate, m.lostKnown = false, false
+		m.wasQuorate, m.lostKnown, m.uncounted = false, false, false
 	}
 	m.running = running || m.running && s.Daemon != corosync.DaemonStopped
 }
@@ -205,9 +205,9 @@ func (j *judge) daemonRun(m *daemonMemo) {
 // readToken collects evidence of a late or lost token: counters, age and log lines. The counter and the log both show each loss, and
 // only the first of them counts. Two losses are at least a token timeout apart.
 func (j *judge) readToken(m *daemonMemo) {
-	s := &j.in.Status
+	s, counting := &j.in.Status, m.lostKnown
 	if j.status.fresh && s.SRP.Known {
-		if m.lostKnown && s.SRP.OperationalTokenLost > m.lost {
+		if counting && s.SRP.OperationalTokenLost > m.lost {
 			if !m.uncounted {
 				m.lostAt = s.At
 			}
@@ -219,7 +219,7 @@ func (j *judge) readToken(m *daemonMemo) {
 		}
 	}
 	if lost := s.TokenAt.Lost; !lost.Equal(m.logged.Lost) && j.logged(lost).Sub(m.lostAt) >= j.token/2 {
-		m.lostAt, m.uncounted = j.logged(lost), true
+		m.lostAt, m.uncounted = j.logged(lost), counting
 	}
 	if warned := s.TokenAt.Warned; !warned.Equal(m.logged.Warned) {
 		m.evidence = later(m.evidence, j.logged(warned))

@@ -59,7 +59,10 @@ func (s *State) unite(e Evidence) {
 		for n := range s.Open {
 			whole := &s.Open[n]
 			alike := whole.Cause == part.Cause && (whole.Place.Link == part.Place.Link || whole.Since.Sub(part.Since).Abs() <= alikeFor)
-			if n == k || !alike || !whole.Named.contains(part.Named) && (part.Named.contains(whole.Named) || whole.Since.After(part.Since)) {
+			if n == k || !alike || whole.distinct(part.Place, part.Cause, part.Since) {
+				continue
+			}
+			if !whole.Named.contains(part.Named) && (part.Named.contains(whole.Named) || whole.Since.After(part.Since)) {
 				continue
 			}
 			place, ok := s.together(e, whole, s.pathsOf(&part), part.Since)
@@ -122,7 +125,7 @@ func (s *State) together(e Evidence, i *Incident, others []badPath, since time.T
 		b.Link = 0
 		all = append(all, b.Path)
 	}
-	if places := e.explain(all); len(places) == 1 {
+	if places := e.explain(all); len(places) == 1 && !i.distinct(places[0], Unknown, since) {
 		return places[0], true
 	}
 	return Place{}, false
@@ -138,6 +141,9 @@ func (e Evidence) after(t, u time.Time) bool { return t.Sub(u) > timeError+e.Now
 func (s *State) match(e Evidence, t PeerIncident) *Incident {
 	for k := range s.Open {
 		i := &s.Open[k]
+		if i.distinct(t.Named, t.Cause, t.Since) {
+			continue
+		}
 		older := i.Since.Sub(t.Since)
 		alike := older.Abs() <= alikeFor
 		if alike && i.Named.Inside && slices.Contains(i.Former, t.Named.Key()) { // the peer will soon widen it, too
@@ -267,6 +273,9 @@ func (i *Incident) note(at time.Time, what string) {
 func (s *State) grade(e Evidence) {
 	var open []Incident
 	for _, i := range s.Open {
+		if i.Place.Inside {
+			s.narrow(e, &i)
+		}
 		i.consequences(e)
 		silence := s.silence(&i)
 		i.Silent = silence >= badFor
@@ -358,7 +367,7 @@ func (s *State) silence(i *Incident) time.Duration {
 }
 
 // parted reports whether more than half of the node pairs across the incident's place have lost each other on all links, of those whose
-// state is known.
+// state is known. Behind a shared device, those of one node suffice.
 func (i *Incident) parted(e Evidence) bool {
 	known, lost := 0, 0
 	gone := func(node uint32) bool { return e.Absent(node) && !slices.Contains(i.Lost, node) } // gone for another reason
@@ -374,6 +383,12 @@ func (i *Incident) parted(e Evidence) bool {
 			case PairCarries:
 				known++
 			}
+		}
+		if i.Place.Inside {
+			if 2*lost > known {
+				return true
+			}
+			known, lost = 0, 0
 		}
 	}
 	return 2*lost > known

@@ -70,7 +70,7 @@ func (s *State) fault(e Evidence, p Place, rest []badPath) fault {
 	}
 	age := e.Now.Sub(f.since)
 	costly := slices.ContainsFunc(s.costs, func(c Cost) bool { return s.worst(e, c) == nil }) // no incident explains a loss of the ring
-	cards := f.oneEnd() || len(p.Side) == 2 && e.Site(p.Side[0]) != e.Site(p.Side[1]) // more paths may show that cards are the cause
+	cards := f.oneEnd() || len(p.Side) == 2 && e.Site(p.Side[0]) != e.Site(p.Side[1])         // more paths may show that cards are the cause
 	for _, b := range f.paths {
 		wait := b.settles
 		if b.steady && cards {
@@ -129,13 +129,14 @@ func (f fault) steady() bool {
 func (s *State) known(e Evidence, f fault) *Incident {
 	for k := range s.Open {
 		i := &s.Open[k]
-		if i.Place.Host || len(i.Place.Side) == 0 {
+		again := i.Place.Inside && f.place.Link == AllLinks && f.place.Has(e.Local) // from behind a dead switch, only the own side seems to be cut off
+		if i.Place.Host || len(i.Place.Side) == 0 || !again && i.distinct(f.place, Unknown, f.since) {
 			continue
 		}
 		if !slices.ContainsFunc(f.paths, func(b badPath) bool { return !i.Place.crosses(b.Path) }) {
 			return i
 		}
-		if e.Now.Sub(i.Warned) > activeFor {
+		if e.Now.Sub(i.Warned) > activeFor || i.Cause.Own() && !slices.Equal(i.Place.Side, f.place.Side) {
 			continue
 		}
 		mine := s.pathsOf(i)
@@ -172,6 +173,9 @@ func (s *State) pathsOf(i *Incident) []badPath {
 // name returns the place that gives a new incident its key: that of a peer's incident that explains the same paths, if there is one.
 func (s *State) name(e Evidence, f fault) Place {
 	for _, t := range e.Peers {
+		if t.Named.Inside && !f.place.Inside && f.since.Sub(t.Since) > alikeFor {
+			continue
+		}
 		if !t.Named.Host && len(t.Named.Side) > 0 && e.Now.Sub(t.Warned) < activeFor &&
 			!slices.ContainsFunc(f.paths, func(b badPath) bool { return !t.Named.crosses(b.Path) }) {
 			return t.Named

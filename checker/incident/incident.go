@@ -42,6 +42,7 @@ type Incident struct {
 	Evidence map[Cause]units.Seconds `json:"evidence"`              // how long there were signs of each cause, summed over paths
 	Named    Place                   `json:"named"`                 // the place that Key describes
 	Former   []string                `json:"former_keys,omitempty"` // keys that it had here before it adopted that of other nodes
+	Wide     time.Time               `json:"-"`                     // with Place.Inside: when no smaller place last explained its bad paths
 }
 
 // Event is one line of an incident's timeline.

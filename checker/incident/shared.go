@@ -102,6 +102,24 @@ func (s *State) gather(i Incident, place Place) {
 	s.Open.sort()
 }
 
+// narrow moves an incident from a shared device to the place that has explained all of its bad paths for a while: the device works again,
+// but some nodes have not come back.
+func (s *State) narrow(e Evidence, i *Incident) {
+	places := e.explain(paths(s.pathsOf(i), max(i.Place.Link, 0), func(badPath) bool { return true }))
+	switch {
+	case len(places) != 1 || places[0].Inside || i.Wide.IsZero():
+		i.Wide = e.Now
+	case e.Now.Sub(i.Wide) >= partsFor:
+		i.Place, i.Ends, i.Across, i.Wide = Place{Side: places[0].Side, Link: i.Place.Link}, nil, nil, time.Time{}
+	}
+}
+
+// distinct reports whether a fault is not the incident's, although their paths may overlap: only one of them is that of a shared device, and
+// the other is a node's own or began at another time.
+func (i *Incident) distinct(p Place, cause Cause, since time.Time) bool {
+	return i.Place.Inside != p.Inside && (i.Cause.Own() || cause.Own() || i.Since.Sub(since).Abs() > alikeFor)
+}
+
 // onPaths reports whether the incident is about paths, not about a host or the ring as a whole.
 func (i *Incident) onPaths() bool { return !i.Cause.Own() && !i.Place.Host && len(i.Place.Side) > 0 }
 

@@ -131,7 +131,7 @@ func (r *recorder) mark(now time.Time, status corosync.Status, rep *checker.Repo
 		}
 	}
 	for key := range r.severities {
-		if incidentOf(rep, key) == nil {
+		if !slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool { return i.Key == key || slices.Contains(i.Former, key) }) {
 			delete(r.severities, key)
 			r.note(trace.Mark{At: at, Node: r.record.Author, Kind: trace.KindCleared, Text: key})
 		}

@@ -67,7 +67,7 @@ func allowed() map[string][]string {
 		"cmd/internal/config": {"alerts", "alerts/*", "checker", "checker/*", "corosync", "corosync/*", "probe", "probe/*", "proxmox", "proxmox/*"},
 		"cmd/internal/agent":  {"*"},
 		"cmd/internal/measure": {
-			"checker", "checker/lint", "checker/share", "checker/whatif", "cmd/internal/agent", "cmd/internal/config", "corosync", "corosync/ctl", "probe", "probe/*", "probe/nic/kernel", "proxmox", "proxmox/pmxcfs",
+			"checker", "checker/lint", "checker/share", "checker/units", "checker/whatif", "cmd/internal/agent", "cmd/internal/config", "corosync", "corosync/ctl", "probe", "probe/*", "probe/nic/kernel", "proxmox", "proxmox/pmxcfs",
 		},
 		"cmd/internal/demo": {"*"},
 		"cmd/internal/top":  {"checker", "checker/*"},

@@ -516,7 +516,11 @@ func (c cell) run(t *testing.T, agent, name string, seed uint64, over bool) (r f
 		}
 		r.got[a.Node.Name()] = r.read(t, rep, l.Hub().Time(begin), a.Log())
 		for _, i := range slices.Concat(rep.Incidents, rep.Past) {
-			worst[i.Key] = max(worst[i.Key], i.Worst)
+			key := i.Key
+			if i.Named.Inside && len(i.Former) > 0 && b.pager.has(i.Former[0]) { // the node was alone, and sent its own message
+				key = i.Former[0]
+			}
+			worst[key] = max(worst[key], i.Worst)
 		}
 	}
 	for range 30 { // the end of an incident is reported when all nodes agree on it

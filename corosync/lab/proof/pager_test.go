@@ -65,6 +65,13 @@ func (p *pager) serve(t *testing.T, n *lab.Node) {
 	t.Cleanup(func() { server.Close() })
 }
 
+// has reports whether there is a message about an incident.
+func (p *pager) has(key string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.got, func(b page) bool { return strings.HasSuffix(b.Key, "/"+key) })
+}
+
 // check returns the errors in the messages about incidents. incidents has the worst severity of each. A critical incident must be
 // reported once, or once from each side of a cut, and so must its end if it is over.
 func (p *pager) check(incidents map[string]checker.Severity, over bool) string {

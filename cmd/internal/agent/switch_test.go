@@ -1,0 +1,40 @@
+package agent_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/corosync/sim"
+)
+
+// TestFaultsAfterSwitch: the incident of a switch, which concerns all paths, does not hide a later fault.
+func TestFaultsAfterSwitch(t *testing.T) {
+	for _, tt := range []struct {
+		name  string
+		back  string // nodes that work again
+		after time.Duration
+		fault func(c *cluster)
+		want  string // a new message; "": none
+	}{
+		{"it dies again", everyNode, 30 * time.Second, cutLink(everyNode, everyNode, true, 0), ""},
+		{"a node is cut off", everyNode, 30 * time.Second, cutLink(everyNode, "b1", true, 0), " 3 firing new"},
+		{"Corosync is killed", everyNode, 30 * time.Second, func(c *cluster) { c.driver.Do(func(s *sim.Cluster) { s.KillDaemon(1) }) }, " 1 firing new"},
+		{"a node stays away", "a1 a2 b1 b2", 80 * time.Second, cutLink(everyNode, "a2", true, 0), " 2 firing new"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			pagedCluster(t, 1, func(c *cluster, p *pager) {
+				c.cut(everyNode, everyNode, 0, true)
+				c.pass(10 * time.Second)
+				c.cut(tt.back, tt.back, 0, false)
+				c.pass(tt.after)
+				tt.fault(c)
+				c.pass(20 * time.Second)
+				later := p.got[min(5, p.len()):] // each node was alone
+				if !strings.Contains(strings.Join(later, "\n"), tt.want) || len(later) > 2 || tt.want == "" && len(later) > 0 {
+					t.Errorf("messages %q, want five and %q\n%s", p.got, tt.want, timelines(c.nodes["a1"].Report()))
+				}
+			})
+		})
+	}
+}
