@@ -79,6 +79,12 @@ func Check(in Input) []finding.Finding {
 	return c.found
 }
 
+// WrittenByProxmox guesses whether a file is from Proxmox VE, which always writes ip_version. Others hardly ever do.
+func WrittenByProxmox(c *corosync.Config) bool {
+	_, written := c.Values["totem.ip_version"]
+	return written && c.IPVersion == "ipv4-6"
+}
+
 // CodeMistake is the code of the findings that Mistakes returns.
 const CodeMistake = "config-warning"
 

@@ -23,6 +23,7 @@ func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
 		a.Wrap([...]string{"why", ""}[min(i, 1)], labels, reason)
 	}
 	a.record()
+	a.outages()
 	if len(r.Settings) > 0 {
 		a.cluster()
 		a.check()
@@ -67,12 +68,6 @@ func (a *answer) record() {
 			a.Wrap("", labels, fmt.Sprintf("link %d lost %s from %s to %s at worst", l.Link, units.Percent(l.Loss), l.From, l.To))
 		}
 	}
-	if n := len(e.Outages); n > 0 {
-		longest := slices.MaxFunc(e.Outages, func(x, y whatif.Stall) int { return cmp.Compare(x.Length, y.Length) })
-		a.Wrap("", labels, fmt.Sprintf("ignored, because no setting helps against a cut: %s longer than the token, the longest of %s from %s to %s at %s",
-			units.Count(n, "outage"), units.Time(longest.Length.Duration()),
-			longest.From, longest.To, a.clock(longest.At)))
-	}
 	logged, losses := map[string]int{}, []string{}
 	for _, m := range e.Logged {
 		if logged[m.Kind]++; m.Kind == trace.KindTokenLost {
@@ -91,6 +86,17 @@ func (a *answer) record() {
 	if len(parts) > 0 {
 		a.Wrap("", labels, "Corosync logged in this period: "+strings.Join(parts, ", "))
 	}
+}
+
+// outages describes what the model left out of the record.
+func (a *answer) outages() {
+	if a.Record == nil || len(a.Record.Outages) == 0 {
+		return
+	}
+	longest := slices.MaxFunc(a.Record.Outages, func(x, y whatif.Stall) int { return cmp.Compare(x.Length, y.Length) })
+	a.Wrap("outages", labels, fmt.Sprintf("%d longer than the token, the longest of %s from %s to %s at %s. "+
+		"The model's figures leave them out, because no setting helps against a cut; those of 'quorumwatch replay' include them",
+		len(a.Record.Outages), units.Time(longest.Length.Duration()), longest.From, longest.To, a.clock(longest.At)))
 }
 
 // clock formats a time of the record as time of day.

@@ -8,9 +8,12 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
+	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Measured is the input of Check: a measurement of the paths from one node, or the record of an agent.
@@ -22,13 +25,15 @@ type Measured struct {
 	Source   string    // origin of the data, such as "own probes"
 	Trace    *trace.Trace
 	Full     []FullSize
-	Pause    time.Duration // longest time in which this host did not run
-	HA       string        // of Proxmox VE: "armed", "standby", "disarmed"; "none" without Proxmox VE, "" if unknown
-	Load     []string      // backups, migrations and replications during the measurement
-	Findings []finding.Finding
-	Routes   []string // routes of the probes, as far as they are known
-	Missing  []string // what could not be examined, in sentences
-	Stopped  bool     // the measurement was interrupted
+	Pause    time.Duration     // longest time in which this host did not run
+	HA       string            // of Proxmox VE: "armed", "standby", "disarmed"; "none" without Proxmox VE, "" if unknown
+	Load     []string          // backups, migrations and replications during the measurement
+	Findings []finding.Finding // of lint.Check
+	Linted   *corosync.Config  // the file that Findings are about; nil: none was examined
+	NoHost   bool              // there is only a trace: stalls and interfaces of the host are unknown
+	Routes   []string          // routes of the probes, as far as they are known
+	Missing  []string          // what could not be examined, in sentences
+	Stopped  bool              // the measurement was interrupted
 }
 
 // FullSize holds the full-size probes of one path.
@@ -103,22 +108,23 @@ func Check(in Measured) (*Report, error) {
 	if err := c.findSites(); err != nil {
 		return nil, err
 	}
-	question := Input{Cluster: c.Cluster, Changes: in.Changes, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true}
+	question := Input{Cluster: c.Cluster, Changes: in.Changes, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true, repeat: true}
 	if !c.resets() {
 		question.Armed = []string{}
 	}
 	if c.answered() > 0 {
-		question.Trace = repeated(c.completed(), 10*time.Minute+10*time.Second)
+		question.Trace = c.completed()
 	}
 	var err error
 	if c.Report, err = Judge(question); err != nil {
 		return nil, err
 	}
+	c.updateFindings()
 	first, next := in.Trace.Span()
 	c.Report.Check = &Checked{
 		At: in.At, Length: units.Seconds(in.Trace.At(next - first)), HA: cmp.Or(in.HA, "unknown"), Paths: c.paths,
 		Routes: append([]string{}, in.Routes...), Load: append([]string{}, in.Load...),
-		Findings: append([]finding.Finding{}, in.Findings...),
+		Findings: append([]finding.Finding{}, c.Findings...),
 	}
 	c.limits()
 	c.conclude()
@@ -143,6 +149,38 @@ func (c *check) answered() (n int) {
 		}
 	}
 	return n
+}
+
+// updateFindings makes the findings those of the file that the answer is about. The host may be remote, so the rules run on the old and
+// the new file alone, and only the findings in which these differ are replaced.
+func (c *check) updateFindings() {
+	cluster := c.Last().cluster
+	in := lint.Input{Config: c.Linted, Sites: cluster.Sites, Armed: c.HA == string(proxmox.HAArmed)}
+	in.Proxmox = c.HA != "none" && (c.HA != "" || lint.WrittenByProxmox(cluster.Conf))
+	before := lint.Check(in)
+	in.Config = cluster.Conf
+	after := lint.Check(in)
+
+	about := func(all []finding.Finding, f finding.Finding) (titles []string) {
+		for _, x := range all {
+			if x.Code == f.Code && x.Subject == f.Subject {
+				titles = append(titles, x.Title.String())
+			}
+		}
+		return titles
+	}
+	found := lint.Mistakes(cluster.Conf.Warnings, in.Proxmox)
+	for _, f := range after {
+		if !slices.Equal(about(before, f), about(after, f)) {
+			found = append(found, f)
+		}
+	}
+	for _, f := range c.Findings {
+		if slices.Equal(about(before, f), about(after, f)) {
+			found = append(found, f)
+		}
+	}
+	c.Findings = found
 }
 
 // findSites determines the sites: those that are configured, else those derived from round-trip times, as in an agent. If there are none,
@@ -286,6 +324,9 @@ func (c *check) conclude() {
 	r.Reasons = []string{fmt.Sprintf("%s of %s: %d probes on %s, %s during that time",
 		units.Round(v.Length.Duration()), cmp.Or(c.Source, "probes"), c.probes(), units.Count(c.answered(), "path"),
 		units.Count(len(c.Load), "backup, migration or replication job"))}
+	if r.Record != nil && r.Record.Lost > 0 && r.Record.Length < units.Seconds(shortRecord) {
+		r.Reasons = append(r.Reasons, "the model repeats this short record, so its rates can differ from those of replay; their intervals rest on the measured time")
+	}
 	if c.Stopped {
 		r.Reasons = append(r.Reasons, "the measurement was interrupted: this is the answer so far")
 	}

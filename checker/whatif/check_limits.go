@@ -51,6 +51,9 @@ const measuredLimits = 5
 // pause checks for stalls of this host, which cost the token even on a perfect network. Corosync logs stalls longer than 0.8 of the token
 // timeout (totemsrp.c, scheduling pause).
 func (c *check) pause() Limit {
+	if c.NoHost {
+		return Limit{Name: LimitPause, Status: NotKnown, Text: "a trace does not record how long the host stalled"}
+	}
 	share := float64(c.Pause) / float64(c.Last().Timers.Token)
 	l := Limit{Name: LimitPause, Status: Pass, Text: fmt.Sprintf("this host stalled for up to %s (%s of the token)",
 		units.Round(c.Pause), units.Percent(share))}
@@ -151,7 +154,7 @@ func (c *check) loss() Limit {
 		l.Text += "; small ones much less often: a rate limit, a full queue or a damaged line"
 	}
 	if ring != nil && ring.Lost > 0 {
-		l.Text += "; in the model the token is lost " + ring.Losses.String()
+		l.Text += "; in the model the token is lost " + c.Record.describe(ring.Losses)
 	}
 	repair := "repair " + where + ": the other links carry the token until then"
 	switch {
@@ -226,7 +229,7 @@ func (c *check) cure(limit string) string {
 	return ""
 }
 
-// config checks the findings of package lint and the mistakes in corosync.conf, which the findings of a record do not include.
+// config checks the findings of package lint.
 func (c *check) config() Limit {
 	n := 0
 	for _, f := range c.Findings {
@@ -234,10 +237,12 @@ func (c *check) config() Limit {
 			n++
 		}
 	}
-	if n == 0 {
-		l := Limit{Name: LimitConfig, Status: Warn, Text: "no serious weak points in the configuration and the interfaces of this host"}
-		return c.weak(l, "correct the file; see 'quorumwatch lint'")
+	where := " in the configuration or the interfaces of this host"
+	if c.NoHost {
+		where = " in the configuration; the interfaces are unknown"
 	}
-	return Limit{Name: LimitConfig, Status: Warn, Text: units.Count(n, "serious weak point") + " in the configuration or the interfaces of this host",
-		Cure: "see the findings"}
+	if n == 0 {
+		return Limit{Name: LimitConfig, Status: Pass, Text: "no serious weak points" + where}
+	}
+	return Limit{Name: LimitConfig, Status: Warn, Text: units.Count(n, "serious weak point") + where, Cure: "see the findings"}
 }

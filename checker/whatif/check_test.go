@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -151,6 +152,20 @@ func TestDeadLinkIsNoHole(t *testing.T) {
 		if got := paths[0].blackHole(); got != hole {
 			t.Errorf("dead for %v: hole %v", dead, got)
 		}
+	}
+}
+
+// TestCuredFinding checks that a change removes the findings that it cures.
+func TestCuredFinding(t *testing.T) {
+	in := measuredWorld{here: 3, links: 2, totem: "  token: 40000\n", ha: "armed"}.input(t, 1)
+	in.Linted, in.Changes = in.Cluster.Conf, []Changes{{Set: []string{"totem.token="}}}
+	in.Findings = lint.Check(lint.Input{Config: in.Linted, Proxmox: true})
+	v, err := Check(in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(in.Findings) == 0 || v.Answer != Good {
+		t.Errorf("%s; findings before the change: %v", v.Text, in.Findings)
 	}
 }
 

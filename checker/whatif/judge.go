@@ -29,10 +29,15 @@ type Input struct {
 	Propose  bool              // look for changes that help
 	Runs     int               // number of simulations of a record; 0: defaultRuns. The accuracy of other figures grows with it
 	Seed     uint64            // of the phases of Corosync's timers
+
+	repeat bool // repeat a record that is too short for proposals, instead of answering Unknown
 }
 
 // defaultRuns is enough for a rough range; 200 runs give an accurate one.
 const defaultRuns = 20
+
+// shortRecord is the length below which one pass over a record is not enough to compare settings.
+const shortRecord = 2 * time.Minute
 
 // Judge answers a question. The answer is Good if there are no weak points, Change if a change that removes some is proposed, Bad if no
 // change does, and Unknown if the record has too little data. It is about the changed cluster if there is a change. With several changes,
@@ -80,7 +85,9 @@ func Judge(in Input) (*Report, error) {
 		return r, nil
 	}
 	if in.Propose && len(last.Weak) > 0 {
-		j.proposeLayout(r, last)
+		if in.Failures {
+			j.proposeLayout(r, last)
+		}
 		if err := j.proposeTimers(r, last); err != nil {
 			return nil, err
 		}
@@ -157,11 +164,17 @@ func (j *judge) read(r *Report) (err error) {
 	d := forecast.NewDigest()
 	d.Add(j.record.trace, j.record.slots.Until)
 	j.fitted = d.Fit(j.Cluster.Cluster)
-	const least, known = 2 * time.Minute, 0.5
+	const known = 0.5
+	short := r.Record.Length < units.Seconds(shortRecord)
+	if short && j.repeat {
+		j.record.trace = repeated(j.record.trace, 10*time.Minute+10*time.Second)
+		j.record.slots.From, j.record.slots.Until = j.record.trace.Span()
+		j.record.busy = j.record.disturbances()
+	}
 	switch {
-	case r.Record.Length < units.Seconds(least):
+	case short && !j.repeat:
 		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: the record is %s long, and at least %s are needed",
-			units.Time(r.Record.Length.Duration()), units.Round(least))
+			units.Time(r.Record.Length.Duration()), units.Round(shortRecord))
 	case 1-r.Record.Unknown < known:
 		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: no measurements for %s of the packets. Does an agent run on every node?",
 			units.Percent(r.Record.Unknown))
@@ -270,6 +283,10 @@ func (j *judge) expect(c *Cluster, network paths) *forecast.Rate {
 func (r *Report) conclude(in *Input) {
 	var names, texts []string
 	for _, w := range r.Last().Weak {
+		if w.Limit == LimitConfig && !in.Failures {
+			w.Text = w.Name + ": " + w.Text
+			r.Next = []string{"correct corosync.conf: 'quorumwatch lint' shows how"}
+		}
 		names, texts = append(names, w.Name), append(texts, w.Text)
 	}
 	asked, good := r.Settings[min(1, len(r.Settings)-1):], 0
@@ -281,6 +298,9 @@ func (r *Report) conclude(in *Input) {
 	switch quiet := 10 * time.Minute; {
 	case len(asked) > 1 && good > 0 && good < len(asked):
 		r.Answer, r.Text = Change, fmt.Sprintf("%d of %d changes leave no weak point", good, len(asked))
+		return
+	case len(names) > 0 && !in.Failures && len(weakOf(r.Last().Weak, false)) == 0:
+		r.Answer, r.Text, r.Reasons = Change, units.Count(len(names), "mistake")+" in corosync.conf", texts
 		return
 	case len(names) > 0 && len(r.Proposals) > 0:
 		r.Answer = Change

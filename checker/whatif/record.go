@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -24,6 +25,14 @@ type Record struct {
 	Stall   Stall         `json:"longest_stall"` // without outages
 	Outages []Stall       `json:"outages"`       // stalls that last longer than the token, oldest first
 	Logged  []Mark        `json:"logged"`        // log lines of Corosync in that time
+}
+
+// describe returns a rate of the model on this record in words, with the outages that it leaves out.
+func (r *Record) describe(rate forecast.Rate) string {
+	if len(r.Outages) == 0 {
+		return rate.String()
+	}
+	return rate.String() + ", not counting " + units.Count(len(r.Outages), "outage")
 }
 
 // Loss is how much a path lost.
@@ -60,7 +69,7 @@ var (
 type record struct {
 	Record
 	cluster *Cluster
-	trace   *trace.Trace // of the cluster's paths
+	trace   *trace.Trace // of the cluster's paths; longer than Length if it is repeated
 	slots   trace.Stretch
 	seed    uint64          // of the timers' phases
 	busy    []trace.Stretch // in which packets were lost or late: only these are simulated

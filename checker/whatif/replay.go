@@ -59,7 +59,7 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 		blocks = []trace.Stretch{{From: r.slots.From, Until: min(r.slots.Until, r.slots.From+r.trace.SlotOf(time.Minute))}}
 		runs = min(runs, 4)
 	}
-	total, represented := length(blocks), r.Length.Duration()
+	total, represented := length(blocks), r.trace.At(r.slots.Len())
 	if total > most {
 		var all []trace.Stretch
 		size := r.trace.SlotOf(3 * time.Minute)
@@ -100,7 +100,9 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 			out.Lost++
 		}
 	}
-	rate := func(n int) forecast.Rate { return forecast.RateOf(float64(n)/float64(runs), represented) }
+	measured := min(represented, r.Length.Duration()) // copies of a record add no evidence
+	passes := float64(runs) * (float64(represented) / float64(measured))
+	rate := func(n int) forecast.Rate { return forecast.RateOf(float64(n)/passes, measured) }
 	out.Losses, out.Splits, out.LinkDowns, out.Broken = rate(disruptions), rate(splits), rate(downs), float64(broken)/float64(runs)/float64(max(represented, 1))
 	out.Events = r.events(c, losses)
 	for _, m := range r.Record.Logged {

@@ -87,13 +87,15 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 			out = append(out, Weak{Limit: LimitLinks, Name: f.Code, Text: f.Title.String() + ": " + f.Advice, cases: 1, layout: true})
 		}
 	}
-	failures, before := s.Failures, 0 // before: number of weak points that are not failures
-	if s.Layout != nil {
+	failures, before := s.Failures, 0                  // before: number of weak points that are not failures
+	if s.cluster != nil && (j.Failures || j.Propose) { // candidates for timers have no cluster
 		for _, p := range s.cluster.Conf.Warnings {
 			if p.Weight >= corosync.Serious && !p.Proxmox {
 				out = append(out, Weak{Limit: LimitConfig, Name: cmp.Or(p.Key, fmt.Sprint("line ", p.Line)), Text: p.Reason, cases: 1, layout: true})
 			}
 		}
+	}
+	if s.Layout != nil {
 		before = len(out)
 		if s.Layout.Stopped != "" {
 			out = append(out, Weak{Limit: LimitVotes, Name: "now", Text: "NO QUORUM at present: " + s.Layout.Stopped,
@@ -145,7 +147,7 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 	switch {
 	case s.Ring != nil && s.Ring.Lost > 0:
 		add(LimitLoss, "token", 1+s.Ring.Losses.PerHour,
-			"on the recorded network the token is lost in %d of %d runs of the model: %s", s.Ring.Lost, s.Ring.Runs, s.Ring.Losses)
+			"on the recorded network the token is lost in %d of %d runs of the model: %s", s.Ring.Lost, s.Ring.Runs, j.record.describe(s.Ring.Losses))
 	case s.Expected != nil && !s.Expected.Rare && s.Expected.PerHour*24 >= 1:
 		text := "token losses are expected " + s.Expected.String()
 		if j.record == nil {

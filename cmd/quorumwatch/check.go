@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -148,9 +149,7 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 	if f.length == 0 && !f.own && !f.burst && len(f.peers) == 0 {
 		for _, url := range agentsOf(c) {
 			if in, err := f.ofAgent(ctx, url, sites); err == nil {
-				findings := in.Findings
 				h.Describe(ctx, &in, corosync.Status{}, h.Targets())
-				in.Findings = findings // the agent's findings include the running Corosync
 				return in, nil
 			}
 		}
@@ -183,6 +182,7 @@ func (f *checkFlags) ofAgent(ctx context.Context, url string, sites map[string]s
 		in.Full = append(in.Full, whatif.FullSize{Node: p.Peer.ID, Link: p.Link, Bytes: p.Full.Bytes + 28, Error: p.Full.Error,
 			MTU: p.Full.MTU, Last: 10 * time.Second, Probes: whatif.Probes{Sent: p.Full.Sent, Received: p.Full.Received}})
 	}
+	in.Linted, _ = corosync.Parse("corosync.conf", bytes.NewReader(t.Config)) // the agent records only a valid file
 	for _, rule := range lint.Rules() {
 		for i := range r.Findings {
 			if x := &r.Findings[i]; x.Code == rule.Code {
@@ -200,7 +200,7 @@ func (f *checkFlags) ofTrace(sites map[string]string) (in whatif.Measured, err e
 		return in, err
 	}
 	_, end := t.Span()
-	in = whatif.Measured{At: t.Start.Add(t.At(end)), Source: f.trace}
+	in = whatif.Measured{At: t.Start.Add(t.At(end)), Source: f.trace, NoHost: true}
 	if in.Cluster, in.Trace, err = clusterOf(t, cmp.Or(f.plan, f.config), sites, ""); err == nil {
 		in.Local = in.Trace.Author
 	}
@@ -251,6 +251,9 @@ func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host) 
 	}
 	in.Cluster = cluster
 	h.Describe(context.WithoutCancel(ctx), &in, status, targets)
+	if f.plan == "" {
+		in.Linted = cluster.Conf // --peer adds nodes with made-up addresses, which lint would report
+	}
 	return in, nil
 }
 

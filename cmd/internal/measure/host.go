@@ -179,10 +179,9 @@ func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosyn
 		}
 		in.Routes = append(in.Routes, route)
 	}
-	if h.Conf != nil {
-		in.Findings = lint.Mistakes(h.Conf.Warnings, h.PVE)
+	if in.Linted == nil { // an agent's findings are better: they include the running Corosync
+		in.Findings, in.Linted = lint.Check(facts), h.Conf
 	}
-	in.Findings = append(in.Findings, lint.Check(facts)...)
 }
 
 func nameOf(c *whatif.Cluster, id uint32) string {
@@ -227,8 +226,7 @@ func Here(name string, text []byte) lint.Input {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
 	defer cancel()
 	h.find(ctx)
-	_, written := conf.Values["totem.ip_version"]
-	h.PVE = h.Local != 0 && OnProxmox() || h.Local == 0 && written && conf.IPVersion == "ipv4-6" // Proxmox VE always writes ip_version, others hardly ever
+	h.PVE = h.Local != 0 && OnProxmox() || h.Local == 0 && lint.WrittenByProxmox(conf)
 	return h.lint(h.Targets())
 }
 
