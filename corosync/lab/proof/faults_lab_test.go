@@ -553,7 +553,11 @@ func (b *bench) named(ctx context.Context, text string, until time.Time) string 
 // its key.
 func (r *faultRun) read(t *testing.T, rep *checker.Report, begin time.Time, log string) map[string]string {
 	got := map[string]string{}
+	var parts []string // keys of a faulty switch before the node had heard the others
 	for _, i := range slices.Concat(rep.Incidents, rep.Past) {
+		if i.Named.Inside {
+			parts = append(parts, i.Former...)
+		}
 		if got[i.Key] != "" {
 			got[i.Key] = "twice "
 		}
@@ -574,7 +578,7 @@ func (r *faultRun) read(t *testing.T, rep *checker.Report, begin time.Time, log 
 		}
 		lines++
 		r.text += string(text)
-		if l.Cause != "" && got[l.Incident] == "" {
+		if l.Cause != "" && got[l.Incident] == "" && !slices.Contains(parts, l.Incident) {
 			got[l.Incident] = l.Cause + ", in the log only"
 		}
 	}
