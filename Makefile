@@ -4,9 +4,9 @@ GO       ?= go
 VERSION  ?= $(shell git log -1 --format=v0.0.0-%ct.%h --abbrev=12)
 FUZZTIME ?= 10s
 SPEC     ?= examples/lab/stretched.yaml
-# The model is pure, which the architecture tests check: under the race detector it would take 50 times as long.
+# The model is pure, which the architecture tests check: under the race detector it would take 50 times as long. Password hashes are slow there, too.
 MODEL     = corosync/totem checker/incident checker/model checker/margin checker/forecast checker/whatif
-RACE      = $(if $(shell command -v gcc 2>/dev/null),-race $(MODEL:%=-gcflags=github.com/quorumwatch/quorumwatch/%=-race=false))
+RACE      = $(if $(shell command -v gcc 2>/dev/null),-race $(MODEL:%=-gcflags=github.com/quorumwatch/quorumwatch/%=-race=false) -gcflags=golang.org/x/crypto/...=-race=false)
 BUILD     = CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X main.version=$(VERSION)'
 ARCH     ?= $(shell $(GO) env GOARCH)
 export SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct)
@@ -14,7 +14,8 @@ export SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct)
 NOTICES   = $(GO) list -deps -f '{{with .Module}}{{if .Version}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/quorumwatch ./cmd/quorumlab | sort -u | \
               while read -r path version dir; do printf '%s %s\n\n' "$$path" "$$version"; cat "$$dir"/LICENSE* "$$dir"/NOTICE* 2>/dev/null || true; echo; done
 NFPM      = $(GO) tool -modfile=.ci/nfpm.mod nfpm
-# Packages that deal with a real Corosync: only one of them can run at a time. Long tests measure times, so they need an idle machine.
+# Packages that deal with a real Corosync: only one of them can run at a time. Long tests measure times, so only tests in virtual time run beside
+# them, with the lowest priority.
 PACKAGES  = $(GO) list -f '{{.ImportPath}} {{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}' ./...
 LAB       = $(shell $(PACKAGES) | awk '/corosync\/lab/ {print $$1}')
 UNIT      = $(shell $(PACKAGES) | awk '!/corosync\/lab/ {print $$1}')
@@ -28,7 +29,8 @@ RACED     = $(shell $(PACKAGES) | awk '!/corosync\/lab/ && !/testing\/synctest/ 
 # In synctest bubbles Go 1.26's race detector crashes where a timer fires on two threads at once (golang/go#78156), so one at a time.
 BUBBLED   = $(shell $(PACKAGES) | awk '!/corosync\/lab/ && /testing\/synctest/ {print $$1}' | $(CONCURRENT))
 # Long scenarios and scripts are skipped: shorter tests cover the same goroutines.
-RACES     = $(if $(RACE),$(RACE) -short -timeout 20m -skip 'TestScripts|TestLedger|TestNothingLost' $(RACED) then $(RACE) -short -timeout 20m -cpu 1 -skip 'TestNoMessage|TestSiteCut|TestFaults|TestRestarts|TestNoise|TestNothingLost|TestContinue' $(BUBBLED))
+RACES     = $(RACE) -short -timeout 20m -skip 'TestScripts|TestLedger|TestNothingLost' $(RACED)
+BUBBLES   = $(RACE) -short -timeout 20m -cpu 1 -skip 'TestNoMessage|TestSiteCut|TestFaults|TestRestarts|TestNoise|TestNothingLost|TestContinue' $(BUBBLED)
 TEST      = $(GO) run .ci/test.go
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 10
@@ -42,7 +44,8 @@ lab: build ## five real Corosync nodes with a degraded link, in network namespac
 test: deps ## the tests without long ones (-short), and a real Corosync where root and apt allow it: minutes
 	@$(TEST) -short -timeout 20m $(UNIT) and -short -p 1 -count=1 -timeout 20m $(LAB)
 test-all: deps ## the rest: long tests, race detector, the whole laboratory
-	@$(TEST) -run $(LONGER) -timeout 20m $(filter $(LONG),$(UNIT)) $(if $(RACE),then $(RACES)) then -run $(LONGER) -p 1 -parallel 6 -count=1 -timeout 20m $(filter $(LONG),$(LAB))
+	@$(TEST) -run $(LONGER) -timeout 20m $(filter $(LONG),$(UNIT)) $(if $(RACE),then $(RACES))
+	@$(TEST) $(if $(RACE),-exec 'nice -n 19' $(BUBBLES) and) -run $(LONGER) -p 1 -parallel 6 -count=1 -timeout 20m $(filter $(LONG),$(LAB))
 nightly: deps ## tests that take hours: every fault, loss, cut and partition of real clusters, more mutants of corosync.conf, fuzzing
 	@NIGHTLY=$$(date +%s) $(TEST) -run 'TestVotequorum|TestMutants|TestSlowPath|TestPingInterval' -p 1 -count=1 -timeout 3h $(LAB)
 	NIGHTLY=$$(date +%s) $(GO) test -v -count=1 -timeout 16h ./corosync/lab/proof
@@ -52,7 +55,7 @@ deps: ## install what the tests need (root, apt), or print what will be skipped
 	@.ci/deps
 check: lint ## checks before a commit: lint, race detector, random order
 	@$(TEST) -short -shuffle=on -timeout 20m $(UNIT) then -short -shuffle=on -p 1 -timeout 20m $(LAB)
-	@$(if $(RACE),$(TEST) -shuffle=on $(subst then,then -shuffle=on,$(RACES)))
+	@$(if $(RACE),$(TEST) -shuffle=on $(RACES) then -shuffle=on $(BUBBLES))
 lint: ## gofmt, vet, staticcheck, go.mod, architecture
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo 'not formatted: gofmt -w .' >&2; exit 1; }
 	$(GO) vet ./...
