@@ -129,7 +129,8 @@ func (f fault) steady() bool {
 func (s *State) known(e Evidence, f fault) *Incident {
 	for k := range s.Open {
 		i := &s.Open[k]
-		again := i.Place.Inside && f.place.Link == AllLinks && f.place.Has(e.Local) // from behind a dead switch, only the own side seems to be cut off
+		// A switch may fail again. Its loss shows on some paths first, and from behind a dead one only the own side seems to be cut off.
+		again := i.Place.Inside && (f.steady() && i.Cause.Steady() || f.place.Link == AllLinks && f.place.Has(e.Local))
 		if i.Place.Host || len(i.Place.Side) == 0 || !again && i.distinct(f.place, Unknown, f.since) {
 			continue
 		}

@@ -63,14 +63,19 @@ func (s *State) widen(e Evidence) {
 			}
 		}
 		if e.Now.Sub(i.Since) < partsFor {
-			p, ok := e.shared(paths(s.bad, max(i.Place.Link, 0), func(b badPath) bool {
+			bad := paths(s.bad, max(i.Place.Link, 0), func(b badPath) bool {
 				return e.Now.Sub(b.warned) < badFor && b.steady == i.Cause.Steady() && b.since.Sub(i.Since).Abs() <= alikeFor
-			}))
+			})
+			p, ok := e.shared(bad)
+			ok = ok && slices.ContainsFunc(bad, func(x Path) bool { return !i.Named.crosses(x) })
 			if p.Link = i.Place.Link; ok && p.contains(i.Place) && (!e.twoCards(p.Side) || i.Named.contains(p)) {
 				place = place.union(p)
 			}
 		}
 		if place.Inside {
+			if len(place.Side) == len(e.Nodes)-1 { // the same paths
+				place.Side = e.Nodes
+			}
 			s.gather(i, place)
 		}
 	}

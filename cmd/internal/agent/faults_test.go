@@ -106,7 +106,7 @@ func faultTests() []faultTest {
 		{name: "switch of a site dies on one link", links: 2, begin: cutLink(everyNode, "b1 b2", true, 0), lasts: 20 * time.Second, end: cutLink(everyNode, "b1 b2", false, 0), want: map[string]string{"3,4@0": "cut"}, worst: checker.Warning},
 		{name: "switch of a site dies", links: 1, begin: cutLink(everyNode, "b1 b2", true, 0), lasts: 20 * time.Second, end: cutLink(everyNode, "b1 b2", false, 0), want: map[string]string{"3,4": "cut"}, worst: checker.Critical},
 		{name: "switch between three sites dies", links: 1, begin: cutSites(true), lasts: 20 * time.Second, end: cutSites(false), want: map[string]string{"1-5": "cut"}, worst: checker.Critical},
-		{name: "switch between three sites dies on one link", links: 2, begin: cutSites(true), lasts: 20 * time.Second, end: cutSites(false), want: map[string]string{"1-5@0": "cut"}, worst: checker.Warning},
+		{name: "switch between three sites dies on one link", links: 2, begin: cutSites(true), lasts: 20 * time.Second, end: cutSites(false), want: map[string]string{"1-5@0": "cut"}, blind: map[string]string{"3-5@0": "cut"}, worst: checker.Warning},
 		{name: "20 % loss to a site", quick: true, links: 1, begin: between("a1 a2 w1", "b1 b2", simnet.Link{Loss: 0.2}), lasts: time.Minute, end: calm, want: map[string]string{"3,4": "loss"}},
 		{name: "5 % loss to a site", links: 1, begin: between("a1 a2 w1", "b1 b2", simnet.Link{Loss: 0.05}), lasts: time.Minute, end: calm, want: map[string]string{"3,4": "loss"}},
 		{name: "60 % loss to a site", links: 1, begin: between("a1 a2 w1", "b1 b2", simnet.Link{Loss: 0.6}), lasts: time.Minute, end: calm, want: map[string]string{"3,4": "loss"}},
