@@ -65,7 +65,7 @@ func (z *sizing) pass() {
 	z.result = size.Result{}
 }
 
-// searchProbes returns the probes of the search that are due, and when it continues. The time is zero if there is no search.
+// searchProbes returns the search probes that are due, and the time of the next ones. The time is zero if no search runs.
 func (q *path) searchProbes(now time.Time) (due []size.Probe, next time.Time) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -49,7 +49,7 @@ func readRegular(name string) ([]byte, error) {
 	return data, nil
 }
 
-// bounded returns read with a time limit. A call that hangs keeps a thread, so there is no second one until it returns.
+// bounded adds a time limit to read. A call that hangs occupies a thread, so only one call runs at a time.
 func bounded(read func(name string) ([]byte, error)) func(name string) ([]byte, error) {
 	type result struct {
 		data []byte
