@@ -8,13 +8,8 @@
 // github.com/luthermonson/go-proxmox authenticates, sends the requests and returns typed errors. The answers are decoded here, because the library's
 // types lack ring addresses, votes and the armed state, and fail on numbers that Proxmox VE sends as strings.
 //
-// The library's failover (WithAdditionalEndpoints, as of v0.10.0) assumes that every node gives the same answer. Quorum and membership depend on the
-// node, so a Reader changes the endpoint itself, between rounds. The library's failover would also:
-//
-//   - stay on a node that accepts connections but hangs until the request's deadline;
-//   - never return to the first endpoint while another one works;
-//   - not report which endpoint answered, and only log why the others failed;
-//   - replace the APIError for the statuses 502 to 504, 595 and 596 with an untyped error.
+// The library's failover (WithAdditionalEndpoints) chooses the endpoint with the first request of each round. The other requests go to
+// the same endpoint: quorum and membership depend on the node, and a Snapshot must not mix the views of two partitions.
 //
 // # Secrets
 //

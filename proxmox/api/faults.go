@@ -17,9 +17,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// fault converts the error of a path to a Fault.
-func (c *client) fault(path string, err error) proxmox.Fault {
-	f := proxmox.Fault{Source: proxmox.FromAPI, Where: c.where(path)}
+// fault converts the error of a request to a Fault.
+func (c *client) fault(where string, err error) proxmox.Fault {
+	f := proxmox.Fault{Source: proxmox.FromAPI, Where: where}
 	if apiErr, ok := pve.AsAPIError(err); ok {
 		c.explain(&f, apiErr)
 		f.Reason = printable(f.Reason)
@@ -43,7 +43,7 @@ func (c *client) fault(path string, err error) proxmox.Fault {
 		f.Hint = "configure the cluster's CA (" + clusterCA + ") or the node's fingerprint (pvenode cert info); " +
 			"renew an expired certificate: pvecm updatecerts -f"
 	case errors.Is(err, context.DeadlineExceeded) || isNetwork && network.Timeout():
-		f.Kind, f.Reason, f.Hint = proxmox.TimedOut, "no answer in "+c.timeout.String(), "systemctl status pveproxy pvedaemon pve-cluster"
+		f.Kind, f.Reason, f.Hint = proxmox.TimedOut, "no answer in "+c.transport.timeout.String(), "systemctl status pveproxy pvedaemon pve-cluster"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		f.Kind, f.Hint = proxmox.Unreachable, "systemctl status pveproxy"
 	case isNetwork:
@@ -78,9 +78,6 @@ func (c *client) explain(f *proxmox.Fault, e *pve.APIError) {
 		f.Kind = proxmox.ServerError
 	}
 }
-
-// where formats an endpoint and a path for a Fault.
-func (c *client) where(path string) string { return strings.TrimPrefix(c.endpoint, "https://") + path }
 
 // printable makes text from outside safe to print: one line of at most 200 characters.
 func printable(text string) string {

@@ -204,6 +204,73 @@ func TestFailover(t *testing.T) {
 	}
 }
 
+// pair returns a Reader with two endpoints in different partitions. Only the second one has quorum.
+func pair(t *testing.T) (r *Reader, first, second *proxmoxtest.Server) {
+	t.Helper()
+	first, second = proxmoxtest.NewServer(t, "isolated_t30"), proxmoxtest.NewServer(t, "healthy")
+	r, err := New(Config{
+		Endpoints: []string{first.URL, second.URL}, TokenFile: first.TokenFile(t), Timeout: 2 * time.Second,
+		Fingerprints: []string{first.Fingerprint(), second.Fingerprint()},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r, first, second
+}
+
+// TestFailoverCauses checks that each kind of useless endpoint is reported and left, and is tried again after failbackAfter.
+func TestFailoverCauses(t *testing.T) {
+	answer := func(status int, body string) func(*proxmoxtest.Server) {
+		return func(s *proxmoxtest.Server) {
+			s.Answer("*", proxmoxtest.Answer{Status: status, Reason: "because", Body: body})
+		}
+	}
+	for name, tt := range map[string]struct {
+		fail func(*proxmoxtest.Server)
+		want proxmox.FaultKind
+	}{
+		"hangs":        {func(s *proxmoxtest.Server) { s.Hang("*") }, proxmox.TimedOut},
+		"drips":        {func(s *proxmoxtest.Server) { s.Drip("*") }, proxmox.TimedOut},
+		"no pvedaemon": {answer(595, ""), proxmox.PeerDown},
+		"error":        {answer(500, `{"data":null}`), proxmox.ServerError},
+		"redirect":     {answer(302, ""), proxmox.Misconfigured},
+		"no JSON":      {answer(200, "<html>"), proxmox.Malformed},
+		"no nodes":     {answer(200, `{"data":[]}`), proxmox.Malformed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r, first, second := pair(t)
+			r.Read(t.Context())
+			tt.fail(first)
+			s := r.Read(t.Context())
+			if s.Quorate != proxmox.Yes || len(s.Faults) != 1 || s.Faults[0].Kind != tt.want || "https://"+s.Faults[0].Where != first.URL+statusPath {
+				t.Errorf("quorate %v, %v; want %s", s.Quorate, s.Faults, tt.want)
+			}
+			if second.Asked("/cluster/resources") != 1 {
+				t.Error("the cached guests of the first endpoint were used")
+			}
+			first.Reset()
+			if s = r.Read(t.Context()); s.Quorate != proxmox.Yes {
+				t.Error("returned to the first endpoint at once")
+			}
+			r.first = r.first.Add(-failbackAfter - time.Second)
+			if s = r.Read(t.Context()); s.Quorate != proxmox.No {
+				t.Error("did not return to the first endpoint")
+			}
+		})
+	}
+}
+
+// TestOneView checks that a round does not continue at another endpoint, which may be in another partition.
+func TestOneView(t *testing.T) {
+	const path = "/cluster/ha/status/manager_status"
+	r, first, second := pair(t)
+	first.Answer(path, proxmoxtest.Answer{Status: 503, Reason: "busy"})
+	if s := r.Read(t.Context()); s.Quorate == proxmox.Yes || !s.Known(proxmox.PartMembers) || second.Asked(path) > 0 {
+		t.Errorf("quorate %v, %v", s.Quorate, s.Faults)
+	}
+}
+
 // TestCAComes checks that a CA file that is created later is used.
 func TestCAComes(t *testing.T) {
 	r, server := reader(t, "healthy")

@@ -95,10 +95,10 @@ func FuzzRefusal(f *testing.F) {
 	f.Add(500, "", []byte{})
 	f.Add(302, "x\x1b[31m\u202e", []byte("{"))
 	f.Fuzz(func(t *testing.T, status int, reason string, body []byte) {
-		c := &client{endpoint: "https://x", token: &token{}, timeout: time.Second}
-		c.pve = pve.NewClient("https://x", pve.WithHTTPClient(&http.Client{Transport: answering{status, reason, body}}), pve.WithLogger(&pve.LeveledLogger{}))
+		c := &client{token: &token{}, transport: &transport{}}
+		c.direct = pve.NewClient("https://x", pve.WithHTTPClient(&http.Client{Transport: answering{status, reason, body}}), pve.WithLogger(&pve.LeveledLogger{}))
 		var data json.RawMessage
-		err := c.get(t.Context(), "/version", &data)
+		err := c.get(t.Context(), "https://pve1", "/version", &data)
 		if err == nil {
 			return
 		}

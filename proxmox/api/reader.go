@@ -1,7 +1,9 @@
 package api
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -14,10 +16,10 @@ type Reader struct {
 	pins      []fingerprint
 	token     *token
 
-	current int               // index of the endpoint in use
-	since   time.Time         // when it was chosen
-	client  *client           // of the endpoint in use; nil until the first request
-	answers map[string]answer // of the endpoint in use, by path
+	client  *client           // nil until the next request
+	current string            // endpoint that answered last
+	first   time.Time         // when the first endpoint last answered, or was tried by a new client
+	answers map[string]answer // by path
 }
 
 // failbackAfter is how long another endpoint is used before the first one is tried again.
@@ -36,16 +38,16 @@ func New(cfg Config) (*Reader, error) {
 	if cfg.Timeout <= 0 {
 		cfg.Timeout = defaultTimeout
 	}
-	return &Reader{cfg: cfg, endpoints: endpoints, pins: pins, token: &token{}}, nil
+	return &Reader{cfg: cfg, endpoints: endpoints, pins: pins, token: &token{}, current: endpoints[0]}, nil
 }
 
 // Source returns FromAPI.
 func (r *Reader) Source() proxmox.Source { return proxmox.FromAPI }
 
 // String returns the endpoint in use.
-func (r *Reader) String() string { return r.endpoints[r.current] }
+func (r *Reader) String() string { return r.current }
 
-// Read uses one endpoint, and the next one if that returns nothing. When ctx ends, it returns the data that it has by then.
+// Read returns the view of one endpoint, and the faults of those that were tried before it. When ctx ends, it returns the data that it has by then.
 func (r *Reader) Read(ctx context.Context) proxmox.Snapshot {
 	s := proxmox.Snapshot{At: time.Now()}
 	t, fault := readToken(r.cfg.TokenFile)
@@ -57,49 +59,40 @@ func (r *Reader) Read(ctx context.Context) proxmox.Snapshot {
 	}
 	if t.id != r.token.id || t.secret != r.token.secret {
 		r.token = &t
-		r.use(r.current)
+		r.reset()
 	}
-	if r.current != 0 && s.At.Sub(r.since) > failbackAfter {
-		r.use(0)
+	if s.At.Sub(r.first) > failbackAfter {
+		r.reset()
 	}
-	for range r.endpoints {
-		faults := s.Faults
-		var tryNext bool
-		s, tryNext = r.readEndpoint(ctx)
-		s.Faults = append(faults, s.Faults...)
-		if !tryNext || ctx.Err() != nil {
-			break
-		}
-		r.use((r.current + 1) % len(r.endpoints))
-	}
-	return s
-}
-
-// use chooses an endpoint and discards the cached answers. The CA is read again with the next client: /etc/pve may have
-// been missing.
-func (r *Reader) use(endpoint int) {
-	if r.client != nil {
-		r.client.transport.CloseIdleConnections()
-	}
-	r.current, r.since, r.client, r.answers = endpoint, time.Now(), nil, map[string]answer{}
-}
-
-// readEndpoint makes one round at the endpoint in use. tryNext means that it returned nothing, and that another endpoint may
-// work.
-func (r *Reader) readEndpoint(ctx context.Context) (s proxmox.Snapshot, tryNext bool) {
-	s.At = time.Now()
 	if r.client == nil {
 		tls, err := tlsConfig(r.pins, r.cfg.CAFile)
 		if err != nil {
-			s.Faults = []proxmox.Fault{{
+			s.Faults = append(s.Faults, proxmox.Fault{
 				Source: proxmox.FromAPI, Part: proxmox.PartAccess, Kind: proxmox.Misconfigured, Where: "proxmox.ca_file", Reason: err.Error(),
 				Hint: "the cluster's CA is " + clusterCA,
-			}}
-			return s, false
+			})
+			return s
 		}
-		r.client = newClient(r.endpoints[r.current], r.token, tls, r.cfg.Timeout)
+		r.client, r.first, r.answers = newClient(r.endpoints, r.token, tls, r.cfg.Timeout), s.At, map[string]answer{}
 	}
 	q := round{ctx: ctx, client: r.client, answers: r.answers, Snapshot: s}
-	tryNext = q.read()
-	return q.Snapshot, tryNext
+	q.read()
+	r.current = cmp.Or(q.endpoint, r.current)
+	switch {
+	case q.endpoint == r.endpoints[0]:
+		r.first = s.At
+	case q.endpoint == "" && slices.ContainsFunc(q.Faults, func(f proxmox.Fault) bool { return f.Kind == proxmox.Certificate }):
+		r.reset() // /etc/pve may have been missing
+	case q.endpoint == "":
+		clear(r.answers)
+	}
+	return q.Snapshot
+}
+
+// reset discards the client. The next one reads the CA again, and starts at the first endpoint.
+func (r *Reader) reset() {
+	if r.client != nil {
+		r.client.transport.CloseIdleConnections()
+	}
+	r.client = nil
 }

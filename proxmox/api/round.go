@@ -1,7 +1,9 @@
 package api
 
 import (
+	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -9,9 +11,10 @@ import (
 
 // round requests everything that is due from one endpoint, and adds it to the Snapshot.
 type round struct {
-	ctx     context.Context
-	client  *client
-	answers map[string]answer // of this and earlier rounds, by path
+	ctx      context.Context
+	client   *client
+	endpoint string            // that the round reads from
+	answers  map[string]answer // of this and earlier rounds, by path
 	proxmox.Snapshot
 }
 
@@ -24,20 +27,21 @@ const (
 
 // answer is the cached result of a request.
 type answer struct {
-	at      time.Time
-	version uint64 // config_version at that time; a new one makes the answer outdated
-	data    any
-	err     error
+	at       time.Time
+	endpoint string
+	version  uint64 // config_version at that time; a new one makes the answer outdated
+	data     any
+	err      error
 }
 
 // fetch returns the data of a path. It reuses an answer of an earlier round, or its error, if that is younger than every.
 // An error becomes a Fault of the part.
 func fetch[T any](r *round, part proxmox.Part, path string, every time.Duration) (T, bool) {
 	a, ok := r.answers[path]
-	if !ok || r.At.Sub(a.at) >= every || a.version != r.ConfigVersion {
+	if !ok || r.At.Sub(a.at) >= every || a.endpoint != r.endpoint || a.version != r.ConfigVersion {
 		var data T
-		err := r.client.get(r.ctx, path, &data)
-		a = answer{r.At, r.ConfigVersion, data, err}
+		err := r.client.get(r.ctx, r.endpoint, path, &data)
+		a = answer{r.At, r.endpoint, r.ConfigVersion, data, err}
 		if err == nil || r.ctx.Err() == nil { // otherwise the error is not the endpoint's fault
 			r.answers[path] = a
 		}
@@ -49,10 +53,13 @@ func fetch[T any](r *round, part proxmox.Part, path string, every time.Duration)
 }
 
 func (r *round) fail(part proxmox.Part, path string, err error) {
-	f := r.client.fault(path, err)
+	f := r.client.fault(r.where(path), err)
 	f.Part = part
 	r.Faults = append(r.Faults, f)
 }
+
+// where formats the endpoint and a path for a Fault.
+func (r *round) where(path string) string { return strings.TrimPrefix(r.endpoint, "https://") + path }
 
 // markRead sets the origin of parts that were read from a path.
 func (r *round) markRead(path string, parts ...proxmox.Part) {
@@ -61,41 +68,46 @@ func (r *round) markRead(path string, parts ...proxmox.Part) {
 	}
 }
 
-// read fills the Snapshot. tryNext means that the endpoint returned nothing, and that another one may work.
-func (r *round) read() (tryNext bool) {
-	if r.readMembers(); len(r.Faults) > 0 {
-		switch r.Faults[0].Kind {
-		case proxmox.Unreachable, proxmox.TimedOut, proxmox.Certificate, proxmox.PmxcfsDown, proxmox.Malformed, proxmox.Misconfigured:
-			return true
-		case proxmox.TokenRefused, proxmox.TokenExpired: // every node would refuse the token
-			return false
-		}
+// read fills the Snapshot.
+func (r *round) read() {
+	if r.endpoint = r.readMembers(); r.endpoint == "" {
+		return
 	}
 	r.readHA()
 	r.Views = []proxmox.View{{
 		Source: proxmox.FromAPI, Node: r.View, Quorate: r.Quorate, ClockAhead: r.client.transport.ahead,
 	}}
-	if !r.Known(proxmox.PartMembers) && !r.Known(proxmox.PartQuorum) && r.Faults[0].Kind != proxmox.Forbidden {
-		return true
+	if !r.Known(proxmox.PartMembers) && !r.Known(proxmox.PartQuorum) && r.Faults[len(r.Faults)-1].Kind != proxmox.Forbidden {
+		return
 	}
 	r.readConf()
 	r.readRules()
 	r.readGuests()
 	r.Settle()
-	return false
 }
 
-func (r *round) readMembers() {
-	const path = "/cluster/status"
-	status, ok := fetch[clusterStatus](r, proxmox.PartMembers, path, always)
-	if !ok {
-		return
+// readMembers reads the members from any endpoint, and returns the one for the rest of the round. If all fail, that is one whose other
+// paths may work, or "".
+func (r *round) readMembers() (endpoint string) {
+	status, tried := r.client.status(r.ctx)
+	for _, a := range tried {
+		r.endpoint = a.endpoint
+		if a.err == nil {
+			a.err = status.fill(&r.Snapshot)
+		}
+		if a.err == nil {
+			r.Origins[proxmox.PartMembers] = proxmox.Origin{Source: proxmox.FromAPI, At: r.At, View: r.View}
+			return a.endpoint
+		}
+		r.fail(proxmox.PartMembers, statusPath, a.err)
+		switch r.Faults[len(r.Faults)-1].Kind {
+		case proxmox.Forbidden, proxmox.PeerDown:
+			endpoint = a.endpoint
+		case proxmox.ServerError, proxmox.Unsupported, proxmox.NotClustered, proxmox.TooLarge:
+			endpoint = cmp.Or(endpoint, a.endpoint)
+		}
 	}
-	if err := status.fill(&r.Snapshot); err != nil {
-		r.fail(proxmox.PartMembers, path, err)
-		return
-	}
-	r.markRead(path, proxmox.PartMembers)
+	return endpoint
 }
 
 func (r *round) readHA() {
@@ -150,7 +162,7 @@ func (r *round) readGuests() {
 	const accessPath, path = "/access/permissions", "/cluster/resources"
 	allowed, ok := fetch[access](r, proxmox.PartAccess, accessPath, factsEvery)
 	if ok {
-		r.Faults = append(r.Faults, allowed.faults(r.client.where(accessPath))...)
+		r.Faults = append(r.Faults, allowed.faults(r.where(accessPath))...)
 		r.markRead(accessPath, proxmox.PartAccess)
 	}
 	if list, ok := fetch[resources](r, proxmox.PartGuests, path, listsEvery); ok {
@@ -160,7 +172,7 @@ func (r *round) readGuests() {
 			r.markRead(path, proxmox.PartGuests, proxmox.PartRunning)
 		} else {
 			r.Faults = append(r.Faults, proxmox.Fault{
-				Source: proxmox.FromAPI, Part: proxmox.PartGuests, Kind: proxmox.Narrowed, Where: r.client.where(path),
+				Source: proxmox.FromAPI, Part: proxmox.PartGuests, Kind: proxmox.Narrowed, Where: r.where(path),
 				Reason: "without VM.Audit on /vms the token does not see all guests",
 				Hint:   "a node's agent reads them from its files; elsewhere add VM.Audit to the role",
 			})
