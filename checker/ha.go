@@ -306,7 +306,7 @@ func (m *haMemo) count(s *proxmox.Snapshot) {
 	}
 	m.guestsAt, m.guests = s.At, map[string][]string{}
 	for i := range s.Guests {
-		if g := &s.Guests[i]; !g.Template && g.Running != proxmox.No {
+		if g := &s.Guests[i]; g.MayRun() {
 			m.guests[g.Node] = append(m.guests[g.Node], cmp.Or(g.Name, "guest "+strconv.Itoa(g.ID)))
 		}
 	}

@@ -111,6 +111,20 @@ type Guest struct {
 	Running  Tri // Unknown if its node has not reported recently
 }
 
+// MayRun reports whether the guest runs, or could be running on a node that has not reported recently.
+func (g *Guest) MayRun() bool { return !g.Template && g.Running != No }
+
+// GuestCounts returns the number of guests that may run, by node.
+func (s Snapshot) GuestCounts() map[string]int {
+	counts := map[string]int{}
+	for i := range s.Guests {
+		if g := &s.Guests[i]; g.MayRun() {
+			counts[g.Node]++
+		}
+	}
+	return counts
+}
+
 // GuestKind is the kind of a guest, as named by Proxmox VE.
 type GuestKind string
 

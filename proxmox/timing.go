@@ -30,6 +30,9 @@ const (
 	// TokenCoefficient is the totem.token_coefficient of clusters that pve-cluster 9.1.0 and later create (API2/ClusterConfig.pm).
 	TokenCoefficient = 125 * time.Millisecond
 
+	// StatusRound is the time between two status updates of a node and its guests (PVE/Service/pvestatd.pm, $updatetime).
+	StatusRound = 10 * time.Second
+
 	lrmWork      = 9 * time.Second           // the LRM writes its status after its work, in which it starts nothing after 8 s (HA/LRM.pm run_workers)
 	lockOverdue  = LRMRound + 10*time.Second // maximum time without a renewal: a round, and the delay that long work can add
 	muxWarns     = 50 * time.Second          // watchdog-mux.c CLIENT_WATCHDOG_TIMEOUT_WARNING

@@ -19,7 +19,7 @@ func uncut(t *testing.T, c model.Cluster, l model.Line, n int, rng *rand.Rand) (
 		net := model.Lines{}.Network(c, rng)
 		net.Fail(l.Paths, b.Loss, before, before+length)
 		until := before + length + after + 4*c.Timeouts.Token
-		out, err := model.Run(c, net, model.Settings{Traffic: model.Traffic, Rand: rng}, until)
+		out, err := model.Run(c, net, model.Settings{Rand: rng}, until)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -128,7 +128,7 @@ func (e *ensemble) stretch() error {
 	}
 	var halves [2][events]int
 	for i := range halves {
-		ring, err := model.Start(e.c, lines.Network(e.c, e.rng), model.Settings{Traffic: model.Traffic, Rand: e.rng})
+		ring, err := model.Start(e.c, lines.Network(e.c, e.rng), model.Settings{Rand: e.rng})
 		if err != nil {
 			return err
 		}
@@ -233,7 +233,7 @@ func (e *ensemble) burst(i int) error {
 	length := min(whole, e.longest())
 	net := lines.Network(e.c, e.rng)
 	net.Fail(lines[r.line].Paths, b.Loss, at, at+length)
-	ring, err := model.Start(e.c, net, model.Settings{Traffic: model.Traffic, Rand: e.rng})
+	ring, err := model.Start(e.c, net, model.Settings{Rand: e.rng})
 	if err != nil {
 		return err
 	}

@@ -70,7 +70,7 @@ func TestForecastAgainstLab(t *testing.T) {
 func exact(t *testing.T, c model.Cluster, ls model.Lines, hours int, rng *rand.Rand) (rates [events]float64) {
 	t.Helper()
 	for range hours {
-		out, err := model.Run(c, ls.Network(c, rng), model.Settings{Traffic: model.Traffic, Rand: rng}, time.Hour)
+		out, err := model.Run(c, ls.Network(c, rng), model.Settings{Rand: rng}, time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}

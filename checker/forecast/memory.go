@@ -12,9 +12,9 @@ import (
 )
 
 // inherit takes over the results of an earlier ensemble if cluster and network are still alike. The network is compared with the one that the
-// results began with, so that slow changes are noticed as well.
+// results began with, so that slow changes are noticed as well. Guests may differ: they change often, and have little effect.
 func (e *ensemble) inherit(old *ensemble) {
-	if !reflect.DeepEqual(e.c, old.c) || !e.network.like(old.network, e.c.Timeouts.TokenRetransmit/slowShare) {
+	if !reflect.DeepEqual(e.c.WithGuests(nil), old.c.WithGuests(nil)) || !e.network.like(old.network, e.c.Timeouts.TokenRetransmit/slowShare) {
 		return
 	}
 	e.network = old.network

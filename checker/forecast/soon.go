@@ -66,7 +66,7 @@ type soonTrial struct {
 // long enough for a token that is lost at once.
 func (l *recentNetwork) trial(c model.Cluster, rng *rand.Rand, work uint64) (t soonTrial, err error) {
 	l.rng, l.nextJump = rng, 0
-	r, err := model.Start(c, l, model.Settings{Traffic: model.Traffic, Rand: rng})
+	r, err := model.Start(c, l, model.Settings{Rand: rng})
 	if err != nil {
 		return t, err
 	}

@@ -37,7 +37,7 @@ func BenchmarkLiveHour(b *testing.B) {
 }
 
 // benchCluster returns a Live for n nodes at two sites, with a trace of ten hours.
-func benchCluster(b *testing.B, n int, loss float64) (*Live, *trace.Trace, corosync.Status) {
+func benchCluster(b testing.TB, n int, loss float64) (*Live, *trace.Trace, corosync.Status) {
 	text := "totem {\n version: 2\n cluster_name: bench\n transport: knet\n interface {\n linknumber: 0\n }\n interface {\n linknumber: 1\n }\n}\nnodelist {\n"
 	for i := range n {
 		text += fmt.Sprintf(" node {\n name: n%d\n nodeid: %d\n ring0_addr: 10.0.0.%d\n ring1_addr: 10.0.1.%d\n }\n", i+1, i+1, i+1, i+1)

@@ -224,3 +224,21 @@ func TestTokenLog(t *testing.T) {
 		t.Errorf("%d of the last %d warnings, %d kept", n, maxRecent, len(l.warned))
 	}
 }
+
+// TestGuests checks that running rings take on the traffic of new guests.
+func TestGuests(t *testing.T) {
+	live, tr, status := benchCluster(t, 3, 0)
+	known := 0
+	minute := func() (packets uint64) {
+		for range 300 {
+			known += 4
+			live.Step(tr, known, Input{Status: status})
+		}
+		return live.free.record.Packets
+	}
+	before, first := minute(), live.free.rings[0]
+	live.Configure(live.cluster.WithGuests(map[string]int{"n1": 80, "n2": 80, "n3": 80}))
+	if after := minute() - before; after < before*11/10 || live.free.rings[0] != first {
+		t.Errorf("%d packets before, %d after; same ring: %v", before, after, live.free.rings[0] == first)
+	}
+}

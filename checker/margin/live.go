@@ -63,14 +63,17 @@ func NewLive(seed uint64) *Live {
 	return &Live{random: rand.New(rand.NewPCG(seed, 0x746f6b656e)), history: newHistory()}
 }
 
-// Configure sets the cluster. One without nodes has no ring over knet. The rings restart if anything that they depend on has changed.
+// Configure sets the cluster. One without nodes has no ring over knet. The rings restart if nodes, links or timers have changed. They
+// continue with other guests, because a migration can be the very load that delays the token.
 func (l *Live) Configure(c model.Cluster) {
 	old := &l.cluster
-	if !slices.Equal(c.Nodes, old.Nodes) || !slices.Equal(c.Links, old.Links) ||
+	if !slices.Equal(c.WithGuests(nil).Nodes, old.WithGuests(nil).Nodes) || !slices.Equal(c.Links, old.Links) ||
 		c.Timeouts != old.Timeouts || c.Mode != old.Mode || c.FastDataUp != old.FastDataUp {
 		l.free.rings = nil
 	}
 	l.cluster = c
+	l.free.setGuests(c.Guests())
+	l.held.setGuests(c.Guests())
 }
 
 // Step runs the rings over the trace up to the slot known, and returns the margin.

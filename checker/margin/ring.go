@@ -135,7 +135,7 @@ type ringSet struct {
 func (s *ringSet) newRing(at time.Duration) *ring {
 	r := &ring{cluster: &s.cluster, network: s.network, begin: at, settled: max(settleFor, 4*s.cluster.Timeouts.Token)}
 	var err error
-	if r.Ring, err = s.cluster.Ring(r, model.Settings{Traffic: model.Traffic, Rand: s.random}); err != nil {
+	if r.Ring, err = s.cluster.Ring(r, model.Settings{Rand: s.random}); err != nil {
 		return nil
 	}
 	return r
@@ -147,6 +147,16 @@ func (s *ringSet) start(n int) {
 	for range n {
 		if r := s.newRing(s.at); r != nil {
 			s.rings = append(s.rings, r)
+		}
+	}
+}
+
+// setGuests changes the traffic of running and later rings.
+func (s *ringSet) setGuests(guests map[string]int) {
+	s.cluster = s.cluster.WithGuests(guests)
+	for node, messages := range s.cluster.Traffic().Burst {
+		for _, r := range s.rings {
+			r.SetBurst(node, messages)
 		}
 	}
 }

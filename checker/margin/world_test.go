@@ -57,7 +57,7 @@ func newWorld(t *testing.T, conf *corosync.Config, seed uint64, libknet string, 
 		t: t, cluster: c, weather: w, draw: rand.New(rand.NewPCG(seed, 1)), live: NewLive(seed),
 		trace: &trace.Trace{Start: start, Slot: slot, Paths: map[trace.Path]*trace.Series{}}, warm: 15 * time.Second, downs: map[trace.Path]uint64{}, turned: map[trace.Path]time.Duration{},
 	}
-	o.real, err = c.Ring(totem.NetworkFunc(o.deliver), model.Settings{Traffic: model.Traffic, Rand: rand.New(rand.NewPCG(seed, 2))})
+	o.real, err = c.Ring(totem.NetworkFunc(o.deliver), model.Settings{Rand: rand.New(rand.NewPCG(seed, 2))})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,6 @@ package model
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -26,19 +25,7 @@ type Cluster struct {
 }
 
 // Node is a node of a cluster. Its index in Cluster.Nodes is its number in the model.
-type Node struct {
-	ID   uint32
-	Name string
-	Site string // "" if unknown
-}
-
-// String returns the name, or "node 3" without one.
-func (n Node) String() string {
-	if n.Name == "" {
-		return fmt.Sprintf("node %d", n.ID)
-	}
-	return n.Name
-}
+type Node = trace.Node
 
 // NodeRef identifies a node.
 type NodeRef struct {
@@ -70,7 +57,7 @@ func FromConfig(c *corosync.Config, sites map[string]string, libknet string) (Cl
 		out.Mode = totem.RoundRobin
 	}
 	for _, n := range c.Nodes {
-		out.Nodes = append(out.Nodes, Node{n.ID, n.Name, sites[n.Name]})
+		out.Nodes = append(out.Nodes, Node{ID: n.ID, Name: n.Name, Site: sites[n.Name]})
 	}
 	slices.SortFunc(out.Nodes, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
 	for _, l := range c.Links {
@@ -152,22 +139,21 @@ func (c Cluster) Preferred() Link { return c.Links[c.Best(1<<len(c.Links)-1)] }
 // Freeze is how long the failure of a node or path stops the cluster: see totem.Timeouts.Freeze.
 func (c Cluster) Freeze() time.Duration { return c.Timeouts.Freeze(c.Quorum.Device != nil) }
 
-// Traffic is the time between messages of each node on Proxmox VE. pvestatd sends some for each guest and storage every ten seconds, and the HA
-// stack adds others. The rate of token losses hardly depends on the traffic (TestTraffic), so one value serves for any number of guests.
-const Traffic = time.Second
-
 // Settings are the conditions under which a ring runs.
 type Settings struct {
-	Traffic time.Duration // between messages of each node; 0: the ring is idle
-	Rand    *rand.Rand    // for the phases of the timers; nil: all are zero
-	Spread  time.Duration // totem.Config.Spread
+	Idle   bool          // pmxcfs sends nothing
+	Rand   *rand.Rand    // for the phases of the timers; nil: all are zero
+	Spread time.Duration // totem.Config.Spread
 }
 
 // Ring returns a ring of the cluster that has already formed. Start returns one that also counts events.
 func (c Cluster) Ring(net totem.Network, s Settings) (*totem.Ring, error) {
 	cfg := totem.Config{
 		Nodes: len(c.Nodes), Timeouts: c.Timeouts, Mode: c.Mode, FastDataUp: c.FastDataUp,
-		Traffic: totem.Traffic{Every: s.Traffic}, Network: net, Rand: s.Rand, Spread: s.Spread,
+		Network: net, Rand: s.Rand, Spread: s.Spread,
+	}
+	if !s.Idle {
+		cfg.Traffic = c.Traffic()
 	}
 	for _, l := range c.Links {
 		cfg.Links = append(cfg.Links, totem.Link{Timeouts: l.Timeouts, Priority: l.Priority})

@@ -33,7 +33,7 @@ func TestRun(t *testing.T) {
 	start := func() (*Simulated, Settings) {
 		net := Lines{}.Network(c, rand.New(rand.NewPCG(1, 1)))
 		net.Fail(third, 0, 20*time.Second, 30*time.Second)
-		return net, Settings{Traffic: time.Second, Rand: rand.New(rand.NewPCG(1, 2))}
+		return net, Settings{Rand: rand.New(rand.NewPCG(1, 2))}
 	}
 	net, s := start()
 	o, err := Run(c, net, s, time.Minute)
@@ -72,34 +72,5 @@ func TestRun(t *testing.T) {
 	if sum.Disruptions != o.Disruptions || sum.LinkDowns != o.LinkDowns || sum.Splits != 1 || sum.QuorumLosses != 1 || len(sum.Losses) != 1 ||
 		sum.Split != o.Split || sum.Stopped != o.Stopped || (sum.Broken-o.Broken).Abs() > 2*chunk {
 		t.Errorf("in pieces %+v, at once %+v", sum, o)
-	}
-}
-
-// TestTraffic checks that one value of Traffic is enough: from a node without guests to one with 100, the rate of token losses on a lossy
-// line stays within a factor of 1.5.
-func TestTraffic(t *testing.T) {
-	c, third := threeNodes()
-	c.Totem.Token = 3125 * time.Millisecond
-	c.Timeouts, c.Links[0].Timeouts = c.Totem.Timeouts(), totem.LinkParams{}.Timeouts(c.Totem.Token)
-	line := Lines{{Paths: third, Process: Process{Loss: 0.05, Delay: Delay{Usual: 5 * time.Millisecond}}}}
-	perMinute := func(traffic time.Duration) (rate float64) {
-		const rings, span = 8, 10 * time.Minute
-		for seed := range uint64(rings) {
-			rng := rand.New(rand.NewPCG(seed, 1))
-			o, err := Run(c, line.Network(c, rng), Settings{Traffic: traffic, Rand: rng}, span)
-			if err != nil {
-				t.Fatal(err)
-			}
-			rate += float64(o.Disruptions) / rings / span.Minutes()
-		}
-		return rate
-	}
-	for _, c.FastDataUp = range []bool{false, true} {
-		usual := perMinute(Traffic)
-		for _, traffic := range []time.Duration{5 * time.Second, 100 * time.Millisecond} {
-			if got := perMinute(traffic); got == 0 || got > 1.5*usual || usual > 1.5*got {
-				t.Errorf("fast data up %v: %.2f losses a minute with a message every %v, %.2f with one every %v", c.FastDataUp, got, traffic, usual, Traffic)
-			}
-		}
 	}
 }

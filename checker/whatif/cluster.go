@@ -19,7 +19,7 @@ import (
 
 // Cluster is a corosync.conf with facts about its nodes that the file does not have. With returns a changed copy.
 type Cluster struct {
-	model.Cluster                  // for the model; its nodes have their sites
+	model.Cluster                  // for the model; its nodes have their sites and guests
 	Conf          *corosync.Config // as it was read from Text
 	Text          []byte
 	Sites         map[string]string // by name or nodeid of the node
@@ -151,9 +151,11 @@ func (c Cluster) read(name string) (Cluster, error) {
 	c.Conf = conf
 	links := *conf
 	links.Transport = "knet" // votes and timers are the same with udp and udpu
-	if c.Cluster, err = model.FromConfig(&links, sites, c.Libknet); err != nil {
+	ring, err := model.FromConfig(&links, sites, c.Libknet)
+	if err != nil {
 		return c, refuse("a nodelist with ring0_addr is needed", "%s: no nodes with a link", name)
 	}
+	c.Cluster = ring.WithGuests(c.Guests())
 	return c, nil
 }
 

@@ -78,6 +78,9 @@ func Judge(in Input) (*Report, error) {
 			r.Notes = append(r.Notes, s.Name+" changes nothing that the model depends on")
 		}
 	}
+	for _, n := range last.cluster.Nodes {
+		r.Guests += n.Guests
+	}
 	if in.Trace == nil {
 		r.Assumed = j.assumed(last.cluster)
 	}

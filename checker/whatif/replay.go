@@ -84,7 +84,7 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 			net, begin := model.NewRecorded(*c, r.trace), r.trace.At(b.From)
 			net.Begin = begin
 			rng := rand.New(rand.NewPCG(r.seed+uint64(run), uint64(b.From))) // equal phases for all settings
-			o, err := model.Run(*c, net, model.Settings{Traffic: model.Traffic, Rand: rng}, r.trace.At(b.Len()))
+			o, err := model.Run(*c, net, model.Settings{Rand: rng}, r.trace.At(b.Len()))
 			if err != nil {
 				return nil, err
 			}

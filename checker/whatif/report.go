@@ -14,6 +14,7 @@ type Report struct {
 	Text      string     `json:"text"`              // the answer in a sentence
 	Reasons   []string   `json:"reasons,omitempty"` // in sentences
 	Record    *Record    `json:"record,omitempty"`  // the recorded network
+	Guests    int        `json:"guests,omitempty"`  // running guests, whose status messages are part of the traffic; 0 if unknown
 	Assumed   string     `json:"assumed,omitempty"` // the assumed network, if there is no record
 	Settings  []Setting  `json:"settings"`          // as they are, and as changed if there are changes
 	Proposals []Proposal `json:"proposals,omitempty"`

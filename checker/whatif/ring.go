@@ -47,7 +47,7 @@ func linkDies(c model.Cluster, network paths, times int) (*LinkDeath, error) {
 		at := time.Second + time.Duration(rng.Float64()*float64(min(token, time.Minute)))
 		net.Fail(dead, 0, at, 1<<62)
 		// every other ring is idle: its token waits for a hold time
-		ring, err := c.Ring(net, model.Settings{Traffic: model.Traffic * time.Duration(i%2), Rand: rng})
+		ring, err := c.Ring(net, model.Settings{Idle: i%2 == 0, Rand: rng})
 		if err != nil {
 			return nil, err
 		}

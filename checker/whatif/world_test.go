@@ -128,7 +128,7 @@ func (w world) tokenLosses(t *testing.T, conf []byte, d time.Duration) float64 {
 		lost := rng.Float64() < w.loss[p.Link] || w.burst != nil && w.burst(p.Link, p.At)
 		return 5 * time.Millisecond, !lost
 	})
-	ring, err := c.Ring(net, model.Settings{Traffic: time.Second, Rand: rng})
+	ring, err := c.Ring(net, model.Settings{Rand: rng})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,6 +27,7 @@ func newPlanCommand(p *process) *cobra.Command {
 		sites, down, shared           []string
 		network                       whatif.Network
 		noDevice, all, thorough       bool
+		guests                        uint16
 		changes                       whatif.Changes
 	)
 	cmd := &cobra.Command{
@@ -60,6 +61,7 @@ The answer is good if no single failure has avoidable consequences. A pause is u
 		"round trip `time` between sites (5ms), within sites (within=1ms), of a pair (a-b=8ms) or of a link (/1=20ms, a-b/1=20ms)")
 	flags.StringArrayVar(&network.Loss, "loss", nil, "`ratio` of packets lost between sites (1% or 0.01), or in the forms of --rtt")
 	flags.StringVar(&libknet, "libknet", "", "`version` of libknet, such as 1.25 (default: that of this machine if its corosync.conf is used, else a current one)")
+	flags.Uint16Var(&guests, "guests", 0, "`number` of running guests on each node, for the traffic of pmxcfs (default: the actual ones on a node, else 0)")
 	flags.StringVar(&ha, "ha", "all", "`nodes` that HA resets when they lose quorum: all, none, or a list")
 	flags.StringVar(&watchdog, "watchdog", "", "what resets nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: that of this machine if its corosync.conf is used, else proxmox)")
 	flags.StringArrayVar(&down, "down", nil, "assume that this `node` is down; repeat for more")
@@ -157,6 +159,14 @@ The answer is good if no single failure has avoidable consequences. A pause is u
 			in.Findings = lint.Check(host)
 			if watchdog == "" && config == "" && host.Local != 0 {
 				watchdog = measure.Watchdog()
+			}
+			if host.Local != 0 && host.Proxmox {
+				c.Cluster = c.WithGuests(measure.Proxmox(ctx).GuestCounts())
+			}
+		}
+		if flags.Changed("guests") {
+			for i := range c.Nodes {
+				c.Nodes[i].Guests = int(guests)
 			}
 		}
 		switch watchdog {

@@ -86,7 +86,13 @@ func clusterOf(t *trace.Trace, file string, sites map[string]string, libknet str
 	if err != nil {
 		return c, nil, err
 	}
-	return c, c.Adopt(t), nil
+	t = c.Adopt(t)
+	guests := map[string]int{}
+	for _, n := range t.Nodes {
+		guests[c.Name(n.ID)] = n.Guests
+	}
+	c.Cluster = c.WithGuests(guests)
+	return c, t, nil
 }
 
 // readCluster reads the cluster in a corosync.conf file. read is agent.ReadFile on a node, where pmxcfs may hang, and os.ReadFile elsewhere.

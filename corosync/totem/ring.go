@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -97,6 +98,10 @@ type Link struct {
 type Traffic struct {
 	Every time.Duration // per processor; zero: none, so that the ring becomes idle
 	Until time.Duration // since the start; zero: unlimited
+
+	// Once in each Period, processor i sends Burst[i] more messages at once. Period is a multiple of Every. Burst may be nil.
+	Burst  []int
+	Period time.Duration
 }
 
 // validate returns the errors in c.
@@ -118,6 +123,9 @@ func (c *Config) validate() error {
 	if t.Hold < 0 || t.TokenWarning < 0 || c.Traffic.Every < 0 || c.Handling < 0 || c.Spread < 0 {
 		errs = append(errs, errors.New("totem: ring: hold, token warning, traffic, handling and spread must not be negative"))
 	}
+	if b := c.Traffic.Burst; len(b) > 0 && (len(b) != c.Nodes || slices.Min(b) < 0 || c.Traffic.Period <= 0) {
+		errs = append(errs, errors.New("totem: ring: bursts need a period, and a size of zero or more for each processor"))
+	}
 	for i, l := range c.Links {
 		if l.Timeouts.PingInterval <= 0 || l.Timeouts.PingTimeout <= 0 {
 			errs = append(errs, fmt.Errorf("totem: ring: link %d: ping interval and timeout must be above zero", i))
@@ -134,6 +142,7 @@ func New(cfg Config) (*Ring, error) {
 	if cfg.Handling == 0 {
 		cfg.Handling = DefaultHandling
 	}
+	cfg.Traffic.Burst = slices.Clone(cfg.Traffic.Burst)
 	n, l := cfg.Nodes, len(cfg.Links)
 	r := &Ring{
 		cfg:   cfg,

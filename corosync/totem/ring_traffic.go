@@ -1,5 +1,8 @@
 package totem
 
+// SetBurst changes Traffic.Burst for processor i. The ring must have been created with bursts.
+func (r *Ring) SetBurst(i, messages int) { r.cfg.Traffic.Burst[i] = messages }
+
 // startTraffic starts the traffic of processor i at its own phase.
 func (r *Ring) startTraffic(i int) {
 	if r.t.every > 0 {
@@ -13,11 +16,15 @@ func (r *Ring) trafficDue(p *proc) {
 	if r.t.until == 0 || r.now+r.t.every <= r.t.until {
 		r.arm(p, timerTraffic, r.now+r.t.every)
 	}
+	messages := int32(1)
+	if t := &r.cfg.Traffic; len(t.Burst) > 0 && (r.now+int64(p.index)*r.t.every)%int64(t.Period) < r.t.every { // the processors take turns
+		messages += int32(t.Burst[p.index])
+	}
 	if p.transAck && p.state == StateOperational {
-		p.deferred = 1
+		p.deferred = max(p.deferred, messages)
 		return
 	}
-	p.newQueue++
+	p.newQueue += messages
 	r.cancelHold(p)
 }
 

@@ -123,7 +123,7 @@ func (d *decoder) next() (tag byte, body []byte, err error) {
 
 // names are the names of sections in messages.
 var names = map[byte]string{
-	tagHeader: "header", tagConfig: "corosync.conf", tagNodes: "nodes", tagPath: "path", tagMarks: "marks", tagEnd: "end",
+	tagHeader: "header", tagConfig: "corosync.conf", tagNodes: "nodes", tagGuests: "guests", tagPath: "path", tagMarks: "marks", tagEnd: "end",
 }
 
 // read decodes the body of a section.
@@ -138,6 +138,10 @@ func (d *decoder) read(tag byte, f *fields) error {
 		d.trace.Config, f.data = f.data, nil
 	case tag == tagNodes:
 		d.nodes(f)
+	case tag == tagGuests:
+		for i := range d.trace.Nodes {
+			d.trace.Nodes[i].Guests = int(f.uvarint(maxGuests))
+		}
 	case tag == tagPath:
 		d.path(f)
 	case tag == tagMarks:

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 )
 
@@ -83,6 +84,12 @@ func (e *encoder) nodes(nodes []Node) {
 		e.text(n.Site)
 	}
 	e.section(tagNodes)
+	if slices.ContainsFunc(nodes, func(n Node) bool { return n.Guests > 0 }) {
+		for _, n := range nodes {
+			e.uvarint(uint64(min(n.Guests, maxGuests)))
+		}
+		e.section(tagGuests)
+	}
 }
 
 func (e *encoder) path(p Path, s *Series) {

@@ -17,6 +17,7 @@ const (
 	tagHeader = 'H'
 	tagConfig = 'C'
 	tagNodes  = 'N'
+	tagGuests = 'g'
 	tagPath   = 'P'
 	tagMarks  = 'M'
 	tagEnd    = 'E'
@@ -29,6 +30,7 @@ const (
 	maxText    = 1 << 16
 	maxConfig  = 1 << 20
 	maxNodes   = 1 << 10
+	maxGuests  = 1 << 12 // of a node
 	maxLinks   = 8
 	maxPaths   = 1 << 16
 	maxRuns    = 8 << 20 // in all paths

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -252,5 +253,22 @@ func TestApart(t *testing.T) {
 		} else if err != nil && !strings.Contains(err.Error(), "from the first sample to the last") {
 			t.Errorf("%s: %v", c.name, err)
 		}
+	}
+}
+
+func TestGuests(t *testing.T) {
+	x := sample()
+	x.Nodes[0].Guests, x.Nodes[2].Guests = 300, maxGuests+1
+	var file bytes.Buffer
+	if err := Encode(&file, x); err != nil {
+		t.Fatal(err)
+	}
+	got, err := Decode(&file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	x.Nodes[2].Guests = maxGuests
+	if !slices.Equal(got.Nodes, x.Nodes) {
+		t.Errorf("got %#v, want %#v", got.Nodes, x.Nodes)
 	}
 }

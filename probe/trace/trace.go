@@ -2,6 +2,7 @@ package trace
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -33,9 +34,18 @@ func (p Path) Compare(o Path) int {
 
 // Node is a node of the recorded cluster.
 type Node struct {
-	ID   uint32
-	Name string
-	Site string // "" if unknown
+	ID     uint32
+	Name   string
+	Site   string // "" if unknown
+	Guests int    // number of running guests; 0 if unknown
+}
+
+// String returns the name, or "node 3" without one.
+func (n Node) String() string {
+	if n.Name == "" {
+		return fmt.Sprintf("node %d", n.ID)
+	}
+	return n.Name
 }
 
 // Mark is an event during the recording, such as a log message of Corosync. Marks are shown to people and compared with

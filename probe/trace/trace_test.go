@@ -136,7 +136,7 @@ func sample() *Trace {
 	t := &Trace{
 		Start: time.Date(2026, 3, 1, 12, 0, 0, 5000, time.UTC), Slot: 50 * time.Millisecond, Software: "v1.2.3", Author: 1, Libknet: "1.30",
 		Config: []byte("totem {\n  version: 2\n  key: hush\n}\n"),
-		Nodes:  []Node{{1, "a1", "a"}, {2, "b1", "b"}, {0xc0a80001, "c1", ""}},
+		Nodes:  []Node{{1, "a1", "a", 0}, {2, "b1", "b", 0}, {0xc0a80001, "c1", "", 0}},
 		Paths:  map[Path]*Series{},
 		Marks: []Mark{
 			{time.Second, 2, KindTokenLost, "A processor failed, forming new configuration"}, {2 * time.Second, 0, KindFinding, "token-margin: ring"},

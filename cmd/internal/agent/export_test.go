@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 
+	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -18,3 +19,6 @@ func (a *Agent) Trace(ctx context.Context) *trace.Trace { return a.snapshot(ctx)
 
 // SetRival sets whether another agent owns the control socket.
 func (a *Agent) SetRival(is bool) { a.rival.Store(is) }
+
+// Modelled is the cluster of the margin and the forecast.
+func (a *Agent) Modelled() *model.Cluster { return a.modelled.Load() }

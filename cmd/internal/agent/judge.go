@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // judge is the state of the judging task.
@@ -22,6 +23,7 @@ type judge struct {
 	plan      *plan
 	status    corosync.Status
 	cluster   topology.Cluster
+	guests    map[string]int // last known numbers, by node
 	disagree  []checker.Finding
 	merged    time.Time
 	sentAt    time.Time // last renewal of the bulletin
@@ -194,6 +196,9 @@ func (j *judge) merge(now time.Time, status corosync.Status, views []checker.Pee
 		if status.Runtime.Known {
 			in.Status.Runtime.Drift = corosync.Drift(p.config, status.Runtime.Values)
 		}
+	}
+	if in.Proxmox.Known(proxmox.PartGuests) {
+		j.guests = in.Proxmox.GuestCounts()
 	}
 	j.cluster, j.disagree = topology.Merge(in)
 	if j.cluster.Local == 0 && p != nil {

@@ -20,9 +20,10 @@ type liveMargin struct {
 	live    *margin.Live
 	margin  *checker.Margin // nil before the first
 	last    time.Time       // when live last ran
-	plan    *plan           // live is configured for this, the cluster and libknet
+	plan    *plan           // live is configured for this, the cluster, libknet and the guests
 	cluster topology.Cluster
 	libknet string
+	guests  map[string]int
 
 	links   map[linkKey]linkState    // as the local knet reports them; nil while Corosync does not run
 	linksAt time.Time                // Status.LinksAt of these
@@ -60,16 +61,17 @@ func (m *liveMargin) step(now time.Time, j *judge, status corosync.Status, rep *
 	}
 }
 
-// configure passes on a new configuration, or timers of the running daemon that differ from corosync.conf.
+// configure passes on a new configuration, other guests, or timers of the running daemon that differ from corosync.conf.
 func (m *liveMargin) configure(j *judge) {
 	libknet := j.status.Libknet
 	sameLink := func(a, b topology.Link) bool {
 		return a.Number == b.Number && a.Timers == b.Timers && a.Priority == b.Priority
 	}
-	if m.plan == j.plan && m.libknet == libknet && m.cluster.Timeouts == j.cluster.Timeouts && slices.EqualFunc(m.cluster.Links, j.cluster.Links, sameLink) {
+	if m.plan == j.plan && m.libknet == libknet && maps.Equal(m.guests, j.guests) &&
+		m.cluster.Timeouts == j.cluster.Timeouts && slices.EqualFunc(m.cluster.Links, j.cluster.Links, sameLink) {
 		return
 	}
-	m.plan, m.cluster, m.libknet = j.plan, j.cluster, libknet
+	m.plan, m.cluster, m.libknet, m.guests = j.plan, j.cluster, libknet, j.guests
 	c, err := model.FromConfig(j.plan.config, nil, libknet) // sites do not matter here
 	if err != nil {
 		// There is no ring over knet, so the margin is unknown.
@@ -77,6 +79,7 @@ func (m *liveMargin) configure(j *judge) {
 		j.agent.modelled.Store(nil)
 		return
 	}
+	c = c.WithGuests(j.guests)
 	if j.cluster.Timeouts.Token > 0 {
 		c.Timeouts = j.cluster.Timeouts
 	}

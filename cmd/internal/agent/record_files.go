@@ -79,6 +79,9 @@ func (j *judge) keepRecord(now time.Time, status corosync.Status, rep *checker.R
 	}
 	j.record.record.Libknet = status.Libknet
 	j.record.step(now, j.plan, prober, status, rep)
+	for i, n := range j.record.record.Nodes {
+		j.record.record.Nodes[i].Guests = j.guests[n.Name]
+	}
 	j.endIncident(now, false)
 	select {
 	case ask := <-j.agent.traceAsk:

@@ -2,6 +2,7 @@ package agent_test
 
 import (
 	"bytes"
+	"context"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/probe/trace"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // download returns the record of a node from its API.
@@ -173,6 +175,30 @@ func TestTraceOfAnIncident(t *testing.T) {
 		}
 		if files, err = filepath.Glob(filepath.Join(c.dir, "a1", "*")); err != nil || len(files) != 1 {
 			t.Errorf("%v: %v", err, files)
+		}
+	})
+}
+
+// fixedProxmox is a Proxmox VE whose state does not change.
+type fixedProxmox struct{ proxmox.Snapshot }
+
+func (fixedProxmox) Run(ctx context.Context) error { <-ctx.Done(); return nil }
+func (p fixedProxmox) Latest() proxmox.Snapshot    { return p.Snapshot }
+
+// TestGuests: running guests reach the model and the record.
+func TestGuests(t *testing.T) {
+	s := proxmox.Snapshot{Guests: []proxmox.Guest{
+		{Node: "a2", Running: proxmox.Yes}, {Node: "a2"}, {Node: "a2", Running: proxmox.No}, {Node: "a2", Template: true},
+	}}
+	s.Origins[proxmox.PartGuests] = proxmox.Origin{Source: proxmox.FromFiles, At: time.Unix(1, 0)}
+	inPreparedBubble(t, 1, func(c *cluster) {
+		c.nodes["a1"].config.Proxmox = fixedProxmox{s}
+		c.nodes["a1"].rebuild()
+	}, func(c *cluster) {
+		for _, nodes := range [][]trace.Node{c.nodes["a1"].Modelled().Nodes, c.download("a1").Nodes} {
+			if nodes[0].Guests != 0 || nodes[1].Guests != 2 {
+				t.Errorf("%#v", nodes)
+			}
 		}
 	})
 }

@@ -28,6 +28,7 @@ func (a *Agent) whatIf(ctx context.Context, change whatif.Changes) (*whatif.Repo
 	if err != nil {
 		return nil, err
 	}
+	c.Cluster = c.WithGuests(a.pve().GuestCounts())
 	in := whatif.Input{Cluster: c, Failures: true}
 	if change.String() != "" {
 		in.Changes = []whatif.Changes{change}

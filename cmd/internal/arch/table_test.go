@@ -34,7 +34,7 @@ func allowed() map[string][]string {
 		// Judgement: pure.
 		"checker/finding":  {"checker/incident", "checker/units"},
 		"checker/topology": {"checker/finding", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "proxmox", "probe/mesh"},
-		"checker/model":    {"checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace"},
+		"checker/model":    {"checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace", "proxmox"},
 		"checker/margin":   {"checker/model", "checker/units", "corosync", "corosync/totem", "probe/trace"},
 		"checker/forecast": {"checker/model", "checker/units", "corosync/totem", "probe/trace"},
 		"checker/lint":     {"checker/finding", "checker/incident", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/nic", "probe/route", "proxmox"},

@@ -63,7 +63,7 @@ func New(c Config) (*Demo, error) {
 		agents: map[string]*agent.Agent{}, network: simnet.New(1), pve: newPVE(parsed.Nodes),
 	}
 	cluster, err := sim.New(sim.Config{
-		Corosync: parsed, Start: d.begin, Path: d.path(parsed), Software: "simulated", Traffic: model.Traffic, Seed: 1,
+		Corosync: parsed, Start: d.begin, Path: d.path(parsed), Software: "simulated", Traffic: model.Cluster{}.Traffic().Every, Seed: 1,
 	})
 	if err != nil {
 		return nil, err

@@ -49,6 +49,13 @@ func OnProxmox() bool {
 	return err == nil
 }
 
+// Proxmox reads the state of Proxmox VE from the files of this node. It returns after five seconds if pmxcfs hangs.
+func Proxmox(ctx context.Context) proxmox.Snapshot {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	return pmxcfs.New(os.DirFS("/")).Read(ctx)
+}
+
 // Look reads corosync.conf and finds this host in it. A missing file is an error only if it was named. After an error
 // the Host has no configuration.
 func Look(ctx context.Context, c config.Config, file string) (h *Host, err error) {
@@ -144,7 +151,7 @@ func (h *Host) Follow(ctx context.Context) func() corosync.Status {
 	}
 }
 
-// Describe adds what a measurement does not show: weak points of the configuration and of this host, HA, jobs that
+// Describe adds what a measurement does not show: weak points of the configuration and of this host, HA, guests, jobs that
 // loaded the network, and the interfaces that the probes used.
 func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosync.Status, targets []Target) {
 	in.Missing = append(in.Missing, h.Missing...)
@@ -152,9 +159,10 @@ func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosyn
 		in.Missing = append(in.Missing, strings.TrimSuffix("the running Corosync could not be queried: "+status.Reason, ": "))
 	}
 	if in.HA = "none"; h.PVE {
-		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-		defer cancel()
-		s := pmxcfs.New(os.DirFS("/")).Read(ctx)
+		s := Proxmox(ctx)
+		if s.Known(proxmox.PartGuests) {
+			in.Cluster.Cluster = in.Cluster.WithGuests(s.GuestCounts())
+		}
 		in.HA = string(s.HA.State)
 		first, next := in.Trace.Span()
 		for _, t := range s.Tasks {
@@ -174,7 +182,7 @@ func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosyn
 		}
 		for _, r := range facts.Routes {
 			if r.Link == x.Link && r.Interface != x.Name {
-				route += fmt.Sprintf("; packets to %s leave through %s", nameOf(&in.Cluster, r.Node), r.Interface)
+				route += fmt.Sprintf("; packets to %s leave through %s", in.Cluster.Name(r.Node), r.Interface)
 			}
 		}
 		in.Routes = append(in.Routes, route)
@@ -182,13 +190,6 @@ func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosyn
 	if in.Linted == nil { // an agent's findings are better: they include the running Corosync
 		in.Findings, in.Linted = lint.Check(facts), h.Conf
 	}
-}
-
-func nameOf(c *whatif.Cluster, id uint32) string {
-	if i := c.Index(id); i >= 0 {
-		return c.Nodes[i].Name
-	}
-	return fmt.Sprint("node ", id)
 }
 
 // lint returns the input for package lint as far as it is available without Corosync. Targets are the paths from this

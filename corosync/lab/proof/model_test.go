@@ -59,7 +59,7 @@ func (c cell) predict(seed uint64) (outcome, error) {
 		v := rules.Judge(impair.Instant(p.At), &impair.Packet{From: p.From, To: p.To, Link: p.Link, Size: payload(p.Class)})
 		return time.Duration(v.Due) - p.At, !v.Drop
 	})
-	ring, err := cluster.Ring(network, model.Settings{Traffic: model.Traffic, Rand: rng, Spread: 100 * time.Millisecond}) // the daemons start at nearly the same time
+	ring, err := cluster.Ring(network, model.Settings{Rand: rng, Spread: 100 * time.Millisecond}) // the daemons start at nearly the same time
 	if err != nil {
 		return outcome{}, err
 	}
