@@ -17,7 +17,8 @@ func (a *answer) check() {
 	token := a.Last().Timers.Token
 	text := "unknown; the token is " + units.Time(token.Duration())
 	if v.Where != "" {
-		text = fmt.Sprintf("the worst gap was %s of the token of %s: %s", share(v.Gap, token), units.Time(token.Duration()), v.Where)
+		text = fmt.Sprintf("the worst gap was %s, %s of the token timeout: %s",
+			units.Time(v.Gap.Duration()), units.Percent(float64(v.Gap)/float64(token)), v.Where)
 	}
 	a.Wrap("headroom", labels, text)
 	var serious, others []string
@@ -37,10 +38,10 @@ func (a *answer) check() {
 		}
 		a.Wrap(label, labels, l.Name+": "+l.Text)
 		if l.Cure != "" {
-			a.Wrap("", labels, "cure: "+l.Cure)
+			a.Wrap("", labels, "fix: "+l.Cure)
 		}
 	}
-	rows := [][]string{{"path", "bytes", "lost of sent", "there", "back", "in a row", "worst gap", "rtt p50", "p99.9", "max"}}
+	rows := [][]string{{"path", "size", "lost", "there", "back", "burst", "worst gap", "rtt p50", "p99.9", "max"}}
 	for _, p := range v.Paths {
 		name := fmt.Sprintf("%s link %d", p.Peer, p.Link)
 		for _, size := range []struct {
@@ -53,7 +54,7 @@ func (a *answer) check() {
 			x := size.Probes
 			row := []string{name, size.bytes, fmt.Sprintf("%d of %d (%s)", x.Lost(), x.Sent, units.Percent(x.Loss())),
 				fmt.Sprint(x.LostThere), fmt.Sprint(x.LostBack), fmt.Sprint(x.Burst),
-				share(x.Gap, token), units.Time(x.P50.Duration()), units.Time(x.P999.Duration()), units.Time(x.Max.Duration())}
+				units.Time(x.Gap.Duration()), units.Time(x.P50.Duration()), units.Time(x.P999.Duration()), units.Time(x.Max.Duration())}
 			if x.P50 == 0 {
 				row = append(row[:3], "", "", "", "", "", "", "")
 			}
@@ -68,6 +69,6 @@ func (a *answer) check() {
 		}
 	}
 	a.list("notes", others)
-	a.list("ways", v.Routes)
+	a.list("routes", v.Routes)
 	a.list("load", v.Load)
 }

@@ -26,7 +26,7 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 				if x.Line > 0 {
 					label = fmt.Sprint("line ", x.Line)
 				} else if serious {
-					label = "wrong"
+					label = "serious"
 				}
 				text := strings.TrimPrefix(x.Subject+": "+x.Title.String(), ": ")
 				if x.Advice != "" {
@@ -36,7 +36,7 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 			}
 			if serious && f.Cure != nil {
 				s.Line("")
-				s.Wrap("CURE", labels, f.Cure.Text)
+				s.Wrap("FIX", labels, f.Cure.Text)
 				s.diff(f.Cure.Diff)
 				s.Line("")
 			}

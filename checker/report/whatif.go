@@ -144,24 +144,24 @@ func (a *answer) cluster() {
 	if len(l.Down) > 0 {
 		text += "; down: " + strings.Join(l.Down, " ")
 	}
-	if a.Check == nil {
-		var hints []string
-		if sites[0] == "" {
-			hints = append(hints, "--site: which nodes are at the same site")
-		}
-		if len(l.Links) > 1 && !slices.ContainsFunc(a.Last().Failures, func(f whatif.Failure) bool { return f.Kind == "shared" }) {
-			hints = append(hints, "--shared: which links share a switch or port")
-		}
-		if len(l.Nodes) > 2 && len(l.Down) == 0 {
-			hints = append(hints, "--down: which nodes are down or removed")
-		}
-		if len(hints) > 0 {
-			text += ". For a better result add " + strings.Join(hints, "; ")
-		}
-	}
 	a.Wrap("cluster", labels, text)
 	if a.Assumed != "" {
 		a.Wrap("assumed", labels, a.Assumed)
+	}
+	if a.Check == nil {
+		var hints []string
+		if sites[0] == "" {
+			hints = append(hints, "the sites (--site)")
+		}
+		if len(l.Links) > 1 && !slices.ContainsFunc(a.Last().Failures, func(f whatif.Failure) bool { return f.Kind == "shared" }) {
+			hints = append(hints, "links that share a switch or port (--shared)")
+		}
+		if len(l.Nodes) > 2 && len(l.Down) == 0 {
+			hints = append(hints, "nodes that are down (--down)")
+		}
+		if len(hints) > 0 {
+			a.Wrap("unknown", labels, strings.Join(hints, ", "))
+		}
 	}
 }
 
@@ -169,7 +169,7 @@ func (a *answer) cluster() {
 func (a *answer) head(i int) string {
 	switch {
 	case i == 0:
-		return "as it is"
+		return "current"
 	case len(a.Settings) > 2:
 		return fmt.Sprint("change ", i)
 	}
@@ -233,7 +233,7 @@ func figuresOf(s *whatif.Setting) []figure {
 	}
 	return []figure{
 		{"votes", votes},
-		{"  may be lost", spare},
+		{"  may fail", spare},
 		{"token", units.Time(t.Token.Duration())},
 		{"  once around the ring", units.Time(t.Round.Duration())},
 		{"freeze after a failure", units.Time(t.Freeze.Duration())},
@@ -250,7 +250,14 @@ func figuresOf(s *whatif.Setting) []figure {
 	}
 }
 
-func perHour(r checker.Rate) string { return strings.Replace(r.String(), " times an hour", "", 1) }
+// perHour formats a rate without its unit.
+func perHour(r checker.Rate) string {
+	text := strings.Replace(r.String(), " times an hour", "", 1)
+	if r.Rare && r.PerHour == 0 {
+		return "0 (" + text + ")"
+	}
+	return text
+}
 
 // share formats a time and its share of the token timeout.
 func share(d, token units.Seconds) string {
@@ -400,7 +407,11 @@ func (a *answer) tried() {
 }
 
 func (a *answer) proposals() {
-	if len(a.Proposals) > 0 {
+	switch {
+	case len(a.Proposals) == 0:
+	case a.Answer == whatif.Bad:
+		a.Line("\nWHAT HELPS, but does not replace the repair")
+	default:
 		a.Line("\nWHAT HELPS")
 	}
 	for _, p := range a.Proposals {

@@ -129,7 +129,7 @@ func (q question) head(setting int) string {
 	case len(q.answer.Settings) == 1:
 		return ""
 	case setting == 0:
-		return "as it is"
+		return "current"
 	}
 	return "changed"
 }

@@ -16,7 +16,7 @@ func TestWhatIf(t *testing.T) {
 	for query, want := range map[string][]string{
 		"":                                   {"What if?", `href="whatif?fail=site&#43;b"`},
 		"fail=site+b":                        {"If this fails: site b", "NO QUORUM (2 votes, 3 needed); a1 a2 reset."},
-		"fail=site+b&device=192.0.2.9":       {"as it is: NO QUORUM", "changed: The others keep quorum"},
+		"fail=site+b&device=192.0.2.9":       {"current: NO QUORUM", "changed: The others keep quorum"},
 		"token=8000":                         {"Effective token timeout", "8.25 s"},
 		"token=%3Cscript%3E":                 {"&lt;script&gt;&#34; is not a number"},
 		"token=5":                            {"choose longer timers"},

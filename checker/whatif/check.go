@@ -60,7 +60,7 @@ type Checked struct {
 	First      string            `json:"first_limit,omitempty"`
 	Limits     []Limit           `json:"limits"` // in the order of the constants below
 	Paths      []Path            `json:"paths"`
-	Routes     []string          `json:"ways"`
+	Routes     []string          `json:"routes"`
 	Load       []string          `json:"load"`
 	Findings   []finding.Finding `json:"findings"`
 }

@@ -160,7 +160,7 @@ func (c *check) loss() Limit {
 	switch {
 	case pair >= hopelessLoss && worst.Lost() >= minLost:
 		l.Status, l.Cure = Fail, ""
-		l.Text += "; no setting can compensate for that: the path must be repaired"
+		l.Text += "; with this much loss the path must be repaired, whatever the settings"
 	case ring != nil && ring.Losses.PerHour*24 >= 5 || c.gap >= token:
 		l.Status = Fail
 	case pair >= highLoss && worst.Lost() >= minLost:
@@ -186,7 +186,7 @@ func (c *check) delay() Limit {
 	}
 	l := Limit{Name: LimitDelay, Status: Pass, Text: fmt.Sprintf("the token takes %s around the ring of %d nodes, and is sent again after %s",
 		units.Round(t.Round.Duration()), nodes, units.Round(t.Retransmit.Duration()))}
-	const cure = "a shorter path, or the decision to run a cluster that Proxmox does not support"
+	const cure = "use a shorter path, or accept a setup that Proxmox does not support"
 	switch {
 	case t.Round >= t.Retransmit:
 		l.Status, l.Cure = Fail, "a longer token"

@@ -215,9 +215,9 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 		}
 		return named + " " + verb
 	}
-	spare, losers := fmt.Sprintf("; then any %d more may be lost", f.Spare), ""
+	spare, losers := "; then "+units.Count(f.Spare, "more node")+" may fail", ""
 	if f.Spare == 0 {
-		spare = "; then NO node may be lost"
+		spare = "; then NO other node may fail"
 	}
 	resets := func(name string) bool { return armed == nil || slices.Contains(armed, name) }
 	if reset := slices.DeleteFunc(slices.Clone(f.Lose), func(name string) bool { return !resets(name) }); len(reset) > 0 {

@@ -54,7 +54,7 @@ func Judge(in Input) (*Report, error) {
 			return nil, err
 		}
 	}
-	r.Settings = []Setting{{Name: "as it is", cluster: &in.Cluster}}
+	r.Settings = []Setting{{Name: "current", cluster: &in.Cluster}}
 	for _, change := range in.Changes {
 		c, err := in.Cluster.With(change)
 		if err != nil {
@@ -203,7 +203,7 @@ func (j *judge) judge(s *Setting) error {
 			return err
 		}
 		if j.record != nil {
-			if s.Ring, err = j.record.replay(&c.Cluster, j.Runs, time.Duration(j.Runs)*time.Hour); err != nil {
+			if s.Ring, err = j.replay(c); err != nil {
 				return err
 			}
 		}
@@ -211,6 +211,11 @@ func (j *judge) judge(s *Setting) error {
 	}
 	s.Weak = j.weakPoints(s)
 	return nil
+}
+
+// replay runs a cluster over the record with full accuracy.
+func (j *judge) replay(c *Cluster) (*Ring, error) {
+	return j.record.replay(&c.Cluster, j.Runs, time.Duration(j.Runs)*time.Hour)
 }
 
 // network returns the recorded or assumed delays and losses of the paths. Recorded losses are not included, because the record is replayed.
@@ -298,6 +303,7 @@ func (r *Report) conclude(in *Input) {
 			good++
 		}
 	}
+	onlyMistakes := !slices.ContainsFunc(r.Last().Weak, func(w Weak) bool { return w.Limit != LimitConfig })
 	switch quiet := 10 * time.Minute; {
 	case len(asked) > 1 && good > 0 && good < len(asked):
 		r.Answer, r.Text = Change, fmt.Sprintf("%d of %d changes leave no weak point", good, len(asked))
@@ -305,7 +311,7 @@ func (r *Report) conclude(in *Input) {
 	case len(names) > 0 && !in.Failures && len(weakOf(r.Last().Weak, false)) == 0:
 		r.Answer, r.Text, r.Reasons = Change, units.Count(len(names), "mistake")+" in corosync.conf", texts
 		return
-	case len(names) > 0 && len(r.Proposals) > 0:
+	case len(names) > 0 && (len(r.Proposals) > 0 || onlyMistakes):
 		r.Answer = Change
 	case len(names) > 0:
 		r.Answer = Bad
@@ -317,13 +323,16 @@ func (r *Report) conclude(in *Input) {
 	}
 	switch {
 	case in.Failures && r.Answer == Good:
-		r.Text = "no single failure costs more than its own nodes and " + units.Time(r.Last().Timers.Membership.Duration())
+		r.Text = "no single failure costs more than its own nodes and a freeze of " + units.Time(r.Last().Timers.Freeze.Duration())
 	case in.Failures:
 		r.Text = units.Count(len(names), "weak point") + ": " + strings.Join(names, ", ")
 	case in.Propose && r.Answer == Good:
 		r.Text = "nothing to change"
 	case in.Propose && r.Answer == Change:
 		r.Text, r.Reasons = r.Proposals[0].Text, texts
+		if r.Record != nil && slices.ContainsFunc(r.Record.Links, func(l Loss) bool { return l.Loss >= highLoss }) {
+			r.Next = append(r.Next, "settings only limit the damage, so repair the path too: 'quorumwatch check' evaluates the path itself")
+		}
 	case in.Propose:
 		r.Text, r.Reasons = "no setting helps: the path must be repaired", texts
 	case r.Answer == Good:

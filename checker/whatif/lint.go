@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -65,14 +64,7 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 		out, _, err := corosync.Rewrite(name, text, edits)
 		return out, err
 	}
-	timers := set("")
-	for _, key := range slices.Sorted(maps.Keys(f.config.Values)) {
-		if name := key[strings.LastIndex(key, ".")+1:]; strings.HasPrefix(key, "totem.") && slices.Contains([]string{"token", "consensus", "hold", "token_retransmit",
-			"token_retransmits_before_loss_const", "token_coefficient", "join", "knet_ping_interval", "knet_ping_timeout", "knet_pong_count"}, name) {
-			timers.Set = append(timers.Set, key+"=")
-		}
-	}
-	proposals := search(append(corrections(f.config, problems), timers), weigh(f.Findings), func(x candidate) ([]Weak, error) {
+	proposals := search(corrections(f.config, problems), weigh(f.Findings), func(x candidate) ([]Weak, error) {
 		out, err := changed(x)
 		found, _, _ := examine(name, out, host)
 		return weigh(found), err

@@ -66,7 +66,7 @@ func (c candidate) String() string {
 	}
 	if len(defaults) > 0 {
 		slices.Sort(defaults)
-		parts = append(parts, "the defaults of "+strings.Join(slices.Compact(defaults), ", "))
+		parts = append(parts, "default "+strings.Join(slices.Compact(defaults), ", "))
 	}
 	if len(without) > 0 {
 		parts = append(parts, "without "+strings.Join(without, ", "))
@@ -157,6 +157,19 @@ func corrections(c *corosync.Config, problems []corosync.Problem) (out []candida
 	for _, option := range quorumOptions(c) {
 		add(option)
 	}
+	if c.LinkMode == "rr" {
+		add("totem.link_mode=")
+	}
+	timers := set("")
+	for _, key := range slices.Sorted(maps.Keys(c.Values)) {
+		if name := key[strings.LastIndex(key, ".")+1:]; strings.HasPrefix(key, "totem.") && slices.Contains([]string{"token", "consensus", "hold", "token_retransmit",
+			"token_retransmits_before_loss_const", "token_coefficient", "join", "knet_ping_interval", "knet_ping_timeout", "knet_pong_count"}, name) {
+			timers.Set = append(timers.Set, key+"=")
+		}
+	}
+	if len(timers.Set) > 0 {
+		out = append(out, timers)
+	}
 	return out
 }
 
@@ -186,7 +199,6 @@ func (c *Cluster) layouts() []candidate {
 	// votequorum refuses most options in combination with it
 	device := candidate{Changes: Changes{Device: "HOST", Set: quorumOptions(c.Conf)}, text: "a quorum device at a separate place"}
 	if c.Quorum.Device == nil {
-		out = append(out, device)
 		if sites := c.sites(); len(c.Nodes)%2 != 0 && len(sites) > 1 { // pvecm sets up a device only for an even number of nodes
 			count := map[string]int{}
 			for _, n := range c.Nodes {
@@ -195,6 +207,7 @@ func (c *Cluster) layouts() []candidate {
 			site := slices.MinFunc(sites, func(a, b string) int { return count[a] - count[b] })
 			out = append(out, candidate{Changes: Changes{Add: []string{"NODE:" + site}}, text: "one more node in site " + site}.and(device))
 		}
+		out = append(out, device)
 	}
 	if len(c.Links) == 1 {
 		second := candidate{Changes: Changes{Links: 2}, text: "a second link, over other switches and another route, without migrations and guests on it"}
@@ -277,6 +290,12 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 		s.Refused = broken[0].Text
 		return nil
 	}
+	for _, w := range j.mistakes(c) {
+		if !slices.ContainsFunc(now.Weak, func(old Weak) bool { return old.Name == w.Name }) {
+			s.Refused = w.Text
+			return nil
+		}
+	}
 	worse := func() bool { return s.losses() > 0 && s.losses()*2 > now.losses() }
 	if j.record != nil {
 		for _, most := range []time.Duration{10 * time.Minute, 80 * time.Minute} {
@@ -286,22 +305,25 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 			}
 		}
 	}
-	if s.LinkDeath, err = linkDies(c.Cluster, network, 1); err != nil {
+	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/defaultRuns)); err != nil {
 		return err
 	}
 	if d := s.LinkDeath; d != nil && d.Lost > now.LinkDeath.Lost {
-		s.Refused = fmt.Sprintf("the death of link %d would cost the token in %d of %d trials", d.Link, d.Lost, d.Trials)
+		s.Refused = fmt.Sprintf("a failure of link %d would cause a token loss in %d of %d trials", d.Link, d.Lost, d.Trials)
 		return nil
 	} else if late := units.Seconds(lateShare * float64(s.Timers.Token)); d != nil && d.WorstGap >= late && now.LinkDeath.WorstGap < late {
-		s.Refused = fmt.Sprintf("the death of link %d would delay the token by %s, and its timeout is %s",
+		s.Refused = fmt.Sprintf("a failure of link %d would delay the token by %s, and its timeout is %s",
 			d.Link, units.Time(d.WorstGap.Duration()), units.Time(s.Timers.Token.Duration()))
 		return nil
 	}
 	if s.Expected = j.expect(c, network); worse() {
 		s.Refused = "on other networks like this one it would lose the token " + s.Expected.String()
 	}
-	s.Weak = j.weakPoints(s)
-	return nil
+	if s.Weak = j.weakPoints(s); j.record != nil && len(s.Weak) == 0 { // confirm it with as many runs as the current settings get
+		s.Ring, err = j.replay(c)
+		s.Weak = j.weakPoints(s)
+	}
+	return err
 }
 
 // timers returns other settings of Corosync's timers, the cheapest first. A faster heartbeat of knet costs a few small packets, more
@@ -330,6 +352,8 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		}
 		return x
 	}
+	fast := set("knet pings every 200 ms", "totem.interface.*.knet_ping_interval="+ms(totem.HeartbeatTick))
+	retransmits := set("10 token retransmits", "totem.token_retransmits_before_loss_const=10")
 	base := cmp.Or(written.Token, defaultToken)
 	if c.Freeze() > proxmox.MostFreeze {
 		if written.Consensus > 0 {
@@ -348,6 +372,9 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		if base > defaultToken {
 			out = append(out, tokenOf(defaultToken).and(coefficient))
 		}
+		for _, x := range out { // for a network that also loses packets
+			out = append(out, x.and(fast), x.and(fast).and(retransmits))
+		}
 		return out
 	}
 	if r != nil && len(c.Links) > 1 {
@@ -358,13 +385,11 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 				fmt.Sprintf("totem.interface.%d.knet_link_priority=%d", best.Link, used.Priority+1)))
 		}
 	}
-	fast := set("knet pings every 200 ms", "totem.interface.*.knet_ping_interval="+ms(totem.HeartbeatTick))
 	pings := []candidate{fast}
 	for _, timeout := range []time.Duration{token / 3, token, 2 * token} {
 		timeout = max(timeout.Round(totem.HeartbeatTick), 3*totem.HeartbeatTick)
 		pings = append(pings, fast.and(set("timeout "+ms(timeout)+" ms", "totem.interface.*.knet_ping_timeout="+ms(timeout))))
 	}
-	retransmits := set("10 token retransmits", "totem.token_retransmits_before_loss_const=10")
 	out = append(append(out, pings...), retransmits)
 	for _, x := range pings {
 		out = append(out, x.and(retransmits))
@@ -396,7 +421,7 @@ func steps(c *Cluster) []string {
 		"check that all nodes are online and quorate: pvecm status",
 		"disarm HA, so that no watchdog fires: ha-manager crm-command disarm-ha freeze (pve-ha-manager 5.1.3 and later; before: stop all HA resources), until ha-manager status shows it",
 		"on one node, keep a copy of /etc/pve/corosync.conf elsewhere; to go back, its config_version must be raised above the new one",
-		"cp /etc/pve/corosync.conf /etc/pve/corosync.conf.new, apply the diff to the copy (quorumwatch advise --diff | patch /etc/pve/corosync.conf.new), and mv it into place: " +
+		"cp /etc/pve/corosync.conf /etc/pve/corosync.conf.new, apply the diff above to the copy, and mv it into place: " +
 			"all nodes reload it (without Proxmox VE: change the file on every node, then corosync-cfgtool -R)",
 		"on every node, corosync-cmapctl runtime.config.totem must show " + strings.Join(shown,
 			", ") + " (Corosync before 3.1.10-pve1 applies knet's timers only at the next reload: " +

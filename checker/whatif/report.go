@@ -5,7 +5,7 @@ import (
 )
 
 // Schema is the version of the JSON form of a Report. It increases when a field is removed or changes its meaning.
-const Schema = 3
+const Schema = 4
 
 // Report is the answer to a question and its basis. Parts that the question does not ask for are absent.
 type Report struct {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -16,7 +17,7 @@ import (
 
 // Setting is the configuration of a cluster and its effects.
 type Setting struct {
-	Name      string         `json:"name"`              // "as it is", or the change
+	Name      string         `json:"name"`              // "current", or the change
 	Refused   string         `json:"refused,omitempty"` // why it is not an option
 	Timers    Timers         `json:"timers"`
 	Layout    *Layout        `json:"layout,omitempty"`
@@ -89,11 +90,7 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 	}
 	failures, before := s.Failures, 0                  // before: number of weak points that are not failures
 	if s.cluster != nil && (j.Failures || j.Propose) { // candidates for timers have no cluster
-		for _, p := range s.cluster.Conf.Warnings {
-			if p.Weight >= corosync.Serious && !p.Proxmox {
-				out = append(out, Weak{Limit: LimitConfig, Name: cmp.Or(p.Key, fmt.Sprint("line ", p.Line)), Text: p.Reason, cases: 1, layout: true})
-			}
-		}
+		out = append(out, j.mistakes(s.cluster)...)
 	}
 	if s.Layout != nil {
 		before = len(out)
@@ -125,15 +122,15 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 		}
 	}
 	token, freeze := s.Timers.Token.Duration(), s.Timers.Freeze.Duration()
-	if freeze > proxmox.MostFreeze && (j.Armed == nil || len(j.Armed) > 0) && j.Cluster.Watchdog == 0 {
-		why := "more than half of what a watchdog allows"
+	if freeze > proxmox.MostFreeze && j.fenced() {
+		why := fmt.Sprintf("more than the recommended %s; above %s healthy nodes may reset", units.Round(proxmox.MostFreeze), units.Round(proxmox.SafeFreeze))
 		if freeze > proxmox.SafeFreeze {
 			why = "nodes that keep quorum may reset, too"
 		}
-		add(LimitFence, "fence", freeze.Seconds(), "a failure stops the cluster for %s: %s", units.Time(freeze), why)
+		add(LimitFence, "long freeze", freeze.Seconds(), "a failure stops the cluster for %s: %s", units.Time(freeze), why)
 	}
 	if !s.Timers.circulates() {
-		add(LimitDelay, "ring", 0, "the token takes %s around the ring, and its timeout is %s: no ring is stable",
+		add(LimitDelay, "slow ring", 0, "the token takes %s around the ring, and its timeout is %s: no ring is stable",
 			units.Time(s.Timers.Round.Duration()), units.Time(token))
 	}
 	if d := s.LinkDeath; d != nil && d.Weak() {
@@ -146,16 +143,16 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 	}
 	switch {
 	case s.Ring != nil && s.Ring.Lost > 0:
-		add(LimitLoss, "token", 1+s.Ring.Losses.PerHour,
+		add(LimitLoss, "token loss", 1+s.Ring.Losses.PerHour,
 			"on the recorded network the token is lost in %d of %d runs of the model: %s", s.Ring.Lost, s.Ring.Runs, j.record.describe(s.Ring.Losses))
 	case s.Expected != nil && !s.Expected.Rare && s.Expected.PerHour*24 >= 1:
 		text := "token losses are expected " + s.Expected.String()
 		if j.record == nil {
 			text += ". If packets are lost during migrations, backups or high load of guests, use another network for these than for Corosync, or limit their bandwidth"
 		}
-		add(LimitLoss, "token", 1+s.Expected.PerHour, "%s", text)
+		add(LimitLoss, "token loss", 1+s.Expected.PerHour, "%s", text)
 	case late >= time.Duration(lateShare*float64(token)):
-		add(LimitLoss, "token", late.Seconds()/token.Seconds(),
+		add(LimitLoss, "token loss", late.Seconds()/token.Seconds(),
 			"on the recorded network the token is up to %s late, and its timeout is %s", units.Time(late), units.Time(token))
 	}
 	if j.record != nil && j.Propose {
@@ -166,6 +163,31 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 	}
 	return out
 }
+
+// mistakes returns the serious findings of lint about a cluster's file, so that no answer is good where that of lint is not.
+func (j *judge) mistakes(c *Cluster) (out []Weak) {
+	add := func(name, text string, cases int) {
+		out = append(out, Weak{Limit: LimitConfig, Name: name, Text: text, cases: cases, layout: true})
+	}
+	for _, p := range c.Conf.Warnings {
+		if p.Weight >= corosync.Serious && !p.Proxmox {
+			add(cmp.Or(p.Key, fmt.Sprint("line ", p.Line)), p.Reason, 1)
+		}
+	}
+	for _, f := range lint.Check(lint.Input{Config: c.Conf, Proxmox: j.fenced()}) {
+		switch {
+		case !f.Serious():
+		case f.Code == "fence-budget", f.Code == "start-apart", f.Code == "two-nodes": // weakPoints has these in more detail
+		case f.Subject == "quorum.device" && !j.Failures:
+		case !slices.ContainsFunc(out, func(w Weak) bool { return w.Name == f.Code }): // once for all links
+			add(f.Code, f.Title.String()+"; "+f.Advice, 0) // a proposal may accept it to survive a failure
+		}
+	}
+	return out
+}
+
+// fenced reports whether Proxmox VE's HA resets nodes.
+func (j *judge) fenced() bool { return (j.Armed == nil || len(j.Armed) > 0) && j.Cluster.Watchdog == 0 }
 
 // compare reports which weak points a change removes and which it leaves. Both are empty if it makes anything worse. A new weak point is
 // acceptable if it means less harm in fewer cases than those that are removed: stopping is better than a split brain.

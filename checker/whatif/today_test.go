@@ -148,3 +148,40 @@ func TestCompare(t *testing.T) {
 		t.Errorf("%+v", l)
 	}
 }
+
+// TestLintAgrees: plan does not answer Good for a file that lint rejects.
+func TestLintAgrees(t *testing.T) {
+	for _, tt := range []struct {
+		nodes  int
+		change Changes
+	}{
+		{3, Changes{Set: []string{"totem.link_mode=rr"}}},
+		{3, Changes{Set: []string{"totem.token=1500"}}},
+		{3, Changes{Set: []string{"totem.token=15000"}}},
+		{3, Changes{Set: []string{"totem.interface.*.knet_ping_timeout=1900"}}},
+		{3, Changes{Set: []string{"totem.interface.1.knet_ping_timeout=9000"}}},
+		{3, Changes{Set: []string{"nodelist.node.*.ring0_addr="}, Links: 3}},
+		{3, Changes{Device: "192.0.2.9"}},
+		{4, Changes{Device: "n1"}},
+		{4, Changes{Device: "192.0.2.9", Set: []string{"totem.token=10000"}}},
+		{2, Changes{}},
+		{2, Changes{Set: []string{"quorum.two_node=1", "quorum.wait_for_all=0"}}},
+	} {
+		t.Run(fmt.Sprint(tt.nodes, " nodes ", tt.change), func(t *testing.T) {
+			c, err := NewCluster([]string{"n1", "n2", "n3", "n4"}[:tt.nodes], nil, 2, "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if c, err = c.With(tt.change); err != nil {
+				t.Fatal(err)
+			}
+			r, err := Judge(Input{Cluster: c, Failures: true, Propose: true})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if linted := Lint("corosync.conf", c.Text, lint.Input{Proxmox: true}); linted.Answer != Change || r.Answer != Change {
+				t.Errorf("lint: %v, %s; plan: %v, %s", linted.Answer, linted.Text, r.Answer, r.Text)
+			}
+		})
+	}
+}

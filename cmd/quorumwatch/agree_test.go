@@ -59,7 +59,7 @@ func TestShortRecord(t *testing.T) {
 	if r.Record.Length != replay.Record.Length || r.Last().Expected != nil {
 		t.Errorf("length %v, forecast %v", r.Record.Length, r.Last().Expected)
 	}
-	if !slices.ContainsFunc(r.Proposals, func(p whatif.Proposal) bool { return slices.Contains(p.Cures, "token") }) {
+	if !slices.ContainsFunc(r.Proposals, func(p whatif.Proposal) bool { return slices.Contains(p.Cures, "token loss") }) {
 		t.Errorf("no cure: %s", r.Text)
 	}
 }
@@ -112,5 +112,35 @@ func TestCheckFindings(t *testing.T) {
 		if pause := v.Limits[0]; (pause.Status == whatif.NotKnown) != (c.args[0] == "--trace") {
 			t.Errorf("%v: %+v", c.args, pause)
 		}
+	}
+}
+
+// TestGuestsOfTrace: the commands that read a record use its guests.
+func TestGuestsOfTrace(t *testing.T) {
+	record := lossyTrace(time.Second, 0)
+	record.Config, record.Nodes[1].Guests = []byte(threeNodes), 7
+	c, _, err := clusterOf(record, "", nil, "")
+	if got := c.Traffic().Burst; err != nil || !slices.Equal(got, []int{0, 7, 0}) {
+		t.Errorf("bursts %v, %v", got, err)
+	}
+}
+
+// TestProposalHolds: advise finds no weak point in settings that it proposed as a complete fix.
+func TestProposalHolds(t *testing.T) {
+	advise := func(set ...string) *whatif.Report {
+		in, err := (&record{set: set}).input(t.Context(), []string{"../../examples/demo.trace"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		in.Propose = true
+		r, err := whatif.Judge(in)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r
+	}
+	p := advise("totem.token=15000").Proposals[0]
+	if weak := advise(strings.Fields(strings.ReplaceAll(p.Change, "--set", ""))...).Last().Weak; len(p.Leaves)+len(weak) > 0 {
+		t.Errorf("%s leaves %v, and has %v", p.Change, p.Leaves, weak)
 	}
 }
