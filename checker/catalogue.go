@@ -2,11 +2,13 @@ package checker
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
 // Entry declares one kind of finding. docs/findings.md, or docs/lint.md, has a section for each.
@@ -77,7 +79,7 @@ var catalogue = append([]Entry{
 	{Code: CodePeerCut, Severity: Critical, Advice: "check whether the node is off (console, IPMI) or its paths are down; do not restart Corosync on other nodes"},
 	{Code: CodeAgentSilent, Severity: Warning, Advice: "on the peer: `systemctl status quorumwatch`; UDP port 5412 must be open between the ring addresses"},
 	{Code: CodeAgentStopped, Severity: Info, Advice: "start it again when the work there is done: `systemctl start quorumwatch`"},
-	{Code: CodeKnetDown, Severity: Critical, Advice: "check `corosync-cfgtool -n` and Corosync's log at both ends; a firewall may block its UDP ports 5405 to 5412"},
+	{Code: CodeKnetDown, Severity: Critical, Advice: fmt.Sprintf("check `corosync-cfgtool -n` and Corosync's log at both ends; a firewall may block its UDP ports %d to %d", corosync.DefaultPort, corosync.LastDefaultPort)},
 	{Code: CodeLocalLink, Severity: Warning, Advice: "check the ring address, its interface and its route: `ip -br addr; ip route`"},
 	{Code: CodePathLoss, Severity: Warning, delay: 2 * time.Second, Advice: "look for errors and drops at both ends with `ip -s link` and `ethtool -S`, and ask whoever runs the line"},
 	{Code: CodePathFlows, Severity: Warning, Advice: "check each member of the bonds on the route (`cat /proc/net/bonding/*`, the switches' port counters), and ask the provider about equal-cost paths: their load is spread by addresses and ports, so most pings pass"},

@@ -39,14 +39,21 @@ func build(file string, values Map, lines map[string]int) *Config {
 // MaxKnetNodeID is the highest nodeid that knet accepts (libknet/libknet.h, KNET_MAX_HOST - 1).
 const MaxKnetNodeID = 65535
 
+// The default UDP ports of the first and the last link (exec/totemconfig.c, DEFAULT_PORT).
+const (
+	DefaultPort     = 5405
+	LastDefaultPort = DefaultPort + maxLink
+)
+
+// DefaultSyncTimeout is the default of quorum.device.sync_timeout (VOTEQUORUM_QDEVICE_DEFAULT_SYNC_TIMEOUT).
+const DefaultSyncTimeout = 30 * time.Second
+
 const (
 	maxLink        = totem.MaxLinks - 1
-	defaultPort    = 5405                     // DEFAULT_PORT, exec/totemconfig.c
 	defaultKeyFile = "/etc/corosync/authkey"  // totem_config_keyread
 	maxNodes       = 384                      // PROCESSOR_COUNT_MAX
 	lmsWindow      = 10000 * time.Millisecond // DEFAULT_LMS_WIN, exec/votequorum.c
 	deviceTimeout  = 10000 * time.Millisecond // VOTEQUORUM_QDEVICE_DEFAULT_TIMEOUT
-	deviceSync     = 30000 * time.Millisecond // VOTEQUORUM_QDEVICE_DEFAULT_SYNC_TIMEOUT
 )
 
 func millis(values Map, key string, def time.Duration) time.Duration {
@@ -216,7 +223,7 @@ func linksOf(values Map, members map[int]int, nodes []Node) []Link {
 	var links []Link
 	for _, n := range slices.Sorted(maps.Keys(configured)) {
 		prefix := fmt.Sprintf("totem.interface.%d.", n)
-		l := Link{Number: n, Transport: values.strOr(prefix+"knet_transport", "udp"), Port: uint16(defaultPort + n), Priority: 1}
+		l := Link{Number: n, Transport: values.strOr(prefix+"knet_transport", "udp"), Port: uint16(DefaultPort + n), Priority: 1}
 		if n >= firstBroadcast { // broadcast_use is global, and read link by link
 			l.Port += uint16(n)
 		}
@@ -284,7 +291,7 @@ func quorumOf(values Map, nodes []Node) votequorum.Config {
 			Host:         values.strOr("quorum.device.net.host", ""),
 			ForgetActive: slices.Contains([]string{"no", "off", "0"}, keep), // qdevices/utils.c utils_parse_bool_str
 			Timeout:      millis(values, "quorum.device.timeout", deviceTimeout),
-			SyncTimeout:  millis(values, "quorum.device.sync_timeout", deviceSync),
+			SyncTimeout:  millis(values, "quorum.device.sync_timeout", DefaultSyncTimeout),
 		}
 	}
 	return q

@@ -64,7 +64,7 @@ func (v *validator) transportWarnings() {
 			v.add(prefix+"member.0", "member sections are deprecated, and ignored beside a nodelist", "remove them")
 		}
 		if s, _ := v.Values.str(prefix + "broadcast"); s == "yes" && v.Transport != "udp" {
-			v.add(prefix+"broadcast", fmt.Sprintf("%s does not broadcast, but the default ports of the links from this one on become 5405 + 2 x link", v.Transport),
+			v.add(prefix+"broadcast", fmt.Sprintf("%s does not broadcast, but the default ports of the links from this one on become %d + 2 x link", v.Transport, DefaultPort),
 				"remove the line")
 		}
 	}

@@ -1,9 +1,11 @@
 package explain
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 )
 
@@ -88,7 +90,7 @@ var causes = []*cause{
 		what:    "Corosync on {nodes} cannot reach any other node: a firewall blocks it, an interface is down, or the network is cut.",
 		why:     []string{"Corosync reported it: {line}"},
 		unknown: []string{"what blocks the packets"},
-		advice:  []string{"check that the interface is up and that UDP ports 5405 to 5412 are open between the nodes: ip address; pve-firewall status"},
+		advice:  []string{fmt.Sprintf("check that the interface is up and that UDP ports %d to %d are open between the nodes: ip address; pve-firewall status", corosync.DefaultPort, corosync.LastDefaultPort)},
 	},
 	{
 		name: "authkey", signs: []logs.Kind{logs.AuthKey}, confidence: Certain, reach: time.Minute,

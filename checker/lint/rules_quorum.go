@@ -154,7 +154,7 @@ var quorumRules = []Rule{
 	{
 		Code:  "qdevice-sync",
 		Finds: "token + consensus + the quorum device's sync_timeout take more than " + units.Round(proxmox.SafeFreeze) + ", the time that Proxmox VE's HA guarantees before it resets nodes",
-		Why:   "After each change of the membership, votequorum waits up to sync_timeout (30 s) for the answer of the quorum device, and the cluster is frozen meanwhile. The answer usually arrives within one to three seconds. If the server is unreachable too, the wait may be long enough for armed nodes to reset.",
+		Why:   "After each change of the membership, votequorum waits up to sync_timeout (" + units.Round(corosync.DefaultSyncTimeout) + ") for the answer of the quorum device, and the cluster is frozen meanwhile. The answer usually arrives within one to three seconds. If the server is unreachable too, the wait may be long enough for armed nodes to reset.",
 		Fix:   "reduce quorum.device.sync_timeout, for example to 10000 ms, or shorten the token timeout",
 		check: func(c *check) {
 			freeze, d := c.Config.Timeouts().Membership(), c.quorum.Device

@@ -1,6 +1,7 @@
 package lint
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -10,29 +11,32 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
+// freezePerNode is what one more node adds to token and consensus with Corosync's defaults.
+var freezePerNode = totem.Params{Nodes: 4, HasLink0: true}.Timeouts().Membership() - totem.Params{Nodes: 3, HasLink0: true}.Timeouts().Membership()
+
 var timerRules = []Rule{
 	{
 		Code:  "fence-budget",
-		Finds: "token, consensus and synchronization take more than half of the " + units.Round(proxmox.WatchdogTimeout) + " that Proxmox VE's HA gives a node; without Proxmox VE, more than " + units.Round(proxmox.WatchdogTimeout),
-		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node resets itself about " + units.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy.",
-		Fix:   "lower token_coefficient (Proxmox VE writes 125 into new clusters), or token; disarm HA while you change it",
+		Finds: "token, consensus and synchronization take more than the recommended " + units.Round(proxmox.MostFreeze) + " (Proxmox VE's HA allows " + units.Round(proxmox.SafeFreeze) + "); without Proxmox VE, more than " + units.Round(proxmox.WatchdogTimeout),
+		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node resets itself about " + units.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy. That renewal may be " + units.Round(proxmox.LRMRound) + " old when the freeze begins.",
+		Fix:   fmt.Sprintf("lower token_coefficient (Proxmox VE writes %d into new clusters), or token; disarm HA while you change it", proxmox.TokenCoefficient.Milliseconds()),
 		check: func(c *check) {
-			frozen, nodes, others := c.freeze(c.Config.Totem), len(c.Config.Nodes), ""
+			frozen, nodes, note := c.freeze(c.Config.Totem), len(c.Config.Nodes), "; at most "+units.Round(proxmox.MostFreeze)+" is recommended"
 			if nodes < 2 || frozen <= proxmox.MostFreeze || !c.Proxmox && frozen <= proxmox.WatchdogTimeout {
 				return
 			}
 			if frozen > proxmox.SafeFreeze {
-				others = ": healthy nodes may reset too"
+				note = ": healthy nodes may reset too"
 			}
 			c.add(true, "totem.token", nil, "a dead node or path freezes the cluster of %d nodes for %s, of the %s that Proxmox VE's HA allows%s",
-				nodes, frozen, units.Round(proxmox.WatchdogTimeout), others)
+				nodes, frozen, units.Round(proxmox.SafeFreeze), note)
 		},
 	},
 	{
 		Code:  "token-coefficient",
 		Finds: "a cluster of eight nodes or more uses Corosync's default token_coefficient",
-		Why:   "With Corosync's default of 650 ms, the freeze after a failure grows by 1.4 s with each node. A smaller coefficient shortens it, but the cluster then tolerates shorter disturbances of the network: check the margin first.",
-		Fix:   "try token_coefficient: 125 in `quorumwatch plan` and `quorumwatch advise`",
+		Why:   "With Corosync's default of " + units.Time(totem.Params{}.Coefficient()) + ", the freeze after a failure grows by " + units.Time(freezePerNode) + " with each node. A smaller coefficient shortens it, but the cluster then tolerates shorter disturbances of the network: check the margin first.",
+		Fix:   fmt.Sprintf("try token_coefficient: %d in `quorumwatch plan` and `quorumwatch advise`", proxmox.TokenCoefficient.Milliseconds()),
 		check: func(c *check) {
 			now, less := c.Config.Totem, proxmox.TokenCoefficient
 			if !c.Proxmox || now.TokenCoefficient != nil || now.Token != 0 || len(c.Config.Nodes) < 8 || !now.HasLink0 {
@@ -49,7 +53,7 @@ var timerRules = []Rule{
 		Code:  "token-short",
 		Finds: "the effective token timeout is below 2 s",
 		Why:   "A busy hypervisor, a switch that relearns addresses or a bond that fails over can delay the token for that long.",
-		Fix:   "remove token from totem{} to get Corosync's 3000 ms",
+		Fix:   fmt.Sprintf("remove token from totem{} to get Corosync's %d ms", totem.Params{}.Timeouts().Token.Milliseconds()),
 		check: func(c *check) {
 			if t := c.Config.Timeouts().Token; t < 2*time.Second && len(c.Config.Nodes) > 1 { // Corosync raised its default from 1 to 3 s in 3.1.0
 				c.add(true, "totem.token", nil, "the token timeout is %s", t)
@@ -101,7 +105,7 @@ var timerRules = []Rule{
 				before, fault string
 				serious       bool
 			}{
-				{"3.1.0", "its default token timeout is 1000 ms instead of 3000, and nodes may fail to rejoin after an outage (corosync issue 506)", true},
+				{"3.1.0", fmt.Sprintf("its default token timeout is 1000 ms instead of %d, and nodes may fail to rejoin after an outage (corosync issue 506)", totem.Params{}.Timeouts().Token.Milliseconds()), true},
 				{"3.1.6", "the restart of one daemon can stall the synchronization of all (corosync issue 660)", true},
 				{"3.1.10", "after a reload knet uses the timers of the previous configuration", false},
 			} {

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
 // plugin is the output of a monitoring plug-in: one short line, then details, then performance data after a bar.
@@ -64,11 +65,11 @@ func (p *plugin) add(label, format string, args ...any) {
 	p.data = append(p.data, "'"+clean+"'="+fmt.Sprintf(format, args...))
 }
 
-// gap adds the worst gap. The warning level is half of the token timeout, the critical level three quarters, where Corosync itself warns.
+// gap adds the worst gap. The warning level is half of the token timeout; the critical level is where Corosync warns by default.
 func (p *plugin) gap(gap, token time.Duration) {
 	p.add("token", "%gs", token.Seconds())
-	p.add("worst_gap", "%.6fs;%.3f;%.3f;0;%.3f", gap.Seconds(), token.Seconds()/2, token.Seconds()*3/4, token.Seconds())
-	p.add("gap_share", "%.1f%%;50;75;0;100", 100*min(1, gap.Seconds()/token.Seconds()))
+	p.add("worst_gap", "%.6fs;%.3f;%.3f;0;%.3f", gap.Seconds(), token.Seconds()/2, token.Seconds()*totem.DefaultTokenWarning/100, token.Seconds())
+	p.add("gap_share", "%.1f%%;50;%d;0;100", 100*min(1, gap.Seconds()/token.Seconds()), totem.DefaultTokenWarning)
 }
 
 // WhatIfNagios writes the result of the command check as a monitoring plug-in. The matching exit status is r.Answer.

@@ -78,21 +78,21 @@ var proxmoxMessages = []Message{
 
 	// The watchdog that HA's daemons feed.
 	{"watchdog-mux", WatchdogWarning, "client (PID {pid}) watchdog is about to expire",
-		"an HA daemon did not respond for 50 s: the node is reset in 10 to 20 s"}, // watchdog-mux.c, since 5.1.2
+		"an HA daemon stopped responding: the watchdog is about to expire and reset the node"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogWarning, "client watchdog is about to expire",
-		"an HA daemon did not respond for 50 s: the node is reset in 10 to 20 s"}, // watchdog-mux.c, 5.0.1 to 5.1.1
+		"an HA daemon stopped responding: the watchdog is about to expire and reset the node"}, // watchdog-mux.c, 5.0.1 to 5.1.1
 	{"watchdog-mux", WatchdogAverted, "client (PID {pid}) watchdog was updated before expiring",
 		"the HA daemon is back: no reset"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogAverted, "client watchdog was updated before expiring",
 		"the HA daemon is back: no reset"}, // watchdog-mux.c, 5.0.1 to 5.1.1
 	{"watchdog-mux", WatchdogExpired, "client (PID {pid}) watchdog expired - disable watchdog updates",
-		"HA resets this node within 10 s; nothing can stop that"}, // watchdog-mux.c, since 5.1.2
+		"HA resets this node within seconds; nothing can stop that"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogExpired, "client watchdog expired - disable watchdog updates",
-		"HA resets this node within 10 s; nothing can stop that"}, // watchdog-mux.c, up to 5.1.1
+		"HA resets this node within seconds; nothing can stop that"}, // watchdog-mux.c, up to 5.1.1
 	{"watchdog-mux", WatchdogAbandoned, "client (PID {pid}) did not stop watchdog - disable watchdog updates",
-		"an HA daemon died or was killed: the node is reset within 10 s, whether it has quorum or not"}, // watchdog-mux.c, since 5.1.2
+		"an HA daemon died or was killed: the node is reset within seconds, whether it has quorum or not"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogAbandoned, "client did not stop watchdog - disable watchdog updates",
-		"an HA daemon died or was killed: the node is reset within 10 s, whether it has quorum or not"}, // watchdog-mux.c, up to 5.1.1
+		"an HA daemon died or was killed: the node is reset within seconds, whether it has quorum or not"}, // watchdog-mux.c, up to 5.1.1
 	{"watchdog-mux", WatchdogLast, "exit watchdog-mux with active connections",
 		"the last line of many nodes that HA reset"}, // watchdog-mux.c
 	{"watchdog-mux", WatchdogArmed, "added new client (PID {pid}) to watch",
@@ -114,7 +114,7 @@ var proxmoxMessages = []Message{
 
 	// The HA manager.
 	{"pve-ha-lrm pve-ha-crm", LockLost, "lost lock '{lock} - {error}",
-		"for an ha_agent lock, the 60 s fence countdown began at its last renewal; no quorum, or Corosync accepted no messages"}, // PVE/HA/Env/PVE2.pm
+		"for an ha_agent lock, the fence countdown began at its last renewal; no quorum, or Corosync accepted no messages"}, // PVE/HA/Env/PVE2.pm
 	{"pve-ha-lrm pve-ha-crm", LockAcquired, "successfully acquired lock '{lock}'",
 		"if the CRM acquired another node's agent lock, that node counts as dead"}, // PVE/HA/Env/PVE2.pm, since 1.0-6
 	{"pve-ha-lrm pve-ha-crm", WatchdogArmed, "watchdog active",
@@ -124,7 +124,7 @@ var proxmoxMessages = []Message{
 	{"pve-ha-lrm pve-ha-crm", "watchdog-not-fed", "watchdog update failed - {error}",
 		"the watchdog could not be updated"}, // PVE/HA/Env/PVE2.pm
 	{"pve-ha-lrm pve-ha-crm", "ha-slow", "loop took too long ({seconds} seconds)",
-		"the HA daemon hung, usually in /etc/pve or a storage; more than 60 s mean a reset"}, // PVE/HA/Env/PVE2.pm, since 3.3-3
+		"the HA daemon hung, usually in /etc/pve or a storage; the node is reset if that outlasts the watchdog timeout"}, // PVE/HA/Env/PVE2.pm, since 3.3-3
 	{"pve-ha-lrm pve-ha-crm", "ha-slow", "cluster file system update failed - {error}",
 		"/etc/pve does not answer"}, // PVE/HA/Env/PVE2.pm, since 2.0-5
 	{"pve-ha-lrm pve-ha-crm", "watchdog-not-fed", "unable to open watchdog socket - {error}",

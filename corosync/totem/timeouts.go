@@ -38,7 +38,7 @@ func (p Params) Timeouts() Timeouts {
 const (
 	defaultToken               = 3000 // TOKEN_TIMEOUT; 1000 before Corosync 3.1.0
 	defaultTokenCoefficient    = 650  // TOKEN_COEFFICIENT
-	defaultTokenWarning        = 75   // TOKEN_WARNING, percent
+	DefaultTokenWarning        = 75   // TOKEN_WARNING, percent
 	defaultTokenRetransmits    = 4    // TOKEN_RETRANSMITS_BEFORE_LOSS_CONST
 	defaultJoin                = 50   // JOIN_TIMEOUT
 	defaultMerge               = 200  // MERGE_TIMEOUT
@@ -67,7 +67,7 @@ const coefficientFrom = 2
 // that the token is late. 0 disables the warning.
 func (p Params) TokenWarningPercent() uint32 {
 	if p.TokenWarning == nil {
-		return defaultTokenWarning
+		return DefaultTokenWarning
 	}
 	return count(*p.TokenWarning)
 }

@@ -78,7 +78,7 @@ func (t Timeouts) Late() time.Duration {
 	if t.TokenWarning > 0 {
 		return t.TokenWarning
 	}
-	return t.Token * defaultTokenWarning / 100
+	return t.Token * DefaultTokenWarning / 100
 }
 
 // Time that services need after a new membership before they respond again, and the additional time with a quorum

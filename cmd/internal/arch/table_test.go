@@ -50,7 +50,7 @@ func allowed() map[string][]string {
 		},
 
 		// Views.
-		"checker/report":  {"checker", "checker/explain", "checker/units", "checker/whatif", "probe/trace", "proxmox"},
+		"checker/report":  {"checker", "checker/explain", "checker/units", "checker/whatif", "corosync/totem", "probe/trace", "proxmox"},
 		"checker/view":    {"checker", "checker/incident", "checker/units", "proxmox"},
 		"checker/chart":   {"checker", "checker/view"},
 		"checker/history": {"checker", "probe/stats"},

@@ -1,11 +1,14 @@
 package config
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
 // key is one key of the configuration.
@@ -71,7 +74,7 @@ func keys() []key {
 		{path: "probe.port", kind: integer(1, 65535, ""), fallback: "5412", doc: []string{
 			"UDP port at both ends",
 			"5412 is in the range that Proxmox VE's firewall opens for Corosync. Do not use a port of Corosync itself",
-			"(5405 plus the number of the link): it would log every probe as a foreign packet."}},
+			fmt.Sprintf("(%d plus the number of the link): it would log every probe as a foreign packet.", corosync.DefaultPort)}},
 		{path: "probe.interval", kind: timeSpan(10*time.Millisecond, time.Second, ""), fallback: "50ms", doc: []string{
 			"Time between token-sized probes on each path"}},
 		{path: "probe.full_size", kind: integer(512, 65507, "none"), fallback: "1472", doc: []string{
