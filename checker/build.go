@@ -182,7 +182,7 @@ func (j *judge) reportPaths() []Path {
 		o.RTT = RTT{s.RTT.Known, Seconds(s.RTT.Smoothed), Seconds(s.RTT.Var), Seconds(s.RTT.Latest), Seconds(s.RTT.Min)}
 		o.Trips, o.Total, o.Windows = s.Trips, s.Total, j.windows(p)
 		o.Full = FullSize{s.Full.Size, s.Full.Sent, s.Full.Received, Seconds(s.Full.RTT), p.obs.FullErr, p.obs.MTU, p.obs.Largest.Out, p.obs.Largest.Both}
-		o.Flows, o.Way, o.Authenticated = p.obs.Flows, p.obs.Way, s.Authenticated
+		o.Flows, o.Routing, o.Authenticated = p.obs.Flows, p.obs.Routing, s.Authenticated
 	}
 	return out
 }

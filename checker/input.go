@@ -56,7 +56,7 @@ type Observation struct {
 	Flows         stats.FlowLoss // compares the source ports
 	Interface     int            // MTU of the interface of Local; 0: unknown
 	Refused       time.Time      // when the peer's host last reported the probe port as closed (ICMP port unreachable, which is not authenticated)
-	Way           route.Way      // of packets to the peer
+	Routing       route.Routing  // of packets to the peer
 }
 
 // PeerView is the newest bulletin of one peer and when it arrived.

@@ -159,7 +159,7 @@ type Path struct {
 	Total         stats.Counters `json:"total"`
 	Full          FullSize       `json:"full_size"`
 	Flows         stats.FlowLoss `json:"flows"`
-	Way           route.Way      `json:"way,omitzero"`
+	Routing       route.Routing  `json:"routing,omitzero"`
 	Authenticated bool           `json:"authenticated"`
 }
 
@@ -229,15 +229,15 @@ type MeshRow struct {
 
 // Outcome is the effect of the present cut: what has happened, or what will happen if it lasts.
 type Outcome struct {
-	Happened     bool        `json:"happened"`       // Corosync's membership has changed; false: it will if the cut lasts
-	Since        time.Time   `json:"since"`          // when the cut began
-	Partitions   []Partition `json:"partitions"`     // the local one first
-	Keeps        []NodeRef   `json:"keeps"`          // nodes that keep (or have) quorum
-	Loses        []NodeRef   `json:"loses"`          // nodes that lose it
-	Transitive   bool        `json:"transitive"`     // false: some nodes reach both sides; the ring cannot agree and re-forms again and again
-	TokenLossIn  Seconds     `json:"token_loss_in"`  // earliest, from now; 0: due or over
-	MembershipIn Seconds     `json:"membership_in"`  // earliest new membership without the other side
-	ResetCost    *ResetCost  `json:"toll,omitempty"` // cost of the resets; absent: Proxmox VE's HA is unknown
+	Happened     bool        `json:"happened"`             // Corosync's membership has changed; false: it will if the cut lasts
+	Since        time.Time   `json:"since"`                // when the cut began
+	Partitions   []Partition `json:"partitions"`           // the local one first
+	Keeps        []NodeRef   `json:"keeps"`                // nodes that keep (or have) quorum
+	Loses        []NodeRef   `json:"loses"`                // nodes that lose it
+	Transitive   bool        `json:"transitive"`           // false: some nodes reach both sides; the ring cannot agree and re-forms again and again
+	TokenLossIn  Seconds     `json:"token_loss_in"`        // earliest, from now; 0: due or over
+	MembershipIn Seconds     `json:"membership_in"`        // earliest new membership without the other side
+	ResetCost    *ResetCost  `json:"reset_cost,omitempty"` // cost of the resets; absent: Proxmox VE's HA is unknown
 	Text         units.Text  `json:"text"`
 }
 

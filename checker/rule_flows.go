@@ -18,7 +18,7 @@ func ruleFlows(j *judge) {
 		d := Finding{
 			Code: CodePathFlows, Severity: Warning, Subject: subject(p, l), Path: j.edge(l), Cause: incident.Flows,
 			Title:    units.Textf("%s link %d: %s", p.node.Name, l.obs.Link, l.flows()),
-			Evidence: units.Values{"sick": f.Faulty, "of": f.Of, "loss": units.Share(f.Loss), "knet": l.knet},
+			Evidence: units.Values{"faulty": f.Faulty, "of": f.Of, "loss": units.Share(f.Loss), "knet": l.knet},
 		}
 		switch {
 		case f.Filtered:

@@ -51,7 +51,7 @@ func (j *judge) holeFinding(p *peer, l *path) Finding {
 	if l.obs.MTU > 0 && l.obs.Hop.IsValid() {
 		d.Title.Addf("; %s reports an MTU of %d", l.obs.Hop, l.obs.MTU) // anybody can forge that, so it decides nothing
 	}
-	if l.obs.Way.Now.Bytes > 0 {
+	if l.obs.Routing.Now.Bytes > 0 {
 		d.Explain(j.lastHop(l))
 	}
 	if r.Sharp() {

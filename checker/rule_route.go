@@ -21,25 +21,25 @@ const (
 func (j *judge) readRoutes() {
 	changes := map[[2]string][]*path{} // by text before and after the names of the peers
 	for _, l := range j.paths {
-		m, way := l.memo, &l.obs.Way
-		if way.Route != m.Route && way.Route != (route.Route{}) {
+		m, r := l.memo, &l.obs.Routing
+		if r.Route != m.Route && r.Route != (route.Route{}) {
 			if m.Route != (route.Route{}) {
-				what := [2]string{"packets to ", fmt.Sprintf(" on link %d leave through %s instead of %s", l.obs.Link, way.Route, m.Route)}
+				what := [2]string{"packets to ", fmt.Sprintf(" on link %d leave through %s instead of %s", l.obs.Link, r.Route, m.Route)}
 				changes[what] = append(changes[what], l)
 			}
-			m.Route = way.Route
+			m.Route = r.Route
 		}
-		if way.TTL == m.TTL || way.TTL == 0 {
+		if r.TTL == m.TTL || r.TTL == 0 {
 			m.ttlSince = j.now()
 		} else if j.ago(m.ttlSince) >= ttlSteady {
 			if m.TTL != 0 {
-				what := [2]string{"packets from ", fmt.Sprintf(" on link %d arrive with a TTL of %d instead of %d", l.obs.Link, way.TTL, m.TTL)}
+				what := [2]string{"packets from ", fmt.Sprintf(" on link %d arrive with a TTL of %d instead of %d", l.obs.Link, r.TTL, m.TTL)}
 				changes[what] = append(changes[what], l)
 			}
-			m.TTL = way.TTL
+			m.TTL = r.TTL
 		}
-		if at := way.Now.At; at.After(m.Traced) {
-			if text := traced(way); text != "" {
+		if at := r.Now.At; at.After(m.Traced) {
+			if text := traced(r); text != "" {
 				what := [2]string{"traceroute to ", fmt.Sprintf(" on link %d: %s", l.obs.Link, text)}
 				changes[what] = append(changes[what], l)
 			}
@@ -60,17 +60,17 @@ func (j *judge) readRoutes() {
 }
 
 // traced describes what the newest traceroute shows; "" if it is as usual.
-func traced(w *route.Way) string {
-	if w.Usual.At.IsZero() && !w.Now.Reached && len(w.Now.Hops) > 0 {
-		return w.Now.String()
+func traced(r *route.Routing) string {
+	if r.Usual.At.IsZero() && !r.Now.Reached && len(r.Now.Hops) > 0 {
+		return r.Now.String()
 	}
-	return w.Difference()
+	return r.Difference()
 }
 
 // lastHop returns what a traceroute during the present trouble of a path shows; "" if there is none, or if it is as usual.
 func (j *judge) lastHop(l *path) string {
-	if way := &l.obs.Way; !way.Now.At.IsZero() && j.ago(way.Now.At) < tracedFor && way.Now.At.After(l.since) {
-		return traced(way)
+	if r := &l.obs.Routing; !r.Now.At.IsZero() && j.ago(r.Now.At) < tracedFor && r.Now.At.After(l.since) {
+		return traced(r)
 	}
 	return ""
 }

@@ -16,13 +16,13 @@ type State string
 
 // States of a cluster.
 const (
-	Healthy State = "healthy"
-	Sick    State = "sick"  // the first link to site b is down, the last one loses packets
-	Split   State = "split" // site b has been cut off for ten seconds
+	Healthy  State = "healthy"
+	Degraded State = "degraded" // the first link to site b is down, the last one loses packets
+	Split    State = "split"    // site b has been cut off for ten seconds
 )
 
 // States returns all of them.
-func States() []State { return []State{Healthy, Sick, Split} }
+func States() []State { return []State{Healthy, Degraded, Split} }
 
 const token = 3 * time.Second
 
@@ -71,7 +71,7 @@ func Report(at time.Time, state State, nodes, links int) *checker.Report {
 	over.Ended, over.Severity = at.Add(-3*time.Hour+4*time.Minute), checker.OK
 	r.Past = []checker.Incident{over}
 	switch state {
-	case Sick:
+	case Degraded:
 		r.Severity, r.Margin.TenMin, r.Margin.WorstGap = checker.Warning, 0.3, seconds(token*7/10)
 		if links > 1 {
 			r.Incidents = append(r.Incidents, trouble(at.Add(-72*time.Minute), incident.Cut, checker.Warning, "b@0", "the line between sites a and b on link 0 is down"))
@@ -145,9 +145,9 @@ func addPath(r *checker.Report, state State, from, to checker.Node, link, links 
 		row.At = r.At.Add(-10 * time.Second)
 	case state == Split && across:
 		row.State, row.Gap, row.WorstGap, row.LossRatio = checker.PathDown, seconds(10*time.Second), seconds(10*time.Second), 0.17
-	case state == Sick && across && link == 0 && links > 1:
+	case state == Degraded && across && link == 0 && links > 1:
 		row.State, row.Gap, row.WorstGap, row.LossRatio = checker.PathDown, seconds(72*time.Minute), seconds(72*time.Minute), 1
-	case state == Sick && across && link == links-1:
+	case state == Degraded && across && link == links-1:
 		row.State, row.WorstGap, row.LossRatio = checker.PathDegraded, seconds(400*time.Millisecond), 0.024
 	}
 	if !from.Local {

@@ -44,8 +44,8 @@ func (p *printer) paths() {
 		if path.Reason != "" {
 			p.line("          %s link %d: %s", path.Peer.Name, path.Link, path.Reason)
 		}
-		if path.Way.Difference() != "" {
-			p.line("          %s link %d: traceroute: %s", path.Peer.Name, path.Link, path.Way.Difference())
+		if path.Routing.Difference() != "" {
+			p.line("          %s link %d: traceroute: %s", path.Peer.Name, path.Link, path.Routing.Difference())
 		}
 	}
 }

@@ -28,7 +28,7 @@ func TestAnswer(t *testing.T) {
 	}{
 		{"healthy", report(checkertest.Healthy, 5, none), view.Fine, "Safe. Any 2 nodes may fail. All 5 nodes reach each other."},
 		{"two nodes", report(checkertest.Healthy, 2, none), view.Warning, "Safe, but no node may fail. All 2 nodes reach each other."},
-		{"sick", report(checkertest.Sick, 5, none), view.Warning, "Safe. Any 2 nodes may fail. 2 problems need attention. None of them threatens quorum now."},
+		{"degraded", report(checkertest.Degraded, 5, none), view.Warning, "Safe. Any 2 nodes may fail. 2 problems need attention. None of them threatens quorum now."},
 		{"split, seen by the larger part", report(checkertest.Split, 5, none), view.Critical, "Not safe. The cluster has split. b1 and b2 have no quorum and reset in 51 to 61 s."},
 		{"split in halves", report(checkertest.Split, 4, none), view.Critical, "Not safe. a1 has no quorum and resets in 51 to 61 s. To prevent that, restore its network within 41 s."},
 		{"about to split", report(checkertest.Split, 5, func(r *checker.Report) {

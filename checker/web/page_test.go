@@ -83,7 +83,7 @@ var external = regexp.MustCompile(`(?i)(src|href|action)="(https?:)?//|url\(|@im
 
 // TestPage checks that every page is complete and refers to no other server, and that the main heading shows whether the cluster is safe.
 func TestPage(t *testing.T) {
-	for state, want := range map[checkertest.State]string{checkertest.Healthy: "<h1>Safe", checkertest.Sick: "<h1>Safe", checkertest.Split: "<h1>Not safe"} {
+	for state, want := range map[checkertest.State]string{checkertest.Healthy: "<h1>Safe", checkertest.Degraded: "<h1>Safe", checkertest.Split: "<h1>Not safe"} {
 		for _, nodes := range []int{2, 5, 32} {
 			t.Run(fmt.Sprintf("%s-%d", state, nodes), func(t *testing.T) {
 				h := fixture(state, nodes, 3)
@@ -107,7 +107,7 @@ func TestPage(t *testing.T) {
 
 // TestHistory requests the history of the ring, of one path and of all paths, and checks the errors for invalid parameters.
 func TestHistory(t *testing.T) {
-	h := fixture(checkertest.Sick, 5, 2)
+	h := fixture(checkertest.Degraded, 5, 2)
 	for _, test := range []struct {
 		query        string
 		code, series int
@@ -144,7 +144,7 @@ func TestHistory(t *testing.T) {
 
 // BenchmarkPage measures the first request for 32 nodes, and the requests of an open page in 15 seconds.
 func BenchmarkPage(b *testing.B) {
-	h := fixture(checkertest.Sick, 32, 3)
+	h := fixture(checkertest.Degraded, 32, 3)
 	b.Run("first", func(b *testing.B) {
 		for b.Loop() {
 			b.SetBytes(int64(len(get(b, h, "/"))))

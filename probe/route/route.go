@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Way is what this host knows about the way of packets to another one.
-type Way struct {
+// Routing describes how packets from this host reach another one.
+type Routing struct {
 	Route Route `json:"route,omitzero"`  // present one
 	TTL   uint8 `json:"ttl,omitempty"`   // of packets that arrive from there; 0: unknown
 	Usual Trace `json:"usual,omitzero"`  // the newest traceroute from a time without trouble
@@ -77,12 +77,12 @@ func (t Trace) String() string {
 
 // Difference describes the first hop at which the newest traceroute differs from the usual one, or no longer answers; "" if there is none. Hops that do not
 // usually answer prove nothing.
-func (w Way) Difference() string {
-	usual, now := w.Usual.Hops, w.Now.Hops
-	if w.Now.Refused != "" && w.Usual.Refused == "" {
-		return fmt.Sprintf("hop %d, %s, reports: %s", len(now), now[len(now)-1].Addr, w.Now.Refused)
+func (r Routing) Difference() string {
+	usual, now := r.Usual.Hops, r.Now.Hops
+	if r.Now.Refused != "" && r.Usual.Refused == "" {
+		return fmt.Sprintf("hop %d, %s, reports: %s", len(now), now[len(now)-1].Addr, r.Now.Refused)
 	}
-	if w.Now.At.IsZero() {
+	if r.Now.At.IsZero() {
 		return ""
 	}
 	for i, old := range usual {
@@ -92,7 +92,7 @@ func (w Way) Difference() string {
 			if i == 0 && i+1 == len(usual) { // a directly connected host
 				return ""
 			}
-			if w.Now.Bytes > 0 {
+			if r.Now.Bytes > 0 {
 				return fmt.Sprintf("large packets are lost before hop %d, %s", i+1, old.Addr)
 			}
 			if i+1 == len(usual) {

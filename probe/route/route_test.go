@@ -37,13 +37,13 @@ func TestDifference(t *testing.T) {
 		{"10.0.0.1", "10.0.0.1 10.0.0.9", ""},
 		{"", usual, ""},
 	} {
-		if got := (Way{Usual: trace(tt.before), Now: trace(tt.now)}).Difference(); got != tt.want {
+		if got := (Routing{Usual: trace(tt.before), Now: trace(tt.now)}).Difference(); got != tt.want {
 			t.Errorf("%s, then %s: %q, want %q", tt.before, tt.now, got, tt.want)
 		}
 	}
 	large := trace("10.0.0.1 10.0.0.2")
 	large.Bytes = 1472
-	if got := (Way{Usual: trace(usual), Now: large}).Difference(); got != "large packets are lost before hop 4, 10.0.0.4" {
+	if got := (Routing{Usual: trace(usual), Now: large}).Difference(); got != "large packets are lost before hop 4, 10.0.0.4" {
 		t.Error(got)
 	}
 }

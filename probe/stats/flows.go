@@ -44,7 +44,7 @@ const minLogRatio = 30
 // FlowLoss describes the flows of a path that lose more packets than the others. Flows have different source ports, so that
 // bonds and routers may send them over different members or equal-cost paths.
 type FlowLoss struct {
-	Faulty   int     `json:"sick"`               // lose more than the others
+	Faulty   int     `json:"faulty"`             // lose more than the others
 	Of       int     `json:"of"`                 // 0: there is one flow only
 	Loss     float64 `json:"loss_ratio"`         // share of the last eight probes of those flows that were lost
 	Filtered bool    `json:"filtered,omitempty"` // all flows but the first lose packets, which suggests a firewall

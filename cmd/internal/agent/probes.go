@@ -109,7 +109,7 @@ func (j *judge) observations(now time.Time) []checker.Observation {
 			Node: peer.node, Link: peer.link, Local: o.Local, Remote: o.Remote,
 			Since: o.Since, Interval: j.plan.settings.Interval, Summary: o.Summary,
 			Err: o.Err, Blind: o.Blind, FullErr: o.FullErr, MTU: o.MTU, Hop: o.Hop, Largest: o.Largest, Flows: o.Flows,
-			Interface: j.agent.interfaceMTU(o.Local), Refused: o.Refused, Way: route,
+			Interface: j.agent.interfaceMTU(o.Local), Refused: o.Refused, Routing: route,
 		})
 	}
 	return j.paths

@@ -16,7 +16,7 @@ import (
 )
 
 // routeTable holds the route of each path. It is immutable once published.
-type routeTable map[probe.Path]route.Way
+type routeTable map[probe.Path]route.Routing
 
 const (
 	routesAtOnce = 5 // routes that are read each second
@@ -35,7 +35,7 @@ func (a *Agent) keepRoutes(ctx context.Context) error {
 	if err := a.load(routesFile, &usual); err == nil {
 		known := routeTable{}
 		for _, t := range usual {
-			known[probe.Path{Local: t.From, Remote: t.To}] = route.Way{Usual: t}
+			known[probe.Path{Local: t.From, Remote: t.To}] = route.Routing{Usual: t}
 		}
 		a.routes.Store(&known)
 	}

@@ -31,7 +31,7 @@ const password = "correct horse"
 // document returns the JSON of a report of two nodes with a router between them.
 func document(t testing.TB, cluster, router string) []byte {
 	t.Helper()
-	r := checkertest.Report(time.Now(), checkertest.Sick, 2, 1)
+	r := checkertest.Report(time.Now(), checkertest.Degraded, 2, 1)
 	r.Cluster.Name = cluster
 	hops := []share.Hop{{TTL: 1, Addr: netip.MustParseAddr(router), Name: "core1.example.net"}}
 	text, err := json.Marshal(share.Document{

@@ -61,7 +61,7 @@ func fill(ctx context.Context, s *Store, now time.Time) error {
 	if err := errors.Join(s.AddAccount(ctx, "member", User, "correct horse"), s.SetGroups(ctx, "member", []string{"team"})); err != nil {
 		return err
 	}
-	r := checkertest.Report(now, checkertest.Sick, 4, 1)
+	r := checkertest.Report(now, checkertest.Degraded, 4, 1)
 	d := &share.Document{Report: r, Hosts: []share.Host{{Peers: []share.Peer{{Hops: make([]share.Hop, 8)}}}}}
 	asn := func(a netip.Addr) uint32 { return 64512 + uint32(a.As16()[14]) }
 	err := s.transact(ctx, func(tx *sql.Tx) error {
