@@ -41,15 +41,11 @@ type Until struct {
 
 // String returns "41 s" or "36 to 46 s".
 func (u Until) String() string {
-	low, high := max(0, u.Earliest), max(0, u.Latest)
-	if high.Duration()-low.Duration() < 2*time.Second {
-		return wholeSeconds(max(0, u.Likely))
+	low, high := max(0, u.Earliest.Duration()), max(0, u.Latest.Duration())
+	if high-low < 2*time.Second {
+		return units.Whole(max(0, u.Likely.Duration()))
 	}
-	return fmt.Sprintf("%d to %s", int(low.Duration().Round(time.Second).Seconds()), wholeSeconds(high))
-}
-
-func wholeSeconds(s Seconds) string {
-	return fmt.Sprintf("%d s", int(s.Duration().Round(time.Second).Seconds()))
+	return fmt.Sprintf("%.0f to %.0f s", low.Round(time.Second).Seconds(), high.Round(time.Second).Seconds())
 }
 
 // readHA evaluates every node's watchdog. If Proxmox VE's HA status is unknown, this node's files in /run and its log are still used.

@@ -55,7 +55,7 @@ func fenceTitle(n HANode) units.Text {
 	case n.NoReturn != nil && n.NoReturn.Latest <= 0:
 		return units.Textf("%s resets in %s, which can no longer be prevented%s", n.Name, *n.Reset, guests)
 	case n.NoReturn != nil:
-		return units.Textf("%s resets in %s unless it has quorum again within %s%s", n.Name, *n.Reset, wholeSeconds(max(0, n.NoReturn.Earliest)), guests)
+		return units.Textf("%s resets in %s unless it has quorum again within %s%s", n.Name, *n.Reset, units.Whole(max(0, n.NoReturn.Earliest.Duration())), guests)
 	}
 	return units.Textf("%s resets in %s%s", n.Name, *n.Reset, guests)
 }

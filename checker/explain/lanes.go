@@ -75,7 +75,7 @@ func (n *node) pairUp(begin, end []logs.Kind, state, text string) (out []Span) {
 		if last := len(out) - 1; last >= 0 && open.Sub(out[last].To) < minGap {
 			open, out = out[last].From, out[:last]
 		}
-		out = append(out, Span{open, at, state, text + " for " + lasted(at.Sub(open))})
+		out = append(out, Span{open, at, state, text + " for " + units.Whole(at.Sub(open))})
 		open = time.Time{}
 	}
 	for _, s := range n.signs {
@@ -96,7 +96,7 @@ func (n *node) pairUp(begin, end []logs.Kind, state, text string) (out []Span) {
 
 func (n *node) quorumSpans() (out []Span) {
 	for _, s := range n.spells {
-		out = append(out, Span{s.sign.At, s.to, "critical", "none for " + lasted(s.to.Sub(s.sign.At))})
+		out = append(out, Span{s.sign.At, s.to, "critical", "none for " + units.Whole(s.to.Sub(s.sign.At))})
 	}
 	return out
 }
@@ -110,7 +110,7 @@ func (n *node) nodeSpans() (out []Span) {
 	for _, e := range n.ends {
 		text := map[By]string{ByWatchdog: "reset by HA", ByShutdown: "shut down", ByStop: "stopped"}[e.By]
 		if !e.Back.IsZero() {
-			text += ", back after " + lasted(e.Back.Sub(e.At))
+			text += ", back after " + units.Whole(e.Back.Sub(e.At))
 		}
 		out = append(out, Span{e.At, e.awayUntil(), "critical", text})
 	}

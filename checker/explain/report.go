@@ -72,7 +72,7 @@ func (l *Logs) Explain() *Report {
 	if main == nil {
 		r.Answer = []string{"These logs show no trouble."}
 		if covered := l.span.last.Sub(l.span.first); covered < 10*time.Minute {
-			r.Answer = []string{fmt.Sprintf("These logs show no trouble, but they cover only %s.", lasted(covered))}
+			r.Answer = []string{fmt.Sprintf("These logs show no trouble, but they cover only %s.", units.Whole(covered))}
 		}
 		r.Why = []string{"The cluster worked normally in the period that the logs cover."}
 		r.Timeline = l.timeline(nil, nil)
@@ -160,7 +160,7 @@ func (l *Logs) answer(main, earlier *fault) (out []string) {
 		}
 	}
 	if len(back) > 0 {
-		out = append(out, fmt.Sprintf("%s back after %s.", wasWere(endNames(back)), lasted(away)))
+		out = append(out, fmt.Sprintf("%s back after %s.", wasWere(endNames(back)), units.Whole(away)))
 	}
 	if len(main.ends) == 0 && earlier == nil && main.name != "unknown" {
 		out = append(out, l.withoutQuorum(main.spells)...)
@@ -189,7 +189,7 @@ func (l *Logs) withoutQuorum(all []spell) []string {
 		return []string{fmt.Sprintf("%s had no quorum (contact with the majority) %s.", names[0], l.howLong(longest))}
 	}
 	slices.Sort(names)
-	return []string{fmt.Sprintf("%s had no quorum (contact with the majority) for up to %s.", units.List(names), lasted(longest.to.Sub(longest.sign.At)))}
+	return []string{fmt.Sprintf("%s had no quorum (contact with the majority) for up to %s.", units.List(names), units.Whole(longest.to.Sub(longest.sign.At)))}
 }
 
 // wasWere returns "a was" or "a and b were".
@@ -265,7 +265,7 @@ func (l *Logs) fill(text string, f *fault) string {
 			did = "restarted"
 		}
 	}
-	back := "was back after " + lasted(f.to.Sub(f.from))
+	back := "was back after " + units.Whole(f.to.Sub(f.from))
 	if f.to.Equal(f.from) {
 		back = "did not come back, as far as these logs go"
 	}
@@ -280,7 +280,7 @@ func (l *Logs) fill(text string, f *fault) string {
 	if !f.blackout.first.IsZero() {
 		from, to = f.blackout.first, f.blackout.last
 	}
-	span := "for " + lasted(to.Sub(from))
+	span := "for " + units.Whole(to.Sub(from))
 	if to.Equal(from) {
 		span = "from then on, as far as these logs go"
 	}
@@ -296,15 +296,6 @@ func (l *Logs) fill(text string, f *fault) string {
 		return "N" + text[1:]
 	}
 	return text
-}
-
-// lasted formats a duration without trailing zeros.
-func lasted(d time.Duration) string {
-	text := units.Time(d.Round(time.Second))
-	for _, zero := range []string{" 0 s", " 0 min"} {
-		text = strings.TrimSuffix(text, zero)
-	}
-	return strings.Replace(strings.Replace(text, ".00 s", " s", 1), ".0 s", " s", 1)
 }
 
 // evidence returns the first line of each kind for each fault, and the lines about resets.

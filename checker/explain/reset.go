@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -29,8 +30,8 @@ type Reset struct {
 
 // The watchdog's times as they appear in texts.
 var (
-	watchdogTimeout = lasted(proxmox.WatchdogTimeout)
-	resetDelay      = lasted(proxmox.ResetLatest - proxmox.WatchdogTimeout) // from its expiry to the reset
+	watchdogTimeout = units.Whole(proxmox.WatchdogTimeout)
+	resetDelay      = units.Whole(proxmox.ResetLatest - proxmox.WatchdogTimeout) // from its expiry to the reset
 )
 
 // end is the end of a node's boot.
@@ -215,12 +216,12 @@ func (l *Logs) howLong(s spell) string {
 		return "from " + l.clock(s.sign.At) + " until it restarted"
 	}
 	if s.stop {
-		return "for " + lasted(s.to.Sub(s.sign.At)) + ", until its log ends"
+		return "for " + units.Whole(s.to.Sub(s.sign.At)) + ", until its log ends"
 	}
 	if !s.back {
 		return "from " + l.clock(s.sign.At) + " on, as far as its log goes"
 	}
-	return "for " + lasted(s.to.Sub(s.sign.At))
+	return "for " + units.Whole(s.to.Sub(s.sign.At))
 }
 
 // by returns the boots that ended in the given way.

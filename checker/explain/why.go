@@ -41,7 +41,7 @@ func (l *Logs) why(main, earlier *fault, all []*fault) (out []string) {
 				word = "behind"
 			}
 			out = append(out, fmt.Sprintf("The clock of %s is %s %s the others: both logged the same events at different times. "+
-				"All times here are those of the others, except in PROOF.", n.name, lasted(n.ahead.Abs()), word))
+				"All times here are those of the others, except in PROOF.", n.name, units.Whole(n.ahead.Abs()), word))
 		}
 	}
 	return appendNew(nil, out...)
@@ -229,7 +229,7 @@ func (n *node) hints(e end) (out []string) {
 	}
 	out = append(out, n.resetReason(e.Back)...)
 	if away := e.Back.Sub(e.At); away > 24*time.Hour {
-		out = append(out, fmt.Sprintf("%s was off for %s. A reset takes much less time, so it most likely had no power.", n.name, lasted(away)))
+		out = append(out, fmt.Sprintf("%s was off for %s. A reset takes much less time, so it most likely had no power.", n.name, units.Whole(away)))
 	}
 	return out
 }

@@ -51,6 +51,11 @@ func Round(d time.Duration) string {
 	return decimals(d.Hours(), 0, "h")
 }
 
+// Whole formats a duration as Time does, but in whole seconds and without trailing zeros: 3 s, 60 s, 2 min, 3 min 20 s.
+func Whole(d time.Duration) string {
+	return strings.NewReplacer(".00 s", " s", ".0 s", " s", " 0 s", "", " 0 min", "").Replace(Time(d.Round(time.Second)))
+}
+
 // short formats a duration below ten seconds.
 func short(d time.Duration) string {
 	switch {

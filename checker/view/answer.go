@@ -21,7 +21,7 @@ func answer(r *checker.Report, v *View) Answer {
 	o := r.Outcome
 	switch n := own(r); {
 	case n != nil && n.Counting == checker.Yes && n.Reset != nil:
-		a := Answer{Critical, fmt.Sprintf("Not safe. %s has no quorum and resets in %s.", n.Name, between(n.Reset)), "The reset can no longer be prevented."}
+		a := Answer{Critical, fmt.Sprintf("Not safe. %s has no quorum and resets in %s.", n.Name, countdown(n.Reset)), "The reset can no longer be prevented."}
 		if n.NoReturn != nil && n.NoReturn.Earliest > 0 {
 			a.Detail = fmt.Sprintf("To prevent that, restore its network within %s.", left(n.NoReturn.Earliest))
 		}
@@ -92,21 +92,17 @@ func consequence(o *checker.Outcome) string {
 		if len(t.Resets) != len(o.Loses) {
 			who = Names(t.Resets) + " "
 		}
-		text += fmt.Sprintf(" and %s%s in %s", who, units.Plural(len(t.Resets), "resets", "reset"), between(t.In))
+		text += fmt.Sprintf(" and %s%s in %s", who, units.Plural(len(t.Resets), "resets", "reset"), countdown(t.In))
 	}
 	return text + "."
 }
 
-// between formats the time until an event: "61 to 67 s".
-func between(u *checker.Until) string {
-	least, most := max(0, u.Earliest.Duration()), max(0, u.Latest.Duration())
-	switch {
-	case most == 0:
+// countdown formats u, or returns "a moment" if the event is overdue.
+func countdown(u *checker.Until) string {
+	if u.Latest <= 0 {
 		return "a moment"
-	case least.Round(time.Second) == most.Round(time.Second):
-		return units.Round(most.Round(time.Second))
 	}
-	return fmt.Sprintf("%d to %d s", int(least.Seconds()), int(most.Seconds()+0.5))
+	return u.String()
 }
 
 // left formats the time that is left, rounded down.

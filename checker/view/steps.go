@@ -90,7 +90,7 @@ func happening(r *checker.Report, o *checker.Outcome) []Step {
 	default:
 		last.When, last.Text = "expected", Names(t.Resets)
 		if t.In != nil {
-			last.When = "in " + between(t.In)
+			last.When = "in " + countdown(t.In)
 		}
 		if t.Complete {
 			last.Text += fmt.Sprintf(": %d %s, %d HA %s elsewhere", t.Guests, units.Plural(t.Guests, "guest goes down", "guests go down"),
