@@ -55,12 +55,9 @@ func (h handler) frame(rep *checker.Report, r *http.Request) frame {
 			}
 			at = rep.Paths[i].Remote.String()
 		}
-		u := url.URL{Scheme: "http", Host: at, Path: "/"}
+		u := url.URL{Scheme: "http", Host: strings.TrimSuffix(net.JoinHostPort(at, port), ":"), Path: "/"}
 		if r.TLS != nil {
 			u.Scheme = "https"
-		}
-		if port != "" {
-			u.Host = net.JoinHostPort(at, port)
 		}
 		f.Others = append(f.Others, place{n.Name, u.String()})
 	}

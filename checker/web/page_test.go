@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"regexp"
 	"strings"
 	"testing"
@@ -198,6 +199,20 @@ func TestPathSizes(t *testing.T) {
 		h := New(Config{Report: func() *checker.Report { return rep }, History: history.New("")})
 		if !strings.Contains(get(t, h, "/path?from=a1&to=b1"), want) {
 			t.Errorf("the page lacks %q", want)
+		}
+	}
+}
+
+func TestLinksToIPv6Nodes(t *testing.T) {
+	rep := checkertest.Report(time.Now(), checkertest.Healthy, 2, 1)
+	rep.Paths[0].Remote = netip.MustParseAddr("2001:db8::2")
+	for host, want := range map[string]string{
+		"[2001:db8::1]":      "http://[2001:db8::2]/",
+		"[2001:db8::1]:8412": "http://[2001:db8::2]:8412/",
+		"192.0.2.1":          "http://[2001:db8::2]/",
+	} {
+		if got := (handler{}).frame(rep, &http.Request{Host: host}).Others; len(got) != 1 || got[0].URL != want {
+			t.Errorf("%s: links %v, want %s", host, got, want)
 		}
 	}
 }
