@@ -14,6 +14,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -86,13 +87,15 @@ func newRootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "quorumlab",
 		Short: "Run a real Corosync cluster on this machine, with simulated network faults",
-		Long: `quorumlab runs real Corosync nodes in network namespaces, a user-space network between them that can simulate faults, and a
-quorumwatch agent on each node. It plays a timeline of faults and prints the reactions of Corosync and quorumwatch side by side.
+		Long: `quorumlab runs real Corosync nodes in network namespaces, a user-space network between them that can
+simulate faults, and a quorumwatch agent on each node. It plays a timeline of faults and prints the
+reactions of Corosync and quorumwatch side by side.
 
   sudo quorumlab up examples/lab/stretched.yaml
   sudo quorumlab exec a1 -- corosync-quorumtool -s      (in another terminal)
 
-It does not change the machine's own network or Corosync. It needs root, Corosync and /dev/net/tun: see quorumlab doctor.`,
+It does not change the machine's own network or Corosync. It needs root, Corosync and /dev/net/tun:
+see quorumlab doctor.`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return &usageError{fmt.Errorf("unknown command %q", args[0]), "'quorumlab --help' lists the commands"}
@@ -103,6 +106,7 @@ It does not change the machine's own network or Corosync. It needs root, Corosyn
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 100 "))
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return &usageError{err, fmt.Sprintf("'%s --help' lists the flags", cmd.CommandPath())}
 	})

@@ -126,7 +126,7 @@ func runInNode(cmd *cobra.Command, labName, node string, args []string) error {
 func newStatusCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "List the labs on this machine with their memberships, and the remains of crashed ones",
+		Short: "List running labs with their memberships, and crashed labs",
 		Args:  arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			runs, err := lab.Runs(dirOf(cmd))
@@ -168,7 +168,7 @@ func newDownCommand() *cobra.Command {
 	var name string
 	cmd := &cobra.Command{
 		Use:   "down",
-		Short: "End the running lab",
+		Short: "Stop the running lab",
 		Args:  arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := runningLab(dirOf(cmd), name)

@@ -40,9 +40,10 @@ func newUpCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "up FILE.yaml",
 		Short: "Start a lab with an agent on each node and play its timeline",
-		Long: `up starts the nodes of the scenario with Corosync and a quorumwatch agent on each, waits until the cluster has formed and settled, plays
-the timeline and prints the reactions of Corosync and quorumwatch side by side. The lab then runs until Ctrl-C. It always ends with
-the command; after a crash, quorumlab clean removes its directory.`,
+		Long: `up starts the nodes of the scenario with Corosync and a quorumwatch agent on each, waits until the
+cluster has formed and settled, plays the timeline and prints the reactions of Corosync and
+quorumwatch side by side. The lab then runs until Ctrl-C. It always ends with the command; after a
+crash, quorumlab clean removes its directory.`,
 		Args: arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.dir = dirOf(cmd)
@@ -52,7 +53,7 @@ the command; after a crash, quorumlab clean removes its directory.`,
 	f := cmd.Flags()
 	f.StringVar(&o.agent, "agent", "", "quorumwatch binary (default: in the directory of quorumlab, then in PATH)")
 	f.BoolVar(&o.noAgent, "no-agent", false, "start no agents")
-	f.StringArrayVar(&o.args, "agent-arg", nil, "additional argument for the agents; may be repeated")
+	f.StringArrayVar(&o.args, "agent-arg", nil, "additional argument for the agents; repeatable")
 	f.IntVar(&o.basePort, "port", 8421, "first port of 127.0.0.1 for the nodes' reports")
 	f.BoolVar(&o.wait, "wait", false, "wait until another lab on this machine has ended")
 	f.BoolVar(&o.exit, "exit", false, "exit after the timeline instead of waiting for Ctrl-C")

@@ -16,12 +16,13 @@ func newAdviseCommand(p *process) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "advise [trace]",
-		Short: "Find the smallest change of corosync.conf that helps on the measured network",
-		Long: `advise tests settings of corosync.conf - knet's ping timers, token retransmits, token, token_coefficient, link priorities - in a model of
-Corosync, on a record of the network. It proposes the smallest change that helps: as a diff, with the figures before and after, and the steps
-to apply it. It changes nothing itself.
+		Short: "Find the smallest change to corosync.conf that helps on the measured network",
+		Long: `advise tests settings of corosync.conf (knet's ping timers, token retransmits, token,
+token_coefficient, link priorities) in a model of Corosync, on a record of the network. It proposes
+the smallest change that helps: as a diff, with the figures before and after, and the steps to apply
+it. It changes nothing itself.
 
-The record is a trace file, or that of this node's agent.`,
+The record is a trace file, or comes from this node's agent.`,
 		Example: `  quorumwatch advise                                   # with the record of this node's agent
   quorumwatch advise incident.trace --config /etc/pve/corosync.conf
   quorumwatch advise --diff | patch /etc/pve/corosync.conf.new`,

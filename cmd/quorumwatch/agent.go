@@ -34,12 +34,14 @@ func newAgentCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "agent",
 		Short: "Monitor the cluster from this node; run it on every node",
-		Long: `agent runs beside Corosync on every node of the cluster. It probes all peers over all links, follows the running
-Corosync, evaluates both many times a second, and serves the report over HTTP.
+		Long: `agent runs beside Corosync on every node of the cluster. It probes all peers over all links, follows
+the running Corosync, evaluates both many times a second, and serves the report over HTTP.
 
-On a Proxmox VE node it needs no configuration. It never changes anything on the node or in the cluster.
+On a Proxmox VE node it needs no configuration. It never changes anything on the node or in the
+cluster.
 
-SIGHUP reloads the configuration and corosync.conf. Changes of corosync.conf are detected automatically.`,
+SIGHUP reloads the configuration and corosync.conf. Changes to corosync.conf are detected
+automatically.`,
 		Example: `  quorumwatch agent
   quorumwatch agent --web-listen :8412 --probe-interval 20ms
   curl http://127.0.0.1:8412/report.txt`,

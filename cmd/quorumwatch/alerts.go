@@ -28,10 +28,12 @@ func newAlertsTestCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [name]",
 		Short: "Send a test message to all receivers, or to one",
-		Long: `test sends a test message to every configured receiver, to Proxmox VE's own notifications on one of its nodes, and to the dead man's switch; or only to the one
-with the given name. Its severity is critical, so it has the same effect as a real one.
+		Long: `test sends a test message to every configured receiver, to Proxmox VE's own notifications on one of
+its nodes, and to the dead man's switch; or only to the one with the given name. Its severity is
+critical, so it has the same effect as a real one.
 
-The exit status is 0 if all of them have accepted it. Check that it arrives: a pager may delay it, and mail may end in a spam folder.`,
+The exit status is 0 if all of them have accepted it. Check that it arrives: a pager may delay it,
+and mail may end up in a spam folder.`,
 		Example: `  quorumwatch alerts test
   quorumwatch alerts test ntfy`,
 		Args: arguments(cobra.MaximumNArgs(1)),

@@ -23,11 +23,14 @@ type question struct {
 	all     bool // list every case
 }
 
-const exitStatuses = "Exit status: 0 good; 1 something should be changed, and the answer lists it; 2 bad: Corosync refuses the file, or no tested change helps;\n" +
-	"3 no answer: an invalid command line, an invalid file or not enough data."
+const exitStatuses = `Exit status:
+  0  good
+  1  something should be changed, and the answer lists it
+  2  bad: Corosync refuses the file, or a problem remains with all settings that were tested
+  3  no answer: an invalid command line, an invalid file or not enough data`
 
 // setUsage is the help of --set.
-const setUsage = "change corosync.conf: `key=value`, such as totem.token=3000; an empty value removes the key, * stands for all links or nodes; repeat for more"
+const setUsage = "change corosync.conf: `key=value`, such as totem.token=3000; an empty value removes the key, * stands for all links or nodes; repeatable"
 
 // changesOf returns the values of --set as one change, or nil if there are none.
 func changesOf(set []string) []whatif.Changes {
@@ -44,7 +47,7 @@ func newQuestion(p *process, cmd *cobra.Command, ask func(ctx context.Context, q
 	cmd.Long += "\n\n" + exitStatuses
 	cmd.Flags().SortFlags = false
 	cmd.Flags().BoolVar(&q.json, "json", false, "print JSON (docs/whatif.md)")
-	cmd.Flags().IntVar(&q.columns, "columns", 0, "output width in `columns` (default: that of the terminal)")
+	cmd.Flags().IntVar(&q.columns, "columns", 0, "output width in `columns` (default: the terminal's)")
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if _, file := f.Annotations[cobra.BashCompFilenameExt]; !file { // the shell completes file names for the others
 			_ = cmd.RegisterFlagCompletionFunc(f.Name, cobra.NoFileCompletions) // an error if the flag has a completion

@@ -45,19 +45,25 @@ func newCheckCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check",
 		Short: "Is this cluster, or the path to a new site, good enough for Corosync?",
-		Long: `check measures the paths to the other nodes, and runs the result through a model of Corosync. It also checks corosync.conf, the running Corosync, this host's
-interfaces and the files of Proxmox VE. It gives one answer, with the headroom relative to the token, the limit that fails first, and the changes that help.
+		Long: `check measures the paths to the other nodes, and runs the result through a model of Corosync. It
+also checks corosync.conf, the running Corosync, this host's interfaces and the files of Proxmox VE.
+It gives one answer, with the headroom relative to the token, the limit that fails first, and the
+changes that help.
 
-If an agent runs on this node, its record is used: the last hour, or the time in trace.keep. Otherwise check sends probes for ten seconds, from a separate port to port 5412 of the
-peers, which must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measurement early, with the answer so far.
+If an agent runs on this node, its record is used: the last hour, or the time in trace.keep.
+Otherwise check sends probes for ten seconds, from a separate port to port 5412 of the peers, which
+must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measurement early, with the answer so far.
 
 --burst is the quick test: 10,000 probes of each of two sizes, a millisecond apart.
+
 --peer tests the path to a site that is not in the cluster yet: run 'quorumwatch reflect' there.
+
 'quorumwatch status' prints the current state of a cluster, for monitoring.`,
 		Example: `  quorumwatch check
   quorumwatch check --for 10m --json > monday.json
   quorumwatch check --burst
-  quorumwatch check --peer site-b=198.51.100.7 --plan planned-corosync.conf --code K7QPA-AAAAA-BBBBB-CCCCC
+  quorumwatch check --peer site-b=198.51.100.7 --plan planned-corosync.conf \
+      --code K7QPA-AAAAA-BBBBB-CCCCC
   quorumwatch check --trace day.trace`,
 		Args: unknownCommand,
 	}
@@ -67,11 +73,11 @@ peers, which must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measureme
 	flags.BoolVar(&f.own, "own", false, "measure even if an agent runs on this node")
 	flags.StringVar(&f.agent, "agent", "", "use the record of the agent at this `URL`")
 	flags.StringVar(&f.trace, "trace", "", "use the trace in this `file`, written by 'quorumwatch mesh' or an agent")
-	flags.StringVar(&f.config, "config", "", "corosync.conf `file` (default: that of this node)")
+	flags.StringVar(&f.config, "config", "", "corosync.conf `file` (default: this node's)")
 	flags.StringVar(&f.plan, "plan", "", "`file` with the planned corosync.conf")
-	flags.StringArrayVar(&f.peers, "peer", nil, "test the path to a node that will join: `name=address`, or name/1=address for link 1; repeat for more")
+	flags.StringArrayVar(&f.peers, "peer", nil, "test the path to a node that will join: `name=address`, or name/1=address for link 1; repeatable")
 	f.registerPeer(cmd)
-	flags.StringArrayVar(&f.sites, "site", nil, "`site`s: a=node,node; repeat for more (default: those of the configuration, else found from round-trip times)")
+	flags.StringArrayVar(&f.sites, "site", nil, "`site`s: a=node,node; repeatable (default: as configured, else found from round-trip times)")
 	flags.StringArrayVar(&f.set, "set", nil, setUsage)
 	flags.BoolVar(&f.nagios, "nagios", false, "print in the format of a monitoring plug-in")
 	_ = cmd.MarkFlagFilename("config", "conf")

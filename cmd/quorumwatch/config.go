@@ -27,8 +27,9 @@ func newConfigCheckCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [file]",
 		Short: "Check the configuration",
-		Long: `check reads the configuration like the agent: flags, environment, file, defaults. It prints every mistake with its place and a remedy, and exits with
-status 1. If there is none, it prints the name of the file, and exits with status 0.`,
+		Long: `check reads the configuration like the agent: flags, environment, file, defaults. It prints every
+error with its location and a hint, and exits with status 1. If there is none, it prints the name of
+the file, and exits with status 0.`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {

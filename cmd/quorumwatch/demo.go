@@ -19,12 +19,13 @@ func newDemoCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Show a simulated five-node cluster with failing links",
-		Long: `demo runs five agents on a simulated network with simulated Corosync daemons: two nodes each in sites a and b, one in
-site c, two links. A script makes site b's links degrade, fail and recover, and starts again after three minutes. It needs
-neither root nor Corosync.
+		Long: `demo runs five agents on a simulated network with simulated Corosync daemons: two nodes each in
+sites a and b, one in site c, two links. A script makes site b's links degrade, fail and recover,
+and starts again after three minutes. It needs neither root nor Corosync.
 
-The agents are those of "quorumwatch agent"; the daemons lose links, token and quorum by Corosync's own rules. The screen is that of
-"quorumwatch top". http://127.0.0.1:8412 has the same as a page, and /nodes/b1/ there the view of another node.`,
+The agents are real; the daemons lose links, token and quorum by Corosync's own rules. The screen is
+the same as in 'quorumwatch top'. The web page is at http://127.0.0.1:8412, and another node's view
+at /nodes/b1/.`,
 		Example: `  quorumwatch demo
   quorumwatch demo --node b1                    # the view of the site that is cut off
   quorumwatch demo --for 30s --plain            # lines instead of a screen, for half a minute`,
@@ -33,7 +34,7 @@ The agents are those of "quorumwatch agent"; the daemons lose links, token and q
 	flags := cmd.Flags()
 	flags.StringVar(&c.Node, "node", "a1", "`name` of the node whose view is shown: a1, a2, b1, b2 or c1")
 	flags.StringSliceVar(&c.Listen, "listen", []string{"127.0.0.1:8412"}, "`addresses` to serve reports and metrics on; empty: none")
-	flags.DurationVar(&length, "for", 0, "end after this `time` (default: at Ctrl-C)")
+	flags.DurationVar(&length, "for", 0, "stop after this `time` (default: run until Ctrl-C)")
 	flags.BoolVar(&plain, "plain", false, "print changes line by line, as without a terminal")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, cancel := withTimeout(cmd, length)

@@ -32,15 +32,17 @@ func newExplainCommand(p *process) *cobra.Command {
 	var columns int
 	cmd := &cobra.Command{
 		Use:   "explain [file...]",
-		Short: "Explain from their logs why nodes rebooted",
-		Long: `explain reads the logs of nodes, and describes in a few sentences what happened to the cluster and why. Then it shows the events on all nodes, the log lines that
-prove it, what these logs cannot show, and what would prevent it.
+		Short: "Explain why nodes rebooted, using their logs",
+		Long: `explain reads the logs of nodes, and describes in a few sentences what happened to the cluster and
+why. Then it shows the events on all nodes, the log lines that prove it, what these logs cannot
+show, and what would prevent it.
 
-Use the logs of as many nodes as possible, for the time in question and with all programs: journalctl in any of its text or export formats, or syslog files, in any
-order, also compressed. A corosync.conf adds the names of the nodes, and a trace (*.trace) the measurements of agents. "-" is standard input. Without files explain
-reads the journal of this node's last boots.
+Use the logs of as many nodes as possible, for the time in question and with all programs:
+journalctl in any of its text or export formats, or syslog files, in any order, also compressed. A
+corosync.conf adds the names of the nodes, and a trace (*.trace) the measurements of agents. "-" is
+standard input. Without files explain reads the journal of this node's last boots.
 
-Clocks and time zones of the nodes may differ. Lines without a time zone are read in that of this machine.`,
+Clocks and time zones of the nodes may differ. Lines without a time zone are read as local time.`,
 		Example: `  quorumwatch explain                                             # the last boots of this node
   ssh pve2 journalctl --since 04:00 --until 05:00 | quorumwatch explain -
   quorumwatch explain pve1.log pve2.log.gz /etc/pve/corosync.conf
@@ -51,7 +53,7 @@ Clocks and time zones of the nodes may differ. Lines without a time zone are rea
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON (docs/explain.md)")
 	cmd.Flags().BoolVar(&html, "html", false, "print a self-contained HTML page")
 	cmd.Flags().BoolVar(&redact, "redact", false, "replace names and addresses with consistent pseudonyms, so that the answer can be published")
-	cmd.Flags().IntVar(&columns, "columns", 0, "output width in `columns` (default: that of the terminal)")
+	cmd.Flags().IntVar(&columns, "columns", 0, "output width in `columns` (default: the terminal's)")
 	cmd.MarkFlagsMutuallyExclusive("json", "html")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		var l explain.Logs

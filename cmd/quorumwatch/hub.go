@@ -23,8 +23,9 @@ func newHubCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "hub",
 		Short: "Serve uploaded reports to colleagues and providers",
-		Long: `hub is a web server that keeps the reports of 'quorumwatch report --publish', shows them as pages, and finds them by address, network, AS number,
-cluster, node, time and text. Reports are private until their owner shares them.
+		Long: `hub is a web server that keeps the reports of 'quorumwatch report --publish', shows them as pages,
+and finds them by address, network, AS number, cluster, node, time and text. Reports are private
+until their owner shares them.
 
 It needs neither root nor Corosync. docs/hub.md describes its setup.`,
 		Example: `  quorumwatch hub user add alice --admin
@@ -35,12 +36,12 @@ It needs neither root nor Corosync. docs/hub.md describes its setup.`,
 	cmd.PersistentFlags().StringVar(&database, "database", database, "SQLite `file`, or URL of a PostgreSQL database: postgres://user@host/name")
 	f := cmd.Flags()
 	f.StringVar(&s.Listen, "listen", "127.0.0.1:8413", "`address` of the web server")
-	f.StringVar(&s.URL, "url", "", "`URL` under which browsers reach the hub; https except on this machine (default: http://127.0.0.1 with the port of --listen)")
+	f.StringVar(&s.URL, "url", "", "`URL` at which browsers reach the hub; https except on this machine (default: http://127.0.0.1 with the port of --listen)")
 	f.StringVar(&s.Cert, "tls-cert", "", "`file` with the certificate; not needed behind a proxy")
 	f.StringVar(&s.Key, "tls-key", "", "`file` with the key of the certificate")
 	f.DurationVar(&s.Keep, "keep", 365*24*time.Hour, "`age` at which reports and lines of the audit log are deleted")
-	f.IntVar(&s.Limits.PerHour, "per-hour", 100, "largest `number` of reports that an account can upload in an hour")
-	f.IntVar(&s.Limits.Megabytes, "quota", 5000, "largest size of the reports of an account, in `MB`; the database needs about a tenth")
+	f.IntVar(&s.Limits.PerHour, "per-hour", 100, "maximum `number` of reports that an account can upload in an hour")
+	f.IntVar(&s.Limits.Megabytes, "quota", 5000, "maximum size of an account's reports, in `MB`; the database needs about a tenth")
 	f.StringVar(&s.ASNFile, "asn-file", "", "`file` with AS numbers in MaxMind's format, such as GeoLite2-ASN.mmdb")
 	f.StringVar(&s.Issuer, "oidc-issuer", "", "`URL` of an identity provider with OpenID Connect")
 	f.StringVar(&s.ClientID, "oidc-client", "", "`ID` of the hub at the identity provider")

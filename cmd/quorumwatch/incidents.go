@@ -17,8 +17,9 @@ func newIncidentsCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "incidents",
 		Short: "List open and past incidents with their timelines",
-		Long: `incidents prints the incidents of this node's agent, or of the one at --agent: open ones, worst first, and the last 50 that ended, newest first. Each has a timeline
-with its first sign, its development and its consequences.`,
+		Long: `incidents prints the incidents of this node's agent, or of the one at --agent: open ones, worst
+first, and the last 50 that ended, newest first. Each has a timeline with its first sign, its
+development and its consequences.`,
 		Example: `  quorumwatch incidents
   quorumwatch incidents --json --agent http://pve2:8412`,
 		Args: arguments(cobra.NoArgs),

@@ -15,10 +15,13 @@ func newLintCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "lint [FILE...]",
 		Short: "Check a corosync.conf: is it correct, and would Corosync start with it?",
-		Long: `lint checks a corosync.conf on any machine, without Corosync and without a cluster: whether Corosync starts with it, which settings Corosync ignores, and which are
-dangerous. It shows the corrections as a diff, and changes nothing itself. Without a FILE it checks that of this machine; - is standard input.
+		Long: `lint checks a corosync.conf on any machine, without Corosync and without a cluster: whether Corosync
+starts with it, which settings Corosync ignores, and which are dangerous. It shows the corrections
+as a diff, and changes nothing itself. Without a FILE it checks this machine's corosync.conf; - is
+standard input.
 
-With several files, one from each node, it also shows the differences between them. On a node of the cluster it also checks the interfaces and routes of the links.`,
+With several files, one from each node, it also shows the differences between them. On a node of the
+cluster it also checks the interfaces and routes of the links.`,
 		Example: `  quorumwatch lint
   quorumwatch lint new.conf && mv new.conf /etc/pve/corosync.conf
   ssh pve2 cat /etc/corosync/corosync.conf | quorumwatch lint /etc/corosync/corosync.conf -`,

@@ -53,8 +53,8 @@ func newRootCommand(p *process) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "quorumwatch",
 		Short: "Show how far a cluster is from losing its token, its quorum and its nodes",
-		Long: `quorumwatch runs beside a Proxmox VE or Corosync cluster, and shows how far the cluster is from losing its token, its
-membership, its quorum and its nodes, before it happens.`,
+		Long: `quorumwatch runs beside a Proxmox VE or Corosync cluster, and shows how far the cluster is from
+losing its token, its membership, its quorum and its nodes, before it happens.`,
 		Args:          unknownCommand,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		Version:       readVersion().String(),
@@ -65,6 +65,7 @@ membership, its quorum and its nodes, before it happens.`,
 	root.SetOut(p.out)
 	root.SetErr(p.err)
 	root.SetVersionTemplate("quorumwatch {{.Version}}\n")
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 100 "))
 	root.SetFlagErrorFunc(flagError)
 	add := func(group string, commands ...*cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: group, Title: group + ":"})

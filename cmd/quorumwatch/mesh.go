@@ -39,15 +39,18 @@ func newMeshCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "mesh HOST...",
 		Short: "Monitor the paths to any hosts, without Corosync",
-		Long: `mesh probes hosts by name or address, over IPv4 and IPv6, 20 times a second each, and shows loss, delay and outages as they happen. The hosts must answer:
-run mesh there, too, with this host in its list, or 'quorumwatch reflect'. All hosts can have the same list, because each ignores itself.
+		Long: `mesh probes hosts by name or address, over IPv4 and IPv6, 20 times a second each, and shows loss,
+delay and outages as they happen. The hosts must answer: run mesh there, too, with this host in its
+list, or 'quorumwatch reflect'. All hosts can have the same list, because each ignores itself.
 
-Without --code or --key-file, packets are not authenticated ('quorumwatch reflect --open'), and only the listed hosts are answered.
+Without --code or --key-file, packets are not authenticated ('quorumwatch reflect --open'), and only
+the listed hosts are answered.
 
-With --trace the measurement of up to seven days is stored in a file, and continued at the next start. 'quorumwatch check', 'replay' and 'advise' evaluate it as if the hosts
-were a cluster.
+With --trace the measurement of up to seven days is stored in a file, and continued at the next
+start. 'quorumwatch check', 'replay' and 'advise' evaluate it as if the hosts were a cluster.
 
-Keys: q quit, u and d select, + and - change the size of the large probes, M finds the largest packet that passes, r writes a report for other people, ? lists the others.`,
+Keys: q quit, u and d select, + and - change the size of the large probes, M finds the largest
+packet that passes, r writes a report for other people, ? lists the others.`,
 		Example: `  quorumwatch mesh pve2.example.org 198.51.100.7
   quorumwatch mesh --trace day.trace --plain site-b
   quorumwatch check --trace day.trace`,
@@ -61,7 +64,7 @@ Keys: q quit, u and d select, + and - change the size of the large probes, M fin
 	flags.DurationVar(&interval, "interval", probe.DefaultInterval, "`time` between two probes to an address")
 	flags.Uint16Var(&port, "port", probe.DefaultPort, "UDP `port` of all hosts")
 	flags.StringSliceVar(&listen, "listen", nil, "`addresses` to serve reports and metrics on, such as 127.0.0.1:8412 (default: none)")
-	flags.DurationVar(&length, "for", 0, "end after this `time` (default: at Ctrl-C)")
+	flags.DurationVar(&length, "for", 0, "stop after this `time` (default: run until Ctrl-C)")
 	flags.BoolVar(&plain, "plain", false, "print changes line by line, as without a terminal")
 	cmd.MarkFlagsMutuallyExclusive("code", "key-file")
 	cmd.RunE = func(cmd *cobra.Command, hosts []string) error {

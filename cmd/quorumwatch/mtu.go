@@ -21,11 +21,12 @@ func newMTUCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "mtu HOST",
 		Short: "Find the largest packet that passes to a host, and back",
-		Long: `mtu finds the exact size of the largest packet that passes unfragmented to a host, and in which direction larger ones are lost. It compares the size with the MTU
-of the interface, with the one that knet found, and with knet_mtu, and lists what usually causes such a limit.
+		Long: `mtu finds the exact size of the largest packet that passes unfragmented to a host, and in which
+direction larger ones are lost. It compares the size with the MTU of the interface, with the one
+that knet found, and with knet_mtu, and lists what usually causes such a limit.
 
-HOST is a node of this cluster, on all its links, or any name or address. It must run an agent, 'quorumwatch mesh' or 'quorumwatch reflect'. The search takes about a
-second for each address.`,
+HOST is a node of this cluster, on all its links, or any name or address. It must run an agent,
+'quorumwatch mesh' or 'quorumwatch reflect'. The search takes about a second for each address.`,
 		Example: `  quorumwatch mtu pve2
   quorumwatch mtu 198.51.100.7 --code K7QPA-AAAAA-BBBBB-CCCCC`,
 		Args: arguments(cobra.ExactArgs(1)),

@@ -33,14 +33,18 @@ func newPlanCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "plan",
 		Short: "Evaluate failures and changes of a cluster without any traffic",
-		Long: `plan evaluates failures without sending any traffic. From a corosync.conf, or only from sites and numbers of nodes, it computes the effective timers, and for every failure of a
-node, site, link, path between sites or quorum device, alone and two at once, who keeps quorum and who resets. It shows how many nodes may fail, whether the token
-survives the failure of a link, how often it is lost on a lossy network, and whether a failure leaves the HA watchdogs enough time. With a change, it compares
-both.
+		Long: `plan evaluates failures without sending any traffic. From a corosync.conf, or only from sites and
+numbers of nodes, it computes the effective timers, and for every failure of a node, site, link,
+path between sites or quorum device, alone and two at once, who keeps quorum and who resets. It
+shows how many nodes may fail, whether the token survives the failure of a link, how often it is
+lost on a lossy network, and whether a failure leaves the HA watchdogs enough time. With a change,
+it compares both.
 
-Quorum follows votequorum's own rules; link failures and token losses come from a model of Totem and knet. Proposed changes were evaluated in the same way.
+Quorum follows votequorum's own rules; link failures and token losses come from a model of Totem and
+knet. Proposed changes were evaluated in the same way.
 
-The answer is good if no single failure has avoidable consequences. A pause is unavoidable, and so is the loss of the failed nodes or of the smaller side of a cut.`,
+The answer is good if no single failure has avoidable consequences. A pause is unavoidable, and so
+is the loss of the failed nodes or of the smaller side of a cut.`,
 		Example: `  quorumwatch plan --site a=pve1,pve2 --site b=pve3,pve4          # this machine's corosync.conf
   quorumwatch plan --site a:3,b:3 --links 2 --rtt 5ms             # a new cluster
   quorumwatch plan --site a:3,b:3 --links 2 --qdevice 192.0.2.9   # without and with a quorum device
@@ -55,25 +59,25 @@ The answer is good if no single failure has avoidable consequences. A pause is u
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&config, "config", "", "corosync.conf `file` (default: that of this machine)")
-	flags.StringArrayVar(&sites, "site", nil, "`site`s: a=node,node for nodes of the configuration, or a:3,b:2 without one; repeat for more")
+	flags.StringVar(&config, "config", "", "corosync.conf `file` (default: this machine's)")
+	flags.StringArrayVar(&sites, "site", nil, "`site`s: a=node,node for nodes of the configuration, or a:3,b:2 without one; repeatable")
 	flags.StringArrayVar(&network.RTT, "rtt", nil,
 		"round trip `time` between sites (5ms), within sites (within=1ms), of a pair (a-b=8ms) or of a link (/1=20ms, a-b/1=20ms)")
 	flags.StringArrayVar(&network.Loss, "loss", nil, "`ratio` of packets lost between sites (1% or 0.01), or in the forms of --rtt")
-	flags.StringVar(&libknet, "libknet", "", "`version` of libknet, such as 1.25 (default: that of this machine if its corosync.conf is used, else a current one)")
+	flags.StringVar(&libknet, "libknet", "", "`version` of libknet, such as 1.25 (default: this machine's if its corosync.conf is used, else a current one)")
 	flags.Uint16Var(&guests, "guests", 0, "`number` of running guests on each node, for the traffic of pmxcfs (default: the actual ones on a node, else 0)")
 	flags.StringVar(&ha, "ha", "all", "`nodes` that HA resets when they lose quorum: all, none, or a list")
-	flags.StringVar(&watchdog, "watchdog", "", "what resets nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: that of this machine if its corosync.conf is used, else proxmox)")
-	flags.StringArrayVar(&down, "down", nil, "assume that this `node` is down; repeat for more")
+	flags.StringVar(&watchdog, "watchdog", "", "what resets nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: this machine's if its corosync.conf is used, else proxmox)")
+	flags.StringArrayVar(&down, "down", nil, "assume that this `node` is down; repeatable")
 	flags.StringVar(&statusFile, "status", "", "`file` with the output of corosync-quorumtool or pvecm status, for the nodes that are down; - for standard input")
-	flags.StringArrayVar(&shared, "shared", nil, "links that fail together because they share a switch, port or provider: `name=link0,link1`; repeat for more")
+	flags.StringArrayVar(&shared, "shared", nil, "links that fail together because they share a switch, port or provider: `name=link0,link1`; repeatable")
 	flags.StringArrayVar(&changes.Add, "add-node", nil, "add a node: `name[:site]`")
 	flags.StringArrayVar(&changes.Remove, "remove-node", nil, "remove this `node`")
 	flags.StringArrayVar(&changes.Votes, "votes", nil, "set the votes of a node: `node=n`")
 	flags.IntVar(&changes.Links, "links", 0, "`number` of knet links (default: as configured; 1 without a configuration)")
 	flags.StringVar(&changes.Device, "qdevice", "", "add a quorum device, set up as by pvecm: `host[:algorithm]`")
 	flags.BoolVar(&noDevice, "no-qdevice", false, "remove the quorum device")
-	flags.StringVar(&deviceSite, "qdevice-site", "", "the quorum device's server is at this `site` (default: at a separate place)")
+	flags.StringVar(&deviceSite, "qdevice-site", "", "the quorum device's server is at this `site` (default: a separate site)")
 	flags.StringArrayVar(&changes.Set, "set", nil, setUsage)
 	flags.BoolVar(&all, "all", false, "list every case separately")
 	flags.BoolVar(&thorough, "thorough", false, "run the model twenty times as long, for more precise figures")
@@ -227,7 +231,7 @@ func (q *question) markAbsent(c *whatif.Cluster, file string) error {
 	return nil
 }
 
-// readCorosync reads a corosync.conf: the named one, or with "" that of this machine.
+// readCorosync reads a corosync.conf: the named one, or with "" this machine's.
 func readCorosync(name string) (string, []byte, error) {
 	names := []string{name}
 	if name == "" {

@@ -18,8 +18,9 @@ func newProxmoxTokenCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "token",
 		Short: "Print the commands that create a read-only API token",
-		Long: `token prints the commands that create a role, a user and a token with which quorumwatch can read the state of cluster, HA
-and configuration, and can do nothing else. It does not run them: run them as root on any node.
+		Long: `token prints the commands that create a role, a user and a token with which quorumwatch can read the
+state of cluster, HA and configuration, and can do nothing else. It does not run them: run them as
+root on any node.
 
 The nodes of the cluster need no token, because the agent reads /etc/pve there.`,
 		Example: `  quorumwatch proxmox token

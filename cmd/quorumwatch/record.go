@@ -31,7 +31,7 @@ type record struct {
 func (r *record) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.agent, "agent", "http://127.0.0.1:8412", "`URL` of the agent whose record is used without a trace file")
 	cmd.Flags().StringVar(&r.config, "config", "", "corosync.conf `file` to start from (default: the one in the trace)")
-	cmd.Flags().StringVar(&r.libknet, "libknet", "", "`version` of libknet, such as 1.28 (default: that in the trace)")
+	cmd.Flags().StringVar(&r.libknet, "libknet", "", "`version` of libknet, such as 1.28 (default: the one in the trace)")
 	cmd.Flags().Uint64Var(&r.seed, "seed", 0, "`number` that determines the phases of Corosync's timers in the model")
 	cmd.Flags().StringArrayVar(&r.set, "set", nil, setUsage)
 	_ = cmd.MarkFlagFilename("config", "conf")
@@ -133,7 +133,7 @@ func fileError(name string, err error) error {
 
 // agentFlag adds --agent to a command that reads an agent's report. It returns a function that returns the agent's URL.
 func agentFlag(p *process, cmd *cobra.Command) func() (string, error) {
-	url := cmd.Flags().String("agent", "", "`URL` of the agent (default: that of this node)")
+	url := cmd.Flags().String("agent", "", "`URL` of the agent (default: this node's)")
 	return func() (string, error) {
 		if *url != "" {
 			return *url, nil

@@ -33,11 +33,12 @@ func newReflectCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "reflect",
 		Short: "Answer the probes of 'quorumwatch check' on a host without an agent",
-		Long: `reflect answers probes on the addresses of this host until it is stopped (Ctrl-C), and then prints their number. It changes
-nothing here, and needs no cluster, no configuration and no root.
+		Long: `reflect answers probes on the addresses of this host until it is stopped (Ctrl-C), and then prints
+how many it answered. It changes nothing here, and needs no cluster, no configuration and no root.
 
-It prints a one-time code and the command for the other end. Only packets with a valid code, or key with --key-file, are answered.
-A reply is as long as its request, so it cannot be used to amplify traffic.`,
+It prints a one-time code and the command for the other end. Only packets with a valid code, or key
+with --key-file, are answered. A reply is as long as its request, so it cannot be used to amplify
+traffic.`,
 		Example: `  quorumwatch reflect
   quorumwatch reflect --listen 198.51.100.7 --allow 203.0.113.0/24
   quorumwatch reflect --key-file /etc/corosync/authkey`,
@@ -45,13 +46,13 @@ A reply is as long as its request, so it cannot be used to amplify traffic.`,
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringArrayVar(&listen, "listen", nil, "`address` of this host to answer on; repeat for more (default: all except loopback and link-local addresses)")
+	flags.StringArrayVar(&listen, "listen", nil, "`address` of this host to answer on; repeatable (default: all except loopback and link-local addresses)")
 	flags.Uint16Var(&port, "port", probe.DefaultPort, "UDP `port`")
 	flags.StringVar(&name, "name", "", "`name` of this node in the printed command (default: the host name)")
 	flags.StringVar(&code, "code", "", "use this `code` instead of a new one: at least 16 letters and digits")
 	flags.StringVar(&keyFile, "key-file", "", "`file` with a key that both ends have")
 	flags.BoolVar(&open, "open", false, "answer probes without authentication: anyone can then forge the result")
-	flags.StringArrayVar(&allow, "allow", nil, "only answer this `prefix`; repeat for more (default: all addresses)")
+	flags.StringArrayVar(&allow, "allow", nil, "only answer this `prefix`; repeatable (default: all addresses)")
 	flags.DurationVar(&last, "for", 0, "stop after this `time` (default: never)")
 	cmd.MarkFlagsMutuallyExclusive("code", "key-file", "open")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

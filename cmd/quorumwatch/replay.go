@@ -18,23 +18,28 @@ func newReplayCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replay [trace]",
 		Short: "Simulate the token on a recorded network, with any settings",
-		Long: `replay runs a trace - the fate of the packets on all paths of the cluster - through a model of Corosync's token and knet's links, with the
-settings that were in force, and with others for comparison. It shows how often and when the token would have been lost, and which paths lost packets
+		Long: `replay runs a trace (the delay and loss of packets on all paths of the cluster) through a model of
+Corosync's token and knet's links, with the settings that were in force, and with others for
+comparison. It shows how often and when the token would have been lost, and which paths lost packets
 then.
 
-The trace is a file that an agent wrote around an incident (folder traces in state_dir), or that was downloaded from its /api/v1/trace.
-Without a file, the record of this node's agent is used.
+The trace is a file that an agent wrote around an incident (folder traces in state_dir), or that was
+downloaded from its /api/v1/trace. Without a file, the record of this node's agent is used.
 
-No record contains the phases of Corosync's timers, so the settings are run many times with different phases.`,
-		Example: `  quorumwatch replay                                            # the last hour, from this node's agent
-  quorumwatch replay incident.trace --set totem.token=3000 --set totem.token_retransmits_before_loss_const=8
-  quorumwatch replay incident.trace --compare totem.token=1000 --compare totem.token=3000,totem.interface.*.knet_ping_timeout=900
-  quorumwatch replay incident.trace --set nodelist.node.*.ring1_addr= --set totem.interface.1=   # without link 1
+No record contains the phases of Corosync's timers, so the settings are run many times with
+different phases.`,
+		Example: `  quorumwatch replay   # the last hour, from this node's agent
+  quorumwatch replay incident.trace --set totem.token=3000 \
+      --set totem.token_retransmits_before_loss_const=8
+  quorumwatch replay incident.trace --compare totem.token=1000 \
+      --compare totem.token=3000,totem.interface.*.knet_ping_timeout=900
+  quorumwatch replay incident.trace --set nodelist.node.*.ring1_addr= \
+      --set totem.interface.1=   # without link 1
   quorumwatch replay incident.trace --config /etc/pve/corosync.conf.new --json`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	from.register(cmd)
-	cmd.Flags().StringArrayVar(&compare, "compare", nil, "another set of `settings` to compare: key=value,key=value; repeat for more")
+	cmd.Flags().StringArrayVar(&compare, "compare", nil, "another set of `settings` to compare: key=value,key=value; repeatable")
 	cmd.Flags().IntVar(&passes, "passes", 20, "`number` of runs for each set of settings, with different phases of Corosync's timers")
 	return newQuestion(p, cmd, func(ctx context.Context, q *question, args []string) (whatif.Answer, error) {
 		if passes < 1 || passes > 10_000 {

@@ -35,13 +35,16 @@ func newReportCommand(p *process) *cobra.Command {
 	var publish, key string
 	cmd := &cobra.Command{
 		Use:   "report",
-		Short: "Write a page for a colleague or a provider: state, history, and the route to each peer",
-		Long: `report asks the agent of this node for its report and history. Then it looks at the route to each peer: it sends pings, a traceroute and packets of many sizes,
-and reads the interfaces, their counters and the routes. The result is one HTML page, which needs neither a server nor the network.
+		Short: "Write a page with state, history and routes for a colleague or a provider",
+		Long: `report asks the agent of this node for its report and history. Then it looks at the route to each
+peer: it sends pings, a traceroute and packets of many sizes, and reads the interfaces, their
+counters and the routes. The result is one HTML page, which needs neither a server nor the network.
 
-The page goes to standard output, or to a new file if that is a terminal. With --publish it is sent to a hub ('quorumwatch hub'), and report prints its URL.
+The page goes to standard output, or to a new file if that is a terminal. With --publish it is sent
+to a hub ('quorumwatch hub'), and report prints its URL.
 
-The page contains names, addresses and corosync.conf without its secrets. --redact replaces the names and addresses.`,
+The page contains names, addresses and corosync.conf without its secrets. --redact replaces the
+names and addresses.`,
 		Example: `  quorumwatch report > cluster.html
   quorumwatch report --redact > provider.html
   quorumwatch report --publish https://hub.example.org --key file:/etc/quorumwatch/hub.key`,

@@ -27,8 +27,9 @@ func newSilenceCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "silence [TIME|off]",
 		Short: "Suppress the notifications of all nodes for a while",
-		Long: `silence suppresses the notifications of all agents in the cluster, for planned work. Incidents that are still open at its end are
-reported then. A node that loses quorum sends notifications anyway. Without an argument, silence shows the current state.
+		Long: `silence suppresses the notifications of all agents in the cluster, for planned work. Incidents that
+are still open at its end are reported then. A node that loses quorum sends notifications anyway.
+Without an argument, silence shows the current state.
 
 It needs root and a running agent on this node. The other nodes follow within a second.`,
 		Example: `  quorumwatch silence 2h --reason maintenance

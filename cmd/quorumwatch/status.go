@@ -18,7 +18,8 @@ func newStatusCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Print the state of the cluster once, also for monitoring",
-		Long: `status prints what 'quorumwatch top' shows, once. It only reads the agent's report, and never waits for Corosync or /etc/pve.
+		Long: `status prints what 'quorumwatch top' shows, once. It only reads the agent's report, and never waits
+for Corosync or /etc/pve.
 
 Exit status: 0 OK, 1 warning, 2 critical or no answer from the agent, 3 unknown.`,
 		Example: `  quorumwatch status

@@ -29,7 +29,7 @@ func terminalSize(w io.Writer) (columns, lines int) {
 	return 80, 24
 }
 
-// textWidth returns the number of columns for text: the requested one, else that of the terminal within readable
+// textWidth returns the number of columns for text: the requested one, else the terminal's within readable
 // limits, else report.Width.
 func textWidth(w io.Writer, asked int) int {
 	const least, most = 60, 140

@@ -15,10 +15,12 @@ import (
 func newTopCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "top",
-		Short: "Show the state of the cluster and of every path live",
-		Long: `top shows the report of this node's agent, or of another one, and updates it: whether the cluster is safe, what happens next, the problems, and every path.
+		Short: "Show the live state of the cluster and of every path",
+		Long: `top shows the report of this node's agent, or of another one, and updates it: whether the cluster is
+safe, what happens next, the problems, and every path.
 
-Keys: q quit, u and d select, m matrix, h history, l log, / filter, r write a report for other people, ? help.`,
+Keys: q quit, u and d select, m matrix, h history, l log, / filter, r write a report for other
+people, ? help.`,
 		Example: `  quorumwatch top
   quorumwatch top --agent http://pve2:8412`,
 		Args: arguments(cobra.NoArgs),
