@@ -104,7 +104,7 @@ func examples() map[string]struct {
 		"no-link-0":         {bad: example{conf{nodes: 3, first: 1}, Input{}}, good: example{conf{nodes: 3}, Input{}}, title: "stays at 3.00 s for 3 nodes"},
 		"link-mode-rr":      {bad: example{conf{nodes: 3, links: 2, totem: "link_mode: rr"}, Input{}}, good: example{conf{nodes: 3, links: 2, totem: "link_mode: passive"}, Input{}}, title: "alternate"},
 		"ring-host-name":    {bad: example{conf{nodes: 3, network: "ring%d-n%d.example"}, Input{}}, good: example{three, Input{}}, title: "3 ring addresses"},
-		"fence-budget":      {bad: example{conf{nodes: 32}, Input{Proxmox: true}}, good: example{conf{nodes: 32, totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "51.5 s, of the 60 s"},
+		"fence-budget":      {bad: example{conf{nodes: 32}, Input{Proxmox: true}}, good: example{conf{nodes: 32, totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "51.5 s, of the 50 s"},
 		"token-coefficient": {bad: example{conf{nodes: 9}, Input{Proxmox: true}}, good: example{conf{nodes: 9, totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "9 nodes"},
 		"token-short":       {bad: example{conf{nodes: 3, totem: "token: 1000;token_coefficient: 0"}, Input{}}, good: example{three, Input{}}, title: "1.00 s"},
 		"failover-late":     {bad: example{conf{nodes: 3, links: 2, totem: "interface {;linknumber: 0;knet_ping_timeout: 3000;knet_ping_interval: 1000;}"}, Input{}}, good: example{three, Input{}}, title: "when link 0 dies"},
