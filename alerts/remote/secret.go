@@ -37,7 +37,7 @@ func (s Secret) ValidateURL() error {
 func (s Secret) Value() (string, error) {
 	text := string(s)
 	if path, ok := strings.CutPrefix(text, "file:"); ok {
-		data, err := ReadFile(path)
+		data, err := ReadFile(path, MaxFile)
 		if err != nil {
 			return "", err
 		}
@@ -52,15 +52,27 @@ func (s Secret) Value() (string, error) {
 	return text, nil
 }
 
-// ReadFile reads a regular file of up to 1 MiB. A FIFO is an error, because reading it could block all deliveries.
-func ReadFile(name string) ([]byte, error) {
-	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+// MaxFile is the size limit for secrets, templates and configuration files.
+const MaxFile = 1 << 20
+
+// ReadFile reads a regular file of at most limit bytes. A FIFO is an error, because reading it could block forever.
+func ReadFile(name string, limit int) ([]byte, error) {
+	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // without O_NONBLOCK the open of a FIFO waits for a writer
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
-		return nil, errors.Join(fmt.Errorf("%s: not a regular file", name), err)
+	if info, err := f.Stat(); err != nil {
+		return nil, err
+	} else if !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s: not a regular file", name)
 	}
-	return io.ReadAll(io.LimitReader(f, 1<<20))
+	data, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(data) > limit {
+		return nil, fmt.Errorf("%s: larger than %d MiB", name, limit>>20)
+	}
+	return data, nil
 }

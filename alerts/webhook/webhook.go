@@ -40,7 +40,7 @@ func New(c Config) (*Notifier, error) {
 }
 
 func (n *Notifier) readTemplate() error {
-	text, err := remote.ReadFile(n.config.TemplateFile)
+	text, err := remote.ReadFile(n.config.TemplateFile, remote.MaxFile)
 	if err != nil {
 		return err
 	}

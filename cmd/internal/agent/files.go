@@ -6,14 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
 
+	"github.com/quorumwatch/quorumwatch/alerts/remote"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
@@ -28,26 +27,7 @@ const fileWait = 3 * time.Second
 // ReadFile reads a regular file of at most 10 MiB. It gives up after 3 s.
 func ReadFile(name string) ([]byte, error) { return bounded(readRegular)(name) }
 
-func readRegular(name string) ([]byte, error) {
-	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // without O_NONBLOCK the open of a FIFO waits for a writer
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	if info, err := f.Stat(); err != nil {
-		return nil, err
-	} else if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s: not a regular file", name)
-	}
-	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(data) > maxFile {
-		return nil, fmt.Errorf("%s: larger than %d MiB", name, maxFile>>20)
-	}
-	return data, nil
-}
+func readRegular(name string) ([]byte, error) { return remote.ReadFile(name, maxFile) }
 
 // bounded adds a time limit to read. A call that hangs occupies a thread, so only one call runs at a time.
 func bounded(read func(name string) ([]byte, error)) func(name string) ([]byte, error) {

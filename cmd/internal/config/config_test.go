@@ -370,7 +370,7 @@ func TestFiles(t *testing.T) {
 		filepath.Join(dir, "none"): ": no such file or directory | without --config",
 		dir:                        ": not a regular file | ",
 		"/dev/zero":                ": not a regular file | ",
-		write("big", strings.Repeat("# x\n", 3e6)):              ": not a configuration file: larger than 1024 KiB | ",
+		write("big", strings.Repeat("# x\n", 3e6)):              ": larger than 1 MiB | ",
 		write("latin1", "probe: # f\xfcr\n"):                    ": not a configuration file: not UTF-8 text | ",
 		write("binary", "\x7fELF\x00"):                          ": not a configuration file: not UTF-8 text | ",
 		write("cut", "probe:\n  interval: 5"):                   `:2: probe.interval: "5" lacks a unit`,

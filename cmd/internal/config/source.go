@@ -51,16 +51,13 @@ func (s Source) variables() map[string]string {
 
 // readFile returns the text of a configuration file.
 func readFile(path string) ([]byte, error) {
-	const maxBytes = 1 << 20 // remote.ReadFile does not read more
-	data, err := remote.ReadFile(path)
+	data, err := remote.ReadFile(path, remote.MaxFile)
 	p := &Problem{Place: path, Err: err}
 	switch e, ok := err.(*os.PathError); {
 	case ok:
 		p.Reason = e.Err.Error()
 	case err != nil:
 		p.Reason = strings.TrimPrefix(err.Error(), path+": ")
-	case len(data) == maxBytes:
-		p.Reason = fmt.Sprintf("not a configuration file: larger than %d KiB", maxBytes>>10)
 	case bytes.IndexByte(data, 0) >= 0 || !utf8.Valid(data):
 		p.Reason = "not a configuration file: not UTF-8 text"
 	default:
