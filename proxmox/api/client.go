@@ -57,7 +57,7 @@ func newClient(endpoints []string, t *token, c *tls.Config, timeout time.Duratio
 	tried := &attempts{transport: carrier}
 	return &client{
 		token: t, transport: carrier, attempts: tried, direct: over(carrier),
-		failover: over(tried, pve.WithAdditionalEndpoints(urls[1:]...), pve.WithEndpointFailureThreshold(1), pve.WithEndpointCooldown(time.Minute, failbackAfter)),
+		failover: over(tried, pve.WithAdditionalEndpoints(urls[1:]...)),
 	}
 }
 
@@ -66,8 +66,8 @@ const (
 	statusPath = "/cluster/status"
 )
 
-// status requests the cluster's status with the failover of go-proxmox. It returns the result of each endpoint that was tried. Only the last
-// one can have succeeded.
+// status requests the cluster's status with the failover of go-proxmox. It returns the result of each endpoint that was tried, none if ctx has ended.
+// Only the last one can have succeeded.
 func (c *client) status(ctx context.Context) (s clusterStatus, tried []attempt) {
 	c.attempts.list = nil
 	err := c.failover.Get(ctx, statusPath, &s)
@@ -113,7 +113,7 @@ func (a *attempts) RoundTrip(req *http.Request) (*http.Response, error) {
 		_, reason, _ := strings.Cut(res.Status, " ") // pveproxy puts its message there
 		err = &pve.APIError{StatusCode: res.StatusCode, Message: reason}
 	}
-	a.list = append(a.list, attempt{"https://" + req.URL.Host, err})
+	a.list = append(a.list, attempt{origin(req.URL.Host), err})
 	if err != nil {
 		return nil, err
 	}

@@ -59,8 +59,11 @@ func endpoint(text string) (string, error) {
 	case u.Hostname() == "" || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "":
 		return "", errors.New("only host and port are allowed (want e.g. https://pve1:8006)")
 	}
-	return "https://" + net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), defaultPort)), nil
+	return origin(net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), defaultPort))), nil
 }
+
+// origin returns the URL of a host and port, with an IPv6 zone escaped.
+func origin(host string) string { return (&url.URL{Scheme: "https", Host: host}).String() }
 
 // fingerprints reads "7E:C7:38:..." or plain hexadecimal.
 func (c Config) fingerprints() ([]fingerprint, error) {

@@ -261,6 +261,29 @@ func TestFailoverCauses(t *testing.T) {
 	}
 }
 
+// TestNoStatus checks that quorum is read from any endpoint if none returns the status.
+func TestNoStatus(t *testing.T) {
+	r, first, second := pair(t)
+	first.Answer("*", proxmoxtest.Answer{Status: 595, Reason: "Connection refused"})
+	second.Answer(statusPath, proxmoxtest.Answer{Status: 500, Reason: "error", Body: "{}"})
+	if s := r.Read(t.Context()); s.Quorate != proxmox.Yes {
+		t.Errorf("quorate %v, %v", s.Quorate, s.Faults)
+	}
+}
+
+// TestOutOfTime checks that a round starts where the last one ran out of time.
+func TestOutOfTime(t *testing.T) {
+	r, first, second := pair(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	first.Answer("*", proxmoxtest.Answer{Status: 302})
+	second.Handle("*", func(_ http.ResponseWriter, req *http.Request) { cancel(); <-req.Context().Done() })
+	r.Read(ctx)
+	second.Reset()
+	if s := r.Read(t.Context()); s.Quorate != proxmox.Yes || len(s.Faults) > 0 {
+		t.Errorf("quorate %v, %v", s.Quorate, s.Faults)
+	}
+}
+
 // TestOneView checks that a round does not continue at another endpoint, which may be in another partition.
 func TestOneView(t *testing.T) {
 	const path = "/cluster/ha/status/manager_status"
@@ -373,7 +396,8 @@ func TestClock(t *testing.T) {
 func TestConfig(t *testing.T) {
 	for text, want := range map[string]string{
 		"pve1": "https://pve1:8006", "pve1:443": "https://pve1:443", "[2001:db8::1]": "https://[2001:db8::1]:8006", "https://10.0.0.1/": "https://10.0.0.1:8006",
-		"http://pve1": "", "https://u:p@pve1": "", "https://pve1/api2": "", "": "", "ssh://x": "", "pve1:80:80": "", "https://pve1?x=1": "",
+		"[fe80::1%25eth0]": "https://[fe80::1%25eth0]:8006",
+		"http://pve1":      "", "https://u:p@pve1": "", "https://pve1/api2": "", "": "", "ssh://x": "", "pve1:80:80": "", "https://pve1?x=1": "",
 	} {
 		r, err := New(Config{Endpoints: []string{text}})
 		if (err == nil) != (want != "") || err == nil && r.endpoints[0] != want {

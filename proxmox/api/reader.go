@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -17,8 +16,8 @@ type Reader struct {
 	token     *token
 
 	client  *client           // nil until the next request
-	current string            // endpoint that answered last
-	first   time.Time         // when the first endpoint last answered, or was tried by a new client
+	current string            // endpoint that is tried first
+	first   time.Time         // when that was last the first of the list
 	answers map[string]answer // by path
 }
 
@@ -62,7 +61,11 @@ func (r *Reader) Read(ctx context.Context) proxmox.Snapshot {
 		r.reset()
 	}
 	if s.At.Sub(r.first) > failbackAfter {
+		r.current = r.endpoints[0]
 		r.reset()
+	}
+	if r.current == r.endpoints[0] {
+		r.first = s.At
 	}
 	if r.client == nil {
 		tls, err := tlsConfig(r.pins, r.cfg.CAFile)
@@ -73,23 +76,21 @@ func (r *Reader) Read(ctx context.Context) proxmox.Snapshot {
 			})
 			return s
 		}
-		r.client, r.first, r.answers = newClient(r.endpoints, r.token, tls, r.cfg.Timeout), s.At, map[string]answer{}
+		i := max(0, slices.Index(r.endpoints, r.current))
+		r.client, r.answers = newClient(slices.Concat(r.endpoints[i:], r.endpoints[:i]), r.token, tls, r.cfg.Timeout), map[string]answer{}
 	}
-	q := round{ctx: ctx, client: r.client, answers: r.answers, Snapshot: s}
-	q.read()
-	r.current = cmp.Or(q.endpoint, r.current)
-	switch {
-	case q.endpoint == r.endpoints[0]:
-		r.first = s.At
-	case q.endpoint == "" && slices.ContainsFunc(q.Faults, func(f proxmox.Fault) bool { return f.Kind == proxmox.Certificate }):
-		r.reset() // /etc/pve may have been missing
-	case q.endpoint == "":
-		clear(r.answers)
+	q := round{ctx: ctx, client: r.client, endpoint: r.current, answers: r.answers, Snapshot: s}
+	answered := q.read()
+	if answered || ctx.Err() != nil { // if endpoints that hang took all the time, the next round continues from there
+		r.current = q.endpoint
+	}
+	if !answered {
+		r.reset()
 	}
 	return q.Snapshot
 }
 
-// reset discards the client. The next one reads the CA again, and starts at the first endpoint.
+// reset discards the client. The next one reads the CA again, because /etc/pve may have been missing, and starts at the current endpoint.
 func (r *Reader) reset() {
 	if r.client != nil {
 		r.client.transport.CloseIdleConnections()

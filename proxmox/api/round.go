@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -68,28 +69,33 @@ func (r *round) markRead(path string, parts ...proxmox.Part) {
 	}
 }
 
-// read fills the Snapshot.
-func (r *round) read() {
-	if r.endpoint = r.readMembers(); r.endpoint == "" {
-		return
+// read fills the Snapshot, and reports whether an endpoint answered.
+func (r *round) read() (answered bool) {
+	for _, r.endpoint = range r.readMembers() {
+		r.readHA()
+		if answered = r.Known(proxmox.PartMembers) || r.Known(proxmox.PartQuorum) || r.Faults[len(r.Faults)-1].Kind == proxmox.Forbidden; answered {
+			break
+		}
 	}
-	r.readHA()
+	if !answered {
+		return false
+	}
 	r.Views = []proxmox.View{{
 		Source: proxmox.FromAPI, Node: r.View, Quorate: r.Quorate, ClockAhead: r.client.transport.ahead,
 	}}
-	if !r.Known(proxmox.PartMembers) && !r.Known(proxmox.PartQuorum) && r.Faults[len(r.Faults)-1].Kind != proxmox.Forbidden {
-		return
-	}
 	r.readConf()
 	r.readRules()
 	r.readGuests()
 	r.Settle()
+	return true
 }
 
-// readMembers reads the members from any endpoint, and returns the one for the rest of the round. If all fail, that is one whose other
-// paths may work, or "".
-func (r *round) readMembers() (endpoint string) {
+// readMembers reads the members from any endpoint, and returns that one. If all fail, it returns those whose other paths may work.
+func (r *round) readMembers() (endpoints []string) {
 	status, tried := r.client.status(r.ctx)
+	if len(tried) == 0 {
+		r.fail(proxmox.PartMembers, statusPath, cmp.Or(r.ctx.Err(), errors.New("no request was sent")))
+	}
 	for _, a := range tried {
 		r.endpoint = a.endpoint
 		if a.err == nil {
@@ -97,17 +103,15 @@ func (r *round) readMembers() (endpoint string) {
 		}
 		if a.err == nil {
 			r.Origins[proxmox.PartMembers] = proxmox.Origin{Source: proxmox.FromAPI, At: r.At, View: r.View}
-			return a.endpoint
+			return []string{a.endpoint}
 		}
 		r.fail(proxmox.PartMembers, statusPath, a.err)
 		switch r.Faults[len(r.Faults)-1].Kind {
-		case proxmox.Forbidden, proxmox.PeerDown:
-			endpoint = a.endpoint
-		case proxmox.ServerError, proxmox.Unsupported, proxmox.NotClustered, proxmox.TooLarge:
-			endpoint = cmp.Or(endpoint, a.endpoint)
+		case proxmox.Forbidden, proxmox.PeerDown, proxmox.ServerError, proxmox.Unsupported, proxmox.NotClustered, proxmox.TooLarge:
+			endpoints = append(endpoints, a.endpoint)
 		}
 	}
-	return endpoint
+	return endpoints
 }
 
 func (r *round) readHA() {
