@@ -45,7 +45,7 @@ type Report struct {
 
 // SchemaVersion is the version of the JSON form of a Report. It increases when a field is removed or changes its meaning, not for new
 // fields.
-const SchemaVersion = 1
+const SchemaVersion = 2
 
 // withoutCorosync is the state of Corosync in a Report about hosts without it.
 const withoutCorosync = "none"
