@@ -27,7 +27,7 @@ func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
 	if len(r.Settings) > 0 {
 		a.cluster()
 		if r.Guests > 0 {
-			a.Wrap("traffic", labels, "includes the status messages of "+units.Count(r.Guests, "running guest"))
+			a.Wrap("traffic", labels, "modelled for "+units.Count(r.Guests, "running guest"))
 		}
 		a.check()
 		if a.Last().Layout != nil && a.Check == nil { // weak points and proposals belong on the first screen

@@ -89,6 +89,18 @@ func (c Cluster) With(ch Changes) (Cluster, error) {
 		return c, refuse("remove expected_votes from corosync.conf: it follows from the nodelist",
 			"quorum.expected_votes is set, so another number of nodes does not change it")
 	}
+	if d := c.Quorum.Device; ch.Device == "" && resized && d != nil && !slices.Contains(ch.Set, "quorum.device=") {
+		ch.Device = d.Host // pvecm requires a new setup when nodes are added or removed
+	}
+	var before, after []string // the setup of a device replaces its section, so keys in there are set afterwards
+	for _, text := range ch.Set {
+		if ch.Device != "" && strings.HasPrefix(text, "quorum.device.") {
+			after = append(after, text)
+		} else {
+			before = append(before, text)
+		}
+	}
+	ch.Set = before
 	edits, err := c.edits(ch)
 	if err != nil {
 		return c, err
@@ -96,13 +108,11 @@ func (c Cluster) With(ch Changes) (Cluster, error) {
 	if c, err = c.edited(edits); err != nil {
 		return c, err
 	}
-	if d := c.Quorum.Device; ch.Device == "" && resized && d != nil {
-		ch.Device = d.Host // pvecm requires a new setup when nodes are added or removed
-	}
 	if ch.Device != "" {
 		if c, err = c.withDevice(ch.Device); err != nil {
 			return c, err
 		}
+		return c.With(Changes{Set: after})
 	}
 	return c, c.check()
 }

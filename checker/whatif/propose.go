@@ -133,8 +133,13 @@ func (j *judge) proposeLayout(r *Report, now *Setting) {
 			return nil, err
 		}
 		s := Setting{Timers: now.Timers}
+		s.Timers.Freeze = units.Seconds(changed.Freeze())
 		err = s.failAll(&changed, j.Armed, false)
-		return weakOf(j.weakPoints(&s), true), err
+		weak := j.weakPoints(&s)
+		if hasWeak(weak, longFreeze) && !hasWeak(now.Weak, longFreeze) { // nodes and devices add to it
+			weak = append(weak, Weak{Name: longFreeze, layout: true})
+		}
+		return weakOf(weak, true), err
 	})
 }
 
@@ -159,6 +164,9 @@ func corrections(c *corosync.Config, problems []corosync.Problem) (out []candida
 	}
 	if c.LinkMode == "rr" {
 		add("totem.link_mode=")
+	}
+	if d := c.Quorum.Device; d != nil && d.SyncTimeout > corosync.DefaultSyncTimeout {
+		add("quorum.device.sync_timeout=")
 	}
 	timers := set("")
 	for _, key := range slices.Sorted(maps.Keys(c.Values)) {
@@ -252,6 +260,15 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		cures, leaves := compare(before, s.Weak)
 		if cured := len(cures) > 0 && len(leaves) == 0; cured || s.losses()*2 < losses {
 			losses = s.losses()
+			remaining := j.mistakes(&changed)
+			for _, w := range j.mistakes(c) {
+				if !hasWeak(remaining, w.Name) {
+					cures = append(cures, w.Name)
+				}
+			}
+			for _, w := range remaining {
+				leaves = append(leaves, w.Name)
+			}
 			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Cures: cures, Leaves: leaves, Before: c.Text,
 				After: changed.Text, Steps: steps(&changed)}
 			if cured {
@@ -263,7 +280,10 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		if j.record != nil {
 			best.Before = j.Cluster.Text // the diff must apply to the real file, so it includes Input.Changes
 		}
-		r.Proposals = append(r.Proposals, *best)
+		covered := func(p Proposal) bool {
+			return !slices.ContainsFunc(p.Cures, func(name string) bool { return !slices.Contains(best.Cures, name) })
+		}
+		r.Proposals = append(slices.DeleteFunc(r.Proposals, covered), *best)
 	}
 	return nil
 }
@@ -291,7 +311,8 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 		return nil
 	}
 	for _, w := range j.mistakes(c) {
-		if !slices.ContainsFunc(now.Weak, func(old Weak) bool { return old.Name == w.Name }) {
+		hidden := w.Name == "qdevice-sync" && hasWeak(now.Weak, longFreeze) // lint reports only the longer freeze
+		if !hasWeak(now.Weak, w.Name) && !hidden {
 			s.Refused = w.Text
 			return nil
 		}
@@ -308,10 +329,11 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/defaultRuns)); err != nil {
 		return err
 	}
-	if d := s.LinkDeath; d != nil && d.Lost > now.LinkDeath.Lost {
+	was := cmp.Or(now.LinkDeath, &LinkDeath{}) // nil if the current token is too short to circulate
+	if d := s.LinkDeath; d != nil && d.Lost > was.Lost {
 		s.Refused = fmt.Sprintf("a failure of link %d would cause a token loss in %d of %d trials", d.Link, d.Lost, d.Trials)
 		return nil
-	} else if late := units.Seconds(lateShare * float64(s.Timers.Token)); d != nil && d.WorstGap >= late && now.LinkDeath.WorstGap < late {
+	} else if late := units.Seconds(lateShare * float64(s.Timers.Token)); d != nil && d.WorstGap >= late && was.WorstGap < late {
 		s.Refused = fmt.Sprintf("a failure of link %d would delay the token by %s, and its timeout is %s",
 			d.Link, units.Time(d.WorstGap.Duration()), units.Time(s.Timers.Token.Duration()))
 		return nil

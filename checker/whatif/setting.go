@@ -66,6 +66,13 @@ type Weak struct {
 	layout bool    // it concerns nodes, sites and links, not timers
 }
 
+// longFreeze is the name of the weak point that a failure stops the cluster for longer than HA should wait.
+const longFreeze = "long freeze"
+
+func hasWeak(all []Weak, name string) bool {
+	return slices.ContainsFunc(all, func(w Weak) bool { return w.Name == name })
+}
+
 // weakOf returns the weak points that concern the layout, or the others.
 func weakOf(all []Weak, layout bool) []Weak {
 	return slices.DeleteFunc(slices.Clone(all), func(w Weak) bool { return w.layout != layout })
@@ -127,7 +134,7 @@ func (j *judge) weakPoints(s *Setting) []Weak {
 		if freeze > proxmox.SafeFreeze {
 			why = "nodes that keep quorum may reset, too"
 		}
-		add(LimitFence, "long freeze", freeze.Seconds(), "a failure stops the cluster for %s: %s", units.Time(freeze), why)
+		add(LimitFence, longFreeze, freeze.Seconds(), "a failure stops the cluster for %s: %s", units.Time(freeze), why)
 	}
 	if !s.Timers.circulates() {
 		add(LimitDelay, "slow ring", 0, "the token takes %s around the ring, and its timeout is %s: no ring is stable",
@@ -177,9 +184,9 @@ func (j *judge) mistakes(c *Cluster) (out []Weak) {
 	for _, f := range lint.Check(lint.Input{Config: c.Conf, Proxmox: j.fenced()}) {
 		switch {
 		case !f.Serious():
-		case f.Code == "fence-budget", f.Code == "start-apart", f.Code == "two-nodes": // weakPoints has these in more detail
+		case f.Code == "fence-budget" && j.fenced(), f.Code == "start-apart", f.Code == "two-nodes": // weakPoints has these in more detail
 		case f.Subject == "quorum.device" && !j.Failures:
-		case !slices.ContainsFunc(out, func(w Weak) bool { return w.Name == f.Code }): // once for all links
+		case !hasWeak(out, f.Code): // once for all links
 			add(f.Code, f.Title.String()+"; "+f.Advice, 0) // a proposal may accept it to survive a failure
 		}
 	}

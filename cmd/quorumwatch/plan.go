@@ -65,7 +65,7 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 		"round trip `time` between sites (5ms), within sites (within=1ms), of a pair (a-b=8ms) or of a link (/1=20ms, a-b/1=20ms)")
 	flags.StringArrayVar(&network.Loss, "loss", nil, "`ratio` of packets lost between sites (1% or 0.01), or in the forms of --rtt")
 	flags.StringVar(&libknet, "libknet", "", "`version` of libknet, such as 1.25 (default: this machine's if its corosync.conf is used, else a current one)")
-	flags.Uint16Var(&guests, "guests", 0, "`number` of running guests on each node, for the traffic of pmxcfs (default: the actual ones on a node, else 0)")
+	flags.Uint16Var(&guests, "guests", 0, "`number` of running guests on each existing node, for the traffic of pmxcfs (default: the actual ones on a node, else 0)")
 	flags.StringVar(&ha, "ha", "all", "`nodes` that HA resets when they lose quorum: all, none, or a list")
 	flags.StringVar(&watchdog, "watchdog", "", "what resets nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: this machine's if its corosync.conf is used, else proxmox)")
 	flags.StringArrayVar(&down, "down", nil, "assume that this `node` is down; repeatable")
