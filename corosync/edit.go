@@ -108,9 +108,8 @@ func (e *EditError) Hints() []string { return []string{e.Hint} }
 
 // ReadEdits parses edits in the form "totem.token=15000". An empty value removes the key. A * stands for all links in
 // "totem.interface.*." and for all nodes in "nodelist.node.*.". Unknown keys are errors, because Corosync would ignore
-// them.
+// them. Of several edits of one key, the last one counts.
 func (c *Config) ReadEdits(texts ...string) (out []Edit, err error) {
-	seen := map[string]bool{}
 	for _, text := range texts {
 		key, value, ok := strings.Cut(strings.TrimSpace(text), "=")
 		if !ok {
@@ -121,10 +120,7 @@ func (c *Config) ReadEdits(texts ...string) (out []Edit, err error) {
 			return nil, err
 		}
 		for _, key := range c.expand(key) {
-			if seen[key] {
-				return nil, &EditError{key + " is set twice", "set it once"}
-			}
-			seen[key] = true
+			out = slices.DeleteFunc(out, func(e Edit) bool { return e.Key == key })
 			out = append(out, Edit{key, value})
 		}
 	}

@@ -25,7 +25,7 @@ func TestReadEdits(t *testing.T) {
 		"totem.tokn=1":                            "unknown key totem.tokn",
 		"token=1":                                 "unknown key token",
 		"totem.interface.x.knet_ping_timeout=1":   `totem.interface.x.knet_ping_timeout: "x" is not a number`,
-		"totem.token=1 totem.token=2":             "totem.token is set twice",
+		"totem.token=1 totem.token=2":             "totem.token=2",
 		"totem.interface.1=5":                     "unknown key totem.interface.1",
 		"quorum.device=":                          "quorum.device=",
 		"quorum.two_node=1 quorum.wait_for_all=0": "quorum.two_node=1 quorum.wait_for_all=0",

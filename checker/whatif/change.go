@@ -53,6 +53,10 @@ func (c Changes) String() string {
 
 // and returns both changes. If they contradict each other, d takes precedence.
 func (c Changes) and(d Changes) Changes {
+	for _, edit := range d.Set {
+		key, _, _ := strings.Cut(edit, "=")
+		c.Set = slices.DeleteFunc(slices.Clone(c.Set), func(old string) bool { return strings.HasPrefix(old, key+"=") })
+	}
 	c.Add, c.Remove = slices.Concat(c.Add, d.Add), slices.Concat(c.Remove, d.Remove)
 	c.Votes, c.Set = slices.Concat(c.Votes, d.Votes), slices.Concat(c.Set, d.Set)
 	c.Links, c.Device = cmp.Or(d.Links, c.Links), cmp.Or(d.Device, c.Device)

@@ -41,7 +41,7 @@ lost on a lossy network, and whether a failure leaves the HA watchdogs enough ti
 it compares both.
 
 Quorum follows votequorum's own rules; link failures and token losses come from a model of Totem and
-knet. Proposed changes were evaluated in the same way.
+knet. To see all effects of a proposal, append its flags.
 
 The answer is good if no single failure has avoidable consequences. A pause is unavoidable, and so
 is the loss of the failed nodes or of the smaller side of a cut.`,
