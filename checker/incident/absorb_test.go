@@ -12,7 +12,8 @@ func TestAbsorb(t *testing.T) {
 	whole := Incident{Key: "3,4", Severity: Warning, Worst: Warning, Since: at, Warned: at, Timeline: []Event{{at, "first sign"}, {at, "warning"}}}
 	part := Incident{
 		Key: "4", Former: []string{"3,4", "4@0"}, Severity: Critical, Worst: Critical, Since: at.Add(-time.Minute), Warned: at.Add(time.Second), Paged: at.Add(time.Second),
-		Lost: []uint32{4}, NoQuorum: true, TokenLosses: 2, Timeline: []Event{{at.Add(-time.Minute), "first sign"}, {at, "warning"}, {at, "critical"}},
+		Lost: []uint32{4}, NoQuorum: true, TokenLosses: 2,
+		Timeline: []Event{{at.Add(-time.Minute), "first sign"}, {at, "warning"}, {at, "critical"}, {at, "the ring lost b2"}},
 	}
 	for range 100 { // again and again
 		whole.absorb(part)
@@ -28,5 +29,16 @@ func TestAbsorb(t *testing.T) {
 	}
 	if n := len(whole.Timeline); n > mostEvents || whole.Timeline[0] != part.Timeline[0] {
 		t.Errorf("%d lines, first %v", n, whole.Timeline[0])
+	}
+}
+
+// TestAbsorbCritical checks that the timeline says "critical" once, however many parts were critical.
+func TestAbsorbCritical(t *testing.T) {
+	whole := Incident{Severity: Warning, Timeline: []Event{{What: "first sign"}, {What: "warning"}}}
+	part := Incident{Severity: Critical, Timeline: []Event{{What: "first sign"}, {What: "warning"}, {What: "critical"}}}
+	whole.absorb(part)
+	whole.absorb(part)
+	if !slices.Equal(whole.Timeline, part.Timeline) {
+		t.Errorf("timeline %v, want %v", whole.Timeline, part.Timeline)
 	}
 }

@@ -92,6 +92,9 @@ func (i *Incident) absorb(part Incident) {
 			i.Lost = append(slices.Clip(i.Lost), node)
 		}
 	}
+	more := slices.DeleteFunc(slices.Clone(part.Timeline[1:]), func(x Event) bool {
+		return x.What == Warning.String() || x.What == i.Severity.String() // i has these lines
+	})
 	i.NoQuorum, i.TokenLosses = i.NoQuorum || part.NoQuorum, i.TokenLosses+part.TokenLosses
 	i.Severity, i.Worst, i.Calm = max(i.Severity, part.Severity), max(i.Worst, part.Worst), max(i.Calm, part.Calm)
 	i.WorstGap, i.Loss, i.Bad = max(i.WorstGap, part.WorstGap), max(i.Loss, part.Loss), max(i.Bad, part.Bad)
@@ -104,7 +107,6 @@ func (i *Incident) absorb(part Incident) {
 	if part.Since.Before(i.Since) {
 		i.Since = part.Since
 	}
-	more := slices.DeleteFunc(slices.Clone(part.Timeline[1:]), func(x Event) bool { return x.What == Warning.String() }) // i has that line
 	i.Timeline = slices.Concat(i.Timeline, more)
 	i.Timeline[0].At = i.Since // the first sign
 	slices.SortStableFunc(i.Timeline, func(a, b Event) int { return a.At.Compare(b.At) })

@@ -64,10 +64,11 @@ func (s *State) widen(e Evidence) {
 		}
 		if e.Now.Sub(i.Since) < partsFor {
 			bad := paths(s.bad, max(i.Place.Link, 0), func(b badPath) bool {
-				return e.Now.Sub(b.warned) < badFor && b.steady == i.Cause.Steady() && b.since.Sub(i.Since).Abs() <= alikeFor
+				alike := b.since.Sub(i.Since).Abs() <= alikeFor || i.Place.Inside && s.atStart(b.since)
+				return e.Now.Sub(b.warned) < badFor && b.steady == i.Cause.Steady() && alike
 			})
 			p, ok := e.shared(bad)
-			ok = ok && slices.ContainsFunc(bad, func(x Path) bool { return !i.Named.crosses(x) })
+			ok = ok && slices.ContainsFunc(bad, func(x Path) bool { return !i.Named.crosses(x) && !s.ofAnother(&i, x) })
 			if p.Link = i.Place.Link; ok && p.contains(i.Place) && (!e.twoCards(p.Side) || i.Named.contains(p)) {
 				place = place.union(p)
 			}
@@ -79,6 +80,11 @@ func (s *State) widen(e Evidence) {
 			s.gather(i, place)
 		}
 	}
+}
+
+// ofAnother reports whether a fault that is distinct from the incident's explains a bad path.
+func (s *State) ofAnother(i *Incident, x Path) bool {
+	return slices.ContainsFunc(s.Open, func(o Incident) bool { return o.Place.crosses(x) && i.distinct(o.Place, o.Cause, o.Since) })
 }
 
 // gather replaces an incident, and the others that are parts of a place, with one incident about that place. The oldest continues.

@@ -15,6 +15,7 @@ type State struct {
 	Past []Incident // ended, newest first
 
 	At     time.Time
+	began  time.Time   // first Step since the agent started
 	bad    []badPath   // by path
 	Tokens []time.Time // when the token was lost, newest last
 	costs  []Cost      // waiting for an incident
@@ -152,7 +153,7 @@ func (s State) Sanitize() State {
 
 // Step returns the next State, given the evidence of an instant: incidents open, change their severity and end.
 func (s State) Step(e Evidence) State {
-	next := State{At: e.Now, Past: s.Past, Tokens: slices.Clone(s.Tokens), costs: slices.Concat(s.costs, e.Costs)}
+	next := State{At: e.Now, began: cmp.Or(s.began, e.Now), Past: s.Past, Tokens: slices.Clone(s.Tokens), costs: slices.Concat(s.costs, e.Costs)}
 	passed := e.Now.Sub(s.At)
 	if s.At.IsZero() || passed < 0 {
 		passed = 0
@@ -166,6 +167,9 @@ func (s State) Step(e Evidence) State {
 		next.Open = append(next.Open, i)
 	}
 	next.bad = s.remember(e)
+	if next.atStart(e.Now) { // the peers know better whether these paths are a new fault
+		next.merge(e)
+	}
 	rest := next.take(e, passed)
 	next.hosts(e, passed)
 	next.faults(e, rest, passed)
@@ -176,6 +180,9 @@ func (s State) Step(e Evidence) State {
 	next.grade(e)
 	return next
 }
+
+// atStart reports whether the agent had just started at that time. What it first saw then may have begun much earlier.
+func (s *State) atStart(t time.Time) bool { return t.Sub(s.began).Abs() <= alikeFor }
 
 // relate adds the changes on its paths to the timeline of each incident: new ones and, when it opens, earlier ones.
 func (s *State) relate(e Evidence) {
