@@ -167,7 +167,7 @@ func (s State) Step(e Evidence) State {
 		next.Open = append(next.Open, i)
 	}
 	next.bad = s.remember(e)
-	if next.atStart(e.Now) { // the peers know better whether these paths are a new fault
+	if next.atStart(e.Now) { // these paths may belong to an incident that the peers already have
 		next.merge(e)
 	}
 	rest := next.take(e, passed)
