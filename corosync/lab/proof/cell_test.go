@@ -76,6 +76,9 @@ func (c cell) cluster() string {
 	return fmt.Sprintf("%d+%d nodes, %d links, token %s", c.nodes[0], c.nodes[1], c.links, token)
 }
 
+// steadyLoss is the cell for the agents' forecast, which covers their whole record and is renewed every two minutes. So it is long, and runs first.
+const steadyLoss = "steady loss"
+
 // cells returns the experiments for a cluster with the given effective token: losses, blackouts, and failures of one of
 // two links.
 func (c cell) cells(token time.Duration) []cell {
@@ -88,6 +91,7 @@ func (c cell) cells(token time.Duration) []cell {
 	cut := func(from, lasts time.Duration, links ...int) impair.Rule {
 		return between(impair.Rule{Blackout: true, Links: links, Start: impair.Instant(from), End: impair.Instant(from + lasts)})[0]
 	}
+	add(steadyLoss, 7*time.Minute, between(impair.Rule{Loss: 0.03})...)
 	for _, percent := range []float64{1, 3, 10, 20, 30} {
 		add(fmt.Sprintf("loss %g %%", percent), 90*time.Second, between(impair.Rule{Loss: percent / 100})...)
 	}

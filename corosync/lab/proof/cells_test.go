@@ -3,6 +3,7 @@
 package proof
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -140,10 +141,18 @@ func (r run) judge(p *claims, c cell) {
 				fmt.Sprintf("%s: %v, not %v", about, a.gap, r.token))
 			p.note("it does not exceed that of the worst ring", real-a.worst <= slack, fmt.Sprintf("%s: %v, not %v", about, a.worst, r.token))
 		}
-		if f := a.last.Forecast; !c.cuts() && f != nil && f.Enough && !f.TokenLoss.Rare {
-			expected := f.TokenLoss.PerHour * c.lasts.Hours()
-			p.note("the forecast of token losses is within a factor of two, as far as their number allows a decision", near(r.disruptions, expected),
+		rate := func(what string, perHour float64) {
+			expected := perHour * c.lasts.Hours()
+			p.note(what+" of token losses is within a factor of two, as far as their number allows a decision", near(r.disruptions, expected),
 				fmt.Sprintf("%s: %.1f, not %d", about, expected, r.disruptions))
+		}
+		if c.name == steadyLoss {
+			rate("the forecast", cmp.Or(a.last.Forecast, &checker.Forecast{}).TokenLoss.PerHour)
+		}
+		for _, i := range a.last.Incidents {
+			if !c.cuts() && i.Outlook != nil {
+				rate("an incident's outlook", i.Outlook.TokenLoss.PerHour)
+			}
 		}
 	}
 }
