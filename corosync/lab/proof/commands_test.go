@@ -184,7 +184,7 @@ func patch(text, diff string) string {
 	for line := range strings.Lines(diff) {
 		var at int
 		switch _, err := fmt.Sscanf(line, "@@ -%d", &at); {
-		case strings.HasPrefix(line, "---"), strings.HasPrefix(line, "+++"):
+		case strings.HasPrefix(line, "diff "), strings.HasPrefix(line, "---"), strings.HasPrefix(line, "+++"):
 		case err == nil:
 			out.WriteString(strings.Join(old[next:at-1], ""))
 			next = at - 1
