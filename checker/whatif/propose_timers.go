@@ -1,0 +1,240 @@
+package whatif
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// proposeTimers tries other timers, the smallest change first. It proposes the first one that leaves no weak point, or else the one that
+// loses the token least often, if that is less than half as often as now.
+func (j *judge) proposeTimers(r *Report, now *Setting) error {
+	c, before := now.cluster, weakOf(now.Weak, false)
+	if len(before) == 0 {
+		return nil
+	}
+	if c.Conf.Version == math.MaxUint64 {
+		return refuse("Corosync and pmxcfs accept a new file only with a higher config_version; to see what would help, pass a copy with a lower one to --config",
+			"there is a problem, but totem.config_version cannot be raised: no change can be written")
+	}
+	var best *Proposal
+	losses := now.losses()
+	for _, x := range c.timers(j.record) {
+		s := Setting{Name: x.String(), Weak: []Weak{}}
+		changed, err := c.With(x.Changes)
+		if err != nil {
+			s.Refused = err.Error()
+		} else if bytes.Equal(changed.Text, c.Text) {
+			continue
+		} else if err := j.try(&s, &changed, now); err != nil {
+			return err
+		}
+		r.Tried = append(r.Tried, s)
+		if s.Refused != "" {
+			continue
+		}
+		cures, leaves := compare(before, s.Weak)
+		if cured := len(cures) > 0 && len(leaves) == 0; cured || s.losses()*2 < losses {
+			losses = s.losses()
+			remaining := j.mistakes(&changed)
+			for _, w := range j.mistakes(c) {
+				if !hasWeak(remaining, w.Name) {
+					cures = append(cures, w.Name)
+				}
+			}
+			for _, w := range remaining {
+				leaves = append(leaves, w.Name)
+			}
+			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Cures: cures, Leaves: leaves, Before: c.Text,
+				After: changed.Text, Steps: steps(&changed)}
+			if cured {
+				break
+			}
+		}
+	}
+	if best != nil {
+		if j.record != nil {
+			best.Before = j.Cluster.Text // the diff must apply to the real file, so it includes Input.Changes
+		}
+		covered := func(p Proposal) bool {
+			return !slices.ContainsFunc(p.Cures, func(name string) bool { return !slices.Contains(best.Cures, name) })
+		}
+		r.Proposals = append(slices.DeleteFunc(r.Proposals, covered), *best)
+	}
+	return nil
+}
+
+// losses returns how often the token is lost in an hour.
+func (s *Setting) losses() (n float64) {
+	if s.Ring != nil {
+		n = s.Ring.Losses.PerHour
+	}
+	if s.Expected != nil && !s.Expected.Rare {
+		n = max(n, s.Expected.PerHour)
+	}
+	return n
+}
+
+// try examines timers, the cheapest test first, until one fails.
+func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
+	network, err := j.network(c)
+	if err != nil {
+		return err
+	}
+	s.Timers = timersOf(c, network)
+	if broken := j.weakPoints(s); len(broken) > 0 {
+		s.Refused = broken[0].Text
+		return nil
+	}
+	for _, w := range j.mistakes(c) {
+		hidden := w.Name == "qdevice-sync" && hasWeak(now.Weak, longFreeze) // lint reports only the longer freeze
+		if !hasWeak(now.Weak, w.Name) && !hidden {
+			s.Refused = w.Text
+			return nil
+		}
+	}
+	worse := func() bool { return s.losses() > 0 && s.losses()*2 > now.losses() }
+	if j.record != nil {
+		for _, most := range []time.Duration{10 * time.Minute, 80 * time.Minute} {
+			if s.Ring, err = j.record.replay(&c.Cluster, 8, most); err != nil || worse() {
+				s.Weak = j.weakPoints(s)
+				return err
+			}
+		}
+	}
+	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/defaultRuns)); err != nil {
+		return err
+	}
+	was := cmp.Or(now.LinkDeath, &LinkDeath{}) // nil if the current token is too short to circulate
+	if d := s.LinkDeath; d != nil && d.Lost > was.Lost {
+		s.Refused = fmt.Sprintf("a failure of link %d would cause a token loss in %d of %d trials", d.Link, d.Lost, d.Trials)
+		return nil
+	} else if late := units.Seconds(lateShare * float64(s.Timers.Token)); d != nil && d.WorstGap >= late && was.WorstGap < late {
+		s.Refused = fmt.Sprintf("a failure of link %d would delay the token by %s, and its timeout is %s",
+			d.Link, units.Time(d.WorstGap.Duration()), units.Time(s.Timers.Token.Duration()))
+		return nil
+	}
+	if s.Expected = j.expect(c, network); worse() {
+		s.Refused = "on other networks like this one it would lose the token " + s.Expected.String()
+	}
+	if s.Weak = j.weakPoints(s); j.record != nil && len(s.Weak) == 0 { // confirm it with as many runs as the current settings get
+		s.Ring, err = j.replay(c)
+		s.Weak = j.weakPoints(s)
+	}
+	return err
+}
+
+// timers returns other settings of Corosync's timers, the cheapest first. A faster heartbeat of knet costs a few small packets, more
+// retransmits cost nothing else, and a longer token delays every new membership.
+func (c *Cluster) timers(r *record) (out []candidate) {
+	written, token, defaultToken := c.Conf.Totem, c.Timeouts.Token, totem.Params{}.Timeouts().Token
+	ms := func(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
+	tokenOf := func(base time.Duration) candidate { // configured timers that would contradict it are reset to their defaults
+		x := set("token "+ms(base)+" ms", "totem.token="+ms(base))
+		if base == defaultToken {
+			x = set("", "totem.token=")
+		}
+		for _, t := range []struct {
+			key     string
+			written time.Duration
+		}{{"consensus", written.Consensus}, {"hold", written.Hold}, {"token_retransmit", written.TokenRetransmit}} {
+			if t.written != 0 {
+				x.Set = append(x.Set, "totem."+t.key+"=")
+			}
+		}
+		if slices.ContainsFunc(c.Links, func(l model.Link) bool { return l.Params.PingInterval > 0 }) {
+			x.Set = append(x.Set, "totem.interface.*.knet_ping_interval=")
+		}
+		if slices.ContainsFunc(c.Links, func(l model.Link) bool { return l.Params.PingTimeout > 0 }) {
+			x.Set = append(x.Set, "totem.interface.*.knet_ping_timeout=")
+		}
+		return x
+	}
+	fast := set("knet pings every 200 ms", "totem.interface.*.knet_ping_interval="+ms(totem.HeartbeatTick))
+	retransmits := set("10 token retransmits", "totem.token_retransmits_before_loss_const=10")
+	base := cmp.Or(written.Token, defaultToken)
+	if c.Freeze() > proxmox.MostFreeze {
+		if written.Consensus > 0 {
+			out = append(out, set("", "totem.consensus="))
+		}
+		coefficient := set("token_coefficient "+ms(proxmox.TokenCoefficient)+" ms, as in new Proxmox VE clusters",
+			"totem.token_coefficient="+ms(proxmox.TokenCoefficient))
+		if written.Coefficient() > proxmox.TokenCoefficient {
+			out = append(out, coefficient)
+		}
+		for _, shorter := range []time.Duration{defaultToken, 10 * time.Second, 5 * time.Second} {
+			if shorter < base {
+				out = append(out, tokenOf(shorter))
+			}
+		}
+		if base > defaultToken {
+			out = append(out, tokenOf(defaultToken).and(coefficient))
+		}
+		for _, x := range out { // for a network that also loses packets
+			out = append(out, x.and(fast), x.and(fast).and(retransmits))
+		}
+		return out
+	}
+	if r != nil && len(c.Links) > 1 {
+		best := slices.MinFunc(r.Links, func(a, b Loss) int { return cmp.Compare(a.Loss, b.Loss) })
+		used := c.Preferred()
+		if i := slices.IndexFunc(r.Links, func(l Loss) bool { return l.Link == used.Number }); r.Links[i].Loss > 3*best.Loss+0.001 && used.Priority < 255 {
+			out = append(out, set(fmt.Sprintf("link %d preferred", best.Link),
+				fmt.Sprintf("totem.interface.%d.knet_link_priority=%d", best.Link, used.Priority+1)))
+		}
+	}
+	pings := []candidate{fast}
+	for _, timeout := range []time.Duration{token / 3, token, 2 * token} {
+		timeout = max(timeout.Round(totem.HeartbeatTick), 3*totem.HeartbeatTick)
+		pings = append(pings, fast.and(set("timeout "+ms(timeout)+" ms", "totem.interface.*.knet_ping_timeout="+ms(timeout))))
+	}
+	out = append(append(out, pings...), retransmits)
+	for _, x := range pings {
+		out = append(out, x.and(retransmits))
+	}
+	longer := []time.Duration{token * 3 / 2, token * 2, token * 3}
+	if r != nil {
+		longer = append(longer, safety*r.Stall.Length.Duration()+1)
+	}
+	slices.Sort(longer)
+	for _, want := range longer {
+		const step = 500 * time.Millisecond
+		if b := (want - (token - base) + step - 1) / step * step; b > base {
+			out = append(out, tokenOf(b), tokenOf(b).and(fast), tokenOf(b).and(fast).and(retransmits))
+		}
+	}
+	return out
+}
+
+// steps returns how to apply changed timers on a Proxmox VE cluster.
+func steps(c *Cluster) []string {
+	var shown []string
+	show := func(key string, d time.Duration) { shown = append(shown, fmt.Sprintf("%s %d", key, d.Milliseconds())) }
+	show("token", c.Timeouts.Token)
+	for _, l := range c.Links {
+		show(fmt.Sprintf("interface.%d.knet_ping_interval", l.Number), l.Timeouts.PingInterval)
+		show(fmt.Sprintf("interface.%d.knet_ping_timeout", l.Number), l.Timeouts.PingTimeout)
+	}
+	return []string{
+		"check that all nodes are online and quorate: pvecm status",
+		"disarm HA, so that no watchdog fires: ha-manager crm-command disarm-ha freeze (pve-ha-manager 5.1.3 and later; before: stop all HA resources), until ha-manager status shows it",
+		"on one node, keep a copy of /etc/pve/corosync.conf elsewhere; to go back, its config_version must be raised above the new one",
+		"cp /etc/pve/corosync.conf /etc/pve/corosync.conf.new, apply the diff above to the copy, and mv it into place: " +
+			"all nodes reload it (without Proxmox VE: change the file on every node, then corosync-cfgtool -R)",
+		"on every node, corosync-cmapctl runtime.config.totem must show " + strings.Join(shown,
+			", ") + " (Corosync before 3.1.10-pve1 applies knet's timers only at the next reload: " +
+			"corosync-cfgtool -R), and corosync-cfgtool -n all links connected",
+		"arm HA again: ha-manager crm-command arm-ha",
+		"after an hour, run quorumwatch advise on the new record",
+	}
+}
