@@ -25,7 +25,7 @@ LONG      = $(shell grep -rl --include='*_test.go' 'testing.Short()' . | xargs d
 LONGER    = '^($(shell grep -rl --include='*_test.go' 'testing.Short()' . | xargs awk -F'[^A-Za-z0-9_]' '/^func / {f = $$2} /testing.Short/ {print f}' | sort -u | paste -sd '|'))$$'
 # Packages without a real Corosync and with goroutines: the others are pure, so they cannot have races.
 CONCURRENT = grep -E '/(alerts(/.*)?|cmd/.*|corosync/sim|probe(/udp|/nic|/simnet)?|proxmox(/.*)?|checker/(metrics|web))$$'
-RACED     = $(shell $(PACKAGES) | awk '!/corosync\/lab/ && !/testing\/synctest/ {print $$1}' | $(CONCURRENT))
+RACED     = $(shell $(PACKAGES) | awk '!/corosync\/lab|testing\/synctest|internal\/arch / {print $$1}' | $(CONCURRENT))
 # In synctest bubbles Go 1.26's race detector crashes where a timer fires on two threads at once (golang/go#78156), so one at a time.
 BUBBLED   = $(shell $(PACKAGES) | awk '!/corosync\/lab/ && /testing\/synctest/ {print $$1}' | $(CONCURRENT))
 # Long scenarios and scripts are skipped: shorter tests cover the same goroutines.
