@@ -7,6 +7,7 @@
 // The phases of Corosync's timers are unknown, so rings are simulated many times with different phases, and rates have a 90 % interval.
 //
 // Where things are: cluster.go and change.go read and change a corosync.conf; layout.go and failure.go simulate failures; network.go,
-// record.go, replay.go and ring.go run the ring; judge.go and setting.go collect figures and weak points; propose.go searches for
-// changes; check.go, check_limits.go and path.go judge a measurement; lint.go judges a file alone; report.go is the answer.
+// record.go, replay.go and ring.go run the ring; judge.go and setting.go collect figures and weak points; propose.go and
+// propose_timers.go search for changes; check.go, check_limits.go and path.go judge a measurement; lint.go judges a file alone;
+// report.go is the answer.
 package whatif

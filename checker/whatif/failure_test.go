@@ -237,11 +237,12 @@ func TestNotes(t *testing.T) {
 	}
 }
 
-// TestProposalsAreJudged checks that an applied proposal removes the weak points that it names.
+// TestProposalsAreJudged checks that an applied proposal removes the weak points that it names, and names those that it adds.
 func TestProposalsAreJudged(t *testing.T) {
 	for _, c := range []Cluster{
 		planned(t, "a:3,b:2", 1, Changes{}), planned(t, "a:2,b:2", 2, Changes{}), planned(t, "a:1,b:1", 1, Changes{Set: []string{"quorum.two_node=1"}}),
 		planned(t, "a:3", 2, Changes{Set: []string{"totem.token=400", "totem.token_coefficient=0"}}), planned(t, "a:3", 2, Changes{Set: []string{"quorum.provider="}}),
+		planned(t, "a:3", 1, Changes{Set: []string{"totem.interface.*.knet_ping_timeout=6000"}}),
 	} {
 		r, err := Judge(Input{Cluster: c, Failures: true, Propose: true})
 		if err != nil || r.Answer != Change {
@@ -265,6 +266,11 @@ func TestProposalsAreJudged(t *testing.T) {
 			after, err := Judge(Input{Cluster: c, Changes: []Changes{changes}, Failures: true})
 			if err != nil {
 				t.Fatalf("%s: %v", p.Change, err)
+			}
+			for _, w := range after.Last().Weak {
+				if !hasWeak(r.Last().Weak, w.Name) && !slices.Contains(p.Leaves, w.Name) {
+					t.Errorf("%s adds the weak point %q, but lists only %q", p.Change, w.Name, p.Leaves)
+				}
 			}
 			for _, cured := range p.Cures {
 				if slices.ContainsFunc(after.Last().Weak, func(w Weak) bool { return w.Name == cured }) {

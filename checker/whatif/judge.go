@@ -91,6 +91,11 @@ func Judge(in Input) (*Report, error) {
 		if in.Failures {
 			j.proposeLayout(r, last)
 		}
+		if j.record == nil { // a record has no data about new nodes and links
+			if err := j.addSideEffects(r.Proposals, last); err != nil {
+				return nil, err
+			}
+		}
 		if err := j.proposeTimers(r, last); err != nil {
 			return nil, err
 		}
@@ -187,29 +192,38 @@ func (j *judge) read(r *Report) (err error) {
 
 // judge computes all figures of a setting.
 func (j *judge) judge(s *Setting) error {
+	if err := j.runRing(s); err != nil {
+		return err
+	}
+	if j.Failures {
+		if err := s.failAll(s.cluster, j.Armed, true); err != nil {
+			return err
+		}
+	}
+	s.Weak = j.weakPoints(s)
+	return nil
+}
+
+// runRing computes the figures of a setting that concern the token.
+func (j *judge) runRing(s *Setting) error {
 	c := s.cluster
 	network, err := j.network(c)
 	if err != nil {
 		return err
 	}
 	s.Timers = timersOf(c, network)
-	if j.Failures {
-		if err := s.failAll(c, j.Armed, true); err != nil {
+	if !s.Timers.circulates() || len(c.Nodes) < 2 {
+		return nil
+	}
+	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/defaultRuns)); err != nil {
+		return err
+	}
+	if j.record != nil {
+		if s.Ring, err = j.replay(c); err != nil {
 			return err
 		}
 	}
-	if s.Timers.circulates() && len(c.Nodes) > 1 {
-		if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/defaultRuns)); err != nil {
-			return err
-		}
-		if j.record != nil {
-			if s.Ring, err = j.replay(c); err != nil {
-				return err
-			}
-		}
-		s.Expected = j.expect(c, network)
-	}
-	s.Weak = j.weakPoints(s)
+	s.Expected = j.expect(c, network)
 	return nil
 }
 

@@ -135,6 +135,28 @@ func (j *judge) proposeLayout(r *Report, now *Setting) {
 	})
 }
 
+// addSideEffects adds to the Leaves of each proposal the weak points of the token that it would cause. A second link is a gain, for
+// example, even if the timers are too short for a failover.
+func (j *judge) addSideEffects(proposals []Proposal, now *Setting) error {
+	for i := range proposals {
+		p := &proposals[i]
+		changed, err := now.cluster.With(p.changes)
+		if err != nil {
+			return err
+		}
+		s := Setting{cluster: &changed}
+		if err := j.runRing(&s); err != nil {
+			return err
+		}
+		for _, w := range weakOf(j.weakPoints(&s), false) {
+			if !hasWeak(now.Weak, w.Name) && !slices.Contains(p.Leaves, w.Name) {
+				p.Leaves = append(p.Leaves, w.Name)
+			}
+		}
+	}
+	return nil
+}
+
 // corrections returns edits that may correct a file: the cures of its problems, and the removal of keys that have a default.
 func corrections(c *corosync.Config, problems []corosync.Problem) (out []candidate) {
 	add := func(edits ...string) {
