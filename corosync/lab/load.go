@@ -10,6 +10,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
 )
 
 // loadSource is the program behind Spec.Load. There is no CPG client in Go, so it is built from C when a lab needs it.
@@ -29,7 +32,7 @@ func (l *Lab) startLoad(ctx context.Context) string {
 		if err := os.Link(program, filepath.Join(n.dir, "lib", "cpgload")); err != nil {
 			return "off: " + err.Error()
 		}
-		if _, err := n.Start(Command{Args: []string{"/var/lib/corosync/cpgload"}}); err != nil {
+		if _, err := n.Start(Command{Args: []string{"/var/lib/corosync/cpgload", strconv.Itoa(l.layout.Guests)}}); err != nil {
 			return "off: " + err.Error()
 		}
 	}
@@ -52,3 +55,16 @@ func buildLoad(ctx context.Context, program string) error {
 
 // Load reports whether the load of Spec.Load runs, and if not, why.
 func (l *Lab) Load() string { return l.load }
+
+// Stops returns the periods of more than two seconds in which Corosync delivered no message to the load of this node, oldest
+// first. A period begins with the last delivery, which is up to a second before the fault.
+func (n *Node) Stops() (stops []time.Duration, err error) {
+	text, err := os.ReadFile(filepath.Join(n.dir, "cpgload.log"))
+	for line := range strings.Lines(string(text)) {
+		var ms time.Duration
+		if _, err := fmt.Sscanf(line, "stopped %d ms", &ms); err == nil {
+			stops = append(stops, ms*time.Millisecond)
+		}
+	}
+	return stops, err
+}

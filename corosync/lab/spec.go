@@ -31,6 +31,7 @@ type Spec struct {
 	Rules  []impair.Rule // initial rules of the hub
 	Seed   uint64        // seed of the hub's random numbers; default 1
 	Load   bool          // one CPG message per second and node, like pmxcfs
+	Guests int           // with Load: each node sends this number of further messages every 10 s, like pvestatd
 	NoWait bool          // return an error immediately if another laboratory runs
 }
 

@@ -22,6 +22,7 @@ type cell struct {
 	nodes   [2]int        // at a and b; zero: 3 and 2
 	links   int           // 0: 1
 	token   time.Duration // as configured, without a coefficient; 0: as pvecm configures it
+	guests  int           // on each node
 	lasts   time.Duration // after this time the rules end
 	rules   []impair.Rule // their time windows start with the cell
 	do      func(ctx context.Context, b *bench) error
@@ -39,7 +40,7 @@ func (c cell) spec() lab.Spec {
 		nodes = [2]int{3, 2}
 	}
 	s := lab.Spec{
-		Sites: []lab.Site{{Name: "a", Nodes: nodes[0]}, {Name: "b", Nodes: nodes[1]}}, Links: max(1, c.links), Load: true,
+		Sites: []lab.Site{{Name: "a", Nodes: nodes[0]}, {Name: "b", Nodes: nodes[1]}}, Links: max(1, c.links), Load: true, Guests: c.guests,
 		Rules: []impair.Rule{
 			{Name: "path", From: []string{"a"}, To: []string{"b"}, Both: true, Delay: 5 * time.Millisecond, Jitter: time.Millisecond},
 			{Name: "inside a", From: []string{"a"}, To: []string{"a"}, Delay: 100 * time.Microsecond},
@@ -49,6 +50,13 @@ func (c cell) spec() lab.Spec {
 	if c.token > 0 {
 		s.Totem = []lab.Option{{Key: "token_coefficient", Value: "0"}, {Key: "token", Value: fmt.Sprint(c.token.Milliseconds())}}
 	}
+	return s
+}
+
+// tapped returns the cluster without encryption, so that the hub sees its tokens.
+func (c cell) tapped(seed uint64) lab.Spec {
+	s := c.spec()
+	s.Seed, s.Totem = seed, append(s.Totem, lab.Option{Key: "secauth", Value: "off"})
 	return s
 }
 
@@ -67,6 +75,16 @@ func (c cell) from(begin impair.Instant) []impair.Rule {
 // cuts reports whether the cell interrupts a path completely.
 func (c cell) cuts() bool { return len(c.rules) > 0 && c.rules[0].Blackout }
 
+// named returns the experiment with this name for a cluster with the given effective token.
+func (c cell) named(name string, token time.Duration) (cell, error) {
+	for _, x := range c.cells(token) {
+		if x.name == name {
+			return x, nil
+		}
+	}
+	return c, fmt.Errorf("no cell %q", name)
+}
+
 // cluster describes the cluster.
 func (c cell) cluster() string {
 	token := "default"
@@ -77,7 +95,11 @@ func (c cell) cluster() string {
 }
 
 // steadyLoss is the cell for the agents' forecast, which covers their whole record and is renewed every two minutes. So it is long, and runs first.
-const steadyLoss = "steady loss"
+const (
+	steadyLoss  = "steady loss"
+	steadyRatio = 0.03
+	steadyTime  = 7 * time.Minute
+)
 
 // cells returns the experiments for a cluster with the given effective token: losses, blackouts, and failures of one of
 // two links.
@@ -91,7 +113,7 @@ func (c cell) cells(token time.Duration) []cell {
 	cut := func(from, lasts time.Duration, links ...int) impair.Rule {
 		return between(impair.Rule{Blackout: true, Links: links, Start: impair.Instant(from), End: impair.Instant(from + lasts)})[0]
 	}
-	add(steadyLoss, 7*time.Minute, between(impair.Rule{Loss: 0.03})...)
+	add(steadyLoss, steadyTime, between(impair.Rule{Loss: steadyRatio})...)
 	for _, percent := range []float64{1, 3, 10, 20, 30} {
 		add(fmt.Sprintf("loss %g %%", percent), 90*time.Second, between(impair.Rule{Loss: percent / 100})...)
 	}

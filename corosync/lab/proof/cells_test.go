@@ -40,9 +40,7 @@ func TestCells(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			spec := c.spec()
-			spec.Seed, spec.Totem = seed, append(spec.Totem, lab.Option{Key: "secauth", Value: "off"}) // so that the hub sees the tokens
-			b := start(t.Context(), t, spec, program)
+			b := start(t.Context(), t, c.tapped(seed), program)
 			var p claims
 			var results []result
 			var rows [][]string

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -130,8 +129,10 @@ func TestAdvice(t *testing.T) {
 			}
 			b := start(t.Context(), t, c.spec(), program)
 			do := func(name string) run {
-				cells := c.cells(cluster.Timeouts.Token)
-				one := cells[slices.IndexFunc(cells, func(c cell) bool { return c.name == name })]
+				one, err := c.named(name, cluster.Timeouts.Token)
+				if err != nil {
+					t.Fatal(err)
+				}
 				if !one.cuts() {
 					one.lasts = 130 * time.Second // advise needs two minutes of data
 				}

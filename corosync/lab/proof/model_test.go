@@ -139,12 +139,9 @@ func predict(t *testing.T, p *claims, results []result) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all := c.cells(cluster.Timeouts.Token)
-		i := slices.IndexFunc(all, func(c cell) bool { return c.name == r.Cell })
-		if i < 0 {
-			t.Fatalf("no cell %q", r.Cell)
+		if c, err = c.named(r.Cell, cluster.Timeouts.Token); err != nil {
+			t.Fatal(err)
 		}
-		c = all[i]
 		if !c.cuts() {
 			c.lasts = time.Duration(r.Seconds * float64(time.Second))
 		}
