@@ -40,6 +40,12 @@ const (
 	deviceResets = 10 * time.Second          // watchdog_timeout, from the last keepalive, up to a second before watchdog-mux gives up
 )
 
+// The round-trip times between nodes that Proxmox documents for Corosync (pvecm.adoc, Network Requirements).
+const (
+	SupportedRTT = 5 * time.Millisecond  // all must be below it
+	UnstableRTT  = 10 * time.Millisecond // above it, a cluster of more than three nodes is unlikely to be stable
+)
+
 // A timestamp older than staleStamp means that its writer is dead, and one further than futureStamp in the future that a clock is wrong
 // (API2/HA/Status.pm, timestamp_to_status).
 const (

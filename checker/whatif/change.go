@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
 // Changes describes changes of a cluster in the form of the command line. The zero value changes nothing.
@@ -158,8 +159,8 @@ func (c *Cluster) edits(ch Changes) (out []corosync.Edit, err error) {
 		switch {
 		case n == nil:
 			return nil, refuse("the nodes are "+c.nodeNames(), "--votes: no node is named %q", name)
-		case votes < 1 || votes > 255:
-			return nil, refuse("to exclude a node, remove it", "--votes %s: votes must be 1 to 255", text)
+		case votes < 1 || votes > votequorum.MaxVotes:
+			return nil, refuse("to exclude a node, remove it", "--votes %s: votes must be 1 to %d", text, votequorum.MaxVotes)
 		}
 		out = append(out, corosync.Edit{Key: fmt.Sprintf("nodelist.node.%d.quorum_votes", n.Position), Value: number})
 	}

@@ -48,8 +48,7 @@ func (c *check) limits() {
 // measuredLimits is the number of limits that come from the measurement. They are the first.
 const measuredLimits = 5
 
-// pause checks for stalls of this host, which cost the token even on a perfect network. Corosync logs stalls longer than 0.8 of the token
-// timeout (totemsrp.c, scheduling pause).
+// pause checks for stalls of this host, which cost the token even on a perfect network.
 func (c *check) pause() Limit {
 	if c.NoHost {
 		return Limit{Name: LimitPause, Status: NotKnown, Text: "a trace does not record how long the host stalled"}
@@ -58,7 +57,7 @@ func (c *check) pause() Limit {
 	l := Limit{Name: LimitPause, Status: Pass, Text: fmt.Sprintf("this host stalled for up to %s (%s of the token)",
 		units.Round(c.Pause), units.Percent(share))}
 	switch {
-	case share >= 0.8:
+	case c.Pause >= c.Last().cluster.Timeouts.SchedulingPause():
 		l.Status = Fail
 		l.Text += ": that alone costs the token"
 	case share >= 0.25:
@@ -177,8 +176,7 @@ func (c *check) loss() Limit {
 	return l
 }
 
-// delay checks how long the token takes around the ring, and the limits that Proxmox documents (pvecm.adoc): less than 5 ms between all
-// nodes; more than about 10 ms is unlikely to be stable with more than three nodes.
+// delay checks how long the token takes around the ring, and the round-trip times that Proxmox documents.
 func (c *check) delay() Limit {
 	pair, t, nodes := time.Duration(0), c.Last().Timers, len(c.Cluster.Nodes)
 	for _, p := range c.paths {
@@ -191,12 +189,13 @@ func (c *check) delay() Limit {
 	case t.Round >= t.Retransmit:
 		l.Status, l.Cure = Fail, "a longer token"
 		l.Text += ": every token would be sent twice"
-	case pair >= 10*time.Millisecond && nodes > 3:
+	case pair >= proxmox.UnstableRTT && nodes > 3:
 		l.Status, l.Cure = Warn, cure
-		l.Text += fmt.Sprintf("; with a round trip of %s, above 10 ms, Proxmox considers more than three nodes unlikely to be stable", units.Round(pair))
-	case pair >= 5*time.Millisecond:
+		l.Text += fmt.Sprintf("; with a round trip of %s, above %s, Proxmox considers more than three nodes unlikely to be stable",
+			units.Round(pair), units.Round(proxmox.UnstableRTT))
+	case pair >= proxmox.SupportedRTT:
 		l.Status, l.Cure = Warn, cure
-		l.Text += fmt.Sprintf("; a round trip of %s is outside of Proxmox's range (5 ms)", units.Round(pair))
+		l.Text += fmt.Sprintf("; a round trip of %s is outside of Proxmox's range (%s)", units.Round(pair), units.Round(proxmox.SupportedRTT))
 	}
 	return l
 }

@@ -173,8 +173,8 @@ func (c *Cluster) check() error {
 		}
 	}
 	for _, n := range c.Nodes {
-		if v := c.Quorum.NodeVotes[n.ID]; v < 0 || v > 255 {
-			return refuse("votes are 0 to 255: the daemon keeps sums in one byte", "node %s: %d votes", n.Name, v)
+		if v := c.Quorum.NodeVotes[n.ID]; v < 0 || v > votequorum.MaxVotes {
+			return refuse("Corosync keeps the quorum in one byte", "node %s has %d votes, more than %d", n.Name, v, votequorum.MaxVotes)
 		}
 	}
 	q, _, err := c.Quorum.Effective()

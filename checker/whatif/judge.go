@@ -12,7 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -265,8 +264,8 @@ func (j *judge) assumed(c *Cluster) string {
 	text += " " + where
 	if loss > 0 {
 		text += "; a loss of up to " + units.Percent(loss)
-		if t := c.Preferred().Timeouts; most.Duration() > tolerantRTT(t) {
-			text += fmt.Sprintf(" (above %s knet tolerates a single lost ping, so a slower path can lose the token less often)", units.Time(tolerantRTT(t)))
+		if t := c.Preferred().Timeouts; most.Duration() > t.TolerantRTT() {
+			text += fmt.Sprintf(" (above %s knet tolerates a single lost ping, so a slower path can lose the token less often)", units.Time(t.TolerantRTT()))
 		}
 		text += "; libknet " + cmp.Or(c.Libknet, "1.27 or later")
 	}
@@ -281,13 +280,6 @@ func (j *judge) assumed(c *Cluster) string {
 		return text + "; nothing resets nodes that lose quorum"
 	}
 	return text + "; " + who + " resets " + strings.Join(c.named(j.Armed), " ")
-}
-
-// tolerantRTT returns the round-trip time above which a single lost ping does not take a link down. After a lost ping there is no answer for
-// two intervals less a round trip, and knet waits for its timeout and two round trips (libknet/threads_heartbeat.c). Real daemons behave
-// alike: corosync/lab, TestSlowPath.
-func tolerantRTT(t totem.LinkTimeouts) time.Duration {
-	return (2*t.EffectiveInterval - t.PingTimeout) / 3
 }
 
 // expect returns how often the token is expected to be lost, or nil if there is no basis for that.

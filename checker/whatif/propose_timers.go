@@ -160,7 +160,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		}
 		return x
 	}
-	fast := set("knet pings every 200 ms", "totem.interface.*.knet_ping_interval="+ms(totem.HeartbeatTick))
+	fast := set("knet pings every "+ms(totem.HeartbeatTick)+" ms", "totem.interface.*.knet_ping_interval="+ms(totem.HeartbeatTick))
 	retransmits := set("10 token retransmits", "totem.token_retransmits_before_loss_const=10")
 	base := cmp.Or(written.Token, defaultToken)
 	if c.Freeze() > proxmox.MostFreeze {
@@ -188,7 +188,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 	if r != nil && len(c.Links) > 1 {
 		best := slices.MinFunc(r.Links, func(a, b Loss) int { return cmp.Compare(a.Loss, b.Loss) })
 		used := c.Preferred()
-		if i := slices.IndexFunc(r.Links, func(l Loss) bool { return l.Link == used.Number }); r.Links[i].Loss > 3*best.Loss+0.001 && used.Priority < 255 {
+		if i := slices.IndexFunc(r.Links, func(l Loss) bool { return l.Link == used.Number }); r.Links[i].Loss > 3*best.Loss+0.001 && used.Priority < totem.MaxLinkPriority {
 			out = append(out, set(fmt.Sprintf("link %d preferred", best.Link),
 				fmt.Sprintf("totem.interface.%d.knet_link_priority=%d", best.Link, used.Priority+1)))
 		}

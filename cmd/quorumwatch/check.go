@@ -23,6 +23,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/internal/config"
 	"github.com/quorumwatch/quorumwatch/cmd/internal/measure"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 
@@ -319,8 +320,8 @@ func readPeer(ctx context.Context, text string) (p peer, err error) {
 	if p.name = name; name == "" || host == "" || strings.ContainsAny(name, " {}:") {
 		return p, usage(hint, "--peer %q is not name=address", text)
 	}
-	if p.link, err = strconv.Atoi(link); hasLink && (err != nil || p.link < 0 || p.link > 7) {
-		return p, usage(hint, "--peer %q: %q is not a link, 0 to 7", text, link)
+	if p.link, err = strconv.Atoi(link); hasLink && (err != nil || p.link < 0 || p.link >= totem.MaxLinks) {
+		return p, usage(hint, "--peer %q: %q is not a link, 0 to %d", text, link, totem.MaxLinks-1)
 	}
 	if p.addr, err = netip.ParseAddr(host); err != nil {
 		addrs, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)

@@ -55,6 +55,9 @@ const (
 	tickMS = 10 // 1000/HZ: HZ is a compile-time constant of 100
 )
 
+// MaxLinkPriority is the highest knet_link_priority: knet_link_set_priority takes a uint8_t.
+const MaxLinkPriority = 255
+
 // HeartbeatTick is the interval at which knet checks its links. Ping intervals are rounded up to it
 // (libknet/threads_common.h, KNET_THREADS_TIMERES).
 const HeartbeatTick = 200 * time.Millisecond

@@ -81,6 +81,10 @@ func (t Timeouts) Late() time.Duration {
 	return t.Token * DefaultTokenWarning / 100
 }
 
+// SchedulingPause returns how long Corosync must be stalled to log that it "was not scheduled": 0.8 of the token
+// (exec/main.c, corosync_main_config).
+func (t Timeouts) SchedulingPause() time.Duration { return t.Token * 4 / 5 }
+
 // Time that services need after a new membership before they respond again, and the additional time with a quorum
 // device, which took 0.6 to 2.3 s to answer.
 const (
@@ -113,3 +117,8 @@ type LinkTimeouts struct {
 	PingPrecision     int
 	PongCount         int
 }
+
+// TolerantRTT returns the round-trip time above which a single lost ping does not take the link down. After a lost
+// ping there is no answer for two intervals less a round trip, and knet waits for its timeout and two round trips
+// (libknet/threads_heartbeat.c). TestSlowPath in corosync/lab confirms it with real daemons.
+func (t LinkTimeouts) TolerantRTT() time.Duration { return (2*t.EffectiveInterval - t.PingTimeout) / 3 }

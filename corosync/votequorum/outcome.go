@@ -99,6 +99,9 @@ func (r Result) byVotes(two bool) string {
 	return fmt.Sprintf("%d of %d votes, %d needed", r.Votes, r.Expected, r.Needed)
 }
 
+// MaxVotes is the highest threshold, and so the most votes that are useful for a node: calculate_quorum returns a uint8_t.
+const MaxVotes = 255
+
 // threshold is calculate_quorum with allow_decrease 0. The daemon keeps the result in a uint8_t (quorum), so sums above
 // 255 wrap here, too.
 func (c Config) threshold(h History, r Result, voters int) int {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -204,9 +205,9 @@ func repeated(t *trace.Trace, least time.Duration) *trace.Trace {
 	for p, s := range t.Paths {
 		long := &trace.Series{}
 		for n := time.Duration(0); long.Next() < t.SlotOf(least); n++ {
-			// The pauses differ in length. Otherwise a record as long as a multiple of knet's tick (200 ms) would affect the same pings
+			// The pauses differ in length. Otherwise a record as long as a multiple of knet's tick would affect the same pings
 			// each time.
-			long.Append(t.SlotOf(n*73*time.Millisecond%(200*time.Millisecond)), trace.Sample{})
+			long.Append(t.SlotOf(n*73*time.Millisecond%totem.HeartbeatTick), trace.Sample{})
 			for v := range s.Between(first, next) {
 				long.Append(v.Until-v.From, v.Sample)
 			}
