@@ -42,7 +42,6 @@ type FullSize struct {
 	Link  int
 	Bytes int           // with headers
 	Error string        // why none could be sent
-	MTU   int           // of the path, if the network reported one
 	Last  time.Duration // the probes cover only this period at the end of the record; 0: all of it
 	Probes
 }

@@ -94,7 +94,7 @@ func pathsOf(in *Measured) (out []Path) {
 			p.Probes, p.Unknown = roundTrips(there, back, in.Trace.Slot, 0)
 			p.baseline = p.Probes
 			for _, f := range in.Full {
-				if f.Node == n.ID && f.Link == l.Number && f.Bytes > 0 {
+				if f.Node == n.ID && f.Link == l.Number {
 					p.Full, p.FullBytes, p.Note = &f.Probes, f.Bytes, f.Error
 					if f.Last > 0 {
 						p.baseline, _ = roundTrips(there, back, in.Trace.Slot, there.Next()-in.Trace.SlotOf(f.Last))

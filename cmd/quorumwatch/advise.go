@@ -28,7 +28,7 @@ The record is a trace file, or comes from this node's agent.`,
   quorumwatch advise --diff | patch /etc/pve/corosync.conf.new`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
-	from.register(cmd)
+	from.register(p, cmd)
 	cmd.Flags().BoolVar(&onlyDiff, "diff", false, "print only the diff, for patch(1)")
 	newQuestion(p, cmd, func(ctx context.Context, q *question, args []string) (whatif.Answer, error) {
 		in, err := from.input(ctx, args)

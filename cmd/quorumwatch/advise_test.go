@@ -14,6 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -120,6 +121,19 @@ func TestAdviseAgent(t *testing.T) {
 		if status != c.status || !strings.Contains(out.String(), c.stdout) || !strings.Contains(errs.String(), c.stderr) {
 			t.Errorf("%s: status %d\n%s%s", c.url, status, &out, &errs)
 		}
+	}
+}
+
+// TestRecordOfLocalAgent: like status and check, replay finds the agent of this node at web.listen.
+func TestRecordOfLocalAgent(t *testing.T) {
+	url := anAgent(t, 0, func(*checker.Report) {})
+	var out, errs bytes.Buffer
+	p := &process{out: &out, err: &errs, environ: []string{"QUORUMWATCH_WEB_LISTEN=" + strings.TrimPrefix(url, "http://")}}
+	if status := run(t.Context(), []string{"replay"}, p); status != 0 {
+		t.Errorf("status %d\n%s%s", status, &out, &errs)
+	}
+	if status, _, errs := runCommand(t, "replay", "a.trace", "--agent", url); status != int(whatif.Unknown) || !strings.Contains(errs, "mutually exclusive") {
+		t.Errorf("with a file and an agent: status %d: %s", status, errs)
 	}
 }
 

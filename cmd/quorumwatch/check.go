@@ -24,6 +24,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/internal/measure"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/probe/size"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 
@@ -185,9 +186,12 @@ func (f *checkFlags) ofAgent(ctx context.Context, url string, sites map[string]s
 		in.HA = r.HA.State
 	}
 	for i := range r.Paths {
-		p := &r.Paths[i]
-		in.Full = append(in.Full, whatif.FullSize{Node: p.Peer.ID, Link: p.Link, Bytes: p.Full.Bytes + 28, Error: p.Full.Error,
-			MTU: p.Full.MTU, Last: 10 * time.Second, Probes: whatif.Probes{Sent: p.Full.Sent, Received: p.Full.Received}})
+		if p := &r.Paths[i]; p.Full.Bytes > 0 {
+			in.Full = append(in.Full, whatif.FullSize{
+				Node: p.Peer.ID, Link: p.Link, Bytes: p.Full.Bytes + size.Headers(p.Remote), Error: p.Full.Error,
+				Last: 10 * time.Second, Probes: whatif.Probes{Sent: p.Full.Sent, Received: p.Full.Received},
+			})
+		}
 	}
 	in.Linted, _ = corosync.Parse("corosync.conf", bytes.NewReader(t.Config)) // the agent records only a valid file
 	for _, rule := range lint.Rules() {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -115,6 +116,28 @@ func TestCheckAgent(t *testing.T) {
 	url = anAgent(t, 15, func(*checker.Report) {})
 	if status, out, _ = runCommand(t, "check", "--agent", url); status != 2 || !strings.Contains(out, "BAD  ") || !strings.Contains(out, "one cluster per site") {
 		t.Errorf("status %d\n%s", status, out)
+	}
+}
+
+// TestCheckAgentFullSize: the size of full-size probes includes the headers of their address family. A path without them has no size.
+func TestCheckAgentFullSize(t *testing.T) {
+	url := anAgent(t, 0, func(r *checker.Report) {
+		b := checker.NodeRef{ID: 2}
+		r.Paths = []checker.Path{
+			{Peer: b, Link: 0, Remote: netip.MustParseAddr("203.0.113.2"), Full: checker.FullSize{Bytes: 1472, Sent: 20, Received: 20}},
+			{Peer: b, Link: 1, Remote: netip.MustParseAddr("2001:db8::2"), Full: checker.FullSize{Bytes: 1452, Sent: 20, Received: 20}},
+			{Peer: checker.NodeRef{ID: 3}, Remote: netip.MustParseAddr("203.0.113.3")},
+		}
+	})
+	_, out, errs := runCommand(t, "check", "--agent", url, "--json")
+	var v whatif.Report
+	if err := json.Unmarshal([]byte(out), &v); err != nil {
+		t.Fatalf("%v\n%s%s", err, out, errs)
+	}
+	for i, want := range []int{1500, 1500, 0} {
+		if p := v.Check.Paths[i]; p.FullBytes != want {
+			t.Errorf("%s link %d: %d bytes, want %d", p.Peer, p.Link, p.FullBytes, want)
+		}
 	}
 }
 

@@ -3,33 +3,29 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"os"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
-	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/cmd/internal/config"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // record holds the flags that select a trace and a configuration.
 type record struct {
-	agent, config, libknet string
-	seed                   uint64
-	set                    []string
+	agent           func() (url string, err error)
+	agentFlag       *pflag.Flag
+	config, libknet string
+	seed            uint64
+	set             []string
 }
 
-func (r *record) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&r.agent, "agent", "http://127.0.0.1:8412", "`URL` of the agent whose record is used without a trace file")
+func (r *record) register(p *process, cmd *cobra.Command) {
+	r.agent = agentFlag(p, cmd)
+	r.agentFlag = cmd.Flag("agent")
 	cmd.Flags().StringVar(&r.config, "config", "", "corosync.conf `file` to start from (default: the one in the trace)")
 	cmd.Flags().StringVar(&r.libknet, "libknet", "", "`version` of libknet, such as 1.28 (default: the one in the trace)")
 	cmd.Flags().Uint64Var(&r.seed, "seed", 0, "`number` that determines the phases of Corosync's timers in the model")
@@ -52,11 +48,16 @@ func (r *record) input(ctx context.Context, args []string) (in whatif.Input, err
 		return in, err
 	}
 	in.Seed, in.Changes = r.seed, changesOf(r.set)
-	if in.Source = r.agent; len(args) == 1 {
+	switch {
+	case len(args) == 0:
+		if in.Source, err = r.agent(); err == nil {
+			in.Trace, err = traceOf(ctx, in.Source)
+		}
+	case r.agentFlag.Changed:
+		err = usage("choose one of them", "--agent and a trace file are mutually exclusive")
+	default:
 		in.Source = args[0]
 		in.Trace, err = traceFile(args[0])
-	} else {
-		in.Trace, err = traceOf(ctx, r.agent)
 	}
 	if err != nil {
 		return in, err
@@ -129,79 +130,4 @@ func fileError(name string, err error) error {
 		return fmt.Errorf("%s: %w", name, e.Err)
 	}
 	return err
-}
-
-// agentFlag adds --agent to a command that reads an agent's report. It returns a function that returns the agent's URL.
-func agentFlag(p *process, cmd *cobra.Command) func() (string, error) {
-	url := cmd.Flags().String("agent", "", "`URL` of the agent (default: this node's)")
-	return func() (string, error) {
-		if *url != "" {
-			return *url, nil
-		}
-		c, err := p.config(nil)
-		if err != nil {
-			return "", err
-		}
-		agents := agentsOf(c)
-		if len(agents) == 0 {
-			return "", &hinted{errors.New("the agent of this node does not serve HTTP"), "set web.listen, or use --agent"}
-		}
-		return agents[0], nil
-	}
-}
-
-// agentsOf returns the URLs at which the agent of this node answers.
-func agentsOf(c config.Config) (out []string) {
-	for _, l := range c.Web.Listen {
-		if host, port, err := net.SplitHostPort(l); err == nil {
-			if host == "" || host == "0.0.0.0" || host == "::" {
-				host = "127.0.0.1"
-			}
-			out = append(out, "http://"+net.JoinHostPort(host, port))
-		}
-	}
-	return out
-}
-
-// traceOf downloads an agent's record of the paths.
-func traceOf(ctx context.Context, agent string) (t *trace.Trace, err error) {
-	err = askAgent(ctx, agent, "/api/v1/trace", time.Minute, func(r io.Reader) error {
-		t, err = trace.Decode(r)
-		return err
-	})
-	return t, err
-}
-
-// reportOf downloads an agent's report.
-func reportOf(ctx context.Context, agent string) (*checker.Report, error) {
-	r := &checker.Report{}
-	return r, askAgent(ctx, agent, "/api/v1/report", reportWait, func(body io.Reader) error { return json.NewDecoder(body).Decode(r) })
-}
-
-// Limits for the answers of agents.
-const (
-	reportWait = 3 * time.Second
-	maxAnswer  = 1 << 30 // ten times a record of several days
-)
-
-func askAgent(ctx context.Context, agent, path string, wait time.Duration, read func(io.Reader) error) error {
-	ctx, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
-	url := strings.TrimSuffix(agent, "/") + path
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return usage("use http://HOST:PORT", "--agent: %w", err)
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return &hinted{err, "check that the agent runs and listens there (web.listen), or use --agent for another one"}
-	}
-	defer func() { _ = resp.Body.Close() }() // read-only
-	if resp.StatusCode != http.StatusOK {
-		return &hinted{fmt.Errorf("%s: %s", url, resp.Status), "check that this is a quorumwatch agent of the same version"}
-	}
-	if err := read(io.LimitReader(resp.Body, maxAnswer)); err != nil {
-		return fmt.Errorf("%s: %w", url, err)
-	}
-	return nil
 }

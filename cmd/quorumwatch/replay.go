@@ -38,7 +38,7 @@ different phases.`,
   quorumwatch replay incident.trace --config /etc/pve/corosync.conf.new --json`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
-	from.register(cmd)
+	from.register(p, cmd)
 	cmd.Flags().StringArrayVar(&compare, "compare", nil, "another set of `settings` to compare: key=value,key=value; repeatable")
 	cmd.Flags().IntVar(&passes, "passes", 20, "`number` of runs for each set of settings, with different phases of Corosync's timers")
 	return newQuestion(p, cmd, func(ctx context.Context, q *question, args []string) (whatif.Answer, error) {

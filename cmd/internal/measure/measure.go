@@ -245,7 +245,8 @@ func (r *run) full(now time.Time) (out []whatif.FullSize) {
 		if i < 0 || o.Summary.Full.Size == 0 {
 			continue
 		}
-		f := whatif.FullSize{Node: r.Targets[i].Node, Link: r.Targets[i].Link, Bytes: o.Summary.Full.Size + 28, Error: o.FullErr, MTU: o.MTU}
+		t := r.Targets[i]
+		f := whatif.FullSize{Node: t.Node, Link: t.Link, Bytes: o.Summary.Full.Size + size.Headers(t.Remote), Error: o.FullErr}
 		if o.Remote.Is6() {
 			f.Bytes += 20
 		}

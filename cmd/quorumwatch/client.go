@@ -1,0 +1,94 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/cmd/internal/config"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// agentFlag adds --agent to a command that reads an agent's report. It returns a function that returns the agent's URL.
+func agentFlag(p *process, cmd *cobra.Command) func() (string, error) {
+	url := cmd.Flags().String("agent", "", "`URL` of the agent (default: this node's)")
+	return func() (string, error) {
+		if *url != "" {
+			return *url, nil
+		}
+		c, err := p.config(nil)
+		if err != nil {
+			return "", err
+		}
+		agents := agentsOf(c)
+		if len(agents) == 0 {
+			return "", &hinted{errors.New("the agent of this node does not serve HTTP"), "set web.listen, or use --agent"}
+		}
+		return agents[0], nil
+	}
+}
+
+// agentsOf returns the URLs at which the agent of this node answers.
+func agentsOf(c config.Config) (out []string) {
+	for _, l := range c.Web.Listen {
+		if host, port, err := net.SplitHostPort(l); err == nil {
+			if host == "" || host == "0.0.0.0" || host == "::" {
+				host = "127.0.0.1"
+			}
+			out = append(out, "http://"+net.JoinHostPort(host, port))
+		}
+	}
+	return out
+}
+
+// traceOf downloads an agent's record of the paths.
+func traceOf(ctx context.Context, agent string) (t *trace.Trace, err error) {
+	err = askAgent(ctx, agent, "/api/v1/trace", time.Minute, func(r io.Reader) error {
+		t, err = trace.Decode(r)
+		return err
+	})
+	return t, err
+}
+
+// reportOf downloads an agent's report.
+func reportOf(ctx context.Context, agent string) (*checker.Report, error) {
+	r := &checker.Report{}
+	return r, askAgent(ctx, agent, "/api/v1/report", reportWait, func(body io.Reader) error { return json.NewDecoder(body).Decode(r) })
+}
+
+// Limits for the answers of agents.
+const (
+	reportWait = 3 * time.Second
+	maxAnswer  = 1 << 30 // ten times a record of several days
+)
+
+func askAgent(ctx context.Context, agent, path string, wait time.Duration, read func(io.Reader) error) error {
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	url := strings.TrimSuffix(agent, "/") + path
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return usage("use http://HOST:PORT", "--agent: %w", err)
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return &hinted{err, "check that the agent runs and listens there (web.listen), or use --agent for another one"}
+	}
+	defer func() { _ = resp.Body.Close() }() // read-only
+	if resp.StatusCode != http.StatusOK {
+		return &hinted{fmt.Errorf("%s: %s", url, resp.Status), "check that this is a quorumwatch agent of the same version"}
+	}
+	if err := read(io.LimitReader(resp.Body, maxAnswer)); err != nil {
+		return fmt.Errorf("%s: %w", url, err)
+	}
+	return nil
+}
