@@ -153,7 +153,7 @@ func (a *answer) cluster() {
 		if sites[0] == "" {
 			hints = append(hints, "the sites (--site)")
 		}
-		if len(l.Links) > 1 && !slices.ContainsFunc(a.Last().Failures, func(f whatif.Failure) bool { return f.Kind == "shared" }) {
+		if len(l.Links) > 1 && !slices.ContainsFunc(a.Last().Failures, func(f whatif.Failure) bool { return f.Kind == whatif.SharedDown }) {
 			hints = append(hints, "links that share a switch or port (--shared)")
 		}
 		if len(l.Nodes) > 2 && len(l.Down) == 0 {
@@ -310,7 +310,7 @@ func (a *answer) failures() {
 			for _, name := range others {
 				// list each pair once, and only if neither failure has this impact alone
 				if other := of[name]; slices.Contains(other.Then[impact], all[i].Name) && all[i].Name < name {
-					kinds := []string{all[i].Kind, other.Kind}
+					kinds := []string{string(all[i].Kind), string(other.Kind)}
 					slices.Sort(kinds)
 					p := pair{impact, strings.Join(kinds, " + ")}
 					cases[p] = append(cases[p], all[i].Name+" and "+name)

@@ -89,7 +89,7 @@ func (q question) Rows() []row {
 	}
 	var rows []row
 	for _, f := range settings[len(settings)-1].Failures {
-		if f.Kind == "path on link" {
+		if f.Kind == whatif.PathOnLink {
 			continue
 		}
 		query := url.Values{"fail": {f.Name}}

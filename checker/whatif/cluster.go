@@ -53,6 +53,47 @@ func ReadShared(text string) (Shared, error) {
 	return s, nil
 }
 
+// ReadSites parses the sites of nodes: "a=pve1,pve2" names the nodes; "a:3,b:2" describes a new cluster with nodes a1, a2, a3, b1 and b2,
+// which are returned in order.
+func ReadSites(texts []string) (sites map[string]string, nodes []string, err error) {
+	const hint = "--site a=pve1,pve2 with a configuration, --site a:3,b:2 without"
+	sites = map[string]string{}
+	named := false
+	for _, text := range texts {
+		name, list, ok := strings.Cut(text, "=")
+		if _, err := strconv.Atoi(strings.Split(list, ",")[0]); ok && err != nil {
+			for _, node := range SplitList(list) {
+				if sites[node] != "" {
+					return nil, nil, refuse("a node has one site", "node %s is in site %s and in site %s", node, sites[node], name)
+				}
+				sites[node], named = name, true
+			}
+			if name == "" || !named {
+				return nil, nil, refuse(hint, "--site %q: a site without a name or nodes", text)
+			}
+			continue
+		}
+		for _, part := range strings.Split(text, ",") {
+			name, number, _ := strings.Cut(strings.Replace(part, "=", ":", 1), ":")
+			n, err := strconv.Atoi(number)
+			if err != nil || name == "" {
+				return nil, nil, refuse(hint, "--site %q: neither nodes nor a count", part)
+			}
+			if n < 1 || n > MaxNodes {
+				return nil, nil, refuse(hint, "--site %s: a site has 1 to %d nodes", part, MaxNodes)
+			}
+			for i := range n {
+				node := fmt.Sprint(name, i+1)
+				sites[node], nodes = name, append(nodes, node)
+			}
+		}
+	}
+	if named && len(nodes) > 0 {
+		return nil, nil, refuse(hint, "--site with nodes and with counts at once")
+	}
+	return sites, nodes, nil
+}
+
 // Limits of the model.
 const (
 	MaxNodes = totem.MaxProcessors
@@ -191,6 +232,16 @@ func (c *Cluster) check() error {
 	}
 	if all := q.Outcome(votequorum.History{}, q.Nodes(), q.Device != nil); !all.Quorate {
 		return refuse("check votes and expected_votes", "even with all nodes present there is no quorum: %s", all.Reason)
+	}
+	return nil
+}
+
+// CheckSites returns an error if Sites has a node that the cluster does not have.
+func (c *Cluster) CheckSites() error {
+	for _, node := range slices.Sorted(maps.Keys(c.Sites)) {
+		if c.node(node) == nil {
+			return refuse("the nodes are "+c.nodeNames(), "site %s: no node named %q", c.Sites[node], node)
+		}
 	}
 	return nil
 }

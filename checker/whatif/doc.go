@@ -6,8 +6,18 @@
 //
 // The phases of Corosync's timers are unknown, so rings are simulated many times with different phases, and rates have a 90 % interval.
 //
-// Where things are: cluster.go and change.go read and change a corosync.conf; layout.go and failure.go simulate failures; network.go,
-// record.go, replay.go and ring.go run the ring; judge.go and setting.go collect figures and weak points; propose.go and
-// propose_timers.go search for changes; check.go, check_limits.go and path.go judge a measurement; lint.go judges a file alone;
-// report.go is the answer.
+// The files, in the order of a question:
+//
+//	cluster.go, change.go    read a corosync.conf, and change it
+//	network.go, record.go    the assumed network, and the recorded one
+//	judge.go, setting.go     Judge, and the figures of one configuration
+//	layout.go, failure.go    who keeps quorum after each failure
+//	replay.go                the ring on a record
+//	expected.go              the ring on an assumed or fitted network
+//	failover.go              the ring when a link dies
+//	weak.go                  which figures are weak points
+//	propose*.go              the search for changes that help
+//	report.go                the answer
+//	check*.go                Check: the limits for a measurement
+//	lint.go                  Lint: a file alone
 package whatif

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -63,26 +62,4 @@ func linkDies(c model.Cluster, network paths, times int) (*LinkDeath, error) {
 		}
 	}
 	return out, nil
-}
-
-// ringTime converts the simulated time for a ring of five nodes to one that costs as much with another number of nodes.
-func ringTime(nodes int, five time.Duration) time.Duration {
-	return five * 25 / time.Duration(max(nodes*nodes, 25))
-}
-
-// expect returns how often the token is expected to be lost on a network, or nil if too little is known about it. Each run is four minutes
-// of the model.
-func expect(c model.Cluster, network forecast.Fitted, runs int) *forecast.Rate {
-	rounds := int(ringTime(len(c.Nodes), time.Duration(runs)*4*time.Minute) / (4 * time.Minute))
-	f := forecast.Predict(c, network, rand.New(rand.NewPCG(1, 0x666f7265)), func() bool { rounds--; return rounds > 0 })
-	if !f.Enough {
-		return nil
-	}
-	return &f.TokenLoss
-}
-
-// assumed returns the paths as a network that is fully known.
-func (p paths) assumed() forecast.Fitted {
-	const forever = 1000 * time.Hour
-	return forecast.Fitted{Lines: p.lines(), Window: forever, Known: 1, Probed: len(p), Steady: true}
 }

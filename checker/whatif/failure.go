@@ -12,9 +12,7 @@ import (
 
 // Failure is the failure of one part of the cluster, and its effect.
 type Failure struct {
-	// "site", "site cut off", "path" (between two sites, on all links), "path on link" (on one of several), "link", "shared" (links that fail
-	// together), "node", "node cut off", "qdevice", "start" (after all nodes were down)
-	Kind      string              `json:"kind"`
+	Kind      FailureKind         `json:"kind"`
 	Name      string              `json:"name"` // "site a", "path a-b"
 	Impact    Impact              `json:"impact"`
 	Text      string              `json:"text"`                // the impact in words
@@ -25,6 +23,23 @@ type Failure struct {
 	Spare     int                 `json:"spare_nodes"`         // number of arbitrary nodes that may be lost at once afterwards
 	fail      func(*connectivity) // applies the failure
 }
+
+// FailureKind is the kind of thing that fails.
+type FailureKind string
+
+// The kinds of failures.
+const (
+	SiteDown   FailureKind = "site"
+	SiteCutOff FailureKind = "site cut off"
+	PathCut    FailureKind = "path"         // between two sites, on all links
+	PathOnLink FailureKind = "path on link" // between two sites, on one of several links
+	LinkDown   FailureKind = "link"
+	SharedDown FailureKind = "shared" // links that fail together
+	NodeDown   FailureKind = "node"
+	NodeCutOff FailureKind = "node cut off"
+	DeviceDown FailureKind = "qdevice"
+	ColdStart  FailureKind = "start" // after all nodes were down
+)
 
 // Impact is the effect of a failure on the running nodes, in order of increasing harm.
 type Impact = units.Enum[impacts]
@@ -43,18 +58,18 @@ const (
 type impacts struct{}
 
 func (impacts) Words() []string {
-	return []string{"nothing", "failover", "freeze", "partial", "loose", "stopped", "both-go"}
+	return []string{"nothing", "failover", "freeze", "partial", "unstable", "stopped", "split-brain"}
 }
 
 // failures returns all single failures.
 func (l *layout) failures() (out []Failure) {
-	add := func(kind, name string, fail func(*connectivity)) {
+	add := func(kind FailureKind, name string, fail func(*connectivity)) {
 		out = append(out, Failure{Kind: kind, Name: name, fail: fail})
 	}
 	places, device := l.places, l.quorum.Device != nil
 	if len(places) > 1 {
 		for s, name := range places {
-			add("site", "site "+name, func(w *connectivity) {
+			add(SiteDown, "site "+name, func(w *connectivity) {
 				w.down |= l.nodes[s]
 				w.device = w.device && l.server != s
 			})
@@ -63,7 +78,7 @@ func (l *layout) failures() (out []Failure) {
 			if len(places) == 2 && !device {
 				break // the same as cutting the path
 			}
-			add("site cut off", "site "+name+" cut off", func(w *connectivity) {
+			add(SiteCutOff, "site "+name+" cut off", func(w *connectivity) {
 				for t := range w.routes {
 					if t != s {
 						w.clear(s, t, ^uint16(0))
@@ -74,14 +89,14 @@ func (l *layout) failures() (out []Failure) {
 	}
 	for a := range places {
 		for b := a + 1; b < len(places); b++ {
-			add("path", "path "+places[a]+"-"+places[b], func(w *connectivity) { w.clear(a, b, ^uint16(0)) })
+			add(PathCut, "path "+places[a]+"-"+places[b], func(w *connectivity) { w.clear(a, b, ^uint16(0)) })
 		}
 	}
 	for i, link := range l.Links {
-		add("link", fmt.Sprintf("link %d", link.Number), func(w *connectivity) { w.clearAll(1 << i) })
+		add(LinkDown, fmt.Sprintf("link %d", link.Number), func(w *connectivity) { w.clearAll(1 << i) })
 	}
 	for _, s := range l.Shared {
-		add("shared", s.Name, func(w *connectivity) {
+		add(SharedDown, s.Name, func(w *connectivity) {
 			for i, link := range l.Links {
 				if slices.Contains(s.Links, link.Number) {
 					w.clearAll(1 << i)
@@ -92,22 +107,22 @@ func (l *layout) failures() (out []Failure) {
 	for i, link := range l.Links {
 		for a := range places {
 			for b := a + 1; b < len(places) && len(l.Links) > 1; b++ {
-				add("path on link", fmt.Sprintf("path %s-%s on link %d", places[a], places[b], link.Number), func(w *connectivity) { w.clear(a, b, 1<<i) })
+				add(PathOnLink, fmt.Sprintf("path %s-%s on link %d", places[a], places[b], link.Number), func(w *connectivity) { w.clear(a, b, 1<<i) })
 			}
 		}
 	}
 	for i, n := range l.Nodes {
 		if l.whole.down>>i&1 == 0 {
-			add("node", "node "+n.Name, func(w *connectivity) { w.down |= 1 << i })
+			add(NodeDown, "node "+n.Name, func(w *connectivity) { w.down |= 1 << i })
 		}
 	}
 	for i, n := range l.Nodes {
 		if l.whole.down>>i&1 == 0 {
-			add("node cut off", "node "+n.Name+" cut off", func(w *connectivity) { w.cut |= 1 << i })
+			add(NodeCutOff, "node "+n.Name+" cut off", func(w *connectivity) { w.cut |= 1 << i })
 		}
 	}
 	if device {
-		add("qdevice", "qdevice", func(w *connectivity) { w.device = false })
+		add(DeviceDown, "qdevice", func(w *connectivity) { w.device = false })
 	}
 	return out
 }
@@ -149,7 +164,7 @@ func (s *Setting) failAll(c *Cluster, armed []string, pairs bool) error {
 	for i := range s.Failures {
 		for k := range s.Failures[:i] {
 			a, b, w := &s.Failures[k], &s.Failures[i], l.whole
-			if a.fail == nil || b.fail == nil || a.Kind == "node cut off" || b.Kind == "node cut off" {
+			if a.fail == nil || b.fail == nil || a.Kind == NodeCutOff || b.Kind == NodeCutOff {
 				continue // a node that is cut off is covered by the failure of that node
 			}
 			a.fail(&w)
@@ -169,7 +184,7 @@ func (s *Setting) failAll(c *Cluster, armed []string, pairs bool) error {
 // starts returns the starts after a power cut whose results differ from those of failures in a running cluster.
 func (l *layout) starts() (out []Failure) {
 	if alone := l.quorum.Alone(); len(alone) > 1 {
-		f := Failure{Kind: "start", Name: "start without network", Impact: SplitBrain, Text: "BOTH SIDES start with quorum: only fencing keeps them apart"}
+		f := Failure{Kind: ColdStart, Name: "start without network", Impact: SplitBrain, Text: "BOTH SIDES start with quorum: only fencing keeps them apart"}
 		for _, n := range l.Nodes {
 			if slices.Contains(alone, n.ID) {
 				f.Keep = append(f.Keep, n.Name)
@@ -185,7 +200,7 @@ func (l *layout) starts() (out []Failure) {
 			continue
 		}
 		if l.quorum.Split(votequorum.History{}, [][]uint32{rest})[0].Quorate && !l.quorum.Outcome(votequorum.History{Waiting: true}, rest, false).Quorate {
-			out = append(out, Failure{Kind: "start", Name: "start without node " + n.Name, Impact: Stopped, Lose: l.names((1<<len(l.Nodes) - 1) &^ (1 << i)),
+			out = append(out, Failure{Kind: ColdStart, Name: "start without node " + n.Name, Impact: Stopped, Lose: l.names((1<<len(l.Nodes) - 1) &^ (1 << i)),
 				Text: "NO QUORUM until all nodes have been present (wait_for_all)"})
 		}
 	}
@@ -207,7 +222,7 @@ func (f *Failure) then(impact Impact, other string) {
 func (l *layout) text(f *Failure, parts []part, armed []string) string {
 	who := func(nodes []string, verb string) string {
 		n, named := len(nodes), strings.Join(nodes, " ")
-		if n > 4 || strings.HasPrefix(f.Kind, "node") {
+		if n > 4 || f.Kind == NodeDown || f.Kind == NodeCutOff {
 			named = units.Count(n, "node")
 		}
 		if n == 1 {
@@ -228,7 +243,7 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 	}
 	switch f.Impact {
 	case Nothing:
-		if f.Kind == "qdevice" {
+		if f.Kind == DeviceDown {
 			return "all keep quorum" + spare
 		}
 		return "nothing: it carries no traffic"
@@ -278,7 +293,7 @@ func NameOf(some, all []Failure) string {
 	case len(some) == 1:
 		return names[0]
 	case len(some) == of:
-		return "any " + kind
+		return "any " + string(kind)
 	case len(some) > 4:
 		names = append(names[:2], fmt.Sprintf("%d more", len(some)-2))
 	}

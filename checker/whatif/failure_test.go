@@ -188,7 +188,7 @@ func TestTimerArithmetic(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := Setting{Timers: timersOf(&cluster, network)}
-		weak := slices.ContainsFunc(new(judge).weakPoints(&s), func(w Weak) bool { return w.Limit == LimitFence })
+		weak := slices.ContainsFunc(new(judge).weakPoints(&s), func(w WeakPoint) bool { return w.Limit == LimitFence })
 		if s.Timers.Token.Duration() != c.token || s.Timers.Membership.Duration() != c.membership || weak != c.weak {
 			t.Errorf("%s %v: %+v, weak %v", c.site, c.set, s.Timers, weak)
 		}
@@ -273,7 +273,7 @@ func TestProposalsAreJudged(t *testing.T) {
 				}
 			}
 			for _, cured := range p.Cures {
-				if slices.ContainsFunc(after.Last().Weak, func(w Weak) bool { return w.Name == cured }) {
+				if slices.ContainsFunc(after.Last().Weak, func(w WeakPoint) bool { return w.Name == cured }) {
 					t.Errorf("%s does not cure %s: %v", p.Change, cured, after.Last().Weak)
 				}
 			}

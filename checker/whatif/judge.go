@@ -3,7 +3,6 @@ package whatif
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -26,14 +25,14 @@ type Input struct {
 	Findings []finding.Finding // about this host; some that concern its links are weak points
 	Failures bool              // examine all failures, single and in pairs
 	Propose  bool              // look for changes that help
-	Runs     int               // number of simulations of a record; 0: defaultRuns. The accuracy of other figures grows with it
+	Runs     int               // number of simulations of a record; 0: DefaultRuns. The accuracy of other figures grows with it
 	Seed     uint64            // of the phases of Corosync's timers
 
 	repeat bool // repeat a record that is too short for proposals, instead of answering Unknown
 }
 
-// defaultRuns is enough for a rough range; 200 runs give an accurate one.
-const defaultRuns = 20
+// DefaultRuns is enough for a rough range; 200 runs give an accurate one.
+const DefaultRuns = 20
 
 // shortRecord is the length below which one pass over a record is not enough to compare settings.
 const shortRecord = 2 * time.Minute
@@ -43,8 +42,8 @@ const shortRecord = 2 * time.Minute
 // Change means that some of them are good.
 func Judge(in Input) (*Report, error) {
 	r, j := &Report{Schema: Schema}, &judge{Input: in}
-	j.Runs = cmp.Or(j.Runs, defaultRuns)
-	if in.Cluster.Conf.Transport != "knet" && (in.Trace != nil || len(in.Network.Loss) > 0) {
+	j.Runs = cmp.Or(j.Runs, DefaultRuns)
+	if in.Cluster.Conf.Transport != "knet" && (in.Trace != nil || in.Network.impaired()) {
 		return nil, refuse("the model of the token supports knet only; without losses, votes and failures can be examined", "totem.transport is %s",
 			in.Cluster.Conf.Transport)
 	}
@@ -81,7 +80,7 @@ func Judge(in Input) (*Report, error) {
 		r.Guests += n.Guests
 	}
 	if in.Trace == nil {
-		r.Assumed = j.assumed(last.cluster)
+		r.Assumed = in.Network.describe(last.cluster) + "; " + j.resets(last.cluster)
 	}
 	if r.Answer == Unknown { // the record has too little data
 		return r, nil
@@ -119,14 +118,7 @@ func (in *Input) checkAssumptions(settings []Setting) error {
 			}
 		}
 	}
-	stretched := slices.ContainsFunc(settings, func(s Setting) bool { return len(s.cluster.sites()) > 1 })
-	for _, text := range SplitList(strings.Join(in.Network.RTT, ",")) {
-		where, _, placed := strings.Cut(text, "=")
-		if pair, _, _ := strings.Cut(where, "/"); !stretched && (!placed || pair == "" || pair == "between") {
-			return refuse("--rtt within=1ms is for paths inside of a site; --site defines the sites of the nodes", "--rtt between sites, but there is one site")
-		}
-	}
-	return nil
+	return in.Network.check(slices.ContainsFunc(settings, func(s Setting) bool { return len(s.cluster.sites()) > 1 }))
 }
 
 // judge is the working state of Judge.
@@ -214,7 +206,7 @@ func (j *judge) runRing(s *Setting) error {
 	if !s.Timers.circulates() || len(c.Nodes) < 2 {
 		return nil
 	}
-	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/defaultRuns)); err != nil {
+	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/DefaultRuns)); err != nil {
 		return err
 	}
 	if j.record != nil {
@@ -244,106 +236,28 @@ func (j *judge) network(c *Cluster) (paths, error) {
 	return network, err
 }
 
-// assumed describes the assumed network.
-func (j *judge) assumed(c *Cluster) string {
-	where, least, most, loss := "between sites", units.Seconds(math.MaxInt64), units.Seconds(0), 0.0
-	if len(c.sites()) < 2 {
-		where = "between nodes"
-	}
-	network, _ := j.network(c) // it was valid before
-	for p, process := range network {
-		if from, to := c.Ends(p); from.Site != to.Site || len(c.sites()) < 2 {
-			least, most = min(least, units.Seconds(2*process.Delay.Usual)), max(most, units.Seconds(2*process.Delay.Usual))
-		}
-		loss = max(loss, process.Loss)
-	}
-	text := "round trips of " + units.Time(least.Duration())
-	if most > least {
-		text += " to " + units.Time(most.Duration())
-	}
-	text += " " + where
-	if loss > 0 {
-		text += "; a loss of up to " + units.Percent(loss)
-		if t := c.Preferred().Timeouts; most.Duration() > t.TolerantRTT() {
-			text += fmt.Sprintf(" (above %s knet tolerates a single lost ping, so a slower path can lose the token less often)", units.Time(t.TolerantRTT()))
-		}
-		text += "; libknet " + cmp.Or(c.Libknet, "1.27 or later")
-	}
+// resets describes what resets nodes that lose quorum.
+func (j *judge) resets(c *Cluster) string {
 	who := "Proxmox VE's HA"
 	if c.Watchdog > 0 {
 		who = "SBD, after " + units.Round(c.Watchdog) + ","
 	}
 	switch {
 	case j.Armed == nil:
-		return text + "; " + who + " resets nodes that lose quorum"
+		return who + " resets nodes that lose quorum"
 	case len(j.Armed) == 0:
-		return text + "; nothing resets nodes that lose quorum"
+		return "nothing resets nodes that lose quorum"
 	}
-	return text + "; " + who + " resets " + strings.Join(c.named(j.Armed), " ")
+	return who + " resets " + strings.Join(c.named(j.Armed), " ")
 }
 
 // expect returns how often the token is expected to be lost, or nil if there is no basis for that.
 func (j *judge) expect(c *Cluster, network paths) *forecast.Rate {
 	switch {
-	case len(j.Network.Loss) > 0:
+	case j.Network.impaired():
 		return expect(c.Cluster, network.assumed(), j.Runs)
 	case j.record != nil && j.Propose:
 		return expect(c.Cluster, j.fitted, j.Runs)
 	}
 	return nil
-}
-
-// conclude determines the answer and its text.
-func (r *Report) conclude(in *Input) {
-	var names, texts []string
-	for _, w := range r.Last().Weak {
-		if w.Limit == LimitConfig && !in.Failures {
-			w.Text = w.Name + ": " + w.Text
-			r.Next = []string{"correct corosync.conf: 'quorumwatch lint' shows how"}
-		}
-		names, texts = append(names, w.Name), append(texts, w.Text)
-	}
-	asked, good := r.Settings[min(1, len(r.Settings)-1):], 0
-	for i := range asked {
-		if len(asked[i].Weak) == 0 {
-			good++
-		}
-	}
-	onlyMistakes := !slices.ContainsFunc(r.Last().Weak, func(w Weak) bool { return w.Limit != LimitConfig })
-	switch quiet := 10 * time.Minute; {
-	case len(asked) > 1 && good > 0 && good < len(asked):
-		r.Answer, r.Text = Change, fmt.Sprintf("%d of %d changes leave no weak point", good, len(asked))
-		return
-	case len(names) > 0 && !in.Failures && len(weakOf(r.Last().Weak, false)) == 0:
-		r.Answer, r.Text, r.Reasons = Change, units.Count(len(names), "mistake")+" in corosync.conf", texts
-		return
-	case len(names) > 0 && (len(r.Proposals) > 0 || onlyMistakes):
-		r.Answer = Change
-	case len(names) > 0:
-		r.Answer = Bad
-	case in.Propose && r.Record != nil && r.Record.Length < units.Seconds(quiet):
-		r.Answer = Unknown
-		r.Text = fmt.Sprintf("not enough data: no problem was found, but the record is only %s long, and at least %s are needed",
-			units.Time(r.Record.Length.Duration()), units.Round(quiet))
-		return
-	}
-	switch {
-	case in.Failures && r.Answer == Good:
-		r.Text = "no single failure costs more than its own nodes and a freeze of " + units.Time(r.Last().Timers.Freeze.Duration())
-	case in.Failures:
-		r.Text = units.Count(len(names), "weak point") + ": " + strings.Join(names, ", ")
-	case in.Propose && r.Answer == Good:
-		r.Text = "nothing to change"
-	case in.Propose && r.Answer == Change:
-		r.Text, r.Reasons = r.Proposals[0].Text, texts
-		if r.Record != nil && slices.ContainsFunc(r.Record.Links, func(l Loss) bool { return l.Loss >= highLoss }) {
-			r.Next = append(r.Next, "settings only limit the damage, so repair the path too: 'quorumwatch check' evaluates the path itself")
-		}
-	case in.Propose:
-		r.Text, r.Reasons = "no setting helps: the path must be repaired", texts
-	case r.Answer == Good:
-		r.Text = "the token is never lost"
-	default:
-		r.Text, r.Reasons = texts[0], texts[1:]
-	}
 }

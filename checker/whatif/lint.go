@@ -64,7 +64,7 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 		out, _, err := corosync.Rewrite(name, text, edits)
 		return out, err
 	}
-	proposals := search(corrections(f.config, problems), weigh(f.Findings), func(x candidate) ([]Weak, error) {
+	proposals := search(corrections(f.config, problems), weigh(f.Findings), func(x candidate) ([]WeakPoint, error) {
 		out, err := changed(x)
 		found, _, _ := examine(name, out, host)
 		return weigh(found), err
@@ -109,11 +109,11 @@ func harmOf(f *finding.Finding) float64 {
 }
 
 // weigh converts the serious findings to weak points.
-func weigh(found []finding.Finding) []Weak {
-	var out []Weak
+func weigh(found []finding.Finding) []WeakPoint {
+	var out []WeakPoint
 	for i := range found {
 		if f := &found[i]; f.Serious() {
-			out = append(out, Weak{Name: f.Subject + " " + f.Code, harm: harmOf(f), cases: 1, layout: true})
+			out = append(out, WeakPoint{Name: f.Subject + " " + f.Code, harm: harmOf(f), cases: 1, layout: true})
 		}
 	}
 	return out

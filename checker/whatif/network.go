@@ -1,7 +1,9 @@
 package whatif
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,9 +17,31 @@ import (
 // Network describes an assumed network in the form of the command line: "5ms" or "1%" applies to all paths between sites, "within=1ms" to
 // those inside of sites, "a-b=8ms" to a pair of sites, "pve3=40ms" to all paths of a node, "/1=20ms" to a link, "a-b/1=20ms" to both. If
 // several apply to a path, the last one counts.
+//
+// A new field needs a case in each method: impaired, check, of and describe.
 type Network struct {
-	RTT  []string // round-trip times; default: those of a switch within a site, and of a town between sites
+	RTT  []string // round-trip times; default: withinSite and betweenSites
 	Loss []string // ratio of packets lost independently in each direction; default: none
+}
+
+// impaired reports whether the network can cost the token, so that the model has to run on it.
+func (n Network) impaired() bool { return len(n.Loss) > 0 }
+
+// check returns an error for an assumption about the paths between sites, unless the cluster is stretched before or after a change.
+func (n Network) check(stretched bool) error {
+	for _, a := range []struct {
+		flag, example string
+		texts         []string
+	}{{"--rtt", "1ms", n.RTT}, {"--loss", "1%", n.Loss}} {
+		for _, text := range SplitList(strings.Join(a.texts, ",")) {
+			where, _, placed := strings.Cut(text, "=")
+			if pair, _, _ := strings.Cut(where, "/"); !stretched && (!placed || pair == "" || pair == "between") {
+				return refuse(a.flag+" within="+a.example+" is for paths inside of a site; --site defines the sites of the nodes",
+					"%s between sites, but there is one site", a.flag)
+			}
+		}
+	}
+	return nil
 }
 
 // Defaults and limits of assumptions.
@@ -27,18 +51,6 @@ const (
 	maxRTT       = 2 * time.Second // two satellite hops are 1.2 s
 	maxLoss      = 0.9
 )
-
-// paths maps each path between two nodes to its delay and loss.
-type paths map[trace.Path]model.Process
-
-// lines returns the paths as a network of the model.
-func (p paths) lines() (out model.Lines) {
-	for path, process := range p {
-		out = append(out, model.Line{Paths: []trace.Path{path}, Process: process})
-	}
-	slices.SortFunc(out, func(a, b model.Line) int { return a.Paths[0].Compare(b.Paths[0]) })
-	return out
-}
 
 // of applies the assumptions to the paths of a cluster.
 func (n Network) of(c *Cluster) (paths, error) {
@@ -100,6 +112,34 @@ func (n Network) of(c *Cluster) (paths, error) {
 	})
 }
 
+// describe returns the assumed paths of a cluster in words.
+func (n Network) describe(c *Cluster) string {
+	where, least, most, loss := "between sites", units.Seconds(math.MaxInt64), units.Seconds(0), 0.0
+	if len(c.sites()) < 2 {
+		where = "between nodes"
+	}
+	network, _ := n.of(c) // it was valid before
+	for p, process := range network {
+		if from, to := c.Ends(p); from.Site != to.Site || len(c.sites()) < 2 {
+			least, most = min(least, units.Seconds(2*process.Delay.Usual)), max(most, units.Seconds(2*process.Delay.Usual))
+		}
+		loss = max(loss, process.Loss)
+	}
+	text := "round trips of " + units.Time(least.Duration())
+	if most > least {
+		text += " to " + units.Time(most.Duration())
+	}
+	text += " " + where
+	if loss > 0 {
+		text += "; a loss of up to " + units.Percent(loss)
+		if t := c.Preferred().Timeouts; most.Duration() > t.TolerantRTT() {
+			text += fmt.Sprintf(" (above %s knet tolerates a single lost ping, so a slower path can lose the token less often)", units.Time(t.TolerantRTT()))
+		}
+		text += "; libknet " + cmp.Or(c.Libknet, "1.27 or later")
+	}
+	return text
+}
+
 // place parses the part of an assumption that selects paths.
 func (c *Cluster) place(flag, text string) (fits func(trace.Path) bool, err error) {
 	pair, number, hasLink := strings.Cut(text, "/")
@@ -117,10 +157,6 @@ func (c *Cluster) place(flag, text string) (fits func(trace.Path) bool, err erro
 	case "within":
 		return between(func(a, b string) bool { return a == b }), nil
 	case "between", "":
-		if len(sites) < 2 && flag == "--loss" {
-			return nil, refuse("--loss within=1% is for paths inside of a site; --site defines the sites of the nodes",
-				"--loss between sites, but there is one site")
-		}
 		return between(func(a, b string) bool { return a != b }), nil
 	}
 	for _, x := range sites { // names may have hyphens themselves
@@ -133,45 +169,4 @@ func (c *Cluster) place(flag, text string) (fits func(trace.Path) bool, err erro
 		return func(p trace.Path) bool { return (p.From == n.ID || p.To == n.ID) && onLink(p) }, nil
 	}
 	return nil, refuse("the sites are: "+strings.Join(sites, ", "), "%s: %q is neither a pair of sites, as in a-b, nor a node", flag, pair)
-}
-
-// ReadSites parses the sites of nodes: "a=pve1,pve2" names the nodes; "a:3,b:2" describes a new cluster with nodes a1, a2, a3, b1 and b2,
-// which are returned in order.
-func ReadSites(texts []string) (sites map[string]string, nodes []string, err error) {
-	const hint = "--site a=pve1,pve2 with a configuration, --site a:3,b:2 without"
-	sites = map[string]string{}
-	named := false
-	for _, text := range texts {
-		name, list, ok := strings.Cut(text, "=")
-		if _, err := strconv.Atoi(strings.Split(list, ",")[0]); ok && err != nil {
-			for _, node := range SplitList(list) {
-				if sites[node] != "" {
-					return nil, nil, refuse("a node has one site", "node %s is in site %s and in site %s", node, sites[node], name)
-				}
-				sites[node], named = name, true
-			}
-			if name == "" || !named {
-				return nil, nil, refuse(hint, "--site %q: a site without a name or nodes", text)
-			}
-			continue
-		}
-		for _, part := range strings.Split(text, ",") {
-			name, number, _ := strings.Cut(strings.Replace(part, "=", ":", 1), ":")
-			n, err := strconv.Atoi(number)
-			if err != nil || name == "" {
-				return nil, nil, refuse(hint, "--site %q: neither nodes nor a count", part)
-			}
-			if n < 1 || n > MaxNodes {
-				return nil, nil, refuse(hint, "--site %s: a site has 1 to %d nodes", part, MaxNodes)
-			}
-			for i := range n {
-				node := fmt.Sprint(name, i+1)
-				sites[node], nodes = name, append(nodes, node)
-			}
-		}
-	}
-	if named && len(nodes) > 0 {
-		return nil, nil, refuse(hint, "--site with nodes and with counts at once")
-	}
-	return sites, nodes, nil
 }

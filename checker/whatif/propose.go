@@ -67,7 +67,7 @@ func (c candidate) String() string {
 }
 
 // search tries each change alone, then the helpful ones combined. It leaves out edits that a change does not need.
-func search(candidates []candidate, before []Weak, try func(candidate) ([]Weak, error)) (out []Proposal) {
+func search(candidates []candidate, before []WeakPoint, try func(candidate) ([]WeakPoint, error)) (out []Proposal) {
 	helps := func(x candidate) (p Proposal) {
 		if after, err := try(x); err == nil { // otherwise the change is not possible
 			p = Proposal{Text: x.String(), Change: x.Changes.String(), changes: x.Changes}
@@ -119,7 +119,7 @@ func (j *judge) proposeLayout(r *Report, now *Setting) {
 	if now.Layout != nil && now.Layout.Stopped != "" { // without quorum nothing can be added
 		candidates = slices.DeleteFunc(candidates, func(x candidate) bool { return x.Device != "" || x.Links > 0 || len(x.Add) > 0 })
 	}
-	r.Proposals = search(candidates, weakOf(now.Weak, true), func(x candidate) ([]Weak, error) {
+	r.Proposals = search(candidates, weakOf(now.Weak, true), func(x candidate) ([]WeakPoint, error) {
 		changed, err := now.cluster.With(x.Changes)
 		if err != nil {
 			return nil, err
@@ -129,7 +129,7 @@ func (j *judge) proposeLayout(r *Report, now *Setting) {
 		err = s.failAll(&changed, j.Armed, false)
 		weak := j.weakPoints(&s)
 		if hasWeak(weak, longFreeze) && !hasWeak(now.Weak, longFreeze) { // nodes and devices add to it
-			weak = append(weak, Weak{Name: longFreeze, layout: true})
+			weak = append(weak, WeakPoint{Name: longFreeze, layout: true})
 		}
 		return weakOf(weak, true), err
 	})
@@ -210,10 +210,10 @@ func (c *Cluster) layouts() []candidate {
 	out := corrections(c.Conf, c.Conf.Warnings)
 	down := c.named(c.Down)
 	for _, name := range down {
-		out = append(out, candidate{Changes: Changes{Remove: []string{name}}, text: "without " + name + ", if it is gone for good"})
+		out = append(out, candidate{Changes: Changes{Remove: []string{name}}, text: "without " + name + ", if it will not return"})
 	}
 	if len(down) > 1 {
-		out = append(out, candidate{Changes: Changes{Remove: down}, text: "without " + strings.Join(down, " and ") + ", if they are gone for good"})
+		out = append(out, candidate{Changes: Changes{Remove: down}, text: "without " + strings.Join(down, " and ") + ", if they will not return"})
 	}
 	if d := c.Quorum.Device; d != nil && c.Watchdog > 0 {
 		out = append(out, set("a sync_timeout that SBD trusts", fmt.Sprintf("quorum.device.sync_timeout=%d", c.Watchdog.Milliseconds())))

@@ -30,7 +30,7 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 	var best *Proposal
 	losses := now.losses()
 	for _, x := range c.timers(j.record) {
-		s := Setting{Name: x.String(), Weak: []Weak{}}
+		s := Setting{Name: x.String(), Weak: []WeakPoint{}}
 		changed, err := c.With(x.Changes)
 		if err != nil {
 			s.Refused = err.Error()
@@ -74,17 +74,6 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 	return nil
 }
 
-// losses returns how often the token is lost in an hour.
-func (s *Setting) losses() (n float64) {
-	if s.Ring != nil {
-		n = s.Ring.Losses.PerHour
-	}
-	if s.Expected != nil && !s.Expected.Rare {
-		n = max(n, s.Expected.PerHour)
-	}
-	return n
-}
-
 // try examines timers, the cheapest test first, until one fails.
 func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	network, err := j.network(c)
@@ -112,7 +101,7 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 			}
 		}
 	}
-	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/defaultRuns)); err != nil {
+	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/DefaultRuns)); err != nil {
 		return err
 	}
 	was := cmp.Or(now.LinkDeath, &LinkDeath{}) // nil if the current token is too short to circulate

@@ -28,10 +28,10 @@ The record is a trace file, or comes from this node's agent.`,
   quorumwatch advise --diff | patch /etc/pve/corosync.conf.new`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
-	from.register(p, cmd)
+	from.register(cmd)
 	cmd.Flags().BoolVar(&onlyDiff, "diff", false, "print only the diff, for patch(1)")
 	newQuestion(p, cmd, func(ctx context.Context, q *question, args []string) (whatif.Answer, error) {
-		in, err := from.input(ctx, args)
+		in, err := from.input(ctx, p, args)
 		if err != nil {
 			return 0, err
 		}

@@ -128,7 +128,7 @@ func TestGuestsOfTrace(t *testing.T) {
 // TestProposalHolds: advise finds no weak point in settings that it proposed as a complete fix.
 func TestProposalHolds(t *testing.T) {
 	advise := func(set ...string) *whatif.Report {
-		in, err := (&record{set: set}).input(t.Context(), []string{"../../examples/demo.trace"})
+		in, err := (&record{set: set}).input(t.Context(), nil, []string{"../../examples/demo.trace"})
 		if err != nil {
 			t.Fatal(err)
 		}

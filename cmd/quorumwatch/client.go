@@ -11,30 +11,28 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/cmd/internal/config"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// agentFlag adds --agent to a command that reads an agent's report. It returns a function that returns the agent's URL.
-func agentFlag(p *process, cmd *cobra.Command) func() (string, error) {
-	url := cmd.Flags().String("agent", "", "`URL` of the agent (default: this node's)")
-	return func() (string, error) {
-		if *url != "" {
-			return *url, nil
-		}
-		c, err := p.config(nil)
-		if err != nil {
-			return "", err
-		}
-		agents := agentsOf(c)
-		if len(agents) == 0 {
-			return "", &hinted{errors.New("the agent of this node does not serve HTTP"), "set web.listen, or use --agent"}
-		}
-		return agents[0], nil
+// agentUsage is the help of --agent.
+const agentUsage = "`URL` of the agent (default: this node's)"
+
+// agentURL returns the value of --agent, or without one the URL of this node's agent.
+func (p *process) agentURL(flag string) (string, error) {
+	if flag != "" {
+		return flag, nil
 	}
+	c, err := p.config(nil)
+	if err != nil {
+		return "", err
+	}
+	agents := agentsOf(c)
+	if len(agents) == 0 {
+		return "", &hinted{errors.New("the agent of this node does not serve HTTP"), "set web.listen, or use --agent"}
+	}
+	return agents[0], nil
 }
 
 // agentsOf returns the URLs at which the agent of this node answers.

@@ -24,10 +24,10 @@ development and its consequences.`,
   quorumwatch incidents --json --agent http://pve2:8412`,
 		Args: arguments(cobra.NoArgs),
 	}
-	find := agentFlag(p, cmd)
+	agentFlag := cmd.Flags().String("agent", "", agentUsage)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON: the lists \"open\" and \"past\", as in the report (docs/report-schema.md)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		url, err := find()
+		url, err := p.agentURL(*agentFlag)
 		if err != nil {
 			return err
 		}

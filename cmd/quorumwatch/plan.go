@@ -1,13 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
-	"maps"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,16 +19,24 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 )
 
+// planFlags holds the flags of plan.
+type planFlags struct {
+	// The cluster as it is.
+	config, libknet, status string
+	sites, down, shared     []string
+	deviceSite              string
+	ha, watchdog            string
+	guests                  uint16
+
+	network  whatif.Network
+	changes  whatif.Changes
+	noDevice bool
+
+	all, thorough bool
+}
+
 func newPlanCommand(p *process) *cobra.Command {
-	var (
-		config, deviceSite, ha        string
-		watchdog, statusFile, libknet string
-		sites, down, shared           []string
-		network                       whatif.Network
-		noDevice, all, thorough       bool
-		guests                        uint16
-		changes                       whatif.Changes
-	)
+	var f planFlags
 	cmd := &cobra.Command{
 		Use:   "plan",
 		Short: "Evaluate failures and changes of a cluster without any traffic",
@@ -59,157 +66,155 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&config, "config", "", "corosync.conf `file` (default: this machine's)")
-	flags.StringArrayVar(&sites, "site", nil, "`site`s: a=node,node for nodes of the configuration, or a:3,b:2 without one; repeatable")
-	flags.StringArrayVar(&network.RTT, "rtt", nil,
+	flags.StringVar(&f.config, "config", "", "corosync.conf `file` (default: this machine's)")
+	flags.StringArrayVar(&f.sites, "site", nil, "`site`s: a=node,node for nodes of the configuration, or a:3,b:2 without one; repeatable")
+	flags.StringArrayVar(&f.network.RTT, "rtt", nil,
 		"round trip `time` between sites (5ms), within sites (within=1ms), of a pair (a-b=8ms) or of a link (/1=20ms, a-b/1=20ms)")
-	flags.StringArrayVar(&network.Loss, "loss", nil, "`ratio` of packets lost between sites (1% or 0.01), or in the forms of --rtt")
-	flags.StringVar(&libknet, "libknet", "", "`version` of libknet, such as 1.25 (default: this machine's if its corosync.conf is used, else a current one)")
-	flags.Uint16Var(&guests, "guests", 0, "`number` of running guests on each existing node, for the traffic of pmxcfs (default: the actual ones on a node, else 0)")
-	flags.StringVar(&ha, "ha", "all", "`nodes` that HA resets when they lose quorum: all, none, or a list")
-	flags.StringVar(&watchdog, "watchdog", "", "what resets nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: this machine's if its corosync.conf is used, else proxmox)")
-	flags.StringArrayVar(&down, "down", nil, "assume that this `node` is down; repeatable")
-	flags.StringVar(&statusFile, "status", "", "`file` with the output of corosync-quorumtool or pvecm status, for the nodes that are down; - for standard input")
-	flags.StringArrayVar(&shared, "shared", nil, "links that fail together because they share a switch, port or provider: `name=link0,link1`; repeatable")
-	flags.StringArrayVar(&changes.Add, "add-node", nil, "add a node: `name[:site]`")
-	flags.StringArrayVar(&changes.Remove, "remove-node", nil, "remove this `node`")
-	flags.StringArrayVar(&changes.Votes, "votes", nil, "set the votes of a node: `node=n`")
-	flags.IntVar(&changes.Links, "links", 0, "`number` of knet links (default: as configured; 1 without a configuration)")
-	flags.StringVar(&changes.Device, "qdevice", "", "add a quorum device, set up as by pvecm: `host[:algorithm]`")
-	flags.BoolVar(&noDevice, "no-qdevice", false, "remove the quorum device")
-	flags.StringVar(&deviceSite, "qdevice-site", "", "the quorum device's server is at this `site` (default: a separate site)")
-	flags.StringArrayVar(&changes.Set, "set", nil, setUsage)
-	flags.BoolVar(&all, "all", false, "list every case separately")
-	flags.BoolVar(&thorough, "thorough", false, "run the model twenty times as long, for more precise figures")
+	flags.StringArrayVar(&f.network.Loss, "loss", nil, "`ratio` of packets lost between sites (1% or 0.01), or in the forms of --rtt")
+	flags.StringVar(&f.libknet, "libknet", "", "`version` of libknet, such as 1.25 (default: this machine's if its corosync.conf is used, else a current one)")
+	flags.Uint16Var(&f.guests, "guests", 0, "`number` of running guests on each existing node, for the traffic of pmxcfs (default: the actual ones on a node, else 0)")
+	flags.StringVar(&f.ha, "ha", "all", "`nodes` that HA resets when they lose quorum: all, none, or a list")
+	flags.StringVar(&f.watchdog, "watchdog", "", "what resets nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: this machine's if its corosync.conf is used, else proxmox)")
+	flags.StringArrayVar(&f.down, "down", nil, "assume that this `node` is down; repeatable")
+	flags.StringVar(&f.status, "status", "", "`file` with the output of corosync-quorumtool or pvecm status, for the nodes that are down; - for standard input")
+	flags.StringArrayVar(&f.shared, "shared", nil, "links that fail together because they share a switch, port or provider: `name=link0,link1`; repeatable")
+	flags.StringArrayVar(&f.changes.Add, "add-node", nil, "add a node: `name[:site]`")
+	flags.StringArrayVar(&f.changes.Remove, "remove-node", nil, "remove this `node`")
+	flags.StringArrayVar(&f.changes.Votes, "votes", nil, "set the votes of a node: `node=n`")
+	flags.IntVar(&f.changes.Links, "links", 0, "`number` of knet links (default: as configured; 1 without a configuration)")
+	flags.StringVar(&f.changes.Device, "qdevice", "", "add a quorum device, set up as by pvecm: `host[:algorithm]`")
+	flags.BoolVar(&f.noDevice, "no-qdevice", false, "remove the quorum device")
+	flags.StringVar(&f.deviceSite, "qdevice-site", "", "the quorum device's server is at this `site` (default: a separate site)")
+	flags.StringArrayVar(&f.changes.Set, "set", nil, setUsage)
+	flags.BoolVar(&f.all, "all", false, "list every case separately")
+	flags.BoolVar(&f.thorough, "thorough", false, "run the model twenty times as long, for more precise figures")
 	_ = cmd.MarkFlagFilename("config", "conf")
 
-	cluster := func() (whatif.Cluster, error) {
-		places, nodes, err := whatif.ReadSites(sites)
-		switch {
-		case err != nil:
-			return whatif.Cluster{}, err
-		case len(nodes) > 0 && config != "":
-			return whatif.Cluster{}, usage("use --site a=NODE,NODE for the nodes of the configuration",
-				"--config and --site with numbers of nodes are mutually exclusive")
-		case len(nodes) > 0:
-			return whatif.NewCluster(nodes, places, max(changes.Links, 1), libknet)
-		}
-		name, text, err := readCorosync(config)
-		if err != nil {
-			return whatif.Cluster{}, err
-		}
-		if libknet == "" && config == "" {
-			libknet = ctl.Libknet(cmd.Context(), ctl.Exec{})
-		}
-		c, err := whatif.ReadCluster(name, text, places, libknet)
-		if err != nil {
-			return c, err
-		}
-		var names []string
-		for _, n := range c.Nodes {
-			names = append(names, n.Name)
-		}
-		for _, node := range slices.Sorted(maps.Keys(places)) {
-			if !slices.Contains(names, node) {
-				return c, usage("the nodes are "+strings.Join(names, " "), "site %s: no node named %q", places[node], node)
-			}
-		}
-		return c, nil
-	}
-	complete := func(flag string, of func(model.Node) string, more ...string) {
-		_ = cmd.RegisterFlagCompletionFunc(flag, func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-			words := slices.Clone(more)
-			sites = slices.Compact(slices.Sorted(slices.Values(sites))) // cobra parses the flags twice for a completion
-			if c, err := cluster(); err == nil {
-				for _, n := range c.Nodes {
-					if word := of(n); word != "" && !slices.Contains(words, word) {
-						words = append(words, word)
-					}
-				}
-			}
-			return words, cobra.ShellCompDirectiveNoFileComp
-		})
-	}
 	name := func(n model.Node) string { return n.Name }
-	complete("ha", name, "all", "none")
-	complete("remove-node", name)
-	complete("qdevice-site", func(n model.Node) string { return n.Site })
+	_ = cmd.RegisterFlagCompletionFunc("ha", f.complete(name, "all", "none"))
+	_ = cmd.RegisterFlagCompletionFunc("remove-node", f.complete(name))
+	_ = cmd.RegisterFlagCompletionFunc("qdevice-site", f.complete(func(n model.Node) string { return n.Site }))
+	cmd.MarkFlagsMutuallyExclusive("qdevice", "no-qdevice")
 
-	newQuestion(p, cmd, func(ctx context.Context, q *question, _ []string) (whatif.Answer, error) {
-		in := whatif.Input{Network: network, Failures: true, Propose: true}
-		err := checkLibknet(libknet)
+	return newQuestion(p, cmd, func(ctx context.Context, q *question, _ []string) (whatif.Answer, error) {
+		in, err := f.input(ctx, q)
 		if err != nil {
 			return 0, err
-		}
-		if in.Cluster, err = cluster(); err != nil {
-			return 0, err
-		}
-		c := &in.Cluster
-		c.DeviceSite, c.Down = deviceSite, down
-		for _, text := range shared {
-			s, err := whatif.ReadShared(text)
-			if err != nil {
-				return 0, err
-			}
-			c.Shared = append(c.Shared, s)
-		}
-		if statusFile != "" {
-			if err := q.markAbsent(c, statusFile); err != nil {
-				return 0, err
-			}
-		}
-		if c.Conf.File != whatif.Planned { // on a node of the cluster, lint also checks the interfaces and routes of its links
-			host := measure.Here(c.Conf.File, c.Text)
-			in.Findings = lint.Check(host)
-			if watchdog == "" && config == "" && host.Local != 0 {
-				watchdog = measure.Watchdog()
-			}
-			if host.Local != 0 && host.Proxmox {
-				c.Cluster = c.WithGuests(measure.Proxmox(ctx).GuestCounts())
-			}
 		}
 		if flags.Changed("guests") {
-			for i := range c.Nodes {
-				c.Nodes[i].Guests = int(guests)
+			for i := range in.Cluster.Nodes {
+				in.Cluster.Nodes[i].Guests = int(f.guests)
 			}
-		}
-		switch watchdog {
-		case "", "proxmox":
-		case "none":
-			ha = "none"
-		default:
-			if c.Watchdog, err = time.ParseDuration(watchdog); err != nil || c.Watchdog <= 0 {
-				return 0, usage("for SBD use its SBD_WATCHDOG_TIMEOUT: --watchdog 5s", "--watchdog %q is neither proxmox, none nor a duration", watchdog)
-			}
-		}
-		if in.Cluster.Conf.File == whatif.Planned {
-			changes.Links = 0 // the new cluster has them
-		}
-		if noDevice {
-			changes.Device = whatif.NoDevice
-		}
-		if changes.String() != "" {
-			in.Changes = []whatif.Changes{changes}
-		}
-		switch ha {
-		case "all":
-		case "none":
-			in.Armed = []string{}
-		default:
-			in.Armed = whatif.SplitList(ha)
-		}
-		q.all = all
-		if thorough {
-			in.Runs = 400
 		}
 		r, err := q.judge(ctx, in)
 		if err != nil {
 			return 0, err
 		}
+		q.all = f.all
 		return q.write(r)
 	})
-	cmd.MarkFlagsMutuallyExclusive("qdevice", "no-qdevice")
-	return cmd
+}
+
+// input converts the flags to a question.
+func (f *planFlags) input(ctx context.Context, q *question) (in whatif.Input, err error) {
+	in = whatif.Input{Network: f.network, Failures: true, Propose: true}
+	if f.thorough {
+		in.Runs = 20 * whatif.DefaultRuns
+	}
+	if in.Cluster, err = f.cluster(ctx); err != nil {
+		return in, err
+	}
+	c := &in.Cluster
+	c.DeviceSite, c.Down = f.deviceSite, f.down
+	for _, text := range f.shared {
+		s, err := whatif.ReadShared(text)
+		if err != nil {
+			return in, err
+		}
+		c.Shared = append(c.Shared, s)
+	}
+	if f.status != "" {
+		if err := q.markAbsent(c, f.status); err != nil {
+			return in, err
+		}
+	}
+
+	changes, watchdog := f.changes, f.watchdog
+	if c.Conf.File == whatif.Planned {
+		changes.Links = 0 // the new cluster has them
+	} else { // on a node of the cluster, its interfaces, routes, watchdog and guests are known
+		host := measure.Here(c.Conf.File, c.Text)
+		in.Findings = lint.Check(host)
+		if watchdog == "" && f.config == "" && host.Local != 0 {
+			watchdog = measure.Watchdog()
+		}
+		if host.Local != 0 && host.Proxmox {
+			c.Cluster = c.WithGuests(measure.Proxmox(ctx).GuestCounts())
+		}
+	}
+	if f.noDevice {
+		changes.Device = whatif.NoDevice
+	}
+	if changes.String() != "" {
+		in.Changes = []whatif.Changes{changes}
+	}
+
+	switch {
+	case f.ha == "none", watchdog == "none":
+		in.Armed = []string{}
+	case f.ha != "all":
+		in.Armed = whatif.SplitList(f.ha)
+	}
+	if watchdog != "" && watchdog != "proxmox" && watchdog != "none" {
+		if c.Watchdog, err = time.ParseDuration(watchdog); err != nil || c.Watchdog <= 0 {
+			return in, usage("for SBD use its SBD_WATCHDOG_TIMEOUT: --watchdog 5s", "--watchdog %q is neither proxmox, none nor a duration", watchdog)
+		}
+	}
+	return in, nil
+}
+
+// cluster returns a new cluster if --site has numbers of nodes, and otherwise that of a corosync.conf.
+func (f *planFlags) cluster(ctx context.Context) (c whatif.Cluster, err error) {
+	if err := checkLibknet(f.libknet); err != nil {
+		return c, err
+	}
+	sites, nodes, err := whatif.ReadSites(f.sites)
+	switch {
+	case err != nil:
+		return c, err
+	case len(nodes) > 0 && f.config != "":
+		return c, usage("use --site a=NODE,NODE for the nodes of the configuration", "--config and --site with numbers of nodes are mutually exclusive")
+	case len(nodes) > 0:
+		return whatif.NewCluster(nodes, sites, cmp.Or(f.changes.Links, 1), f.libknet)
+	}
+	name, text, err := readCorosync(f.config)
+	if err != nil {
+		return c, err
+	}
+	libknet := f.libknet
+	if libknet == "" && f.config == "" {
+		libknet = ctl.Libknet(ctx, ctl.Exec{})
+	}
+	if c, err = whatif.ReadCluster(name, text, sites, libknet); err != nil {
+		return c, err
+	}
+	return c, c.CheckSites()
+}
+
+// complete returns a completion of these words, and of a word for each node of the cluster.
+func (f *planFlags) complete(wordOf func(model.Node) string, more ...string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
+		words := slices.Clone(more)
+		f.sites = slices.Compact(slices.Sorted(slices.Values(f.sites))) // cobra parses the flags twice for a completion
+		if c, err := f.cluster(cmd.Context()); err == nil {
+			for _, n := range c.Nodes {
+				if word := wordOf(n); word != "" && !slices.Contains(words, word) {
+					words = append(words, word)
+				}
+			}
+		}
+		return words, cobra.ShellCompDirectiveNoFileComp
+	}
 }
 
 // markAbsent marks nodes as down that are missing in the output of corosync-quorumtool or pvecm status.

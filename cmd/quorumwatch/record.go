@@ -8,7 +8,6 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -16,16 +15,13 @@ import (
 
 // record holds the flags that select a trace and a configuration.
 type record struct {
-	agent           func() (url string, err error)
-	agentFlag       *pflag.Flag
-	config, libknet string
-	seed            uint64
-	set             []string
+	agent, config, libknet string
+	seed                   uint64
+	set                    []string
 }
 
-func (r *record) register(p *process, cmd *cobra.Command) {
-	r.agent = agentFlag(p, cmd)
-	r.agentFlag = cmd.Flag("agent")
+func (r *record) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&r.agent, "agent", "", agentUsage)
 	cmd.Flags().StringVar(&r.config, "config", "", "corosync.conf `file` to start from (default: the one in the trace)")
 	cmd.Flags().StringVar(&r.libknet, "libknet", "", "`version` of libknet, such as 1.28 (default: the one in the trace)")
 	cmd.Flags().Uint64Var(&r.seed, "seed", 0, "`number` that determines the phases of Corosync's timers in the model")
@@ -43,17 +39,17 @@ func checkLibknet(version string) error {
 }
 
 // input reads the trace and the configuration.
-func (r *record) input(ctx context.Context, args []string) (in whatif.Input, err error) {
+func (r *record) input(ctx context.Context, p *process, args []string) (in whatif.Input, err error) {
 	if err := checkLibknet(r.libknet); err != nil {
 		return in, err
 	}
 	in.Seed, in.Changes = r.seed, changesOf(r.set)
 	switch {
 	case len(args) == 0:
-		if in.Source, err = r.agent(); err == nil {
+		if in.Source, err = p.agentURL(r.agent); err == nil {
 			in.Trace, err = traceOf(ctx, in.Source)
 		}
-	case r.agentFlag.Changed:
+	case r.agent != "":
 		err = usage("choose one of them", "--agent and a trace file are mutually exclusive")
 	default:
 		in.Source = args[0]

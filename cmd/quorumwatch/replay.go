@@ -38,14 +38,14 @@ different phases.`,
   quorumwatch replay incident.trace --config /etc/pve/corosync.conf.new --json`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
-	from.register(p, cmd)
+	from.register(cmd)
 	cmd.Flags().StringArrayVar(&compare, "compare", nil, "another set of `settings` to compare: key=value,key=value; repeatable")
-	cmd.Flags().IntVar(&passes, "passes", 20, "`number` of runs for each set of settings, with different phases of Corosync's timers")
+	cmd.Flags().IntVar(&passes, "passes", whatif.DefaultRuns, "`number` of runs for each set of settings, with different phases of Corosync's timers")
 	return newQuestion(p, cmd, func(ctx context.Context, q *question, args []string) (whatif.Answer, error) {
 		if passes < 1 || passes > 10_000 {
 			return 0, usage("20 runs give a rough range, 200 a precise one", "--passes: %d is not between 1 and 10000", passes)
 		}
-		in, err := from.input(ctx, args)
+		in, err := from.input(ctx, p, args)
 		if err != nil {
 			return 0, err
 		}

@@ -50,7 +50,7 @@ names and addresses.`,
   quorumwatch report --publish https://hub.example.org --key file:/etc/quorumwatch/hub.key`,
 		Args: arguments(cobra.NoArgs),
 	}
-	find := agentFlag(p, cmd)
+	agentFlag := cmd.Flags().String("agent", "", agentUsage)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "write JSON (docs/report.md)")
 	cmd.Flags().BoolVar(&asYAML, "yaml", false, "write YAML")
 	cmd.Flags().BoolVar(&redact, "redact", false, "replace names and addresses with consistent pseudonyms")
@@ -61,7 +61,7 @@ names and addresses.`,
 		if key != "" && !strings.HasPrefix(key, "file:") && !strings.HasPrefix(key, "env:") {
 			return usage("other users of this host can read the command line: use file:/path or env:NAME", "--key: not a file or a variable")
 		}
-		url, err := find()
+		url, err := p.agentURL(*agentFlag)
 		if err != nil {
 			return err
 		}

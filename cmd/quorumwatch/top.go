@@ -25,9 +25,9 @@ people, ? help.`,
   quorumwatch top --agent http://pve2:8412`,
 		Args: arguments(cobra.NoArgs),
 	}
-	find := agentFlag(p, cmd)
+	agentFlag := cmd.Flags().String("agent", "", agentUsage)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		url, err := find()
+		url, err := p.agentURL(*agentFlag)
 		if err != nil {
 			return err
 		}

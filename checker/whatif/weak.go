@@ -1,0 +1,189 @@
+package whatif
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// WeakPoint is something that causes avoidable damage. The failure of a site or node always costs its own nodes, a cut costs
+// the smaller side, and each of them costs a new membership.
+type WeakPoint struct {
+	Limit string `json:"limit"` // the limit concerned, such as LimitVotes
+	Name  string `json:"name"`  // what fails, or what is wrong
+	Text  string `json:"text"`
+
+	harm   float64 // of two weak points of the same name the greater one is worse
+	cases  int     // number of failures that it stands for
+	layout bool    // it concerns nodes, sites and links, not timers
+}
+
+// longFreeze is the name of the weak point that a failure stops the cluster for longer than HA should wait.
+const longFreeze = "long freeze"
+
+func hasWeak(all []WeakPoint, name string) bool {
+	return slices.ContainsFunc(all, func(w WeakPoint) bool { return w.Name == name })
+}
+
+// weakOf returns the weak points that concern the layout, or the others.
+func weakOf(all []WeakPoint, layout bool) []WeakPoint {
+	return slices.DeleteFunc(slices.Clone(all), func(w WeakPoint) bool { return w.layout != layout })
+}
+
+// What counts as late.
+const (
+	safety    = 2   // the token timeout should be this many times the longest measured stall, because an hour does not show the worst one
+	lateShare = 0.8 // a token delayed by this share of its timeout was nearly lost
+)
+
+// weakPoints returns the weak points of a setting, as far as its figures are filled in.
+func (j *judge) weakPoints(s *Setting) []WeakPoint {
+	out := []WeakPoint{}
+	add := func(limit, name string, harm float64, format string, args ...any) {
+		out = append(out, WeakPoint{Limit: limit, Name: name, harm: harm, Text: fmt.Sprintf(format, args...)})
+	}
+	for _, f := range j.Findings { // links that are not independent on this node
+		if slices.Contains([]string{"links-one-port", "networks-overlap", "route-elsewhere"}, f.Code) {
+			out = append(out, WeakPoint{Limit: LimitLinks, Name: f.Code, Text: f.Title.String() + ": " + f.Advice, cases: 1, layout: true})
+		}
+	}
+	failures, before := s.Failures, 0                  // before: number of weak points that are not failures
+	if s.cluster != nil && (j.Failures || j.Propose) { // candidates for timers have no cluster
+		out = append(out, j.mistakes(s.cluster)...)
+	}
+	if s.Layout != nil {
+		before = len(out)
+		if s.Layout.Stopped != "" {
+			out = append(out, WeakPoint{Limit: LimitVotes, Name: "now", Text: "NO QUORUM at present: " + s.Layout.Stopped,
+				harm: float64(SplitBrain) + 1, cases: len(failures), layout: true})
+			failures = nil
+		}
+		// If votequorum may take longer to answer than SBD's watchdog allows, SBD treats every node as one without quorum (sbd-cluster.c,
+		// quorum_is_suspect_qdevice_timing).
+		if d, watchdog := s.cluster.Quorum.Device, s.cluster.Watchdog; watchdog > 0 && d != nil && d.SyncTimeout.Truncate(time.Second) > watchdog {
+			out = append(out, WeakPoint{Limit: LimitFence, Name: "SBD", harm: float64(Stopped), cases: 1, layout: true,
+				Text: fmt.Sprintf("SBD does not trust a quorum device with a sync_timeout of %s, "+
+					"longer than its watchdog's %s: every node counts as without quorum", units.Round(d.SyncTimeout), units.Round(watchdog))})
+		}
+	}
+	for _, same := range Alike(failures) {
+		f := same[0]
+		w := WeakPoint{Limit: LimitVotes, Name: NameOf(same, s.Failures), Text: f.Text, harm: float64(f.Impact), cases: len(same), layout: true}
+		switch {
+		case f.Kind == NodeCutOff && len(out) > before: // already covered by the failure of the node
+		case f.Kind == ColdStart && f.Impact == Stopped: // that is the purpose of wait_for_all
+		case f.Kind == LinkDown, f.Kind == PathOnLink, f.Kind == SharedDown:
+			if w.Limit = LimitLinks; f.Impact >= Freeze { // another link would help
+				out = append(out, w)
+			}
+		case f.Impact >= Stopped, f.Impact == Unstable && len(s.Layout.Links) == 1: // with several links over different routes that takes more than one failure
+			out = append(out, w)
+		}
+	}
+	token, freeze := s.Timers.Token.Duration(), s.Timers.Freeze.Duration()
+	if freeze > proxmox.MostFreeze && j.fenced() {
+		why := fmt.Sprintf("more than the recommended %s; above %s healthy nodes may reset", units.Round(proxmox.MostFreeze), units.Round(proxmox.SafeFreeze))
+		if freeze > proxmox.SafeFreeze {
+			why = "nodes that keep quorum may reset, too"
+		}
+		add(LimitFence, longFreeze, freeze.Seconds(), "a failure stops the cluster for %s: %s", units.Time(freeze), why)
+	}
+	if !s.Timers.circulates() {
+		add(LimitDelay, "slow ring", 0, "the token takes %s around the ring, and its timeout is %s: no ring is stable",
+			units.Time(s.Timers.Round.Duration()), units.Time(token))
+	}
+	if d := s.LinkDeath; d != nil && d.Weak() {
+		add(LimitLinks, fmt.Sprintf("link %d dies", d.Link), float64(d.Lost),
+			"the token is lost in %d of %d trials, though another link could carry it", d.Lost, d.Trials)
+	}
+	late := time.Duration(0)
+	if s.Ring != nil {
+		late = s.Ring.WorstGap.Duration()
+	}
+	switch {
+	case s.Ring != nil && s.Ring.Lost > 0:
+		add(LimitLoss, "token loss", 1+s.Ring.Losses.PerHour,
+			"on the recorded network the token is lost in %d of %d runs of the model: %s", s.Ring.Lost, s.Ring.Runs, j.record.describe(s.Ring.Losses))
+	case s.Expected != nil && !s.Expected.Rare && s.Expected.PerHour*24 >= 1:
+		text := "token losses are expected " + s.Expected.String()
+		if j.record == nil {
+			text += ". If packets are lost during migrations, backups or high load of guests, use another network for these than for Corosync, or limit their bandwidth"
+		}
+		add(LimitLoss, "token loss", 1+s.Expected.PerHour, "%s", text)
+	case late >= time.Duration(lateShare*float64(token)):
+		add(LimitLoss, "token loss", late.Seconds()/token.Seconds(),
+			"on the recorded network the token is up to %s late, and its timeout is %s", units.Time(late), units.Time(token))
+	}
+	if j.record != nil && j.Propose {
+		if stall := j.record.Stall; stall.Length*safety >= s.Timers.Token {
+			add(LimitLoss, "stall", 0, "nothing arrived from %s at %s for %s: the token timeout of %s should be more than twice that",
+				stall.From, stall.To, units.Time(stall.Length.Duration()), units.Time(token))
+		}
+	}
+	return out
+}
+
+// mistakes returns the serious findings of lint about a cluster's file, so that no answer is good where that of lint is not.
+func (j *judge) mistakes(c *Cluster) (out []WeakPoint) {
+	add := func(name, text string, cases int) {
+		out = append(out, WeakPoint{Limit: LimitConfig, Name: name, Text: text, cases: cases, layout: true})
+	}
+	for _, p := range c.Conf.Warnings {
+		if p.Weight >= corosync.Serious && !p.Proxmox {
+			add(cmp.Or(p.Key, fmt.Sprint("line ", p.Line)), p.Reason, 1)
+		}
+	}
+	for _, f := range lint.Check(lint.Input{Config: c.Conf, Proxmox: j.fenced()}) {
+		switch {
+		case !f.Serious():
+		case f.Code == "fence-budget" && j.fenced(), f.Code == "start-apart", f.Code == "two-nodes": // weakPoints has these in more detail
+		case f.Subject == "quorum.device" && !j.Failures:
+		case !hasWeak(out, f.Code): // once for all links
+			add(f.Code, f.Title.String()+"; "+f.Advice, 0) // a proposal may accept it to survive a failure
+		}
+	}
+	return out
+}
+
+// fenced reports whether Proxmox VE's HA resets nodes.
+func (j *judge) fenced() bool { return (j.Armed == nil || len(j.Armed) > 0) && j.Cluster.Watchdog == 0 }
+
+// compare reports which weak points a change removes and which it leaves. Both are empty if it makes anything worse. A new weak point is
+// acceptable if it means less harm in fewer cases than those that are removed: stopping is better than a split brain.
+func compare(before, after []WeakPoint) (cures, leaves []string) {
+	old, worst, cases := map[string]WeakPoint{}, 0.0, 0
+	cures, leaves = []string{}, []string{}
+	for _, w := range before {
+		old[w.Name] = w
+	}
+	for _, w := range after {
+		if was, known := old[w.Name]; known && w.harm <= was.harm {
+			delete(old, w.Name)
+		}
+	}
+	for _, w := range before {
+		if _, gone := old[w.Name]; gone {
+			cures, worst, cases = append(cures, w.Name), max(worst, w.harm), cases+w.cases
+		}
+	}
+	for _, w := range after {
+		if i := slices.IndexFunc(before, func(b WeakPoint) bool { return b.Name == w.Name && b.harm >= w.harm }); i >= 0 {
+			if w.layout && w.harm < before[i].harm {
+				w.Name += " in part"
+			}
+			leaves = append(leaves, w.Name)
+			continue
+		}
+		leaves = append(leaves, w.Name)
+		if cases -= w.cases; !w.layout || w.harm >= worst || cases <= 0 {
+			return nil, nil
+		}
+	}
+	return cures, leaves
+}
