@@ -14,6 +14,7 @@ const (
 	WatchdogTimeout = 60 * time.Second
 
 	// LRMRound is the time between two renewals (HA/LRM.pm work, $max_time), and so the maximum age of the last one when a node or path fails.
+	// After a change, check lrmWork, and the pages in docs that quote it, SafeFreeze or ResetEarliest: chain, check, findings, proxmox, whatif.
 	LRMRound = 10 * time.Second
 
 	// ResetEarliest and ResetLatest bound the time from the loss of contact to the reset of an armed node.

@@ -13,10 +13,10 @@ import (
 // Config configures one receiver.
 type Config struct {
 	Name         string        // of the receiver in logs; not a secret
-	Service      string        // ntfy, gotify, telegram, discord, slack, teams or pagerduty; "": the output of the template, or the JSON object
+	Service      string        // a key of services, such as ntfy; "": the output of the template, or the JSON object
 	URL          remote.Secret // http or https; "": the service's public address, if there is one
 	Token        remote.Secret // for services that require one
-	Channel      string        // chat for Telegram, channel for Slack
+	Channel      string        // recipient within the service: a chat of Telegram, a channel of Slack
 	Headers      []Header      // of each request; the default Content-Type is application/json
 	Timeout      time.Duration // of one delivery, from dialing to the answer; 0: remote.DefaultTimeout
 	Full         bool          // with addresses and names of guests

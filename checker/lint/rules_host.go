@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
+// hostRules are about this host: bonds, ports, drivers, what else uses its links, clock and key.
 var hostRules = []Rule{
 	{
 		Code:  "bond-mode",

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
+// linkRules are about the links and transport in corosync.conf.
 var linkRules = []Rule{
 	{
 		Code:  "single-link",

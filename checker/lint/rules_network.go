@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
+// networkRules are about addresses, routes and MTUs.
 var networkRules = []Rule{
 	{
 		Code:  "networks-overlap",

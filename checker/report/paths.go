@@ -10,7 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
-// paths writes the state of this node's own paths, with the statistics of the last minute.
+// paths writes the state of this node's own paths, with the statistics of the last minute. The table nearly fills the width of the
+// report; Table writes a wider one as a list. The web page and 'quorumwatch report' have their table in checker/page/parts.html.
 func (p *printer) paths() {
 	if len(p.r.Paths) == 0 {
 		p.line("")
@@ -21,19 +22,22 @@ func (p *printer) paths() {
 	t := [][]string{{"PATH", "link", "state", "knet", "gap", "worst 1m", "of T", "loss ->", "loss <-", "rtt p50", "p99", "jitter"}}
 	for i := range p.r.Paths {
 		path := &p.r.Paths[i]
-		row := []string{cmp.Or(path.Peer.Name, fmt.Sprint(path.Peer.ID)), fmt.Sprint(path.Link), path.State.String(),
-			cmp.Or(knet[path.Knet], "?"), "-", "-", "-", "-", "-", "-", "-", "-"}
+		var gap, worst, share, forward, backward, p50, p99, jitter string
 		if path.Gap > 0 {
-			row[4] = units.Time(path.Gap.Duration())
+			gap = units.Time(path.Gap.Duration())
 		}
 		if w := lastMinute(path); w.Covered > 0 && path.State != checker.PathUnknown {
-			row[5], row[6] = units.Time(w.WorstGap.Duration()), units.Percent(w.WorstGapShare)
+			worst, share = units.Time(w.WorstGap.Duration()), units.Percent(w.WorstGapShare)
 			if decided := w.Received + w.Lost; decided > 0 {
-				row[7], row[8] = units.Percent(float64(w.LostForward)/float64(decided)), units.Percent(float64(w.LostBackward)/float64(decided))
+				forward, backward = units.Percent(float64(w.LostForward)/float64(decided)), units.Percent(float64(w.LostBackward)/float64(decided))
 			}
 			if w.RTT.Count > 0 {
-				row[9], row[10], row[11] = units.Time(w.RTT.P50.Duration()), units.Time(w.RTT.P99.Duration()), units.Time(w.Jitter.Duration())
+				p50, p99, jitter = units.Time(w.RTT.P50.Duration()), units.Time(w.RTT.P99.Duration()), units.Time(w.Jitter.Duration())
 			}
+		}
+		row := []string{cmp.Or(path.Peer.Name, fmt.Sprint(path.Peer.ID)), fmt.Sprint(path.Link), path.State.String(), cmp.Or(knet[path.Knet], "?")}
+		for _, figure := range []string{gap, worst, share, forward, backward, p50, p99, jitter} {
+			row = append(row, cmp.Or(figure, "-"))
 		}
 		t = append(t, row)
 	}
