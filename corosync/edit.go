@@ -119,6 +119,13 @@ func (c *Config) ReadEdits(texts ...string) (out []Edit, err error) {
 		if err := checkKey(key); err != nil && (value != "" || !isSection(key) && !written) {
 			return nil, err
 		}
+		if position, ok := strings.CutPrefix(key, "nodelist.node."); ok {
+			position, _, _ = strings.Cut(position, ".")
+			if n, err := strconv.Atoi(position); err == nil && n >= len(c.Nodes) {
+				return nil, &EditError{fmt.Sprintf("%s: the nodelist has only %d nodes", key, len(c.Nodes)),
+					"the number is the position in the nodelist, from 0, and not the nodeid"}
+			}
+		}
 		for _, key := range c.expand(key) {
 			out = slices.DeleteFunc(out, func(e Edit) bool { return e.Key == key })
 			out = append(out, Edit{key, value})

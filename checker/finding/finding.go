@@ -2,6 +2,7 @@
 package finding
 
 import (
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -48,4 +49,13 @@ func (f *Finding) Explain(reason string) {
 		f.Title.Addf("; %s", reason)
 		f.Evidence["reason"], f.Reason = reason, reason
 	}
+}
+
+// Sentence returns subject, title and advice in one line.
+func (f *Finding) Sentence() string {
+	text := strings.TrimPrefix(f.Subject+": "+f.Title.String(), ": ")
+	if f.Advice != "" {
+		text += " (" + f.Advice + ")"
+	}
+	return text
 }

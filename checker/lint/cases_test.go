@@ -49,7 +49,7 @@ func TestCases(t *testing.T) {
 			"link 0 reaches n2, n3, n4 and 3 more through a router: vmbr0 has 10.0.0.0/24"},
 		{"an address with a route of its own", example{three, routed("10.0.0.1/32", "10.0.0.2")}, "link-routed", ""},
 		{"sites by nodeid", example{conf{nodes: 5}, Input{Sites: map[string]string{"1": "a", "2": "a", "3": "a", "n4": "b", "n5": "b"}}}, "site-decides",
-			"without site a the other 2 nodes have 2 of 5 votes and need 3"},
+			"without site a, 2 of 5 votes remain, and quorum needs 3"},
 		{"this node's id is unknown", example{three, func() Input { in := routed("10.0.0.1/24", "10.9.0.2"); in.Local = 0; return in }()}, "link-routed", ""},
 		{"VLANs of one bridge without ports", example{three, Input{Interfaces: []nic.Interface{
 			{Link: 0, Name: "vmbr0.10", Below: []string{"vmbr0"}}, {Link: 1, Name: "vmbr0.20", Below: []string{"vmbr0"}}}}}, "links-one-port", "links 0 and 1 both use vmbr0 on this node"},
@@ -65,7 +65,7 @@ func TestCases(t *testing.T) {
 		{"the loss of the heavy one", example{conf{nodes: 2, votes: map[int]int{1: 2}}, Input{}}, "two-nodes", "two nodes and no third vote: the loss of n1 stops n2"},
 		{"three that expect one vote", example{conf{nodes: 3, quorum: "expected_votes: 1"}, Input{}}, "start-apart", "every node becomes quorate when it starts alone"},
 		{"two minutes without a membership", example{conf{nodes: 3, totem: "token: 60000"}, Input{}}, "fence-budget",
-			"a dead node or path freezes the cluster of 3 nodes for 2 min 15 s, of the 50 s that Proxmox VE's HA allows: healthy nodes may reset too"},
+			"a dead node or path freezes the cluster of 3 nodes for 2 min 15 s; with Proxmox VE's HA, which allows 50 s, healthy nodes may reset too"},
 		{"no sites", example{conf{nodes: 4, network: "10.%d.%d.1", quorum: qdevice("10.0.2.9", "ffsplit", 1)}, Input{}}, "qdevice-near", ""},
 		{"a short wait for the device", example{conf{nodes: 16, quorum: strings.Replace(qdevice("10.9.9.9", "ffsplit", 1), "model", "sync_timeout: 10000;model", 1)}, Input{Proxmox: true}}, "qdevice-sync", ""},
 		{"no HA, no budget", example{conf{nodes: 16, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, "qdevice-sync", ""},

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
+// quorumRules are about votes, sites and the quorum device.
 var quorumRules = []Rule{
 	{
 		Code:  "even-split",
@@ -38,7 +39,7 @@ var quorumRules = []Rule{
 				}
 				if r := c.quorum.Split(votequorum.History{}, [][]uint32{rest})[0]; !r.Quorate {
 					c.add(true, "site "+site, evidence{"nodes": c.names(sites[site])},
-						"without site %s the other %d nodes have %d of %d votes and need %d", site, len(rest), r.Votes, r.Expected, r.Needed)
+						"without site %s, %d of %d votes remain, and quorum needs %d", site, r.Votes, r.Expected, r.Needed)
 				}
 			}
 		},
@@ -108,8 +109,8 @@ var quorumRules = []Rule{
 		Fix:   "remove the device, or add a node and set it up again",
 		check: func(c *check) {
 			if q, nodes := c.quorum, c.quorum.Nodes(); len(nodes)%2 == 1 && q.DeviceVotes() > 1 {
-				c.add(true, "quorum.device", nil, "a quorum device with %d votes and %d nodes: without the device %d nodes may fail",
-					q.DeviceVotes(), len(nodes), q.Spare(votequorum.History{}, nodes, false).Nodes)
+				c.add(true, "quorum.device", nil, "a quorum device with %d votes and %d nodes: if the device fails, %s may fail",
+					q.DeviceVotes(), len(nodes), units.Count(q.Spare(votequorum.History{}, nodes, false).Nodes, "node"))
 			}
 		},
 	},

@@ -14,6 +14,7 @@ import (
 // freezePerNode is what one more node adds to token and consensus with Corosync's defaults.
 var freezePerNode = totem.Params{Nodes: 4, HasLink0: true}.Timeouts().Membership() - totem.Params{Nodes: 3, HasLink0: true}.Timeouts().Membership()
 
+// timerRules are about the timers of Totem and knet, and the version of Corosync.
 var timerRules = []Rule{
 	{
 		Code:  "fence-budget",
@@ -21,15 +22,15 @@ var timerRules = []Rule{
 		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node resets itself about " + units.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy. That renewal may be " + units.Round(proxmox.LRMRound) + " old when the freeze begins.",
 		Fix:   fmt.Sprintf("lower token_coefficient (Proxmox VE writes %d into new clusters), or token; disarm HA while you change it", proxmox.TokenCoefficient.Milliseconds()),
 		check: func(c *check) {
-			frozen, nodes, note := c.freeze(c.Config.Totem), len(c.Config.Nodes), "; at most "+units.Round(proxmox.MostFreeze)+" is recommended"
+			frozen, nodes := c.freeze(c.Config.Totem), len(c.Config.Nodes)
 			if nodes < 2 || frozen <= proxmox.MostFreeze || !c.Proxmox && frozen <= proxmox.WatchdogTimeout {
 				return
 			}
+			limit := fmt.Sprintf("Proxmox VE's HA allows %s, and at most %s is recommended", units.Round(proxmox.SafeFreeze), units.Round(proxmox.MostFreeze))
 			if frozen > proxmox.SafeFreeze {
-				note = ": healthy nodes may reset too"
+				limit = fmt.Sprintf("with Proxmox VE's HA, which allows %s, healthy nodes may reset too", units.Round(proxmox.SafeFreeze))
 			}
-			c.add(true, "totem.token", nil, "a dead node or path freezes the cluster of %d nodes for %s, of the %s that Proxmox VE's HA allows%s",
-				nodes, frozen, units.Round(proxmox.SafeFreeze), note)
+			c.add(true, "totem.token", nil, "a dead node or path freezes the cluster of %d nodes for %s; %s", nodes, frozen, limit)
 		},
 	},
 	{
@@ -64,7 +65,7 @@ var timerRules = []Rule{
 		Code:  "failover-late",
 		Finds: "knet's timers and the token's retransmits add up to more than the token timeout",
 		Why:   "When a link dies, knet has to detect it, and the token has to be sent again over another link, before the token timeout expires. With these timers it expires first: a second link does not save the token.",
-		Fix:   "remove knet_ping_interval and knet_ping_timeout, or set knet_ping_timeout to less than half of the token timeout; `quorumwatch advise` calculates it",
+		Fix:   "use a longer token, or a knet_ping_timeout of less than half of the token timeout, as is the default",
 		check: func(c *check) {
 			t := c.Config.Timeouts()
 			for _, l := range c.Config.Links {

@@ -28,11 +28,7 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 				} else if serious {
 					label = "serious"
 				}
-				text := strings.TrimPrefix(x.Subject+": "+x.Title.String(), ": ")
-				if x.Advice != "" {
-					text += " (" + x.Advice + ")"
-				}
-				s.Wrap(label, labels, text)
+				s.Wrap(label, labels, x.Sentence())
 			}
 			if serious && f.Cure != nil {
 				s.Line("")

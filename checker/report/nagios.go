@@ -33,7 +33,11 @@ func (p *plugin) write(w io.Writer) error {
 	for _, d := range p.details {
 		details = append(details, plain(d))
 	}
-	_, err := io.WriteString(w, units.Plain(first+strings.Join(details, "\n")+" | "+strings.Join(p.data, " ")+"\n"))
+	text := first + strings.Join(details, "\n")
+	if len(p.data) > 0 {
+		text += " | " + strings.Join(p.data, " ")
+	}
+	_, err := io.WriteString(w, units.Plain(text+"\n"))
 	return err
 }
 
@@ -75,6 +79,10 @@ func (p *plugin) gap(gap, token time.Duration) {
 // WhatIfNagios writes the result of the command check as a monitoring plug-in. The matching exit status is r.Answer.
 func WhatIfNagios(w io.Writer, r *whatif.Report) error {
 	p := plugin{status: r.Answer, first: r.Text}
+	if r.Check == nil { // Corosync refuses the file
+		p.details = r.Reasons
+		return p.write(w)
+	}
 	for _, l := range r.Check.Limits {
 		if l.Status == whatif.Fail || l.Status == whatif.Warn {
 			p.details = append(p.details, fmt.Sprintf("[%s] %s: %s", l.Status, l.Name, l.Text))

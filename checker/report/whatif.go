@@ -24,27 +24,10 @@ func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
 	}
 	a.record()
 	a.outages()
-	if len(r.Settings) > 0 {
-		a.cluster()
-		if r.Guests > 0 {
-			a.Wrap("traffic", labels, "modelled for "+units.Count(r.Guests, "running guest"))
-		}
-		a.check()
-		if a.Last().Layout != nil && a.Check == nil { // weak points and proposals belong on the first screen
-			a.weak()
-			a.proposals()
-		}
-		a.figures()
-		a.failures()
-		a.events()
-		a.logged()
-	}
-	a.tried()
-	if a.Last().Layout == nil || a.Check != nil {
+	if len(r.Settings) == 0 { // Corosync refuses the file
 		a.proposals()
-	}
-	if a.Check == nil { // check lists its notes among the limits
-		a.list("NOTES", slices.Concat(r.Notes, r.Last().Notes))
+	} else {
+		a.settings()
 	}
 	a.list("NEXT", r.Next)
 	_, err := a.WriteTo(w)
@@ -56,6 +39,35 @@ type answer struct {
 	*whatif.Report
 	Sheet
 	all bool // list every failure separately
+}
+
+// isPlan reports whether the answer is about failures, without a measurement.
+func (a *answer) isPlan() bool {
+	return len(a.Settings) > 0 && a.Last().Layout != nil && a.Check == nil
+}
+
+// settings writes the cluster, its figures and the proposals.
+func (a *answer) settings() {
+	a.cluster()
+	if a.Guests > 0 {
+		a.Wrap("traffic", labels, "modelled for "+units.Count(a.Guests, "running guest"))
+	}
+	a.check()
+	if a.isPlan() { // weak points and proposals belong on the first screen
+		a.weak()
+		a.proposals()
+	}
+	a.figures()
+	a.failures()
+	a.events()
+	a.logged()
+	a.tried()
+	if !a.isPlan() {
+		a.proposals()
+	}
+	if a.Check == nil { // check lists its notes among the limits
+		a.list("NOTES", slices.Concat(a.Notes, a.Last().Notes))
+	}
 }
 
 func (a *answer) record() {
@@ -185,7 +197,7 @@ func (a *answer) figures() {
 	if i := slices.IndexFunc(a.Tried, func(s whatif.Setting) bool {
 		return len(a.Proposals) > 0 && s.Name == a.Proposals[len(a.Proposals)-1].Text
 	}); i >= 0 && len(all) == 1 {
-		all, head = append(all, &a.Tried[i]), append(head, "changed")
+		all, head = append(all, &a.Tried[i]), append(head, "proposed")
 	}
 	rows := [][]string{head}
 	for i, setting := range all {
@@ -262,21 +274,6 @@ func perHour(r checker.Rate) string {
 // share formats a time and its share of the token timeout.
 func share(d, token units.Seconds) string {
 	return fmt.Sprintf("%s (%s)", units.Time(d.Duration()), units.Percent(float64(d)/float64(token)))
-}
-
-func (a *answer) weak() {
-	weak := a.Last().Weak
-	if len(weak) == 0 {
-		return
-	}
-	a.Line("\nWEAK POINTS")
-	column := 0
-	for _, w := range weak {
-		column = max(column, min(width(w.Name), 24)+4)
-	}
-	for _, w := range weak {
-		a.Wrap("  "+w.Name, column, w.Text)
-	}
 }
 
 // failures lists the consequences of each failure, and of pairs of failures that are worse together.
@@ -379,63 +376,5 @@ func (a *answer) logged() {
 			text = "the model did not lose it: either it is lost only in rare phases of the timers, or the cause is not in the record (a stopped daemon, a stalled host, unknown paths)"
 		}
 		a.Wrap("  "+a.clock(logged[i].At), 14, text)
-	}
-}
-
-// tried lists the settings that were tried to find a proposal.
-func (a *answer) tried() {
-	const most = 20
-	if len(a.Tried) == 0 || a.Last().Layout != nil {
-		return
-	}
-	rows := [][]string{{"token losses an hour", "without token", "settings tried"}}
-	for _, s := range a.Tried[:min(len(a.Tried), most)] {
-		losses, gap, text := "", "", s.Name
-		if s.Ring != nil {
-			losses, gap = perHour(s.Ring.Losses), share(s.Ring.WorstGap, s.Timers.Token)
-		}
-		if s.Refused != "" {
-			text += "; refused: " + s.Refused
-		}
-		rows = append(rows, []string{losses, gap, text})
-	}
-	a.Line("")
-	a.Table(rows)
-	if n := len(a.Tried) - most; n > 0 {
-		a.Line("and %d more: --json shows all", n)
-	}
-}
-
-func (a *answer) proposals() {
-	switch {
-	case len(a.Proposals) == 0:
-	case a.Answer == whatif.Bad:
-		a.Line("\nWHAT HELPS, but does not replace the repair")
-	default:
-		a.Line("\nWHAT HELPS")
-	}
-	for _, p := range a.Proposals {
-		a.Wrap("  ", 2, p.Change+": "+p.Text)
-		text := "fixes " + strings.Join(p.Cures, ", ")
-		if len(p.Cures) == 0 {
-			text = "helps in part"
-		}
-		if len(p.Leaves) > 0 {
-			text += "; leaves " + strings.Join(p.Leaves, ", ")
-		}
-		a.Wrap("    ", 4, text)
-		if a.Last().Layout != nil && a.Check == nil {
-			continue // plan shows the effect of a change, advise how to make it
-		}
-		if p.Diff != "" {
-			a.Line("")
-		}
-		a.diff(p.Diff)
-		if len(p.Steps) > 0 {
-			a.Line("")
-		}
-		for i, step := range p.Steps {
-			a.Wrap(fmt.Sprintf("  %d.", i+1), 5, step)
-		}
 	}
 }

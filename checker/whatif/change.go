@@ -2,8 +2,10 @@ package whatif
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,12 +18,13 @@ import (
 // Changes describes changes of a cluster in the form of the command line. The zero value changes nothing.
 // A new field must also appear in the methods "String" and "and": a value with an empty String counts as no change.
 type Changes struct {
-	Add    []string // nodes: NAME, or NAME:SITE
-	Remove []string // nodes, by name
-	Votes  []string // NODE=N,NODE=N
-	Links  int      // number of knet links; 0: unchanged
-	Device string   // quorum device: HOST, or HOST:ALGORITHM; NoDevice: without one
-	Set    []string // any other key of corosync.conf: "totem.token=3000"; see corosync.Config.ReadEdits
+	Add         []string // nodes: NAME, or NAME:SITE
+	Remove      []string // nodes, by name
+	Votes       []string // NODE=N,NODE=N
+	Links       int      // number of knet links; 0: unchanged
+	Device      string   // quorum device: HOST, or HOST:ALGORITHM; NoDevice: without one
+	DeviceApart bool     // move the quorum device's server out of all sites
+	Set         []string // any other key of corosync.conf: "totem.token=3000"; see corosync.Config.ReadEdits
 }
 
 // NoDevice as Changes.Device removes the quorum device.
@@ -32,21 +35,22 @@ func (c Changes) String() string {
 	var out []string
 	add := func(flag string, values ...string) {
 		for _, v := range values {
-			if v != "" {
-				out = append(out, flag+" "+v)
-			}
+			out = append(out, flag+" "+v)
 		}
 	}
 	add("--add-node", c.Add...)
 	add("--remove-node", c.Remove...)
 	add("--votes", c.Votes...)
-	if c.Links > 0 {
+	if c.Links != 0 {
 		add("--links", strconv.Itoa(c.Links))
 	}
 	if c.Device == NoDevice {
 		out = append(out, "--no-qdevice")
-	} else {
+	} else if c.Device != "" {
 		add("--qdevice", c.Device)
+	}
+	if c.DeviceApart {
+		out = append(out, "--qdevice-site=")
 	}
 	add("--set", c.Set...)
 	return strings.Join(out, " ")
@@ -60,7 +64,7 @@ func (c Changes) and(d Changes) Changes {
 	}
 	c.Add, c.Remove = slices.Concat(c.Add, d.Add), slices.Concat(c.Remove, d.Remove)
 	c.Votes, c.Set = slices.Concat(c.Votes, d.Votes), slices.Concat(c.Set, d.Set)
-	c.Links, c.Device = cmp.Or(d.Links, c.Links), cmp.Or(d.Device, c.Device)
+	c.Links, c.Device, c.DeviceApart = cmp.Or(d.Links, c.Links), cmp.Or(d.Device, c.Device), c.DeviceApart || d.DeviceApart
 	return c
 }
 
@@ -69,6 +73,9 @@ func (c Cluster) With(ch Changes) (Cluster, error) {
 	c.Sites = maps.Clone(c.Sites)
 	if c.Sites == nil {
 		c.Sites = map[string]string{}
+	}
+	if ch.DeviceApart {
+		c.DeviceSite = ""
 	}
 	var err error
 	for _, name := range ch.Remove {
@@ -205,7 +212,7 @@ func (c Cluster) withDevice(text string) (Cluster, error) {
 	edits := []corosync.Edit{{Key: "quorum.device"}}
 	if text == NoDevice {
 		if c.Quorum.Device == nil {
-			return c, refuse("", "--no-qdevice: there is none")
+			return c, refuse("", "--no-qdevice: the cluster has no quorum device")
 		}
 		c.DeviceSite = ""
 	} else {
@@ -220,6 +227,9 @@ func (c Cluster) withDevice(text string) (Cluster, error) {
 		}
 		if host == "" || strings.ContainsAny(host, " ,") {
 			return c, refuse("--qdevice 192.0.2.9, or --qdevice witness:ffsplit", "--qdevice %q names no host", text)
+		}
+		if _, err := netip.ParseAddr(strings.Trim(host, "[]")); err != nil && strings.Contains(host, ":") {
+			return c, refuse("the algorithms are ffsplit and lms", "--qdevice %q: unknown algorithm", text)
 		}
 		votes := 0
 		for _, n := range c.Nodes {
@@ -241,10 +251,14 @@ func (c Cluster) edited(edits []corosync.Edit) (Cluster, error) {
 	if len(edits) == 0 {
 		return c, nil
 	}
-	var err error
-	if c.Text, _, err = corosync.Rewrite(c.Conf.File, c.Text, edits); err != nil {
+	text, _, err := corosync.Rewrite(c.Conf.File, c.Text, edits)
+	if refused, ok := errors.AsType[*corosync.ParseError](err); ok { // its line is in a text that the user never sees
+		p := refused.Problems[0]
+		return c, refuse(p.Hint, "after the change Corosync would not start: %s", strings.TrimPrefix(p.Key+": "+p.Reason, ": "))
+	} else if err != nil {
 		return c, err
 	}
+	c.Text = text
 	return c.read(c.Conf.File)
 }
 

@@ -17,6 +17,8 @@ func TestChanges(t *testing.T) {
 			v.SetString("x")
 		case reflect.Int:
 			v.SetInt(2)
+		case reflect.Bool:
+			v.SetBool(true)
 		default:
 			t.Fatalf("%s: add a case for %s", f.Name, f.Type)
 		}

@@ -236,9 +236,14 @@ func (c *check) lacks() string {
 		stalled = max(stalled, p.Unknown)
 	}
 	length, need := c.Check.Length.Duration(), c.Check.Need.Duration()
+	links := slices.DeleteFunc(slices.Clone(c.Last().Layout.Links), func(link int) bool {
+		return slices.ContainsFunc(c.paths, func(p Path) bool { return p.Link == link })
+	})
 	switch {
 	case answered == 0:
 		return "no peer answered"
+	case len(links) > 0:
+		return fmt.Sprintf("link %d was not measured", links[0])
 	case answered < len(c.paths):
 		return fmt.Sprintf("%d of %d paths gave no answer", len(c.paths)-answered, len(c.paths))
 	case probes < 100:
@@ -247,7 +252,7 @@ func (c *check) lacks() string {
 		return "this host stalled too often to measure"
 	case length < need-need/50:
 		return fmt.Sprintf("%s of probes, but a good answer requires %s", units.Round(length), units.Round(need))
-	case need >= 24*time.Hour && len(c.Load) == 0:
+	case need >= 24*time.Hour && len(c.Load) == 0 && !c.NoHost:
 		return "a day without a backup, migration or replication: the path was not measured under load"
 	}
 	return ""
@@ -295,6 +300,9 @@ func (c *check) conclude() {
 		r.Answer, r.Text = Unknown, "not enough was measured: "+lacks
 		if c.answered() > 0 {
 			r.Text = "no problem was measured, but that is not enough for a good answer: " + lacks
+			if l := worst(false, Fail); l != nil {
+				r.Text += ". The " + l.Name + " must change in any case"
+			}
 			r.Next = []string{"measure for " + units.Round(v.Need.Duration()) + ", including a backup or migration: quorumwatch check --for " + strings.TrimSuffix(v.Need.Duration().String(), "0m0s") +
 				", or set trace.keep of the agent to that time, and check later"}
 		}
@@ -306,6 +314,9 @@ func (c *check) conclude() {
 	}
 	if c.answered() < len(c.paths) {
 		r.Next = append(r.Next, "run an agent on every node, or 'quorumwatch reflect --key-file "+c.Cluster.Conf.KeyFile+"' where there is none, and open its UDP port")
+	}
+	if slices.ContainsFunc(r.Proposals, func(p Proposal) bool { return p.After == nil }) {
+		r.Next = append(r.Next, "'quorumwatch plan' accepts the flags of each proposal, and shows all its effects")
 	}
 	if r.Answer == Change {
 		r.Next = append(r.Next, "disarm HA, make the changes, and check again")
@@ -320,9 +331,12 @@ func (c *check) conclude() {
 	case v.Length >= units.Seconds(time.Hour) || probes >= 10_000:
 		v.Confidence = "medium"
 	}
-	r.Reasons = []string{fmt.Sprintf("%s of %s: %d probes on %s, %s during that time",
-		units.Round(v.Length.Duration()), cmp.Or(c.Source, "probes"), c.probes(), units.Count(c.answered(), "path"),
-		units.Count(len(c.Load), "backup, migration or replication job"))}
+	load := units.Count(len(c.Load), "backup, migration or replication job") + " during that time"
+	if c.NoHost {
+		load = "and no data about backups and migrations: make sure that it covers one"
+	}
+	r.Reasons = []string{fmt.Sprintf("%s of %s: %d probes on %s, %s",
+		units.Round(v.Length.Duration()), cmp.Or(c.Source, "probes"), c.probes(), units.Count(c.answered(), "path"), load)}
 	if r.Record != nil && r.Record.Lost > 0 && r.Record.Length < units.Seconds(shortRecord) {
 		r.Reasons = append(r.Reasons, "the model repeats this short record, so its rates can differ from those of replay; their intervals rest on the measured time")
 	}

@@ -20,7 +20,7 @@ func (c *check) limits() {
 		}
 	}
 	if v.Gap = c.gap; last.Ring != nil && last.Ring.WorstGap > c.gap {
-		v.Gap, v.Where = last.Ring.WorstGap, "the token, in the model"
+		v.Gap, v.Where = last.Ring.WorstGap, "a wait for the token in the model"
 	}
 	v.Share = min(1, float64(v.Gap)/float64(last.Timers.Token))
 	freeze := last.Timers.Freeze.Duration()
@@ -168,7 +168,12 @@ func (c *check) loss() Limit {
 		l.Status, l.Cure = Fail, repair
 	case worst.Loss() >= hopelessLoss:
 		l.Status, l.Cure = Warn, repair
-	case ring != nil && ring.Lost > 0, c.Check.Gap*safety >= token:
+	case ring != nil && ring.Lost > 0:
+		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "measure for longer, and find what loses packets")
+	case c.Check.Gap*safety >= token && worst.Lost() == 0:
+		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "a longer token")
+		l.Text += fmt.Sprintf(", but the model waits up to %s for the token, half of its timeout or more", units.Time(c.Check.Gap.Duration()))
+	case c.Check.Gap*safety >= token:
 		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "measure for longer, and find what loses packets")
 	default:
 		l.Cure = ""
@@ -191,11 +196,11 @@ func (c *check) delay() Limit {
 		l.Text += ": every token would be sent twice"
 	case pair >= proxmox.UnstableRTT && nodes > 3:
 		l.Status, l.Cure = Warn, cure
-		l.Text += fmt.Sprintf("; with a round trip of %s, above %s, Proxmox considers more than three nodes unlikely to be stable",
-			units.Round(pair), units.Round(proxmox.UnstableRTT))
+		l.Text += fmt.Sprintf("; with a round trip of %s, above %d ms, Proxmox considers more than three nodes unlikely to be stable",
+			units.Round(pair), proxmox.UnstableRTT.Milliseconds())
 	case pair >= proxmox.SupportedRTT:
 		l.Status, l.Cure = Warn, cure
-		l.Text += fmt.Sprintf("; a round trip of %s is outside of Proxmox's range (%s)", units.Round(pair), units.Round(proxmox.SupportedRTT))
+		l.Text += fmt.Sprintf("; a round trip of %s is outside of Proxmox's range (%d ms)", units.Round(pair), proxmox.SupportedRTT.Milliseconds())
 	}
 	return l
 }

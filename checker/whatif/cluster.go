@@ -116,7 +116,7 @@ func ReadCluster(name string, text []byte, sites map[string]string, libknet stri
 	return c, c.check()
 }
 
-// RefusedError is returned for a corosync.conf with which Corosync does not start. Lint returns more details about it.
+// RefusedError is returned for a corosync.conf with which Corosync does not start.
 type RefusedError struct {
 	*corosync.ParseError
 	Name string
@@ -236,11 +236,11 @@ func (c *Cluster) check() error {
 	return nil
 }
 
-// CheckSites returns an error if Sites has a node that the cluster does not have.
-func (c *Cluster) CheckSites() error {
-	for _, node := range slices.Sorted(maps.Keys(c.Sites)) {
+// CheckSites returns an error if the result of ReadSites has a node that the cluster does not have.
+func (c *Cluster) CheckSites(sites map[string]string) error {
+	for _, node := range slices.Sorted(maps.Keys(sites)) {
 		if c.node(node) == nil {
-			return refuse("the nodes are "+c.nodeNames(), "site %s: no node named %q", c.Sites[node], node)
+			return refuse("the nodes are "+c.nodeNames(), "site %s: no node named %q", sites[node], node)
 		}
 	}
 	return nil

@@ -317,7 +317,7 @@ func TestRefused(t *testing.T) {
 		"--votes a1=0":                        with(Changes{Votes: []string{"a1=0"}}),
 		"is not NODE=N":                       with(Changes{Votes: []string{"a1"}}),
 		"quorum.device and last_man_standing": with(Changes{Device: "w", Set: []string{"quorum.last_man_standing=1"}}),
-		"there is none":                       with(Changes{Device: NoDevice}),
+		"has no quorum device":                with(Changes{Device: NoDevice}),
 		"need wait_for_all":                   with(Changes{Set: []string{"quorum.auto_tie_breaker=1", "quorum.last_man_standing=1"}}),
 		"ffsplit needs one vote":              with(Changes{Votes: []string{"a1=2"}, Device: "w:ffsplit"}),
 		`"NaN" is not a ratio`:                assume(Network{Loss: []string{"NaN"}}),

@@ -44,7 +44,7 @@ func Judge(in Input) (*Report, error) {
 	r, j := &Report{Schema: Schema}, &judge{Input: in}
 	j.Runs = cmp.Or(j.Runs, DefaultRuns)
 	if in.Cluster.Conf.Transport != "knet" && (in.Trace != nil || in.Network.impaired()) {
-		return nil, refuse("the model of the token supports knet only; without losses, votes and failures can be examined", "totem.transport is %s",
+		return nil, refuse("the model of the token supports only knet; 'quorumwatch plan' without --loss examines votes and failures", "totem.transport is %s",
 			in.Cluster.Conf.Transport)
 	}
 	if in.Trace != nil {
@@ -80,7 +80,7 @@ func Judge(in Input) (*Report, error) {
 		r.Guests += n.Guests
 	}
 	if in.Trace == nil {
-		r.Assumed = in.Network.describe(last.cluster) + "; " + j.resets(last.cluster)
+		r.Assumed = in.Network.describe(last.cluster) + j.resets(last.cluster)
 	}
 	if r.Answer == Unknown { // the record has too little data
 		return r, nil
@@ -99,6 +99,11 @@ func Judge(in Input) (*Report, error) {
 		}
 	}
 	r.conclude(&in)
+	if in.Trace != nil && r.Answer == Good {
+		if names := unmeasured(last.cluster, in.Trace); len(names) > 0 {
+			r.Answer, r.Text = Unknown, "not enough data: no problem was found, but the record has nothing about "+strings.Join(names, ", ")
+		}
+	}
 	return r, nil
 }
 

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -56,16 +58,8 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 	if f.config == nil {
 		return f
 	}
-	changed := func(x candidate) ([]byte, error) {
-		edits, err := f.config.ReadEdits(x.Set...)
-		if err != nil {
-			return nil, err
-		}
-		out, _, err := corosync.Rewrite(name, text, edits)
-		return out, err
-	}
 	proposals := search(corrections(f.config, problems), weigh(f.Findings), func(x candidate) ([]WeakPoint, error) {
-		out, err := changed(x)
+		out, err := f.edited(text, x.Set)
 		found, _, _ := examine(name, out, host)
 		return weigh(found), err
 	})
@@ -76,9 +70,19 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 		return cmp.Or(cmp.Compare(len(a.Cures), len(b.Cures)), cmp.Compare(len(b.Change), len(a.Change)))
 	})
 	best.Before = text
-	best.After, _ = changed(candidate{Changes: best.changes}) // it has succeeded before
+	best.After, _ = f.edited(text, best.changes.Set) // it has succeeded before
 	f.Cure = &best
 	return f
+}
+
+// edited returns the text of the file with edits in the form of Changes.Set.
+func (f *LintedFile) edited(text []byte, set []string) ([]byte, error) {
+	edits, err := f.config.ReadEdits(set...)
+	if err != nil {
+		return nil, err
+	}
+	text, _, err = corosync.Rewrite(f.Name, text, edits)
+	return text, err
 }
 
 // examine returns the findings about a file, the worst first. The configuration is nil after a syntax error.
@@ -113,7 +117,7 @@ func weigh(found []finding.Finding) []WeakPoint {
 	var out []WeakPoint
 	for i := range found {
 		if f := &found[i]; f.Serious() {
-			out = append(out, WeakPoint{Name: f.Subject + " " + f.Code, harm: harmOf(f), cases: 1, layout: true})
+			out = append(out, WeakPoint{Name: strings.TrimSuffix(f.Subject+" "+f.Code, " "+lint.CodeMistake), harm: harmOf(f), cases: 1, layout: true})
 		}
 	}
 	return out
@@ -148,4 +152,33 @@ func Compare(files []LintedFile) Linted {
 		out.Answer = max(out.Answer, Change)
 	}
 	return out
+}
+
+// Report returns the answer to any question about the file: Bad, with the mistakes and a correction. If the edits in set, in the form
+// of Changes.Set, make Corosync accept the file, the answer is Change with these as the proposal.
+func (e *RefusedError) Report(set []string) *Report {
+	f := Lint(e.Name, e.Text, lint.Input{})
+	r := &Report{Schema: Schema, Answer: Bad, Text: e.Name + ": Corosync does not start with this file", Settings: []Setting{}}
+	for _, x := range f.Findings {
+		if x.Serious() {
+			place := ""
+			if x.Line > 0 {
+				place = fmt.Sprintf("line %d: ", x.Line)
+			}
+			r.Reasons = append(r.Reasons, place+x.Sentence())
+		}
+	}
+	if len(set) > 0 && f.config != nil {
+		text, err := f.edited(e.Text, set)
+		if after := Lint(e.Name, text, lint.Input{}); err == nil && after.Answer != Bad {
+			r.Answer, r.Text = Change, r.Text+", but does with the change"
+			f.Cure = &Proposal{Text: "as requested", Change: Changes{Set: set}.String(), Before: e.Text, After: text,
+				Effect: compare(weigh(f.Findings), weigh(after.Findings))}
+		}
+	}
+	if f.Cure != nil {
+		r.Proposals = []Proposal{*f.Cure}
+	}
+	r.Next = []string{"correct the file, and ask again"}
+	return r
 }

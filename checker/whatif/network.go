@@ -15,7 +15,7 @@ import (
 )
 
 // Network describes an assumed network in the form of the command line: "5ms" or "1%" applies to all paths between sites, "within=1ms" to
-// those inside of sites, "a-b=8ms" to a pair of sites, "pve3=40ms" to all paths of a node, "/1=20ms" to a link, "a-b/1=20ms" to both. If
+// those within sites, "a-b=8ms" to a pair of sites, "pve3=40ms" to all paths of a node, "/1=20ms" to a link, "a-b/1=20ms" to both. If
 // several apply to a path, the last one counts.
 //
 // A new field needs a case in each method: impaired, check, of and describe.
@@ -36,7 +36,7 @@ func (n Network) check(stretched bool) error {
 		for _, text := range SplitList(strings.Join(a.texts, ",")) {
 			where, _, placed := strings.Cut(text, "=")
 			if pair, _, _ := strings.Cut(where, "/"); !stretched && (!placed || pair == "" || pair == "between") {
-				return refuse(a.flag+" within="+a.example+" is for paths inside of a site; --site defines the sites of the nodes",
+				return refuse(a.flag+" within="+a.example+" is for paths within a site; --site defines the sites of the nodes",
 					"%s between sites, but there is one site", a.flag)
 			}
 		}
@@ -112,8 +112,11 @@ func (n Network) of(c *Cluster) (paths, error) {
 	})
 }
 
-// describe returns the assumed paths of a cluster in words.
+// describe returns the assumed paths of a cluster in words, followed by a semicolon. A single node has none.
 func (n Network) describe(c *Cluster) string {
+	if len(c.Nodes) < 2 {
+		return ""
+	}
 	where, least, most, loss := "between sites", units.Seconds(math.MaxInt64), units.Seconds(0), 0.0
 	if len(c.sites()) < 2 {
 		where = "between nodes"
@@ -137,7 +140,7 @@ func (n Network) describe(c *Cluster) string {
 		}
 		text += "; libknet " + cmp.Or(c.Libknet, "1.27 or later")
 	}
-	return text
+	return text + "; "
 }
 
 // place parses the part of an assumption that selects paths.

@@ -12,10 +12,9 @@ import (
 
 // Proposal is a change that removes weak points. It was examined like any other change.
 type Proposal struct {
-	Text   string   `json:"text"`
-	Change string   `json:"change"` // as flags of the command line
-	Cures  []string `json:"cures"`  // names of the weak points that it removes
-	Leaves []string `json:"leaves"` // names of the weak points that remain
+	Text   string `json:"text"`
+	Change string `json:"change"` // as flags of the command line
+	Effect
 	Diff   string   `json:"diff,omitempty"`
 	Steps  []string `json:"steps,omitempty"` // how to apply it, in order
 	Before []byte   `json:"-"`               // corosync.conf as it is, and changed; nil if the change is more than that
@@ -41,27 +40,22 @@ func set(text string, edits ...string) candidate {
 
 // String returns the change in words.
 func (c candidate) String() string {
-	parts, defaults, without := []string{}, []string{}, []string{}
+	var parts, removed []string
 	if c.text != "" {
 		parts = append(parts, c.text)
 	}
 	for _, edit := range c.Set {
 		key, value, _ := strings.Cut(edit, "=")
 		switch name := key[strings.LastIndex(key, ".")+1:]; {
-		case value == "" && strings.HasPrefix(key, "totem."):
-			defaults = append(defaults, name)
 		case value == "":
-			without = append(without, name)
+			removed = append(removed, name)
 		case c.text == "":
 			parts = append(parts, name+": "+value)
 		}
 	}
-	if len(defaults) > 0 {
-		slices.Sort(defaults)
-		parts = append(parts, "default "+strings.Join(slices.Compact(defaults), ", "))
-	}
-	if len(without) > 0 {
-		parts = append(parts, "without "+strings.Join(without, ", "))
+	if len(removed) > 0 {
+		slices.Sort(removed)
+		parts = append(parts, "remove "+units.List(slices.Compact(removed)))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -71,24 +65,24 @@ func search(candidates []candidate, before []WeakPoint, try func(candidate) ([]W
 	helps := func(x candidate) (p Proposal) {
 		if after, err := try(x); err == nil { // otherwise the change is not possible
 			p = Proposal{Text: x.String(), Change: x.Changes.String(), changes: x.Changes}
-			p.Cures, p.Leaves = compare(before, after)
+			p.Effect = compare(before, after)
 		}
 		return p
 	}
 	var together candidate
 	complete, most := false, 0
-	add := func(x candidate, least int) bool { // least: number of weak points that it must remove
+	add := func(x candidate, least int) bool { // least: the gains that it must have
 		p := helps(x)
-		for i := 0; i < len(x.Set) && len(p.Cures) > 0 && !x.whole; {
+		for i := 0; i < len(x.Set) && p.gains() > 0 && !x.whole; {
 			less := x
 			less.Set = slices.Delete(slices.Clone(x.Set), i, i+1)
-			if q := helps(less); len(q.Cures) >= len(p.Cures) && len(q.Leaves) <= len(p.Leaves) {
+			if q := helps(less); q.gains() >= p.gains() && len(q.Leaves) <= len(p.Leaves) {
 				x, p = less, q
 			} else {
 				i++
 			}
 		}
-		if len(p.Cures) < least || slices.ContainsFunc(out, func(o Proposal) bool { return o.Change == p.Change }) {
+		if p.gains() < least || slices.ContainsFunc(out, func(o Proposal) bool { return o.Change == p.Change }) {
 			return false
 		}
 		out, complete = append(out, p), complete || len(p.Leaves) == 0
@@ -102,7 +96,7 @@ func search(candidates []candidate, before []WeakPoint, try func(candidate) ([]W
 		if !add(x, least) {
 			continue
 		}
-		most = max(most, len(out[len(out)-1].Cures))
+		most = max(most, out[len(out)-1].gains())
 		if together.Device == "" || x.Device == "" {
 			together = together.and(x)
 		}
@@ -135,7 +129,7 @@ func (j *judge) proposeLayout(r *Report, now *Setting) {
 	})
 }
 
-// addSideEffects adds to the Leaves of each proposal the weak points of the token that it would cause. A second link is a gain, for
+// addSideEffects adds to each proposal its effect on the token. A second link is a gain, for
 // example, even if the timers are too short for a failover.
 func (j *judge) addSideEffects(proposals []Proposal, now *Setting) error {
 	for i := range proposals {
@@ -148,11 +142,13 @@ func (j *judge) addSideEffects(proposals []Proposal, now *Setting) error {
 		if err := j.runRing(&s); err != nil {
 			return err
 		}
-		for _, w := range weakOf(j.weakPoints(&s), false) {
-			if !hasWeak(now.Weak, w.Name) && !slices.Contains(p.Leaves, w.Name) {
-				p.Leaves = append(p.Leaves, w.Name)
+		after := weakOf(j.weakPoints(&s), false)
+		for _, w := range weakOf(now.Weak, false) {
+			if !hasWeak(after, w.Name) {
+				p.Cures = append(p.Cures, w.Name)
 			}
 		}
+		p.leave(after)
 	}
 	return nil
 }
@@ -230,6 +226,9 @@ func (c *Cluster) layouts() []candidate {
 			out = append(out, candidate{Changes: Changes{Add: []string{"NODE:" + site}}, text: "one more node in site " + site}.and(device))
 		}
 		out = append(out, device)
+	}
+	if c.Quorum.Device != nil && c.DeviceSite != "" {
+		out = append(out, candidate{Changes: Changes{DeviceApart: true}, text: "the quorum device's server at a separate place"})
 	}
 	if len(c.Links) == 1 {
 		second := candidate{Changes: Changes{Links: 2}, text: "a second link, over other switches and another route, without migrations and guests on it"}

@@ -43,34 +43,39 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		if s.Refused != "" {
 			continue
 		}
-		cures, leaves := compare(before, s.Weak)
-		if cured := len(cures) > 0 && len(leaves) == 0; cured || s.losses()*2 < losses {
+		effect := compare(before, s.Weak)
+		if cured := len(effect.Cures) > 0 && len(effect.Leaves) == 0; cured || s.losses()*2 < losses {
 			losses = s.losses()
 			remaining := j.mistakes(&changed)
 			for _, w := range j.mistakes(c) {
 				if !hasWeak(remaining, w.Name) {
-					cures = append(cures, w.Name)
+					effect.Cures = append(effect.Cures, w.Name)
 				}
 			}
-			for _, w := range remaining {
-				leaves = append(leaves, w.Name)
-			}
-			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Cures: cures, Leaves: leaves, Before: c.Text,
-				After: changed.Text, Steps: steps(&changed)}
+			effect.leave(slices.Concat(s.Weak, remaining, weakOf(now.Weak, true)))
+			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Effect: effect, Before: c.Text, After: changed.Text,
+				Steps: steps(&changed), changes: x.Changes}
 			if cured {
 				break
 			}
 		}
 	}
-	if best != nil {
-		if j.record != nil {
-			best.Before = j.Cluster.Text // the diff must apply to the real file, so it includes Input.Changes
-		}
-		covered := func(p Proposal) bool {
-			return !slices.ContainsFunc(p.Cures, func(name string) bool { return !slices.Contains(best.Cures, name) })
-		}
-		r.Proposals = append(slices.DeleteFunc(r.Proposals, covered), *best)
+	if best == nil {
+		return nil
 	}
+	if j.record != nil && len(j.Changes) > 0 { // the diff must apply to the real file, so it includes Input.Changes
+		changed, err := j.Cluster.With(j.Changes[len(j.Changes)-1].and(best.changes))
+		if err != nil {
+			return err
+		}
+		if best.Before, best.After = j.Cluster.Text, changed.Text; bytes.Equal(best.Before, best.After) {
+			best.Before, best.After, best.Steps = nil, nil, []string{"leave corosync.conf as it is: the proposal only undoes --set"}
+		}
+	}
+	covered := func(p Proposal) bool {
+		return len(p.Eases) == 0 && !slices.ContainsFunc(p.Cures, func(name string) bool { return !slices.Contains(best.Cures, name) })
+	}
+	r.Proposals = append(slices.DeleteFunc(r.Proposals, covered), *best)
 	return nil
 }
 
@@ -182,10 +187,11 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 				fmt.Sprintf("totem.interface.%d.knet_link_priority=%d", best.Link, used.Priority+1)))
 		}
 	}
-	pings := []candidate{fast}
-	for _, timeout := range []time.Duration{token / 3, token, 2 * token} {
-		timeout = max(timeout.Round(totem.HeartbeatTick), 3*totem.HeartbeatTick)
-		pings = append(pings, fast.and(set("timeout "+ms(timeout)+" ms", "totem.interface.*.knet_ping_timeout="+ms(timeout))))
+	pings, last := []candidate{fast}, time.Duration(0)
+	for _, want := range []time.Duration{token / 3, token, 2 * token} {
+		if timeout := max(want.Round(totem.HeartbeatTick), 3*totem.HeartbeatTick); timeout > last {
+			pings, last = append(pings, fast.and(set("timeout "+ms(timeout)+" ms", "totem.interface.*.knet_ping_timeout="+ms(timeout)))), timeout
+		}
 	}
 	out = append(append(out, pings...), retransmits)
 	for _, x := range pings {
@@ -196,10 +202,12 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		longer = append(longer, safety*r.Stall.Length.Duration()+1)
 	}
 	slices.Sort(longer)
+	last = base
 	for _, want := range longer {
 		const step = 500 * time.Millisecond
-		if b := (want - (token - base) + step - 1) / step * step; b > base {
-			out = append(out, tokenOf(b), tokenOf(b).and(fast), tokenOf(b).and(fast).and(retransmits))
+		b := max((want-(token-base)+step-1)/step*step, defaultToken) // a shorter one may be a weak point for lint
+		if b > last {
+			out, last = append(out, tokenOf(b), tokenOf(b).and(fast), tokenOf(b).and(fast).and(retransmits)), b
 		}
 	}
 	return out

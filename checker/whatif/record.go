@@ -3,6 +3,7 @@ package whatif
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -77,6 +78,9 @@ type record struct {
 }
 
 func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
+	if len(c.Nodes) < 2 {
+		return nil, refuse("", "a cluster of one node has no paths")
+	}
 	copied := *t
 	r := &record{cluster: c, trace: &copied, usual: paths{}}
 	r.slots.From, r.slots.Until = t.Span()
@@ -112,6 +116,27 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 	}
 	r.busy = r.disturbances()
 	return r, nil
+}
+
+// unmeasured returns the links and nodes of a cluster that have no path in a trace: "link 1", "node pve4".
+func unmeasured(c *Cluster, t *trace.Trace) (names []string) {
+	links, nodes := map[int]bool{}, map[uint32]bool{}
+	for p, s := range t.Paths {
+		if s.First() < s.Next() {
+			links[p.Link], nodes[p.From], nodes[p.To] = true, true, true
+		}
+	}
+	for _, l := range c.Links {
+		if !links[l.Number] {
+			names = append(names, fmt.Sprint("link ", l.Number))
+		}
+	}
+	for _, n := range c.Nodes {
+		if !nodes[n.ID] {
+			names = append(names, "node "+n.Name)
+		}
+	}
+	return names
 }
 
 // usualDelay returns the median of a few hundred samples spread over a series.

@@ -57,16 +57,16 @@ func (r *Report) conclude(in *Input) {
 		}
 		names, texts = append(names, w.Name), append(texts, w.Text)
 	}
-	asked, good := r.Settings[min(1, len(r.Settings)-1):], 0
-	for i := range asked {
-		if len(asked[i].Weak) == 0 {
-			good++
+	asked, good := r.Settings[min(1, len(r.Settings)-1):], []string{}
+	for _, s := range asked {
+		if len(s.Weak) == 0 {
+			good = append(good, s.Name)
 		}
 	}
 	onlyMistakes := !slices.ContainsFunc(r.Last().Weak, func(w WeakPoint) bool { return w.Limit != LimitConfig })
 	switch quiet := 10 * time.Minute; {
-	case len(asked) > 1 && good > 0 && good < len(asked):
-		r.Answer, r.Text = Change, fmt.Sprintf("%d of %d changes leave no weak point", good, len(asked))
+	case len(asked) > 1 && len(good) > 0 && len(good) < len(asked):
+		r.Answer, r.Text = Change, "no weak point with "+strings.Join(good, ", or with ")
 		return
 	case len(names) > 0 && !in.Failures && len(weakOf(r.Last().Weak, false)) == 0:
 		r.Answer, r.Text, r.Reasons = Change, units.Count(len(names), "mistake")+" in corosync.conf", texts
@@ -77,7 +77,7 @@ func (r *Report) conclude(in *Input) {
 		r.Answer = Bad
 	case in.Propose && r.Record != nil && r.Record.Length < units.Seconds(quiet):
 		r.Answer = Unknown
-		r.Text = fmt.Sprintf("not enough data: no problem was found, but the record is only %s long, and at least %s are needed",
+		r.Text = fmt.Sprintf("not enough data: these settings have no weak point, but the record is only %s long, and at least %s are needed",
 			units.Time(r.Record.Length.Duration()), units.Round(quiet))
 		return
 	}
@@ -93,10 +93,14 @@ func (r *Report) conclude(in *Input) {
 		if r.Record != nil && slices.ContainsFunc(r.Record.Links, func(l Loss) bool { return l.Loss >= highLoss }) {
 			r.Next = append(r.Next, "settings only limit the damage, so repair the path too: 'quorumwatch check' evaluates the path itself")
 		}
-	case in.Propose:
+	case in.Propose && r.Record != nil && r.Record.Lost > 0:
 		r.Text, r.Reasons = "no setting helps: the path must be repaired", texts
+	case in.Propose:
+		r.Text, r.Reasons = "none of the tested settings helps", texts
 	case r.Answer == Good:
 		r.Text = "the token is never lost"
+	case len(asked) > 1:
+		r.Text, r.Reasons = "none of the changes is enough; with the last one, "+texts[0], texts[1:]
 	default:
 		r.Text, r.Reasons = texts[0], texts[1:]
 	}

@@ -60,7 +60,7 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 	if s.Layout != nil {
 		before = len(out)
 		if s.Layout.Stopped != "" {
-			out = append(out, WeakPoint{Limit: LimitVotes, Name: "now", Text: "NO QUORUM at present: " + s.Layout.Stopped,
+			out = append(out, WeakPoint{Limit: LimitVotes, Name: "present quorum", Text: "NO QUORUM at present: " + s.Layout.Stopped,
 				harm: float64(SplitBrain) + 1, cases: len(failures), layout: true})
 			failures = nil
 		}
@@ -77,6 +77,7 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 		w := WeakPoint{Limit: LimitVotes, Name: NameOf(same, s.Failures), Text: f.Text, harm: float64(f.Impact), cases: len(same), layout: true}
 		switch {
 		case f.Kind == NodeCutOff && len(out) > before: // already covered by the failure of the node
+		case f.Kind == NodeDown && len(s.Layout.Nodes) == 1: // it costs only itself
 		case f.Kind == ColdStart && f.Impact == Stopped: // that is the purpose of wait_for_all
 		case f.Kind == LinkDown, f.Kind == PathOnLink, f.Kind == SharedDown:
 			if w.Limit = LimitLinks; f.Impact >= Freeze { // another link would help
@@ -154,36 +155,49 @@ func (j *judge) mistakes(c *Cluster) (out []WeakPoint) {
 // fenced reports whether Proxmox VE's HA resets nodes.
 func (j *judge) fenced() bool { return (j.Armed == nil || len(j.Armed) > 0) && j.Cluster.Watchdog == 0 }
 
-// compare reports which weak points a change removes and which it leaves. Both are empty if it makes anything worse. A new weak point is
-// acceptable if it means less harm in fewer cases than those that are removed: stopping is better than a split brain.
-func compare(before, after []WeakPoint) (cures, leaves []string) {
-	old, worst, cases := map[string]WeakPoint{}, 0.0, 0
-	cures, leaves = []string{}, []string{}
-	for _, w := range before {
-		old[w.Name] = w
-	}
-	for _, w := range after {
-		if was, known := old[w.Name]; known && w.harm <= was.harm {
-			delete(old, w.Name)
+// Effect is what a change does to the weak points, by their names.
+type Effect struct {
+	Cures  []string `json:"cures"`           // it removes these
+	Eases  []string `json:"eases,omitempty"` // these remain, but no longer cause a split brain
+	Leaves []string `json:"leaves"`          // these remain, eased or not, or are new
+}
+
+// gains ranks changes by the weak points that they improve. One that is eased counts half.
+func (e Effect) gains() int { return 2*len(e.Cures) + len(e.Eases) }
+
+// leave adds the weak points that the change does not remove to Leaves.
+func (e *Effect) leave(all []WeakPoint) {
+	for _, w := range all {
+		if !slices.Contains(e.Cures, w.Name) && !slices.Contains(e.Leaves, w.Name) {
+			e.Leaves = append(e.Leaves, w.Name)
 		}
 	}
-	for _, w := range before {
-		if _, gone := old[w.Name]; gone {
-			cures, worst, cases = append(cures, w.Name), max(worst, w.harm), cases+w.cases
-		}
-	}
-	for _, w := range after {
-		if i := slices.IndexFunc(before, func(b WeakPoint) bool { return b.Name == w.Name && b.harm >= w.harm }); i >= 0 {
-			if w.layout && w.harm < before[i].harm {
-				w.Name += " in part"
-			}
-			leaves = append(leaves, w.Name)
+}
+
+// compare returns the effect of a change. It is empty if the change makes anything worse. A new weak point is acceptable if it means less
+// harm in fewer cases than those that are improved: stopping is better than a split brain.
+func compare(before, after []WeakPoint) Effect {
+	e, worst, cases := Effect{Cures: []string{}, Leaves: []string{}}, 0.0, 0
+	for _, old := range before {
+		i := slices.IndexFunc(after, func(w WeakPoint) bool { return w.Name == old.Name && w.harm <= old.harm })
+		switch {
+		case i < 0:
+			e.Cures = append(e.Cures, old.Name)
+		case old.layout && old.harm == float64(SplitBrain) && after[i].harm < old.harm:
+			e.Eases = append(e.Eases, old.Name)
+		default:
 			continue
 		}
-		leaves = append(leaves, w.Name)
+		worst, cases = max(worst, old.harm), cases+old.cases
+	}
+	for _, w := range after {
+		e.Leaves = append(e.Leaves, w.Name)
+		if slices.ContainsFunc(before, func(old WeakPoint) bool { return old.Name == w.Name && old.harm >= w.harm }) {
+			continue
+		}
 		if cases -= w.cases; !w.layout || w.harm >= worst || cases <= 0 {
-			return nil, nil
+			return Effect{}
 		}
 	}
-	return cures, leaves
+	return e
 }

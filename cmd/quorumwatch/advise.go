@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -10,10 +9,7 @@ import (
 )
 
 func newAdviseCommand(p *process) *cobra.Command {
-	var (
-		from     record
-		onlyDiff bool
-	)
+	var from record
 	cmd := &cobra.Command{
 		Use:   "advise [trace]",
 		Short: "Find the smallest change to corosync.conf that helps on the measured network",
@@ -29,30 +25,15 @@ The record is a trace file, or comes from this node's agent.`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	from.register(cmd)
-	cmd.Flags().BoolVar(&onlyDiff, "diff", false, "print only the diff, for patch(1)")
-	newQuestion(p, cmd, func(ctx context.Context, q *question, args []string) (whatif.Answer, error) {
+	q := newWhatIf(p, cmd, func(ctx context.Context, q *question, args []string) (*whatif.Report, error) {
 		in, err := from.input(ctx, p, args)
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
 		in.Propose = true
-		r, err := q.judge(ctx, in)
-		if err != nil {
-			return 0, err
-		}
-		if !onlyDiff {
-			return q.write(r)
-		}
-		for _, note := range r.Notes { // the diff may be for another cluster
-			fmt.Fprintf(q.err, "quorumwatch: %s\n", note)
-		}
-		if len(r.Proposals) == 0 {
-			fmt.Fprintf(q.err, "quorumwatch: no diff: %s\n", r.Text)
-			return r.Answer, nil
-		}
-		_, err = fmt.Fprint(q.out, diffOf(r.Proposals[0]))
-		return r.Answer, err
+		return q.judge(ctx, in)
 	})
+	cmd.Flags().BoolVar(&q.diff, "diff", false, "print only the diff, for patch(1)")
 	cmd.MarkFlagsMutuallyExclusive("json", "diff")
 	return cmd
 }

@@ -132,7 +132,7 @@ func TestRecordOfLocalAgent(t *testing.T) {
 	if status := run(t.Context(), []string{"replay"}, p); status != 0 {
 		t.Errorf("status %d\n%s%s", status, &out, &errs)
 	}
-	if status, _, errs := runCommand(t, "replay", "a.trace", "--agent", url); status != int(whatif.Unknown) || !strings.Contains(errs, "mutually exclusive") {
+	if status, _, errs := runCommand(t, "replay", "a.trace", "--agent", url); status != int(whatif.Unknown) || !strings.Contains(errs, "cannot be combined") {
 		t.Errorf("with a file and an agent: status %d: %s", status, errs)
 	}
 }

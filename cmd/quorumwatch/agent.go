@@ -43,7 +43,7 @@ cluster.
 SIGHUP reloads the configuration and corosync.conf. Changes to corosync.conf are detected
 automatically.`,
 		Example: `  quorumwatch agent
-  quorumwatch agent --web-listen :8412 --probe-interval 20ms
+  quorumwatch agent --web-listen 127.0.0.1:9412 --probe-interval 20ms
   curl http://127.0.0.1:8412/report.txt`,
 		Args: arguments(cobra.NoArgs),
 	}

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/rogpeppe/go-internal/diff"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -18,9 +18,9 @@ import (
 // question is a command whose exit status is its answer: lint, plan, replay, advise and check.
 type question struct {
 	*process
-	json    bool
-	columns int
-	all     bool // list every case
+	json, nagios, diff bool // other formats than text
+	columns            int
+	all                bool // list every case
 }
 
 const exitStatuses = `Exit status:
@@ -40,9 +40,27 @@ func changesOf(set []string) []whatif.Changes {
 	return []whatif.Changes{{Set: set}}
 }
 
-// newQuestion makes cmd a question, which ask answers. An answer that cannot be written has status 3, too, so that a
+// newWhatIf makes cmd a question that ask answers with a Report.
+func newWhatIf(p *process, cmd *cobra.Command, ask func(ctx context.Context, q *question, args []string) (*whatif.Report, error)) *question {
+	return newQuestion(p, cmd, func(ctx context.Context, q *question, args []string) (whatif.Answer, error) {
+		r, err := ask(ctx, q, args)
+		if refused, ok := errors.AsType[*whatif.RefusedError](err); ok {
+			set, _ := cmd.Flags().GetStringArray("set") // each of these commands has the flag
+			r, err = refused.Report(set), nil
+		}
+		if err != nil {
+			if q.nagios { // monitoring reads standard output
+				fmt.Fprintf(q.out, "UNKNOWN - %v\n", err)
+			}
+			return 0, err
+		}
+		return r.Answer, q.write(r)
+	})
+}
+
+// newQuestion makes cmd a question, which ask answers and prints. An answer that cannot be written has status 3, too, so that a
 // full disk is not mistaken for an answer.
-func newQuestion(p *process, cmd *cobra.Command, ask func(ctx context.Context, q *question, args []string) (whatif.Answer, error)) *cobra.Command {
+func newQuestion(p *process, cmd *cobra.Command, ask func(ctx context.Context, q *question, args []string) (whatif.Answer, error)) *question {
 	q := &question{process: p}
 	cmd.Long += "\n\n" + exitStatuses
 	cmd.Flags().SortFlags = false
@@ -60,15 +78,12 @@ func newQuestion(p *process, cmd *cobra.Command, ask func(ctx context.Context, q
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return q.unanswered(flagError(cmd, err)) })
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		a, err := ask(cmd.Context(), q, args)
-		if refused, ok := errors.AsType[*whatif.RefusedError](err); ok {
-			a, err = q.lint([]whatif.LintedFile{whatif.Lint(refused.Name, refused.Text, lint.Input{})})
-		}
 		if err == nil && a != whatif.Good {
 			return statusError(a)
 		}
 		return q.unanswered(err)
 	}
-	return cmd
+	return q
 }
 
 // unanswered prints an error and returns the exit status of a question without an answer.
@@ -118,13 +133,26 @@ func diffOf(p whatif.Proposal) string {
 	return string(diff.Diff("a/corosync.conf", p.Before, "b/corosync.conf", p.After))
 }
 
-// write writes an answer in the width of the terminal.
-func (q *question) write(r *whatif.Report) (whatif.Answer, error) {
+// write writes an answer in the requested format.
+func (q *question) write(r *whatif.Report) error {
 	for i := range r.Proposals {
 		r.Proposals[i].Diff = diffOf(r.Proposals[i])
 	}
-	if q.json {
-		return r.Answer, report.JSON(q.out, r)
+	switch {
+	case q.json:
+		return report.JSON(q.out, r)
+	case q.nagios:
+		return report.WhatIfNagios(q.out, r)
+	case !q.diff:
+		return report.WhatIf(q.out, r, textWidth(q.out, q.columns), q.all)
 	}
-	return r.Answer, report.WhatIf(q.out, r, textWidth(q.out, q.columns), q.all)
+	for _, note := range r.Notes { // the diff may be for another cluster
+		fmt.Fprintf(q.err, "quorumwatch: %s\n", note)
+	}
+	if len(r.Proposals) == 0 || r.Proposals[0].Diff == "" {
+		fmt.Fprintf(q.err, "quorumwatch: no diff: %s\n", r.Text)
+		return nil
+	}
+	_, err := fmt.Fprint(q.out, r.Proposals[0].Diff)
+	return err
 }

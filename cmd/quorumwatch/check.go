@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -31,7 +30,7 @@ import (
 // checkFlags holds the flags of check.
 type checkFlags struct {
 	length        time.Duration
-	burst, nagios bool
+	burst         bool
 	own, open     bool
 	agent, config string
 	trace         string
@@ -67,7 +66,12 @@ must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measurement early, wit
   quorumwatch check --peer site-b=198.51.100.7 --plan planned-corosync.conf \
       --code K7QPA-AAAAA-BBBBB-CCCCC
   quorumwatch check --trace day.trace`,
-		Args: unknownCommand,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			return usage("use --trace "+args[0]+" for a trace, --config for a corosync.conf, or --peer for a host", "unexpected argument %q", args[0])
+		},
 	}
 	flags := cmd.Flags()
 	flags.DurationVar(&f.length, "for", 0, "measurement `duration` (10m, 24h; default 10s); implies --own")
@@ -81,39 +85,23 @@ must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measurement early, wit
 	f.registerPeer(cmd)
 	flags.StringArrayVar(&f.sites, "site", nil, "`site`s: a=node,node; repeatable (default: as configured, else found from round-trip times)")
 	flags.StringArrayVar(&f.set, "set", nil, setUsage)
-	flags.BoolVar(&f.nagios, "nagios", false, "print in the format of a monitoring plug-in")
 	_ = cmd.MarkFlagFilename("config", "conf")
 	_ = cmd.MarkFlagFilename("plan", "conf")
-	newQuestion(p, cmd, func(ctx context.Context, q *question, _ []string) (a whatif.Answer, err error) {
-		defer func() {
-			if err != nil && f.nagios { // monitoring reads standard output
-				state := "UNKNOWN"
-				if _, refused := errors.AsType[*whatif.RefusedError](err); refused {
-					state = "CRITICAL" // the answer is that of lint: Bad
-				}
-				fmt.Fprintf(q.out, "%s - %v\n", state, err)
-			}
-		}()
+	q := newWhatIf(p, cmd, func(ctx context.Context, q *question, _ []string) (*whatif.Report, error) {
 		if f.length < 2*time.Second && f.length != 0 {
-			return 0, usage("the minimum is 2s", "--for %v is too short", f.length)
+			return nil, usage("the minimum is 2s", "--for %v is too short", f.length)
 		}
 		in, err := f.measured(ctx, q)
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
 		in.Changes = changesOf(f.set)
-		r, err := whatif.Check(in)
-		if err != nil {
-			return 0, err
-		}
-		if f.nagios {
-			return r.Answer, report.WhatIfNagios(q.out, r)
-		}
-		return q.write(r)
+		return whatif.Check(in)
 	})
+	flags.BoolVar(&q.nagios, "nagios", false, "print in the format of a monitoring plug-in")
 	cmd.MarkFlagsMutuallyExclusive("json", "nagios")
 	cmd.MarkFlagsMutuallyExclusive("for", "burst")
-	for _, measures := range []string{"for", "burst", "peer", "own"} {
+	for _, measures := range []string{"for", "burst", "peer", "own", "port", "code", "key-file", "open"} {
 		cmd.MarkFlagsMutuallyExclusive("agent", "trace", measures)
 	}
 	return cmd
@@ -135,11 +123,14 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 	if err != nil {
 		return whatif.Measured{}, err
 	}
-	sites, _, err := whatif.ReadSites(f.sites)
-	if err != nil {
-		return whatif.Measured{}, err
-	}
+	sites, counted, err := whatif.ReadSites(f.sites)
 	switch {
+	case err != nil:
+		return whatif.Measured{}, err
+	case len(counted) > 0:
+		return whatif.Measured{}, usage("use --site a=NODE,NODE; 'quorumwatch plan' evaluates a new cluster", "--site with numbers of nodes")
+	case f.config != "" && f.plan != "" && (f.agent != "" || f.trace != ""):
+		return whatif.Measured{}, usage("either one replaces the corosync.conf of the record", "--config and --plan cannot be combined with a record")
 	case f.agent != "":
 		return f.ofAgent(ctx, f.agent, sites)
 	case f.trace != "":
@@ -226,6 +217,11 @@ func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host) 
 	}
 	if _, err := cluster.With(whatif.Changes{Set: f.set}); err != nil { // fail before a long measurement
 		return in, err
+	}
+	if len(f.sites) > 0 {
+		if err := cluster.CheckSites(h.Sites); err != nil {
+			return in, err
+		}
 	}
 	key, err := f.key(h)
 	if err != nil {

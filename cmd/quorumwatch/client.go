@@ -35,17 +35,23 @@ func (p *process) agentURL(flag string) (string, error) {
 	return agents[0], nil
 }
 
-// agentsOf returns the URLs at which the agent of this node answers.
-func agentsOf(c config.Config) (out []string) {
+// agentsOf returns the URLs at which the agent of this node answers. Loopback addresses come first, because the others
+// require TLS and a login on Proxmox VE.
+func agentsOf(c config.Config) []string {
+	var local, others []string
 	for _, l := range c.Web.Listen {
-		if host, port, err := net.SplitHostPort(l); err == nil {
-			if host == "" || host == "0.0.0.0" || host == "::" {
-				host = "127.0.0.1"
-			}
-			out = append(out, "http://"+net.JoinHostPort(host, port))
+		host, port, err := net.SplitHostPort(l)
+		switch ip := net.ParseIP(host); {
+		case err != nil:
+		case host == "localhost" || ip.IsLoopback():
+			local = append(local, "http://"+l)
+		case host == "" || ip.IsUnspecified():
+			others = append(others, "http://127.0.0.1:"+port)
+		default:
+			others = append(others, "http://"+l)
 		}
 	}
-	return out
+	return append(local, others...)
 }
 
 // traceOf downloads an agent's record of the paths.
@@ -83,7 +89,8 @@ func askAgent(ctx context.Context, agent, path string, wait time.Duration, read 
 	}
 	defer func() { _ = resp.Body.Close() }() // read-only
 	if resp.StatusCode != http.StatusOK {
-		return &hinted{fmt.Errorf("%s: %s", url, resp.Status), "check that this is a quorumwatch agent of the same version"}
+		return &hinted{fmt.Errorf("%s: %s", url, resp.Status),
+			"check that this is a quorumwatch agent of the same version, and that the address needs no TLS or login, like 127.0.0.1 in web.listen"}
 	}
 	if err := read(io.LimitReader(resp.Body, maxAnswer)); err != nil {
 		return fmt.Errorf("%s: %w", url, err)

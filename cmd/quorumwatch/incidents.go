@@ -21,7 +21,7 @@ func newIncidentsCommand(p *process) *cobra.Command {
 first, and the last 50 that ended, newest first. Each has a timeline with its first sign, its
 development and its consequences.`,
 		Example: `  quorumwatch incidents
-  quorumwatch incidents --json --agent http://pve2:8412`,
+  quorumwatch incidents --json`,
 		Args: arguments(cobra.NoArgs),
 	}
 	agentFlag := cmd.Flags().String("agent", "", agentUsage)

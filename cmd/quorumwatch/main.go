@@ -14,6 +14,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -182,11 +183,18 @@ func unknownCommand(cmd *cobra.Command, args []string) error {
 
 // exclusive returns a usage error if flags exclude each other.
 func exclusive(cmd *cobra.Command) error {
-	if err := cmd.ValidateFlagGroups(); err != nil {
-		return usage("choose one of them", "%w", err)
+	err := cmd.ValidateFlagGroups()
+	if err == nil {
+		return nil
 	}
-	return nil
+	if m := conflict.FindStringSubmatch(err.Error()); m != nil {
+		err = fmt.Errorf("--%s cannot be combined", strings.ReplaceAll(m[1], " ", " and --"))
+	}
+	return usage("choose one of them", "%w", err)
 }
+
+// conflict matches the flags in cobra's error about a group, which is hard to read.
+var conflict = regexp.MustCompile(`\[([^\]]+)\] were all set`)
 
 // arguments converts an error of an argument check to a usage error.
 func arguments(check cobra.PositionalArgs) cobra.PositionalArgs {

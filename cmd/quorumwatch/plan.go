@@ -32,7 +32,7 @@ type planFlags struct {
 	changes  whatif.Changes
 	noDevice bool
 
-	all, thorough bool
+	thorough bool
 }
 
 func newPlanCommand(p *process) *cobra.Command {
@@ -45,7 +45,7 @@ numbers of nodes, it computes the effective timers, and for every failure of a n
 path between sites or quorum device, alone and two at once, who keeps quorum and who resets. It
 shows how many nodes may fail, whether the token survives the failure of a link, how often it is
 lost on a lossy network, and whether a failure leaves the HA watchdogs enough time. With a change,
-it compares both.
+it compares the current cluster with the changed one.
 
 Quorum follows votequorum's own rules; link failures and token losses come from a model of Totem and
 knet. To see all effects of a proposal, append its flags.
@@ -86,7 +86,6 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 	flags.BoolVar(&f.noDevice, "no-qdevice", false, "remove the quorum device")
 	flags.StringVar(&f.deviceSite, "qdevice-site", "", "the quorum device's server is at this `site` (default: a separate site)")
 	flags.StringArrayVar(&f.changes.Set, "set", nil, setUsage)
-	flags.BoolVar(&f.all, "all", false, "list every case separately")
 	flags.BoolVar(&f.thorough, "thorough", false, "run the model twenty times as long, for more precise figures")
 	_ = cmd.MarkFlagFilename("config", "conf")
 
@@ -96,23 +95,23 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 	_ = cmd.RegisterFlagCompletionFunc("qdevice-site", f.complete(func(n model.Node) string { return n.Site }))
 	cmd.MarkFlagsMutuallyExclusive("qdevice", "no-qdevice")
 
-	return newQuestion(p, cmd, func(ctx context.Context, q *question, _ []string) (whatif.Answer, error) {
+	q := newWhatIf(p, cmd, func(ctx context.Context, q *question, _ []string) (*whatif.Report, error) {
+		if flags.Changed("links") && f.changes.Links == 0 {
+			return nil, usage("leave it out to keep the configured links", "--links 0: a cluster needs a link")
+		}
 		in, err := f.input(ctx, q)
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
 		if flags.Changed("guests") {
 			for i := range in.Cluster.Nodes {
 				in.Cluster.Nodes[i].Guests = int(f.guests)
 			}
 		}
-		r, err := q.judge(ctx, in)
-		if err != nil {
-			return 0, err
-		}
-		q.all = f.all
-		return q.write(r)
+		return q.judge(ctx, in)
 	})
+	flags.BoolVar(&q.all, "all", false, "list every case separately")
+	return cmd
 }
 
 // input converts the flags to a question.
@@ -198,7 +197,7 @@ func (f *planFlags) cluster(ctx context.Context) (c whatif.Cluster, err error) {
 	if c, err = whatif.ReadCluster(name, text, sites, libknet); err != nil {
 		return c, err
 	}
-	return c, c.CheckSites()
+	return c, c.CheckSites(sites)
 }
 
 // complete returns a completion of these words, and of a word for each node of the cluster.
@@ -242,7 +241,7 @@ func readCorosync(name string) (string, []byte, error) {
 	if name == "" {
 		names = []string{"/etc/corosync/corosync.conf", "/etc/pve/corosync.conf"}
 	}
-	const hint = "name a corosync.conf; plan also accepts a new cluster, such as --site a:3,b:2"
+	const hint = "name a corosync.conf; for a cluster that does not exist yet, use 'quorumwatch plan --site a:3,b:2'"
 	for _, n := range names {
 		text, err := os.ReadFile(n)
 		if err == nil {

@@ -50,7 +50,7 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 			in.Trace, err = traceOf(ctx, in.Source)
 		}
 	case r.agent != "":
-		err = usage("choose one of them", "--agent and a trace file are mutually exclusive")
+		err = usage("choose one of them", "--agent and a trace file cannot be combined")
 	default:
 		in.Source = args[0]
 		in.Trace, err = traceFile(args[0])
@@ -66,6 +66,7 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 // with "" the one in the trace. Without sites, it has those in the trace.
 func clusterOf(t *trace.Trace, file string, sites map[string]string, libknet string) (c whatif.Cluster, of *trace.Trace, err error) {
 	libknet = cmp.Or(libknet, t.Libknet)
+	given := sites
 	if len(sites) == 0 {
 		sites = map[string]string{}
 		for _, n := range t.Nodes {
@@ -89,7 +90,7 @@ func clusterOf(t *trace.Trace, file string, sites map[string]string, libknet str
 		guests[c.Name(n.ID)] = n.Guests
 	}
 	c.Cluster = c.WithGuests(guests)
-	return c, t, nil
+	return c, t, c.CheckSites(given)
 }
 
 // readCluster reads the cluster in a corosync.conf file. read is agent.ReadFile on a node, where pmxcfs may hang, and os.ReadFile elsewhere.

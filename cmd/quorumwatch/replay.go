@@ -41,13 +41,13 @@ different phases.`,
 	from.register(cmd)
 	cmd.Flags().StringArrayVar(&compare, "compare", nil, "another set of `settings` to compare: key=value,key=value; repeatable")
 	cmd.Flags().IntVar(&passes, "passes", whatif.DefaultRuns, "`number` of runs for each set of settings, with different phases of Corosync's timers")
-	return newQuestion(p, cmd, func(ctx context.Context, q *question, args []string) (whatif.Answer, error) {
+	newWhatIf(p, cmd, func(ctx context.Context, q *question, args []string) (*whatif.Report, error) {
 		if passes < 1 || passes > 10_000 {
-			return 0, usage("20 runs give a rough range, 200 a precise one", "--passes: %d is not between 1 and 10000", passes)
+			return nil, usage("20 runs give a rough range, 200 a precise one", "--passes: %d is not between 1 and 10000", passes)
 		}
 		in, err := from.input(ctx, p, args)
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
 		for _, text := range compare {
 			in.Changes = append(in.Changes, whatif.Changes{Set: strings.Split(text, ",")})
@@ -55,11 +55,12 @@ different phases.`,
 		in.Runs = passes
 		r, err := q.judge(ctx, in)
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
 		if r.Answer == whatif.Bad {
 			r.Next = []string{"replay tests only the given settings; 'quorumwatch advise' searches for better ones"}
 		}
-		return q.write(r)
+		return r, nil
 	})
+	return cmd
 }

@@ -22,7 +22,7 @@ safe, what happens next, the problems, and every path.
 Keys: q quit, u and d select, m matrix, h history, l log, / filter, r write a report for other
 people, ? help.`,
 		Example: `  quorumwatch top
-  quorumwatch top --agent http://pve2:8412`,
+  quorumwatch top --agent http://127.0.0.1:9412   # after ssh -L 9412:127.0.0.1:8412 pve2`,
 		Args: arguments(cobra.NoArgs),
 	}
 	agentFlag := cmd.Flags().String("agent", "", agentUsage)
