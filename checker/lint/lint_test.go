@@ -274,7 +274,7 @@ func page() string {
 	var b strings.Builder
 	b.WriteString(head)
 	for _, r := range Rules() {
-		fmt.Fprintf(&b, "\n## %s\n\n**Condition:** %s.\n**Why:** %s\n**Fix:** %s.\n", r.Code, upper(r.Finds), r.Why, upper(r.Fix))
+		fmt.Fprintf(&b, "\n## %s\n\n**Condition:** %s.\n\n**Why:** %s\n\n**Fix:** %s.\n", r.Code, upper(r.Finds), r.Why, upper(r.Fix))
 	}
 	b.WriteString(blind)
 	return b.String()
@@ -287,22 +287,24 @@ To check a new corosync.conf before the cluster uses it:
 
     quorumwatch lint new.conf && mv new.conf /etc/pve/corosync.conf
 
-` + "`quorumwatch lint FILE...`" + ` checks corosync.conf files on any machine, without Corosync: whether Corosync starts with them, which mistakes it ignores, and which settings are risky. It proposes
-corrections as a diff. ` + "`-`" + ` is standard input. If there are several files, one from each node, it also shows their differences. On a node of the cluster it also checks the interfaces and routes of
-the links.
+` + "`quorumwatch lint`" + ` shows whether Corosync starts with a file, which mistakes Corosync ignores, and which settings are risky. It proposes corrections as a diff, and runs on any machine.
 
-| exit status | |
+- Without an argument it checks this machine's corosync.conf. ` + "`-`" + ` is standard input.
+- With several files, one from each node, it also shows their differences.
+- On a cluster node it also checks the interfaces and routes of the links.
+
+| exit status | meaning |
 |---|---|
 | 0 | no serious finding |
-| 1 | a serious finding, or different files |
+| 1 | a serious finding, or the files differ |
 | 2 | Corosync does not start with a file |
 | 3 | a file cannot be read |
 
-` + "`--json`" + ` prints for each file ` + "`answer`, `text`, `findings` and `cure`" + `, and the ` + "`differences`" + `. A finding has ` + "`code`, `subject`, `title`, `advice`, `line` and `severity`" + `: info, warning or,
-if Corosync does not start, critical.
+` + "`--json`" + ` prints ` + "`schema`" + `, ` + "`answer`" + `, ` + "`files`" + ` and ` + "`differences`" + `. Each file has ` + "`name`" + `, ` + "`answer`" + `, ` + "`text`" + `, [` + "`findings`" + `](report-schema.md#finding) and ` + "`cure`" + `, the proposed correction.
+A serious finding has the severity ` + "`warning`" + `, or ` + "`critical`" + ` if Corosync does not start.
 
-Mistakes in the file, such as misspelled keys or options that cancel each other, have the code [config-warning](findings.md#config-warning). The other findings are weak points that are visible
-before anything fails: in corosync.conf, in the parameters of the running Corosync, and in the interfaces of a node. The agent reports them with the same codes.
+Mistakes in the file, such as misspelled keys or conflicting options, have the code [config-warning](findings.md#config-warning). The sections below describe the weak points that are visible
+before anything fails. The agent reports them with the same codes. T is the [effective token timeout](chain.md).
 `
 
 // blind lists weak points that a node cannot detect.

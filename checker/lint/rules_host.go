@@ -187,7 +187,7 @@ var hostRules = []Rule{
 		Code:  "key-exposed",
 		Finds: "users other than root can read or replace the cluster's key",
 		Why:   "Whoever has the key can read and forge all traffic between the nodes: Corosync's messages, and the probes that would detect it.",
-		Fix:   "chown root:root and chmod 0400 the file; if others may have read it, create a new key with corosync-keygen and copy it to all nodes",
+		Fix:   "run chown root:root and chmod 0400 on the file; if others may have read it, create a new key with corosync-keygen and copy it to all nodes",
 		check: func(c *check) {
 			k := c.Key
 			e := evidence{"mode": fmt.Sprintf("%04o", k.Mode), "owner": strconv.FormatUint(uint64(k.Owner), 10)}

@@ -106,7 +106,7 @@ var networkRules = []Rule{
 	},
 	{
 		Code:  "mtu-differs",
-		Finds: "knet found different MTUs to the nodes of one site on a link",
+		Finds: "on one link, knet found different MTUs to the nodes of one site",
 		Why:   "A node, or a switch in front of it, has another MTU than the rest. knet uses the smallest MTU that it found for all nodes, but needs minutes to find it after a change, and large packets are lost meanwhile. Migrations and storage on the same network keep losing them.",
 		Fix:   "compare the output of `ip link` on the nodes, and the switch ports; use the same MTU everywhere",
 		check: func(c *check) {

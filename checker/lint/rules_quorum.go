@@ -167,7 +167,7 @@ var quorumRules = []Rule{
 	},
 	{
 		Code:  "qdevice-master-wins",
-		Finds: "quorum.device.master_wins is set, but has no effect",
+		Finds: "the key quorum.device.master_wins is set, but has no effect",
 		Why:   "Neither votequorum nor corosync-qdevice reads the key (Corosync 3.1, corosync-qdevice 3.0), so it does not decide which side stays quorate.",
 		Fix:   "remove the key; the option corosync-qdevice -S master_wins=on has the effect, but is seldom useful",
 		check: func(c *check) {

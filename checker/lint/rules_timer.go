@@ -62,7 +62,7 @@ var timerRules = []Rule{
 	},
 	{
 		Code:  "failover-late",
-		Finds: "knet's timers and the token's retransmits add up to more than the token timeout",
+		Finds: "the timers of knet and the token's retransmits add up to more than the token timeout",
 		Why:   "When a link dies, knet has to detect it, and the token has to be sent again over another link, before the token timeout expires. With these timers it expires first: a second link does not save the token.",
 		Fix:   "remove knet_ping_interval and knet_ping_timeout, or set knet_ping_timeout to less than half of the token timeout; `quorumwatch advise` calculates it",
 		check: func(c *check) {
