@@ -3,7 +3,7 @@
 # On a node with Corosync this file is optional. Each key is shown with its default; remove its # to change it. Flags
 # (--probe-interval) override environment variables (QUORUMWATCH_PROBE_INTERVAL), and these override this file.
 # 'quorumwatch config check' finds mistakes, 'quorumwatch config show' prints all values and where they come from. A running agent
-# reads the file again on SIGHUP.
+# reads the file again on SIGHUP; docs/agent.md lists the keys that apply without a restart.
 
 # This node's Corosync. The defaults fit a Proxmox VE node.
 corosync:
@@ -70,7 +70,7 @@ probe:
 
   # Key that authenticates probes: corosync-key, key-file or none.
   # corosync-key derives it from Corosync's own key, so there is nothing to distribute. With none, anyone who reaches the port can
-  # forge measurements, and every report warns of it.
+  # forge measurements, and every report has the finding unauthenticated.
   #auth: corosync-key
 
   # Key file (16 bytes or more, the same on all nodes) for auth: key-file.
@@ -80,7 +80,7 @@ probe:
   #allow: []
 
 # Nodes that share a site and can fail together: names or nodeids.
-# Without any, nodes whose round trips take a millisecond or more are in different sites.
+# By default, sites are detected from round-trip times (docs/findings.md#sites).
 #sites:
 #  - name: north
 #    nodes: [n1, n2]

@@ -1,4 +1,4 @@
-# Scrapes the agents of one Proxmox VE cluster: part of prometheus.yml. docs/prometheus.md shows how to create the two files.
+# Scrapes the agents of one Proxmox VE cluster: part of prometheus.yml. docs/prometheus.md shows how to create pve-root-ca.pem and quorumwatch.token.
 # Each agent has to listen on an address that Prometheus reaches (web.listen).
 scrape_configs:
   - job_name: quorumwatch

@@ -86,7 +86,7 @@ func keys() []key {
 		{path: "probe.auth", kind: choice(authWords...), fallback: "corosync-key", doc: []string{
 			"Key that authenticates probes: corosync-key, key-file or none",
 			"corosync-key derives it from Corosync's own key, so there is nothing to distribute. With none, anyone who reaches the port can",
-			"forge measurements, and every report warns of it."}},
+			"forge measurements, and every report has the finding unauthenticated."}},
 		{path: "probe.key_file", kind: secretFile(), doc: []string{
 			"Key file (16 bytes or more, the same on all nodes) for auth: key-file"}},
 		{path: "probe.allow", kind: prefixes(), doc: []string{
@@ -94,7 +94,7 @@ func keys() []key {
 
 		{path: "sites", kind: objects[rawSite](), doc: []string{
 			"Nodes that share a site and can fail together: names or nodeids.",
-			"Without any, nodes whose round trips take a millisecond or more are in different sites.",
+			"By default, sites are detected from round-trip times (docs/findings.md#sites).",
 		}, sample: []string{
 			"- name: north",
 			"  nodes: [n1, n2]",

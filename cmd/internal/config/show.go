@@ -120,7 +120,7 @@ const exampleHead = `# quorumwatch configuration: /etc/quorumwatch/quorumwatch.y
 # On a node with Corosync this file is optional. Each key is shown with its default; remove its # to change it. Flags
 # (--probe-interval) override environment variables (QUORUMWATCH_PROBE_INTERVAL), and these override this file.
 # 'quorumwatch config check' finds mistakes, 'quorumwatch config show' prints all values and where they come from. A running agent
-# reads the file again on SIGHUP.
+# reads the file again on SIGHUP; docs/agent.md lists the keys that apply without a restart.
 `
 
 func comment(w io.Writer, indent string, lines []string) {
