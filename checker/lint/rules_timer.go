@@ -63,7 +63,7 @@ var timerRules = []Rule{
 	},
 	{
 		Code:  "failover-late",
-		Finds: "knet's timers and the token's retransmits add up to more than the token timeout",
+		Finds: "the timers of knet and the token's retransmits add up to more than the token timeout",
 		Why:   "When a link dies, knet has to detect it, and the token has to be sent again over another link, before the token timeout expires. With these timers it expires first: a second link does not save the token.",
 		Fix:   "use a longer token, or a knet_ping_timeout of less than half of the token timeout, as is the default",
 		check: func(c *check) {
