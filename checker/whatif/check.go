@@ -236,14 +236,11 @@ func (c *check) lacks() string {
 		stalled = max(stalled, p.Unknown)
 	}
 	length, need := c.Check.Length.Duration(), c.Check.Need.Duration()
-	links := slices.DeleteFunc(slices.Clone(c.Last().Layout.Links), func(link int) bool {
-		return slices.ContainsFunc(c.paths, func(p Path) bool { return p.Link == link })
-	})
 	switch {
 	case answered == 0:
 		return "no peer answered"
-	case len(links) > 0:
-		return fmt.Sprintf("link %d was not measured", links[0])
+	case len(c.unprobed()) > 0:
+		return fmt.Sprintf("link %d was not measured", c.unprobed()[0])
 	case answered < len(c.paths):
 		return fmt.Sprintf("%d of %d paths gave no answer", len(c.paths)-answered, len(c.paths))
 	case probes < 100:
@@ -256,6 +253,13 @@ func (c *check) lacks() string {
 		return "a day without a backup, migration or replication: the path was not measured under load"
 	}
 	return ""
+}
+
+// unprobed returns the links of the cluster on which no path was measured.
+func (c *check) unprobed() []int {
+	return slices.DeleteFunc(slices.Clone(c.Last().Layout.Links), func(link int) bool {
+		return slices.ContainsFunc(c.paths, func(p Path) bool { return p.Link == link })
+	})
 }
 
 func (c *check) probes() (n uint64) {
@@ -305,6 +309,9 @@ func (c *check) conclude() {
 			}
 			r.Next = []string{"measure for " + units.Round(v.Need.Duration()) + ", including a backup or migration: quorumwatch check --for " + strings.TrimSuffix(v.Need.Duration().String(), "0m0s") +
 				", or set trace.keep of the agent to that time, and check later"}
+			if links := c.unprobed(); len(links) > 0 {
+				r.Next = []string{fmt.Sprintf("measure that link too; for a node that will join, add --peer NAME/%d=ADDRESS", links[0])}
+			}
 		}
 	case first != nil:
 		r.Text = first.Name + ": " + first.Text

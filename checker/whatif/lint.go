@@ -172,8 +172,8 @@ func (e *RefusedError) Report(set []string) *Report {
 		text, err := f.edited(e.Text, set)
 		if after := Lint(e.Name, text, lint.Input{}); err == nil && after.Answer != Bad {
 			r.Answer, r.Text = Change, r.Text+", but does with the change"
-			f.Cure = &Proposal{Text: "as requested", Change: Changes{Set: set}.String(), Before: e.Text, After: text,
-				Effect: compare(weigh(f.Findings), weigh(after.Findings))}
+			f.Cure = &Proposal{Text: "as requested", Change: Changes{Set: set}.String(), Before: e.Text, After: text}
+			f.Cure.add(weigh(f.Findings), weigh(after.Findings))
 		}
 	}
 	if f.Cure != nil {

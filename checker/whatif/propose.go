@@ -82,7 +82,10 @@ func search(candidates []candidate, before []WeakPoint, try func(candidate) ([]W
 				i++
 			}
 		}
-		if p.gains() < least || slices.ContainsFunc(out, func(o Proposal) bool { return o.Change == p.Change }) {
+		partIsEnough := func(o Proposal) bool {
+			return strings.Contains(p.Change+" ", o.Change+" ") && o.gains() >= p.gains() && len(o.Leaves) <= len(p.Leaves)
+		}
+		if p.gains() < least || slices.ContainsFunc(out, partIsEnough) {
 			return false
 		}
 		out, complete = append(out, p), complete || len(p.Leaves) == 0
@@ -107,6 +110,14 @@ func search(candidates []candidate, before []WeakPoint, try func(candidate) ([]W
 	return out
 }
 
+// with returns the cluster that results if a proposal is appended to the flags of the last change.
+func (j *judge) with(proposal Changes) (Cluster, error) {
+	if len(j.Changes) > 0 {
+		proposal = j.Changes[len(j.Changes)-1].and(proposal)
+	}
+	return j.Cluster.With(proposal)
+}
+
 // proposeLayout tries other nodes, links, quorum devices and options, judged by single failures.
 func (j *judge) proposeLayout(r *Report, now *Setting) {
 	candidates := now.cluster.layouts()
@@ -114,7 +125,7 @@ func (j *judge) proposeLayout(r *Report, now *Setting) {
 		candidates = slices.DeleteFunc(candidates, func(x candidate) bool { return x.Device != "" || x.Links > 0 || len(x.Add) > 0 })
 	}
 	r.Proposals = search(candidates, weakOf(now.Weak, true), func(x candidate) ([]WeakPoint, error) {
-		changed, err := now.cluster.With(x.Changes)
+		changed, err := j.with(x.Changes)
 		if err != nil {
 			return nil, err
 		}
@@ -134,7 +145,7 @@ func (j *judge) proposeLayout(r *Report, now *Setting) {
 func (j *judge) addSideEffects(proposals []Proposal, now *Setting) error {
 	for i := range proposals {
 		p := &proposals[i]
-		changed, err := now.cluster.With(p.changes)
+		changed, err := j.with(p.changes)
 		if err != nil {
 			return err
 		}
@@ -142,13 +153,7 @@ func (j *judge) addSideEffects(proposals []Proposal, now *Setting) error {
 		if err := j.runRing(&s); err != nil {
 			return err
 		}
-		after := weakOf(j.weakPoints(&s), false)
-		for _, w := range weakOf(now.Weak, false) {
-			if !hasWeak(after, w.Name) {
-				p.Cures = append(p.Cures, w.Name)
-			}
-		}
-		p.leave(after)
+		p.add(weakOf(now.Weak, false), weakOf(j.weakPoints(&s), false))
 	}
 	return nil
 }

@@ -46,13 +46,8 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		effect := compare(before, s.Weak)
 		if cured := len(effect.Cures) > 0 && len(effect.Leaves) == 0; cured || s.losses()*2 < losses {
 			losses = s.losses()
-			remaining := j.mistakes(&changed)
-			for _, w := range j.mistakes(c) {
-				if !hasWeak(remaining, w.Name) {
-					effect.Cures = append(effect.Cures, w.Name)
-				}
-			}
-			effect.leave(slices.Concat(s.Weak, remaining, weakOf(now.Weak, true)))
+			effect.add(j.mistakes(c), slices.Concat(s.Weak, j.mistakes(&changed)))
+			effect.add(nil, weakOf(now.Weak, true)) // other timers do not change the layout
 			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Effect: effect, Before: c.Text, After: changed.Text,
 				Steps: steps(&changed), changes: x.Changes}
 			if cured {
@@ -64,7 +59,7 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		return nil
 	}
 	if j.record != nil && len(j.Changes) > 0 { // the diff must apply to the real file, so it includes Input.Changes
-		changed, err := j.Cluster.With(j.Changes[len(j.Changes)-1].and(best.changes))
+		changed, err := j.with(best.changes)
 		if err != nil {
 			return err
 		}
@@ -109,11 +104,12 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/DefaultRuns)); err != nil {
 		return err
 	}
-	was := cmp.Or(now.LinkDeath, &LinkDeath{}) // nil if the current token is too short to circulate
+	was := cmp.Or(now.LinkDeath, &LinkDeath{WorstGap: now.Timers.Token}) // nil if the current token is too short to circulate
+	late := func(d *LinkDeath, t Timers) bool { return float64(d.WorstGap) >= lateShare*float64(t.Token) }
 	if d := s.LinkDeath; d != nil && d.Lost > was.Lost {
 		s.Refused = fmt.Sprintf("a failure of link %d would cause a token loss in %d of %d trials", d.Link, d.Lost, d.Trials)
 		return nil
-	} else if late := units.Seconds(lateShare * float64(s.Timers.Token)); d != nil && d.WorstGap >= late && was.WorstGap < late {
+	} else if d != nil && late(d, s.Timers) && !late(was, now.Timers) {
 		s.Refused = fmt.Sprintf("a failure of link %d would delay the token by %s, and its timeout is %s",
 			d.Link, units.Time(d.WorstGap.Duration()), units.Time(s.Timers.Token.Duration()))
 		return nil

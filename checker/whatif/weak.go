@@ -77,7 +77,7 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 		w := WeakPoint{Limit: LimitVotes, Name: NameOf(same, s.Failures), Text: f.Text, harm: float64(f.Impact), cases: len(same), layout: true}
 		switch {
 		case f.Kind == NodeCutOff && len(out) > before: // already covered by the failure of the node
-		case f.Kind == NodeDown && len(s.Layout.Nodes) == 1: // it costs only itself
+		case (f.Kind == NodeDown || f.Kind == NodeCutOff) && len(s.Layout.Nodes) == 1: // it costs only itself
 		case f.Kind == ColdStart && f.Impact == Stopped: // that is the purpose of wait_for_all
 		case f.Kind == LinkDown, f.Kind == PathOnLink, f.Kind == SharedDown:
 			if w.Limit = LimitLinks; f.Impact >= Freeze { // another link would help
@@ -165,9 +165,15 @@ type Effect struct {
 // gains ranks changes by the weak points that they improve. One that is eased counts half.
 func (e Effect) gains() int { return 2*len(e.Cures) + len(e.Eases) }
 
-// leave adds the weak points that the change does not remove to Leaves.
-func (e *Effect) leave(all []WeakPoint) {
-	for _, w := range all {
+// add adds the weak points that a change removes to Cures, and those that exist afterwards to Leaves.
+func (e *Effect) add(before, after []WeakPoint) {
+	e.Cures, e.Leaves = append([]string{}, e.Cures...), append([]string{}, e.Leaves...) // lists in JSON, not null
+	for _, w := range before {
+		if !hasWeak(after, w.Name) && !slices.Contains(e.Cures, w.Name) {
+			e.Cures = append(e.Cures, w.Name)
+		}
+	}
+	for _, w := range after {
 		if !slices.Contains(e.Cures, w.Name) && !slices.Contains(e.Leaves, w.Name) {
 			e.Leaves = append(e.Leaves, w.Name)
 		}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -74,9 +75,9 @@ must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measurement early, wit
 		},
 	}
 	flags := cmd.Flags()
-	flags.DurationVar(&f.length, "for", 0, "measurement `duration` (10m, 24h; default 10s); implies --own")
+	flags.DurationVar(&f.length, "for", 0, "measurement `duration` (10m, 24h; default 10s)")
 	flags.BoolVar(&f.burst, "burst", false, "send 10,000 small and 10,000 full-size probes at 1 ms on each path, like Proxmox's omping test")
-	flags.BoolVar(&f.own, "own", false, "measure even if an agent runs on this node")
+	flags.BoolVar(&f.own, "own", false, "measure even if an agent runs on this node; all flags about probes imply it")
 	flags.StringVar(&f.agent, "agent", "", "use the record of the agent at this `URL`")
 	flags.StringVar(&f.trace, "trace", "", "use the trace in this `file`, written by 'quorumwatch mesh' or an agent")
 	flags.StringVar(&f.config, "config", "", "corosync.conf `file` (default: this node's)")
@@ -87,10 +88,12 @@ must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measurement early, wit
 	flags.StringArrayVar(&f.set, "set", nil, setUsage)
 	_ = cmd.MarkFlagFilename("config", "conf")
 	_ = cmd.MarkFlagFilename("plan", "conf")
+	probing := []string{"for", "burst", "peer", "port", "code", "key-file", "open"} // these flags imply --own
 	q := newWhatIf(p, cmd, func(ctx context.Context, q *question, _ []string) (*whatif.Report, error) {
 		if f.length < 2*time.Second && f.length != 0 {
 			return nil, usage("the minimum is 2s", "--for %v is too short", f.length)
 		}
+		f.own = f.own || slices.ContainsFunc(probing, flags.Changed)
 		in, err := f.measured(ctx, q)
 		if err != nil {
 			return nil, err
@@ -101,7 +104,7 @@ must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measurement early, wit
 	flags.BoolVar(&q.nagios, "nagios", false, "print in the format of a monitoring plug-in")
 	cmd.MarkFlagsMutuallyExclusive("json", "nagios")
 	cmd.MarkFlagsMutuallyExclusive("for", "burst")
-	for _, measures := range []string{"for", "burst", "peer", "own", "port", "code", "key-file", "open"} {
+	for _, measures := range append(probing, "own") {
 		cmd.MarkFlagsMutuallyExclusive("agent", "trace", measures)
 	}
 	return cmd
@@ -143,9 +146,9 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 		return whatif.Measured{}, err
 	}
 	if len(sites) > 0 {
-		h.Sites = sites
+		h.Sites = maps.Clone(sites)
 	}
-	if f.length == 0 && !f.own && !f.burst && len(f.peers) == 0 {
+	if !f.own {
 		for _, url := range agentsOf(c) {
 			if in, err := f.ofAgent(ctx, url, sites); err == nil {
 				h.Describe(ctx, &in, corosync.Status{}, h.Targets())
@@ -153,7 +156,7 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 			}
 		}
 	}
-	return f.measure(ctx, q, h)
+	return f.measure(ctx, q, h, sites)
 }
 
 // ofAgent returns what an agent has measured.
@@ -210,7 +213,7 @@ func (f *checkFlags) ofTrace(sites map[string]string) (in whatif.Measured, err e
 }
 
 // measure probes the other nodes, or those that are to join.
-func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host) (in whatif.Measured, err error) {
+func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host, sites map[string]string) (in whatif.Measured, err error) {
 	cluster, targets, err := f.cluster(ctx, h)
 	if err != nil {
 		return in, err
@@ -218,10 +221,8 @@ func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host) 
 	if _, err := cluster.With(whatif.Changes{Set: f.set}); err != nil { // fail before a long measurement
 		return in, err
 	}
-	if len(f.sites) > 0 {
-		if err := cluster.CheckSites(h.Sites); err != nil {
-			return in, err
-		}
+	if err := cluster.CheckSites(sites); err != nil {
+		return in, err
 	}
 	key, err := f.key(h)
 	if err != nil {
