@@ -146,7 +146,7 @@ func (j *judge) corosync() Corosync {
 		Members: j.status.members, TokenLost: s.SRP.OperationalTokenLost, Retransmits: s.SRP.McastRetx, LastLoss: j.next.daemon.lostAt,
 	}
 	if j.status.fresh && s.RingID.Rep != 0 {
-		c.RingID = fmt.Sprintf("%x.%x", s.RingID.Rep, s.RingID.Seq)
+		c.RingID = s.RingID.String()
 	}
 	if j.status.fresh && s.SRP.Known {
 		c.TokenAge = new(Seconds(s.SRP.TimeSinceToken))

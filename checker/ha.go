@@ -120,7 +120,7 @@ func (j *judge) fenceInput(m *haNodeMemo) (in proxmox.FenceInput) {
 		in.Log = j.in.FenceLog
 	}
 	m.place(&in)
-	in.Membership = j.token + j.timers.Consensus
+	in.Membership = j.timers.Membership()
 	if q := j.quorateNow(m.Name); q != proxmox.Unknown {
 		in.Quorate = q
 	}

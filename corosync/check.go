@@ -104,7 +104,7 @@ func (v *validator) interfaces() {
 		prefix := fmt.Sprintf("totem.interface.%d.", l.Number)
 		if l.Number > maxLink {
 			if key := v.anyKey(prefix); key != "" {
-				v.add(key, fmt.Sprintf("link number %d is above %d", l.Number, maxLink), "links have the numbers 0 to 7")
+				v.add(key, fmt.Sprintf("link number %d is above %d", l.Number, maxLink), fmt.Sprintf("links have the numbers 0 to %d", maxLink))
 			}
 			continue
 		}
@@ -210,7 +210,7 @@ func (v *validator) nodes() {
 		}
 		for link, addr := range n.Addrs {
 			if link > maxLink {
-				v.add(n.addrKey(link), fmt.Sprintf("link number %d is above %d", link, maxLink), "links have the numbers 0 to 7")
+				v.add(n.addrKey(link), fmt.Sprintf("link number %d is above %d", link, maxLink), fmt.Sprintf("links have the numbers 0 to %d", maxLink))
 				continue
 			}
 			v.address(n.addrKey(link), addr)

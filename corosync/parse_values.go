@@ -1,6 +1,7 @@
 package corosync
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -174,7 +175,7 @@ func keyNameHint(key string) string {
 	case strings.Contains(key, "\xc2\xa0"):
 		return "the line contains a no-break space: type it again"
 	}
-	return "names must have 3 to 255 characters from a-z, A-Z, 0-9 and ._-/:"
+	return fmt.Sprintf("names must have %d to %d characters from a-z, A-Z, 0-9 and ._-/:", minKeyName, maxKeyName)
 }
 
 // dscpValue is get_dscp_value of exec/coroparse.c: a number in any C notation, or a name.

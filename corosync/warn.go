@@ -92,7 +92,7 @@ func (v *validator) cryptoWarnings() {
 // timers warns of timers that Corosync accepts although its manual forbids them.
 func (v *validator) timers() {
 	t := v.Timeouts()
-	if v.Totem.Consensus != 0 && 10*t.Consensus < 12*t.Token {
+	if v.Totem.Consensus != 0 && t.Consensus < t.LeastConsensus() {
 		v.add("totem.consensus", fmt.Sprintf("%v is less than 1.2 x the token of %v, the minimum in corosync.conf(5)", t.Consensus, t.Token),
 			"remove the line: the default is 1.2 x token").Weight = Serious
 	}

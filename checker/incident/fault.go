@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
 // fault is a new explanation of bad paths.
@@ -37,7 +38,7 @@ func (s *State) faults(e Evidence, rest []badPath, passed time.Duration) {
 // find explains the bad paths of each link. It combines faults of the same place that began on several links together.
 func (s *State) find(e Evidence, rest []badPath) []fault {
 	var out []fault
-	for link := range 8 {
+	for link := range totem.MaxLinks {
 		places := e.explain(paths(rest, link, func(badPath) bool { return true }))
 		if len(places) > 1 { // possibly a fault, and beside it a few lost probes, or what a short outage left: look at the silent paths first
 			silent := paths(rest, link, badPath.silent)

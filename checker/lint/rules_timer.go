@@ -69,9 +69,8 @@ var timerRules = []Rule{
 		check: func(c *check) {
 			t := c.Config.Timeouts()
 			for _, l := range c.Config.Links {
-				// libknet detects a dead link at its first tick at or after the ping timeout. Then the token has to wait for the next retransmit, and it
-				// may have been held when the link died.
-				noticed := (l.Params.Timeouts(t.Token).PingTimeout + totem.HeartbeatTick - 1) / totem.HeartbeatTick * totem.HeartbeatTick
+				// Once knet has detected the dead link, the token has to wait for the next retransmit, and it may have been held when the link died.
+				noticed := l.Params.Timeouts(t.Token).EffectiveTimeout()
 				if worst := noticed + t.TokenRetransmit + t.Hold; worst > t.Token && len(c.Config.Links) > 1 {
 					c.add(true, linkName(l.Number), evidence{"knet_ping_timeout": noticed, "token_retransmit": t.TokenRetransmit, "hold": t.Hold},
 						"the token may need %s to move from link %d to another when link %d dies, but the token timeout is %s", worst, l.Number, l.Number, t.Token)

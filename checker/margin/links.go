@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
 // LinkReport is the state of a link at a moment, as knet on one of its nodes reported it.
@@ -84,8 +85,8 @@ func (l *linkLog) add(r *LinkReport, at time.Duration) {
 // report lacks the time of the change, the midpoint between the two reports is used.
 func (e *linkEnd) add(r *LinkReport, at time.Duration) (down, up time.Duration) {
 	const (
-		maxSilence = 3 * time.Second        // after a longer time without reports the state in between is unknown
-		minDown    = 200 * time.Millisecond // a link that went down and came up between two reports was down for at least this long: a heartbeat
+		maxSilence = 3 * time.Second     // after a longer time without reports the state in between is unknown
+		minDown    = totem.HeartbeatTick // a link that went down and came up between two reports was down for at least this long
 	)
 	if !e.known || at-e.last > maxSilence {
 		*e = linkEnd{known: true, since: at, last: at, turned: at, connected: r.Connected, counted: r.Counted, downs: r.Downs}

@@ -192,7 +192,7 @@ func (n *node) resume() {
 		return
 	}
 	n.setState(corosync.DaemonRunning, "")
-	threshold := n.c.cfg.Corosync.Timeouts().Token * 4 / 5 // exec/main.c, corosync_main_config: 0.8 of the token
+	threshold := n.c.cfg.Corosync.Timeouts().SchedulingPause()
 	if d > threshold {
 		n.log("warning", "MAIN", "Corosync main process was not scheduled (@%d) for %0.4f ms (threshold is %0.4f ms). Consider token timeout increase.",
 			at.UnixMilli(), d.Seconds()*1000, threshold.Seconds()*1000)

@@ -51,6 +51,10 @@ func (t LinkTimeouts) Detection() (earliest, latest time.Duration) {
 	return max(0, t.PingTimeout-t.EffectiveInterval), t.PingTimeout + HeartbeatTick
 }
 
+// EffectiveTimeout returns the ping timeout rounded up to HeartbeatTick: knet detects a dead link at its first tick at or
+// after the timeout.
+func (t LinkTimeouts) EffectiveTimeout() time.Duration { return roundUpToTick(t.PingTimeout) }
+
 // DetectionLimit returns the length of an outage after which knet has certainly taken the link down. age is the time
 // from when the link was configured or last went down to the start of the outage. The limit adds the back-off to
 // Detection, and a ping interval and a heartbeat as a reserve.

@@ -69,7 +69,7 @@ func (p LinkParams) Check(token time.Duration) []*LimitError {
 		errs = append(errs, &LimitError{"knet_ping_timeout", reason})
 	}
 	if t.PongCount > maxPongCount {
-		errs = append(errs, &LimitError{"knet_pong_count", fmt.Sprintf("%d exceeds knet's maximum of 255", t.PongCount)})
+		errs = append(errs, &LimitError{"knet_pong_count", fmt.Sprintf("%d exceeds knet's maximum of %d", t.PongCount, maxPongCount)})
 	}
 	return errs
 }

@@ -110,7 +110,7 @@ func (p LinkParams) Timeouts(token time.Duration) LinkTimeouts {
 	}
 }
 
-// roundUpToTick returns the actual interval of pings: knet checks once per tick (libknet/threads_heartbeat.c).
+// roundUpToTick returns when a timer of knet really expires: knet checks once per tick (libknet/threads_heartbeat.c).
 func roundUpToTick(d time.Duration) time.Duration {
 	ticks := (d + HeartbeatTick - 1) / HeartbeatTick
 	return max(ticks, 1) * HeartbeatTick

@@ -85,6 +85,10 @@ func (t Timeouts) Late() time.Duration {
 // (exec/main.c, corosync_main_config).
 func (t Timeouts) SchedulingPause() time.Duration { return t.Token * 4 / 5 }
 
+// LeastConsensus returns the shortest consensus timeout that corosync.conf(5) allows: 1.2 times the token. Corosync does
+// not check it.
+func (t Timeouts) LeastConsensus() time.Duration { return t.Token * 6 / 5 }
+
 // Time that services need after a new membership before they respond again, and the additional time with a quorum
 // device, which took 0.6 to 2.3 s to answer.
 const (

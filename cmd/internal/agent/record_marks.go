@@ -56,7 +56,7 @@ func (r *recorder) markDaemon(now time.Time, s corosync.Status) {
 		add(at, trace.KindTokenLost, "Corosync: a processor failed, forming new configuration")
 	}
 	if !first && s.Daemon == corosync.DaemonRunning && s.RingID != old.RingID && s.RingID.Seq > 0 && old.RingID.Seq > 0 {
-		add(s.At, trace.KindMembership, fmt.Sprintf("ring %x.%x of %s", s.RingID.Rep, s.RingID.Seq, r.members(s)))
+		add(s.At, trace.KindMembership, fmt.Sprintf("ring %s of %s", s.RingID, r.members(s)))
 	}
 	for i := range s.Links {
 		r.markLink(&s.Links[i], func(kind, text string) { add(cmp.Or(s.LinksAt, s.At), kind, text) })
