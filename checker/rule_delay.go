@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // ruleDelay reports slow and uneven paths.
@@ -47,14 +48,11 @@ func ruleDelay(j *judge) {
 const (
 	spreadSome    = 0.05 // P99 - P50 as a share of T
 	spreadMatters = 0.15
-	// Proxmox's documentation requires less than 5 ms between all nodes, and considers more than 10 ms unlikely to be stable with more than
-	// three nodes (pvecm.adoc, "Cluster Network").
-	documentedRTT = 10 * time.Millisecond
 )
 
 // ruleDistance reports links whose round trip exceeds what Proxmox documents, in one finding for all peers on a link.
 func ruleDistance(j *judge) {
-	if len(j.in.Cluster.Nodes) <= 3 {
+	if len(j.in.Cluster.Nodes) <= proxmox.SmallCluster {
 		return
 	}
 	for _, link := range j.in.Cluster.Links {
@@ -64,7 +62,7 @@ func ruleDistance(j *judge) {
 			if l.obs.Link != link.Number || l.out || j.node(l.obs.Node) == nil {
 				continue
 			}
-			if w := j.clean(l, time.Minute); w != nil && w.RTT.P50 >= documentedRTT {
+			if w := j.clean(l, time.Minute); w != nil && w.RTT.P50 >= proxmox.UnstableRTT {
 				far = append(far, j.node(l.obs.Node).Name)
 				worst = max(worst, w.RTT.P50)
 			}
@@ -72,8 +70,8 @@ func ruleDistance(j *judge) {
 		if len(far) > 0 {
 			j.add(Finding{
 				Code: CodePathDelay, Severity: Info, Subject: linkName(link.Number),
-				Title: units.Textf("link %d: a round trip takes up to %s; Proxmox documents 5 ms, and considers 10 ms unlikely to be stable with more than three nodes",
-					link.Number, worst),
+				Title: units.Textf("link %d: a round trip takes up to %s; Proxmox documents %d ms, and considers %d ms unlikely to be stable with more than three nodes",
+					link.Number, worst, proxmox.SupportedRTT.Milliseconds(), proxmox.UnstableRTT.Milliseconds()),
 				Evidence: units.Values{"peers": strings.Join(far, " "), "p50": worst},
 			})
 		}

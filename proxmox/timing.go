@@ -44,8 +44,12 @@ const (
 // The round-trip times between nodes that Proxmox documents for Corosync (pvecm.adoc, Network Requirements).
 const (
 	SupportedRTT = 5 * time.Millisecond  // all must be below it
-	UnstableRTT  = 10 * time.Millisecond // above it, a cluster of more than three nodes is unlikely to be stable
+	UnstableRTT  = 10 * time.Millisecond // above it, a cluster of more than SmallCluster nodes is unlikely to be stable
+	SmallCluster = 3
 )
+
+// APIPort is the TCP port of the API and the web interface (PVE/Service/pveproxy.pm).
+const APIPort = "8006"
 
 // A timestamp older than staleStamp means that its writer is dead, and one further than futureStamp in the future that a clock is wrong
 // (API2/HA/Status.pm, timestamp_to_status).

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Config configures the endpoints and the access to them. The zero value uses the local node, trusts the cluster's own CA, and has no token.
@@ -21,8 +23,7 @@ type Config struct {
 }
 
 const (
-	defaultEndpoint = "https://localhost:8006"
-	defaultPort     = "8006"
+	defaultEndpoint = "https://localhost:" + proxmox.APIPort
 	defaultTimeout  = 4 * time.Second
 	clusterCA       = "/etc/pve/pve-root-ca.pem"
 )
@@ -59,7 +60,7 @@ func endpoint(text string) (string, error) {
 	case u.Hostname() == "" || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "":
 		return "", errors.New("only host and port are allowed (want e.g. https://pve1:8006)")
 	}
-	return origin(net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), defaultPort))), nil
+	return origin(net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), proxmox.APIPort))), nil
 }
 
 // origin returns the URL of a host and port, with an IPv6 zone escaped.

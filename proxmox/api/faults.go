@@ -47,7 +47,7 @@ func (c *client) fault(where string, err error) proxmox.Fault {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		f.Kind, f.Hint = proxmox.Unreachable, "systemctl status pveproxy"
 	case isNetwork:
-		f.Kind, f.Hint = proxmox.Unreachable, "is the node up, and port 8006 open to this host?"
+		f.Kind, f.Hint = proxmox.Unreachable, "is the node up, and port "+proxmox.APIPort+" open to this host?"
 	default:
 		f.Kind, f.Reason, f.Hint = proxmox.Malformed, "not an answer of Proxmox VE: "+f.Reason, "is the endpoint a Proxmox VE node?"
 	}
@@ -73,7 +73,7 @@ func (c *client) explain(f *proxmox.Fault, e *pve.APIError) {
 	case status >= pve.StatusNodeConnectFailed && status <= 599: // pveproxy could not forward the request; pve.IsNodeUnreachable omits 597 to 599
 		f.Kind, f.Hint = proxmox.PeerDown, "pvedaemon does not answer there: systemctl status pvedaemon"
 	case status >= 300 && status < 400:
-		f.Kind, f.Hint = proxmox.Misconfigured, "the endpoint redirects; use the address of the node itself, with port 8006"
+		f.Kind, f.Hint = proxmox.Misconfigured, "the endpoint redirects; use the address of the node itself, with port "+proxmox.APIPort
 	default:
 		f.Kind = proxmox.ServerError
 	}

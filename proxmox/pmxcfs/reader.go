@@ -24,7 +24,7 @@ type Reader struct {
 
 const (
 	deadline   = 1500 * time.Millisecond // for all of /etc/pve, which pmxcfs answers from memory within milliseconds
-	listsEvery = 10 * time.Second        // between two readings of guests; pvestatd updates guests every 10 s
+	listsEvery = proxmox.StatusRound     // between two readings of guests
 	maxFile    = 16 << 20                // bytes; pmxcfs allows 1 MiB per file, but .rrd of a large cluster has a few MiB
 )
 

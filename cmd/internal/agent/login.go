@@ -18,6 +18,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Login protects the web server with Proxmox VE's own certificate and accounts, where it listens on the network.
@@ -188,7 +190,7 @@ func (g *gate) refuse(w http.ResponseWriter, r *http.Request, status int, reason
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
 	w.WriteHeader(status)
-	login := (&url.URL{Scheme: "https", Host: net.JoinHostPort(strings.Trim(host, "[]"), "8006"), Path: "/"}).String()
+	login := (&url.URL{Scheme: "https", Host: net.JoinHostPort(strings.Trim(host, "[]"), proxmox.APIPort), Path: "/"}).String()
 	fmt.Fprintf(w, `<!doctype html><meta name="color-scheme" content="light dark"><title>quorumwatch</title><p>%s<p><a href="%s">%[2]s</a>`,
 		reason, html.EscapeString(login))
 }
