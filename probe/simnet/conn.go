@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/probe"
+	"github.com/quorumwatch/quorumwatch/probe/size"
 )
 
 // conn is one UDP socket.
@@ -153,7 +154,7 @@ func (c *conn) send(m *probe.Message) error {
 	c.key++
 	m.Key, m.At = c.key, now
 	p := s.pipe(c.cfg.Addr.Addr(), m.Addr.Addr())
-	f := p.judge(now, now.Sub(s.start), len(data)+headers(m.Addr.Addr()), c.cfg.Addr.Port(), m.Addr.Port())
+	f := p.judge(now, now.Sub(s.start), len(data)+size.Headers(m.Addr.Addr()), c.cfg.Addr.Port(), m.Addr.Port())
 	c.put(item{at: now, kind: probe.TxStamp, from: m.Addr, key: c.key})
 	if f.tooLong {
 		l := p.rules(now.Sub(s.start))
@@ -164,14 +165,6 @@ func (c *conn) send(m *probe.Message) error {
 	}
 	c.deliver(data, m.Addr, f)
 	return nil
-}
-
-// headers returns the size of the IP and UDP headers in bytes.
-func headers(a netip.Addr) int {
-	if a.Is4() || a.Is4In6() {
-		return 28
-	}
-	return 48
 }
 
 // deliver queues the copies of a datagram at its destination.

@@ -5,12 +5,24 @@ import (
 	"net/netip"
 )
 
+// IPv6Extra is how many bytes longer the header of IPv6 is than that of IPv4.
+const IPv6Extra = 20
+
 // Headers returns the size of the IP and UDP headers of packets to an address.
 func Headers(to netip.Addr) int {
 	if to.Unmap().Is4() {
 		return 20 + 8
 	}
-	return 40 + 8
+	return 20 + IPv6Extra + 8
+}
+
+// Payload returns the UDP payload that makes a packet to an address as large as an IPv4 packet with the given payload.
+// Zero, which stands for no packet, stays zero.
+func Payload(ipv4 int, to netip.Addr) int {
+	if ipv4 == 0 || to.Unmap().Is4() {
+		return ipv4
+	}
+	return ipv4 - IPv6Extra
 }
 
 // Packet returns the largest IP packet that passes both ways to an address.

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
+	"github.com/quorumwatch/quorumwatch/probe/size"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -243,5 +244,5 @@ func (j *judge) renewBulletin(rep *checker.Report, status corosync.Status) {
 	j.agent.silence.Load().share(rep.At, &v)
 	j.sequence++
 	v.Sequence, v.Leaving = j.sequence, j.leaving
-	prober.SetBulletin(mesh.EncodeMax(nil, v, probe.BulletinRoom(s.FullSize-ipv6Extra)))
+	prober.SetBulletin(mesh.EncodeMax(nil, v, probe.BulletinRoom(s.FullSize-size.IPv6Extra)))
 }

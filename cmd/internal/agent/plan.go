@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe"
+	"github.com/quorumwatch/quorumwatch/probe/size"
 )
 
 // plan is what one version of corosync.conf means for this agent.
@@ -153,20 +154,9 @@ func (p *plan) addTargets(c Probe) {
 		p.owners[path] = linkKey{node: a.Node, link: a.Link}
 		p.targets = append(p.targets, probe.Target{
 			Path: path, Port: c.Port, From: c.From,
-			Interval: s.Interval, FullSize: s.fullSize(local), FullInterval: s.FullSizeInterval,
+			Interval: s.Interval, FullSize: size.Payload(s.FullSize, local), FullInterval: s.FullSizeInterval,
 			TOS: tos, Priority: corosync.SocketPriority,
 		})
 	}
 	slices.SortFunc(p.targets, func(x, y probe.Target) int { return x.Remote.Compare(y.Remote) })
-}
-
-// ipv6Extra is the difference between the sizes of IPv6 and IPv4 headers.
-const ipv6Extra = 20
-
-// fullSize is the payload of a full-size probe. IPv6 headers are 20 bytes longer than IPv4 headers, and knet adapts its fragments to one MTU.
-func (s *Settings) fullSize(local netip.Addr) int {
-	if local.Is4() || s.FullSize == 0 {
-		return s.FullSize
-	}
-	return s.FullSize - ipv6Extra
 }

@@ -28,7 +28,7 @@ func allowed() map[string][]string {
 		"probe/nic":        {},
 		"probe/nic/kernel": {"probe/nic", "probe/counters", "probe/route"},
 		"probe/udp":        {"probe", "probe/route"},
-		"probe/simnet":     {"probe"},
+		"probe/simnet":     {"probe", "probe/size"},
 		"probe/echo":       {},
 
 		// Judgement: pure.

@@ -139,10 +139,7 @@ func (r *run) run(ctx context.Context) (m whatif.Measured, err error) {
 	for _, t := range r.Targets {
 		x := probe.Target{
 			Path: t.path(), Port: r.Port, From: r.From, TOS: r.TOS, Priority: r.Priority,
-			Interval: r.Interval, FullSize: r.FullSize, FullInterval: r.FullInterval, Burst: r.Burst,
-		}
-		if x.FullSize > 0 && t.Remote.Is6() {
-			x.FullSize -= 20 // the IPv6 header is longer
+			Interval: r.Interval, FullSize: size.Payload(r.FullSize, t.Remote), FullInterval: r.FullInterval, Burst: r.Burst,
 		}
 		if r.Burst > 0 {
 			x.FullInterval = r.Interval
@@ -247,9 +244,6 @@ func (r *run) full(now time.Time) (out []whatif.FullSize) {
 		}
 		t := r.Targets[i]
 		f := whatif.FullSize{Node: t.Node, Link: t.Link, Bytes: o.Summary.Full.Size + size.Headers(t.Remote), Error: o.FullErr}
-		if o.Remote.Is6() {
-			f.Bytes += 20
-		}
 		f.Sent, f.Received = o.Summary.Full.AllSent, o.Summary.Full.AllReceived
 		if n := o.Full.Total; n.Sent > 0 { // set only for a burst
 			f.Sent, f.Received, f.LostThere, f.LostBack, f.Burst = n.Received+n.Lost, n.Received, n.LostForward, n.LostBackward, o.Full.LongestLoss
