@@ -1,16 +1,14 @@
 package checker
 
 import (
-	"net/netip"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/route"
-	"github.com/quorumwatch/quorumwatch/probe/size"
-	"github.com/quorumwatch/quorumwatch/probe/stats"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -41,22 +39,12 @@ type Input struct {
 
 // Observation is what the prober has measured on one link to one peer.
 type Observation struct {
-	Node          uint32 // the peer
-	Link          int
-	Local, Remote netip.Addr
-	Since         time.Time     // when this path began to be probed
-	Interval      time.Duration // between token-sized probes
-	Summary       stats.Summary
-	Err           string         // why no probe can be sent now (no such address, network unreachable, ...); "" when it can
-	Blind         bool           // Err concerns this agent alone, such as a port in use, and not the path
-	FullErr       string         // why no full-size probe can be sent (too long for the interface); "" when it can
-	MTU           int            // of the path, if the network reported one; 0: unknown
-	Hop           netip.Addr     // that reported it; invalid: unknown
-	Largest       size.Result    // the largest payload that passes, while full-size probes are lost
-	Flows         stats.FlowLoss // compares the source ports
-	Interface     int            // MTU of the interface of Local; 0: unknown
-	Refused       time.Time      // when the peer's host last reported the probe port as closed (ICMP port unreachable, which is not authenticated)
-	Routing       route.Routing  // of packets to the peer
+	probe.Observation
+	Node      uint32 // the peer
+	Link      int
+	Interval  time.Duration // between token-sized probes
+	Interface int           // MTU of the interface of Local; 0: unknown
+	Routing   route.Routing // of packets to the peer
 }
 
 // PeerView is the newest bulletin of one peer and when it arrived.

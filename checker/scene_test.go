@@ -209,10 +209,9 @@ func (s *scene) observe() []checker.Observation {
 	for i, l := range s.lines {
 		n := s.nodes[l.node-1]
 		phase := time.Duration(i*7%50) * time.Millisecond
-		o := checker.Observation{
-			Node: l.node, Link: l.link, Interval: interval, Err: l.err, Since: s.start, FullErr: l.fullErr, Largest: l.largest,
-			Local: netip.AddrFrom4([4]byte{10, byte(l.link), 0, 1}), Remote: netip.AddrFrom4([4]byte{10, byte(l.link), 0, byte(l.node)}),
-		}
+		o := checker.Observation{Node: l.node, Link: l.link, Interval: interval}
+		o.Local, o.Remote = netip.AddrFrom4([4]byte{10, byte(l.link), 0, 1}), netip.AddrFrom4([4]byte{10, byte(l.link), 0, byte(l.node)})
+		o.Err, o.Since, o.FullErr, o.Largest = l.err, s.start, l.fullErr, l.largest
 		from := l.silentSince(s.now)
 		if n.agentDead >= 0 && (from < 0 || n.agentDead < from) {
 			from = n.agentDead

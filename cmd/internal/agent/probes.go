@@ -106,10 +106,8 @@ func (j *judge) observations(now time.Time) []checker.Observation {
 		route := (*j.agent.routes.Load())[o.Path]
 		route.TTL = o.TTL
 		j.paths = append(j.paths, checker.Observation{
-			Node: peer.node, Link: peer.link, Local: o.Local, Remote: o.Remote,
-			Since: o.Since, Interval: j.plan.settings.Interval, Summary: o.Summary,
-			Err: o.Err, Blind: o.Blind, FullErr: o.FullErr, MTU: o.MTU, Hop: o.Hop, Largest: o.Largest, Flows: o.Flows,
-			Interface: j.agent.interfaceMTU(o.Local), Refused: o.Refused, Routing: route,
+			Observation: *o, Node: peer.node, Link: peer.link, Interval: j.plan.settings.Interval,
+			Interface: j.agent.interfaceMTU(o.Local), Routing: route,
 		})
 	}
 	return j.paths

@@ -46,7 +46,7 @@ func allowed() map[string][]string {
 		"checker/incident": {"checker/forecast", "checker/units", "corosync/totem"},
 		"checker": {
 			"checker/incident", "checker/finding", "checker/forecast", "checker/lint", "checker/margin", "checker/model", "checker/topology", "checker/units", "corosync",
-			"corosync/totem", "corosync/votequorum", "probe/counters", "probe/mesh", "probe/route", "probe/size", "probe/stats", "proxmox",
+			"corosync/totem", "corosync/votequorum", "probe", "probe/counters", "probe/mesh", "probe/route", "probe/size", "probe/stats", "proxmox",
 		},
 
 		// Views.
