@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/probe"
 )
 
 // Entry declares one kind of finding. docs/findings.md, or docs/lint.md, has a section for each.
@@ -77,7 +79,7 @@ const settle = 10 * time.Second
 var catalogue = append([]Entry{
 	{Code: CodePathGap, Severity: Warning, Advice: "check whether the other paths to this peer, and the other peers on this link, are down as well; check switches, cables and tunnels in between"},
 	{Code: CodePeerCut, Severity: Critical, Advice: "check whether the node is off (console, IPMI) or its paths are down; do not restart Corosync on other nodes"},
-	{Code: CodeAgentSilent, Severity: Warning, Advice: "on the peer: `systemctl status quorumwatch`; UDP port 5412 must be open between the ring addresses"},
+	{Code: CodeAgentSilent, Severity: Warning, Advice: "on the peer: `systemctl status quorumwatch`; UDP port " + probePort + " must be open between the ring addresses"},
 	{Code: CodeAgentStopped, Severity: Info, Advice: "start it again when the work there is done: `systemctl start quorumwatch`"},
 	{Code: CodeKnetDown, Severity: Critical, Advice: fmt.Sprintf("check `corosync-cfgtool -n` and Corosync's log at both ends; a firewall may block its UDP ports %d to %d", corosync.DefaultPort, corosync.LastDefaultPort)},
 	{Code: CodeLocalLink, Severity: Warning, Advice: "check the ring address, its interface and its route: `ip -br addr; ip route`"},
@@ -140,6 +142,9 @@ func lintEntries() []Entry {
 	}
 	return out
 }
+
+// probePort is the default port of probes, for the texts of advice.
+var probePort = strconv.Itoa(probe.DefaultPort)
 
 // Catalogue returns all kinds of findings.
 func Catalogue() []Entry { return slices.Clone(catalogue) }

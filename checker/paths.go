@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/route"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
@@ -73,7 +74,7 @@ func (j *judge) readPath(p *path) {
 	s := &p.obs.Summary
 	p.interval = p.obs.Interval
 	if p.interval <= 0 {
-		p.interval = defaultInterval
+		p.interval = probe.DefaultInterval
 	}
 	if p.memo.Remote != p.obs.Remote {
 		p.memo.Heard, p.memo.Remote, p.memo.Route, p.memo.TTL = false, p.obs.Remote, route.Route{}, 0

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/margin"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/probe"
 )
 
 // peer is the judgement of one other node at this instant.
@@ -123,7 +124,7 @@ func (j *judge) readPeer(p *peer) {
 func (j *judge) aggregate(p *peer) {
 	works := false
 	var hidden, back time.Time // hidden: since when this host's stalls explain a silence; back: since when answers arrive again on some link
-	p.interval = defaultInterval
+	p.interval = probe.DefaultInterval
 	for _, l := range p.paths {
 		p.heard = p.heard || l.heard
 		p.interval = max(p.interval, l.interval)

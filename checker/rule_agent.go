@@ -39,7 +39,7 @@ func ruleAgent(j *judge) {
 			d.Title = units.Textf("no agent has ever answered on %s: its paths are unknown", p.node.Name)
 			if !j.clustered() {
 				d.Severity, d.Title = Warning, units.Textf("%s has never answered", p.node.Name)
-				d.Advice = "run 'quorumwatch mesh' or 'quorumwatch reflect' there with the same key, and let UDP port 5412 pass in both directions"
+				d.Advice = "run 'quorumwatch mesh' or 'quorumwatch reflect' there with the same key, and let UDP port " + probePort + " pass in both directions"
 			}
 		case reachable:
 			j.linksSilent(p)

@@ -71,7 +71,7 @@ func ruleProbing(j *judge) {
 		}
 		if reason == "kernel_drops" {
 			f.Title = units.Textf("the kernel discarded %d packets for the probe port in a minute: their checksum was wrong, or the buffer was full", n)
-			f.Advice = "somebody floods the port, or this host is overloaded; the firewall should open it to the cluster's nodes only. To see the senders: tcpdump -ni any udp port 5412"
+			f.Advice = "somebody floods the port, or this host is overloaded; the firewall should open it to the cluster's nodes only. To see the senders: tcpdump -ni any udp port " + probePort
 		}
 		j.add(f)
 	}

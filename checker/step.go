@@ -50,9 +50,6 @@ var (
 	}
 )
 
-// defaultInterval is the interval between probes if an Observation has none.
-const defaultInterval = 50 * time.Millisecond
-
 // judge is the working state of one Step.
 type judge struct {
 	prev *State

@@ -19,6 +19,7 @@ type Shot struct {
 const (
 	DefaultPort         = 5412
 	DefaultInterval     = 50 * time.Millisecond
+	DefaultFullSize     = 1472 // fills an MTU of 1500 on IPv4
 	DefaultFullInterval = 500 * time.Millisecond
 	minInterval         = time.Millisecond // for bursts; the agent requires at least 10 ms
 	maxInterval         = time.Second

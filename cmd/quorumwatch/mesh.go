@@ -89,7 +89,7 @@ packet that passes, r writes a report for other people, ? lists the others.`,
 			Software: readVersion().Version, Hostname: shortHostname(), LocalAddrs: agent.HostAddrs, Hosts: hosts,
 			Probe: agent.Probe{Network: udp.Network{}, NewPacer: newPacer, Port: port, From: freeSource(port)},
 			Settings: agent.Settings{
-				Interval: interval, FullSize: 1472, FullSizeInterval: probe.DefaultFullInterval, HostKey: func(*corosync.Config) (stamp.Master, error) { return key, nil },
+				Interval: interval, FullSize: probe.DefaultFullSize, FullSizeInterval: probe.DefaultFullInterval, HostKey: func(*corosync.Config) (stamp.Master, error) { return key, nil },
 			},
 			Trace: agent.Trace{File: file, Keep: meshKeep}, Listen: listen, Log: zerolog.Nop(),
 		}

@@ -5,10 +5,12 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/probe"
 )
 
 // key is one key of the configuration.
@@ -71,16 +73,16 @@ func keys() []key {
 		{path: "proxmox.interval", kind: timeSpan(2*time.Second, 10*time.Minute, ""), fallback: "10s", doc: []string{
 			"Time between two polls of the API"}},
 
-		{path: "probe.port", kind: integer(1, 65535, ""), fallback: "5412", doc: []string{
+		{path: "probe.port", kind: integer(1, 65535, ""), fallback: strconv.Itoa(probe.DefaultPort), doc: []string{
 			"UDP port at both ends",
 			"5412 is in the range that Proxmox VE's firewall opens for Corosync. Do not use a port of Corosync itself",
 			fmt.Sprintf("(%d plus the number of the link): it would log every probe as a foreign packet.", corosync.DefaultPort)}},
-		{path: "probe.interval", kind: timeSpan(10*time.Millisecond, time.Second, ""), fallback: "50ms", doc: []string{
+		{path: "probe.interval", kind: timeSpan(10*time.Millisecond, time.Second, ""), fallback: probe.DefaultInterval.String(), doc: []string{
 			"Time between token-sized probes on each path"}},
-		{path: "probe.full_size", kind: integer(512, 65507, "none"), fallback: "1472", doc: []string{
+		{path: "probe.full_size", kind: integer(512, 65507, "none"), fallback: strconv.Itoa(probe.DefaultFullSize), doc: []string{
 			"UDP payload of full-size probes in bytes; 1472 fills an MTU of 1500, 0 sends none",
 			"They are not fragmented, so they detect paths that only carry small packets."}},
-		{path: "probe.full_size_interval", kind: timeSpan(200*time.Millisecond, time.Second, ""), fallback: "500ms", doc: []string{
+		{path: "probe.full_size_interval", kind: timeSpan(200*time.Millisecond, time.Second, ""), fallback: probe.DefaultFullInterval.String(), doc: []string{
 			"Time between full-size probes on each path",
 			"They also carry this node's state to the others, so a longer interval would delay it."}},
 		{path: "probe.auth", kind: choice(authWords...), fallback: "corosync-key", doc: []string{

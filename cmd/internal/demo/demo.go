@@ -138,7 +138,7 @@ func (d *Demo) addAgent(n corosync.Node) error {
 		Probe:      agent.Probe{Network: host, NewPacer: host.NewPacer, Port: probe.DefaultPort},
 		Settings: agent.Settings{
 			Sites:    map[string]string{"a1": "a", "a2": "a", "b1": "b", "b2": "b", "c1": "c"},
-			Interval: 50 * time.Millisecond, FullSize: 1472, FullSizeInterval: 500 * time.Millisecond,
+			Interval: probe.DefaultInterval, FullSize: probe.DefaultFullSize, FullSizeInterval: probe.DefaultFullInterval,
 			Key: func(*corosync.Config) (stamp.Master, error) { return key, nil },
 		},
 		Log: d.config.Log.With().Str("node", n.Name).Logger(),
