@@ -140,9 +140,9 @@ func (n *node) add(e logs.Event) {
 
 // AddTrace adds the measurements of agents: periods without packets that are long enough for Corosync to mark a link as down, and token losses.
 func (l *Logs) AddTrace(t *trace.Trace) {
-	silence := 1500 * time.Millisecond
+	var conf corosync.Config // without one, Corosync's defaults apply
 	if c, err := corosync.Parse("corosync.conf", bytes.NewReader(t.Config)); err == nil && len(t.Config) > 0 {
-		l.Config, silence = c, c.Timeouts().Token/2 // knet's ping timeout
+		l.Config, conf = c, *c
 	}
 	names := map[uint32]string{}
 	for _, n := range t.Nodes {
@@ -156,6 +156,8 @@ func (l *Logs) AddTrace(t *trace.Trace) {
 		events = append(events, logs.New(t.Start.Add(at), names[node], "quorumwatch", fmt.Sprintf(format, args...)))
 	}
 	for path, series := range t.Paths {
+		link, _ := conf.Link(path.Link)
+		silence := link.Params.Timeouts(conf.Timeouts().Token).PingTimeout
 		blackout := series.First()
 		for v := range series.Between(blackout, series.Next()) {
 			if v.State != trace.Lost {
