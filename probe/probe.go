@@ -23,7 +23,7 @@ type Target struct {
 	FullSize     int           // UDP payload of full-size probes in bytes, sent with DF (1472 at MTU 1500 on IPv4); 0: none
 	FullInterval time.Duration // of full-size probes, at least 1 ms (default 500 ms); 200 ms to 1 s suits stats.Full, bulletins and farewells
 	Burst        int           // number of probes of each size, with statistics for full-size probes too (Observation.Full); 0: unlimited
-	TOS          uint8         // IPv4 TOS byte; knet uses 0x10 or ip_dscp<<2; 0 for IPv6
+	TOS          uint8         // IPv4 TOS byte; knet uses 0x10 or ip_dscp<<2. IPv6 packets are not marked
 	Priority     int           // SO_PRIORITY; knet uses 6
 }
 

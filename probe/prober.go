@@ -125,6 +125,14 @@ func (p *Prober) SetTargets(targets []Target) {
 	p.setPlan(now)
 }
 
+// marked returns the configuration of a socket that marks its packets as knet does: only those of IPv4 have a TOS.
+func marked(at netip.AddrPort, tos uint8, priority int) ListenConfig {
+	if !at.Addr().Unmap().Is4() {
+		tos = 0
+	}
+	return ListenConfig{Addr: at, TOS: tos, Priority: priority}
+}
+
 // setSockets opens, closes and updates the sockets. The caller holds p.mu.
 func (p *Prober) setSockets(targets []Target) {
 	want := map[netip.AddrPort]ListenConfig{}
@@ -135,7 +143,7 @@ func (p *Prober) setSockets(targets []Target) {
 		delete(home, all[0])
 		for _, at := range all {
 			if _, ok := want[at]; !ok {
-				want[at] = ListenConfig{Addr: at, TOS: t.TOS, Priority: t.Priority}
+				want[at] = marked(at, t.TOS, t.Priority)
 				if at != all[0] {
 					home[at] = all[0]
 				}
@@ -145,7 +153,7 @@ func (p *Prober) setSockets(targets []Target) {
 	for _, a := range p.cfg.Reflect {
 		at := netip.AddrPortFrom(a, p.cfg.Port)
 		if _, ok := want[at]; !ok {
-			want[at] = ListenConfig{Addr: at, TOS: p.cfg.TOS, Priority: p.cfg.Priority}
+			want[at] = marked(at, p.cfg.TOS, p.cfg.Priority)
 		}
 	}
 	for at, s := range p.sockets {

@@ -143,10 +143,6 @@ func (p *plan) addTargets(c Probe) {
 		if a.Node == p.local || !ok || local.Is4() != a.Addr.Is4() {
 			continue
 		}
-		tos := uint8(0) // knet does not mark IPv6 packets
-		if local.Is4() {
-			tos = p.config.TOS()
-		}
 		path := probe.Path{Local: local, Remote: a.Addr}
 		if _, taken := p.owners[path]; taken || path.Local == path.Remote {
 			continue // duplicate address: package topology reports it
@@ -155,7 +151,7 @@ func (p *plan) addTargets(c Probe) {
 		p.targets = append(p.targets, probe.Target{
 			Path: path, Port: c.Port, From: c.From,
 			Interval: s.Interval, FullSize: size.Payload(s.FullSize, local), FullInterval: s.FullSizeInterval,
-			TOS: tos, Priority: corosync.SocketPriority,
+			TOS: p.config.TOS(), Priority: corosync.SocketPriority,
 		})
 	}
 	slices.SortFunc(p.targets, func(x, y probe.Target) int { return x.Remote.Compare(y.Remote) })

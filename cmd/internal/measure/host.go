@@ -175,8 +175,11 @@ func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosyn
 	facts := h.lint(targets)
 	facts.Status, facts.Armed = status, in.HA == string(proxmox.HAArmed)
 	for _, x := range facts.Interfaces {
-		route := fmt.Sprintf("link %d: from %s on %s (%s, MTU %d), marked as knet's packets (TOS 0x%02x, priority %d)",
-			x.Link, x.Address, x.Name, x.Kind, x.MTU, h.Conf.TOS(), corosync.SocketPriority)
+		marks := fmt.Sprintf("priority %d", corosync.SocketPriority)
+		if x.Address.Is4() {
+			marks = fmt.Sprintf("TOS 0x%02x, %s", h.Conf.TOS(), marks)
+		}
+		route := fmt.Sprintf("link %d: from %s on %s (%s, MTU %d), marked as knet's packets (%s)", x.Link, x.Address, x.Name, x.Kind, x.MTU, marks)
 		if len(x.Bonds) > 0 {
 			route += "; Corosync's packets may take another port of " + x.Bonds[0].Name
 		}
