@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/route"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
@@ -104,29 +105,21 @@ type Corosync struct {
 
 // Quorum is votequorum's state.
 type Quorum struct {
-	Known         bool         `json:"known"`   // false: nothing below is current
-	Quorate       bool         `json:"quorate"` // valid with Known
-	Provider      string       `json:"provider,omitempty"`
-	Expected      int          `json:"expected_votes"`
-	Highest       int          `json:"highest_expected"`
-	Total         int          `json:"total_votes"`
-	Needed        int          `json:"needed_votes"`
-	SpareKnown    bool         `json:"spare_known"` // the next two are known
-	SpareVotes    int          `json:"spare_votes"` // votes that may still be lost
-	SpareNodes    int          `json:"spare_nodes"` // nodes, whichever they are, that may still be lost at once
-	Flags         []string     `json:"flags,omitempty"`
-	TwoNode       bool         `json:"two_node,omitempty"`
-	WaitForAll    bool         `json:"wait_for_all,omitempty"`
-	WaitingForAll bool         `json:"waiting_for_all,omitempty"` // no quorum until every node was seen
-	Votes         []MemberVote `json:"votes,omitempty"`
-}
-
-// MemberVote is one voter as votequorum counts it; ID 0 is the quorum device.
-type MemberVote struct {
-	ID     uint32 `json:"id"`
-	Name   string `json:"name"`
-	Votes  int    `json:"votes"`
-	Device string `json:"device,omitempty"` // quorumtool's column, e.g. A,V,NMW
+	Known         bool          `json:"known"`   // false: nothing below is current
+	Quorate       bool          `json:"quorate"` // valid with Known
+	Provider      string        `json:"provider,omitempty"`
+	Expected      int           `json:"expected_votes"`
+	Highest       int           `json:"highest_expected"`
+	Total         int           `json:"total_votes"`
+	Needed        int           `json:"needed_votes"`
+	SpareKnown    bool          `json:"spare_known"` // the next two are known
+	SpareVotes    int           `json:"spare_votes"` // votes that may still be lost
+	SpareNodes    int           `json:"spare_nodes"` // nodes, whichever they are, that may still be lost at once
+	Flags         []string      `json:"flags,omitempty"`
+	TwoNode       bool          `json:"two_node,omitempty"`
+	WaitForAll    bool          `json:"wait_for_all,omitempty"`
+	WaitingForAll bool          `json:"waiting_for_all,omitempty"` // no quorum until every node was seen
+	Votes         []MemberVotes `json:"votes,omitempty"`
 }
 
 // Host describes stalls of this host, which distort measurements.
@@ -265,16 +258,17 @@ type Drop struct {
 
 // Parts of a Report that other packages define.
 type (
-	Seconds  = units.Seconds
-	Severity = incident.Severity
-	Finding  = finding.Finding
-	Incident = incident.Incident
-	Cause    = incident.Cause
-	Forecast = forecast.Forecast
-	Rate     = forecast.Rate
-	Margin   = margin.Margin
-	Timeouts = model.Timeouts
-	NodeRef  = model.NodeRef
+	Seconds     = units.Seconds
+	Severity    = incident.Severity
+	Finding     = finding.Finding
+	Incident    = incident.Incident
+	Cause       = incident.Cause
+	Forecast    = forecast.Forecast
+	Rate        = forecast.Rate
+	Margin      = margin.Margin
+	Timeouts    = model.Timeouts
+	NodeRef     = model.NodeRef
+	MemberVotes = corosync.MemberVotes
 )
 
 // The severities. Critical requires immediate action, Warning action in working hours. Info is context.

@@ -26,9 +26,8 @@ func (j *judge) quorum() Quorum {
 	q.TwoNode = q.TwoNode || slices.Contains(s.Flags, "2Node")
 	q.WaitForAll = q.WaitForAll || slices.Contains(s.Flags, "WaitForAll")
 	q.WaitingForAll = j.waitingForAll()
-	q.Votes = make([]MemberVote, len(s.Votes))
-	for i, v := range s.Votes {
-		q.Votes[i] = MemberVote{ID: v.ID, Name: v.Name, Votes: v.Votes, Device: v.Qdevice}
+	q.Votes = slices.Clone(s.Votes)
+	for i, v := range q.Votes {
 		if n := j.node(v.ID); n != nil {
 			q.Votes[i].Name = n.Name
 		}

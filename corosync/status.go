@@ -104,10 +104,10 @@ type QuorumStatus struct {
 
 // MemberVotes is one row of quorumtool's membership table.
 type MemberVotes struct {
-	ID      uint32 // 0 for the qdevice
-	Votes   int
-	Qdevice string // e.g. "A,V,NMW"; "" without a qdevice
-	Name    string
+	ID      uint32 `json:"id"` // 0 for the qdevice
+	Name    string `json:"name"`
+	Votes   int    `json:"votes"`
+	Qdevice string `json:"device,omitempty"` // e.g. "A,V,NMW"; "" without a qdevice
 }
 
 // LinkStatus is knet's view of one link to one peer (stats.knet.nodeN.linkL.*), seen from the local node.
