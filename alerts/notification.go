@@ -2,10 +2,10 @@ package alerts
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 // Notification is a message about one incident.
@@ -35,7 +35,7 @@ const (
 var statusNames = []string{Firing: "firing", Resolved: "resolved"}
 
 // String returns firing or resolved.
-func (s Status) String() string { return nameOf("status", statusNames, int(s)) }
+func (s Status) String() string { return units.Word(statusNames, int(s)) }
 
 // MarshalText returns String.
 func (s Status) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
@@ -56,17 +56,10 @@ const (
 var reasonNames = []string{New: "new", Worse: "worse", NewCause: "cause", Repeat: "repeat", Over: "over", Eased: "eased"}
 
 // String returns new, worse, cause, repeat, over or eased.
-func (r Reason) String() string { return nameOf("reason", reasonNames, int(r)) }
+func (r Reason) String() string { return units.Word(reasonNames, int(r)) }
 
 // MarshalText returns String.
 func (r Reason) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
-
-func nameOf(kind string, names []string, i int) string {
-	if i < 0 || i >= len(names) {
-		return fmt.Sprintf("%s(%d)", kind, i)
-	}
-	return names[i]
-}
 
 // Notifier sends notifications to one receiver.
 type Notifier interface {
