@@ -79,7 +79,7 @@ func (v *validator) logging() {
 			reason, compared = " is not a log level", strings.ToLower(value)
 		}
 		if words := allowedValues(path); ok && words != nil && !slices.Contains(words, compared) {
-			v.add(key, excerpt(value)+reason, "use one of "+listOf(words))
+			v.add(key, excerpt(value)+reason, "use one of "+strings.Join(words, ", "))
 		}
 	}
 }

@@ -133,7 +133,7 @@ func orNone(words []string) string {
 	case len(words) == 0:
 		return "none"
 	case len(words) > maxShown:
-		return fmt.Sprintf("%s and %d more", listOf(words[:maxShown]), len(words)-maxShown)
+		return fmt.Sprintf("%s and %d more", strings.Join(words[:maxShown], ", "), len(words)-maxShown)
 	}
-	return listOf(words)
+	return strings.Join(words, ", ")
 }

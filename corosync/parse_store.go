@@ -145,7 +145,7 @@ func (p *parser) item(path, value, state string) *Problem {
 		typ = typeOf(path)
 	}
 	if words := allowedValues(path); words != nil && !slices.Contains(words, value) && (state == "totem" || state == "system") {
-		hint := "use one of " + listOf(words)
+		hint := "use one of " + strings.Join(words, ", ")
 		if strings.Contains(value, "#") {
 			hint = "a comment needs a line of its own"
 		}

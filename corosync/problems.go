@@ -76,5 +76,3 @@ func excerpt(s string) string {
 	}
 	return fmt.Sprintf("%q", s)
 }
-
-func listOf(words []string) string { return strings.Join(words, ", ") }
