@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
@@ -69,7 +70,7 @@ func ruleDistance(j *judge) {
 		}
 		if len(far) > 0 {
 			j.add(Finding{
-				Code: CodePathDelay, Severity: Info, Subject: linkName(link.Number),
+				Code: CodePathDelay, Severity: Info, Subject: finding.LinkSubject(link.Number),
 				Title: units.Textf("link %d: a round trip takes up to %s; Proxmox documents %d ms, and considers %d ms unlikely to be stable with more than three nodes",
 					link.Number, worst, proxmox.SupportedRTT.Milliseconds(), proxmox.UnstableRTT.Milliseconds()),
 				Evidence: units.Values{"peers": strings.Join(far, " "), "p50": worst},

@@ -3,7 +3,6 @@ package checker
 import (
 	"cmp"
 	"slices"
-	"strconv"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -75,6 +74,4 @@ func (j *judge) hasOther(p *peer, l *path) bool {
 	})
 }
 
-func subject(p *peer, l *path) string { return p.node.Name + "/" + linkName(l.obs.Link) }
-
-func linkName(n int) string { return "link" + strconv.Itoa(n) }
+func subject(p *peer, l *path) string { return p.node.Name + "/" + finding.LinkSubject(l.obs.Link) }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
@@ -67,7 +68,7 @@ func ruleLocalLink(j *judge) {
 		}
 		p := j.paths[first]
 		d := Finding{
-			Code: CodeLocalLink, Severity: Warning, Subject: linkName(link.Number),
+			Code: CodeLocalLink, Severity: Warning, Subject: finding.LinkSubject(link.Number),
 			Path: incident.Path{A: j.local.ID, B: j.local.ID, Link: link.Number}, Cause: incident.Interface,
 			Since: p.memo.errSince, Title: units.Textf("this node cannot send on link %d: %s", link.Number, p.obs.Err),
 			Evidence: units.Values{"address": p.obs.Local, "error": p.obs.Err},

@@ -190,7 +190,7 @@ func ruleMargin(j *judge) {
 		j.add(Finding{
 			Code: CodeLowMargin, Severity: finding.Grade(several), Subject: p.node.Name,
 			Title:    units.Textf("%s was unreachable for up to %s in the last 10 min%s: %s of the token timeout", p.node.Name, worst, times, share),
-			Evidence: units.Values{"worst_gap": worst, "share_of_token": share, "link": linkName(link)},
+			Evidence: units.Values{"worst_gap": worst, "share_of_token": share, "link": finding.LinkSubject(link)},
 		})
 	}
 }

@@ -2,6 +2,7 @@
 package finding
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
@@ -31,6 +32,9 @@ type Finding struct {
 	Loss   float64        `json:"-"`
 	Reason string         `json:"-"`
 }
+
+// LinkSubject returns the Subject of a finding about a link, such as "link0".
+func LinkSubject(link int) string { return "link" + strconv.Itoa(link) }
 
 // Grade returns Warning for a serious finding, and Info for any other.
 func Grade(serious bool) incident.Severity {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
@@ -124,8 +123,6 @@ func (c *check) add(serious bool, subject string, e evidence, title string, args
 		Why: c.rule.Why, Advice: c.rule.Fix, Evidence: e, Runbook: RunbookBase + "#" + c.rule.Code,
 	})
 }
-
-func linkName(n int) string { return "link" + strconv.Itoa(n) }
 
 // names returns the names of nodes, separated by blanks.
 func (c *check) names(ids []uint32) string {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -90,7 +91,7 @@ var hostRules = []Rule{
 				for _, y := range c.Interfaces[:i] {
 					if shared := shared(x, y); x.Link != y.Link && len(shared) > 0 {
 						a, b := min(x.Link, y.Link), max(x.Link, y.Link)
-						c.add(true, fmt.Sprintf("links %d and %d", a, b), evidence{linkName(x.Link): x.Name, linkName(y.Link): y.Name},
+						c.add(true, fmt.Sprintf("links %d and %d", a, b), evidence{finding.LinkSubject(x.Link): x.Name, finding.LinkSubject(y.Link): y.Name},
 							"links %d and %d both use %s on this node", a, b, strings.Join(shared, ", "))
 					}
 				}
@@ -106,7 +107,7 @@ var hostRules = []Rule{
 			free := slices.ContainsFunc(c.Interfaces, func(i nic.Interface) bool { return !i.Guests })
 			for _, i := range c.Interfaces {
 				if i.Guests {
-					c.add(!free, linkName(i.Link), nil, "link %d shares bridge %s with guests", i.Link, i.Name)
+					c.add(!free, finding.LinkSubject(i.Link), nil, "link %d shares bridge %s with guests", i.Link, i.Name)
 				}
 			}
 		},
@@ -130,7 +131,7 @@ var hostRules = []Rule{
 			}
 			slices.Sort(shared)
 			for _, link := range slices.Compact(shared) {
-				c.add(!free, linkName(link), evidence{"network": c.Migration.String()}, "guests migrate over the network of link %d, %s", link, c.Migration)
+				c.add(!free, finding.LinkSubject(link), evidence{"network": c.Migration.String()}, "guests migrate over the network of link %d, %s", link, c.Migration)
 			}
 		},
 	},
@@ -168,7 +169,7 @@ var hostRules = []Rule{
 		check: func(c *check) {
 			for _, i := range c.Interfaces {
 				if i.Tunnel != "" {
-					c.add(false, linkName(i.Link), evidence{"mtu": strconv.Itoa(i.MTU)}, "link %d runs through a tunnel (%s, %s)", i.Link, i.Name, i.Tunnel)
+					c.add(false, finding.LinkSubject(i.Link), evidence{"mtu": strconv.Itoa(i.MTU)}, "link %d runs through a tunnel (%s, %s)", i.Link, i.Name, i.Tunnel)
 				}
 			}
 		},

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
@@ -29,7 +30,7 @@ var linkRules = []Rule{
 			}
 			const unit = 10 * time.Millisecond
 			t := totem.Timeouts{Token: token}
-			c.add(c.Armed, linkName(link), nil, "link %d is the only link: an outage of %s may lose the token, one of %s will%s",
+			c.add(c.Armed, finding.LinkSubject(link), nil, "link %d is the only link: an outage of %s may lose the token, one of %s will%s",
 				link, t.SafeOutage().Round(unit), t.FatalOutage().Round(unit), armed)
 		},
 	},

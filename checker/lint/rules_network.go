@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
@@ -26,7 +27,7 @@ var networkRules = []Rule{
 						a, b = b, a
 					}
 					c.add(true, fmt.Sprintf("links %d and %d", a.Link, b.Link),
-						evidence{linkName(a.Link): a.Network.String(), linkName(b.Link): b.Network.String()},
+						evidence{finding.LinkSubject(a.Link): a.Network.String(), finding.LinkSubject(b.Link): b.Network.String()},
 						"%s of link %d on %s and %s of link %d on %s overlap", a.Network, a.Link, a.Name, b.Network, b.Link, b.Name)
 				}
 			}
@@ -51,7 +52,7 @@ var networkRules = []Rule{
 					nodes[name] = append(nodes[name], r.Node)
 				}
 				for _, name := range slices.Sorted(maps.Keys(nodes)) {
-					c.add(true, linkName(i.Link), evidence{"interface": name, "address": i.Address.String()},
+					c.add(true, finding.LinkSubject(i.Link), evidence{"interface": name, "address": i.Address.String()},
 						"packets to %s on link %d leave through %s, not through %s", c.nodeList(nodes[name]), i.Link, name, i.Name)
 				}
 			}
@@ -71,7 +72,7 @@ var networkRules = []Rule{
 					}
 				}
 				if hasNetwork(i) && len(far) > 0 {
-					c.add(false, linkName(i.Link), evidence{"network": i.Network.String(), "nodes": c.names(far)},
+					c.add(false, finding.LinkSubject(i.Link), evidence{"network": i.Network.String(), "nodes": c.names(far)},
 						"link %d reaches %s through a router: %s has %s", i.Link, c.nodeList(far), i.Name, i.Network)
 				}
 			}
@@ -85,7 +86,7 @@ var networkRules = []Rule{
 		check: func(c *check) {
 			for _, i := range c.Interfaces {
 				if i.Leased {
-					c.add(false, linkName(i.Link), nil, "address %s of link %d on %s is not static", i.Address, i.Link, i.Name)
+					c.add(false, finding.LinkSubject(i.Link), nil, "address %s of link %d on %s is not static", i.Address, i.Link, i.Name)
 				}
 			}
 		},
@@ -152,9 +153,9 @@ type siteMTU struct {
 
 func (r *siteMTU) subject() string {
 	if r.site == "" {
-		return linkName(r.link)
+		return finding.LinkSubject(r.link)
 	}
-	return linkName(r.link) + " to site " + r.site
+	return finding.LinkSubject(r.link) + " to site " + r.site
 }
 
 // siteMTUs groups the MTUs that knet found by link and site. It returns nothing if knet_mtu sets the MTU.

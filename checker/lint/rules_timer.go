@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -72,7 +73,7 @@ var timerRules = []Rule{
 				// Once knet has detected the dead link, the token has to wait for the next retransmit, and it may have been held when the link died.
 				noticed := l.Params.Timeouts(t.Token).EffectiveTimeout()
 				if worst := noticed + t.TokenRetransmit + t.Hold; worst > t.Token && len(c.Config.Links) > 1 {
-					c.add(true, linkName(l.Number), evidence{"knet_ping_timeout": noticed, "token_retransmit": t.TokenRetransmit, "hold": t.Hold},
+					c.add(true, finding.LinkSubject(l.Number), evidence{"knet_ping_timeout": noticed, "token_retransmit": t.TokenRetransmit, "hold": t.Hold},
 						"the token may need %s to move from link %d to another when link %d dies, but the token timeout is %s", worst, l.Number, l.Number, t.Token)
 				}
 			}
@@ -88,7 +89,7 @@ var timerRules = []Rule{
 			for _, l := range c.Config.Links {
 				have, want := running.Links[l.Number].PingTimeout, l.Params.Timeouts(running.Timeouts.Token).PingTimeout
 				if running.Known && have > 0 && have != want {
-					c.add(true, linkName(l.Number), nil,
+					c.add(true, finding.LinkSubject(l.Number), nil,
 						"knet waits %s for a pong on link %d, but should wait %s with a token timeout of %s", have, l.Number, want, running.Timeouts.Token)
 				}
 			}
