@@ -4,23 +4,18 @@ import "time"
 
 // Stats counts events since the start.
 type Stats struct {
-	Tokens            uint64 // accepted
-	TokenRetransmits  uint64 // token retransmissions
-	Retransmits       uint64 // message retransmissions
-	Warnings          uint64
-	TokenLosses       uint64 // expired token timers in service, at all processors
-	CommitLosses      uint64
-	RecoveryLosses    uint64
-	Gathers           uint64
-	ConsensusTimeouts uint64
-	JoinEchoes        uint64        // joins that the model did not send: see joinEcho; many indicate a livelock
-	Memberships       uint64        // new memberships, counted at each processor
-	Disruptions       uint64        // periods in which not all processors were in service, counted once for the cluster
-	Frozen            time.Duration // from the last token until the services respond again, summed over the processors
-	Pings             uint64
-	LinkDowns         uint64 // counted at each end
-	LinkUps           uint64
-	Muted             uint64 // packets of Totem that knet did not send or deliver
+	Tokens           uint64 // accepted
+	TokenRetransmits uint64 // token retransmissions
+	Retransmits      uint64 // message retransmissions
+	Warnings         uint64
+	TokenLosses      uint64 // expired token timers in service, at all processors
+	JoinEchoes       uint64 // joins that the model did not send: see joinEcho; many indicate a livelock
+	Memberships      uint64 // new memberships, counted at each processor
+	Disruptions      uint64 // periods in which not all processors were in service, counted once for the cluster
+	Pings            uint64
+	LinkDowns        uint64 // counted at each end
+	LinkUps          uint64
+	Muted            uint64 // packets of Totem that knet did not send or deliver
 }
 
 // Gap is a period in which a processor did not receive the token.
@@ -49,7 +44,7 @@ func (r *Ring) ResetGaps() {
 	}
 }
 
-// leftOperational and backInService record disruptions and freezes.
+// leftOperational counts a disruption if p is the first processor to leave service, and records when its freeze began.
 func (r *Ring) leftOperational(p *proc) {
 	if r.whole() {
 		r.stats.Disruptions++
@@ -57,13 +52,6 @@ func (r *Ring) leftOperational(p *proc) {
 	if p.served {
 		p.served = false
 		p.frozenSince = p.lastToken
-	}
-}
-
-func (r *Ring) backInService(p *proc) {
-	if !p.served {
-		p.served = true
-		r.stats.Frozen += nanos(r.now - p.frozenSince)
 	}
 }
 

@@ -55,11 +55,9 @@ func (r *Ring) tokenTimeout(p *proc) {
 		r.consensusExpired(p)
 		r.enterGather(p, CauseConsensusExpired)
 	case StateCommit:
-		r.stats.CommitLosses++
 		r.emit(Event{Kind: TokenLost, Node: p.index, Gap: gap, State: p.state})
 		r.enterGather(p, CauseTokenLostCommit)
 	case StateRecovery:
-		r.stats.RecoveryLosses++
 		r.emit(Event{Kind: TokenLost, Node: p.index, Gap: gap, State: p.state})
 		r.enterGather(p, CauseTokenLostRecovery)
 	}
@@ -88,7 +86,6 @@ func (r *Ring) enterGather(p *proc, cause Cause) {
 		r.leftOperational(p)
 	}
 	p.state = StateGather
-	r.stats.Gathers++
 	r.emit(Event{Kind: Gather, Node: p.index, Cause: cause, Members: p.procList &^ p.failed})
 }
 
@@ -132,7 +129,6 @@ func (p *proc) lowestInConfig() bool { return (p.procList &^ p.failed).lowest() 
 
 // consensusExpired is memb_state_consensus_timeout_expired: processors that did not answer count as failed.
 func (r *Ring) consensusExpired(p *proc) {
-	r.stats.ConsensusTimeouts++
 	if p.agreed() {
 		p.consensus = only(p.index)
 		r.resetTokenTimers(p)
@@ -161,7 +157,6 @@ func (r *Ring) onJoin(p *proc, from int, j *join) {
 		if p.newMembers.Has(from) && j.ringSeq >= p.ring.Seq() {
 			r.processJoin(p, from, j)
 			r.enterGather(p, CauseTokenLostRecovery)
-			r.stats.RecoveryLosses++
 			r.enterGather(p, CauseJoinRecovery)
 		}
 	}

@@ -4,7 +4,6 @@ package totem
 type commitEntry struct {
 	ring     RingID
 	aru      int32
-	high     int32
 	received bool
 }
 
@@ -65,7 +64,7 @@ func (r *Ring) updateCommit(p *proc) {
 	q := &p.regular
 	p.receivedFlag = q.aru == q.high
 	mine := &c.entries[c.index]
-	*mine = commitEntry{ring: p.oldRing, aru: q.aru, high: q.delivered, received: p.receivedFlag}
+	*mine = commitEntry{ring: p.oldRing, aru: q.aru, received: p.receivedFlag}
 	high := mine.aru
 	for i := 0; i <= c.index; i++ {
 		if c.entries[i].ring == mine.ring {
@@ -243,6 +242,6 @@ func (r *Ring) syncDelivered(p *proc, from int) {
 	if p.newQueue > 0 {
 		r.cancelHold(p)
 	}
-	r.backInService(p)
+	p.served = true
 	r.emit(Event{Kind: Synchronized, Node: p.index, Ring: p.ring, Members: p.members})
 }
