@@ -30,14 +30,10 @@ type Config struct {
 	Corosync *corosync.Config
 	Start    time.Time // time at the start
 	Path     Path
-	Libknet  string        // version, which determines how links come up again; "": a current one
 	Software string        // Corosync's version in Status; "": 3.1.10
 	Traffic  time.Duration // interval between multicasts of each node, as pmxcfs sends them; 0: none, so that the ring becomes idle
 	Seed     uint64        // seed for the phases of heartbeats and traffic
 	Cold     bool          // no daemon runs at the start; otherwise all do, in a long-established membership
-
-	// Device reports whether the quorum device votes for the partition of a node; nil: it never votes.
-	Device func(partition []uint32) bool
 }
 
 // Path determines the fate of a packet that node from sends to node to on a link at an instant: it arrives after the
@@ -82,7 +78,7 @@ func (c *Cluster) ringConfig() totem.Config {
 	r := totem.Config{
 		Nodes:      len(c.nodes),
 		Timeouts:   timeouts,
-		FastDataUp: totem.FastDataUp(c.cfg.Libknet),
+		FastDataUp: true, // as a current libknet
 		Traffic:    totem.Traffic{Every: c.cfg.Traffic},
 		Network: totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
 			return c.cfg.Path(c.nodes[p.From].id, c.nodes[p.To].id, c.links[p.Link], c.cfg.Start.Add(p.At))

@@ -9,7 +9,7 @@
 // Limits:
 //
 //   - votequorum decides once, when the services are synchronized. There is no expected_votes_tracking, allow_downscale or
-//     last_man_standing window, and a quorum device immediately has the result of Config.Device.
+//     last_man_standing window, and a quorum device never votes.
 //   - Packets are small, and PMTUD always finds 1397 bytes on a working link. The configuration cannot be reloaded.
 //   - The Status of a stopped daemon keeps its last values, marked Stale, as with corosync/ctl; a paused daemon is hanging.
 //   - stats.srp is derived from the events of the model: there is no mcast_retx and no synchronization time.

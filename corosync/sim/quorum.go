@@ -22,12 +22,11 @@ func (n *node) synchronized() {
 
 // decide computes the quorum of the current members.
 func (n *node) decide() {
-	device := n.c.cfg.Device != nil && n.c.cfg.Device(n.present)
 	quorate := func(m *node) bool { return slices.Contains(n.present, m.id) && m.result.Quorate && !m.history.Waiting }
 	if slices.ContainsFunc(n.c.nodes, quorate) {
 		n.history.Waiting = false // votequorum_exec_nodeinfo: a quorate peer that does not wait clears the flag
 	}
-	n.result = n.c.votes.Outcome(n.history, n.present, device)
+	n.result = n.c.votes.Outcome(n.history, n.present, false)
 	n.history = n.c.votes.After(n.history, n.present, n.result)
 	n.decided, n.decidedRing = n.present, n.ring
 }
@@ -61,10 +60,7 @@ func (n *node) quorumStatus() corosync.QuorumStatus {
 	}
 	qdevice := ""
 	if v.Device != nil {
-		qdevice = "A,NV,NMW"
-		if n.result.Device {
-			qdevice = "A,V,NMW"
-		}
+		qdevice = "A,NV,NMW" // alive, but it does not vote
 	}
 	for _, m := range n.c.nodes {
 		if slices.Contains(n.decided, m.id) {
@@ -72,11 +68,7 @@ func (n *node) quorumStatus() corosync.QuorumStatus {
 		}
 	}
 	if v.Device != nil {
-		row := corosync.MemberVotes{Name: "Qdevice"}
-		if n.result.Device {
-			row.Votes = v.DeviceVotes()
-		}
-		q.Votes = append(q.Votes, row)
+		q.Votes = append(q.Votes, corosync.MemberVotes{Name: "Qdevice"})
 	}
 	return q
 }

@@ -21,7 +21,7 @@ func (n *node) status() corosync.Status {
 		At: n.c.now, Daemon: n.state, Reason: n.reason, Since: n.since, TokenAt: n.tokenAt,
 		LocalID: n.id, RingID: n.decidedRing, Members: n.memberList(), Quorum: n.quorumStatus(),
 		Links: n.linkList(), LinksAt: n.c.now, SRP: n.srp, Runtime: n.c.fixed,
-		Ended: n.state == corosync.DaemonStopped && n.stoppedCleanly, LogSince: n.c.cfg.Start, Software: n.c.cfg.Software, Libknet: n.c.cfg.Libknet,
+		Ended: n.state == corosync.DaemonStopped && n.stoppedCleanly, LogSince: n.c.cfg.Start, Software: n.c.cfg.Software,
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.members)) {
 		if m := n.members[id]; !m.joined {
