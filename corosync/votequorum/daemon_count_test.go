@@ -181,7 +181,7 @@ func (d *daemon) alike(other *daemon) bool {
 // history returns the state that a formula needs to continue from here.
 func (d *daemon) history() History {
 	h := History{
-		Quorum: int(d.quorum), Expected: d.us().expected, Members: slices.Clone(d.members), Waiting: d.waiting, Lost: !d.quorate,
+		Quorum: int(d.quorum), Expected: d.us().expected, Members: slices.Clone(d.members), Waiting: d.waiting,
 		Counted: slices.Clone(d.counted),
 	}
 	if h.Counted == nil {

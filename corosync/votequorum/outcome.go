@@ -145,7 +145,6 @@ type History struct {
 	Expected int      // current expected votes, as shown by quorumtool; 0: as configured
 	Members  []uint32 // the membership before the change (quorum_members); nil: all configured nodes
 	Waiting  bool     // wait_for_all_status: no quorum until every vote is present
-	Lost     bool     // it has no quorum (cluster_is_quorate is 0)
 	Counted  []uint32 // the last membership with quorum by votes, which determines lowest_node_id and highest_node_id; nil: Members
 }
 
@@ -169,7 +168,7 @@ func (c Config) After(h History, partition []uint32, r Result) History {
 	if r.Quorate && r.Votes >= r.Needed {
 		h.Counted = slices.Clone(partition)
 	}
-	h.Quorum, h.Expected, h.Lost = r.Needed, r.Expected, !r.Quorate
+	h.Quorum, h.Expected = r.Needed, r.Expected
 	if c.WaitForAll {
 		h.Waiting = !r.Quorate
 	}
