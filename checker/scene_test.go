@@ -220,7 +220,7 @@ func (s *scene) observe() []checker.Observation {
 			}
 		}
 		sum := &o.Summary
-		sum.At, sum.EverHeard, sum.Authenticated = s.start.Add(s.now), !l.noAnswer && !n.noAgent, true
+		sum.EverHeard, sum.Authenticated = !l.noAnswer && !n.noAgent, true
 		sum.RTT = stats.RTT{Known: true, Smoothed: rtt, Latest: rtt, Min: rtt, Var: time.Millisecond}
 		sum.Windows, sum.Full = l.windows, l.full
 		sum.LastHeard = s.start.Add(s.now)

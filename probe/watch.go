@@ -22,7 +22,6 @@ type Pauses struct {
 	Ended   time.Time     // end of that one; zero if there was none
 	Last    time.Time     // end of the most recent stall; zero if there was none
 	Count   uint64
-	Total   time.Duration
 }
 
 // stallAfter is how late this process must wake up to count as a stall of the host. Measurements during a stall are not
@@ -50,7 +49,6 @@ func (w *watch) late(now time.Time) (stall, bool) {
 	s := stall{w.due, now}
 	w.due = now
 	w.pauses.Count++
-	w.pauses.Total += s.to.Sub(s.from)
 	w.pauses.Last = now
 	w.note(s)
 	return s, true

@@ -17,6 +17,6 @@
 // # Devices that treat large packets differently
 //
 // A size that is answered late passes. The search waits 400 ms before it reports a limit, and starts again with a longer
-// timeout if a reply arrives meanwhile. A limit loses every packet above it and none below: Result.Lost and
-// Result.Delay show a device that drops or delays by size.
+// timeout if a reply arrives meanwhile. A limit loses every packet above it and none below: Result.Lost
+// shows a device that drops by size.
 package size

@@ -1,7 +1,6 @@
 package size
 
 import (
-	"math"
 	"slices"
 	"time"
 )
@@ -42,10 +41,9 @@ const (
 
 // Result is the result of a Search. Sizes are UDP payloads in bytes.
 type Result struct {
-	Out, Both int           // largest payload that reaches the peer, and that also returns; Both 0: nothing was answered, Out 0: unknown
-	Most      int           // largest payload that was tried; equal to Both if there is no limit
-	Lost      float64       // ratio of the probes of up to Both bytes that were lost, minus that of the marks
-	Delay     time.Duration // additional round-trip time of the largest probes, compared with the marks
+	Out, Both int     // largest payload that reaches the peer, and that also returns; Both 0: nothing was answered, Out 0: unknown
+	Most      int     // largest payload that was tried; equal to Both if there is no limit
+	Lost      float64 // ratio of the probes of up to Both bytes that were lost, minus that of the marks
 }
 
 // Limited reports whether some size does not pass.
@@ -268,9 +266,6 @@ func (s *Search) finish(answered bool) {
 		s.result.Out = 0
 	}
 	s.result.Lost = max(s.lost(Least+1, s.both.pass)-s.lost(Least, Least), 0)
-	if large := s.trip(s.both.pass/2, math.MaxInt); large > 0 {
-		s.result.Delay = max(large-s.trip(Least, Least), 0)
-	}
 }
 
 // lost returns the ratio of the probes from least to most bytes that were not answered.

@@ -43,7 +43,6 @@ import "time"
 // Summary describes both directions of a path at one instant. Forward is from this host to the peer, Backward from the
 // peer to this host.
 type Summary struct {
-	At            time.Time
 	RTT           RTT // current estimate (smoothed as in RFC 6298), without the reflector's residence time
 	Trips         Trips
 	Forward       Direction

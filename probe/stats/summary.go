@@ -15,7 +15,6 @@ func (p *Path) Present(now time.Time) Summary {
 	p.advance(t)
 	p.storeOldGaps(t)
 	s := Summary{
-		At:            now,
 		RTT:           RTT{Known: p.rtt.known, Smoothed: p.rtt.smoothed, Var: p.rtt.dev, Latest: p.latest, Min: p.least},
 		Trips:         p.sampled,
 		Outage:        p.outage(p.active(t)),
