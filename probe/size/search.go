@@ -172,7 +172,7 @@ func (s *Search) over(now time.Time) bool {
 		return now.Sub(m.at) >= m.rtt+s.patience
 	}
 	wait := noAnswer
-	if usual := s.trip(Least, Least); usual > 0 {
+	if usual := s.usualTrip(); usual > 0 {
 		wait = 2*usual + s.patience + 50*time.Millisecond
 	}
 	return now.Sub(s.last) >= wait
@@ -235,16 +235,16 @@ func (s *Search) Reply(seq, reflector uint32, at time.Time) {
 	s.copies = s.copies || i < waves && reflector == seq
 	if r.size >= s.both.fail { // it was only late, as others may be
 		s.both.fail, s.out.fail = s.most+1, s.most+1
-		s.patience = min(2*max(r.rtt-s.trip(Least, Least), s.patience), noAnswer)
+		s.patience = min(2*max(r.rtt-s.usualTrip(), s.patience), noAnswer)
 	}
 	s.both.pass, s.out.pass = max(s.both.pass, r.size), max(s.out.pass, r.size)
 }
 
-// trip returns the median round trip of the sizes from least to most, or 0 if none was answered.
-func (s *Search) trip(least, most int) time.Duration {
+// usualTrip returns the median round trip of the smallest probes, or 0 if none was answered.
+func (s *Search) usualTrip() time.Duration {
 	var all []time.Duration
 	for _, r := range s.sent {
-		if r.rtt > 0 && r.size >= least && r.size <= most {
+		if r.rtt > 0 && r.size == Least {
 			all = append(all, r.rtt)
 		}
 	}
