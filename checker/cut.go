@@ -196,12 +196,10 @@ func alikeCount(p *peer, all []*peer) int {
 	return n
 }
 
-// knetOnlySeverity returns the severity of a loss that only knet reports. One lost heartbeat takes the only link down for up to two
-// intervals, so the loss is critical only after 1.2 T, or earlier if the token is late or the membership has lost the peer.
+// knetOnlySeverity returns the severity of a loss that only knet reports.
 func (j *judge) knetOnlySeverity(p *peer) Severity {
-	late := j.next.daemon.evidence.After(p.since) && p.gap >= j.token/4
 	switch {
-	case late, p.gap >= j.token*6/5, p.member == No:
+	case j.knetCritical(p.since, p.gap), p.member == No:
 		return Critical
 	case p.gap >= j.share(0.6):
 		return Warning

@@ -47,9 +47,8 @@ func (j *judge) knetGone(p *peer) {
 		Code: CodeKnetDown, Severity: Info, Subject: p.node.Name, Since: p.knetSince,
 		Path: incident.PathOf(j.local.ID, p.node.ID, incident.AllLinks), Cause: incident.Knet, Gap: gone,
 	}
-	late := j.next.daemon.evidence.After(p.knetSince)
 	switch {
-	case p.member == Yes && (gone >= j.token*6/5 || late && gone >= j.token/4):
+	case p.member == Yes && j.knetCritical(p.knetSince, gone):
 		d.Severity = Critical
 	case gone >= j.timers.FatalOutage():
 		d.Severity = Warning
@@ -83,4 +82,11 @@ func ruleLocalLink(j *judge) {
 		d.Explain(j.counted(p))
 		j.add(d)
 	}
+}
+
+// knetCritical reports whether knet has been without a link to a peer for too long. One lost heartbeat takes the only link down for up to
+// two intervals, so the loss is critical only after 1.2 T, or earlier if the token has been late since it began.
+func (j *judge) knetCritical(since time.Time, gone time.Duration) bool {
+	late := j.next.daemon.evidence.After(since)
+	return gone >= j.token*6/5 || late && gone >= j.token/4
 }
