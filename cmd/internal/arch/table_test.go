@@ -90,7 +90,6 @@ func allowed() map[string][]string {
 		"checker/checkertest":              {"checker", "checker/incident", "checker/units"},
 		"corosync/corosynctest":            {"corosync", "corosync/ctl"},
 		"proxmox/proxmoxtest":              {"proxmox", "proxmox/*"},
-		"probe/probetest":                  {"probe", "probe/simnet", "probe/stamp", "probe/stats"},
 		"cmd/internal/hub/store/storetest": {},
 	}
 }
@@ -98,7 +97,7 @@ func allowed() map[string][]string {
 // never returns imports that no entry above may allow, not even "*": the product does not import the laboratory, test
 // doubles or commands.
 func never() map[string][]string {
-	lab := []string{"corosync/lab", "corosync/lab/*", "corosync/corosynctest", "proxmox/proxmoxtest", "probe/probetest", "alerts/alertstest", "checker/checkertest"}
+	lab := []string{"corosync/lab", "corosync/lab/*", "corosync/corosynctest", "proxmox/proxmoxtest", "alerts/alertstest", "checker/checkertest"}
 	return map[string][]string{
 		"cmd/internal/agent": append(lab, "cmd/internal/config", "cmd/internal/demo", "cmd/internal/hub"),
 		"cmd/internal/demo":  append(lab, "cmd/internal/config"),
@@ -149,8 +148,8 @@ func pure() []string {
 	return []string{
 		"corosync/totem", "corosync/votequorum", "probe/counters", "probe/route", "probe/size", "probe/stamp", "probe/stats", "probe/mesh", "probe/trace",
 		"checker", "checker/explain", "checker/finding", "checker/incident", "checker/topology", "checker/lint", "checker/model", "checker/margin", "checker/forecast", "checker/whatif", "checker/view", "checker/chart", "checker/page", "checker/share",
-		"proxmox/blast.go", "proxmox/fence.go", "proxmox/fencelog.go", "proxmox/fences.go", "proxmox/ha.go", "proxmox/haparse.go", "proxmox/keep.go", "proxmox/limits.go",
-		"proxmox/loose.go", "proxmox/merge.go", "proxmox/online.go", "proxmox/rule.go", "proxmox/snapshot.go", "proxmox/span.go",
+		"proxmox/blast.go", "proxmox/fence.go", "proxmox/fenceinput.go", "proxmox/fencelog.go", "proxmox/ha.go", "proxmox/json.go",
+		"proxmox/merge.go", "proxmox/rule.go", "proxmox/snapshot.go", "proxmox/span.go", "proxmox/task.go", "proxmox/timing.go",
 		"alerts/ledger.go", "alerts/notification.go", "alerts/turn.go", "alerts/message",
 		"corosync/logs",
 	}
