@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
@@ -46,9 +47,8 @@ func (j *judge) knetGone(p *peer) {
 		Code: CodeKnetDown, Severity: Info, Subject: p.node.Name, Since: p.knetSince,
 		Path: incident.PathOf(j.local.ID, p.node.ID, incident.AllLinks), Cause: incident.Knet, Gap: gone,
 	}
-	late := j.next.daemon.evidence.After(p.knetSince)
 	switch {
-	case p.member == Yes && (gone >= j.token*6/5 || late && gone >= j.token/4):
+	case p.member == Yes && j.knetCritical(p.knetSince, gone):
 		d.Severity = Critical
 	case gone >= j.timers.FatalOutage():
 		d.Severity = Warning
@@ -67,7 +67,7 @@ func ruleLocalLink(j *judge) {
 		}
 		p := j.paths[first]
 		d := Finding{
-			Code: CodeLocalLink, Severity: Warning, Subject: linkName(link.Number),
+			Code: CodeLocalLink, Severity: Warning, Subject: finding.LinkSubject(link.Number),
 			Path: incident.Path{A: j.local.ID, B: j.local.ID, Link: link.Number}, Cause: incident.Interface,
 			Since: p.memo.errSince, Title: units.Textf("this node cannot send on link %d: %s", link.Number, p.obs.Err),
 			Evidence: units.Values{"address": p.obs.Local, "error": p.obs.Err},
@@ -82,4 +82,11 @@ func ruleLocalLink(j *judge) {
 		d.Explain(j.counted(p))
 		j.add(d)
 	}
+}
+
+// knetCritical reports whether knet has been without a link to a peer for too long. One lost heartbeat takes the only link down for up to
+// two intervals, so the loss is critical only after 1.2 T, or earlier if the token has been late since it began.
+func (j *judge) knetCritical(since time.Time, gone time.Duration) bool {
+	late := j.next.daemon.evidence.After(since)
+	return gone >= j.token*6/5 || late && gone >= j.token/4
 }

@@ -1,7 +1,6 @@
 package size
 
 import (
-	"math"
 	"slices"
 	"time"
 )
@@ -42,10 +41,9 @@ const (
 
 // Result is the result of a Search. Sizes are UDP payloads in bytes.
 type Result struct {
-	Out, Both int           // largest payload that reaches the peer, and that also returns; Both 0: nothing was answered, Out 0: unknown
-	Most      int           // largest payload that was tried; equal to Both if there is no limit
-	Lost      float64       // ratio of the probes of up to Both bytes that were lost, minus that of the marks
-	Delay     time.Duration // additional round-trip time of the largest probes, compared with the marks
+	Out, Both int     // largest payload that reaches the peer, and that also returns; Both 0: nothing was answered, Out 0: unknown
+	Most      int     // largest payload that was tried; equal to Both if there is no limit
+	Lost      float64 // ratio of the probes of up to Both bytes that were lost, minus that of the marks
 }
 
 // Limited reports whether some size does not pass.
@@ -174,7 +172,7 @@ func (s *Search) over(now time.Time) bool {
 		return now.Sub(m.at) >= m.rtt+s.patience
 	}
 	wait := noAnswer
-	if usual := s.trip(Least, Least); usual > 0 {
+	if usual := s.usualTrip(); usual > 0 {
 		wait = 2*usual + s.patience + 50*time.Millisecond
 	}
 	return now.Sub(s.last) >= wait
@@ -237,16 +235,16 @@ func (s *Search) Reply(seq, reflector uint32, at time.Time) {
 	s.copies = s.copies || i < waves && reflector == seq
 	if r.size >= s.both.fail { // it was only late, as others may be
 		s.both.fail, s.out.fail = s.most+1, s.most+1
-		s.patience = min(2*max(r.rtt-s.trip(Least, Least), s.patience), noAnswer)
+		s.patience = min(2*max(r.rtt-s.usualTrip(), s.patience), noAnswer)
 	}
 	s.both.pass, s.out.pass = max(s.both.pass, r.size), max(s.out.pass, r.size)
 }
 
-// trip returns the median round trip of the sizes from least to most, or 0 if none was answered.
-func (s *Search) trip(least, most int) time.Duration {
+// usualTrip returns the median round trip of the smallest probes, or 0 if none was answered.
+func (s *Search) usualTrip() time.Duration {
 	var all []time.Duration
 	for _, r := range s.sent {
-		if r.rtt > 0 && r.size >= least && r.size <= most {
+		if r.rtt > 0 && r.size == Least {
 			all = append(all, r.rtt)
 		}
 	}
@@ -268,9 +266,6 @@ func (s *Search) finish(answered bool) {
 		s.result.Out = 0
 	}
 	s.result.Lost = max(s.lost(Least+1, s.both.pass)-s.lost(Least, Least), 0)
-	if large := s.trip(s.both.pass/2, math.MaxInt); large > 0 {
-		s.result.Delay = max(large-s.trip(Least, Least), 0)
-	}
 }
 
 // lost returns the ratio of the probes from least to most bytes that were not answered.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe"
+	"github.com/quorumwatch/quorumwatch/probe/size"
 )
 
 // plan is what one version of corosync.conf means for this agent.
@@ -142,10 +143,6 @@ func (p *plan) addTargets(c Probe) {
 		if a.Node == p.local || !ok || local.Is4() != a.Addr.Is4() {
 			continue
 		}
-		tos := uint8(0) // knet does not mark IPv6 packets
-		if local.Is4() {
-			tos = p.config.TOS()
-		}
 		path := probe.Path{Local: local, Remote: a.Addr}
 		if _, taken := p.owners[path]; taken || path.Local == path.Remote {
 			continue // duplicate address: package topology reports it
@@ -153,20 +150,9 @@ func (p *plan) addTargets(c Probe) {
 		p.owners[path] = linkKey{node: a.Node, link: a.Link}
 		p.targets = append(p.targets, probe.Target{
 			Path: path, Port: c.Port, From: c.From,
-			Interval: s.Interval, FullSize: s.fullSize(local), FullInterval: s.FullSizeInterval,
-			TOS: tos, Priority: corosync.SocketPriority,
+			Interval: s.Interval, FullSize: size.Payload(s.FullSize, local), FullInterval: s.FullSizeInterval,
+			TOS: p.config.TOS(), Priority: corosync.SocketPriority,
 		})
 	}
 	slices.SortFunc(p.targets, func(x, y probe.Target) int { return x.Remote.Compare(y.Remote) })
-}
-
-// ipv6Extra is the difference between the sizes of IPv6 and IPv4 headers.
-const ipv6Extra = 20
-
-// fullSize is the payload of a full-size probe. IPv6 headers are 20 bytes longer than IPv4 headers, and knet adapts its fragments to one MTU.
-func (s *Settings) fullSize(local netip.Addr) int {
-	if local.Is4() || s.FullSize == 0 {
-		return s.FullSize
-	}
-	return s.FullSize - ipv6Extra
 }
