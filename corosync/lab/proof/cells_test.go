@@ -17,6 +17,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
 // TestCells: the model predicts what real daemons do, and the agents report it. -run 'TestCells/3.2 nodes, 2
@@ -52,7 +53,7 @@ func TestCells(t *testing.T) {
 					}
 					rows = append(rows, r.row(c))
 					if len(r.doubts) == 0 {
-						r.judge(&p, c)
+						r.judge(&p, c, cluster.Timeouts)
 						results = append(results, r.result(c))
 					}
 				})
@@ -113,7 +114,7 @@ func (r run) result(c cell) result {
 }
 
 // judge notes which claims about the agents were true.
-func (r run) judge(p *claims, c cell) {
+func (r run) judge(p *claims, c cell, timeouts totem.Timeouts) {
 	for _, a := range r.agents {
 		about := fmt.Sprintf("%s on %s", c.name, a.node)
 		if c.cuts() {
@@ -132,12 +133,15 @@ func (r run) judge(p *claims, c cell) {
 			p.note("the partitions and their quorum are reported before they form", a.before != nil && named(a.before) == r.parts, fmt.Sprintf("%s: %s, not %s", about, named(a.before), r.parts))
 		}
 		if a.gap > 0 && r.left == 0 { // the hub does not see the token of a node that is alone in its ring
-			token, retransmit := a.last.Timeouts.Token.Duration(), a.last.Timeouts.Retransmit.Duration()
+			token, retransmit := timeouts.Token, timeouts.TokenRetransmit
 			real := min(r.token, token) // a longer time has the same margin: none
 			slack := max(retransmit, real*15/100)
 			p.note("the longest time without the token is reported within 15 % or a retransmit interval", (min(a.gap, token)-real).Abs() <= slack,
 				fmt.Sprintf("%s: %v, not %v", about, a.gap, r.token))
 			p.note("it does not exceed that of the worst ring", real-a.worst <= slack, fmt.Sprintf("%s: %v, not %v", about, a.worst, r.token))
+		}
+		if c.cuts() { // a short one ends before the first report
+			continue
 		}
 		rate := func(what string, perHour float64) {
 			expected := perHour * c.lasts.Hours()
@@ -148,7 +152,7 @@ func (r run) judge(p *claims, c cell) {
 			rate("the forecast", cmp.Or(a.last.Forecast, &checker.Forecast{}).TokenLoss.PerHour)
 		}
 		for _, i := range a.last.Incidents {
-			if !c.cuts() && i.Outlook != nil {
+			if i.Outlook != nil {
 				rate("an incident's outlook", i.Outlook.TokenLoss.PerHour)
 			}
 		}
