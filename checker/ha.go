@@ -120,7 +120,7 @@ func (j *judge) fenceInput(m *haNodeMemo) (in proxmox.FenceInput) {
 		in.Log = j.in.FenceLog
 	}
 	m.place(&in)
-	in.Membership = j.timers.Membership()
+	in.Membership, in.Freeze = j.timers.Membership(), j.timers.Freeze(j.in.Cluster.Quorum.Device != nil)
 	if q := j.quorateNow(m.Name); q != proxmox.Unknown {
 		in.Quorate = q
 	}

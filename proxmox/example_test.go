@@ -19,7 +19,7 @@ func ExampleFenceOf() {
 	now := state.At
 
 	in := s.FenceInput("pve1", now)
-	in.Membership = 8 * time.Second // token + consensus + sync
+	in.Membership, in.Freeze = 8*time.Second, 10*time.Second
 	f := proxmox.FenceOf(in)
 
 	least, likely, most := f.NoReturn.Left(now)

@@ -70,7 +70,8 @@ func TestFenceFormula(t *testing.T) {
 		l := live(age, work, membership, r.Float64())
 		for _, now := range []float64{membership + 2, 30, 45, 53, l.expired + 2} {
 			in := FenceInput{
-				Node: "a", Now: at(now), Quorate: No, HA: HAArmed, Watchdog: Yes, Membership: time.Duration(membership * float64(time.Second)),
+				Node: "a", Now: at(now), Quorate: No, HA: HAArmed, Watchdog: Yes,
+				Membership: time.Duration(membership * float64(time.Second)), Freeze: time.Duration((membership + 2) * float64(time.Second)),
 				LRM: LRM{Node: "a", State: "active", Mode: "active", Stamp: l.stamp, Lock: l.lock, Active: 1},
 				Log: l.log(now),
 			}
@@ -151,7 +152,7 @@ func TestFenceMeasured(t *testing.T) {
 		}
 		// Without any file, quorum was lost between two checks that were 2 s apart.
 		f = FenceOf(FenceInput{
-			Node: "pve1", Now: at(30), Quorate: No, Watchdog: Yes, Membership: 6700 * time.Millisecond,
+			Node: "pve1", Now: at(30), Quorate: No, Watchdog: Yes, Membership: 6700 * time.Millisecond, Freeze: 8700 * time.Millisecond,
 			Lost: Span{at(tt.quorumLost - 1.5), at(tt.quorumLost), at(tt.quorumLost + 0.5)},
 		})
 		if f.From != "quorum" || f.Armed != Yes || at(tt.reset).Before(f.Reset.Earliest) || at(tt.reset).After(f.Reset.Latest) || f.Reset.Likely.Sub(at(tt.reset)).Abs() > 6*time.Second {
@@ -215,7 +216,7 @@ func TestAbandoned(t *testing.T) {
 
 // TestLatestOnly checks that the latest time at which quorum was lost is enough for a countdown.
 func TestLatestOnly(t *testing.T) {
-	f := FenceOf(FenceInput{Node: "a", Now: at(30), Quorate: No, Watchdog: Yes, Membership: 7 * time.Second, Lost: Span{Latest: at(7)}})
+	f := FenceOf(FenceInput{Node: "a", Now: at(30), Quorate: No, Watchdog: Yes, Membership: 7 * time.Second, Freeze: 9 * time.Second, Lost: Span{Latest: at(7)}})
 	least, likely, most := f.Reset.Left(at(30))
 	if least < 10*time.Second || most > 50*time.Second || (likely-35*time.Second).Abs() > time.Second {
 		t.Errorf("%v %v %v", least, likely, most)

@@ -1,6 +1,7 @@
 package proxmox
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -19,16 +20,15 @@ type FenceInput struct {
 	Log      FenceLog // events from its log
 	Cut      Span     // when it was cut off, according to the probes
 	Lost     Span     // when it lost quorum, according to other nodes or this one
-	// Membership is the time from a cut to the loss of quorum: token + consensus + sync. Zero: unknown.
-	Membership time.Duration
+	// The usual and the longest time from a cut to the loss of quorum: Membership and Freeze of totem.Timeouts. Zero: unknown.
+	Membership, Freeze time.Duration
 }
 
-// maxMembership is the assumed maximum time from a cut to the loss of quorum if Membership is unknown: token, consensus and sync of 24 nodes with
-// Corosync's default token_coefficient.
-const maxMembership = 40 * time.Second
+// unknownFreeze is assumed if Freeze is unknown. It is that of 24 nodes with Corosync's default token_coefficient.
+const unknownFreeze = 40 * time.Second
 
 // FenceInput returns what the Snapshot contains about one node's watchdog, with HA stamps on this machine's clock. The
-// caller adds the evidence from logs and probes: Log, Cut, Lost and Membership.
+// caller adds the evidence from logs and probes: Log, Cut, Lost, Membership and Freeze.
 func (s *Snapshot) FenceInput(node string, now time.Time) FenceInput {
 	in := FenceInput{Node: node, Now: now, Quorate: s.QuorateOf(node), HA: s.HA.State, Master: s.HA.Master == node}
 	in.LRM, _ = s.HA.LRM(node)
@@ -203,7 +203,7 @@ func (in *FenceInput) fromLostLock() Span {
 		return Span{}
 	}
 	due := in.Log.LostLock.Add(-LRMRound)
-	return Span{due.Add(-in.membership()), due.Add(-in.Membership / 2), due.Add(time.Second)}
+	return Span{due.Add(-cmp.Or(in.Freeze, unknownFreeze)), due.Add(-in.Membership / 2), due.Add(time.Second)}
 }
 
 // fromCut uses the cut: there was no renewal after it, and the last one is at most one round older.
@@ -218,7 +218,7 @@ func (in *FenceInput) fromQuorum() Span {
 	if at := in.Log.LostQuorum; in.stillValid(at) {
 		lost = lost.within(around(at, time.Second, 0))
 	}
-	return lost.plus(-in.membership()-LRMRound, -in.Membership-LRMRound/2, 0)
+	return lost.plus(-cmp.Or(in.Freeze, unknownFreeze)-LRMRound, -in.Membership-LRMRound/2, 0)
 }
 
 // logHasWatchdog reports whether the log shows an LRM that holds its watchdog and cannot renew it: it lost its lock (HA/LRM.pm
@@ -235,12 +235,4 @@ func (in *FenceInput) stillValid(logged time.Time) bool {
 // outdated reports whether the LRM has renewed or written after an event, which requires quorum.
 func (in *FenceInput) outdated(logged time.Time) bool {
 	return !logged.IsZero() && (in.LRM.Stamp.After(logged) || in.LRM.Lock.After(logged))
-}
-
-// membership is the longest time from a cut to the loss of quorum.
-func (in *FenceInput) membership() time.Duration {
-	if in.Membership > 0 {
-		return in.Membership + 2*time.Second // the duration of the sync varies
-	}
-	return maxMembership
 }

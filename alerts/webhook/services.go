@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 // service describes the requests to a kind of receiver.
@@ -72,20 +73,12 @@ func level[T any](n alerts.Notification, critical, other, over T) T {
 	return other
 }
 
-// truncate shortens a text to the maximum length of a service.
-func truncate(s string, runes int) string {
-	if r := []rune(s); len(r) > runes {
-		return string(r[:runes-1]) + "…"
-	}
-	return s
-}
-
 // ntfy sends each change as a new message, because ntfy's updates of a message make no sound:
 // https://docs.ntfy.sh/publish/
 func ntfy(r *request) {
 	if u, err := url.Parse(r.url); err == nil {
 		r.body = object{
-			"topic": path.Base(u.Path), "title": r.message.Subject, "message": truncate(r.message.Text(), 3900), "click": r.message.Runbook,
+			"topic": path.Base(u.Path), "title": r.message.Subject, "message": units.Clip(r.message.Text(), 3900), "click": r.message.Runbook,
 			"priority": level(r.Notification, 5, 4, 3), "tags": []string{level(r.Notification, "rotating_light", "warning", "white_check_mark")},
 		}
 		u.Path = path.Dir(u.Path)
@@ -110,7 +103,7 @@ func gotify(r *request) {
 func telegram(r *request) {
 	r.url = strings.TrimSuffix(r.url, "/") + "/bot" + r.token + "/sendMessage"
 	body := object{
-		"chat_id": r.channel, "text": truncate(r.message.Subject+"\n\n"+r.message.Text(), 4096),
+		"chat_id": r.channel, "text": units.Clip(r.message.Subject+"\n\n"+r.message.Text(), 4096),
 		"link_preview_options": object{"is_disabled": true},
 	}
 	if id, err := strconv.Atoi(r.Thread); err == nil {
@@ -137,7 +130,7 @@ func discord(r *request) {
 	r.body = object{
 		"allowed_mentions": object{"parse": []string{}},
 		"embeds": []object{{
-			"title": truncate(r.message.Subject, 256), "description": truncate(r.message.Text(), 4096), "url": r.message.Runbook,
+			"title": units.Clip(r.message.Subject, 256), "description": units.Clip(r.message.Text(), 4096), "url": r.message.Runbook,
 			"color": level(r.Notification, 0xd5351d, 0xc88600, 0x1d7457),
 		}},
 	}
@@ -202,7 +195,7 @@ func teams(r *request) {
 // pagerduty opens, updates and closes an incident, identified by its key:
 // https://developer.pagerduty.com/docs/send-alert-event
 func pagerduty(r *request) {
-	body := object{"routing_key": r.token, "event_action": "trigger", "dedup_key": truncate(r.Key, 255)}
+	body := object{"routing_key": r.token, "event_action": "trigger", "dedup_key": units.Clip(r.Key, 255)}
 	r.body = body
 	if r.Status == alerts.Resolved {
 		body["event_action"] = "resolve"
@@ -218,7 +211,7 @@ func pagerduty(r *request) {
 	}
 	body["client"] = "quorumwatch"
 	body["payload"] = object{
-		"summary": truncate(r.message.Subject, 1024), "source": source, "severity": level(r.Notification, "critical", "warning", "info"),
+		"summary": units.Clip(r.message.Subject, 1024), "source": source, "severity": level(r.Notification, "critical", "warning", "info"),
 		"timestamp": r.At.UTC(), "class": r.Incident.Cause, "custom_details": details,
 	}
 	body["links"] = []object{{"href": r.message.Runbook, "text": "Runbook"}}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 )
@@ -95,12 +94,8 @@ func (p *printer) fence() {
 
 // until formats a range of time as "41 s", "36 to 46 s" or "now".
 func until(u checker.Until) string {
-	low, high := max(0, u.Earliest.Duration()), max(0, u.Latest.Duration())
-	switch {
-	case high == 0:
+	if u.Latest <= 0 {
 		return "now"
-	case high-low < 2*time.Second:
-		return fmt.Sprintf("%.0f s", max(0, u.Likely.Duration()).Seconds())
 	}
-	return fmt.Sprintf("%.0f to %.0f s", low.Seconds(), high.Seconds())
+	return u.String()
 }

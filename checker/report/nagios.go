@@ -28,7 +28,7 @@ func (p *plugin) write(w io.Writer) error {
 	if p.checkmk {
 		return p.writeLocal(w, plain)
 	}
-	first := Clip(plain([]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}[p.status]+" - "+p.first), 79) + "\n"
+	first := units.Clip(plain([]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}[p.status]+" - "+p.first), 79) + "\n"
 	var details []string
 	for _, d := range p.details {
 		details = append(details, plain(d))

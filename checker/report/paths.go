@@ -96,7 +96,7 @@ func (p *printer) mesh() {
 	}
 	p.line("%s", head)
 	for _, from := range nodes {
-		row := fmt.Sprintf("%-*s", label, Clip(from.Name, label))
+		row := fmt.Sprintf("%-*s", label, units.Clip(from.Name, label))
 		for _, to := range nodes {
 			links := cells[[2]uint32{from.ID, to.ID}]
 			text := string(links)

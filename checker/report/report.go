@@ -57,7 +57,7 @@ type printer struct {
 
 // line writes one line, shortened to the width of the report.
 func (p *printer) line(format string, args ...any) {
-	p.Line("%s", Clip(fmt.Sprintf(format, args...), Width))
+	p.Line("%s", units.Clip(fmt.Sprintf(format, args...), Width))
 }
 
 // wrap writes text after a label and indents further lines to the start of the text.

@@ -109,14 +109,6 @@ func (s *Sheet) Table(rows [][]string) {
 
 func width(s string) int { return utf8.RuneCountInString(s) }
 
-// Clip shortens s to n columns and marks the cut with an ellipsis.
-func Clip(s string, n int) string {
-	if r := []rune(s); len(r) > n {
-		return string(r[:max(n-1, 0)]) + "…"
-	}
-	return s
-}
-
 // list writes an empty line, a title and the lines beside it.
 func (s *Sheet) list(title string, lines []string) {
 	for i, l := range lines {

@@ -194,7 +194,7 @@ func (c *check) delay() Limit {
 	case t.Round >= t.Retransmit:
 		l.Status, l.Cure = Fail, "a longer token"
 		l.Text += ": every token would be sent twice"
-	case pair >= proxmox.UnstableRTT && nodes > 3:
+	case pair >= proxmox.UnstableRTT && nodes > proxmox.SmallCluster:
 		l.Status, l.Cure = Warn, cure
 		l.Text += fmt.Sprintf("; with a round trip of %s, above %d ms, Proxmox considers more than three nodes unlikely to be stable",
 			units.Round(pair), proxmox.UnstableRTT.Milliseconds())

@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/internal/agent"
@@ -242,7 +241,7 @@ func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host, 
 			columns, _ := terminalSize(q.err)
 			text := fmt.Sprintf("%3.0f %%, %s left, %d of %d paths answer, %d of %d probes lost",
 				100*float64(x.Done)/float64(x.Of), units.Round(x.Of-x.Done), x.Answered, x.Paths, x.Lost, x.Probes)
-			fmt.Fprintf(q.err, "\r\x1b[K%s", report.Clip(text, columns-1))
+			fmt.Fprintf(q.err, "\r\x1b[K%s", units.Clip(text, columns-1))
 		}
 		defer fmt.Fprint(q.err, "\r\x1b[K")
 	}

@@ -208,7 +208,7 @@ func (x *screen) matrix(r *checker.Report) {
 	x.add("", "Every path: rows probe, columns answer")
 	head := pad("", name+8)
 	for _, n := range m.Nodes {
-		head += pad(report.Clip(n.Name, cell-1), -cell)
+		head += pad(units.Clip(n.Name, cell-1), -cell)
 	}
 	x.add("", "%s", head)
 	for i, from := range m.Nodes {
@@ -235,7 +235,7 @@ func (x *screen) matrix(r *checker.Report) {
 				if i != k && (p.Mark() == view.Critical || p.Mark() == view.Warning && worst == view.Fine) {
 					worst = p.Mark()
 				}
-				row += pad(report.Clip(text, cell-1), -cell)
+				row += pad(units.Clip(text, cell-1), -cell)
 			}
 			x.selectable(worst, "%s", row)
 			x.body[len(x.body)-1].text = units.Plain(row) // the sign does not fit

@@ -253,7 +253,7 @@ func width(s string) int { return len([]rune(s)) }
 // pad fills a text with blanks to n columns. With a negative n the text is at the right.
 func pad(s string, n int) string {
 	if n < 0 {
-		return strings.Repeat(" ", max(0, -n-width(s))) + report.Clip(s, -n)
+		return strings.Repeat(" ", max(0, -n-width(s))) + units.Clip(s, -n)
 	}
-	return report.Clip(s, n) + strings.Repeat(" ", max(0, n-width(s)))
+	return units.Clip(s, n) + strings.Repeat(" ", max(0, n-width(s)))
 }

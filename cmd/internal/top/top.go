@@ -112,7 +112,7 @@ func paint(lines []line, columns int, ascii bool) string {
 		if i > 0 {
 			b.WriteString("\r\n")
 		}
-		text := report.Clip(l.text, columns)
+		text := units.Clip(l.text, columns)
 		if ascii {
 			text = strings.NewReplacer(
 				"✕", "x", "✓", "+", "▸", ">", "●", "*", "○", "o", "━", "=", "─", "-", "┃", "|",
@@ -135,7 +135,7 @@ func Print(w io.Writer, r *checker.Report, columns int) error {
 	x.head(r, &v)
 	x.overview(r, &v)
 	for _, l := range x.body {
-		if _, err := fmt.Fprintln(w, strings.TrimRight(report.Clip(l.text, columns), " ")); err != nil {
+		if _, err := fmt.Fprintln(w, strings.TrimRight(units.Clip(l.text, columns), " ")); err != nil {
 			return err
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
@@ -63,7 +62,7 @@ func TestPages(t *testing.T) {
 				}
 				text.Reset()
 				for _, l := range lines {
-					text.WriteString(strings.TrimRight(report.Clip(l.text, c.columns), " ") + "\n")
+					text.WriteString(strings.TrimRight(units.Clip(l.text, c.columns), " ") + "\n")
 				}
 			}
 			golden := filepath.Join("testdata", name+".txt")
