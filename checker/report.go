@@ -177,7 +177,7 @@ type Window struct {
 	WorstGapShare    float64   `json:"worst_gap_share"` // of the effective token
 	RTT              Quantiles `json:"rtt"`
 	Jitter           Seconds   `json:"jitter"`           // RFC 3550 section 6.4.1, from RTT differences
-	Bursts           []uint64  `json:"bursts,omitempty"` // [i]: runs of i+1 lost probes in a row; the last: that many or more
+	Bursts           []uint64  `json:"bursts,omitempty"` // [i]: runs of i+1 lost probes in a row; the tenth: ten or more
 }
 
 // Quantiles of the RTT in a window.

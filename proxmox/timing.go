@@ -15,6 +15,7 @@ const (
 
 	// LRMRound is the time between two renewals (HA/LRM.pm work, $max_time), and so the maximum age of the last one when a node or path fails.
 	// After a change, check lrmWork, and the pages in docs that quote it, SafeFreeze or ResetEarliest: chain, check, findings, proxmox, whatif.
+	// The tests find the other places.
 	LRMRound = 10 * time.Second
 
 	// ResetEarliest and ResetLatest bound the time from the loss of contact to the reset of an armed node.

@@ -90,7 +90,7 @@ func newEnsemble(c model.Cluster, f Fitted, rng *rand.Rand) *ensemble {
 func steadyDelays(ls model.Lines, c model.Cluster) model.Lines {
 	out := slices.Clone(ls)
 	for i := range out {
-		if d := &out[i].Process.Delay; d.Max-d.Usual < c.Timeouts.TokenRetransmit/slowShare {
+		if d := &out[i].Process.Delay; max(d.P99, d.P999, d.Max)-d.Usual < c.Timeouts.TokenRetransmit/slowShare {
 			*d = model.Delay{Usual: d.Usual}
 		}
 	}

@@ -17,7 +17,7 @@ import (
 var hostRules = []Rule{
 	{
 		Code:  "bond-mode",
-		Finds: "a link runs over a bond in a balance or broadcast mode",
+		Finds: "a link runs over a bond in mode balance-rr, balance-xor, balance-tlb, balance-alb or broadcast",
 		Why:   "Proxmox VE advises against these modes for Corosync: packets of one flow take different paths and arrive out of order, and a faulty member permanently loses a share of them.",
 		Fix:   "use separate Corosync links instead of a bond, or mode 802.3ad with bond-lacp-rate fast",
 		check: func(c *check) {

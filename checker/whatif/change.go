@@ -16,7 +16,7 @@ import (
 )
 
 // Changes describes changes of a cluster in the form of the command line. The zero value changes nothing.
-// A new field must also appear in the methods "String" and "and": a value with an empty String counts as no change.
+// A new field needs a case in With, and in the methods "String" and "and": a value with an empty String counts as no change.
 type Changes struct {
 	Add         []string // nodes: NAME, or NAME:SITE
 	Remove      []string // nodes, by name
