@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
@@ -163,8 +164,22 @@ func printError(w io.Writer, err error) {
 	}
 }
 
+// flagValues describes the valid values of pflag's own types, whose errors come from strconv and time and are hard to read.
+var flagValues = map[string]string{
+	"bool":     "true or false",
+	"duration": "a duration with a unit, such as 50ms, 30s or 24h",
+	"int":      "a whole number",
+	"uint16":   "a whole number from 0 to 65535",
+	"uint64":   "a whole number of 0 or more",
+}
+
 // flagError converts an error of the flag parser to a usage error.
 func flagError(cmd *cobra.Command, err error) error {
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
+		if f := invalid.GetFlag(); flagValues[f.Value.Type()] != "" {
+			err = fmt.Errorf("--%s: invalid value %q (want %s)", f.Name, invalid.GetValue(), flagValues[f.Value.Type()])
+		}
+	}
 	return usage(fmt.Sprintf("'%s --help' lists the flags", cmd.CommandPath()), "%w", err)
 }
 
