@@ -25,7 +25,7 @@ type result struct {
 	broken                  atomic.Bool // a run failed
 	passed, failed, skipped int
 	reasons                 map[string]int    // skipped tests by reason
-	output                  map[string]string // of tests that still run
+	output                  map[string]string // of tests that are still running
 	faulty                  map[string]bool   // packages with a failed test
 }
 

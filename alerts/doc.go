@@ -14,7 +14,7 @@
 //   - the end of an incident whose beginning was sent
 //   - an incident that was critical while the receiver was unreachable, afterwards
 //
-// A muted incident (checker.Incident.Muted) causes no message but its end.
+// For a muted incident (checker.Incident.Muted) only the end is sent.
 //
 // # Which agent sends
 //

@@ -153,7 +153,7 @@ func (r *Receiver) load() {
 	}
 	var m Memory
 	if err := r.config.Load(&m); err != nil {
-		r.config.Log.Warn().Err(err).Str("receiver", r.Name()).Msg("the record of sent notifications is lost: some may be sent again")
+		r.config.Log.Warn().Err(err).Str("receiver", r.Name()).Msg("the record of sent notifications was lost: some may be sent again")
 	}
 	m.notAfter(time.Now())
 	r.mu.Lock()

@@ -228,7 +228,7 @@ func (p *path) reason() string {
 	case agentStopped:
 		return "its agent was stopped"
 	case portClosed:
-		return "its agent does not run: port closed"
+		return "its agent is not running: port closed"
 	case knetContradict:
 		return "no answer, but knet has the link up"
 	}

@@ -261,7 +261,7 @@ func (p *peer) direction() Direction {
 	return dir
 }
 
-// seenByOthers lists the other nodes that still reach the lost peer, and those that have lost it too. That shows whether the node or the
+// seenByOthers lists the other nodes that still reach the lost peer, and those that cannot reach it either. That shows whether the node or the
 // path from here has failed.
 func (j *judge) seenByOthers(p *peer) string {
 	var reach, lost, parts []string
@@ -280,7 +280,7 @@ func (j *judge) seenByOthers(p *peer) string {
 		parts = append(parts, strings.Join(reach, " ")+units.Plural(len(reach), " reaches it", " reach it"))
 	}
 	if len(lost) > 0 {
-		parts = append(parts, strings.Join(lost, " ")+units.Plural(len(lost), " has lost it too", " have lost it too"))
+		parts = append(parts, strings.Join(lost, " ")+" cannot reach it either")
 	}
 	return strings.Join(parts, "; ")
 }

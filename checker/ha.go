@@ -170,7 +170,7 @@ type ResetCost struct {
 	Guests   int       `json:"guests"`             // guests that run or may run on those nodes
 	Names    []string  `json:"names,omitempty"`    // names of up to 20 of these guests
 	Restarts int       `json:"restarts"`           // HA services that start again elsewhere
-	Stuck    int       `json:"stuck"`              // HA services that can start nowhere
+	Stuck    int       `json:"stuck"`              // HA services that cannot start anywhere
 	Complete bool      `json:"complete,omitempty"` // guests and services are known, so that the counts are complete
 }
 
@@ -191,7 +191,7 @@ func (t ResetCost) String() string {
 		text += fmt.Sprintf(", %d %s elsewhere", t.Restarts, units.Plural(t.Restarts, "starts again", "start again"))
 	}
 	if t.Stuck > 0 {
-		text += fmt.Sprintf(", %d can start nowhere", t.Stuck)
+		text += fmt.Sprintf(", %d cannot start anywhere", t.Stuck)
 	}
 	return text
 }

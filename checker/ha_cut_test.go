@@ -90,7 +90,7 @@ func TestFrozen(t *testing.T) {
 		p := &in.Proxmox
 		p.Quorate, p.Origins[proxmox.PartQuorum], p.Origins[proxmox.PartMembers] = proxmox.Unknown, proxmox.Origin{}, proxmox.Origin{}
 		p.Watchdog = proxmox.Watchdog{Active: proxmox.Yes, Mux: proxmox.Yes}
-		p.Faults = []proxmox.Fault{{Source: proxmox.FromFiles, Kind: proxmox.Hanging, Where: "/etc/pve", Reason: "a read does not return"}}
+		p.Faults = []proxmox.Fault{{Source: proxmox.FromFiles, Kind: proxmox.Hanging, Where: "/etc/pve", Reason: "a read is blocked"}}
 	})
 	s.run(30 * time.Second)
 	f, ok := s.finding("fence-countdown:a1")
@@ -169,7 +169,7 @@ func TestNoSideLeft(t *testing.T) {
 	if o == nil || o.ResetCost == nil || len(o.ResetCost.Resets) != 4 || o.ResetCost.Restarts != 0 || o.ResetCost.Stuck != 4 || o.ResetCost.Guests != 8 {
 		t.Fatalf("%+v", o)
 	}
-	if !strings.Contains(o.Text.String(), "no side has quorum; a1 a2 b1 b2 reset in ") || !strings.Contains(o.Text.String(), "4 can start nowhere") {
+	if !strings.Contains(o.Text.String(), "no side has quorum; a1 a2 b1 b2 reset in ") || !strings.Contains(o.Text.String(), "4 cannot start anywhere") {
 		t.Errorf("%q", o.Text)
 	}
 }

@@ -45,11 +45,11 @@ func (j *judge) incidentTitle(i *Incident) units.Text {
 	case incident.Interface:
 		what = units.Textf("%s cannot send%s", side, link)
 	case incident.Corosync:
-		what = units.Textf("Corosync does not run on %s", side)
+		what = units.Textf("Corosync is not running on %s", side)
 	default:
-		what = units.Textf("the ring had a problem, and no fault of paths or hosts explains it")
+		what = units.Textf("the ring had a problem, and no path or host fault explains it")
 		if side != "" {
-			what = units.Textf("the ring has lost %s, and no fault of paths or hosts explains it", side)
+			what = units.Textf("the ring has lost %s, and no path or host fault explains it", side)
 		}
 	}
 	if i.TokenLosses > 0 {

@@ -44,7 +44,7 @@ const (
 	muted        // probes pass again, but knet has not taken the links up
 	silentAgent  // the node is up, but its agent does not answer
 	stoppedAgent // its agent announced that it was being stopped
-	departed     // it left the membership cleanly, or was no member when it became silent
+	departed     // it left the membership cleanly, or was not a member when it became silent
 )
 
 // viewFresh is the greatest age of a current bulletin. Full-size probes carry one every half second.
@@ -257,7 +257,7 @@ func (j *judge) judgePeer(p *peer) verdict {
 	}
 	switch earlier := p.memo.leftAt.Before(p.since) && p.knet == KnetConnected; {
 	case p.lost() && !earlier:
-		p.basis = "Corosync's membership has lost it"
+		p.basis = "it is no longer in Corosync's membership"
 		return cutOff
 	case !p.lost() && (p.memo.OutMember == No || p.memo.Left == leftCleanly):
 		return departed
@@ -301,7 +301,7 @@ func (j *judge) beyondStalls(p *peer) bool {
 func (j *judge) judgeAgentless(p *peer) verdict {
 	if p.knet == KnetDisconnected && j.running(p) {
 		p.since, p.gap, p.knetOnly = p.knetSince, j.ago(p.knetSince), true
-		p.basis = "knet has no link to it; its agent was gone before"
+		p.basis = "knet has no link to it; its agent had already stopped answering"
 		return cutOff
 	}
 	if p.view != nil && p.view.Leaving {
@@ -318,7 +318,7 @@ func (j *judge) judgeUnprobed(p *peer) verdict {
 		p.since, p.gap, p.basis, p.knetOnly = p.knetSince, j.ago(p.knetSince), "knet has no link to it; it has no agent", true
 		return cutOff
 	case !p.heard && p.memo.InCut && p.member == No && p.memo.Left == leftByLoss && p.knet == KnetDisconnected:
-		p.since, p.gap, p.basis = p.knetSince, j.ago(p.knetSince), "Corosync's membership has lost it"
+		p.since, p.gap, p.basis = p.knetSince, j.ago(p.knetSince), "it is no longer in Corosync's membership"
 		return cutOff
 	case !p.heard:
 		return neverHeard

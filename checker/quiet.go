@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// Silence is a period without notifications on all nodes. An incident that costs a node its quorum is notified nevertheless.
+// Silence is a period without notifications on all nodes. An incident that costs a node its quorum is reported nevertheless.
 type Silence struct {
 	Until  time.Time `json:"until"`
 	Left   Seconds   `json:"left"`
@@ -35,7 +35,7 @@ func ruleUndelivered(j *judge) {
 	}
 }
 
-// whyMuted returns why an incident is not notified, or "" if it is. An incident that costs this node its quorum is never muted.
+// whyMuted returns why an incident causes no notifications, or "" if it does. An incident that costs this node its quorum is never muted.
 func (j *judge) whyMuted(i *Incident) string {
 	if i.NoQuorum {
 		return ""

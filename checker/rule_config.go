@@ -66,12 +66,12 @@ func ruleProbing(j *judge) {
 		}
 		f := Finding{
 			Code: CodeProbeDrops, Severity: finding.Grade(n >= dropsMany), Subject: reason,
-			Title:    units.Textf("%d probe packets were discarded in a minute: %s", n, reason),
+			Title:    units.Textf("%d probe %s discarded in a minute: %s", n, units.Plural(int(n), "packet was", "packets were"), reason),
 			Evidence: units.Values{"reason": reason, "per_minute": n},
 		}
 		if reason == "kernel_drops" {
 			f.Title = units.Textf("the kernel discarded %d packets for the probe port in a minute: their checksum was wrong, or the buffer was full", n)
-			f.Advice = "somebody floods the port, or this host is overloaded; the firewall should open it to the cluster's nodes only. To see the senders: tcpdump -ni any udp port " + probePort
+			f.Advice = "somebody is flooding the port, or this host is overloaded; the firewall should open it to the cluster's nodes only. To see the senders: tcpdump -ni any udp port " + probePort
 		}
 		j.add(f)
 	}

@@ -25,7 +25,7 @@ func ruleDaemon(j *judge) {
 	d := Finding{Subject: j.local.Name, Since: m.since, Severity: Warning, Path: own(j.local.ID), Gap: lasted}
 	switch s.Daemon {
 	case corosync.DaemonStopped:
-		d.Code, d.Title = CodeCorosyncStopped, units.Textf("Corosync does not run on this node")
+		d.Code, d.Title = CodeCorosyncStopped, units.Textf("Corosync is not running on this node")
 		if !s.Ended && (!m.runningAt.IsZero() || lasted >= daemonDown) { // when a node boots, its agent may start first
 			d.Cause = incident.Corosync
 		}
@@ -35,7 +35,7 @@ func ruleDaemon(j *judge) {
 			d.Cause = incident.Corosync
 		}
 	case corosync.DaemonStarting:
-		d.Code, d.Title = CodeCorosyncStarting, units.Textf("Corosync is starting or synchronising")
+		d.Code, d.Title = CodeCorosyncStarting, units.Textf("Corosync is starting or synchronizing")
 		if lasted < 30*time.Second {
 			d.Severity = Info
 		}
@@ -91,7 +91,7 @@ func (j *judge) lostByPeers() bool {
 	return lost
 }
 
-// rulePeerDaemons reports peers on which Corosync does not run, according to their agents.
+// rulePeerDaemons reports peers on which Corosync is not running, according to their agents.
 func rulePeerDaemons(j *judge) {
 	for _, p := range j.peers {
 		if p.view == nil || p.view.Corosync || p.view.Leaving || p.verdict != reachable || j.ago(p.view.At) > viewFresh {
@@ -100,7 +100,7 @@ func rulePeerDaemons(j *judge) {
 		j.add(Finding{
 			Code: CodePeerCorosync, Severity: Warning, Subject: p.node.Name, Since: p.knetSince,
 			Path:     own(p.node.ID),
-			Title:    units.Textf("Corosync does not run or answer on %s; the network to it is fine", p.node.Name),
+			Title:    units.Textf("Corosync is not running or not answering on %s; the network to it is fine", p.node.Name),
 			Evidence: units.Values{"knet": p.knet, "member": p.member},
 		})
 	}
@@ -116,7 +116,7 @@ func ruleToken(j *judge) {
 	if shown(m.lostAt) || !m.lostAt.IsZero() && shown(m.evidence) && m.evidence.Sub(m.lostAt) < 3*j.token {
 		j.add(Finding{
 			Code: CodeTokenLost, Severity: Warning, Subject: "ring", Since: m.lostAt,
-			Title:    units.Textf("Corosync lost its token %s ago; the ring re-forms%s", j.ago(m.lostAt), j.membershipNote()),
+			Title:    units.Textf("Corosync lost its token %s ago; the ring is re-forming%s", j.ago(m.lostAt), j.membershipNote()),
 			Evidence: units.Values{"token": j.token, "losses_since_start": m.lost},
 		})
 		return

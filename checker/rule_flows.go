@@ -39,16 +39,18 @@ func ruleFlows(j *judge) {
 // flows describes the faulty flows of a path; "" if there are none.
 func (p *path) flows() string {
 	f := &p.obs.Flows
-	switch {
-	case f.Faulty == 0:
+	if f.Faulty == 0 {
 		return ""
-	case f.Overrun:
-		return fmt.Sprintf("%d of %d flows lose %s of their packets, and their sockets on this host drop packets", f.Faulty, f.Of, units.Percent(f.Loss))
-	case f.Filtered:
-		return "only packets from the probe port pass, those from other ports are lost: a firewall"
-	case f.Loss > 0.95:
-		return fmt.Sprintf("%d of %d flows are dead: a member of a bond or one of several equal-cost paths", f.Faulty, f.Of)
 	}
-	return fmt.Sprintf("%d of %d flows lose %s of their packets, the others pass: a member of a bond or one of several equal-cost paths",
-		f.Faulty, f.Of, units.Percent(f.Loss))
+	lose := fmt.Sprintf("%d of %d flows %s %s of %s packets",
+		f.Faulty, f.Of, units.Plural(f.Faulty, "loses", "lose"), units.Percent(f.Loss), units.Plural(f.Faulty, "its", "their"))
+	switch {
+	case f.Overrun:
+		return fmt.Sprintf("%s, and %s packets", lose, units.Plural(f.Faulty, "its socket on this host drops", "their sockets on this host drop"))
+	case f.Filtered:
+		return "only packets from the probe port pass, those from other ports are lost: a firewall blocks them"
+	case f.Loss > 0.95:
+		return fmt.Sprintf("%d of %d flows %s dead: a member of a bond or one of several equal-cost paths", f.Faulty, f.Of, units.Plural(f.Faulty, "is", "are"))
+	}
+	return lose + ", the others pass: a member of a bond or one of several equal-cost paths"
 }

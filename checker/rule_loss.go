@@ -179,7 +179,7 @@ func explain(rose []counters.Counter, node string, explains func(counters.Counte
 	return out
 }
 
-// lossFlaps reports whether the virtual knet takes links down because of such loss. Then less of it matters on the only link: 0.3 % cost a
+// lossFlaps reports whether the virtual knet takes links down because of such loss. Then even low loss matters on the only link: 0.3 % cost a
 // token within ten minutes.
 func (j *judge) lossFlaps(runs uint64, share float64) bool {
 	return j.virtual != nil && j.virtual.Windows[margin.TenMinutes].LinkDowns >= 1 && runs >= 4 && share >= lossFlapping

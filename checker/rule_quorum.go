@@ -100,7 +100,7 @@ func ruleQuorum(j *judge) {
 		if j.waitingForAll() {
 			j.add(Finding{
 				Code: CodeWaitForAll, Severity: Warning, Subject: "quorum",
-				Title: units.Textf("votequorum waits for all %d votes; %d are present", q.Expected, q.Total),
+				Title: units.Textf("votequorum waits for all %d votes; %d %s present", q.Expected, q.Total, units.Plural(q.Total, "is", "are")),
 			})
 		}
 		d := Finding{
@@ -114,7 +114,7 @@ func ruleQuorum(j *judge) {
 	case m.spareKnown && j.votesAgree() && m.spare.Nodes == 0 && len(j.in.Cluster.Nodes) > 1:
 		missing := slices.ContainsFunc(j.peers, func(p *peer) bool { return p.member == No })
 		d := Finding{
-			Code: CodeNoSpareVotes, Severity: finding.Grade(missing), Subject: "quorum", Title: units.Textf("no node may be lost any more: %s", votes),
+			Code: CodeNoSpareVotes, Severity: finding.Grade(missing), Subject: "quorum", Title: units.Textf("no further node may be lost: %s", votes),
 			Evidence: units.Values{"spare_votes": m.spare.Votes},
 		}
 		if !missing {

@@ -370,7 +370,7 @@ func quorumRules() []ruleTest {
 		}, want: []string{"wait-for-all:quorum warning", "not-quorate:a1 warning"}},
 		{name: "two members gone: nothing may be lost any more", setup: func(s *scene) {
 			s.node("b1").left, s.node("b2").left = true, true
-		}, want: []string{"no-spare-votes:quorum warning", "member-missing:b1 info"}, title: "no node may be lost any more: 3 of 5 votes, 3 needed"},
+		}, want: []string{"no-spare-votes:quorum warning", "member-missing:b1 info"}, title: "no further node may be lost: 3 of 5 votes, 3 needed"},
 		{name: "membership is ahead of the votes", edit: func(in *checker.Input, now time.Duration) {
 			if now > 10*time.Second {
 				in.Status.Members = []corosync.Member{{ID: 1, Joined: true}, {ID: 2, Joined: true}, {ID: 3, Joined: true}, {ID: 4}, {ID: 5}}

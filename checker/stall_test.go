@@ -80,7 +80,7 @@ func TestBackOff(t *testing.T) {
 	if _, ok := s.finding("agent-silent:b1"); ok {
 		t.Errorf("knet counted as proof too early\n%s", s.log())
 	}
-	s.run(3 * time.Second) // Corosync's membership has lost it
+	s.run(3 * time.Second) // it is no longer in Corosync's membership
 	if f, ok := s.finding("peer-cut:b1"); !ok || f.Severity != checker.Critical {
 		t.Errorf("%+v\n%s", f, s.log())
 	}

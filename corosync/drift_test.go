@@ -33,9 +33,9 @@ func TestDrift(t *testing.T) {
 	}{
 		{"none", nil, nil},
 		{"older daemon without a key", map[string]string{"runtime.config.totem.cancel_token_hold_on_retransmit": "", "runtime.config.totem.interface.0.mcastport": ""}, nil},
-		{"token set at run time", map[string]string{"runtime.config.totem.token": "5000"}, []string{"c: runtime.config.totem.token: the daemon runs with 5000, the file results in 3000"}},
+		{"token set at run time", map[string]string{"runtime.config.totem.token": "5000"}, []string{"c: runtime.config.totem.token: the daemon runs with 5000, the file implies 3000"}},
 		{"stale knet timer", map[string]string{"runtime.config.totem.interface.0.knet_ping_timeout": "5325"},
-			[]string{"c: runtime.config.totem.interface.0.knet_ping_timeout: the daemon runs with 5325, the file results in 1500"}},
+			[]string{"c: runtime.config.totem.interface.0.knet_ping_timeout: the daemon runs with 5325, the file implies 1500"}},
 		{"file not loaded", map[string]string{"nodelist.node.1.ring0_addr": "10.0.0.9", "nodelist.node.2.nodeid": "3", "totem.secauth": ""}, []string{
 			"c:3: totem.secauth: the file has on, the daemon does not have the key",
 			"c:15: nodelist.node.1.ring0_addr: the daemon runs with 10.0.0.9, the file has 10.0.0.2",

@@ -22,7 +22,7 @@ func Parse(file string, r io.Reader) (*Config, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if len(raw) > maxFileBytes {
-		const hint = "this is not a corosync.conf: the file of 32 nodes with 3 links has about 5000 bytes"
+		const hint = "this is not a corosync.conf: one for 32 nodes with 3 links is about 5000 bytes long"
 		return nil, refuse([]Problem{{File: file, Reason: fmt.Sprintf("larger than %d bytes", maxFileBytes), Hint: hint}}, nil)
 	}
 	p := &parser{file: file, values: Map{}, lines: map[string]int{}, iface: map[string]pending{}, sections: map[string]int{}}
@@ -133,7 +133,7 @@ func (p *parser) readSections(raw []byte) *Problem {
 		}
 		if strings.IndexByte(line, 0xA0) >= 0 && !strings.Contains(line, "\xc2\xa0") { // only some releases treat it as a blank
 			p.warn("", "the line contains the byte 0xA0: Corosync before 3.1.8 treats it as a letter and may reject the file",
-				"type the blanks of this line again")
+				"retype the spaces in this line")
 		}
 		var problem *Problem
 		switch {

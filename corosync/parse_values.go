@@ -173,7 +173,7 @@ func keyNameHint(key string) string {
 	case strings.HasPrefix(key, "\xef\xbb\xbf"):
 		return "the file begins with a byte order mark: save it as UTF-8 without BOM"
 	case strings.Contains(key, "\xc2\xa0"):
-		return "the line contains a no-break space: type it again"
+		return "the line contains a no-break space: retype it"
 	}
 	return fmt.Sprintf("names must have %d to %d characters from a-z, A-Z, 0-9 and ._-/:", minKeyName, maxKeyName)
 }

@@ -143,7 +143,7 @@ func Drift(c *Config, running Map) []Problem {
 			if strings.HasSuffix(key, ".knet_ping_timeout") || strings.HasSuffix(key, ".knet_ping_interval") {
 				hint = "before 3.1.10-pve1 a reload applies the knet timers of the previous reload: run `corosync-cfgtool -R` again"
 			}
-			reason := fmt.Sprintf("the daemon runs with %s, the file results in %s", have.Text, want[key].Text)
+			reason := fmt.Sprintf("the daemon runs with %s, the file implies %s", have.Text, want[key].Text)
 			d.add(strings.TrimPrefix(key, "runtime.config."), reason, hint).Key = key
 		}
 	}

@@ -49,7 +49,7 @@ func (v *validator) transportWarnings() {
 		}
 	}
 	if _, ok := v.Values["totem.nodeid"]; ok {
-		v.add("totem.nodeid", "deprecated and ignored: the nodelist's nodeid counts", "remove the line")
+		v.add("totem.nodeid", "deprecated and ignored: the nodelist's nodeid is used", "remove the line")
 	}
 	_, ring0 := v.Values.str("nodelist.node.0.ring0_addr")
 	for _, l := range v.Links {
@@ -61,7 +61,7 @@ func (v *validator) transportWarnings() {
 			v.add(prefix+"bindnetaddr", "ignored: the nodelist's addresses are used", "remove the line")
 		}
 		if _, ok := v.Values.str(prefix + "member.0"); ok {
-			v.add(prefix+"member.0", "member sections are deprecated, and ignored beside a nodelist", "remove them")
+			v.add(prefix+"member.0", "member sections are deprecated, and ignored if there is a nodelist", "remove them")
 		}
 		if s, _ := v.Values.str(prefix + "broadcast"); s == "yes" && v.Transport != "udp" {
 			v.add(prefix+"broadcast", fmt.Sprintf("%s does not broadcast, but the default ports of the links from this one on become %d + 2 x link", v.Transport, DefaultPort),
@@ -239,7 +239,7 @@ func (v *validator) quorum() {
 	}
 	for _, key := range []string{"two_node", "wait_for_all", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking"} {
 		if n, ok := v.Values.unsigned("quorum."+key, typeU8); ok && n > 1 {
-			v.add("quorum."+key, fmt.Sprintf("%d counts as 1", n), "use 0 or 1")
+			v.add("quorum."+key, fmt.Sprintf("%d is treated as 1", n), "use 0 or 1")
 		}
 	}
 	if q.Device == nil {

@@ -61,7 +61,7 @@ func proxmoxRead(raw string) (seen map[string]string, reason string) {
 			path = path[:len(path)-1]
 		case !strings.HasSuffix(token, ":"):
 			return nil, fmt.Sprintf("%s is not followed by ':' "+
-				"(a value with blanks, a key without a blank after the colon, or a section without one before its brace)", excerpt(token))
+				"(a value with spaces, a key without a space after the colon, or a section without one before its brace)", excerpt(token))
 		case i+1 == len(tokens):
 			return nil, "no value for " + excerpt(token)
 		default:

@@ -130,7 +130,7 @@ trace:
 
 # Notifications about incidents (docs/alerts.md).
 alerts:
-  # Time after which an open incident is notified again; 0 for never.
+  # Time after which the notification of an open incident is repeated; 0 for never.
   # Values: 1m to 168h, or 0: never.
   #repeat_interval: 4h
 

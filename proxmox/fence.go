@@ -47,7 +47,7 @@ func FenceOf(in FenceInput) Fence {
 // its client, and is not restarted (watchdog-mux.c, watchdog-mux.service). The same files remain if the watchdog device
 // then failed to reset the node, so the countdown is certain only while it is due.
 func (f *Fence) muxEnded(now time.Time) {
-	f.Expired, f.Counting, f.Why = true, Unknown, "watchdog-mux has ended while a client held the watchdog"
+	f.Expired, f.Counting, f.Why = true, Unknown, "watchdog-mux exited while a client held the watchdog"
 	due := f.NoReturn.Known() && !now.Before(f.NoReturn.Earliest) && !now.After(f.Reset.Latest.Add(time.Second))
 	if due {
 		f.Counting = Yes

@@ -121,7 +121,7 @@ func (m *Message) votes(r *checker.Report) {
 
 // remedies contains for each cause its name, the finding whose page describes the remedy, and the first command to run.
 var remedies = map[incident.Cause]struct{ cause, code, command string }{
-	incident.Unknown:   {"unknown: no fault of a path or host explains it", checker.CodeTokenLost, "journalctl -u corosync -n 50"},
+	incident.Unknown:   {"unknown: no path or host fault explains it", checker.CodeTokenLost, "journalctl -u corosync -n 50"},
 	incident.Knet:      {"probes pass, but Corosync's own link is down", checker.CodeKnetDown, "corosync-cfgtool -n"},
 	incident.Cut:       {"nothing passes", checker.CodePeerCut, "corosync-cfgtool -n"},
 	incident.Loss:      {"packets are lost", checker.CodePathLoss, "ip -s link"},
@@ -130,7 +130,7 @@ var remedies = map[incident.Cause]struct{ cause, code, command string }{
 	incident.Flows:     {"some flows are lost, others pass: a member of a bond, or one of several equal-cost paths", checker.CodePathFlows, "cat /proc/net/bonding/*"},
 	incident.Stall:     {"the host stalled", checker.CodeHostPause, "cat /proc/pressure/*"},
 	incident.Interface: {"the host cannot send", checker.CodeLocalLink, "ip -br addr"},
-	incident.Corosync:  {"Corosync does not run", checker.CodeCorosyncStopped, "journalctl -u corosync -b -n 50"},
+	incident.Corosync:  {"Corosync is not running", checker.CodeCorosyncStopped, "journalctl -u corosync -b -n 50"},
 }
 
 func (m *Message) remedy(c incident.Cause, r *checker.Report) {

@@ -42,7 +42,7 @@ type cause struct {
 var causes = []*cause{
 	{
 		name: "disk-full", signs: []logs.Kind{"pmxcfs-disk"}, confidence: Certain, until: []logs.Kind{"pmxcfs-start"},
-		what:    "The disk of {nodes} is full or broken ({error}), so nothing below /etc/pve can be changed there.",
+		what:    "The disk of {nodes} is full or broken ({error}), so nothing under /etc/pve can be changed there.",
 		why:     []string{"/etc/pve is a database on the root disk. Once a write has failed, all fail until pve-cluster is restarted, with or without quorum."},
 		unknown: []string{"what filled the disk", "whether HA guests run on {nodes}: HA could not renew its lock either, and would reset the node after " + watchdogTimeout},
 		advice:  []string{"free space on / (df -h /, journalctl --disk-usage), then systemctl restart pve-cluster", "set an alert for disks that are 80 % full"},
@@ -107,9 +107,9 @@ var causes = []*cause{
 	{
 		name: "ha-daemon-died", signs: []logs.Kind{logs.WatchdogAbandoned}, confidence: Certain,
 		what:    "A daemon of Proxmox HA died or was killed on {nodes} while it held the watchdog, and that resets a node within seconds.",
-		why:     []string{"This needs no loss of quorum, and no fault of the network."},
+		why:     []string{"This can happen without a quorum loss or a network fault."},
 		unknown: []string{"what terminated the daemon, unless an earlier line shows it"},
-		advice:  []string{"never kill pve-ha-lrm or watchdog-mux; stop them with systemctl", "look for a lack of memory before the reset"},
+		advice:  []string{"never kill pve-ha-lrm or watchdog-mux; stop them with systemctl", "check whether memory ran out before the reset"},
 	},
 	{
 		name: "clock-step", signs: []logs.Kind{"clock-stepped"}, confidence: Likely,
@@ -132,10 +132,10 @@ var causes = []*cause{
 	{
 		name: "corosync-stopped", signs: []logs.Kind{logs.CorosyncStops, logs.CorosyncStop}, confidence: Certain, until: []logs.Kind{logs.CorosyncStart}, when: stoppedAlone, reach: 30 * time.Second,
 		what:    "Somebody {stopped} Corosync, the program that holds the cluster together, on {nodes}.",
-		why:     []string{"Corosync ended cleanly and on request: it did not crash, and the network works."},
+		why:     []string{"Corosync exited cleanly and on request: it did not crash, and the network works."},
 		unknown: []string{"who stopped it, and why"},
 		advice: []string{
-			"before such work disarm HA (ha-manager crm-command disarm-ha freeze; needs pve-ha-manager 5.1.3), or put the node into maintenance and wait until its log has \"watchdog closed (disabled)\"",
+			"before such work, disarm HA (ha-manager crm-command disarm-ha freeze; needs pve-ha-manager 5.1.3), or put the node into maintenance and wait until its log has \"watchdog closed (disabled)\"",
 		},
 	},
 	{
@@ -143,7 +143,7 @@ var causes = []*cause{
 		why:     []string{"All services were stopped cleanly: this was neither a crash nor a reset by HA. \"watchdog did not stop!\" is logged at every shutdown."},
 		what:    "Somebody {did} {nodes} on purpose.",
 		unknown: []string{"who did it"},
-		advice:  []string{"before the next time use maintenance mode (ha-manager crm-command node-maintenance enable {nodes}), or set the HA shutdown policy to freeze"},
+		advice:  []string{"next time, use maintenance mode (ha-manager crm-command node-maintenance enable {nodes}), or set the HA shutdown policy to freeze"},
 	},
 	{
 		name: "admin-shutdown", signs: []logs.Kind{logs.NodeShutdown, logs.CorosyncStop}, confidence: Likely, reach: time.Minute,
@@ -151,7 +151,7 @@ var causes = []*cause{
 			return s.Kind == logs.NodeShutdown && l.byID(s.ID("node")) == nil || rebooted(s)
 		},
 		what:    "{peers} left the cluster cleanly: somebody shut it down, or stopped its Corosync.",
-		unknown: []string{"whether the whole node was shut down, or Corosync alone: all lines of the log of {peers} would show it"},
+		unknown: []string{"whether the whole node was shut down, or Corosync alone: the full log of {peers} would show it"},
 	},
 	{
 		name: "storage-hang", signs: []logs.Kind{"task-hangs", "ha-slow"}, confidence: Likely,
@@ -163,7 +163,7 @@ var causes = []*cause{
 	{
 		name: "mtu", signs: []logs.Kind{"mtu-mismatch"}, confidence: Likely,
 		what: "Large packets are dropped between nodes, while small ones pass.",
-		why:  mtuWhy, unknown: []string{"where on the path the packet size is smaller"}, advice: mtuAdvice,
+		why:  mtuWhy, unknown: []string{"which hop on the path limits the packet size"}, advice: mtuAdvice,
 	},
 	{
 		name: "mtu", signs: []logs.Kind{logs.Retransmit}, confidence: Possible,
@@ -226,7 +226,7 @@ var (
 	}
 	loss = &cause{
 		name: "packet-loss", confidence: Certain,
-		what:    "The network between {between} loses packets{link}, so that contact breaks off and comes back again and again.",
+		what:    "The network between {between} loses packets{link}, so that contact is repeatedly lost and restored.",
 		unknown: []string{"how much is lost, and in which direction: both ends log the same"},
 		advice:  []string{"check the path between {between}{link}: cables, ports and their error counters, VPN, provider", "measure both directions separately: run 'quorumwatch check' on a node", "a second Corosync link over another line"},
 	}
@@ -238,8 +238,8 @@ var (
 	}
 	restart = &cause{
 		name: "unknown", confidence: None,
-		what:   "Corosync ended suddenly on {nodes} and started again: the node lost power, was reset or crashed, or Corosync alone did. Corosync's own lines do not show which.",
-		advice: []string{"get the log of {nodes} with all programs (journalctl without -u), and run this again"},
+		what:   "Corosync stopped suddenly on {nodes} and started again: the node lost power, was reset or crashed, or Corosync alone did. Corosync's own lines do not show which.",
+		advice: []string{"get the full log of {nodes} (journalctl without -u), and run this again"},
 	}
 	unseen = &cause{
 		name: "unknown", confidence: None,
@@ -252,6 +252,6 @@ var (
 		name: "unknown", confidence: None,
 		what:    "{nodes} had no contact with the majority of the cluster (no quorum) at {clock}, {for}. These logs do not show why.",
 		unknown: []string{"why the other nodes were unreachable: their logs show it"},
-		advice:  []string{"get the logs of all nodes for {at}, with all programs, and run this again"},
+		advice:  []string{"get the full logs of all nodes for {at}, and run this again"},
 	}
 )

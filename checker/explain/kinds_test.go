@@ -31,7 +31,7 @@ func TestKinds(t *testing.T) {
 			"storage-hang", explain.Likely, explain.ByWatchdog, "^elm was reset by Proxmox HA's watchdog at 11:00:51. A disk or a network storage hung"},
 		{"an HA daemon is killed", active + "10 elm kernel: Out of memory: Killed process 15 (pve-ha-lrm) total-vm:3kB\n" +
 			"10 elm watchdog-mux: client (PID 15) did not stop watchdog - disable watchdog updates\n" + boot,
-			"ha-daemon-died", explain.Certain, explain.ByWatchdog, "needs no loss of quorum"},
+			"ha-daemon-died", explain.Certain, explain.ByWatchdog, "can happen without a quorum loss"},
 		{"the watchdog's last lines are lost", active + cut + "8 elm pmxcfs: [status] notice: node lost quorum\n" +
 			"8 elm pve-ha-lrm: lost lock 'ha_agent_elm_lock - cfs lock update failed - Permission denied\n60 elm CRON: x\n" + boot,
 			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely reset by Proxmox HA's watchdog"},
@@ -60,7 +60,7 @@ func TestKinds(t *testing.T) {
 			"91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
 			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely reset by Proxmox HA's watchdog, because it had no contact"},
 		{"Corosync's lines alone, after a crash", "0 elm corosync: [QUORUM] Members[3]: 1 2 3\n90 elm journalctl: boot\n91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
-			"unknown", explain.None, explain.ByStop, "^Corosync ended suddenly on elm"},
+			"unknown", explain.None, explain.ByStop, "^Corosync stopped suddenly on elm"},
 		{"Corosync's lines alone, after a shutdown", "0 elm corosync: [SERV  ] Unloading all Corosync service engines.\n90 elm journalctl: boot\n" +
 			"91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
 			"admin-shutdown", explain.Likely, explain.ByShutdown, "left the cluster cleanly: somebody shut it down, or stopped its Corosync"},

@@ -77,7 +77,7 @@ func (l *Logs) Explain() *Report {
 		r.Why = []string{"The cluster worked normally in the period that the logs cover."}
 		r.Timeline = l.timeline(nil, nil)
 		r.Unknown = l.notCovered(nil)
-		r.Advice = []string{"if something did happen, collect the logs of that time, with all programs and of all nodes: journalctl --since TIME --until TIME"}
+		r.Advice = []string{"if something did happen, collect the full logs of all nodes for that time: journalctl --since TIME --until TIME"}
 		return r
 	}
 	for _, e := range main.ends {

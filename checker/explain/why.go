@@ -124,7 +124,7 @@ func (l *Logs) shape(f *fault) (out []string) {
 	case a == nil && f.name == "network-cut":
 		out = append(out, "All nodes lost contact with all others at the same time, so the shared network failed, not a node.")
 	case len(a)+len(b) > 2 && slices.ContainsFunc(b, func(id uint32) bool { return l.byID(id) != nil }):
-		out = append(out, fmt.Sprintf("Contact broke off only between these two sides, never within %s.", units.List(l.names(b))))
+		out = append(out, fmt.Sprintf("Contact was lost only between these two sides, never within %s.", units.List(l.names(b))))
 	}
 	if f.confidence == Certain && a != nil {
 		out = append(out, "Both ends went on logging, so neither failed: the fault is between them.")
@@ -220,7 +220,7 @@ func (n *node) hints(e end) (out []string) {
 				core = " on CPU " + on
 			}
 		case logs.HardwareError, logs.CPUStuck:
-			out = append(out, fmt.Sprintf("%s before, %s had logged: %s.", units.Round(e.At.Sub(s.At)), n.name, s.Text))
+			out = append(out, fmt.Sprintf("%s earlier, %s had logged: %s.", units.Round(e.At.Sub(s.At)), n.name, s.Text))
 		}
 	}
 	if len(crashed) > 1 {
@@ -250,11 +250,11 @@ func (l *Logs) effects(f *fault) (out []string) {
 			"HA resets a node that could not renew its lock for %s, so that its guests can start elsewhere. This was not a crash.",
 			wasWere(fenced), perhaps(f.by(ByWatchdog)), watchdogTimeout))
 		if !slices.ContainsFunc(f.nodes, func(n *node) bool { return n.has(f.from.Add(-time.Hour), f.to, logs.WatchdogDisarmed) }) && f.name == "corosync-stopped" {
-			out = append(out, "HA was not disarmed before.")
+			out = append(out, "HA had not been disarmed.")
 		}
 	}
 	if names := f.revived(); len(names) > 0 {
-		out = append(out, fmt.Sprintf("%s then restarted without a shutdown, perhaps by somebody who wanted to revive %s.",
+		out = append(out, fmt.Sprintf("%s then restarted without a shutdown, perhaps because somebody tried to revive %s.",
 			wasWere(names), units.Plural(len(names), "it", "them")))
 	}
 	out = append(out, l.quorum(f, fenced)...)
@@ -381,7 +381,7 @@ func (l *Logs) has(program string) bool {
 // notCovered lists what these logs do not cover.
 func (l *Logs) notCovered(f *fault) (out []string) {
 	if unclear := l.unclear(); len(unclear) > 0 {
-		out = append(out, fmt.Sprintf("whether %s crashed, %s reset or shut down before Corosync started: the log has no lines of the kernel and HA",
+		out = append(out, fmt.Sprintf("whether %s crashed, %s reset or shut down before Corosync started: the log has no kernel or HA messages",
 			units.List(unclear), units.Plural(len(unclear), "was", "were")))
 	}
 	if missing := l.missing(); len(missing) > 0 {

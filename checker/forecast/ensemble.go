@@ -184,7 +184,7 @@ func (e *ensemble) rate(event int, known time.Duration) Rate {
 		}
 		count += s.count[event]
 		own := max(0, s.sum[event]/s.n-mean*per*s.time/s.n)           // events that the burst adds
-		vary := (max(0, s.sum2[event]/s.n-own*own) + 1/(s.n+1)) / s.n // a few trials with equal results are no proof
+		vary := (max(0, s.sum2[event]/s.n-own*own) + 1/(s.n+1)) / s.n // a few trials with equal results prove nothing
 		rate += s.rate * own
 		variance += s.rate*s.rate*vary + s.rate*s.rate*own*own*s.vary
 		if s.count[event] < 0.5 {

@@ -40,7 +40,7 @@ func (s *State) find(e Evidence, rest []badPath) []fault {
 	var out []fault
 	for link := range totem.MaxLinks {
 		places := e.explain(paths(rest, link, func(badPath) bool { return true }))
-		if len(places) > 1 { // possibly a fault, and beside it a few lost probes, or what a short outage left: look at the silent paths first
+		if len(places) > 1 { // possibly a fault plus a few lost probes, or the remains of a short outage: look at the silent paths first
 			silent := paths(rest, link, badPath.silent)
 			places = e.explain(silent)
 			places = append(places, e.explain(paths(rest, link, func(b badPath) bool {
@@ -130,7 +130,7 @@ func (f fault) steady() bool {
 func (s *State) known(e Evidence, f fault) *Incident {
 	for k := range s.Open {
 		i := &s.Open[k]
-		// A switch may fail again. Its loss shows on some paths first, and from behind a dead one only the own side seems to be cut off.
+		// A switch may fail again. Its loss shows on some paths first, and from behind a dead one only the local side seems to be cut off.
 		again := i.Place.Inside && (f.steady() && i.Cause.Steady() || f.place.Link == AllLinks && f.place.Has(e.Local))
 		if i.Place.Host || len(i.Place.Side) == 0 || !again && i.distinct(f.place, Unknown, f.since) {
 			continue

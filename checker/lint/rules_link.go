@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
@@ -36,8 +37,8 @@ var linkRules = []Rule{
 	},
 	{
 		Code:  "links-one-network",
-		Finds: "the addresses of two links lie in one network on every node (/24 or /64 is assumed if this node's own networks are unknown)",
-		Why:   "Links whose addresses lie in one network usually share switches, so a single fault affects both. The kernel may also send both over one interface.",
+		Finds: "the addresses of two links are in the same network on every node (/24 or /64 is assumed if this node's own networks are unknown)",
+		Why:   "Links whose addresses are in the same network usually share switches, so a single fault affects both. The kernel may also send both over one interface.",
 		Fix:   "give each link its own network on its own hardware",
 		check: func(c *check) {
 			known := func(link int) bool { // networks-overlap uses the real networks
@@ -48,7 +49,7 @@ var linkRules = []Rule{
 					a, b := x.Number, y.Number
 					if network := sameNetwork(c.Config, a, b); network != "" && !(known(a) && known(b)) {
 						c.add(false, fmt.Sprintf("links %d and %d", a, b), evidence{"network": network},
-							"the addresses of links %d and %d lie in one network on every node, %s", a, b, network)
+							"the addresses of links %d and %d are in the same network on every node, %s", a, b, network)
 					}
 				}
 			}
@@ -91,13 +92,13 @@ var linkRules = []Rule{
 				}
 			}
 			if names > 0 {
-				c.add(false, "nodelist", nil, "%d ring addresses are host names, for example %s", names, example)
+				c.add(false, "nodelist", nil, "%d %s %s", names, units.Plural(names, "ring address is a host name:", "ring addresses are host names, for example"), example)
 			}
 		},
 	},
 }
 
-// sameNetwork returns the network, of the usual size, in which the addresses of two links lie on every node; "" if there is none.
+// sameNetwork returns the network, of the usual size, in which the addresses of two links are on every node; "" if there is none.
 func sameNetwork(c *corosync.Config, a, b int) (network string) {
 	for _, n := range c.Nodes {
 		x, errX := netip.ParseAddr(n.Addrs[a])

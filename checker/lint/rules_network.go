@@ -35,7 +35,7 @@ var networkRules = []Rule{
 	},
 	{
 		Code:  "route-elsewhere",
-		Finds: "packets to other nodes leave through another interface than that of this node's ring address",
+		Finds: "packets to other nodes do not leave through the interface of this node's ring address",
 		Why:   "A VPN client or a policy rule has changed the route to the other nodes. Replies take another path or get lost, tunnels carry smaller packets, and knet keeps the link down although the nodes answer pings.",
 		Fix:   "restore the route: `ip route get PEER from ADDRESS` and `ip rule` show what changed it; Tailscale accepts no routes with --accept-routes=false",
 		check: func(c *check) {
@@ -60,7 +60,7 @@ var networkRules = []Rule{
 	},
 	{
 		Code:  "link-routed",
-		Finds: "packets to other nodes of a link pass a router, because their addresses lie in another network than that of this node's interface",
+		Finds: "packets to other nodes of a link pass through a router, because their addresses are outside the network of this node's interface",
 		Why:   "Routers between nodes may be changed and restarted by people who are unaware of the cluster, and each router can fail. Corosync's developers do not recommend paths that a provider routes.",
 		Fix:   "find out who runs the routers and when they are maintained; use another path for the second link",
 		check: func(c *check) {
@@ -109,7 +109,7 @@ var networkRules = []Rule{
 	{
 		Code:  "mtu-differs",
 		Finds: "on one link, knet found different MTUs to the nodes of one site",
-		Why:   "A node, or a switch in front of it, has another MTU than the rest. knet uses the smallest MTU that it found for all nodes, but needs minutes to find it after a change, and large packets are lost meanwhile. Migrations and storage on the same network keep losing them.",
+		Why:   "A node, or a switch in front of it, has a different MTU from the rest. knet uses the smallest MTU that it found for all nodes, but needs minutes to find it after a change, and large packets are lost meanwhile. Migrations and storage on the same network keep losing them.",
 		Fix:   "compare the output of `ip link` on the nodes, and the switch ports; use the same MTU everywhere",
 		check: func(c *check) {
 			for _, r := range c.siteMTUs() {

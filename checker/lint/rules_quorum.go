@@ -27,7 +27,7 @@ var quorumRules = []Rule{
 	},
 	{
 		Code:  "site-decides",
-		Finds: "the loss of one site, configured or found by round trips, costs all others their quorum",
+		Finds: "the loss of one site, configured or detected from round-trip times, costs all others their quorum",
 		Why:   "If this site fails, all other sites lose quorum too and cannot take over its guests.",
 		Fix:   "distribute the votes so that no site has half of them or more; place a quorum device at a third site",
 		check: func(c *check) {
@@ -46,7 +46,7 @@ var quorumRules = []Rule{
 	},
 	{
 		Code:  "start-apart",
-		Finds: "several nodes become quorate when they start without contact to each other",
+		Finds: "several nodes become quorate when they start without contact with each other",
 		Why:   "If the switch is down after a power cut, each node that is quorate alone starts the same guests. wait_for_all prevents that, unless expected_votes is too low or wait_for_all is switched off.",
 		Fix:   "remove expected_votes and `wait_for_all: 0`, or two_node",
 		check: func(c *check) {
@@ -131,14 +131,14 @@ var quorumRules = []Rule{
 	},
 	{
 		Code:  "qdevice-near",
-		Finds: "the quorum device's server lies in the network of one of several sites (/24 or /64 is assumed)",
+		Finds: "the quorum device's server is in the network of one of several sites (/24 or /64 is assumed)",
 		Why:   "A quorum device decides between sites that cannot reach each other. If it is located in one of the sites, or is reached through that site's network, its vote is lost together with the site.",
 		Fix:   "run corosync-qnetd at a third location that each site reaches independently",
 		check: func(c *check) {
 			if c.quorum.Device == nil || c.nodeWithDevice() != nil {
 				return
 			}
-			host, _ := netip.ParseAddr(c.quorum.Device.Host) // a host name is in no network
+			host, _ := netip.ParseAddr(c.quorum.Device.Host) // a host name does not belong to a network
 			near := map[string]bool{}                        // sites
 			for _, n := range c.Config.Nodes {
 				for _, text := range n.Addrs {
@@ -148,7 +148,7 @@ var quorumRules = []Rule{
 				}
 			}
 			if len(c.sites()) > 1 && len(near) == 1 {
-				c.add(true, "quorum.device", nil, "the quorum device's server, %s, lies in the network of site %s", host, slices.Collect(maps.Keys(near))[0])
+				c.add(true, "quorum.device", nil, "the quorum device's server, %s, is in the network of site %s", host, slices.Collect(maps.Keys(near))[0])
 			}
 		},
 	},

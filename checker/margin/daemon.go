@@ -82,7 +82,7 @@ func (d *daemon) read(s *corosync.Status) (n changes) {
 	}
 	n.ring = old.id.Rep != 0
 	// If the next ring has the same voters, and none of them has joined again, the last one lost its token. Another node may have noticed first and
-	// started the new ring, so that the local daemon counted no loss. Voters are compared because members are reported at other times than the ring.
+	// started the new ring, so that the local daemon counted no loss. Voters are compared because members and the ring are reported at different times.
 	n.again = n.ring && len(old.voters) > 0 && slices.Equal(old.voters, d.ring.voters) && slices.Equal(old.joins, d.joins) && s.RingID == old.id.Next()
 	return n
 }

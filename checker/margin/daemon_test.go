@@ -136,7 +136,7 @@ func TestLiveUnknown(t *testing.T) {
 		{corosync.Status{}, "the membership is still unknown"},
 		{running, "the membership is still unknown"},
 		{alone, "this node is the only member"},
-		{corosync.Status{Daemon: corosync.DaemonStopped}, "Corosync does not run on this node"},
+		{corosync.Status{Daemon: corosync.DaemonStopped}, "Corosync is not running on this node"},
 	} {
 		if m := live.Step(tr, 20, Input{Status: step.status}); m.Known || m.Reason != step.reason {
 			t.Errorf("%+v, want %q", m, step.reason)

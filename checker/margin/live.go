@@ -137,7 +137,7 @@ func (l *Live) whyNoRings(members model.Cluster) string {
 	case len(l.cluster.Nodes) == 0:
 		return "there is no corosync.conf with a ring over knet"
 	case l.daemon.stopped:
-		return "Corosync does not run on this node"
+		return "Corosync is not running on this node"
 	case l.daemon.members == nil:
 		return "the membership is still unknown"
 	case len(members.Nodes) < 2:

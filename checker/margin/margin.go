@@ -61,7 +61,7 @@ type Window struct {
 	TokenWarnings int           `json:"token_warnings"` // "Token has not been received in ..." in the log of the local Corosync
 }
 
-// Pair is two nodes.
+// Pair is a pair of nodes.
 type Pair struct{ A, B uint32 } // A < B
 
 // Threatened reports whether virtual rings repeatedly lose the token, or nearly do, so that the real ring may be next. A single gap of any

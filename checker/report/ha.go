@@ -22,7 +22,7 @@ func (p *printer) resetCost() {
 		return
 	}
 	if unsure != "" {
-		p.wrap(fmt.Sprintf("          %-10s", "unknown"), "whether they are armed, and would reset: "+unsure)
+		p.wrap(fmt.Sprintf("          %-10s", "unknown"), "whether these nodes are armed and would reset: "+unsure)
 	}
 	if len(t.Resets) == 0 {
 		return
@@ -86,7 +86,7 @@ func (p *printer) fence() {
 			line = "resets in " + until(*n.Reset)
 		}
 		if n.NoReturn != nil {
-			line += ", no return after " + until(*n.NoReturn)
+			line += ", point of no return in " + until(*n.NoReturn)
 		}
 		p.wrap(fmt.Sprintf("          %-10s", n.Name), line+": "+n.Reason)
 	}

@@ -129,7 +129,8 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 	if !r.Clustered() {
 		p.details = append(p.details, "seen by "+r.Node.Name)
 		if p.first == "" {
-			p.first = fmt.Sprintf("all %d hosts answer", len(r.Cluster.Nodes)-1)
+			n := len(r.Cluster.Nodes) - 1
+			p.first = units.Plural(n, "the other host answers", fmt.Sprintf("all %d hosts answer", n))
 		}
 		for i := range r.Paths {
 			path := &r.Paths[i]
@@ -140,7 +141,7 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 	}
 	p.details = append(p.details, fmt.Sprintf("node %s, cluster %s", r.Node.Name, r.Cluster.Name))
 	if p.first == "" {
-		p.first = fmt.Sprintf("quorate, %d votes to spare", r.Quorum.SpareVotes)
+		p.first = fmt.Sprintf("quorate, %d %s to spare", r.Quorum.SpareVotes, units.Plural(r.Quorum.SpareVotes, "vote", "votes"))
 		if r.Margin.Known {
 			p.first += fmt.Sprintf(", worst gap %s of the token timeout", units.Percent(1-r.Margin.TenMin))
 		}

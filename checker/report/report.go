@@ -67,7 +67,7 @@ func (p *printer) header() {
 	r := p.r
 	name := cmp.Or(r.Cluster.Name, "(no name)")
 	if !r.Clustered() {
-		name = fmt.Sprintf("%d hosts", len(r.Cluster.Nodes))
+		name = units.Count(len(r.Cluster.Nodes), "host")
 	}
 	left := fmt.Sprintf("quorumwatch  %s  seen by %s  %s", name, cmp.Or(r.Node.Name, "(unknown node)"), r.At.Format("2006-01-02 15:04:05 MST"))
 	right := strings.ToUpper(r.Severity.String())
@@ -284,7 +284,7 @@ func quorumText(q checker.Quorum) string {
 		case q.SpareKnown && q.SpareNodes == 0:
 			s += "; no further node may be lost"
 		case q.SpareKnown:
-			s += fmt.Sprintf("; %d votes (any %d nodes) may still be lost", q.SpareVotes, q.SpareNodes)
+			s += fmt.Sprintf("; %s (any %s) may still be lost", units.Count(q.SpareVotes, "vote"), units.Count(q.SpareNodes, "node"))
 		}
 	}
 	s += fmt.Sprintf(" (%d of %d votes, %d needed)", q.Total, q.Expected, q.Needed)
@@ -316,7 +316,7 @@ func (p *printer) margin() {
 		p.line("MARGIN    unknown")
 		return
 	}
-	text := fmt.Sprintf("%s now, %s in the last minute, %s in ten", units.Percent(m.Now), units.Percent(m.Minute), units.Percent(m.TenMin))
+	text := fmt.Sprintf("%s now, %s in the last minute, %s in 10 min", units.Percent(m.Now), units.Percent(m.Minute), units.Percent(m.TenMin))
 	if len(m.Windows) < 5 {
 		p.line("MARGIN    %s (worst gap %s, %s link %d)", text, units.Time(m.WorstGap.Duration()), m.Peer.Name, m.Link)
 		if m.Reason != "" {
@@ -330,7 +330,7 @@ func (p *printer) margin() {
 	p.line("MARGIN    %s", text)
 	p.wrap("          ", p.worstTen(&m))
 	if t := m.Trend; t != nil && t.Falling {
-		p.line("          falling: from usually %s in the previous hour to %s", units.Percent(t.Before), units.Percent(t.Now))
+		p.line("          falling: from a typical %s in the previous hour to %s", units.Percent(t.Before), units.Percent(t.Now))
 	}
 }
 

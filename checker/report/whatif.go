@@ -109,7 +109,7 @@ func (a *answer) outages() {
 		return
 	}
 	longest := slices.MaxFunc(a.Record.Outages, func(x, y whatif.Stall) int { return cmp.Compare(x.Length, y.Length) })
-	a.Wrap("outages", labels, fmt.Sprintf("%d longer than the token, the longest of %s from %s to %s at %s. "+
+	a.Wrap("outages", labels, fmt.Sprintf("%d longer than the token timeout; the longest lasted %s, from %s to %s at %s. "+
 		"The model's figures leave them out, because no setting helps against a cut; those of 'quorumwatch replay' include them",
 		len(a.Record.Outages), units.Time(longest.Length.Duration()), longest.From, longest.To, a.clock(longest.At)))
 }
@@ -255,10 +255,10 @@ func figuresOf(s *whatif.Setting) []figure {
 		{"  the token is lost", linkLost},
 		{"worst token delay", gap},
 		{"  the token is lost", lost},
-		{"  losses an hour", losses},
+		{"  losses per hour", losses},
 		{"  with nodes lost", splits},
-		{"  links down an hour", downs},
-		{"expected losses an hour", expected},
+		{"  links down per hour", downs},
+		{"expected losses per hour", expected},
 	}
 }
 

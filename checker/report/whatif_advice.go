@@ -30,7 +30,7 @@ func (a *answer) tried() {
 	if len(a.Tried) == 0 || a.Last().Layout != nil {
 		return
 	}
-	rows := [][]string{{"token losses an hour", "without token", "settings tried"}}
+	rows := [][]string{{"token losses per hour", "without token", "settings tried"}}
 	for _, s := range a.Tried[:min(len(a.Tried), most)] {
 		losses, gap, text := "", "", s.Name
 		if s.Ring != nil {

@@ -172,7 +172,7 @@ func (d *Document) check() error {
 	ids := map[uint32]bool{}
 	for _, n := range r.Cluster.Nodes {
 		if ids[n.ID] || len(n.Name) > mostName {
-			return &DecodeError{"report.cluster.nodes", fmt.Sprintf("node %d exists twice, or has a name of more than %d bytes", n.ID, mostName), hintVersion}
+			return &DecodeError{"report.cluster.nodes", fmt.Sprintf("node %d appears twice, or has a name of more than %d bytes", n.ID, mostName), hintVersion}
 		}
 		ids[n.ID] = true
 	}

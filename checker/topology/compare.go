@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -18,12 +19,12 @@ func (m *merger) votes() {
 	}
 	want := m.c.Quorum.Expected()
 	if withoutDevice := want - m.c.Quorum.DeviceVotes(); q.Expected != 0 && q.Expected != want && q.Expected != withoutDevice {
-		m.report(ExpectedVotes, "quorum", "votequorum expects %d votes, the file gives %d (somebody ran `pvecm expected` or `corosync-quorumtool -e`?)",
+		m.report(ExpectedVotes, "quorum", "votequorum has expected_votes %d, but the file implies %d (did somebody run `pvecm expected` or `corosync-quorumtool -e`?)",
 			q.Expected, want)
 	}
 	for _, v := range q.Votes {
 		if configured, ok := m.c.Quorum.NodeVotes[v.ID]; ok && v.ID != 0 && configured != v.Votes {
-			m.report(NodeVotes, m.nodeName(v.ID), "%s has %d votes in the running cluster, %d in the file", m.nodeName(v.ID), v.Votes, configured)
+			m.report(NodeVotes, m.nodeName(v.ID), "%s has %s in the running cluster, %d in the file", m.nodeName(v.ID), units.Count(v.Votes, "vote"), configured)
 		}
 	}
 }
@@ -92,7 +93,7 @@ func (m *merger) proxmox() {
 	}
 	for _, s := range m.in.Status.Members {
 		if n, ok := p.Node(m.nodeName(s.ID)); ok && s.Joined && n.Online == proxmox.No {
-			m.report(ProxmoxMembers, n.Name, "Corosync has %s in its ring, but pmxcfs does not reach it: is pve-cluster running there?", n.Name)
+			m.report(ProxmoxMembers, n.Name, "Corosync has %s in its ring, but pmxcfs cannot reach it: is pve-cluster running there?", n.Name)
 		}
 	}
 	if !p.Known(proxmox.PartQuorum) || !q.Known || p.Quorate == proxmox.Unknown {

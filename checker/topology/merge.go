@@ -158,7 +158,7 @@ func (m *merger) local() {
 	}
 	for _, link := range slices.Sorted(maps.Keys(n.Addrs)) {
 		if a := n.Addrs[link]; m.in.Local != nil && !own(a) {
-			m.report(AddressNotLocal, finding.LinkSubject(link), "address %s of link %d is on no interface of this host", a, link)
+			m.report(AddressNotLocal, finding.LinkSubject(link), "address %s of link %d is not on any interface of this host", a, link)
 		}
 	}
 }

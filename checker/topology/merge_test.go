@@ -142,7 +142,7 @@ func TestDisagreements(t *testing.T) {
 			in.Proxmox.Nodes = append(in.Proxmox.Nodes, proxmox.Node{Name: "old"})
 		}, topology.ProxmoxNodes, "has a node old"},
 		{"a node too few in Proxmox", func(in *topology.Input) { in.Proxmox.Nodes = in.Proxmox.Nodes[:2] }, topology.ProxmoxNodes, "the nodelist has b1"},
-		{"pmxcfs down on a member", func(in *topology.Input) { in.Proxmox.Nodes[2].Online = proxmox.No }, topology.ProxmoxMembers, "pmxcfs does not reach it"},
+		{"pmxcfs down on a member", func(in *topology.Input) { in.Proxmox.Nodes[2].Online = proxmox.No }, topology.ProxmoxMembers, "pmxcfs cannot reach it"},
 		{"two states of quorum", func(in *topology.Input) {
 			in.Proxmox.Quorate, in.Proxmox.StatusQuorate = proxmox.No, proxmox.No
 		}, topology.ProxmoxQuorum, "votequorum reports quorum, pmxcfs reports no quorum"},
@@ -158,8 +158,8 @@ func TestDisagreements(t *testing.T) {
 		{"a peer's token", func(in *topology.Input) {
 			in.Views = []mesh.View{{Node: 4, Corosync: true, Token: time.Second, ConfigVersion: 7}}
 		}, topology.TokenDiffers, "b1 runs with a token timeout of 1s"},
-		{"pvecm expected 1", func(in *topology.Input) { in.Status.Quorum.Expected = 1 }, topology.ExpectedVotes, "expects 1 votes, the file gives 4"},
-		{"votes", func(in *topology.Input) { in.Status.Quorum.Votes[0].Votes = 1 }, topology.NodeVotes, "a1 has 1 votes"},
+		{"pvecm expected 1", func(in *topology.Input) { in.Status.Quorum.Expected = 1 }, topology.ExpectedVotes, "expected_votes 1, but the file implies 4"},
+		{"votes", func(in *topology.Input) { in.Status.Quorum.Votes[0].Votes = 1 }, topology.NodeVotes, "a1 has 1 vote"},
 		{"options", func(in *topology.Input) { in.Config.Quorum.TwoNode, in.Config.Quorum.AutoTieBreaker = true, true }, topology.QuorumOptions, "two_node is ignored"},
 		{"unresolved", func(in *topology.Input) {
 			in.Addresses = slices.DeleteFunc(in.Addresses, func(a corosync.Address) bool { return a.Node == 4 && a.Link == 3 })

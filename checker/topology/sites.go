@@ -44,7 +44,7 @@ const (
 
 // FindSites derives sites from usual round-trip times. It sorts them and looks for the first wide gap between two of them. Nodes that are
 // connected by the shorter ones, directly or through others, share a site. Without such a gap, or if all nodes are connected, there is only
-// one place, and FindSites returns nil. Nodes without any round trip are in no site. The result does not depend on the order of nodes and
+// one place, and FindSites returns nil. Nodes without any round trip get no site. The result does not depend on the order of nodes and
 // trips.
 func FindSites(nodes []Node, trips []RoundTrip) []Site {
 	return find(nodes, tripsOf(nodes, trips), strict())

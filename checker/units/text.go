@@ -40,7 +40,7 @@ func (t *Text) Addf(format string, args ...any) {
 // IsZero reports whether t is the zero value.
 func (t Text) IsZero() bool { return t.format == "" }
 
-// Equal reports whether t and u read the same.
+// Equal reports whether t and u have the same text.
 func (t Text) Equal(u Text) bool { return t.String() == u.String() }
 
 // String formats t.

@@ -13,7 +13,7 @@ import (
 type Answer struct {
 	Mark   Mark
 	Title  string // a sentence or two
-	Detail string // how long there is to act, or what needs attention
+	Detail string // the time left to act, or what needs attention
 }
 
 // answer returns the first answer that fits.
@@ -45,7 +45,7 @@ func answer(r *checker.Report, v *View) Answer {
 		}
 		return a
 	}
-	a := Answer{Fine, "Safe.", fmt.Sprintf("All %d nodes reach each other.", len(r.Cluster.Nodes))}
+	a := Answer{Fine, "Safe.", units.Plural(len(r.Cluster.Nodes), "This is the only node.", fmt.Sprintf("All %d nodes reach each other.", len(r.Cluster.Nodes)))}
 	if r.Quorum.SpareKnown {
 		a.Title += " " + spare(r.Quorum.SpareNodes) + "."
 		if r.Quorum.SpareNodes == 0 {
@@ -81,7 +81,7 @@ func consequence(o *checker.Outcome) string {
 	}
 	text := Names(o.Loses) + units.Plural(len(o.Loses), " has", " have") + " no quorum"
 	if !o.Happened {
-		text = fmt.Sprintf("If this lasts %s more, %s%s quorum", left(o.MembershipIn), Names(o.Loses), units.Plural(len(o.Loses), " loses", " lose"))
+		text = fmt.Sprintf("If this lasts another %s, %s%s quorum", left(o.MembershipIn), Names(o.Loses), units.Plural(len(o.Loses), " loses", " lose"))
 	}
 	switch t := o.ResetCost; {
 	case t == nil:
@@ -128,7 +128,7 @@ func hosts(r *checker.Report) View {
 		}
 	}
 	all := max(len(r.Cluster.Nodes)-1, 0)
-	answering := fmt.Sprintf("%d of %d hosts answer.", all-down-unknown, all)
+	answering := fmt.Sprintf("%d of %d %s.", all-down-unknown, all, units.Plural(all, "host answers", "hosts answer"))
 	switch {
 	case down > 0:
 		v.Answer = Answer{Critical, answering, ""}

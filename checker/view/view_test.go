@@ -33,7 +33,7 @@ func TestAnswer(t *testing.T) {
 		{"split in halves", report(checkertest.Split, 4, none), view.Critical, "Not safe. a1 has no quorum and resets in 51 to 61 s. To prevent that, restore its network within 41 s."},
 		{"about to split", report(checkertest.Split, 5, func(r *checker.Report) {
 			r.Outcome.Happened, r.Outcome.MembershipIn = false, checker.Seconds(5200*time.Millisecond)
-		}), view.Critical, "Not safe. b1 and b2 are about to lose quorum. If this lasts 5.2 s more, b1 and b2 lose quorum and reset in 51 to 61 s."},
+		}), view.Critical, "Not safe. b1 and b2 are about to lose quorum. If this lasts another 5.2 s, b1 and b2 lose quorum and reset in 51 to 61 s."},
 		{"both parts will keep quorum", report(checkertest.Split, 5, func(r *checker.Report) {
 			r.Outcome.Happened, r.Outcome.Loses = false, nil
 		}), view.Critical, "Not safe. The cluster is about to split. Every part keeps quorum"},

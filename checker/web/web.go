@@ -142,7 +142,7 @@ func (h handler) document(w http.ResponseWriter, r *http.Request) {
 	d, err := h.Share()
 	switch {
 	case err != nil:
-		http.Error(w, "making the document: "+err.Error(), http.StatusInternalServerError)
+		http.Error(w, "creating the document: "+err.Error(), http.StatusInternalServerError)
 	case r.URL.Query().Get("format") == "html":
 		w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", d.Name()+".html"))
 		send(w, "text/html", func(b io.Writer) error { return share.Page(b, d) })

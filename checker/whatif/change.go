@@ -99,7 +99,7 @@ func (c Cluster) With(ch Changes) (Cluster, error) {
 	resized := len(ch.Add)+len(ch.Remove) > 0
 	if resized && c.Quorum.ExpectedVotes > 0 {
 		return c, refuse("remove expected_votes from corosync.conf: it follows from the nodelist",
-			"quorum.expected_votes is set, so another number of nodes does not change it")
+			"quorum.expected_votes is set, so it does not change with the number of nodes")
 	}
 	if d := c.Quorum.Device; ch.Device == "" && resized && d != nil && !slices.Contains(ch.Set, "quorum.device=") {
 		ch.Device = d.Host // pvecm requires a new setup when nodes are added or removed
@@ -136,7 +136,7 @@ func (c Cluster) withNode(text string) (Cluster, error) {
 	case name == "":
 		return c, refuse("--add-node NAME or --add-node NAME:SITE", "--add-node: a node needs a name")
 	case c.node(name) != nil:
-		return c, refuse("choose another name", "--add-node: node %s exists already", name)
+		return c, refuse("choose another name", "--add-node: node %s already exists", name)
 	case sites[0] != "" && site == "":
 		return c, refuse(fmt.Sprintf("--add-node %s:SITE; the sites are %s", name, strings.Join(sites, ", ")),
 			"--add-node %s: the cluster has sites, so the node needs one", name)

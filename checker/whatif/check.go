@@ -301,7 +301,7 @@ func (c *check) conclude() {
 		r.Text = c.Findings[elsewhere].Title.String()
 		r.Next = []string{c.Findings[elsewhere].Advice}
 	case lacks != "":
-		r.Answer, r.Text = Unknown, "not enough was measured: "+lacks
+		r.Answer, r.Text = Unknown, "not enough data: "+lacks
 		if c.answered() > 0 {
 			r.Text = "no problem was measured, but that is not enough for a good answer: " + lacks
 			if l := worst(false, Fail); l != nil {
@@ -340,12 +340,16 @@ func (c *check) conclude() {
 	}
 	load := units.Count(len(c.Load), "backup, migration or replication job") + " during that time"
 	if c.NoHost {
-		load = "and no data about backups and migrations: make sure that it covers one"
+		load = "no data about backups or migrations: make sure that the measurement covers one"
 	}
-	r.Reasons = []string{fmt.Sprintf("%s of %s: %d probes on %s, %s",
-		units.Round(v.Length.Duration()), cmp.Or(c.Source, "probes"), c.probes(), units.Count(c.answered(), "path"), load)}
+	paths := " on " + units.Count(c.answered(), "path")
+	if c.answered() == 0 {
+		paths = ", no path answered"
+	}
+	r.Reasons = []string{fmt.Sprintf("%s of %s: %d probes%s, %s",
+		units.Round(v.Length.Duration()), cmp.Or(c.Source, "probes"), c.probes(), paths, load)}
 	if r.Record != nil && r.Record.Lost > 0 && r.Record.Length < units.Seconds(shortRecord) {
-		r.Reasons = append(r.Reasons, "the model repeats this short record, so its rates can differ from those of replay; their intervals rest on the measured time")
+		r.Reasons = append(r.Reasons, "the model repeats this short record, so its rates can differ from those of replay; their intervals are based on the measured time")
 	}
 	if c.Stopped {
 		r.Reasons = append(r.Reasons, "the measurement was interrupted: this is the answer so far")

@@ -59,7 +59,7 @@ func (c *check) pause() Limit {
 	switch {
 	case c.Pause >= c.Last().cluster.Timeouts.SchedulingPause():
 		l.Status = Fail
-		l.Text += ": that alone costs the token"
+		l.Text += ": that alone causes a token loss"
 	case share >= 0.25:
 		l.Status, l.Cure = Warn, "find what stalls this host: overcommitted processors, I/O, its hypervisor"
 	}

@@ -189,7 +189,7 @@ func (c *check) completed() *trace.Trace {
 		}
 	}
 	if assumed > 0 {
-		c.Missing = append(c.Missing, fmt.Sprintf("%d directions between other nodes cannot be measured from here: they are assumed to be like the measured ones beside them", assumed))
+		c.Missing = append(c.Missing, fmt.Sprintf("%d directions between other nodes cannot be measured from here: they are assumed to be like the adjacent measured ones", assumed))
 	}
 	return &out
 }

@@ -64,12 +64,12 @@ func ReadSites(texts []string) (sites map[string]string, nodes []string, err err
 		if _, err := strconv.Atoi(strings.Split(list, ",")[0]); ok && err != nil {
 			for _, node := range SplitList(list) {
 				if sites[node] != "" {
-					return nil, nil, refuse("a node has one site", "node %s is in site %s and in site %s", node, sites[node], name)
+					return nil, nil, refuse("a node can be in only one site", "node %s is in site %s and in site %s", node, sites[node], name)
 				}
 				sites[node], named = name, true
 			}
 			if name == "" || !named {
-				return nil, nil, refuse(hint, "--site %q: a site without a name or nodes", text)
+				return nil, nil, refuse(hint, "--site %q: a site needs a name and nodes", text)
 			}
 			continue
 		}
@@ -77,7 +77,7 @@ func ReadSites(texts []string) (sites map[string]string, nodes []string, err err
 			name, number, _ := strings.Cut(strings.Replace(part, "=", ":", 1), ":")
 			n, err := strconv.Atoi(number)
 			if err != nil || name == "" {
-				return nil, nil, refuse(hint, "--site %q: neither nodes nor a count", part)
+				return nil, nil, refuse(hint, "--site %q: want node names or a node count", part)
 			}
 			if n < 1 || n > MaxNodes {
 				return nil, nil, refuse(hint, "--site %s: a site has 1 to %d nodes", part, MaxNodes)
@@ -89,7 +89,7 @@ func ReadSites(texts []string) (sites map[string]string, nodes []string, err err
 		}
 	}
 	if named && len(nodes) > 0 {
-		return nil, nil, refuse(hint, "--site with nodes and with counts at once")
+		return nil, nil, refuse(hint, "--site: node names and node counts cannot be combined")
 	}
 	return sites, nodes, nil
 }
@@ -203,7 +203,7 @@ func (c Cluster) read(name string) (Cluster, error) {
 // check returns an error if Corosync would not start with the configuration, or if the model does not support it.
 func (c *Cluster) check() error {
 	if n := len(c.Nodes); n > MaxNodes {
-		return refuse("the model of the token supports no more", "%d nodes: at most %d are supported", n, MaxNodes)
+		return refuse("this is a limit of the token model", "%d nodes: at most %d are supported", n, MaxNodes)
 	}
 	for _, err := range c.Totem.Check() {
 		return refuse("choose a longer token or fewer retransmits", "totem.%v: Corosync would not start", err)
@@ -215,7 +215,7 @@ func (c *Cluster) check() error {
 	}
 	for _, n := range c.Nodes {
 		if v := c.Quorum.NodeVotes[n.ID]; v < 0 || v > votequorum.MaxVotes {
-			return refuse("Corosync keeps the quorum in one byte", "node %s has %d votes, more than %d", n.Name, v, votequorum.MaxVotes)
+			return refuse("Corosync stores the quorum in one byte", "node %s has %d votes, more than %d", n.Name, v, votequorum.MaxVotes)
 		}
 	}
 	q, _, err := c.Quorum.Effective()

@@ -246,7 +246,7 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 		if f.Kind == DeviceDown {
 			return "all keep quorum" + spare
 		}
-		return "nothing: it carries no traffic"
+		return "no effect: it carries no traffic"
 	case Failover:
 		return "another link takes over"
 	case Freeze:

@@ -312,7 +312,7 @@ func TestRefused(t *testing.T) {
 		},
 		`no node is named "x"`:                with(Changes{Remove: []string{"x"}}),
 		"no nodes are left":                   with(Changes{Remove: []string{"a1", "a2", "a3", "b1", "b2"}}),
-		"node a1 exists already":              with(Changes{Add: []string{"a1:a"}}),
+		"node a1 already exists":              with(Changes{Add: []string{"a1:a"}}),
 		"so the node needs one":               with(Changes{Add: []string{"n"}}),
 		"--votes a1=0":                        with(Changes{Votes: []string{"a1=0"}}),
 		"is not NODE=N":                       with(Changes{Votes: []string{"a1"}}),
@@ -326,9 +326,9 @@ func TestRefused(t *testing.T) {
 		`"soon" is not a duration`:            assume(Network{RTT: []string{"soon"}}),
 		`"3" is not a link`:                   assume(Network{RTT: []string{"/3=1ms"}}),
 		`"a-c" is neither a pair of sites`:    assume(Network{RTT: []string{"a-c=1ms"}}),
-		"neither nodes nor a count":           site("a:3,b"),
+		"want node names or a node count":     site("a:3,b"),
 		"a site has 1 to 64 nodes":            site("a:0"),
-		"with nodes and with counts":          site("a=n1", "b:3"),
+		"node names and node counts":          site("a=n1", "b:3"),
 		"is in site a and in site b":          site("a=n1", "b=n1"),
 	} {
 		if err := f(); err == nil || !strings.Contains(err.Error(), want) {

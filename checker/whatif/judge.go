@@ -158,7 +158,7 @@ func (j *judge) read(r *Report) (err error) {
 		if j.Propose {
 			return fmt.Errorf("%w: %s", ErrOtherNodes, strings.Join(absent, ", "))
 		}
-		r.Notes = append(r.Notes, "not in the record, so all of their packets count as arrived: "+strings.Join(absent, ", "))
+		r.Notes = append(r.Notes, "not in the record, so all of their packets count as delivered: "+strings.Join(absent, ", "))
 	}
 	if !j.Propose {
 		return nil

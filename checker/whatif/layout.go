@@ -174,7 +174,7 @@ func (l *layout) notes() []string {
 	}
 	if d.Algorithm == "lms" {
 		with, without := l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), true), l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), false)
-		add("pvecm sets up a quorum device with lms only when forced. Once it is lost, no more than %s may be lost, instead of %d",
+		add("pvecm sets up a quorum device with lms only when forced. If the device fails, %s may be lost instead of %d",
 			units.Count(without.Nodes, "node"), with.Nodes)
 	}
 	if uneven := slices.ContainsFunc(l.Nodes, func(n model.Node) bool { return l.quorum.NodeVotes[n.ID] != 1 }); d.Algorithm == "lms" && (uneven || l.quorum.ExpectedVotes > 0) {
@@ -267,7 +267,7 @@ func (l *layout) impact(w *connectivity, parts []part) Impact {
 	case w.down != l.whole.down:
 		return Freeze
 	}
-	for i, a := range l.site { // does any node use another link than before?
+	for i, a := range l.site { // does any node now use a different link?
 		for _, b := range l.site[i+1:] {
 			if left := w.routes[a][b] & l.links(); left != l.links() && (l.Mode != totem.Passive || l.Best(left) != l.Best(l.links())) {
 				return Failover

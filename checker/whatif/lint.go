@@ -179,6 +179,6 @@ func (e *RefusedError) Report(set []string) *Report {
 	if f.Cure != nil {
 		r.Proposals = []Proposal{*f.Cure}
 	}
-	r.Next = []string{"correct the file, and ask again"}
+	r.Next = []string{"correct the file, and try again"}
 	return r
 }

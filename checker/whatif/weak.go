@@ -69,7 +69,7 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 		if d, watchdog := s.cluster.Quorum.Device, s.cluster.Watchdog; watchdog > 0 && d != nil && d.SyncTimeout.Truncate(time.Second) > watchdog {
 			out = append(out, WeakPoint{Limit: LimitFence, Name: "SBD", harm: float64(Stopped), cases: 1, layout: true,
 				Text: fmt.Sprintf("SBD does not trust a quorum device with a sync_timeout of %s, "+
-					"longer than its watchdog's %s: every node counts as without quorum", units.Round(d.SyncTimeout), units.Round(watchdog))})
+					"longer than its watchdog's %s: every node is treated as having no quorum", units.Round(d.SyncTimeout), units.Round(watchdog))})
 		}
 	}
 	for _, same := range Alike(failures) {
@@ -114,7 +114,7 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 	case s.Expected != nil && !s.Expected.Rare && s.Expected.PerHour*24 >= 1:
 		text := "token losses are expected " + s.Expected.String()
 		if j.record == nil {
-			text += ". If packets are lost during migrations, backups or high load of guests, use another network for these than for Corosync, or limit their bandwidth"
+			text += ". If packets are lost during migrations, backups or high load of guests, move that traffic off Corosync's network, or limit their bandwidth"
 		}
 		add(LimitLoss, "token loss", 1+s.Expected.PerHour, "%s", text)
 	case late >= time.Duration(lateShare*float64(token)):
@@ -130,7 +130,7 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 	return out
 }
 
-// mistakes returns the serious findings of lint about a cluster's file, so that no answer is good where that of lint is not.
+// mistakes returns the serious findings of lint about a cluster's file, so that an answer is never good if lint's answer is not.
 func (j *judge) mistakes(c *Cluster) (out []WeakPoint) {
 	add := func(name, text string, cases int) {
 		out = append(out, WeakPoint{Limit: LimitConfig, Name: name, Text: text, cases: cases, layout: true})

@@ -42,7 +42,7 @@ func newUpCommand() *cobra.Command {
 		Short: "Start a lab with an agent on each node and play its timeline",
 		Long: `up starts the nodes of the scenario with Corosync and a quorumwatch agent on each, waits until the
 cluster has formed and settled, plays the timeline and prints the reactions of Corosync and
-quorumwatch side by side. The lab then runs until Ctrl-C. It always ends with the command; after a
+quorumwatch side by side. The lab then runs until Ctrl-C. It never outlives the command; after a
 crash, quorumlab clean removes its directory.`,
 		Args: arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -18,7 +18,7 @@ import (
 // question is a command whose exit status is its answer: lint, plan, replay, advise and check.
 type question struct {
 	*process
-	json, nagios, diff bool // other formats than text
+	json, nagios, diff bool // formats other than text
 	columns            int
 	all                bool // list every case
 }

@@ -130,7 +130,7 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 	case err != nil:
 		return whatif.Measured{}, err
 	case len(counted) > 0:
-		return whatif.Measured{}, usage("use --site a=NODE,NODE; 'quorumwatch plan' evaluates a new cluster", "--site with numbers of nodes")
+		return whatif.Measured{}, usage("use --site a=NODE,NODE; 'quorumwatch plan' evaluates a new cluster", "--site: check needs node names, not node counts")
 	case f.config != "" && f.plan != "" && (f.agent != "" || f.trace != ""):
 		return whatif.Measured{}, usage("either one replaces the corosync.conf of the record", "--config and --plan cannot be combined with a record")
 	case f.agent != "":
@@ -211,7 +211,7 @@ func (f *checkFlags) ofTrace(sites map[string]string) (in whatif.Measured, err e
 	return in, err
 }
 
-// measure probes the other nodes, or those that are to join.
+// measure probes the other nodes, or those that will join.
 func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host, sites map[string]string) (in whatif.Measured, err error) {
 	cluster, targets, err := f.cluster(ctx, h)
 	if err != nil {
@@ -305,7 +305,7 @@ func (f *checkFlags) cluster(ctx context.Context, h *measure.Host) (c whatif.Clu
 	return c, targets, err
 }
 
-// peer is an address of a node that is to join.
+// peer is an address of a node that will join.
 type peer struct {
 	name string
 	link int

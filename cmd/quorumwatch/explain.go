@@ -173,7 +173,7 @@ func readLog(l *explain.Logs, r io.Reader, latest time.Time) error {
 			plain = z
 		}
 	case bytes.HasPrefix(start, []byte("LPKSHH")):
-		return &hinted{errors.New("a binary journal of systemd"), "convert it to text first: journalctl --file NAME > journal.log"}
+		return &hinted{errors.New("a binary systemd journal"), "convert it to text first: journalctl --file NAME > journal.log"}
 	case bytes.HasPrefix(start, []byte{0xff, 0xfe}), bytes.HasPrefix(start, []byte{0xfe, 0xff}): // PowerShell's >
 		plain = transform.NewReader(b, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder())
 	}

@@ -106,7 +106,7 @@ func readPassword(p *process) (string, error) {
 	}
 	line, _ := bufio.NewReader(p.in).ReadString('\n')
 	if line = strings.TrimRight(line, "\r\n"); line == "" {
-		return "", &hinted{errors.New("no password on standard input"), "pipe it to this command, or run it in a terminal, which asks for it"}
+		return "", &hinted{errors.New("no password on standard input"), "pipe it to this command, or run the command in a terminal to be prompted"}
 	}
 	return line, nil
 }

@@ -50,7 +50,7 @@ HOST is a node of this cluster, on all its links, or any name or address. It mus
 				return err
 			}
 			if f.code == "" && f.keyFile == "" && !f.open {
-				return usage("give the --code that 'quorumwatch reflect' printed there, the --key-file that both have, or --open",
+				return usage("use the --code that 'quorumwatch reflect' printed there, a --key-file that both hosts have, or --open",
 					"%s is not a node of this cluster, and its key is missing", args[0])
 			}
 		}
@@ -133,7 +133,7 @@ func printKnet(p *process, h *measure.Host, s corosync.Status, targets []measure
 		return
 	}
 	if h.Conf.NetMTU > 0 {
-		fmt.Fprintf(p.out, "totem.knet_mtu is %d, so knet does not look for the size itself\n", h.Conf.NetMTU)
+		fmt.Fprintf(p.out, "totem.knet_mtu is %d, so knet does not discover the size itself\n", h.Conf.NetMTU)
 	}
 	for _, t := range targets {
 		for _, l := range s.Links {

@@ -182,7 +182,7 @@ func (f *planFlags) cluster(ctx context.Context) (c whatif.Cluster, err error) {
 	case err != nil:
 		return c, err
 	case len(nodes) > 0 && f.config != "":
-		return c, usage("use --site a=NODE,NODE for the nodes of the configuration", "--config and --site with numbers of nodes are mutually exclusive")
+		return c, usage("use --site a=NODE,NODE for the nodes of the configuration", "--config cannot be combined with node counts in --site")
 	case len(nodes) > 0:
 		return whatif.NewCluster(nodes, sites, cmp.Or(f.changes.Links, 1), f.libknet)
 	}

@@ -33,7 +33,7 @@ func (r *record) register(cmd *cobra.Command) {
 func checkLibknet(version string) error {
 	var major, minor int
 	if n, _ := fmt.Sscanf(version, "%d.%d", &major, &minor); version != "" && n != 2 {
-		return usage("use the form of dpkg: 1.28 or 1.28-pve1", "--libknet: invalid version %q", version)
+		return usage("use dpkg's version format: 1.28 or 1.28-pve1", "--libknet: invalid version %q", version)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/cmd/internal/agent"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe"
@@ -94,10 +95,10 @@ func runReflect(ctx context.Context, p *process, c probe.Config, name, how strin
 		return err
 	}
 	var addrs []string
-	for _, a := range c.Reflect { // a prober would retry a port that is in use for ever
+	for _, a := range c.Reflect { // a prober would retry forever if the port is in use
 		conn, err := udp.Network{}.Listen(ctx, probe.ListenConfig{Addr: netip.AddrPortFrom(a, c.Port)})
 		if err != nil {
-			return &hinted{err, "if an agent runs here, it already answers probes; else use another --port or --listen"}
+			return &hinted{err, "if an agent runs here, it already answers probes; otherwise use another --port or --listen"}
 		}
 		_ = conn.Close()
 		addrs = append(addrs, a.String())
@@ -118,10 +119,10 @@ func runReflect(ctx context.Context, p *process, c probe.Config, name, how strin
 		return err
 	}
 	n := r.Counters()
-	fmt.Fprintf(p.out, "%d probes answered\n", n.Reflected)
+	fmt.Fprintf(p.out, "%d %s answered\n", n.Reflected, units.Plural(int(n.Reflected), "probe", "probes"))
 	for _, reason := range slices.Sorted(maps.Keys(n.Dropped)) {
 		if n.Dropped[reason] > 0 {
-			fmt.Fprintf(p.out, "%d packets dropped: %s\n", n.Dropped[reason], reason)
+			fmt.Fprintf(p.out, "%d %s dropped: %s\n", n.Dropped[reason], units.Plural(int(n.Dropped[reason]), "packet", "packets"), reason)
 		}
 	}
 	return nil
@@ -170,7 +171,7 @@ func keyOfCode(code string) (stamp.Master, error) {
 	const least = 16 // with 5 random bits each
 	plain := strings.ToUpper(strings.NewReplacer("-", "", " ", "").Replace(code))
 	if len(plain) < least {
-		return stamp.Master{}, usage("use the code printed by 'quorumwatch reflect'", "--code: %d letters and digits are too few", len(plain))
+		return stamp.Master{}, usage("use the code printed by 'quorumwatch reflect'", "--code is too short: length %d, counting only letters and digits", len(plain))
 	}
 	return stamp.DeriveKey([]byte(plain))
 }

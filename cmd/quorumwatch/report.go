@@ -59,7 +59,7 @@ names and addresses.`,
 	cmd.MarkFlagsMutuallyExclusive("json", "yaml", "publish")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if key != "" && !strings.HasPrefix(key, "file:") && !strings.HasPrefix(key, "env:") {
-			return usage("other users of this host can read the command line: use file:/path or env:NAME", "--key: not a file or a variable")
+			return usage("other users of this host can read the command line: use file:/path or env:NAME", "--key must name a file or an environment variable")
 		}
 		url, err := p.agentURL(*agentFlag)
 		if err != nil {
@@ -75,7 +75,7 @@ names and addresses.`,
 			return err
 		}
 		if isTerminal(p.err) {
-			fmt.Fprintf(p.err, "measuring %d paths...\n", len(d.Report.Paths))
+			fmt.Fprintf(p.err, "measuring %d %s...\n", len(d.Report.Paths), units.Plural(len(d.Report.Paths), "path", "paths"))
 		}
 		if here, err := addRoutes(ctx, c, d); err != nil {
 			return err
@@ -219,7 +219,7 @@ type reportRules struct {
 	last   time.Time // when it last returned a reason
 }
 
-// due returns why a report is to be made now, or "".
+// due returns why a report should be made now, or "".
 func (m *reportRules) due(r *checker.Report) (reason string) {
 	before := m.looked
 	m.looked = r.At
@@ -264,7 +264,7 @@ func makeReports(ctx context.Context, a *agent.Agent, c config.Config) {
 			continue
 		}
 		if place, err := makeReport(ctx, a, c, reason); err != nil {
-			a.Log().Error().Err(err).Msg("the report could not be made")
+			a.Log().Error().Err(err).Msg("the report could not be created")
 		} else {
 			a.Log().Info().Str("reason", reason).Str("place", place).Msg("report made")
 		}

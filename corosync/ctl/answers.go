@@ -12,7 +12,7 @@ import (
 
 // onAnswer handles the answer to any job except ping. If there is none, ping determines why.
 func (l *loop) onAnswer(r report, now time.Time) {
-	if r.job == jobLibknet { // an error is not the daemon's, and not every system has the package
+	if r.job == jobLibknet { // an error does not come from the daemon, and not every system has the package
 		if v := corosync.ParseLibknet(r.out.Stdout); v != l.cur.Libknet && r.err == nil {
 			l.cur.Libknet, l.dirty = v, true
 		}

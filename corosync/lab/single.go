@@ -102,7 +102,7 @@ func (spec SingleSpec) run(ctx context.Context, dir string) (r SingleResult, err
 		case <-p.Done():
 			ended = true
 		case <-ctx.Done():
-			return r, fmt.Errorf("the daemon neither responds nor ends: %w: %s", ctx.Err(), r.Output)
+			return r, fmt.Errorf("the daemon neither responds nor exits: %w: %s", ctx.Err(), r.Output)
 		case <-time.After(singlePoll):
 		}
 		output, err := os.ReadFile(filepath.Join(dir, "corosync.log"))

@@ -255,7 +255,7 @@ func (c Config) Spare(h History, members []uint32, device bool) Spare {
 	return s
 }
 
-// Alone returns the nodes that become quorate when they start without contact to any other node or to the quorum device.
+// Alone returns the nodes that become quorate when they start without contact with any other node or the quorum device.
 func (c Config) Alone() []uint32 {
 	return slices.DeleteFunc(c.Nodes(), func(n uint32) bool {
 		h := History{Expected: c.startExpected(0), Members: []uint32{n}, Waiting: c.WaitForAll, Counted: []uint32{}}

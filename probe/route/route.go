@@ -98,7 +98,7 @@ func (r Routing) Difference() string {
 			if i+1 == len(usual) {
 				return fmt.Sprintf("hop %d, %s, no longer answers", i+1, old.Addr)
 			}
-			return fmt.Sprintf("hop %d, %s, and all behind it no longer answer", i+1, old.Addr)
+			return fmt.Sprintf("hop %d, %s, and all later hops no longer answer", i+1, old.Addr)
 		case now[i].Addr.IsValid() && now[i].Addr != old.Addr:
 			return fmt.Sprintf("hop %d is %s instead of %s", i+1, now[i].Addr, old.Addr)
 		}

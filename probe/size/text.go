@@ -37,7 +37,7 @@ func (r Result) Text(to netip.Addr) string {
 	case !r.Sharp() && r.Lost >= maxLost:
 		return fmt.Sprintf("%.0f %% of large packets are lost, whatever their size: a device drops or limits them, and the MTU is not the cause", 100*r.Lost)
 	case !r.Limited():
-		return fmt.Sprintf("IP packets of up to %d bytes pass, the largest that were tried", r.Both+h)
+		return fmt.Sprintf("IP packets of up to %d bytes pass; larger ones were not tried", r.Both+h)
 	case r.Out == 0:
 		return fmt.Sprintf("IP packets of up to %d bytes pass, larger ones are lost on the way there or back", r.Both+h)
 	case r.Out == r.Both:

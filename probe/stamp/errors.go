@@ -12,7 +12,7 @@ var (
 	ErrHMAC = errors.New("stamp: packet: HMAC does not verify; the two ends have different keys, or it was damaged")
 	// ErrMalformed: fields that no STAMP implementation sends, such as a reply without receive timestamp, or an
 	// authenticated packet read in open mode (its timestamp and error estimate read as zero).
-	ErrMalformed = errors.New("stamp: packet: malformed, or of the authenticated mode while this end has no key")
+	ErrMalformed = errors.New("stamp: packet: malformed, or authenticated while this end has no key")
 )
 
 // Errors of the TLVs of an otherwise valid packet (Request.ExtErr, Reply.ExtErr). Its times can be used.

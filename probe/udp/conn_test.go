@@ -127,8 +127,8 @@ func TestDatagramsAndStamps(t *testing.T) {
 func TestListenErrors(t *testing.T) {
 	taken := open(t, "127.0.0.1", probe.ListenConfig{}).LocalAddr()
 	for addr, want := range map[string]string{
-		"192.0.2.77:5412":    "192.0.2.77 is on no interface of this host",
-		"[2001:db8::1]:5499": "2001:db8::1 is on no interface of this host",
+		"192.0.2.77:5412":    "192.0.2.77 is not on any interface of this host",
+		"[2001:db8::1]:5499": "2001:db8::1 is not on any interface of this host",
 		"0.0.0.0:5412":       "an address of this host is required",
 		taken.String():       "the port is in use",
 	} {

@@ -34,7 +34,7 @@ func listenError(addr netip.AddrPort, err error) error {
 
 // absent returns the error for a missing local address.
 func absent(addr netip.Addr, err error) error {
-	return fmt.Errorf("%s is on no interface of this host: %w", addr, err)
+	return fmt.Errorf("%s is not on any interface of this host: %w", addr, err)
 }
 
 // sendError adds a hint to an error of sending.

@@ -234,7 +234,7 @@ func TestOwnAddressGoes(t *testing.T) {
 		must(t, err)
 		must(t, a.nl.AddrDel(a.link(t, "wire"), gone))
 		_, err = c.WriteBatch(out)
-		if err == nil || !strings.Contains(err.Error(), "is on no interface of this host") {
+		if err == nil || !strings.Contains(err.Error(), "is not on any interface of this host") {
 			t.Errorf("%s: %v", tt.addr, err)
 		}
 		a.addr(t, "wire", tt.prefix)
@@ -251,7 +251,7 @@ func TestNonlocalBind(t *testing.T) {
 	h.sysctl(t, "net/ipv4/ip_nonlocal_bind", "1")
 	h.in(t, func() {
 		_, err := Network{}.Listen(t.Context(), probe.ListenConfig{Addr: netip.MustParseAddrPort("10.9.1.1:5412")})
-		if err == nil || !strings.Contains(err.Error(), "10.9.1.1 is on no interface of this host") {
+		if err == nil || !strings.Contains(err.Error(), "10.9.1.1 is not on any interface of this host") {
 			t.Error(err)
 		}
 	})

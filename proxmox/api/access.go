@@ -46,7 +46,7 @@ func (a access) faults(where string) []proxmox.Fault {
 		names = append(names[:5], "...")
 	}
 	if len(names) > 0 {
-		add(proxmox.TooStrong, "the token may do more than read: "+strings.Join(names, ", "), "give it a role with Sys.Audit only")
+		add(proxmox.TooStrong, "the token has more than read access: "+strings.Join(names, ", "), "give it a role with Sys.Audit only")
 	}
 	return all
 }

@@ -49,7 +49,7 @@ func (c *client) fault(where string, err error) proxmox.Fault {
 	case isNetwork:
 		f.Kind, f.Hint = proxmox.Unreachable, "is the node up, and port "+proxmox.APIPort+" open to this host?"
 	default:
-		f.Kind, f.Reason, f.Hint = proxmox.Malformed, "not an answer of Proxmox VE: "+f.Reason, "is the endpoint a Proxmox VE node?"
+		f.Kind, f.Reason, f.Hint = proxmox.Malformed, "not a Proxmox VE response: "+f.Reason, "is the endpoint a Proxmox VE node?"
 	}
 	return f
 }

@@ -53,7 +53,7 @@ func TestWholeFaults(t *testing.T) {
 		"pmxcfs down": {func(_ *testing.T, _ *Reader, s *proxmoxtest.Server) { s.Switch("pmxcfs_down") }, proxmox.PmxcfsDown, "pmxcfs is not running"},
 		"no JSON": {func(_ *testing.T, _ *Reader, s *proxmoxtest.Server) {
 			s.Answer("*", proxmoxtest.Answer{Status: 200, Body: "<html>It works!</html>"})
-		}, proxmox.Malformed, "not an answer of Proxmox VE"},
+		}, proxmox.Malformed, "not a Proxmox VE response"},
 		"another JSON": {func(_ *testing.T, _ *Reader, s *proxmoxtest.Server) {
 			s.Answer("*", proxmoxtest.Answer{Status: 200, Body: `{"data":{"a":1}}`})
 		}, proxmox.Malformed, "cannot unmarshal"},

@@ -1,7 +1,7 @@
 // Package pmxcfs reads the state of a Proxmox VE cluster from the files of a node: /etc/pve, which is the FUSE file system of pmxcfs, and a
 // few files below /run and /var. It needs neither a token nor the network, and never writes.
 //
-// /etc/pve is readable for root and the group www-data. The times of the agent locks, which make the fence countdown exact, require root.
+// /etc/pve is readable by root and the group www-data. The times of the agent locks, which make the fence countdown exact, require root.
 //
 // # When /etc/pve fails
 //

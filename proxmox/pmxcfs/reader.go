@@ -43,7 +43,7 @@ func (r *Reader) Read(ctx context.Context) proxmox.Snapshot {
 	defer cancel()
 	now := time.Now()
 	select {
-	case <-r.running: // it has hung, so its result is out of date
+	case <-r.running: // it hung, so its result is out of date
 		r.running = nil
 	default:
 	}
@@ -56,7 +56,7 @@ func (r *Reader) Read(ctx context.Context) proxmox.Snapshot {
 	own := readOwn(r.host, now)
 	s := proxmox.Snapshot{At: now, Faults: []proxmox.Fault{{
 		Source: proxmox.FromFiles, Part: proxmox.PartMembers, Kind: proxmox.Hanging, Where: "/etc/pve",
-		Reason: "a read does not return", Hint: "pmxcfs hangs; look at journalctl -u pve-cluster -u corosync",
+		Reason: "a read is blocked", Hint: "pmxcfs is hung; see journalctl -u pve-cluster -u corosync",
 	}}}
 	select {
 	case pve := <-r.running:

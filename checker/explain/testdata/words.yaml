@@ -20,7 +20,7 @@ corosync-segfault:
   advice: ['updates, among them those of corosync and libknet1', 'alert on corosync.service']
 corosync-stopped-ha-armed:
   title: 'oak was reset.*for about 60 s.*somebody stopped Corosync'
-  says: ['somebody stopped Corosync.*on oak.*on request', 'HA resets a node that could not renew its lock.*ash kept quorum|the network works.*HA resets a node', 'HA was not disarmed before']
+  says: ['somebody stopped Corosync.*on oak.*on request', 'HA resets a node that could not renew its lock.*ash kept quorum|the network works.*HA resets a node', 'HA had not been disarmed']
   never: ['network.*failed', 'Corosync.*crashed|it crashed']
   unknown: ['who stopped it, and why']
   advice: ['disarm-ha freeze.*maintenance.*watchdog closed \(disabled\)']
@@ -57,7 +57,7 @@ nothing-to-see:
   says: ['worked normally.*']
   never: ['because|failed|stood still|loses', 'no active links']
   unknown: ['everything after 2026-05-30 21:32:59, where the logs end; Corosync does not log short stalls']
-  advice: ['if something did happen, collect the logs of that time, with all programs']
+  advice: ['if something did happen, collect the full logs of all nodes for that time']
 old-config-after-absence:
   title: 'refuses to run on delta.*changed while the node was away.*Before that.*network card of delta hung'
   says: ['network card of delta hung.*e1000e', 'version 22, that of the others 23', 'echo kept quorum \(5 of 6 nodes\)']
@@ -101,7 +101,7 @@ quorum-device-decides:
   unknown: ['which part of the network failed']
   advice: ['second Corosync link']
 root-disk-full:
-  title: 'disk of ruby is full.*nothing below /etc/pve can be changed'
+  title: 'disk of ruby is full.*nothing under /etc/pve can be changed'
   says: ['/etc/pve is a database on the root disk.*all fail.*with or without quorum', 'no node lost quorum']
   never: ['had no quorum|network']
   unknown: ['what filled the disk', 'whether HA guests run on ruby.*after 60 s']

@@ -12,7 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// reading is what the counters of this host showed at one time.
+// reading is a snapshot of this host's counters.
 type reading struct {
 	at       time.Time
 	counters []counters.Counter

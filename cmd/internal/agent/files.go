@@ -39,7 +39,7 @@ func bounded(read func(name string) ([]byte, error)) func(name string) ([]byte, 
 	free <- struct{}{}
 	return func(name string) ([]byte, error) {
 		done := make(chan result, 1)
-		hangs := fmt.Errorf("%s: read timed out: the file system hangs", name)
+		hangs := fmt.Errorf("%s: read timed out: the file system is not responding", name)
 		timeout := time.NewTimer(fileWait)
 		defer timeout.Stop()
 		select {

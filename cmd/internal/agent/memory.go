@@ -45,7 +45,7 @@ func (j *judge) recall(now time.Time) {
 	j.kept = now.Add(10*time.Second - memoryEvery)         // the results of the first seconds are worth keeping
 	if text, err := ReadFile(a.recordPath()); err == nil { // also fails if the path is ""
 		if j.recalled, err = trace.Decode(bytes.NewReader(text)); err != nil {
-			a.log.Warn().Err(err).Msg("the record of the previous run is lost")
+			a.log.Warn().Err(err).Msg("the record of the previous run was lost")
 		}
 	}
 	var m memory

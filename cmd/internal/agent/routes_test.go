@@ -71,12 +71,12 @@ func TestRoutes(t *testing.T) {
 		if len(r.Incidents) != 1 {
 			t.Fatal(describe(r))
 		}
-		for _, want := range []string{"on link 0 leave through wg0 (tunnel: wireguard), MTU 1420 instead of ens1.7 via 10.0.0.1, MTU 1500", "on link 0: hop 1, 10.0.0.1, and all behind it no longer answer"} {
+		for _, want := range []string{"on link 0 leave through wg0 (tunnel: wireguard), MTU 1420 instead of ens1.7 via 10.0.0.1, MTU 1500", "on link 0: hop 1, 10.0.0.1, and all later hops no longer answer"} {
 			if !slices.ContainsFunc(r.Incidents[0].Timeline, func(e incident.Event) bool { return strings.HasSuffix(e.What, want) }) {
 				t.Errorf("no %q in %+v", want, r.Incidents[0].Timeline)
 			}
 		}
-		if !strings.HasSuffix(r.Incidents[0].Title.String(), "; hop 1, 10.0.0.1, and all behind it no longer answer") {
+		if !strings.HasSuffix(r.Incidents[0].Title.String(), "; hop 1, 10.0.0.1, and all later hops no longer answer") {
 			t.Error(r.Incidents[0].Title)
 		}
 		if !slices.ContainsFunc(r.Findings, func(f checker.Finding) bool {

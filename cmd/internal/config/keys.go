@@ -126,7 +126,7 @@ func keys() []key {
 		{path: "trace.size", kind: integer(1, 100000, ""), fallback: "200", doc: []string{
 			"Maximum size of these files together, in MiB"}},
 		{path: "alerts.repeat_interval", kind: timeSpan(time.Minute, 7*24*time.Hour, "never"), fallback: "4h", doc: []string{
-			"Time after which an open incident is notified again; 0 for never"}},
+			"Time after which the notification of an open incident is repeated; 0 for never"}},
 		{path: "alerts.proxmox", kind: choice("auto", "never"), fallback: "auto", doc: []string{
 			"Use Proxmox VE's own notifications: auto (if there is Proxmox VE on this machine) or never",
 			"Its matchers get the type quorumwatch and the severities error (critical), warning and info."}},

@@ -114,7 +114,7 @@ func (m *merged) check() {
 			case value != "":
 				m.report(k.path, k.kind.check(value))
 			case k.fallback != "":
-				m.report(k.path, problem("leave the key out for the default: "+k.fallback, "empty"))
+				m.report(k.path, problem("omit the key to use the default: "+k.fallback, "empty"))
 			}
 		case []any:
 			for i, e := range value {

@@ -76,7 +76,7 @@ func (w *walker) report(n *yaml.Node, path string, p *Problem) {
 // walk returns the value of a node: string, []any, map[string]any, or nil for an empty or wrong one.
 func (w *walker) walk(n *yaml.Node, want reflect.Type, path string) any {
 	if n.Kind == yaml.AliasNode || n.Anchor != "" {
-		w.report(n, path, problem("write the value out", "anchors and aliases are not supported"))
+		w.report(n, path, problem("write the value itself", "anchors and aliases are not supported"))
 		return nil
 	}
 	if n.Kind == yaml.ScalarNode && n.Tag == "!!null" {

@@ -178,7 +178,7 @@ func client(r *http.Request) string {
 
 // fail shows an error as a page, or as JSON in the API.
 func (h *hub) fail(w http.ResponseWriter, r *http.Request, by store.Token, err error) {
-	f := &failure{http.StatusInternalServerError, "the hub could not answer", "try again later; its log has the reason"}
+	f := &failure{http.StatusInternalServerError, "the hub could not handle the request", "try again later; its log has the reason"}
 	if known, ok := errors.AsType[*failure](err); ok {
 		f = known
 	} else if errors.Is(err, store.ErrNotFound) {
@@ -262,7 +262,7 @@ func (h *hub) who(r *http.Request, need access) (store.Token, error) {
 	switch need {
 	case uploader:
 		if by.Scope != store.Uploads {
-			return by, &failure{http.StatusForbidden, "uploads need an API key for uploads", "make one on your account page, and send it as 'Authorization: Bearer KEY'"}
+			return by, &failure{http.StatusForbidden, "uploading requires an API key for uploads", "make one on your account page, and send it as 'Authorization: Bearer KEY'"}
 		}
 	case anybody:
 		if by.Scope == store.Uploads {

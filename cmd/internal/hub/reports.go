@@ -216,7 +216,7 @@ func (h *hub) showSharing(w http.ResponseWriter, r *http.Request, by store.Token
 			data.Links = append(data.Links, t)
 		}
 	}
-	return h.show(w, http.StatusOK, "sharing", view{By: by, Title: "Who sees this report", Data: data})
+	return h.show(w, http.StatusOK, "sharing", view{By: by, Title: "Who can see this report", Data: data})
 }
 
 func (h *hub) setAudience(w http.ResponseWriter, r *http.Request, by store.Token) error {

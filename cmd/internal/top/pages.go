@@ -260,7 +260,7 @@ func (x *screen) events(r *checker.Report) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b event) int { return b.At.Compare(a.At) })
-	x.add("", "What happened, the newest first")
+	x.add("", "What happened, newest first")
 	for _, e := range all {
 		if x.matches(e.What + " " + e.title) {
 			if x.selectable("", "%s  %s: %s", e.At.Local().Format("01-02 15:04:05"), e.What, e.title) {
@@ -294,7 +294,7 @@ func (x *screen) history(r *checker.Report) {
 
 func (x *screen) help() {
 	for _, text := range []string{
-		"u d   select the incident or path above, below; so do the arrows",
+		"u d   select the previous or next incident or path (or use the arrow keys)",
 		"m     every path between all nodes",
 		"h     history",
 		"l     log: what happened, newest first",

@@ -41,7 +41,7 @@ func checkName(name string) error {
 
 func hashPassword(password string) (string, error) {
 	if len(password) < minPassword || len(password) > 72 { // bcrypt ignores the rest
-		return "", &Error{fmt.Sprintf("a password must have %d to 72 bytes", minPassword), "choose another password"}
+		return "", &Error{fmt.Sprintf("a password must be %d to 72 bytes long", minPassword), "choose another password"}
 	}
 	sum, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.DefaultCost)
 	return string(sum), err
@@ -58,7 +58,7 @@ func (s *Store) AddAccount(ctx context.Context, name, role, password string) err
 	}
 	err = exec(ctx, s.db, "INSERT INTO accounts (name, password, role) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING", name, sum, role)
 	if errors.Is(err, ErrNotFound) {
-		return &Error{fmt.Sprintf("the account %s exists", name), "choose another name"}
+		return &Error{fmt.Sprintf("the account %s already exists", name), "choose another name"}
 	}
 	return err
 }

@@ -106,7 +106,7 @@ func (s *Store) Add(ctx context.Context, u Upload) (Report, error) {
 			return &Error{fmt.Sprintf("more than %d reports in an hour", u.PerHour), "upload fewer reports, or use another account"}
 		}
 		if size+len(u.Text) > u.Megabytes<<20 {
-			return &Error{fmt.Sprintf("the reports of %s would have more than %d MB",
+			return &Error{fmt.Sprintf("the reports of %s would exceed %d MB",
 				u.Owner, u.Megabytes), "delete old reports, or ask an administrator for more space"}
 		}
 		var err error

@@ -18,7 +18,7 @@ func Databases(t testing.TB) map[string]string {
 		t.Log("PostgreSQL is not tested: install Debian's package postgresql")
 		return all
 	}
-	dir, err := os.MkdirTemp("", "hub") // t.TempDir is closed to other users
+	dir, err := os.MkdirTemp("", "hub") // other users cannot access t.TempDir
 	if err != nil {
 		t.Fatal(err)
 	}
