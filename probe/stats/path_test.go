@@ -236,6 +236,18 @@ func TestLongOutage(t *testing.T) {
 	}
 }
 
+// TestPeerStartsLater checks that probes sent before the peer's agent had started are not a burst of the path.
+func TestPeerStartsLater(t *testing.T) {
+	d := newDriver(1)
+	d.probes(3, loseForward)
+	d.probes(20, pass)
+	d.probes(2, loseForward)
+	d.probes(100, pass)
+	if w := d.summary().Windows[1]; w.Lost != 5 || w.Bursts[1] != 1 || w.Bursts[2] != 0 {
+		t.Errorf("%d lost, bursts %v", w.Lost, w.Bursts)
+	}
+}
+
 func TestMixedRun(t *testing.T) {
 	d := newDriver(1)
 	d.probes(100, pass)

@@ -131,7 +131,7 @@ func (p *Path) endRun(b mark) {
 	if p.run.lost > 0 {
 		p.longest = max(p.longest, p.run.lost)
 		for i := range p.levels {
-			if s := p.levels[i].at(p.run.last); s != nil {
+			if s := p.levels[i].at(p.run.last); s != nil && p.anchor.known { // before the first answer, the peer may not have run yet
 				s.bursts[min(p.run.lost, longestBurst)-1]++
 			}
 		}

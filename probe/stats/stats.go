@@ -101,7 +101,7 @@ type Window struct {
 	WorstGapBackward time.Duration
 	RTT              Quantiles
 	Jitter           time.Duration // RFC 3550 section 6.4.1 interarrival jitter at the end of the window, from RTT differences
-	Bursts           []uint64      // Bursts[i] counts runs of i+1 lost probes; the last element also counts longer ones
+	Bursts           []uint64      // Bursts[i] counts runs of i+1 lost probes between answered ones; the last element also counts longer ones
 }
 
 // Counters count probes. Lost counts those whose fate is decided, without late ones.
