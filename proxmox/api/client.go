@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -155,7 +156,7 @@ func (t *transport) read(req *http.Request) (*http.Response, []byte, error) {
 		}
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(nil, res.Body, maxAnswer))
-	if err != nil {
+	if err := cmp.Or(ctx.Err(), err); err != nil { // a server may end its answer early when this end hangs up
 		return nil, nil, err
 	}
 	if res.StatusCode == http.StatusInternalServerError && len(body) == 0 {
