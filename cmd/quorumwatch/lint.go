@@ -43,23 +43,17 @@ cluster it also checks the interfaces and routes of the links.`,
 			if err != nil {
 				return 0, err
 			}
-			files = append(files, whatif.Lint(name, text, measure.Here(name, text)))
+			f := whatif.Lint(name, text, measure.Here(name, text))
+			if f.Cure != nil {
+				f.Cure.Diff = diffOf(*f.Cure)
+			}
+			files = append(files, f)
 		}
-		return q.lint(files)
+		l := whatif.Compare(files)
+		if q.json {
+			return l.Answer, report.JSON(q.out, l)
+		}
+		return l.Answer, report.Lint(q.out, &l, textWidth(q.out, q.columns))
 	})
 	return cmd
-}
-
-// lint writes the answer about corosync.conf files.
-func (q *question) lint(files []whatif.LintedFile) (whatif.Answer, error) {
-	for i := range files {
-		if c := files[i].Cure; c != nil {
-			c.Diff = diffOf(*c)
-		}
-	}
-	l := whatif.Compare(files)
-	if q.json {
-		return l.Answer, report.JSON(q.out, l)
-	}
-	return l.Answer, report.Lint(q.out, &l, textWidth(q.out, q.columns))
 }
