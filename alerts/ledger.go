@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/legacy"
+	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 

@@ -16,9 +16,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/base/legacy"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
+	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // Message is a notification as text.

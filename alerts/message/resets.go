@@ -3,7 +3,7 @@ package message
 import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // deadline adds what prevents the earliest reset of an incident, and by when, unless its instruction says that.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
-	base "github.com/quorumwatch/quorumwatch/internal/base/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
+	base "github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 // Client asks one agent. It is safe for concurrent use. A request ends with its context, or after a minute.

@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/situation"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 )
 
 // mostCells is the largest number of votes or guests that get a cell each. More become one block for each kind.

@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/situation"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 )
 
 // layout arranges a map for map.html. It has no coordinates: a grid places the boxes, and borders draw the lines.

@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/situation"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 )
 
 // Charts returns the margin since the record began, or of the last day. A long record also gets a chart of its last ten

@@ -17,8 +17,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/base/htmlfile"
 	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
-	"github.com/quorumwatch/quorumwatch/internal/base/situation"
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // Overview is a Report with its history. Its methods compute only what a part of the page uses.

@@ -12,8 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
-	"github.com/quorumwatch/quorumwatch/internal/base/plugin"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/plugin"
 )
 
 // addGap adds the worst gap. The warning level is half of the token timeout; the critical level is where Corosync warns by default.

@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/explain"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/legacy"
+	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
 )
 
 // Redact replaces the names of nodes, sites, guests and the cluster, and all addresses, consistently. It removes free text from people

@@ -2,7 +2,7 @@ package view
 
 import (
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // Answer is the answer to "is my cluster safe?".

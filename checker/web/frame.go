@@ -18,8 +18,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/page"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 //go:embed *.html

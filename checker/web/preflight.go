@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
-	"github.com/quorumwatch/quorumwatch/internal/base/questions"
+	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 // Question names what an operator wants to do now. Exactly one of these is set: Nodes, which stop at once; Site; Link, the

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // safe responds with the headline. The status is 200 only while a current report shows a Safe cluster, and else 503.

@@ -19,7 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/share"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 //go:embed page.js

@@ -12,7 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // How a change of settings affects the result of a failure.

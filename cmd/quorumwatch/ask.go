@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 

@@ -13,12 +13,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/config"
 	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 

@@ -10,10 +10,10 @@ import (
 	"sync"
 
 	"github.com/quorumwatch/quorumwatch/internal/agent/server"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/config"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 // This file finds the agent that a command asks. Its flags are in flags.go.

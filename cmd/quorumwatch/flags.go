@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorumwatch/quorumwatch/alerts/remote"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 // This file has the flags that several commands share, so that the same thing has the same flag everywhere.

@@ -18,11 +18,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
 	"github.com/quorumwatch/quorumwatch/internal/past"
 	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 // incidentsRun is one run of the command incidents.

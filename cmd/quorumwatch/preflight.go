@@ -14,10 +14,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
-	"github.com/quorumwatch/quorumwatch/internal/base/questions"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 func newPreflightCommand(p *process) *cobra.Command {

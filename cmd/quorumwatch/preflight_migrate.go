@@ -15,11 +15,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
-	"github.com/quorumwatch/quorumwatch/internal/base/questions"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/internal/preflight/rehearse"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 // migrateRun is one run of preflight migrate.

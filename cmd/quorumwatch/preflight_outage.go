@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
-	"github.com/quorumwatch/quorumwatch/internal/base/questions"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/ceph"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
+	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 // newOutageCommand returns a subcommand of preflight that asks about taking something out of service.

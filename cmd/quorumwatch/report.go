@@ -25,10 +25,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/share"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/agent"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
 	"github.com/quorumwatch/quorumwatch/internal/config"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 )
 

@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
 	"github.com/quorumwatch/quorumwatch/internal/past"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 // pastFlags are the flags with which report writes a sheet or the month, instead of the whole report.

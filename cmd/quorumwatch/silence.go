@@ -18,9 +18,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/agent"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
 	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 func newSilenceCommand(p *process) *cobra.Command {

@@ -20,8 +20,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/share"
 	"github.com/quorumwatch/quorumwatch/checker/web"
-	"github.com/quorumwatch/quorumwatch/internal/base/questions"
 	"github.com/quorumwatch/quorumwatch/internal/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 

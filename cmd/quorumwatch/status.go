@@ -13,9 +13,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
-	"github.com/quorumwatch/quorumwatch/internal/base/plugin"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/plugin"
 	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
 	"github.com/quorumwatch/quorumwatch/internal/ui/top"
 )

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
 )
 

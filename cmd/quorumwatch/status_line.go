@@ -13,9 +13,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
 	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
 )
 

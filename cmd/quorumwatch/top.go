@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/internal/ui/top"
 )
 

@@ -12,9 +12,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/situation"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"

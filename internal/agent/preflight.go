@@ -10,9 +10,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/web"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/questions"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 // preflighter answers the questions of the page as the command preflight does. It runs no tool, so it neither asks Ceph

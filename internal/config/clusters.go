@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/alerts/remote"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 // Cluster is a cluster that the commands can ask from this host.

@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/heartbeat"
 	"github.com/quorumwatch/quorumwatch/alerts/remote"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/proxmox/api"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/questions"
+	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 	"github.com/quorumwatch/quorumwatch/internal/testing/conftext"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/questions"
+	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 // Question names what an operator wants to take out of service. Package questions lists the kinds.

@@ -10,8 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // State is what is known about a cluster at one moment.

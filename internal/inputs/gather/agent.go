@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/base/hint"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 // clusterOfAgent returns the cluster of the agent of --agent: with its corosync.conf, or with that of --config.

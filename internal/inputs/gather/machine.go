@@ -10,12 +10,12 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/base/hint"
 	"github.com/quorumwatch/quorumwatch/internal/config"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 // Machine is the host on which a command runs.

@@ -13,11 +13,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/base/hint"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/pasted"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 // Plan is a question of the command plan. Its fields have the values of the flags with these names.

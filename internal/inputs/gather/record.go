@@ -10,10 +10,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/client"
 	"github.com/quorumwatch/quorumwatch/internal/base/hint"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )

@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/pasted"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // Evidence is what is known about a cluster now. The first of Pasted, Healthy, Daemon and Report that is set gives the

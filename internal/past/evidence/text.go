@@ -12,7 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/base/legacy"
+	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
 )
 
 // Title returns what was wrong in an incident, without its consequences.

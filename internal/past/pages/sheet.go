@@ -14,8 +14,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/legacy"
 	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
+	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
 )
 
 // Place says where a sheet is shown. The zero value is a file for a provider.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // Case is a migration in a cluster, as one node sees it at one moment.

@@ -95,6 +95,10 @@ func mayImport(from, to string) bool {
 		return false
 	}
 
+	if groupOf(from) == "base" && groupOf(to) == "" {
+		return matches(belowBase(), to)
+	}
+
 	if group := groupOf(from); group != "" {
 		if groupOf(to) == "" {
 			return group == "testing" || !matches(testSupport(), to)
@@ -106,7 +110,7 @@ func mayImport(from, to string) bool {
 		return groupOf(to) != "testing" && !matches(testSupport(), to)
 	}
 	may, _ := entry(allowed(), from)
-	return groupOf(to) == "base" || matches(may, to)
+	return groupOf(to) == "base" || groupOf(to) == "reports" || matches(may, to)
 }
 
 // directions returns the forbidden imports inside the module.
@@ -180,6 +184,7 @@ func TestPlanted(t *testing.T) {
 		"internal/agent imports corosync/lab;":                  plant("internal/agent", module+"/corosync/lab"),
 		"internal/host imports internal/agent;":                 plant("internal/host", module+"/internal/agent"),
 		"cmd/quorumwatch imports internal/testing/tier;":        plant("cmd/quorumwatch", module+"/internal/testing/tier"),
+		"internal/base/table imports checker;":                  plant("internal/base/table", module+"/checker"),
 		"internal/util: not in the table":                       plant("internal/util"),
 		"util: not in the table":                                plant("util"),
 		"checker imports github.com/rs/zerolog/log;":            plant("checker", "github.com/rs/zerolog/log"),

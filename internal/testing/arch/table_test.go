@@ -88,20 +88,27 @@ func allowed() map[string][]string {
 }
 
 // groups returns the folders below internal, and the other groups that each may import. Each may import the public
-// packages of the product, and its own. Public packages import only the first group.
+// packages of the product, and its own. Public packages import only the first two groups.
 func groups() map[string][]string {
 	return map[string][]string{
 		"base":      {},
+		"reports":   {"base"},
 		"host":      {"base"},
-		"config":    {"base"},
-		"inputs":    {"base", "host", "config"},
-		"preflight": {"base", "host", "inputs"},
-		"past":      {"base", "host"},
-		"agent":     {"base", "host", "inputs", "preflight", "past"},
-		"ui":        {"base"},
-		"hub":       {"base"},
-		"testing":   {"base", "host", "config", "inputs", "preflight", "past", "agent", "ui", "hub"},
+		"config":    {"base", "reports"},
+		"inputs":    {"base", "reports", "host", "config"},
+		"preflight": {"base", "reports", "host", "inputs"},
+		"past":      {"base", "reports", "host"},
+		"agent":     {"base", "reports", "host", "inputs", "preflight", "past"},
+		"ui":        {"base", "reports"},
+		"hub":       {"base", "reports"},
+		"testing":   {"base", "reports", "host", "config", "inputs", "preflight", "past", "agent", "ui", "hub"},
 	}
+}
+
+// belowBase returns the only public packages that the group base may import. Package checker imports base, so all of
+// them lie below checker.
+func belowBase() []string {
+	return []string{"checker/incident", "checker/units", "corosync", "proxmox"}
 }
 
 // testSupport returns the public packages that only tests and the laboratory's program may import.

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/questions"
+	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 // TestEveryQuestionIsCarriedOut checks that no question of the table escapes the comparison with the daemons.

@@ -14,8 +14,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
-	"github.com/quorumwatch/quorumwatch/internal/base/story"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // Schema is the version of the JSON form of an Overview.

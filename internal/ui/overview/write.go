@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/plugin"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/reports/plugin"
 )
 
 // WriteText writes the headline, one line for each cluster, and the next step. Sentences are wrapped at a number of

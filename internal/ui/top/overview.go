@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/situation"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 )
 
 // all is a limit that is never reached.

@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // screen is the content of the terminal, and the state that keys change.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/legacy"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
+	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
 )
 
 // Headline is the answer to "is my cluster safe?".

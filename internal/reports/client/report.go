@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // Reading is a report, and the time at which it arrived.

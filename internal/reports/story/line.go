@@ -6,7 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // Line is the headline for a login banner or a monitor.
