@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
@@ -22,6 +23,7 @@ type fault struct {
 	node       uint32
 	start, end time.Duration
 	page       bool            // critical from the start; otherwise a warning
+	hidden     map[uint32]bool // nodes that cannot see it
 	split      map[uint32]bool // nodes on one side of a cut during the fault; nil: no cut
 }
 
@@ -57,6 +59,7 @@ type agent struct {
 	sent    time.Duration // time of its last message
 	sentOf  string        // incident of its last message
 	report  checker.Report
+	old     bool // it closes alerts whose incident it has never had, as release 0.4 does
 }
 
 func newWorld(t *testing.T, seed uint64) *world {
@@ -106,12 +109,13 @@ func (w *world) report(id uint32, a *agent) *checker.Report {
 	for _, f := range w.faults {
 		calm := time.Minute
 		opened, closed := f.start+a.lag, f.end+calm+2*a.lag
-		if w.past() < opened {
+		if w.past() < opened || f.hidden[id] {
 			continue
 		}
 		i := checker.Incident{
 			Key: f.key(), Place: incident.Place{Side: []uint32{f.node}, Link: incident.AllLinks}, Named: incident.Place{Side: []uint32{f.node}, Link: incident.AllLinks},
 			Since: w.start.Add(f.start), Opened: w.start.Add(opened), Calm: checker.Seconds(calm), Severity: checker.Warning, Worst: checker.Warning,
+			Title: units.TextOf("a fault"), Warned: w.start.Add(min(w.past(), f.end)),
 		}
 		if f.page {
 			i.Severity, i.Worst, i.Paged = checker.Critical, checker.Critical, w.start.Add(min(w.past(), f.end))
@@ -164,6 +168,12 @@ func (w *world) work(id uint32, a *agent, s Input) {
 			a.sent, a.sentOf = w.past(), m.name
 		}
 	}
+	for name, e := range a.Sent {
+		if a.old && e.hearsay() {
+			e.Title = units.TextOf("unknown")
+			a.Sent[name] = e
+		}
+	}
 	a.update(w.now, s)
 	if a.changed {
 		a.changed = false
@@ -172,6 +182,9 @@ func (w *world) work(id uint32, a *agent, s Input) {
 	m := a.next(w.now, s)
 	if m == nil {
 		return
+	}
+	if m.Incident.Title.IsZero() {
+		w.t.Errorf("%v: node %d sends a message without a title: %+v", w.past(), id, m.Incident)
 	}
 	call := *m
 	a.calling, a.until = &call, w.past()+time.Duration(1+w.random.IntN(4))*tick

@@ -11,7 +11,8 @@
 //   - an incident that gets worse, at once
 //   - an incident that has been better for five minutes
 //   - an incident that is still open after the repeat interval
-//   - the end of an incident whose beginning was sent
+//   - the end of an incident whose beginning was sent, by an agent that has had the incident
+//   - an incident whose fault goes on after another agent has sent its end
 //   - an incident that was critical while the receiver was unreachable, afterwards
 //
 // For a muted incident (checker.Incident.Muted) only the end is sent. A receiver with Config.Everyone also gets the

@@ -18,16 +18,17 @@ import (
 type ledger struct {
 	Memory
 	config  Config
-	id      uint32          // of the receiver
-	node    uint32          // id of this node
-	began   time.Time       // time of the first update
-	open    map[string]bool // keys of open incidents
-	behind  map[string]bool // keys of incidents whose last message another node has missed
-	due     map[string]*due // by the key used in the messages to the receiver
-	said    map[string]said // by the same key
-	hold    time.Time       // the receiver asked for no calls until then
-	failing bool            // the last call failed
-	changed bool            // Memory has to be saved
+	id      uint32             // of the receiver
+	node    uint32             // id of this node
+	began   time.Time          // time of the first update
+	open    map[string]bool    // keys of open incidents
+	behind  map[string]bool    // keys of incidents whose last message another node has missed
+	due     map[string]*due    // by the key used in the messages to the receiver
+	said    map[string]said    // by the same key
+	closed  map[string]closing // by the same key
+	hold    time.Time          // the receiver asked for no calls until then
+	failing bool               // the last call failed
+	changed bool               // Memory has to be saved
 }
 
 // due is a message that the receiver should get.
@@ -127,7 +128,7 @@ func (l *ledger) update(now time.Time, s Input) {
 	for k := range s.Report.Incidents {
 		i := &s.Report.Incidents[k]
 		name := l.keyOf(i, s.Report.Incidents)
-		if e, ok := l.Sent[name]; ok && e.Title.IsZero() { // another node sent it
+		if e, ok := l.Sent[name]; ok && e.Title.IsZero() && !l.abandoned(now, i, name, s.Peers) { // another node sent it
 			e.Title, e.Cause, e.Since = faultOf(*i).Text, i.Cause, i.Since
 			l.Sent[name] = e
 		}
@@ -146,7 +147,10 @@ func (l *ledger) update(now time.Time, s Input) {
 		if e.Over || l.open[name] || l.openElsewhere(now, name, s.Peers) {
 			continue
 		}
-		if e.Title.IsZero() && e.mayBePart(s.Report.Incidents) { // the key that another node used while it was alone
+		if !knows(s.Report, name, e) {
+			continue
+		}
+		if e.hearsay() && e.mayBePart(s.Report.Incidents) { // the key that another node used while it was alone
 			continue
 		}
 		over := Notification{Status: Resolved, Reason: Over, Incident: ended(s.Report, name, e)}
@@ -199,7 +203,7 @@ func (l *ledger) earlierKey(i *checker.Incident, open []checker.Incident) string
 		e := l.Sent[key]
 		meanwhile := e.By != l.node && !e.Over && e.At.After(i.Since) && e.At.Before(i.Opened)
 
-		hasIt := func(o checker.Incident) bool { return o.Key == key || slices.Contains(o.Former, key) }
+		hasIt := func(o checker.Incident) bool { return hasKey(&o, key) }
 		if meanwhile && !l.open[key] && !slices.ContainsFunc(open, hasIt) {
 			return key
 		}
@@ -211,11 +215,12 @@ func (l *ledger) earlierKey(i *checker.Incident, open []checker.Incident) string
 func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input) (Reason, bool) {
 	r := s.Report
 	e, known := l.Sent[name]
-	if i.Since.After(e.At) && e.mayBePart(r.Incidents) || e.aboutEarlier(i, name, r.Past) {
+	aboutPart := i.Since.After(e.At) && e.mayBePart(r.Incidents)
+	if aboutPart || e.aboutEarlier(i, name, r.Past) || l.abandoned(now, i, name, s.Peers) {
 		known = false // the message was about an older incident, or about a part of one that has another key now
 	}
-	if known && e.Over && !i.Opened.After(e.At) { // other nodes have already closed it, and this one will soon
-		if i.Severity <= e.Severity && i.ResetForeseen().IsZero() {
+	if known && e.Over && !i.Opened.After(e.At) { // another node has closed it; usually this one will soon
+		if i.Severity <= e.Severity && i.ResetForeseen().IsZero() && !l.outlasts(now, i, name) {
 			e.Severity = i.Severity
 			l.Sent[name] = e
 			return 0, false
@@ -279,8 +284,8 @@ func ended(r *checker.Report, name string, e Entry) checker.Incident {
 		i := &r.Past[k]
 
 		// An earlier incident at the same place has had its own closing message.
-		earlier := !i.Ended.IsZero() && i.Ended.Before(e.Since)
-		if !earlier && (i.Key == name || slices.Contains(i.Former, name)) {
+		earlier := !i.Ended.IsZero() && i.Ended.Before(e.Since) || e.hearsay() && !i.Ended.After(e.At)
+		if !earlier && hasKey(i, name) {
 			return *i
 		}
 	}
@@ -461,6 +466,7 @@ func (l *ledger) unconfirmed() (since time.Time, handedOver bool) {
 func (l *ledger) forget(now time.Time) {
 	maps.DeleteFunc(l.Sent, func(_ string, e Entry) bool { return e.Over && now.Sub(e.At) > keepFor })
 	maps.DeleteFunc(l.said, func(name string, _ said) bool { return !l.open[name] })
+	l.forgetClosings()
 	if len(l.Sent) <= maxEntries {
 		return
 	}
@@ -493,6 +499,9 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 			}
 			if e.Over {
 				e.Thread = ""
+			}
+			if e.Over && !n.Over { // It is a new alert, whose incident this node may not have.
+				e.Title = units.Text{}
 			}
 			e.Thread = cmp.Or(n.Thread, e.Thread)
 			e.HandedOver = n.HandedOver

@@ -118,10 +118,14 @@ func (l *ledger) mayEase(now time.Time, name string, peers []checker.PeerView) b
 		return true
 	}
 
-	k := slices.IndexFunc(peers, func(p checker.PeerView) bool { return p.Node == e.By })
-	openAtSender := k >= 0 && l.openElsewhere(now, name, peers[k:k+1])
+	return !l.openAtSender(now, name, peers) && now.Sub(e.At) >= easeAfter
+}
 
-	return !openAtSender && now.Sub(e.At) >= easeAfter
+// openAtSender reports whether the node that sent the last message about an incident can be reached, and has it open.
+func (l *ledger) openAtSender(now time.Time, name string, peers []checker.PeerView) bool {
+	k := slices.IndexFunc(peers, func(p checker.PeerView) bool { return p.Node == l.Sent[name].By })
+
+	return k >= 0 && l.openElsewhere(now, name, peers[k:k+1])
 }
 
 // openElsewhere reports whether another node that can be reached still has an incident open.

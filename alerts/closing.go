@@ -1,0 +1,72 @@
+package alerts
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+)
+
+// Only an agent that knows an incident closes its alert. Bulletins tell every agent which alerts are open, also one that
+// cannot see the fault. Agents up to release 0.4 close those, so an agent that still sees the fault opens the alert again.
+
+const (
+	// outlastsAfter is for how long a fault must be seen after another node has closed its alert. An agent that was
+	// paused needs up to 10 s to read everything anew.
+	outlastsAfter = 12 * time.Second
+
+	// reopenEvery limits the messages if an old agent never hears this one, and closes the alert again and again.
+	reopenEvery = 5 * time.Minute
+)
+
+// closing is an alert that another node has closed while its incident is open here.
+type closing struct {
+	stamp   uint32    // of the closing message
+	learned time.Time // when this node learned of it
+	first   time.Time // earliest time at which to open it again
+}
+
+// hearsay reports whether this node knows an open alert only from the bulletins of others.
+func (e Entry) hearsay() bool { return !e.Over && e.Title.IsZero() }
+
+// knows reports whether this node has had the incident of an open alert.
+func knows(r *checker.Report, name string, e Entry) bool {
+	return !e.hearsay() || slices.ContainsFunc(r.Past, func(i checker.Incident) bool { return hasKey(&i, name) && i.Ended.After(e.At) })
+}
+
+// hasKey reports whether an incident has a key, or has had it.
+func hasKey(i *checker.Incident, key string) bool {
+	return i.Key == key || slices.Contains(i.Former, key)
+}
+
+// abandoned reports whether an alert is older than the incident that has its key here, and its sender is not known to
+// have it open. Such an alert does not announce the incident.
+func (l *ledger) abandoned(now time.Time, i *checker.Incident, name string, peers []checker.PeerView) bool {
+	e, sent := l.Sent[name]
+
+	return sent && e.hearsay() && i.Since.After(e.At.Add(foreseenApart)) && !l.openAtSender(now, name, peers)
+}
+
+// outlasts reports whether the fault of an open incident has gone on after another node closed its alert.
+func (l *ledger) outlasts(now time.Time, i *checker.Incident, name string) bool {
+	if l.closed == nil {
+		l.closed = map[string]closing{}
+	}
+
+	c, before := l.closed[name]
+	if stamp := l.Sent[name].Stamp; !before || c.stamp != stamp {
+		next := closing{stamp: stamp, learned: now}
+		if before {
+			next.first = c.learned.Add(reopenEvery)
+		}
+		c, l.closed[name] = next, next
+	}
+
+	return i.Warned.Sub(c.learned) >= outlastsAfter && !now.Before(c.first)
+}
+
+// forgetClosings removes what was noted for incidents that have ended.
+func (l *ledger) forgetClosings() {
+	maps.DeleteFunc(l.closed, func(name string, _ closing) bool { return !l.open[name] })
+}
