@@ -5,10 +5,6 @@ VERSION  ?= $(shell git log -1 --format=v0.4.0+%ct.%h --abbrev=12)
 FUZZTIME ?= 10s
 SPEC     ?= examples/lab/stretched.yaml
 MODULE    = github.com/quorumwatch/quorumwatch
-PURE      = $(file < internal/testing/arch/testdata/pure.txt)
-# Under the race detector the model would take 50 times as long. It is pure, so it is left as it is; so are password hashes.
-MODEL     = corosync/totem checker/incident checker/model checker/margin checker/forecast checker/whatif
-RACE      = $(if $(shell command -v gcc 2>/dev/null),-race $(MODEL:%=-gcflags=$(MODULE)/%=-race=false) -gcflags=golang.org/x/crypto/...=-race=false)
 BUILD     = CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X main.version=$(VERSION) $(LINK)'
 # The manual, and every file that it links to. The Debian package installs them in DOC, and the hints of its program name that place.
 MANUAL    = $(wildcard *.md */DESIGN.md */*/DESIGN.md) docs examples
@@ -20,26 +16,9 @@ export SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct)
 NOTICES   = $(GO) list -deps -f '{{with .Module}}{{if .Version}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/quorumwatch ./cmd/quorumlab | sort -u | \
               while read -r path version dir; do printf '%s %s\n\n' "$$path" "$$version"; cat "$$dir"/LICENSE* "$$dir"/NOTICE* 2>/dev/null || true; echo; done
 NFPM      = $(GO) tool -modfile=.ci/nfpm.mod nfpm
-# Packages that deal with a real Corosync: only one of them can run at a time. Tests choose their own tier: go doc ./internal/testing/tier.
-PACKAGES  = $(GO) list -f '{{.ImportPath}} {{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}' ./...
-LAB       = $(shell $(PACKAGES) | awk '/corosync\/lab/ {print $$1}')
-UNIT      = $(shell $(PACKAGES) | awk '!/corosync\/lab/ {print $$1}')
-# Packages without tiers have the same tests in every target. With the same flags, go test has their result in its cache.
-TIERED    = $(shell $(PACKAGES) | awk '/ [^ ]*testing\/tier/ && !/corosync\/lab/ {print $$1}')
-QUICK     = -short -timeout 20m
-LONG_UNIT = $(QUICK) $(filter-out $(TIERED),$(UNIT)) then $(YIELD) -timeout 25m $(TIERED)
-# In synctest bubbles Go 1.26's race detector crashes where a timer fires on two threads at once (golang/go#78156), so these get one.
-BUBBLED   = $(shell $(PACKAGES) | awk '/testing\/synctest/ {print $$1}')
-# The race detector runs the quick tests of every package but the pure ones, which an architecture test keeps free of goroutines.
-RACED     = $(filter-out $(PURE:%=$(MODULE)/%),$(shell $(GO) list ./...))
-RACES     = $(RACE) -short -timeout 20m
-# The slowest package begins first, so that it does not end alone.
-RACE_UNIT = $(YIELD) $(RACES) $(filter-out $(BUBBLED) $(LAB),$(RACED)) then $(YIELD) $(RACES) -cpu 1 ./internal/agent $(filter $(BUBBLED),$(filter $(UNIT),$(RACED)))
-RACE_LAB  = $(RACES) -cpu 1 -p 1 -count=1 $(filter $(LAB),$(RACED))
-# The laboratory mostly waits, but it measures times, so the tests beside it have the lowest priority, and their compilers too.
-YIELD     = nice
 # Compilers and simulations make much garbage, so they run faster with a larger heap.
 ROOMY     = GOGC=400
+# internal/testing/runner/plan.go says which packages each target tests, and how. Tests choose their tier: go doc ./internal/testing/tier.
 TEST      = $(ROOMY) $(GO) run ./internal/testing/runner
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 13
@@ -50,36 +29,40 @@ run: ## a five-node stretched cluster in one process: no root, no Corosync; http
 	@echo 'Compiling quorumwatch. The first time, this downloads its libraries and takes a few minutes.'
 	@$(BUILD) -o bin/ ./cmd/quorumwatch
 	bin/quorumwatch demo
-lab: build ## five real Corosync nodes with a degraded link, in network namespaces (root; SPEC=...)
+lab: not-on-a-node build ## five real Corosync nodes with a degraded link, in network namespaces (root; SPEC=...)
 	bin/quorumlab up $(SPEC)
 test: deps ## the tests without long ones (-short), and a real Corosync where root and apt allow it: minutes
-	@$(TEST) $(QUICK) $(UNIT) and -short -p 1 -count=1 -timeout 20m $(LAB)
+	@$(TEST) test
 test-all: deps ## also the long tests and the whole laboratory, and the quick tests with the race detector
-	@$(TEST) $(LONG_UNIT) $(if $(RACE),then $(RACE_UNIT)) and -p 1 -parallel 6 -count=1 -timeout 20m $(LAB) $(if $(RACE),then $(RACE_LAB))
-race: ## only the race detector (needs gcc)
-	@$(if $(RACE),$(TEST) $(RACE_UNIT) and $(RACE_LAB),echo 'SKIPPED: the race detector needs gcc')
+	@$(TEST) test-all
+race: not-on-a-node ## only the race detector (needs gcc)
+	@$(TEST) race
 nightly: deps ## tests that take hours: every fault, loss, cut and partition of real clusters, fuzzing (PART=./checker/...: only these tests)
 	NIGHTLY=$${NIGHTLY:-$$(date +%s)} $(TEST) -p 1 -count=1 -timeout 16h $(or $(PART),./...)
 	$(if $(PART),,$(MAKE) fuzz FUZZTIME=5m)
 deps: ## install what the tests need (root, apt), or print what will be skipped
 	@.ci/deps
-check: lint ## checks before a commit: lint, race detector, random order
-	@$(TEST) -short -shuffle=on -timeout 20m $(UNIT) then -short -shuffle=on -p 1 -timeout 20m $(LAB)
-	@$(MAKE) --no-print-directory race
+not-on-a-node:
+	@.ci/not-on-a-node
+check: not-on-a-node lint ## checks before a commit: lint, race detector, random order
+	@$(TEST) shuffled
+	@$(TEST) race
 lint: ## gofmt, vet, staticcheck, go.mod, architecture, conflict markers
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo 'not formatted: gofmt -w .' >&2; exit 1; }
 	$(ROOMY) $(GO) vet ./...
 	$(ROOMY) $(GO) tool staticcheck ./...
 	$(GO) mod tidy -diff
-	@$(TEST) $(QUICK) ./internal/testing/arch
-compat: ## compare the working tree with every release (part of test-all; all but the Go API needs root)
+	@$(TEST) -short -timeout 20m ./internal/testing/arch
+vulncheck: ## known vulnerabilities in the libraries and in Go that the programs can reach (needs the internet)
+	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
+compat: not-on-a-node ## compare the working tree with every release (part of test-all; all but the Go API needs root)
 	@$(TEST) -count=1 -timeout 20m ./internal/testing/compat
-add-release: ## record the last commit as a release that later commits must stay compatible with (root; NAME=v1.2.3)
+add-release: not-on-a-node ## record the last commit as a release that later commits must stay compatible with (root; NAME=v1.2.3)
 	$(GO) test -count=1 -timeout 20m -run TestAddRelease ./internal/testing/compat -add '$(or $(NAME),$(error name the release: NAME=v1.2.3))'
-fuzz: ## every fuzz target for FUZZTIME (10s)
+fuzz: not-on-a-node ## every fuzz target for FUZZTIME (10s)
 	@set -e; for p in $$($(GO) list ./...); do for f in $$($(GO) test -list '^Fuzz' $$p | sed -n '/^Fuzz/p'); do \
 	  echo "$$p $$f"; $(GO) test -run '^$$' -fuzz "^$$f\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x $$p; done; done
-bench: ## all benchmarks
+bench: not-on-a-node ## all benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 compare: ## CPU time per probe of the agent, fping, irtt and smokeping_prober, at the same rate
 	@.ci/deps fping irtt prometheus-smokeping-prober
@@ -116,4 +99,4 @@ release: ## what a release publishes, in dist/release: Debian packages, an apt r
 	cd dist/release && apt-ftparchive packages . > Packages && apt-ftparchive release . > Release && sha256sum * > SHA256SUMS
 clean: ## remove what was built
 	rm -rf bin dist
-.PHONY: help build run lab test test-all race nightly deps check lint compat add-release fuzz bench compare deb install picture release clean
+.PHONY: help build run lab test test-all race nightly deps not-on-a-node check lint vulncheck compat add-release fuzz bench compare deb install picture release clean

@@ -169,7 +169,7 @@ func allowedLibraries() map[string][]string {
 // arguments always give the same result.
 func pure() []string { return strings.Fields(pureList) }
 
-// pureList is a file, because the Makefile reads it too: it spares these packages the race detector.
+// pureList is a file, because the test runner reads it too: it spares these packages the race detector.
 //
 //go:embed testdata/pure.txt
 var pureList string

@@ -1,9 +1,13 @@
-// Command runner runs go test once for each list of arguments. A list after "then" waits for the one before it; one after "and" does not.
-// A list that begins with "nice" has the lowest priority. The runner prints the output of failed tests and a line for each package. Its
-// last line counts the tests and subtests that passed, failed and were skipped, with the reasons for skipping.
+// Command runner runs the tests of a make target, as plan.go lists them, or else go test with its arguments:
 //
-// A test that depends on the real clock, and failed while the machine stalled, runs once more at the end: see tier.RealTime. The last
-// line names such tests. No other test is repeated.
+//	runner test-all
+//	runner -short ./probe/...
+//
+// It prints the output of failed tests and a line for each package. Its last line counts the tests and subtests that
+// passed, failed and were skipped, with the reasons for skipping.
+//
+// A test that depends on the real clock, and failed while the machine stalled, runs once more at the end: see
+// tier.RealTime. That is a warning, and the last line names the test. No other test is repeated.
 package main
 
 import (
@@ -17,7 +21,13 @@ import (
 )
 
 func main() {
-	total := runAll(os.Args[1:], os.Stdout)
+	p, err := planFor(os.Args[1:])
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(2)
+	}
+
+	total := runAll(p, os.Stdout)
 
 	fmt.Println(total)
 	if total.failed > 0 {
@@ -25,24 +35,55 @@ func main() {
 	}
 }
 
-// runAll runs the lists of arguments, and then the disturbed tests, one at a time.
-func runAll(args []string, out io.Writer) tally {
+// planFor returns the plan that the command line names, or one run with its flags and packages.
+func planFor(args []string) (plan, error) {
+	if len(args) != 1 || isPackage(args[0]) {
+		var r run
+		for _, arg := range args {
+			if isPackage(arg) {
+				r.packages = append(r.packages, arg)
+			} else {
+				r.flags = append(r.flags, arg)
+			}
+		}
+		return plan{{r}}, nil
+	}
+
+	t, err := readTree()
+	if err != nil {
+		return nil, err
+	}
+	p, found := plans(t)[args[0]]
+	if !found {
+		return nil, fmt.Errorf("there is no plan %q: see plan.go", args[0])
+	}
+	if !t.hasCompiler {
+		fmt.Println("SKIPPED: the race detector needs gcc")
+	}
+	return p, nil
+}
+
+func isPackage(arg string) bool {
+	return strings.HasPrefix(arg, "./") || strings.HasPrefix(arg, module)
+}
+
+// runAll runs a plan, and then the disturbed tests, one at a time.
+func runAll(p plan, out io.Writer) tally {
 	var (
 		mu      sync.Mutex
 		total   tally
-		repeats [][]string
+		repeats []run
 		all     sync.WaitGroup
 	)
-	for lists := range strings.SplitSeq(strings.Join(args, "\n"), "\nand\n") {
+	for _, lane := range p {
 		all.Go(func() {
-			for list := range strings.SplitSeq(lists, "\nthen\n") {
-				args := strings.Split(list, "\n")
-				result := goTest(args, out)
+			for _, r := range lane {
+				result := goTest(r, out)
 
 				mu.Lock()
 				total.add(result)
 				for _, test := range result.disturbed {
-					repeats = append(repeats, onlyTest(args, test))
+					repeats = append(repeats, r.only(test))
 				}
 				mu.Unlock()
 			}
@@ -50,10 +91,10 @@ func runAll(args []string, out io.Writer) tally {
 	}
 	all.Wait()
 
-	for _, args := range repeats {
-		fmt.Fprintln(out, "once more, alone:", strings.Join(args[len(args)-2:], " "))
+	for k, r := range repeats {
+		fmt.Fprintln(out, repeatWarning(total.disturbed[k], os.Getenv("GITHUB_ACTIONS") == "true"))
 
-		again := goTest(args, out)
+		again := goTest(r, out)
 		if again.failed > 0 || len(again.disturbed) > 0 || again.passed == 0 { // a test that now skips itself has not passed
 			total.failed++
 		}
@@ -61,21 +102,28 @@ func runAll(args []string, out io.Writer) tally {
 	return total
 }
 
-// onlyTest returns the arguments that run one test with the flags in args.
-func onlyTest(args []string, test testName) []string {
-	isPackage := func(arg string) bool { return strings.HasPrefix(arg, "./") || strings.HasPrefix(arg, "github.com/") }
-	flags := slices.DeleteFunc(slices.Clone(args), isPackage)
+// repeatWarning announces the second run of a test. GitHub shows such a line in the summary of a run, also of a green one.
+func repeatWarning(test testName, forGitHub bool) string {
+	text := fmt.Sprintf("%s of %s failed while the machine stalled, and runs once more, alone", test.name, test.pkg)
+	if forGitHub {
+		return "::warning title=Repeated test::" + text
+	}
+	return "WARNING: " + text
+}
 
-	return append(flags, "-count=1", "-run=^"+test.name+"$", test.pkg)
+// only returns the run of one test with the same flags.
+func (r run) only(test testName) run {
+	r.flags = slices.Concat(r.flags, []string{"-count=1", "-run=^" + test.name + "$"})
+	r.packages = []string{test.pkg}
+	return r
 }
 
 // goTest is one go test. It leaves go vet to make lint.
-func goTest(args []string, out io.Writer) tally {
-	command := []string{"go", "test", "-json", "-vet=off"}
-	if args[0] == "nice" {
-		command, args = slices.Concat([]string{"nice", "-n", "19"}, command), args[1:]
+func goTest(r run, out io.Writer) tally {
+	command := slices.Concat(flags("go test -json -vet=off"), r.flags, r.packages)
+	if r.yields {
+		command = append(flags("nice -n 19"), command...)
 	}
-	command = append(command, args...)
 
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Stderr = os.Stderr

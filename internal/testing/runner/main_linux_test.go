@@ -19,6 +19,7 @@ func TestRunAll(t *testing.T) {
 	}{
 		{"TestGood", 0, 0, "1 passed, 0 failed, 1 skipped: needs a cluster (1)"},
 		{"TestDisturbedOnce", 0, 1, "TestDisturbedOnce ran twice"},
+		{"TestGood|TestDisturbedOnce", 0, 1, "::warning title=Repeated test::TestDisturbedOnce of"},
 		{"TestAlwaysWrong", 1, 1, "the gap is too long"},
 		{"TestNotMarked", 1, 0, "the database is locked"},
 		{"TestPanicsOnce", 1, 0, "no such node"},
@@ -28,9 +29,11 @@ func TestRunAll(t *testing.T) {
 		t.Run(c.tests, func(t *testing.T) {
 			t.Setenv("CASES_STATE", t.TempDir())
 			t.Setenv("NIGHTLY", "")
+			t.Setenv("GITHUB_ACTIONS", "true")
 
 			var out strings.Builder
-			total := runAll([]string{"nice", "-count=1", "-run", c.tests, "./testdata/cases"}, &out)
+			cases := run{flags: []string{"-count=1", "-run", c.tests}, packages: []string{"./testdata/cases"}, yields: true}
+			total := runAll(plan{{cases}}, &out)
 			printed := out.String() + total.String()
 
 			if total.failed != c.failed || len(total.disturbed) != c.repeated || !strings.Contains(printed, c.prints) {
