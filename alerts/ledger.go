@@ -195,7 +195,7 @@ func (l *ledger) keyOf(i *checker.Incident, open []checker.Incident) string {
 // earlierKey returns the key under which another node announced an incident before this node knew of it, or "". The
 // incident has had another key since, and bulletins have only that one.
 func (l *ledger) earlierKey(i *checker.Incident, open []checker.Incident) string {
-	if i.HAFault != "" { // It has the same key everywhere, and opens minutes after it began.
+	if i.Traits().Key != "" { // It has the same key everywhere, and may open long after it began.
 		return ""
 	}
 
@@ -248,7 +248,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Worse, true
 	case i.Severity < e.Severity && now.Sub(i.Paged) >= i.Calm.Duration()+easeAfter && l.mayEase(now, name, s.Peers):
 		return Eased, true
-	case i.Cause == incident.NoSpareVote && !l.config.Everyone: // it can last for weeks, and does not get worse by itself
+	case i.Traits().Once && !l.config.Everyone:
 	case repeat:
 		if i.Cause != e.Cause {
 			return NewCause, true

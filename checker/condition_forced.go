@@ -9,9 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
-// forcedKey is the key of the incident about a forced quorum that no cut has led to.
-const forcedKey = "votes/forced"
-
 // forcedQuorum reports whether this node has quorum only because somebody has lowered the expected votes. Where
 // votequorum lowers them by itself, the agent must have seen the ring without quorum.
 func forcedQuorum(f *facts) bool {
@@ -67,8 +64,7 @@ func forcedInstruction(f *facts) incident.Instruction {
 	return in
 }
 
-// forcedConditions reports a forced quorum, unless the incident of a cut does. The list of causes is closed, so it has
-// the nearest one.
+// forcedConditions reports a forced quorum, unless the incident of a cut does.
 func forcedConditions(f *facts, open []Incident) []condition {
 	if !forcedQuorum(f) || dividingIncident(f, open) != nil {
 		return nil
@@ -81,7 +77,7 @@ func forcedConditions(f *facts, open []Incident) []condition {
 
 	clauses := forcedClauses(f)
 	c := condition{
-		Condition:   incident.Condition{Key: forcedKey, Cause: incident.NoSpareVote, Severity: Critical, Since: f.now},
+		Condition:   incident.KindForcedQuorum.Condition(Critical, f.now),
 		instruction: forcedInstruction(f),
 	}
 	c.account.fault = incident.Fault{Where: nodesTarget(f.refs(f.daemon.members)...), Text: clauses[0]}

@@ -2,7 +2,6 @@ package checker
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
@@ -26,18 +25,6 @@ var haEntries = []Entry{
 // haFaults has each fault of HA. All daemons or guests that have it share one incident.
 var haFaults = []incident.HAFault{incident.HAManager, incident.HALRM, incident.HAFence, incident.HARecovery, incident.HAError}
 
-// haKeyPrefix and the fault are the key of its incident.
-const haKeyPrefix = "ha/"
-
-// haFaultOf returns the fault of HA that the key of an incident names, or "".
-func haFaultOf(key string) incident.HAFault {
-	if fault, found := strings.CutPrefix(key, haKeyPrefix); found {
-		return incident.HAFault(fault)
-	}
-
-	return ""
-}
-
 // stuckWaits returns the daemons or guests that have a fault.
 func stuckWaits(f *facts, fault incident.HAFault) (stuck []haWait) {
 	for _, w := range f.health.Waits {
@@ -49,8 +36,7 @@ func stuckWaits(f *facts, fault incident.HAFault) (stuck []haWait) {
 	return stuck
 }
 
-// haConditions reports the faults of HA itself, as findings and as conditions. The list of causes is closed, so they
-// have the nearest one.
+// haConditions reports the faults of HA itself, as findings and as conditions.
 func haConditions(f *facts) (conditions []condition, findings []Finding) {
 	for _, fault := range haFaults {
 		stuck := stuckWaits(f, fault)
@@ -59,7 +45,7 @@ func haConditions(f *facts) (conditions []condition, findings []Finding) {
 		}
 
 		c := condition{
-			Condition:   incident.Condition{Key: haKeyPrefix + string(fault), Cause: incident.Watchdog, Severity: Warning, Since: f.now},
+			Condition:   fault.Kind().Condition(Warning, f.now),
 			account:     haAccount(f, stuck),
 			instruction: haInstruction(f, stuck),
 		}
@@ -77,7 +63,7 @@ func haConditions(f *facts) (conditions []condition, findings []Finding) {
 		slices.Sort(c.Nodes)
 
 		found := Finding{
-			Code:     codeHAGuest,
+			Code:     fault.Kind().Traits().Finding,
 			Severity: c.Severity,
 			Subject:  string(fault),
 			Since:    c.Since,
@@ -88,9 +74,9 @@ func haConditions(f *facts) (conditions []condition, findings []Finding) {
 		}
 		switch fault {
 		case incident.HAManager:
-			found.Code, found.Subject = codeHAManager, "HA"
+			found.Subject = "HA"
 		case incident.HALRM:
-			found.Code, found.Subject = codeHALRM, Names(nodesOfWaits(f, stuck))
+			found.Subject = Names(nodesOfWaits(f, stuck))
 		}
 
 		conditions = append(conditions, c)
@@ -143,6 +129,8 @@ func haInstruction(f *facts, stuck []haWait) incident.Instruction {
 	case first.Fault == incident.HAFence:
 		in.Action, in.Command = incident.ActionReadManagerLog, incident.Command{"journalctl", "-u", "pve-ha-crm", "-u", "pve-cluster"}
 		in.Target = nodesTarget(nextManager(f, f.in.Proxmox.HA.Master))
+	case first.Fault == incident.HARecovery && forcedQuorum(f): // The missing nodes must stay off.
+		return forcedInstruction(f)
 	case first.Fault == incident.HARecovery:
 		in.Action = incident.ActionOfferNode
 	default:

@@ -72,20 +72,6 @@ func (a *account) addGuests(stuck []haWait, nodes []NodeRef) {
 	}
 }
 
-// haPastFault says what was wrong with HA.
-func haPastFault(f *facts, i *Incident) units.Text {
-	lasted := units.Rough(i.Warned.Sub(i.Since))
-
-	switch nodes := listed(f.refs(i.Place.Side)); i.HAFault {
-	case incident.HAManager:
-		return units.Textf("no HA manager worked for %s", lasted)
-	case incident.HALRM:
-		return units.Textf("pve-ha-lrm on %s did not work for %s", nodes, lasted)
-	default:
-		return units.Textf("guests of %s were in the HA state %s for %s", nodes, string(i.HAFault), lasted)
-	}
-}
-
 // onHA words an action on HA's daemons or guests, or returns "".
 func (in worded) onHA() string {
 	nodes := listed(in.Target.Nodes)

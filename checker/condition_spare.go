@@ -11,9 +11,6 @@ import (
 // less.
 const sparePagedAfter = time.Hour
 
-// spareVoteKey is the key of the incident.
-const spareVoteKey = "votes"
-
 // spareConditions reports a cluster in which no node may fail any more, because nodes or the quorum device have been
 // missing for a long time. No other incident reports a node that was shut down cleanly and then forgotten.
 func spareConditions(f *facts) []condition {
@@ -22,7 +19,7 @@ func spareConditions(f *facts) []condition {
 		return nil
 	}
 
-	c := condition{Condition: incident.Condition{Key: spareVoteKey, Cause: incident.NoSpareVote, Severity: Critical, Since: since}}
+	c := condition{Condition: incident.KindNoSpareVote.Condition(Critical, since)}
 	c.account.fault.Text = units.Textf("the cluster has had no spare vote for %s", units.Rough(f.ago(since)))
 
 	if missing := f.refs(forgottenNodes(f)); len(missing) > 0 {
@@ -33,6 +30,9 @@ func spareConditions(f *facts) []condition {
 		c.instruction = incident.Instruction{Action: incident.ActionRepairDevice, Target: deviceHost(f)}
 	}
 	c.account.fault.Where = c.instruction.Target
+	if forcedQuorum(f) { // The missing nodes must stay off.
+		c.instruction = forcedInstruction(f)
+	}
 	c.account.add(incident.EffectAtStake, units.Textf("the next node that fails takes the quorum with it"))
 
 	return []condition{c}

@@ -35,7 +35,6 @@ func stepConditions(f *facts, prev *incident.Conditions, open []Incident) (incid
 	next := prev.Step(f.now, holding)
 	for k := range next.Open {
 		i := &next.Open[k]
-		i.HAFault = haFaultOf(i.Key)
 		i.Muted, i.MutedBy = whyMuted(f, i)
 		past := pastFault(f, i)
 
@@ -58,15 +57,24 @@ func stepConditions(f *facts, prev *incident.Conditions, open []Incident) (incid
 
 // pastFault says what was wrong in the incident of a condition. It is empty if that cannot be said.
 func pastFault(f *facts, i *Incident) units.Text {
-	switch {
-	case len(f.nodes) == 0: // corosync.conf has not been read yet, so nothing shows that it has ended.
+	if len(f.nodes) == 0 { // corosync.conf has not been read yet, so nothing shows that it has ended.
 		return units.Text{}
-	case i.HAFault != "":
-		return haPastFault(f, i)
-	case i.Key == forcedKey:
-		return units.Textf("quorum was forced for %s", units.Rough(i.Warned.Sub(i.Since)))
-	case i.Cause == incident.NoSpareVote:
-		return units.Textf("the cluster had no spare vote for %s", units.Rough(i.Warned.Sub(i.Since)))
 	}
+
+	lasted, nodes := units.Rough(i.Warned.Sub(i.Since)), listed(f.refs(i.Place.Side))
+
+	switch i.Kind {
+	case incident.KindForcedQuorum:
+		return units.Textf("quorum was forced for %s", lasted)
+	case incident.KindNoSpareVote:
+		return units.Textf("the cluster had no spare vote for %s", lasted)
+	case incident.KindHAManager:
+		return units.Textf("no HA manager worked for %s", lasted)
+	case incident.KindHALRM:
+		return units.Textf("pve-ha-lrm on %s did not work for %s", nodes, lasted)
+	case incident.KindHAFence, incident.KindHARecovery, incident.KindHAError:
+		return units.Textf("guests of %s were in the HA state %s for %s", nodes, string(i.HAFault), lasted)
+	}
+
 	return devicePastFault(f, i)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
@@ -11,7 +12,7 @@ import (
 // instruction returns the one thing to do about an incident on these paths, at this moment and on this node's side of it.
 // instruction_text.go has its words.
 func (tell narrator) instruction(i *Incident, paths incident.Target) incident.Instruction {
-	if forcedQuorum(tell.facts) && lasts(tell.facts, i) && divides(tell.facts, i) {
+	if tell.keepsOff(i) {
 		return forcedInstruction(tell.facts)
 	}
 	if n := ownCountdown(tell.facts, i); n != nil {
@@ -37,6 +38,18 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 	in.Saves, in.Deadline = avoidableResets(tell.facts, i)
 
 	return in
+}
+
+// keepsOff reports whether quorum is forced, and the repair of an incident would bring the other nodes back.
+func (tell narrator) keepsOff(i *Incident) bool {
+	f := tell.facts
+	if !forcedQuorum(f) || !lasts(f, i) {
+		return false
+	}
+
+	outside := func(n NodeRef) bool { return i.Place.Separates(n.ID, f.local.ID) || slices.Contains(i.Lost, n.ID) }
+
+	return divides(f, i) || i == outageIncident(f, tell.open) || slices.ContainsFunc(nonMembers(f), outside)
 }
 
 // cautious adds the warning against `pvecm expected` to any instruction on a node without quorum. That command is what
@@ -224,6 +237,10 @@ func allNodes(f *facts) []NodeRef {
 // adviceFor returns the advice of a finding. In a split it is the instruction of the finding's incident, because advice
 // for calm times, such as to add a link or to remove a missing node, is then useless or harmful.
 func (tell narrator) adviceFor(found *Finding, e *Entry) string {
+	if forcedQuorum(tell.facts) && tell.aboutMissingNodes(found, e) {
+		return worded(forcedInstruction(tell.facts)).String()
+	}
+
 	for k := range tell.open {
 		i := &tell.open[k]
 		if (i.Key == found.Incident || e.ring) && found.Code != CodeFence && divides(tell.facts, i) {
@@ -248,4 +265,20 @@ func (tell narrator) adviceFor(found *Finding, e *Entry) string {
 		return found.Advice
 	}
 	return e.Advice
+}
+
+// aboutMissingNodes reports whether a finding is about the ring as a whole, or about a node that is not in it.
+func (tell narrator) aboutMissingNodes(found *Finding, e *Entry) bool {
+	if found.Code == CodeFence { // It has the remedy for its countdown.
+		return false
+	}
+	if p := tell.peerNamed(found.Subject); p != nil && p.member != Yes {
+		return true
+	}
+
+	keepsOff := func(i Incident) bool {
+		return i.Key == found.Incident && i.Instruction.Action == incident.ActionKeepOff
+	}
+
+	return e.ring || found.Code == topology.ExpectedVotes || slices.ContainsFunc(tell.open, keepsOff)
 }

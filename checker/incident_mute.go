@@ -21,7 +21,8 @@ type Silence struct {
 // is never muted.
 func whyMuted(f *facts, i *Incident) (why, by string) {
 	resets := slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return r.State != incident.ResetPrevented })
-	if i.NoQuorum || resets || i.Result.ForcedFor > 0 || i.Key == forcedKey {
+	muting := i.Traits().Muting
+	if muting == incident.MutedNever || i.NoQuorum || resets || i.Forced() {
 		return "", ""
 	}
 
@@ -30,7 +31,7 @@ func whyMuted(f *facts, i *Incident) (why, by string) {
 		return by + ": " + s.Reason, by
 	}
 
-	if i.HAFault != "" { // Planned work is no fault of HA in the first place.
+	if muting != incident.MutedByWork {
 		return "", ""
 	}
 

@@ -38,7 +38,7 @@ func dividingIncident(f *facts, open []Incident) (found *Incident) {
 
 	for k := range open {
 		i := &open[k]
-		if i.Cause.Condition() || !lasts(f, i) || !divides(f, i) {
+		if i.Traits().Condition || !lasts(f, i) || !divides(f, i) {
 			continue
 		}
 		if found == nil || cmp.Or(cmp.Compare(rank(i), rank(found)), i.Since.Compare(found.Since)) > 0 {
@@ -74,7 +74,7 @@ func outageIncident(f *facts, open []Incident) *Incident {
 	for k := range open {
 		i := &open[k]
 		costly := len(i.Lost) > 0 || i.NoQuorum || !i.ResetForeseen().IsZero() && !d.quorate() || keepsOut(f, i)
-		if !i.Cause.Condition() && costly && (found == nil || found.Cause != incident.Corosync && i.Cause == incident.Corosync) {
+		if !i.Traits().Condition && costly && (found == nil || found.Cause != incident.Corosync && i.Cause == incident.Corosync) {
 			found = i
 		}
 	}

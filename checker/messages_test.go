@@ -27,12 +27,17 @@ func (b *inbox) Notify(_ context.Context, n alerts.Notification) (string, error)
 
 // messagesOf plays a course in virtual time, and returns what a receiver was sent.
 func messagesOf(t *testing.T, course func(s *scene, pass func(time.Duration))) []alerts.Notification {
+	return repeatedMessagesOf(t, 0, course)
+}
+
+// repeatedMessagesOf is messagesOf for a receiver with a repeat interval.
+func repeatedMessagesOf(t *testing.T, repeat time.Duration, course func(s *scene, pass func(time.Duration))) []alerts.Notification {
 	var box inbox
 
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, 3*time.Second, 1, stretched...)
 		s.start = time.Now()
-		receiver := alerts.NewReceiver(alerts.Config{Notifier: &box, SendResolved: true})
+		receiver := alerts.NewReceiver(alerts.Config{Notifier: &box, SendResolved: true, Repeat: repeat})
 
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup

@@ -61,7 +61,7 @@ func addInstruction(s *Standing, f *facts, r *Report) {
 	}
 
 	// The instruction belongs to the headline, even if another fault of HA is more severe.
-	named := func(i Incident) bool { return s.Ground == GroundHA && i.HAFault == stuckDaemon(f) }
+	named := func(i Incident) bool { return s.Ground == GroundHA && i.Kind == stuckDaemon(f).Kind() }
 	if k := slices.IndexFunc(r.Incidents, named); k >= 0 {
 		s.Incident, s.Instruction = r.Incidents[k].Key, r.Incidents[k].Instruction
 	}
@@ -75,7 +75,7 @@ func addInstruction(s *Standing, f *facts, r *Report) {
 	case forcedQuorum(f):
 		s.Instruction = forcedInstruction(f)
 		if dividing == nil {
-			s.Incident = forcedKey
+			s.Incident = incident.KindForcedQuorum.Traits().Key
 		}
 	case len(s.Summary) > 0 && urgency.Pressing(s.Instruction) && (dividing != nil || f.split == nil):
 	case counting != nil && (counting.Name == f.ownName || s.Ground == GroundReset):
@@ -85,7 +85,7 @@ func addInstruction(s *Standing, f *facts, r *Report) {
 	}
 
 	if k := slices.IndexFunc(r.Incidents, func(i Incident) bool { return i.Key == s.Incident }); k >= 0 && s.State == Recovering {
-		if i := &r.Incidents[k]; f.ago(i.Warned) > 0 && !i.Cause.Condition() { // The headline says that its fault has ended.
+		if i := &r.Incidents[k]; f.ago(i.Warned) > 0 && !i.Traits().Condition { // The headline says that its fault has ended.
 			s.Instruction = incident.Instruction{Action: incident.ActionFindCause}
 		}
 	}
@@ -351,7 +351,7 @@ func remainingFaults(state *standingState) units.Text {
 
 // threatensToken reports whether a fault that lasts is expected to cost the token soon.
 func threatensToken(f *facts, i *Incident) bool {
-	critical := !i.Paged.IsZero() && f.ago(i.Paged) <= viewFresh && !i.Cause.Condition() && i.HAFault == ""
+	critical := !i.Paged.IsZero() && f.ago(i.Paged) <= viewFresh && !i.Traits().Condition
 	expected := i.Outlook != nil && comesSoon(i.Outlook.TokenLoss)
 
 	return critical || (i.Cause.Random() && (expected || i.TokenLosses > 0))

@@ -94,7 +94,7 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 	if summarized && !r.Standing.Advice.IsZero() { // The instruction belongs to the headline.
 		m.add("Next", "%s", r.Standing.Advice)
 	} else if i.Key != "" { // a test message has no incident
-		m.add("Next", "%s", cmp.Or(i.Advice.String(), UsualFinding(i.Cause).Advice))
+		m.add("Next", "%s", cmp.Or(i.Advice.String(), UsualFindingOf(i).Advice))
 	}
 	if summarized {
 		m.sides(i, r.Outcome)

@@ -1,7 +1,6 @@
 package message
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
@@ -9,47 +8,26 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
-// runbookPage has a section for each cause, under its name.
+// runbookPage has a section for each kind of incident.
 var runbookPage = strings.TrimSuffix(checker.RunbookBase, "findings.md") + "runbooks.md"
 
-// runbook returns the URL of the steps for an incident. The cause decides, also without quorum: only its repair is safe.
+// runbook returns the URL of the steps for an incident. The kind decides, also without quorum: only its repair is safe.
 func runbook(n alerts.Notification) string {
 	if n.Incident.Key == "" { // a test message
 		return runbookPage
 	}
-	if n.Incident.Result.ForcedFor > 0 || n.Incident.Instruction.Action == incident.ActionKeepOff {
-		return runbookPage + "#forced-quorum"
+	if n.Incident.Forced() {
+		return runbookPage + "#" + incident.KindForcedQuorum.Traits().Runbook
 	}
-	if n.Incident.HAFault != "" {
-		return runbookPage + "#ha-does-not-work"
-	}
-	return runbookPage + "#" + n.Incident.Cause.String()
+	return runbookPage + "#" + n.Incident.Traits().Runbook
 }
 
-// usualCodes has for each cause the code of the finding that usually shows it.
-var usualCodes = map[incident.Cause]string{
-	incident.Knet:      checker.CodeKnetDown,
-	incident.Cut:       checker.CodePeerCut,
-	incident.Loss:      checker.CodePathLoss,
-	incident.Delay:     checker.CodePathDelay,
-	incident.MTU:       checker.CodeMTU,
-	incident.Flows:     checker.CodePathFlows,
-	incident.Stall:     checker.CodeHostPause,
-	incident.Interface: checker.CodeLocalLink,
-	incident.Corosync:  checker.CodeCorosyncStopped,
+// UsualFinding returns the kind of finding that usually shows a cause. For an incident, use UsualFindingOf.
+func UsualFinding(c incident.Cause) checker.Entry { return UsualFindingOf(&checker.Incident{Cause: c}) }
 
-	incident.DeviceUnreachable: checker.CodeDeviceUnreachable,
-	incident.DeviceLoss:        checker.CodeDeviceLoss,
-	incident.DeviceStopped:     checker.CodeDeviceStopped,
-	incident.DeviceRefused:     checker.CodeDeviceRefused,
-	incident.NoSpareVote:       checker.CodeNoSpareVotes,
-	incident.DeviceHeuristics:  checker.CodeDeviceHeuristics,
-	incident.Watchdog:          checker.CodeFence,
-}
-
-// UsualFinding returns the kind of finding that usually shows a cause.
-func UsualFinding(c incident.Cause) checker.Entry {
-	code := cmp.Or(usualCodes[c], checker.CodeTokenLost)
+// UsualFindingOf returns the kind of finding that usually shows an incident.
+func UsualFindingOf(i *checker.Incident) checker.Entry {
+	code := i.Traits().Finding
 	for _, e := range checker.Catalogue() {
 		if e.Code == code {
 			return e

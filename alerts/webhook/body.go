@@ -35,6 +35,9 @@ type Body struct {
 	Votes    Votes           `json:"votes"`
 	Outcome  *Outcome        `json:"outcome"` // of the current cut; null without one
 
+	// Kind is what the incident is about. Cause is the nearest word of a list that cannot grow.
+	Kind incident.Kind `json:"kind"`
+
 	// Result is what a cut has come to on this side, in the message that first tells it.
 	Result incident.Fate `json:"result,omitempty"`
 
@@ -79,7 +82,7 @@ func NewBody(n alerts.Notification, full bool) Body {
 	b := Body{
 		Version: BodyVersion, Key: n.Key, Status: n.Status, Reason: n.Reason, Severity: n.Severity, Worst: n.Worst,
 		Cause: n.Incident.Cause, Title: n.Incident.Title.String(), Subject: m.Subject, Text: m.Text(), Runbook: m.Runbook,
-		Page:  m.Page,
+		Page: m.Page, Kind: n.Incident.Traits().Kind,
 		Since: n.Since.UTC(), At: n.At.UTC(), Timeline: n.Incident.Timeline, Findings: []checker.Finding{},
 	}
 	if n.Result {

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
 // findingsOf returns the findings of the incident with the key of a notification, worst first.
@@ -25,14 +26,14 @@ func findingsOf(r *checker.Report, key string) []checker.Finding {
 }
 
 // addExplanation fills in the fields about the finding that explains the incident. That is the usual finding for the
-// incident's cause, or else its worst one.
+// incident's kind, or else its worst one.
 func (b *Body) addExplanation(n alerts.Notification) {
-	usual := message.UsualFinding(n.Incident.Cause)
-	if n.Incident.HAFault != "" { // Its cause is only the nearest one: no watchdog counts down.
-		usual = checker.Entry{}
-	}
+	usual := message.UsualFindingOf(&n.Incident)
 	b.Code = usual.Code
 	b.Advice = usual.Advice
+	if n.Incident.Instruction.Action == incident.ActionKeepOff { // The usual advice may be to start a node.
+		b.Advice = n.Incident.Advice.String()
+	}
 	b.Evidence = map[string]string{}
 	b.Symptoms = []checker.Finding{}
 

@@ -12,7 +12,7 @@ import (
 // it from the same facts, so nodes need not agree on its place, and it costs the ring nothing.
 type Condition struct {
 	Key      string // the same on every node, and never one that Place.Key returns
-	Cause    Cause  // one for which Cause.Condition is true, or Watchdog for a fault of HA
+	Cause    Cause  // that of a Kind whose Traits say that it is a condition
 	Severity Severity
 	Since    time.Time
 	Nodes    []uint32 // that have it, ascending
@@ -61,6 +61,7 @@ func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 			i.renew(now, passed, present[k])
 		}
 		i.gradeCondition(now)
+		i.classify()
 
 		if i.Severity != OK {
 			next.Open = append(next.Open, i)
@@ -76,7 +77,7 @@ func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 func (c Condition) open(now time.Time) Incident {
 	place := Place{Side: c.Nodes, Link: AllLinks}
 
-	return Incident{
+	i := Incident{
 		Key:      c.Key,
 		Place:    place,
 		Named:    place,
@@ -85,9 +86,11 @@ func (c Condition) open(now time.Time) Incident {
 		Opened:   now,
 		Warned:   now,
 		Calm:     units.Seconds(leastCalm),
-		Timeline: []Event{{At: c.Since, Kind: EventFirstSign, What: "first sign: " + c.Cause.String()}},
 		Evidence: map[Cause]units.Seconds{},
 	}
+	i.Timeline = []Event{{At: c.Since, Kind: EventFirstSign, What: "first sign: " + string(i.Traits().Kind)}}
+
+	return i
 }
 
 // renew adds the present state of its condition to an incident.

@@ -5,7 +5,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
-// Fault is what is broken, without its effects. Its kind is the Cause of its incident.
+// Fault is what is broken, without its effects. Its incident has its Kind.
 type Fault struct {
 	// Where is the part of the cluster that is broken.
 	Where Target `json:"where,omitzero"`

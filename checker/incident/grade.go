@@ -17,6 +17,7 @@ func (s *State) grade(e *Evidence) {
 
 		i.Calm = max(i.Calm, min(max(2*i.Quiet, i.Bad/10), units.Seconds(mostCalm)))
 		i.judgeSeverity(e.Now)
+		i.classify()
 
 		if i.Severity == OK {
 			s.Past = i.end(e.Now, s.Past)

@@ -52,7 +52,11 @@ type Incident struct {
 	// Result is what a fault that divided the cluster has come to. It is zero for any other.
 	Result Result `json:"result,omitzero"`
 
-	// HAFault is set if HA itself does not work. Such an incident is a Condition, although its Cause is Watchdog.
+	// Kind is what the incident is about, and Cause the nearest released word for that. An older agent leaves Kind
+	// empty: use Traits, which knows the kind of every incident.
+	Kind Kind `json:"kind,omitempty"`
+
+	// HAFault is set if HA itself does not work.
 	HAFault HAFault `json:"ha_fault,omitempty"`
 
 	// MutedBy is Muted without the reason that a person has typed.
@@ -107,8 +111,8 @@ func CauseOf(number uint8) Cause {
 	return Cause(number)
 }
 
-// causeNames cannot grow, because released commands and hubs refuse a report with any other word. A finer cause needs a
-// new field, beside the nearest of these.
+// causeNames cannot grow, because released commands and hubs refuse a report with any other word. A finer cause is a
+// Kind.
 var causeNames = []string{
 	"unknown", "knet", "cut", "loss", "delay", "mtu", "flows", "stall", "interface", "corosync", "watchdog",
 	"device-unreachable", "device-loss", "device-stopped", "device-refused", "device-heuristics", "no-spare-vote",

@@ -81,13 +81,21 @@ const (
 	mostEvents = 60
 )
 
-// Sanitize returns s without invalid incidents. It is for a State that was read from a file.
+// Sanitize returns s without invalid incidents, and gives each of the others its Kind.
+// It is for a State that was read from a file.
 func (s State) Sanitize() State {
 	broken := func(i Incident) bool {
 		return i.Key == "" || len(i.Timeline) == 0 || i.Evidence == nil
 	}
 	s.Open, s.Past = slices.DeleteFunc(s.Open, broken), slices.DeleteFunc(s.Past, broken)
 	s.Open.sort()
+
+	for _, list := range [][]Incident{s.Open, s.Past} {
+		for k := range list {
+			list[k].classify()
+		}
+	}
+
 	return s
 }
 

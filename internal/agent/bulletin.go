@@ -124,7 +124,7 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 	v.Watchdog = rep.Watchdog()
 	for i := range rep.Incidents {
 		x := &rep.Incidents[i]
-		if x.Cause.Condition() || x.HAFault != "" { // peers derive it themselves
+		if x.Traits().Condition { // peers derive it themselves
 			continue
 		}
 		incident := mesh.Incident{

@@ -100,7 +100,7 @@ func Repaired(now time.Time, open, past []incident.Incident) []*incident.Inciden
 func recent(now time.Time, open, past []incident.Incident) (all []*incident.Incident) {
 	for _, list := range [][]incident.Incident{past, open} {
 		for k := range list {
-			if i := &list[k]; !i.Cause.Condition() && i.HAFault == "" && now.Sub(i.Warned) < remembered {
+			if i := &list[k]; !i.Traits().Condition && now.Sub(i.Warned) < remembered {
 				all = append(all, i)
 			}
 		}

@@ -63,7 +63,7 @@ func (m Moment) rank(i *incident.Incident, open []incident.Incident) int {
 }
 
 func oneLink(i *incident.Incident) bool {
-	return i.Place.Link != incident.AllLinks && !i.Cause.Own() && !i.Cause.Condition()
+	return i.Place.Link != incident.AllLinks && !i.Cause.Own() && !i.Traits().Condition
 }
 
 func deadLink(i *incident.Incident) bool { return (i.Cause == incident.Cut || i.Silent) && oneLink(i) }

@@ -38,7 +38,7 @@ func (s Source) Follow(i *checker.Incident, old []Pair) []Pair {
 
 // suspects returns the empty pairs that cross the place of an incident and lost most before an instant.
 func (s Source) suspects(i *checker.Incident, until time.Time) []Pair {
-	if i.Cause.Condition() || i.Cause.Own() || i.Place.Host {
+	if i.Traits().Condition || i.Cause.Own() || i.Place.Host {
 		return nil
 	}
 

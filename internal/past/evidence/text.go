@@ -155,10 +155,10 @@ func (s *Sheet) leadWithoutPairs() string {
 	i := s.Incident
 	why := "The agent has no record of packets for it."
 	switch {
+	case i.Traits().Condition:
+		why = "It did not concern the paths between the nodes, and only those are recorded packet by packet."
 	case i.Cause.Own() || i.Place.Host:
 		why = "The fault lay in a host, so there is nothing to show to a provider."
-	case i.Cause.Condition():
-		why = "It did not concern the paths between the nodes, and only those are recorded packet by packet."
 	}
 	return fmt.Sprintf("It showed %s UTC. %s", Period(i.Since, i.Since.Add(faulttime.Lasted(i))), why)
 }

@@ -4,6 +4,7 @@
 package legacy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -15,9 +16,10 @@ import (
 // separator divides the clauses of a title.
 const separator = "; "
 
-// Incident returns an incident with its fault, its effects and the kinds of its events. outcome is that of its report,
+// Incident returns an incident with its kind, its fault, its effects and the kinds of its events. outcome is that of its report,
 // and may be nil. The instruction and the target of the fault cannot be recovered.
 func Incident(i checker.Incident, outcome *checker.Outcome) checker.Incident {
+	i.Kind = cmp.Or(i.Kind, i.Traits().Kind)
 	i.Timeline = timeline(i.Timeline)
 	if i.MutedBy == "" {
 		i.MutedBy, _, _ = strings.Cut(i.Muted, ": ")

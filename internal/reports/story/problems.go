@@ -80,7 +80,7 @@ func openProblem(r *checker.Report, open *checker.Incident) Problem {
 
 	p := OfIncident(&i)
 	p.Incident, p.Advice = open, i.Advice.String()
-	if (i.Cause.Condition() || i.HAFault != "") && r.At.After(i.Warned) { // It is in its calm period.
+	if i.Traits().Condition && r.At.After(i.Warned) { // It is in its calm period.
 		p.Details = nil
 		if p.Fault != i.Fault.Past.String() || i.Instruction.Action == "" { // An older agent keeps the present tense.
 			p.Fault = "no longer true: " + p.Fault

@@ -1,0 +1,165 @@
+package incident
+
+import (
+	"slices"
+	"time"
+)
+
+// Kind is what an incident is about. Its Cause says the same less exactly, because that list cannot grow. A later
+// version may add kinds.
+type Kind string
+
+// The kinds that no Cause names. Each of the others is the word of its cause.
+const (
+	KindForcedQuorum Kind = "forced-quorum" // the expected votes were lowered, and no cut has led to that
+	KindHAManager    Kind = "ha-manager"    // this and the next four are the HAFault of the same name
+	KindHALRM        Kind = "ha-lrm"
+	KindHAFence      Kind = "ha-fence"
+	KindHARecovery   Kind = "ha-recovery"
+	KindHAError      Kind = "ha-error"
+)
+
+// KindNoSpareVote is the kind for which the cause NoSpareVote is true.
+const KindNoSpareVote Kind = "no-spare-vote"
+
+// Traits are what all incidents of one Kind have in common.
+type Traits struct {
+	Kind Kind
+
+	// Cause and HAFault are what released programs read in place of Kind.
+	Cause   Cause
+	HAFault HAFault
+
+	// Key is that of every incident of this kind. It is empty if the key depends on the place.
+	Key string
+
+	// Condition says that the fault has no effect on the paths and the token of the ring.
+	Condition bool
+
+	// Runbook is its section in docs/runbooks.md.
+	Runbook string
+
+	// Finding is the code of the finding that usually shows it.
+	Finding string
+
+	// Once says that its message is not repeated: it can last for weeks, and does not get worse by itself.
+	Once bool
+
+	// Muting says what keeps its messages back.
+	Muting Muting
+}
+
+// Muting says what keeps the messages about an incident back.
+type Muting int
+
+// The values of Muting.
+const (
+	MutedByWork    Muting = iota // a silence, or planned work on all of its nodes
+	MutedBySilence               // only a silence
+	MutedNever
+)
+
+// haRunbook is the section for all faults of HA.
+const haRunbook = "ha-does-not-work"
+
+// allKinds has every kind. Of those with the same cause, the first is the one that the cause names.
+var allKinds = []Traits{
+	{Kind: "unknown", Cause: Unknown, Runbook: "unknown", Finding: "token-lost"},
+
+	// Faults of paths.
+	{Kind: "knet", Cause: Knet, Runbook: "knet", Finding: "knet-down"},
+	{Kind: "cut", Cause: Cut, Runbook: "cut", Finding: "peer-cut"},
+	{Kind: "loss", Cause: Loss, Runbook: "loss", Finding: "path-loss"},
+	{Kind: "delay", Cause: Delay, Runbook: "delay", Finding: "path-delay"},
+	{Kind: "mtu", Cause: MTU, Runbook: "mtu", Finding: "mtu-black-hole"},
+	{Kind: "flows", Cause: Flows, Runbook: "flows", Finding: "path-flows"},
+
+	// Faults of a node itself.
+	{Kind: "stall", Cause: Stall, Runbook: "stall", Finding: "host-pause"},
+	{Kind: "interface", Cause: Interface, Runbook: "interface", Finding: "local-link"},
+	{Kind: "corosync", Cause: Corosync, Runbook: "corosync", Finding: "corosync-stopped"},
+	{Kind: "watchdog", Cause: Watchdog, Runbook: "watchdog", Finding: "fence-countdown"},
+
+	// Faults of the quorum device.
+	{Kind: "device-unreachable", Cause: DeviceUnreachable, Condition: true, Runbook: "device-unreachable", Finding: "device-unreachable"},
+	{Kind: "device-loss", Cause: DeviceLoss, Condition: true, Runbook: "device-loss", Finding: "device-loss"},
+	{Kind: "device-stopped", Cause: DeviceStopped, Condition: true, Runbook: "device-stopped", Finding: "device-stopped"},
+	{Kind: "device-refused", Cause: DeviceRefused, Condition: true, Runbook: "device-refused", Finding: "device-refused"},
+	{Kind: "device-heuristics", Cause: DeviceHeuristics, Condition: true, Runbook: "device-heuristics", Finding: "device-heuristics"},
+
+	// Faults of the votes.
+	{
+		Kind: KindNoSpareVote, Cause: NoSpareVote, Key: "votes", Condition: true,
+		Runbook: "no-spare-vote", Finding: "no-spare-votes", Once: true,
+	},
+	{
+		Kind: KindForcedQuorum, Cause: NoSpareVote, Key: "votes/forced", Condition: true,
+		Runbook: "forced-quorum", Finding: "expected-votes", Muting: MutedNever,
+	},
+
+	// Faults of HA itself.
+	ofHA(KindHAManager, HAManager, "ha-manager-dead"),
+	ofHA(KindHALRM, HALRM, "ha-lrm-dead"),
+	ofHA(KindHAFence, HAFence, "ha-guest-stuck"),
+	ofHA(KindHARecovery, HARecovery, "ha-guest-stuck"),
+	ofHA(KindHAError, HAError, "ha-guest-stuck"),
+}
+
+// ofHA returns the traits of a fault of HA. Planned work does not mute it, because that is no fault of HA in the first
+// place.
+func ofHA(kind Kind, fault HAFault, finding string) Traits {
+	return Traits{
+		Kind: kind, Cause: Watchdog, HAFault: fault, Key: "ha/" + string(fault), Condition: true,
+		Runbook: haRunbook, Finding: finding, Muting: MutedBySilence,
+	}
+}
+
+// Kinds returns the traits of all kinds.
+func Kinds() []Traits { return slices.Clone(allKinds) }
+
+// Traits returns the traits of a kind. Those of a kind of a later version are the ones of "unknown".
+func (k Kind) Traits() Traits { return *firstKind(func(t *Traits) bool { return t.Kind == k }) }
+
+// Kind returns the kind of the incident about a fault of HA.
+func (f HAFault) Kind() Kind { return firstKind(func(t *Traits) bool { return t.HAFault == f }).Kind }
+
+// Condition returns the condition of a kind that has a Key.
+func (k Kind) Condition(severity Severity, since time.Time) Condition {
+	t := k.Traits()
+
+	return Condition{Key: t.Key, Cause: t.Cause, Severity: severity, Since: since}
+}
+
+// Traits returns the traits of an incident's kind. It reads only what every release has written, so it is also right
+// for the incidents that older agents have sent or stored. For a kind of a later version it returns the nearest one.
+func (i *Incident) Traits() Traits {
+	for k := range allKinds {
+		if t := &allKinds[k]; t.Key != "" && t.Key == i.Key {
+			return *t
+		}
+	}
+
+	return *firstKind(func(t *Traits) bool { return t.Cause == i.Cause })
+}
+
+// classify sets the fields that follow from the kind.
+func (i *Incident) classify() {
+	t := i.Traits()
+	i.Kind, i.HAFault = t.Kind, t.HAFault
+}
+
+// Forced reports whether quorum is or was forced during an incident.
+func (i *Incident) Forced() bool {
+	return i.Traits().Kind == KindForcedQuorum || i.Result.ForcedFor > 0 || i.Instruction.Action == ActionKeepOff
+}
+
+// firstKind returns the first kind that matches, or else "unknown".
+func firstKind(matches func(*Traits) bool) *Traits {
+	for k := range allKinds {
+		if matches(&allKinds[k]) {
+			return &allKinds[k]
+		}
+	}
+
+	return &allKinds[0]
+}
