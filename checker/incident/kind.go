@@ -97,21 +97,27 @@ var allKinds = []Traits{
 		Runbook: "forced-quorum", Finding: "expected-votes", Muting: MutedNever,
 	},
 
-	// Faults of HA itself.
-	ofHA(KindHAManager, HAManager, "ha-manager-dead"),
-	ofHA(KindHALRM, HALRM, "ha-lrm-dead"),
-	ofHA(KindHAFence, HAFence, "ha-guest-stuck"),
-	ofHA(KindHARecovery, HARecovery, "ha-guest-stuck"),
-	ofHA(KindHAError, HAError, "ha-guest-stuck"),
-}
-
-// ofHA returns the traits of a fault of HA. Planned work does not mute it, because that is no fault of HA in the first
-// place.
-func ofHA(kind Kind, fault HAFault, finding string) Traits {
-	return Traits{
-		Kind: kind, Cause: Watchdog, HAFault: fault, Key: "ha/" + string(fault), Condition: true,
-		Runbook: haRunbook, Finding: finding, Muting: MutedBySilence,
-	}
+	// Faults of HA itself. Planned work is no fault of HA in the first place, so it does not mute them.
+	{
+		Kind: KindHAManager, Cause: Watchdog, HAFault: HAManager, Key: "ha/manager", Condition: true,
+		Runbook: haRunbook, Finding: "ha-manager-dead", Muting: MutedBySilence,
+	},
+	{
+		Kind: KindHALRM, Cause: Watchdog, HAFault: HALRM, Key: "ha/lrm", Condition: true,
+		Runbook: haRunbook, Finding: "ha-lrm-dead", Muting: MutedBySilence,
+	},
+	{
+		Kind: KindHAFence, Cause: Watchdog, HAFault: HAFence, Key: "ha/fence", Condition: true,
+		Runbook: haRunbook, Finding: "ha-guest-stuck", Muting: MutedBySilence,
+	},
+	{
+		Kind: KindHARecovery, Cause: Watchdog, HAFault: HARecovery, Key: "ha/recovery", Condition: true,
+		Runbook: haRunbook, Finding: "ha-guest-stuck", Muting: MutedBySilence,
+	},
+	{
+		Kind: KindHAError, Cause: Watchdog, HAFault: HAError, Key: "ha/error", Condition: true,
+		Runbook: haRunbook, Finding: "ha-guest-stuck", Muting: MutedBySilence,
+	},
 }
 
 // Kinds returns the traits of all kinds.
