@@ -26,6 +26,13 @@
 // instants of the same monotonic clock are subtracted, so setting a clock at either end has no effect. Package stats
 // describes how losses are attributed to a direction, and how gaps are defined.
 //
+// # This host's own queue
+//
+// The kernel stamps a datagram when the driver takes it. If that is after the call that sent it has returned, the datagram
+// has waited in the port's queue, as Corosync's do. So a probe or reply counts as sent at the earlier of the two instants:
+// a process that was slow to send adds nothing to the round trip, and a queue adds all of its wait. The difference is
+// stats.Summary.PortWait. A probe for which a moving queue has no room is lost, and no error.
+//
 // # The largest packet
 //
 // If a full-size probe is lost while small ones are answered, the Prober looks for the largest packet that passes in each

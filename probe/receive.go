@@ -28,31 +28,6 @@ func (s *socket) receive(ms []Message, due []reply, now time.Time) []reply {
 	return due
 }
 
-// stamped records when the kernel sent a datagram.
-func (s *socket) stamped(m *Message) {
-	d, ok := s.departed(m.Key)
-	switch {
-	case !ok:
-	case d.path != nil:
-		d.path.departed(d.full, d.seq, m.At)
-	case !m.Wall.IsZero():
-		s.home.mu.Lock()
-		d.session.follow(d.seq, stamp.NewTimestamp(m.Wall, stamp.NTP))
-		s.home.mu.Unlock()
-	}
-}
-
-func (q *path) departed(full bool, seq uint32, at time.Time) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	switch {
-	case !full:
-		q.stats.Departed(seq, at)
-	case q.large != nil:
-		q.large.Departed(seq, at)
-	}
-}
-
 // pathError records an error that the network reports for a peer. Anybody can forge an ICMP error. So a reported MTU
 // has no effect on the judgement, and a refused port counts only if the message quotes an outstanding probe.
 func (s *socket) pathError(m *Message, now time.Time) {

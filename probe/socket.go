@@ -17,6 +17,7 @@ import (
 // it after errors, and reads it unless the pacer does (Poller).
 type socket struct {
 	p      *Prober
+	made   time.Time
 	home   *socket // the main socket of this address, which holds the peers; may be this one
 	listen ListenConfig
 	cancel context.CancelFunc // guarded by Prober.mu
@@ -39,9 +40,10 @@ type socket struct {
 
 	dropped atomic.Pointer[time.Time] // when drops last rose; nil: never
 
-	send sync.Mutex // serializes batches; guards sent
-	out  []Message
-	sent []departure // keyRing of them, once the first was recorded
+	send     sync.Mutex    // serializes batches; guards sent and accepted
+	accepted time.Duration // when the kernel last took a datagram, since made
+	out      []Message
+	sent     []departure // keyRing of them, once the first was recorded
 }
 
 const (
@@ -62,13 +64,14 @@ type departure struct {
 	session *reflection
 	seq     uint32
 	full    bool
+	handed  time.Duration // The kernel had it at the latest this long after the socket was made.
 }
 
 // newSocket returns a socket for an address. home is nil for a main one.
 func newSocket(p *Prober, c ListenConfig, home *socket) *socket {
 	s := &socket{
 		p: p, home: home, listen: c, failed: make(chan error, 1), peers: map[netip.Addr]*peer{}, out: newMessages(batch, 0),
-		strangers: bucket{rate: strangerRate},
+		strangers: bucket{rate: strangerRate}, made: time.Now(),
 	}
 	if home == nil {
 		s.home = s
@@ -276,13 +279,17 @@ func (s *socket) write(conn Conn, due []*shot) {
 	}
 	for i := 0; i < len(ms); {
 		n, err := conn.WriteBatch(ms[i:])
+		handed := s.handOver(n)
 		for k := i; k < i+n; k++ {
-			s.record(departure{key: ms[k].Key, path: due[k].path, seq: seqs[k], full: due[k].Full})
+			s.record(departure{key: ms[k].Key, path: due[k].path, seq: seqs[k], full: due[k].Full, handed: handed})
 			due[k].path.setSendErr(due[k].Full, nil)
 		}
 		i += n
 		if err == nil || i >= len(ms) {
 			continue
+		}
+		if s.overflows(err, due[i].path, handed) {
+			err = nil
 		}
 		due[i].path.setSendErr(due[i].Full, err)
 		s.p.unsent = true
@@ -297,8 +304,9 @@ func (s *socket) reply(conn Conn, ms []Message, due []reply) {
 	for i := 0; i < len(ms); {
 		n, err := conn.WriteBatch(ms[i:])
 		s.p.counters.reflected.Add(uint64(n))
+		handed := s.handOver(n)
 		for k := i; k < i+n; k++ {
-			s.record(departure{key: ms[k].Key, session: due[k].session, seq: due[k].a.Seq})
+			s.record(departure{key: ms[k].Key, session: due[k].session, seq: due[k].a.Seq, handed: handed})
 		}
 		if i += n; err != nil && i < len(ms) {
 			s.p.counters.drop(SendFailed)
@@ -315,7 +323,8 @@ func (s *socket) record(d departure) {
 	s.sent[d.key%keyRing] = d
 }
 
-// departed returns the datagram that a transmit timestamp refers to.
+// departed returns the datagram that a transmit timestamp refers to. Only the first one counts: a further one comes from a
+// virtual switch or a tunnel that has taken the datagram over.
 func (s *socket) departed(key uint32) (departure, bool) {
 	s.send.Lock()
 	defer s.send.Unlock()
@@ -323,5 +332,10 @@ func (s *socket) departed(key uint32) (departure, bool) {
 		return departure{}, false
 	}
 	d := s.sent[key%keyRing]
-	return d, (d.path != nil || d.session != nil) && d.key == key
+	if d.key != key {
+		return departure{}, false
+	}
+
+	s.sent[key%keyRing] = departure{}
+	return d, d.path != nil || d.session != nil
 }

@@ -35,6 +35,7 @@ func (c *troubleCounter) count(p *Prober, now time.Time, fresh bool) int {
 		}
 		out := !open
 		if open {
+			s.checkBacklog(x.path, now)
 			if out, x.recheck = x.path.troubled(now); out {
 				c.silent = append(c.silent, x.path)
 			}

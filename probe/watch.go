@@ -10,6 +10,7 @@ type watch struct {
 	mu     sync.Mutex
 	due    time.Time // when the pacer should run; zero before the first wait
 	asleep stall     // A stall that is noticed at the end of this time may have begun at any point in it.
+	ran    bool      // The pacer has run since the newest stall.
 	recent []stall
 	pauses Pauses
 }
@@ -37,7 +38,12 @@ const pauseWindow = 10 * time.Second
 func (w *watch) expect(at time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	w.due = at
+	w.ran = true
+	if !at.IsZero() && at.Before(w.pauses.Last) { // That time has been reported.
+		w.due = w.pauses.Last
+	}
 }
 
 // dozesFrom records that the pacer sleeps for longer than usual.
@@ -71,15 +77,17 @@ func (w *watch) late(now time.Time) (stall, bool) {
 	w.pauses.Count++
 	w.pauses.Last = now
 	w.note(s)
+	w.ran = false
 	return s, true
 }
 
-// note adds a stall to those of the last 10 s and joins adjacent ones.
+// note adds a stall to those of the last 10 s and joins the parts of one. Stalls between which the pacer ran stay apart,
+// because Corosync has probably run, too.
 func (w *watch) note(s stall) {
 	for len(w.recent) > 0 && s.to.Sub(w.recent[0].to) > pauseWindow {
 		w.recent = w.recent[1:]
 	}
-	if n := len(w.recent); n > 0 && !s.from.After(w.recent[n-1].to) {
+	if n := len(w.recent); n > 0 && !w.ran {
 		w.recent[n-1].to = s.to
 		return
 	}

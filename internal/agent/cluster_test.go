@@ -138,7 +138,8 @@ func newClusterOf(t *testing.T, text string) *cluster {
 			if l.Flow != nil && !l.Flow(corosyncPort, corosyncPort) {
 				l.Loss, l.Down = 0, false
 			}
-			return l.Delay + time.Duration(random.Float64()*float64(l.Jitter)), !l.Down && (l.Loss == 0 || random.Float64() >= l.Loss)
+			loss := l.Loss + l.Overflow
+			return l.Queue + l.Delay + time.Duration(random.Float64()*float64(l.Jitter)), !l.Down && (loss == 0 || random.Float64() >= loss)
 		},
 	})
 	if err != nil {

@@ -151,11 +151,15 @@ func (c *conn) send(m *probe.Message) error {
 	if s.tap != nil {
 		s.tap(Packet{From: c.cfg.Addr, To: m.Addr, At: now, Data: data})
 	}
-	c.key++
-	m.Key, m.At = c.key, now
 	p := s.pipe(c.cfg.Addr.Addr(), m.Addr.Addr())
 	f := p.judge(now, now.Sub(s.start), len(data)+size.Headers(m.Addr.Addr()), c.cfg.Addr.Port(), m.Addr.Port())
-	c.put(item{at: now, kind: probe.TxStamp, from: m.Addr, key: c.key})
+	if f.refused {
+		return errNoRoom
+	}
+
+	c.key++
+	m.Key, m.At = c.key, now
+	c.put(item{at: f.left, kind: probe.TxStamp, from: m.Addr, key: c.key})
 	if f.tooLong {
 		l := p.rules(now.Sub(s.start))
 		c.put(item{at: now.Add(l.Delay), kind: probe.PathError, from: m.Addr, err: ErrTooLong, mtu: l.MTU})
@@ -194,6 +198,15 @@ func (c *conn) Drops() (uint64, error) {
 	c.host.net.mu.Lock()
 	defer c.host.net.mu.Unlock()
 	return c.drops, nil
+}
+
+// Backlog reports whether datagrams of this socket wait in the sender's queue.
+func (c *conn) Backlog() bool {
+	c.host.net.mu.Lock()
+	defer c.host.net.mu.Unlock()
+
+	now := time.Now()
+	return slices.ContainsFunc(c.queue, func(it item) bool { return it.kind == probe.TxStamp && it.at.After(now) })
 }
 
 // Close implements probe.Conn.

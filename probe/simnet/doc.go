@@ -12,7 +12,7 @@
 //
 // The Link in effect when a datagram is sent applies to it. The datagram arrives after Delay plus up to Jitter, in order
 // unless Reorder selects it. Message.At is the exact arrival time, like a kernel's receive timestamp, however late the
-// datagram is read. Every sent datagram produces a transmit timestamp. A datagram to a port without a socket returns
+// datagram is read. Every sent datagram produces a transmit timestamp when it leaves the sender's Queue. A datagram to a port without a socket returns
 // "connection refused". One above the MTU returns "message too long", or is lost without an error in a black hole. A
 // corrupt datagram arrives with one bit flipped, as when a tunnel or a NIC damages data after checking the UDP checksum.
 // A receive queue holds 4096 datagrams.

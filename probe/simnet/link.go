@@ -21,6 +21,12 @@ type Link struct {
 	BlackHole bool          // no error is returned for datagrams above the MTU
 	Large     time.Duration // additional delay of datagrams of more than 1000 bytes, which others overtake
 
+	// Queue is how long datagrams wait in the sender's own port, before Delay. They leave it in order.
+	Queue time.Duration
+
+	// Overflow is the ratio of datagrams for which that queue has no room. WriteBatch refuses them with ENOBUFS.
+	Overflow float64
+
 	// Flow selects by source and destination port the datagrams to which Loss, Bursts and Down apply, as if the others took another of several equal-cost
 	// paths; nil: all.
 	Flow func(from, to uint16) bool
@@ -35,6 +41,8 @@ type Bursts struct {
 
 // fate is what happens to one datagram.
 type fate struct {
+	refused bool      // The sender's queue has no room for it.
+	left    time.Time // when it leaves that queue
 	lost    bool
 	tooLong bool // lost because of the MTU, and reported to the sender
 	at      [2]time.Time
@@ -49,6 +57,7 @@ type pipe struct {
 	rng    *rand.Rand
 	bad    bool
 	last   time.Time // newest arrival, to keep the order
+	left   time.Time // newest departure from the sender's queue, for the same
 }
 
 // rules returns the Link in effect at a time since New.
@@ -75,7 +84,14 @@ func (p *pipe) judge(now time.Time, since time.Duration, size int, from, to uint
 	} else {
 		p.bad = draw[0] < l.Bursts.Enter
 	}
-	f := fate{flip: -1, copies: 1}
+	if draw[1] >= 1-l.Overflow { // Loss takes the draws from the other end of the range.
+		return fate{refused: true}
+	}
+	if left := now.Add(l.Queue); left.After(p.left) {
+		p.left = left
+	}
+
+	f := fate{left: p.left, flip: -1, copies: 1}
 	switch {
 	case l.Down, draw[1] < l.Loss, p.bad && draw[2] < l.Bursts.Loss:
 		f.lost = true
@@ -84,7 +100,7 @@ func (p *pipe) judge(now time.Time, since time.Duration, size int, from, to uint
 		f.lost, f.tooLong = true, !l.BlackHole
 		return f
 	}
-	at := now.Add(l.Delay + time.Duration(draw[3]*float64(l.Jitter)))
+	at := f.left.Add(l.Delay + time.Duration(draw[3]*float64(l.Jitter)))
 	if draw[4] < l.Reorder {
 		at = at.Add(cmp.Or(l.ReorderBy, 2*time.Millisecond))
 	} else {

@@ -37,6 +37,8 @@ var (
 	ErrRefused   = fmt.Errorf("simnet: %w", syscall.ECONNREFUSED)
 	ErrTooLong   = errors.New("simnet: message too long")
 	ErrNoRoute   = errors.New("simnet: no route to host")
+
+	errNoRoom = fmt.Errorf("simnet: %w", syscall.ENOBUFS)
 )
 
 // Packet is a sent datagram before the link's rules apply.

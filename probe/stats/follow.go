@@ -1,6 +1,9 @@
 package stats
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // A reflector stamps a reply before it passes it to its kernel. If it loses the processor in between, that time looks
 // like network delay: up to a whole time slice, and many on a busy host. The next reply contains the time when the
@@ -14,6 +17,20 @@ type held struct {
 	t       int64
 	ends    bool // it may end a gap
 	ending  ending
+
+	late [16]time.Duration // Late of the newest replies
+	next int
+}
+
+// queued records how late a reply left, and returns how much of that it waited in a queue. Reflectors up to release 0.4,
+// and others, tell when a reply left their port. A busy host sends some replies on time, and a full port none.
+func (h *held) queued(late time.Duration) time.Duration {
+	h.late[h.next] = late
+	h.next = (h.next + 1) % len(h.late)
+	if late < time.Millisecond {
+		return 0
+	}
+	return max(slices.Min(h.late[:]), 0)
 }
 
 // holdFor is the maximum time for which a reply is held back, in intervals.
@@ -24,8 +41,9 @@ func (p *Path) follow(r Reply) {
 	h := &p.held
 	if r.Followed {
 		p.holds = true
-		h.rtt -= lateness(r.Late, h.rtt)
-		h.ending.reply.RTT -= lateness(r.Late, h.ending.reply.RTT)
+		late := r.Late - h.queued(r.Late)
+		h.rtt -= lateness(late, h.rtt)
+		h.ending.reply.RTT -= lateness(late, h.ending.reply.RTT)
 	}
 	p.release()
 }

@@ -75,3 +75,21 @@ func TestNothingFollows(t *testing.T) {
 		t.Errorf("later: %+v %v", w.RTT, w.WorstGap)
 	}
 }
+
+// TestFollowUpAfterQueue has a reflector that tells when its replies left a full port. That wait belongs to the round trip.
+func TestFollowUpAfterQueue(t *testing.T) {
+	const wait = 30 * time.Millisecond
+
+	start := time.Unix(1000, 0)
+	p := New(Config{Start: start})
+	now := start
+	for seq := range uint32(40) {
+		p.Sent(seq, now)
+		p.Reply(Reply{Seq: seq, At: now.Add(wait), RTT: wait, Late: wait, Followed: true})
+		now = now.Add(50 * time.Millisecond)
+	}
+
+	if got := p.Summary(now).RTT.Latest; got != wait {
+		t.Errorf("round trip %v, want %v", got, wait)
+	}
+}

@@ -222,7 +222,7 @@ func (p *Path) incomingAt(r remembered, x int64, pace time.Duration, now int64) 
 	case waited < 0 || !ok:
 		return Slot{}, false
 	case seq == in.next-1 && apart > pace*3/4: // nothing arrived since
-		if waited < reorderFor {
+		if waited < max(reorderFor, 2*in.last.delay.duration()) { // On a slow path it may be on its way.
 			return Slot{}, false
 		}
 		if p.hidden(x, x+int64(reorderFor)) {

@@ -27,6 +27,10 @@ type Path struct {
 
 	newest    mark // the newest probe that was answered
 	lastReply int64
+	released  bool // The last reply ended a silence, or came with one that did.
+
+	port port
+	slow time.Duration // The next reply is expected to take that long, since a queue keeps the order.
 
 	rtt      estimator // without the reflector's residence time
 	response estimator // total time until a reply arrives, which determines when a probe is overdue
@@ -250,7 +254,7 @@ func (p *Path) Reply(r Reply) Fate {
 		p.restore(e, true)
 	}
 	p.count(e.at, received, 1)
-	if time.Duration(t-e.at) > p.lostAfter() {
+	if took := time.Duration(t - e.at); took > p.lostAfter() || e.fate == gone && took > minLostAfter {
 		p.count(e.at, late, 1)
 	}
 	e.fate, e.reflector, e.took = answered, r.Reflector, tookOf(r.RTT)
@@ -267,6 +271,7 @@ func (p *Path) Reply(r Reply) Fate {
 		p.newest = mark{
 			known: true, seq: r.Seq, reflector: r.Reflector, at: e.at, outbound: r.Outbound, timed: r.Timed,
 		}
+		p.slow = r.RTT
 	}
 	p.respond(t, e.at, r.RTT)
 	p.advance(t)
@@ -276,9 +281,10 @@ func (p *Path) Reply(r Reply) Fate {
 // respond updates the estimates with a reply. If a follow-up is expected, its RTT is held back until then.
 func (p *Path) respond(t, left int64, rtt time.Duration) {
 	rtt = max(rtt, 0)
-	idle := !p.response.known || time.Duration(t-p.lastReply) > max(idleAfter, 4*p.cfg.Interval)
+	silence := time.Duration(t - p.lastReply)
+	p.released = silence > max(idleAfter, 4*p.cfg.Interval) || p.released && silence < p.cfg.Interval/4
 	p.lastReply = max(p.lastReply, t)
-	if idle {
+	if p.released || !p.response.known {
 		if !p.response.known {
 			p.response.seed(time.Duration(t - left))
 			p.rtt.seed(rtt)

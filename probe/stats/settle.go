@@ -4,7 +4,7 @@ import "time"
 
 // lostAfter returns the age at which a probe is lost.
 func (p *Path) lostAfter() time.Duration {
-	return min(max(lostAfterRTTs*p.response.smoothed, minLostAfter), maxLostAfter)
+	return min(max(lostAfterRTTs*max(p.response.smoothed, p.slow), minLostAfter), maxLostAfter)
 }
 
 // advance settles probes in order of their numbers. A probe is settled when it was answered or is old enough to be
@@ -226,10 +226,12 @@ func (e *estimator) add(d time.Duration) {
 	e.smoothed += (d - e.smoothed) / 8
 }
 
-// overdue returns the age at which an unanswered probe is overdue: SRTT + 4 RTTVAR of RFC 6298, plus overdueSlack.
+// overdue returns the age at which an unanswered probe is overdue: SRTT + 4 RTTVAR of RFC 6298, or a quarter more than
+// the next reply is expected to take, plus overdueSlack.
 func (p *Path) overdue() time.Duration {
 	if !p.response.known {
 		return initialOverdue
 	}
-	return min(p.response.smoothed+4*p.response.dev+overdueSlack, p.lostAfter())
+	usual := p.response.smoothed + 4*p.response.dev
+	return min(max(usual, p.slow+p.slow/4)+overdueSlack, p.lostAfter())
 }

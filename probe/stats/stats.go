@@ -1,7 +1,7 @@
 // Package stats computes the statistics of one probed path from its events: loss by direction, delivery gaps, bursts, RTT
 // quantiles and jitter, over sliding windows. It has no clock; times are arguments.
 //
-// Pass events to a Path (Sent, Departed, Reply, Heard, Corrupt, HostPause, PeerPause) and call Summary.
+// Pass events to a Path (Sent, Departed, Waited, Held, Reply, Heard, Corrupt, HostPause, PeerPause) and call Summary.
 //
 // # Fate of a probe
 //
@@ -10,6 +10,9 @@
 // one was answered and Config.LostAfter is set. A later reply makes it late instead of lost. Windows count a probe at
 // the time when it was sent, so that Sent, Received and Lost refer to the same probes. The newest probes are neither
 // received nor lost yet.
+//
+// A queue can grow faster than SRTT follows. So a probe is not overdue either before it is a quarter older than the newest
+// answered one became, or than the time for which it is known to have waited in this host's own queue.
 //
 // # Direction of a loss
 //
@@ -35,7 +38,8 @@
 //
 // Windows consist of slots (from 100 ms in the shortest window to 5 minutes in the longest), so a window covers its length and at most one
 // slot more. RTT histograms are log-linear with 16 bins in each power of two, so quantiles are within 1/32. The first
-// reply after a second of silence may include address resolution: it counts as received, but its RTT is ignored.
+// reply after a second of silence may include address resolution, and so may those that come with it: they count as
+// received, but their RTT is ignored.
 package stats
 
 import "time"
@@ -56,6 +60,11 @@ type Summary struct {
 	EverHeard     bool      // at least one authentic packet arrived on this path
 	LastHeard     time.Time // newest authentic packet from the peer on this path
 	Unanswered    int       // newest consecutive probes that are overdue (older than RTT + 4 RTTVar + slack) and unanswered
+	LastReply     time.Time // when the newest reply to a token-sized probe arrived; zero: none has
+
+	// PortWait is how long the newest probe waited in this host's own send queue, or how long the oldest has been waiting
+	// there. It is a part of the round trip. It is zero if the kernel has not told in the last 5 s.
+	PortWait time.Duration
 }
 
 // Full counts full-size probes, which distinguish an MTU black hole (only they are lost) from general loss. They are

@@ -23,6 +23,10 @@ func (p *Path) Present(now time.Time) Summary {
 		Authenticated: p.cfg.Authenticated,
 		EverHeard:     p.heard.ever,
 		Unanswered:    p.unanswered(t),
+		PortWait:      p.port.waitAt(t),
+	}
+	if p.newest.known {
+		s.LastReply = p.cfg.Start.Add(time.Duration(p.lastReply))
 	}
 	addTallies(&s.Total, &p.total)
 	if p.heard.ever {

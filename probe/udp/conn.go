@@ -98,20 +98,31 @@ func (h *handle) closed(err error) error {
 // Drops returns how many datagrams the kernel dropped because the receive buffer was full. It reads the socket's
 // counter (SO_MEMINFO), which is current even if nothing arrives, unlike SO_RXQ_OVFL, which comes with datagrams only.
 func (c *Conn) Drops() (uint64, error) {
-	var mem [9]uint32 // SK_MEMINFO_VARS of linux/sock_diag.h; SK_MEMINFO_DROPS is 8
+	mem, err := c.memory()
+	return uint64(mem[unix.SK_MEMINFO_DROPS]), err
+}
+
+// Backlog reports whether datagrams that were sent have not left this host yet.
+func (c *Conn) Backlog() bool {
+	mem, err := c.memory()
+	return err == nil && mem[unix.SK_MEMINFO_WMEM_ALLOC] > 0
+}
+
+// memory returns the socket's SO_MEMINFO.
+func (c *Conn) memory() (mem [unix.SK_MEMINFO_VARS]uint32, err error) {
 	size := uint32(unsafe.Sizeof(mem))
 	var errno unix.Errno
-	err := c.rc.Control(func(fd uintptr) {
+	err = c.rc.Control(func(fd uintptr) {
 		_, _, errno = unix.RawSyscall6(unix.SYS_GETSOCKOPT, fd, unix.SOL_SOCKET, unix.SO_MEMINFO,
 			uintptr(unsafe.Pointer(&mem[0])), uintptr(unsafe.Pointer(&size)), 0)
 	})
 	switch {
 	case err != nil:
-		return 0, c.closed(err)
+		return mem, c.closed(err)
 	case errno != 0:
-		return 0, fmt.Errorf("udp: %s: drop counter: %w", c.local, errno)
+		return mem, fmt.Errorf("udp: %s: drop counter: %w", c.local, errno)
 	}
-	return uint64(mem[8]), nil
+	return mem, nil
 }
 
 // ReadBatch blocks until there are events and returns the number of messages that it filled in: transmit timestamps and

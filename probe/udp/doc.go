@@ -10,7 +10,7 @@
 // # Timestamps
 //
 // SO_TIMESTAMPING provides the kernel's software timestamp of every received datagram, and of every sent one at the time
-// when the driver took it. On a busy host these are a hundred times more accurate than times taken in this process.
+// when the driver took it, after the port's queue. On a busy host these are a hundred times more accurate than times taken in this process.
 // Hardware timestamps are not used, because they come from the network card's clock.
 //
 // The kernel's timestamps are wall-clock times, and a wall clock can be stepped. So each is converted to the monotonic

@@ -14,8 +14,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ErrNoRoom is the error of WriteBatch if the kernel's send queue is full because the interface does not send.
-var ErrNoRoom = errors.New("udp: send queue is full; the interface is not sending")
+// ErrNoRoom is the error of WriteBatch if the kernel's send queue is full because the interface does not send, or
+// not fast enough. It matches ENOBUFS.
+var ErrNoRoom error = noRoomError{}
+
+type noRoomError struct{}
+
+func (noRoomError) Error() string { return "udp: send queue is full; the interface is not sending" }
+func (noRoomError) Unwrap() error { return unix.ENOBUFS }
 
 // listenError adds a hint to an error of opening a socket.
 func listenError(addr netip.AddrPort, err error) error {

@@ -133,7 +133,7 @@ func (w *writer) recount(fd uintptr) {
 }
 
 // logSize is the number of sent datagrams that a sendLog keeps, a power of two. A timestamp arrives within
-// microseconds, or some milliseconds if a queue is long.
+// microseconds, or when the datagram leaves the port's queue.
 const logSize = 1 << 10
 
 // recounts is how many restarts of the kernel's count a sendLog keeps.
