@@ -28,6 +28,12 @@ const versionKey = "totem.config_version"
 // and config_version. It can repair a file that Corosync rejects, unless its syntax is wrong. The name is only used in
 // messages.
 func Rewrite(name string, text []byte, edits []Edit) ([]byte, *Config, error) {
+	for _, e := range edits {
+		if err := e.check(); err != nil {
+			return nil, nil, err
+		}
+	}
+
 	present, err := Parse(name, bytes.NewReader(text))
 	before := present
 	if refused, ok := errors.AsType[*ParseError](err); ok && refused.Config != nil {
@@ -61,6 +67,18 @@ func Rewrite(name string, text []byte, edits []Edit) ([]byte, *Config, error) {
 		return nil, nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return out, after, nil
+}
+
+// check returns an error unless the edit can be written as one line with a key and a value.
+func (e Edit) check() error {
+	if strings.ContainsAny(e.Key+e.Value, "\n\r\x00{") {
+		return &EditError{
+			Reason: fmt.Sprintf("%s cannot be set to %s", excerpt(e.Key), excerpt(e.Value)),
+			Hint:   "leave out line breaks, and {, which begins a section",
+		}
+	}
+
+	return nil
 }
 
 // holds reports whether the edit already applies to the parsed values.

@@ -52,7 +52,7 @@ func scan(text []byte) *textFile {
 		case strings.Contains(line, ":"):
 			name, value := cutKey(line)
 			top.keys = append(top.keys, textKey{i, name, value, len(line)})
-		default:
+		case top.parent != nil:
 			top.close = i
 			top.number(&nodes)
 			top = top.parent
@@ -239,7 +239,8 @@ func (f *textFile) lineEnd() string {
 	return "\n"
 }
 
-// AddNode appends a node to the nodelist of a corosync.conf that Parse accepts.
+// AddNode appends a node to the nodelist of a corosync.conf that Parse accepts. Its name and addresses must not have a
+// line break or a {.
 func AddNode(text []byte, n Node) []byte {
 	f := scan(text)
 	s, _ := f.section("nodelist") // no error: it is created if necessary

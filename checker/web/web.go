@@ -41,6 +41,9 @@ type Config struct {
 	Preflight func(context.Context, Question) (*Verdict, error)
 
 	Share func() (*share.Document, error) // returns the document for other people
+
+	// ShareFrom replaces Share, unless it is nil. The past that it gets fails once the request has ended.
+	ShareFrom func(page.Past) (*share.Document, error)
 }
 
 // New returns a handler for the page (/, /path, /preflight and /whatif), /api/v1/report (JSON, or text with ?format=text), /api/v1/history,
@@ -145,7 +148,7 @@ func (h handler) document(w http.ResponseWriter, r *http.Request) {
 	if h.current(w) == nil {
 		return
 	}
-	d, err := h.Share()
+	d, err := h.documentFor(r)
 	switch {
 	case err != nil:
 		http.Error(w, "creating the document: "+err.Error(), http.StatusInternalServerError)
@@ -155,6 +158,13 @@ func (h handler) document(w http.ResponseWriter, r *http.Request) {
 	default:
 		send(w, "application/json", func(b io.Writer) error { return json.NewEncoder(b).Encode(d) })
 	}
+}
+
+func (h handler) documentFor(r *http.Request) (*share.Document, error) {
+	if h.ShareFrom == nil {
+		return h.Share()
+	}
+	return h.ShareFrom(requestPast{r.Context(), h.History})
 }
 
 func (h handler) text(w http.ResponseWriter, _ *http.Request) {

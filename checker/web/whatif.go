@@ -62,14 +62,28 @@ func explain(err error) string {
 	return err.Error()
 }
 
+// Limits of the form.
+const (
+	longestToken  = 600_000 // milliseconds
+	longestDevice = 300     // bytes: a host name and an algorithm
+)
+
 func (q *question) change() (c whatif.Changes, err error) {
+	if len(q.Device) > longestDevice {
+		return c, fmt.Errorf("the address of the QDevice has more than %d bytes", longestDevice)
+	}
 	c.Device = q.Device
 	if q.Token == "" {
 		return c, nil
 	}
-	if _, err := strconv.ParseUint(q.Token, 10, 32); err != nil {
+	token, err := strconv.ParseUint(q.Token, 10, 64)
+	if err != nil {
 		return c, fmt.Errorf("totem.token: %q is not a number of milliseconds", q.Token)
 	}
+	if token > longestToken {
+		return c, fmt.Errorf("totem.token: this page tries up to %d ms, which is ten minutes", longestToken)
+	}
+	q.Token = strconv.FormatUint(token, 10) // Each link of the page repeats it.
 	c.Set = []string{"totem.token=" + q.Token}
 	return c, nil
 }

@@ -169,7 +169,7 @@ func TestLinkDeathIsKept(t *testing.T) {
 			t.Fatal(err)
 		}
 		network, _ := Network{}.of(&changed)
-		if d, err := linkDies(changed.Cluster, network, 1); err != nil || d.Weak() != weak || d.WorstGap == 0 {
+		if d, err := linkDies(changed.Cluster, network, 1, new(Input).checkpoint); err != nil || d.Weak() != weak || d.WorstGap == 0 {
 			t.Errorf("timeout %q: %+v %v", timeout, d, err)
 		}
 	}

@@ -157,6 +157,9 @@ func (c Cluster) changed(ch Changes) (Cluster, error) {
 // withNode adds a node. It gets the lowest free nodeid, as with pvecm, and names as addresses.
 func (c Cluster) withNode(text string) (Cluster, error) {
 	name, site, _ := strings.Cut(text, ":")
+	if err := checkName("--add-node", name); err != nil {
+		return c, err
+	}
 	switch sites := c.sites(); {
 	case name == "":
 		return c, refuse("--add-node NAME or --add-node NAME:SITE", "--add-node: a node needs a name")
@@ -249,6 +252,9 @@ func (c Cluster) withDevice(text string) (Cluster, error) {
 			if h, ok := strings.CutSuffix(text, ":"+a); ok {
 				host, algorithm = h, a
 			}
+		}
+		if err := checkName("--qdevice", host); err != nil {
+			return c, err
 		}
 		if host == "" || strings.ContainsAny(host, " ,") {
 			return c, refuse("--qdevice 192.0.2.9, or --qdevice witness:ffsplit", "--qdevice %q names no host", text)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -147,6 +148,9 @@ func NewCluster(nodes []string, sites map[string]string, links int, libknet stri
 	}
 	text := NewConf()
 	for i, name := range nodes {
+		if err := checkName("--site", name); err != nil {
+			return Cluster{}, err
+		}
 		addrs := map[int]string{}
 		for l := range links {
 			addrs[l] = unresolved(name, l)
@@ -164,6 +168,21 @@ func NewCluster(nodes []string, sites map[string]string, links int, libknet stri
 func NewConf() []byte {
 	return fmt.Appendf(nil, "totem {\n  version: 2\n  cluster_name: new\n  config_version: 1\n  transport: knet\n  secauth: on\n  token_coefficient: %d\n}\n"+
 		"nodelist {\n}\nquorum {\n  provider: corosync_votequorum\n}\n", proxmox.TokenCoefficient.Milliseconds())
+}
+
+// maxName is the length of the longest name in DNS.
+const maxName = 253
+
+// checkName returns an error unless corosync.conf can have a text as the name of a node or a host.
+func checkName(flag, name string) error {
+	switch {
+	case len(name) > maxName:
+		return refuse("choose a shorter name", "%s: a name has at most %d bytes", flag, maxName)
+	case strings.ContainsFunc(name, unicode.IsControl) || strings.ContainsAny(name, "{}"):
+		return refuse("leave out braces, line breaks and other control characters", "%s: %q is not a name", flag, name)
+	}
+
+	return nil
 }
 
 // unresolved returns a name for an address that has not been chosen yet.

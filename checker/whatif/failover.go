@@ -27,11 +27,23 @@ func (d *LinkDeath) Weak() bool {
 	return float64(d.Lost) > tolerated*n+1.645*math.Sqrt(tolerated*(1-tolerated)*n)
 }
 
+const (
+	// longestToken bounds the simulation, whose cost grows with the token timeout.
+	longestToken = 2 * time.Hour
+
+	// piece is the simulated time between two checkpoints.
+	piece = 10 * time.Second
+)
+
 // linkDies simulates rings on a network without losses until the preferred link dies. It returns nil if there is only one link. times
 // multiplies the usual number of trials.
-func linkDies(c model.Cluster, network paths, times int) (*LinkDeath, error) {
+func linkDies(c model.Cluster, network paths, times int, checkpoint func() error) (*LinkDeath, error) {
 	if len(c.Links) < 2 || len(c.Nodes) < 2 {
 		return nil, nil
+	}
+	if c.Timeouts.Token > longestToken {
+		return nil, refuse("totem.token is in milliseconds: 3000 is three seconds",
+			"the effective token timeout is %s; the model supports up to %s", units.Round(c.Timeouts.Token), units.Round(longestToken))
 	}
 	out := &LinkDeath{Link: c.Preferred().Number, Trials: times * min(64, max(12, 1600/(len(c.Nodes)*len(c.Nodes))))}
 	dead := slices.DeleteFunc(c.Paths(), func(p trace.Path) bool { return p.Link != out.Link })
@@ -53,7 +65,12 @@ func linkDies(c model.Cluster, network paths, times int) (*LinkDeath, error) {
 		ring.Run(at)
 		ring.ResetGaps()
 		before := ring.Stats().Disruptions
-		ring.Run(at + token*5/4)
+		for now, end := at, at+token*5/4; now < end; now += piece {
+			if err := checkpoint(); err != nil {
+				return nil, err
+			}
+			ring.Run(min(now+piece, end))
+		}
 		if ring.Stats().Disruptions > before {
 			out.Lost++
 		}

@@ -33,7 +33,19 @@ type Input struct {
 	// WithoutOutages leaves out the stalls that last longer than the token, as Propose always does.
 	WithoutOutages bool
 
+	// Checkpoint is called between short pieces of the work on Failures and on the death of a link. If it returns an
+	// error, Judge ends with that. It may be nil.
+	Checkpoint func() error
+
 	repeat bool // repeat a record that is too short for proposals, instead of answering Unknown
+}
+
+// checkpoint returns an error if the caller wants no more work.
+func (in *Input) checkpoint() error {
+	if in.Checkpoint == nil {
+		return nil
+	}
+	return in.Checkpoint()
 }
 
 // DefaultRuns is enough for a rough range; 200 runs give an accurate one.
@@ -239,6 +251,9 @@ func (j *judge) judge(s *Setting) error {
 		return err
 	}
 	if j.Failures {
+		if err := j.checkpoint(); err != nil {
+			return err
+		}
 		if err := s.failAll(s.cluster, j.Armed, true); err != nil {
 			return err
 		}
@@ -261,7 +276,7 @@ func (j *judge) runRing(s *Setting) error {
 	if !s.Timers.circulates() || len(c.Nodes) < 2 {
 		return nil
 	}
-	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/DefaultRuns)); err != nil {
+	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/DefaultRuns), j.checkpoint); err != nil {
 		return err
 	}
 	if j.record != nil {

@@ -102,7 +102,7 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 			}
 		}
 	}
-	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/DefaultRuns)); err != nil {
+	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/DefaultRuns), j.checkpoint); err != nil {
 		return err
 	}
 	was := cmp.Or(now.LinkDeath, &LinkDeath{WorstGap: now.Timers.Token}) // nil if the current token is too short to circulate

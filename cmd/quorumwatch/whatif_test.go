@@ -106,6 +106,7 @@ func TestWidth(t *testing.T) {
 func FuzzPlanFlags(f *testing.F) {
 	f.Add("a:3,b:2", "a-b/0=5ms", "within=1%", "w:lms", "a1=2", "a1,b1", "x:a")
 	f.Add("a=1,b=1", "/0=1ms", "0.01", "[::1]:ffsplit", "", "none", "")
+	f.Add("a:2,b:2", "", "", "x\ny", "", "", "")
 	f.Add("a:1,a-b:1", "a-a-b=1ms", "/=1", ":", "=", ",", ":")
 	f.Fuzz(func(t *testing.T, site, rtt, loss, device, votes, ha, add string) {
 		args := []string{"plan"}

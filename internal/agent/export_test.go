@@ -2,11 +2,19 @@ package agent
 
 import (
 	"context"
+	"net/http"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
+
+// Routes returns the patterns of all routes.
+func Routes() []string { return slices.Concat(freeRoutes, quickRoutes, slowRoutes) }
+
+// Admitted answers requests as if it were their turn.
+func (a *Agent) Admitted() http.Handler { return a.routes() }
 
 // Mute prevents the last bulletin of the agent, like SIGKILL.
 func (a *Agent) Mute() {

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/quorumwatch/quorumwatch/checker/metrics"
+	"github.com/quorumwatch/quorumwatch/checker/page"
 	"github.com/quorumwatch/quorumwatch/checker/share"
 	"github.com/quorumwatch/quorumwatch/checker/web"
 	"github.com/quorumwatch/quorumwatch/internal/agent/record"
@@ -75,21 +76,23 @@ func (a *Agent) routes() http.Handler {
 		WhatIf:    a.adviser.whatIf,
 		Token:     a.adviser.token,
 		Preflight: preflighter{a.adviser, migrations}.ask,
-		Share:     a.Document,
+		ShareFrom: a.documentFrom,
 		Metrics:   promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}),
 	}))
 	return mux
 }
 
 // Document returns the Report, the history and the redacted corosync.conf for sharing.
-func (a *Agent) Document() (*share.Document, error) {
+func (a *Agent) Document() (*share.Document, error) { return a.documentFrom(a.history) }
+
+func (a *Agent) documentFrom(past page.Past) (*share.Document, error) {
 	r := a.Report()
 	p := a.planner.Latest()
 	if r == nil || p == nil {
 		return nil, errors.New("no report yet: the agent has only just started")
 	}
 
-	d, err := share.New(r, a.history)
+	d, err := share.New(r, past)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/agent/server"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -23,7 +24,7 @@ func newAdviser(plans func() *plan, board *board, daemon Daemon, pve func() prox
 }
 
 // whatIf compares the cluster with a changed one, with every failure in both. The failures start from the present state.
-func (a *adviser) whatIf(_ context.Context, change whatif.Changes) (*whatif.Report, error) {
+func (a *adviser) whatIf(ctx context.Context, change whatif.Changes) (*whatif.Report, error) {
 	p := a.plans()
 	r := a.board.Latest()
 	if p == nil || r == nil {
@@ -43,6 +44,7 @@ func (a *adviser) whatIf(_ context.Context, change whatif.Changes) (*whatif.Repo
 	}
 
 	in.Failures = true
+	in.Checkpoint = func() error { return server.Yield(ctx) }
 	if change.String() != "" {
 		in.Changes = []whatif.Changes{change}
 	}

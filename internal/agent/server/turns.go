@@ -24,6 +24,9 @@ const (
 	// routePatience is how long an answer in parts keeps its route while a part is sent. If the next request began at once,
 	// all long answers would share the lane, and none would end in time.
 	routePatience = 100 * time.Millisecond
+
+	// longestTurn is how long a handler that calls Yield keeps its lane.
+	longestTurn = 250 * time.Millisecond
 )
 
 // NewTurns returns Turns with two free lanes.
@@ -59,11 +62,27 @@ func (t *Turns) route(lane queue, next http.Handler) http.Handler {
 		}
 		defer func() { a.leaveLane() }() // A handler may panic, and each part has a turn of its own.
 
-		next.ServeHTTP(a, r)
+		a.entered = time.Now()
+		next.ServeHTTP(a, r.WithContext(context.WithValue(r.Context(), answerKey{}, a)))
 
 		a.leaveRoute()
 		_ = a.send() // The client may have disconnected.
 	})
+}
+
+// answerKey is the context key for the answer of a request that has its turn.
+type answerKey struct{}
+
+// Yield lets the requests of other routes take a turn, if that of ctx has had a long one. A handler that computes calls
+// it often, from its own goroutine. It fails once the request has ended, and then the handler must return.
+func Yield(ctx context.Context) error {
+	a, admitted := ctx.Value(answerKey{}).(*answer)
+	if !admitted || time.Since(a.entered) < longestTurn {
+		return ctx.Err()
+	}
+
+	a.leaveLane()
+	return a.nextTurn()
 }
 
 func refuseBusy(w http.ResponseWriter) {
@@ -98,6 +117,7 @@ type answer struct {
 	outbox  *outbox
 	request context.Context
 	lane    queue
+	entered time.Time // Its turn began then.
 	unsent  []byte
 
 	leaveRoute, leaveLane func()
@@ -127,7 +147,13 @@ func (a *answer) FlushError() error {
 		return err
 	}
 
+	return a.nextTurn()
+}
+
+// nextTurn waits for the lane, which the request has left.
+func (a *answer) nextTurn() (err error) {
 	a.leaveLane, err = a.lane.enter(a.request)
+	a.entered = time.Now()
 	return err
 }
 

@@ -160,3 +160,24 @@ func TestClientsThatDoNotRead(t *testing.T) {
 		})
 	}
 }
+
+// TestYield checks that a long computation delays the other routes by one turn, and ends with its request.
+func TestYield(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		turns := NewTurns()
+		endless := turns.Slow(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			for Yield(r.Context()) == nil {
+				time.Sleep(10 * time.Millisecond)
+			}
+		}))
+
+		ctx, hangUp := context.WithCancel(t.Context())
+		defer hangUp() // The bubble fails if the handler goes on.
+		go timed(ctx, endless)
+		synctest.Wait()
+
+		if w, took := timed(t.Context(), turns.Slow(&work{})); w.Body.String() != "done" || took != longestTurn+time.Second {
+			t.Errorf("another route of the lane: %q after %v", w.Body, took)
+		}
+	})
+}

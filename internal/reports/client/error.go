@@ -131,7 +131,7 @@ func (a *Agent) refusal(path string, response *http.Response) *Error {
 		e.hint = "a token of Proxmox VE needs Sys.Audit on that node; 'quorumwatch proxmox token' shows how to make one"
 
 	case e.Status == http.StatusServiceUnavailable:
-		e.hint = "the agent has only just started, or pveproxy on its node does not answer and so cannot check the login"
+		e.hint = "try again in a few seconds: the agent is busy or has only just started, or pveproxy on its node does not answer and so cannot check the login"
 
 	case e.Status == http.StatusMisdirectedRequest:
 		e.hint = "on its loopback address an agent answers only to localhost, 127.0.0.1 and [::1]"
