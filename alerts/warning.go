@@ -6,10 +6,18 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
+// queueAfter is when a full queue on the token's way is announced. Somebody can stop the traffic only while it runs.
+const queueAfter = 10 * time.Second
+
 // warningIsDue reports whether a warning has waited long enough. It does not wait if its fault is expected to cost the
 // token meanwhile. An estimate without an upper limit rests on a few lost packets, and does not count.
 func warningIsDue(now time.Time, i *checker.Incident) bool {
 	lossFirst := i.Outlook != nil && i.Outlook.TokenLoss.Within(warnAfter) && i.Outlook.TokenLoss.Most > 0
 
-	return lossFirst || now.Sub(i.Since) >= warnAfter
+	return lossFirst || queueIsDue(now, i) || now.Sub(i.Since) >= warnAfter
+}
+
+// queueIsDue reports whether the token has waited in a queue for long enough to say so.
+func queueIsDue(now time.Time, i *checker.Incident) bool {
+	return i.Queue.Full() && i.Queue.InUse && now.Sub(i.Since) >= queueAfter
 }

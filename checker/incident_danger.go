@@ -10,6 +10,7 @@ import (
 const (
 	dangerDeadPair = "the token must pass between two nodes that cannot reach each other"
 	dangerLastLink = "the last working link is failing"
+	dangerQueue    = "the token waits in a queue for longer than its retransmit timer"
 )
 
 // danger returns why an incident cannot wait for working hours although it has cost nothing yet, or "".
@@ -21,6 +22,8 @@ func danger(f *facts, i *Incident, open []Incident) string {
 		return dangerDeadPair
 	case onLastLink(f, i, open):
 		return dangerLastLink
+	case holdsToken(f, i):
+		return dangerQueue
 	}
 	return ""
 }

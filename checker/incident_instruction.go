@@ -35,6 +35,7 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 	default:
 		in = tell.pathInstruction(i, paths)
 	}
+	in = keepCure(in, i)
 	in.Saves, in.Deadline = avoidableResets(tell.facts, i)
 
 	return in

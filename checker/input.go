@@ -57,6 +57,7 @@ type Observation struct {
 	Link      int
 	Interval  time.Duration // between token-sized probes
 	Interface int           // MTU of the interface of Local; 0: unknown
+	Port      string        // name of the physical port or the bond below that interface; "": unknown
 	Routing   route.Routing // of packets to the peer
 }
 

@@ -52,7 +52,7 @@ func (in worded) onPaths() string {
 		return fmt.Sprintf("find the port that drops packets on %s: `ip -s link` at both ends, "+
 			"then the switches or the provider", paths)
 	case incident.ActionLimitTraffic:
-		return fmt.Sprintf("stop or limit what fills %s, such as a backup, a replication or a migration", paths)
+		return in.limitTraffic()
 	case incident.ActionAlignMTU:
 		return fmt.Sprintf("set the same MTU on all hops of %s; `quorumwatch mtu` shows what passes", paths)
 	case incident.ActionRemoveBondMember:

@@ -55,6 +55,7 @@ type pathReaderState struct {
 	stalledSince   time.Time // Since when silence is attributed to this host's own stalls.
 	silentUntil    time.Time // When the last silence ended that was not the path's fault. Older windows do not count.
 	hole           bool      // Full-size packets are lost, and none has been answered since.
+	queue          queueState
 
 	Heard  bool // An answer was ever received, also before a reload that replaced the path.
 	Remote netip.Addr
@@ -182,7 +183,9 @@ func (p *path) findOutage(f *facts) {
 		m.stalledSince = cmp.Or(m.stalledSince, s.Outage.Since, f.now)
 
 	case overdue && p.heard:
-		p.setOut(cmp.Or(s.Outage.Since, f.now.Add(-s.Outage.For)), deadDirection(s, p.interval))
+		// On a slow path, answers arrive for a whole round trip after the first missing probe was sent.
+		sent := cmp.Or(s.Outage.Since, f.now.Add(-s.Outage.For))
+		p.setOut(instants.Later(sent, s.LastReply), deadDirection(s, p.interval))
 	}
 
 	answered := s.Unanswered == 0 && !p.obs.Blind

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
@@ -15,6 +16,9 @@ type pathQuality struct {
 	minute, ten *stats.Window
 
 	loss lossKind
+
+	// queue is zero unless every packet waits in one.
+	queue incident.Queue
 
 	// counted describes the counters that rose while packets are being lost.
 	counted string
@@ -43,6 +47,7 @@ func (p *path) readQuality(f *facts) {
 	p.minute = p.clean(&f.instant, time.Minute)
 	p.ten = p.clean(&f.instant, 10*time.Second)
 	p.loss = gradeLoss(p.minute, p.ten, &f.timing)
+	p.readQueue(f)
 	p.state.hole = p.hasHole()
 
 	if p.outage || (p.lossy() && p.lostLately()) {
@@ -55,7 +60,7 @@ func (p *path) readQuality(f *facts) {
 		p.status = PathUnknown
 	case p.longOut:
 		p.status = PathDown
-	case p.out, p.loss == lossMatters:
+	case p.out, p.loss == lossMatters, p.queue.Full():
 		p.status = PathDegraded
 	default:
 		p.status = PathUp
@@ -155,6 +160,8 @@ func (p *path) hasHole() bool {
 	switch {
 	case full.Size == 0, tooLongForInterface:
 		return false
+	case p.queue.Full(): // It may have room for small packets only.
+		return p.state.hole
 	case largest.Sharp():
 		return p.state.hole || !p.out
 	case float64(full.Received) > 0.1*float64(full.Sent):

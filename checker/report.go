@@ -157,6 +157,7 @@ type Path struct {
 	Total         stats.Counters `json:"total"`
 	Full          FullSize       `json:"full_size"`
 	Flows         stats.FlowLoss `json:"flows"`
+	Queue         incident.Queue `json:"queue,omitzero"` // in which every packet waits now
 	Routing       route.Routing  `json:"routing,omitzero"`
 	Authenticated bool           `json:"authenticated"`
 }

@@ -54,6 +54,7 @@ func buildPath(out *Path, f *facts, p *path) {
 	out.Trips = s.Trips
 	out.Total = s.Total
 	out.Flows = obs.Flows
+	out.Queue = p.queue
 	out.RTT = RTT{
 		Known:    s.RTT.Known,
 		Smoothed: Seconds(s.RTT.Smoothed),
@@ -100,7 +101,10 @@ func (p *path) reason() string {
 // flaws describes what is wrong with a path that answers.
 func (p *path) flaws() string {
 	var notes []string
-	if p.status == PathDegraded {
+	if p.queue.Full() {
+		notes = append(notes, "a queue is full")
+	}
+	if p.loss == lossMatters {
 		notes = append(notes, "loss")
 	}
 	if p.counted != "" {

@@ -27,6 +27,10 @@ const lateMany = 5
 func ruleDelay(f *facts) []Finding {
 	var all []Finding
 	for peer, path := range f.peerPaths {
+		if path.queue.Full() {
+			all = append(all, queueFinding(f, peer, path))
+			continue
+		}
 		if !path.measured() {
 			continue
 		}
@@ -61,6 +65,32 @@ func ruleDelay(f *facts) []Finding {
 		})
 	}
 	return all
+}
+
+// queueFinding describes a path on which every packet waits.
+func queueFinding(f *facts, peer *peer, path *path) Finding {
+	q := path.queue
+
+	where := "a queue"
+	if q.AtPort() {
+		where = strings.TrimSpace("this node's port " + q.Port)
+	}
+
+	found := Finding{
+		Code:     CodePathDelay,
+		Severity: Warning,
+		Subject:  subject(peer, path),
+		Title:    units.Textf("%s link %d: %s is full, and packets wait %s", peer.node.Name, path.obs.Link, where, roundWait(q.Wait)),
+		Path:     f.edge(path),
+		Cause:    incident.Delay,
+		Evidence: units.Values{},
+	}
+	if w := window(&path.obs.Summary, 10*time.Second); w != nil {
+		found.Evidence = delayEvidence(f, path, w)
+	}
+	found.Evidence["wait"] = q.Wait.Duration()
+
+	return found
 }
 
 func delayEvidence(f *facts, path *path, w *stats.Window) units.Values {

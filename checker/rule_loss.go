@@ -70,7 +70,7 @@ func lossFinding(f *facts, peer *peer, path *path) Finding {
 
 	if wait := queueing(path); wait > 0 && found.Cause == incident.Loss {
 		found.Cause = incident.Delay
-		if queue := fullQueue(wait, share); found.Reason == "" {
+		if queue := fullQueue(f, wait, share); found.Reason == "" {
 			found.Reason = queue
 		} else {
 			found.Reason = queue + "; " + found.Reason
@@ -102,7 +102,10 @@ func queueing(path *path) time.Duration {
 }
 
 // fullQueue is the reason of an incident whose packets wait that long, and lose that share.
-func fullQueue(wait time.Duration, loss float64) string {
+func fullQueue(f *facts, wait time.Duration, loss float64) string {
+	if wait >= fullFrom(f) { // The incident has the present wait.
+		return units.Textf("the queue drops %s of the packets", units.Share(loss)).String()
+	}
 	return units.Textf("a queue is full: packets wait %s in it, and it drops %s of them", wait, units.Share(loss)).String()
 }
 

@@ -33,6 +33,7 @@ func stepIncidents(f *facts, prev *incident.State, drafts []Finding) incident.St
 	for k := range next.Open {
 		i := &next.Open[k]
 		shareFate(f, i)
+		followQueue(f, i)
 
 		where := pathsTarget(f, i)
 		describe(i, tell.withResets(i, tell.account(i, where)))

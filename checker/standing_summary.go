@@ -43,6 +43,9 @@ func addSummary(s *Standing, f *facts, open []Incident) {
 	if i != nil && i.Cause.Own() && !revived(f, i) && !i.Place.Has(f.local.ID) && f.split.Partitions[0].Quorate && !forcedQuorum(f) {
 		s.Summary[0] = i.Fault.Text
 	}
+	if i != nil && i.Queue.Full() && f.split.Transitive && outage == nil && !forcedQuorum(f) {
+		s.Summary[0] = blameQueue(f, i, s.Summary[0])
+	}
 
 	s.Reason = s.Summary[0]
 	for _, clause := range s.Summary[1:] {

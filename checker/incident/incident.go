@@ -46,6 +46,9 @@ type Incident struct {
 	Fault   Fault    `json:"fault,omitzero"`
 	Effects []Effect `json:"effects,omitempty"`
 
+	// Queue is the queue that delays the packets. It is zero if none is known.
+	Queue Queue `json:"queue,omitzero"`
+
 	// Instruction is the value that Advice puts into words. It is zero once the incident has ended.
 	Instruction Instruction `json:"instruction,omitzero"`
 

@@ -25,6 +25,9 @@ type Instruction struct {
 	// Reconnect says that the nodes of Target have lost paths to the others, too, which need repair as well.
 	Reconnect bool `json:"reconnect,omitempty"`
 
+	// Queue is the queue that ActionLimitTraffic empties, if it is known.
+	Queue Queue `json:"queue,omitzero"`
+
 	// Avoid is what must not be done meanwhile.
 	Avoid Caution `json:"avoid,omitempty"`
 

@@ -120,6 +120,7 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 		v.Paths = append(v.Paths, path)
 	}
 	v.Troubles = rep.Troubles()
+	v.Queues = rep.Queues()
 	v.Device = rep.DeviceBulletin()
 	v.Watchdog = rep.Watchdog()
 	for i := range rep.Incidents {

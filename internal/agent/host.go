@@ -127,3 +127,24 @@ func (f *machineFacts) interfaceMTU(local netip.Addr) int {
 	}
 	return 0
 }
+
+// portName returns the name of the port through which packets from an address leave, or "" if that is unknown. Several
+// ports have the name of their bond.
+func (f *machineFacts) portName(local netip.Addr) string {
+	if f == nil {
+		return ""
+	}
+
+	for i := range f.interfaces {
+		switch x := &f.interfaces[i]; {
+		case x.Address != local:
+		case len(x.Ports) == 1:
+			return x.Ports[0].Name
+		case len(x.Bonds) == 1:
+			return x.Bonds[0].Name
+		default:
+			return x.Name
+		}
+	}
+	return ""
+}

@@ -313,6 +313,7 @@ func (j *judge) observations(now time.Time) []checker.Observation {
 			Link:        peer.link,
 			Interval:    p.settings.Interval,
 			Interface:   facts.interfaceMTU(o.Local),
+			Port:        facts.portName(o.Local),
 			Routing:     route,
 		})
 	}

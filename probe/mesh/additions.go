@@ -113,6 +113,9 @@ func appendAdditions(buf []byte, v View, room int) []byte {
 	for _, t := range v.Troubles[:min(len(v.Troubles), maxTroubles)] {
 		add(tagTrouble, append(binary.AppendUvarint(nil, uint64(t.Node)), byte(t.Link), t.Cause))
 	}
+	for _, q := range v.Queues[:min(len(v.Queues), maxQueues)] {
+		add(tagQueue, q.encode())
+	}
 	for _, c := range v.Counters[:min(len(v.Counters), counters.Most)] {
 		if text := c.Owner + "|" + c.Name; len(text) <= maxCounter {
 			add(tagCounter, append(binary.AppendUvarint([]byte{c.Links}, c.Value), text...))
@@ -242,6 +245,8 @@ func (v *View) readAdditions(all []byte) error {
 		case tagTrouble:
 			t := Trouble{Node: uint32(d.uvarint(math.MaxUint32)), Link: int(d.byte()), Cause: d.byte()}
 			v.Troubles = append(v.Troubles, t)
+		case tagQueue:
+			v.Queues = append(v.Queues, d.queue())
 		case tagIncident:
 			v.Incidents = append(v.Incidents, d.incident())
 		case tagReceiver:
@@ -263,7 +268,7 @@ func (v *View) readAdditions(all []byte) error {
 			v.Counters = append(v.Counters, c)
 		}
 		switch {
-		case d.invalid || len(v.Troubles) > maxTroubles || len(v.Incidents) > maxIncidents ||
+		case d.invalid || len(v.Troubles) > maxTroubles || len(v.Queues) > maxQueues || len(v.Incidents) > maxIncidents ||
 			len(v.Receivers) > maxReceivers || len(v.Notices) > maxNotices || len(v.Counters) > counters.Most:
 			return ErrInvalid
 		case d.short:

@@ -1,0 +1,36 @@
+package incident
+
+import (
+	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+)
+
+// Queue is a queue in which Corosync's packets wait.
+type Queue struct {
+	// Wait is how much longer than usual a round trip takes now. It is zero once the queue is empty.
+	Wait units.Seconds `json:"wait"`
+
+	// Longest is the longest Wait of an incident.
+	Longest units.Seconds `json:"longest,omitempty"`
+
+	// InUse says that the token passes through the queue of an incident. On a spare link only knet's heartbeats do.
+	InUse bool `json:"in_use,omitempty"`
+
+	// Node is the node whose own port has the queue. It is zero if no agent has seen that, as for a queue on a line.
+	Node model.NodeRef `json:"node,omitzero"`
+
+	// Port is the name of that port, if it is known.
+	Port string `json:"port,omitempty"`
+
+	// Task loads the network at one end of the paths, such as "migration of guest 104 on pve1". It need not be the cause.
+	Task string `json:"task,omitempty"`
+
+	// TaskFor is how long Task has run.
+	TaskFor units.Seconds `json:"task_for,omitempty"`
+}
+
+// Full reports whether packets wait in the queue now.
+func (q Queue) Full() bool { return q.Wait > 0 }
+
+// AtPort reports whether the queue is that of a node's own port.
+func (q Queue) AtPort() bool { return q.Node.ID != 0 }

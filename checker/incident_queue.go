@@ -1,0 +1,212 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
+)
+
+// This file gives an incident the queue on its paths, and has the words for that.
+
+// followQueue updates the queue of an incident.
+func followQueue(f *facts, i *Incident) {
+	old := i.Queue
+	i.Queue.Wait = 0
+	if i.Cause != incident.Delay {
+		return
+	}
+
+	q := explainingQueue(queuesOn(f, i), i)
+	if !q.Full() {
+		return
+	}
+
+	// A full port drops bulletins, too. And it is seen to be empty a moment before the round trips are short again.
+	if old.AtPort() && !q.AtPort() && !seesQueueElsewhere(f, old.Node.ID, i) {
+		q.Node, q.Port, q.Task, q.TaskFor = old.Node, old.Port, old.Task, old.TaskFor
+	}
+
+	q.Longest = max(old.Longest, q.Wait)
+	q.InUse = preferred(f, i.Place.Link)
+	i.Queue = q
+}
+
+// preferred reports whether knet, in passive mode, uses a link while all work. It does not leave a link for being slow.
+func preferred(f *facts, number int) bool {
+	link, ok := f.in.Cluster.Link(number)
+	if !ok {
+		return true
+	}
+
+	return !slices.ContainsFunc(f.in.Cluster.Links, func(o topology.Link) bool {
+		return o.Priority > link.Priority || o.Priority == link.Priority && o.Number < link.Number
+	})
+}
+
+// holdsToken reports whether the token waits in the queue of an incident until Corosync sends it again. One lost packet
+// can then cost it.
+func holdsToken(f *facts, i *Incident) bool {
+	const placedIn = 5 * time.Second // The bulletins that tell where the queue is have to pass it.
+
+	return i.Queue.InUse && i.Queue.Wait.Duration() >= f.timers.TokenRetransmit && f.ago(i.Since) >= placedIn
+}
+
+// A seenQueue is a full queue according to the agent of one node.
+type seenQueue struct {
+	incident.Queue
+	by uint32
+}
+
+// queuesOn returns the full queues on the paths of an incident, as seen here and by the peers.
+func queuesOn(f *facts, i *Incident) []seenQueue {
+	var all []seenQueue
+	for _, p := range f.paths {
+		if p.queue.Full() && i.Place.Concerns(f.edge(p)) {
+			all = append(all, seenQueue{p.queue, f.local.ID})
+		}
+	}
+
+	for _, v := range f.views {
+		for _, q := range v.Queues {
+			delayed := func(t mesh.Trouble) bool {
+				onPath := t.Link == q.Link && i.Place.Concerns(incident.PathOf(v.Node, t.Node, t.Link))
+				return onPath && incident.CauseOf(t.Cause) == incident.Delay
+			}
+			if f.current(v) && slices.ContainsFunc(v.Troubles, delayed) {
+				all = append(all, seenQueue{peerQueue(f, v, q), v.Node})
+			}
+		}
+	}
+	return all
+}
+
+func peerQueue(f *facts, v *PeerView, q mesh.Queue) incident.Queue {
+	out := incident.Queue{Wait: Seconds(q.Wait), Task: q.Task, TaskFor: Seconds(q.TaskFor)}
+	if q.Own {
+		out.Node, out.Port = f.ref(v.Node), q.Port
+	}
+	return out
+}
+
+// seesQueueElsewhere reports whether the agent of a node sees a queue on the paths of an incident, but not at its port.
+func seesQueueElsewhere(f *facts, node uint32, i *Incident) bool {
+	return slices.ContainsFunc(queuesOn(f, i), func(q seenQueue) bool { return q.by == node && !q.AtPort() })
+}
+
+// explainingQueue returns the port through which all bad paths of an incident lead, or else the longest wait with the
+// newest task. It is zero if no queue is full.
+func explainingQueue(all []seenQueue, i *Incident) incident.Queue {
+	var port, line incident.Queue
+	for _, q := range all {
+		alone := []uint32{q.by}
+		onAllPaths := slices.Equal(i.Ends, alone) || slices.Equal(i.Across, alone) || i.Place.Inside
+		if q.AtPort() && onAllPaths && q.Wait > port.Wait {
+			port = q.Queue
+		}
+
+		line.Wait = max(line.Wait, q.Wait)
+		if q.Task != "" && (line.Task == "" || q.TaskFor < line.TaskFor) {
+			line.Task, line.TaskFor = q.Task, q.TaskFor
+		}
+	}
+	return cmp.Or(port, line)
+}
+
+// queueFault describes paths that delay packets, with the queue if that is known.
+func queueFault(q incident.Queue, where incident.Target) incident.Fault {
+	if q.Longest == 0 {
+		return faultOf(where, "%s delays packets", "%s delayed packets", namedPaths(where))
+	}
+
+	name := queuePlace(q, where)
+	fault := incident.Fault{Where: where}
+	fault.Past = units.Textf("%s was full: Corosync's packets waited up to %s", name, roundWait(q.Longest))
+
+	fault.Text = fault.Past
+	if q.Full() {
+		fault.Text = units.Textf("%s is full: Corosync's packets wait %s", name, roundWait(q.Wait))
+	}
+	return fault
+}
+
+// blameQueue returns the first clause of the summary of a split that a full queue causes. Before the split, that clause
+// would speak of lost contact.
+func blameQueue(f *facts, i *Incident, clause units.Text) units.Text {
+	if !f.split.Happened || f.split.Partitions[0].Basis != BasisObserved {
+		return i.Fault.Text
+	}
+	return units.Textf("%s, because %s is full", clause, queuePlace(i.Queue, i.Fault.Where))
+}
+
+// queuePlace names the port that has a queue, or else its paths.
+func queuePlace(q incident.Queue, paths incident.Target) string {
+	switch {
+	case !q.AtPort():
+		return namedPaths(paths).String()
+	case q.Port == "":
+		return q.Node.Name + "'s port" + onLink(paths.Link)
+	}
+	return q.Node.Name + "'s port " + q.Port
+}
+
+// roundWait rounds a wait, which changes with each packet.
+func roundWait(wait Seconds) time.Duration {
+	if wait.Duration() < time.Second {
+		return wait.Duration().Round(10 * time.Millisecond)
+	}
+	return wait.Duration().Round(100 * time.Millisecond)
+}
+
+// keepCure makes an order to repair the paths one to stop the traffic, as long as a queue on them is full. The cure does
+// not change because the effect is worse.
+func keepCure(in incident.Instruction, i *Incident) incident.Instruction {
+	repairs := in.Action == incident.ActionRepair || in.Action == incident.ActionRepairOrDevice
+	if repairs && i.Queue.Full() {
+		in.Action, in.Target.Address = incident.ActionLimitTraffic, ""
+	}
+	if in.Action == incident.ActionLimitTraffic {
+		in.Queue = i.Queue
+	}
+	return in
+}
+
+// limitTraffic words the action on a full queue.
+func (in worded) limitTraffic() string {
+	q := in.Queue
+	place := queuePlace(q, in.Target)
+	if q.Task == "" {
+		return fmt.Sprintf("stop or limit what fills %s, such as a backup, a replication or a migration", place)
+	}
+
+	began := units.Rough(max(q.TaskFor.Duration(), time.Second))
+	return fmt.Sprintf("stop or limit the %s, which began %s ago, or what else fills %s", q.Task, began, place)
+}
+
+// Queues returns the full queues of this node's paths for its peers, one for each link.
+func (r *Report) Queues() []mesh.Queue {
+	var all []mesh.Queue
+	for i := range r.Paths {
+		p := &r.Paths[i]
+		if !p.Queue.Full() {
+			continue
+		}
+
+		q := mesh.Queue{
+			Link: p.Link, Wait: p.Queue.Wait.Duration(), Own: p.Queue.AtPort(), Port: p.Queue.Port,
+			Task: p.Queue.Task, TaskFor: p.Queue.TaskFor.Duration(),
+		}
+		switch k := slices.IndexFunc(all, func(o mesh.Queue) bool { return o.Link == q.Link }); {
+		case k < 0:
+			all = append(all, q)
+		case q.Own && !all[k].Own, q.Own == all[k].Own && q.Wait > all[k].Wait:
+			all[k] = q
+		}
+	}
+	return all
+}
