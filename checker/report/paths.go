@@ -96,7 +96,7 @@ func (p *printer) mesh() {
 	}
 	p.line("%s", head)
 	for _, from := range nodes {
-		row := fmt.Sprintf("%-*s", label, units.Clip(from.Name, label))
+		row := fmt.Appendf(nil, "%-*s", label, units.Clip(from.Name, label))
 		for _, to := range nodes {
 			links := cells[[2]uint32{from.ID, to.ID}]
 			text := string(links)
@@ -108,7 +108,7 @@ func (p *printer) mesh() {
 			case len(links) > wide: // a peer is reachable if one link works
 				text = string(slices.MinFunc(links, func(a, b byte) int { return strings.IndexByte(best, a) - strings.IndexByte(best, b) }))
 			}
-			row += fmt.Sprintf(" %*s", cell, text)
+			row = fmt.Appendf(row, " %*s", cell, text)
 		}
 		p.line("%s", row)
 	}

@@ -200,7 +200,7 @@ func presentGap(paths []checker.Path) time.Duration {
 func bar(gap, token, membership time.Duration) string {
 	const cells = 60
 	at := func(d time.Duration) int {
-		return int(int64(cells) * int64(min(d, membership)) / int64(max(membership, 1)))
+		return int(cells * float64(max(min(d, membership), 0)) / float64(max(membership, 1)))
 	}
 	row := []rune(strings.Repeat(".", cells+1))
 	for i := range at(gap) {

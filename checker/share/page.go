@@ -112,27 +112,30 @@ func (d *Document) Points(s history.Series, _, _ time.Time, step time.Duration) 
 
 // describe returns an interface in one line.
 func describe(i nic.Interface) string {
-	text := fmt.Sprintf("%s on %s (%s, MTU %d)", i.Address, i.Name, i.Kind, i.MTU)
+	var text strings.Builder
+	add := func(format string, args ...any) { fmt.Fprintf(&text, format, args...) }
+
+	add("%s on %s (%s, MTU %d)", i.Address, i.Name, i.Kind, i.MTU)
 	if i.Tunnel != "" {
-		text += ", through a tunnel (" + i.Tunnel + ")"
+		add(", through a tunnel (%s)", i.Tunnel)
 	}
 	for _, b := range i.Bonds {
-		text += fmt.Sprintf("; %s is a bond of %d ports (%s)", b.Name, b.Ports, b.Mode)
+		add("; %s is a bond of %d ports (%s)", b.Name, b.Ports, b.Mode)
 		if len(b.Down) > 0 {
-			text += ", of which " + strings.Join(b.Down, " and ") + " cannot be used"
+			add(", of which %s cannot be used", strings.Join(b.Down, " and "))
 		}
 	}
 	for _, p := range i.Ports {
-		text += fmt.Sprintf("; port %s", p.Name)
+		add("; port %s", p.Name)
 		if p.Speed > 0 {
-			text += fmt.Sprintf(" with %d Mbit/s", p.Speed)
+			add(" with %d Mbit/s", p.Speed)
 		}
 		if p.HalfDuplex {
-			text += ", half duplex"
+			add(", half duplex")
 		}
 		if p.Driver != "" {
-			text += " (" + p.Driver + ")"
+			add(" (%s)", p.Driver)
 		}
 	}
-	return text
+	return text.String()
 }

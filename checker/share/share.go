@@ -17,6 +17,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/page"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/reports/bounds"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
@@ -98,7 +99,6 @@ const (
 	mostElements = 100_000 // in all lists together
 	mostDepth    = 24
 	mostNodes    = 128
-	mostName     = 253 // bytes, as in DNS
 )
 
 // DecodeError is the reason why a Document is refused.
@@ -160,10 +160,7 @@ func (d *Document) check() error {
 		length, most int
 	}{
 		{"report.cluster.nodes", len(r.Cluster.Nodes), mostNodes},
-		{"report.cluster.links", len(r.Cluster.Links), 8},
 		{"report.outcome.partitions", partitions, mostNodes},
-		{"report.incidents", len(r.Incidents), 1000},
-		{"report.past", len(r.Past), 1000},
 	} {
 		if list.length > list.most {
 			return &DecodeError{list.place, fmt.Sprintf("%d elements; at most %d are accepted", list.length, list.most), hintSize}
@@ -171,10 +168,13 @@ func (d *Document) check() error {
 	}
 	ids := map[uint32]bool{}
 	for _, n := range r.Cluster.Nodes {
-		if ids[n.ID] || len(n.Name) > mostName {
-			return &DecodeError{"report.cluster.nodes", fmt.Sprintf("node %d appears twice, or has a name of more than %d bytes", n.ID, mostName), hintVersion}
+		if ids[n.ID] {
+			return &DecodeError{"report.cluster.nodes", fmt.Sprintf("node %d appears twice", n.ID), hintVersion}
 		}
 		ids[n.ID] = true
+	}
+	if e := bounds.Check(r); e != nil {
+		return &DecodeError{"report." + e.Place, e.Reason, hintVersion}
 	}
 	return nil
 }

@@ -15,7 +15,10 @@ import (
 type Matrix struct {
 	Nodes []checker.Node // by site, then by id
 	Links []int
-	paths []Path // by from, to and link, in the order of Nodes and Links
+
+	// measured has the paths of the pairs that the report has data about, by the indices of both nodes. An agent that
+	// watches a thousand hosts has none about most pairs.
+	measured map[[2]int][]Path
 }
 
 // Path is one link from one node to another, as measured by the first.
@@ -40,15 +43,10 @@ func NewMatrix(r *checker.Report) Matrix {
 			m.Links = append(m.Links, l.Number)
 		}
 	}
-	n, place := len(m.Nodes), make(map[uint32]int, len(m.Nodes))
-	m.paths = make([]Path, n*n*len(m.Links))
-	for i, from := range m.Nodes {
-		place[from.ID] = i
-		for k, to := range m.Nodes {
-			for l, link := range m.Links {
-				m.paths[(i*n+k)*len(m.Links)+l] = Path{From: from.NodeRef, To: to.NodeRef, Link: link}
-			}
-		}
+	m.measured = map[[2]int][]Path{}
+	place := make(map[uint32]int, len(m.Nodes))
+	for i := range m.Nodes {
+		place[m.Nodes[i].ID] = i
 	}
 	share := func(silent, worst checker.Seconds) float64 {
 		return min(1, units.Ratio(max(silent, worst).Duration(), r.Timeouts.Token.Duration()))
@@ -60,7 +58,9 @@ func NewMatrix(r *checker.Report) Matrix {
 		if !known || !alsoKnown || l < 0 {
 			return new(Path)
 		}
-		return &m.paths[(i*n+k)*len(m.Links)+l]
+		paths := m.Between(i, k)
+		m.measured[[2]int{i, k}] = paths
+		return &paths[l]
 	}
 	for i := range r.Mesh {
 		row := &r.Mesh[i]
@@ -94,16 +94,24 @@ func NewMatrix(r *checker.Report) Matrix {
 
 // Between returns the paths from one node to another, by link. The numbers are indices of Nodes.
 func (m *Matrix) Between(from, to int) []Path {
-	i := (from*len(m.Nodes) + to) * len(m.Links)
-	return m.paths[i : i+len(m.Links)]
+	if paths, ok := m.measured[[2]int{from, to}]; ok {
+		return paths
+	}
+
+	paths := make([]Path, len(m.Links))
+	for l, link := range m.Links {
+		paths[l] = Path{From: m.Nodes[from].NodeRef, To: m.Nodes[to].NodeRef, Link: link}
+	}
+	return paths
 }
 
 // From returns the paths of a node, the worst first.
 func (m *Matrix) From(node uint32) []Path {
 	var out []Path
-	for _, p := range m.paths {
-		if p.From.ID == node && p.To.ID != node {
-			out = append(out, p)
+	from := slices.IndexFunc(m.Nodes, func(n checker.Node) bool { return n.ID == node })
+	for to := range m.Nodes {
+		if from >= 0 && m.Nodes[to].ID != node {
+			out = append(out, m.Between(from, to)...)
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Path) int {

@@ -42,7 +42,7 @@ func linkDies(c model.Cluster, network paths, times int, checkpoint func() error
 		return nil, nil
 	}
 	if c.Timeouts.Token > longestToken {
-		return nil, refuse("totem.token is in milliseconds: 3000 is three seconds",
+		return nil, refuse("totem.token is in milliseconds; choose a shorter one",
 			"the effective token timeout is %s; the model supports up to %s", units.Round(c.Timeouts.Token), units.Round(longestToken))
 	}
 	out := &LinkDeath{Link: c.Preferred().Number, Trials: times * min(64, max(12, 1600/(len(c.Nodes)*len(c.Nodes))))}

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -178,9 +177,7 @@ func writeIncident(w io.Writer, i checker.Incident, state, front string) {
 // writeEvidence prints the outages and packets of the newest incident with a key, if it has any.
 func (r *incidentsRun) writeEvidence(ctx context.Context, source *client.Agent, key string) error {
 	var s past.SheetAnswer
-	err := source.Get(ctx, "/api/v1/sheet?"+url.Values{"incident": {key}}.Encode(), client.Slow, func(body io.Reader) error {
-		return json.NewDecoder(body).Decode(&s)
-	})
+	err := source.GetJSON(ctx, "/api/v1/sheet?"+url.Values{"incident": {key}}.Encode(), client.Slow, &s)
 	if err != nil || s.Sheet == nil || s.Incident == nil || s.Figures == nil || len(s.Pairs) == 0 {
 		return err
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -127,7 +126,7 @@ func migrationFacts(ctx context.Context, agent *client.Agent) (*migrate.Facts, e
 	const wait = 10 * time.Second // The agent reads logs and its history.
 
 	facts := &migrate.Facts{}
-	err := agent.Get(ctx, "/api/v1/migration", wait, func(body io.Reader) error { return json.NewDecoder(body).Decode(facts) })
+	err := agent.GetJSON(ctx, "/api/v1/migration", wait, facts)
 
 	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusNotFound {
 		return nil, &hinted{fmt.Errorf("%s knows nothing about migrations", agent), "upgrade that agent, and restart it"}

@@ -79,7 +79,7 @@ func (t Trace) String() string {
 // usually answer prove nothing.
 func (r Routing) Difference() string {
 	usual, now := r.Usual.Hops, r.Now.Hops
-	if r.Now.Refused != "" && r.Usual.Refused == "" {
+	if r.Now.Refused != "" && r.Usual.Refused == "" && len(now) > 0 {
 		return fmt.Sprintf("hop %d, %s, reports: %s", len(now), now[len(now)-1].Addr, r.Now.Refused)
 	}
 	if r.Now.At.IsZero() {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"sync/atomic"
@@ -20,7 +21,7 @@ const (
 	Quick = 3 * time.Second // The time for a report.
 	Slow  = time.Minute     // The time for a record or a document.
 
-	maxAnswer    = 1 << 30 // This is ten times a record of several days.
+	maxRecord    = 1 << 30 // This is ten times a record of several days.
 	maxRedirects = 10
 )
 
@@ -82,6 +83,27 @@ func NewThrough(text string, through *http.Client) (*Agent, error) {
 	return a, nil
 }
 
+// Vet makes the agent pass each new connection to check, before anything is sent. An error of check ends the request. It
+// is for an agent from New that has not been asked yet.
+func (a *Agent) Vet(check func(context.Context, net.Conn) error) {
+	a.client.Transport.(*http.Transport).DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		// The transport lets a dial outlast its request.
+		ctx, cancel := context.WithTimeout(ctx, Slow)
+		defer cancel()
+
+		conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		if err := check(ctx, conn); err != nil {
+			_ = conn.Close() // Nothing was sent.
+			return nil, err
+		}
+
+		return conn, nil
+	}
+}
+
 // String returns the URL of the agent without a user and a password.
 func (a *Agent) String() string { return a.base.Load().String() }
 
@@ -93,18 +115,18 @@ func (a *Agent) Trace(ctx context.Context, last time.Duration) (*trace.Trace, er
 	}
 
 	var t *trace.Trace
-	err := a.Get(ctx, path, Slow, func(body io.Reader) (err error) {
-		t, err = trace.Decode(body)
+	err := a.get(ctx, path, Slow, func(response *http.Response) (err error) {
+		t, err = trace.Decode(io.LimitReader(response.Body, maxRecord))
 		return err
 	})
 
 	return t, err
 }
 
-// Get requests a path, which may have a query, and passes the body of a successful answer to read. Its error is an
-// *Error.
+// Get requests a path, which may have a query, and passes the body of a successful answer to read. It refuses a
+// body that is too large. Its error is an *Error.
 func (a *Agent) Get(ctx context.Context, path string, wait time.Duration, read func(io.Reader) error) error {
-	return a.get(ctx, path, wait, func(response *http.Response) error { return read(io.LimitReader(response.Body, maxAnswer)) })
+	return a.get(ctx, path, wait, func(response *http.Response) error { return read(&bounded{body: response.Body, limit: maxPast}) })
 }
 
 func (a *Agent) get(ctx context.Context, path string, wait time.Duration, read func(*http.Response) error) error {

@@ -37,6 +37,16 @@ func (e *Error) Unwrap() error { return e.err }
 // Hints returns what the user can do.
 func (e *Error) Hints() []string { return []string{e.hint} }
 
+// StrangerError means that a process of another user listens in the place of this host's agent.
+type StrangerError struct {
+	User string
+	Port int
+}
+
+func (e *StrangerError) Error() string {
+	return fmt.Sprintf("a process of user %s has port %d, in the place of the agent", e.User, e.Port)
+}
+
 // StartCommand starts the agent of the Debian package.
 const StartCommand = "systemctl start quorumwatch"
 
@@ -60,6 +70,7 @@ func (a *Agent) failure(err error) *Error {
 	e := &Error{Place: a.String(), Reason: err.Error(), Brief: "the agent does not answer", hint: hintListen, err: err}
 	untrusted, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	_, isOther := errors.AsType[otherCertificateError](err)
+	stranger, isStranger := errors.AsType[*StrangerError](err)
 	_, isUnresolved := errors.AsType[*net.DNSError](err)
 
 	switch {
@@ -73,6 +84,10 @@ func (a *Agent) failure(err error) *Error {
 		if a.address.isLoopback() {
 			e.hint = "start the agent with '" + StartCommand + "'; if it runs, check web.listen; --agent asks another host"
 		}
+
+	case isStranger:
+		e.Brief = e.Reason
+		e.hint = fmt.Sprintf("'ss -ltnp sport = %d' shows it; if it is a tunnel or a demo that you trust, use --agent %s", stranger.Port, a)
 
 	case isUnresolved:
 		e.Brief = "the name does not resolve"

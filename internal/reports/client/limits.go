@@ -4,16 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-
-	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
 // The limits of an answer, which docs/limits.md states. The size alone does not bound the memory: the three bytes "{},"
 // in a list become a struct of more than a kilobyte.
 const (
-	maxReport    = 16 << 20
-	maxIncidents = 8 * maxReport // An agent keeps 1000 incidents, and its report has 50.
+	maxReport = 16 << 20
+	maxPast   = 8 * maxReport // An agent keeps 1000 incidents, and its report has 50.
 
 	// maxList holds the 7,936 directed paths of 32 nodes with 8 links.
 	maxList = 1 << 13
@@ -23,31 +20,32 @@ const (
 
 	// maxDepth is several times the depth of a report.
 	maxDepth = 64
-
-	// The views have a cell for each pair of nodes and each link.
-	maxNodes = 1024
-	maxLinks = 8 * totem.MaxLinks
 )
 
 // counts has the numbers of all entries of lists, and of all fields of objects, in a JSON text.
 type counts struct{ entries, fields int }
 
 var (
-	maxReportCounts   = counts{entries: 1 << 17, fields: 1 << 20}
-	maxIncidentCounts = counts{entries: 8 * maxReportCounts.entries, fields: 8 * maxReportCounts.fields}
+	maxReportCounts = counts{entries: 1 << 17, fields: 1 << 20}
+	maxPastCounts   = counts{entries: 8 * maxReportCounts.entries, fields: 8 * maxReportCounts.fields}
 )
 
 // errTooLarge means that an answer is past a limit.
 var errTooLarge = errors.New("the answer is too large")
 
-// readBounded reads a body of at most limit bytes.
-func readBounded(body io.Reader, limit int) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(body, int64(limit)+1))
-	if len(text) > limit {
-		return nil, fmt.Errorf("%w: the limit is %d MiB", errTooLarge, limit>>20)
+// bounded is a body that fails once more than limit bytes were read.
+type bounded struct {
+	body        io.Reader
+	limit, read int
+}
+
+func (b *bounded) Read(p []byte) (int, error) {
+	n, err := b.body.Read(p)
+	if b.read += n; b.read > b.limit {
+		return 0, fmt.Errorf("%w: the limit is %d MiB", errTooLarge, b.limit>>20)
 	}
 
-	return text, err
+	return n, err
 }
 
 // checkCounts refuses a JSON text whose lists and objects would take too much memory. It leaves the syntax to package json,
@@ -126,13 +124,4 @@ func endOfString(text []byte, start int) int {
 	}
 
 	return len(text)
-}
-
-// checkCluster refuses a cluster whose views would take too much memory.
-func checkCluster(c *checker.Cluster) error {
-	if len(c.Nodes) > maxNodes || len(c.Links) > maxLinks {
-		return fmt.Errorf("%w: it has more than %d nodes or %d links", errTooLarge, maxNodes, maxLinks)
-	}
-
-	return nil
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/bounds"
 )
 
 // Reading is a report, and the time at which it arrived.
@@ -42,7 +44,7 @@ func (a *Agent) Read(ctx context.Context, wait time.Duration) (Reading, error) {
 	err := a.get(ctx, path, wait, func(response *http.Response) (err error) {
 		reading.received = time.Now()
 		reading.At = clockOf(response.Header, reading.received)
-		text, err = readBounded(response.Body, maxReport)
+		text, err = io.ReadAll(&bounded{body: response.Body, limit: maxReport})
 		return err
 	})
 	if err != nil {
@@ -74,8 +76,8 @@ func (a *Agent) decodeReport(path string, text []byte, r *checker.Report) error 
 	if err := json.Unmarshal(text, r); err != nil {
 		return a.unreadable(path, text, err)
 	}
-	if err := checkCluster(&r.Cluster); err != nil {
-		return a.unreadable(path, nil, err)
+	if err := bounds.Check(r); err != nil {
+		return a.unreadable(path, nil, fmt.Errorf("%w: %w", errTooLarge, err))
 	}
 
 	return nil
@@ -100,17 +102,22 @@ func clockOf(header http.Header, now time.Time) time.Time {
 func (a *Agent) Incidents(ctx context.Context, query url.Values) (open, past []checker.Incident, err error) {
 	var list struct{ Open, Past []checker.Incident }
 
-	err = a.Get(ctx, "/api/v1/incidents?"+query.Encode(), Slow, func(body io.Reader) error {
-		text, err := readBounded(body, maxIncidents)
+	err = a.GetJSON(ctx, "/api/v1/incidents?"+query.Encode(), Slow, &list)
+
+	return list.Open, list.Past, err
+}
+
+// GetJSON requests a path, which may have a query, and decodes an answer that is within the limits for the past.
+func (a *Agent) GetJSON(ctx context.Context, path string, wait time.Duration, value any) error {
+	return a.Get(ctx, path, wait, func(body io.Reader) error {
+		text, err := io.ReadAll(body)
 		if err != nil {
 			return err
 		}
-		if err := checkCounts(text, maxIncidentCounts); err != nil {
+		if err := checkCounts(text, maxPastCounts); err != nil {
 			return err
 		}
 
-		return json.Unmarshal(text, &list)
+		return json.Unmarshal(text, value)
 	})
-
-	return list.Open, list.Past, err
 }

@@ -90,7 +90,7 @@ func TestDecodingIsBounded(t *testing.T) {
 		"numbers instead of paths":  {`{"paths":` + listOf(333_334, "0") + "}", true},
 		"behind a quote":            {`{"software":"\"\\","PATHS":` + listOf(333_334, "{}") + "}", true},
 		"many short lists":          {`{"paths":` + listOf(500, windows(500)) + "}", true},
-		"too many nodes":            {`{"cluster":{"nodes":` + listOf(maxNodes+1, "{}") + "}}", true},
+		"too many nodes":            {`{"cluster":{"nodes":` + listOf(1025, "{}") + "}}", true},
 		"deep":                      {strings.Repeat("[", 100_000), true},
 		"endless":                   {"", true},
 		"the longest list":          {`{"paths":` + listOf(maxList, "{}") + "}", false},

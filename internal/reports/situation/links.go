@@ -73,8 +73,9 @@ func (s *linkStates) readProbes() {
 	for a := range s.Nodes {
 		for b := range a {
 			unused := s.hasLeft(a) || s.hasLeft(b)
+			there, back := s.Between(a, b), s.Between(b, a)
 			for l := range s.Links {
-				s.set(pair{a, b}, l, max(healthOf(&s.Between(a, b)[l], unused), healthOf(&s.Between(b, a)[l], unused)))
+				s.set(pair{a, b}, l, max(healthOf(&there[l], unused), healthOf(&back[l], unused)))
 			}
 		}
 	}

@@ -81,7 +81,8 @@ func (x *screen) site(site *situation.Site, label string, e extent) {
 func votes(b situation.Ballot) string {
 	const most = 9
 
-	if b.Expected == 0 || b.Expected > most {
+	possible := 0 <= b.Votes && b.Votes <= b.Expected
+	if b.Expected == 0 || b.Expected > most || !possible {
 		return ""
 	}
 

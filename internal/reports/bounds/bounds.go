@@ -1,0 +1,94 @@
+// Package bounds refuses a Report from another program if its views would be much larger than itself. No agent makes such
+// a Report. The readers bound the size of the JSON text before they decode it. The package is pure.
+package bounds
+
+import (
+	"fmt"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
+)
+
+// The limits, which docs/limits.md states.
+const (
+	maxNodes     = 1024
+	maxSites     = 128
+	maxIncidents = 1000
+
+	// maxSameKey applies to open incidents. A finding is shown once for each that has its key.
+	maxSameKey = 4
+
+	// maxName is in bytes, as in DNS. The views repeat a name for each pair of nodes.
+	maxName = 253
+
+	// maxPaths bounds the views that have a cell for each pair of nodes and each link. It holds maxNodes hosts, which have
+	// one link for IPv4 and one for IPv6.
+	maxPaths = 2 * maxNodes * maxNodes
+)
+
+// Error says which part of a Report is past a limit.
+type Error struct {
+	// Place is the path of a field in the JSON form, such as "cluster.nodes".
+	Place  string
+	Reason string
+}
+
+func (e *Error) Error() string { return e.Place + ": " + e.Reason }
+
+// Check returns nil if a Report is within the limits.
+func Check(r *checker.Report) *Error {
+	if e := checkLengths(r); e != nil {
+		return e
+	}
+	if e := checkNodes(r.Cluster.Nodes); e != nil {
+		return e
+	}
+
+	keys := map[string]int{}
+	for i := range r.Incidents {
+		key := r.Incidents[i].Key
+		if keys[key]++; keys[key] > maxSameKey {
+			return &Error{"incidents", fmt.Sprintf("more than %d have the key %.40q", maxSameKey, key)}
+		}
+	}
+
+	return nil
+}
+
+func checkLengths(r *checker.Report) *Error {
+	nodes, links := len(r.Cluster.Nodes), len(r.Cluster.Links)
+
+	for _, list := range []struct {
+		place        string
+		length, most int
+	}{
+		{"cluster.nodes", nodes, maxNodes},
+		{"cluster.links", links, min(totem.MaxLinks, maxPaths/max(nodes*nodes, 1))},
+		{"incidents", len(r.Incidents), maxIncidents},
+		{"past", len(r.Past), maxIncidents},
+	} {
+		if list.length > list.most {
+			return &Error{list.place, fmt.Sprintf("%d elements; at most %d are accepted", list.length, list.most)}
+		}
+	}
+
+	return nil
+}
+
+func checkNodes(nodes []checker.Node) *Error {
+	sites := map[string]bool{}
+
+	for i := range nodes {
+		n := &nodes[i]
+		if len(n.Name) > maxName || len(n.Site) > maxName {
+			return &Error{"cluster.nodes", fmt.Sprintf("node %d or its site has a name of more than %d bytes", n.ID, maxName)}
+		}
+		sites[n.Site] = true
+	}
+
+	if len(sites) > maxSites {
+		return &Error{"cluster.nodes", fmt.Sprintf("%d sites; at most %d are accepted", len(sites), maxSites)}
+	}
+
+	return nil
+}
