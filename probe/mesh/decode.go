@@ -124,8 +124,12 @@ func (d *decoder) uvarint(most uint64) uint64 {
 	return x
 }
 
+// maxDuration bounds each duration of a View, so that readers can add and subtract them.
+const maxDuration = 20 * 365 * 24 * time.Hour
+
+// duration reads a number of units. It shortens one that is too long, because the rest of the View is still of use.
 func (d *decoder) duration(unit time.Duration) time.Duration {
-	return time.Duration(d.uvarint(uint64(math.MaxInt64/unit))) * unit
+	return min(time.Duration(d.uvarint(uint64(math.MaxInt64/unit)))*unit, maxDuration)
 }
 
 // peer reads the paths of one peer.

@@ -65,7 +65,8 @@ func (d *decoder) watchdog() Watchdog {
 
 	for _, t := range w.times() {
 		zigzag := d.uvarint(math.MaxInt64 / uint64(watchdogUnit))
-		*t = time.Duration(int64(zigzag>>1)^-int64(zigzag&1)) * watchdogUnit
+		steps := time.Duration(int64(zigzag>>1) ^ -int64(zigzag&1))
+		*t = min(max(steps*watchdogUnit, -maxDuration), maxDuration)
 	}
 	return w
 }

@@ -23,3 +23,13 @@ func TestWatchdog(t *testing.T) {
 		}
 	}
 }
+
+// TestDurationsAreBounded checks that no sum of a peer's durations can overflow.
+func TestDurationsAreBounded(t *testing.T) {
+	const century = 100 * 365 * 24 * time.Hour
+
+	got, err := Decode(Encode(nil, View{Pause: century, Watchdog: Watchdog{Known: true, Up: century, ResetAgo: -century}}))
+	if w := got.Watchdog; err != nil || got.Pause != maxDuration || w.Up != maxDuration || w.ResetAgo != -maxDuration {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
