@@ -57,8 +57,10 @@ const (
 
 func (h *hub) login(w http.ResponseWriter, r *http.Request, _ store.Token) error {
 	// Counting, checking and logging are one step; otherwise concurrent requests would all pass the limit.
-	h.passwordMu.Lock()
-	defer h.passwordMu.Unlock()
+	return h.passwords.do(r.Context(), func() error { return h.tryPassword(w, r) })
+}
+
+func (h *hub) tryPassword(w http.ResponseWriter, r *http.Request) error {
 	name := r.PostForm.Get("name")
 	attempt := store.Event{At: time.Now(), Address: client(r), Action: refused, Subject: strings.Clone(name[:min(len(name), 200)])}
 	wrong, err := h.countRefused(r.Context(), attempt)
@@ -133,8 +135,10 @@ func (h *hub) showAccount(w http.ResponseWriter, r *http.Request, by store.Token
 }
 
 func (h *hub) setPassword(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	h.passwordMu.Lock()
-	defer h.passwordMu.Unlock()
+	return h.passwords.do(r.Context(), func() error { return h.replacePassword(w, r, by) })
+}
+
+func (h *hub) replacePassword(w http.ResponseWriter, r *http.Request, by store.Token) error {
 	if err := h.Store.CheckPassword(r.Context(), by.Owner, r.PostForm.Get("old")); errors.Is(err, store.ErrNotFound) {
 		return &failure{http.StatusForbidden, "wrong current password", "try again"}
 	} else if err != nil {

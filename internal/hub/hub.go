@@ -16,7 +16,6 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -51,11 +50,11 @@ var style string
 
 type hub struct {
 	Config
-	pages      *template.Template
-	passwordMu sync.Mutex    // one password is checked at a time, because each takes 50 ms of CPU time
-	unlogged   []store.Event // These wrong passwords could not be added to the audit log. passwordMu guards them.
-	receiving  slots
-	decoding   slots
+	pages     *template.Template
+	passwords slots         // one password is checked at a time, because each takes 50 ms of CPU time
+	unlogged  []store.Event // These wrong passwords could not be added to the audit log. The slot of passwords guards them.
+	receiving slots
+	decoding  slots
 }
 
 // access is who may make a request.
@@ -113,7 +112,7 @@ func New(c Config) (http.Handler, error) {
 	if _, err := t.Parse(pages); err != nil {
 		return nil, err
 	}
-	h := &hub{Config: c, pages: t, receiving: make(slots, maxReceiving), decoding: make(slots, maxDecoding)}
+	h := &hub{Config: c, pages: t, passwords: make(slots, 1), receiving: make(slots, maxReceiving), decoding: make(slots, maxDecoding)}
 	mux := http.NewServeMux()
 	for _, r := range h.routes() {
 		mux.Handle(r.pattern, h.serve(r))

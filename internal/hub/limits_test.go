@@ -2,13 +2,16 @@ package hub
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
 	"net/url"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -19,6 +22,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/share"
 	"github.com/quorumwatch/quorumwatch/internal/hub/store"
+	"github.com/quorumwatch/quorumwatch/internal/testing/caps"
 	"github.com/quorumwatch/quorumwatch/internal/testing/storetest"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -131,4 +135,57 @@ func wrongUploads(w *world) {
 	for _, r.Schema = range []int{1, checker.SchemaVersion + 1} {
 		refused(encoded(share.Document{Schema: share.SchemaVersion, Report: r}), -1, http.StatusUnprocessableEntity, "report.schema")
 	}
+}
+
+func TestPageBuffer(t *testing.T) {
+	ctx, hangUp := context.WithCancel(t.Context())
+	b := &pageBuffer{request: ctx}
+
+	if _, err := b.Write(make([]byte, maxPage+1)); err == nil {
+		t.Error("the page may have any size")
+	}
+
+	hangUp()
+	d := &share.Document{Report: checkertest.Report(time.Now(), checkertest.Healthy, 2, 1)}
+	if err := share.Page(b, d); !errors.Is(err, context.Canceled) {
+		t.Errorf("after the end of the request: got %v", err)
+	}
+}
+
+// FuzzQuery sends a text as the query and as the form of a route. None may panic, fail with an internal error, or exceed
+// the caps.
+func FuzzQuery(f *testing.F) {
+	w := newWorld(f, filepath.Join(f.TempDir(), "hub.db"))
+	text := document(f, "prod", "192.0.2.1")
+	routes := (&hub{}).routes()
+
+	for i := range routes {
+		f.Add(uint8(i), "q=node:%00+%ff+10.0.0.0/0&before=zzzzzzzzzzzzzz&days=1&name=%00%ff&groups=%00&audience=group:%00&scope=read")
+	}
+	f.Add(uint8(0), "from=9999-01-01&q="+strings.Repeat("a+", 8000))
+
+	f.Fuzz(func(t *testing.T, number uint8, query string) {
+		w := &world{TB: t, db: w.db, handler: w.handler}
+		route := routes[int(number)%len(routes)]
+
+		who, id := "owner", ""
+		if route.access == admin {
+			who = "administrator"
+		}
+		if strings.Contains(route.pattern, "{id}") {
+			id = w.upload(store.Private, text).String()
+		}
+
+		method, path, _ := strings.Cut(route.pattern, " ")
+		path = strings.NewReplacer("{$}", "", "{id}", id, "{name}", "group", "{secret}", "x").Replace(path)
+		if _, err := url.ParseRequestURI(path + "?" + query); err == nil && !strings.Contains(query, " ") {
+			path += "?" + query
+		}
+
+		caps.Run(t, method+" "+path, 128<<20, func() {
+			if out := w.request(who, method, path, []byte(query)); out.Code == http.StatusInternalServerError {
+				t.Errorf("%s %.200s: status %d", method, path, out.Code)
+			}
+		})
+	})
 }

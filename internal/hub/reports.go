@@ -2,6 +2,7 @@ package hub
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -111,7 +112,7 @@ func (h *hub) read(r *http.Request, who string, found store.Report) ([]byte, err
 
 // draw writes the page of a report. The browser gives it no rights: no scripts, no forms, no access to the hub.
 func (h *hub) draw(w http.ResponseWriter, r *http.Request, who string, found store.Report) error {
-	var b bytes.Buffer
+	b := pageBuffer{request: r.Context()}
 	err := h.decoding.do(r.Context(), func() error {
 		text, err := h.read(r, who, found)
 		if err != nil {
@@ -129,8 +130,30 @@ func (h *hub) draw(w http.ResponseWriter, r *http.Request, who string, found sto
 
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; sandbox")
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, _ = w.Write(b.Bytes())
+	_, _ = w.Write(b.text)
 	return nil
+}
+
+// maxPage is several times the page of the largest cluster.
+const maxPage = 64 << 20
+
+// pageBuffer collects a page. It stops the template once the request has ended, or the page is too large.
+type pageBuffer struct {
+	request context.Context
+	text    []byte
+}
+
+func (b *pageBuffer) Write(p []byte) (int, error) {
+	if err := b.request.Err(); err != nil {
+		return 0, err
+	}
+	if len(b.text)+len(p) > maxPage {
+		reason := fmt.Sprintf("the page of this report is larger than %d MB", maxPage>>20)
+		return 0, &failure{http.StatusUnprocessableEntity, reason, "download the report as JSON"}
+	}
+
+	b.text = append(b.text, p...)
+	return len(p), nil
 }
 
 // owned returns a report of the account.

@@ -45,7 +45,7 @@ func (s slots) do(ctx context.Context, f func() error) error {
 		defer func() { <-s }()
 		return f()
 	case <-ctx.Done():
-		return &failure{http.StatusServiceUnavailable, "the hub is busy with other reports", "try again in a minute"}
+		return &failure{http.StatusServiceUnavailable, "the hub is busy with other requests", "try again in a minute"}
 	}
 }
 
