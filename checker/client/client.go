@@ -41,8 +41,12 @@ type Reading struct {
 	Age time.Duration
 }
 
-// Outdated reports whether the agent hangs. Its report then says nothing about the present, however good it looks.
-func (r Reading) Outdated() bool { return age.Age(r.Age).Outdated() }
+// Outdated reports whether the report says nothing about the present, however good it looks. Either the agent hangs, or
+// the report is dated in the future, so that its true age is unknown. Age is negative then.
+func (r Reading) Outdated() bool {
+	old := age.Age(r.Age)
+	return old.Outdated() || old.Ahead()
+}
 
 // Report returns the agent's newest report. It refuses one of more than 16 MiB.
 func (c *Client) Report(ctx context.Context) (Reading, error) {

@@ -12,14 +12,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/client"
 )
 
-// startAgent starts a stand-in for the agent of a cluster with a failing link.
-func startAgent() *httptest.Server { return httptest.NewServer(agentWith(0, 0)) }
+// startAgent starts a stand-in for the agent of a healthy cluster.
+func startAgent() *httptest.Server { return httptest.NewServer(agentWith(checkertest.Healthy, 0, 0)) }
 
 // agentWith answers as an agent whose clock is ahead by skew, and whose report has an age.
-func agentWith(skew, age time.Duration) http.Handler {
+func agentWith(state checkertest.State, skew, age time.Duration) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		now := time.Now().Add(skew)
-		report := checkertest.Report(now.Add(-age), checkertest.Degraded, 5, 2)
+		report := checkertest.Report(now.Add(-age), state, 5, 2)
 
 		var answer any = report
 		if r.URL.Path == "/api/v1/incidents" {
@@ -44,12 +44,12 @@ func newClient(t *testing.T, address string, httpClient *http.Client) *client.Cl
 
 func TestAgeComesFromTheAgentsClock(t *testing.T) {
 	for _, skew := range []time.Duration{-time.Hour, 0, time.Hour} {
-		for _, age := range []time.Duration{0, time.Hour} {
-			s := httptest.NewServer(agentWith(skew, age))
+		for _, age := range []time.Duration{0, time.Hour, -time.Hour} {
+			s := httptest.NewServer(agentWith(checkertest.Healthy, skew, age))
 			t.Cleanup(s.Close)
 
 			r, err := newClient(t, s.URL, nil).Report(t.Context())
-			if err != nil || r.Outdated() != (age > 0) || (r.Age-age).Abs() > 3*time.Second {
+			if err != nil || r.Outdated() != (age != 0) || (r.Age-age).Abs() > 3*time.Second {
 				t.Errorf("skew %v, age %v: got %v, %v", skew, age, r.Age, err)
 			}
 		}
@@ -77,7 +77,7 @@ func TestTLSAndLogin(t *testing.T) {
 		case r.URL.Path == "/moved/api/v1/report":
 			http.Redirect(w, r, stranger.URL, http.StatusFound)
 		default:
-			agentWith(0, 0).ServeHTTP(w, r)
+			agentWith(checkertest.Degraded, 0, 0).ServeHTTP(w, r)
 		}
 	}))
 	defer s.Close()

@@ -28,7 +28,7 @@ func Example() {
 		log.Print(err)
 		return
 	case reading.Outdated():
-		fmt.Println("The agent has hung for", reading.Age)
+		fmt.Println("The state is unknown: the age of the report is", reading.Age)
 	case reading.Report.Standing != nil:
 		fmt.Println("The cluster is", reading.Report.Standing.State)
 	}
@@ -38,9 +38,12 @@ func Example() {
 		log.Print(err)
 		return
 	}
-	fmt.Println("The worst incident is a", open[0].Severity)
+	fmt.Println("Open incidents:", len(open))
+	for _, incident := range open {
+		fmt.Println(incident.Severity, incident.Title)
+	}
 
 	// Output:
-	// The cluster is at-risk
-	// The worst incident is a warning
+	// The cluster is safe
+	// Open incidents: 0
 }
