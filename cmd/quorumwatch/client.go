@@ -49,17 +49,7 @@ func (p *process) ownAgent() (*client.Agent, error) {
 		return nil, err
 	}
 
-	own, err := ownCluster(c)
-	if err != nil {
-		return nil, err
-	}
-
-	agents, err := p.agentsOfCluster(ownLogin(c), own)
-	if err != nil {
-		return nil, err
-	}
-
-	return agents[0], nil
+	return p.ownAgentOf(c)
 }
 
 // ownCluster returns a cluster that has only this node's agent, at its best address.
@@ -78,11 +68,6 @@ func ownLogin(c config.Config) client.Login {
 		return client.Login{}
 	}
 	return c.Login
-}
-
-// ownAgents returns this node's agent at each of its addresses.
-func (p *process) ownAgents(c config.Config) ([]*client.Agent, error) {
-	return p.agentsOfCluster(ownLogin(c), config.Cluster{Agents: agentsOf(c)})
 }
 
 // machine returns this host. Its commands also work while the configuration file has a mistake.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -159,6 +160,9 @@ func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
 		return nil, err
 	}
 	agentAnswers := err == nil
+	if _, isStranger := errors.AsType[*client.StrangerError](err); isStranger {
+		printError(r.err, err)
+	}
 
 	var c whatif.Cluster
 	if r.agent.named() && r.config == "" {

@@ -33,7 +33,7 @@ func (s *statusRun) clusters() (all []watched, several bool, err error) {
 	}
 
 	chosen := c.Clusters
-	login := c.Login
+	open := func(cluster config.Cluster) ([]*client.Agent, error) { return s.agentsOfCluster(c.Login, cluster) }
 
 	switch {
 	case s.agents.named():
@@ -50,11 +50,11 @@ func (s *statusRun) clusters() (all []watched, several bool, err error) {
 			return nil, false, err
 		}
 		chosen = []config.Cluster{own}
-		login = ownLogin(c)
+		open = func(config.Cluster) ([]*client.Agent, error) { return s.ownAgents(c) }
 	}
 
 	for _, cluster := range chosen {
-		agents, err := s.agentsOfCluster(login, cluster)
+		agents, err := open(cluster)
 		if _, isUsage := errors.AsType[*usageError](err); isUsage {
 			return nil, false, err
 		}

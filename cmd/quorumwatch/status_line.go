@@ -111,17 +111,9 @@ func (s *statusRun) lineAgent(ctx context.Context) (source *client.Agent, mayBeA
 		return nil, false, err
 	}
 
-	own, err := ownCluster(c)
-	if err != nil {
-		return nil, false, err
-	}
+	source, err = s.ownAgentOf(c)
 
-	agents, err := s.agentsOfCluster(ownLogin(c), own)
-	if err != nil {
-		return nil, false, err
-	}
-
-	return agents[0], inNoCluster(c), nil
+	return source, inNoCluster(c), err
 }
 
 // inNoCluster reports whether this host has no corosync.conf. It does not look into /etc/pve, which may hang.
