@@ -11,6 +11,9 @@ type Self struct {
 	Stuck      []StuckTask
 	Unwritable []FileFault // The last write of these files failed.
 	SetAside   []FileFault // These files could not be used.
+
+	// Exposure says which addresses on the network it serves without TLS or a login. It is empty if there are none.
+	Exposure string
 }
 
 // StuckTask is a task of the agent that has not finished a piece of work in time.
@@ -67,6 +70,10 @@ func ruleSelf(f *facts) []Finding {
 			Title:    units.Textf("%s could not be used, and is kept as %s: %s", fault.File, fault.Kept, fault.Reason),
 			Evidence: units.Values{"file": fault.File, "kept_as": fault.Kept},
 		})
+	}
+
+	if self.Exposure != "" {
+		all = append(all, Finding{Code: CodeWebOpen, Severity: Info, Subject: "web.config_file", Title: units.TextOf(self.Exposure)})
 	}
 
 	return all

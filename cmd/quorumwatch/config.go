@@ -39,7 +39,8 @@ error with its location and a hint, and exits with status 1. If there is none, i
 the file, and exits with status 0.
 
 A listener that the agent would refuse on this host is an error too. For one that stands for all
-addresses, such as :8412, it is a warning, because the agent still serves loopback.`,
+addresses, such as :8412, it is a warning, because the agent still serves loopback. So is an address
+on the network for which web.config_file has no TLS or no login.`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {

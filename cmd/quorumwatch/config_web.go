@@ -19,7 +19,8 @@ func proxmoxLogin() server.Login {
 }
 
 // checkListeners returns an error for each listener that an agent on this host would refuse. It returns a warning for
-// one that stands for all addresses, since the agent serves a part of them, and for what only root can examine.
+// one that stands for all addresses, since the agent serves a part of them, for one without TLS or a login, and
+// for what only root can examine.
 func checkListeners(web config.Web, login server.Login) (warnings []string, err error) {
 	const hint = "the network needs TLS and a login: set web.config_file, or run the agent on a node of Proxmox VE"
 	const elsewhere = "if the file is for another host, use --other-host"
@@ -34,6 +35,14 @@ func checkListeners(web config.Web, login server.Login) (warnings []string, err 
 			return unreadable(err), nil
 		case err != nil:
 			return nil, &hinted{fmt.Errorf("web.config_file: the agent does not start: %w", err), "correct that; " + elsewhere}
+		}
+
+		protection, err := server.ReadProtection(web.ConfigFile)
+		if err != nil {
+			return []string{fmt.Sprintf("warning: web.config_file: it is unknown whether it has TLS and a login (%v)", err)}, nil
+		}
+		if exposure := protection.Exposure(web.Listen); exposure != "" {
+			return []string{"warning: web.config_file: " + exposure, "hint: " + server.ExposureHint}, nil
 		}
 		return nil, nil
 	}

@@ -17,7 +17,8 @@ func TestCheckListeners(t *testing.T) {
 		warning, refusal string
 	}{
 		{web: config.Web{Listen: []string{"127.0.0.1:8412", "[::1]:8412", "localhost:9412"}}},
-		{web: config.Web{Listen: []string{":8412"}, ConfigFile: writeTemp(t, "web.yml", "basic_auth_users: {}")}},
+		{web: config.Web{Listen: []string{":8412"}, ConfigFile: writeTemp(t, "web.yml", "basic_auth_users: {}")}, warning: ":8412 without TLS"},
+		{web: config.Web{Listen: []string{"127.0.0.1:8412"}, ConfigFile: writeTemp(t, "web.yml", "")}},
 		{web: config.Web{Listen: []string{"127.0.0.1:8412", ":9412"}}, warning: " :9412 is refused"},
 		{web: config.Web{Listen: []string{"127.0.0.1:8412", "192.0.2.1:8412"}}, refusal: "192.0.2.1:8412 is refused"},
 		{web: config.Web{Listen: []string{":8412"}, ConfigFile: writeTemp(t, "web.yml", "users: {}")}, refusal: "web.config_file: "},
@@ -30,5 +31,15 @@ func TestCheckListeners(t *testing.T) {
 		if (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
 			t.Errorf("%v: the error is %v, want %q", c.web, err, c.refusal)
 		}
+	}
+}
+
+// TestOpenWebIsAWarning checks that status 1 remains for a file with which the agent does not work.
+func TestOpenWebIsAWarning(t *testing.T) {
+	file := writeTemp(t, "quorumwatch.yaml", "web: {listen: ['192.0.2.1:8412'], config_file: '"+writeTemp(t, "web.yml", "")+"'}")
+
+	status, out, errs := runCommand(t, "config", "check", file)
+	if status != 0 || !strings.Contains(out, "without TLS and without a login") || strings.Contains(out, ": valid") {
+		t.Errorf("status %d\n%s%s", status, out, errs)
 	}
 }

@@ -59,6 +59,11 @@ func New(c Config) *Agent {
 		requests := &server.Requests{}
 		a.livenessChecker.follow("web", simulationStuckAfter, requests.Oldest)
 		a.start("web", func(ctx context.Context) error { return serve(ctx, c, requests.Count(a.Handler()), serving) })
+
+		if c.WebConfig != "" {
+			a.judge.exposure = &exposure{file: c.WebConfig, addresses: c.Listen, log: c.Log}
+			a.start("exposure", a.judge.exposure.run)
+		}
 	} else {
 		close(serving)
 	}
@@ -105,6 +110,7 @@ func newAgent(c Config, o *outer) *Agent {
 		planner: a.planner, addresses: addresses, probes: a.probes, duty: duty, silences: a.silences,
 		notifier: a.notifier, storage: storage, livenessChecker: a.livenessChecker, daemon: noCorosync{}, pve: latestOf(c.Proxmox),
 		facts: &hostFacts{}, counters: &hostCounters{}, routes: &routes{}, device: &device{}, fenceLog: &fenceLog{},
+		exposure: &exposure{},
 	}, outputs{board: a.board, traces: a.traces, memories: memories})
 
 	a.startWithLiveness("config", a.planner.run)

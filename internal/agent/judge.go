@@ -41,6 +41,7 @@ type sources struct {
 	silences        *silences
 	notifier        *notifier
 	storage         *storage
+	exposure        *exposure
 	livenessChecker *livenessChecker
 	duty            *duty
 }
@@ -224,6 +225,7 @@ func (j *judge) input(now time.Time, status corosync.Status, views []checker.Pee
 		NoConfig:      j.planner.confMissing(),
 		Self:          self(j.livenessChecker, j.storage),
 	}
+	in.Self.Exposure = j.exposure.Latest()
 
 	if p := j.merged.plan; p != nil {
 		in.Warnings = p.warnings

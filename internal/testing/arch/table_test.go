@@ -160,7 +160,7 @@ func allowedLibraries() map[string][]string {
 		"github.com/vishvananda/netlink":         {"corosync/lab", "corosync/lab/*", "probe/nic/kernel", "probe/udp"},
 		"github.com/wneessen/go-mail":            {"alerts/smtp"},
 		"go.etcd.io/bbolt":                       {"checker/history"},
-		"gopkg.in/yaml.v3":                       {"internal/config", "cmd/quorumwatch", "corosync/lab/scenario"},
+		"gopkg.in/yaml.v3":                       {"internal/config", "internal/agent/server", "cmd/quorumwatch", "corosync/lab/scenario"},
 		"modernc.org/sqlite":                     {"internal/hub/store"},
 	}
 }
