@@ -81,9 +81,7 @@ func runAgent(ctx context.Context, p *process, source config.Source) error {
 		log.Info().Msg(c.Hint)
 	}
 	if measure.OnProxmox() {
-		if err := host.Confine("/", c.StateDir); err != nil {
-			log.Warn().Err(err).Msg("the kernel does not keep the agent from writing to /etc/pve; the agent writes nothing there")
-		}
+		logConfinement(log, host.Confine("/", c.StateDir))
 	}
 
 	full, err := agentConfig(c, log)
@@ -108,6 +106,18 @@ func runAgent(ctx context.Context, p *process, source config.Source) error {
 	}
 	log.Info().Msg("agent stopped")
 	return nil
+}
+
+// logConfinement logs the error of host.Confine. A kernel without Landlock is the normal case, and gets no warning.
+func logConfinement(log zerolog.Logger, err error) {
+	const text = "the kernel does not keep the agent from writing to /etc/pve; the agent writes nothing there"
+
+	switch {
+	case errors.Is(err, host.ErrNoLandlock):
+		log.Debug().Err(err).Msg(text)
+	case err != nil:
+		log.Warn().Err(err).Msg(text)
+	}
 }
 
 // heartbeatName returns this node's name while the agent judges the cluster, and "" if its newest Report is old or there is

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,5 +69,40 @@ func verify(t *testing.T, name, text string) {
 	}
 	if out, err := exec.CommandContext(t.Context(), path, "security", "--no-pager", "--offline=true", "--threshold="+exposure, file).CombinedOutput(); err != nil {
 		t.Errorf("systemd-analyze security: %v\n%s", err, out)
+	}
+}
+
+// TestUnitHidesSecrets checks the paths that the unit of the agent hides, and those that it must not.
+func TestUnitHidesSecrets(t *testing.T) {
+	text, err := os.ReadFile("../../examples/quorumwatch.service")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var hidden []string
+	for line := range strings.Lines(string(text)) {
+		if paths, ok := strings.CutPrefix(line, "InaccessiblePaths="); ok {
+			hidden = append(hidden, strings.Fields(paths)...)
+		}
+	}
+
+	for _, path := range hidden {
+		if !strings.HasPrefix(path, "-/") || strings.HasPrefix(path, "-/etc/pve") {
+			t.Errorf("%s: systemd would not start the agent if that path is missing or hangs", path)
+		}
+	}
+
+	for path, want := range map[string]bool{
+		"/etc/shadow": true, "/etc/ssh/ssh_host_ed25519_key": true, "/var/lib/pve-cluster/config.db": true,
+		"/etc/ceph/ceph.client.admin.keyring": true, "/run/systemd/private": true, "/run/dbus/system_bus_socket": true,
+
+		"/etc/corosync/authkey": false, "/etc/corosync/corosync.conf": false, "/etc/ssl/private/web.key": false,
+		"/run/corosync-qdevice/corosync-qdevice.sock": false, "/run/watchdog-mux.sock": false, "/run/systemd/notify": false,
+		"/run/quorumwatch-notify.sock": false, "/var/log/pve/tasks": false, "/etc/default/pveproxy": false,
+	} {
+		covers := func(h string) bool { return strings.HasPrefix("-"+path+"/", h+"/") }
+		if got := slices.ContainsFunc(hidden, covers); got != want {
+			t.Errorf("%s: hidden is %v", path, got)
+		}
 	}
 }

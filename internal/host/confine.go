@@ -1,23 +1,33 @@
 package host
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/landlock-lsm/go-landlock/landlock"
+	landlocksys "github.com/landlock-lsm/go-landlock/landlock/syscall"
 )
+
+// ErrNoLandlock means that the kernel is too old for Confine, or does not enable Landlock. Those of Proxmox VE do not.
+var ErrNoLandlock = errors.New("the kernel does not enable Landlock")
 
 // readOnly are the top-level directories in which the agent has nothing to write.
 var readOnly = []string{"etc", "run"}
 
 // Confine takes from this process and its children the right to write below /etc and /run, except in its state directory.
-// root is "/". It returns an error if the kernel has no Landlock.
+// root is "/". It returns ErrNoLandlock if the kernel cannot do that.
 //
 // systemd makes only those file systems read-only that are mounted when the agent starts, and pmxcfs mounts /etc/pve
 // later, and again at each of its restarts. Landlock goes by the path, whatever is mounted there.
 func Confine(root, stateDir string) error {
+	const firstWithTruncate = 3 // Linux 6.2
+	if version, err := landlocksys.LandlockGetABIVersion(); err != nil || version < firstWithTruncate {
+		return ErrNoLandlock
+	}
+
 	entries, err := os.ReadDir(root)
 	if err != nil {
 		return err

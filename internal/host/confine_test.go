@@ -18,9 +18,11 @@ func TestConfine(t *testing.T) {
 	const rootVariable, unsupported = "CONFINED_ROOT", "no Landlock: "
 
 	if root := os.Getenv(rootVariable); root != "" {
-		if err := host.Confine(root, filepath.Join(root, "run/state")); err != nil {
+		if err := host.Confine(root, filepath.Join(root, "run/state")); errors.Is(err, host.ErrNoLandlock) {
 			fmt.Println(unsupported + err.Error())
 			return
+		} else if err != nil {
+			t.Fatal(err)
 		}
 		checkConfined(t, root)
 		return
