@@ -159,18 +159,6 @@ func nextManager(f *facts, last string) NodeRef {
 	return NodeRef{ID: f.nodeID(name), Name: name}
 }
 
-// haStanding returns the verdict while a daemon of HA does not work, and otherwise nil.
-func haStanding(f *facts) *Standing {
-	fault := stuckDaemon(f)
-	if fault == "" {
-		return nil
-	}
-
-	a := haAccount(f, stuckWaits(f, fault))
-
-	return verdictOf(AtRisk, GroundHA, a.fault.Text, a.effects[0].Text)
-}
-
 // stuckDaemon returns the fault of the most important daemon of HA that does not work, or "".
 func stuckDaemon(f *facts) incident.HAFault {
 	for _, fault := range []incident.HAFault{incident.HAManager, incident.HALRM} {

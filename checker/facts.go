@@ -59,6 +59,9 @@ type facts struct {
 	// deadPairs are members without a working link between them, whom other members reach.
 	deadPairs []pair
 
+	// repair follows the end of a cut.
+	repair repairState
+
 	// fate is what became of this node's side when it last settled.
 	fate fateState
 

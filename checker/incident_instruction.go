@@ -25,6 +25,8 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 		return incident.Instruction{Action: incident.ActionFindCause}
 	case i.Cause.Own():
 		return hostInstruction(tell.facts, i)
+	case awaitsCorosync(tell.facts, i):
+		return incident.Instruction{Action: incident.ActionAwaitRing}
 	case i == outageIncident(tell.facts, tell.open):
 		in = incident.Instruction{Action: incident.ActionBringBack, Target: nodesTarget(nonMembers(tell.facts)...)}
 		in.Reconnect = cutOffToo(tell.facts, in.Target.Nodes)
@@ -242,6 +244,10 @@ func (tell narrator) adviceFor(found *Finding, e *Entry) string {
 		return worded(forcedInstruction(tell.facts)).String()
 	}
 
+	if awaitsRing(tell.facts) && tell.endsWithNewRing(found, e) {
+		return worded(incident.Instruction{Action: incident.ActionAwaitRing}).String()
+	}
+
 	for k := range tell.open {
 		i := &tell.open[k]
 		if (i.Key == found.Incident || e.ring) && found.Code != CodeFence && divides(tell.facts, i) {
@@ -282,4 +288,13 @@ func (tell narrator) aboutMissingNodes(found *Finding, e *Entry) bool {
 	}
 
 	return e.ring || found.Code == topology.ExpectedVotes || slices.ContainsFunc(tell.open, keepsOff)
+}
+
+// endsWithNewRing reports whether a finding ends by itself when the nodes form one ring again.
+func (tell narrator) endsWithNewRing(found *Finding, e *Entry) bool {
+	if found.Code != CodeFence {
+		return e.ring || found.Code == CodeMemberMissing && !tell.departed(tell.nodeID(found.Subject))
+	}
+
+	return slices.ContainsFunc(tell.ha.Nodes, func(n HANode) bool { return n.Name == found.Subject && repairSaves(&n) })
 }

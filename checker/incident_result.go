@@ -19,29 +19,44 @@ const (
 	sameCutWithin = 5 * time.Second
 )
 
+// A relevance says how much an incident has to do with the present cut.
+type relevance int
+
+// The relevances, the least first.
+const (
+	mended     relevance = iota // its fault is repaired
+	notPaged                    // its messages wait for working hours, so it cannot tell the result
+	insideSide                  // its fault has not kept this side from forming
+	acrossCut                   // it lies between the sides
+	costlyCut                   // it has cost members or quorum
+)
+
+func relevanceOf(f *facts, i *Incident) relevance {
+	happened := f.split.Happened
+
+	switch {
+	case repaired(f, i), revived(f, i):
+		return mended
+	case happened && i.Severity < Critical:
+		return notPaged
+	case f.split.Transitive && !i.Cause.Own() && spansPlace(f, i):
+		return insideSide
+	case happened && (len(i.Lost) > 0 || i.NoQuorum):
+		return costlyCut
+	}
+
+	return acrossCut
+}
+
 // dividingIncident returns the incident that tells about the present cut, or nil. Of several, it is the newest one that
 // has cost members or quorum, so that one cut has one result.
 func dividingIncident(f *facts, open []Incident) (found *Incident) {
-	rank := func(i *Incident) int {
-		switch {
-		case repaired(f, i), revived(f, i):
-			return 0
-		case f.split.Happened && i.Severity < Critical: // Its messages wait for working hours.
-			return 1
-		case f.split.Transitive && !i.Cause.Own() && spansPlace(f, i): // Its fault has not kept this side from forming.
-			return 2
-		case f.split.Happened && (len(i.Lost) > 0 || i.NoQuorum):
-			return 4
-		}
-		return 3
-	}
-
 	for k := range open {
 		i := &open[k]
 		if i.Traits().Condition || !lasts(f, i) || !divides(f, i) {
 			continue
 		}
-		if found == nil || cmp.Or(cmp.Compare(rank(i), rank(found)), i.Since.Compare(found.Since)) > 0 {
+		if found == nil || cmp.Or(cmp.Compare(relevanceOf(f, i), relevanceOf(f, found)), i.Since.Compare(found.Since)) > 0 {
 			found = i
 		}
 	}

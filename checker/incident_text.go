@@ -26,16 +26,28 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 		a.fault = pathFault(tell.facts, i, paths, i.Silent || cut)
 	}
 
+	over := isOver(tell.facts, i)
+	if over {
+		a.fault.Text = a.fault.Past
+	}
+
 	if i.TokenLosses > 0 {
 		a.add(incident.EffectTokenLost, units.Textf("Corosync lost the token %s", times(i.TokenLosses)))
 	}
 	if !outcome.IsZero() {
 		a.add(incident.EffectOutcome, outcome)
-	} else if lasts(tell.facts, i) {
+	} else if !over {
 		tell.addProspects(&a, i)
 	}
 
 	return a
+}
+
+// isOver reports whether the fault of an incident has ended, although its effects may last.
+func isOver(f *facts, i *Incident) bool {
+	cutEnded := i.Cause == incident.Cut && i.Place.Link == incident.AllLinks && awaitsRing(f)
+
+	return !lasts(f, i) || cutEnded || repaired(f, i) || linkBack(f, i)
 }
 
 // addProspects adds what may follow from a fault that lasts, and has not divided the cluster.

@@ -44,6 +44,9 @@ func read(prev *State, in *Input) (*facts, State) {
 	next.Cuts = f.cuts.states()
 	f.split, f.deadPairs = readOutcome(f)
 
+	next.repair = readRepair(f, prev.repair)
+	f.repair = next.repair
+
 	next.fate = readFate(f, prev.fate)
 	f.fate = next.fate
 
@@ -60,7 +63,7 @@ func read(prev *State, in *Input) (*facts, State) {
 	next.NoSpare = readSpare(f, prev.NoSpare)
 	f.noSpareSince = next.NoSpare
 
-	next.standing = readPresent(f, &prev.standing)
+	next.standing = readPresent(f, &prev.standing, prev.Incidents.Open)
 	f.standing = next.standing
 
 	return f, next

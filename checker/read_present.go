@@ -29,7 +29,7 @@ type standingState struct {
 
 	prospect *whatif.Prospect // It is nil if there is no settled ring with quorum, or err says why.
 	err      error
-	verdict  Standing // This follows from prospect alone.
+	verdict  nextVerdict // This follows from prospect alone.
 
 	// singlePoints follow from prospect, too.
 	singlePoints []string
@@ -38,8 +38,9 @@ type standingState struct {
 	managed managedState
 }
 
-// readPresent collects the present state, and computes the costs of failures again if it has changed.
-func readPresent(f *facts, prev *standingState) standingState {
+// readPresent collects the present state, and computes the costs of failures again if it has changed. open are the
+// incidents of the last Step.
+func readPresent(f *facts, prev *standingState, open []Incident) standingState {
 	if !f.clustered {
 		return standingState{}
 	}
@@ -60,7 +61,7 @@ func readPresent(f *facts, prev *standingState) standingState {
 		m.managed = prev.managed.next(&f.in.Proxmox)
 	}
 	m.stakes = stakesOf(f, m.managed.guests)
-	m.present = presentState(f)
+	m.present = presentState(f, open)
 	m.present.DeviceNear = m.near.site
 
 	splitting := f.split != nil && (!f.split.Happened || !f.split.Transitive)
@@ -122,7 +123,7 @@ func computeProspect(f *facts, m *standingState) {
 	}
 
 	m.prospect = &prospect
-	m.verdict = *prospectVerdict(&prospect)
+	m.verdict = prospectVerdict(&prospect)
 	m.singlePoints = singlePoints(prospect.Next)
 }
 
@@ -138,7 +139,7 @@ func singlePoints(next []NextFailure) (names []string) {
 }
 
 // presentState returns how the cluster differs from a healthy one. Membership and quorum must be known.
-func presentState(f *facts) *whatif.Present {
+func presentState(f *facts, open []Incident) *whatif.Present {
 	quorum := &f.in.Status.Quorum
 	present := &whatif.Present{Expected: quorum.Expected, Needed: quorum.Quorum}
 
@@ -173,7 +174,7 @@ func presentState(f *facts) *whatif.Present {
 	}
 
 	if len(f.nodes) <= whatif.MaxNodes {
-		presentLinks(f, present)
+		presentLinks(f, present, open)
 	}
 
 	return present

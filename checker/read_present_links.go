@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -23,7 +24,7 @@ const (
 type linkTable [linkDown + 1][totem.MaxLinks][whatif.MaxNodes]uint64
 
 // presentLinks adds the links between members that are not known to work.
-func presentLinks(f *facts, present *whatif.Present) {
+func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 	nodes := f.nodes
 
 	var table linkTable
@@ -36,7 +37,11 @@ func presentLinks(f *facts, present *whatif.Present) {
 	local := f.index(f.local.ID)
 	newRing := f.ring.young
 	for _, p := range f.paths {
-		note(local, f.index(p.obs.Node), p.obs.Link, ownHealth(p, newRing))
+		health := ownHealth(p, newRing)
+		if health == linkFailing && !p.out && lossEnded(f, open, f.local.ID, p.obs.Node, p.obs.Link) {
+			health = linkWorks
+		}
+		note(local, f.index(p.obs.Node), p.obs.Link, health)
 	}
 	for _, v := range f.views {
 		if !f.current(v) {
@@ -47,9 +52,15 @@ func presentLinks(f *facts, present *whatif.Present) {
 		for k := range v.Paths {
 			p := &v.Paths[k]
 			beforeStart := p.Node == f.local.ID && p.Gap > 0 && p.Gap+f.ago(v.At) >= f.ago(f.started)
-			if !beforeStart { // The peer got no answers before this agent ran.
-				note(from, f.index(p.Node), p.Link, reportedHealth(v, p, newRing))
+			if beforeStart { // The peer got no answers before this agent ran.
+				continue
 			}
+
+			health := reportedHealth(v, p, newRing)
+			if health == linkFailing && p.Gap == 0 && lossEnded(f, open, v.Node, p.Node, p.Link) {
+				health = linkWorks
+			}
+			note(from, f.index(p.Node), p.Link, health)
 		}
 	}
 
@@ -87,6 +98,22 @@ func presentLinks(f *facts, present *whatif.Present) {
 			add(&present.Unobserved, l.Number, node, rest&^(down|failing|table[linkWorks][l.Number][node]))
 		}
 	}
+}
+
+// lossEnded reports whether the incidents on a path say that its faults are over. Its figures show them for a minute more.
+func lossEnded(f *facts, open []Incident, a, b uint32, link int) (ended bool) {
+	for k := range open {
+		i := &open[k]
+		if i.Cause.Own() || !i.Place.Concerns(incident.PathOf(a, b, link)) {
+			continue
+		}
+		if lasts(f, i) {
+			return false
+		}
+		ended = true
+	}
+
+	return ended
 }
 
 // failingGap is how long a path must be silent to count as failing. Shorter gaps happen in healthy networks.

@@ -8,12 +8,16 @@ import (
 
 // Standing says how safe the cluster is now, and what each next failure would cost. docs/standing.md explains it.
 type Standing struct {
+	// Diagnosis names the situation. An older agent leaves it empty.
+	Diagnosis Diagnosis `json:"diagnosis,omitempty"`
+
 	State  Safety     `json:"state"`
 	Ground Ground     `json:"ground"` // why it has this state
 	Reason units.Text `json:"reason"` // the same in a sentence; for Safe: what may fail
 	Detail units.Text `json:"detail"` // the consequence, or what is missing; may be empty
 
-	// Headline is Reason without the effects that follow a fault. An older agent leaves it empty.
+	// Headline is Reason as the views show it: without the effects that follow a fault, and with the time left in a
+	// countdown. An older agent leaves it empty.
 	Headline units.Text `json:"headline,omitzero"`
 
 	// Summary says who runs and who does not, in clauses, while a cut divides the cluster or quorum is forced. Reason

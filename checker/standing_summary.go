@@ -10,57 +10,33 @@ import (
 
 // This file words who runs and who does not, for the headline of every view and the subject of every message.
 
-// addSummary makes that the reason of a standing while a cut divides the cluster, or quorum is forced.
-func addSummary(s *Standing, f *facts, open []Incident) {
-	i, outage := dividingIncident(f, open), outageIncident(f, open)
-
-	switch own := ownCounting(f); {
-	case forcedQuorum(f):
-		s.Summary = forcedClauses(f)
-		if s.State != NotSafe {
-			s.State, s.Ground, s.Detail = NotSafe, GroundLost, units.Text{}
-		}
-	case own != nil && !cutExplains(own):
-		return
-	case outage != nil:
-		s.Summary = outageClauses(f, outage)
-		if s.State != NotSafe {
-			s.State, s.Ground, s.Detail = NotSafe, GroundLost, units.Text{}
-		}
-	case f.split == nil:
-		return
-	case !f.split.Transitive && i != nil && !revived(f, i) && own == nil:
-		s.Summary = []units.Text{i.Fault.Text, units.TextOf("the ring cannot settle, and any node may lose quorum")}
-	case !f.split.Transitive || len(f.split.Partitions) < 2:
-		return
-	case f.split.Happened && f.split.Partitions[0].Basis == BasisObserved:
-		s.Summary = settledClauses(f)
-	default:
-		s.Summary = warningClauses(f)
+// sidesClauses says who has lost whom in a cut, and what becomes of this side. Its incident may be nil.
+func sidesClauses(f *facts, i *Incident) []units.Text {
+	var clauses []units.Text
+	if sideDecided(f) {
+		clauses = settledClauses(f)
+	} else {
+		clauses = warningClauses(f)
 	}
 
-	// A fault that is known to lie in the lost node says more than "down or cut off".
-	if i != nil && i.Cause.Own() && !revived(f, i) && !i.Place.Has(f.local.ID) && f.split.Partitions[0].Quorate && !forcedQuorum(f) {
-		s.Summary[0] = i.Fault.Text
-	}
-	if i != nil && i.Queue.Full() && f.split.Transitive && outage == nil && !forcedQuorum(f) {
-		s.Summary[0] = blameQueue(f, i, s.Summary[0])
+	first := clauses[0]
+	switch {
+	case i != nil && i.Queue.Full():
+		first = blameQueue(f, i, first)
+	case liesInLostNode(f, i): // That says more than "down or cut off".
+		first = i.Fault.Text
 	}
 
-	s.Reason = s.Summary[0]
-	for _, clause := range s.Summary[1:] {
-		s.Reason = units.Textf("%s; %s", s.Reason, clause)
-	}
-	s.Headline = s.Reason
+	return append([]units.Text{first}, clauses[1:]...)
 }
 
-// ownCounting returns this node if its watchdog counts down, or nil.
-func ownCounting(f *facts) *HANode {
-	if n := firstToReset(f); n != nil && n.Name == f.ownName {
-		return n
+// liesInLostNode reports whether this side keeps quorum, and knows that the fault lies in a node that it has lost.
+func liesInLostNode(f *facts, i *Incident) bool {
+	if i == nil || !f.split.Partitions[0].Quorate {
+		return false
 	}
 
-	return nil
+	return i.Cause.Own() && !revived(f, i) && !i.Place.Has(f.local.ID)
 }
 
 // cutExplains reports whether the repair of the network ends a countdown.

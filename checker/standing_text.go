@@ -10,10 +10,17 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
-// prospectVerdict returns what the costs of the next failures alone say.
-func prospectVerdict(p *whatif.Prospect) *Standing {
-	verdict := func(state Safety, ground Ground, reason, detail string) *Standing {
-		return verdictOf(state, ground, units.TextOf(reason), units.TextOf(detail))
+// A nextVerdict is what the costs of the next failures alone say.
+type nextVerdict struct {
+	state  Safety
+	ground Ground
+	headline
+}
+
+// prospectVerdict judges the costs of the next failures.
+func prospectVerdict(p *whatif.Prospect) nextVerdict {
+	verdict := func(state Safety, ground Ground, reason, detail string) nextVerdict {
+		return nextVerdict{state, ground, headline{reason: units.TextOf(reason), detail: units.TextOf(detail)}}
 	}
 
 	// ifFirst words the worst failure that meets one of the conditions, the first condition first.

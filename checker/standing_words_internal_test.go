@@ -12,12 +12,11 @@ import (
 func TestRepairedFaultUnderRisk(t *testing.T) {
 	repaired := Incident{Key: "3", Severity: Warning, Instruction: incident.Instruction{Action: incident.ActionFindCause}}
 
-	for state, want := range map[Safety]incident.Action{Recovering: incident.ActionFindCause, AtRisk: "", NotSafe: ""} {
-		s := Standing{State: state}
-		addInstruction(&s, &facts{}, &Report{Incidents: []Incident{repaired}})
+	for diagnosis, want := range map[Diagnosis]incident.Action{DiagnosisEnded: incident.ActionFindCause, DiagnosisExposed: "", DiagnosisForming: ""} {
+		found := symptoms{facts: &facts{}}
 
-		if s.Instruction.Action != want || (s.Advice.String() == "") != (want == "") {
-			t.Errorf("%v: the instruction is %q, %q; want %q", state, s.Instruction.Action, s.Advice, want)
+		if got := found.instruction(diagnosis, &repaired).Action; got != want {
+			t.Errorf("%s: the instruction is %q, want %q", diagnosis, got, want)
 		}
 	}
 }

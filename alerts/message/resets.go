@@ -8,7 +8,7 @@ import (
 
 // deadline adds what prevents the earliest reset of an incident, and by when, unless its instruction says that.
 func (m *Message) deadline(i *checker.Incident, r *checker.Report) {
-	if i.ResetForeseen().IsZero() || len(i.Instruction.Saves) > 0 {
+	if i.ResetForeseen().IsZero() || len(i.Instruction.Saves) > 0 || i.Instruction.Action == incident.ActionAwaitRing {
 		return
 	}
 

@@ -131,7 +131,7 @@ func addHeadline(p *plugin.Output, r *checker.Report) {
 	case s.State == checker.SafetyUnknown:
 		p.First = "Unknown; " + p.First
 	case s.State == checker.Recovering:
-		p.First = answer.Title + " Clears when it stays calm."
+		p.First = answer.Title + " This status is that of the past fault, and clears when it stays calm."
 	default:
 		p.First = strings.TrimSuffix(answer.Title, ".") + resets(r)
 	}

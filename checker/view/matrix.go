@@ -167,7 +167,7 @@ func (p *Path) Text() string {
 		text = "up"
 	}
 	if p.Loss > 0 && p.Silent == 0 && p.State != checker.PathUnknown {
-		text += ", loses " + units.Percent(p.Loss)
+		text += ", lost " + units.Percent(p.Loss) + " in the last minute"
 	}
 	if p.Reason != "" {
 		text += " (" + p.Reason + ")"

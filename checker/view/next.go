@@ -21,7 +21,7 @@ type Next struct {
 	Guests  string // how many go down; "": none, or unknown
 	Healthy string // "": the same as Now
 
-	Down    int // is the number of guests that go down
+	Down    int // is the number of guests that go down, with those of the present cut
 	Managed int // is the number of those that HA may start on a node that keeps quorum
 
 	Harmless bool // All remaining nodes certainly keep their quorum, and that of Ceph.
@@ -33,7 +33,7 @@ func nextFailures(r *checker.Report) (rows []Next) {
 		return nil
 	}
 
-	all := r.Standing.Next
+	all, going := r.Standing.Next, goingDown(r)
 	for _, group := range alikeFailures(all) {
 		f := slices.MaxFunc(group, func(a, b *checker.NextFailure) int { return a.Now.Guests - b.Now.Guests })
 
@@ -42,13 +42,13 @@ func nextFailures(r *checker.Report) (rows []Next) {
 			Worse:  f.Worse,
 			Name:   strings.TrimSuffix(Sentence(groupName(group, all)), "."),
 			Now:    story.Sentence(r, f.Now.Text),
-			Guests: guestsDown(&f.Now),
-			Down:   f.Now.Guests,
+			Guests: guestsDown(&f.Now, going),
+			Down:   f.Now.Guests + going.Guests,
 
 			Harmless: f.Now.Harmless(),
 		}
 		if len(f.Now.Keeps)+len(f.Now.Undecided) > 0 {
-			row.Managed = f.Now.Managed
+			row.Managed = f.Now.Managed + going.Restarts
 		}
 		if f.Healthy.Text != f.Now.Text {
 			row.Healthy = story.Sentence(r, f.Healthy.Text)
@@ -158,18 +158,35 @@ func markOfFailure(f *checker.NextFailure) Mark {
 	return ""
 }
 
-// guestsDown words how many guests go down.
-func guestsDown(c *checker.FailureCost) string {
-	if c.Guests == 0 {
+// goingDown returns the cost of the present cut, which comes on top of that of any next failure.
+func goingDown(r *checker.Report) checker.ResetCost {
+	if story.ResetsOf(r.Outcome) != story.ResetsExpected {
+		return checker.ResetCost{}
+	}
+
+	return *r.Outcome.ResetCost
+}
+
+// guestsDown words how many guests go down with a failure and the present cut.
+func guestsDown(c *checker.FailureCost, going checker.ResetCost) string {
+	down, managed := c.Guests+going.Guests, c.Managed+going.Restarts
+	if down == 0 {
 		return ""
 	}
 
-	text := fmt.Sprintf("%d %s down", c.Guests, units.Plural(c.Guests, "guest goes", "guests go"))
+	text := fmt.Sprintf("%d %s down", down, units.Plural(down, "guest goes", "guests go"))
+	switch {
+	case going.Guests == down:
+		text += " with " + Names(going.Resets)
+	case going.Guests > 0:
+		text += fmt.Sprintf(" (%d with %s)", going.Guests, Names(going.Resets))
+	}
+
 	switch {
 	case len(c.Keeps)+len(c.Undecided) == 0:
 		text += ", and none restarts"
-	case c.Managed > 0:
-		text += fmt.Sprintf("; HA manages %d of them", c.Managed)
+	case managed > 0:
+		text += fmt.Sprintf("; HA manages %d of them", managed)
 	}
 
 	return text + "."

@@ -50,6 +50,8 @@ func (l *layout) keepers(p *prediction) string {
 	who := l.subject(p.keeps, "keeps", "keep")
 	switch {
 	case p.loses|p.undecided != 0:
+	case p.failed == 0 && l.whole.down != 0:
+		who = "the remaining nodes keep"
 	case p.failed == 0:
 		who = "all nodes keep"
 	default:

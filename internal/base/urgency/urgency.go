@@ -83,3 +83,8 @@ func (m Moment) Quiet(i *incident.Incident) time.Duration {
 func Pressing(in incident.Instruction) bool {
 	return in.Action != "" && in.Action != incident.ActionNone && in.Action != incident.ActionFindCause
 }
+
+// AsksForWork reports whether an instruction is pressing, and asks for more than to wait.
+func AsksForWork(in incident.Instruction) bool {
+	return Pressing(in) && in.Action != incident.ActionAwaitRing && in.Action != incident.ActionWait
+}

@@ -149,19 +149,6 @@ func Finding(f checker.Finding) checker.Finding {
 	return f
 }
 
-// Standing returns a standing with its headline.
-func Standing(s checker.Standing) checker.Standing {
-	if s.Headline.IsZero() {
-		s.Headline = s.Reason
-		if s.Ground == checker.GroundTokenLoss { // Its reason is a title.
-			fault, _, _ := strings.Cut(s.Reason.String(), separator)
-			s.Headline = units.TextOf(fault)
-		}
-	}
-
-	return s
-}
-
 // Outcome returns an outcome with its effect.
 func Outcome(o checker.Outcome) checker.Outcome {
 	if o.Effect.IsZero() {

@@ -3,7 +3,6 @@ package story
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -77,55 +76,46 @@ func headline(state checker.Safety, reason string, details ...string) Headline {
 
 // NewHeadline returns the headline of a report, given its problems.
 func NewHeadline(r *checker.Report, problems []Problem) Headline {
-	h := headlineOf(r, problems)
+	switch {
+	case !r.Clustered():
+		return hostsHeadline(r, problems)
+	case r.Standing == nil:
+		return headlineWithoutStanding(r, problems)
+	}
 
-	if s := r.Standing; s != nil && urgency.Pressing(s.Instruction) {
+	s := legacy.Standing(r)
+	h := headline(s.State, s.Headline.String(), details(r, &s, problems)...)
+	if len(s.Summary) > 0 {
+		h.Summary = texts(s.Summary)
+	}
+	if urgency.Pressing(s.Instruction) {
 		h.Instruction = s.Advice.String()
-		h.Details = slices.DeleteFunc(h.Details, func(detail string) bool { return detail == h.Instruction })
 	}
 
 	return h
 }
 
-// headlineOf returns a headline without its instruction.
-func headlineOf(r *checker.Report, problems []Problem) Headline {
-	if !r.Clustered() {
-		return hostsHeadline(r, problems)
+// details returns what a headline says after its instruction.
+func details(r *checker.Report, s *checker.Standing, problems []Problem) []string {
+	detail := s.Detail.String()
+	if len(s.Summary) > 0 { // It has said who runs.
+		return []string{ComingResets(r.Outcome)}
 	}
-	if s := r.Standing; s != nil && len(s.Summary) > 0 {
-		h := headline(s.State, s.Headline.String(), ComingResets(r.Outcome))
-		h.Summary = texts(s.Summary)
 
-		return h
-	}
-	if n := countingDown(r); n != nil {
-		h := resetHeadline(n)
-		if r.Standing != nil && urgency.Pressing(r.Standing.Instruction) {
-			h.Details = nil
+	switch s.Diagnosis {
+	case checker.DiagnosisUnsettled, checker.DiagnosisSplit, checker.DiagnosisCutComing:
+		return []string{cmp.Or(NewCut(r).consequence(), detail)}
+	case checker.DiagnosisNoQuorum:
+		return []string{Votes(&r.Quorum)}
+	case checker.DiagnosisSafe:
+		return safeDetails(r, problems, detail)
+	case checker.DiagnosisForming, checker.DiagnosisLost, checker.DiagnosisPeerNoQuorum, checker.DiagnosisChanging:
+		if len(problems) > 0 && problems[0].Quiet == 0 && !urgency.Pressing(s.Instruction) {
+			return []string{problems[0].Advice}
 		}
-
-		return h
-	}
-	if r.Standing == nil {
-		return headlineWithoutStanding(r, problems)
 	}
 
-	s := legacy.Standing(*r.Standing)
-	h := headline(s.State, s.Headline.String(), s.Detail.String())
-
-	switch cut := NewCut(r); {
-	case s.Ground == checker.GroundSplit && cut != nil:
-		h.Details = []string{cut.consequence()}
-	case s.Ground == checker.GroundTokenLoss:
-	case s.Ground == checker.GroundNoQuorum && r.Quorum.Known && !r.Quorum.Quorate:
-		h.Details = []string{Votes(&r.Quorum)}
-	case s.State == checker.Safe:
-		h.Details = safeDetails(r, problems, h.Details[0])
-	case h.Details[0] == "" && len(problems) > 0 && !urgency.Pressing(s.Instruction):
-		h.Details = []string{problems[0].Advice}
-	}
-
-	return h
+	return []string{detail}
 }
 
 // safeDetails returns what needs attention in a safe cluster. faults describes those that the standing has allowed for.
@@ -163,6 +153,12 @@ func unreached(r *checker.Report) (down, unknown int) {
 
 // headlineWithoutStanding returns the headline for a report of an older agent, or one that it has stored.
 func headlineWithoutStanding(r *checker.Report, problems []Problem) Headline {
+	if own := legacy.Counting(r); own != nil && own.Name == r.Node.Name {
+		reason, remedy := legacy.Countdown(own)
+
+		return headline(checker.NotSafe, reason, remedy)
+	}
+
 	consequence := NewCut(r).consequence()
 
 	switch o := r.Outcome; {
@@ -211,43 +207,4 @@ func hostsHeadline(r *checker.Report, problems []Problem) Headline {
 	}
 
 	return Headline{State: checker.AtRisk, Reason: problems[0].Fault, Details: []string{answering}}
-}
-
-// countingDown returns the node whose countdown is the headline, or nil: the reporting node, or another one if no cut
-// explains its countdown.
-func countingDown(r *checker.Report) *checker.HANode {
-	if r.HA == nil {
-		return nil
-	}
-
-	var first *checker.HANode
-	for k := range r.HA.Nodes {
-		switch n := &r.HA.Nodes[k]; {
-		case n.Counting != checker.Yes:
-		case n.Name == r.Node.Name:
-			return n
-		case first == nil || first.Reset == nil || n.Reset != nil && n.Reset.Likely < first.Reset.Likely:
-			first = n
-		}
-	}
-	if r.Standing == nil || r.Standing.Ground != checker.GroundReset {
-		return nil
-	}
-
-	return first
-}
-
-// resetHeadline returns the headline for a node whose watchdog counts down.
-func resetHeadline(n *checker.HANode) Headline {
-	if n.Cause != "" || n.Reset == nil {
-		return headline(checker.NotSafe, n.Countdown(), n.Instruction())
-	}
-
-	// An older agent knows neither the cause nor the time that a repair takes.
-	detail := "the reset can no longer be prevented"
-	if n.NoReturn != nil && n.NoReturn.Earliest > 0 {
-		detail = "to prevent that, restore its network within " + left(n.NoReturn.Earliest)
-	}
-
-	return headline(checker.NotSafe, fmt.Sprintf("%s has no quorum and resets in %s", n.Name, Countdown(n.Reset)), detail)
 }

@@ -40,10 +40,14 @@ func Problems(r *checker.Report) (now, later []Problem) {
 		p.Quiet = moment.Quiet(i)
 		now = append(now, p)
 	}
+	if r.Standing != nil {
+		now = followHeadline(r, now)
+	}
 
 	for k := range r.Findings {
 		switch f := &r.Findings[k]; {
 		case f.Incident != "":
+		case addCountdown(now, f):
 		case f.Severity >= checker.Warning:
 			now = append(now, findingProblem(f))
 		default:
@@ -52,6 +56,52 @@ func Problems(r *checker.Report) (now, later []Problem) {
 	}
 
 	return now, later
+}
+
+// followHeadline makes the list of incidents begin with that of the headline, and with its instruction. The others keep
+// their own if it asks for a further repair.
+func followHeadline(r *checker.Report, list []Problem) []Problem {
+	s := r.Standing
+	pressing := urgency.Pressing(s.Instruction)
+
+	for k := range list {
+		p := &list[k]
+		i := p.Incident
+
+		ended := s.State == checker.Recovering && r.At.After(i.Warned)
+		if past := i.Fault.Past.String(); past != "" && (ended || p.Quiet > 0) && !i.Traits().Condition {
+			p.Fault = past
+		}
+
+		idle := i.Instruction.Action != "" && !urgency.AsksForWork(i.Instruction)
+		switch {
+		case i.Key == s.Incident && p.Quiet == 0 && !s.Advice.IsZero():
+			p.Advice = s.Advice.String()
+		case pressing && idle, ended && p.Quiet == 0:
+			p.Advice = ""
+		}
+	}
+
+	if k := slices.IndexFunc(list, func(p Problem) bool { return p.Incident.Key == s.Incident }); k > 0 {
+		return slices.Concat(list[k:k+1], list[:k], list[k+1:])
+	}
+
+	return list
+}
+
+// addCountdown adds the finding about a countdown to the incident that has this countdown, and reports whether one has.
+func addCountdown(list []Problem, f *checker.Finding) bool {
+	if f.Code != checker.CodeFence {
+		return false
+	}
+
+	runs := func(r incident.Reset) bool { return r.Name == f.Subject && r.Running() }
+	k := slices.IndexFunc(list, func(p Problem) bool { return p.Incident != nil && slices.ContainsFunc(p.Incident.Resets, runs) })
+	if k >= 0 {
+		list[k].Findings = append(list[k].Findings, f)
+	}
+
+	return k >= 0
 }
 
 // OfIncident returns an incident, open or past, without its findings and its advice.

@@ -1,0 +1,252 @@
+package checker
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/units"
+)
+
+// A headline has the words of a Standing.
+type headline struct {
+	// reason says why the cluster has its state, and detail what follows from that.
+	reason, detail units.Text
+
+	// short stands for reason in the views. It is empty if they show reason itself.
+	short units.Text
+
+	// summary has the clauses of reason if that says who runs.
+	summary []units.Text
+}
+
+// saying returns a headline without a detail.
+func saying(format string, args ...any) headline {
+	return headline{reason: units.Textf(format, args...)}
+}
+
+// so adds what follows from the reason.
+func (h headline) so(detail units.Text) headline {
+	h.detail = detail
+
+	return h
+}
+
+// shown returns the reason as the views show it.
+func (h headline) shown() units.Text {
+	if h.short.IsZero() {
+		return h.reason
+	}
+
+	return h.short
+}
+
+// headline words a diagnosis.
+func (s *symptoms) headline(d Diagnosis) headline {
+	f, next := s.facts, &s.standing
+
+	switch d {
+	case DiagnosisForced:
+		return s.summing(forcedClauses(f))
+	case DiagnosisOwnCountdown, DiagnosisCountdown:
+		h := saying("%s about to reset", namesAnd(resettingNodes(f), "is", "are"))
+		h.short = units.TextOf(s.counting.Countdown())
+
+		return h
+	case DiagnosisRepaired:
+		return s.repairedHeadline()
+	case DiagnosisOutage:
+		return s.summing(outageClauses(f, s.outage))
+	case DiagnosisSplit, DiagnosisCutComing:
+		return s.summing(sidesClauses(f, s.dividing))
+	case DiagnosisUnsettled:
+		return s.unsettledHeadline()
+	case DiagnosisNoQuorum:
+		return saying("%s has no quorum", f.local.Name)
+	case DiagnosisForming:
+		return saying("Corosync has lost its token, and the ring is forming again")
+	case DiagnosisLost:
+		return saying("%s not in the membership, and did not leave cleanly", namesAnd(peersWith(f, expelled), "is", "are"))
+	case DiagnosisPeerNoQuorum:
+		return saying("%s no quorum", namesAnd(peersWith(f, memberWithoutQuorum), "has", "have"))
+
+	case DiagnosisStandalone:
+		return saying("this node is not in a cluster").so(standaloneDetail(f))
+	case DiagnosisNoCorosync:
+		daemon := &s.report.Corosync
+		why := units.TextOf(cmp.Or(daemon.Reason, "Corosync there: "+daemon.State))
+
+		return saying("%s gets no answer from Corosync", cmp.Or(f.local.Name, "this node")).so(why)
+	case DiagnosisLimit:
+		return saying("the next failures cannot be computed").so(units.Textf("%v", next.err))
+	case DiagnosisChanging:
+		return saying("the membership is changing")
+
+	case DiagnosisLosingQuorum, DiagnosisExposed:
+		return exposedHeadline(f)
+	case DiagnosisTokenAtRisk:
+		return headline{reason: s.threat.Title, short: s.threat.Fault.Text, detail: units.TextOf("a token loss is expected soon")}
+	case DiagnosisDevice:
+		return lostDeviceHeadline(f)
+	case DiagnosisHAStuck:
+		a := haAccount(f, stuckWaits(f, stuckDaemon(f)))
+
+		return headline{reason: a.fault.Text, detail: a.effects[0].Text}
+	case DiagnosisForecast:
+		return headline{reason: s.forecast.Title}
+	case DiagnosisReturning:
+		return s.comesAndGoes().so(units.Textf("a token loss is expected %s", expectedLoss(f).Text()))
+
+	case DiagnosisEnded:
+		return saying("the fault ended %s ago", s.wholeAgo(s.ended.Warned)).so(next.verdict.reason)
+	case DiagnosisEased:
+		return saying("the worst of the fault ended %s ago", s.wholeAgo(s.eased.Paged)).so(remainingFaults(next))
+	case DiagnosisBetween:
+		return s.comesAndGoes().so(s.returning.Newest.Fault.Past)
+	}
+
+	return next.verdict.headline
+}
+
+// summing returns the headline that says in clauses who runs.
+func (s *symptoms) summing(clauses []units.Text) headline {
+	h := headline{reason: clauses[0], summary: clauses}
+	for _, clause := range clauses[1:] {
+		h.reason = units.Textf("%s; %s", h.reason, clause)
+	}
+	if s.unsafe == GroundSplit {
+		h.detail = s.split.Text
+	}
+
+	return h
+}
+
+// repairedHeadline says that the network is back, and what has yet to follow.
+func (s *symptoms) repairedHeadline() headline {
+	const back = "the network is back"
+
+	f := s.facts
+	if hasSides(f) && sideDecided(f) {
+		return s.summing(append([]units.Text{units.TextOf(back)}, settledClauses(f)...))
+	}
+
+	h := saying(back + ", and Corosync is forming a new ring")
+	if resetting := resettingNodes(f); len(resetting) > 0 {
+		h = saying(back+", but the countdown on %s has yet to stop", listed(resetting))
+	}
+	if s.own != nil && s.own.Reset != nil {
+		h.detail = units.Textf("unless it stops, %s will be fenced in %s", s.own.Name, *s.own.Reset)
+	}
+
+	return h
+}
+
+// unsettledHeadline says what keeps the ring from settling.
+func (s *symptoms) unsettledHeadline() headline {
+	if i := s.dividing; i != nil && !s.split.Transitive && !revived(s.facts, i) {
+		return s.summing([]units.Text{i.Fault.Text, units.TextOf("the ring cannot settle, and any node may lose quorum")})
+	}
+
+	return headline{reason: splitReason(s.split), detail: s.split.Text}
+}
+
+// exposedHeadline says which fault makes the next failure cost more.
+func exposedHeadline(f *facts) headline {
+	h := f.standing.verdict.headline
+
+	// Until the ring drops such a member, the costs of failures see only that knet has lost its links.
+	dying := peersWith(f, func(f *facts, p *peer) bool { return p.inRing() && corosyncStopped(f, p) })
+	if len(dying) > 0 {
+		return saying("Corosync is not running on %s", listed(dying)).so(h.detail)
+	}
+
+	return h
+}
+
+// lostDeviceHeadline says who has lost the quorum device, or whose path to it is failing.
+func lostDeviceHeadline(f *facts) headline {
+	if next := &f.standing; len(next.present.NoDevice) > 0 {
+		return saying("%s", strings.Join(next.prospect.Faults, ", and ")).
+			so(units.TextOf("in a split, a side without its vote may lose quorum"))
+	}
+
+	return saying("%s packets on the way to the quorum device", namesAnd(f.refs(lossyToDevice(f)), "loses", "lose")).
+		so(units.TextOf("in a split, its vote may come too late or not at all"))
+}
+
+func (s *symptoms) comesAndGoes() headline {
+	return saying("a fault comes and goes, %d times so far", s.returning.Count)
+}
+
+// wholeAgo returns the time since t in whole seconds, at least one.
+func (s *symptoms) wholeAgo(t time.Time) string { return units.Whole(max(time.Second, s.ago(t))) }
+
+// splitReason words an Outcome in a short sentence.
+func splitReason(o *Outcome) units.Text {
+	switch {
+	case !o.Transitive:
+		return units.TextOf("some nodes cannot reach each other, and the ring does not settle")
+	case o.Happened:
+		return units.TextOf("the cluster has split")
+	}
+
+	var losers []NodeRef
+	certain := true
+	for _, p := range o.Partitions {
+		if !p.Quorate && !p.Apart && p.Basis != BasisUnknown {
+			losers = append(losers, p.Nodes...)
+			certain = certain && p.Certain
+		}
+	}
+
+	switch {
+	case len(losers) == 0:
+		return units.TextOf("the cluster is about to split")
+	case !certain:
+		return units.Textf("%s about to lose quorum", namesAnd(losers, "may be", "may be"))
+	}
+
+	return units.Textf("%s about to lose quorum", namesAnd(losers, "is", "are"))
+}
+
+// standaloneDetail says what the agent does without a cluster. On a host beside one, that is what the API shows of it.
+func standaloneDetail(f *facts) units.Text {
+	pve := &f.in.Proxmox
+	if pve.Standalone != No {
+		return units.TextOf("the agent begins to watch when the node creates or joins a cluster")
+	}
+
+	online := 0
+	for _, n := range pve.Nodes {
+		if n.Online == Yes {
+			online++
+		}
+	}
+	text := units.Textf("the API of %s shows cluster %s with %d of %d nodes online (quorum: %s)",
+		pve.View, pve.ClusterName, online, len(pve.Nodes), pve.Quorate)
+
+	if f.ha == nil || f.ha.State == "" {
+		return text
+	}
+
+	var armed []string
+	for _, n := range f.ha.Nodes {
+		if n.Armed == Yes {
+			armed = append(armed, n.Name)
+		}
+	}
+	text.Addf("; HA is %s", f.ha.State)
+	if len(armed) > 0 {
+		text.Addf(" on %s", strings.Join(armed, " "))
+	}
+	return text
+}
+
+// remainingFaults names the faults that make no failure cost more, and what may fail in spite of them.
+func remainingFaults(state *standingState) units.Text {
+	if len(state.prospect.Faults) == 0 {
+		return state.verdict.reason
+	}
+
+	return units.Textf("%s; %s", strings.Join(state.prospect.Faults, ", and "), state.verdict.reason)
+}
