@@ -112,6 +112,8 @@ func KnownDrills() []Drill {
 	threes := Cluster{Sites: []int{3, 3}, Links: 1, Device: &Device{"ffsplit", "highest"}, Unnamed: true}
 	lms := Cluster{Sites: []int{3}, Links: 1, Device: &Device{"lms", "lowest"}, Unnamed: true}
 	four := Cluster{Sites: []int{4}, Links: 1, Unnamed: true}
+	threeSites := Cluster{Sites: []int{2, 2, 1}, Links: 2}
+	pair := Cluster{Sites: []int{2, 1}, Links: 2}
 
 	line := func(c Cluster) Fault { return c.Between(c.site("a"), c.site("b"), AllLinks, 1) }
 	alone := func(after time.Duration, node uint32) Step {
@@ -136,6 +138,15 @@ func KnownDrills() []Drill {
 		{Name: "tie to the highest", Cluster: threes, Steps: []Step{{Fault: line(threes)}}},
 		{Name: "lms device lost", Cluster: lms, Steps: []Step{{Fault: lms.CutDevice(lms.all())}}},
 		{Name: "migrations", Cluster: four, Steps: []Step{migration(0), migration(10 * time.Second), migration(10 * time.Second)}, Warns: true},
+		{Name: "repair during a countdown", Cluster: halves, Armed: halves.all(), Steps: []Step{{Fault: line(halves), Lasts: 25 * time.Second}}},
+		{Name: "both links of a site", Cluster: threeSites, Armed: threeSites.all(), Steps: []Step{
+			{Fault: threeSites.Between(b, threeSites.without(b), 1, 1)},
+			{After: 8 * time.Second, Fault: threeSites.Between(b, threeSites.without(b), 0, 1)},
+		}},
+		{Name: "a lossy link recovers", Cluster: pair, Steps: []Step{
+			{Fault: pair.Between(pair.site("a"), pair.site("b"), 1, 0.3), Lasts: 15 * time.Second},
+			{Fault: pair.Between(pair.site("a"), pair.site("b"), 1, 1), Lasts: 10 * time.Second},
+		}},
 	}
 	for k := range drills {
 		if drills[k].Conduct == "" {

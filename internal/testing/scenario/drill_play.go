@@ -127,6 +127,8 @@ type drillPlay struct {
 //     returns, no node that it saves is reset, and the incident ends. If the administrator does what it forbids, the
 //     harm follows.
 //   - The page, top, status, Nagios, Checkmk and preflight agree at each moment, and so do the nodes of a settled ring.
+//   - One screen tells one story: the list of incidents orders what the headline does, a repaired network needs no
+//     repair, what is over is in the past tense, and each next failure counts the guests that are going down already.
 func PlayDrill(w World, pve *PVE, d Drill) DrillResult {
 	p := &drillPlay{
 		player: &player{Scenario: Scenario{Seed: d.Seed, Cluster: d.Cluster}, world: w, oracle: newOracle(w, d.Cluster)},
@@ -179,6 +181,7 @@ func (p *drillPlay) playSteps() {
 
 		if s.Lasts > 0 {
 			p.watch(s.Lasts)
+			p.noteGroups()
 			p.setFaults("ended: "+s.Fault.Name, p.active[:len(p.active)-1])
 		}
 	}
@@ -196,9 +199,7 @@ func (p *drillPlay) beginConduct() {
 
 	p.rest()
 	p.checkRest()
-	for _, s := range p.sides() {
-		p.groups = append(p.groups, s.nodes)
-	}
+	p.noteGroups()
 
 	switch p.drill.Conduct {
 	case Disobeys:
@@ -206,6 +207,19 @@ func (p *drillPlay) beginConduct() {
 	case Forces:
 		p.forceAnySide()
 	default:
+	}
+}
+
+// noteGroups keeps the present sides, unless the cluster has been divided further before.
+func (p *drillPlay) noteGroups() {
+	sides := p.sides()
+	if len(sides) < len(p.groups) {
+		return
+	}
+
+	p.groups = nil
+	for _, s := range sides {
+		p.groups = append(p.groups, s.nodes)
 	}
 }
 

@@ -83,12 +83,18 @@ func contains(view, sentence string) bool {
 	return strings.Contains(strings.ToLower(view), strings.ToLower(strings.TrimSuffix(plain(sentence), ".")))
 }
 
-// checkViews compares the views of each agent whose state, headline or instruction has changed in more than its figures.
+// checkViews checks each new screen. It compares the views of each agent whose state, headline or instruction has
+// changed in more than its figures.
 func (p *drillPlay) checkViews() {
 	for _, node := range p.Cluster.all() {
 		r := p.oracle.reports[node]
 		if r == nil || p.oracle.since(r.At) > reportsEvery/2 { // The oracle reads the agents less often than it looks.
 			continue
+		}
+
+		if key := fmt.Sprint("screen of ", node, r.At); !p.judged[key] {
+			p.judged[key] = true
+			p.checkStory(r)
 		}
 
 		s := r.Standing

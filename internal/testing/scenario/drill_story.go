@@ -1,0 +1,122 @@
+package scenario
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+)
+
+// This file checks that the parts of one screen tell one story.
+
+// The rules for one screen.
+const (
+	RuleOneOrder  = "list and headline give different orders"
+	RuleRepaired  = "order to repair a working network"
+	RuleTense     = "ended fault in the present tense"
+	RuleGoingDown = "next failure forgets the present one"
+)
+
+// checkStory compares the headline of a report, its list of incidents and its table of next failures.
+func (p *drillPlay) checkStory(r *checker.Report) {
+	v := view.New(r)
+
+	p.checkOneOrder(r, v.Troubles)
+	p.checkRepaired(r)
+	p.checkTense(r, v.Answer.Title, v.Troubles, v.Next)
+	p.checkGoingDown(r, v.Next)
+}
+
+// networkRepairs are the actions that send somebody to a cable or a switch, because nothing passes there.
+var networkRepairs = []incident.Action{
+	incident.ActionRepair, incident.ActionRepairOrDevice, incident.ActionStartOrRepair,
+	incident.ActionRestoreQuorum, incident.ActionRestoreRing,
+}
+
+// checkOneOrder checks that the list of incidents begins with the instruction of the headline, or with none. Further
+// rows are about further faults, but none says "wait" below an order to repair the network.
+func (p *drillPlay) checkOneOrder(r *checker.Report, list []view.Trouble) {
+	headline := order{Instruction: r.Standing.Instruction, text: r.Standing.Advice.String()}
+	if headline.Action == "" {
+		return
+	}
+
+	for row, t := range list {
+		k := slices.IndexFunc(r.Incidents, func(i checker.Incident) bool { return i.Key == t.Key })
+		if k < 0 || t.Advice == "" || contains(plain(headline.text), t.Advice) {
+			continue
+		}
+
+		in := r.Incidents[k].Instruction
+		comesFirst := row == 0 && !headline.same(in) && (asksSomething(in) || asksSomething(headline.Instruction))
+		waits := saysWait.MatchString(t.Advice) && slices.Contains(networkRepairs, headline.Action)
+		if comesFirst || waits {
+			p.oracle.violate(RuleOneOrder, "on %s the headline says %q, and row %d of the list %q", r.Node.Name, headline.text, row+1, t.Advice)
+		}
+	}
+}
+
+// checkRepaired checks that nobody is sent to repair the network once all cuts have ended. Loss takes longer to disprove,
+// and a process longer to start: expectOtherOrder has the limits for those.
+func (p *drillPlay) checkRepaired(r *checker.Report) {
+	onlyCuts := !slices.ContainsFunc(p.begun, func(f Fault) bool { return f.lossy() || len(f.Processes) > 0 })
+	repairedFor := r.At.Sub(p.oracle.changed)
+	if len(p.active) > 0 || !onlyCuts || repairedFor < statementLag {
+		return
+	}
+
+	if slices.Contains(networkRepairs, r.Standing.Instruction.Action) {
+		p.oracle.violate(RuleRepaired, "%v after the repair %s says %q", repairedFor, r.Node.Name, r.Standing.Advice)
+	}
+}
+
+var (
+	saysWait = regexp.MustCompile(`(?i)(^|\. )wait\b`)
+
+	// presentFault matches the verbs with which a text says that a fault lasts.
+	presentFault = regexp.MustCompile(`\b((is|are) (down|cut off|failing|not running)|loses (up to|packets|the packets|\d)|` +
+		`has failed|delays|drops|cannot send|does not (answer|use)|now nothing passes|failing now)`)
+)
+
+// checkTense checks that an incident that is called over is told in the past tense. If all are over, so is the rest of
+// the screen.
+func (p *drillPlay) checkTense(r *checker.Report, headline string, list []view.Trouble, next []view.Next) {
+	var texts []string
+	for _, t := range list {
+		if t.Quiet > 0 {
+			texts = append(texts, t.Title)
+		}
+	}
+
+	if allOver := len(list) > 0 && len(texts) == len(list); allOver && len(p.active) == 0 {
+		texts = append(texts, headline)
+		for _, row := range next {
+			texts = append(texts, row.Name+" "+row.Note)
+		}
+	}
+
+	for _, text := range texts {
+		if presentFault.MatchString(text) {
+			p.oracle.violate(RuleTense, "%s calls the fault over, and says %q", r.Node.Name, text)
+		}
+	}
+}
+
+var saysAllKeepQuorum = regexp.MustCompile(`(?i)\ball nodes keep quorum`)
+
+// checkGoingDown checks that no next failure costs less than the cut of which the screen says that it resets nodes.
+func (p *drillPlay) checkGoingDown(r *checker.Report, next []view.Next) {
+	if r.Outcome == nil || r.Outcome.ResetCost == nil || len(r.Outcome.ResetCost.Resets) == 0 {
+		return
+	}
+
+	cost := r.Outcome.ResetCost
+	for _, row := range next {
+		if row.Down < cost.Guests || saysAllKeepQuorum.MatchString(row.Now) {
+			p.oracle.violate(RuleGoingDown, "%s says that %d guests go down with %s, and of %q: %q, %d guests down",
+				r.Node.Name, cost.Guests, checker.Names(cost.Resets), row.Name, row.Now, row.Down)
+		}
+	}
+}
