@@ -101,7 +101,7 @@ func splitSince(f *facts, d division) time.Time {
 
 // partitions returns the quorum of each side, this node's first.
 func partitions(f *facts, d division) []Partition {
-	certain := divisionConfirmed(f, d) && !d.tangled && !d.mixed && !d.rejoins
+	certain := divisionCertain(f, d)
 
 	// While such a ring forms, Corosync shows the quorum of the last one, which some members may have left.
 	stale := d.mixed && f.ring.forming && f.daemon.quorate()

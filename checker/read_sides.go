@@ -197,27 +197,6 @@ func lastConnected(f *facts, a, b uint32) bool {
 	})
 }
 
-// divisionConfirmed reports whether the coming division is beyond doubt: something besides the probes confirms each
-// loss, and every other node of this side has reported the same losses since.
-func divisionConfirmed(f *facts, d division) bool {
-	for _, s := range d.far {
-		if s.apart {
-			continue
-		}
-		for _, n := range s.nodes {
-			lost := f.peer(n)
-			disagrees := func(near uint32) bool {
-				p := f.peer(near)
-				return p != nil && (p.view == nil || !p.view.At.After(lost.since) || !p.view.misses(n))
-			}
-			if lost.verdict != cutOff || slices.ContainsFunc(d.here, disagrees) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
 // ahead reports whether a peer is in a ring that has left this node behind.
 func ahead(f *facts, p *peer) bool {
 	return f.ring.leftBehind && f.current(p.view) && f.ring.olderThan(p.view)
