@@ -13,7 +13,7 @@ func TestStallOfUnknownLength(t *testing.T) {
 	f := &facts{in: &Input{}}
 
 	for gap, want := range map[time.Duration]string{0: " stalled", 2 * time.Second: " stalled for up to 2.00 s"} {
-		i := &Incident{Cause: incident.Stall, WorstGap: Seconds(gap), Place: incident.Place{Side: []uint32{2}, Host: true}}
+		i := &Incident{Cause: incident.Stall, LongestStall: Seconds(gap), WorstGap: Seconds(time.Minute), Place: incident.Place{Side: []uint32{2}, Host: true}}
 
 		if headline := nodeFault(f, i).Text.String(); !strings.HasSuffix(headline, want) {
 			t.Errorf("%v: %q", gap, headline)

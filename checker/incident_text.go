@@ -149,10 +149,10 @@ func nodeFault(f *facts, i *Incident) incident.Fault {
 
 	name := Names(where.Nodes)
 	switch cause := i.Cause; {
-	case cause == incident.Stall && i.WorstGap == 0:
+	case cause == incident.Stall && i.LongestStall == 0:
 		return faultOf(where, "%s stalled", "%s stalled", name)
 	case cause == incident.Stall:
-		return faultOf(where, "%s stalled for up to %s", "%s stalled for up to %s", name, i.WorstGap)
+		return faultOf(where, "%s stalled for up to %s", "%s stalled for up to %s", name, i.LongestStall)
 	case cause == incident.Interface:
 		return faultOf(where, "%s cannot send%s", "%s could not send%s", name, onLink(where.Link))
 	case cause == incident.Corosync && lasts(f, i) && i.Place.Has(f.local.ID) && f.in.Status.Daemon == corosync.DaemonHanging:

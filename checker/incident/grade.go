@@ -37,8 +37,7 @@ func (i *Incident) judgeCause(now time.Time, silence time.Duration) {
 		}
 	}
 
-	// A stall that ended before the silence does not explain it. Its signs outlast it by badFor.
-	if ago := now.Sub(i.stalled); i.Silent && ago >= badFor && ago+badFor > silence {
+	if i.exceedsStall(now, silence) {
 		delete(i.Evidence, Stall)
 	}
 

@@ -8,7 +8,7 @@ import (
 // hosts opens and continues incidents of nodes themselves.
 func (s *State) hosts(e *Evidence, passed time.Duration) {
 	for _, x := range e.Signs {
-		if !x.Cause.Own() {
+		if !x.Cause.Own() || x.harmlessStall() {
 			continue
 		}
 		if i := s.hostIncident(e, x); i != nil {

@@ -46,6 +46,9 @@ type Incident struct {
 	Fault   Fault    `json:"fault,omitzero"`
 	Effects []Effect `json:"effects,omitempty"`
 
+	// LongestStall is the longest stall of a host that belongs to the incident.
+	LongestStall units.Seconds `json:"longest_stall,omitempty"`
+
 	// Queue is the queue that delays the packets. It is zero if none is known.
 	Queue Queue `json:"queue,omitzero"`
 
@@ -73,6 +76,7 @@ type Incident struct {
 	seen     []Path    // its bad paths since the agent started, sorted
 	signed   time.Time // of its newest sign; unlike Warned, losses of the ring and peers do not renew it
 	stalled  time.Time // of its newest sign of a stall
+	brief    bool      // none of its stalls was long enough for a warning
 	renewed  time.Time // when the newest cut of its place began; zero: at Since
 	disputed time.Time // since when a peer has had another place for it; zero: none has
 }

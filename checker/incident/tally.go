@@ -59,9 +59,7 @@ func with(nodes []uint32, node uint32) []uint32 {
 // count adds a sign to the evidence.
 func (i *Incident) count(now time.Time, passed time.Duration, x Sign) {
 	i.signed = now
-	if x.Cause == Stall {
-		i.stalled = now
-	}
+	i.weighStall(now, x)
 	i.Evidence[x.Cause] += units.Seconds(min(passed, time.Second))
 	if x.Reason != "" && x.Cause == i.Cause {
 		if i.Reason == "" {
@@ -151,6 +149,7 @@ func (i *Incident) absorb(part Incident) {
 	i.Worst = max(i.Worst, part.Worst)
 	i.Calm = max(i.Calm, part.Calm)
 	i.WorstGap = max(i.WorstGap, part.WorstGap)
+	i.LongestStall = max(i.LongestStall, part.LongestStall)
 	i.Loss = max(i.Loss, part.Loss)
 	i.Bad = max(i.Bad, part.Bad)
 	i.Warned = instants.Later(i.Warned, part.Warned)
