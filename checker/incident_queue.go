@@ -119,18 +119,22 @@ func explainingQueue(all []seenQueue, i *Incident) incident.Queue {
 }
 
 // queueFault describes paths that delay packets, with the queue if that is known.
-func queueFault(q incident.Queue, where incident.Target) incident.Fault {
+func queueFault(f *facts, q incident.Queue, where incident.Target) incident.Fault {
 	if q.Longest == 0 {
 		return faultOf(where, "%s delays packets", "%s delayed packets", namedPaths(where))
 	}
 
-	name := queuePlace(q, where)
+	name, packets := queuePlace(q, where), "packets"
+	if f.clustered {
+		packets = "Corosync's packets"
+	}
+
 	fault := incident.Fault{Where: where}
-	fault.Past = units.Textf("%s was full: Corosync's packets waited up to %s", name, roundWait(q.Longest))
+	fault.Past = units.Textf("%s was full: %s waited up to %s", name, packets, roundWait(q.Longest))
 
 	fault.Text = fault.Past
 	if q.Full() {
-		fault.Text = units.Textf("%s is full: Corosync's packets wait %s", name, roundWait(q.Wait))
+		fault.Text = units.Textf("%s is full: %s wait %s", name, packets, roundWait(q.Wait))
 	}
 	return fault
 }

@@ -95,7 +95,7 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 	case cause == incident.Knet:
 		return faultOf(where, "knet does not use %s, although probes pass", "knet did not use %s, although probes passed", name)
 	case cause == incident.Delay:
-		return queueFault(i.Queue, where)
+		return queueFault(f, i.Queue, where)
 	case cause == incident.MTU:
 		return faultOf(where, "%s drops large packets", "%s dropped large packets", name)
 	case cause == incident.Flows:
