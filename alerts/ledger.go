@@ -247,7 +247,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 	case l.unannounced(r, i, name) && !awaitsResult(r, e):
 		return Worse, true
 	case e.By == l.node && e.Cause == incident.Cut && queueIsDue(now, i): // A queue that fills at once begins like a cut.
-		return NewCause, true
+		return Update, true
 	case i.Severity < e.Severity && now.Sub(i.Paged) >= i.Calm.Duration()+easeAfter && l.mayEase(now, name, s.Peers):
 		return Eased, true
 	case i.Traits().Once && !l.config.Everyone:

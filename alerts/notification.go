@@ -71,11 +71,12 @@ const (
 	Repeat                 // it is still open after the repeat interval, or a cut has come to a result that is no worse than its warning
 	Over                   // it has ended
 	Eased                  // it has been less severe for a while
+	Update                 // the fault has turned out to be another than the last message said, and so has the instruction
 )
 
-var reasonNames = []string{New: "new", Worse: "worse", NewCause: "cause", Repeat: "repeat", Over: "over", Eased: "eased"}
+var reasonNames = []string{New: "new", Worse: "worse", NewCause: "cause", Repeat: "repeat", Over: "over", Eased: "eased", Update: "update"}
 
-// String returns new, worse, cause, repeat, over or eased.
+// String returns new, worse, cause, repeat, over, eased or update.
 func (r Reason) String() string { return units.Word(reasonNames, int(r)) }
 
 // MarshalText returns String.

@@ -218,7 +218,7 @@ func slackBot(r *request) {
 	body := r.body.(object)
 	body["channel"] = r.channel
 	if r.Thread != "" {
-		body["thread_ts"], body["reply_broadcast"] = r.Thread, r.Reason == alerts.Worse
+		body["thread_ts"], body["reply_broadcast"] = r.Thread, r.Reason == alerts.Worse || r.Reason == alerts.Update
 	}
 }
 

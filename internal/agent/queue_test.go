@@ -255,6 +255,10 @@ func (q queueCourse) judgeMessages(t *testing.T, got []letter, start, tokenLost 
 		since := m.At.Sub(start)
 		t.Logf("%v, %s: %s", since, m.Report.Node.Name, m.text)
 
+		if m.Reason == alerts.NewCause {
+			t.Errorf("the message at %v has the reason of a repeat", since)
+		}
+
 		unknown := q.looksLikeCut() && since < q.depth+time.Second
 		if !unknown && m.Incident.Queue.Full() && speaksOfCut.MatchString(m.text) || m.Key != got[0].Key {
 			t.Errorf("the message at %v is about a cut, or has another key", since)
