@@ -39,6 +39,25 @@ func TestOwnQueue(t *testing.T) {
 	}
 }
 
+// TestPortHangs has a port that receives, and keeps all that it should send. That is an outage, and no wait.
+func TestPortHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := newPair(t)
+		time.Sleep(time.Second)
+		x.net.Set(addrA, addrB, simnet.Link{Queue: time.Hour})
+
+		time.Sleep(150 * time.Millisecond)
+		if s := x.summary(1); s.Unanswered < 2 {
+			t.Errorf("the peer misses %d answers", s.Unanswered)
+		}
+
+		time.Sleep(2500 * time.Millisecond)
+		if s := x.summary(0); s.Unanswered < 2 || s.Outage.For < 2500*time.Millisecond || s.PortWait != 0 {
+			t.Errorf("a misses %d answers since %v, and its port's wait is %v", s.Unanswered, s.Outage.For, s.PortWait)
+		}
+	})
+}
+
 // TestSlowSlots checks that the peer's packets are not recorded as missing while they are on their way.
 func TestSlowSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

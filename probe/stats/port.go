@@ -6,13 +6,13 @@ import "time"
 type port struct {
 	known bool
 	left  uint32        // the newest probe that has left the queue
-	wait  time.Duration // of that probe, or so far of the next one
-	at    int64         // when that was so
+	wait  time.Duration // of that probe
+	at    int64         // when it left
 }
 
-// longestHold is the longest time for which a probe may stay in the queue before its silence counts. A port that sends
-// nothing for longer has failed.
-const longestHold = 3 * time.Second
+// longestHold limits the wait in the queue that keeps a probe from being overdue, which it is a quarter later. A port
+// that sends nothing for so long has failed.
+const longestHold = 2 * time.Second
 
 // waitAt returns Summary.PortWait.
 func (q *port) waitAt(now int64) time.Duration {
@@ -40,7 +40,7 @@ func (p *Path) MayBeHeld(now time.Time) bool {
 	t := p.since(now)
 	sent, waiting := p.waiting()
 	age := time.Duration(t - sent)
-	if !waiting || age <= p.overdue() || age > longestHold {
+	if !waiting || age <= p.overdue() || p.slow >= longestHold {
 		return false
 	}
 
@@ -48,16 +48,12 @@ func (p *Path) MayBeHeld(now time.Time) bool {
 	return allOthersLeft && time.Duration(t-p.heard.last) < 4*p.cfg.Interval
 }
 
-// Held records that this host's send queue still has the probe of MayBeHeld. It is then slow, and not overdue.
+// Held records that this host's send queue still has the probe of MayBeHeld. It is then slow, and not overdue. That is
+// no PortWait yet, because the port may hang.
 func (p *Path) Held(now time.Time) {
-	sent, waiting := p.waiting()
-	if !waiting {
-		return
+	if sent, waiting := p.waiting(); waiting {
+		p.slow = max(p.slow, min(time.Duration(p.since(now)-sent), longestHold))
 	}
-
-	p.port.at = p.since(now)
-	p.port.wait = time.Duration(p.port.at - sent)
-	p.slow = max(p.slow, p.port.wait)
 }
 
 // PortWait returns Summary.PortWait at a lower cost.

@@ -62,8 +62,8 @@ type Summary struct {
 	Unanswered    int       // newest consecutive probes that are overdue (older than RTT + 4 RTTVar + slack) and unanswered
 	LastReply     time.Time // when the newest reply to a token-sized probe arrived; zero: none has
 
-	// PortWait is how long the newest probe waited in this host's own send queue, or how long the oldest has been waiting
-	// there. It is a part of the round trip. It is zero if the kernel has not told in the last 5 s.
+	// PortWait is how long the newest probe waited in this host's own send queue. It is a part of the round trip,
+	// and zero if no probe has left in the last 5 s.
 	PortWait time.Duration
 }
 
