@@ -56,6 +56,7 @@ type pathReaderState struct {
 	silentUntil    time.Time // When the last silence ended that was not the path's fault. Older windows do not count.
 	hole           bool      // Full-size packets are lost, and none has been answered since.
 	queue          queueState
+	distance       distanceState
 
 	Heard  bool // An answer was ever received, also before a reload that replaced the path.
 	Remote netip.Addr

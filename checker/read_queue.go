@@ -2,9 +2,11 @@ package checker
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -21,6 +23,12 @@ type queueState struct {
 	at       time.Time // When they were updated.
 }
 
+// distanceState follows a path that has become longer for good.
+type distanceState struct {
+	steadySince time.Time     // Since when a supposed queue has neither varied nor dropped packets.
+	least       time.Duration // The shortest round trip of the longer route, or 0.
+}
+
 const (
 	// A queue is full if packets wait for queueMatters of the token timeout, but at least for leastFull. It is empty
 	// again below half of that.
@@ -34,6 +42,10 @@ const (
 
 	// waitOver is the time over which a wait is smoothed.
 	waitOver = time.Second
+
+	// A wait is the distance of another route if it has varied by less than a steadyWithin-th for reroutedAfter.
+	reroutedAfter = 2 * time.Minute
+	steadyWithin  = 10
 )
 
 // fullFrom returns the wait from which a queue is full.
@@ -71,6 +83,37 @@ func (p *path) readQueue(f *facts) {
 	if m.full {
 		p.queue = p.describeQueue(f)
 	}
+	p.followDistance(f)
+}
+
+// followDistance accepts the round trip of a longer route as the usual one.
+func (p *path) followDistance(f *facts) {
+	m := &p.state.distance
+	m.least = min(m.least, p.obs.Summary.RTT.Latest)
+
+	if !p.mayBeDistance(f) {
+		m.steadySince = time.Time{}
+		return
+	}
+
+	m.steadySince = cmp.Or(m.steadySince, f.now)
+	if f.ago(m.steadySince) >= reroutedAfter {
+		m.least = p.minute.RTT.Min
+	}
+}
+
+// mayBeDistance reports whether nothing but its delay speaks for the queue of a path. Traffic makes a queue vary or drop
+// packets.
+func (p *path) mayBeDistance(f *facts) bool {
+	if !p.queue.Full() || p.queue.AtPort() || p.queue.Task != "" || p.minute == nil || p.loss == lossMatters {
+		return false
+	}
+
+	explained := func(q mesh.Queue) bool { return q.Link == p.obs.Link && (q.Own || q.Task != "") }
+	byPeer := func(v *PeerView) bool { return v.Node == p.obs.Node && slices.ContainsFunc(v.Queues, explained) }
+
+	trips := p.minute.RTT
+	return steadyWithin*(trips.P90-trips.Min) < p.queue.Wait.Duration() && !slices.ContainsFunc(f.views, byPeer)
 }
 
 // extraDelay returns how much longer than the shortest one the newest round trip took, or 0 if that is not recent.
@@ -84,7 +127,7 @@ func (p *path) extraDelay(f *facts) time.Duration {
 	if hour := window(s, time.Hour); hour != nil && hour.RTT.Count > 0 { // It includes the time before a restart.
 		least = min(least, hour.RTT.Min)
 	}
-	return s.RTT.Latest - least
+	return s.RTT.Latest - max(least, p.state.distance.least)
 }
 
 // smooth updates the waits. They rise at once, because a queue can fill within a second.

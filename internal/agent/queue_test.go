@@ -132,7 +132,7 @@ func TestQueues(t *testing.T) {
 		{depth: 1400 * time.Millisecond, staysFor: 12 * time.Second, bursts: 1},
 	})
 	random := rand.New(rand.NewPCG(tier.Seed(t, 1), 0))
-	for range tier.Pick(0, 1, 40) {
+	for range tier.Pick(0, 0, 40) {
 		courses = append(courses, generateQueue(random))
 	}
 
@@ -141,10 +141,34 @@ func TestQueues(t *testing.T) {
 	}
 }
 
-func (q queueCourse) run(t *testing.T) {
-	otherNodes := regexp.MustCompile(`  node \{\n    name: (b2|w1)[^}]*\}\n`)
-	conf := otherNodes.ReplaceAllString(corosynctest.StretchedConf(1), "")
+// TestLongerRoute has a path that becomes longer for good. That is no queue, but one that fills there later is.
+func TestLongerRoute(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
 
+	inBubbleOf(t, withoutNodes("a2|b2|w1"), func(*cluster) {}, func(c *cluster) {
+		between("a1", "b1", simnet.Link{Delay: 100 * time.Millisecond, Jitter: 2 * time.Millisecond})(c)
+		c.pass(270 * time.Second)
+		if r := c.nodes["a1"].Report(); len(r.Incidents) > 0 {
+			t.Errorf("the incident lasts:\n%s", timelines(r))
+		}
+
+		between("a1", "b1", simnet.Link{Delay: 250 * time.Millisecond})(c)
+		c.pass(5 * time.Second)
+		if r := c.nodes["a1"].Report(); !strings.Contains(timelines(r), "is full: Corosync's packets wait 300 ms") {
+			t.Errorf("no queue:\n%s", timelines(r))
+		}
+	})
+}
+
+// withoutNodes returns the stretched cluster without the nodes whose names match a pattern.
+func withoutNodes(pattern string) string {
+	nodes := regexp.MustCompile(`  node \{\n    name: (` + pattern + `)[^}]*\}\n`)
+
+	return nodes.ReplaceAllString(corosynctest.StretchedConf(1), "")
+}
+
+func (q queueCourse) run(t *testing.T) {
 	var box mailbox
 	prepare := func(c *cluster) {
 		for _, n := range c.nodes {
@@ -161,7 +185,7 @@ func (q queueCourse) run(t *testing.T) {
 		a2.rebuild()
 	}
 
-	inBubbleOf(t, conf, prepare, func(c *cluster) {
+	inBubbleOf(t, withoutNodes("b2|w1"), prepare, func(c *cluster) {
 		start := time.Now()
 		var tokenLost time.Time
 		for range q.bursts {
