@@ -104,7 +104,7 @@ func queueing(path *path) time.Duration {
 // fullQueue is the reason of an incident whose packets wait that long, and lose that share.
 func fullQueue(f *facts, wait time.Duration, loss float64) string {
 	if wait >= fullFrom(f) { // The incident has the present wait.
-		return units.Textf("the queue drops %s of the packets", units.Share(loss)).String()
+		return "the queue also drops packets"
 	}
 	return units.Textf("a queue is full: packets wait %s in it, and it drops %s of them", wait, units.Share(loss)).String()
 }

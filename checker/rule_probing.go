@@ -48,6 +48,9 @@ func dropFinding(reason string, n uint64) Finding {
 			"the firewall should open it to the cluster's nodes only. " +
 			"To see the senders: tcpdump -ni any udp port " + probePort
 	}
+	if reason == probe.SendFailed.String() {
+		found.Advice = "this host could not send its replies: its port is full or down, or its firewall refuses them"
+	}
 	return found
 }
 
