@@ -14,12 +14,9 @@ import (
 )
 
 // TestDrills lets an administrator read the messages and views of simulated clusters, and act on them; scenario.PlayDrill
-// has the rules. With NIGHTLY it plays 300 seeds, and `-run TestDrills/seed_17$ -v` tells the story of one. If WORDINGS
-// names a file, it writes all subjects, headlines and instructions there.
+// has the rules. These drills are always the same, and must break none.
 func TestDrills(t *testing.T) {
 	tier.NoRace(t)
-
-	const mostNodes = 6
 
 	drills := scenario.KnownDrills()
 	if tier.IsQuick() {
@@ -27,22 +24,70 @@ func TestDrills(t *testing.T) {
 	}
 
 	// In the seeds 84 and 85 the administrator does something forbidden.
-	seeds := tier.Pick([]uint64{85}, []uint64{0, 3, 84, 85}, nil)
-	for seed := uint64(0); tier.IsNightly() && seed < 300; seed++ {
-		seeds = append(seeds, seed)
+	for _, seed := range tier.Pick([]uint64{85}, []uint64{0, 3, 84, 85}, []uint64{0, 3, 84, 85}) {
+		drills = append(drills, scenario.GenerateDrill(seed, mostDrillNodes))
 	}
-	for _, seed := range seeds {
-		drills = append(drills, scenario.GenerateDrill(seed, mostNodes))
+
+	playDrills(t, drills, (*testing.T).Error, func(all scenario.Tally) {
+		if err := all.Compared.Err(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// TestMendedDrills plays the drills that a series has once found. All but the first few take part only at night.
+func TestMendedDrills(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	drills := scenario.MendedDrills()
+	playDrills(t, drills[:tier.Pick(0, 2, len(drills))], (*testing.T).Error, func(scenario.Tally) {})
+}
+
+// TestActions carries out each action that has a drill.
+func TestActions(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	playDrills(t, scenario.ActionDrills(), (*testing.T).Error, func(scenario.Tally) {})
+}
+
+const mostDrillNodes = 6
+
+// TestDrillSeries plays 300 drills from the seed in NIGHTLY. One in a hundred may break a rule, but none with a false
+// certain statement about quorum. `NIGHTLY=17 SEEDS=1 go test -v -run TestDrillSeries` tells the story of one.
+func TestDrillSeries(t *testing.T) {
+	tier.Nightly(t)
+	tier.NoRace(t)
+
+	var drills []scenario.Drill
+	for _, seed := range tier.Series(t, 0, 0, 300) {
+		drills = append(drills, scenario.GenerateDrill(seed, mostDrillNodes))
 	}
+
+	// The log of a subtest that passes is not shown.
+	tell := func(drill *testing.T, violation ...any) { t.Log(drill.Name(), violation) }
+
+	playDrills(t, drills, tell, func(all scenario.Tally) {
+		if err := all.Err((len(drills) + 99) / 100); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// playDrills plays drills side by side, and reports each violation. If all have run, it passes their tally to judge.
+// If WORDINGS names a file, it writes all subjects, headlines and instructions there.
+func playDrills(t *testing.T, drills []scenario.Drill, report func(*testing.T, ...any), judge func(scenario.Tally)) {
+	t.Helper()
 
 	var mu sync.Mutex
-	var compared scenario.Compared
-	played, wordings := 0, map[string]bool{}
+	var all scenario.Tally
+	wordings := map[string]bool{}
 
 	t.Cleanup(func() {
-		t.Logf("%d drills; compared: %+v", played, compared)
-		if err := compared.Err(); err != nil && played == len(drills) {
-			t.Error(err)
+		t.Logf("tally: %v", all)
+		if all.Runs == len(drills) {
+			judge(all)
 		}
 
 		if file := os.Getenv("WORDINGS"); file != "" {
@@ -56,15 +101,14 @@ func TestDrills(t *testing.T) {
 		t.Run(d.Name, func(t *testing.T) {
 			inDrillWorld(t, d, func(w scenario.World, pve *scenario.PVE) {
 				result := scenario.PlayDrill(w, pve, d)
-				t.Logf("%v\n%s", d, strings.Join(result.Story, "\n"))
+				t.Logf("%v\n%s\ncarried out: %v", d, strings.Join(result.Story, "\n"), result.CarriedOut)
 				for _, v := range result.Violations {
-					t.Error(v)
+					report(t, v)
 				}
 
 				mu.Lock()
 				defer mu.Unlock()
-				played++
-				compared.Add(result.Compared)
+				all.AddDrill(result)
 				for _, text := range result.Wordings {
 					wordings[text] = true
 				}

@@ -18,20 +18,11 @@ import (
 )
 
 // TestHAScenarios plays generated faults and normal work on a simulated Proxmox VE; scenario.PlayHA has the rules. With
-// NIGHTLY it plays 300 seeds. `-run TestHAScenarios/seed_17$ -v` with NIGHTLY tells the story of one.
+// NIGHTLY it plays 300 seeds, from that one. NIGHTLY=17 SEEDS=1 with -v tells the story of one.
 func TestHAScenarios(t *testing.T) {
 	tier.NoRace(t)
 
-	seeds := []uint64{7, 11, 13, 20}
-	switch {
-	case tier.IsNightly():
-		seeds = nil
-		for seed := range uint64(300) {
-			seeds = append(seeds, seed)
-		}
-	case tier.IsQuick():
-		seeds = []uint64{13}
-	}
+	seeds := tier.Pick([]uint64{13}, []uint64{7, 11, 13, 20}, tier.Series(t, 0, 0, 300))
 
 	var mu sync.Mutex
 	var total scenario.HAResult

@@ -3,7 +3,7 @@ package agent_test
 import (
 	"fmt"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"testing"
 
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
@@ -12,34 +12,39 @@ import (
 
 // TestIncidentScenarios counts the generated scenarios that break none of the oracle's rules, until all their messages are
 // resolved: all of 100 with one fault, and at least 98 % of 300 with two. The rest are faults that hide each other.
-// Without NIGHTLY it plays the first few, which must all be right.
+// None may make a false certain statement about quorum. Without NIGHTLY it plays a few, which must all be right.
 func TestIncidentScenarios(t *testing.T) {
 	tier.Long(t)
 
 	for _, series := range []struct{ faults, scenarios, mostWrong int }{
-		{2, tier.Pick(0, 2, 300), tier.Pick(0, 0, 6)},
-		{1, tier.Pick(0, 1, 100), 0},
+		{2, tier.Count(t, 0, 2, 300), tier.Pick(0, 0, 6)},
+		{1, tier.Count(t, 0, 1, 100), 0},
 	} {
-		var wrong atomic.Int32
+		var mu sync.Mutex
+		var all scenario.Tally
 
 		t.Run(fmt.Sprint(series.faults, " faults"), func(t *testing.T) {
-			for _, c := range scenario.WithFaults(series.faults, series.scenarios, 7) {
+			for _, c := range scenario.WithFaults(tier.Seed(t, 0), series.faults, series.scenarios, 7) {
 				c.Calm = true
 
 				t.Run(fmt.Sprint("seed ", c.Seed), func(t *testing.T) {
 					inWorld(t, c.Cluster, func(*node) {}, func(w *world) {
-						if result := scenario.Play(w, c); len(result.Violations) > 0 {
-							wrong.Add(1)
+						result := scenario.Play(w, c)
+						if len(result.Violations) > 0 {
 							t.Logf("wrong: %v\n%s", c, strings.Join(result.Story, "\n"))
 						}
+
+						mu.Lock()
+						defer mu.Unlock()
+						all.Add(result)
 					})
 				})
 			}
 		})
 
-		t.Logf("%d of %d scenarios with %d faults were wrong", wrong.Load(), series.scenarios, series.faults)
-		if int(wrong.Load()) > series.mostWrong {
-			t.Errorf("want at most %d", series.mostWrong)
+		t.Logf("tally with %d faults: %v", series.faults, all)
+		if err := all.Err(series.mostWrong); err != nil {
+			t.Error(err)
 		}
 	}
 }

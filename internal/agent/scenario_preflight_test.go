@@ -11,11 +11,9 @@ import (
 )
 
 // TestPreflightScenarios does what preflight was asked about, after the faults of generated scenarios. With NIGHTLY it plays
-// 40 seeds.
+// 40 seeds, from that one.
 func TestPreflightScenarios(t *testing.T) {
 	tier.NoRace(t)
-
-	seeds := tier.Pick(1, 4, 40)
 
 	var mu sync.Mutex
 	var all scenario.Tried
@@ -26,9 +24,9 @@ func TestPreflightScenarios(t *testing.T) {
 		}
 	})
 
-	for seed := range seeds {
+	for _, seed := range tier.Series(t, 1, 4, 40) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			c := scenario.Generate(uint64(seed), 5)
+			c := scenario.Generate(seed, 5)
 			inWorld(t, c.Cluster, func(*node) {}, func(w *world) {
 				result, tried := scenario.PlayPreflight(w, c, 3)
 				t.Logf("%v\n%s", c, strings.Join(result.Story, "\n"))

@@ -11,17 +11,11 @@ import (
 )
 
 // TestScenarios plays generated scenarios of faults on simulated daemons; package scenario has the rules that the agents must
-// keep. With NIGHTLY it plays 300 seeds. `-run TestScenarios/seed_17$ -v` with NIGHTLY tells the story of one.
+// keep. With NIGHTLY it plays 300 seeds, from that one. NIGHTLY=17 SEEDS=1 with -v tells the story of one.
 func TestScenarios(t *testing.T) {
 	tier.NoRace(t)
 
-	seeds, mostNodes, known := 6, 6, scenario.Known()
-	switch {
-	case tier.IsNightly():
-		seeds, mostNodes = 300, 12
-	case tier.IsQuick():
-		seeds, known = 1, known[:1]
-	}
+	known := tier.Sample(1, scenario.Known())
 
 	var mu sync.Mutex
 	var checked scenario.Checked
@@ -53,10 +47,7 @@ func TestScenarios(t *testing.T) {
 	for i, c := range known {
 		play(fmt.Sprint("known ", i), c)
 	}
-	if !tier.IsQuick() {
-		play("two incidents that had one key", scenario.Generate(110, 12))
-	}
-	for seed := range seeds {
-		play(fmt.Sprint("seed ", seed), scenario.Generate(uint64(seed), mostNodes))
+	for _, seed := range tier.Series(t, 1, 6, 300) {
+		play(fmt.Sprint("seed ", seed), scenario.Generate(seed, tier.Pick(6, 6, 12)))
 	}
 }

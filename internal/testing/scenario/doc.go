@@ -7,7 +7,7 @@
 //
 //   - A statement about who has quorum does not contradict Corosync for more than 2 s after it has decided on that node.
 //   - A prediction without a hedge comes true, unless a further fault or a repair follows. After a single clean cut the
-//     hedged ones come true, too.
+//     hedged ones come true, too; the others are counted. This also holds while packets are lost.
 //   - If the standing says that something may fail, quorum holds when it does. If it says that it may not, quorum is lost.
 //   - No agent says Safe while its ring is forming or a node is expelled.
 //   - A message has left at most 1 s after a fault cost a member.
@@ -22,5 +22,6 @@
 //   - There are no more incidents than faults.
 //
 // A Drill adds an administrator, up to three faults, forced quorum and watchdogs. PlayDrill has its rules, which are about
-// what people are told: it follows each instruction, and does what is forbidden.
+// what people are told: it follows each instruction, and does what is forbidden. A promise that is not kept is a
+// violation, unless a fault remains that the agent could not see: that is an Excuse. A Tally has the limits of a series.
 package scenario

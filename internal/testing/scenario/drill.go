@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
 // Drill is a scenario with an administrator, who reads messages and views, and acts on them.
@@ -25,6 +27,9 @@ type Drill struct {
 
 	// Calm says that the drill goes on until all messages are resolved.
 	Calm bool
+
+	// CarriesOut is an action that some agent must ask for, and that the administrator prefers. It may be empty.
+	CarriesOut incident.Action
 }
 
 // Step is a fault at its time.

@@ -23,6 +23,9 @@ type order struct {
 
 	// at is the time from which its deadline counts.
 	at time.Time
+
+	// resets is the number of nodes that had been reset by then.
+	resets int
 }
 
 func (o order) same(in incident.Instruction) bool {
@@ -30,29 +33,85 @@ func (o order) same(in incident.Instruction) bool {
 }
 
 // orders returns the instructions under the headlines of all agents, as far as wanted.
-func (p *drillPlay) orders(wanted func(incident.Instruction) bool) []order {
-	var all []order
+func (p *drillPlay) orders(wanted func(order) bool) (all []order) {
 	for _, node := range p.Cluster.all() {
-		if r := p.world.Report(node); r != nil && wanted(r.Standing.Instruction) {
-			all = append(all, order{r.Standing.Instruction, r.Standing.Advice.String(), node, r.At})
+		if r := p.world.Report(node); r != nil {
+			all = append(all, order{r.Standing.Instruction, r.Standing.Advice.String(), node, r.At, len(p.reset)})
 		}
 	}
-	return all
+	return slices.DeleteFunc(all, func(o order) bool { return !wanted(o) })
+}
+
+// listedOrders returns the instructions in the lists of incidents of all agents, as far as wanted.
+func (p *drillPlay) listedOrders(wanted func(order) bool) (all []order) {
+	for _, node := range p.Cluster.all() {
+		if r := p.world.Report(node); r != nil {
+			for _, i := range r.Incidents {
+				all = append(all, order{i.Instruction, i.Advice.String(), node, r.At, len(p.reset)})
+			}
+		}
+	}
+	return slices.DeleteFunc(all, func(o order) bool { return !wanted(o) })
 }
 
 func asksSomething(in incident.Instruction) bool { return !slices.Contains(asksNothing, in.Action) }
 
 // mostOrders is the number of instructions that an administrator follows in one drill.
-const mostOrders = 4
+const mostOrders = 8
 
-// followInstructions follows the instruction of any agent, until none is left.
+// followInstructions follows one instruction after the other, until none is left.
 func (p *drillPlay) followInstructions() {
 	for range mostOrders {
-		orders := p.orders(asksSomething)
-		if len(orders) == 0 || len(p.active) == 0 || !p.follow(orders[p.random.IntN(len(orders))]) {
-			return
+		orders := p.nextOrders()
+		if len(orders) == 0 || len(p.active) == 0 {
+			break
 		}
+		p.follow(orders[p.random.IntN(len(orders))])
 	}
+	p.expectQuorum()
+
+	if p.owesAction() {
+		p.oracle.violate(RulePromise, "no instruction with the action %q has repaired anything", p.drill.CarriesOut)
+	}
+}
+
+// owesAction reports whether the drill is about an action that has not been carried out yet.
+func (p *drillPlay) owesAction() bool {
+	return p.drill.CarriesOut != "" && !slices.Contains(p.carriedOut, p.drill.CarriesOut)
+}
+
+// nextOrders returns the instructions from which the administrator chooses: those that the drill is about, or else those
+// under the headlines. Once these are done, and somebody still lacks quorum, the lists of incidents are next.
+func (p *drillPlay) nextOrders() []order {
+	anywhere := func(wanted func(order) bool) []order { return slices.Concat(p.orders(wanted), p.listedOrders(wanted)) }
+
+	owed := func(o order) bool { return o.Action == p.drill.CarriesOut }
+	if p.owesAction() && p.until(noticeWithin, func() bool { return len(anywhere(owed)) > 0 }) {
+		return anywhere(owed)
+	}
+
+	open := func(o order) bool { return asksSomething(o.Instruction) && !p.done(o) }
+	if orders := p.orders(open); len(orders) > 0 || !p.awaitsQuorum() {
+		return orders
+	}
+
+	// An agent needs some seconds to notice what the last repair has uncovered.
+	p.until(rejoinWithin, func() bool { return !p.awaitsQuorum() || len(anywhere(open)) > 0 })
+	return anywhere(open)
+}
+
+// done reports whether the administrator has followed an instruction, and has left nothing undone of it.
+func (p *drillPlay) done(o order) bool {
+	followed := slices.ContainsFunc(p.followed, func(earlier order) bool { return earlier.same(o.Instruction) })
+	return followed && !p.wouldRepair(o, p.active)
+}
+
+// wouldRepair reports whether some way to follow an instruction repairs a part of these faults.
+func (p *drillPlay) wouldRepair(o order, faults []Fault) bool {
+	return slices.ContainsFunc(p.Cluster.remediesOf(o.Instruction, o.reader), func(way remedy) bool {
+		_, repaired := way.apply(p.Cluster, faults)
+		return repaired
+	})
 }
 
 // followWarning follows the instruction that an agent has when it sends the first message. It reports whether there was one.
@@ -64,29 +123,30 @@ func (p *drillPlay) followWarning() bool {
 	}
 
 	sender := p.world.Messages()[0].From
-	for _, o := range p.orders(asksSomething) {
-		if o.reader == sender {
-			p.follow(o)
-			return true
-		}
+	orders := p.orders(func(o order) bool { return o.reader == sender && asksSomething(o.Instruction) })
+	if len(orders) > 0 {
+		p.follow(orders[0])
 	}
-	return false
+	return len(orders) > 0
 }
 
-// follow carries out an instruction and checks its promise. It reports whether that has repaired anything.
-func (p *drillPlay) follow(o order) bool {
+// follow carries out an instruction and checks its promise.
+func (p *drillPlay) follow(o order) {
+	p.followed = append(p.followed, o)
+
 	who := fmt.Sprintf("%s said %q", p.oracle.name(o.reader), o.text)
 	if o.Action == incident.ActionKeepOff {
-		return p.keepOff(o, who)
+		p.keepOff(o, who)
+		return
 	}
 
 	remedies := p.Cluster.remediesOf(o.Instruction, o.reader)
 	if len(remedies) == 0 {
 		p.oracle.violate(RulePromise, "%s, and nobody can carry out %+v", who, o.Instruction)
-		return false
+		return
 	}
 
-	known, resets := p.sideOf(o.reader).nodes, len(p.reset)
+	seen := p.sightOf(o.reader)
 	if o.Deadline != nil && o.Deadline.Duration() < time.Second {
 		o.Saves = nil // Its words are that it may be too late.
 	}
@@ -105,20 +165,16 @@ func (p *drillPlay) follow(o order) bool {
 	}
 
 	left, repaired := way.apply(p.Cluster, p.active)
-	excused := p.hidesFault(left, o.reader, known) || slices.ContainsFunc(p.reset[resets:], func(node uint32) bool { return !o.saves(node) })
+	made := promise{
+		order: o, who: who, repairedAt: p.world.Now(), faults: len(p.begun),
+		lacked: p.lacksQuorum(o.reader), hidden: p.hidesFault(left, o, seen),
+	}
 	if !repaired {
-		if _, wasBroken := way.apply(p.Cluster, p.begun); wasBroken && !excused { // The agent may not have noticed the repair yet.
-			p.expectOtherOrder(o, who)
-			return true
-		}
-		if !excused {
-			p.oracle.violate(RulePromise, "%s, but nothing is broken there: %+v", who, o.Instruction)
-		}
-		return false
+		p.judgeInVain(made, way)
+		return
 	}
 
-	lacked := p.lacksQuorum(o.reader)
-	repairedAt := p.world.Now()
+	p.carriedOut = append(p.carriedOut, o.Action)
 	p.setFaults("followed: "+who, left)
 	if len(left) == 0 { // Nothing can follow that is worth the wait.
 		p.until(p.oracle.longestSettle, p.oracle.whole)
@@ -129,18 +185,7 @@ func (p *drillPlay) follow(o order) bool {
 		p.acts++
 	}
 
-	if excused {
-		p.compared.Excused++
-		return true
-	}
-
-	p.compared.Followed++
-	if lacked && p.lacksQuorum(o.reader) && (len(o.Saves) > 0 || len(p.begun) == 1) {
-		p.oracle.violate(RulePromise, "%s, but its quorum has not returned", who)
-	}
-	p.expectSaved(o, who, repairedAt)
-	p.expectOtherOrder(o, who)
-	return true
+	p.judge(made)
 }
 
 // startFirst returns what somebody does who finds nodes off: start them, and repair the paths only if they stay silent.
@@ -156,7 +201,7 @@ func (p *drillPlay) startFirst(both remedy, o order) remedy {
 
 // keepOff follows the instruction for a forced quorum: it switches one side off, repairs the network, and starts
 // the nodes again. No two sides may have quorum from then on, and the cluster must become whole.
-func (p *drillPlay) keepOff(o order, who string) bool {
+func (p *drillPlay) keepOff(o order, who string) {
 	p.watch(p.hesitation(o))
 
 	side := idsOf(o.Target.Nodes)
@@ -179,6 +224,7 @@ func (p *drillPlay) keepOff(o order, who string) bool {
 	p.setFaults("the nodes are started", left)
 
 	p.compared.Followed++
+	p.carriedOut = append(p.carriedOut, o.Action)
 	whole := p.until(rejoinWithin, func() bool {
 		if p.sidesWithQuorum() > 1 {
 			p.oracle.violate(RulePromise, "%s, but two sides have quorum", who)
@@ -193,10 +239,7 @@ func (p *drillPlay) keepOff(o order, who string) bool {
 	}
 
 	p.rest()
-	return true
 }
-
-func (o order) saves(node uint32) bool { return slices.Contains(idsOf(o.Saves), node) }
 
 // hesitation returns how long the administrator takes. With a deadline, every third one waits for the last moment.
 func (p *drillPlay) hesitation(o order) time.Duration {
@@ -208,86 +251,9 @@ func (p *drillPlay) hesitation(o order) time.Duration {
 	return min(most, time.Duration(1.5*p.random.Float64()*float64(most)))
 }
 
-// hidesFault reports whether some of these faults are beyond what an agent can know, which has the news of some nodes
-// only, or whether their effect is a matter of chance. A single fault hides nothing: the agent has to allow for all that
-// it can be.
-func (p *drillPlay) hidesFault(faults []Fault, reader uint32, known []uint32) bool {
-	if len(p.begun) == 1 {
-		return false
-	}
-
-	unseen := func(node uint32) bool { return node != reader && !slices.Contains(known, node) }
-	return slices.ContainsFunc(faults, func(f Fault) bool {
-		far := slices.ContainsFunc(f.Paths, func(p Paths) bool {
-			return slices.ContainsFunc(p.A, unseen) && slices.ContainsFunc(p.B, unseen)
-		})
-		stopped := slices.ContainsFunc(f.Processes, func(s Stoppage) bool { return s.What != Qnetd && unseen(s.Node) })
-
-		return f.lossy() || far || stopped || p.Cluster.Device != nil && slices.ContainsFunc(f.NoDevice, unseen)
-	})
-}
-
-// expectSaved checks that each node that an instruction saves renews its watchdog after the repair.
-func (p *drillPlay) expectSaved(o order, who string, repairedAt time.Time) {
-	if p.pve == nil || len(o.Saves) == 0 {
-		return
-	}
-	p.compared.Deadlines++
-
-	for _, n := range o.Saves {
-		reset := func() bool { return slices.Contains(p.reset, n.ID) }
-		p.until(2*fenceDelay, func() bool { return reset() || p.pve.safeSince(n.ID, repairedAt) })
-		if reset() {
-			p.oracle.violate(RulePromise, "%s, but %s was reset", who, n.Name)
-		}
-	}
-}
-
-// safeSince reports whether no watchdog of a node counts from before a time.
-func (p *PVE) safeSince(node uint32, t time.Time) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-
-	n := p.node(node)
-	safe := func(d *haDaemon) bool { return d.fed.IsZero() || d.fed.After(t) }
-	return !n.mux.gaveUp && safe(&n.lrm) && safe(&n.crm)
-}
-
-// How long an agent may go on asking for a repair that was done. Loss is measured over a minute.
-const (
-	noticeWithin     = 30 * time.Second
-	noticeLossWithin = 90 * time.Second
-)
-
-// expectOtherOrder checks that the agent stops asking for what was done.
-func (p *drillPlay) expectOtherOrder(o order, who string) {
-	limit := noticeWithin
-	if slices.ContainsFunc(p.begun, Fault.lossy) {
-		limit = noticeLossWithin
-	}
-
-	done := p.until(limit, func() bool {
-		r := p.oracle.reports[o.reader]
-		return r == nil || !o.same(r.Standing.Instruction)
-	})
-	if !done {
-		p.oracle.violate(RulePromise, "%s, and still does %v after that was done", who, limit)
-		p.tellFindings(o.reader)
-	}
-}
-
-// tellFindings writes an agent's findings to the story.
-func (p *drillPlay) tellFindings(node uint32) {
-	if r := p.oracle.reports[node]; r != nil {
-		for _, f := range r.Findings {
-			p.oracle.tell("%s finds %s: %v", r.Node.Name, f.Code, f.Title)
-		}
-	}
-}
-
 // disobey does what the instruction of any agent forbids, and checks that the harm follows.
 func (p *drillPlay) disobey() {
-	orders := p.orders(func(in incident.Instruction) bool { return in.Avoid != "" })
+	orders := p.orders(func(o order) bool { return o.Avoid != "" })
 	if len(orders) == 0 || slices.ContainsFunc(p.active, Fault.lossy) {
 		return
 	}

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
 // The rules of a drill.
@@ -22,6 +24,9 @@ const (
 type DrillResult struct {
 	Result
 	Compared Compared
+
+	// CarriedOut has the action of each instruction that has repaired something.
+	CarriedOut []incident.Action
 
 	// Wordings has the subjects, headlines and instructions that occurred, for a reader.
 	Wordings []string
@@ -41,8 +46,8 @@ type Compared struct {
 	// Followed counts the instructions that were carried out, and whose promise was checked.
 	Followed int
 
-	// Excused counts those after which a fault remained that their agent could not know, or that depends on chance.
-	Excused int
+	// Excused counts the others, whose promise a fault has defeated that their agent could not know.
+	Excused [excuses]int
 
 	// Deadlines counts those of Followed that had to prevent a reset.
 	Deadlines int
@@ -56,6 +61,9 @@ type Compared struct {
 	// Views counts the moments at which the views of an agent were compared.
 	Views int
 
+	// Flickers counts the nodes that differed from their ring in "Not safe" while packets were lost. No rule forbids that.
+	Flickers int
+
 	// Preflights counts the answers of preflight that were compared with the page.
 	Preflights int
 }
@@ -66,12 +74,23 @@ func (c *Compared) Add(o Compared) {
 	c.Blames += o.Blames
 	c.Sides += o.Sides
 	c.Followed += o.Followed
-	c.Excused += o.Excused
 	c.Deadlines += o.Deadlines
 	c.Harms += o.Harms
 	c.Forced += o.Forced
 	c.Views += o.Views
+	c.Flickers += o.Flickers
 	c.Preflights += o.Preflights
+
+	for excuse, count := range o.Excused {
+		c.Excused[excuse] += count
+	}
+}
+
+func (c Compared) allExcused() (sum int) {
+	for _, count := range c.Excused {
+		sum += count
+	}
+	return sum
 }
 
 // Err returns an error if a rule has compared nothing. A series of drills must pass it.
@@ -109,6 +128,13 @@ type drillPlay struct {
 	// twoQuorums says that two sides have had quorum at once.
 	twoQuorums bool
 
+	// waiting are the promises of quorum that a further fault has put off.
+	waiting []promise
+
+	// followed has all orders so far, and carriedOut the actions of those that have repaired something.
+	followed   []order
+	carriedOut []incident.Action
+
 	messagesRead int
 	judged       map[string]bool
 	viewed       map[uint32]string
@@ -145,7 +171,7 @@ func PlayDrill(w World, pve *PVE, d Drill) DrillResult {
 	p.followInstructions()
 	p.end()
 
-	return DrillResult{p.oracle.result, p.compared, p.wordings}
+	return DrillResult{p.oracle.result, p.compared, p.carriedOut, p.wordings}
 }
 
 // look advances Proxmox VE, and applies the rules that hold at every moment.
@@ -230,6 +256,9 @@ const restAfter = 4 * time.Second
 func (p *drillPlay) rest() {
 	p.until(p.oracle.longestSettle, p.rested)
 	p.watch(reportsEvery)
+	if p.rested() {
+		p.oracle.checkPredictions()
+	}
 }
 
 func (p *drillPlay) rested() bool {

@@ -172,7 +172,10 @@ func (p *drillPlay) checkOneFate(s side) {
 		r := p.oracle.reports[node]
 		headline := p.views.show(r).headline
 
-		if (r.Standing.State == checker.NotSafe) != (first.Standing.State == checker.NotSafe) && !slices.ContainsFunc(p.active, Fault.lossy) {
+		switch differs := (r.Standing.State == checker.NotSafe) != (first.Standing.State == checker.NotSafe); {
+		case differs && slices.ContainsFunc(p.active, Fault.lossy): // Each node sees its own paths fall silent, at its own moments.
+			p.compared.Flickers++
+		case differs:
 			p.oracle.violate(RuleViews, "%s says %q, and %s in the same ring %q", r.Node.Name, headline, first.Node.Name, first.Standing.Reason)
 		}
 		if p.lacksQuorum(node) && !warnsOfForce.MatchString(r.Standing.Advice.String()) {
@@ -182,7 +185,7 @@ func (p *drillPlay) checkOneFate(s side) {
 		for _, f := range p.readerFor(node).fates(headline) {
 			for _, member := range f.nodes {
 				if slices.Contains(s.nodes, member) && f.quorate == p.lacksQuorum(member) {
-					p.oracle.violate(RuleViews, "%s says %q, and Corosync on %s the opposite", r.Node.Name, headline, p.oracle.name(member))
+					p.oracle.violate(unlessGuess(ruleStatement, f.guess), "%s says %q, and Corosync on %s the opposite", r.Node.Name, headline, p.oracle.name(member))
 				}
 			}
 		}

@@ -33,7 +33,7 @@ type reader struct {
 	// side are the members of the agent's ring.
 	side []uint32
 
-	// others are "the other nodes" of the text that is being read.
+	// others are "the other nodes" of the line that is being read.
 	others []uint32
 }
 
@@ -84,12 +84,18 @@ var (
 
 // fates returns what a text says about who runs.
 func (r reader) fates(text string) []fate {
-	if m := firstNamed.FindString(text); m != "" && !strings.HasSuffix(m, " nodes") {
-		r.others = r.cluster.without(r.nodes(m))
-	}
-
 	var fates []fate
-	for _, sentence := range sentenceEnd.Split(text, -1) {
+	for line := range strings.Lines(text) {
+		if m := firstNamed.FindString(line); m != "" && !strings.HasSuffix(m, " nodes") {
+			r.others = r.cluster.without(r.nodes(m))
+		}
+		fates = append(fates, r.fatesInLine(line)...)
+	}
+	return fates
+}
+
+func (r reader) fatesInLine(line string) (fates []fate) {
+	for _, sentence := range sentenceEnd.Split(line, -1) {
 		for _, m := range fatePhrase.FindAllStringSubmatch(sentence, -1) {
 			names, modal, verb := m[1], m[2], m[3]
 			fates = append(fates, fate{

@@ -44,10 +44,10 @@ func Generate(seed uint64, mostNodes int) Scenario {
 	return c
 }
 
-// WithFaults returns the scenarios of the first seeds that have one fault, or two, and no trial after them.
-func WithFaults(faults, count, mostNodes int) []Scenario {
+// WithFaults returns the scenarios that have one fault, or two, and no trial after them, from the seed first on.
+func WithFaults(first uint64, faults, count, mostNodes int) []Scenario {
 	var scenarios []Scenario
-	for seed := uint64(0); len(scenarios) < count; seed++ {
+	for seed := first; len(scenarios) < count; seed++ {
 		c := Generate(seed, mostNodes)
 		c.Trial = false
 		if len(c.Faults) == faults {

@@ -29,5 +29,8 @@ func Known() []Scenario {
 		two(twoLinks, twoLinks.Between(twoLinks.site("a"), twoLinks.site("b"), 0, 0.2), 40*time.Second, twoLinks.Isolate(twoLinks.site("b"))),
 		one(threeSites, threeSites.Between(threeSites.site("a"), threeSites.site("b"), AllLinks, 0.2)),
 		one(small, small.Between(small.site("a"), small.site("b"), AllLinks, 0.6)),
+
+		// Two incidents had one key.
+		two(threeSites, threeSites.PowerOff([]uint32{4}), 0, threeSites.Between(threeSites.site("c"), threeSites.site("b"), AllLinks, 0.6)),
 	}
 }

@@ -19,17 +19,16 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestRealScenarios plays scenarios on real corosync, corosync-qdevice and corosync-qnetd. With NIGHTLY it plays 30: the known
-// ones and generated ones. More than five nodes would cause faults of their own on a small machine.
+// TestRealScenarios plays scenarios on real corosync, corosync-qdevice and corosync-qnetd. With NIGHTLY it plays all known
+// ones and 21 generated ones. More than five nodes would cause faults of their own on a small machine.
 func TestRealScenarios(t *testing.T) {
 	tier.Long(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
-	seeds, known := 0, scenario.Known()[:1]
-	if tier.IsNightly() {
-		known = scenario.Known()
-		seeds = 30 - len(known)
+	known := scenario.Known()
+	if !tier.IsNightly() {
+		known = known[:1]
 	}
 
 	program := build(t)
@@ -52,13 +51,14 @@ func TestRealScenarios(t *testing.T) {
 	for i, c := range known {
 		play(fmt.Sprint("known ", i), c)
 	}
-	for seed := range seeds {
-		play(fmt.Sprint("seed ", seed), scenario.Generate(uint64(seed), 5))
+	for _, seed := range tier.Series(t, 0, 0, 21) {
+		play(fmt.Sprint("seed ", seed), scenario.Generate(seed, 5))
 	}
 }
 
-// TestRealIncidents plays 30 generated scenarios with two faults on real daemons. 28 of them must break no rule.
-// Without NIGHTLY it stops at the first that is right, so that this sample fails only if the whole series would.
+// TestRealIncidents plays 30 generated scenarios with two faults on real daemons. 28 of them must break no rule, and
+// none may make a false certain statement about quorum. Without NIGHTLY it stops at the first that is right,
+// so that this sample fails only if the whole series would.
 func TestRealIncidents(t *testing.T) {
 	tier.Long(t)
 	lab.Require(t)
@@ -67,9 +67,9 @@ func TestRealIncidents(t *testing.T) {
 	const scenarios, mostWrong = 30, 2
 	program := build(t)
 
-	wrong := 0
-	for played, c := range scenario.WithFaults(2, scenarios, 5) {
-		if decided := wrong < played || wrong > mostWrong; decided && !tier.IsNightly() {
+	var all scenario.Tally
+	for _, c := range scenario.WithFaults(tier.Seed(t, 0), 2, tier.Count(t, 0, scenarios, scenarios), 5) {
+		if decided := all.Wrong < all.Runs || all.Wrong > mostWrong; decided && !tier.IsNightly() {
 			break
 		}
 
@@ -84,36 +84,41 @@ func TestRealIncidents(t *testing.T) {
 			result := scenario.Play(w, c)
 
 			t.Logf("%v: %d violations; %v", c, len(result.Violations), w.lab.Quality())
+			all.Add(result)
 			if len(result.Violations) > 0 {
-				wrong++
 				series.Logf("%v: %v", c, result.Violations) // This subtest passes, so its own log is not shown.
 				t.Log(strings.Join(result.Story, "\n"))
 			}
 		})
 	}
 
-	if wrong > mostWrong {
-		t.Errorf("%d of %d scenarios were wrong, want at most %d", wrong, scenarios, mostWrong)
+	t.Logf("tally: %v", all)
+	if err := all.Err(mostWrong); err != nil {
+		t.Error(err)
 	}
 }
 
 // TestRealDrills plays drills on real daemons, without Proxmox VE. With NIGHTLY it plays the known ones, which must be
-// right, and 30 generated ones, of which 28 must. Otherwise it plays the one with forced quorum.
+// right, and 30 generated ones, of which 28 must; scenario.Tally has the other limits. Otherwise it plays
+// the one with forced quorum.
 func TestRealDrills(t *testing.T) {
 	tier.Long(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
-	known, seeds, mostWrong := scenario.KnownDrills(), tier.Pick[uint64](0, 0, 30), tier.Pick(0, 0, 2)
+	const mostWrong = 2
+
+	known, seeds := scenario.KnownDrills(), tier.Series(t, 0, 0, 30)
 	if !tier.IsNightly() {
 		known = known[1:2]
 	}
 
 	program := build(t)
 	var compared scenario.Compared
+	var generated scenario.Tally
 	played := 0
 
-	play := func(t *testing.T, d scenario.Drill) []scenario.Violation {
+	play := func(t *testing.T, d scenario.Drill) scenario.DrillResult {
 		t.Helper()
 		d.Armed = nil
 		d.Calm = d.Calm && tier.IsNightly()
@@ -125,34 +130,36 @@ func TestRealDrills(t *testing.T) {
 
 		played++
 		compared.Add(result.Compared)
-		return result.Violations
+		return result
 	}
 
 	for _, d := range known {
 		t.Run(d.Name, func(t *testing.T) {
-			for _, v := range play(t, d) {
+			for _, v := range play(t, d).Violations {
 				t.Error(v)
 			}
 		})
 	}
 
-	wrong := 0
-	for seed := range seeds {
+	for _, seed := range seeds {
 		d := scenario.GenerateDrill(seed, 5)
 		d.Calm = false // The known drills and the simulated series wait for the closing messages.
+
+		series := t
 		t.Run(d.Name, func(t *testing.T) {
-			violations := play(t, d)
-			for _, v := range violations {
-				t.Log(v)
+			result := play(t, d)
+			generated.AddDrill(result)
+			for _, v := range result.Violations {
+				series.Log(d.Name, v) // This subtest passes, so its own log is not shown.
 			}
-			wrong += min(1, len(violations))
 		})
 	}
 
-	if wrong > mostWrong {
-		t.Errorf("%d of %d drills were wrong, want at most %d", wrong, seeds, mostWrong)
+	t.Logf("tally: %v", generated)
+	if err := generated.Err(mostWrong); err != nil {
+		t.Error(err)
 	}
-	if err := compared.Err(); err != nil && played > len(known) && played == len(known)+int(seeds) {
+	if err := compared.Err(); err != nil && len(seeds) > 0 && played == len(known)+len(seeds) {
 		t.Error(err)
 	}
 }

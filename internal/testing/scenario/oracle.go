@@ -23,10 +23,25 @@ func (v Violation) String() string {
 	return fmt.Sprintf("%s at %.1f s: %s", v.Rule, v.At.Seconds(), v.Text)
 }
 
+// FalseAboutQuorum reports whether an agent has said without a hedge who has, keeps or loses quorum, and was wrong. No
+// series tolerates that.
+func (v Violation) FalseAboutQuorum() bool {
+	return v.Rule == ruleStatement || v.Rule == rulePrediction || v.Rule == ruleStanding
+}
+
+// unlessGuess returns the rule that a false claim about quorum breaks.
+func unlessGuess(rule string, hedged bool) string {
+	if hedged {
+		return ruleGuess
+	}
+	return rule
+}
+
 // The rules.
 const (
 	ruleStatement   = "false statement"
 	rulePrediction  = "false prediction"
+	ruleGuess       = "false guess"
 	ruleStanding    = "false standing"
 	ruleSafe        = "false Safe"
 	ruleMessage     = "no message"
@@ -74,6 +89,7 @@ type truth struct {
 	Daemon
 	decided time.Time // Quorate, or Members
 	forming time.Time
+	lacked  time.Time // when it was last seen without quorum
 	paged   time.Time // the newest Lost for which a message was looked for
 }
 
@@ -81,6 +97,7 @@ type truth struct {
 type prediction struct {
 	claim
 	by string
+	at time.Time
 }
 
 func newOracle(w World, c Cluster) *oracle {
@@ -182,7 +199,9 @@ func (o *oracle) look() {
 		o.checkSafe(r)
 		o.checkInstructions(r)
 	}
-	o.checkPredictions()
+	if o.settled() {
+		o.checkPredictions()
+	}
 }
 
 // readDaemon follows the state of a node's Corosync.
@@ -196,6 +215,9 @@ func (o *oracle) readDaemon(node uint32) {
 	}
 	if d.Forming && !t.Forming {
 		t.forming = o.world.Now()
+	}
+	if !d.Quorate {
+		t.lacked = o.world.Now()
 	}
 	t.Daemon = d
 }
@@ -222,25 +244,21 @@ func (o *oracle) tellReport(r *checker.Report) {
 	}
 }
 
-var figures = regexp.MustCompile(`[0-9.]+ (%|m?s|min|times)`)
+var figures = regexp.MustCompile(`([0-9.]+ to )?[0-9.]+ (%|m?s|min|times)`)
 
 // checkClaims compares what an agent says about quorum with the daemons, and keeps its predictions.
 func (o *oracle) checkClaims(agent string, claims []claim) {
 	for _, c := range claims {
-		if c.hedged && !o.oneCleanCut() {
-			continue
-		}
-
 		if c.future {
 			// A report from just after a change may still describe the time before it.
 			if o.since(o.changed) >= statementLag || o.changes == 1 {
-				o.predictions = append(o.predictions, prediction{c, agent})
+				o.expect(agent, c)
 			}
 			continue
 		}
 
 		t := o.truths[c.node]
-		if c.hedged && !o.settled() {
+		if c.hedged && !(o.oneCleanCut() && o.settled()) {
 			continue // the other side may not have decided yet
 		}
 
@@ -250,16 +268,26 @@ func (o *oracle) checkClaims(agent string, claims []claim) {
 			continue
 		}
 		if !c.quorate && t.Quorate && o.since(t.decided) > statementLag && o.follows(c.node, o.ids[agent]) {
-			o.predictions = append(o.predictions, prediction{c, agent})
+			o.expect(agent, c)
 			continue
 		}
 		if c.text != toolsAnswer {
 			o.result.Checked.Sentences++
 		}
 		if t.Quorate != c.quorate && o.since(t.decided) > statementLag {
-			o.violate(ruleStatement, "%s says %q, but Corosync on %s has said quorate %v for %v",
+			o.violate(unlessGuess(ruleStatement, c.hedged), "%s says %q, but Corosync on %s has said quorate %v for %v",
 				agent, c.text, o.name(c.node), t.Quorate, o.since(t.decided))
 		}
+	}
+}
+
+// expect keeps a prediction, unless its agent has made it before.
+func (o *oracle) expect(agent string, c claim) {
+	same := func(p prediction) bool {
+		return p.by == agent && p.node == c.node && p.quorate == c.quorate && p.hedged == c.hedged
+	}
+	if !slices.ContainsFunc(o.predictions, same) {
+		o.predictions = append(o.predictions, prediction{c, agent, o.world.Now()})
 	}
 }
 
@@ -281,24 +309,38 @@ func (o *oracle) oneCleanCut() bool {
 	return p.Loss == 1 && len(p.A)+len(p.B) == len(o.ids)
 }
 
-// checkPredictions compares the predictions with the daemons, once the faults have had their effects. Loss is no lasting cut.
+// checkPredictions compares the predictions with the daemons. The faults must have had their effects. A guess is counted,
+// and has to be right only after one clean cut.
 func (o *oracle) checkPredictions() {
-	if !o.settled() || slices.ContainsFunc(o.active, Fault.lossy) {
-		return
-	}
-
 	for _, p := range o.predictions {
 		t := o.truths[p.node]
 		if !p.quorate && (t.Deciding || t.Forming) {
 			continue // a node that cannot finish a ring serves nothing, but goes on showing the quorum of its last one
 		}
 
+		wrong := !o.cameTrue(p)
 		o.result.Checked.Predictions++
-		if t.Quorate != p.quorate {
-			o.violate(rulePrediction, "%s said %q, but Corosync on %s says quorate %v", p.by, p.text, o.name(p.node), t.Quorate)
+		if p.hedged {
+			o.result.Checked.Guesses++
+		}
+		if p.hedged && wrong {
+			o.result.Checked.WrongGuesses++
+		}
+
+		if wrong && (!p.hedged || o.oneCleanCut()) {
+			o.violate(unlessGuess(rulePrediction, p.hedged), "%s said %q at %.1f s, but Corosync on %s says quorate %v",
+				p.by, p.text, p.at.Sub(o.began).Seconds(), o.name(p.node), t.Quorate)
 		}
 	}
 	o.predictions = nil
+}
+
+// cameTrue reports whether a node's quorum is as predicted. While packets are lost, it can go as predicted and then return.
+func (o *oracle) cameTrue(p prediction) bool {
+	t := o.truths[p.node]
+	wentMeanwhile := !p.quorate && !t.lacked.Before(p.at) && slices.ContainsFunc(o.active, Fault.lossy)
+
+	return t.Quorate == p.quorate || wentMeanwhile
 }
 
 // checkSplitBrain checks that no agent gives quorum to two sides. No generated cluster allows that by itself.

@@ -19,8 +19,11 @@ type Checked struct {
 	// Sentences counts what the agents' texts said about who has quorum. It leaves out the field that repeats Corosync.
 	Sentences int
 
-	// Predictions counts the predictions in those texts that had the time to come true.
+	// Predictions counts the different predictions in those texts that had the time to come true.
 	Predictions int
+
+	// Guesses counts the predictions with "probably" among them, and WrongGuesses those that did not come true.
+	Guesses, WrongGuesses int
 
 	// Trials counts the failures that the standing had judged.
 	Trials int
@@ -42,6 +45,8 @@ func (c Checked) Err() error {
 func (c *Checked) Add(o Checked) {
 	c.Sentences += o.Sentences
 	c.Predictions += o.Predictions
+	c.Guesses += o.Guesses
+	c.WrongGuesses += o.WrongGuesses
 	c.Trials += o.Trials
 	c.Losses += o.Losses
 }

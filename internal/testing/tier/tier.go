@@ -2,7 +2,7 @@
 //
 //	make test      go test -short   the quick tests, and small samples of generated cases
 //	make test-all  go test          also the long tests, and larger samples; then the quick ones with the race detector
-//	make nightly   NIGHTLY=SEED     also the tests that take many minutes, and all generated cases
+//	make nightly   NIGHTLY=SEED     also the tests that take many minutes, and the series of generated cases, from that seed
 package tier
 
 import (
@@ -66,6 +66,35 @@ func Seed(t testing.TB, fixed uint64) uint64 {
 	}
 	t.Logf("NIGHTLY=%d", seed)
 	return seed
+}
+
+// Series returns the seeds of that many generated cases. They count from the number in NIGHTLY, and in other runs from 0.
+// A number in SEEDS replaces the nightly count, so that a series can run in parts, or one seed alone.
+func Series(t testing.TB, quick, long, nightly int) []uint64 {
+	t.Helper()
+
+	seeds := make([]uint64, Count(t, quick, long, nightly))
+	first := Seed(t, 0)
+	for k := range seeds {
+		seeds[k] = first + uint64(k)
+	}
+	return seeds
+}
+
+// Count is Pick for the length of a series. A number in SEEDS replaces the nightly one.
+func Count(t testing.TB, quick, long, nightly int) int {
+	t.Helper()
+
+	text := os.Getenv("SEEDS")
+	if text == "" || !IsNightly() {
+		return Pick(quick, long, nightly)
+	}
+
+	count, err := strconv.Atoi(text)
+	if err != nil || count < 1 {
+		t.Fatalf("SEEDS is %q, but must be a number of cases, such as 50", text)
+	}
+	return count
 }
 
 // Sample returns the first n cases of a table for the quick tests, and all of them for the others.

@@ -1,0 +1,76 @@
+package scenario
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// MostExcusedPercent is the share of the promises that a series of drills may excuse.
+const MostExcusedPercent = 15
+
+// Tally adds up a series of generated runs, of which a few may break a rule.
+type Tally struct {
+	Runs int
+
+	// False counts the runs with a certain statement about quorum that was false.
+	False int
+
+	// Wrong counts the other runs that broke a rule.
+	Wrong int
+
+	Checked  Checked
+	Compared Compared
+}
+
+// Add counts a run.
+func (t *Tally) Add(r Result) {
+	t.Runs++
+	t.Checked.Add(r.Checked)
+
+	switch {
+	case slices.ContainsFunc(r.Violations, Violation.FalseAboutQuorum):
+		t.False++
+	case len(r.Violations) > 0:
+		t.Wrong++
+	}
+}
+
+// AddDrill counts a drill.
+func (t *Tally) AddDrill(r DrillResult) {
+	t.Add(r.Result)
+	t.Compared.Add(r.Compared)
+}
+
+// Err returns an error if any run has made a false certain statement about quorum, more than mostWrong have broken another
+// rule, or too many promises were excused.
+func (t Tally) Err(mostWrong int) error {
+	var errs []error
+	if t.False > 0 {
+		errs = append(errs, fmt.Errorf("%d of %d runs made a false certain statement about quorum, want none", t.False, t.Runs))
+	}
+	if t.Wrong > mostWrong {
+		errs = append(errs, fmt.Errorf("%d of %d runs broke another rule, want at most %d", t.Wrong, t.Runs, mostWrong))
+	}
+
+	excused := t.Compared.allExcused()
+	if promises := excused + t.Compared.Followed; 100*excused > MostExcusedPercent*promises {
+		errs = append(errs, fmt.Errorf("%d of %d promises were excused, want at most %d %%", excused, promises, MostExcusedPercent))
+	}
+	return errors.Join(errs...)
+}
+
+// String returns the counts in one line. Those of the parts of a series add up.
+func (t Tally) String() string {
+	text := fmt.Sprintf("runs=%d false-certain=%d other-violations=%d predictions=%d guesses=%d wrong-guesses=%d",
+		t.Runs, t.False, t.Wrong, t.Checked.Predictions, t.Checked.Guesses, t.Checked.WrongGuesses)
+	if t.Compared.Views == 0 {
+		return text
+	}
+
+	text += fmt.Sprintf(" flickers=%d promises-checked=%d excused=%d", t.Compared.Flickers, t.Compared.Followed, t.Compared.allExcused())
+	for excuse, count := range t.Compared.Excused {
+		text += fmt.Sprintf(" excused-%v=%d", Excuse(excuse), count)
+	}
+	return text
+}
