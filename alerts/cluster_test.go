@@ -274,7 +274,7 @@ func TestThreadPassesOn(t *testing.T) {
 func TestNothingLostNothingDoubled(t *testing.T) {
 	tier.NoRace(t)
 
-	for seed := range tier.Pick[uint64](15, 50, 200) {
+	for _, seed := range tier.Series(t, 15, 50, 200) {
 		w := newWorld(t, seed)
 		kills, split := seed%3 != 0, seed%3 != 1
 		for node := range uint32(5) {

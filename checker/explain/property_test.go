@@ -174,7 +174,7 @@ func TestForms(t *testing.T) {
 			continue
 		}
 
-		random := rand.New(rand.NewPCG(1, uint64(i)))
+		random := rand.New(rand.NewPCG(tier.Seed(t, 1), uint64(i)))
 		for round := range rounds(12) {
 			stamp := stampForms[random.IntN(len(stampForms))]
 			paste := pasteForms[random.IntN(len(pasteForms))]
@@ -221,7 +221,7 @@ func TestDeletions(t *testing.T) {
 			causes = append(causes, incident.Cause)
 		}
 
-		random := rand.New(rand.NewPCG(2, uint64(i)))
+		random := rand.New(rand.NewPCG(tier.Seed(t, 2), uint64(i)))
 		for round := range rounds(15) {
 			share := []float64{0, 0.05, 0.2, 0.5, 0.8}[round%5]
 			files := c.change(func(_ string, lines []string) []string {

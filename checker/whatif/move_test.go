@@ -291,14 +291,11 @@ func (tr trip) remedied(flags string) (trip, bool) {
 func TestMoveAgainstAllOrders(t *testing.T) {
 	tier.Long(t)
 
-	seeds := 300
-	if tier.IsNightly() {
-		seeds = 10_000
-	}
+	seeds := tier.Series(t, 0, 300, 10_000)
 
 	var possible, choosy, impossible, remedies int
-	for seed := range seeds {
-		tr := generateTrip(rand.New(rand.NewPCG(uint64(seed), 5)))
+	for _, seed := range seeds {
+		tr := generateTrip(rand.New(rand.NewPCG(seed, 5)))
 		c, change := tr.question(t)
 
 		way, err := (&judge{Input: Input{Cluster: c}}).findWay(change)
@@ -339,7 +336,7 @@ func TestMoveAgainstAllOrders(t *testing.T) {
 	}
 
 	t.Logf("every order is safe: %d, only some: %d, none: %d; remedies: %d", possible, choosy, impossible, remedies)
-	if min(possible, choosy, impossible, remedies) < seeds/20 {
+	if min(possible, choosy, impossible, remedies) < len(seeds)/20 {
 		t.Error("a kind of case is too rare")
 	}
 }

@@ -403,13 +403,10 @@ func generate(rng *rand.Rand, hide bool) (c Cluster, now, healthy truth) {
 // TestStandAgainstOracle makes every next failure happen in generated clusters. With all facts, the engine must give
 // exactly the oracle's result. With some facts hidden, nothing that it says without a doubt may be wrong.
 func TestStandAgainstOracle(t *testing.T) {
-	seeds := uint64(1000)
-	if tier.IsNightly() {
-		seeds = 50_000
-	}
+	seeds := tier.Series(t, 1000, 1000, 50_000)
 
 	answers := map[proxmox.Tri]int{}
-	for seed := range seeds {
+	for _, seed := range seeds {
 		hide := seed%2 == 1
 		c, now, healthy := generate(rand.New(rand.NewPCG(seed, 1)), hide)
 
@@ -445,7 +442,7 @@ func TestStandAgainstOracle(t *testing.T) {
 		}
 	}
 
-	t.Logf("%d states; may fail: %v", seeds, answers)
+	t.Logf("%d states; may fail: %v", len(seeds), answers)
 	if answers[proxmox.Unknown] > answers[proxmox.Yes] || answers[proxmox.No] == 0 {
 		t.Errorf("the engine decides too little: %v", answers)
 	}

@@ -105,13 +105,8 @@ func TestOneOutage(t *testing.T) {
 	tier.NoRace(t)
 
 	c := scenario.Cluster{Sites: []int{3}, Links: 1}
-	seeds := 1
-	if tier.IsNightly() {
-		seeds = 10
-	}
-
-	for seed := range seeds {
-		length := time.Duration(20+rand.New(rand.NewPCG(uint64(seed), 0)).IntN(30)) * time.Second
+	for _, seed := range tier.Series(t, 1, 1, 10) {
+		length := time.Duration(20+rand.New(rand.NewPCG(seed, 0)).IntN(30)) * time.Second
 
 		t.Run(fmt.Sprint(length), func(t *testing.T) {
 			inWorld(t, c, func(n *node) { n.config.NoWatchdog = true }, func(w *world) {

@@ -21,15 +21,7 @@ import (
 func TestMap(t *testing.T) {
 	tier.NoRace(t)
 
-	seeds := 4
-	switch {
-	case tier.IsNightly():
-		seeds = 200
-	case tier.IsQuick():
-		seeds = 2
-	}
-
-	for seed := range seeds {
+	for _, seed := range tier.Series(t, 2, 4, 200) {
 		layout, f := generateMapFault(seed)
 
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -59,8 +51,8 @@ type mapFault struct {
 }
 
 // generateMapFault returns a cluster with a fault of a line or a port. The seeds take the kinds of faults in turn.
-func generateMapFault(seed int) (scenario.Cluster, mapFault) {
-	r := rand.New(rand.NewPCG(uint64(seed), 0))
+func generateMapFault(seed uint64) (scenario.Cluster, mapFault) {
+	r := rand.New(rand.NewPCG(seed, 0))
 	layouts := [][]int{{2, 2}, {3, 2}, {2, 2, 1}, {4}}
 
 	line := seed%2 == 0

@@ -17,8 +17,8 @@ func TestNoise(t *testing.T) {
 	tier.NoRace(t)
 
 	lasts := tier.Pick(time.Minute, 3*time.Minute, 24*time.Hour)
+	random := rand.New(rand.NewPCG(tier.Seed(t, 1), 2))
 	inBubble(t, 1, func(c *cluster) {
-		random := rand.New(rand.NewPCG(1, 2))
 		between("a1 a2 w1", "b1 b2", simnet.Link{Loss: 0.0005, Jitter: 5 * time.Millisecond})(c)
 		for end := time.Now().Add(lasts); time.Now().Before(end); {
 			c.pass(time.Minute + time.Duration(random.Int64N(int64(5*time.Minute))))

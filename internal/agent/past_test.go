@@ -200,13 +200,11 @@ func clockError(text string, want time.Time) time.Duration {
 func TestSheetAgreesWithFault(t *testing.T) {
 	tier.NoRace(t)
 
-	seeds := tier.Pick[uint64](1, 4, 60)
-
-	for seed := range seeds {
+	for _, seed := range tier.Series(t, 1, 4, 60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			f := inject(seed)
 			inBubbleOf(t, threeNodes(f.links), func(*cluster) {}, func(c *cluster) {
-				c.pass(time.Duration(seed*7) * time.Millisecond)
+				c.pass(time.Duration(seed%60*7) * time.Millisecond)
 				begin := f.begin(c)
 				c.pass(f.length + 15*time.Second)
 

@@ -181,12 +181,7 @@ func (c *trio) expectWorking(when string) {
 func TestYears(t *testing.T) {
 	tier.Long(t)
 
-	seeds := uint64(1)
-	if tier.IsNightly() {
-		seeds = 12
-	}
-
-	for seed := range seeds {
+	for _, seed := range tier.Series(t, 0, 1, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			runYears(t, rand.New(rand.NewPCG(seed, 29)))

@@ -38,7 +38,7 @@ func judgeAll(t *testing.T, runs []Run) {
 		}
 		sound++
 
-		random := rand.New(rand.NewPCG(1, uint64(run.Faults[0].From.UnixNano())))
+		random := rand.New(rand.NewPCG(tier.Seed(t, 1), uint64(run.Faults[0].From.UnixNano())))
 		for i, v := range append([]View{run.Whole()}, run.Views(random, tier.Pick(2, 6, 6))...) {
 			verdict, answer := judge(t, run, v)
 			views++
