@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -20,9 +22,6 @@ import (
 )
 
 var (
-	//go:embed testdata/pasted.tar.gz
-	pastedArchive []byte
-
 	//go:embed testdata/pasted.yaml
 	pastedAnswers []byte
 
@@ -47,17 +46,37 @@ type logCase struct {
 // latest is later than all lines of all cases, in the zone of the captured journals.
 var latest = time.Date(2026, 12, 31, 0, 0, 0, 0, time.FixedZone("", 3600))
 
+// pastedFolders returns the files in testdata/pasted, by folder and name.
+func pastedFolders(t testing.TB) map[string]map[string][]byte {
+	names, err := filepath.Glob("testdata/pasted/*/*")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	all := map[string]map[string][]byte{}
+	for _, name := range names {
+		dir := filepath.Base(filepath.Dir(name))
+		if all[dir] == nil {
+			all[dir] = map[string][]byte{}
+		}
+		if all[dir][filepath.Base(name)], err = os.ReadFile(name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return all
+}
+
 func pasted(t testing.TB) (out []logCase) {
 	var answers map[string]truth
 	if err := yaml.Unmarshal(pastedAnswers, &answers); err != nil {
 		t.Fatal(err)
 	}
-	folders := unpack(t, pastedArchive)
+	folders := pastedFolders(t)
 	if len(folders) != len(answers) {
 		t.Fatalf("%d cases, but %d answers", len(folders), len(answers))
 	}
 	for _, dir := range slices.Sorted(maps.Keys(folders)) {
-		out = append(out, logCase{path.Clean(dir), folders[dir], answers[path.Clean(dir)]})
+		out = append(out, logCase{dir, folders[dir], answers[dir]})
 	}
 	return out
 }

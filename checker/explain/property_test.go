@@ -265,7 +265,7 @@ func deniesReset(r *explain.Report, resets map[string]explain.Reset) bool {
 }
 
 func BenchmarkRead(b *testing.B) {
-	files := unpack(b, pastedArchive)["pve-three-incidents-one-log/"]
+	files := pastedFolders(b)["pve-three-incidents-one-log"]
 	text := strings.Repeat(string(files["pve2.log"]), 20)
 	b.SetBytes(int64(len(text)))
 	for b.Loop() {

@@ -1,4 +1,4 @@
-# The true answer of each folder in pasted.tar.gz. "is" has the cause and the confidence, "resets" how each boot ended.
+# The true answer of each folder in pasted/. "is" has the cause and the confidence, "resets" how each boot ended.
 # The answer, reasons, unknowns, advice and timeline together have to match "says", and must not match "never".
 back-within-a-second: {is: unknown none, says: was back within a second, never: did not come back}
 both-logs-given-one-asked-for: {is: network-cut likely, says: 'between app1 and app2.*whether app2 is node 2.*corosync.conf', never: 'log of node 2|No node (lost|left)'}
