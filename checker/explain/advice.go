@@ -13,10 +13,16 @@ import (
 // advice returns what to do about a fault.
 func (l *Logs) advice(f *fault) (out []string) {
 	texts := f.advice
+	if s := f.firstSign(); s != nil && s.row != nil && s.row.remedy != "" {
+		texts = []string{s.row.remedy}
+		if f.name == CauseUnknown {
+			texts = append(texts, f.advice...)
+		}
+	}
 	if !l.pacemaker() {
 		texts = slices.Concat(texts, f.pveAdvice)
 	}
-	out = l.fillAll(texts, f)
+	out = append(l.seriesAdvice(f), l.fillAll(texts, f)...)
 
 	if f.link != incident.AllLinks {
 		out = append(out, "until this link is repaired, give the other one a higher knet_link_priority in corosync.conf")
@@ -29,7 +35,7 @@ func (l *Logs) advice(f *fault) (out []string) {
 
 // generalAdvice returns what the consequences of a fault show about the cluster, whatever the cause.
 func (l *Logs) generalAdvice(f *fault) (out []string) {
-	if guests := l.stranded(f); len(guests) > 0 {
+	if guests, _ := l.stranded(f); len(guests) > 0 {
 		out = append(out, fmt.Sprintf("put %s on shared or replicated storage, or tie them to their node with a strict HA rule; "+
 			"then take them out of the error state (ha-manager set ID --state disabled, move the configuration back, start)", units.List(guests)))
 	}

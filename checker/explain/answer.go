@@ -4,15 +4,26 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 )
 
-// answer describes what happened in a few sentences.
-func (l *Logs) answer(main, earlier *fault, all []*fault) []string {
+// answer begins with three sentences: what happened, why, and what to do. Further consequences follow.
+func (l *Logs) answer(main, earlier *fault, all []*fault, advice []string) []string {
 	out := l.summary(main)
+	if main.series != nil {
+		out[0] = withClause(out[0], l.howOften(main.series))
+	}
+	if reason := l.hostTrouble(main); reason != "" {
+		out = slices.Insert(out, min(len(out), 1+len(l.resetSentences(main))), reason)
+	}
+	if len(out) == 1 {
+		out = append(out, l.firstReason(main))
+	}
+	out = slices.Insert(out, 2, whatToDo(advice))
 
 	var back []end
 	var away time.Duration
@@ -34,7 +45,9 @@ func (l *Logs) answer(main, earlier *fault, all []*fault) []string {
 		out = append(out, l.notReset(main)...)
 	}
 	out = append(out, l.fencing(main)...)
-	if guests := l.stranded(main); len(guests) > 0 {
+	guests, late := l.stranded(main)
+	out = append(out, late...)
+	if len(guests) > 0 {
 		out = append(out, fmt.Sprintf("%s did not start on another node.", units.List(guests)))
 	}
 
@@ -53,7 +66,7 @@ func (l *Logs) answer(main, earlier *fault, all []*fault) []string {
 
 	others := 0
 	for _, f := range all {
-		if f != main && f != earlier && f.severity >= serious {
+		if f != main && f != earlier && f.severity >= serious && (f.series == nil || f.series != main.series) {
 			others++
 		}
 	}
@@ -63,9 +76,35 @@ func (l *Logs) answer(main, earlier *fault, all []*fault) []string {
 	return out
 }
 
-// summary says which nodes a fault reset, and what the fault was.
-func (l *Logs) summary(f *fault) []string {
-	var out []string
+// asSentence gives a full stop to a text that ends with a line of a log.
+func asSentence(text string) string { return strings.TrimRight(text, ".:") + "." }
+
+// withClause adds a clause to a sentence.
+func withClause(sentence, clause string) string {
+	return strings.TrimSuffix(sentence, ".") + "; " + clause + "."
+}
+
+// whatToDo makes a sentence of the first advice.
+func whatToDo(advice []string) string {
+	if len(advice) == 0 {
+		return "What to do: find out who did it, and why."
+	}
+	return "What to do: " + advice[0] + "."
+}
+
+// firstReason says why a fault came, if its summary does not.
+func (l *Logs) firstReason(f *fault) string {
+	switch {
+	case len(f.why) > 0:
+		return asSentence(l.sentence(f.why[0], f))
+	case len(f.unknown) > 0:
+		return "These logs do not show " + l.fill(f.unknown[0], f) + "."
+	}
+	return "These logs do not show what led to that."
+}
+
+// resetSentences say which nodes a fault reset.
+func (l *Logs) resetSentences(f *fault) (out []string) {
 	for _, by := range []struct {
 		By
 		verb string
@@ -82,8 +121,15 @@ func (l *Logs) summary(f *fault) []string {
 		first := slices.MinFunc(ends, func(a, b end) int { return a.At.Compare(b.At) })
 		out = append(out, fmt.Sprintf("%s %s%s%s%s.", wasWere(endNames(ends)), perhaps(ends), by.verb, l.whenAndHow(first), f.becauseOfQuorum(ends)))
 	}
+	return out
+}
 
-	out = append(out, l.sentence(f.what, f))
+// summary says which nodes a fault reset, what the fault was, and why it came.
+func (l *Logs) summary(f *fault) []string {
+	out := append(l.resetSentences(f), l.sentence(f.what, f))
+	if f.because != "" {
+		out = append(out, l.sentence(f.because, f))
+	}
 	for _, e := range f.by(BySBD) {
 		if e.proof.Value("reason") != "" {
 			out = append(out, fmt.Sprintf("Pacemaker on %s asked for the reset, with the reason %q.", e.node.name, e.proof.Value("reason")))

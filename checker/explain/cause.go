@@ -72,6 +72,7 @@ func atMost(a, b Confidence) Confidence {
 // name of a value in the message that proves the cause.
 type cause struct {
 	name       Cause
+	detail     string // see Report.Detail
 	confidence Confidence
 
 	kinds    []logs.Kind                        // messages that prove it; none: it follows from the pattern of events
@@ -93,8 +94,10 @@ type cause struct {
 	provesReset bool // it is the reason if the node is reset
 	ofDevice    bool // it concerns only the vote of the quorum device
 	fences      bool // it is fencing itself
+	ofHost      bool // a lack of memory or a failing disk can be behind it
 
-	what    string // written for people who do not know Corosync
+	what    string // one sentence, written for people who do not know Corosync
+	because string // the sentence that says why; "": the first of why, or else of unknown
 	why     []string
 	reasons func(l *Logs, f *fault) []string // further conclusions; may be nil
 	unknown []string                         // what logs cannot show
@@ -106,6 +109,13 @@ type cause struct {
 // causes are the causes that messages prove. If two begin at the same time, the one higher in the table caused the other.
 var causes = slices.Concat(hostCauses, corosyncCauses, proxmoxCauses, ringSymptoms, hangSymptoms, deviceCauses, fenceCauses)
 
+// The values of Report.Detail.
+const (
+	detailMemory  = "out-of-memory"
+	detailStale   = "stale-member"
+	detailForeign = "foreign-packets"
+)
+
 // fromPattern reports whether no single message proves the cause, so that missing lines can change it.
 func (c *cause) fromPattern() bool { return len(c.kinds) == 0 }
 
@@ -113,48 +123,52 @@ func (c *cause) fromPattern() bool { return len(c.kinds) == 0 }
 var (
 	absent = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "{peers} disappeared from the cluster at {clock} without notice, and {back}. It crashed, lost power, was cut off or stalled.",
+		what:    "{peers} disappeared from the cluster at {clock} without notice, and {back}.",
+		because: "It crashed, lost power, was cut off or stalled.",
 		reasons: (*Logs).absenceReasons,
 		unknown: []string{"why {peers} disappeared: {ownLog}"},
 		advice:  []string{"get the full log of {peers} for {at}, and run this again with all logs"},
 	}
 	ended = &cause{
 		name: CauseUnknown, confidence: None,
-		what: "Corosync had ended on {peers}: the others lost that node at {clock}, and its Corosync started anew before it was back. " +
-			"These lines do not show whether it was killed, crashed or was stopped, or the whole node restarted.",
+		what:    "Corosync had ended on {peers}: the others lost that node at {clock}, and its Corosync started anew before it was back.",
+		because: "These lines do not show whether it was killed, crashed or was stopped, or the whole node restarted.",
 		unknown: []string{"what ended Corosync on {peers}: the lines of systemd and the kernel show it"},
 		advice:  []string{"get the full log of {peers} for {at} (journalctl without -u and -p), and run this again"},
 	}
 	killedLate = &cause{
 		name: CauseUnknown, confidence: None,
-		what: "Corosync probably hung on {peers}: the others lost that node at {clock}, and it logged no fault of the network. " +
-			"Later somebody killed its Corosync with systemctl, and started it again. That was the repair, not the cause.",
+		what:    "Corosync probably hung on {peers}: the others lost that node at {clock}, and it logged no fault of the network.",
+		because: "Later somebody killed its Corosync with systemctl, and started it again: that was the repair, not the cause.",
 		unknown: []string{"why Corosync hung on {peers}"},
 		advice:  []string{"install the updates, among them those of corosync and libknet1"},
 	}
 	missed = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "The HA manager on {nodes} lost {node} by {clock}. These logs do not show why: it was shut down, crashed, lost power or was cut off.",
+		what:    "The HA manager on {nodes} lost {node} by {clock}.",
+		because: "These logs do not show why: it was shut down, crashed, lost power or was cut off.",
 		unknown: []string{"why {node} left: its own log shows it, and the lines of Corosync on the other nodes"},
 		advice:  []string{"get the full logs of all nodes from some minutes before {at}, and run this again"},
 	}
 	resending = &cause{
 		name: CausePacketLoss, confidence: Possible,
-		what: "Packets between the nodes were lost from {clock} on: {nodes} asked for missing messages, and the token was late. " +
-			"These logs do not show where, because no link went down.",
+		what:    "Packets between the nodes were lost from {clock} on: {nodes} asked for missing messages, and the token was late.",
+		because: "These logs do not show where, because no link went down.",
 		unknown: []string{"which path loses packets, or whether a node is too slow to take them"},
 		advice:  []string{"measure all paths: run 'quorumwatch check' on a node"},
 	}
 	restartAfterCorosync = &cause{
 		name: CauseUnknown, confidence: None,
-		what: "{nodes} restarted. Corosync ended there before the node did, so it did not lose power: it was an orderly reboot, " +
-			"or a reset after Corosync had failed. These lines do not show which.",
+		what: "{nodes} restarted.",
+		because: "Corosync ended there before the node did, so it did not lose power: it was an orderly reboot, " +
+			"or a reset after Corosync had failed, and these lines do not show which.",
 		advice: []string{"get the full log of {nodes} (journalctl without -u and -p), and run this again"},
 	}
 	restart = &cause{
 		name: CauseUnknown, confidence: None,
-		what:   "Corosync stopped suddenly on {nodes} and started again: the node lost power, was reset or crashed, or Corosync alone did. Corosync's own lines do not show which.",
-		advice: []string{"get the full log of {nodes} (journalctl without -u), and run this again"},
+		what:    "Corosync stopped suddenly on {nodes} and started again.",
+		because: "The node lost power, was reset or crashed, or Corosync alone did: Corosync's own lines do not show which.",
+		advice:  []string{"get the full log of {nodes} (journalctl without -u), and run this again"},
 	}
 	unseen = &cause{
 		name: CauseUnknown, confidence: None,
@@ -166,32 +180,48 @@ var (
 	}
 	isolated = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "{nodes} had no contact with the majority of the cluster (no quorum) at {clock}. These logs do not show why.",
+		what:    "{nodes} had no contact with the majority of the cluster (no quorum) at {clock}.",
+		because: "These logs do not show why.",
 		unknown: []string{"why the other nodes were unreachable: their logs show it"},
 		advice:  []string{"get the full logs of all nodes for {at}, and run this again"},
 	}
 	reconfigured = &cause{
 		name: CauseUnknown, confidence: None,
-		what: "{nodes} lost quorum at {clock}, when Corosync reloaded its configuration; no node left. " +
-			"That happens when a node is added, because its vote is expected before it runs.",
+		what:    "{nodes} lost quorum at {clock}, when Corosync reloaded its configuration; no node left.",
+		because: "That happens when a node is added, because its vote is expected before it runs.",
 		unknown: []string{"what was changed in corosync.conf"},
 		advice:  []string{"if quorum does not come back, start Corosync on the new node, and compare corosync.conf with its previous version"},
 	}
+	leftSomehow = &cause{
+		name: CauseUnknown, confidence: None, reach: time.Minute, shutsDown: true,
+		what:    "{peers} left the cluster at {clock}.",
+		because: "These logs do not show why: they have only some of Corosync's lines, and a shutdown and a failure look alike in these.",
+		advice:  []string{"get the full log of {peers} for {at}, and run this again with all logs"},
+	}
+	tokenOnly = &cause{
+		name: CauseUnknown, confidence: None,
+		what:    "The token, the nodes' regular sign of life, was lost at {clock}, but the same nodes went on together: nobody left, and nobody was fenced for it.",
+		because: "These logs do not show why, but they have no stall of a node, so the network is the first suspect.",
+		unknown: []string{"whether a path lost packets, or a node stalled too briefly to log it"},
+		advice:  []string{"if it happens again, measure all paths: run 'quorumwatch check' on a node"},
+	}
 	unexplainedReset = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "HA on {nodes} had stopped renewing the watchdog. These logs do not show what led to that.",
+		what:    "HA on {nodes} had stopped renewing the watchdog, and these logs do not show what led to that.",
 		unknown: []string{"what kept HA from renewing it: usually a lost quorum, or /etc/pve or a storage that hangs"},
 		advice:  []string{"get the full logs of all nodes from some minutes before {at}, and run this again"},
 	}
 	unexplainedTrouble = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "These logs show trouble, but not its cause. At {clock}, {nodes} logged \"{line}\": {meaning}.",
+		what:    "These logs show trouble, but not its cause.",
+		because: "At {clock}, {nodes} logged \"{line}\": {meaning}.",
 		unknown: []string{"what caused it, and what followed"},
 		advice:  []string{"get the full logs of all nodes from some minutes before {at} to some minutes after, and run this again"},
 	}
 	unknownWarning = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "At {clock}, {program} on {nodes} logged a warning or an error that quorumwatch does not know: \"{line}\".",
+		because: "It is the first thing to look at, because no other line shows a fault.",
 		unknown: []string{"what this line means, and whether it did any harm"},
 		advice:  []string{"search for the line in the sources and forums of {program}", "get the full logs of all nodes for {at}, and run this again"},
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 )
@@ -20,7 +21,7 @@ var configAdvice = []string{
 var corosyncCauses = []*cause{
 	{
 		name: CauseCorosyncCrash, confidence: Certain, kinds: []logs.Kind{logs.CorosyncCrash},
-		until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second,
+		until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second, ofHost: true,
 		when: func(_ *Logs, s *sign) bool {
 			return !s.node.shuttingDown(s.At) && !s.around(time.Second, logkind.CorosyncKilled)
 		},
@@ -33,8 +34,9 @@ var corosyncCauses = []*cause{
 	{
 		name: CauseConfigVersion, confidence: Certain, kinds: []logs.Kind{logs.ConfigVersion},
 		until: []logs.Kind{logs.CorosyncStart}, reach: time.Minute, harm: grave,
-		what: "Corosync refuses to run on {nodes}: the cluster's configuration was changed while the node was away. Its corosync.conf has version {own}, that of the others {theirs}.",
-		why:  []string{"The network works: the node reached the others, and left because of the difference."},
+		what:    "Corosync refuses to run on {nodes}: the cluster's configuration was changed while the node was away.",
+		because: "Its corosync.conf has version {own}, that of the others {theirs}.",
+		why:     []string{"The network works: the node reached the others, and left because of the difference."},
 		advice: []string{
 			"copy /etc/corosync/corosync.conf from a healthy node to {nodes}, then systemctl start corosync{restartPmxcfs}",
 			"change the cluster's configuration only while all nodes are online",
@@ -42,29 +44,24 @@ var corosyncCauses = []*cause{
 	},
 	{
 		name: CauseConfigError, confidence: Certain, kinds: []logs.Kind{logs.ConfigError}, reach: time.Minute, harm: serious,
-		when:   func(_ *Logs, s *sign) bool { return !s.aboutAuthKey() },
-		what:   "Corosync on {nodes} rejects its configuration: {reason}.",
-		advice: configAdvice,
-	},
-	{
-		name: CauseConfigError, confidence: Certain, kinds: []logs.Kind{logs.ConfigError}, reach: time.Minute, harm: serious,
-		when:   func(_ *Logs, s *sign) bool { return s.aboutAuthKey() },
-		what:   "Corosync on {nodes} rejects its configuration: {reason}.",
-		advice: []string{"copy /etc/corosync/authkey from a healthy node to {nodes} (mode 400), then systemctl restart corosync there"},
+		what:    "Corosync on {nodes} rejects its configuration.",
+		because: "It gives the reason: {reason}.",
+		advice:  configAdvice,
 	},
 	{
 		name: CauseConfigError, kinds: []logs.Kind{logs.CorosyncExit, logs.CorosyncFailed}, reach: time.Minute, harm: serious,
 		when:    func(_ *Logs, s *sign) bool { return s.exit().ofConfig && !s.reasonGiven() },
 		grade:   gradeExit,
-		what:    "Corosync does not start on {nodes}: {exit}.",
+		what:    "Corosync does not start on {nodes}.",
+		because: "The reason is that {exit}.",
 		unknown: []string{"what is wrong: Corosync says it in the lines before it exits (journalctl -u corosync), and corosync -t repeats it"},
 		advice:  configAdvice,
 	},
 	{
 		name: CauseStartRefused, confidence: Certain, kinds: []logs.Kind{logs.CorosyncRefuses}, reach: time.Minute, harm: serious,
-		what:   "Corosync does not start on {nodes}: {meaning}.",
-		why:    []string{"It ended by itself and did not crash: {line}"},
-		advice: []string{"{remedy}"},
+		what:    "Corosync does not start on {nodes}.",
+		because: "The log gives the reason: {meaning}.",
+		advice:  []string{"{remedy}"},
 	},
 	{
 		name: CauseStartRefused, kinds: []logs.Kind{logs.CorosyncExit, logs.CorosyncFailed}, reach: time.Minute, harm: serious,
@@ -76,16 +73,17 @@ var corosyncCauses = []*cause{
 			return withStatus(s) && s.exitStatus() != 0 ||
 				s.Kind == logs.CorosyncFailed && !slices.ContainsFunc(s.node.between(s.At.Add(-nearby), s.At.Add(nearby)), withStatus)
 		},
-		grade:  gradeExit,
-		what:   "Corosync does not start or gives up on {nodes}: {exit}.",
-		why:    []string{"It ended by itself and did not crash: {line}"},
-		advice: []string{"{remedy}"},
+		grade:   gradeExit,
+		what:    "Corosync does not start or gives up on {nodes}.",
+		because: "It ended by itself: {exit}.",
+		why:     []string{"It did not crash: {line}"},
+		advice:  []string{"{remedy}"},
 	},
 	{
 		name: CauseAuthKey, confidence: Certain, kinds: []logs.Kind{logs.AuthKey}, reach: time.Minute, harm: grave,
 		complete: (*fault).blameKey,
 		what:     "{blamed} cannot communicate with the rest of the cluster, because its key or its crypto settings differ from theirs.",
-		why:      []string{"Packets arrive on both sides and cannot be decrypted, so the network works. /etc/corosync/authkey is read when Corosync starts: one of them was changed at some time before."},
+		why:      []string{"Packets arrive on both sides and cannot be decrypted, so the network works.", "/etc/corosync/authkey is read when Corosync starts: one of them was changed at some time before."},
 		reasons: func(l *Logs, f *fault) (out []string) {
 			for _, s := range f.nodes[0].between(f.from.Add(-time.Hour), f.from, logs.CorosyncStart) {
 				out = append(out, fmt.Sprintf("It began when Corosync was started on %s at %s.", s.node.name, l.clock(s.At)))
@@ -117,7 +115,7 @@ var corosyncCauses = []*cause{
 		until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second,
 		when:    func(l *Logs, s *sign) bool { return !l.lostBefore(s.node, s.At) }, // Otherwise it was the repair.
 		what:    "Somebody killed Corosync, the program that holds the cluster together, on {nodes} with systemctl.",
-		why:     []string{"It did not crash. If it hung before, this was the repair: the logs of the other nodes show that."},
+		why:     []string{"It did not crash; if it hung before, this was the repair: the logs of the other nodes show that."},
 		unknown: []string{"who killed it, and why"},
 	},
 	leftCleanly,
@@ -135,9 +133,39 @@ var leftCleanly = &cause{
 		}
 		return rebooted(s)
 	},
+	complete: func(f *fault) {
+		if !slices.ContainsFunc(f.signs, func(s *sign) bool { return s.Kind != logs.NewMembership || s.wholeRing() }) {
+			f.cause, f.confidence = leftSomehow, None
+		}
+	},
 	what:    "{peers} left the cluster cleanly: somebody shut it down, or stopped its Corosync.",
 	unknown: []string{"whether the whole node was shut down, or Corosync alone: the full log of {peers} would show it"},
 	advice:  []string{"get the full log of {peers} for {at}, and run this again with all logs"},
+}
+
+// wholeRing reports whether the log has more than a search for members finds: the other lines of a new ring, or those
+// about links, which would show a failure.
+func (s *sign) wholeRing() bool {
+	return len(s.node.links) > 0 || s.around(time.Second, syncBegins) || s.node.has(s.At, s.At.Add(syncTakes), logs.Synchronized)
+}
+
+// asides are faults that leave the cluster running. They explain no other line, and every other fault comes before them.
+var asides = []*cause{
+	{
+		name: CauseAuthKey, detail: detailForeign, confidence: Possible, kinds: []logs.Kind{logs.ForeignPacket}, local: true, recurs: 24 * time.Hour,
+		what:    "Corosync on {nodes} gets packets that are not of its cluster, and throws them away; that alone does the cluster no harm.",
+		because: "Usually another Corosync with other settings sends them: on a removed node, or on the host of the QDevice.",
+		why:     []string{"It logged: {line}"},
+		unknown: []string{"who sends them, and whether that is a node that should be a member"},
+		advice: []string{fmt.Sprintf("find the sender (tcpdump -ni any udp portrange %d-%d); if it is no node, stop its Corosync, "+
+			"and otherwise give it the cluster's corosync.conf and authkey", corosync.DefaultPort, corosync.LastDefaultPort)},
+	},
+	{
+		name: CauseConfigError, confidence: Likely, kinds: []logs.Kind{configIgnored}, local: true,
+		what:    "Corosync on {nodes} does not use a part of corosync.conf.",
+		because: "The log gives the reason: {meaning}.",
+		why:     []string{"It logged: {line}"},
+	},
 }
 
 // showsStop reports whether the own log of one of these nodes shows why its Corosync ended.
@@ -274,6 +302,3 @@ func versionBelow(version string, than ...int) bool {
 	_, _ = fmt.Sscanf(version, "%d.%d.%d", &v[0], &v[1], &v[2])
 	return slices.Compare(v[:], than) < 0
 }
-
-// aboutAuthKey reports whether an error in the configuration concerns the key file, and not corosync.conf.
-func (s *sign) aboutAuthKey() bool { return strings.Contains(s.Value("reason"), "/authkey") }

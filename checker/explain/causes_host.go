@@ -26,7 +26,7 @@ var hostCauses = []*cause{
 		unknown: []string{"whether the card, its driver or its firmware is at fault"},
 		advice: []string{
 			"switch off segmentation offload on the card (ethtool -K CARD tso off gso off), or use another card",
-			"a second Corosync link over another card and switch",
+			"add a second Corosync link over another card and switch",
 		},
 	},
 	{
@@ -75,7 +75,8 @@ var hostCauses = []*cause{
 		when: func(_ *Logs, s *sign) bool {
 			return !s.node.has(s.At.Add(-quietPeriod), s.At, slices.Concat(lastWords, []logs.Kind{logs.Shutdown, logs.Panic})...)
 		},
-		what:    "{nodes} stopped suddenly after {clock}: a freeze, a loss of power or the reset button. Its next boot began with a clock that was behind.",
+		what:    "{nodes} stopped suddenly after {clock}: a freeze, a loss of power or the reset button.",
+		because: "Its next boot began with a clock that was behind.",
 		why:     []string{"There is no shutdown, no watchdog and no panic in the log before it ends."},
 		unknown: []string{"when {nodes} was back: the times of the next boot are wrong, and no line shows by how much"},
 		advice: []string{
@@ -95,11 +96,22 @@ var hostCauses = []*cause{
 	{
 		name: CauseHostStall, confidence: Certain, kinds: []logs.Kind{logs.NotScheduled, logs.ProcessPause}, reach: 5 * time.Second,
 		complete:  func(f *fault) { f.healed = true },
-		momentary: true,
-		what:      "{nodes} stalled{stall} and then continued.",
-		reasons:   (*Logs).stallReasons,
-		unknown:   []string{"why {nodes} stalled: overload, swapping, firmware, a paused or migrated virtual machine"},
-		advice:    []string{"check {nodes} at {at} for high load, lack of memory and slow disks, and its hypervisor if it is a virtual machine; raising the token timeout, as Corosync's message suggests, only hides the problem"},
+		momentary: true, ofHost: true,
+		what:    "{nodes} stalled{stall} and then continued.",
+		reasons: (*Logs).stallReasons,
+		unknown: []string{"why {nodes} stalled: overload, swapping, firmware, a paused or migrated virtual machine"},
+		advice:  []string{"check {nodes} at {at} for high load, lack of memory and slow disks, and its hypervisor if it is a virtual machine; raising the token timeout, as Corosync's message suggests, only hides the problem"},
+	},
+	{
+		name: CauseHostStall, detail: detailMemory, confidence: Likely, kinds: lackOfMemory, local: true, recurs: 15 * time.Minute,
+		when: starves,
+		complete: func(f *fault) {
+			if f.nodes[0].stoppedIn(f.from, f.to.Add(quietPeriod)) {
+				f.cause = starvedToStop
+			}
+		},
+		what: "{nodes} ran out of memory at {clock}, and its programs stalled.",
+		why:  memoryWhy, unknown: memoryUnknown, advice: memoryAdvice,
 	},
 	{
 		name: CauseAdminShutdown, kinds: []logs.Kind{logs.Shutdown}, reach: time.Minute, shutsDown: true,
@@ -113,17 +125,40 @@ var hostCauses = []*cause{
 			return !s.node.has(s.At.Add(-quietPeriod), s.At, logs.WatchdogOtherFired) && !s.node.has(s.At.Add(-time.Hour), s.At, logs.OnBattery)
 		},
 		what:      "Somebody {did} {nodes} on purpose.",
-		why:       []string{"The services were stopped on request. \"watchdog did not stop!\" is logged at every shutdown."},
+		why:       []string{"The services were stopped on request.", "\"watchdog did not stop!\" is logged at every shutdown."},
 		unknown:   []string{"who did it"},
 		pveAdvice: []string{"next time, use maintenance mode (ha-manager crm-command node-maintenance enable NODE), or set the HA shutdown policy to freeze"},
 	},
 }
 
+var (
+	memoryWhy     = []string{"The lack of memory came first: {program} logged \"{line}\"."}
+	memoryUnknown = []string{"which guest or program took the memory"}
+	memoryAdvice  = []string{
+		"compare the memory of the guests on {nodes}, and the cache of ZFS, with what the node has, and lower their limits",
+		"look at the memory graphs of {nodes} and its guests before {at}",
+	}
+)
+
+// starves reports whether a lack of memory slowed a node down or stopped it. If it has a fault that says more, such as a
+// crash, the lack of memory is given as the reason of that one.
+func starves(_ *Logs, s *sign) bool {
+	from, to := s.At.Add(-quietPeriod), s.last.Add(quietPeriod)
+	otherFault := s.node.has(s.At.Add(-nearby), to, logs.NotScheduled, logs.CorosyncCrash, logs.PmxcfsCrash, logs.WatchdogAbandoned, logs.Panic)
+	return !otherFault && (s.node.has(from, to, waiting...) || s.node.stoppedIn(s.At, to))
+}
+
+// stoppedIn reports whether the log of a boot ends suddenly in a period.
+func (n *node) stoppedIn(from, to time.Time) bool {
+	return slices.ContainsFunc(n.ends, func(e end) bool { return e.By == ByStop && !e.At.Before(from) && !e.At.After(to) })
+}
+
 // Faults of a host that follow from how its log ends.
 var (
 	freeze = &cause{
-		name: CauseHostHang, confidence: Possible, reach: time.Hour, stopsHost: true,
-		what:    "{nodes} stopped suddenly: a freeze, a loss of power or the reset button. Its log ends without showing which.",
+		name: CauseHostHang, confidence: Possible, reach: time.Hour, stopsHost: true, ofHost: true,
+		what:    "{nodes} stopped suddenly: a freeze, a loss of power or the reset button.",
+		because: "Its log ends without showing which.",
 		why:     []string{"There is no shutdown, no watchdog and no panic in the log before it ends."},
 		reasons: (*Logs).stopReasons,
 		unknown: []string{"freeze, power loss and reset button look alike in a log"},
@@ -135,7 +170,8 @@ var (
 	}
 	stopInShutdown = &cause{
 		name: CauseHostHang, confidence: Possible, reach: time.Hour, stopsHost: true,
-		what:    "{nodes} stopped suddenly in the middle of a shutdown: a loss of power, the reset button or a freeze. Its log ends without showing which.",
+		what:    "{nodes} stopped suddenly in the middle of a shutdown: a loss of power, the reset button or a freeze.",
+		because: "Its log ends without showing which.",
 		why:     []string{"The shutdown had begun, but the log ends before Corosync was stopped."},
 		reasons: (*Logs).stopReasons,
 		unknown: []string{"whether somebody cut the power or pressed the reset button, because the shutdown took long"},
@@ -154,6 +190,23 @@ var (
 			"read the event log of the node's management board (BMC, iDRAC, iLO); if it was off itself for that time, standby power was gone too",
 			"check the circuit and the power supply, not the cluster",
 		},
+	}
+	commonOutage = &cause{
+		name: CausePowerLoss, confidence: Likely, reach: time.Hour, stopsHost: true,
+		grade:   gradeCommonOutage,
+		what:    "{nodes} stopped suddenly, most likely because the power failed.",
+		because: "They stopped together, without a shutdown, a watchdog or a panic in their logs, so something failed that they share.",
+		reasons: (*Logs).stopReasons,
+		unknown: []string{"whether a circuit, a power strip or a UPS failed, or the host of these nodes if they are virtual machines"},
+		advice: []string{
+			"check the circuit that {nodes} share, and put them behind a UPS",
+			"read the event logs of their management boards (BMC, iDRAC, iLO) for {at}",
+		},
+	}
+	starvedToStop = &cause{
+		name: CauseHostHang, detail: detailMemory, confidence: Likely, reach: time.Hour, stopsHost: true,
+		what: "{nodes} ran out of memory at {clock}, stalled, and then stopped logging until it was started again.",
+		why:  memoryWhy, unknown: memoryUnknown, advice: memoryAdvice,
 	}
 	otherWatchdog = &cause{
 		name: CauseOtherWatchdog, stopsHost: true,
@@ -176,6 +229,18 @@ var (
 		},
 	}
 )
+
+// gradeCommonOutage doubts a loss of power if HA may have reset the nodes: its last lines often do not reach the disk.
+// HA resets each node by its own timer, so not all in the same second.
+func gradeCommonOutage(_ *Logs, f *fault) Confidence {
+	for _, e := range f.ends {
+		armed, _ := e.node.armed(e.At)
+		if armed && e.Back.Sub(e.At) < quietPeriod && e.At.Sub(f.from) > longerThanAMoment {
+			return Possible
+		}
+	}
+	return Likely
+}
 
 // largeStep is a step of the clock that no drift explains.
 const largeStep = time.Minute

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 )
 
@@ -15,6 +16,7 @@ var (
 	cut = &cause{
 		name:      CauseNetworkCut,
 		what:      "The network between {between} failed at {clock}: nothing passed {for}.",
+		because:   "{culprit}",
 		reasons:   (*Logs).networkReasons,
 		unknown:   []string{"which part of the network failed (switch, cable, line), and why"},
 		advice:    []string{"{secondLink}", "look at the log of the switch for {at}"},
@@ -22,7 +24,8 @@ var (
 	}
 	oneLink = &cause{
 		name:    CauseNetworkCut,
-		what:    "Link {linkNumber} between {between} was down at {clock}, {for}. It is only one of the cluster's links.",
+		what:    "Link {linkNumber} between {between} was down at {clock}, {for}.",
+		because: "It is only one of the cluster's links.",
 		reasons: (*Logs).networkReasons,
 		unknown: []string{"which part of link {linkNumber} failed (card, cable, switch, VLAN), and why"},
 		advice:  []string{"check link {linkNumber} between {between} (corosync-cfgtool -n); while it is down, the next failure of a link can split the cluster"},
@@ -30,15 +33,20 @@ var (
 	lossy = &cause{
 		name:    CausePacketLoss,
 		what:    "The network between {between} loses packets{link}, so that contact is repeatedly lost and restored.",
+		because: "knet takes a link down when it misses the answers to its pings, and that happened {flaps}.",
 		reasons: (*Logs).networkReasons,
 		unknown: []string{"how much is lost, and in which direction: both ends log the same"},
 		advice: []string{
-			"check the path between {between}{link}: cables, ports and their error counters, VPN, provider",
+			"check the path between {between}{link}: cables, ports and their error counters, VPN, provider; " + flapCure,
 			"measure both directions separately: run 'quorumwatch check' on a node",
 			"{secondLink}",
 		},
 	}
 )
+
+// flapCure is for links that go down on a line that loses few packets.
+var flapCure = fmt.Sprintf("if the line loses few packets, set knet_ping_interval: %d; 'quorumwatch advise' has the steps",
+	totem.HeartbeatTick.Milliseconds())
 
 // stuckRetransmits is the number of requests for the same message that means that it never arrives.
 const stuckRetransmits = 20
@@ -72,7 +80,8 @@ var ringSymptoms = []*cause{
 	},
 	{
 		name: CauseFailedToReceive, confidence: Likely, kinds: []logs.Kind{logs.FailedToReceive}, reach: time.Minute, harm: serious,
-		what:    "Corosync on {nodes} gave up at {clock} with the error FAILED TO RECEIVE: the token kept coming, but a message that it had asked for again and again did not. A node leaves the ring after that.",
+		what:    "Corosync on {nodes} gave up at {clock} with the error FAILED TO RECEIVE: the token kept coming, but a message that it had asked for again and again did not.",
+		because: "A node leaves the ring after that.",
 		why:     []string{"The token is small and goes from node to node; messages can be large, and with multicast take another way. Only they were lost or late."},
 		unknown: []string{"whether the messages were dropped (packet size, multicast, a firewall) or only delayed: a packet capture on both nodes shows it"},
 		advice: []string{
@@ -83,7 +92,8 @@ var ringSymptoms = []*cause{
 	},
 	{
 		name: CauseKnetFault, confidence: Possible, kinds: []logs.Kind{logs.MTUSearchFailed}, symptom: true,
-		what:    "libknet, the library that carries Corosync's packets, cannot determine the packet size (MTU) on {nodes}. It does not use a link without one.",
+		what:    "libknet, the library that carries Corosync's packets, cannot determine the packet size (MTU) on {nodes}.",
+		because: "It does not use a link without one.",
 		why:     []string{"Its search did not end: {line}", "That happens if the MTU changes meanwhile, or by a fault of old versions of libknet, above all with a very large MTU. The line does not show that packets are dropped."},
 		unknown: append([]string{"the MTU of the interfaces on all nodes (ip link), and whether the nodes had quorum"}, knetUnknown...),
 		advice:  []string{knetUpdate, "give the interfaces of all nodes the same MTU, and try 1500 if it is larger"},
@@ -101,13 +111,14 @@ var ringSymptoms = []*cause{
 	{
 		name: CauseKnetFault, confidence: Possible, kinds: []logs.Kind{logs.NoLinks}, symptom: true, when: upButUnused,
 		what:    "A link from {nodes} to {peer} came up at {clock}, yet libknet, the library that carries Corosync's packets, has no active link to that node.",
-		why:     []string{"libknet uses a link only once it has found its packet size (MTU). That search fails if large packets vanish, or by a fault of libknet."},
+		why:     []string{"libknet uses a link only once it has found its packet size (MTU), and that search fails if large packets vanish, or by a fault of libknet."},
 		unknown: knetUnknown,
 		advice:  []string{"look at the links and their MTU: corosync-cfgtool -n", mtuAdvice[0], knetUpdate},
 	},
 	{
 		name: CauseKnetFault, confidence: Likely, kinds: []logs.Kind{logs.KnetError}, symptom: true,
-		what:    "On {nodes}, {meaning}. libknet is the library that carries Corosync's packets.",
+		what:    "libknet, the library that carries Corosync's packets, has an error on {nodes}.",
+		because: "The log gives the reason: {meaning}.",
 		why:     []string{"It reported: {line}"},
 		unknown: knetUnknown,
 		advice:  []string{knetUpdate},
@@ -118,9 +129,10 @@ var ringSymptoms = []*cause{
 			linkFailed := s.last.Sub(s.At) < briefOutage && len(l.signs(s.At.Add(-briefOutage), s.last.Add(briefOutage), logs.LinkDown)) > 0
 			return s.count >= stuckRetransmits && !linkFailed && !s.node.has(s.At, s.last.Add(nearby), logs.FailedToReceive)
 		},
-		what:   "Some messages between the nodes do not arrive, although they are sent again and again, while others do. Perhaps large packets are dropped on the path.",
-		why:    []string{"The same few messages are requested again and again, while the links stay up: small packets pass."},
-		pveWhy: mtuWhy,
+		what:    "Some messages between the nodes do not arrive, although they are sent again and again, while others do.",
+		because: "Perhaps large packets are dropped on the path.",
+		why:     []string{"The same few messages are requested again and again, while the links stay up: small packets pass."},
+		pveWhy:  mtuWhy,
 		unknown: []string{
 			"whether packet size is the reason (a defect that always drops the same packets looks the same), and which path is affected",
 			"whether a path had just failed in one direction, if the logs end within seconds",
@@ -151,14 +163,15 @@ var deviceCauses = []*cause{
 		when:     func(l *Logs, s *sign) bool { return deviceInUse(l, s) && !s.around(clockNoise, deviceStops) },
 		complete: func(f *fault) { f.to = instants.Later(f.to, f.nodes[0].until()) },
 		grade:    gradeDeviceFailure,
-		what:     "The quorum device gives no vote. On {nodes}, {meaning}.",
+		what:     "The quorum device gives no vote.",
+		because:  "On {nodes}, {meaning}.",
 		why:      append([]string{"It reported: {line}"}, deviceWhy...),
 		advice:   []string{"read why: journalctl -u corosync-qdevice -u corosync-qnetd; if certificates are missing, set the device up again ({setUpDevice})"},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Certain, kinds: []logs.Kind{logs.DeviceRefused}, symptom: true, local: true, ofDevice: true,
 		what: "The quorum device gives no vote, as the log of {nodes} shows: {meaning}.",
-		why:  append([]string{"The server can be reached, but the two ends do not accept each other: {line}"}, deviceWhy...),
+		why:  append([]string{"The server can be reached, but the two ends do not accept each other.", "The log has: {line}"}, deviceWhy...),
 		advice: []string{
 			"compare both ends: corosync-qdevice-tool -sv on the nodes, corosync-qnetd-tool -lv on the server",
 			"for a fault of certificates, check the clocks, and set the device up again ({setUpDevice}); two clusters on one server need different names",

@@ -45,7 +45,7 @@ var selfFenced = &cause{
 
 var sbdWithoutDisk = &cause{
 	name: CauseSBD, confidence: Certain, kinds: []logs.Kind{logkind.SBDNoDisk}, local: true, harm: serious,
-	what:   "SBD does not start on {nodes}, because it can open none of its shared disks. Pacemaker does not start without it.",
+	what:   "SBD does not start on {nodes}, because it can open none of its shared disks, and Pacemaker does not start without it.",
 	advice: []string{"connect the disks of SBD_DEVICE on {nodes} (iSCSI, multipath), check them with sbd -d DEVICE dump, and start the cluster again"},
 }
 
@@ -56,7 +56,7 @@ func (l *Logs) fenceReason(f *fault) string {
 	}
 	for _, s := range f.signs {
 		if program, _, _ := strings.Cut(s.Value("client"), "."); program != "" && logs.DaemonOf(program) != logs.Pacemaker {
-			return program + " asked for the fencing, not Pacemaker itself. These logs do not show who ran it, or why."
+			return program + " asked for the fencing, not Pacemaker itself; these logs do not show who ran it, or why."
 		}
 	}
 	return "These logs do not show why Pacemaker, or somebody who used it, asked for fencing."

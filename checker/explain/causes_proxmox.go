@@ -2,6 +2,7 @@ package explain
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
@@ -12,7 +13,7 @@ import (
 // pmxcfsRuns are the messages that show that pmxcfs runs again.
 var pmxcfsRuns = []logs.Kind{logs.PmxcfsStart, logs.PmxcfsQuorum, logs.PmxcfsMembers, logs.ConfigLoaded}
 
-const lockInPmxcfs = "HA renews its lock in /etc/pve. Without that it cannot renew the watchdog, even with quorum and a working network."
+const lockInPmxcfs = "HA renews its lock in /etc/pve, and without that it cannot renew the watchdog, even with quorum and a working network."
 
 // proxmoxCauses are the faults of pmxcfs and HA that messages prove.
 var proxmoxCauses = []*cause{
@@ -20,16 +21,16 @@ var proxmoxCauses = []*cause{
 		name: CauseDiskFull, confidence: Certain, kinds: []logs.Kind{logs.PmxcfsDisk},
 		until: []logs.Kind{logs.PmxcfsStart}, harm: serious, local: true,
 		what:    "The disk of {nodes} is full or broken ({error}), so nothing under /etc/pve can be changed there.",
-		why:     []string{"/etc/pve is a database on the root disk. Once a write has failed, all fail until pve-cluster is restarted, with or without quorum."},
+		why:     []string{"/etc/pve is a database on the root disk: once a write has failed, all fail until pve-cluster is restarted, with or without quorum."},
 		unknown: []string{"what filled the disk", "whether HA guests run on {nodes}: HA could not renew its lock either, and would reset the node after " + watchdogTimeout},
 		advice:  []string{"free space on / (df -h /, journalctl --disk-usage), then systemctl restart pve-cluster", "set an alert for disks that are 80 % full"},
 	},
 	{
-		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logs.WatchdogAbandoned}, local: true, provesReset: true,
-		what:    "A daemon of Proxmox HA died or was killed on {nodes} while it held the watchdog, and that resets a node within seconds.",
+		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logs.WatchdogAbandoned}, local: true, provesReset: true, ofHost: true,
+		what:    "{holder} died or was killed on {nodes} while it held the watchdog, and that resets a node within seconds.",
 		why:     []string{"This can happen without a quorum loss or a network fault."},
 		unknown: []string{"what terminated the daemon, unless an earlier line shows it"},
-		advice:  []string{"never kill pve-ha-lrm or watchdog-mux; stop them with systemctl", "check whether memory ran out before the reset"},
+		advice:  []string{"never kill pve-ha-lrm, watchdog-mux or another program that holds the watchdog; stop them with systemctl", "check whether memory ran out before the reset"},
 	},
 	{
 		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logkind.NoWatchdog}, local: true, harm: serious,
@@ -38,14 +39,15 @@ var proxmoxCauses = []*cause{
 		advice:  []string{"on {nodes}: journalctl -u watchdog-mux; ls -l /dev/watchdog*; then systemctl start watchdog-mux pve-ha-crm pve-ha-lrm"},
 	},
 	{
-		name: CausePmxcfsHang, confidence: Likely, kinds: []logs.Kind{logkind.PmxcfsUnstopped}, local: true,
+		name: CausePmxcfsHang, confidence: Likely, kinds: []logs.Kind{logkind.PmxcfsUnstopped}, local: true, ofHost: true,
+		symptom: true, // The stop is often an attempt to repair another fault.
 		when:    func(_ *Logs, s *sign) bool { return !s.node.shuttingDown(s.At) },
 		what:    "pmxcfs, the program behind /etc/pve, hung on {nodes}: it did not obey a stop or a restart, and systemd killed it at {clock}.",
 		unknown: []string{"since when it hung, and why"},
 		advice:  hangAdvice,
 	},
 	{
-		name: CausePmxcfsCrash, confidence: Certain, kinds: []logs.Kind{logs.PmxcfsCrash}, until: pmxcfsRuns, local: true,
+		name: CausePmxcfsCrash, confidence: Certain, kinds: []logs.Kind{logs.PmxcfsCrash}, until: pmxcfsRuns, local: true, ofHost: true,
 		when: func(_ *Logs, s *sign) bool {
 			return !s.node.shuttingDown(s.At) && !s.around(time.Second, logkind.PmxcfsUnstopped)
 		},
@@ -54,17 +56,34 @@ var proxmoxCauses = []*cause{
 		advice:  []string{"check whether memory ran out at {at}, and look for a core dump: coredumpctl info pmxcfs"},
 	},
 	{
-		name: CausePmxcfsStopped, confidence: Certain, kinds: []logs.Kind{logs.PmxcfsAddress}, until: pmxcfsRuns, harm: serious, local: true,
-		what:   "pmxcfs, the program behind /etc/pve, does not start on {nodes}: the node's name does not resolve to one of its addresses.",
-		advice: []string{"put the node's name and address into /etc/hosts, then systemctl restart pve-cluster"},
+		name: CausePmxcfsStopped, confidence: Certain, kinds: []logs.Kind{pmxcfsRefuses, logs.PmxcfsAddress}, until: pmxcfsRuns, harm: serious, local: true,
+		when:    func(_ *Logs, s *sign) bool { return !s.amid(clockNoise, logs.PmxcfsDisk) },
+		what:    "pmxcfs, the program behind /etc/pve, {notStarted} on {nodes}; without it, /etc/pve is missing and no guest starts.",
+		because: "The log gives the reason: {meaning}.",
+		advice:  []string{hostsRemedy},
 	},
+	{
+		name: CausePmxcfsHang, confidence: Likely, kinds: []logs.Kind{pmxcfsGivesUp}, until: []logs.Kind{logs.PmxcfsStart, logs.PmxcfsSynced},
+		harm: serious, local: true,
+		when:    func(_ *Logs, s *sign) bool { return !s.amid(nearby, logs.PmxcfsDisk) },
+		what:    "pmxcfs, the program behind /etc/pve, stopped working with the cluster on {nodes} at {clock}.",
+		because: "The log gives the reason: {meaning}.",
+		why:     []string{lockInPmxcfs},
+	},
+	{
+		name: CauseHADaemonDied, confidence: Likely, kinds: []logs.Kind{muxFails}, local: true, harm: serious,
+		what:    "watchdog-mux, which HA needs, ended on {nodes} at {clock}.",
+		because: "The log gives the reason: {meaning}.",
+	},
+	staleMember,
 	{
 		name: CausePmxcfsStopped, confidence: Likely, kinds: []logs.Kind{logs.PmxcfsFailed}, until: pmxcfsRuns, harm: serious, local: true,
 		when: func(_ *Logs, s *sign) bool {
-			return !s.around(nearby, logs.PmxcfsAddress, logs.PmxcfsDisk, logs.PmxcfsCrash)
+			return !s.around(nearby, pmxcfsRefuses, logs.PmxcfsAddress, logs.PmxcfsCrash) && !s.amid(nearby, logs.PmxcfsDisk)
 		},
-		what:   "pmxcfs, the program behind /etc/pve, does not start on {nodes}.",
-		advice: []string{"read why: journalctl -u pve-cluster"},
+		what:    "pmxcfs, the program behind /etc/pve, does not start on {nodes}.",
+		because: "These lines do not have the reason.",
+		advice:  []string{"run pmxcfs -f on {nodes}, which prints the reason; end it with Ctrl-C if it runs, then systemctl restart pve-cluster"},
 	},
 	{
 		name: CausePmxcfsStopped, kinds: []logs.Kind{logs.PmxcfsStop}, until: pmxcfsRuns, harm: serious, local: true,
@@ -84,11 +103,37 @@ var proxmoxCauses = []*cause{
 	},
 }
 
+var staleMember = &cause{
+	name: CauseSyncHang, detail: detailStale, confidence: Likely, kinds: []logs.Kind{logs.PmxcfsMembers}, harm: serious, local: true,
+	when:     func(_ *Logs, s *sign) bool { return len(s.staleMembers()) > 0 },
+	complete: completeSync,
+	what:     "/etc/pve hung on {nodes} from {clock} on, because {blamed} had joined and left again at once, but stayed a member for pmxcfs, which waited for it.",
+	because:  "That is a known fault of Corosync.",
+	why:      []string{lockInPmxcfs},
+	advice:   []string{"update Corosync on all nodes (Proxmox VE has the fix in 3.1.10-pve3), and give {blamed} the present corosync.conf before it starts again"},
+}
+
+// holder names the program that left the watchdog without closing it. Other programs than HA can use watchdog-mux.
+func (s *sign) holder() string {
+	died := s.node.between(s.At.Add(-time.Second), s.At.Add(time.Second), logs.ServiceDied)
+	ofHA := func(o *sign) bool { return strings.HasPrefix(o.Value("unit"), "pve-ha-") }
+	switch {
+	case slices.ContainsFunc(died, ofHA):
+		return "A daemon of Proxmox HA"
+	case len(died) == 1 && !died[0].Cut:
+		return "The service " + died[0].Value("unit")
+	}
+	return "A program, usually a daemon of Proxmox HA,"
+}
+
 // staysStopped reports whether pmxcfs was stopped for longer than a restart takes, while the node went on.
 func staysStopped(_ *Logs, s *sign) bool {
 	const restart = 30 * time.Second
 
 	n := s.node
+	if s.around(clockNoise, pmxcfsRefuses, logs.PmxcfsFailed) || s.amid(clockNoise, logs.PmxcfsDisk) {
+		return false
+	}
 	if next := n.nextAfter(s, pmxcfsRuns...); next != nil && next.At.Sub(s.At) < restart {
 		return false
 	}
@@ -113,14 +158,14 @@ var hangAdvice = []string{
 
 // blocked is the cause of a reset of a node that was a member until its end. A hung pmxcfs logs nothing.
 var blocked = &cause{
-	name: CausePmxcfsHang, local: true,
+	name: CausePmxcfsHang, local: true, ofHost: true,
 	grade: func(l *Logs, f *fault) Confidence {
 		if slices.ContainsFunc(f.ends, l.memberUntilEnd) || len(l.signs(f.from, f.to, logs.WriteTimeout, logs.PmxcfsAbsent)) > 0 {
 			return Likely
 		}
 		return Possible
 	},
-	what: "HA on {nodes} hung from about {clock} on, and no line shows a lost quorum or a fault of the network. Most often the reason is that pmxcfs, the program behind /etc/pve, hangs.",
+	what: "HA on {nodes} hung from about {clock} on, and no line shows a lost quorum or a fault of the network; most often the reason is that pmxcfs, the program behind /etc/pve, hangs.",
 	why:  []string{lockInPmxcfs, "Without quorum HA logs \"lost lock\" within seconds. Here it logged nothing, so it was blocked."},
 	reasons: func(l *Logs, f *fault) (out []string) {
 		for _, e := range f.ends {
@@ -154,7 +199,7 @@ func (s *sign) syncEnd() (time.Time, bool) {
 	later := n.between(s.At.Add(-time.Second), limit)
 	for _, o := range later {
 		ends := o.Kind == logs.Synchronized || o.Kind == logs.Members || o.Kind == logs.CorosyncStart || o.Kind == logs.CorosyncStop
-		if s.Kind == logs.PmxcfsSync {
+		if s.daemon() == logs.Pmxcfs {
 			ends = o.Kind == logs.PmxcfsSynced && o.Tag == s.Tag || o.Kind == logs.PmxcfsStop || o.Kind == logs.PmxcfsNoQuorum ||
 				o.Kind == logs.PmxcfsStart && o.At.After(s.At)
 		}
@@ -195,7 +240,8 @@ var hangSymptoms = []*cause{
 		name: CauseSyncHang, confidence: Likely, kinds: []logs.Kind{logs.NewMembership}, harm: serious, symptom: true, local: true,
 		when:     func(_ *Logs, s *sign) bool { return s.keptWaiting() },
 		complete: completeSync,
-		what:     "The cluster formed anew at {clock}, but Corosync on {nodes} did not finish synchronizing {for}. Meanwhile it takes no messages, so the cluster hangs although it may look quorate.",
+		what:     "The cluster formed anew at {clock}, but Corosync on {nodes} did not finish synchronizing {for}.",
+		because:  "Meanwhile it takes no messages, so the cluster hangs although it may look quorate.",
 		why:      []string{"\"Completed service synchronization\" does not follow the new membership, and other programs log that they wait."},
 		unknown:  syncUnknown,
 		advice:   syncAdvice,
@@ -213,7 +259,8 @@ var hangSymptoms = []*cause{
 			}
 			return Possible
 		},
-		what:    "pmxcfs on {nodes} began to synchronize /etc/pve at {clock}, and did not finish {for}. Meanwhile /etc/pve hangs, although the node has quorum.",
+		what:    "pmxcfs on {nodes} began to synchronize /etc/pve at {clock}, and did not finish {for}.",
+		because: "Meanwhile /etc/pve hangs, although the node has quorum.",
 		why:     []string{"\"all data is up to date\" does not follow \"starting data syncronisation\".", lockInPmxcfs},
 		unknown: syncUnknown,
 		advice:  syncAdvice,
@@ -223,10 +270,24 @@ var hangSymptoms = []*cause{
 		when: func(_ *Logs, s *sign) bool {
 			return s.last.Sub(s.At) >= syncTakes && !s.node.has(s.At, s.last, logs.Synchronized)
 		},
-		what:    "Corosync on {nodes} took no messages from {clock} on, {for}, so /etc/pve hung. It does that while a synchronization does not end.",
+		what:    "Corosync on {nodes} took no messages from {clock} on, {for}, so /etc/pve hung.",
+		because: "It does that while a synchronization does not end.",
 		why:     []string{"pmxcfs kept trying: {line}"},
 		unknown: syncUnknown,
 		advice:  syncAdvice,
+	},
+	{
+		name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logs.NewMembership}, harm: serious, symptom: true, local: true,
+		when: func(_ *Logs, s *sign) bool {
+			until, ended := s.syncEnd()
+			return !ended && until.Sub(s.At) >= syncTakes && s.around(time.Second, syncBegins) // A filter would have removed that line, too.
+		},
+		complete: completeSync,
+		what:     "The cluster formed anew at {clock}, but Corosync on {nodes} did not finish synchronizing {for}, so the cluster hangs although it may look quorate.",
+		pveWhy:   []string{"While that lasts, /etc/pve hangs, and nodes with HA guests will be fenced."},
+		because:  "These logs do not show why, only that \"Completed service synchronization\" does not follow the new membership.",
+		unknown:  syncUnknown,
+		advice:   syncAdvice,
 	},
 	{
 		name: CauseStorageHang, confidence: Likely, kinds: []logs.Kind{logs.TaskHangs}, symptom: true, local: true,
@@ -235,9 +296,18 @@ var hangSymptoms = []*cause{
 		advice:  []string{"check the storages that {nodes} used at {at}: SMART, the NFS or iSCSI server, ZFS and Ceph"},
 	},
 	{
+		name: CauseStorageHang, confidence: Possible, kinds: []logs.Kind{guestWaits}, symptom: true, local: true,
+		when:    func(_ *Logs, s *sign) bool { return s.last.Sub(s.At) >= 2*time.Minute },
+		what:    "HA on {nodes} waited for the start of a guest from {clock} on, {for}.",
+		because: "A storage that does not answer does that; so does a guest with much memory and a PCI device.",
+		unknown: []string{"what the start waited for: the log of its task shows it"},
+		advice:  []string{"check the storages of that guest on {nodes}: timeout 10 pvesm status"},
+	},
+	{
 		name: CausePmxcfsHang, confidence: Possible, kinds: []logs.Kind{logs.HASlow}, symptom: true, local: true,
 		when:    func(_ *Logs, s *sign) bool { return s.Int("seconds") >= 30 },
-		what:    "HA on {nodes} hung for {seconds} s, and continued at {clock}. Most often the reason is that pmxcfs, the program behind /etc/pve, hangs.",
+		what:    "HA on {nodes} hung for {seconds} s, and continued at {clock}.",
+		because: "Most often the reason is that pmxcfs, the program behind /etc/pve, hangs.",
 		unknown: []string{"whether pmxcfs hung on this node or on another, or HA waited for a storage: none of them logs anything meanwhile"},
 		advice:  hangAdvice,
 	},

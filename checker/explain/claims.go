@@ -130,7 +130,7 @@ func (l *Logs) ringHeld(f *fault) bool {
 			s.Kind == logs.QuorumGained || s.Kind == logs.PmxcfsNoQuorum || s.Kind == logs.CorosyncStart
 	})
 	alone := slices.ContainsFunc(l.signs(from, to, logs.Members), func(s *sign) bool { return s.Int("count") == 1 })
-	if changed || alone || f.name == CauseUnknown || f.left || len(f.spells) > 0 || len(f.ends) > 0 {
+	if changed || alone || f.name == CauseUnknown && f.cause != tokenOnly || f.left || len(f.spells) > 0 || len(f.ends) > 0 {
 		return false
 	}
 

@@ -88,7 +88,56 @@ func (s *sign) cleanLeave() bool {
 	return s.Value("left") != "" && s.Value("joined") == "" &&
 		!s.around(time.Second, logs.LeaveMissing) &&
 		n.has(s.At, s.At.Add(30*time.Second), logs.Members) &&
-		!n.has(s.At.Add(-90*time.Second), s.At, logs.TokenLost, logs.TokenLate, logs.NoLinks)
+		!n.has(s.At.Add(-90*time.Second), s.At, logs.TokenLost, logs.TokenLate, logs.NoLinks) &&
+		!s.lostLinkFirst()
+}
+
+// lostLinkFirst reports whether a link to a node that left a ring had gone down just before, and no line shows a link to
+// it afterwards. A node that is shut down leaves first.
+func (s *sign) lostLinkFirst() bool {
+	lost := false
+	for _, o := range s.node.between(s.At.Add(-nearby), s.At.Add(-time.Second), logs.LinkDown, logs.LinkUp, bestLink) {
+		if slices.Contains(s.IDs("left"), o.ID("node")) {
+			lost = o.Kind == logs.LinkDown
+		}
+	}
+	return lost
+}
+
+// keptOut reports whether the node lost members to which its links stayed up, and tried again and again to form a ring
+// with them. A peer that is dead does not cause that. One that runs, and still reaches the others, does.
+func (d down) keptOut() bool {
+	n := d.node
+	rings := n.between(d.At, d.At.Add(nearby), logs.NewMembership)
+	if !d.ofLink() || len(rings) < 4 || slices.ContainsFunc(rings[:4], func(s *sign) bool { return s.Value("joined") != "" }) {
+		return false
+	}
+	return slices.ContainsFunc(rings[0].IDs("left"), func(id uint32) bool {
+		return !slices.ContainsFunc(n.between(d.At.Add(-nearby), d.At.Add(nearby), logs.LinkDown, logs.NoLinks), func(s *sign) bool { return s.ID("node") == id })
+	})
+}
+
+// longestOutage is the time after which a lost link is a state of the cluster, and no longer the cause of other faults.
+const longestOutage = 24 * time.Hour
+
+// lateReturn returns when the last of the links was back that a fault took down for longer than that, or zero if one of
+// them did not come back.
+func (f *fault) lateReturn() (at time.Time) {
+	for _, d := range f.downs {
+		if !d.up.IsZero() {
+			continue
+		}
+		later := d.node.between(d.At.Add(longestOutage), d.node.until(), logs.LinkUp, logs.NewMembership)
+		i := slices.IndexFunc(later, func(s *sign) bool {
+			sameLink := s.ID("node") == d.peer && (d.whole || s.Int("link") == d.link)
+			return sameLink || f.costsQuorum() && slices.Contains(s.IDs("joined"), d.peer)
+		})
+		if i < 0 {
+			return time.Time{}
+		}
+		at = instants.Later(at, later[i].At)
+	}
+	return at
 }
 
 // findReturn finds when the link and the peer came back.
@@ -96,8 +145,12 @@ func (d *down) findReturn() {
 	n := d.node
 	gone := !d.ofLink() // A ring can hold without this path, so its members count only once the peer has left it.
 
-	later := n.between(d.At, d.At.Add(24*time.Hour))
+	later := n.between(d.At, d.At.Add(longestOutage))
 	for _, s := range later[slices.Index(later, d.sign)+1:] {
+		if s.Kind == logs.LinkDown && d.ofLink() && s.ID("node") == d.peer && s.Int("link") == d.link && s.At.Sub(d.At) > clockNoise {
+			return // The link was up in between, and the line that says when is missing.
+		}
+
 		linkUp := s.ID("node") == d.peer && s.showsLinkUp(d)
 		joined := s.Kind == logs.NewMembership && slices.Contains(s.IDs("joined"), d.peer)
 		if s.Kind == logs.Members && d.whole { // Extracts may have only this line.

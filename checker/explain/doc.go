@@ -1,6 +1,7 @@
 // Package explain finds out from the logs of a cluster's nodes what happened and why: "why did my nodes reboot?"
 //
-// Logs keeps the relevant messages of logs of any size. Explain analyses them in these steps:
+// Logs keeps the relevant messages of logs of any size. The catalogue of package logs and the table of meanings
+// (meanings*.go) give each its kind. Explain analyses them in these steps:
 //
 //   - Assign node ids to host names: log lines have host names, Corosync's messages have node ids (identify.go).
 //   - Align the clocks: all members log a new ring at the same moment (align.go).
@@ -8,6 +9,7 @@
 //   - Find the faults: messages that prove a cause, stops without a visible reason, and links that went down for neither
 //     of these reasons (faults.go, network.go). New causes belong in the tables of causes (causes_*.go).
 //   - Give each reset and each time without quorum to one fault (impact.go).
+//   - Count equal faults (series.go), and look at what happened just before (before.go).
 //   - Write the Report: it explains the fault with the worst consequences, and lists the others (report.go). What it says
 //     did not happen needs lines that show it (claims.go, quiet.go).
 //

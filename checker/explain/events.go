@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // The identifiers of the events that the timeline treats in a special way.
@@ -97,6 +98,9 @@ var eventKinds = map[logs.Kind]eventKind{
 	logs.CorosyncRefuses:    {"corosync-refused", "Corosync refused to run on {nodes}", true},
 	logs.CorosyncFailed:     {"corosync-failed", "Corosync ended with an error on {nodes}", true},
 	logs.PmxcfsStop:         {"pmxcfs-stopped", "the cluster file system (/etc/pve) was stopped on {nodes}", false},
+	pmxcfsRefuses:           {"pmxcfs-stopped", "the cluster file system (/etc/pve) could not start on {nodes}", true},
+	memoryPressure:          {"out-of-memory", "{nodes} was short of memory", true},
+	guestMemory:             {"out-of-memory", "a container or service on {nodes} used up its memory", true},
 	logs.PmxcfsCrash:        {"pmxcfs-crash", "the cluster file system (/etc/pve) died on {nodes}", true},
 	logs.WriteTimeout:       {"pmxcfs-waits", "programs on {nodes} waited in vain for /etc/pve", false},
 	logs.FencePlanned:       {"fence-requested", "Pacemaker on {nodes} decided to fence {target}", true},
@@ -147,7 +151,8 @@ func (s *sign) events() []Event {
 			return nil
 		}
 	case logs.WatchdogDisarmed:
-		if armed, _ := s.node.armed(s.At); armed { // only the CRM closed its connection
+		armed, _ := s.node.armed(s.At)
+		if armed || s.node.has(s.At, s.At.Add(proxmox.ResetLatest), logs.WatchdogWarning, logs.WatchdogExpired) { // Only the CRM closed its connection.
 			return nil
 		}
 	case logs.OutOfMemory:

@@ -36,10 +36,11 @@ type fault struct {
 	sides    [2][]uint32
 	link     int     // the only affected link, or incident.AllLinks
 	blackout stretch // period in which no link worked; zero: there was none, or it is unknown
-	blamed   string  // node whose key differs
+	blamed   string  // node whose key differs, or that stayed a member for pmxcfs
 
-	trigger *fault // a fault without known cause that cost quorum only because of this one
-	without *fault // the quorum device, whose vote was missing when this fault cost quorum
+	series  *series // nil: it came only once or twice
+	trigger *fault  // a fault that had its consequences only because of this one
+	without *fault  // the quorum device, whose vote was missing when this fault cost quorum
 }
 
 // quietPeriod is the quiet period after which the same trouble counts as a new fault.
@@ -63,6 +64,14 @@ func (f *fault) add(s *sign) {
 	default:
 		f.addNode(s.node)
 	}
+}
+
+// firstSign returns the sign whose values the texts of the fault use, or nil.
+func (f *fault) firstSign() *sign {
+	if len(f.signs) == 0 {
+		return nil
+	}
+	return f.signs[0]
 }
 
 func (f *fault) addNode(n *node) {
@@ -108,7 +117,7 @@ func (f *fault) over() time.Time {
 
 // find returns all faults with their consequences, the oldest first.
 func (l *Logs) find() []*fault {
-	faults := l.proven()
+	faults := l.proven(causes)
 	faults = append(faults, l.stops(faults)...)
 	faults = append(faults, l.outages(faults)...)
 	faults = withoutSymptoms(faults)
@@ -118,6 +127,7 @@ func (l *Logs) find() []*fault {
 	sortFaults(faults)
 	faults = append(faults, l.attributeEnds(faults)...)
 	faults = append(faults, l.earlierStops()...)
+	l.blameStaleMember(faults)
 	faults = blameDevice(faults)
 
 	for _, f := range faults {
@@ -137,9 +147,9 @@ func sortFaults(faults []*fault) {
 	slices.SortStableFunc(faults, func(a, b *fault) int { return a.from.Compare(b.from) })
 }
 
-// proven finds the faults that messages prove, in the order of the table of causes.
-func (l *Logs) proven() (out []*fault) {
-	for _, c := range causes {
+// proven finds the faults that messages prove, in the order of a table of causes.
+func (l *Logs) proven(table []*cause) (out []*fault) {
+	for _, c := range table {
 		var f *fault
 		for _, s := range l.signs(time.Time{}, l.span.last, c.kinds...) {
 			if c.when != nil && !c.when(l, s) {
@@ -306,30 +316,56 @@ func (l *Logs) stops(known []*fault) (out []*fault) {
 				continue
 			}
 
-			together := slices.IndexFunc(out, func(o *fault) bool { return o.name != CauseUnknown && o.from.Sub(e.At).Abs() <= clockNoise+time.Second })
-			ailing := n.has(e.At.Add(-24*time.Hour), e.At, logs.Segfault, logs.HardwareError, logs.CPUStuck)
+			together := slices.IndexFunc(out, func(o *fault) bool { return (o.cause == restart) == n.sparse() && o.stoppedWith(e) })
+			ailing := n.has(e.At.Add(-24*time.Hour), e.At, logs.Segfault, logs.HardwareError, logs.CPUStuck) ||
+				n.has(e.At.Add(-time.Hour), e.At, lackOfMemory...)
 			f := newFault(freeze, e.At)
 			switch {
 			case e.proof != nil && e.proof.Kind == logs.Shutdown:
 				f.cause = stopInShutdown
 			case n.sparse() && n.has(e.At.Add(-nearby), e.At, logs.PmxcfsNoCorosync):
 				f.cause = restartAfterCorosync
+			case n.sparse() && together >= 0:
+				f = out[together]
 			case n.sparse():
 				f.cause = restart
-			case together >= 0: // several nodes at the same moment
+			case together >= 0:
 				f = out[together]
-				f.cause = outage
+				f.cause = commonOutage
 			case !e.Back.IsZero() && e.Back.Sub(e.At) > soon && !ailing:
 				f.cause = outage
 			}
 			f.confidence = f.cause.confidence
 			f.addNode(n)
 			f.ends = append(f.ends, e)
+			f.from = instants.Earlier(f.from, e.At)
 			f.to = instants.Later(f.to, l.missed(e))
 			out = appendNew(out, f)
 		}
 	}
 	return out
+}
+
+// stoppedWith reports whether a node stopped at the same moment as all nodes of a fault. Quiet logs end at different
+// lines, so that is also true if the nodes were away together, neither missed the other, and they ended or started alike.
+func (f *fault) stoppedWith(e end) bool {
+	const bootsDiffer = 3 * time.Minute
+
+	return f.cause != restartAfterCorosync && !slices.ContainsFunc(f.ends, func(o end) bool {
+		first, last := o, e
+		if e.At.Before(o.At) {
+			first, last = e, o
+		}
+		apart := last.At.Sub(first.At)
+		if apart <= longerThanAMoment {
+			return o.node == e.node
+		}
+
+		awayTogether := first.Back.IsZero() || first.Back.After(last.At)
+		missedIt := last.node.has(first.At, last.At.Add(-longerThanAMoment), logs.LinkDown, logs.TokenLost, logs.LeaveMissing)
+		startedAlike := !o.Back.IsZero() && o.Back.Sub(e.Back).Abs() <= bootsDiffer && apart <= time.Hour
+		return !awayTogether || missedIt || apart > nearby && !startedAlike
+	})
 }
 
 // missed returns when the others first missed a node that had stopped. That can be long after its last line.

@@ -43,14 +43,18 @@ func (l *Logs) valueOf(s *sign, name string) string {
 		value = s.Text
 	case name == "program":
 		value = s.Program
-	case name == "meaning" && s.Message != nil:
-		value = s.Message.Meaning
+	case name == "meaning":
+		value = s.meaning()
+	case name == "reason" && s.Message == nil:
+		value = strings.TrimRight(s.Text, ". ")
+	case name == "error" && s.Message == nil:
+		value = strings.TrimSuffix(strings.TrimSpace(s.Text[strings.LastIndex(s.Text, ":")+1:]), "#010")
 	case name == "peer" && s.ID("node") != 0:
 		value = units.List(l.names(s.IDs("node")))
 	case name == "away":
 		value = s.away()
 	default:
-		value = strings.TrimRight(s.Value(name), ". ")
+		value = strings.TrimRight(s.Value(name), ".! ")
 	}
 	if value == "" {
 		return "(not in the line)"
@@ -60,10 +64,7 @@ func (l *Logs) valueOf(s *sign, name string) string {
 
 // fill replaces the placeholders in a text from the table of causes.
 func (l *Logs) fill(text string, f *fault) string {
-	var first *sign
-	if len(f.signs) > 0 {
-		first = f.signs[0]
-	}
+	first := f.firstSign()
 	text = l.expand(text, first, func(name string) (string, bool) {
 		if word, ok := timelessWords[name]; ok && len(l.timeless) > 0 {
 			return word, true
@@ -98,8 +99,16 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		return no
 	}
 	return map[string]func() string{
-		"nodes":      func() string { return units.List(nodeNames(f.nodes)) },
-		"peers":      func() string { return units.List(l.names(f.ids)) },
+		"nodes":  func() string { return units.List(nodeNames(f.nodes)) },
+		"peers":  func() string { return units.List(l.names(f.ids)) },
+		"holder": func() string { return first.holder() },
+		"notStarted": func() string {
+			return either(f.healed, "did not start at first", "does not start")
+		},
+		"culprit": func() string { return l.culprit(f) },
+		"flaps": func() string {
+			return units.Count(mostDowns(f.downs), "time") + " on the worst link, from " + l.clock(f.from) + " to " + l.clock(f.downs[len(f.downs)-1].At)
+		},
 		"blamed":     func() string { return f.blamed },
 		"between":    func() string { return l.place(f) },
 		"linkNumber": func() string { return units.Number(float64(f.link)) },
@@ -124,7 +133,7 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 				ofIt := func(id uint32) bool { return slices.Contains(f.ids, id) }
 				return f.concerns(s.node) || slices.ContainsFunc(slices.Concat(s.IDs("node"), s.IDs("failed")), ofIt)
 			})
-			return either(lost, ", so the node lost contact with others", ". No line shows that the node lost contact with another one")
+			return either(lost, ", so the node lost contact with others", "; no line shows that the node lost contact with another one")
 		},
 		"step": func() string { return first.stepText() },
 		"stopped": func() string {
@@ -133,7 +142,7 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		"secondLink": func() string {
 			return either(l.links() > 1,
 				"check that the cluster's links share no card, switch or line",
-				"a second Corosync link over another "+either(f.name == CausePacketLoss, "line", "switch or line"))
+				"add a second Corosync link over another "+either(f.name == CausePacketLoss, "line", "switch or line"))
 		},
 		"restartPmxcfs": func() string { return either(l.pacemaker(), "", ", then systemctl restart pve-cluster") },
 		"setUpDevice": func() string {
@@ -168,6 +177,8 @@ func (f *fault) duration() string {
 		return "for a moment"
 	case length >= time.Second && !f.fromPattern():
 		return "for at least " + units.Whole(length)
+	case !f.lateReturn().IsZero():
+		return "for " + units.Whole(f.lateReturn().Sub(p.first))
 	}
 	return "from then on, as far as these logs go"
 }
@@ -177,6 +188,8 @@ func (f *fault) back() string {
 	switch length := f.to.Sub(f.from); {
 	case !f.healed && f.reconnected:
 		return "was back after " + units.Whole(f.blackout.last.Sub(f.from))
+	case !f.healed && !f.lateReturn().IsZero():
+		return "was back after " + units.Whole(f.lateReturn().Sub(f.from))
 	case !f.healed:
 		return "did not come back, as far as these logs go"
 	case length < time.Second:

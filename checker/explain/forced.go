@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 )
 
 // This file finds quorum that somebody has forced. Corosync does not log `pvecm expected`, but it logs the effect.
@@ -15,10 +16,15 @@ import (
 func (l *Logs) forcedQuorum(f *fault) []string {
 	var forced []*node
 	var at time.Time
-	for _, s := range f.spells {
-		if l.endsByForce(s) {
-			forced = appendNew(forced, s.node)
-			at = s.to
+	apart := f.from
+	for _, n := range l.nodes {
+		for _, s := range n.spells {
+			near := s.to.After(f.from.Add(-time.Hour)) && s.sign.At.Before(f.over().Add(time.Hour))
+			if near && l.endsByForce(s) {
+				forced = appendNew(forced, n)
+				at = s.to
+				apart = instants.Earlier(apart, s.sign.At.Add(-quietPeriod))
+			}
 		}
 	}
 	if len(forced) == 0 {
@@ -29,7 +35,7 @@ func (l *Logs) forcedQuorum(f *fault) []string {
 		units.List(nodeNames(forced)), l.clock(at))
 
 	others := slices.DeleteFunc(slices.Clone(l.nodes), func(n *node) bool {
-		return l.keptQuorum(n, f.from.Add(-clockNoise), at) == nil || !n.until().After(at)
+		return l.keptQuorum(n, apart.Add(-clockNoise), at) == nil || !n.until().After(at)
 	})
 	if len(others) == 0 {
 		return []string{what, "If the other nodes had quorum too, guests may have run twice."}
@@ -44,9 +50,14 @@ func (l *Logs) endsByForce(s spell) bool {
 	n := s.node
 	began := s.sign.At.Add(-syncTakes)
 
+	settled := s.sign.At
+	if s.sign.Kind == logs.CorosyncStart { // Its first ring follows, in which it is alone.
+		began, settled = s.sign.At.Add(1), s.sign.At.Add(briefOutage)
+	}
+
 	gained := n.first(s.to.Add(-clockNoise), s.to.Add(clockNoise), logs.QuorumGained)
-	rings := n.between(began, s.to.Add(clockNoise), logs.NewMembership)
-	if !s.back || gained == nil || len(rings) == 0 || rings[len(rings)-1].At.After(s.sign.At) {
+	rings := n.between(s.sign.At.Add(-syncTakes), s.to.Add(clockNoise), logs.NewMembership)
+	if !s.back || gained == nil || len(rings) == 0 || rings[len(rings)-1].At.After(settled) {
 		return false
 	}
 

@@ -128,7 +128,7 @@ type shape struct {
 // maxShapes limits the unknown lines that are kept. Alarming ones have as much room again.
 const maxShapes = 500
 
-func (u *unknownLines) add(n *node, e logs.Event) {
+func (u *unknownLines) add(n *node, e logs.Event, row *meaning) {
 	if !logs.DaemonOf(e.Program).OfCluster() || e.Text == "" {
 		return
 	}
@@ -151,7 +151,7 @@ func (u *unknownLines) add(n *node, e logs.Event) {
 		return
 	}
 
-	line := &unknownLine{sign{Event: e, node: n, last: e.At, count: 1}, e.Alarming()}
+	line := &unknownLine{sign{Event: e, row: row, node: n, last: e.At, count: 1}, row != nil || e.Alarming()}
 	if line.alarming || len(u.lines) < maxShapes {
 		if u.byShape == nil {
 			u.byShape = map[shape]*unknownLine{}

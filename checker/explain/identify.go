@@ -153,6 +153,9 @@ func (l *Logs) mirrored(n *node, possible []uint32, members int) []uint32 {
 	if len(l.nodes) < members {
 		return possible
 	}
+	if lost := l.onlyPartner(n); len(lost) == 1 && slices.Contains(possible, lost[0]) {
+		return lost
+	}
 	for _, id := range n.lostLinksTo() {
 		other := l.byID(id)
 		rival := func(o *node) bool { return o != n && slices.Contains(o.lostLinksTo(), id) }
@@ -164,6 +167,21 @@ func (l *Logs) mirrored(n *node, possible []uint32, members int) []uint32 {
 		}
 	}
 	return possible
+}
+
+// onlyPartner returns the ids that the other node lost, if just two nodes lost links, each to one id, and each time together.
+func (l *Logs) onlyPartner(n *node) []uint32 {
+	others := slices.DeleteFunc(slices.Clone(l.nodes), func(o *node) bool { return o == n || len(o.lostLinksTo()) == 0 })
+	if len(others) != 1 || len(n.lostLinksTo()) != 1 || slices.Equal(n.lostLinksTo(), others[0].lostLinksTo()) {
+		return nil
+	}
+
+	downs := func(o *node) []*sign { return o.between(time.Time{}, o.until(), logs.LinkDown) }
+	together := func(a, b *sign) bool { return a.At.Sub(b.At).Abs() <= time.Second }
+	if len(downs(n)) < 2 || !slices.EqualFunc(downs(n), downs(others[0]), together) {
+		return nil
+	}
+	return others[0].lostLinksTo()
 }
 
 // likeliest chooses among the possible ids of a node. Links fail at both ends, so a node that lost a link is most likely

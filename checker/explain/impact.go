@@ -13,9 +13,10 @@ import (
 type severity int
 
 const (
-	minor   severity = iota // no effect outside Corosync
-	serious                 // quorum was lost, a node was switched off, or a part of it does not work
-	grave                   // a node was reset, or cannot rejoin
+	trifling severity = iota - 1 // one of the asides
+	minor                        // no effect outside Corosync
+	serious                      // quorum was lost, a node was switched off, or a part of it does not work
+	grave                        // a node was reset, or cannot rejoin
 )
 
 // impact holds the consequences of a fault for the cluster.

@@ -36,7 +36,7 @@ func TestKinds(t *testing.T) {
 			"8 elm pve-ha-lrm: lost lock 'ha_agent_elm_lock - cfs lock update failed - Permission denied\n60 elm CRON: x\n" + boot,
 			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely reset by Proxmox HA's watchdog"},
 		{"the power fails for all", "-5 elm CRON: x\n-5 oak CRON: x\n-4 fir CRON: x\n" + boot + strings.ReplaceAll(boot, "elm", "oak") + strings.ReplaceAll(boot, "elm", "fir"),
-			"power-loss", explain.Likely, explain.ByStop, "^elm, fir and oak stopped suddenly, most likely because the power failed. elm, fir and oak were back"},
+			"power-loss", explain.Likely, explain.ByStop, "^elm, fir and oak stopped suddenly, most likely because the power failed. They stopped together.*elm, fir and oak were back"},
 		{"the kernel panics", "-5 elm kernel: Kernel panic - not syncing: Fatal exception\n" + boot,
 			"kernel-panic", explain.Certain, explain.ByStop, `crashed \(Fatal exception\)`},
 		{"the log begins after the stop", boot + "91 elm kernel: x86/amd: Previous system reset reason [0x8]: hardware watchdog timer expired\n",

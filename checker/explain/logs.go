@@ -52,6 +52,7 @@ func (l *Logs) Lines() int { return cmp.Or(l.lines, len(l.timeless)) }
 // sign is a message, or several with the same text within a minute.
 type sign struct {
 	logs.Event
+	row   *meaning // of the table of meanings, or nil
 	node  *node
 	last  time.Time // of the newest one
 	count int
@@ -135,7 +136,6 @@ func (f *File) add(e logs.Event, source string) {
 		p = &part{number: l.parts, node: n}
 		f.parts[n] = p
 	}
-	e.Kind = kindOf(e)
 	l.correct(p, numberedLine{e, l.lines, f.boot})
 	f.boot = nil
 }
@@ -161,12 +161,17 @@ func (l *Logs) take(p *part, line numberedLine) {
 	n.seconds.add(e.At, p.previous, maxBlocks/len(l.nodes))
 	p.previous = e.At
 
+	row := meaningOf(e)
+	if row != nil {
+		e.Kind = row.kind
+	}
+
 	n.learn(e)
 	switch {
-	case e.Kind == "":
-		l.unknown.add(n, e)
+	case e.Kind == "" || e.Kind == leftOut:
+		l.unknown.add(n, e, row)
 	case !is(e.Kind, ignored):
-		n.add(sign{Event: e, node: n, last: e.At, count: 1, part: p, line: line.number}, l.signLimit())
+		n.add(sign{Event: e, row: row, node: n, last: e.At, count: 1, part: p, line: line.number}, l.signLimit())
 	}
 }
 
@@ -319,6 +324,7 @@ func (l *Logs) settle() {
 		n.placeMarkers()
 		n.sortSigns()
 		n.dropCopies()
+		n.dropJournalRestarts()
 		l.rename(n)
 	}
 	l.sortNodes()
@@ -364,4 +370,13 @@ func (n *node) dropCopies() {
 		previous[key] = s
 		return false
 	})
+}
+
+// dropJournalRestarts removes the last lines of a journald that started again in the same boot. They show no shutdown.
+func (n *node) dropJournalRestarts() {
+	restarts := slices.DeleteFunc(n.between(time.Time{}, n.until(), logs.Shutdown), func(s *sign) bool {
+		soon := s.At.Add(clockNoise)
+		return s.Program != journald || !n.has(s.At, soon, journalStarts) || n.has(s.At.Add(1), soon, logs.Boot, logs.KernelStart)
+	})
+	n.signs = slices.DeleteFunc(n.signs, func(s *sign) bool { return slices.Contains(restarts, s) })
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // outages finds the losses of contact that no known fault explains, and makes faults of them.
@@ -68,10 +69,19 @@ func (e episode) continuesWith(next episode) bool {
 	if next.downs[0].At.Sub(e.end) >= quietPeriod {
 		return false
 	}
+	if next.downs[0].At.Sub(e.end) > proxmox.ResetLatest && slices.ContainsFunc(next.downs, down.endsInReset) {
+		return false // What came before was over too long ago to have caused the reset.
+	}
 	if !e.lasted && !next.lasted {
 		return true
 	}
 	return e.episodes > 1 || mostDowns(e.downs) > 1 || mostDowns(next.downs) > 1
+}
+
+// endsInReset reports whether HA reset the node while it had no contact.
+func (d down) endsInReset() bool {
+	e := d.node.endIn(d.At, d.At.Add(2*nearby))
+	return e != nil && e.By == ByWatchdog && e.At.After(d.At) && !d.brief()
 }
 
 // mostDowns returns how often the worst link went down.
@@ -409,10 +419,23 @@ func (l *Logs) packetLoss(downs []down, confidence Confidence) *fault {
 	}
 
 	soonBack := func(d down) bool { return !d.up.IsZero() && d.up.Sub(d.At) < harmlessLoss }
-	if !l.surelyPlaced(f) || !slices.ContainsFunc(downs, soonBack) {
+	if !l.surelyPlaced(f) || !slices.ContainsFunc(downs, soonBack) || !soonAgain(downs) {
 		f.confidence = atMost(f.confidence, Likely)
 	}
 	return f
+}
+
+// soonAgain reports whether a link went down twice within minutes. Where lines are missing, outages that were hours apart
+// can seem to follow each other.
+func soonAgain(downs []down) bool {
+	previous := map[downKey]time.Time{}
+	for _, d := range downs {
+		if d.At.Sub(previous[d.key()]) < 2*quietPeriod {
+			return true
+		}
+		previous[d.key()] = d.At
+	}
+	return false
 }
 
 // linkFailure returns the fault of one of several links.
@@ -436,7 +459,7 @@ func (l *Logs) cuts(downs []down) (out []*fault) {
 	ofPeer := func(id uint32) (own, others []down) { return divide(downs, func(d down) bool { return d.peer == id }) }
 	silent := slices.DeleteFunc(peersOf(downs), func(id uint32) bool {
 		own, others := ofPeer(id)
-		return answers(l.byID(id), own, others) || l.ranOn(id, downs)
+		return answers(l.byID(id), own, others) || l.ranOn(id, downs) || slices.ContainsFunc(own, down.keptOut)
 	})
 	if len(silent) > 1 && len(silent) == len(peersOf(downs)) {
 		return []*fault{l.oneSidedCut(downs)}
@@ -533,7 +556,7 @@ func (l *Logs) provesCut(f *fault) bool {
 }
 
 // hasHoles reports whether the node's lines around a cut show more trouble than one cut: a link that came up without
-// having gone down, or messages that were lost while the links were up.
+// having gone down, a peer that was lost without that, or messages that were lost while the links were up.
 func (n *node) hasHoles(f *fault) bool {
 	isDown := map[downKey]bool{}
 	var settled time.Time // links come up after a start
@@ -549,6 +572,11 @@ func (n *node) hasHoles(f *fault) bool {
 				return true
 			}
 			isDown[key] = false
+		case logs.NoLinks:
+			during := s.At.After(f.from) && s.At.After(settled)
+			if during && !s.around(clockNoise, logs.LinkDown, logs.CorosyncStop, logs.ConfigReload) && !s.around(time.Second, logs.LinkUp, logs.LinkReset) {
+				return true
+			}
 		case logs.Retransmit:
 			if s.At.Before(f.from.Add(-5*time.Second)) || s.At.After(f.to.Add(10*time.Second)) {
 				return true

@@ -242,6 +242,11 @@ func (s *sign) around(d time.Duration, kinds ...logs.Kind) bool {
 	return s.node.has(s.At.Add(-d), s.At.Add(d), kinds...)
 }
 
+// amid is like around, but also finds a message that began long before and was still repeated at that time.
+func (s *sign) amid(d time.Duration, kinds ...logs.Kind) bool {
+	return slices.ContainsFunc(s.node.between(time.Time{}, s.At.Add(d), kinds...), func(o *sign) bool { return !o.last.Before(s.At.Add(-d)) })
+}
+
 // signs returns the signs of all nodes in a period, the oldest first.
 func (l *Logs) signs(from, to time.Time, kinds ...logs.Kind) (out []*sign) {
 	for _, n := range l.nodes {

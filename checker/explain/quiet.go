@@ -3,6 +3,7 @@ package explain
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
@@ -51,6 +52,7 @@ func (l *Logs) weight(s *sign) weight {
 			return notable
 		}
 		bad = true
+	case logs.ForeignPacket, configIgnored: // They are among the asides.
 	case logs.FenceResult:
 		bad = s.stops()
 	case logs.PmxcfsWaits:
@@ -109,6 +111,8 @@ func (l *Logs) leftover() *fault {
 	switch {
 	case main.Kind == logs.HANode && main.Value("new") == nodeUnknown:
 		f.cause = missed
+	case !slices.ContainsFunc(last, func(s *sign) bool { return !s.tokenReplaced() }) && len(resent) < 2:
+		f.cause = tokenOnly
 	case main.Kind == logs.TokenLate && len(resent) > 1:
 		f.cause = resending
 		f.confidence = resending.confidence
@@ -123,6 +127,20 @@ func (l *Logs) leftover() *fault {
 	f.to = instants.Later(main.last, last[len(last)-1].last)
 	l.weigh(f)
 	return f
+}
+
+// tokenReplaced reports whether a sign is a part of a lost token after which the same nodes formed a ring, and worked on.
+func (s *sign) tokenReplaced() bool {
+	if s.Kind != logs.TokenLate && s.Kind != logs.TokenLost && s.Kind != logs.NewMembership {
+		return false
+	}
+	n := s.node
+	ring := n.first(s.At, s.At.Add(harmlessLoss), logs.NewMembership)
+	if ring == nil || ring.Cut || ring.Value("joined")+ring.Value("left") != "" || !n.has(ring.At.Add(-harmlessLoss), ring.At, logs.TokenLost) {
+		return false
+	}
+	members := n.first(ring.At, ring.At.Add(syncTakes), logs.Members)
+	return members != nil && members.Int("count") > 1
 }
 
 // signsOfHealth are the messages that only a working cluster logs.
@@ -155,7 +173,7 @@ func (l *Logs) explainQuiet(r *Report) {
 	case len(l.unknown.worthShowing(l.span.last)) > 0:
 		r.Answer = []string{"These logs show no known fault, but they have lines of the cluster's daemons that quorumwatch does not know."}
 	case len(notables) > 0 && !slices.ContainsFunc(notables, func(s *sign) bool { return !s.opensLog() }):
-		r.Answer = []string{"These logs begin as the nodes come together, as after a boot or an outage. They show no trouble after that."}
+		r.Answer = []string{"These logs begin as the nodes come together, as after a boot or an outage, and show no trouble after that."}
 		r.Unknown = []string{fmt.Sprintf("why the nodes were apart before %s, where the logs begin", l.moment(notables[0].At))}
 	case len(notables) > 0:
 		r.Answer = []string{"These logs show no fault of the cluster, but some events that are worth a look."}
@@ -169,10 +187,42 @@ func (l *Logs) explainQuiet(r *Report) {
 		r.Why = []string{workedNormally(healthy)}
 	}
 
+	r.Advice = []string{"if something did happen, collect the full logs of all nodes for that time: journalctl --since TIME --until TIME"}
+	r.Answer = append(r.Answer, l.lookedFor(), whatToDo(r.Advice))
+	if i := slices.IndexFunc(notables, func(s *sign) bool { return s.Kind == remark }); i >= 0 {
+		r.Answer = append(r.Answer, fmt.Sprintf("On %s, %s.", notables[i].node.name, notables[i].meaning()))
+	}
 	r.Evidence = firstOfEachKind(notables)
 	r.Timeline = l.timeline(nil, nil)
 	r.Unknown = append(r.Unknown, l.notCovered(nil)...)
-	r.Advice = []string{"if something did happen, collect the full logs of all nodes for that time: journalctl --since TIME --until TIME"}
+}
+
+// lookedFor says which faults were looked for, and which the logs cannot show because they lack a program.
+func (l *Logs) lookedFor() string {
+	var examined, absent []string
+	for _, part := range []struct {
+		daemon       logs.Daemon
+		name, faults string
+	}{
+		{logs.Corosync, "Corosync", "lost links, tokens, members and quorum"},
+		{logs.Pmxcfs, "pmxcfs", "an /etc/pve that does not start or hangs"},
+		{logs.LRM, "HA", "lost locks of HA"},
+		{logs.Kernel, "the kernel", "errors of memory, disks and network cards"},
+	} {
+		ofProxmox := part.daemon == logs.Pmxcfs || part.daemon == logs.LRM
+		switch {
+		case l.has(part.daemon):
+			examined = append(examined, part.faults)
+		case !ofProxmox || !l.pacemaker():
+			absent = append(absent, part.name)
+		}
+	}
+
+	text := "quorumwatch looked for " + strings.Join(append(examined, "restarts and crashes"), "; for ") + ", and found no fault"
+	if len(absent) > 0 {
+		text += ", but it had no lines of " + units.List(absent) + " to examine"
+	}
+	return text + "."
 }
 
 // opensLog reports whether the sign is one of a node that joins, and stands at the beginning of its log.

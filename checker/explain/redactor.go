@@ -28,6 +28,9 @@ func NewRedactor() *Redactor {
 	for _, m := range logs.Catalogue() {
 		learn(m.Program + " " + m.Pattern + " " + m.Meaning)
 	}
+	for _, m := range meanings {
+		learn(m.programs + " " + m.fragments)
+	}
 	learn(usualWords)
 	return r
 }

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,7 +15,7 @@ import (
 
 // Report is the result of Explain. It is read-only.
 type Report struct {
-	Answer       []string         `json:"answer"` // sentences for people who do not know Corosync
+	Answer       []string         `json:"answer"` // what happened, why, and what to do; then further sentences
 	Cause        Cause            `json:"cause"`
 	EarlierCause Cause            `json:"earlier_cause,omitempty"` // cause of an earlier fault that also had consequences
 	Confidence   Confidence       `json:"confidence"`              // in Cause, based on these logs alone
@@ -27,6 +28,10 @@ type Report struct {
 	Covers       []Coverage       `json:"covers"`
 	Lanes        []Lane           `json:"lanes"`
 
+	// Detail narrows Cause down: "out-of-memory", "stale-member", "foreign-packets", or "". More values may come.
+	Detail string `json:"detail,omitempty"`
+
+	Series       []Series   `json:"series,omitempty"`       // incidents that came at least three times
 	Incidents    []Incident `json:"incidents,omitempty"`    // the explained one, then the others: the latest reset first
 	Unrecognized []Line     `json:"unrecognized,omitempty"` // lines of cluster daemons that are unknown, and may be warnings
 	Obstacles    []string   `json:"obstacles,omitempty"`    // what was in the way of reading the logs
@@ -41,6 +46,7 @@ type Incident struct {
 	To         time.Time        `json:"to"`
 	Text       string           `json:"text"`
 	Resets     map[string]Reset `json:"resets,omitempty"`
+	Series     int              `json:"series,omitempty"` // its place in Report.Series, from 1; 0: it is in none
 }
 
 // LineCount tells how much of the input was understood.
@@ -92,11 +98,18 @@ func (l *Logs) Explain() *Report {
 			faults = append(faults, f)
 		}
 	}
+	for _, f := range l.proven(asides) {
+		f.severity = trifling
+		faults = append(faults, f)
+	}
+	sortFaults(faults)
 
 	r := &Report{Cause: CauseNone, Confidence: None, Resets: l.resets(), Covers: l.coverage(), Obstacles: l.obstacles()}
 	r.Lines = LineCount{
 		Read: l.lines, Unknown: l.unknown.count, Undated: l.gaps.undated, Unreadable: l.gaps.unreadable(), Other: l.gaps.otherLines,
 	}
+
+	r.Series = l.describeSeries(findSeries(faults))
 
 	focus := l.span.last
 	if main, earlier := choose(faults); main == nil {
@@ -124,6 +137,7 @@ func (l *Logs) Explain() *Report {
 func (l *Logs) explainFault(r *Report, main, earlier *fault, all []*fault) {
 	shown := []*fault{main}
 	r.Cause = main.name
+	r.Detail = main.detail
 	r.Confidence = main.confidence
 	if earlier != nil {
 		r.EarlierCause = earlier.name
@@ -134,14 +148,23 @@ func (l *Logs) explainFault(r *Report, main, earlier *fault, all []*fault) {
 	}
 
 	r.Incidents = l.incidents(main, all)
-	r.Answer = l.answer(main, earlier, all)
 	r.Timeline = l.timeline(shown, all)
-	r.Why = l.why(main, earlier, all)
 	for _, f := range slices.Backward(shown) {
 		r.Unknown = appendNew(r.Unknown, l.unknowns(f)...)
 		r.Advice = appendNew(r.Advice, l.advice(f)...)
 	}
 	r.Advice = appendNew(r.Advice, l.generalAdvice(main)...)
+	if u := l.unknownError(main); u != nil && main.cause != unknownWarning {
+		look := fmt.Sprintf("look at an error of %s on %s at %s that quorumwatch does not know: %q", u.Program, u.node.name, l.clock(u.At), u.Text)
+		place := 0
+		if main.confidence == Certain { // The remedy of a proven cause comes first.
+			place = min(1, len(r.Advice))
+		}
+		r.Advice = slices.Insert(r.Advice, place, look)
+	}
+
+	r.Answer = l.answer(main, earlier, all, r.Advice)
+	r.Why = slices.DeleteFunc(l.why(main, earlier, all), func(text string) bool { return slices.Contains(r.Answer, asSentence(text)) })
 	r.Unknown = appendNew(r.Unknown, l.notCovered(main)...)
 	for _, f := range shown {
 		r.Evidence = append(r.Evidence, l.evidence(f)...)
@@ -219,6 +242,9 @@ func (l *Logs) incidents(main *fault, all []*fault) (out []Incident) {
 
 	for _, f := range append([]*fault{main}, others[:min(len(others), most-1)]...) {
 		i := Incident{Cause: f.name, Confidence: f.confidence, From: f.from, To: f.over(), Text: strings.Join(l.summary(f), " ")}
+		if f.series != nil {
+			i.Series = f.series.number
+		}
 		for _, e := range f.ends {
 			if i.Resets == nil {
 				i.Resets = map[string]Reset{}
@@ -275,12 +301,9 @@ func firstOfEachKind(all []*sign) (out []Line) {
 }
 
 func (s *sign) asLine() Line {
-	line := Line{At: s.node.own(s.At), Node: s.node.name, Program: s.Program, Text: s.Text, Meaning: "not in the catalogue"}
+	line := Line{At: s.node.own(s.At), Node: s.node.name, Program: s.Program, Text: s.Text, Meaning: cmp.Or(s.meaning(), "not in the catalogue")}
 	if s.Tag != "" {
 		line.Program += " [" + s.Tag + "]"
-	}
-	if s.Message != nil {
-		line.Meaning = s.Message.Meaning
 	}
 	if s.count > 1 {
 		line.Count = s.count

@@ -219,7 +219,8 @@ func (l *Logs) endOf(n *node, begun, last, next time.Time) end {
 func (l *Logs) cutShort(e end) bool {
 	n := e.node
 	finished := slices.ContainsFunc(n.between(e.proof.At.Add(-quietPeriod), e.At), func(s *sign) bool {
-		return s.Kind == logs.CorosyncStops || s.Kind == logs.CorosyncStop || s.Kind == logs.Shutdown && (s.Program == systemd || s.Program == journald)
+		lastStep := s.Kind == logs.Shutdown && s.row == nil && (s.Program == systemd || s.Program == journald)
+		return s.Kind == logs.CorosyncStops || s.Kind == logs.CorosyncStop || lastStep
 	})
 	if finished || !n.programs[systemd] || e.Back.IsZero() {
 		return false

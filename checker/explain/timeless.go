@@ -66,9 +66,12 @@ func (l *Logs) explainTimeless() *Report {
 	r.Lines = LineCount{Read: l.lines, Unknown: l.unknown.count, Undated: l.lines, Unreadable: max(0, l.gaps.unreadable()-l.lines), Other: l.gaps.otherLines}
 	r.Obstacles = []string{obstacleTexts[l.timeless[0].why], "this makes a good log: " + GoodLog}
 
-	faults := withoutSymptoms(l.proven())
+	faults := withoutSymptoms(l.proven(causes))
 	slices.SortStableFunc(faults, func(a, b *fault) int { return cmp.Compare(a.signs[0].line, b.signs[0].line) })
 	f := l.leftover()
+	if f == nil {
+		faults = append(faults, l.proven(asides)...)
+	}
 	if len(faults) > 0 {
 		f = faults[0]
 	}
@@ -78,13 +81,18 @@ func (l *Logs) explainTimeless() *Report {
 	} else {
 		r.Cause = f.name
 		r.Confidence = atMost(cmp.Or(f.confidence, Possible), Likely)
+		r.Detail = f.detail
 		r.Answer = []string{l.sentence(f.what, f)}
+		if f.because != "" {
+			r.Answer = append(r.Answer, l.sentence(f.because, f))
+		}
 		for _, text := range f.why {
 			r.Why = append(r.Why, l.sentence(text, f))
 		}
 		r.Unknown = l.fillAll(f.unknown, f)
 		if f.name != CauseUnknown {
 			r.Advice = l.advice(f)
+			r.Answer = append(r.Answer, whatToDo(r.Advice))
 		}
 	}
 

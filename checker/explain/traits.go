@@ -1,8 +1,6 @@
 package explain
 
 import (
-	"strings"
-
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 )
@@ -20,32 +18,13 @@ const (
 	toggles                    // it can come twice within a second, with its opposite in between
 )
 
-// These kinds single out lines that mean little to other readers of the catalogue.
-const (
-	bestLink    logs.Kind = "best-link"    // knet names the link that it uses
-	deviceStops logs.Kind = "device-stops" // systemd stops corosync-qdevice
-	noDevice    logs.Kind = "no-device"    // corosync-qdevice ends because corosync.conf has no device, as after its removal
-	bootsEarly  logs.Kind = "boots-early"  // the next boot seems to begin before this line, the last of its own boot
-)
-
-// kindOf returns the kind that a line has here.
-func kindOf(e logs.Event) logs.Kind {
-	switch {
-	case e.Cut:
-	case e.Kind == logs.Routine && e.Tag == knetTag && e.Value("priority") != "":
-		return bestLink
-	case e.Kind == logs.ServiceStops && strings.HasPrefix(e.Value("unit"), "corosync-qdevice."):
-		return deviceStops
-	case e.Kind == logs.DeviceFailed && (strings.Contains(e.Text, "quorum.device.model") || e.Value("votes") == "0"):
-		return noDevice
-	}
-	return e.Kind
-}
+// bootsEarly is the kind of the last line of a boot if the next boot seems to begin before it.
+const bootsEarly logs.Kind = "boots-early"
 
 var traits = map[logs.Kind]trait{
 	logs.Routine: ignored, logs.Guest: ignored, logs.BridgePort: ignored, logs.Suppressed: ignored,
 	logs.ServiceStarts: ignored, logs.ServiceStarted: ignored, logs.ServiceStops: ignored, logs.ServiceStopped: ignored,
-	logs.ServiceDied: ignored, logs.ServiceFailed: ignored, logs.LinkAddress: ignored, logs.LinkMTU: ignored,
+	logs.ServiceFailed: ignored, logs.LinkAddress: ignored, logs.LinkMTU: ignored,
 	logs.GlobalMTU: ignored, logs.Slow: ignored, logs.ClockWrong: ignored, logs.HACommand: ignored,
 	logs.PmxcfsVerified: ignored,
 
@@ -59,6 +38,11 @@ var traits = map[logs.Kind]trait{
 	logs.Synchronized:     harmless | toggles,
 	bestLink:              harmless | toggles,
 	deviceStops:           harmless,
+	syncBegins:            harmless,
+	logs.ServiceDied:      harmless | repeats,
+	guestRuns:             harmless,
+	guestWaits:            harmless | repeats,
+	journalStarts:         harmless,
 	logs.LinkReset:        harmless,
 	logs.WaitsForDevice:   harmless | toggles,
 	logs.PmxcfsStart:      harmless,
@@ -89,6 +73,7 @@ var traits = map[logs.Kind]trait{
 	logs.DiskNearlyFull:     aside,
 	logs.WatchdogBusy:       aside,
 	noDevice:                aside,
+	remark:                  aside | repeats,
 
 	logs.QuorumLost:        toggles,
 	logs.PmxcfsNoQuorum:    toggles,
@@ -123,6 +108,10 @@ var traits = map[logs.Kind]trait{
 	logs.ClockStepped:      repeats,
 	logkind.DiskError:      repeats,
 	logkind.KernelWarning:  repeats,
+	effect:                 atStart | repeats,
+	memoryPressure:         repeats,
+	diskUnwritable:         repeats,
+	pmxcfsGivesUp:          repeats,
 }
 
 // is reports whether a kind has one of the traits.

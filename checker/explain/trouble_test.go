@@ -94,7 +94,7 @@ func TestBootWithClockBehind(t *testing.T) {
 		{boot("2026-05-03T09:55:00Z") + "2026-05-03T10:25:00Z elm CRON[1]: x\n", explain.CauseHostHang, "back after 8 min"},
 		{shutdown + boot("2012-01-01T00:00:05Z"), explain.CauseAdminShutdown, "on purpose"},
 	} {
-		if r := explainText(t, healthy+c.log); r.Cause != c.cause || !regexp.MustCompile(c.says).MatchString(words(r)) {
+		if r := explainText(t, healthy+c.log); r.Cause != c.cause || !regexp.MustCompile("(?s)"+c.says).MatchString(words(r)) {
 			t.Errorf("%s%s: %s", c.log, r.Cause, r.Answer)
 		}
 	}

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -23,12 +24,13 @@ func (l *Logs) why(main, earlier *fault, all []*fault) (out []string) {
 
 	var related []string
 	for _, f := range all {
-		if f != earlier && f.severity < main.severity && main.from.After(f.from) && main.from.Sub(f.to) < time.Hour {
+		if f != earlier && (f.series == nil || f.series != main.series) && f.severity < main.severity && main.from.After(f.from) && main.from.Sub(f.to) < time.Hour {
 			related = append(related, fmt.Sprintf("Earlier, and perhaps related, at %s: %s", l.clock(f.from), l.sentence(f.what, f)))
 		}
 	}
 	out = append(out, related[max(0, len(related)-mostRelated):]...)
 	out = append(out, l.conclusions(main)...)
+	out = append(out, l.otherErrors(main, all)...)
 
 	for _, n := range l.nodes {
 		if n.ahead != 0 {
@@ -55,6 +57,7 @@ func (l *Logs) conclusions(f *fault) (out []string) {
 	if f.reasons != nil {
 		out = append(out, f.reasons(l, f)...)
 	}
+	out = append(out, l.changesBefore(f)...)
 	out = append(out, l.healthy(f)...)
 	return append(out, l.effects(f)...)
 }
@@ -63,10 +66,7 @@ func (l *Logs) conclusions(f *fault) (out []string) {
 func (l *Logs) networkReasons(f *fault) (out []string) {
 	a, b := f.sides[0], f.sides[1]
 	witnessed := len(slices.DeleteFunc(slices.Clone(b), f.loggedBy)) < 2 // Each pair of that side has a witness.
-	switch {
-	case l.everyPair(f.pairs) && f.name == CauseNetworkCut && f.link == incident.AllLinks:
-		out = append(out, "All nodes lost contact with all others at the same time, so the shared network failed, not a node.")
-	case len(a)+len(b) > 2 && len(b) > 1 && witnessed:
+	if len(a)+len(b) > 2 && len(b) > 1 && witnessed {
 		out = append(out, fmt.Sprintf("Contact was lost only between these two sides, never within %s.", units.List(l.names(b))))
 	}
 	if a != nil && (f.confidence == Certain || slices.ContainsFunc(f.ids, func(id uint32) bool { return !f.loggedBy(id) && l.ranOn(id, f.downs) })) {
@@ -77,15 +77,8 @@ func (l *Logs) networkReasons(f *fault) (out []string) {
 		out = append(out, fmt.Sprintf("%s logged at that time, and lost no link.", units.List(nodeNames(others))))
 	}
 
-	var carriers []string
-	for _, s := range l.signs(f.from.Add(-30*time.Second), f.from.Add(10*time.Second), logs.CarrierDown, logs.BondDown) {
-		carriers = appendNew(carriers, s.node.name)
-	}
-	slices.Sort(carriers)
-	if len(carriers) > 1 {
-		out = append(out, fmt.Sprintf("The network cards of %s lost their carrier at the same time, so the switch failed or was restarted.", units.List(carriers)))
-	} else if len(carriers) == 1 {
-		out = append(out, fmt.Sprintf("The network card of %s lost its carrier: the cable, the card or the port of the switch.", carriers[0]))
+	if text := l.lostCarriers(f); text != "" {
+		out = append(out, text)
 	}
 
 	if again := l.restarted(f); len(again) > 0 {
@@ -114,6 +107,39 @@ func (l *Logs) networkReasons(f *fault) (out []string) {
 			s[0].Value("storage"), s[0].Value("address")))
 	}
 	return out
+}
+
+// culprit says which part of the network failed in a cut, as far as the lines show it.
+func (l *Logs) culprit(f *fault) string {
+	one, others := f.sides[0], f.sides[1]
+	switch carriers := l.lostCarriers(f); {
+	case carriers != "":
+		return carriers
+	case l.everyPair(f.pairs):
+		return "All nodes lost contact with all others at the same time, so the shared network failed, not a node."
+	case slices.ContainsFunc(f.downs, down.keptOut):
+		return "No node was dead: other links stayed up, and the ring still did not form, as when one port of a bond or one path fails."
+	case len(one) == 1 && len(others) > 1 && slices.ContainsFunc(others, f.loggedBy) && len(others)+1 == len(l.allIDs()):
+		return fmt.Sprintf("Each lost path ends at %s, so the fault is most likely there: its cable, its port or its card.", l.names(one)[0])
+	}
+	return "These logs do not show which part of it failed: a switch, a cable or a line."
+}
+
+// lostCarriers names the nodes whose network cards lost their carrier when a fault began, or returns "".
+func (l *Logs) lostCarriers(f *fault) string {
+	var names []string
+	for _, s := range l.signs(f.from.Add(-30*time.Second), f.from.Add(10*time.Second), logs.CarrierDown, logs.BondDown) {
+		names = appendNew(names, s.node.name)
+	}
+	slices.Sort(names)
+
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return fmt.Sprintf("The network card of %s lost its carrier: the cable, the card or the port of the switch.", names[0])
+	}
+	return fmt.Sprintf("The network cards of %s lost their carrier at the same time, so the switch failed or was restarted.", units.List(names))
 }
 
 // keptLinks returns the nodes outside a fault of the network whose Corosync logged during it, and lost no link.
@@ -268,6 +294,9 @@ func (l *Logs) quorumLost(f *fault) (out []string) {
 	for _, s := range f.spells {
 		i := slices.IndexFunc(f.ends, func(e end) bool { return e.node == s.node })
 		fenced := i >= 0 && f.ends[i].By == ByWatchdog
+		if fenced && s.to.Before(f.ends[i].At.Add(-proxmox.ResetLatest)) { // It was over too long before the reset.
+			continue
+		}
 		if told[s.node] || fenced && !s.back {
 			told[s.node] = true
 			continue
@@ -334,7 +363,7 @@ func (l *Logs) takeover(f *fault) (out []string) {
 		out = append(out, "\"fence\" and \"fencing\" in the log of the HA manager only mean that it started the guests elsewhere. "+
 			"A node that was still running by then has reset itself; one that was off has not.")
 	}
-	if guests := l.stranded(f); len(guests) > 0 {
+	if guests, _ := l.stranded(f); len(guests) > 0 {
 		out = append(out, fmt.Sprintf("HA could not start %s elsewhere%s. A guest can only move if its disks are on shared or replicated storage.",
 			units.List(guests), why))
 	}
@@ -408,11 +437,34 @@ func (n *node) resetReason(boot time.Time) (out []string) {
 	return out
 }
 
-// stranded returns the guests that HA could not start on other nodes.
-func (l *Logs) stranded(f *fault) (out []string) {
+// stranded returns the guests that HA could not start on other nodes, and sentences about those that it started later.
+func (l *Logs) stranded(f *fault) (guests, late []string) {
+	failed := map[string]*sign{}
 	for _, s := range l.signs(f.from, f.to.Add(15*time.Minute), logs.GuestFailed) {
-		out = appendNew(out, s.Value("service"))
+		failed[s.Value("service")] = s
 	}
-	slices.Sort(out)
-	return out
+
+	for _, guest := range slices.Sorted(maps.Keys(failed)) {
+		if node, at := l.laterStart(f, failed[guest]); node != "" {
+			late = append(late, fmt.Sprintf("HA started %s on %s only at %s.", guest, node, l.clock(at)))
+		} else {
+			guests = append(guests, guest)
+		}
+	}
+	return guests, late
+}
+
+// laterStart returns where and when HA started a guest after its last failure, unless that was on its own node again.
+func (l *Logs) laterStart(f *fault, failure *sign) (node string, at time.Time) {
+	for _, s := range l.signs(failure.At.Add(time.Second), l.span.last, guestRuns, logs.HATakeover) {
+		home := s.node.name == failure.Value("node") || slices.Contains(endNames(f.ends), s.node.name)
+		switch {
+		case s.Value("service") != failure.Value("service"):
+		case s.Kind == logs.HATakeover:
+			return s.Value("new"), s.At
+		case !home:
+			return s.node.name, s.At
+		}
+	}
+	return "", time.Time{}
 }

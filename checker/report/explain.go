@@ -17,7 +17,14 @@ import (
 // Explain writes an explanation as text, wrapped at columns where possible: first the summary, then its evidence.
 func Explain(w io.Writer, r *explain.Report, columns int) error {
 	p := &Sheet{Columns: columns}
-	p.Wrap("", 0, strings.Join(r.Answer, " "))
+	const opening = 3 // what happened, why, and what to do
+	for _, sentence := range r.Answer[:min(opening, len(r.Answer))] {
+		p.Wrap("", 0, sentence)
+	}
+	if len(r.Answer) > opening {
+		p.Line("")
+		p.Wrap("", 0, strings.Join(r.Answer[opening:], " "))
+	}
 	p.Line("")
 	p.Wrap("cause", labels, causeText(r))
 	p.Wrap("from", labels, basisText(r))
@@ -55,6 +62,9 @@ func causeText(r *explain.Report) string {
 	text := string(r.Cause)
 	if r.Confidence != explain.None {
 		text += " (" + string(r.Confidence) + ")"
+	}
+	if r.Detail != "" {
+		text += ": " + r.Detail
 	}
 	if r.EarlierCause != "" {
 		text += "; before that: " + string(r.EarlierCause)
@@ -128,9 +138,21 @@ func basisText(r *explain.Report) string {
 	return text
 }
 
-// otherIncidents describes the incidents beside the explained one.
+// otherIncidents describes the incidents beside the explained one. A series takes one line, but each reset has its own.
 func otherIncidents(r *explain.Report) (out []string) {
+	for i, s := range r.Series {
+		if i+1 != r.Incidents[0].Series {
+			out = append(out, fmt.Sprintf("%s to %s, %s: %s", s.From.Format(dateForms(r).full), s.To.Format(dateForms(r).full), s.Cause, s.Text))
+		} else if len(r.Incidents[0].Resets) == 0 {
+			out = append(out, fmt.Sprintf("%s to %s, %s: the same, %d times in all",
+				s.From.Format(dateForms(r).full), s.To.Format(dateForms(r).full), s.Cause, s.Count))
+		}
+	}
+
 	for _, i := range r.Incidents[min(1, len(r.Incidents)):] {
+		if i.Series != 0 && len(i.Resets) == 0 {
+			continue
+		}
 		cause := causeText(&explain.Report{Cause: i.Cause, Confidence: i.Confidence})
 		out = append(out, fmt.Sprintf("%s, %s: %s", i.From.Format(dateForms(r).full), cause, i.Text))
 	}

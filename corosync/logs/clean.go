@@ -99,7 +99,8 @@ func sourceOf(before string) string {
 	if before == "" {
 		return ""
 	}
-	if m := grepPrefix.FindStringSubmatch(strings.TrimLeft(before, margin)); m != nil {
+	m := grepPrefix.FindStringSubmatch(strings.TrimLeft(before, margin))
+	if m != nil && !strings.HasSuffix(m[1], "]") { // "corosync[3120]:" is a program.
 		return m[1]
 	}
 	return ""

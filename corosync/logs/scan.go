@@ -135,12 +135,17 @@ func (s *scan) line(raw string) {
 		s.flush()
 		s.held = append(s.held, line)
 		s.stamp = st
-	case holding && len(s.held) < maxHeld && !endsMessage(line) && !strings.Contains(line, "-- Boot "):
+	case holding && len(s.held) < maxHeld && !endsMessage(line) && !beginsEntry(line):
 		s.held = append(s.held, line)
 	default:
 		s.flush()
 		s.other(line)
 	}
+}
+
+// beginsEntry reports whether a line without a time of day is a line of the log, and so not the rest of a message.
+func beginsEntry(line string) bool {
+	return strings.Contains(line, "-- Boot ") || strings.HasPrefix(strings.TrimLeft(line, margin), "[") && sinceBoot.MatchString(line)
 }
 
 // begins reports whether a time stamp is that of a log line, and not a time within some text.

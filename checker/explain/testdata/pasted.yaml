@@ -89,3 +89,43 @@ pve-idle-manager: {is: pmxcfs-hang likely, resets: {pve3: ha-watchdog}}
 pve-lrm-stuck: {is: unknown none, resets: {pve2: ha-watchdog}, says: 'pve2 disappeared.*probably hung.*it is not the cause', never: 'storage hung|exited cleanly|Somebody stopped'}
 pve-rolling-update: {is: admin-shutdown certain, resets: {pve2: shutdown, pve3: shutdown}}
 wrong-clock-without-step: {is: host-hang possible, resets: {heron: unknown-hard-stop}, says: back after 37 min}
+
+all-nodes-lose-power:
+  is: power-loss likely
+  resets: {elm: unknown-hard-stop, fir: unknown-hard-stop, oak: unknown-hard-stop, yew: unknown-hard-stop}
+  says: '^elm, fir, oak and yew stopped suddenly.*circuit.*UPS'
+  never: 'BIOS|other incident'
+back-after-five-days: {is: unknown none, says: was back after 5 days, never: did not come back}
+entry-twice-in-the-database: {is: pmxcfs-stopped certain, says: 'one name twice.*move config.db.*sqlite3', never: 'journalctl -u|Somebody'}
+files-under-the-mount-point: {is: pmxcfs-stopped certain, says: '/etc/pve is not empty.*move the files', never: 'journalctl -u|Somebody'}
+old-file-resets-the-others:
+  is: sync-hang likely
+  resets: {anise: ha-watchdog, basil: ha-watchdog, chive: ha-watchdog}
+  says: 'dill had joined and left again.*update Corosync.*changed while the node was away'
+  never: other incident
+one-node-flaps-all-day: {is: network-cut possible, says: '^[^\n]*12 times in 12 h 36 min, always to ruby.*card of ruby.*knet_ping_interval: 200', never: perhaps related}
+out-of-memory-then-reset: {is: host-hang likely, resets: {flint: unknown-hard-stop}, says: '^flint ran out of memory.*memory of the guests', never: 'power|pmxcfs'}
+packets-of-a-foreign-corosync: {is: authkey possible, says: 'no harm.*host of the QDevice.*tcpdump', never: does not know}
+picked-lines-look-like-a-shutdown: {is: unknown none, says: '^Node 1 disappeared.*back after 1 h 30 min', never: cleanly}
+program-taken-for-host: {is: config-error certain, says: '^Corosync on fern rejects', never: '3120'}
+start-of-pmxcfs-dropped: {is: pmxcfs-stopped certain, says: 'cycle in the order of units.*systemctl start pve-cluster', never: no trouble}
+sync-without-its-end: {is: sync-hang possible, says: 'did not finish synchronizing for at least 50 s.*will be fenced', never: no trouble}
+three-logs-four-nodes: {is: packet-loss certain, says: '^The network between dulse and wrack loses packets.*knet_ping_interval: 200', never: 'node \d'}
+token-lost-nobody-left: {is: unknown none, says: '^[^\n]*nobody left.*network is the first suspect', never: 'what followed|whether ibis'}
+watchdog-client-killed: {is: ha-daemon-died certain, resets: {fjord: ha-watchdog}, says: lvguard.service died, never: daemon of Proxmox HA}
+
+pve-disk-full: {is: disk-full certain, resets: {pve3: ha-watchdog}, says: '^pve3 was reset.*disk of pve3 is full', never: 'on purpose|other incident|did not obey'}
+pve-forced-after-reset: {is: network-cut certain, resets: {pve1: ha-watchdog}, says: 'pvecm expected.*run twice', never: will not reset}
+pve-guest-starts-late: {is: unknown none, says: HA started vm:107 on pve2 only at 00:13:52, never: 'did not start on another|replicated'}
+pve-second-cut: {is: host-hang possible, resets: {pve1: unknown-hard-stop}, says: 'pvecm expected.*split brain.*pve1 was reset.*pve1 on one side'}
+pve-shutdown: {is: admin-shutdown certain, resets: {pve1: shutdown, pve2: shutdown, pve3: shutdown}, says: 'pve1, pve2 and pve3 on purpose', never: Somebody stopped}
+pve-storage-hang: {is: storage-hang possible, says: waited for the start of a guest}
+host-fence: &bond
+  is: network-cut likely
+  resets: {pve1: ha-watchdog}
+  says: '^pve1 was reset.*failed at 23:53:17.*No node was dead'
+  never: 'too late|switch for 23:3|disappeared'
+host-fence-last-minutes: *bond
+host-panic: {is: host-hang possible, resets: {pve1: unknown-hard-stop}, says: 'stopped suddenly.*its start was interrupted'}
+host-short-cut: {is: network-cut possible, says: nothing passed for 2 s}
+host-short-pauses: {is: unknown none, says: '^Node 3 disappeared.*back after 20 s'}

@@ -47,7 +47,7 @@ func allowed() map[string][]string {
 		"checker/whatif": {
 			"checker/finding", "checker/forecast", "checker/incident", "checker/lint", "checker/model", "checker/topology", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace", "proxmox",
 		},
-		"checker/explain":  {"checker/incident", "checker/units", "corosync", "corosync/logs", "probe/trace", "proxmox"},
+		"checker/explain":  {"checker/incident", "checker/units", "corosync", "corosync/logs", "corosync/totem", "probe/trace", "proxmox"},
 		"checker/units":    {},
 		"checker/incident": {"checker/forecast", "checker/model", "checker/units", "corosync/totem"},
 		"checker": {

@@ -1,0 +1,320 @@
+package explain
+
+import "github.com/quorumwatch/quorumwatch/corosync/logs"
+
+const lintConfig = "check corosync.conf with quorumwatch lint, and correct it"
+
+// corosyncMeanings are from Corosync 3.1.2 to 3.1.10.
+var corosyncMeanings = []meaning{
+	{"corosync", logs.ConfigError, "corosync.conf has an error", "", `
+		Cannot configure new interface
+		Crypto configuration is not valid
+		Configuration is not valid
+		Due to this ambiguity`},
+	{"corosync", configIgnored, "settings of quorum contradict each other, so it switches one off", lintConfig, `
+		auto_tie_breaker
+		two_node
+		quorum device is * two_node
+		and last_man_standing
+		solution would be
+		enable wait_for_all
+		wait_for_all needs
+		Therefore auto_tie_breaker
+		disabling quorum device
+		Last Man Standing`},
+	{"corosync", configIgnored, "a reload cannot make this change", "disarm HA, and restart Corosync on one node after the other", `
+		New config has different knet transport
+		Crypto reconfiguration is not supported`},
+	{"corosync", logs.CorosyncRefuses, "it cannot set up its threads, services or sockets", "", `
+		Could not set logsys thread priority
+		Could not initialize default services
+		Can't initialize log thread
+		Can't initialize IPC
+		Couldn't initialize groups
+		Couldn't join group
+		*file path too long
+		Priority value
+		Unable to create sockets`},
+	{"corosync", logs.ForeignPacket, "a packet on Corosync's port is damaged, or no packet of this cluster", "", `
+		Received * message is too
+		Received * is corrupted
+		Received too big message
+		Received truncated packet
+		Message (totempg_mcast
+		Message received from * unsupported version`},
+
+	{"corosync", effect, "a new corosync.conf was not taken over, or only in part", lintConfig, `
+		Unable to create temporary icmap
+		Error making new config live
+		will continue with current runtime data`},
+	{"corosync", effect, "Corosync ends, and the lines around this one say why", "", `
+		Quorum provider: * failed to initialize
+		Corosync Cluster Engine exiting with status`},
+	{"corosync", effect, "libknet refused a setting or a request; its own line before this one says why", lintConfig, `
+		knet_
+		totemknet
+		Cannot get knet
+		failed to * instance->logpipes`},
+	{"corosync", effect, "the node does not have its ring address, or a socket for it cannot be set up",
+		"compare the addresses of {nodes} (ip address) with corosync.conf", `
+		One of your ip addresses
+		bind token socket
+		Unable to bind
+		socket() failed
+		setsockopt
+		Could not create socket
+		Could not set non-blocking
+		setting broadcast
+		join ipv
+		set mcast
+		cannot select interface
+		Unable to turn off multicast`},
+	{"corosync", effect, "a program such as pmxcfs sends to a group that it has left, or the members do not agree on who is in it", "", `
+		* can't mcast to group
+		Unknown node -> `},
+	{"corosync", effect, "the ring took no message", "", "Failed to send * other nodes\nCan't inform other nodes\nUnable to send qdevice"},
+	{"corosync", effect, "Corosync has run out of memory or open files", "check the memory of {nodes}, and the clients of its Corosync", `
+		Unable to allocate
+		Unable to find memory
+		refusing new connections`},
+	{"corosync", effect, "Corosync cannot store the expected votes", diskRemedy, `
+		Unable to write to
+		Unable to create * file
+		Unable to update ev_tracking`},
+	{"corosync", effect, "the QDevice could not register", "give all nodes the same quorum section, and restart corosync-qdevice", `
+		A new qdevice with different name
+		Registration request already
+		Unable to determine origin`},
+	{"corosync", effect, "somebody runs a test that disturbs or ends Corosync", "", `
+		Forcing into GATHER
+		pload size
+		Starting pload
+		Stopping corosync the hard way`},
+	{"corosync", effect, "Corosync's own watchdog, which is not that of HA, has trouble", "", `
+		NOT tickling the watchdog
+		last_updated
+		failed to write * to dog
+		Could not change the Watchdog
+		Set watchdog_timeout`},
+
+	{"corosync", remark, "Corosync runs without its priority or locked memory, so load can stall it", "", `
+		Could not lock memory
+		Could not get maximum scheduler
+		Could not set priority
+		Could not set traffic priority
+		Could not set IP_TOS
+		The Platform is missing
+		Can't * cgroups tasks file`},
+	{"corosync", remark, "Corosync cannot write its log or its flight recorder; a disk or /dev/shm may be full", "", `
+		Can't * blackbox
+		Unable to initialize log flight
+		Unable to reopen log`},
+	{"corosync", logs.Routine, "corosync.conf has an old setting, and Corosync goes on", "", `
+		Warning: the * obsoleted
+		WARNING SCTP
+		member section
+		nodeid appears both
+		nodeid in totem section
+		interface section bindnetaddr
+		Please migrate`},
+	{"corosync", logs.Routine, "Corosync's own watchdog and monitors, which Proxmox VE does not use", "", `
+		No watchdog
+		Watchdog * couldn't be opened
+		resource * missing a state key
+		resource * deleted from cmap
+		Could NOT use poll_period
+		Unable to get * stats`},
+	{"corosync", logs.Routine, "the request of one client failed, and the ring is not affected", "", `
+		String representation of
+		Status string for
+		lib_init_fn failed
+		event_send retuned
+		get value of notified key
+		creating stats tracker
+		deleting tracker
+		quorum_model_type request`},
+	{"corosync", leftOut, "it concerns a nozzle device, which Proxmox VE does not set up", "", "*ozzle\nCan't find datafd"},
+	{"corosync", leftOut, internalError, "", `
+		*qb_loop_timer_add error
+		Fsm:
+		Cannot set LEAVE
+		memb_* too long
+		discarded unknown message
+		service name
+		Can't delete config_version`},
+}
+
+// knetMeanings are from libknet 1.21 to 1.35. Its lines begin with the part that logs them.
+var knetMeanings = []meaning{
+	{"corosync", logs.ForeignPacket, "packets arrive that cannot be decrypted, as from a Corosync without encryption", "", `
+		*crypto: Incorrect packet size
+		*crypto: Packet is too short
+		rx: Unable to decrypt packet`},
+	{"corosync", logs.ForeignPacket, "a packet on Corosync's port is damaged, or comes from an address that is not configured", "", `
+		rx: Packet rejected
+		rx: Invalid`},
+	{"corosync", logs.MTUMismatch, "large packets vanish on a link", "", "pmtud: This can be caused by"},
+	{"corosync", logs.Routine, "a packet came in through another interface than expected, and is used", "", "udp: Received packet"},
+	{"corosync", logs.Routine, "libknet goes on with another level of compression", "", `
+		compress: Requested compression level
+		lzo2comp: Unknown`},
+	{"corosync", remark, "libknet has smaller buffers than it wants, as in a container, so it may drop packets", "", `
+		transport: Failed to set socket buffer
+		transport: Continuing regardless`},
+	{"corosync", configIgnored, "a timer of knet is out of its useful range", lintConfig, "link: host: * too small\nhandle: reconnect"},
+	{"corosync", leftOut, "it concerns SCTP, which is deprecated", "", "sctp:"},
+	{"corosync", leftOut, internalError, "", `
+		*: Unable to get * lock
+		tx:
+		udp: Internal error`},
+	{"corosync", logs.KnetError, "libknet cannot load one of its modules", "install libknet and its plugins again on {nodes}", `
+		common: unable to
+		*: ABI mismatch
+		*: Unable to load`},
+	{"corosync", logs.KnetError, "libknet cannot encrypt or decrypt with the configured cipher, hash and key",
+		"compare the crypto settings in corosync.conf, the authkey and the version of libknet on all nodes", `
+		crypto:
+		nsscrypto:
+		opensslcrypto:`},
+	{"corosync", logs.KnetError, "libknet cannot compress or unpack packets",
+		"compare the knet_compression settings in corosync.conf and the version of libknet on all nodes", `
+		compress:
+		bzip2comp:
+		lz*comp:
+		zlibcomp:
+		zstdcomp:`},
+	{"corosync", effect, "libknet refused to add, change or remove a node or a link", lintConfig, `
+		host: Unable to
+		host: Requested name
+		host: Duplicated name
+		link: Source address family
+		link: Cannot
+		link: Unable to
+		link: Failed to
+		link: Host
+		link: host * is not configured
+		link: host * point to point`},
+	{"corosync", logs.KnetError, "libknet cannot set up or release its memory, threads or sockets",
+		"check the memory of {nodes} and the limits of corosync.service, then systemctl restart corosync", `
+		handle:
+		transport:
+		udp: Unable to`},
+}
+
+const deviceDaemons = "corosync-qdevice corosync-qnetd"
+
+// deviceMeanings are from corosync-qdevice 3.0.1 to 3.0.4.
+var deviceMeanings = []meaning{
+	{"corosync-qdevice", logs.DeviceFailed, "corosync-qdevice rejects the settings of the QDevice in corosync.conf", lintConfig, `
+		heuristics.* must be
+		quorum.device.
+		Configured device model
+		Cluster name (
+		Unknown decision algorithm
+		Test algorithm is not enabled
+		tie_breaker must be
+		connect_timeout must be
+		force_ip_version must be
+		50:50 split algorithm
+		Cant find nodeid
+		No configured nodes`},
+	{"corosync-qnetd", logs.DeviceFailed, "corosync-qnetd cannot set up its certificates or its port", "", `
+		NSS error
+		Can't initialize qnetd
+		POLL_ERR * listening`},
+	{"corosync-qdevice", logs.DeviceUnreachable, "the connection to the QDevice broke, or could not be made", "", `
+		Can't initialize non blocking
+		PR_Send returned 0`},
+	{deviceDaemons, logs.DeviceRefused, "the two ends cannot agree on TLS, heuristics or the size of messages", "", `
+		Can't start TLS
+		Heuristics are enabled but
+		Server accepts maximum
+		Server may send`},
+	{"corosync-qnetd", remark, "something that is no corosync-qdevice, such as a port scanner, sends to the server", "", `
+		Client sent unsupported
+		Client wants to send too long
+		Unsupported message`},
+	{deviceDaemons, leftOut, internalError, "", `
+		*nhandled decision algorithm
+		*unhandled model
+		qdevice_
+		qnetd_
+		net_socket_read
+		send_buffer_list
+		pr_poll_loop
+		Failed to register
+		Inconsistent algorithm result
+		Undefined heuristics mode
+		Unhandled instance
+		Unhandled msgio
+		Unhandled nss_sock
+		Can't * poll loop
+		Can't * main loop
+		Can't * timer
+		Can't * notifier
+		Can't schedule`},
+	{deviceDaemons, logs.Routine, "a request of corosync-qdevice-tool or corosync-qnetd-tool failed; the vote is not affected", "", `
+		Can't * IPC client
+		Can't send ipc
+		Can't accept local IPC
+		Maximum IPC clients`},
+	{deviceDaemons, logs.Routine, "the daemon could not tidy up a connection, or at its end", "", `
+		NSS warning
+		Can't shutdown
+		Can't * local IPC
+		Can't delete cmap
+		Can't finalize
+		Can't stop tracking
+		Unable to close
+		Unable to unregister
+		Unable to finalize`},
+	{"corosync-qdevice", remark, "corosync-qdevice ignores or adjusts a setting", "", `
+		* key*Ignoring
+		Too much
+		Heartbeat interval too
+		logging.
+		*llow of master wins`},
+	{deviceDaemons, effect, "the daemon has run out of memory or buffers", "check the memory of {nodes}", `
+		Can't alloc
+		Can't store
+		Can't clone
+		Can't add client
+		ffsplit: Can't`},
+	{"corosync-qdevice", effect, "the heuristics failed or changed their result, so the node may not get the QDevice's vote",
+		"run the commands of quorum.device.heuristics on {nodes} by hand", `
+		*euristics
+		process
+		Not all process
+		Can't parse exec result
+		Lost connection with main
+		Log entry sent to syslog`},
+	{"corosync-qdevice", effect, "a request to this node's Corosync failed: it has ended, or is starting",
+		"check Corosync on {nodes}, then systemctl restart corosync-qdevice", `
+		*votequorum
+		*cmap
+		Can't get configuration node list
+		Can't initialize logging tracking
+		Can't set master wins
+		Unable to retrieve this node`},
+	{deviceDaemons, effect, "the other end sent a message that was not expected, so the connection may be made anew",
+		"if it comes again, install the same version of corosync-qdevice and corosync-qnetd everywhere", `
+		Received
+		Required
+		Server sent unsupported
+		Server wants to send
+		Unknown error occurred when decoding
+		Disconnecting from server
+		ffsplit: Received`},
+	{deviceDaemons, effect, "the algorithm of the QDevice refused a request; the lines before say why", "", "Algorithm"},
+	{deviceDaemons, effect, "the daemon cannot start: it runs already, or cannot use its files in /run", "", `
+		Another instance is running
+		Can't acquire lock
+		Can't create unix socket
+		Can't initialize qdevice-net`},
+	{"corosync-qnetd", effect, "the server could not accept or answer the connection of a node", "", `
+		Can't accept connection
+		Can't set client socket
+		Can't convert client address
+		Unhandled error when sending`},
+	{"corosync-qnetd", effect, "a cluster uses the algorithm for tests, which can give quorum to both sides", lintConfig, "algo-test: Client"},
+}
