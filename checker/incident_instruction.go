@@ -142,7 +142,7 @@ func splitInstruction(f *facts, i *Incident, paths incident.Target) incident.Ins
 	switch lost, mayBeOff := silentSide(f, i, paths); {
 	case lacksDecidingVote(f):
 		in.Action, in.Target.Address = incident.ActionRepairOrDevice, f.device.Host
-	case !here.Quorate && f.device != nil && f.reachesDevice(f.local.ID) == No: // It is this side that is cut off.
+	case !here.Quorate && noPathToDevice(f): // It is this side that is cut off.
 	case mayBeOff:
 		in.Action, in.Target = incident.ActionStartOrRepair, lost
 	}
@@ -175,12 +175,18 @@ func silentSide(f *facts, i *Incident, paths incident.Target) (incident.Target, 
 }
 
 // lacksDecidingVote reports whether no side has quorum, and this one would have it with the vote of the quorum device,
-// which it does not reach. The device does not take its vote away from a side that has it.
+// to which it has no path. The device does not take its vote away from a side that has it.
 func lacksDecidingVote(f *facts) bool {
 	o, here := f.split, f.split.Partitions[0]
 	nobodyHasIt := len(o.Keeps)+len(o.Undecided) == 0
 
-	return nobodyHasIt && f.reachesDevice(f.local.ID) == No && here.Votes+f.device.Votes >= here.Needed
+	return nobodyHasIt && noPathToDevice(f) && here.Votes+f.device.Votes >= here.Needed
+}
+
+// noPathToDevice reports whether this node gets no answer from the host of the quorum device. If the host says that
+// the port is closed, the path works.
+func noPathToDevice(f *facts) bool {
+	return f.reachesDevice(f.local.ID) == No && f.device.Node(f.local.ID).Problem != DeviceClosed
 }
 
 // pathInstruction is the instruction for a fault of paths that has not divided the cluster.

@@ -44,9 +44,12 @@ func pairsAcross(f *facts, i *Incident) (s pairStates) {
 	return s
 }
 
-// pairNow is f.pair without the seconds that knet and the bulletins need to show a repair.
+// pairNow is f.pair without the seconds that knet and the bulletins need to show a repair. A path of this node that carries
+// probes works, even if another fault keeps its far end out of the ring.
 func pairNow(f *facts, a, b uint32) incident.PairState {
 	state := f.pair(a, b)
+
+	ownPath := a == f.local.ID || b == f.local.ID
 
 	back := false
 	for _, node := range []uint32{a, b} {
@@ -54,6 +57,8 @@ func pairNow(f *facts, a, b uint32) incident.PairState {
 		case node == f.local.ID:
 		case p == nil || p.out:
 			return state
+		case ownPath && p.verdict == muted:
+			back = true
 		case justBack(f, node), state == incident.PairUnknown && f.within(instants.Later(p.recovered(), f.started), mergeWithin):
 			back = true
 		}
@@ -124,6 +129,7 @@ func afterRepair(f *facts) incident.Instruction {
 	}
 
 	missing, stopped := nonMembers(f), peersWith(f, corosyncStopped)
+	obstacle, blocked := lastObstacle(f, missing)
 
 	switch {
 	case !f.daemon.fresh:
@@ -132,11 +138,34 @@ func afterRepair(f *facts) incident.Instruction {
 		return incident.Instruction{Action: incident.ActionFindCause}
 	case len(stopped) > 0 && len(stopped) == len(missing):
 		return reviveInstruction(f, idsOf(stopped))
+	case blocked:
+		return incident.Instruction{Action: incident.ActionRepair, Target: obstacle, Avoid: incident.AvoidCorosyncRestart}
 	case f.within(recovered, mergeWithin), recovered.IsZero():
 		return incident.Instruction{Action: incident.ActionAwaitRing}
 	}
 
 	return incident.Instruction{Action: incident.ActionRepairLostLinks, Avoid: incident.AvoidCorosyncRestart}
+}
+
+// lastObstacle returns a dead path between another member and a missing node that this node reaches. It keeps that node
+// out of the ring, however long one waits.
+func lastObstacle(f *facts, missing []NodeRef) (incident.Target, bool) {
+	for _, outside := range missing {
+		for _, member := range f.daemon.members {
+			if member != f.local.ID && pairNow(f, member, outside.ID) == incident.PairLost && corosyncAnswers(f, outside.ID) {
+				return incident.Target{Kind: incident.TargetPath, Nodes: f.refs([]uint32{member}), Across: []NodeRef{outside}, Link: incident.AllLinks}, true
+			}
+		}
+	}
+
+	return incident.Target{}, false
+}
+
+// corosyncAnswers reports whether a peer answers this node's probes, and says that its Corosync runs.
+func corosyncAnswers(f *facts, node uint32) bool {
+	p := f.peer(node)
+
+	return p != nil && !p.out && f.current(p.view) && p.view.Corosync
 }
 
 // cutOffToo reports whether one of some nodes could not join the others even if its Corosync ran.

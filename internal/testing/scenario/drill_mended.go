@@ -1,12 +1,23 @@
 package scenario
 
-import "time"
+import (
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+)
 
 // MendedDrills returns drills that a series has generated, and in which an agent was wrong. They are written out, so that
 // they stay the same when the generator changes. Their Seed only guides the administrator and Proxmox VE.
 func MendedDrills() []Drill {
 	small := Cluster{Sites: []int{2, 1}, Links: 1}
 	six := Cluster{Sites: []int{6}, Links: 2}
+	pair := Cluster{Sites: []int{2}, Links: 1, Device: &Device{"ffsplit", "highest"}}
+	threeSites := Cluster{Sites: []int{1, 2, 1}, Links: 1}
+	halves := Cluster{Sites: []int{2, 2}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
+
+	cutOff := func(c Cluster, node uint32) Fault {
+		return c.Between([]uint32{node}, c.without([]uint32{node}), AllLinks, 1)
+	}
 
 	return []Drill{
 		{
@@ -14,10 +25,26 @@ func MendedDrills() []Drill {
 			Steps: []Step{{Fault: small.Between(small.site("b"), small.site("a"), AllLinks, 0.2)}},
 		},
 		{
+			Name: "a closed port is no broken path", Seed: 7075, Cluster: pair, Armed: []uint32{1}, Conduct: Obeys,
+			CarriesOut: incident.ActionStartOrRepair,
+			Steps:      []Step{{Fault: pair.Stop(Qnetd, 0)}, {After: 3200 * time.Millisecond, Fault: pair.PowerOff([]uint32{2})}},
+		},
+		{
 			Name: "a path dies inside the side that keeps quorum", Seed: 7010, Cluster: six, Conduct: Obeys,
 			Steps: []Step{
 				{Fault: six.PowerOff([]uint32{6})},
 				{After: 2300 * time.Millisecond, Fault: six.Between([]uint32{4}, []uint32{1}, AllLinks, 1)},
+			},
+		},
+		{
+			Name: "a repaired node stays outside the ring", Seed: 7035, Cluster: threeSites, Conduct: Obeys,
+			Steps: []Step{{Fault: cutOff(threeSites, 4)}, {After: 5500 * time.Millisecond, Fault: cutOff(threeSites, 3)}},
+		},
+		{
+			Name: "a repaired line uncovers a dead path", Seed: 7143, Cluster: halves, Armed: []uint32{1, 2, 3}, Conduct: Obeys,
+			Steps: []Step{
+				{Fault: halves.Between(halves.site("b"), halves.site("a"), AllLinks, 1)},
+				{After: 5800 * time.Millisecond, Fault: halves.Isolate([]uint32{1})},
 			},
 		},
 	}
