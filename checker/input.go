@@ -48,6 +48,9 @@ type Input struct {
 
 	// NoWatchdog says that this host has neither Proxmox VE nor SBD. The other nodes are taken to be like it.
 	NoWatchdog bool
+
+	// OnProxmox says that this host is a node of Proxmox VE, and FollowsProxmox that something fills the field Proxmox.
+	OnProxmox, FollowsProxmox bool
 }
 
 // Observation is what the prober has measured on one link to one peer.

@@ -42,6 +42,7 @@ func buildReport(
 		Mesh:      shared.mesh.rows,
 		Outcome:   f.split,
 		HA:        f.ha,
+		Proxmox:   buildProxmoxView(f),
 		Margin:    buildMargin(f),
 		Forecast:  f.in.Forecast,
 		Probes:    Probes{Authenticated: !f.in.Probing.Unauthenticated, Drops: slices.Clone(f.in.Probing.Drops)},
@@ -52,6 +53,7 @@ func buildReport(
 	}
 	r.Severity = worstSeverity(&r)
 	r.Standing = buildStanding(f, &r)
+	nameMissing(&r)
 
 	return r, shared
 }

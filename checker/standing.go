@@ -52,6 +52,9 @@ type Standing struct {
 type Cabling struct {
 	DeviceKnown bool  `json:"device_known"`           // there is a quorum device, and the port of the path to it is known
 	DeviceLinks []int `json:"device_links,omitempty"` // the links that use that port
+
+	// UnknownLinks has the links below which no port was found. They may share one with any other.
+	UnknownLinks []int `json:"unknown_links,omitempty"`
 }
 
 // Parts of a Standing that package whatif defines.

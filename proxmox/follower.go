@@ -171,7 +171,8 @@ func (s Snapshot) keeping(earlier Snapshot) Snapshot {
 				s.Nodes[i].Online = Unknown
 			}
 		case PartGuests:
-			s.Placement = earlier.Placement
+			s.Placement, s.PlacedAt = earlier.Placement, earlier.PlacedAt
+			s.addUnclear(earlier.Unclear...)
 			for i := range s.Guests {
 				s.Guests[i].outdate()
 			}

@@ -41,7 +41,11 @@ func Merge(sources ...Snapshot) Snapshot {
 		if m.GuestGroups == nil {
 			m.GuestGroups = s.GuestGroups
 		}
-		m.Placement = cmp.Or(m.Placement, s.Placement)
+		if m.Placement == nil {
+			m.Placement, m.PlacedAt = s.Placement, s.PlacedAt
+		}
+		m.HAVersion = cmp.Or(m.HAVersion, s.HAVersion)
+		m.addUnclear(s.Unclear...)
 		if m.CephMonitors == nil {
 			m.CephMonitors = s.CephMonitors
 		}

@@ -14,6 +14,9 @@ type Snapshot struct {
 	Views   []View  // quorum according to each source
 	Faults  []Fault // errors while reading
 
+	// Unclear has what was read, but not understood, or contradicts the rest.
+	Unclear []Missing
+
 	// PartMembers
 	Standalone    Tri    // the node is not in a cluster
 	ClusterName   string // "" if unknown or standalone
@@ -36,6 +39,8 @@ type Snapshot struct {
 	// These come only from a node's files.
 	GuestGroups  []GuestGroup  // the guests that may run, by where they could start; nil: unknown
 	Placement    *Placement    // what decides where HA takes them; nil: unknown
+	PlacedAt     time.Time     // when Placement was read
+	HAVersion    string        // of the package pve-ha-manager; "": unknown
 	CephMonitors []CephMonitor // in /etc/pve/ceph.conf
 }
 
@@ -239,6 +244,7 @@ func (s *Snapshot) Settle() {
 	if s.Placement != nil {
 		s.Placement = s.placement()
 	}
+	s.noteUnclearStates()
 }
 
 // Tri is a truth value that may be unknown.

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/placement"
 )
 
 // State is the state of a cluster.
@@ -56,6 +57,21 @@ func (c Cluster) node(i int) checker.Node {
 	return n
 }
 
+// placementOf gives each node four guests that can run anywhere. HA manages three of them.
+func placementOf(nodes []checker.Node) *placement.Cluster {
+	c := &placement.Cluster{Policy: placement.Conditional, Workers: 4}
+	for _, n := range nodes {
+		id := func(i uint32) string { return fmt.Sprint("vm:", 100*n.ID+i) }
+
+		c.Nodes = append(c.Nodes, placement.Node{Name: n.Name})
+		c.Guests = append(c.Guests,
+			placement.Group{Situation: placement.Situation{Node: n.Name, State: placement.Started}, IDs: []string{id(0), id(1), id(2)}},
+			placement.Group{Situation: placement.Situation{Node: n.Name}, IDs: []string{id(3)}})
+	}
+
+	return c
+}
+
 // far reports whether a node is behind the faults.
 func (c Cluster) far(n checker.Node) bool {
 	return n.Site == c.Prefix+"b" || c.Sites == 1 && int(n.ID) == c.Nodes
@@ -85,6 +101,8 @@ func (c Cluster) Report(at time.Time, state State) *checker.Report {
 		r.HA.Nodes = append(r.HA.Nodes, checker.HANode{Name: n.Name, Armed: checker.Yes, Counting: checker.No, Guests: 4})
 	}
 	r.Node = r.Cluster.Nodes[0].NodeRef
+	r.HA.Placement = placementOf(r.Cluster.Nodes)
+	r.Proxmox = &checker.ProxmoxView{HAVersion: "5.2.0"}
 	r.Quorum = checker.Quorum{
 		Known: true, Quorate: true, Provider: "corosync_votequorum", Expected: nodes, Highest: nodes, Total: nodes, Needed: nodes/2 + 1,
 		SpareKnown: true, SpareVotes: (nodes - 1) / 2, SpareNodes: (nodes - 1) / 2,

@@ -44,6 +44,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.Standing {
 	}
 
 	s := &checker.Standing{State: checker.Safe, Ground: checker.GroundNone, Next: []checker.NextFailure{}, Present: present}
+	s.Cabling = &checker.Cabling{DeviceKnown: c.Device}
 	switch state {
 	case Healthy:
 		s.Reason = units.TextOf(fmt.Sprintf("any %d nodes may fail, but not site a", r.Quorum.SpareNodes))

@@ -4,8 +4,21 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
+
+// LinksWithoutPort returns the links below which no port is known, as with Open vSwitch, a tunnel or a routed fabric.
+// SharedPorts may lack them although they share one.
+func LinksWithoutPort(conf *corosync.Config, interfaces []nic.Interface) (links []int) {
+	for _, l := range conf.Links {
+		if !slices.ContainsFunc(interfaces, func(i nic.Interface) bool { return i.Link == l.Number && len(i.Ports) > 0 }) {
+			links = append(links, l.Number)
+		}
+	}
+
+	return links
+}
 
 // SharedPorts returns the links that stop together when one port fails, by the name of that port. A bond survives the
 // failure of a member, so links over a bond are listed under the names of all its ports.

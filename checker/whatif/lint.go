@@ -53,6 +53,9 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 		if f.config != nil && len(f.config.Nodes) > 1 && len(host.Sites) == 0 {
 			f.Unknown = []string{SitesUnknown + "; 'quorumwatch plan --site a=NODE,NODE' does that"}
 		}
+		if host.Config = f.config; f.config != nil {
+			f.Unknown = append(f.Unknown, lint.Unknown(host)...)
+		}
 	case serious[0].Severity == incident.Critical:
 		f.Answer, f.Text = Bad, refusal(problems)
 	default:

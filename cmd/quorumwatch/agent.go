@@ -196,6 +196,7 @@ func agentConfig(c config.Config, log zerolog.Logger) (agent.Config, error) {
 		Login: proxmoxLogin(),
 		Page:  pageURL(c.Web, hostname, measure.OnProxmox()),
 	}
+	full.OnProxmox = measure.OnProxmox()
 	full.NoWatchdog = full.Proxmox == nil && measure.Watchdog() == "none"
 	if c.StateDir != "" && c.Trace.Files > 0 {
 		full.Trace.Dir = filepath.Join(c.StateDir, "traces")

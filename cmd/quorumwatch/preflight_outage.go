@@ -74,6 +74,7 @@ func (r *preflightRun) askOutage(ctx context.Context, q preflight.Question, ownN
 	}
 
 	state.HasCeph = file != ""
+	state.NoCeph = file == "" && !r.agent.named()
 	state.IgnoreGuests = ignoreGuests
 
 	return state.Ask(q)

@@ -13,15 +13,16 @@ import (
 // devicePath stands for the path to the quorum device where the number of a link is expected.
 const devicePath = -1
 
-// cabling finds the links whose ports also carry the path to the quorum device. ring has the interfaces of the links.
+// cabling finds the links whose ports are unknown, and those whose ports also carry the path to the quorum device. ring has
+// the interfaces of the links.
 func (h *hostFacts) cabling(ctx context.Context, p *plan, ring []nic.Interface) *checker.Cabling {
 	if len(ring) == 0 {
 		return nil
 	}
 
-	cabling := &checker.Cabling{}
+	cabling := &checker.Cabling{UnknownLinks: lint.LinksWithoutPort(p.config, ring)}
 	towards := h.deviceInterfaces(ctx, p)
-	cabling.DeviceKnown = len(towards) > 0
+	cabling.DeviceKnown = len(towards) > 0 && !slices.ContainsFunc(towards, func(i nic.Interface) bool { return len(i.Ports) == 0 })
 
 	for _, links := range lint.SharedPorts(slices.Concat(ring, towards)) {
 		if links[0] == devicePath {

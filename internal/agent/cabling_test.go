@@ -45,6 +45,7 @@ func TestCablingAndCeph(t *testing.T) {
 				i.Name = "eno1.7"
 				i.Below = []string{"eno1"}
 			}
+			i.Ports = []nic.Port{{Name: strings.TrimSuffix(i.Name, ".7")}}
 			out = append(out, i)
 		}
 		return out, nil

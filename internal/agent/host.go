@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/dpkg"
 	"github.com/quorumwatch/quorumwatch/internal/base/kernelclock"
 	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
@@ -66,7 +68,7 @@ func (h *hostFacts) Latest() *machineFacts { return h.newest.Load() }
 
 func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 	h.planner.await(ctx)
-	installed := host.Package{Name: "corosync"}
+	installed := dpkg.Package{Name: "corosync"} // Only that shows which fixes Proxmox has added.
 
 	for {
 		if p := h.planner.Latest(); p != nil {
@@ -76,7 +78,7 @@ func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 				cabling:    h.cabling(ctx, p, ring),
 				unsynced:   h.clockUnsynchronized(),
 				key:        host.LintKey(cmp.Or(p.settings.KeyFile, p.config.KeyFile)),
-				corosync:   installed.Version(),
+				corosync:   installed.Version(os.DirFS("/")),
 			})
 		}
 

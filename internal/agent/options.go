@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/agent/record"
 	"github.com/quorumwatch/quorumwatch/internal/agent/server"
@@ -47,6 +48,12 @@ type Config struct {
 
 	// NoWatchdog says that this host has neither Proxmox VE nor SBD, so that a node without quorum is not reset.
 	NoWatchdog bool
+
+	// OnProxmox says that this host is a node of Proxmox VE, even if the agent does not follow it.
+	OnProxmox bool
+
+	// Cabling is that of a simulated node, which has no Host.
+	Cabling *checker.Cabling
 }
 
 // Trace configures the record of the paths.

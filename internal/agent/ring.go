@@ -19,6 +19,8 @@ type ring struct {
 	expectations *expectations
 	weak         weakPoints
 	firewall     firewall
+	onProxmox    bool
+	cabling      *checker.Cabling // of a simulated node
 	log          zerolog.Logger
 }
 
@@ -29,6 +31,8 @@ func newRing(c Config, guard *portGuard, past func() []history.Point) *ring {
 		expectations: newExpectations(),
 		weak:         weakPoints{proxmox: c.Proxmox != nil, probePort: c.Probe.Port},
 		firewall:     firewall{guard: guard, port: c.Probe.Port},
+		onProxmox:    c.OnProxmox,
+		cabling:      c.Cabling,
 		log:          c.Log,
 	}
 }
@@ -43,6 +47,8 @@ func (r *ring) complete(in *checker.Input, m *merged, facts *machineFacts, route
 	in.Expected = r.expectations.Latest(in.Now)
 	in.Lint = r.weak.found
 	in.Ports = r.weak.ports
+	in.OnProxmox, in.FollowsProxmox = r.onProxmox, r.weak.proxmox
+	in.Cabling = r.cabling
 	if facts != nil {
 		in.Cabling = facts.cabling
 	}

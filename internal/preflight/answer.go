@@ -52,6 +52,9 @@ type Answer struct {
 
 	// Steps shut the whole cluster down and start it again, if the question names all its members.
 	Steps []Step `json:"steps,omitempty"`
+
+	// HAVersion is that of pve-ha-manager on the node that answers, which the Steps fit. It is empty if that is unknown.
+	HAVersion string `json:"ha_version,omitempty"`
 }
 
 // Check is one piece of evidence.

@@ -81,6 +81,8 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 
 	a.Guests = s.prospects(action)
 	a.Steps = s.shutdownSteps(action)
+	a.HAVersion = s.haVersion()
+	awaited := s.awaited(action, a.Guests)
 
 	switch {
 	case cost.MayFail == checker.No, cost.Ceph == whatif.CephLost, cost.Doubt == whatif.DoubtFailing, cost.Doubt == whatif.DoubtRing:
@@ -95,6 +97,10 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 		a.Verdict, a.Reason = No, s.forbidden(action)
 	case !cost.Harmless():
 		a.Verdict = Unknown
+	case awaited != "":
+		a.Verdict, a.Reason = Unknown, sentence(awaited)+" Ask again, or use --wait."
+
+		return nil
 	case slices.ContainsFunc(a.Checks, func(c Check) bool { return c.Mark == Condition }):
 		a.Verdict = Conditional
 	}

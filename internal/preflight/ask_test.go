@@ -41,7 +41,7 @@ func confOf(t testing.TB, r *checker.Report, device bool) whatif.Cluster {
 }
 
 // answer asks a question, and returns the answer with its text. That must have at most 15 lines.
-func answer(t *testing.T, s *State, q Question) (*Answer, string) {
+func answer(t testing.TB, s *State, q Question) (*Answer, string) {
 	t.Helper()
 
 	a, err := s.Ask(q)
@@ -81,7 +81,11 @@ func TestAsk(t *testing.T) {
 	ceph := func(r *report) {
 		r.Standing.Ceph = &whatif.Ceph{Monitors: []whatif.Monitor{{Node: "a1"}, {Node: "a2"}, {Node: "b1"}}}
 	}
-	guests := func(groups ...proxmox.GuestGroup) func(*report) { return func(r *report) { r.HA.GuestGroups = groups } }
+
+	// An agent of release 0.3 has only groups of guests.
+	guests := func(groups ...proxmox.GuestGroup) func(*report) {
+		return func(r *report) { r.HA.GuestGroups, r.HA.Placement, r.Proxmox = groups, nil, nil }
+	}
 	replicated := guests(
 		proxmox.GuestGroup{Node: "a1", Managed: true, Tie: proxmox.TieDisk, Elsewhere: []string{"a2"}, Count: 1, First: []string{"vm:100"}},
 		proxmox.GuestGroup{Node: "a1", Count: 2, First: []string{"vm:204", "ct:207"}},
@@ -125,7 +129,11 @@ func TestAsk(t *testing.T) {
 			"the port of the device is unknown", func(r *report) { r.Standing.Cabling = &checker.Cabling{} },
 			Question{Link: "0"}, Conditional, "It is unknown whether the path",
 		},
-		{"guests that can move", replicated, stop("a1"), Yes, "3 guests on a1. HA manages 1, but this agent does not see whether it can move them. Migrate vm:204 and ct:207 yourself."},
+		{
+			"the port of a link is unknown", func(r *report) { r.Standing.Cabling.UnknownLinks = []int{1} },
+			Question{Link: "0", At: "a1"}, Conditional, "The port of link 1 is unknown on a1.",
+		},
+		{"guests that may move", replicated, stop("a1"), Conditional, "3 guests on a1. HA manages 1, but this agent does not see whether it can move them. Migrate vm:204 and ct:207 yourself."},
 		{"a guest and its replica", replicated, Question{Site: "a"}, Conditional, "1 cannot start elsewhere: vm:100 (local storage)."},
 		{
 			"a replica that is off", both(replicated, func(r *report) { r.Standing.Present.Absent = []uint32{2} }),
@@ -153,6 +161,7 @@ func TestAsk(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			r := checkertest.Report(now, checkertest.Healthy, 4, 2)
+			r.Standing.Cabling.DeviceKnown = true
 			test.change(r)
 
 			s, err := FromReport(confOf(t, r, true), r, now)
@@ -177,7 +186,7 @@ func TestLongestAnswer(t *testing.T) {
 	}
 	s.Ceph = &Ceph{Text: strings.Repeat("a line\n", 20)}
 
-	if a, text := answer(t, s, stop("a1")); len(a.Checks) != 7 || len(a.MustHold) == 0 || a.Next == "" {
+	if a, text := answer(t, s, stop("a1")); len(a.Checks) != 8 || len(a.MustHold) == 0 || a.Next == "" {
 		t.Errorf("the answer is not the longest:\n%s", text)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Ceph is what Ceph says about a question.
@@ -31,12 +32,14 @@ func (s *State) checkCeph(action whatif.Action) Check {
 	monitors := s.cluster.Ceph
 	onDevice := monitors != nil && slices.ContainsFunc(monitors.Monitors, func(m whatif.Monitor) bool { return m.WithDevice })
 
-	switch {
+	switch missing := s.missing(proxmox.TopicCeph); {
 	case s.Ceph != nil:
 		marks := map[checker.Tri]Mark{checker.Yes: Fine, checker.Unknown: Condition, checker.No: Refusal}
 		return Check{"ceph", marks[s.Ceph.OK], s.Ceph.Text}
 	case action.Device && onDevice:
 		return Check{"ceph", Condition, "A monitor of Ceph runs on this server. Check that all others are in its quorum: ceph mon stat."}
+	case missing != "" && !s.NoCeph:
+		return Check{"ceph", Condition, "It is unknown whether this concerns Ceph: " + missing + "."}
 	case action.Device, monitors == nil && !s.HasCeph:
 		return Check{}
 	case len(action.Links) > 0:

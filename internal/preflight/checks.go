@@ -23,6 +23,7 @@ func (s *State) checks(action whatif.Action) ([]Check, error) {
 		all = append(all, Check{"agent", Condition, text})
 	} else {
 		all = append(all, s.checkPorts(action), s.checkMargin(), s.checkStanding())
+		all = append(all, s.checkHA(action))
 		all = append(all, s.checkGuests(action)...)
 	}
 	all = append(all, s.checkCeph(action))
@@ -50,7 +51,9 @@ func (s *State) checkNodes(action whatif.Action) (Check, error) {
 	}
 
 	absent := s.cluster.Present.Absent
-	switch {
+	switch unplaced := s.unplaced(action); {
+	case len(unplaced) > 0:
+		return Check{"nodes", Condition, "The site of " + s.names(unplaced) + " is unknown. The answer holds only if that is another one."}, nil
 	case len(without(absent, action.Stop)) > 0:
 		return Check{"nodes", Condition, "Not in the membership: " + s.names(absent) + "."}, nil
 	case len(absent) > 0:
@@ -58,6 +61,17 @@ func (s *State) checkNodes(action whatif.Action) (Check, error) {
 	}
 
 	return Check{"nodes", Fine, "All nodes are members."}, nil
+}
+
+// unplaced returns the members that may belong to the site of an action, because they have none.
+func (s *State) unplaced(action whatif.Action) (ids []uint32) {
+	for _, n := range s.cluster.Nodes {
+		if action.Site != "" && n.Site == "" {
+			ids = append(ids, n.ID)
+		}
+	}
+
+	return without(ids, s.cluster.Present.Absent)
 }
 
 func (s *State) checkLinks() Check {
@@ -72,7 +86,7 @@ func (s *State) checkLinks() Check {
 	case len(troubles) > 0:
 		return Check{"links", Condition, "Faulty: " + phrase.Few(troubles) + "."}
 	case len(s.cluster.Present.Unobserved) > 0:
-		return Check{"links", Unseen, "No link is known to be down, but some paths between other nodes are not measured."}
+		return Check{"links", Condition, "No link is known to be down, but some paths between other nodes are not measured."}
 	}
 
 	return Check{"links", Fine, "All links are up between all members."}
@@ -115,7 +129,7 @@ func (s *State) checkDevice(action whatif.Action) Check {
 	case len(p.NoDevice) > 0:
 		return Check{"device", Condition, "The quorum device is lost for " + s.names(p.NoDevice) + "."}
 	case len(p.DeviceUnknown) > 0:
-		return Check{"device", Unseen, "The state of the quorum device is unknown for " + s.names(p.DeviceUnknown) + "."}
+		return Check{"device", Condition, "The state of the quorum device is unknown for " + s.names(p.DeviceUnknown) + "."}
 	case action.Site != "" && action.Site == p.DeviceNear:
 		return Check{"device", Note, "All members reach the quorum device, but its server seems to be at this site."}
 	case len(action.Stop) > 0:

@@ -7,17 +7,20 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/placement"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Commands of Proxmox VE (CLI/ha_manager.pm, CLI/pvenode.pm).
 const (
 	armHA      = "ha-manager crm-command arm-ha"
-	disarmHA   = "ha-manager crm-command disarm-ha ignore"
 	stopGuests = "pvenode stopall"
 
 	// awaitOnline outlasts the rounds of the manager, the LRM and the manager again that end a maintenance. A guest that
 	// is started sooner is migrated away while it is still stopped, even to a node that cannot start it.
 	awaitOnline = "sleep 60"
+
+	// awaitGuests lets HA begin to move and start guests before it is disarmed, which waits for their migrations.
+	awaitGuests = "sleep 60"
 )
 
 func haManager(words ...string) string {
@@ -30,6 +33,10 @@ func haManager(words ...string) string {
 }
 
 func setState(id, state string) string { return haManager("set", id, "--state", state) }
+
+func disarmHA(mode placement.DisarmMode) string {
+	return haManager("crm-command", "disarm-ha", string(mode))
+}
 
 func maintenance(change, node string) string {
 	return haManager("crm-command", "node-maintenance", change, node)
@@ -44,7 +51,7 @@ func (s *State) commands(action whatif.Action) (next, afterwards string) {
 
 	c := s.placement()
 	if c == nil {
-		if len(action.Stop) == 1 && s.isArmed(action.Stop) && len(stopping) == 1 && !s.hasTiedGuests(stopping[0]) {
+		if len(action.Stop) == 1 && len(stopping) == 1 && s.isArmed(action.Stop) && s.maintenanceHelps(stopping[0]) {
 			return maintenance("enable", stopping[0]), maintenance("disable", stopping[0])
 		}
 
@@ -52,16 +59,20 @@ func (s *State) commands(action whatif.Action) (next, afterwards string) {
 	}
 
 	all := s.prospects(action)
+	if len(all.onForeignStorage()) > 0 {
+		return "", ""
+	}
+
 	mayBlock := slices.ContainsFunc(all, func(p placement.Prospect) bool { return p.Reboot.MayBlock() })
 	managed := slices.ContainsFunc(all, func(p placement.Prospect) bool { return p.Maintenance != "" })
 
 	// A disarmed manager ignores the request for maintenance. The administrator had a reason to disarm it.
-	var arm []string
+	var arm, disarm []string
 	if c.Disarm != "" {
 		if !mayBlock {
 			return "", ""
 		}
-		arm = []string{armHA}
+		arm, disarm = []string{armHA}, []string{awaitGuests, disarmHA(c.Disarm)}
 	}
 
 	var enable, disable []string
@@ -80,7 +91,14 @@ func (s *State) commands(action whatif.Action) (next, afterwards string) {
 		disable = append(disable, awaitOnline)
 	}
 
-	return inTurn(arm, remedies, enable), inTurn(disable, restarts)
+	return inTurn(arm, remedies, enable), inTurn(disable, restarts, disarm)
+}
+
+// maintenanceHelps reports whether maintenance is the next step for a node about whose guests the agent knows little.
+func (s *State) maintenanceHelps(node string) bool {
+	doubted := s.report.HA.Placement != nil || s.missing(proxmox.TopicHA) != ""
+
+	return !doubted && !s.isDisarmed() && !s.hasTiedGuests(node)
 }
 
 // remediesOf returns the commands that keep guests from blocking, and those that start them again.

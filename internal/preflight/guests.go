@@ -47,7 +47,7 @@ func byReason(all map[placement.Reason]guests) string {
 
 // placement returns what decides where guests go, as far as Corosync's membership agrees. It is nil if that is unknown.
 func (s *State) placement() *placement.Cluster {
-	if s.report == nil || s.report.HA == nil || s.report.HA.Placement == nil {
+	if s.report == nil || s.report.HA == nil || s.report.HA.Placement == nil || s.guestDoubt() != "" {
 		return nil
 	}
 
@@ -124,10 +124,18 @@ func (all prospects) explained(reasonOf func(placement.Prospect) placement.Reaso
 // checkGuests says where the guests of the stopping nodes can go, and what a reboot would do to them now.
 func (s *State) checkGuests(action whatif.Action) []Check {
 	if s.placement() == nil {
-		return []Check{s.checkGuestGroups(action)}
+		return []Check{s.checkUnplacedGuests(action)}
 	}
 
 	all := s.prospects(action)
+	if unread := s.awaited(action, all); unread != "" {
+		return []Check{{"guests", Condition, sentence(unread)}}
+	}
+	if foreign := all.onForeignStorage(); len(foreign) > 0 {
+		const text = "It is unknown whether %v can leave: the agent does not know that kind of storage. Move the guests before the shutdown."
+		return []Check{{"guests", Condition, fmt.Sprintf(text, foreign)}}
+	}
+
 	stopping := s.stoppingMembers(action)
 	own := all.where(func(p placement.Prospect) bool { return p.Reason != placement.Arriving })
 

@@ -37,9 +37,6 @@ func (g guests) String() string {
 // checkGuestGroups is checkGuests for an older agent. Its report says where guests could start, but not what HA does.
 func (s *State) checkGuestGroups(action whatif.Action) Check {
 	ha := s.report.HA
-	if ha == nil || ha.GuestGroups == nil {
-		return s.countGuests(action)
-	}
 
 	var stopping, remaining []string
 	for _, n := range s.cluster.Nodes {
@@ -52,7 +49,6 @@ func (s *State) checkGuestGroups(action whatif.Action) Check {
 		}
 	}
 
-	disarmed := ha.State == string(proxmox.HADisarmed) || ha.State == string(proxmox.HADisarming)
 	var all, managed, manual guests
 	stuck := map[placement.Reason]guests{}
 	mayBlock := false
@@ -62,6 +58,7 @@ func (s *State) checkGuestGroups(action whatif.Action) Check {
 			continue
 		}
 		all.add(group)
+		mayBlock = mayBlock || group.Managed
 
 		hasHost := slices.ContainsFunc(group.Elsewhere, func(node string) bool { return slices.Contains(remaining, node) })
 		switch {
@@ -69,8 +66,7 @@ func (s *State) checkGuestGroups(action whatif.Action) Check {
 			same := stuck[placement.Reason(group.Tie)]
 			same.add(group)
 			stuck[placement.Reason(group.Tie)] = same
-			mayBlock = mayBlock || group.Managed
-		case group.Managed && !disarmed:
+		case group.Managed && !s.isDisarmed():
 			managed.add(group)
 		default:
 			manual.add(group)
@@ -89,32 +85,14 @@ func (s *State) checkGuestGroups(action whatif.Action) Check {
 	}
 
 	cannot := all.count - managed.count - manual.count
-	if cannot == 0 {
-		return Check{"guests", Note, text}
+	if cannot > 0 {
+		text += fmt.Sprintf(" %d cannot start elsewhere: %s.", cannot, byReason(stuck))
 	}
-
-	text += fmt.Sprintf(" %d cannot start elsewhere: %s.", cannot, byReason(stuck))
-	if s.IgnoreGuests && !mayBlock {
+	if !mayBlock && (cannot == 0 || s.IgnoreGuests) {
 		return Check{"guests", Note, text}
 	}
 
 	return Check{"guests", Condition, text}
-}
-
-// countGuests is checkGuests for an agent that has not read their configurations.
-func (s *State) countGuests(action whatif.Action) Check {
-	count := 0
-	for _, id := range action.Stop {
-		count += s.stakes[id].Guests
-	}
-	if count == 0 {
-		return Check{}
-	}
-
-	text := fmt.Sprintf("%s on %s. Move them first: the agent does not see whether they can start elsewhere.",
-		units.Count(count, "guest"), s.names(action.Stop))
-
-	return Check{"guests", Unseen, text}
 }
 
 // hasTiedGuests reports whether HA has a guest on a node that not every other node could start. It may block maintenance.

@@ -63,6 +63,7 @@ func TestGuestWords(t *testing.T) {
 		{"in error", []change{in(placement.Failed)}, Conditional, Yes, "does not move vm:100 in the state error"},
 		{"disarmed and frozen", []change{in(placement.Frozen), disarm(placement.Freeze)}, Conditional, Yes, "neither moves nor shuts down vm:100"},
 		{"disarmed and ignored", []change{disarm(placement.Ignore)}, Conditional, Conditional, "Next: " + armHA + " && " + enable},
+		{"and afterwards", []change{disarm(placement.Ignore)}, Conditional, Conditional, "disable a1 && sleep 60 && ha-manager crm-command disarm-ha ignore\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			r := checkertest.Report(now, checkertest.Healthy, 4, 2)
@@ -113,8 +114,8 @@ func TestCapturedRules(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	pve := c.snapshot(t)
-	_, text := answer(t, stateOf(t, &pve), stop("pve2"))
+	pve := read(t, c.host(t))
+	_, text := answer(t, c.stateOf(t, &pve), stop("pve2"))
 	for _, want := range []string{
 		"2 guests on pve2. HA cannot move vm:203 (HA rule). HA may fail to move vm:205 (storage that other nodes lack).",
 		"A shutdown would wait for ever for vm:203",

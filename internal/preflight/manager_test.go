@@ -4,6 +4,7 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path"
@@ -67,8 +68,8 @@ func readRecording(t *testing.T) (all []recorded) {
 	return all
 }
 
-// snapshot reads the cluster's files as an agent does.
-func (c *recorded) snapshot(t *testing.T) proxmox.Snapshot {
+// host returns the root directory of the first node that stops.
+func (c *recorded) host(t testing.TB) fstest.MapFS {
 	type object = map[string]any
 
 	host := fstest.MapFS{}
@@ -106,7 +107,13 @@ func (c *recorded) snapshot(t *testing.T) proxmox.Snapshot {
 	put(".rrd", status)
 	putJSON(".vmlist", object{"ids": ids})
 	putJSON(".members", object{"nodename": c.Stop[0], "cluster": object{"name": "c", "quorate": 1}, "nodelist": nodes})
+	host["var/lib/dpkg/status"] = &fstest.MapFile{Data: []byte("Package: pve-ha-manager\nVersion: 5.2.0\n")}
 
+	return host
+}
+
+// read reads a node's files as an agent does.
+func read(t *testing.T, host fs.FS) proxmox.Snapshot {
 	for {
 		// On a busy machine a reading may run out of time.
 		if s := pmxcfs.New(host).Read(t.Context()); len(s.Faults) == 0 || s.Faults[0].Kind != proxmox.Hanging {
@@ -116,13 +123,17 @@ func (c *recorded) snapshot(t *testing.T) proxmox.Snapshot {
 }
 
 // stateOf returns a healthy cluster with the nodes and guests of a Snapshot, as it arrives from an agent.
-func stateOf(t *testing.T, pve *proxmox.Snapshot) *State {
-	r := checkertest.Report(now, checkertest.Healthy, len(pve.Nodes), 1)
-	for i, n := range pve.Nodes {
-		lrm, _ := pve.HA.LRM(n.Name)
-		r.Cluster.Nodes[i].Name, r.Cluster.Nodes[i].Site = n.Name, ""
-		r.HA.Nodes[i] = checker.HANode{Name: n.Name, Armed: lrm.HoldsWatchdog()}
-		if n.Online == proxmox.No {
+func (c *recorded) stateOf(t testing.TB, pve *proxmox.Snapshot) *State {
+	r := checkertest.Report(now, checkertest.Healthy, len(c.Nodes), 1)
+	r.Proxmox = &checker.ProxmoxView{HAVersion: pve.HAVersion, Missing: pve.Missing(pve.At)}
+	r.HA = &checker.HA{Known: true, State: string(pve.HA.State), GuestGroups: pve.GuestGroups}
+
+	guests := pve.GuestCounts()
+	for i, name := range c.Nodes {
+		lrm, _ := pve.HA.LRM(name)
+		r.Cluster.Nodes[i].Name, r.Cluster.Nodes[i].Site = name, ""
+		r.HA.Nodes = append(r.HA.Nodes, checker.HANode{Name: name, Armed: lrm.HoldsWatchdog(), Guests: guests[name]})
+		if slices.Contains(c.Offline, name) {
 			r.Standing.Present.Absent = append(r.Standing.Present.Absent, r.Cluster.Nodes[i].ID)
 		}
 	}
@@ -131,8 +142,11 @@ func stateOf(t *testing.T, pve *proxmox.Snapshot) *State {
 	if err == nil {
 		err = json.Unmarshal(text, &r.HA.Placement)
 	}
-	if err != nil || r.HA.Placement == nil {
-		t.Fatal("no placement:", err, pve.Faults)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !pve.Known(proxmox.PartHA) {
+		r.HA = nil
 	}
 
 	s, err := FromReport(confOf(t, r, false), r, now)
@@ -165,8 +179,8 @@ func TestRecordedManager(t *testing.T) {
 	all := readRecording(t)
 	for _, c := range all {
 		t.Run(fmt.Sprint(c.Seed), func(t *testing.T) {
-			pve := c.snapshot(t)
-			s := stateOf(t, &pve)
+			pve := read(t, c.host(t))
+			s := c.stateOf(t, &pve)
 			s.IgnoreGuests = true
 
 			a, text := answer(t, s, stop(c.Stop...))
@@ -258,7 +272,13 @@ func (c *recorded) compareFence(t *testing.T, pve *proxmox.Snapshot, n tally) {
 
 // compareAdvice checks that the proposed commands are those that were carried out, and that they did their work.
 func (c *recorded) compareAdvice(t *testing.T, a *Answer) {
-	if a.Next == "" || a.Next != c.Advice.Next || a.Afterwards != c.Advice.Afterwards {
+	// An HA that was armed for the reboot is disarmed at the end. The recorded trial ends before that.
+	afterwards := c.Advice.Afterwards
+	if strings.HasPrefix(a.Next, armHA) {
+		afterwards += " && sleep 60 && " + disarmHA(c.disarmMode(t))
+	}
+
+	if a.Next == "" || a.Next != c.Advice.Next || a.Afterwards != afterwards {
 		t.Errorf("untried commands: %q and %q", a.Next, a.Afterwards)
 		return
 	}
@@ -279,6 +299,18 @@ func (c *recorded) compareAdvice(t *testing.T, a *Answer) {
 	}
 }
 
+// disarmMode returns the mode in which HA is disarmed, or "".
+func (c *recorded) disarmMode(t *testing.T) placement.DisarmMode {
+	var status struct {
+		Disarm struct{ Mode placement.DisarmMode }
+	}
+	if err := json.Unmarshal([]byte(c.Files["ha/manager_status"]), &status); err != nil {
+		t.Fatal(err)
+	}
+
+	return status.Disarm.Mode
+}
+
 // compareWhole does the same for the steps that shut down the whole cluster.
 func (c *recorded) compareWhole(t *testing.T, a *Answer) {
 	if a.Verdict != No || len(a.Steps) == 0 {
@@ -295,6 +327,14 @@ func (c *recorded) compareWhole(t *testing.T, a *Answer) {
 		case step.Command != "pvecm status":
 			commands = append(commands, step.Command)
 		}
+	}
+
+	// A disarmed HA is left so. The recorded trial has only the steps before that.
+	if mode := c.disarmMode(t); mode != "" {
+		if last := commands[len(commands)-1]; last != disarmHA(mode) {
+			t.Errorf("HA was disarmed, and the last step is %q", last)
+		}
+		commands = commands[:len(commands)-1]
 	}
 
 	if !slices.Equal(commands, c.Whole.Steps) {

@@ -37,6 +37,25 @@ func (s *State) cabling() *checker.Cabling {
 	return s.report.Standing.Cabling
 }
 
+// portDoubt returns a sentence if more may go down with a link than the agent sees, and otherwise "".
+func (s *State) portDoubt() string {
+	switch cabling := s.cabling(); {
+	case cabling == nil:
+		return "The agent does not see what else uses this link's port."
+	case len(cabling.UnknownLinks) > 0:
+		var links []string
+		for _, link := range cabling.UnknownLinks {
+			links = append(links, fmt.Sprint("link ", link))
+		}
+
+		return fmt.Sprintf("The port of %s is unknown on %s. Check that no other link goes down with this one.", units.List(links), s.report.Node.Name)
+	case s.cluster.Quorum.Device != nil && !cabling.DeviceKnown:
+		return "It is unknown whether the path to the quorum device uses this link's port."
+	}
+
+	return ""
+}
+
 // checkPorts says what shares a port with the link of an action.
 func (s *State) checkPorts(a whatif.Action) Check {
 	if len(a.Links) == 0 {
@@ -52,18 +71,20 @@ func (s *State) checkPorts(a whatif.Action) Check {
 	}
 
 	own := s.report.Node
-	cabling := s.cabling()
 
-	switch {
-	case len(users) > 1 && a.At == own.ID:
-		return Check{"ports", Note, fmt.Sprintf("On %s, %s share a port, and go down together.", own.Name, units.List(users))}
+	switch doubt := s.portDoubt(); {
 	case len(users) > 1:
-		text := fmt.Sprintf("On %s, %s share a port. They are taken to go down together, on other nodes too.", own.Name, units.List(users))
+		text := fmt.Sprintf("On %s, %s share a port, and go down together.", own.Name, units.List(users))
+		if a.At != own.ID {
+			text = fmt.Sprintf("On %s, %s share a port. They are taken to go down together, on other nodes too.", own.Name, units.List(users))
+		}
+		if doubt != "" {
+			return Check{"ports", Condition, text + " " + doubt}
+		}
+
 		return Check{"ports", Note, text}
-	case cabling == nil:
-		return Check{"ports", Unseen, "The agent does not see what else uses this link's port."}
-	case s.cluster.Quorum.Device != nil && !cabling.DeviceKnown:
-		return Check{"ports", Condition, "It is unknown whether the path to the quorum device uses this link's port."}
+	case doubt != "":
+		return Check{"ports", Condition, doubt}
 	case a.At == own.ID:
 		return Check{"ports", Fine, fmt.Sprintf("On %s, nothing else of Corosync uses the port of %s.", own.Name, users[0])}
 	}

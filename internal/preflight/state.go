@@ -18,6 +18,7 @@ import (
 type State struct {
 	Ceph    *Ceph // nil: it was not asked
 	HasCeph bool  // the cluster has Ceph, even if no agent says so
+	NoCeph  bool  // this node has no ceph.conf, so the agent need not have read one
 
 	IgnoreGuests bool   // guests that cannot start elsewhere are no condition
 	Agent        string // the URL at which the report was read, for links; may be empty

@@ -43,6 +43,9 @@ func parseMigration(text string) proxmox.MigrationConfig {
 	return m
 }
 
+// shutdownPolicies are those of HA/LRM.pm shutdown_request.
+var shutdownPolicies = []placement.Policy{placement.Conditional, placement.Migrate, "freeze", "failover"}
+
 // parseHASettings parses what datacenter.cfg says about the moves of HA: "ha: shutdown_policy=migrate", "max_workers: 2"
 // and "crs: ha=dynamic,ha-auto-rebalance=1". It returns nil if that is unknown.
 func parseHASettings(text string) *proxmox.Placement {

@@ -3,7 +3,6 @@ package pmxcfs
 import (
 	"cmp"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,15 +20,17 @@ type guest struct {
 
 const (
 	statusFor = time.Minute // how long a guest's status is valid; pvestatd reports it every 10 s
-	maxNames  = 100         // guest configurations that one pass reads for their names; the following passes read the others
+
+	// configsFor is how long one pass reads configurations of guests. The next pass reads on.
+	configsFor = deadline / 3
 )
 
-// readGuests reads the list of guests, their names and whether they run. known contains the guests of earlier passes by id; their
-// configurations are read again only if they have changed.
+// readGuests reads the list of guests, whether they run, and their configurations. known contains the guests of earlier
+// passes by id; their configurations are read again only if they have changed.
 func (p *pass) readGuests(known map[int]guest) {
 	const name = pveDir + "/.vmlist"
 	data, ok := p.file(proxmox.PartGuests, name)
-	if !ok {
+	if !ok || len(data) == 0 { // pmxcfs writes a version into it even without guests.
 		return
 	}
 	guests, err := parseVMList(data)
@@ -37,42 +38,67 @@ func (p *pass) readGuests(known map[int]guest) {
 		p.Faults = append(p.Faults, faultOf(proxmox.PartGuests, name, err))
 		return
 	}
-	earlier := maps.Clone(known)
-	clear(known)
-	reads := 0
-	for _, g := range guests {
-		old, ok := earlier[g.ID]
-		if unchanged := ok && old.version == g.version && old.Node == g.Node; unchanged || reads == maxNames {
-			g.Name, g.Template = old.Name, old.Template
-			if ok {
-				known[g.ID] = old
-			}
-		} else {
-			reads++
-			p.readConfig(&g)
-			known[g.ID] = g
+	p.markRead(proxmox.PartGuests)
+	reported := p.readStatuses()
+
+	var due []*guest
+	for i := range guests {
+		g := &guests[i]
+		old := known[g.ID]
+		g.Name, g.Template = old.Name, old.Template
+		if status, ok := reported[g.ID]; ok {
+			status.applyTo(&g.Guest, p.At)
 		}
+
+		if old.needs != nil && old.version == g.version && old.Node == g.Node {
+			g.needs = old.needs
+		} else {
+			due = append(due, g)
+		}
+	}
+	p.readConfigs(due)
+
+	clear(known)
+	for _, g := range guests {
+		known[g.ID] = g
+		g.Name = cmp.Or(g.Name, reported[g.ID].name)
 		p.Guests = append(p.Guests, g.Guest)
 	}
-	p.markRead(proxmox.PartGuests)
+}
 
-	status, ok := p.file(proxmox.PartRunning, pveDir+"/.rrd")
-	if !ok || status == nil {
-		return
-	}
-	reported := parseRRD(string(status))
-	for i := range p.Guests {
-		g := &p.Guests[i]
-		if r, ok := reported[g.ID]; ok {
-			g.Name = cmp.Or(g.Name, r.name)
-			if p.At.Sub(r.at) <= statusFor {
-				g.Running = r.running
-			} else {
-				g.WasStopped = r.running == proxmox.No
-			}
-		}
+// readStatuses returns what pvestatd has reported, by the id of the guest.
+func (p *pass) readStatuses() map[int]guestStatus {
+	text, ok := p.file(proxmox.PartRunning, pveDir+"/.rrd")
+	if !ok || text == nil {
+		return nil
 	}
 	p.markRead(proxmox.PartRunning)
+
+	return parseRRD(string(text))
+}
+
+// readConfigs reads as many configurations as the time allows. A question about a node needs those of its running guests,
+// and most questions are about the node on which they are asked.
+func (p *pass) readConfigs(due []*guest) {
+	rank := func(g *guest) int {
+		switch {
+		case !g.MayRun():
+			return 2
+		case g.Node != p.View:
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(due, func(a, b *guest) int { return cmp.Compare(rank(a), rank(b)) })
+
+	start := time.Now()
+	for _, g := range due {
+		if time.Since(start) >= configsFor {
+			p.behind = true
+			return
+		}
+		p.readConfig(g)
+	}
 }
 
 // readConfig reads name, template and needs from a guest's configuration. A guest that has just moved has none here; the
@@ -138,6 +164,15 @@ type guestStatus struct {
 	name    string
 	running proxmox.Tri
 	at      time.Time
+}
+
+// applyTo sets whether a guest runs at a time.
+func (s guestStatus) applyTo(g *proxmox.Guest, now time.Time) {
+	if now.Sub(s.at) <= statusFor {
+		g.Running = s.running
+	} else {
+		g.WasStopped = s.running == proxmox.No
+	}
 }
 
 // parseRRD parses the guests of .rrd: "pve-vm-9.0/ID:uptime:name:status:template:ctime:...", "pve2.3-vm/ID" before Proxmox VE 9

@@ -115,11 +115,16 @@ func (p *pass) readRules() {
 	for _, s := range parseSections(string(rules)) {
 		if rule, known := proxmox.RuleFrom(s.Kind, s.ID, s.Keys); known {
 			p.Rules = append(p.Rules, rule)
+		} else {
+			p.unclear(proxmox.TopicPlacement, "ha/rules.cfg has a kind of rule that the agent does not know")
 		}
 	}
 	grouped := map[string][]string{}
 	for _, s := range parseSections(string(resources)) {
 		grouped[s.Keys["group"]] = append(grouped[s.Keys["group"]], s.Kind+":"+s.ID)
+		if len(p.Services) == 0 && p.HA.Master == "" && s.Keys["state"] != "ignored" {
+			p.unclear(proxmox.TopicHA, "HA has guests, but its manager has left no status")
+		}
 	}
 	for _, s := range parseSections(string(groups)) {
 		if s.Kind == "group" {

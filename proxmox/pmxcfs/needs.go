@@ -124,6 +124,11 @@ func (n *needs) add(key, value string) {
 	}
 }
 
+// namesStorage reports whether a guest has a volume on a storage that only storage.cfg can define. n may be nil.
+func (n *needs) namesStorage() bool {
+	return n != nil && slices.ContainsFunc(n.volumes, func(v volume) bool { return v.storage != "local" })
+}
+
 // bind notes something of the host with which no migration succeeds.
 func (n *needs) bind() {
 	n.hardware = true

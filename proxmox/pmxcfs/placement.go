@@ -31,6 +31,11 @@ type storage struct {
 // sharedKinds are shared without saying so (PVE/Storage/Plugin.pm SHARED_STORAGE).
 var sharedKinds = []string{"iscsi", "nfs", "cifs", "rbd", "cephfs", "iscsidirect", "glusterfs", "zfs", "drbd", "pbs"}
 
+// foreign reports whether a storage is of another maker's plug-in, which may count as shared without saying so.
+func (s storage) foreign() bool {
+	return s.kind != "" && !s.shared && !slices.Contains(copiedKinds, s.kind)
+}
+
 // readOffers reads the storages, replication jobs and mappings. It returns false if a file cannot be read.
 func (p *pass) readOffers() (o offers, ok bool) {
 	ok = true
@@ -100,6 +105,13 @@ func (p *pass) readPlacement(s *proxmox.Snapshot, known map[int]guest, settings 
 		offered.nodes = append(offered.nodes, n.Name)
 	}
 
+	if len(offered.storages) == 0 && slices.ContainsFunc(p.Guests, func(g proxmox.Guest) bool { return known[g.ID].needs.namesStorage() }) {
+		p.unclear(proxmox.TopicPlacement, "storage.cfg lacks the storages of the guests")
+	}
+	if settings != nil && !slices.Contains(shutdownPolicies, settings.Policy) {
+		p.unclear(proxmox.TopicPlacement, "datacenter.cfg has a shutdown_policy that the agent does not know")
+	}
+
 	p.GuestGroups = p.groupGuests(s, &offered, known)
 	if p.Placement = settings; settings != nil {
 		p.Placement.Guests = offered.groupByNeeds(p.Guests, known)
@@ -152,7 +164,14 @@ func (p *pass) groupGuests(s *proxmox.Snapshot, offered *offers, known map[int]g
 // readCeph reads the monitors in ceph.conf. If the file cannot be read, they stay as they were.
 func (p *pass) readCeph(earlier []proxmox.CephMonitor) {
 	p.CephMonitors = earlier
-	if text, ok := p.file(proxmox.PartConf, pveDir+"/ceph.conf"); ok {
-		p.CephMonitors = proxmox.ParseCephMonitors(string(text))
+
+	text, ok := p.file(proxmox.PartConf, pveDir+"/ceph.conf")
+	if !ok {
+		p.unclear(proxmox.TopicCeph, "ceph.conf was not read")
+		return
+	}
+
+	if p.CephMonitors = proxmox.ParseCephMonitors(string(text)); len(text) > 0 && len(p.CephMonitors) == 0 {
+		p.unclear(proxmox.TopicCeph, "ceph.conf names no monitor")
 	}
 }

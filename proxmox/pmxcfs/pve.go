@@ -17,6 +17,9 @@ import (
 type pass struct {
 	dir fs.FS
 	proxmox.Snapshot
+
+	// behind says that the time did not suffice for all configurations of guests.
+	behind bool
 }
 
 // pveDir is /etc/pve, below the root directory.
@@ -24,15 +27,15 @@ const pveDir = "etc/pve"
 
 // readPVE reads all files below /etc/pve that are due.
 func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
-	p := pass{r.host, proxmox.Snapshot{At: now}}
+	p := pass{dir: r.host, Snapshot: proxmox.Snapshot{At: now}}
 	if !p.readMembers() {
 		return p.Snapshot
 	}
 	p.readConf()
 	p.readHA(&r.manager)
-	if now.Sub(r.lists.At) >= listsEvery || r.lists.View != p.View {
+	if now.Sub(r.lists.At) >= listsEvery || r.lists.View != p.View || r.lists.behind {
 		monitors := r.lists.CephMonitors
-		r.lists = pass{r.host, proxmox.Snapshot{At: now, View: p.View}}
+		r.lists = pass{dir: r.host, Snapshot: proxmox.Snapshot{At: now, View: p.View}}
 		r.lists.readGuests(r.guests)
 		r.lists.readCeph(monitors)
 
@@ -47,9 +50,11 @@ func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
 	p.GuestGroups = r.lists.GuestGroups
 	if p.Known(proxmox.PartRules) {
 		p.Placement = r.manager.requests.applyTo(r.lists.Placement)
+		p.PlacedAt = r.lists.At
 	}
 	p.CephMonitors = r.lists.CephMonitors
 	p.Faults = append(p.Faults, r.lists.Faults...)
+	p.Unclear = append(p.Unclear, r.lists.Unclear...)
 	for _, part := range []proxmox.Part{proxmox.PartGuests, proxmox.PartRunning} {
 		p.Origins[part] = r.lists.Origins[part]
 	}
@@ -62,6 +67,13 @@ func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
 func (p *pass) markRead(parts ...proxmox.Part) {
 	for _, part := range parts {
 		p.Origins[part] = proxmox.Origin{Source: proxmox.FromFiles, At: p.At, View: p.View}
+	}
+}
+
+// unclear notes that a file leaves a topic open.
+func (p *pass) unclear(topic proxmox.Topic, text string) {
+	if m := (proxmox.Missing{Topic: topic, Text: text}); !slices.Contains(p.Unclear, m) {
+		p.Unclear = append(p.Unclear, m)
 	}
 }
 

@@ -77,6 +77,8 @@ func (o *offers) narrowStart(c *choice, guest int, n *needs) {
 		s := o.storages[v.storage]
 		switch {
 		case s.shared, v.generated:
+		case s.foreign():
+			c.doubt = placement.Storage
 		case v.replicated:
 			c.keep(placement.Disk, o.replicas[strconv.Itoa(guest)])
 		default:
@@ -128,6 +130,8 @@ func (o *offers) narrowMove(c *choice, g *proxmox.Guest, n *needs) {
 
 		switch {
 		case s.shared, v.generated:
+		case s.foreign():
+			c.doubt = placement.Storage
 		case v.image:
 			c.keep(placement.Image, nil)
 		case v.linked:
@@ -155,6 +159,7 @@ func (o *offers) needsOf(g *proxmox.Guest, n *needs) placement.Needs {
 		Cold:        n.cold || slices.ContainsFunc(n.mappings, func(name string) bool { return !o.liveMappings[name] }),
 		Lock:        n.lock,
 		LocalDisks:  slices.ContainsFunc(n.volumes, func(v volume) bool { return !v.image && !o.storages[v.storage].shared }),
+		Foreign:     slices.ContainsFunc(slices.Concat(n.volumes, n.idle), func(v volume) bool { return o.storages[v.storage].foreign() }),
 		Unthrottled: o.unthrottled[strconv.Itoa(g.ID)],
 	}
 }

@@ -8,13 +8,15 @@ import (
 	"io/fs"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/base/dpkg"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Reader reads a node's files. It is not safe for concurrent use.
 type Reader struct {
-	host    fs.FS
-	running chan proxmox.Snapshot // result of the goroutine that reads /etc/pve; nil: none is running
+	host      fs.FS
+	running   chan proxmox.Snapshot // result of the goroutine that reads /etc/pve; nil: none is running
+	haPackage dpkg.Package
 
 	// Only that goroutine uses these fields.
 	guests  map[int]guest
@@ -29,7 +31,9 @@ const (
 )
 
 // New returns a Reader. host is the machine's root directory, os.DirFS("/").
-func New(host fs.FS) *Reader { return &Reader{host: host, guests: map[int]guest{}} }
+func New(host fs.FS) *Reader {
+	return &Reader{host: host, haPackage: dpkg.Package{Name: "pve-ha-manager"}, guests: map[int]guest{}}
+}
 
 // Source returns FromFiles.
 func (r *Reader) Source() proxmox.Source { return proxmox.FromFiles }
@@ -66,6 +70,7 @@ func (r *Reader) Read(ctx context.Context) proxmox.Snapshot {
 	case <-ctx.Done():
 	}
 	addOwn(&s, own)
+	s.HAVersion = r.haPackage.Version(r.host)
 	return s
 }
 

@@ -155,6 +155,7 @@ func (d *Demo) addAgent(n corosync.Node) error {
 		ReadConf:   func() (string, []byte, error) { return confFile, d.conf, nil },
 		Daemon:     daemon,
 		Proxmox:    d.pve.node(n, daemon),
+		Cabling:    &checker.Cabling{DeviceKnown: d.config.Device}, // Each link and the device's path have a port of their own.
 		Probe:      agent.Probe{Network: host, NewPacer: host.NewPacer, Port: probe.DefaultPort, Knock: daemon.Knock},
 		Settings: agent.Settings{
 			Sites:    sites,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/agent"
+	"github.com/quorumwatch/quorumwatch/internal/base/placement"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -124,5 +125,26 @@ func (n *pveNode) snapshot(now time.Time, status corosync.Status, seen []proxmox
 			id++
 		}
 	}
+	s.Placement, s.PlacedAt, s.HAVersion = placementOf(&s), now, "5.2.0"
 	return s
+}
+
+// placementOf returns the guests of a Snapshot, all of which can run on any node.
+func placementOf(s *proxmox.Snapshot) *proxmox.Placement {
+	c := &proxmox.Placement{Policy: placement.Conditional, Workers: 2}
+	for _, n := range s.Nodes {
+		c.Nodes = append(c.Nodes, placement.Node{Name: n.Name, Away: n.Online == proxmox.No && s.Quorate == proxmox.Yes})
+	}
+
+	var grouper placement.Grouper
+	for _, g := range s.Guests {
+		sid, situation := g.SID(), placement.Situation{Node: g.Node}
+		if slices.ContainsFunc(s.Services, func(v proxmox.Service) bool { return v.SID == sid }) {
+			situation.State = placement.Started
+		}
+		grouper.Add(sid, situation)
+	}
+	c.Guests = grouper.Groups
+
+	return c
 }

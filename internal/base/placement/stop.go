@@ -45,6 +45,12 @@ type Prospect struct {
 	// Tie is why the nodes to which it can go could not start it as they are: it must take its disks along, or cannot go.
 	Tie Reason `json:"-"`
 
+	// Unread says that its fate depends on its configuration, which was not read.
+	Unread bool `json:"-"`
+
+	// Foreign says that it depends on a kind of storage that is not known.
+	Foreign bool `json:"-"`
+
 	// Risky says that HA may choose a node that could not start it after a power-off.
 	Risky  bool   `json:"-"`
 	Remedy Remedy `json:"-"`
@@ -124,6 +130,8 @@ func (c *Cluster) Stop(nodes []string) []Prospect {
 
 func (ch *choice) prospect(g *guest, stopping []string) Prospect {
 	p := Prospect{ID: g.id, Node: g.Node, Reboot: Stopped}
+	p.Unread = g.needs.Move.Doubt == Unread && g.State != Failed
+	p.Foreign = g.needs.Foreign && g.State != Failed
 
 	switch {
 	case ch.Disarm != "" && g.active():
@@ -220,7 +228,11 @@ func (ch *choice) remedy(g *guest, stopping []string) Remedy {
 	}
 
 	c := ch.candidates(g)
-	if fate, _ := ch.move(g, c); fate.Moves() {
+	fate, _ := ch.move(g, c)
+
+	// No guest is stopped because the agent has not read its configuration, or does not know its kind of storage.
+	unjudged := g.needs.Move.Doubt == Unread || g.needs.Foreign
+	if fate.Moves() || unjudged {
 		return Remedy{}
 	}
 
@@ -260,6 +272,30 @@ func (ch *choice) destination(g *guest, c candidates, stopping []string) string 
 
 	// A node with a replica saves the copy of the disks.
 	return cmp.Or(append(g.needs.Start.among(suitable), suitable...)...)
+}
+
+// InState returns the guests of some nodes that are in a state.
+func (c *Cluster) InState(state State, nodes []string) (ids []string) {
+	for _, group := range c.Guests {
+		if group.State == state && slices.Contains(nodes, group.Node) {
+			ids = append(ids, group.IDs...)
+		}
+	}
+	slices.SortFunc(ids, compareIDs)
+
+	return ids
+}
+
+// Locked returns the guests that HA runs, and cannot stop because a job has locked them.
+func (c *Cluster) Locked() (ids []string) {
+	for _, group := range c.Guests {
+		if group.State == Started && group.Needs != nil && group.Needs.Lock != "" {
+			ids = append(ids, group.IDs...)
+		}
+	}
+	slices.SortFunc(ids, compareIDs)
+
+	return ids
 }
 
 // Restless returns the guests that HA is trying to move. An LRM does not stop while it is the source or the target of one.

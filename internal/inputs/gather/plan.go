@@ -18,6 +18,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/inputs/pasted"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
 	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Plan is a question of the command plan. Its fields have the values of the flags with these names.
@@ -103,11 +104,14 @@ func (p *Plan) Input(ctx context.Context) (whatif.Input, error) {
 	if c.Conf.File != whatif.Planned && c.Conf.File != pasted.Derived {
 		host := measure.Here(c.Conf.File, c.Text)
 		in.Findings = lint.Check(host)
+		if p.reading.Report == nil {
+			p.notes = append(p.notes, lint.Unknown(host)...)
+		}
 		if watchdog == "" && p.Config == "" && host.Local != 0 {
 			watchdog = measure.Watchdog()
 		}
 		if host.Local != 0 && host.Proxmox {
-			c.Cluster = c.WithGuests(measure.Proxmox(ctx).GuestCounts())
+			p.addGuests(c, measure.Proxmox(ctx))
 		}
 	}
 	if changes := p.allChanges(c); changes.String() != "" {
@@ -128,6 +132,16 @@ func (p *Plan) Input(ctx context.Context) (whatif.Input, error) {
 		}
 	}
 	return in, nil
+}
+
+// addGuests gives the nodes their guests, if these were read.
+func (p *Plan) addGuests(c *whatif.Cluster, pve proxmox.Snapshot) {
+	if !pve.Known(proxmox.PartGuests) {
+		p.notes = append(p.notes, "the guests cannot be read from /etc/pve, so the answer lacks them and their traffic")
+		return
+	}
+
+	c.Cluster = c.WithGuests(pve.GuestCounts())
 }
 
 // findCluster returns the cluster that the question is about.
@@ -243,6 +257,9 @@ func (p *Plan) Cluster(ctx context.Context) (c whatif.Cluster, err error) {
 // Amend adds to an answer what Input has assumed about the cluster.
 func (p *Plan) Amend(r *whatif.Report, c *whatif.Cluster) {
 	r.Notes = append(r.Notes, p.notes...)
+	if report := p.reading.Report; report != nil && !p.Healthy {
+		r.Notes = append(r.Notes, present.Unknown(report)...)
+	}
 	if p.pasted != nil {
 		p.pasted.Amend(r, c)
 	}

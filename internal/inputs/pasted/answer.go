@@ -266,7 +266,7 @@ func (s *Status) unknown(c *whatif.Cluster) (out []string) {
 		}
 	}
 
-	return out
+	return append(out, s.ha.unknown(len(c.Nodes)-len(s.present(c.Conf).Absent))...)
 }
 
 // Amend adds to the answer about a cluster what the status shows, and takes back what it does not support.
@@ -294,6 +294,10 @@ func (s *Status) Amend(r *whatif.Report, c *whatif.Cluster) {
 	}
 
 	s.addFaults(r, c)
+
+	if len(s.ha.unclear) > 0 && r.Answer == whatif.Good {
+		r.Answer, r.Text = whatif.Unknown, "not enough data: "+s.ha.unclearLines()
+	}
 }
 
 // addFaults keeps an answer from being good beside a fault that the status shows, even if the next failure is harmless.
@@ -345,7 +349,7 @@ func (s *Status) limitToStatus(r *whatif.Report, c *whatif.Cluster) {
 	}
 
 	switch {
-	case s.quorum == nil && len(s.links) == 0 && !s.ha.withLRM:
+	case s.quorum == nil && len(s.links) == 0 && len(s.ha.lrms) == 0:
 		r.Answer, r.Text, r.Proposals = whatif.Unknown, "not enough data: the status does not list the nodes of the cluster", nil
 		for i := range r.Settings {
 			r.Settings[i].Weak, r.Settings[i].Failures = nil, nil

@@ -99,22 +99,33 @@ var toolFailed = lazyregexp.New(`^(Cannot initialize \w+ service|Could not initi
 
 func read(text []byte) *reader {
 	r := &reader{}
-	lines := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(usertext.Decode(text)))
 
-	number := 0
-	for line := range strings.Lines(lines) {
-		number++
-		line = plain(line)
+	var lines []string
+	for line := range strings.Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(usertext.Decode(text)))) {
+		lines = append(lines, plain(line))
+	}
+
+	for i := 0; i < len(lines); i++ {
+		number, line := i+1, lines[i]
+		if line == "" || r.conf.add(line) {
+			continue
+		}
+		if parts := r.ha.add(number, lines[i:]); parts > 0 {
+			r.endTable()
+			i += parts - 1
+			continue
+		}
 
 		switch {
-		case line == "", r.conf.add(line):
-		case r.addLink(number, line), r.ha.add(line):
+		case r.addLink(number, line):
 			r.endTable()
 		case r.addQuorum(number, line):
 		case r.failed == 0 && toolFailed.MatchString(line):
 			r.failed = number
 		}
 	}
+
+	r.ha.end()
 
 	// Prose may have a line that begins with "Name:" or "Date:".
 	r.quorums = slices.DeleteFunc(r.quorums, func(run *quorumRun) bool { return !run.hasVotes() })

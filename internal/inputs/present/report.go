@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Describes reports whether a report is about the cluster of a corosync.conf.
@@ -70,6 +72,28 @@ func Sites(r *checker.Report) map[string]string {
 	}
 
 	return sites
+}
+
+// Unknown returns what an agent lacks for the costs of failures, in sentences.
+func Unknown(r *checker.Report) (out []string) {
+	if r.Standing != nil && len(r.Cluster.Links) > 1 {
+		switch c := r.Standing.Cabling; {
+		case c == nil:
+			out = append(out, "the agent does not see the ports of "+r.Node.Name+", so the links may share one")
+		case len(c.UnknownLinks) > 0:
+			out = append(out, lint.PortsUnknown(c.UnknownLinks))
+		}
+	}
+
+	if r.Proxmox != nil {
+		for _, m := range r.Proxmox.Missing {
+			if m.Topic != proxmox.TopicPlacement && !slices.Contains(out, m.Text) {
+				out = append(out, m.Text)
+			}
+		}
+	}
+
+	return out
 }
 
 // armedOf returns the nodes that reset, or may reset, when they lose quorum. It returns nil if HA is unknown.

@@ -38,6 +38,7 @@ func (n Node) Facts(ctx context.Context) *migrate.Facts {
 		f.Jobs[i].Effect = n.effect(f.Jobs[i])
 	}
 
+	f.RunningUnknown = !n.Proxmox.Known(proxmox.PartTasks)
 	for _, t := range n.Proxmox.Tasks {
 		if t.Running == proxmox.Yes {
 			f.Running = append(f.Running, t.String())

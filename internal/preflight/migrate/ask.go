@@ -75,6 +75,7 @@ func (c *Case) weigh(a *Answer) {
 	configured := c.facts.Settings.Limit
 	harmed := slices.ContainsFunc(c.sameWay(), Job.Harmed)
 	separate := !slices.ContainsFunc(a.Links, func(l Link) bool { return l.Shares != SharesNothing })
+	portsSeen := !slices.ContainsFunc(a.Links, func(l Link) bool { return l.Shares == MayShareAny })
 
 	danger := shared
 	if danger == "" && harmed {
@@ -85,7 +86,7 @@ func (c *Case) weigh(a *Answer) {
 	case danger == "" && separate:
 		a.decide(preflight.Yes, c.youCan(), "At "+a.SeenFrom+" no link shares a port with the migration, and it stays within one site.")
 
-	case danger == "" && c.ranFreely():
+	case danger == "" && portsSeen && c.ranFreely():
 		a.decide(preflight.Yes, c.youCan(), "An earlier migration without a limit used this network, and delayed no link.")
 
 	case configured > 0 && c.limitProven(configured):
@@ -193,6 +194,11 @@ func (c *Case) checks(a *Answer) []preflight.Check {
 	}
 	if slices.ContainsFunc(a.Links, func(l Link) bool { return l.Healthy == checker.No }) {
 		add("links", preflight.Condition, "A link is faulty between %s and %s. Repair it first.", c.fromName, c.toName)
+	} else if slices.ContainsFunc(a.Links, func(l Link) bool { return l.Healthy == checker.Unknown }) {
+		add("links", preflight.Condition, "A link is not measured between %s and %s, so it may be faulty.", c.fromName, c.toName)
+	}
+	if c.facts.RunningUnknown {
+		add("jobs", preflight.Condition, "It is unknown whether %s already runs a backup or a migration.", a.SeenFrom)
 	}
 	if len(c.facts.Running) > 0 {
 		add("jobs", preflight.Condition, "%s already runs %s, such as a %s.",
@@ -205,7 +211,7 @@ func (c *Case) checks(a *Answer) []preflight.Check {
 	case !has(c.from, c.report.Node.ID):
 		add("seen", preflight.Unseen, "Ask on %s to see its ports and its earlier migrations.", a.Source)
 	case c.facts.Jobs == nil:
-		add("seen", preflight.Unseen, "Only the ports of %s were seen. Its earlier jobs cannot be read.", a.SeenFrom)
+		add("seen", preflight.Condition, "Only the ports of %s were seen. Its earlier jobs cannot be read.", a.SeenFrom)
 	default:
 		add("seen", preflight.Unseen, "Only the ports and jobs of %s were seen.", a.SeenFrom)
 	}

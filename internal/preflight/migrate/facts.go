@@ -28,6 +28,9 @@ type Facts struct {
 	// Jobs has this node's latest jobs, the newest first. It is nil if they cannot be read.
 	Jobs    []Job    `json:"jobs"`
 	Running []string `json:"running,omitempty"` // such as "backup of guest 104"
+
+	// RunningUnknown says that the list of running jobs was not read.
+	RunningUnknown bool `json:"running_unknown,omitempty"`
 }
 
 // Settings are those of datacenter.cfg.

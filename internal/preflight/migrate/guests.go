@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/base/placement"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // sourceGuests is what the guests of the source mean for the rate of migrations.
@@ -23,6 +24,9 @@ type sourceGuests struct {
 
 	// unthrottled has the guests with a replication job that has no rate.
 	unthrottled []string
+
+	// unknown says that the guests there may have such a job, or HA may rebalance, without the agent seeing it.
+	unknown bool
 }
 
 func (c *Case) sourceGuests() (g sourceGuests) {
@@ -31,11 +35,17 @@ func (c *Case) sourceGuests() (g sourceGuests) {
 		return slices.ContainsFunc(c.from, func(n checker.Node) bool { return n.Name == name })
 	}
 
+	if view := c.report.Proxmox; view != nil {
+		g.unknown = slices.ContainsFunc(view.Missing, func(m proxmox.Missing) bool { return m.Topic != proxmox.TopicCeph })
+	}
+
 	switch {
 	case ha == nil:
+		g.managed = g.unknown
 		return g
-	case ha.Placement == nil:
-		g.managed = slices.ContainsFunc(ha.Nodes, func(n checker.HANode) bool { return isSource(n.Name) && n.Armed != checker.No })
+	case ha.Placement == nil, g.unknown:
+		g.unknown = true
+		g.managed = slices.ContainsFunc(ha.Nodes, func(n checker.HANode) bool { return isSource(n.Name) && n.Armed != checker.No }) || len(ha.Nodes) == 0
 		return g
 	}
 
@@ -51,6 +61,7 @@ func (c *Case) sourceGuests() (g sourceGuests) {
 		}
 		if needs := group.Needs; needs != nil {
 			g.localDisks = g.localDisks || needs.LocalDisks
+			g.unknown = g.unknown || needs.Move.Doubt == placement.Unread
 			if needs.Unthrottled {
 				g.unthrottled = append(g.unthrottled, group.IDs...)
 			}
@@ -87,6 +98,9 @@ func (a *Answer) mindGuests(g sourceGuests) {
 			remedy = fmt.Sprintf("Limit it first: pvesr update JOB --rate %d", megabytes)
 		}
 		add("replication", fmt.Sprintf("A migration of %s first runs a replication job, which ignores bwlimit. %s", phrase.Few(g.unthrottled), remedy))
+	}
+	if g.unknown {
+		add("guests", "The agent has not read all about the guests of "+a.Source+". Their replication jobs and HA's rebalancing may exceed the limit.")
 	}
 	if g.rebalance {
 		add("rebalance", "HA may start another migration at any time (ha-auto-rebalance). Only the limit in datacenter.cfg holds for it.")

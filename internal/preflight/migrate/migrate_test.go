@@ -193,8 +193,8 @@ Link 0 shares the migration's port. Link 1 is up, but may share a line.
 
 The limit applies to each migration, so migrate one guest at a time.
 For one guest:      qm migrate VMID b1 --online --bwlimit 55296
-For its guests HA drops --bwlimit. Divide the next value by max_workers, which this agent does not see.
-In datacenter.cfg:  bwlimit: migration=55296
+For its guests HA drops --bwlimit, and it migrates up to 4 at once (max_workers).
+In datacenter.cfg:  bwlimit: migration=13824
 To measure it:      quorumwatch preflight migrate a b --rehearse
 `
 	if got := textOf(t, s.between(t, "a", "b").Ask()); got != want {

@@ -1,0 +1,135 @@
+package preflight
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/placement"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// This file has the answers for an agent that lacks something of Proxmox VE. DESIGN.md lists all that can be missing.
+
+// missing returns a clause about the first thing that the agent lacks for one of some topics; "" if there is none.
+func (s *State) missing(topics ...proxmox.Topic) string {
+	if s.report == nil || s.report.Proxmox == nil {
+		return ""
+	}
+
+	for _, m := range s.report.Proxmox.Missing {
+		if slices.Contains(topics, m.Topic) {
+			return m.Text
+		}
+	}
+
+	return ""
+}
+
+// guestDoubt returns why the fate of guests cannot be told, or "".
+func (s *State) guestDoubt() string {
+	return s.missing(proxmox.TopicHA, proxmox.TopicGuests, proxmox.TopicPlacement)
+}
+
+// awaited returns a clause if the answer needs something that the agent is about to read, and otherwise "".
+func (s *State) awaited(action whatif.Action, guests prospects) string {
+	if s.report == nil || len(s.stoppingMembers(action)) == 0 {
+		return ""
+	}
+
+	if view := s.report.Proxmox; view != nil {
+		if i := slices.IndexFunc(view.Missing, func(m proxmox.Missing) bool { return m.Pending }); i >= 0 {
+			return view.Missing[i].Text
+		}
+	}
+
+	if unread := guests.where(func(p placement.Prospect) bool { return p.Unread }); len(unread) > 0 {
+		return fmt.Sprintf("the agent has not read the configuration of %v yet", unread)
+	}
+
+	return ""
+}
+
+// onForeignStorage returns the guests whose fate depends on a kind of storage that the agent does not know.
+func (all prospects) onForeignStorage() prospects {
+	return all.where(func(p placement.Prospect) bool { return p.Foreign })
+}
+
+// checkHA says if it is unknown whether HA works. For nodes that stop, the line about their guests does.
+func (s *State) checkHA(action whatif.Action) Check {
+	missing := s.missing(proxmox.TopicHA)
+	if missing == "" || len(s.stoppingMembers(action)) > 0 {
+		return Check{}
+	}
+
+	return Check{"ha", Condition, "It is unknown whether HA works: " + missing + "."}
+}
+
+// checkUnplacedGuests is checkGuests for an agent that cannot tell what HA does with the guests.
+func (s *State) checkUnplacedGuests(action whatif.Action) Check {
+	stopping := without(action.Stop, s.cluster.Present.Absent)
+	if len(stopping) == 0 || !s.runsProxmox() {
+		return Check{}
+	}
+
+	count, mayBeManaged := 0, s.isDisarmed()
+	for _, id := range stopping {
+		count += s.stakes[id].Guests
+		mayBeManaged = mayBeManaged || s.stakes[id].Armed != checker.No
+	}
+
+	nodes := s.names(stopping)
+	doubt := cmp.Or(s.guestDoubt(), "the agent does not report where guests can go")
+
+	switch ha := s.report.HA; {
+	case !s.knowsGuests():
+		return Check{"guests", Condition, fmt.Sprintf("The guests of %s are unknown: %s. Check that none is left there before it stops.", nodes, doubt)}
+	case s.report.Proxmox == nil && ha.GuestGroups != nil:
+		return s.checkGuestGroups(action)
+	case count == 0 && !mayBeManaged:
+		return Check{}
+	case count == 0:
+		return Check{"guests", Condition, fmt.Sprintf("It is unknown whether HA is moving a guest to %s: %s.", nodes, doubt)}
+	}
+
+	text := fmt.Sprintf("%s on %s. It is unknown whether they can leave: %s. Check that none is left there before it stops.",
+		units.Count(count, "guest"), nodes, doubt)
+	if s.IgnoreGuests && !mayBeManaged {
+		return Check{"guests", Note, text}
+	}
+
+	return Check{"guests", Condition, text}
+}
+
+// runsProxmox reports whether the agent has seen any sign of Proxmox VE.
+func (s *State) runsProxmox() bool {
+	return s.report.Proxmox != nil || s.report.HA != nil && s.report.HA.Known
+}
+
+// knowsGuests reports whether a node without guests in the report has none. An older agent shows that only by a guest.
+func (s *State) knowsGuests() bool {
+	ha := s.report.HA
+
+	switch {
+	case ha == nil:
+		return false
+	case s.report.Proxmox != nil:
+		return s.missing(proxmox.TopicHA, proxmox.TopicGuests) == ""
+	}
+
+	return slices.ContainsFunc(ha.Nodes, func(n checker.HANode) bool { return n.Guests > 0 })
+}
+
+// isDisarmed reports whether HA is known to be disarmed, or on its way there.
+func (s *State) isDisarmed() bool {
+	if s.report == nil || s.report.HA == nil {
+		return false
+	}
+
+	state := proxmox.HAState(s.report.HA.State)
+
+	return state == proxmox.HADisarmed || state == proxmox.HADisarming
+}
