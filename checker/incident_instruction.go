@@ -25,7 +25,7 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 		return incident.Instruction{Action: incident.ActionFindCause}
 	case i.Cause.Own():
 		return hostInstruction(tell.facts, i)
-	case awaitsCorosync(tell.facts, i):
+	case awaitsRing(tell.facts):
 		return incident.Instruction{Action: incident.ActionAwaitRing}
 	case i == outageIncident(tell.facts, tell.open):
 		in = incident.Instruction{Action: incident.ActionBringBack, Target: nodesTarget(nonMembers(tell.facts)...)}
@@ -34,6 +34,8 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 		return afterRepair(tell.facts)
 	case divides(tell.facts, i):
 		in = splitInstruction(tell.facts, i, paths)
+	case cutEnded(tell.facts, i):
+		return incident.Instruction{Action: incident.ActionAwaitRing}
 	default:
 		in = tell.pathInstruction(i, paths)
 	}

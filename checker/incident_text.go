@@ -45,9 +45,7 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 
 // isOver reports whether the fault of an incident has ended, although its effects may last.
 func isOver(f *facts, i *Incident) bool {
-	cutEnded := i.Cause == incident.Cut && i.Place.Link == incident.AllLinks && awaitsRing(f)
-
-	return !lasts(f, i) || cutEnded || repaired(f, i) || linkBack(f, i)
+	return !lasts(f, i) || repaired(f, i) || cutEnded(f, i)
 }
 
 // addProspects adds what may follow from a fault that lasts, and has not divided the cluster.

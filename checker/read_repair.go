@@ -89,18 +89,27 @@ func networkBack(f *facts) bool {
 	return quorateAsConfigured(f, running, f.device != nil && f.reachesDevice(f.local.ID) != No)
 }
 
-// linkBack reports whether all paths of a cut of one link answer again, here and according to the bulletins.
-func linkBack(f *facts, i *Incident) bool {
-	link := i.Place.Link
-	if i.Cause != incident.Cut || link == incident.AllLinks {
+// cutEnded reports whether the paths of a cut carry packets again. Its incident has signs for some seconds more.
+func cutEnded(f *facts, i *Incident) bool {
+	if i.Cause != incident.Cut {
 		return false
 	}
 
-	crosses := func(a, b uint32, l int) bool { return l == link && i.Place.Separates(a, b) && !f.departed(b) }
+	endedWithSplit := i.Place.Link == incident.AllLinks && i.Since.Before(f.repair.at) && networkBack(f)
+
+	return endedWithSplit || pathsAnswer(f, i.Place)
+}
+
+// pathsAnswer reports whether all paths across a place answer, here and according to the bulletins.
+func pathsAnswer(f *facts, place incident.Place) bool {
+	crosses := func(a, b uint32, link int) bool { return place.Concerns(incident.PathOf(a, b, link)) && !f.departed(b) }
 
 	for peer, path := range f.peerPaths {
-		steady := path.status == PathUp && !f.within(path.state.recovered, bulletinLag)
-		if crosses(f.local.ID, peer.node.ID, path.obs.Link) && !steady {
+		back := path.state.recovered
+		steady := path.status == PathUp && !f.within(back, bulletinLag)
+		used := path.knet != KnetDisconnected || f.within(back, knetReturnsWithin)
+
+		if crosses(f.local.ID, peer.node.ID, path.obs.Link) && !(steady && used) {
 			return false
 		}
 	}
@@ -117,11 +126,6 @@ func linkBack(f *facts, i *Incident) bool {
 	}
 
 	return true
-}
-
-// awaitsCorosync reports whether the paths of an incident need nothing but time.
-func awaitsCorosync(f *facts, i *Incident) bool {
-	return !i.Cause.Own() && awaitsRing(f) || f.split == nil && linkBack(f, i)
 }
 
 // repairSaves reports whether a repaired network may still end a countdown.

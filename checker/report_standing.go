@@ -111,7 +111,7 @@ func (s *symptoms) instruction(d Diagnosis, i *Incident) incident.Instruction {
 		return s.forMissingNodes(asked)
 
 	case DiagnosisEnded, DiagnosisEased, DiagnosisBetween:
-		if i != nil && s.ago(i.Warned) > 0 && !i.Traits().Condition { // The headline says that its fault has ended.
+		if i != nil && s.hasEnded(i) && !i.Traits().Condition { // The headline says that its fault has ended.
 			return incident.Instruction{Action: incident.ActionFindCause}
 		}
 		return asked

@@ -66,7 +66,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 // noteCourse notes an incident whose fault has ended, threatens the token, or has eased.
 func (s *symptoms) noteCourse(i *Incident) {
 	switch {
-	case s.ago(i.Warned) > 0: // Each Step renews the evidence of a fault that lasts.
+	case s.hasEnded(i):
 		if s.ended == nil || i.Warned.After(s.ended.Warned) {
 			s.ended = i
 		}
@@ -80,6 +80,9 @@ func (s *symptoms) noteCourse(i *Incident) {
 		}
 	}
 }
+
+// hasEnded reports whether an incident's fault is absent in this Step, which renews the evidence of any that lasts.
+func (s *symptoms) hasEnded(i *Incident) bool { return s.ago(i.Warned) > 0 || cutEnded(s.facts, i) }
 
 // unsafeGround returns the most important sign that the cluster is not safe, or "".
 func (s *symptoms) unsafeGround() Ground {
