@@ -35,12 +35,26 @@ func ownCountdown(f *facts, i *Incident) *HANode {
 
 // resetInstruction returns what prevents the reset of a node whose countdown runs.
 func resetInstruction(f *facts, n *HANode) incident.Instruction {
-	in := n.remedy(NodeRef{ID: f.nodeID(n.Name), Name: n.Name})
+	node := NodeRef{ID: f.nodeID(n.Name), Name: n.Name}
+
+	in := n.remedy(node)
+	if in.Action == incident.ActionRestoreQuorum && justRejoined(f, node.ID) {
+		repaired := *n
+		repaired.Cause = proxmox.FenceRepaired
+		return repaired.remedy(node)
+	}
 	if in.Action == incident.ActionStartCorosync || in.Action == incident.ActionRestartCorosync {
 		in.Reconnect = cutOffToo(f, in.Target.Nodes)
 	}
 
 	return in
+}
+
+// justRejoined reports whether a peer has joined this quorate ring too recently for its bulletin to show that.
+func justRejoined(f *facts, node uint32) bool {
+	p := f.peer(node)
+
+	return p != nil && p.member == Yes && f.daemon.quorate() && f.within(p.state.joinedAt, 2*bulletinLag)
 }
 
 // avoidableResets returns the nodes whose resets the repair of an incident may still prevent, and the earliest of their

@@ -14,6 +14,7 @@ func MendedDrills() []Drill {
 	pair := Cluster{Sites: []int{2}, Links: 1, Device: &Device{"ffsplit", "highest"}}
 	threeSites := Cluster{Sites: []int{1, 2, 1}, Links: 1}
 	halves := Cluster{Sites: []int{2, 2}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
+	threes := Cluster{Sites: []int{3, 3}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
 
 	cutOff := func(c Cluster, node uint32) Fault {
 		return c.Between([]uint32{node}, c.without([]uint32{node}), AllLinks, 1)
@@ -39,6 +40,10 @@ func MendedDrills() []Drill {
 		{
 			Name: "a repaired node stays outside the ring", Seed: 7035, Cluster: threeSites, Conduct: Obeys,
 			Steps: []Step{{Fault: cutOff(threeSites, 4)}, {After: 5500 * time.Millisecond, Fault: cutOff(threeSites, 3)}},
+		},
+		{
+			Name: "a bystander sees a node return", Seed: 9005, Cluster: threes, Armed: []uint32{1, 2, 4}, Conduct: Obeys,
+			Steps: []Step{{Fault: threes.Between([]uint32{3}, []uint32{2}, AllLinks, 1)}},
 		},
 		{
 			Name: "a repaired line uncovers a dead path", Seed: 7143, Cluster: halves, Armed: []uint32{1, 2, 3}, Conduct: Obeys,
