@@ -126,6 +126,9 @@ func fileRemedies() map[string][]remedy {
 			{words: "or two_node", apply: setQuorum("wait_for_all: 0"), promise: noneAlone},
 			{words: "remove expected_votes", start: example{conf: conf{nodes: 3, quorum: "expected_votes: 1"}}, apply: setQuorum(""), promise: noneAlone},
 		},
+		"two-node-cut": {
+			{words: "remove two_node, and add a QDevice", apply: setQuorum(device), promise: keepsQuorum([]uint32{2})},
+		},
 		"two-nodes": {
 			{words: "add a quorum device", apply: setQuorum(device), promise: keepsQuorum([]uint32{2})},
 			{words: "two_node: 1", apply: setQuorum("two_node: 1"), promise: keepsQuorum([]uint32{2})},

@@ -104,6 +104,7 @@ func examples() map[string]struct {
 		"even-split":        {bad: example{conf{nodes: 4}, Input{}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "two halves of 2"},
 		"site-decides":      {bad: example{conf{nodes: 5}, Input{Sites: sites(3, 5)}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{Sites: sites(2, 4)}}, title: "without site a, 2 of"},
 		"two-nodes":         {bad: example{conf{nodes: 2}, Input{}}, good: example{conf{nodes: 2, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "no third vote"},
+		"two-node-cut":      {bad: example{conf{nodes: 2, quorum: "two_node: 1"}, Input{Proxmox: true}}, good: example{conf{nodes: 2, quorum: "two_node: 1"}, Input{}}, title: "both nodes keep quorum"},
 		"start-apart":       {bad: example{conf{nodes: 2, quorum: "two_node: 1;wait_for_all: 0"}, Input{}}, good: example{conf{nodes: 2, quorum: "two_node: 1"}, Input{}}, title: "n1 and n2 each become quorate when they start alone: two_node without"},
 		"route-elsewhere": {
 			bad:  example{three, Input{Interfaces: []nic.Interface{on(0, "vmbr0", "10.0.0.1/24")}, Routes: []Route{{0, 2, route.Route{Interface: "tailscale0", Tunnel: "tuntap"}}, {0, 3, route.Route{Interface: "vmbr0"}}}}},

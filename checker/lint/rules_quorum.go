@@ -72,6 +72,22 @@ var quorumRules = []Rule{
 		},
 	},
 	{
+		Code:   "two-node-cut",
+		threat: SplitBrain,
+		Finds:  "with two_node, both nodes of a Proxmox VE cluster keep quorum when they lose each other",
+		Why:    "Proxmox VE fences only a node without quorum. After a cut both nodes keep running, and each may start the guests of the other.",
+		Fix:    "remove two_node, and add a QDevice (pvecm qdevice setup)",
+		check: func(c *check) {
+			q, nodes := c.quorum, c.quorum.Nodes()
+			if !c.Proxmox || !q.TwoNode || len(nodes) != 2 {
+				return
+			}
+			if sides := q.Split(votequorum.History{}, [][]uint32{nodes[:1], nodes[1:]}); sides[0].Quorate && sides[1].Quorate {
+				c.add(true, "quorum", nil, "two_node: after a cut both nodes keep quorum, and guests may run twice")
+			}
+		},
+	},
+	{
 		Code:   "two-nodes",
 		threat: QuorumLoss,
 		Finds:  "the cluster has two nodes and no third vote",
