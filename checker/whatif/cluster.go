@@ -40,6 +40,9 @@ type Cluster struct {
 type Shared struct {
 	Name  string
 	Links []int
+
+	// Device is true if the path to the QDevice fails with them.
+	Device bool
 }
 
 // Port is a network port of one node that carries several links.
@@ -49,18 +52,22 @@ type Port struct {
 	Links []int  `json:"links"`
 }
 
-// ReadShared reads "switch1=link0,link1".
+// ReadShared reads "switch1=link0,link1" or "switch1=link0,qdevice".
 func ReadShared(text string) (Shared, error) {
 	name, list, _ := strings.Cut(text, "=")
 	s := Shared{Name: name}
 	for _, link := range SplitList(list) {
+		if link == "qdevice" {
+			s.Device = true
+			continue
+		}
 		n, err := strconv.Atoi(strings.TrimPrefix(link, "link"))
 		if err != nil {
 			return s, refuse("--shared switch1=link0,link1", "--shared %q: %q is not a link", text, link)
 		}
 		s.Links = append(s.Links, n)
 	}
-	if name == "" || len(s.Links) < 2 {
+	if linkAndDevice := s.Device && len(s.Links) == 1; name == "" || len(s.Links) < 2 && !linkAndDevice {
 		return s, refuse("--shared switch1=link0,link1", "--shared %q does not name two links", text)
 	}
 	return s, nil

@@ -174,6 +174,9 @@ func (in *Input) checkAssumptions(settings []Setting) error {
 		}
 	}
 	for _, shared := range in.Cluster.Shared {
+		if shared.Device && !slices.ContainsFunc(settings, func(s Setting) bool { return s.cluster.Quorum.Device != nil }) {
+			return refuse("--qdevice adds one", "--shared %s: the cluster has no QDevice", shared.Name)
+		}
 		for _, link := range shared.Links {
 			if !slices.ContainsFunc(settings, func(s Setting) bool { return s.cluster.LinkIndex(link) >= 0 }) {
 				return refuse("--links adds links", "--shared %s: the cluster has no link %d", shared.Name, link)

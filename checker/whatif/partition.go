@@ -51,8 +51,9 @@ func (l *layout) failSite(w *connectivity, site int) {
 	w.device = w.device && l.server != site
 }
 
-// failShared fails the links that depend on one switch or provider.
+// failShared fails the links that depend on one switch or provider, and the path to the QDevice if that does too.
 func (l *layout) failShared(w *connectivity, s Shared) {
+	w.device = w.device && !s.Device
 	for i, link := range l.Links {
 		if slices.Contains(s.Links, link.Number) {
 			w.clearAll(1 << i)

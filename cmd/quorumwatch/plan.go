@@ -71,7 +71,7 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 	f.agent.register(p, cmd, "take the cluster, its sites and its present state from the agent at this `host` (default: this node's, if one runs)")
 	flags.BoolVar(&f.Healthy, "healthy", false, "start from a cluster in which everything works, instead of the present state")
 	flags.StringVar(&f.Status, "status", "", "`file` with the output of pvecm status, corosync-quorumtool or corosync-cfgtool -s or -n, as the present state; - for standard input")
-	flags.StringArrayVar(&f.Shared, "shared", nil, "links that fail together because they share a switch, port or provider: `name=link0,link1`; repeatable")
+	flags.StringArrayVar(&f.Shared, "shared", nil, "links that fail together because they share a switch, port or provider: `name=link0,link1`; qdevice stands for the path to the QDevice; repeatable")
 	flags.StringVar(&f.Ceph, "ceph", "", "where Ceph's monitors run: a list of `nodes`, outside and qdevice, or none (default: as Ceph or an agent reports)")
 	flags.StringVar(&f.CephConfig, "ceph-config", "", cephConfigUsage)
 	flags.StringArrayVar(&f.Changes.Move, "move", nil, "move a node to another site: `node:site`; repeatable")
