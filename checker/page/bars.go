@@ -29,7 +29,7 @@ func cells(b *strings.Builder, first, end, total int, attributes string) {
 	}
 
 	space := min(unit*0.35, 2.4)
-	for i := first; i < end; i++ {
+	for i := max(first, 0); i < min(end, total); i++ {
 		rectangle(float64(i)*unit+space/2, unit-space)
 	}
 }

@@ -135,7 +135,7 @@ func distinguish(entry reflect.Value, n int) {
 		return
 	}
 
-	for name, value := range map[string]any{"ID": uint32(n + 1), "Number": n, "Key": fmt.Sprint("k", n), "Site": fmt.Sprint("s", n%100)} {
+	for name, value := range map[string]any{"ID": uint32(n + 1), "Number": n, "Key": fmt.Sprint("k", n), "Site": fmt.Sprint("s", n%16)} {
 		if f := entry.FieldByName(name); f.CanSet() && f.Type() == reflect.TypeOf(value) {
 			f.Set(reflect.ValueOf(value))
 		}

@@ -21,6 +21,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/share"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/internal/testing/caps"
@@ -137,6 +139,34 @@ func showInTerminal(t *testing.T, name string, r *checker.Report) {
 	})
 }
 
+// askPreflight asks about the first node of a report, with a corosync.conf that fits the true ones.
+func askPreflight(t *testing.T, name string, r checker.Report) {
+	var names []string
+	for _, n := range r.Cluster.Nodes[:min(len(r.Cluster.Nodes), 5)] {
+		names = append(names, n.Name)
+	}
+
+	c, err := whatif.NewCluster(names, nil, min(len(r.Cluster.Links), 2), "")
+	if err != nil {
+		return
+	}
+	r.Cluster.Name, r.Cluster.ConfigVersion = c.Conf.ClusterName, c.Conf.Version
+
+	look(t, name+": preflight", func() error {
+		state, err := preflight.FromReport(c, &r, r.At)
+		if err != nil {
+			return nil // An error is a proper answer to such a report.
+		}
+
+		for _, q := range []preflight.Question{{Nodes: names[:1]}, {Link: "0", At: names[0]}} {
+			if answer, err := state.Ask(q); err == nil {
+				_ = answer.Write(io.Discard) // Discard does not fail.
+			}
+		}
+		return nil
+	})
+}
+
 // show draws all views whose readers accept a document, and reports whether there was one.
 func show(t *testing.T, name string, d *share.Document) (accepted bool) {
 	text, err := json.Marshal(d)
@@ -146,6 +176,7 @@ func show(t *testing.T, name string, d *share.Document) (accepted bool) {
 
 	if r, err := fetch(t, d.Report); err == nil {
 		showInTerminal(t, name, r)
+		askPreflight(t, name, *r)
 		accepted = true
 	}
 	if d, err := share.Decode(bytes.NewReader(text)); err == nil {
@@ -215,17 +246,41 @@ func TestEachField(t *testing.T) {
 	}
 }
 
+// TestPairsOfLists lengthens a list, and then each other list or text. A view that repeats one for each entry of the other
+// grows with their product.
+func TestPairsOfLists(t *testing.T) {
+	tier.Nightly(t)
+
+	texts, all := samples(t), allEdits()
+	for _, name := range []string{"Report.Cluster.Nodes=120 entries", "Report.Incidents=120 entries"} {
+		first := named(t, all, name)
+
+		for _, e := range all {
+			if e.damage.name == "8000 entries" || e.damage.name == "a long text" {
+				t.Run(name+"/"+e.String(), func(t *testing.T) { showEdited(t, texts[0], e, first) })
+			}
+		}
+	}
+}
+
+func named(t *testing.T, all []edit, name string) edit {
+	i := slices.IndexFunc(all, func(e edit) bool { return e.String() == name })
+	if i < 0 {
+		t.Fatalf("there is no edit %s", name)
+	}
+	return all[i]
+}
+
 // TestHarmfulFields has the damages that are known to lead a view out of its range.
 func TestHarmfulFields(t *testing.T) {
 	harmful := []string{
 		"Report.Quorum.Total=-1", "Report.Cluster.Nodes.Votes=-1", "Report.Cluster.Nodes=120 entries", "Report.Timeouts.Token=-9e9",
-		"Report.Timeouts.Membership=-1", "Report.Paths.Routing.Now.Refused=a long text",
+		"Report.Timeouts.Membership=-1", "Report.Paths.Routing.Now.Refused=a long text", "Report.Cluster.Nodes.Votes=4294967295",
 	}
 
 	texts, all := samples(t), allEdits()
 	for _, name := range harmful {
-		i := slices.IndexFunc(all, func(e edit) bool { return e.String() == name })
-		if i < 0 || !showEdited(t, texts[1], all[i]) {
+		if !showEdited(t, texts[1], named(t, all, name)) {
 			t.Errorf("%s was not shown", name)
 		}
 	}
@@ -283,5 +338,19 @@ func TestSmallReportsWithHugeViews(t *testing.T) {
 		if _, err := fetch(t, r); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+}
+
+// TestWidestReports shows the largest clusters that the limits allow.
+func TestWidestReports(t *testing.T) {
+	tier.Nightly(t)
+
+	for nodes, links := range map[int]int{1024: 2, 512: 8} {
+		r, err := fetch(t, widened(t, nodes, links))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		look(t, fmt.Sprint(nodes, " nodes"), func() error { return top.Print(io.Discard, r, 100) })
 	}
 }
