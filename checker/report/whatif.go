@@ -327,8 +327,17 @@ func (a *answerWriter) failures() {
 		return
 	}
 	column := min(36, a.Columns/3)
-	a.Line("\nIF THIS FAILS (%d), worst first", len(all))
-	for _, same := range whatif.Alike(all) {
+	var single, double []whatif.Failure
+	for _, f := range all {
+		if a.Last().TakesTwo(&f) {
+			double = append(double, f)
+		} else {
+			single = append(single, f)
+		}
+	}
+
+	a.Line("\nIF THIS FAILS (%d), worst first", len(single))
+	for _, same := range whatif.Alike(single) {
 		if !a.all {
 			a.Wrap("  "+whatif.NameOf(same, all), column, failureText(&same[0]))
 			continue
@@ -359,8 +368,15 @@ func (a *answerWriter) failures() {
 			}
 		}
 	}
-	if len(cases) > 0 {
+	if len(cases)+len(double) > 0 {
 		a.Line("\nIF TWO FAIL TOGETHER, with effects that neither has alone")
+	}
+	for _, same := range whatif.Alike(double) {
+		names := make([]string, len(same))
+		for k := range same {
+			names[k] = same[k].Name
+		}
+		a.Wrap("  all links between two sites", column, failureText(&same[0])+" ("+strings.Join(names, ", ")+")")
 	}
 	words := map[whatif.Impact]string{
 		whatif.Partial: "some lose quorum", whatif.Unstable: "the ring does not settle", whatif.Stopped: "NO QUORUM",

@@ -120,7 +120,7 @@ func (q question) Rows() []row {
 		}
 		return r
 	}
-	var rows []row
+	var rows, double []row
 	for _, f := range settings[len(settings)-1].Failures {
 		if f.Kind == whatif.PathOnLink {
 			continue
@@ -151,9 +151,14 @@ func (q question) Rows() []row {
 			}
 			r.Cells = append(r.Cells, c)
 		}
-		rows = append(rows, r)
+		if settings[len(settings)-1].TakesTwo(&f) {
+			r.Name = "double failure: all links of " + r.Name
+			double = append(double, r)
+		} else {
+			rows = append(rows, r)
+		}
 	}
-	return append(rows,
+	return append(slices.Concat(rows, double),
 		figure("Effective token timeout", func(s *whatif.Setting) string { return units.Time(s.Timers.Token.Duration()) }),
 		figure("A new membership forms after", func(s *whatif.Setting) string { return units.Time(s.Timers.Membership.Duration()) }),
 	)

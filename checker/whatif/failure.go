@@ -28,6 +28,12 @@ type Failure struct {
 	fail      func(*connectivity) // applies the failure
 }
 
+// TakesTwo reports whether a failure needs several links to fail together, so that it is no weak point: a cut between two
+// sites that a third one still reaches. It is listed with the single failures, because it has one name.
+func (s *Setting) TakesTwo(f *Failure) bool {
+	return f.Kind == PathCut && f.Impact == Unstable && s.Layout != nil && len(s.Layout.Links) > 1
+}
+
 // FailureKind is the kind of thing that fails.
 type FailureKind string
 
