@@ -167,12 +167,13 @@ func roundWait(wait Seconds) time.Duration {
 	return wait.Duration().Round(100 * time.Millisecond)
 }
 
-// keepCure makes an order to repair the paths one to stop the traffic, as long as a queue on them is full. The cure does
-// not change because the effect is worse.
+// keepCure replaces the order to repair the paths of a split, if they carry probes and a full queue or a filter is at
+// fault. The cure does not change because the effect is worse.
 func keepCure(in incident.Instruction, i *Incident) incident.Instruction {
 	repairs := in.Action == incident.ActionRepair || in.Action == incident.ActionRepairOrDevice
-	if repairs && i.Queue.Full() {
-		in.Action, in.Target.Address = incident.ActionLimitTraffic, ""
+	filtered := i.Cause == incident.Knet && i.Evidence[incident.Cut] == 0
+	if repairs && (i.Queue.Full() || filtered) {
+		in.Action, in.Target.Address = pathActions[i.Cause], ""
 	}
 	if in.Action == incident.ActionLimitTraffic {
 		in.Queue = i.Queue

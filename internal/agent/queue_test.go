@@ -161,6 +161,23 @@ func TestLongerRoute(t *testing.T) {
 	})
 }
 
+// TestFilterKeepsItsCure drops only Corosync's packets, until the cluster splits.
+func TestFilterKeepsItsCure(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	inBubbleOf(t, withoutNodes("b2|w1"), func(*cluster) {}, func(c *cluster) {
+		between("a1 a2", "b1", simnet.Link{Down: true, Flow: func(_, to uint16) bool { return to == corosyncPort }})(c)
+		c.pass(15 * time.Second)
+
+		for name, n := range c.nodes {
+			if r := n.Report(); r.Outcome == nil || r.Standing.Instruction.Action != incident.ActionRemoveFilter {
+				t.Errorf("%s: %s: %s\n%s", name, r.Standing.Headline, r.Standing.Advice, timelines(r))
+			}
+		}
+	})
+}
+
 // withoutNodes returns the stretched cluster without the nodes whose names match a pattern.
 func withoutNodes(pattern string) string {
 	nodes := regexp.MustCompile(`  node \{\n    name: (` + pattern + `)[^}]*\}\n`)

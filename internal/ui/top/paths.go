@@ -52,6 +52,8 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 			silent = units.Round(p.Silent)
 		} else if p.Mark() == view.Critical { // knet does not use the path
 			state = "✕ down"
+		} else if own.Queue.Full() {
+			state = "! slow"
 		}
 		if p.State != checker.PathUnknown {
 			loss = units.Percent(p.Loss)
