@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/ceph"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
@@ -65,6 +66,7 @@ func (r *preflightRun) askOutage(ctx context.Context, q preflight.Question, ownN
 	if file != "" && len(nodes) > 0 {
 		var opinion preflight.Ceph
 		opinion.OK, opinion.Text = ceph.OkToStop(ctx, ctl.Exec{}, file, nodes, state.Nodes())
+		opinion.NeedsNoout = opinion.OK == checker.Yes && ceph.NeedsNoout(ctx, ctl.Exec{}, file, nodes)
 
 		// Ceph may have taken seconds.
 		if state, err = r.state(ctx); err != nil {

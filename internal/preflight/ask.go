@@ -119,7 +119,7 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 			a.MustHold = append(a.MustHold, f.Name+" (for Ceph)")
 		}
 	}
-	a.Next, a.Afterwards = s.commands(action)
+	a.Next, a.Afterwards = s.withNoout(s.commands(action, a.Guests))
 
 	return nil
 }

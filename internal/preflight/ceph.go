@@ -12,6 +12,9 @@ import (
 type Ceph struct {
 	OK   checker.Tri
 	Text string
+
+	// NeedsNoout says that OSDs stop, and that the flag noout is not set.
+	NeedsNoout bool
 }
 
 // try is whatif.Try. A yes of Ceph itself replaces the prediction from ceph.conf, which may be out of date.

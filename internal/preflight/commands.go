@@ -14,6 +14,8 @@ import (
 const (
 	armHA      = "ha-manager crm-command arm-ha"
 	stopGuests = "pvenode stopall"
+	setNoout   = "ceph osd set noout"
+	unsetNoout = "ceph osd unset noout"
 
 	// awaitOnline outlasts the rounds of the manager, the LRM and the manager again that end a maintenance. A guest that
 	// is started sooner is migrated away while it is still stopped, even to a node that cannot start it.
@@ -46,7 +48,7 @@ func inTurn(commands ...[]string) string { return strings.Join(slices.Concat(com
 
 // commands returns the command that empties the stopping nodes of HA's guests, so that they can shut down, and the one
 // that undoes it. Either is "" if there is nothing to do.
-func (s *State) commands(action whatif.Action) (next, afterwards string) {
+func (s *State) commands(action whatif.Action, all prospects) (next, afterwards string) {
 	stopping := s.stoppingMembers(action)
 
 	c := s.placement()
@@ -58,7 +60,6 @@ func (s *State) commands(action whatif.Action) (next, afterwards string) {
 		return "", ""
 	}
 
-	all := s.prospects(action)
 	if len(all.onForeignStorage()) > 0 {
 		return "", ""
 	}
@@ -94,6 +95,17 @@ func (s *State) commands(action whatif.Action) (next, afterwards string) {
 	return inTurn(arm, remedies, enable), inTurn(disable, restarts, disarm)
 }
 
+// withNoout adds the commands that keep Ceph from moving data while the nodes are off, if it needs them.
+func (s *State) withNoout(next, afterwards string) (string, string) {
+	if s.Ceph == nil || !s.Ceph.NeedsNoout {
+		return next, afterwards
+	}
+
+	const and = " && "
+
+	return strings.TrimSuffix(setNoout+and+next, and), strings.TrimPrefix(afterwards+and+unsetNoout, and)
+}
+
 // maintenanceHelps reports whether maintenance is the next step for a node about whose guests the agent knows little.
 func (s *State) maintenanceHelps(node string) bool {
 	doubted := s.report.HA.Placement != nil || s.missing(proxmox.TopicHA) != ""
@@ -111,6 +123,9 @@ func remediesOf(all prospects) (remedies, restarts []string) {
 		switch p.Remedy.Action {
 		case placement.Send:
 			remedies = append(remedies, haManager("migrate", p.ID, p.Remedy.To))
+		case placement.Visit:
+			remedies = append(remedies, haManager("migrate", p.ID, p.Remedy.To))
+			restarts = append(restarts, haManager("migrate", p.ID, p.Node))
 		case placement.Relocate:
 			remedies = append(remedies, haManager("relocate", p.ID, p.Remedy.To))
 		case placement.Stop:

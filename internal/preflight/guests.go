@@ -199,6 +199,9 @@ func troublesOf(all prospects) (sentences []string) {
 	copied := all.where(func(p placement.Prospect) bool { return p.Maintenance.Moves() && p.Tie != "" })
 	say(copied, "HA must copy the local disks of %v.", copied)
 
+	straying := all.where(func(p placement.Prospect) bool { return p.Strays })
+	say(straying, "HA may move %v to a node without a replica, which breaks the replication.", straying)
+
 	alone := all.inMaintenance("")
 	tied := alone.where(func(p placement.Prospect) bool { return p.Tie != "" })
 	say(tied, "%d cannot start elsewhere: %s.", len(tied), tied.explained(tie))

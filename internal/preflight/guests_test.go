@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/internal/base/placement"
 )
@@ -52,6 +53,11 @@ func TestGuestWords(t *testing.T) {
 			Conditional, Yes, "Next: ha-manager migrate vm:100 b2 && " + enable,
 		},
 		{"one replica", []change{with(needs{Start: only(placement.Disk, "a2")})}, Yes, Yes, "a node on which vm:100 cannot start"},
+		{
+			"a replicated VM", []change{with(needs{Start: only(placement.Disk, "b1"), LocalDisks: true})}, Conditional, Yes,
+			"Next: ha-manager migrate vm:100 b1 && " + enable + "\nAfterwards: ha-manager crm-command node-maintenance disable a1 && sleep 60 && ha-manager migrate vm:100 a1",
+		},
+		{"replicas on all nodes", []change{with(needs{LocalDisks: true})}, Yes, Yes, "Next: " + enable},
 		{"no replica", []change{with(needs{Start: only(placement.Disk)})}, Conditional, Yes, "must copy the local disks of vm:100"},
 		{"a backup", []change{with(needs{Lock: "backup"})}, Conditional, Yes, "may fail to move vm:100 (locked, as by a backup)"},
 		{"one outside of HA", []change{with(needs{Lock: "backup"}), in(placement.Unmanaged)}, Conditional, Yes, "has locked vm:100"},
@@ -129,6 +135,21 @@ func TestCapturedRules(t *testing.T) {
 	// After a loss of power, vm:205 ended in the state error, and vm:203 found no node.
 	if blast := pve.BlastRadius("pve2"); len(blast.Moves) != 0 || len(blast.Stuck) != 1 || blast.Known {
 		t.Errorf("after a fence: %+v", blast)
+	}
+}
+
+func TestNoout(t *testing.T) {
+	r := checkertest.Report(now, checkertest.Healthy, 3, 2)
+
+	s, err := FromReport(confOf(t, r, false), r, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Ceph = &Ceph{OK: checker.Yes, NeedsNoout: true}
+
+	a, text := answer(t, s, stop("a1"))
+	if a.Next != "ceph osd set noout && "+maintenance("enable", "a1") || a.Afterwards != maintenance("disable", "a1")+" && ceph osd unset noout" {
+		t.Error(text)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -197,6 +198,16 @@ func TestRecordedManager(t *testing.T) {
 			c.compareGuests(t, a, tallies)
 			c.compareFence(t, &pve, tallies["fence"])
 
+			// The recording lacks the visits of VMs to their replicas, which no shutdown needs.
+			for i, p := range a.Guests {
+				if p.Remedy.Action == placement.Visit {
+					c.compareVisit(t, p)
+					a.Guests[i].Remedy = placement.Remedy{}
+				}
+			}
+			action, _, _ := s.Action(stop(c.Stop...)) // The question has been answered.
+			a.Next, a.Afterwards = s.commands(action, a.Guests)
+
 			if a.Next != "" || !c.Reboot.Ended {
 				followed++
 				c.compareAdvice(t, a)
@@ -296,6 +307,14 @@ func (c *recorded) compareAdvice(t *testing.T, a *Answer) {
 		case p.Remedy.Action == placement.Relocate:
 			tally{}.compare(t, a.Next, p.ID, placement.Restart, c.Advice)
 		}
+	}
+}
+
+// compareVisit checks that a VM is sent to an online target of its replication.
+func (c *recorded) compareVisit(t *testing.T, p placement.Prospect) {
+	job := regexp.MustCompile(`local: ` + strings.TrimPrefix(p.ID, "vm:") + `-\d+\n\s+target ` + p.Remedy.To + `\n`)
+	if !job.MatchString(c.Files["replication.cfg"]) || slices.Contains(slices.Concat(c.Offline, c.Stop), p.Remedy.To) {
+		t.Errorf("%s is sent to %s, with the jobs:\n%s", p.ID, p.Remedy.To, c.Files["replication.cfg"])
 	}
 }
 

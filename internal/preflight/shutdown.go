@@ -62,7 +62,7 @@ func (s *State) shutdownSteps(action whatif.Action) []Step {
 	powerOff := "When that is done on all nodes, power them off"
 	powerOn := "Power on the nodes"
 	if hasCeph {
-		steps = append(steps, Step{Down, "When 'ceph -s' shows that Ceph is healthy, keep it from moving data", "ceph osd set noout"})
+		steps = append(steps, Step{Down, "When 'ceph -s' shows that Ceph is healthy, keep it from moving data", setNoout})
 		powerOff += ", those with Ceph's monitors last"
 		powerOn += ", those with Ceph's monitors first"
 	}
@@ -75,7 +75,7 @@ func (s *State) shutdownSteps(action whatif.Action) []Step {
 
 	steps = append(steps, Step{Down, powerOff, "poweroff"}, Step{Up, powerOn + ". Wait until all are members", "pvecm status"})
 	if hasCeph {
-		steps = append(steps, Step{Up, "When 'ceph -s' shows all OSDs up", "ceph osd unset noout"})
+		steps = append(steps, Step{Up, "When 'ceph -s' shows all OSDs up", unsetNoout})
 	}
 
 	return append(steps, resume...)

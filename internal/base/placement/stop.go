@@ -51,6 +51,9 @@ type Prospect struct {
 	// Foreign says that it depends on a kind of storage that is not known.
 	Foreign bool `json:"-"`
 
+	// Strays says that HA may migrate this VM to a node without its replica, after which its replication fails.
+	Strays bool `json:"-"`
+
 	// Risky says that HA may choose a node that could not start it after a power-off.
 	Risky  bool   `json:"-"`
 	Remedy Remedy `json:"-"`
@@ -60,7 +63,7 @@ type Prospect struct {
 type Remedy struct {
 	Action Action
 
-	// To is the node for Send and Relocate.
+	// To is the node for Send, Visit and Relocate.
 	To string
 
 	// Recall is a guest that must run together with this one, and moves away. It has to come back before this one starts
@@ -77,6 +80,9 @@ const (
 
 	// Send migrates the guest to a node that suits it.
 	Send
+
+	// Visit migrates a VM that would not block to the node of its replica, and later back.
+	Visit
 
 	// Relocate stops it, and starts it on such a node.
 	Relocate
@@ -112,6 +118,15 @@ func (c *Cluster) Stop(nodes []string) []Prospect {
 			if g != nil && all[i].Reason != Stalled && (all[i].Maintenance == Blocks) == hopeless {
 				all[i].Remedy = ch.remedy(g, nodes)
 			}
+		}
+	}
+
+	for i, g := range guests {
+		if !all[i].Strays || all[i].Remedy.Action != 0 {
+			continue
+		}
+		if to := ch.destination(g, ch.candidates(g), nodes); to != "" && g.needs.Start.Has(to) {
+			all[i].Remedy = Remedy{Action: Visit, To: to}
 		}
 	}
 
@@ -187,6 +202,7 @@ func (ch *choice) fillManaged(p *Prospect, g *guest) {
 		if sure == never {
 			p.Tie = reason
 		}
+		p.Strays = sure != never && g.mayLeaveReplica(c)
 	}
 
 	inMaintenance := ch.Node(g.Node).Maintenance
@@ -199,6 +215,15 @@ func (ch *choice) fillManaged(p *Prospect, g *guest) {
 		p.Reboot = Unknown
 		p.Reason = cmp.Or(p.Reason, Moving)
 	}
+}
+
+// mayLeaveReplica reports whether a replicated VM has a candidate without a replica. HA forces such a migration
+// (HA/Resources/PVEVM.pm migrate, QemuMigrate.pm prepare).
+func (g *guest) mayLeaveReplica(c candidates) bool {
+	start := g.needs.Start
+	replicated := g.needs.LocalDisks && len(start.Nodes) > 0
+
+	return replicated && !g.container() && len(start.among(c.likely)) < len(c.likely)
 }
 
 // move returns what maintenance does to a guest. HA migrates a VM live or not at all, and always restarts a container.

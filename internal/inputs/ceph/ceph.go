@@ -82,10 +82,30 @@ func OkToStop(ctx context.Context, runner ctl.Runner, conf string, stopping, all
 		text = "Ceph's ok-to-stop allows " + strings.Join(allowed, " and ") + "."
 	}
 	if len(stopped["osd"]) > 0 {
-		text += " Run 'ceph osd set noout' first, or a long stop starts a recovery."
+		text += " Run 'ceph osd set noout' first, or a long stop starts a recovery. Unset it afterwards."
 	}
 
 	return proxmox.Yes, text + c.managers(ctx, stopping)
+}
+
+// NeedsNoout reports whether the stopping nodes have OSDs, and the flag noout is known not to be set. A flag that somebody
+// else has set is theirs to unset.
+func NeedsNoout(ctx context.Context, runner ctl.Runner, conf string, stopping []string) bool {
+	ctx, cancel := context.WithTimeout(ctx, deadline)
+	defer cancel()
+
+	c := client{runner, conf}
+	if daemons, err := c.daemons(ctx, "osd"); err != nil || len(on(daemons, stopping)) == 0 {
+		return false
+	}
+
+	var osdMap struct{ Flags *string }
+	text, err := c.run(ctx, "osd", "dump")
+	if err != nil || json.Unmarshal(text, &osdMap) != nil || osdMap.Flags == nil {
+		return false
+	}
+
+	return !slices.Contains(strings.Split(*osdMap.Flags, ","), "noout")
 }
 
 // okToStop asks whether some daemons may stop. It returns neither a refusal nor an error if they may.

@@ -49,6 +49,25 @@ func (f fake) Run(ctx context.Context, name string, args ...string) (ctl.Output,
 	return r.Output, r.err
 }
 
+func TestNeedsNoout(t *testing.T) {
+	for _, test := range []struct {
+		stop string
+		dump reply
+		want bool
+	}{
+		{"n1", prints(`{"flags":"sortbitwise,recovery_deletes"}`), true},
+		{"n1", prints(`{"flags":"noout,sortbitwise"}`), false},
+		{"n1", prints(`{}`), false},
+		{"n1", fails(1, "no"), false},
+		{"n2", prints(`{"flags":""}`), false},
+	} {
+		runner := fake{t: t, replies: map[string]reply{"osd metadata": prints(`[{"id":0,"hostname":"n1"}]`), "osd dump": test.dump}}
+		if got := NeedsNoout(t.Context(), runner, "ceph.conf", []string{test.stop}); got != test.want {
+			t.Errorf("%s with %s: got %v", test.stop, test.dump.Stdout, got)
+		}
+	}
+}
+
 func TestOkToStop(t *testing.T) {
 	healthy := map[string]reply{
 		"mon metadata": prints(`[{"name":"n1"}, {"name":"b","hostname":"N2.example.org"}, {"name":"c","hostname":"witness"}]`),
