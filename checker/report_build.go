@@ -53,7 +53,6 @@ func buildReport(
 	}
 	r.Severity = worstSeverity(&r)
 	r.Standing = buildStanding(f, &r)
-	nameMissing(&r)
 
 	return r, shared
 }

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
@@ -43,29 +44,27 @@ func foundOld(w haWait) bool {
 	return w.Stamp != 0 && w.Lasted < doubtedAfter && w.Since.Sub(time.Unix(w.Stamp, 0)) > doubtedAfter
 }
 
-// nameMissing adds to a standing that is Safe what it does not cover.
-func nameMissing(r *Report) {
-	s := r.Standing
-	if s == nil || s.State != Safe {
-		return
-	}
+// safeHeadline says what the cluster survives, and what that does not cover.
+func (s *symptoms) safeHeadline() headline {
+	h := s.standing.verdict.headline
 
-	add := func(text string) {
-		if detail := s.Detail.String(); detail != "" {
-			text = detail + "; " + text
+	var missing []string
+	if c := s.in.Cabling; c != nil && len(c.UnknownLinks) > 0 && len(s.in.Cluster.Links) > 1 {
+		missing = append(missing, lint.PortsUnknown(c.UnknownLinks))
+	}
+	if view := s.report.Proxmox; view != nil {
+		decides := func(m proxmox.Missing) bool { return m.Topic == proxmox.TopicHA || m.Topic == proxmox.TopicGuests }
+		if i := slices.IndexFunc(view.Missing, decides); i >= 0 {
+			missing = append(missing, view.Missing[i].Text)
 		}
-		s.Detail = units.TextOf(text)
+	}
+	if len(missing) == 0 {
+		return h
 	}
 
-	if c := s.Cabling; c != nil && len(c.UnknownLinks) > 0 && len(r.Cluster.Links) > 1 {
-		add(lint.PortsUnknown(c.UnknownLinks))
-	}
-	if r.Proxmox == nil {
-		return
+	if remarks := h.detail.String(); remarks != "" {
+		missing = slices.Insert(missing, 0, remarks)
 	}
 
-	decides := func(m proxmox.Missing) bool { return m.Topic == proxmox.TopicHA || m.Topic == proxmox.TopicGuests }
-	if i := slices.IndexFunc(r.Proxmox.Missing, decides); i >= 0 {
-		add(r.Proxmox.Missing[i].Text)
-	}
+	return h.so(units.TextOf(strings.Join(missing, "; ")))
 }

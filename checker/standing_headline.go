@@ -103,6 +103,8 @@ func (s *symptoms) headline(d Diagnosis) headline {
 		return saying("the worst of the fault ended %s ago", s.wholeAgo(s.eased.Paged)).so(remainingFaults(next))
 	case DiagnosisBetween:
 		return s.comesAndGoes().so(s.returning.Newest.Fault.Past)
+	case DiagnosisSafe:
+		return s.safeHeadline()
 	}
 
 	return next.verdict.headline
