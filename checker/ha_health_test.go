@@ -245,3 +245,18 @@ func TestManagerComesBeforeAGuestInError(t *testing.T) {
 		}
 	}
 }
+
+// TestShutdownStepsRaiseNoAlarm: after them the daemons are stopped, and HA stays in the state disarming.
+func TestShutdownStepsRaiseNoAlarm(t *testing.T) {
+	s := newHAScene(t)
+	s.change = func(pve *proxmox.Snapshot) {
+		pve.HA.State, pve.HA.CRMStamp = proxmox.HADisarming, longAgo
+		for i, l := range pve.HA.LRMs {
+			pve.HA.LRMs[i] = proxmox.LRM{Node: l.Node, State: proxmox.LRMActive, Mode: proxmox.LRMRestart, Stamp: longAgo, Unlocked: true}
+		}
+	}
+
+	if s.pass(4 * time.Minute); len(s.alarms()) > 0 {
+		t.Errorf("alarms: %v", s.alarms())
+	}
+}

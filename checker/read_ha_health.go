@@ -95,7 +95,7 @@ func readHAHealth(f *facts, prev haHealth) haHealth {
 	if next.read.Equal(prev.read) {
 		return prev
 	}
-	if pve.HA.State == proxmox.HADisarmed || pve.Standalone == Yes || !slices.ContainsFunc(pve.Services, isManaged) {
+	if isDisarmed(&pve.HA) || pve.Standalone == Yes || !slices.ContainsFunc(pve.Services, isManaged) {
 		return next
 	}
 
@@ -138,6 +138,14 @@ func (h haHealth) blinded() haHealth {
 	}
 
 	return haHealth{Waits: known, blind: true}
+}
+
+// isDisarmed reports whether HA fences no node. If its LRMs were stopped first, as for a shutdown, it stays in the state
+// disarming: they never confirm it (HA/Manager.pm handle_disarm).
+func isDisarmed(ha *proxmox.HA) bool {
+	mayReset := func(l proxmox.LRM) bool { return l.HoldsWatchdog() != No }
+
+	return ha.State == proxmox.HADisarmed || ha.State == proxmox.HADisarming && !slices.ContainsFunc(ha.LRMs, mayReset)
 }
 
 // isManaged reports whether the manager has a service in its status. Without any, it goes idle (HA/CRM.pm work).

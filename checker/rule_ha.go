@@ -67,11 +67,16 @@ func ruleDisarmed(f *facts) []Finding {
 		state = units.Textf("has been %s for %s", f.ha.State, lasted.Truncate(time.Minute))
 	}
 
+	effect := "no node is fenced, no service recovered"
+	if f.ha.State == string(proxmox.HADisarming) {
+		effect = "a node whose watchdog is still open can be fenced"
+	}
+
 	return []Finding{{
 		Code:     CodeDisarmed,
 		Severity: finding.Grade(lasted >= disarmedLong),
 		Subject:  "HA",
-		Title:    units.Textf("HA %s: no node is fenced, no service recovered", state),
+		Title:    units.Textf("HA %s: %s", state, effect),
 	}}
 }
 
