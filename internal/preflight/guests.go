@@ -173,6 +173,12 @@ func (s *State) checkMoves(all prospects, stopping []string) Check {
 		sentences = append(sentences, fmt.Sprintf("After a fence HA may choose a node on which %v cannot start.", risky))
 	}
 
+	restarted := all.where(func(p placement.Prospect) bool { return p.Remedy.Action == placement.Stop && len(p.Targets) > 0 })
+	if len(restarted) > 0 && s.placement().RebalanceOnStart {
+		const text = "Afterwards HA may start %v on a node that does not suit (ha-rebalance-on-start): add a strict rule first."
+		sentences = append(sentences, fmt.Sprintf(text, restarted))
+	}
+
 	if len(troubles) > 0 && !s.IgnoreGuests {
 		return Check{"guests", Condition, strings.Join(sentences, " ")}
 	}

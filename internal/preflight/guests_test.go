@@ -44,6 +44,7 @@ func TestGuestWords(t *testing.T) {
 		{"two sites", nil, Yes, Yes, "up to 4 at once, also to site b: ask 'preflight migrate a1 b' first"},
 		{"the policy migrate", []change{migrates}, Yes, Yes, "first waits until HA has moved its guests"},
 		{"a device", []change{pinned}, Conditional, Yes, "Next: ha-manager set vm:100 --state stopped && " + enable},
+		{"a device, and rebalancing", []change{pinned, func(c *cluster) { c.RebalanceOnStart = true }}, Conditional, Yes, "add a strict rule first"},
 		{"a device, and migrate", []change{pinned, migrates}, Conditional, Conditional, "would wait for ever for vm:100 (shutdown_policy=migrate)"},
 		{"a device, in maintenance", []change{pinned, maintained}, Conditional, Conditional, "Next: ha-manager set vm:100 --state stopped\n"},
 		{"not empty yet", []change{maintained}, Conditional, Conditional, "HA is moving vm:100"},

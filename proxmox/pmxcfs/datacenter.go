@@ -66,6 +66,8 @@ func parseHASettings(text string) *proxmox.Placement {
 		Policy:    cmp.Or(placement.Policy(properties(settings["ha"], "")["shutdown_policy"]), placement.Conditional),
 		Workers:   workers,
 		Rebalance: isOn(crs["ha-auto-rebalance"]) && (crs["ha"] == "static" || crs["ha"] == "dynamic"),
+
+		RebalanceOnStart: isOn(crs["ha-rebalance-on-start"]),
 	}
 }
 

@@ -20,6 +20,9 @@ type Cluster struct {
 	// Rebalance says that HA starts migrations by itself.
 	Rebalance bool `json:"auto_rebalance,omitempty"`
 
+	// RebalanceOnStart says that HA chooses a node anew when a guest is started.
+	RebalanceOnStart bool `json:"rebalance_on_start,omitempty"`
+
 	// NoManager says that no manager works.
 	NoManager bool `json:"no_manager,omitempty"`
 
