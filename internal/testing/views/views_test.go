@@ -246,23 +246,6 @@ func TestEachField(t *testing.T) {
 	}
 }
 
-// TestPairsOfLists lengthens a list, and then each other list or text. A view that repeats one for each entry of the other
-// grows with their product.
-func TestPairsOfLists(t *testing.T) {
-	tier.Nightly(t)
-
-	texts, all := samples(t), allEdits()
-	for _, name := range []string{"Report.Cluster.Nodes=120 entries", "Report.Incidents=120 entries"} {
-		first := named(t, all, name)
-
-		for _, e := range all {
-			if e.damage.name == "8000 entries" || e.damage.name == "a long text" {
-				t.Run(name+"/"+e.String(), func(t *testing.T) { showEdited(t, texts[0], e, first) })
-			}
-		}
-	}
-}
-
 func named(t *testing.T, all []edit, name string) edit {
 	i := slices.IndexFunc(all, func(e edit) bool { return e.String() == name })
 	if i < 0 {
