@@ -198,7 +198,11 @@ func (p *drillPlay) force(s side) bool {
 	}
 
 	p.compared.Forced++
-	if m, _ := p.latestMessage(s.nodes); m.At.Before(forcedAt) || !m.Critical || !saysForced.MatchString(m.subject()) {
+	pages := func(m Message) bool {
+		return slices.Contains(s.nodes, m.From) && !m.At.Before(forcedAt) && m.Critical && saysForced.MatchString(m.subject())
+	}
+	if !slices.ContainsFunc(p.world.Messages(), pages) {
+		m, _ := p.latestMessage(s.nodes)
 		p.oracle.violate(RuleUnwarned, "%s were forced to have quorum, and their latest message is %q", p.Cluster.list(s.nodes), m.subject())
 	}
 	p.watch(restAfter)
