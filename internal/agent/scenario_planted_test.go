@@ -79,6 +79,15 @@ func TestDrillsFindPlantedFaults(t *testing.T) {
 			},
 		},
 		{
+			name: "a later message undoes the page about forced quorum", conduct: scenario.Forces,
+			lie: liar{messages: each(func(m scenario.Message) []scenario.Message {
+				later := m
+				later.Key, later.Text = "another", m.Text+"\nNext: start the missing nodes"
+				return []scenario.Message{m, later}
+			})},
+			want: map[string]string{scenario.RuleUnwarned: "and then said"},
+		},
+		{
 			name: "another link, and Safe without quorum", conduct: scenario.Obeys,
 			lie:  liar{standing: func(s *checker.Standing) { s.Instruction.Target.Link, s.State = 1, checker.Safe }},
 			want: map[string]string{scenario.RulePromise: "nothing is broken there", scenario.RuleViews: "has no quorum"},

@@ -198,15 +198,30 @@ func (p *drillPlay) force(s side) bool {
 	}
 
 	p.compared.Forced++
-	pages := func(m Message) bool {
-		return slices.Contains(s.nodes, m.From) && !m.At.Before(forcedAt) && m.Critical && saysForced.MatchString(m.subject())
-	}
-	if !slices.ContainsFunc(p.world.Messages(), pages) {
-		m, _ := p.latestMessage(s.nodes)
-		p.oracle.violate(RuleUnwarned, "%s were forced to have quorum, and their latest message is %q", p.Cluster.list(s.nodes), m.subject())
-	}
+	p.checkForcedPage(s, forcedAt)
 	p.watch(restAfter)
 	return true
+}
+
+// checkForcedPage checks that a side has paged its forced quorum. Later messages under that key must still say so, and
+// none may ask to bring nodes back.
+func (p *drillPlay) checkForcedPage(s side, forcedAt time.Time) {
+	who := p.Cluster.list(s.nodes)
+	pages := func(m Message) bool { return m.Critical && saysForced.MatchString(m.subject()) }
+	sent := slices.DeleteFunc(p.world.Messages(), func(m Message) bool { return m.At.Before(forcedAt) || !slices.Contains(s.nodes, m.From) })
+
+	k := slices.IndexFunc(sent, pages)
+	if k < 0 {
+		latest, _ := p.latestMessage(s.nodes)
+		p.oracle.violate(RuleUnwarned, "%s were forced to have quorum, and their latest message is %q", who, latest.subject())
+		return
+	}
+
+	for _, later := range sent[k+1:] {
+		if later.Key == sent[k].Key && !pages(later) || asksForNodes.MatchString(later.Text) {
+			p.oracle.violate(RuleUnwarned, "%s were forced to have quorum, and then said %q", who, later.Text)
+		}
+	}
 }
 
 // checkClosing checks that a closing message tells of two sides with quorum if there were two, and only then.

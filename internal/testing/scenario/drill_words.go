@@ -17,6 +17,7 @@ func (m Message) subject() string {
 var (
 	saysForced     = regexp.MustCompile(`forced to have quorum`)
 	saysTwoQuorums = regexp.MustCompile(`(?i)both sides (probably )?had quorum`)
+	asksForNodes   = regexp.MustCompile(`(?m)^Next: .*\b(start (it|them|the|any|[Cc]orosync)|restart|reconnect|bring .* back)\b`)
 	warnsOfForce   = regexp.MustCompile("(?i)do not run `pvecm expected`")
 )
 
