@@ -39,7 +39,7 @@ func TestAdvice(t *testing.T) {
 		{"a misspelled key", votes("wait_for_al: 1\n  ", 1, 1, 1), nil, "quorum.wait_for_al", "--set quorum.wait_for_al= --set quorum.wait_for_all=1"},
 		{"a node that is gone", votes("", 1, 1, 1, 1), func(c *Cluster) { c.Down = []string{"198.51.100.4"} }, "any node", "--remove-node n4"},
 		{"no quorum today", votes("", 1, 1, 1, 1), func(c *Cluster) { c.Down = []string{"3", "n4"} }, "present quorum", "--remove-node n3"},
-		{"links that share a switch", votes("", 1, 1, 1), func(c *Cluster) { c.Shared = []Shared{{"switch1", []int{0, 1}}} }, "switch1", "--links 3"},
+		{"links that share a switch", votes("", 1, 1, 1), func(c *Cluster) { c.Shared = []Shared{{Name: "switch1", Links: []int{0, 1}}} }, "switch1", "--links 3"},
 		{"SBD does not wait for the device", votes("device {\n    model: net\n    votes: 1\n    net {\n      host: 192.0.2.9\n      algorithm: ffsplit\n    }\n  }\n  ", 1, 1),
 			func(c *Cluster) { c.Watchdog = 5 * time.Second }, "SBD", "--set quorum.device.sync_timeout=5000"},
 	} {
