@@ -221,7 +221,10 @@ func (l *Logs) node(host string) *node {
 
 // shortName returns a host's name without its domain.
 func shortName(host string) string {
-	name, _, _ := strings.Cut(host, ".")
+	name, _, hasDot := strings.Cut(host, ".")
+	if !hasDot { // This runs for each line, and an address that does not parse costs an allocation.
+		return host
+	}
 	if _, err := netip.ParseAddr(host); err == nil || name == "" {
 		return host
 	}
