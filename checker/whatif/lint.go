@@ -13,12 +13,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
 // Linted is the result for the corosync.conf of one or more nodes.
 type Linted struct {
 	Schema      int          `json:"schema"`
-	Answer      Answer       `json:"answer"` // the worst of the files: Good, Change, or Bad if Corosync does not start with one
+	Answer      Answer       `json:"answer"` // the worst of the files: Good, Change, or Bad if Corosync does not start with one, or never has quorum
 	Files       []LintedFile `json:"files"`
 	Differences []Difference `json:"differences,omitempty"`
 }
@@ -47,7 +48,11 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 	f.Findings, problems, f.config = examine(name, text, host)
 	serious := slices.DeleteFunc(slices.Clone(f.Findings), func(x finding.Finding) bool { return !x.Serious() })
 	older := f.config != nil && f.config.ForCorosync2()
-	switch {
+	switch noQuorum := neverQuorate(f.config); {
+	case len(serious) > 0 && serious[0].Severity == incident.Critical:
+		f.Answer, f.Text = Bad, refusal(problems)
+	case noQuorum != "":
+		f.Answer, f.Text = Bad, "the cluster never has quorum, even with all nodes: "+noQuorum
 	case len(serious) == 0:
 		f.Text = "nothing serious"
 		if f.config != nil && len(f.config.Nodes) > 1 && len(host.Sites) == 0 {
@@ -56,8 +61,6 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 		if host.Config = f.config; f.config != nil {
 			f.Unknown = append(f.Unknown, lint.Unknown(host)...)
 		}
-	case serious[0].Severity == incident.Critical:
-		f.Answer, f.Text = Bad, refusal(problems)
 	default:
 		f.Answer, f.Text = Change, units.Count(len(serious), "serious weak point")
 	}
@@ -88,6 +91,21 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 	best.After, _ = f.edited(text, best.changes.Set) // it has succeeded before
 	f.Cure = &best
 	return f
+}
+
+// neverQuorate says why all nodes of a file together have no quorum, or returns "". c may be nil.
+func neverQuorate(c *corosync.Config) string {
+	if c == nil {
+		return ""
+	}
+	q, _, err := c.Quorum.Effective()
+	if err != nil || q.Provider == "" || len(q.NodeVotes) == 0 {
+		return ""
+	}
+	if all := q.Outcome(votequorum.History{}, q.Nodes(), q.Device != nil); !all.Quorate {
+		return all.Reason
+	}
+	return ""
 }
 
 // refusal returns the answer about a file with which Corosync does not start.
