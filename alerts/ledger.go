@@ -248,9 +248,12 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Worse, true
 	case e.By == l.node && e.Cause == incident.Cut && queueIsDue(now, i): // A queue that fills at once begins like a cut.
 		return Update, true
+	case e.By == l.node && i.Helped.After(e.At) && now.Sub(i.Helped) > i.Calm.Duration(): // By then its severity has followed.
+		return Update, true
 	case i.Severity < e.Severity && now.Sub(i.Paged) >= i.Calm.Duration()+easeAfter && l.mayEase(now, name, s.Peers):
 		return Eased, true
 	case i.Traits().Once && !l.config.Everyone:
+	case i.Steady && i.Severity == checker.Warning && !l.config.Everyone: // a property of a line is told once
 	case repeat:
 		if i.Cause != e.Cause {
 			return NewCause, true

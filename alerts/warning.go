@@ -14,6 +14,10 @@ const queueAfter = 10 * time.Second
 func warningIsDue(now time.Time, i *checker.Incident) bool {
 	lossFirst := i.Outlook != nil && i.Outlook.TokenLoss.Within(warnAfter) && i.Outlook.TokenLoss.Most > 0
 
+	if i.Steady && i.Line.Judged() {
+		lossFirst = lossFirst || i.TokenLosses > 0 || i.Line.TokenLoss.Within(warnAfter)
+	}
+
 	return lossFirst || queueIsDue(now, i) || now.Sub(i.Since) >= warnAfter
 }
 

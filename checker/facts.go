@@ -45,6 +45,7 @@ type facts struct {
 	peers        []*peer
 	routeChanges []incident.Change
 	cuts         cuts
+	line         knownLine
 
 	// device is nil if the cluster has no quorum device. deviceStates has the order of its nodes.
 	device       *Device

@@ -61,9 +61,7 @@ func (tell narrator) addProspects(a *account, i *Incident) {
 	if lastLink {
 		a.add(incident.EffectLastLink, units.Textf("it is the last working link there"))
 	}
-	if outlook := i.Outlook; outlook != nil && outlook.TokenLoss.Every > 0 {
-		a.add(incident.EffectOutlook, units.Textf("if this continues, the token is lost %s", outlook.TokenLoss.Text()))
-	}
+	tell.addOutlook(a, i)
 	if (lastLink || i.Place.Link == incident.AllLinks) && i.Severity >= Warning && !i.Cause.Own() {
 		a.add(incident.EffectAtStake, atStake(tell.facts, i))
 	}
@@ -82,6 +80,10 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 		return fault
 	}
 
+	if fault, ok := lineFault(f, i, where); ok && !silent {
+		return fault
+	}
+
 	name := namedPaths(where)
 	switch cause := i.Cause; {
 	case cause == incident.Cut && !lasts(f, i):
@@ -91,7 +93,7 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 	case cause == incident.Cut:
 		return faultOf(where, "%s is down", "%s was down", name)
 	case cause == incident.Knet:
-		return faultOf(where, "knet does not use %s, although probes pass", "knet did not use %s, although probes passed", name)
+		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
 	case cause == incident.Delay:
 		return queueFault(f, i.Queue, where)
 	case cause == incident.MTU:
@@ -100,11 +102,9 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 		return faultOf(where, "%s loses"+flows, "%s lost"+flows, name)
 	case silent:
 		return faultOf(where, "%s lost packets, and now nothing passes", "%s lost packets, and then nothing passed", name)
-	case i.Loss > 0:
-		return faultOf(where, "%s loses up to %s of its packets", "%s lost up to %s of its packets", name, units.Share(i.Loss))
 	}
 
-	return faultOf(where, "%s loses packets", "%s lost packets", name)
+	return lossFault(i, where)
 }
 
 // silenceFault describes a silence on all links that has cost members or is about to, if nodes without power would look

@@ -18,7 +18,7 @@ type worded incident.Instruction
 
 func (in worded) String() string {
 	if text := in.onPaths(); text != "" {
-		return text + in.orReset() + in.caution()
+		return in.cureFirst() + text + in.orReset() + in.caution()
 	}
 	for _, words := range []func() string{in.onNodes, in.onCountdown, in.onDevice, in.onHA} {
 		if text := words(); text != "" {

@@ -34,6 +34,9 @@ func read(prev *State, in *Input) (*facts, State) {
 	next.Changes = readRoutes(f, prev.Changes)
 	f.routeChanges = next.Changes
 
+	f.line = readLine(f, &prev.line)
+	next.line = f.line.lineState
+
 	f.device, next.Device = readDevice(f, prev.Device)
 	f.deviceStates = next.Device
 	if f.device != nil {

@@ -112,6 +112,10 @@ func (p *peer) belongsToCut(f *facts, joins bool) bool {
 		settling = settleLater * p.interval
 	}
 
+	if !p.state.InCut && p.out && f.usualGap(f.allLinksTo(p), p.gap) {
+		return false
+	}
+
 	switch p.verdict {
 	case cutOff, muted:
 		return true

@@ -41,7 +41,7 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 		if health == linkFailing && !p.out && lossEnded(f, open, f.local.ID, p.obs.Node, p.obs.Link) {
 			health = linkWorks
 		}
-		note(local, f.index(p.obs.Node), p.obs.Link, health)
+		note(local, f.index(p.obs.Node), p.obs.Link, f.steadyHealth(f.edge(p), health, ownSymptom(p)))
 	}
 	for _, v := range f.views {
 		if !f.current(v) {
@@ -60,7 +60,7 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 			if health == linkFailing && p.Gap == 0 && lossEnded(f, open, v.Node, p.Node, p.Link) {
 				health = linkWorks
 			}
-			note(from, f.index(p.Node), p.Link, health)
+			note(from, f.index(p.Node), p.Link, f.steadyHealth(incident.PathOf(v.Node, p.Node, p.Link), health, reportedSymptom(p)))
 		}
 	}
 

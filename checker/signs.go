@@ -35,9 +35,10 @@ func stepIncidents(f *facts, prev *incident.State, drafts []Finding) incident.St
 		shareFate(f, i)
 		followQueue(f, i)
 
+		countProbes(f, i)
 		where := pathsTarget(f, i)
 		describe(i, tell.withResets(i, tell.account(i, where)))
-		instruct(i, cautious(f, tell.instruction(i, where)))
+		instruct(i, cautious(f, withCure(f, i, tell.instruction(i, where))))
 		noteOtherSide(f, i, next.Open)
 		i.Result.Cost = costOf(f, i)
 		i.Muted, i.MutedBy = whyMuted(f, i)
@@ -62,6 +63,7 @@ func evidence(f *facts, drafts []Finding) incident.Evidence {
 		Changes:    f.routeChanges,
 		Peers:      peerIncidents(f),
 		Countdowns: countdowns(f),
+		Survey:     f.line.survey,
 
 		Name:    f.nodeName,
 		Pair:    f.pair,
@@ -190,7 +192,7 @@ func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 		case p.KnetDown && !mayLackCorosync(f, p.Node):
 			s.Cause = incident.Knet
 		}
-		if s.Cause != incident.Unknown {
+		if s.Cause != incident.Unknown && !f.usualSign(s) {
 			out = append(out, s)
 		}
 		for _, t := range v.Troubles {

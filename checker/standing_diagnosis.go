@@ -94,6 +94,8 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisNoCorosync
 	case next.err != nil:
 		return DiagnosisLimit
+	case next.prospect == nil && s.threat != nil && s.formsAsUsual():
+		return DiagnosisTokenAtRisk
 	case next.prospect == nil:
 		return DiagnosisChanging
 

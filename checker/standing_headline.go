@@ -32,6 +32,18 @@ func (h headline) so(detail units.Text) headline {
 	return h
 }
 
+// noting adds a remark to the detail. It may be empty.
+func (h headline) noting(note units.Text) headline {
+	switch {
+	case note.IsZero():
+		return h
+	case h.detail.String() == "":
+		return h.so(note)
+	}
+
+	return h.so(units.Textf("%s; %s", h.detail, note))
+}
+
 // shown returns the reason as the views show it.
 func (h headline) shown() units.Text {
 	if h.short.IsZero() {
@@ -85,7 +97,7 @@ func (s *symptoms) headline(d Diagnosis) headline {
 	case DiagnosisLosingQuorum, DiagnosisExposed:
 		return exposedHeadline(f)
 	case DiagnosisTokenAtRisk:
-		return headline{reason: s.threat.Title, short: s.threat.Fault.Text, detail: units.TextOf("a token loss is expected soon")}
+		return headline{reason: s.threat.Title, short: s.threat.Fault.Text, detail: tokenRisk(f, s.threat)}
 	case DiagnosisDevice:
 		return lostDeviceHeadline(f)
 	case DiagnosisHAStuck:
@@ -104,7 +116,7 @@ func (s *symptoms) headline(d Diagnosis) headline {
 	case DiagnosisBetween:
 		return s.comesAndGoes().so(s.returning.Newest.Fault.Past)
 	case DiagnosisSafe:
-		return s.safeHeadline()
+		return s.safeHeadline().noting(lineNote(f))
 	}
 
 	return next.verdict.headline

@@ -98,7 +98,7 @@ func (s *symptoms) unsafeGround() Ground {
 		return GroundReset
 	case s.inquorate():
 		return GroundNoQuorum
-	case !f.ring.lostSince.IsZero():
+	case !f.ring.lostSince.IsZero() && !s.formsAsUsual():
 		return GroundForming
 	case len(peersWith(f, expelled)) > 0:
 		return GroundLost
@@ -107,6 +107,14 @@ func (s *symptoms) unsafeGround() Ground {
 	}
 
 	return ""
+}
+
+// formsAsUsual reports whether the ring forms again with all its members, as a steady incident has announced.
+func (s *symptoms) formsAsUsual() bool {
+	f := s.facts
+	steady := s.incidentWith(func(i Incident) bool { return i.Steady && i.Line.Judged() && !i.Outgrown(f.now) })
+
+	return steady != nil && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
 }
 
 // inquorate reports whether the Report says that this node has no quorum.
@@ -202,7 +210,7 @@ func threatensToken(f *facts, i *Incident) bool {
 	critical := !i.Paged.IsZero() && f.ago(i.Paged) <= viewFresh && !i.Traits().Condition
 	expected := i.Outlook != nil && comesSoon(i.Outlook.TokenLoss)
 
-	return critical || (i.Cause.Random() && (expected || i.TokenLosses > 0))
+	return critical || i.Steady || (i.Cause.Random() && (expected || i.TokenLosses > 0))
 }
 
 // lossyToDevice returns the members whose paths to the quorum device are failing. The device is there for a split, and

@@ -22,6 +22,7 @@ type State struct {
 	daemon    daemonState
 	ring      ringState
 	fate      fateState
+	line      lineState
 	repair    repairState
 	Cuts      []*cutState       // The present cuts, oldest first.
 	NoSpare   time.Time         // Since when the cluster has lacked a spare vote that it should have.

@@ -27,7 +27,7 @@ func Step(prev State, in Input) (State, Report) {
 
 // conclude runs the stages after the first. It completes next, which has the states of the readers.
 func conclude(f *facts, rules []rule, prev, next *State) Report {
-	drafts := apply(rules, f)
+	drafts := withoutUsual(f, apply(rules, f))
 
 	next.Incidents = stepIncidents(f, &prev.Incidents, drafts)
 	open := next.Incidents.Open

@@ -143,11 +143,20 @@ func (t namedPaths) String() string {
 	default:
 		name = "the network of " + Names(t.Nodes)
 		if t.Kind == incident.TargetNetwork && len(t.Nodes) > 1 && len(t.Across) > 0 {
-			name = fmt.Sprintf("the network between %s and %s", Names(t.Nodes), Names(t.Across))
+			name = networkFrom(t.Nodes, t.Across)
 		}
 	}
 
 	return name + onLink(t.Link)
+}
+
+// networkFrom names the paths between two groups of nodes, from the smaller one.
+func networkFrom(a, b []NodeRef) string {
+	if len(b) < len(a) {
+		a, b = b, a
+	}
+
+	return fmt.Sprintf("the network from %s to %s", listed(a), listed(b))
 }
 
 // onLink names a link for the end of a clause. It is empty for all links.

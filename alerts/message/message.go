@@ -199,7 +199,7 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 		return story.Subject(n.Report, summary)
 	}
 
-	why := map[alerts.Reason]string{alerts.Worse: "worse: ", alerts.NewCause: "other cause: ", alerts.Repeat: "still: ", alerts.Eased: "better: "}
+	why := map[alerts.Reason]string{alerts.NewCause: "other cause: ", alerts.Repeat: "still: "}
 	return why[n.Reason] + i.Fault.Text.String()
 }
 

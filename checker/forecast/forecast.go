@@ -241,15 +241,18 @@ func timeAt(perHour float64) units.Seconds {
 // Within reports whether the next event is expected within d.
 func (r Rate) Within(d time.Duration) bool { return !r.Rare && r.Every > 0 && r.Every.Duration() <= d }
 
-// Text returns the time between events and its interval, such as "every 4 min (3 min to 5 min)".
+// Telling reports whether the interval is narrower than 1 to 10. A wider one is not worth reading.
+func (r Rate) Telling() bool { return r.Every > 0 && r.Most > 0 && r.Most < 10*r.Least }
+
+// Text returns the time between events and its interval, such as "every 4 min (3 min to 5 min)", if they are Telling.
 func (r Rate) Text() string {
 	switch {
 	case r.Rare && r.Least == 0:
 		return "hardly ever"
 	case r.Rare:
 		return "less than once in " + units.Rough(r.Least.Duration())
-	case r.Most == 0:
-		return fmt.Sprintf("every %s (%s at least)", units.Rough(r.Every.Duration()), units.Rough(r.Least.Duration()))
+	case !r.Telling():
+		return "now and then"
 	}
 	return fmt.Sprintf("every %s (%s to %s)", units.Rough(r.Every.Duration()), units.Rough(r.Least.Duration()), units.Rough(r.Most.Duration()))
 }

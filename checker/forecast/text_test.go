@@ -38,7 +38,7 @@ func TestText(t *testing.T) {
 		},
 		{
 			Forecast{Steady: true, LinkFlap: weekly, TokenLoss: rarely},
-			"at this rate a link flap every 4.2 days (2.1 days at least), a token loss less than once in 2 h",
+			"at this rate a link flap now and then, a token loss less than once in 2 h",
 		},
 	} {
 		if got := tt.f.sentence(); got != tt.want {

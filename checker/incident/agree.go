@@ -73,7 +73,7 @@ func (i *Incident) learn(e *Evidence, t PeerIncident) {
 	if e.after(t.Paged, i.Paged) {
 		i.Paged = t.Paged
 	}
-	if e.after(i.Since, t.Since) {
+	if ofLine := !i.yielded.IsZero() && e.after(i.yielded, t.Since); e.after(i.Since, t.Since) && !ofLine {
 		i.renewed = instants.Later(i.renewed, i.Since)
 		i.Since = t.Since
 	}

@@ -96,16 +96,19 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 		i.Paged = e.Now
 		i.note(c.At, EventQuorumLost, "this node lost quorum")
 	case c.Unsettled:
-		i.Paged = e.Now
-		i.noteDanger(c.At, "the ring does not settle")
+		if !i.usual(e.Now) {
+			i.Paged = e.Now
+			i.noteDanger(c.At, "the ring does not settle")
+		}
 	default:
 		i.TokenLosses++
 		i.note(c.At, EventTokenLost, "Corosync lost the token")
 		s.Tokens = append(s.Tokens, c.At)
 		s.Tokens = slices.DeleteFunc(s.Tokens, func(t time.Time) bool { return e.Now.Sub(t) > lossesIn })
 
-		// A fault that has cost one token will cost the next. Only a single loss without any known fault can wait.
-		if len(i.Evidence) > 0 || len(s.Tokens) > 1 {
+		// A fault that has cost one token will cost the next. Only a single loss without any known fault can wait,
+		// and one that has been announced as the habit of a line.
+		if (len(i.Evidence) > 0 || len(s.Tokens) > 1) && !i.usual(e.Now) {
 			i.Paged = e.Now
 		}
 	}
@@ -120,7 +123,7 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall {
 			points += 20
 		}
-		if e.Now.Sub(i.Warned) < badFor {
+		if e.Now.Sub(i.Warned) < badFor && !i.usual(e.Now) {
 			points += 10
 		}
 		return points
@@ -147,7 +150,7 @@ func (s *State) pageDangers(e *Evidence) {
 
 	for k := range s.Open {
 		i := &s.Open[k]
-		if e.Now.Sub(i.Warned) >= badFor {
+		if e.Now.Sub(i.Warned) >= badFor || i.usual(e.Now) && i.Place.Link == AllLinks {
 			continue
 		}
 		if why := e.Danger(i, s.Open); why != "" {

@@ -28,6 +28,7 @@ const (
 	EventReason     EventKind = "reason"     // counters or routes explain it
 	EventPressure   EventKind = "pressure"   // what the programs of a host waited for explains a stall
 	EventDanger     EventKind = "danger"     // it is paged before it has cost anything
+	EventTolerated  EventKind = "tolerated"  // Corosync now tolerates its line
 	EventUnmeasured EventKind = "unmeasured" // the agent did not run
 )
 

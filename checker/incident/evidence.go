@@ -13,6 +13,7 @@ type Evidence struct {
 	Changes []Change // of the last minute
 	Peers   []PeerIncident
 
+	Survey      *Survey // nil: none has been made yet
 	Countdowns  []Countdown
 	LinkNumbers []int // ascending; nil: the links are numbered from 0 without a gap
 

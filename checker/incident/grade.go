@@ -90,7 +90,7 @@ func (i *Incident) consequences(e *Evidence) {
 		i.note(e.Now, EventQuorumBack, "this node has quorum again")
 	}
 	active := e.Now.Sub(i.Warned) < badFor
-	if len(i.Lost) > 0 || i.NoQuorum || active && i.parted(e) {
+	if len(i.Lost) > 0 || i.NoQuorum || active && !i.usual(e.Now) && i.parted(e) {
 		i.evident(e.Now)
 		i.Paged = e.Now
 	}
@@ -100,6 +100,9 @@ func (i *Incident) consequences(e *Evidence) {
 	i.Outlook = nil
 	if i.Cause.Random() {
 		i.Outlook = e.Outlook(i.Key)
+	}
+	if i.usual(e.Now) {
+		return
 	}
 	// The interval must be narrow enough: a few lost packets prove nothing.
 	if o := i.Outlook; o != nil && o.TokenLoss.Within(oftenLost) && o.TokenLoss.Most > 0 && o.TokenLoss.Most.Duration() <= lossesIn {

@@ -65,6 +65,21 @@ type Incident struct {
 	// HAFault is set if HA itself does not work.
 	HAFault HAFault `json:"ha_fault,omitempty"`
 
+	// Line is what its paths do to packets over a long time, if that is known.
+	Line *Line `json:"line,omitempty"`
+
+	// Steady says that the incident stays open because its Line costs Corosync the token again and again.
+	Steady bool `json:"steady,omitempty"`
+
+	// Tolerated says that it was Steady, and that Corosync now tolerates the Line.
+	Tolerated bool `json:"tolerated,omitempty"`
+
+	// Helped is when a setting made the token losses of a Steady incident far rarer, though not rare enough.
+	Helped time.Time `json:"helped,omitzero"`
+
+	// Probes counts the worst ten seconds of this node's paths, while no Line has the loss.
+	Probes Count `json:"probes,omitzero"`
+
 	// MutedBy is Muted without the reason that a person has typed.
 	MutedBy string `json:"muted_by,omitempty"`
 
@@ -78,6 +93,8 @@ type Incident struct {
 	stalled  time.Time // of its newest sign of a stall
 	brief    bool      // none of its stalls was long enough for a warning
 	renewed  time.Time // when the newest cut of its place began; zero: at Since
+	yielded  time.Time // when the cut began that has taken the incident over from its Line
+	mildest  float64   // the fewest token losses per hour that were expected while it was Steady
 	disputed time.Time // since when a peer has had another place for it; zero: none has
 }
 

@@ -28,6 +28,9 @@ type Instruction struct {
 	// Queue is the queue that ActionLimitTraffic empties, if it is known.
 	Queue Queue `json:"queue,omitzero"`
 
+	// Cure is a setting to apply before the action. Corosync then tolerates the fault.
+	Cure *Cure `json:"cure,omitempty"`
+
 	// Avoid is what must not be done meanwhile.
 	Avoid Caution `json:"avoid,omitempty"`
 

@@ -87,6 +87,7 @@ func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
 
 	if i := s.at(f.place); i != nil {
 		if f.kind == silent {
+			i.yieldToCut(f.since)
 			i.renewed = instants.Later(i.renewed, f.since)
 		}
 		if !i.Place.crossesAll(paths) {

@@ -179,12 +179,14 @@ func (a *Agent) watchCluster(guard *portGuard, historian *historian) {
 
 	ring := newRing(c, guard, historian.takeRingPast)
 	ring.forecasts = newForecasts(ring.margin.Model, a.board, a.traces)
+	ring.surveys = newSurveys(ring.margin.Model, a.planner.Latest, a.board, a.traces)
 	a.judge.ring = ring
 	a.judge.daemon = c.Daemon
 
 	a.start("daemon", func(ctx context.Context) error { return c.Daemon.Run(ctx) })
 	a.livenessChecker.followRounds("daemon", c.Daemon)
 	a.startSimulation("forecast", ring.forecasts.run)
+	a.startSimulation("lines", ring.surveys.run)
 	a.startSimulation("expectations", ring.expectations.run)
 
 	if c.Probe.Knock != nil {

@@ -73,6 +73,13 @@ func (x *expectations) ask(now time.Time, key string, paths []trace.Path, cluste
 	maps.DeleteFunc(x.asked, func(_ string, a asked) bool { return now.Sub(a.last) > expectFor })
 }
 
+// faint reports whether an incident is about a line that loses too little for a minute of the record to show it.
+func faint(now time.Time, i *checker.Incident) bool {
+	const showsInAMinute = 0.003
+
+	return i.Steady && i.Line.Judged() && !i.Outgrown(now) && i.Line.Loss.Ratio() < showsInAMinute
+}
+
 // affectedPaths returns the paths of an incident, in both directions.
 func affectedPaths(i *checker.Incident, links []topology.Link) []trace.Path {
 	var out []trace.Path

@@ -17,6 +17,7 @@ type ring struct {
 	margin       liveMargin
 	forecasts    *forecasts
 	expectations *expectations
+	surveys      *surveys
 	weak         weakPoints
 	firewall     firewall
 	onProxmox    bool
@@ -45,6 +46,7 @@ func (r *ring) complete(in *checker.Input, m *merged, facts *machineFacts, route
 	in.Margin = r.margin.margin
 	in.Forecast = r.forecasts.Latest(in.Now)
 	in.Expected = r.expectations.Latest(in.Now)
+	in.Survey = r.surveys.Latest()
 	in.Lint = r.weak.found
 	in.Ports = r.weak.ports
 	in.OnProxmox, in.FollowsProxmox = r.onProxmox, r.weak.proxmox
@@ -65,9 +67,10 @@ func (r *ring) follow(
 	}
 
 	for i := range rep.Incidents {
-		if x := &rep.Incidents[i]; x.Cause.Random() {
+		if x := &rep.Incidents[i]; x.Cause.Random() && !faint(now, x) {
 			r.expectations.ask(now, x.Key, affectedPaths(x, m.cluster.Links), r.margin.Model(), recorder)
 		}
 	}
+	r.surveys.follow(now, rep)
 	r.margin.step(now, m, status, rep, recorder, in)
 }

@@ -1,0 +1,188 @@
+package incident
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/units"
+)
+
+// This file keeps one incident open for as long as a Line hurts Corosync. What the line explains is no Sign, so the
+// signs of a steady incident are news: the line has become worse, or is cut.
+
+// hold gives the line to its incident, and opens one if the line hurts.
+func (s *State) hold(e *Evidence) {
+	var line *Line
+	if e.Survey != nil {
+		line = e.Survey.Line
+	}
+
+	owner := s.ownerOfLine(line)
+	if owner == nil && (line.Hurts() || s.costsToken(e, line)) {
+		owner = s.begin(e, e.placeOf(line.Paths), line.Cause, line.Since)
+	}
+
+	// The first signs of a line show only a part of it.
+	if owner != nil && owner.Steady && line.Judged() && !owner.Place.crossesAll(line.Paths) {
+		s.extend(e, owner, e.placeOf(line.Paths), line.Paths)
+		owner = s.ownerOfLine(line)
+	}
+
+	for k := range s.Open {
+		switch i := &s.Open[k]; {
+		case i == owner:
+			i.followLine(e, line)
+		case i.Steady && e.Survey == nil: // The agent has restarted, and has yet to read its record.
+			i.Warned = e.Now
+		case i.Steady:
+			i.Steady = false
+		}
+	}
+}
+
+// ownerOfLine returns the incident that has paths of a line, the steady one first. It is nil if there is none.
+func (s *State) ownerOfLine(line *Line) (owner *Incident) {
+	if line == nil {
+		return nil
+	}
+
+	for k := range s.Open {
+		i := &s.Open[k]
+		about := i.Place.crossesAll(line.Paths) || i.Cause.Random() && slices.ContainsFunc(line.Paths, i.Place.crosses)
+		if about && i.onPaths() && (owner == nil || i.Steady) {
+			owner = i
+		}
+	}
+	return owner
+}
+
+// costsToken reports whether the ring has lost a token that nothing but the line explains.
+func (s *State) costsToken(e *Evidence, line *Line) bool {
+	unexplained := func(c Cost) bool { return c.token() && s.worst(e, c) == nil && e.Now.Sub(c.At) >= settleFor }
+
+	return line.Judged() && !line.Tolerated() && slices.ContainsFunc(s.costs, unexplained)
+}
+
+// token reports whether the cost is a lost token.
+func (c Cost) token() bool { return c.Node == 0 && !c.Quorum && !c.Unsettled }
+
+// placeOf returns the smallest place that has all these paths.
+func (e *Evidence) placeOf(paths []Path) Place {
+	var all []Place
+	for _, link := range e.links(AllLinks) {
+		onLink := slices.DeleteFunc(slices.Clone(paths), func(p Path) bool { return p.Link != link })
+		all = append(all, e.places(onLink)...)
+	}
+
+	place := all[0]
+	for _, p := range all[1:] {
+		place = place.union(p)
+	}
+	if e.Links < 2 {
+		place.Link = AllLinks
+	}
+	place.Inside = place.Inside || !place.crossesAll(paths)
+
+	return place.usual(e.Nodes)
+}
+
+// followLine gives an incident its line, and renews it if the line hurts.
+func (i *Incident) followLine(e *Evidence, line *Line) {
+	// A cut that has divided the cluster has its own end. Any other fault of these paths leaves the line behind.
+	over := e.Now.Sub(i.signed) >= badFor && i.Split.IsZero() && len(i.Lost) == 0
+	if !i.Cause.Random() && !(over && line.Hurts()) {
+		i.Steady = false
+		return
+	}
+
+	switch helped := i.Steady && helps(i.Line, line); {
+	case i.Steady && line.Tolerated(), helped && !line.Hurts():
+		i.note(e.Now, EventTolerated, "Corosync tolerates the line")
+		i.Steady, i.Tolerated = false, true
+	case helped:
+		i.note(e.Now, EventTolerated, "Corosync tolerates the line better")
+		i.Helped = e.Now
+	}
+	if i.Steady || e.Now.Sub(i.Warned) < badFor || line.Hurts() {
+		i.Line = line
+	}
+
+	// An incident that is open anyway needs less evidence.
+	likely := line.Judged() && line.TokenLoss.PerHour >= weekly && e.Now.Sub(i.Warned) < badFor && !i.Tolerated
+	if !i.Steady && (line.Hurts() || likely) {
+		i.Steady, i.Tolerated = true, false
+		i.mildest = 0
+	}
+	if i.Steady {
+		i.renewBy(e, line)
+	}
+}
+
+// helps reports whether a line costs far fewer tokens than before, although it is the same: Corosync has other timers.
+func helps(before, now *Line) bool {
+	if !before.Judged() || !now.Judged() || before.TokenLoss.PerHour == 0 {
+		return false
+	}
+
+	same := 3*now.Loss.Ratio() >= 2*before.Loss.Ratio() && now.Spells.Count >= before.Spells.Count
+	return same && worseBy*now.TokenLoss.PerHour <= before.TokenLoss.PerHour
+}
+
+// renewBy counts a line as evidence. That does not lengthen the calm period: a line that was bad for weeks is not more
+// likely to become bad again for that.
+func (i *Incident) renewBy(e *Evidence, line *Line) {
+	i.Warned = e.Now
+	for _, p := range line.Paths {
+		if i.Place.crosses(p) {
+			i.addEnds(p)
+		}
+	}
+	if !line.Judged() {
+		return
+	}
+
+	if i.usual(e.Now) {
+		i.Evidence = map[Cause]units.Seconds{line.Cause: max(i.Evidence[line.Cause], units.Seconds(time.Second))}
+		i.Bad, i.Quiet, i.Calm = 0, 0, units.Seconds(leastCalm)
+	}
+	if line.Cause == Loss {
+		i.Loss = max(i.Loss, line.Loss.Ratio())
+	}
+
+	rate := line.TokenLoss
+	if cautious := math.Sqrt(rate.PerHour * rate.High); i.mildest == 0 || cautious < i.mildest {
+		i.mildest = cautious
+	}
+
+	worse := rate.PerHour >= hourly && rate.PerHour >= worseBy*i.mildest
+	if worse {
+		i.noteDanger(e.Now, "the line has become worse")
+	}
+	if worse || i.Severity == Critical && rate.PerHour >= hourly/leeway {
+		i.Paged = e.Now
+	}
+}
+
+// usual reports whether the incident is about a line that does only what it is known to do.
+func (i *Incident) usual(now time.Time) bool {
+	return i.Steady && i.Line.Judged() && !i.Outgrown(now)
+}
+
+// Outgrown reports whether the paths of the incident do more than its Line explains.
+func (i *Incident) Outgrown(now time.Time) bool { return i.Line.Judged() && now.Sub(i.signed) < badFor }
+
+// yieldToCut makes a steady incident that of a cut of its place, as if it had opened with that cut.
+func (i *Incident) yieldToCut(since time.Time) {
+	if !i.Steady {
+		return
+	}
+
+	i.Steady, i.Line, i.Probes = false, nil, Count{}
+	i.Cause, i.Evidence = Cut, map[Cause]units.Seconds{}
+	i.Since, i.yielded = since, since
+	i.Bad, i.Quiet, i.Calm = 0, 0, units.Seconds(leastCalm)
+	i.TokenLosses, i.Loss, i.WorstGap, i.Reason = 0, 0, 0, ""
+	i.Outlook = nil
+	i.note(since, EventCause, "the cause is now "+Cut.String())
+}

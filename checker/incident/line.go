@@ -1,0 +1,99 @@
+package incident
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+)
+
+// Line is what some paths do to packets over a long time. It is a property of these paths, and no event.
+type Line struct {
+	// Cause is Loss or Delay.
+	Cause Cause `json:"cause"`
+
+	// Since is when the line began to be as it is, as far as the record reaches back.
+	Since time.Time `json:"since"`
+
+	// Loss counts the packets of the directions that lose some. It is zero if the line only has spells.
+	Loss Count `json:"loss,omitzero"`
+
+	// Spells is zero unless gaps or delays recur.
+	Spells Spells `json:"spells,omitzero"`
+
+	// Flaps is how often knet on this node took a link down in the last hour, or since Since if that is shorter.
+	Flaps int `json:"flaps,omitempty"`
+
+	// TokenLoss is how often the line costs the token. It is nil while the line is too young, or too bad, to be a property.
+	TokenLoss *forecast.Rate `json:"token_loss,omitempty"`
+
+	// Paths are the paths that have the property, sorted.
+	Paths []Path `json:"-"`
+}
+
+// Count is how many packets were lost in some time. A probe and its answer are two packets.
+type Count struct {
+	Lost uint64        `json:"lost"`
+	Sent uint64        `json:"sent"`
+	Over units.Seconds `json:"over"`
+}
+
+// Ratio returns the share of the packets that were lost.
+func (c Count) Ratio() float64 { return float64(c.Lost) / float64(max(c.Sent, 1)) }
+
+// Spells are the short times in which a line carried nothing, or delayed its packets.
+type Spells struct {
+	Count        int           `json:"count"`
+	Over         units.Seconds `json:"over"`
+	LongestGap   units.Seconds `json:"longest_gap,omitempty"`
+	LongestDelay units.Seconds `json:"longest_delay,omitempty"` // one way, beyond the usual delay
+}
+
+// Cure is a setting with which Corosync tolerates a line.
+type Cure struct {
+	// Set has the edits of corosync.conf, as the flag --set takes them.
+	Set []string `json:"set"`
+}
+
+// Survey is what an agent has found in its record of all paths.
+type Survey struct {
+	At time.Time
+
+	// Line is nil if the paths lose and delay too little to tell.
+	Line *Line
+
+	// Cure is nil if none is needed or known. It may be known before the Line is.
+	Cure *Cure
+
+	// Lossy has a bit for each link that loses a packet now and then.
+	Lossy uint16
+}
+
+// Rates of token losses, per hour.
+const (
+	weekly = 1.0 / (7 * 24)
+	hourly = 1.0
+
+	// A verdict is taken back only at a rate that is lower by this factor, so that it does not come and go.
+	leeway = 3
+
+	// A line has become worse if it costs the token this many times as often as it did.
+	worseBy = 10
+)
+
+// Judged reports whether it is known what the line does to Corosync. The line may be nil.
+func (l *Line) Judged() bool { return l != nil && l.TokenLoss != nil }
+
+// Hurts reports whether the line is known to cost the token once a week or more.
+func (l *Line) Hurts() bool { return l.Judged() && l.TokenLoss.Low >= weekly }
+
+// Tolerated reports whether the line is expected to cost the token far less than once a week.
+func (l *Line) Tolerated() bool { return l.Judged() && l.TokenLoss.PerHour < weekly/leeway }
+
+// Has reports whether a path, or its pair of nodes for AllLinks, is a part of the line.
+func (l *Line) Has(p Path) bool {
+	return slices.ContainsFunc(l.Paths, func(o Path) bool {
+		return o.A == p.A && o.B == p.B && (p.Link == AllLinks || o.Link == p.Link)
+	})
+}

@@ -1,0 +1,232 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+)
+
+// This file has the figures of loss and of a line, their words, and the cure.
+
+const (
+	// From enoughLost lost packets on, their share is right within a factor of 1.5. Fewer than fewLost are no figure at all.
+	enoughLost = 25
+	fewLost    = 6
+
+	// helpedFor is how long an incident says that a setting has helped.
+	helpedFor = 10 * time.Minute
+)
+
+// countProbes keeps the worst ten seconds of this node's paths, as the figure of a loss that no survey has measured yet.
+func countProbes(f *facts, i *Incident) {
+	if i.Cause != incident.Loss || hasFigure(f, i) {
+		i.Probes = incident.Count{}
+		return
+	}
+
+	var count incident.Count
+	for _, p := range f.paths {
+		if w := p.ten; w != nil && w.Lost > 0 && i.Place.Concerns(f.edge(p)) {
+			probes := w.Received + w.Lost
+			count.Lost += w.Lost
+			count.Sent += 2*probes - min(w.LostForward, probes)
+			count.Over = Seconds(w.Covered)
+		}
+	}
+	if count.Lost >= i.Probes.Lost {
+		i.Probes = count
+	}
+}
+
+// hasFigure reports whether the incident's Line says what its paths do.
+func hasFigure(f *facts, i *Incident) bool {
+	return i.Line != nil && i.Line.Cause == i.Cause && !i.Outgrown(f.now)
+}
+
+// lineFault describes paths by their Line. It returns false if that does not say what they do.
+func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bool) {
+	if !hasFigure(f, i) {
+		return incident.Fault{}, false
+	}
+
+	name, habit := namedPaths(where), lineHabit{line: i.Line}
+	fault := incident.Fault{
+		Where: where,
+		Text:  units.Textf("%s %s", name, habit),
+		Past:  units.Textf("%s %s", name, lineHabit{line: i.Line, past: true}),
+	}
+	switch {
+	case i.Tolerated:
+		fault.Past = units.Textf("Corosync now tolerates that %s %s", name, habit)
+		fault.Text = fault.Past
+	case f.within(i.Helped, helpedFor):
+		fault.Text = units.Textf("the new setting has helped, but %s still %s", name, habit)
+	}
+	return fault, true
+}
+
+// lossFault describes a loss that is too new for its share to be known.
+func lossFault(i *Incident, where incident.Target) incident.Fault {
+	if i.Probes.Lost < fewLost {
+		return faultOf(where, "%s loses packets", "%s lost packets", namedPaths(where))
+	}
+	return faultOf(where, "%s loses packets (%s)", "%s lost packets (%s)", namedPaths(where), counted(i.Probes))
+}
+
+// counted words a Count.
+type counted incident.Count
+
+func (c counted) String() string {
+	return fmt.Sprintf("%d of %d in %s", c.Lost, c.Sent, units.Rough(c.Over.Duration()))
+}
+
+// lineHabit words what a line does, as the rest of a clause about its paths.
+type lineHabit struct {
+	line *incident.Line
+	past bool
+}
+
+func (h lineHabit) String() string {
+	verb := func(present, past string) string {
+		if h.past {
+			return past
+		}
+		return present
+	}
+
+	var parts []string
+	switch loss := h.line.Loss; {
+	case loss.Lost >= enoughLost:
+		parts = append(parts, fmt.Sprintf("%s %s of its packets (%s)", verb("loses", "lost"), lossShare(loss.Ratio()), counted(loss)))
+	case loss.Lost > 0:
+		parts = append(parts, fmt.Sprintf("%s packets (%s)", verb("loses", "lost"), counted(loss)))
+	}
+
+	if s := h.line.Spells; s.Count > 0 {
+		what := verb("has", "had") + " gaps of up to " + units.Round(s.LongestGap.Duration())
+		if s.LongestDelay > s.LongestGap {
+			what = verb("delays", "delayed") + " packets by up to " + units.Round(s.LongestDelay.Duration())
+		}
+		parts = append(parts, fmt.Sprintf("%s (%s in %s)", what, times(s.Count), units.Rough(s.Over.Duration())))
+	}
+	return strings.Join(parts, " and ")
+}
+
+// lossShare formats a loss. Around 0.1 % one decimal would be too coarse.
+func lossShare(ratio float64) string {
+	if ratio >= 0.001 && ratio < 0.00995 {
+		return fmt.Sprintf("%.2f %%", 100*ratio)
+	}
+	return units.Percent(ratio)
+}
+
+// addOutlook adds how often the fault costs the token, if that is known well enough, and how often knet has noticed it.
+func (tell narrator) addOutlook(a *account, i *Incident) {
+	ofLine := hasFigure(tell.facts, i) && i.Line.Judged()
+
+	switch {
+	case ofLine && i.Line.TokenLoss.Telling():
+		a.add(incident.EffectOutlook, units.Textf("that costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
+	case !ofLine && i.Outlook != nil && i.Outlook.TokenLoss.Telling():
+		a.add(incident.EffectOutlook, units.Textf("if this continues, Corosync loses its token %s", howOften(i.Outlook.TokenLoss)))
+	}
+
+	if ofLine && i.Line.Flaps > 0 {
+		a.add(incident.EffectFlaps, units.Textf("Corosync on %s took a link down %s", tell.local.Name, times(i.Line.Flaps)))
+	}
+}
+
+// tokenRisk says what follows from an incident that threatens the token.
+func tokenRisk(f *facts, i *Incident) units.Text {
+	switch {
+	case !i.Steady || !hasFigure(f, i) || !i.Line.Judged():
+		return units.TextOf("a token loss is expected soon")
+	case i.Line.TokenLoss.Telling():
+		return units.Textf("that costs Corosync its token %s", howOften(*i.Line.TokenLoss))
+	}
+	return units.TextOf("that costs Corosync its token now and then")
+}
+
+// howOften words a rate.
+type howOften Rate
+
+func (r howOften) String() string { return phrase.HowOften(r.Every.Duration()) }
+
+// withCure adds the setting with which Corosync tolerates the paths of an incident, whatever they have cost so far.
+func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instruction {
+	survey := f.line.survey
+	onPaths := []incident.Action{incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRepair}
+	if survey == nil || survey.Cure == nil || !i.Cause.Random() || i.Silent || !slices.Contains(onPaths, in.Action) {
+		return in
+	}
+
+	// A cure that is known before its line has been tested with up to this loss of round trips.
+	const testedLoss = 0.17
+	if hasFigure(f, i) || i.Cause == incident.Loss && i.Loss <= testedLoss {
+		in.Cure = survey.Cure
+	}
+	return in
+}
+
+// cureFirst words the cure, for the beginning of an instruction.
+func (in worded) cureFirst() string {
+	if in.Cure == nil {
+		return ""
+	}
+
+	edits := make([]string, len(in.Cure.Set))
+	for k, edit := range in.Cure.Set {
+		edits[k] = editText(edit)
+	}
+	return "in corosync.conf, " + units.List(edits) + "; the runbook has the steps. Then "
+}
+
+// editText words an edit such as "totem.interface.*.knet_ping_interval=200".
+func editText(edit string) string {
+	key, value, _ := strings.Cut(edit, "=")
+	parts := strings.Split(key, ".")
+	name := parts[len(parts)-1]
+
+	where := "in the section totem"
+	switch link := parts[max(len(parts)-2, 0)]; {
+	case link == "*":
+		where = "for each interface"
+	case len(parts) > 2:
+		where = "for interface " + link
+	}
+
+	if value == "" {
+		return fmt.Sprintf("remove `%s` %s", name, where)
+	}
+	return fmt.Sprintf("set `%s: %s` %s", name, value, where)
+}
+
+// lineNote says what a line does that has no incident. It is empty if there is none.
+func lineNote(f *facts) units.Text {
+	line := f.line.usual
+	if line == nil {
+		return units.Text{}
+	}
+
+	p := line.Paths[0]
+	name := "the network"
+	if a, b := f.node(p.A), f.node(p.B); a != nil && b != nil && len(line.Paths) == 1 {
+		name = "the path between " + a.Name + " and " + b.Name
+	}
+	if len(f.in.Cluster.Links) > 1 && !slices.ContainsFunc(line.Paths, func(o incident.Path) bool { return o.Link != p.Link }) {
+		name += onLink(p.Link)
+	}
+
+	switch rate := *line.TokenLoss; {
+	case rate.Every == 0 || rate.Every.Duration() > 30*24*time.Hour:
+		return units.Textf("%s %s, which Corosync tolerates", name, lineHabit{line: line})
+	case rate.Telling():
+		return units.Textf("%s %s, which costs Corosync its token %s", name, lineHabit{line: line}, howOften(rate))
+	}
+	return units.Textf("%s %s", name, lineHabit{line: line})
+}

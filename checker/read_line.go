@@ -1,0 +1,316 @@
+package checker
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
+	"github.com/quorumwatch/quorumwatch/probe/stats"
+)
+
+// This file tells what a line is known to do from what is news. Package internal/agent/lines finds the line.
+
+// knownLine is the newest survey, as far as it still holds.
+type knownLine struct {
+	lineState
+
+	// survey is nil until the first one is made.
+	survey *incident.Survey
+
+	// usual is the line whose effects are no news, or nil.
+	usual *incident.Line
+}
+
+// lineState is the history of the line.
+type lineState struct {
+	lostAt  time.Time // When a path of the line last had a loss in its last ten seconds.
+	failing bool      // It loses so much that its paths are no full spare for another link.
+	flaps   []flap
+}
+
+// A flap is a link that knet on one node has down, although its probes pass.
+type flap struct {
+	by    uint32
+	path  incident.Path
+	since time.Time
+}
+
+const (
+	// surveyAge is the greatest age of a usable survey.
+	surveyAge = 15 * time.Minute
+
+	// A line no longer loses packets if none of its paths has lost one in the time in which each used to lose repairedBy.
+	repairedBy = 14
+
+	// knet takes a link down for one lost ping, and has it back after flapFor. On a line that loses flapsOften, one flap
+	// follows another.
+	flapFor      = 5 * time.Second
+	longFlapFor  = 30 * time.Second
+	flapsOften   = 0.005
+	usualLossGap = 500 * time.Millisecond
+)
+
+// readLine checks the newest survey against the present.
+func readLine(f *facts, prev *lineState) knownLine {
+	if f.in.Survey == nil {
+		return knownLine{}
+	}
+	if f.ago(f.in.Survey.At) > surveyAge {
+		return knownLine{survey: &incident.Survey{}}
+	}
+
+	l := knownLine{survey: f.in.Survey, lineState: lineState{lostAt: f.now}}
+	if l.survey.Lossy != 0 || l.survey.Line != nil {
+		l.flaps = readFlaps(f, prev.flaps)
+	}
+
+	line := l.survey.Line
+	if line == nil {
+		return l
+	}
+
+	if !prev.lostAt.IsZero() && !losesNow(f, line) {
+		l.lostAt = prev.lostAt
+	}
+	if stoppedLosing(f, line, l.lostAt) {
+		l.survey = &incident.Survey{At: l.survey.At, Lossy: l.survey.Lossy}
+		return l
+	}
+
+	// The model has judged the line with all other links at work.
+	if line.Judged() && !otherLinkDown(f, line) {
+		l.usual = line
+		roundTrip := 2 * line.Loss.Ratio()
+		heavy := roundTrip >= failingLoss || prev.failing && roundTrip >= failingLoss/2
+		l.failing = heavy && len(f.in.Cluster.Links) > 1
+	}
+	return l
+}
+
+// reportedPaths yields the paths in the peers' current bulletins, each with its author.
+func (f *facts) reportedPaths(yield func(uint32, *mesh.Path) bool) {
+	for _, v := range f.views {
+		if !f.current(v) {
+			continue
+		}
+		for k := range v.Paths {
+			if !yield(v.Node, &v.Paths[k]) {
+				return
+			}
+		}
+	}
+}
+
+// readFlaps returns the links that knet has down, each with the time since which it has.
+func readFlaps(f *facts, prev []flap) (all []flap) {
+	add := func(by uint32, p incident.Path) {
+		since := f.now
+		if k := slices.IndexFunc(prev, func(o flap) bool { return o.by == by && o.path == p }); k >= 0 {
+			since = prev[k].since
+		}
+		all = append(all, flap{by, p, since})
+	}
+
+	for _, p := range f.paths {
+		if p.knet == KnetDisconnected && p.heard && !p.longOut {
+			add(f.local.ID, f.edge(p))
+		}
+	}
+	for by, p := range f.reportedPaths {
+		if p.KnetDown && (p.State == mesh.Up || p.State == mesh.Degraded) {
+			add(by, incident.PathOf(by, p.Node, p.Link))
+		}
+	}
+	return all
+}
+
+// losesNow reports whether a path of the line has lost a probe in the last ten seconds.
+func losesNow(f *facts, line *incident.Line) bool {
+	for _, p := range f.paths {
+		if w := window(&p.obs.Summary, 10*time.Second); w != nil && w.Lost > 0 && line.Has(f.edge(p)) {
+			return true
+		}
+	}
+	for by, p := range f.reportedPaths {
+		if p.LossRatio > 0 && line.Has(incident.PathOf(by, p.Node, p.Link)) {
+			return true
+		}
+	}
+	return false
+}
+
+// stoppedLosing reports whether a line that only loses packets has stopped that. The next survey would take longer to tell.
+func stoppedLosing(f *facts, line *incident.Line, lostAt time.Time) bool {
+	if line.Spells.Count > 0 || len(f.paths) == 0 || f.ago(lostAt) == 0 {
+		return false
+	}
+
+	probes := float64(f.ago(lostAt)+10*time.Second) / float64(f.paths[0].interval)
+	return probes*line.Loss.Ratio() >= repairedBy
+}
+
+// otherLinkDown reports whether two nodes of the line have lost a link that is not a part of it.
+func otherLinkDown(f *facts, line *incident.Line) bool {
+	beside := func(p incident.Path) bool {
+		return !line.Has(p) && line.Has(incident.PathOf(p.A, p.B, incident.AllLinks))
+	}
+
+	for by, p := range f.reportedPaths {
+		if p.State == mesh.Down && beside(incident.PathOf(by, p.Node, p.Link)) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(f.paths, func(p *path) bool { return p.status == PathDown && beside(f.edge(p)) })
+}
+
+// onLine reports whether a path is one of those whose usual effects are no news.
+func (f *facts) onLine(p incident.Path) bool { return f.line.usual != nil && f.line.usual.Has(p) }
+
+// usualGap reports whether the line explains a gap of a path. It explains none that is close to the token timeout: the
+// warning of a cut must not wait for that long.
+func (f *facts) usualGap(p incident.Path, gap time.Duration) bool {
+	return f.onLine(p) && gap <= min(max(usualLossGap, f.longestSpell()), f.token/2)
+}
+
+// longestSpell returns how long a spell of the line may hold a round trip up.
+func (f *facts) longestSpell() time.Duration {
+	spells := &f.line.usual.Spells
+
+	return 3 * max(spells.LongestGap, 2*spells.LongestDelay).Duration() / 2
+}
+
+// usualLoss reports whether the line explains that a path has lost a share of its probes in some time.
+func (f *facts) usualLoss(p incident.Path, share float64, over time.Duration) bool {
+	const deviations = 5
+	if !f.onLine(p) || len(f.paths) == 0 {
+		return false
+	}
+
+	probes := float64(over) / float64(f.paths[0].interval)
+	expected := 2 * f.line.usual.Loss.Ratio() * probes
+	inSpells := float64(f.longestSpell()) / float64(f.paths[0].interval)
+
+	return share*probes <= expected+deviations*math.Sqrt(expected)+2+inSpells
+}
+
+// usualFlap reports whether knet has a path down only for as long as a lost ping explains.
+func (f *facts) usualFlap(p incident.Path) bool {
+	found := false
+	for _, x := range f.line.flaps {
+		if x.path.A != p.A || x.path.B != p.B || p.Link != incident.AllLinks && x.path.Link != p.Link {
+			continue
+		}
+
+		limit := time.Duration(0)
+		switch onLine := f.onLine(x.path); {
+		case onLine && f.line.usual.Loss.Ratio() >= flapsOften:
+			limit = longFlapFor
+		case onLine, f.line.survey.Lossy>>x.path.Link&1 != 0:
+			limit = flapFor
+		}
+		if f.ago(x.since) >= limit {
+			return false
+		}
+		found = true
+	}
+	return found
+}
+
+// usualSign reports whether the line explains what the state of a peer's path shows.
+func (f *facts) usualSign(s incident.Sign) bool {
+	switch s.Cause {
+	case incident.Cut:
+		return s.Gap > 0 && f.usualGap(s.Path, s.Gap)
+	case incident.Loss:
+		return f.usualLoss(s.Path, s.Loss, 10*time.Second)
+	case incident.Knet:
+		return f.usualFlap(s.Path)
+	}
+	return false
+}
+
+// usualQuality reports whether the line explains the loss and the delay of a path of this node.
+func (f *facts) usualQuality(p *path) bool {
+	edge := f.edge(p)
+	if !f.onLine(edge) {
+		return false
+	}
+
+	for _, w := range []*stats.Window{p.ten, p.minute} {
+		if w == nil {
+			continue
+		}
+		if _, share := scattered(w, &f.timing); !f.usualLoss(edge, share, w.Length) {
+			return false
+		}
+	}
+	if p.ten == nil || p.minute == nil {
+		return true
+	}
+
+	// A spell is short, so it leaves most round trips of a minute as they were.
+	least := p.obs.Summary.RTT.Min
+	return p.ten.RTT.Max-least <= max(f.share(spreadMatters), f.longestSpell()) && p.minute.RTT.P50-least < f.share(spreadSome)
+}
+
+// withoutUsual returns the findings, of which those that the line explains are no signs of an incident.
+func withoutUsual(f *facts, drafts []Finding) []Finding {
+	for k := range drafts {
+		d := &drafts[k]
+
+		usual := f.usualSign(incident.Sign{Cause: d.Cause, Path: d.Path, Gap: d.Gap})
+		if d.Cause.Random() {
+			usual = slices.ContainsFunc(f.paths, func(p *path) bool { return f.edge(p) == d.Path && f.usualQuality(p) })
+		}
+		if usual {
+			d.Cause = incident.Unknown
+		}
+	}
+	return drafts
+}
+
+// A symptom is what keeps a path from counting as one that works.
+type symptom struct {
+	gap      time.Duration
+	loss     float64 // It is the share of the last ten seconds, if the path counts as lossy.
+	knetDown bool
+}
+
+// steadyHealth returns the health of a path without the ups and downs that its line explains.
+func (f *facts) steadyHealth(p incident.Path, health linkHealth, s symptom) linkHealth {
+	onLine := f.onLine(p)
+	if health == linkUnobserved || !onLine && len(f.line.flaps) == 0 {
+		return health
+	}
+
+	gapExplained := s.gap < failingGap || f.usualGap(p, s.gap)
+	lossExplained := s.loss == 0 || f.usualLoss(p, s.loss, 10*time.Second)
+	switch explained := gapExplained && lossExplained && (!s.knetDown || f.usualFlap(p)); {
+	case !explained, !onLine && !s.knetDown:
+		return health
+	case onLine && f.line.failing:
+		return linkFailing
+	}
+	return linkWorks
+}
+
+func ownSymptom(p *path) symptom {
+	s := symptom{knetDown: p.knet == KnetDisconnected}
+	if p.out {
+		s.gap = p.gap
+	}
+	if p.loss == lossMatters && p.ten != nil {
+		s.loss = lossRatio(p.ten.Counters)
+	}
+	return s
+}
+
+func reportedSymptom(p *mesh.Path) symptom {
+	s := symptom{gap: p.Gap, knetDown: p.KnetDown}
+	if p.State == mesh.Degraded {
+		s.loss = p.LossRatio
+	}
+	return s
+}

@@ -1,0 +1,133 @@
+package lines
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/model"
+)
+
+// An ailment is what a cure has to end. A part that costs next to no tokens is missing.
+type ailment struct {
+	loss   shape
+	spells []*spell // These have cost the token in the model.
+	slot   time.Duration
+}
+
+// A cure makes token losses rarer by helpsBy. It is tested until there would have been withoutCure of them.
+const (
+	helpsBy     = 20
+	withoutCure = 40
+)
+
+func (p parts) ailment(loss steadyLoss, s *spells) ailment {
+	a := ailment{slot: s.slot}
+	least := (p.loss.perHour() + p.spells.perHour()) / helpsBy
+
+	if p.loss.perHour() > least {
+		a.loss = loss.shape
+	}
+	if p.spells.perHour() > least {
+		a.spells = slices.DeleteFunc(slices.Clone(s.all), func(x *spell) bool { return x.losses == 0 })
+	}
+	return a
+}
+
+// knownCure is the result of a search.
+type knownCure struct {
+	loss    shape
+	longest int // It is the length of the longest spell, in slots.
+	cure    *incident.Cure
+}
+
+func (a ailment) longestSpell() (slots int) {
+	for _, x := range a.spells {
+		slots = max(slots, x.until-x.from)
+	}
+	return slots
+}
+
+// cureFor returns the cure of an ailment, or nil. It searches only if the ailment is another than last time.
+func (s *Surveyor) cureFor(in Input, lab laboratory, a ailment) *incident.Cure {
+	longest := a.longestSpell()
+	if k := s.cure; k != nil && k.loss.like(a.loss) && longest <= k.longest && 2*longest >= k.longest {
+		return k.cure
+	}
+	s.cure = &knownCure{loss: a.loss, longest: longest}
+
+	written, err := in.Written()
+	if err != nil {
+		return nil
+	}
+
+	losses := map[int]float64{}
+	for link, l := range a.loss {
+		losses[link] = l.share
+	}
+
+	endsLoss, endsSpells := a.lossTest(lab), a.spellTest()
+	set := written.Cure(losses, func(c model.Cluster) bool {
+		changed := lab.with(c.WithGuests(guestsOf(lab.cluster)))
+		return endsSpells(changed) && endsLoss(changed)
+	})
+	if set != nil {
+		s.cure.cure = &incident.Cure{Set: set}
+	}
+	return s.cure.cure
+}
+
+func guestsOf(c model.Cluster) map[string]int {
+	guests := map[string]int{}
+	for _, n := range c.Nodes {
+		guests[n.Name] = n.Guests
+	}
+	return guests
+}
+
+// lossTest returns a test of whether other timers cure the loss. It uses more loss than any line has: what helps then,
+// helps all the more with less.
+func (a ailment) lossTest(lab laboratory) func(laboratory) bool {
+	if len(a.loss) == 0 {
+		return func(laboratory) bool { return true }
+	}
+
+	const enough = 12
+	network := a.loss.network(lossAt(1))
+	now := lab.run(network, enough, lab.longest()/8)
+	if now.losses < enough {
+		network = a.loss.network(lossAt(1) * 2)
+		now = lab.run(network, enough, lab.longest()/2)
+	}
+	if now.losses < enough/2 { // Nothing could show that a change helps.
+		return func(laboratory) bool { return false }
+	}
+
+	return func(changed laboratory) bool {
+		const allowed = withoutCure / helpsBy
+		return changed.run(network, allowed+1, now.time*withoutCure/time.Duration(now.losses)).losses <= allowed
+	}
+}
+
+// spellTest returns a test of whether other timers cure the spells.
+func (a ailment) spellTest() func(laboratory) bool {
+	const mostTrials = 4 * wantedTrials
+
+	return func(changed laboratory) bool {
+		rng := rand.New(rand.NewPCG(1, 1))
+
+		without, losses := 0.0, 0
+		for n := 0; len(a.spells) > 0 && without < withoutCure && n < mostTrials && changed.rest(); n++ {
+			x := a.spells[n%len(a.spells)]
+			without += float64(x.losses) / float64(x.trials)
+			if x.costsToken(changed.cluster, a.slot, rng) {
+				losses++
+			}
+			if losses > withoutCure/helpsBy {
+				return false
+			}
+		}
+		return float64(losses*helpsBy) <= without
+	}
+}

@@ -1,0 +1,113 @@
+package lines
+
+import (
+	"math"
+	"math/rand/v2"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/model"
+)
+
+// A laboratory runs the model of a cluster's ring.
+type laboratory struct {
+	cluster model.Cluster
+	rest    func() bool
+}
+
+// with returns the laboratory for another cluster.
+func (lab laboratory) with(c model.Cluster) laboratory { return laboratory{c, lab.rest} }
+
+// A sample is the number of token losses in a simulated time.
+type sample struct {
+	losses int
+	time   time.Duration
+}
+
+// rate returns the losses per hour. Without any, it is less than the sample can show.
+func (s sample) rate() float64 { return max(float64(s.losses), 0.5) / s.time.Hours() }
+
+// ringFor is how long one ring runs. Each has other phases of the timers.
+const ringFor = 3 * time.Minute
+
+// run runs rings on a network until they have lost the token enough times, or for the longest time.
+func (lab laboratory) run(network model.Lines, enough int, longest time.Duration) (s sample) {
+	rng := rand.New(rand.NewPCG(1, 1))
+	for s.time == 0 || s.losses < enough && s.time < longest && lab.rest() {
+		// A cluster that cannot be simulated loses nothing.
+		outcome, _ := model.Run(lab.cluster, network.Network(lab.cluster, rng), model.Settings{Rand: rng}, ringFor)
+		s.losses += outcome.Disruptions
+		s.time += ringFor
+	}
+	return s
+}
+
+// longest is the simulated time that a third of a second of CPU time buys.
+func (lab laboratory) longest() time.Duration {
+	return 18 * time.Hour / time.Duration(max(len(lab.cluster.Nodes), 3))
+}
+
+// A curve has the rate of token losses for each loss of one shape. It is simulated at rungs, each with a third of the
+// loss of the one before, for as long as token losses can be counted. Below that the rate falls with a power of the
+// loss: the number of packets that must be lost together.
+type curve struct {
+	shape shape
+	rungs map[int]sample
+}
+
+const (
+	topLoss  = 0.27 // It is the loss of rung 0.
+	rungStep = 3
+
+	// enoughLosses give a rate within a quarter.
+	enoughLosses = 40
+
+	// powerError is the error of a power that is not measured.
+	powerError = 0.15
+)
+
+func lossAt(rung int) float64 { return topLoss / math.Pow(rungStep, float64(rung)) }
+
+func (c *curve) rung(lab laboratory, n int) sample {
+	if _, known := c.rungs[n]; !known {
+		if c.rungs == nil {
+			c.rungs = map[int]sample{}
+		}
+		c.rungs[n] = lab.run(c.shape.network(lossAt(n)), enoughLosses, lab.longest())
+	}
+	return c.rungs[n]
+}
+
+// at returns the rate at a loss, which was measured from that many lost packets.
+func (c *curve) at(lab laboratory, loss, lost float64) estimate {
+	n := 1
+	for lossAt(n) > loss && c.rung(lab, n).losses >= enoughLosses {
+		n++
+	}
+
+	low, high := c.rung(lab, n), c.rung(lab, n-1)
+	if low.losses == 0 && high.losses == 0 {
+		return estimate{}
+	}
+
+	// steps is the distance from the lower rung, downwards.
+	steps := math.Log(lossAt(n)/loss) / math.Log(rungStep)
+	power := math.Log(high.rate()/low.rate()) / math.Log(rungStep)
+	lowError, highError := 1/max(float64(low.losses), 0.5), 1/max(float64(high.losses), 0.5)
+	variance := (1+steps)*(1+steps)*lowError + steps*steps*highError
+
+	// A ring that is often broken loses fewer tokens, so the measured power is too low.
+	if whole := wholePower(power); steps > 0 && whole >= power {
+		power = whole
+		variance = lowError + math.Pow(powerError*math.Log(lossAt(n)/loss), 2)
+	}
+
+	return estimate{rate: low.rate() * math.Pow(rungStep, -steps*power), variance: variance + power*power/lost}
+}
+
+// wholePower returns 1 if a measured power shows that a single lost packet costs the token, and else 2.
+func wholePower(measured float64) float64 {
+	if measured < 1.2 {
+		return 1
+	}
+	return 2
+}

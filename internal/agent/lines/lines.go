@@ -1,0 +1,199 @@
+// Package lines finds the lasting properties of a cluster's network in the record of its paths: steady loss, and gaps or
+// delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
+//
+// The loss is counted since it last changed (loss.go). A short gap or delay is a spell, and spells are a property once
+// they recur (spells.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
+// more loss, from which the rate is extrapolated (curve.go), or straight into each spell.
+//
+// All agents have the same record, and the model has a fixed seed, so they come to the same result.
+package lines
+
+import (
+	"math"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// Input is what a survey is made of.
+type Input struct {
+	Now    time.Time
+	Record *trace.Trace
+
+	// Running is the cluster with the timers of the running daemon.
+	Running model.Cluster
+
+	// Written returns the cluster of corosync.conf, from which a cure starts.
+	Written func() (whatif.Cluster, error)
+
+	// Suspects are paths that have just begun to lose packets. Their cure is sought before their loss is known.
+	Suspects []trace.Path
+
+	// Rest is called after each piece of work. If it returns false, the survey ends soon, and its result is useless.
+	Rest func() bool
+}
+
+// Surveyor makes one survey after another. The zero value is ready to use. It is not safe for concurrent use.
+type Surveyor struct {
+	cluster model.Cluster
+	spells  spells
+	curve   *curve
+	cure    *knownCure
+}
+
+const (
+	// Loss is a property once it has lasted for steadyAfter.
+	steadyAfter = 30 * time.Second
+
+	// With more than mostLoss the ring is hardly ever whole. That is an event for as long as it lasts.
+	mostLoss = 0.08
+
+	// modelError is the relative error of the model: see corosync/totem/DESIGN.md.
+	modelError = 0.2
+)
+
+// Survey returns what the record shows now.
+func (s *Surveyor) Survey(in Input) *incident.Survey {
+	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
+		s.cluster, s.curve, s.cure = c, nil, nil
+		s.spells.forgetTrials()
+	}
+
+	loss := measureLoss(in.Record, in.Running)
+	s.spells.add(in.Record, in.Running, loss)
+
+	lab := laboratory{cluster: in.Running, rest: in.Rest}
+	parts := s.judge(lab, loss)
+
+	out := &incident.Survey{At: in.Now, Line: s.describe(in, loss, parts), Lossy: loss.links}
+	switch {
+	case out.Line.Judged() && !out.Line.Tolerated():
+		out.Cure = s.cureFor(in, lab, parts.ailment(loss, &s.spells))
+	case out.Line.Judged(), loss.ratio() > mostLoss:
+	case s.cure != nil && len(s.cure.loss) > 0: // What cures loss on some paths is the best guess for others.
+		out.Cure = s.cure.cure
+	case len(in.Suspects) > 0:
+		out.Cure = s.cureFor(in, lab, ailment{loss: evenShape(in.Suspects)})
+	}
+	return out
+}
+
+// An estimate is a rate of token losses per hour, and the variance of its logarithm.
+type estimate struct{ rate, variance float64 }
+
+// parts are the shares of the loss and of the spells in the token losses. A part is nil if it is no property.
+type parts struct{ loss, spells *estimate }
+
+func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
+	young := loss.known() && loss.count.Over.Duration() < steadyAfter
+	if young || loss.ratio() > mostLoss {
+		return p
+	}
+
+	if loss.known() {
+		if s.curve == nil || !s.curve.shape.like(loss.shape) {
+			s.curve = &curve{shape: loss.shape}
+		}
+		p.loss = new(s.curve.at(lab, loss.ratio(), float64(loss.count.Lost)))
+	}
+	if s.spells.recur() {
+		p.spells = new(s.spells.estimate(lab))
+	}
+	return p
+}
+
+func (e *estimate) perHour() float64 {
+	if e == nil {
+		return 0
+	}
+	return e.rate
+}
+
+// sum returns the rate of both parts, with its 90 % interval.
+func (p parts) sum() *forecast.Rate {
+	const z = 1.645
+
+	rate := p.loss.perHour() + p.spells.perHour()
+	if rate == 0 {
+		return &forecast.Rate{Rare: true}
+	}
+
+	variance := modelError * modelError
+	for _, e := range []*estimate{p.loss, p.spells} {
+		if e != nil {
+			variance += e.variance * (e.rate / rate) * (e.rate / rate)
+		}
+	}
+
+	by := math.Exp(z * math.Sqrt(variance))
+	every := func(perHour float64) units.Seconds {
+		return units.Seconds(min(1/perHour, 1e5) * float64(time.Hour))
+	}
+	return &forecast.Rate{
+		PerHour: rate, Low: rate / by, High: rate * by,
+		Every: every(rate), Least: every(rate * by), Most: every(rate / by),
+	}
+}
+
+// describe returns the line, or nil if there is none. Its cause and its paths are those of the part that costs more.
+func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
+	if !loss.known() && p.spells == nil {
+		return nil
+	}
+
+	line := &incident.Line{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration())}
+	var paths []trace.Path
+	if loss.known() {
+		line.Loss, paths = loss.count, loss.shape.worstPaths()
+	}
+
+	if p.spells != nil {
+		line.Spells = s.spells.summary()
+		paths = append(paths, s.spells.paths()...)
+
+		if p.spells.rate >= p.loss.perHour() {
+			line.Since = in.Now.Add(-line.Spells.Over.Duration())
+			if line.Spells.LongestDelay > line.Spells.LongestGap {
+				line.Cause = incident.Delay
+			}
+		}
+	}
+
+	if p.loss != nil || p.spells != nil {
+		line.TokenLoss = p.sum()
+	}
+	line.Paths = bothWays(paths)
+	line.Flaps = flaps(in.Record, line.Since)
+	return line
+}
+
+// bothWays returns the paths without their directions, sorted.
+func bothWays(paths []trace.Path) []incident.Path {
+	for k, p := range paths {
+		paths[k] = trace.Path{From: min(p.From, p.To), To: max(p.From, p.To), Link: p.Link}
+	}
+	slices.SortFunc(paths, trace.Path.Compare)
+
+	var out []incident.Path
+	for _, p := range slices.Compact(paths) {
+		out = append(out, incident.PathOf(p.From, p.To, p.Link))
+	}
+	return out
+}
+
+// flaps counts how often knet has taken a link down.
+func flaps(t *trace.Trace, since time.Time) (n int) {
+	for _, m := range t.Marks {
+		if m.Kind == trace.KindLinkDown && !t.Start.Add(m.At).Before(since) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,118 @@
+package lines_test
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/agent/lines"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+const slot = 50 * time.Millisecond
+
+// survey returns the survey of a record in which the paths of node 3 lose packets as loss says.
+func survey(t *testing.T, seed uint64, lasts time.Duration, loss func(time.Duration) float64) *incident.Survey {
+	t.Helper()
+	conf := scenario.Cluster{Sites: []int{2, 1}, Links: 1}.Conf()
+	c, err := whatif.ReadCluster("corosync.conf", []byte(conf), nil, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	rng := rand.New(rand.NewPCG(seed, 1))
+	record := &trace.Trace{Start: time.Unix(1e9, 0), Slot: slot, Paths: map[trace.Path]*trace.Series{}}
+	for _, p := range c.Paths() {
+		s := &trace.Series{}
+		for at := time.Duration(0); at < lasts; at += slot {
+			v := trace.Sample{State: trace.Arrived, Delay: time.Millisecond}
+			if (p.From == 3 || p.To == 3) && rng.Float64() < loss(at) {
+				v = trace.Sample{State: trace.Lost}
+			}
+			s.Append(1, v)
+		}
+		record.Paths[p] = s
+	}
+
+	return new(lines.Surveyor).Survey(lines.Input{
+		Now: record.Start.Add(lasts), Record: record, Running: c.Cluster,
+		Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
+	})
+}
+
+// TestFigureFollowsChange: the figure is that since the loss last changed, however long it was another before.
+func TestFigureFollowsChange(t *testing.T) {
+	first := tier.Seed(t, 1)
+	for seed := first; seed < first+tier.Pick[uint64](3, 10, 200); seed++ {
+		const change = 10 * time.Minute
+		line := survey(t, seed, change+20*time.Second, func(at time.Duration) float64 {
+			if at < change {
+				return 0.002
+			}
+			return 0.05
+		}).Line
+
+		if r := line.Loss.Ratio(); r < 0.05/1.5 || r > 0.05*1.5 || line.Loss.Over.Duration() > 30*time.Second || line.Judged() {
+			t.Errorf("seed %d: %+v", seed, line)
+		}
+	}
+}
+
+// TestEventsAreNoLine: an outage, a single gap and a loss that has ended leave nothing behind.
+func TestEventsAreNoLine(t *testing.T) {
+	for name, x := range map[string]struct {
+		lasts time.Duration
+		loss  float64
+	}{"outage": {time.Minute, 1}, "gap": {2 * time.Second, 1}, "loss": {time.Minute, 0.05}} {
+		s := survey(t, 1, 10*time.Minute, func(at time.Duration) float64 {
+			if at >= 5*time.Minute && at < 5*time.Minute+x.lasts {
+				return x.loss
+			}
+			return 0
+		})
+		if s.Line != nil || s.Cure != nil {
+			t.Errorf("%s: %+v, %+v", name, s.Line, s.Cure)
+		}
+	}
+}
+
+// TestRareTokenLosses compares with the model itself, which lost the token 40 times in 40 hours at 0.5 %, 4 times in 60
+// hours at 0.2 %, and never in 120 hours at 0.05 and 0.02 %.
+func TestRareTokenLosses(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	lossy := survey(t, 1, time.Hour, func(time.Duration) float64 { return 0.002 })
+	if rate := lossy.Line.TokenLoss; !lossy.Line.Hurts() || !rate.Telling() || rate.Low > 0.1 || rate.High < 0.1 {
+		t.Errorf("0.2 %%: %+v", rate)
+	}
+	if want := []string{"totem.interface.*.knet_ping_interval=200"}; lossy.Cure == nil || !slices.Equal(lossy.Cure.Set, want) {
+		t.Errorf("0.2 %%: the cure is %+v, want %q", lossy.Cure, want)
+	}
+
+	if faint := survey(t, 1, time.Hour, func(time.Duration) float64 { return 0.00015 }); !faint.Line.Tolerated() || faint.Cure != nil {
+		t.Errorf("0.015 %%: %+v", faint.Line)
+	}
+}
+
+// TestRecurringGaps: gaps that recur are counted, cost the token, and have a cure.
+func TestRecurringGaps(t *testing.T) {
+	tier.NoRace(t)
+
+	const gap = 600 * time.Millisecond
+	s := survey(t, 1, 20*time.Minute, func(at time.Duration) float64 {
+		if (at+time.Minute)%(4*time.Minute) < gap {
+			return 1
+		}
+		return 0
+	})
+
+	if l := s.Line; !l.Hurts() || l.Spells.Count != 5 || l.Spells.LongestGap.Duration() != gap || len(l.Paths) != 2 || s.Cure == nil {
+		t.Errorf("%+v, %+v", l, s.Cure)
+	}
+}

@@ -1,0 +1,296 @@
+package lines
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// steadyLoss is the loss of single packets since it last changed.
+type steadyLoss struct {
+	// count is that of the worst paths. It is zero if no path has lost leastLost packets.
+	count incident.Count
+	shape shape
+
+	// links has a bit for each link that has lost a packet.
+	links uint16
+
+	// usual has the shortest delay of each path in the whole record.
+	usual map[trace.Path]time.Duration
+}
+
+func (l steadyLoss) known() bool    { return l.count.Lost > 0 }
+func (l steadyLoss) ratio() float64 { return l.count.Ratio() }
+
+const (
+	// A link loses packets once one of its paths has lost leastLost. Its paths that lose less than a share of that are sound.
+	leastLost  = 8
+	soundBelow = 1.0 / 6
+
+	// Losses are counted in blocks of this length.
+	block = 2 * time.Second
+
+	// A run of gapRun lost packets is a gap, unless the path loses so much that such runs come by chance.
+	gapRun    = 3
+	heavyLoss = 0.02
+)
+
+// tally counts packets.
+type tally struct {
+	sent   float64
+	single float64 // These were lost in short runs.
+	inGaps float64
+}
+
+// lost returns the packets that count as loss.
+func (t tally) lost() float64 {
+	if t.single >= heavyLoss*t.sent {
+		return t.single + t.inGaps
+	}
+	return t.single
+}
+
+func (t tally) ratio() float64 { return t.lost() / max(t.sent, 1) }
+
+func (t *tally) add(o tally) {
+	t.sent, t.single, t.inGaps = t.sent+o.sent, t.single+o.single, t.inGaps+o.inGaps
+}
+
+// measureLoss counts the loss of each path since that of any link last changed.
+func measureLoss(t *trace.Trace, c model.Cluster) steadyLoss {
+	first, end := t.Span()
+	out := steadyLoss{usual: map[trace.Path]time.Duration{}}
+	width := max(1, t.SlotOf(block))
+	longest := t.SlotOf(c.Timeouts.Token)
+
+	blocks := map[int][]tally{}
+	for path, s := range t.Paths {
+		if blocks[path.Link] == nil {
+			blocks[path.Link] = make([]tally, (end-first)/width+1)
+		}
+		out.usual[path] = addBlocks(blocks[path.Link], s, first, width, longest)
+	}
+
+	since := first
+	for link, all := range blocks {
+		since = max(since, first+width*lastChange(all))
+		if slices.ContainsFunc(all, func(b tally) bool { return b.single > 0 }) {
+			out.links |= 1 << link
+		}
+	}
+	if out.links == 0 {
+		return out
+	}
+
+	paths := map[trace.Path]tally{}
+	for path, s := range t.Paths {
+		if c.PathNumber(path) >= 0 {
+			whole := make([]tally, 1)
+			addBlocks(whole, s, since, end-since+1, longest)
+			paths[path] = whole[0]
+		}
+	}
+
+	out.shape = shapeOf(paths)
+
+	var sum tally
+	worst := out.shape.worstPaths()
+	for _, p := range worst {
+		sum.add(paths[p])
+	}
+	if len(worst) > 0 {
+		measured := t.At(int(sum.sent) / len(worst))
+		out.count = incident.Count{Lost: uint64(sum.lost()), Sent: uint64(sum.sent), Over: units.Seconds(measured)}
+	}
+	return out
+}
+
+// addBlocks adds the packets of a path from slot first on to blocks of a width, and returns their shortest delay. It leaves
+// out the outages: runs of lost packets that are longer than longest, or whose length is unknown.
+func addBlocks(blocks []tally, s *trace.Series, first, width, longest int) (usual time.Duration) {
+	for v := range s.Between(max(first, s.First()), s.Next()) {
+		switch {
+		case v.State == trace.Arrived:
+			if v.Delay > 0 && (usual == 0 || v.Delay < usual) {
+				usual = v.Delay
+			}
+		case !isLoss(s, v, longest):
+			continue
+		}
+
+		for from := v.From; from < v.Until; {
+			b := (from - first) / width
+			next := min(v.Until, first+(b+1)*width)
+			n := float64(next - from)
+			from = next
+
+			blocks[b].sent += n
+			switch {
+			case v.State == trace.Arrived:
+			case v.Len() < gapRun:
+				blocks[b].single += n
+			default:
+				blocks[b].inGaps += n
+			}
+		}
+	}
+	return usual
+}
+
+// isLoss reports whether a stretch is a run of at most longest lost packets, between two that arrived.
+func isLoss(s *trace.Series, v trace.Stretch, longest int) bool {
+	return v.State == trace.Lost && v.Len() <= longest && s.At(v.From-1).State == trace.Arrived && s.At(v.Until).State == trace.Arrived
+}
+
+// lastChange returns the block since which the loss has been the same.
+func lastChange(blocks []tally) (since int) {
+	for {
+		at := clearestChange(blocks[since:])
+		if at == 0 {
+			return since
+		}
+		since += at
+	}
+}
+
+const (
+	// Loss has changed if it differs by changeBy, and if that explains the counts better by changeEvidence, which is the
+	// logarithm of a likelihood ratio. Chance gives that much about once in a hundred hours.
+	changeBy       = 1.5
+	changeEvidence = 12
+)
+
+// clearestChange returns the block at which the loss has changed most clearly, or 0 if it has not.
+func clearestChange(blocks []tally) (at int) {
+	var before, after series
+	for _, b := range blocks {
+		after.add(b, 1)
+	}
+	if after.lost < leastLost {
+		return 0
+	}
+
+	whole, most := after.likelihood(), float64(changeEvidence)
+	for k, b := range blocks {
+		differs := before.ratio() >= changeBy*after.ratio() || after.ratio() >= changeBy*before.ratio()
+		if differs && before.blocks > 1 && after.blocks > 1 {
+			evidence := (before.likelihood() + after.likelihood() - whole) / max(1, before.clumping(), after.clumping())
+			if evidence > most {
+				at, most = k, evidence
+			}
+		}
+
+		before.add(b, 1)
+		after.add(b, -1)
+	}
+	return at
+}
+
+// series is a sum of blocks.
+type series struct{ blocks, sent, lost, squares float64 }
+
+func (s *series) add(b tally, sign float64) {
+	if b.sent > 0 {
+		s.blocks += sign
+		s.sent += sign * b.sent
+		s.lost += sign * b.single
+		s.squares += sign * b.single * b.single
+	}
+}
+
+func (s *series) ratio() float64 { return s.lost / max(s.sent, 1) }
+
+// likelihood is the logarithm of the likelihood of the losses, if they are independent, apart from a constant.
+func (s *series) likelihood() float64 {
+	if s.lost <= 0 {
+		return 0
+	}
+	return s.lost * math.Log(s.ratio())
+}
+
+// clumping is about the number of packets that are lost together. They are that much less evidence.
+func (s *series) clumping() float64 {
+	if s.lost <= 0 {
+		return 0
+	}
+	return s.squares/s.lost - s.lost/s.blocks
+}
+
+// A shape says which paths lose packets, and how much: for each link, as a share of the loss of the worst link.
+type shape map[int]linkShape
+
+type linkShape struct {
+	paths []trace.Path // They are sorted.
+	share float64
+}
+
+// shapeOf returns the shape of the paths that lose packets.
+func shapeOf(tallies map[trace.Path]tally) shape {
+	most := map[int]float64{}
+	for p, t := range tallies {
+		most[p.Link] = max(most[p.Link], t.lost())
+	}
+
+	sums := map[int]tally{}
+	paths := map[int][]trace.Path{}
+	for _, p := range slices.SortedFunc(maps.Keys(tallies), trace.Path.Compare) {
+		if t := tallies[p]; most[p.Link] >= leastLost && t.lost() >= soundBelow*most[p.Link] {
+			sum := sums[p.Link]
+			sum.add(t)
+			sums[p.Link], paths[p.Link] = sum, append(paths[p.Link], p)
+		}
+	}
+
+	worst := 0.0
+	for _, sum := range sums {
+		worst = max(worst, sum.ratio())
+	}
+
+	out := shape{}
+	for link, sum := range sums {
+		out[link] = linkShape{paths[link], sum.ratio() / worst}
+	}
+	return out
+}
+
+// evenShape returns the shape of paths that all lose the same.
+func evenShape(paths []trace.Path) shape {
+	out := shape{}
+	for _, p := range paths {
+		out[p.Link] = linkShape{append(out[p.Link].paths, p), 1}
+	}
+	return out
+}
+
+// worstPaths returns the paths of the links that lose about as much as the worst one.
+func (s shape) worstPaths() (paths []trace.Path) {
+	for _, link := range slices.Sorted(maps.Keys(s)) {
+		if s[link].share >= soundBelow {
+			paths = append(paths, s[link].paths...)
+		}
+	}
+	return paths
+}
+
+// like reports whether two shapes do about the same to the ring.
+func (s shape) like(o shape) bool {
+	near := func(a, b float64) bool { return a < changeBy*b && b < changeBy*a }
+
+	return maps.EqualFunc(s, o, func(a, b linkShape) bool {
+		return near(a.share, b.share) && near(float64(len(a.paths)), float64(len(b.paths)))
+	})
+}
+
+// network returns the lines of this shape whose worst link has that loss.
+func (s shape) network(loss float64) (lines model.Lines) {
+	for _, link := range slices.Sorted(maps.Keys(s)) {
+		lines = append(lines, model.Line{Paths: s[link].paths, Process: model.Process{Loss: loss * s[link].share}})
+	}
+	return lines
+}

@@ -1,0 +1,170 @@
+package agent_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/corosync/sim"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
+)
+
+var lineLasts = flag.Duration("line-lasts", 0, "how long each line of TestLines lasts, instead of an hour or twelve")
+
+// TestLines plays generated lines: 40 of an hour, and 3 of twelve hours.
+func TestLines(t *testing.T) {
+	tier.Nightly(t)
+
+	var mu sync.Mutex
+	var series slowfault.Series
+	t.Cleanup(func() {
+		figures := series.Figures()
+		t.Log(figures)
+		for _, v := range figures.Violations() {
+			t.Errorf("%s: %s", v.Rule, v.Detail)
+		}
+	})
+
+	first := tier.Seed(t, 0)
+	for n := range uint64(43) {
+		lasts := time.Hour
+		if n >= 40 {
+			lasts = 12 * time.Hour
+		}
+		if *lineLasts > 0 {
+			lasts = *lineLasts
+		}
+
+		t.Run(fmt.Sprint(first+n), func(t *testing.T) {
+			playLine(t, slowfault.Generate(first+n, lasts), 20*time.Hour, func(r *slowfault.Result) {
+				mu.Lock()
+				defer mu.Unlock()
+				series = append(series, r)
+			})
+		})
+	}
+}
+
+// TestLossyLine: steady loss on the only link sends one message, whose setting cures it.
+func TestLossyLine(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	line := slowfault.Line{
+		Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Loss: 0.02,
+		Lasts: tier.Pick(0, time.Minute, time.Hour),
+	}
+	playLine(t, line, time.Hour, func(r *slowfault.Result) {
+		if len(r.Subjects) != 1 || len(r.Cure) == 0 || r.Forecast == nil {
+			t.Error("want a message, a cure and a forecast")
+		}
+	})
+}
+
+// TestHarmlessLine: the link flaps of a line that Corosync tolerates leave the cluster Safe.
+func TestHarmlessLine(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	line := slowfault.Line{
+		Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 2}, Links: 1, Loss: 0.001,
+		Lasts: tier.Pick(0, 5*time.Minute, time.Hour),
+	}
+	playLine(t, line, 2*time.Hour, func(r *slowfault.Result) {
+		if !r.Harmless() {
+			t.Error("the line is not harmless")
+		}
+	})
+}
+
+// playLine plays a line, reports its violations, and passes its result on.
+func playLine(t *testing.T, line slowfault.Line, truthFor time.Duration, done func(*slowfault.Result)) {
+	w := &lineWorld{daemons: map[uint32]*reloadedDaemon{}}
+	prepare := func(n *node) {
+		d := &reloadedDaemon{}
+		d.Store(n.config.Daemon.(*sim.Daemon))
+		w.daemons[n.id], n.config.Daemon = d, d
+	}
+
+	inWorld(t, line.Cluster, prepare, func(world *world) {
+		w.world = world
+		var stop context.CancelFunc
+		w.ctx, stop = context.WithCancel(w.t.Context())
+		defer w.drivers.Wait()
+		defer stop()
+
+		r := slowfault.Play(w, line, truthFor)
+		t.Log(r)
+		for _, v := range r.Violations {
+			t.Errorf("%s: %s", v.Rule, v.Detail)
+		}
+		done(r)
+	})
+}
+
+// lineWorld is a simulated cluster in which lines are played.
+type lineWorld struct {
+	*world
+	daemons map[uint32]*reloadedDaemon
+	ctx     context.Context
+	drivers sync.WaitGroup
+}
+
+func (w *lineWorld) SetLine(l slowfault.Line) {
+	start := time.Now()
+
+	w.setWeather(func(d direction) simnet.Link {
+		if !l.Has(d.from, d.to, d.link) {
+			return simnet.Link{Delay: oneWay}
+		}
+		s := l.At(time.Since(start))
+		return simnet.Link{Delay: oneWay + s.Delay, Loss: s.Loss}
+	})
+}
+
+func (w *lineWorld) Ring() uint64 { return w.daemons[1].Status().RingID.Seq }
+
+// Reload replaces the simulated daemons, which cannot change their timers while they run.
+func (w *lineWorld) Reload(text string) {
+	conf, err := corosync.Parse("corosync.conf", strings.NewReader(text))
+	if err != nil {
+		w.t.Fatal(err)
+	}
+
+	random := rand.New(rand.NewPCG(7, 8))
+	simulated, err := sim.New(sim.Config{
+		Software: "3.1.10-pve3", Corosync: conf, Start: time.Now(), Traffic: time.Second,
+		Path: func(from, to uint32, link int, _ time.Time) (time.Duration, bool) {
+			l := w.link(direction{from, to, link})
+			return l.Delay, random.Float64() >= l.Loss
+		},
+	})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+
+	driver := sim.NewDriver(simulated, 0)
+	w.drivers.Go(func() { _ = driver.Run(w.ctx) })
+	for id, d := range w.daemons {
+		d.Store(driver.Daemon(id))
+		w.node(id).setConf(text, nil)
+	}
+}
+
+// reloadedDaemon is the present daemon of a node.
+type reloadedDaemon struct{ atomic.Pointer[sim.Daemon] }
+
+func (d *reloadedDaemon) Run(ctx context.Context) error { return d.Load().Run(ctx) }
+func (d *reloadedDaemon) Status() corosync.Status       { return d.Load().Status() }
+func (d *reloadedDaemon) Changed() <-chan struct{}      { return d.Load().Changed() }
+func (d *reloadedDaemon) Hurry()                        {}

@@ -1,0 +1,134 @@
+package agent
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/agent/lines"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// surveys find the lasting properties of the lines in the record, what they cost, and their cure.
+type surveys struct {
+	cluster func() *model.Cluster
+	plans   func() *plan
+	board   *board
+	traces  *traces
+	newest  atomic.Pointer[incident.Survey]
+	hurry   signal
+
+	surveyor lines.Surveyor
+	hurried  time.Time // Only the judge uses it.
+}
+
+func newSurveys(cluster func() *model.Cluster, plans func() *plan, board *board, traces *traces) *surveys {
+	return &surveys{cluster: cluster, plans: plans, board: board, traces: traces, hurry: newSignal()}
+}
+
+// Limits for surveys. As for forecasts, the work is done in pieces with pauses.
+const (
+	surveyEvery = 30 * time.Second
+	surveySoon  = 2 * time.Second // while trouble is new
+	surveyNew   = time.Minute     // how long it is
+	surveyPiece = 10 * time.Millisecond
+	surveyRest  = 2 // pause after each piece of work, as a multiple of its duration
+)
+
+// Latest returns the newest survey, or nil.
+func (s *surveys) Latest() *incident.Survey { return s.newest.Load() }
+
+// follow asks for a survey if loss has just begun or grown. The judge calls it in each step.
+func (s *surveys) follow(now time.Time, rep *checker.Report) {
+	if now.Sub(s.hurried) < surveySoon {
+		return
+	}
+
+	latest := s.Latest()
+	wantsCure := (latest == nil || latest.Cure == nil) && now.Sub(s.hurried) >= surveyEvery && beginsToLose(rep)
+
+	unsure := func(i checker.Incident) bool {
+		young := now.Sub(i.Opened) < surveyNew && !i.Line.Judged()
+		return i.Cause == incident.Loss && (young || i.Outgrown(now)) || i.Steady && latest == nil
+	}
+	if wantsCure || slices.ContainsFunc(rep.Incidents, unsure) {
+		s.hurried = now
+		s.hurry.raise()
+	}
+}
+
+func (s *surveys) run(ctx context.Context, liveness *liveness) error {
+	timer := time.NewTimer(surveyEvery)
+	defer timer.Stop()
+
+	for {
+		liveness.idle()
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-timer.C:
+		case <-s.hurry:
+		}
+
+		liveness.busy()
+		s.step(ctx, liveness)
+		timer.Reset(surveyEvery)
+	}
+}
+
+func (s *surveys) step(ctx context.Context, liveness *liveness) {
+	cluster, p, rep := s.cluster(), s.plans(), s.board.Latest()
+	record := s.traces.Snapshot(ctx)
+	if cluster == nil || p == nil || rep == nil || record == nil {
+		return
+	}
+
+	began := time.Now()
+	rest := func() bool {
+		if piece := time.Since(began); piece >= surveyPiece {
+			liveness.pause(ctx, min(surveyRest*piece, surveySoon))
+			began = time.Now()
+		}
+		return ctx.Err() == nil
+	}
+
+	survey := s.surveyor.Survey(lines.Input{
+		Now: began, Record: record, Running: *cluster, Suspects: suspects(rep), Rest: rest,
+		Written: func() (whatif.Cluster, error) {
+			return whatif.ReadCluster("corosync.conf", p.text, nil, record.Libknet)
+		},
+	})
+	if rest() {
+		s.newest.Store(survey)
+	}
+}
+
+// beginsToLose reports whether the cluster's only link loses enough to open an incident within seconds. With a second
+// link, loss takes long enough to cost a token that its cure can wait for its figure.
+func beginsToLose(rep *checker.Report) bool {
+	lossy := func(p checker.MeshRow) bool { return p.State == checker.PathDegraded && p.Gap == 0 && p.LossRatio > 0 }
+	here := func(f checker.Finding) bool { return f.Cause == incident.Loss }
+	open := func(i checker.Incident) bool { return i.Cause == incident.Loss }
+
+	return len(rep.Cluster.Links) == 1 && rep.Outcome == nil &&
+		(slices.ContainsFunc(rep.Mesh, lossy) || slices.ContainsFunc(rep.Findings, here) || slices.ContainsFunc(rep.Incidents, open))
+}
+
+// suspects returns the paths of this node in both directions, if the cluster begins to lose packets.
+func suspects(rep *checker.Report) []trace.Path {
+	if !beginsToLose(rep) {
+		return nil
+	}
+
+	var paths []trace.Path
+	for k := range rep.Paths {
+		p := &rep.Paths[k]
+		paths = append(paths, trace.Path{From: rep.Node.ID, To: p.Peer.ID, Link: p.Link}, trace.Path{From: p.Peer.ID, To: rep.Node.ID, Link: p.Link})
+	}
+	return paths
+}

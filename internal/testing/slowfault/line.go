@@ -1,0 +1,230 @@
+// Package slowfault generates lines that lose or delay packets for hours, plays them on a cluster with agents, and compares
+// what people are told with what the line does. It is for tests only.
+//
+// Generate makes a Line from a seed. The model of the ring alone gives its Truth: how often it costs the token. Play runs
+// it in a World, and returns each Violation of these rules:
+//
+//   - A line that costs the token less than once a week sends no message, and is Safe 99 % of the time.
+//   - Any other sends at most one message, and one more for each worsening and end. One that costs a token a day sends one.
+//   - The state changes at most 6 times an hour.
+//   - A figure is within a factor of 1.5 of the line's loss, gap or delay.
+//   - No subject has the words of a diagnosis.
+//   - A message names the setting of the instruction. It makes token losses ten times as rare, and the agents then say that it has helped.
+//
+// A Series adds what only many lines can show: the intervals of the forecasts hold the truth in 9 of 10, and a line that
+// becomes worse is announced before its first token loss in 95 %.
+package slowfault
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+)
+
+// Kind is what a line does.
+type Kind string
+
+// The kinds that stay as they are.
+const (
+	Steady   Kind = "steady loss"
+	Bursts   Kind = "bursts"   // It loses everything, often and briefly.
+	Reroutes Kind = "reroutes" // It loses everything, seldom and for longer.
+	Jitter   Kind = "jitter"   // It stalls, and the lengths have a heavy tail.
+	Queues   Kind = "queues"   // A queue fills for some seconds.
+)
+
+// The kinds that change.
+const (
+	Backup  Kind = "backup"         // A queue is full for a while, and drops packets.
+	Decay   Kind = "decaying cable" // The loss grows a thousandfold.
+	Filling Kind = "growing queue"
+)
+
+// kinds has steady loss as often as real lines do.
+var kinds = []Kind{Steady, Decay, Bursts, Steady, Jitter, Filling, Steady, Reroutes, Queues, Steady, Backup}
+
+// Line is a cluster, and what the line between its last site and the others does.
+type Line struct {
+	Seed    uint64
+	Kind    Kind
+	Cluster scenario.Cluster
+	Links   int // The first Links links of the cluster are on the line.
+	Lasts   time.Duration
+
+	Loss   float64       // It is that of Steady and Backup, and the last one of Decay.
+	Every  time.Duration // It is the mean time from one spell to the next.
+	Length time.Duration // It is the usual length of a gap, or the delay.
+
+	spells []spell
+}
+
+// A spell is a time in which the line carries nothing, or delays its packets.
+type spell struct{ from, length, delay time.Duration }
+
+// State is what a path does at one instant, beyond the delay of a healthy one.
+type State struct {
+	Loss  float64
+	Delay time.Duration
+}
+
+// Generate returns the line of a seed. Seeds that follow each other go through all kinds.
+func Generate(seed uint64, lasts time.Duration) Line {
+	rng := rand.New(rand.NewPCG(seed, 0x6c696e65))
+	l := Line{Seed: seed, Kind: kinds[seed%uint64(len(kinds))], Cluster: generateCluster(rng), Links: 1, Lasts: lasts}
+	if rng.IntN(2) == 0 || l.Changes() {
+		l.Links = l.Cluster.Links
+	}
+
+	between := func(least, most float64) float64 { return least * math.Pow(most/least, rng.Float64()) }
+	span := func(least, most time.Duration) time.Duration {
+		return time.Duration(between(float64(least), float64(most))).Round(time.Millisecond)
+	}
+
+	switch l.Kind {
+	case Steady:
+		l.Loss = between(0.00001, 0.05)
+	case Bursts:
+		l.Every, l.Length = span(30*time.Second, 5*time.Minute), span(30*time.Millisecond, 200*time.Millisecond)
+	case Reroutes:
+		l.Every, l.Length = span(5*time.Minute, 20*time.Minute), span(200*time.Millisecond, 1200*time.Millisecond)
+	case Jitter:
+		l.Every, l.Length = span(3*time.Second, 30*time.Second), span(10*time.Millisecond, 60*time.Millisecond)
+	case Queues:
+		l.Every, l.Length = span(3*time.Minute, 10*time.Minute), span(50*time.Millisecond, 600*time.Millisecond)
+	case Backup:
+		l.Loss, l.Length = between(0.002, 0.02), span(50*time.Millisecond, 600*time.Millisecond)
+	case Decay:
+		l.Loss = between(0.01, 0.05)
+	case Filling:
+		l.Length = span(1200*time.Millisecond, 2*time.Second)
+	}
+
+	l.spells = l.drawSpells(rng, l.Every, lasts+time.Hour)
+	return l
+}
+
+func generateCluster(rng *rand.Rand) scenario.Cluster {
+	c := scenario.Cluster{Sites: []int{2, 1}, Links: []int{1, 1, 1, 2, 2, 3}[rng.IntN(6)], Unnamed: rng.IntN(4) == 0}
+
+	device := &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}
+	switch rng.IntN(8) {
+	case 0:
+		c.Sites, c.Device = []int{2, 2}, device
+	case 1, 2:
+		c.Sites, c.Device = []int{1, 1}, device
+	case 3:
+		c.Sites = []int{1, 1, 1}
+	}
+	return c
+}
+
+// longestStall limits the tail of Jitter.
+const longestStall = 1500 * time.Millisecond
+
+// drawSpells returns spells that come at random, with a mean distance.
+func (l Line) drawSpells(rng *rand.Rand, every, until time.Duration) (all []spell) {
+	times := func(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by) }
+
+	for at := time.Duration(0); every > 0 && at < until; {
+		s := spell{from: at + times(every, rng.ExpFloat64())}
+		switch l.Kind {
+		case Bursts:
+			s.length = times(l.Length, rng.ExpFloat64())
+		case Reroutes:
+			s.length = times(l.Length, 0.75+rng.Float64()/2)
+		case Jitter:
+			s.length = min(times(l.Length, math.Pow(1-rng.Float64(), -1/1.3)), longestStall)
+			s.delay = s.length
+		case Queues:
+			s.length, s.delay = times(10*time.Second, 0.5+rng.Float64()), l.Length
+		}
+		all, at = append(all, s), s.from+s.length
+	}
+	return all
+}
+
+// Changes reports whether the line becomes worse while it lasts.
+func (l Line) Changes() bool { return l.Kind == Backup || l.Kind == Decay || l.Kind == Filling }
+
+// Has reports whether a path is on the line.
+func (l Line) Has(from, to uint32, link int) bool {
+	near := uint32(0)
+	for _, n := range l.Cluster.Sites[:len(l.Cluster.Sites)-1] {
+		near += uint32(n)
+	}
+	return link < l.Links && (from > near) != (to > near)
+}
+
+// At returns the state of the line's paths at a time since its start.
+func (l Line) At(since time.Duration) State {
+	progress := min(float64(since)/float64(l.Lasts), 1)
+
+	switch l.Kind {
+	case Steady:
+		return State{Loss: l.Loss}
+	case Decay:
+		return State{Loss: l.Loss * math.Pow(1000, progress-1)}
+	case Filling:
+		return State{Delay: time.Duration(progress * float64(l.Length))}
+	case Backup:
+		if progress < 0.3 || progress > 0.6 {
+			return State{}
+		}
+		return State{Loss: l.Loss, Delay: l.Length}
+	}
+
+	k := sort.Search(len(l.spells), func(k int) bool { return l.spells[k].from > since }) - 1
+	if k < 0 || since >= l.spells[k].from+l.spells[k].length {
+		return State{}
+	}
+
+	// A queue drains in order: no packet overtakes another.
+	if s := l.spells[k]; s.delay > 0 {
+		return State{Delay: min(s.delay, s.from+s.length-since)}
+	}
+	return State{Loss: 1}
+}
+
+// longestSpell returns the longest gap or delay up to a time.
+func (l Line) longestSpell(until time.Duration) (longest time.Duration) {
+	for _, s := range l.spells {
+		switch {
+		case s.from > until:
+		case s.delay > 0:
+			longest = max(longest, s.delay)
+		default:
+			longest = max(longest, s.length)
+		}
+	}
+	return longest
+}
+
+// meanLoss returns the share of the packets that the line loses between two times.
+func (l Line) meanLoss(from, until time.Duration) float64 {
+	const step = 10 * time.Millisecond
+
+	sum := 0.0
+	for at := max(from, 0); at < until; at += step {
+		sum += l.At(at).Loss
+	}
+	return sum * float64(step) / float64(until-from)
+}
+
+func (l Line) String() string {
+	parts := []string{string(l.Kind)}
+	if l.Loss > 0 {
+		parts = append(parts, fmt.Sprintf("%.2g %%", 100*l.Loss))
+	}
+	if l.Length > 0 {
+		parts = append(parts, l.Length.String())
+	}
+	if l.Every > 0 {
+		parts = append(parts, "every "+l.Every.Round(time.Second).String())
+	}
+	return fmt.Sprintf("seed %d: %s on %d links of %s", l.Seed, strings.Join(parts, " "), l.Links, l.Cluster)
+}

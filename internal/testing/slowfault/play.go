@@ -1,0 +1,257 @@
+package slowfault
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+)
+
+// World is a running, healthy cluster with an agent on each node.
+type World interface {
+	Now() time.Time
+	Sleep(d time.Duration)
+	Report(node uint32) *checker.Report
+	Messages() []scenario.Message
+
+	// SetLine makes the paths behave as the line does from now on.
+	SetLine(l Line)
+
+	// Reload gives all nodes another corosync.conf.
+	Reload(conf string)
+
+	// Ring returns a number that changes with each new ring of the first node.
+	Ring() uint64
+}
+
+// Violation is a broken rule.
+type Violation struct{ Rule, Detail string }
+
+// The rules.
+const (
+	RuleFalseAlarm = "false alarm"
+	RuleNotSafe    = "not Safe on a harmless line"
+	RuleSilent     = "no message"
+	RuleTooMany    = "too many messages"
+	RuleRestless   = "restless state"
+	RuleFigure     = "false figure"
+	RuleWords      = "subject not plain"
+	RuleUnnamed    = "cure in no message"
+	RuleCure       = "cure does not help"
+	RuleThanks     = "cure not confirmed"
+)
+
+// Result is what became of a line.
+type Result struct {
+	Line  Line
+	Truth Truth // It is zero for a line that changes.
+
+	Subjects []string
+	Changes  []string // They are those of the first node's state.
+	NotSafe  float64  // It is a share of the time.
+
+	// Told and Lost are the times of the first message and of the first token loss. They are zero if there was none.
+	Told, Lost time.Duration
+
+	Forecast *checker.Rate // It is the last one of the first node's incident that was worth telling.
+	Cure     []string
+	Cured    Truth
+
+	Violations []Violation
+}
+
+// Harmless reports whether the line is known to cost the token less than once a week.
+func (r *Result) Harmless() bool { return !r.Line.Changes() && r.Truth.High < weekly }
+
+func (r *Result) violate(rule, format string, args ...any) {
+	r.Violations = append(r.Violations, Violation{rule, fmt.Sprintf(format, args...)})
+}
+
+// Play plays a line, and then follows the setting in its instruction. The model runs for about truthFor to find the Truth.
+func Play(w World, l Line, truthFor time.Duration) *Result {
+	r := &Result{Line: l}
+
+	cluster, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
+	if err != nil {
+		panic(err) // Package scenario writes only valid files.
+	}
+	if !l.Changes() {
+		r.Truth = l.Truth(cluster.Cluster, truthFor)
+	}
+
+	start := w.Now()
+	w.SetLine(l)
+	r.watch(w, start)
+
+	r.checkMessages(w.Messages(), start)
+	r.checkState()
+
+	if i := lineIncident(w.Report(1)); i != nil && !l.Changes() {
+		if i.Line.Judged() && i.Line.TokenLoss.Telling() {
+			r.Forecast = i.Line.TokenLoss
+		}
+		if i.Instruction.Cure != nil {
+			r.followCure(w, cluster, i.Instruction.Cure.Set, truthFor)
+		}
+	}
+	return r
+}
+
+// lineIncident returns the open incident about a line, or nil.
+func lineIncident(r *checker.Report) *checker.Incident {
+	if k := slices.IndexFunc(r.Incidents, func(i incident.Incident) bool { return i.Steady }); k >= 0 {
+		return &r.Incidents[k]
+	}
+	return nil
+}
+
+// watch reads the state of the first node each second. A line that becomes worse has shown all with its first token loss.
+func (r *Result) watch(w World, start time.Time) {
+	state, ring := w.Report(1).Standing.State, w.Ring()
+
+	seconds, notSafe := 0, 0
+	for ; w.Now().Sub(start) < r.Line.Lasts && (r.Lost == 0 || r.Line.Kind != Filling); seconds++ {
+		w.Sleep(time.Second)
+
+		if now := w.Report(1).Standing; now.State != state {
+			state = now.State
+			r.Changes = append(r.Changes, fmt.Sprintf("%v %s: %s", w.Now().Sub(start), now.Word(), now.Headline))
+		}
+		if state != checker.Safe {
+			notSafe++
+		}
+		if r.Lost == 0 && w.Ring() != ring {
+			r.Lost = w.Now().Sub(start)
+		}
+	}
+	r.NotSafe = float64(notSafe) / float64(seconds)
+}
+
+func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {
+	for _, m := range messages {
+		subject, _, _ := strings.Cut(m.Text, "\n")
+		at := m.At.Sub(start)
+		if r.Subjects = append(r.Subjects, fmt.Sprintf("%v %s", at.Round(time.Second), subject)); r.Told == 0 {
+			r.Told = at
+		}
+
+		if diagnosis.MatchString(subject) {
+			r.violate(RuleWords, "%s", subject)
+		}
+		if !m.Resolved {
+			r.checkFigure(subject, at)
+		}
+	}
+
+	// A line that changes has a worsening, and a backup has an end as well.
+	most := map[Kind]int{Decay: 2, Filling: 2, Backup: 3}[r.Line.Kind]
+	switch n := len(messages); {
+	case r.Harmless() && n > 0:
+		r.violate(RuleFalseAlarm, "%d messages", n)
+	case n > max(most, 1):
+		r.violate(RuleTooMany, "%d messages", n)
+	case n == 0 && (r.Truth.Low >= daily || r.Lost > 0):
+		r.violate(RuleSilent, "none in %v", r.Line.Lasts)
+	}
+}
+
+var (
+	diagnosis = regexp.MustCompile(`worse:|better:|the network between \w+ \w+ and|knet does not use|up to [\d.]+ %`)
+	helped    = regexp.MustCompile(`^\[over\].*Corosync now tolerates|the new setting has helped`)
+	lossText  = regexp.MustCompile(`loses ([\d.]+) % of its packets \(\d+ of \d+ in ([\d.]+) (s|min|h)\)`)
+	spellText = regexp.MustCompile(`(?:gaps of|packets by) up to ([\d.]+) (ms|s)`)
+)
+
+// checkFigure compares the figures in a subject with the line.
+func (r *Result) checkFigure(subject string, at time.Duration) {
+	check := func(said, truth float64) {
+		if said > 1.5*truth || truth > 1.5*said {
+			r.violate(RuleFigure, "%s, but it is %.3g", subject, truth)
+		}
+	}
+	duration := func(number, unit string) time.Duration {
+		d, _ := time.ParseDuration(number + strings.TrimSuffix(unit, "in"))
+		return d
+	}
+
+	if m := lossText.FindStringSubmatch(subject); m != nil {
+		said, _ := strconv.ParseFloat(m[1], 64)
+		truth := r.Line.Loss
+		if r.Line.Kind != Steady {
+			truth = r.Line.meanLoss(at-duration(m[2], m[3]), at)
+		}
+		check(said, 100*truth)
+	}
+	if m := spellText.FindStringSubmatch(subject); m != nil {
+		check(duration(m[1], m[2]).Seconds(), r.Line.longestSpell(at).Seconds())
+	}
+}
+
+func (r *Result) checkState() {
+	const changesAnHour = 6
+
+	if r.Harmless() && r.NotSafe > 0.01 {
+		r.violate(RuleNotSafe, "%.1f %% of the time", 100*r.NotSafe)
+	}
+	if float64(len(r.Changes)) > changesAnHour*max(r.Line.Lasts.Hours(), 1) {
+		r.violate(RuleRestless, "%d changes", len(r.Changes))
+	}
+}
+
+// confirmWithin is how long the agents may take to say that a cure has helped.
+const confirmWithin = 3 * time.Minute
+
+// followCure edits corosync.conf as an instruction says.
+func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truthFor time.Duration) {
+	r.Cure = set
+
+	cured, err := cluster.With(whatif.Changes{Set: set})
+	if err != nil {
+		r.violate(RuleCure, "%v", err)
+		return
+	}
+	if r.Cured = r.Line.Truth(cured.Cluster, truthFor); 10*r.Cured.PerHour > r.Truth.PerHour {
+		r.violate(RuleCure, "%v leaves %.2g of %.2g token losses an hour", set, r.Cured.PerHour, r.Truth.PerHour)
+	}
+
+	before := len(w.Messages())
+	namesIt := func(m scenario.Message) bool { return strings.Contains(m.Text, "Next: in corosync.conf, ") }
+	if before > 0 && !slices.ContainsFunc(w.Messages(), namesIt) {
+		r.violate(RuleUnnamed, "%v is not in %q", set, w.Messages()[0].Text)
+	}
+
+	w.Reload(string(cured.Text))
+	for end := w.Now().Add(confirmWithin); before > 0 && len(w.Messages()) == before && w.Now().Before(end); {
+		w.Sleep(time.Second)
+	}
+
+	after := w.Messages()[before:]
+	confirmed := len(after) == 1 && helped.MatchString(after[0].Text)
+	if before > 0 && !confirmed {
+		r.violate(RuleThanks, "%v; now: %s", after, w.Report(1).Standing.Reason)
+	}
+}
+
+func (r *Result) String() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s\n  truth %.2g/h (%.2g to %.2g), first token loss %v; not Safe %.1f %%, %d changes",
+		r.Line, r.Truth.PerHour, r.Truth.Low, r.Truth.High, r.Lost, 100*r.NotSafe, len(r.Changes))
+
+	if f := r.Forecast; f != nil {
+		fmt.Fprintf(&b, "; forecast %.2g/h (%.2g to %.2g)", f.PerHour, f.Low, f.High)
+	}
+	if r.Cure != nil {
+		fmt.Fprintf(&b, "; %v leaves %.2g/h", r.Cure, r.Cured.PerHour)
+	}
+	for _, s := range slices.Concat(r.Subjects, r.Changes[:min(len(r.Changes), 12)]) {
+		fmt.Fprintf(&b, "\n  %s", s)
+	}
+	return b.String()
+}

@@ -1,0 +1,85 @@
+package slowfault
+
+import (
+	"math"
+	"math/rand/v2"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
+)
+
+// Truth is how often a line costs the token, per hour. The true rate lies between Low and High.
+type Truth struct{ Low, PerHour, High float64 }
+
+// Rates per hour.
+const (
+	daily  = 1.0 / 24
+	weekly = daily / 7
+)
+
+// healthyDelay is the delay of a path without a fault.
+const healthyDelay = 2 * time.Millisecond
+
+// Truth runs the model of a cluster on a line that does not change, for at most longest in each of a few attempts.
+// Rare token losses are made countable: spells come more often, and loss is raised.
+func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
+	if l.Kind != Steady {
+		const packed = 15 * time.Second // knet's back-off has ended by then
+
+		every := min(l.Every, packed)
+		rate := l.count(c, every, longest)
+		by := float64(every+l.meanLength()) / float64(l.Every+l.meanLength())
+		return Truth{rate.Low * by, rate.PerHour * by, rate.High * by}
+	}
+
+	// With Corosync's default timers it takes two lost packets to lose the token, and up to two more for each link.
+	const countable = 0.01
+	raised := l
+	raised.Loss = max(l.Loss, countable)
+
+	rate := raised.count(c, 0, longest)
+	if rate.Low == 0 && raised.Loss < 3*countable {
+		raised.Loss *= 3
+		rate = raised.count(c, 0, longest)
+	}
+
+	by := l.Loss / raised.Loss
+	return Truth{rate.Low * math.Pow(by, float64(2*len(c.Links))), rate.PerHour * by * by, rate.High * by * by}
+}
+
+func (l Line) meanLength() (sum time.Duration) {
+	for _, s := range l.spells {
+		sum += s.length
+	}
+	return sum / time.Duration(max(len(l.spells), 1))
+}
+
+// count runs rings on the line, with other spells that come every so often.
+func (l Line) count(c model.Cluster, every, longest time.Duration) forecast.Rate {
+	const (
+		ringFor = 10 * time.Minute
+		enough  = 60
+	)
+	rng := rand.New(rand.NewPCG(l.Seed, 0x7472757468))
+
+	losses, simulated := 0, time.Duration(0)
+	for ; losses < enough && simulated < longest; simulated += ringFor {
+		l.spells = l.drawSpells(rng, every, ringFor)
+		network := totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
+			if path := c.Path(p.From, p.To, p.Link); !l.Has(path.From, path.To, path.Link) {
+				return healthyDelay, true
+			}
+			s := l.At(p.At)
+			return healthyDelay + s.Delay, s.Loss == 0 || rng.Float64() >= s.Loss
+		})
+
+		outcome, err := model.Run(c, network, model.Settings{Rand: rng}, ringFor)
+		if err != nil {
+			panic(err) // The generator makes only clusters that the model can run.
+		}
+		losses += outcome.Disruptions
+	}
+	return forecast.RateOf(float64(losses), simulated)
+}
