@@ -2,11 +2,8 @@ package checker
 
 import (
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -42,29 +39,4 @@ func buildProxmoxView(f *facts) *ProxmoxView {
 // watching it shows whether that daemon works.
 func foundOld(w haWait) bool {
 	return w.Stamp != 0 && w.Lasted < doubtedAfter && w.Since.Sub(time.Unix(w.Stamp, 0)) > doubtedAfter
-}
-
-// safeHeadline says what the cluster survives, and what that does not cover.
-func (s *symptoms) safeHeadline() headline {
-	h := s.standing.verdict.headline
-
-	var missing []string
-	if c := s.in.Cabling; c != nil && len(c.UnknownLinks) > 0 && len(s.in.Cluster.Links) > 1 {
-		missing = append(missing, lint.PortsUnknown(c.UnknownLinks))
-	}
-	if view := s.report.Proxmox; view != nil {
-		decides := func(m proxmox.Missing) bool { return m.Topic == proxmox.TopicHA || m.Topic == proxmox.TopicGuests }
-		if i := slices.IndexFunc(view.Missing, decides); i >= 0 {
-			missing = append(missing, view.Missing[i].Text)
-		}
-	}
-	if len(missing) == 0 {
-		return h
-	}
-
-	if remarks := h.detail.String(); remarks != "" {
-		missing = slices.Insert(missing, 0, remarks)
-	}
-
-	return h.so(units.TextOf(strings.Join(missing, "; ")))
 }

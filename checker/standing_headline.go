@@ -2,10 +2,13 @@ package checker
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // A headline has the words of a Standing.
@@ -116,10 +119,27 @@ func (s *symptoms) headline(d Diagnosis) headline {
 	case DiagnosisBetween:
 		return s.comesAndGoes().so(s.returning.Newest.Fault.Past)
 	case DiagnosisSafe:
-		return s.safeHeadline().noting(lineNote(f))
+		return s.safeHeadline()
 	}
 
 	return next.verdict.headline
+}
+
+// safeHeadline says what the cluster survives, what that does not cover, and what its lines do.
+func (s *symptoms) safeHeadline() headline {
+	h := s.standing.verdict.headline
+
+	if c := s.in.Cabling; c != nil && len(c.UnknownLinks) > 0 && len(s.in.Cluster.Links) > 1 {
+		h = h.noting(units.TextOf(lint.PortsUnknown(c.UnknownLinks)))
+	}
+	if view := s.report.Proxmox; view != nil {
+		decides := func(m proxmox.Missing) bool { return m.Topic == proxmox.TopicHA || m.Topic == proxmox.TopicGuests }
+		if i := slices.IndexFunc(view.Missing, decides); i >= 0 {
+			h = h.noting(units.TextOf(view.Missing[i].Text))
+		}
+	}
+
+	return h.noting(lineNote(s.facts))
 }
 
 // summing returns the headline that says in clauses who runs.
