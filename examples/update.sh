@@ -14,6 +14,7 @@ ha_has_left() {
     status=$(on "$node" ha-manager status) &&
         ! printf '%s\n' "$status" | grep -Eq "^service .* \($node, (started|starting|migrate|relocate|freeze)\)"
 }
+ha_has_settled() { status=$(on "$node" ha-manager status) && ! printf '%s\n' "$status" | grep -Eq ', (migrate|relocate)\)'; }
 has_booted() { new=$(boot_id) && [ "$new" != "$old" ]; }
 has_quorum() { status=$(on "$node" ha-manager status) && printf '%s\n' "$status" | grep -q '^quorum OK'; }
 osds_are_up() { health=$(if_ceph health detail) && ! printf '%s\n' "$health" | grep -q OSD_DOWN; }
@@ -28,10 +29,17 @@ await() {
     done
 }
 
-# move migrates the guests outside of HA from one node to another.
-move() {
-    for id in $vms; do on "$1" qm migrate "$id" "$2" --online --with-local-disks; done
-    for id in $containers; do on "$1" pct migrate "$id" "$2" --restart; done
+# target prints where a guest outside of HA goes: to its replica, or else to the next node.
+target() {
+    printf '%s\n' "$replicas" | awk -v id="$1" -v to="$spare" '
+        index($1, id "-") == 1 && $NF == "yes" { to = $2; sub(".*/", "", to); exit } END { print to }'
+}
+
+# migrate runs the migrations in one line of the answer. They take guests of HA to a node that suits them, or back.
+migrate() {
+    for move in $(printf '%s\n' "$answer" | grep "^$1:" | grep -o 'ha-manager migrate [^ ]* [^ ]*' | tr ' ' ,); do
+        on "$node" "$(echo "$move" | tr , ' ')"
+    done
 }
 
 first=$1
@@ -40,15 +48,25 @@ while [ $# -gt 0 ]; do
     spare=${2:-$first}
     shift
 
-    may_stop
+    # Guests with local disks can migrate. One that HA would have to stop ends the update before any change.
+    answer=$(may_stop --ignore-guests) || { printf '%s\n' "$answer"; exit 1; }
+    printf '%s\n' "$answer"
+    if printf '%s\n' "$answer" | grep -Eq '^Next:.* (--state|relocate) '; then
+        echo "$node: a guest cannot migrate; stop it or move it yourself" >&2
+        exit 1
+    fi
+
+    migrate Next
     maintenance enable
     await ha_has_left "HA has not moved its guests"
 
     vms=$(on "$node" qm list)
-    vms=$(printf '%s\n' "$vms" | awk '$3 == "running" { print $1 }')
+    vms=$(printf '%s\n' "$vms" | awk 'NR > 1 && ($2 == "VM" && $3 == $1 ? $4 : $3) != "stopped" { print $1 }') # "VM 101" has no name
     containers=$(on "$node" pct list)
     containers=$(printf '%s\n' "$containers" | awk '$2 == "running" { print $1 }')
-    move "$node" "$spare"
+    replicas=$(on "$node" pvesr list)
+    for id in $vms; do on "$node" qm migrate "$id" "$(target "$id")" --online --with-local-disks; done
+    for id in $containers; do on "$node" pct migrate "$id" "$(target "$id")" --restart; done
 
     if_ceph osd set noout
     on "$node" 'apt-get update && apt-get -y dist-upgrade'
@@ -65,5 +83,11 @@ while [ $# -gt 0 ]; do
     await osds_are_up "an OSD is down"
     if_ceph osd unset noout
     maintenance disable
-    move "$spare" "$node"
+    for id in $vms; do on "$(target "$id")" qm migrate "$id" "$node" --online --with-local-disks; done
+    for id in $containers; do on "$(target "$id")" pct migrate "$id" "$node" --restart; done
+
+    sleep 60 # HA ends the maintenance.
+    migrate Afterwards
+    sleep 20 # HA takes up the requests.
+    await ha_has_settled "HA is still moving a guest"
 done

@@ -9,13 +9,28 @@
     node: "{{ inventory_hostname }}"
     spare: "{{ groups.proxmox[(groups.proxmox.index(node) + 1) % (groups.proxmox | length)] }}"
     may_stop: quorumwatch preflight stop {{ node | quote }} --wait 15m
-    vms: "{{ qm.stdout | regex_findall('(?m)^ *([0-9]+) +[^ ]+ +running ') }}"
+    vms: "{{ qm.stdout | regex_findall('(?m)^ *([0-9]+) +(?:VM [0-9]+|(?!VM [0-9])[^ ]+) +(?!stopped )[a-z]') }}"
     containers: "{{ pct.stdout | regex_findall('(?m)^([0-9]+) +running ') }}"
+    # A guest outside of HA goes to its replica, or else to the next node.
+    target: "{{ (pvesr.stdout | regex_findall('(?m)^' ~ item ~ '-[0-9]+ +local/([^ ]+) .* yes$') + [spare]) | first }}"
+    next: "{{ answer.stdout_lines | select('match', 'Next:') | join }}"
+    afterwards: "{{ answer.stdout_lines | select('match', 'Afterwards:') | join }}"
+    migration: "ha-manager migrate [^ ]+ [^ ]+"
 
   tasks:
-    - name: Wait until the cluster can spare this node, and its guests can leave
-      ansible.builtin.command: "{{ may_stop }}"
+    - name: Wait until the cluster can spare this node
+      ansible.builtin.command: "{{ may_stop }} --ignore-guests"
+      register: answer
       changed_when: false
+
+    - name: End before any change if HA would have to stop a guest
+      ansible.builtin.fail:
+        msg: "A guest cannot migrate. Stop it or move it yourself: {{ answer.stdout }}"
+      when: next is search(' (--state|relocate) ')
+
+    - name: Send guests of HA to their replica, or to a node that suits them
+      ansible.builtin.command: "{{ item }}"
+      loop: "{{ next | regex_findall(migration) }}"
 
     - name: Begin the maintenance
       ansible.builtin.command: ha-manager crm-command node-maintenance enable {{ node | quote }}
@@ -38,12 +53,17 @@
       register: pct
       changed_when: false
 
+    - name: List the replicas
+      ansible.builtin.command: pvesr list
+      register: pvesr
+      changed_when: false
+
     - name: Move these VMs away
-      ansible.builtin.command: qm migrate {{ item }} {{ spare | quote }} --online --with-local-disks
+      ansible.builtin.command: qm migrate {{ item }} {{ target | quote }} --online --with-local-disks
       loop: "{{ vms }}"
 
     - name: Move these containers away
-      ansible.builtin.command: pct migrate {{ item }} {{ spare | quote }} --restart
+      ansible.builtin.command: pct migrate {{ item }} {{ target | quote }} --restart
       loop: "{{ containers }}"
 
     - name: Keep Ceph from moving data
@@ -91,9 +111,32 @@
     - name: Move the VMs back
       ansible.builtin.command: qm migrate {{ item }} {{ node | quote }} --online --with-local-disks
       loop: "{{ vms }}"
-      delegate_to: "{{ spare }}"
+      delegate_to: "{{ target }}"
 
     - name: Move the containers back
       ansible.builtin.command: pct migrate {{ item }} {{ node | quote }} --restart
       loop: "{{ containers }}"
-      delegate_to: "{{ spare }}"
+      delegate_to: "{{ target }}"
+
+    - name: Let HA end the maintenance
+      ansible.builtin.command: sleep 60
+      when: afterwards is search(migration)
+      changed_when: false
+
+    - name: Bring back the guests of HA that were sent to their replica
+      ansible.builtin.command: "{{ item }}"
+      loop: "{{ afterwards | regex_findall(migration) }}"
+
+    - name: Let HA take up these requests
+      ansible.builtin.command: sleep 20
+      when: afterwards is search(migration)
+      changed_when: false
+
+    - name: Wait until HA has moved them
+      ansible.builtin.command: ha-manager status
+      when: afterwards is search(migration)
+      register: ha
+      until: ha.rc == 0 and ha.stdout is not search(', (migrate|relocate)[)]')
+      retries: 360
+      delay: 5
+      changed_when: false
