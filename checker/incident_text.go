@@ -45,7 +45,9 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 
 // isOver reports whether the fault of an incident has ended, although its effects may last.
 func isOver(f *facts, i *Incident) bool {
-	return !lasts(f, i) || repaired(f, i) || cutEnded(f, i)
+	endedWithCut := i.Cause.Random() && !i.Silent && awaitsRing(f)
+
+	return !lasts(f, i) || repaired(f, i) || cutEnded(f, i) || endedWithCut
 }
 
 // addProspects adds what may follow from a fault that lasts, and has not divided the cluster.

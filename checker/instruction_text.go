@@ -120,7 +120,7 @@ func (in worded) onNodes() string {
 	case incident.ActionFindCause:
 		return calm + ", so that you can look for the cause"
 	case incident.ActionAwaitRing:
-		return "wait, and change nothing: Corosync needs a moment to use the repaired network"
+		return "wait and change nothing: Corosync needs a moment to use the repaired network"
 	case incident.ActionReadLog:
 		return fmt.Sprintf("read `%s` on all nodes", in.Command)
 	case incident.ActionReduceLoad:

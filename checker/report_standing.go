@@ -86,6 +86,8 @@ func (s *symptoms) subject(d Diagnosis) *Incident {
 		named = cmp.Or(s.dividing, s.ofKind(incident.KindForcedQuorum), s.incidentWith(func(i Incident) bool { return i.Forced() }))
 	case DiagnosisOwnCountdown, DiagnosisCountdown:
 		named = s.withCountdown(s.counting)
+	case DiagnosisExposed, DiagnosisDevice:
+		named = s.pending
 	case DiagnosisHAStuck:
 		named = s.ofKind(stuckDaemon(s.facts).Kind())
 	}

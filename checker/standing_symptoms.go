@@ -21,6 +21,7 @@ type symptoms struct {
 	counting, own *HANode
 
 	first    *Incident // the most urgent one
+	pending  *Incident // the most urgent one that still asks for work
 	dividing *Incident // it tells about the present cut
 	outage   *Incident // it has cost members or quorum without a cut
 	threat   *Incident // its fault lasts, and is expected to cost the token
@@ -48,8 +49,10 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 	}
 
 	moment := urgency.Moment{Now: f.now, Divided: f.split != nil, Resetting: s.counting != nil}
-	if order := moment.Order(r.Incidents); len(order) > 0 {
-		s.first = order[0]
+	for _, i := range slices.Backward(moment.Order(r.Incidents)) {
+		if s.first = i; urgency.AsksForWork(i.Instruction) {
+			s.pending = i
+		}
 	}
 	for k := range r.Incidents {
 		s.noteCourse(&r.Incidents[k])
