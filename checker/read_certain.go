@@ -2,6 +2,7 @@ package checker
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
@@ -11,13 +12,13 @@ import (
 // divisionCertain reports whether the coming division is beyond doubt: the cut is real, it is no moment in the loss of
 // packets, and this side stays in one piece.
 func divisionCertain(f *facts, d division) bool {
-	if d.tangled || d.mixed || d.rejoins {
+	if d.tangled || d.mixed || d.rejoins || f.ring.unsettled {
 		return false
 	}
 
 	for _, s := range d.far {
-		doubtful := func(node uint32) bool { return !lossConfirmed(f, d.here, node) || f.peer(node).flickers() }
-		if !s.apart && slices.ContainsFunc(s.nodes, doubtful) {
+		doubtful := func(node uint32) bool { return f.peer(node).flickers() || !s.apart && !lossConfirmed(f, d.here, node) }
+		if slices.ContainsFunc(s.nodes, doubtful) {
 			return false
 		}
 	}
@@ -65,12 +66,20 @@ func holdsTogether(f *facts, nodes []uint32) bool {
 // hasSoundLink reports whether a node says that one of its links to another works well.
 func hasSoundLink(f *facts, from, to uint32) bool {
 	if from == f.local.ID {
-		return slices.ContainsFunc(f.peer(to).paths, func(p *path) bool { return ownHealth(p, false) == linkWorks })
+		return slices.ContainsFunc(f.peer(to).paths, (*path).sound)
 	}
 
 	v := f.peer(from).view
 
 	return f.current(v) && slices.ContainsFunc(v.Paths, func(p mesh.Path) bool {
-		return p.Node == to && reportedHealth(v, &p, false) == linkWorks
+		return p.Node == to && reportedHealth(v, &p, false) == linkWorks && p.LossRatio < failingLoss
 	})
+}
+
+// sound reports whether a path works, and has lost next to nothing lately. The grade of its loss would not do: that
+// leaves out long runs of lost probes, and heavy loss consists of those.
+func (p *path) sound() bool {
+	lately := window(&p.obs.Summary, 10*time.Second)
+
+	return ownHealth(p, false) == linkWorks && (lately == nil || lossRatio(lately.Counters) < failingLoss)
 }

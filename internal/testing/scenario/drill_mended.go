@@ -42,6 +42,14 @@ func MendedDrills() []Drill {
 			Steps: []Step{{Fault: cutOff(threeSites, 4)}, {After: 5500 * time.Millisecond, Fault: cutOff(threeSites, 3)}},
 		},
 		{
+			Name: "a node outside the ring is half reached", Seed: 9028, Cluster: small, Conduct: Obeys,
+			Steps: []Step{{Fault: small.Between([]uint32{1}, []uint32{2, 3}, AllLinks, 0.6)}, {Fault: small.Isolate(small.site("a"))}},
+		},
+		{
+			Name: "a dead path that cost no member is repaired", Seed: 9039, Cluster: six, Conduct: Obeys,
+			Steps: []Step{{Fault: six.Between([]uint32{2}, []uint32{4}, AllLinks, 1)}},
+		},
+		{
 			Name: "a bystander sees a node return", Seed: 9005, Cluster: threes, Armed: []uint32{1, 2, 4}, Conduct: Obeys,
 			Steps: []Step{{Fault: threes.Between([]uint32{3}, []uint32{2}, AllLinks, 1)}},
 		},
