@@ -91,7 +91,8 @@ func (e *Evidence) placeOf(paths []Path) Place {
 func (i *Incident) followLine(e *Evidence, line *Line) {
 	// A cut that has divided the cluster has its own end. Any other fault of these paths leaves the line behind.
 	over := e.Now.Sub(i.signed) >= badFor && i.Split.IsZero() && len(i.Lost) == 0
-	if !i.Cause.Random() && !(over && line.Hurts()) {
+	divided := !i.yielded.IsZero() && !i.Split.IsZero()
+	if divided || !i.Cause.Random() && !(over && line.Hurts()) {
 		i.Steady = false
 		return
 	}
@@ -159,7 +160,10 @@ func (i *Incident) renewBy(e *Evidence, line *Line) {
 	if worse {
 		i.noteDanger(e.Now, "the line has become worse")
 	}
-	if worse || i.Severity == Critical && rate.PerHour >= hourly/leeway {
+
+	// What was paged stays so while the line is that bad, unless a cut was the reason.
+	stillBad := i.Severity == Critical && i.yielded.IsZero() && rate.PerHour >= hourly/leeway
+	if worse || stillBad {
 		i.Paged = e.Now
 	}
 }

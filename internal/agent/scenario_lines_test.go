@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -84,6 +85,37 @@ func TestHarmlessLine(t *testing.T) {
 		if !r.Harmless() {
 			t.Error("the line is not harmless")
 		}
+	})
+}
+
+// TestCutOfLossyLine: a cut is told as a cut, although its place has a steady incident.
+func TestCutOfLossyLine(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	line := slowfault.Line{Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Loss: 0.005}
+	inWorld(t, line.Cluster, func(*node) {}, func(w *world) {
+		(&lineWorld{world: w}).SetLine(line)
+		w.pass(125 * time.Second)
+		if open := w.Report(1).Incidents; len(open) != 1 || !open[0].Steady {
+			t.Fatalf("no steady incident:\n%s", timelines(w.Report(1)))
+		}
+
+		expect := func(within time.Duration, words string) {
+			before := len(w.Messages())
+			w.pass(within)
+
+			says := func(m scenario.Message) bool { return strings.Contains(m.Text, words) }
+			if sent := w.Messages()[before:]; !slices.ContainsFunc(sent, says) {
+				t.Errorf("no message says %q within %v: %v\n%s", words, within, sent, timelines(w.Report(1)))
+			}
+		}
+
+		w.cut("a1 a2", "b1", 0, true)
+		expect(3*time.Second, "b1 lost contact with")
+		expect(10*time.Second, "b1 has no quorum")
+		w.cut("a1 a2", "b1", 0, false)
+		expect(100*time.Second, "[over]")
 	})
 }
 
