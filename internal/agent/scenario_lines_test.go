@@ -36,8 +36,7 @@ func TestLines(t *testing.T) {
 		}
 	})
 
-	first := tier.Seed(t, 0)
-	for n := range uint64(43) {
+	for n, seed := range tier.Series(t, 0, 0, 43) {
 		lasts := time.Hour
 		if n >= 40 {
 			lasts = 12 * time.Hour
@@ -46,8 +45,8 @@ func TestLines(t *testing.T) {
 			lasts = *lineLasts
 		}
 
-		t.Run(fmt.Sprint(first+n), func(t *testing.T) {
-			playLine(t, slowfault.Generate(first+n, lasts), 20*time.Hour, func(r *slowfault.Result) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			playLine(t, slowfault.Generate(seed, lasts), 20*time.Hour, func(r *slowfault.Result) {
 				mu.Lock()
 				defer mu.Unlock()
 				series = append(series, r)
