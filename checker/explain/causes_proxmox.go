@@ -57,7 +57,13 @@ var proxmoxCauses = []*cause{
 	},
 	{
 		name: CausePmxcfsStopped, confidence: Certain, kinds: []logs.Kind{pmxcfsRefuses, logs.PmxcfsAddress}, until: pmxcfsRuns, harm: serious, local: true,
-		when:    func(_ *Logs, s *sign) bool { return !s.amid(clockNoise, logs.PmxcfsDisk) },
+		when: func(_ *Logs, s *sign) bool { return !s.amid(clockNoise, logs.PmxcfsDisk) },
+		grade: func(_ *Logs, f *fault) Confidence {
+			if f.signs[0].meaning() == databaseUnusable { // The line that says why, such as a full disk, may be missing.
+				return Likely
+			}
+			return Certain
+		},
 		what:    "pmxcfs, the program behind /etc/pve, {notStarted} on {nodes}; without it, /etc/pve is missing and no guest starts.",
 		because: "The log gives the reason: {meaning}.",
 		advice:  []string{hostsRemedy},

@@ -4,7 +4,10 @@ import "github.com/quorumwatch/quorumwatch/corosync/logs"
 
 const (
 	hostsRemedy = "put the node's name and address into /etc/hosts, then systemctl restart pve-cluster"
-	fetchAgain  = "copy /var/lib/pve-cluster to a safe place; in a cluster, move config.db* away and start pve-cluster, which fetches /etc/pve from the other nodes"
+	saveFirst   = "copy /var/lib/pve-cluster to a safe place; "
+	fetchAgain  = "; if other nodes have a good /etc/pve, moving config.db* away should make pmxcfs fetch it from them, but that is untested"
+
+	databaseUnusable = "it cannot open or load its database, /var/lib/pve-cluster/config.db"
 
 	internalError = "an internal error of the program, which says nothing about its cause"
 )
@@ -16,9 +19,10 @@ var pmxcfsMeanings = []meaning{
 		*: disk I/O error
 		*: attempt to write a readonly database`},
 	{"pmxcfs", pmxcfsRefuses, "its database, config.db, has one name twice in a directory",
-		fetchAgain + "; on a single node, delete the older of the two entries that the line names, with sqlite3",
+		saveFirst + "with sqlite3, find which of the line's two inodes has nothing below it (select count(*) from tree where parent=INODE), " +
+			"delete only that one (delete from tree where inode=INODE), and restart pve-cluster" + fetchAgain,
 		"found entry with duplicate name"},
-	{"pmxcfs", pmxcfsRefuses, "its database, config.db, is damaged", fetchAgain + "; on a single node, restore config.db from a backup", `
+	{"pmxcfs", pmxcfsRefuses, "its database, config.db, is damaged", saveFirst + "replace config.db* with a backup, and restart pve-cluster" + fetchAgain, `
 		*: database disk image is malformed
 		*: file is not a database
 		inode has
@@ -27,8 +31,8 @@ var pmxcfsMeanings = []meaning{
 		parent is not a directory
 		found strange placeholder
 		missing directory inode`},
-	{"pmxcfs", pmxcfsRefuses, "it cannot open or load its database, /var/lib/pve-cluster/config.db",
-		"check that / has space and can be written (df -h /), then systemctl restart pve-cluster; if it fails again, " + fetchAgain, `
+	{"pmxcfs", pmxcfsRefuses, databaseUnusable,
+		"check that / has space and can be written (df -h /), then systemctl restart pve-cluster", `
 		splite3_open_v2 failed
 		chmod failed
 		unable to set * mode

@@ -96,7 +96,7 @@ all-nodes-lose-power:
   says: '^elm, fir, oak and yew stopped suddenly.*circuit.*UPS'
   never: 'BIOS|other incident'
 back-after-five-days: {is: unknown none, says: was back after 5 days, never: did not come back}
-entry-twice-in-the-database: {is: pmxcfs-stopped certain, says: 'one name twice.*move config.db.*sqlite3', never: 'journalctl -u|Somebody'}
+entry-twice-in-the-database: {is: pmxcfs-stopped certain, says: 'one name twice.*sqlite3.*nothing below it.*moving config.db', never: 'journalctl -u|Somebody|older'}
 files-under-the-mount-point: {is: pmxcfs-stopped certain, says: '/etc/pve is not empty.*move the files', never: 'journalctl -u|Somebody'}
 old-file-resets-the-others:
   is: sync-hang likely
