@@ -164,6 +164,9 @@ func (i *Incident) mostLikely() Cause {
 		if cause == Knet && i.Cause == Cut && i.Bad.Duration() < deadFor { // after a short cut, knet may need longer than the cut lasted
 			break
 		}
+		if cause == Loss && i.cutOfLine() && i.Bad.Duration() < deadFor { // the probes that the cut has lost are still being counted
+			continue
+		}
 		if s := i.Evidence[cause]; s > 0 && (cause.Own() || 4*s >= most) {
 			return cause
 		}

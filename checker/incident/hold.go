@@ -19,7 +19,7 @@ func (s *State) hold(e *Evidence) {
 	}
 
 	owner := s.ownerOfLine(line)
-	if owner == nil && (line.Hurts() || s.costsToken(e, line)) {
+	if owner == nil && (line.Hurts() && !s.cutJustEnded(e.Now) || s.costsToken(e, line)) {
 		owner = s.begin(e, e.placeOf(line.Paths), line.Cause, line.Since)
 	}
 
@@ -57,6 +57,14 @@ func (s *State) ownerOfLine(line *Line) (owner *Incident) {
 	return owner
 }
 
+// cutJustEnded reports whether the cut of a line has just ended. Its closing message goes before the line is told again.
+func (s *State) cutJustEnded(now time.Time) bool {
+	return len(s.Past) > 0 && s.Past[0].cutOfLine() && now.Sub(s.Past[0].Ended) < leastCalm
+}
+
+// cutOfLine reports whether a cut has taken the incident over from its line, and has divided the cluster.
+func (i *Incident) cutOfLine() bool { return !i.yielded.IsZero() && !i.Split.IsZero() }
+
 // costsToken reports whether the ring has lost a token that nothing but the line explains.
 func (s *State) costsToken(e *Evidence, line *Line) bool {
 	unexplained := func(c Cost) bool { return c.token() && s.worst(e, c) == nil && e.Now.Sub(c.At) >= settleFor }
@@ -91,8 +99,7 @@ func (e *Evidence) placeOf(paths []Path) Place {
 func (i *Incident) followLine(e *Evidence, line *Line) {
 	// A cut that has divided the cluster has its own end. Any other fault of these paths leaves the line behind.
 	over := e.Now.Sub(i.signed) >= badFor && i.Split.IsZero() && len(i.Lost) == 0
-	divided := !i.yielded.IsZero() && !i.Split.IsZero()
-	if divided || !i.Cause.Random() && !(over && line.Hurts()) {
+	if i.cutOfLine() || !i.Cause.Random() && !(over && line.Hurts()) {
 		i.Steady = false
 		return
 	}
