@@ -58,6 +58,10 @@ var proxmoxCauses = []*cause{
 	{
 		name: CausePmxcfsStopped, confidence: Certain, kinds: []logs.Kind{pmxcfsRefuses, logs.PmxcfsAddress}, until: pmxcfsRuns, harm: serious, local: true,
 		when: func(_ *Logs, s *sign) bool { return !s.amid(clockNoise, logs.PmxcfsDisk) },
+		complete: func(f *fault) { // The line with the reason leads, whatever the order within a second.
+			i := max(0, slices.IndexFunc(f.signs, func(s *sign) bool { return s.meaning() != databaseUnusable }))
+			f.signs[0], f.signs[i] = f.signs[i], f.signs[0]
+		},
 		grade: func(_ *Logs, f *fault) Confidence {
 			if f.signs[0].meaning() == databaseUnusable { // The line that says why, such as a full disk, may be missing.
 				return Likely
