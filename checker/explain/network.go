@@ -552,6 +552,11 @@ func (l *Logs) provesCut(f *fault) bool {
 	if !l.surelyPlaced(f) || mostDowns(f.downs) > 1 || slices.ContainsFunc(f.nodes, func(n *node) bool { return n.hasHoles(f) }) {
 		return false
 	}
+
+	// Links that were down in turn, and hardly ever together, may have lost packets.
+	if p := f.period(); (f.healed || f.reconnected) && p.last.Sub(p.first) < time.Second {
+		return false
+	}
 	return bothEnds(f.downs, func(a, b down) bool { return a.endured() && b.endured() })
 }
 
