@@ -150,13 +150,14 @@ func (t namedPaths) String() string {
 	return name + onLink(t.Link)
 }
 
-// networkFrom names the paths between two groups of nodes, from the smaller one.
+// networkFrom names the paths between two groups of nodes, from the smaller one. Without the brackets, a sentence about
+// them would end in "a3 is down".
 func networkFrom(a, b []NodeRef) string {
 	if len(b) < len(a) {
 		a, b = b, a
 	}
 
-	return fmt.Sprintf("the network from %s to %s", listed(a), listed(b))
+	return fmt.Sprintf("the network from %s (to %s)", listed(a), listed(b))
 }
 
 // onLink names a link for the end of a clause. It is empty for all links.

@@ -126,6 +126,7 @@ var (
 	lostPhrase = regexp.MustCompile(who + ` (?:is|are) (down,? or cut off|cut off|down)`)
 	ownPhrase  = regexp.MustCompile(`(?i:the) (?:network of|line to) ` + who)
 	pathPhrase = regexp.MustCompile(`(?i:the) (?:path|network) between ([a-c]\d+(?: [a-c]\d+)*) and ([a-c]\d+(?: [a-c]\d+)*)`)
+	fromPhrase = regexp.MustCompile(`(?i:the) network from ` + who + ` \(to ` + who + `\)`)
 	linePhrase = regexp.MustCompile(`(?i:the) line between sites ([\w-]+) and ([\w-]+)`)
 )
 
@@ -138,7 +139,7 @@ func (r reader) accusations(text string) []accusation {
 	for _, m := range ownPhrase.FindAllStringSubmatch(text, -1) {
 		all = append(all, accusation{text: m[0], nodes: r.nodes(m[1])})
 	}
-	for _, m := range pathPhrase.FindAllStringSubmatch(text, -1) {
+	for _, m := range slices.Concat(pathPhrase.FindAllStringSubmatch(text, -1), fromPhrase.FindAllStringSubmatch(text, -1)) {
 		all = append(all, accusation{text: m[0], nodes: r.nodes(m[1]), across: r.nodes(m[2])})
 	}
 	for _, m := range linePhrase.FindAllStringSubmatch(text, -1) {
