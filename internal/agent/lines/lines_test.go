@@ -81,6 +81,20 @@ func TestEventsAreNoLine(t *testing.T) {
 	}
 }
 
+// TestBurstIsNoLine: packets that were lost within a second are no steady loss, also in a record that is too young to
+// show that as a change.
+func TestBurstIsNoLine(t *testing.T) {
+	s := survey(t, 1, 90*time.Second, func(at time.Duration) float64 {
+		if at >= 20*time.Second && at < 22*time.Second {
+			return 0.35
+		}
+		return 0
+	})
+	if s.Line != nil {
+		t.Errorf("%+v", s.Line)
+	}
+}
+
 // TestRareTokenLosses compares with the model itself, which lost the token 40 times in 40 hours at 0.5 %, 4 times in 60
 // hours at 0.2 %, and never in 120 hours at 0.05 and 0.02 %.
 func TestRareTokenLosses(t *testing.T) {

@@ -108,7 +108,26 @@ func measureLoss(t *trace.Trace, c model.Cluster) steadyLoss {
 		measured := t.At(int(sum.sent) / len(worst))
 		out.count = incident.Count{Lost: uint64(sum.lost()), Sent: uint64(sum.sent), Over: units.Seconds(measured)}
 	}
+
+	// Packets that were all lost within a few seconds were lost in an event, and that is over.
+	if out.count.Over.Duration() >= steadyAfter && lossyBlocks(blocks, (since-first)/width) < leastLost {
+		out.count, out.shape = incident.Count{}, nil
+	}
 	return out
+}
+
+// lossyBlocks returns in how many blocks, from one on, the worst link has lost packets.
+func lossyBlocks(links map[int][]tally, from int) (most int) {
+	for _, blocks := range links {
+		count := 0
+		for _, b := range blocks[from:] {
+			if b.single > 0 {
+				count++
+			}
+		}
+		most = max(most, count)
+	}
+	return most
 }
 
 // addBlocks adds the packets of a path from slot first on to blocks of a width, and returns their shortest delay. It leaves
