@@ -262,6 +262,11 @@ func (o *oracle) checkClaims(agent string, claims []claim) {
 			continue // the other side may not have decided yet
 		}
 
+		// A real daemon may have decided since it was read, and before the agent was.
+		if t.Quorate != c.quorate {
+			o.readDaemon(c.node)
+		}
+
 		// While votequorum waits for the device, its tool already shows the new votes, and its log still has the old
 		// decision. An agent may pass on the tool's answer then, but must not say in words that the node has quorum.
 		if t.Deciding && (!c.quorate || c.text == toolsAnswer) {
