@@ -55,6 +55,7 @@ type pathReaderState struct {
 	stalledSince   time.Time // Since when silence is attributed to this host's own stalls.
 	silentUntil    time.Time // When the last silence ended that was not the path's fault. Older windows do not count.
 	hole           bool      // Full-size packets are lost, and none has been answered since.
+	passingAt      time.Time // When its queue was last full without being a fault.
 	queue          queueState
 	distance       distanceState
 

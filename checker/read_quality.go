@@ -60,7 +60,7 @@ func (p *path) readQuality(f *facts) {
 		p.status = PathUnknown
 	case p.longOut:
 		p.status = PathDown
-	case p.out, p.loss == lossMatters, p.queue.Full():
+	case p.out, p.loss == lossMatters, p.queue.Full() && !p.queuePasses(f):
 		p.status = PathDegraded
 	default:
 		p.status = PathUp

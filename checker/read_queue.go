@@ -17,6 +17,7 @@ type queueState struct {
 	full     bool
 	since    time.Time // Since when every packet has been late, or, in a full queue, none has.
 	received uint64    // The number of answers then.
+	filled   time.Time // When it became full.
 
 	wait     time.Duration // Both are smoothed.
 	portWait time.Duration
@@ -39,6 +40,10 @@ const (
 	fillsIn     = 500 * time.Millisecond
 	fillAnswers = 4
 	drainsIn    = time.Second
+
+	// A queue that cannot cost the token, and that no task is known to fill, is a fault only after passesIn. Most traffic
+	// has ended by then, before anybody could stop it.
+	passesIn = 15 * time.Second
 
 	// waitOver is the time over which a wait is smoothed.
 	waitOver = time.Second
@@ -75,16 +80,32 @@ func (p *path) readQueue(f *facts) {
 	confirmed := s.PortWait >= limit || s.Total.Received >= m.received+fillAnswers
 	switch lasted := f.ago(m.since); {
 	case !m.full && lasted >= fillsIn && confirmed:
-		m.full, m.since = true, time.Time{}
+		m.full, m.since, m.filled = true, time.Time{}, f.now
 	case m.full && lasted >= drainsIn, !m.full && !late:
 		*m = queueState{}
 	}
 
 	if m.full {
 		p.queue = p.describeQueue(f)
+		p.state.passingAt = time.Time{}
+		if p.mayPass(f) {
+			p.state.passingAt = f.now
+		}
 	}
 	p.followDistance(f)
 }
+
+// mayPass reports whether the full queue of a path is no fault yet.
+func (p *path) mayPass(f *facts) bool {
+	hasTask := func(q mesh.Queue) bool { return q.Task != "" }
+	explained := p.queue.Task != "" || slices.ContainsFunc(f.views, func(v *PeerView) bool { return slices.ContainsFunc(v.Queues, hasTask) })
+	harmless := f.clustered && p.loss != lossMatters && p.state.queue.wait < f.timers.TokenRetransmit
+
+	return harmless && !explained && f.ago(p.state.queue.filled) < passesIn
+}
+
+// queuePasses reports whether the delay of the last ten seconds is that of a queue that is no fault.
+func (p *path) queuePasses(f *facts) bool { return f.within(p.state.passingAt, 12*time.Second) }
 
 // followDistance accepts the round trip of a longer route as the usual one.
 func (p *path) followDistance(f *facts) {

@@ -43,7 +43,7 @@ func ruleDelay(f *facts) []Finding {
 		}
 
 		cause := incident.Unknown
-		if severity == Warning { // The delay continues.
+		if severity == Warning && !path.queuePasses(f) { // The delay continues.
 			cause = incident.Delay
 		} else if s, text := slowness(f, path.minute); s > severity {
 			w = path.minute
@@ -89,6 +89,9 @@ func queueFinding(f *facts, peer *peer, path *path) Finding {
 		found.Evidence = delayEvidence(f, path, w)
 	}
 	found.Evidence["wait"] = q.Wait.Duration()
+	if path.queuePasses(f) {
+		found.Cause = incident.Unknown
+	}
 
 	return found
 }

@@ -10,11 +10,12 @@ import (
 // pathsTarget returns the faulty paths of an incident: the line between two sites, the path between two nodes, or the
 // network of some nodes.
 func pathsTarget(f *facts, i *Incident) incident.Target {
-	ends := i.Ends
-	if len(ends) == 0 || i.Place.Inside || isThisSide(f, i) {
-		ends = i.Place.Side
+	broken := i.Broken()
+	ends, across := broken.Ends, broken.Across
+	if len(ends) == 0 || broken.Place.Inside || isThisSide(f, i) {
+		ends = broken.Place.Side
 	}
-	t := incident.Target{Kind: incident.TargetNetwork, Nodes: f.refs(ends), Across: f.refs(i.Across), Link: i.Place.Link}
+	t := incident.Target{Kind: incident.TargetNetwork, Nodes: f.refs(ends), Across: f.refs(across), Link: broken.Place.Link}
 
 	if path, ok := lastDeadPair(f, i); ok {
 		return path
@@ -33,7 +34,7 @@ func pathsTarget(f *facts, i *Incident) incident.Target {
 	}
 
 	// Of another side this node knows only that nothing passes between the two.
-	inside := i.Place.Inside
+	inside := broken.Place.Inside
 	if inside && isOtherSide(f, i) {
 		inside, t.Across = false, f.split.Partitions[0].Nodes
 	}
@@ -43,18 +44,23 @@ func pathsTarget(f *facts, i *Incident) incident.Target {
 		t.Kind = incident.TargetCluster
 	case inside:
 		t.Kind = incident.TargetSwitch
-	case len(ends) == 1 && len(i.Across) == 1:
+	case len(ends) == 1 && len(across) == 1:
 		t.Kind = incident.TargetPath
 	case near != "" && far != "" && near != far:
 		t.Kind, t.Sites = incident.TargetLine, []string{min(near, far), max(near, far)}
 	case near != "" && len(ends) > 1:
 		t.Kind, t.Sites = incident.TargetUplink, []string{near}
-	case len(ends) == 1 && len(i.Across) > 1 && i.Cause.Random() && len(i.Across) < len(f.daemon.members)-1:
+	case len(ends) == 1 && i.Cause.Random() && someOnly(f, across):
 		// The other paths of this node work, so the fault need not be its own. Several Nodes are named with both ends.
 		t.Nodes, t.Across = t.Across, t.Nodes
 	}
 
 	return t
+}
+
+// someOnly reports whether the peers to which a node has bad paths are several, but not all.
+func someOnly(f *facts, peers []uint32) bool {
+	return len(peers) > 1 && len(peers) < len(f.daemon.members)-1
 }
 
 // isThisSide reports whether a cut has exactly the nodes of this side behind it. Another incident may have some of its paths.

@@ -89,6 +89,7 @@ type Incident struct {
 	Wide     time.Time               `json:"-"`                     // when no smaller place last explained its bad paths
 
 	seen     []Path    // its bad paths since the agent started, sorted
+	part     *Part     // what is broken, if that is less than its Place
 	signed   time.Time // of its newest sign; unlike Warned, losses of the ring and peers do not renew it
 	stalled  time.Time // of its newest sign of a stall
 	brief    bool      // none of its stalls was long enough for a warning

@@ -41,6 +41,7 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 
 	for k := range s.Open {
 		s.narrow(e, &s.Open[k], faults)
+		s.findPart(e, &s.Open[k], faults)
 	}
 }
 

@@ -159,6 +159,9 @@ func (w *lineWorld) SetLine(l slowfault.Line) {
 			return simnet.Link{Delay: oneWay}
 		}
 		s := l.At(time.Since(start))
+		if l.AtSender {
+			return simnet.Link{Delay: oneWay, Queue: s.Delay, Overflow: s.Loss}
+		}
 		return simnet.Link{Delay: oneWay + s.Delay, Loss: s.Loss}
 	})
 }
@@ -177,7 +180,7 @@ func (w *lineWorld) Reload(text string) {
 		Software: "3.1.10-pve3", Corosync: conf, Start: time.Now(), Traffic: time.Second,
 		Path: func(from, to uint32, link int, _ time.Time) (time.Duration, bool) {
 			l := w.link(direction{from, to, link})
-			return l.Delay, random.Float64() >= l.Loss
+			return l.Queue + l.Delay, random.Float64() >= l.Loss+l.Overflow
 		},
 	})
 	if err != nil {

@@ -112,15 +112,13 @@ func (a ailment) lossTest(lab laboratory) func(laboratory) bool {
 
 // spellTest returns a test of whether other timers cure the spells.
 func (a ailment) spellTest() func(laboratory) bool {
-	const mostTrials = 4 * wantedTrials
-
 	return func(changed laboratory) bool {
 		rng := rand.New(rand.NewPCG(1, 1))
 
 		without, losses := 0.0, 0
 		for n := 0; len(a.spells) > 0 && without < withoutCure && n < mostTrials && changed.rest(); n++ {
 			x := a.spells[n%len(a.spells)]
-			without += float64(x.losses) / float64(x.trials)
+			without += x.chance()
 			if x.costsToken(changed.cluster, a.slot, rng) {
 				losses++
 			}

@@ -3,7 +3,7 @@
 //
 // The loss is counted since it last changed (loss.go). A short gap or delay is a spell, and spells are a property once
 // they recur (spells.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
-// more loss, from which the rate is extrapolated (curve.go), or straight into each spell.
+// more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go).
 //
 // All agents have the same record, and the model has a fixed seed, so they come to the same result.
 package lines
@@ -66,8 +66,12 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 		s.spells.forgetTrials()
 	}
 
-	loss := measureLoss(in.Record, in.Running)
-	s.spells.add(in.Record, in.Running, loss)
+	s.spells.follow(in.Record)
+	loss := measureLoss(in.Record, in.Running, s.spells.has)
+	known := len(s.spells.all)
+	if s.spells.add(in.Record, in.Running, loss); len(s.spells.all) > known {
+		loss = measureLoss(in.Record, in.Running, s.spells.has)
+	}
 
 	lab := laboratory{cluster: in.Running, rest: in.Rest}
 	parts := s.judge(lab, loss)
@@ -104,7 +108,8 @@ func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 		p.loss = new(s.curve.at(lab, loss.ratio(), float64(loss.count.Lost)))
 	}
 	if s.spells.recur() {
-		p.spells = new(s.spells.estimate(lab))
+		s.spells.try(lab)
+		p.spells = new(s.spells.estimate())
 	}
 	return p
 }

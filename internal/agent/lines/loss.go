@@ -18,6 +18,9 @@ type steadyLoss struct {
 	count incident.Count
 	shape shape
 
+	// perSlot is the number of packets that all paths together lose in a slot.
+	perSlot float64
+
 	// links has a bit for each link that has lost a packet.
 	links uint16
 
@@ -43,9 +46,10 @@ const (
 
 // tally counts packets.
 type tally struct {
-	sent   float64
-	single float64 // These were lost in short runs.
-	inGaps float64
+	sent     float64
+	single   float64 // These were lost in short runs.
+	inGaps   float64
+	inSpells float64
 }
 
 // lost returns the packets that count as loss.
@@ -62,25 +66,25 @@ func (t *tally) add(o tally) {
 	t.sent, t.single, t.inGaps = t.sent+o.sent, t.single+o.single, t.inGaps+o.inGaps
 }
 
-// measureLoss counts the loss of each path since that of any link last changed.
-func measureLoss(t *trace.Trace, c model.Cluster) steadyLoss {
+// measureLoss counts the loss of each path since that of any link last changed. What a spell has lost is no part of it.
+func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) steadyLoss {
 	first, end := t.Span()
 	out := steadyLoss{usual: map[trace.Path]time.Duration{}}
 	width := max(1, t.SlotOf(block))
-	longest := t.SlotOf(c.Timeouts.Token)
+	count := counter{longest: t.SlotOf(c.Timeouts.Token), inSpell: inSpell}
 
 	blocks := map[int][]tally{}
 	for path, s := range t.Paths {
 		if blocks[path.Link] == nil {
 			blocks[path.Link] = make([]tally, (end-first)/width+1)
 		}
-		out.usual[path] = addBlocks(blocks[path.Link], s, first, width, longest)
+		out.usual[path] = count.addBlocks(blocks[path.Link], s, first, width)
 	}
 
 	since := first
 	for link, all := range blocks {
 		since = max(since, first+width*lastChange(all))
-		if slices.ContainsFunc(all, func(b tally) bool { return b.single > 0 }) {
+		if slices.ContainsFunc(all, func(b tally) bool { return b.single+b.inGaps+b.inSpells > 0 }) {
 			out.links |= 1 << link
 		}
 	}
@@ -92,8 +96,9 @@ func measureLoss(t *trace.Trace, c model.Cluster) steadyLoss {
 	for path, s := range t.Paths {
 		if c.PathNumber(path) >= 0 {
 			whole := make([]tally, 1)
-			addBlocks(whole, s, since, end-since+1, longest)
+			count.addBlocks(whole, s, since, end-since+1)
 			paths[path] = whole[0]
+			out.perSlot += whole[0].ratio()
 		}
 	}
 
@@ -130,16 +135,22 @@ func lossyBlocks(links map[int][]tally, from int) (most int) {
 	return most
 }
 
+// A counter sorts the packets of a record.
+type counter struct {
+	longest int // A longer run of lost packets is an outage.
+	inSpell func(slot int) bool
+}
+
 // addBlocks adds the packets of a path from slot first on to blocks of a width, and returns their shortest delay. It leaves
-// out the outages: runs of lost packets that are longer than longest, or whose length is unknown.
-func addBlocks(blocks []tally, s *trace.Series, first, width, longest int) (usual time.Duration) {
+// out the outages, and runs of lost packets whose length is unknown.
+func (c counter) addBlocks(blocks []tally, s *trace.Series, first, width int) (usual time.Duration) {
 	for v := range s.Between(max(first, s.First()), s.Next()) {
 		switch {
 		case v.State == trace.Arrived:
 			if v.Delay > 0 && (usual == 0 || v.Delay < usual) {
 				usual = v.Delay
 			}
-		case !isLoss(s, v, longest):
+		case !isLoss(s, v, c.longest):
 			continue
 		}
 
@@ -152,6 +163,8 @@ func addBlocks(blocks []tally, s *trace.Series, first, width, longest int) (usua
 			blocks[b].sent += n
 			switch {
 			case v.State == trace.Arrived:
+			case c.inSpell(v.From):
+				blocks[b].inSpells += n
 			case v.Len() < gapRun:
 				blocks[b].single += n
 			default:
@@ -195,11 +208,11 @@ func clearestChange(blocks []tally) (at int) {
 		return 0
 	}
 
-	whole, most := after.likelihood(), float64(changeEvidence)
+	whole, most, together := after.likelihood(), float64(changeEvidence), clumping(blocks)
 	for k, b := range blocks {
 		differs := before.ratio() >= changeBy*after.ratio() || after.ratio() >= changeBy*before.ratio()
 		if differs && before.blocks > 1 && after.blocks > 1 {
-			evidence := (before.likelihood() + after.likelihood() - whole) / max(1, before.clumping(), after.clumping())
+			evidence := (before.likelihood() + after.likelihood() - whole) / together
 			if evidence > most {
 				at, most = k, evidence
 			}
@@ -212,14 +225,13 @@ func clearestChange(blocks []tally) (at int) {
 }
 
 // series is a sum of blocks.
-type series struct{ blocks, sent, lost, squares float64 }
+type series struct{ blocks, sent, lost float64 }
 
 func (s *series) add(b tally, sign float64) {
 	if b.sent > 0 {
 		s.blocks += sign
 		s.sent += sign * b.sent
 		s.lost += sign * b.single
-		s.squares += sign * b.single * b.single
 	}
 }
 
@@ -233,12 +245,16 @@ func (s *series) likelihood() float64 {
 	return s.lost * math.Log(s.ratio())
 }
 
-// clumping is about the number of packets that are lost together. They are that much less evidence.
-func (s *series) clumping() float64 {
-	if s.lost <= 0 {
-		return 0
+// clumping is about the number of packets that are lost together. They are that much less evidence. It compares each block
+// with the next, so that a change of the loss does not count as a clump.
+func clumping(blocks []tally) float64 {
+	var lost, squares, before float64
+	for _, b := range blocks {
+		lost += b.single
+		squares += (b.single - before) * (b.single - before)
+		before = b.single
 	}
-	return s.squares/s.lost - s.lost/s.blocks
+	return max(1, squares/(2*max(lost, 1)))
 }
 
 // A shape says which paths lose packets, and how much: for each link, as a share of the loss of the worst link.

@@ -3,14 +3,13 @@ package lines
 import (
 	"cmp"
 	"math"
-	"math/rand/v2"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -56,17 +55,21 @@ const (
 	// They have ended after a pause of endsAfter times their mean distance. Chance makes one in 400 pauses that long.
 	endsAfter = 6
 
-	// Spells are kept for keepFor, and at most mostSpells of them.
-	keepFor    = 24 * time.Hour
+	// Spells are kept for keepFor, in which one that comes each night recurs, and at most mostSpells of them.
+	keepFor    = 4 * 24 * time.Hour
 	mostSpells = 200
 )
+
+// follow forgets the spells if the record is another one than before.
+func (s *spells) follow(t *trace.Trace) {
+	if !s.start.Equal(t.Start) || s.slot != t.Slot {
+		*s = spells{start: t.Start, slot: t.Slot}
+	}
+}
 
 // add reads what is new in the record.
 func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
 	first, end := t.Span()
-	if !s.start.Equal(t.Start) || s.slot != t.Slot {
-		*s = spells{start: t.Start, slot: t.Slot}
-	}
 	s.now = end - t.SlotOf(recordSettles)
 
 	from := max(s.next, first)
@@ -86,10 +89,26 @@ func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
 	}
 
 	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return s.now-x.from > t.SlotOf(keepFor) })
-	s.all = s.all[max(0, len(s.all)-mostSpells):]
+	s.all = s.all[max(0, len(s.all)-mostSpells, s.seriesBegin()):]
 	if n := len(s.all); n >= leastSpells && s.now-s.all[n-1].until > max(endsAfter*s.distance(), t.SlotOf(time.Minute)) {
 		s.all = nil
 	}
+}
+
+// seriesBegin returns the index of the first spell of the present series. Spells from long before it would make it seem rare.
+func (s *spells) seriesBegin() int {
+	const (
+		leastSeries = 5
+		longBefore  = 20 // times the mean distance in the series
+	)
+
+	last := len(s.all) - 1
+	for k := len(s.all) - leastSeries; k > 0; k-- {
+		if distance := (s.all[last].from - s.all[k].from) / (last - k); s.all[k].from-s.all[k-1].from > longBefore*distance {
+			return k
+		}
+	}
+	return 0
 }
 
 // hitsIn returns the late packets, and the gaps that the loss does not explain.
@@ -100,6 +119,7 @@ func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (
 		shortest = max(gapRun, int(math.Ceil(math.Log(rareRun)/math.Log(min(loss.ratio(), 0.9)))))
 	}
 
+	var short []hit
 	for path, series := range t.Paths {
 		if c.PathNumber(path) < 0 {
 			continue
@@ -107,14 +127,53 @@ func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (
 		for v := range series.Between(from, until) {
 			v.Delay = max(0, v.Delay-loss.usual[path])
 			late := v.State == trace.Arrived && v.Delay >= c.Timeouts.Token/lateShare
-			if late || v.Len() >= shortest && isLoss(series, v, t.SlotOf(c.Timeouts.Token)) {
+
+			switch lost := isLoss(series, v, t.SlotOf(c.Timeouts.Token)); {
+			case late, lost && v.Len() >= shortest:
 				hits = append(hits, hit{v, path})
+			case lost:
+				short = append(short, hit{v, path})
 			}
 		}
 	}
 
-	slices.SortFunc(hits, func(a, b hit) int { return cmp.Or(cmp.Compare(a.From, b.From), a.path.Compare(b.path)) })
+	slices.SortFunc(short, hit.compare)
+	hits = append(hits, coincident(short, loss.perSlot)...)
+
+	slices.SortFunc(hits, hit.compare)
 	return hits
+}
+
+func (h hit) compare(o hit) int { return cmp.Or(cmp.Compare(h.From, o.From), h.path.Compare(o.path)) }
+
+// coincident returns those of some sorted, short gaps that several paths have had at the same moment. A burst that takes
+// one probe of each path takes all of knet's pings, too, and so costs far more tokens than as many single packets do.
+// perSlot is the number of packets that the steady loss takes in a slot, on all paths together.
+func coincident(short []hit, perSlot float64) (hits []hit) {
+	// Chance brings that many together less than once in a day.
+	const rare = 1e-7
+
+	for _, x := range group(short, 1) {
+		expected := perSlot * float64(x.until-x.from+2)
+
+		lost, chance := 0, 1.0
+		for _, h := range x.hits {
+			for range h.Len() {
+				lost++
+				chance *= expected / float64(lost)
+			}
+		}
+		if lost >= gapRun && chance < rare {
+			hits = append(hits, x.hits...)
+		}
+	}
+	return hits
+}
+
+// has reports whether a slot lies in a spell.
+func (s *spells) has(slot int) bool {
+	k := sort.Search(len(s.all), func(k int) bool { return s.all[k].until > slot })
+	return k < len(s.all) && s.all[k].from <= slot
 }
 
 // group makes spells of sorted hits.
@@ -175,75 +234,4 @@ func (s *spells) paths() (paths []trace.Path) {
 		}
 	}
 	return paths
-}
-
-func (s *spells) forgetTrials() {
-	for _, x := range s.all {
-		x.trials, x.losses = 0, 0
-	}
-}
-
-// The model runs into the spells wantedTrials times in all, but at least leastTrials times into each. One survey does at
-// most wantedTrials.
-const (
-	wantedTrials = 300
-	leastTrials  = 3
-)
-
-// estimate returns how often the spells cost the token. The worst one does not count: what came once is an event.
-func (s *spells) estimate(lab laboratory) estimate {
-	rng := rand.New(rand.NewPCG(1, uint64(s.now)))
-	each := max(leastTrials, wantedTrials/len(s.all))
-
-	var chances []float64
-	done, losses := 0, 0
-	for _, x := range slices.Backward(s.all) {
-		for ; x.trials < each && done < wantedTrials && lab.rest(); done++ {
-			x.trials++
-			if x.costsToken(lab.cluster, s.slot, rng) {
-				x.losses++
-			}
-		}
-		if x.trials > 0 {
-			chances = append(chances, float64(x.losses)/float64(x.trials))
-			losses += x.losses
-		}
-	}
-	slices.Sort(chances)
-
-	sum, squares := 0.0, 0.0
-	for _, p := range chances[:max(0, len(chances)-1)] {
-		sum, squares = sum+p, squares+p*p
-	}
-	if sum == 0 {
-		return estimate{}
-	}
-
-	all := sum * float64(len(s.all)) / float64(len(chances))
-	return estimate{rate: all / s.over().Hours(), variance: squares/(sum*sum) + 1/float64(losses)}
-}
-
-// costsToken runs a ring into the spell.
-func (x *spell) costsToken(c model.Cluster, slot time.Duration, rng *rand.Rand) bool {
-	begin := time.Second + time.Duration(rng.Int64N(int64(2*time.Second)))
-
-	network := totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
-		now := x.from + int((p.At-begin)/slot)
-		if p.At < begin || now >= x.until {
-			return totem.DefaultHandling, true
-		}
-
-		path := c.Path(p.From, p.To, p.Link)
-		for _, h := range x.hits {
-			if h.path == path && h.From <= now && now < h.Until {
-				return totem.DefaultHandling + h.Delay, h.State == trace.Arrived
-			}
-		}
-		return totem.DefaultHandling, true
-	})
-
-	until := begin + time.Duration(x.until-x.from)*slot + 2*c.Timeouts.Token
-	outcome, _ := model.Run(c, network, model.Settings{Rand: rng}, until) // A cluster that cannot be simulated loses nothing.
-
-	return outcome.Disruptions > 0
 }

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -18,6 +19,7 @@ type PVE struct {
 	now     time.Time
 	nodes   []*pveNode
 	shared  database      // as the side with quorum has it
+	apart   database      // as a second side with quorum has it, which is lost when the sides meet
 	changed chan struct{} // closed when a line is logged, or a pmxcfs continues
 	closed  bool
 	muted   bool // it logs nothing, because a replay supplies the lines
@@ -74,6 +76,7 @@ type pveNode struct {
 	quorate   bool      // as pmxcfs has it
 	online    []uint32  // likewise
 	db        database  // its copy
+	apart     bool      // it is on the second side with quorum
 
 	lrm, crm haDaemon
 	mux      mux
@@ -218,13 +221,16 @@ func (p *PVE) step(now time.Time, ring func(node uint32) ringState) (reset []uin
 			p.stepPmxcfs(n)
 		}
 	}
+	p.findApart()
 
 	for _, n := range p.nodes {
 		if !n.on {
 			continue
 		}
-		p.stepLRM(n)
-		p.stepCRM(n)
+		p.onSideOf(n, func() {
+			p.stepLRM(n)
+			p.stepCRM(n)
+		})
 		if p.stepMux(n) {
 			reset = append(reset, n.ID)
 		}
@@ -232,10 +238,42 @@ func (p *PVE) step(now time.Time, ring func(node uint32) ringState) (reset []uin
 
 	for _, n := range p.nodes {
 		if n.on && n.write() == succeeds {
-			n.db = p.shared
+			p.onSideOf(n, func() { n.db = p.shared })
 		}
 	}
 	return reset
+}
+
+// findApart marks the nodes that have quorum beside a larger side. They write to a database of their own, which begins
+// as their last copy. When they join, pmxcfs takes the database with more changes, which is that of the larger side.
+func (p *PVE) findApart() {
+	quorate := func(n *pveNode) bool { return n.on && n.quorate }
+
+	for _, n := range p.nodes {
+		outnumbers := func(o *pveNode) bool {
+			larger := cmp.Or(cmp.Compare(len(o.ring.Members), len(n.ring.Members)), cmp.Compare(n.ID, o.ID)) > 0
+			return quorate(o) && larger && disjoint(o.ring.Members, n.ring.Members)
+		}
+
+		apart := quorate(n) && slices.ContainsFunc(p.nodes, outnumbers)
+		if apart && !slices.ContainsFunc(p.nodes, func(o *pveNode) bool { return o.apart }) {
+			p.apart = n.db
+		}
+		n.apart = apart
+	}
+}
+
+func disjoint(a, b []uint32) bool {
+	return !slices.ContainsFunc(a, func(node uint32) bool { return slices.Contains(b, node) })
+}
+
+// onSideOf does some work with the database of a node's side as the shared one.
+func (p *PVE) onSideOf(n *pveNode, work func()) {
+	if n.apart {
+		p.shared, p.apart = p.apart, p.shared
+		defer func() { p.shared, p.apart = p.apart, p.shared }()
+	}
+	work()
 }
 
 // stepPmxcfs lets pmxcfs follow its Corosync.

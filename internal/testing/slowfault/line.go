@@ -56,6 +56,9 @@ type Line struct {
 	Links   int // The first Links links of the cluster are on the line.
 	Lasts   time.Duration
 
+	// AtSender says that the queue of a kind that has one is in the port of the last node, and not on the line.
+	AtSender bool
+
 	Loss   float64       // It is that of Steady and Backup, and the last one of Decay.
 	Every  time.Duration // It is the mean time from one spell to the next.
 	Length time.Duration // It is the usual length of a gap, or the delay.
@@ -101,10 +104,11 @@ func Generate(seed uint64, lasts time.Duration) Line {
 	case Decay:
 		l.Loss = between(0.01, 0.05)
 	case Filling:
-		l.Length = span(1200*time.Millisecond, 2*time.Second)
+		l.Length = span(2*time.Second, 4*time.Second)
 	}
 
 	l.spells = l.drawSpells(rng, l.Every, lasts+time.Hour)
+	l.AtSender = l.Queues() && rng.IntN(2) == 0
 	return l
 }
 
@@ -151,8 +155,15 @@ func (l Line) drawSpells(rng *rand.Rand, every, until time.Duration) (all []spel
 // Changes reports whether the line becomes worse while it lasts.
 func (l Line) Changes() bool { return l.Kind == Backup || l.Kind == Decay || l.Kind == Filling }
 
+// Queues reports whether the delay of the line is that of a queue, which takes time to fill.
+func (l Line) Queues() bool { return l.Kind == Queues || l.Kind == Backup || l.Kind == Filling }
+
 // Has reports whether a path is on the line.
 func (l Line) Has(from, to uint32, link int) bool {
+	if l.AtSender {
+		return link < l.Links && int(from) == len(l.Cluster.Nodes())
+	}
+
 	near := uint32(0)
 	for _, n := range l.Cluster.Sites[:len(l.Cluster.Sites)-1] {
 		near += uint32(n)
@@ -175,7 +186,7 @@ func (l Line) At(since time.Duration) State {
 		if progress < 0.3 || progress > 0.6 {
 			return State{}
 		}
-		return State{Loss: l.Loss, Delay: l.Length}
+		return State{Loss: l.Loss, Delay: l.filled(since - 3*l.Lasts/10)}
 	}
 
 	k := sort.Search(len(l.spells), func(k int) bool { return l.spells[k].from > since }) - 1
@@ -184,11 +195,17 @@ func (l Line) At(since time.Duration) State {
 	}
 
 	// A queue drains in order: no packet overtakes another.
-	if s := l.spells[k]; s.delay > 0 {
+	switch s := l.spells[k]; {
+	case l.Queues():
+		return State{Delay: min(l.filled(since-s.from), s.from+s.length-since)}
+	case s.delay > 0:
 		return State{Delay: min(s.delay, s.from+s.length-since)}
 	}
 	return State{Loss: 1}
 }
+
+// filled returns the wait in a queue into which a quarter more than it can send has flowed for some time.
+func (l Line) filled(flowing time.Duration) time.Duration { return min(l.Length, flowing/4) }
 
 // longestSpell returns the longest gap or delay up to a time.
 func (l Line) longestSpell(until time.Duration) (longest time.Duration) {
@@ -222,6 +239,9 @@ func (l Line) String() string {
 	}
 	if l.Length > 0 {
 		parts = append(parts, l.Length.String())
+	}
+	if l.AtSender {
+		parts = append(parts, "at the sender")
 	}
 	if l.Every > 0 {
 		parts = append(parts, "every "+l.Every.Round(time.Second).String())
