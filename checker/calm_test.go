@@ -54,10 +54,10 @@ func TestDeviceTitleInCalmPeriod(t *testing.T) {
 	}
 
 	s.run(5 * time.Second)
-	if got := title(knock.Silent); !strings.HasPrefix(got, "a1 cannot reach the quorum device 10.9.9.9; ") {
+	if got := title(knock.Silent); !strings.HasPrefix(got, "a1 cannot reach the QDevice 10.9.9.9; ") {
 		t.Errorf("during the fault: %q", got)
 	}
-	if got, want := title(knock.Open), "a1 could not reach the quorum device 10.9.9.9"; got != want {
+	if got, want := title(knock.Open), "a1 could not reach the QDevice 10.9.9.9"; got != want {
 		t.Errorf("after the repair: %q, want %q", got, want)
 	}
 }

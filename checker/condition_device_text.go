@@ -37,29 +37,29 @@ func deviceHeadline(f *facts, fault deviceFault, where incident.Target) units.Te
 	switch fault.problem {
 	case DeviceUnreachable:
 		if everyPathDown(f, fault.problem) {
-			return units.Textf("no node reaches the quorum device %s", host)
+			return units.Textf("no node reaches the QDevice %s", host)
 		}
-		return units.Textf("%s cannot reach the quorum device %s", place, host)
+		return units.Textf("%s cannot reach the QDevice %s", place, host)
 	case DeviceClosed:
 		if everyPathDown(f, fault.problem) {
-			return units.Textf("corosync-qnetd does not listen on the quorum device %s", host)
+			return units.Textf("corosync-qnetd does not listen on the QDevice %s", host)
 		}
-		return units.Textf("the port of the quorum device %s is closed for %s", host, place)
+		return units.Textf("the port of the QDevice %s is closed for %s", host, place)
 	case DeviceLossy:
-		return units.Textf("the path from %s to the quorum device %s loses up to %s of its probes",
+		return units.Textf("the path from %s to the QDevice %s loses up to %s of its probes",
 			place, host, units.Share(fault.loss))
 	case DeviceStopped:
 		return units.Textf("corosync-qdevice is not running on %s", place)
 	case DeviceRefused:
-		return units.Textf("the quorum device %s refuses %s, probably because of a certificate", host, place)
+		return units.Textf("the QDevice %s refuses %s, probably because of a certificate", host, place)
 	}
 
-	return units.Textf("the heuristics of the quorum device fail on %s", place)
+	return units.Textf("the heuristics of the QDevice fail on %s", place)
 }
 
 // devicePastFault says what was wrong with the quorum device, which may have been removed since.
 func devicePastFault(f *facts, i *Incident) units.Text {
-	device := "the quorum device"
+	device := "the QDevice"
 	if f.device != nil {
 		device += " " + f.device.Host
 	}
@@ -78,7 +78,7 @@ func devicePastFault(f *facts, i *Incident) units.Text {
 	case incident.DeviceRefused:
 		return units.Textf("%s refused %s", device, place)
 	case incident.DeviceHeuristics:
-		return units.Textf("the heuristics of the quorum device failed on %s", place)
+		return units.Textf("the heuristics of the QDevice failed on %s", place)
 	}
 
 	return units.Text{} // A later version has stored it.

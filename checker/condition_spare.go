@@ -26,7 +26,7 @@ func spareConditions(f *facts) []condition {
 		c.account.add(incident.EffectVotes, units.Textf("%s missing", namesAnd(missing, "is", "are")))
 		c.instruction = incident.Instruction{Action: incident.ActionBringBack, Target: nodesTarget(missing...)}
 	} else {
-		c.account.add(incident.EffectVotes, units.Textf("the quorum device does not vote"))
+		c.account.add(incident.EffectVotes, units.Textf("the QDevice does not vote"))
 		c.instruction = incident.Instruction{Action: incident.ActionRepairDevice, Target: deviceHost(f)}
 	}
 	c.account.fault.Where = c.instruction.Target

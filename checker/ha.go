@@ -75,13 +75,13 @@ type ResetCost struct {
 	Complete bool      `json:"complete,omitempty"` // guests and services are known, so that the counts are complete
 }
 
-// String describes the resets, such as "b1 b2 reset in 61 to 70 s: 14 guests go down, 9 start again elsewhere".
+// String describes the resets, such as "b1 b2 will be fenced in 61 to 70 s: 14 guests go down, HA restarts 9".
 func (t ResetCost) String() string {
-	text := Names(t.Resets) + units.Plural(len(t.Resets), " resets", " reset")
+	text := Names(t.Resets) + " will be fenced"
 	switch {
 	case t.In == nil:
 	case t.In.Latest <= 0:
-		text = Names(t.Resets) + units.Plural(len(t.Resets), " has", " have") + " probably reset by now"
+		text = Names(t.Resets) + units.Plural(len(t.Resets), " has", " have") + " probably been fenced by now"
 	default:
 		text += " in " + t.In.String()
 	}
@@ -89,7 +89,7 @@ func (t ResetCost) String() string {
 		text += fmt.Sprintf(": %d %s down", t.Guests, units.Plural(t.Guests, "guest goes", "guests go"))
 	}
 	if t.Restarts > 0 {
-		text += fmt.Sprintf(", %d %s elsewhere", t.Restarts, units.Plural(t.Restarts, "starts again", "start again"))
+		text += fmt.Sprintf(", HA restarts %d", t.Restarts)
 	}
 	if t.Stuck > 0 {
 		text += fmt.Sprintf(", %d cannot start anywhere", t.Stuck)

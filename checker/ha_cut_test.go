@@ -75,7 +75,7 @@ func TestMinority(t *testing.T) {
 		t.Errorf("20 s after the cut it resets in %v", left)
 	}
 	s.run(2 * time.Minute)
-	if n := haNode(t, s, "a1"); n.Counting != checker.Unknown || strings.Contains(n.Reason, "reset") {
+	if n := haNode(t, s, "a1"); n.Counting != checker.Unknown || strings.Contains(n.Reason, "fenced") {
 		t.Errorf("a1 may have quorum on the other side: %+v", n)
 	}
 	if _, ok := s.finding("fence-countdown:a1"); ok {
@@ -150,14 +150,14 @@ func TestAlreadyReset(t *testing.T) {
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(75 * time.Second)
-	if o := s.last.Outcome; o == nil || !strings.Contains(o.Text.String(), "b1 b2 have probably reset by now") {
+	if o := s.last.Outcome; o == nil || !strings.Contains(o.Text.String(), "b1 b2 have probably been fenced by now") {
 		t.Errorf("outcome %+v", o)
 	}
 	s.run(15 * time.Second)
 	if f, ok := s.finding("fence-countdown:b1"); ok {
 		t.Errorf("%+v", f)
 	}
-	if n := haNode(t, s, "b1"); n.Counting != checker.No || !strings.Contains(n.Reason, "has reset, or is off") {
+	if n := haNode(t, s, "b1"); n.Counting != checker.No || !strings.Contains(n.Reason, "was fenced, or is off") {
 		t.Errorf("%+v", n)
 	}
 }
@@ -173,7 +173,7 @@ func TestNoSideLeft(t *testing.T) {
 	if o == nil || o.ResetCost == nil || len(o.ResetCost.Resets) != 4 || o.ResetCost.Restarts != 0 || o.ResetCost.Stuck != 4 || o.ResetCost.Guests != 8 {
 		t.Fatalf("%+v", o)
 	}
-	if !strings.Contains(o.Text.String(), "no side with quorum; a1 a2 b1 b2 reset in ") || !strings.Contains(o.Text.String(), "4 cannot start anywhere") {
+	if !strings.Contains(o.Text.String(), "no side with quorum; a1 a2 b1 b2 will be fenced in ") || !strings.Contains(o.Text.String(), "4 cannot start anywhere") {
 		t.Errorf("%q", o.Text)
 	}
 }
@@ -234,7 +234,7 @@ func TestDisarmedCut(t *testing.T) {
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(20 * time.Second)
-	if o := s.last.Outcome; o == nil || o.ResetCost == nil || len(o.ResetCost.Resets) != 0 || strings.Contains(o.Text.String(), "reset") {
+	if o := s.last.Outcome; o == nil || o.ResetCost == nil || len(o.ResetCost.Resets) != 0 || strings.Contains(o.Text.String(), "fenced") {
 		t.Errorf("%+v", o)
 	}
 	if n := haNode(t, s, "b1"); n.Armed != checker.No || n.Reason != "HA is disarmed" {

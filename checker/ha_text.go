@@ -83,17 +83,17 @@ func causeWords(c proxmox.FenceCause) fenceWords {
 	return fenceCauses[proxmox.FenceUnrenewed]
 }
 
-// Countdown describes the running countdown of a node, such as "pve2 resets in 45 s, because its pmxcfs hangs".
+// Countdown describes the running countdown of a node, such as "pve2 will be fenced in 45 s, because its pmxcfs hangs".
 func (n HANode) Countdown() string {
-	when := "resets within about a minute"
+	when := "will be fenced within about a minute"
 	switch {
 	case n.Reset == nil:
 	case n.Reset.Latest <= 0:
-		when = "has probably reset by now"
+		when = "has probably been fenced by now"
 	case n.Reset.imminent():
-		when = "resets any moment"
+		when = "will be fenced any moment"
 	default:
-		when = "resets in " + n.Reset.String()
+		when = "will be fenced in " + n.Reset.String()
 	}
 
 	if n.Silent {

@@ -247,9 +247,9 @@ func resetCostOf(f *facts, i *Incident) units.Text {
 
 	switch {
 	case len(reset) > 0:
-		return units.Textf("%s%s reset", namesAnd(reset, "was", "were"), probably(presumed))
+		return units.Textf("%s%s fenced", namesAnd(reset, "was", "were"), probably(presumed))
 	case f.ha != nil && f.ha.Known:
-		return units.TextOf("no node was reset")
+		return units.TextOf("no node was fenced")
 	}
 
 	return units.Text{}

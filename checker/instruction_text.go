@@ -38,7 +38,7 @@ func (in worded) onPaths() string {
 	case incident.ActionRepair:
 		return fmt.Sprintf("repair %s", paths)
 	case incident.ActionRepairOrDevice:
-		return fmt.Sprintf("repair %s, or this side's path to the quorum device", paths)
+		return fmt.Sprintf("repair %s, or this side's path to the QDevice", paths)
 	case incident.ActionStartOrRepair:
 		return in.startOrRepair()
 	case incident.ActionRepairLostLinks:
@@ -68,9 +68,9 @@ func (in worded) onPaths() string {
 func (in worded) startOrRepair() string {
 	paths := namedPaths(in.Target)
 
-	start, ifRunning := "look at the console of "+Names(paths.Nodes)+", and start it if it is off", "If it runs"
+	start, ifRunning := "look at the console of "+Names(paths.Nodes)+", and start it if it is off", "If it is on"
 	if len(paths.Nodes) > 1 {
-		start, ifRunning = "check the power of "+listed(paths.Nodes)+", and start them if they are off", "If they run"
+		start, ifRunning = "check the power of "+listed(paths.Nodes)+", and start them if they are off", "If they are on"
 	}
 
 	return fmt.Sprintf("%s. %s, repair %s", start, ifRunning, paths)
@@ -87,15 +87,15 @@ func (in worded) orReset() string {
 		joint = ""
 	}
 
-	resets := namesAnd(in.Saves, "resets", "reset")
+	fenced := listed(in.Saves) + " will be fenced"
 	switch {
 	case in.Deadline == nil:
-		return joint + " at once, or " + resets
+		return joint + " at once, or " + fenced
 	case in.Deadline.Duration() < time.Second:
-		return joint + " at once: it may be too late to prevent the reset of " + listed(in.Saves)
+		return joint + " at once: it may be too late to prevent the fence of " + listed(in.Saves)
 	}
 
-	return fmt.Sprintf("%s within %s, or %s", joint, in.timeLeft(), resets)
+	return fmt.Sprintf("%s within %s, or %s", joint, in.timeLeft(), fenced)
 }
 
 func (in worded) timeLeft() string { return units.Whole(in.Deadline.Duration().Truncate(time.Second)) }
@@ -146,7 +146,7 @@ func (in worded) onNodes() string {
 
 // keepOff words the action after a forced quorum.
 func (in worded) keepOff() string {
-	const afterwards = "Start no node until the network is repaired"
+	const afterwards = "Do not start any node until the network is repaired"
 
 	others := group(in.Target)
 	if len(in.Target.Across) == 0 {
@@ -180,9 +180,9 @@ func (in worded) onCountdown() string {
 
 	switch in.Action {
 	case incident.ActionAcceptReset:
-		return "the reset can no longer be prevented; afterwards, `quorumwatch explain` on " + node + " shows its course"
+		return "the fence can no longer be prevented; afterwards, `quorumwatch explain` on " + node + " shows its course"
 	case incident.ActionExpectReset:
-		return "it is most likely too late to prevent the reset"
+		return "it is most likely too late to prevent the fence"
 	case incident.ActionWait:
 		return "wait: its LRM tries again every 5 s"
 	case incident.ActionRestoreQuorum:
@@ -207,12 +207,12 @@ func (in worded) onCountdown() string {
 func (in worded) inTime(remedy string) string {
 	switch {
 	case in.Deadline == nil:
-		return "to prevent the reset, " + remedy + " at once"
+		return "to prevent the fence, " + remedy + " at once"
 	case in.Deadline.Duration() < time.Second:
-		return remedy + " at once: it may be too late to prevent the reset"
+		return remedy + " at once: it may be too late to prevent the fence"
 	}
 
-	return "to prevent the reset, " + remedy + " within " + in.timeLeft()
+	return "to prevent the fence, " + remedy + " within " + in.timeLeft()
 }
 
 // onDevice words an action on the quorum device, or returns "".
@@ -221,7 +221,7 @@ func (in worded) onDevice() string {
 
 	switch in.Action {
 	case incident.ActionRepairDevice:
-		return "repair the quorum device; `corosync-qdevice-tool -s` shows its state"
+		return "repair the QDevice; `corosync-qdevice-tool -s` shows its state"
 	case incident.ActionStartDeviceHost:
 		return fmt.Sprintf("start the host %s, or repair its network", host)
 	case incident.ActionRestartQnetd:
@@ -250,9 +250,9 @@ func (in worded) caution() string {
 	case incident.AvoidForcedQuorum:
 		return ". Do not run `pvecm expected`: the other side may run your guests"
 	case incident.AvoidStopOnThisSide:
-		return ". Stop no node on this side"
+		return ". Do not stop any node on this side"
 	case incident.AvoidStopOfAnyNode:
-		return "; stop no node until the vote is back"
+		return ". Do not stop any node until the vote is back"
 	case incident.AvoidOtherLinks:
 		return ", and do not work on another link until then"
 	case incident.AvoidCorosyncRestart:
@@ -261,7 +261,7 @@ func (in worded) caution() string {
 		}
 		return ", and do not restart Corosync"
 	case incident.AvoidKillingHA:
-		return "; killing pve-ha-lrm or pve-ha-crm resets the node at once"
+		return "; killing pve-ha-lrm or pve-ha-crm fences the node at once"
 	}
 
 	return ""

@@ -133,7 +133,7 @@ func (o sides) clause(p Partition) string {
 	names := Names(p.Nodes)
 	switch {
 	case p.WithDevice > 0:
-		return fmt.Sprintf("the quorum device decides about %s: quorum with its vote (%d of %d), none without it (%d of %d)",
+		return fmt.Sprintf("the QDevice decides about %s: quorum with its vote (%d of %d), none without it (%d of %d)",
 			names, p.WithDevice, o.expected, p.Votes, o.expected)
 	case p.Quorate && p.Votes > o.expected: // Somebody has lowered the expected votes of this side.
 		return fmt.Sprintf("%s %s with %d votes", names, o.Verb(p), p.Votes)

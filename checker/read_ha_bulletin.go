@@ -60,7 +60,7 @@ func stated(f *facts, in *proxmox.FenceInput) (proxmox.Fence, bool) {
 	case fence.Counting == Yes && fence.Reset.Known() && f.now.After(fence.Reset.Latest):
 		fence.Counting = No
 		fence.Cause = ""
-		fence.Why = "the countdown that its agent reported is over: it has reset, or is off"
+		fence.Why = "the countdown that its agent reported is over: it was fenced, or is off"
 		return fence, true
 	}
 

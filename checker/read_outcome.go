@@ -52,7 +52,7 @@ func tangleText(f *facts, d division) units.Text {
 	first := d.deadPairs[0]
 	text := units.Textf("%s and %s cannot reach each other", f.nodeName(first[0]), f.nodeName(first[1]))
 	if more := len(d.deadPairs) - 1; more > 0 {
-		text.Addf(", like %d more %s", more, units.Plural(more, "pair", "pairs"))
+		text.Addf(" (nor can %d more %s)", more, units.Plural(more, "pair", "pairs"))
 	}
 	text.Addf(", but other nodes reach both, so the ring cannot agree: it will re-form again and again, and may expel any of them")
 	return text
@@ -175,9 +175,9 @@ func partitionOf(f *facts, nodes []uint32, h votequorum.History, device bool) Pa
 
 	switch {
 	case r.Decisive && device:
-		p.Reason += "; the quorum device's vote is among them"
+		p.Reason += "; the QDevice's vote is among them"
 	case r.Decisive:
-		p.Reason += "; the quorum device's vote is missing"
+		p.Reason += "; the QDevice's vote is missing"
 	}
 	return p
 }

@@ -26,7 +26,7 @@ func withDeviceVote(f *facts, nodes []uint32, h votequorum.History, vote Tri) Pa
 	if with := partitionOf(f, nodes, h, true); with.Quorate != p.Quorate {
 		p.Basis = BasisUnknown
 		p.WithDevice = with.Votes
-		p.Reason = fmt.Sprintf("the quorum device decides: %d votes with it, %d without, %d needed",
+		p.Reason = fmt.Sprintf("the QDevice decides: %d votes with it, %d without, %d needed",
 			with.Votes, p.Votes, p.Needed)
 	}
 	return p

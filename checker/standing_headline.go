@@ -64,7 +64,7 @@ func (s *symptoms) headline(d Diagnosis) headline {
 	case DiagnosisForced:
 		return s.summing(forcedClauses(f))
 	case DiagnosisOwnCountdown, DiagnosisCountdown:
-		h := saying("%s about to reset", namesAnd(resettingNodes(f), "is", "are"))
+		h := saying("%s about to be fenced", namesAnd(resettingNodes(f), "is", "are"))
 		h.short = units.TextOf(s.counting.Countdown())
 
 		return h
@@ -204,7 +204,7 @@ func lostDeviceHeadline(f *facts) headline {
 			so(units.TextOf("in a split, a side without its vote may lose quorum"))
 	}
 
-	return saying("%s packets on the way to the quorum device", namesAnd(f.refs(lossyToDevice(f)), "loses", "lose")).
+	return saying("%s packets on the way to the QDevice", namesAnd(f.refs(lossyToDevice(f)), "loses", "lose")).
 		so(units.TextOf("in a split, its vote may come too late or not at all"))
 }
 

@@ -117,7 +117,7 @@ func settledClauses(f *facts) []units.Text {
 
 // runsClause says that this side has quorum, after a clause about the nodes that it has lost.
 func runsClause(f *facts, here, lost group) units.Text {
-	return units.Textf("%s %s on", here.after(f, lost), here.verb("runs", "run"))
+	return units.Textf("%s %s running", here.after(f, lost), here.verb("keeps", "keep"))
 }
 
 // outageClauses says what has become of this ring since Corosync has stopped on other nodes.
@@ -199,10 +199,10 @@ func stoppedClause(f *facts, here group) units.Text {
 	case 0:
 		return units.Textf("%s %s no quorum", who, has)
 	case len(here.Nodes):
-		return units.Textf("%s %s no quorum and %s %s", who, has, here.verb("resets", "reset"), when)
+		return units.Textf("%s %s no quorum and will be fenced %s", who, has, when)
 	}
 
-	return units.Textf("%s %s no quorum, and %s %s", who, has, namesAnd(armed, "resets", "reset"), when)
+	return units.Textf("%s %s no quorum, and %s will be fenced %s", who, has, listed(armed), when)
 }
 
 // countingAmong returns those of some nodes whose watchdogs count down, and the time from the first reset to the last.
@@ -241,9 +241,9 @@ func otherSideClause(f *facts, here group, far []Partition) units.Text {
 	case len(far) == 0:
 		return units.Text{}
 	case len(running.Nodes) > 0:
-		return units.Textf("%s%s %s on", running.after(f, here), hedge, running.verb("runs", "run"))
+		return units.Textf("%s%s %s running", running.after(f, here), hedge, running.verb("keeps", "keep"))
 	case len(undecided.Nodes) > 0:
-		return units.Textf("%s may run on", undecided.after(f, here))
+		return units.Textf("%s may keep running", undecided.after(f, here))
 	}
 
 	return units.Textf("%s%s %s no quorum either", others.after(f, here), hedge, others.verb("has", "have"))

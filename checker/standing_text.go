@@ -91,7 +91,7 @@ func firstFaults(faults []string) string {
 
 // ifFails words a failure and its cost.
 func ifFails(f *NextFailure) string {
-	text := fmt.Sprintf("if %s fails, %s", f.Name, f.Now.Text)
+	text := fmt.Sprintf("if %s fails, %s", phrase.Element(f.Name), f.Now.Text)
 	if f.Now.Guests > 0 {
 		text += fmt.Sprintf("; %d %s down", f.Now.Guests, units.Plural(f.Now.Guests, "guest goes", "guests go"))
 	}
@@ -108,7 +108,7 @@ func survives(p *whatif.Prospect) string {
 		for i := range p.Next {
 			f := &p.Next[i]
 			if f.Kind == kind && f.Now.MayFail == No && len(f.Now.Keeps)+len(f.Now.Undecided) == 0 {
-				fatal = append(fatal, f.Name)
+				fatal = append(fatal, phrase.Element(f.Name))
 			}
 		}
 		if len(fatal) > 0 { // The smaller parts belong to these.

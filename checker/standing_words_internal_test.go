@@ -24,9 +24,9 @@ func TestRepairedFaultUnderRisk(t *testing.T) {
 // TestLastSeconds checks that a countdown never says "in 0 s".
 func TestLastSeconds(t *testing.T) {
 	for left, want := range map[time.Duration]string{
-		5 * time.Second:        "pve2 resets in 5 s,",
-		300 * time.Millisecond: "pve2 resets any moment,",
-		-time.Second:           "pve2 has probably reset by now,",
+		5 * time.Second:        "pve2 will be fenced in 5 s,",
+		300 * time.Millisecond: "pve2 will be fenced any moment,",
+		-time.Second:           "pve2 has probably been fenced by now,",
 	} {
 		n := HANode{Reset: &Until{Earliest: Seconds(left), Likely: Seconds(left), Latest: Seconds(left)}}
 		n.Name = "pve2"

@@ -93,7 +93,7 @@ func TestWordsOfRemedies(t *testing.T) {
 		proxmox.FenceCRMBlocked:      "run `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-crm` on a1 within 40 s; killing",
 		proxmox.FenceUnrenewed:       "pve-ha-lrm` on a1, and repair what has failed, within 40 s; killing",
 		proxmox.FenceRepaired:        "wait: its LRM tries again every 5 s; killing",
-		proxmox.FenceKilled:          "the reset can no longer be prevented",
+		proxmox.FenceKilled:          "the fence can no longer be prevented",
 	} {
 		if got := (checker.HANode{Name: "a1", Cause: cause, Deadline: deadline}).Instruction(); !strings.Contains(got, want) {
 			t.Errorf("%s: %q lacks %q", cause, got, want)

@@ -155,7 +155,7 @@ func TestDeviceThatNeverVotes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "c:20: quorum.device: the quorum device never votes"
+	const want = "c:20: quorum.device: the QDevice never votes"
 	if !slices.ContainsFunc(c.Warnings, func(p corosync.Problem) bool { return strings.HasPrefix(p.Error(), want) }) {
 		t.Errorf("got %q, want %q", c.Warnings, want)
 	}

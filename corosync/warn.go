@@ -246,7 +246,7 @@ func (v *validator) quorum() {
 		return
 	}
 	if votes, written := v.Values.u32("quorum.device.votes"); written && votes == 0 {
-		v.add("quorum.device.votes", "a quorum device without a vote changes nothing", "use 1 vote, or remove the device").Weight = Serious
+		v.add("quorum.device.votes", "a QDevice without a vote changes nothing", "use 1 vote, or remove the device").Weight = Serious
 	}
 	if q.Device.Model == "net" && q.Device.Host == "" {
 		v.add("quorum.device.model", "no net.host: corosync-qdevice does not start",

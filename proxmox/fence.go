@@ -144,10 +144,10 @@ func (f *Fence) end(in *FenceInput) {
 	switch {
 	case in.Watchdog == Yes: // it has not, so the evidence is wrong
 		f.Counting = Unknown
-		f.Why += "; based on its last known renewal it should have reset"
+		f.Why += "; based on its last known renewal it should have been fenced"
 	case in.Quorate == No:
 		f.Counting = No
-		f.Why += "; the countdown is over: it has reset, or is off"
+		f.Why += "; the countdown is over: it was fenced, or is off"
 	case in.Quorate == Yes: // it has started again, or the files are out of date
 		f.Armed, f.Counting = Unknown, Unknown
 		f.Why = "the last known status of its LRM is out of date"

@@ -121,7 +121,7 @@ func Firing() alerts.Notification {
 		Incident: checker.Incident{
 			Key: "4,5", Cause: incident.Cut, Severity: checker.Critical, Worst: checker.Critical, Since: since,
 			Title:    units.TextOf("the line between sites north and south is down; if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed)"),
-			Advice:   units.TextOf("repair the line between sites north and south, and stop no node on this side until then"),
+			Advice:   units.TextOf("repair the line between sites north and south, and do not stop any node on this side until then"),
 			Timeline: []incident.Event{{At: since, What: "first sign"}, {At: since.Add(1400 * time.Millisecond), What: "critical"}},
 		},
 		Report: report(),
@@ -155,7 +155,7 @@ func report() *checker.Report {
 			Code: checker.CodePathGap, Severity: checker.Warning, Subject: "s1/link0", Key: "path-gap:s1/link0", Incident: "4,5", Title: units.TextOf(`no answer from "s1"`),
 		}},
 		Outcome: &checker.Outcome{
-			Text:  units.TextOf("if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed); s1, s2 reset in 61 to 67 s: 3 guests go down"),
+			Text:  units.TextOf("if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed); s1, s2 will be fenced in 61 to 67 s: 3 guests go down"),
 			Keeps: nodes("n1", "n2", "n3"), Loses: nodes("s1", "s2"),
 			ResetCost:   &checker.ResetCost{Resets: nodes("s1", "s2"), Guests: 3, Names: []string{"db", "mail"}},
 			TokenLossIn: checker.Seconds(1975 * time.Millisecond), MembershipIn: checker.Seconds(6025 * time.Millisecond),

@@ -248,14 +248,22 @@ func (m *Message) votes(r *checker.Report) {
 		return
 	}
 	q := r.Quorum
-	text := fmt.Sprintf("%d present, %d needed", q.Total, q.Needed)
+	text := fmt.Sprintf("%d of %d, %d needed", q.Total, q.Expected, q.Needed)
 	switch {
 	case !q.Quorate:
-		text += ": no quorum on this side"
+		text += ". No quorum on this side"
 	case q.SpareKnown && (r.Outcome == nil || r.Outcome.Happened): // or else they are being lost
-		text += fmt.Sprintf(", %d may still be lost", q.SpareVotes)
+		text += ". " + spare(q.SpareVotes)
 	}
 	m.add("Votes", "%s", text)
+}
+
+// spare says how many votes the cluster can lose.
+func spare(votes int) string {
+	if votes == 0 {
+		return "No spare vote"
+	}
+	return units.Count(votes, "spare vote")
 }
 
 func (m *Message) reporter(n alerts.Notification) {

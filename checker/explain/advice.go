@@ -40,7 +40,7 @@ func (l *Logs) generalAdvice(f *fault) (out []string) {
 			"then take them out of the error state (ha-manager set ID --state disabled, move the configuration back, start)", units.List(guests)))
 	}
 	if l.twoVotes() && (len(f.spells) > 0 || len(f.by(ByFencing)) > 0 && !f.fences) {
-		out = append(out, l.fill("give the cluster a third vote, so that one of the two nodes may fail: a quorum device ({setUpDevice})", f))
+		out = append(out, l.fill("give the cluster a third vote, so that one of the two nodes may fail: a QDevice ({setUpDevice})", f))
 	}
 	return out
 }
@@ -78,7 +78,7 @@ func (l *Logs) unknowns(f *fault) (out []string) {
 		}
 	}
 	if len(mayBeReset) > 0 {
-		out = append(out, fmt.Sprintf("whether %s reset afterwards: these logs do not show it running on", wasWere(nodeNames(mayBeReset))))
+		out = append(out, fmt.Sprintf("whether %s was fenced afterwards: these logs do not show that it kept running", wasWere(nodeNames(mayBeReset))))
 	}
 	if len(undecided) > 0 {
 		out = append(out, fmt.Sprintf("whether %s kept quorum: these lines do not show it", units.List(nodeNames(undecided))))

@@ -109,9 +109,9 @@ func (l *Logs) resetSentences(f *fault) (out []string) {
 		By
 		verb string
 	}{
-		{ByWatchdog, "reset by Proxmox HA's watchdog"},
+		{ByWatchdog, "fenced by Proxmox HA's watchdog"},
 		{ByFencing, "fenced by Pacemaker"},
-		{BySBD, "reset by SBD's watchdog"},
+		{BySBD, "fenced by SBD's watchdog"},
 		{ByOtherWatchdog, "reset by a watchdog that is not that of the cluster"},
 	} {
 		ends := f.by(by.By)
@@ -227,7 +227,7 @@ func (l *Logs) notReset(f *fault) []string {
 	case len(survivors) == 0:
 		return nil
 	case len(survivors) == len(l.nodes) && len(l.nodes) > 1 && len(l.missing()) == 0 && len(l.signs(f.from, l.span.last, logs.HATakeover)) == 0:
-		return []string{"No node was reset."}
+		return []string{"No node was fenced."}
 	}
-	return []string{fmt.Sprintf("%s not reset.", wasWere(nodeNames(survivors)))}
+	return []string{fmt.Sprintf("%s not fenced.", wasWere(nodeNames(survivors)))}
 }

@@ -53,7 +53,7 @@ var hostCauses = []*cause{
 		name: CauseKernelPanic, confidence: Likely, kinds: []logs.Kind{logkind.Oops}, reach: quietPeriod, stopsHost: true, harm: serious,
 		when:    func(_ *Logs, s *sign) bool { return !s.node.has(s.At, s.At.Add(quietPeriod), logs.Panic) },
 		what:    "The kernel of {nodes} crashed at {clock} with an oops: \"{line}\".",
-		why:     []string{"After an oops the kernel may run on, but it is damaged, and often freezes."},
+		why:     []string{"After an oops the kernel may keep running, but it is damaged, and often freezes."},
 		unknown: []string{"which driver or hardware is at fault: the lines with RIP and Call Trace after it name the code"},
 		advice:  []string{"restart {nodes} if it still runs; install the newest kernel, or boot the previous one", "if the place of the crash differs each time, test the memory"},
 	},

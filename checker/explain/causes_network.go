@@ -20,7 +20,7 @@ var (
 		reasons:   (*Logs).networkReasons,
 		unknown:   []string{"which part of the network failed (switch, cable, line), and why"},
 		advice:    []string{"{secondLink}", "look at the log of the switch for {at}"},
-		pveAdvice: []string{"until the links are independent, leave guests that do not need HA out of it: Proxmox VE resets only nodes with HA guests"},
+		pveAdvice: []string{"until the links are independent, leave guests that do not need HA out of it: Proxmox VE fences only nodes with HA guests"},
 	}
 	oneLink = &cause{
 		name:    CauseNetworkCut,
@@ -163,14 +163,14 @@ var deviceCauses = []*cause{
 		when:     func(l *Logs, s *sign) bool { return deviceInUse(l, s) && !s.around(clockNoise, deviceStops) },
 		complete: func(f *fault) { f.to = instants.Later(f.to, f.nodes[0].until()) },
 		grade:    gradeDeviceFailure,
-		what:     "The quorum device gives no vote.",
+		what:     "The QDevice gives no vote.",
 		because:  "On {nodes}, {meaning}.",
 		why:      append([]string{"It reported: {line}"}, deviceWhy...),
 		advice:   []string{"read why: journalctl -u corosync-qdevice -u corosync-qnetd; if certificates are missing, set the device up again ({setUpDevice})"},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Certain, kinds: []logs.Kind{logs.DeviceRefused}, symptom: true, local: true, ofDevice: true,
-		what: "The quorum device gives no vote, as the log of {nodes} shows: {meaning}.",
+		what: "The QDevice gives no vote, as the log of {nodes} shows: {meaning}.",
 		why:  append([]string{"The server can be reached, but the two ends do not accept each other.", "The log has: {line}"}, deviceWhy...),
 		advice: []string{
 			"compare both ends: corosync-qdevice-tool -sv on the nodes, corosync-qnetd-tool -lv on the server",
@@ -180,7 +180,7 @@ var deviceCauses = []*cause{
 	{
 		name: CauseQuorumDevice, confidence: Likely, kinds: []logs.Kind{logs.DeviceUnreachable}, symptom: true, local: true, ofDevice: true,
 		when:    deviceInUse,
-		what:    "The quorum device gives no vote to {nodes}: its server, corosync-qnetd, cannot be reached or does not answer.",
+		what:    "The QDevice gives no vote to {nodes}: its server, corosync-qnetd, cannot be reached or does not answer.",
 		why:     append([]string{"corosync-qdevice reported: {line}"}, deviceWhy...),
 		unknown: []string{"whether corosync-qnetd is not running, a firewall blocks it, or the path to it is down: the log of the server shows it"},
 		advice:  []string{"on the server: systemctl status corosync-qnetd; from {nodes}: check that TCP port 5403 of the server can be reached", "do not restart a node until the vote is back (corosync-quorumtool -s shows V, not NV)"},
@@ -188,20 +188,20 @@ var deviceCauses = []*cause{
 	{
 		name: CauseQuorumDevice, confidence: Likely, kinds: []logs.Kind{logs.DeviceLost}, symptom: true, local: true, ofDevice: true,
 		when:   deviceInUse,
-		what:   "The quorum device gives no vote to {nodes}: corosync-qdevice on that node has stopped or hangs.",
+		what:   "The QDevice gives no vote to {nodes}: corosync-qdevice on that node has stopped or hangs.",
 		why:    deviceWhy,
 		advice: []string{"on {nodes}: systemctl status corosync-qdevice, and start it again"},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Likely, kinds: []logs.Kind{logs.DeviceVote}, symptom: true, local: true, ofDevice: true,
 		when:    func(_ *Logs, s *sign) bool { return s.Value("vote") == voteDenied },
-		what:    "The quorum device denied its vote to {nodes}: its server chose another part of the cluster, or the node's heuristics failed.",
+		what:    "The QDevice denied its vote to {nodes}: its server chose another part of the cluster, or the node's heuristics failed.",
 		unknown: []string{"which part got the vote: corosync-qnetd-tool -lv on the server shows it"},
 		advice:  []string{"check the heuristics and the tie breaker in the quorum section of corosync.conf"},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Possible, kinds: []logs.Kind{logs.DeviceClientLost}, symptom: true, local: true, ofDevice: true,
-		what:    "The server of the quorum device, {nodes}, lost a node, which has no vote from it until it connects again.",
+		what:    "The server of the QDevice, {nodes}, lost a node, which has no vote from it until it connects again.",
 		why:     []string{"corosync-qnetd reported: {line}"},
 		unknown: []string{"whether that node failed, the path to it, or its certificate: its own log shows it"},
 		advice:  []string{"get the logs of the nodes for {at}, and run this again"},

@@ -38,7 +38,7 @@ var selfFenced = &cause{
 		return !s.around(nearby, logs.FenceReceived) && (s.daemon() == logs.SBD || !s.around(nearby, logs.QuorumLost))
 	},
 	what:    "SBD on {nodes} reported at {clock}: \"{line}\" ({meaning}).",
-	why:     []string{"SBD resets its own node when it can rely neither on its shared disks nor on Pacemaker with quorum."},
+	why:     []string{"SBD fences its own node when it can rely neither on its shared disks nor on Pacemaker with quorum."},
 	unknown: []string{"why SBD lost its disks or Pacemaker"},
 	advice:  []string{"check the paths to the SBD disks (sbd -d DEVICE dump; multipath -ll), and that SBD's timeouts are longer than a failover of a path"},
 }

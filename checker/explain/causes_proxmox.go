@@ -22,15 +22,15 @@ var proxmoxCauses = []*cause{
 		until: []logs.Kind{logs.PmxcfsStart}, harm: serious, local: true,
 		what:    "The disk of {nodes} is full or broken ({error}), so nothing under /etc/pve can be changed there.",
 		why:     []string{"/etc/pve is a database on the root disk: once a write has failed, all fail until pve-cluster is restarted, with or without quorum."},
-		unknown: []string{"what filled the disk", "whether HA guests run on {nodes}: HA could not renew its lock either, and would reset the node after " + watchdogTimeout},
+		unknown: []string{"what filled the disk", "whether HA guests run on {nodes}: HA could not renew its lock either, and would fence the node after " + watchdogTimeout},
 		advice:  []string{"free space on / (df -h /, journalctl --disk-usage), then systemctl restart pve-cluster", "set an alert for disks that are 80 % full"},
 	},
 	{
 		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logs.WatchdogAbandoned}, local: true, provesReset: true, ofHost: true,
-		what:    "{holder} died or was killed on {nodes} while it held the watchdog, and that resets a node within seconds.",
+		what:    "{holder} died or was killed on {nodes} while it held the watchdog, and that fences a node within seconds.",
 		why:     []string{"This can happen without a quorum loss or a network fault."},
 		unknown: []string{"what terminated the daemon, unless an earlier line shows it"},
-		advice:  []string{"never kill pve-ha-lrm, watchdog-mux or another program that holds the watchdog; stop them with systemctl", "check whether memory ran out before the reset"},
+		advice:  []string{"never kill pve-ha-lrm, watchdog-mux or another program that holds the watchdog; stop them with systemctl", "check whether memory ran out before the fence"},
 	},
 	{
 		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logkind.NoWatchdog}, local: true, harm: serious,
@@ -180,7 +180,7 @@ var blocked = &cause{
 	reasons: func(l *Logs, f *fault) (out []string) {
 		for _, e := range f.ends {
 			if l.memberUntilEnd(e) {
-				out = append(out, "The other nodes lost "+e.node.name+" only at "+l.clock(l.missed(e))+", when it was reset: until then the network worked.")
+				out = append(out, "The other nodes lost "+e.node.name+" only at "+l.clock(l.missed(e))+", when it was fenced: until then the network worked.")
 			}
 		}
 		return out

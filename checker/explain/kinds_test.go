@@ -28,13 +28,13 @@ func TestKinds(t *testing.T) {
 	}{
 		{"a storage hangs, and HA with it", active + "10 elm kernel: INFO: task vgs:12 blocked for more than 120 seconds.\n" +
 			"50 elm watchdog-mux: client (PID 15) watchdog expired - disable watchdog updates\n51 elm CRON: x\n" + boot,
-			"storage-hang", explain.Likely, explain.ByWatchdog, "^elm was reset by Proxmox HA's watchdog soon after 11:00:51. A disk or a network storage hung"},
+			"storage-hang", explain.Likely, explain.ByWatchdog, "^elm was fenced by Proxmox HA's watchdog soon after 11:00:51. A disk or a network storage hung"},
 		{"an HA daemon is killed", active + "10 elm kernel: Out of memory: Killed process 15 (pve-ha-lrm) total-vm:3kB\n" +
 			"10 elm watchdog-mux: client (PID 15) did not stop watchdog - disable watchdog updates\n" + boot,
 			"ha-daemon-died", explain.Certain, explain.ByWatchdog, "can happen without a quorum loss"},
 		{"the watchdog's last lines are lost", active + cut + "8 elm pmxcfs: [status] notice: node lost quorum\n" +
 			"8 elm pve-ha-lrm: lost lock 'ha_agent_elm_lock - cfs lock update failed - Permission denied\n60 elm CRON: x\n" + boot,
-			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely reset by Proxmox HA's watchdog"},
+			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely fenced by Proxmox HA's watchdog"},
 		{"the power fails for all", "-5 elm CRON: x\n-5 oak CRON: x\n-4 fir CRON: x\n" + boot + strings.ReplaceAll(boot, "elm", "oak") + strings.ReplaceAll(boot, "elm", "fir"),
 			"power-loss", explain.Likely, explain.ByStop, "^elm, fir and oak stopped suddenly, most likely because the power failed. They stopped together.*elm, fir and oak were back"},
 		{"the kernel panics", "-5 elm kernel: Kernel panic - not syncing: Fatal exception\n" + boot,
@@ -55,10 +55,10 @@ func TestKinds(t *testing.T) {
 			"network-cut", explain.Likely, "", "cannot reach any other node: a firewall"},
 		{"Corosync's lines alone, after a reset by HA", cut + "8 elm corosync: [QUORUM] This node is within the non-primary component and will NOT provide any services.\n" +
 			"90 elm journalctl: boot\n91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
-			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely reset by Proxmox HA's watchdog, because it had no contact"},
+			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely fenced by Proxmox HA's watchdog, because it had no contact"},
 		{"the same without a line between boots", cut + "8 elm corosync: [QUORUM] This node is within the non-primary component and will NOT provide any services.\n" +
 			"91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
-			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely reset by Proxmox HA's watchdog, because it had no contact"},
+			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely fenced by Proxmox HA's watchdog, because it had no contact"},
 		{"Corosync's lines alone, after a crash", "0 elm corosync: [QUORUM] Members[3]: 1 2 3\n90 elm journalctl: boot\n91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
 			"unknown", explain.None, explain.ByStop, "^Corosync stopped suddenly on elm"},
 		{"Corosync's lines alone, after a shutdown", "0 elm corosync: [SERV  ] Unloading all Corosync service engines.\n90 elm journalctl: boot\n" +

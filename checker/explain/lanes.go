@@ -126,8 +126,8 @@ func (n *node) quorumSpans() (out []Span) {
 }
 
 var endTexts = map[By]string{
-	ByWatchdog: "reset by HA", ByShutdown: "shut down", ByStop: "stopped",
-	ByFencing: "fenced", BySBD: "reset by SBD", ByOtherWatchdog: "reset by a watchdog",
+	ByWatchdog: "fenced by HA", ByShutdown: "shut down", ByStop: "stopped",
+	ByFencing: "fenced", BySBD: "fenced by SBD", ByOtherWatchdog: "reset by a watchdog",
 }
 
 func (n *node) nodeSpans() (out []Span) {

@@ -171,7 +171,7 @@ var haMeanings = []meaning{
 		setnonblocking
 		read:
 		close conn_sock`},
-	{"watchdog-mux " + haDaemons, effect, "the watchdog could not be renewed or switched off, so it may reset the node",
+	{"watchdog-mux " + haDaemons, effect, "the watchdog could not be renewed or switched off, so it may fence the node",
 		"check the watchdog's driver on {nodes} (journalctl -k -u watchdog-mux)", `
 		watchdog update failed
 		watchdog close failed

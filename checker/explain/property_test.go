@@ -256,7 +256,7 @@ func TestDeletions(t *testing.T) {
 // deniesReset reports whether an answer says that one of these nodes was not reset by a watchdog or by fencing.
 func deniesReset(r *explain.Report, resets map[string]explain.Reset) bool {
 	for node, reset := range resets {
-		denial := regexp.MustCompile(`^No node was reset|\b` + node + `\b.* not reset\.$`)
+		denial := regexp.MustCompile(`^No node was fenced|\b` + node + `\b.* not fenced\.$`)
 		if reset.By != explain.ByShutdown && slices.ContainsFunc(r.Answer, denial.MatchString) {
 			return true
 		}

@@ -211,7 +211,7 @@ func (l *Logs) stopReasons(f *fault) (out []string) {
 		}
 	}
 	if len(idle) > 0 {
-		out = append(out, fmt.Sprintf("HA was not active on %s, so its watchdog did not reset %s.",
+		out = append(out, fmt.Sprintf("HA was not active on %s, so its watchdog did not fence %s.",
 			units.List(endNames(idle)), units.Plural(len(idle), "it", "them")))
 	}
 	return out
@@ -253,8 +253,8 @@ func (l *Logs) healthy(f *fault) []string {
 func (l *Logs) effects(f *fault) (out []string) {
 	fenced := f.by(ByWatchdog)
 	if len(fenced) > 0 && !f.provesReset {
-		out = append(out, fmt.Sprintf("%s %sreset because HA was active there: "+
-			"HA resets a node that could not renew its lock for %s, so that its guests can start elsewhere. This was %snot a crash.",
+		out = append(out, fmt.Sprintf("%s %sfenced (a hard reboot) because HA was active there: "+
+			"HA fences a node that could not renew its lock for %s, so that its guests can start elsewhere. This was %snot a crash.",
 			wasWere(endNames(fenced)), perhaps(fenced), watchdogTimeout, perhaps(fenced)))
 	}
 	if names := f.revived(); len(names) > 0 {
@@ -275,7 +275,7 @@ func (l *Logs) effects(f *fault) (out []string) {
 	}
 
 	if s := l.signs(f.from.Add(-nearby), f.to.Add(nearby), logs.DeviceUnreachable); len(s) > 0 && !f.ofDevice && f.without == nil {
-		out = append(out, fmt.Sprintf("%s could not reach the quorum device either, so it had no vote from it.", s[0].node.name))
+		out = append(out, fmt.Sprintf("%s could not reach the QDevice either, so it had no vote from it.", s[0].node.name))
 	}
 	return append(out, l.takeover(f)...)
 }
@@ -309,7 +309,7 @@ func (l *Logs) quorumLost(f *fault) (out []string) {
 			text += ", and had it again at " + l.clock(s.to) + ": too late for HA to renew the watchdog"
 		case i >= 0 || !s.back || l.pacemaker() || !s.tooShortToReset() && !l.survived(s.node, f):
 		case s.length() < proxmox.WatchdogTimeout:
-			text += "; it was over before HA would have reset a node with HA guests (" + watchdogTimeout + ")"
+			text += "; it was over before HA would have fenced a node with HA guests (" + watchdogTimeout + ")"
 		default:
 			text += " and continued to run, so HA was not active there"
 		}
@@ -340,7 +340,7 @@ func (l *Logs) quorumKept(f *fault) []string {
 	count, total := members.Int("count"), len(l.allIDs())
 	text := fmt.Sprintf("%s kept quorum (%d of %d nodes)", units.List(nodeNames(kept)), count, total)
 	if 2*count == total {
-		text += " with the extra vote of the quorum device"
+		text += " with the extra vote of the QDevice"
 	}
 	if f.shutsDown && len(f.spells) == 0 && count+len(f.ids) == total {
 		text = "No other node lost quorum: " + text
@@ -361,7 +361,7 @@ func (l *Logs) takeover(f *fault) (out []string) {
 
 	if moved && len(f.by(ByWatchdog)) == 0 {
 		out = append(out, "\"fence\" and \"fencing\" in the log of the HA manager only mean that it started the guests elsewhere. "+
-			"A node that was still running by then has reset itself; one that was off has not.")
+			"A node that was still running by then has fenced itself; one that was off has not.")
 	}
 	if guests, _ := l.stranded(f); len(guests) > 0 {
 		out = append(out, fmt.Sprintf("HA could not start %s elsewhere%s. A guest can only move if its disks are on shared or replicated storage.",

@@ -61,13 +61,13 @@ func (r *Reset) Outcome() string {
 
 	switch r.State {
 	case ResetHappened:
-		return fmt.Sprintf("%s was reset by its watchdog at %s, because %s", r.Name, at, r.Why)
+		return fmt.Sprintf("%s was fenced by its watchdog at %s, because %s", r.Name, at, r.Why)
 	case ResetPresumed:
-		return fmt.Sprintf("%s was most likely reset by its watchdog at %s, because %s", r.Name, at, r.Why)
+		return fmt.Sprintf("%s was most likely fenced by its watchdog at %s, because %s", r.Name, at, r.Why)
 	case ResetOff:
-		return fmt.Sprintf("%s went down and has started again, with no sign of a reset by its watchdog", r.Name)
+		return fmt.Sprintf("%s went down and has started again, with no sign that it was fenced", r.Name)
 	}
-	return fmt.Sprintf("%s was not reset, although %s", r.Name, r.Why)
+	return fmt.Sprintf("%s was not fenced, although %s", r.Name, r.Why)
 }
 
 // GuestNames lists the guests of the node, as far as their names are kept.
@@ -194,7 +194,7 @@ func (i *Incident) follow(now time.Time, r Reset) {
 	switch {
 	case r.State == old.State || r.State == ResetExpected:
 	case r.State == ResetCertain:
-		i.note(now, EventResetCertain, "the reset of "+r.Name+" can no longer be prevented")
+		i.note(now, EventResetCertain, "the fence of "+r.Name+" can no longer be prevented")
 	default:
 		i.note(now, EventResetOutcome, r.Outcome())
 	}

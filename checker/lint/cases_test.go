@@ -67,7 +67,7 @@ func TestCases(t *testing.T) {
 		{"two minutes without a membership", example{conf{nodes: 3, totem: "token: 60000"}, Input{}}, "fence-budget",
 			"a dead node or path freezes the cluster of 3 nodes for 2 min 15 s; everything that needs the cluster waits that long"},
 		{"the same with Proxmox VE", example{conf{nodes: 3, totem: "token: 60000"}, Input{Proxmox: true}}, "fence-budget",
-			"a dead node or path freezes the cluster of 3 nodes for 2 min 15 s; with Proxmox VE's HA, which allows 50 s, healthy nodes may reset too"},
+			"a dead node or path freezes the cluster of 3 nodes for 2 min 15 s; with Proxmox VE's HA, which allows 50 s, healthy nodes may be fenced too"},
 		{"no sites", example{conf{nodes: 4, network: "10.%d.%d.1", quorum: qdevice("10.0.2.9", "ffsplit", 1)}, Input{}}, "qdevice-near", ""},
 		{"a short wait for the device", example{conf{nodes: 16, quorum: strings.Replace(qdevice("10.9.9.9", "ffsplit", 1), "model", "sync_timeout: 10000;model", 1)}, Input{Proxmox: true}}, "qdevice-sync", ""},
 		{"no HA, no budget", example{conf{nodes: 16, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, "qdevice-sync", ""},

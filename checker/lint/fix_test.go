@@ -111,13 +111,13 @@ func fileRemedies() map[string][]remedy {
 
 		"even-split": {
 			{words: "remove a node", apply: setNodes(3), promise: keepsQuorum([]uint32{1, 2}, []uint32{3})},
-			{words: "add a quorum device", apply: setQuorum(device), promise: keepsQuorum([]uint32{1, 2}, []uint32{3, 4})},
+			{words: "add a QDevice", apply: setQuorum(device), promise: keepsQuorum([]uint32{1, 2}, []uint32{3, 4})},
 			{words: "another node", apply: setNodes(5), promise: keepsQuorum([]uint32{1, 2}, []uint32{3, 4, 5})},
 		},
 		"site-decides": {
 			{words: "no site has half", apply: func(x *example) { x.in.Sites["n3"] = "c" }, promise: keepsQuorum([]uint32{3, 4, 5})},
 			{
-				words: "a quorum device at a third site", start: example{conf{nodes: 4}, Input{Sites: sites(2, 4)}},
+				words: "a QDevice at a third site", start: example{conf{nodes: 4}, Input{Sites: sites(2, 4)}},
 				apply: setQuorum(device), promise: keepsQuorum([]uint32{3, 4}),
 			},
 		},
@@ -130,13 +130,13 @@ func fileRemedies() map[string][]remedy {
 			{words: "remove two_node, and add a QDevice", apply: setQuorum(device), promise: keepsQuorum([]uint32{2})},
 		},
 		"two-nodes": {
-			{words: "add a quorum device", apply: setQuorum(device), promise: keepsQuorum([]uint32{2})},
+			{words: "add a QDevice", apply: setQuorum(device), promise: keepsQuorum([]uint32{2})},
 			{words: "two_node: 1", apply: setQuorum("two_node: 1"), promise: keepsQuorum([]uint32{2})},
 		},
 		"votes-uneven": {
 			{words: "one vote", apply: func(x *example) { x.conf.votes = nil }, promise: keepsQuorum([]uint32{2, 3})},
 			{
-				words: "then needs a quorum device", start: example{conf: conf{nodes: 2, votes: map[int]int{1: 2}}},
+				words: "then needs a QDevice", start: example{conf: conf{nodes: 2, votes: map[int]int{1: 2}}},
 				apply: func(x *example) { x.conf.votes, x.conf.quorum = nil, device }, promise: keepsQuorum([]uint32{2}),
 			},
 		},

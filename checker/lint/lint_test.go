@@ -303,7 +303,7 @@ A node cannot detect every weak point. Check these manually, once and after chan
 - **Failover.** A bond, a router or a provider's line may need longer to fail over than the token timeout. Test it with HA disarmed, and check the worst gap.
 - **Boot order.** Corosync may start before the network is ready. Restart a node, and check that it joins by itself.
 - **Monitoring.** A monitoring system, mail server or DNS server that runs as a guest of this cluster fails together with it.
-- **The server of the quorum device.** Check where it runs, and which path each site uses to reach it.
+- **The server of the QDevice.** Check where it runs, and which path each site uses to reach it.
 - **Other nodes.** Each agent checks only its own interfaces, so check the report of every node. The agents do compare their corosync.conf and timers:
   [config-version](findings.md#config-version), [token-differs](findings.md#token-differs).
 - **Energy-saving Ethernet, flow control and offloads** of network cards: ethtool shows them.

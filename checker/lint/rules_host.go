@@ -31,7 +31,7 @@ var hostRules = []Rule{
 	{
 		Code:  "bond-lacp-slow",
 		Finds: "a link runs over an 802.3ad bond with the slow LACP rate",
-		Why:   "With LACP frames every 30 s the bond detects a dead member after 90 s; Proxmox VE's HA resets nodes after about " + units.Round(proxmox.WatchdogTimeout) + ".",
+		Why:   "With LACP frames every 30 s the bond detects a dead member after 90 s; Proxmox VE's HA fences nodes after about " + units.Round(proxmox.WatchdogTimeout) + ".",
 		Fix:   "set bond-lacp-rate fast on this node and on the switch: the bond then detects a dead member after 3 s",
 		check: func(c *check) {
 			for link, b := range c.bonds() {

@@ -30,7 +30,7 @@ var linkRules = []Rule{
 			}
 			link, token, armed := c.Config.Links[0].Number, c.Config.Timeouts().Token, ""
 			if c.Armed {
-				armed = "; HA is armed: nodes without quorum will reset"
+				armed = "; HA is armed: nodes without quorum will be fenced"
 			}
 			const unit = 10 * time.Millisecond
 			t := totem.Timeouts{Token: token}

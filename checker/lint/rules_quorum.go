@@ -18,10 +18,10 @@ var quorumRules = []Rule{
 		Code:  "even-split",
 		Finds: "four nodes or more have an even number of votes, and nothing breaks a tie",
 		Why:   "If an even number of votes splits into halves, neither has a majority, and all nodes lose quorum at once.",
-		Fix:   "remove a node from the nodelist if it is permanently gone; otherwise add a quorum device at a third site (pvecm qdevice setup), or another node",
+		Fix:   "remove a node from the nodelist if it is permanently gone; otherwise add a QDevice at a third site (pvecm qdevice setup), or another node",
 		check: func(c *check) {
 			if q := c.quorum; len(q.NodeVotes) >= 4 && q.Device == nil && !q.AutoTieBreaker && !q.TwoNode && q.Expected()%2 == 0 {
-				c.add(false, "quorum", nil, "%d votes and no quorum device: two halves of %d would both lose quorum", q.Expected(), q.Expected()/2)
+				c.add(false, "quorum", nil, "%d votes and no QDevice: two halves of %d would both lose quorum", q.Expected(), q.Expected()/2)
 			}
 		},
 	},
@@ -29,7 +29,7 @@ var quorumRules = []Rule{
 		Code:  "site-decides",
 		Finds: "the loss of one site, configured or detected from round-trip times, costs all others their quorum",
 		Why:   "If this site fails, all other sites lose quorum too and cannot take over its guests.",
-		Fix:   "distribute the votes so that no site has half of them or more; place a quorum device at a third site",
+		Fix:   "distribute the votes so that no site has half of them or more; place a QDevice at a third site",
 		check: func(c *check) {
 			sites := c.sites()
 			for _, site := range slices.Sorted(maps.Keys(sites)) {
@@ -92,9 +92,9 @@ var quorumRules = []Rule{
 		threat: QuorumLoss,
 		Finds:  "the cluster has two nodes and no third vote",
 		Why:    "If both nodes have one vote, the loss of either stops the other; if the votes differ, the loss of the node with more votes does.",
-		Fix:    "add a quorum device (pvecm qdevice setup); two_node is not an alternative if HA runs",
+		Fix:    "add a QDevice (pvecm qdevice setup); two_node is not an alternative if HA runs",
 
-		plainFix: "add a quorum device, or set two_node: 1 if the nodes can fence each other",
+		plainFix: "add a QDevice, or set two_node: 1 if the nodes can fence each other",
 
 		check: func(c *check) {
 			q, nodes := c.quorum, c.quorum.Nodes()
@@ -116,7 +116,7 @@ var quorumRules = []Rule{
 		Code:  "votes-uneven",
 		Finds: "nodes have different numbers of votes",
 		Why:   "With different votes it is hard to predict which nodes stay quorate, and the loss of a node with several votes counts as the loss of several nodes.",
-		Fix:   "give every node one vote, unless the weights are intended; an even number of nodes then needs a quorum device",
+		Fix:   "give every node one vote, unless the weights are intended; an even number of nodes then needs a QDevice",
 		check: func(c *check) {
 			if votes := slices.Sorted(maps.Values(c.quorum.NodeVotes)); len(votes) > 0 && votes[0] != votes[len(votes)-1] {
 				c.add(false, "nodelist", nil, "nodes have between %d and %d votes", votes[0], votes[len(votes)-1])
@@ -125,35 +125,35 @@ var quorumRules = []Rule{
 	},
 	{
 		Code:  "qdevice-odd",
-		Finds: "the cluster has a quorum device and an odd number of nodes",
+		Finds: "the cluster has a QDevice and an odd number of nodes",
 		Why:   "With an odd number of nodes the device has one vote less than all nodes together. If it fails, the loss of a single node costs quorum.",
 		Fix:   "remove the device, or add a node and set it up again",
 		check: func(c *check) {
 			if q, nodes := c.quorum, c.quorum.Nodes(); len(nodes)%2 == 1 && q.DeviceVotes() > 1 {
-				c.add(true, "quorum.device", nil, "a quorum device with %d votes and %d nodes: if the device fails, %s may fail",
+				c.add(true, "quorum.device", nil, "a QDevice with %d votes and %d nodes: if the device fails, %s may fail",
 					q.DeviceVotes(), len(nodes), units.Count(q.Spare(votequorum.History{}, nodes, false).Nodes, "node"))
 			}
 		},
 	},
 	{
 		Code:  "qdevice-inside",
-		Finds: "the quorum device's server is a node of the cluster",
-		Why:   "A quorum device is meant to be independent of the nodes. If it runs on a node of the cluster, its vote is lost together with that node.",
+		Finds: "the QDevice's server is a node of the cluster",
+		Why:   "A QDevice is meant to be independent of the nodes. If it runs on a node of the cluster, its vote is lost together with that node.",
 		Fix:   "run corosync-qnetd on a machine outside the cluster, at a site of its own",
 		check: func(c *check) {
 			switch n := c.nodeWithDevice(); {
 			case n == nil:
 			case n.Name == c.quorum.Device.Host:
-				c.add(true, "quorum.device", nil, "the quorum device's server runs on node %s", n.Name)
+				c.add(true, "quorum.device", nil, "the QDevice's server runs on node %s", n.Name)
 			default:
-				c.add(true, "quorum.device", nil, "the quorum device's server, %s, is node %s", c.quorum.Device.Host, n.Name)
+				c.add(true, "quorum.device", nil, "the QDevice's server, %s, is node %s", c.quorum.Device.Host, n.Name)
 			}
 		},
 	},
 	{
 		Code:  "qdevice-near",
-		Finds: "the quorum device's server is in the network of one of several sites (/24 or /64 is assumed)",
-		Why:   "A quorum device decides between sites that cannot reach each other. If it is located in one of the sites, or is reached through that site's network, its vote is lost together with the site.",
+		Finds: "the QDevice's server is in the network of one of several sites (/24 or /64 is assumed)",
+		Why:   "A QDevice decides between sites that cannot reach each other. If it is located in one of the sites, or is reached through that site's network, its vote is lost together with the site.",
 		Fix:   "run corosync-qnetd at a third location that each site reaches independently",
 		check: func(c *check) {
 			if c.quorum.Device == nil || c.nodeWithDevice() != nil {
@@ -169,21 +169,21 @@ var quorumRules = []Rule{
 				}
 			}
 			if len(c.sites()) > 1 && len(near) == 1 {
-				c.add(true, "quorum.device", nil, "the quorum device's server, %s, is in the network of site %s", host, slices.Collect(maps.Keys(near))[0])
+				c.add(true, "quorum.device", nil, "the QDevice's server, %s, is in the network of site %s", host, slices.Collect(maps.Keys(near))[0])
 			}
 		},
 	},
 	{
 		Code:  CodeDeviceSync,
-		Finds: "token + consensus + the quorum device's sync_timeout take more than " + units.Round(proxmox.SafeFreeze) + ", the time that Proxmox VE's HA guarantees before it resets nodes",
-		Why:   "After each change of the membership, votequorum waits up to sync_timeout (" + units.Round(corosync.DefaultSyncTimeout) + ") for the answer of the quorum device, and the cluster is frozen meanwhile. The answer usually arrives within one to three seconds. If the server is unreachable too, the wait may be long enough for armed nodes to reset.",
+		Finds: "token + consensus + the QDevice's sync_timeout take more than " + units.Round(proxmox.SafeFreeze) + ", the time that Proxmox VE's HA guarantees before it fences nodes",
+		Why:   "After each change of the membership, votequorum waits up to sync_timeout (" + units.Round(corosync.DefaultSyncTimeout) + ") for the answer of the QDevice, and the cluster is frozen meanwhile. The answer usually arrives within one to three seconds. If the server is unreachable too, the wait may be long enough for armed nodes to be fenced.",
 		Fix:   "reduce quorum.device.sync_timeout, for example to 10000 ms, or shorten the token timeout",
 		check: func(c *check) {
 			freeze, d := c.Config.Timeouts().Membership(), c.quorum.Device
 			if !c.Proxmox || d == nil || freeze > proxmox.SafeFreeze || freeze+d.SyncTimeout <= proxmox.SafeFreeze { // fence-budget reports the third case
 				return
 			}
-			c.add(true, "quorum.device", nil, "a failure may freeze the cluster for %s, including %s of waiting for the quorum device; nodes may reset after %s",
+			c.add(true, "quorum.device", nil, "a failure may freeze the cluster for %s, including %s of waiting for the QDevice; nodes may be fenced after %s",
 				freeze+d.SyncTimeout, d.SyncTimeout, proxmox.SafeFreeze)
 		},
 	},

@@ -21,7 +21,7 @@ var timerRules = []Rule{
 	{
 		Code:  CodeFenceBudget,
 		Finds: "token, consensus and synchronization take more than the recommended " + units.Round(proxmox.MostFreeze) + " (Proxmox VE's HA allows " + units.Round(proxmox.SafeFreeze) + "); without Proxmox VE, more than " + units.Round(proxmox.WatchdogTimeout),
-		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node resets itself about " + units.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy. That renewal may be " + units.Round(proxmox.LRMRound) + " old when the freeze begins.",
+		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node fences itself about " + units.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy. That renewal may be " + units.Round(proxmox.LRMRound) + " old when the freeze begins.",
 		Fix:   fmt.Sprintf("lower token_coefficient (Proxmox VE writes %d into new clusters) or token, and remove consensus; disarm HA while you change it", proxmox.TokenCoefficient.Milliseconds()),
 
 		plainWhy: "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. Locks, shared file systems and the recovery of services wait that long.",
@@ -36,7 +36,7 @@ var timerRules = []Rule{
 			if !c.Proxmox {
 				limit = "everything that needs the cluster waits that long"
 			} else if frozen > proxmox.SafeFreeze {
-				limit = fmt.Sprintf("with Proxmox VE's HA, which allows %s, healthy nodes may reset too", units.Round(proxmox.SafeFreeze))
+				limit = fmt.Sprintf("with Proxmox VE's HA, which allows %s, healthy nodes may be fenced too", units.Round(proxmox.SafeFreeze))
 			}
 			c.add(true, "totem.token", nil, "a dead node or path freezes the cluster of %d nodes for %s; %s", nodes, frozen, limit)
 		},
@@ -171,7 +171,7 @@ func (c *check) staleMember() {
 		return
 	}
 
-	const fault = "a node that joins and leaves at once can hang pmxcfs on all nodes, which then reset"
+	const fault = "a node that joins and leaves at once can hang pmxcfs on all nodes, which are then fenced"
 	fix := fmt.Sprintf("%s-pve%d", staleMemberRelease, staleMemberRevision)
 
 	switch revision, known := pveRevision(cmp.Or(c.Package, version)); {

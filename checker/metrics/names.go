@@ -59,9 +59,9 @@ var (
 )
 
 var (
-	deviceInfo       = desc("device_info", "Always 1; the quorum device; absent without one.", "host", "algorithm")
-	deviceReachable  = desc("device_reachable", "Whether a node can get the vote of the quorum device now; absent if unknown.", "node")
-	deviceVote       = desc("device_vote", "Whether a node counts the vote of the quorum device; absent if unknown.", "node")
+	deviceInfo       = desc("device_info", "Always 1; the QDevice; absent without one.", "host", "algorithm")
+	deviceReachable  = desc("device_reachable", "Whether a node can get the vote of the QDevice now; absent if unknown.", "node")
+	deviceVote       = desc("device_vote", "Whether a node counts the vote of the QDevice; absent if unknown.", "node")
 	deviceDaemonUp   = desc("device_daemon_up", "Whether corosync-qdevice runs on a node; absent if unknown.", "node")
 	deviceConnected  = desc("device_connected", "Whether a node's corosync-qdevice is connected; absent if unknown.", "node")
 	deviceHeuristics = desc("device_heuristics_pass", "Whether a node's heuristics pass; absent if it has none, or if unknown.", "node")
@@ -73,10 +73,10 @@ var (
 
 var (
 	haInfo        = desc("ha_info", "Always 1; state of Proxmox VE's HA: standby, armed, disarming or disarmed.", "state")
-	haArmed       = desc("ha_armed", "Whether a node resets itself about a minute after losing quorum; absent if unknown.", "node")
+	haArmed       = desc("ha_armed", "Whether a node is fenced about a minute after losing quorum; absent if unknown.", "node")
 	fenceCounting = desc("fence_counting", "Whether a node's watchdog counts down; absent if unknown.", "node")
-	fenceReset    = desc("fence_reset_seconds", "Time until a node resets; bound earliest, likely or latest; absent while it does not count down.", "node", "bound")
-	fenceNoReturn = desc("fence_no_return_seconds", "Time until the reset of a node can no longer be prevented; bound earliest, likely or latest.", "node", "bound")
+	fenceReset    = desc("fence_reset_seconds", "Time until a node is fenced; bound earliest, likely or latest; absent while it does not count down.", "node", "bound")
+	fenceNoReturn = desc("fence_no_return_seconds", "Time until the fence of a node can no longer be prevented; bound earliest, likely or latest.", "node", "bound")
 	cutResets     = desc("cut_resetting_nodes", "Armed nodes that lose quorum because of the present cut; absent without one, or if the state of HA is unknown.")
 	cutGuests     = desc("cut_guests", "Guests on the armed nodes that lose quorum because of the present cut; absent if not all are known.")
 )

@@ -110,9 +110,9 @@ func timelineBar(c *situation.Cut) template.HTML {
 		b.WriteString(`<path d="M3 0v6"/></pattern>`)
 	}
 
-	deadline, end := c.FirstReset, "reset"
+	deadline, end := c.FirstReset, "fence"
 	if c.Deadline > 0 && c.Deadline < c.FirstReset {
-		deadline, end = c.Deadline, "too late, then the reset"
+		deadline, end = c.Deadline, "too late, then the fence"
 	}
 
 	span("was", 0, c.Now)

@@ -22,11 +22,11 @@ func (p *printer) resetCost() {
 	t := o.ResetCost
 	unsure := p.armedUnknown(o.Loses)
 	if resets != story.ResetsExpected && unsure == "" {
-		p.wrap("          ", "no node resets: the nodes that lose quorum are not armed")
+		p.wrap("          ", "no node will be fenced: the nodes that lose quorum are not armed")
 		return
 	}
 	if unsure != "" {
-		p.wrap(fmt.Sprintf("          %-10s", "unknown"), "whether these nodes are armed and would reset: "+unsure)
+		p.wrap(fmt.Sprintf("          %-10s", "unknown"), "whether these nodes are armed and would be fenced: "+unsure)
 	}
 	if resets != story.ResetsExpected {
 		return
@@ -40,9 +40,9 @@ func (p *printer) resetCost() {
 		text += fmt.Sprintf(", unable to start elsewhere: %d", t.Stuck)
 	}
 	if !t.Complete {
-		text += " (the list of guests and services is incomplete)"
+		text += " (the list of guests is incomplete)"
 	}
-	p.wrap(fmt.Sprintf("          %-10s", "resets"), text)
+	p.wrap(fmt.Sprintf("          %-10s", "fence"), text)
 }
 
 // armedUnknown returns the names of the nodes for which it is unknown whether they are armed.
@@ -74,7 +74,7 @@ func (p *printer) fence() {
 	}
 	text := "HA " + cmp.Or(h.State, "state unknown")
 	if len(armed) > 0 {
-		text += "; would reset without quorum: " + strings.Join(armed, " ")
+		text += "; would be fenced without quorum: " + strings.Join(armed, " ")
 	}
 	if len(unknown) > 0 {
 		text += "; unknown: " + strings.Join(unknown, " ")
@@ -87,7 +87,7 @@ func (p *printer) fence() {
 		}
 		line := "counts down"
 		if n.Reset != nil {
-			line = "resets in " + until(*n.Reset)
+			line = "will be fenced in " + until(*n.Reset)
 		}
 		if n.Deadline != nil && *n.Deadline > 0 {
 			line += ", repair within " + units.Whole(n.Deadline.Duration().Truncate(time.Second))

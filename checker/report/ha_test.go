@@ -20,8 +20,8 @@ func TestResetCostUnknown(t *testing.T) {
 		absent    string
 	}{
 		{"no node is armed", checker.No, checker.ResetCost{Complete: true}, "are not armed", "unknown"},
-		{"armed nodes unknown", checker.Unknown, checker.ResetCost{}, "whether these nodes are armed and would reset: b1", "are not armed"},
-		{"guests unknown", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}}, "(the list of guests and services is incomplete)", "are not armed"},
+		{"armed nodes unknown", checker.Unknown, checker.ResetCost{}, "whether these nodes are armed and would be fenced: b1", "are not armed"},
+		{"guests unknown", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}}, "(the list of guests is incomplete)", "are not armed"},
 		{"guests known", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}, Guests: 2, Complete: true}, "guests on them: 2", "incomplete"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

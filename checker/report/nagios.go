@@ -148,7 +148,7 @@ func resets(r *checker.Report) string {
 		return "."
 	}
 
-	return fmt.Sprintf("; %s may reset in %s.", units.Count(len(cost.Resets), "node"), cost.In)
+	return fmt.Sprintf("; %s may be fenced in %s.", units.Count(len(cost.Resets), "node"), cost.In)
 }
 
 // NoAgent writes the output of a monitoring plug-in for an agent that does not answer. This is critical, because nothing is monitored.

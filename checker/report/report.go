@@ -285,9 +285,9 @@ func quorumText(q checker.Quorum) string {
 		s = "yes"
 		switch {
 		case q.SpareKnown && q.SpareNodes == 0:
-			s += "; no further node may be lost"
+			s += "; no node to spare"
 		case q.SpareKnown:
-			s += fmt.Sprintf("; %s (any %s) may still be lost", units.Count(q.SpareVotes, "vote"), units.Count(q.SpareNodes, "node"))
+			s += fmt.Sprintf("; %s (any %s)", units.Count(q.SpareVotes, "spare vote"), units.Count(q.SpareNodes, "node"))
 		}
 	}
 	s += fmt.Sprintf(" (%d of %d votes, %d needed)", q.Total, q.Expected, q.Needed)

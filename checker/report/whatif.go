@@ -166,7 +166,7 @@ func (a *answerWriter) clusterFacts(state string) (facts []labelled) {
 		text += "; " + units.Count(len(l.Links), "link")
 	}
 	if l.Device != "" {
-		text += "; quorum device " + l.Device
+		text += "; QDevice " + l.Device
 	}
 	if len(l.Options) > 0 {
 		text += "; " + strings.Join(l.Options, ", ")

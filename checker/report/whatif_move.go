@@ -51,7 +51,7 @@ func (a *answerWriter) step(number int, s *whatif.Step) {
 
 	travel := s.Travel
 	if len(s.MustHold) > 0 {
-		travel += "; meanwhile these may not fail: " + someOf(s.MustHold, a.all)
+		travel += "; during the move you depend on: " + someOf(s.MustHold, a.all)
 	}
 	row(s.Blocked, "off", travel)
 

@@ -40,7 +40,7 @@ func Device(r *checker.Report) []DeviceLine {
 		if len(lines) == 1 && len(groups[i]) > 1 {
 			who = "all nodes"
 		}
-		lines[i].Text = fmt.Sprintf("Quorum device %s for %s: %s", r.Device.Host, who, lines[i].Text)
+		lines[i].Text = fmt.Sprintf("QDevice %s for %s: %s", r.Device.Host, who, lines[i].Text)
 
 		answers := own.Path == checker.PathUp || own.Path == checker.PathDegraded
 		if answers && slices.Contains(groups[i], own.NodeRef) {

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
@@ -141,7 +142,7 @@ func shortName(f *checker.NextFailure) string {
 		return fmt.Sprint(f.Links[0])
 	}
 
-	return f.Name
+	return phrase.Element(f.Name)
 }
 
 // markOfFailure returns the mark of a failure, or "" if it needs none.

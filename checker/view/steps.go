@@ -34,14 +34,14 @@ func steps(r *checker.Report) []Step {
 	if r.Quorum.Known {
 		q = fmt.Sprintf("With fewer than %d of %d votes, /etc/pve becomes read-only. Guests keep running.", r.Quorum.Needed, r.Quorum.Expected)
 	}
-	resets := Step{Title: "Nodes reset", When: fmt.Sprintf("after %d to %d s", proxmox.ResetEarliest/time.Second, proxmox.ResetLatest/time.Second)}
+	resets := Step{Title: "Nodes are fenced", When: fmt.Sprintf("after %d to %d s", proxmox.ResetEarliest/time.Second, proxmox.ResetLatest/time.Second)}
 	switch nodes := armed(r); {
 	case !story.NoWatchdog(r) && (r.HA == nil || !r.HA.Known):
 		resets.When, resets.Text = "unknown", "The state of Proxmox VE's HA is unknown."
 	case len(nodes) == 0:
 		resets.When, resets.Text = "never", "HA is not active on any node."
 	default:
-		resets.Text = fmt.Sprintf("%s %s without quorum: HA is active there.", Names(nodes), units.Plural(len(nodes), "resets", "reset"))
+		resets.Text = "Without quorum, " + Names(nodes) + " will be fenced: HA is active there."
 	}
 	worst := r.Margin.WorstGap.Duration()
 	first := Step{Title: "Packets stop", When: "0 s", Text: "Or they arrive late."}
@@ -69,7 +69,7 @@ func happening(r *checker.Report, o *story.Cut) []Step {
 		{Title: "The token is lost", When: "in " + units.Time(token), Text: "All nodes wait while the ring forms again."},
 		{Title: "Membership changes", When: "in " + units.Time(members), Text: fmt.Sprintf("The cluster becomes %d parts.", len(o.Partitions))},
 		{Title: "Quorum is decided", When: "in " + units.Time(members), Text: quorumText(o)},
-		{Title: "Nodes reset", When: "unknown", Text: "The state of Proxmox VE's HA is unknown."},
+		{Title: "Nodes are fenced", When: "unknown", Text: "The state of Proxmox VE's HA is unknown."},
 	}
 	if !o.Transitive {
 		out[0].Text = "Some nodes cannot reach each other."
@@ -94,7 +94,7 @@ func happening(r *checker.Report, o *story.Cut) []Step {
 	last := &out[4]
 	switch t := o.ResetCost; {
 	case o.Resets != story.ResetsExpected && len(o.Undecided) > 0 && r.HA != nil:
-		last.Text = "Nodes with active HA reset if they lose quorum."
+		last.Text = "Nodes with active HA will be fenced if they lose quorum."
 	case o.Resets == story.ResetsUnknown && !story.NoWatchdog(r):
 	case o.Resets != story.ResetsExpected:
 		last.When, last.Text = "never", "HA is not active on any node that loses quorum."
@@ -104,8 +104,7 @@ func happening(r *checker.Report, o *story.Cut) []Step {
 			last.When = "in " + story.Countdown(t.In)
 		}
 		if t.Complete {
-			last.Text += fmt.Sprintf(": %d %s, %d HA %s elsewhere", t.Guests, units.Plural(t.Guests, "guest goes down", "guests go down"),
-				t.Restarts, units.Plural(t.Restarts, "service starts again", "services start again"))
+			last.Text += fmt.Sprintf(": %d %s down, HA restarts %d", t.Guests, units.Plural(t.Guests, "guest goes", "guests go"), t.Restarts)
 		}
 		last.Text += "."
 	}
@@ -129,7 +128,7 @@ func quorumText(o *story.Cut) string {
 	case !o.Transitive:
 		return "Any node may lose it: the ring cannot agree on its members."
 	case len(o.Undecided) > 0:
-		return "The quorum device decides about " + Names(o.Undecided) + "."
+		return "The QDevice decides about " + Names(o.Undecided) + "."
 	case len(o.Loses) == 0:
 		return "Every side keeps it. That is a split brain, and guests may run twice."
 	}

@@ -46,19 +46,19 @@ func TestAnswer(t *testing.T) {
 			stand(checker.NotSafe, checker.GroundNoQuorum, "atlas has no quorum")(r)
 		}), view.Critical, "Not safe. atlas has no quorum."},
 		{"split, seen by the larger part", report(checkertest.Split, 5, none), view.Critical,
-			"Not safe. The cluster has split. b1 and b2 probably have no quorum and reset in 51 to 61 s."},
+			"Not safe. The cluster has split. b1 and b2 probably have no quorum and will be fenced in 51 to 61 s."},
 		{"split in halves", report(checkertest.Split, 4, none), view.Critical,
-			"Not safe. a1 has no quorum and resets in 51 to 61 s. To prevent that, restore its network within 41 s."},
+			"Not safe. a1 has no quorum and will be fenced in 51 to 61 s. To prevent that, restore its network within 41 s."},
 		{"about to split", report(checkertest.Split, 5, func(r *checker.Report) {
 			stand(checker.NotSafe, checker.GroundSplit, "b1 and b2 are about to lose quorum")(r)
 			r.Outcome.Happened, r.Outcome.MembershipIn = false, checker.Seconds(5200*time.Millisecond)
 			r.Outcome.Partitions[1].Certain = true
-		}), view.Critical, "Not safe. b1 and b2 are about to lose quorum. If this lasts another 5.2 s, b1 and b2 lose quorum and reset in 51 to 61 s."},
+		}), view.Critical, "Not safe. b1 and b2 are about to lose quorum. If this lasts another 5.2 s, b1 and b2 lose quorum and will be fenced in 51 to 61 s."},
 		{"the device decides", report(checkertest.Split, 5, func(r *checker.Report) {
 			o := r.Outcome
 			o.Undecided, o.Loses, o.ResetCost = o.Loses, nil, nil
 			o.Partitions[1].Basis = checker.BasisUnknown
-		}), view.Critical, "Not safe. The cluster has split. b1 and b2 may have lost quorum; the quorum device decides."},
+		}), view.Critical, "Not safe. The cluster has split. b1 and b2 may have lost quorum; the QDevice decides."},
 		{"an older agent: both parts will keep quorum", report(checkertest.Split, 5, func(r *checker.Report) {
 			r.Standing, r.Outcome.Happened, r.Outcome.Loses = nil, false, nil
 		}), view.Critical, "Not safe. The cluster is about to split. Every side keeps quorum"},
@@ -84,11 +84,11 @@ func TestNextFailures(t *testing.T) {
 	}
 
 	want := []string{
-		"critical|Link 1|failing now|Site b loses quorum and resets; site a keeps quorum with 3 of 5 votes." +
+		"critical|Link 1|failing now|Site b loses quorum and is fenced; site a keeps quorum with 3 of 5 votes." +
 			"|8 guests go down; HA manages 6 of them.|All nodes keep quorum with 5 of 5 votes.",
 		"warning|Link 0|",
-		"warning|Any one node||The others keep quorum only while a failing link holds.|4 guests go down; HA manages 3 of them.|",
-		"|Site a||No node keeps quorum (2 of 5 votes, 3 needed), and site b resets.|20 guests go down, and none restarts.|",
+		"warning|Any one node||The others keep quorum, but only over a link that loses packets.|4 guests go down; HA manages 3 of them.|",
+		"|Site a||No node keeps quorum (2 of 5 votes, 3 needed), and site b is fenced.|20 guests go down, and none restarts.|",
 		"|Site b||The others keep quorum with 3 of 5 votes.|8 guests go down; HA manages 6 of them.|",
 	}
 	for _, row := range want {
@@ -103,8 +103,8 @@ func TestNextFailures(t *testing.T) {
 
 func TestSteps(t *testing.T) {
 	for state, want := range map[checkertest.State]string{
-		checkertest.Healthy: "Packets stop 0 s 25%; The token is lost after 3.00 s 0%; Membership changes after 6.60 s 0%; Quorum is decided after 6.60 s 0%; Nodes reset after 60 to 70 s 0%",
-		checkertest.Split:   "Packets stopped 10.0 s ago 100%; The token was lost  100%; Membership changed  100%; Quorum was decided  13%; Nodes reset in 51 to 61 s 0%",
+		checkertest.Healthy: "Packets stop 0 s 25%; The token is lost after 3.00 s 0%; Membership changes after 6.60 s 0%; Quorum is decided after 6.60 s 0%; Nodes are fenced after 60 to 70 s 0%",
+		checkertest.Split:   "Packets stopped 10.0 s ago 100%; The token was lost  100%; Membership changed  100%; Quorum was decided  13%; Nodes are fenced in 51 to 61 s 0%",
 	} {
 		var got []string
 		for _, s := range view.New(checkertest.Report(at, state, 5, 2)).Steps {
@@ -135,7 +135,7 @@ func TestMatrix(t *testing.T) {
 }
 
 func TestSentence(t *testing.T) {
-	for clause, want := range map[string]string{"": "", "the line is down": "The line is down.", "a1 resets": "a1 resets.", "Done.": "Done."} {
+	for clause, want := range map[string]string{"": "", "the line is down": "The line is down.", "a1 is fenced": "a1 is fenced.", "Done.": "Done."} {
 		if got := view.Sentence(clause); got != want {
 			t.Errorf("%q: %q, want %q", clause, got, want)
 		}

@@ -18,7 +18,7 @@ func TestWhatIf(t *testing.T) {
 	})
 	for query, want := range map[string][]string{
 		"":                                   {"What if?", `href="whatif?fail=site&#43;b"`},
-		"fail=site+b":                        {"If this fails: site b", "NO QUORUM (2 votes, 3 needed); a1 a2 reset."},
+		"fail=site+b":                        {"If this fails: site b", "NO QUORUM (2 votes, 3 needed); a1 a2 are fenced."},
 		"fail=site+b&device=192.0.2.9":       {"current: NO QUORUM", "changed: The others keep quorum"},
 		"token=8000":                         {"Effective token timeout", "8.25 s", "The same nodes keep quorum", "the cluster waits 18.1 s in place of"},
 		"device=192.0.2.9":                   {"less harmful, and none more.", `class="changed"`, "<b>better:</b>", "now none"},

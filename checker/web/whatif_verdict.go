@@ -124,7 +124,7 @@ func (q question) Consequences() (sentences []string) {
 	}
 
 	if now.Failures[i].Impact > whatif.Freeze {
-		sentences = append(sentences, "`quorumwatch plan` proposes votes, links or a quorum device that would prevent the loss of quorum.")
+		sentences = append(sentences, "`quorumwatch plan` proposes votes, links or a QDevice that would prevent the loss of quorum.")
 	}
 
 	return sentences
@@ -133,12 +133,12 @@ func (q question) Consequences() (sentences []string) {
 // mayReset says which nodes of a ring that does not settle would reset if it expels them for a minute.
 func (q question) mayReset(nodes []string) string {
 	if story.NoWatchdog(q.Report) {
-		return "none resets, because there is no watchdog"
+		return "none is fenced, because there is no watchdog"
 	}
 
 	ha := q.Report.HA
 	if ha == nil || !ha.Known {
-		return "nodes with active HA may reset"
+		return "nodes with active HA may be fenced"
 	}
 
 	var armed []checker.NodeRef
@@ -148,10 +148,10 @@ func (q question) mayReset(nodes []string) string {
 		}
 	}
 	if len(armed) == 0 {
-		return "none resets, because HA is not active"
+		return "none is fenced, because HA is not active"
 	}
 
-	return view.Names(armed) + " may reset"
+	return view.Names(armed) + " may be fenced"
 }
 
 // Planned returns the query that asks preflight about the selected failure, or "" if there is none.

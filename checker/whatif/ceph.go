@@ -189,7 +189,7 @@ func (c *Ceph) String() string {
 		case m.Node != "":
 			places = append(places, m.Node)
 		case m.WithDevice:
-			places = append(places, "the quorum device's server")
+			places = append(places, "the QDevice's server")
 		default:
 			places = append(places, m.Name+" (assumed to be at a separate site)")
 		}

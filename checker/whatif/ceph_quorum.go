@@ -72,7 +72,7 @@ func (l *layout) cephAfter(w *connectivity, nodes uint64) cephResult {
 		without := *w
 		without.device = false
 		if l.cephAfter(&without, nodes).quorum != CephKept {
-			return cephResult{CephUndecided, "; but Ceph needs the monitor on the quorum device's server, which seems to be at this site"}
+			return cephResult{CephUndecided, "; but Ceph needs the monitor on the QDevice's server, which seems to be at this site"}
 		}
 	}
 

@@ -19,7 +19,7 @@ func TestPlaceMonitors(t *testing.T) {
 		"[global]\nmon_host = n1.example.org 192.0.2.2":     "monitors on n1 and n2",
 		"[global]\nmon_host = 10.1.0.1 10.1.0.2":            "monitors on n1 and n2, in the network of link 1",
 		"[global]\nmon_host = 10.1.0.1 10.0.0.2":            "monitors on n1 and n2",
-		"[global]\nmon_host = n1 n2 10.9.0.1":               "monitors on n1, n2 and the quorum device's server",
+		"[global]\nmon_host = n1 n2 10.9.0.1":               "monitors on n1, n2 and the QDevice's server",
 		"[global]\nmon_host = n1 n2 10.9.0.2":               "monitors on n1, n2 and 10.9.0.2 (assumed to be at a separate site)",
 		"[global]\nmon_host = n1 n2 10.8.0.1 10.8.0.2 10.8": "Ceph's quorum is not examined: no node is known for monitors 10.8.0.1, 10.8.0.2 and 10.8",
 		"[global]\nmon_host = n1 10.8.0.2":                  "Ceph's quorum is not examined: no node is known for monitor 10.8.0.2",

@@ -240,7 +240,7 @@ func (c Cluster) withDevice(text string) (Cluster, error) {
 	edits := []corosync.Edit{{Key: "quorum.device"}}
 	if text == NoDevice {
 		if c.Quorum.Device == nil {
-			return c, refuse("", "--no-qdevice: the cluster has no quorum device")
+			return c, refuse("", "--no-qdevice: the cluster has no QDevice")
 		}
 		c.DeviceSite = ""
 	} else {

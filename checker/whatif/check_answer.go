@@ -145,7 +145,7 @@ func (c *check) stepsWithoutCure() []NextStep {
 	return []NextStep{
 		{Text: repair},
 		{Text: "otherwise: one cluster per site with replication or backups between them, " +
-			"or only a quorum device at the other site, which the token does not pass"},
+			"or only a QDevice at the other site, which the token does not pass"},
 	}
 }
 

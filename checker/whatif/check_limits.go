@@ -34,7 +34,7 @@ func (c *check) limits() {
 		c.weak(Limit{Name: LimitLinks, Status: Warn, Text: units.Count(len(last.Layout.Links), "link")}, "shorter knet_ping_timeout, or a longer token"),
 		c.weak(Limit{Name: LimitVotes, Status: Fail, Text: fmt.Sprintf("no single failure costs all nodes their quorum; %d of %d nodes may be lost at once",
 			last.Layout.SpareNodes, len(c.Cluster.Nodes))},
-			"a quorum device at a third site, or a third site with votes"),
+			"a QDevice at a third site, or a third site with votes"),
 		c.weak(fence, "fewer nodes, or a shorter token"),
 		c.config(),
 	}

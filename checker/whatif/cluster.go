@@ -263,7 +263,7 @@ func (c *Cluster) check() error {
 	case errors.Is(err, votequorum.ErrTieBreakerLMS):
 		return refuse("add wait_for_all, or remove one of the two", "%v: votequorum refuses to start", err)
 	case errors.Is(err, votequorum.ErrDeviceVotesUnknown), errors.Is(err, votequorum.ErrDeviceVotesHigh):
-		return refuse("set quorum.device.votes, and remove quorum.expected_votes; --qdevice sets up the quorum device again, with votes",
+		return refuse("set quorum.device.votes, and remove quorum.expected_votes; --qdevice sets up the QDevice again, with votes",
 			"%v: votequorum refuses to start", err)
 	case err != nil:
 		return refuse("remove one of the two", "%v: votequorum refuses to start", err)

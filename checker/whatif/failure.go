@@ -231,15 +231,12 @@ func (f *Failure) then(impact Impact, other string) {
 
 // text returns the impact in words. If a node fails, the others are counted instead of named, so that equal failures have equal texts.
 func (l *layout) text(f *Failure, parts []part, armed []string) string {
-	who := func(nodes []string, verb string) string {
+	who := func(nodes []string, singular, plural string) string {
 		n, named := len(nodes), strings.Join(nodes, " ")
 		if n > 4 || f.Kind == NodeDown || f.Kind == NodeCutOff {
 			named = units.Count(n, "node")
 		}
-		if n == 1 {
-			verb += "s"
-		}
-		return named + " " + verb
+		return named + " " + units.Plural(n, singular, plural)
 	}
 	spare, losers := "; then "+units.Count(f.Spare, "more node")+" may fail", ""
 	if f.Spare == 0 {
@@ -247,10 +244,10 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 	}
 	resets := func(name string) bool { return armed == nil || slices.Contains(armed, name) }
 	if reset := slices.DeleteFunc(slices.Clone(f.Lose), func(name string) bool { return !resets(name) }); len(reset) > 0 {
-		losers = "; " + who(reset, "reset")
+		losers = "; " + who(reset, "is fenced", "are fenced")
 	}
 	if unarmed := slices.DeleteFunc(slices.Clone(f.Lose), resets); len(unarmed) > 0 {
-		losers += "; " + who(unarmed, "run") + " on without quorum"
+		losers += "; " + who(unarmed, "keeps", "keep") + " running without quorum"
 	}
 	switch f.Impact {
 	case Nothing:
@@ -263,7 +260,7 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 	case Freeze:
 		return "the others keep quorum, after " + units.Time(l.Timeouts.Membership()) + spare
 	case Partial:
-		return who(f.Keep, "keep") + " quorum" + losers
+		return who(f.Keep, "keeps", "keep") + " quorum" + losers
 	case Unstable:
 		if l.Present != nil && len(l.Present.Down) > 0 {
 			return "THE RING MAY NOT SETTLE: some nodes reach each other only through others"

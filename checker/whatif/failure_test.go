@@ -223,13 +223,13 @@ func TestNotes(t *testing.T) {
 	inB := planned(t, "a:2,b:2", 2, Changes{Device: "w"})
 	inB.DeviceSite = "b"
 	for want, c := range map[string]Cluster{
-		"pvecm sets up a quorum device with lms only when": planned(t, "a:3,b:2", 2, Changes{Device: "w"}),
-		"`votes: 5` must be written by hand":               planned(t, "a:3,b:2", 2, Changes{Votes: []string{"a1=2"}, Device: "w"}),
-		"the quorum device is at site b":                   inB,
-		"a new membership may take 56.6 s":                 planned(t, "a:8,b:8", 2, Changes{Device: "w", Set: []string{"totem.token_coefficient=650"}}),
-		"last_man_standing: ":                              planned(t, "a:4", 2, Changes{Set: []string{"quorum.last_man_standing=1"}}),
-		"auto_tie_breaker is ignored: an odd sum of ":      planned(t, "a:3,b:2", 2, Changes{Set: []string{"quorum.auto_tie_breaker=1"}}),
-		"names no quorum provider":                         planned(t, "a:3", 2, Changes{Set: []string{"quorum.provider="}}),
+		"pvecm sets up a QDevice with lms only when":  planned(t, "a:3,b:2", 2, Changes{Device: "w"}),
+		"`votes: 5` must be written by hand":          planned(t, "a:3,b:2", 2, Changes{Votes: []string{"a1=2"}, Device: "w"}),
+		"the QDevice is at site b":                    inB,
+		"a new membership may take 56.6 s":            planned(t, "a:8,b:8", 2, Changes{Device: "w", Set: []string{"totem.token_coefficient=650"}}),
+		"last_man_standing: ":                         planned(t, "a:4", 2, Changes{Set: []string{"quorum.last_man_standing=1"}}),
+		"auto_tie_breaker is ignored: an odd sum of ": planned(t, "a:3,b:2", 2, Changes{Set: []string{"quorum.auto_tie_breaker=1"}}),
+		"names no quorum provider":                    planned(t, "a:3", 2, Changes{Set: []string{"quorum.provider="}}),
 	} {
 		if s := failed(t, c); !slices.ContainsFunc(s.Notes, func(n string) bool { return strings.Contains(n, want) }) {
 			t.Errorf("no %q in %q", want, s.Notes)
@@ -317,7 +317,7 @@ func TestRefused(t *testing.T) {
 		"--votes a1=-1":                       with(Changes{Votes: []string{"a1=-1"}}),
 		"is not NODE=N":                       with(Changes{Votes: []string{"a1"}}),
 		"quorum.device and last_man_standing": with(Changes{Device: "w", Set: []string{"quorum.last_man_standing=1"}}),
-		"has no quorum device":                with(Changes{Device: NoDevice}),
+		"has no QDevice":                      with(Changes{Device: NoDevice}),
 		"need wait_for_all":                   with(Changes{Set: []string{"quorum.auto_tie_breaker=1", "quorum.last_man_standing=1"}}),
 		"ffsplit needs one vote":              with(Changes{Votes: []string{"a1=2"}, Device: "w:ffsplit"}),
 		`"NaN" is not a ratio`:                assume(Network{Loss: []string{"NaN"}}),

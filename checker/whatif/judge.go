@@ -79,7 +79,7 @@ func Judge(in Input) (*Report, error) {
 	}
 	last := r.Last()
 	if c := last.cluster; c.DeviceSite != "" && c.Quorum.Device == nil {
-		return nil, refuse("--qdevice HOST sets one up", "--qdevice-site %s, but there is no quorum device", c.DeviceSite)
+		return nil, refuse("--qdevice HOST sets one up", "--qdevice-site %s, but there is no QDevice", c.DeviceSite)
 	}
 	if err := in.checkAssumptions(r.Settings); err != nil {
 		return nil, err
@@ -167,7 +167,7 @@ func (in *Input) checkAssumptions(settings []Setting) error {
 			if !slices.ContainsFunc(settings, func(s Setting) bool { return s.cluster.node(name) != nil }) {
 				hint := "the nodes are " + in.Cluster.nodeNames()
 				if flag == "--down" {
-					hint += "; link0 is a link, and qdevice the quorum device"
+					hint += "; link0 is a link, and qdevice the QDevice"
 				}
 				return refuse(hint, "%s: no node is named %q", flag, name)
 			}
@@ -317,11 +317,11 @@ func (j *judge) resets(c *Cluster) string {
 	}
 	switch {
 	case j.Armed == nil:
-		return who + " resets nodes that lose quorum"
+		return who + " fences nodes that lose quorum"
 	case len(j.Armed) == 0:
-		return "nothing resets nodes that lose quorum"
+		return "nothing fences nodes that lose quorum"
 	}
-	return who + " resets " + strings.Join(c.named(j.Armed), " ")
+	return who + " fences " + strings.Join(c.named(j.Armed), " ")
 }
 
 // expect returns how often the token is expected to be lost, or nil if there is no basis for that.

@@ -161,18 +161,18 @@ func (l *layout) notes() []string {
 		return out
 	}
 	if l.DeviceSite != "" {
-		add("the quorum device is at site %s, and is lost together with it", l.DeviceSite)
+		add("the QDevice is at site %s, and is lost together with it", l.DeviceSite)
 	}
 	if d.Algorithm == votequorum.LMS {
 		with, without := l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), true), l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), false)
-		add("pvecm sets up a quorum device with lms only when forced. If the device fails, %s may be lost instead of %d",
+		add("pvecm sets up a QDevice with lms only when forced. If the device fails, %s may be lost instead of %d",
 			units.Count(without.Nodes, "node"), with.Nodes)
 	}
 	if uneven := slices.ContainsFunc(l.Nodes, func(n model.Node) bool { return l.quorum.NodeVotes[n.ID] != 1 }); d.Algorithm == votequorum.LMS && (uneven || l.quorum.ExpectedVotes > 0) {
 		add("`votes: %d` must be written by hand into quorum.device: pvecm writes none with lms, and Corosync would not start", d.Votes)
 	}
 	if wait := l.Timeouts.Membership() + d.SyncTimeout; d.SyncTimeout > 0 && wait > proxmox.SafeFreeze {
-		add("while the quorum device's server does not answer, a new membership may take %s: then the watchdogs expire", units.Time(wait))
+		add("while the QDevice's server does not answer, a new membership may take %s: then the watchdogs expire", units.Time(wait))
 	}
 	return out
 }

@@ -205,7 +205,7 @@ func (r *route) remedies() []candidate {
 		name := r.Nodes[r.moves[0].node].Name
 		out = append(out, candidate{Changes: Changes{Votes: []string{name + "=2"}}, text: "a second vote for " + name})
 	} else if d.Algorithm != votequorum.LMS {
-		text := "the algorithm lms for the quorum device, which then may not fail while a node is off"
+		text := "the algorithm lms for the QDevice, which then must not fail while a node is off"
 		out = append(out, candidate{Changes: Changes{Device: d.Host + ":lms"}, text: text})
 	}
 
@@ -244,6 +244,6 @@ func (r *Report) concludeMove() {
 	default:
 		r.Answer = Bad
 		r.Next = append(r.Next, "none of the tested changes makes the move safe: make the marked steps in one maintenance window, "+
-			"with HA disarmed, so that a failure resets no node")
+			"with HA disarmed, so that a failure fences no node")
 	}
 }

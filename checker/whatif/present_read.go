@@ -45,7 +45,7 @@ func (c *Cluster) TakeDown(text string) error {
 
 	switch {
 	case isDevice && c.Quorum.Device == nil:
-		return refuse("--down is about the cluster before any change", "--down %s: the cluster has no quorum device", text)
+		return refuse("--down is about the cluster before any change", "--down %s: the cluster has no QDevice", text)
 	case isDevice:
 		present.NoDevice = slices.Concat(present.NoDevice, from)
 	case c.LinkIndex(link) < 0:

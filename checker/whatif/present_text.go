@@ -34,13 +34,13 @@ func (l *layout) faultWords() (faults []string) {
 	switch without := l.whole.noDevice & members; {
 	case !l.whole.device || without == 0:
 	case without == members:
-		faults = append(faults, "no node has the quorum device")
+		faults = append(faults, "no node has the QDevice")
 	default:
-		faults = append(faults, l.subject(without, "does", "do")+" not have the quorum device")
+		faults = append(faults, l.subject(without, "does", "do")+" not have the QDevice")
 	}
 
 	if failing := l.faults.heuristicsFail & members &^ l.whole.noDevice; l.whole.device && failing != 0 {
-		faults = append(faults, l.subject(failing, "fails", "fail")+" the heuristics of the quorum device")
+		faults = append(faults, l.subject(failing, "fails", "fail")+" the heuristics of the QDevice")
 	}
 
 	for _, m := range l.Ceph.down() {
@@ -202,7 +202,7 @@ func (l *layout) missingWords() (missing []string) {
 	}
 
 	if unknown := l.faults.deviceUnknown & l.running(&l.whole); unknown != 0 && l.whole.device {
-		missing = append(missing, "it is unknown whether "+l.subject(unknown, "reaches", "reach")+" the quorum device")
+		missing = append(missing, "it is unknown whether "+l.subject(unknown, "reaches", "reach")+" the QDevice")
 	}
 
 	return missing
@@ -214,7 +214,7 @@ func (l *layout) stateWords(source string) string {
 
 	working := "all nodes and links work"
 	if l.whole.device {
-		working = "all nodes, all links and the quorum device work"
+		working = "all nodes, all links and the QDevice work"
 	}
 
 	switch {

@@ -247,7 +247,7 @@ func (c *Cluster) layouts() []candidate {
 		out = append(out, set("a sync_timeout that SBD trusts", fmt.Sprintf("quorum.device.sync_timeout=%d", c.Watchdog.Milliseconds())))
 	}
 	// votequorum refuses most options in combination with it
-	device := candidate{Changes: Changes{Device: "HOST", Set: quorumOptions(c.Conf)}, text: "a quorum device at a separate site"}
+	device := candidate{Changes: Changes{Device: "HOST", Set: quorumOptions(c.Conf)}, text: "a QDevice at a separate site"}
 	if c.Quorum.Device == nil {
 		if sites := c.sites(); len(c.Nodes)%2 != 0 && len(sites) > 1 { // pvecm sets up a device only for an even number of nodes
 			count := map[string]int{}
@@ -260,7 +260,7 @@ func (c *Cluster) layouts() []candidate {
 		out = append(out, device)
 	}
 	if c.Quorum.Device != nil && c.DeviceSite != "" {
-		out = append(out, candidate{Changes: Changes{DeviceApart: true}, text: "the quorum device's server at a separate site"})
+		out = append(out, candidate{Changes: Changes{DeviceApart: true}, text: "the QDevice's server at a separate site"})
 	}
 	if len(c.Links) == 1 {
 		second := candidate{Changes: Changes{Links: 2}, text: "a second link, over other switches and another route, without migrations and guests on it"}

@@ -23,7 +23,7 @@ func (l *layout) sentences(p *prediction, armed, armedUnknown uint64) string {
 		add("no node keeps quorum (%d of %d votes, %d needed)%s",
 			best.Votes, best.Expected, best.Needed, l.resets(p.loses, armed, armedUnknown))
 	case p.loses != 0 && p.loses&^armed == 0:
-		add("%s", l.subject(p.loses, "loses quorum and resets", "lose quorum and reset"))
+		add("%s", l.subject(p.loses, "loses quorum and is fenced", "lose quorum and are fenced"))
 	case p.loses != 0:
 		add("%s quorum%s", l.subject(p.loses, "loses", "lose"), l.resets(p.loses, armed, armedUnknown))
 	}
@@ -33,9 +33,9 @@ func (l *layout) sentences(p *prediction, armed, armedUnknown uint64) string {
 	case p.doubt == DoubtRing:
 		add("some nodes reach each other only through others: the ring may not settle, and any node may lose quorum")
 	case p.certain && p.loses == 0:
-		add("the cluster splits, and the quorum device decides which side keeps quorum")
+		add("the cluster splits, and the QDevice decides which side keeps quorum")
 	default:
-		add("the quorum device decides whether %s quorum", l.subject(p.undecided, "keeps", "keep"))
+		add("the QDevice decides whether %s quorum", l.subject(p.undecided, "keeps", "keep"))
 	}
 
 	if p.keeps != 0 {
@@ -63,16 +63,16 @@ func (l *layout) keepers(p *prediction) string {
 	case len(quorate) > 1:
 		return "the cluster splits, and each side keeps quorum: guests may run twice"
 	case p.doubt == DoubtDeviceSite:
-		return who + " quorum only if the quorum device survives, but its round trips suggest that it is at this site"
+		return who + " quorum only if the QDevice survives, but its round trips suggest that it is at this site"
 	case p.doubt == DoubtFailing:
-		return who + " quorum only while a failing link holds"
+		return who + " quorum, but only over a link that loses packets"
 	case p.doubt == DoubtUnobserved:
 		return who + " quorum only if a link works that no agent measures"
 	}
 
 	text := fmt.Sprintf("%s quorum with %d of %d votes", who, quorate[0].Votes, quorate[0].Expected)
 	if quorate[0].Device && quorate[0].Decisive {
-		text += ", through the quorum device"
+		text += ", through the QDevice"
 	}
 
 	return text
@@ -82,12 +82,12 @@ func (l *layout) keepers(p *prediction) string {
 func (l *layout) resets(loses, armed, armedUnknown uint64) string {
 	switch {
 	case loses&armed != 0:
-		return ", and " + l.subject(loses&armed, "resets", "reset")
+		return ", and " + l.subject(loses&armed, "is fenced", "are fenced")
 	case loses&armedUnknown != 0:
 		return ""
 	}
 
-	return ", but no node resets"
+	return ", but no node is fenced"
 }
 
 // subject names some nodes, with the form of a verb that fits: "site north loses", "n1 and n2 lose", "7 nodes lose".

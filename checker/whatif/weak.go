@@ -71,7 +71,7 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 		// quorum_is_suspect_qdevice_timing).
 		if d, watchdog := s.cluster.Quorum.Device, s.cluster.Watchdog; watchdog > 0 && d != nil && d.SyncTimeout.Truncate(time.Second) > watchdog {
 			out = append(out, WeakPoint{Limit: LimitFence, Name: "SBD", harm: float64(Stopped), cases: 1, layout: true,
-				Text: fmt.Sprintf("SBD does not trust a quorum device with a sync_timeout of %s, "+
+				Text: fmt.Sprintf("SBD does not trust a QDevice with a sync_timeout of %s, "+
 					"longer than its watchdog's %s: every node is treated as having no quorum", units.Round(d.SyncTimeout), units.Round(watchdog))})
 		}
 	}
@@ -100,9 +100,9 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 	out = append(out, cephWeakPoints(failures)...)
 	token, freeze := s.Timers.Token.Duration(), s.Timers.Freeze.Duration()
 	if freeze > proxmox.MostFreeze && j.fenced() {
-		why := fmt.Sprintf("more than the recommended %s; above %s healthy nodes may reset", units.Round(proxmox.MostFreeze), units.Round(proxmox.SafeFreeze))
+		why := fmt.Sprintf("more than the recommended %s; above %s healthy nodes may be fenced", units.Round(proxmox.MostFreeze), units.Round(proxmox.SafeFreeze))
 		if freeze > proxmox.SafeFreeze {
-			why = "nodes that keep quorum may reset, too"
+			why = "nodes that keep quorum may be fenced, too"
 		}
 		add(LimitFence, longFreeze, freeze.Seconds(), "a failure stops the cluster for %s: %s", units.Time(freeze), why)
 	}

@@ -30,7 +30,7 @@ the same as in 'quorumwatch top'. The web page is at http://127.0.0.1:8412, and 
 at /nodes/b1/.`,
 		Example: `  quorumwatch demo
   quorumwatch demo --node b1                    # the view of the site that is cut off
-  quorumwatch demo --device                     # two sites and a quorum device
+  quorumwatch demo --device                     # two sites and a QDevice
   quorumwatch demo --for 30s --plain            # lines instead of a screen, for half a minute`,
 		Args: arguments(cobra.NoArgs),
 	}
@@ -38,7 +38,7 @@ at /nodes/b1/.`,
 	flags.StringVar(&c.Node, "node", "a1", "`name` of the node whose view is shown: a1, a2, b1, b2 or c1")
 	flags.StringSliceVar(&c.Listen, "listen", []string{"127.0.0.1:8412"}, "`addresses` to serve reports and metrics on; empty: none")
 	flags.DurationVar(&length, "for", 0, "stop after this `time` (default: run until Ctrl-C)")
-	flags.BoolVar(&c.Device, "device", false, "show sites a and b with a quorum device in place of site c")
+	flags.BoolVar(&c.Device, "device", false, "show sites a and b with a QDevice in place of site c")
 	flags.BoolVar(&plain, "plain", false, "print changes line by line, as without a terminal")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, cancel := withTimeout(cmd, length)

@@ -109,7 +109,7 @@ func TestExplainOtherForms(t *testing.T) {
 	tier.NoRace(t)
 
 	want, _ := explained(t, []byte(resetLog), false)
-	if !strings.HasPrefix(want, "pve1 was reset") {
+	if !strings.HasPrefix(want, "pve1 was fenced") {
 		t.Fatal(want)
 	}
 

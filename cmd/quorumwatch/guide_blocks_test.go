@@ -175,8 +175,8 @@ func TestGuideBlocks(t *testing.T) {
 		t.Error("a missing paragraph is accepted")
 	}
 
-	b.text = "02:08:15 b1 resets in 58 to 70 s, with 2 of 5 votes"
-	if !b.shows("02:08:16 b1 resets in\n1 min 2 s, with 2 of 5 votes") || b.shows("02:08:15 b1 resets in 58 to 70 s, with 3 of 5 votes") {
+	b.text = "02:08:15 b1 will be fenced in 58 to 70 s, with 2 of 5 votes"
+	if !b.shows("02:08:16 b1 will be fenced in\n1 min 2 s, with 2 of 5 votes") || b.shows("02:08:15 b1 will be fenced in 58 to 70 s, with 3 of 5 votes") {
 		t.Error("times must not count, and votes must")
 	}
 }

@@ -26,14 +26,14 @@ func newPlanCommand(p *process) *cobra.Command {
 		Short: "Evaluate failures and changes of a cluster without any traffic",
 		Long: `plan evaluates failures without sending any traffic. From a corosync.conf, or only from sites and
 numbers of nodes, it computes the effective timers, and for every failure of a node, site, link,
-path between sites or quorum device, alone and two at once, who keeps quorum and who resets. It
+path between sites or QDevice, alone and two at once, who keeps quorum and who is fenced. It
 shows how many nodes may fail, whether the token survives the failure of a link, how often it is
 lost on a lossy network, and whether a failure leaves the HA watchdogs enough time. With a change,
 it compares the current cluster with the changed one. With --move it also judges every state on the
 way, and proposes an order. If the cluster has Ceph, it shows the failures that cost Ceph's quorum.
 
 On a node, and with --agent, the failures start from the present state: the members, links and
-quorum device that work now. Otherwise they start from a healthy cluster. The answer says which.
+QDevice that work now. Otherwise they start from a healthy cluster. The answer says which.
 
 Quorum follows votequorum's own rules; link failures and token losses come from a model of Totem and
 knet. To see all effects of a proposal, append its flags.
@@ -43,7 +43,7 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 		Example: `  quorumwatch plan --site a=pve1,pve2 --site b=pve3,pve4          # this machine's corosync.conf
   quorumwatch plan --healthy --down link0 --down qdevice          # with two assumed faults
   quorumwatch plan --site a:3,b:3 --links 2 --rtt 5ms             # a new cluster
-  quorumwatch plan --site a:3,b:3 --links 2 --qdevice 192.0.2.9   # without and with a quorum device
+  quorumwatch plan --site a:3,b:3 --links 2 --qdevice 192.0.2.9   # without and with a QDevice
   quorumwatch plan --site a:5 --links 2 --move a4:b,a5:b          # in which order?
   quorumwatch plan --config corosync.conf --add-node pve6 --set totem.token_coefficient=125
   quorumwatch plan --site a:2,b:2,c:1 --links 2 --loss 1% --rtt a-b=8ms --rtt /1=20ms`,
@@ -64,8 +64,8 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 	flags.StringArrayVar(&f.Measured, "measured", nil, "take the paths to a site from the answer of check --peer --json: `[site=]file`; repeatable")
 	flags.StringVar(&f.Libknet, "libknet", "", "`version` of libknet, such as 1.25 (default: this machine's if its corosync.conf is used, else a current one)")
 	flags.Uint16Var(&f.guests, "guests", 0, "`number` of running guests on each existing node, for the traffic of pmxcfs (default: the actual ones on a node, else 0)")
-	flags.StringVar(&f.HA, "ha", "", "`nodes` that HA resets when they lose quorum: all, none, or a list (default: as an agent reports, else all)")
-	flags.StringVar(&f.Watchdog, "watchdog", "", "what resets nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: this machine's if its corosync.conf is used, else proxmox)")
+	flags.StringVar(&f.HA, "ha", "", "`nodes` that HA fences when they lose quorum: all, none, or a list (default: as an agent reports, else all)")
+	flags.StringVar(&f.Watchdog, "watchdog", "", "what fences nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: this machine's if its corosync.conf is used, else proxmox)")
 	flags.StringArrayVar(&f.Down, "down", nil,
 		"assume that this `part` is down: a node, link0, link0:NODE, link0:SITE, link0:A-B, qdevice, qdevice:NODE or qdevice:SITE; repeatable")
 	f.agent.register(p, cmd, "take the cluster, its sites and its present state from the agent at this `host` (default: this node's, if one runs)")
@@ -79,9 +79,9 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 	flags.StringArrayVar(&f.Changes.Remove, "remove-node", nil, "remove this `node`")
 	flags.StringArrayVar(&f.Changes.Votes, "votes", nil, "set the votes of a node: `node=n`")
 	flags.IntVar(&f.Changes.Links, "links", 0, "`number` of knet links (default: as configured; 1 without a configuration)")
-	flags.StringVar(&f.Changes.Device, "qdevice", "", "add a quorum device, set up as by pvecm: `host[:algorithm]`")
-	flags.BoolVar(&f.NoDevice, "no-qdevice", false, "remove the quorum device")
-	flags.StringVar(&f.DeviceSite, "qdevice-site", "", "the quorum device's server is at this `site` (default: a separate site)")
+	flags.StringVar(&f.Changes.Device, "qdevice", "", "add a QDevice, set up as by pvecm: `host[:algorithm]`")
+	flags.BoolVar(&f.NoDevice, "no-qdevice", false, "remove the QDevice")
+	flags.StringVar(&f.DeviceSite, "qdevice-site", "", "the QDevice's server is at this `site` (default: a separate site)")
 	flags.StringArrayVar(&f.Changes.Set, "set", nil, setUsage)
 	addShorthands(cmd, planShorthands)
 	flags.BoolVar(&f.Thorough, "thorough", false, "run the model twenty times as long, for more precise figures")

@@ -22,7 +22,7 @@ import (
 )
 
 func newPreflightCommand(p *process) *cobra.Command {
-	cmd := parent("preflight", "Ask whether you may stop a node, a site, a link or the quorum device, or migrate")
+	cmd := parent("preflight", "Ask whether you may stop a node, a site, a link or the QDevice, or migrate")
 	for _, kind := range questions.Kinds() {
 		if kind.Migration {
 			cmd.AddCommand(newMigrateCommand(p, kind))

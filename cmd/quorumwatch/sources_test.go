@@ -213,7 +213,7 @@ func TestEverySource(t *testing.T) {
 		{"preflight stop a2", none, "link 0 (down between a1 and b1)"},
 		{"preflight link 1", none, "link 0 (down between a1 and b1)"},
 		{"preflight site a", none, "no sites are known"},
-		{"preflight device", none, "cluster three has no quorum device"},
+		{"preflight device", none, "cluster three has no QDevice"},
 	} {
 		t.Run(c.line+" on a node", func(t *testing.T) {
 			t.Parallel()

@@ -154,7 +154,7 @@ var corosyncMessages = []Message{
 	{"corosync", WaitsForAll, "Waiting for all cluster members. Current votes: {votes} expected_votes: {expected}",
 		"wait_for_all: no quorum until all nodes have been present at the same time"}, // exec/votequorum.c
 	{"corosync", WaitsForDevice, "waiting for quorum device {device} poll (but maximum for {longest} ms)",
-		"the ring waits for the quorum device"}, // exec/votequorum.c, since 2.3.4
+		"the ring waits for the QDevice"}, // exec/votequorum.c, since 2.3.4
 	{"corosync", DeviceLost, "lost contact with quorum device {device}",
 		"corosync-qdevice on this node does not answer: its vote is missing"}, // exec/votequorum.c
 	{"corosync", ConfigError, "configuration error: {reason}",

@@ -260,7 +260,7 @@ var hostMessages = []Message{
 
 	// The clock.
 	{"chronyd", ClockStepped, "System clock was stepped by {seconds} seconds",
-		"times before and after are not comparable; a step forward by more than a minute makes HA reset the node"}, // local.c
+		"times before and after are not comparable; a step forward by more than a minute makes HA fence the node"}, // local.c
 	{"chronyd", ClockWrong, "System clock wrong by {seconds} seconds",
 		"the clock of this node was wrong"}, // reference.c
 	{"chronyd", ClockStepped, "Backward time jump detected!",

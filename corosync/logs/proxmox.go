@@ -100,29 +100,29 @@ var proxmoxMessages = []Message{
 
 	// The watchdog that HA's daemons feed.
 	{"watchdog-mux", WatchdogWarning, "client (PID {pid}) watchdog is about to expire",
-		"an HA daemon stopped responding: the watchdog is about to expire and reset the node"}, // watchdog-mux.c, since 5.1.2
+		"an HA daemon stopped responding: the watchdog is about to expire and fence the node"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogWarning, "client watchdog is about to expire",
-		"an HA daemon stopped responding: the watchdog is about to expire and reset the node"}, // watchdog-mux.c, 5.0.1 to 5.1.1
+		"an HA daemon stopped responding: the watchdog is about to expire and fence the node"}, // watchdog-mux.c, 5.0.1 to 5.1.1
 	{"watchdog-mux", WatchdogAverted, "client (PID {pid}) watchdog was updated before expiring",
-		"the HA daemon is back: no reset"}, // watchdog-mux.c, since 5.1.2
+		"the HA daemon is back: no fence"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogAverted, "client watchdog was updated before expiring",
-		"the HA daemon is back: no reset"}, // watchdog-mux.c, 5.0.1 to 5.1.1
+		"the HA daemon is back: no fence"}, // watchdog-mux.c, 5.0.1 to 5.1.1
 	{"watchdog-mux", WatchdogExpired, "client (PID {pid}) watchdog expired - disable watchdog updates",
-		"HA resets this node within seconds; nothing can stop that"}, // watchdog-mux.c, since 5.1.2
+		"HA fences this node within seconds; nothing can stop that"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogExpired, "client watchdog expired - disable watchdog updates",
-		"HA resets this node within seconds; nothing can stop that"}, // watchdog-mux.c, up to 5.1.1
+		"HA fences this node within seconds; nothing can stop that"}, // watchdog-mux.c, up to 5.1.1
 	{"watchdog-mux", WatchdogAbandoned, "client (PID {pid}) did not stop watchdog - disable watchdog updates",
-		"an HA daemon died or was killed: the node is reset within seconds, whether it has quorum or not"}, // watchdog-mux.c, since 5.1.2
+		"an HA daemon died or was killed: the node is fenced within seconds, whether it has quorum or not"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogAbandoned, "client did not stop watchdog - disable watchdog updates",
-		"an HA daemon died or was killed: the node is reset within seconds, whether it has quorum or not"}, // watchdog-mux.c, up to 5.1.1
+		"an HA daemon died or was killed: the node is fenced within seconds, whether it has quorum or not"}, // watchdog-mux.c, up to 5.1.1
 	{"watchdog-mux", WatchdogLast, "exit watchdog-mux with active connections",
-		"the last line of many nodes that HA reset"}, // watchdog-mux.c
+		"the last line of many nodes that HA fenced"}, // watchdog-mux.c
 	{"watchdog-mux", WatchdogArmed, "added new client (PID {pid}) to watch",
 		"an HA daemon armed the watchdog"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogDisarmed, "client (PID {pid}) has disconnected cleanly. Removing it gracefully from the watch",
 		"an HA daemon disarmed the watchdog"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogDisarmed, "all watchdog client connections to the multiplexer closed",
-		"HA cannot reset this node now"}, // watchdog-mux.c, since 5.1.2
+		"HA cannot fence this node now"}, // watchdog-mux.c, since 5.1.2
 	{"watchdog-mux", WatchdogOpened, "Watchdog driver '{driver}', version {version}",
 		"the watchdog device was opened, usually at boot"}, // watchdog-mux.c
 	{"watchdog-mux", Routine, "Loading watchdog module '{module}'",
@@ -130,7 +130,7 @@ var proxmoxMessages = []Message{
 	{"watchdog-mux", Routine, "got terminate request",
 		"watchdog-mux shuts down"}, // watchdog-mux.c
 	{"watchdog-mux", WatchdogDisarmed, "clean exit",
-		"watchdog-mux ended without a reset"}, // watchdog-mux.c
+		"watchdog-mux ended without a fence"}, // watchdog-mux.c
 	{"watchdog-mux", WatchdogLast, "watchdog active - unable to restart watchdog-mux",
 		"the watchdog is no longer updated"}, // watchdog-mux.c
 	{"watchdog-mux", WatchdogBusy, "watchdog open: {error}",
@@ -142,15 +142,15 @@ var proxmoxMessages = []Message{
 	{"pve-ha-lrm pve-ha-crm", LockAcquired, "successfully acquired lock '{lock}'",
 		"if the CRM acquired another node's agent lock, that node counts as dead"}, // PVE/HA/Env/PVE2.pm, since 1.0-6
 	{"pve-ha-lrm pve-ha-crm", WatchdogArmed, "watchdog active",
-		"HA can reset this node"}, // PVE/HA/Env/PVE2.pm
+		"HA can fence this node"}, // PVE/HA/Env/PVE2.pm
 	{"pve-ha-lrm pve-ha-crm", WatchdogDisarmed, "watchdog closed (disabled)",
 		"this daemon disarmed the watchdog; the other one may still have it armed"}, // PVE/HA/Env/PVE2.pm
 	{"pve-ha-lrm pve-ha-crm", WatchdogNotFed, "watchdog update failed - {error}",
 		"the watchdog could not be updated"}, // PVE/HA/Env/PVE2.pm
 	{"pve-ha-lrm pve-ha-crm", HASlow, "loop took too long ({seconds} seconds)",
-		"the HA daemon hung, usually in /etc/pve or a storage; the node is reset if that outlasts the watchdog timeout"}, // PVE/HA/Env/PVE2.pm, since 3.3-3
+		"the HA daemon hung, usually in /etc/pve or a storage; the node is fenced if that outlasts the watchdog timeout"}, // PVE/HA/Env/PVE2.pm, since 3.3-3
 	{"pve-ha-lrm pve-ha-crm", HASlow, "loop take too long ({seconds} seconds)",
-		"the HA daemon hung, usually in /etc/pve or a storage; the node is reset if that outlasts the watchdog timeout"}, // PVE/HA/Env/PVE2.pm, older versions
+		"the HA daemon hung, usually in /etc/pve or a storage; the node is fenced if that outlasts the watchdog timeout"}, // PVE/HA/Env/PVE2.pm, older versions
 	{"pve-ha-lrm pve-ha-crm", logkind.NoWatchdog, "ERROR: unable to open watchdog socket - {error}",
 		"watchdog-mux does not run, so this HA daemon ends"}, // PVE/HA/Env/PVE2.pm, through PVE/Daemon.pm
 	{"pve-ha-lrm pve-ha-crm", HASlow, "cluster file system update failed - {error}",
@@ -158,7 +158,7 @@ var proxmoxMessages = []Message{
 	{"pve-ha-lrm pve-ha-crm", WatchdogNotFed, "unable to open watchdog socket - {error}",
 		"watchdog-mux does not run: no HA on this node"}, // PVE/HA/Env/PVE2.pm
 	{"pve-ha-lrm pve-ha-crm", HAStatus, "status change {old} => {new}",
-		"LRM: active can be reset, lost_agent_lock will be, wait_for_agent_lock cannot"}, // PVE/HA/LRM.pm, CRM.pm
+		"LRM: active can be fenced, lost_agent_lock will be, wait_for_agent_lock cannot"}, // PVE/HA/LRM.pm, CRM.pm
 	{"pve-ha-lrm", Shutdown, "got shutdown request with shutdown policy '{policy}'",
 		"the node is shut down or rebooted on purpose"}, // PVE/HA/LRM.pm, since 2.0-7
 	{"pve-ha-lrm", Shutdown, "reboot LRM, stop and freeze all services",
@@ -178,7 +178,7 @@ var proxmoxMessages = []Message{
 	{"pve-ha-lrm", WatchdogDisarmed, "HA disarm requested, releasing agent lock and watchdog",
 		"HA was disarmed on purpose"}, // PVE/HA/LRM.pm, since 5.1.3
 	{"pve-ha-lrm", WatchdogDisarmed, "node had no service configured for {rounds} rounds, going idle.",
-		"no HA guests on this node: it cannot be reset"}, // PVE/HA/LRM.pm, since 3.3-1
+		"no HA guests on this node: it cannot be fenced"}, // PVE/HA/LRM.pm, since 3.3-1
 	{"pve-ha-lrm", Guest, "starting service {service}",
 		"HA starts a guest"}, // PVE/HA/LRM.pm
 	{"pve-ha-lrm", Guest, "stopping service {service}",
@@ -208,7 +208,7 @@ var proxmoxMessages = []Message{
 	{"pve-ha-crm", HANode, "node '{node}': state changed from '{old}' => '{new}'",
 		"unknown: no longer a member; fence, a minute later: its guests are taken over"}, // PVE/HA/NodeStatus.pm
 	{"pve-ha-crm", HATakeover, "fencing: acknowledged - got agent lock for node '{node}'",
-		"the guests of that node are taken over; no proof that it was reset"}, // PVE/HA/NodeStatus.pm, since 1.0-36
+		"the guests of that node are taken over; no proof that it was fenced"}, // PVE/HA/NodeStatus.pm, since 1.0-36
 	{"pve-ha-crm", Guest, "service '{service}': state changed from '{old}' to '{new}'{more}",
 		"HA moves or restarts a guest"}, // PVE/HA/Manager.pm
 	{"pve-ha-crm", HATakeover, "recover service '{service}' from fenced node '{old}' to node '{new}'",

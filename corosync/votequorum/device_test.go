@@ -144,7 +144,7 @@ func divisions(n int) []parts {
 // TestPartly tests the result for a partition in which only some nodes get the vote.
 func TestPartly(t *testing.T) {
 	r := withDevice(4, "ffsplit", nil).SplitReach(votequorum.History{}, parts{{1, 2}, {3, 4}}, func(n uint32) bool { return n == 3 })
-	want := "2 of 5 votes, 3 needed; only [3] get the quorum device's vote and continue"
+	want := "2 of 5 votes, 3 needed; only [3] get the QDevice's vote and continue"
 	if got := r[1]; got.Quorate || got.Reason != want {
 		t.Errorf("%+v, want %q", got, want)
 	}

@@ -43,7 +43,7 @@ func (c Config) Effective() (Config, []string, error) {
 	}
 	err := c.deviceError()
 	if _, refusal := c.deviceAlgorithm(); refusal != "" && err == nil {
-		notes = append(notes, "the quorum device never votes: "+refusal)
+		notes = append(notes, "the QDevice never votes: "+refusal)
 	}
 	return c, notes, err
 }

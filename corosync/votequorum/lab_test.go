@@ -26,14 +26,14 @@ func TestVotequorum(t *testing.T) {
 	tier.Long(t)
 	device := lab.CheckQdevice()
 	if device != nil && os.Getenv("CI") == "true" {
-		t.Fatalf("CI=true, so the quorum device must run: %v", device)
+		t.Fatalf("CI=true, so the QDevice must run: %v", device)
 	}
 	var sum score
 	began := time.Now()
 	for _, p := range plays(every) {
 		t.Run(p.name, func(t *testing.T) {
 			if p.device != nil && device != nil {
-				t.Skipf("no quorum device here: %v", errors.Join(device))
+				t.Skipf("no QDevice here: %v", errors.Join(device))
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 			defer cancel()

@@ -81,7 +81,7 @@ func (c Config) decide(m moment) Result {
 
 const (
 	withoutProvider = "no quorum provider: every partition continues"
-	byMaster        = "the quorum device's master wins"
+	byMaster        = "the QDevice's master wins"
 )
 
 func (r Result) waits() string {
@@ -231,7 +231,7 @@ func (c Config) partialVote(h History, partition []uint32, votes func(uint32) bo
 	}
 	m.device = true
 	if other := c.answer(m); other.Quorate != r.Quorate {
-		r.Reason += fmt.Sprintf("; only %v get the quorum device's vote and continue", with)
+		r.Reason += fmt.Sprintf("; only %v get the QDevice's vote and continue", with)
 	}
 	return r
 }

@@ -49,7 +49,7 @@ func TestOutcome(t *testing.T) {
 		{"device votes here", dev, votequorum.History{}, []uint32{3, 4}, true, true, "3 of 5 votes, 3 needed"},
 		{"device votes there", dev, votequorum.History{}, []uint32{1, 2}, false, false, "2 of 5 votes, 3 needed"},
 		{"last man with lms device", lms, votequorum.History{}, []uint32{3}, true, true, "3 of 5 votes, 3 needed"},
-		{"master wins", master, votequorum.History{}, []uint32{3}, true, true, "the quorum device's master wins"},
+		{"master wins", master, votequorum.History{}, []uint32{3}, true, true, "the QDevice's master wins"},
 		{"sticky threshold", cluster(5), votequorum.History{Quorum: 4, Expected: 5}, []uint32{1, 2, 3}, false, false, "3 of 5 votes, 4 needed"},
 		{"no provider", votequorum.Config{NodeVotes: map[uint32]int{1: 1, 2: 1}}, votequorum.History{}, []uint32{2}, false, true, "no quorum provider: every partition continues"},
 		{"nobody", cluster(3), votequorum.History{}, nil, false, false, "no nodes"},

@@ -1,6 +1,6 @@
 name: device
 about: >
-  Two sites and a quorum device at a third place. Site a loses the device, and then the line between the sites fails:
+  Two sites and a QDevice at a third place. Site a loses the device, and then the line between the sites fails:
   site b keeps quorum, although the tie-breaker prefers a.
 sites:
   - {name: a, nodes: 2}

@@ -39,13 +39,13 @@ groups:
             and on (cluster, node) max by (cluster, node) (quorumwatch_fence_reset_seconds{bound="latest"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }}: the watchdog of {{ $labels.node }} may reset it in {{ $value | printf \"%.0f\" }} s. Do not run pvecm expected"
+          summary: "{{ $labels.cluster }}: the watchdog of {{ $labels.node }} may fence it in {{ $value | printf \"%.0f\" }} s. Do not run pvecm expected"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#cut"
       - alert: QuorumwatchNotSafe
         expr: max by (cluster) (quorumwatch_standing{state="not-safe"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }}: not safe: a node has lost quorum, or is about to lose it or to reset"
+          summary: "{{ $labels.cluster }}: not safe: a node has lost quorum, or is about to lose it or to be fenced"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#quorum"
       # The page shows At risk at once. The minute lets a daemon restart without an alert.
       - alert: QuorumwatchAtRisk
@@ -85,7 +85,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }}: a node cannot get the vote of the quorum device"
+          summary: "{{ $labels.cluster }}: a node cannot get the vote of the QDevice"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/device.md#faults"
       - alert: QuorumwatchAgentDown
         expr: up{job="quorumwatch"} == 0 or on (cluster, instance) time() - quorumwatch_report_timestamp_seconds > 60

@@ -95,7 +95,7 @@ tests:
               summary: "c: receiver ntfy does not accept notifications"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#agent
 
-  - name: a node loses the quorum device; in another cluster a node only has Corosync stopped
+  - name: a node loses the QDevice; in another cluster a node only has Corosync stopped
     interval: 15s
     input_series:
       - {series: 'quorumwatch_device_reachable{cluster="c",instance="a",node="a"}', values: "0x20"}
@@ -108,7 +108,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: critical}
             exp_annotations:
-              summary: "c: a node cannot get the vote of the quorum device"
+              summary: "c: a node cannot get the vote of the QDevice"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/device.md#faults
 
   - name: safe, at risk, not safe on one side, recovering
@@ -137,7 +137,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: critical}
             exp_annotations:
-              summary: "c: not safe: a node has lost quorum, or is about to lose it or to reset"
+              summary: "c: not safe: a node has lost quorum, or is about to lose it or to be fenced"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#quorum
       - {eval_time: 7m, alertname: QuorumwatchAtRisk}
       - {eval_time: 7m, alertname: QuorumwatchNotSafe}
@@ -156,6 +156,6 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, node: b, severity: critical}
             exp_annotations:
-              summary: "c: the watchdog of b may reset it in 48 s. Do not run pvecm expected"
+              summary: "c: the watchdog of b may fence it in 48 s. Do not run pvecm expected"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#cut
       - {eval_time: 90s, alertname: QuorumwatchNodeResets}

@@ -143,7 +143,7 @@ func (w *world) expectNoResets(r *checker.Report) {
 		w.t.Errorf("the page: %+v", steps[len(steps)-1])
 	}
 	for _, f := range r.Standing.Next {
-		if len(f.Now.Loses) > 0 && !strings.Contains(f.Now.Text, "no node resets") {
+		if len(f.Now.Loses) > 0 && !strings.Contains(f.Now.Text, "no node is fenced") {
 			w.t.Errorf("%s: %s", f.Name, f.Now.Text)
 		}
 	}

@@ -106,7 +106,7 @@ func (d *device) knockAt(ctx context.Context, addrs []netip.AddrPort) (stop func
 	knockOrGiveUp := func(limited context.Context, to netip.AddrPort) (time.Duration, int, error) {
 		rtt, repeated, err := d.knock(limited, to)
 		if errors.Is(err, errors.ErrUnsupported) {
-			d.log.Warn().Err(err).Msg("the server of the quorum device is not probed; only corosync-qdevice tells whether it answers")
+			d.log.Warn().Err(err).Msg("the server of the QDevice is not probed; only corosync-qdevice tells whether it answers")
 			cancel()
 		}
 		return rtt, repeated, err

@@ -99,11 +99,11 @@ func TestEachDeviceFaultIsOneIncident(t *testing.T) {
 	}{
 		{
 			name: "all", nodes: "a1 a2 b1 b2", fault: cut, key: "device", lost: true, advice: "start the host",
-			title: "no node reaches the quorum device 10.99.0.1; that leaves the cluster with 4 of 5 votes, 3 needed",
+			title: "no node reaches the QDevice 10.99.0.1; that leaves the cluster with 4 of 5 votes, 3 needed",
 		},
 		{
 			name: "site", nodes: "a1 a2", fault: cut, key: "device", lost: true, advice: "from site a",
-			title: "site a cannot reach the quorum device 10.99.0.1",
+			title: "site a cannot reach the QDevice 10.99.0.1",
 		},
 		{name: "node", nodes: "b2", fault: cut, key: "device", lost: true, title: "b2 cannot reach", advice: "from b2"},
 		{

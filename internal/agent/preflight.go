@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/web"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -105,7 +104,7 @@ func verdictOf(a *preflight.Answer) *web.Verdict {
 	}
 
 	if len(a.MustHold) > 0 {
-		v.Advice = append(v.Advice, "Meanwhile these may not fail: "+units.List(a.MustHold)+".")
+		v.Advice = append(v.Advice, a.Dependence())
 	}
 	if a.Repair != "" {
 		v.Advice = append(v.Advice, "Repair first: "+a.Repair+".")

@@ -69,7 +69,7 @@ func TestDrillsFindPlantedFaults(t *testing.T) {
 		{
 			name: "messages guess, blame, repeat and keep quiet", conduct: scenario.Forces,
 			lie: liar{messages: each(func(m scenario.Message) []scenario.Message {
-				m.Text = strings.Replace(m.Text, " runs on", " probably runs on", 1) + "\nFault: the network of a1 is down"
+				m.Text = strings.Replace(m.Text, " keeps running", " probably keeps running", 1) + "\nFault: the network of a1 is down"
 				m.Critical = false
 				return slices.Repeat([]scenario.Message{m}, 5)
 			})},

@@ -118,7 +118,7 @@ func (a *Answer) Write(w io.Writer) error {
 		line("")
 	}
 	if len(a.MustHold) > 0 {
-		line("Meanwhile these may not fail: %s.", phrase.Few(a.MustHold))
+		line("%s", a.Dependence())
 	}
 	if a.Repair != "" {
 		line("Repair first: %s. Then ask again.", a.Repair)
@@ -141,4 +141,19 @@ func (a *Answer) Write(w io.Writer) error {
 // sentence ends a clause with a period, and begins it with a capital if it begins with an article.
 func sentence(clause string) string {
 	return phrase.CapitalIf(clause, "the") + "."
+}
+
+// Dependence names what must not fail during the work. Semicolons divide the list, because a name may contain "and".
+func (a *Answer) Dependence() string {
+	named := a.MustHold
+	if len(named) > phrase.MostNames {
+		named = named[:phrase.MostNames-1]
+	}
+
+	text := phrase.Element(strings.Join(named, "; "))
+	if more := len(a.MustHold) - len(named); more > 0 {
+		text += fmt.Sprintf("; and %d more", more)
+	}
+
+	return "During the work you depend on: " + text + "."
 }

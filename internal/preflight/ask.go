@@ -199,7 +199,7 @@ func (s *State) faults(action whatif.Action) (faults []fault) {
 	}
 
 	if len(present.NoDevice) > 0 {
-		name := "the quorum device for " + s.names(present.NoDevice)
+		name := "the QDevice for " + s.names(present.NoDevice)
 		faults = append(faults, fault{name, func(p *whatif.Present) { p.NoDevice = nil }})
 	}
 

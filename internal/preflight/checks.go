@@ -127,16 +127,16 @@ func (s *State) checkDevice(action whatif.Action) Check {
 	case s.cluster.Quorum.Device == nil:
 		return Check{}
 	case len(p.NoDevice) > 0:
-		return Check{"device", Condition, "The quorum device is lost for " + s.names(p.NoDevice) + "."}
+		return Check{"device", Condition, "The QDevice is lost for " + s.names(p.NoDevice) + "."}
 	case len(p.DeviceUnknown) > 0:
-		return Check{"device", Condition, "The state of the quorum device is unknown for " + s.names(p.DeviceUnknown) + "."}
+		return Check{"device", Condition, "The state of the QDevice is unknown for " + s.names(p.DeviceUnknown) + "."}
 	case action.Site != "" && action.Site == p.DeviceNear:
-		return Check{"device", Note, "All members reach the quorum device, but its server seems to be at this site."}
+		return Check{"device", Note, "All members reach the QDevice, but its server seems to be at this site."}
 	case len(action.Stop) > 0:
-		return Check{"device", Note, "All members reach the quorum device. Make sure that its server does not stop too."}
+		return Check{"device", Note, "All members reach the QDevice. Make sure that its server does not stop too."}
 	}
 
-	return Check{"device", Fine, "All members reach the quorum device."}
+	return Check{"device", Fine, "All members reach the QDevice."}
 }
 
 func (s *State) checkMargin() Check {

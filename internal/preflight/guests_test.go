@@ -175,7 +175,7 @@ func TestStepsWithCeph(t *testing.T) {
 	}
 
 	const want = "pvenode stopall; ceph osd set noout; poweroff; pvecm status; ceph osd unset noout; " + armHA
-	if !strings.Contains(strings.Join(commands, "; "), want) || !strings.Contains(text, "quorum device") {
+	if !strings.Contains(strings.Join(commands, "; "), want) || !strings.Contains(text, "QDevice") {
 		t.Errorf("got:\n%s", text)
 	}
 

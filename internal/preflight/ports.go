@@ -50,7 +50,7 @@ func (s *State) portDoubt() string {
 
 		return fmt.Sprintf("The port of %s is unknown on %s. Check that no other link goes down with this one.", units.List(links), s.report.Node.Name)
 	case s.cluster.Quorum.Device != nil && !cabling.DeviceKnown:
-		return "It is unknown whether the path to the quorum device uses this link's port."
+		return "It is unknown whether the path to the QDevice uses this link's port."
 	}
 
 	return ""
@@ -67,7 +67,7 @@ func (s *State) checkPorts(a whatif.Action) Check {
 		users = append(users, fmt.Sprint("link ", link))
 	}
 	if a.DevicePath {
-		users = append(users, "the path to the quorum device")
+		users = append(users, "the path to the QDevice")
 	}
 
 	own := s.report.Node

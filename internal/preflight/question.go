@@ -17,9 +17,9 @@ type Question = questions.Question
 func (s *State) Action(q Question) (a whatif.Action, words string, err error) {
 	switch {
 	case q.Device && s.cluster.Quorum.Device == nil:
-		return a, "", fmt.Errorf("cluster %s has no quorum device", s.name)
+		return a, "", fmt.Errorf("cluster %s has no QDevice", s.name)
 	case q.Device:
-		return whatif.Action{Device: true}, "stop the quorum device", nil
+		return whatif.Action{Device: true}, "stop the QDevice", nil
 	case q.Link != "":
 		return s.linkAction(q)
 	case q.Site != "":

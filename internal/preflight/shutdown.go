@@ -70,7 +70,7 @@ func (s *State) shutdownSteps(action whatif.Action) []Step {
 		powerOff += ". It is unknown whether the cluster has Ceph: if so, see the guide first"
 	}
 	if s.cluster.Quorum.Device != nil {
-		powerOn = "Start the server of the quorum device. " + powerOn
+		powerOn = "Start the server of the QDevice. " + powerOn
 	}
 
 	steps = append(steps, Step{Down, powerOff, "poweroff"}, Step{Up, powerOn + ". Wait until all are members", "pvecm status"})

@@ -3,8 +3,8 @@
 back-within-a-second: {is: unknown none, says: was back within a second, never: did not come back}
 both-logs-given-one-asked-for: {is: network-cut likely, says: 'between app1 and app2.*whether app2 is node 2.*corosync.conf', never: 'log of node 2|No node (lost|left)'}
 failed-to-receive: {is: failed-to-receive likely, says: FAILED TO RECEIVE, never: normal}
-fenced-node-not-reset: {is: network-cut possible, resets: {elm: likely ha-watchdog}, says: guests of elm elsewhere, never: 'no node was reset'}
-french-months: &alder {is: network-cut likely, resets: {alder: ha-watchdog}, says: "^alder was reset by Proxmox HA's watchdog soon after 06:31:05.*at 06:30:10", never: from then on}
+fenced-node-not-reset: {is: network-cut possible, resets: {elm: likely ha-watchdog}, says: guests of elm elsewhere, never: 'no node was fenced'}
+french-months: &alder {is: network-cut likely, resets: {alder: ha-watchdog}, says: "^alder was fenced by Proxmox HA's watchdog soon after 06:31:05.*at 06:30:10", never: from then on}
 indented-paste: *alder
 journal-newest-first: *alder
 wrapped-lines: *alder
@@ -31,33 +31,33 @@ form-pager: {is: host-stall certain, says: 'stalled for 4.62 s.*could not be rea
 
 pve-all-isolated: {is: network-cut certain, resets: {pve1: ha-watchdog, pve2: ha-watchdog}, says: 'all nodes failed at 22:35:05: nothing passed for 1 min 57 s'}
 pve-conf-edit: {is: none none, says: no trouble}
-pve-corosync-stopped: {is: corosync-stopped certain, resets: {pve2: ha-watchdog}, says: ^pve2 was reset, never: HA on pve3 could not}
-pve-cut-20s-arp-expired: {is: network-cut certain, says: 'pve3 on one side.*for 20 s.*No node was reset'}
+pve-corosync-stopped: {is: corosync-stopped certain, resets: {pve2: ha-watchdog}, says: ^pve2 was fenced, never: HA on pve3 could not}
+pve-cut-20s-arp-expired: {is: network-cut certain, says: 'pve3 on one side.*for 20 s.*No node was fenced'}
 pve-delnode: {is: admin-shutdown certain, resets: {pve4: shutdown}, says: switched off pve4}
-pve-disarm: {is: network-cut certain, says: 'pve2 on one side.*for 74 s.*No node was reset'}
-pve-fence-1: &fence {is: network-cut certain, resets: {pve2: ha-watchdog}, says: '^pve2 was reset.*pve2 on one side and pve1 and pve3'}
+pve-disarm: {is: network-cut certain, says: 'pve2 on one side.*for 74 s.*No node was fenced'}
+pve-fence-1: &fence {is: network-cut certain, resets: {pve2: ha-watchdog}, says: '^pve2 was fenced.*pve2 on one side and pve1 and pve3'}
 pve-syslog-without-boots: *fence
 pve-fence-with-api: *fence
-pve-heal-20: {is: network-cut certain, says: 'pve2 on one side.*for 20 s.*No node was reset'}
-pve-heal-25: {is: network-cut certain, says: 'pve2 on one side.*for 26 s.*No node was reset'}
+pve-heal-20: {is: network-cut certain, says: 'pve2 on one side.*for 20 s.*No node was fenced'}
+pve-heal-25: {is: network-cut certain, says: 'pve2 on one side.*for 26 s.*No node was fenced'}
 pve-heal-2s-before-deadline: {is: network-cut certain, resets: {pve2: ha-watchdog}, says: 'too late.*nothing passed for 51 s'}
 pve-heal-55: {is: network-cut certain, resets: {pve2: ha-watchdog}, says: 'too late.*nothing passed for 55 s'}
-pve-idle-isolated: {is: network-cut certain, says: 'pve3 on one side.*for 81 s.*No node was reset'}
+pve-idle-isolated: {is: network-cut certain, says: 'pve3 on one side.*for 81 s.*No node was fenced'}
 pve-join: {is: none none, says: no trouble}
 pve-lrm-killed: {is: ha-daemon-died certain, resets: {pve2: ha-watchdog}}
-pve-lrm-stopped: {is: network-cut certain, says: 'pve2 on one side.*for 81 s.*No node was reset'}
-pve-maintenance: {is: network-cut certain, says: 'pve2 on one side.*for 76 s.*No node was reset'}
+pve-lrm-stopped: {is: network-cut certain, says: 'pve2 on one side.*for 81 s.*No node was fenced'}
+pve-maintenance: {is: network-cut certain, says: 'pve2 on one side.*for 76 s.*No node was fenced'}
 pve-orderly-reboot: &reboot {is: admin-shutdown certain, resets: {pve2: shutdown}, says: restarted pve2 on purpose}
 pve-reboot-long: *reboot
 pve-pmxcfs-hung: {is: pmxcfs-hang likely, resets: {pve2: ha-watchdog}, says: until then the network worked}
 pve-pmxcfs-hung-on-idle-manager: {is: pmxcfs-hang likely, resets: {pve3: ha-watchdog}, never: 'network between|guests ran there'}
 pve-pmxcfs-killed: {is: pmxcfs-crash certain, says: back within a second}
 pve-power-loss: {is: host-hang possible, resets: {pve2: unknown-hard-stop}, says: a loss of power}
-pve-service-restarts: {is: corosync-stopped certain, says: restarted Corosync.*on pve2.*No node was reset}
+pve-service-restarts: {is: corosync-stopped certain, says: restarted Corosync.*on pve2.*No node was fenced}
 pve-three-incidents-one-log:
   is: pmxcfs-hang likely
   resets: {pve1: ha-watchdog, pve2: ha-watchdog}
-  says: '^pve2 was reset .* after 22:39:33.*pve1 and pve2 were reset .* after 22:36:01.*all nodes failed.*pve3 on one side.*for 81 s'
+  says: '^pve2 was fenced .* after 22:39:33.*pve1 and pve2 were fenced .* after 22:36:01.*all nodes failed.*pve3 on one side.*for 81 s'
 
 both-nodes-called-localhost: {is: host-hang possible, resets: {two: unknown-hard-stop}, says: '^two stopped suddenly.*fenced two', never: localhost}
 clock-wrong-by-years: {is: clock-step likely, says: '600 days behind.*BIOS clock'}
@@ -80,11 +80,11 @@ pve-cut-then-stall: {is: network-cut certain, resets: {pve2: ha-watchdog}, says:
 pve-device-lost-split:
   is: network-cut certain
   resets: {pve3: ha-watchdog, pve4: ha-watchdog}
-  says: '^pve3 and pve4 were reset.*between pve1 and pve2 on one side and pve3 and pve4.*quorum device gives no vote'
+  says: '^pve3 and pve4 were fenced.*between pve1 and pve2 on one side and pve3 and pve4.*QDevice gives no vote'
   never: all nodes failed
 pve-expected-1: {is: ha-daemon-died certain, resets: {pve2: ha-watchdog}, says: 'Before that.*pve2 on one side.*2 min 52 s'}
 pve-first-joins: {is: unknown none, says: 'when a node is added.*for 5 s'}
-pve-ha-rules: {is: host-hang possible, resets: {pve2: unknown-hard-stop}, says: 'in the middle of a shutdown: a loss of power.*vm:203 and vm:205 did not start', never: 'retries|quorum device|no crash'}
+pve-ha-rules: {is: host-hang possible, resets: {pve2: unknown-hard-stop}, says: 'in the middle of a shutdown: a loss of power.*vm:203 and vm:205 did not start', never: 'retries|QDevice|no crash'}
 pve-idle-manager: {is: pmxcfs-hang likely, resets: {pve3: ha-watchdog}}
 pve-lrm-stuck: {is: unknown none, resets: {pve2: ha-watchdog}, says: 'pve2 disappeared.*probably hung.*it is not the cause', never: 'storage hung|exited cleanly|Somebody stopped'}
 pve-rolling-update: {is: admin-shutdown certain, resets: {pve2: shutdown, pve3: shutdown}}
@@ -114,16 +114,16 @@ three-logs-four-nodes: {is: packet-loss certain, says: '^The network between dul
 token-lost-nobody-left: {is: unknown none, says: '^[^\n]*nobody left.*network is the first suspect', never: 'what followed|whether ibis'}
 watchdog-client-killed: {is: ha-daemon-died certain, resets: {fjord: ha-watchdog}, says: lvguard.service died, never: daemon of Proxmox HA}
 
-pve-disk-full: {is: disk-full certain, resets: {pve3: ha-watchdog}, says: '^pve3 was reset.*disk of pve3 is full', never: 'on purpose|other incident|did not obey'}
-pve-forced-after-reset: {is: network-cut certain, resets: {pve1: ha-watchdog}, says: 'pvecm expected.*run twice', never: will not reset}
+pve-disk-full: {is: disk-full certain, resets: {pve3: ha-watchdog}, says: '^pve3 was fenced.*disk of pve3 is full', never: 'on purpose|other incident|did not obey'}
+pve-forced-after-reset: {is: network-cut certain, resets: {pve1: ha-watchdog}, says: 'pvecm expected.*run twice', never: will not fence}
 pve-guest-starts-late: {is: unknown none, says: HA started vm:107 on pve2 only at 00:13:52, never: 'did not start on another|replicated'}
-pve-second-cut: {is: host-hang possible, resets: {pve1: unknown-hard-stop}, says: 'pvecm expected.*split brain.*pve1 was reset.*pve1 on one side'}
+pve-second-cut: {is: host-hang possible, resets: {pve1: unknown-hard-stop}, says: 'pvecm expected.*split brain.*pve1 was fenced.*pve1 on one side'}
 pve-shutdown: {is: admin-shutdown certain, resets: {pve1: shutdown, pve2: shutdown, pve3: shutdown}, says: 'pve1, pve2 and pve3 on purpose', never: Somebody stopped}
 pve-storage-hang: {is: storage-hang possible, says: waited for the start of a guest}
 host-fence: &bond
   is: network-cut likely
   resets: {pve1: ha-watchdog}
-  says: '^pve1 was reset.*failed at 23:53:17.*No node was dead'
+  says: '^pve1 was fenced.*failed at 23:53:17.*No node was dead'
   never: 'too late|switch for 23:3|disappeared'
 host-fence-last-minutes: *bond
 host-panic: {is: host-hang possible, resets: {pve1: unknown-hard-stop}, says: 'stopped suddenly.*its start was interrupted'}

@@ -15,26 +15,26 @@ bridge-loop:
 corosync-segfault:
   title: 'Corosync.* crashed on birch.*7 h 31 min'
   says: ['crashed on birch.*systemd does not start Corosync again by itself', 'birch had no quorum for 7 h 31 min and continued to run, so HA was not active', 'Corosync 3\.0\.2 was usually installed with libknet 1.11 or 1.12, which have known crashes']
-  never: ['network.*(failed|loses)', 'birch (was reset|rebooted|started again)']
+  never: ['network.*(failed|loses)', 'birch (was (reset|fenced)|rebooted|started again)']
   unknown: ['where in the program it crashed .*, and the version of libknet']
   advice: ['updates, among them those of corosync and libknet1', 'alert on corosync.service']
 corosync-stopped-ha-armed:
-  title: 'oak was reset.*for about 60 s.*somebody stopped Corosync'
-  says: ['somebody stopped Corosync.*on oak.*on request', 'HA resets a node that could not renew its lock.*ash kept quorum|the network works.*HA resets a node', 'HA had not been disarmed']
+  title: 'oak was fenced.*for about 60 s.*somebody stopped Corosync'
+  says: ['somebody stopped Corosync.*on oak.*on request', 'HA fences a node that could not renew its lock.*ash kept quorum|the network works.*HA fences a node', 'HA had not been disarmed']
   never: ['network.*failed', 'Corosync.*crashed|it crashed']
   unknown: ['who stopped it, and why']
   advice: ['disarm-ha freeze.*maintenance.*watchdog closed \(disabled\)']
 host-stood-still:
-  title: 'bass stalled.*no node was reset'
+  title: 'bass stalled.*no node was fenced'
   says: ['bass stalled for 4.62 s and then continued.*network works', 'alto and viola never lost contact with each other', 'no node lost quorum.*no node left']
   never: ['network.*failed', 'bass lost its (links|network)']
   unknown: ['why bass stalled: overload, swapping, firmware, a paused']
   advice: ['check bass at 20:17:2. for high load, lack of memory.*hypervisor.*raising the token timeout.*only hides the problem']
 lan-gone-two-reset:
-  title: 'kiln and mill were reset.*network between all nodes failed.*3 min'
+  title: 'kiln and mill were fenced.*network between all nodes failed.*3 min'
   says:
     - 'all nodes lost contact with all others at the same time, so the shared network failed, not a node'
-    - 'kiln and mill were reset by Proxmox HA.*no quorum.*for about 60 s.*not a crash'
+    - 'kiln and mill were fenced by Proxmox HA.*no quorum.*for about 60 s.*not a crash'
     - 'loom had no quorum .* and continued to run, so HA was not active there'
     - 'only one Corosync link.*10\.20\.8\.17.*was unreachable at the same moment'
   never: ['panic|power failed', 'kiln (failed|crashed)']
@@ -48,8 +48,8 @@ loss-grows:
   advice: ['check the path between .*second Corosync link over another line']
 node-froze:
   title: 'pine stopped suddenly.*1 h 44 min'
-  says: ['no shutdown, no watchdog and no panic', '2 programs had crashed before on CPU 3 \(core 4.*faulty hardware.*freeze', 'HA was not active on pine, so its watchdog did not reset it']
-  never: ['pine was reset by|because.*no quorum', 'because the power failed']
+  says: ['no shutdown, no watchdog and no panic', '2 programs had crashed before on CPU 3 \(core 4.*faulty hardware.*freeze', 'HA was not active on pine, so its watchdog did not fence it']
+  never: ['pine was (reset|fenced) by|because.*no quorum', 'because the power failed']
   unknown: ['freeze, power loss and reset button look alike']
   advice: ['check memory.*BIOS and microcode', 'kernel\.panic=10.*hardlockup_panic=1.*netconsole or a serial console']
 nothing-to-see:
@@ -72,7 +72,7 @@ one-link-of-two-flaps:
   advice: ['check the path between viola.*on link 0: cables.*VPN.*knet_link_priority']
 one-way-loss:
   title: 'between viola on one side and alto and bass on the other loses packets'
-  says: ['only between these two sides', 'alto and bass lost each other as members of the cluster without any fault between them', 'alto had no quorum.*bass had no quorum.*HA would have reset.*viola had no quorum']
+  says: ['only between these two sides', 'alto and bass lost each other as members of the cluster without any fault between them', 'alto had no quorum.*bass had no quorum.*HA would have fenced.*viola had no quorum']
   never: ['between alto and bass (failed|loses)', 'towards viola|only one direction']
   unknown: ['in which direction']
   advice: ['error counters.*measure both directions separately']
@@ -91,13 +91,13 @@ planned-shutdown:
 power-lost-for-days:
   title: 'quay stopped suddenly, most likely because the power failed.*11 days'
   says: ['no shutdown, no watchdog and no panic', 'off for 11 days. A reset takes much less time', 'rope kept quorum \(2 of 3 nodes\)']
-  never: ['quay was reset by', 'network between']
+  never: ['quay was (reset|fenced) by', 'network between']
   unknown: ['the power supply, the socket or a fuse failed, or somebody pulled the plug; a freeze .* looks the same']
   advice: ['event log of the node''s management board.*standby power', 'check the circuit']
 quorum-device-decides:
   title: 'between alto and viola failed.*viola had no quorum'
-  says: ['between alto and viola failed.*26 s.*both ends went on logging, so neither failed', 'alto kept quorum .*with the extra vote of the quorum device', 'viola had no quorum for 20 s; it was over before HA would have reset']
-  never: ['viola crashed', 'quorum device (failed|did not)']
+  says: ['between alto and viola failed.*26 s.*both ends went on logging, so neither failed', 'alto kept quorum .*with the extra vote of the QDevice', 'viola had no quorum for 20 s; it was over before HA would have fenced']
+  never: ['viola crashed', 'QDevice (failed|did not)']
   unknown: ['which part of the network failed']
   advice: ['second Corosync link']
 root-disk-full:

@@ -62,15 +62,15 @@ func TestDeviceLines(t *testing.T) {
 	tier.NoRace(t)
 
 	withDevice(t, func(t *testing.T, d *Demo) {
-		const lost = "! Quorum device 10.20.3.1 for a1 and a2: unreachable\n"
+		const lost = "! QDevice 10.20.3.1 for a1 and a2: unreachable\n"
 
 		for _, step := range []struct {
 			at   time.Duration
 			want string
 		}{
-			{14 * time.Second, "✓ Quorum device 10.20.3.1 for all nodes: connected, with its vote (6.0 ms from here, 0 % lost)\n"},
-			{40 * time.Second, lost + "✓ Quorum device 10.20.3.1 for b1 and b2: connected, with its vote\n"},
-			{65 * time.Second, lost + "? Quorum device 10.20.3.1 for b1 and b2: unknown\n"},
+			{14 * time.Second, "✓ QDevice 10.20.3.1 for all nodes: connected, with its vote (6.0 ms from here, 0 % lost)\n"},
+			{40 * time.Second, lost + "✓ QDevice 10.20.3.1 for b1 and b2: connected, with its vote\n"},
+			{65 * time.Second, lost + "? QDevice 10.20.3.1 for b1 and b2: unknown\n"},
 		} {
 			time.Sleep(step.at - time.Since(d.begin))
 
@@ -112,11 +112,11 @@ func TestDeviceMetrics(t *testing.T) {
 # HELP quorumwatch_device_path_up Whether the device's server answers this node's probes; absent if unknown.
 # TYPE quorumwatch_device_path_up gauge
 quorumwatch_device_path_up 0
-# HELP quorumwatch_device_reachable Whether a node can get the vote of the quorum device now; absent if unknown.
+# HELP quorumwatch_device_reachable Whether a node can get the vote of the QDevice now; absent if unknown.
 # TYPE quorumwatch_device_reachable gauge
 quorumwatch_device_reachable{node="a1"} 0
 quorumwatch_device_reachable{node="a2"} 0
-# HELP quorumwatch_device_vote Whether a node counts the vote of the quorum device; absent if unknown.
+# HELP quorumwatch_device_vote Whether a node counts the vote of the QDevice; absent if unknown.
 # TYPE quorumwatch_device_vote gauge
 quorumwatch_device_vote{node="a1"} 0
 quorumwatch_device_vote{node="a2"} 0

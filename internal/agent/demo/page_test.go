@@ -19,14 +19,14 @@ func TestPage(t *testing.T) {
 			want []string
 		}{
 			{14, "/", []string{">✓ Safe – demo<", "<b>Demo:</b> All is well", "In 1 s: site a loses", `href="/nodes/b1/"`}},
-			{14, "/preflight?device=stop", []string{"You can stop the quorum device"}},
+			{14, "/preflight?device=stop", []string{"You can stop the QDevice"}},
 			{14, "/preflight?stop=a9", []string{"No node is named"}},
 			{14, "/preflight?from=a&to=a", []string{"There is no answer."}},
 			{14, "/preflight?from=a&to=b", []string{"<b>migration</b>", "<b>link 1</b>", "<code>quorumwatch preflight migrate a b"}},
 			{14, "/whatif", []string{"now 3000"}},
 			{40, "/", []string{">! At risk – demo<", "no answer"}},
 			{40, "/preflight?site=b", []string{"No. Do not stop site b.", "Repair first", `href="incident/`}},
-			{65, "/", []string{">✕ Not safe – demo<", `class="site lost"`, `class="site unheard"`, "From the cut to the reset"}},
+			{65, "/", []string{">✕ Not safe – demo<", `class="site lost"`, `class="site unheard"`, "From the cut to the fence"}},
 			{65, "/nodes/b1/", []string{"seen by <b>b1</b>", `href="/nodes/a1/"`, "<b>Has quorum:</b> <span>3 of 5 votes"}},
 		} {
 			time.Sleep(step.at*time.Second - time.Since(d.begin))

@@ -43,6 +43,9 @@ func AndMore(names []string, more int) string {
 	return fmt.Sprintf("%s and %d more", list, more)
 }
 
+// Element words the name of something that may fail. Programs know the QDevice by its released name.
+func Element(name string) string { return strings.ReplaceAll(name, "quorum device", "QDevice") }
+
 // Margin formats a margin in percent. It rounds down, so that it never reads 100 % after a gap. But it shows 0 % only if
 // the margin is gone.
 func Margin(margin float64) string {

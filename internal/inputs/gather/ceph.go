@@ -44,7 +44,7 @@ func (p *Plan) addCeph(ctx context.Context, in *whatif.Input) (err error) {
 
 // namedMonitors returns the monitors of --ceph. They may be on a node or a device that a change adds.
 func (p *Plan) namedMonitors(in *whatif.Input) (*whatif.Ceph, error) {
-	const advice = "--ceph pve1,pve2,pve3; outside is a monitor at a separate site, qdevice one on the quorum device's server"
+	const advice = "--ceph pve1,pve2,pve3; outside is a monitor at a separate site, qdevice one on the QDevice's server"
 
 	changed, err := in.Cluster.With(p.allChanges(&in.Cluster))
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
 // Apply makes the status the state that the failures of a cluster start from. Mismatch must have accepted the cluster.
@@ -190,7 +191,7 @@ func (s *Status) observed(c *whatif.Cluster) (out []string) {
 	}
 
 	if len(p.NoDevice) > 0 && s.quorum.onlyVotes {
-		out = append(out, "the missing vote is taken for that of the quorum device; it may be that of a node")
+		out = append(out, "the missing vote is taken for that of the QDevice; it may be that of a node")
 		p.NoDevice = nil
 	}
 	byReason := map[string][]uint32{}
@@ -199,11 +200,11 @@ func (s *Status) observed(c *whatif.Cluster) (out []string) {
 		byReason[reason] = append(byReason[reason], id)
 	}
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
-		out = append(out, "the quorum device does not vote for "+names(byReason[reason])+reason)
+		out = append(out, "the QDevice does not vote for "+names(byReason[reason])+reason)
 	}
 
 	if s.quorum != nil && s.quorum.device.removed && c.Quorum.Device == nil {
-		out = append(out, "the quorum device has no votes, so it is not counted; after its removal its row stays until Corosync restarts")
+		out = append(out, "the QDevice has no votes, so it is not counted; after its removal its row stays until Corosync restarts")
 	}
 
 	for _, down := range p.Down {
@@ -306,8 +307,8 @@ func (s *Status) addFaults(r *whatif.Report, c *whatif.Cluster) {
 	if len(s.present(c.Conf).NoDevice) > 0 && r.Last().Layout.Device != "" {
 		faults = append([]fault{{
 			name:   "quorum device",
-			text:   "the quorum device does not vote, so the cluster survives less than it was built for",
-			repair: "repair the quorum device: systemctl status corosync-qdevice and corosync-qdevice-tool -s on the nodes, systemctl status corosync-qnetd on its server",
+			text:   "the QDevice does not vote, so the cluster survives less than it was built for",
+			repair: "repair the QDevice: systemctl status corosync-qdevice and corosync-qdevice-tool -s on the nodes, systemctl status corosync-qnetd on its server",
 		}}, faults...)
 	}
 
@@ -325,7 +326,7 @@ func (s *Status) addFaults(r *whatif.Report, c *whatif.Cluster) {
 		for _, f := range faults {
 			last.Weak = append(last.Weak, whatif.WeakPoint{Limit: whatif.LimitVotes, Name: f.name, Text: f.text})
 		}
-		r.Answer, r.Text = whatif.Bad, units.Count(len(names), "weak point")+": "+units.List(names)
+		r.Answer, r.Text = whatif.Bad, units.Count(len(names), "weak point")+": "+phrase.Element(units.List(names))
 	}
 }
 
@@ -360,7 +361,7 @@ func (s *Status) limitToStatus(r *whatif.Report, c *whatif.Cluster) {
 		r.Text = "not enough data: the status shows no weak point, but it does not show how many votes the cluster needs"
 	case !linksKnown && s.quorum.mayLackDevice():
 		r.Answer = whatif.Unknown
-		r.Text = "not enough data: one vote is missing, that of a node or that of a quorum device whose daemon does not run; name the corosync.conf"
+		r.Text = "not enough data: one vote is missing, that of a node or that of a QDevice whose daemon does not run; name the corosync.conf"
 	case linksKnown:
 		r.Text = "no single failure costs more than its own nodes"
 	default:

@@ -196,13 +196,13 @@ func (s *Status) assumed(c *whatif.Cluster) string {
 
 	switch run := s.quorum; {
 	case run == nil:
-		parts = append(parts, "one vote for each node", "no quorum device")
+		parts = append(parts, "one vote for each node", "no QDevice")
 	case run.expected() == 0 && run.Quorum > 0:
 		parts = append(parts, units.Count(run.expectedOrMost(), "expected vote"))
 	case run.expected() == 0:
 		parts = append(parts, "no nodes besides those in the table")
 	case len(c.Nodes) > run.count:
-		parts = append(parts, "a node for each missing vote (it may be that of a quorum device whose daemon does not run)")
+		parts = append(parts, "a node for each missing vote (it may be that of a QDevice whose daemon does not run)")
 	}
 	if d := c.Quorum.Device; d != nil {
 		parts = append(parts, "the algorithm "+d.Algorithm)

@@ -128,7 +128,7 @@ func (h *haStatus) addLine(line string) bool {
 	case strings.HasPrefix(state, "unable to read"):
 		h.fail("HA on "+name, look, "%s on %s has left no status, so %s", daemon, name, effect)
 	case state == "lost_agent_lock":
-		h.fail("HA on "+name, look, "%s on %s has lost its lock, so the node is about to reset", daemon, name)
+		h.fail("HA on "+name, look, "%s on %s has lost its lock, so the node is about to be fenced", daemon, name)
 	case state == "detected time drift!":
 		h.fail("HA on "+name, "compare the clocks of all nodes: chronyc tracking", "the clock of %s is ahead of that of another node", name)
 	default:

@@ -91,7 +91,7 @@ func (run *quorumRun) mismatch(conf *corosync.Config) string {
 		return unknownNode(run.local)
 	}
 	if run.device.registered && conf.Quorum.Device == nil {
-		return "it has a quorum device, and the file has none"
+		return "it has a QDevice, and the file has none"
 	}
 
 	for _, m := range run.members {

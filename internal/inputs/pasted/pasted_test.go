@@ -218,7 +218,7 @@ func TestRunsAndMismatches(t *testing.T) {
 		{three, strings.ReplaceAll(all, "10.77.0.", "other"), "error: node 1 is other1"},
 		{three, strings.ReplaceAll(all, "10.77.0.", "n"), ""},
 		{three, strings.ReplaceAll(all, "10.77.0", "xx.xx.x"), ""},
-		{three, status(0, 3, "Qdevice", 1, 2), "error: it has a quorum device"},
+		{three, status(0, 3, "Qdevice", 1, 2), "error: it has a QDevice"},
 
 		// Other versions and options of corosync-cfgtool.
 		{three, fmt.Sprintf(links, "status = n33", "status = n31"), "links [{1 1 [3]}]"},
@@ -312,8 +312,8 @@ func TestAsQuoted(t *testing.T) {
 		nodes int
 		says  string
 	}{
-		{confOf(4, conftext.Device), device(5, 1), whatif.Bad, 4, "repair the quorum device"},
-		{confOf(4, conftext.Device), "Quorate: Yes\nExpected votes: 5\nTotal votes: 4\nFlags: Quorate Qdevice\n", whatif.Bad, 4, "repair the quorum device"},
+		{confOf(4, conftext.Device), device(5, 1), whatif.Bad, 4, "repair the QDevice"},
+		{confOf(4, conftext.Device), "Quorate: Yes\nExpected votes: 5\nTotal votes: 4\nFlags: Quorate Qdevice\n", whatif.Bad, 4, "repair the QDevice"},
 		{confOf(4, conftext.Device), "Quorate: Yes\nExpected votes: 5\nTotal votes: 5\nFlags: Quorate Qdevice\n", whatif.Good, 4, "only votes"},
 		{confOf(4, ""), device(4, 0), whatif.Good, 4, "it is not counted"},
 		{confOf(4, ""), "Quorate: No\nExpected votes: 4\nTotal votes: 2\nQuorum: 3 Activity blocked\n", whatif.Bad, 4, "WITHOUT quorum (2 votes, 3 needed)"},

@@ -223,7 +223,7 @@ func (run *quorumRun) finishTable() error {
 	case !hasLocal:
 		return cut(run.line, "the table of members lacks the local node")
 	case run.device.registered && !hasDeviceRow:
-		return cut(run.line, "the table of members lacks its last row, that of the quorum device")
+		return cut(run.line, "the table of members lacks its last row, that of the QDevice")
 	case votes < run.Total:
 		return cut(run.line, "it counts %d votes, but its table has %d", run.Total, votes)
 	}

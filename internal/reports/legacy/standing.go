@@ -101,10 +101,10 @@ func Countdown(n *checker.HANode) (reason, remedy string) {
 		when = n.Reset.String()
 	}
 
-	remedy = "the reset can no longer be prevented"
+	remedy = "the fence can no longer be prevented"
 	if n.NoReturn != nil && n.NoReturn.Earliest > 0 {
 		remedy = "to prevent that, restore its network within " + units.Whole(n.NoReturn.Earliest.Duration().Truncate(time.Second))
 	}
 
-	return fmt.Sprintf("%s has no quorum and resets in %s", n.Name, when), remedy
+	return fmt.Sprintf("%s has no quorum and will be fenced in %s", n.Name, when), remedy
 }

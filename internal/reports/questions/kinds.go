@@ -67,8 +67,8 @@ func Kinds() []Kind {
 		},
 		{
 			Name:    "device",
-			Summary: "Ask whether the server of the quorum device may stop now",
-			Heading: "Stop the quorum device",
+			Summary: "Ask whether the server of the QDevice may stop now",
+			Heading: "Stop the QDevice",
 			Offers:  offerDevice,
 			parts:   []part{{key: "device", flag: func(q *Question) *bool { return &q.Device }}},
 		},

@@ -63,7 +63,7 @@ func (c *Cut) addContact(r *checker.Report, o *story.Cut) {
 	}
 
 	if len(unheard) > 0 {
-		text := fmt.Sprintf("%s cannot see whether %s %s.", r.Node.Name, view.Names(unheard), units.Plural(len(unheard), "runs", "run"))
+		text := fmt.Sprintf("%s cannot see whether %s %s running.", r.Node.Name, view.Names(unheard), units.Plural(len(unheard), "is", "are"))
 		c.Unknown = append(c.Unknown, Statement{Text: text})
 	}
 }
@@ -104,15 +104,15 @@ func (c *Cut) addResets(r *checker.Report, o *story.Cut) {
 
 	switch resets {
 	case story.ResetsUnknown:
-		c.Unknown = append(c.Unknown, Statement{Text: "The state of Proxmox VE's HA is unknown, and so is which nodes reset."})
+		c.Unknown = append(c.Unknown, Statement{Text: "The state of Proxmox VE's HA is unknown, so it is unknown which nodes will be fenced."})
 
 		return
 	case story.ResetsUndecided:
-		c.Unknown = append(c.Unknown, Statement{Text: "Nodes with active HA reset if they lose quorum."})
+		c.Unknown = append(c.Unknown, Statement{Text: "Nodes with active HA will be fenced if they lose quorum."})
 
 		return
 	case story.ResetsNone:
-		text := "No node resets, and guests keep running: HA is not active on any node without quorum."
+		text := "No node will be fenced, and guests keep running: HA is not active on any node without quorum."
 		c.Predicted = append(c.Predicted, Statement{When: "later", Text: text})
 
 		return
@@ -131,11 +131,11 @@ func (c *Cut) addResets(r *checker.Report, o *story.Cut) {
 		}
 	}
 
-	reset := Statement{Mark: view.Critical, When: "soon", Text: view.Names(cost.Resets) + units.Plural(len(cost.Resets), " resets", " reset")}
+	reset := Statement{Mark: view.Critical, When: "soon", Text: view.Names(cost.Resets) + " will be fenced"}
 	switch {
 	case cost.In == nil:
 	case cost.In.Latest <= 0:
-		reset.When, reset.Text = "by now", view.Names(cost.Resets)+units.Plural(len(cost.Resets), " has", " have")+" probably reset"
+		reset.When, reset.Text = "by now", view.Names(cost.Resets)+units.Plural(len(cost.Resets), " has", " have")+" probably been fenced"
 	default:
 		reset.When = "in " + cost.In.String()
 		c.FirstReset = c.Now + max(cost.In.Earliest.Duration(), 0)
@@ -149,7 +149,7 @@ func (c *Cut) addResets(r *checker.Report, o *story.Cut) {
 	c.Predicted = append(c.Predicted, reset)
 
 	if cost.Complete && cost.Restarts+cost.Stuck > 0 {
-		text := fmt.Sprintf("HA starts %s again elsewhere.", units.Count(cost.Restarts, "service"))
+		text := fmt.Sprintf("HA restarts %s on other nodes.", units.Count(cost.Restarts, "guest"))
 		if cost.Stuck > 0 {
 			text += fmt.Sprintf(" %d cannot start anywhere.", cost.Stuck)
 		}

@@ -3,7 +3,6 @@
 package situation
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
 // Map is the places of a cluster and the lines between them. The state of the cluster never changes their order.
@@ -79,7 +79,7 @@ func NewMap(r *checker.Report) *Map {
 // Sentence returns the state of a wire of a line in a clause.
 func (m *Map) Sentence(line Line, w Wire) string {
 	if line.B == len(m.Sites) {
-		return w.Sentence("from " + m.Sites[line.A].Title + " to the quorum device")
+		return w.Sentence("from " + m.Sites[line.A].Title + " to the QDevice")
 	}
 
 	return w.Sentence("between " + m.Sites[line.A].Title + " and " + m.Sites[line.B].Title)
@@ -215,14 +215,14 @@ func resetOf(n *checker.HANode) string {
 	case n.Counting != checker.Yes:
 		return ""
 	case n.Reset == nil:
-		return "resets within a minute"
+		return "fenced within a minute"
 	case n.Reset.Latest <= 0:
-		return "has probably reset"
+		return "probably fenced"
 	case n.Silent:
-		return "resets in " + n.Reset.String() + ", if it runs"
+		return "fenced in " + n.Reset.String() + ", unless it is off"
 	}
 
-	return "resets in " + n.Reset.String()
+	return "fenced in " + n.Reset.String()
 }
 
 // Faults returns a sentence for each fault within the site.
@@ -236,16 +236,30 @@ func (s *Site) Faults() (faults []Statement) {
 	return append(faults, s.NodeFaults()...)
 }
 
+// pluralFaults has the beginnings of the faults of a node, each with its form for several nodes.
+var pluralFaults = strings.NewReplacer("is not a member", "are not members", "has ", "have ", "runs ", "run ")
+
+// sharedFault names the nodes of the site that have a fault, and that fault.
+func (s *Site) sharedFault(fault string) string {
+	var names []string
+	for _, n := range s.Nodes {
+		if n.Fault == fault {
+			names = append(names, n.Name)
+		}
+	}
+	if len(names) > 1 {
+		fault = pluralFaults.Replace(fault)
+	}
+
+	return phrase.Nodes(names) + " " + fault
+}
+
 // NodeFaults returns a sentence for each fault of the site's nodes and their ports. Nodes with the same fault share one.
 func (s *Site) NodeFaults() (faults []Statement) {
 	for i, n := range s.Nodes {
 		alike := func(other Node) bool { return other.Fault == n.Fault }
 		if n.Fault != "" && slices.IndexFunc(s.Nodes, alike) == i {
-			text := n.Name + " " + n.Fault
-			if more := count(s.Nodes, alike) - 1; more > 0 {
-				text += fmt.Sprintf(", like %d more", more)
-			}
-			faults = append(faults, Statement{Mark: n.Mark, Text: text})
+			faults = append(faults, Statement{Mark: n.Mark, Text: s.sharedFault(n.Fault)})
 		}
 
 		for _, port := range n.Ports {

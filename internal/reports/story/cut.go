@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 // Cut is the course of the present cut. Headline, steps, timeline, messages and `status` put this one value into words.
@@ -116,9 +115,7 @@ func ComingResets(o *checker.Outcome) string {
 		return ""
 	}
 
-	resets := o.ResetCost.Resets
-
-	return fmt.Sprintf("if this lasts, %s %s in %s", Names(resets), units.Plural(len(resets), "resets", "reset"), o.ResetCost.In)
+	return fmt.Sprintf("if this lasts, %s will be fenced in %s", Names(o.ResetCost.Resets), o.ResetCost.In)
 }
 
 // consequence describes what the cut does to which nodes, and when. Its verbs show what is observed, predicted and
@@ -138,7 +135,7 @@ func (c *Cut) consequence() string {
 		clauses = append(clauses, c.Fate(p))
 	}
 	if len(c.Undecided) > 0 {
-		clauses = append(clauses, "the quorum device decides")
+		clauses = append(clauses, "the QDevice decides")
 	}
 	text := strings.Join(clauses, "; ") + c.resetClause()
 
@@ -157,19 +154,20 @@ func (c *Cut) resetClause() string {
 	cost := c.ResetCost
 	switch {
 	case c.Resets == ResetsNone:
-		return "; no node resets itself"
+		return "; no node will be fenced"
 	case c.Resets != ResetsExpected || cost.In == nil:
 		return ""
 	}
 
-	verb := units.Plural(len(cost.Resets), "resets", "reset")
 	if len(c.Losers) != 1 || len(c.Undecided) > 0 || len(cost.Resets) != len(c.Loses) {
-		return fmt.Sprintf("; %s %s in %s", Names(cost.Resets), verb, Countdown(cost.In))
+		return fmt.Sprintf("; %s will be fenced in %s", Names(cost.Resets), Countdown(cost.In))
 	}
+
+	verb := "will be fenced"
 
 	// The verb of a mere prediction has an auxiliary, which also governs this one.
 	if p := c.Losers[0]; p.Basis == checker.BasisPredicted && !c.Happened && !p.Apart && !p.Certain {
-		verb = "reset"
+		verb = "be fenced"
 	}
 
 	return fmt.Sprintf(" and %s in %s", verb, Countdown(cost.In))

@@ -178,7 +178,7 @@ func headlineWithoutStanding(r *checker.Report, problems []Problem) Headline {
 		return headline(checker.NotSafe, problems[0].Fault, problems[0].Advice)
 	}
 
-	details := append(safeDetails(r, problems, ""), "this version of the agent counts only votes, not links or the quorum device")
+	details := append(safeDetails(r, problems, ""), "this version of the agent counts only votes, not links or the QDevice")
 	switch {
 	case len(problems) > 0:
 		return headline(checker.SafetyUnknown, r.Node.Name+" has quorum, but something is wrong", details...)

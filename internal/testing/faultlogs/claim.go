@@ -37,12 +37,12 @@ var (
 		`^` + list + ` (?:stalled|disappeared|left the cluster cleanly)`,
 		`^Somebody \w+ Corosync, .* on ` + list,
 		`^Corosync (?:stopped suddenly|had ended) on ` + list,
-		`^The quorum device gives no vote to ` + list,
+		`^The QDevice gives no vote to ` + list,
 	}, "|"))
 
 	// aboutNoPlace are the sentences that say where something was logged, and blame nobody.
 	aboutNoPlace = regexp.MustCompile(`^These logs show trouble, but not its cause|These logs do not show (why|where)` +
-		`|that quorumwatch does not know|^Some messages between the nodes|^The server of the quorum device|^The quorum device gives no vote[.,]`)
+		`|that quorumwatch does not know|^Some messages between the nodes|^The server of the QDevice|^The QDevice gives no vote[.,]`)
 )
 
 // read finds the claim of an incident. It is an error if the sentences are not understood.

@@ -83,16 +83,16 @@ func claimsIn(text string, ids map[string]uint32, cut bool) []claim {
 }
 
 var (
-	siteName = regexp.MustCompile(`\b[Ss]ite [a-c]\b`)
-	runsOn   = regexp.MustCompile(`\bruns? on\b([.;\n]|$)`)
+	siteName     = regexp.MustCompile(`\b[Ss]ite [a-c]\b`)
+	keepsRunning = regexp.MustCompile(`\bkeeps? running\b([.;\n]|$)`)
 )
 
-// spelledOut replaces the short words of a headline: a site by its nodes, and "runs on" by what that means.
+// spelledOut replaces the short words of a headline: a site by its nodes, and "keeps running" by what that means.
 func spelledOut(text string, ids map[string]uint32) string {
 	text = siteName.ReplaceAllStringFunc(text, func(site string) string {
 		elsewhere := func(name string) bool { return name[0] != site[len(site)-1] }
 		return strings.Join(slices.DeleteFunc(slices.Sorted(maps.Keys(ids)), elsewhere), " ")
 	})
 
-	return runsOn.ReplaceAllString(text, "has quorum$1")
+	return keepsRunning.ReplaceAllString(text, "has quorum$1")
 }

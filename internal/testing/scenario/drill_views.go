@@ -205,7 +205,7 @@ func (p *drillPlay) checkDevice(s side) {
 
 	for _, node := range s.nodes {
 		if r := p.oracle.reports[node]; r.Standing.State == checker.Safe {
-			p.oracle.violate(RuleViews, "%s says Safe, although the quorum device is lost or failing", r.Node.Name)
+			p.oracle.violate(RuleViews, "%s says Safe, although the QDevice is lost or failing", r.Node.Name)
 		}
 	}
 }

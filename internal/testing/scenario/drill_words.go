@@ -77,7 +77,7 @@ type fate struct {
 
 var (
 	fatePhrase = regexp.MustCompile(who + `( will| will probably| probably| may)? ` +
-		`(runs? on|keeps? quorum|(?:has|have) quorum|(?:was|were) forced to have quorum|loses? quorum|(?:has|have) no quorum)`)
+		`(keeps? running|keeps? quorum|(?:has|have) quorum|(?:was|were) forced to have quorum|loses? quorum|(?:has|have) no quorum)`)
 	sentenceEnd = regexp.MustCompile(`\. |\n`)
 	firstNamed  = regexp.MustCompile(who)
 	condition   = regexp.MustCompile(`(?i)\b(if|unless|should)\b`)

@@ -74,7 +74,7 @@ func (o *haOracle) fault(a Act) {
 
 // announces matches a text that announces the reset of a node.
 func (o *haOracle) announces(node uint32) *regexp.Regexp {
-	return regexp.MustCompile(`\b` + o.name(node) + `( [a-c]\d+)* (resets?|would reset) (in|within|about)`)
+	return regexp.MustCompile(`\b` + o.name(node) + `( [a-c]\d+)* (will|would) be fenced (in|within|about)`)
 }
 
 // reporters returns the nodes whose agents must run at the end.
@@ -251,7 +251,7 @@ func (o *haOracle) checkNotice(r trueReset, messages []Message) {
 
 // checkClosing checks that a closing message tells of a reset.
 func (o *haOracle) checkClosing(r trueReset, messages []Message) {
-	tells := regexp.MustCompile(o.name(r.node) + ` was (most likely )?reset by its watchdog at \d\d:\d\d:\d\d \w+, because`)
+	tells := regexp.MustCompile(o.name(r.node) + ` was (most likely )?fenced by its watchdog at \d\d:\d\d:\d\d \w+, because`)
 	if !slices.ContainsFunc(messages, func(m Message) bool { return m.Resolved && m.At.After(r.at) && tells.MatchString(m.Text) }) {
 		o.violate("no closing message tells of the reset of %s", o.name(r.node))
 	}

@@ -145,7 +145,7 @@ func (x *screen) drawFirstPage(p *firstPage, e extent) {
 
 	if hints := p.view.Hints; len(hints) > 0 && (e.details || x.selected > 0) {
 		part(func() {
-			x.add("", "Can wait")
+			x.add("", "To improve")
 			for i := range hints {
 				x.trouble(p.report.At, &hints[i], false, extent{})
 			}
