@@ -9,13 +9,17 @@ import (
 // queueAfter is when a full queue on the token's way is announced. Somebody can stop the traffic only while it runs.
 const queueAfter = 10 * time.Second
 
+// A line is announced before one in warnAhead like it has cost a token.
+const warnAhead = 30
+
 // warningIsDue reports whether a warning has waited long enough. It does not wait if its fault is expected to cost the
 // token meanwhile. An estimate without an upper limit rests on a few lost packets, and does not count.
 func warningIsDue(now time.Time, i *checker.Incident) bool {
 	lossFirst := i.Outlook != nil && i.Outlook.TokenLoss.Within(warnAfter) && i.Outlook.TokenLoss.Most > 0
 
 	if i.Steady && i.Line.Judged() {
-		lossFirst = lossFirst || i.TokenLosses > 0 || i.Line.TokenLoss.Within(warnAfter)
+		rate := i.Line.TokenLoss
+		lossFirst = lossFirst || i.TokenLosses > 0 || rate.Within(warnAfter) || rate.Within(warnAhead*now.Sub(i.Since))
 	}
 
 	return lossFirst || queueIsDue(now, i) || now.Sub(i.Since) >= warnAfter

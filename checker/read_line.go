@@ -47,6 +47,7 @@ const (
 	// knet takes a link down for one lost ping, and has it back after flapFor. On a line that loses flapsOften, one flap
 	// follows another.
 	flapFor      = 5 * time.Second
+	firstFlapFor = 3 * time.Second // A shorter one changes no state, even if nothing has been lost before.
 	longFlapFor  = 30 * time.Second
 	flapsOften   = 0.005
 	usualLossGap = 500 * time.Millisecond
@@ -54,22 +55,15 @@ const (
 
 // readLine checks the newest survey against the present.
 func readLine(f *facts, prev *lineState) knownLine {
-	if f.in.Survey == nil {
-		return knownLine{}
+	l := knownLine{survey: f.in.Survey, lineState: lineState{lostAt: f.now, flaps: readFlaps(f, prev.flaps)}}
+	if l.survey != nil && f.ago(l.survey.At) > surveyAge {
+		l.survey = &incident.Survey{}
 	}
-	if f.ago(f.in.Survey.At) > surveyAge {
-		return knownLine{survey: &incident.Survey{}}
-	}
-
-	l := knownLine{survey: f.in.Survey, lineState: lineState{lostAt: f.now}}
-	if l.survey.Lossy != 0 || l.survey.Line != nil {
-		l.flaps = readFlaps(f, prev.flaps)
+	if l.survey == nil || l.survey.Line == nil {
+		return l
 	}
 
 	line := l.survey.Line
-	if line == nil {
-		return l
-	}
 
 	if !prev.lostAt.IsZero() && !losesNow(f, line) {
 		l.lostAt = prev.lostAt
@@ -195,19 +189,22 @@ func (f *facts) usualLoss(p incident.Path, share float64, over time.Duration) bo
 	return share*probes <= expected+deviations*math.Sqrt(expected)+2+inSpells
 }
 
-// usualFlap reports whether knet has a path down only for as long as a lost ping explains.
-func (f *facts) usualFlap(p incident.Path) bool {
+// usualFlap reports whether knet has a path down only for as long as a lost ping explains. On a link that is not known to
+// lose packets, that is unexplained.
+func (f *facts) usualFlap(p incident.Path, unexplained time.Duration) bool {
+	onLink := func(o incident.Path) bool { return p.Link == incident.AllLinks || o.Link == p.Link }
+
 	found := false
 	for _, x := range f.line.flaps {
-		if x.path.A != p.A || x.path.B != p.B || p.Link != incident.AllLinks && x.path.Link != p.Link {
+		if x.path.A != p.A || x.path.B != p.B || !onLink(x.path) {
 			continue
 		}
 
-		limit := time.Duration(0)
+		limit := unexplained
 		switch onLine := f.onLine(x.path); {
 		case onLine && f.line.usual.Loss.Ratio() >= flapsOften:
 			limit = longFlapFor
-		case onLine, f.line.survey.Lossy>>x.path.Link&1 != 0:
+		case onLine, f.line.survey != nil && f.line.survey.Lossy>>x.path.Link&1 != 0:
 			limit = flapFor
 		}
 		if f.ago(x.since) >= limit {
@@ -226,7 +223,7 @@ func (f *facts) usualSign(s incident.Sign) bool {
 	case incident.Loss:
 		return f.usualLoss(s.Path, s.Loss, 10*time.Second)
 	case incident.Knet:
-		return f.usualFlap(s.Path)
+		return f.usualFlap(s.Path, 0)
 	}
 	return false
 }
@@ -287,7 +284,7 @@ func (f *facts) steadyHealth(p incident.Path, health linkHealth, s symptom) link
 
 	gapExplained := s.gap < failingGap || f.usualGap(p, s.gap)
 	lossExplained := s.loss == 0 || f.usualLoss(p, s.loss, 10*time.Second)
-	switch explained := gapExplained && lossExplained && (!s.knetDown || f.usualFlap(p)); {
+	switch explained := gapExplained && lossExplained && (!s.knetDown || f.usualFlap(p, firstFlapFor)); {
 	case !explained, !onLine && !s.knetDown:
 		return health
 	case onLine && f.line.failing:

@@ -117,7 +117,7 @@ func lossEnded(f *facts, open []Incident, a, b uint32, link int) (ended bool) {
 }
 
 // failingGap is how long a path must be silent to count as failing. Shorter gaps happen in healthy networks.
-const failingGap = 250 * time.Millisecond
+const failingGap = 500 * time.Millisecond
 
 // failingLoss is the loss at which a path counts as failing although it is in a shorter gap at this moment.
 const failingLoss = 0.02

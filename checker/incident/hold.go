@@ -115,6 +115,11 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	if i.Steady || e.Now.Sub(i.Warned) < badFor || line.Hurts() {
 		i.Line = line
 	}
+	if i.onlyFirstSignsOf(line, e.Now) {
+		i.Line, i.Tolerated = line, true
+		i.Warned = e.Now.Add(-i.Calm.Duration())
+		return
+	}
 
 	// An incident that is open anyway needs less evidence.
 	likely := line.Judged() && line.TokenLoss.PerHour >= weekly && e.Now.Sub(i.Warned) < badFor && !i.Tolerated
@@ -125,6 +130,15 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	if i.Steady {
 		i.renewBy(e, line)
 	}
+}
+
+// onlyFirstSignsOf reports whether the incident has only had the loss of a harmless line, before that was known. It needs
+// no calm period.
+func (i *Incident) onlyFirstSignsOf(line *Line, now time.Time) bool {
+	harmless := i.Worst == Warning && i.TokenLosses == 0 && !i.Steady && !i.Tolerated
+	explained := i.Cause == Loss && line.Loss.Lost > 0 && now.Sub(i.signed) >= breakFor
+
+	return harmless && explained && line.Tolerated() && line.Since.Before(i.Opened) && now.Sub(i.Opened) < 2*leastCalm
 }
 
 // helps reports whether a line costs far fewer tokens than before, although it is the same: Corosync has other timers.

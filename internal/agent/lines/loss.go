@@ -66,19 +66,21 @@ func (t *tally) add(o tally) {
 	t.sent, t.single, t.inGaps = t.sent+o.sent, t.single+o.single, t.inGaps+o.inGaps
 }
 
-// measureLoss counts the loss of each path since that of any link last changed. What a spell has lost is no part of it.
+// measureLoss counts the loss of each path since that of any link last changed. What a spell or a full queue has lost is
+// no part of it.
 func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) steadyLoss {
 	first, end := t.Span()
 	out := steadyLoss{usual: map[trace.Path]time.Duration{}}
 	width := max(1, t.SlotOf(block))
-	count := counter{longest: t.SlotOf(c.Timeouts.Token), inSpell: inSpell}
+	count := counter{longest: t.SlotOf(c.Timeouts.Token), late: c.Timeouts.Token / lateShare, inSpell: inSpell}
 
 	blocks := map[int][]tally{}
 	for path, s := range t.Paths {
 		if blocks[path.Link] == nil {
 			blocks[path.Link] = make([]tally, (end-first)/width+1)
 		}
-		out.usual[path] = count.addBlocks(blocks[path.Link], s, first, width)
+		out.usual[path] = shortestDelay(s)
+		count.addBlocks(blocks[path.Link], s, out.usual[path], first, width)
 	}
 
 	since := first
@@ -96,7 +98,7 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	for path, s := range t.Paths {
 		if c.PathNumber(path) >= 0 {
 			whole := make([]tally, 1)
-			count.addBlocks(whole, s, since, end-since+1)
+			count.addBlocks(whole, s, out.usual[path], since, end-since+1)
 			paths[path] = whole[0]
 			out.perSlot += whole[0].ratio()
 		}
@@ -137,19 +139,19 @@ func lossyBlocks(links map[int][]tally, from int) (most int) {
 
 // A counter sorts the packets of a record.
 type counter struct {
-	longest int // A longer run of lost packets is an outage.
+	longest int           // A longer run of lost packets is an outage.
+	late    time.Duration // If packets take this much longer than usual, a full queue drops those between them.
 	inSpell func(slot int) bool
 }
 
-// addBlocks adds the packets of a path from slot first on to blocks of a width, and returns their shortest delay. It leaves
-// out the outages, and runs of lost packets whose length is unknown.
-func (c counter) addBlocks(blocks []tally, s *trace.Series, first, width int) (usual time.Duration) {
+// addBlocks adds the packets of a path from slot first on to blocks of a width. It leaves out the outages, and runs of lost
+// packets whose length is unknown.
+func (c counter) addBlocks(blocks []tally, s *trace.Series, usual time.Duration, first, width int) {
+	queued := false
 	for v := range s.Between(max(first, s.First()), s.Next()) {
 		switch {
 		case v.State == trace.Arrived:
-			if v.Delay > 0 && (usual == 0 || v.Delay < usual) {
-				usual = v.Delay
-			}
+			queued = v.Delay-usual >= c.late
 		case !isLoss(s, v, c.longest):
 			continue
 		}
@@ -163,7 +165,7 @@ func (c counter) addBlocks(blocks []tally, s *trace.Series, first, width int) (u
 			blocks[b].sent += n
 			switch {
 			case v.State == trace.Arrived:
-			case c.inSpell(v.From):
+			case queued, c.inSpell(v.From):
 				blocks[b].inSpells += n
 			case v.Len() < gapRun:
 				blocks[b].single += n
@@ -172,7 +174,16 @@ func (c counter) addBlocks(blocks []tally, s *trace.Series, first, width int) (u
 			}
 		}
 	}
-	return usual
+}
+
+// shortestDelay returns the shortest known delay of a path, or 0.
+func shortestDelay(s *trace.Series) (shortest time.Duration) {
+	for v := range s.Between(s.First(), s.Next()) {
+		if v.State == trace.Arrived && v.Delay > 0 && (shortest == 0 || v.Delay < shortest) {
+			shortest = v.Delay
+		}
+	}
+	return shortest
 }
 
 // isLoss reports whether a stretch is a run of at most longest lost packets, between two that arrived.

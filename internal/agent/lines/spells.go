@@ -39,7 +39,7 @@ type hit struct {
 
 const (
 	// A packet is late if it takes this share of the token timeout longer than usual.
-	lateShare = 16
+	lateShare = 32
 
 	// Hits that are less than spellApart apart are one spell. One that lasts longer than longestSpell is an event.
 	spellApart   = time.Second
@@ -48,12 +48,16 @@ const (
 	// The record is complete after this time.
 	recordSettles = 3 * time.Second
 
-	// Spells recur if there are leastSpells of them over at least recurOver.
+	// Spells recur if there are leastSpells of them over at least recurOver, or manySpells over oftenOver.
 	leastSpells = 3
 	recurOver   = 5 * time.Minute
+	manySpells  = 8
+	oftenOver   = time.Minute
 
-	// They have ended after a pause of endsAfter times their mean distance. Chance makes one in 400 pauses that long.
-	endsAfter = 6
+	// They have ended after a pause of endsAfter times their mean distance. Chance makes one in 400 pauses that long. A
+	// line with many spells has as many pauses, so a pause must also last for leastPause.
+	endsAfter  = 6
+	leastPause = 10 * time.Minute
 
 	// Spells are kept for keepFor, in which one that comes each night recurs, and at most mostSpells of them.
 	keepFor    = 4 * 24 * time.Hour
@@ -90,7 +94,7 @@ func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
 
 	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return s.now-x.from > t.SlotOf(keepFor) })
 	s.all = s.all[max(0, len(s.all)-mostSpells, s.seriesBegin()):]
-	if n := len(s.all); n >= leastSpells && s.now-s.all[n-1].until > max(endsAfter*s.distance(), t.SlotOf(time.Minute)) {
+	if n := len(s.all); n >= leastSpells && s.now-s.all[n-1].until > max(endsAfter*s.distance(), t.SlotOf(leastPause)) {
 		s.all = nil
 	}
 }
@@ -198,7 +202,12 @@ func (s *spells) over() time.Duration { return time.Duration(s.now-s.all[0].from
 
 // recur reports whether the spells are a property of the line.
 func (s *spells) recur() bool {
-	return len(s.all) >= leastSpells && time.Duration(s.all[len(s.all)-1].from-s.all[0].from)*s.slot >= recurOver
+	if len(s.all) < leastSpells {
+		return false
+	}
+
+	over := time.Duration(s.all[len(s.all)-1].from-s.all[0].from) * s.slot
+	return over >= recurOver || len(s.all) >= manySpells && over >= oftenOver
 }
 
 func (s *spells) summary() incident.Spells {
