@@ -9,12 +9,20 @@ import (
 // queueAfter is when a full queue on the token's way is announced. Somebody can stop the traffic only while it runs.
 const queueAfter = 10 * time.Second
 
+// placedAfter is how long loss takes to show on all its paths. A warning before that would name the first path, and be
+// followed at once by a message about the whole fault.
+const placedAfter = 4 * time.Second
+
 // A line is announced before one in warnAhead like it has cost a token.
 const warnAhead = 30
 
 // warningIsDue reports whether a warning has waited long enough. It does not wait if its fault is expected to cost the
 // token meanwhile. An estimate without an upper limit rests on a few lost packets, and does not count.
 func warningIsDue(now time.Time, i *checker.Incident) bool {
+	if now.Sub(i.Opened) < placedAfter && !i.Steady {
+		return false
+	}
+
 	lossFirst := i.Outlook != nil && i.Outlook.TokenLoss.Within(warnAfter) && i.Outlook.TokenLoss.Most > 0
 
 	if i.Steady && i.Line.Judged() {

@@ -161,7 +161,8 @@ func (r howOften) String() string { return phrase.HowOften(r.Every.Duration()) }
 func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instruction {
 	survey := f.line.survey
 	onPaths := []incident.Action{incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRepair}
-	if survey == nil || survey.Cure == nil || !i.Cause.Random() || i.Silent || !slices.Contains(onPaths, in.Action) {
+	curable := i.Cause.Random() && !i.Silent && !cutAcross(f, i)
+	if survey == nil || survey.Cure == nil || !curable || !slices.Contains(onPaths, in.Action) {
 		return in
 	}
 

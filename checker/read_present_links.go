@@ -37,11 +37,11 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 	local := f.index(f.local.ID)
 	newRing := f.ring.young
 	for _, p := range f.paths {
-		health := ownHealth(p, newRing)
+		health := f.steadyHealth(f.edge(p), ownHealth(p, newRing), ownSymptom(p))
 		if health == linkFailing && !p.out && lossEnded(f, open, f.local.ID, p.obs.Node, p.obs.Link) {
 			health = linkWorks
 		}
-		note(local, f.index(p.obs.Node), p.obs.Link, f.steadyHealth(f.edge(p), health, ownSymptom(p)))
+		note(local, f.index(p.obs.Node), p.obs.Link, health)
 	}
 	for _, v := range f.views {
 		if !f.current(v) {
@@ -56,11 +56,11 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 				continue
 			}
 
-			health := reportedHealth(v, p, newRing)
+			health := f.steadyHealth(incident.PathOf(v.Node, p.Node, p.Link), reportedHealth(v, p, newRing), reportedSymptom(p))
 			if health == linkFailing && p.Gap == 0 && lossEnded(f, open, v.Node, p.Node, p.Link) {
 				health = linkWorks
 			}
-			note(from, f.index(p.Node), p.Link, f.steadyHealth(incident.PathOf(v.Node, p.Node, p.Link), health, reportedSymptom(p)))
+			note(from, f.index(p.Node), p.Link, health)
 		}
 	}
 

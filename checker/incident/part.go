@@ -7,7 +7,8 @@ import (
 )
 
 // Faults that begin together can share an incident, whose place is then a switch that all their nodes are behind. The
-// key stays, but there is no such switch if one of its paths works. This file finds what to name instead.
+// key stays, but there is no such switch if one of its paths works, or if they failed one after the other.
+// This file finds what to name instead.
 
 // Part is the place of one fault of an incident, with the ends of its bad paths.
 type Part struct {
@@ -36,7 +37,7 @@ func (s *State) findPart(e *Evidence, i *Incident, faults []fault) {
 	if len(own) == 0 {
 		return
 	}
-	if len(s.soundNodes(e, i.Place)) == 0 {
+	if len(s.soundNodes(e, i.Place)) == 0 && !cutApart(own) {
 		i.part = nil
 		return
 	}
@@ -56,6 +57,13 @@ func (s *State) findPart(e *Evidence, i *Incident, faults []fault) {
 		named.addEnds(b.Path)
 	}
 	i.part = &Part{place, named.Ends, named.Across}
+}
+
+// cutApart reports whether some of these faults are cuts that began at different times. A switch fails at once.
+func cutApart(faults []fault) bool {
+	cuts := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return f.kind != silent })
+
+	return slices.ContainsFunc(cuts, func(f fault) bool { return f.since.Sub(cuts[0].since).Abs() > 2*timeError })
 }
 
 // soundNodes returns the ends of those paths of a place that are known to work.
