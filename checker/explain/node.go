@@ -27,6 +27,7 @@ type node struct {
 	programs  map[string]bool
 	daemons   map[logs.Daemon]bool
 	processes map[process]*stretch // of Corosync and pmxcfs
+	writer    writer               // of the previous line
 	known     bool                 // the log has a message of the catalogue
 	verified  bool                 // pmxcfs found its data equal to that of the others
 	version   string               // of Corosync
@@ -51,6 +52,13 @@ type process struct {
 	pid    int
 }
 
+// writer is a process that logs. Its lines come in rows, so it is looked up once for each row.
+type writer struct {
+	program string
+	pid     int
+	life    *stretch // its entry in node.processes, or nil
+}
+
 // maxLearned limits each of the sets that a node learns from its log.
 const maxLearned = 1000
 
@@ -67,13 +75,11 @@ func (n *node) learn(e logs.Event) {
 	n.span.include(e.At)
 	n.known = n.known || e.Kind != ""
 
-	daemon := logs.DaemonOf(e.Program)
-	if !n.programs[e.Program] && (len(n.programs) < maxLearned || daemon != logs.NoDaemon) {
-		n.programs[strings.Clone(e.Program)] = true
-		n.daemons[daemon] = true
+	if w := &n.writer; e.Program != w.program || e.PID != w.pid || len(n.programs) == 0 {
+		*w = writer{e.Program, e.PID, n.learnProgram(e)}
 	}
-	if daemon == logs.Corosync || daemon == logs.Pmxcfs {
-		n.learnProcess(process{daemon, e.PID}, e.At)
+	if n.writer.life != nil {
+		n.writer.life.include(e.At)
 	}
 	if e.Tag == knetTag && e.Value("link") != "" && len(n.links) < maxLearned {
 		n.links[e.Int("link")] = true
@@ -110,14 +116,22 @@ func (n *node) learn(e logs.Event) {
 // knetTag marks the lines of Kronosnet.
 const knetTag = "KNET"
 
-func (n *node) learnProcess(p process, at time.Time) {
-	if n.processes[p] == nil {
-		if p.pid == 0 || len(n.processes) == maxLearned {
-			return
-		}
+// learnProgram notes the program of a line. It returns the period of its process, or nil if that is not followed.
+func (n *node) learnProgram(e logs.Event) *stretch {
+	daemon := logs.DaemonOf(e.Program)
+	if !n.programs[e.Program] && (len(n.programs) < maxLearned || daemon != logs.NoDaemon) {
+		n.programs[strings.Clone(e.Program)] = true
+		n.daemons[daemon] = true
+	}
+	if daemon != logs.Corosync && daemon != logs.Pmxcfs || e.PID == 0 {
+		return nil
+	}
+
+	p := process{daemon, e.PID}
+	if n.processes[p] == nil && len(n.processes) < maxLearned {
 		n.processes[p] = &stretch{}
 	}
-	n.processes[p].include(at)
+	return n.processes[p]
 }
 
 // learnFromPIDs finds the node's id in pairs of id and PID. Nodes that boot alike often have the same PID.

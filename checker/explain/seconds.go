@@ -36,7 +36,7 @@ func (s *seconds) add(at, above time.Time, limit int) {
 	const mostExact = 16
 
 	number := at.Unix() / blockLength
-	if number < s.first {
+	if number < s.first || at.Unix() == above.Unix() {
 		return
 	}
 	b := s.blocks[number]

@@ -116,8 +116,11 @@ func newIndex(all []Message) map[indexKey][]pattern {
 
 // firstWord returns the first word of a text, and whether another character follows it.
 func firstWord(s string) (word string, ends bool) {
-	if i := strings.IndexAny(s, " :[(='"); i >= 0 {
-		return s[:i], true
+	for i := range len(s) {
+		switch s[i] {
+		case ' ', ':', '[', '(', '=', '\'':
+			return s[:i], true
+		}
 	}
 	return s, false
 }

@@ -47,6 +47,14 @@ var typography = strings.NewReplacer(
 	"&gt;", ">", "&lt;", "<", "&quot;", `"`, "&#39;", "'", "&#039;", "'", "&#x27;", "'", "&nbsp;", " ", "&amp;", "&",
 )
 
+// ordinary tells for each byte that it is printable ASCII, and neither begins an entity nor ends a colour.
+var ordinary = func() (table [256]bool) {
+	for c := ' '; c <= '~'; c++ {
+		table[c] = c != '&' && c != 'm'
+	}
+	return table
+}()
+
 // clean returns a line as printable text. It keeps the spaces at the end, which tell how a line was wrapped.
 func clean(line string) string {
 	line = strings.TrimRight(line[:min(len(line), maxLine)], "\r\n")
@@ -54,11 +62,11 @@ func clean(line string) string {
 	plain := true
 	coloured := false
 	for i := range len(line) {
-		c := line[i]
-		if c < ' ' || c >= 0x7f || c == '&' {
+		switch c := line[i]; {
+		case ordinary[c]:
+		case c != 'm':
 			plain = false
-		}
-		if c == 'm' && i > 1 && isDigit(line[i-1]) && strings.Contains(line[max(0, i-14):i], "[") {
+		case i > 1 && isDigit(line[i-1]) && strings.Contains(line[max(0, i-14):i], "["):
 			coloured = true
 		}
 	}
@@ -88,7 +96,7 @@ const margin = " >|│"
 
 // isDecoration reports whether the text before a time stamp is no more than a margin and the prefix of grep or cat -n.
 func isDecoration(before string) bool {
-	return !strings.Contains(strings.Trim(before, margin+"[`*-"), " ")
+	return before == "" || !strings.Contains(strings.Trim(before, margin+"[`*-"), " ")
 }
 
 // grepPrefix is "FILE:" or "FILE:LINE:", and the same with hyphens for the lines around a match.

@@ -36,12 +36,14 @@ func (e Event) Value(name string) string {
 	if e.Message == nil {
 		return ""
 	}
-	before, _, ok := strings.Cut(e.Message.Pattern, "{"+name+"}")
-	i := strings.Count(before, "{")
-	if !ok || i >= len(e.values) {
-		return ""
+	rest := e.Message.Pattern
+	for _, value := range e.values {
+		rest = rest[strings.IndexByte(rest, '{')+1:]
+		if after, ok := strings.CutPrefix(rest, name); ok && strings.HasPrefix(after, "}") {
+			return value
+		}
 	}
-	return e.values[i]
+	return ""
 }
 
 // Map returns the event with its values changed by f, and the resulting text. f gets each {name} of the message's pattern with its value. A

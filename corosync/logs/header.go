@@ -14,6 +14,7 @@ import (
 //	pve1 notice  [TOTEM ] text                       corosync -f; also without the level
 //	[10] pve1    crmd:  notice: function: text       the file of Pacemaker 1.1
 //	pve1 pacemaker-fenced [10] (function) notice: text   that of later versions
+//	error   text                                     corosync-qnetd -f and corosync-qdevice -f, if the text is in the catalogue
 //	pve1 text                                        if the text is in the catalogue
 func (e *Event) anyHeader(s string) bool {
 	s = strings.TrimLeft(s, " ")
@@ -21,15 +22,24 @@ func (e *Event) anyHeader(s string) bool {
 		e.PID = number(pid)
 		s = rest
 	}
+
+	host, rest := cutWord(s)
+	second, afterSecond := cutWord(rest)
+	if hasPID := strings.HasSuffix(second, "]:"); hasPID && isHost(host) && host[0] != '[' { // Nearly all lines have this form.
+		e.Host = host
+		e.namedHeader(second, afterSecond)
+		return true
+	}
 	if e.programHeader(s) {
 		return true
 	}
 
-	host, rest := cutWord(s)
-	if facility, afterFacility := cutWord(rest); strings.Contains(facility, ".") && !strings.HasSuffix(facility, ":") {
-		if _, level, _ := strings.Cut(facility, "."); isLevel(level) {
-			rest = afterFacility
-		}
+	if isLevel(host) && DaemonOf(strings.TrimSuffix(second, ":")) == NoDaemon {
+		e.Level = host
+		return e.bareMessage(rest)
+	}
+	if _, level, _ := strings.Cut(second, "."); isLevel(level) {
+		rest = afterSecond
 	}
 	if isHost(host) && e.programHeader(rest) {
 		e.Host = host
@@ -51,17 +61,9 @@ func (e *Event) programHeader(s string) bool {
 	word, rest := cutWord(s)
 
 	if name, ok := strings.CutSuffix(word, ":"); ok && name != "" {
-		name, pid, hasPID := strings.Cut(name, "[")
-		if !hasPID && DaemonOf(name) == NoDaemon && e.bareMessage(s) { // "link: host: 2 link: 0 is down"
-			return true
-		}
-		if hasPID {
-			e.PID, _ = strconv.Atoi(strings.TrimSuffix(pid, "]"))
-		}
-		e.Program = programOfUnit(name)
-		e.Text = rest
-		if DaemonOf(e.Program) == Corosync && !strings.HasPrefix(rest, "[") {
-			e.standardError()
+		mayBeText := !strings.Contains(name, "[") && DaemonOf(name) == NoDaemon // "link: host: 2 link: 0 is down"
+		if !mayBeText || !e.bareMessage(s) {
+			e.namedHeader(word, rest)
 		}
 		return true
 	}
@@ -80,6 +82,19 @@ func (e *Event) programHeader(s string) bool {
 		return e.taggedMessage(strings.TrimLeft(level+" "+rest, " "))
 	}
 	return e.taggedMessage(s)
+}
+
+// namedHeader takes the program from "corosync[10]:" or "kernel:", and the text that follows it.
+func (e *Event) namedHeader(word, text string) {
+	name, pid, hasPID := strings.Cut(strings.TrimSuffix(word, ":"), "[")
+	if hasPID {
+		e.PID, _ = strconv.Atoi(strings.TrimSuffix(pid, "]"))
+	}
+	e.Program = programOfUnit(name)
+	e.Text = text
+	if !strings.HasPrefix(text, "[") && DaemonOf(e.Program) == Corosync {
+		e.standardError()
+	}
 }
 
 // standardError removes the time and level of a line that Corosync wrote to its standard error, and so to the journal.
@@ -186,12 +201,21 @@ func programOfUnit(name string) string {
 }
 
 func cutWord(s string) (word, rest string) {
-	word, rest, _ = strings.Cut(s, " ")
-	return word, strings.TrimLeft(rest, " ")
+	i := strings.IndexByte(s, ' ')
+	if i < 0 {
+		return s, ""
+	}
+	return s[:i], strings.TrimLeft(s[i:], " ")
 }
 
 // isHost reports whether a word can be the name of a host, or what people put in its place.
 func isHost(word string) bool {
 	const longest = 253
-	return word != "" && len(word) <= longest && !strings.HasSuffix(word, ":") && !strings.ContainsAny(word, ";,={}")
+	for i := range len(word) {
+		switch word[i] {
+		case ';', ',', '=', '{', '}':
+			return false
+		}
+	}
+	return word != "" && len(word) <= longest && !strings.HasSuffix(word, ":")
 }

@@ -70,7 +70,10 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 	for {
 		part, err := r.ReadSlice('\n')
 		if len(line) == 0 {
-			line = bytes.TrimLeft(part, "\x00\x1e") // json-seq begins each entry with 1e
+			line = part
+			for len(line) > 0 && (line[0] == 0 || line[0] == 0x1e) { // json-seq begins each entry with 1e
+				line = line[1:]
+			}
 		}
 		if !errors.Is(err, bufio.ErrBufferFull) {
 			return line, err
@@ -152,7 +155,7 @@ func (j *journal) pretty(line []byte) bool {
 // header parses the line before an entry of the verbose format: "Thu 2026-12-31 22:59:54.131000 UTC
 // [s=SEQUENCE;i=...;b=BOOT;m=...;t=MICROSECONDS;x=...]".
 func (j *journal) header(line []byte) bool {
-	if !bytes.HasSuffix(bytes.TrimRight(line, " \r\n"), []byte("]")) {
+	if !bytes.HasSuffix(bytes.TrimSpace(line), []byte("]")) {
 		return false
 	}
 	_, cursor, _ := strings.Cut(string(line), " [s=")

@@ -62,7 +62,12 @@ const messageIndent = 16
 
 func columns(line string) int { return utf8.RuneCountInString(line) }
 
-func indent(line string) int { return len(line) - len(strings.TrimLeft(line, margin)) }
+func indent(line string) int {
+	if line != "" && isDigit(line[0]) { // Most lines begin with their date.
+		return 0
+	}
+	return len(line) - len(strings.TrimLeft(line, margin))
+}
 
 // overflows reports whether the first word of the lower line had no room on the upper one.
 func (l layout) overflows(upper, lower string) bool {
