@@ -116,7 +116,8 @@ func (l *Logs) notCovered(f *fault) (out []string) {
 		}
 	}
 
-	if f != nil && len(l.nodes) == 1 && f.sides[0] != nil && f.name != CauseUnknown && len(l.allIDs()) > 2 {
+	oneOfSeveral := len(l.nodes) == 1 && len(l.allIDs()) > 2
+	if f != nil && oneOfSeveral && f.sides[0] != nil && f.name != CauseUnknown {
 		out = append(out, fmt.Sprintf("whether the network failed only for %s or also for others: their logs would show it", l.nodes[0].name))
 	}
 	if f == nil && len(l.nodes) > 0 {

@@ -66,7 +66,7 @@ func (l *Logs) answer(main, earlier *fault, all []*fault, advice []string) []str
 
 	others := 0
 	for _, f := range all {
-		if f != main && f != earlier && f.severity >= serious && (f.series == nil || f.series != main.series) {
+		if f != main && f != earlier && f.severity >= serious && !f.repeats(main) {
 			others++
 		}
 	}

@@ -182,10 +182,15 @@ func (l *Logs) showsStop(ids []uint32, at time.Time) bool {
 // nor to repair a node that was lost already.
 func stoppedAlone(l *Logs, s *sign) bool {
 	n := s.node
-	shutdown := n.shuttingDown(s.At) || n.has(s.At, s.At.Add(2*time.Minute), logs.Shutdown)
-	failed := n.has(s.At.Add(-10*time.Second), s.At.Add(time.Second), logs.ConfigVersion, logs.CorosyncCrash, logs.ConfigError, logs.NodeKilled)
 	e := n.endIn(s.At, s.At.Add(nearby))
-	return !shutdown && !failed && !l.lostBefore(n, s.At) && (e == nil || e.By != ByShutdown)
+	shutdown := s.inShutdown() || e != nil && e.By == ByShutdown
+	failed := n.has(s.At.Add(-10*time.Second), s.At.Add(time.Second), logs.ConfigVersion, logs.CorosyncCrash, logs.ConfigError, logs.NodeKilled)
+	return !shutdown && !failed && !l.lostBefore(n, s.At)
+}
+
+// inShutdown reports whether a daemon was stopped during a shutdown, or as its first step.
+func (s *sign) inShutdown() bool {
+	return s.node.shuttingDown(s.At) || s.node.has(s.At, s.At.Add(2*time.Minute), logs.Shutdown)
 }
 
 // gradeStop is certain if a line shows the request, and another that the node went on: a shutdown stops Corosync, too.
@@ -196,9 +201,9 @@ func gradeStop(_ *Logs, f *fault) Confidence {
 		s.around(clockNoise, logs.NodeShutdown)
 
 	later := s.At.Add(nearby)
-	ranOn := n.has(s.At, s.At.Add(bootPause), logs.CorosyncStart) ||
-		n.has(s.At, s.At.Add(2*time.Minute), logs.LockLost, logs.WatchdogWarning, logs.WatchdogExpired) ||
-		n.endIn(s.At, later) == nil && n.ranThrough(s.At, later) && !n.has(s.At, f.to, logs.PmxcfsStop, logs.PmxcfsStart)
+	pmxcfsRanOn := n.endIn(s.At, later) == nil && n.ranThrough(s.At, later) && !n.has(s.At, f.to, logs.PmxcfsStop, logs.PmxcfsStart)
+	ranOn := pmxcfsRanOn || n.has(s.At, s.At.Add(bootPause), logs.CorosyncStart) ||
+		n.has(s.At, s.At.Add(2*time.Minute), logs.LockLost, logs.WatchdogWarning, logs.WatchdogExpired)
 	answered := n.has(s.At, s.At.Add(nearby), logs.CorosyncStop, logs.CorosyncSignal, logs.CorosyncExit, logs.PmxcfsNoCorosync)
 	switch {
 	case !answered && n.daemons[logs.Corosync] && n.until().After(s.At.Add(briefOutage)): // It may have hung before.

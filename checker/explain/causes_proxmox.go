@@ -56,7 +56,7 @@ var proxmoxCauses = []*cause{
 		advice:  []string{"check whether memory ran out at {at}, and look for a core dump: coredumpctl info pmxcfs"},
 	},
 	{
-		name: CausePmxcfsStopped, confidence: Certain, kinds: []logs.Kind{pmxcfsRefuses, logs.PmxcfsAddress}, until: pmxcfsRuns, harm: serious, local: true,
+		name: CausePmxcfsStopped, confidence: Certain, kinds: []logs.Kind{pmxcfsRefuses}, until: pmxcfsRuns, harm: serious, local: true,
 		when: func(_ *Logs, s *sign) bool { return !s.amid(clockNoise, logs.PmxcfsDisk) },
 		complete: func(f *fault) { // The line with the reason leads, whatever the order within a second.
 			i := max(0, slices.IndexFunc(f.signs, func(s *sign) bool { return s.meaning() != databaseUnusable }))
@@ -70,7 +70,6 @@ var proxmoxCauses = []*cause{
 		},
 		what:    "pmxcfs, the program behind /etc/pve, {notStarted} on {nodes}; without it, /etc/pve is missing and no guest starts.",
 		because: "The log gives the reason: {meaning}.",
-		advice:  []string{hostsRemedy},
 	},
 	{
 		name: CausePmxcfsHang, confidence: Likely, kinds: []logs.Kind{pmxcfsGivesUp}, until: []logs.Kind{logs.PmxcfsStart, logs.PmxcfsSynced},
@@ -89,7 +88,7 @@ var proxmoxCauses = []*cause{
 	{
 		name: CausePmxcfsStopped, confidence: Likely, kinds: []logs.Kind{logs.PmxcfsFailed}, until: pmxcfsRuns, harm: serious, local: true,
 		when: func(_ *Logs, s *sign) bool {
-			return !s.around(nearby, pmxcfsRefuses, logs.PmxcfsAddress, logs.PmxcfsCrash) && !s.amid(nearby, logs.PmxcfsDisk)
+			return !s.around(nearby, pmxcfsRefuses, logs.PmxcfsCrash) && !s.amid(nearby, logs.PmxcfsDisk)
 		},
 		what:    "pmxcfs, the program behind /etc/pve, does not start on {nodes}.",
 		because: "These lines do not have the reason.",
@@ -147,7 +146,7 @@ func staysStopped(_ *Logs, s *sign) bool {
 	if next := n.nextAfter(s, pmxcfsRuns...); next != nil && next.At.Sub(s.At) < restart {
 		return false
 	}
-	if n.shuttingDown(s.At) || n.has(s.At, s.At.Add(2*time.Minute), logs.Shutdown) {
+	if s.inShutdown() {
 		return false
 	}
 	if e := n.endIn(s.At, s.At.Add(restart)); e != nil {
@@ -210,8 +209,9 @@ func (s *sign) syncEnd() (time.Time, bool) {
 	for _, o := range later {
 		ends := o.Kind == logs.Synchronized || o.Kind == logs.Members || o.Kind == logs.CorosyncStart || o.Kind == logs.CorosyncStop
 		if s.daemon() == logs.Pmxcfs {
-			ends = o.Kind == logs.PmxcfsSynced && o.Tag == s.Tag || o.Kind == logs.PmxcfsStop || o.Kind == logs.PmxcfsNoQuorum ||
-				o.Kind == logs.PmxcfsStart && o.At.After(s.At)
+			finished := o.Kind == logs.PmxcfsSynced && o.Tag == s.Tag
+			restarted := o.Kind == logs.PmxcfsStop || o.Kind == logs.PmxcfsStart && o.At.After(s.At)
+			ends = finished || restarted || o.Kind == logs.PmxcfsNoQuorum
 		}
 		if ends && !o.At.Before(s.At) {
 			return o.At, true

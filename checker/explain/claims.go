@@ -55,7 +55,8 @@ func (l *Logs) survived(n *node, f *fault) bool {
 	fenced := slices.ContainsFunc(l.signs(f.from, until.Add(quietPeriod), logs.FencePlanned, logs.FenceResult),
 		func(s *sign) bool { return l.byName(s.Value("target")) == n })
 	booted := n.endIn(f.from, until) != nil || n.has(f.from, safe, logs.WatchdogOpened, logs.WatchdogLast)
-	return !warned && !lockLost && !fenced && !booted && n.ranThrough(f.from.Add(noticedWithin), safe)
+	mayBeReset := warned || lockLost || fenced || booted
+	return !mayBeReset && n.ranThrough(f.from.Add(noticedWithin), safe)
 }
 
 // witnessed reports whether a node logged the beginning of a fault that ended, and left no room for a reset. Nodes that
@@ -125,12 +126,14 @@ func (n *node) withDevice(at time.Time) bool {
 func (l *Logs) ringHeld(f *fault) bool {
 	from := f.from.Add(-clockNoise)
 	to := f.to.Add(30 * time.Second)
-	changed := slices.ContainsFunc(l.signs(from, to), func(s *sign) bool {
-		return s.Kind == logs.NewMembership && (s.Cut || s.Value("joined") != "") || s.Kind == logs.QuorumLost ||
-			s.Kind == logs.QuorumGained || s.Kind == logs.PmxcfsNoQuorum || s.Kind == logs.CorosyncStart
+	changes := l.signs(from, to, logs.NewMembership, logs.QuorumLost, logs.QuorumGained, logs.PmxcfsNoQuorum, logs.CorosyncStart)
+	changed := slices.ContainsFunc(changes, func(s *sign) bool {
+		return s.Kind != logs.NewMembership || s.Cut || s.Value("joined") != ""
 	})
 	alone := slices.ContainsFunc(l.signs(from, to, logs.Members), func(s *sign) bool { return s.Int("count") == 1 })
-	if changed || alone || f.name == CauseUnknown && f.cause != tokenOnly || f.left || len(f.spells) > 0 || len(f.ends) > 0 {
+	unexplained := f.name == CauseUnknown && f.cause != tokenOnly
+	costMembers := f.left || len(f.spells) > 0 || len(f.ends) > 0
+	if changed || alone || unexplained || costMembers {
 		return false
 	}
 

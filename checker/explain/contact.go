@@ -85,11 +85,12 @@ func (s *sign) withoutLinks() bool {
 // follows without the line about a missing notice.
 func (s *sign) cleanLeave() bool {
 	n := s.node
-	return s.Value("left") != "" && s.Value("joined") == "" &&
-		!s.around(time.Second, logs.LeaveMissing) &&
-		n.has(s.At, s.At.Add(30*time.Second), logs.Members) &&
-		!n.has(s.At.Add(-90*time.Second), s.At, logs.TokenLost, logs.TokenLate, logs.NoLinks) &&
-		!s.lostLinkFirst()
+	if s.Value("left") == "" || s.Value("joined") != "" {
+		return false
+	}
+	withNotice := !s.around(time.Second, logs.LeaveMissing) && n.has(s.At, s.At.Add(30*time.Second), logs.Members)
+	failedFirst := n.has(s.At.Add(-90*time.Second), s.At, logs.TokenLost, logs.TokenLate, logs.NoLinks) || s.lostLinkFirst()
+	return withNotice && !failedFirst
 }
 
 // lostLinkFirst reports whether a link to a node that left a ring had gone down just before, and no line shows a link to
@@ -147,7 +148,8 @@ func (d *down) findReturn() {
 
 	later := n.between(d.At, d.At.Add(longestOutage))
 	for _, s := range later[slices.Index(later, d.sign)+1:] {
-		if s.Kind == logs.LinkDown && d.ofLink() && s.ID("node") == d.peer && s.Int("link") == d.link && s.At.Sub(d.At) > clockNoise {
+		downAgain := s.Kind == logs.LinkDown && s.ID("node") == d.peer && s.Int("link") == d.link
+		if downAgain && d.ofLink() && s.At.Sub(d.At) > clockNoise {
 			return // The link was up in between, and the line that says when is missing.
 		}
 
@@ -273,7 +275,8 @@ func (f *fault) takesDown(d down) bool {
 	return slices.ContainsFunc(f.signs, func(s *sign) bool {
 		inTime := d.At.After(s.At.Add(-s.Millis("stall")-lead)) && d.At.Before(s.last.Add(f.reach))
 		outlasts := d.reached.Sub(s.last) > 2*briefOutage
-		return inTime && !outlasts && (s.node == d.node || s.node.id == d.peer || s.node.id >= noID || s.node.guessed)
+		mayBeAnEnd := s.node == d.node || s.node.id == d.peer || s.node.id >= noID || s.node.guessed
+		return inTime && !outlasts && mayBeAnEnd
 	})
 }
 
@@ -311,7 +314,9 @@ func (l *Logs) lostBefore(n *node, at time.Time) bool {
 func (n *node) withoutContact(peer *node, at time.Time) *sign {
 	for _, d := range n.downs {
 		age := at.Sub(d.At)
-		if d.peer == peer.id && !peer.guessed && d.whole && age > clockNoise && age < nearby && (d.reached.IsZero() || d.reached.After(at)) {
+		lostIt := d.peer == peer.id && !peer.guessed && d.whole
+		stillAway := d.reached.IsZero() || d.reached.After(at)
+		if lostIt && stillAway && age > clockNoise && age < nearby {
 			return d.sign
 		}
 	}

@@ -391,7 +391,8 @@ func stopOwner(known []*fault, e end) (owner *fault) {
 		if f.symptom || f.shutsDown && !f.stopsHost {
 			continue
 		}
-		if slices.Contains(f.nodes, e.node) && !f.from.After(e.At) && lasted && (owner == nil || f.stopsHost && !owner.stopsHost) {
+		explainsMore := owner == nil || f.stopsHost && !owner.stopsHost
+		if slices.Contains(f.nodes, e.node) && !f.from.After(e.At) && lasted && explainsMore {
 			owner = f
 		}
 	}

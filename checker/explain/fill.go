@@ -140,7 +140,7 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 			return either(f.healed && f.to.Sub(f.from) < nearby && len(f.ends) == 0, "restarted", "stopped")
 		},
 		"secondLink": func() string {
-			return either(l.links() > 1,
+			return either(l.links() > 1 && !l.configuredWithOneLink(),
 				"check that the cluster's links share no card, switch or line",
 				"add a second Corosync link over another "+either(f.name == CausePacketLoss, "line", "switch or line"))
 		},

@@ -110,8 +110,10 @@ func (l *Logs) attributeSpells(faults []*fault) (rest []*fault) {
 
 			owner := spellOwner(faults, s)
 			for _, f := range faults { // what keeps a node out may show only after its start
-				keepsOut := f.harm == grave && s.to.After(f.from) && s.sign.At.Before(f.to) && (owner == nil || owner.healed)
-				if f.concerns(n) && (keepsOut || owner == nil && f.costsQuorum() && s.covers(f.from)) {
+				overlaps := s.to.After(f.from) && s.sign.At.Before(f.to)
+				keepsOut := f.harm == grave && overlaps && (owner == nil || owner.healed)
+				showsLate := owner == nil && f.costsQuorum() && s.covers(f.from)
+				if f.concerns(n) && (keepsOut || showsLate) {
 					owner = f
 				}
 			}
@@ -225,7 +227,8 @@ func endOwner(faults []*fault, e end) *fault {
 
 		switch e.By {
 		case ByShutdown:
-			if f.shutsDown && f.concerns(e.node) && e.At.Sub(f.to) < max(quietPeriod, f.reach) && (active == nil || !active.stopsHost) {
+			shutItDown := f.shutsDown && f.concerns(e.node) && e.At.Sub(f.to) < max(quietPeriod, f.reach)
+			if shutItDown && (active == nil || !active.stopsHost) {
 				active = f
 			}
 			continue

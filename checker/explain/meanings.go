@@ -110,9 +110,6 @@ var meaningFragments, refinementFragments = fragmentsOf(meanings), fragmentsOf(r
 func meaningOf(e logs.Event) *meaning {
 	table := meaningFragments
 	if e.Kind != "" {
-		if e.Cut {
-			return nil
-		}
 		table = refinementFragments
 	}
 

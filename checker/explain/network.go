@@ -202,7 +202,8 @@ func (l *Logs) peerEnded(d down) bool {
 
 	spoke := slices.ContainsFunc(n.between(d.At.Add(time.Second), start.At.Add(-1)), func(s *sign) bool { return s.daemon() == logs.Corosync })
 	lostIt := slices.ContainsFunc(n.downs, func(o down) bool {
-		return o.peer == d.node.id && o.At.Before(start.At) && o.At.After(d.At.Add(-nearby)) && (o.up.IsZero() || !o.up.Before(start.At))
+		downAtStart := o.At.Before(start.At) && (o.up.IsZero() || !o.up.Before(start.At))
+		return o.peer == d.node.id && downAtStart && o.At.After(d.At.Add(-nearby))
 	})
 	return !spoke && !lostIt
 }
@@ -353,6 +354,9 @@ func (l *Logs) links() int {
 	}
 	return len(numbers)
 }
+
+// configuredWithOneLink reports whether corosync.conf has only one link. Older lines of the logs may name others.
+func (l *Logs) configuredWithOneLink() bool { return l.Config != nil && len(l.Config.Links) == 1 }
 
 // newNetworkFault returns a fault with the nodes, the pairs and the times of some losses.
 func newNetworkFault(c *cause, downs []down) *fault {

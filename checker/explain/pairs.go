@@ -83,7 +83,8 @@ const mostPlaces = 6
 func (l *Logs) place(f *fault) string {
 	witnesses := witnessesOf(f.downs)
 	guessed := slices.ContainsFunc(witnesses, func(n *node) bool { return n.guessed })
-	sure := l.wholeSet(f.ids) && (len(f.ids) == 2 || l.everyPair(f.pairs) || f.sides[0] != nil && l.wholeSet(f.sides[0]) && l.wholeSet(f.sides[1]))
+	sidesKnown := f.sides[0] != nil && l.wholeSet(f.sides[0]) && l.wholeSet(f.sides[1])
+	sure := l.wholeSet(f.ids) && (len(f.ids) == 2 || l.everyPair(f.pairs) || sidesKnown)
 	if !guessed || sure || len(witnesses) > mostPlaces {
 		return l.between(f.pairs)
 	}

@@ -109,7 +109,8 @@ var keywords = slices.Concat(stoppingActions, []string{
 func (r *logRedactor) sign(s *sign) {
 	kind := s.Kind
 	s.Event = s.Map(func(name, text string) string {
-		isHost := name == "node" || name == "target" || kind == logs.HATakeover && (name == "old" || name == "new")
+		ofTakeover := kind == logs.HATakeover && (name == "old" || name == "new")
+		isHost := name == "node" || name == "target" || ofTakeover
 		switch {
 		case name == "storage" || name == "cluster" || name == "ups":
 			return r.Word(name+"-", text)

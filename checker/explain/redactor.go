@@ -91,7 +91,7 @@ func mapWords(text string, part func(rune) bool, f func(string) string) string {
 
 // partOfName reports whether a character can be part of a host name, an IP address or a hardware address.
 func partOfName(c rune) bool {
-	return c == '.' || c == ':' || c == '-' || unicode.IsDigit(c) || unicode.IsLetter(c)
+	return strings.ContainsRune(".:-", c) || unicode.IsDigit(c) || unicode.IsLetter(c)
 }
 
 func (r *Redactor) replace(text string, free bool) string {

@@ -106,10 +106,14 @@ func (n *node) boots() (out []time.Time) {
 		}
 
 		// Each of these messages comes once in a boot.
-		sameBoot := last != nil && doomed == nil &&
-			(!started[s.Kind] && s.At.Sub(last.At) < slowBoot && (s.Kind != logs.Boot || s.At.Sub(last.At) < bootTakes) ||
-				s.At.Sub(last.At) < bootPause ||
-				s.Kind == logs.Boot && s.Value("id") == "" && s.At.Sub(last.At) < bootTakes)
+		within := slowBoot
+		switch unnamedBoot := s.Kind == logs.Boot && s.Value("id") == ""; {
+		case started[s.Kind] && !unnamedBoot:
+			within = bootPause
+		case s.Kind == logs.Boot:
+			within = bootTakes
+		}
+		sameBoot := last != nil && doomed == nil && s.At.Sub(last.At) < within
 		afterReset := doomed != nil && s.At.Sub(doomed.At) > resetWithin
 		switch {
 		case sameBoot:
@@ -257,7 +261,9 @@ func (l *Logs) likelyFenced(e *end, begun time.Time) bool {
 			due = waited || backInTime || takenOver
 		case slices.Contains(quorumLosses, s.Kind) && (armed || !known):
 			stopped := n.sparse() && n.has(s.At.Add(-nearby), e.At, logs.CorosyncStop)
-			due = waited && (armed || rebooted) || backInTime && (armed || n.sparse()) && !stopped || takenOver
+			endedOnTime := waited && (armed || rebooted)
+			bootedOnTime := backInTime && (armed || n.sparse()) && !stopped
+			due = endedOnTime || bootedOnTime || takenOver
 		case s.Kind == logs.LeaveMissing:
 			due = takenOver && (armed || !known)
 		}

@@ -72,6 +72,9 @@ func (f *fault) hubs() []uint32 {
 	})
 }
 
+// repeats reports whether two faults are of one series.
+func (f *fault) repeats(o *fault) bool { return f.series != nil && f.series == o.series }
+
 func (s *series) last() *fault { return s.faults[len(s.faults)-1] }
 
 // howOften says how often a fault came, and what the times had in common.

@@ -47,7 +47,8 @@ func (l *Logs) timeline(faults, known []*fault) []Event {
 	var all []Event
 	add := func(events ...Event) {
 		for _, e := range events {
-			if e.At.After(after) && (before.IsZero() || e.At.Before(before)) && (e.always || near(faults, e.At)) {
+			betweenOthers := e.At.After(after) && (before.IsZero() || e.At.Before(before))
+			if betweenOthers && (e.always || near(faults, e.At)) {
 				all = append(all, e)
 			}
 		}
@@ -105,7 +106,8 @@ func (l *Logs) keptEvents(all []Event) (out []Event) {
 func near(faults []*fault, at time.Time) bool {
 	const around = 10 * time.Minute
 	return len(faults) == 0 || slices.ContainsFunc(faults, func(f *fault) bool {
-		return at.Sub(f.from).Abs() < around || at.Sub(f.to).Abs() < around || f.to.Sub(f.from) < time.Hour && at.After(f.from) && at.Before(f.to)
+		withinShortOne := f.to.Sub(f.from) < time.Hour && at.After(f.from) && at.Before(f.to)
+		return at.Sub(f.from).Abs() < around || at.Sub(f.to).Abs() < around || withinShortOne
 	})
 }
 
@@ -151,9 +153,11 @@ func mergeInto(out []Event, e Event) bool {
 
 // differsFrom reports whether two events of one kind are about different guests or fenced nodes.
 func (e *Event) differsFrom(o *Event) bool {
-	return e.sign != nil && o.sign != nil &&
-		(e.sign.Value("target") != o.sign.Value("target") ||
-			e.sign.Kind == logs.HANode && e.sign.away() != o.sign.away() || e.sign.Kind == logs.HATakeover && e.sign.away() != o.sign.away())
+	if e.sign == nil || o.sign == nil {
+		return false
+	}
+	ofHA := e.sign.Kind == logs.HANode || e.sign.Kind == logs.HATakeover
+	return e.sign.Value("target") != o.sign.Value("target") || ofHA && e.sign.away() != o.sign.away()
 }
 
 // repeatedBy reports whether a later event is the same one again, and not one about other nodes.

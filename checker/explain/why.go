@@ -24,7 +24,8 @@ func (l *Logs) why(main, earlier *fault, all []*fault) (out []string) {
 
 	var related []string
 	for _, f := range all {
-		if f != earlier && (f.series == nil || f.series != main.series) && f.severity < main.severity && main.from.After(f.from) && main.from.Sub(f.to) < time.Hour {
+		shortlyBefore := main.from.After(f.from) && main.from.Sub(f.to) < time.Hour
+		if shortlyBefore && f != earlier && !f.repeats(main) && f.severity < main.severity {
 			related = append(related, fmt.Sprintf("Earlier, and perhaps related, at %s: %s", l.clock(f.from), l.sentence(f.what, f)))
 		}
 	}
@@ -98,7 +99,7 @@ func (l *Logs) networkReasons(f *fault) (out []string) {
 		out = append(out, fmt.Sprintf("Only link %d is affected. Another link carried the traffic, so quorum was never in danger from it.", f.link))
 	case f.link != incident.AllLinks:
 		out = append(out, fmt.Sprintf("Only link %d is affected, as far as these logs go: Corosync does not report the peer as unreachable.", f.link))
-	case l.Config != nil && len(l.Config.Links) == 1:
+	case l.configuredWithOneLink():
 		out = append(out, "The cluster has only one Corosync link, so nothing could take over.")
 	}
 
@@ -304,10 +305,11 @@ func (l *Logs) quorumLost(f *fault) (out []string) {
 		told[s.node] = true
 
 		text := fmt.Sprintf("%s had no quorum %s", s.node.name, l.howLong(s))
+		keptRunning := i < 0 && s.back && (s.tooShortToReset() || l.survived(s.node, f))
 		switch {
 		case fenced && s.to.Before(f.ends[i].At.Add(clockNoise)):
 			text += ", and had it again at " + l.clock(s.to) + ": too late for HA to renew the watchdog"
-		case i >= 0 || !s.back || l.pacemaker() || !s.tooShortToReset() && !l.survived(s.node, f):
+		case !keptRunning || l.pacemaker():
 		case s.length() < proxmox.WatchdogTimeout:
 			text += "; it was over before HA would have fenced a node with HA guests (" + watchdogTimeout + ")"
 		default:
