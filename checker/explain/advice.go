@@ -7,7 +7,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
 // advice returns what to do about a fault.
@@ -19,10 +21,13 @@ func (l *Logs) advice(f *fault) (out []string) {
 			texts = append(texts, f.advice...)
 		}
 	}
+	if f.memoryBehind() != nil {
+		texts = slices.Concat(memoryAdvice, texts)
+	}
 	if !l.pacemaker() {
 		texts = slices.Concat(texts, f.pveAdvice)
 	}
-	out = append(l.seriesAdvice(f), l.fillAll(texts, f)...)
+	out = slices.Concat(l.seriesAdvice(f), l.flapCure(f), l.fillAll(texts, f))
 
 	if f.link != incident.AllLinks {
 		out = append(out, "until this link is repaired, give the other one a higher knet_link_priority in corosync.conf")
@@ -31,6 +36,25 @@ func (l *Logs) advice(f *fault) (out []string) {
 		out = append(out, l.advice(f.trigger)...)
 	}
 	return out
+}
+
+// flapCure returns the setting for links that go down again and again on a line that loses few packets. It is the first
+// that the agent and advise try. It returns none if all links have it.
+func (l *Logs) flapCure(f *fault) []string {
+	lasted := slices.ContainsFunc(f.downs, func(d down) bool { return !d.brief() })
+	flapping := f.cause == lossy && flaps(f.downs) || f.series != nil && !lasted
+	if !flapping || f.name == CauseUnknown || !slices.ContainsFunc(f.downs, down.ofLink) {
+		return nil
+	}
+
+	pingsSeldom := func(link corosync.Link) bool {
+		return link.Params.Timeouts(l.Config.Timeouts().Token).EffectiveInterval > totem.HeartbeatTick
+	}
+	if l.Config != nil && !slices.ContainsFunc(l.Config.Links, pingsSeldom) {
+		return nil
+	}
+	return []string{fmt.Sprintf("in corosync.conf, set `knet_ping_interval: %d` for each interface, which helps if the line loses few packets "+
+		"('quorumwatch advise' tests that, and has the steps); then find where it loses them", totem.HeartbeatTick.Milliseconds())}
 }
 
 // generalAdvice returns what the consequences of a fault show about the cluster, whatever the cause.
@@ -58,6 +82,9 @@ func (l *Logs) twoVotes() bool {
 // unknowns returns what the logs cannot show about a fault.
 func (l *Logs) unknowns(f *fault) (out []string) {
 	out = l.fillAll(f.unknown, f)
+	if f.name == CauseDiskFull && len(f.by(ByWatchdog)) == 0 {
+		out = append(out, l.fill(guestsAtStake, f))
+	}
 	if f.trigger != nil {
 		out = append(out, l.unknowns(f.trigger)...)
 	}

@@ -11,19 +11,21 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 )
 
-// answer begins with three sentences: what happened, why, and what to do. Further consequences follow.
-func (l *Logs) answer(main, earlier *fault, all []*fault, advice []string) []string {
-	out := l.summary(main)
-	if main.series != nil {
-		out[0] = withClause(out[0], l.howOften(main.series))
-	}
-	if reason := l.hostTrouble(main); reason != "" {
-		out = slices.Insert(out, min(len(out), 1+len(l.resetSentences(main))), reason)
+// opening begins with three sentences: what happened, why, and what to do. The rest of the summary follows.
+func (l *Logs) opening(f *fault, advice []string) []string {
+	out := l.summary(f)
+	if f.series != nil {
+		out[0] = withClause(out[0], l.howOften(f.series))
 	}
 	if len(out) == 1 {
-		out = append(out, l.firstReason(main))
+		out = append(out, l.firstReason(f))
 	}
-	out = slices.Insert(out, 2, whatToDo(advice))
+	return slices.Insert(out, 2, whatToDo(advice))
+}
+
+// answer is the opening, and the further consequences.
+func (l *Logs) answer(main, earlier *fault, all []*fault, advice []string) []string {
+	out := l.opening(main, advice)
 
 	var back []end
 	var away time.Duration
@@ -127,6 +129,9 @@ func (l *Logs) resetSentences(f *fault) (out []string) {
 // summary says which nodes a fault reset, what the fault was, and why it came.
 func (l *Logs) summary(f *fault) []string {
 	out := append(l.resetSentences(f), l.sentence(f.what, f))
+	if reason := l.hostTrouble(f); reason != "" {
+		out = append(out, reason)
+	}
 	if f.because != "" {
 		out = append(out, l.sentence(f.because, f))
 	}

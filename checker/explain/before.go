@@ -8,28 +8,18 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 )
 
 // This file finds what happened just before a fault, on its node or on another one.
 
-// lackOfMemory are the messages of a node that has no memory left.
-var lackOfMemory = []logs.Kind{memoryPressure, logs.OutOfMemory}
-
 // hostTrouble says that a node lacked memory or a working disk just before one of its programs failed, or returns "".
 func (l *Logs) hostTrouble(f *fault) string {
-	if !f.ofHost {
-		return ""
+	if s := f.memoryBehind(); s != nil {
+		return fmt.Sprintf("%s had run out of memory at %s, which is the likely reason.", s.node.name, l.clock(s.At))
 	}
-	for _, n := range f.nodes {
-		from, to := f.from.Add(-quietPeriod), instants.Earlier(f.to, f.from.Add(nearby)).Add(clockNoise)
-		if s := n.first(from, to, lackOfMemory...); s != nil {
-			return fmt.Sprintf("%s had run out of memory at %s, which is the likely reason.", n.name, l.clock(s.At))
-		}
-		if s := n.first(from, to, logkind.DiskError, diskUnwritable); s != nil {
-			return fmt.Sprintf("A disk of %s had trouble at %s, which may be the reason: %s.", n.name, l.clock(s.At), s.meaning())
-		}
+	if s := f.justBefore(logkind.DiskError, diskUnwritable); s != nil {
+		return fmt.Sprintf("A disk of %s had trouble at %s, which may be the reason: %s.", s.node.name, l.clock(s.At), s.meaning())
 	}
 	return ""
 }
@@ -118,7 +108,10 @@ func (l *Logs) unknownError(f *fault) *unknownLine {
 func (l *Logs) otherErrors(main *fault, all []*fault) (out []string) {
 	const most = 3
 
-	signs := slices.DeleteFunc(l.signs(time.Time{}, l.span.last, effect, remark, diskUnwritable), func(s *sign) bool {
+	signs := slices.DeleteFunc(l.signs(time.Time{}, l.span.last, effect, remark, diskUnwritable, logs.OutOfMemory), func(s *sign) bool {
+		if s.Kind == logs.OutOfMemory && !s.namesVictim() {
+			return true
+		}
 		return l.weight(s) == normal || s == main.firstSign() || slices.ContainsFunc(all, func(f *fault) bool {
 			sure := f.confidence == Certain || f.confidence == Likely
 			return sure && s.At.After(f.from.Add(-clockNoise)) && s.At.Before(f.over().Add(nearby))

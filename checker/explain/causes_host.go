@@ -102,17 +102,7 @@ var hostCauses = []*cause{
 		unknown: []string{"why {nodes} stalled: overload, swapping, firmware, a paused or migrated virtual machine"},
 		advice:  []string{"check {nodes} at {at} for high load, lack of memory and slow disks, and its hypervisor if it is a virtual machine; raising the token timeout, as Corosync's message suggests, only hides the problem"},
 	},
-	{
-		name: CauseHostStall, detail: detailMemory, confidence: Likely, kinds: lackOfMemory, local: true, recurs: 15 * time.Minute,
-		when: starves,
-		complete: func(f *fault) {
-			if f.nodes[0].stoppedIn(f.from, f.to.Add(quietPeriod)) {
-				f.cause = starvedToStop
-			}
-		},
-		what: "{nodes} ran out of memory at {clock}, and its programs stalled.",
-		why:  memoryWhy, unknown: memoryUnknown, advice: memoryAdvice,
-	},
+	starved,
 	{
 		name: CauseAdminShutdown, kinds: []logs.Kind{logs.Shutdown}, reach: time.Minute, shutsDown: true,
 		grade: func(_ *Logs, f *fault) Confidence { // the last line of the journal does not show who asked for it
@@ -129,28 +119,6 @@ var hostCauses = []*cause{
 		unknown:   []string{"who did it"},
 		pveAdvice: []string{"next time, use maintenance mode (ha-manager crm-command node-maintenance enable NODE), or set the HA shutdown policy to freeze"},
 	},
-}
-
-var (
-	memoryWhy     = []string{"The lack of memory came first: {program} logged \"{line}\"."}
-	memoryUnknown = []string{"which guest or program took the memory"}
-	memoryAdvice  = []string{
-		"compare the memory of the guests on {nodes}, and the cache of ZFS, with what the node has, and lower their limits",
-		"look at the memory graphs of {nodes} and its guests before {at}",
-	}
-)
-
-// starves reports whether a lack of memory slowed a node down or stopped it. If it has a fault that says more, such as a
-// crash, the lack of memory is given as the reason of that one.
-func starves(_ *Logs, s *sign) bool {
-	from, to := s.At.Add(-quietPeriod), s.last.Add(quietPeriod)
-	otherFault := s.node.has(s.At.Add(-nearby), to, logs.NotScheduled, logs.CorosyncCrash, logs.PmxcfsCrash, logs.WatchdogAbandoned, logs.Panic)
-	return !otherFault && (s.node.has(from, to, waiting...) || s.node.stoppedIn(s.At, to))
-}
-
-// stoppedIn reports whether the log of a boot ends suddenly in a period.
-func (n *node) stoppedIn(from, to time.Time) bool {
-	return slices.ContainsFunc(n.ends, func(e end) bool { return e.By == ByStop && !e.At.Before(from) && !e.At.After(to) })
 }
 
 // Faults of a host that follow from how its log ends.
@@ -202,11 +170,6 @@ var (
 			"check the circuit that {nodes} share, and put them behind a UPS",
 			"read the event logs of their management boards (BMC, iDRAC, iLO) for {at}",
 		},
-	}
-	starvedToStop = &cause{
-		name: CauseHostHang, detail: detailMemory, confidence: Likely, reach: time.Hour, stopsHost: true,
-		what: "{nodes} ran out of memory at {clock}, stalled, and then stopped logging until it was started again.",
-		why:  memoryWhy, unknown: memoryUnknown, advice: memoryAdvice,
 	}
 	otherWatchdog = &cause{
 		name: CauseOtherWatchdog, stopsHost: true,

@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 )
 
@@ -37,16 +36,12 @@ var (
 		reasons: (*Logs).networkReasons,
 		unknown: []string{"how much is lost, and in which direction: both ends log the same"},
 		advice: []string{
-			"check the path between {between}{link}: cables, ports and their error counters, VPN, provider; " + flapCure,
+			"check the path between {between}{link}: cables, ports and their error counters, VPN, provider",
 			"measure both directions separately: run 'quorumwatch check' on a node",
 			"{secondLink}",
 		},
 	}
 )
-
-// flapCure is for links that go down on a line that loses few packets.
-var flapCure = fmt.Sprintf("if the line loses few packets, set knet_ping_interval: %d; 'quorumwatch advise' has the steps",
-	totem.HeartbeatTick.Milliseconds())
 
 // stuckRetransmits is the number of requests for the same message that means that it never arrives.
 const stuckRetransmits = 20

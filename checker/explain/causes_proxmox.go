@@ -15,6 +15,9 @@ var pmxcfsRuns = []logs.Kind{logs.PmxcfsStart, logs.PmxcfsQuorum, logs.PmxcfsMem
 
 const lockInPmxcfs = "HA renews its lock in /etc/pve, and without that it cannot renew the watchdog, even with quorum and a working network."
 
+// guestsAtStake is unknown about a node with a full disk, unless it was fenced.
+var guestsAtStake = "whether HA guests run on {nodes}: HA could not renew its lock either, and would fence the node after " + watchdogTimeout
+
 // proxmoxCauses are the faults of pmxcfs and HA that messages prove.
 var proxmoxCauses = []*cause{
 	{
@@ -22,7 +25,7 @@ var proxmoxCauses = []*cause{
 		until: []logs.Kind{logs.PmxcfsStart}, harm: serious, local: true,
 		what:    "The disk of {nodes} is full or broken ({error}), so nothing under /etc/pve can be changed there.",
 		why:     []string{"/etc/pve is a database on the root disk: once a write has failed, all fail until pve-cluster is restarted, with or without quorum."},
-		unknown: []string{"what filled the disk", "whether HA guests run on {nodes}: HA could not renew its lock either, and would fence the node after " + watchdogTimeout},
+		unknown: []string{"what filled the disk"},
 		advice:  []string{"free space on / (df -h /, journalctl --disk-usage), then systemctl restart pve-cluster", "set an alert for disks that are 80 % full"},
 	},
 	{

@@ -9,7 +9,7 @@
 //   - Find the faults: messages that prove a cause, stops without a visible reason, and links that went down for neither
 //     of these reasons (faults.go, network.go). New causes belong in the tables of causes (causes_*.go).
 //   - Give each reset and each time without quorum to one fault (impact.go).
-//   - Count equal faults (series.go), and look at what happened just before (before.go).
+//   - Count equal faults (series.go), and look at what happened just before (before.go, memory.go).
 //   - Write the Report: it explains the fault with the worst consequences, and lists the others (report.go). What it says
 //     did not happen needs lines that show it (claims.go, quiet.go).
 //

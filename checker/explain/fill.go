@@ -109,6 +109,7 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		"flaps": func() string {
 			return units.Count(mostDowns(f.downs), "time") + " on the worst link, from " + l.clock(f.from) + " to " + l.clock(f.downs[len(f.downs)-1].At)
 		},
+		"victim":     f.victim,
 		"blamed":     func() string { return f.blamed },
 		"between":    func() string { return l.place(f) },
 		"linkNumber": func() string { return units.Number(float64(f.link)) },
@@ -227,6 +228,9 @@ func (f *fault) shutdownVerb() string {
 
 // clock formats a time of day, with the date if the logs cover more than a day.
 func (l *Logs) clock(t time.Time) string {
+	if len(l.timeless) > 0 {
+		return "an unknown time"
+	}
 	if l.span.last.Sub(l.span.first) > 24*time.Hour && l.gaps.undated == 0 {
 		return t.Format("15:04:05 on 2 January")
 	}

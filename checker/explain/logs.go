@@ -328,6 +328,7 @@ func (l *Logs) settle() {
 		n.sortSigns()
 		n.dropCopies()
 		n.dropJournalRestarts()
+		n.dropGuestMemory()
 		l.rename(n)
 	}
 	l.sortNodes()

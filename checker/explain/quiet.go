@@ -109,6 +109,12 @@ func (l *Logs) leftover() *fault {
 	f := newFault(unexplainedTrouble, main.At)
 	resent := l.signs(main.At.Add(-briefOutage), main.At.Add(briefOutage), logs.Retransmit)
 	switch {
+	case main.Kind == logs.OutOfMemory:
+		f.cause = killedForMemory
+		f.confidence = Possible // Without the kernel's own line, it may have been the limit of one service.
+		if slices.ContainsFunc(last, (*sign).namesVictim) {
+			f.confidence = killedForMemory.confidence
+		}
 	case main.Kind == logs.HANode && main.Value("new") == nodeUnknown:
 		f.cause = missed
 	case !slices.ContainsFunc(last, func(s *sign) bool { return !s.tokenReplaced() }) && len(resent) < 2:

@@ -137,7 +137,7 @@ func (l *Logs) Explain() *Report {
 func (l *Logs) explainFault(r *Report, main, earlier *fault, all []*fault) {
 	shown := []*fault{main}
 	r.Cause = main.name
-	r.Detail = main.detail
+	r.Detail = main.details()
 	r.Confidence = main.confidence
 	if earlier != nil {
 		r.EarlierCause = earlier.name
@@ -216,13 +216,28 @@ func (f *fault) outranks(first *fault) bool {
 	case f.severity != first.severity:
 		return f.severity > first.severity
 	case !f.lastReset().IsZero():
-		return f.lastReset().After(first.lastReset())
+		return f.lastReset().After(first.lastReset()) && !f.stopsWhileCutOff(first)
 	case !first.lastReset().IsZero():
 		return f.from.Sub(first.to) > 2*quietPeriod
 	case f.name == CauseUnknown && first.name != CauseUnknown:
 		return f.from.Sub(first.over()) > 2*quietPeriod
 	}
 	return first.before(f) || first.name == CauseUnknown && f.name != CauseUnknown
+}
+
+// stopsWhileCutOff reports whether a fault is the sudden stop of a node that a cut had fenced, and still kept from the
+// others. People switch such a node off, so the cut remains the story.
+func (f *fault) stopsWhileCutOff(o *fault) bool {
+	fenced := func(e end) bool { return slices.Contains(f.nodes, e.node) && f.from.Sub(e.At) < time.Hour }
+	return f.cause == freeze && o.cause == cut && f.from.Before(o.period().last) && slices.ContainsFunc(o.ends, fenced)
+}
+
+// details returns the value of Report.Detail.
+func (f *fault) details() string {
+	if f.memoryBehind() != nil {
+		return detailMemory
+	}
+	return f.detail
 }
 
 // before reports whether a fault was over when another began.

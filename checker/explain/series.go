@@ -126,14 +126,8 @@ func (l *Logs) seriesAdvice(f *fault) (out []string) {
 	if schedule := s.schedule(); schedule != "" {
 		out = append(out, "look for a job that runs "+schedule+", such as a backup, a replication or a scrub")
 	}
-	if len(f.pairs) == 0 || f.name == CauseUnknown {
-		return out
-	}
-	if len(s.common) == 1 {
+	if len(f.pairs) > 0 && f.name != CauseUnknown && len(s.common) == 1 {
 		out = append(out, fmt.Sprintf("check the cable, the switch port and the network card of %s, and whether that node stalls", l.names(s.common)[0]))
-	}
-	if !slices.ContainsFunc(f.downs, func(d down) bool { return !d.brief() }) {
-		out = append(out, flapCure)
 	}
 	return out
 }

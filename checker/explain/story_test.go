@@ -128,3 +128,76 @@ func TestStopsTogether(t *testing.T) {
 		}
 	}
 }
+
+func TestLackOfMemory(t *testing.T) {
+	const (
+		invoked = "kernel: kvm invoked oom-killer: gfp_mask=0x140cca"
+		unit    = "systemd[1]: 101.scope: A process of this unit has been killed by the OOM killer."
+	)
+	killed := func(program string) string { return "Killed process 812 (" + program + ") total-vm:8123kB" }
+
+	for _, c := range []struct {
+		lines      []string
+		want, says string
+	}{
+		{[]string{invoked, "kernel: Out of memory: " + killed("kvm"), unit}, "host-stall likely out-of-memory", "program kvm was killed.*do: compare the memory"},
+		{[]string{unit}, "host-stall possible out-of-memory", "a program was killed"},
+		{[]string{"kernel: Out of memory: " + killed("corosync")}, "corosync-crash certain out-of-memory", "run out of memory.*do: compare the memory"},
+		{[]string{invoked, "kernel: Memory cgroup out of memory: " + killed("java"), unit}, "unknown none ", "container or service used up"},
+	} {
+		var log string
+		for _, line := range c.lines {
+			log += logLine(0, "elm", line)
+		}
+
+		r := explainText(t, log)
+		got := fmt.Sprint(r.Cause, " ", r.Confidence, " ", r.Detail)
+		if got != c.want || !regexp.MustCompile(c.says).MatchString(strings.Join(r.Answer[:3], " ")) {
+			t.Errorf("%s: %s\n%s", got, r.Answer, log)
+		}
+	}
+}
+
+func TestThreeSentencesWithoutTimes(t *testing.T) {
+	for _, line := range []string{
+		"corosync[9]: [KNET  ] link: host: 2 link: 0 is down",
+		"corosync[9]: [QUORUM] Members[2]: 1 3",
+		"corosync[9]: [TOTEM ] Process pause detected for 3000 ms, flushing membership messages.",
+		"kernel: Out of memory: Killed process 812 (corosync) total-vm:8123kB",
+		"pmxcfs[8]: [database] crit: commit transaction failed: database or disk is full",
+	} {
+		answer := explainText(t, line+"\n").Answer
+		if len(answer) < 3 || !strings.HasPrefix(answer[2], "What to do: ") || strings.Contains(strings.Join(answer, " "), "00:00") {
+			t.Errorf("%s: %q", line, answer)
+		}
+	}
+}
+
+// TestCureOfFlaps: the first advice is the setting in the agent's messages, unless the cluster has it.
+func TestCureOfFlaps(t *testing.T) {
+	var log string
+	for at := time.Duration(0); at < 3*time.Minute; at += time.Minute {
+		log += logLine(at, "elm", "corosync[9]: [KNET  ] link: host: 2 link: 0 is down")
+		log += logLine(at+3*time.Second, "elm", "corosync[9]: [KNET  ] rx: host: 2 link: 0 is up")
+	}
+	const conf = "totem {\nversion: 2\ninterface {\nlinknumber: 0\n%s}\n}\nquorum {\nprovider: corosync_votequorum\n}\nnodelist {\n" +
+		"node {\nname: elm\nnodeid: 1\nring0_addr: 10.0.0.1\n}\nnode {\nname: oak\nnodeid: 2\nring0_addr: 10.0.0.2\n}\n}\n"
+	const cure = "knet_ping_interval: 200"
+
+	if answer := explainText(t, fmt.Sprintf(conf, "")+log).Answer; !strings.HasPrefix(answer[2], "What to do: in corosync.conf, set `"+cure+"` for each interface") {
+		t.Error(answer)
+	}
+	if r := explainText(t, fmt.Sprintf(conf, cure+"\nknet_ping_timeout: 1500\n")+log); r.Cause != explain.CausePacketLoss || strings.Contains(words(r), cure) {
+		t.Error(r.Cause, r.Advice)
+	}
+}
+
+// TestLevelIsNoHost reads what corosync-qnetd -f and corosync-qdevice -f print.
+func TestLevelIsNoHost(t *testing.T) {
+	r := explainText(t, "May 03 08:06:52 warning Client 10.50.1.1:58396 doesn't sent any message during 1800ms. Disconnecting\n"+
+		"May 03 08:06:53 debug   ffsplit: Membership for cluster lab is now stable\n"+
+		"May 03 08:06:54 error   Server didn't send echo reply message on time\n")
+	if r.Cause != explain.CauseQuorumDevice || len(r.Covers) != 1 || regexp.MustCompile(`^(error|warning|debug)$`).MatchString(r.Covers[0].Node) {
+		t.Error(r.Cause, r.Covers)
+	}
+}

@@ -62,6 +62,8 @@ func (l *Logs) adoptTimeless() {
 
 // explainTimeless explains the first line that proves a fault, or else quotes one that shows trouble.
 func (l *Logs) explainTimeless() *Report {
+	const withoutTimes = "The lines have no time of day, so they do not show what belongs together, or how long it lasted."
+
 	r := &Report{Cause: CauseUnknown, Confidence: None, Resets: map[string]Reset{}}
 	r.Lines = LineCount{Read: l.lines, Unknown: l.unknown.count, Undated: l.lines, Unreadable: max(0, l.gaps.unreadable()-l.lines), Other: l.gaps.otherLines}
 	r.Obstacles = []string{obstacleTexts[l.timeless[0].why], "this makes a good log: " + GoodLog}
@@ -76,32 +78,31 @@ func (l *Logs) explainTimeless() *Report {
 		f = faults[0]
 	}
 
+	if f != nil && f.name != CauseUnknown {
+		r.Advice = l.advice(f)
+	}
+	r.Advice = append(r.Advice, "get the logs of all nodes with their times, and run this again")
+
 	if f == nil {
-		r.Answer = []string{"None of these lines shows a fault by itself."}
+		r.Answer = []string{"None of these lines shows a fault by itself.", withoutTimes, whatToDo(r.Advice)}
 	} else {
 		r.Cause = f.name
 		r.Confidence = atMost(cmp.Or(f.confidence, Possible), Likely)
-		r.Detail = f.detail
-		r.Answer = []string{l.sentence(f.what, f)}
-		if f.because != "" {
-			r.Answer = append(r.Answer, l.sentence(f.because, f))
-		}
+		r.Detail = f.details()
+		r.Answer = l.opening(f, r.Advice)
 		for _, text := range f.why {
-			r.Why = append(r.Why, l.sentence(text, f))
+			if why := l.sentence(text, f); !slices.Contains(r.Answer, asSentence(why)) {
+				r.Why = append(r.Why, why)
+			}
 		}
 		r.Unknown = l.fillAll(f.unknown, f)
-		if f.name != CauseUnknown {
-			r.Advice = l.advice(f)
-			r.Answer = append(r.Answer, whatToDo(r.Advice))
-		}
 	}
 
 	lostQuorum := slices.DeleteFunc(slices.Clone(l.nodes), func(n *node) bool { return !n.has(time.Time{}, n.until(), quorumLosses...) })
 	if len(lostQuorum) > 0 {
 		r.Answer = append(r.Answer, fmt.Sprintf("%s lost quorum.", units.List(nodeNames(lostQuorum))))
 	}
-	r.Answer = append(r.Answer, "The lines have no time of day, so they do not show what belongs together, or how long it lasted.")
-	r.Advice = append(r.Advice, "get the logs of all nodes with their times, and run this again")
+	r.Answer = appendNew(r.Answer, withoutTimes)
 
 	troubling := slices.DeleteFunc(l.signs(time.Time{}, l.span.last), func(s *sign) bool { return l.weight(s) != troubling })
 	if f != nil {
@@ -116,6 +117,6 @@ func (l *Logs) explainTimeless() *Report {
 
 // timelessWords replace the placeholders that need a time.
 var timelessWords = map[string]string{
-	"at": "that time", "clock": "an unknown time", "for": "for an unknown time",
+	"at": "that time", "for": "for an unknown time",
 	"back": "may have come back", "stopped": "stopped or restarted",
 }

@@ -117,7 +117,7 @@ watchdog-client-killed: {is: ha-daemon-died certain, resets: {fjord: ha-watchdog
 pve-disk-full: {is: disk-full certain, resets: {pve3: ha-watchdog}, says: '^pve3 was fenced.*disk of pve3 is full', never: 'on purpose|other incident|did not obey'}
 pve-forced-after-reset: {is: network-cut certain, resets: {pve1: ha-watchdog}, says: 'pvecm expected.*run twice', never: will not fence}
 pve-guest-starts-late: {is: unknown none, says: HA started vm:107 on pve2 only at 00:13:52, never: 'did not start on another|replicated'}
-pve-second-cut: {is: host-hang possible, resets: {pve1: unknown-hard-stop}, says: 'pvecm expected.*split brain.*pve1 was fenced.*pve1 on one side'}
+pve-second-cut: {is: network-cut certain, resets: {pve1: ha-watchdog}, says: '^pve1 was fenced.*pve1 on one side.*pvecm expected.*split brain.*pve1 stopped suddenly', never: BIOS}
 pve-shutdown: {is: admin-shutdown certain, resets: {pve1: shutdown, pve2: shutdown, pve3: shutdown}, says: 'pve1, pve2 and pve3 on purpose', never: Somebody stopped}
 pve-storage-hang: {is: storage-hang possible, says: waited for the start of a guest}
 host-fence: &bond
