@@ -239,7 +239,7 @@ func (run *quorumRun) whyNoVote(id uint32) string {
 func (s *Status) unknown(c *whatif.Cluster) (out []string) {
 	switch run := s.quorum; {
 	case run == nil:
-		out = append(out, "the status shows no votes: add the output of pvecm status or corosync-quorumtool -s")
+		out = append(out, "the status does not show the needed votes: add the output of pvecm status or corosync-quorumtool -s")
 	case run.onlyVotes:
 		out = append(out, "the status shows only votes, so it is a guess which nodes or devices have them")
 	case len(run.members) == 0 && run.count < len(c.Nodes):
@@ -356,6 +356,9 @@ func (s *Status) limitToStatus(r *whatif.Report, c *whatif.Cluster) {
 			r.Settings[i].Weak, r.Settings[i].Failures = nil, nil
 		}
 	case r.Answer != whatif.Good:
+	case s.quorum == nil && s.ha.works():
+		r.Answer = whatif.Unknown
+		r.Text = "the cluster has quorum, and HA works; the status does not show its votes, and so not which failures it survives"
 	case s.quorum == nil, s.quorum.expected() == 0:
 		r.Answer = whatif.Unknown
 		r.Text = "not enough data: the status shows no weak point, but it does not show how many votes the cluster needs"

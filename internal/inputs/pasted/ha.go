@@ -14,8 +14,11 @@ type haStatus struct {
 	// nodes are the nodes that the output names, and active those whose LRM holds its lock.
 	nodes, active []string
 
-	// lrms are the nodes with a line about their LRM.
-	lrms []string
+	// lrms are the nodes with a line about their LRM, and idle those whose LRM has no guest and has closed its watchdog.
+	lrms, idle []string
+
+	// quorate is true if the output says "quorum OK", and managed if it shows an active master.
+	quorate, managed bool
 
 	// modes are sentences about LRMs that are in maintenance, disarmed or shutting down.
 	modes []string
@@ -87,6 +90,7 @@ func (h *haStatus) end() {
 // addLine reports whether it has understood a whole line.
 func (h *haStatus) addLine(line string) bool {
 	if line == "quorum OK" {
+		h.quorate = true
 		return true
 	}
 	if m := haNoQuorum.FindStringSubmatch(line); m != nil {
@@ -118,6 +122,10 @@ func (h *haStatus) addLine(line string) bool {
 	switch state := details[0]; {
 	case state == "active" && kind == "lrm" && !slices.Contains(h.active, name):
 		h.active = append(h.active, name)
+	case state == "active" && kind == "master":
+		h.managed = true
+	case state == "idle" && kind == "lrm" && !slices.Contains(h.idle, name):
+		h.idle = append(h.idle, name)
 	case state == "active", state == "idle", state == "wait_for_agent_lock":
 	case strings.HasSuffix(state, " mode"):
 		if text := fmt.Sprintf("ha-manager shows %s in %s", name, state); !slices.Contains(h.modes, text) {
@@ -154,6 +162,11 @@ func (h *haStatus) fail(name, repair, format string, args ...any) {
 	}
 }
 
+// works reports whether the output shows quorum, a master and no fault.
+func (h *haStatus) works() bool {
+	return h.quorate && h.managed && len(h.faults)+len(h.unclear)+len(h.modes) == 0
+}
+
 // unknown returns what the output leaves open about a cluster with so many members, in sentences.
 func (h *haStatus) unknown(members int) (out []string) {
 	if len(h.unclear) > 0 {
@@ -177,7 +190,10 @@ func (h *haStatus) unclearLines() string {
 func (h *haStatus) observed() (out []string) {
 	switch {
 	case len(h.active) > 0:
-		out = append(out, "ha-manager shows HA as active on "+units.List(h.active))
+		out = append(out, "ha-manager shows HA as active on "+units.List(h.active)+", which will be fenced without quorum")
+		if len(h.idle) > 0 {
+			out = append(out, "HA is idle on "+units.List(h.idle)+", which would keep running")
+		}
 	case len(h.lrms) > 0:
 		out = append(out, "ha-manager shows HA as active on no node")
 	}

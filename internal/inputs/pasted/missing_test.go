@@ -138,3 +138,45 @@ func TestWithoutLine(t *testing.T) {
 		}
 	}
 }
+
+// TestHAAlone: the answer begins with what is known, and only a sound status gets these words.
+func TestHAAlone(t *testing.T) {
+	for _, fault := range append(haFaults, [2]string{}) {
+		ha := strings.Replace(soundHA, fault[0], fault[1], 1)
+		r := answer(t, nil, ha)
+		if works := strings.HasPrefix(r.Text, "the cluster has quorum, and HA works"); works != (ha == soundHA) || r.Answer == whatif.Good {
+			t.Errorf("%v: %s from\n%s", r.Answer, r.Text, ha)
+		}
+	}
+
+	said := strings.Join(answer(t, nil, soundHA).Reasons, "; ")
+	if !strings.Contains(said, "n1, which will be fenced without quorum; HA is idle on n2 and n3") {
+		t.Error(said)
+	}
+}
+
+func TestRowsWithMoreWords(t *testing.T) {
+	const text = "Nodes: 2\nQuorate: Yes\nExpected votes: 5\nTotal votes: 3\nQuorum: 3\nFlags: Quorate Qdevice\nNodeid Votes Qdevice Name\n" +
+		"2 1 A,V,NMW pier-2 (key:41c7) (local)\n4 1 A,V,NMW pier-4 (key:9b06)\n0 1 QDisk\n"
+	s, c, err := load(nil, text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(s.quorum.ids(), []uint32{2, 4}) || c.Name(4) != "pier-4" || len(c.Down) != 2 {
+		t.Error(s.quorum.ids(), c.Name(4), c.Down)
+	}
+}
+
+// TestLinksAndTwoMoreLines: a few lines about votes do not cost the answer about the links, unless they show trouble.
+func TestLinksAndTwoMoreLines(t *testing.T) {
+	links := recorded(t, "healthy3", "cfgtool-s")
+	for more, refused := range map[string]bool{
+		"Quorate: Yes\nTotal votes: 3\n": false,
+		"Quorate: Yes\nTotal votes: 2\n": true,
+		"Quorate: No\nTotal votes: 3\n":  true,
+	} {
+		if got := state(nil, links+more); (got != state(nil, links)) != refused {
+			t.Errorf("%q: %s", more, got)
+		}
+	}
+}

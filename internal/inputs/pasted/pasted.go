@@ -71,7 +71,7 @@ func Parse(text []byte) (*Status, error) {
 	if r.failed > 0 {
 		s.Note("line %d: the tool could not reach Corosync there", r.failed)
 	}
-	if err := s.chooseQuorum(r.quorums); err != nil {
+	if err := s.chooseQuorum(r.quorums, r.links); err != nil {
 		return nil, err
 	}
 	if err := s.chooseLinks(r.links); err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
 )
@@ -42,7 +43,7 @@ var (
 	valueLine = lazyregexp.New(`^(Name|Config Version|Transport|Date|Quorum provider|Nodes|Node ID|Quorate|` +
 		`Expected votes|Highest expected|Total votes|Quorum|Flags): ?(.*)$`)
 	memberRow   = lazyregexp.New(`^(0x[0-9a-f]{8}|\d+) \d+ (?:(N?A,N?V,N?MW|NR) )?\S`)
-	plainRow    = lazyregexp.New(`^\d+ \d+ (?:(?:N?A,N?V,N?MW|NR) )?\S+(?: \[.*\])?(?: \((?:local|votes \d+)\))?$`)
+	plainRow    = lazyregexp.New(`^\d+ \d+ (?:(?:N?A,N?V,N?MW|NR) )?\S+(?: \[[^]]*\]| \([^)]*\))*$`)
 	deviceFlags = lazyregexp.New(` N?A,N?V,N?MW `)
 	deviceVotes = lazyregexp.New(`\(votes (\d+)\)`)
 )
@@ -151,6 +152,16 @@ func (run *quorumRun) finish() error {
 	}
 
 	return nil
+}
+
+// confirms reports whether a run that is too short to be used says no more than the links show: the node has quorum,
+// and no vote of a node that they list is missing.
+func (run *quorumRun) confirms(links []*linkRun) bool {
+	countsMembers := len(run.rows) > 0 || run.count > 0 || run.Total > 0 && run.expectedOrMost() > 0
+	if countsMembers || run.values["Quorate"] != "Yes" || len(links) == 0 {
+		return false
+	}
+	return run.Total >= len(links[0].listed())
 }
 
 // tooShort returns the error for a run that counts no votes, with the little that it does show.
@@ -264,11 +275,15 @@ func (run *quorumRun) agrees(other *quorumRun) bool {
 }
 
 // chooseQuorum selects the run that the answer starts from.
-func (s *Status) chooseQuorum(runs []*quorumRun) error {
+func (s *Status) chooseQuorum(runs []*quorumRun, links []*linkRun) error {
 	var states []*quorumRun // These have no member in common.
 
 	for _, run := range runs {
-		if err := run.finish(); err != nil {
+		switch err := run.finish(); {
+		case err != nil && run.confirms(links):
+			s.Note("line %d shows that the cluster has quorum, with %s, but not how many it needs", run.line, units.Count(run.Total, "vote"))
+			continue
+		case err != nil:
 			return err
 		}
 		for _, other := range runs {
