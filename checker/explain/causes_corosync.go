@@ -14,6 +14,7 @@ import (
 
 var configAdvice = []string{
 	"correct /etc/corosync/corosync.conf on {nodes} (corosync -t checks it), or copy it from a healthy node; then systemctl restart corosync",
+	"if the file is wrong on all nodes, follow \"Repair corosync.conf without quorum\" in the runbooks",
 	"if the ring addresses are names, check that they resolve on {nodes} (/etc/hosts)",
 }
 

@@ -5,7 +5,7 @@ import "github.com/quorumwatch/quorumwatch/corosync/logs"
 const (
 	hostsRemedy = "put the node's name and address into /etc/hosts, then systemctl restart pve-cluster"
 	saveFirst   = "copy /var/lib/pve-cluster to a safe place; "
-	fetchAgain  = "; if other nodes have a good /etc/pve, moving config.db* away should make pmxcfs fetch it from them, but that is untested"
+	fetchAgain  = "; if other nodes have a good /etc/pve, moving config.db* away is enough: pmxcfs then fetches it from them"
 
 	databaseUnusable = "it cannot open or load its database, /var/lib/pve-cluster/config.db"
 

@@ -495,15 +495,22 @@ func (l *Logs) cuts(downs []down) (out []*fault) {
 }
 
 // oneSidedCut returns the fault of several nodes that were lost, and whose logs are missing. If one node lost all others
-// at once, its network failed. If a group lost a group, that one may as well have lost its power.
+// at once, its network most likely failed. If a group lost a group, that one may as well have lost its power. So may
+// nodes whose logs are given and show no loss, or that have restarted meanwhile.
 func (l *Logs) oneSidedCut(downs []down) *fault {
 	f := newNetworkFault(cut, downs)
 	f.confidence = Possible
 
-	if len(f.nodes) == 1 && len(peersOf(downs)) >= len(l.allIDs())-1 && inOneStroke(downs) && l.firm(downs) {
+	if l.onlyWitness(f) && len(l.restarted(f)) < len(peersOf(downs)) && inOneStroke(downs) && l.firm(downs) {
 		f.confidence = Likely
 	}
 	return f
+}
+
+// onlyWitness reports whether one node lost all others, and no other member's log is given.
+func (l *Logs) onlyWitness(f *fault) bool {
+	otherMember := func(n *node) bool { return n != f.nodes[0] && !n.deviceServer() }
+	return len(peersOf(f.downs)) >= len(l.allIDs())-1 && !slices.ContainsFunc(l.nodes, otherMember)
 }
 
 // inOneStroke reports whether each witness lost all its peers at once: within moments, and with the same new ring.

@@ -201,3 +201,19 @@ func TestLevelIsNoHost(t *testing.T) {
 		t.Error(r.Cause, r.Covers)
 	}
 }
+
+// TestLastNodeStanding: a node that lost all others was probably cut off, unless lines show that they restarted.
+func TestLastNodeStanding(t *testing.T) {
+	for after, want := range map[string]explain.Confidence{"2/20, 3/30": explain.Likely, "2/21, 3/31": explain.Possible} {
+		log := logLine(0, "elm", "pmxcfs[10]: [dcdb] notice: members: 1/10, 2/20, 3/30")
+		for _, peer := range []string{"2", "3"} {
+			log += logLine(time.Minute, "elm", "corosync[9]: [KNET  ] link: host: "+peer+" link: 0 is down")
+			log += logLine(4*time.Minute, "elm", "corosync[9]: [KNET  ] rx: host: "+peer+" link: 0 is up")
+		}
+		log += logLine(4*time.Minute, "elm", "pmxcfs[10]: [dcdb] notice: members: 1/10, "+after)
+
+		if r := explainText(t, log); r.Cause != explain.CauseNetworkCut || r.Confidence != want {
+			t.Errorf("%s: %s (%s)", after, r.Cause, r.Confidence)
+		}
+	}
+}

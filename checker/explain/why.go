@@ -120,6 +120,8 @@ func (l *Logs) culprit(f *fault) string {
 		return "All nodes lost contact with all others at the same time, so the shared network failed, not a node."
 	case slices.ContainsFunc(f.downs, down.keptOut):
 		return "No node was dead: other links stayed up, and the ring still did not form, as when one port of a bond or one path fails."
+	case l.onlyWitness(f) && f.confidence == Likely:
+		return fmt.Sprintf("These logs do not show which part of it failed, and the log of %s looks the same if all other nodes lost their power.", f.nodes[0].name)
 	case len(one) == 1 && len(others) > 1 && slices.ContainsFunc(others, f.loggedBy) && len(others)+1 == len(l.allIDs()):
 		return fmt.Sprintf("Each lost path ends at %s, so the fault is most likely there: its cable, its port or its card.", l.names(one)[0])
 	}
