@@ -34,9 +34,11 @@ var (
 
 	// aboutNodes are the sentences that blame nodes.
 	aboutNodes = regexp.MustCompile(strings.Join([]string{
-		`^` + list + ` (?:stalled|disappeared|left the cluster cleanly)`,
+		`^` + list + ` (?:stalled|disappeared|left the cluster cleanly|stopped suddenly|restarted|ran out of memory)`,
 		`^Somebody \w+ Corosync, .* on ` + list,
 		`^Corosync (?:stopped suddenly|had ended) on ` + list,
+		`^(?:Corosync, the program|pmxcfs|Somebody stopped pmxcfs)[^.]*? on ` + list,
+		`^The disk of ` + list,
 		`^The QDevice gives no vote to ` + list,
 	}, "|"))
 
@@ -56,6 +58,9 @@ func read(i explain.Incident, conf *corosync.Config) (claim, error) {
 	text := numbered.ReplaceAllStringFunc(i.Text, func(s string) string { return byID[s[len("node "):]] })
 
 	c := claim{Incident: i}
+	if first, _, _ := strings.Cut(text, ","); strings.Contains(first, " ran out of memory") {
+		c.Cause = causeMemory
+	}
 	if m := oneLink.FindStringSubmatch(text); m != nil {
 		c.link = m[1]
 	}

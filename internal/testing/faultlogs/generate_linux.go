@@ -1,8 +1,10 @@
 package faultlogs
 
 import (
+	"maps"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 )
@@ -30,16 +32,28 @@ func Clusters() []lab.Spec {
 	return specs
 }
 
+// HostClusters returns those of the clusters in which faults of the hosts are played.
+func HostClusters() []lab.Spec {
+	return slices.DeleteFunc(Clusters(), func(spec lab.Spec) bool { return spec.Device != nil })
+}
+
 // generator draws faults for a cluster. It deals the kinds like cards, so that a short series has all of them.
 type generator struct {
 	random *rand.Rand
 	spec   lab.Spec
 	nodes  []*lab.Node
 	deck   []Kind
+
+	// ofHosts is true if the nodes run pmxcfs. Most faults are then those of a host.
+	ofHosts bool
 }
 
 // kinds returns the kinds of fault that the cluster can have.
 func (g *generator) kinds() []Kind {
+	if g.ofHosts {
+		return slices.Concat(hostKinds, []Kind{NoStart, CutNode, Pause})
+	}
+
 	kinds := []Kind{CutNode, CutOneWay, Loss, Kill, Stop, Pause}
 	if len(g.nodes) > 2 {
 		kinds = append(kinds, CutPair)
@@ -56,14 +70,14 @@ func (g *generator) kinds() []Kind {
 	return kinds
 }
 
-// next returns the faults of a run: one, or in every fifth run two that overlap.
+// next returns the faults of a run: one, or in every fifth run without pmxcfs two that overlap.
 func (g *generator) next() []Fault {
 	if len(g.deck) == 0 {
 		g.deck = shuffled(g.random, g.kinds())
 	}
 	first := g.fault(g.deck[0])
 	g.deck = g.deck[1:]
-	if g.random.IntN(5) > 0 {
+	if g.ofHosts || g.random.IntN(5) > 0 {
 		return []Fault{first}
 	}
 
@@ -111,8 +125,14 @@ func (g *generator) fault(kind Kind) Fault {
 		} else {
 			f.Loss = 0.15 + 0.05*float64(g.random.IntN(4))
 		}
-	case Kill, Stop, Pause:
+	case Kill, Stop, Pause, MemoryCorosync, MemoryPmxcfs, FullDisk:
 		f.Peers = nil
+	case NoStart:
+		f.Peers = nil
+		f.Obstacle = shuffled(g.random, slices.Sorted(maps.Keys(obstacles)))[0]
+	case PowerLoss:
+		f.Nodes, f.Peers = names[:2+g.random.IntN(len(names)-1)], nil
+		f.Away = time.Duration(60+g.random.IntN(540)) * time.Second
 	case KillServer:
 		f.Nodes, f.Peers = nil, nil
 	case CutServer:

@@ -23,19 +23,24 @@ type journal struct {
 
 func followDaemons(l *lab.Lab) *journal {
 	j := &journal{stop: make(chan struct{}), lines: map[string][]Line{}}
-	follow := func(host, program, file string) { j.done.Go(func() { j.follow(host, program, file) }) }
-
 	for _, n := range l.Nodes() {
-		follow(n.Name(), "corosync", filepath.Join(n.Dir(), "log", "corosync.log"))
-		follow(n.Name(), "corosync-qdevice", filepath.Join(n.Dir(), "corosync-qdevice.log"))
+		j.watch(n.Name(), "corosync", filepath.Join(n.Dir(), "log", "corosync.log"))
+		j.watch(n.Name(), "corosync-qdevice", filepath.Join(n.Dir(), "corosync-qdevice.log"))
 	}
-	follow(lab.QnetdHost, "corosync-qnetd", filepath.Join(l.Dir(), lab.QnetdHost, "corosync-qnetd.log"))
+	j.watch(lab.QnetdHost, "corosync-qnetd", filepath.Join(l.Dir(), lab.QnetdHost, "corosync-qnetd.log"))
 	return j
 }
 
+// watch adds the output of a daemon.
+func (j *journal) watch(host, program, file string) {
+	j.done.Go(func() { j.follow(host, program, file) })
+}
+
+const pollEvery = 20 * time.Millisecond
+
 // follow reads a file as it grows. The file may be created later, or never.
 func (j *journal) follow(host, program, name string) {
-	poll := time.NewTicker(20 * time.Millisecond)
+	poll := time.NewTicker(pollEvery)
 	defer poll.Stop()
 
 	var file *os.File

@@ -21,7 +21,7 @@ type Verdict struct {
 
 var (
 	troubleLine = regexp.MustCompile(`is down|has not been received|processor failed|not scheduled|Process pause|left: |non-primary|` +
-		`shut down|Unloading all|qnetd host|Connect timeout|echo reply|Disconnecting`)
+		`shut down|Unloading all|qnetd host|Connect timeout|echo reply|Disconnecting|disk is full|Failed to start|Out of memory|process exited`)
 	lostSomebody = regexp.MustCompile(`is down|left: `)
 )
 
@@ -78,12 +78,35 @@ var causes = map[Kind][]explain.Cause{
 	Pause:      {explain.CauseHostStall},
 	KillServer: {explain.CauseQuorumDevice},
 	CutServer:  {explain.CauseQuorumDevice},
+
+	// For a fault of a host only the first cause is complete. The second is true, and all that some of its lines show.
+	MemoryCorosync: {explain.CauseCorosyncCrash, causeMemory},
+	MemoryPmxcfs:   {explain.CausePmxcfsCrash, causeMemory},
+	FullDisk:       {explain.CauseDiskFull, explain.CausePmxcfsHang},
+	NoStart:        {explain.CausePmxcfsStopped},
+	PowerLoss:      {explain.CausePowerLoss, explain.CauseHostHang},
+}
+
+// causeMemory stands for the cause of an incident whose first words are that a node ran out of memory.
+const causeMemory explain.Cause = "memory"
+
+// reason returns the words that a complete answer to a fault of a host has besides its cause.
+func (f Fault) reason() string {
+	if f.Kind == MemoryCorosync || f.Kind == MemoryPmxcfs {
+		return "out of memory"
+	}
+	return string(f.Obstacle)
 }
 
 func (f Fault) pairs() [][2]string { return pairsOf(f.Nodes, f.Peers) }
 
 // supports reports whether a fault has the cause of a claim, and all that the claim blames was hit.
 func (r Run) supports(c claim) bool {
+	// The log of the last node that runs is that of a node that is cut off, so it is right to name both.
+	if f := r.Faults[0]; f.Kind == PowerLoss && strings.Contains(c.Text, "looks the same if all other nodes lost their power") {
+		return len(f.Nodes) == len(r.Logs)-1
+	}
+
 	var hit [][2]string
 	for _, f := range r.Faults {
 		if len(f.Links) == 0 || c.link == fmt.Sprint(f.Links[0]) {
@@ -97,7 +120,7 @@ func (r Run) supports(c claim) bool {
 			return false
 		case f.ofDevice():
 			return f.Kind == KillServer || within(c.nodes, f.Nodes)
-		case f.ofDaemon():
+		case f.ofDaemon(), f.ofHost():
 			return len(c.nodes) > 0 && within(c.nodes, f.Nodes)
 		}
 		onOneLink := len(f.Links) > 0
@@ -112,6 +135,8 @@ func (r Run) complete(c claim) bool {
 		switch {
 		case !slices.Contains(causes[f.Kind], c.Cause):
 			return false
+		case f.ofHost():
+			return c.Cause == causes[f.Kind][0] && within(f.Nodes, c.nodes) && strings.Contains(c.Text, f.reason())
 		case f.Kind == Loss, f.ofDaemon():
 			return true
 		case f.ofDevice():

@@ -30,13 +30,14 @@ func TestRecordedRuns(t *testing.T) {
 func judgeAll(t *testing.T, runs []Run) {
 	const leastRight = 0.95
 
-	var sound, right, views, wrong int
+	var sound []Run
+	var right, views, wrong int
 	for _, run := range runs {
 		if run.Doubt != "" || len(run.Logs) == 0 {
 			t.Logf("%s is left out: %s", run.Name, cmp.Or(run.Doubt, "no daemon logged anything"))
 			continue
 		}
-		sound++
+		sound = append(sound, run)
 
 		random := rand.New(rand.NewPCG(tier.Seed(t, 1), uint64(run.Faults[0].From.UnixNano())))
 		for i, v := range append([]View{run.Whole()}, run.Views(random, tier.Pick(2, 6, 6))...) {
@@ -56,9 +57,47 @@ func judgeAll(t *testing.T, runs []Run) {
 		}
 	}
 
-	t.Logf("%d of %d runs are right; %d of %d views have a wrong statement", right, sound, wrong, views)
-	if sound == 0 || float64(right) < leastRight*float64(sound) {
+	t.Logf("%d of %d runs are right; %d of %d views have a wrong statement", right, len(sound), wrong, views)
+	if len(sound) == 0 || float64(right) < leastRight*float64(len(sound)) {
 		t.Errorf("fewer than %.0f %% are right", 100*leastRight)
+	}
+	judgeJournals(t, Journals(sound, rand.New(rand.NewPCG(tier.Seed(t, 1), 0))))
+}
+
+// judgeJournals expects no wrong statement about a journal with many faults, and most of them among its incidents.
+func judgeJournals(t *testing.T, journals []Journal) {
+	const leastRight = 0.9
+
+	var faults, right, wrong int
+	for _, j := range journals {
+		r, err := j.Whole().Explain()
+		if err != nil {
+			t.Fatal(err)
+		}
+		verdicts, err := j.Judge(r)
+		if err != nil {
+			t.Errorf("the journal from %s: %v", j[0].Name, err)
+		}
+
+		faults += len(j)
+		for i, verdict := range verdicts {
+			switch {
+			case verdict.Right:
+				right++
+				continue
+			case len(verdict.Wrongs) > 0:
+				wrong++
+				t.Errorf("%s in a journal: %s\ntruth: %v", j[i].Name, strings.Join(verdict.Wrongs, "\n"), j[i].Faults)
+			default:
+				t.Logf("%s is not right in a journal\ntruth: %v", j[i].Name, j[i].Faults)
+			}
+			keep(t, j[0], j.Whole())
+		}
+	}
+
+	t.Logf("in %d journals, %d of %d runs are right, and %d have a wrong statement", len(journals), right, faults, wrong)
+	if float64(right) < leastRight*float64(faults) {
+		t.Errorf("fewer than %.0f %% are right in journals", 100*leastRight)
 	}
 }
 

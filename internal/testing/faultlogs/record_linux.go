@@ -15,22 +15,16 @@ import (
 )
 
 // Record starts a cluster, and plays generated faults in it until the given time has passed. It hands each run to keep.
-func Record(ctx context.Context, spec lab.Spec, seed uint64, period time.Duration, keep func(Run) error) (err error) {
+// With the path of a pmxcfs, the nodes run that, too, and have faults of the host.
+func Record(ctx context.Context, spec lab.Spec, seed uint64, pmxcfs string, period time.Duration, keep func(Run) error) (err error) {
 	end := time.Now().Add(period)
-	spec.Seed, spec.Load = seed, true
-	l, err := lab.New(ctx, spec)
+	p, err := newPlayer(ctx, spec, seed, pmxcfs)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, l.Close()) }()
+	defer func() { err = errors.Join(err, p.close()) }()
 
-	p := &player{lab: l, random: rand.New(rand.NewPCG(seed, 0)), journal: followDaemons(l)}
-	defer p.journal.close()
-	if err := p.start(ctx, spec); err != nil {
-		return err
-	}
-
-	g := &generator{random: p.random, spec: spec, nodes: l.Nodes()}
+	g := &generator{random: p.random, spec: spec, nodes: p.lab.Nodes(), ofHosts: pmxcfs != ""}
 	for i := 1; time.Now().Before(end); i++ {
 		run, err := p.play(ctx, g.next())
 		if err != nil {
@@ -49,6 +43,32 @@ type player struct {
 	lab     *lab.Lab
 	random  *rand.Rand
 	journal *journal
+
+	pmxcfs  string // "": the nodes run none
+	running map[*lab.Node]*lab.Process
+}
+
+// newPlayer returns a cluster that is whole.
+func newPlayer(ctx context.Context, spec lab.Spec, seed uint64, pmxcfs string) (*player, error) {
+	spec.Seed, spec.Load = seed, true
+	l, err := lab.New(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+
+	p := &player{
+		lab: l, random: rand.New(rand.NewPCG(seed, 0)), journal: followDaemons(l),
+		pmxcfs: pmxcfs, running: map[*lab.Node]*lab.Process{},
+	}
+	if err := p.start(ctx, spec); err != nil {
+		return nil, errors.Join(err, p.close())
+	}
+	return p, nil
+}
+
+func (p *player) close() error {
+	p.journal.close()
+	return p.lab.Close()
 }
 
 func (p *player) start(ctx context.Context, spec lab.Spec) error {
@@ -63,6 +83,11 @@ func (p *player) start(ctx context.Context, spec lab.Spec) error {
 			return err
 		}
 	}
+	if p.pmxcfs != "" {
+		if err := p.installPmxcfs(ctx); err != nil {
+			return err
+		}
+	}
 	return p.recover(ctx)
 }
 
@@ -71,15 +96,19 @@ func (p *player) play(ctx context.Context, faults []Fault) (Run, error) {
 	run := Run{Conf: p.lab.Conf(), Faults: faults}
 	p.journal.take()
 	p.lab.MarkQuality()
+	for n := range p.running { // The journal of a host has lines before its fault.
+		p.write(n, "CRON", "info", "pam_unix(cron:session): session closed for user root")
+	}
 
 	for i := range faults {
 		faults[i].From = time.Now()
-		if err := p.begin(faults[i]); err != nil {
+		if err := p.begin(ctx, faults[i]); err != nil {
 			return run, err
 		}
 		p.hold(faults[i])
 	}
 	for i := range faults {
+		faults[i].Repaired = time.Now().Truncate(time.Millisecond)
 		if err := p.end(ctx, faults[i]); err != nil {
 			return run, err
 		}
@@ -97,7 +126,11 @@ func (p *player) play(ctx context.Context, faults []Fault) (Run, error) {
 	return run, nil
 }
 
-func (p *player) begin(f Fault) error {
+func (p *player) begin(ctx context.Context, f Fault) error {
+	if f.ofHost() {
+		return p.beginOnHost(ctx, f)
+	}
+
 	switch f.Kind {
 	case Kill:
 		return p.lab.Node(f.Nodes[0]).Corosync().Kill()
@@ -118,6 +151,10 @@ func (p *player) begin(f Fault) error {
 }
 
 func (p *player) end(ctx context.Context, f Fault) error {
+	if f.ofHost() {
+		return p.endOnHost(ctx, f)
+	}
+
 	switch f.Kind {
 	case Kill, Stop:
 		return p.lab.Node(f.Nodes[0]).Corosync().Start(ctx)
@@ -143,8 +180,9 @@ func (p *player) hold(f Fault) {
 	case f.Kind == Stop, f.Kind == KillServer:
 	case f.Kind == CutServer:
 		time.Sleep(3 * time.Second)
-	case f.ofDaemon():
+	case f.ofDaemon(), f.Kind == MemoryCorosync, f.Kind == PowerLoss:
 		time.Sleep(membership)
+	case f.ofHost():
 	default:
 		if f.Kind != CutLink {
 			time.Sleep(membership)
@@ -217,6 +255,11 @@ func (p *player) recover(ctx context.Context) error {
 			}
 		}
 		if err := p.lab.WaitDevice(ctx); err != nil {
+			return err
+		}
+	}
+	if p.pmxcfs != "" {
+		if err := p.waitWritable(ctx, keptItsFiles); err != nil {
 			return err
 		}
 	}

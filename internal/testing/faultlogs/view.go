@@ -29,18 +29,24 @@ type entry struct {
 var (
 	corosyncHeader = regexp.MustCompile(`^(\w+ \d+ [\d:.]+) \[\d+\] \S+ corosync (\w+) +(.*)`)
 	deviceHeader   = regexp.MustCompile(`^\w+ \d+ [\d:]+ (\w+) +(.*)`)
+	pmxcfsLevel    = regexp.MustCompile(`^\[\w+\] (\w+): `)
 )
 
-func entries(lines []Line) (out []entry) {
-	for _, line := range lines {
+// entries returns the lines of a host, with the times that the views give them.
+func (r Run) entries(host string) (out []entry) {
+	for _, line := range r.Logs[host] {
 		if m := corosyncHeader.FindStringSubmatch(line.Text); m != nil {
 			at, _ := time.Parse("2006 Jan 02 15:04:05.000", line.At.Format("2006 ")+m[1])
 			if line.At.Sub(at).Abs() > time.Minute { // The machine's zone is not UTC.
 				at = line.At
 			}
-			out = append(out, entry{at, line.Program, m[2], "  " + m[3]})
+			out = append(out, entry{r.clock(at), line.Program, m[2], "  " + m[3]})
 		} else if m := deviceHeader.FindStringSubmatch(line.Text); m != nil {
-			out = append(out, entry{line.At, line.Program, m[1], m[2]})
+			out = append(out, entry{r.clock(line.At), line.Program, m[1], m[2]})
+		} else if m := pmxcfsLevel.FindStringSubmatch(line.Text); m != nil {
+			out = append(out, entry{r.clock(line.At), line.Program, m[1], line.Text})
+		} else if !strings.HasPrefix(line.Program, "corosync") {
+			out = append(out, entry{r.clock(line.At), line.Program, line.Level, line.Text})
 		}
 	}
 	return out
@@ -57,7 +63,11 @@ func (r Run) view(name, layout string, withConf bool, choose func(host string, a
 	v := View{Name: name, Files: map[string]string{}}
 	for _, host := range r.hosts() {
 		var text strings.Builder
-		for _, e := range choose(host, entries(r.Logs[host])) {
+		for _, e := range choose(host, r.entries(host)) {
+			if e.program == journalctl {
+				fmt.Fprintln(&text, e.text)
+				continue
+			}
 			fmt.Fprintf(&text, "%s %s %s: %s\n", e.at.Format(layout), host, e.program, e.text)
 		}
 		if text.Len() > 0 {
@@ -102,7 +112,7 @@ func (r Run) Views(random *rand.Rand, rounds int) []View {
 		some = some[:1+random.IntN(max(1, len(some)-1))]
 		add("some nodes", only(func(host string, _ entry) bool { return slices.Contains(some, host) }))
 
-		moment := from.Add(time.Duration(random.Int64N(int64(to.Sub(from)))))
+		moment := r.clock(from.Add(time.Duration(random.Int64N(int64(to.Sub(from))))))
 		add("until a moment", only(func(_ string, e entry) bool { return e.at.Before(moment) }))
 		add("since a moment", only(func(_ string, e entry) bool { return e.at.After(moment) }))
 		add("first lines", func(_ string, all []entry) []entry { return all[:random.IntN(len(all)+1)] })
