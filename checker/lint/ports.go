@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
-// LinksWithoutPort returns the links below which no port is known, as with Open vSwitch, a tunnel or a routed fabric.
+// LinksWithoutPort returns the links below which no port is known, as with a tunnel that a program runs.
 // SharedPorts may lack them although they share one.
 func LinksWithoutPort(conf *corosync.Config, interfaces []nic.Interface) (links []int) {
 	for _, l := range conf.Links {

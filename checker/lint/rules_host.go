@@ -13,11 +13,17 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
+// The codes of the rules about faults that the agent also reports as an incident.
+const (
+	CodeBondPortDown = "bond-port-down"
+	CodePortSlow     = "port-slow"
+)
+
 // hostRules are about this host: bonds, ports, drivers, what else uses its links, clock and key.
 var hostRules = []Rule{
 	{
 		Code:  "bond-mode",
-		Finds: "a link runs over a bond in mode balance-rr, balance-xor, balance-tlb, balance-alb or broadcast",
+		Finds: "a link runs over a bond in mode balance-rr, balance-xor, balance-tlb, balance-alb or broadcast, or in balance-slb of Open vSwitch without LACP",
 		Why:   "Proxmox VE advises against these modes for Corosync: packets of one flow take different paths and arrive out of order, and a faulty member permanently loses a share of them.",
 		Fix:   "use separate Corosync links instead of a bond, or mode 802.3ad with bond-lacp-rate fast",
 		check: func(c *check) {
@@ -32,7 +38,7 @@ var hostRules = []Rule{
 		Code:  "bond-lacp-slow",
 		Finds: "a link runs over an 802.3ad bond with the slow LACP rate",
 		Why:   "With LACP frames every 30 s the bond detects a dead member after 90 s; Proxmox VE's HA fences nodes after about " + units.Round(proxmox.WatchdogTimeout) + ".",
-		Fix:   "set bond-lacp-rate fast on this node and on the switch: the bond then detects a dead member after 3 s",
+		Fix:   "set bond-lacp-rate fast (Open vSwitch: other_config:lacp-time=fast) on this node and on the switch: the bond then detects a dead member after 3 s",
 		check: func(c *check) {
 			for link, b := range c.bonds() {
 				if b.Mode == "802.3ad" && b.SlowLACP {
@@ -68,7 +74,7 @@ var hostRules = []Rule{
 		},
 	},
 	{
-		Code:  "bond-port-down",
+		Code:  CodeBondPortDown,
 		Finds: "a port of a bond that carries a link is down, or not in the same aggregate as the others",
 		Why:   "The bond has lost its redundancy, and Corosync cannot see it: if the next port fails, the link fails.",
 		Fix:   "check the port's cable, transceiver and switch port; cat /proc/net/bonding/BOND shows the state of the bond",
@@ -101,14 +107,17 @@ var hostRules = []Rule{
 	},
 	{
 		Code:  "shared-with-guests",
-		Finds: "guests are attached to the bridge that carries a link; serious if this applies to every link",
-		Why:   "Guests share this link's bridge. A backup, a migration or a busy guest delays the token. This is the most common reason why clusters lose quorum.",
+		Finds: "guests use the bridge or the ports that carry a link; serious if this applies to every link",
+		Why:   "Guests share this link's bridge or ports. A backup, a migration or a busy guest delays the token. This is the most common reason why clusters lose quorum.",
 		Fix:   "give Corosync its own port (1 Gbit/s is enough), and use this network for the second link",
 		check: func(c *check) {
-			free := slices.ContainsFunc(c.Interfaces, func(i nic.Interface) bool { return !i.Guests })
+			free := slices.ContainsFunc(c.Interfaces, func(i nic.Interface) bool { return !i.Guests && !i.GuestsBeside })
 			for _, i := range c.Interfaces {
 				if i.Guests {
 					c.add(!free, finding.LinkSubject(i.Link), nil, "link %d shares bridge %s with guests", i.Link, i.Name)
+				}
+				if i.GuestsBeside {
+					c.add(!free, finding.LinkSubject(i.Link), nil, "link %d shares the ports below %s with guests", i.Link, i.Name)
 				}
 			}
 		},
@@ -137,13 +146,16 @@ var hostRules = []Rule{
 		},
 	},
 	{
-		Code:  "port-slow",
-		Finds: "a port runs below 1 Gbit/s",
+		Code:  CodePortSlow,
+		Finds: "a port runs below 1 Gbit/s, or at half duplex",
 		Why:   "Proxmox VE recommends at least 1 Gbit/s. A port that negotiates less usually has a faulty cable or connector.",
 		Fix:   "replace the cable, check the switch port",
 		check: func(c *check) {
 			for link, p := range c.ports() {
-				if p.Speed > 0 && p.Speed < 1000 {
+				switch {
+				case p.HalfDuplex:
+					c.add(false, p.Name, nil, "port %s of link %d runs at half duplex", p.Name, link)
+				case p.Speed > 0 && p.Speed < 1000:
 					c.add(false, p.Name, nil, "port %s of link %d runs at %d Mbit/s", p.Name, link, p.Speed)
 				}
 			}
@@ -233,18 +245,22 @@ func below[T any](c *check, parts func(nic.Interface) []T, name func(T) string) 
 
 // shared returns the ports that two interfaces have in common, or their uppermost common interface if no port is known.
 func shared(x, y nic.Interface) []string {
-	if x.Name == y.Name {
-		return []string{x.Name}
-	}
 	var out []string
 	for _, p := range x.Ports {
 		if slices.ContainsFunc(y.Ports, func(q nic.Port) bool { return q.Name == p.Name }) {
 			out = append(out, p.Name)
 		}
 	}
-	if len(out) > 0 {
+
+	switch {
+	case len(out) == 0 && len(x.Ports) > 0 && len(y.Ports) > 0: // Addresses on lo can have different routes.
+		return nil
+	case x.Name == y.Name && x.Name != "lo":
+		return []string{x.Name}
+	case len(out) > 0:
 		return out
 	}
+
 	others := append([]string{y.Name}, y.Below...)
 	for _, name := range append([]string{x.Name}, x.Below...) {
 		if slices.Contains(others, name) {

@@ -44,7 +44,8 @@ var networkRules = []Rule{
 			for _, i := range c.Interfaces {
 				nodes := map[string][]uint32{} // by interface
 				for _, r := range c.Routes {
-					if r.Link != i.Link || r.Interface == i.Name || i.Network.IsSingleIP() {
+					hasAddress := r.Interface == i.Name || slices.Contains(i.Also, r.Interface)
+					if r.Link != i.Link || hasAddress || i.Network.IsSingleIP() {
 						continue
 					}
 					name := r.Interface

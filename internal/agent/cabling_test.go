@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/base/netdev"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
@@ -38,10 +39,10 @@ func TestCablingAndCeph(t *testing.T) {
 	// Each link has its own card. The address for management is on a VLAN of the second one.
 	host := dropping(time.Now())
 	host.Source = func(netip.Addr) (netip.Addr, error) { return management, nil }
-	host.Interfaces = func(addresses map[netip.Addr]int) (out []nic.Interface, _ error) {
-		for a, link := range addresses {
-			i := nic.Interface{Link: link, Address: a, Name: fmt.Sprint("eno", link)}
-			if a == management {
+	host.Interfaces = func(ends []netdev.End) (out []nic.Interface, _ error) {
+		for _, end := range ends {
+			i := nic.Interface{Link: end.Link, Address: end.Addr, Name: fmt.Sprint("eno", end.Link)}
+			if end.Addr == management {
 				i.Name = "eno1.7"
 				i.Below = []string{"eno1"}
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/agent"
+	"github.com/quorumwatch/quorumwatch/internal/base/netdev"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
@@ -21,9 +22,9 @@ import (
 // dropping is a host with a VLAN on a card that drops 30 packets every second.
 func dropping(since time.Time) *agent.Host {
 	return &agent.Host{
-		Interfaces: func(ring map[netip.Addr]int) (out []nic.Interface, _ error) {
-			for a, link := range ring {
-				out = append(out, nic.Interface{Link: link, Address: a, Name: "ens1.7", Below: []string{"ens1"}})
+		Interfaces: func(ends []netdev.End) (out []nic.Interface, _ error) {
+			for _, end := range ends {
+				out = append(out, nic.Interface{Link: end.Link, Address: end.Addr, Name: "ens1.7", Below: []string{"ens1"}})
 			}
 			return out, nil
 		},

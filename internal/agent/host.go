@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/dpkg"
 	"github.com/quorumwatch/quorumwatch/internal/base/kernelclock"
+	"github.com/quorumwatch/quorumwatch/internal/base/netdev"
 	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
@@ -25,7 +26,8 @@ import (
 
 // Host provides facts about this host: the interfaces of its addresses and their counters, and whether its clock is synchronized.
 type Host struct {
-	Interfaces          func(ring map[netip.Addr]int) ([]nic.Interface, error) // by address of this node: its link
+	Interfaces          func(ends []netdev.End) ([]nic.Interface, error)
+	PortsChanged        func() bool // since the last call of Interfaces; may be nil
 	Route               func(from, to netip.Addr) (route.Route, error)
 	Trace               func(ctx context.Context, from, to netip.AddrPort, bytes int) (route.Trace, error)
 	ClockUnsynchronized func() (bool, error)
@@ -35,11 +37,25 @@ type Host struct {
 
 // Machine returns the real host.
 func Machine() *Host {
-	return &Host{kernel.Read, kernel.Route, udp.Trace, kernelclock.Unsynchronized, new(kernel.Meter).Read, host.Route}
+	watcher := &netdev.Watcher{}
+
+	return &Host{
+		Interfaces:          watcher.Read,
+		PortsChanged:        watcher.Changed,
+		Route:               kernel.Route,
+		Trace:               udp.Trace,
+		ClockUnsynchronized: kernelclock.Unsynchronized,
+		Counters:            new(kernel.Meter).Read,
+		Source:              host.Route,
+	}
 }
 
-// hostEvery is how often the interfaces are read.
-const hostEvery = 30 * time.Second
+const (
+	hostEvery = 30 * time.Second // Everything is read this often.
+
+	// glanceEvery is how often the state of the ports is checked. Other nodes learn of a change within two seconds.
+	glanceEvery = 500 * time.Millisecond
+)
 
 // hostFacts follows what seldom changes on this host. That is a separate task because the kernel can block a request while
 // a port is configured.
@@ -70,19 +86,29 @@ func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 	h.planner.await(ctx)
 	installed := dpkg.Package{Name: "corosync"} // Only that shows which fixes Proxmox has added.
 
+	var (
+		facts machineFacts
+		ends  []netdev.End
+		at    time.Time
+		last  *plan
+	)
 	for {
-		if p := h.planner.Latest(); p != nil {
-			ring := h.interfaces(p)
-			h.newest.Store(&machineFacts{
-				interfaces: ring,
-				cabling:    h.cabling(ctx, p, ring),
-				unsynced:   h.clockUnsynchronized(),
-				key:        host.LintKey(cmp.Or(p.settings.KeyFile, p.config.KeyFile)),
-				corosync:   installed.Version(os.DirFS("/")),
-			})
+		p := h.planner.Latest()
+		due := p != last || time.Since(at) >= hostEvery
+
+		if p != nil && due {
+			at, last = time.Now(), p
+			ends = append(linkEnds(p), h.deviceEnds(ctx, p)...)
+			facts.unsynced = h.clockUnsynchronized()
+			facts.key = host.LintKey(cmp.Or(p.settings.KeyFile, p.config.KeyFile))
+			facts.corosync = installed.Version(os.DirFS("/"))
+		}
+		if p != nil && (due || h.host.PortsChanged != nil && h.host.PortsChanged()) {
+			facts.interfaces, facts.cabling = h.readCabling(p, ends)
+			h.newest.Store(new(facts))
 		}
 
-		if !liveness.pause(ctx, hostEvery) {
+		if !liveness.pause(ctx, glanceEvery) {
 			return nil
 		}
 	}
@@ -98,22 +124,6 @@ func (h *hostFacts) clockUnsynchronized() bool {
 
 	h.clockUnknown = err != nil
 	return unsynchronized
-}
-
-// interfaces returns the interfaces of this node's ring addresses.
-func (h *hostFacts) interfaces(p *plan) []nic.Interface {
-	ring := map[netip.Addr]int{}
-	for _, x := range p.addresses {
-		if x.Node == p.local {
-			ring[x.Addr] = x.Link
-		}
-	}
-
-	all, err := h.host.Interfaces(ring)
-	if err != nil {
-		h.log.Debug().Err(err).Msg("interfaces cannot be read")
-	}
-	return all
 }
 
 // interfaceMTU returns the MTU of the interface with a local address, or 0 if it is unknown. f may be nil.

@@ -22,6 +22,7 @@ type weakPoints struct {
 	at     time.Time
 	plan   *plan
 	routes *routeTable
+	facts  *machineFacts
 
 	found []checker.Finding
 	ports []whatif.Port // These ports of this node carry several links.
@@ -30,16 +31,17 @@ type weakPoints struct {
 // lintEvery is how often weak points are checked while corosync.conf stays the same.
 const lintEvery = 5 * time.Second
 
-// check finds the weak points again from time to time, and after each change of corosync.conf or of a route.
+// check finds the weak points again from time to time, and after each change of corosync.conf, a route or a port.
 func (w *weakPoints) check(now time.Time, m *merged, pve proxmox.Snapshot, facts *machineFacts, routes *routeTable) {
 	p := m.plan
-	recent := w.plan == p && w.routes == routes && now.Sub(w.at) < lintEvery
+	recent := w.plan == p && w.routes == routes && w.facts == facts && now.Sub(w.at) < lintEvery
 	if p == nil || recent {
 		return
 	}
 	w.at = now
 	w.plan = p
 	w.routes = routes
+	w.facts = facts
 
 	in := lint.Input{
 		Config:    p.config,

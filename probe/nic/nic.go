@@ -15,9 +15,12 @@ type Interface struct {
 	MTU     int          `json:"mtu"`
 	Below   []string     `json:"below,omitempty"`  // names of all interfaces below this one
 	Bonds   []Bond       `json:"bonds,omitempty"`  // at or below this interface
-	Ports   []Port       `json:"ports,omitempty"`  // physical ones, ascending by name
+	Ports   []Port       `json:"ports,omitempty"`  // physical ones, ascending by name; none unless all are known
 	Guests  bool         `json:"guests,omitempty"` // virtual machines or containers are attached to a bridge at or below this interface
 	Tunnel  string       `json:"tunnel,omitempty"` // type of the tunnel at or below this interface, "" if none
+
+	Also         []string `json:"also,omitempty"`          // further interfaces with this address, as in a full mesh
+	GuestsBeside bool     `json:"guests_beside,omitempty"` // Guests is false, but the bridge of some guests uses one of the ports
 }
 
 // Bond is a bonding device.
@@ -28,6 +31,10 @@ type Bond struct {
 	Alone    bool     `json:"alone,omitempty"`     // 802.3ad, but the switch does not use LACP: only one port is active
 	Ports    int      `json:"ports"`
 	Down     []string `json:"down,omitempty"` // ports without a carrier or outside the active aggregate
+
+	Members []string `json:"members,omitempty"` // names of all its ports
+	Outside []string `json:"outside,omitempty"` // those of Down that have a carrier
+	Partner string   `json:"partner,omitempty"` // system id of the switch according to LACP; "": unknown
 }
 
 // Port is a physical port.
@@ -37,6 +44,9 @@ type Port struct {
 	Speed      int    `json:"speed,omitempty"` // Mbit/s; 0: unknown
 	HalfDuplex bool   `json:"half_duplex,omitempty"`
 	Driver     string `json:"driver,omitempty"` // kernel module; "": unknown
+
+	Switch     string `json:"switch,omitempty"`      // chassis id according to LLDP; "": unknown
+	SwitchName string `json:"switch_name,omitempty"` // that switch's name for itself
 }
 
 // Chains returns the names of all interfaces that carry a link, each with a bit mask of its links.

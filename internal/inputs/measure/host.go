@@ -20,6 +20,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 	"github.com/quorumwatch/quorumwatch/internal/base/kernelclock"
+	"github.com/quorumwatch/quorumwatch/internal/base/netdev"
 	"github.com/quorumwatch/quorumwatch/internal/base/ports"
 	"github.com/quorumwatch/quorumwatch/internal/config"
 	"github.com/quorumwatch/quorumwatch/internal/host"
@@ -234,16 +235,14 @@ func (h *Host) lint(targets []Target) lint.Input {
 	if len(targets) == 0 {
 		return in
 	}
-	ring := map[netip.Addr]int{}
+	var ends []netdev.End
 	for _, t := range targets {
-		if _, seen := ring[t.Local]; !seen {
-			ring[t.Local] = t.Link
-		}
+		ends = netdev.AddPath(ends, t.Link, t.Local, t.Remote)
 		if r, err := kernel.Route(t.Local, t.Remote); err == nil {
 			in.Routes = append(in.Routes, lint.Route{Link: t.Link, Node: t.Node, Route: r})
 		}
 	}
-	in.Interfaces, _ = kernel.Read(ring) // without them there are fewer findings
+	in.Interfaces, _ = netdev.Read(ends) // without them there are fewer findings
 	in.Unsynced = kernel.ClockUnsynchronized()
 	if h.Conf != nil {
 		in.Key = host.LintKey(cmp.Or(h.Config.Corosync.AuthKey, h.Conf.KeyFile))

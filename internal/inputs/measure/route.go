@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/share"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/netdev"
 	"github.com/quorumwatch/quorumwatch/internal/base/ports"
 	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
@@ -28,17 +29,17 @@ import (
 func AddRoutes(ctx context.Context, d *share.Document, largest func(context.Context, Target) (size.Result, error)) bool {
 	h := share.Host{Node: d.Report.Node}
 	own, _ := host.Addrs()
-	ring := map[netip.Addr]int{}
+	var ends []netdev.End
 	for i := range d.Report.Paths {
 		if p := &d.Report.Paths[i]; slices.Contains(own, p.Local) {
-			ring[p.Local] = p.Link
+			ends = netdev.AddPath(ends, p.Link, p.Local, p.Remote)
 			h.Peers = append(h.Peers, share.Peer{Node: p.Peer, Link: p.Link, Local: p.Local, Remote: p.Remote})
 		}
 	}
 	if len(h.Peers) == 0 {
 		return false
 	}
-	h.Interfaces, _ = kernel.Read(ring) // optional
+	h.Interfaces, _ = netdev.Read(ends) // optional
 	h.Counters = slices.DeleteFunc(new(kernel.Meter).Read(nic.Chains(h.Interfaces)), func(c counters.Counter) bool { return c.Value == 0 || c.Waited() > 0 })
 	slices.SortFunc(h.Counters, func(a, b counters.Counter) int {
 		return cmp.Or(cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Name, b.Name))

@@ -5,13 +5,18 @@ import (
 	"net/netip"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/base/netdev"
 	"github.com/quorumwatch/quorumwatch/internal/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/probe/nic/kernel"
 )
 
 // ways asks the kernel through which interfaces migrations and links leave for each other node.
 func ways(r *checker.Report, f *migrate.Facts) map[string]migrate.Way {
-	known := carriers{}
+	host, err := netdev.Take()
+	if err != nil {
+		host = &netdev.Snapshot{} // The ports are then unknown.
+	}
+
 	all := map[string]migrate.Way{}
 
 	for _, n := range r.Cluster.Nodes {
@@ -21,12 +26,12 @@ func ways(r *checker.Report, f *migrate.Facts) map[string]migrate.Way {
 
 		way := migrate.Way{Links: map[int]migrate.Carrier{}}
 		if f.Settings.Origin != migrate.Unread {
-			way.Migration = known.toward(netip.Addr{}, destination(n, f))
+			way.Migration = toward(host, netip.Addr{}, destination(n, f))
 		}
 
 		for i := range r.Paths {
 			if p := &r.Paths[i]; p.Peer.ID == n.ID {
-				way.Links[p.Link] = known.toward(p.Local, p.Remote)
+				way.Links[p.Link] = toward(host, p.Local, p.Remote)
 			}
 		}
 
@@ -79,11 +84,8 @@ func prefixes(addresses []net.Addr) (all []netip.Prefix) {
 	return all
 }
 
-// carriers remembers interfaces by name.
-type carriers map[string]migrate.Carrier
-
 // toward returns the interface of the route between two addresses, or one without a name. from may be invalid.
-func (known carriers) toward(from, to netip.Addr) migrate.Carrier {
+func toward(host *netdev.Snapshot, from, to netip.Addr) migrate.Carrier {
 	if !to.IsValid() {
 		return migrate.Carrier{}
 	}
@@ -93,41 +95,11 @@ func (known carriers) toward(from, to netip.Addr) migrate.Carrier {
 		return migrate.Carrier{}
 	}
 
-	if _, ok := known[route.Interface]; !ok {
-		known[route.Interface] = describe(route.Interface)
-	}
+	i := host.Below(route.Interface, to)
 
-	return known[route.Interface]
-}
-
-// describe returns an interface with what is below it, as far as the kernel shows that.
-func describe(name string) migrate.Carrier {
-	c := migrate.Carrier{Name: name}
-
-	device, err := net.InterfaceByName(name)
-	if err != nil {
-		return c
-	}
-
-	addresses, _ := device.Addrs() // Without them its ports are unknown.
-	wanted := map[netip.Addr]int{}
-	for _, p := range prefixes(addresses) {
-		wanted[p.Addr()] = 0
-	}
-
-	interfaces, _ := kernel.Read(wanted) // The same holds here.
-	for _, i := range interfaces {
-		if i.Name != name {
-			continue
-		}
-
-		c.Below = i.Below
-		c.Ports = i.Ports
-		for _, b := range i.Bonds {
-			c.Bonds = append(c.Bonds, b.Name)
-		}
-
-		break
+	c := migrate.Carrier{Name: i.Name, Below: i.Below, Ports: i.Ports}
+	for _, b := range i.Bonds {
+		c.Bonds = append(c.Bonds, b.Name)
 	}
 
 	return c

@@ -62,7 +62,7 @@ type Carrier struct {
 	Name  string     `json:"name"`
 	Below []string   `json:"below,omitempty"`
 	Bonds []string   `json:"bonds,omitempty"`
-	Ports []nic.Port `json:"ports,omitempty"` // none: the kernel does not show them, as below a tunnel or Open vSwitch
+	Ports []nic.Port `json:"ports,omitempty"` // none: the kernel does not show them, as below Tailscale
 }
 
 // Job is a backup, replication or migration that has ended, or several in a row.

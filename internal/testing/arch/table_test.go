@@ -108,7 +108,7 @@ func groups() map[string][]string {
 // belowBase returns the only public packages that the group base may import. Package checker imports base, so all of
 // them lie below checker.
 func belowBase() []string {
-	return []string{"checker/incident", "checker/units", "corosync", "proxmox"}
+	return []string{"checker/incident", "checker/units", "corosync", "probe/nic", "proxmox"}
 }
 
 // testSupport returns the public packages that only tests and the laboratory's program may import.
@@ -131,7 +131,7 @@ func allowedLibraries() map[string][]string {
 			"corosync/ctl", "corosync/lab", "internal/preflight/rehearse",
 			"alerts/alertstest", "internal/testing/browser", "internal/testing/runner", "internal/testing/storetest",
 		},
-		"golang.org/x/sys/unix": {"internal/base/kernelclock", "internal/host/handshake", "probe/nic/kernel", "probe/udp", "corosync/lab", "corosync/lab/*"},
+		"golang.org/x/sys/unix": {"internal/base/kernelclock", "internal/base/netdev", "internal/host/handshake", "probe/nic/kernel", "probe/udp", "corosync/lab", "corosync/lab/*"},
 		"golang.org/x/crypto":   {"internal/hub/store"},
 		"golang.org/x/net":      {"probe/echo", "probe/udp", "alerts/*", "internal/agent"},
 		"golang.org/x/oauth2":   {"internal/hub"},
@@ -157,7 +157,7 @@ func allowedLibraries() map[string][]string {
 		"github.com/spf13/pflag":                 {"internal/config", "cmd/quorumwatch"},
 		"github.com/spf13/viper":                 {"internal/config"},
 		"github.com/ulikunitz/xz":                {"internal/inputs/logfiles"},
-		"github.com/vishvananda/netlink":         {"corosync/lab", "corosync/lab/*", "probe/nic/kernel", "probe/udp"},
+		"github.com/vishvananda/netlink":         {"corosync/lab", "corosync/lab/*", "internal/base/netdev", "probe/nic/kernel", "probe/udp"},
 		"github.com/wneessen/go-mail":            {"alerts/smtp"},
 		"go.etcd.io/bbolt":                       {"checker/history"},
 		"gopkg.in/yaml.v3":                       {"internal/config", "internal/agent/server", "cmd/quorumwatch", "corosync/lab/scenario"},
