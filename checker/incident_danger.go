@@ -74,4 +74,4 @@ func otherLinksDown(f *facts, path incident.Path, open []Incident) bool {
 }
 
 // lasts reports whether there is present evidence of an incident's fault. If not, it is in its calm period.
-func lasts(f *facts, i *Incident) bool { return f.now.Sub(i.Warned) < recent }
+func lasts(f *facts, i *Incident) bool { return f.now.Sub(i.Warned) < recent || i.HeldByPeer(f.now) }

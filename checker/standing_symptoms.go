@@ -85,7 +85,9 @@ func (s *symptoms) noteCourse(i *Incident) {
 }
 
 // hasEnded reports whether an incident's fault is absent in this Step, which renews the evidence of any that lasts.
-func (s *symptoms) hasEnded(i *Incident) bool { return s.ago(i.Warned) > 0 || cutEnded(s.facts, i) }
+func (s *symptoms) hasEnded(i *Incident) bool {
+	return s.ago(i.Warned) > 0 && !i.HeldByPeer(s.now) || cutEnded(s.facts, i)
+}
 
 // unsafeGround returns the most important sign that the cluster is not safe, or "".
 func (s *symptoms) unsafeGround() Ground {
@@ -213,7 +215,7 @@ func threatensToken(f *facts, i *Incident) bool {
 	critical := !i.Paged.IsZero() && f.ago(i.Paged) <= viewFresh && !i.Traits().Condition
 	expected := i.Outlook != nil && comesSoon(i.Outlook.TokenLoss)
 
-	return critical || i.Steady || (i.Cause.Random() && (expected || i.TokenLosses > 0))
+	return critical || i.Steady || i.HeldByPeer(f.now) || (i.Cause.Random() && (expected || i.TokenLosses > 0))
 }
 
 // lossyToDevice returns the members whose paths to the quorum device are failing. The device is there for a split, and

@@ -38,7 +38,27 @@ func (s *State) hold(e *Evidence) {
 		case i.Steady:
 			i.Steady = false
 		}
+		s.Open[k].followPeers(e)
 	}
+}
+
+// followPeers notes that a peer keeps an incident open for its line. The records of the nodes differ a little, and so
+// does their luck with the model, so one may find that a line hurts while another does not.
+func (i *Incident) followPeers(e *Evidence) {
+	const fresh = 1500 * time.Millisecond
+
+	holds := func(t PeerIncident) bool {
+		return t.Cause.Random() && e.Now.Sub(t.Warned) < fresh && t.Named.Key() == i.Key
+	}
+	quietHere := !i.Steady && e.Now.Sub(i.signed) > activeFor && len(i.Lost) == 0 && !i.NoQuorum
+	if quietHere && e.Survey != nil && slices.ContainsFunc(e.Peers, holds) {
+		i.heldAt = e.Now
+	}
+}
+
+// HeldByPeer reports whether the line of the incident hurts according to a peer, although not to this node.
+func (i *Incident) HeldByPeer(now time.Time) bool {
+	return !i.Steady && !i.heldAt.IsZero() && now.Sub(i.heldAt) < badFor
 }
 
 // ownerOfLine returns the incident that has paths of a line, the steady one first. It is nil if there is none.
