@@ -76,6 +76,7 @@ const (
 	CodeStateUnwritable   = "state-unwritable"
 	CodeStateSetAside     = "state-set-aside"
 	CodeWebOpen           = "web-open"
+	CodeSharedConfig      = "shared-config"
 )
 
 // settle is how long sources must disagree before that is reported: during a reload they differ for a moment.
@@ -128,6 +129,7 @@ var catalogue = append([]Entry{
 	{Code: CodeStateUnwritable, Severity: Warning, Advice: "free some space, or make the file system writable: `df -h`, `dmesg`; the agent tries again every 30 s"},
 	{Code: CodeStateSetAside, Severity: Warning, Advice: "after a downgrade, keep the file for the next upgrade; otherwise check the disk, and delete the file"},
 	{Code: CodeWebOpen, Severity: Info, Advice: "others on the network can read the weak points of the cluster: add tls_server_config and basic_auth_users to web.config_file, and restart the agent"},
+	{Code: CodeSharedConfig, Severity: Warning, Advice: "`quorumwatch config check` shows the mistake; correct it on any node"},
 	{Code: topology.LocalUnknown, Severity: Warning, Advice: "the name or ring0_addr of one node{} must match this host"},
 	{Code: topology.MemberUnknown, Severity: Warning, delay: settle, Advice: "compare corosync.conf on all nodes"},
 	{Code: topology.RuntimeDrift, Severity: Warning, delay: settle, Advice: "`corosync-cfgtool -R` reloads; some keys need a restart; Corosync before 3.1.10-pve1 applies derived knet timers only at the second reload"},

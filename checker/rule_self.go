@@ -14,6 +14,15 @@ type Self struct {
 
 	// Exposure says which addresses on the network it serves without TLS or a login. It is empty if there are none.
 	Exposure string
+
+	// Shared says why the agent does not use the present shared settings. It is zero if it does, or if there are none.
+	Shared SharedFault
+}
+
+// SharedFault is a problem with the settings that the nodes share in /etc/pve.
+type SharedFault struct {
+	Text    string // It says what is wrong, and which settings are in force.
+	Mistake bool   // The file has a mistake. Otherwise /etc/pve cannot be read, which has findings of its own.
 }
 
 // StuckTask is a task of the agent that has not finished a piece of work in time.
@@ -74,6 +83,15 @@ func ruleSelf(f *facts) []Finding {
 
 	if self.Exposure != "" {
 		all = append(all, Finding{Code: CodeWebOpen, Severity: Info, Subject: "web.config_file", Title: units.TextOf(self.Exposure)})
+	}
+
+	if self.Shared.Text != "" {
+		found := Finding{Code: CodeSharedConfig, Severity: Warning, Subject: "/etc/pve", Title: units.TextOf(self.Shared.Text)}
+		if !self.Shared.Mistake {
+			found.Severity = Info
+			found.Advice = "the agent reads the settings again when /etc/pve is back: `systemctl status pve-cluster`"
+		}
+		all = append(all, found)
 	}
 
 	return all

@@ -21,6 +21,16 @@ type Config struct {
 	Timeout      time.Duration // of one delivery, from dialing to the answer; 0: remote.DefaultTimeout
 	Full         bool          // with addresses and names of guests
 	TemplateFile string        // Go text/template that produces the request's body from the fields of the JSON object; "": the object itself
+	Template     *string       // content of TemplateFile; nil: New reads the file
+}
+
+func (c Config) templateText() (string, error) {
+	if c.Template != nil {
+		return *c.Template, nil
+	}
+
+	text, err := remote.ReadFile(c.TemplateFile, remote.MaxFile)
+	return string(text), err
 }
 
 // Header is one HTTP header.

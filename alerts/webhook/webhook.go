@@ -43,15 +43,15 @@ func New(c Config) (*Notifier, error) {
 }
 
 func (n *Notifier) readTemplate() error {
-	text, err := remote.ReadFile(n.config.TemplateFile, remote.MaxFile)
+	text, err := n.config.templateText()
 	if err != nil {
 		return err
 	}
-	n.literals = tokenLike.FindAllString(string(text), -1)
+	n.literals = tokenLike.FindAllString(text, -1)
 
 	// {{json .title}} quotes strings for JSON.
 	n.template, err = template.New(n.config.TemplateFile).Option("missingkey=error").
-		Funcs(template.FuncMap{"json": toJSON}).Parse(string(text))
+		Funcs(template.FuncMap{"json": toJSON}).Parse(text)
 	if err != nil {
 		return err
 	}

@@ -7,19 +7,14 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/alerts/heartbeat"
-	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 	"github.com/quorumwatch/quorumwatch/internal/agent"
@@ -27,7 +22,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/internal/host/handshake"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 	"github.com/quorumwatch/quorumwatch/probe/udp"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/api"
@@ -44,8 +38,8 @@ the running Corosync, evaluates both many times a second, and serves the report 
 On a Proxmox VE node it needs no configuration. It never changes anything on the node or in the
 cluster.
 
-SIGHUP reloads the configuration and corosync.conf. Changes to corosync.conf are detected
-automatically.`,
+SIGHUP reloads the configuration and corosync.conf. The agent itself notices changes to
+corosync.conf, and to the shared settings in /etc/pve/priv/quorumwatch.yaml.`,
 		Example: `  quorumwatch agent
   quorumwatch agent --web-listen 127.0.0.1:9412 --probe-interval 20ms
   curl http://127.0.0.1:8412/report.txt`,
@@ -67,10 +61,11 @@ func runAgent(ctx context.Context, p *process, source config.Source) error {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(min(maxProcessors, runtime.GOMAXPROCS(0)))
 	}
-	c, err := config.Load(source)
+	inForce, err := p.load(source, fromCopy)
 	if err != nil {
 		return err
 	}
+	c := inForce.Config
 	queue := newLogQueue()
 	log := newLoggerTo(queue, p, c.Log)
 	go queue.run(p.err, func(lines uint64) { log.Warn().Uint64("lines", lines).Msg("log lines were dropped: nobody read them") })
@@ -91,10 +86,7 @@ func runAgent(ctx context.Context, p *process, source config.Source) error {
 	a := agent.New(full)
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	go reloadOnHangup(ctx, a, source, c)
-	if c.Alerts.Heartbeat.URL != "" {
-		go heartbeat.New(c.Alerts.Heartbeat).Run(ctx, func() string { return heartbeatName(a.Report(), time.Now()) }, log)
-	}
+	go newReloader(a, source, inForce).run(ctx, p.sharedFiles)
 	if c.Reports.Incidents || c.Reports.Loss {
 		go makeReports(ctx, a, c)
 		if hosts := a.Targets(); hosts != nil {
@@ -118,57 +110,6 @@ func logConfinement(log zerolog.Logger, err error) {
 	case err != nil:
 		log.Warn().Err(err).Msg(text)
 	}
-}
-
-// heartbeatName returns this node's name while the agent judges the cluster, and "" if its newest Report is old or there is
-// no cluster.
-func heartbeatName(r *checker.Report, now time.Time) string {
-	if r == nil || age.Of(r, now).Outdated() || len(r.Cluster.Nodes) == 0 {
-		return ""
-	}
-	return r.Node.Name
-}
-
-// reloadOnHangup reads the configuration again at each SIGHUP, and passes the settings that can change at run time to
-// the agent.
-func reloadOnHangup(ctx context.Context, a *agent.Agent, source config.Source, old config.Config) {
-	hangup := make(chan os.Signal, 1)
-	signal.Notify(hangup, syscall.SIGHUP)
-	defer signal.Stop(hangup)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-hangup:
-		}
-		next, err := config.Load(source)
-		if err != nil {
-			a.Log().Error().Err(err).Msg("reload failed: the old configuration remains in force")
-			continue
-		}
-		if keys := needRestart(old, next); len(keys) > 0 {
-			a.Log().Warn().Strs("keys", keys).Msg("reload: these keys take effect after a restart")
-		}
-		a.Reload(settings(next))
-	}
-}
-
-// needRestart returns the changed keys that only take effect after a restart.
-func needRestart(old, next config.Config) []string {
-	live := []string{"corosync.authkey", "corosync.node", "probe.interval", "probe.full_size", "probe.auth",
-		"probe.key_file", "sites", "usually_off", "alerts.proxmox", "alerts.receivers", "alerts.repeat_interval"}
-	before := map[string]string{}
-	for _, s := range old.Settings {
-		before[s.Key] = s.Value
-	}
-	var keys []string
-	for _, s := range next.Settings {
-		isLive := slices.ContainsFunc(live, func(key string) bool { return strings.HasPrefix(s.Key, key) })
-		if !isLive && before[s.Key] != s.Value {
-			keys = append(keys, s.Key)
-		}
-	}
-	return keys
 }
 
 // agentConfig converts the configuration to that of an agent on this machine.

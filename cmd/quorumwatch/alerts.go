@@ -47,7 +47,7 @@ arrives: a pager may delay it, and mail may end up in a spam folder.`,
 	addSettings(cmd, "alerts-proxmox")
 	resolveAfter := cmd.Flags().Duration("resolve-after", 15*time.Second, "how long an alert in PagerDuty stays open")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		c, err := p.config(cmd.Flags())
+		c, err := p.newestConfig(cmd.Flags())
 		if err != nil {
 			return err
 		}

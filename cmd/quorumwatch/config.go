@@ -4,29 +4,18 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/internal/inputs/sharedconfig"
 )
 
 // newConfigCommand returns the parent of the commands for the configuration.
 func newConfigCommand(p *process) *cobra.Command {
 	return parent("config", "Check or show the configuration, or print an example",
 		newConfigCheckCommand(p), newConfigShowCommand(p), newConfigExampleCommand(p))
-}
-
-// config reads the configuration from flags, which may be nil, the environment and the file.
-func (p *process) config(flags *pflag.FlagSet) (config.Config, error) {
-	environ := p.environ
-	if p.configFile != "" {
-		environ = append(slices.Clip(environ), "QUORUMWATCH_CONFIG="+p.configFile)
-	}
-
-	return config.Load(config.Source{Flags: flags, Environ: environ})
 }
 
 func newConfigCheckCommand(p *process) *cobra.Command {
@@ -36,20 +25,30 @@ func newConfigCheckCommand(p *process) *cobra.Command {
 		Short: "Check quorumwatch's own configuration (lint checks a corosync.conf)",
 		Long: `check reads the configuration like the agent: flags, environment, file, defaults. It prints every
 error with its location and a hint, and exits with status 1. If there is none, it prints the name of
-the file, and exits with status 0.
+the file, and exits with status 0. Without a file, it also checks the settings that the nodes of
+Proxmox VE share in /etc/pve/priv/quorumwatch.yaml.
 
 A listener that the agent would refuse on this host is an error too. For one that stands for all
 addresses, such as :8412, it is a warning, because the agent still serves loopback. So is an address
 on the network for which web.config_file has no TLS or no login.`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 1 {
+			from := fromProxmox
+			wantsShared := len(args) == 1 && args[0] == config.SharedPath
+			if len(args) == 1 && !wantsShared {
 				if err := cmd.Flags().Set("config", args[0]); err != nil {
 					return err
 				}
 			}
-			c, err := p.config(cmd.Flags())
+			if !wantsShared && (otherHost || len(args) == 1) {
+				from = nowhere
+			}
+
+			c, err := p.load(p.source(cmd.Flags()), from)
 			if err != nil {
+				return err
+			}
+			if err := p.checkShared(c, wantsShared); err != nil {
 				return err
 			}
 			if c.Hint != "" {
@@ -75,6 +74,28 @@ on the network for which web.config_file has no TLS or no login.`,
 	return cmd
 }
 
+// checkShared prints what there is to say about the shared file, and returns its mistakes. With wanted it must exist.
+func (p *process) checkShared(c loaded, wanted bool) error {
+	switch fault := c.shared.Err; {
+	case c.shared.Mistake(), fault != nil && wanted:
+		return fault
+	case fault != nil:
+		fmt.Fprintf(p.out, "warning: %s is not checked: %v\n", config.SharedPath, fault)
+	case c.shared.Files.Exists():
+		for _, line := range c.Overrides {
+			fmt.Fprintln(p.out, line)
+		}
+		fmt.Fprintf(p.out, "%s: valid\n", config.SharedPath)
+	case wanted:
+		return &hinted{fmt.Errorf("%s does not exist, or this node does not use it", config.SharedPath),
+			"it needs root and Proxmox VE, and proxmox.files must not be never"}
+	case c.shared.Misplaced && c.File != sharedconfig.Misplaced:
+		fmt.Fprintf(p.out, "note: the shared settings belong in %s, not in %s, which the user www-data can read\n",
+			config.SharedPath, sharedconfig.Misplaced)
+	}
+	return nil
+}
+
 func newConfigShowCommand(p *process) *cobra.Command {
 	var asJSON, changed bool
 	cmd := &cobra.Command{
@@ -82,7 +103,7 @@ func newConfigShowCommand(p *process) *cobra.Command {
 		Short: "Show every effective value and where it comes from",
 		Args:  arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := p.config(cmd.Flags())
+			c, err := p.newestConfig(cmd.Flags())
 			if err != nil {
 				return err
 			}

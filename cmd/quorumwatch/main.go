@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"regexp"
 	"slices"
@@ -22,10 +23,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
 )
 
 func main() {
 	p := &process{in: os.Stdin, out: os.Stdout, err: os.Stderr, environ: os.Environ()}
+	if measure.OnProxmox() {
+		p.sharedFiles = os.DirFS("/")
+	}
 	os.Exit(run(untilSignal(os.Args[1:], p), os.Args[1:], p))
 }
 
@@ -35,6 +40,9 @@ type process struct {
 	out     io.Writer // answers
 	err     io.Writer // errors, hints, logs
 	environ []string  // in the form of os.Environ
+
+	// sharedFiles is the root of the file system that has /etc/pve. It is nil without Proxmox VE.
+	sharedFiles fs.FS
 
 	// Flags that several commands share set these.
 	configFile string

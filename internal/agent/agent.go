@@ -258,6 +258,9 @@ func (a *Agent) Reload(s Settings) {
 	}
 }
 
+// SetSharedFault sets what the Reports say about the shared settings. It never blocks.
+func (a *Agent) SetSharedFault(f checker.SharedFault) { a.planner.sharedFault.Store(&f) }
+
 // Silence stops all notifications of the cluster's agents for a while. A length of 0 ends the silence.
 func (a *Agent) Silence(length time.Duration, reason string) { a.silences.request(length, reason) }
 

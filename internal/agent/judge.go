@@ -226,6 +226,7 @@ func (j *judge) input(now time.Time, status corosync.Status, views []checker.Pee
 		Self:          self(j.livenessChecker, j.storage),
 	}
 	in.Self.Exposure = j.exposure.Latest()
+	in.Self.Shared = valueOf(&j.planner.sharedFault)
 
 	if p := j.merged.plan; p != nil {
 		in.Warnings = p.warnings

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/probe"
@@ -59,6 +60,8 @@ type planner struct {
 	plan     atomic.Pointer[plan]
 	confErr  atomic.Pointer[string] // It says why the newest corosync.conf is not used.
 	keyErr   atomic.Pointer[string] // It says why the key for probes cannot be used.
+
+	sharedFault atomic.Pointer[checker.SharedFault] // It says why the settings are not the newest ones.
 
 	reload signal
 	loaded chan struct{} // It is closed after the first attempt to make a plan.

@@ -51,7 +51,7 @@ func (m *merged) build() Config {
 			Repeat:    repeat,
 			Receivers: m.buildReceivers(repeat),
 			Proxmox:   text("alerts.proxmox") == "auto",
-			Heartbeat: heartbeat.Config{URL: remote.Secret(text("alerts.heartbeat")), Every: duration("alerts.heartbeat_interval")},
+			Heartbeat: heartbeat.Config{URL: m.secret("alerts.heartbeat", text("alerts.heartbeat")), Every: duration("alerts.heartbeat_interval")},
 		},
 		Reports: Reports{
 			Incidents: reports == "incidents" || reports == "both",

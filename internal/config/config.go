@@ -31,11 +31,15 @@ type Config struct {
 	Login      client.Login // how commands log in to agents
 	Clusters   []Cluster
 	Hint       string    // notice about a deprecated key; "" if none
+	Overrides  []string  // a sentence for each key of the shared file that this node sets itself
 	Settings   []Setting // every key with its effective value and origin, in the order of the example
 }
 
 // DefaultPath is the file that is read by default. It need not exist.
 const DefaultPath = "/etc/quorumwatch/quorumwatch.yaml"
+
+// DefaultStateDir is the default of state_dir.
+const DefaultStateDir = "/var/lib/quorumwatch"
 
 // Reports configures the reports that the agent creates automatically.
 type Reports struct {

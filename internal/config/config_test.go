@@ -52,7 +52,7 @@ func defaults() Config {
 }
 
 // parse reads a file's text, with nothing but the defaults besides.
-func parse(text string) (Config, error) { return Source{}.parse([]byte(text), "f.yaml") }
+func parse(text string) (Config, error) { return Local{path: "f.yaml", text: []byte(text)}.With(nil) }
 
 // named is a Notifier in a Config that a test expects: only names are compared.
 type named string
@@ -184,7 +184,7 @@ func TestWebhooks(t *testing.T) {
 		if s.Environ == nil {
 			text = strings.ReplaceAll("alerts: {receivers: [{type: ntfy, url: http://n}], webhooks: "+hooks+"}", "DIR", dir)
 		}
-		c, err := s.parse([]byte(text), "f.yaml")
+		c, err := Local{source: s, path: "f.yaml", text: []byte(text)}.With(nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -312,7 +312,7 @@ func TestNoSecretInErrors(t *testing.T) {
 		if got := problems(err); err == nil || strings.Contains(got, "SECRET") {
 			t.Errorf("%s: %s", text, got)
 		}
-		_, err = Source{Environ: []string{"QUORUMWATCH_ALERTS_RECEIVERS=" + strings.TrimPrefix(text, "alerts: ")}}.parse(nil, "")
+		_, err = Load(Source{Environ: []string{"QUORUMWATCH_ALERTS_RECEIVERS=" + strings.TrimPrefix(text, "alerts: ")}, NoFile: true})
 		if got := problems(err); err == nil || strings.Contains(got, "SECRET") {
 			t.Errorf("variable with %s: %s", text, got)
 		}

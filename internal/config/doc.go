@@ -6,6 +6,9 @@
 // QUORUMWATCH_PROBE_FULL_SIZE; an empty variable counts as unset. The flag is the path with dashes: --probe-full-size. In variables and
 // flags, lists are separated by commas, and lists of objects are YAML.
 //
+// On Proxmox VE, the file SharedPath has some keys for the whole cluster, and lies between the node's file and the defaults. This package
+// does not read it, because /etc/pve can hang: Local.With takes its content from package sharedconfig.
+//
 // Unknown keys and variables, numbers without a unit, values out of range and duplicate keys are errors. Each names its place (file and line,
 // variable or flag) and a remedy where there is one. All errors are reported at once.
 //

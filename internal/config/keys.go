@@ -121,7 +121,7 @@ func keys() []key {
 			"Lowest level that is logged: trace, debug, info, warn or error"}},
 		{path: "log.format", kind: choice(formatWords...), fallback: "auto", doc: []string{
 			"Format of log lines; auto is console on a terminal, json elsewhere"}},
-		{path: "state_dir", kind: path(), fallback: "/var/lib/quorumwatch", doc: []string{
+		{path: "state_dir", kind: path(), fallback: DefaultStateDir, doc: []string{
 			"Directory for data that survives a restart; traces of incidents are in its folder traces"}},
 		{path: "trace.keep", kind: timeSpan(10*time.Minute, 24*time.Hour, ""), fallback: "1h", doc: []string{
 			"How long the record is kept in memory",

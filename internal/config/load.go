@@ -16,27 +16,47 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/base/manual"
 )
 
-// Load reads, merges and checks a configuration. Its error is one Problem or several, joined.
+// Load reads, merges and checks a configuration without the shared file. Its error is one Problem or several, joined.
 func Load(s Source) (Config, error) {
-	if s.NoFile {
-		return s.parse(nil, "")
-	}
-
-	path, named := s.path()
-	data, err := readFile(path)
-	if !named && errors.Is(err, os.ErrNotExist) {
-		path, data, err = "", nil, nil
-	}
+	local, err := s.Read()
 	if err != nil {
 		return Config{}, err
 	}
-	return s.parse(data, path)
+	return local.With(nil)
 }
 
-// parse does what Load does, with the text of the file.
-func (s Source) parse(data []byte, path string) (Config, error) {
-	t, problems := parseTree(data, path, "", reflect.TypeFor[section]())
-	m := &merged{viper: viper.New(), file: path, lines: t.lines, from: map[string]string{}, problems: problems}
+// Local is what one node sets for itself: flags, variables, and its file as it was when it was read.
+type Local struct {
+	source Source
+	path   string
+	text   []byte
+}
+
+// Read reads the node's file.
+func (s Source) Read() (Local, error) {
+	if s.NoFile {
+		return Local{source: s}, nil
+	}
+
+	path, named := s.path()
+	text, err := readFile(path)
+	if !named && errors.Is(err, os.ErrNotExist) {
+		return Local{source: s}, nil
+	}
+	return Local{source: s, path: path, text: text}, err
+}
+
+// NamedFiles returns the files in SharedDir that the node's own receivers name.
+func (l Local) NamedFiles() []string { return NamedFiles(l.text) }
+
+// With merges and checks the node's settings and the shared ones, which may be nil. Its error is that of Load.
+func (l Local) With(shared Shared) (Config, error) {
+	s, path := l.source, l.path
+	t, problems := parseTree(l.text, path, "", reflect.TypeFor[section]())
+	m := &merged{
+		viper: viper.New(), file: path, lines: t.lines, from: map[string]string{}, problems: problems,
+		shared: shared, adopted: map[string]bool{},
+	}
 	if values, ok := t.root.(map[string]any); ok {
 		_ = m.viper.MergeConfigMap(values) // never fails
 	}
@@ -58,6 +78,7 @@ func (s Source) parse(data []byte, path string) (Config, error) {
 			m.problems = append(m.problems, problem(hintForVariable(name, known), "unknown variable").at("environment", clip(name)))
 		}
 	}
+	m.adopt()
 	m.check()
 
 	var c Config
@@ -71,7 +92,7 @@ func (s Source) parse(data []byte, path string) (Config, error) {
 	if len(m.problems) > 0 {
 		return Config{}, joinProblems(m.problems)
 	}
-	c.File = path
+	c.File, c.Overrides = path, m.overrides
 	c.Settings = m.settings()
 	if len(listOf[rawWebhook](m, "alerts.webhooks")) > 0 {
 		c.Hint = m.originOf("alerts.webhooks") + ": alerts.webhooks still works, but alerts.receivers has replaced it: " + manual.Page("alerts.md")
@@ -98,6 +119,11 @@ type merged struct {
 	lines    map[string]int    // of the file, by path
 	from     map[string]string // the flag or variable that overrides the file, by path
 	problems []error
+
+	shared      Shared
+	sharedLines map[string]int  // of the shared file, by path
+	adopted     map[string]bool // the keys whose values come from it
+	overrides   []string        // for Config.Overrides
 }
 
 // override replaces the value of a key by the text of a variable or flag.
@@ -156,13 +182,18 @@ func (m *merged) report(path string, p *Problem) {
 
 // placeInFile returns file and line of a path, or of the object that it is in.
 func (m *merged) placeInFile(path string) string {
+	file, lines := m.file, m.lines
+	if m.isShared(path) {
+		file, lines = SharedPath, m.sharedLines
+	}
+
 	for at := path; at != ""; {
-		if line, ok := m.lines[at]; ok {
-			return m.file + ":" + strconv.Itoa(line)
+		if line, ok := lines[at]; ok {
+			return file + ":" + strconv.Itoa(line)
 		}
 		at = at[:max(0, strings.LastIndexAny(at, ".["))]
 	}
-	return m.file
+	return file
 }
 
 // listOf returns a list of objects.
@@ -182,8 +213,8 @@ func (m *merged) originOf(path string) string {
 	if from, ok := m.from[path]; ok {
 		return from
 	}
-	if line, ok := m.lines[path]; ok && m.viper.InConfig(path) {
-		return fmt.Sprintf("%s:%d", m.file, line)
+	if _, inFile := m.lines[path]; inFile && m.viper.InConfig(path) || m.isShared(path) {
+		return m.placeInFile(path)
 	}
 	return "default"
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/alertmanager"
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
 	"github.com/quorumwatch/quorumwatch/alerts/smtp"
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -111,7 +110,7 @@ func (m *merged) buildReceivers(repeat time.Duration) []alerts.Config {
 			m.report(at+".timeout", timeSpan(100*time.Millisecond, 2*time.Minute, "").check(r.Timeout))
 		}
 		timeout, _ := parseDuration(r.Timeout)
-		notifier, err := r.notifier(name, timeout, m.word(at+".details", r.Details, 0, "brief", "full") == 1)
+		notifier, err := m.notifier(at, r, name, timeout)
 		if err != nil {
 			m.report(at, problem("", "%v", err))
 		}
@@ -129,28 +128,31 @@ func (m *merged) buildReceivers(repeat time.Duration) []alerts.Config {
 	return out
 }
 
-func (r rawReceiver) notifier(name string, timeout time.Duration, full bool) (alerts.Notifier, error) {
+// notifier returns the Notifier of the receiver at a path.
+func (m *merged) notifier(at string, r rawReceiver, name string, timeout time.Duration) (alerts.Notifier, error) {
+	full := m.word(at+".details", r.Details, 0, "brief", "full") == 1
+
 	switch r.Type {
 	case "alertmanager":
 		c := alertmanager.Config{Name: name, Full: full}
 		for _, u := range r.URLs {
-			c.URLs = append(c.URLs, remote.Secret(u))
+			c.URLs = append(c.URLs, m.secret(at+".urls", u))
 		}
 		return alertmanager.New(c)
 	case "smtp":
 		return smtp.New(smtp.Config{
-			Name: name, Server: r.Server, User: r.User, Password: remote.Secret(r.Password), From: r.From, To: r.To, Full: full,
+			Name: name, Server: r.Server, User: r.User, Password: m.secret(at+".password", r.Password), From: r.From, To: r.To, Full: full,
 		})
 	}
 	c := webhook.Config{
-		Name: name, Service: r.Type, URL: remote.Secret(r.URL), Token: remote.Secret(r.Token), Channel: r.Channel,
-		Timeout: timeout, Full: full, TemplateFile: r.TemplateFile,
+		Name: name, Service: r.Type, URL: m.secret(at+".url", r.URL), Token: m.secret(at+".token", r.Token), Channel: r.Channel,
+		Timeout: timeout, Full: full, TemplateFile: r.TemplateFile, Template: m.template(at+".template_file", r.TemplateFile),
 	}
 	if r.Type == "webhook" {
 		c.Service = ""
 	}
 	for _, h := range r.Headers {
-		c.Headers = append(c.Headers, webhook.Header{Name: h.Name, Value: remote.Secret(h.Value)})
+		c.Headers = append(c.Headers, webhook.Header{Name: h.Name, Value: m.secret(at+".headers", h.Value)})
 	}
 	return webhook.New(c)
 }

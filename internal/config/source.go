@@ -54,6 +54,11 @@ func (s Source) variables() map[string]string {
 // readFile returns the text of a configuration file.
 func readFile(path string) ([]byte, error) {
 	data, err := remote.ReadFile(path, remote.MaxFile)
+	return asText(path, data, err)
+}
+
+// asText converts the result of reading a configuration file to its text, or to a Problem.
+func asText(path string, data []byte, err error) ([]byte, error) {
 	data = usertext.Decode(data)
 	p := &Problem{Place: path, Err: err}
 	switch e, ok := err.(*os.PathError); {

@@ -22,6 +22,16 @@ type tree struct {
 	lines map[string]int // by path: "probe.interval", "sites[0].name"
 }
 
+// value returns the value of a key or section of a whole file, or nil.
+func (t tree) value(path string) any {
+	value := t.root
+	for name := range strings.SplitSeq(path, ".") {
+		fields, _ := value.(map[string]any)
+		value = fields[name]
+	}
+	return value
+}
+
 // parseTree reads the YAML of a key's value, or of a whole file for the key "". Anything that does not match the table of keys is left out
 // and reported as a Problem.
 func parseTree(data []byte, name, key string, want reflect.Type) (tree, []error) {

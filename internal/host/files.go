@@ -3,7 +3,11 @@ package host
 import (
 	"context"
 	"fmt"
+	"io"
+	"io/fs"
+	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
@@ -23,6 +27,30 @@ func ReadFile(name string) ([]byte, error) { return bounded(ReadPatiently)(name)
 
 // ReadPatiently is ReadFile without the time limit.
 func ReadPatiently(name string) ([]byte, error) { return remote.ReadFile(name, maxFile) }
+
+// ReadOwn is ReadFile for a file that the agent has written for the commands. It refuses one that a user other than root
+// and that of this process could have written, because a command would act on it with its own privileges.
+func ReadOwn(name string) ([]byte, error) { return bounded(readOwn)(name) }
+
+func readOwn(name string) ([]byte, error) {
+	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // Otherwise the open of a FIFO waits for a writer.
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+
+	owner := int(fileOwner(info))
+	trusted := owner == 0 || owner == os.Geteuid()
+	if !trusted || !info.Mode().IsRegular() || info.Mode().Perm()&0o022 != 0 {
+		return nil, fmt.Errorf("%s: another user may have written it: %w", name, fs.ErrPermission)
+	}
+	return io.ReadAll(io.LimitReader(f, maxFile))
+}
 
 // bounded adds a time limit to read. A call that hangs occupies a thread, so only one call runs at a time.
 func bounded(read func(name string) ([]byte, error)) func(name string) ([]byte, error) {

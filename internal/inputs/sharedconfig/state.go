@@ -1,0 +1,60 @@
+// Package sharedconfig reads the settings that the nodes of Proxmox VE share in /etc/pve, with the secrets and templates
+// that they name.
+//
+// /etc/pve hangs or vanishes when the cluster is in trouble, which is when the receivers are needed. So nothing else
+// reads these files: the agent works with their last good content, and keeps a copy of it in state_dir for its next
+// start and for the commands.
+package sharedconfig
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/quorumwatch/quorumwatch/internal/config"
+)
+
+// State is what is known about the shared settings.
+type State struct {
+	// Files are the last good ones.
+	Files config.Shared
+
+	// Err says why Files may not be the present ones. It may quote the file, so it is only for root.
+	Err error
+
+	// Misplaced says that the file Misplaced exists, and the shared file does not.
+	Misplaced bool
+}
+
+// Misplaced is where people may expect the shared file. It is never read.
+const Misplaced = config.SharedDir + "/quorumwatch.yaml"
+
+// Mistake reports whether the present files have a mistake.
+func (s State) Mistake() bool {
+	_, ok := errors.AsType[*config.Problem](s.Err)
+	return ok
+}
+
+// Fault describes Err for everybody who may read a report. It is empty if there is no sign of shared settings: most
+// clusters have none, and a failure of pmxcfs has findings of its own.
+func (s State) Fault() string {
+	if p, ok := errors.AsType[*config.Problem](s.Err); ok {
+		return fmt.Sprintf("%s has a mistake: the agent continues %s", p.Place, s.Instead())
+	}
+	if s.Err != nil && len(s.Files) > 0 {
+		return fmt.Sprintf("%s cannot be read: the agent continues %s", config.SharedDir, s.Instead())
+	}
+	return ""
+}
+
+// Instead says which settings are in force after an error. It follows the word "continues".
+func (s State) Instead() string {
+	if len(s.Files) == 0 {
+		return "without the shared settings"
+	}
+	return "with the last good settings"
+}
+
+// equal reports whether two states differ in nothing that an agent uses or says.
+func (s State) equal(other State) bool {
+	return s.Files.Equal(other.Files) && fmt.Sprint(s.Err) == fmt.Sprint(other.Err)
+}
