@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 	"github.com/quorumwatch/quorumwatch/internal/agent"
+	"github.com/quorumwatch/quorumwatch/internal/agent/banner"
 	"github.com/quorumwatch/quorumwatch/internal/config"
 	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/internal/host/handshake"
@@ -75,14 +77,20 @@ func runAgent(ctx context.Context, p *process, source config.Source) error {
 	if c.Hint != "" {
 		log.Info().Msg(c.Hint)
 	}
-	if measure.OnProxmox() {
-		logConfinement(log, host.Confine("/", c.StateDir))
-	}
-
 	full, err := agentConfig(c, log)
 	if err != nil {
 		return err
 	}
+
+	writable := []string{c.StateDir}
+	if isService(c, p.environ) {
+		full.BannerFile = p.bannerFile
+		writable = append(writable, filepath.Dir(p.bannerFile))
+	}
+	if measure.OnProxmox() {
+		logConfinement(log, host.Confine("/", writable...))
+	}
+
 	a := agent.New(full)
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -98,6 +106,12 @@ func runAgent(ctx context.Context, p *process, source config.Source) error {
 	}
 	log.Info().Msg("agent stopped")
 	return nil
+}
+
+// isService reports whether an agent is that of its node, and not one that somebody tries out beside it: it has the
+// default state_dir, or systemd has made the folder of the banner for it.
+func isService(c config.Config, environ []string) bool {
+	return c.StateDir == config.DefaultStateDir || slices.Contains(environ, "RUNTIME_DIRECTORY="+filepath.Dir(banner.File))
 }
 
 // logConfinement logs the error of host.Confine. A kernel without Landlock is the normal case, and gets no warning.

@@ -23,11 +23,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/agent/banner"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
 )
 
 func main() {
-	p := &process{in: os.Stdin, out: os.Stdout, err: os.Stderr, environ: os.Environ()}
+	p := &process{in: os.Stdin, out: os.Stdout, err: os.Stderr, environ: os.Environ(), bannerFile: banner.File}
 	if measure.OnProxmox() {
 		p.sharedFiles = os.DirFS("/")
 	}
@@ -43,6 +44,9 @@ type process struct {
 
 	// sharedFiles is the root of the file system that has /etc/pve. It is nil without Proxmox VE.
 	sharedFiles fs.FS
+
+	// bannerFile is where the agent of this node keeps the answer of status --line.
+	bannerFile string
 
 	// Flags that several commands share set these.
 	configFile string

@@ -5,14 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/agent/banner"
 	"github.com/quorumwatch/quorumwatch/internal/config"
 	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
@@ -23,17 +24,9 @@ import (
 // less than 0.3 s.
 const lineWait = 200 * time.Millisecond
 
-// lineAnswer is what status --line prints, and its exit status.
-type lineAnswer struct {
-	// text is empty if there is nothing to say.
-	text string
-
-	status whatif.Answer
-}
-
 // unknownLine returns the answer for a cluster whose state is unknown.
-func unknownLine(status whatif.Answer, reason string) lineAnswer {
-	return lineAnswer{text: story.UnknownLine(reason).Text, status: status}
+func unknownLine(status whatif.Answer, reason string) banner.Line {
+	return banner.Line{Text: story.UnknownLine(reason).Text, Status: status}
 }
 
 // runLine prints one line unless the cluster is Safe.
@@ -42,30 +35,50 @@ func (s *statusRun) runLine(ctx context.Context) error {
 		return usage("leave out --line to get a line for each cluster", "--line takes only one --agent")
 	}
 
-	wait := cmp.Or(s.timeout, lineWait)
-	answer, err := within(ctx, wait, func(ctx context.Context) (lineAnswer, error) { return s.askLine(ctx, wait) })
-	if errors.Is(err, context.DeadlineExceeded) {
-		answer, err = unknownLine(whatif.Bad, "The agent does not answer in time; try 'quorumwatch status'"), nil
-	}
+	answer, err := s.findLine(ctx)
 	if err != nil {
 		return err
 	}
 
-	if answer.text != "" {
-		_, err = fmt.Fprintln(s.out, "quorumwatch:", answer.text)
+	if answer.Text != "" {
+		_, err = fmt.Fprintln(s.out, "quorumwatch:", answer.Text)
 	}
-	if err == nil && answer.status != whatif.Good {
-		return statusError(answer.status)
+	if err == nil && answer.Status != whatif.Good {
+		return statusError(answer.Status)
 	}
 
 	return err
 }
 
+// findLine returns the line that this node's agent keeps in a file, or else asks an agent.
+func (s *statusRun) findLine(ctx context.Context) (banner.Line, error) {
+	if s.meansOwnAgent() {
+		if line, ok := banner.Read(s.bannerFile, time.Now()); ok {
+			return line, nil
+		}
+	}
+
+	wait := cmp.Or(s.timeout, lineWait)
+	line, err := within(ctx, wait, func(ctx context.Context) (banner.Line, error) { return s.askLine(ctx, wait) })
+	if errors.Is(err, context.DeadlineExceeded) {
+		return unknownLine(whatif.Bad, "The agent does not answer in time; try 'quorumwatch status'"), nil
+	}
+
+	return line, err
+}
+
+// meansOwnAgent reports whether no flag or variable can lead to another agent than the one that runs as a service.
+func (s *statusRun) meansOwnAgent() bool {
+	isSetting := func(variable string) bool { return strings.HasPrefix(variable, "QUORUMWATCH_") }
+
+	return !s.agents.named() && s.configFile == "" && !slices.ContainsFunc(s.environ, isSetting)
+}
+
 // askLine asks the named agent, or else this node's: a login is not about the other configured clusters.
-func (s *statusRun) askLine(ctx context.Context, wait time.Duration) (lineAnswer, error) {
+func (s *statusRun) askLine(ctx context.Context, wait time.Duration) (banner.Line, error) {
 	source, mayBeAlone, err := s.lineAgent(ctx)
 	if err != nil {
-		return lineAnswer{}, err
+		return banner.Line{}, err
 	}
 
 	reading, err := source.Read(ctx, wait)
@@ -73,22 +86,18 @@ func (s *statusRun) askLine(ctx context.Context, wait time.Duration) (lineAnswer
 
 	switch {
 	case mayBeAlone && (err != nil || len(reading.Report.Cluster.Nodes) == 0):
-		return lineAnswer{}, nil
+		return banner.Line{}, nil
 	case errors.Is(err, syscall.ECONNREFUSED) && !s.agents.named():
 		return unknownLine(whatif.Bad, "The agent does not run; start it with '"+client.StartCommand+"'"), nil
 	case failed && !errors.Is(err, context.DeadlineExceeded):
 		return unknownLine(whatif.Bad, "There is no report: "+failure.Brief), nil
 	case err != nil:
-		return lineAnswer{}, err
+		return banner.Line{}, err
 	}
 
-	var answer lineAnswer
+	var answer banner.Line
 	err = overview.Guard(func() (err error) {
-		if line := story.NewLine(reading.Report, reading.At); !line.Safe {
-			answer.text = line.Text
-		}
-		answer.status, err = report.Status(io.Discard, reading.Report, reading.At, false)
-
+		answer, err = banner.Of(reading.Report, reading.At)
 		return err
 	})
 	if err != nil {

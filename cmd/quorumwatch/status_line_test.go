@@ -60,6 +60,31 @@ func TestStatusLine(t *testing.T) {
 	}
 }
 
+// TestStatusLineFromFile checks that the line in the file needs no agent, and never stands for another agent.
+func TestStatusLineFromFile(t *testing.T) {
+	at := time.Now().Add(4 * time.Second).Format(time.RFC3339Nano) // That leaves a slow machine nine seconds.
+	file := writeTemp(t, "banner.json", `{"at":"`+at+`","text":"At risk. From the file.","status":1}`)
+	other := nodeConfig(t, refusing, "/nowhere")
+
+	for name, c := range map[string]struct {
+		flag, variable string
+		fromFile       bool
+	}{
+		"own agent":  {flag: "--timeout=1ns", fromFile: true},
+		"--agent":    {flag: "--agent=" + refusing},
+		"--config":   {flag: other},
+		"a variable": {flag: patient, variable: "QUORUMWATCH_CONFIG=" + strings.TrimPrefix(other, "--config=")},
+	} {
+		var out strings.Builder
+		p := &process{out: &out, err: &out, environ: []string{c.variable}, bannerFile: file}
+
+		status := run(t.Context(), []string{"status", "--line", c.flag}, p)
+		if got := status == 1 && out.String() == "quorumwatch: At risk. From the file.\n"; got != c.fromFile {
+			t.Errorf("%s: status %d, %q", name, status, &out)
+		}
+	}
+}
+
 // TestStatusLineGivesUp checks that the wait is not that of status. BenchmarkStatusLine has the exact time.
 func TestStatusLineGivesUp(t *testing.T) {
 	tier.RealTime(t)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/internal/agent/banner"
 	"github.com/quorumwatch/quorumwatch/internal/agent/server"
 	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
@@ -53,6 +54,10 @@ func New(c Config) *Agent {
 
 	a := newAgent(c, nil)
 	a.start("pulses", a.livenessChecker.run)
+
+	if c.BannerFile != "" {
+		a.start("banner", a.keepBanner)
+	}
 
 	serving := make(chan struct{})
 	if len(c.Listen) > 0 {
@@ -221,6 +226,17 @@ func (a *Agent) watchMachine(guard *portGuard) {
 	a.startWithLiveness("host", j.facts.run)
 	a.startWithLiveness("counters", j.counters.run)
 	a.startWithLiveness("routes", j.routes.run)
+}
+
+// keepBanner writes Config.BannerFile, unless another agent on this host is in charge.
+func (a *Agent) keepBanner(ctx context.Context) error {
+	banner.Keep(ctx, a.config.BannerFile, func() *checker.Report {
+		if a.judge.duty.rival.Load() {
+			return nil
+		}
+		return a.board.Latest()
+	})
+	return nil
 }
 
 // start adds a task to those of Run.

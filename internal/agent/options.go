@@ -46,6 +46,9 @@ type Config struct {
 	Login     server.Login // for addresses on the network
 	Log       zerolog.Logger
 
+	// BannerFile gets the answer of 'quorumwatch status --line'. Without one, that command asks the agent.
+	BannerFile string
+
 	// NoWatchdog says that this host has neither Proxmox VE nor SBD, so that a node without quorum is not reset.
 	NoWatchdog bool
 

@@ -1,0 +1,96 @@
+// Package banner keeps the answer of 'quorumwatch status --line' in a file. A login may wait only 0.2 s for it, and on a
+// busy node that is too short to fetch and decode a report.
+package banner
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"os"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/host"
+	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+)
+
+// File is where the agent of a node keeps its line. It is in memory, so a slow disk delays neither side.
+const File = "/run/quorumwatch/banner.json"
+
+// every is the time between two writes.
+const every = 500 * time.Millisecond
+
+// Line is what status --line prints, and its exit status.
+type Line struct {
+	Text   string // It is empty if there is nothing to say.
+	Status whatif.Answer
+}
+
+// Of returns the line for a report. The time must come from the clock of its agent.
+func Of(r *checker.Report, agentNow time.Time) (l Line, err error) {
+	if line := story.NewLine(r, agentNow); !line.Safe {
+		l.Text = line.Text
+	}
+
+	l.Status, err = report.Status(io.Discard, r, agentNow, false)
+	return l, err
+}
+
+// stored is the content of the file.
+type stored struct {
+	At     time.Time `json:"at"` // of the report
+	Text   string    `json:"text"`
+	Status int       `json:"status"`
+}
+
+// Read returns the line in a file, if its report still describes the present.
+func Read(file string, now time.Time) (l Line, ok bool) {
+	var s stored
+	text, err := host.ReadOwn(file)
+	if err != nil || json.Unmarshal(text, &s) != nil {
+		return Line{}, false
+	}
+
+	old := age.Age(now.Sub(s.At))
+	return Line{Text: s.Text, Status: whatif.Answer(s.Status)}, !old.Outdated() && !old.Ahead()
+}
+
+// Keep writes the line of the newest report to a file until ctx ends, and then removes the file. latest returns nil while
+// there is nothing to write. Errors are ignored: without a current file, status --line asks the agent.
+func Keep(ctx context.Context, file string, latest func() *checker.Report) {
+	ticker := time.NewTicker(every)
+	defer ticker.Stop()
+
+	for {
+		select {
+		case <-ticker.C:
+			if r := latest(); r != nil {
+				_ = write(file, r)
+			}
+		case <-ctx.Done():
+			if latest() != nil {
+				_ = os.Remove(file)
+			}
+			return
+		}
+	}
+}
+
+func write(file string, r *checker.Report) error {
+	if len(r.Cluster.Nodes) == 0 || !r.Clustered() { // The answer depends on whether the host should be in a cluster.
+		return os.Remove(file)
+	}
+
+	line, err := Of(r, time.Now())
+	if err != nil {
+		return err
+	}
+
+	return statedir.Replace(file, func(w io.Writer) error {
+		return json.NewEncoder(w).Encode(stored{At: r.At, Text: line.Text, Status: int(line.Status)})
+	})
+}
