@@ -55,6 +55,9 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 		f.Answer, f.Text = Bad, "the cluster never has quorum, even with all nodes: "+noQuorum
 	case len(serious) == 0:
 		f.Text = "nothing serious"
+		if slices.ContainsFunc(f.Findings, func(x finding.Finding) bool { return x.Code == lint.CodeSingleLink }) {
+			f.Text = "nothing serious in the file. It has only one link: 'quorumwatch plan' shows what its failure costs"
+		}
 		if f.config != nil && len(f.config.Nodes) > 1 && len(host.Sites) == 0 {
 			f.Unknown = []string{SitesUnknown + "; 'quorumwatch plan --site a=NODE,NODE' does that"}
 		}

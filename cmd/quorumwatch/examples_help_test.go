@@ -181,14 +181,14 @@ func TestPlanCompletion(t *testing.T) {
 		{[]string{"--site", "a:2,b:1", "--remove-node", ""}, "a1 a2 b1"},
 		{[]string{"--config", "nowhere.conf", "--remove-node", ""}, ""},
 		{[]string{"--set", ""}, ""},
-		{[]string{""}, ""},
 	} {
 		if got, files := completed(t, test.args...); got != test.want || files {
 			t.Errorf("%q: %q, want %q; files: %v", test.args, got, test.want, files)
 		}
 	}
 	newPlanCommand(&process{}).Flags().VisitAll(func(f *pflag.Flag) {
-		takesFile := slices.Contains([]string{"config", "corosync-config", "ceph-config", "agent-ca-file", "measured"}, f.Name)
+		isSwitch := f.NoOptDefVal != "" // The argument follows it, which is a corosync.conf.
+		takesFile := isSwitch || slices.Contains([]string{"config", "corosync-config", "ceph-config", "agent-ca-file", "measured"}, f.Name)
 		if _, files := completed(t, "--"+f.Name, ""); files != takesFile {
 			t.Errorf("--%s is completed with files: %v", f.Name, files)
 		}

@@ -21,7 +21,7 @@ type task struct {
 var firstTasks = []task{
 	{"Is the cluster safe now?", "status", nil},
 	{"What is going on, live?", "top", []string{"watch"}},
-	{"May I reboot a node?", "preflight stop NODE", []string{"reboot", "restart", "shutdown", "stop", "maintenance"}},
+	{"May I reboot a node?", "preflight stop NODE", []string{"reboot", "restart", "stop", "maintenance"}},
 	{"What has happened?", "incidents", []string{"history", "past"}},
 	{"Why did nodes reboot?", "explain", []string{"why", "logs"}},
 	{"What if a site fails?", "plan", []string{"whatif"}},
@@ -32,12 +32,20 @@ var firstTasks = []task{
 var moreTasks = []task{
 	{"Are all my clusters safe?", "status --agent HOST --agent HOST", []string{"clusters", "overview"}},
 	{"May I unplug a link or a switch?", "preflight link NUMBER", []string{"link", "switch", "unplug"}},
+	{"How do I shut the cluster down?", "preflight shutdown", []string{"shutdown", "poweroff"}},
 	{"May I migrate guests now?", "preflight migrate FROM TO", []string{"migrate", "migration"}},
 	{"May I move a node to another site?", "plan --move NODE:SITE", []string{"move"}},
 	{"How do I show it to the provider?", "report --incident last", []string{"proof", "provider"}},
 	{"Is the network good enough?", "check", []string{"measure"}},
+	{"Do the messages reach me?", "alerts test", []string{"test", "notify"}},
 	{"Can I try it without a cluster?", "demo", nil},
 }
+
+// otherWords have the hints for words that people try as commands, and that no command answers.
+var otherWords = map[string]string{"web": pageHint, "page": pageHint, "ui": pageHint, "dashboard": pageHint}
+
+const pageHint = "the agent serves the web page at http://127.0.0.1:8412/; " +
+	"from your computer, reach it with 'ssh -L 8412:127.0.0.1:8412 root@NODE'"
 
 var tasks = slices.Concat(firstTasks, moreTasks)
 

@@ -215,6 +215,9 @@ func unknownCommand(cmd *cobra.Command, args []string) error {
 			hint = fmt.Sprintf("%s 'quorumwatch %s' answers that", t.question, t.command)
 		}
 	}
+	if text, ok := otherWords[args[0]]; ok && !cmd.HasParent() {
+		hint = text
+	}
 	return usage(hint, "unknown command %q", args[0])
 }
 

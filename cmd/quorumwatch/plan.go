@@ -22,7 +22,7 @@ type planFlags struct {
 func newPlanCommand(p *process) *cobra.Command {
 	var f planFlags
 	cmd := &cobra.Command{
-		Use:   "plan",
+		Use:   "plan [FILE]",
 		Short: "Evaluate failures and changes of a cluster without any traffic",
 		Long: `plan evaluates failures without sending any traffic. From a corosync.conf, or only from sites and
 numbers of nodes, it computes the effective timers, and for every failure of a node, site, link,
@@ -45,15 +45,17 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
   quorumwatch plan --site a:3,b:3 --links 2 --rtt 5ms             # a new cluster
   quorumwatch plan --site a:3,b:3 --links 2 --qdevice 192.0.2.9   # without and with a QDevice
   quorumwatch plan --site a:5 --links 2 --move a4:b,a5:b          # in which order?
-  quorumwatch plan --config corosync.conf --add-node pve6 --set totem.token_coefficient=125
+  quorumwatch plan corosync.conf --add-node pve6 --set totem.token_coefficient=125
   quorumwatch plan --site a:2,b:2,c:1 --links 2 --loss 1% --rtt a-b=8ms --rtt /1=20ms`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) == 0 {
+		Args: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case len(args) == 0:
 				return nil
+			case len(args) > 1 || f.Config != "":
+				return usage("plan takes one corosync.conf; 'quorumwatch lint' compares several", "unexpected argument %q", args[len(args)-1])
 			}
-			return usage("use --config "+args[0]+" for a corosync.conf", "unexpected argument %q", args[0])
+			return cmd.Flags().Set("corosync-config", args[0])
 		},
-		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	flags := cmd.Flags()
 	addCorosyncConfig(p, cmd, &f.Config, "corosync.conf `file` (default: this machine's)")

@@ -27,10 +27,10 @@ func newPreflightCommand(p *process) *cobra.Command {
 		if kind.Migration {
 			cmd.AddCommand(newMigrateCommand(p, kind))
 		} else {
-			cmd.AddCommand(newOutageCommand(p, kind))
+			cmd.AddCommand(newOutageCommand(p, kind, namedNodes))
 		}
 		if kind.Name == "stop" {
-			cmd.AddCommand(newRebootCommand(p, kind))
+			cmd.AddCommand(newRebootCommand(p, kind), newShutdownCommand(p, kind))
 		}
 	}
 

@@ -13,8 +13,18 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
-// newOutageCommand returns a subcommand of preflight that asks about taking something out of service.
-func newOutageCommand(p *process, kind questions.Kind) *cobra.Command {
+// nodeChoice says which nodes a question stops.
+type nodeChoice int
+
+const (
+	namedNodes nodeChoice = iota // those in the question, if any
+	thisNode
+	allNodes
+)
+
+// newOutageCommand returns a subcommand of preflight that asks about taking something out of service. unnamed are the
+// nodes that it means if none are named.
+func newOutageCommand(p *process, kind questions.Kind, unnamed nodeChoice) *cobra.Command {
 	cmd := commandOfKind(kind)
 	cmd.Long = kind.Summary + ". preflight changes nothing."
 
@@ -24,15 +34,18 @@ func newOutageCommand(p *process, kind questions.Kind) *cobra.Command {
 	}
 
 	return newPreflight(p, cmd, func(ctx context.Context, r *preflightRun, args []string) (*preflight.Answer, error) {
-		ownNode := kind.StopsNodes && len(args) == 0
+		var who nodeChoice
+		if kind.StopsNodes && len(args) == 0 {
+			who = unnamed
+		}
 
-		return r.askOutage(ctx, kind.FromArguments(args), ownNode, ignoreGuests)
+		return r.askOutage(ctx, kind.FromArguments(args), who, ignoreGuests)
 	})
 }
 
 // newRebootCommand returns stop under the name that people try first. It needs no argument.
 func newRebootCommand(p *process, stop questions.Kind) *cobra.Command {
-	cmd := newOutageCommand(p, stop)
+	cmd := newOutageCommand(p, stop, thisNode)
 	cmd.Use = "reboot [NODE...]"
 	cmd.Short = "The same as stop; without a node, ask about this one"
 	cmd.Long = "Ask whether these nodes may stop now, all at once. Without a node, ask about this one, or about\n" +
@@ -43,14 +56,31 @@ func newRebootCommand(p *process, stop questions.Kind) *cobra.Command {
 	return cmd
 }
 
-// askOutage answers a question once. With ownNode, the question is whether the node itself may stop.
-func (r *preflightRun) askOutage(ctx context.Context, q preflight.Question, ownNode, ignoreGuests bool) (*preflight.Answer, error) {
+// newShutdownCommand returns stop under the name that people try for the whole cluster.
+func newShutdownCommand(p *process, stop questions.Kind) *cobra.Command {
+	cmd := newOutageCommand(p, stop, allNodes)
+	cmd.Use = "shutdown [NODE...]"
+	cmd.Short = "The same as stop; without a node, list the steps that shut down the whole cluster"
+	cmd.Long = "Ask whether these nodes may stop now, all at once. Without a node, ask about all nodes: the answer\n" +
+		"is no, with the steps that shut the cluster down. preflight changes nothing." + preflightStatuses
+	cmd.Example = "  quorumwatch preflight shutdown"
+	cmd.Args = cobra.ArbitraryArgs
+
+	return cmd
+}
+
+// askOutage answers a question once.
+func (r *preflightRun) askOutage(ctx context.Context, q preflight.Question, who nodeChoice, ignoreGuests bool) (*preflight.Answer, error) {
 	state, err := r.state(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	if ownNode {
+	switch who {
+	case namedNodes:
+	case allNodes:
+		q.Nodes = state.Nodes()
+	case thisNode:
 		if r.ownNode == "" {
 			return nil, &hinted{errors.New("this machine is not known as a node of the cluster"), "ask 'quorumwatch preflight stop NODE'"}
 		}

@@ -45,7 +45,7 @@ func (v durationWithDays) Set(text string) error {
 // siteValue matches the beginning of a value of --site: a:3 or a=pve1.
 var siteValue = regexp.MustCompile(`^[^-/:=][^/:=]*(:\d+(,|$)|=)`)
 
-// repeatSiteFlag turns "--site a:3 b:3" into "--site a:3 --site b:3". No command with that flag has arguments.
+// repeatSiteFlag turns "--site a:3 b:3" into "--site a:3 --site b:3". A file is not named like a site.
 func repeatSiteFlag(args []string) []string {
 	out := make([]string, 0, len(args))
 	afterSite := false

@@ -15,6 +15,7 @@ func TestOtherSpellings(t *testing.T) {
 
 	for typed, usual := range map[string]string{
 		"preflight reboot a2" + agent:     "preflight stop a2" + agent,
+		"preflight shutdown a2" + agent:   "preflight stop a2" + agent,
 		"preflight reboot" + agent:        "preflight stop a1" + agent,
 		"preflight link link1 a2" + agent: "preflight link 1 a2" + agent,
 		"plan --site a:2 b:1 --links 2":   plan,

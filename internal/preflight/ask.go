@@ -37,6 +37,9 @@ func (s *State) Ask(q Question) (*Answer, error) {
 		"Do not " + words + ".",
 		"It is unknown whether you can " + words + ".",
 	}[a.Verdict]
+	if a.Verdict == No && len(a.Steps) > 0 {
+		a.Headline = "Do not " + words + " yet: follow the steps below."
+	}
 
 	return a, nil
 }
@@ -80,7 +83,9 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 	}
 
 	a.Guests = s.prospects(action)
-	a.Steps = s.shutdownSteps(action)
+	if a.Steps = s.shutdownSteps(action); len(a.Steps) > 0 {
+		a.Reason = "Afterwards " + cost.Text + ", so the order matters."
+	}
 	a.HAVersion = s.haVersion()
 	awaited := s.awaited(action, a.Guests)
 
