@@ -10,6 +10,9 @@ type Story struct {
 	Now   string // what the script does
 	Next  string // what it does next, and when
 	Nodes string // the page of each node is at this path, followed by its name: "/nodes/"
+
+	Message  string // time and subject of the newest message that an agent has sent; "": none
+	Messages string // the path of the list of all messages
 }
 
 type storyKey struct{}

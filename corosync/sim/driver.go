@@ -57,6 +57,10 @@ func (d *Driver) Run(ctx context.Context) error {
 // Do advances the cluster to the current time and calls f to change it, for example to stop a daemon or pause a node.
 func (d *Driver) Do(f func(c *Cluster)) { d.advance(f) }
 
+// Replace continues with another cluster of the same nodes, whose Start should be the current time. That stands for a
+// reload of corosync.conf: a Cluster cannot change its timers.
+func (d *Driver) Replace(c *Cluster) { d.advance(func(*Cluster) { d.cluster = c }) }
+
 // advance advances the cluster and publishes the changed states.
 func (d *Driver) advance(f func(c *Cluster)) {
 	d.mu.Lock()

@@ -83,7 +83,7 @@ func New(c Config) *Agent {
 // has an outer one.
 func newAgent(c Config, o *outer) *Agent {
 	a := &Agent{config: c, board: newBoard(), state: statedir.New(c.StateDir, host.ReadPatiently)}
-	a.history = history.New(a.state.File(historyFile))
+	a.history = history.New(a.state.File(HistoryFile))
 	a.livenessChecker = newLivenessChecker(c.Log)
 	a.silences = newSilences(c.Log)
 

@@ -40,11 +40,11 @@ type historian struct {
 	wall, now time.Time
 }
 
-// The file of the history in state_dir, and how often it is written.
-const (
-	historyFile  = "history.db"
-	historyEvery = 5 * time.Minute
-)
+// HistoryFile is the file of the history in state_dir.
+const HistoryFile = "history.db"
+
+// historyEvery is how often it is written.
+const historyEvery = 5 * time.Minute
 
 // run records the paths and the ring.
 func (h *historian) run(ctx context.Context, liveness *liveness) error {
@@ -181,7 +181,7 @@ func (h *historian) recall() {
 
 // write writes to the disk, and logs the first of several failures.
 func (h *historian) write() {
-	file := h.state.File(historyFile)
+	file := h.state.File(HistoryFile)
 	h.written = h.now
 
 	err := h.history.Write(h.wall)

@@ -15,7 +15,7 @@ import (
 // TestHistoryReplaced checks that the replacement of a damaged file is not logged as a failed write.
 func TestHistoryReplaced(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, historyFile), []byte("garbage"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, HistoryFile), []byte("garbage"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	var log strings.Builder

@@ -66,6 +66,11 @@ const (
 	journalFormat = 1
 )
 
+// SaveJournal writes the journal that a Keeper begins with. The demo uses it for its invented month.
+func SaveJournal(dir *statedir.Dir, j month.Journal) error {
+	return dir.Save(journalFile, journalFormat, j)
+}
+
 // Run works until pause returns false, and then writes what is not written yet.
 func (k *Keeper) Run(ctx context.Context, pause func(context.Context, time.Duration) bool) {
 	r := run{Config: k.config, wait: time.Second}
@@ -167,7 +172,7 @@ func (r *run) write(report *checker.Report, end bool) {
 	r.prune(report)
 	err := r.saveEntries(now, end)
 	if err == nil && r.journalUnsaved {
-		err = r.State.Save(journalFile, journalFormat, r.journal)
+		err = SaveJournal(r.State, r.journal)
 		r.journalUnsaved = err != nil
 	}
 

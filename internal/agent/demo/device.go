@@ -35,11 +35,11 @@ func deviceScenes() script {
 func (d *Demo) playDevice(ctx context.Context) error {
 	for {
 		since := time.Since(d.begin)
-		scene, next := d.script.at(since)
+		scene, next := deviceScenes().at(since)
 
 		d.driver.Do(func(c *sim.Cluster) {
 			for _, n := range d.nodes {
-				site := siteOf(addrOf(n, 0))
+				site := siteOf(n)
 				c.SetDevicePath(n.ID, sim.DevicePath{Down: site == scene.deviceLost, Delay: delays(site, siteC)})
 			}
 		})

@@ -1,8 +1,11 @@
 package demo
 
 import (
+	"fmt"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
@@ -16,7 +19,7 @@ type scene struct {
 	deviceLost int // the site that does not reach the quorum device; 0: none
 }
 
-// script is a list of scenes in order.
+// script is a course that repeats a list of scenes.
 type script []scene
 
 // lap is the duration of the script, which then starts again.
@@ -51,6 +54,18 @@ func (all script) at(since time.Duration) (now scene, next time.Duration) {
 	return now, since - in + next
 }
 
+func (all script) tell(since time.Duration) (now, next string) {
+	scene, end := all.at(since)
+	following, _ := all.at(end)
+
+	return scene.text, fmt.Sprintf("In %s: %s.", units.Whole(max(end-since, time.Second)), following.text)
+}
+
+func (all script) path(from, to corosync.Node, link int) func(time.Duration) simnet.Link {
+	a, b := siteOf(from), siteOf(to)
+	return func(since time.Duration) simnet.Link { return all.rules(a, b, link, since) }
+}
+
 // The sites with two nodes. A script changes the uplinks of site b.
 const (
 	siteA = 1
@@ -60,7 +75,7 @@ const (
 // rules returns the settings of a link between two sites at a time since the beginning.
 func (all script) rules(from, to, link int, since time.Duration) simnet.Link {
 	if from == to {
-		return simnet.Link{Delay: 100 * time.Microsecond}
+		return simnet.Link{Delay: delays(from, to)}
 	}
 	scene, next := all.at(since)
 	var l simnet.Link
@@ -77,7 +92,10 @@ func (all script) rules(from, to, link int, since time.Duration) simnet.Link {
 // delays returns the one-way delay between two sites: a and b are metropolitan data centers, c is a small site further
 // away.
 func delays(from, to int) time.Duration {
-	if from+to == siteA+siteB {
+	switch {
+	case from == to:
+		return 100 * time.Microsecond
+	case from+to == siteA+siteB:
 		return time.Millisecond
 	}
 	return 3 * time.Millisecond

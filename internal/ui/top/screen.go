@@ -133,6 +133,10 @@ func (x *screen) frame(now time.Time, columns, lines int) []line {
 	if x.Caption != nil {
 		x.wrap("", "", x.Caption(now))
 	}
+	if all := x.messages(); len(all) > 0 {
+		subject, _, _ := strings.Cut(all[len(all)-1], "\n")
+		x.hang("", "sent ", subject)
+	}
 	if r == nil {
 		x.add("", "waiting for the first report")
 		return x.body

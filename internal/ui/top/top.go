@@ -24,8 +24,19 @@ type Source struct {
 	Largest func(ctx context.Context, path *checker.Path) (string, error) // measures the largest packet that passes, and describes it; nil: not possible
 	Save    func(ctx context.Context) (file string, err error)            // writes a report for other people; nil: not possible
 
+	// Messages returns what the demo's agents have sent, the oldest first. Each begins with a line for its time and
+	// subject. It may be nil.
+	Messages func() []string
+
 	// Clock returns the time by the clock that dates the reports. It is nil if that is this host's.
 	Clock func() time.Time
+}
+
+func (s Source) messages() []string {
+	if s.Messages == nil {
+		return nil
+	}
+	return s.Messages()
 }
 
 func (s Source) now() time.Time {
@@ -140,6 +151,7 @@ func Lines(ctx context.Context, s Source, w io.Writer) error {
 	ticker := time.NewTicker(refresh)
 	defer ticker.Stop()
 	caption, printed := "", map[string]printedAs{}
+	sent := 0
 	for {
 		if s.Caption != nil {
 			if text := s.Caption(s.now()); text != caption {
@@ -150,6 +162,10 @@ func Lines(ctx context.Context, s Source, w io.Writer) error {
 		r := s.Report()
 		if r != nil {
 			changes(w, r, printed)
+		}
+		for _, text := range s.messages()[sent:] {
+			fmt.Fprintf(w, "\n  | %s\n\n", strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n  | "))
+			sent++
 		}
 		select {
 		case <-ctx.Done():

@@ -1,0 +1,190 @@
+package demo
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
+)
+
+// plot has the parts of a cluster that a tour breaks, and the words for what happens to them.
+type plot struct {
+	cutOff, lossy []string // These nodes are behind the faulty cable or line.
+
+	cut, back, loses, repaired string
+}
+
+func roomPlot() plot {
+	return plot{
+		cutOff: []string{"pve3"},
+		cut:    "somebody pulls the cable of pve3",
+		back:   "the cable is plugged in again, before pve3 is fenced",
+
+		lossy:    []string{"pve2"},
+		loses:    "the cable of pve2 begins to lose 1 % of the packets",
+		repaired: "the administrator replaces the bad plug",
+	}
+}
+
+func sitesPlot() plot {
+	return plot{
+		cutOff: []string{"pve3", "pve4"},
+		cut:    "the line to site south fails",
+		back:   "the line is back, before pve3 and pve4 are fenced",
+
+		lossy:    []string{"pve5"},
+		loses:    "the line to site witness begins to lose 1 % of the packets",
+		repaired: "the provider repairs the line",
+	}
+}
+
+// fault is what happens to the packets between some nodes and all others, in addition to their delay.
+type fault struct {
+	nodes []string
+	rules simnet.Link
+}
+
+// step is one part of a tour. Unlike a scene, it waits for the agents.
+type step struct {
+	text  string
+	fault fault
+
+	begin func(*Demo) error // It may be nil.
+	until func(*Demo) bool  // The step waits for this; with nil it does not wait.
+	stays time.Duration     // Then it leaves this much time to read.
+}
+
+// patience is how long a step waits for the agents. The losses are random, so no result is certain.
+const patience = 5 * time.Minute
+
+// steps returns the steps of a tour. The last one never ends.
+func (p plot) steps() []step {
+	dead := fault{p.cutOff, simnet.Link{Down: true}}
+	lossy := fault{p.lossy, simnet.Link{Loss: 0.01}}
+
+	return []step{
+		{text: "all is well. The last 30 days are invented; the agents measure everything from now on", stays: 20 * time.Second},
+		{text: p.cut, fault: dead, stays: 25 * time.Second},
+		{text: p.back, until: (*Demo).isSafe, stays: 10 * time.Second},
+		{text: p.loses, fault: lossy, until: (*Demo).cureIsSent, stays: 15 * time.Second},
+		{text: "the administrator changes corosync.conf as the message says", fault: lossy, begin: (*Demo).applyCure, until: (*Demo).isSafe, stays: 15 * time.Second},
+		{text: p.repaired + ". The tour is over, and the Month has its incidents"},
+	}
+}
+
+// tour is a course that shows the product once: a cut, a slow fault with its cure, and after each the return to Safe.
+type tour struct {
+	steps   []step
+	present atomic.Int32 // index of the step
+}
+
+func newTour(p plot) *tour { return &tour{steps: p.steps()} }
+
+func (t *tour) path(from, to corosync.Node, link int) func(time.Duration) simnet.Link {
+	delay := delays(siteOf(from), siteOf(to))
+
+	return func(time.Duration) (l simnet.Link) {
+		if f := &t.steps[t.present.Load()].fault; slices.Contains(f.nodes, from.Name) != slices.Contains(f.nodes, to.Name) {
+			l = f.rules
+		}
+		l.Delay = delay
+		return l
+	}
+}
+
+func (t *tour) tell(time.Duration) (now, next string) {
+	n := int(t.present.Load())
+	if n+1 < len(t.steps) {
+		next = "Next: " + t.steps[n+1].text + "."
+	}
+	return t.steps[n].text, next
+}
+
+// play goes through the steps, and returns at the last one or when ctx ends.
+func (t *tour) play(ctx context.Context, d *Demo) error {
+	for n, s := range t.steps {
+		t.present.Store(int32(n))
+		if s.begin != nil {
+			if err := s.begin(d); err != nil {
+				return err
+			}
+		}
+
+		for begun := time.Now(); s.until != nil && !s.until(d) && time.Since(begun) < patience; {
+			if !pause(ctx, time.Second) {
+				return nil
+			}
+		}
+		if !pause(ctx, s.stays) {
+			return nil
+		}
+	}
+	return nil
+}
+
+// pause waits, and reports whether ctx is still valid afterwards.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// cureIsSent reports whether a message has named a setting, and the agents know that the loss is steady.
+func (d *Demo) cureIsSent() bool {
+	r := d.Report()
+	return d.inbox.cure() != nil && r != nil && slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Steady })
+}
+
+// isSafe reports whether all agents say Safe, and have no open incident.
+func (d *Demo) isSafe() bool {
+	for _, a := range d.agents {
+		r := a.Report()
+		if r == nil || r.Standing == nil || r.Standing.State != checker.Safe || len(r.Incidents) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// applyCure edits corosync.conf as the last message with a setting says, and reloads the daemons.
+func (d *Demo) applyCure() error {
+	set := d.inbox.cure()
+	if set == nil {
+		return nil
+	}
+
+	cluster, err := whatif.ReadCluster(confFile, *d.conf.Load(), nil, "")
+	if err == nil {
+		cluster, err = cluster.With(whatif.Changes{Set: set})
+	}
+	if err != nil {
+		return fmt.Errorf("setting %s: %w", strings.Join(set, ", "), err)
+	}
+
+	parsed, err := corosync.Parse(confFile, bytes.NewReader(cluster.Text))
+	if err != nil {
+		return err
+	}
+	daemons, err := d.newDaemons(parsed, time.Now())
+	if err != nil {
+		return err
+	}
+
+	d.driver.Replace(daemons)
+	d.conf.Store(&cluster.Text)
+	for _, a := range d.agents {
+		a.Reload(a.Settings())
+	}
+	return nil
+}
