@@ -159,8 +159,24 @@ func newDesk(t *testing.T) *desk {
 	if out, err := exec.CommandContext(t.Context(), "tar", "-xzf", logs, "--strip-components=1", "-C", d.dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	d.renameNodes(t)
 
 	return d
+}
+
+// renameNodes gives the nodes in the logs the names that the guide uses.
+func (d *desk) renameNodes(t *testing.T) {
+	rename := strings.NewReplacer("kiln", "pve1", "loom", "pve2", "mill", "pve3").Replace
+
+	for _, name := range []string{"kiln.log", "loom.log", "mill.log", "corosync.conf"} {
+		text, err := os.ReadFile(filepath.Join(d.dir, name))
+		if err == nil {
+			err = os.WriteFile(filepath.Join(d.dir, rename(name)), []byte(rename(string(text))), 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // runAlone runs a block that does not need the demo.
