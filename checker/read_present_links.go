@@ -37,10 +37,7 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 	local := f.index(f.local.ID)
 	newRing := f.ring.young
 	for _, p := range f.paths {
-		health := f.steadyHealth(f.edge(p), ownHealth(p, newRing), ownSymptom(p))
-		if health == linkFailing && !p.out && lossEnded(f, open, f.local.ID, p.obs.Node, p.obs.Link) {
-			health = linkWorks
-		}
+		health := f.settledHealth(f.edge(p), ownHealth(p, newRing), ownSymptom(p), open)
 		note(local, f.index(p.obs.Node), p.obs.Link, health)
 	}
 	for _, v := range f.views {
@@ -56,10 +53,7 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 				continue
 			}
 
-			health := f.steadyHealth(incident.PathOf(v.Node, p.Node, p.Link), reportedHealth(v, p, newRing), reportedSymptom(p))
-			if health == linkFailing && p.Gap == 0 && lossEnded(f, open, v.Node, p.Node, p.Link) {
-				health = linkWorks
-			}
+			health := f.settledHealth(incident.PathOf(v.Node, p.Node, p.Link), reportedHealth(v, p, newRing), reportedSymptom(p), open)
 			note(from, f.index(p.Node), p.Link, health)
 		}
 	}
@@ -100,20 +94,29 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 	}
 }
 
-// lossEnded reports whether the incidents on a path say that its faults are over. Its figures show them for a minute more.
-func lossEnded(f *facts, open []Incident, a, b uint32, link int) (ended bool) {
-	for k := range open {
-		i := &open[k]
-		if i.Cause.Own() || !i.Place.Concerns(incident.PathOf(a, b, link)) {
-			continue
-		}
-		if lasts(f, i) {
-			return false
-		}
-		ended = true
+// settledHealth returns the health of a path without the ups and downs of its figures. Loss fails a path that carries
+// packets only while an incident or a line says so: a few lost probes come by chance, and the figures show an ended
+// fault for a minute more.
+func (f *facts) settledHealth(p incident.Path, health linkHealth, s symptom, open []Incident) linkHealth {
+	health = f.steadyHealth(p, health, s)
+	if health != linkFailing || s.gap >= failingGap {
+		return health
 	}
 
-	return ended
+	ended := false
+	for k := range open {
+		if i := &open[k]; !i.Cause.Own() && i.Place.Concerns(p) {
+			if lasts(f, i) {
+				return linkFailing
+			}
+			ended = true
+		}
+	}
+
+	if f.onLine(p) && f.line.failing && !ended {
+		return linkFailing
+	}
+	return linkWorks
 }
 
 // failingGap is how long a path must be silent to count as failing. Shorter gaps happen in healthy networks.

@@ -59,7 +59,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 	}
 
 	warns := func(x Finding) bool { return x.Code == CodeLossForecast && x.Severity >= Warning }
-	if k := slices.IndexFunc(r.Findings, warns); k >= 0 {
+	if k := slices.IndexFunc(r.Findings, warns); k >= 0 && !f.line.usual.Tolerated() {
 		s.forecast = &r.Findings[k]
 	}
 
@@ -213,7 +213,10 @@ func peersWith(f *facts, condition func(*facts, *peer) bool) (nodes []NodeRef) {
 // threatensToken reports whether a fault that lasts is expected to cost the token soon.
 func threatensToken(f *facts, i *Incident) bool {
 	critical := !i.Paged.IsZero() && f.ago(i.Paged) <= viewFresh && !i.Traits().Condition
-	expected := i.Outlook != nil && comesSoon(i.Outlook.TokenLoss)
+
+	// On the only link, loss that is bad enough for an incident costs tokens. The outlook of a few seconds may miss that.
+	onlyLink := i.Cause == incident.Loss && len(f.in.Cluster.Links) == 1 && !i.Tolerated
+	expected := onlyLink || i.Outlook != nil && comesSoon(i.Outlook.TokenLoss)
 
 	return critical || i.Steady || i.HeldByPeer(f.now) || (i.Cause.Random() && (expected || i.TokenLosses > 0))
 }
@@ -239,6 +242,7 @@ func returningFault(f *facts, r *Report) *faulttime.Series {
 		series, loss := &all[k], expectedLoss(f)
 
 		switch quiet := f.ago(series.Newest.Warned); {
+		case series.Newest.Tolerated: // It has not gone, but it no longer matters.
 		case loss.Within(lossSoon):
 			return series
 		case quiet == 0: // It is here now, and the costs of the next failures include it.

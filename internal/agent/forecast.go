@@ -31,8 +31,9 @@ type forecasts struct {
 type madeForecast struct {
 	checker.Forecast
 
-	erased repairs
-	begin  time.Time // The record began at this time.
+	erased  repairs
+	begin   time.Time // The record began at this time.
+	cluster model.Cluster
 }
 
 func newForecasts(cluster func() *model.Cluster, board *board, traces *traces) *forecasts {
@@ -47,7 +48,7 @@ func (f *forecasts) Latest(now time.Time) *checker.Forecast {
 	}
 
 	if made.Enough && f.outdated(now) {
-		const reason = "a fault has ended or returned; a new forecast follows"
+		const reason = "a fault has ended or returned, or Corosync has other timers; a new forecast follows"
 
 		return &checker.Forecast{At: made.At, Reason: reason, Text: reason, Wait: checker.Seconds(forecastSoon)}
 	}
@@ -55,11 +56,21 @@ func (f *forecasts) Latest(now time.Time) *checker.Forecast {
 	return &made.Forecast
 }
 
-// outdated reports whether the repaired faults are others than when the newest forecast was made.
+// outdated reports whether the repaired faults or the timers are others than when the newest forecast was made.
 func (f *forecasts) outdated(now time.Time) bool {
 	made := f.newest.Load()
+	if made == nil {
+		return false
+	}
 
-	return made != nil && repairsAt(now, f.board.Latest()).differ(made.erased, made.begin)
+	running := f.cluster()
+	retimed := running != nil && !sameTimers(running, &made.cluster)
+
+	return retimed || repairsAt(now, f.board.Latest()).differ(made.erased, made.begin)
+}
+
+func sameTimers(a, b *model.Cluster) bool {
+	return a.Timeouts == b.Timeouts && slices.Equal(a.Links, b.Links)
 }
 
 // Limits for forecasts. They take less than 0.3 % of a CPU on average. The work is done in pieces with pauses, so that probes never wait for long.
@@ -126,7 +137,7 @@ func (f *forecasts) step(ctx context.Context) time.Duration {
 	}
 
 	out.At = time.Now()
-	f.newest.Store(&madeForecast{Forecast: out, erased: f.erased, begin: begin})
+	f.newest.Store(&madeForecast{Forecast: out, erased: f.erased, begin: begin, cluster: c})
 	if !out.Enough {
 		return forecastSoon
 	}

@@ -72,7 +72,7 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	first, end := t.Span()
 	out := steadyLoss{usual: map[trace.Path]time.Duration{}}
 	width := max(1, t.SlotOf(block))
-	count := counter{longest: t.SlotOf(c.Timeouts.Token), late: c.Timeouts.Token / lateShare, inSpell: inSpell}
+	count := counter{longest: t.SlotOf(c.Timeouts.Token), late: c.Timeouts.Token / (2 * lateShare), inSpell: inSpell}
 
 	blocks := map[int][]tally{}
 	for path, s := range t.Paths {

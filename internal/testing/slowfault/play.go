@@ -1,6 +1,7 @@
 package slowfault
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -19,12 +20,14 @@ type World interface {
 	Now() time.Time
 	Sleep(d time.Duration)
 	Report(node uint32) *checker.Report
+	Daemon(node uint32) scenario.Daemon
 	Messages() []scenario.Message
 
 	// SetLine makes the paths behave as the line does from now on.
 	SetLine(l Line)
 
-	// Reload gives all nodes another corosync.conf.
+	// Conf returns the corosync.conf of all nodes, and Reload gives them another.
+	Conf() string
 	Reload(conf string)
 
 	// Ring returns a number that changes with each new ring of the first node.
@@ -60,9 +63,14 @@ type Result struct {
 	// Told and Lost are the times of the first message and of the first token loss. They are zero if there was none.
 	Told, Lost time.Duration
 
+	// Rings counts the new rings of the first node before the cure, and CuredRings those that Linger has seen after it.
+	Rings, CuredRings int
+
 	Forecast *checker.Rate // It is the last one of the first node's incident that was worth telling.
 	Cure     []string
 	Cured    Truth
+
+	AfterCure []string // They are the subjects of the messages since the cure.
 
 	Violations []Violation
 }
@@ -78,9 +86,9 @@ func (r *Result) violate(rule, format string, args ...any) {
 func Play(w World, l Line, truthFor time.Duration) *Result {
 	r := &Result{Line: l}
 
-	cluster, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
+	cluster, err := whatif.ReadCluster("corosync.conf", []byte(w.Conf()), nil, "")
 	if err != nil {
-		panic(err) // Package scenario writes only valid files.
+		panic(err) // The cluster runs with it.
 	}
 	if !l.Changes() {
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
@@ -127,11 +135,34 @@ func (r *Result) watch(w World, start time.Time) {
 		if state != checker.Safe {
 			notSafe++
 		}
-		if r.Lost == 0 && w.Ring() != ring {
-			r.Lost = w.Now().Sub(start)
+		if now := w.Ring(); now != ring {
+			ring = now
+			r.Rings++
+		}
+		if r.Rings > 0 || w.Daemon(1).Forming {
+			r.Lost = cmp.Or(r.Lost, w.Now().Sub(start))
 		}
 	}
 	r.NotSafe = float64(notSafe) / float64(seconds)
+}
+
+// Linger lets the line go on after its cure. The daemons themselves must then lose their ring ten times as seldom, and
+// nobody is told anything more.
+func (r *Result) Linger(w World, lasts time.Duration) {
+	ring, before := w.Ring(), len(w.Messages())
+	for end := w.Now().Add(lasts); w.Now().Before(end); w.Sleep(time.Second) {
+		if now := w.Ring(); now != ring {
+			ring = now
+			r.CuredRings++
+		}
+	}
+
+	if len(r.Cure) > 0 && 10*float64(r.CuredRings)/lasts.Hours() > float64(r.Rings)/r.Line.Lasts.Hours() {
+		r.violate(RuleCure, "%d new rings in %v with it, %d in %v without", r.CuredRings, lasts, r.Rings, r.Line.Lasts)
+	}
+	if more := w.Messages()[before:]; len(more) > 0 {
+		r.violate(RuleTooMany, "after the cure: %v", more)
+	}
 }
 
 func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {
@@ -233,6 +264,11 @@ func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truth
 	}
 
 	after := w.Messages()[before:]
+	for _, m := range after {
+		subject, _, _ := strings.Cut(m.Text, "\n")
+		r.AfterCure = append(r.AfterCure, subject)
+	}
+
 	confirmed := len(after) == 1 && helped.MatchString(after[0].Text)
 	if before > 0 && !confirmed {
 		r.violate(RuleThanks, "%v; now: %s", after, w.Report(1).Standing.Reason)
@@ -241,8 +277,8 @@ func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truth
 
 func (r *Result) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n  truth %.2g/h (%.2g to %.2g), first token loss %v; not Safe %.1f %%, %d changes",
-		r.Line, r.Truth.PerHour, r.Truth.Low, r.Truth.High, r.Lost, 100*r.NotSafe, len(r.Changes))
+	fmt.Fprintf(&b, "%s\n  truth %.2g/h (%.2g to %.2g), %d new rings, first token loss %v; not Safe %.1f %%, %d changes",
+		r.Line, r.Truth.PerHour, r.Truth.Low, r.Truth.High, r.Rings, r.Lost, 100*r.NotSafe, len(r.Changes))
 
 	if f := r.Forecast; f != nil {
 		fmt.Fprintf(&b, "; forecast %.2g/h (%.2g to %.2g)", f.PerHour, f.Low, f.High)
@@ -250,7 +286,7 @@ func (r *Result) String() string {
 	if r.Cure != nil {
 		fmt.Fprintf(&b, "; %v leaves %.2g/h", r.Cure, r.Cured.PerHour)
 	}
-	for _, s := range slices.Concat(r.Subjects, r.Changes[:min(len(r.Changes), 12)]) {
+	for _, s := range slices.Concat(r.Subjects, r.AfterCure, r.Changes[:min(len(r.Changes), 12)]) {
 		fmt.Fprintf(&b, "\n  %s", s)
 	}
 	return b.String()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
@@ -21,6 +22,31 @@ const (
 
 // healthyDelay is the delay of a path without a fault.
 const healthyDelay = 2 * time.Millisecond
+
+// Costly returns the first lines from a seed on that stay as they are, and cost the token at least once in the time that
+// they last. At most half of them are of one kind.
+func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
+	kinds := map[Kind]int{}
+	for ; len(all) < count; seed++ {
+		l := Generate(seed, lasts)
+		if l.Changes() || l.Cluster.Links > 1 || 2*kinds[l.Kind] >= count {
+			continue
+		}
+
+		c, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
+		if err != nil {
+			panic(err) // Package scenario writes only valid files.
+		}
+		if l.Truth(c.Cluster, ringFor).PerHour*lasts.Hours() >= 1 {
+			all = append(all, l)
+			kinds[l.Kind]++
+		}
+	}
+	return all
+}
+
+// ringFor is how long the model runs one ring.
+const ringFor = 10 * time.Minute
 
 // Truth runs the model of a cluster on a line that does not change, for at most longest in each of a few attempts.
 // Rare token losses are made countable: spells come more often, and loss is raised.
@@ -58,10 +84,8 @@ func (l Line) meanLength() (sum time.Duration) {
 
 // count runs rings on the line, with other spells that come every so often.
 func (l Line) count(c model.Cluster, every, longest time.Duration) forecast.Rate {
-	const (
-		ringFor = 10 * time.Minute
-		enough  = 60
-	)
+	const enough = 60
+
 	rng := rand.New(rand.NewPCG(l.Seed, 0x7472757468))
 
 	losses, simulated := 0, time.Duration(0)

@@ -1,0 +1,113 @@
+package scenario_test
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/corosync/lab"
+	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
+	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+)
+
+var lineLasts = flag.Duration("line-lasts", 30*time.Minute, "how long each line of TestRealLines lasts; its cure comes halfway")
+
+// TestRealLines plays four generated lines that cost tokens, each beside real daemons of its own, and applies the setting
+// in the instruction halfway. With -parallel 4 they run side by side.
+func TestRealLines(t *testing.T) {
+	tier.Nightly(t)
+	lab.Require(t)
+	tier.RealTime(t)
+
+	program := build(t)
+	for _, line := range slowfault.Costly(tier.Seed(t, 0), 4, *lineLasts/2) {
+		t.Run(line.String(), func(t *testing.T) {
+			t.Parallel()
+			w := &labLine{labWorld: newLabWorld(t, line.Cluster, program)}
+
+			r := slowfault.Play(w, line, time.Hour)
+			r.Linger(w, line.Lasts)
+
+			t.Logf("%v\n%d new rings after the cure; %v", r, r.CuredRings, w.lab.Quality())
+			for _, v := range r.Violations {
+				t.Errorf("%s: %s", v.Rule, v.Detail)
+			}
+		})
+	}
+}
+
+// labLine is a cluster of real daemons in which a line is played.
+type labLine struct {
+	*labWorld
+	read  int // lines of the first node's log
+	rings uint64
+}
+
+func (w *labLine) SetLine(l slowfault.Line) {
+	var playing sync.WaitGroup
+	w.t.Cleanup(playing.Wait)
+
+	start := time.Now()
+	playing.Go(func() {
+		var set slowfault.State
+		for ; w.t.Context().Err() == nil; time.Sleep(10 * time.Millisecond) {
+			if now := l.At(time.Since(start)); now != set {
+				set = now
+				if err := w.lab.Hub().Set(w.rules(l, now)...); err != nil {
+					w.t.Error(err)
+				}
+			}
+		}
+	})
+}
+
+// rules returns the rules with which the paths of a line are in a state.
+func (w *labLine) rules(l slowfault.Line, s slowfault.State) (all []impair.Rule) {
+	if s == (slowfault.State{}) {
+		return nil
+	}
+
+	for _, from := range w.lab.Nodes() {
+		for _, to := range w.lab.Nodes() {
+			r := impair.Rule{
+				Name: from.Name() + " to " + to.Name(), From: []string{from.Name()}, To: []string{to.Name()}, Inside: true,
+				Loss: s.Loss, Delay: s.Delay,
+			}
+			for link := range l.Cluster.Links {
+				if from != to && l.Has(from.ID(), to.ID(), link) {
+					r.Links = append(r.Links, link)
+				}
+			}
+			if len(r.Links) > 0 {
+				all = append(all, r)
+			}
+		}
+	}
+	return all
+}
+
+func (w *labLine) Conf() string { return w.lab.Conf() }
+
+// Reload does what pmxcfs does with a new corosync.conf.
+func (w *labLine) Reload(conf string) {
+	for _, n := range w.lab.Nodes() {
+		w.must(os.WriteFile(filepath.Join(n.Dir(), "etc/corosync.conf"), []byte(conf), 0o644))
+	}
+
+	_, err := w.node(1).Run(w.t.Context(), "corosync-cfgtool", "-R")
+	w.must(err)
+}
+
+func (w *labLine) Ring() uint64 {
+	for _, line := range w.node(1).Log().Lines(w.read) {
+		if w.read++; strings.Contains(line.Text, "A new membership") {
+			w.rings++
+		}
+	}
+	return w.rings
+}
