@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -78,9 +77,8 @@ Clocks and time zones of the nodes may differ. Lines without a time zone are rea
 
 // readLogs reads files, or the journal of this node, and shows the progress.
 func readLogs(ctx context.Context, p *process, l *explain.Logs, files []string) error {
-	// Large logs make garbage at a steady rate. Collecting it earlier costs little time, and saves a quarter of the heap.
-	const growthPercent = 50
-	defer debug.SetGCPercent(debug.SetGCPercent(growthPercent))
+	stop := paceCollector()
+	defer stop()
 
 	if len(files) == 0 && l.Lines() == 0 {
 		shown := p.startProgress("reading the journal of the last boots")

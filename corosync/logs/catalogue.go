@@ -155,12 +155,17 @@ func (p *pattern) match(text string) ([]string, bool) {
 	if !ok || !strings.HasSuffix(text, p.literals[last]) {
 		return nil, false
 	}
-	values := make([]string, last)
-	for i, literal := range p.literals[1:last] {
-		if values[i], text, ok = strings.Cut(text, literal); !ok {
+
+	values := make([]string, 0, 8) // It stays on the stack: most patterns that get this far do not match.
+	for _, literal := range p.literals[1:last] {
+		i := strings.Index(text, literal)
+		if i < 0 {
 			return nil, false
 		}
+		values, text = append(values, text[:i]), text[i+len(literal):]
 	}
-	values[last-1], ok = strings.CutSuffix(text, p.literals[last])
-	return values, ok
+	if text, ok = strings.CutSuffix(text, p.literals[last]); !ok {
+		return nil, false
+	}
+	return append(append(make([]string, 0, last), values...), text), true
 }

@@ -57,7 +57,7 @@ var ordinary = func() (table [256]bool) {
 
 // clean returns a line as printable text. It keeps the spaces at the end, which tell how a line was wrapped.
 func clean(line string) string {
-	line = strings.TrimRight(line[:min(len(line), maxLine)], "\r\n")
+	line = trimEnd(line[:min(len(line), maxLine)], '\r', '\n')
 
 	plain := true
 	coloured := false
@@ -81,6 +81,14 @@ func clean(line string) string {
 		line = fromLatin1(line)
 	}
 	return strings.TrimSuffix(printable(typography.Replace(line)+"."), ".")
+}
+
+// trimEnd is strings.TrimRight for two bytes. That builds a set at each call, which shows in the time for each line.
+func trimEnd(s string, a, b byte) string {
+	for s != "" && (s[len(s)-1] == a || s[len(s)-1] == b) {
+		s = s[:len(s)-1]
+	}
+	return s
 }
 
 func fromLatin1(text string) string {

@@ -162,7 +162,7 @@ func (s *scan) begins(st *stamp) bool {
 
 // afterStamp parses the header and the message of a line.
 func (e *Event) afterStamp(st *stamp) bool {
-	text := strings.TrimRight(st.after, " `")
+	text := trimEnd(st.after, ' ', '`')
 	text = strings.TrimSuffix(strings.TrimSuffix(text, "[/CODE]"), "[/code]")
 
 	var ok bool

@@ -87,7 +87,7 @@ func number(digits string) int {
 
 // readDate moves a date from the end of s.before into s.
 func (s *stamp) readDate() {
-	text := strings.TrimRight(strings.TrimSuffix(s.before, "T"), " ,")
+	text := trimEnd(strings.TrimSuffix(s.before, "T"), ' ', ',')
 	const length = len("2006-01-02")
 	date := text[max(0, len(text)-length):]
 
@@ -163,7 +163,6 @@ func (s *stamp) readZone() {
 	attached := !strings.HasPrefix(s.after, " ")
 	word, rest, _ := strings.Cut(strings.TrimPrefix(s.after, " "), " ")
 	word, bracket := strings.CutSuffix(word, "]")
-	hours, named := namedZones[word]
 	_, weekday := lastWord(s.before)
 
 	switch {
@@ -179,8 +178,8 @@ func (s *stamp) readZone() {
 			return
 		}
 		s.zone = time.FixedZone("", offset)
-	case named:
-		s.zone = time.FixedZone("", hours*3600)
+	case isNamedZone(word):
+		s.zone = time.FixedZone("", namedZones[word]*3600)
 	case bracket && len(word) == 4 && number(word) > 1970:
 		s.year = number(word)
 		s.dmesg = true
@@ -189,6 +188,11 @@ func (s *stamp) readZone() {
 		return
 	}
 	s.after = rest
+}
+
+func isNamedZone(word string) bool {
+	_, named := namedZones[word]
+	return named
 }
 
 func isZoneName(word string) bool {
