@@ -192,8 +192,12 @@ func (a *answerWriter) clusterFacts(state string) (facts []labelled) {
 		if sites[0] == "" {
 			hints = append(hints, "the sites (--site)")
 		}
-		if len(l.Links) > 1 && !slices.ContainsFunc(a.Last().Failures, func(f whatif.Failure) bool { return f.Kind == whatif.SharedDown }) {
+		switch {
+		case slices.ContainsFunc(a.Last().Failures, func(f whatif.Failure) bool { return f.Kind == whatif.SharedDown }):
+		case len(l.Links) > 1:
 			hints = append(hints, "links that share a switch or port (--shared)")
+		case len(l.Links) == 1 && l.Device != "":
+			hints = append(hints, "whether the QDevice is behind the link's switch (--shared)")
 		}
 		if len(hints) > 0 {
 			add("unknown", strings.Join(hints, ", "))
