@@ -9,6 +9,8 @@
 //   - a critical incident, at once
 //   - a warning that has lasted for ten minutes
 //   - an incident that gets worse, at once
+//   - the end of a split, of a countdown or of the danger of these, within seconds
+//   - a fault that comes back after that, at once; one that comes and goes, only when it stays
 //   - an incident that has been better for five minutes
 //   - an incident that is still open after the repeat interval
 //   - the end of an incident whose beginning was sent, by an agent that has had the incident

@@ -78,6 +78,7 @@ type Entry struct {
 
 	HandedOver bool `json:"handed_over,omitempty"` // nobody has confirmed its delivery; see Receipt
 	Lingers    bool `json:"lingers,omitempty"`     // it opened an alert about an incident that had already ended
+	Clear      bool `json:"clear,omitempty"`       // the danger of the incident was over at that time
 }
 
 // mayBePart reports whether the message may be about a part of one of these incidents: that of a switch, which each node first had under a key of its own.
@@ -119,7 +120,7 @@ func (l *ledger) update(now time.Time, s Input) {
 	l.due = map[string]*due{}
 	add := func(n Notification, name string) {
 		m := old[name]
-		if m == nil || n.Severity > m.Severity || n.Status != m.Status {
+		if m == nil || n.Severity > m.Severity || n.Status != m.Status || n.Clear() != m.Clear() {
 			m = &due{since: now}
 		}
 		m.Notification, m.name, m.by = l.complete(n, name, s), name, l.Sent[name].By
@@ -231,6 +232,8 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 	repeat := l.config.Repeat > 0 && now.Sub(e.At) >= l.config.Repeat
 
 	switch {
+	case told && l.clearUntold(i, name):
+		return Update, true
 	case i.Muted != "":
 		// A receiver that combines the messages of all nodes takes an alert for resolved when they stop.
 		return Repeat, l.config.Everyone && told && repeat
@@ -238,12 +241,15 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 	case !told && causeInDoubt(now, i, s):
 	case !told:
 		return New, i.Worst == checker.Critical || i.Severity == checker.Warning && warningIsDue(now, i)
-	case i.Severity > e.Severity:
+	case i.Severity > e.Severity, l.alarmUntold(i, e):
 		return Worse, true
+	case onlyFlaps(i) && !repeat:
 	case l.resultUntold(now, i, name, s) && l.splitUnannounced(i, e):
 		return Worse, true
 	case l.resultUntold(now, i, name, s):
 		return l.resultReason(i, name), true
+	case l.stopUntrue(r, i, name):
+		return Update, true
 	case l.unannounced(r, i, name) && !awaitsResult(r, e):
 		return Worse, true
 	case e.By == l.node && e.Cause == incident.Cut && queueIsDue(now, i): // A queue that fills at once begins like a cut.
@@ -365,6 +371,7 @@ func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 	e := Entry{
 		Severity: m.Severity, Over: m.Status == Resolved, Cause: m.Incident.Cause, Title: faultOf(m.Incident).Text,
 		Since: m.Since, By: l.node, Thread: cmp.Or(m.Thread, r.Thread), HandedOver: r.HandedOver,
+		Clear: m.Status == Firing && !m.Incident.Alarm.Clear.IsZero(),
 	}
 	if m.Late() && r.Open {
 		e.Severity = checker.Critical
@@ -499,6 +506,10 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 				e.Thread = n.Thread
 				l.keep(n.Incident, e)
 			}
+			if sameMessage && n.Clear && !e.Clear { // An older agent has passed it on first.
+				e.Clear = true
+				l.keep(n.Incident, e)
+			}
 			if n.Receiver != l.id || n.By == 0 || n.Stamp < e.Stamp || n.Stamp == e.Stamp && n.By >= e.By || n.Stamp > uint32(now.Add(missedFor).Unix()) {
 				continue
 			}
@@ -510,6 +521,7 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 			}
 			e.Thread = cmp.Or(n.Thread, e.Thread)
 			e.HandedOver = n.HandedOver
+			e.Clear = n.Clear
 			e.Lingers = false
 			e.Severity, e.Over, e.By, e.Stamp, e.At = min(checker.Severity(n.Severity), checker.Critical), n.Over, n.By, n.Stamp, p.At.Add(-n.Ago)
 			if e.Over {
@@ -529,7 +541,7 @@ func (l *ledger) notices(now time.Time) []mesh.Notice {
 		}
 		n := mesh.Notice{
 			Receiver: l.id, Incident: name, Severity: uint8(e.Severity), Over: e.Over, Stands: l.open[name],
-			By: e.By, Stamp: e.Stamp, Ago: now.Sub(e.At), HandedOver: e.HandedOver,
+			By: e.By, Stamp: e.Stamp, Ago: now.Sub(e.At), HandedOver: e.HandedOver, Clear: e.Clear,
 		}
 		if !e.Over {
 			n.Thread = e.Thread

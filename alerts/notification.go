@@ -71,7 +71,7 @@ const (
 	Repeat                 // it is still open after the repeat interval, or a cut has come to a result that is no worse than its warning
 	Over                   // it has ended
 	Eased                  // it has been less severe for a while
-	Update                 // the fault has turned out to be another than the last message said, and so has the instruction; or a setting has helped
+	Update                 // the fault has turned out to be another than the last message said, and so has the instruction; or a setting has helped; or the danger is over
 )
 
 var reasonNames = []string{New: "new", Worse: "worse", NewCause: "cause", Repeat: "repeat", Over: "over", Eased: "eased", Update: "update"}

@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
-// A cut has three messages: the warning, the result once this side has settled, and the end.
+// A cut has four messages: the warning, the result once this side has settled, the all-clear, and the end.
 
 // said is what this node's last message about an incident has told of a cut.
 type said struct {
@@ -42,6 +42,10 @@ func isNewsTo(i *checker.Incident, node uint32) bool {
 func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s Input) bool {
 	e, at := l.Sent[name], i.Result.At
 	if at.IsZero() || s.Report.Outcome == nil && !summarized(s.Report, i) {
+		return false
+	}
+
+	if len(i.Alarm.Starts) > 1 && at.Before(i.Alarm.Since()) { // It is the result of the last time.
 		return false
 	}
 

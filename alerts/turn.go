@@ -29,6 +29,11 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 	if now.Sub(l.began) < listenFor || m.Status == Resolved && now.Sub(m.since) < endAfter {
 		return false
 	}
+	waited := now.Sub(m.since)
+	if m.Status == Resolved { // The first in turn has waited, too.
+		waited -= endAfter
+	}
+
 	ownFailing := l.failing || withoutPmxcfs(s.Report, l.node) || s.Report.Clustered() && !s.Report.Corosync.Fresh
 	ahead, aheadAndDue, trying := 0, 0, false
 	for k := range s.Peers {
@@ -61,7 +66,7 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 		return false
 	case ahead == 0:
 		return true
-	case now.Sub(m.since) < time.Duration(max(aheadAndDue, 1))*stepIn:
+	case waited < time.Duration(max(aheadAndDue, 1))*stepIn:
 		return false
 	case m.claimed.IsZero():
 		m.claimed = now

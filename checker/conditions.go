@@ -61,6 +61,10 @@ func pastFault(f *facts, i *Incident) units.Text {
 		return units.Text{}
 	}
 
+	if slices.ContainsFunc(i.Place.Side, func(node uint32) bool { return f.node(node) == nil }) { // Only the last words have its name.
+		return i.Fault.Past
+	}
+
 	lasted, nodes := units.Rough(i.Warned.Sub(i.Since)), listed(f.refs(i.Place.Side))
 
 	switch i.Kind {

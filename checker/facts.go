@@ -63,6 +63,9 @@ type facts struct {
 	// repair follows the end of a cut.
 	repair repairState
 
+	// shutdown says whether a loss of quorum counts as a fault. Until readShutdown has run, it is that of the last Step.
+	shutdown shutdownState
+
 	// fate is what became of this node's side when it last settled.
 	fate fateState
 

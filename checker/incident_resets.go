@@ -135,6 +135,7 @@ func (tell narrator) resetEffects(i *Incident, ofNode bool) []incident.Effect {
 				running.add(incident.EffectCountdown, units.TextOf(n.Countdown()))
 				running.add(incident.EffectGuests, guestsGo(r.Guests))
 			}
+		case r.Since.Before(i.Returned) && lasts(tell.facts, i): // It belongs to the last time.
 		case r.WentDown():
 			ended.add(incident.EffectReset, units.TextOf(r.Outcome()))
 			down = append(down, r)

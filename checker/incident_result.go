@@ -56,7 +56,7 @@ func dividingIncident(f *facts, open []Incident) (found *Incident) {
 		if i.Traits().Condition || !lasts(f, i) || !divides(f, i) {
 			continue
 		}
-		if found == nil || cmp.Or(cmp.Compare(relevanceOf(f, i), relevanceOf(f, found)), i.Since.Compare(found.Since)) > 0 {
+		if found == nil || cmp.Or(cmp.Compare(relevanceOf(f, i), relevanceOf(f, found)), i.Began().Compare(found.Began())) > 0 {
 			found = i
 		}
 	}
@@ -222,6 +222,8 @@ func costOf(f *facts, i *Incident) []units.Text {
 		first = units.Textf("quorum was forced for %s: if the other side ran, guests may have run twice", forced)
 	case len(r.Stopped) == 0, i.Cause.Own(): // The fault of a node itself says more than its missing quorum.
 		return nil
+	case wereOff(i):
+		return []units.Text{units.Textf("%s %s down for %s", who, who.verb("was", "were"), stopped)}
 	default:
 		first = units.Textf("%s%s had no quorum for %s", who, probably(r.Presumed), stopped)
 	}
@@ -231,6 +233,19 @@ func costOf(f *facts, i *Incident) []units.Text {
 	}
 
 	return []units.Text{first}
+}
+
+// wereOff reports whether all nodes that an incident has stopped went down by themselves, before their watchdogs ran out.
+func wereOff(i *Incident) bool {
+	for _, r := range i.Resets {
+		if r.State != incident.ResetOff {
+			return false
+		}
+	}
+
+	return !slices.ContainsFunc(i.Result.Stopped, func(n NodeRef) bool {
+		return !slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return r.Node == n.ID })
+	})
 }
 
 // resetCostOf says which nodes were reset. It is empty if the state of HA is unknown.

@@ -113,6 +113,7 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 // the same. It blames neither them nor the network.
 func silenceFault(f *facts, i *Incident, where incident.Target) (fault incident.Fault, ok bool) {
 	divided := divides(f, i) && f.split.Transitive || !lasts(f, i) && i.Result.Fate != "" && i.Result.Fate != incident.FateUnsettled
+	divided = divided || f.split == nil && allUnseen(f, where.Nodes)
 	if !divided || i.Cause != incident.Cut || where.Link != incident.AllLinks || len(where.Across) == 0 {
 		return fault, false
 	}
@@ -138,6 +139,14 @@ func silenceFault(f *facts, i *Incident, where incident.Target) (fault incident.
 	}
 
 	return fault, true
+}
+
+// allUnseen reports whether none of these nodes has been a member since this one started: they may still be off.
+func allUnseen(f *facts, nodes []NodeRef) bool {
+	return !slices.ContainsFunc(nodes, func(n NodeRef) bool {
+		p := f.peer(n.ID)
+		return p == nil || p.state.seenMember
+	})
 }
 
 // nodeFault describes a fault of a node itself, or one that nothing explains.
@@ -174,7 +183,7 @@ func nodeFault(f *facts, i *Incident) incident.Fault {
 // last link.
 func (tell narrator) outcomeAcross(i *Incident) units.Text {
 	newer := slices.ContainsFunc(tell.open, func(o Incident) bool {
-		return o.Since.After(i.Since) && (i.Place.Inside || slices.Equal(o.Place.Side, i.Place.Side))
+		return o.Began().After(i.Began()) && (i.Place.Inside || slices.Equal(o.Place.Side, i.Place.Side))
 	})
 	if newer || len(i.Place.Side) == 0 {
 		return units.Text{}
@@ -187,7 +196,7 @@ func (tell narrator) outcomeAcross(i *Incident) units.Text {
 
 // divides reports whether the incident lies between this node and another side, or between members that cannot agree on a ring.
 func divides(f *facts, i *Incident) bool {
-	if f.split == nil {
+	if f.split == nil || i.Resting() {
 		return false
 	}
 

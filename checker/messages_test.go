@@ -77,7 +77,7 @@ func wantMessages(t *testing.T, got []alerts.Notification, want ...string) {
 		if k >= len(want) || !regexp.MustCompile(want[k]).MatchString(text) || n.Key != got[0].Key {
 			t.Errorf("message %d, about %s: %s", k+1, n.Key, text)
 		}
-		if n.Status == alerts.Resolved {
+		if n.Status == alerts.Resolved || n.Clear() {
 			continue
 		}
 
@@ -102,6 +102,7 @@ func TestMessagesOfSurvivor(t *testing.T) {
 	wantMessages(t, got,
 		`^new .* Site a lost contact with site b. Site a will (probably )?keep quorum \| check the power of b1 and b2`,
 		`^repeat .* Site b is down or cut off. Site a keeps running \| .*Do not stop any node on this side$`,
+		`^update .recovering.* The cluster is whole again. All nodes have quorum \| nothing needs repair`,
 		`^over .* Site b probably had no quorum for 2\d s \| $`)
 }
 
@@ -128,5 +129,6 @@ func TestMessagesOfForcedQuorum(t *testing.T) {
 		`^new .* a1 lost contact with a2, a3, b1 and b2. a1 will (probably )?lose quorum in \d s \| .*Do not run .pvecm expected`,
 		`^repeat .* a1 has no quorum. a2, a3, b1 and b2 probably keep running \| repair the network of a1. Do not run .pvecm expected`,
 		`^worse .* a1 was forced to have quorum. Guests may run twice unless .* \| unless you know that a2, a3, b1 and b2 are off, switch a1 off now`,
+		`^update .recovering.* The cluster is whole again`,
 		`^over .* Quorum was forced for 2\d s: if the other side ran, guests may have run twice`)
 }

@@ -29,6 +29,7 @@ func read(prev *State, in *Input) (*facts, State) {
 	f.ring = readRing(f, &prev.ring)
 	next.ring = f.ring.ringState
 
+	f.shutdown = prev.shutdown
 	f.paths, next.Paths = readPaths(f, prev.Paths)
 	f.peers, next.Peers = readPeers(f, prev.Peers)
 	next.Changes = readRoutes(f, prev.Changes)
@@ -59,6 +60,9 @@ func read(prev *State, in *Input) (*facts, State) {
 	f.watchdogs, next.HA = readWatchdogs(f, &prev.HA)
 	next.HA.Resets = readResets(f, &prev.HA, &prev.Incidents)
 	f.resets = next.HA.Resets
+
+	next.shutdown = readShutdown(f, prev.shutdown, prev.Incidents.Open)
+	f.shutdown = next.shutdown
 
 	next.drops = readDrops(f, prev.drops)
 	f.drops = next.drops

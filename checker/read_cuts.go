@@ -36,7 +36,7 @@ type cutState struct {
 
 // Nodes send their probes at different phases of the interval. So a cut begins when its first peer has been silent for
 // cutAfter intervals, and includes all peers that have been silent for settleFirst intervals by then. A later peer
-// joins it after settleLater intervals.
+// joins it after settleLater intervals or, if it fell silent at another moment, after a quarter of the token.
 const (
 	cutAfter    = 5
 	settleFirst = 3
@@ -86,7 +86,7 @@ func (all cuts) assign(f *facts) (newcomers []*peer) {
 		was := p.state.InCut
 		joinable := all.joinable(p)
 
-		p.state.InCut = p.belongsToCut(f, joinable != nil)
+		p.state.InCut = p.belongsToCut(f, joinable)
 		if !p.cutOffNow() {
 			continue
 		}
@@ -106,10 +106,13 @@ func (all cuts) assign(f *facts) (newcomers []*peer) {
 }
 
 // belongsToCut returns the next value of InCut.
-func (p *peer) belongsToCut(f *facts, joins bool) bool {
+func (p *peer) belongsToCut(f *facts, joins *cut) bool {
 	settling := settleFirst * p.interval
-	if joins {
+	if joins != nil {
 		settling = settleLater * p.interval
+	}
+	if joins != nil && p.since.Sub(joins.state.Since) > sameMoment*p.interval { // It may only have stalled.
+		settling = max(settling, f.token/4)
 	}
 
 	if !p.state.InCut && p.out && f.usualGap(f.allLinksTo(p), p.gap) {

@@ -33,6 +33,7 @@ type daemonState struct {
 	since     time.Time // When the present state was first seen. It is zero if none was ever known.
 	running   bool
 	runningAt time.Time // When it was first seen running.
+	seenStart bool      // This agent has seen it start.
 	aloneAt   time.Time // When the node was last in no cluster.
 	restarted time.Time // When a restart was last noticed.
 
@@ -143,6 +144,7 @@ func (m *daemonState) followRun(f *facts) {
 	counterReset := m.lostKnown && s.SRP.Known && s.SRP.OperationalTokenLost < m.lost
 	if running && (!m.running || counterReset) {
 		m.runningAt = f.now
+		m.seenStart = seen
 		if seen && (m.wasQuorate || m.lostKnown) {
 			m.restarted = f.now
 		}

@@ -246,7 +246,21 @@ func (m *haState) fence(f *facts, in *proxmox.FenceInput) proxmox.Fence {
 	if fence.Counting == Yes && in.Node != f.ownName && m.wentDown(in) {
 		return proxmox.Fence{Node: in.Node, Armed: No, Counting: No, Why: "it has gone down since its LRM last wrote"}
 	}
+	if fence.Counting == Yes && m.mayStillBeOff(f, in) {
+		const why = "it has not been seen since this node started, so it may still be off"
+
+		return proxmox.Fence{Node: in.Node, Armed: fence.Armed, Counting: Unknown, Why: why}
+	}
 	return fence
+}
+
+// mayStillBeOff reports whether all that is known of a peer is older than the boot of this node, as after a loss of
+// power of the whole cluster.
+func (m *haState) mayStillBeOff(f *facts, in *proxmox.FenceInput) bool {
+	p := f.peerNamed(in.Node)
+	unseen := p != nil && !p.state.seenMember && p.view == nil
+
+	return unseen && lastWrite(in).Before(m.own.booted.at) && m.recordedCause(in.Node) == ""
 }
 
 // awaitsRenewal reports whether a node's countdown has begun, and its LRM has written nothing since.

@@ -28,6 +28,8 @@ func (p *peer) followMembership(f *facts) {
 	m := p.state
 	p.followSilence(f)
 
+	p.followOutside(f)
+
 	// A Corosync that has just started is alone, although nobody has left.
 	if f.daemon.restarted.Equal(f.now) && m.Member == Yes {
 		m.Member = Unknown
@@ -51,8 +53,22 @@ func (p *peer) followMembership(f *facts) {
 	if p.member == Yes {
 		m.OutMember = Yes
 		m.seenMember = true
+		m.added = false
 	}
 	m.Member = p.member
+}
+
+// followOutside records since when the peer's Corosync has run outside of this ring, and whether both have run all the time.
+func (p *peer) followOutside(f *facts) {
+	m := p.state
+	runs := f.current(p.view) && p.view.Corosync
+
+	m.ranOn = p.member == Yes || m.ranOn && runs && !f.daemon.notRunning()
+	if p.member == No && runs {
+		m.outsideSince = cmp.Or(m.outsideSince, f.now)
+	} else {
+		m.outsideSince = time.Time{}
+	}
 }
 
 // followSilence records whether the peer was a member when it became silent. A stored membership stands in only until
@@ -77,7 +93,7 @@ func (p *peer) followDeparture(f *facts) departure {
 	hasLog := !s.LogSince.IsZero()
 
 	switch {
-	case p.member == Yes:
+	case p.member == Yes, m.added:
 		return notLeft
 	case logged >= 0 && s.Departures[logged].Failed:
 		return leftByLoss
@@ -121,7 +137,7 @@ func (p *peer) wasLostEarlier(f *facts) bool {
 	// The verdict is departed if an earlier run had answers.
 	unheard := p.verdict == neverHeard || p.verdict == departed
 	unreached := unheard && p.member == No && p.knet == KnetDisconnected
-	costsQuorum := p.state.Left == notLeft && f.daemon.noQuorum
+	costsQuorum := p.state.Left == notLeft && f.daemon.noQuorum && !f.shutdown.faultAt.IsZero()
 
 	return unreached && f.ago(f.started) >= confirmFor && (p.lost() || costsQuorum)
 }

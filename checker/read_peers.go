@@ -62,6 +62,16 @@ type peerState struct {
 	Left       departure
 	inferred   departure // How it seemed to leave. This is used if the log does not tell.
 
+	// outsideSince is since when its agent has said that its Corosync runs, although it is no member.
+	outsideSince time.Time
+
+	// added says that it was added to corosync.conf while this agent ran, and has not been a member since. What the log
+	// says about its id is then about a node that was removed.
+	added bool
+
+	// ranOn says that neither its Corosync nor this node's has stopped since it was a member.
+	ranOn bool
+
 	sequence uint32 // The number of its newest bulletin.
 	viewAt   time.Time
 
@@ -87,7 +97,7 @@ func readPeers(f *facts, prev []peerState) ([]*peer, []peerState) {
 	states := make([]peerState, 0, len(f.nodes))
 	peers := make([]*peer, 0, len(f.nodes))
 
-	paths := f.paths
+	paths, hadPeers := f.paths, len(prev) > 0
 	for i := range f.nodes {
 		node := &f.nodes[i]
 		if node.ID == f.in.Cluster.Local {
@@ -100,7 +110,7 @@ func readPeers(f *facts, prev []peerState) ([]*peer, []peerState) {
 		if len(prev) > 0 && prev[0].Node == node.ID {
 			states = append(states, prev[0])
 		} else {
-			states = append(states, peerState{Node: node.ID})
+			states = append(states, peerState{Node: node.ID, added: hadPeers && f.daemon.seenBefore})
 		}
 
 		all = append(all, peer{node: node, state: &states[len(states)-1]})

@@ -95,7 +95,7 @@ func cutEnded(f *facts, i *Incident) bool {
 		return false
 	}
 
-	endedWithSplit := i.Place.Link == incident.AllLinks && i.Since.Before(f.repair.at) && networkBack(f)
+	endedWithSplit := i.Place.Link == incident.AllLinks && i.Began().Before(f.repair.at) && networkBack(f)
 
 	return endedWithSplit || pathsAnswer(f, i.Place)
 }

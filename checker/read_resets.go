@@ -42,7 +42,8 @@ const (
 func readResets(f *facts, prev *haState, incidents *incident.State) []resetState {
 	var all []resetState
 	for _, r := range prev.Resets {
-		if r.Running() || incidents.Holds(&r.Reset) {
+		removed := len(f.nodes) > 0 && f.node(r.Node) == nil
+		if !removed && (r.Running() || incidents.Holds(&r.Reset)) {
 			followReset(f, &r)
 			all = append(all, r)
 		}

@@ -105,7 +105,7 @@ func (m *ringState) followToken(f *facts) {
 
 // followPeers notices that peers are in a newer ring while this node is still forming one.
 func (m *ringState) followPeers(f *facts) {
-	ahead := func(v *PeerView) bool { return f.current(v) && m.olderThan(v) }
+	ahead := func(v *PeerView) bool { return f.current(v) && m.olderThan(v) && !countsThisNode(f, v) }
 
 	switch {
 	case m.lostSince.IsZero() || !slices.ContainsFunc(f.views, ahead):
@@ -113,6 +113,19 @@ func (m *ringState) followPeers(f *facts) {
 	case m.behind.IsZero():
 		m.behind = f.now
 	}
+}
+
+// countsThisNode reports whether the ring in a bulletin has more members than its author reaches besides this node. Then
+// this node is in that ring, and its agent has yet to read that.
+func countsThisNode(f *facts, v *PeerView) bool {
+	others := 0
+	for _, p := range f.nodes {
+		if p.ID != f.local.ID && !v.toward(p.ID).lost {
+			others++
+		}
+	}
+
+	return v.Members > others
 }
 
 // olderThan reports whether a bulletin shows a ring that was formed after this one.

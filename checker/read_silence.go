@@ -168,11 +168,13 @@ func (p *peer) knetConfirms(f *facts, since time.Time) bool {
 	return p.knet == KnetDisconnected && !f.daemon.linksAt.Before(since)
 }
 
-// tokenConfirms reports whether the token was late or lost soon after the peer became silent.
+// tokenConfirms reports whether the token was late or lost soon after the peer became silent. A silence that has only
+// just begun has not made it late: that is a short stall of the peer during another fault.
 func (p *peer) tokenConfirms(f *facts) bool {
-	late := f.daemon.evidence
+	after := f.daemon.evidence.Sub(p.since)
+	confirmed := p.state.verdict == cutOff
 
-	return late.After(p.since) && (late.Sub(p.since) < 3*f.token || p.state.verdict == cutOff)
+	return after > 0 && (confirmed || after < 3*f.token && p.gap >= f.token/4)
 }
 
 // othersConfirm reports whether the knet of another node has no link to the peer either, according to a bulletin that

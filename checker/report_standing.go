@@ -140,7 +140,7 @@ func (s *symptoms) forPresentFault(asked incident.Instruction) incident.Instruct
 	switch {
 	case urgency.Pressing(asked):
 		return asked
-	case lacksQuorum(s.facts):
+	case lacksQuorum(s.facts) && !s.joins():
 		return incident.Instruction{Action: incident.ActionRestoreQuorum, Target: nodesTarget(s.ref(s.local.ID))}
 	}
 

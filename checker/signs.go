@@ -32,15 +32,25 @@ func stepIncidents(f *facts, prev *incident.State, drafts []Finding) incident.St
 	tell := narrator{f, next.Open}
 	for k := range next.Open {
 		i := &next.Open[k]
+		if !i.Removed.IsZero() {
+			describe(i, tell.withResets(i, removedAccount(f, i)))
+			instruct(i, incident.Instruction{Action: incident.ActionNone})
+			continue
+		}
+
 		shareFate(f, i)
 		followQueue(f, i)
 
 		countProbes(f, i)
 		where := pathsTarget(f, i)
+		if ofOtherFault := f.split != nil && !lasts(f, i); ofOtherFault && i.Fault.Where.Kind != "" {
+			where = i.Fault.Where // The present cut says nothing about where this fault was.
+		}
 		describe(i, tell.withResets(i, tell.account(i, where)))
 		instruct(i, cautious(f, withCure(f, i, tell.instruction(i, where))))
 		noteOtherSide(f, i, next.Open)
 		i.Result.Cost = costOf(f, i)
+		i.Alarm.Summary = allClear(f, i)
 		i.Muted, i.MutedBy = whyMuted(f, i)
 		if i.Split.IsZero() && len(i.Lost) > 0 && divides(f, i) && f.split.Happened {
 			i.Split = f.split.Since
@@ -57,6 +67,9 @@ func evidence(f *facts, drafts []Finding) incident.Evidence {
 		Local:   f.local.ID,
 		Links:   len(f.in.Cluster.Links),
 		Quorate: f.daemon.quorate(),
+		Settled: ringSettled(f),
+
+		Unjoined: f.daemon.notRunning(),
 
 		Signs:      signs(f, drafts),
 		Costs:      costs(f),
@@ -69,6 +82,7 @@ func evidence(f *facts, drafts []Finding) incident.Evidence {
 		Pair:    f.pair,
 		Carried: func(p incident.Path) time.Time { return carried(f, p) },
 		Absent:  func(node uint32) bool { return absent(f, node) },
+		Divides: func(i *Incident) bool { return divides(f, i) },
 		Danger:  func(i *Incident, open []Incident) string { return danger(f, i, open) },
 		Site: func(node uint32) string {
 			if n := f.node(node); n != nil {
@@ -237,8 +251,8 @@ func costs(f *facts) []incident.Cost {
 			out = append(out, incident.Cost{At: f.now, Node: p.node.ID})
 		}
 	}
-	if f.daemon.quorumLost {
-		out = append(out, incident.Cost{At: f.now, Quorum: true})
+	if f.shutdown.faultAt.Equal(f.now) {
+		out = append(out, incident.Cost{At: f.shutdown.lostAt, Quorum: true})
 	}
 	if f.ring.unsettled {
 		out = append(out, incident.Cost{At: f.now, Unsettled: true})

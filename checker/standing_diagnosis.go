@@ -79,6 +79,8 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisUnsettled
 	case s.unsafe == GroundReset:
 		return DiagnosisCountdown
+	case s.joins():
+		return DiagnosisChanging
 	case s.inquorate():
 		return DiagnosisNoQuorum
 	case s.unsafe == GroundForming:

@@ -182,11 +182,28 @@ func resettingNodes(f *facts) (nodes []NodeRef) {
 }
 
 // expelled reports whether a peer is outside of the membership although it has not left it cleanly: it was lost, or its
-// Corosync runs.
+// Corosync has run for long enough to join.
 func expelled(f *facts, p *peer) bool {
-	runs := f.current(p.view) && p.view.Corosync && p.view.At.After(p.state.leftAt.Add(viewFresh))
+	wait := joinWithin
+	if p.state.ranOn {
+		wait = viewFresh
+	}
 
-	return p.member == No && (p.lost() || runs)
+	return p.member == No && (p.lost() || f.ago(p.state.outsideSince) > wait)
+}
+
+// joinWithin is how long a Corosync that has started may take to join the others.
+const joinWithin = 15 * time.Second
+
+// joins reports whether this node lacks quorum only because its Corosync has just started, and has yet to join a ring that has it.
+func (s *symptoms) joins() bool {
+	f := s.facts
+	starting := s.unsafe == GroundNoQuorum && s.inquorate() && !f.daemon.noQuorum && f.within(f.daemon.runningAt, joinWithin)
+
+	unheard := f.ago(f.started) < 2*bulletinLag
+	othersRun := slices.ContainsFunc(f.views, func(v *PeerView) bool { return f.current(v) && v.Quorate })
+
+	return starting && (othersRun || unheard && f.daemon.seenStart)
 }
 
 // memberWithoutQuorum reports whether a member of this ring says that it has no quorum. That happens if it lacks the

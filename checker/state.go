@@ -24,6 +24,7 @@ type State struct {
 	fate      fateState
 	line      lineState
 	repair    repairState
+	shutdown  shutdownState
 	Cuts      []*cutState       // The present cuts, oldest first.
 	NoSpare   time.Time         // Since when the cluster has lacked a spare vote that it should have.
 	LastCut   int               // The number of the newest cut.

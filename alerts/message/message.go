@@ -49,12 +49,15 @@ func New(n alerts.Notification, full bool) Message {
 	i = legacy.Incident(i, outcome)
 	m := Message{Subject: subject(n, &i), Runbook: runbook(n), Page: page(n, full)}
 
-	if n.Status == alerts.Resolved {
+	switch {
+	case n.Status == alerts.Resolved:
 		m.ended(n, &i)
 		if full {
 			m.resetGuests(&i)
 		}
-	} else {
+	case n.Clear():
+		m.cleared(n, &i)
+	default:
 		m.open(n, &i, full)
 	}
 	m.reporter(n)
@@ -79,6 +82,8 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 	summarized := summaryOf(n, i) != nil
 
 	switch {
+	case summarized && n.Flaps():
+		m.add("Now", "%s", story.Subject(r, r.Standing.Summary))
 	case summarized: // The subject has the effect.
 	case r.Standing != nil && len(r.Standing.Summary) > 0: // This is a second fault, and the reader may see no other message.
 		m.add("Now", "%s", story.Subject(r, r.Standing.Summary))
@@ -113,7 +118,7 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 	if !summarized || r.Outcome == nil || decided(r.Outcome) { // Until then Corosync counts the votes that it is losing.
 		m.votes(r)
 	}
-	m.add("Since", "%s, for %s", clock(n.Since, n.At), units.Time(n.At.Sub(n.Since)))
+	m.since(n, i)
 }
 
 // decided reports whether Corosync has decided about the side of the reporting node.
@@ -161,6 +166,9 @@ func (m *Message) ended(n alerts.Notification, i *checker.Incident) {
 		m.add("Fault", "%s", i.Fault.Past)
 	}
 	m.add("Lasted", "%s, from %s to %s", units.Time(end.Sub(n.Since)), clock(n.Since, n.At), clock(end, n.At))
+	if !i.Returned.IsZero() {
+		m.add("Again", "it went and came back in that time, last at %s", clock(i.Returned, n.At))
+	}
 	m.add("Result", "%s", effects(i))
 	m.add("Evidence", "%s", i.Reason)
 	if n.Late() {
@@ -195,6 +203,12 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 		}
 		return cmp.Or(i.Fault.Past.String(), i.Fault.Text.String())
 	}
+	if n.Clear() && n.Report != nil {
+		return story.Subject(n.Report, i.Alarm.Summary)
+	}
+	if n.Flaps() {
+		return "comes and goes: " + i.Fault.Text.String()
+	}
 	if summary := summaryOf(n, i); summary != nil {
 		return story.Subject(n.Report, summary)
 	}
@@ -208,6 +222,9 @@ func subject(n alerts.Notification, i *checker.Incident) string {
 	state := n.Severity.String()
 	if n.Status == alerts.Resolved {
 		state = "over"
+	}
+	if n.Clear() {
+		state = "recovering"
 	}
 	cluster := ""
 	if n.Report != nil {

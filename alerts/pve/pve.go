@@ -153,7 +153,7 @@ func (n *Notifier) call(ctx context.Context, body []byte, a *output) error {
 // the same matchers accept it.
 func severity(n alerts.Notification) string {
 	s := n.Severity
-	if n.Status == alerts.Resolved {
+	if n.Status == alerts.Resolved || n.Clear() {
 		s = n.Worst
 	}
 	switch s {

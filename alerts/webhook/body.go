@@ -15,7 +15,7 @@ type Body struct {
 	Version  int               `json:"version"`
 	Key      string            `json:"key"`    // of the incident, the same from its start to its end
 	Status   alerts.Status     `json:"status"` // firing or resolved
-	Reason   alerts.Reason     `json:"reason"` // new, worse, cause, repeat, eased or over
+	Reason   alerts.Reason     `json:"reason"` // new, worse, cause, repeat, eased, update or over
 	Severity checker.Severity  `json:"severity"`
 	Worst    checker.Severity  `json:"worst"` // the highest severity that the incident has had
 	Cause    checker.Cause     `json:"cause"`
@@ -40,6 +40,9 @@ type Body struct {
 
 	// Result is what a cut has come to on this side, in the message that first tells it.
 	Result incident.Fate `json:"result,omitempty"`
+
+	// Clear says that the danger is over. The incident stays open, with its severity, for the calm period.
+	Clear bool `json:"clear,omitempty"`
 
 	Code       string            `json:"code"`        // of the finding that explains the incident
 	Advice     string            `json:"advice"`      // what to do about that finding
@@ -82,7 +85,7 @@ func NewBody(n alerts.Notification, full bool) Body {
 	b := Body{
 		Version: BodyVersion, Key: n.Key, Status: n.Status, Reason: n.Reason, Severity: n.Severity, Worst: n.Worst,
 		Cause: n.Incident.Cause, Title: n.Incident.Title.String(), Subject: m.Subject, Text: m.Text(), Runbook: m.Runbook,
-		Page: m.Page, Kind: n.Incident.Traits().Kind,
+		Page: m.Page, Kind: n.Incident.Traits().Kind, Clear: n.Clear(),
 		Since: n.Since.UTC(), At: n.At.UTC(), Timeline: n.Incident.Timeline, Findings: []checker.Finding{},
 	}
 	if n.Result {

@@ -10,6 +10,10 @@ import (
 
 // page sends the events for one notification to PagerDuty, which only notifies people of an alert that is new.
 func (n *Notifier) page(ctx context.Context, note alerts.Notification) (alerts.Receipt, error) {
+	if note.Clear() { // It would page anew if somebody has resolved the alert after the repair.
+		return alerts.Receipt{Open: true}, nil
+	}
+
 	// A trigger for an alert that somebody has acknowledged notifies nobody, so that alert has to end first.
 	critical := note.Severity == checker.Critical || note.Late()
 	replaces := note.Previous != checker.OK && (note.Reason == alerts.New || note.Late())

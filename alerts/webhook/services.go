@@ -67,7 +67,7 @@ type object = map[string]any
 // level selects a value for a critical incident, for any other open one, or for one that has ended.
 func level[T any](n alerts.Notification, critical, other, over T) T {
 	switch {
-	case n.Status == alerts.Resolved:
+	case n.Status == alerts.Resolved, n.Clear():
 		return over
 	case n.Severity == checker.Critical:
 		return critical
@@ -75,8 +75,8 @@ func level[T any](n alerts.Notification, critical, other, over T) T {
 	return other
 }
 
-// confirms reports whether a message is the result of a cut, and no worse than its warning. That has rung already.
-func confirms(n alerts.Notification) bool { return n.Result && n.Reason == alerts.Repeat }
+// confirms reports whether a message is the result of a cut, and no worse than its warning, or its all-clear. That has rung already.
+func confirms(n alerts.Notification) bool { return n.Result && n.Reason == alerts.Repeat || n.Clear() }
 
 // priority is like level, but gives a result that confirms its warning the value of an incident that has ended.
 func priority(n alerts.Notification, critical, other, over int) int {

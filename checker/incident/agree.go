@@ -26,8 +26,13 @@ func (s *State) agree(e *Evidence) {
 	rivals := map[string][]Place{} // by the key of the incident here
 
 	for _, t := range e.Peers {
+		if e.removed(t.Named) {
+			continue
+		}
+
 		key := t.Named.Key()
 		if i := s.Open.find(key); i != nil {
+			i.wakeWith(e, t)
 			i.learn(e, t)
 			if t.Named.Inside && !i.Named.Inside {
 				s.move(e, i, t.Named)
@@ -37,7 +42,7 @@ func (s *State) agree(e *Evidence) {
 
 		disputed := false
 		for k := range s.Open {
-			if i := &s.Open[k]; i.mayBe(e, t) {
+			if i := &s.Open[k]; !i.resting && i.mayBe(e, t) {
 				disputed = true
 				rivals[i.Key] = append(rivals[i.Key], t.Named)
 				if i.Named.contains(t.Named) {
@@ -62,7 +67,7 @@ func (t PeerIncident) own() bool { return t.Cause.Own() && slices.Equal(t.Named.
 
 // learn adds what a peer knows about the same incident.
 func (i *Incident) learn(e *Evidence, t PeerIncident) {
-	if t.own() {
+	if t.own() && t.Warned.After(i.Returned.Add(-timeError)) { // Until it sees the return, the node tells of the last fault.
 		i.Evidence[t.Cause] = max(i.Evidence[t.Cause], 1)
 	}
 

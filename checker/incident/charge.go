@@ -103,7 +103,9 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 	default:
 		i.TokenLosses++
 		i.note(c.At, EventTokenLost, "Corosync lost the token")
-		s.Tokens = append(s.Tokens, c.At)
+		if len(i.Evidence) == 0 {
+			s.Tokens = append(s.Tokens, c.At)
+		}
 		s.Tokens = slices.DeleteFunc(s.Tokens, func(t time.Time) bool { return e.Now.Sub(t) > lossesIn })
 
 		// A fault that has cost one token will cost the next. Only a single loss without any known fault can wait,
@@ -132,10 +134,10 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	var worst *Incident
 	for k := range s.Open {
 		i := &s.Open[k]
-		if e.Now.Sub(i.Warned) > activeFor+costWaits {
+		if e.Now.Sub(i.Warned) > activeFor+costWaits || i.resting && !i.flickers() {
 			continue
 		}
-		if worst == nil || cmp.Or(cmp.Compare(rank(i), rank(worst)), i.Since.Compare(worst.Since)) > 0 {
+		if worst == nil || cmp.Or(cmp.Compare(rank(i), rank(worst)), i.Began().Compare(worst.Began())) > 0 {
 			worst = i
 		}
 	}

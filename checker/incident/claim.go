@@ -40,6 +40,9 @@ const (
 
 // claim returns the right of the incident to one path of a fault.
 func (i *Incident) claim(e *Evidence, f fault, p Path) claim {
+	if i.ignores(f) {
+		return noClaim
+	}
 	if !i.Place.crosses(p) {
 		if i.Place.Has(p.A) && i.Place.onLink(p.Link) && f.kind == unlinked {
 			return claimInner

@@ -30,6 +30,9 @@ const (
 	EventDanger     EventKind = "danger"     // it is paged before it has cost anything
 	EventTolerated  EventKind = "tolerated"  // Corosync now tolerates its line
 	EventUnmeasured EventKind = "unmeasured" // the agent did not run
+	EventClear      EventKind = "clear"      // its danger is over
+	EventReturned   EventKind = "returned"   // its fault has come back in the calm period
+	EventRemoved    EventKind = "removed"    // its nodes or its link have left corosync.conf
 )
 
 // The kinds of events that are about the cluster.

@@ -18,6 +18,7 @@ type Evidence struct {
 	LinkNumbers []int // ascending; nil: the links are numbered from 0 without a gap
 
 	Quorate bool // this node is known to have quorum
+	Settled bool // all members of its ring have, and none is about to leave it
 
 	Name    func(node uint32) string
 	Site    func(node uint32) string    // "": unknown
@@ -29,6 +30,12 @@ type Evidence struct {
 	// Carried returns when a path was last known to carry packets both ways, or zero if it never was. If Carried is
 	// nil, a path without a Sign carries them when its Pair does.
 	Carried func(Path) time.Time
+
+	// Divides reports whether an incident divides the cluster, or is about to. If it is nil, no incident has an Alarm.
+	Divides func(i *Incident) bool
+
+	// Unjoined says that this node's Corosync does not run, so that no node is a member.
+	Unjoined bool
 
 	// Danger returns why one of the open incidents is critical before it has cost anything, or "". It may be nil.
 	Danger func(i *Incident, open []Incident) string

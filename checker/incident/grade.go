@@ -13,6 +13,8 @@ func (s *State) grade(e *Evidence) {
 	var open []Incident
 	for _, i := range s.Open {
 		i.consequences(e)
+		i.noteRemoval(e)
+		i.followAlarm(e)
 		i.judgeCause(e.Now, s.silence(&i))
 
 		i.Calm = max(i.Calm, min(max(2*i.Quiet, i.Bad/10), units.Seconds(mostCalm)))
@@ -45,7 +47,8 @@ func (i *Incident) judgeCause(now time.Time, silence time.Duration) {
 	if cause == i.Cause {
 		return
 	}
-	if i.Cause != Unknown {
+	asBefore := i.before != nil && cause == i.before.cause && now.Sub(i.Returned) < ownWithin
+	if i.Cause != Unknown && !asBefore {
 		i.note(now, EventCause, "the cause is now "+cause.String())
 	}
 	i.Cause = cause
@@ -56,6 +59,7 @@ func (i *Incident) judgeCause(now time.Time, silence time.Duration) {
 func (i *Incident) judgeSeverity(now time.Time) {
 	severity := OK
 	switch calm := i.Calm.Duration(); {
+	case !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor: // By now its words tell the removal.
 	case !i.Paged.IsZero() && now.Sub(i.Paged) < calm:
 		severity = Critical
 	case now.Sub(i.Warned) < calm:
@@ -79,10 +83,13 @@ func (i *Incident) end(now time.Time, past []Incident) []Incident {
 // consequences updates what the incident has cost and what it is expected to cost. Lasting and expected losses keep it critical.
 func (i *Incident) consequences(e *Evidence) {
 	i.Lost = slices.DeleteFunc(slices.Clone(i.Lost), func(node uint32) bool {
-		if e.Absent(node) {
+		switch {
+		case !e.configured(node), e.Unjoined:
+		case e.Absent(node):
 			return false
+		default:
+			i.note(e.Now, EventMemberBack, e.Name(node)+" is a member again")
 		}
-		i.note(e.Now, EventMemberBack, e.Name(node)+" is a member again")
 		return true
 	})
 	if i.NoQuorum && e.Quorate {

@@ -26,6 +26,14 @@ func (s *State) hostIncident(e *Evidence, x Sign) *Incident {
 		if !slices.Equal(i.Place.Side, place.Side) || place.Link != AllLinks && i.Place.Link != AllLinks && i.Place.Link != place.Link {
 			continue
 		}
+		if i.resting && i.Cause != x.Cause {
+			// A stall, which any busy host has, does not take over the alert of another fault.
+			place.Host = place.Host || x.Cause == Stall && i.Worst == Critical
+			continue
+		}
+		if i.resting && x.Severity >= Warning {
+			return s.begin(e, i.Named, x.Cause, e.Now.Add(-x.Gap))
+		}
 		if i.Place.Host || i.Cause.Own() {
 			return i
 		}
@@ -46,6 +54,6 @@ func (s *State) hostIncident(e *Evidence, x Sign) *Incident {
 // dueTo reports whether a problem of a node itself explains the bad paths of an incident at that node.
 func (i *Incident) dueTo(now time.Time, x Sign) bool {
 	silence := i.Cause <= Cut || i.beganWith(now.Add(-x.Gap), false)
-	longEnough := 2*x.Gap >= i.WorstGap.Duration()
-	return silence && longEnough && now.Sub(i.Since) < ownWithin+x.Gap
+	longEnough := 2*x.Gap >= i.gap
+	return silence && longEnough && now.Sub(i.Began()) < ownWithin+x.Gap
 }

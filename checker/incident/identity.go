@@ -10,10 +10,13 @@ import (
 // Signs of loss and delay that begin within gradualWithin can be those of one fault that grows.
 const gradualWithin = time.Minute
 
-// begin opens an incident at a place, or returns the open one with its key.
+// begin opens an incident at a place, or returns the open one with its key, which it wakes.
 func (s *State) begin(e *Evidence, place Place, cause Cause, since time.Time) *Incident {
 	key := place.Key()
 	if i := s.Open.find(key); i != nil {
+		if i.resting {
+			i.wake(e.Now, place, cause, since)
+		}
 		return i
 	}
 
@@ -102,7 +105,10 @@ func (s *State) move(e *Evidence, moved *Incident, place Place) {
 	for _, o := range s.Open {
 		switch {
 		case o.Key == formerKey:
-		case o.Key == i.Key, o.partOf(place) && o.beganWith(i.Since, i.Cause != Cut):
+		case o.Key == i.Key && o.resting:
+			i.Returned, i.renewed = i.Began(), i.Began()
+			i.absorb(o)
+		case o.Key == i.Key, o.partOf(place) && o.beganWith(i.Began(), i.Cause != Cut):
 			paths = append(paths, o.seenPaths()...)
 			i.absorb(o)
 		default:

@@ -46,6 +46,15 @@ type Incident struct {
 	Fault   Fault    `json:"fault,omitzero"`
 	Effects []Effect `json:"effects,omitempty"`
 
+	// Returned is when the fault last came back in the calm period. It is zero if it never has.
+	Returned time.Time `json:"returned,omitzero"`
+
+	// Removed is when its nodes or its link left corosync.conf, which ends it. It is zero if they have not.
+	Removed time.Time `json:"removed,omitzero"`
+
+	// Alarm is zero unless the fault has divided the cluster, was about to, or has let a watchdog count down.
+	Alarm Alarm `json:"alarm,omitzero"`
+
 	// LongestStall is the longest stall of a host that belongs to the incident.
 	LongestStall units.Seconds `json:"longest_stall,omitempty"`
 
@@ -98,6 +107,11 @@ type Incident struct {
 	yielded  time.Time // when the cut began that has taken the incident over from its Line
 	mildest  float64   // the fewest token losses per hour that were expected while it was Steady
 	disputed time.Time // since when a peer has had another place for it; zero: none has
+
+	resting  bool          // see rest.go
+	before   *judgement    // from before it last came back
+	awaitsHA bool          // HA has yet to start guests of a node that went down
+	gap      time.Duration // WorstGap since the fault last began
 }
 
 // Cause is the kind of a fault.

@@ -173,8 +173,8 @@ func (s *State) date(e *Evidence, b *badPath, x Sign) {
 
 	// No agent saw the path go bad, so its onset is the start of the incident that includes it.
 	for k := range s.Open {
-		if i := &s.Open[k]; i.Place.crosses(b.Path) {
-			b.onset = instants.Earlier(b.onset, i.Since)
+		if i := &s.Open[k]; !i.resting && i.Place.crosses(b.Path) {
+			b.onset = instants.Earlier(b.onset, i.Began())
 		}
 	}
 }

@@ -120,12 +120,14 @@ func (s *State) resets(e *Evidence, passed time.Duration) {
 		}
 
 		i.follow(e.Now, c.Reset)
-		if c.Running() || c.Waiting && e.Absent(c.Node) {
+		stillAway := e.Absent(c.Node) && !i.resting && i.Alarm.Clear.IsZero()
+		if c.Running() || c.Waiting && stillAway {
 			i.evident(e.Now)
 		}
 		if c.Running() || c.Waiting { // The wait for HA keeps the incident open, but does not show that its fault lasts.
 			i.Paged = e.Now
 		}
+		i.awaitsHA = i.awaitsHA || c.Waiting
 	}
 }
 
@@ -163,7 +165,7 @@ func (s *State) threatened(e *Evidence, c Countdown) *Incident {
 		case about:
 			return i
 		case c.Fault != Unknown || !divides:
-		case best == nil || i.Since.After(best.Since):
+		case best == nil || i.Began().After(best.Began()):
 			best = i
 		}
 	}

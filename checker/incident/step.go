@@ -17,7 +17,7 @@ type State struct {
 	At     time.Time
 	began  time.Time   // first Step since the agent started
 	bad    badPaths    // by path and kind
-	Tokens []time.Time // when the token was lost, newest last
+	Tokens []time.Time // when the token was lost without a known fault, newest last
 	costs  []Cost      // waiting for an incident
 }
 
@@ -110,7 +110,7 @@ func (s State) Step(e Evidence) State {
 	next.agree(&e)
 	next.bad = next.observe(&e, s.bad)
 	next.hosts(&e, passed)
-	next.track(&e, explain(&e, next.bad), passed)
+	next.track(&e, next.joinUnprobed(&e, explain(&e, next.bad)), passed)
 	next.hold(&e)
 
 	next.charge(&e)
@@ -138,6 +138,8 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 			i.skip(passed)
 			i.note(e.Now, EventUnmeasured, "nothing was measured for "+units.Rough(passed))
 		}
+		next.rest(e.Now, &i)
+		i.awaitsHA = false
 		next.Open = append(next.Open, i)
 	}
 	return next

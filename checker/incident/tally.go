@@ -65,11 +65,12 @@ func (i *Incident) count(now time.Time, passed time.Duration, x Sign) {
 		if i.Reason == "" {
 			i.note(now, reasonKind(x.Cause), x.Reason)
 		}
-		if i.Reason == "" || units.Seconds(x.Gap) > i.WorstGap {
+		if i.Reason == "" || x.Gap > i.gap {
 			i.Reason = x.Reason
 		}
 	}
 	i.WorstGap = max(i.WorstGap, units.Seconds(x.Gap))
+	i.gap = max(i.gap, x.Gap)
 	i.Loss = max(i.Loss, x.Loss)
 	if x.Severity >= Warning {
 		i.evident(now)
@@ -89,6 +90,7 @@ func reasonKind(c Cause) EventKind {
 
 // evident records that there is evidence of a warning now.
 func (i *Incident) evident(now time.Time) {
+	i.resting = false
 	if quiet := now.Sub(i.Warned); quiet > 0 {
 		if quiet > 2*time.Second {
 			i.Quiet = max(i.Quiet, units.Seconds(quiet))
@@ -104,6 +106,9 @@ func (i *Incident) skip(d time.Duration) {
 	i.Warned = i.Warned.Add(d)
 	if !i.Paged.IsZero() {
 		i.Paged = i.Paged.Add(d)
+	}
+	if !i.Alarm.Last.IsZero() {
+		i.Alarm.Last = i.Alarm.Last.Add(d)
 	}
 }
 
@@ -139,6 +144,9 @@ func (i *Incident) absorb(part Incident) {
 	if part.Result.At.After(i.Result.At) {
 		i.Result = part.Result
 	}
+	if len(i.Alarm.Starts) == 0 {
+		i.Alarm = part.Alarm
+	}
 	i.NoQuorum = i.NoQuorum || part.NoQuorum
 	i.TokenLosses += part.TokenLosses
 
@@ -149,6 +157,9 @@ func (i *Incident) absorb(part Incident) {
 	i.Worst = max(i.Worst, part.Worst)
 	i.Calm = max(i.Calm, part.Calm)
 	i.WorstGap = max(i.WorstGap, part.WorstGap)
+	if !part.resting {
+		i.gap = max(i.gap, part.gap)
+	}
 	i.LongestStall = max(i.LongestStall, part.LongestStall)
 	i.Loss = max(i.Loss, part.Loss)
 	i.Bad = max(i.Bad, part.Bad)

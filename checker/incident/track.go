@@ -87,6 +87,9 @@ func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
 	}
 
 	if i := s.at(f.place); i != nil {
+		if i.resting && homeless {
+			i.wake(e.Now, f.place, Unknown, f.since)
+		}
 		if f.kind == silent {
 			i.yieldToCut(f.since)
 			i.renewed = instants.Later(i.renewed, f.since)

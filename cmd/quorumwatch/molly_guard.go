@@ -40,7 +40,7 @@ func newMollyGuardCommand(p *process) *cobra.Command {
 }
 
 // mayStop prints the answer of preflight about this node, and reports whether it is a plain yes. A host that is in no
-// cluster may always stop.
+// cluster may always stop, and so may a node of a cluster that is ready to be shut down as a whole.
 func (p *process) mayStop(ctx context.Context) bool {
 	if inNoCluster(p.machine().Settings) {
 		return true
@@ -52,6 +52,10 @@ func (p *process) mayStop(ctx context.Context) bool {
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("no answer within %v", guardWait)
+	}
+	if err == nil && answer.Idle && answer.Verdict != preflight.Yes {
+		fmt.Fprintln(p.out, "No node runs a guest or can be fenced, so this node may stop, even if the others lose quorum.")
+		return true
 	}
 	if err == nil {
 		err = answer.Write(p.out)

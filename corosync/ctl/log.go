@@ -48,12 +48,15 @@ func (d *departures) add(e logs.Event) {
 }
 
 // backlogLines is the number of old log lines read at first. They show how the missing nodes left. They arrive in a burst,
-// which ends with the first line newer than the reading, after backlogPause without a line, or after backlogTimeout.
+// which ends with the first line newer than the reading, after backlogPause without a line, or, if they have no times, after backlogTimeout.
 const (
 	backlogLines   = "1000"
 	backlogPause   = time.Second
 	backlogTimeout = 5 * time.Second
 )
+
+// logLate is the age from which a line no longer describes the present. The counters and links are read instead.
+const logLate = 2 * time.Second
 
 // linkEventPause is the minimum time between two readings of the links that are triggered by log messages.
 const linkEventPause = 200 * time.Millisecond
@@ -74,14 +77,12 @@ func (l *loop) onLog(e logs.Event, now time.Time) {
 		l.distrustLog(now)
 	}
 
-	begun := l.streams[streamLog].started
-	old := now.Before(l.backlogUntil) && !e.At.After(begun)
+	old := l.predatesStream(e, now)
 	if e.At.IsZero() && !old {
 		e.At = now
 	}
 	l.departures.add(e)
 	if old {
-		l.backlogUntil = now.Add(min(backlogPause, begun.Add(backlogTimeout).Sub(now)))
 		return
 	}
 	l.backlogUntil = now
@@ -93,10 +94,9 @@ func (l *loop) onLog(e logs.Event, now time.Time) {
 		l.cur.Ended = e.Kind == logs.CorosyncStop || strings.HasSuffix(e.Text, "exiting normally")
 		l.dirty = true
 		l.jobs.want(jobPing, now)
-	case logs.TokenLate:
-		l.cur.TokenAt.Warned, l.dirty = e.At, true
-	case logs.TokenLost:
-		l.cur.TokenAt.Lost, l.dirty = e.At, true
+	}
+	if now.Sub(e.At) < logLate {
+		l.tokenEvent(e)
 	}
 	if !l.running() {
 		return
@@ -109,7 +109,35 @@ func (l *loop) onLog(e logs.Event, now time.Time) {
 	case logs.ConfigReload:
 		l.jobs.want(jobRuntime, now.Add(reloadSettle))
 	case logs.LinkDown, logs.LinkUp, logs.LinkReset:
-		l.linkEvent(e.ID("node"), e.Int("link"), e.Kind != logs.LinkDown, now)
+		l.jobs.want(jobLinks, l.linkRead.Add(linkEventPause))
+		if now.Sub(e.At) < logLate {
+			l.linkEvent(e.ID("node"), e.Int("link"), e.Kind != logs.LinkDown, now)
+		}
+	}
+}
+
+// predatesStream reports whether a line was written before the stream began, however late it arrives, and waits for more
+// such lines. It compares ages, so that a clock that was set back does not make new lines old.
+func (l *loop) predatesStream(e logs.Event, now time.Time) bool {
+	begun := l.streams[streamLog].started
+	if e.At.IsZero() && !now.Before(l.backlogUntil) || !e.At.IsZero() && now.Sub(e.At) < now.Sub(begun) {
+		return false
+	}
+
+	l.backlogUntil = now.Add(backlogPause)
+	if e.At.IsZero() { // Only the time of its arrival tells.
+		l.backlogUntil = now.Add(min(backlogPause, begun.Add(backlogTimeout).Sub(now)))
+	}
+	return true
+}
+
+// tokenEvent notes a line about a late or lost token.
+func (l *loop) tokenEvent(e logs.Event) {
+	switch e.Kind {
+	case logs.TokenLate:
+		l.cur.TokenAt.Warned, l.dirty = e.At, true
+	case logs.TokenLost:
+		l.cur.TokenAt.Lost, l.dirty = e.At, true
 	}
 }
 
@@ -124,9 +152,8 @@ func (l *loop) endBacklog(now time.Time) {
 	}
 }
 
-// linkEvent sets a link's state from a log message and schedules a reading of its other values.
+// linkEvent sets a link's state from a log message.
 func (l *loop) linkEvent(node uint32, link int, up bool, now time.Time) {
-	l.jobs.want(jobLinks, l.linkRead.Add(linkEventPause))
 	i := slices.IndexFunc(l.cur.Links, func(k corosync.LinkStatus) bool { return k.Node == node && k.Link == link })
 	if i < 0 || l.cur.Links[i].Connected == up {
 		return

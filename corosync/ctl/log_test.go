@@ -201,3 +201,25 @@ func TestLogMoves(t *testing.T) {
 		}
 	})
 }
+
+// TestSlowJournal: a line that arrives late is no news, whether it is older than the Follower or not.
+func TestSlowJournal(t *testing.T) {
+	for age, news := range map[time.Duration]bool{22 * time.Minute: false, 6 * time.Second: false, 0: true} {
+		follow(t, ctl.Config{}, corosync.DaemonRunning, func(b bench) {
+			time.Sleep(10 * time.Second)
+			for _, line := range []string{
+				"[TOTEM ] A processor failed, forming new configuration: token timed out (3125ms), waiting 3750ms for consensus.",
+				"[TOTEM ] A new membership (1.2f) was formed. Members left: 3",
+				"[TOTEM ] Failed to receive the leave message. failed: 3",
+			} {
+				b.tools.Print("journalctl", fmt.Sprintf("%d.000000 pve1 corosync[10]:   %s", time.Now().Add(-age).Unix(), line))
+			}
+			time.Sleep(2 * time.Second)
+			synctest.Wait()
+
+			if s := b.f.Status(); s.TokenAt.Lost.IsZero() == news || len(s.Departures) != 1 {
+				t.Errorf("lines that are %v old: %+v, departures %+v", age, s.TokenAt, s.Departures)
+			}
+		})
+	}
+}

@@ -35,6 +35,9 @@ const (
 	memoryEvery     = 5 * time.Minute
 	memoryEveryOpen = 30 * time.Second // while an incident is open
 
+	// memoryEveryForced keeps the time of a forced quorum true: such a node is told to be switched off at once.
+	memoryEveryForced = 3 * time.Second
+
 	recordFile      = "record.trace"
 	recordFileEvery = 30 * time.Minute
 )
@@ -51,6 +54,9 @@ func (j *judge) remember(now time.Time, old, rep *checker.Report) {
 	every := memoryEvery
 	if len(rep.Incidents) > 0 {
 		every = memoryEveryOpen
+	}
+	if rep.Standing != nil && rep.Standing.Diagnosis == checker.DiagnosisForced {
+		every = memoryEveryForced
 	}
 
 	stamp := j.silences.Latest().Stamp

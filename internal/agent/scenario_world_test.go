@@ -30,6 +30,8 @@ type world struct {
 	sent     sync.Mutex
 	messages []scenario.Message
 	dark     sync.Map // nodes without power, whose agents take a moment to end
+
+	moreMessages int // than mostMessages are no storm
 }
 
 // inWorld runs body with a healthy cluster of that layout. prepare may change the configuration of each agent.
@@ -76,13 +78,13 @@ func (b inbox) Notify(_ context.Context, n alerts.Notification) (string, error) 
 
 	b.world.sent.Lock()
 	defer b.world.sent.Unlock()
-	if len(b.world.messages) > mostMessages {
+	if len(b.world.messages) > mostMessages+b.world.moreMessages {
 		b.world.t.Errorf("a storm of messages: %s", m.Subject)
 		return "", errors.New("too many messages")
 	}
 	b.world.messages = append(b.world.messages, scenario.Message{
 		At: time.Now(), From: b.node, Key: n.Key, Text: m.Subject + "\n" + m.Text(),
-		Critical: n.Severity == checker.Critical, Resolved: n.Status == alerts.Resolved,
+		Critical: n.Severity == checker.Critical, Resolved: n.Status == alerts.Resolved, Clear: n.Clear(), Incident: &n.Incident,
 	})
 	return "", nil
 }

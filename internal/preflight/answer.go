@@ -53,6 +53,9 @@ type Answer struct {
 	// Steps shut the whole cluster down and start it again, if the question names all its members.
 	Steps []Step `json:"steps,omitempty"`
 
+	// Idle says that no member runs a guest or can be fenced, as before the last step of the shutdown of the whole cluster.
+	Idle bool `json:"-"`
+
 	// HAVersion is that of pve-ha-manager on the node that answers, which the Steps fit. It is empty if that is unknown.
 	HAVersion string `json:"ha_version,omitempty"`
 }

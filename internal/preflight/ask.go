@@ -17,7 +17,7 @@ func (s *State) Ask(q Question) (*Answer, error) {
 		return nil, err
 	}
 
-	a := &Answer{Checks: []Check{}}
+	a := &Answer{Checks: []Check{}, Idle: s.idle()}
 	if s.obstacle != nil {
 		a.Verdict = s.obstacle.verdict
 		a.Reason = s.obstacle.reason + "."

@@ -3,10 +3,12 @@ package preflight
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
@@ -146,11 +148,21 @@ func (s *State) checkMargin() Check {
 	switch {
 	case !m.Known:
 		return Check{"margin", Condition, "The margin is not known yet."}
+	case m.TenMin < lowMargin && m.Now >= lowMargin && s.justRecovered():
+		return Check{"margin", Note, fmt.Sprintf("The margin fell to %s in the last 10 min, in which a fault was repaired.", percent)}
 	case m.TenMin < lowMargin:
 		return Check{"margin", Condition, fmt.Sprintf("The margin fell to %s in the last 10 min.", percent)}
 	}
 
 	return Check{"margin", Fine, fmt.Sprintf("The lowest margin measured in the last 10 min was %s.", percent)}
+}
+
+// justRecovered reports whether the last ten minutes had a critical fault that is repaired, and all incidents have ended.
+func (s *State) justRecovered() bool {
+	r := s.report
+	explains := func(i *checker.Incident) bool { return i.Worst == checker.Critical && r.At.Sub(i.Warned) < 11*time.Minute }
+
+	return len(r.Incidents) == 0 && slices.ContainsFunc(faulttime.Repaired(r.At, nil, r.Past), explains)
 }
 
 func (s *State) checkStanding() Check {

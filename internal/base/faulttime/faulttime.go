@@ -29,6 +29,9 @@ const (
 	// A fault that has come once is repaired after this time without evidence.
 	repairedAfter = 15 * time.Second
 
+	// A gap of outageFrom is an outage.
+	outageFrom = 10 * time.Second
+
 	// A fault comes and goes if it returns within returnsWithin, or comes often times within remembered.
 	returnsWithin = 30 * time.Minute
 	often         = 3
@@ -66,6 +69,10 @@ func Returning(now time.Time, open, past []incident.Incident) []Series {
 func returning(now time.Time, incidents []*incident.Incident) []Series {
 	var all []Series
 	for _, i := range incidents {
+		if neededRepair(i) {
+			continue
+		}
+
 		k := slices.IndexFunc(all, func(s Series) bool { return s.Newest.Key == i.Key })
 		if k < 0 {
 			all = append(all, Series{Newest: i, Count: 1})
@@ -79,6 +86,18 @@ func returning(now time.Time, incidents []*incident.Incident) []Series {
 	}
 
 	return slices.DeleteFunc(all, func(s Series) bool { return !s.returns(now) })
+}
+
+// neededRepair reports whether a fault was an outage, which does not go by itself as loss, a short gap or a stall does.
+// Its calm period covers its return.
+func neededRepair(i *incident.Incident) bool {
+	if i.Cause.Steady() || i.Cause == incident.Stall {
+		return false
+	}
+
+	paged := len(i.Alarm.Starts) > 0 || !i.Split.IsZero()
+
+	return paged || i.Cause.Own() || i.WorstGap.Duration() >= outageFrom
 }
 
 // Repaired returns the incidents of the last day whose faults of paths and hosts have ended, and are not expected back.

@@ -240,7 +240,7 @@ func (p *drillPlay) checkCount() {
 	for _, nodes := range p.groups {
 		var subjects []string
 		for _, m := range p.world.Messages() {
-			if slices.Contains(nodes, m.From) {
+			if slices.Contains(nodes, m.From) && !m.Clear { // Package life counts the all-clears.
 				subjects = append(subjects, m.subject())
 			}
 		}

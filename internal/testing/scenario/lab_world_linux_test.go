@@ -127,7 +127,10 @@ func (w *labWorld) servePager(n *lab.Node) {
 	}))
 
 	server := &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		var body struct{ Key, Status, Severity, Subject, Text string }
+		var body struct {
+			Key, Status, Severity, Subject, Text string
+			Clear                                bool
+		}
 		if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
 			w.t.Errorf("message of %s: %v", n.Name(), err)
 		}
@@ -136,7 +139,7 @@ func (w *labWorld) servePager(n *lab.Node) {
 		defer w.mu.Unlock()
 		w.messages = append(w.messages, scenario.Message{
 			At: time.Now(), From: n.ID(), Key: body.Key, Text: body.Subject + "\n" + body.Text,
-			Critical: body.Severity == "critical", Resolved: body.Status == "resolved",
+			Critical: body.Severity == "critical", Resolved: body.Status == "resolved", Clear: body.Clear,
 		})
 	})}
 	go server.Serve(listener)

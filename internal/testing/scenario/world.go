@@ -51,4 +51,10 @@ type Message struct {
 	Critical bool
 	Resolved bool
 	Text     string
+
+	// Clear says that it is an all-clear.
+	Clear bool
+
+	// Incident is nil in the laboratory.
+	Incident *checker.Incident
 }

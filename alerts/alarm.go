@@ -1,0 +1,75 @@
+package alerts
+
+import (
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+)
+
+// An incident outlasts its danger by a calm period, in which the last message must stay true. So the end of an alarm is
+// told, and so is the next alarm. A fault that comes and goes is told once as that.
+
+const (
+	// crossedWithin is how long an all-clear of another node may be on its way while the fault comes back.
+	crossedWithin = 2 * time.Second
+
+	// staysAfter is when a fault that comes and goes has stayed for long enough to be told again. That leaves half a
+	// minute to keep a node from being fenced.
+	staysAfter = 20 * time.Second
+)
+
+// clearUntold reports whether the danger of an incident is over, and the last message still tells it.
+func (l *ledger) clearUntold(i *checker.Incident, name string) bool {
+	e := l.Sent[name]
+	stands := !e.Clear && e.Severity == checker.Critical && i.Severity == checker.Critical
+
+	// A slow receiver may have accepted this node's last message only since.
+	outdated := e.By == l.node || e.At.Before(i.Alarm.Clear)
+
+	return l.config.SendResolved && len(i.Alarm.Summary) > 0 && stands && outdated
+}
+
+// alarmUntold reports whether the fault of an incident has come back, or goes on although the last message was an all-clear.
+func (l *ledger) alarmUntold(i *checker.Incident, e Entry) bool {
+	a := &i.Alarm
+
+	switch {
+	case len(a.Starts) == 0, !a.Clear.IsZero():
+		return false
+	case e.Clear:
+		return a.Since().After(e.At.Add(-crossedWithin)) || a.Last.Sub(e.At) >= outlastsAfter
+	}
+
+	return i.Returned.After(l.toldAt(e)) && !a.Since().Before(i.Returned) && !a.Flaps()
+}
+
+// onlyFlaps reports whether a fault that comes and goes does no more than that.
+func onlyFlaps(i *checker.Incident) bool {
+	a := &i.Alarm
+
+	return a.Flaps() && a.Clear.IsZero() && a.Last.Sub(a.Since()) < staysAfter && i.Result.Fate != incident.FateForced
+}
+
+// stopUntrue reports whether this node's last message has announced that its side loses quorum, and the side has kept it.
+func (l *ledger) stopUntrue(r *checker.Report, i *checker.Incident, name string) bool {
+	o := r.Outcome
+	if o == nil || !o.Happened || len(o.Partitions) == 0 {
+		return false
+	}
+
+	here := o.Partitions[0]
+	runs := here.Quorate && here.Basis == checker.BasisObserved && i.Result.Fate == incident.FateRuns
+
+	return runs && l.Sent[name].By == l.node && l.said[name].stops && summarized(r, i)
+}
+
+// Clear reports whether the message says that the danger is over, while its incident stays open for the calm period.
+func (n Notification) Clear() bool {
+	calms := n.Reason == Update || n.Reason == Repeat
+
+	return n.Status == Firing && calms && len(n.Incident.Alarm.Summary) > 0 && n.Severity == checker.Critical
+}
+
+// Flaps reports whether the message says that a fault comes and goes. Its next returns are told only if they last.
+func (n Notification) Flaps() bool { return n.Status == Firing && onlyFlaps(&n.Incident) }

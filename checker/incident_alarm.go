@@ -1,0 +1,62 @@
+package checker
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+)
+
+// This file words the two ends of a fault that come before the end of its incident: the all-clear, and the removal of its place.
+
+// ringSettled reports whether all members of this ring have quorum, and none is about to leave it.
+func ringSettled(f *facts) bool {
+	splitComing := f.split != nil && !f.split.Happened
+	quorate := f.daemon.quorate() && !forcedQuorum(f) && len(peersWith(f, memberWithoutQuorum)) == 0
+
+	return quorate && !f.ring.forming && !splitComing
+}
+
+// allClear says that the danger of an incident is over, and who has quorum. It is empty if it is not.
+func allClear(f *facts, i *Incident) []units.Text {
+	a := &i.Alarm
+	if a.Clear.IsZero() || !ringSettled(f) {
+		return nil
+	}
+
+	countedDown := slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return !r.Since.Before(a.Since()) })
+	whole := len(f.daemon.members) == len(f.nodes)
+
+	over := "the fault has ended"
+	switch {
+	case !whole:
+	case a.Divided:
+		over = "the cluster is whole again"
+	case countedDown:
+		over = "no watchdog counts down any more"
+	default:
+		over = "the cluster did not split"
+	}
+
+	members := groupOf(f, f.refs(f.daemon.members))
+
+	return []units.Text{units.TextOf(over), units.Textf("%s %s quorum", members, members.verb("has", "have"))}
+}
+
+// removedAccount describes an incident whose place has left corosync.conf. It keeps the last words for the fault, which
+// still have the names.
+func removedAccount(f *facts, i *Incident) account {
+	a := account{fault: i.Fault, reason: i.Reason}
+	a.fault.Text = a.fault.Past
+
+	where := i.Fault.Where
+	gone := slices.DeleteFunc(slices.Concat(where.Nodes, where.Across), func(n NodeRef) bool { return f.node(n.ID) != nil })
+
+	if len(gone) > 0 {
+		a.add(incident.EffectOther, units.Textf("%s removed from the cluster", namesAnd(gone, "was", "were")))
+	} else if i.Place.Link != incident.AllLinks {
+		a.add(incident.EffectOther, units.Textf("link %d was removed from the cluster", i.Place.Link))
+	}
+
+	return a
+}

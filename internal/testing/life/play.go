@@ -1,0 +1,231 @@
+package life
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+)
+
+// World is a scenario.World in which an administrator can work.
+type World interface {
+	scenario.World
+
+	// StopAgent stops an agent as systemd does, and StartAgent starts a new one with its state.
+	StopAgent(node uint32)
+	StartAgent(node uint32)
+
+	// StepClock changes the wall clock of a node.
+	StepClock(node uint32, by time.Duration)
+
+	// SetConf gives a node another corosync.conf.
+	SetConf(node uint32, text string)
+}
+
+// player plays one life.
+type player struct {
+	Life
+	world World
+	pve   *scenario.PVE
+	fresh func(Step) Fresh
+
+	// watch and step belong to the present step.
+	watch scenario.Watch
+	step  string
+
+	// healthy is what fresh agents say without a fault.
+	healthy string
+
+	result Result
+}
+
+// The times that the agents are allowed.
+const (
+	clearWithin  = 15 * time.Second // after the cluster is whole
+	fadesWithin  = 20 * time.Second // the evidence of a fault, after the cluster is whole
+	closesWithin = 15 * time.Second // an alert, after its incident has ended
+	wholeWithin  = time.Minute
+	longestCalm  = 20 * time.Minute // after the longest pause of a life
+)
+
+// Play plays a life in a world that has its setup. fresh returns what Observe has found for a step with a fault.
+func Play(w World, pve *scenario.PVE, l Life, fresh func(Step) Fresh) Result {
+	p := player{Life: l, world: w, pve: pve, fresh: fresh, result: Result{Tally: Tally{Lives: 1}}}
+	p.healthy = fresh(l.Steps[slices.IndexFunc(l.Steps, Step.IsFault)]).Healthy
+
+	for k, s := range l.Steps {
+		p.watch = scenario.NewWatch(w, pve, l.Cluster)
+		p.step = fmt.Sprintf("step %d, %v", k+1, s)
+		found := len(p.result.Violations) + len(p.result.Differences)
+
+		if s.IsFault() {
+			p.playFault(s)
+		} else {
+			p.playWork(s)
+		}
+		p.endStep(found)
+	}
+
+	p.step = "the end"
+	for end := w.Now().Add(longestCalm); !p.calm() && w.Now().Before(end); {
+		p.watch.Idle(5 * time.Second)
+	}
+	p.expectNothingSticks()
+	p.expectOwnCosts()
+
+	return p.result
+}
+
+// endStep takes over what the oracle has found. It keeps the story of a step that has found something.
+func (p *player) endStep(foundBefore int) {
+	watched := p.watch.Result()
+	for _, v := range watched.Violations {
+		if !v.Guess() {
+			p.violate(&p.result.False, "%v", v)
+		}
+	}
+
+	p.result.Steps++
+	if len(p.result.Violations)+len(p.result.Differences) > foundBefore {
+		p.result.Story = append(append(p.result.Story, "=== "+p.step), watched.Story...)
+	}
+}
+
+func (p *player) violate(count *int, format string, args ...any) {
+	*count++
+	p.result.Violations = append(p.result.Violations, p.step+": "+fmt.Sprintf(format, args...))
+}
+
+// playFault plays a fault, its repair, and the pause after it.
+func (p *player) playFault(s Step) {
+	before := len(p.world.Messages())
+
+	p.result.Faults++
+	if all := p.strike(s).differences(p.fresh(s).Telling); len(all) > 0 {
+		p.result.Differences = append(p.result.Differences, p.step+": "+strings.Join(all, "; "))
+	} else {
+		p.result.Same++
+	}
+	p.watch.Pass(max(0, s.Lasts-observeFor))
+
+	if s.Work == Removal {
+		p.remove(s)
+		return
+	}
+
+	repaired := p.world.Now()
+	p.makeWhole()
+	p.expectAllClear(before)
+	p.pause(repaired, s.Pause)
+}
+
+// makeWhole repairs everything, and waits for the ring.
+func (p *player) makeWhole() {
+	p.watch.Repair()
+	p.watch.Pass(time.Second)
+
+	if !p.watch.Until(wholeWithin, p.watch.Whole) {
+		p.violate(&p.result.Stuck, "Corosync has not recovered")
+	}
+}
+
+// expectAllClear checks that an alarm since a message is taken back once, and in time.
+func (p *player) expectAllClear(since int) {
+	sent := func(match func(scenario.Message) bool) []scenario.Message {
+		return slices.DeleteFunc(p.world.Messages()[since:], func(m scenario.Message) bool { return !match(m) })
+	}
+	alarms := func() []scenario.Message {
+		return sent(func(m scenario.Message) bool { return m.Critical && !m.Clear && !m.Incident.Traits().Condition })
+	}
+	clears := func() []scenario.Message {
+		return sent(func(m scenario.Message) bool { return m.Clear })
+	}
+
+	p.watch.Pass(clearWithin - time.Second)
+	if len(alarms()) == 0 {
+		return
+	}
+
+	last := alarms()[len(alarms())-1]
+	after := slices.DeleteFunc(clears(), func(m scenario.Message) bool { return m.At.Before(last.At) })
+
+	// Sides that could not tell the place of the fault have an alert each.
+	twice := func(m scenario.Message) bool { return m.Key == after[0].Key }
+	once := len(after) > 0 && !slices.ContainsFunc(after[1:], twice)
+
+	p.result.Alarms++
+	if !once && !last.Incident.Alarm.Flaps() {
+		p.violate(&p.result.Untrue, "%d all-clears follow %q", len(after), last.Text)
+	}
+}
+
+// pause waits until the next step, and checks that no incident goes on meanwhile.
+func (p *player) pause(from time.Time, d time.Duration) {
+	whole := p.world.Now()
+	p.watch.Idle(from.Add(d).Sub(p.world.Now()))
+
+	for _, r := range p.reports() {
+		for _, i := range r.Incidents {
+			if i.Warned.Sub(whole) > fadesWithin {
+				p.violate(&p.result.Stuck, "on %s %q goes on", r.Node.Name, i.Title)
+			}
+		}
+	}
+	if p.calm() {
+		p.expectNothingSticks()
+	}
+}
+
+// calm reports whether all incidents have ended, so long ago that their alerts must be closed.
+func (p *player) calm() bool {
+	for _, r := range p.reports() {
+		justEnded := func(i checker.Incident) bool { return r.At.Sub(i.Ended) < closesWithin }
+		if len(r.Incidents) > 0 || slices.ContainsFunc(r.Past, justEnded) {
+			return false
+		}
+	}
+	return true
+}
+
+// expectNothingSticks compares a calm cluster with a fresh one.
+func (p *player) expectNothingSticks() {
+	p.result.Rests++
+
+	if got := p.standing(); got != p.healthy {
+		var reasons []string
+		for _, r := range p.reports() {
+			reasons = append(reasons, r.Node.Name+": "+r.Standing.Reason.String())
+		}
+		p.violate(&p.result.Stuck, "%s, want %s; %q", got, p.healthy, reasons)
+	}
+	if keys := p.openAlerts(); len(keys) > 0 {
+		p.violate(&p.result.Stuck, "the alerts %v are open", keys)
+	}
+}
+
+func (p *player) openAlerts() (keys []string) {
+	for _, m := range p.world.Messages() {
+		keys = slices.DeleteFunc(keys, func(key string) bool { return key == m.Key })
+		if !m.Resolved {
+			keys = append(keys, m.Key)
+		}
+	}
+	return keys
+}
+
+// expectOwnCosts checks that no closing message tells of a cut or a countdown that was going on then.
+func (p *player) expectOwnCosts() {
+	present := func(e incident.Effect) bool {
+		return e.Kind == incident.EffectOutcome || e.Kind == incident.EffectCountdown
+	}
+
+	for _, m := range p.world.Messages() {
+		if m.Resolved && slices.ContainsFunc(m.Incident.Effects, present) {
+			p.violate(&p.result.Untrue, "a closing message tells of another fault: %q", m.Text)
+		}
+	}
+}
