@@ -21,10 +21,10 @@ const (
 
 // deviceEntries is the part of the catalogue about the quorum device.
 var deviceEntries = []Entry{
-	{Code: CodeDeviceUnreachable, Severity: Critical, Advice: "repair the path to the device's host, or start corosync-qnetd there"},
-	{Code: CodeDeviceLoss, Severity: Warning, Advice: "find the hop that drops packets on the way to the device's host"},
+	{Code: CodeDeviceUnreachable, Severity: Critical, Advice: "repair the path to the QDevice's host, or start corosync-qnetd there"},
+	{Code: CodeDeviceLoss, Severity: Warning, Advice: "find the hop that drops packets on the way to the QDevice's host"},
 	{Code: CodeDeviceStopped, Severity: Critical, Advice: "on that node: `systemctl restart corosync-qdevice`"},
-	{Code: CodeDeviceRefused, Severity: Critical, Advice: "`journalctl -u corosync-qnetd` on the device's host shows why it refuses the node"},
+	{Code: CodeDeviceRefused, Severity: Critical, Advice: "`journalctl -u corosync-qnetd` on the QDevice's host shows why it refuses the node"},
 	{Code: CodeDeviceHeuristics, Severity: Warning, Advice: "run the commands of quorum.device.heuristics on that node, and repair what they test"},
 }
 

@@ -20,7 +20,7 @@ func deviceAccount(f *facts, fault deviceFault, where incident.Target) account {
 	case fault.problem == DeviceLossy:
 		a.add(incident.EffectVotes, units.Textf("the vote may drop out, and every change of membership waits for it"))
 	case fault.problem == DeviceHeuristics:
-		a.add(incident.EffectAtStake, units.Textf("in an even split the device prefers a side whose heuristics pass"))
+		a.add(incident.EffectAtStake, units.Textf("in an even split the QDevice prefers a side whose heuristics pass"))
 	default:
 		votes, stake := withoutDevice(f, fault)
 		a.add(incident.EffectVotes, votes)
@@ -121,7 +121,7 @@ func withoutDevice(f *facts, fault deviceFault) (votes, stake units.Text) {
 
 	present := !slices.ContainsFunc(fault.nodes, func(n uint32) bool { return !slices.Contains(members, n) })
 	if !f.daemon.fresh || !q.Known || !present {
-		return units.Textf("the device's vote is missing there"), stake
+		return units.Textf("the QDevice's vote is missing there"), stake
 	}
 
 	h := votequorum.History{Quorum: q.Quorum, Expected: q.Expected, Members: members}

@@ -1,8 +1,6 @@
 package checker
 
 import (
-	"fmt"
-
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
@@ -72,8 +70,8 @@ func (a *account) addGuests(stuck []haWait, nodes []NodeRef) {
 	}
 }
 
-// onHA words an action on HA's daemons or guests, or returns "".
-func (in worded) onHA() string {
+// onHA words an action on HA's daemons or guests.
+func (in worded) onHA() wording {
 	nodes := listed(in.Target.Nodes)
 	if len(in.Target.Nodes) > 1 && in.Action == incident.ActionReviveHA {
 		nodes += ", one node after the other"
@@ -81,17 +79,18 @@ func (in worded) onHA() string {
 
 	switch in.Action {
 	case incident.ActionStartLRM:
-		return fmt.Sprintf("when the work there is done, run `%s` on %s", in.Command, nodes)
+		return step("when the work there is done, run `%s` on %s", in.Command, nodes)
 	case incident.ActionReviveHA:
-		return fmt.Sprintf("run `%s` on %s: that frees a daemon that waits for /etc/pve, and starts one that has died. "+
-			"It may then need 2 min to get its lock", in.commands(), nodes)
+		return step("run `%s` on %s", in.commands(), nodes).
+			note("That frees a daemon that waits for /etc/pve, and starts one that has died. The daemon may then need 2 min to get its lock")
 	case incident.ActionReadManagerLog:
-		return fmt.Sprintf("read `%s` on %s, and repair what keeps the manager from taking the lock", in.Command, nodes)
+		return step("read `%s` on %s", in.Command, nodes).then("repair what keeps the manager from taking the lock")
 	case incident.ActionOfferNode:
-		return fmt.Sprintf("bring %s back, or change the HA rules or groups so that they allow a node that is online and not in maintenance", nodes)
+		return step("bring %s back, or change the HA rules or groups", nodes).note("They must allow a node that is online and not in maintenance")
 	case incident.ActionClearError:
-		return fmt.Sprintf("run `%s`, repair what the guest's last task on %s complains of, and then set the state `started`", in.Command, nodes)
+		return step("run `%s`", in.Command).then("repair the error that the guest's last task on %s shows", nodes).
+			then("set the guest's HA state to `started`")
 	}
 
-	return ""
+	return wording{}
 }

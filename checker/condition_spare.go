@@ -33,7 +33,7 @@ func spareConditions(f *facts) []condition {
 	if forcedQuorum(f) { // The missing nodes must stay off.
 		c.instruction = forcedInstruction(f)
 	}
-	c.account.add(incident.EffectAtStake, units.Textf("the next node that fails takes the quorum with it"))
+	c.account.add(incident.EffectAtStake, units.Textf("if one more node fails, the cluster loses quorum"))
 
 	return []condition{c}
 }

@@ -55,7 +55,7 @@ func unsafeSituations() []situation {
 			quorum(s, func(q *corosync.QuorumStatus) { q.Expected, q.Quorum, q.Quorate = 1, 1, true })
 			s.stride(2 * time.Second)
 		}},
-		{checker.DiagnosisOwnCountdown, checker.NotSafe, checker.GroundReset, incident.ActionStartCorosync, "a1 will be fenced in", func(s *scene) {
+		{checker.DiagnosisOwnCountdown, checker.NotSafe, checker.GroundReset, incident.ActionStartCorosync, "a1 will soon be fenced", func(s *scene) {
 			armed(s)
 			freeze(s)
 			change(s, func(in *checker.Input) { in.Status.Daemon, in.Status.Stale = corosync.DaemonStopped, true })
@@ -88,7 +88,7 @@ func unsafeSituations() []situation {
 			s.cutSite()
 			s.stride(4 * time.Second)
 		}},
-		{checker.DiagnosisCountdown, checker.NotSafe, checker.GroundReset, incident.ActionRepairServices, "b1 will be fenced in", func(s *scene) {
+		{checker.DiagnosisCountdown, checker.NotSafe, checker.GroundReset, incident.ActionRepairServices, "b1 will soon be fenced", func(s *scene) {
 			armed(s)
 			stopped := s.last.At
 			change(s, func(in *checker.Input) { in.Proxmox.HA.LRMs[3].Stamp, in.Proxmox.HA.LRMs[3].Lock = stopped, stopped })

@@ -85,6 +85,23 @@ func (t ResetCost) String() string {
 	default:
 		text += " in " + t.In.String()
 	}
+	return text + t.guestsText()
+}
+
+// After is String for a text that has the deadline for a repair. It counts from there, so that one time runs out.
+func (t ResetCost) After(deadline Seconds) string {
+	const step = 5 * time.Second
+
+	if t.In == nil || deadline.Duration() < time.Second {
+		return t.String()
+	}
+	later := max((t.In.Earliest - deadline).Duration().Round(step), step)
+
+	return fmt.Sprintf("%s will be fenced about %s after the deadline%s", Names(t.Resets), units.Whole(later), t.guestsText())
+}
+
+// guestsText says what becomes of the guests, for the end of a clause.
+func (t ResetCost) guestsText() (text string) {
 	if t.Guests > 0 {
 		text += fmt.Sprintf(": %d %s down", t.Guests, units.Plural(t.Guests, "guest goes", "guests go"))
 	}

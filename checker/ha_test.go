@@ -1,11 +1,15 @@
 package checker_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/alerts"
+	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -126,5 +130,40 @@ func TestProxmoxFaults(t *testing.T) {
 	}
 	if f, ok := s.finding("proxmox-unread:api pve1 /cluster/ha/status/current"); !ok || f.Severity != checker.Warning {
 		t.Errorf("forbidden, and from no other source: %+v", f)
+	}
+}
+
+// secondsLeft matches a time that runs out.
+var secondsLeft = regexp.MustCompile(`\b(?:within|in) (\d+(?: to \d+)?) s\b`)
+
+// TestOneDeadline: while a repair can prevent a fence, the message and the headline of either side count down to one moment.
+func TestOneDeadline(t *testing.T) {
+	for _, lost := range []string{"b1 b2", "a2 a3 b1 b2"} {
+		s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3", "b1", "b2")
+		withHA(s, proxmox.HAArmed, "a1 b1")
+		s.run(30 * time.Second)
+		s.cut(lost)
+
+		checked := 0
+		for range 6 {
+			s.run(4 * time.Second)
+			r := &s.last
+			if r.Standing.Instruction.Deadline == nil {
+				continue
+			}
+			checked++
+
+			i := r.Incidents[0]
+			m := message.New(alerts.Notification{Severity: checker.Critical, Incident: i, Report: r, At: r.At, Since: i.Since}, true)
+			answer := view.New(r).Answer
+			for _, text := range []string{m.Subject + "\n" + m.Text(), answer.Title + " " + answer.Detail} {
+				if times := secondsLeft.FindAllString(text, -1); len(times) != 1 {
+					t.Errorf("without %s, this has the times %q:\n%s", lost, times, text)
+				}
+			}
+		}
+		if checked < 3 {
+			t.Errorf("without %s, only %d reports have a deadline", lost, checked)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package checker
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -84,9 +85,12 @@ func causeWords(c proxmox.FenceCause) fenceWords {
 }
 
 // Countdown describes the running countdown of a node, such as "pve2 will be fenced in 45 s, because its pmxcfs hangs".
+// It leaves out the time while Instruction has an earlier one, which is the one to act on.
 func (n HANode) Countdown() string {
 	when := "will be fenced within about a minute"
 	switch {
+	case n.repairable():
+		when = "will soon be fenced"
 	case n.Reset == nil:
 	case n.Reset.Latest <= 0:
 		when = "has probably been fenced by now"
@@ -125,6 +129,13 @@ func (n HANode) remedy(node NodeRef) incident.Instruction {
 	in.Target, in.Saves, in.Deadline = target, target.Nodes, n.Deadline
 
 	return in
+}
+
+// repairable reports whether a known time is left to prevent the reset.
+func (n HANode) repairable() bool {
+	timeLeft := n.Deadline != nil && n.Deadline.Duration() >= time.Second
+
+	return timeLeft && n.Cause != proxmox.FenceRepaired && !n.doomed() && !n.overdue()
 }
 
 // doomed reports whether nothing can prevent the reset any more.

@@ -138,7 +138,7 @@ func splitInstruction(f *facts, i *Incident, paths incident.Target) incident.Ins
 	case !here.Quorate:
 		in.Avoid = incident.AvoidForcedQuorum
 	case needsEveryNode(f, here):
-		in.Avoid = incident.AvoidStopOnThisSide
+		in.Avoid, in.Needed = incident.AvoidStopOnThisSide, here.Nodes
 	}
 
 	switch lost, mayBeOff := silentSide(f, i, paths); {

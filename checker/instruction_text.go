@@ -1,11 +1,12 @@
 package checker
 
 import (
-	"fmt"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
 // This file has the words of all instructions. It sees nothing but their values.
@@ -16,86 +17,90 @@ func instructionText(in incident.Instruction) units.Text { return units.Textf("%
 // worded is an Instruction that can put itself into words.
 type worded incident.Instruction
 
-func (in worded) String() string {
-	if text := in.onPaths(); text != "" {
-		return in.cureFirst() + text + in.orReset() + in.caution()
+func (in worded) String() string { return in.wording().String() }
+
+// wording returns the words for any action. It has no steps if the action is not known here.
+func (in worded) wording() wording {
+	if w := in.onPaths(); w.steps != nil {
+		w.steps[0] = in.cureFirst() + w.steps[0]
+		return in.orFenced(w).note("%s", in.caution())
 	}
-	for _, words := range []func() string{in.onNodes, in.onCountdown, in.onDevice, in.onHA} {
-		if text := words(); text != "" {
-			return text + in.caution()
+	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA} {
+		if w := words(); w.steps != nil {
+			return w.note("%s", in.caution())
 		}
 	}
 
-	return ""
+	return wording{}
 }
 
-// onPaths words an action on paths, or returns "".
-func (in worded) onPaths() string {
-	const lostLinks = "`corosync-cfgtool -n` shows which links Corosync has lost"
-
+// onPaths words an action on paths.
+func (in worded) onPaths() wording {
 	paths := namedPaths(in.Target)
 	switch in.Action {
 	case incident.ActionRepair:
-		return fmt.Sprintf("repair %s", paths)
+		return step("repair %s", paths)
 	case incident.ActionRepairOrDevice:
-		return fmt.Sprintf("repair %s, or this side's path to the QDevice", paths)
+		return step("repair %s, or this side's path to the QDevice", paths)
 	case incident.ActionStartOrRepair:
 		return in.startOrRepair()
 	case incident.ActionRepairLostLinks:
-		return lostLinks + ": repair those"
+		return step("repair the links that Corosync has lost").note("`corosync-cfgtool -n` shows them")
 	case incident.ActionRepairOtherLinks:
-		return fmt.Sprintf("repair the link that is down before you work on link %d: it is the last one", paths.Link)
+		return step("repair the link that is down").note("Do not work on link %d until then: it is the last one", paths.Link)
 	case incident.ActionRemoveFilter:
-		return fmt.Sprintf("look for a firewall or a filter that drops Corosync's packets on %s; "+
-			"`corosync-cfgtool -n` shows its links", paths)
+		return step("look for a firewall or a filter that drops Corosync's packets on %s", paths).
+			note("`corosync-cfgtool -n` shows Corosync's links")
 	case incident.ActionStopLoss:
-		return fmt.Sprintf("find the port that drops packets on %s: `ip -s link` at both ends, "+
-			"then the switches or the provider", paths)
+		return step("find the port that drops packets on %s", paths).
+			note("Check `ip -s link` at both ends, then the switches or the provider")
 	case incident.ActionLimitTraffic:
-		return in.limitTraffic()
+		return step("%s", in.limitTraffic())
 	case incident.ActionAlignMTU:
-		return fmt.Sprintf("set the same MTU on all hops of %s; `quorumwatch mtu` shows what passes", paths)
+		return step("set the same MTU on all hops of %s", paths).note("`quorumwatch mtu` shows which sizes pass")
 	case incident.ActionRemoveBondMember:
-		return fmt.Sprintf("take the faulty member out of the bond on %s (`cat /proc/net/bonding/*`), "+
-			"or ask the provider about equal-cost paths", paths)
+		return step("take the faulty member out of the bond on %s", paths).
+			note("`cat /proc/net/bonding/*` lists the members. If there is no bond, ask the provider about equal-cost paths")
 	}
 
-	return ""
+	return wording{}
 }
 
 // startOrRepair words the action on nodes that are down or cut off. A deadline holds only for the repair: a node that is
 // off takes minutes to start.
-func (in worded) startOrRepair() string {
+func (in worded) startOrRepair() wording {
 	paths := namedPaths(in.Target)
-
-	start, ifRunning := "look at the console of "+Names(paths.Nodes)+", and start it if it is off", "If it is on"
 	if len(paths.Nodes) > 1 {
-		start, ifRunning = "check the power of "+listed(paths.Nodes)+", and start them if they are off", "If they are on"
+		return step("check the power of %s, and start them if they are off", listed(paths.Nodes)).then("if they are on, repair %s", paths)
 	}
 
-	return fmt.Sprintf("%s. %s, repair %s", start, ifRunning, paths)
+	return step("look at the console of %s, and start it if it is off", Names(paths.Nodes)).then("if it is on, repair %s", paths)
 }
 
-// orReset words the deadline of an action on paths, for the end of the sentence.
-func (in worded) orReset() string {
+// orFenced adds the deadline, and the nodes that it is about.
+func (in worded) orFenced(w wording) wording {
 	if len(in.Saves) == 0 {
-		return ""
+		return w
 	}
 
-	joint := ". Do it"
-	if in.Action == incident.ActionRepair || in.Action == incident.ActionStartOrRepair { // These end with the repair.
-		joint = ""
-	}
-
-	fenced := listed(in.Saves) + " will be fenced"
-	switch {
+	var deadline string
+	switch nodes := listed(in.Saves); {
 	case in.Deadline == nil:
-		return joint + " at once, or " + fenced
+		deadline = "at once, or " + nodes + " will be fenced (hard reboot)"
 	case in.Deadline.Duration() < time.Second:
-		return joint + " at once: it may be too late to prevent the fence of " + listed(in.Saves)
+		deadline = "at once: it may be too late, and " + nodes + " may be fenced anyway"
+	default:
+		deadline = "within " + in.timeLeft() + ", or " + nodes + " will be fenced (hard reboot)"
 	}
 
-	return fmt.Sprintf("%s within %s, or %s", joint, in.timeLeft(), fenced)
+	if in.Action == incident.ActionRepair || in.Action == incident.ActionStartOrRepair { // These end with the repair.
+		w.steps[len(w.steps)-1] += " " + deadline
+		return w
+	}
+
+	w.notes = append([]string{"Do this " + deadline}, w.notes...)
+
+	return w
 }
 
 func (in worded) timeLeft() string { return units.Whole(in.Deadline.Duration().Truncate(time.Second)) }
@@ -109,160 +114,178 @@ func (in worded) commands() string {
 	return in.Command.String() + "; " + in.Then.String()
 }
 
-// onNodes words an action on nodes, or one that repairs nothing. It returns "" for any other.
-func (in worded) onNodes() string {
-	const calm = "nothing needs repair now; `quorumwatch incidents` shows when it began"
+// onNodes words an action on nodes, or one that repairs nothing.
+func (in worded) onNodes() wording {
+	const calm = "nothing needs repair now"
 
-	nodes := Names(in.Target.Nodes)
+	nodes := listed(in.Target.Nodes)
 	switch in.Action {
 	case incident.ActionNone:
-		return calm
+		return step(calm).note("`quorumwatch incidents` shows when the fault began")
 	case incident.ActionFindCause:
-		return calm + ", so that you can look for the cause"
+		return step(calm).note("To find the cause, see when the fault began: `quorumwatch incidents`")
 	case incident.ActionAwaitRing:
-		return "wait and change nothing: Corosync needs a moment to use the repaired network"
+		return step("wait and change nothing: Corosync needs a moment to use the repaired network")
 	case incident.ActionReadLog:
-		return fmt.Sprintf("read `%s` on all nodes", in.Command)
+		return step("read `%s` on all nodes", in.Command)
 	case incident.ActionReduceLoad:
-		return fmt.Sprintf("take load off %s; `cat /proc/pressure/*` there shows what it lacks", nodes)
+		return step("reduce the load on %s", nodes).note("`cat /proc/pressure/*` there shows whether CPU, memory or I/O is short")
 	case incident.ActionRaiseAddress:
-		return fmt.Sprintf("bring the ring address of %s up again; `ip -br addr` there shows its state", nodes)
+		return step("bring the ring address of %s up again", nodes).note("`ip -br addr` there shows its state")
 	case incident.ActionReviveCorosync:
+		const log = "`journalctl -u corosync -b` there shows why it "
 		if len(in.Then) > 0 {
-			return fmt.Sprintf("restart Corosync on %s, which has ended or hangs: `%s`. `journalctl -u corosync -b` there shows why", nodes, in.commands())
+			return step("restart Corosync on %s: `%s`", nodes, in.commands()).note(log + "stopped or hangs")
 		}
-		return fmt.Sprintf("start Corosync on %s: `%s`; `journalctl -u corosync -b` there shows why it stopped", nodes, in.commands())
+		return step("start Corosync on %s: `%s`", nodes, in.commands()).note(log + "stopped")
 	case incident.ActionCheckGuests:
-		return fmt.Sprintf("check that %s and its guests run again: `%s`; `quorumwatch explain` there shows what happened",
-			nodes, in.Command)
+		return step("check that %s and its guests are running again: `%s`", nodes, in.Command).
+			note("`quorumwatch explain` there shows what happened")
 	case incident.ActionKeepOff:
-		return in.keepOff()
+		return in.keepOff().note("Do not start any node until the network is repaired")
 	case incident.ActionBringBack:
 		return in.bringBack()
 	}
 
-	return ""
+	return wording{}
 }
 
 // keepOff words the action after a forced quorum.
-func (in worded) keepOff() string {
-	const afterwards = "Do not start any node until the network is repaired"
-
+func (in worded) keepOff() wording {
 	others := group(in.Target)
 	if len(in.Target.Across) == 0 {
-		return fmt.Sprintf("switch %s off now, before the network returns. %s", others, afterwards)
+		return step("switch %s off now, before the network returns", others)
 	}
 
-	return fmt.Sprintf("unless you know that %s %s off, switch %s off now. %s", others, others.verb("is", "are"), listed(in.Target.Across), afterwards)
+	return step("unless you know that %s %s off, switch %s off now", others, others.verb("is", "are"), listed(in.Target.Across))
 }
 
 // bringBack words the action on nodes whose votes are missing.
-func (in worded) bringBack() string {
+func (in worded) bringBack() wording {
 	nodes := Names(in.Target.Nodes)
 
 	switch {
 	case in.Reconnect:
-		return fmt.Sprintf("bring %s back: start the node and its Corosync, and repair its network if it does not answer then", nodes) + in.orReset()
+		return in.orFenced(step("bring %s back: start the node and its Corosync", nodes).then("if it still does not answer, repair its network"))
 	case len(in.Saves) == 0 && in.Avoid != incident.AvoidForcedQuorum:
-		return fmt.Sprintf("bring %s back; list a node that is meant to be off under `usually_off`", nodes)
+		return step("bring %s back", nodes).note("If a node is meant to be off, list it under `usually_off`")
 	}
 
-	return fmt.Sprintf("bring %s back: start the node, or its Corosync", nodes) + in.orReset()
+	return in.orFenced(step("bring %s back: start the node, or its Corosync", nodes))
 }
 
-// onCountdown words an action on a node whose watchdog counts down, or returns "".
-func (in worded) onCountdown() string {
+// onCountdown words an action on a node whose watchdog counts down.
+func (in worded) onCountdown() wording {
 	node := Names(in.Target.Nodes)
-	run := fmt.Sprintf("run `%s` on %s", in.commands(), node)
+	run := step("run `%s` on %s", in.commands(), node)
 	if in.Reconnect {
-		run += ", and repair its paths to the other nodes,"
+		run = run.then("repair the paths from %s to the other nodes", node)
 	}
 
 	switch in.Action {
 	case incident.ActionAcceptReset:
-		return "the fence can no longer be prevented; afterwards, `quorumwatch explain` on " + node + " shows its course"
+		return step("the fence can no longer be prevented").note("Afterwards, `quorumwatch explain` on %s shows what happened", node)
 	case incident.ActionExpectReset:
-		return "it is most likely too late to prevent the fence"
+		return step("it is most likely too late to prevent the fence")
 	case incident.ActionWait:
-		return "wait: its LRM tries again every 5 s"
+		return step("wait: the LRM of %s tries again every 5 s", node)
 	case incident.ActionRestoreQuorum:
-		remedy := "reconnect " + node + " to the other nodes, and start any that are off"
-		if len(in.Saves) == 0 {
-			return remedy
-		}
-		return in.inTime(remedy + ",")
+		return in.inTime(step("reconnect %s to the other nodes", node).then("start any nodes that are off"))
 	case incident.ActionRestoreRing:
-		return in.inTime("repair the paths between " + node + " and the other nodes")
+		return in.inTime(step("repair the paths between %s and the other nodes", node))
 	case incident.ActionStartCorosync, incident.ActionRestartCorosync, incident.ActionStartPmxcfs, incident.ActionRestartPmxcfs,
 		incident.ActionContinueLRM, incident.ActionContinueCRM:
 		return in.inTime(run)
 	case incident.ActionRepairServices:
-		return in.inTime(run + ", and repair what has failed,")
+		return in.inTime(run.then("repair the service that has failed"))
 	}
 
-	return ""
+	return wording{}
 }
 
-// inTime adds the deadline to what prevents a reset.
-func (in worded) inTime(remedy string) string {
+// inTime adds the deadline to what prevents a fence.
+func (in worded) inTime(w wording) wording {
+	if len(in.Saves) == 0 && in.Action == incident.ActionRestoreQuorum {
+		return w
+	}
+
+	when := "at once, to prevent the fence"
 	switch {
 	case in.Deadline == nil:
-		return "to prevent the fence, " + remedy + " at once"
 	case in.Deadline.Duration() < time.Second:
-		return remedy + " at once: it may be too late to prevent the fence"
+		when = "at once: it may be too late to prevent the fence"
+	default:
+		when = "within " + in.timeLeft() + ", to prevent the fence"
 	}
 
-	return "to prevent the fence, " + remedy + " within " + in.timeLeft()
+	if len(w.steps) > 1 {
+		return w.note("Do this %s", when)
+	}
+
+	return step("%s %s", w.steps[0], when)
 }
 
-// onDevice words an action on the quorum device, or returns "".
-func (in worded) onDevice() string {
+// onDevice words an action on the quorum device.
+func (in worded) onDevice() wording {
 	host, nodes := in.Target.Address, namedNodes(in.Target)
 
 	switch in.Action {
 	case incident.ActionRepairDevice:
-		return "repair the QDevice; `corosync-qdevice-tool -s` shows its state"
+		return step("repair the QDevice").note("`corosync-qdevice-tool -s` shows its state")
 	case incident.ActionStartDeviceHost:
-		return fmt.Sprintf("start the host %s, or repair its network", host)
+		return step("start the host %s, or repair its network", host)
 	case incident.ActionRestartQnetd:
-		return fmt.Sprintf("on %s: `%s`", host, in.Command)
+		return step("run `%s` on %s", in.Command, host)
 	case incident.ActionReadQnetdLog:
-		return fmt.Sprintf("read `%s` on %s, which has the reason; if it is a certificate, "+
-			"set the device up again with `pvecm qdevice`", in.Command, host)
+		return step("read the reason in `%s` on %s", in.Command, host).
+			then("if it is a certificate, set the QDevice up again with `pvecm qdevice`")
 	case incident.ActionRepairDevicePath:
-		return fmt.Sprintf("repair the route or the firewall from %s to the port of corosync-qnetd on %s", nodes, host)
+		return step("repair the route or the firewall from %s to the port of corosync-qnetd on %s", nodes, host)
 	case incident.ActionOpenDevicePort:
-		return fmt.Sprintf("if this lasts, remove the firewall rule that rejects %s on the way to %s", nodes, host)
+		return step("if this lasts, remove the firewall rule that rejects %s on the way to %s", nodes, host)
 	case incident.ActionStopDeviceLoss:
-		return fmt.Sprintf("find the hop that drops packets between %s and %s, for example with mtr", nodes, host)
+		return step("find the hop that drops packets between %s and %s, for example with mtr", nodes, host)
 	case incident.ActionStartQdevice:
-		return fmt.Sprintf("on %s: `%s`; if it ends again, `journalctl -u corosync-qdevice -b` shows why", nodes, in.Command)
+		return step("run `%s` on %s", in.Command, nodes).note("If it stops again, `journalctl -u corosync-qdevice -b` shows why")
 	case incident.ActionRepairHeuristics:
-		return fmt.Sprintf("on %s: run the commands of quorum.device.heuristics, and repair what they test", nodes)
+		return step("run the commands of quorum.device.heuristics on %s", nodes).then("repair what they test")
+	}
+
+	return wording{}
+}
+
+// caution words what must not be done, or returns "".
+func (in worded) caution() string {
+	switch in.Avoid {
+	case incident.AvoidForcedQuorum:
+		return "Do not run `pvecm expected`: your guests may be running on the other side"
+	case incident.AvoidStopOnThisSide:
+		return "Do not stop " + anyOf(in.Needed)
+	case incident.AvoidStopOfAnyNode:
+		return "Do not stop any node until the vote is back"
+	case incident.AvoidOtherLinks:
+		return "Do not work on another link until then"
+	case incident.AvoidCorosyncRestart:
+		return "Do not restart Corosync: that does not help"
+	case incident.AvoidKillingHA:
+		return "Do not kill pve-ha-lrm or pve-ha-crm: that fences the node at once"
 	}
 
 	return ""
 }
 
-// caution words what must not be done, for the end of the sentence.
-func (in worded) caution() string {
-	switch in.Avoid {
-	case incident.AvoidForcedQuorum:
-		return ". Do not run `pvecm expected`: the other side may run your guests"
-	case incident.AvoidStopOnThisSide:
-		return ". Do not stop any node on this side"
-	case incident.AvoidStopOfAnyNode:
-		return ". Do not stop any node until the vote is back"
-	case incident.AvoidOtherLinks:
-		return ", and do not work on another link until then"
-	case incident.AvoidCorosyncRestart:
-		if in.Action == incident.ActionRepair {
-			return ". A restart of Corosync does not help"
+// anyOf names the nodes of this side, if they are few: "a1, a2 or c1".
+func anyOf(nodes []NodeRef) string {
+	switch last := len(nodes) - 1; {
+	case last < 0 || len(nodes) > phrase.MostNames:
+		return "any node on this side"
+	case last == 0:
+		return nodes[0].Name
+	default:
+		names := make([]string, last)
+		for k := range names {
+			names[k] = nodes[k].Name
 		}
-		return ", and do not restart Corosync"
-	case incident.AvoidKillingHA:
-		return "; killing pve-ha-lrm or pve-ha-crm fences the node at once"
+		return strings.Join(names, ", ") + " or " + nodes[last].Name
 	}
-
-	return ""
 }

@@ -100,8 +100,8 @@ func TestMessagesOfSurvivor(t *testing.T) {
 	})
 
 	wantMessages(t, got,
-		`^new .* Site a lost contact with site b. Site a will (probably )?keep quorum \| check the power of b1 and b2`,
-		`^repeat .* Site b is down or cut off. Site a keeps running \| .*Do not stop any node on this side$`,
+		`^new .* Site a lost contact with site b. Site a will (probably )?keep quorum \| 1. Check the power of b1 and b2`,
+		`^repeat .* Site b is down or cut off. Site a keeps running \| .*Do not stop a1, a2 or a3$`,
 		`^update .recovering.* The cluster is whole again. All nodes have quorum \| nothing needs repair`,
 		`^over .* Site b probably had no quorum for 2\d s \| $`)
 }

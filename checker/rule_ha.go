@@ -67,7 +67,7 @@ func ruleDisarmed(f *facts) []Finding {
 		state = units.Textf("has been %s for %s", f.ha.State, lasted.Truncate(time.Minute))
 	}
 
-	effect := "no node is fenced, no service recovered"
+	effect := "no node is fenced, and HA restarts no guest"
 	if f.ha.State == string(proxmox.HADisarming) {
 		effect = "a node whose watchdog is still open can be fenced"
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/margin"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
 // lowMargin is the margin of the last ten minutes below which it is reported. An idle ring has 0.8; a failover to a
@@ -62,8 +63,8 @@ func longGapFindings(f *facts) []Finding {
 			Code:     CodeLowMargin,
 			Severity: finding.Grade(several),
 			Subject:  peer.node.Name,
-			Title: units.Textf("%s was unreachable for up to %s in the last 10 min%s: %s of the token timeout",
-				peer.node.Name, worst, often, share),
+			Title: units.Textf("%s was unreachable for up to %s in the last 10 min%s: the margin fell to %s",
+				peer.node.Name, worst, often, phrase.Margin(1-float64(share))),
 			Evidence: units.Values{"worst_gap": worst, "share_of_token": share, "link": finding.LinkSubject(link)},
 		})
 	}

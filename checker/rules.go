@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
 // A rule returns the findings that hold at this instant. It writes nothing, so no rule depends on another, and their
@@ -77,7 +78,7 @@ func subject(peer *peer, path *path) string {
 	return peer.node.Name + "/" + finding.LinkSubject(path.obs.Link)
 }
 
-// ofToken describes a share of the token timeout for the end of a title. It is empty without Corosync.
+// ofToken describes the margin that a gap leaves, for the end of a title. It is empty without Corosync.
 func ofToken(f *facts, d time.Duration) units.Text {
 	if !f.clustered {
 		return units.Text{}
@@ -85,7 +86,7 @@ func ofToken(f *facts, d time.Duration) units.Text {
 	if f.tokenShare(d) > 1 {
 		return units.TextOf(", longer than the token timeout")
 	}
-	return units.Textf(", %s of the token timeout", f.tokenShare(d))
+	return units.Textf(", which leaves a margin of %s", phrase.Margin(1-float64(f.tokenShare(d))))
 }
 
 func times(n int) string {

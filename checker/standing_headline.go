@@ -166,7 +166,7 @@ func (s *symptoms) repairedHeadline() headline {
 
 	h := saying(back + ", and Corosync is forming a new ring")
 	if resetting := resettingNodes(f); len(resetting) > 0 {
-		h = saying(back+", but the countdown on %s has yet to stop", listed(resetting))
+		h = saying(back+", but the countdown on %s has not stopped yet", listed(resetting))
 	}
 	if s.own != nil && s.own.Reset != nil {
 		h.detail = units.Textf("unless it stops, %s will be fenced in %s", s.own.Name, *s.own.Reset)

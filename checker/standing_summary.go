@@ -76,7 +76,7 @@ func warningClauses(f *facts) []units.Text {
 	}
 
 	when := ""
-	if left := o.MembershipIn.Duration(); left >= time.Second {
+	if left := o.MembershipIn.Duration(); left >= time.Second && !hasDeadline(f, own.Nodes) {
 		when = " in " + units.Whole(left)
 	}
 
@@ -115,8 +115,12 @@ func settledClauses(f *facts) []units.Text {
 	return slices.DeleteFunc(clauses, units.Text.IsZero)
 }
 
-// runsClause says that this side has quorum, after a clause about the nodes that it has lost.
+// runsClause says that this side has quorum, after a clause that names the nodes that it has lost. If none does, lost is empty.
 func runsClause(f *facts, here, lost group) units.Text {
+	if here.counted() && len(lost.Nodes) == 0 {
+		return units.Textf("the %s on this side keep running", here)
+	}
+
 	return units.Textf("%s %s running", here.after(f, lost), here.verb("keeps", "keep"))
 }
 
@@ -132,10 +136,10 @@ func outageClauses(f *facts, i *Incident) []units.Text {
 
 	clauses := []units.Text{stoppedClause(f, here), fault}
 	if f.daemon.quorate() {
-		if ownCountdown(f, i) != nil {
-			fault = i.Fault.Text
-		}
 		clauses = []units.Text{fault, runsClause(f, here, gone)}
+		if ownCountdown(f, i) != nil {
+			clauses = []units.Text{i.Fault.Text, runsClause(f, here, group{})}
+		}
 	}
 
 	for _, p := range parts[1:] {
@@ -181,13 +185,15 @@ func stoppedClause(f *facts, here group) units.Text {
 	has := here.verb("has", "have")
 	armed, in := countingAmong(f, here.Nodes)
 
-	when := "within about a minute"
+	fenced := "will be fenced within about a minute"
 	switch {
+	case hasDeadline(f, here.Nodes):
+		fenced = "will soon be fenced"
 	case in == nil:
 	case in.imminent():
-		when = "any moment"
+		fenced = "will be fenced any moment"
 	default:
-		when = "in " + in.String()
+		fenced = "will be fenced in " + in.String()
 	}
 
 	who := here.String()
@@ -199,10 +205,18 @@ func stoppedClause(f *facts, here group) units.Text {
 	case 0:
 		return units.Textf("%s %s no quorum", who, has)
 	case len(here.Nodes):
-		return units.Textf("%s %s no quorum and will be fenced %s", who, has, when)
+		return units.Textf("%s %s no quorum and %s", who, has, fenced)
 	}
 
-	return units.Textf("%s %s no quorum, and %s will be fenced %s", who, has, listed(armed), when)
+	return units.Textf("%s %s no quorum, and %s %s", who, has, listed(armed), fenced)
+}
+
+// hasDeadline reports whether the instruction has a deadline for one of these nodes. The headline then has no other time.
+func hasDeadline(f *facts, nodes []NodeRef) bool {
+	return f.ha != nil && slices.ContainsFunc(f.ha.Nodes, func(n HANode) bool {
+		named := slices.ContainsFunc(nodes, func(r NodeRef) bool { return r.Name == n.Name })
+		return named && n.Counting == Yes && n.repairable()
+	})
 }
 
 // countingAmong returns those of some nodes whose watchdogs count down, and the time from the first reset to the last.

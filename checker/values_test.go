@@ -83,16 +83,16 @@ func TestWordsOfRemedies(t *testing.T) {
 	deadline := new(checker.Seconds(40500 * time.Millisecond))
 
 	for cause, want := range map[proxmox.FenceCause]string{
-		proxmox.FenceNoQuorum:        "start any that are off, within 40 s. Do not run `pvecm expected`",
-		proxmox.FenceRing:            "between a1 and the other nodes within 40 s; killing",
+		proxmox.FenceNoQuorum:        "2. Start any nodes that are off. Do this within 40 s, to prevent the fence. Do not run `pvecm expected`",
+		proxmox.FenceRing:            "between a1 and the other nodes within 40 s, to prevent the fence. Do not kill",
 		proxmox.FenceCorosyncStopped: "run `systemctl start corosync` on a1 within 40 s",
 		proxmox.FenceCorosyncHung:    "run `systemctl kill -s KILL corosync; systemctl restart corosync` on a1 within 40 s",
 		proxmox.FencePmxcfsStopped:   "run `systemctl start pve-cluster` on a1 within 40 s",
 		proxmox.FencePmxcfsHung:      "run `systemctl restart pve-cluster` on a1 within 40 s",
-		proxmox.FenceLRMBlocked:      "run `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-lrm` on a1 within 40 s; killing",
-		proxmox.FenceCRMBlocked:      "run `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-crm` on a1 within 40 s; killing",
-		proxmox.FenceUnrenewed:       "pve-ha-lrm` on a1, and repair what has failed, within 40 s; killing",
-		proxmox.FenceRepaired:        "wait: its LRM tries again every 5 s; killing",
+		proxmox.FenceLRMBlocked:      "run `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-lrm` on a1 within 40 s, to prevent the fence. Do not kill",
+		proxmox.FenceCRMBlocked:      "run `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-crm` on a1 within 40 s, to prevent the fence. Do not kill",
+		proxmox.FenceUnrenewed:       "pve-ha-lrm` on a1. 2. Repair the service that has failed. Do this within 40 s",
+		proxmox.FenceRepaired:        "tries again every 5 s. Do not kill",
 		proxmox.FenceKilled:          "the fence can no longer be prevented",
 	} {
 		if got := (checker.HANode{Name: "a1", Cause: cause, Deadline: deadline}).Instruction(); !strings.Contains(got, want) {

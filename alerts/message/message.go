@@ -102,7 +102,7 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 		m.add("Next", "%s", cmp.Or(i.Advice.String(), UsualFindingOf(i).Advice))
 	}
 	if summarized {
-		m.sides(i, r.Outcome)
+		m.sides(i, r.Outcome, r.Standing.Instruction.Deadline)
 	} else {
 		m.deadline(i, r)
 	}
@@ -127,7 +127,7 @@ func decided(o *checker.Outcome) bool {
 }
 
 // sides adds the fault behind a subject that says who runs, and the resets that follow from it.
-func (m *Message) sides(i *checker.Incident, o *checker.Outcome) {
+func (m *Message) sides(i *checker.Incident, o *checker.Outcome, deadline *checker.Seconds) {
 	m.add("Fault", "%s", i.Fault.Text)
 	for _, e := range i.Effects {
 		if e.Kind == incident.EffectCountdown || e.Kind == incident.EffectReset {
@@ -139,9 +139,9 @@ func (m *Message) sides(i *checker.Incident, o *checker.Outcome) {
 	switch {
 	case story.ResetsOf(o) != story.ResetsExpected, o.ResetCost.In != nil && o.ResetCost.In.Latest <= 0:
 	case o.Happened:
-		m.add("Watchdog", "%s", o.ResetCost)
+		m.add("Watchdog", "%s", costText(o.ResetCost, deadline))
 	default:
-		m.add("If it lasts", "%s", o.ResetCost)
+		m.add("If it lasts", "%s", costText(o.ResetCost, deadline))
 	}
 }
 

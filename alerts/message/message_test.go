@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/internal/testing/example"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 )
@@ -72,7 +73,7 @@ func TestRemedies(t *testing.T) {
 			n.Report.Quorum.Quorate = quorate
 
 			m := New(n, true)
-			section, found := strings.CutPrefix(m.Runbook, runbookPage+"#")
+			section, found := strings.CutPrefix(m.Runbook, story.RunbookPage+"#")
 			if strings.Count(m.Text(), "\nNext: ") != 1 || !found || !strings.Contains(string(runbooks), "\n## "+section+"\n") {
 				t.Errorf("%v: no remedy in\n%s", n.Incident.Cause, m.Text())
 			}

@@ -31,3 +31,11 @@ func (m *Message) resetGuests(i *checker.Incident) {
 		}
 	}
 }
+
+// costText words the resets of a cut. Beside the deadline of an instruction, which may be nil, it has no countdown of its own.
+func costText(cost *checker.ResetCost, deadline *checker.Seconds) string {
+	if deadline == nil {
+		return cost.String()
+	}
+	return cost.After(*deadline)
+}

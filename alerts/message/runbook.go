@@ -1,25 +1,18 @@
 package message
 
 import (
-	"strings"
-
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
-// runbookPage has a section for each kind of incident.
-var runbookPage = strings.TrimSuffix(checker.RunbookBase, "findings.md") + "runbooks.md"
-
-// runbook returns the URL of the steps for an incident. The kind decides, also without quorum: only its repair is safe.
+// runbook returns the URL of the steps for a notification.
 func runbook(n alerts.Notification) string {
 	if n.Incident.Key == "" { // a test message
-		return runbookPage
+		return story.RunbookPage
 	}
-	if n.Incident.Forced() {
-		return runbookPage + "#" + incident.KindForcedQuorum.Traits().Runbook
-	}
-	return runbookPage + "#" + n.Incident.Traits().Runbook
+	return story.Runbook(&n.Incident)
 }
 
 // UsualFinding returns the kind of finding that usually shows a cause. For an incident, use UsualFindingOf.

@@ -34,6 +34,9 @@ type Instruction struct {
 	// Avoid is what must not be done meanwhile.
 	Avoid Caution `json:"avoid,omitempty"`
 
+	// Needed are the nodes that AvoidStopOnThisSide is about.
+	Needed []model.NodeRef `json:"needed,omitempty"`
+
 	// Saves are the nodes whose resets the action prevents.
 	Saves []model.NodeRef `json:"saves,omitempty"`
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
 // check writes the measurements and the limits that they were checked against.
@@ -14,7 +15,7 @@ func (a *answerWriter) check() {
 	}
 
 	serious, others := a.findings()
-	a.Wrap("headroom", labels, a.headroom())
+	a.Wrap("margin", labels, a.margin())
 	a.list("findings", serious)
 
 	a.Line("")
@@ -31,8 +32,8 @@ func (a *answerWriter) check() {
 	a.list("load", a.Check.Load)
 }
 
-// headroom describes the worst gap.
-func (a *answerWriter) headroom() string {
+// margin describes the worst gap.
+func (a *answerWriter) margin() string {
 	v := a.Check
 	token := a.Last().Timers.Token
 
@@ -40,8 +41,8 @@ func (a *answerWriter) headroom() string {
 		return "unknown; the token is " + units.Time(token.Duration())
 	}
 
-	return fmt.Sprintf("the worst gap was %s, %s of the token timeout: %s",
-		units.Time(v.Gap.Duration()), units.Percent(float64(v.Gap)/float64(token)), v.Where)
+	return fmt.Sprintf("%s; the worst gap was %s: %s",
+		phrase.Margin(1-float64(v.Gap)/float64(token)), units.Time(v.Gap.Duration()), v.Where)
 }
 
 // findings returns the findings of lint in words.

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 	"github.com/quorumwatch/quorumwatch/internal/reports/plugin"
 )
@@ -95,7 +96,7 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 	if p.First == "" {
 		p.First = fmt.Sprintf("quorate, %d %s to spare", r.Quorum.SpareVotes, units.Plural(r.Quorum.SpareVotes, "vote", "votes"))
 		if r.Margin.Known {
-			p.First += fmt.Sprintf(", worst gap %s of the token timeout", units.Percent(1-r.Margin.TenMin))
+			p.First += ", margin " + phrase.Margin(r.Margin.TenMin)
 		}
 	}
 	if r.Standing != nil && !old.Outdated() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
 // paths writes the state of this node's own paths, with the statistics of the last minute. The table nearly fills the width of the
@@ -19,7 +20,7 @@ func (p *printer) paths() {
 		return
 	}
 	knet := map[checker.KnetState]string{checker.KnetConnected: "up", checker.KnetDisconnected: "DOWN"}
-	t := [][]string{{"PATH", "link", "state", "knet", "gap", "worst 1m", "of T", "loss ->", "loss <-", "rtt p50", "p99", "jitter"}}
+	t := [][]string{{"PATH", "link", "state", "knet", "gap", "worst 1m", "margin", "loss ->", "loss <-", "rtt p50", "p99", "jitter"}}
 	for i := range p.r.Paths {
 		path := &p.r.Paths[i]
 		var gap, worst, share, forward, backward, p50, p99, jitter string
@@ -27,7 +28,7 @@ func (p *printer) paths() {
 			gap = units.Time(path.Gap.Duration())
 		}
 		if w := lastMinute(path); w.Covered > 0 && path.State != checker.PathUnknown {
-			worst, share = units.Time(w.WorstGap.Duration()), units.Percent(w.WorstGapShare)
+			worst, share = units.Time(w.WorstGap.Duration()), phrase.Margin(1-w.WorstGapShare)
 			if decided := w.Received + w.Lost; decided > 0 {
 				forward, backward = units.Percent(float64(w.LostForward)/float64(decided)), units.Percent(float64(w.LostBackward)/float64(decided))
 			}

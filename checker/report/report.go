@@ -157,7 +157,7 @@ func (p *printer) budget() {
 	t := r.Timeouts
 	if t.Token == 0 {
 		p.line("")
-		p.line("BUDGET    unknown: no token timeout from Corosync or corosync.conf")
+		p.line("TIMEOUTS  unknown: no token timeout from Corosync or corosync.conf")
 		return
 	}
 	now := presentGap(r.Paths)
@@ -166,7 +166,7 @@ func (p *printer) budget() {
 		quorum = fmt.Sprintf("%d of %d votes, %d needed", q.Total, q.Expected, q.Needed)
 	}
 	p.line("")
-	p.line("BUDGET    gap %s -> token %s -> membership %s -> quorum %s",
+	p.line("TIMEOUTS  gap %s -> token %s -> membership %s -> quorum %s",
 		units.Time(now), units.Time(t.Token.Duration()), units.Time(t.Membership.Duration()), quorum)
 	p.line("          %s", bar(now, t.Token.Duration(), t.Membership.Duration()))
 	p.margin()
@@ -340,7 +340,7 @@ func (p *printer) margin() {
 // worstTen describes the results of the virtual rings in the last ten minutes.
 func (p *printer) worstTen(m *checker.Margin) string {
 	w := &m.Windows[2]
-	text := fmt.Sprintf("longest time without the virtual token in ten minutes: %s", units.Time(w.Gap.Duration()))
+	text := fmt.Sprintf("longest wait for the token in 10 min, by the model: %s", units.Time(w.Gap.Duration()))
 	if w.WorstGap > w.Gap {
 		text += fmt.Sprintf(", at worst %s", units.Time(w.WorstGap.Duration()))
 	}
@@ -348,7 +348,7 @@ func (p *printer) worstTen(m *checker.Margin) string {
 		text += fmt.Sprintf(" (%s to %s on link %d, %s)", w.From.Name, w.To.Name, w.Link, w.At.Format("15:04:05"))
 	}
 	if w.LossShare > 0 {
-		text += fmt.Sprintf("; %.0f of %d rings lost it", w.LossShare*float64(m.Rings), m.Rings)
+		text += fmt.Sprintf("; %.0f of %d runs of the model lost it", w.LossShare*float64(m.Rings), m.Rings)
 	}
 	if w.TokenLosses > 0 {
 		text += fmt.Sprintf("; token losses of Corosync: %d", w.TokenLosses)

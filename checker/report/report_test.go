@@ -70,7 +70,7 @@ func TestEmpty(t *testing.T) {
 	if err := report.Text(&b, &checker.Report{}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"BUDGET    unknown", "QUORUM    unknown", "no findings"} {
+	for _, want := range []string{"TIMEOUTS  unknown", "QUORUM    unknown", "no findings"} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("%q is not in\n%s", want, b.String())
 		}

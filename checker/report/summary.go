@@ -110,7 +110,7 @@ func (s *summary) basis() {
 		s.text(usual, fact.label, fact.text)
 	}
 	if s.Check.Where != "" {
-		s.text(usual, "headroom", long.headroom())
+		s.text(usual, "margin", long.margin())
 	}
 }
 

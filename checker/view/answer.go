@@ -1,6 +1,8 @@
 package view
 
 import (
+	"strings"
+
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
@@ -10,13 +12,35 @@ type Answer struct {
 	Mark   Mark
 	Title  string // a sentence or two
 	Detail string // the time left to act, or what needs attention
+
+	// These are Title and Detail in lines. They are no slices, so that Answers can be compared.
+	title, steps, notes string
+}
+
+// Sentences returns Title in the parts between which a line may best be broken.
+func (a Answer) Sentences() []string { return lines(a.title) }
+
+// Steps returns the actions in Detail, each as a line. Several have numbers.
+func (a Answer) Steps() []string { return lines(a.steps) }
+
+// Notes returns the rest of Detail: a line for each note on the steps, and one for the risk.
+func (a Answer) Notes() []string { return lines(a.notes) }
+
+func lines(text string) []string {
+	return strings.FieldsFunc(text, func(c rune) bool { return c == '\n' })
 }
 
 // answer puts the headline of a report into sentences.
-func answer(r *checker.Report, problems []story.Problem) Answer {
-	h := story.NewHeadline(r, problems)
+func answer(r *checker.Report, h story.Headline) Answer {
+	a := Answer{Mark: markOfSafety(h.State), Title: h.Title(r), Detail: h.Detail(r)}
+	a.title = strings.Join(h.TitleLines(r), "\n")
+	risk := story.Headline{Details: h.Details}.Detail(r)
 
-	return Answer{Mark: markOfSafety(h.State), Title: h.Title(r), Detail: h.Detail(r)}
+	steps, notes := checker.InstructionLines(h.Action, h.Instruction)
+	a.steps = strings.Join(sentences(steps), "\n")
+	a.notes = strings.Join(append(sentences(notes), risk), "\n")
+
+	return a
 }
 
 // markOfSafety returns the mark of a state.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -48,7 +49,7 @@ func steps(r *checker.Report) []Step {
 	if r.Margin.Known {
 		first.Done = min(1, units.Ratio(worst, t.Token.Duration()))
 		first.Now = "worst " + units.Time(worst)
-		first.Text = fmt.Sprintf("The worst gap of the last 10 minutes reached %s of the token timeout.", units.Percent(first.Done))
+		first.Text = "The lowest margin of the last 10 minutes was " + phrase.Margin(1-first.Done) + "."
 	}
 	return []Step{
 		first,

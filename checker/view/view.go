@@ -4,6 +4,7 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +22,8 @@ type View struct {
 	Cut      bool      // the steps are happening; false: they would
 	Sides    []Side    // the partitions of a cut, or the whole cluster
 	Troubles []Trouble // in the order of repair
-	Hints    []Trouble // findings that can wait
+	Best     *Trouble  // the weak point among Troubles and Hints whose fix helps most; may be nil
+	Hints    []Trouble // findings that can wait, the most useful first
 }
 
 // Mark grades a statement.
@@ -56,7 +58,18 @@ func markOf(s checker.Severity) Mark {
 // New returns the view of a report.
 func New(r *checker.Report) View {
 	problems, hints := story.Problems(r)
-	v := View{Answer: answer(r, problems), Troubles: troubles(problems), Hints: troubles(hints)}
+	headline := story.NewHeadline(r, problems)
+
+	v := View{Answer: answer(r, headline), Troubles: troubles(problems), Hints: troubles(story.ByBenefit(hints))}
+	for k, p := range problems {
+		sameAdvice := func(other story.Problem) bool { return other.Advice == p.Advice }
+		if p.Advice != "" && !headline.Says(p.Advice) && !slices.ContainsFunc(problems[:k], sameAdvice) {
+			v.Troubles[k].Steps = sentences(slices.Concat(checker.InstructionLines(p.Instruction, p.Advice)))
+		}
+	}
+	if best := story.BestImprovement(problems, hints); best != nil {
+		v.Best = new(trouble(*best))
+	}
 	if r.Clustered() {
 		v.Cut, v.Sides, v.Next, v.Steps = r.Outcome != nil, sides(r), nextFailures(r), steps(r)
 	}
@@ -76,6 +89,9 @@ type Trouble struct {
 	Timeline []incident.Event
 	Muted    string
 	Rules    []string // the lines for a firewall that Advice quotes
+
+	Steps   []string // the lines of Advice; none if the headline or an earlier Trouble of the View has it
+	Runbook string   // URL of the steps in the manual
 
 	Quiet time.Duration // is the time since the last sign of an open incident whose fault has ended; 0 while it lasts
 }
@@ -99,6 +115,7 @@ func trouble(p story.Problem) Trouble {
 
 	if i := p.Incident; i != nil {
 		t.Key, t.Since, t.Ended, t.Timeline, t.Muted = i.Key, i.Since, i.Ended, i.Timeline, i.Muted
+		t.Runbook = story.Runbook(i)
 		for _, f := range p.Findings {
 			t.Evidence = append(t.Evidence, Sentence(f.Title.String()))
 		}
@@ -106,7 +123,7 @@ func trouble(p story.Problem) Trouble {
 	}
 
 	f := p.Findings[0]
-	t.Key, t.Since = f.Key, f.Since
+	t.Key, t.Since, t.Runbook = f.Key, f.Since, f.Runbook
 	if rules := f.Evidence.Strings()["rules"]; f.Code == checker.CodeFirewall && rules != "" {
 		t.Rules = strings.Split(rules, "; ")
 	}

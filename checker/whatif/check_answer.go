@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
 )
 
@@ -127,7 +128,7 @@ func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 		return c.wordLack()
 	}
 
-	text = fmt.Sprintf("the worst gap was %s of the token", units.Percent(c.Check.Share))
+	text = "the lowest margin was " + phrase.Margin(1-c.Check.Share)
 	if c.Last().cluster.sitesUnknown() {
 		text += "; " + SitesUnknown
 	}

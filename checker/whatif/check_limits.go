@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -87,8 +88,8 @@ func (c *check) pause() Limit {
 		return Limit{Name: LimitPause, Status: NotKnown, Text: "a trace does not record how long the host stalled"}
 	}
 	share := float64(c.Pause) / float64(c.Last().Timers.Token)
-	l := Limit{Name: LimitPause, Status: Pass, Text: fmt.Sprintf("this host stalled for up to %s (%s of the token)",
-		units.Round(c.Pause), units.Percent(share))}
+	l := Limit{Name: LimitPause, Status: Pass, Text: fmt.Sprintf("this host stalled for up to %s (margin %s)",
+		units.Round(c.Pause), phrase.Margin(1-share))}
 	switch {
 	case c.Pause >= c.Last().cluster.Timeouts.SchedulingPause():
 		l.Status = Fail
@@ -187,9 +188,9 @@ func (c *check) loss() Limit {
 	ring, token, where := c.Last().Ring, c.Last().Timers.Token, fmt.Sprintf("link %d to %s", worst.path.Link, worst.path.Peer)
 	l := Limit{Name: LimitLoss, Status: Pass, Text: fmt.Sprintf("none of %d probes lost", c.probes()), Cure: c.cure(LimitLoss)}
 	if worst.Lost() > 0 {
-		l.Text = fmt.Sprintf("%d of %d %s lost on %s (%s); longest gap %s (%s of the token)",
+		l.Text = fmt.Sprintf("%d of %d %s lost on %s (%s); longest gap %s (margin %s)",
 			worst.Lost(), worst.Sent, worst.name, where, units.Percent(worst.Loss()),
-			units.Time(c.gap.Duration()), units.Percent(float64(c.gap)/float64(token)))
+			units.Time(c.gap.Duration()), phrase.Margin(1-float64(c.gap)/float64(token)))
 	}
 	if worst.Probes != &worst.path.Probes && worst.Lost() >= minLost && worst.Loss() >= 5*worst.path.Loss() {
 		l.Text += "; small ones much less often: a rate limit, a full queue or a damaged line"

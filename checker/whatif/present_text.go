@@ -24,7 +24,7 @@ func (l *layout) faultWords() (faults []string) {
 
 	for i, link := range l.Links {
 		if place := l.place(&l.faults.down[i]); place != "" {
-			faults = append(faults, fmt.Sprintf("link %d is down %s", link.Number, place))
+			faults = append(faults, linkDown(link.Number, place))
 		}
 		if place := l.place(&l.faults.failing[i]); place != "" {
 			faults = append(faults, fmt.Sprintf("link %d loses packets %s", link.Number, place))
@@ -34,9 +34,9 @@ func (l *layout) faultWords() (faults []string) {
 	switch without := l.whole.noDevice & members; {
 	case !l.whole.device || without == 0:
 	case without == members:
-		faults = append(faults, "no node has the QDevice")
+		faults = append(faults, "no node gets the vote of the QDevice")
 	default:
-		faults = append(faults, l.subject(without, "does", "do")+" not have the QDevice")
+		faults = append(faults, l.subject(without, "does", "do")+" not get the vote of the QDevice")
 	}
 
 	if failing := l.faults.heuristicsFail & members &^ l.whole.noDevice; l.whole.device && failing != 0 {
@@ -239,3 +239,12 @@ func stateWithoutFaults(source string, missing []string) string {
 }
 
 func observedBy(source string) string { return "the present one, according to " + source }
+
+// linkDown says where a link is down. "Down to site b" would mean something else.
+func linkDown(link int, place string) string {
+	if strings.HasPrefix(place, "to ") {
+		return fmt.Sprintf("link %d %s is down", link, place)
+	}
+
+	return fmt.Sprintf("link %d is down %s", link, place)
+}

@@ -65,7 +65,7 @@ func TestStand(t *testing.T) {
 		},
 		{
 			name: "nobody has the device", cluster: clusterOf("a1 a2 b1 b2", 1, "ffsplit"),
-			present: Present{NoDevice: []uint32{1, 2, 3, 4}}, faults: "no node has the QDevice",
+			present: Present{NoDevice: []uint32{1, 2, 3, 4}}, faults: "no node gets the vote of the QDevice",
 			want: map[string]string{
 				"site a":  "no true no node keeps quorum (2 of 5 votes, 3 needed), and site b is fenced",
 				"node a1": "yes false the others keep quorum with 3 of 5 votes",
@@ -74,7 +74,7 @@ func TestStand(t *testing.T) {
 		{
 			name: "one site has neither link 0 nor the device", cluster: clusterOf("a1 a2 b1 b2", 2, "ffsplit"),
 			present: Present{NoDevice: a, Down: between(0, a, b), Failing: between(1, a, b)},
-			faults:  "link 0 is down between sites a and b; link 1 loses packets between sites a and b; site a does not have the QDevice",
+			faults:  "link 0 is down between sites a and b; link 1 loses packets between sites a and b; site a does not get the vote of the QDevice",
 			want: map[string]string{
 				"site b": "no true no node keeps quorum (2 of 5 votes, 3 needed), and site a is fenced",
 				"link 1": "no true site a loses quorum and is fenced; site b keeps quorum with 3 of 5 votes, through the QDevice",
@@ -83,7 +83,7 @@ func TestStand(t *testing.T) {
 		},
 		{
 			name: "one node lacks the device", cluster: clusterOf("a1 a2 b1 b2", 1, "ffsplit"),
-			present: Present{NoDevice: []uint32{1}}, faults: "a1 does not have the QDevice",
+			present: Present{NoDevice: []uint32{1}}, faults: "a1 does not get the vote of the QDevice",
 			want: map[string]string{
 				"site b": "no true a1 loses quorum and is fenced; a2 keeps quorum with 3 of 5 votes, through the QDevice",
 			},

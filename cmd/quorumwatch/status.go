@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -165,17 +166,21 @@ func (s *statusRun) writeReport(w io.Writer, reply overview.Reply) (whatif.Answe
 	}
 
 	out := report.Sheet{Columns: textWidth(s.out, s.columns)}
-	if err := top.Print(w, reply.Report, out.Columns); err != nil {
+	var page strings.Builder
+	_ = top.Print(&page, reply.Report, out.Columns) // A Builder does not fail.
+	if _, err := io.WriteString(w, page.String()); err != nil {
 		return status, err
 	}
 
-	// These lines come last, where a terminal still shows them.
+	// These lines come last, where a terminal still shows them. The instruction is repeated only if it has scrolled away.
+	_, height := terminalSize(s.out)
+	scrolled := isTerminal(s.out) && strings.Count(page.String(), "\n") > height
 	old := age.Of(reply.Report, reply.At)
 	switch next := overview.Instruction(reply.Report); {
 	case old.Outdated():
 		out.Line("")
 		out.Wrap("Unknown:", len("Unknown: "), "The agent hangs. All of the above is "+units.Round(old.Duration())+" old.")
-	case next != "":
+	case next != "" && scrolled:
 		out.Line("")
 		out.Wrap("Next:", len("Next: "), next)
 	}

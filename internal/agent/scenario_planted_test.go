@@ -82,7 +82,7 @@ func TestDrillsFindPlantedFaults(t *testing.T) {
 			name: "a later message undoes the page about forced quorum", conduct: scenario.Forces,
 			lie: liar{messages: each(func(m scenario.Message) []scenario.Message {
 				later := m
-				later.Key, later.Text = "another", m.Text+"\nNext: start the missing nodes"
+				later.Key, later.Text = "another", m.Text+"\nNext: 1. Start the missing nodes. Do not run `pvecm expected`"
 				return []scenario.Message{m, later}
 			})},
 			want: map[string]string{scenario.RuleUnwarned: "and then said"},

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/hint"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
 )
@@ -33,7 +34,7 @@ func (s *Check) headroom() string {
 	if !slices.ContainsFunc(s.Paths, func(p whatif.Path) bool { return p.Received > 0 }) {
 		return "unknown"
 	}
-	return fmt.Sprintf("%s (%s of the token)", units.Time(s.Gap.Duration()), units.Percent(s.Share))
+	return fmt.Sprintf("%s (margin %s)", units.Time(s.Gap.Duration()), phrase.Margin(1-s.Share))
 }
 
 // maxSavedCheck limits the size of a saved answer.

@@ -26,6 +26,15 @@ func (b Ballot) Count() string {
 	return fmt.Sprintf("%d of %d votes, needs %d", b.Votes, b.Expected, b.Needed)
 }
 
+// Unanimous reports whether there are several sites, and all are known to have quorum with the same votes.
+func (m *Map) Unanimous() bool {
+	differs := func(s Site) bool {
+		return s.Ballot != m.Sites[0].Ballot || s.Ballot.Mark != view.Fine || s.Ballot.Basis != checker.BasisObserved || s.Unheard != ""
+	}
+
+	return len(m.Sites) > 1 && !slices.ContainsFunc(m.Sites, differs)
+}
+
 // ballotOf returns the votes of a site. If a cut runs through the site, they are those of the reporting node, or else of
 // the site's largest part.
 func ballotOf(r *checker.Report, site *Site) Ballot {

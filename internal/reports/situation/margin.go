@@ -7,7 +7,7 @@ import (
 )
 
 // LowMargin is the margin that gets a warning mark.
-const LowMargin = 0.4
+const LowMargin = 0.5
 
 // Margins returns the lowest margin of the last ten seconds, minute and ten minutes, or nothing if they are unknown.
 func Margins(r *checker.Report) []Statement {

@@ -3,9 +3,11 @@ package story
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
@@ -27,22 +29,38 @@ type Headline struct {
 	// Instruction is the one thing to do. It is empty if no fault lasts.
 	Instruction string
 
+	// Action is the value behind Instruction.
+	Action incident.Instruction
+
 	// Details are the time left to act, or what needs attention.
 	Details []string
 }
 
 // Title returns the word and the reason as sentences.
-func (h Headline) Title(r *checker.Report) string {
-	if len(h.Summary) > 0 {
-		return sentences(r, append([]string{h.Word}, h.Summary...)...)
+func (h Headline) Title(r *checker.Report) string { return strings.Join(h.TitleLines(r), " ") }
+
+// TitleLines returns Title in the parts between which a line may best be broken.
+func (h Headline) TitleLines(r *checker.Report) []string {
+	if len(h.Summary) == 0 {
+		return []string{sentences(r, h.Word, h.Reason)}
 	}
 
-	return sentences(r, h.Word, h.Reason)
+	lines := []string{sentences(r, h.Word, h.Summary[0])}
+	for _, clause := range h.Summary[1:] {
+		lines = append(lines, Sentence(r, clause))
+	}
+
+	return lines
 }
 
 // Detail returns the instruction and the details as sentences.
 func (h Headline) Detail(r *checker.Report) string {
 	return sentences(r, append([]string{h.Instruction}, h.Details...)...)
+}
+
+// Says reports whether the headline has a piece of advice, which a view then need not repeat.
+func (h Headline) Says(advice string) bool {
+	return advice != "" && (advice == h.Instruction || slices.Contains(h.Details, advice))
 }
 
 // Subject returns clauses as the subject of a message: as sentences, without the last full stop.
@@ -89,7 +107,7 @@ func NewHeadline(r *checker.Report, problems []Problem) Headline {
 		h.Summary = texts(s.Summary)
 	}
 	if urgency.Pressing(s.Instruction) {
-		h.Instruction = s.Advice.String()
+		h.Action, h.Instruction = s.Instruction, s.Advice.String()
 	}
 
 	return h
@@ -98,7 +116,11 @@ func NewHeadline(r *checker.Report, problems []Problem) Headline {
 // details returns what a headline says after its instruction.
 func details(r *checker.Report, s *checker.Standing, problems []Problem) []string {
 	detail := s.Detail.String()
-	if len(s.Summary) > 0 { // It has said who runs.
+	switch {
+	case len(s.Summary) == 0:
+	case s.Instruction.Deadline != nil: // The summary has said who runs, and the instruction who will be fenced.
+		return nil
+	default:
 		return []string{ComingResets(r.Outcome)}
 	}
 

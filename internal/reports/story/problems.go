@@ -25,6 +25,9 @@ type Problem struct {
 	Fault    string
 	Advice   string
 
+	// Instruction is the value behind Advice. It is zero for a finding.
+	Instruction incident.Instruction
+
 	// Details are the effects of the fault, and what explains it.
 	Details []string
 
@@ -76,7 +79,7 @@ func followHeadline(r *checker.Report, list []Problem) []Problem {
 		idle := i.Instruction.Action != "" && !urgency.AsksForWork(i.Instruction)
 		switch {
 		case i.Key == s.Incident && p.Quiet == 0 && !s.Advice.IsZero():
-			p.Advice = s.Advice.String()
+			p.Instruction, p.Advice = s.Instruction, s.Advice.String()
 		case pressing && idle, ended && p.Quiet == 0:
 			p.Advice = ""
 		}
@@ -110,7 +113,7 @@ func OfIncident(i *checker.Incident) Problem {
 
 	p := Problem{Incident: i, Severity: i.Severity, Fault: whole.Fault.Text.String()}
 	if !i.Ended.IsZero() {
-		p.Severity = i.Worst
+		p.Severity, p.Fault = i.Worst, cmp.Or(whole.Fault.Past.String(), p.Fault)
 	}
 	for _, e := range whole.Effects {
 		p.Details = append(p.Details, e.Text.String())
@@ -129,7 +132,7 @@ func openProblem(r *checker.Report, open *checker.Incident) Problem {
 	i.Effects = slices.DeleteFunc(slices.Clone(i.Effects), func(e incident.Effect) bool { return e.Kind == incident.EffectOutcome })
 
 	p := OfIncident(&i)
-	p.Incident, p.Advice = open, i.Advice.String()
+	p.Incident, p.Instruction, p.Advice = open, i.Instruction, i.Advice.String()
 	if i.Traits().Condition && r.At.After(i.Warned) { // It is in its calm period.
 		p.Details = nil
 		if p.Fault != i.Fault.Past.String() || i.Instruction.Action == "" { // An older agent keeps the present tense.

@@ -17,8 +17,8 @@ func Warning() alerts.Notification {
 	const (
 		fault   = "site south is down or cut off"
 		outcome = "if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed)"
-		advice  = "check the power of s1 and s2, and start them if they are off. If they are on, repair the line between sites north and south. " +
-			"Do not stop any node on this side"
+		advice  = "1. Check the power of s1 and s2, and start them if they are off. 2. If they are on, repair the line between sites north and south. " +
+			"Do not stop n1, n2 or n3"
 	)
 
 	n := alertstest.Firing()

@@ -26,7 +26,7 @@ const toolsAnswer = "quorum.quorate"
 var phrase = regexp.MustCompile(`((?:\b[a-c]\d+(?:,| and)? )+)(probably |will probably |will |is about to |are about to )?(has|have|keeps?|loses?) (no )?quorum`)
 
 // supposition begins the part of a text that is about a failure that has not happened.
-var supposition = regexp.MustCompile(`if [a-z ]+ fails,`)
+var supposition = regexp.MustCompile(`if [A-Za-z ]+ fails,`)
 
 // claimsOf returns the claims in everything that an agent shows about the present.
 func claimsOf(r *checker.Report, ids map[string]uint32) []claim {

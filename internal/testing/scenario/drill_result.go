@@ -218,7 +218,7 @@ func (p *drillPlay) checkForcedPage(s side, forcedAt time.Time) {
 	}
 
 	for _, later := range sent[k+1:] {
-		if later.Key == sent[k].Key && !pages(later) || asksForNodes.MatchString(later.Text) {
+		if later.Key == sent[k].Key && !pages(later) || asksForNodes(later.Text) {
 			p.oracle.violate(RuleUnwarned, "%s were forced to have quorum, and then said %q", who, later.Text)
 		}
 	}

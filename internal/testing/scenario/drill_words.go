@@ -17,9 +17,15 @@ func (m Message) subject() string {
 var (
 	saysForced     = regexp.MustCompile(`forced to have quorum`)
 	saysTwoQuorums = regexp.MustCompile(`(?i)both sides (probably )?had quorum`)
-	asksForNodes   = regexp.MustCompile(`(?m)^Next: .*\b(start (it|them|the|any|[Cc]orosync)|restart|reconnect|bring .* back)\b`)
+	ordersNodes    = regexp.MustCompile(`(?im)^Next: .*\b(start (it|them|the|any|corosync)|restart|reconnect|bring .* back)\b`)
+	prohibition    = regexp.MustCompile(`Do not [^.\n]*`)
 	warnsOfForce   = regexp.MustCompile("(?i)do not run `pvecm expected`")
 )
+
+// asksForNodes reports whether a message tells its reader to bring nodes back.
+func asksForNodes(text string) bool {
+	return ordersNodes.MatchString(prohibition.ReplaceAllString(text, ""))
+}
 
 // who matches the names of some nodes.
 const who = `((?i:site) [\w-]+|(?i:all nodes|both sides|the other \d+ nodes|the \d+ nodes on this side)|\b[a-c]\d+(?:(?:,| and)? [a-c]\d+)*)`

@@ -13,7 +13,15 @@ import (
 )
 
 // drawMap writes a row for each site, with its faults below it, and then one for each line between two places.
+// Sites that are all fine, and count the same votes, share a row.
 func (x *screen) drawMap(m *situation.Map, e extent) {
+	if m.Unanimous() && !slices.ContainsFunc(m.Sites, func(s situation.Site) bool { return len(s.Faults()) > 0 }) {
+		x.allSites(m, e)
+		x.lines(m, e)
+
+		return
+	}
+
 	titleWidth, nodesWidth := 0, 0
 	for i := range m.Sites {
 		titleWidth = max(titleWidth, width(m.Sites[i].Title))
@@ -30,6 +38,20 @@ func (x *screen) drawMap(m *situation.Map, e extent) {
 	}
 
 	x.lines(m, e)
+}
+
+// allSites writes the votes that all sites count, and then their nodes.
+func (x *screen) allSites(m *situation.Map, e extent) {
+	x.site(&m.Sites[0], "each site", e)
+	if !e.fineSites {
+		return
+	}
+
+	var sites []string
+	for i := range m.Sites {
+		sites = append(sites, strings.TrimSuffix(m.Sites[i].Title+": "+x.nodeList(&m.Sites[i]), ": "))
+	}
+	x.wrap("", "    ", strings.Join(sites, "; "))
 }
 
 // nodeList returns the names of a site's nodes, or their number if they need too much room.
@@ -107,7 +129,7 @@ func (x *screen) lines(m *situation.Map, e extent) {
 	}
 
 	for _, line := range m.Lines {
-		far := "device"
+		far := "QDevice"
 		if line.B < len(m.Sites) {
 			far = m.Sites[line.B].Short()
 		}

@@ -147,7 +147,11 @@ func (x *screen) drawFirstPage(p *firstPage, e extent) {
 		part(func() {
 			x.add("", "To improve")
 			for i := range hints {
-				x.trouble(p.report.At, &hints[i], false, extent{})
+				hint := hints[i]
+				if best := p.view.Best; best != nil && best.Key == hint.Key {
+					hint.Steps = []string{hint.Advice}
+				}
+				x.trouble(p.report.At, &hint, true, extent{})
 			}
 		})
 	}
@@ -242,8 +246,14 @@ func (x *screen) trouble(now time.Time, t *view.Trouble, advised bool, e extent)
 			x.add("", "        %s", rule)
 			x.body[len(x.body)-1].verbatim = true
 		}
-	case t.Advice != "" && (advised || selected):
+	case selected && t.Advice != "":
 		x.wrap("", indent, "Next: "+t.Advice)
+	case advised:
+		label := "Next: "
+		for _, line := range t.Steps {
+			x.hang("", indent+label, line)
+			label = pad("", len(label))
+		}
 	}
 
 	if t.Muted != "" && (e.details || selected) {

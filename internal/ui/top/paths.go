@@ -33,7 +33,7 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 	for _, p := range rows {
 		name = min(max(name, width(p.To.Name)), max(12, x.columns-68))
 	}
-	middle := pad("timeout used", barWidth)
+	middle := pad("margin", barWidth)
 	if !r.Clustered() {
 		middle = pad("address", barWidth)
 	}
@@ -42,7 +42,10 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 	for i := range rows[:min(len(rows), limit)] {
 		p := &rows[i]
 		own := p.Own
-		middle = bar(p.Share)
+		middle = bar(1 - p.Share)
+		if p.State == checker.PathUnknown {
+			middle = pad("-", barWidth)
+		}
 		if !r.Clustered() {
 			middle = pad(own.Remote.String(), barWidth)
 		}

@@ -256,7 +256,9 @@ func (x *screen) head(r *checker.Report, v *view.View, old age.Age) {
 		mark, title = view.Unknown, units.Whole(old.Duration())+" ago: "+title
 	}
 	x.hang(mark, mark.Sign()+" ", title)
-	x.wrap("", "  ", v.Answer.Detail)
+	for _, line := range slices.Concat(v.Answer.Steps(), v.Answer.Notes()) {
+		x.wrap("", "  ", line)
+	}
 	if x.note != "" {
 		x.wrap("", "  ", x.note)
 	}

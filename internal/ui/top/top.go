@@ -146,7 +146,7 @@ func Print(w io.Writer, r *checker.Report, columns int) error {
 	return nil
 }
 
-// Lines writes one line for each change until ctx ends, and then the last Report.
+// Lines writes one line for each change until ctx ends, and then the last Report as Print does.
 func Lines(ctx context.Context, s Source, w io.Writer) error {
 	ticker := time.NewTicker(refresh)
 	defer ticker.Stop()
@@ -173,7 +173,7 @@ func Lines(ctx context.Context, s Source, w io.Writer) error {
 				return nil
 			}
 			fmt.Fprintln(w)
-			return report.Text(w, s.Report())
+			return Print(w, s.Report(), report.Width)
 		case <-ticker.C:
 		}
 	}
