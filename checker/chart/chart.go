@@ -18,7 +18,7 @@ import (
 )
 
 // Style is the style sheet of the pictures. It uses the colours --well, --line, --rail, --ink, --text, --dim, --crit, --critfill, --warn,
-// --warnfill and --unk.
+// --warnfill, --okfill, --okpale and --unk.
 //
 //go:embed chart.css
 var Style string
@@ -30,6 +30,7 @@ type Timeline struct {
 	Step     time.Duration // width of a bar
 	Top      string        // what a full bar means
 	Limit    bool          // Top is a line that must not be reached
+	Rest     bool          // draw what each bar leaves of the full height; a critical bar still fills it
 	Bars     []Bar         // ascending
 	Flags    []Flag
 	Empty    string // label of the time before the first bar
@@ -91,8 +92,13 @@ func (t Timeline) SVG() template.HTML {
 		above += flagRow
 	}
 
+	class := "timeline"
+	if t.Rest {
+		class += " rest"
+	}
+
 	x := func(at time.Time) float64 { return 100 * float64(at.Sub(t.From)) / float64(span) }
-	fmt.Fprintf(&b, `<svg class="timeline" width="100%%" height="%d" role="img" aria-label="%s">`, above+bars+below, html.EscapeString(t.summary()))
+	fmt.Fprintf(&b, `<svg class="%s" width="100%%" height="%d" role="img" aria-label="%s">`, class, above+bars+below, html.EscapeString(t.summary()))
 	n := int(span / t.Step)
 	fmt.Fprintf(&b, `<svg y="%d" width="100%%" height="%d" viewBox="0 0 %d 100" preserveAspectRatio="none"><rect class="well" width="%d" height="100"/>`,
 		above, bars, n, n)
@@ -143,7 +149,11 @@ func (t Timeline) paths(b *strings.Builder, n int) {
 		if at < 0 || at >= n {
 			continue
 		}
-		draw(string(bar.Mark), at, bar.Height)
+		if t.Rest && bar.Mark != view.Critical {
+			draw(string(bar.Mark), at, 1-bar.Height)
+		} else {
+			draw(string(bar.Mark), at, bar.Height)
+		}
 		if bar.Inner > 0 {
 			draw("inner", at, bar.Inner)
 		}

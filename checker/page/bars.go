@@ -80,7 +80,7 @@ func guestsBar(total int, row view.Next) template.HTML {
 	case down > 0:
 		caption = fmt.Sprintf("%d of %d down, none restarts", down, total)
 	case !row.Harmless:
-		caption = "None down for certain"
+		caption = "Some may go down"
 	}
 	b.WriteString(`</svg><small>` + caption + `</small>`)
 

@@ -24,6 +24,8 @@ type layout struct {
 	Tiers   []tier
 	Flat    bool // There are too many places to draw lines between them.
 
+	Ballot *situation.Ballot // stands for those of all sites; nil if they differ
+
 	Notes     []situation.Statement // describe the wires that have no room for their words
 	Doubtful  bool                  // Something on the map is predicted or unknown.
 	Preflight bool
@@ -49,6 +51,7 @@ type box struct {
 	Ask    string // is the link that asks whether it may stop; may be empty
 	Nodes  []node
 	Many   bool // Its nodes are a grid of names.
+	Agrees bool // The map shows its votes once for all sites.
 	Tight  bool // Their names do not fit side by side on a phone.
 	Rails  []rail
 	Guests string // sums up a grid of nodes
@@ -103,6 +106,9 @@ func layoutOf(r *checker.Report, preflight bool) *layout {
 		l.Doubtful = l.Doubtful || m.Sites[i].Ballot.Basis != checker.BasisObserved
 	}
 
+	if m.Unanimous() {
+		l.Ballot = &m.Sites[0].Ballot
+	}
 	l.Targets = targets(m)
 
 	lanes := 0
@@ -204,7 +210,7 @@ func (l *layout) ask(what, name string) string {
 }
 
 func (l *layout) box(m *situation.Map, site *situation.Site, clusterSize int) box {
-	b := box{Site: *site, Ask: l.ask("site", site.Name), Faults: site.Faults()}
+	b := box{Site: *site, Ask: l.ask("site", site.Name), Faults: site.Faults(), Agrees: m.Unanimous()}
 	alone := len(m.Sites) == 1
 
 	b.Many = len(site.Nodes) > mostListed || clusterSize > mostInAll

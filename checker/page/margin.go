@@ -33,13 +33,13 @@ func (o Overview) Charts() []Titled {
 	return charts
 }
 
-// ring draws the longest times without the token, and the incidents that began in the window.
+// ring draws the margins, and the incidents that began in the window.
 func (o Overview) ring(w window) template.HTML {
 	r := o.Report
 	token := r.Timeouts.Token.Duration()
 	t := chart.Timeline{
-		Title: "Longest time without the token", From: w.from, To: w.to, Step: w.step, Limit: true,
-		Top: "At " + units.Time(token) + " the token is lost: margin 0 %", Empty: "not recorded", End: o.end(),
+		Title: "Longest time without the token", From: w.from, To: w.to, Step: w.step, Rest: true,
+		Top: "Token timeout: " + units.Time(token), Empty: "not recorded", End: o.end(),
 	}
 
 	for _, p := range o.points(history.Series{}, w.from, w.to, w.step) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"html/template"
 	"io/fs"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +30,10 @@ type Overview struct {
 	File   bool // the page is a file, which has no other pages
 
 	Preflight bool // the page has links that ask whether something may be taken out of service
+
+	// Monthly says that the page has a place for the last 30 days. Month fills it until the script does.
+	Monthly bool
+	Month   template.HTML
 }
 
 // Past returns measurements of the past. Each point covers a step.
@@ -77,6 +82,8 @@ func New(text string) *template.Template {
 		"device":   view.Device,
 		"sentence": view.Sentence,
 		"counting": counting,
+		"allUp":    allUp,
+		"marks":    marksOf,
 		"code":     code,
 		"percent":  func(x float64) string { return fmt.Sprintf("%.1f%%", 100*x) },
 		"share":    units.Percent,
@@ -97,12 +104,55 @@ func code(text string) template.HTML {
 	return template.HTML(strings.Join(parts, ""))
 }
 
+// marksOf returns the different marks in the table of next failures, for its legend.
+func marksOf(rows []view.Next) (marks []view.Mark) {
+	for _, row := range rows {
+		if row.Mark != "" && !slices.Contains(marks, row.Mark) {
+			marks = append(marks, row.Mark)
+		}
+	}
+
+	return marks
+}
+
+// allUp reports whether all paths are known to work.
+func allUp(m view.Matrix, r *checker.Report) bool {
+	for _, n := range r.Cluster.Nodes {
+		if slices.ContainsFunc(m.From(n.ID), func(p view.Path) bool { return p.Mark() != view.Fine }) {
+			return false
+		}
+	}
+
+	return true
+}
+
 // counting reports whether time runs out in the headline and the instructions of a report. A page strikes them out when
 // it is outdated.
 func counting(r *checker.Report) bool { return r.Outcome != nil || story.Resetting(r) }
 
 // View returns the report in the form that people read.
 func (o Overview) View() view.View { return view.New(o.Report) }
+
+// Calm reports whether the cluster is safe, so that the page has room for its past and for advice that can wait.
+func (o Overview) Calm() bool {
+	return o.Report.Clustered() && o.Report.Standing != nil && o.Report.Standing.State == checker.Safe
+}
+
+// Improvement returns the change that would help a safe cluster most, or nil if none is known or the page has no place for it.
+func (o Overview) Improvement() *view.Trouble {
+	if !o.Monthly || !o.Calm() {
+		return nil
+	}
+
+	return o.View().Best
+}
+
+// OtherHints returns the findings that can wait, without the Improvement.
+func (o Overview) OtherHints() []view.Trouble {
+	best := o.Improvement()
+
+	return slices.DeleteFunc(o.View().Hints, func(t view.Trouble) bool { return best != nil && t.Key == best.Key })
+}
 
 // Matrix returns the state of all paths.
 func (o Overview) Matrix() view.Matrix { return view.NewMatrix(o.Report) }

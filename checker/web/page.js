@@ -51,7 +51,7 @@ function update(element, model) {
     for (const { name, value } of fresh.attributes) {
       if (old.getAttribute(name) !== value) old.setAttribute(name, value);
     }
-    update(old, fresh);
+    if (!old.dataset.every) update(old, fresh); // A part within a part refreshes itself.
   });
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"html/template"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -17,7 +18,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/share"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
@@ -138,7 +141,7 @@ func TestPage(t *testing.T) {
 				}
 				for _, path := range []string{"/", "/path?from=a1&to=b1", "/path?from=b1&to=a1&last=1h", "/whatif?fail=node+a1&token=8000", "/part/now", "/part/ring", "/part/mesh", "/part/path?from=a1&to=b1&last=720h"} {
 					text := get(t, h, path)
-					if found := external.FindString(text); found != "" {
+					if found := external.FindString(runbookLink.ReplaceAllString(text, "")); found != "" {
 						t.Errorf("%s has %q", path, found)
 					}
 					if i := strings.Index(text, "ZgotmplZ"); i >= 0 {
@@ -257,6 +260,41 @@ func TestLinksToIPv6Nodes(t *testing.T) {
 	} {
 		if got := others(rep, &http.Request{Host: host}); len(got) != 1 || got[0].URL != want {
 			t.Errorf("%s: links %v, want %s", host, got, want)
+		}
+	}
+}
+
+// runbookLink matches a link to the manual. It loads nothing.
+var runbookLink = regexp.MustCompile(`<a class="runbook" href="https://github.com/quorumwatch/quorumwatch/blob/main/docs/\w+\.md#[\w-]+">`)
+
+// TestOneInstruction: in trouble the page has its instruction once, and a link to the runbook.
+func TestOneInstruction(t *testing.T) {
+	r := checkertest.Report(time.Now(), checkertest.Degraded, 5, 2)
+	const advice = "repair the QDevice. `corosync-qdevice-tool -s` shows its state"
+
+	i, s := &r.Incidents[0], r.Standing
+	i.Instruction, i.Advice = incident.Instruction{Action: incident.ActionRepairDevice}, units.TextOf(advice)
+	s.Instruction, s.Advice, s.Incident = i.Instruction, i.Advice, i.Key
+
+	text := get(t, New(Config{Report: func() *checker.Report { return r }}), "/part/now")
+	if strings.Count(text, "epair the QDevice") != 1 || !strings.Contains(text, `<p class="action">Repair the QDevice.</p>`) {
+		t.Errorf("the action does not stand once, on a line of its own:\n%s", text)
+	}
+	if !runbookLink.MatchString(text) {
+		t.Error("the page has no link to a runbook")
+	}
+}
+
+// TestMonthOnFrontPage: only a safe cluster waits for the month, and one that cannot be read costs nothing else.
+func TestMonthOnFrontPage(t *testing.T) {
+	for state, want := range map[checkertest.State]bool{checkertest.Healthy: true, checkertest.Split: false} {
+		r := checkertest.Report(time.Now(), state, 5, 2)
+		h := New(Config{
+			Report: func() *checker.Report { return r }, History: history.New(""),
+			Month: func(context.Context) (template.HTML, error) { return "", errors.New("the disk is <gone>") },
+		})
+		if text := get(t, h, "/"); strings.Contains(text, "cannot be read: the disk is &lt;gone&gt;") != want {
+			t.Errorf("%s: the page has the month: %v, want %v", state, !want, want)
 		}
 	}
 }

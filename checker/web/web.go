@@ -40,6 +40,9 @@ type Config struct {
 	// Preflight says whether something may be done to the cluster now; nil: such questions are not available.
 	Preflight func(context.Context, Question) (*Verdict, error)
 
+	// Month draws the last 30 days, which the front page of a safe cluster shows below its headline; nil: it does not.
+	Month func(context.Context) (template.HTML, error)
+
 	Share func() (*share.Document, error) // returns the document for other people
 
 	// ShareFrom replaces Share, unless it is nil. The past that it gets fails once the request has ended.
@@ -53,12 +56,15 @@ type Config struct {
 func New(c Config) http.Handler {
 	h := handler{Config: c, pages: pages()}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /{$}", h.show("overview"))
+	mux.HandleFunc("GET /{$}", h.front)
 	for _, part := range []string{"bar", "headline", "now", "ring", "mesh"} {
 		mux.HandleFunc("GET /part/"+part, h.show(part))
 	}
 	mux.HandleFunc("GET /path", h.path("path"))
 	mux.HandleFunc("GET /part/path", h.path("pathbody"))
+	if c.Month != nil {
+		mux.HandleFunc("GET /part/month", h.month)
+	}
 	if c.WhatIf != nil {
 		mux.HandleFunc("GET /whatif", h.whatIf)
 	}

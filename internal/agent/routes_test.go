@@ -164,7 +164,7 @@ func TestRequests(t *testing.T) {
 		}
 		without := rate(nil)
 		with := rate([]string{
-			"/", "/part/now", "/part/ring", "/part/mesh", "/path?from=b1&to=a1", "/part/path?from=b1&to=a1", "/whatif?set=totem.token=5000", "/api/v1/report", "/api/v1/report?format=text",
+			"/", "/part/now", "/part/ring", "/part/month", "/part/mesh", "/path?from=b1&to=a1", "/part/path?from=b1&to=a1", "/whatif?set=totem.token=5000", "/api/v1/report", "/api/v1/report?format=text",
 			"/api/v1/history", "/api/v1/document", "/api/v1/document?format=html", "/api/v1/trace", "/report.txt", "/metrics", "/healthz",
 		})
 		if without < 100 || with > 1.01*without {

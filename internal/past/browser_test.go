@@ -121,7 +121,7 @@ func usualMonth(t *testing.T) *world {
 			p.WorstGap = checker.Seconds(time.Duration(500+random.IntN(1700)) * time.Millisecond)
 			p.Lost = 100
 		}
-		if at.Equal(tomorrow) {
+		if at.Equal(tomorrow.Add(6 * day)) {
 			p.TokenLosses = 1
 		}
 		return p, !at.Before(tomorrow) && at.Sub(tomorrow)/(5*time.Hour) != 101
@@ -209,6 +209,12 @@ func TestBrowser(t *testing.T) {
 
 	t.Run("month", func(t *testing.T) {
 		b.Open(t, month+"month")
+		b.Inspect(t)
+	})
+
+	t.Run("front", func(t *testing.T) {
+		b.Open(t, month)
+		b.Await(t, `document.querySelectorAll(".days > svg").length == 30 && document.querySelector("#month b").textContent == "Token lost"`)
 		b.Inspect(t)
 	})
 

@@ -3,9 +3,11 @@ package past
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"html/template"
 	"net/http"
 	"strconv"
 	"strings"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/web"
 	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
+	"github.com/quorumwatch/quorumwatch/internal/past/month"
 	"github.com/quorumwatch/quorumwatch/internal/past/pages"
 )
 
@@ -26,6 +29,24 @@ func (k *Keeper) Routes(mux *http.ServeMux) {
 	mux.Handle("GET /api/v1/sheet", h.api(h.sheet))
 	mux.Handle("GET /api/v1/month", h.api(h.month))
 	mux.Handle("GET /api/v1/incidents", h.api(h.incidents))
+}
+
+// Glance returns a function that draws the last 30 days for the front page, as web.Config.Month needs it.
+func (k *Keeper) Glance() func(context.Context) (template.HTML, error) {
+	templates := sync.OnceValue(pages.New)
+
+	return func(ctx context.Context) (template.HTML, error) {
+		v, err := k.view(ctx)
+		if err != nil {
+			return "", err
+		}
+
+		g, err := month.MakeGlance(v.monthInput())
+		if err != nil {
+			return "", err
+		}
+		return templates().Glance(g, v.report.Node.Name)
+	}
 }
 
 type handler struct {

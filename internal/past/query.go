@@ -132,9 +132,11 @@ func (v view) incidents() Incidents {
 }
 
 // month returns the last 30 days.
-func (v view) month() (*month.Month, error) {
+func (v view) month() (*month.Month, error) { return month.Make(v.monthInput()) }
+
+func (v view) monthInput() month.Input {
 	all := v.incidents()
-	return month.Make(month.Input{Report: v.report, Points: v.Points, Journal: v.journal, Incidents: slices.Concat(all.Past, all.Open)})
+	return month.Input{Report: v.report, Points: v.Points, Journal: v.journal, Incidents: slices.Concat(all.Past, all.Open)}
 }
 
 // sheet returns the sheet that a query selects: that of an incident, or else that of a period.

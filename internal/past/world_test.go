@@ -83,7 +83,7 @@ func (w *world) start() {
 	})
 
 	w.mux = http.NewServeMux()
-	w.mux.Handle("/", web.New(web.Config{Report: w.report.Load, History: history.New("")}))
+	w.mux.Handle("/", web.New(web.Config{Report: w.report.Load, History: history.New(""), Month: k.Glance()}))
 	k.Routes(w.mux)
 
 	paused, resume := make(chan struct{}), make(chan bool)

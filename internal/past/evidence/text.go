@@ -56,7 +56,7 @@ func (s *Sheet) Headline() string {
 	loss := p.lossClause(&f)
 	switch {
 	case loss != "" && len(f.Stops) > 0:
-		return fmt.Sprintf("%s while it worked, and it stopped %s.", loss, Times(len(f.Stops)))
+		return fmt.Sprintf("%s. %s outside of that time.", outages(&f), loss)
 	case loss != "":
 		return loss + "."
 	case len(f.Stops) > 0:
@@ -86,6 +86,17 @@ func (p *Pair) lossClause(f *Figures) string {
 		return fmt.Sprintf("The path lost %s of the packets from %s to %s", back, b, a)
 	}
 	return ""
+}
+
+// outages counts the outages, and gives their length.
+func outages(f *Figures) string {
+	switch {
+	case len(f.Stops) > 1:
+		return fmt.Sprintf("%d outages, %s in all", len(f.Stops), Length(f.Stopped()))
+	case f.Stops[0].Continues:
+		return "An outage of at least " + Length(f.Stopped())
+	}
+	return "An outage of " + Length(f.Stopped())
 }
 
 // stopSentence describes outages without other loss.

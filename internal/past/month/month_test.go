@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -152,9 +153,9 @@ func TestPeriodsEndAtChanges(t *testing.T) {
 func TestHeadlineNeedsData(t *testing.T) {
 	now := time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
 	for want, gap := range map[string]func(time.Time) time.Duration{
-		"The history has no data yet.":                                        func(time.Time) time.Duration { return -1 },
-		"The longest wait for the token in 30 days took 25 % of its timeout.": func(time.Time) time.Duration { return time.Second },
-		"in the 30 hours that were measured":                                  func(at time.Time) time.Duration { return time.Duration(-at.Hour()) },
+		"The history has no data yet.":           func(time.Time) time.Duration { return -1 },
+		"The lowest margin in 30 days was 75 %.": func(time.Time) time.Duration { return time.Second },
+		"in the 30 hours that were measured":     func(at time.Time) time.Duration { return time.Duration(-at.Hour()) },
 	} {
 		if got := mustMake(t, now, Input{Points: ringOf(time.Time{}, gap)}).Headline(); !strings.Contains(got, want) {
 			t.Errorf("%q, want %q", got, want)
@@ -243,6 +244,48 @@ func BenchmarkMake(b *testing.B) {
 	for b.Loop() {
 		if _, err := Make(in); err != nil {
 			b.Fatal(err)
+		}
+	}
+}
+
+// TestGlance: the days have the worst of the month's, and the closest call is the planted one, with the backup of its time.
+func TestGlance(t *testing.T) {
+	now := time.Date(2026, 11, 3, 9, 40, 0, 0, time.FixedZone("", 5*3600+1800))
+	random := rand.New(rand.NewPCG(3, 4))
+	recorded := now.Add(-20 * day)
+
+	for range 3 {
+		call := now.Add(-time.Duration(1+random.IntN(5000)) * fine)
+		gap := func(at time.Time) time.Duration {
+			if at.Equal(call) {
+				return token * 3 / 4
+			}
+			return time.Duration(at.Unix()%1999) * time.Millisecond
+		}
+		in := Input{Points: ringOf(recorded, gap), Journal: Journal{Tasks: []Task{
+			{Load: proxmox.Migration, Start: call.Add(-time.Hour), End: call.Add(-time.Minute)},
+			{Load: proxmox.Backup, Start: call.Add(time.Minute), End: call.Add(time.Hour)},
+		}}}
+		whole := mustMake(t, now, in)
+
+		in.Report = checkertest.Report(now, checkertest.Healthy, 2, 1)
+		g, err := MakeGlance(in)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if c := g.Closest; !c.At.Equal(call) || c.Margin() != "25 %" || !slices.Equal(c.Loads, []proxmox.Load{proxmox.Backup}) {
+			t.Errorf("the closest call is %+v, want that of %v", c, call)
+		}
+		unrecorded := len(g.Days) - len(whole.Days)
+		for n, d := range g.Days {
+			var want Worst
+			if n >= unrecorded {
+				want = whole.Days[n-unrecorded].Worst()
+			}
+			if d.Worst != want {
+				t.Errorf("%v has %+v, want %+v", d.Begin, d.Worst, want)
+			}
 		}
 	}
 }

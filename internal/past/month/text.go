@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -60,7 +61,7 @@ func (m *Month) Headline() string {
 	case !m.Clustered:
 		return fmt.Sprintf("The longest time without an answer %s was %s.", span, units.Time(worst.Gap.Duration()))
 	}
-	return fmt.Sprintf("The longest wait for the token %s took %s of its timeout.", span, Percent(worst.Share))
+	return fmt.Sprintf("The lowest margin %s was %s.", span, worst.Margin())
 }
 
 // Lead counts the incidents, and names the hours that are bad day after day.
@@ -124,16 +125,16 @@ func (m *Month) describeHabit(first, hours, days int) string {
 		}
 	}
 
-	text := fmt.Sprintf("Gaps were long between %02d:00 and %02d:00 on %d days, last on %s.",
+	text := fmt.Sprintf("The margin was low between %02d:00 and %02d:00 on %d days, last on %s.",
 		first, (first+hours)%24, days, last.Format("2 January"))
 	if backups > 0 {
-		text += fmt.Sprintf(" They were long during %s of this node.", units.Count(backups, "backup"))
+		text += fmt.Sprintf(" It was low during %s of this node.", units.Count(backups, "backup"))
 	}
 	return text
 }
 
-// Percent formats a share in whole percent.
-func Percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
+// Margin formats the part of the token timeout that the gap left.
+func (w Worst) Margin() string { return phrase.Margin(1 - w.Share) }
 
 // Title names a change in a few words.
 func (c Change) Title() string {
@@ -199,8 +200,8 @@ func (x *Comparison) Rows(clustered bool) (rows []Row) {
 	}
 
 	b, a := &x.Before, &x.After
-	share := func(name string, before, after float64) {
-		rows = append(rows, Row{name, Percent(before), Percent(after), trend(before, after, 0.1)})
+	margin := func(name string, before, after float64) {
+		rows = append(rows, Row{name, phrase.Margin(1 - before), phrase.Margin(1 - after), trend(before, after, 0.1)})
 	}
 	count := func(name string, before, after int) {
 		rows = append(rows, Row{name, strconv.Itoa(before), strconv.Itoa(after), trend(float64(before), float64(after), 1)})
@@ -209,15 +210,15 @@ func (x *Comparison) Rows(clustered bool) (rows []Row) {
 	gap := "Longest time without an answer"
 	if clustered {
 		gap = "Longest wait for the token"
-		share("Worst share of the token timeout", b.Share, a.Share)
+		margin("Lowest margin", b.Share, a.Share)
 		if x.Length.Duration() >= 3*day {
-			share("The same on a typical day", b.Typical, a.Typical)
+			margin("Lowest margin on a typical day", b.Typical, a.Typical)
 		}
 		if b.Backups.Measured && a.Backups.Measured {
-			share("The same during backups", b.Backups.Share, a.Backups.Share)
+			margin("Lowest margin during backups", b.Backups.Share, a.Backups.Share)
 		}
 		if b.Migrations.Measured && a.Migrations.Measured {
-			share("The same during migrations", b.Migrations.Share, a.Migrations.Share)
+			margin("Lowest margin during migrations", b.Migrations.Share, a.Migrations.Share)
 		}
 		count("Token losses", b.TokenLosses, a.TokenLosses)
 	}

@@ -72,7 +72,7 @@ func (v monthView) Rows() []dayRow {
 		row := dayRow{Begin: d.Begin}
 		if worst := d.Worst(); worst.Measured {
 			row.Class = class(worst)
-			row.Worst = month.Percent(worst.Share)
+			row.Worst = worst.Margin()
 			if !v.Clustered {
 				row.Worst = units.Time(worst.Gap.Duration())
 			}
@@ -109,7 +109,17 @@ func class(w month.Worst) string {
 	case w.Share >= month.High:
 		return "warning"
 	}
-	return "dim"
+	return "ok"
+}
+
+// top returns where the bar of an hour or a day begins. Its height is the margin, but a lost token fills it.
+func top(w month.Worst) string {
+	const leastHeight = 0.1
+
+	if class(w) == "critical" {
+		return "0"
+	}
+	return percent(min(w.Share, 1-leastHeight))
 }
 
 // cells returns the hours of a day that have begun.
@@ -120,11 +130,8 @@ func (v monthView) cells(d *month.Day, notes []note) (cells []cell) {
 			break
 		}
 
-		c := cell{X: percent(float64(hour) / 24), Class: class(w), Y: percent(1 - max(w.Share, 0.05))}
-		c.Text = fmt.Sprintf("%s %02d:00: %s", d.Begin.Format("2 Jan"), hour, v.describe(w))
-		if c.Class == "critical" {
-			c.Y = "0"
-		}
+		c := cell{X: percent(float64(hour) / 24), Class: class(w), Y: top(w)}
+		c.Text = fmt.Sprintf("%s %02d:00: %s", d.Begin.Format("2 Jan"), hour, describe(w, v.Clustered))
 		for _, n := range notes {
 			if n.Sign != "" && n.At.Hour() == hour && c.Class != "critical" {
 				c.Sign = n.Sign
@@ -136,15 +143,15 @@ func (v monthView) cells(d *month.Day, notes []note) (cells []cell) {
 }
 
 // describe words the worst of an hour.
-func (v monthView) describe(w month.Worst) string {
+func describe(w month.Worst, clustered bool) string {
 	text := units.Time(w.Gap.Duration())
 	switch {
 	case !w.Measured:
 		return "no data"
 	case w.TokenLosses > 0:
 		text = units.Count(w.TokenLosses, "lost token")
-	case v.Clustered:
-		text += ", " + month.Percent(w.Share) + " of the token timeout"
+	case clustered:
+		text = "margin " + w.Margin() + ", " + text + " without the token"
 	}
 
 	if w.NoQuorum {

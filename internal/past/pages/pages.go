@@ -16,6 +16,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/htmlfile"
 	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 //go:embed *.html
@@ -27,10 +28,11 @@ type Pages struct{ templates *template.Template }
 // New parses the templates.
 func New() Pages {
 	t := page.New("").Funcs(template.FuncMap{
-		"number": number,
-		"length": evidence.Length,
-		"utc":    func(layout string, t time.Time) string { return t.UTC().Format(layout) },
-		"plain":  units.Plain,
+		"number":  number,
+		"length":  evidence.Length,
+		"utc":     func(layout string, t time.Time) string { return t.UTC().Format(layout) },
+		"plain":   units.Plain,
+		"runbook": story.Runbook,
 	})
 	return Pages{template.Must(t.ParseFS(files, "*.html"))}
 }
