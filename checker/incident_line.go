@@ -174,17 +174,19 @@ func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instructi
 	return in
 }
 
-// cureFirst words the cure, for the beginning of an instruction.
-func (in worded) cureFirst() string {
+// cureFirst begins the steps of an instruction with its cure.
+func (in worded) cureFirst(w wording) wording {
 	if in.Cure == nil {
-		return ""
+		return w
 	}
 
 	edits := make([]string, len(in.Cure.Set))
 	for k, edit := range in.Cure.Set {
 		edits[k] = editText(edit)
 	}
-	return "in corosync.conf, " + units.List(edits) + "; the runbook has the steps. Then "
+
+	w.steps = append([]string{"in corosync.conf, " + units.List(edits) + " (the runbook has the steps)"}, w.steps...)
+	return w
 }
 
 // editText words an edit such as "totem.interface.*.knet_ping_interval=200".

@@ -22,8 +22,7 @@ func (in worded) String() string { return in.wording().String() }
 // wording returns the words for any action. It has no steps if the action is not known here.
 func (in worded) wording() wording {
 	if w := in.onPaths(); w.steps != nil {
-		w.steps[0] = in.cureFirst() + w.steps[0]
-		return in.orFenced(w).note("%s", in.caution())
+		return in.orFenced(in.cureFirst(w)).note("%s", in.caution())
 	}
 	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA} {
 		if w := words(); w.steps != nil {

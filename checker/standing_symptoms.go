@@ -259,7 +259,6 @@ func returningFault(f *facts, r *Report) *faulttime.Series {
 		series, loss := &all[k], expectedLoss(f)
 
 		switch quiet := f.ago(series.Newest.Warned); {
-		case series.Newest.Tolerated: // It has not gone, but it no longer matters.
 		case loss.Within(lossSoon):
 			return series
 		case quiet == 0: // It is here now, and the costs of the next failures include it.

@@ -18,7 +18,7 @@ func (s *State) grade(e *Evidence) {
 		i.judgeCause(e.Now, s.silence(&i))
 
 		i.Calm = max(i.Calm, min(max(2*i.Quiet, i.Bad/10), units.Seconds(mostCalm)))
-		i.judgeSeverity(e.Now)
+		i.judgeSeverity(e.Now, s.passed(&i, e.Now))
 		i.classify()
 
 		if i.Severity == OK {
@@ -55,10 +55,11 @@ func (i *Incident) judgeCause(now time.Time, silence time.Duration) {
 	i.Reason = ""
 }
 
-// judgeSeverity sets the severity to the worst of the calm period.
-func (i *Incident) judgeSeverity(now time.Time) {
+// judgeSeverity sets the severity to the worst of the calm period, unless the incident has passed without one.
+func (i *Incident) judgeSeverity(now time.Time, passed bool) {
 	severity := OK
 	switch calm := i.Calm.Duration(); {
+	case passed:
 	case !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor: // By now its words tell the removal.
 	case !i.Paged.IsZero() && now.Sub(i.Paged) < calm:
 		severity = Critical

@@ -87,35 +87,42 @@ func TestHarmlessLine(t *testing.T) {
 	})
 }
 
-// TestCutOfLossyLine: a cut is told as a cut, although its place has a steady incident.
+// TestCutOfLossyLine: a cut is told as a cut, although its paths have a steady incident.
 func TestCutOfLossyLine(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	line := slowfault.Line{Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Loss: 0.005}
-	inWorld(t, line.Cluster, func(*node) {}, func(w *world) {
-		(&lineWorld{world: w}).SetLine(line)
-		w.pass(125 * time.Second)
-		if open := w.Report(1).Incidents; len(open) != 1 || !open[0].Steady {
-			t.Fatalf("no steady incident:\n%s", timelines(w.Report(1)))
-		}
+	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 1}
+	lossy := slowfault.Line{Kind: slowfault.Steady, Cluster: cluster, Links: 1, Loss: 0.005}
 
-		expect := func(within time.Duration, words string) {
-			before := len(w.Messages())
-			w.pass(within)
+	for _, x := range []struct{ node, others string }{{"b1", "a1 a2"}, {"a2", "a1 b1"}} {
+		t.Run(x.node, func(t *testing.T) {
+			inWorld(t, cluster, func(*node) {}, func(w *world) {
+				(&lineWorld{world: w}).SetLine(lossy)
+				w.pass(125 * time.Second)
+				if open := w.Report(1).Incidents; len(open) != 1 || !open[0].Steady {
+					w.t.Fatalf("no steady incident:\n%s", timelines(w.Report(1)))
+				}
 
-			says := func(m scenario.Message) bool { return strings.Contains(m.Text, words) }
-			if sent := w.Messages()[before:]; !slices.ContainsFunc(sent, says) {
-				t.Errorf("no message says %q within %v: %v\n%s", words, within, sent, timelines(w.Report(1)))
-			}
-		}
+				w.cut(x.others, x.node, 0, true)
+				w.expectMessage(3*time.Second, x.node+" lost contact with")
+				w.expectMessage(10*time.Second, x.node+" has no quorum")
+				w.cut(x.others, x.node, 0, false)
+				w.expectMessage(100*time.Second, "[over]")
+			})
+		})
+	}
+}
 
-		w.cut("a1 a2", "b1", 0, true)
-		expect(3*time.Second, "b1 lost contact with")
-		expect(10*time.Second, "b1 has no quorum")
-		w.cut("a1 a2", "b1", 0, false)
-		expect(100*time.Second, "[over]")
-	})
+// expectMessage lets some time pass, in which a message with these words must be sent.
+func (w *world) expectMessage(within time.Duration, words string) {
+	before := len(w.Messages())
+	w.pass(within)
+
+	says := func(m scenario.Message) bool { return strings.Contains(m.Text, words) }
+	if sent := w.Messages()[before:]; !slices.ContainsFunc(sent, says) {
+		w.t.Errorf("no message says %q within %v: %v\n%s", words, within, sent, timelines(w.Report(1)))
+	}
 }
 
 // playLine plays a line, reports its violations, and passes its result on.

@@ -114,6 +114,24 @@ func TestRareTokenLosses(t *testing.T) {
 	}
 }
 
+// TestShortBursts: bursts that take one or two probes of each path are gaps, and no steady loss. As that, they would seem
+// to cost a hundredth of their tokens.
+func TestShortBursts(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	s := survey(t, 1, 20*time.Minute, func(at time.Duration) float64 {
+		if (at+time.Second)%(30*time.Second) < 2*slot {
+			return 1
+		}
+		return 0
+	})
+
+	if l := s.Line; !l.Hurts() || l.Spells.Count < 38 || l.Loss.Lost > 0 {
+		t.Errorf("%+v", l)
+	}
+}
+
 // TestRecurringGaps: gaps that recur are counted, cost the token, and have a cure.
 func TestRecurringGaps(t *testing.T) {
 	tier.NoRace(t)

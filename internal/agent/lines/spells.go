@@ -132,7 +132,8 @@ func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (
 			v.Delay = max(0, v.Delay-loss.usual[path])
 			late := v.State == trace.Arrived && v.Delay >= c.Timeouts.Token/lateShare
 
-			switch lost := isLoss(series, v, t.SlotOf(c.Timeouts.Token)); {
+			// A gap of half the token timeout is announced as a cut, however often it comes.
+			switch lost := isLoss(series, v, t.SlotOf(c.Timeouts.Token/2)); {
 			case late, lost && v.Len() >= shortest:
 				hits = append(hits, hit{v, path})
 			case lost:
@@ -207,7 +208,9 @@ func (s *spells) recur() bool {
 	}
 
 	over := time.Duration(s.all[len(s.all)-1].from-s.all[0].from) * s.slot
-	return over >= recurOver || len(s.all) >= manySpells && over >= oftenOver
+	lasting := over >= recurOver || len(s.all) >= manySpells && over >= oftenOver
+
+	return lasting && len(s.paths()) > 0
 }
 
 func (s *spells) summary() incident.Spells {
@@ -238,7 +241,7 @@ func (s *spells) paths() (paths []trace.Path) {
 	}
 
 	for p, n := range counts {
-		if 2*n >= most {
+		if 2*n >= most && n >= leastSpells {
 			paths = append(paths, p)
 		}
 	}

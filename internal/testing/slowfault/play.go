@@ -253,7 +253,7 @@ func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truth
 	}
 
 	before := len(w.Messages())
-	namesIt := func(m scenario.Message) bool { return strings.Contains(m.Text, "Next: in corosync.conf, ") }
+	namesIt := func(m scenario.Message) bool { return strings.Contains(m.Text, "Next: 1. In corosync.conf, ") }
 	if before > 0 && !slices.ContainsFunc(w.Messages(), namesIt) {
 		r.violate(RuleUnnamed, "%v is not in %q", set, w.Messages()[0].Text)
 	}
