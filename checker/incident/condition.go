@@ -117,5 +117,5 @@ func (i *Incident) renew(now time.Time, passed time.Duration, c Condition) {
 // days is not more likely to return for that.
 func (i *Incident) gradeCondition(now time.Time) {
 	i.Calm = max(i.Calm, min(2*i.Quiet, units.Seconds(mostCalm)))
-	i.judgeSeverity(now)
+	i.judgeSeverity(now, false)
 }
