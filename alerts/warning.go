@@ -17,13 +17,16 @@ const placedAfter = 4 * time.Second
 const warnAhead = 30
 
 // warningIsDue reports whether a warning has waited long enough. It does not wait if its fault is expected to cost the
-// token meanwhile. An estimate without an upper limit rests on a few lost packets, and does not count.
+// token meanwhile. An estimate that may as well be an hour rests on a few lost packets, and does not count.
 func warningIsDue(now time.Time, i *checker.Incident) bool {
 	if now.Sub(i.Opened) < placedAfter && !i.Steady {
 		return false
 	}
 
-	lossFirst := i.Outlook != nil && i.Outlook.TokenLoss.Within(warnAfter) && i.Outlook.TokenLoss.Most > 0
+	lossFirst := false
+	if o := i.Outlook; o != nil && o.TokenLoss.Within(warnAfter) {
+		lossFirst = o.TokenLoss.Most > 0 && o.TokenLoss.Most.Duration() <= time.Hour
+	}
 
 	if i.Steady && i.Line.Judged() {
 		rate := i.Line.TokenLoss

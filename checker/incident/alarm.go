@@ -70,7 +70,8 @@ func (i *Incident) followAlarm(e *Evidence) {
 
 	a := &i.Alarm
 	divided := len(i.Lost) > 0 || i.NoQuorum
-	threatens := divided || !i.ResetForeseen().IsZero() || e.Divides(i)
+	onlyLossy := i.Cause == Loss && !i.Silent // knet takes its links down for a moment, again and again.
+	threatens := divided || !i.ResetForeseen().IsZero() || e.Divides(i) && !onlyLossy
 	raised := len(a.Starts) > 0
 
 	// After an alarm, whatever pages takes the all-clear back, except the wait for HA to start guests.

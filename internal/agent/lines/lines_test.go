@@ -2,6 +2,7 @@ package lines_test
 
 import (
 	"math/rand/v2"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -111,6 +112,42 @@ func TestRareTokenLosses(t *testing.T) {
 
 	if faint := survey(t, 1, time.Hour, func(time.Duration) float64 { return 0.00015 }); !faint.Line.Tolerated() || faint.Cure != nil {
 		t.Errorf("0.015 %%: %+v", faint.Line)
+	}
+}
+
+// TestRecordedLine has 40 minutes beside real Corosync on a busy host. Its lines lost 0.05 and 0.1 %, and had a gap of
+// 120 ms every 5 minutes. That cost two tokens, and none with the cure.
+func TestRecordedLine(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	file, err := os.Open("testdata/lossy-line.trace")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+
+	record, err := trace.Decode(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := whatif.ReadCluster("corosync.conf", record.Config, nil, record.Libknet)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	_, end := record.Span()
+	s := new(lines.Surveyor).Survey(lines.Input{
+		Now: record.Start.Add(record.At(end)), Record: record, Running: c.Cluster,
+		Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
+	})
+
+	t.Logf("%+v, %+v, %+v", s.Line, s.Line.TokenLoss, s.Cure)
+	if loss := s.Line.Loss.Ratio(); !s.Line.Hurts() || loss < 0.0005 || loss > 0.001 {
+		t.Errorf("%+v", s.Line)
+	}
+	if want := []string{"totem.interface.*.knet_ping_interval=200"}; s.Cure == nil || !slices.Equal(s.Cure.Set, want) {
+		t.Errorf("the cure is %+v, want %q", s.Cure, want)
 	}
 }
 

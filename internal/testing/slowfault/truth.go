@@ -23,8 +23,8 @@ const (
 // healthyDelay is the delay of a path without a fault.
 const healthyDelay = 2 * time.Millisecond
 
-// Costly returns the first lines from a seed on that stay as they are, and cost the token at least once in the time that
-// they last. At most half of them are of one kind.
+// Costly returns the first lines from a seed on that stay as they are, and cost the token several times an hour. At most
+// half of them are of one kind.
 func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
 	kinds := map[Kind]int{}
 	for ; len(all) < count; seed++ {
@@ -37,7 +37,7 @@ func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
 		if err != nil {
 			panic(err) // Package scenario writes only valid files.
 		}
-		if l.Truth(c.Cluster, ringFor).PerHour*lasts.Hours() >= 1 {
+		if l.Truth(c.Cluster, ringFor).PerHour >= 6 {
 			all = append(all, l)
 			kinds[l.Kind]++
 		}

@@ -1,0 +1,121 @@
+package scenario_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/corosync/lab"
+	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+)
+
+// A course is a slow fault that a release has told badly.
+type course struct {
+	name  string
+	sites []int
+	lasts time.Duration
+	rules func(since time.Duration) []impair.Rule
+
+	// Some message must match says, and none may match never. Both see the subject and the instruction.
+	says, never string
+	most        int // messages; 0: any number
+}
+
+func slowCourses() []course {
+	between := func(name string, r impair.Rule) impair.Rule {
+		r.Name, r.From, r.To = name, []string{"a"}, []string{"b"}
+		return r
+	}
+	atA1 := func(r impair.Rule) impair.Rule {
+		r.Name, r.From, r.Inside = "a1", []string{"a1"}, true
+		return r
+	}
+
+	return []course{
+		{
+			name: "a line fills", sites: []int{2, 1}, lasts: 60 * time.Second,
+			rules: func(since time.Duration) []impair.Rule {
+				wait := min(since/15, 2*time.Second)
+				return []impair.Rule{between("queue", impair.Rule{Both: true, Delay: wait, Loss: 0.015 * wait.Seconds()})}
+			},
+			says: `is full.*\n.*[Ss]top or limit`, never: `[Rr]epair|cut off`,
+		},
+		{
+			name: "three bursts", sites: []int{3}, lasts: 90 * time.Second,
+			rules: func(since time.Duration) []impair.Rule {
+				if since%(30*time.Second) >= 20*time.Second {
+					return nil
+				}
+				return []impair.Rule{atA1(impair.Rule{Delay: 400 * time.Millisecond, Loss: 0.02})}
+			},
+			says: `a1.* is full.*\n.*[Ss]top or limit`, never: `[Rr]epair|drops packets`, most: 2,
+		},
+		{
+			name: "two losses", sites: []int{3, 2}, lasts: 60 * time.Second,
+			rules: func(since time.Duration) []impair.Rule {
+				line := between("line", impair.Rule{Both: true, Loss: 0.08})
+				if since < 20*time.Second {
+					return []impair.Rule{line}
+				}
+				return []impair.Rule{line, atA1(impair.Rule{Both: true, Loss: 0.3})}
+			},
+			says: `loses .*packets`, never: `whole cluster|stalled`,
+		},
+		{
+			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,
+			rules: func(time.Duration) []impair.Rule {
+				return []impair.Rule{between("filter", impair.Rule{Both: true, Kinds: []impair.Kind{impair.Corosync}, Blackout: true})}
+			},
+			says: `firewall`, never: `[Rr]epair`,
+		},
+	}
+}
+
+// TestRealCourses plays slow faults beside real daemons, and reads the messages.
+func TestRealCourses(t *testing.T) {
+	tier.Nightly(t)
+	lab.Require(t)
+	tier.RealTime(t)
+
+	program := build(t)
+	for _, c := range slowCourses() {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			w := newLabWorld(t, scenario.Cluster{Sites: c.sites, Links: 1}, program)
+
+			start := time.Now()
+			for ; time.Since(start) < c.lasts; w.Sleep(100 * time.Millisecond) {
+				w.must(w.lab.Hub().Set(c.rules(time.Since(start))...))
+			}
+
+			t.Log(w.lab.Quality())
+			c.judge(t, w.Messages(), start)
+		})
+	}
+}
+
+var nextLine = regexp.MustCompile(`(?m)^Next: .*`)
+
+func (c course) judge(t *testing.T, sent []scenario.Message, start time.Time) {
+	said := false
+	for _, m := range sent {
+		subject, _, _ := strings.Cut(m.Text, "\n")
+		text := subject + "\n" + nextLine.FindString(m.Text)
+		t.Logf("%.1f s, node %d: %s", m.At.Sub(start).Seconds(), m.From, text)
+
+		said = said || regexp.MustCompile(c.says).MatchString(text)
+		if wrong := regexp.MustCompile(c.never).FindString(text); wrong != "" {
+			t.Errorf("that message says %q", wrong)
+		}
+	}
+
+	if !said {
+		t.Errorf("no message matches %q", c.says)
+	}
+	if c.most > 0 && len(sent) > c.most {
+		t.Errorf("%d messages, want at most %d", len(sent), c.most)
+	}
+}
