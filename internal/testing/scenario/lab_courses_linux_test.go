@@ -83,7 +83,6 @@ func TestRealCourses(t *testing.T) {
 	program := build(t)
 	for _, c := range slowCourses() {
 		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
 			w := newLabWorld(t, scenario.Cluster{Sites: c.sites, Links: 1}, program)
 
 			start := time.Now()

@@ -17,17 +17,16 @@ import (
 
 var lineLasts = flag.Duration("line-lasts", 30*time.Minute, "how long each line of TestRealLines lasts; its cure comes halfway")
 
-// TestRealLines plays four generated lines that cost tokens, each beside real daemons of its own, and applies the setting
-// in the instruction halfway. With -parallel 4 they run side by side.
+// TestRealLines plays four generated lines that cost tokens beside real daemons, and applies the setting in the
+// instruction halfway.
 func TestRealLines(t *testing.T) {
 	tier.Nightly(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
 	program := build(t)
-	for _, line := range slowfault.Costly(tier.Seed(t, 0), 4, *lineLasts/2) {
+	for _, line := range slowfault.Costly(tier.Seed(t, 0), int(tier.Count(t, 0, 0, 4)), *lineLasts/2) {
 		t.Run(line.String(), func(t *testing.T) {
-			t.Parallel()
 			w := &labLine{labWorld: newLabWorld(t, line.Cluster, program)}
 
 			r := slowfault.Play(w, line, time.Hour)
