@@ -27,7 +27,18 @@ func (l *ledger) clearUntold(i *checker.Incident, name string) bool {
 	// A slow receiver may have accepted this node's last message only since.
 	outdated := e.By == l.node || e.At.Before(i.Alarm.Clear)
 
-	return l.config.SendResolved && len(i.Alarm.Summary) > 0 && stands && outdated
+	return l.config.SendResolved && len(i.Alarm.Summary) > 0 && stands && outdated && !l.clearedSince(i.Alarm.Last)
+}
+
+// clearedSince reports whether people have had an all-clear since a time, under any key. It says who has quorum, so one
+// is enough, also if each node has opened an alert of its own.
+func (l *ledger) clearedSince(t time.Time) bool {
+	for _, e := range l.Sent {
+		if e.Clear && e.At.After(t) && !l.config.Everyone {
+			return true
+		}
+	}
+	return false
 }
 
 // alarmUntold reports whether the fault of an incident has come back, or goes on although the last message was an all-clear.

@@ -124,6 +124,9 @@ func (l *ledger) update(now time.Time, s Input) {
 			m = &due{since: now}
 		}
 		m.Notification, m.name, m.by = l.complete(n, name, s), name, l.Sent[name].By
+		if m.Clear() { // The nodes may have it under different keys, so the lowest id sends it.
+			m.by = 0
+		}
 		l.due[name] = m
 	}
 	for k := range s.Report.Incidents {

@@ -60,7 +60,7 @@ func pagedCluster(t *testing.T, links int, body func(c *cluster, p *pager)) {
 }
 
 // TestSiteCutNotifiesAtOnce: the first message is sent within a second after the incident becomes critical, long before the membership changes. Each
-// side sends one and then its result, and one of them reports the end.
+// side sends one and then its result, and one of them the all-clear and the end.
 func TestSiteCutNotifiesAtOnce(t *testing.T) {
 	tier.NoRace(t)
 
@@ -87,7 +87,7 @@ func TestSiteCutNotifiesAtOnce(t *testing.T) {
 				}
 				c.cut("a1 a2 w1", "b1 b2", 0, false)
 				c.pass(5 * time.Minute)
-				if p.len() != 5 || !strings.Contains(p.got[4], "3,4 resolved over") {
+				if p.len() != 6 || !strings.Contains(p.got[4], "3,4 firing update") || !strings.Contains(p.got[5], "3,4 resolved over") {
 					t.Errorf("after the end: %q", p.got)
 					for _, n := range []string{"a1", "b1"} {
 						r := c.nodes[n].Report()

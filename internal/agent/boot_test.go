@@ -27,16 +27,17 @@ func TestRestartsOfNodes(t *testing.T) {
 		want  []string
 	}{
 		{name: "power failure", nodes: everyNode, waits: []int{4, 4, 4, 45, 10}},
-		{name: "power failure, slow boot", nodes: everyNode, waits: []int{45, 45, 15, 15, 70}, want: []string{"1 firing", "1 resolved"}},
+		{name: "power failure, slow boot", nodes: everyNode, waits: []int{45, 45, 15, 15, 70}, want: []string{"1 firing", "1 firing update", "1 resolved"}},
 		{name: "fenced cluster", nodes: everyNode, cut: true, waits: []int{4, 10, 4, 20, 90}, want: []string{
 			"firing new", "firing new", "firing new", "firing new", "firing new", // Each node was alone,
 			"firing repeat", "firing repeat", "firing repeat", "firing repeat", "firing repeat", // and had no quorum.
 			"firing repeat", "firing repeat", "firing repeat", "firing repeat", // Four have it again before the last returns.
+			"firing update", // All have.
 			"resolved", "resolved", "resolved", "resolved", "resolved",
 		}},
 		{name: "reboot of a site", nodes: "b1 b2", clean: true, waits: []int{10, 15}},
 		{name: "fenced site", nodes: "b1 b2", cut: true, waits: []int{20, 90}, want: []string{
-			"3,4 firing new", "3,4 firing new", "3,4 firing repeat", "3,4 firing repeat", "3,4 resolved",
+			"3,4 firing new", "3,4 firing new", "3,4 firing repeat", "3,4 firing repeat", "3,4 firing update", "3,4 resolved",
 		}},
 	}) {
 		t.Run(tt.name, func(t *testing.T) {

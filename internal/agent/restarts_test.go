@@ -166,7 +166,7 @@ func TestRestartsAfterTheEnd(t *testing.T) {
 				}
 				c.revive("b2")
 				c.pass(90 * time.Second)
-				p.expect(t, "3,4 firing new", "3,4 firing new", "3,4 firing repeat", "3,4 firing repeat", "3,4 resolved")
+				p.expect(t, "3,4 firing new", "3,4 firing new", "3,4 firing repeat", "3,4 firing repeat", "3,4 firing update", "3,4 resolved")
 				for name, n := range c.nodes {
 					if r := n.Report(); len(r.Incidents) != 0 || len(r.Past) != 1 {
 						t.Errorf("%s:\n%s", name, timelines(r))
@@ -222,7 +222,7 @@ func TestRestartsWithoutState(t *testing.T) {
 				p.expect(t, want...)
 				c.cut("a1 a2 w1", "b1 b2", 0, false)
 				c.pass(100 * time.Second)
-				p.expect(t, append(want, "3,4 resolved")...)
+				p.expect(t, append(want, "3,4 firing update", "3,4 resolved")...)
 				for name, n := range c.nodes {
 					if r := n.Report(); len(r.Incidents) != 0 || len(r.Past) != 1 || r.Past[0].Cause != incident.Cut {
 						t.Errorf("%s:\n%s", name, timelines(r))

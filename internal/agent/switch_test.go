@@ -19,12 +19,13 @@ func TestFaultsAfterSwitch(t *testing.T) {
 		back  string // nodes that work again
 		after time.Duration
 		fault func(c *cluster)
-		want  string // a new message; "": none
+		want  string // a new message
+		most  int    // messages, without results and all-clears
 	}{
-		{"it dies again", everyNode, 30 * time.Second, cutLink(everyNode, everyNode, true, 0), ""},
-		{"a node is cut off", everyNode, 30 * time.Second, cutLink(everyNode, "b1", true, 0), " 3 firing new"},
-		{"Corosync is killed", everyNode, 30 * time.Second, func(c *cluster) { c.driver.Do(func(s *sim.Cluster) { s.KillDaemon(1) }) }, " 1 firing new"},
-		{"a node stays away", "a1 a2 b1 b2", 80 * time.Second, cutLink(everyNode, "a2", true, 0), " 2 firing new"},
+		{"it dies again", everyNode, 30 * time.Second, cutLink(everyNode, everyNode, true, 0), " 5 firing new", 5},
+		{"a node is cut off", everyNode, 30 * time.Second, cutLink(everyNode, "b1", true, 0), " 3 firing new", 2},
+		{"Corosync is killed", everyNode, 30 * time.Second, func(c *cluster) { c.driver.Do(func(s *sim.Cluster) { s.KillDaemon(1) }) }, " 1 firing new", 2},
+		{"a node stays away", "a1 a2 b1 b2", 80 * time.Second, cutLink(everyNode, "a2", true, 0), " 2 firing new", 2},
 	}) {
 		t.Run(tt.name, func(t *testing.T) {
 			pagedCluster(t, 1, func(c *cluster, p *pager) {
@@ -36,13 +37,18 @@ func TestFaultsAfterSwitch(t *testing.T) {
 				c.pass(20 * time.Second)
 
 				isResult := func(m string) bool { return strings.Contains(m, " firing repeat ") }
-				warnings := slices.DeleteFunc(slices.Clone(p.got), isResult)
-				if results := p.len() - len(warnings); results < 5 || results > 11 {
+				alarms := slices.DeleteFunc(slices.Clone(p.got), func(m string) bool { return strings.Contains(m, " firing update ") })
+				if clears := p.len() - len(alarms); clears > 1 {
+					t.Errorf("messages %q, want at most one all-clear", p.got)
+				}
+
+				warnings := slices.DeleteFunc(slices.Clone(alarms), isResult)
+				if results := len(alarms) - len(warnings); results < 5 || results > 11 {
 					t.Errorf("messages %q, want a result whenever a node has lost or regained quorum", p.got)
 				}
 
 				later := warnings[min(5, len(warnings)):] // each node was alone
-				if !strings.Contains(strings.Join(later, "\n"), tt.want) || len(later) > 2 || tt.want == "" && len(later) > 0 {
+				if !strings.Contains(strings.Join(later, "\n"), tt.want) || len(later) > tt.most {
 					t.Errorf("messages %q, want five and %q\n%s", p.got, tt.want, timelines(c.nodes["a1"].Report()))
 				}
 			})

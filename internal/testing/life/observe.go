@@ -137,13 +137,18 @@ func (p *player) reports() map[uint32]*checker.Report {
 	return all
 }
 
+// askToStop asks preflight whether the node of a report may stop.
+func (p *player) askToStop(r *checker.Report) (*preflight.Answer, error) {
+	return p.watch.Ask(r.Node.ID, preflight.Question{Nodes: []string{r.Node.Name}})
+}
+
 // standing returns the state on each node, and whether preflight lets that node stop.
 func (p *player) standing() string {
 	var lines []string
 	for _, node := range p.without(p.NoAgent) {
 		r := p.world.Report(node)
 
-		a, err := p.watch.Ask(node, preflight.Question{Nodes: []string{r.Node.Name}})
+		a, err := p.askToStop(r)
 		if err != nil {
 			return err.Error()
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
 
@@ -153,12 +154,8 @@ func (p *player) expectAllClear(since int) {
 	last := alarms()[len(alarms())-1]
 	after := slices.DeleteFunc(clears(), func(m scenario.Message) bool { return m.At.Before(last.At) })
 
-	// Sides that could not tell the place of the fault have an alert each.
-	twice := func(m scenario.Message) bool { return m.Key == after[0].Key }
-	once := len(after) > 0 && !slices.ContainsFunc(after[1:], twice)
-
 	p.result.Alarms++
-	if !once && !last.Incident.Alarm.Flaps() {
+	if len(after) != 1 && !last.Incident.Alarm.Flaps() {
 		p.violate(&p.result.Untrue, "%d all-clears follow %q", len(after), last.Text)
 	}
 }
@@ -198,7 +195,9 @@ func (p *player) expectNothingSticks() {
 	if got := p.standing(); got != p.healthy {
 		var reasons []string
 		for _, r := range p.reports() {
-			reasons = append(reasons, r.Node.Name+": "+r.Standing.Reason.String())
+			if a, err := p.askToStop(r); err == nil && a.Verdict != preflight.Yes || r.Standing.State != checker.Safe {
+				reasons = append(reasons, fmt.Sprintf("%s: %v; %+v", r.Node.Name, r.Standing.Reason, a))
+			}
 		}
 		p.violate(&p.result.Stuck, "%s, want %s; %q", got, p.healthy, reasons)
 	}
