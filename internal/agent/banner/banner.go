@@ -7,13 +7,13 @@ import (
 	"encoding/json"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/host"
-	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
@@ -21,8 +21,11 @@ import (
 // File is where the agent of a node keeps its line. It is in memory, so a slow disk delays neither side.
 const File = "/run/quorumwatch/banner.json"
 
-// every is the time between two writes.
-const every = 500 * time.Millisecond
+// Keep looks at the newest report this often, and writes an unchanged line that often to show that it is current.
+const (
+	lookEvery  = 500 * time.Millisecond
+	renewEvery = 2 * time.Second
+)
 
 // Line is what status --line prints, and its exit status.
 type Line struct {
@@ -62,14 +65,16 @@ func Read(file string, now time.Time) (l Line, ok bool) {
 // Keep writes the line of the newest report to a file until ctx ends, and then removes the file. latest returns nil while
 // there is nothing to write. Errors are ignored: without a current file, status --line asks the agent.
 func Keep(ctx context.Context, file string, latest func() *checker.Report) {
-	ticker := time.NewTicker(every)
+	ticker := time.NewTicker(lookEvery)
 	defer ticker.Stop()
 
+	var written *checker.Report
 	for {
 		select {
 		case <-ticker.C:
-			if r := latest(); r != nil {
+			if r := latest(); r != nil && due(written, r) {
 				_ = write(file, r)
+				written = r
 			}
 		case <-ctx.Done():
 			if latest() != nil {
@@ -80,6 +85,23 @@ func Keep(ctx context.Context, file string, latest func() *checker.Report) {
 	}
 }
 
+// due reports whether a report has to replace the one that was written, which may be nil. It makes no text, because it
+// runs all the time.
+func due(written, r *checker.Report) bool {
+	if written == nil || r.At.Sub(written.At).Abs() >= renewEvery || r.Severity != written.Severity {
+		return true
+	}
+
+	was, is := written.Standing, r.Standing
+	if was == nil || is == nil {
+		return was != is
+	}
+
+	mayCountDown := is.State == checker.NotSafe
+	return mayCountDown || is.State != was.State || is.Diagnosis != was.Diagnosis
+}
+
+// write replaces the file. It needs no sync, because it does not outlast a reboot.
 func write(file string, r *checker.Report) error {
 	if len(r.Cluster.Nodes) == 0 || !r.Clustered() { // The answer depends on whether the host should be in a cluster.
 		return os.Remove(file)
@@ -90,7 +112,16 @@ func write(file string, r *checker.Report) error {
 		return err
 	}
 
-	return statedir.Replace(file, func(w io.Writer) error {
-		return json.NewEncoder(w).Encode(stored{At: r.At, Text: line.Text, Status: int(line.Status)})
-	})
+	text, err := json.Marshal(stored{At: r.At, Text: line.Text, Status: int(line.Status)})
+	if err != nil {
+		return err
+	}
+
+	if err := os.MkdirAll(filepath.Dir(file), 0o750); err != nil {
+		return err
+	}
+	if err := os.WriteFile(file+".new", text, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(file+".new", file)
 }

@@ -53,7 +53,14 @@ func TestKeep(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		wantNone("while the judge hangs", time.Now())
 
-		publish(checkertest.Report(time.Now(), checkertest.Healthy, 5, 2))
+		// A healthy cluster is written often enough to stay current.
+		for range 12 {
+			publish(checkertest.Report(time.Now(), checkertest.Healthy, 5, 2))
+			if _, ok := banner.Read(file, time.Now()); !ok {
+				t.Error("the line of a healthy cluster is outdated")
+			}
+		}
+
 		if err := os.Chmod(file, 0o666); err != nil {
 			t.Fatal(err)
 		}
