@@ -1,7 +1,7 @@
 package demo
 
 import (
-	"cmp"
+	"errors"
 	"math/rand/v2"
 	"time"
 
@@ -88,9 +88,16 @@ func (d *Demo) inventMonth(n corosync.Node) error {
 		}
 
 		d.addPoints(h, n, at, step, delay+time.Duration(random.Int64N(int64(noise))))
+
+		// The time for a write grows with the square of its size.
+		if at.Equal(at.Truncate(24 * time.Hour)) {
+			if err := h.Write(at); err != nil {
+				return errors.Join(err, h.Close())
+			}
+		}
 	}
 
-	return cmp.Or(h.Write(d.begin), h.Close())
+	return errors.Join(h.Write(d.begin), h.Close())
 }
 
 // noise is the longest delay at other times.
