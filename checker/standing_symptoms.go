@@ -69,6 +69,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 // noteCourse notes an incident whose fault has ended, threatens the token, or has eased.
 func (s *symptoms) noteCourse(i *Incident) {
 	switch {
+	case s.hasEnded(i) && i.Blip(): // There is nothing to recover from.
 	case s.hasEnded(i):
 		if s.ended == nil || i.Warned.After(s.ended.Warned) {
 			s.ended = i

@@ -5,16 +5,27 @@ import (
 	"time"
 )
 
-// blipWithin is the longest time from the first sign of a blip to its last. One lost ping takes a link down for less.
-const blipWithin = 4 * time.Second
+// The longest times from the first sign of a blip to its last. One lost ping takes a link down for less than the first,
+// and one late answer stays in the figures for less than the second.
+const (
+	flapWithin = 4 * time.Second
+	lateWithin = 13 * time.Second
+)
 
-// Blip reports whether the incident is a single link flap or short gap that has cost nothing. Every line has one now and
-// then. If they recur, they become a Line.
+// Blip reports whether the incident is a single link flap, short gap or late answer that has cost nothing. Every line has
+// one now and then. If they recur, they become a Line.
 func (i *Incident) Blip() bool {
-	harmless := i.Worst == Warning && i.TokenLosses == 0 && i.Line == nil
-	ofLink := i.onPaths() && (i.Cause == Knet || i.Cause == Cut)
+	if i.Worst != Warning || i.TokenLosses > 0 || i.Line != nil || !i.onPaths() {
+		return false
+	}
 
-	return harmless && ofLink && i.Warned.Sub(i.Since) < blipWithin
+	switch lasted := i.Warned.Sub(i.Since); i.Cause {
+	case Knet, Cut:
+		return lasted < flapWithin
+	case Delay:
+		return lasted < lateWithin && i.Queue.Longest == 0
+	}
+	return false
 }
 
 // passed reports whether an incident is a blip that is over. It needs no calm period, unless it follows another.
