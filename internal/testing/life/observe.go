@@ -147,6 +147,9 @@ func (p *player) standing() string {
 	var lines []string
 	for _, node := range p.without(p.NoAgent) {
 		r := p.world.Report(node)
+		if r == nil {
+			return fmt.Sprintf("node %d has no report", node)
+		}
 
 		a, err := p.askToStop(r)
 		if err != nil {

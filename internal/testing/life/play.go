@@ -126,10 +126,17 @@ func (p *player) playFault(s Step) {
 
 // makeWhole repairs everything, and waits for the ring.
 func (p *player) makeWhole() {
+	whole := func() bool {
+		if p.watch.Broken() { // The repair has come too late for a watchdog.
+			p.watch.Repair()
+		}
+		return p.watch.Whole()
+	}
+
 	p.watch.Repair()
 	p.watch.Pass(time.Second)
 
-	if !p.watch.Until(wholeWithin, p.watch.Whole) {
+	if !p.watch.Until(wholeWithin, whole) {
 		p.violate(&p.result.Stuck, "Corosync has not recovered")
 	}
 }
@@ -164,6 +171,13 @@ func (p *player) expectAllClear(since int) {
 func (p *player) pause(from time.Time, d time.Duration) {
 	whole := p.world.Now()
 	p.watch.Idle(from.Add(d).Sub(p.world.Now()))
+
+	if p.watch.Broken() {
+		p.result.Story = append(append(p.result.Story, "=== "+p.step+": a node is fenced after the repair"), p.watch.Result().Story...)
+		p.makeWhole()
+		p.watch.Idle(fadesWithin)
+		return
+	}
 
 	for _, r := range p.reports() {
 		for _, i := range r.Incidents {

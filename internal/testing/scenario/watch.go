@@ -56,6 +56,9 @@ func (w Watch) Strike(f Fault) { w.play.add(f) }
 // Repair ends all faults, and starts the nodes that were fenced.
 func (w Watch) Repair() { w.play.setFaults("all is repaired", nil) }
 
+// Broken reports whether a fault or a fenced node is waiting for Repair.
+func (w Watch) Broken() bool { return len(w.play.active) > 0 }
+
 // Whole reports whether all nodes are in one ring, with quorum.
 func (w Watch) Whole() bool { return w.play.oracle.whole() }
 
