@@ -23,7 +23,7 @@ func TestLives(t *testing.T) {
 
 	var lives []life.Life
 	for _, seed := range tier.Series(t, 0, 1, 20) {
-		lives = append(lives, life.Generate(seed, tier.Pick(0, 4, 30)))
+		lives = append(lives, life.Generate(seed, tier.Pick(0, 3, 30)))
 	}
 	playLives(t, lives)
 }
@@ -160,10 +160,7 @@ func (w *lifeWorld) removeAgents() {
 	}
 
 	for _, n := range w.layout.Nodes() {
-		w.StopAgent(n.ID)
-		if err := os.RemoveAll(w.node(n.ID).config.StateDir); err != nil {
-			w.t.Fatal(err)
-		}
+		w.Reinstall(n.ID)
 	}
 	for _, n := range w.layout.Nodes() {
 		w.StartAgent(n.ID)
@@ -220,6 +217,15 @@ func (w *lifeWorld) StartAgent(node uint32) {
 	n.rebuild()
 	w.start(n)
 	w.off[node] = false
+}
+
+func (w *lifeWorld) Reinstall(node uint32) {
+	w.StopAgent(node)
+	w.stored[node] = nil
+
+	if err := os.RemoveAll(w.node(node).config.StateDir); err != nil {
+		w.t.Fatal(err)
+	}
 }
 
 func (w *lifeWorld) StepClock(node uint32, by time.Duration) {

@@ -124,7 +124,7 @@ func Generate(seed uint64, steps int) Life {
 		}
 
 		s.Pause = time.Duration(pick(g, 20, 20, 25, 30, 40, 50, 70, 100)) * time.Second
-		if g.IntN(steps) == 0 {
+		if g.IntN(30) == 0 {
 			s.Pause = time.Duration(3+g.IntN(8)) * time.Minute
 		}
 		l.Steps = append(l.Steps, s)

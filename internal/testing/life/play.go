@@ -23,6 +23,9 @@ type World interface {
 	// StepClock changes the wall clock of a node.
 	StepClock(node uint32, by time.Duration)
 
+	// Reinstall removes all that the agent of a node without power has stored.
+	Reinstall(node uint32)
+
 	// SetConf gives a node another corosync.conf.
 	SetConf(node uint32, text string)
 }

@@ -80,7 +80,8 @@ func (p *player) shutDownAll() {
 	}
 }
 
-// remove takes a dead node out of corosync.conf as `pvecm delnode` does, and checks that its incident ends. Then the node joins again.
+// remove takes a dead node out of corosync.conf as `pvecm delnode` does, and checks that its incident ends. Then the node is
+// installed anew, and joins.
 func (p *player) remove(s Step) {
 	rest := p.without([]uint32{s.Node})
 	configure := func(c scenario.Cluster) {
@@ -103,6 +104,7 @@ func (p *player) remove(s Step) {
 		}
 	}
 
+	p.world.Reinstall(s.Node)
 	configure(p.Cluster)
 	joined := p.world.Now()
 	p.makeWhole()
