@@ -146,7 +146,7 @@ var catalogue = append([]Entry{
 	{Code: topology.AddressUnresolved, Severity: Warning, delay: settle, Advice: "use addresses instead of names, or put the name into /etc/hosts on every node"},
 	{Code: topology.AddressDuplicate, Severity: Warning, Advice: "give each its own address"},
 	{Code: topology.AddressNotLocal, Severity: Warning, delay: 2 * time.Second, Advice: "bring the interface up or correct the file: `ip -br addr`"},
-}, slices.Concat(deviceEntries, haEntries, lintEntries())...)
+}, slices.Concat(deviceEntries, haEntries, hostEntries, lintEntries())...)
 
 // lintEntries returns the entries for the rules of package lint. They have no delay: such a finding holds until its cause is fixed.
 func lintEntries() []Entry {

@@ -27,6 +27,10 @@ func stepConditions(f *facts, prev *incident.Conditions, open []Incident) (incid
 	present = append(present, ofHA...)
 	findings = append(findings, aboutHA...)
 
+	ofHosts, aboutHosts := hostConditions(f, prev)
+	present = append(present, ofHosts...)
+	findings = append(findings, aboutHosts...)
+
 	holding := make([]incident.Condition, len(present))
 	for k := range present {
 		holding[k] = present[k].Condition
@@ -72,6 +76,8 @@ func pastFault(f *facts, i *Incident) units.Text {
 		return units.Textf("quorum was forced for %s", lasted)
 	case incident.KindNoSpareVote:
 		return units.Textf("the cluster had no spare vote for %s", lasted)
+	case incident.KindPort, incident.KindDisk, incident.KindStorage:
+		return hostPastFault(i, nodes, lasted)
 	case incident.KindHAManager:
 		return units.Textf("no HA manager worked for %s", lasted)
 	case incident.KindHALRM:

@@ -214,7 +214,7 @@ func riskySituations() []situation {
 }
 
 func TestDiagnoses(t *testing.T) {
-	situations := slices.Concat(unsafeSituations(), unknownSituations(), riskySituations())
+	situations := slices.Concat(unsafeSituations(), unknownSituations(), riskySituations(), hardwareSituations())
 
 	for _, want := range situations {
 		t.Run(string(want.diagnosis), func(t *testing.T) {

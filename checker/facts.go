@@ -69,6 +69,11 @@ type facts struct {
 	// fate is what became of this node's side when it last settled.
 	fate fateState
 
+	// The hardware of the nodes.
+	machines []Machine
+	disks    []NodeDisk
+	statuses nodeStatuses
+
 	// The HA of Proxmox VE.
 	watchdogs
 	resets []resetState

@@ -61,6 +61,18 @@ var fenceCauses = map[proxmox.FenceCause]fenceWords{
 			Command: restartPmxcfs, Then: systemctl("kill", "-s", "CONT", "pve-ha-crm"),
 		},
 	},
+	proxmox.FenceDiskFull: {
+		present: "its system disk is full", past: "its system disk was full", fault: incident.Watchdog,
+		remedy: incident.Instruction{Action: incident.ActionFreeSpace, Command: restartPmxcfs},
+	},
+	proxmox.FenceDiskFrozen: {
+		present: "its system disk is frozen or hangs", past: "its system disk was frozen or hung", fault: incident.Watchdog,
+		remedy: incident.Instruction{Action: incident.ActionThawDisk, Command: thawDisk},
+	},
+	proxmox.FenceDiskFailed: {
+		present: "its pmxcfs has stopped after an error of its disk", past: "its pmxcfs stopped after an error of its disk", fault: incident.Watchdog,
+		remedy: incident.Instruction{Action: incident.ActionRestartAfterDisk, Command: restartPmxcfs},
+	},
 	proxmox.FenceKilled: {
 		present: "an HA daemon died with its watchdog open", past: "an HA daemon died with its watchdog open", fault: incident.Watchdog,
 	},

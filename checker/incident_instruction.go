@@ -58,8 +58,9 @@ func (tell narrator) keepsOff(i *Incident) bool {
 }
 
 // cautious adds the warning against `pvecm expected` to any instruction on a node without quorum. That command is what
-// administrators know, and it can make guests run twice.
+// administrators know, and it can make guests run twice. It also puts the repair of a faulty disk first.
 func cautious(f *facts, in incident.Instruction) incident.Instruction {
+	in = diskFirst(f, in)
 	if lacksQuorum(f) && urgency.Pressing(in) {
 		in.Avoid = incident.AvoidForcedQuorum
 	}

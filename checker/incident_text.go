@@ -31,6 +31,9 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 		a.fault.Text = a.fault.Past
 	}
 
+	if !over && !i.Cause.Own() && i.Cause != incident.Unknown {
+		a.add(incident.EffectSecondFault, portsBehind(tell.facts, paths))
+	}
 	if i.TokenLosses > 0 {
 		a.add(incident.EffectTokenLost, units.Textf("Corosync lost the token %s", times(i.TokenLosses)))
 	}

@@ -42,6 +42,7 @@ type Input struct {
 	Lint          []Finding            // weak points of file, daemon and this node's interfaces
 	Ports         []whatif.Port        // of this node, that several links use
 	Cabling       *Cabling             // of this node; nil: unknown
+	Disk          Disk                 // of this node, according to its file system
 	Silence       *Silence             // requested by an operator; nil: none
 	UsuallyOff    []string             // names or ids of nodes whose absence is no fault
 	Undelivered   Undelivered

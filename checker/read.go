@@ -54,6 +54,10 @@ func read(prev *State, in *Input) (*facts, State) {
 	next.fate = readFate(f, prev.fate)
 	f.fate = next.fate
 
+	f.machines, f.disks = readMachines(f), readDisks(f)
+	next.Statuses = readStatuses(f, prev.Statuses)
+	f.statuses = next.Statuses
+
 	next.Health = readHAHealth(f, prev.Health)
 	f.health = next.Health
 

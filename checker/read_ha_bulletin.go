@@ -13,7 +13,8 @@ import (
 var bulletinCauses = []proxmox.FenceCause{
 	proxmox.FenceUnrenewed, proxmox.FenceNoQuorum, proxmox.FenceCorosyncStopped, proxmox.FenceCorosyncHung,
 	proxmox.FencePmxcfsStopped, proxmox.FencePmxcfsHung, proxmox.FenceRing, proxmox.FenceLRMBlocked,
-	proxmox.FenceCRMBlocked, proxmox.FenceKilled, proxmox.FenceRepaired,
+	proxmox.FenceCRMBlocked, proxmox.FenceKilled, proxmox.FenceRepaired, proxmox.FenceDiskFull, proxmox.FenceDiskFrozen,
+	proxmox.FenceDiskFailed,
 }
 
 // bulletinAge is how long a bulletin may have waited for its probe. Its times are that much too late.

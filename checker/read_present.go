@@ -18,14 +18,15 @@ import (
 
 // standingState holds the costs of the next failures, with all that they were computed from.
 type standingState struct {
-	nodes   []topology.Node
-	links   []topology.Link
-	quorum  votequorum.Config
-	ports   []whatif.Port
-	ceph    *whatif.Ceph
-	cephAt  time.Time       // The time of the Snapshot that ceph was found in.
-	stakes  []whatif.Stake  // They have the order of the nodes.
-	present *whatif.Present // It is nil if the members or their votes are unknown.
+	nodes    []topology.Node
+	links    []topology.Link
+	quorum   votequorum.Config
+	ports    []whatif.Port
+	switches []whatif.Switch
+	ceph     *whatif.Ceph
+	cephAt   time.Time       // The time of the Snapshot that ceph was found in.
+	stakes   []whatif.Stake  // They have the order of the nodes.
+	present  *whatif.Present // It is nil if the members or their votes are unknown.
 
 	prospect *whatif.Prospect // It is nil if there is no settled ring with quorum, or err says why.
 	err      error
@@ -45,7 +46,8 @@ func readPresent(f *facts, prev *standingState, open []Incident) standingState {
 		return standingState{}
 	}
 
-	m := standingState{nodes: f.nodes, links: f.in.Cluster.Links, quorum: f.voting, ports: f.in.Ports}
+	m := standingState{nodes: f.nodes, links: f.in.Cluster.Links, quorum: f.voting}
+	m.ports, m.switches = hardwareOf(f.in.Ports, f.machines)
 	m.ceph = prev.ceph
 	m.cephAt = f.in.Proxmox.At
 	if !m.cephAt.Equal(prev.cephAt) {
@@ -95,7 +97,7 @@ func (m *standingState) sameInputs(old *standingState) bool {
 	sameVotes := maps.Equal(a.NodeVotes, b.NodeVotes)
 	a.NodeVotes, b.NodeVotes = nil, nil // DeepEqual is slow with maps.
 
-	sameHosts := reflect.DeepEqual(m.ports, old.ports) && reflect.DeepEqual(m.ceph, old.ceph)
+	sameHosts := reflect.DeepEqual(m.ports, old.ports) && reflect.DeepEqual(m.switches, old.switches) && reflect.DeepEqual(m.ceph, old.ceph)
 
 	return sameVotes && sameHosts && reflect.DeepEqual(a, b) &&
 		slices.EqualFunc(m.nodes, old.nodes, sameNode) && slices.EqualFunc(m.links, old.links, sameLink)
@@ -103,7 +105,7 @@ func (m *standingState) sameInputs(old *standingState) bool {
 
 // computeProspect runs the engine of package whatif.
 func computeProspect(f *facts, m *standingState) {
-	c := whatif.Cluster{Present: m.present, Ports: m.ports, Ceph: m.ceph}
+	c := whatif.Cluster{Present: m.present, Ports: m.ports, Switches: m.switches, Ceph: m.ceph}
 	c.Quorum = m.quorum
 	c.Quorum.Heuristics = nil // Present has them, so that the healthy cluster is without.
 

@@ -137,7 +137,9 @@ func partOfRepair(recorded, present proxmox.FenceCause) bool {
 	case proxmox.FencePmxcfsHung, proxmox.FencePmxcfsStopped:
 		return present == proxmox.FencePmxcfsStopped || present == proxmox.FenceLRMBlocked
 	case proxmox.FenceLRMBlocked, proxmox.FenceCRMBlocked:
-		return present.OfPmxcfs()
+		return present.OfPmxcfs() && present != proxmox.FenceDiskFrozen
+	case proxmox.FenceDiskFull, proxmox.FenceDiskFailed:
+		return present.OfPmxcfs() || present == proxmox.FenceLRMBlocked || present == proxmox.FenceDiskFailed
 	}
 
 	return false

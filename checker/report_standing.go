@@ -34,9 +34,11 @@ func buildStanding(f *facts, r *Report) *Standing {
 		Instruction: instruction,
 		Next:        []NextFailure{},
 		Present:     next.present,
-		Ports:       next.ports,
+		Ports:       f.in.Ports,
 		Ceph:        next.ceph,
 		Cabling:     f.in.Cabling,
+		Machines:    f.machines,
+		Disks:       f.disks,
 		NoWatchdog:  f.in.NoWatchdog,
 	}
 	if first != nil {
@@ -67,8 +69,10 @@ func (s *symptoms) grade(d Diagnosis) (Safety, Ground) {
 		return AtRisk, GroundTokenLoss
 	case DiagnosisDevice:
 		return AtRisk, GroundDevice
-	case DiagnosisHAStuck:
+	case DiagnosisHAStuck, DiagnosisDisk, DiagnosisStorage:
 		return AtRisk, GroundHA
+	case DiagnosisLastPort:
+		return AtRisk, GroundNextFailure
 
 	case DiagnosisEnded, DiagnosisEased, DiagnosisBetween:
 		return Recovering, GroundCalm
@@ -90,6 +94,12 @@ func (s *symptoms) subject(d Diagnosis) *Incident {
 		named = s.pending
 	case DiagnosisHAStuck:
 		named = s.ofKind(stuckDaemon(s.facts).Kind())
+	case DiagnosisDisk:
+		named = s.ofKind(incident.KindDisk)
+	case DiagnosisStorage:
+		named = s.ofKind(incident.KindStorage)
+	case DiagnosisLastPort:
+		named = s.ofKind(incident.KindPort)
 	}
 
 	return cmp.Or(named, s.dividing, s.outage, s.first)

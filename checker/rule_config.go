@@ -37,7 +37,7 @@ func ruleConfig(f *facts) []Finding {
 		})
 	}
 
-	return append(all, f.in.Lint...)
+	return append(all, withPortIncident(f, f.in.Lint)...)
 }
 
 func configErrorFinding(f *facts) Finding {

@@ -46,15 +46,24 @@ type Standing struct {
 	Ports   []whatif.Port   `json:"ports,omitempty"`   // of this node, that several links use
 	Ceph    *whatif.Ceph    `json:"ceph,omitempty"`    // the monitors in ceph.conf; absent: there are none
 	Cabling *Cabling        `json:"cabling,omitempty"` // absent: this node's ports are unknown
+
+	// Machines has the cabling of this node and of those whose agents tell it.
+	Machines []Machine `json:"machines,omitempty"`
+
+	// Disks has the system disks that are known to have a fault.
+	Disks []NodeDisk `json:"disks,omitempty"`
 }
 
-// Cabling says what else the ports of this node's links carry.
+// Cabling says what else the ports of a node's links carry, and their state.
 type Cabling struct {
 	DeviceKnown bool  `json:"device_known"`           // there is a quorum device, and the port of the path to it is known
 	DeviceLinks []int `json:"device_links,omitempty"` // the links that use that port
 
 	// UnknownLinks has the links below which no port was found. They may share one with any other.
 	UnknownLinks []int `json:"unknown_links,omitempty"`
+
+	Switches []Uplink    `json:"switches,omitempty"` // as far as LACP or LLDP names them
+	Faults   []PortFault `json:"faults,omitempty"`
 }
 
 // Parts of a Standing that package whatif defines.
@@ -98,7 +107,7 @@ const (
 	GroundTokenLoss   Ground = "token-loss"   // AtRisk: a token loss is expected soon
 	GroundCeph        Ground = "ceph"         // AtRisk: the members have too few of Ceph's monitors
 	GroundDevice      Ground = "device"       // AtRisk: a member has lost the quorum device, or its path to it is failing
-	GroundHA          Ground = "ha"           // AtRisk: the HA manager or an LRM does not work
+	GroundHA          Ground = "ha"           // AtRisk: the HA manager or an LRM does not work, or a disk or a storage that HA needs
 
 	GroundCalm Ground = "calm" // Recovering
 	GroundNone Ground = "none" // Safe

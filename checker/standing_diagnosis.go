@@ -44,6 +44,9 @@ const (
 	DiagnosisTokenAtRisk Diagnosis = "token-at-risk" // a fault that lasts is expected to cost the token
 	DiagnosisDevice      Diagnosis = "device"        // the quorum device is lost or failing
 	DiagnosisHAStuck     Diagnosis = "ha-stuck"      // the HA manager or an LRM does not work
+	DiagnosisDisk        Diagnosis = "disk"          // the disk of a node keeps its pmxcfs from writing
+	DiagnosisStorage     Diagnosis = "storage"       // a node reports no status, as when a storage hangs
+	DiagnosisLastPort    Diagnosis = "last-port"     // a bond that carries all links of a node has one port left
 	DiagnosisForecast    Diagnosis = "forecast"      // the network as it has been is expected to cost the token
 	DiagnosisReturning   Diagnosis = "returning"     // so is a fault that comes and goes
 )
@@ -104,6 +107,8 @@ func (s *symptoms) diagnose() Diagnosis {
 	// From here on the ring is settled, and has quorum.
 	case next.verdict.state == NotSafe:
 		return DiagnosisLosingQuorum
+	case diskStopsPmxcfs(f):
+		return DiagnosisDisk
 	case next.verdict.state == AtRisk:
 		return DiagnosisExposed
 	case s.threat != nil:
@@ -112,6 +117,10 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisDevice
 	case stuckDaemon(f) != "":
 		return DiagnosisHAStuck
+	case len(staleStatuses(f)) > 0:
+		return DiagnosisStorage
+	case onLastPort(f):
+		return DiagnosisLastPort
 	case next.verdict.state == SafetyUnknown:
 		return DiagnosisUnobserved
 	case s.ended != nil:

@@ -107,6 +107,12 @@ func (s *symptoms) headline(d Diagnosis) headline {
 		a := haAccount(f, stuckWaits(f, stuckDaemon(f)))
 
 		return headline{reason: a.fault.Text, detail: a.effects[0].Text}
+	case DiagnosisDisk:
+		return conditionHeadline(diskConditions(f)[0])
+	case DiagnosisStorage:
+		return conditionHeadline(storageConditions(f)[0])
+	case DiagnosisLastPort:
+		return conditionHeadline(portCondition(f, faultyPorts(f)))
 	case DiagnosisForecast:
 		return headline{reason: s.forecast.Title}
 	case DiagnosisReturning:
@@ -125,12 +131,17 @@ func (s *symptoms) headline(d Diagnosis) headline {
 	return next.verdict.headline
 }
 
+// conditionHeadline names the fault of a condition, and its first effect.
+func conditionHeadline(c condition) headline {
+	return headline{reason: c.account.fault.Text, detail: c.account.effects[0].Text}
+}
+
 // safeHeadline says what the cluster survives, what that does not cover, and what its lines do.
 func (s *symptoms) safeHeadline() headline {
 	h := s.standing.verdict.headline
 
-	if c := s.in.Cabling; c != nil && len(c.UnknownLinks) > 0 && len(s.in.Cluster.Links) > 1 {
-		h = h.noting(units.TextOf(lint.PortsUnknown(c.UnknownLinks)))
+	if unknown := unknownLinks(s.in.Cabling, s.machines); len(unknown) > 0 && len(s.in.Cluster.Links) > 1 {
+		h = h.noting(units.TextOf(lint.PortsUnknown(unknown)))
 	}
 	if view := s.report.Proxmox; view != nil {
 		decides := func(m proxmox.Missing) bool { return m.Topic == proxmox.TopicHA || m.Topic == proxmox.TopicGuests }

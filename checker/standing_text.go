@@ -104,7 +104,7 @@ func survives(p *whatif.Prospect) string {
 	hosts, limited := survivesHosts(p)
 
 	var fatal []string
-	for _, kind := range []whatif.Element{whatif.ElementLink, whatif.ElementLine, whatif.ElementPort} {
+	for _, kind := range []whatif.Element{whatif.ElementLink, whatif.ElementLine, whatif.ElementSwitch, whatif.ElementPort} {
 		for i := range p.Next {
 			f := &p.Next[i]
 			if f.Kind == kind && f.Now.MayFail == No && len(f.Now.Keeps)+len(f.Now.Undecided) == 0 {

@@ -32,7 +32,8 @@ type State struct {
 	drops     []dropState
 	standing  standingState
 	HA        haState
-	Health    haHealth `json:",omitzero"`
+	Health    haHealth     `json:",omitzero"`
+	Statuses  nodeStatuses `json:",omitzero"`
 
 	Conditions incident.Conditions
 	Device     []deviceState // Sorted by node.

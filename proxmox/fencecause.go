@@ -18,10 +18,16 @@ const (
 	FenceKilled          FenceCause = "ha-killed"        // an HA daemon ended without closing its watchdog
 	FenceRepaired        FenceCause = "repaired"         // the cause has ended, but no renewal has been seen yet
 	FenceUnrenewed       FenceCause = "unrenewed"        // its lock is not renewed; only the node itself can tell why
+
+	FenceDiskFull   FenceCause = "disk-full"   // the disk below pmxcfs is full
+	FenceDiskFrozen FenceCause = "disk-frozen" // writes to it do not return
+	FenceDiskFailed FenceCause = "disk-failed" // pmxcfs writes nothing since an error of that disk
 )
 
 // OfPmxcfs reports whether the cause makes /etc/pve unreadable.
-func (c FenceCause) OfPmxcfs() bool { return c == FencePmxcfsStopped || c == FencePmxcfsHung }
+func (c FenceCause) OfPmxcfs() bool {
+	return c == FencePmxcfsStopped || c == FencePmxcfsHung || c == FenceDiskFrozen
+}
 
 // cause returns why the LRM does not renew, given that it does not.
 func (in *FenceInput) cause() FenceCause {

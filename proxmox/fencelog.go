@@ -16,6 +16,7 @@ type FenceLog struct {
 	Expired    time.Time // watchdog-mux stopped feeding the watchdog device
 	Abandoned  time.Time // the same, because the LRM died
 	Opened     time.Time // watchdog-mux started, as it does at boot
+	DiskError  time.Time // a write of pmxcfs to its database failed
 }
 
 // Add adds a line of the log, of any program, in the order in which they were written. It reports whether the line was
@@ -27,6 +28,10 @@ func (l *FenceLog) Add(e logs.Event) bool {
 		l.LostQuorum = e.At
 	case e.Kind == logs.PmxcfsQuorum:
 		l.LostQuorum = time.Time{}
+	case e.Kind == logs.PmxcfsDisk:
+		l.DiskError = e.At
+	case e.Kind == logs.PmxcfsStart && !l.DiskError.IsZero():
+		l.DiskError = time.Time{}
 	case e.Kind == logs.LockLost && agent:
 		l.LostLock = e.At
 	case e.Kind == logs.LockAcquired && agent:

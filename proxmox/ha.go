@@ -176,17 +176,21 @@ type HAStatus struct {
 	HA       HA
 	Services []Service
 	Nodes    map[string]string // the CRM's state of each node
+	Starting []string          // the services that are to run, and do not yet (HA/Tools.pm get_verbose_service_state)
 }
 
 // ParseManager parses /etc/pve/ha/manager_status (HA/Manager.pm flush_master_status), which is empty in a cluster that never used HA.
 // WithLRMs completes the result.
 func ParseManager(data []byte) (HAStatus, error) {
 	var m struct {
-		Master    Text                                          `json:"master_node"`
-		Timestamp Int                                           `json:"timestamp"`
-		Nodes     map[string]Text                               `json:"node_status"`
-		Services  map[string]struct{ Node, Target, State Text } `json:"service_status"`
-		Disarm    *struct{ State Text }
+		Master    Text            `json:"master_node"`
+		Timestamp Int             `json:"timestamp"`
+		Nodes     map[string]Text `json:"node_status"`
+		Services  map[string]struct {
+			Node, Target, State Text
+			Running             Bool
+		} `json:"service_status"`
+		Disarm *struct{ State Text }
 	}
 	if len(data) > 0 {
 		if err := json.Unmarshal(data, &m); err != nil {
@@ -199,7 +203,11 @@ func ParseManager(data []byte) (HAStatus, error) {
 	}
 	for sid, v := range m.Services {
 		s.Services = append(s.Services, Service{SID: sid, Node: string(v.Node), Target: string(v.Target), State: string(v.State)})
+		if v.State == "started" && v.Running.Tri != Yes {
+			s.Starting = append(s.Starting, sid)
+		}
 	}
+	slices.Sort(s.Starting)
 	slices.SortFunc(s.Services, func(a, b Service) int { return cmp.Compare(a.SID, b.SID) })
 	switch {
 	case m.Disarm != nil && m.Disarm.State == "disarmed":

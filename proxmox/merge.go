@@ -44,6 +44,12 @@ func Merge(sources ...Snapshot) Snapshot {
 		if m.Placement == nil {
 			m.Placement, m.PlacedAt = s.Placement, s.PlacedAt
 		}
+		if m.Reported == nil {
+			m.Reported = s.Reported
+		}
+		if m.Starting == nil {
+			m.Starting = s.Starting
+		}
 		m.HAVersion = cmp.Or(m.HAVersion, s.HAVersion)
 		m.addUnclear(s.Unclear...)
 		if m.CephMonitors == nil {

@@ -42,6 +42,13 @@ type Snapshot struct {
 	PlacedAt     time.Time     // when Placement was read
 	HAVersion    string        // of the package pve-ha-manager; "": unknown
 	CephMonitors []CephMonitor // in /etc/pve/ceph.conf
+
+	// Reported has the time of pvestatd's last report on each node, in seconds of that node's clock. It is nil if no node
+	// has reported a storage.
+	Reported map[string]int64
+
+	// Starting has the services that HA has been told to start, and has not seen running, in ascending order.
+	Starting []string
 }
 
 // Part is a piece of a Snapshot that comes from one source as a whole.

@@ -130,6 +130,15 @@ const (
 	ActionClearError     Action = "clear-error" // disable the guest, repair it, and start it
 )
 
+// The actions on the hardware of nodes.
+const (
+	ActionRepairPort       Action = "repair-port"        // check its cable, its transceiver and its switch port
+	ActionFreeSpace        Action = "free-space"         // delete files on the system disk, and then run the commands, if there are any
+	ActionThawDisk         Action = "thaw-disk"          // if the command does not help, the disk itself hangs
+	ActionRestartAfterDisk Action = "restart-after-disk" // pmxcfs writes nothing more after an error
+	ActionRestoreStorage   Action = "restore-storage"    // the command lists the mounted storages
+)
+
 // Caution is what an Instruction forbids.
 type Caution string
 

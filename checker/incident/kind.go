@@ -17,6 +17,10 @@ const (
 	KindHAFence      Kind = "ha-fence"
 	KindHARecovery   Kind = "ha-recovery"
 	KindHAError      Kind = "ha-error"
+
+	KindPort    Kind = "port"    // a bond has lost a port, or a port its speed
+	KindDisk    Kind = "disk"    // the disk below pmxcfs is full, nearly full or frozen
+	KindStorage Kind = "storage" // a node reports no status, as when a storage hangs
 )
 
 // KindNoSpareVote is the kind for which the cause NoSpareVote is true.
@@ -118,6 +122,11 @@ var allKinds = []Traits{
 		Kind: KindHAError, Cause: Watchdog, HAFault: HAError, Key: "ha/error", Condition: true,
 		Runbook: haRunbook, Finding: "ha-guest-stuck", Muting: MutedBySilence,
 	},
+
+	// Faults of a node's hardware.
+	{Kind: KindPort, Cause: Interface, Key: "host/port", Condition: true, Runbook: "port", Finding: "port-degraded", Once: true},
+	{Kind: KindDisk, Cause: Watchdog, Key: "host/disk", Condition: true, Runbook: "disk", Finding: "system-disk", Muting: MutedBySilence},
+	{Kind: KindStorage, Cause: Watchdog, Key: "host/storage", Condition: true, Runbook: "storage", Finding: "status-stale"},
 }
 
 // Kinds returns the traits of all kinds.

@@ -16,6 +16,15 @@ type Action struct {
 	Device bool     // the quorum device's server stops
 
 	DevicePath bool // the nodes at which Links go down also lose their path to the quorum device
+
+	Also []Unplugged // what single nodes lose with Links, because it shares their ports
+}
+
+// Unplugged is what one node loses with a port.
+type Unplugged struct {
+	Node       uint32
+	Links      []int
+	DevicePath bool
 }
 
 // Try returns the cost of an action from c.Present, and the cost of each failure that could follow while it lasts.
@@ -57,6 +66,13 @@ func (l *layout) during(a Action) connectivity {
 		l.failPort(&w, Port{Node: a.At, Links: a.Links})
 	}
 
+	for _, u := range a.Also {
+		l.failPort(&w, Port{Node: u.Node, Links: u.Links})
+		if u.DevicePath {
+			w.noDevice |= l.bits([]uint32{u.Node})
+		}
+	}
+
 	switch {
 	case !a.DevicePath:
 	case a.At == 0:
@@ -93,6 +109,11 @@ func (l *layout) presentDuring(a Action) *Present {
 			if a.At == 0 || a.At == node {
 				p.Down = append(p.Down, Pairs{Link: link, Node: node, Peers: members})
 			}
+		}
+	}
+	for _, u := range a.Also {
+		for _, link := range u.Links {
+			p.Down = append(p.Down, Pairs{Link: link, Node: u.Node, Peers: members})
 		}
 	}
 

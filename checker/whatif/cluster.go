@@ -30,6 +30,7 @@ type Cluster struct {
 	Shared        []Shared          // what several links have in common
 	Watchdog      time.Duration     // of SBD, which resets nodes without quorum; 0: Proxmox VE's HA does
 	Ports         []Port            // that several links use
+	Switches      []Switch          // that the nodes are known to be plugged into; only Stand and Try examine them
 	Present       *Present          // the state that failures start from; nil: healthy, except for Down
 	Ceph          *Ceph             // nil: the cluster has none
 

@@ -34,7 +34,7 @@ type Prospect struct {
 type NextFailure struct {
 	Kind    Element         `json:"kind"`
 	Name    string          `json:"name"`            // "node n1", "site north", "link 1"
-	Nodes   []model.NodeRef `json:"nodes,omitempty"` // the nodes that fail; for a port, the node that has it
+	Nodes   []model.NodeRef `json:"nodes,omitempty"` // the nodes that fail; for a port or a switch, the nodes at it
 	Sites   []string        `json:"sites,omitempty"` // the site that fails, or the two ends of a line
 	Links   []int           `json:"links,omitempty"` // the link that fails, that of a line, or those that use a port
 	Failing bool            `json:"failing"`         // it is losing packets already
@@ -53,6 +53,7 @@ const (
 	ElementLink   Element = "link"   // between all nodes
 	ElementLine   Element = "line"   // one link between two sites
 	ElementPort   Element = "port"   // of one node; it carries several links
+	ElementSwitch Element = "switch" // LACP or LLDP has named it
 	ElementNode   Element = "node"   // it stops
 	ElementDevice Element = "device" // the quorum device's server stops
 )
@@ -93,7 +94,7 @@ const (
 )
 
 // Stand returns the cost of each next failure, from c.Present and in the healthy cluster. stakes are by node id. Of c
-// it needs only the nodes, links and quorum of the model, and optionally Present, Ports, Ceph and DeviceSite. Nodes may
+// it needs only the nodes, links and quorum of the model, and optionally Present, Ports, Switches, Ceph and DeviceSite. Nodes may
 // lack a site. With more than MaxSites sites, no failure of a site or a line is examined.
 func Stand(c Cluster, stakes map[uint32]Stake) (Prospect, error) {
 	now, err := c.standingLayout()
@@ -259,7 +260,7 @@ func (l *layout) elements() []element {
 	return out
 }
 
-// networkElements returns all links, lines and shared ports.
+// networkElements returns all links, lines, shared ports and switches.
 func (l *layout) networkElements() (out []element) {
 	for i, link := range l.Links {
 		out = append(out, element{
@@ -291,7 +292,7 @@ func (l *layout) networkElements() (out []element) {
 		})
 	}
 
-	return out
+	return append(out, l.switchElements()...)
 }
 
 // carries reports whether a part of the network still connects any two members, and whether it loses their packets.

@@ -115,7 +115,7 @@ func newAgent(c Config, o *outer) *Agent {
 		planner: a.planner, addresses: addresses, probes: a.probes, duty: duty, silences: a.silences,
 		notifier: a.notifier, storage: storage, livenessChecker: a.livenessChecker, daemon: noCorosync{}, pve: latestOf(c.Proxmox),
 		facts: &hostFacts{}, counters: &hostCounters{}, routes: &routes{}, device: &device{}, fenceLog: &fenceLog{},
-		exposure: &exposure{},
+		exposure: &exposure{}, disk: &systemDisk{},
 	}, outputs{board: a.board, traces: a.traces, memories: memories})
 
 	a.startWithLiveness("config", a.planner.run)
@@ -216,7 +216,7 @@ func (a *Agent) watchMachine(guard *portGuard) {
 	c := a.config
 	j := a.judge
 
-	j.facts = &hostFacts{host: c.Host, planner: a.planner, resolver: c.Resolver, log: c.Log}
+	j.facts = &hostFacts{host: c.Host, planner: a.planner, resolver: c.Resolver, changed: j.hurry, log: c.Log}
 	j.counters = &hostCounters{read: c.Host.Counters, facts: j.facts, probes: a.probes, pve: j.pve}
 	j.routes = &routes{
 		host: c.Host, port: c.Probe.Port, guard: guard, planner: a.planner, board: a.board, state: a.state, duty: j.duty,
@@ -226,6 +226,11 @@ func (a *Agent) watchMachine(guard *portGuard) {
 	a.startWithLiveness("host", j.facts.run)
 	a.startWithLiveness("counters", j.counters.run)
 	a.startWithLiveness("routes", j.routes.run)
+
+	if c.OnProxmox && c.Host.Space != nil {
+		j.disk = &systemDisk{host: c.Host, stateDir: c.StateDir, pve: j.pve}
+		a.start("disk", j.disk.run)
+	}
 }
 
 // keepBanner writes Config.BannerFile, unless another agent on this host is in charge.

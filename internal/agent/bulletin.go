@@ -123,6 +123,8 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 	v.Queues = rep.Queues()
 	v.Device = rep.DeviceBulletin()
 	v.Watchdog = rep.Watchdog()
+	v.Cabling = rep.CablingBulletin()
+	v.Disk = rep.DiskBulletin()
 	for i := range rep.Incidents {
 		x := &rep.Incidents[i]
 		if x.Traits().Condition { // peers derive it themselves

@@ -78,5 +78,8 @@ func (h *hostFacts) readCabling(p *plan, ends []netdev.End) ([]nic.Interface, *c
 	slices.Sort(cabling.DeviceLinks)
 	cabling.DeviceLinks = slices.Compact(cabling.DeviceLinks)
 
+	cabling.Switches = uplinks(ring, p.config.Nodes)
+	cabling.Faults = h.speeds.faults(ring)
+
 	return ring, cabling
 }

@@ -33,6 +33,10 @@ type Host struct {
 	ClockUnsynchronized func() (bool, error)
 	Counters            func(interfaces map[string]uint8) []counters.Counter // as kernel.Meter.Read
 	Source              func(to netip.Addr) (netip.Addr, error)              // of packets to another host; may be nil
+
+	// These concern the disk below pmxcfs, and may be nil.
+	Space func() (host.Space, error)
+	Touch func(stateDir string, flush bool) // as host.Touch
 }
 
 // Machine returns the real host.
@@ -47,6 +51,8 @@ func Machine() *Host {
 		ClockUnsynchronized: kernelclock.Unsynchronized,
 		Counters:            new(kernel.Meter).Read,
 		Source:              host.Route,
+		Space:               func() (host.Space, error) { return host.SpaceOf(host.SystemDisk) },
+		Touch:               func(stateDir string, flush bool) { host.Touch(host.SystemDisk, stateDir, flush) },
 	}
 }
 
@@ -64,7 +70,10 @@ type hostFacts struct {
 	planner  *planner
 	resolver corosync.Resolver
 	log      zerolog.Logger
+	changed  signal // It is raised after each reading.
 	newest   atomic.Pointer[machineFacts]
+
+	speeds speeds
 
 	// clockUnknown is set while the kernel does not tell the state of its clock.
 	clockUnknown bool
@@ -84,6 +93,7 @@ func (h *hostFacts) Latest() *machineFacts { return h.newest.Load() }
 
 func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 	h.planner.await(ctx)
+	h.speeds = speeds{}
 	installed := dpkg.Package{Name: "corosync"} // Only that shows which fixes Proxmox has added.
 
 	var (
@@ -106,6 +116,7 @@ func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 		if p != nil && (due || h.host.PortsChanged != nil && h.host.PortsChanged()) {
 			facts.interfaces, facts.cabling = h.readCabling(p, ends)
 			h.newest.Store(new(facts))
+			h.changed.raise()
 		}
 
 		if !liveness.pause(ctx, glanceEvery) {

@@ -107,6 +107,10 @@ func (in *inbox) decode(peer uint32, b probe.Bulletin, authenticated bool) (d de
 			distrust(&view)
 		}
 
+		if sameRun := view.Sequence >= d.view.Sequence; sameRun && !view.Cabling.Known { // It may not have fitted.
+			view.Cabling = d.view.Cabling
+		}
+
 		d.view = view
 		d.ok = err == nil && view.Node == peer
 	}

@@ -37,6 +37,7 @@ type sources struct {
 	device          *device
 	facts           *hostFacts
 	counters        *hostCounters
+	disk            *systemDisk
 	routes          *routes
 	silences        *silences
 	notifier        *notifier
@@ -214,6 +215,7 @@ func (j *judge) input(now time.Time, status corosync.Status, views []checker.Pee
 		DevicePath:    j.device.Latest(),
 		Host:          checker.HostPauses{Pause: pauses.Longest, At: pauses.Last},
 		Counters:      j.counters.Latest(now),
+		Disk:          j.disk.Latest(now),
 		Probing:       j.probes.probing(now),
 		Proxmox:       j.pve(),
 		FenceLog:      j.fenceLog.Latest(),

@@ -24,7 +24,7 @@ func (s *State) checks(action whatif.Action) ([]Check, error) {
 		text := "No agent answers. Packet loss, the margin, ports, watchdogs and guests were not seen."
 		all = append(all, Check{"agent", Condition, text})
 	} else {
-		all = append(all, s.checkPorts(action), s.checkMargin(), s.checkStanding())
+		all = append(all, s.checkPorts(action), s.checkCables(action), s.checkMargin(), s.checkStanding())
 		all = append(all, s.checkHA(action))
 		all = append(all, s.checkGuests(action)...)
 	}

@@ -81,18 +81,17 @@ func (s *State) linkAction(q Question) (a whatif.Action, words string, err error
 	}
 
 	a.Links = []int{number}
+	words = fmt.Sprintf("take link %d down", number)
+
+	if q.At != "" {
+		if a.At, err = s.nodeID(q.At); err != nil {
+			return a, "", err
+		}
+		words += " at " + s.cluster.Name(a.At)
+	}
 	s.unplug(&a)
 
-	words = fmt.Sprintf("take link %d down", number)
-	if q.At == "" {
-		return a, words, nil
-	}
-
-	if a.At, err = s.nodeID(q.At); err != nil {
-		return a, "", err
-	}
-
-	return a, words + " at " + s.cluster.Name(a.At), nil
+	return a, words, nil
 }
 
 func (s *State) siteAction(site string) (a whatif.Action, words string, err error) {

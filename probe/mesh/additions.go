@@ -104,6 +104,10 @@ func appendAdditions(buf []byte, v View, room int) []byte {
 		add(tagIncident, i.encode())
 	}
 	add(tagDevice, v.Device.encode())
+	add(tagDisk, v.Disk.encode())
+	if v.Cabling.urgent(v.Sequence) {
+		add(tagCabling, v.Cabling.encode())
+	}
 	add(tagSilence, v.Silence.encode())
 	for _, r := range v.Receivers[:min(len(v.Receivers), maxReceivers)] {
 		add(tagReceiver, append(binary.BigEndian.AppendUint32(nil, r.ID), flags(r.Failing)))
@@ -124,6 +128,9 @@ func appendAdditions(buf []byte, v View, room int) []byte {
 	}
 	for _, n := range inTurn(v.Notices, v.Sequence) {
 		add(tagThread, n.encodeThread())
+	}
+	if !v.Cabling.urgent(v.Sequence) {
+		add(tagCabling, v.Cabling.encode())
 	}
 	for len(all)%unitBytes != 0 {
 		all = append(all, tagPadding)
@@ -260,6 +267,10 @@ func (v *View) readAdditions(all []byte) error {
 			v.Watchdog = d.watchdog()
 		case tagDevice:
 			v.Device = d.device()
+		case tagCabling:
+			v.Cabling = d.cabling()
+		case tagDisk:
+			v.Disk = d.disk()
 		case tagSilence:
 			v.Silence = Silence{Off: d.byte()&1 != 0, Stamp: d.uint32(), Left: d.duration(time.Second)}
 			v.Silence.Reason = d.text(maxReason)

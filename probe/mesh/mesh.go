@@ -10,7 +10,7 @@
 // version 4 the list of links with a KnetTurn.
 //
 // Decoders of the first releases reject versions above 4. So the layout remains that of version 4, and later fields
-// (Troubles, Queues, Counters, Incidents, Receivers, Notices, Silence) are stored in additions, which these decoders skip: see
+// (Troubles, Queues, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk) are stored in additions, which these decoders skip: see
 // appendAdditions. Later versions may only add fields. Decode ignores those that it does not support.
 //
 // # Fates
@@ -70,6 +70,8 @@ type View struct {
 	Silence       Silence
 	Device        Device
 	Watchdog      Watchdog // of the author's node
+	Cabling       Cabling  // A View may leave it out for lack of room.
+	Disk          Disk
 }
 
 // Fates describes the slots whose fates a View contains.

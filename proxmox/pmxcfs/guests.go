@@ -74,7 +74,10 @@ func (p *pass) readStatuses() map[int]guestStatus {
 	}
 	p.markRead(proxmox.PartRunning)
 
-	return parseRRD(string(text))
+	lines := string(text)
+	p.Reported = parseReported(lines)
+
+	return parseRRD(lines)
 }
 
 // readConfigs reads as many configurations as the time allows. A question about a node needs those of its running guests,
@@ -196,4 +199,37 @@ func parseRRD(text string) map[int]guestStatus {
 		}
 	}
 	return all
+}
+
+// parseReported returns the time of each node's newest entry in .rrd: "pve-storage-9.0/NODE/ID:ctime:..." or
+// "pve-node-9.0/NODE:uptime:level:ctime:...", and "pve2-storage" and "pve2-node" before Proxmox VE 9. It returns nil
+// without any entry of a storage.
+func parseReported(text string) map[string]int64 {
+	newest := map[string]int64{}
+	hasStorage := false
+
+	for line := range strings.Lines(text) {
+		kind, rest, _ := strings.Cut(line, "/")
+
+		var timeField int
+		switch {
+		case kind == "pve2-storage" || strings.HasPrefix(kind, "pve-storage-"):
+			timeField, hasStorage = 1, true
+		case kind == "pve2-node" || strings.HasPrefix(kind, "pve-node-"):
+			timeField = 3
+		default:
+			continue
+		}
+
+		if fields := strings.Split(rest, ":"); timeField < len(fields) {
+			node, _, _ := strings.Cut(fields[0], "/")
+			at, _ := strconv.ParseInt(fields[timeField], 10, 40) // 0 stands for none.
+			newest[strings.Clone(node)] = max(newest[node], at)
+		}
+	}
+	if !hasStorage {
+		return nil
+	}
+
+	return newest
 }

@@ -72,6 +72,7 @@ func (p *pass) readHA(last *managerFile) {
 	}
 	status := last.status.WithLRMs(lrms)
 	p.HA, p.Services = status.HA, status.Services
+	p.Starting = last.status.Starting
 	for i := range p.Nodes {
 		p.Nodes[i].HAState = status.Nodes[p.Nodes[i].Name]
 	}

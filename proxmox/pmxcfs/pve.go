@@ -47,7 +47,7 @@ func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
 		r.lists.readPlacement(&p.Snapshot, r.guests, settings)
 	}
 	p.Guests, p.Migration = slices.Clone(r.lists.Guests), r.lists.Migration
-	p.GuestGroups = r.lists.GuestGroups
+	p.GuestGroups, p.Reported = r.lists.GuestGroups, r.lists.Reported
 	if p.Known(proxmox.PartRules) {
 		p.Placement = r.manager.requests.applyTo(r.lists.Placement)
 		p.PlacedAt = r.lists.At

@@ -72,17 +72,23 @@ func readDevice(l netlink.Link, names map[int]string) Device {
 	return d
 }
 
-// readState returns the State of a device as it is now. It leaves out the files that cannot be read.
-func readState(d *Device, bonded bool) map[string]string {
-	var files []string
+func stateFiles(d *Device, bonded bool) []string {
 	switch {
 	case d.Kind == "bond":
-		files = []string{fileMode, fileMembers, fileLACPRate, fileAggregate, filePartner}
+		return []string{fileMode, fileMembers, fileLACPRate, fileAggregate, filePartner}
 	case bonded:
-		files = []string{fileOperState, fileSpeed, fileDuplex, fileMemberLink, fileMemberAggregate, fileMemberPartner}
+		return []string{fileOperState, fileSpeed, fileDuplex, fileMemberLink, fileMemberAggregate, fileMemberPartner}
 	case d.Physical:
-		files = []string{fileOperState, fileSpeed, fileDuplex}
-	default:
+		return []string{fileOperState, fileSpeed, fileDuplex}
+	}
+
+	return nil
+}
+
+// readState returns the State of a device as it is now. It leaves out the files that cannot be read.
+func readState(d *Device, bonded bool) map[string]string {
+	files := stateFiles(d, bonded)
+	if files == nil {
 		return nil
 	}
 

@@ -86,7 +86,7 @@ func startFromReport(in *whatif.Input, r *checker.Report, agentNow time.Time) er
 	}
 
 	in.Cluster.Present = r.Standing.Present
-	in.Cluster.Ports = r.Standing.Ports
+	in.Cluster.Ports, in.Cluster.Switches = r.Standing.Hardware()
 	in.Observer = "the agent of " + r.Node.Name
 
 	return nil

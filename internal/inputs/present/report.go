@@ -77,11 +77,11 @@ func Sites(r *checker.Report) map[string]string {
 // Unknown returns what an agent lacks for the costs of failures, in sentences.
 func Unknown(r *checker.Report) (out []string) {
 	if r.Standing != nil && len(r.Cluster.Links) > 1 {
-		switch c := r.Standing.Cabling; {
-		case c == nil:
+		switch unknown := r.Standing.UnknownLinks(); {
+		case r.Standing.Cabling == nil:
 			out = append(out, "the agent does not see the ports of "+r.Node.Name+", so the links may share one")
-		case len(c.UnknownLinks) > 0:
-			out = append(out, lint.PortsUnknown(c.UnknownLinks))
+		case len(unknown) > 0:
+			out = append(out, lint.PortsUnknown(unknown))
 		}
 	}
 

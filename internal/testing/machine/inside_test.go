@@ -37,6 +37,9 @@ func TestInside(t *testing.T) {
 			b.shell("reset; layout_" + l.name)
 			b.settle()
 			b.record("", false)
+			if b.watcher.Changed() {
+				t.Error("the sound layout seems to change")
+			}
 
 			for _, ports := range l.pulls {
 				b.cables(ports, "off")
@@ -112,7 +115,9 @@ func (b *bench) settle() {
 		return slices.ContainsFunc(i.Bonds, negotiates) || slices.ContainsFunc(i.Ports, unheard)
 	}
 
-	b.await("a sound layout", func() bool { return len(broken(200*time.Millisecond)) == 0 && !slices.ContainsFunc(b.read(), unsettled) })
+	b.await("a sound layout", func() bool {
+		return len(broken(200*time.Millisecond)) == 0 && !slices.ContainsFunc(b.read(), unsettled)
+	})
 }
 
 func (b *bench) record(event string, noticed bool) {

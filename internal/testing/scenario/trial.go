@@ -26,7 +26,7 @@ func (o *oracle) trials() []trial {
 			continue
 		}
 		for _, f := range r.Standing.Next {
-			if f.Now.MayFail != checker.Unknown && f.Kind != whatif.ElementPort {
+			if f.Now.MayFail != checker.Unknown && f.Kind != whatif.ElementPort && f.Kind != whatif.ElementSwitch {
 				all = append(all, trial{r.Node.Name, f})
 			}
 		}

@@ -1,0 +1,92 @@
+package checker
+
+import (
+	"fmt"
+
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+)
+
+// Machine is what the agent of a node knows about its ports. Every agent has the same, through the bulletins.
+type Machine struct {
+	Node    NodeRef       `json:"node"`
+	Ports   []whatif.Port `json:"ports,omitempty"` // that several links use
+	Cabling Cabling       `json:"cabling"`
+}
+
+// Uplink is a switch through which all working ports of some links of a node lead.
+type Uplink struct {
+	ID    uint32 `json:"id"`   // It is the same on all nodes.
+	Name  string `json:"name"` // from LLDP, or else its MAC address
+	Links []int  `json:"links"`
+}
+
+// PortFault is a port that works worse than it should.
+type PortFault struct {
+	Kind  PortFaultKind `json:"kind"`
+	Port  string        `json:"port"`
+	Links []int         `json:"links"`
+
+	// Bond is the bond that has lost the port, and Working the number of ports that it has left.
+	Bond    string `json:"bond,omitempty"`
+	Working int    `json:"working,omitempty"`
+
+	// Speed and Usual are in Mbit/s, for PortSlower.
+	Speed int `json:"speed,omitempty"`
+	Usual int `json:"usual,omitempty"`
+}
+
+// PortFaultKind is what is wrong with a port. A later version may add kinds.
+type PortFaultKind string
+
+// The kinds of PortFault.
+const (
+	PortDown       PortFaultKind = "down"    // a port of a bond has no carrier
+	PortOutside    PortFaultKind = "outside" // it has one, but LACP does not use it
+	PortHalfDuplex PortFaultKind = "half-duplex"
+	PortSlower     PortFaultKind = "slower" // than it has been since the agent started
+)
+
+// On words the fault of a node's port, such as "port eno2 of bond0 on pve1 is down".
+func (p PortFault) On(node string) string {
+	port := "port " + p.Port
+	if p.Bond != "" {
+		port += " of " + p.Bond
+	}
+
+	state := "is faulty"
+	switch p.Kind {
+	case PortDown:
+		state = "is down"
+	case PortOutside:
+		state = "is outside the LACP aggregate"
+	case PortHalfDuplex:
+		state = "runs at half duplex"
+	case PortSlower:
+		state = fmt.Sprintf("has fallen from %d to %d Mbit/s", p.Usual, p.Speed)
+	}
+
+	return port + " on " + node + " " + state
+}
+
+// Disk is the state of the file system that has the database of pmxcfs.
+type Disk struct {
+	Fault DiskFault `json:"fault"`
+	Free  uint64    `json:"free"` // bytes
+}
+
+// DiskFault is what is wrong with a Disk. It is empty if nothing is known to be. A later version may add faults.
+type DiskFault string
+
+// The faults of a Disk.
+const (
+	DiskLow    DiskFault = "nearly-full"
+	DiskFailed DiskFault = "failed" // it has space, but pmxcfs has stopped writing after an error
+	DiskFull   DiskFault = "full"
+	DiskFrozen DiskFault = "frozen" // writes do not return
+)
+
+// diskFaults are the faults by their number in a bulletin, which is also the order of their harm.
+var diskFaults = []DiskFault{"", DiskLow, DiskFailed, DiskFull, DiskFrozen}
+
+// stopsPmxcfs reports whether the fault keeps pmxcfs from writing.
+func (d DiskFault) stopsPmxcfs() bool { return d != "" && d != DiskLow }

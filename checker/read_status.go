@@ -1,0 +1,79 @@
+package checker
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// pvestatd asks all storages of its node in turn, and reports nothing more while one of them hangs (pve-manager
+// Service/pvestatd.pm update_status). As with HA's daemons, what counts is for how long this node has seen no change.
+
+const (
+	// statusRound is how often pvestatd reports.
+	statusRound = 10 * time.Second
+
+	// statusStaleAfter is far longer than the timeouts with which pvestatd gives up on a storage that is merely offline.
+	statusStaleAfter = 12 * statusRound
+)
+
+// nodeStatuses is what one Step passes to the next about the reports of pvestatd.
+type nodeStatuses struct {
+	// Waits is stored, so that the restart of an agent does not end an incident.
+	Waits []statusWait `json:",omitempty"`
+
+	// read is the time of the last reading by its source, and seen is when this agent got it.
+	read, seen time.Time
+}
+
+// statusWait is the last report of a node.
+type statusWait struct {
+	Node   string
+	Stamp  int64
+	Since  time.Time
+	Lasted time.Duration
+}
+
+func (w statusWait) stale() bool { return w.Lasted >= statusStaleAfter }
+
+// readStatuses continues the waits with each new reading. While this node cannot see reports, it keeps the stale ones.
+func readStatuses(f *facts, prev nodeStatuses) nodeStatuses {
+	pve := &f.in.Proxmox
+	if !pve.Known(proxmox.PartRunning) || pve.Quorate != Yes || lacksQuorum(f) {
+		return nodeStatuses{Waits: slices.DeleteFunc(slices.Clone(prev.Waits), func(w statusWait) bool { return !w.stale() })}
+	}
+
+	next := nodeStatuses{read: pve.Origins[proxmox.PartRunning].At, seen: f.now}
+	if next.read.Equal(prev.read) {
+		return prev
+	}
+
+	passed := min(f.ago(prev.seen), statusRound*3/2)
+	for _, n := range pve.Nodes {
+		k := slices.IndexFunc(prev.Waits, func(w statusWait) bool { return w.Node == n.Name })
+		if !canWrite(f, n.Name) || k < 0 && pve.Reported == nil {
+			continue
+		}
+
+		w := statusWait{Node: n.Name, Stamp: pve.Reported[n.Name], Since: f.now}
+		if expired := w.Stamp == 0; k >= 0 && (expired || w.Stamp == prev.Waits[k].Stamp) { // pmxcfs drops old reports.
+			w = prev.Waits[k]
+			w.Lasted += passed
+		}
+		next.Waits = append(next.Waits, w)
+	}
+
+	return next
+}
+
+// staleStatuses returns the nodes that have stopped reporting. A disk that stops pmxcfs has its own incident.
+func staleStatuses(f *facts) (stale []statusWait) {
+	for _, w := range f.statuses.Waits {
+		if id := f.nodeID(w.Node); w.stale() && id != 0 && !f.diskOf(id).stopsPmxcfs() {
+			stale = append(stale, w)
+		}
+	}
+
+	return stale
+}
