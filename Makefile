@@ -85,8 +85,8 @@ deb: build ## Debian packages of quorumwatch and quorumlab in dist/release (ARCH
 install: deb ## install that package of quorumwatch on this machine (root, Debian or Proxmox VE)
 	apt-get install -y --reinstall --allow-downgrades "$$(ls -t $(CURDIR)/dist/release/quorumwatch_*_$(ARCH).deb | head -n 1)"
 picture: build ## docs/pictures/healthy.png and page.png: the web page of the demo when it is safe, and while a site is cut off (chromium)
-	@bin/quorumwatch demo --tour --plain --listen 127.0.0.1:8499 >/dev/null & demo=$$!; sleep 15; \
-	  chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=1200,1240 --virtual-time-budget=500 --screenshot=docs/pictures/healthy.png http://127.0.0.1:8499/; \
+	@bin/quorumwatch demo --room --plain --listen 127.0.0.1:8499 >/dev/null & demo=$$!; sleep 15; \
+	  chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=1200,1200 --virtual-time-budget=500 --screenshot=docs/pictures/healthy.png http://127.0.0.1:8499/; \
 	  kill $$demo; wait
 	@bin/quorumwatch demo --plain --listen 127.0.0.1:8499 >/dev/null & demo=$$!; sleep 133; \
 	  chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=1200,1125 --virtual-time-budget=500 --screenshot=docs/pictures/page.png http://127.0.0.1:8499/; \

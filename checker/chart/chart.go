@@ -92,16 +92,16 @@ func (t Timeline) SVG() template.HTML {
 		above += flagRow
 	}
 
-	class := "timeline"
+	class := "bars"
 	if t.Rest {
-		class += " rest"
+		class = "rest"
 	}
 
 	x := func(at time.Time) float64 { return 100 * float64(at.Sub(t.From)) / float64(span) }
-	fmt.Fprintf(&b, `<svg class="%s" width="100%%" height="%d" role="img" aria-label="%s">`, class, above+bars+below, html.EscapeString(t.summary()))
+	fmt.Fprintf(&b, `<svg class="timeline" width="100%%" height="%d" role="img" aria-label="%s">`, above+bars+below, html.EscapeString(t.summary()))
 	n := int(span / t.Step)
-	fmt.Fprintf(&b, `<svg y="%d" width="100%%" height="%d" viewBox="0 0 %d 100" preserveAspectRatio="none"><rect class="well" width="%d" height="100"/>`,
-		above, bars, n, n)
+	fmt.Fprintf(&b, `<svg class="%s" y="%d" width="100%%" height="%d" viewBox="0 0 %d 100" preserveAspectRatio="none"><rect class="well" width="%d" height="100"/>`,
+		class, above, bars, n, n)
 	t.paths(&b, n)
 	b.WriteString(`</svg>`)
 	if t.Limit {

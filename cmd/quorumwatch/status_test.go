@@ -126,7 +126,7 @@ func TestStatusOfClusters(t *testing.T) {
 		"--columns=80":      {"NOT SAFE  Look at old-split first: ", "\n! degraded     At risk       5/5    30 %  ", "\nDetails: quorumwatch status --agent 127."},
 		"--nagios":          {"CRITICAL - Look at old-split first", "\n[at-risk] degraded: ", " | 'not_safe'=2;;;0;13 ", " 'margin_degraded'=30.0%"},
 		"--checkmk":         {"\n1 quorumwatch_degraded standing=3;;;0;4|margin=30.0;;;0;100 At risk: ", "\n2 quorumwatch_silent "},
-		"--agent=two-views": {"Not safe", "\nNext: "},
+		"--agent=two-views": {"Not safe", " Next: Check whether the node is off"},
 	} {
 		status, out, errs := runCommand(t, "status", config, patient, flag)
 		for _, part := range want {

@@ -49,7 +49,11 @@ func (x *screen) allSites(m *situation.Map, e extent) {
 
 	var sites []string
 	for i := range m.Sites {
-		sites = append(sites, strings.TrimSuffix(m.Sites[i].Title+": "+x.nodeList(&m.Sites[i]), ": "))
+		label := m.Sites[i].Title
+		if nodes := x.nodeList(&m.Sites[i]); nodes != "" {
+			label += ": " + nodes
+		}
+		sites = append(sites, label)
 	}
 	x.wrap("", "    ", strings.Join(sites, "; "))
 }

@@ -146,7 +146,7 @@ func Print(w io.Writer, r *checker.Report, columns int) error {
 	return nil
 }
 
-// Lines writes one line for each change until ctx ends, and then the last Report as Print does.
+// Lines writes one line for each change until ctx ends, and then the last Report.
 func Lines(ctx context.Context, s Source, w io.Writer) error {
 	ticker := time.NewTicker(refresh)
 	defer ticker.Stop()
@@ -173,10 +173,19 @@ func Lines(ctx context.Context, s Source, w io.Writer) error {
 				return nil
 			}
 			fmt.Fprintln(w)
-			return Print(w, s.Report(), report.Width)
+			return printLast(w, s.Report())
 		case <-ticker.C:
 		}
 	}
+}
+
+// printLast writes the last Report. What is wanted of hosts without Corosync is the figures of their paths.
+func printLast(w io.Writer, r *checker.Report) error {
+	if !r.Clustered() {
+		return report.Text(w, r)
+	}
+
+	return Print(w, r, report.Width)
 }
 
 // printedAs is the state of an incident whose change is worth a line.
