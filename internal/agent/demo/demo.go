@@ -80,7 +80,7 @@ func New(c Config) (*Demo, error) {
 
 	d := &Demo{
 		config: c, stage: stage, token: parsed.Timeouts().Token, begin: time.Now(), nodes: parsed.Nodes,
-		agents: map[string]*agent.Agent{}, network: simnet.New(1), pve: newPVE(parsed.Nodes, stage.guests),
+		agents: map[string]*agent.Agent{}, network: simnet.New(1), pve: newPVE(parsed.Nodes, stage),
 	}
 	d.conf.Store(&stage.conf)
 	if d.tour() != nil {

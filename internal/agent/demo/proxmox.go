@@ -15,14 +15,14 @@ import (
 
 // pve simulates Proxmox VE: it holds the files written by its nodes.
 type pve struct {
-	nodes  []corosync.Node
-	guests map[string]int // by node
-	mu     sync.Mutex
-	lrms   map[string]proxmox.LRM
+	nodes []corosync.Node
+	stage stage
+	mu    sync.Mutex
+	lrms  map[string]proxmox.LRM
 }
 
-func newPVE(nodes []corosync.Node, guests map[string]int) *pve {
-	return &pve{nodes: nodes, guests: guests, lrms: map[string]proxmox.LRM{}}
+func newPVE(nodes []corosync.Node, s stage) *pve {
+	return &pve{nodes: nodes, stage: s, lrms: map[string]proxmox.LRM{}}
 }
 
 // pveEvery is the interval at which a node reads the files of the demo.
@@ -38,7 +38,7 @@ func (p *pve) write(node string, phase time.Duration, now time.Time) []proxmox.L
 	l := p.lrms[node]
 	if round := now.Add(-phase).Truncate(proxmox.LRMRound).Add(phase); l.Stamp.Before(round) {
 		l = proxmox.LRM{Node: node, State: "wait_for_agent_lock", Mode: "active", Stamp: now.Truncate(time.Second)}
-		if n := p.guests[node]; n > 0 {
+		if n := p.stage.guests[node]; n > 0 {
 			l.State, l.Lock, l.Active = "active", l.Stamp, n-unmanaged
 		}
 		p.lrms[node] = l
@@ -97,13 +97,13 @@ func (n *pveNode) snapshot(now time.Time, status corosync.Status, seen []proxmox
 		Quorate: proxmox.TriOf(status.Quorum.Known && status.Quorum.Quorate),
 		HA:      proxmox.HA{State: proxmox.HAArmed, Master: n.pve.nodes[0].Name, LRMs: seen},
 	}
-	s.Migration.Known = true // Guests take the default way, which is the network of link 0.
+	s.Migration.Known, s.Migration.Network = true, n.pve.stage.migration
 	for part := range proxmox.PartCount {
 		s.Origins[part] = proxmox.Origin{Source: proxmox.FromFiles, At: now, View: n.node.Name}
 	}
 	s.Origins[proxmox.PartConf] = proxmox.Origin{}
 	s.Views = []proxmox.View{{Source: proxmox.FromFiles, Node: n.node.Name, Quorate: s.Quorate}}
-	s.Watchdog = proxmox.Watchdog{Active: proxmox.TriOf(n.pve.guests[n.node.Name] > 0), Mux: proxmox.Yes}
+	s.Watchdog = proxmox.Watchdog{Active: proxmox.TriOf(n.pve.stage.guests[n.node.Name] > 0), Mux: proxmox.Yes}
 	for _, l := range seen {
 		if l.Node == s.HA.Master {
 			s.HA.CRMStamp = l.Stamp
@@ -116,7 +116,7 @@ func (n *pveNode) snapshot(now time.Time, status corosync.Status, seen []proxmox
 			ID: other.ID, Name: other.Name, Local: other.ID == n.node.ID, Online: proxmox.TriOf(online),
 			IP: addrOf(other, 0), // Without it, a question about a migration would ask this machine's resolver.
 		})
-		for i := range n.pve.guests[other.Name] {
+		for i := range n.pve.stage.guests[other.Name] {
 			g := proxmox.Guest{ID: id, Kind: proxmox.VM, Node: other.Name, Running: proxmox.Yes}
 			s.Guests = append(s.Guests, g)
 			if i >= unmanaged {

@@ -16,6 +16,9 @@ type stage struct {
 	sites  map[string]string // by node
 	guests map[string]int    // by node; a node without guests only votes
 	course course
+
+	// migration is the network for migrations. Without one they take the default way, which is the network of link 0.
+	migration netip.Prefix
 }
 
 // course is what happens to the network of a cluster. Its times count from the beginning of the demo.
@@ -40,19 +43,23 @@ var (
 
 // newStage returns the stage that a configuration selects.
 func newStage(c Config) stage {
+	migration := netip.MustParsePrefix("10.30.0.0/16")
+
 	switch {
 	case c.Room:
 		return stage{
-			conf:   roomConf,
-			guests: map[string]int{"pve1": 7, "pve2": 6, "pve3": 5},
-			course: newTour(roomPlot()),
+			conf:      roomConf,
+			guests:    map[string]int{"pve1": 7, "pve2": 6, "pve3": 5},
+			course:    newTour(roomPlot()),
+			migration: migration,
 		}
 	case c.Tour:
 		return stage{
-			conf:   sitesConf,
-			sites:  map[string]string{"pve1": "north", "pve2": "north", "pve3": "south", "pve4": "south", "pve5": "witness"},
-			guests: map[string]int{"pve1": 5, "pve2": 4, "pve3": 8, "pve4": 6},
-			course: newTour(sitesPlot()),
+			conf:      sitesConf,
+			sites:     map[string]string{"pve1": "north", "pve2": "north", "pve3": "south", "pve4": "south", "pve5": "witness"},
+			guests:    map[string]int{"pve1": 5, "pve2": 4, "pve3": 8, "pve4": 6},
+			course:    newTour(sitesPlot()),
+			migration: migration,
 		}
 	}
 

@@ -64,6 +64,10 @@ func playTour(t *testing.T, c Config, outcomes []outcome, incidents, changes int
 				last = d.Report()
 			}
 
+			if n == 0 && last.Severity > checker.Info {
+				t.Errorf("the healthy cluster has a warning: %s", codes(last))
+			}
+
 			took, sent := time.Since(begun), d.Messages()[before:]
 			t.Logf("%s: %v, %v\n%s", tour.steps[n].text, took, last.Standing.State, strings.Join(sent, "\n"))
 			if took > patience || !slices.Contains(want.states, last.Standing.State) || want.sends != (len(sent) > 0) {
