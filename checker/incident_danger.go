@@ -2,6 +2,7 @@ package checker
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
@@ -74,4 +75,14 @@ func otherLinksDown(f *facts, path incident.Path, open []Incident) bool {
 }
 
 // lasts reports whether there is present evidence of an incident's fault. If not, it is in its calm period.
-func lasts(f *facts, i *Incident) bool { return f.now.Sub(i.Warned) < recent || i.HeldByPeer(f.now) }
+func lasts(f *facts, i *Incident) bool { return f.now.Sub(i.Warned) < recent || lastsUnseen(f, i) }
+
+// lastsUnseen reports whether a fault must be taken to last although this node has no present sign of it: a peer finds
+// that its line hurts, or it loses so few packets that it shows only now and then.
+func lastsUnseen(f *facts, i *Incident) bool {
+	const showsWithin = 50 * time.Second
+
+	light := i.Cause == incident.Loss && i.Loss < lossTenSec && i.Line == nil
+
+	return i.HeldByPeer(f.now) || light && f.ago(i.Warned) < showsWithin
+}

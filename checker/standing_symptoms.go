@@ -87,7 +87,7 @@ func (s *symptoms) noteCourse(i *Incident) {
 
 // hasEnded reports whether an incident's fault is absent in this Step, which renews the evidence of any that lasts.
 func (s *symptoms) hasEnded(i *Incident) bool {
-	return s.ago(i.Warned) > 0 && !i.HeldByPeer(s.now) || cutEnded(s.facts, i)
+	return s.ago(i.Warned) > 0 && !lastsUnseen(s.facts, i) || cutEnded(s.facts, i)
 }
 
 // unsafeGround returns the most important sign that the cluster is not safe, or "".
