@@ -17,7 +17,12 @@ type daemon struct {
 	losses  uint64
 	counted bool // losses is valid
 	token   corosync.TokenEvents
+	started time.Time // when it was last seen in the ring of its own with which it starts; zero: it was not
+	joined  bool      // it has had another member since it started
 }
+
+// joinWithin is how long a Corosync that has started may wait for the token while it joins the others.
+const joinWithin = 15 * time.Second
 
 // formed is a ring, its voters, and how often its members had joined when it was first seen.
 type formed struct {
@@ -70,6 +75,14 @@ func (d *daemon) read(s *corosync.Status) (n changes) {
 	if len(members) > 0 {
 		n.members = !slices.Equal(members, d.members)
 		d.members, d.joins = members, joins
+	}
+
+	d.joined = d.joined || len(d.members) > 1
+	if len(d.members) == 1 && !d.joined {
+		d.started = s.At
+	}
+	if !d.started.IsZero() && s.At.Sub(d.started) < joinWithin { // That wait says nothing about the network.
+		n.gap, n.warnings = 0, 0
 	}
 
 	if s.RingID.Rep == 0 || s.RingID == d.ring.id {
