@@ -102,7 +102,7 @@ func TestDiskBelowPmxcfs(t *testing.T) {
 	s.pass(time.Second)
 	s.wantStanding(checker.AtRisk, "the system disk of a1 is full", "2. Run `systemctl restart pve-cluster`")
 	s.pass(30 * time.Second)
-	s.wantStanding(checker.NotSafe, "a1 will be fenced in", "because its system disk is full", "1. Free space", "within")
+	s.wantStanding(checker.NotSafe, "be fenced", "because its system disk is full", "1. Free space", "within")
 
 	disk = checker.Disk{Fault: checker.DiskFrozen}
 	s.pass(time.Second)

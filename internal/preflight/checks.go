@@ -160,7 +160,9 @@ func (s *State) checkMargin() Check {
 // justRecovered reports whether the last ten minutes had a critical fault that is repaired, and all incidents have ended.
 func (s *State) justRecovered() bool {
 	r := s.report
-	explains := func(i *checker.Incident) bool { return i.Worst == checker.Critical && r.At.Sub(i.Warned) < 11*time.Minute }
+	explains := func(i *checker.Incident) bool {
+		return i.Worst == checker.Critical && r.At.Sub(i.Warned) < 11*time.Minute
+	}
 
 	return len(r.Incidents) == 0 && slices.ContainsFunc(faulttime.Repaired(r.At, nil, r.Past), explains)
 }
