@@ -86,10 +86,10 @@ install: deb ## install that package of quorumwatch on this machine (root, Debia
 	apt-get install -y --reinstall --allow-downgrades "$$(ls -t $(CURDIR)/dist/release/quorumwatch_*_$(ARCH).deb | head -n 1)"
 picture: build ## docs/pictures/healthy.png and page.png: the web page of the demo when it is safe, and while a site is cut off (chromium)
 	@bin/quorumwatch demo --room --plain --listen 127.0.0.1:8499 >/dev/null & demo=$$!; sleep 15; \
-	  chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=1200,1200 --virtual-time-budget=500 --screenshot=docs/pictures/healthy.png http://127.0.0.1:8499/; \
+	  chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=1200,800 --virtual-time-budget=500 --screenshot=docs/pictures/healthy.png http://127.0.0.1:8499/; \
 	  kill $$demo; wait
 	@bin/quorumwatch demo --plain --listen 127.0.0.1:8499 >/dev/null & demo=$$!; sleep 133; \
-	  chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=1200,1125 --virtual-time-budget=500 --screenshot=docs/pictures/page.png http://127.0.0.1:8499/; \
+	  chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=1200,1160 --virtual-time-budget=500 --screenshot=docs/pictures/page.png http://127.0.0.1:8499/; \
 	  kill $$demo
 release: ## what a release publishes, in dist/release: Debian packages, an apt repository, archives for Linux, macOS and Windows, checksums
 	rm -rf dist

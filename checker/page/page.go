@@ -147,11 +147,11 @@ func (o Overview) Improvement() *view.Trouble {
 	return o.View().Best
 }
 
-// OtherHints returns the findings that can wait, without the Improvement.
-func (o Overview) OtherHints() []view.Trouble {
+// WithoutImprovement returns a list without the Improvement, which has its own place.
+func (o Overview) WithoutImprovement(list []view.Trouble) []view.Trouble {
 	best := o.Improvement()
 
-	return slices.DeleteFunc(o.View().Hints, func(t view.Trouble) bool { return best != nil && t.Key == best.Key })
+	return slices.DeleteFunc(slices.Clone(list), func(t view.Trouble) bool { return best != nil && t.Key == best.Key })
 }
 
 // Matrix returns the state of all paths.

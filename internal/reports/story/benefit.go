@@ -7,14 +7,16 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 )
 
-// benefits has the rules of lint whose fixes help most, the best first: a vote or a link that the cluster lacks, links
-// that fail together, known defects and timers, and last traffic that disturbs Corosync.
-var benefits = []string{
-	"two-nodes", "even-split", "site-decides", lint.CodeSingleLink,
+// lacks has the rules of lint about a vote or a link that the cluster lacks. No other fix helps as much.
+var lacks = []string{"two-nodes", "even-split", "site-decides", lint.CodeSingleLink}
+
+// benefits has the rules whose fixes help most, the best first: those, links that fail together, known defects and timers,
+// and last traffic that disturbs Corosync.
+var benefits = slices.Concat(lacks, []string{
 	"links-one-port", "links-one-network", "qdevice-inside", "qdevice-near",
 	"corosync-version", lint.CodeFenceBudget, "failover-late", "token-short", "bond-lacp-slow",
 	"shared-with-migration", "shared-with-guests",
-}
+})
 
 // ByBenefit sorts findings. Weak points of the cluster come first, by how much their fixes help.
 func ByBenefit(hints []Problem) []Problem {
@@ -32,16 +34,21 @@ func ByBenefit(hints []Problem) []Problem {
 	return slices.SortedStableFunc(slices.Values(hints), func(a, b Problem) int { return cmp.Compare(rank(a), rank(b)) })
 }
 
-// BestImprovement returns the weak point whose fix helps most, or nil. A serious one comes before those that can wait.
+// BestImprovement returns the weak point whose fix helps most, or nil. After what the cluster lacks, serious ones come first.
 func BestImprovement(now, later []Problem) *Problem {
-	for _, list := range [][]Problem{now, later} {
-		weak := slices.DeleteFunc(slices.Clone(list), func(p Problem) bool { return !isWeakPoint(p) })
-		if len(weak) > 0 {
-			return &ByBenefit(weak)[0]
-		}
+	weak := slices.DeleteFunc(slices.Concat(ByBenefit(findingsOf(now)), ByBenefit(later)), func(p Problem) bool { return !isWeakPoint(p) })
+	if len(weak) == 0 {
+		return nil
 	}
 
-	return nil
+	lacking := slices.IndexFunc(weak, func(p Problem) bool { return slices.Contains(lacks, p.Findings[0].Code) })
+
+	return &weak[max(lacking, 0)]
+}
+
+// findingsOf returns the problems that are no incidents.
+func findingsOf(problems []Problem) []Problem {
+	return slices.DeleteFunc(slices.Clone(problems), func(p Problem) bool { return p.Incident != nil })
 }
 
 // isWeakPoint reports whether a problem is about the cluster's setup, and no event.

@@ -25,7 +25,10 @@ func TestByBenefit(t *testing.T) {
 		hints = append(hints, findingProblem(&checker.Finding{Code: code}))
 	}
 
-	if best := BestImprovement(hints[1:2], hints); best.Findings[0].Code != "address-leased" {
+	if best := BestImprovement(hints[1:2], hints[2:]); best.Findings[0].Code != lint.CodeSingleLink {
+		t.Errorf("%s comes before a second link", best.Findings[0].Code)
+	}
+	if best := BestImprovement(hints[1:2], hints[2:3]); best.Findings[0].Code != "address-leased" {
 		t.Errorf("%s comes before a serious weak point", best.Findings[0].Code)
 	}
 	if best := BestImprovement(nil, hints[:1]); best != nil {
