@@ -10,13 +10,8 @@ import (
 // pvestatd asks all storages of its node in turn, and reports nothing more while one of them hangs (pve-manager
 // Service/pvestatd.pm update_status). As with HA's daemons, what counts is for how long this node has seen no change.
 
-const (
-	// statusRound is how often pvestatd reports.
-	statusRound = 10 * time.Second
-
-	// statusStaleAfter is far longer than the timeouts with which pvestatd gives up on a storage that is merely offline.
-	statusStaleAfter = 12 * statusRound
-)
+// statusStaleAfter is far longer than a round of pvestatd that gives up on a storage which is merely offline.
+const statusStaleAfter = 12 * proxmox.StatusRound
 
 // nodeStatuses is what one Step passes to the next about the reports of pvestatd.
 type nodeStatuses struct {
@@ -49,7 +44,7 @@ func readStatuses(f *facts, prev nodeStatuses) nodeStatuses {
 		return prev
 	}
 
-	passed := min(f.ago(prev.seen), statusRound*3/2)
+	passed := min(f.ago(prev.seen), proxmox.StatusRound*3/2)
 	for _, n := range pve.Nodes {
 		k := slices.IndexFunc(prev.Waits, func(w statusWait) bool { return w.Node == n.Name })
 		if !canWrite(f, n.Name) || k < 0 && pve.Reported == nil {

@@ -13,5 +13,8 @@ type Watcher struct{}
 // Read is only implemented on Linux.
 func (*Watcher) Read([]End) ([]nic.Interface, error) { return nil, nil }
 
+// Snapshot is only implemented on Linux.
+func (*Watcher) Snapshot() *Snapshot { return nil }
+
 // Changed is only implemented on Linux.
 func (*Watcher) Changed() bool { return false }
