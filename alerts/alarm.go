@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -28,6 +29,18 @@ func (l *ledger) clearUntold(i *checker.Incident, name string) bool {
 	outdated := e.By == l.node || e.At.Before(i.Alarm.Clear)
 
 	return l.config.SendResolved && len(i.Alarm.Summary) > 0 && stands && outdated && !l.clearedSince(i.Alarm.Last)
+}
+
+// lastSender returns the node that has sent the newest message about any open incident. It knows most, as after a forced
+// quorum, and whoever sends the all-clear also sends the end.
+func (l *ledger) lastSender() uint32 {
+	var newest Entry
+	for _, e := range l.Sent {
+		if !e.Over && cmp.Or(cmp.Compare(e.Stamp, newest.Stamp), cmp.Compare(newest.By, e.By)) > 0 {
+			newest = e
+		}
+	}
+	return newest.By
 }
 
 // clearedSince reports whether people have had an all-clear since a time, under any key. It says who has quorum, so one

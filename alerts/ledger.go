@@ -124,8 +124,8 @@ func (l *ledger) update(now time.Time, s Input) {
 			m = &due{since: now}
 		}
 		m.Notification, m.name, m.by = l.complete(n, name, s), name, l.Sent[name].By
-		if m.Clear() { // The nodes may have it under different keys, so the lowest id sends it.
-			m.by = 0
+		if m.Clear() { // The nodes may have it under different keys.
+			m.by = l.lastSender()
 		}
 		l.due[name] = m
 	}

@@ -20,7 +20,10 @@ func ringSettled(f *facts) bool {
 // allClear says that the danger of an incident is over, and who has quorum. It is empty if it is not.
 func allClear(f *facts, i *Incident) []units.Text {
 	a := &i.Alarm
-	if a.Clear.IsZero() || !ringSettled(f) {
+
+	// A larger fault may have taken over its paths, and keep its nodes away.
+	away := func(node uint32) bool { return absent(f, node) && !f.departed(node) }
+	if a.Clear.IsZero() || !ringSettled(f) || slices.ContainsFunc(i.Place.Side, away) {
 		return nil
 	}
 
@@ -29,6 +32,8 @@ func allClear(f *facts, i *Incident) []units.Text {
 
 	over := "the fault has ended"
 	switch {
+	case !whole && f.split != nil:
+		over = "one fault has ended, but another lasts"
 	case !whole:
 	case a.Divided:
 		over = "the cluster is whole again"
