@@ -25,7 +25,7 @@ const (
 
 // shutdownState follows a loss of quorum until it counts as a fault.
 type shutdownState struct {
-	// lostAt is when this node lost its quorum. It is zero while it has quorum.
+	// lostAt is when this node lost its quorum, or the time for planned work ran out. It is zero while it has quorum.
 	lostAt time.Time
 
 	// idle says that the node had nothing to lose then. Without quorum it can start nothing.
@@ -49,6 +49,9 @@ func readShutdown(f *facts, s shutdownState, open []Incident) shutdownState {
 	costly := slices.ContainsFunc(open, func(i Incident) bool { return i.NoQuorum || len(i.Lost) > 0 })
 	if costly || f.ago(s.lostAt) >= s.patience(f) {
 		s.faultAt = f.now
+		if f.ago(s.lostAt) >= shutdownWithin { // The fault begins now, so that its cause has the time to show.
+			s.lostAt = f.now
+		}
 	}
 
 	return s
@@ -59,7 +62,7 @@ func (s *shutdownState) patience(f *facts) time.Duration {
 	missing := slices.DeleteFunc(slices.Clone(f.peers), func(p *peer) bool { return p.member != No })
 
 	failed := func(p *peer) bool { return p.state.InCut || expelled(f, p) }
-	unseen := func(p *peer) bool { return p.state.leftAt.IsZero() && p.state.Left == notLeft }
+	unseen := func(p *peer) bool { return p.state.Left == notLeft && (!p.state.seenMember || p.state.leftAt.IsZero()) }
 	stillUp := func(p *peer) bool { return p.heard && !p.out && !p.leaving() }
 
 	// Quorum that goes long after the last node has left goes for another reason, such as the QDevice.
