@@ -79,6 +79,9 @@ type Entry struct {
 	HandedOver bool `json:"handed_over,omitempty"` // nobody has confirmed its delivery; see Receipt
 	Lingers    bool `json:"lingers,omitempty"`     // it opened an alert about an incident that had already ended
 	Clear      bool `json:"clear,omitempty"`       // the danger of the incident was over at that time
+
+	// learned is when this node heard of another one's message. After a split that is when its own fault is just ending.
+	learned time.Time
 }
 
 // mayBePart reports whether the message may be about a part of one of these incidents: that of a switch, which each node first had under a key of its own.
@@ -526,6 +529,7 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 			e.HandedOver = n.HandedOver
 			e.Clear = n.Clear
 			e.Lingers = false
+			e.learned = now
 			e.Severity, e.Over, e.By, e.Stamp, e.At = min(checker.Severity(n.Severity), checker.Critical), n.Over, n.By, n.Stamp, p.At.Add(-n.Ago)
 			if e.Over {
 				e.Severity = checker.Critical
