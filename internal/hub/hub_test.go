@@ -143,7 +143,7 @@ func TestHub(t *testing.T) {
 	}
 }
 
-// permissions makes every request in the table of docs/hub-api.md as everybody in it.
+// permissions makes every request in the table of DESIGN.md as everybody in it.
 func permissions(t *testing.T, w *world) {
 	table := accessTable(t)
 	for _, row := range table[1:] {
@@ -156,10 +156,10 @@ func permissions(t *testing.T, w *world) {
 	}
 }
 
-// accessTable returns the rows of the table of docs/hub-api.md, with its header.
+// accessTable returns the rows of the table of DESIGN.md, with its header.
 func accessTable(t *testing.T) (table [][]string) {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/hub-api.md")
+	text, err := os.ReadFile("DESIGN.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -174,7 +174,7 @@ func accessTable(t *testing.T) (table [][]string) {
 	return table
 }
 
-// TestAccessTable: the table of docs/hub-api.md has every request, except those to sign in.
+// TestAccessTable: the table of DESIGN.md has every request, except those to sign in.
 func TestAccessTable(t *testing.T) {
 	open := []string{"GET /login", "POST /login", "GET /oidc", "GET /oidc/callback"}
 	for _, r := range (&hub{}).routes() {
@@ -186,7 +186,7 @@ func TestAccessTable(t *testing.T) {
 			return pattern != ""
 		})
 		if !listed && !slices.Contains(open, r.pattern) {
-			t.Errorf("docs/hub-api.md does not mention %s", r.pattern)
+			t.Errorf("DESIGN.md does not mention %s", r.pattern)
 		}
 	}
 }
