@@ -29,15 +29,16 @@ func TestFlagReference(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(flagsIntroduction)
 
+	firstIn := map[flagRow]string{}
 	var describe func(*cobra.Command)
 	describe = func(parent *cobra.Command) {
 		for _, cmd := range parent.Commands() {
 			if !cmd.IsAvailableCommand() {
 				continue
 			}
-			if rows := flagRows(cmd, string(login)); rows != "" {
+			if rows := flagRows(cmd, string(login)); len(rows) > 0 {
 				name := strings.TrimPrefix(cmd.CommandPath(), "quorumwatch ")
-				fmt.Fprintf(&page, "\n## %s\n\n%s\n\n| flag | meaning |\n|---|---|\n%s", name, cmd.Short, rows)
+				fmt.Fprintf(&page, "\n## %s\n\n%s\n%s", name, cmd.Short, flagSection(name, rows, firstIn))
 			}
 			describe(cmd)
 		}
@@ -47,9 +48,46 @@ func TestFlagReference(t *testing.T) {
 	golden.Check(t, "../../docs/flags.md", page.String())
 }
 
+// flagRow describes one flag.
+type flagRow struct{ name, value, meaning string }
+
+// flagSection returns the table of a command's flags. For a flag that an earlier command has with the same meaning, it
+// links to that command. firstIn has the command that describes each row, and gets the new ones.
+func flagSection(command string, rows []flagRow, firstIn map[flagRow]string) string {
+	var table, section strings.Builder
+	var earlier []string
+	shared := map[string][]string{}
+
+	for _, row := range rows {
+		first, described := firstIn[row]
+		if !described {
+			firstIn[row] = command
+			fmt.Fprintf(&table, "| `%s` | %s |\n", strings.TrimSpace("--"+row.name+" "+row.value), row.meaning)
+			continue
+		}
+
+		if shared[first] == nil {
+			earlier = append(earlier, first)
+		}
+		shared[first] = append(shared[first], "`--"+row.name+"`")
+	}
+
+	if table.Len() > 0 {
+		section.WriteString("\n| flag | meaning |\n|---|---|\n" + table.String())
+	}
+	if len(earlier) > 0 {
+		section.WriteString("\n")
+	}
+	for _, first := range earlier {
+		fmt.Fprintf(&section, "As in [%s](#%s): %s.\n", first, strings.ReplaceAll(first, " ", "-"), strings.Join(shared[first], ", "))
+	}
+
+	return section.String()
+}
+
 // flagRows returns a row of a table for each flag of a command, apart from settings and those on the page about the login.
-func flagRows(cmd *cobra.Command, login string) string {
-	var rows strings.Builder
+func flagRows(cmd *cobra.Command, login string) []flagRow {
+	var rows []flagRow
 	asText := strings.NewReplacer("|", `\|`, "*", `\*`, "<", "&lt;", "\n", " ")
 
 	settings := pflag.NewFlagSet("settings", pflag.ContinueOnError)
@@ -70,8 +108,8 @@ func flagRows(cmd *cobra.Command, login string) string {
 			meaning += " (default: " + strings.Trim(f.DefValue, "[]") + ")"
 		}
 
-		fmt.Fprintf(&rows, "| `%s` | %s |\n", strings.TrimSpace("--"+f.Name+" "+value), asText.Replace(meaning))
+		rows = append(rows, flagRow{name: f.Name, value: value, meaning: asText.Replace(meaning)})
 	})
 
-	return rows.String()
+	return rows
 }
