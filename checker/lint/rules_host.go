@@ -35,7 +35,7 @@ var hostRules = []Rule{
 		},
 	},
 	{
-		Code:  "bond-lacp-slow",
+		Code:  CodeBondLACPSlow,
 		Finds: "a link runs over an 802.3ad bond with the slow LACP rate",
 		Why:   "With LACP frames every 30 s the bond detects a dead member after 90 s; Proxmox VE's HA fences nodes after about " + units.Round(proxmox.WatchdogTimeout) + ".",
 		Fix:   "set bond-lacp-rate fast (Open vSwitch: other_config:lacp-time=fast) on this node and on the switch: the bond then detects a dead member after 3 s",
@@ -88,7 +88,7 @@ var hostRules = []Rule{
 		},
 	},
 	{
-		Code:   "links-one-port",
+		Code:   CodeLinksOnePort,
 		threat: DependentLinks,
 		Finds:  "two links use the same physical port or interface of this node",
 		Why:    "Links that use the same port fail together: they have no more redundancy than one link.",
@@ -106,7 +106,7 @@ var hostRules = []Rule{
 		},
 	},
 	{
-		Code:  "shared-with-guests",
+		Code:  CodeSharedWithGuests,
 		Finds: "guests use the bridge or the ports that carry a link; serious if this applies to every link",
 		Why:   "Guests share this link's bridge or ports. A backup, a migration or a busy guest delays the token. This is the most common reason why clusters lose quorum.",
 		Fix:   "give Corosync its own port (1 Gbit/s is enough), and use this network for the second link",
@@ -123,7 +123,7 @@ var hostRules = []Rule{
 		},
 	},
 	{
-		Code:  "shared-with-migration",
+		Code:  CodeSharedWithMigration,
 		Finds: "guests migrate over the network of a link; serious if this applies to every link",
 		Why:   "A migration can saturate a port for minutes and delay the token on both nodes.",
 		Fix:   "set another network for migrations (Datacenter, Options, Migration settings); a limit of their bandwidth only lessens the harm",

@@ -39,7 +39,7 @@ var linkRules = []Rule{
 		},
 	},
 	{
-		Code:  "links-one-network",
+		Code:  CodeLinksOneNetwork,
 		Finds: "the addresses of two links are in the same network on every node (/24 or /64 is assumed if this node's own networks are unknown)",
 		Why:   "Links whose addresses are in the same network usually share switches, so a single fault affects both. The kernel may also send both over one interface.",
 		Fix:   "give each link its own network on its own hardware",

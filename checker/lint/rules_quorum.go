@@ -15,7 +15,7 @@ import (
 // quorumRules are about votes, sites and the quorum device.
 var quorumRules = []Rule{
 	{
-		Code:  "even-split",
+		Code:  CodeEvenSplit,
 		Finds: "four nodes or more have an even number of votes, and nothing breaks a tie",
 		Why:   "If an even number of votes splits into halves, neither has a majority, and all nodes lose quorum at once.",
 		Fix:   "remove a node from the nodelist if it is permanently gone; otherwise add a QDevice at a third site (pvecm qdevice setup), or another node",
@@ -26,7 +26,7 @@ var quorumRules = []Rule{
 		},
 	},
 	{
-		Code:  "site-decides",
+		Code:  CodeSiteDecides,
 		Finds: "the loss of one site, configured or detected from round-trip times, costs all others their quorum",
 		Why:   "If this site fails, all other sites lose quorum too and cannot take over its guests.",
 		Fix:   "distribute the votes so that no site has half of them or more; place a QDevice at a third site",
@@ -88,7 +88,7 @@ var quorumRules = []Rule{
 		},
 	},
 	{
-		Code:   "two-nodes",
+		Code:   CodeTwoNodes,
 		threat: QuorumLoss,
 		Finds:  "the cluster has two nodes and no third vote",
 		Why:    "If both nodes have one vote, the loss of either stops the other; if the votes differ, the loss of the node with more votes does.",
@@ -136,7 +136,7 @@ var quorumRules = []Rule{
 		},
 	},
 	{
-		Code:  "qdevice-inside",
+		Code:  CodeDeviceInside,
 		Finds: "the QDevice's server is a node of the cluster",
 		Why:   "A QDevice is meant to be independent of the nodes. If it runs on a node of the cluster, its vote is lost together with that node.",
 		Fix:   "run corosync-qnetd on a machine outside the cluster, at a site of its own",
@@ -151,7 +151,7 @@ var quorumRules = []Rule{
 		},
 	},
 	{
-		Code:  "qdevice-near",
+		Code:  CodeDeviceNear,
 		Finds: "the QDevice's server is in the network of one of several sites (/24 or /64 is assumed)",
 		Why:   "A QDevice decides between sites that cannot reach each other. If it is located in one of the sites, or is reached through that site's network, its vote is lost together with the site.",
 		Fix:   "run corosync-qnetd at a third location that each site reaches independently",

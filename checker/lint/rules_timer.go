@@ -59,7 +59,7 @@ var timerRules = []Rule{
 		},
 	},
 	{
-		Code:  "token-short",
+		Code:  CodeTokenShort,
 		Finds: "the effective token timeout is below 2 s",
 		Why:   "A busy hypervisor, a switch that relearns addresses or a bond that fails over can delay the token for that long.",
 		Fix:   fmt.Sprintf("remove token and consensus from totem{} to get Corosync's %d ms", totem.Params{}.Timeouts().Token.Milliseconds()),
@@ -70,7 +70,7 @@ var timerRules = []Rule{
 		},
 	},
 	{
-		Code:  "failover-late",
+		Code:  CodeFailoverLate,
 		Finds: "the timers of knet and the token's retransmits add up to more than the token timeout",
 		Why:   "When a link dies, knet has to detect it, and the token has to be sent again over another link, before the token timeout expires. With these timers it expires first: a second link does not save the token.",
 		Fix:   "use a longer token, or a knet_ping_timeout of less than half of the token timeout, as is the default",
@@ -104,7 +104,7 @@ var timerRules = []Rule{
 		},
 	},
 	{
-		Code:  "corosync-version",
+		Code:  CodeCorosyncVersion,
 		Finds: "the running Corosync is missing a fix that affects quorum",
 		Why:   "Later versions fix errors that affect quorum.",
 		Fix:   "update corosync and libknet on all nodes, one after the other, with HA disarmed",

@@ -8,14 +8,14 @@ import (
 )
 
 // lacks has the rules of lint about a vote or a link that the cluster lacks. No other fix helps as much.
-var lacks = []string{"two-nodes", "even-split", "site-decides", lint.CodeSingleLink}
+var lacks = []string{lint.CodeTwoNodes, lint.CodeEvenSplit, lint.CodeSiteDecides, lint.CodeSingleLink}
 
 // benefits has the rules whose fixes help most, the best first: those, links that fail together, known defects and timers,
 // and last traffic that disturbs Corosync.
 var benefits = slices.Concat(lacks, []string{
-	"links-one-port", "links-one-network", "qdevice-inside", "qdevice-near",
-	"corosync-version", lint.CodeFenceBudget, "failover-late", "token-short", "bond-lacp-slow",
-	"shared-with-migration", "shared-with-guests",
+	lint.CodeLinksOnePort, lint.CodeLinksOneNetwork, lint.CodeDeviceInside, lint.CodeDeviceNear,
+	lint.CodeCorosyncVersion, lint.CodeFenceBudget, lint.CodeFailoverLate, lint.CodeTokenShort, lint.CodeBondLACPSlow,
+	lint.CodeSharedWithMigration, lint.CodeSharedWithGuests,
 })
 
 // ByBenefit sorts findings. Weak points of the cluster come first, by how much their fixes help.
