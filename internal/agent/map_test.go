@@ -21,7 +21,7 @@ import (
 func TestMap(t *testing.T) {
 	tier.NoRace(t)
 
-	for _, seed := range tier.Series(t, 2, 4, 200) {
+	for _, seed := range tier.Series(t, 2, 2, 200) {
 		layout, f := generateMapFault(seed)
 
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

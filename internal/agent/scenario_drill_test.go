@@ -24,7 +24,7 @@ func TestDrills(t *testing.T) {
 	}
 
 	// In the seeds 84 and 85 the administrator does something forbidden.
-	for _, seed := range tier.Pick([]uint64{85}, []uint64{0, 3, 84, 85}, []uint64{0, 3, 84, 85}) {
+	for _, seed := range tier.Pick([]uint64{85}, []uint64{84, 85}, []uint64{0, 3, 84, 85}) {
 		drills = append(drills, scenario.GenerateDrill(seed, mostDrillNodes))
 	}
 

@@ -15,6 +15,8 @@ func MendedDrills() []Drill {
 	threeSites := Cluster{Sites: []int{1, 2, 1}, Links: 1}
 	halves := Cluster{Sites: []int{2, 2}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
 	threes := Cluster{Sites: []int{3, 3}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
+	five := Cluster{Sites: []int{2, 2, 1}, Links: 1}
+	lossyWitness := Cluster{Sites: []int{2, 1, 1}, Links: 3, Device: &Device{"ffsplit", "lowest"}}
 
 	cutOff := func(c Cluster, node uint32) Fault {
 		return c.Between([]uint32{node}, c.without([]uint32{node}), AllLinks, 1)
@@ -52,6 +54,18 @@ func MendedDrills() []Drill {
 		{
 			Name: "a bystander sees a node return", Seed: 9005, Cluster: threes, Armed: []uint32{1, 2, 4}, Conduct: Obeys,
 			Steps: []Step{{Fault: threes.Between([]uint32{3}, []uint32{2}, AllLinks, 1)}},
+		},
+		{
+			Name: "two cuts and a loss are no switch", Seed: 100020, Cluster: lossyWitness, Armed: []uint32{1, 2}, Conduct: Obeys,
+			Steps: []Step{
+				{Fault: lossyWitness.Between([]uint32{1, 2}, []uint32{3}, 0, 0.05)},
+				{After: 6100 * time.Millisecond, Fault: lossyWitness.Between([]uint32{4}, []uint32{1, 2}, AllLinks, 1)},
+				{After: 6600 * time.Millisecond, Fault: lossyWitness.Between([]uint32{3}, []uint32{1, 2, 4}, AllLinks, 0.6)},
+			},
+		},
+		{
+			Name: "a forced node has a database of its own", Seed: 100022, Cluster: five, Armed: []uint32{1, 2, 3, 5}, Conduct: Disobeys,
+			Steps: []Step{{Fault: cutOff(five, 3)}},
 		},
 		{
 			Name: "a repaired line uncovers a dead path", Seed: 7143, Cluster: halves, Armed: []uint32{1, 2, 3}, Conduct: Obeys,
