@@ -46,12 +46,7 @@ func (l *ledger) lastSender() uint32 {
 // clearedSince reports whether people have had an all-clear since a time, under any key. It says who has quorum, so one
 // is enough, also if each node has opened an alert of its own.
 func (l *ledger) clearedSince(t time.Time) bool {
-	for _, e := range l.Sent {
-		if e.Clear && e.At.After(t) && !l.config.Everyone {
-			return true
-		}
-	}
-	return false
+	return l.cleared.After(t) && !l.config.Everyone
 }
 
 // alarmUntold reports whether the fault of an incident has come back, or goes on although the last message was an all-clear.

@@ -27,6 +27,7 @@ type ledger struct {
 	said    map[string]said    // by the same key
 	closed  map[string]closing // by the same key
 	hold    time.Time          // the receiver asked for no calls until then
+	cleared time.Time          // time of the newest all-clear, also if a later message has taken its key
 	failing bool               // the last call failed
 	changed bool               // Memory has to be saved
 }
@@ -208,7 +209,9 @@ func (l *ledger) earlierKey(i *checker.Incident, open []checker.Incident) string
 
 	for _, key := range slices.Sorted(maps.Keys(l.Sent)) {
 		e := l.Sent[key]
-		meanwhile := e.By != l.node && !e.Over && e.At.After(i.Since) && e.At.Before(i.Opened)
+		itsAllClear := e.Clear && e.Since.Sub(i.Since).Abs() <= foreseenApart
+		announced := e.At.After(i.Since) && e.At.Before(i.Opened)
+		meanwhile := e.By != l.node && !e.Over && (announced || itsAllClear)
 
 		hasIt := func(o checker.Incident) bool { return hasKey(&o, key) }
 		if meanwhile && !l.open[key] && !slices.ContainsFunc(open, hasIt) {
@@ -414,6 +417,9 @@ func (l *ledger) keep(name string, e Entry) {
 		l.Sent = map[string]Entry{}
 	}
 	l.Sent[name], l.changed = e, true
+	if e.Clear && e.At.After(l.cleared) {
+		l.cleared = e.At
+	}
 }
 
 // failed records a failed call.
