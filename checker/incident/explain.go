@@ -36,6 +36,8 @@ func (k kind) within() time.Duration {
 
 // explain returns the faults that explain all bad paths, each kind by itself.
 func explain(e *Evidence, bad badPaths) []fault {
+	bad = withoutHiccups(e, bad)
+
 	var all []fault
 	for _, k := range kinds {
 		x := explanation{Evidence: e, bad: bad, kind: k}
@@ -60,6 +62,20 @@ func explain(e *Evidence, bad badPaths) []fault {
 		all[k].place = all[k].place.usual(e.Nodes)
 	}
 	return all
+}
+
+// withoutHiccups leaves out the short gaps that have ended, while other paths stay silent. A busy host has them all the
+// time, and one that comes with a cut would add its paths to the place.
+func withoutHiccups(e *Evidence, bad badPaths) badPaths {
+	lasts := func(b badPath) bool { return b.kind == silent && b.gap() >= breakFor }
+	hiccup := func(b badPath) bool {
+		return b.kind == silent && b.warned.IsZero() && b.witnessed && e.carried(b.Path).Sub(b.onset) > carriedAfter
+	}
+
+	if !slices.ContainsFunc(bad, lasts) || !slices.ContainsFunc(bad, hiccup) {
+		return bad
+	}
+	return slices.DeleteFunc(slices.Clone(bad), hiccup)
 }
 
 // Cuts that begin within sameMoment have one cause.
