@@ -12,6 +12,9 @@ const (
 	lateWithin = 13 * time.Second
 )
 
+// A gap of longestBlip or more is an outage, after which its link has to prove itself.
+const longestBlip = 2 * time.Second
+
 // Blip reports whether the incident is a single link flap, short gap or late answer that has cost nothing. Every line has
 // one now and then. If they recur, they become a Line.
 func (i *Incident) Blip() bool {
@@ -21,7 +24,7 @@ func (i *Incident) Blip() bool {
 
 	switch lasted := i.Warned.Sub(i.Since); i.Cause {
 	case Knet, Cut:
-		return lasted < flapWithin
+		return lasted < flapWithin && i.WorstGap.Duration() < longestBlip
 	case Delay:
 		return lasted < lateWithin && i.Queue.Longest == 0
 	}
