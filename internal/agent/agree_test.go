@@ -155,14 +155,33 @@ func (w *world) expectNoResets(r *checker.Report) {
 	}
 }
 
-// TestFaultThatReturns cuts a node off twice, with a pause in which the first incident ends. The forecast must rest on both
-// cuts, and the cluster must not be Safe after the second incident.
-func TestFaultThatReturns(t *testing.T) {
+// TestRepairedCutsLeaveNothing cuts a node off twice, with a pause in which the first incident ends. Each cut needed a
+// repair, so its calm period covers its return.
+func TestRepairedCutsLeaveNothing(t *testing.T) {
 	tier.Long(t)
 
 	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, func(*node) {}, func(w *world) {
 		for range 2 {
 			w.cutFor([]uint32{3}, 20*time.Second)
+			w.Sleep(100 * time.Second)
+		}
+
+		if r := w.Report(1); len(r.Past) != 2 || r.Standing.State != checker.Safe || r.Forecast.TokenLoss.Every > 0 {
+			t.Errorf("%d past incidents, %s, with the forecast %+v", len(r.Past), r.Standing.Word(), r.Forecast)
+		}
+	})
+}
+
+// TestFaultThatReturns lets the paths of a node lose packets twice, with a pause in which the first incident ends. The
+// forecast must rest on both times, and the cluster must not be Safe after the second incident.
+func TestFaultThatReturns(t *testing.T) {
+	tier.Long(t)
+
+	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, func(*node) {}, func(w *world) {
+		for range 2 {
+			w.SetNetwork([]scenario.Fault{w.layout.Between([]uint32{3}, []uint32{1, 2}, scenario.AllLinks, 0.2)})
+			w.Sleep(20 * time.Second)
+			w.SetNetwork(nil)
 			w.Sleep(100 * time.Second)
 		}
 

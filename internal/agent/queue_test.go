@@ -277,6 +277,10 @@ func (q queueCourse) judge(r *checker.Report, since time.Duration) string {
 }
 
 func (q queueCourse) judgeMessages(t *testing.T, got []letter, start, tokenLost time.Time) {
+	// A queue that has looked like a cut takes that warning back, once.
+	if last := len(got) - 1; last > 0 && got[last].Clear() && (q.looksLikeCut() || !tokenLost.IsZero()) {
+		got = got[:last]
+	}
 	if len(got) == 0 {
 		t.Error("no message")
 		return
