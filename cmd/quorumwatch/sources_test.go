@@ -138,6 +138,7 @@ func agentQuestions() []agentQuestion {
 		{"plan", "the agent hangs", 3},
 		{"check", "the agent hangs", 3},
 		{"preflight reboot", "The agent", 3},
+		{"preflight shutdown", "The agent", 3},
 	}
 
 	for _, kind := range questions.Kinds() {
