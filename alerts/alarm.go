@@ -28,7 +28,9 @@ func (l *ledger) clearUntold(i *checker.Incident, name string) bool {
 	// A slow receiver may have accepted this node's last message only since.
 	outdated := e.By == l.node || e.At.Before(i.Alarm.Clear)
 
-	return l.config.SendResolved && len(i.Alarm.Summary) > 0 && stands && outdated && !l.clearedSince(i.Alarm.Last)
+	untold := stands && outdated && !l.clearedSince(i.Alarm.Last)
+
+	return l.config.SendResolved && len(i.Alarm.Summary) > 0 && untold
 }
 
 // lastSender returns the node that has sent the newest message about any open incident. It knows most, as after a forced

@@ -126,7 +126,8 @@ func (p *path) followDistance(f *facts) {
 // mayBeDistance reports whether nothing but its delay speaks for the queue of a path. Traffic makes a queue vary or drop
 // packets.
 func (p *path) mayBeDistance(f *facts) bool {
-	if !p.queue.Full() || p.queue.AtPort() || p.queue.Task != "" || p.minute == nil || p.loss != lossNone {
+	ofTraffic := p.queue.AtPort() || p.queue.Task != "" || p.loss != lossNone
+	if !p.queue.Full() || ofTraffic || p.minute == nil {
 		return false
 	}
 

@@ -236,7 +236,10 @@ func threatensToken(f *facts, i *Incident) bool {
 	onlyLink := i.Cause == incident.Loss && len(f.in.Cluster.Links) == 1 && !i.Tolerated
 	expected := onlyLink || i.Outlook != nil && comesSoon(i.Outlook.TokenLoss)
 
-	return critical || i.Steady || i.HeldByPeer(f.now) || (i.Cause.Random() && (expected || i.TokenLosses > 0))
+	ofLine := i.Steady || i.HeldByPeer(f.now)
+	costly := i.Cause.Random() && (expected || i.TokenLosses > 0)
+
+	return critical || ofLine || costly
 }
 
 // lossyToDevice returns the members whose paths to the quorum device are failing. The device is there for a split, and

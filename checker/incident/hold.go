@@ -157,8 +157,9 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 func (i *Incident) onlyFirstSignsOf(line *Line, now time.Time) bool {
 	harmless := i.Worst == Warning && i.TokenLosses == 0 && !i.Steady && !i.Tolerated
 	explained := i.Cause == Loss && line.Loss.Lost > 0 && now.Sub(i.signed) >= breakFor
+	young := line.Since.Before(i.Opened) && now.Sub(i.Opened) < 2*leastCalm
 
-	return harmless && explained && line.Tolerated() && line.Since.Before(i.Opened) && now.Sub(i.Opened) < 2*leastCalm
+	return harmless && explained && young && line.Tolerated()
 }
 
 // helps reports whether a line costs far fewer tokens than before, although it is the same: Corosync has other timers.

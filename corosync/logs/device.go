@@ -40,7 +40,7 @@ var deviceMessages = []Message{
 		"corosync-qdevice does not start: corosync.conf has no QDevice"}, // qdevices/qdevice-instance.c
 	{"corosync-qdevice", DeviceFailed, "50:50 split algorithm works only if qdevice has exactly 1 vote. Node {id} has {votes} votes!",
 		"corosync-qdevice ends: corosync.conf does not give the device one vote, as after its removal"},
-	{"corosync-qdevice", DeviceFailed, "Can't register voteQDevice. Error {error}",
+	{"corosync-qdevice", DeviceFailed, "Can't register votequorum device. Error {error}",
 		"corosync-qdevice does not start: Corosync does not accept the device"}, // qdevices/qdevice-votequorum.c
 	{"corosync-qdevice", DeviceFailed, "Qdevice net daemon address is not defined{more}",
 		"corosync-qdevice does not start: corosync.conf lacks the address of the server"}, // qdevices/qdevice-net-instance.c
