@@ -96,6 +96,8 @@ func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
 		}
 		if !i.Place.crossesAll(paths) {
 			s.extend(e, i, f.place, paths)
+		} else if piece := s.forerunner(e, f, all); piece != nil && piece.firstSignsOf(f) {
+			s.move(e, piece, i.Named)
 		}
 		return
 	}
@@ -108,6 +110,12 @@ func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
 	} else if homeless {
 		s.begin(e, f.place, Unknown, f.since)
 	}
+}
+
+// firstSignsOf reports whether an incident has shown nothing but a part of a whole impairment. Loss shows on some paths
+// first, and in short gaps, so that a second incident can open before the first has found its place.
+func (i *Incident) firstSignsOf(f fault) bool {
+	return f.whole && f.kind == impaired && i.flickers() && i.partOf(f.place)
 }
 
 // inPieces reports whether several incidents that began with a fault have its paths, each a part of them.
