@@ -16,15 +16,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// A finding must appear within three probe intervals (150 ms) of the first lost packet. So the judge runs at once when
-// trouble on a path begins or ends, and every 25 ms for a while afterwards. Otherwise it runs less often, because in a
-// large cluster it takes as much CPU time as the probes.
-const (
-	judgeEvery = 25 * time.Millisecond
-	calmEvery  = 250 * time.Millisecond
-	calmAfter  = 3 * time.Second
-	mergeEvery = time.Second
-)
+// mergeEvery is the longest time for which the merged state of the cluster is kept.
+const mergeEvery = time.Second
 
 // sources are the parts that the judge reads. None of their methods blocks, and a part that does not run has its zero value.
 type sources struct {
@@ -121,7 +114,7 @@ func (j *judge) run(ctx context.Context, liveness *liveness) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 
-	var troubleAt time.Time
+	var pace pace
 	for {
 		liveness.busy() // Each pause is short, so the judge is never idle.
 
@@ -134,11 +127,7 @@ func (j *judge) run(ctx context.Context, liveness *liveness) error {
 		now := time.Now()
 		j.step(now)
 
-		if now.Sub(troubleAt) < calmAfter {
-			timer.Reset(judgeEvery)
-		} else {
-			timer.Reset(calmEvery)
-		}
+		timer.Reset(pace.every(now))
 
 		select {
 		case <-ctx.Done():
@@ -147,8 +136,8 @@ func (j *judge) run(ctx context.Context, liveness *liveness) error {
 		case <-changed:
 		case <-j.hurry:
 		case <-trouble:
-			troubleAt = time.Now()
-			if !pause(ctx, judgeEvery-troubleAt.Sub(now)) { // Trouble can begin and end with each probe.
+			pace.noteTrouble(time.Now())
+			if !pause(ctx, pace.every(time.Now())-time.Since(now)) { // Trouble can begin and end with each probe.
 				return nil
 			}
 		}

@@ -1,0 +1,44 @@
+package agent
+
+import "time"
+
+// A finding must appear within three probe intervals (150 ms) of the first lost packet. So the judge runs at once when
+// trouble on a path begins or ends, and every 25 ms for a while afterwards. Otherwise it runs less often, because in a
+// large cluster it takes as much CPU time as the probes.
+const (
+	judgeEvery = 25 * time.Millisecond
+	calmEvery  = 250 * time.Millisecond
+	calmAfter  = 3 * time.Second
+)
+
+// On a lossy line, trouble begins and ends all the time, for days. After lastingAfter the judge slows down to lastingEvery.
+const (
+	lastingAfter = 5 * time.Second
+	lastingEvery = 100 * time.Millisecond
+)
+
+// pace says how often the judge runs.
+type pace struct {
+	// first and last are the oldest and the newest trouble since the paths were calm.
+	first, last time.Time
+}
+
+// noteTrouble notes that trouble on a path has begun or ended.
+func (p *pace) noteTrouble(now time.Time) {
+	if now.Sub(p.last) >= calmAfter {
+		p.first = now
+	}
+	p.last = now
+}
+
+// every returns the present time between two steps.
+func (p *pace) every(now time.Time) time.Duration {
+	switch {
+	case now.Sub(p.last) >= calmAfter:
+		return calmEvery
+	case p.last.Sub(p.first) >= lastingAfter:
+		return lastingEvery
+	}
+
+	return judgeEvery
+}
