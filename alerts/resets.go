@@ -22,7 +22,7 @@ func (l *ledger) unannounced(r *checker.Report, i *checker.Incident, name string
 
 	// On a lossy line the resets come into sight one by one, and the same split does so again and again.
 	toldReset := func(x incident.Reset) bool { return x.Running() && !x.Foreseen.After(l.toldAt(e)) }
-	moreResets := r.Outcome != nil && r.At.Sub(e.At) < resultWithin && slices.ContainsFunc(i.Resets, toldReset)
+	moreResets := (r.Outcome != nil || i.Cause.Random()) && r.At.Sub(e.At) < resultWithin && slices.ContainsFunc(i.Resets, toldReset)
 	sameSplit := r.Outcome != nil && r.At.Sub(own.at) < resultWithin && len(own.losers) > 0 && slices.Equal(own.losers, r.Outcome.Loses)
 
 	newReset := i.ResetForeseen().After(l.toldAt(e)) && !moreResets

@@ -30,10 +30,18 @@ func allClear(f *facts, i *Incident) []units.Text {
 	countedDown := slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return !r.Since.Before(a.Since()) })
 	whole := len(f.daemon.members) == len(f.nodes)
 
+	members := groupOf(f, f.refs(f.daemon.members))
+	if !whole && f.split != nil {
+		missing := groupOf(f, nonMembers(f))
+
+		return []units.Text{
+			units.Textf("one fault has ended, but %s %s still missing", missing, missing.verb("is", "are")),
+			units.Textf("%s %s quorum", members.after(f, missing), members.verb("has", "have")),
+		}
+	}
+
 	over := "the fault has ended"
 	switch {
-	case !whole && f.split != nil:
-		over = "one fault has ended, but another lasts"
 	case !whole:
 	case a.Divided:
 		over = "the cluster is whole again"
@@ -42,8 +50,6 @@ func allClear(f *facts, i *Incident) []units.Text {
 	default:
 		over = "the cluster did not split"
 	}
-
-	members := groupOf(f, f.refs(f.daemon.members))
 
 	return []units.Text{units.TextOf(over), units.Textf("%s %s quorum", members, members.verb("has", "have"))}
 }

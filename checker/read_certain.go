@@ -17,7 +17,7 @@ func divisionCertain(f *facts, d division) bool {
 	}
 
 	for _, s := range d.far {
-		doubtful := func(node uint32) bool { return f.peer(node).flickers() || !s.apart && !lossConfirmed(f, d.here, node) }
+		doubtful := func(node uint32) bool { return f.peer(node).mayReturn() || !s.apart && !lossConfirmed(f, d.here, node) }
 		if slices.ContainsFunc(s.nodes, doubtful) {
 			return false
 		}
@@ -38,10 +38,10 @@ func lossConfirmed(f *facts, here []uint32, node uint32) bool {
 	return lost.verdict == cutOff && !slices.ContainsFunc(here, disagrees)
 }
 
-// flickers reports whether a lost peer may be back at any moment without a repair: a path to it has been losing
-// packets, or has carried an answer since it went out.
-func (p *peer) flickers() bool {
-	return slices.ContainsFunc(p.paths, func(path *path) bool {
+// mayReturn reports whether a lost peer may be back at any moment without a repair: it answers, or a path to it has
+// been losing packets, or has carried an answer since it went out.
+func (p *peer) mayReturn() bool {
+	return p.heard && !p.out || slices.ContainsFunc(p.paths, func(path *path) bool {
 		summary := &path.obs.Summary
 		silentAgain := summary.Outage.Since.Sub(path.since) > backIntervals*path.interval
 		answered := silentAgain || !path.state.backAt.IsZero()

@@ -49,6 +49,8 @@ type daemonState struct {
 	membersAt   time.Time // When the members last changed.
 	singleAt    time.Time // When it last had quorum as the only node of corosync.conf. It is zero once another has joined.
 
+	lackedAt time.Time // When it was last seen without quorum.
+
 	wasQuorate bool // It has had quorum since it started.
 	noQuorum   bool // It has lost quorum, or has not found it within formTime.
 	spareState
@@ -206,6 +208,10 @@ func loggedAt(at, now time.Time) time.Time {
 func (d *localDaemon) followQuorum(f *facts) {
 	if !d.quorum.Known {
 		return
+	}
+
+	if !d.quorum.Quorate {
+		d.lackedAt = f.now
 	}
 
 	d.wasQuorate = d.wasQuorate || d.quorum.Quorate

@@ -45,7 +45,7 @@ func readFate(f *facts, prev fateState) fateState {
 	// A node that has just started is alone, and a repair brings nodes back one by one.
 	started := fate == incident.FateStopped && (prev.fate == fateOutside || prev.fate == "")
 	regained := fate == incident.FateRuns && prev.fate == incident.FateStopped
-	if fate == "" || restless || (started || regained) && merging(f) {
+	if fate == "" || restless || (started || regained) && merging(f) || votesReturn(f) {
 		return prev
 	}
 
@@ -114,4 +114,12 @@ func merging(f *facts) bool {
 
 		return p.member == No && !p.out && runs && f.within(met, mergeWithin)
 	})
+}
+
+// votesReturn reports whether this node has only just got its quorum back, and another member has not said the same yet.
+// The QDevice gives each node its vote by itself.
+func votesReturn(f *facts) bool {
+	justBack := f.daemon.quorate() && f.within(f.daemon.lackedAt, 3*bulletinLag/2)
+
+	return justBack && len(peersWith(f, memberWithoutQuorum)) > 0
 }

@@ -56,6 +56,7 @@ type pathReaderState struct {
 	silentUntil    time.Time // When the last silence ended that was not the path's fault. Older windows do not count.
 	hole           bool      // Full-size packets are lost, and none has been answered since.
 	passingAt      time.Time // When its queue was last full without being a fault.
+	stutter        stutterState
 	queue          queueState
 	distance       distanceState
 
@@ -140,6 +141,7 @@ func (p *path) readProbes(f *facts) {
 		m.errSince = f.now
 	}
 
+	p.followSilences()
 	p.findOutage(f)
 	p.steadyDirection(f)
 
@@ -173,6 +175,8 @@ func (p *path) findOutage(f *facts) {
 		if !s.Outage.Since.IsZero() {
 			p.since = instants.Earlier(p.since, s.Outage.Since)
 		}
+
+	case !p.obs.Blind && !s.Outage.HostPaused && p.silentByChance(f):
 
 	case wasOut && p.stillOut(f):
 		p.setOut(m.OutSince, DirectionUnknown)

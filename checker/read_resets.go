@@ -300,9 +300,22 @@ func countdowns(f *facts) []incident.Countdown {
 	var out []incident.Countdown
 	for _, r := range f.resets {
 		out = append(out, incident.Countdown{
-			Reset: r.Reset, Fault: causeWords(proxmox.FenceCause(r.Cause)).fault,
+			Reset: r.Reset, Fault: faultBehind(f, &r.Reset),
 			Waiting: r.WentDown() && len(r.Services) > 0 && f.ago(instants.Later(r.At, r.Since)) < recoveredWithin,
 		})
 	}
 	return out
+}
+
+// faultBehind returns the fault of the node itself that explains a countdown, if there is one. A ring that loses its token
+// holds up every renewal, so it explains a countdown that has no known reason.
+func faultBehind(f *facts, r *incident.Reset) Cause {
+	const heldUpFor = 30 * time.Second
+
+	cause := proxmox.FenceCause(r.Cause)
+	if cause == proxmox.FenceUnrenewed && f.within(f.daemon.lostAt, heldUpFor) {
+		return incident.Unknown
+	}
+
+	return causeWords(cause).fault
 }

@@ -81,6 +81,10 @@ func (s *symptoms) headline(d Diagnosis) headline {
 	case DiagnosisForming:
 		return saying("Corosync has lost its token, and the ring is forming again")
 	case DiagnosisLost:
+		if told := peersWith(f, pagedByOthers); len(told) > 0 {
+			return saying("%s not in the membership, and in danger according to other nodes", namesAnd(told, "is", "are"))
+		}
+
 		return saying("%s not in the membership, and did not leave cleanly", namesAnd(peersWith(f, expelled), "is", "are"))
 	case DiagnosisPeerNoQuorum:
 		return saying("%s no quorum", namesAnd(peersWith(f, memberWithoutQuorum), "has", "have"))

@@ -182,15 +182,26 @@ func resettingNodes(f *facts) (nodes []NodeRef) {
 	return nodes
 }
 
-// expelled reports whether a peer is outside of the membership although it has not left it cleanly: it was lost, or its
-// Corosync has run for long enough to join.
+// expelled reports whether a peer is outside of the membership although it has not left it cleanly: it was lost, its
+// Corosync has run for long enough to join, or others see it in danger.
 func expelled(f *facts, p *peer) bool {
 	wait := joinWithin
 	if p.state.ranOn {
 		wait = viewFresh
 	}
 
-	return p.member == No && (p.lost() || f.ago(p.state.outsideSince) > wait)
+	return p.member == No && (p.lost() || f.ago(p.state.outsideSince) > wait || pagedByOthers(f, p))
+}
+
+// pagedByOthers reports whether this node cannot hear a peer, and another has present evidence of a critical fault of
+// that peer itself, such as its countdown.
+func pagedByOthers(f *facts, p *peer) bool {
+	about := func(i incident.PeerIncident) bool {
+		present := !i.Paged.IsZero() && f.ago(i.Paged) < viewFresh && f.ago(i.Warned) < viewFresh
+		return present && i.Cause.Own() && slices.Equal(i.Named.Side, []uint32{p.node.ID})
+	}
+
+	return p.out && p.member == No && slices.ContainsFunc(peerIncidents(f), about)
 }
 
 // joinWithin is how long a Corosync that has started may take to join the others.

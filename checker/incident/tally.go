@@ -10,7 +10,11 @@ import (
 
 // add adds a bad path to an incident, and its signs to the evidence.
 func (i *Incident) add(now time.Time, passed time.Duration, b *badPath) {
-	i.addEnds(b.Path)
+	// That knet has yet to take up the link of a node that returns does not make a cut or a loss wider.
+	if b.kind != unlinked || i.Cause != Cut && !i.Cause.Steady() {
+		i.addEnds(b.Path)
+	}
+
 	for _, x := range b.seen {
 		i.count(now, passed, x)
 	}

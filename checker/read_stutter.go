@@ -1,0 +1,71 @@
+package checker
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// A path that loses packets falls silent by chance, again and again, and answers in between. None of these silences is
+// an outage, or each would be told as a cut and taken back a second later. This file finds the paths that stutter so.
+// Their loss has a finding of its own.
+
+// stutterState has the newest short silences of a path.
+type stutterState struct {
+	// ended are those that an answer has ended, newest first.
+	ended [4]silence
+
+	// open is the present one, or zero.
+	open silence
+}
+
+// silence is a time in which two probes or more in a row were overdue.
+type silence struct {
+	since  time.Time
+	length time.Duration
+}
+
+const (
+	// A longer silence than shortSilence says nothing about loss: a link that comes and goes has those, too.
+	shortSilence = 500 * time.Millisecond
+
+	// A path stutters after two short silences within beginsWithin, or four within goesOnWithin.
+	beginsWithin = 3 * time.Second
+	goesOnWithin = 10 * time.Second
+
+	// Chance then explains chanceFactor times the longest of them, and at least leastByChance.
+	chanceFactor  = 6
+	leastByChance = time.Second
+)
+
+// followSilences notes the present silence of a path, and the end of the last one.
+func (p *path) followSilences() {
+	s, m := &p.obs.Summary, &p.state.stutter
+
+	var present silence
+	if s.Unanswered >= 2 && !s.Outage.HostPaused {
+		present = silence{since: s.Outage.Since, length: s.Outage.For}
+	}
+
+	answered := !m.open.since.IsZero() && !m.open.since.Equal(s.Outage.Since)
+	if answered && m.open.length < shortSilence {
+		copy(m.ended[1:], m.ended[:])
+		m.ended[0] = m.open
+	}
+	m.open = present
+}
+
+// silentByChance reports whether a path stutters, and has no silence now that is longer than that explains.
+func (p *path) silentByChance(f *facts) bool {
+	m := &p.state.stutter
+
+	// The silences before the present one count, however long that lasts.
+	at := instant{now: f.now.Add(-m.open.length)}
+	if !at.within(m.ended[1].since, beginsWithin) && !at.within(m.ended[len(m.ended)-1].since, goesOnWithin) {
+		return false
+	}
+
+	longest := slices.MaxFunc(m.ended[:], func(a, b silence) int { return cmp.Compare(a.length, b.length) })
+
+	return m.open.length < min(max(chanceFactor*longest.length, leastByChance), f.token)
+}
