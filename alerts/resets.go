@@ -14,6 +14,9 @@ const (
 
 	// overWithin is how long after the end of an incident the message about that is sent at the latest.
 	overWithin = 30 * time.Second
+
+	// Loss that has let one watchdog count down does so again and again. That is told again after warnAgainAfter.
+	warnAgainAfter = 2 * time.Minute
 )
 
 // unannounced reports whether a reset or a split has come into sight since the last message about an incident.
@@ -21,11 +24,18 @@ func (l *ledger) unannounced(r *checker.Report, i *checker.Incident, name string
 	e, own := l.Sent[name], l.said[name]
 
 	// On a lossy line the resets come into sight one by one, and the same split does so again and again.
-	toldReset := func(x incident.Reset) bool { return x.Running() && !x.Foreseen.After(l.toldAt(e)) }
-	moreResets := (r.Outcome != nil || i.Cause.Random()) && r.At.Sub(e.At) < resultWithin && slices.ContainsFunc(i.Resets, toldReset)
+	told := func(x incident.Reset) bool { return !x.Foreseen.After(l.toldAt(e)) }
+	toldAndRunning := func(x incident.Reset) bool { return x.Running() && told(x) }
+
+	sameCut := r.Outcome != nil && r.At.Sub(e.At) < resultWithin && slices.ContainsFunc(i.Resets, toldAndRunning)
+	sameLoss := i.Cause.Random() && !e.Clear && r.At.Sub(e.At) < warnAgainAfter && slices.ContainsFunc(i.Resets, told)
+	moreResets := sameCut || sameLoss
 	sameSplit := r.Outcome != nil && r.At.Sub(own.at) < resultWithin && len(own.losers) > 0 && slices.Equal(own.losers, r.Outcome.Loses)
 
-	newReset := i.ResetForeseen().After(l.toldAt(e)) && !moreResets
+	// After a repair, each side learns of the other's countdowns just before they end.
+	repaired := i.Instruction.Action == incident.ActionAwaitRing
+
+	newReset := i.ResetForeseen().After(l.toldAt(e)) && !moreResets && !repaired
 	newSplit := r.Outcome != nil && l.splitUnannounced(i, e) && !sameSplit // The closing message reports a split that has ended.
 
 	return newReset || newSplit

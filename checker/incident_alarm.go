@@ -27,31 +27,22 @@ func allClear(f *facts, i *Incident) []units.Text {
 		return nil
 	}
 
+	members, missing := groupOf(f, f.refs(f.daemon.members)), groupOf(f, nonMembers(f))
 	countedDown := slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return !r.Since.Before(a.Since()) })
-	whole := len(f.daemon.members) == len(f.nodes)
 
-	members := groupOf(f, f.refs(f.daemon.members))
-	if !whole && f.split != nil {
-		missing := groupOf(f, nonMembers(f))
-
-		return []units.Text{
-			units.Textf("one fault has ended, but %s %s still missing", missing, missing.verb("is", "are")),
-			units.Textf("%s %s quorum", members.after(f, missing), members.verb("has", "have")),
-		}
-	}
-
-	over := "the fault has ended"
+	var over units.Text
 	switch {
-	case !whole:
+	case len(missing.Nodes) > 0:
+		over = units.Textf("this fault has ended, but %s %s still missing", missing, missing.verb("is", "are"))
 	case a.Divided:
-		over = "the cluster is whole again"
+		over = units.TextOf("the cluster is whole again")
 	case countedDown:
-		over = "no watchdog counts down any more"
+		over = units.TextOf("no watchdog counts down any more")
 	default:
-		over = "the cluster did not split"
+		over = units.TextOf("the cluster did not split")
 	}
 
-	return []units.Text{units.TextOf(over), units.Textf("%s %s quorum", members, members.verb("has", "have"))}
+	return []units.Text{over, units.Textf("%s %s quorum", members.after(f, missing), members.verb("has", "have"))}
 }
 
 // removedAccount describes an incident whose place has left corosync.conf. It keeps the last words for the fault, which

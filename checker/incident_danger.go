@@ -82,7 +82,7 @@ func lasts(f *facts, i *Incident) bool { return f.now.Sub(i.Warned) < recent || 
 func lastsUnseen(f *facts, i *Incident) bool {
 	const showsWithin = 50 * time.Second
 
-	light := i.Cause == incident.Loss && i.Loss < lossTenSec && i.Line == nil
+	light := i.Cause == incident.Loss && i.Loss > 0 && i.Loss < lossTenSec && i.Line == nil
 
 	return i.HeldByPeer(f.now) || light && f.ago(i.Warned) < showsWithin
 }

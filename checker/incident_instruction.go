@@ -58,14 +58,31 @@ func (tell narrator) keepsOff(i *Incident) bool {
 }
 
 // cautious adds the warning against `pvecm expected` to any instruction on a node without quorum. That command is what
-// administrators know, and it can make guests run twice. It also puts the repair of a faulty disk first.
+// administrators know, and it can make guests run twice. It also puts the repair of a faulty disk first, and takes the
+// deadline from a repair that is not enough.
 func cautious(f *facts, in incident.Instruction) incident.Instruction {
 	in = diskFirst(f, in)
 	if lacksQuorum(f) && urgency.Pressing(in) {
 		in.Avoid = incident.AvoidForcedQuorum
 	}
+	if len(in.Saves) > 0 && leavesHeavyLoss(f, in) {
+		in.Deadline = new(Seconds(0))
+	}
 
 	return in
+}
+
+// leavesHeavyLoss reports whether a member will still lose many packets after an instruction. Its ring then forms again
+// and again, in which no node can be sure to renew its watchdog.
+func leavesHeavyLoss(f *facts, in incident.Instruction) bool {
+	mends := func(n NodeRef) bool {
+		repairs := len(in.Command) == 0 || in.Reconnect
+		named := slices.Contains(in.Target.Nodes, n) || slices.Contains(in.Target.Nodes, f.ref(f.local.ID))
+
+		return in.Action == incident.ActionRestoreQuorum || repairs && named
+	}
+
+	return slices.ContainsFunc(peersWith(f, barelyReached), func(n NodeRef) bool { return !mends(n) })
 }
 
 func lacksQuorum(f *facts) bool { return f.daemon.quorum.Known && !f.daemon.quorum.Quorate }

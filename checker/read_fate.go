@@ -33,6 +33,9 @@ type fateState struct {
 
 	// newsTo are the nodes for which that was news, too: those that were on this side before and after.
 	newsTo []uint32
+
+	// mixed says that some nodes still reached the other side when this one got its fate. The words for that tell no result.
+	mixed bool
 }
 
 // readFate returns the fate of this side. It stays as it is while the ring changes.
@@ -54,9 +57,12 @@ func readFate(f *facts, prev fateState) fateState {
 
 	// Nodes that return without changing the fate need no message: what was said of this side is still true.
 	left := func(node uint32) bool { return !slices.Contains(side, node) }
-	if prev.fate != "" && (fate != prev.fate || slices.ContainsFunc(prev.side, left)) {
+	cleared := prev.mixed && f.split != nil && cleanCut(f)
+	if prev.fate != "" && (fate != prev.fate || slices.ContainsFunc(prev.side, left) || cleared) {
 		next.newsAt, next.newsTo = f.now, slices.DeleteFunc(slices.Clone(prev.side), left)
+		next.mixed = f.split != nil && !f.split.Transitive
 	}
+	next.mixed = next.mixed && f.split != nil
 
 	return next
 }

@@ -115,6 +115,9 @@ func partitions(f *facts, d division) []Partition {
 		near[0].Reason = "the ring cannot agree on its members"
 	case !d.leaving && f.daemon.decided(d.here) && !stale && !losingVote(f):
 		near = observedHere(f, d)
+		if contradicted(f, near[0]) {
+			near = []Partition{predictedHere(f, d, false)}
+		}
 	default:
 		near = []Partition{predictedHere(f, d, certain)}
 	}
@@ -129,6 +132,17 @@ func partitions(f *facts, d division) []Partition {
 		all = append(all, p)
 	}
 	return all
+}
+
+// contradicted reports whether a partition has quorum according to this node, and another of its nodes says that it has
+// none. Each node decides by itself, and while packets are lost that can take seconds.
+func contradicted(f *facts, here Partition) bool {
+	denies := func(n NodeRef) bool {
+		p := f.peer(n.ID)
+		return p != nil && f.current(p.view) && p.view.Corosync && !p.view.Quorate
+	}
+
+	return here.Quorate && slices.ContainsFunc(here.Nodes, denies)
 }
 
 // losingVote reports whether this node still counts the vote of a device that it has lost, and that has cost another member

@@ -75,7 +75,7 @@ func networkBack(f *facts) bool {
 			return false
 		case slices.ContainsFunc(p.paths, func(x *path) bool { return x.queue.Full() }): // It answers, but too late.
 			return false
-		case !slices.ContainsFunc(p.paths, func(x *path) bool { return !losesHeavily(f, x) }) && len(p.paths) > 0:
+		case barelyReached(f, p):
 			return false
 		}
 
@@ -89,19 +89,6 @@ func networkBack(f *facts) bool {
 	slices.Sort(running)
 
 	return quorateAsConfigured(f, running, f.device != nil && f.reachesDevice(f.local.ID) != No)
-}
-
-// losesHeavily reports whether a path still loses so much that it only falls silent and answers again by chance.
-func losesHeavily(f *facts, p *path) bool {
-	const heavy = 0.15
-
-	second := window(&p.obs.Summary, time.Second)
-	if p.ten == nil || second == nil || second.Lost == 0 {
-		return false
-	}
-
-	_, share := scattered(p.ten, &f.timing)
-	return share >= heavy
 }
 
 // cutEnded reports whether the paths of a cut carry packets again. Its incident has signs for some seconds more.

@@ -55,17 +55,40 @@ func (p *path) followSilences() {
 	m.open = present
 }
 
+// stutters reports whether a path has had one short silence after another, up to now or to its present silence.
+func (p *path) stutters(now time.Time) bool {
+	m := &p.state.stutter
+	at := instant{now: now.Add(-m.open.length)}
+
+	return at.within(m.ended[1].since, beginsWithin) || at.within(m.ended[len(m.ended)-1].since, goesOnWithin)
+}
+
 // silentByChance reports whether a path stutters, and has no silence now that is longer than that explains.
 func (p *path) silentByChance(f *facts) bool {
-	m := &p.state.stutter
-
-	// The silences before the present one count, however long that lasts.
-	at := instant{now: f.now.Add(-m.open.length)}
-	if !at.within(m.ended[1].since, beginsWithin) && !at.within(m.ended[len(m.ended)-1].since, goesOnWithin) {
+	if !p.stutters(f.now) {
 		return false
 	}
 
+	m := &p.state.stutter
 	longest := slices.MaxFunc(m.ended[:], func(a, b silence) int { return cmp.Compare(a.length, b.length) })
 
 	return m.open.length < min(max(chanceFactor*longest.length, leastByChance), f.token)
+}
+
+// losesHeavily reports whether a path still loses so much that no ring can rely on it.
+func (p *path) losesHeavily(f *facts) bool {
+	const endedAfter = 3 * time.Second
+
+	m := &p.state.stutter
+	goesOn := m.open.length > 0 || f.within(m.ended[0].since, endedAfter)
+
+	return p.loss == lossMatters && p.stutters(f.now) && goesOn
+}
+
+// barelyReached reports whether a peer answers only on paths that lose heavily.
+func barelyReached(f *facts, p *peer) bool {
+	heavy := func(x *path) bool { return x.losesHeavily(f) }
+	better := func(x *path) bool { return !x.out && !heavy(x) }
+
+	return slices.ContainsFunc(p.paths, heavy) && !slices.ContainsFunc(p.paths, better)
 }

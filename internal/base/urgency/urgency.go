@@ -72,6 +72,11 @@ func deadLink(i *incident.Incident) bool { return (i.Cause == incident.Cut || i.
 func (m Moment) Quiet(i *incident.Incident) time.Duration {
 	const lasts = 3 * time.Second // Signs of a fault may be this far apart.
 
+	// Light loss shows only now and then. The agent knows whether it goes on.
+	if i.Cause.Random() && AsksForWork(i.Instruction) {
+		return 0
+	}
+
 	if since := m.Now.Sub(i.Warned); since >= lasts && !i.Warned.IsZero() {
 		return since.Truncate(time.Second)
 	}

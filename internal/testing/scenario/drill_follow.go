@@ -308,15 +308,22 @@ func (p *drillPlay) stopMember(s side) (tried, harmed bool) {
 		return false, false
 	}
 
-	// The device favours the lowest or the highest node, so one of them is the worst to lose.
-	node, rest := s.nodes[0], s.nodes[1:]
-	if d := p.Cluster.Device; d != nil && d.TieBreaker == "highest" {
-		node, rest = s.nodes[len(s.nodes)-1], s.nodes[:len(s.nodes)-1]
-	}
-
+	node := p.worstToLose(s.nodes)
 	p.strike(p.Cluster.PowerOff([]uint32{node}))
 	p.rest()
-	return true, !p.hasQuorum(rest)
+
+	return true, !p.hasQuorum(slices.DeleteFunc(slices.Clone(s.nodes), func(other uint32) bool { return other == node }))
+}
+
+// worstToLose returns the node that the device favours: the lowest or the highest of those that reach it.
+func (p *drillPlay) worstToLose(nodes []uint32) uint32 {
+	if reach := slices.DeleteFunc(slices.Clone(nodes), p.deviceFailed); len(reach) > 0 {
+		nodes = reach
+	}
+	if d := p.Cluster.Device; d != nil && d.TieBreaker == "highest" {
+		return slices.Max(nodes)
+	}
+	return slices.Min(nodes)
 }
 
 // cutOtherLink takes one other link down that still works. The harm is that the ring breaks.
