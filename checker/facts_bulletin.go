@@ -49,17 +49,19 @@ func (v *PeerView) toward(node uint32) toward {
 	return t
 }
 
-// answers reports whether the author's probes to a node are being answered, on a link that its knet uses.
+// answers reports whether the author's probes to a node are being answered, on a link that its knet uses. A link that
+// loses packets counts, because knet drops it only for moments.
 func (v *PeerView) answers(node uint32) bool {
 	return slices.ContainsFunc(v.Paths, func(p mesh.Path) bool {
-		return p.Node == node && (p.State == mesh.Up || p.State == mesh.Degraded) && !p.KnetDown && p.Gap == 0
+		used := p.State == mesh.Up && !p.KnetDown || p.State == mesh.Degraded
+		return p.Node == node && used && p.Gap == 0
 	})
 }
 
-// misses reports whether the author gets no answer from a node, or has no knet link to it, on every link.
+// misses reports whether the author gets no answer from a node on any link. Without an agent there, its knet decides.
 func (v *PeerView) misses(node uint32) bool {
 	leadsThere := func(p mesh.Path) bool { return p.Node == node }
-	works := func(p mesh.Path) bool { return p.Node == node && p.Gap == 0 && !p.KnetDown }
+	works := func(p mesh.Path) bool { return p.Node == node && p.Gap == 0 && (p.State != mesh.Unknown || !p.KnetDown) }
 
 	return slices.ContainsFunc(v.Paths, leadsThere) && !slices.ContainsFunc(v.Paths, works)
 }

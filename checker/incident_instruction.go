@@ -2,6 +2,7 @@ package checker
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
@@ -179,7 +180,8 @@ func needsEveryNode(f *facts, side Partition) bool {
 // power. They have not if they are heard, or if a single node has lost several others at once.
 func silentSide(f *facts, i *Incident, paths incident.Target) (incident.Target, bool) {
 	if i.Place.Has(f.local.ID) && slices.Contains(idsOf(paths.Nodes), f.local.ID) {
-		if len(paths.Nodes) == 1 && len(paths.Across) > 1 || paths.Kind == incident.TargetUplink {
+		alone := len(paths.Nodes) == 1 && len(paths.Across) > 1 && lostAtOnce(f, paths.Across)
+		if alone || paths.Kind == incident.TargetUplink {
 			return paths, false
 		}
 		paths.Nodes, paths.Across = paths.Across, paths.Nodes
@@ -192,6 +194,18 @@ func silentSide(f *facts, i *Incident, paths incident.Target) (incident.Target, 
 	heard := slices.ContainsFunc(paths.Nodes, func(n NodeRef) bool { return !silent(n) })
 
 	return paths, len(paths.Nodes) > 0 && !heard && i.Cause == incident.Cut
+}
+
+// lostAtOnce reports whether those of some peers that are silent fell silent together.
+func lostAtOnce(f *facts, nodes []NodeRef) bool {
+	var times []time.Time
+	for _, n := range nodes {
+		if p := f.peer(n.ID); p != nil && p.out {
+			times = append(times, p.since)
+		}
+	}
+
+	return !slices.ContainsFunc(times, func(t time.Time) bool { return t.Sub(times[0]).Abs() > sameCutWithin })
 }
 
 // lacksDecidingVote reports whether no side has quorum, and this one would have it with the vote of the quorum device,
@@ -287,6 +301,10 @@ func (tell narrator) adviceFor(found *Finding, e *Entry) string {
 			return tell.open[k].Advice.String()
 		}
 		return "repair this path, too, after the split"
+	}
+
+	if tell.split != nil && found.Code == CodeLossForecast {
+		return "look at this after the split"
 	}
 
 	// No incident has the split while it changes. The missing node may run, and have quorum.

@@ -88,13 +88,19 @@ func outageIncident(f *facts, open []Incident) *Incident {
 	var found *Incident
 	for k := range open {
 		i := &open[k]
-		costly := len(i.Lost) > 0 || i.NoQuorum || !i.ResetForeseen().IsZero() && !d.quorate() || keepsOut(f, i)
+		countsDown := !i.ResetForeseen().IsZero() && !d.quorate()
+		costly := len(i.Lost) > 0 || i.NoQuorum || countsDown || keepsOut(f, i) || costsMemberQuorum(f, i)
 		if !i.Traits().Condition && costly && (found == nil || found.Cause != incident.Corosync && i.Cause == incident.Corosync) {
 			found = i
 		}
 	}
 
 	return found
+}
+
+// costsMemberQuorum reports whether an incident without a place is that of another member, which has lost its quorum.
+func costsMemberQuorum(f *facts, i *Incident) bool {
+	return len(i.Place.Side) == 0 && lasts(f, i) && len(peersWith(f, memberWithoutQuorum)) > 0
 }
 
 // neverSeen reports whether a peer is silent, and has not been a member since this node started.

@@ -175,6 +175,8 @@ func nodeFault(f *facts, i *Incident) incident.Fault {
 		return faultOf(where, "Corosync was not running on %s", "Corosync was not running on %s", name)
 	case cause == incident.Watchdog:
 		return faultOf(where, "%s did not renew its watchdog", "%s did not renew its watchdog", name)
+	case name == "" && i.Result.Fate != "": // Nodes have left cleanly.
+		return faultOf(incident.Target{}, "too few votes are left", "too few votes were left")
 	case name == "":
 		return faultOf(incident.Target{}, "the ring had a problem"+unexplained, "the ring had a problem"+unexplained)
 	}

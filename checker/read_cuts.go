@@ -124,8 +124,8 @@ func (p *peer) belongsToCut(f *facts, joins *cut) bool {
 		return true
 	case silent:
 		return p.state.InCut || p.gap >= settling
-	case reachable: // knet may take the links down again.
-		return p.state.InCut && f.within(p.recovered(), max(5*time.Second, 3*f.token))
+	case reachable: // After a cut, knet may take the links down again. A stall that was too short to begin one leaves nothing.
+		return p.state.InCut && p.state.CutID != 0 && f.within(p.recovered(), max(5*time.Second, 3*f.token))
 	}
 	return false
 }

@@ -131,6 +131,13 @@ func partitions(f *facts, d division) []Partition {
 		p.Certain = certain && !s.apart && p.Basis == BasisPredicted && !p.Quorate
 		all = append(all, p)
 	}
+
+	// The device votes for one side only, so what is seen of another side corrects a prediction for this one.
+	seenQuorate := func(p Partition) bool { return p.Apart && p.Quorate && p.Basis == BasisObserved }
+	if f.voting.Device != nil && all[0].Basis == BasisPredicted && slices.ContainsFunc(all[1:], seenQuorate) {
+		all[0] = partitionOf(f, d.here, votingHistory(f, d), false)
+		all[0].Local = true
+	}
 	return all
 }
 

@@ -97,7 +97,10 @@ func neededRepair(i *incident.Incident) bool {
 
 	paged := len(i.Alarm.Starts) > 0 || !i.Split.IsZero()
 
-	return paged || i.Cause.Own() || i.WorstGap.Duration() >= outageFrom
+	// A node that was off, or had no agent, learns of its own outage only when that ends.
+	toldByOthers := i.Worst == incident.Critical && i.Opened.Sub(i.Since) >= outageFrom
+
+	return paged || toldByOthers || i.Cause.Own() || i.WorstGap.Duration() >= outageFrom
 }
 
 // Repaired returns the incidents of the last day whose faults of paths and hosts have ended, and are not expected back.
@@ -106,6 +109,10 @@ func Repaired(now time.Time, open, past []incident.Incident) []*incident.Inciden
 	series := returning(now, incidents)
 
 	return slices.DeleteFunc(incidents, func(i *incident.Incident) bool {
+		if !i.Removed.IsZero() { // What has left the cluster cannot come back.
+			return false
+		}
+
 		wait := repairedAfter
 		if i.Quiet.Duration() >= repairedAfter { // It has come back before, within this incident.
 			wait = i.Calm.Duration()
