@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -22,7 +23,7 @@ func MendedDrills() []Drill {
 		return c.Between([]uint32{node}, c.without([]uint32{node}), AllLinks, 1)
 	}
 
-	return []Drill{
+	drills := []Drill{
 		{
 			Name: "loss is no certain cut", Seed: 7061, Cluster: small, Conduct: Obeys,
 			Steps: []Step{{Fault: small.Between(small.site("b"), small.site("a"), AllLinks, 0.2)}},
@@ -75,4 +76,6 @@ func MendedDrills() []Drill {
 			},
 		},
 	}
+
+	return slices.Concat(drills, mendedBesideLoss(), mendedReturns())
 }

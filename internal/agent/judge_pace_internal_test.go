@@ -1,0 +1,34 @@
+package agent
+
+import (
+	"testing"
+	"time"
+)
+
+func TestPace(t *testing.T) {
+	var p pace
+	now := time.Now()
+
+	expect := func(when string, want time.Duration) {
+		t.Helper()
+		if got := p.every(now); got != want {
+			t.Errorf("%s: every %v, want %v", when, got, want)
+		}
+	}
+
+	expect("without trouble", calmEvery)
+
+	p.noteTrouble(now)
+	expect("in new trouble", judgeEvery)
+
+	for end := now.Add(lastingAfter); now.Before(end); p.noteTrouble(now) {
+		now = now.Add(time.Second)
+	}
+	expect("in trouble that lasts", lastingEvery)
+
+	now = now.Add(calmAfter)
+	expect("after it", calmEvery)
+
+	p.noteTrouble(now)
+	expect("in the next trouble", judgeEvery)
+}

@@ -1,0 +1,61 @@
+package scenario
+
+import "time"
+
+// mendedReturns returns the MendedDrills in which an agent was wrong while nodes left one by one, or came back.
+func mendedReturns() []Drill {
+	three := Cluster{Sites: []int{1, 2}, Links: 1}
+	small := Cluster{Sites: []int{2, 1}, Links: 1}
+	five := Cluster{Sites: []int{2, 3}, Links: 3, Unnamed: true}
+	fiveWithDevice := Cluster{Sites: []int{5}, Links: 1, Device: &Device{"lms", "highest"}}
+	threes := Cluster{Sites: []int{3, 3}, Links: 3}
+	threesWithDevice := Cluster{Sites: []int{3, 3}, Links: 3, Device: &Device{"lms", "highest"}, Unnamed: true}
+	lopsided := Cluster{Sites: []int{1, 5}, Links: 1, Device: &Device{"ffsplit", "highest"}}
+	threeSites := Cluster{Sites: []int{2, 2, 2}, Links: 2}
+
+	path := func(c Cluster, a, b uint32) Fault { return c.Between([]uint32{a}, []uint32{b}, AllLinks, 1) }
+	line := func(c Cluster) Fault { return c.Between(c.site("a"), c.site("b"), AllLinks, 1) }
+
+	return []Drill{
+		{
+			Name: "a node that answers may yet join", Seed: 300015, Cluster: three, Armed: three.all(), Conduct: Disobeys,
+			Steps: []Step{{Fault: line(three)}, {After: 11800 * time.Millisecond, Fault: path(three, 3, 2)}},
+		},
+		{
+			Name: "the all-clear names who is missing", Seed: 300081, Cluster: lopsided, Armed: lopsided.all(), Conduct: Obeys,
+			Steps: []Step{{Fault: lopsided.Stop(CorosyncKilled, 4)}, {Fault: lopsided.PowerOff([]uint32{5})}},
+		},
+		{
+			Name: "a returning node widens no cut", Seed: 200060, Cluster: threeSites, Armed: []uint32{2, 5, 6}, Conduct: Disobeys,
+			Steps: []Step{
+				{Fault: threeSites.Between([]uint32{4}, threeSites.without([]uint32{4}), 1, 1)},
+				{After: 6300 * time.Millisecond, Fault: threeSites.Stop(CorosyncStopped, 2)},
+				{Fault: path(threeSites, 5, 3)},
+			},
+		},
+		{
+			Name: "only the others hear a countdown", Seed: 200090, Cluster: five, Armed: []uint32{1, 2, 4, 5}, Conduct: Disobeys,
+			Steps: []Step{{Fault: five.Stop(CorosyncStopped, 4)}, {After: 8900 * time.Millisecond, Fault: path(five, 2, 4)}},
+		},
+		{
+			Name: "countdowns come into sight with the repair", Seed: 300136, Cluster: threes, Armed: []uint32{1, 2, 3, 4, 5}, Conduct: Obeys,
+			Steps: []Step{{Fault: path(threes, 2, 1)}},
+		},
+		{
+			Name: "the device votes for one side", Seed: 300190, Cluster: threesWithDevice, Conduct: Obeys,
+			Steps: []Step{{Fault: threesWithDevice.PowerOff([]uint32{6})}, {After: 7700 * time.Millisecond, Fault: line(threesWithDevice)}},
+		},
+		{
+			Name: "the last node has lost the others one by one", Seed: 300223, Cluster: small, Conduct: Disobeys,
+			Steps: []Step{{Fault: line(small)}, {After: 3500 * time.Millisecond, Fault: small.PowerOff([]uint32{3})}},
+		},
+		{
+			Name: "a clean stop costs one member its quorum", Seed: 300262, Cluster: fiveWithDevice, Conduct: Disobeys,
+			Steps: []Step{
+				{Fault: fiveWithDevice.CutDevice([]uint32{2})},
+				{After: 5900 * time.Millisecond, Fault: fiveWithDevice.Stop(Qdevice, 2)},
+				{After: time.Second, Fault: fiveWithDevice.Stop(CorosyncStopped, 3)},
+			},
+		},
+	}
+}
