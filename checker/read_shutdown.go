@@ -63,7 +63,11 @@ func (s *shutdownState) patience(f *facts) time.Duration {
 
 	failed := func(p *peer) bool { return p.state.InCut || expelled(f, p) }
 	unseen := func(p *peer) bool { return p.state.Left == notLeft && (!p.state.seenMember || p.state.leftAt.IsZero()) }
-	stillUp := func(p *peer) bool { return p.heard && !p.out && !p.leaving() }
+
+	// The goodbye of an agent may arrive after that of its Corosync.
+	stillUp := func(p *peer) bool {
+		return p.heard && !p.out && !p.leaving() && !f.within(p.state.leftAt, restartWithin)
+	}
 
 	// Quorum that goes long after the last node has left goes for another reason, such as the QDevice.
 	followsMembers := s.lostAt.Sub(f.daemon.membersAt) <= formTime+restartWithin
