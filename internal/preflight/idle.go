@@ -11,8 +11,14 @@ import (
 // of the whole cluster. Then a loss of quorum costs nothing. What Ceph forbids stays forbidden.
 func (s *State) idle() bool {
 	r := s.report
+	if r == nil {
+		return false
+	}
+
 	current := s.obstacle == nil || s.obstacle.verdict == No
-	if r == nil || !current || r.HA == nil || r.HA.State == "" || s.missing(proxmox.TopicGuests) != "" {
+	knowsHA := r.HA != nil && r.HA.State != ""
+	knowsGuests := s.missing(proxmox.TopicGuests) == ""
+	if !current || !knowsHA || !knowsGuests {
 		return false
 	}
 	if s.Ceph != nil && s.Ceph.OK != checker.Yes {
