@@ -30,7 +30,9 @@ func newPreflightCommand(p *process) *cobra.Command {
 			cmd.AddCommand(newOutageCommand(p, kind, namedNodes))
 		}
 		if kind.Name == "stop" {
-			cmd.AddCommand(newRebootCommand(p, kind), newShutdownCommand(p, kind))
+			for _, alias := range stopAliases {
+				cmd.AddCommand(newStopAliasCommand(p, kind, alias))
+			}
 		}
 	}
 

@@ -43,27 +43,37 @@ func newOutageCommand(p *process, kind questions.Kind, unnamed nodeChoice) *cobr
 	})
 }
 
-// newRebootCommand returns stop under the name that people try first. It needs no argument.
-func newRebootCommand(p *process, stop questions.Kind) *cobra.Command {
-	cmd := newOutageCommand(p, stop, thisNode)
-	cmd.Use = "reboot [NODE...]"
-	cmd.Short = "The same as stop; without a node, ask about this one"
-	cmd.Long = "Ask whether these nodes may stop now, all at once. Without a node, ask about this one, or about\n" +
-		"that of --agent. preflight changes nothing." + preflightStatuses
-	cmd.Example = "  quorumwatch preflight reboot"
-	cmd.Args = cobra.ArbitraryArgs
+// stopAlias is stop under a name that people try first. It needs no argument.
+type stopAlias struct {
+	name    string
+	unnamed nodeChoice
 
-	return cmd
+	// short and long say what it does without a node, in the list of commands and in its own help.
+	short, long string
 }
 
-// newShutdownCommand returns stop under the name that people try for the whole cluster.
-func newShutdownCommand(p *process, stop questions.Kind) *cobra.Command {
-	cmd := newOutageCommand(p, stop, allNodes)
-	cmd.Use = "shutdown [NODE...]"
-	cmd.Short = "The same as stop; without a node, list the steps that shut down the whole cluster"
-	cmd.Long = "Ask whether these nodes may stop now, all at once. Without a node, ask about all nodes: the answer\n" +
-		"is no, with the steps that shut the cluster down. preflight changes nothing." + preflightStatuses
-	cmd.Example = "  quorumwatch preflight shutdown"
+var stopAliases = []stopAlias{
+	{
+		name:    "reboot",
+		unnamed: thisNode,
+		short:   "ask about this one",
+		long:    "ask about this one, or about\nthat of --agent",
+	},
+	{
+		name:    "shutdown",
+		unnamed: allNodes,
+		short:   "list the steps that shut down the whole cluster",
+		long:    "ask about all nodes: the answer\nis no, with the steps that shut the cluster down",
+	},
+}
+
+func newStopAliasCommand(p *process, stop questions.Kind, alias stopAlias) *cobra.Command {
+	cmd := newOutageCommand(p, stop, alias.unnamed)
+	cmd.Use = alias.name + " [NODE...]"
+	cmd.Short = "The same as stop; without a node, " + alias.short
+	cmd.Long = "Ask whether these nodes may stop now, all at once. Without a node, " + alias.long +
+		". preflight changes nothing." + preflightStatuses
+	cmd.Example = "  quorumwatch preflight " + alias.name
 	cmd.Args = cobra.ArbitraryArgs
 
 	return cmd
