@@ -49,15 +49,15 @@ func diskConditions(f *facts) []condition {
 	case DiskLow:
 		c.Severity, in.Action = Warning, incident.ActionFreeSpace
 		fault.Text = units.Textf("the system disk of %s is nearly full, with %d MiB free", names, least>>20)
-		effect = "pmxcfs stops when it is full, and " + fenced
+		effect = "when it is full, pmxcfs stops, and " + fenced
 	case DiskFull:
 		in.Action, in.Command = incident.ActionFreeSpace, restartPmxcfs
 		fault.Text = units.Textf("the system disk of %s is full", names)
-		effect = "pmxcfs stops at its first failed write, and " + fenced
+		effect = "the first failed write stops pmxcfs, and " + fenced
 	case DiskFrozen:
 		in.Action, in.Command = incident.ActionThawDisk, thawDisk
 		fault.Text = units.Textf("the system disk of %s is frozen or hangs", names)
-		effect = "pmxcfs hangs at its next write, and " + fenced
+		effect = "the next write blocks pmxcfs, and " + fenced
 	default:
 		in.Action, in.Command = incident.ActionRestartAfterDisk, restartPmxcfs
 		fault.Text = units.Textf("pmxcfs on %s has stopped writing after an error of its disk", names)
