@@ -23,9 +23,10 @@ import (
 const (
 	forMonitor = "@monitor"
 	forRecord  = "@record"
+	forTrial   = "@trial"
 )
 
-// TestInside runs in the machine. It builds each layout, and prints its scenes.
+// TestInside runs in the machine. It builds each layout, prints its scenes, and tries the answers of preflight.
 func TestInside(t *testing.T) {
 	if os.Getenv("INSIDE") == "" {
 		return
@@ -41,11 +42,17 @@ func TestInside(t *testing.T) {
 				t.Error("the sound layout seems to change")
 			}
 
+			b.startCluster()
+			answers := b.askLinks()
+
 			for _, ports := range l.pulls {
 				b.cables(ports, "off")
-				b.record("pull "+ports, b.watcher.Changed())
+				scene := b.record("pull "+ports, b.watcher.Changed())
+				b.try(answers, ports)
+				b.tryOtherLink(ports, scene.Broken)
 				b.cables(ports, "on")
 				b.settle()
+				b.awaitWholeCluster()
 			}
 
 			for _, event := range l.events {
@@ -68,8 +75,13 @@ type bench struct {
 	watcher netdev.Watcher
 }
 
+// command returns a shell command that may call the functions of the scripts in testdata.
+func command(script string) *exec.Cmd {
+	return exec.Command("sh", "-ec", ". /mnt/layouts.sh; . /mnt/cluster.sh; "+script)
+}
+
 func (b *bench) shell(script string) {
-	cmd := exec.Command("sh", "-ec", ". /layouts.sh; "+script)
+	cmd := command(script)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stdout
 	if err := cmd.Run(); err != nil {
 		b.Fatalf("%s: %v", script, err)
@@ -77,8 +89,8 @@ func (b *bench) shell(script string) {
 }
 
 func (b *bench) await(what string, done func() bool) {
-	for start := time.Now(); !done(); time.Sleep(50 * time.Millisecond) {
-		if time.Since(start) > 12*time.Second {
+	for start := time.Now(); !done(); time.Sleep(250 * time.Millisecond) {
+		if time.Since(start) > 3*time.Minute {
 			b.Fatalf("waited in vain for %s; broken links %v; %+v", what, broken(time.Second), b.read())
 		}
 	}
@@ -120,7 +132,7 @@ func (b *bench) settle() {
 	})
 }
 
-func (b *bench) record(event string, noticed bool) {
+func (b *bench) record(event string, noticed bool) Scene {
 	patience := 700 * time.Millisecond
 	if len(b.read()[0].Bonds) > 0 {
 		patience = 2 * time.Second
@@ -135,6 +147,8 @@ func (b *bench) record(event string, noticed bool) {
 		b.Fatal(err)
 	}
 	fmt.Println(forRecord, b.layout.name, string(text))
+
+	return s
 }
 
 // broken returns the links on which a peer does not answer in time.

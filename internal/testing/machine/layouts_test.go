@@ -11,7 +11,7 @@ import (
 // A layout is a function of testdata/layouts.sh, what is done to it, and what an administrator knows about it.
 type layout struct {
 	name   string
-	pulls  []string // Each has the ports whose cables are pulled together.
+	pulls  []string // Each has the ports whose cables are pulled together: every port alone, and all those of a link.
 	events []string
 
 	ports  [2]string // of each link
@@ -23,6 +23,8 @@ var (
 	twoPorts = []string{"eno1", "eno4"}
 	oneBond  = []string{"eno1", "eno2", "eno1 eno2"}
 
+	bondAndPort = []string{"eno1", "eno2", "eno1 eno2", "eno4"}
+
 	together = [2]string{"eno1", "eno1"}
 	apart    = [2]string{"eno1", "eno4"}
 	bonded   = [2]string{"eno1 eno2", "eno4"}
@@ -33,12 +35,12 @@ var (
 
 var layouts = []layout{
 	{name: "plain", pulls: twoPorts, events: []string{"half_duplex", "slow", "fast"}, ports: apart, guests: [2]bool{true, false}},
-	{name: "one_switch", ports: apart},
+	{name: "one_switch", pulls: twoPorts, ports: apart},
 	{name: "aware", pulls: onePort, ports: together, guests: onBoth},
 	{name: "vnet", pulls: onePort, ports: together, guests: onBoth}, // The veth of a VNet counts as its guests.
 
-	{name: "backup", pulls: append([]string{"eno4"}, oneBond...), ports: bonded},
-	{name: "lacp", pulls: append([]string{"eno4"}, oneBond...), events: []string{"outside"}, ports: bonded},
+	{name: "backup", pulls: bondAndPort, ports: bonded},
+	{name: "lacp", pulls: bondAndPort, events: []string{"outside"}, ports: bonded},
 	{name: "lacp_alone", ports: bonded},
 	{name: "bond_vlans", pulls: oneBond, ports: sameBond, guests: onBoth},
 
@@ -47,7 +49,7 @@ var layouts = []layout{
 	{name: "vxlan", pulls: onePort, ports: together},
 	{name: "gre", pulls: onePort, ports: together},
 
-	{name: "mesh", pulls: []string{"eno1", "eno2", "eno3"}, ports: [2]string{"eno1", "eno2 eno3"}},
+	{name: "mesh", pulls: []string{"eno1", "eno2", "eno3", "eno2 eno3"}, ports: [2]string{"eno1", "eno2 eno3"}},
 	{name: "fabric", pulls: onePort, ports: together},
 	{name: "fabric_apart", pulls: twoPorts, ports: apart},
 

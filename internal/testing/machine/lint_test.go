@@ -1,6 +1,7 @@
 package machine
 
 import (
+	_ "embed"
 	"slices"
 	"strings"
 	"testing"
@@ -11,32 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 
-const conf = `
-totem {
-  version: 2
-  cluster_name: lab
-}
-nodelist {
-  node {
-    nodeid: 1
-    name: pve1
-    ring0_addr: 10.10.0.1
-    ring1_addr: 10.10.1.1
-  }
-  node {
-    nodeid: 2
-    name: pve2
-    ring0_addr: 10.10.0.2
-    ring1_addr: 10.10.1.2
-  }
-  node {
-    nodeid: 3
-    name: pve3
-    ring0_addr: 10.10.0.3
-    ring1_addr: 10.10.1.3
-  }
-}
-`
+//go:embed testdata/corosync.conf
+var conf string
 
 // findings returns the codes that a scene adds to those of corosync.conf.
 func findings(t *testing.T, s Scene) string {

@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -18,24 +17,29 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-const qemu = "qemu-system-x86_64"
+const (
+	qemu  = "qemu-system-x86_64"
+	needs = "the machine needs QEMU and Debian's tools: .ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring"
+)
 
-// TestMachine checks the layouts on a real kernel. MACHINE names a folder that keeps Debian's packages between runs, and
-// LAYOUTS, such as "ovs|mesh", selects some layouts.
+// TestMachine checks the layouts and the package on a whole machine. MACHINE names a folder that keeps Debian's disk between
+// runs, and LAYOUTS, such as "ovs|mesh", selects some layouts.
 func TestMachine(t *testing.T) {
 	tier.Nightly(t)
 
-	if _, err := exec.LookPath(qemu); err != nil || runtime.GOARCH != "amd64" {
-		t.Skip("needs an amd64 host with QEMU: apt-get install qemu-system-x86")
-	}
-	if exec.Command("apt-cache", "show", "linux-image-amd64").Run() != nil {
-		t.Skip("needs Debian's packages: apt does not know linux-image-amd64")
+	if _, err := exec.LookPath(qemu); err != nil {
+		if os.Getenv("CI") == "true" && os.Geteuid() == 0 {
+			t.Fatal(needs)
+		}
+		t.Skip(needs)
 	}
 
 	dir := cmp.Or(os.Getenv("MACHINE"), t.TempDir())
-	pack(t, dir)
+	if _, err := os.Stat(dir + "/disk.ext2"); err != nil {
+		run(t, "testdata/bootstrap.sh", dir)
+	}
 
-	scenes := boot(t, dir)
+	scenes := boot(t, dir, share(t))
 	if len(scenes) == 0 {
 		t.Fatal("the machine has recorded nothing")
 	}
@@ -63,36 +67,43 @@ func checkScenes(t *testing.T, l layout, lines []string) {
 	l.check(t, recording)
 }
 
-// pack writes the machine's kernel and its root file system, which has this test in it.
-func pack(t *testing.T, dir string) {
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	const script = `
-		[ -e "$1/tools/depmod" ] || testdata/unpack.sh "$1"
-		cp testdata/init.sh "$1/root/init"
-		cp testdata/layouts.sh "$1/root/"
-		cp "$2" "$1/root/machine.test"
-		echo "$3" >"$1/root/layouts"
-		cd "$1/root" && find . | bin/busybox cpio -o -H newc >../initrd`
-
-	cmd := exec.Command("sh", "-ec", script, "sh", dir, self, cmp.Or(os.Getenv("LAYOUTS"), ".*"))
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+func run(t *testing.T, program string, args ...string) {
+	if out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s\n%s", err, out, needs)
 	}
 }
 
+// share returns the folder that the machine sees as /mnt. It has the scripts, this test, and the package from make deb.
+func share(t *testing.T) string {
+	const script = `
+		make -C ../../.. deb ARCH=amd64
+		cp "$(ls -t ../../../dist/release/quorumwatch_*_amd64.deb | head -n 1)" "$1/quorumwatch.deb"
+		cp testdata/*.sh testdata/corosync.conf "$1"
+		GOOS=linux GOARCH=amd64 CGO_ENABLED=0 go test -c -o "$1/machine.test"
+		echo "$2" >"$1/selected"`
+
+	dir := t.TempDir()
+	run(t, "sh", "-ec", script, "sh", dir, cmp.Or(os.Getenv("LAYOUTS"), ".*"))
+
+	return dir
+}
+
+// kernelOptions make systemd run init.sh in place of the usual services. With random addresses, the emulator would translate
+// a program anew at each start.
+const kernelOptions = "root=/dev/vda rw console=ttyS0 quiet loglevel=2 panic=-1 mitigations=off cryptomgr.notests norandmaps " +
+	"net.ifnames=0 systemd.hostname=pve1 systemd.firstboot=off systemd.mount-extra=shared:/mnt:9p:ro,trans=virtio,cache=loose " +
+	`systemd.run="sh /mnt/init.sh" systemd.run_success_action=poweroff-immediate systemd.run_failure_action=poweroff-immediate`
+
 // boot runs the machine to its end, and returns the scenes of each layout. It emulates the processor, so that it works
-// inside other virtual machines. No cable leaves the machine.
-func boot(t *testing.T, dir string) map[string][]string {
+// inside other virtual machines. No cable leaves the machine, and its disk stays as it is.
+func boot(t *testing.T, dir, shared string) map[string][]string {
 	socket := filepath.Join(t.TempDir(), "monitor")
 	args := []string{
-		"-accel", "tcg", "-smp", "2", "-m", "768", "-nodefaults", "-display", "none", "-no-reboot",
-		"-kernel", dir + "/vmlinuz", "-initrd", dir + "/initrd",
-		"-append", "console=hvc0 loglevel=2 panic=-1 mitigations=off cryptomgr.notests",
-		"-chardev", "stdio,id=out", "-device", "virtio-serial", "-device", "virtconsole,chardev=out",
+		"-accel", "tcg", "-smp", "2", "-m", "2048", "-nodefaults", "-display", "none", "-no-reboot",
+		"-kernel", dir + "/vmlinuz", "-initrd", dir + "/initrd", "-append", kernelOptions,
+		"-drive", "file=" + dir + "/disk.ext2,format=raw,if=virtio,snapshot=on",
+		"-virtfs", "local,path=" + shared + ",mount_tag=shared,security_model=none,readonly=on",
+		"-chardev", "stdio,id=out,mux=on", "-serial", "chardev:out", "-device", "virtio-serial", "-device", "virtconsole,chardev=out",
 		"-monitor", "unix:" + socket + ",server,nowait",
 	}
 	for cable := 1; cable <= 4; cable++ {
@@ -127,6 +138,7 @@ func converse(t *testing.T, console io.Reader, socket string) (scenes map[string
 	scenes = map[string][]string{}
 
 	var monitor net.Conn
+	var trials int
 	lines := bufio.NewScanner(console)
 	lines.Buffer(nil, 1<<20)
 
@@ -135,6 +147,9 @@ func converse(t *testing.T, console io.Reader, socket string) (scenes map[string
 		case forRecord:
 			name, scene, _ := strings.Cut(rest, " ")
 			scenes[name] = append(scenes[name], scene)
+		case forTrial:
+			t.Log(rest)
+			trials++
 		case forMonitor:
 			if monitor == nil {
 				monitor = dial(t, socket)
@@ -145,6 +160,7 @@ func converse(t *testing.T, console io.Reader, socket string) (scenes map[string
 			passed = passed || word == "PASS"
 		}
 	}
+	t.Logf("%d answers of preflight were tried", trials)
 
 	return scenes, passed
 }

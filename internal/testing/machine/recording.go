@@ -1,7 +1,8 @@
 // Package machine has the networks of a real kernel, as the product's own reader has seen them.
 //
-// TestMachine boots Debian's kernel in QEMU, builds each layout of testdata/layouts.sh, pulls its cables, and notes which
-// packets still pass. With -update it stores what it has seen. All other tests replay these recordings.
+// TestMachine boots Debian in QEMU, installs the package, and builds each layout of testdata/layouts.sh. It asks preflight,
+// pulls the cables, and notes which packets still pass and what becomes of Corosync's ring. With -update it stores what it has
+// seen of the network. All other tests replay these recordings.
 package machine
 
 import (

@@ -1,7 +1,6 @@
 # The layouts, as ifupdown2 and Proxmox VE's SDN would build them. Cables join eno1 to eno4 with t1 to t4 in the namespace
 # "far", which stands for the switches and the two peers. Link N has the addresses 10.10.N.1 here, and .2 and .3 there.
 
-ip() { /bin/ip "$@"; } # not that of BusyBox
 far() { ip -n far "$@"; }
 add() { name=$1; shift; ip link add "$name" up "$@"; }
 join() { master=$1; shift; for port; do ip link set "$port" master "$master"; ip link set "$port" up; done; }
@@ -19,7 +18,7 @@ far_lacp() { far link add sw up type bond miimon 100 mode 802.3ad lacp_rate fast
 far_vlans() { far link set "$1" up; for l in 0 1; do far link add "v$l" link "$1" type vlan id "1$l"; peers $l "v$l"; done; }
 
 reset() {
-    [ ! -e /run/lldpd.pid ] || { kill "$(cat /run/lldpd.pid)"; busybox rm -f /run/lldpd.pid; }
+    [ ! -e /run/lldpd.pid ] || { kill "$(cat /run/lldpd.pid)"; rm -f /run/lldpd.pid; }
     [ ! -e /sys/class/net/ovs-system ] || ovs-vsctl --if-exists del-br vmbr0 -- --if-exists del-br vmbr1
     for ns in '' '-n far'; do
         ip $ns -br link | while read -r name _; do
@@ -40,7 +39,7 @@ link0() { bridge_ vmbr0 eno1; own 0 vmbr0; peers 0 t1; }
 layout_plain() { link0; guest vmbr0; apart; }
 layout_one_switch() {
     link0; apart
-    ip netns exec far lldpd -I t1,t4 -O /etc/lldpd.conf
+    ip netns exec far lldpd -I t1,t4
 }
 layout_aware() {
     add vmbr0 type bridge vlan_filtering 1; join vmbr0 eno1; guest vmbr0; far_vlans t1
@@ -68,8 +67,9 @@ layout_bond_vlans() {
 
 start_ovs() {
     [ ! -e /run/conf.db ] || return 0
+    modprobe openvswitch
     mkdir -p /run/openvswitch
-    ovsdb-tool create /run/conf.db /etc/vswitch.ovsschema
+    ovsdb-tool create /run/conf.db /usr/share/openvswitch/vswitch.ovsschema
     ovsdb-server /run/conf.db --remote=punix:/run/openvswitch/db.sock --detach --pidfile >/dev/null 2>&1
     ovs-vswitchd --detach --pidfile >/dev/null 2>&1
 }
