@@ -196,7 +196,7 @@ func silentSide(f *facts, i *Incident, paths incident.Target) (incident.Target, 
 	return paths, len(paths.Nodes) > 0 && !heard && i.Cause == incident.Cut
 }
 
-// lostAtOnce reports whether those of some peers that are silent fell silent together.
+// lostAtOnce reports whether the last of some peers to fall silent did so together with another one.
 func lostAtOnce(f *facts, nodes []NodeRef) bool {
 	var times []time.Time
 	for _, n := range nodes {
@@ -204,8 +204,9 @@ func lostAtOnce(f *facts, nodes []NodeRef) bool {
 			times = append(times, p.since)
 		}
 	}
+	slices.SortFunc(times, func(a, b time.Time) int { return b.Compare(a) })
 
-	return !slices.ContainsFunc(times, func(t time.Time) bool { return t.Sub(times[0]).Abs() > sameCutWithin })
+	return len(times) < 2 || times[0].Sub(times[1]) <= sameCutWithin
 }
 
 // lacksDecidingVote reports whether no side has quorum, and this one would have it with the vote of the quorum device,

@@ -3,6 +3,7 @@ package checker
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -74,6 +75,20 @@ func belowPmxcfs(f *facts, cause proxmox.FenceCause) proxmox.FenceCause {
 	}
 	if disk, faulty := diskCauses[f.diskOf(f.local.ID)]; faulty && slices.Contains(symptoms, cause) {
 		return disk
+	}
+
+	return cause
+}
+
+// afterDisk corrects the cause of a countdown in the moment after the repair of the disk, in which pmxcfs still seems to hang.
+func (own *ownState) afterDisk(f *facts, cause proxmox.FenceCause) proxmox.FenceCause {
+	const answersWithin = 3 * time.Second
+
+	switch disk, faulty := diskCauses[f.diskOf(f.local.ID)]; {
+	case faulty && cause == disk:
+		own.diskAt = f.now
+	case cause == proxmox.FencePmxcfsHung && f.within(own.diskAt, answersWithin):
+		return proxmox.FenceRepaired
 	}
 
 	return cause

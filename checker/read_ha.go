@@ -233,7 +233,7 @@ func (m *haState) fence(f *facts, in *proxmox.FenceInput) proxmox.Fence {
 
 	fence := proxmox.FenceOf(*in)
 	if in.Node == f.ownName {
-		fence.Cause = belowPmxcfs(f, fence.Cause)
+		fence.Cause = m.own.afterDisk(f, belowPmxcfs(f, fence.Cause))
 	}
 	if fence.Expired && fence.Cause != proxmox.FenceKilled { // A repair that came too late does not change why it resets.
 		fence.Cause = cmp.Or(m.recordedCause(in.Node), fence.Cause)

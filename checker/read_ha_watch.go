@@ -20,6 +20,7 @@ type ownState struct {
 	fault   proxmox.FenceCause // The present fault.
 	since   time.Time          // When that fault began.
 	faultAt time.Time          // when a daemon was last seen down
+	diskAt  time.Time          // when the disk was last the cause of a countdown
 	muxSeen time.Time
 	booted  placed
 }

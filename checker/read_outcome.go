@@ -242,11 +242,11 @@ func observedHere(f *facts, d division) []Partition {
 }
 
 // mayDiffer reports whether a member can have another fate than this node: just one of the two has lost the device, and the
-// member has spoken in this ring. Any other difference is that of a bulletin from before the vote came or went.
+// member has spoken since the ring got these members. Any other difference is that of a bulletin from before the vote came or went.
 func mayDiffer(f *facts, node uint32) bool {
 	p := f.peer(node)
 
-	if p == nil || !f.current(p.view) || p.view.RingSeq != f.in.Status.RingID.Seq {
+	if p == nil || !f.current(p.view) || f.ring.young && p.view.RingSeq != f.in.Status.RingID.Seq {
 		return false
 	}
 

@@ -29,7 +29,16 @@ type order struct {
 }
 
 func (o order) same(in incident.Instruction) bool {
-	return o.Action == in.Action && o.Target.Link == in.Target.Link && slices.Equal(o.Target.Nodes, in.Target.Nodes)
+	// One path of a node is another thing than its network.
+	farEnd := func(t incident.Target) []checker.NodeRef {
+		if t.Kind != incident.TargetPath {
+			return nil
+		}
+		return t.Across
+	}
+	sameEnds := slices.Equal(o.Target.Nodes, in.Target.Nodes) && slices.Equal(farEnd(o.Target), farEnd(in.Target))
+
+	return o.Action == in.Action && o.Target.Link == in.Target.Link && sameEnds
 }
 
 // orders returns the instructions under the headlines of all agents, as far as wanted.
@@ -181,7 +190,7 @@ func (p *drillPlay) follow(o order) {
 	} else {
 		p.rest()
 	}
-	if !p.oracle.whole() && len(p.drill.Steps) > 1 {
+	if faults := len(p.drill.Steps) + p.compared.Harms; !p.oracle.whole() && faults > 1 {
 		p.acts++
 	}
 
