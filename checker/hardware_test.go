@@ -118,6 +118,29 @@ func TestDiskBelowPmxcfs(t *testing.T) {
 	s.wantStanding(checker.Safe)
 }
 
+// TestNoRestartAfterThaw: pmxcfs needs a moment to answer after the remedy, and does not hang.
+func TestNoRestartAfterThaw(t *testing.T) {
+	s := newHAScene(t)
+
+	disk := checker.Disk{Fault: checker.DiskFrozen}
+	change(s.scene, func(in *checker.Input) { in.Disk = disk })
+
+	stopped := s.last.At.Truncate(10 * time.Second)
+	s.change = func(pve *proxmox.Snapshot) {
+		pve.HA.LRMs[0].Stamp, pve.HA.LRMs[0].Lock = stopped, stopped
+		pve.Faults = []proxmox.Fault{{Source: proxmox.FromFiles, Part: proxmox.PartMembers, Kind: proxmox.Hanging, Where: "/etc/pve", Reason: "a read is blocked"}}
+	}
+	s.pass(30 * time.Second)
+	s.wantStanding(checker.NotSafe, "frozen or hangs")
+
+	disk = checker.Disk{}
+	s.pass(2 * time.Second)
+	s.wantStanding(checker.NotSafe, "since the repair")
+
+	s.pass(2 * time.Second)
+	s.wantStanding(checker.NotSafe, "its pmxcfs hangs")
+}
+
 // TestNoRestartOnFrozenDisk: the remedy for an LRM that is stuck would block.
 func TestNoRestartOnFrozenDisk(t *testing.T) {
 	const frozen = 4 // in a bulletin

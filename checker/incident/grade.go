@@ -12,7 +12,7 @@ import (
 func (s *State) grade(e *Evidence) {
 	var open []Incident
 	for _, i := range s.Open {
-		i.consequences(e)
+		i.consequences(e, s.overtaken(&i))
 		i.noteRemoval(e)
 		i.followAlarm(e)
 		i.judgeCause(e.Now, s.silence(&i))
@@ -82,7 +82,8 @@ func (i *Incident) end(now time.Time, past []Incident) []Incident {
 }
 
 // consequences updates what the incident has cost and what it is expected to cost. Lasting and expected losses keep it critical.
-func (i *Incident) consequences(e *Evidence) {
+// It does not page for nodes that have lost each other if it is overtaken.
+func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	i.Lost = slices.DeleteFunc(slices.Clone(i.Lost), func(node uint32) bool {
 		switch {
 		case !e.configured(node), e.Unjoined:
@@ -98,7 +99,8 @@ func (i *Incident) consequences(e *Evidence) {
 		i.note(e.Now, EventQuorumBack, "this node has quorum again")
 	}
 	active := e.Now.Sub(i.Warned) < badFor
-	if len(i.Lost) > 0 || i.NoQuorum || active && !i.usual(e.Now) && i.parted(e) {
+	parts := active && !overtaken && !i.usual(e.Now) && i.parted(e)
+	if len(i.Lost) > 0 || i.NoQuorum || parts {
 		i.evident(e.Now)
 		i.Paged = e.Now
 	}
@@ -116,6 +118,15 @@ func (i *Incident) consequences(e *Evidence) {
 	if o := i.Outlook; o != nil && o.TokenLoss.Within(oftenLost) && o.TokenLoss.Most > 0 && o.TokenLoss.Most.Duration() <= lossesIn {
 		i.Paged = e.Now
 	}
+}
+
+// overtaken reports whether an incident has one link, and another link across its place has been cut since. That cut has
+// an incident of its own, which tells what both cost.
+func (s *State) overtaken(i *Incident) bool {
+	return i.Place.Link != AllLinks && slices.ContainsFunc(s.bad, func(b badPath) bool {
+		otherLink := b.Link != i.Place.Link && i.Place.Separates(b.A, b.B)
+		return otherLink && b.kind == silent && b.witnessed && b.onset.Sub(i.Began()) > 2*timeError
+	})
 }
 
 // silence returns for how long nothing has passed on any of the incident's bad paths; zero if something passes on one of them.
