@@ -38,6 +38,7 @@ test-all: deps ## also the long tests and the whole laboratory, and the quick te
 race: not-on-a-node ## only the race detector (needs gcc)
 	@$(TEST) race
 nightly: deps ## tests that take hours: every fault, loss, cut and partition of real clusters, fuzzing (PART=./checker/...: only these tests)
+	@.ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring
 	NIGHTLY=$${NIGHTLY:-$$(date +%s)} $(TEST) -p 1 -count=1 -timeout 16h $(or $(PART),./...)
 	$(if $(PART),,$(MAKE) fuzz FUZZTIME=5m)
 deps: ## install what the tests need (root, apt), or print what will be skipped

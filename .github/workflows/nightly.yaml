@@ -20,8 +20,6 @@ jobs:
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with: {fetch-depth: 0} # the tests build earlier releases from the history
-      - if: matrix.part == './internal/...' # TestMachine makes a Debian machine, and boots it
-        run: sudo .ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring
       - run: sudo env "PATH=$PATH" CI=true make nightly PART='${{ matrix.part }}' # real Corosync daemons need root
   fuzz:
     runs-on: ubuntu-24.04
