@@ -175,16 +175,24 @@ func faultTests() []faultTest {
 }
 
 // TestFaults: one fault is one incident, with the same key and cause on every node, and few lines in each log. -short has a sample of the faults.
-// Whether sites are configured or have to be found makes a difference for few; NIGHTLY tries all both ways.
+// Whether sites are configured or have to be found makes a difference for few; NIGHTLY tries all both ways, and lets
+// the long faults last for their whole time.
 func TestFaults(t *testing.T) {
 	tier.NoRace(t)
 
-	for _, known := range []bool{true, false} {
-		for _, tt := range tier.Sample(7, faultTests()) {
-			if !tt.quick && (tier.IsQuick() || !known && !tier.IsNightly()) || tier.IsQuick() && !known {
-				continue
-			}
-			t.Run(fmt.Sprintf("%s, sites %v", tt.name, known), func(t *testing.T) { tt.run(t, known) })
+	const longestByDay = 30 * time.Second
+
+	for k, tt := range tier.Sample(7, faultTests()) {
+		if tier.IsQuick() && !tt.quick {
+			continue
+		}
+		if !tier.IsNightly() {
+			tt.lasts = min(tt.lasts, longestByDay)
+		}
+
+		t.Run(tt.name+", sites true", func(t *testing.T) { tt.run(t, true) })
+		if tier.Pick(false, tt.blind != nil || tt.quick && k%2 == 1, true) {
+			t.Run(tt.name+", sites false", func(t *testing.T) { tt.run(t, false) })
 		}
 	}
 }
