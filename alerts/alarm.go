@@ -72,8 +72,9 @@ func onlyFlaps(i *checker.Incident) bool {
 	return a.Flaps() && a.Clear.IsZero() && a.Last.Sub(a.Since()) < staysAfter && i.Result.Fate != incident.FateForced
 }
 
-// stopUntrue reports whether this node's last message has announced that its side loses quorum, and the side has kept it.
-func (l *ledger) stopUntrue(r *checker.Report, i *checker.Incident, name string) bool {
+// warningOutdated reports whether this node's last message has left the quorum of its side in doubt, or has announced its
+// loss, and the side has kept it.
+func (l *ledger) warningOutdated(r *checker.Report, i *checker.Incident, name string) bool {
 	o := r.Outcome
 	if o == nil || !o.Happened || len(o.Partitions) == 0 {
 		return false
@@ -82,7 +83,7 @@ func (l *ledger) stopUntrue(r *checker.Report, i *checker.Incident, name string)
 	here := o.Partitions[0]
 	runs := here.Quorate && here.Basis == checker.BasisObserved && i.Result.Fate == incident.FateRuns
 
-	return runs && l.Sent[name].By == l.node && l.said[name].stops && summarized(r, i)
+	return runs && l.Sent[name].By == l.node && (l.said[name].stops || l.said[name].doubts) && summarized(r, i)
 }
 
 // Clear reports whether the message says that the danger is over, while its incident stays open for the calm period.

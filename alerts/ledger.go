@@ -257,7 +257,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Worse, true
 	case l.resultUntold(now, i, name, s):
 		return l.resultReason(i, name), true
-	case l.stopUntrue(r, i, name):
+	case l.warningOutdated(r, i, name):
 		return Update, true
 	case l.unannounced(r, i, name) && !awaitsResult(r, e):
 		return Worse, true

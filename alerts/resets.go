@@ -15,6 +15,9 @@ const (
 	// overWithin is how long after the end of an incident the message about that is sent at the latest.
 	overWithin = 30 * time.Second
 
+	// startsWithin is how long an agent takes after its start to learn of all countdowns.
+	startsWithin = 10 * time.Second
+
 	// Loss that has let one watchdog count down does so again and again. That is told again after warnAgainAfter.
 	warnAgainAfter = 2 * time.Minute
 )
@@ -35,7 +38,10 @@ func (l *ledger) unannounced(r *checker.Report, i *checker.Incident, name string
 	// After a repair, each side learns of the other's countdowns just before they end.
 	repaired := i.Instruction.Action == incident.ActionAwaitRing
 
-	newReset := i.ResetForeseen().After(l.toldAt(e)) && !moreResets && !repaired
+	// An agent that has just started sees the countdowns for the first time that others have long told.
+	justSeen := e.By != l.node && i.ResetForeseen().Sub(l.began) < startsWithin
+
+	newReset := i.ResetForeseen().After(l.toldAt(e)) && !moreResets && !repaired && !justSeen
 	newSplit := r.Outcome != nil && l.splitUnannounced(i, e) && !sameSplit // The closing message reports a split that has ended.
 
 	return newReset || newSplit

@@ -20,6 +20,9 @@ type said struct {
 	// stops says that it has announced that this side loses quorum.
 	stops bool
 
+	// doubts says that it has left open whether this side does.
+	doubts bool
+
 	// losers are the nodes that it has announced to lose quorum.
 	losers []checker.NodeRef
 }
@@ -28,6 +31,7 @@ func saidIn(n *Notification) said {
 	s := said{at: n.At, result: n.Incident.Result.At}
 	if r := n.Report; r != nil && r.Outcome != nil {
 		s.stops, s.losers = slices.Contains(r.Outcome.Loses, r.Node), r.Outcome.Loses
+		s.doubts = slices.Contains(r.Outcome.Undecided, r.Node)
 	}
 
 	return s

@@ -61,7 +61,9 @@ func (v *PeerView) answers(node uint32) bool {
 // misses reports whether the author gets no answer from a node on any link. Without an agent there, its knet decides.
 func (v *PeerView) misses(node uint32) bool {
 	leadsThere := func(p mesh.Path) bool { return p.Node == node }
-	works := func(p mesh.Path) bool { return p.Node == node && p.Gap == 0 && (p.State != mesh.Unknown || !p.KnetDown) }
+	works := func(p mesh.Path) bool {
+		return p.Node == node && p.Gap == 0 && (p.State != mesh.Unknown || !p.KnetDown)
+	}
 
 	return slices.ContainsFunc(v.Paths, leadsThere) && !slices.ContainsFunc(v.Paths, works)
 }

@@ -31,7 +31,7 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 	case i == outageIncident(tell.facts, tell.open):
 		in = incident.Instruction{Action: incident.ActionBringBack, Target: nodesTarget(nonMembers(tell.facts)...)}
 		in.Reconnect = cutOffToo(tell.facts, in.Target.Nodes)
-	case repaired(tell.facts, i):
+	case repaired(tell.facts, i), divides(tell.facts, i) && cutEnded(tell.facts, i):
 		return afterRepair(tell.facts)
 	case divides(tell.facts, i):
 		in = splitInstruction(tell.facts, i, paths)
@@ -102,6 +102,10 @@ func hostInstruction(f *facts, i *Incident) incident.Instruction {
 	default:
 		if revived(f, i) {
 			return incident.Instruction{Action: incident.ActionFindCause}
+		}
+		if cutOffToo(f, in.Target.Nodes) && !i.Place.Has(f.local.ID) { // A restart alone would not bring it back.
+			in.Action, in.Reconnect = incident.ActionBringBack, true
+			return in
 		}
 		return reviveInstruction(f, i.Place.Side)
 	}

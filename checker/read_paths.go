@@ -26,6 +26,7 @@ type path struct {
 	gap         time.Duration // How long the outage has lasted.
 	direction   Direction
 	hostStalled bool // Probes are overdue, but this host stalled or cannot probe.
+	byChance    bool // If probes are overdue, loss explains that.
 
 	// From the local knet.
 	knet   KnetState
@@ -98,6 +99,12 @@ func readPaths(f *facts, prev []pathReaderState) ([]*path, []pathReaderState) {
 		p.state.Node = p.obs.Node
 		p.state.Link = p.obs.Link
 
+		p.followSilences()
+	}
+
+	widespread := stutterWidely(f.now, paths)
+	for _, p := range paths {
+		p.byChance = p.silentByChance(f, widespread)
 		p.readProbes(f)
 		p.readKnet(f, &knet)
 	}
@@ -141,7 +148,6 @@ func (p *path) readProbes(f *facts) {
 		m.errSince = f.now
 	}
 
-	p.followSilences()
 	p.findOutage(f)
 	p.steadyDirection(f)
 
@@ -176,7 +182,7 @@ func (p *path) findOutage(f *facts) {
 			p.since = instants.Earlier(p.since, s.Outage.Since)
 		}
 
-	case !p.obs.Blind && !s.Outage.HostPaused && p.silentByChance(f):
+	case !p.obs.Blind && !s.Outage.HostPaused && p.byChance:
 
 	case wasOut && p.stillOut(f):
 		p.setOut(m.OutSince, DirectionUnknown)

@@ -155,6 +155,9 @@ func presentState(f *facts, open []Incident) *whatif.Present {
 		if !stopped {
 			present.Apart = append(present.Apart, p.node.ID)
 		}
+		if p.heard && !p.out && !p.leaving() {
+			present.Answering = append(present.Answering, p.node.ID)
+		}
 	}
 
 	if f.device != nil {

@@ -36,6 +36,9 @@ const (
 	// Chance then explains chanceFactor times the longest of them, and at least leastByChance.
 	chanceFactor  = 6
 	leastByChance = time.Second
+
+	// The stutter of other paths explains a silence of firstByChance.
+	firstByChance = 1500 * time.Millisecond
 )
 
 // followSilences notes the present silence of a path, and the end of the last one.
@@ -63,13 +66,21 @@ func (p *path) stutters(now time.Time) bool {
 	return at.within(m.ended[1].since, beginsWithin) || at.within(m.ended[len(m.ended)-1].since, goesOnWithin)
 }
 
-// silentByChance reports whether a path stutters, and has no silence now that is longer than that explains.
-func (p *path) silentByChance(f *facts) bool {
+// stutterWidely reports whether the paths to several peers stutter.
+func stutterWidely(now time.Time, paths []*path) bool {
+	first := slices.IndexFunc(paths, func(p *path) bool { return p.stutters(now) })
+
+	return first >= 0 && slices.ContainsFunc(paths, func(p *path) bool { return p.obs.Node != paths[first].obs.Node && p.stutters(now) })
+}
+
+// silentByChance reports whether loss explains the present silence of a path, if it has one. Where loss has just begun on
+// many paths, some of them are still in their first silence.
+func (p *path) silentByChance(f *facts, widespread bool) bool {
+	m := &p.state.stutter
 	if !p.stutters(f.now) {
-		return false
+		return widespread && m.open.length > 0 && m.open.length < min(firstByChance, f.token/2)
 	}
 
-	m := &p.state.stutter
 	longest := slices.MaxFunc(m.ended[:], func(a, b silence) int { return cmp.Compare(a.length, b.length) })
 
 	return m.open.length < min(max(chanceFactor*longest.length, leastByChance), f.token)

@@ -28,15 +28,21 @@ func ruleKnet(f *facts) []Finding {
 			continue
 		}
 
+		// A link that was down before a node joined may take its time to come up.
+		awaited := func(downSince time.Time) bool {
+			return f.within(peer.state.joinedAt, knetSlow) && !downSince.After(peer.state.joinedAt)
+		}
+
 		if peer.knet == KnetDisconnected {
-			all = append(all, unlinkedPeerFinding(f, peer))
+			if !awaited(peer.knetSince) {
+				all = append(all, unlinkedPeerFinding(f, peer))
+			}
 			continue
 		}
 
 		for _, path := range peer.paths {
 			staysDown := path.knet == KnetDisconnected && f.ago(path.state.knetSince) >= 3*time.Second
-			justJoined := f.within(peer.state.joinedAt, knetSlow) && !path.state.knetSince.After(peer.state.joinedAt)
-			justBack := justJoined || f.within(path.state.recovered, knetSlow)
+			justBack := awaited(path.state.knetSince) || f.within(path.state.recovered, knetSlow)
 			if staysDown && path.heard && !path.out && !justBack {
 				all = append(all, unusedLinkFinding(f, peer, path))
 			}

@@ -10,7 +10,11 @@ import (
 
 // add adds a bad path to an incident, and its signs to the evidence.
 func (i *Incident) add(now time.Time, passed time.Duration, b *badPath) {
-	// That knet has yet to take up the link of a node that returns does not make a cut or a loss wider.
+	// Knet takes a moment to use the link of a node that returns. That explains no older incident, and makes no cut or
+	// loss wider.
+	if b.kind == unlinked && b.warned.IsZero() && b.first.After(i.Opened) {
+		return
+	}
 	if b.kind != unlinked || i.Cause != Cut && !i.Cause.Steady() {
 		i.addEnds(b.Path)
 	}

@@ -13,6 +13,9 @@ type Present struct {
 	Absent []uint32 `json:"absent,omitempty"` // nodes that are not in the membership
 	Apart  []uint32 `json:"apart,omitempty"`  // those of Absent that may be running in a ring of their own
 
+	// Answering are those of Absent whose hosts answer. They are not called down, because their guests may run.
+	Answering []uint32 `json:"-"`
+
 	Expected int `json:"expected_votes,omitempty"` // as the daemon has them; 0: as configured
 	Needed   int `json:"needed_votes,omitempty"`   // the daemon's threshold; 0: it follows from the expected votes
 
@@ -42,7 +45,7 @@ func (p *Present) Equal(q *Present) bool {
 	samePairs := func(a, b Pairs) bool { return a.Link == b.Link && a.Node == b.Node && slices.Equal(a.Peers, b.Peers) }
 
 	return p.Expected == q.Expected && p.Needed == q.Needed && p.DeviceNear == q.DeviceNear &&
-		slices.Equal(p.Absent, q.Absent) && slices.Equal(p.Apart, q.Apart) &&
+		slices.Equal(p.Absent, q.Absent) && slices.Equal(p.Apart, q.Apart) && slices.Equal(p.Answering, q.Answering) &&
 		slices.EqualFunc(p.Down, q.Down, samePairs) &&
 		slices.EqualFunc(p.Failing, q.Failing, samePairs) &&
 		slices.EqualFunc(p.Unobserved, q.Unobserved, samePairs) &&
@@ -53,7 +56,7 @@ func (p *Present) Equal(q *Present) bool {
 // faults is a Present in the terms of a layout, in which nodes are bits.
 type faults struct {
 	down, failing, unobserved pairSet
-	apart                     uint64
+	apart, answering          uint64
 	deviceUnknown             uint64
 	heuristicsFail            uint64
 	deviceNear                uint64 // the nodes of Present.DeviceNear
@@ -73,6 +76,7 @@ func (l *layout) start(p *Present) {
 	l.history = votequorum.History{Quorum: p.Needed, Expected: p.Expected, Members: l.ids(l.running(&l.whole))}
 
 	l.faults.apart = l.bits(p.Apart) & l.whole.down
+	l.faults.answering = l.bits(p.Answering) & l.whole.down
 	l.faults.deviceUnknown = l.bits(p.DeviceUnknown) &^ l.whole.noDevice
 	if site := slices.Index(l.places, p.DeviceNear); site >= 0 && p.DeviceNear != "" && l.DeviceSite == "" {
 		l.faults.deviceNear = l.nodes[site]

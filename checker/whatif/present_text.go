@@ -16,7 +16,7 @@ func (l *layout) faultWords() (faults []string) {
 
 	switch down := l.whole.down; {
 	case down == 0:
-	case l.faults.apart == 0:
+	case l.faults.apart|l.faults.answering == 0:
 		faults = append(faults, l.subject(down, "is", "are")+" down")
 	default:
 		faults = append(faults, l.subject(down, "is", "are")+" not in the membership")
