@@ -117,6 +117,10 @@ func newCluster(t *testing.T, links int) *cluster {
 	return newClusterOf(t, corosynctest.StretchedConf(links))
 }
 
+// hostJitter is by how much the time that a daemon needs for a packet varies. With none, two rings can fail to merge in
+// lockstep for ever.
+const hostJitter = 100 * time.Microsecond
+
 // newClusterOf returns the cluster of a corosync.conf.
 func newClusterOf(t *testing.T, text string) *cluster {
 	conf, err := corosync.Parse("corosync.conf", strings.NewReader(text))
@@ -139,7 +143,7 @@ func newClusterOf(t *testing.T, text string) *cluster {
 				l.Loss, l.Down = 0, false
 			}
 			loss := l.Loss + l.Overflow
-			return l.Queue + l.Delay + time.Duration(random.Float64()*float64(l.Jitter)), !l.Down && (loss == 0 || random.Float64() >= loss)
+			return l.Queue + l.Delay + time.Duration(random.Float64()*float64(l.Jitter+hostJitter)), !l.Down && (loss == 0 || random.Float64() >= loss)
 		},
 	})
 	if err != nil {

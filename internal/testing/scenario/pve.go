@@ -94,6 +94,9 @@ type haDaemon struct {
 	locked  time.Time // when it last had its lock
 	hasLock bool
 
+	// masterSince is when a CRM became the manager. It does not know since when a node was offline before that.
+	masterSince time.Time
+
 	fed    time.Time // its last update of the watchdog; zero: it has closed it
 	warned bool
 }

@@ -153,7 +153,9 @@ func (p *PVE) stepCRM(n *pveNode) {
 	case d.mode == "shutdown":
 		p.release(d, managerLock)
 	case !n.db.has(n.ID, "fence") && len(n.db.services) > 0 && p.renew(n, d, managerLock):
-		d.state = crmMaster
+		if d.state != crmMaster {
+			d.state, d.masterSince = crmMaster, p.now
+		}
 		p.manage(n)
 		p.sleep(d, haRound)
 	case d.state == crmMaster && p.retries(d):
@@ -173,13 +175,14 @@ func (p *PVE) manage(manager *pveNode) {
 		status := &db.nodes[n.ID]
 		online := slices.Contains(manager.online, n.ID)
 		mode := db.lrms[n.ID].mode
+		offlineFor := min(p.now.Sub(status.seen), p.now.Sub(manager.crm.masterSince)) // HA/NodeStatus.pm node_is_offline_delayed
 
 		switch {
 		case status.state == "fence":
 			p.recover(manager, n)
 		case online:
 			*status = nodeStatus{"online", p.now}
-		case p.now.Sub(status.seen) >= fenceDelay && db.has(n.ID, "started"):
+		case offlineFor >= fenceDelay && db.has(n.ID, "started"):
 			status.state = "fence"
 			db.setState(n.ID, func(haService) string { return "fence" })
 		default:
