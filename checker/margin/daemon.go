@@ -17,6 +17,7 @@ type daemon struct {
 	losses  uint64
 	counted bool // losses is valid
 	token   corosync.TokenEvents
+	first   time.Time // of the first status; lines of the log from before it are no news
 	started time.Time // when it was last seen in the ring of its own with which it starts; zero: it was not
 	joined  bool      // it has had another member since it started
 }
@@ -43,18 +44,21 @@ type changes struct {
 
 // read processes a status. A stale one changes nothing; a stopped daemon has no ring.
 func (d *daemon) read(s *corosync.Status) (n changes) {
+	d.first = cmp.Or(d.first, s.At)
+
 	switch {
 	case s.Daemon == corosync.DaemonStopped, s.Daemon == corosync.DaemonAbsent:
-		*d = daemon{stopped: true, token: s.TokenAt}
+		*d = daemon{stopped: true, token: s.TokenAt, first: d.first}
 		return n
 	case s.Daemon != corosync.DaemonRunning, s.Stale:
 		return n
 	}
 	d.stopped = false
-	if !s.TokenAt.Warned.Equal(d.token.Warned) {
+	isNew := func(logged, known time.Time) bool { return !logged.Equal(known) && !logged.Before(d.first) }
+	if isNew(s.TokenAt.Warned, d.token.Warned) {
 		n.warnings = 1
 	}
-	n.lost = !s.TokenAt.Lost.Equal(d.token.Lost)
+	n.lost = isNew(s.TokenAt.Lost, d.token.Lost)
 	d.token = s.TokenAt
 	if s.SRP.Known {
 		if d.counted && s.SRP.OperationalTokenLost > d.losses {
