@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
@@ -157,11 +158,11 @@ func (s *State) checkMargin() Check {
 	return Check{"margin", Fine, fmt.Sprintf("The lowest margin measured in the last 10 min was %s.", percent)}
 }
 
-// justRecovered reports whether the last ten minutes had a critical fault that is repaired, and all incidents have ended.
+// justRecovered reports whether the last ten minutes had a cut or a critical fault that is repaired, and all incidents have ended.
 func (s *State) justRecovered() bool {
 	r := s.report
 	explains := func(i *checker.Incident) bool {
-		return i.Worst == checker.Critical && r.At.Sub(i.Warned) < 11*time.Minute
+		return (i.Worst == checker.Critical || i.Cause == incident.Cut) && r.At.Sub(i.Warned) < 11*time.Minute
 	}
 
 	return len(r.Incidents) == 0 && slices.ContainsFunc(faulttime.Repaired(r.At, nil, r.Past), explains)
