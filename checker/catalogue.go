@@ -113,7 +113,7 @@ var catalogue = append([]Entry{
 	{Code: CodeTokenLost, Severity: Warning, ring: true, Advice: "see the findings about paths and hosts at that time"},
 	{Code: CodeTokenWarning, Severity: Warning, ring: true, Advice: "see the findings about paths and hosts at that time"},
 	{Code: CodeJoinStorm, Severity: Warning, ring: true, Advice: "the nodes answer each other endlessly and form no ring: repair the paths that lose packets; if it continues after that, restart Corosync on one node of the smallest group"},
-	{Code: CodeNotQuorate, Severity: Critical, ring: true, Advice: "nodes with active HA are fenced about a minute after this began; restore the paths or start the missing nodes; use `pvecm expected` only if the others are certainly off"},
+	{Code: CodeNotQuorate, Severity: Critical, ring: true, Advice: "nodes with active HA are fenced about a minute after this began; restore the paths or start the missing nodes. Do not run `pvecm expected`: your guests may be running on the other side"},
 	{Code: CodeWaitForAll, Severity: Warning, ring: true, Advice: "start the missing nodes; if one is gone for good: `corosync-cmapctl -s quorum.cancel_wait_for_all u8 1`"},
 	{Code: CodeMemberMissing, Severity: Warning, Advice: "start it again, or remove it from the cluster if it is gone for good: until then its vote is missing"},
 	{Code: CodeNoSpareVotes, Severity: Warning, ring: true, Advice: "start the missing nodes before you stop another one; a cluster with an even number of nodes needs a QDevice"},

@@ -167,7 +167,6 @@ func splitInstruction(f *facts, i *Incident, paths incident.Target) incident.Ins
 	switch lost, mayBeOff := silentSide(f, i, paths); {
 	case lacksDecidingVote(f):
 		in.Action, in.Target.Address = incident.ActionRepairOrDevice, f.device.Host
-	case !here.Quorate && noPathToDevice(f): // It is this side that is cut off.
 	case mayBeOff:
 		in.Action, in.Target = incident.ActionStartOrRepair, lost
 	}
@@ -181,11 +180,11 @@ func needsEveryNode(f *facts, side Partition) bool {
 }
 
 // silentSide returns the paths of an incident with the lost nodes as their Nodes, and whether these may have lost their
-// power. They have not if they are heard, or if a single node has lost several others at once.
+// power. They have not if they are heard, or if a single node has lost several others at once that are not one site.
 func silentSide(f *facts, i *Incident, paths incident.Target) (incident.Target, bool) {
 	if i.Place.Has(f.local.ID) && slices.Contains(idsOf(paths.Nodes), f.local.ID) {
 		alone := len(paths.Nodes) == 1 && len(paths.Across) > 1 && lostAtOnce(f, paths.Across)
-		if alone || paths.Kind == incident.TargetUplink {
+		if alone && paths.Kind != incident.TargetLine || paths.Kind == incident.TargetUplink {
 			return paths, false
 		}
 		paths.Nodes, paths.Across = paths.Across, paths.Nodes

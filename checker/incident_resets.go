@@ -38,7 +38,9 @@ func resetInstruction(f *facts, n *HANode) incident.Instruction {
 	node := NodeRef{ID: f.nodeID(n.Name), Name: n.Name}
 
 	in := n.remedy(node)
-	if in.Action == incident.ActionRestoreQuorum && justRejoined(f, node.ID) {
+	hasQuorum := in.Action == incident.ActionRestoreQuorum && justRejoined(f, node.ID)
+	hasRing := in.Action == incident.ActionRestoreRing && justFormed(f)
+	if hasQuorum || hasRing {
 		repaired := *n
 		repaired.Cause = proxmox.FenceRepaired
 		return repaired.remedy(node)
@@ -55,6 +57,11 @@ func justRejoined(f *facts, node uint32) bool {
 	p := f.peer(node)
 
 	return p != nil && p.member == Yes && f.daemon.quorate() && f.within(p.state.joinedAt, 2*bulletinLag)
+}
+
+// justFormed reports whether the whole cluster has formed its ring too recently for the countdowns to show that.
+func justFormed(f *facts) bool {
+	return f.ring.young && !f.ring.forming && f.split == nil && f.daemon.quorate()
 }
 
 // avoidableResets returns the nodes whose resets the repair of an incident may still prevent, and the earliest of their

@@ -35,7 +35,7 @@ func relevanceOf(f *facts, i *Incident) relevance {
 	happened := f.split.Happened
 
 	switch {
-	case repaired(f, i), revived(f, i):
+	case repaired(f, i), revived(f, i), lossEnded(f, i):
 		return mended
 	case happened && i.Severity < Critical:
 		return notPaged

@@ -204,18 +204,26 @@ func partitionOf(f *facts, nodes []uint32, h votequorum.History, device bool) Pa
 }
 
 // observedHere returns the decision of the local votequorum. If the vote of the quorum device decides, and only some
-// members have it, the others are a second partition.
+// members have it, the others are a second partition. So are those that may have it.
 func observedHere(f *facts, d division) []Partition {
 	q := &f.in.Status.Quorum
 	h := votingHistory(f, d)
 	device := deviceVotes(q.Votes)
 
-	var alike, others []uint32
+	var alike, others, open []uint32
 	decisive := f.voting.Outcome(h, d.here, device).Decisive
 	for _, n := range d.here {
-		if vote := f.device.Node(n).Vote; decisive && n != f.local.ID && vote != Unknown && (vote == Yes) != device && mayDiffer(f, n) {
+		vote := f.device.Node(n).Vote
+		differs := vote != Unknown && (vote == Yes) != device
+
+		switch {
+		case !decisive, n == f.local.ID:
+			alike = append(alike, n)
+		case differs && mayDiffer(f, n):
 			others = append(others, n)
-		} else {
+		case !device && vote != No && onlyHereLost(f, n):
+			open = append(open, n)
+		default:
 			alike = append(alike, n)
 		}
 	}
@@ -229,16 +237,28 @@ func observedHere(f *facts, d division) []Partition {
 	own.Quorate = q.Quorate
 	own.Votes = q.Total
 	own.Needed = q.Quorum
-	if len(others) == 0 {
-		return []Partition{own}
+
+	all := []Partition{own}
+	if len(others) > 0 {
+		other := partitionOf(f, d.here, h, !device)
+		other.Nodes = f.refs(others)
+		if !slices.ContainsFunc(others, func(n uint32) bool { return f.peer(n).view.Quorate != other.Quorate }) {
+			other.Basis = BasisObserved
+		}
+		all = append(all, other)
+	}
+	if len(open) > 0 {
+		undecided := withDeviceVote(f, d.here, h, Unknown)
+		undecided.Nodes = f.refs(open)
+		all = append(all, undecided)
 	}
 
-	other := partitionOf(f, d.here, h, !device)
-	other.Nodes = f.refs(others)
-	if !slices.ContainsFunc(others, func(n uint32) bool { return f.peer(n).view.Quorate != other.Quorate }) {
-		other.Basis = BasisObserved
-	}
-	return []Partition{own, other}
+	return all
+}
+
+// onlyHereLost reports whether this node has lost the device, and a member is not known to have.
+func onlyHereLost(f *facts, node uint32) bool {
+	return f.device.Node(f.local.ID).Lost() && !f.device.Node(node).Lost()
 }
 
 // mayDiffer reports whether a member can have another fate than this node: just one of the two has lost the device, and the

@@ -102,6 +102,24 @@ func cutEnded(f *facts, i *Incident) bool {
 	return endedWithSplit || pathsAnswer(f, i.Place)
 }
 
+// lossEnded reports whether this node has paths across the place of a loss, and all of them are sound again.
+func lossEnded(f *facts, i *Incident) bool {
+	if i.Cause != incident.Loss {
+		return false
+	}
+
+	sound := false
+	for _, path := range f.peerPaths {
+		if i.Place.Concerns(f.edge(path)) {
+			if sound = path.status == PathUp; !sound {
+				return false
+			}
+		}
+	}
+
+	return sound
+}
+
 // pathsAnswer reports whether all paths across a place answer, here and according to the bulletins.
 func pathsAnswer(f *facts, place incident.Place) bool {
 	crosses := func(a, b uint32, link int) bool { return place.Concerns(incident.PathOf(a, b, link)) && !f.departed(b) }

@@ -116,7 +116,7 @@ func (s *symptoms) instruction(d Diagnosis, i *Incident) incident.Instruction {
 	case DiagnosisForced:
 		return forcedInstruction(s.facts)
 	case DiagnosisOwnCountdown, DiagnosisCountdown:
-		return resetInstruction(s.facts, s.counting)
+		return s.forCountdown()
 	case DiagnosisRepaired:
 		return incident.Instruction{Action: incident.ActionAwaitRing}
 	case DiagnosisOutage, DiagnosisSplit, DiagnosisCutComing:
@@ -132,6 +132,15 @@ func (s *symptoms) instruction(d Diagnosis, i *Incident) incident.Instruction {
 	}
 
 	return s.forPresentFault(asked)
+}
+
+// forCountdown returns what prevents the first reset. If a cut causes it, its incident knows which paths to repair.
+func (s *symptoms) forCountdown() incident.Instruction {
+	if cutExplains(s.counting) && s.dividing != nil && urgency.Pressing(s.dividing.Instruction) {
+		return s.dividing.Instruction
+	}
+
+	return resetInstruction(s.facts, s.counting)
 }
 
 // forMissingNodes returns what the incident that has cost members asks for. Without one, a countdown comes first.

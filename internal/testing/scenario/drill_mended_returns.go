@@ -13,6 +13,12 @@ func mendedReturns() []Drill {
 	lopsided := Cluster{Sites: []int{1, 5}, Links: 1, Device: &Device{"ffsplit", "highest"}}
 	threeSites := Cluster{Sites: []int{2, 2, 2}, Links: 2}
 
+	witness := Cluster{Sites: []int{1, 3}, Links: 1}
+	pair := Cluster{Sites: []int{2}, Links: 2, Device: &Device{"ffsplit", "lowest"}, Unnamed: true}
+	triangle := Cluster{Sites: []int{2, 1, 1}, Links: 1, Device: &Device{"lms", "lowest"}}
+	unnamed := Cluster{Sites: []int{3, 2}, Links: 1, Device: &Device{"lms", "lowest"}, Unnamed: true}
+	lossySite := Cluster{Sites: []int{2, 4}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
+
 	path := func(c Cluster, a, b uint32) Fault { return c.Between([]uint32{a}, []uint32{b}, AllLinks, 1) }
 	line := func(c Cluster) Fault { return c.Between(c.site("a"), c.site("b"), AllLinks, 1) }
 
@@ -55,6 +61,33 @@ func mendedReturns() []Drill {
 				{Fault: fiveWithDevice.CutDevice([]uint32{2})},
 				{After: 5900 * time.Millisecond, Fault: fiveWithDevice.Stop(Qdevice, 2)},
 				{After: time.Second, Fault: fiveWithDevice.Stop(CorosyncStopped, 3)},
+			},
+		},
+		{
+			Name: "the other site has lost its power", Seed: 500150, Cluster: witness, Armed: witness.all(), Conduct: Obeys,
+			Steps: []Step{{Fault: witness.PowerOff(witness.site("b"))}},
+		},
+		{
+			Name: "the other node is off, and the device is gone", Seed: 500041, Cluster: pair, Armed: []uint32{1}, Conduct: Obeys,
+			Steps: []Step{{Fault: pair.PowerOff([]uint32{1})}, {Fault: pair.CutDevice(pair.all())}},
+		},
+		{
+			Name: "a bystander counts down", Seed: 500107, Cluster: triangle, Armed: triangle.all(), Conduct: Obeys,
+			Steps: []Step{{Fault: triangle.Between(triangle.site("c"), triangle.site("a"), AllLinks, 1)}},
+		},
+		{
+			Name: "a loss has ended, and a cut has not", Seed: 500217, Cluster: lossySite, Conduct: Forces,
+			Steps: []Step{
+				{Fault: lossySite.Isolate(lossySite.site("b"))},
+				{After: 3500 * time.Millisecond, Fault: lossySite.Between([]uint32{3}, lossySite.without([]uint32{3}), AllLinks, 0.6)},
+			},
+		},
+		{
+			Name: "a node joins without the device", Seed: 500299, Cluster: unnamed, Armed: []uint32{1, 3, 4, 5}, Conduct: Forces,
+			Steps: []Step{
+				{Fault: unnamed.PowerOff([]uint32{5})},
+				{After: 9400 * time.Millisecond, Fault: line(unnamed)},
+				{After: 8700 * time.Millisecond, Fault: unnamed.Stop(Qdevice, 4)},
 			},
 		},
 	}
