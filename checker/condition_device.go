@@ -117,7 +117,8 @@ func deviceConditions(f *facts, prev *incident.Conditions, ofPaths []Incident) (
 		}
 
 		var key string
-		open := prev.Find(fault.key) != nil
+		before := prev.Find(fault.key)
+		open := before != nil && lasts(f, before) // One in its calm period does not take a new fault from its cut.
 		same := slices.IndexFunc(conditions, func(other condition) bool { return other.Key == fault.key })
 
 		switch cut := cutWithDevice(f, fault, ofPaths); {
@@ -188,7 +189,7 @@ func cutWithDevice(f *facts, fault deviceFault, open []Incident) *Incident {
 
 	for k := range open {
 		i := &open[k]
-		if i.Place.Link != incident.AllLinks || i.Since.Sub(fault.since).Abs() > sameFault {
+		if i.Place.Link != incident.AllLinks || i.Began().Sub(fault.since).Abs() > sameFault {
 			continue
 		}
 

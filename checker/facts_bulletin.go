@@ -105,8 +105,8 @@ func (f *facts) pair(a, b uint32) incident.PairState {
 	}
 	t := newest.toward(other)
 
-	// Probes must have failed, too, because a link that only knet has lost may soon be back.
-	dead := t.lost && t.gap > 0
+	// Probes must have failed, too, and for longer than a stall: a link that only knet has lost may soon be back.
+	dead := t.lost && t.gap >= bulletinLag/2
 	switch {
 	case dead && (t.mute || t.gap+f.ago(newest.At) >= 2*f.token):
 		return incident.PairLost

@@ -11,6 +11,7 @@ import (
 const (
 	dangerDeadPair = "the token must pass between two nodes that cannot reach each other"
 	dangerLastLink = "the last working link is failing"
+	dangerDaemon   = "the token must pass a member whose Corosync does not run"
 	dangerQueue    = "the token waits in a queue for longer than its retransmit timer"
 )
 
@@ -21,6 +22,8 @@ func danger(f *facts, i *Incident, open []Incident) string {
 		return ""
 	case blocksToken(f, i):
 		return dangerDeadPair
+	case swallowsToken(f, i):
+		return dangerDaemon
 	case onLastLink(f, i, open):
 		return dangerLastLink
 	case holdsToken(f, i):
@@ -36,6 +39,16 @@ func blocksToken(f *facts, i *Incident) bool {
 	}
 	return slices.ContainsFunc(f.deadPairs, func(p pair) bool {
 		return i.Place.Separates(p[0], p[1]) && f.pair(p[0], p[1]) == incident.PairLost
+	})
+}
+
+// swallowsToken reports whether the Corosync of a member has ended without leaving the ring. Only the member that times
+// out first logs the loss of the token, and that one may have no agent.
+func swallowsToken(f *facts, i *Incident) bool {
+	return i.Cause == incident.Corosync && slices.ContainsFunc(i.Place.Side, func(node uint32) bool {
+		p := f.peer(node)
+
+		return p != nil && p.member == Yes && p.knet == KnetDisconnected && corosyncStopped(f, p)
 	})
 }
 

@@ -254,7 +254,20 @@ func (m *haState) fence(f *facts, in *proxmox.FenceInput) proxmox.Fence {
 
 		return proxmox.Fence{Node: in.Node, Armed: fence.Armed, Counting: Unknown, Why: why}
 	}
+	if fence.Counting == Yes && m.awaitsFiles(f, in) {
+		const why = "it has just become a member, and /etc/pve may not have its newest status yet"
+
+		return proxmox.Fence{Node: in.Node, Armed: fence.Armed, Counting: Unknown, Why: why}
+	}
 	return fence
+}
+
+// awaitsFiles reports whether a peer has come into this ring so recently that pmxcfs may not have synchronized with it, and
+// no countdown was known before. It is this node that has been away then.
+func (m *haState) awaitsFiles(f *facts, in *proxmox.FenceInput) bool {
+	p := f.peerNamed(in.Node)
+
+	return p != nil && p.member == Yes && f.within(p.state.joinedAt, resuming) && !m.goesDown(in.Node)
 }
 
 // mayStillBeOff reports whether all that is known of a peer is older than the boot of this node, as after a loss of

@@ -178,9 +178,9 @@ func (p *peer) tokenConfirms(f *facts) bool {
 }
 
 // othersConfirm reports whether the knet of another node has no link to the peer either, according to a bulletin that
-// arrived after since.
+// arrived after since. That says nothing about a silence as short as a stall: the link may only just have come up.
 func (p *peer) othersConfirm(f *facts, since time.Time) bool {
-	return slices.ContainsFunc(f.views, func(v *PeerView) bool {
+	return f.ago(since) >= bulletinLag/2 && slices.ContainsFunc(f.views, func(v *PeerView) bool {
 		return v.Node != p.node.ID && !v.At.Before(since) && v.toward(p.node.ID).mute
 	})
 }

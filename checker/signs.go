@@ -69,7 +69,8 @@ func evidence(f *facts, drafts []Finding) incident.Evidence {
 		Quorate: f.daemon.quorate(),
 		Settled: ringSettled(f),
 
-		Unjoined: f.daemon.notRunning(),
+		Unjoined:    f.daemon.notRunning(),
+		UnprobedFor: unprobedFor(f),
 
 		Signs:      signs(f, drafts),
 		Costs:      costs(f),
@@ -206,7 +207,8 @@ func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 		case p.KnetDown && !mayLackCorosync(f, p.Node):
 			s.Cause = incident.Knet
 		}
-		if s.Cause != incident.Unknown && !f.usualSign(s) {
+		lastWords := s.Severity < Warning && s.Gap < bulletinLag/2 && f.peer(v.Node).silentAfter(v)
+		if s.Cause != incident.Unknown && !f.usualSign(s) && !lastWords {
 			out = append(out, s)
 		}
 		for _, t := range v.Troubles {
@@ -218,11 +220,16 @@ func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 	return out
 }
 
+// silentAfter reports whether a peer has fallen silent since its bulletin. Nobody will learn whether a short gap in that has ended.
+func (p *peer) silentAfter(v *PeerView) bool {
+	return p != nil && p.out && p.gap >= bulletinLag/2 && v.At.Sub(p.since) < bulletinLag/2
+}
+
 // mayLackCorosync reports whether a stopped Corosync on a node would explain that another node's knet has lost it while
 // probes pass. Only its own agent can tell, so that also holds for a node that this one cannot hear.
 func mayLackCorosync(f *facts, node uint32) bool {
 	if p := f.peer(node); p != nil {
-		return p.out || corosyncStopped(f, p)
+		return p.out || !f.current(p.view) || corosyncStopped(f, p)
 	}
 
 	return f.in.Status.Daemon == corosync.DaemonStopped

@@ -74,7 +74,7 @@ func pairNow(f *facts, a, b uint32) incident.PairState {
 // lastDeadPair returns the one path of a larger place that is still down, if all its other paths are known to work.
 func lastDeadPair(f *facts, i *Incident) (incident.Target, bool) {
 	// At the beginning of a cut, bulletins from before it show paths that work.
-	if f.split == nil || !i.Place.Inside && f.ago(i.Since) < viewFresh+bulletinLag {
+	if f.split == nil || !i.Place.Inside && f.ago(i.Began()) < viewFresh+bulletinLag {
 		return incident.Target{}, false
 	}
 
@@ -178,7 +178,7 @@ func cutOffToo(f *facts, nodes []NodeRef) bool {
 		misses := func(member uint32) bool { return f.pair(n.ID, member) == incident.PairLost }
 		p := f.peer(n.ID)
 
-		return p != nil && p.out || slices.ContainsFunc(f.daemon.members, misses)
+		return p != nil && p.out && p.gap >= bulletinLag/2 || slices.ContainsFunc(f.daemon.members, misses)
 	})
 }
 

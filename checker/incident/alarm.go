@@ -62,7 +62,7 @@ func (a *Alarm) patience() time.Duration {
 	return 2 * a.Since().Sub(a.Starts[len(a.Starts)-2])
 }
 
-// followAlarm begins, continues or clears the alarm of an incident. Only this node's own evidence counts.
+// followAlarm begins, continues or clears the alarm of an incident. Only this node's own evidence keeps it up.
 func (i *Incident) followAlarm(e *Evidence) {
 	if e.Divides == nil {
 		return
@@ -76,6 +76,7 @@ func (i *Incident) followAlarm(e *Evidence) {
 
 	// After an alarm, whatever pages takes the all-clear back, except the wait for HA to start guests.
 	pages := i.Paged.Equal(e.Now) && (threatens || raised && !i.awaitsHA)
+	pages = pages || i.pagedAgainByPeer(e.Now)
 	sound := e.Settled && !threatens
 
 	switch pause := e.Now.Sub(a.Last); {
@@ -90,4 +91,12 @@ func (i *Incident) followAlarm(e *Evidence) {
 		a.Clear = e.Now
 		i.note(e.Now, EventClear, "the danger is over")
 	}
+}
+
+// pagedAgainByPeer reports whether the fault has come back since its all-clear, and another node has seen it cost
+// something. Only some members lose the token first.
+func (i *Incident) pagedAgainByPeer(now time.Time) bool {
+	cleared := !i.Alarm.Clear.IsZero() && i.Returned.After(i.Alarm.Clear)
+
+	return cleared && i.Paged.After(i.Returned) && now.Sub(i.Paged) < badFor
 }

@@ -37,6 +37,9 @@ type Evidence struct {
 	// Unjoined says that this node's Corosync does not run, so that no node is a member.
 	Unjoined bool
 
+	// UnprobedFor is how long a cut may take to show on the paths that no probes take, if its place depends on them.
+	UnprobedFor time.Duration
+
 	// Danger returns why one of the open incidents is critical before it has cost anything, or "". It may be nil.
 	Danger func(i *Incident, open []Incident) string
 }

@@ -64,15 +64,24 @@ func explain(e *Evidence, bad badPaths) []fault {
 	return all
 }
 
-// withoutHiccups leaves out the short gaps that have ended, while other paths stay silent. A busy host has them all the
-// time, and one that comes with a cut would add its paths to the place.
+// withoutHiccups leaves out the short gaps that have ended or have only just begun, while other paths stay silent. A busy
+// host has them all the time, and one that comes with a cut would add its paths to the place.
 func withoutHiccups(e *Evidence, bad badPaths) badPaths {
-	lasts := func(b badPath) bool { return b.kind == silent && b.gap() >= breakFor }
-	hiccup := func(b badPath) bool {
-		return b.kind == silent && b.warned.IsZero() && b.witnessed && e.carried(b.Path).Sub(b.onset) > carriedAfter
+	var newest time.Time // the onset of a silence that lasts
+	for k := range bad {
+		if b := &bad[k]; b.kind == silent && b.gap() >= breakFor {
+			newest = instants.Later(newest, b.onset)
+		}
 	}
 
-	if !slices.ContainsFunc(bad, lasts) || !slices.ContainsFunc(bad, hiccup) {
+	hiccup := func(b badPath) bool {
+		ended := len(b.seen) == 0 || e.carried(b.Path).Sub(b.onset) > carriedAfter
+		later := b.onset.Sub(newest) > breakFor
+
+		return b.kind == silent && b.warned.IsZero() && b.witnessed && (ended || later)
+	}
+
+	if newest.IsZero() || !slices.ContainsFunc(bad, hiccup) {
 		return bad
 	}
 	return slices.DeleteFunc(slices.Clone(bad), hiccup)

@@ -110,7 +110,7 @@ const mostResets = 64
 func (s *State) resets(e *Evidence, passed time.Duration) {
 	for _, c := range e.Countdowns {
 		i := s.Open.holder(&c.Reset)
-		if i == nil && c.Running() {
+		if i == nil && c.Running() && !s.awaitsCut(e, c) {
 			i = s.threatened(e, c)
 			i.Evidence[c.Fault] = max(i.Evidence[c.Fault], units.Seconds(passed), 1)
 			delete(i.Evidence, Unknown)
@@ -147,6 +147,13 @@ func (o openIncidents) holder(r *Reset) *Incident {
 // indexOf returns the place of a countdown in Resets, or -1.
 func (i *Incident) indexOf(r *Reset) int {
 	return slices.IndexFunc(i.Resets, func(x Reset) bool { return x.Node == r.Node && x.Since.Equal(r.Since) })
+}
+
+// awaitsCut reports whether a countdown is foreseen because of a cut that is about to get its incident.
+func (s *State) awaitsCut(e *Evidence, c Countdown) bool {
+	young := func(b badPath) bool { return b.kind == silent && len(b.seen) > 0 && e.Now.Sub(b.first) < badFor }
+
+	return c.Fault == Unknown && s.worst(e, Cost{Node: c.Node}) == nil && slices.ContainsFunc(s.bad, young)
 }
 
 // threatened returns the incident that a new countdown belongs to. It opens one if none explains the countdown.

@@ -57,6 +57,9 @@ func (s *State) confirmed(e *Evidence, f fault) []Path {
 		if mayBeCards {
 			wait = max(wait, cardFor)
 		}
+		if f.kind == silent {
+			wait = max(wait, e.UnprobedFor)
+		}
 		if f.kind == silent && !b.witnessed && s.atStart(b.first) {
 			wait = max(wait, firstAnswerFor)
 		}

@@ -9,6 +9,8 @@ import (
 // Known returns the short lives in which a released version has mixed up faults, or has paged planned work.
 func Known() []Life {
 	three := scenario.Cluster{Sites: []int{3}, Links: 1}
+	pair := scenario.Cluster{Sites: []int{2}, Links: 1, Device: &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}}
+	four := scenario.Cluster{Sites: []int{4}, Links: 1}
 	five := scenario.Cluster{Sites: []int{3, 2}, Links: 1, Unnamed: true}
 	first, last := []uint32{1}, []uint32{3}
 
@@ -34,6 +36,14 @@ func Known() []Life {
 		{Name: "the split does not come", Setup: Setup{Cluster: three}, Steps: []Step{
 			fault(three.Isolate(first), 2500*time.Millisecond, 20*time.Second),
 			fault(three.Stop(scenario.CorosyncKilled, 1), observeFor, 20*time.Second),
+		}},
+		{Name: "a node loses the QDevice with each cut", Setup: Setup{Cluster: pair}, Steps: []Step{
+			fault(pair.Isolate(first), observeFor, 30*time.Second),
+			fault(pair.Isolate(first), observeFor, 20*time.Second),
+		}},
+		{Name: "Corosync is killed twice", Setup: Setup{Cluster: four}, Steps: []Step{
+			fault(four.Stop(scenario.CorosyncKilled, 2), observeFor, 30*time.Second),
+			fault(four.Stop(scenario.CorosyncKilled, 2), observeFor, 20*time.Second),
 		}},
 		{Name: "a site without agents", Setup: Setup{Cluster: five, NoAgent: []uint32{4, 5}}, Steps: []Step{
 			fault(five.Isolate([]uint32{4, 5}), observeFor, 20*time.Second),

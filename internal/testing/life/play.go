@@ -184,7 +184,7 @@ func (p *player) pause(from time.Time, d time.Duration) {
 
 	for _, r := range p.reports() {
 		for _, i := range r.Incidents {
-			if i.Warned.Sub(whole) > fadesWithin {
+			if i.Warned.Sub(whole) > fadesWithin && !(p.Loss > 0 && i.Blip()) { // One lost ping takes a link down.
 				p.violate(&p.result.Stuck, "on %s %q goes on", r.Node.Name, i.Title)
 			}
 		}
