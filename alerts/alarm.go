@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -33,6 +34,14 @@ func (l *ledger) clearUntold(i *checker.Incident, name string) bool {
 	return l.config.SendResolved && len(i.Alarm.Summary) > 0 && untold
 }
 
+// awaitsOtherAlarm reports whether the ring is whole, and the danger of another incident is not over yet. The two sides of
+// a cut may have given it two incidents, and one all-clear must do for both.
+func awaitsOtherAlarm(r *checker.Report) bool {
+	return r.Outcome == nil && slices.ContainsFunc(r.Incidents, func(o checker.Incident) bool {
+		return len(o.Alarm.Starts) > 0 && o.Alarm.Clear.IsZero() && !o.Alarm.Flaps()
+	})
+}
+
 // lastSender returns the node that has sent the newest message about any open incident. It knows most, as after a forced
 // quorum, and whoever sends the all-clear also sends the end.
 func (l *ledger) lastSender() uint32 {
@@ -51,12 +60,18 @@ func (l *ledger) clearedSince(t time.Time) bool {
 	return l.cleared.After(t) && !l.config.Everyone
 }
 
+// toldUnderOtherKey reports whether a critical fault has ended, and people have had an all-clear since it began. The key of
+// its messages may have been closed by another node since, or have gone to a new fault.
+func (l *ledger) toldUnderOtherKey(i *checker.Incident) bool {
+	return i.Worst == checker.Critical && i.Resting() && l.clearedSince(i.Began())
+}
+
 // alarmUntold reports whether the fault of an incident has come back, or goes on although the last message was an all-clear.
 func (l *ledger) alarmUntold(i *checker.Incident, e Entry) bool {
 	a := &i.Alarm
 
 	switch {
-	case len(a.Starts) == 0, !a.Clear.IsZero():
+	case len(a.Starts) == 0, !a.Clear.IsZero(), i.Resting():
 		return false
 	case e.Clear:
 		return a.Since().After(e.At.Add(-crossedWithin)) || a.Last.Sub(cmp.Or(e.learned, e.At)) >= outlastsAfter

@@ -109,6 +109,21 @@ func (m *Memory) notAfter(now time.Time) {
 	}
 }
 
+// restore takes over the memory of an earlier run.
+func (l *ledger) restore(m Memory) {
+	l.Memory = m
+	for _, e := range m.Sent {
+		l.noteClear(e)
+	}
+}
+
+// noteClear remembers the time of the newest all-clear.
+func (l *ledger) noteClear(e Entry) {
+	if e.Clear && e.At.After(l.cleared) {
+		l.cleared = e.At
+	}
+}
+
 // update determines which messages are due.
 func (l *ledger) update(now time.Time, s Input) {
 	if l.began.IsZero() {
@@ -242,11 +257,12 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 
 	switch {
 	case told && l.clearUntold(i, name):
-		return Update, true
+		return Update, !awaitsOtherAlarm(r)
 	case i.Muted != "":
 		// A receiver that combines the messages of all nodes takes an alert for resolved when they stop.
 		return Repeat, l.config.Everyone && told && repeat
 	case i.Worst < l.config.MinSeverity:
+	case !told && l.toldUnderOtherKey(i):
 	case !told && causeInDoubt(now, i, s):
 	case !told:
 		return New, i.Worst == checker.Critical || i.Severity == checker.Warning && warningIsDue(now, i)
@@ -417,9 +433,7 @@ func (l *ledger) keep(name string, e Entry) {
 		l.Sent = map[string]Entry{}
 	}
 	l.Sent[name], l.changed = e, true
-	if e.Clear && e.At.After(l.cleared) {
-		l.cleared = e.At
-	}
+	l.noteClear(e)
 }
 
 // failed records a failed call.

@@ -140,7 +140,7 @@ func (r *Receiver) load() {
 	m.notAfter(time.Now())
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.ledger.Memory = m
+	r.ledger.restore(m)
 	r.show(time.Now())
 }
 

@@ -45,7 +45,7 @@ func isNewsTo(i *checker.Incident, node uint32) bool {
 // resultUntold reports whether this side has settled since the last message about an incident.
 func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s Input) bool {
 	e, at := l.Sent[name], i.Result.At
-	if at.IsZero() || s.Report.Outcome == nil && !summarized(s.Report, i) {
+	if at.IsZero() || i.Resting() || s.Report.Outcome == nil && !summarized(s.Report, i) {
 		return false
 	}
 

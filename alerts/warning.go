@@ -38,5 +38,5 @@ func warningIsDue(now time.Time, i *checker.Incident) bool {
 
 // queueIsDue reports whether the token has waited in a queue for long enough to say so.
 func queueIsDue(now time.Time, i *checker.Incident) bool {
-	return i.Queue.Full() && i.Queue.InUse && now.Sub(i.Since) >= queueAfter
+	return i.Queue.Full() && i.Queue.InUse && now.Sub(i.Began()) >= queueAfter
 }
