@@ -123,10 +123,7 @@ func Generate(seed uint64, steps int) Life {
 			}
 		}
 
-		s.Pause = time.Duration(pick(g, 20, 20, 25, 30, 40, 50, 70, 100)) * time.Second
-		if g.IntN(30) == 0 {
-			s.Pause = time.Duration(3+g.IntN(8)) * time.Minute
-		}
+		s.Pause = g.pause()
 		l.Steps = append(l.Steps, s)
 	}
 	return l
@@ -143,6 +140,14 @@ type generator struct {
 }
 
 func pick[T any](g generator, options ...T) T { return options[g.IntN(len(options))] }
+
+func (g generator) pause() time.Duration {
+	usual := time.Duration(pick(g, 20, 20, 25, 30, 40, 50, 70, 100)) * time.Second
+	if g.IntN(30) == 0 {
+		return time.Duration(3+g.IntN(8)) * time.Minute
+	}
+	return usual
+}
 
 func (g generator) drawSetup() Setup {
 	device := &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}

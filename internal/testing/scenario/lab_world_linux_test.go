@@ -38,6 +38,9 @@ type labWorld struct {
 
 	mu       sync.Mutex
 	messages []scenario.Message
+
+	// incidentOf returns the incident of a message. If it is nil, messages have none.
+	incidentOf func(node uint32, key string, since time.Time) *checker.Incident
 }
 
 const (
@@ -130,6 +133,7 @@ func (w *labWorld) servePager(n *lab.Node) {
 		var body struct {
 			Key, Status, Severity, Subject, Text string
 			Clear                                bool
+			Since                                time.Time
 		}
 		if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
 			w.t.Errorf("message of %s: %v", n.Name(), err)
@@ -137,10 +141,15 @@ func (w *labWorld) servePager(n *lab.Node) {
 
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.messages = append(w.messages, scenario.Message{
+
+		m := scenario.Message{
 			At: time.Now(), From: n.ID(), Key: body.Key, Text: body.Subject + "\n" + body.Text,
 			Critical: body.Severity == "critical", Resolved: body.Status == "resolved", Clear: body.Clear,
-		})
+		}
+		if w.incidentOf != nil {
+			m.Incident = w.incidentOf(n.ID(), body.Key, body.Since)
+		}
+		w.messages = append(w.messages, m)
 	})}
 	go server.Serve(listener)
 	w.t.Cleanup(func() { server.Close() })

@@ -55,6 +55,6 @@ type Message struct {
 	// Clear says that it is an all-clear.
 	Clear bool
 
-	// Incident is nil in the laboratory.
+	// Incident may be nil in the laboratory.
 	Incident *checker.Incident
 }
