@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
@@ -64,6 +65,23 @@ func TestDeparturesUnlogged(t *testing.T) {
 	for name, want := range map[string]string{"b1": "was lost", "b2": "left the membership cleanly"} {
 		if f, _ := s.finding("member-missing:" + name); !strings.Contains(f.Title.String(), want) {
 			t.Errorf("%s: %q", name, f.Title)
+		}
+	}
+}
+
+// TestDepartureAwaitsLog checks that a cut does not seem repaired while the journal has yet to tell how a node left.
+func TestDepartureAwaitsLog(t *testing.T) {
+	s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3", "b1", "b2")
+	s.edit = func(in *checker.Input) { in.Status.LogSince = s.start }
+	s.stride(5 * time.Second)
+	s.cutSite()
+	s.stride(6 * time.Second)
+
+	s.node("b1").left, s.node("b2").left = true, true
+	for range 12 {
+		s.stride(time.Second / 4)
+		if got := s.last.Standing; got.Instruction.Action != incident.ActionStartOrRepair {
+			t.Fatalf("%s: %s", got.Headline, got.Advice)
 		}
 	}
 }

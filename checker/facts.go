@@ -137,7 +137,7 @@ func (f *facts) departed(node uint32) bool {
 
 	// When a node boots, its agent starts before its Corosync.
 	booting := f.daemon.runningAt.IsZero() && f.daemon.notRunning()
-	neverJoined := p.state.Left == notLeft && (p.member == No || booting) && !p.lostEarlier
+	neverJoined := p.state.Left == notLeft && (p.member == No || booting) && !p.lostEarlier && !p.seemsLost(f)
 
 	return p.state.Left == leftCleanly || neverJoined
 }

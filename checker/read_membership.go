@@ -145,6 +145,11 @@ func (p *peer) wasLostEarlier(f *facts) bool {
 // lost reports whether the peer was lost from Corosync's membership, as last known.
 func (p *peer) lost() bool { return p.state.Left == leftByLoss && p.member != Yes }
 
+// seemsLost reports whether the peer has just disappeared from the membership as by a loss, and the log has yet to confirm that.
+func (p *peer) seemsLost(f *facts) bool {
+	return p.state.inferred == leftByLoss && f.within(p.state.leftAt, logWait)
+}
+
 // inRing reports whether the peer is a member of the local ring. If Corosync does not answer, the last known state
 // counts, and a peer whose state was never known counts as a member.
 func (p *peer) inRing() bool { return p.state.Member != No }
