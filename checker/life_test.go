@@ -124,11 +124,7 @@ func TestRemovalEndsIncident(t *testing.T) {
 		remove func(in *checker.Input)
 		want   string
 	}{
-		"node": {nil, func(in *checker.Input) {
-			in.Cluster.Nodes, in.Cluster.Quorum.NodeVotes = in.Cluster.Nodes[:3], map[uint32]int{1: 1, 2: 1, 3: 1}
-			in.Paths = slices.DeleteFunc(in.Paths, func(o checker.Observation) bool { return o.Node == 4 })
-			in.Status.Quorum.Expected, in.Status.Quorum.HighestExpected, in.Status.Quorum.Quorum = 3, 3, 2
-		}, "a4 was down or cut off; a4 was removed from the cluster"},
+		"node": {nil, removeFourth, "a4 was down or cut off; a4 was removed from the cluster"},
 
 		"link": {[]int{1}, func(in *checker.Input) {
 			in.Cluster.Links = []topology.Link{in.Cluster.Links[0]}
@@ -356,4 +352,29 @@ func countValues(v reflect.Value, seen map[uintptr]bool) int {
 	}
 
 	return count
+}
+
+// removeFourth takes the last of four nodes out of corosync.conf.
+func removeFourth(in *checker.Input) {
+	in.Cluster.Nodes, in.Cluster.Quorum.NodeVotes = in.Cluster.Nodes[:3], map[uint32]int{1: 1, 2: 1, 3: 1}
+	in.Paths = slices.DeleteFunc(in.Paths, func(o checker.Observation) bool { return o.Node == 4 })
+	in.Status.Quorum.Expected, in.Status.Quorum.HighestExpected, in.Status.Quorum.Quorum = 3, 3, 2
+}
+
+// TestRemovalEndsCountdown: HA keeps the status of a node after `pvecm delnode`. That is no fence to come.
+func TestRemovalEndsCountdown(t *testing.T) {
+	s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3", "a4")
+	withHA(s, proxmox.HAArmed, "a4")
+	s.stride(15 * time.Second)
+	s.cut("a4")
+	s.isolate("a4", true)
+	s.stride(20 * time.Second)
+
+	change(s, removeFourth)
+	s.stride(5 * time.Second)
+
+	r := &s.last
+	if len(r.Incidents) > 0 || len(r.Past) != 1 || strings.Contains(r.Past[0].Title.String(), "fenced") || r.Standing.State != checker.Safe {
+		t.Errorf("%v, past: %v\n%s", r.Standing.Reason, len(r.Past), s.log())
+	}
 }

@@ -159,7 +159,12 @@ func (m *haState) followNodes(f *facts, ha *HA) []nodeFence {
 
 // fenceNodes returns the nodes of Proxmox VE, including this one if it runs Proxmox VE.
 func fenceNodes(f *facts) []string {
-	names := f.in.Proxmox.FenceNodes()
+	// After `pvecm delnode`, the last reading of /etc/pve may still have the node.
+	removed := func(name string) bool {
+		n, _ := f.in.Proxmox.Node(name)
+		return f.clustered && n.ID != 0 && f.node(n.ID) == nil
+	}
+	names := slices.DeleteFunc(f.in.Proxmox.FenceNodes(), removed)
 
 	i, found := slices.BinarySearch(names, f.ownName)
 	if !found && f.ownName != "" && knowsOwnWatchdog(f) {
