@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -46,6 +47,9 @@ type cluster struct {
 	random *rand.Rand
 
 	weather func(d direction) simnet.Link // additional behaviour of the paths; nil: none
+
+	// daemonJitter is by how many nanoseconds the time varies that Corosync needs for a packet.
+	daemonJitter atomic.Int64
 }
 
 // direction is one way of a path between two nodes.
@@ -117,10 +121,6 @@ func newCluster(t *testing.T, links int) *cluster {
 	return newClusterOf(t, corosynctest.StretchedConf(links))
 }
 
-// hostJitter is by how much the time that a daemon needs for a packet varies. With none, two rings can fail to merge in
-// lockstep for ever.
-const hostJitter = 100 * time.Microsecond
-
 // newClusterOf returns the cluster of a corosync.conf.
 func newClusterOf(t *testing.T, text string) *cluster {
 	conf, err := corosync.Parse("corosync.conf", strings.NewReader(text))
@@ -143,7 +143,8 @@ func newClusterOf(t *testing.T, text string) *cluster {
 				l.Loss, l.Down = 0, false
 			}
 			loss := l.Loss + l.Overflow
-			return l.Queue + l.Delay + time.Duration(random.Float64()*float64(l.Jitter+hostJitter)), !l.Down && (loss == 0 || random.Float64() >= loss)
+			jitter := l.Jitter + time.Duration(c.daemonJitter.Load())
+			return l.Queue + l.Delay + time.Duration(random.Float64()*float64(jitter)), !l.Down && (loss == 0 || random.Float64() >= loss)
 		},
 	})
 	if err != nil {

@@ -102,6 +102,9 @@ func (w *world) Sleep(d time.Duration) { w.pass(d) }
 func (w *world) node(id uint32) *node { return w.nodes[w.layout.Names([]uint32{id})[0]] }
 
 func (w *world) SetNetwork(faults []scenario.Fault) {
+	// Without any jitter, two rings can fail to merge in lockstep for ever.
+	w.daemonJitter.Store(int64(100 * time.Microsecond))
+
 	links := map[direction]simnet.Link{}
 	for _, a := range w.conf.Nodes {
 		for _, b := range w.conf.Nodes {
