@@ -83,7 +83,7 @@ func leavesHeavyLoss(f *facts, in incident.Instruction) bool {
 		return in.Action == incident.ActionRestoreQuorum || repairs && named
 	}
 
-	return slices.ContainsFunc(peersWith(f, barelyReached), func(n NodeRef) bool { return !mends(n) })
+	return slices.ContainsFunc(peersWith(f, sentIntoLoss), func(n NodeRef) bool { return !mends(n) })
 }
 
 func lacksQuorum(f *facts) bool { return f.daemon.quorum.Known && !f.daemon.quorum.Quorate }

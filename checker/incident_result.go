@@ -197,6 +197,11 @@ func noteOtherSide(f *facts, i *Incident, open []Incident) {
 
 	var ran []uint32
 	for _, v := range f.views {
+		// A node that was off has the incident from this one.
+		if p := f.peer(v.Node); p == nil || p.state.agentRestarted.After(i.Since) {
+			continue
+		}
+
 		for _, theirs := range v.Incidents {
 			sawCut := v.At.Add(-theirs.Age).Sub(i.Since).Abs() <= sameCutWithin
 			if sawCut && f.current(v) && i.Place.Separates(v.Node, f.local.ID) && !slices.Contains(ran, v.Node) {

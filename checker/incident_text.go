@@ -91,6 +91,8 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 
 	name := namedPaths(where)
 	switch cause := i.Cause; {
+	case shortGapEnded(f, i):
+		return faultOf(where, "%s had a gap of %s", "%s had a gap of %s", name, i.EndedGap(f.now))
 	case cause == incident.Cut && !lasts(f, i):
 		return faultOf(where, "%s was down", "%s was down", name)
 	case cause == incident.Cut && i.Place.Inside: // A part of it may work again.

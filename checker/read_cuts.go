@@ -115,7 +115,8 @@ func (p *peer) belongsToCut(f *facts, joins *cut) bool {
 		settling = max(settling, f.token/4)
 	}
 
-	if !p.state.InCut && p.out && f.usualGap(f.allLinksTo(p), p.gap) {
+	explained := p.out && f.usualGap(f.allLinksTo(p), p.gap) || p.verdict == silent && f.mayPass(p.gap)
+	if explained && !p.state.InCut {
 		return false
 	}
 

@@ -21,6 +21,9 @@ type knownLine struct {
 
 	// usual is the line whose effects are no news, or nil.
 	usual *incident.Line
+
+	// hadShortGap does not wait for a survey: see read_gaps.go.
+	hadShortGap bool
 }
 
 // lineState is the history of the line.
@@ -56,6 +59,8 @@ const (
 // readLine checks the newest survey against the present.
 func readLine(f *facts, prev *lineState) knownLine {
 	l := knownLine{survey: f.in.Survey, lineState: lineState{lostAt: f.now, flaps: readFlaps(f, prev.flaps)}}
+	l.hadShortGap = hadShortGap(f)
+
 	if l.survey != nil && f.ago(l.survey.At) > surveyAge {
 		l.survey = &incident.Survey{}
 	}

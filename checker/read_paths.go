@@ -52,6 +52,7 @@ type pathReaderState struct {
 	received       uint64    // In an outage, the number of answers when the path was last certainly out.
 	backAt         time.Time // In an outage, since when answers arrive again, too few so far to end it.
 	recovered      time.Time // When the last outage ended.
+	shortGapAt     time.Time // When the last short one did.
 	errSince       time.Time // Since when nothing can be sent.
 	stalledSince   time.Time // Since when silence is attributed to this host's own stalls.
 	silentUntil    time.Time // When the last silence ended that was not the path's fault. Older windows do not count.
@@ -278,6 +279,7 @@ func (p *path) recordOutage(now time.Time) {
 	switch {
 	case m.Out && !p.out:
 		m.recovered = now
+		p.noteShortGap(now)
 	case p.out && !m.Out:
 		m.received = p.obs.Summary.Total.Received
 	}

@@ -75,6 +75,9 @@ type peerState struct {
 	sequence uint32 // The number of its newest bulletin.
 	viewAt   time.Time
 
+	// agentRestarted is when its agent was last seen to have started again.
+	agentRestarted time.Time
+
 	verdict verdict // The verdict of the last Step.
 	Agent   verdict // It is silentAgent or stoppedAgent from that verdict until a probe is answered, or else reachable.
 	gaps    gapState
@@ -227,6 +230,7 @@ func (p *peer) followAgent(now time.Time) {
 	}
 
 	if p.view.Sequence < m.sequence && p.view.At.After(m.viewAt) {
+		m.agentRestarted = now
 		for _, path := range p.paths {
 			path.state.silentUntil = now
 		}

@@ -98,6 +98,10 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 // packets only while an incident or a line says so: a few lost probes come by chance, and the figures show an ended
 // fault for a minute more.
 func (f *facts) settledHealth(p incident.Path, health linkHealth, s symptom, open []Incident) linkHealth {
+	if health >= linkFailing && f.mayPass(s.gap) {
+		health, s = linkFailing, symptom{loss: s.loss}
+	}
+
 	health = f.steadyHealth(p, health, s)
 	if health != linkFailing || s.gap >= failingGap {
 		return health
@@ -105,7 +109,7 @@ func (f *facts) settledHealth(p incident.Path, health linkHealth, s symptom, ope
 
 	ended := false
 	for k := range open {
-		if i := &open[k]; !i.Cause.Own() && i.Place.Concerns(p) {
+		if i := &open[k]; !i.Cause.Own() && !shortGapOnly(i) && i.Place.Concerns(p) {
 			if lasts(f, i) {
 				return linkFailing
 			}

@@ -69,6 +69,7 @@ func (t PeerIncident) own() bool { return t.Cause.Own() && slices.Equal(t.Named.
 func (i *Incident) learn(e *Evidence, t PeerIncident) {
 	if t.own() && t.Warned.After(i.Returned.Add(-timeError)) { // Until it sees the return, the node tells of the last fault.
 		i.Evidence[t.Cause] = max(i.Evidence[t.Cause], 1)
+		i.weighStop(e.Now, t.Cause)
 	}
 
 	i.Calm = max(i.Calm, units.Seconds(t.Calm))

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// The longest times from the first sign of a blip to its last. One lost ping takes a link down for less than the first,
-// and one late answer stays in the figures for less than the second.
+// The longest times from the first sign of a blip, or the end of its gap, to its last. One lost ping takes a link down for
+// less than the first, and one late answer stays in the figures for less than the second.
 const (
 	flapWithin = 4 * time.Second
 	lateWithin = 13 * time.Second
@@ -15,8 +15,11 @@ const (
 // A gap of longestBlip or more is an outage, after which its link has to prove itself.
 const longestBlip = 2 * time.Second
 
-// Blip reports whether the incident is a single link flap, short gap or late answer that has cost nothing. Every line has
-// one now and then. If they recur, they become a Line.
+// A path that has lost fewProbes in ten seconds may lose far less in the long run.
+const fewProbes = 0.03
+
+// Blip reports whether the incident is a single link flap, short gap or late answer that has cost nothing, or a few lost
+// probes on one of several links. Every line has one now and then. If they recur, they become a Line.
 func (i *Incident) Blip() bool {
 	if i.Worst != Warning || i.TokenLosses > 0 || i.Line != nil || !i.onPaths() {
 		return false
@@ -24,9 +27,11 @@ func (i *Incident) Blip() bool {
 
 	switch lasted := i.Warned.Sub(i.Since); i.Cause {
 	case Knet, Cut:
-		return lasted < flapWithin && i.WorstGap.Duration() < longestBlip
+		return lasted < i.cut.longest+flapWithin && i.WorstGap.Duration() < longestBlip
 	case Delay:
 		return lasted < lateWithin && i.Queue.Longest == 0
+	case Loss:
+		return lasted < lateWithin && i.Loss <= fewProbes && i.Place.Link != AllLinks
 	}
 	return false
 }

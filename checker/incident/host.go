@@ -57,3 +57,14 @@ func (i *Incident) dueTo(now time.Time, x Sign) bool {
 	longEnough := 2*x.Gap >= i.gap
 	return silence && longEnough && now.Sub(i.Began()) < ownWithin+x.Gap
 }
+
+// weighStop records evidence of a Corosync that does not run. Loss or delay that goes on when it runs again is the fault
+// from then on.
+func (i *Incident) weighStop(now time.Time, cause Cause) {
+	switch {
+	case cause == Corosync:
+		i.stopped = now
+	case cause.Steady() && !i.stopped.IsZero() && now.Sub(i.stopped) > activeFor:
+		delete(i.Evidence, Corosync)
+	}
+}

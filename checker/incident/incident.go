@@ -101,6 +101,7 @@ type Incident struct {
 	part     *Part     // what is broken, if that is less than its Place
 	signed   time.Time // of its newest sign; unlike Warned, losses of the ring and peers do not renew it
 	stalled  time.Time // of its newest sign of a stall
+	stopped  time.Time // of the newest evidence that its Corosync does not run
 	brief    bool      // none of its stalls was long enough for a warning
 	renewed  time.Time // when the newest cut of its place began; zero: at Since
 	heldAt   time.Time // when a peer last kept it open for its line
@@ -112,6 +113,7 @@ type Incident struct {
 	before   *judgement    // from before it last came back
 	awaitsHA bool          // HA has yet to start guests of a node that went down
 	gap      time.Duration // WorstGap since the fault last began
+	cut      cutSigns      // since then
 }
 
 // Cause is the kind of a fault.

@@ -31,6 +31,8 @@ type badPath struct {
 	ailing    bool      // a silent path is impaired, too
 	loss      float64   // the highest share of lost packets
 
+	longest time.Duration // of the gaps in its signs
+
 	first    time.Time     // since when it has been bad, with breaks of less than badFor
 	last     time.Time     // of its newest sign
 	warned   time.Time     // when it was last bad enough for a warning
@@ -183,6 +185,7 @@ func (s *State) date(e *Evidence, b *badPath, x Sign) {
 func (b *badPath) see(now time.Time, x Sign) {
 	b.last = now
 	b.seen = append(b.seen, x)
+	b.longest = max(b.longest, x.Gap)
 	if b.kind == impaired && x.Gap < shortGap {
 		b.loss = max(b.loss, x.Loss)
 	}

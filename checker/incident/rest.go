@@ -80,6 +80,7 @@ func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time
 	i.setPlace(place, nil)
 	i.Cause, i.Evidence = cause, map[Cause]units.Seconds{}
 	i.Reason, i.Outlook, i.Queue = "", nil, Queue{}
+	i.cut = cutSigns{}
 	i.gap, i.stalled, i.brief = 0, time.Time{}, false
 }
 

@@ -111,6 +111,7 @@ func (s State) Step(e Evidence) State {
 	next.bad = next.observe(&e, s.bad)
 	next.hosts(&e, passed)
 	next.track(&e, next.joinUnprobed(&e, explain(&e, next.bad)), passed)
+	next.recall(&e)
 	next.hold(&e)
 
 	next.charge(&e)

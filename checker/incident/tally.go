@@ -68,6 +68,7 @@ func with(nodes []uint32, node uint32) []uint32 {
 func (i *Incident) count(now time.Time, passed time.Duration, x Sign) {
 	i.signed = now
 	i.weighStall(now, x)
+	i.weighStop(now, x.Cause)
 	i.Evidence[x.Cause] += units.Seconds(min(passed, time.Second))
 	if x.Reason != "" && x.Cause == i.Cause {
 		if i.Reason == "" {
@@ -79,6 +80,9 @@ func (i *Incident) count(now time.Time, passed time.Duration, x Sign) {
 	}
 	i.WorstGap = max(i.WorstGap, units.Seconds(x.Gap))
 	i.gap = max(i.gap, x.Gap)
+	if x.Cause == Cut {
+		i.cut.add(now, x.Gap)
+	}
 	i.Loss = max(i.Loss, x.Loss)
 	if x.Severity >= Warning {
 		i.evident(now)

@@ -185,3 +185,23 @@ func TestRecurringGaps(t *testing.T) {
 		t.Errorf("%+v, %+v", l, s.Cure)
 	}
 }
+
+// TestPauseOfGaps: a few gaps tell little about their distance, so a pause must be far longer than that to end them.
+func TestPauseOfGaps(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	fiveGaps := func(at time.Duration) float64 {
+		if at < 10*time.Minute && (at+time.Minute)%(2*time.Minute) < 300*time.Millisecond {
+			return 1
+		}
+		return 0
+	}
+
+	if l := survey(t, 1, 40*time.Minute, fiveGaps).Line; l == nil || l.Spells.Count != 5 {
+		t.Errorf("after half an hour: %+v", l)
+	}
+	if l := survey(t, 1, 75*time.Minute, fiveGaps).Line; l != nil {
+		t.Errorf("after an hour: %+v", l)
+	}
+}

@@ -54,11 +54,6 @@ const (
 	manySpells  = 8
 	oftenOver   = time.Minute
 
-	// They have ended after a pause of endsAfter times their mean distance. Chance makes one in 400 pauses that long. A
-	// line with many spells has as many pauses, so a pause must also last for leastPause.
-	endsAfter  = 6
-	leastPause = 10 * time.Minute
-
 	// Spells are kept for keepFor, in which one that comes each night recurs, and at most mostSpells of them.
 	keepFor    = 4 * 24 * time.Hour
 	mostSpells = 200
@@ -94,9 +89,28 @@ func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
 
 	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return s.now-x.from > t.SlotOf(keepFor) })
 	s.all = s.all[max(0, len(s.all)-mostSpells, s.seriesBegin()):]
-	if n := len(s.all); n >= leastSpells && s.now-s.all[n-1].until > max(endsAfter*s.distance(), t.SlotOf(leastPause)) {
+	if n := len(s.all); n >= leastSpells && s.now-s.all[n-1].until > s.endingPause(t) {
 		s.all = nil
 	}
+}
+
+// endingPause returns the number of slots without a spell after which the spells have ended. A line has hundreds of pauses
+// a day, so chance must make next to none of them that long. The fewer spells are known, the less certain their distance is.
+func (s *spells) endingPause(t *trace.Trace) int {
+	const (
+		byChance = 1e-5
+
+		// A few spells would need days for that. They have ended after mostPause, and mostDistances.
+		leastPause    = 10 * time.Minute
+		mostPause     = time.Hour
+		mostDistances = 12
+	)
+
+	// After n pauses that have taken the time 1 together, the next is longer than x with the chance (1+x)^-n.
+	n, distance := float64(len(s.all)-1), s.distance()
+	pause := int(n * float64(distance) * (math.Pow(byChance, -1/n) - 1))
+
+	return max(t.SlotOf(leastPause), min(pause, max(t.SlotOf(mostPause), mostDistances*distance)))
 }
 
 // seriesBegin returns the index of the first spell of the present series. Spells from long before it would make it seem rare.

@@ -97,7 +97,8 @@ func (s *spells) estimate() estimate {
 		return estimate{}
 	}
 
-	all := sum * float64(len(s.all)) / float64(len(tried))
+	// The time begins with the first spell, so that one is no sample of the rate.
+	all := sum * float64(len(s.all)-1) / float64(len(tried))
 	return estimate{rate: all / s.over().Hours(), variance: (squares + luck) / (sum * sum)}
 }
 

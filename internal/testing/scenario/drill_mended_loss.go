@@ -9,6 +9,8 @@ func mendedBesideLoss() []Drill {
 	five := Cluster{Sites: []int{5}, Links: 1, Device: &Device{"lms", "lowest"}}
 	lopsided := Cluster{Sites: []int{1, 4}, Links: 2, Unnamed: true}
 	halves := Cluster{Sites: []int{2, 2}, Links: 1}
+	threeSites := Cluster{Sites: []int{2, 2, 2}, Links: 3}
+	unnamed := Cluster{Sites: []int{3, 2}, Links: 1, Unnamed: true}
 
 	loses := func(c Cluster, node uint32, link int, loss float64) Fault {
 		return c.Between([]uint32{node}, c.without([]uint32{node}), link, loss)
@@ -42,6 +44,17 @@ func mendedBesideLoss() []Drill {
 		{
 			Name: "a repair uncovers loss", Seed: 200091, Cluster: halves, Armed: []uint32{2, 3, 4}, Conduct: Disobeys,
 			Steps: []Step{{Fault: halves.Isolate([]uint32{4})}, {Fault: loses(halves, 1, AllLinks, 0.6)}},
+		},
+		{
+			Name: "the preferred link loses beside a cut", Seed: 600187, Cluster: threeSites, Armed: []uint32{2, 3, 4, 5, 6}, Conduct: Obeys,
+			Steps: []Step{
+				{Fault: threeSites.Between(threeSites.site("c"), threeSites.without(threeSites.site("c")), AllLinks, 1)},
+				{After: 12700 * time.Millisecond, Fault: threeSites.Between(threeSites.site("b"), threeSites.site("a"), 0, 0.6)},
+			},
+		},
+		{
+			Name: "a stopped Corosync hides loss", Seed: 600107, Cluster: unnamed, Armed: []uint32{1, 2, 4, 5}, Conduct: Disobeys,
+			Steps: []Step{{Fault: unnamed.Stop(CorosyncKilled, 2)}, {Fault: loses(unnamed, 2, AllLinks, 0.2)}},
 		},
 	}
 }

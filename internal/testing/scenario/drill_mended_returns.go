@@ -18,6 +18,7 @@ func mendedReturns() []Drill {
 	triangle := Cluster{Sites: []int{2, 1, 1}, Links: 1, Device: &Device{"lms", "lowest"}}
 	unnamed := Cluster{Sites: []int{3, 2}, Links: 1, Device: &Device{"lms", "lowest"}, Unnamed: true}
 	lossySite := Cluster{Sites: []int{2, 4}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
+	twoLinks := Cluster{Sites: []int{2, 1}, Links: 2, Unnamed: true}
 
 	path := func(c Cluster, a, b uint32) Fault { return c.Between([]uint32{a}, []uint32{b}, AllLinks, 1) }
 	line := func(c Cluster) Fault { return c.Between(c.site("a"), c.site("b"), AllLinks, 1) }
@@ -88,6 +89,13 @@ func mendedReturns() []Drill {
 				{Fault: unnamed.PowerOff([]uint32{5})},
 				{After: 9400 * time.Millisecond, Fault: line(unnamed)},
 				{After: 8700 * time.Millisecond, Fault: unnamed.Stop(Qdevice, 4)},
+			},
+		},
+		{
+			Name: "nodes that were off have had no quorum", Seed: 600002, Cluster: twoLinks, Conduct: Forces,
+			Steps: []Step{
+				{Fault: twoLinks.Between([]uint32{1}, []uint32{2, 3}, 0, 1)},
+				{After: 17500 * time.Millisecond, Fault: twoLinks.PowerOff([]uint32{1, 2})},
 			},
 		},
 	}

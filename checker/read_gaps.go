@@ -1,0 +1,51 @@
+package checker
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+)
+
+// A line that is rerouted, or that stalls, has short gaps long before they are known to be its habit. Each would be told
+// as a cut, and taken back a second later. So after the first of them, the state waits until a silence is confirmed or
+// has become longer. Findings and incidents do not wait, and a cut is paged only when it is confirmed in any case.
+
+const (
+	// A short gap lasts from leastGap to mostGap, and at most half the token timeout.
+	leastGap = 250 * time.Millisecond
+	mostGap  = 1600 * time.Millisecond
+
+	// It is remembered for gapsRecurWithin.
+	gapsRecurWithin = time.Hour
+)
+
+// noteShortGap notes the end of an outage if that was short, and was the fault of the path.
+func (p *path) noteShortGap(now time.Time) {
+	m := p.state
+	length := m.backAt.Sub(m.OutSince)
+
+	if length >= leastGap && length <= mostGap && m.silentUntil.Before(m.OutSince) {
+		m.shortGapAt = now
+	}
+}
+
+// hadShortGap reports whether a path of this node has lately had a short gap.
+func hadShortGap(f *facts) bool {
+	return slices.ContainsFunc(f.paths, func(p *path) bool { return f.within(p.state.shortGapAt, gapsRecurWithin) })
+}
+
+// mayPass reports whether a present gap may be just another short one.
+func (f *facts) mayPass(gap time.Duration) bool {
+	return f.line.hadShortGap && gap > 0 && gap <= min(mostGap, f.token/2)
+}
+
+// shortGapOnly reports whether an incident has been nothing but one short gap so far.
+func shortGapOnly(i *Incident) bool { return i.Cause == incident.Cut && i.Blip() }
+
+// shortGapEnded reports whether an incident is about a short gap that is over. Its effects may only come now.
+func shortGapEnded(f *facts, i *Incident) bool {
+	gap := i.EndedGap(f.now)
+
+	return i.Cause == incident.Cut && i.Result.Fate == "" && gap >= leastGap && gap <= mostGap
+}
