@@ -107,7 +107,7 @@ func Generate(seed uint64, lasts time.Duration) Line {
 		l.Length = span(2*time.Second, 4*time.Second)
 	}
 
-	l.spells = l.drawSpells(rng, l.Every, lasts+time.Hour)
+	l.spells = l.drawSpells(rng, math.MaxInt64, lasts+time.Hour)
 	l.AtSender = l.Queues() && rng.IntN(2) == 0
 	return l
 }
@@ -130,12 +130,12 @@ func generateCluster(rng *rand.Rand) scenario.Cluster {
 // longestStall limits the tail of Jitter.
 const longestStall = 1500 * time.Millisecond
 
-// drawSpells returns spells that come at random, with a mean distance.
-func (l Line) drawSpells(rng *rand.Rand, every, until time.Duration) (all []spell) {
+// drawSpells returns spells that come at random, but after at most longestPause.
+func (l Line) drawSpells(rng *rand.Rand, longestPause, until time.Duration) (all []spell) {
 	times := func(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by) }
 
-	for at := time.Duration(0); every > 0 && at < until; {
-		s := spell{from: at + times(every, rng.ExpFloat64())}
+	for at := time.Duration(0); l.Every > 0 && at < until; {
+		s := spell{from: at + min(times(l.Every, rng.ExpFloat64()), longestPause)}
 		switch l.Kind {
 		case Bursts:
 			s.length = times(l.Length, rng.ExpFloat64())

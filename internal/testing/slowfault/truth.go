@@ -48,15 +48,17 @@ func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
 // ringFor is how long the model runs one ring.
 const ringFor = 10 * time.Minute
 
+// After longestPause the ring has forgotten a spell: knet's back-off has ended. It is no multiple of a timer, so that the
+// spells meet all phases.
+const longestPause = 15137 * time.Millisecond
+
 // Truth runs the model of a cluster on a line that does not change, for at most longest in each of a few attempts.
-// Rare token losses are made countable: spells come more often, and loss is raised.
+// Rare token losses are made countable: long pauses between spells are cut short, and loss is raised.
 func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
 	if l.Kind != Steady {
-		const packed = 15 * time.Second // knet's back-off has ended by then
-
-		every := min(l.Every, packed)
-		rate := l.count(c, every, longest)
-		by := float64(every+l.meanLength()) / float64(l.Every+l.meanLength())
+		rate := l.count(c, longest)
+		meanPause := float64(l.Every) * (1 - math.Exp(-float64(longestPause)/float64(l.Every)))
+		by := (meanPause + float64(l.meanLength())) / float64(l.Every+l.meanLength())
 		return Truth{rate.Low * by, rate.PerHour * by, rate.High * by}
 	}
 
@@ -65,10 +67,10 @@ func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
 	raised := l
 	raised.Loss = max(l.Loss, countable)
 
-	rate := raised.count(c, 0, longest)
+	rate := raised.count(c, longest)
 	if rate.Low == 0 && raised.Loss < 3*countable {
 		raised.Loss *= 3
-		rate = raised.count(c, 0, longest)
+		rate = raised.count(c, longest)
 	}
 
 	by := l.Loss / raised.Loss
@@ -82,15 +84,15 @@ func (l Line) meanLength() (sum time.Duration) {
 	return sum / time.Duration(max(len(l.spells), 1))
 }
 
-// count runs rings on the line, with other spells that come every so often.
-func (l Line) count(c model.Cluster, every, longest time.Duration) forecast.Rate {
+// count runs rings on the line, with other spells whose pauses are cut short.
+func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 	const enough = 60
 
 	rng := rand.New(rand.NewPCG(l.Seed, 0x7472757468))
 
 	losses, simulated := 0, time.Duration(0)
 	for ; losses < enough && simulated < longest; simulated += ringFor {
-		l.spells = l.drawSpells(rng, every, ringFor)
+		l.spells = l.drawSpells(rng, longestPause, ringFor)
 		network := totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
 			if path := c.Path(p.From, p.To, p.Link); !l.Has(path.From, path.To, path.Link) {
 				return healthyDelay, true
