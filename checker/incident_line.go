@@ -141,6 +141,13 @@ func (tell narrator) addOutlook(a *account, i *Incident) {
 	}
 }
 
+// addGapCure adds the setting with which a short gap would not have cost the token.
+func (tell narrator) addGapCure(a *account, i *Incident) {
+	if s := tell.line.survey; s != nil && s.GapCure != nil && i.CostlyGap(tell.now) > 0 {
+		a.add(incident.EffectOther, units.Textf("it tolerates such gaps if you %s in corosync.conf", editsText(s.GapCure)))
+	}
+}
+
 // tokenRisk says what follows from an incident that threatens the token.
 func tokenRisk(f *facts, i *Incident) units.Text {
 	switch {
@@ -180,13 +187,16 @@ func (in worded) cureFirst(w wording) wording {
 		return w
 	}
 
-	edits := make([]string, len(in.Cure.Set))
-	for k, edit := range in.Cure.Set {
+	w.steps = append([]string{"in corosync.conf, " + editsText(in.Cure) + " (the runbook has the steps)"}, w.steps...)
+	return w
+}
+
+func editsText(cure *incident.Cure) string {
+	edits := make([]string, len(cure.Set))
+	for k, edit := range cure.Set {
 		edits[k] = editText(edit)
 	}
-
-	w.steps = append([]string{"in corosync.conf, " + units.List(edits) + " (the runbook has the steps)"}, w.steps...)
-	return w
+	return units.List(edits)
 }
 
 // editText words an edit such as "totem.interface.*.knet_ping_interval=200".

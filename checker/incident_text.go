@@ -36,6 +36,7 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 	}
 	if i.TokenLosses > 0 {
 		a.add(incident.EffectTokenLost, units.Textf("Corosync lost the token %s", times(i.TokenLosses)))
+		tell.addGapCure(&a, i)
 	}
 	if !outcome.IsZero() {
 		a.add(incident.EffectOutcome, outcome)
@@ -91,8 +92,8 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 
 	name := namedPaths(where)
 	switch cause := i.Cause; {
-	case shortGapEnded(f, i):
-		return faultOf(where, "%s had a gap of %s", "%s had a gap of %s", name, i.EndedGap(f.now))
+	case i.ShortGap(f.now) > 0:
+		return faultOf(where, "%s had a gap of %s", "%s had a gap of %s", name, i.ShortGap(f.now))
 	case cause == incident.Cut && !lasts(f, i):
 		return faultOf(where, "%s was down", "%s was down", name)
 	case cause == incident.Cut && i.Place.Inside: // A part of it may work again.

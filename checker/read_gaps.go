@@ -42,10 +42,3 @@ func (f *facts) mayPass(gap time.Duration) bool {
 
 // shortGapOnly reports whether an incident has been nothing but one short gap so far.
 func shortGapOnly(i *Incident) bool { return i.Cause == incident.Cut && i.Blip() }
-
-// shortGapEnded reports whether an incident is about a short gap that is over. Its effects may only come now.
-func shortGapEnded(f *facts, i *Incident) bool {
-	gap := i.EndedGap(f.now)
-
-	return i.Cause == incident.Cut && i.Result.Fate == "" && gap >= leastGap && gap <= mostGap
-}

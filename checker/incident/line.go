@@ -66,6 +66,9 @@ type Survey struct {
 	// Cure is nil if none is needed or known. It may be known before the Line is.
 	Cure *Cure
 
+	// GapCure is a setting with which the gap of Incident.CostlyGap would not have cost the token. It may be nil.
+	GapCure *Cure
+
 	// Lossy has a bit for each link that loses a packet now and then.
 	Lossy uint16
 }

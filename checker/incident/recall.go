@@ -10,8 +10,13 @@ import (
 // A gap of a second is over before knet takes its link down, and long before the token is lost. The incident that these
 // effects open has no sign of the gap any more, and would blame a filter, or nothing.
 
-// A shorter gap than tellingGap comes in any network, and explains nothing.
-const tellingGap = 250 * time.Millisecond
+const (
+	// A shorter gap than tellingGap comes in any network, and explains nothing.
+	tellingGap = 250 * time.Millisecond
+
+	// A longer one than longestShortGap is told as a cut.
+	longestShortGap = 1600 * time.Millisecond
+)
 
 // recall gives the gaps that have just ended to the new incidents that they explain.
 func (s *State) recall(e *Evidence) {
@@ -71,11 +76,20 @@ func (c *cutSigns) add(at time.Time, gap time.Duration) {
 	c.newest, c.longest = instants.Later(c.newest, at), max(c.longest, gap)
 }
 
-// EndedGap returns the longest time for which the paths have carried nothing since the fault last began. It is zero while
-// one of them is silent, and if this run of the agent has seen no gap.
-func (i *Incident) EndedGap(now time.Time) time.Duration {
-	if now.Sub(i.cut.newest) < breakFor {
+// ShortGap returns the length of a short gap that has ended, if that is all of the fault since it last began. It is zero
+// for any other fault, and if this run of the agent has not seen the gap.
+func (i *Incident) ShortGap(now time.Time) time.Duration {
+	ended := i.Cause == Cut && i.Result.Fate == "" && now.Sub(i.cut.newest) >= breakFor
+	if !ended || i.cut.longest < tellingGap || i.cut.longest > longestShortGap {
 		return 0
 	}
 	return i.cut.longest
+}
+
+// CostlyGap is ShortGap for a gap that has cost the token, and is no known habit of its line.
+func (i *Incident) CostlyGap(now time.Time) time.Duration {
+	if i.TokenLosses == 0 || i.Steady {
+		return 0
+	}
+	return i.ShortGap(now)
 }

@@ -39,8 +39,8 @@ func TestSecondShortGap(t *testing.T) {
 	})
 }
 
-// TestGapCostsToken: a gap that is over when the token is lost is named as the cause. Whether it costs the token depends
-// on the phase of knet's pings.
+// TestGapCostsToken: a gap that is over when the token is lost is named as the cause, with its cure. Whether it costs the
+// token depends on the phase of knet's pings.
 func TestGapCostsToken(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
@@ -72,6 +72,7 @@ func TestGapCostsToken(t *testing.T) {
 				for _, i := range r.Incidents {
 					if i.TokenLosses > 0 {
 						costly.Store(true)
+						w.expectMessage(70*time.Second, "it tolerates such gaps if you set `knet_ping_interval: 200`")
 					}
 					if !strings.Contains(i.Title.String(), "had a gap of 1.") {
 						w.t.Errorf("the gap is not named:\n%s", timelines(r))

@@ -98,7 +98,7 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 	}
 
 	survey := s.surveyor.Survey(lines.Input{
-		Now: began, Record: record, Running: *cluster, Suspects: suspects(rep), Rest: rest,
+		Now: began, Record: record, Running: *cluster, Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Rest: rest,
 		Written: func() (whatif.Cluster, error) {
 			return whatif.ReadCluster("corosync.conf", p.text, nil, record.Libknet)
 		},
@@ -131,4 +131,17 @@ func suspects(rep *checker.Report) []trace.Path {
 		paths = append(paths, trace.Path{From: rep.Node.ID, To: p.Peer.ID, Link: p.Link}, trace.Path{From: p.Peer.ID, To: rep.Node.ID, Link: p.Link})
 	}
 	return paths
+}
+
+// costlyGap returns a short gap that has just cost the token, or zero.
+func costlyGap(rep *checker.Report, cluster *model.Cluster) lines.Gap {
+	for k := range rep.Incidents {
+		i := &rep.Incidents[k]
+		elsewhere := func(p trace.Path) bool { return !i.Place.Concerns(incident.PathOf(p.From, p.To, p.Link)) }
+
+		if length := i.CostlyGap(rep.At); length > 0 {
+			return lines.Gap{Paths: slices.DeleteFunc(cluster.Paths(), elsewhere), Length: length}
+		}
+	}
+	return lines.Gap{}
 }

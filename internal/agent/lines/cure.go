@@ -55,8 +55,13 @@ func (s *Surveyor) cureFor(in Input, lab laboratory, a ailment) *incident.Cure {
 	if k := s.cure; k != nil && k.loss.like(a.loss) && longest <= k.longest && 2*longest >= k.longest {
 		return k.cure
 	}
-	s.cure = &knownCure{loss: a.loss, longest: longest}
 
+	s.cure = &knownCure{loss: a.loss, longest: longest, cure: a.search(in, lab)}
+	return s.cure.cure
+}
+
+// search returns the first of the settings of advise that ends the ailment, or nil.
+func (a ailment) search(in Input, lab laboratory) *incident.Cure {
 	written, err := in.Written()
 	if err != nil {
 		return nil
@@ -72,10 +77,10 @@ func (s *Surveyor) cureFor(in Input, lab laboratory, a ailment) *incident.Cure {
 		changed := lab.with(c.WithGuests(guestsOf(lab.cluster)))
 		return endsSpells(changed) && endsLoss(changed)
 	})
-	if set != nil {
-		s.cure.cure = &incident.Cure{Set: set}
+	if set == nil {
+		return nil
 	}
-	return s.cure.cure
+	return &incident.Cure{Set: set}
 }
 
 func guestsOf(c model.Cluster) map[string]int {

@@ -36,6 +36,9 @@ type Input struct {
 	// Suspects are paths that have just begun to lose packets. Their cure is sought before their loss is known.
 	Suspects []trace.Path
 
+	// Gap is a short gap that has just cost the token, or zero.
+	Gap Gap
+
 	// Rest is called after each piece of work. If it returns false, the survey ends soon, and its result is useless.
 	Rest func() bool
 }
@@ -46,6 +49,7 @@ type Surveyor struct {
 	spells  spells
 	curve   *curve
 	cure    *knownCure
+	gap     *triedGap
 }
 
 const (
@@ -62,7 +66,7 @@ const (
 // Survey returns what the record shows now.
 func (s *Surveyor) Survey(in Input) *incident.Survey {
 	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
-		s.cluster, s.curve, s.cure = c, nil, nil
+		s.cluster, s.curve, s.cure, s.gap = c, nil, nil, nil
 		s.spells.forgetTrials()
 	}
 
@@ -77,6 +81,8 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	parts := s.judge(lab, loss)
 
 	out := &incident.Survey{At: in.Now, Line: s.describe(in, loss, parts), Lossy: loss.links}
+	out.GapCure = s.cureForGap(in, lab)
+
 	switch {
 	case out.Line.Judged() && !out.Line.Tolerated():
 		out.Cure = s.cureFor(in, lab, parts.ailment(loss, &s.spells))

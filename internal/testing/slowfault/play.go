@@ -253,7 +253,9 @@ func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truth
 	}
 
 	before := len(w.Messages())
-	namesIt := func(m scenario.Message) bool { return strings.Contains(m.Text, "Next: 1. In corosync.conf, ") }
+	namesIt := func(m scenario.Message) bool {
+		return !slices.ContainsFunc(set, func(edit string) bool { return !names(m.Text, edit) })
+	}
 	if before > 0 && !slices.ContainsFunc(w.Messages(), namesIt) {
 		r.violate(RuleUnnamed, "%v is not in %q", set, w.Messages()[0].Text)
 	}
@@ -273,6 +275,16 @@ func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truth
 	if before > 0 && !confirmed {
 		r.violate(RuleThanks, "%v; now: %s", after, w.Report(1).Standing.Reason)
 	}
+}
+
+// names reports whether a text asks for an edit such as "totem.token=5000".
+func names(text, edit string) bool {
+	key, value, _ := strings.Cut(edit, "=")
+	name := key[strings.LastIndex(key, ".")+1:]
+	if value == "" {
+		return strings.Contains(text, "remove `"+name+"`")
+	}
+	return strings.Contains(text, "set `"+name+": "+value+"`")
 }
 
 func (r *Result) String() string {
