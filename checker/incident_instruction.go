@@ -169,6 +169,8 @@ func splitInstruction(f *facts, i *Incident, paths incident.Target) incident.Ins
 		in.Action, in.Target.Address = incident.ActionRepairOrDevice, f.device.Host
 	case mayBeOff:
 		in.Action, in.Target = incident.ActionStartOrRepair, lost
+	case aloneWithoutSites(f, i, paths):
+		in.MayBeOff = paths.Across
 	}
 
 	return in
@@ -190,13 +192,25 @@ func silentSide(f *facts, i *Incident, paths incident.Target) (incident.Target, 
 		paths.Nodes, paths.Across = paths.Across, paths.Nodes
 	}
 
-	silent := func(n NodeRef) bool {
-		p := f.peer(n.ID)
-		return p != nil && p.out && p.direction() != DirectionForward && !reachedFrom(f, idsOf(allNodes(f)), n.ID)
-	}
-	heard := slices.ContainsFunc(paths.Nodes, func(n NodeRef) bool { return !silent(n) })
+	return paths, allSilent(f, paths.Nodes) && i.Cause == incident.Cut
+}
 
-	return paths, len(paths.Nodes) > 0 && !heard && i.Cause == incident.Cut
+// aloneWithoutSites reports whether this node has lost all others, and does not know whether they are one site, whose power
+// may have failed.
+func aloneWithoutSites(f *facts, i *Incident, paths incident.Target) bool {
+	alone := slices.Equal(idsOf(paths.Nodes), []uint32{f.local.ID}) && len(paths.Across) == len(f.peers)
+
+	return alone && f.local.Site == "" && i.Cause == incident.Cut && allSilent(f, paths.Across)
+}
+
+// allSilent reports whether there are nodes, and nobody hears any of them.
+func allSilent(f *facts, nodes []NodeRef) bool {
+	heard := func(n NodeRef) bool {
+		p := f.peer(n.ID)
+		return p == nil || !p.out || p.direction() == DirectionForward || reachedFrom(f, idsOf(allNodes(f)), n.ID)
+	}
+
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, heard)
 }
 
 // lostAtOnce reports whether the last of some peers to fall silent did so together with another one.
@@ -314,6 +328,11 @@ func (tell narrator) adviceFor(found *Finding, e *Entry) string {
 	// No incident has the split while it changes. The missing node may run, and have quorum.
 	if p := tell.peerNamed(found.Subject); tell.split != nil && found.Code == CodeMemberMissing && p != nil && corosyncRuns(tell.facts, p.node.ID) {
 		return worded(incident.Instruction{Action: incident.ActionRepairLostLinks}).String()
+	}
+
+	aboutVotes := found.Code == CodeNotQuorate || found.Code == CodeNoSpareVotes
+	if aboutVotes && tell.split != nil && tell.split.Happened {
+		return worded(cautious(tell.facts, incident.Instruction{Action: incident.ActionRepairLostLinks})).String()
 	}
 
 	if found.Advice != "" {

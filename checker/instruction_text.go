@@ -22,7 +22,7 @@ func (in worded) String() string { return in.wording().String() }
 // wording returns the words for any action. It has no steps if the action is not known here.
 func (in worded) wording() wording {
 	if w := in.onPaths(); w.steps != nil {
-		return in.orFenced(in.cureFirst(w)).note("%s", in.caution())
+		return in.orFenced(in.cureFirst(w)).note("%s", in.orPower()).note("%s", in.caution())
 	}
 	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onHardware} {
 		if w := words(); w.steps != nil {
@@ -74,6 +74,15 @@ func (in worded) startOrRepair() wording {
 	}
 
 	return step("look at the console of %s, and start it if it is off", Names(paths.Nodes)).then("if it is on, repair %s", paths)
+}
+
+// orPower words what else may have silenced the other nodes, or returns "".
+func (in worded) orPower() string {
+	if len(in.MayBeOff) == 0 {
+		return ""
+	}
+
+	return "If it works, check the power of " + listed(in.MayBeOff)
 }
 
 // orFenced adds the deadline, and the nodes that it is about.

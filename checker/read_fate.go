@@ -125,7 +125,9 @@ func merging(f *facts) bool {
 // votesReturn reports whether this node has only just got its quorum back, and another member has not said the same yet.
 // The QDevice gives each node its vote by itself.
 func votesReturn(f *facts) bool {
-	justBack := f.daemon.quorate() && f.within(f.daemon.lackedAt, 3*bulletinLag/2)
+	const votesApart = 2400 * time.Millisecond
+
+	justBack := f.daemon.quorate() && f.within(f.daemon.lackedAt, votesApart)
 
 	return justBack && len(peersWith(f, memberWithoutQuorum)) > 0
 }

@@ -162,7 +162,7 @@ func (p *drillPlay) follow(o order) {
 	mustStart := func() bool {
 		return o.Action == incident.ActionStartOrRepair && slices.ContainsFunc(idsOf(o.Target.Nodes), p.off)
 	}
-	if mustStart() {
+	if mustStart() || slices.ContainsFunc(idsOf(o.MayBeOff), p.off) {
 		o.Saves = nil // Its deadline is that of the repair, for nodes that run.
 	}
 	o.Saves = slices.DeleteFunc(slices.Clone(o.Saves), func(n checker.NodeRef) bool { return p.off(n.ID) })

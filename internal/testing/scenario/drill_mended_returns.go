@@ -19,6 +19,9 @@ func mendedReturns() []Drill {
 	unnamed := Cluster{Sites: []int{3, 2}, Links: 1, Device: &Device{"lms", "lowest"}, Unnamed: true}
 	lossySite := Cluster{Sites: []int{2, 4}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
 	twoLinks := Cluster{Sites: []int{2, 1}, Links: 2, Unnamed: true}
+	six := Cluster{Sites: []int{2, 4}, Links: 1, Unnamed: true}
+	pairAndOne := Cluster{Sites: []int{2, 1}, Links: 1, Unnamed: true}
+	tied := Cluster{Sites: []int{2, 2}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
 
 	path := func(c Cluster, a, b uint32) Fault { return c.Between([]uint32{a}, []uint32{b}, AllLinks, 1) }
 	line := func(c Cluster) Fault { return c.Between(c.site("a"), c.site("b"), AllLinks, 1) }
@@ -97,6 +100,18 @@ func mendedReturns() []Drill {
 				{Fault: twoLinks.Between([]uint32{1}, []uint32{2, 3}, 0, 1)},
 				{After: 17500 * time.Millisecond, Fault: twoLinks.PowerOff([]uint32{1, 2})},
 			},
+		},
+		{
+			Name: "no incident has a split that changes", Seed: 600210, Cluster: six, Conduct: Disobeys,
+			Steps: []Step{{Fault: path(six, 2, 4)}, {After: 13700 * time.Millisecond, Fault: path(six, 5, 6)}},
+		},
+		{
+			Name: "an unknown site loses its power", Seed: 300383, Cluster: pairAndOne, Conduct: Obeys,
+			Steps: []Step{{Fault: line(pairAndOne)}, {Fault: pairAndOne.PowerOff([]uint32{1, 2})}},
+		},
+		{
+			Name: "the vote returns to one node after the other", Seed: 600290, Cluster: tied, Armed: tied.all(), Conduct: Hurries,
+			Steps: []Step{{Fault: tied.PowerOff([]uint32{4})}, {After: 7600 * time.Millisecond, Fault: tied.Isolate([]uint32{1, 2})}},
 		},
 	}
 }

@@ -63,7 +63,8 @@ func (c Cluster) remediesOf(in incident.Instruction, reader uint32) []remedy {
 
 	switch in.Action {
 	case incident.ActionRepair, incident.ActionRemoveFilter:
-		return []remedy{{paths: []Paths{paths}}}
+		nodes = idsOf(in.MayBeOff)
+		return []remedy{{paths: []Paths{paths}, started: each(Power)}}
 	case incident.ActionRepairOrDevice:
 		return []remedy{{paths: []Paths{paths}}, {device: c.all()}}
 	case incident.ActionStartOrRepair:
