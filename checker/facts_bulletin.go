@@ -68,6 +68,13 @@ func (v *PeerView) misses(node uint32) bool {
 	return slices.ContainsFunc(v.Paths, leadsThere) && !slices.ContainsFunc(v.Paths, works)
 }
 
+// missesLong is misses for longer than a stall takes.
+func (v *PeerView) missesLong(node uint32) bool {
+	brief := func(p mesh.Path) bool { return p.Node == node && p.Gap > 0 && p.Gap < bulletinLag/2 }
+
+	return v.misses(node) && !slices.ContainsFunc(v.Paths, brief)
+}
+
 // pairGap returns how long two nodes have been without a working link, according to their bulletins.
 func (f *facts) pairGap(p pair) time.Duration {
 	var gap time.Duration

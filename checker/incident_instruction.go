@@ -66,7 +66,7 @@ func cautious(f *facts, in incident.Instruction) incident.Instruction {
 	if lacksQuorum(f) && urgency.Pressing(in) {
 		in.Avoid = incident.AvoidForcedQuorum
 	}
-	if len(in.Saves) > 0 && leavesHeavyLoss(f, in) {
+	if len(in.Saves) > 0 && (leavesHeavyLoss(f, in) || leavesTangle(f, in)) {
 		in.Deadline = new(Seconds(0))
 	}
 
@@ -84,6 +84,26 @@ func leavesHeavyLoss(f *facts, in incident.Instruction) bool {
 	}
 
 	return slices.ContainsFunc(peersWith(f, sentIntoLoss), func(n NodeRef) bool { return !mends(n) })
+}
+
+// leavesTangle reports whether two nodes that others reach will still lack a path after the repair of some other nodes.
+// The ring that these join cannot settle.
+func leavesTangle(f *facts, in incident.Instruction) bool {
+	repairs := in.Action == incident.ActionRepair || in.Action == incident.ActionStartOrRepair
+	if !repairs || f.split == nil || f.split.Transitive {
+		return false
+	}
+
+	others := slices.DeleteFunc(allNodes(f), func(n NodeRef) bool {
+		return slices.Contains(in.Target.Nodes, n) || allSilent(f, []NodeRef{n})
+	})
+	for k, a := range others {
+		if slices.ContainsFunc(others[:k], func(b NodeRef) bool { return f.pair(a.ID, b.ID) == incident.PairLost }) {
+			return true
+		}
+	}
+
+	return false
 }
 
 func lacksQuorum(f *facts) bool { return f.daemon.quorum.Known && !f.daemon.quorum.Quorate }

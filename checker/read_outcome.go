@@ -319,6 +319,12 @@ func speaksFor(f *facts, s side, h votequorum.History) *PeerView {
 		return nil
 	}
 
+	// A ring counts the vote of a node that has gone for some seconds more.
+	loses := func(v *PeerView) bool { return slices.ContainsFunc(s.nodes, v.missesLong) }
+	if views[0].Quorate && slices.ContainsFunc(views, loses) {
+		return nil
+	}
+
 	// Each node gets the vote of the device by itself, so where that vote decides, no node speaks for another.
 	if len(views) < len(s.nodes) && f.voting.Outcome(h, s.nodes, false).Decisive {
 		return nil

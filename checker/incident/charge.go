@@ -122,7 +122,7 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	rank := func(i *Incident) int {
 		points := int(i.Severity)
 		pastStall := i.Cause == Stall && e.Now.Sub(i.signed) >= badFor
-		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall {
+		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall && !i.bypassed(e, c.Node) {
 			points += 20
 		}
 		if e.Now.Sub(i.Warned) < badFor && !i.usual(e.Now) {
@@ -142,6 +142,11 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 		}
 	}
 	return worst
+}
+
+// bypassed reports whether the incident is the cut of one link, and another link still reaches a node.
+func (i *Incident) bypassed(e *Evidence, node uint32) bool {
+	return i.Cause == Cut && i.Place.Link != AllLinks && e.Pair(node, e.Local) == PairCarries
 }
 
 // pageDangers makes the incidents critical that have cost nothing yet, but cannot wait.
