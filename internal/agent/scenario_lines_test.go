@@ -5,6 +5,8 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -20,7 +22,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
-var lineLasts = flag.Duration("line-lasts", 0, "how long each line of TestLines lasts, instead of an hour or twelve")
+var (
+	lineLasts  = flag.Duration("line-lasts", 0, "how long each line of TestLines lasts, instead of an hour or twelve")
+	recordings = flag.String("recordings", "", "a folder with outputs of ping -D, for TestRecordedLines")
+)
 
 // TestLines plays generated lines: 40 of an hour, and 3 of twelve hours.
 func TestLines(t *testing.T) {
@@ -51,6 +56,34 @@ func TestLines(t *testing.T) {
 				defer mu.Unlock()
 				series = append(series, r)
 			})
+		})
+	}
+}
+
+// TestRecordedLines plays recordings of real lines, each for an hour.
+func TestRecordedLines(t *testing.T) {
+	tier.Nightly(t)
+	if *recordings == "" {
+		t.Skip("needs -recordings")
+	}
+
+	files, err := os.ReadDir(*recordings)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, file := range files {
+		t.Run(file.Name(), func(t *testing.T) {
+			output, err := os.ReadFile(filepath.Join(*recordings, file.Name()))
+			if err != nil {
+				t.Fatal(err)
+			}
+			line, err := slowfault.FromPing(file.Name(), output, time.Hour)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			playLine(t, line, 20*time.Hour, func(*slowfault.Result) {})
 		})
 	}
 }

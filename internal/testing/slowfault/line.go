@@ -1,7 +1,8 @@
 // Package slowfault generates lines that lose or delay packets for hours, plays them on a cluster with agents, and compares
 // what people are told with what the line does. It is for tests only.
 //
-// Generate makes a Line from a seed. The model of the ring alone gives its Truth: how often it costs the token. Play runs
+// Generate makes a Line from a seed, and FromPing from a recording.
+// The model of the ring alone gives its Truth: how often it costs the token. Play runs
 // it in a World, and returns each Violation of these rules:
 //
 //   - A line that costs the token less than once a week sends no message, and is Safe 99 % of the time.
@@ -36,6 +37,7 @@ const (
 	Reroutes Kind = "reroutes" // It loses everything, seldom and for longer.
 	Jitter   Kind = "jitter"   // It stalls, and the lengths have a heavy tail.
 	Queues   Kind = "queues"   // A queue fills for some seconds.
+	Recorded Kind = "recording"
 )
 
 // The kinds that change.
@@ -63,7 +65,8 @@ type Line struct {
 	Every  time.Duration // It is the mean time from one spell to the next.
 	Length time.Duration // It is the usual length of a gap, or the delay.
 
-	spells []spell
+	spells    []spell
+	recording *recording
 }
 
 // A spell is a time in which the line carries nothing, or delays its packets.
@@ -178,6 +181,8 @@ func (l Line) At(since time.Duration) State {
 	switch l.Kind {
 	case Steady:
 		return State{Loss: l.Loss}
+	case Recorded:
+		return l.recording.at(since)
 	case Decay:
 		return State{Loss: l.Loss * math.Pow(1000, progress-1)}
 	case Filling:
@@ -209,6 +214,10 @@ func (l Line) filled(flowing time.Duration) time.Duration { return min(l.Length,
 
 // longestSpell returns the longest gap or delay up to a time.
 func (l Line) longestSpell(until time.Duration) (longest time.Duration) {
+	if l.Kind == Recorded {
+		return l.recording.longestSpell(until)
+	}
+
 	for _, s := range l.spells {
 		switch {
 		case s.from > until:
@@ -233,6 +242,10 @@ func (l Line) meanLoss(from, until time.Duration) float64 {
 }
 
 func (l Line) String() string {
+	if l.Kind == Recorded {
+		return fmt.Sprintf("the recording %s on %s", l.recording.name, l.Cluster)
+	}
+
 	parts := []string{string(l.Kind)}
 	if l.Loss > 0 {
 		parts = append(parts, fmt.Sprintf("%.2g %%", 100*l.Loss))

@@ -55,6 +55,11 @@ const longestPause = 15137 * time.Millisecond
 // Truth runs the model of a cluster on a line that does not change, for at most longest in each of a few attempts.
 // Rare token losses are made countable: long pauses between spells are cut short, and loss is raised.
 func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
+	if l.Kind == Recorded {
+		rate := l.count(c, longest)
+		return Truth{rate.Low, rate.PerHour, rate.High}
+	}
+
 	if l.Kind != Steady {
 		rate := l.count(c, longest)
 		meanPause := float64(l.Every) * (1 - math.Exp(-float64(longestPause)/float64(l.Every)))
@@ -93,11 +98,18 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 	losses, simulated := 0, time.Duration(0)
 	for ; losses < enough && simulated < longest; simulated += ringFor {
 		l.spells = l.drawSpells(rng, longestPause, ringFor)
+
+		// Each ring meets a recording at another point.
+		var begin time.Duration
+		if l.Kind == Recorded {
+			begin = time.Duration(rng.Int64N(int64(l.Lasts)))
+		}
+
 		network := totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
 			if path := c.Path(p.From, p.To, p.Link); !l.Has(path.From, path.To, path.Link) {
 				return healthyDelay, true
 			}
-			s := l.At(p.At)
+			s := l.At(begin + p.At)
 			return healthyDelay + s.Delay, s.Loss == 0 || rng.Float64() >= s.Loss
 		})
 
