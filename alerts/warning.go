@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
 // queueAfter is when a full queue on the token's way is announced. Somebody can stop the traffic only while it runs.
@@ -30,10 +31,17 @@ func warningIsDue(now time.Time, i *checker.Incident) bool {
 
 	if i.Steady && i.Line.Judged() {
 		rate := i.Line.TokenLoss
-		lossFirst = lossFirst || i.TokenLosses > 0 || rate.Within(warnAfter) || rate.Within(warnAhead*now.Sub(i.Since))
+		lossFirst = lossFirst || i.TokenLosses > 0 || rate.Within(warnAfter) || rate.Within(warnAhead*now.Sub(i.Since)) || losesMuch(i)
 	}
 
 	return lossFirst || queueIsDue(now, i) || now.Sub(i.Since) >= warnAfter
+}
+
+// losesMuch reports whether a line loses so much on all its links that it is broken, however seldom that costs the token.
+func losesMuch(i *checker.Incident) bool {
+	const much = 0.015
+
+	return i.Place.Link == incident.AllLinks && i.Line.Loss.Ratio() >= much
 }
 
 // queueIsDue reports whether the token has waited in a queue for long enough to say so.

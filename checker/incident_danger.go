@@ -58,9 +58,8 @@ func onLastLink(f *facts, i *Incident, open []Incident) bool {
 		return false
 	}
 
-	// A cluster that was built with one link lives with a little loss on it; the forecast judges that.
 	if i.Place.Link == incident.AllLinks {
-		return i.Evidence[incident.Loss] > 0 && i.Cause.Random() && i.Loss >= lossTenSec && f.siteOf(i.Place.Side) != ""
+		return i.Evidence[incident.Loss] > 0 && i.Cause.Random() && i.Loss >= tooMuchLoss(f) && f.siteOf(i.Place.Side) != ""
 	}
 
 	for _, a := range i.Ends {
@@ -71,6 +70,17 @@ func onLastLink(f *facts, i *Incident, open []Incident) bool {
 		}
 	}
 	return false
+}
+
+// tooMuchLoss returns the share of its probes from which a site that loses them on all its links is in danger. The
+// forecast judges less. With several links, knet moves on to the next when a ping is lost, and so bears far more.
+func tooMuchLoss(f *facts) float64 {
+	const onSeveralLinks = 0.2
+
+	if len(f.in.Cluster.Links) > 1 {
+		return onSeveralLinks
+	}
+	return lossTenSec
 }
 
 // otherLinksDown reports whether open incidents have taken down all other links between the ends of a path.

@@ -115,7 +115,7 @@ func (p *peer) belongsToCut(f *facts, joins *cut) bool {
 		settling = max(settling, f.token/4)
 	}
 
-	explained := p.out && f.usualGap(f.allLinksTo(p), p.gap) || p.verdict == silent && f.mayPass(p.gap)
+	explained := p.out && (f.usualGap(f.allLinksTo(p), p.gap) || f.mayPass(p.gap))
 	if explained && !p.state.InCut {
 		return false
 	}

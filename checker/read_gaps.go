@@ -8,8 +8,8 @@ import (
 )
 
 // A line that is rerouted, or that stalls, has short gaps long before they are known to be its habit. Each would be told
-// as a cut, and taken back a second later. So after the first of them, the state waits until a silence is confirmed or
-// has become longer. Findings and incidents do not wait, and a cut is paged only when it is confirmed in any case.
+// as a cut, and taken back a second later. So after the first of them, a silence is a cut only when it has become
+// longer. That delays the warning of a real cut by about half a second. Findings and incidents do not wait.
 
 const (
 	// A short gap lasts from leastGap to mostGap, and at most half the token timeout.

@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestSecondShortGap: after a first short gap, another changes no state, and a cut is still announced at once.
+// TestSecondShortGap: after a first short gap, another changes no state, and a cut is still announced within 2 s.
 func TestSecondShortGap(t *testing.T) {
 	tier.NoRace(t)
 

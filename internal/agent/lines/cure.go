@@ -124,7 +124,7 @@ func (a ailment) spellTest() func(laboratory) bool {
 		for n := 0; len(a.spells) > 0 && without < withoutCure && n < mostTrials && changed.rest(); n++ {
 			x := a.spells[n%len(a.spells)]
 			without += x.chance()
-			if x.costsToken(changed.cluster, a.slot, rng) {
+			if x.costsToken(changed, a.slot, rng) {
 				losses++
 			}
 			if losses > withoutCure/helpsBy {

@@ -6,16 +6,18 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // A laboratory runs the model of a cluster's ring.
 type laboratory struct {
 	cluster model.Cluster
+	usual   map[trace.Path]time.Duration // It has the shortest delay of each path.
 	rest    func() bool
 }
 
 // with returns the laboratory for another cluster.
-func (lab laboratory) with(c model.Cluster) laboratory { return laboratory{c, lab.rest} }
+func (lab laboratory) with(c model.Cluster) laboratory { return laboratory{c, lab.usual, lab.rest} }
 
 // A sample is the number of token losses in a simulated time.
 type sample struct {

@@ -38,7 +38,7 @@ func (s *Surveyor) cureForGap(in Input, lab laboratory) *incident.Cure {
 
 	x, rng := in.Gap.spell(in.Record), rand.New(rand.NewPCG(1, 2))
 	for ; x.trials < gapTrials && lab.rest(); x.trials++ {
-		if x.costsToken(lab.cluster, in.Record.Slot, rng) {
+		if x.costsToken(lab, in.Record.Slot, rng) {
 			x.losses++
 		}
 	}

@@ -77,7 +77,7 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 		loss = measureLoss(in.Record, in.Running, s.spells.has)
 	}
 
-	lab := laboratory{cluster: in.Running, rest: in.Rest}
+	lab := laboratory{cluster: in.Running, usual: loss.usual, rest: in.Rest}
 	parts := s.judge(lab, loss)
 
 	out := &incident.Survey{At: in.Now, Line: s.describe(in, loss, parts), Lossy: loss.links}

@@ -36,6 +36,9 @@ const (
 	leastLost  = 8
 	soundBelow = 1.0 / 6
 
+	// A queue is full, and has an incident of its own, if a round trip waits for this share of the token timeout.
+	fullShare = 20
+
 	// Losses are counted in blocks of this length.
 	block = 2 * time.Second
 
@@ -72,15 +75,17 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	first, end := t.Span()
 	out := steadyLoss{usual: map[trace.Path]time.Duration{}}
 	width := max(1, t.SlotOf(block))
-	count := counter{longest: t.SlotOf(c.Timeouts.Token), late: c.Timeouts.Token / (2 * lateShare), inSpell: inSpell}
+	for path, s := range t.Paths {
+		out.usual[path] = shortestDelay(s)
+	}
+	count := counter{record: t, usual: out.usual, longest: t.SlotOf(c.Timeouts.Token), full: c.Timeouts.Token / fullShare, inSpell: inSpell}
 
 	blocks := map[int][]tally{}
-	for path, s := range t.Paths {
+	for path := range t.Paths {
 		if blocks[path.Link] == nil {
 			blocks[path.Link] = make([]tally, (end-first)/width+1)
 		}
-		out.usual[path] = shortestDelay(s)
-		count.addBlocks(blocks[path.Link], s, out.usual[path], first, width)
+		count.addBlocks(blocks[path.Link], path, first, width)
 	}
 
 	since := first
@@ -95,10 +100,10 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	}
 
 	paths := map[trace.Path]tally{}
-	for path, s := range t.Paths {
+	for path := range t.Paths {
 		if c.PathNumber(path) >= 0 {
 			whole := make([]tally, 1)
-			count.addBlocks(whole, s, out.usual[path], since, end-since+1)
+			count.addBlocks(whole, path, since, end-since+1)
 			paths[path] = whole[0]
 			out.perSlot += whole[0].ratio()
 		}
@@ -139,20 +144,19 @@ func lossyBlocks(links map[int][]tally, from int) (most int) {
 
 // A counter sorts the packets of a record.
 type counter struct {
+	record  *trace.Trace
+	usual   map[trace.Path]time.Duration
 	longest int           // A longer run of lost packets is an outage.
-	late    time.Duration // If packets take this much longer than usual, a full queue drops those between them.
+	full    time.Duration // If round trips take this much longer than usual, a full queue drops the packets between them.
 	inSpell func(slot int) bool
 }
 
 // addBlocks adds the packets of a path from slot first on to blocks of a width. It leaves out the outages, and runs of lost
 // packets whose length is unknown.
-func (c counter) addBlocks(blocks []tally, s *trace.Series, usual time.Duration, first, width int) {
-	queued := false
+func (c counter) addBlocks(blocks []tally, path trace.Path, first, width int) {
+	s := c.record.Paths[path]
 	for v := range s.Between(max(first, s.First()), s.Next()) {
-		switch {
-		case v.State == trace.Arrived:
-			queued = v.Delay-usual >= c.late
-		case !isLoss(s, v, c.longest):
+		if v.State != trace.Arrived && !isLoss(s, v, c.longest) {
 			continue
 		}
 
@@ -165,7 +169,7 @@ func (c counter) addBlocks(blocks []tally, s *trace.Series, usual time.Duration,
 			blocks[b].sent += n
 			switch {
 			case v.State == trace.Arrived:
-			case queued, c.inSpell(v.From):
+			case c.queued(path, v.From), c.inSpell(v.From):
 				blocks[b].inSpells += n
 			case v.Len() < gapRun:
 				blocks[b].single += n
@@ -174,6 +178,24 @@ func (c counter) addBlocks(blocks []tally, s *trace.Series, usual time.Duration,
 			}
 		}
 	}
+}
+
+// queued reports whether a path and its way back had a full queue before a slot.
+func (c counter) queued(path trace.Path, slot int) bool {
+	back := trace.Path{From: path.To, To: path.From, Link: path.Link}
+
+	return c.waitBefore(path, slot)+c.waitBefore(back, slot) >= c.full
+}
+
+// waitBefore returns how much longer than usual the last packet took that arrived shortly before a slot.
+func (c counter) waitBefore(path trace.Path, slot int) time.Duration {
+	s := c.record.Paths[path]
+	for before := slot - 1; s != nil && before >= max(slot-c.longest, s.First()); before-- {
+		if v := s.At(before); v.State == trace.Arrived {
+			return max(0, v.Delay-c.usual[path])
+		}
+	}
+	return 0
 }
 
 // shortestDelay returns the shortest known delay of a path, or 0.

@@ -59,7 +59,7 @@ func (s *spells) try(lab laboratory) {
 			wanted := max(leastTrials, shared*weights[k]/whole)
 			for ; x.trials < wanted && done < trialsAtOnce && lab.rest(); done++ {
 				x.trials++
-				if x.costsToken(lab.cluster, s.slot, rng) {
+				if x.costsToken(lab, s.slot, rng) {
 					x.losses++
 				}
 			}
@@ -105,23 +105,26 @@ func (s *spells) estimate() estimate {
 // chance returns the share of the spell's trials that have cost the token.
 func (x *spell) chance() float64 { return float64(x.losses) / float64(max(x.trials, 1)) }
 
-// costsToken runs a ring into the spell.
-func (x *spell) costsToken(c model.Cluster, slot time.Duration, rng *rand.Rand) bool {
+// costsToken runs a ring into the spell. The usual delay of its paths matters: it moves the token against knet's timers.
+func (x *spell) costsToken(lab laboratory, slot time.Duration, rng *rand.Rand) bool {
+	c := lab.cluster
 	begin := time.Second + time.Duration(rng.Int64N(int64(2*time.Second)))
 
 	network := totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
+		path := c.Path(p.From, p.To, p.Link)
+		usual := max(totem.DefaultHandling, lab.usual[path])
+
 		now := x.from + int((p.At-begin)/slot)
 		if p.At < begin || now >= x.until {
-			return totem.DefaultHandling, true
+			return usual, true
 		}
 
-		path := c.Path(p.From, p.To, p.Link)
 		for _, h := range x.hits {
 			if h.path == path && h.From <= now && now < h.Until {
-				return totem.DefaultHandling + h.Delay, h.State == trace.Arrived
+				return usual + h.Delay, h.State == trace.Arrived
 			}
 		}
-		return totem.DefaultHandling, true
+		return usual, true
 	})
 
 	until := begin + time.Duration(x.until-x.from)*slot + 2*c.Timeouts.Token
