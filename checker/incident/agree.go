@@ -105,14 +105,17 @@ func (i *Incident) mayBe(e *Evidence, t PeerIncident) bool {
 	return !slices.ContainsFunc(e.Peers, func(o PeerIncident) bool { return has(o.By, i.Named) && has(o.By, t.Named) })
 }
 
-// over reports whether a peer's incident has already ended here: the peer's agent did not run at that time.
+// over reports whether a peer's incident has already ended here: the peer's agent did not run at that time, or has yet to
+// find that its line is harmless.
 func (s *State) over(t PeerIncident) bool {
 	key := t.Named.Key()
 
 	return slices.ContainsFunc(s.Past, func(p Incident) bool {
 		overlaps := p.Named.contains(t.Named) || t.Named.contains(p.Named)
 		same := overlaps || p.Key == key || slices.Contains(p.Former, key)
-		return same && t.Since.Before(p.Warned.Add(timeError))
+		harmless := p.Tolerated && t.Warned.Before(p.Ended)
+
+		return same && (harmless || t.Since.Before(p.Warned.Add(timeError)))
 	})
 }
 

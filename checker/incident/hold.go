@@ -153,18 +153,18 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 }
 
 // onlyFirstSignsOf reports whether the incident has only had the loss of a harmless line, before that was known. It needs
-// no calm period.
+// no calm period, unless a peer finds that the line hurts.
 func (i *Incident) onlyFirstSignsOf(line *Line, now time.Time) bool {
 	harmless := i.Worst == Warning && i.TokenLosses == 0 && !i.Steady && !i.Tolerated
 	explained := i.Cause == Loss && line.Loss.Lost > 0 && now.Sub(i.signed) >= breakFor
 	young := line.Since.Before(i.Opened) && now.Sub(i.Opened) < 2*leastCalm
 
-	return harmless && explained && young && line.Tolerated()
+	return harmless && explained && young && line.Tolerated() && !i.HeldByPeer(now)
 }
 
 // helps reports whether a line costs far fewer tokens than before, although it is the same: Corosync has other timers.
 func helps(before, now *Line) bool {
-	if !before.Judged() || !now.Judged() || before.TokenLoss.PerHour == 0 {
+	if !before.Judged() || !now.Judged() || before.TokenLoss.PerHour == 0 || now.Tuned.Equal(before.Tuned) {
 		return false
 	}
 

@@ -28,6 +28,9 @@ type Line struct {
 	// TokenLoss is how often the line costs the token. It is nil while the line is too young, or too bad, to be a property.
 	TokenLoss *forecast.Rate `json:"token_loss,omitempty"`
 
+	// Tuned is when the agent first saw the timers for which TokenLoss holds.
+	Tuned time.Time `json:"-"`
+
 	// Paths are the paths that have the property, sorted.
 	Paths []Path `json:"-"`
 }

@@ -120,13 +120,40 @@ func TestHarmlessLine(t *testing.T) {
 	})
 }
 
+// TestDisputedLine: one agent finds a line harmless, and another does not. The state of the first stays steady.
+func TestDisputedLine(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	line := slowfault.Generate(910030, 2*time.Minute)
+	line.Distance = oneWay
+
+	playLine(t, line, 10*time.Minute, func(*slowfault.Result) {})
+}
+
+// TestLongLine: loss that would cost a short line its token each hour is no fault on a long one.
+func TestLongLine(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	line := slowfault.Line{
+		Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Loss: 0.005,
+		Distance: 20 * time.Millisecond, Lasts: 2 * time.Minute,
+	}
+	playLine(t, line, time.Hour, func(r *slowfault.Result) {
+		if r.Forecast != nil || len(r.Cure) > 0 {
+			t.Errorf("the forecast is %+v, and the cure %q", r.Forecast, r.Cure)
+		}
+	})
+}
+
 // TestCutOfLossyLine: a cut is told as a cut, although its paths have a steady incident.
 func TestCutOfLossyLine(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
 	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 1}
-	lossy := slowfault.Line{Kind: slowfault.Steady, Cluster: cluster, Links: 1, Loss: 0.005}
+	lossy := slowfault.Line{Kind: slowfault.Steady, Cluster: cluster, Links: 1, Loss: 0.005, Distance: oneWay}
 
 	for _, x := range []struct{ node, others string }{{"b1", "a1 a2"}, {"a2", "a1 b1"}} {
 		t.Run(x.node, func(t *testing.T) {
@@ -167,7 +194,9 @@ func playLine(t *testing.T, line slowfault.Line, truthFor time.Duration, done fu
 		w.daemons[n.id], n.config.Daemon = d, d
 	}
 
-	inWorld(t, line.Cluster, prepare, func(world *world) {
+	healthy := func(d direction) simnet.Link { return simnet.Link{Delay: line.Usual(d.from, d.to)} }
+
+	inWorldWith(t, line.Cluster, healthy, prepare, func(world *world) {
 		w.world = world
 		var stop context.CancelFunc
 		w.ctx, stop = context.WithCancel(w.t.Context())
@@ -195,14 +224,16 @@ func (w *lineWorld) SetLine(l slowfault.Line) {
 	start := time.Now()
 
 	w.setWeather(func(d direction) simnet.Link {
+		usual := l.Usual(d.from, d.to)
 		if !l.Has(d.from, d.to, d.link) {
-			return simnet.Link{Delay: oneWay}
+			return simnet.Link{Delay: usual}
 		}
+
 		s := l.At(time.Since(start))
 		if l.AtSender {
-			return simnet.Link{Delay: oneWay, Queue: s.Delay, Overflow: s.Loss}
+			return simnet.Link{Delay: usual, Queue: s.Delay, Overflow: s.Loss}
 		}
-		return simnet.Link{Delay: oneWay + s.Delay, Loss: s.Loss}
+		return simnet.Link{Delay: usual + s.Delay, Loss: s.Loss}
 	})
 }
 

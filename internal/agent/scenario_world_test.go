@@ -37,6 +37,12 @@ type world struct {
 // inWorld runs body with a healthy cluster of that layout. prepare may change the configuration of each agent.
 func inWorld(t *testing.T, layout scenario.Cluster, prepare func(*node), body func(*world)) {
 	t.Helper()
+	inWorldWith(t, layout, nil, prepare, body)
+}
+
+// inWorldWith is inWorld for paths that have this weather from the start.
+func inWorldWith(t *testing.T, layout scenario.Cluster, weather func(direction) simnet.Link, prepare func(*node), body func(*world)) {
+	t.Helper()
 	w := &world{layout: layout, off: map[uint32]bool{}, stored: map[uint32][]byte{}}
 
 	sites := map[string]string{}
@@ -48,6 +54,7 @@ func inWorld(t *testing.T, layout scenario.Cluster, prepare func(*node), body fu
 
 	inBubbleOf(t, layout.Conf(), func(c *cluster) {
 		w.cluster = c
+		c.setWeather(weather)
 		for _, n := range c.nodes {
 			n.config.Trace.Dir = ""
 			n.config.StateDir = filepath.Join(c.dir, fmt.Sprint("state", n.id))

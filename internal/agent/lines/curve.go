@@ -12,12 +12,17 @@ import (
 // A laboratory runs the model of a cluster's ring.
 type laboratory struct {
 	cluster model.Cluster
-	usual   map[trace.Path]time.Duration // It has the shortest delay of each path.
 	rest    func() bool
+
+	distances distances
+	shortest  map[trace.Path]time.Duration // The delay of a hit is that beyond this one.
 }
 
 // with returns the laboratory for another cluster.
-func (lab laboratory) with(c model.Cluster) laboratory { return laboratory{c, lab.usual, lab.rest} }
+func (lab laboratory) with(c model.Cluster) laboratory {
+	lab.cluster = c
+	return lab
+}
 
 // A sample is the number of token losses in a simulated time.
 type sample struct {
@@ -33,6 +38,8 @@ const ringFor = 3 * time.Minute
 
 // run runs rings on a network until they have lost the token enough times, or for the longest time.
 func (lab laboratory) run(network model.Lines, enough int, longest time.Duration) (s sample) {
+	network = append(lab.distances.lines(), network...)
+
 	rng := rand.New(rand.NewPCG(1, 1))
 	for s.time == 0 || s.losses < enough && s.time < longest && lab.rest() {
 		// A cluster that cannot be simulated loses nothing.

@@ -3,7 +3,8 @@
 //
 // The loss is counted since it last changed (loss.go). A short gap or delay is a spell, and spells are a property once
 // they recur (spells.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
-// more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go).
+// more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go). The distance of the paths
+// matters as much as their loss (distance.go).
 //
 // All agents have the same record, and the model has a fixed seed, so they come to the same result.
 package lines
@@ -45,11 +46,14 @@ type Input struct {
 
 // Surveyor makes one survey after another. The zero value is ready to use. It is not safe for concurrent use.
 type Surveyor struct {
-	cluster model.Cluster
-	spells  spells
-	curve   *curve
-	cure    *knownCure
-	gap     *triedGap
+	cluster   model.Cluster
+	tuned     time.Time // It is when the cluster last changed.
+	distances distances
+
+	spells spells
+	curve  *curve
+	cure   *knownCure
+	gap    *triedGap
 }
 
 const (
@@ -66,8 +70,8 @@ const (
 // Survey returns what the record shows now.
 func (s *Surveyor) Survey(in Input) *incident.Survey {
 	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
-		s.cluster, s.curve, s.cure, s.gap = c, nil, nil, nil
-		s.spells.forgetTrials()
+		s.cluster, s.tuned = c, in.Now
+		s.forgetResults()
 	}
 
 	s.spells.follow(in.Record)
@@ -77,7 +81,12 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 		loss = measureLoss(in.Record, in.Running, s.spells.has)
 	}
 
-	lab := laboratory{cluster: in.Running, usual: loss.usual, rest: in.Rest}
+	if d := measureDistances(in.Record, in.Running, loss.usual); !d.like(s.distances) {
+		s.distances = d
+		s.forgetResults()
+	}
+
+	lab := laboratory{cluster: in.Running, rest: in.Rest, distances: s.distances, shortest: loss.usual}
 	parts := s.judge(lab, loss)
 
 	out := &incident.Survey{At: in.Now, Line: s.describe(in, loss, parts), Lossy: loss.links}
@@ -93,6 +102,12 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 		out.Cure = s.cureFor(in, lab, ailment{loss: evenShape(in.Suspects)})
 	}
 	return out
+}
+
+// forgetResults forgets what the model has found.
+func (s *Surveyor) forgetResults() {
+	s.curve, s.cure, s.gap = nil, nil, nil
+	s.spells.forgetTrials()
 }
 
 // An estimate is a rate of token losses per hour, and the variance of its logarithm.
@@ -159,7 +174,7 @@ func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
 		return nil
 	}
 
-	line := &incident.Line{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration())}
+	line := &incident.Line{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration()), Tuned: s.tuned}
 	var paths []trace.Path
 	if loss.known() {
 		line.Loss, paths = loss.count, loss.shape.worstPaths()

@@ -105,14 +105,14 @@ func (s *spells) estimate() estimate {
 // chance returns the share of the spell's trials that have cost the token.
 func (x *spell) chance() float64 { return float64(x.losses) / float64(max(x.trials, 1)) }
 
-// costsToken runs a ring into the spell. The usual delay of its paths matters: it moves the token against knet's timers.
+// costsToken runs a ring into the spell.
 func (x *spell) costsToken(lab laboratory, slot time.Duration, rng *rand.Rand) bool {
 	c := lab.cluster
 	begin := time.Second + time.Duration(rng.Int64N(int64(2*time.Second)))
 
 	network := totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
 		path := c.Path(p.From, p.To, p.Link)
-		usual := max(totem.DefaultHandling, lab.usual[path])
+		usual := max(totem.DefaultHandling, lab.distances[path])
 
 		now := x.from + int((p.At-begin)/slot)
 		if p.At < begin || now >= x.until {
@@ -121,7 +121,7 @@ func (x *spell) costsToken(lab laboratory, slot time.Duration, rng *rand.Rand) b
 
 		for _, h := range x.hits {
 			if h.path == path && h.From <= now && now < h.Until {
-				return usual + h.Delay, h.State == trace.Arrived
+				return max(usual, lab.shortest[path]+h.Delay), h.State == trace.Arrived
 			}
 		}
 		return usual, true

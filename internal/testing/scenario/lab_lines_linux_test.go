@@ -2,6 +2,7 @@ package scenario_test
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -28,7 +29,7 @@ func TestRealLines(t *testing.T) {
 	for _, line := range slowfault.Costly(tier.Seed(t, 0), int(tier.Count(t, 0, 0, 4)), *lineLasts/2) {
 		t.Run(line.String(), func(t *testing.T) {
 			t.Parallel() // The clusters are small, and mostly wait.
-			w := &labLine{labWorld: newLabWorld(t, line.Cluster, program)}
+			w := &labLine{labWorld: newLabWorld(t, line.Cluster, program, lineRules(line, slowfault.State{})...)}
 
 			r := slowfault.Play(w, line, time.Hour)
 			r.Linger(w, line.Lasts)
@@ -58,7 +59,7 @@ func (w *labLine) SetLine(l slowfault.Line) {
 		for ; w.t.Context().Err() == nil; time.Sleep(10 * time.Millisecond) {
 			if now := l.At(time.Since(start)); now != set {
 				set = now
-				if err := w.lab.Hub().Set(w.rules(l, now)...); err != nil {
+				if err := w.lab.Hub().Set(lineRules(l, now)...); err != nil {
 					w.t.Error(err)
 				}
 			}
@@ -66,24 +67,22 @@ func (w *labLine) SetLine(l slowfault.Line) {
 	})
 }
 
-// rules returns the rules with which the paths of a line are in a state.
-func (w *labLine) rules(l slowfault.Line, s slowfault.State) (all []impair.Rule) {
-	if s == (slowfault.State{}) {
-		return nil
-	}
+// lineRules returns the rules with which the paths of a line are in a state.
+func lineRules(l slowfault.Line, s slowfault.State) (all []impair.Rule) {
+	for _, from := range l.Cluster.Nodes() {
+		for _, to := range l.Cluster.Nodes() {
+			if from.ID == to.ID {
+				continue
+			}
 
-	for _, from := range w.lab.Nodes() {
-		for _, to := range w.lab.Nodes() {
-			r := impair.Rule{
-				Name: from.Name() + " to " + to.Name(), From: []string{from.Name()}, To: []string{to.Name()}, Inside: true,
-				Loss: s.Loss, Delay: s.Delay,
-			}
 			for link := range l.Cluster.Links {
-				if from != to && l.Has(from.ID(), to.ID(), link) {
-					r.Links = append(r.Links, link)
+				r := impair.Rule{
+					Name: fmt.Sprint(from.Name, " to ", to.Name, " on ", link), From: []string{from.Name}, To: []string{to.Name},
+					Links: []int{link}, Inside: true, Delay: l.Usual(from.ID, to.ID),
 				}
-			}
-			if len(r.Links) > 0 {
+				if l.Has(from.ID, to.ID, link) {
+					r.Loss, r.Delay = s.Loss, r.Delay+s.Delay
+				}
 				all = append(all, r)
 			}
 		}

@@ -49,7 +49,8 @@ const (
 )
 
 // newLabWorld starts a cluster, and returns when it is healthy and its agents have run for a few seconds.
-func newLabWorld(t *testing.T, layout scenario.Cluster, program string) *labWorld {
+// Its network has the usual rules by then.
+func newLabWorld(t *testing.T, layout scenario.Cluster, program string, usual ...impair.Rule) *labWorld {
 	t.Helper()
 	l, err := lab.New(t.Context(), specOf(layout, t.ArtifactDir()))
 	if err != nil {
@@ -72,6 +73,7 @@ func newLabWorld(t *testing.T, layout scenario.Cluster, program string) *labWorl
 	}
 	w.must(l.WaitFormed(ctx))
 
+	w.must(l.Hub().Set(usual...))
 	for _, n := range l.Nodes() {
 		w.servePager(n)
 	}

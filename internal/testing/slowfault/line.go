@@ -58,6 +58,9 @@ type Line struct {
 	Links   int // The first Links links of the cluster are on the line.
 	Lasts   time.Duration
 
+	// Distance is the delay of a healthy path between the last site and the others, on all links.
+	Distance time.Duration
+
 	// AtSender says that the queue of a kind that has one is in the port of the last node, and not on the line.
 	AtSender bool
 
@@ -112,6 +115,7 @@ func Generate(seed uint64, lasts time.Duration) Line {
 
 	l.spells = l.drawSpells(rng, math.MaxInt64, lasts+time.Hour)
 	l.AtSender = l.Queues() && rng.IntN(2) == 0
+	l.Distance = time.Duration(between(float64(nearby), float64(20*time.Millisecond)))
 	return l
 }
 
@@ -166,12 +170,27 @@ func (l Line) Has(from, to uint32, link int) bool {
 	if l.AtSender {
 		return link < l.Links && int(from) == len(l.Cluster.Nodes())
 	}
+	return link < l.Links && l.crosses(from, to)
+}
 
+// crosses reports whether just one of two nodes is at the last site.
+func (l Line) crosses(from, to uint32) bool {
 	near := uint32(0)
 	for _, n := range l.Cluster.Sites[:len(l.Cluster.Sites)-1] {
 		near += uint32(n)
 	}
-	return link < l.Links && (from > near) != (to > near)
+	return (from > near) != (to > near)
+}
+
+// nearby is the delay of a healthy path that does not lead to the last site.
+const nearby = 200 * time.Microsecond
+
+// Usual returns the delay between two nodes while their path is healthy.
+func (l Line) Usual(from, to uint32) time.Duration {
+	if l.crosses(from, to) {
+		return max(l.Distance, nearby)
+	}
+	return nearby
 }
 
 // At returns the state of the line's paths at a time since its start.
@@ -259,5 +278,7 @@ func (l Line) String() string {
 	if l.Every > 0 {
 		parts = append(parts, "every "+l.Every.Round(time.Second).String())
 	}
-	return fmt.Sprintf("seed %d: %s on %d links of %s", l.Seed, strings.Join(parts, " "), l.Links, l.Cluster)
+	distance := l.Distance.Round(100 * time.Microsecond)
+
+	return fmt.Sprintf("seed %d: %s, %v away, on %d links of %s", l.Seed, strings.Join(parts, " "), distance, l.Links, l.Cluster)
 }

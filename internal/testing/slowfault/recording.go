@@ -15,6 +15,7 @@ import (
 type recording struct {
 	name     string
 	interval time.Duration
+	shortest time.Duration // It is a round trip.
 	states   []State
 }
 
@@ -27,7 +28,7 @@ type reply struct {
 var replyText = regexp.MustCompile(`(?m)^\[(\d{1,10}\.\d+)\] .* icmp_seq=(\d{1,5}) .*time=(\d{1,6}(?:\.\d+)?) ms`)
 
 // FromPing returns the only line of three nodes, which does in both directions what the output of `ping -D` shows. Each
-// direction has half of the delay beyond the shortest round trip. The output may have up to 65,535 pings.
+// direction has half of the round trip. The output may have up to 65,535 pings.
 func FromPing(name string, output []byte, lasts time.Duration) (Line, error) {
 	var replies []reply
 	for _, m := range replyText.FindAllStringSubmatch(string(output), -1) {
@@ -42,7 +43,9 @@ func FromPing(name string, output []byte, lasts time.Duration) (Line, error) {
 		return Line{}, fmt.Errorf("%s: %w; record with ping -D -i 0.01", name, err)
 	}
 
-	return Line{Kind: Recorded, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: lasts, recording: r}, nil
+	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 1}
+
+	return Line{Kind: Recorded, Cluster: cluster, Links: 1, Lasts: lasts, Distance: r.shortest / 2, recording: r}, nil
 }
 
 func record(name string, replies []reply) (*recording, error) {
@@ -58,14 +61,14 @@ func record(name string, replies []reply) (*recording, error) {
 		return nil, errors.New("its times do not advance")
 	}
 
-	shortest := first.trip
+	r.shortest = first.trip
 	for _, x := range replies {
-		shortest = min(shortest, x.trip)
+		r.shortest = min(r.shortest, x.trip)
 	}
 
 	r.states = slices.Repeat([]State{{Loss: 1}}, last.number-first.number+1)
 	for _, x := range replies {
-		r.states[x.number-first.number] = State{Delay: (x.trip - shortest) / 2}
+		r.states[x.number-first.number] = State{Delay: (x.trip - r.shortest) / 2}
 	}
 	return r, nil
 }

@@ -20,9 +20,6 @@ const (
 	weekly = daily / 7
 )
 
-// healthyDelay is the delay of a path without a fault.
-const healthyDelay = 2 * time.Millisecond
-
 // Costly returns the first lines from a seed on that stay as they are, and cost the token several times an hour. At most
 // half of them are of one kind.
 func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
@@ -67,7 +64,8 @@ func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
 		return Truth{rate.Low * by, rate.PerHour * by, rate.High * by}
 	}
 
-	// With Corosync's default timers it takes two lost packets to lose the token, and up to two more for each link.
+	// With Corosync's default timers it takes two lost packets to lose the token. It takes up to two more for each link,
+	// and twice as many pings on a long line.
 	const countable = 0.01
 	raised := l
 	raised.Loss = max(l.Loss, countable)
@@ -78,8 +76,11 @@ func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
 		rate = raised.count(c, longest)
 	}
 
-	by := l.Loss / raised.Loss
-	return Truth{rate.Low * math.Pow(by, float64(2*len(c.Links))), rate.PerHour * by * by, rate.High * by * by}
+	by, pings := l.Loss/raised.Loss, 1
+	if l.Distance > 3*time.Millisecond {
+		pings = 2
+	}
+	return Truth{rate.Low * math.Pow(by, float64(2*len(c.Links)*pings)), rate.PerHour * by * by, rate.High * by * by}
 }
 
 func (l Line) meanLength() (sum time.Duration) {
@@ -106,11 +107,14 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 		}
 
 		network := totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
-			if path := c.Path(p.From, p.To, p.Link); !l.Has(path.From, path.To, path.Link) {
-				return healthyDelay, true
+			path := c.Path(p.From, p.To, p.Link)
+			usual := l.Usual(path.From, path.To)
+			if !l.Has(path.From, path.To, path.Link) {
+				return usual, true
 			}
+
 			s := l.At(begin + p.At)
-			return healthyDelay + s.Delay, s.Loss == 0 || rng.Float64() >= s.Loss
+			return usual + s.Delay, s.Loss == 0 || rng.Float64() >= s.Loss
 		})
 
 		outcome, err := model.Run(c, network, model.Settings{Rand: rng}, ringFor)
