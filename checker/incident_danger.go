@@ -103,9 +103,13 @@ func lasts(f *facts, i *Incident) bool { return f.now.Sub(i.Warned) < recent || 
 // lastsUnseen reports whether a fault must be taken to last although this node has no present sign of it: a peer finds
 // that its line hurts, or it loses so few packets that it shows only now and then.
 func lastsUnseen(f *facts, i *Incident) bool {
-	const showsWithin = 50 * time.Second
+	const (
+		showsWithin = 50 * time.Second
+		inClumps    = 0.15 // Real lines lose up to that share for seconds, and then nothing.
+	)
 
-	light := i.Cause == incident.Loss && i.Loss > 0 && i.Loss < lossTenSec && i.Line == nil
+	unsteady := i.Loss < lossTenSec || i.Loss < inClumps && i.Quiet.Duration() >= recent
+	light := i.Cause == incident.Loss && i.Loss > 0 && unsteady && i.Line == nil
 
 	return i.HeldByPeer(f.now) || light && f.ago(i.Warned) < showsWithin
 }

@@ -180,6 +180,13 @@ func (f *facts) longestSpell() time.Duration {
 	return 3 * max(spells.LongestGap, 2*spells.LongestDelay).Duration() / 2
 }
 
+// spellsIn returns how many spells of the line may come in some time.
+func (f *facts) spellsIn(over time.Duration) float64 {
+	spells := &f.line.usual.Spells
+
+	return 1 + float64(spells.Count)*float64(over)/float64(max(spells.Over.Duration(), time.Minute))
+}
+
 // usualLoss reports whether the line explains that a path has lost a share of its probes in some time.
 func (f *facts) usualLoss(p incident.Path, share float64, over time.Duration) bool {
 	const deviations = 5
@@ -189,7 +196,7 @@ func (f *facts) usualLoss(p incident.Path, share float64, over time.Duration) bo
 
 	probes := float64(over) / float64(f.paths[0].interval)
 	expected := 2 * f.line.usual.Loss.Ratio() * probes
-	inSpells := float64(f.longestSpell()) / float64(f.paths[0].interval)
+	inSpells := f.spellsIn(over) * float64(f.longestSpell()) / float64(f.paths[0].interval)
 
 	return share*probes <= expected+deviations*math.Sqrt(expected)+2+inSpells
 }

@@ -157,7 +157,7 @@ func (s *State) pageDangers(e *Evidence) {
 
 	for k := range s.Open {
 		i := &s.Open[k]
-		if e.Now.Sub(i.Warned) >= badFor || i.usual(e.Now) && i.Place.Link == AllLinks {
+		if e.Now.Sub(i.Warned) >= badFor || i.explained(e.Now) && i.Place.Link == AllLinks {
 			continue
 		}
 		if why := e.Danger(i, s.Open); why != "" {

@@ -111,7 +111,7 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	if i.Cause.Random() {
 		i.Outlook = e.Outlook(i.Key)
 	}
-	if i.usual(e.Now) {
+	if i.explained(e.Now) {
 		return
 	}
 	// The interval must be narrow enough: a few lost packets prove nothing.

@@ -215,6 +215,11 @@ func (i *Incident) usual(now time.Time) bool {
 	return i.Steady && i.Line.Judged() && !i.Outgrown(now)
 }
 
+// explained is usual, also in the first seconds after the line has been cured or has ended.
+func (i *Incident) explained(now time.Time) bool {
+	return (i.Steady || i.Cause.Random() && !i.Silent) && i.Line.Judged() && !i.Outgrown(now)
+}
+
 // Outgrown reports whether the paths of the incident do more than its Line explains.
 func (i *Incident) Outgrown(now time.Time) bool { return i.Line.Judged() && now.Sub(i.signed) < badFor }
 

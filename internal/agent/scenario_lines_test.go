@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -23,7 +24,7 @@ import (
 )
 
 var (
-	lineLasts  = flag.Duration("line-lasts", 0, "how long each line of TestLines lasts, instead of an hour or twelve")
+	lineLasts  = flag.Duration("line-lasts", 0, "how long each generated or recorded line lasts, instead of an hour or twelve")
 	recordings = flag.String("recordings", "", "a folder with outputs of ping -D, for TestRecordedLines")
 )
 
@@ -78,7 +79,7 @@ func TestRecordedLines(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			line, err := slowfault.FromPing(file.Name(), output, time.Hour)
+			line, err := slowfault.FromPing(file.Name(), output, cmp.Or(*lineLasts, time.Hour))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -249,13 +249,16 @@ func (l Line) longestSpell(until time.Duration) (longest time.Duration) {
 	return longest
 }
 
-// meanLoss returns the share of the packets that the line loses between two times.
+// meanLoss returns the share of the packets that the line loses between two times. The gaps of a recording have a
+// figure of their own.
 func (l Line) meanLoss(from, until time.Duration) float64 {
 	const step = 10 * time.Millisecond
 
 	sum := 0.0
 	for at := max(from, 0); at < until; at += step {
-		sum += l.At(at).Loss
+		if l.Kind != Recorded || !l.recording.inGap(at) {
+			sum += l.At(at).Loss
+		}
 	}
 	return sum * float64(step) / float64(until-from)
 }

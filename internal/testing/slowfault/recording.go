@@ -77,6 +77,19 @@ func (r *recording) at(since time.Duration) State {
 	return r.states[int(since/r.interval)%len(r.states)]
 }
 
+// inGap reports whether a moment lies in a time of leastGap or more in which all pings were lost.
+func (r *recording) inGap(since time.Duration) bool {
+	const leastGap = 150 * time.Millisecond
+
+	lost := time.Duration(0)
+	for at := max(since-leastGap, 0); at <= since+leastGap && lost < leastGap; at += r.interval {
+		if lost += r.interval; r.at(at).Loss == 0 {
+			lost = 0
+		}
+	}
+	return lost >= leastGap
+}
+
 // longestSpell returns the longest gap or delay up to a time.
 func (r *recording) longestSpell(until time.Duration) (longest time.Duration) {
 	var gap time.Duration
