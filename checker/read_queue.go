@@ -124,10 +124,11 @@ func (p *path) followDistance(f *facts) {
 }
 
 // mayBeDistance reports whether nothing but its delay speaks for the queue of a path. Traffic makes a queue vary or drop
-// packets.
+// packets, and no route is so long that it holds the token up.
 func (p *path) mayBeDistance(f *facts) bool {
 	ofTraffic := p.queue.AtPort() || p.queue.Task != "" || p.loss != lossNone
-	if !p.queue.Full() || ofTraffic || p.minute == nil {
+	tooFar := f.clustered && p.queue.Wait.Duration() >= f.timers.TokenRetransmit
+	if !p.queue.Full() || ofTraffic || tooFar || p.minute == nil {
 		return false
 	}
 
