@@ -205,3 +205,22 @@ func TestPauseOfGaps(t *testing.T) {
 		t.Errorf("after an hour: %+v", l)
 	}
 }
+
+// TestHuddleOfGaps: a few gaps that follow each other closely by chance do not make the earlier ones forgotten.
+func TestHuddleOfGaps(t *testing.T) {
+	const (
+		gap    = 200 * time.Millisecond
+		huddle = 25 * time.Minute
+	)
+
+	s := survey(t, 1, huddle+time.Minute, func(at time.Duration) float64 {
+		usual := at > time.Minute && at < 20*time.Minute && at%(2*time.Minute) < gap
+		if usual || at >= huddle && at < huddle+45*time.Second && at%(10*time.Second) < gap {
+			return 1
+		}
+		return 0
+	})
+	if s.Line == nil || s.Line.Spells.Count != 14 {
+		t.Errorf("%+v, want 14 gaps", s.Line)
+	}
+}

@@ -114,6 +114,7 @@ func (s *spells) endingPause(t *trace.Trace) int {
 }
 
 // seriesBegin returns the index of the first spell of the present series. Spells from long before it would make it seem rare.
+// Chance brings a few spells close together, so they are a series only when they recur by themselves.
 func (s *spells) seriesBegin() int {
 	const (
 		leastSeries = 5
@@ -122,7 +123,8 @@ func (s *spells) seriesBegin() int {
 
 	last := len(s.all) - 1
 	for k := len(s.all) - leastSeries; k > 0; k-- {
-		if distance := (s.all[last].from - s.all[k].from) / (last - k); s.all[k].from-s.all[k-1].from > longBefore*distance {
+		distance := (s.all[last].from - s.all[k].from) / (last - k)
+		if s.all[k].from-s.all[k-1].from > longBefore*distance && s.lasting(s.all[k:]) {
 			return k
 		}
 	}
@@ -148,6 +150,8 @@ func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (
 
 			// A gap of half the token timeout is announced as a cut, however often it comes.
 			switch lost := isLoss(series, v, t.SlotOf(c.Timeouts.Token/2)); {
+			case lost && series.At(v.Until).Delay >= nearlyLost:
+				hits = append(hits, heldUp(hit{v, path}, series.At(v.Until).Delay-loss.usual[path], t.Slot)...)
 			case late, lost && v.Len() >= shortest:
 				hits = append(hits, hit{v, path})
 			case lost:
@@ -161,6 +165,18 @@ func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (
 
 	slices.SortFunc(hits, hit.compare)
 	return hits
+}
+
+// A probe counts as lost after a second. If the next one has taken nearlyLost, it was only held up for longer.
+const nearlyLost = 850 * time.Millisecond
+
+// heldUp returns the packets of a hit as late ones. They have arrived together with the next, which has waited for that long.
+func heldUp(h hit, next, slot time.Duration) (late []hit) {
+	for at := h.From; at < h.Until; at++ {
+		waited := trace.Sample{State: trace.Arrived, Delay: next + time.Duration(h.Until-at)*slot}
+		late = append(late, hit{trace.Stretch{From: at, Until: at + 1, Sample: waited}, h.path})
+	}
+	return late
 }
 
 func (h hit) compare(o hit) int { return cmp.Or(cmp.Compare(h.From, o.From), h.path.Compare(o.path)) }
@@ -216,15 +232,17 @@ func (s *spells) distance() int { return (s.all[len(s.all)-1].from - s.all[0].fr
 func (s *spells) over() time.Duration { return time.Duration(s.now-s.all[0].from) * s.slot }
 
 // recur reports whether the spells are a property of the line.
-func (s *spells) recur() bool {
-	if len(s.all) < leastSpells {
+func (s *spells) recur() bool { return s.lasting(s.all) && len(s.paths()) > 0 }
+
+// lasting reports whether there are enough spells, over a long enough time.
+func (s *spells) lasting(series []*spell) bool {
+	if len(series) < leastSpells {
 		return false
 	}
 
-	over := time.Duration(s.all[len(s.all)-1].from-s.all[0].from) * s.slot
-	lasting := over >= recurOver || len(s.all) >= manySpells && over >= oftenOver
+	over := time.Duration(series[len(series)-1].from-series[0].from) * s.slot
 
-	return lasting && len(s.paths()) > 0
+	return over >= recurOver || len(series) >= manySpells && over >= oftenOver
 }
 
 func (s *spells) summary() incident.Spells {
