@@ -28,7 +28,6 @@ func TestRealLines(t *testing.T) {
 	program := build(t)
 	for _, line := range slowfault.Costly(tier.Seed(t, 0), int(tier.Count(t, 0, 0, 4)), *lineLasts/2) {
 		t.Run(line.String(), func(t *testing.T) {
-			t.Parallel() // The clusters are small, and mostly wait.
 			w := &labLine{labWorld: newLabWorld(t, line.Cluster, program, lineRules(line, slowfault.State{})...)}
 
 			r := slowfault.Play(w, line, time.Hour)
