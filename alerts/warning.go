@@ -30,11 +30,18 @@ func warningIsDue(now time.Time, i *checker.Incident) bool {
 	}
 
 	if i.Steady && i.Line.Judged() {
-		rate := i.Line.TokenLoss
-		lossFirst = lossFirst || i.TokenLosses > 0 || rate.Within(warnAfter) || rate.Within(warnAhead*now.Sub(i.Since)) || losesMuch(i)
+		lossFirst = lossFirst || lineIsDue(now, i)
 	}
 
 	return lossFirst || queueIsDue(now, i) || now.Sub(i.Since) >= warnAfter
+}
+
+// lineIsDue reports whether a judged line has cost the token, will soon, or is broken in any case.
+func lineIsDue(now time.Time, i *checker.Incident) bool {
+	rate := i.Line.TokenLoss
+	lossExpected := rate.Within(warnAfter) || rate.Within(warnAhead*now.Sub(i.Since))
+
+	return i.TokenLosses > 0 || lossExpected || losesMuch(i)
 }
 
 // losesMuch reports whether a line loses so much on all its links that it is broken, however seldom that costs the token.

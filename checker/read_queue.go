@@ -124,7 +124,7 @@ func (p *path) followDistance(f *facts) {
 }
 
 // mayBeDistance reports whether nothing but its delay speaks for the queue of a path. Traffic makes a queue vary or drop
-// packets, and no route is so long that it holds the token up.
+// packets. A wait as long as the retransmit timer of the token is always a queue.
 func (p *path) mayBeDistance(f *facts) bool {
 	ofTraffic := p.queue.AtPort() || p.queue.Task != "" || p.loss != lossNone
 	tooFar := f.clustered && p.queue.Wait.Duration() >= f.timers.TokenRetransmit

@@ -158,8 +158,9 @@ func (i *Incident) onlyFirstSignsOf(line *Line, now time.Time) bool {
 	harmless := i.Worst == Warning && i.TokenLosses == 0 && !i.Steady && !i.Tolerated
 	explained := i.Cause == Loss && line.Loss.Lost > 0 && now.Sub(i.signed) >= breakFor
 	young := line.Since.Before(i.Opened) && now.Sub(i.Opened) < 2*leastCalm
+	toleratedByAll := line.Tolerated() && !i.HeldByPeer(now)
 
-	return harmless && explained && young && line.Tolerated() && !i.HeldByPeer(now)
+	return harmless && explained && young && toleratedByAll
 }
 
 // helps reports whether a line costs far fewer tokens than before, although it is the same: Corosync has other timers.
@@ -215,9 +216,11 @@ func (i *Incident) usual(now time.Time) bool {
 	return i.Steady && i.Line.Judged() && !i.Outgrown(now)
 }
 
-// explained is usual, also in the first seconds after the line has been cured or has ended.
+// explained reports whether the line accounts for the incident. Unlike usual, that still holds just after its cure or end.
 func (i *Incident) explained(now time.Time) bool {
-	return (i.Steady || i.Cause.Random() && !i.Silent) && i.Line.Judged() && !i.Outgrown(now)
+	aboutLine := i.Steady || i.Cause.Random() && !i.Silent
+
+	return aboutLine && i.Line.Judged() && !i.Outgrown(now)
 }
 
 // Outgrown reports whether the paths of the incident do more than its Line explains.

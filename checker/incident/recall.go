@@ -86,7 +86,7 @@ func (i *Incident) ShortGap(now time.Time) time.Duration {
 	return i.cut.longest
 }
 
-// CostlyGap is ShortGap for a gap that has cost the token, and is no known habit of its line.
+// CostlyGap returns the length of a short gap that has cost the token. It is zero if the line is known to have such gaps.
 func (i *Incident) CostlyGap(now time.Time) time.Duration {
 	if i.TokenLosses == 0 || i.Steady {
 		return 0

@@ -65,7 +65,7 @@ func TestLines(t *testing.T) {
 func TestRecordedLines(t *testing.T) {
 	tier.Nightly(t)
 	if *recordings == "" {
-		t.Skip("needs -recordings")
+		t.Skip("the recordings are not in the repository: name a folder with outputs of ping -D in -recordings")
 	}
 
 	files, err := os.ReadDir(*recordings)
@@ -132,7 +132,7 @@ func TestDisputedLine(t *testing.T) {
 	playLine(t, line, 10*time.Minute, func(*slowfault.Result) {})
 }
 
-// TestLongLine: loss that would cost a short line its token each hour is no fault on a long one.
+// TestLongLine: 0.5 % loss on a line of 20 ms gets no forecast and no cure in two minutes.
 func TestLongLine(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)

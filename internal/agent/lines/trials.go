@@ -97,7 +97,7 @@ func (s *spells) estimate() estimate {
 		return estimate{}
 	}
 
-	// The time begins with the first spell, so that one is no sample of the rate.
+	// The measured time begins with the first spell, so the rate does not count that spell.
 	all := sum * float64(len(s.all)-1) / float64(len(tried))
 	return estimate{rate: all / s.over().Hours(), variance: (squares + luck) / (sum * sum)}
 }

@@ -45,8 +45,8 @@ func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
 // ringFor is how long the model runs one ring.
 const ringFor = 10 * time.Minute
 
-// After longestPause the ring has forgotten a spell: knet's back-off has ended. It is no multiple of a timer, so that the
-// spells meet all phases.
+// knet's back-off ends within longestPause, so a spell does not affect the next one. The value is not a multiple of any
+// timer, so spells begin at all phases.
 const longestPause = 15137 * time.Millisecond
 
 // Truth runs the model of a cluster on a line that does not change, for at most longest in each of a few attempts.
