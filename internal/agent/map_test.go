@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -202,6 +203,28 @@ func TestMapFollowsIncidents(t *testing.T) {
 		report.Incidents = nil
 		if early := faultsOnMap(situation.NewMap(&report)); early != got {
 			t.Errorf("before the incident a1 shows %q, and then %q", early, got)
+		}
+	})
+}
+
+// TestMapOfDroppedPath checks that a lossy port keeps its direction while knet has dropped the only path that shows it.
+func TestMapOfDroppedPath(t *testing.T) {
+	tier.NoRace(t)
+
+	c := scenario.Cluster{Sites: []int{2, 2}, Links: 2}
+	f := mapFault{a: []uint32{1}, b: []uint32{2, 3, 4}, loss: 0.15}
+
+	inWorld(t, c, func(*node) {}, func(w *world) {
+		w.setWeather(f.weather)
+		w.Sleep(15 * time.Second)
+
+		report := *w.Report(3)
+		standing, present := *report.Standing, *report.Standing.Present
+		present.Down = []whatif.Pairs{{Node: 1, Peers: []uint32{3}}}
+		standing.Present, report.Standing = &present, &standing
+
+		if got := faultsOnMap(situation.NewMap(&report)); !regexp.MustCompile(`^link 0 at a1 loses \S+ % outbound$`).MatchString(got) {
+			t.Errorf("b1 shows %q", got)
 		}
 	})
 }

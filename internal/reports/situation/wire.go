@@ -92,7 +92,12 @@ func (s *linkStates) port(node, l int) Wire {
 	var pairs []pair
 	for other := range s.Nodes {
 		p := pair{node, other}
-		if h := s.at(p, l); h == works || h == own && !s.gone[other] && own != unobserved {
+		h := s.at(p, l)
+		if own == failing && h == down && s.droppedOnly([]pair{p}, l) {
+			h = failing
+		}
+
+		if h == works || h == own && !s.gone[other] && own != unobserved {
 			pairs = append(pairs, p)
 		}
 	}
@@ -138,8 +143,7 @@ func (s *linkStates) bundle(pairs []pair, l int) Wire {
 	}
 	known := len(pairs) - len(by[unobserved])
 
-	// knet drops a lossy path for moments, which is no other fault.
-	if len(by[failing]) > 0 && s.longestSilence(by[down], l) < time.Second {
+	if len(by[failing]) > 0 && s.droppedOnly(by[down], l) {
 		by[failing], by[down] = append(by[failing], by[down]...), nil
 	}
 
@@ -165,6 +169,11 @@ func (s *linkStates) bundle(pairs []pair, l int) Wire {
 	}
 
 	return w
+}
+
+// droppedOnly reports whether paths that are down still answer. knet drops a lossy path for moments, which is no other fault.
+func (s *linkStates) droppedOnly(pairs []pair, l int) bool {
+	return s.longestSilence(pairs, l) < time.Second
 }
 
 // part says which of the known paths have a fault.
