@@ -240,6 +240,8 @@ func (w *lineWorld) SetLine(l slowfault.Line) {
 
 func (w *lineWorld) Conf() string { return w.layout.Conf() }
 
+func (w *lineWorld) Libknet() string { return "" }
+
 func (w *lineWorld) Ring() uint64 { return w.daemons[1].Status().RingID.Seq }
 
 // Reload replaces the simulated daemons, which cannot change their timers while they run.

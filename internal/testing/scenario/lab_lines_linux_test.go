@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
@@ -90,6 +91,8 @@ func lineRules(l slowfault.Line, s slowfault.State) (all []impair.Rule) {
 }
 
 func (w *labLine) Conf() string { return w.lab.Conf() }
+
+func (w *labLine) Libknet() string { return ctl.Libknet(w.t.Context(), ctl.Exec{}) }
 
 // Reload does what pmxcfs does with a new corosync.conf.
 func (w *labLine) Reload(conf string) {

@@ -30,6 +30,9 @@ type World interface {
 	Conf() string
 	Reload(conf string)
 
+	// Libknet returns the version of that library, or "" for the newest. One before 1.27 loses tokens more often.
+	Libknet() string
+
 	// Ring returns a number that changes with each new ring of the first node.
 	Ring() uint64
 }
@@ -86,7 +89,7 @@ func (r *Result) violate(rule, format string, args ...any) {
 func Play(w World, l Line, truthFor time.Duration) *Result {
 	r := &Result{Line: l}
 
-	cluster, err := whatif.ReadCluster("corosync.conf", []byte(w.Conf()), nil, "")
+	cluster, err := whatif.ReadCluster("corosync.conf", []byte(w.Conf()), nil, w.Libknet())
 	if err != nil {
 		panic(err) // The cluster runs with it.
 	}
