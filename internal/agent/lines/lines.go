@@ -130,7 +130,7 @@ func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 	}
 	if s.spells.recur() {
 		s.spells.try(lab)
-		p.spells = new(s.spells.estimate())
+		p.spells = new(s.spells.estimate(lab.cluster.Timeouts.Token))
 	}
 	return p
 }

@@ -23,6 +23,9 @@ const (
 
 	// One survey does at most trialsAtOnce.
 	trialsAtOnce = 1600
+
+	// A spell stands alone if it has farHeavier times the weight of any other.
+	farHeavier = 2
 )
 
 func (s *spells) forgetTrials() {
@@ -71,9 +74,9 @@ func (s *spells) try(lab laboratory) {
 	}
 }
 
-// estimate returns how often the spells cost the token. The worst one counts only as much as the next, unless that may
-// be the luck of its trials: what came once is an event.
-func (s *spells) estimate() estimate {
+// estimate returns how often the spells cost the token. One that is far heavier than all others counts only as much as
+// the next: what came once is an event.
+func (s *spells) estimate(token time.Duration) estimate {
 	var tried []*spell
 	for _, x := range s.all {
 		if x.trials > 0 {
@@ -83,13 +86,13 @@ func (s *spells) estimate() estimate {
 	if len(tried) < leastSpells {
 		return estimate{}
 	}
-	slices.SortFunc(tried, func(a, b *spell) int { return cmp.Compare(b.chance(), a.chance()) })
+	slices.SortFunc(tried, func(a, b *spell) int { return cmp.Compare(b.weight(token), a.weight(token)) })
 
 	var sum, squares, luck float64
 	for k, x := range tried {
 		chance := x.chance()
-		if k == 0 && x.losses > enoughCostly/2 {
-			chance = tried[1].chance()
+		if k == 0 && x.weight(token) > farHeavier*tried[1].weight(token) {
+			chance = min(chance, tried[1].chance())
 		}
 		sum, squares, luck = sum+chance, squares+chance*chance, luck+chance/float64(x.trials)
 	}
