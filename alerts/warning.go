@@ -33,7 +33,7 @@ func warningIsDue(now time.Time, i *checker.Incident) bool {
 		lossFirst = lossFirst || lineIsDue(now, i)
 	}
 
-	return lossFirst || queueIsDue(now, i) || now.Sub(i.Since) >= warnAfter
+	return lossFirst || queueIsDue(now, i) || gapIsDue(now, i) || now.Sub(i.Since) >= warnAfter
 }
 
 // lineIsDue reports whether a judged line has cost the token, will soon, or is broken in any case.
@@ -54,4 +54,12 @@ func losesMuch(i *checker.Incident) bool {
 // queueIsDue reports whether the token has waited in a queue for long enough to say so.
 func queueIsDue(now time.Time, i *checker.Incident) bool {
 	return i.Queue.Full() && i.Queue.InUse && now.Sub(i.Began()) >= queueAfter
+}
+
+// cureWithin is how long a warning waits for the search of its cure.
+const cureWithin = 45 * time.Second
+
+// gapIsDue reports whether a short gap has cost the token, and its cure is known or will not be.
+func gapIsDue(now time.Time, i *checker.Incident) bool {
+	return i.CostlyGap(now) > 0 && (i.Instruction.Cure != nil || now.Sub(i.Began()) >= cureWithin)
 }

@@ -141,13 +141,6 @@ func (tell narrator) addOutlook(a *account, i *Incident) {
 	}
 }
 
-// addGapCure adds the setting with which a short gap would not have cost the token.
-func (tell narrator) addGapCure(a *account, i *Incident) {
-	if s := tell.line.survey; s != nil && s.GapCure != nil && i.CostlyGap(tell.now) > 0 {
-		a.add(incident.EffectOther, units.Textf("it tolerates such gaps if you %s in corosync.conf", editsText(s.GapCure)))
-	}
-}
-
 // tokenRisk says what follows from an incident that threatens the token.
 func tokenRisk(f *facts, i *Incident) units.Text {
 	switch {
@@ -167,6 +160,11 @@ func (r howOften) String() string { return phrase.HowOften(r.Every.Duration()) }
 // withCure adds the setting with which Corosync tolerates the paths of an incident, whatever they have cost so far.
 func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instruction {
 	survey := f.line.survey
+	if survey != nil && i.CostlyGap(f.now) > 0 && in.Action == incident.ActionFindCause {
+		in.Cure = survey.GapCure
+		return in
+	}
+
 	onPaths := []incident.Action{incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRepair}
 	curable := i.Cause.Random() && !i.Silent && !cutAcross(f, i)
 	if survey == nil || survey.Cure == nil || !curable || !slices.Contains(onPaths, in.Action) {

@@ -36,7 +36,6 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 	}
 	if i.TokenLosses > 0 {
 		a.add(incident.EffectTokenLost, units.Textf("Corosync lost the token %s", times(i.TokenLosses)))
-		tell.addGapCure(&a, i)
 	}
 	if !outcome.IsZero() {
 		a.add(incident.EffectOutcome, outcome)

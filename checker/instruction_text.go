@@ -131,6 +131,9 @@ func (in worded) onNodes() wording {
 	case incident.ActionNone:
 		return step(calm).note("`quorumwatch incidents` shows when the fault began")
 	case incident.ActionFindCause:
+		if in.Cure != nil {
+			return in.cureFirst(step("find out why the line has gaps")).note("`quorumwatch incidents` shows when they came")
+		}
 		return step(calm).note("To find the cause, see when the fault began: `quorumwatch incidents`")
 	case incident.ActionAwaitRing:
 		return step("wait and change nothing: Corosync needs a moment to use the repaired network")

@@ -9,23 +9,17 @@ import (
 
 // A line that is rerouted, or that stalls, has short gaps long before they are known to be its habit. Each would be told
 // as a cut, and taken back a second later. So after the first of them, a silence is a cut only when it has become
-// longer. That delays the warning of a real cut by about half a second. Findings and incidents do not wait.
+// longer. That delays the state of a real cut until its page. Findings and incidents do not wait.
 
-const (
-	// A short gap lasts from leastGap to mostGap, and at most half the token timeout.
-	leastGap = 250 * time.Millisecond
-	mostGap  = 1600 * time.Millisecond
-
-	// It is remembered for gapsRecurWithin.
-	gapsRecurWithin = time.Hour
-)
+// A short gap is remembered for gapsRecurWithin.
+const gapsRecurWithin = time.Hour
 
 // noteShortGap notes the end of an outage if that was short, and was the fault of the path.
 func (p *path) noteShortGap(now time.Time) {
 	m := p.state
 	length := m.backAt.Sub(m.OutSince)
 
-	if length >= leastGap && length <= mostGap && m.silentUntil.Before(m.OutSince) {
+	if length >= incident.LeastGap && length <= incident.MostGap && m.silentUntil.Before(m.OutSince) {
 		m.shortGapAt = now
 	}
 }
@@ -37,8 +31,11 @@ func hadShortGap(f *facts) bool {
 
 // mayPass reports whether a present gap may be just another short one.
 func (f *facts) mayPass(gap time.Duration) bool {
-	return f.line.hadShortGap && gap > 0 && gap <= min(mostGap, f.token/2)
+	return f.line.hadShortGap && gap > 0 && gap <= f.gapPasses()
 }
+
+// gapPasses returns for how long a silence may be a short gap. The warning of a cut must come well before the token is lost.
+func (f *facts) gapPasses() time.Duration { return min(incident.MostGap, 3*f.token/5) }
 
 // shortGapOnly reports whether an incident has been nothing but one short gap so far.
 func shortGapOnly(i *Incident) bool { return i.Cause == incident.Cut && i.Blip() }

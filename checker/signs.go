@@ -69,6 +69,8 @@ func evidence(f *facts, drafts []Finding) incident.Evidence {
 		Quorate: f.daemon.quorate(),
 		Settled: ringSettled(f),
 
+		GapPasses:   f.gapPasses(),
+		Reformed:    f.ring.repeats[0].Equal(f.now),
 		Unjoined:    f.daemon.notRunning(),
 		UnprobedFor: unprobedFor(f),
 

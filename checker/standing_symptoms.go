@@ -59,7 +59,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 	}
 
 	warns := func(x Finding) bool { return x.Code == CodeLossForecast && x.Severity >= Warning }
-	if k := slices.IndexFunc(r.Findings, warns); k >= 0 && !f.line.usual.Tolerated() {
+	if k := slices.IndexFunc(r.Findings, warns); k >= 0 && f.line.usual == nil { // A survey knows more.
 		s.forecast = &r.Findings[k]
 	}
 
@@ -69,7 +69,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 // noteCourse notes an incident whose fault has ended, threatens the token, or has eased.
 func (s *symptoms) noteCourse(i *Incident) {
 	switch {
-	case s.hasEnded(i) && i.Blip(): // There is nothing to recover from.
+	case s.hasEnded(i) && (i.Blip() || i.AwaitsNextGap()): // There is nothing to recover from.
 	case s.hasEnded(i):
 		if s.ended == nil || i.Warned.After(s.ended.Warned) {
 			s.ended = i

@@ -30,6 +30,7 @@ func (s *State) charge(e *Evidence) {
 		s.book(e, i, c)
 	}
 	s.costs = wait
+	s.chargeGaps(e)
 
 	for k := range s.Open {
 		s.handOver(e, &s.Open[k])
@@ -102,6 +103,7 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 		}
 	default:
 		i.TokenLosses++
+		s.tokenLostAt = e.Now
 		i.note(c.At, EventTokenLost, "Corosync lost the token")
 		if len(i.Evidence) == 0 {
 			s.Tokens = append(s.Tokens, c.At)
@@ -109,8 +111,8 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 		s.Tokens = slices.DeleteFunc(s.Tokens, func(t time.Time) bool { return e.Now.Sub(t) > lossesIn })
 
 		// A fault that has cost one token will cost the next. Only a single loss without any known fault can wait,
-		// and one that has been announced as the habit of a line.
-		if (len(i.Evidence) > 0 || len(s.Tokens) > 1) && !i.usual(e.Now) {
+		// one that a short gap has caused, and one that has been announced as the habit of a line.
+		if (len(i.Evidence) > 0 || len(s.Tokens) > 1) && !i.usual(e.Now) && !i.passes(e) {
 			i.Paged = e.Now
 		}
 	}
@@ -157,7 +159,7 @@ func (s *State) pageDangers(e *Evidence) {
 
 	for k := range s.Open {
 		i := &s.Open[k]
-		if e.Now.Sub(i.Warned) >= badFor || i.explained(e.Now) && i.Place.Link == AllLinks {
+		if e.Now.Sub(i.Warned) >= badFor || i.passes(e) || i.explained(e.Now) && i.Place.Link == AllLinks {
 			continue
 		}
 		if why := e.Danger(i, s.Open); why != "" {

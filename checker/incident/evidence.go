@@ -20,6 +20,12 @@ type Evidence struct {
 	Quorate bool // this node is known to have quorum
 	Settled bool // all members of its ring have, and none is about to leave it
 
+	// GapPasses is the longest gap that pages nobody.
+	GapPasses time.Duration
+
+	// Reformed says that the ring has formed again in this Step, with the same members.
+	Reformed bool
+
 	Name    func(node uint32) string
 	Site    func(node uint32) string    // "": unknown
 	Members func(site string) []uint32  // ascending

@@ -63,7 +63,7 @@ func (i *Incident) judgeSeverity(now time.Time, passed bool) {
 	case !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor: // By now its words tell the removal.
 	case !i.Paged.IsZero() && now.Sub(i.Paged) < calm:
 		severity = Critical
-	case now.Sub(i.Warned) < calm:
+	case now.Sub(i.Warned) < calm, i.AwaitsNextGap() && now.Sub(i.Warned) < mostCalm:
 		severity = Warning
 	}
 
@@ -99,7 +99,7 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 		i.note(e.Now, EventQuorumBack, "this node has quorum again")
 	}
 	active := e.Now.Sub(i.Warned) < badFor
-	parts := active && !overtaken && !i.usual(e.Now) && i.parted(e)
+	parts := active && !overtaken && !i.usual(e.Now) && !i.passes(e) && i.parted(e)
 	if len(i.Lost) > 0 || i.NoQuorum || parts {
 		i.evident(e.Now)
 		i.Paged = e.Now
@@ -111,7 +111,7 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	if i.Cause.Random() {
 		i.Outlook = e.Outlook(i.Key)
 	}
-	if i.explained(e.Now) {
+	if i.explained(e.Now) || i.passes(e) {
 		return
 	}
 	// The interval must be narrow enough: a few lost packets prove nothing.

@@ -19,6 +19,8 @@ type State struct {
 	bad    badPaths    // by path and kind
 	Tokens []time.Time // when the token was lost without a known fault, newest last
 	costs  []Cost      // waiting for an incident
+
+	tokenLostAt time.Time // when a lost token was last charged to an incident
 }
 
 // openIncidents are sorted by key.
@@ -130,6 +132,8 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 		Tokens: slices.Clone(s.Tokens),
 		began:  cmp.Or(s.began, e.Now),
 		costs:  slices.Concat(s.costs, e.Costs),
+
+		tokenLostAt: s.tokenLostAt,
 	}
 
 	for _, i := range s.Open {

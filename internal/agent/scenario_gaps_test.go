@@ -2,15 +2,16 @@ package agent_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"regexp"
-	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
 // TestSecondShortGap: after a first short gap, another changes no state, and a cut is still announced within 2 s.
@@ -39,46 +40,83 @@ func TestSecondShortGap(t *testing.T) {
 	})
 }
 
-// TestGapCostsToken: a gap that is over when the token is lost is named as the cause, with its cure. Whether it costs the
-// token depends on the phase of knet's pings.
-func TestGapCostsToken(t *testing.T) {
+// TestFirstShortGap plays one generated gap or stall on a line that has had none. It pages nobody. If it costs the token,
+// one warning names it with its cure, and the next gap is no news. That depends on the phase of knet's pings.
+func TestFirstShortGap(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	cluster := scenario.Cluster{Sites: []int{1, 1}, Links: 1, Device: &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}}
+	for _, seed := range tier.Series(t, 0, 6, 200) {
+		g := generateGap(seed)
 
-	var costly atomic.Bool
-	t.Cleanup(func() {
-		if !costly.Load() {
-			t.Error("no gap has cost the token")
-		}
-	})
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, g.line.Cluster, func(*node) {}, func(w *world) {
+				w.pass(g.phase)
 
-	wrongCause := regexp.MustCompile(`blocks Corosync's packets|no path or host fault|b1 is down\n`)
-	for phase := time.Duration(0); phase < 750*time.Millisecond; phase += 125 * time.Millisecond {
-		t.Run(fmt.Sprint(phase), func(t *testing.T) {
-			inWorld(t, cluster, func(*node) {}, func(w *world) {
-				w.pass(phase)
-				w.cutFor([]uint32{2}, 1100*time.Millisecond)
-				w.pass(10 * time.Second)
-
-				for _, m := range w.Messages() {
-					if wrongCause.MatchString(m.Text) {
-						w.t.Error(m.Text)
+				if costly := g.play(w); !costly {
+					if sent := w.Messages(); len(sent) > 0 {
+						w.t.Errorf("%v has cost nothing, but sent %v\n%s", g, sent, timelines(w.Report(1)))
 					}
+					return
 				}
 
-				r := w.Report(1)
-				for _, i := range r.Incidents {
-					if i.TokenLosses > 0 {
-						costly.Store(true)
-						w.expectMessage(70*time.Second, "it tolerates such gaps if you set `knet_ping_interval: 200`")
-					}
-					if !strings.Contains(i.Title.String(), "had a gap of 1.") {
-						w.t.Errorf("the gap is not named:\n%s", timelines(r))
-					}
+				w.t.Log(g, "has cost the token")
+				w.pass(50 * time.Second)
+				g.play(w)
+
+				sent := w.Messages()
+				if len(sent) != 1 || sent[0].Critical || !gapWithCure.MatchString(sent[0].Text) {
+					w.t.Errorf("%v has cost the token, and sent %v\n%s", g, sent, timelines(w.Report(1)))
+				}
+				if s := w.Report(1).Standing; s.State == checker.NotSafe {
+					w.t.Errorf("%v has left the state %v", g, s.Reason)
 				}
 			})
 		})
 	}
+}
+
+var gapWithCure = regexp.MustCompile("(?s)had a gap of .*Corosync lost the token.*set `knet_ping_")
+
+// shortGap is a time in which a line loses all packets, or holds them up.
+type shortGap struct {
+	line          slowfault.Line
+	phase, length time.Duration
+	holds         bool
+}
+
+func generateGap(seed uint64) shortGap {
+	rng := rand.New(rand.NewPCG(seed, 1))
+
+	line := slowfault.Generate(seed, time.Minute)
+	line.Links, line.AtSender = line.Cluster.Links, false
+
+	return shortGap{
+		line:   line,
+		phase:  time.Duration(rng.IntN(1000)) * time.Millisecond,
+		length: time.Duration(700+rng.IntN(800)) * time.Millisecond,
+		holds:  seed%3 == 0,
+	}
+}
+
+func (g shortGap) String() string {
+	return fmt.Sprintf("a gap of %v (holds packets: %v) in %v", g.length, g.holds, g.line.Cluster)
+}
+
+// play lets the gap and its effects pass, and reports whether the ring has formed again.
+func (g shortGap) play(w *world) (costly bool) {
+	ring, end := w.Report(1).Corosync.RingID, time.Now().Add(g.length)
+
+	w.setWeather(func(d direction) simnet.Link {
+		switch left := time.Until(end); {
+		case left <= 0 || !g.line.Has(d.from, d.to, d.link):
+			return simnet.Link{Delay: oneWay}
+		case g.holds:
+			return simnet.Link{Delay: oneWay + left}
+		}
+		return simnet.Link{Delay: oneWay, Loss: 1}
+	})
+	w.pass(20 * time.Second)
+
+	return w.Report(1).Corosync.RingID != ring
 }

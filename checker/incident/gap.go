@@ -1,0 +1,85 @@
+package incident
+
+import (
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+)
+
+// A line that is rerouted, or that stalls, is silent for a second. That begins like a cut, and knet takes the link down
+// for some seconds after it. It is over before anybody could act, so it pages nobody.
+
+const (
+	// A shorter gap than LeastGap comes in any network, and explains nothing.
+	LeastGap = 250 * time.Millisecond
+
+	// A longer one than MostGap is a cut.
+	MostGap = 1600 * time.Millisecond
+)
+
+// cutSigns sums up the signs that nothing passes.
+type cutSigns struct {
+	began   time.Time // Signs that are more than activeFor apart begin anew.
+	newest  time.Time
+	longest time.Duration
+}
+
+func (c *cutSigns) add(at time.Time, gap time.Duration) {
+	if at.Sub(c.newest) > activeFor {
+		c.began = at.Add(-gap)
+	}
+	c.newest, c.longest = instants.Later(c.newest, at), max(c.longest, gap)
+}
+
+func (c cutSigns) short() bool { return isShort(c.longest) }
+
+func isShort(gap time.Duration) bool { return gap >= LeastGap && gap <= MostGap }
+
+// passes reports whether the newest fault has been one short gap so far, whose effects have yet to fade.
+func (i *Incident) passes(e *Evidence) bool {
+	short := i.cut.short() && i.cut.longest <= e.GapPasses
+	oneGap := short && i.cut.newest.Sub(i.cut.began) <= MostGap+timeError
+	nothingElse := i.onPaths() && i.Cause != Loss && !i.Queue.Full()
+	harmless := i.Severity < Critical && len(i.Lost) == 0 && !i.NoQuorum
+
+	return oneGap && nothingElse && harmless && e.Now.Sub(i.cut.began) < i.cut.longest+lateWithin
+}
+
+// ShortGap returns the length of a short gap that has ended, if that is all of the fault since it last began. It is zero
+// for any other fault, and if this run of the agent has not seen the gap.
+func (i *Incident) ShortGap(now time.Time) time.Duration {
+	ended := i.Cause == Cut && i.Result.Fate == "" && now.Sub(i.cut.newest) >= breakFor
+	if !ended || !i.cut.short() {
+		return 0
+	}
+	return i.cut.longest
+}
+
+// CostlyGap returns the length of a short gap that has cost the token. It is zero if the line is known to have such gaps.
+func (i *Incident) CostlyGap(now time.Time) time.Duration {
+	if i.TokenLosses == 0 || i.Steady {
+		return 0
+	}
+	return i.ShortGap(now)
+}
+
+// AwaitsNextGap reports whether the incident is a short gap that has cost the token, and has paged nobody. It stays open
+// for mostCalm, so that the next gaps belong to the same alert, and so does their Line.
+func (i *Incident) AwaitsNextGap() bool {
+	costlyGap := i.Cause == Cut && i.cut.short() && i.TokenLosses > 0
+
+	return costlyGap && i.Worst == Warning && !i.Steady && !i.Tolerated
+}
+
+// chargeGaps counts a new ring after a short gap as a lost token, if this node has logged none. Only the member that times
+// out first does, and all must keep the incident open alike.
+func (s *State) chargeGaps(e *Evidence) {
+	if !e.Reformed {
+		return
+	}
+
+	lost := Cost{At: e.Now}
+	if i := s.worst(e, lost); i != nil && i.passes(e) && s.tokenLostAt.Before(i.cut.began) {
+		s.book(e, i, lost)
+	}
+}
