@@ -99,7 +99,7 @@ func (p *path) readQueue(f *facts) {
 func (p *path) mayPass(f *facts) bool {
 	hasTask := func(q mesh.Queue) bool { return q.Task != "" }
 	explained := p.queue.Task != "" || slices.ContainsFunc(f.views, func(v *PeerView) bool { return slices.ContainsFunc(v.Queues, hasTask) })
-	harmless := f.clustered && p.loss != lossMatters && p.state.queue.wait < f.timers.TokenRetransmit
+	harmless := f.clustered && p.loss != lossMatters && p.state.queue.wait < f.token/2
 
 	return harmless && !explained && f.ago(p.state.queue.filled) < passesIn
 }

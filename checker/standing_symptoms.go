@@ -70,6 +70,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 func (s *symptoms) noteCourse(i *Incident) {
 	switch {
 	case s.hasEnded(i) && (i.Blip() || i.AwaitsNextGap()): // There is nothing to recover from.
+	case i.Faint() && !i.HeldByPeer(s.now): // The survey will tell.
 	case s.hasEnded(i):
 		if s.ended == nil || i.Warned.After(s.ended.Warned) {
 			s.ended = i

@@ -36,6 +36,13 @@ func (i *Incident) Blip() bool {
 	return false
 }
 
+// Faint reports whether the incident is a little loss that has cost nothing, and whose Line is not known to hurt.
+func (i *Incident) Faint() bool {
+	harmless := i.Worst == Warning && i.TokenLosses == 0 && !i.Steady && !i.Tolerated
+
+	return harmless && i.Cause == Loss && i.Loss < fewProbes
+}
+
 // passed reports whether an incident is a blip that is over. It needs no calm period, unless it follows another.
 func (s *State) passed(i *Incident, now time.Time) bool {
 	justBefore := func(p Incident) bool { return p.Key == i.Key && i.Since.Sub(p.Warned) < leastCalm }

@@ -39,7 +39,7 @@ func isShort(gap time.Duration) bool { return gap >= LeastGap && gap <= MostGap 
 func (i *Incident) passes(e *Evidence) bool {
 	short := i.cut.short() && i.cut.longest <= e.GapPasses
 	oneGap := short && i.cut.newest.Sub(i.cut.began) <= MostGap+timeError
-	nothingElse := i.onPaths() && i.Cause != Loss && !i.Queue.Full()
+	nothingElse := i.onPaths() && (i.Cause != Loss || i.Steady) && !i.Queue.Full()
 	harmless := i.Severity < Critical && len(i.Lost) == 0 && !i.NoQuorum
 
 	return oneGap && nothingElse && harmless && e.Now.Sub(i.cut.began) < i.cut.longest+lateWithin

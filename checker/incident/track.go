@@ -94,7 +94,9 @@ func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
 			i.wake(e.Now, f.place, Unknown, f.since)
 		}
 		if f.kind == silent {
-			i.yieldToCut(f.since)
+			if f.outlasts(e.GapPasses) {
+				i.yieldToCut(f.since)
+			}
 			i.renewed = instants.Later(i.renewed, f.since)
 		}
 		if !i.Place.crossesAll(paths) {
@@ -113,6 +115,11 @@ func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
 	} else if homeless {
 		s.begin(e, f.place, Unknown, f.since)
 	}
+}
+
+// outlasts reports whether a path of the fault has been silent for longer than that.
+func (f fault) outlasts(gap time.Duration) bool {
+	return slices.ContainsFunc(f.paths, func(b *badPath) bool { return b.longest > gap })
 }
 
 // firstSignsOf reports whether an incident has shown nothing but a part of a whole impairment. Loss shows on some paths

@@ -69,7 +69,7 @@ func Returning(now time.Time, open, past []incident.Incident) []Series {
 func returning(now time.Time, incidents []*incident.Incident) []Series {
 	var all []Series
 	for _, i := range incidents {
-		if neededRepair(i) || i.Blip() || i.Tolerated {
+		if neededRepair(i) || i.Blip() || i.Faint() || i.Tolerated {
 			continue
 		}
 
