@@ -113,7 +113,7 @@ func (f *facts) pair(a, b uint32) incident.PairState {
 	t := newest.toward(other)
 
 	// Probes must have failed, too, and for longer than a stall: a link that only knet has lost may soon be back.
-	dead := t.lost && t.gap >= bulletinLag/2
+	dead := t.lost && t.gap >= bulletinLag/2 && !f.mayPass(t.gap)
 	switch {
 	case dead && (t.mute || t.gap+f.ago(newest.At) >= 2*f.token):
 		return incident.PairLost

@@ -37,5 +37,5 @@ func (f *facts) mayPass(gap time.Duration) bool {
 // gapPasses returns for how long a silence may be a short gap. The warning of a cut must come well before the token is lost.
 func (f *facts) gapPasses() time.Duration { return min(incident.MostGap, 3*f.token/5) }
 
-// shortGapOnly reports whether an incident has been nothing but one short gap so far.
-func shortGapOnly(i *Incident) bool { return i.Cause == incident.Cut && i.Blip() }
+// shortGapOnly reports whether an incident has been nothing but one short gap or stall so far.
+func shortGapOnly(i *Incident) bool { return (i.Cause == incident.Cut || i.AfterShortGap()) && i.Blip() }

@@ -45,6 +45,10 @@ func (i *Incident) passes(e *Evidence) bool {
 	return oneGap && nothingElse && harmless && e.Now.Sub(i.cut.began) < i.cut.longest+lateWithin
 }
 
+// AfterShortGap reports whether the incident has had a short gap, and no longer one. If a stall has held the packets up,
+// its cause becomes Delay when they arrive.
+func (i *Incident) AfterShortGap() bool { return i.cut.short() }
+
 // ShortGap returns the length of a short gap that has ended, if that is all of the fault since it last began. It is zero
 // for any other fault, and if this run of the agent has not seen the gap.
 func (i *Incident) ShortGap(now time.Time) time.Duration {

@@ -108,10 +108,10 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 		return
 	}
 	i.Outlook = nil
-	if i.Cause.Random() {
+	if i.Cause.Random() && !i.passes(e) { // One stall says nothing about the next.
 		i.Outlook = e.Outlook(i.Key)
 	}
-	if i.explained(e.Now) || i.passes(e) {
+	if i.explained(e.Now) {
 		return
 	}
 	// The interval must be narrow enough: a few lost packets prove nothing.

@@ -14,32 +14,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
-// TestSecondShortGap: after a first short gap, another changes no state, and a cut is still announced within 2 s.
-func TestSecondShortGap(t *testing.T) {
-	tier.NoRace(t)
-
-	const gap = 400 * time.Millisecond
-	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 1}
-
-	inWorld(t, cluster, func(*node) {}, func(w *world) {
-		w.cutFor([]uint32{3}, gap)
-		w.pass(15 * time.Second)
-
-		staysSafe := func(name string, r *checker.Report) {
-			if r.Standing.State != checker.Safe {
-				w.t.Fatalf("%s says %v: %v\n%s", name, r.Standing.State, r.Standing.Reason, timelines(r))
-			}
-		}
-		w.SetNetwork([]scenario.Fault{cluster.Isolate([]uint32{3})})
-		w.watch(gap, staysSafe)
-		w.SetNetwork(nil)
-		w.watch(15*time.Second, staysSafe)
-
-		w.SetNetwork([]scenario.Fault{cluster.Isolate([]uint32{3})})
-		w.expectMessage(2*time.Second, "b1 lost contact with")
-	})
-}
-
 // TestFirstShortGap plays one generated gap or stall on a line that has had none. It pages nobody. If it costs the token,
 // one warning names it with its cure, and the next gap is no news. That depends on the phase of knet's pings.
 func TestFirstShortGap(t *testing.T) {
@@ -47,13 +21,13 @@ func TestFirstShortGap(t *testing.T) {
 	tier.NoRace(t)
 
 	for _, seed := range tier.Series(t, 0, 6, 200) {
-		g := generateGap(seed)
+		g := generateGap(seed, 700*time.Millisecond)
 
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inWorld(t, g.line.Cluster, func(*node) {}, func(w *world) {
 				w.pass(g.phase)
 
-				if costly := g.play(w); !costly {
+				if costly := g.play(w, func(string, *checker.Report) {}); !costly {
 					if sent := w.Messages(); len(sent) > 0 {
 						w.t.Errorf("%v has cost nothing, but sent %v\n%s", g, sent, timelines(w.Report(1)))
 					}
@@ -62,7 +36,7 @@ func TestFirstShortGap(t *testing.T) {
 
 				w.t.Log(g, "has cost the token")
 				w.pass(50 * time.Second)
-				g.play(w)
+				g.play(w, func(string, *checker.Report) {})
 
 				sent := w.Messages()
 				if len(sent) != 1 || sent[0].Critical || !gapWithCure.MatchString(sent[0].Text) {
@@ -71,6 +45,37 @@ func TestFirstShortGap(t *testing.T) {
 				if s := w.Report(1).Standing; s.State == checker.NotSafe {
 					w.t.Errorf("%v has left the state %v", g, s.Reason)
 				}
+			})
+		})
+	}
+}
+
+// TestSecondShortGap: after a first short gap, another that costs nothing changes no state, and a cut is still announced
+// within 2 s.
+func TestSecondShortGap(t *testing.T) {
+	tier.NoRace(t)
+
+	for _, seed := range tier.Series(t, 1, 6, 200) {
+		g := generateGap(seed, 300*time.Millisecond)
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, g.line.Cluster, func(*node) {}, func(w *world) {
+				w.pass(g.phase)
+				g.play(w, func(string, *checker.Report) {})
+
+				var restless string
+				costly := g.play(w, func(name string, r *checker.Report) {
+					if s := r.Standing; s.State != checker.Safe && restless == "" {
+						restless = fmt.Sprintf("%s says %v: %v\n%s", name, s.State, s.Reason, timelines(r))
+					}
+				})
+				if !costly && restless != "" {
+					w.t.Errorf("after %v, %s", g, restless)
+				}
+
+				last := uint32(len(g.line.Cluster.Nodes()))
+				w.SetNetwork([]scenario.Fault{g.line.Cluster.Isolate([]uint32{last})})
+				w.expectMessage(2*time.Second, "lost contact with")
 			})
 		})
 	}
@@ -85,7 +90,9 @@ type shortGap struct {
 	holds         bool
 }
 
-func generateGap(seed uint64) shortGap {
+func generateGap(seed uint64, shortest time.Duration) shortGap {
+	const longest = 1500 * time.Millisecond
+
 	rng := rand.New(rand.NewPCG(seed, 1))
 
 	line := slowfault.Generate(seed, time.Minute)
@@ -94,7 +101,7 @@ func generateGap(seed uint64) shortGap {
 	return shortGap{
 		line:   line,
 		phase:  time.Duration(rng.IntN(1000)) * time.Millisecond,
-		length: time.Duration(700+rng.IntN(800)) * time.Millisecond,
+		length: (shortest + time.Duration(rng.Int64N(int64(longest-shortest)))).Round(time.Millisecond),
 		holds:  seed%3 == 0,
 	}
 }
@@ -104,7 +111,7 @@ func (g shortGap) String() string {
 }
 
 // play lets the gap and its effects pass, and reports whether the ring has formed again.
-func (g shortGap) play(w *world) (costly bool) {
+func (g shortGap) play(w *world, look func(name string, r *checker.Report)) (costly bool) {
 	ring, end := w.Report(1).Corosync.RingID, time.Now().Add(g.length)
 
 	w.setWeather(func(d direction) simnet.Link {
@@ -116,7 +123,7 @@ func (g shortGap) play(w *world) (costly bool) {
 		}
 		return simnet.Link{Delay: oneWay, Loss: 1}
 	})
-	w.pass(20 * time.Second)
+	w.watch(20*time.Second, look)
 
 	return w.Report(1).Corosync.RingID != ring
 }
