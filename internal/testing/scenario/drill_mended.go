@@ -77,5 +77,5 @@ func MendedDrills() []Drill {
 		},
 	}
 
-	return slices.Concat(drills, mendedBesideLoss(), mendedReturns())
+	return slices.Concat(drills, mendedBesideLoss(), mendedReturns(), mendedDeadPairs())
 }
