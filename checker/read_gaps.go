@@ -38,4 +38,6 @@ func (f *facts) mayPass(gap time.Duration) bool {
 func (f *facts) gapPasses() time.Duration { return min(incident.MostGap, 3*f.token/5) }
 
 // shortGapOnly reports whether an incident has been nothing but one short gap or stall so far.
-func shortGapOnly(i *Incident) bool { return (i.Cause == incident.Cut || i.AfterShortGap()) && i.Blip() }
+func shortGapOnly(i *Incident) bool {
+	return (i.Cause == incident.Cut || i.AfterShortGap()) && i.Blip()
+}

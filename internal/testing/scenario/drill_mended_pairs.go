@@ -8,7 +8,9 @@ func mendedDeadPairs() []Drill {
 	four := Cluster{Sites: []int{2, 1, 1}, Links: 3, Device: &Device{"ffsplit", "lowest"}}
 	five := Cluster{Sites: []int{3, 2}, Links: 1}
 
-	deadPair := func(c Cluster, a, b uint32) Step { return Step{Fault: c.Between([]uint32{a}, []uint32{b}, AllLinks, 1)} }
+	deadPair := func(c Cluster, a, b uint32) Step {
+		return Step{Fault: c.Between([]uint32{a}, []uint32{b}, AllLinks, 1)}
+	}
 
 	return []Drill{
 		{
