@@ -9,7 +9,7 @@ import (
 
 // A line that is rerouted, or that stalls, has short gaps long before they are known to be its habit. Each would be told
 // as a cut, and taken back a second later. So after the first of them, a silence is a cut only when it has become
-// longer. That delays the state of a real cut until its page. Findings and incidents do not wait.
+// longer. For a real cut, the state and the findings about lost peers then come about a second later.
 
 // A short gap is remembered for gapsRecurWithin.
 const gapsRecurWithin = time.Hour

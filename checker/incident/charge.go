@@ -110,9 +110,8 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 		}
 		s.Tokens = slices.DeleteFunc(s.Tokens, func(t time.Time) bool { return e.Now.Sub(t) > lossesIn })
 
-		// A fault that has cost one token will cost the next. Only a single loss without any known fault can wait,
-		// one that a short gap has caused, and one that has been announced as the habit of a line.
-		if (len(i.Evidence) > 0 || len(s.Tokens) > 1) && !i.usual(e.Now) && !i.passes(e) {
+		// A fault that has cost one token will cost the next. A single loss without any known fault can wait.
+		if (len(i.Evidence) > 0 || len(s.Tokens) > 1) && !i.excused(e) {
 			i.Paged = e.Now
 		}
 	}

@@ -23,7 +23,7 @@ type Evidence struct {
 	// GapPasses is the longest gap that pages nobody.
 	GapPasses time.Duration
 
-	// Reformed says that the ring has formed again in this Step, with the same members.
+	// Reformed is true in the Step in which Corosync forms a new ring with the same members.
 	Reformed bool
 
 	Name    func(node uint32) string

@@ -45,6 +45,9 @@ func (i *Incident) passes(e *Evidence) bool {
 	return oneGap && nothingElse && harmless && e.Now.Sub(i.cut.began) < i.cut.longest+lateWithin
 }
 
+// excused reports whether a known line or a short gap explains what the incident does to the ring. It then pages nobody.
+func (i *Incident) excused(e *Evidence) bool { return i.usual(e.Now) || i.passes(e) }
+
 // AfterShortGap reports whether the incident has had a short gap, and no longer one. If a stall has held the packets up,
 // its cause becomes Delay when they arrive.
 func (i *Incident) AfterShortGap() bool { return i.cut.short() }

@@ -99,7 +99,7 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 		i.note(e.Now, EventQuorumBack, "this node has quorum again")
 	}
 	active := e.Now.Sub(i.Warned) < badFor
-	parts := active && !overtaken && !i.usual(e.Now) && !i.passes(e) && i.parted(e)
+	parts := active && !overtaken && !i.excused(e) && i.parted(e)
 	if len(i.Lost) > 0 || i.NoQuorum || parts {
 		i.evident(e.Now)
 		i.Paged = e.Now

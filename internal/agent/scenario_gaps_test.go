@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,10 +16,17 @@ import (
 )
 
 // TestFirstShortGap plays one generated gap or stall on a line that has had none. It pages nobody. If it costs the token,
-// one warning names it with its cure, and the next gap is no news. That depends on the phase of knet's pings.
+// the agents send one warning with the cure, and nothing for the next gap. The phase of knet's pings decides whether it does.
 func TestFirstShortGap(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
+
+	var anyCostly atomic.Bool
+	t.Cleanup(func() {
+		if !anyCostly.Load() && !tier.IsNightly() { // At night, SEEDS may select a single gap.
+			t.Error("no gap has cost the token")
+		}
+	})
 
 	for _, seed := range tier.Series(t, 0, 6, 200) {
 		g := generateGap(seed, 700*time.Millisecond)
@@ -34,6 +42,7 @@ func TestFirstShortGap(t *testing.T) {
 					return
 				}
 
+				anyCostly.Store(true)
 				w.t.Log(g, "has cost the token")
 				w.pass(50 * time.Second)
 				g.play(w, func(string, *checker.Report) {})

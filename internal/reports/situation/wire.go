@@ -171,7 +171,8 @@ func (s *linkStates) bundle(pairs []pair, l int) Wire {
 	return w
 }
 
-// droppedOnly reports whether paths that are down still answer. knet drops a lossy path for moments, which is no other fault.
+// droppedOnly reports whether probes still pass on paths that are down. knet takes a lossy path down for a moment now and
+// then. That belongs to the loss.
 func (s *linkStates) droppedOnly(pairs []pair, l int) bool {
 	return s.longestSilence(pairs, l) < time.Second
 }
