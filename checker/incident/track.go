@@ -99,9 +99,14 @@ func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
 			}
 			i.renewed = instants.Later(i.renewed, f.since)
 		}
-		if !i.Place.crossesAll(paths) {
+
+		switch piece := s.forerunner(e, f, all); {
+		case !i.Place.crossesAll(paths):
 			s.extend(e, i, f.place, paths)
-		} else if piece := s.forerunner(e, f, all); piece != nil && piece.firstSignsOf(f) {
+		case piece == nil || !f.whole || !piece.partOf(f.place):
+		case f.kind == silent: // A peer has told late of its part of the cut.
+			s.move(e, i, i.Named)
+		case piece.flickers(): // Loss shows on some paths first, and in short gaps.
 			s.move(e, piece, i.Named)
 		}
 		return
@@ -120,12 +125,6 @@ func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
 // outlasts reports whether a path of the fault has been silent for longer than that.
 func (f fault) outlasts(gap time.Duration) bool {
 	return slices.ContainsFunc(f.paths, func(b *badPath) bool { return b.longest > gap })
-}
-
-// firstSignsOf reports whether an incident has shown nothing but a part of a whole impairment. Loss shows on some paths
-// first, and in short gaps, so that a second incident can open before the first has found its place.
-func (i *Incident) firstSignsOf(f fault) bool {
-	return f.whole && f.kind == impaired && i.flickers() && i.partOf(f.place)
 }
 
 // inPieces reports whether several incidents that began with a fault have its paths, each a part of them.
