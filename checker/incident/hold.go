@@ -170,7 +170,9 @@ func helps(before, now *Line) bool {
 	}
 
 	same := 3*now.Loss.Ratio() >= 2*before.Loss.Ratio() && now.Spells.Count >= before.Spells.Count
-	return same && worseBy*now.TokenLoss.PerHour <= before.TokenLoss.PerHour
+
+	// Rare token losses are estimated too roughly to be compared. The test of a cure compares them under stress.
+	return now.Cured || same && worseBy*now.TokenLoss.PerHour <= before.TokenLoss.PerHour
 }
 
 // renewBy counts a line as evidence. That does not lengthen the calm period: a line that was bad for weeks is not more

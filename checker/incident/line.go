@@ -31,6 +31,9 @@ type Line struct {
 	// Tuned is when the agent first saw the timers for which TokenLoss holds.
 	Tuned time.Time `json:"-"`
 
+	// Cured says that these timers do what the cure for the earlier ones would have done.
+	Cured bool `json:"-"`
+
 	// Paths are the paths that have the property, sorted.
 	Paths []Path `json:"-"`
 }

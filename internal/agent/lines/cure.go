@@ -39,8 +39,17 @@ func (p parts) ailment(loss steadyLoss, s *spells) ailment {
 type knownCure struct {
 	loss    shape
 	longest int // It is the length of the longest spell, in slots.
-	cure    *incident.Cure
+	remedy
 }
+
+// A remedy is a cure, which may be nil, and the test that it has passed.
+type remedy struct {
+	cure *incident.Cure
+	ends func(changed laboratory) bool
+}
+
+// isMetBy reports whether the timers of a laboratory do as well as the cure. k may be nil.
+func (k *knownCure) isMetBy(lab laboratory) bool { return k != nil && k.cure != nil && k.ends(lab) }
 
 func (a ailment) longestSpell() (slots int) {
 	for _, x := range a.spells {
@@ -56,15 +65,15 @@ func (s *Surveyor) cureFor(in Input, lab laboratory, a ailment) *incident.Cure {
 		return k.cure
 	}
 
-	s.cure = &knownCure{loss: a.loss, longest: longest, cure: a.search(in, lab)}
+	s.cure = &knownCure{loss: a.loss, longest: longest, remedy: a.search(in, lab)}
 	return s.cure.cure
 }
 
-// search returns the first of the settings of advise that ends the ailment, or nil.
-func (a ailment) search(in Input, lab laboratory) *incident.Cure {
+// search returns the first of the settings of advise that ends the ailment, if there is one.
+func (a ailment) search(in Input, lab laboratory) remedy {
 	written, err := in.Written()
 	if err != nil {
-		return nil
+		return remedy{}
 	}
 
 	losses := map[int]float64{}
@@ -73,14 +82,13 @@ func (a ailment) search(in Input, lab laboratory) *incident.Cure {
 	}
 
 	endsLoss, endsSpells := a.lossTest(lab), a.spellTest()
-	set := written.Cure(losses, func(c model.Cluster) bool {
-		changed := lab.with(c.WithGuests(guestsOf(lab.cluster)))
-		return endsSpells(changed) && endsLoss(changed)
-	})
+	ends := func(changed laboratory) bool { return endsSpells(changed) && endsLoss(changed) }
+
+	set := written.Cure(losses, func(c model.Cluster) bool { return ends(lab.with(c.WithGuests(guestsOf(lab.cluster)))) })
 	if set == nil {
-		return nil
+		return remedy{}
 	}
-	return &incident.Cure{Set: set}
+	return remedy{cure: &incident.Cure{Set: set}, ends: ends}
 }
 
 func guestsOf(c model.Cluster) map[string]int {

@@ -98,9 +98,15 @@ func (c *curve) at(lab laboratory, loss, lost float64) estimate {
 		return estimate{}
 	}
 
+	// A rung without a token loss says only that they are rare. A single lost packet costs none, so the power is 2 or more.
+	lowRate := low.rate()
+	if low.losses == 0 {
+		lowRate = min(lowRate, high.rate()/(rungStep*rungStep))
+	}
+
 	// steps is the distance from the lower rung, downwards.
 	steps := math.Log(lossAt(n)/loss) / math.Log(rungStep)
-	power := math.Log(high.rate()/low.rate()) / math.Log(rungStep)
+	power := math.Log(high.rate()/lowRate) / math.Log(rungStep)
 	lowError, highError := 1/max(float64(low.losses), 0.5), 1/max(float64(high.losses), 0.5)
 	variance := (1+steps)*(1+steps)*lowError + steps*steps*highError
 
@@ -110,7 +116,7 @@ func (c *curve) at(lab laboratory, loss, lost float64) estimate {
 		variance = lowError + math.Pow(powerError*math.Log(lossAt(n)/loss), 2)
 	}
 
-	return estimate{rate: low.rate() * math.Pow(rungStep, -steps*power), variance: variance + power*power/lost}
+	return estimate{rate: lowRate * math.Pow(rungStep, -steps*power), variance: variance + power*power/lost}
 }
 
 // wholePower returns 1 if a measured power shows that a single lost packet costs the token, and else 2.

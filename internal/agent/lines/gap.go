@@ -44,7 +44,7 @@ func (s *Surveyor) cureForGap(in Input, lab laboratory) *incident.Cure {
 	}
 
 	if x.losses > 0 {
-		s.gap.cure = ailment{spells: []*spell{x}, slot: in.Record.Slot}.search(in, lab)
+		s.gap.cure = ailment{spells: []*spell{x}, slot: in.Record.Slot}.search(in, lab).cure
 	}
 	return s.gap.cure
 }

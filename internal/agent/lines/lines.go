@@ -1,7 +1,7 @@
 // Package lines finds the lasting properties of a cluster's network in the record of its paths: steady loss, and gaps or
 // delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
 //
-// The loss is counted since it last changed (loss.go). A short gap or delay is a spell, and spells are a property once
+// The loss is counted since it last changed (loss.go, change.go). A short gap or delay is a spell, and spells are a property once
 // they recur (spells.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go). The distance of the paths
 // matters as much as their loss (distance.go).
@@ -48,7 +48,11 @@ type Input struct {
 type Surveyor struct {
 	cluster   model.Cluster
 	tuned     time.Time // It is when the cluster last changed.
+	cured     bool      // That change has passed the test of the cure.
 	distances distances
+	shortest  map[trace.Path]time.Duration
+
+	tooLossy bool // The loss is more than a property can be.
 
 	spells spells
 	curve  *curve
@@ -60,8 +64,9 @@ const (
 	// Loss is a property once it has lasted for steadyAfter.
 	steadyAfter = 30 * time.Second
 
-	// With more than mostLoss the ring is hardly ever whole. That is an event for as long as it lasts.
-	mostLoss = 0.08
+	// With more than tooMuchLoss the ring is hardly ever whole. That is an event until the loss is down to mostLoss.
+	mostLoss    = 0.08
+	tooMuchLoss = 0.09
 
 	// modelError is the relative error of the model: see corosync/totem/DESIGN.md.
 	modelError = 0.2
@@ -71,6 +76,7 @@ const (
 func (s *Surveyor) Survey(in Input) *incident.Survey {
 	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
 		s.cluster, s.tuned = c, in.Now
+		s.cured = s.cure.isMetBy(s.laboratory(in))
 		s.forgetResults()
 	}
 
@@ -86,7 +92,10 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 		s.forgetResults()
 	}
 
-	lab := laboratory{cluster: in.Running, rest: in.Rest, distances: s.distances, shortest: loss.usual}
+	s.tooLossy = loss.ratio() > tooMuchLoss || s.tooLossy && loss.ratio() > mostLoss
+
+	s.shortest = loss.usual
+	lab := s.laboratory(in)
 	parts := s.judge(lab, loss)
 
 	out := &incident.Survey{At: in.Now, Line: s.describe(in, loss, parts), Lossy: loss.links}
@@ -95,13 +104,17 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	switch {
 	case out.Line.Judged() && !out.Line.Tolerated():
 		out.Cure = s.cureFor(in, lab, parts.ailment(loss, &s.spells))
-	case out.Line.Judged(), loss.ratio() > mostLoss:
+	case out.Line.Judged(), s.tooLossy:
 	case s.cure != nil && len(s.cure.loss) > 0: // What cures loss on some paths is the best guess for others.
 		out.Cure = s.cure.cure
 	case len(in.Suspects) > 0:
 		out.Cure = s.cureFor(in, lab, ailment{loss: evenShape(in.Suspects)})
 	}
 	return out
+}
+
+func (s *Surveyor) laboratory(in Input) laboratory {
+	return laboratory{cluster: in.Running, rest: in.Rest, distances: s.distances, shortest: s.shortest}
 }
 
 // forgetResults forgets what the model has found.
@@ -118,7 +131,7 @@ type parts struct{ loss, spells *estimate }
 
 func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 	young := loss.known() && loss.count.Over.Duration() < steadyAfter
-	if young || loss.ratio() > mostLoss {
+	if young || s.tooLossy {
 		return p
 	}
 
@@ -174,7 +187,7 @@ func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
 		return nil
 	}
 
-	line := &incident.Line{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration()), Tuned: s.tuned}
+	line := &incident.Line{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration()), Tuned: s.tuned, Cured: s.cured}
 	var paths []trace.Path
 	if loss.known() {
 		line.Loss, paths = loss.count, loss.shape.worstPaths()

@@ -2,7 +2,6 @@ package lines
 
 import (
 	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -211,83 +210,6 @@ func shortestDelay(s *trace.Series) (shortest time.Duration) {
 // isLoss reports whether a stretch is a run of at most longest lost packets, between two that arrived.
 func isLoss(s *trace.Series, v trace.Stretch, longest int) bool {
 	return v.State == trace.Lost && v.Len() <= longest && s.At(v.From-1).State == trace.Arrived && s.At(v.Until).State == trace.Arrived
-}
-
-// lastChange returns the block since which the loss has been the same.
-func lastChange(blocks []tally) (since int) {
-	for {
-		at := clearestChange(blocks[since:])
-		if at == 0 {
-			return since
-		}
-		since += at
-	}
-}
-
-const (
-	// Loss has changed if it differs by changeBy, and if that explains the counts better by changeEvidence, which is the
-	// logarithm of a likelihood ratio. Chance gives that much about once in a hundred hours.
-	changeBy       = 1.5
-	changeEvidence = 12
-)
-
-// clearestChange returns the block at which the loss has changed most clearly, or 0 if it has not.
-func clearestChange(blocks []tally) (at int) {
-	var before, after series
-	for _, b := range blocks {
-		after.add(b, 1)
-	}
-	if after.lost < leastLost {
-		return 0
-	}
-
-	whole, most, together := after.likelihood(), float64(changeEvidence), clumping(blocks)
-	for k, b := range blocks {
-		differs := before.ratio() >= changeBy*after.ratio() || after.ratio() >= changeBy*before.ratio()
-		if differs && before.blocks > 1 && after.blocks > 1 {
-			evidence := (before.likelihood() + after.likelihood() - whole) / together
-			if evidence > most {
-				at, most = k, evidence
-			}
-		}
-
-		before.add(b, 1)
-		after.add(b, -1)
-	}
-	return at
-}
-
-// series is a sum of blocks.
-type series struct{ blocks, sent, lost float64 }
-
-func (s *series) add(b tally, sign float64) {
-	if b.sent > 0 {
-		s.blocks += sign
-		s.sent += sign * b.sent
-		s.lost += sign * b.single
-	}
-}
-
-func (s *series) ratio() float64 { return s.lost / max(s.sent, 1) }
-
-// likelihood is the logarithm of the likelihood of the losses, if they are independent, apart from a constant.
-func (s *series) likelihood() float64 {
-	if s.lost <= 0 {
-		return 0
-	}
-	return s.lost * math.Log(s.ratio())
-}
-
-// clumping is about the number of packets that are lost together. They are that much less evidence. It compares each block
-// with the next, so that a change of the loss does not count as a clump.
-func clumping(blocks []tally) float64 {
-	var lost, squares, before float64
-	for _, b := range blocks {
-		lost += b.single
-		squares += (b.single - before) * (b.single - before)
-		before = b.single
-	}
-	return max(1, squares/(2*max(lost, 1)))
 }
 
 // A shape says which paths lose packets, and how much: for each link, as a share of the loss of the worst link.
