@@ -34,6 +34,12 @@ func (l *ledger) clearUntold(i *checker.Incident, name string) bool {
 	return l.config.SendResolved && len(i.Alarm.Summary) > 0 && untold
 }
 
+// curedSince reports whether a setting has helped a line since its last message. The message that says so follows after
+// the calm period, and does for the all-clear.
+func curedSince(i *checker.Incident, e Entry) bool {
+	return i.Cause.Random() && (i.Tolerated || i.Helped.After(e.At))
+}
+
 // awaitsOtherAlarm reports whether the ring is whole, and the danger of another incident is not over yet. The two sides of
 // a cut may have given it two incidents, and one all-clear must do for both.
 func awaitsOtherAlarm(r *checker.Report) bool {

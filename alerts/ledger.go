@@ -257,7 +257,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 
 	switch {
 	case told && l.clearUntold(i, name):
-		return Update, !awaitsOtherAlarm(r)
+		return Update, !awaitsOtherAlarm(r) && !curedSince(i, e)
 	case i.Muted != "":
 		// A receiver that combines the messages of all nodes takes an alert for resolved when they stop.
 		return Repeat, l.config.Everyone && told && repeat

@@ -18,37 +18,59 @@ const placedAfter = 4 * time.Second
 const warnAhead = 30
 
 // warningIsDue reports whether a warning has waited long enough. It does not wait if its fault is expected to cost the
-// token meanwhile. An estimate that may as well be an hour rests on a few lost packets, and does not count.
+// token meanwhile.
 func warningIsDue(now time.Time, i *checker.Incident) bool {
-	if now.Sub(i.Opened) < placedAfter && !i.Steady {
+	if !i.Steady && (now.Sub(i.Opened) < placedAfter || awaitsCure(now, i)) {
 		return false
 	}
 
-	lossFirst := false
-	if o := i.Outlook; o != nil && o.TokenLoss.Within(warnAfter) {
-		lossFirst = o.TokenLoss.Most > 0 && o.TokenLoss.Most.Duration() <= time.Hour
-	}
-
-	if i.Steady && i.Line.Judged() {
-		lossFirst = lossFirst || lineIsDue(now, i)
-	}
-
-	return lossFirst || queueIsDue(now, i) || gapIsDue(now, i) || now.Sub(i.Since) >= warnAfter
+	return costsTokenSoon(i) || newLossIsDue(i) || lineIsDue(now, i) || queueIsDue(now, i) || gapIsDue(now, i) ||
+		now.Sub(i.Since) >= warnAfter
 }
 
-// lineIsDue reports whether a judged line has cost the token, will soon, or is broken in any case.
+// awaitsCure reports whether loss on all links has only just begun, and the search of its cure may still go on. The
+// warning is the only message, so it must have the cure.
+func awaitsCure(now time.Time, i *checker.Incident) bool {
+	const foundWithin = 15 * time.Second
+
+	onAllLinks := i.Cause == incident.Loss && i.Place.Link == incident.AllLinks
+
+	return onAllLinks && i.Instruction.Cure == nil && now.Sub(i.Opened) < foundWithin
+}
+
+// costsTokenSoon reports whether a token loss is expected before a warning would be sent anyway. An estimate that may as
+// well be an hour rests on a few lost packets, and does not count.
+func costsTokenSoon(i *checker.Incident) bool {
+	o := i.Outlook
+
+	return o != nil && o.TokenLoss.Within(warnAfter) && o.TokenLoss.Most > 0 && o.TokenLoss.Most.Duration() <= time.Hour
+}
+
+// A line that loses muchLoss on all its links is broken, however seldom that costs the token.
+const muchLoss = 0.015
+
+func losesOnAllLinks(i *checker.Incident, share float64) bool {
+	return i.Place.Link == incident.AllLinks && i.Line != nil && i.Line.Loss.Ratio() >= share
+}
+
+// newLossIsDue reports whether loss that is too young to be judged is sure to be muchLoss.
+func newLossIsDue(i *checker.Incident) bool {
+	const enoughLost = 25
+
+	return i.Cause == incident.Loss && !i.Line.Judged() && losesOnAllLinks(i, 2*muchLoss) && i.Line.Loss.Lost >= enoughLost
+}
+
+// lineIsDue reports whether a judged line has cost the token, will soon, or is broken in any case. The signs from before
+// its judgement take a moment to fade, and until then the message would lack the figure.
 func lineIsDue(now time.Time, i *checker.Incident) bool {
+	if !i.Steady || !i.Line.Judged() {
+		return false
+	}
+
 	rate := i.Line.TokenLoss
 	lossExpected := rate.Within(warnAfter) || rate.Within(warnAhead*now.Sub(i.Since))
 
-	return i.TokenLosses > 0 || lossExpected || losesMuch(i)
-}
-
-// losesMuch reports whether a line loses so much on all its links that it is broken, however seldom that costs the token.
-func losesMuch(i *checker.Incident) bool {
-	const much = 0.015
-
-	return i.Place.Link == incident.AllLinks && i.Line.Loss.Ratio() >= much
+	return i.TokenLosses > 0 || !i.Outgrown(now) && (lossExpected || losesOnAllLinks(i, muchLoss))
 }
 
 // queueIsDue reports whether the token has waited in a queue for long enough to say so.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 // TestWarningBeforeTokenLoss checks that a new warning is due at once only if the token is expected to be lost before it
@@ -32,5 +33,38 @@ func TestWarningBeforeTokenLoss(t *testing.T) {
 		if due := len(l.due) == 1; due != test.want {
 			t.Errorf("%s: due is %v", loss.Text(), due)
 		}
+	}
+}
+
+// TestCureAfterAlarm checks that a line which has divided the cluster sends one message after its cure, and no all-clear
+// before that.
+func TestCureAfterAlarm(t *testing.T) {
+	paged := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	cured := paged.Add(10 * time.Minute)
+
+	i := checker.Incident{
+		Key: "1", Cause: incident.Loss, Steady: true, Severity: checker.Critical, Worst: checker.Critical,
+		Since: paged, Opened: paged, Paged: cured, Helped: cured, Calm: checker.Seconds(time.Minute),
+		Alarm: incident.Alarm{
+			Starts: []time.Time{paged}, Last: cured, Clear: cured.Add(4 * time.Second),
+			Summary: []units.Text{units.TextOf("the cluster is whole again")},
+		},
+	}
+	l := ledger{config: Config{SendResolved: true}}
+	l.keep("1", Entry{Severity: checker.Critical, Cause: i.Cause, Since: paged, At: paged, By: 1})
+
+	dueAt := func(now time.Time) bool {
+		r := checker.Report{At: now, Incidents: []checker.Incident{i}}
+		r.Node.ID = 1
+
+		l.update(now, Input{Report: &r})
+		return len(l.due) > 0
+	}
+
+	if dueAt(cured.Add(5 * time.Second)) {
+		t.Error("an all-clear is due")
+	}
+	if i.Severity = checker.Warning; !dueAt(cured.Add(61 * time.Second)) {
+		t.Error("no message says that the setting has helped")
 	}
 }

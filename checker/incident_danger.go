@@ -59,7 +59,7 @@ func onLastLink(f *facts, i *Incident, open []Incident) bool {
 	}
 
 	if i.Place.Link == incident.AllLinks {
-		return i.Evidence[incident.Loss] > 0 && i.Cause.Random() && i.Loss >= tooMuchLoss(f) && f.siteOf(i.Place.Side) != ""
+		return i.Evidence[incident.Loss] > 0 && i.Cause.Random() && losesTooMuch(f, i) && f.siteOf(i.Place.Side) != ""
 	}
 
 	for _, a := range i.Ends {
@@ -72,15 +72,24 @@ func onLastLink(f *facts, i *Incident, open []Incident) bool {
 	return false
 }
 
-// tooMuchLoss returns the share of its probes from which a site that loses them on all its links is in danger. The
-// forecast judges less. With several links, knet moves on to the next when a ping is lost, and so bears far more.
-func tooMuchLoss(f *facts) float64 {
-	const onSeveralLinks = 0.2
+// losesTooMuch reports whether a site that loses packets on all its links is in danger. The forecast judges less. With
+// several links, knet moves on to the next when a ping is lost, and so bears far more.
+func losesTooMuch(f *facts, i *Incident) bool {
+	const ofRoundTrips, ofPackets = 0.2, 0.1
 
-	if len(f.in.Cluster.Links) > 1 {
-		return onSeveralLinks
+	if len(f.in.Cluster.Links) == 1 {
+		return i.Loss >= lossTenSec && losesBetweenGaps(f, i)
 	}
-	return lossTenSec
+
+	// Sooner or later one of many paths loses twice the mean for ten seconds, so all of them together must agree.
+	return i.Loss >= ofRoundTrips && (i.Cause != incident.Loss || countedLoss(f, i).Ratio() >= ofPackets)
+}
+
+// losesBetweenGaps reports whether a path of this node across an incident loses much right now, without what gaps have taken.
+func losesBetweenGaps(f *facts, i *Incident) bool {
+	return slices.ContainsFunc(f.paths, func(p *path) bool {
+		return i.Place.Concerns(f.edge(p)) && gradeLoss(nil, p.ten, &f.timing) == lossMatters
+	})
 }
 
 // otherLinksDown reports whether open incidents have taken down all other links between the ends of a path.

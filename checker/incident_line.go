@@ -43,6 +43,14 @@ func countProbes(f *facts, i *Incident) {
 	}
 }
 
+// countedLoss returns the lost packets of all paths of an incident together.
+func countedLoss(f *facts, i *Incident) incident.Count {
+	if hasFigure(f, i) {
+		return i.Line.Loss
+	}
+	return i.Probes
+}
+
 // hasFigure reports whether the incident's Line says what its paths do.
 func hasFigure(f *facts, i *Incident) bool {
 	return i.Line != nil && i.Line.Cause == i.Cause && !i.Outgrown(f.now)
@@ -160,7 +168,8 @@ func (r howOften) String() string { return phrase.HowOften(r.Every.Duration()) }
 // withCure adds the setting with which Corosync tolerates the paths of an incident, whatever they have cost so far.
 func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instruction {
 	survey := f.line.survey
-	if survey != nil && i.CostlyGap(f.now) > 0 && in.Action == incident.ActionFindCause {
+	nothingToRepair := in.Action == incident.ActionFindCause || in.Action == incident.ActionAwaitRing
+	if survey != nil && i.CostlyGap(f.now) > 0 && nothingToRepair {
 		in.Cure = survey.GapCure
 		return in
 	}
@@ -173,7 +182,8 @@ func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instructi
 
 	// A cure that is known before its line has been tested with up to this loss of round trips.
 	const testedLoss = 0.17
-	if hasFigure(f, i) || i.Cause == incident.Loss && i.Loss <= testedLoss {
+	tested := i.Loss <= testedLoss || i.Line.Judged() && 2*i.Probes.Ratio() <= testedLoss
+	if hasFigure(f, i) || i.Cause == incident.Loss && tested {
 		in.Cure = survey.Cure
 	}
 	return in
@@ -185,8 +195,12 @@ func (in worded) cureFirst(w wording) wording {
 		return w
 	}
 
-	w.steps = append([]string{"in corosync.conf, " + editsText(in.Cure) + " (the runbook has the steps)"}, w.steps...)
+	w.steps = append([]string{in.cureStep()}, w.steps...)
 	return w
+}
+
+func (in worded) cureStep() string {
+	return "in corosync.conf, " + editsText(in.Cure) + " (the runbook has the steps)"
 }
 
 func editsText(cure *incident.Cure) string {

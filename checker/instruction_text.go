@@ -136,6 +136,9 @@ func (in worded) onNodes() wording {
 		}
 		return step(calm).note("To find the cause, see when the fault began: `quorumwatch incidents`")
 	case incident.ActionAwaitRing:
+		if in.Cure != nil {
+			return wording{steps: []string{"wait until Corosync has formed its ring", in.cureStep()}}
+		}
 		return step("wait and change nothing: Corosync needs a moment to use the repaired network")
 	case incident.ActionReadLog:
 		return step("read `%s` on all nodes", in.Command)

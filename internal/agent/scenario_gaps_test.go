@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -90,6 +92,53 @@ func TestSecondShortGap(t *testing.T) {
 	}
 }
 
+// TestGapsInSuccession: gaps that cost the token again and again are critical, and that message has the cure as well.
+func TestGapsInSuccession(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 1}
+	g := shortGap{line: slowfault.Line{Cluster: cluster, Links: 1}, length: 1400 * time.Millisecond}
+
+	inWorld(t, cluster, func(*node) {}, func(w *world) {
+		if costly := g.play(w, func(string, *checker.Report) {}); !costly {
+			w.t.Fatal("the first gap has cost nothing")
+		}
+		w.pass(50 * time.Second)
+
+		for range 2 {
+			g.begin(w)
+			w.pass(8 * time.Second)
+		}
+
+		sent := w.Messages()
+		if len(sent) != 2 || !sent[1].Critical || !strings.Contains(sent[1].Text, "set `knet_ping_") {
+			w.t.Errorf("sent %v\n%s", sent, timelines(w.Report(1)))
+		}
+	})
+}
+
+// TestFrequentGaps: a long line with a harmless gap every 15 s, as Starlink has, does not page as one that loses packets.
+func TestFrequentGaps(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 1}
+	g := shortGap{line: slowfault.Line{Cluster: cluster, Links: 1, Distance: 50 * time.Millisecond}, length: 550 * time.Millisecond}
+	healthy := func(d direction) simnet.Link { return simnet.Link{Delay: g.usual(d)} }
+
+	inWorldWith(t, cluster, healthy, func(*node) {}, func(w *world) {
+		for range 8 {
+			g.begin(w)
+			w.pass(15 * time.Second)
+		}
+
+		if sent := w.Messages(); slices.ContainsFunc(sent, func(m scenario.Message) bool { return m.Critical }) {
+			w.t.Errorf("sent %v\n%s", sent, timelines(w.Report(1)))
+		}
+	})
+}
+
 var gapWithCure = regexp.MustCompile("(?s)had a gap of .*Corosync lost the token.*set `knet_ping_")
 
 // shortGap is a time in which a line loses all packets, or holds them up.
@@ -105,7 +154,7 @@ func generateGap(seed uint64, shortest time.Duration) shortGap {
 	rng := rand.New(rand.NewPCG(seed, 1))
 
 	line := slowfault.Generate(seed, time.Minute)
-	line.Links, line.AtSender = line.Cluster.Links, false
+	line.Links, line.AtSender, line.Distance = line.Cluster.Links, false, 0
 
 	return shortGap{
 		line:   line,
@@ -121,18 +170,32 @@ func (g shortGap) String() string {
 
 // play lets the gap and its effects pass, and reports whether the ring has formed again.
 func (g shortGap) play(w *world, look func(name string, r *checker.Report)) (costly bool) {
-	ring, end := w.Report(1).Corosync.RingID, time.Now().Add(g.length)
+	ring := w.Report(1).Corosync.RingID
+
+	g.begin(w)
+	w.watch(20*time.Second, look)
+
+	return w.Report(1).Corosync.RingID != ring
+}
+
+// usual returns the delay of a path outside the gap.
+func (g shortGap) usual(d direction) time.Duration {
+	if g.line.Distance == 0 {
+		return oneWay
+	}
+	return g.line.Usual(d.from, d.to)
+}
+
+func (g shortGap) begin(w *world) {
+	end := time.Now().Add(g.length)
 
 	w.setWeather(func(d direction) simnet.Link {
 		switch left := time.Until(end); {
 		case left <= 0 || !g.line.Has(d.from, d.to, d.link):
-			return simnet.Link{Delay: oneWay}
+			return simnet.Link{Delay: g.usual(d)}
 		case g.holds:
-			return simnet.Link{Delay: oneWay + left}
+			return simnet.Link{Delay: g.usual(d) + left}
 		}
-		return simnet.Link{Delay: oneWay, Loss: 1}
+		return simnet.Link{Delay: g.usual(d), Loss: 1}
 	})
-	w.watch(20*time.Second, look)
-
-	return w.Report(1).Corosync.RingID != ring
 }

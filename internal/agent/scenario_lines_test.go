@@ -105,6 +105,30 @@ func TestLossyLine(t *testing.T) {
 	})
 }
 
+// TestLossOnAllLinks: loss on each of several links is told within 20 s, in one message with its figure and its cure.
+func TestLossOnAllLinks(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for _, seed := range tier.Series(t, 0, 2, 20) {
+		rng := rand.New(rand.NewPCG(seed, 2))
+
+		links := 2 + int(seed%2)
+		line := slowfault.Line{
+			Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: links}, Links: links,
+			Loss: 0.035 + 0.045*rng.Float64(), Distance: time.Duration(rng.IntN(10)) * time.Millisecond, Lasts: time.Minute,
+		}
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			playLine(t, line, time.Hour, func(r *slowfault.Result) {
+				if len(r.Subjects) != 1 || r.Told > 20*time.Second || !strings.Contains(r.Subjects[0], "% of its packets") {
+					t.Error("want one message with a figure within 20 s")
+				}
+			})
+		})
+	}
+}
+
 // TestHarmlessLine: the link flaps of a line that Corosync tolerates leave the cluster Safe.
 func TestHarmlessLine(t *testing.T) {
 	tier.Long(t)
@@ -208,6 +232,11 @@ func playLine(t *testing.T, line slowfault.Line, truthFor time.Duration, done fu
 		t.Log(r)
 		for _, v := range r.Violations {
 			t.Errorf("%s: %s", v.Rule, v.Detail)
+		}
+		if t.Failed() {
+			for _, n := range line.Cluster.Nodes() {
+				t.Logf("%s:\n%s", n.Name, timelines(w.Report(n.ID)))
+			}
 		}
 		done(r)
 	})

@@ -103,20 +103,24 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 			return whatif.ReadCluster("corosync.conf", p.text, nil, record.Libknet)
 		},
 	})
+	if last := s.Latest(); last != nil && gapUnderWay(rep) {
+		survey.GapCure = last.GapCure
+	}
 	if rest() {
 		s.newest.Store(survey)
 	}
 }
 
-// beginsToLose reports whether the cluster's only link loses enough to open an incident within seconds. With a second
-// link, loss takes long enough to cost a token that its cure can wait for its figure.
+// beginsToLose reports whether all links lose packets, or the only one loses enough to open an incident within seconds.
+// While another link works, loss takes long enough to cost a token that its cure can wait for its figure.
 func beginsToLose(rep *checker.Report) bool {
 	lossy := func(p checker.MeshRow) bool { return p.State == checker.PathDegraded && p.Gap == 0 && p.LossRatio > 0 }
 	here := func(f checker.Finding) bool { return f.Cause == incident.Loss }
-	open := func(i checker.Incident) bool { return i.Cause == incident.Loss }
+	onAllLinks := func(i checker.Incident) bool { return i.Cause == incident.Loss && i.Place.Link == incident.AllLinks }
 
-	return len(rep.Cluster.Links) == 1 && rep.Outcome == nil &&
-		(slices.ContainsFunc(rep.Mesh, lossy) || slices.ContainsFunc(rep.Findings, here) || slices.ContainsFunc(rep.Incidents, open))
+	onOnlyLink := len(rep.Cluster.Links) == 1 && (slices.ContainsFunc(rep.Mesh, lossy) || slices.ContainsFunc(rep.Findings, here))
+
+	return rep.Outcome == nil && (onOnlyLink || slices.ContainsFunc(rep.Incidents, onAllLinks))
 }
 
 // suspects returns the paths of this node in both directions, if the cluster begins to lose packets.
@@ -144,4 +148,11 @@ func costlyGap(rep *checker.Report, cluster *model.Cluster) lines.Gap {
 		}
 	}
 	return lines.Gap{}
+}
+
+// gapUnderWay reports whether a line whose gap has cost the token has another one right now. Its length is not known yet.
+func gapUnderWay(rep *checker.Report) bool {
+	return slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool {
+		return i.AfterShortGap() && i.TokenLosses > 0 && !i.Steady && i.ShortGap(rep.At) == 0
+	})
 }
