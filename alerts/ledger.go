@@ -18,18 +18,19 @@ import (
 type ledger struct {
 	Memory
 	config  Config
-	id      uint32             // of the receiver
-	node    uint32             // id of this node
-	began   time.Time          // time of the first update
-	open    map[string]bool    // keys of open incidents
-	behind  map[string]bool    // keys of incidents whose last message another node has missed
-	due     map[string]*due    // by the key used in the messages to the receiver
-	said    map[string]said    // by the same key
-	closed  map[string]closing // by the same key
-	hold    time.Time          // the receiver asked for no calls until then
-	cleared time.Time          // time of the newest all-clear, also if a later message has taken its key
-	failing bool               // the last call failed
-	changed bool               // Memory has to be saved
+	id      uint32               // of the receiver
+	node    uint32               // id of this node
+	began   time.Time            // time of the first update
+	open    map[string]bool      // keys of open incidents
+	behind  map[string]bool      // keys of incidents whose last message another node has missed
+	due     map[string]*due      // by the key used in the messages to the receiver
+	said    map[string]said      // by the same key
+	closed  map[string]closing   // by the same key
+	implied map[string]time.Time // Result.At of the results that need no message, by the same key
+	hold    time.Time            // the receiver asked for no calls until then
+	cleared time.Time            // time of the newest all-clear, also if a later message has taken its key
+	failing bool                 // the last call failed
+	changed bool                 // Memory has to be saved
 }
 
 // due is a message that the receiver should get.
@@ -155,6 +156,7 @@ func (l *ledger) update(now time.Time, s Input) {
 			e.Title, e.Cause, e.Since = faultOf(*i).Text, i.Cause, i.Since
 			l.Sent[name] = e
 		}
+		l.noteImplied(s.Report, i, name)
 		if reason, ok := l.reason(now, i, name, s); ok {
 			n := Notification{Reason: reason, Severity: i.Severity, Incident: *i, Result: l.resultUntold(now, i, name, s)}
 			if i.Muted != "" { // the message only keeps the alert as it is
@@ -504,6 +506,7 @@ func (l *ledger) unconfirmed() (since time.Time, handedOver bool) {
 func (l *ledger) forget(now time.Time) {
 	maps.DeleteFunc(l.Sent, func(_ string, e Entry) bool { return e.Over && now.Sub(e.At) > keepFor })
 	maps.DeleteFunc(l.said, func(name string, _ said) bool { return !l.open[name] })
+	maps.DeleteFunc(l.implied, func(name string, _ time.Time) bool { return !l.open[name] })
 	l.forgetClosings()
 	if len(l.Sent) <= maxEntries {
 		return

@@ -42,9 +42,9 @@ func (l *ledger) unannounced(r *checker.Report, i *checker.Incident, name string
 	justSeen := e.By != l.node && i.ResetForeseen().Sub(l.began) < startsWithin
 
 	newReset := i.ResetForeseen().After(l.toldAt(e)) && !moreResets && !repaired && !justSeen
-	newSplit := r.Outcome != nil && l.splitUnannounced(i, e) && !sameSplit // The closing message reports a split that has ended.
+	newSplit := r.Outcome != nil && l.splitUnannounced(i, e) // The closing message reports a split that has ended.
 
-	return newReset || newSplit
+	return newReset || newSplit && !sameSplit && !l.warnedOfUnrest(r, name)
 }
 
 // splitUnannounced reports whether the cut began after the last message. One about a failing link does not tell that the

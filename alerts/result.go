@@ -23,6 +23,9 @@ type said struct {
 	// doubts says that it has left open whether this side does.
 	doubts bool
 
+	// clean says that it has told of sides between which nothing passes.
+	clean bool
+
 	// losers are the nodes that it has announced to lose quorum.
 	losers []checker.NodeRef
 }
@@ -32,6 +35,7 @@ func saidIn(n *Notification) said {
 	if r := n.Report; r != nil && r.Outcome != nil {
 		s.stops, s.losers = slices.Contains(r.Outcome.Loses, r.Node), r.Outcome.Loses
 		s.doubts = slices.Contains(r.Outcome.Undecided, r.Node)
+		s.clean = r.Outcome.Transitive
 	}
 
 	return s
@@ -45,7 +49,7 @@ func isNewsTo(i *checker.Incident, node uint32) bool {
 // resultUntold reports whether this side has settled since the last message about an incident.
 func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s Input) bool {
 	e, at := l.Sent[name], i.Result.At
-	if at.IsZero() || i.Resting() || s.Report.Outcome == nil && !summarized(s.Report, i) {
+	if at.IsZero() || at.Equal(l.implied[name]) || i.Resting() || s.Report.Outcome == nil && !summarized(s.Report, i) {
 		return false
 	}
 
@@ -66,6 +70,31 @@ func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s
 	}
 
 	return at.After(e.At)
+}
+
+// noteImplied notes a result whose message would repeat the warning word for word.
+func (l *ledger) noteImplied(r *checker.Report, i *checker.Incident, name string) {
+	if i.Result.Fate == incident.FateForced || !l.warnedOfUnrest(r, name) {
+		return
+	}
+
+	if l.implied == nil {
+		l.implied = map[string]time.Time{}
+	}
+	l.implied[name] = i.Result.At
+}
+
+// warnedOfUnrest reports whether the last message has said that the ring cannot settle, and this node still has quorum.
+// The rings that come and go then add nothing to it.
+func (l *ledger) warnedOfUnrest(r *checker.Report, name string) bool {
+	o, e := r.Outcome, l.Sent[name]
+	if o == nil || o.Transitive || slices.Contains(o.Loses, r.Node) {
+		return false
+	}
+
+	aboutThisCut := e.Severity == checker.Critical && !e.Clear && !e.At.Before(o.Since)
+
+	return aboutThisCut && !(e.By == l.node && l.said[name].clean)
 }
 
 // summarized reports whether the headline says who runs, and is about an incident.

@@ -50,6 +50,7 @@ type daemonState struct {
 	singleAt    time.Time // When it last had quorum as the only node of corosync.conf. It is zero once another has joined.
 
 	lackedAt time.Time // When it was last seen without quorum.
+	hadAt    time.Time // When it was last seen with quorum.
 
 	wasQuorate bool // It has had quorum since it started.
 	noQuorum   bool // It has lost quorum, or has not found it within formTime.
@@ -210,7 +211,9 @@ func (d *localDaemon) followQuorum(f *facts) {
 		return
 	}
 
-	if !d.quorum.Quorate {
+	if d.quorum.Quorate {
+		d.hadAt = f.now
+	} else {
 		d.lackedAt = f.now
 	}
 

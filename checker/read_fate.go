@@ -48,7 +48,7 @@ func readFate(f *facts, prev fateState) fateState {
 	// A node that has just started is alone, and a repair brings nodes back one by one.
 	started := fate == incident.FateStopped && (prev.fate == fateOutside || prev.fate == "")
 	regained := fate == incident.FateRuns && prev.fate == incident.FateStopped
-	if fate == "" || restless || (started || regained) && merging(f) || votesReturn(f) {
+	if fate == "" || restless || (started || regained) && merging(f) || votesReturn(f) || votesLeave(f) {
 		return prev
 	}
 
@@ -130,4 +130,16 @@ func votesReturn(f *facts) bool {
 	justBack := f.daemon.quorate() && f.within(f.daemon.lackedAt, votesApart)
 
 	return justBack && len(peersWith(f, memberWithoutQuorum)) > 0
+}
+
+// votesLeave reports whether this node has only just lost its quorum, and another member seems to keep it by the vote of
+// the QDevice. That member may lose the vote in the same moment, and its bulletin has yet to arrive.
+func votesLeave(f *facts) bool {
+	const toldWithin = 1200 * time.Millisecond
+
+	if f.split == nil || f.daemon.quorate() || !f.within(f.daemon.hadAt, toldWithin) {
+		return false
+	}
+
+	return slices.ContainsFunc(f.split.Partitions, func(p Partition) bool { return !p.Apart && p.Quorate })
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
 // A line that is rerouted, or that stalls, has short gaps long before they are known to be its habit. Each would be told
@@ -24,14 +25,29 @@ func (p *path) noteShortGap(now time.Time) {
 	}
 }
 
-// hadShortGap reports whether a path of this node has lately had a short gap.
-func hadShortGap(f *facts) bool {
-	return slices.ContainsFunc(f.paths, func(p *path) bool { return f.within(p.state.shortGapAt, gapsRecurWithin) })
+// expectsGaps reports whether a path of this node has lately had a short gap, or loses probes. Chance then puts some lost
+// ones in a row, while knet has the link down for a lost ping.
+func expectsGaps(f *facts) bool {
+	return slices.ContainsFunc(f.paths, func(p *path) bool {
+		return f.within(p.state.shortGapAt, gapsRecurWithin) || shortRuns(window(&p.obs.Summary, 10*time.Second)) >= 2
+	})
+}
+
+// shortRuns counts the runs of lost probes in a window that have ended before they were an outage. The window may be nil.
+func shortRuns(w *stats.Window) (runs uint64) {
+	if w == nil {
+		return 0
+	}
+
+	for _, n := range w.Bursts[:min(len(w.Bursts), outageRun-1)] {
+		runs += n
+	}
+	return runs
 }
 
 // mayPass reports whether a present gap may be just another short one.
 func (f *facts) mayPass(gap time.Duration) bool {
-	return f.line.hadShortGap && gap > 0 && gap <= f.gapPasses()
+	return f.line.expectsGaps && gap > 0 && gap <= f.gapPasses()
 }
 
 // gapPasses returns for how long a silence may be a short gap. The warning of a cut must come well before the token is lost.

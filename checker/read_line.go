@@ -22,8 +22,8 @@ type knownLine struct {
 	// usual is the line whose effects are no news, or nil.
 	usual *incident.Line
 
-	// hadShortGap does not wait for a survey: see read_gaps.go.
-	hadShortGap bool
+	// expectsGaps does not wait for a survey: see read_gaps.go.
+	expectsGaps bool
 }
 
 // lineState is the history of the line.
@@ -59,7 +59,7 @@ const (
 // readLine checks the newest survey against the present.
 func readLine(f *facts, prev *lineState) knownLine {
 	l := knownLine{survey: f.in.Survey, lineState: lineState{lostAt: f.now, flaps: readFlaps(f, prev.flaps)}}
-	l.hadShortGap = hadShortGap(f)
+	l.expectsGaps = expectsGaps(f)
 
 	if l.survey != nil && f.ago(l.survey.At) > surveyAge {
 		l.survey = &incident.Survey{}

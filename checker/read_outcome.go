@@ -326,7 +326,14 @@ func speaksFor(f *facts, s side, h votequorum.History) *PeerView {
 	}
 
 	// Each node gets the vote of the device by itself, so where that vote decides, no node speaks for another.
-	if len(views) < len(s.nodes) && f.voting.Outcome(h, s.nodes, false).Decisive {
+	byDevice := f.voting.Outcome(h, s.nodes, false).Decisive
+	if byDevice && len(views) < len(s.nodes) {
+		return nil
+	}
+
+	// The device votes for one side. The other counts that vote until its timeout, which is no lasting quorum.
+	countsVote := func(node uint32) bool { return f.device.Node(node).Vote == Yes }
+	if byDevice && views[0].Quorate && countsVote(f.local.ID) && slices.ContainsFunc(s.nodes, countsVote) {
 		return nil
 	}
 	return views[0]

@@ -234,6 +234,7 @@ func (w *world) Daemon(node uint32) scenario.Daemon {
 	d := scenario.Daemon{Running: s.Daemon == corosync.DaemonRunning, Quorate: s.Quorum.Quorate}
 
 	for _, m := range s.Members {
+		d.Joins += int(m.JoinCount)
 		if m.Joined {
 			d.Members = append(d.Members, m.ID)
 		}

@@ -77,5 +77,5 @@ func MendedDrills() []Drill {
 		},
 	}
 
-	return slices.Concat(drills, mendedBesideLoss(), mendedReturns(), mendedDeadPairs())
+	return slices.Concat(drills, mendedBesideLoss(), mendedReturns(), mendedDeadPairs(), mendedVotes())
 }

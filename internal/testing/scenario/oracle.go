@@ -213,6 +213,9 @@ func (o *oracle) readDaemon(node uint32) {
 		t.decided = o.world.Now()
 		o.tell("Corosync on %s: running %v, members %v, quorate %v", o.name(node), d.Running, d.Members, d.Quorate)
 	}
+	if d.Joins > t.Joins { // It has had another ring since the last look, although its members may be the same again.
+		t.decided = o.world.Now()
+	}
 	if d.Forming && !t.Forming {
 		t.forming = o.world.Now()
 	}

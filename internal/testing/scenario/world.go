@@ -41,6 +41,9 @@ type Daemon struct {
 
 	// Lost says when its ring last lost a member that had not left; zero: never.
 	Lost time.Time
+
+	// Joins counts how often nodes have joined its ring. It is zero in the laboratory.
+	Joins int
 }
 
 // Message is a notification.
