@@ -40,7 +40,7 @@ func (in *FenceInput) cause() FenceCause {
 		return in.Fault
 	case in.Quorate == Unknown && in.stillValid(in.Log.LostQuorum):
 		return FenceNoQuorum
-	case in.Passing && in.Counted:
+	case in.Passing && (in.Counted || in.local()): // Just after a fault, a late LRM is not blocked.
 		return FenceRepaired
 	case in.local() && in.Quorate == Yes:
 		return FenceLRMBlocked
