@@ -180,11 +180,14 @@ func (f *facts) longestSpell() time.Duration {
 	return 3 * max(spells.LongestGap, 2*spells.LongestDelay).Duration() / 2
 }
 
-// spellsIn returns how many spells of the line may come in some time.
+// spellsIn returns how many spells of the line may come in some time. Chance brings a few of them close together.
 func (f *facts) spellsIn(over time.Duration) float64 {
-	spells := &f.line.usual.Spells
+	const deviations = 3
 
-	return 1 + float64(spells.Count)*float64(over)/float64(max(spells.Over.Duration(), time.Minute))
+	spells := &f.line.usual.Spells
+	expected := float64(spells.Count) * float64(over) / float64(max(spells.Over.Duration(), time.Minute))
+
+	return 1 + expected + deviations*math.Sqrt(expected)
 }
 
 // usualLoss reports whether the line explains that a path has lost a share of its probes in some time.

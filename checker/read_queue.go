@@ -27,6 +27,7 @@ type queueState struct {
 // distanceState follows a path that has become longer for good.
 type distanceState struct {
 	steadySince time.Time     // Since when a supposed queue has neither varied nor dropped packets.
+	steadyFrom  time.Duration // The shortest round trip of the minute before that.
 	least       time.Duration // The shortest round trip of the longer route, or 0.
 }
 
@@ -48,9 +49,11 @@ const (
 	// waitOver is the time over which a wait is smoothed.
 	waitOver = time.Second
 
-	// A wait is the distance of another route if it has varied by less than a steadyWithin-th for reroutedAfter.
+	// A wait is the distance of another route if it has varied by less than a steadyWithin-th for reroutedAfter, and
+	// has grown by less than a growsBy-th.
 	reroutedAfter = 2 * time.Minute
 	steadyWithin  = 10
+	growsBy       = 50
 )
 
 // fullFrom returns the wait from which a queue is full.
@@ -117,7 +120,10 @@ func (p *path) followDistance(f *facts) {
 		return
 	}
 
-	m.steadySince = cmp.Or(m.steadySince, f.now)
+	grown := growsBy*(p.minute.RTT.Min-m.steadyFrom) >= p.queue.Wait.Duration()
+	if m.steadySince.IsZero() || grown {
+		m.steadySince, m.steadyFrom = f.now, p.minute.RTT.Min
+	}
 	if f.ago(m.steadySince) >= reroutedAfter {
 		m.least = p.minute.RTT.Min
 	}

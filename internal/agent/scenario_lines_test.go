@@ -129,6 +129,26 @@ func TestLossOnAllLinks(t *testing.T) {
 	}
 }
 
+// TestSlowlyGrowingQueue: a queue that grows by 7 ms a minute is not taken for a longer route, and so is not called over.
+func TestSlowlyGrowingQueue(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	cluster := scenario.Cluster{Sites: []int{1, 1}, Links: 1}
+
+	inWorld(t, cluster, func(*node) {}, func(w *world) {
+		start := time.Now()
+		w.setWeather(func(direction) simnet.Link {
+			return simnet.Link{Delay: oneWay + 85*time.Millisecond + time.Since(start)*35/600_000}
+		})
+		w.pass(5 * time.Minute)
+
+		if sent := w.Messages(); len(sent) != 1 || !strings.Contains(sent[0].Text, "is full") {
+			w.t.Errorf("sent %v\n%s", sent, timelines(w.Report(1)))
+		}
+	})
+}
+
 // TestHarmlessLine: the link flaps of a line that Corosync tolerates leave the cluster Safe.
 func TestHarmlessLine(t *testing.T) {
 	tier.Long(t)
