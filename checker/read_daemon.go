@@ -50,7 +50,6 @@ type daemonState struct {
 	singleAt    time.Time // When it last had quorum as the only node of corosync.conf. It is zero once another has joined.
 
 	lackedAt time.Time // When it was last seen without quorum.
-	hadAt    time.Time // When it was last seen with quorum.
 
 	wasQuorate bool // It has had quorum since it started.
 	noQuorum   bool // It has lost quorum, or has not found it within formTime.
@@ -211,9 +210,7 @@ func (d *localDaemon) followQuorum(f *facts) {
 		return
 	}
 
-	if d.quorum.Quorate {
-		d.hadAt = f.now
-	} else {
+	if !d.quorum.Quorate {
 		d.lackedAt = f.now
 	}
 

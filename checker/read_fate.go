@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -19,6 +20,9 @@ const (
 	// mergeWithin is how long two rings may take to become one once they reach each other.
 	mergeWithin = 30 * time.Second
 
+	// toldWithin is how long a member may take to tell that its quorum has changed.
+	toldWithin = 1200 * time.Millisecond
+
 	// fateOutside is the fate of a node whose Corosync does not run. No Result has it.
 	fateOutside incident.Fate = "outside"
 )
@@ -36,6 +40,9 @@ type fateState struct {
 
 	// mixed says that some nodes still reached the other side when this one got its fate. The words for that tell no result.
 	mixed bool
+
+	// differ is since when the members of the settled ring seem to have different fates, or zero.
+	differ time.Time
 }
 
 // readFate returns the fate of this side. It stays as it is while the ring changes.
@@ -48,7 +55,15 @@ func readFate(f *facts, prev fateState) fateState {
 	// A node that has just started is alone, and a repair brings nodes back one by one.
 	started := fate == incident.FateStopped && (prev.fate == fateOutside || prev.fate == "")
 	regained := fate == incident.FateRuns && prev.fate == incident.FateStopped
-	if fate == "" || restless || (started || regained) && merging(f) || votesReturn(f) || votesLeave(f) {
+	if fate == "" || restless || (started || regained) && merging(f) || votesReturn(f) {
+		prev.differ = time.Time{}
+		return prev
+	}
+
+	// The members may all have lost or kept the vote in the same moment, and their bulletins have yet to arrive.
+	if !membersDiffer(f) {
+		prev.differ = time.Time{}
+	} else if prev.differ = cmp.Or(prev.differ, f.now); f.within(prev.differ, toldWithin) {
 		return prev
 	}
 
@@ -132,14 +147,7 @@ func votesReturn(f *facts) bool {
 	return justBack && len(peersWith(f, memberWithoutQuorum)) > 0
 }
 
-// votesLeave reports whether this node has only just lost its quorum, and another member seems to keep it by the vote of
-// the QDevice. That member may lose the vote in the same moment, and its bulletin has yet to arrive.
-func votesLeave(f *facts) bool {
-	const toldWithin = 1200 * time.Millisecond
-
-	if f.split == nil || f.daemon.quorate() || !f.within(f.daemon.hadAt, toldWithin) {
-		return false
-	}
-
-	return slices.ContainsFunc(f.split.Partitions, func(p Partition) bool { return !p.Apart && p.Quorate })
+// membersDiffer reports whether another member of this ring seems to have another fate than this node, by the vote of the QDevice.
+func membersDiffer(f *facts) bool {
+	return f.split != nil && f.split.Happened && slices.ContainsFunc(f.split.Partitions[1:], func(p Partition) bool { return !p.Apart })
 }

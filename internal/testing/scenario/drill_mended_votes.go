@@ -6,6 +6,7 @@ import "time"
 func mendedVotes() []Drill {
 	threes := Cluster{Sites: []int{3, 3}, Links: 2, Device: &Device{"ffsplit", "highest"}, Unnamed: true}
 	halves := Cluster{Sites: []int{2, 2}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
+	threeSites := Cluster{Sites: []int{2, 2, 2}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
 	two := Cluster{Sites: []int{1, 1}, Links: 1}
 
 	return []Drill{
@@ -14,6 +15,15 @@ func mendedVotes() []Drill {
 			Steps: []Step{
 				{Fault: threes.Between([]uint32{4, 5, 6}, []uint32{1, 2, 3}, AllLinks, 1)},
 				{After: 7600 * time.Millisecond, Fault: threes.CutDevice([]uint32{1})},
+			},
+		},
+		{
+			Name: "one member keeps the vote of the device", Seed: 810153, Cluster: threeSites, Conduct: Disobeys,
+			Armed: []uint32{1, 2, 4, 6},
+			Steps: []Step{
+				{Fault: threeSites.Between([]uint32{1, 2}, []uint32{3, 4, 5, 6}, AllLinks, 1)},
+				{After: 1700 * time.Millisecond, Fault: threeSites.CutDevice([]uint32{5, 6})},
+				{After: 12900 * time.Millisecond, Fault: threeSites.CutDevice([]uint32{1, 2})},
 			},
 		},
 		{
