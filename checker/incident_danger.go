@@ -78,7 +78,9 @@ func losesTooMuch(f *facts, i *Incident) bool {
 	const ofRoundTrips, ofPackets = 0.2, 0.1
 
 	if len(f.in.Cluster.Links) == 1 {
-		return i.Loss >= lossTenSec && losesBetweenGaps(f, i)
+		paged := i.Severity == Critical // The loss varies, and the severity must not follow that.
+
+		return i.Loss >= lossTenSec && (paged || losesBetweenGaps(f, i))
 	}
 
 	// Sooner or later one of many paths loses twice the mean for ten seconds, so all of them together must agree.
