@@ -128,7 +128,7 @@ func partitions(f *facts, d division) []Partition {
 		p := farPartition(f, d, s, near)
 
 		// Nothing is known of the connections inside of a far side, so only its loss of quorum can be certain.
-		p.Certain = certain && !s.apart && p.Basis == BasisPredicted && !p.Quorate
+		p.Certain = certain && !s.apart && p.Basis == BasisPredicted && !p.Quorate && !mayRegroup(f, d, s)
 		all = append(all, p)
 	}
 
@@ -139,6 +139,20 @@ func partitions(f *facts, d division) []Partition {
 		all[0].Local = true
 	}
 	return all
+}
+
+// mayRegroup reports whether nodes that are leaving this ring could have quorum with those that are outside it already.
+// A dead path to this node may be all that has kept them apart.
+func mayRegroup(f *facts, d division, leaving side) bool {
+	nodes := slices.Clone(leaving.nodes)
+	for _, s := range d.far {
+		if s.apart {
+			nodes = append(nodes, s.nodes...)
+		}
+	}
+	slices.Sort(nodes)
+
+	return len(nodes) > len(leaving.nodes) && f.voting.Outcome(votingHistory(f, d), nodes, f.voting.Device != nil).Quorate
 }
 
 // contradicted reports whether a partition has quorum according to this node, and another of its nodes says that it has

@@ -7,6 +7,7 @@ func mendedDeadPairs() []Drill {
 	six := Cluster{Sites: []int{4, 2}, Links: 2, Device: &Device{"ffsplit", "lowest"}}
 	four := Cluster{Sites: []int{2, 1, 1}, Links: 3, Device: &Device{"ffsplit", "lowest"}}
 	five := Cluster{Sites: []int{3, 2}, Links: 1}
+	three := Cluster{Sites: []int{2, 1}, Links: 2}
 	threeSites := Cluster{Sites: []int{2, 2, 2}, Links: 1, Device: &Device{"ffsplit", "lowest"}}
 
 	deadPair := func(c Cluster, a, b uint32) Step {
@@ -31,6 +32,13 @@ func mendedDeadPairs() []Drill {
 			Name: "a dead pair beside a node that is cut off", Seed: 700135, Cluster: five, Conduct: Hurries,
 			Armed: []uint32{3, 4, 5},
 			Steps: []Step{deadPair(five, 4, 5), {After: 3600 * time.Millisecond, Fault: five.Isolate([]uint32{3})}},
+		},
+		{
+			Name: "a node that leaves joins one that was outside", Seed: 820212, Cluster: three, Conduct: Disobeys,
+			Steps: []Step{
+				deadPair(three, 2, 1),
+				{After: 13400 * time.Millisecond, Fault: three.Between([]uint32{2}, []uint32{3}, AllLinks, 1)},
+			},
 		},
 		{
 			Name: "a ring that cannot settle is told once", Seed: 800200, Cluster: threeSites, Conduct: Obeys,
