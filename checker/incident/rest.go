@@ -56,7 +56,10 @@ func (i *Incident) Began() time.Time { return instants.Later(i.Since, i.Returned
 
 // flickers reports whether the fault of an incident shows only now and then, and not always on the same paths.
 func (i *Incident) flickers() bool {
-	return i.Cause.Steady() || i.onPaths() && i.WorstGap.Duration() < badFor && len(i.Alarm.Starts) == 0
+	// A node that was off has its incident from its peers, and has seen neither the gap nor the alarm.
+	brief := i.WorstGap.Duration() < badFor && len(i.Alarm.Starts) == 0 && i.Worst < Critical
+
+	return i.Cause.Steady() || i.onPaths() && brief
 }
 
 // ignores reports whether an incident rests, and a fault is more than its next flicker.

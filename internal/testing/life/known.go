@@ -20,6 +20,9 @@ func Known() []Life {
 	work := func(w Work, node uint32) Step { return Step{Work: w, Node: node, Pause: 20 * time.Second} }
 	removal := Step{Fault: three.PowerOff(last), Lasts: observeFor, Work: Removal, Node: 3, Pause: 20 * time.Second}
 
+	cutAfterBoot := Generate(650002, 3)
+	cutAfterBoot.Name = "a node that was off sees the cut of another"
+
 	return []Life{
 		{Name: "a second cut in the calm period", Setup: Setup{Cluster: three, HA: true}, Stalls: true, Steps: []Step{
 			fault(three.Isolate(first), observeFor, 25*time.Second),
@@ -48,5 +51,6 @@ func Known() []Life {
 		{Name: "a site without agents", Setup: Setup{Cluster: five, NoAgent: []uint32{4, 5}}, Steps: []Step{
 			fault(five.Isolate([]uint32{4, 5}), observeFor, 20*time.Second),
 		}},
+		cutAfterBoot,
 	}
 }
