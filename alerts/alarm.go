@@ -93,20 +93,6 @@ func onlyFlaps(i *checker.Incident) bool {
 	return a.Flaps() && a.Clear.IsZero() && a.Last.Sub(a.Since()) < staysAfter && i.Result.Fate != incident.FateForced
 }
 
-// warningOutdated reports whether this node's last message has left the quorum of its side in doubt, or has announced its
-// loss, and the side has kept it.
-func (l *ledger) warningOutdated(r *checker.Report, i *checker.Incident, name string) bool {
-	o := r.Outcome
-	if o == nil || !o.Happened || len(o.Partitions) == 0 {
-		return false
-	}
-
-	here := o.Partitions[0]
-	runs := here.Quorate && here.Basis == checker.BasisObserved && i.Result.Fate == incident.FateRuns
-
-	return runs && l.Sent[name].By == l.node && (l.said[name].stops || l.said[name].doubts) && summarized(r, i)
-}
-
 // Clear reports whether the message says that the danger is over, while its incident stays open for the calm period.
 func (n Notification) Clear() bool {
 	calms := n.Reason == Update || n.Reason == Repeat

@@ -31,6 +31,8 @@ type ledger struct {
 	cleared time.Time            // time of the newest all-clear, also if a later message has taken its key
 	failing bool                 // the last call failed
 	changed bool                 // Memory has to be saved
+
+	decision decision // about the quorum of this side
 }
 
 // due is a message that the receiver should get.
@@ -135,6 +137,7 @@ func (l *ledger) update(now time.Time, s Input) {
 	}
 	l.node = s.Report.Node.ID
 	l.learn(now, s.Peers)
+	l.decision = l.decision.next(now, s.Report)
 	l.open = map[string]bool{}
 	old := l.due
 	l.due = map[string]*due{}
@@ -275,9 +278,9 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Worse, true
 	case l.resultUntold(now, i, name, s):
 		return l.resultReason(i, name), true
-	case l.warningOutdated(r, i, name):
+	case l.warningOutdated(now, r, i, name):
 		return Update, true
-	case l.unannounced(r, i, name) && !awaitsResult(r, e):
+	case l.unannounced(r, i, name) && !awaitsResult(r, e) && !l.decision.imminent(now):
 		return Worse, true
 	case e.By == l.node && e.Cause == incident.Cut && queueIsDue(now, i): // A queue that fills at once begins like a cut.
 		return Update, true

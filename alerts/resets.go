@@ -29,8 +29,9 @@ func (l *ledger) unannounced(r *checker.Report, i *checker.Incident, name string
 	// On a lossy line the resets come into sight one by one, and the same split does so again and again.
 	told := func(x incident.Reset) bool { return !x.Foreseen.After(l.toldAt(e)) }
 	toldAndRunning := func(x incident.Reset) bool { return x.Running() && told(x) }
+	hasToldOne := func(o checker.Incident) bool { return slices.ContainsFunc(o.Resets, toldAndRunning) }
 
-	sameCut := r.Outcome != nil && r.At.Sub(e.At) < resultWithin && slices.ContainsFunc(i.Resets, toldAndRunning)
+	sameCut := r.Outcome != nil && r.At.Sub(e.At) < resultWithin && slices.ContainsFunc(r.Incidents, hasToldOne)
 	sameLoss := i.Cause.Random() && !e.Clear && r.At.Sub(e.At) < warnAgainAfter && slices.ContainsFunc(i.Resets, told)
 	moreResets := sameCut || sameLoss
 	sameSplit := r.Outcome != nil && r.At.Sub(own.at) < resultWithin && len(own.losers) > 0 && slices.Equal(own.losers, r.Outcome.Loses)

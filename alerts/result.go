@@ -20,8 +20,8 @@ type said struct {
 	// stops says that it has announced that this side loses quorum.
 	stops bool
 
-	// doubts says that it has left open whether this side does.
-	doubts bool
+	// guess says that Corosync had yet to decide about this side.
+	guess bool
 
 	// clean says that it has told of sides between which nothing passes.
 	clean bool
@@ -34,7 +34,7 @@ func saidIn(n *Notification) said {
 	s := said{at: n.At, result: n.Incident.Result.At}
 	if r := n.Report; r != nil && r.Outcome != nil {
 		s.stops, s.losers = slices.Contains(r.Outcome.Loses, r.Node), r.Outcome.Loses
-		s.doubts = slices.Contains(r.Outcome.Undecided, r.Node)
+		s.guess = !decided(r)
 		s.clean = r.Outcome.Transitive
 	}
 
