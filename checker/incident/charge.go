@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 )
 
 // charge assigns the losses of the ring to the incident that caused them. A cost waits a moment for an incident, and then
@@ -40,17 +42,24 @@ func (s *State) charge(e *Evidence) {
 // handOver passes the lasting losses of an incident whose fault is repaired to another whose fault keeps them up.
 // Otherwise the repaired fault would seem to last.
 func (s *State) handOver(e *Evidence, from *Incident) {
-	if from.signed.IsZero() || e.Now.Sub(from.signed) < badFor {
+	repaired := !from.signed.IsZero() && e.Now.Sub(from.signed) >= badFor
+
+	// Nodes that answer again get some time to join by themselves.
+	waited := from.onPaths() && e.Now.Sub(instants.Later(from.caused, from.Opened)) >= activeFor
+	if !repaired && !waited || len(from.Lost) == 0 && !from.NoQuorum {
 		return
 	}
 
 	for k := range s.Open {
 		to := &s.Open[k]
-		if e.Now.Sub(to.signed) >= breakFor {
+		if to == from || e.Now.Sub(to.signed) >= breakFor {
 			continue
 		}
 
-		keepsAway := func(node uint32) bool { return e.Absent(node) && to.keepsAway(e, node) }
+		blocks := waited && to.blocksMerge(e)
+		keepsAway := func(node uint32) bool {
+			return e.Absent(node) && (repaired && to.keepsAway(e, node) || blocks && !e.isolated(node))
+		}
 		for _, node := range from.Lost {
 			if keepsAway(node) {
 				to.Lost = append(slices.Clip(to.Lost), node)
@@ -72,6 +81,29 @@ func (i *Incident) keepsAway(e *Evidence, node uint32) bool {
 		return i.Place.Has(node)
 	}
 	return i.Silent && i.Place.Separates(node, e.Local) && e.Pair(node, e.Local) == PairLost
+}
+
+// blocksMerge reports whether the incident is a dead path between a member and a node outside the ring that others reach.
+// The two rings cannot become one, however well all other paths work.
+func (i *Incident) blocksMerge(e *Evidence) bool {
+	if i.Cause != Cut || i.Place.Link != AllLinks || e.Now.Sub(i.caused) >= breakFor {
+		return false
+	}
+
+	for _, outside := range e.Nodes {
+		misses := func(member uint32) bool {
+			return !e.Absent(member) && i.Place.Separates(member, outside) && e.Pair(member, outside) == PairLost
+		}
+		if e.Absent(outside) && !e.isolated(outside) && slices.ContainsFunc(e.Nodes, misses) {
+			return true
+		}
+	}
+	return false
+}
+
+// isolated reports whether no other node is known to get answers from a node.
+func (e *Evidence) isolated(node uint32) bool {
+	return !slices.ContainsFunc(e.Nodes, func(other uint32) bool { return other != node && e.answers(node, other) })
 }
 
 // waitOf returns how long a cost waits for the incident that it belongs to. A lost member is paged at once, and its cause
@@ -128,6 +160,9 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 		}
 		if e.Now.Sub(i.Warned) < badFor && !i.usual(e.Now) {
 			points += 10
+		}
+		if lasting := c.Quorum || c.Unsettled; lasting && e.Now.Sub(i.caused) < breakFor { // Such a cost renews Warned itself.
+			points += 5
 		}
 		return points
 	}

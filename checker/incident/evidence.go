@@ -71,10 +71,17 @@ func (e *Evidence) carried(p Path) time.Time {
 	if e.Carried != nil {
 		return e.Carried(p)
 	}
-	if state := e.Pair(p.A, p.B); state == PairCarries || state == PairProbed {
+	if e.answers(p.A, p.B) {
 		return e.Now
 	}
 	return time.Time{}
+}
+
+// answers reports whether probes pass between two nodes.
+func (e *Evidence) answers(a, b uint32) bool {
+	state := e.Pair(a, b)
+
+	return state == PairCarries || state == PairProbed
 }
 
 // Sign is one present problem, observed by this node or one of its peers.

@@ -100,6 +100,7 @@ type Incident struct {
 	seen     []Path    // its bad paths since the agent started, sorted
 	part     *Part     // what is broken, if that is less than its Place
 	signed   time.Time // of its newest sign; unlike Warned, losses of the ring and peers do not renew it
+	caused   time.Time // of its newest sign, apart from links that knet has down because of another cause
 	stalled  time.Time // of its newest sign of a stall
 	stopped  time.Time // of the newest evidence that its Corosync does not run
 	brief    bool      // none of its stalls was long enough for a warning

@@ -15,7 +15,8 @@ func (i *Incident) add(now time.Time, passed time.Duration, b *badPath) {
 	if b.kind == unlinked && b.warned.IsZero() && b.first.After(i.Opened) {
 		return
 	}
-	if b.kind != unlinked || i.Cause != Cut && !i.Cause.Steady() {
+	onPaths := i.Cause == Cut || i.Cause.Steady() || i.Cause == Unknown && i.Evidence[Cut] > 0
+	if b.kind != unlinked || !onPaths {
 		i.addEnds(b.Path)
 	}
 
@@ -67,6 +68,9 @@ func with(nodes []uint32, node uint32) []uint32 {
 // count adds a sign to the evidence.
 func (i *Incident) count(now time.Time, passed time.Duration, x Sign) {
 	i.signed = now
+	if x.Cause != Knet || i.Cause == Knet {
+		i.caused = now
+	}
 	i.weighStall(now, x)
 	i.weighStop(now, x.Cause)
 	i.Evidence[x.Cause] += units.Seconds(min(passed, time.Second))
