@@ -183,8 +183,8 @@ func (s *State) threatened(e *Evidence, c Countdown) *Incident {
 		return best
 	}
 
-	if c.Fault == Unknown {
-		return s.begin(e, place, Unknown, e.Now)
+	if c.Fault == Unknown { // The node is the victim. The loss of quorum belongs to the same incident.
+		return s.begin(e, Place{Link: AllLinks}, Unknown, e.Now)
 	}
 	return s.hostIncident(e, Sign{Cause: c.Fault, Severity: Critical, Path: Path{A: c.Node, B: c.Node, Link: AllLinks}})
 }
