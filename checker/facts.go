@@ -21,6 +21,9 @@ type facts struct {
 	// clustered says that the nodes run Corosync. Without it, the limits are those of the default token timeout.
 	clustered bool
 
+	// inFault says that the last Step had a critical incident.
+	inFault bool
+
 	// standalone says that this host could run Corosync, but is in no cluster.
 	standalone bool
 
@@ -137,7 +140,8 @@ func (f *facts) departed(node uint32) bool {
 
 	// When a node boots, its agent starts before its Corosync.
 	booting := f.daemon.runningAt.IsZero() && f.daemon.notRunning()
-	neverJoined := p.state.Left == notLeft && (p.member == No || booting) && !p.lostEarlier && !p.seemsLost(f)
+	failed := p.lostEarlier || p.seemsLost(f) || p.cutOffNow() && p.state.seenMember
+	neverJoined := p.state.Left == notLeft && (p.member == No || booting) && !failed
 
 	return p.state.Left == leftCleanly || neverJoined
 }

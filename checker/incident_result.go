@@ -39,7 +39,7 @@ func relevanceOf(f *facts, i *Incident) relevance {
 		return mended
 	case happened && i.Severity < Critical:
 		return notPaged
-	case f.split.Transitive && !i.Cause.Own() && spansPlace(f, i):
+	case f.split.Transitive && !i.Cause.Own() && spansPlace(f, i) && !cutOfSwitch(i):
 		return insideSide
 	case happened && (len(i.Lost) > 0 || i.NoQuorum):
 		return costlyCut
@@ -47,6 +47,9 @@ func relevanceOf(f *facts, i *Incident) relevance {
 
 	return acrossCut
 }
+
+// cutOfSwitch reports whether an incident is a cut whose place has nodes of both sides, as behind a switch.
+func cutOfSwitch(i *Incident) bool { return i.Cause == incident.Cut && i.Place.Inside }
 
 // dividingIncident returns the incident that tells about the present cut, or nil. Of several, it is the newest one that
 // has cost members or quorum, so that one cut has one result.
@@ -89,13 +92,20 @@ func outageIncident(f *facts, open []Incident) *Incident {
 	for k := range open {
 		i := &open[k]
 		countsDown := !i.ResetForeseen().IsZero() && !d.quorate()
-		costly := len(i.Lost) > 0 || i.NoQuorum || countsDown || keepsOut(f, i) || costsMemberQuorum(f, i)
+		booked := len(i.Lost) > 0 || i.NoQuorum || lostBeforeRestart(f, i)
+		costly := booked || countsDown || keepsOut(f, i) || costsMemberQuorum(f, i)
 		if !i.Traits().Condition && costly && (found == nil || found.Cause != incident.Corosync && i.Cause == incident.Corosync) {
 			found = i
 		}
 	}
 
 	return found
+}
+
+// lostBeforeRestart reports whether an incident is about a Corosync that has been down since before the local one restarted.
+// The new daemon has not lost that member.
+func lostBeforeRestart(f *facts, i *Incident) bool {
+	return i.Cause == incident.Corosync && lasts(f, i) && !revived(f, i) && f.daemon.restarted.After(i.Since)
 }
 
 // costsMemberQuorum reports whether an incident without a place is that of another member, which has lost its quorum.
@@ -197,8 +207,8 @@ func noteOtherSide(f *facts, i *Incident, open []Incident) {
 
 	var ran []uint32
 	for _, v := range f.views {
-		// A node that was off has the incident from this one.
-		if p := f.peer(v.Node); p == nil || p.state.agentRestarted.After(i.Since) {
+		// A node that was off has the incident from this one, and a node without Corosync had no vote.
+		if p := f.peer(v.Node); p == nil || p.state.agentRestarted.After(i.Since) || p.state.stoppedAt.After(i.Since) {
 			continue
 		}
 

@@ -23,6 +23,8 @@ func read(prev *State, in *Input) (*facts, State) {
 	next.pauses.add(f.instant, in.Host.Pause)
 	f.worstPause = next.pauses.longest(f.instant, 10*time.Minute)
 
+	f.inFault = slices.ContainsFunc(prev.Incidents.Open, func(i Incident) bool { return i.Severity == Critical })
+
 	f.daemon = readDaemon(f, &prev.daemon)
 	next.daemon = f.daemon.daemonState
 

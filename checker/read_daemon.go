@@ -216,7 +216,7 @@ func (d *localDaemon) followQuorum(f *facts) {
 
 	d.wasQuorate = d.wasQuorate || d.quorum.Quorate
 	nodeFailed := slices.ContainsFunc(f.in.Status.Departures, func(x corosync.Departure) bool { return x.Failed })
-	shouldHave := d.wasQuorate || nodeFailed || f.ago(d.runningAt) >= formTime
+	shouldHave := d.wasQuorate || nodeFailed || d.startedInVain(f) || f.ago(d.runningAt) >= formTime
 
 	switch {
 	case len(d.members) > 1 && d.quorum.Quorate: // The members change first, and the votes a moment later.
@@ -228,4 +228,16 @@ func (d *localDaemon) followQuorum(f *facts) {
 	// The first node has no quorum from the moment at which the second is added until that one's Corosync has started.
 	awaitsSecond := f.within(d.singleAt, formTime)
 	d.noQuorum = !d.quorum.Quorate && shouldHave && !awaitsSecond
+}
+
+// startedInVain reports whether a Corosync that has started during a fault has nobody left to join. Unlike at a planned
+// start, there is then no reason to wait for quorum.
+func (d *localDaemon) startedInVain(f *facts) bool {
+	// The bulletins and the vote of the quorum device take that long to arrive.
+	const heardWithin = 1500 * time.Millisecond
+
+	mayJoin := func(v *PeerView) bool { return f.current(v) && v.Corosync && d.member(v.Node) != Yes }
+	waited := f.ago(d.membersAt) >= heardWithin && d.decided(d.members)
+
+	return f.inFault && waited && !slices.ContainsFunc(f.views, mayJoin)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
@@ -47,6 +48,10 @@ func (p *peer) followMembership(f *facts) {
 
 	// The log can tell of the loss a moment after the node has gone.
 	left := p.followDeparture(f)
+	m.unnoticed = p.member == No && (m.unnoticed || p.lostByOthers(f) || p.lostOutside(f))
+	if m.unnoticed {
+		left = leftByLoss
+	}
 	p.justLost = left == leftByLoss && m.Left != leftByLoss && !m.leftAt.IsZero()
 	m.Left = left
 
@@ -62,6 +67,10 @@ func (p *peer) followMembership(f *facts) {
 func (p *peer) followOutside(f *facts) {
 	m := p.state
 	runs := f.current(p.view) && p.view.Corosync
+
+	if f.current(p.view) && !p.view.Corosync {
+		m.stoppedAt = f.now
+	}
 
 	m.ranOn = p.member == Yes || m.ranOn && runs && !f.daemon.notRunning()
 	if p.member == No && runs {
@@ -113,6 +122,40 @@ func (p *peer) followDeparture(f *facts) departure {
 		return m.Left
 	}
 	return m.inferred
+}
+
+// lostByOthers reports whether a peer has just left, and its notice has not reached another member. That one had no path
+// to it, or pages its Corosync. All members must tell the same of one departure.
+func (p *peer) lostByOthers(f *facts) bool {
+	left := p.state.leftAt
+	if !f.within(left, recent) {
+		return false
+	}
+
+	hadNoPath := func(v *PeerView) bool {
+		t := v.toward(p.node.ID)
+		silentBefore := left.Sub(v.At.Add(-t.gap)) >= bulletinLag
+
+		return f.current(v) && f.daemon.member(v.Node) == Yes && t.mute && t.gap > 0 && silentBefore
+	}
+	pagesIt := func(i incident.PeerIncident) bool {
+		itsCorosync := i.Cause == incident.Corosync && slices.Equal(i.Named.Side, []uint32{p.node.ID})
+
+		return itsCorosync && i.By != p.node.ID && i.Paged.After(left.Add(-bulletinLag))
+	}
+
+	// A node without an agent is silent everywhere.
+	answersHere := p.heard && !p.out
+
+	return answersHere && slices.ContainsFunc(f.views, hadNoPath) || slices.ContainsFunc(peerIncidents(f), pagesIt)
+}
+
+// lostOutside reports whether a peer has fallen silent without notice while its Corosync ran outside this ring. A node that
+// boots during a fault has never had it as a member, but knows that nobody has shut it down.
+func (p *peer) lostOutside(f *facts) bool {
+	ran := p.view != nil && p.view.Corosync && !p.view.Leaving && p.view.At.After(f.daemon.runningAt)
+
+	return ran && p.out && p.gap >= f.token && p.knet == KnetDisconnected && !p.state.seenMember
 }
 
 // inferDeparture returns how a peer that has just disappeared from the membership seems to have left it. A leave

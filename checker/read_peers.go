@@ -62,12 +62,18 @@ type peerState struct {
 	Left       departure
 	inferred   departure // How it seemed to leave. This is used if the log does not tell.
 
+	// unnoticed says that it is lost, although the local Corosync has not logged that.
+	unnoticed bool
+
 	// outsideSince is since when its agent has said that its Corosync runs, although it is no member.
 	outsideSince time.Time
 
 	// added says that it was added to corosync.conf while this agent ran, and has not been a member since. What the log
 	// says about its id is then about a node that was removed.
 	added bool
+
+	// stoppedAt is when its agent last said that its Corosync does not run.
+	stoppedAt time.Time
 
 	// ranOn says that neither its Corosync nor this node's has stopped since it was a member.
 	ranOn bool

@@ -88,7 +88,7 @@ func networkBack(f *facts) bool {
 	}
 	slices.Sort(running)
 
-	return quorateAsConfigured(f, running, f.device != nil && f.reachesDevice(f.local.ID) != No)
+	return quorateAsConfigured(f, running, f.device != nil && f.reachesDevice(f.local.ID) == Yes)
 }
 
 // cutEnded reports whether the paths of a cut carry packets again. Its incident has signs for some seconds more.

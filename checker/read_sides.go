@@ -91,9 +91,9 @@ func divide(f *facts) division {
 // noticed it.
 func corosyncStopped(f *facts, p *peer) bool {
 	said := f.current(p.view) && !p.view.Corosync
-	onlyKnetLost := p.knet == KnetDisconnected && !p.out
+	knetLostFirst := p.knet == KnetDisconnected && (!p.out || p.knetSince.Before(p.since))
 
-	return said && (!p.inRing() || onlyKnetLost)
+	return said && (!p.inRing() || knetLostFirst)
 }
 
 // startedAnew reports whether a member says that it is alone in another ring, as after a restart of its Corosync.
