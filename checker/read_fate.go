@@ -75,6 +75,9 @@ func readFate(f *facts, prev fateState) fateState {
 	cleared := prev.mixed && f.split != nil && cleanCut(f)
 	if prev.fate != "" && (fate != prev.fate || slices.ContainsFunc(prev.side, left) || cleared) {
 		next.newsAt, next.newsTo = f.now, slices.DeleteFunc(slices.Clone(prev.side), left)
+		if membersDiffer(f) { // Each notices the loss of the QDevice at its own heartbeat, and the first must speak.
+			next.newsTo = slices.DeleteFunc(next.newsTo, func(node uint32) bool { return hasOtherQuorum(f, node) })
+		}
 		next.mixed = f.split != nil && !f.split.Transitive
 	}
 	next.mixed = next.mixed && f.split != nil
@@ -123,8 +126,13 @@ func fateHere(f *facts) incident.Fate {
 // cleanCut reports whether the cluster is divided into sides between which nothing passes, so that they will stay as they are.
 func cleanCut(f *facts) bool {
 	heardOutside := func(p *peer) bool { return p.member == No && !p.out && !corosyncStopped(f, p) }
+	justHeard := func(p *peer) bool { return p.member == No && p.out && p.gap < 2*f.token }
 
-	return f.split.Transitive && !f.ring.unsettled && !slices.ContainsFunc(f.peers, heardOutside)
+	// A ring that was unsettled comes to rest when the nodes that disturbed it have fallen silent.
+	silenced := slices.ContainsFunc(f.peers, func(p *peer) bool { return p.member == No && p.out && p.since.After(f.ring.at) })
+	disturbed := f.ring.unsettled && (!silenced || slices.ContainsFunc(f.peers, justHeard))
+
+	return f.split.Transitive && !disturbed && !slices.ContainsFunc(f.peers, heardOutside)
 }
 
 // merging reports whether this ring is about to become one with that of a node that it has only just got to reach.
@@ -149,5 +157,16 @@ func votesReturn(f *facts) bool {
 
 // membersDiffer reports whether another member of this ring seems to have another fate than this node, by the vote of the QDevice.
 func membersDiffer(f *facts) bool {
-	return f.split != nil && f.split.Happened && slices.ContainsFunc(f.split.Partitions[1:], func(p Partition) bool { return !p.Apart })
+	if f.split == nil {
+		return f.device != nil && len(nonMembers(f)) > 0 && len(observedHere(f, division{here: f.daemon.members})) > 1
+	}
+
+	return f.split.Happened && slices.ContainsFunc(f.split.Partitions[1:], func(p Partition) bool { return !p.Apart })
+}
+
+// hasOtherQuorum reports whether a peer says that it has quorum and this node has none, or the other way round.
+func hasOtherQuorum(f *facts, node uint32) bool {
+	p := f.peer(node)
+
+	return p != nil && f.current(p.view) && p.view.Quorate != f.daemon.quorate()
 }

@@ -155,15 +155,22 @@ func mayRegroup(f *facts, d division, leaving side) bool {
 	return len(nodes) > len(leaving.nodes) && f.voting.Outcome(votingHistory(f, d), nodes, f.voting.Device != nil).Quorate
 }
 
-// contradicted reports whether a partition has quorum according to this node, and another of its nodes says that it has
-// none. Each node decides by itself, and while packets are lost that can take seconds.
+// contradicted reports whether another node of a partition says the opposite about its quorum. Each node decides by itself:
+// while packets are lost that can take seconds, and some may expect fewer votes than others.
 func contradicted(f *facts, here Partition) bool {
 	denies := func(n NodeRef) bool {
 		p := f.peer(n.ID)
-		return p != nil && f.current(p.view) && p.view.Corosync && !p.view.Quorate
+		if p == nil || !f.current(p.view) || !p.view.Corosync || p.view.Quorate == here.Quorate {
+			return false
+		}
+
+		// Any other member that still has quorum is about to lose it, with the last ring or with the vote of the device.
+		inThisRing := p.view.RingSeq == f.in.Status.RingID.Seq && p.view.Members == len(f.daemon.members)
+
+		return here.Quorate || f.voting.Device == nil && inThisRing && f.ago(f.daemon.membersAt) >= 2*bulletinLag
 	}
 
-	return here.Quorate && slices.ContainsFunc(here.Nodes, denies)
+	return slices.ContainsFunc(here.Nodes, denies)
 }
 
 // losingVote reports whether this node still counts the vote of a device that it has lost, and that has cost another member

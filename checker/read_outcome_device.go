@@ -57,7 +57,7 @@ func voteHere(f *facts, d division, h votequorum.History) Tri {
 		case n == f.local.ID:
 			return f.reachedDeviceSince(n, instants.Later(since, f.now.Add(-deviceAnswerLasts)))
 		case slices.Contains(d.here, n):
-			return f.reachedDeviceSince(n, since)
+			return f.reachedDeviceSince(n, instants.Later(since, f.now.Add(-deviceAnswerLasts-bulletinLag/2)))
 		}
 		return !lackedDevice(f, n)
 	}
