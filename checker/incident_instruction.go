@@ -69,6 +69,9 @@ func cautious(f *facts, in incident.Instruction) incident.Instruction {
 	if len(in.Saves) > 0 && (leavesHeavyLoss(f, in) || leavesTangle(f, in)) {
 		in.Deadline = new(Seconds(0))
 	}
+	if len(in.Saves) > 0 && in.Deadline != nil {
+		in.Deadline = new(min(*in.Deadline, deadlineOfVotes(f, in.Saves)))
+	}
 
 	return in
 }

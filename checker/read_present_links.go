@@ -2,6 +2,7 @@ package checker
 
 import (
 	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -102,6 +103,10 @@ func (f *facts) settledHealth(p incident.Path, health linkHealth, s symptom, ope
 		health, s = linkFailing, symptom{loss: s.loss}
 	}
 
+	if health == linkDown && s.gap == 0 && s.knetDown && knetCatchesUp(f, p, open) {
+		return linkWorks
+	}
+
 	health = f.steadyHealth(p, health, s)
 	if health != linkFailing || s.gap >= failingGap {
 		return health
@@ -121,6 +126,13 @@ func (f *facts) settledHealth(p incident.Path, health linkHealth, s symptom, ope
 		return linkFailing
 	}
 	return linkWorks
+}
+
+// knetCatchesUp reports whether the cut of a path has ended so recently that knet may not use it yet.
+func knetCatchesUp(f *facts, p incident.Path, open []Incident) bool {
+	return slices.ContainsFunc(open, func(i Incident) bool {
+		return i.Cause == incident.Cut && i.Place.Concerns(p) && !lasts(f, &i) && f.ago(i.Warned) < knetReturnsWithin
+	})
 }
 
 // failingGap is how long a path must be silent to count as failing. Shorter gaps happen in healthy networks.

@@ -17,8 +17,8 @@ func pathsTarget(f *facts, i *Incident) incident.Target {
 	}
 	t := incident.Target{Kind: incident.TargetNetwork, Nodes: f.refs(ends), Across: f.refs(across), Link: broken.Place.Link}
 
-	if path, ok := lastDeadPair(f, i); ok {
-		return path
+	if paths, ok := lastDeadPairs(f, i); ok {
+		return paths
 	}
 	if nodes, ok := silentPart(f, i); ok {
 		return nodes
@@ -39,6 +39,8 @@ func pathsTarget(f *facts, i *Incident) incident.Target {
 		inside, t.Across = false, f.split.Partitions[0].Nodes
 	}
 
+	ofFewNodes := len(ends) > 1 && !justBegan(f, i) && partOfOneSite(f, t.Across, ends[0])
+
 	switch near, far := f.siteOf(ends), f.siteOf(idsOf(t.Across)); {
 	case inside && len(ends) == len(f.nodes):
 		t.Kind = incident.TargetCluster
@@ -48,7 +50,7 @@ func pathsTarget(f *facts, i *Incident) incident.Target {
 		t.Kind = incident.TargetPath
 	case near != "" && far != "" && near != far:
 		t.Kind, t.Sites = incident.TargetLine, []string{min(near, far), max(near, far)}
-	case near != "" && len(ends) > 1:
+	case near != "" && len(ends) > 1 && !ofFewNodes:
 		t.Kind, t.Sites = incident.TargetUplink, []string{near}
 	case len(ends) == 1 && i.Cause.Random() && someOnly(f, across):
 		// The other paths of this node work, so the fault need not be its own. Several Nodes are named with both ends.
@@ -56,6 +58,27 @@ func pathsTarget(f *facts, i *Incident) incident.Target {
 	}
 
 	return t
+}
+
+// partOfOneSite reports whether some nodes are in one site, and have a fault of their own: another node there
+// reaches a far one, or has lost them, too.
+func partOfOneSite(f *facts, nodes []NodeRef, far uint32) bool {
+	if len(nodes) == 0 || f.node(nodes[0].ID) == nil {
+		return false
+	}
+
+	site, spared := f.node(nodes[0].ID).Site, false
+	for _, n := range f.nodes {
+		named := slices.Contains(idsOf(nodes), n.ID)
+		if named && n.Site != site {
+			return false
+		}
+		if !named && n.Site == site {
+			spared = spared || f.pair(n.ID, far) == incident.PairCarries || f.pair(n.ID, nodes[0].ID) == incident.PairLost
+		}
+	}
+
+	return spared
 }
 
 // someOnly reports whether the peers to which a node has bad paths are several, but not all.

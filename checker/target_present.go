@@ -71,21 +71,49 @@ func pairNow(f *facts, a, b uint32) incident.PairState {
 	return state
 }
 
-// lastDeadPair returns the one path of a larger place that is still down, if all its other paths are known to work.
-func lastDeadPair(f *facts, i *Incident) (incident.Target, bool) {
-	// At the beginning of a cut, bulletins from before it show paths that work.
-	if f.split == nil || !i.Place.Inside && f.ago(i.Began()) < viewFresh+bulletinLag {
+// lastDeadPairs returns the paths of a larger place that are still down, if all its other paths are known to work. Several
+// are named only if they keep the ring from settling. Otherwise they are those of nodes that have yet to return.
+func lastDeadPairs(f *facts, i *Incident) (incident.Target, bool) {
+	if f.split == nil || !i.Place.Inside && justBegan(f, i) {
 		return incident.Target{}, false
 	}
 
 	s := pairsAcross(f, i)
-	if len(s.lost) != 1 || s.working == 0 || s.unknown > 0 {
+	if len(s.lost) == 0 || s.working == 0 || s.unknown > 0 {
 		return incident.Target{}, false
 	}
 
-	a, b := f.refs(s.lost[0][:1]), f.refs(s.lost[0][1:])
+	if len(s.lost) == 1 {
+		a, b := f.refs(s.lost[0][:1]), f.refs(s.lost[0][1:])
 
-	return incident.Target{Kind: incident.TargetPath, Nodes: a, Across: b, Link: incident.AllLinks}, true
+		return incident.Target{Kind: incident.TargetPath, Nodes: a, Across: b, Link: incident.AllLinks}, true
+	}
+
+	shared, others := sharedEnd(s.lost)
+	some := incident.Target{Kind: incident.TargetNetwork, Nodes: f.refs(others), Across: f.refs(shared), Link: incident.AllLinks}
+
+	return some, len(shared) > 0 && !f.split.Transitive && !allSilent(f, some.Across) && len(others) < len(f.peers)
+}
+
+// justBegan reports whether bulletins from before a fault may still show that its paths work.
+func justBegan(f *facts, i *Incident) bool { return f.ago(i.Began()) < viewFresh+bulletinLag }
+
+// sharedEnd returns the node that all pairs have, and their other ends. Both are empty if there is no such node.
+func sharedEnd(pairs []pair) (shared, others []uint32) {
+	for _, node := range pairs[0] {
+		if slices.ContainsFunc(pairs, func(p pair) bool { return !slices.Contains(p[:], node) }) {
+			continue
+		}
+
+		for _, p := range pairs {
+			others = append(others, p[0]+p[1]-node)
+		}
+		slices.Sort(others)
+
+		return []uint32{node}, others
+	}
+
+	return nil, nil
 }
 
 // silentPart returns those nodes behind a supposed switch that nobody reaches, if the others there are reached.

@@ -25,7 +25,7 @@ type Instruction struct {
 	// Reconnect says that the nodes of Target have lost paths to the others, too, which need repair as well.
 	Reconnect bool `json:"reconnect,omitempty"`
 
-	// MayBeOff are silent nodes that have lost their power if ActionRepair finds nothing to repair.
+	// MayBeOff are silent nodes that have lost their power or their line if ActionRepair finds nothing to repair.
 	MayBeOff []model.NodeRef `json:"may_be_off,omitempty"`
 
 	// Queue is the queue that ActionLimitTraffic empties, if it is known.
