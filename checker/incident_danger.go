@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -80,11 +81,21 @@ func losesTooMuch(f *facts, i *Incident) bool {
 	if len(f.in.Cluster.Links) == 1 {
 		paged := i.Severity == Critical // The loss varies, and the severity must not follow that.
 
-		return i.Loss >= lossTenSec && (paged || losesBetweenGaps(f, i))
+		return i.Loss >= lossTenSec && (paged || losesBetweenGaps(f, i) && beyondChance(f, i))
 	}
 
 	// Sooner or later one of many paths loses twice the mean for ten seconds, so all of them together must agree.
 	return i.Loss >= ofRoundTrips && (i.Cause != incident.Loss || countedLoss(f, i).Ratio() >= ofPackets)
+}
+
+// beyondChance reports whether an incident has lost more packets than a line that loses one in a hundred does now and then.
+func beyondChance(f *facts, i *Incident) bool {
+	const usual, deviations = 0.012, 2
+
+	count := countedLoss(f, i)
+	lost := float64(count.Lost)
+
+	return i.Cause != incident.Loss || lost-deviations*math.Sqrt(lost) > usual*float64(count.Sent)
 }
 
 // losesBetweenGaps reports whether a path of this node across an incident loses much right now, without what gaps have taken.

@@ -152,6 +152,8 @@ func (tell narrator) addOutlook(a *account, i *Incident) {
 // tokenRisk says what follows from an incident that threatens the token.
 func tokenRisk(f *facts, i *Incident) units.Text {
 	switch {
+	case i.AwaitsNextGap():
+		return units.TextOf("such gaps cost Corosync its token")
 	case !i.Steady || !hasFigure(f, i) || !i.Line.Judged():
 		return units.TextOf("a token loss is expected soon")
 	case i.Line.TokenLoss.Telling():

@@ -53,7 +53,17 @@ func (f *facts) mayPass(gap time.Duration) bool {
 // gapPasses returns for how long a silence may be a short gap. The warning of a cut must come well before the token is lost.
 func (f *facts) gapPasses() time.Duration { return min(incident.MostGap, 3*f.token/5) }
 
-// shortGapOnly reports whether an incident has been nothing but one short gap or stall so far.
+// shortGapOnly reports whether an incident has been nothing but short gaps or one stall so far.
 func shortGapOnly(i *Incident) bool {
-	return (i.Cause == incident.Cut || i.AfterShortGap()) && i.Blip()
+	return (i.Cause == incident.Cut || i.AfterShortGap()) && i.Blip() || i.AwaitsNextGap()
+}
+
+// gapsRecur reports whether short gaps have cost the token twice, or are just doing so for the second time. The cluster is
+// at risk from then on, although no survey has found their line yet.
+func gapsRecur(f *facts, i *Incident) bool {
+	const firstOverAfter = 15 * time.Second
+
+	costsItNow := f.ring.forming && f.ago(i.Opened) > firstOverAfter
+
+	return i.AwaitsNextGap() && (i.TokenLosses > 1 || costsItNow)
 }

@@ -120,10 +120,11 @@ func gradeLoss(minute, ten *stats.Window, t *timing) lossKind {
 }
 
 // A run of outageRun or more lost probes is an outage rather than loss, unless there are outagesAreLoss or more such
-// runs and none of them was fatal by itself.
+// runs, they take outagesShare of the probes, and none of them was fatal by itself.
 const (
 	outageRun      = 5
 	outagesAreLoss = 3
+	outagesShare   = 0.08
 )
 
 // scattered returns the number of runs of lost probes and their share of all probes, without the long runs that are
@@ -143,7 +144,8 @@ func scattered(w *stats.Window, t *timing) (runs uint64, share float64) {
 		lost += n * uint64(i+1)
 	}
 
-	if long >= outagesAreLoss && w.WorstGap < max(t.timers.FatalOutage(), 500*time.Millisecond) {
+	frequent := long >= outagesAreLoss && lossRatio(w.Counters) >= outagesShare
+	if frequent && w.WorstGap < max(t.timers.FatalOutage(), 500*time.Millisecond) {
 		return runs + long, lossRatio(w.Counters)
 	}
 	return runs, float64(lost) / float64(max(w.Received+lost, 1))

@@ -157,7 +157,7 @@ func (s *symptoms) forMissingNodes(asked incident.Instruction) incident.Instruct
 // about the present one, which has no incident yet.
 func (s *symptoms) forPresentFault(asked incident.Instruction) incident.Instruction {
 	switch {
-	case urgency.Pressing(asked):
+	case urgency.Pressing(asked), asked.Cure != nil && s.unsafe == "":
 		return asked
 	case lacksQuorum(s.facts) && !s.joins():
 		return incident.Instruction{Action: incident.ActionRestoreQuorum, Target: nodesTarget(s.ref(s.local.ID))}

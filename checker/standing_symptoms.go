@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -69,6 +70,8 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 // noteCourse notes an incident whose fault has ended, threatens the token, or has eased.
 func (s *symptoms) noteCourse(i *Incident) {
 	switch {
+	case gapsRecur(s.facts, i):
+		s.threat = cmp.Or(s.threat, i)
 	case s.hasEnded(i) && (i.Blip() || i.AwaitsNextGap()): // There is nothing to recover from.
 	case i.Faint() && !i.HeldByPeer(s.now): // The survey will tell.
 	case s.hasEnded(i):
@@ -76,9 +79,7 @@ func (s *symptoms) noteCourse(i *Incident) {
 			s.ended = i
 		}
 	case threatensToken(s.facts, i):
-		if s.threat == nil {
-			s.threat = i
-		}
+		s.threat = cmp.Or(s.threat, i)
 	case i.Severity == Critical && s.ago(i.Paged) > 0: // A harmless part of the fault lasts.
 		if s.eased == nil || i.Paged.After(s.eased.Paged) {
 			s.eased = i
@@ -116,12 +117,16 @@ func (s *symptoms) unsafeGround() Ground {
 	return ""
 }
 
-// formsAsUsual reports whether the ring forms again with all its members, as a steady incident has announced.
+// formsAsUsual reports whether the ring forms again with all its members, as the incident of a line has announced.
 func (s *symptoms) formsAsUsual() bool {
 	f := s.facts
-	steady := s.incidentWith(func(i Incident) bool { return i.Steady && i.Line.Judged() && !i.Outgrown(f.now) })
+	announced := s.incidentWith(func(i Incident) bool {
+		usual := i.Steady && i.Line.Judged() && !i.Outgrown(f.now)
 
-	return steady != nil && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
+		return usual || gapsRecur(f, &i)
+	})
+
+	return announced != nil && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
 }
 
 // inquorate reports whether the Report says that this node has no quorum.
@@ -214,7 +219,7 @@ func (s *symptoms) joins() bool {
 	starting := s.unsafe == GroundNoQuorum && s.inquorate() && !f.daemon.noQuorum && f.within(f.daemon.runningAt, joinWithin)
 
 	unheard := f.ago(f.started) < 2*bulletinLag
-	othersRun := slices.ContainsFunc(f.views, func(v *PeerView) bool { return f.current(v) && v.Quorate })
+	othersRun := slices.ContainsFunc(f.views, func(v *PeerView) bool { return f.current(v) && v.Corosync && v.Quorate })
 
 	return starting && (othersRun || unheard && f.daemon.seenStart)
 }
@@ -248,7 +253,7 @@ func threatensToken(f *facts, i *Incident) bool {
 	onlyLink := i.Cause == incident.Loss && len(f.in.Cluster.Links) == 1 && !i.Tolerated
 	expected := onlyLink || i.Outlook != nil && comesSoon(i.Outlook.TokenLoss)
 
-	ofLine := i.Steady || i.HeldByPeer(f.now)
+	ofLine := i.Steady && !i.Line.Tolerated() || i.HeldByPeer(f.now)
 	costly := i.Cause.Random() && (expected || i.TokenLosses > 0)
 
 	return critical || ofLine || costly

@@ -19,7 +19,8 @@ func (s *State) hold(e *Evidence) {
 	}
 
 	owner := s.ownerOfLine(line)
-	if owner == nil && (line.Hurts() && !s.cutJustEnded(e.Now) || s.costsToken(e, line)) {
+	matters := line.Hurts() || e.spoilsSpare(line, false)
+	if owner == nil && (matters && !s.cutJustEnded(e.Now) || s.costsToken(e, line)) {
 		owner = s.begin(e, e.placeOf(line.Paths), line.Cause, line.Since)
 	}
 
@@ -42,6 +43,24 @@ func (s *State) hold(e *Evidence) {
 	}
 }
 
+// spoilsSpare reports whether a line loses so much that only one link is left to rely on. Corosync tolerates that while this
+// link works. Less loss is enough for a line that is known for it.
+func (e *Evidence) spoilsSpare(line *Line, known bool) bool {
+	least := 0.01
+	if known {
+		least /= 2
+	}
+	if !line.Judged() || line.Loss.Ratio() < least {
+		return false
+	}
+
+	lossy := func(link int) bool {
+		return slices.ContainsFunc(line.Paths, func(p Path) bool { return p.Link == link })
+	}
+
+	return len(slices.DeleteFunc(slices.Clone(e.links(AllLinks)), lossy)) == 1
+}
+
 // followPeers notes that a peer keeps an incident open for its line. The records of the nodes differ a little, and so
 // does their luck with the model, so one may find that a line hurts while another does not.
 func (i *Incident) followPeers(e *Evidence) {
@@ -51,7 +70,8 @@ func (i *Incident) followPeers(e *Evidence) {
 		return t.Cause.Random() && e.Now.Sub(t.Warned) < fresh && t.Named.Key() == i.Key
 	}
 	quietHere := !i.Steady && e.Now.Sub(i.signed) > activeFor && len(i.Lost) == 0 && !i.NoQuorum
-	if quietHere && e.Survey != nil && slices.ContainsFunc(e.Peers, holds) {
+	mayBeLine := i.Cause != Cut || i.WorstGap.Duration() < badFor
+	if quietHere && mayBeLine && e.Survey != nil && slices.ContainsFunc(e.Peers, holds) {
 		i.heldAt = e.Now
 	}
 }
@@ -124,8 +144,12 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 		return
 	}
 
-	switch helped := i.Steady && helps(i.Line, line); {
-	case i.Steady && line.Tolerated(), helped && !line.Hurts():
+	spoils := e.spoilsSpare(line, i.Steady)
+	helped := i.Steady && helps(i.Line, line)
+	harmless := i.Steady && line.Tolerated() || helped && !line.Hurts()
+
+	switch {
+	case harmless && !spoils:
 		i.note(e.Now, EventTolerated, "Corosync tolerates the line")
 		i.Steady, i.Tolerated = false, true
 	case helped:
@@ -135,7 +159,7 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	if i.Steady || e.Now.Sub(i.Warned) < badFor || line.Hurts() {
 		i.Line = line
 	}
-	if i.onlyFirstSignsOf(line, e.Now) {
+	if i.onlyFirstSignsOf(line, e.Now) && !spoils {
 		i.Line, i.Tolerated = line, true
 		i.Warned = e.Now.Add(-i.Calm.Duration())
 		return
@@ -143,7 +167,7 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 
 	// An incident that is open anyway needs less evidence.
 	likely := line.Judged() && line.TokenLoss.PerHour >= weekly && e.Now.Sub(i.Warned) < badFor && !i.Tolerated
-	if !i.Steady && (line.Hurts() || likely) {
+	if !i.Steady && (line.Hurts() || likely || spoils) {
 		i.Steady, i.Tolerated = true, false
 		i.mildest = 0
 	}

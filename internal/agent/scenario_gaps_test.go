@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -118,7 +117,38 @@ func TestGapsInSuccession(t *testing.T) {
 	})
 }
 
-// TestFrequentGaps: a long line with a harmless gap every 15 s, as Starlink has, does not page as one that loses packets.
+// TestRecurringGaps: from the second gap that costs the token, the cluster stays at risk, and the headline has the cure.
+func TestRecurringGaps(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 1}
+	g := shortGap{line: slowfault.Line{Cluster: cluster, Links: 1}, length: 1400 * time.Millisecond}
+
+	inWorld(t, cluster, func(*node) {}, func(w *world) {
+		for range 2 {
+			if costly := g.play(w, func(string, *checker.Report) {}); !costly {
+				w.t.Fatal("a gap has cost nothing")
+			}
+			w.pass(40 * time.Second)
+		}
+
+		var restless string
+		g.play(w, func(name string, r *checker.Report) {
+			if s := r.Standing; s.State != checker.AtRisk && restless == "" {
+				restless = fmt.Sprintf("%s says %v: %v; %v\n%s", name, s.State, s.Reason, s.Advice, timelines(r))
+			}
+		})
+		if restless != "" {
+			w.t.Error(restless)
+		}
+		if s := w.Report(1).Standing; s.Instruction.Cure == nil {
+			w.t.Errorf("after the gap the instruction is %q", s.Advice)
+		}
+	})
+}
+
+// TestFrequentGaps: a long line with a harmless gap every 15 s, as Starlink has, is not told as one that loses packets.
 func TestFrequentGaps(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
@@ -133,8 +163,8 @@ func TestFrequentGaps(t *testing.T) {
 			w.pass(15 * time.Second)
 		}
 
-		if sent := w.Messages(); slices.ContainsFunc(sent, func(m scenario.Message) bool { return m.Critical }) {
-			w.t.Errorf("sent %v\n%s", sent, timelines(w.Report(1)))
+		if sent, s := w.Messages(), w.Report(1).Standing; len(sent) > 0 || s.State != checker.Safe {
+			w.t.Errorf("sent %v, and says %v: %v\n%s", sent, s.State, s.Reason, timelines(w.Report(1)))
 		}
 	})
 }

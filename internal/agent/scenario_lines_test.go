@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
@@ -161,6 +163,43 @@ func TestHarmlessLine(t *testing.T) {
 	playLine(t, line, 2*time.Hour, func(r *slowfault.Result) {
 		if !r.Harmless() {
 			t.Error("the line is not harmless")
+		}
+	})
+}
+
+// TestLossySpare: a link that loses much beside a sound one costs no token. The risk that the headline names has an incident.
+func TestLossySpare(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 2}
+
+	inWorld(t, cluster, func(*node) {}, func(w *world) {
+		w.SetNetwork([]scenario.Fault{cluster.Between([]uint32{1, 2}, []uint32{3}, 1, 0.04)})
+		w.pass(150 * time.Second)
+
+		r := w.Report(1)
+		if len(r.Incidents) != 1 || r.Standing.State != checker.AtRisk || r.Standing.Instruction.Action != incident.ActionStopLoss {
+			w.t.Errorf("%v: %v; %v\n%s", r.Standing.State, r.Standing.Reason, r.Standing.Advice, timelines(r))
+		}
+
+		w.SetNetwork(nil)
+		w.pass(100 * time.Second)
+
+		if r := w.Report(1); len(r.Incidents) > 0 || r.Standing.State != checker.Safe {
+			w.t.Errorf("after the repair %v: %v\n%s", r.Standing.State, r.Standing.Reason, timelines(r))
+		}
+	})
+}
+
+// TestChanceLossPagesNobody: a line that loses less than 1 % does three times that in some ten seconds.
+func TestChanceLossPagesNobody(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	playLine(t, slowfault.Generate(970022, 40*time.Second), time.Minute, func(r *slowfault.Result) {
+		if len(r.Subjects) > 0 && strings.Contains(r.Subjects[0], "[critical]") {
+			t.Error("it has paged")
 		}
 	})
 }
