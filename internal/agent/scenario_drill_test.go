@@ -44,6 +44,14 @@ func TestMendedDrills(t *testing.T) {
 	playDrills(t, drills[:tier.Pick(0, 2, len(drills))], (*testing.T).Error, func(scenario.Tally) {})
 }
 
+// TestOpenDrills plays the drills that a series has found, and that are not mended yet. It fails until they are.
+func TestOpenDrills(t *testing.T) {
+	tier.Nightly(t)
+	tier.NoRace(t)
+
+	playDrills(t, scenario.OpenDrills(), (*testing.T).Error, func(scenario.Tally) {})
+}
+
 // TestActions carries out each action that has a drill.
 func TestActions(t *testing.T) {
 	tier.Long(t)

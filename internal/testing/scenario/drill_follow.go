@@ -304,11 +304,15 @@ func (p *drillPlay) doForbidden(o order) (tried, harmed bool) {
 
 // splitBrain forces the quorum of a side. The harm is that the other side has quorum, too, which it may or may not.
 func (p *drillPlay) splitBrain(s side) (tried, harmed bool) {
-	rival := slices.ContainsFunc(p.Cluster.without(s.nodes), func(node uint32) bool { return !p.lacksQuorum(node) })
+	hasRival := func() bool {
+		return slices.ContainsFunc(p.Cluster.without(s.nodes), func(node uint32) bool { return !p.lacksQuorum(node) })
+	}
+
+	rival := hasRival()
 	if !s.steady || !p.force(s) {
 		return false, false
 	}
-	return rival, p.twoQuorums
+	return rival, p.twoQuorums || hasRival()
 }
 
 // stopMember takes the power from a node of a side. The harm is that the others lose quorum.

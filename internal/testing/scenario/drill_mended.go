@@ -77,5 +77,12 @@ func MendedDrills() []Drill {
 		},
 	}
 
-	return slices.Concat(drills, mendedBesideLoss(), mendedReturns(), mendedDeadPairs(), mendedVotes())
+	return slices.Concat(drills, mendedBesideLoss(), mendedReturns(), mendedDeadPairs(), mendedVotes(),
+		mendedResults(), mendedPlaces(), mendedDepartures())
+}
+
+// with returns a drill with the steps that a function makes for its cluster.
+func (d Drill) with(steps func(Cluster) []Step) Drill {
+	d.Steps = steps(d.Cluster)
+	return d
 }

@@ -12,6 +12,9 @@ type remedy struct {
 	// paths are made to carry packets again. Their Loss is not used.
 	paths []Paths
 
+	// otherwise are repaired if those paths work.
+	otherwise []Paths
+
 	// onlyPoor says that paths on which nothing passes stay as they are.
 	onlyPoor bool
 
@@ -64,7 +67,8 @@ func (c Cluster) remediesOf(in incident.Instruction, reader uint32) []remedy {
 	switch in.Action {
 	case incident.ActionRepair, incident.ActionRemoveFilter:
 		nodes = idsOf(in.MayBeOff)
-		return []remedy{{paths: []Paths{paths}, started: each(Power)}}
+		line := Paths{A: nodes, B: c.without(nodes), Link: AllLinks}
+		return []remedy{{paths: []Paths{paths}, otherwise: []Paths{line}, started: each(Power)}}
 	case incident.ActionRepairOrDevice:
 		return []remedy{{paths: []Paths{paths}}, {device: c.all()}}
 	case incident.ActionStartOrRepair:
@@ -122,6 +126,12 @@ func (c Cluster) onOtherLinks(p Paths) []Paths {
 
 // apply returns what a remedy leaves of some faults, and whether it has repaired anything.
 func (r remedy) apply(c Cluster, faults []Fault) (left []Fault, repaired bool) {
+	if len(r.otherwise) > 0 {
+		if _, broken := (remedy{paths: r.paths}).apply(c, faults); !broken {
+			r.paths = r.otherwise
+		}
+	}
+
 	for _, f := range faults {
 		rest := r.restOf(c, f)
 		repaired = repaired || c.size(rest) < c.size(f)

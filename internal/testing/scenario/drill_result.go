@@ -80,7 +80,18 @@ func (p *drillPlay) hasQuorum(nodes []uint32) bool {
 
 // settledSide reports whether a side has had its fate for long enough to have told it.
 func (p *drillPlay) settledSide(s side) bool {
-	return s.steady && p.oracle.since(s.decided) >= resultLag && (!s.decided.Before(p.oracle.changed) || p.oracle.settled())
+	rests := p.oracle.since(s.decided) >= resultLag && (!s.decided.Before(p.oracle.changed) || p.oracle.settled())
+
+	return s.steady && rests && !p.losesVotes(s)
+}
+
+// losesVotes reports whether a member of a side has just lost its quorum with the vote of the device, and another is about to.
+func (p *drillPlay) losesVotes(s side) bool {
+	return slices.ContainsFunc(s.nodes, func(node uint32) bool {
+		follows := func(first uint32) bool { return p.oracle.follows(node, first) }
+
+		return !p.lacksQuorum(node) && p.deviceFailed(node) && slices.ContainsFunc(s.nodes, follows)
+	})
 }
 
 // harmed reports whether a side lacks its quorum, or a node that has not left cleanly.
