@@ -19,13 +19,21 @@ const warnAhead = 30
 
 // warningIsDue reports whether a warning has waited long enough. It does not wait if its fault is expected to cost the
 // token meanwhile.
-func warningIsDue(now time.Time, i *checker.Incident) bool {
+func warningIsDue(now time.Time, i *checker.Incident, links int) bool {
 	if !i.Steady && (now.Sub(i.Opened) < placedAfter || awaitsCure(now, i)) {
 		return false
 	}
 
 	return costsTokenSoon(i) || newLossIsDue(i) || lineIsDue(now, i) || queueIsDue(now, i) || gapIsDue(now, i) ||
-		now.Sub(i.Since) >= warnAfter
+		links == 1 && lossHasBegun(i) || now.Sub(i.Since) >= warnAfter
+}
+
+// lossHasBegun reports whether a path has lost much in ten seconds, and its line is yet to be judged. On the only link that
+// cannot wait.
+func lossHasBegun(i *checker.Incident) bool {
+	const ofRoundTrips = 0.03
+
+	return i.Cause == incident.Loss && i.Loss >= ofRoundTrips && !i.Line.Judged()
 }
 
 // awaitsCure reports whether loss on all links has only just begun, and the search of its cure may still go on. The

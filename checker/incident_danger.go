@@ -89,8 +89,14 @@ func losesTooMuch(f *facts, i *Incident) bool {
 }
 
 // beyondChance reports whether an incident has lost more packets than a line that loses one in a hundred does now and then.
+// Once its warning has been sent, a second message needs twice that.
 func beyondChance(f *facts, i *Incident) bool {
-	const usual, deviations = 0.012, 2
+	const deviations, warnedAfter = 2, 4 * time.Second
+
+	usual := 0.012
+	if f.ago(i.Opened) >= warnedAfter {
+		usual *= 2
+	}
 
 	count := countedLoss(f, i)
 	lost := float64(count.Lost)
