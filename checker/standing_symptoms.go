@@ -254,7 +254,10 @@ func threatensToken(f *facts, i *Incident) bool {
 	expected := onlyLink || i.Outlook != nil && comesSoon(i.Outlook.TokenLoss)
 
 	ofLine := i.Steady && !i.Line.Tolerated() || i.HeldByPeer(f.now)
-	costly := i.Cause.Random() && (expected || i.TokenLosses > 0)
+
+	// The outlook comes and goes with each few seconds of the record, and the state must not follow that.
+	pagedOnAllLinks := i.Severity == Critical && i.Place.Link == incident.AllLinks && !i.Tolerated
+	costly := i.Cause.Random() && (expected || i.TokenLosses > 0 || pagedOnAllLinks)
 
 	return critical || ofLine || costly
 }

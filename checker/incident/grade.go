@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
@@ -114,10 +115,18 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	if i.explained(e.Now) {
 		return
 	}
-	// The interval must be narrow enough: a few lost packets prove nothing.
-	if o := i.Outlook; o != nil && o.TokenLoss.Within(oftenLost) && o.TokenLoss.Most > 0 && o.TokenLoss.Most.Duration() <= lossesIn {
+	if i.Outlook != nil && i.alarming(i.Outlook.TokenLoss) {
 		i.Paged = e.Now
 	}
+}
+
+// alarming reports whether an expected rate of token losses is a reason to page. Its interval must be narrow enough,
+// because a few lost packets prove nothing. A line that was announced has bad minutes, too, so the rate must be clearly above its own.
+func (i *Incident) alarming(rate forecast.Rate) bool {
+	certain := rate.Most > 0 && rate.Most.Duration() <= lossesIn
+	asAnnounced := i.Steady && i.Line.Judged() && rate.Low < leeway*i.Line.TokenLoss.High
+
+	return rate.Within(oftenLost) && certain && !asAnnounced
 }
 
 // overtaken reports whether an incident has one link, and another link across its place has been cut since. That cut has

@@ -192,16 +192,31 @@ func TestLossySpare(t *testing.T) {
 	})
 }
 
-// TestChanceLossPagesNobody: a line that loses less than 1 % does three times that in some ten seconds.
+// TestChanceLossPagesNobody: a line that loses less than 1 % does three times that in some ten seconds. That is a warning.
 func TestChanceLossPagesNobody(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
 	playLine(t, slowfault.Generate(970022, 40*time.Second), time.Minute, func(r *slowfault.Result) {
-		if len(r.Subjects) > 0 && strings.Contains(r.Subjects[0], "[critical]") {
-			t.Error("it has paged")
+		if len(r.Subjects) != 1 || !strings.Contains(r.Subjects[0], "[warning]") || r.Told > 20*time.Second {
+			t.Error("want one warning within 20 s")
 		}
 	})
+}
+
+// TestMendedLines plays lines that a series has generated, and on which an agent was wrong.
+func TestMendedLines(t *testing.T) {
+	tier.Nightly(t)
+
+	for name, seed := range map[string]uint64{
+		"gaps cost the token before they are a line": 970020,
+		"the outlook of a backup comes and goes":     980033,
+		"an announced line has a bad minute":         980037,
+	} {
+		t.Run(name, func(t *testing.T) {
+			playLine(t, slowfault.Generate(seed, time.Hour), 20*time.Hour, func(*slowfault.Result) {})
+		})
+	}
 }
 
 // TestDisputedLine: one agent finds a line harmless, and another does not. The state of the first stays steady.
