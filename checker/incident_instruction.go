@@ -259,9 +259,11 @@ func lacksDecidingVote(f *facts) bool {
 }
 
 // noPathToDevice reports whether this node gets no answer from the host of the quorum device. If the host says that
-// the port is closed, the path works.
+// the port is closed, the path works. Without its own daemon, the node gets no vote on any path.
 func noPathToDevice(f *facts) bool {
-	return f.reachesDevice(f.local.ID) == No && f.device.Node(f.local.ID).Problem != DeviceClosed
+	problem := f.device.Node(f.local.ID).Problem
+
+	return f.reachesDevice(f.local.ID) == No && problem != DeviceClosed && problem != DeviceStopped
 }
 
 // pathInstruction is the instruction for a fault of paths that has not divided the cluster.

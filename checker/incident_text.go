@@ -125,9 +125,7 @@ func silenceFault(f *facts, i *Incident, where incident.Target) (fault incident.
 
 	lost := where.Nodes
 	if slices.Contains(idsOf(lost), f.local.ID) {
-		// A node that still reaches the QDevice has a network.
-		ownNetwork := len(lost) == 1 && len(where.Across) > 1 && !(lasts(f, i) && stillReachesDevice(f, i))
-		if where.Kind == incident.TargetSwitch || where.Kind == incident.TargetCluster || ownNetwork {
+		if where.Kind == incident.TargetSwitch || where.Kind == incident.TargetCluster || len(lost) == 1 && len(where.Across) > 1 {
 			return fault, false
 		}
 		lost = nil
@@ -146,11 +144,6 @@ func silenceFault(f *facts, i *Incident, where incident.Target) (fault incident.
 	}
 
 	return fault, true
-}
-
-// stillReachesDevice reports whether the quorum device has answered this node since a fault began.
-func stillReachesDevice(f *facts, i *Incident) bool {
-	return f.reachedDeviceSince(f.local.ID, i.Began().Add(bulletinLag/2))
 }
 
 // allUnseen reports whether none of these nodes has been a member since this one started: they may still be off.

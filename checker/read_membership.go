@@ -150,12 +150,13 @@ func (p *peer) lostByOthers(f *facts) bool {
 	return answersHere && slices.ContainsFunc(f.views, hadNoPath) || slices.ContainsFunc(peerIncidents(f), pagesIt)
 }
 
-// lostOutside reports whether a peer has fallen silent without notice while its Corosync ran outside this ring. A node that
-// boots during a fault has never had it as a member, but knows that nobody has shut it down.
+// lostOutside reports whether a peer has fallen silent without notice while its Corosync ran outside this ring. A Corosync
+// that starts during a fault has never had it as a member, but the agent knows that nobody has shut it down.
 func (p *peer) lostOutside(f *facts) bool {
 	ran := p.view != nil && p.view.Corosync && !p.view.Leaving && p.view.At.After(f.daemon.runningAt)
+	neverMember := !p.state.seenMember || p.state.leftAt.Before(f.daemon.restarted)
 
-	return ran && p.out && p.gap >= f.token && p.knet == KnetDisconnected && !p.state.seenMember
+	return ran && neverMember && p.out && p.gap >= f.token && p.knet == KnetDisconnected
 }
 
 // inferDeparture returns how a peer that has just disappeared from the membership seems to have left it. A leave
