@@ -75,5 +75,27 @@ func mendedDepartures() []Drill {
 				{Fault: c.Stop(CorosyncKilled, 4)},
 			}
 		}),
+		Drill{
+			Name: "a node outside the ring fails after a restart of Corosync", Seed: 870120, Conduct: Disobeys,
+			Cluster: Cluster{Sites: []int{3, 2}, Links: 2},
+			Armed:   []uint32{1, 3, 4, 5},
+		}.with(func(c Cluster) []Step {
+			return []Step{
+				{Fault: c.PowerOff([]uint32{5})},
+				{Fault: c.Stop(CorosyncKilled, 1)},
+				{After: 200 * time.Millisecond, Fault: c.Between([]uint32{4}, []uint32{3}, AllLinks, 1)},
+			}
+		}),
+		Drill{
+			Name: "the path to the device helps no node without its daemon", Seed: 870012, Conduct: Obeys,
+			Cluster: Cluster{Sites: []int{3}, Links: 2, Device: &Device{"lms", "lowest"}},
+			Armed:   []uint32{1, 3},
+		}.with(func(c Cluster) []Step {
+			return []Step{
+				{Fault: c.CutDevice([]uint32{1, 2, 3})},
+				{After: 500 * time.Millisecond, Fault: c.Stop(Qdevice, 3)},
+				{After: 5500 * time.Millisecond, Fault: c.Between([]uint32{2}, []uint32{1, 3}, AllLinks, 0.6)},
+			}
+		}),
 	}
 }
