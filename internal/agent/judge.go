@@ -165,7 +165,10 @@ func (j *judge) step(now time.Time) {
 	in := j.input(now, status, views)
 	canProbe := func(o checker.Observation) bool { return !o.Blind }
 	blind := len(in.Paths) > 0 && !slices.ContainsFunc(in.Paths, canProbe)
-	j.setStandby(now, blind && j.duty.rival.Load())
+
+	// When the other agent ends, its ports become free one after the other.
+	takingOver := j.duty.standby.Load() && slices.ContainsFunc(in.Paths, func(o checker.Observation) bool { return o.Blind })
+	j.setStandby(now, (blind || takingOver) && j.duty.rival.Load())
 
 	var rep checker.Report
 	j.state, rep = checker.Step(j.state, in)
