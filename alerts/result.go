@@ -20,7 +20,7 @@ type said struct {
 	// stops says that it has announced that this side loses quorum.
 	stops bool
 
-	// guess says that Corosync had yet to decide about this side.
+	// guess is true if the message was sent before Corosync decided whether this side has quorum.
 	guess bool
 
 	// clean says that it has told of sides between which nothing passes.

@@ -21,7 +21,7 @@ type facts struct {
 	// clustered says that the nodes run Corosync. Without it, the limits are those of the default token timeout.
 	clustered bool
 
-	// inFault says that the last Step had a critical incident.
+	// inFault is true if a critical incident was open in the last Step.
 	inFault bool
 
 	// standalone says that this host could run Corosync, but is in no cluster.

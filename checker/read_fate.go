@@ -164,7 +164,7 @@ func membersDiffer(f *facts) bool {
 	return f.split.Happened && slices.ContainsFunc(f.split.Partitions[1:], func(p Partition) bool { return !p.Apart })
 }
 
-// hasOtherQuorum reports whether a peer says that it has quorum and this node has none, or the other way round.
+// hasOtherQuorum reports whether only one of this node and a peer has quorum, according to the peer's bulletin.
 func hasOtherQuorum(f *facts, node uint32) bool {
 	p := f.peer(node)
 

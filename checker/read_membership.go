@@ -134,9 +134,10 @@ func (p *peer) lostByOthers(f *facts) bool {
 
 	hadNoPath := func(v *PeerView) bool {
 		t := v.toward(p.node.ID)
-		silentBefore := left.Sub(v.At.Add(-t.gap)) >= bulletinLag
+		fromMember := f.current(v) && f.daemon.member(v.Node) == Yes
+		silentBefore := t.gap > 0 && left.Sub(v.At.Add(-t.gap)) >= bulletinLag
 
-		return f.current(v) && f.daemon.member(v.Node) == Yes && t.mute && t.gap > 0 && silentBefore
+		return fromMember && t.mute && silentBefore
 	}
 	pagesIt := func(i incident.PeerIncident) bool {
 		itsCorosync := i.Cause == incident.Corosync && slices.Equal(i.Named.Side, []uint32{p.node.ID})
@@ -150,13 +151,14 @@ func (p *peer) lostByOthers(f *facts) bool {
 	return answersHere && slices.ContainsFunc(f.views, hadNoPath) || slices.ContainsFunc(peerIncidents(f), pagesIt)
 }
 
-// lostOutside reports whether a peer has fallen silent without notice while its Corosync ran outside this ring. A Corosync
-// that starts during a fault has never had it as a member, but the agent knows that nobody has shut it down.
+// lostOutside reports whether a peer has fallen silent without notice while its Corosync ran outside this ring. If the local
+// Corosync started during a fault, the peer was never its member, so it logs no loss.
 func (p *peer) lostOutside(f *facts) bool {
 	ran := p.view != nil && p.view.Corosync && !p.view.Leaving && p.view.At.After(f.daemon.runningAt)
 	neverMember := !p.state.seenMember || p.state.leftAt.Before(f.daemon.restarted)
+	unreachable := p.out && p.gap >= f.token && p.knet == KnetDisconnected
 
-	return ran && neverMember && p.out && p.gap >= f.token && p.knet == KnetDisconnected
+	return ran && neverMember && unreachable
 }
 
 // inferDeparture returns how a peer that has just disappeared from the membership seems to have left it. A leave

@@ -62,7 +62,7 @@ type peerState struct {
 	Left       departure
 	inferred   departure // How it seemed to leave. This is used if the log does not tell.
 
-	// unnoticed says that it is lost, although the local Corosync has not logged that.
+	// unnoticed is true if the peer was lost, and the local Corosync has not logged the loss.
 	unnoticed bool
 
 	// outsideSince is since when its agent has said that its Corosync runs, although it is no member.

@@ -98,7 +98,7 @@ func lastDeadPairs(f *facts, i *Incident) (incident.Target, bool) {
 // justBegan reports whether bulletins from before a fault may still show that its paths work.
 func justBegan(f *facts, i *Incident) bool { return f.ago(i.Began()) < viewFresh+bulletinLag }
 
-// sharedEnd returns the node that all pairs have, and their other ends. Both are empty if there is no such node.
+// sharedEnd returns the node that is in every pair, and the nodes at the other ends. It returns nil if no node is in every pair.
 func sharedEnd(pairs []pair) (shared, others []uint32) {
 	for _, node := range pairs[0] {
 		if slices.ContainsFunc(pairs, func(p pair) bool { return !slices.Contains(p[:], node) }) {

@@ -58,7 +58,10 @@ func (s *State) handOver(e *Evidence, from *Incident) {
 
 		blocks := waited && to.blocksMerge(e)
 		keepsAway := func(node uint32) bool {
-			return e.Absent(node) && (repaired && to.keepsAway(e, node) || blocks && !e.isolated(node))
+			cutOff := repaired && to.keepsAway(e, node)
+			cannotJoin := blocks && !e.isolated(node)
+
+			return e.Absent(node) && (cutOff || cannotJoin)
 		}
 		for _, node := range from.Lost {
 			if keepsAway(node) {

@@ -74,7 +74,7 @@ func mendedPlaces() []Drill {
 			}
 		}),
 		Drill{
-			Name: "a countdown is no fault of its node", Seed: 820262, Conduct: Forces,
+			Name: "a node that counts down is not blamed", Seed: 820262, Conduct: Forces,
 			Cluster: Cluster{Sites: []int{4}, Links: 3},
 			Armed:   []uint32{1, 2, 3, 4},
 		}.with(func(c Cluster) []Step {
