@@ -52,7 +52,7 @@ func (s *Surveyor) cureForGap(in Input, lab laboratory) *incident.Cure {
 // spell returns the gap as a record would have it.
 func (g Gap) spell(t *trace.Trace) *spell {
 	x := &spell{until: t.SlotOf(g.Length)}
-	for _, path := range g.Paths {
+	for _, path := range slices.SortedFunc(slices.Values(g.Paths), trace.Path.Compare) {
 		x.hits = append(x.hits, hit{trace.Stretch{Until: x.until, Sample: trace.Sample{State: trace.Lost}}, path})
 	}
 	return x

@@ -82,6 +82,22 @@ func TestEventsAreNoLine(t *testing.T) {
 	}
 }
 
+// TestHeavyLossLeavesNoGaps: chance puts lost packets in a row. These gaps end with their loss, also for an agent that reads
+// its record only afterwards.
+func TestHeavyLossLeavesNoGaps(t *testing.T) {
+	for _, seed := range tier.Series(t, 3, 10, 100) {
+		s := survey(t, seed, 6*time.Minute, func(at time.Duration) float64 {
+			if at < 4*time.Minute && at%(25*time.Second) < 20*time.Second {
+				return 0.2
+			}
+			return 0
+		})
+		if s.Line != nil {
+			t.Errorf("seed %d: %+v", seed, s.Line)
+		}
+	}
+}
+
 // TestBurstIsNoLine: packets that were lost within a second are no steady loss, also in a record that is too young to
 // show that as a change.
 func TestBurstIsNoLine(t *testing.T) {

@@ -1,7 +1,7 @@
 package lines
 
 import (
-	"cmp"
+	"iter"
 	"math"
 	"slices"
 	"sort"
@@ -25,16 +25,10 @@ type spells struct {
 // A spell is a short time in which paths carried nothing, or delayed their packets.
 type spell struct {
 	from, until int
-	hits        []hit
+	hits        []hit // Those of a spell that is kept are sorted by path, and then by time.
 
 	// The model has run into it trials times, and has lost the token in losses of them.
 	trials, losses int
-}
-
-// A hit is what a spell did to one path for some slots. Its Delay is that beyond the usual one.
-type hit struct {
-	trace.Stretch
-	path trace.Path
 }
 
 const (
@@ -66,14 +60,32 @@ func (s *spells) follow(t *trace.Trace) {
 	}
 }
 
-// add reads what is new in the record.
+// add reads what is new in the record. After a restart that is an hour, whose hits would take too much memory at once.
 func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
-	first, end := t.Span()
-	s.now = end - t.SlotOf(recordSettles)
+	const piece = 10 * longestSpell
 
-	from := max(s.next, first)
+	first, end := t.Span()
+	s.next = max(s.next, first)
+
+	for s.next+t.SlotOf(piece) < end {
+		s.readUpTo(s.next+t.SlotOf(piece), t, c, loss)
+	}
+	s.readUpTo(end, t, c, loss)
+
+	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return s.now-x.from > t.SlotOf(keepFor) })
+	s.all = slices.Delete(s.all, 0, max(0, len(s.all)-mostSpells, s.seriesBegin()))
+	if n := len(s.all); n >= leastSpells && s.now-s.all[n-1].until > s.endingPause(t) {
+		s.all = nil
+	}
+}
+
+// readUpTo adds the spells that have ended before a slot.
+func (s *spells) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyLoss) {
+	from := s.next
+	s.now = end - t.SlotOf(recordSettles)
 	s.next = max(from, s.now)
-	for _, x := range group(hitsIn(t, c, loss, from, end), t.SlotOf(spellApart)) {
+
+	for x := range group(hitsIn(t, c, loss, from, end), t.SlotOf(spellApart)) {
 		lasting := x.until-x.from > t.SlotOf(longestSpell)
 		if lasting { // The line is no longer the one that had these spells.
 			s.all = nil
@@ -82,16 +94,30 @@ func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
 			s.next = min(s.next, max(x.from, x.until-2*t.SlotOf(longestSpell)))
 			break
 		}
-		if !lasting {
+		if !lasting && !x.amidLoss(t) {
+			x.hits = slices.SortedStableFunc(slices.Values(x.hits), func(a, b hit) int { return a.path.Compare(b.path) })
 			s.all = append(s.all, x)
 		}
 	}
+}
 
-	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return s.now-x.from > t.SlotOf(keepFor) })
-	s.all = s.all[max(0, len(s.all)-mostSpells, s.seriesBegin()):]
-	if n := len(s.all); n >= leastSpells && s.now-s.all[n-1].until > s.endingPause(t) {
-		s.all = nil
+// amidLoss reports whether the first path of a spell lost more single packets around it than a property can. The spell is
+// then a part of that event, and has ended with it.
+func (x *spell) amidLoss(t *trace.Trace) bool {
+	const around = 5 * time.Second
+
+	var sent, single int
+	for v := range t.Paths[x.hits[0].path].Between(x.from-t.SlotOf(around), x.until+t.SlotOf(around)) {
+		switch {
+		case v.State == trace.Arrived:
+			sent += v.Len()
+		case v.State == trace.Lost && v.Len() < gapRun:
+			sent += v.Len()
+			single += v.Len()
+		}
 	}
+
+	return float64(single) > tooMuchLoss*float64(sent)
 }
 
 // endingPause returns the number of slots without a spell after which the spells have ended. A line has hundreds of pauses
@@ -131,98 +157,29 @@ func (s *spells) seriesBegin() int {
 	return 0
 }
 
-// hitsIn returns the late packets, and the gaps that the loss does not explain.
-func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (hits []hit) {
-	const rareRun = 1e-8
-	shortest := gapRun
-	if loss.known() {
-		shortest = max(gapRun, int(math.Ceil(math.Log(rareRun)/math.Log(min(loss.ratio(), 0.9)))))
-	}
-
-	var short []hit
-	for path, series := range t.Paths {
-		if c.PathNumber(path) < 0 {
-			continue
-		}
-		for v := range series.Between(from, until) {
-			v.Delay = max(0, v.Delay-loss.usual[path])
-			late := v.State == trace.Arrived && v.Delay >= c.Timeouts.Token/lateShare
-
-			// A gap of half the token timeout is announced as a cut, however often it comes.
-			switch lost := isLoss(series, v, t.SlotOf(c.Timeouts.Token/2)); {
-			case lost && series.At(v.Until).Delay >= nearlyLost:
-				hits = append(hits, heldUp(hit{v, path}, series.At(v.Until).Delay-loss.usual[path], t.Slot)...)
-			case late, lost && v.Len() >= shortest:
-				hits = append(hits, hit{v, path})
-			case lost:
-				short = append(short, hit{v, path})
-			}
-		}
-	}
-
-	slices.SortFunc(short, hit.compare)
-	hits = append(hits, coincident(short, loss.perSlot)...)
-
-	slices.SortFunc(hits, hit.compare)
-	return hits
-}
-
-// A probe counts as lost after a second. If the next one has taken nearlyLost, it was only held up for longer.
-const nearlyLost = 850 * time.Millisecond
-
-// heldUp returns the packets of a hit as late ones. They have arrived together with the next, which has waited for that long.
-func heldUp(h hit, next, slot time.Duration) (late []hit) {
-	for at := h.From; at < h.Until; at++ {
-		waited := trace.Sample{State: trace.Arrived, Delay: next + time.Duration(h.Until-at)*slot}
-		late = append(late, hit{trace.Stretch{From: at, Until: at + 1, Sample: waited}, h.path})
-	}
-	return late
-}
-
-func (h hit) compare(o hit) int { return cmp.Or(cmp.Compare(h.From, o.From), h.path.Compare(o.path)) }
-
-// coincident returns those of some sorted, short gaps that several paths have had at the same moment. A burst that takes
-// one probe of each path takes all of knet's pings, too, and so costs far more tokens than as many single packets do.
-// perSlot is the number of packets that the steady loss takes in a slot, on all paths together.
-func coincident(short []hit, perSlot float64) (hits []hit) {
-	// Chance brings that many together less than once in a day.
-	const rare = 1e-7
-
-	for _, x := range group(short, 1) {
-		expected := perSlot * float64(x.until-x.from+2)
-
-		lost, chance := 0, 1.0
-		for _, h := range x.hits {
-			for range h.Len() {
-				lost++
-				chance *= expected / float64(lost)
-			}
-		}
-		if lost >= gapRun && chance < rare {
-			hits = append(hits, x.hits...)
-		}
-	}
-	return hits
-}
-
 // has reports whether a slot lies in a spell.
 func (s *spells) has(slot int) bool {
 	k := sort.Search(len(s.all), func(k int) bool { return s.all[k].until > slot })
 	return k < len(s.all) && s.all[k].from <= slot
 }
 
-// group makes spells of sorted hits.
-func group(hits []hit, apart int) (all []*spell) {
-	for _, h := range hits {
-		if len(all) == 0 || h.From >= all[len(all)-1].until+apart {
-			all = append(all, &spell{from: h.From})
-		}
+// group yields the spells of some hits that are sorted by time. They share the memory of these.
+func group(hits []hit, apart int) iter.Seq[*spell] {
+	return func(yield func(*spell) bool) {
+		for rest := hits; len(rest) > 0; {
+			x := &spell{from: rest[0].From, until: rest[0].Until}
 
-		x := all[len(all)-1]
-		x.until = max(x.until, h.Until)
-		x.hits = append(x.hits, h)
+			n := 1
+			for ; n < len(rest) && rest[n].From < x.until+apart; n++ {
+				x.until = max(x.until, rest[n].Until)
+			}
+
+			x.hits, rest = rest[:n], rest[n:]
+			if !yield(x) {
+				return
+			}
+		}
 	}
-	return all
 }
 
 // distance returns the mean number of slots from one spell to the next.

@@ -122,10 +122,8 @@ func (x *spell) costsToken(lab laboratory, slot time.Duration, rng *rand.Rand) b
 			return usual, true
 		}
 
-		for _, h := range x.hits {
-			if h.path == path && h.From <= now && now < h.Until {
-				return max(usual, lab.shortest[path]+h.Delay), h.State == trace.Arrived
-			}
+		if h, found := x.hitAt(path, now); found {
+			return max(usual, lab.shortest[path]+h.Delay), h.State == trace.Arrived
 		}
 		return usual, true
 	})
@@ -134,4 +132,18 @@ func (x *spell) costsToken(lab laboratory, slot time.Duration, rng *rand.Rand) b
 	outcome, _ := model.Run(c, network, model.Settings{Rand: rng}, until) // A cluster that cannot be simulated loses nothing.
 
 	return outcome.Disruptions > 0
+}
+
+// hitAt returns what the spell did to a path in a slot. The model asks that for each packet.
+func (x *spell) hitAt(path trace.Path, slot int) (hit, bool) {
+	k, found := slices.BinarySearchFunc(x.hits, slot, func(h hit, slot int) int {
+		nearest := min(max(slot, h.From), h.Until-1)
+
+		return cmp.Or(h.path.Compare(path), cmp.Compare(nearest, slot))
+	})
+	if !found {
+		return hit{}, false
+	}
+
+	return x.hits[k], true
 }

@@ -1,0 +1,123 @@
+package lines
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// This file finds the packets of a record that belong to spells.
+
+// A hit is what a spell did to one path for some slots. Its Delay is that beyond the usual one.
+type hit struct {
+	trace.Stretch
+	path trace.Path
+}
+
+func (h hit) compare(o hit) int { return cmp.Or(cmp.Compare(h.From, o.From), h.path.Compare(o.path)) }
+
+// hitsIn returns the late packets, and the gaps that the loss does not explain, sorted by time.
+func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (hits []hit) {
+	const rareRun = 1e-8
+	shortest := gapRun
+	if loss.known() {
+		shortest = max(gapRun, int(math.Ceil(math.Log(rareRun)/math.Log(min(loss.ratio(), 0.9)))))
+	}
+
+	short := func(h hit) bool { return h.State == trace.Lost && h.Len() < shortest }
+	all := lateOrLost(t, c, loss.usual, from, until)
+
+	lost := make([]int, max(0, until-from))
+	for h := range all {
+		for slot := h.From; short(h) && slot < h.Until; slot++ {
+			lost[slot-from]++
+		}
+	}
+
+	inBurst := bursts(lost, loss.perSlot)
+	for h := range all {
+		if !short(h) || inBurst[h.From-from] {
+			hits = append(hits, h)
+		}
+	}
+
+	slices.SortFunc(hits, hit.compare)
+	return hits
+}
+
+// lateOrLost yields the late packets and the gaps of all paths between two slots.
+func lateOrLost(t *trace.Trace, c model.Cluster, usual map[trace.Path]time.Duration, from, until int) iter.Seq[hit] {
+	// A gap of half the token timeout is announced as a cut, however often it comes.
+	longest := t.SlotOf(c.Timeouts.Token / 2)
+
+	return func(yield func(hit) bool) {
+		for path, series := range t.Paths {
+			if c.PathNumber(path) < 0 {
+				continue
+			}
+
+			for v := range series.Between(from, until) {
+				v.Delay = max(0, v.Delay-usual[path])
+				late := v.State == trace.Arrived && v.Delay >= c.Timeouts.Token/lateShare
+
+				var found []hit
+				switch lost := isLoss(series, v, longest); {
+				case lost && series.At(v.Until).Delay >= nearlyLost:
+					found = heldUp(hit{v, path}, series.At(v.Until).Delay-usual[path], t.Slot)
+				case late, lost:
+					found = []hit{{v, path}}
+				}
+
+				for _, h := range found {
+					if !yield(h) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// A probe counts as lost after a second. If the next one has taken nearlyLost, it was only held up for longer.
+const nearlyLost = 850 * time.Millisecond
+
+// heldUp returns the packets of a hit as late ones. They have arrived together with the next, which has waited for that long.
+func heldUp(h hit, next, slot time.Duration) (late []hit) {
+	for at := h.From; at < h.Until; at++ {
+		waited := trace.Sample{State: trace.Arrived, Delay: next + time.Duration(h.Until-at)*slot}
+		late = append(late, hit{trace.Stretch{From: at, Until: at + 1, Sample: waited}, h.path})
+	}
+	return late
+}
+
+// bursts says for each slot whether it lies in a run of slots that have lost more packets than chance explains. A burst
+// that takes one probe of each path takes all of knet's pings, too, and so costs far more tokens than as many single
+// packets do. perSlot is the number of packets that the steady loss takes in a slot, on all paths together.
+func bursts(lost []int, perSlot float64) []bool {
+	// Chance brings that many together less than once in a day.
+	const rare = 1e-7
+
+	inBurst := make([]bool, len(lost))
+	for from := 0; from < len(lost); {
+		until, packets := from, 0
+		for ; until < len(lost) && lost[until] > 0; until++ {
+			packets += lost[until]
+		}
+
+		expected, chance := perSlot*float64(until-from+2), 1.0
+		for n := range packets {
+			chance *= expected / float64(n+1)
+		}
+
+		for slot := from; slot < until; slot++ {
+			inBurst[slot] = packets >= gapRun && chance < rare
+		}
+		from = until + 1
+	}
+	return inBurst
+}
