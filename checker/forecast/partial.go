@@ -122,7 +122,7 @@ func (w *window) blocks() []blockLoss {
 
 // blockLosses returns the losses of each path in each block, in the order of blocks.
 func (w *window) blockLosses() []blockLoss {
-	var out []blockLoss
+	out := make([]blockLoss, 0, w.stretches()/2)
 	for i := range w.paths {
 		mine := len(out)
 		for v := range w.paths[i].fates.Between(w.from, w.to) {

@@ -150,7 +150,7 @@ type transition struct {
 }
 
 func (w *window) transitions() []transition {
-	var out []transition
+	out := make([]transition, 0, w.stretches())
 	for i := range w.paths {
 		for v := range w.paths[i].fates.Between(w.from, w.to) {
 			out = append(out, transition{v.From, i, v.State})
@@ -158,6 +158,16 @@ func (w *window) transitions() []transition {
 	}
 	slices.SortFunc(out, func(a, b transition) int { return cmp.Or(a.slot-b.slot, a.path-b.path) })
 	return out
+}
+
+// stretches counts those of all paths. An hour of a large cluster has so many that a list of them must not grow step by step.
+func (w *window) stretches() (count int) {
+	for i := range w.paths {
+		for range w.paths[i].fates.Between(w.from, w.to) {
+			count++
+		}
+	}
+	return count
 }
 
 // transition sets the state of a path, and updates the counts of its scopes.
