@@ -62,6 +62,7 @@ const (
 func TestVisitors(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
+	tier.RealTime(t)
 
 	self, where := startWithPast(t)
 	peak := func() int { return statusFigure(procFile(self.pid(), "status"), "VmHWM") }
@@ -84,10 +85,14 @@ func TestVisitors(t *testing.T) {
 	crowd(t, where, 3*time.Second, visits...)
 	check("all routes at once")
 
+	var idle []net.Conn
 	for _, v := range visits {
-		for range 2 {
-			askWithoutReading(t, where, v)
-		}
+		idle = append(idle, askWithoutReading(t, where, v), askWithoutReading(t, where, v))
+	}
+
+	// Their work may fill the lane for longer than a request waits. Once it is done, they must keep nobody waiting.
+	for _, conn := range idle {
+		_, _ = conn.Read(make([]byte, 1)) // The agent may have dropped the client.
 	}
 	if _, err := get(t.Context(), where+"/month"); err != nil {
 		t.Errorf("beside clients that do not read: %v", err)
@@ -183,7 +188,7 @@ func crowd(t *testing.T, where string, length time.Duration, all ...visit) {
 }
 
 // askWithoutReading sends a request on a connection that stays open until the test ends.
-func askWithoutReading(t *testing.T, where string, v visit) {
+func askWithoutReading(t *testing.T, where string, v visit) net.Conn {
 	conn, err := net.Dial("tcp", strings.TrimPrefix(where, "http://"))
 	if err != nil {
 		t.Fatal(err)
@@ -191,4 +196,5 @@ func askWithoutReading(t *testing.T, where string, v visit) {
 	t.Cleanup(func() { _ = conn.Close() })
 
 	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: localhost\r\n\r\n", v.path)
+	return conn
 }
