@@ -52,7 +52,7 @@ func (s *State) handOver(e *Evidence, from *Incident) {
 
 	for k := range s.Open {
 		to := &s.Open[k]
-		if to == from || e.Now.Sub(to.signed) >= breakFor {
+		if to == from || !to.shows(e) {
 			continue
 		}
 
@@ -76,6 +76,16 @@ func (s *State) handOver(e *Evidence, from *Incident) {
 			to.NoQuorum = true
 		}
 	}
+}
+
+// shows reports whether the fault of an incident has signs now, or its node says that it lasts. A Corosync that has left
+// the ring gives no signs.
+func (i *Incident) shows(e *Evidence) bool {
+	admits := func(t PeerIncident) bool {
+		return t.own() && t.Cause == i.Cause && i.Place.Has(t.By) && e.Now.Sub(t.Warned) < breakFor
+	}
+
+	return e.Now.Sub(i.signed) < breakFor || slices.ContainsFunc(e.Peers, admits)
 }
 
 // keepsAway reports whether the incident's fault alone would keep a node out of this node's ring.
