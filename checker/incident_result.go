@@ -28,11 +28,13 @@ const (
 	notPaged                    // its messages wait for working hours, so it cannot tell the result
 	insideSide                  // its fault has not kept this side from forming
 	acrossCut                   // it lies between the sides
-	costlyCut                   // it has cost members or quorum
+	costlyLoss                  // it has cost members or quorum, but lets some packets pass
+	costlyCut                   // it has cost them, and they cannot return by chance
 )
 
 func relevanceOf(f *facts, i *Incident) relevance {
 	happened := f.split.Happened
+	costly := happened && (len(i.Lost) > 0 || i.NoQuorum)
 
 	switch {
 	case repaired(f, i), revived(f, i), lossEnded(f, i):
@@ -41,7 +43,9 @@ func relevanceOf(f *facts, i *Incident) relevance {
 		return notPaged
 	case f.split.Transitive && !i.Cause.Own() && spansPlace(f, i) && !cutOfSwitch(i):
 		return insideSide
-	case happened && (len(i.Lost) > 0 || i.NoQuorum):
+	case costly && i.Cause.Random() && !i.Silent:
+		return costlyLoss
+	case costly:
 		return costlyCut
 	}
 
@@ -59,12 +63,18 @@ func dividingIncident(f *facts, open []Incident) (found *Incident) {
 		if i.Traits().Condition || !lasts(f, i) || !divides(f, i) {
 			continue
 		}
-		if found == nil || cmp.Or(cmp.Compare(relevanceOf(f, i), relevanceOf(f, found)), i.Began().Compare(found.Began())) > 0 {
+		if found == nil || explainsCutBetter(f, i, found) {
 			found = i
 		}
 	}
 
 	return found
+}
+
+func explainsCutBetter(f *facts, i, other *Incident) bool {
+	byRelevance := cmp.Compare(relevanceOf(f, i), relevanceOf(f, other))
+
+	return cmp.Or(byRelevance, i.Began().Compare(other.Began()), cmp.Compare(other.Key, i.Key)) > 0
 }
 
 // revived reports whether an incident is about a Corosync that runs again. Its signs and its costs outlast the stop.
@@ -94,12 +104,22 @@ func outageIncident(f *facts, open []Incident) *Incident {
 		countsDown := !i.ResetForeseen().IsZero() && !d.quorate()
 		booked := len(i.Lost) > 0 || i.NoQuorum || lostBeforeRestart(f, i)
 		costly := booked || countsDown || keepsOut(f, i) || costsMemberQuorum(f, i)
-		if !i.Traits().Condition && costly && (found == nil || found.Cause != incident.Corosync && i.Cause == incident.Corosync) {
+		if !i.Traits().Condition && costly && (found == nil || explainsOutageBetter(i, found)) {
 			found = i
 		}
 	}
 
 	return found
+}
+
+// explainsOutageBetter prefers a stopped Corosync, and then the older incident. The result and the headline must choose the
+// same one, from lists in different orders.
+func explainsOutageBetter(i, other *Incident) bool {
+	if ofDaemon := i.Cause == incident.Corosync; ofDaemon != (other.Cause == incident.Corosync) {
+		return ofDaemon
+	}
+
+	return cmp.Or(i.Opened.Compare(other.Opened), cmp.Compare(i.Key, other.Key)) < 0
 }
 
 // lostBeforeRestart reports whether an incident is about a Corosync that has been down since before the local one restarted.
