@@ -49,6 +49,7 @@ type facts struct {
 	routeChanges []incident.Change
 	cuts         cuts
 	line         knownLine
+	damage       damage
 
 	// device is nil if the cluster has no quorum device. deviceStates has the order of its nodes.
 	device       *Device

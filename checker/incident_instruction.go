@@ -40,7 +40,7 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 	default:
 		in = tell.pathInstruction(i, paths)
 	}
-	in = keepCure(in, i)
+	in = keepCure(aimed(tell.facts, i, in), i)
 	in.Saves, in.Deadline = avoidableResets(tell.facts, i)
 
 	return in
@@ -66,47 +66,9 @@ func cautious(f *facts, in incident.Instruction) incident.Instruction {
 	if lacksQuorum(f) && urgency.Pressing(in) {
 		in.Avoid = incident.AvoidForcedQuorum
 	}
-	if len(in.Saves) > 0 && (leavesHeavyLoss(f, in) || leavesTangle(f, in)) {
-		in.Deadline = new(Seconds(0))
-	}
-	if len(in.Saves) > 0 && in.Deadline != nil {
-		in.Deadline = new(min(*in.Deadline, deadlineOfVotes(f, in.Saves)))
-	}
+	in.Deadline = triedDeadline(f, in)
 
 	return in
-}
-
-// leavesHeavyLoss reports whether a member will still lose many packets after an instruction. Its ring then forms again
-// and again, in which no node can be sure to renew its watchdog.
-func leavesHeavyLoss(f *facts, in incident.Instruction) bool {
-	mends := func(n NodeRef) bool {
-		repairs := len(in.Command) == 0 || in.Reconnect
-		named := slices.Contains(in.Target.Nodes, n) || slices.Contains(in.Target.Nodes, f.ref(f.local.ID))
-
-		return in.Action == incident.ActionRestoreQuorum || repairs && named
-	}
-
-	return slices.ContainsFunc(peersWith(f, sentIntoLoss), func(n NodeRef) bool { return !mends(n) })
-}
-
-// leavesTangle reports whether two nodes that others reach will still lack a path after the repair of some other nodes.
-// The ring that these join cannot settle.
-func leavesTangle(f *facts, in incident.Instruction) bool {
-	repairs := in.Action == incident.ActionRepair || in.Action == incident.ActionStartOrRepair
-	if !repairs || f.split == nil || f.split.Transitive {
-		return false
-	}
-
-	others := slices.DeleteFunc(allNodes(f), func(n NodeRef) bool {
-		return slices.Contains(in.Target.Nodes, n) || allSilent(f, []NodeRef{n})
-	})
-	for k, a := range others {
-		if slices.ContainsFunc(others[:k], func(b NodeRef) bool { return f.pair(a.ID, b.ID) == incident.PairLost }) {
-			return true
-		}
-	}
-
-	return false
 }
 
 func lacksQuorum(f *facts) bool { return f.daemon.quorum.Known && !f.daemon.quorum.Quorate }

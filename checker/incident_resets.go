@@ -1,8 +1,6 @@
 package checker
 
 import (
-	"cmp"
-	"math"
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -51,6 +49,11 @@ func resetInstruction(f *facts, n *HANode) incident.Instruction {
 		in.Reconnect = cutOffToo(f, in.Target.Nodes)
 	}
 
+	// Of a silent node, HA shows only that it has no quorum. Its last bulletin may say why.
+	if p := f.peer(node.ID); in.Action == incident.ActionRestoreQuorum && p != nil && p.view != nil && !p.view.Corosync {
+		in.Action, in.Reconnect, in.Avoid = incident.ActionBringBack, true, ""
+	}
+
 	return in
 }
 
@@ -97,33 +100,6 @@ func avoidableResets(f *facts, i *Incident) (nodes []NodeRef, deadline *Seconds)
 		}
 	}
 	return nodes, deadline
-}
-
-// deadlineOfVotes returns the earliest deadline of the nodes that reset before some others, if those have no quorum without
-// them. A later repair would give them quorum only for a moment. It is infinite if they need no such node.
-func deadlineOfVotes(f *facts, saved []NodeRef) Seconds {
-	deadline := Seconds(math.MaxInt64)
-
-	_, theirs := countingAmong(f, saved)
-	if theirs == nil {
-		return deadline
-	}
-
-	left, earliest := idsOf(allNodes(f)), deadline
-	for _, n := range f.ha.Nodes {
-		if n.Counting != Yes || n.Reset == nil || n.Reset.Latest >= theirs.Earliest {
-			continue
-		}
-
-		left = slices.DeleteFunc(left, func(node uint32) bool { return node == f.nodeID(n.Name) })
-		earliest = min(earliest, *cmp.Or(n.Deadline, new(Seconds(0))))
-	}
-
-	if hasDevice := f.device != nil && f.reachesDevice(saved[0].ID) != No; quorateAsConfigured(f, left, hasDevice) {
-		return deadline
-	}
-
-	return earliest
 }
 
 // mostResetClauses is the number of nodes that a title names one by one.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -55,6 +56,8 @@ func read(prev *State, in *Input) (*facts, State) {
 
 	next.fate = readFate(f, prev.fate)
 	f.fate = next.fate
+	next.Forced = f.fate.fate == incident.FateForced
+	f.damage = readDamage(f)
 
 	f.machines, f.disks = readMachines(f), readDisks(f)
 	next.Statuses = readStatuses(f, prev.Statuses)

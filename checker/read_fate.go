@@ -53,7 +53,7 @@ func readFate(f *facts, prev fateState) fateState {
 		(fate == prev.fate || f.ago(f.daemon.lostAt) < settledAfter && f.split != nil && !cleanCut(f))
 
 	// A node that has just started is alone, and a repair brings nodes back one by one.
-	started := fate == incident.FateStopped && (prev.fate == fateOutside || prev.fate == "")
+	started := fate == incident.FateStopped && (prev.fate == fateOutside || prev.side == nil)
 	regained := fate == incident.FateRuns && prev.fate == incident.FateStopped
 	if fate == "" || restless || (started || regained) && merging(f) || votesReturn(f) {
 		prev.differ = time.Time{}

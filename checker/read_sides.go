@@ -171,22 +171,26 @@ func missedFrom(f *facts, nodes []uint32, far uint32) bool {
 func groupFar(f *facts, nodes []uint32, apart bool) []side {
 	var sides []side
 	for rest := slices.Clone(nodes); len(rest) > 0; {
-		group := []uint32{rest[0]}
-		rest = rest[1:]
-		for i := 0; i < len(group); i++ {
-			rest = slices.DeleteFunc(rest, func(n uint32) bool {
-				joined := lastConnected(f, group[i], n)
-				if joined {
-					group = append(group, n)
-				}
-				return joined
-			})
-		}
-
-		slices.Sort(group)
+		group := connected(rest[0], rest, func(a, b uint32) bool { return lastConnected(f, a, b) })
+		rest = slices.DeleteFunc(rest, func(n uint32) bool { return slices.Contains(group, n) })
 		sides = append(sides, side{nodes: group, apart: apart})
 	}
 	return sides
+}
+
+// connected returns a node, and those of some others that it reaches directly or through them, sorted.
+func connected(node uint32, others []uint32, reach func(a, b uint32) bool) []uint32 {
+	group := []uint32{node}
+	for k := 0; k < len(group); k++ {
+		for _, other := range others {
+			if !slices.Contains(group, other) && reach(group[k], other) {
+				group = append(group, other)
+			}
+		}
+	}
+	slices.Sort(group)
+
+	return group
 }
 
 // lastConnected reports whether neither a nor b has lost the other, according to their newest bulletins. Nodes without

@@ -103,30 +103,3 @@ func barelyReached(f *facts, p *peer) bool {
 
 	return slices.ContainsFunc(p.paths, heavy) && !slices.ContainsFunc(p.paths, better)
 }
-
-// sentIntoLoss reports whether knet sends to a peer on a path that loses heavily, whenever it has that link up. Of links
-// with the same priority it prefers the first.
-func sentIntoLoss(f *facts, p *peer) bool {
-	var used *path
-	highest := -1
-
-	for _, x := range p.paths {
-		link, _ := f.in.Cluster.Link(x.obs.Link)
-		if (!x.out || x.losesHeavily(f)) && link.Priority > highest {
-			used, highest = x, link.Priority
-		}
-	}
-	return used != nil && (used.losesHeavily(f) || used.lostHeavily(f))
-}
-
-// lostHeavily reports whether a path has lost much in the last ten seconds. That is steadier than its stutter.
-func (p *path) lostHeavily(f *facts) bool {
-	const heavyShare = 0.15
-	if p.ten == nil {
-		return false
-	}
-
-	_, share := scattered(p.ten, &f.timing)
-
-	return share >= heavyShare
-}

@@ -35,6 +35,9 @@ type State struct {
 	Health    haHealth     `json:",omitzero"`
 	Statuses  nodeStatuses `json:",omitzero"`
 
+	// Forced says that this side had a forced quorum when it last settled. Its end is news, also after a reboot.
+	Forced bool `json:",omitzero"`
+
 	Conditions incident.Conditions
 	Device     []deviceState // Sorted by node.
 	shared     sharedParts
@@ -50,6 +53,9 @@ func (s State) Resume(now time.Time) State {
 	}
 	eachTime(reflect.ValueOf(&s), func(t time.Time) time.Time { return now.Add(min(t.Sub(ref), 0)) })
 	s.Cuts = slices.DeleteFunc(s.Cuts, func(c *cutState) bool { return c == nil })
+	if s.Forced {
+		s.fate.fate = incident.FateForced
+	}
 	s.Incidents = s.Incidents.Sanitize()
 	s.Conditions = s.Conditions.Sanitize()
 	return s

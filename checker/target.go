@@ -155,6 +155,10 @@ func deviceTarget(f *facts, nodes []uint32) incident.Target {
 type namedPaths incident.Target
 
 func (t namedPaths) String() string {
+	if t.EitherEnd {
+		return fmt.Sprintf("the network between %s and the other nodes%s", t.nearEnd(), onLink(t.Link))
+	}
+
 	var name string
 	switch t.Kind {
 	case incident.TargetCluster:
@@ -171,12 +175,21 @@ func (t namedPaths) String() string {
 		name = "the line to site " + t.Sites[0]
 	default:
 		name = "the network of " + Names(t.Nodes)
-		if t.Kind == incident.TargetNetwork && len(t.Nodes) > 1 && len(t.Across) > 0 {
+		if namesBothEnds(incident.Target(t)) {
 			name = networkFrom(t.Nodes, t.Across)
 		}
 	}
 
 	return name + onLink(t.Link)
+}
+
+// nearEnd names the site of an uplink, or else the nodes.
+func (t namedPaths) nearEnd() string {
+	if t.Kind == incident.TargetUplink {
+		return "site " + t.Sites[0]
+	}
+
+	return listed(t.Nodes)
 }
 
 // networkFrom names the paths between two groups of nodes, from the smaller one. Without the brackets, a sentence about

@@ -74,7 +74,7 @@ func pairNow(f *facts, a, b uint32) incident.PairState {
 // lastDeadPairs returns the paths of a larger place that are still down, if all its other paths are known to work. Several
 // are named only if they keep the ring from settling. Otherwise they are those of nodes that have yet to return.
 func lastDeadPairs(f *facts, i *Incident) (incident.Target, bool) {
-	if f.split == nil || !i.Place.Inside && justBegan(f, i) {
+	if f.split == nil && len(f.deadPairs) == 0 || !i.Place.Inside && justBegan(f, i) {
 		return incident.Target{}, false
 	}
 
@@ -92,7 +92,10 @@ func lastDeadPairs(f *facts, i *Incident) (incident.Target, bool) {
 	shared, others := sharedEnd(s.lost)
 	some := incident.Target{Kind: incident.TargetNetwork, Nodes: f.refs(others), Across: f.refs(shared), Link: incident.AllLinks}
 
-	return some, len(shared) > 0 && !f.split.Transitive && !allSilent(f, some.Across) && len(others) < len(f.peers)
+	reachedByOthers := !allSilent(f, some.Nodes) && !repairUnderWay(f)
+	tangled := f.split == nil || !f.split.Transitive || reachedByOthers
+
+	return some, len(shared) > 0 && tangled && !allSilent(f, some.Across) && len(others) < len(f.peers)
 }
 
 // justBegan reports whether bulletins from before a fault may still show that its paths work.

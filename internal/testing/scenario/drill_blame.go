@@ -57,7 +57,7 @@ func (p *drillPlay) broken(speaker uint32, t incident.Target, cause incident.Cau
 	switch {
 	case cause.Condition():
 		return !slices.ContainsFunc(nodes, func(node uint32) bool { return !p.deviceFailed(node) })
-	case t.Kind == incident.TargetPath || t.Kind == incident.TargetLine || t.Kind == incident.TargetNetwork && len(nodes) > 1:
+	case t.EitherEnd, t.Kind == incident.TargetPath, t.Kind == incident.TargetLine, t.Kind == incident.TargetNetwork && len(nodes) > 1:
 		return p.badPathBetween(nodes, idsOf(t.Across), t.Link)
 	case t.Kind == incident.TargetCluster:
 		return !slices.ContainsFunc(p.Cluster.without([]uint32{speaker}), func(node uint32) bool {

@@ -110,6 +110,9 @@ func (c Cluster) pathsOf(t incident.Target) Paths {
 			paths.B = idsOf(t.Across)
 		}
 	}
+	if t.EitherEnd {
+		paths.B = idsOf(t.Across)
+	}
 	return paths
 }
 

@@ -133,6 +133,7 @@ var (
 	ownPhrase  = regexp.MustCompile(`(?i:the) (?:network of|line to) ` + who)
 	pathPhrase = regexp.MustCompile(`(?i:the) (?:path|network) between ([a-c]\d+(?: [a-c]\d+)*) and ([a-c]\d+(?: [a-c]\d+)*)`)
 	fromPhrase = regexp.MustCompile(`(?i:the) network from ` + who + ` \(to ` + who + `\)`)
+	endsPhrase = regexp.MustCompile(`(?i:the) network between ` + who + ` and the other nodes`)
 	linePhrase = regexp.MustCompile(`(?i:the) line between sites ([\w-]+) and ([\w-]+)`)
 )
 
@@ -147,6 +148,9 @@ func (r reader) accusations(text string) []accusation {
 	}
 	for _, m := range slices.Concat(pathPhrase.FindAllStringSubmatch(text, -1), fromPhrase.FindAllStringSubmatch(text, -1)) {
 		all = append(all, accusation{text: m[0], nodes: r.nodes(m[1]), across: r.nodes(m[2])})
+	}
+	for _, m := range endsPhrase.FindAllStringSubmatch(text, -1) {
+		all = append(all, accusation{text: m[0], nodes: r.nodes(m[1]), across: r.cluster.without(r.nodes(m[1]))})
 	}
 	for _, m := range linePhrase.FindAllStringSubmatch(text, -1) {
 		all = append(all, accusation{text: m[0], nodes: r.sites[m[1]], across: r.sites[m[2]]})

@@ -1,0 +1,68 @@
+package checker
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+)
+
+// aimed returns an instruction that repairs something. The paths of an incident are those that it has had so far. If a
+// repair has left others of its place broken, or has left them dead instead of lossy, the instruction names these.
+func aimed(f *facts, i *Incident, in incident.Instruction) incident.Instruction {
+	if in.Action != incident.ActionRepair && in.Action != incident.ActionStopLoss || justBegan(f, i) || repairUnderWay(f) {
+		return in
+	}
+	if len(f.damage.where(func(p incident.Path) bool { return mends(f, in, p) })) > 0 {
+		return in
+	}
+
+	// A node that nobody hears may be off, and has an incident of its own.
+	heard := func(node uint32) bool { return !f.departed(node) && !allSilent(f, f.refs([]uint32{node})) }
+
+	left := f.damage.where(func(p incident.Path) bool { return i.Place.Concerns(p) && heard(p.A) && heard(p.B) })
+	if len(left) == 0 {
+		return in
+	}
+
+	in.Target = mostDamaged(f, left)
+	if len(left.where(func(p incident.Path) bool { return mends(f, in, p) })) == 0 {
+		in.Action = incident.ActionRepair
+	}
+
+	return in
+}
+
+// repairUnderWay reports whether a path has recovered so recently that others may still seem broken.
+func repairUnderWay(f *facts) bool {
+	return slices.ContainsFunc(f.peers, func(p *peer) bool { return justBack(f, p.node.ID) })
+}
+
+// mostDamaged returns the damaged paths of the node that has most of them.
+func mostDamaged(f *facts, d damage) incident.Target {
+	pathsOf := map[uint32][]incident.Path{}
+	for p := range d {
+		pathsOf[p.A] = append(pathsOf[p.A], p)
+		pathsOf[p.B] = append(pathsOf[p.B], p)
+	}
+
+	node := slices.MaxFunc(slices.Sorted(maps.Keys(pathsOf)), func(a, b uint32) int { return cmp.Compare(len(pathsOf[a]), len(pathsOf[b])) })
+
+	var others []uint32
+	link := pathsOf[node][0].Link
+	for _, p := range pathsOf[node] {
+		others = append(others, p.A+p.B-node)
+		if p.Link != link || len(f.in.Cluster.Links) == 1 {
+			link = incident.AllLinks
+		}
+	}
+	slices.Sort(others)
+
+	t := incident.Target{Kind: incident.TargetNetwork, Nodes: f.refs(slices.Compact(others)), Across: f.refs([]uint32{node}), Link: link}
+	if len(t.Nodes) == 1 {
+		t.Kind = incident.TargetPath
+	}
+
+	return t
+}
