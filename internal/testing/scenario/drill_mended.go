@@ -78,7 +78,7 @@ func MendedDrills() []Drill {
 	}
 
 	return slices.Concat(drills, mendedBesideLoss(), mendedReturns(), mendedDeadPairs(), mendedVotes(),
-		mendedResults(), mendedPlaces(), mendedDepartures())
+		mendedResults(), mendedPlaces(), mendedDepartures(), mendedRepairs(), mendedEnds())
 }
 
 // with returns a drill with the steps that a function makes for its cluster.

@@ -148,5 +148,26 @@ func mendedResults() []Drill {
 				{Fault: c.Between([]uint32{1}, []uint32{2}, AllLinks, 1)},
 			}
 		}),
+		Drill{
+			Name: "forced nodes boot without quorum", Seed: 840008, Conduct: Forces, Calm: true,
+			Cluster: Cluster{Sites: []int{2, 2}, Links: 3, Device: &Device{"ffsplit", "lowest"}},
+		}.with(func(c Cluster) []Step {
+			return []Step{
+				{Fault: c.Stop(Qnetd, 0)},
+				{After: 5300 * time.Millisecond, Fault: c.Stop(CorosyncStopped, 2)},
+				{After: 700 * time.Millisecond, Fault: c.Stop(CorosyncStopped, 3)},
+			}
+		}),
+		Drill{
+			Name: "two daemons stop at once", Seed: 1100287, Conduct: Hurries,
+			Cluster: Cluster{Sites: []int{6}, Links: 2, Device: &Device{"ffsplit", "highest"}},
+			Armed:   []uint32{2, 3, 4, 5, 6},
+		}.with(func(c Cluster) []Step {
+			return []Step{
+				{Fault: c.Stop(CorosyncKilled, 2)},
+				{Fault: c.Stop(CorosyncStopped, 5)},
+				{After: 1900 * time.Millisecond, Fault: c.Between([]uint32{6}, []uint32{1, 2, 3, 4, 5}, 1, 0.05)},
+			}
+		}),
 	}
 }

@@ -68,7 +68,8 @@ func (t Tally) String() string {
 		return text
 	}
 
-	text += fmt.Sprintf(" flickers=%d promises-checked=%d excused=%d", t.Compared.Flickers, t.Compared.Followed, t.Compared.allExcused())
+	text += fmt.Sprintf(" flickers=%d promises-checked=%d deadlines=%d excused=%d",
+		t.Compared.Flickers, t.Compared.Followed, t.Compared.Deadlines, t.Compared.allExcused())
 	for excuse, count := range t.Compared.Excused {
 		text += fmt.Sprintf(" excused-%v=%d", Excuse(excuse), count)
 	}
