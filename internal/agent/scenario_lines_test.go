@@ -219,6 +219,20 @@ func TestMendedLines(t *testing.T) {
 	}
 }
 
+// TestOpenLines plays the lines that a series has found, and that are not mended yet. It fails until they are.
+func TestOpenLines(t *testing.T) {
+	tier.Nightly(t)
+
+	for name, seed := range map[string]uint64{
+		"frequent bursts on a long line get no message": 1010011,
+		"rare gaps get no message within an hour":       1010027,
+	} {
+		t.Run(name, func(t *testing.T) {
+			playLine(t, slowfault.Generate(seed, time.Hour), 20*time.Hour, func(*slowfault.Result) {})
+		})
+	}
+}
+
 // TestDisputedLine: one agent finds a line harmless, and another does not. The state of the first stays steady.
 func TestDisputedLine(t *testing.T) {
 	tier.Long(t)
