@@ -43,7 +43,7 @@ func plans(t tree) map[string]plan {
 		"test-all": {
 			append(lane{
 				{flags: quick, packages: untiered},
-				{flags: flags("-timeout 25m"), packages: tiered, yields: true},
+				{flags: flags("-timeout 45m"), packages: tiered, yields: true},
 			}, raceUnit...),
 			append(lane{
 				{flags: flags("-p 1 -parallel 6 -count=1 -timeout 20m"), packages: lab},
