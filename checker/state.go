@@ -35,7 +35,7 @@ type State struct {
 	Health    haHealth     `json:",omitzero"`
 	Statuses  nodeStatuses `json:",omitzero"`
 
-	// Forced says that this side had a forced quorum when it last settled. Its end is news, also after a reboot.
+	// Forced is true if this side had a forced quorum. The agent stores it, so that it can report the end after a reboot.
 	Forced bool `json:",omitzero"`
 
 	Conditions incident.Conditions

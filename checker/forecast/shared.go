@@ -160,7 +160,7 @@ func (w *window) transitions() []transition {
 	return out
 }
 
-// stretches counts those of all paths. An hour of a large cluster has so many that a list of them must not grow step by step.
+// stretches returns the number of stretches on all paths. Callers allocate their lists once with it, which saves memory.
 func (w *window) stretches() (count int) {
 	for i := range w.paths {
 		for range w.paths[i].fates.Between(w.from, w.to) {

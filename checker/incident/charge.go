@@ -78,8 +78,8 @@ func (s *State) handOver(e *Evidence, from *Incident) {
 	}
 }
 
-// shows reports whether the fault of an incident has signs now, or its node says that it lasts. A Corosync that has left
-// the ring gives no signs.
+// shows reports whether this node still sees the fault, or the faulty node still reports it. After a stopped Corosync has
+// left the ring, only its own agent sees that fault.
 func (i *Incident) shows(e *Evidence) bool {
 	admits := func(t PeerIncident) bool {
 		return t.own() && t.Cause == i.Cause && i.Place.Has(t.By) && e.Now.Sub(t.Warned) < breakFor

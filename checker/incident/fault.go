@@ -40,7 +40,7 @@ type Target struct {
 	// Across are the nodes at the other end of the paths.
 	Across []model.NodeRef `json:"across,omitempty"`
 
-	// EitherEnd says that the fault of a network or an uplink may as well lie at the nodes Across.
+	// EitherEnd is true if the agent cannot tell whether the fault is at Nodes or at Across.
 	EitherEnd bool `json:"either_end,omitempty"`
 
 	// Sites are the sites that consist of exactly these nodes, sorted by name.
