@@ -27,8 +27,16 @@ func triedDeadline(f *facts, in incident.Instruction) *Seconds {
 	}
 
 	deadline := min(*in.Deadline, deadlineOfVotes(f, in.Saves))
-	if left == losesSome { // The ring may have to form twice.
-		deadline = max(0, deadline-Seconds(f.timers.Membership()))
+	if left != losesSome || f.ha == nil {
+		return &deadline
+	}
+
+	// The ring may have to form twice. Start from the nodes' own deadlines, because the headline tries the instruction again.
+	for _, n := range f.ha.Nodes {
+		saved := slices.ContainsFunc(in.Saves, func(r NodeRef) bool { return r.Name == n.Name })
+		if saved && n.Deadline != nil {
+			deadline = min(deadline, max(0, *n.Deadline-Seconds(f.timers.Membership())))
+		}
 	}
 
 	return &deadline
