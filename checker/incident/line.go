@@ -94,8 +94,13 @@ const (
 // Judged reports whether it is known what the line does to Corosync. The line may be nil.
 func (l *Line) Judged() bool { return l != nil && l.TokenLoss != nil }
 
-// Hurts reports whether the line is known to cost the token once a week or more.
-func (l *Line) Hurts() bool { return l.Judged() && l.TokenLoss.Low >= weekly }
+// Hurts reports whether the line is known to cost the token once a week or more. The rate of spells rests on the worst
+// few, so its interval stays wide however long the agent waits. After a while it only has to be well above that limit.
+func (l *Line) Hurts() bool {
+	const aWhile = 45 * time.Minute
+
+	return l.Judged() && (l.TokenLoss.Low >= weekly || l.Spells.Over.Duration() >= aWhile && l.TokenLoss.PerHour >= leeway*weekly)
+}
 
 // Tolerated reports whether the line is expected to cost the token far less than once a week.
 func (l *Line) Tolerated() bool { return l.Judged() && l.TokenLoss.PerHour < weekly/leeway }

@@ -2,7 +2,6 @@ package lines
 
 import (
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -30,7 +29,7 @@ func (p parts) ailment(loss steadyLoss, s *spells) ailment {
 		a.loss = loss.shape
 	}
 	if p.spells.perHour() > least {
-		a.spells = slices.DeleteFunc(slices.Clone(s.all), func(x *spell) bool { return x.losses == 0 })
+		a.spells = s.cost.spells
 	}
 	return a
 }

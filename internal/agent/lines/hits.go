@@ -50,10 +50,12 @@ func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (
 	return hits
 }
 
+// longestGap returns the longest gap that is a spell. A longer one is announced as a cut, however often it comes.
+func longestGap(token time.Duration) time.Duration { return token / 2 }
+
 // lateOrLost yields the late packets and the gaps of all paths between two slots.
 func lateOrLost(t *trace.Trace, c model.Cluster, usual map[trace.Path]time.Duration, from, until int) iter.Seq[hit] {
-	// A gap of half the token timeout is announced as a cut, however often it comes.
-	longest := t.SlotOf(c.Timeouts.Token / 2)
+	longest := t.SlotOf(longestGap(c.Timeouts.Token))
 
 	return func(yield func(hit) bool) {
 		for path, series := range t.Paths {

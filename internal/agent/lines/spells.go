@@ -20,12 +20,17 @@ type spells struct {
 	next  int // The record has been read up to this slot.
 	now   int
 	all   []*spell // The oldest is first.
+
+	unseen  *spell // It is worse than all, and yet to come. It may be nil.
+	cost    cost   // The newest estimate rests on it.
+	highest cost
 }
 
 // A spell is a short time in which paths carried nothing, or delayed their packets.
 type spell struct {
 	from, until int
-	hits        []hit // Those of a spell that is kept are sorted by path, and then by time.
+	hits        []hit  // Those of a spell that is kept are sorted by path, and then by time.
+	growth      growth // It is zero for a spell that was recorded.
 
 	// The model has run into it trials times, and has lost the token in losses of them.
 	trials, losses int
@@ -75,8 +80,14 @@ func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
 	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return s.now-x.from > t.SlotOf(keepFor) })
 	s.all = slices.Delete(s.all, 0, max(0, len(s.all)-mostSpells, s.seriesBegin()))
 	if n := len(s.all); n >= leastSpells && s.now-s.all[n-1].until > s.endingPause(t) {
-		s.all = nil
+		s.end()
 	}
+}
+
+// end forgets a series that is over.
+func (s *spells) end() {
+	s.all = nil
+	s.forgetTrials()
 }
 
 // readUpTo adds the spells that have ended before a slot.
@@ -88,7 +99,7 @@ func (s *spells) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyL
 	for x := range group(hitsIn(t, c, loss, from, end), t.SlotOf(spellApart)) {
 		lasting := x.until-x.from > t.SlotOf(longestSpell)
 		if lasting { // The line is no longer the one that had these spells.
-			s.all = nil
+			s.end()
 		}
 		if x.until+t.SlotOf(spellApart) > s.now { // It may go on.
 			s.next = min(s.next, max(x.from, x.until-2*t.SlotOf(longestSpell)))

@@ -1,0 +1,99 @@
+package lines_test
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/agent/lines"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// TestWorstSpells has lines on which only the worst spells could cost the token. The names have the rates that the model
+// gives for 50 hours of each.
+func TestWorstSpells(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for name, x := range map[string]struct {
+		seed  uint64
+		hurts bool
+	}{
+		"long bursts cost 0.26 an hour": {1010011, true},
+		"short bursts cost nothing":     {1010143, false},
+		"long stalls cost 0.13 an hour": {1010211, true},
+		"short stalls cost nothing":     {1010233, false},
+	} {
+		l := slowfault.Generate(x.seed, time.Hour)
+
+		s := surveysOf(t, l, l.At)(l.Lasts)
+		if s.Line.Hurts() != x.hurts || (s.Cure != nil) != x.hurts {
+			t.Errorf("%s: %+v, cure %+v", name, s.Line.TokenLoss, s.Cure)
+		}
+	}
+}
+
+// TestManySpellsHideNone: costly gaps still count, and keep their cure, when hundreds of slight delays have followed them.
+func TestManySpellsHideNone(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: 30 * time.Minute}
+
+	surveyAt := surveysOf(t, l, func(at time.Duration) (s slowfault.State) {
+		switch {
+		case at < 10*time.Minute && at%(2*time.Minute) < 600*time.Millisecond:
+			s.Loss = 1
+		case at%(4*time.Second) < slot:
+			s.Delay = 120 * time.Millisecond
+		}
+		return s
+	})
+
+	early, late := surveyAt(10*time.Minute), surveyAt(l.Lasts)
+	if !late.Line.Hurts() || late.Cure == nil || late.Line.TokenLoss.PerHour >= early.Line.TokenLoss.PerHour/2 {
+		t.Errorf("first %+v, then %+v with the cure %+v", early.Line.TokenLoss, late.Line.TokenLoss, late.Cure)
+	}
+}
+
+// surveysOf records the paths of a line, and returns a function that surveys the record up to a time.
+func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State) func(time.Duration) *incident.Survey {
+	t.Helper()
+
+	c, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	rng := rand.New(rand.NewPCG(l.Seed, 1))
+	record := &trace.Trace{Start: time.Unix(1e9, 0), Slot: slot, Paths: map[trace.Path]*trace.Series{}}
+
+	for _, p := range c.Paths() {
+		record.Paths[p] = &trace.Series{}
+
+		for at := time.Duration(rng.Int64N(int64(slot))); at < l.Lasts; at += slot {
+			v := trace.Sample{State: trace.Arrived, Delay: l.Usual(p.From, p.To)}
+			if l.Has(p.From, p.To, p.Link) {
+				s := stateAt(at)
+				if v.Delay += s.Delay; rng.Float64() < s.Loss || s.Delay > time.Second {
+					v = trace.Sample{State: trace.Lost}
+				}
+			}
+			record.Paths[p].Append(1, v)
+		}
+	}
+
+	var surveyor lines.Surveyor
+
+	return func(until time.Duration) *incident.Survey {
+		return surveyor.Survey(lines.Input{
+			Now: record.Start.Add(until), Record: record.Cut(0, record.SlotOf(until)), Running: c.Cluster,
+			Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
+		})
+	}
+}
