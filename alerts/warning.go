@@ -33,7 +33,9 @@ func warningIsDue(now time.Time, i *checker.Incident, links int) bool {
 func lossHasBegun(i *checker.Incident) bool {
 	const ofRoundTrips = 0.03
 
-	return i.Cause == incident.Loss && i.Loss >= ofRoundTrips && !i.Line.Judged()
+	loses := i.Cause == incident.Loss || i.Probes.Lost > 0 // A short queue drops packets, too.
+
+	return loses && i.Loss >= ofRoundTrips && !i.Line.Judged()
 }
 
 // awaitsCure reports whether loss on all links has only just begun, and the search of its cure may still go on. The

@@ -100,8 +100,9 @@ func beyondChance(f *facts, i *Incident) bool {
 
 	count := countedLoss(f, i)
 	lost := float64(count.Lost)
+	uncounted := i.Cause != incident.Loss && i.Probes.Lost == 0
 
-	return i.Cause != incident.Loss || lost-deviations*math.Sqrt(lost) > usual*float64(count.Sent)
+	return uncounted || lost-deviations*math.Sqrt(lost) > usual*float64(count.Sent)
 }
 
 // losesBetweenGaps reports whether a path of this node across an incident loses much right now, without what gaps have taken.

@@ -11,45 +11,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
-// This file has the figures of loss and of a line, their words, and the cure.
+// This file has the figures of a line, their words, and the cure.
 
 const (
-	// From enoughLost lost packets on, their share is right within a factor of 1.5. Fewer than fewLost are no figure at all.
+	// From enoughLost lost packets on, their share is right within a factor of 1.5.
 	enoughLost = 25
-	fewLost    = 6
 
 	// helpedFor is how long an incident says that a setting has helped.
 	helpedFor = 10 * time.Minute
 )
-
-// countProbes keeps the worst ten seconds of this node's paths, as the figure of a loss that no survey has measured yet.
-func countProbes(f *facts, i *Incident) {
-	if i.Cause != incident.Loss || hasFigure(f, i) {
-		i.Probes = incident.Count{}
-		return
-	}
-
-	var count incident.Count
-	for _, p := range f.paths {
-		if w := p.ten; w != nil && w.Lost > 0 && i.Place.Concerns(f.edge(p)) {
-			probes := w.Received + w.Lost
-			count.Lost += w.Lost
-			count.Sent += 2*probes - min(w.LostForward, probes)
-			count.Over = Seconds(w.Covered)
-		}
-	}
-	if count.Lost >= i.Probes.Lost {
-		i.Probes = count
-	}
-}
-
-// countedLoss returns the lost packets of all paths of an incident together.
-func countedLoss(f *facts, i *Incident) incident.Count {
-	if hasFigure(f, i) {
-		return i.Line.Loss
-	}
-	return i.Probes
-}
 
 // hasFigure reports whether the incident's Line says what its paths do.
 func hasFigure(f *facts, i *Incident) bool {
@@ -76,14 +46,6 @@ func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bo
 		fault.Text = units.Textf("the new setting has helped, but %s still %s", name, habit)
 	}
 	return fault, true
-}
-
-// lossFault describes a loss that is too new for its share to be known.
-func lossFault(i *Incident, where incident.Target) incident.Fault {
-	if i.Probes.Lost < fewLost {
-		return faultOf(where, "%s loses packets", "%s lost packets", namedPaths(where))
-	}
-	return faultOf(where, "%s loses packets (%s)", "%s lost packets (%s)", namedPaths(where), counted(i.Probes))
 }
 
 // counted words a Count.
@@ -184,7 +146,7 @@ func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instructi
 
 	// A cure that is known before its line has been tested with up to this loss of round trips.
 	const testedLoss = 0.17
-	tested := i.Loss <= testedLoss || i.Line.Judged() && 2*i.Probes.Ratio() <= testedLoss
+	tested := i.Loss <= testedLoss || i.Line.Judged() && 2*inTenSeconds(i.Probes).Ratio() <= testedLoss
 	if hasFigure(f, i) || i.Cause == incident.Loss && tested {
 		in.Cure = survey.Cure
 	}

@@ -129,12 +129,18 @@ func queueFault(f *facts, q incident.Queue, where incident.Target) incident.Faul
 		packets = "Corosync's packets"
 	}
 
+	// Only a port tells in which direction they wait.
+	both := " per round trip"
+	if q.AtPort() {
+		both = ""
+	}
+
 	fault := incident.Fault{Where: where}
-	fault.Past = units.Textf("%s was full: %s waited up to %s", name, packets, roundWait(q.Longest))
+	fault.Past = units.Textf("%s was full: %s waited up to %s%s", name, packets, roundWait(q.Longest), both)
 
 	fault.Text = fault.Past
 	if q.Full() {
-		fault.Text = units.Textf("%s is full: %s wait %s", name, packets, roundWait(q.Wait))
+		fault.Text = units.Textf("%s is full: %s wait %s%s", name, packets, roundWait(q.Wait), both)
 	}
 	return fault
 }

@@ -101,6 +101,8 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 		return faultOf(where, "%s is down", "%s was down", name)
 	case cause == incident.Knet:
 		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
+	case cause == incident.Delay && i.Probes.Lost > 0:
+		return lossFault(i, where)
 	case cause == incident.Delay:
 		return queueFault(f, i.Queue, where)
 	case cause == incident.MTU:

@@ -47,6 +47,7 @@ func (p *path) readQuality(f *facts) {
 	p.minute = p.clean(&f.instant, time.Minute)
 	p.ten = p.clean(&f.instant, 10*time.Second)
 	p.loss = gradeLoss(p.minute, p.ten, &f.timing)
+	p.noteLoss(f.now)
 	p.readQueue(f)
 	p.state.hole = p.hasHole()
 
@@ -64,6 +65,16 @@ func (p *path) readQuality(f *facts) {
 		p.status = PathDegraded
 	default:
 		p.status = PathUp
+	}
+}
+
+// noteLoss notes when the present loss began.
+func (p *path) noteLoss(now time.Time) {
+	switch w := window(&p.obs.Summary, 10*time.Second); {
+	case w == nil || w.Lost == 0:
+		p.state.losingSince = time.Time{}
+	case p.state.losingSince.IsZero():
+		p.state.losingSince = now
 	}
 }
 

@@ -1,0 +1,77 @@
+package checker
+
+import (
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+)
+
+// This file counts loss that no survey has measured yet.
+
+// Fewer than fewLost lost packets are no figure at all.
+const fewLost = 3
+
+// countProbes keeps the worst ten seconds of this node's paths. If the loss is younger, it counts from its beginning.
+func countProbes(f *facts, i *Incident) {
+	inShortQueue := i.Cause == incident.Delay && i.Queue.Longest == 0
+	if i.Cause != incident.Loss && !inShortQueue || hasFigure(f, i) {
+		i.Probes = incident.Count{}
+		return
+	}
+
+	var count incident.Count
+	lasted := time.Second
+
+	for _, p := range f.paths {
+		if !p.lostLately() || !i.Place.Concerns(f.edge(p)) || inShortQueue && queueing(p) == 0 {
+			continue
+		}
+
+		probes := p.ten.Received + p.ten.Lost
+		count.Lost += p.ten.Lost
+		count.Sent += 2*probes - min(p.ten.LostForward, probes)
+		count.Over = Seconds(p.ten.Covered)
+		lasted = max(lasted, f.ago(p.state.losingSince))
+	}
+
+	if count.Lost > 0 && count.Lost >= i.Probes.Lost {
+		// The loss began about one pause before its first packet.
+		lasted += lasted / time.Duration(count.Lost)
+		i.Probes = countOver(count, min(lasted.Round(time.Second), count.Over.Duration()))
+	}
+}
+
+// countOver returns the count for another time that has the same lost packets. Probes are sent at an even pace.
+func countOver(c incident.Count, over time.Duration) incident.Count {
+	if c.Over == 0 {
+		return c
+	}
+
+	sent := uint64(float64(c.Sent) * float64(over) / float64(c.Over))
+
+	return incident.Count{Lost: c.Lost, Sent: max(sent, c.Lost), Over: Seconds(over)}
+}
+
+// inTenSeconds returns a count of probes with the time before its loss began. One bad second must decide nothing.
+func inTenSeconds(c incident.Count) incident.Count { return countOver(c, 10*time.Second) }
+
+// countedLoss returns the lost packets of all paths of an incident together.
+func countedLoss(f *facts, i *Incident) incident.Count {
+	if hasFigure(f, i) {
+		return i.Line.Loss
+	}
+	return inTenSeconds(i.Probes)
+}
+
+// lossFault describes a loss that is too new for its share to be known.
+func lossFault(i *Incident, where incident.Target) incident.Fault {
+	present, past := "%s loses packets", "%s lost packets"
+	if i.Cause == incident.Delay {
+		present, past = "%s is full and drops packets", "%s was full and dropped packets"
+	}
+
+	if i.Probes.Lost < fewLost {
+		return faultOf(where, present, past, namedPaths(where))
+	}
+	return faultOf(where, present+" (%s)", past+" (%s)", namedPaths(where), counted(i.Probes))
+}
