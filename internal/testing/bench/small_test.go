@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/agents"
+	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 )
 
 // These variables name programs. Without the first, the working tree is built. Without the second, it is measured alone.
@@ -24,6 +26,9 @@ const (
 	todayVariable   = "QUORUMWATCH_BENCH_TODAY"
 	releaseVariable = "QUORUMWATCH_BENCH_RELEASE"
 )
+
+// lossVariable has the share of the packets that all paths lose, such as 0.001. Without it they lose none.
+const lossVariable = "QUORUMWATCH_BENCH_LOSS"
 
 const (
 	smallNodes = 3
@@ -95,7 +100,16 @@ func startCluster(b *testing.B) []*lab.Node {
 	ctx, cancel := context.WithTimeout(b.Context(), 2*time.Minute)
 	defer cancel()
 
-	l, err := lab.New(ctx, lab.Spec{Sites: []lab.Site{{Name: "a", Nodes: smallNodes}}, Links: smallLinks})
+	spec := lab.Spec{Sites: []lab.Site{{Name: "a", Nodes: smallNodes}}, Links: smallLinks}
+	if text := os.Getenv(lossVariable); text != "" {
+		loss, err := strconv.ParseFloat(text, 64)
+		if err != nil {
+			b.Fatal(err)
+		}
+		spec.Rules = []impair.Rule{{Name: "loss", Inside: true, Loss: loss}}
+	}
+
+	l, err := lab.New(ctx, spec)
 	if err != nil {
 		b.Fatal(err)
 	}
