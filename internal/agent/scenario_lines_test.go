@@ -54,7 +54,7 @@ func TestLines(t *testing.T) {
 		}
 
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			playLine(t, slowfault.Generate(seed, lasts), 20*time.Hour, func(r *slowfault.Result) {
+			playLine(t, slowfault.Generate(seed, lasts).Shifted(seed), 20*time.Hour, func(r *slowfault.Result) {
 				mu.Lock()
 				defer mu.Unlock()
 				series = append(series, r)
@@ -122,9 +122,32 @@ func TestLossOnAllLinks(t *testing.T) {
 		}
 
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			playLine(t, line, time.Hour, func(r *slowfault.Result) {
+			playLine(t, line.Shifted(seed), time.Hour, func(r *slowfault.Result) {
 				if len(r.Subjects) != 1 || r.Told > 20*time.Second || !strings.Contains(r.Subjects[0], "% of its packets") {
 					t.Error("want one message with a figure within 20 s")
+				}
+			})
+		})
+	}
+}
+
+// TestLossThatBegins: the first message does not count the packets from before the loss.
+func TestLossThatBegins(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for _, seed := range tier.Series(t, 0, 3, 30) {
+		rng := rand.New(rand.NewPCG(seed, 3))
+
+		line := slowfault.Line{
+			Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1 + int(seed%2)}, Links: 1}, Links: 1,
+			Loss: 0.02 + 0.03*rng.Float64(), Distance: time.Duration(rng.IntN(10)) * time.Millisecond, Lasts: 20 * time.Second,
+		}
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			playLine(t, line.Shifted(seed), time.Minute, func(r *slowfault.Result) {
+				if len(r.Subjects) == 0 {
+					t.Error("want a message")
 				}
 			})
 		})
@@ -212,6 +235,9 @@ func TestMendedLines(t *testing.T) {
 		"gaps cost the token before they are a line": 970020,
 		"the outlook of a backup comes and goes":     980033,
 		"an announced line has a bad minute":         980037,
+		"only the longest bursts cost the token":     1010011,
+		"only the longest stalls cost the token":     1010002,
+		"a backup fills a short queue":               1010030,
 	} {
 		t.Run(name, func(t *testing.T) {
 			playLine(t, slowfault.Generate(seed, time.Hour), 20*time.Hour, func(*slowfault.Result) {})
@@ -224,8 +250,7 @@ func TestOpenLines(t *testing.T) {
 	tier.Nightly(t)
 
 	for name, seed := range map[string]uint64{
-		"frequent bursts on a long line get no message": 1010011,
-		"rare gaps get no message within an hour":       1010027,
+		"rare gaps get no message within an hour": 1010027,
 	} {
 		t.Run(name, func(t *testing.T) {
 			playLine(t, slowfault.Generate(seed, time.Hour), 20*time.Hour, func(*slowfault.Result) {})

@@ -8,7 +8,7 @@
 //   - A line that costs the token less than once a week sends no message, and is Safe 99 % of the time.
 //   - Any other sends at most one message, and one more for each worsening and end. One that costs a token a day sends one.
 //   - The state changes at most 6 times an hour.
-//   - A figure is within a factor of 1.5 of the line's loss, gap or delay.
+//   - A figure is within a factor of 1.5 of the line's loss, gap or delay. A count of a few packets may differ by what chance explains.
 //   - No subject has the words of a diagnosis.
 //   - A message names the setting of the instruction. It makes token losses ten times as rare, and the agents then say that it has helped.
 //
@@ -57,6 +57,9 @@ type Line struct {
 	Cluster scenario.Cluster
 	Links   int // The first Links links of the cluster are on the line.
 	Lasts   time.Duration
+
+	// Begins is how long the paths stay healthy first.
+	Begins time.Duration
 
 	// Distance is the delay of a healthy path between the last site and the others, on all links.
 	Distance time.Duration
@@ -116,6 +119,15 @@ func Generate(seed uint64, lasts time.Duration) Line {
 	l.spells = l.drawSpells(rng, math.MaxInt64, lasts+time.Hour)
 	l.AtSender = l.Queues() && rng.IntN(2) == 0
 	l.Distance = time.Duration(between(float64(nearby), float64(20*time.Millisecond)))
+	return l
+}
+
+// Shifted returns the line with a seed's own beginning. The simulated network always draws the same random numbers, so lines
+// that begin at the same moment would all lose the same packets first.
+func (l Line) Shifted(seed uint64) Line {
+	l.Seed = seed
+	l.Begins = time.Duration(rand.New(rand.NewPCG(seed, 0x7368696674)).Int64N(int64(time.Minute)))
+
 	return l
 }
 

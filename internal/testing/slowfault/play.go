@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -96,6 +95,8 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 	if !l.Changes() {
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
 	}
+
+	w.Sleep(l.Begins)
 
 	start := w.Now()
 	w.SetLine(l)
@@ -199,34 +200,7 @@ func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {
 var (
 	diagnosis = regexp.MustCompile(`worse:|better:|the network between \w+ \w+ and|knet does not use|up to [\d.]+ %`)
 	helped    = regexp.MustCompile(`^\[over\].*Corosync now tolerates|the new setting has helped`)
-	lossText  = regexp.MustCompile(`loses ([\d.]+) % of its packets \(\d+ of \d+ in ([\d.]+) (s|min|h)\)`)
-	spellText = regexp.MustCompile(`(?:gaps of|packets by) up to ([\d.]+) (ms|s)`)
 )
-
-// checkFigure compares the figures in a subject with the line.
-func (r *Result) checkFigure(subject string, at time.Duration) {
-	check := func(said, truth float64) {
-		if said > 1.5*truth || truth > 1.5*said {
-			r.violate(RuleFigure, "%s, but it is %.3g", subject, truth)
-		}
-	}
-	duration := func(number, unit string) time.Duration {
-		d, _ := time.ParseDuration(number + strings.TrimSuffix(unit, "in"))
-		return d
-	}
-
-	if m := lossText.FindStringSubmatch(subject); m != nil {
-		said, _ := strconv.ParseFloat(m[1], 64)
-		truth := r.Line.Loss
-		if r.Line.Kind != Steady {
-			truth = r.Line.meanLoss(at-duration(m[2], m[3]), at)
-		}
-		check(said, 100*truth)
-	}
-	if m := spellText.FindStringSubmatch(subject); m != nil {
-		check(duration(m[1], m[2]).Seconds(), r.Line.longestSpell(at).Seconds())
-	}
-}
 
 func (r *Result) checkState() {
 	const changesAnHour = 6
@@ -251,6 +225,13 @@ func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truth
 		r.violate(RuleCure, "%v", err)
 		return
 	}
+
+	// A handful of token losses cannot show a factor of ten.
+	if few := r.Truth.High > 4*r.Truth.Low; few && r.Line.Every > 0 {
+		truthFor *= 10
+		r.Truth = r.Line.Truth(cluster.Cluster, truthFor)
+	}
+
 	if r.Cured = r.Line.Truth(cured.Cluster, truthFor); 10*r.Cured.PerHour > r.Truth.PerHour {
 		r.violate(RuleCure, "%v leaves %.2g of %.2g token losses an hour", set, r.Cured.PerHour, r.Truth.PerHour)
 	}

@@ -3,6 +3,7 @@ package slowfault
 import (
 	"math"
 	"math/rand/v2"
+	"sort"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
@@ -106,7 +107,7 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 			begin = time.Duration(rng.Int64N(int64(l.Lasts)))
 		}
 
-		network := totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
+		var network totem.Network = totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
 			path := c.Path(p.From, p.To, p.Link)
 			usual := l.Usual(path.From, path.To)
 			if !l.Has(path.From, path.To, path.Link) {
@@ -117,6 +118,10 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 			return usual + s.Delay, s.Loss == 0 || rng.Float64() >= s.Loss
 		})
 
+		if l.Every > 0 {
+			network = calmBetween{network, l.spells}
+		}
+
 		outcome, err := model.Run(c, network, model.Settings{Rand: rng}, ringFor)
 		if err != nil {
 			panic(err) // The generator makes only clusters that the model can run.
@@ -124,4 +129,18 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 		losses += outcome.Disruptions
 	}
 	return forecast.RateOf(float64(losses), simulated)
+}
+
+// calmBetween lets a ring skip the time between the spells of a network.
+type calmBetween struct {
+	totem.Network
+	spells []spell
+}
+
+func (c calmBetween) CalmUntil(now time.Duration) time.Duration {
+	next := sort.Search(len(c.spells), func(k int) bool { return c.spells[k].from+c.spells[k].length > now })
+	if next == len(c.spells) {
+		return now
+	}
+	return c.spells[next].from
 }

@@ -1,0 +1,67 @@
+package slowfault
+
+import (
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// This file compares the figures in a subject with the line.
+
+var (
+	lossText  = regexp.MustCompile(`loses ([\d.]+) % of its packets \(\d+ of \d+ in ([\d.]+) (s|min|h)\)`)
+	countText = regexp.MustCompile(`(?:loses|drops) packets \((\d+) of (\d+) in `)
+	spellText = regexp.MustCompile(`(?:gaps of|packets by) up to ([\d.]+) (ms|s)`)
+	waitText  = regexp.MustCompile(`packets wait ([\d.]+) (ms|s)( per round trip)?`)
+)
+
+func (r *Result) checkFigure(subject string, at time.Duration) {
+	check := func(said, truth float64) {
+		if said > 1.5*truth || truth > 1.5*said {
+			r.violate(RuleFigure, "%s, but it is %.3g", subject, truth)
+		}
+	}
+
+	if m := lossText.FindStringSubmatch(subject); m != nil {
+		truth := r.Line.Loss
+		if r.Line.Kind != Steady {
+			truth = r.Line.meanLoss(at-duration(m[2], m[3]), at)
+		}
+		check(number(m[1]), 100*truth)
+	}
+
+	if m := countText.FindStringSubmatch(subject); m != nil && r.Line.Loss > 0 {
+		if lost, expected := number(m[1]), number(m[2])*r.Line.At(at).Loss; !byChance(lost, expected) {
+			check(lost, expected)
+		}
+	}
+
+	if m := spellText.FindStringSubmatch(subject); m != nil {
+		check(duration(m[1], m[2]).Seconds(), r.Line.longestSpell(at).Seconds())
+	}
+
+	if m := waitText.FindStringSubmatch(subject); m != nil && r.Line.Queues() {
+		truth := max(r.Line.At(at).Delay, r.Line.longestSpell(at))
+		if bothWays := m[3] != "" && !r.Line.AtSender; bothWays {
+			truth *= 2
+		}
+		check(duration(m[1], m[2]).Seconds(), truth.Seconds())
+	}
+}
+
+// byChance reports whether a count is within three standard deviations of the expected one. That of its root is a half.
+func byChance(count, expected float64) bool {
+	return math.Abs(math.Sqrt(count)-math.Sqrt(expected)) <= 1.5
+}
+
+func number(text string) float64 {
+	n, _ := strconv.ParseFloat(text, 64)
+	return n
+}
+
+func duration(number, unit string) time.Duration {
+	d, _ := time.ParseDuration(number + strings.TrimSuffix(unit, "in"))
+	return d
+}
