@@ -67,7 +67,7 @@ func countedLoss(f *facts, i *Incident) incident.Count {
 func lossFault(i *Incident, where incident.Target) incident.Fault {
 	present, past := "%s loses packets", "%s lost packets"
 	if i.Cause == incident.Delay {
-		present, past = "%s is full and drops packets", "%s was full and dropped packets"
+		present, past = "%s delays and loses packets", "%s delayed and lost packets"
 	}
 
 	if i.Probes.Lost < fewLost {

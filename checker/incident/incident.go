@@ -86,7 +86,7 @@ type Incident struct {
 	// Helped is when a setting made the token losses of a Steady incident far rarer, though not rare enough.
 	Helped time.Time `json:"helped,omitzero"`
 
-	// Probes counts the worst ten seconds of this node's paths, while no Line has the loss.
+	// Probes counts the worst ten seconds of this node's paths, or the time since the loss began, while no Line has the loss.
 	Probes Count `json:"probes,omitzero"`
 
 	// MutedBy is Muted without the reason that a person has typed.
