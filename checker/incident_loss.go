@@ -13,8 +13,8 @@ const fewLost = 3
 
 // countProbes keeps the worst ten seconds of this node's paths. If the loss is younger, it counts from its beginning.
 func countProbes(f *facts, i *Incident) {
-	inShortQueue := i.Cause == incident.Delay && i.Queue.Longest == 0
-	if i.Cause != incident.Loss && !inShortQueue || hasFigure(f, i) {
+	delayed := i.Cause == incident.Delay && i.Queue.Longest == 0
+	if i.Cause != incident.Loss && !delayed || hasFigure(f, i) {
 		i.Probes = incident.Count{}
 		return
 	}
@@ -23,7 +23,7 @@ func countProbes(f *facts, i *Incident) {
 	lasted := time.Second
 
 	for _, p := range f.paths {
-		if !p.lostLately() || !i.Place.Concerns(f.edge(p)) || inShortQueue && queueing(p) == 0 {
+		if !p.lostLately() || !i.Place.Concerns(f.edge(p)) || delayed && queueing(p) == 0 {
 			continue
 		}
 

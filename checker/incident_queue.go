@@ -130,17 +130,17 @@ func queueFault(f *facts, q incident.Queue, where incident.Target) incident.Faul
 	}
 
 	// Only a port tells in which direction they wait.
-	both := " per round trip"
+	perTrip := " per round trip"
 	if q.AtPort() {
-		both = ""
+		perTrip = ""
 	}
 
 	fault := incident.Fault{Where: where}
-	fault.Past = units.Textf("%s was full: %s waited up to %s%s", name, packets, roundWait(q.Longest), both)
+	fault.Past = units.Textf("%s was full: %s waited up to %s%s", name, packets, roundWait(q.Longest), perTrip)
 
 	fault.Text = fault.Past
 	if q.Full() {
-		fault.Text = units.Textf("%s is full: %s wait %s%s", name, packets, roundWait(q.Wait), both)
+		fault.Text = units.Textf("%s is full: %s wait %s%s", name, packets, roundWait(q.Wait), perTrip)
 	}
 	return fault
 }

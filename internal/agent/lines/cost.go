@@ -19,7 +19,7 @@ type cost struct {
 // perSlot returns the rate if nothing more has been lost up to a slot.
 func (c cost) perSlot(now int) float64 { return c.tokens / float64(max(now-c.from, 1)) }
 
-// slotError is the relative error of a rate that comes from knowing each spell only to a slot.
+// slotError is the assumed relative error of a rate, because each spell is known only to a slot.
 const slotError = 0.25
 
 // estimate returns how often the spells cost the token. On a line with much jitter, the spells that are kept cover only

@@ -36,13 +36,13 @@ type replay struct {
 	slot   time.Duration
 
 	// heldUntil is when the last late packet of each path arrives. No packet overtakes it: a stall that lets its packets
-	// out in any order costs only half as many tokens.
+	// out in any order can cost only half as many tokens.
 	heldUntil map[trace.Path]time.Duration
 }
 
 func (r *replay) grown(d time.Duration) time.Duration { return time.Duration(float64(d) * r.factor) }
 
-// CalmUntil implements totem.Calm, which saves most of the work.
+// CalmUntil implements totem.Calm, so that the ring can skip the time around the spell.
 func (r *replay) CalmUntil(now time.Duration) time.Duration {
 	if now >= r.end {
 		return now + time.Hour

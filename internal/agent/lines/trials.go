@@ -19,7 +19,7 @@ const (
 	leastTrials  = 2
 	mostOfOne    = 400
 
-	// The spell that is yet to come gets this part of that number on top.
+	// The spell that is yet to come gets 1/unseenShare of the shared trials on top.
 	unseenShare = 4
 
 	// One survey does at most trialsAtOnce.
