@@ -5,14 +5,11 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
 // queueAfter is when a full queue on the token's way is announced. Somebody can stop the traffic only while it runs.
 const queueAfter = 10 * time.Second
-
-// placedAfter is how long loss takes to show on all its paths. A warning before that would name the first path, and be
-// followed at once by a message about the whole fault.
-const placedAfter = 4 * time.Second
 
 // A line is announced before one in warnAhead like it has cost a token.
 const warnAhead = 30
@@ -20,7 +17,7 @@ const warnAhead = 30
 // warningIsDue reports whether a warning has waited long enough. It does not wait if its fault is expected to cost the
 // token meanwhile.
 func warningIsDue(now time.Time, i *checker.Incident, links int) bool {
-	if !i.Steady && (now.Sub(i.Opened) < placedAfter || awaitsCure(now, i)) {
+	if !i.Steady && (now.Sub(i.Opened) < onset.Placed || awaitsCure(now, i)) {
 		return false
 	}
 
@@ -63,11 +60,14 @@ func losesOnAllLinks(i *checker.Incident, share float64) bool {
 	return i.Place.Link == incident.AllLinks && i.Line != nil && i.Line.Loss.Ratio() >= share
 }
 
-// newLossIsDue reports whether loss that is too young to be judged is sure to be muchLoss.
+// newLossIsDue reports whether loss that is too young to be a property has cost the token, or is sure to be muchLoss.
 func newLossIsDue(i *checker.Incident) bool {
 	const enoughLost = 25
 
-	return i.Cause == incident.Loss && !i.Line.Judged() && losesOnAllLinks(i, 2*muchLoss) && i.Line.Loss.Lost >= enoughLost
+	costly := i.TokenLosses > 0 && !i.Steady
+	much := !i.Line.Judged() && losesOnAllLinks(i, 2*muchLoss) && i.Line.Loss.Lost >= enoughLost
+
+	return i.Cause == incident.Loss && (costly || much)
 }
 
 // lineIsDue reports whether a judged line has cost the token, will soon, or is broken in any case. The signs from before

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
 // The dangers for which a warning is paged before it has cost anything. They are lines of an incident's timeline.
@@ -91,16 +92,16 @@ func losesTooMuch(f *facts, i *Incident) bool {
 // beyondChance reports whether an incident has lost more packets than a line that loses one in a hundred does now and then.
 // Once its warning has been sent, a second message needs twice that.
 func beyondChance(f *facts, i *Incident) bool {
-	const deviations, warnedAfter = 2, 4 * time.Second
+	const deviations = 2
 
 	usual := 0.012
-	if f.ago(i.Opened) >= warnedAfter {
+	if f.ago(i.Opened) >= onset.Placed {
 		usual *= 2
 	}
 
 	count := countedLoss(f, i)
 	lost := float64(count.Lost)
-	uncounted := i.Cause != incident.Loss && i.Probes.Lost == 0
+	uncounted := i.Cause != incident.Loss && i.Probes.Lost == 0 && !i.Queue.Full()
 
 	return uncounted || lost-deviations*math.Sqrt(lost) > usual*float64(count.Sent)
 }

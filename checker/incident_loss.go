@@ -19,11 +19,20 @@ func countProbes(f *facts, i *Incident) {
 		return
 	}
 
-	var count incident.Count
-	lasted := time.Second
+	count, lasted := lostAcross(f, i)
+	if count.Lost > 0 && count.Lost >= i.Probes.Lost {
+		// The loss began about one pause before its first packet.
+		lasted += lasted / time.Duration(count.Lost)
+		i.Probes = countOver(count, min(lasted.Round(time.Second), count.Over.Duration()))
+	}
+}
+
+// lostAcross counts the last ten seconds of this node's paths across an incident, and says for how long they have been losing.
+func lostAcross(f *facts, i *Incident) (count incident.Count, lasted time.Duration) {
+	lasted = time.Second
 
 	for _, p := range f.paths {
-		if !p.lostLately() || !i.Place.Concerns(f.edge(p)) || delayed && queueing(p) == 0 {
+		if !p.lostLately() || !i.Place.Concerns(f.edge(p)) || i.Cause == incident.Delay && queueing(p) == 0 {
 			continue
 		}
 
@@ -34,11 +43,7 @@ func countProbes(f *facts, i *Incident) {
 		lasted = max(lasted, f.ago(p.state.losingSince))
 	}
 
-	if count.Lost > 0 && count.Lost >= i.Probes.Lost {
-		// The loss began about one pause before its first packet.
-		lasted += lasted / time.Duration(count.Lost)
-		i.Probes = countOver(count, min(lasted.Round(time.Second), count.Over.Duration()))
-	}
+	return count, lasted
 }
 
 // countOver returns the count for another time that has the same lost packets. Probes are sent at an even pace.
@@ -59,6 +64,10 @@ func inTenSeconds(c incident.Count) incident.Count { return countOver(c, 10*time
 func countedLoss(f *facts, i *Incident) incident.Count {
 	if hasFigure(f, i) {
 		return i.Line.Loss
+	}
+	if i.Queue.Full() { // Its figure is the wait, so it keeps no count.
+		count, _ := lostAcross(f, i)
+		return count
 	}
 	return inTenSeconds(i.Probes)
 }

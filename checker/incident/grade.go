@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
 // grade determines the cause and the severity of every incident, and whether it is over.
@@ -115,15 +116,20 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	if i.explained(e.Now) {
 		return
 	}
-	if i.Outlook != nil && i.alarming(i.Outlook.TokenLoss) {
+	if i.Outlook != nil && i.alarming(e.Now, i.Outlook.TokenLoss) {
 		i.Paged = e.Now
 	}
 }
 
 // alarming reports whether an expected rate of token losses is a reason to page. Its interval must be narrow enough,
 // because a few lost packets prove nothing. A line that was announced has bad minutes, too, so the rate must be clearly above its own.
-func (i *Incident) alarming(rate forecast.Rate) bool {
-	certain := rate.Most > 0 && rate.Most.Duration() <= lossesIn
+func (i *Incident) alarming(now time.Time, rate forecast.Rate) bool {
+	atMostEvery := lossesIn
+	if i.newLoss(now) && i.Severity == Warning && now.Sub(i.Opened) >= onset.Placed { // The page would be a second message.
+		atMostEvery = oftenLost
+	}
+
+	certain := rate.Most > 0 && rate.Most.Duration() <= atMostEvery
 	asAnnounced := i.Steady && i.Line.Judged() && rate.Low < leeway*i.Line.TokenLoss.High
 
 	return rate.Within(oftenLost) && certain && !asAnnounced

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
 // This file keeps one incident open for as long as a Line hurts Corosync. What the line explains is no Sign, so the
@@ -146,7 +147,7 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 
 	spoils := e.spoilsSpare(line, i.Steady)
 	helped := i.Steady && helps(i.Line, line)
-	harmless := i.Steady && line.Tolerated() || helped && !line.Hurts()
+	harmless := i.Steady && line.Tolerated() || helped && !line.costs(weekly)
 
 	switch {
 	case harmless && !spoils:
@@ -240,6 +241,19 @@ func (i *Incident) renewBy(e *Evidence, line *Line) {
 // usual reports whether the incident is about a line that does only what it is known to do.
 func (i *Incident) usual(now time.Time) bool {
 	return i.Steady && i.Line.Judged() && !i.Outgrown(now)
+}
+
+// awaitsVerdict reports whether the incident is new loss that has been measured, and is about to become usual. The tokens
+// that it costs meanwhile are no more news than those that it costs afterwards.
+func (i *Incident) awaitsVerdict(now time.Time) bool {
+	measured := i.Line != nil && i.Line.Loss.Lost > 0
+
+	return i.newLoss(now) && measured && i.Line.Loss.Ratio() <= onset.MostLoss
+}
+
+// newLoss reports whether the incident is loss that is too young to be known as a property of its line.
+func (i *Incident) newLoss(now time.Time) bool {
+	return i.Cause == Loss && !i.Silent && now.Sub(i.Opened) < onset.Judged
 }
 
 // explained reports whether the line accounts for the incident. Unlike usual, that still holds just after its cure or end.

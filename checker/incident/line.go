@@ -94,12 +94,21 @@ const (
 // Judged reports whether it is known what the line does to Corosync. The line may be nil.
 func (l *Line) Judged() bool { return l != nil && l.TokenLoss != nil }
 
-// Hurts reports whether the line is known to cost the token once a week or more. The rate of spells rests on the worst
-// few, so its interval stays wide however long the agent waits. After a while it only has to be well above that limit.
+// Hurts reports whether the line is known to cost the token once a week or more. After a cure it must cost clearly more, or
+// a line near that limit would be announced again a minute after it was called over.
 func (l *Line) Hurts() bool {
+	if l.Judged() && l.Cured {
+		return l.costs(leeway * weekly)
+	}
+	return l.costs(weekly)
+}
+
+// costs reports whether the line is known to cost at least that many tokens an hour. The rate of spells rests on the worst
+// few, so its interval stays wide however long the agent waits. After a while it only has to be well above the limit.
+func (l *Line) costs(limit float64) bool {
 	const aWhile = 45 * time.Minute
 
-	return l.Judged() && (l.TokenLoss.Low >= weekly || l.Spells.Over.Duration() >= aWhile && l.TokenLoss.PerHour >= leeway*weekly)
+	return l.Judged() && (l.TokenLoss.Low >= limit || l.Spells.Over.Duration() >= aWhile && l.TokenLoss.PerHour >= leeway*limit)
 }
 
 // Tolerated reports whether the line is expected to cost the token far less than once a week.

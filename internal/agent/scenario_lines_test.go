@@ -154,6 +154,53 @@ func TestLossThatBegins(t *testing.T) {
 	}
 }
 
+// TestLossBecomesProperty: loss on the only link sends one message, whatever chance does until its line is judged.
+func TestLossBecomesProperty(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, seed := range tier.Series(t, 0, 0, 20) {
+		rng := rand.New(rand.NewPCG(seed, 4))
+
+		line := slowfault.Line{
+			Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1 + int(seed%2)}, Links: 1}, Links: 1,
+			Loss: 0.012 + 0.023*rng.Float64(), Distance: time.Duration(rng.IntN(3)) * time.Millisecond, Lasts: time.Minute,
+		}
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			playLine(t, line.Shifted(seed), time.Hour, func(*slowfault.Result) {})
+		})
+	}
+}
+
+// TestSteadyBackup: a full queue that drops a few packets has bad seconds by chance. They send no further message.
+func TestSteadyBackup(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for _, seed := range tier.Series(t, 0, 1, 10) {
+		rng := rand.New(rand.NewPCG(seed, 5))
+
+		cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 1}
+		wait, loss := time.Duration(120+rng.IntN(100))*time.Millisecond, 0.005+0.005*rng.Float64()
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, cluster, func(*node) {}, func(w *world) {
+				w.setWeather(func(d direction) simnet.Link {
+					if d.from != 3 && d.to != 3 {
+						return simnet.Link{Delay: oneWay}
+					}
+					return simnet.Link{Delay: oneWay + wait, Loss: loss}
+				})
+				w.pass(2 * time.Minute)
+
+				if sent := w.Messages(); len(sent) != 1 || !strings.Contains(sent[0].Text, "is full") {
+					w.t.Errorf("%v and %.2g %%: sent %v\n%s", wait, 100*loss, sent, timelines(w.Report(1)))
+				}
+			})
+		})
+	}
+}
+
 // TestSlowlyGrowingQueue: a queue that grows by 7 ms a minute is not taken for a longer route, and so is not called over.
 func TestSlowlyGrowingQueue(t *testing.T) {
 	tier.Long(t)
@@ -342,6 +389,10 @@ func playLine(t *testing.T, line slowfault.Line, truthFor time.Duration, done fu
 		defer stop()
 
 		r := slowfault.Play(w, line, truthFor)
+		if after := tier.Pick(0, 0, 3*time.Minute); after > 0 && len(r.Cure) > 0 {
+			r.Linger(w, after)
+		}
+
 		t.Log(r)
 		for _, v := range r.Violations {
 			t.Errorf("%s: %s", v.Rule, v.Detail)

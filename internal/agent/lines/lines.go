@@ -20,6 +20,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -61,11 +62,7 @@ type Surveyor struct {
 }
 
 const (
-	// Loss is a property once it has lasted for steadyAfter.
-	steadyAfter = 30 * time.Second
-
-	// With more than tooMuchLoss the ring is hardly ever whole. That is an event until the loss is down to mostLoss.
-	mostLoss    = 0.08
+	// With more than tooMuchLoss the ring is hardly ever whole. That is an event until the loss is down to onset.MostLoss.
 	tooMuchLoss = 0.09
 
 	// modelError is the relative error of the model: see corosync/totem/DESIGN.md.
@@ -92,7 +89,7 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 		s.forgetResults()
 	}
 
-	s.tooLossy = loss.ratio() > tooMuchLoss || s.tooLossy && loss.ratio() > mostLoss
+	s.tooLossy = loss.ratio() > tooMuchLoss || s.tooLossy && loss.ratio() > onset.MostLoss
 
 	s.shortest = loss.usual
 	lab := s.laboratory(in)
@@ -130,7 +127,7 @@ type estimate struct{ rate, variance float64 }
 type parts struct{ loss, spells *estimate }
 
 func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
-	young := loss.known() && loss.count.Over.Duration() < steadyAfter
+	young := loss.known() && loss.count.Over.Duration() < onset.Steady
 	if young || s.tooLossy {
 		return p
 	}

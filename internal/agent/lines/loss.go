@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -121,7 +122,7 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	}
 
 	// Packets that were all lost within a few seconds were lost in an event, and that is over.
-	if out.count.Over.Duration() >= steadyAfter && lossyBlocks(blocks, (since-first)/width) < leastLost {
+	if out.count.Over.Duration() >= onset.Steady && lossyBlocks(blocks, (since-first)/width) < leastLost {
 		out.count, out.shape = incident.Count{}, nil
 	}
 	return out

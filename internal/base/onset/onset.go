@@ -1,0 +1,20 @@
+// Package onset has the stages in which new loss becomes a property of its line. The survey, the incidents and the alerts
+// must agree on them, or one fault sends two messages.
+package onset
+
+import "time"
+
+const (
+	// Placed is how long loss takes to show on all its paths. A warning before that would name the first path, and be
+	// followed at once by a message about the whole fault.
+	Placed = 4 * time.Second
+
+	// Steady is how long loss must last to be a property.
+	Steady = 30 * time.Second
+
+	// Judged is when the model has judged that property, and the signs from before have faded.
+	Judged = Steady + 15*time.Second
+)
+
+// MostLoss is the share of lost packets up to which loss always becomes a property.
+const MostLoss = 0.08
