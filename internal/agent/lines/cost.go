@@ -2,8 +2,11 @@ package lines
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // This file turns the trials of the spells into a rate of token losses.
@@ -19,32 +22,61 @@ type cost struct {
 // perSlot returns the rate if nothing more has been lost up to a slot.
 func (c cost) perSlot(now int) float64 { return c.tokens / float64(max(now-c.from, 1)) }
 
-// slotError is the assumed relative error of a rate, because each spell is known only to a slot.
-const slotError = 0.25
+// Each spell is known only to a slot, and more spells do not cure that.
+const (
+	// slotError is the assumed relative error of a rate.
+	slotError = 0.25
 
-// estimate returns how often the spells cost the token. On a line with much jitter, the spells that are kept cover only
-// minutes. If they are far milder than the series was, its earlier cost counts, or the verdict would come and go.
-func (s *spells) estimate(token time.Duration) estimate {
-	const farMilder = 3
+	// stallError is the least error for delays. In the model, a stall of 1.5 s that is 50 ms longer costs two to five
+	// times as many tokens.
+	stallError = 0.7
+)
 
-	s.cost = s.costOfKept(token)
-	present, earlier := s.cost.perSlot(s.now), s.highest.perSlot(s.now)
-	outdated := time.Duration(s.now-s.highest.from)*s.slot > keepFor
+// wholeVariance adds the error of the slots.
+func (c cost) wholeVariance() float64 {
+	variance := c.variance + slotError*slotError
 
-	switch {
-	case outdated, present >= earlier:
-		s.highest = s.cost
-	case farMilder*present < earlier:
-		s.cost = s.highest
+	stalls := 0
+	for _, x := range c.spells {
+		if !slices.ContainsFunc(x.hits, func(h hit) bool { return h.State == trace.Lost }) {
+			stalls++
+		}
 	}
-
-	return estimate{rate: s.cost.perSlot(s.now) / s.slot.Hours(), variance: s.cost.variance + slotError*slotError}
+	if 2*stalls > len(c.spells) {
+		return max(variance, stallError*stallError)
+	}
+	return variance
 }
 
-// costOfKept sums the trials up. A spell that is far heavier than all others counts only as much as the next: what came
-// once is an event.
-func (s *spells) costOfKept(token time.Duration) cost {
-	tried := slices.DeleteFunc(slices.Clone(s.all), func(x *spell) bool { return x.trials == 0 })
+// estimate returns how often the spells cost the token. Their past counts until the line has clearly changed.
+func (s *spells) estimate(token time.Duration) estimate {
+	s.cost = s.costOf(s.all, s.all[0].from, token)
+
+	if s.past.known {
+		whole := s.costOf(slices.Concat(s.past.costly, s.all), s.past.from, token)
+		repaired := !slices.ContainsFunc(s.all, (*spell).costly) && s.past.ended(s.now)
+
+		if repaired || s.cost.exceeds(whole, s.now) {
+			s.past = past{}
+		} else {
+			s.cost = whole
+		}
+	}
+
+	return estimate{rate: s.cost.perSlot(s.now) / s.slot.Hours(), variance: s.cost.wholeVariance()}
+}
+
+// exceeds reports whether its rate is above that of another cost by more than chance explains.
+func (c cost) exceeds(o cost, now int) bool {
+	const deviations = 4
+
+	return c.perSlot(now) > o.perSlot(now)*math.Exp(deviations*math.Sqrt(c.variance))
+}
+
+// costOf sums up the trials of the spells since a slot. A spell that is far heavier than all others counts only as much as
+// the next: what came once is an event.
+func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
+	tried := slices.DeleteFunc(slices.Clone(all), func(x *spell) bool { return x.trials == 0 })
 	if len(tried) < leastSpells {
 		return cost{}
 	}
@@ -70,8 +102,8 @@ func (s *spells) costOfKept(token time.Duration) cost {
 	}
 
 	// The measured time begins with the first spell, so that spell does not count.
-	tokens := sum * float64(len(s.all)-1) / float64(len(tried))
-	costly := slices.DeleteFunc(tried, func(x *spell) bool { return x.losses == 0 })
+	tokens := sum * float64(len(all)-1) / float64(len(tried))
+	costly := slices.DeleteFunc(tried, func(x *spell) bool { return !x.costly() })
 
-	return cost{from: s.all[0].from, tokens: tokens, variance: (squares + luck) / (sum * sum), spells: costly}
+	return cost{from: from, tokens: tokens, variance: (squares + luck) / (sum * sum), spells: costly}
 }

@@ -4,7 +4,7 @@
 // The loss is counted since it last changed (loss.go, change.go). A short gap or delay is a spell, and spells are a property once
 // they recur (spells.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, cost.go), and into one that
-// is worse than all so far (tail.go). The distance of the paths matters as much as their loss (distance.go).
+// is worse than all so far (tail.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
 //
 // All agents have the same record, and the model has a fixed seed, so they come to the same result.
 package lines

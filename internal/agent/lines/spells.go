@@ -21,9 +21,9 @@ type spells struct {
 	now   int
 	all   []*spell // The oldest is first.
 
-	unseen  *spell // It is worse than all, and yet to come. It may be nil.
-	cost    cost   // The newest estimate rests on it.
-	highest cost
+	unseen *spell // It is worse than all, and yet to come. It may be nil.
+	cost   cost   // The newest estimate rests on it.
+	past   past
 }
 
 // A spell is a short time in which paths carried nothing, or delayed their packets.
@@ -77,11 +77,25 @@ func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
 	}
 	s.readUpTo(end, t, c, loss)
 
-	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return s.now-x.from > t.SlotOf(keepFor) })
-	s.all = slices.Delete(s.all, 0, max(0, len(s.all)-mostSpells, s.seriesBegin()))
+	s.trim(s.now - t.SlotOf(keepFor))
 	if n := len(s.all); n >= leastSpells && s.now-s.all[n-1].until > s.endingPause(t) {
 		s.end()
 	}
+}
+
+// trim forgets what came before a slot, or before the present series. Of the rest it keeps the newest spells.
+func (s *spells) trim(oldest int) {
+	if begin := s.seriesBegin(); begin > 0 {
+		oldest = max(oldest, s.all[begin].from)
+	}
+	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return x.from < oldest })
+	s.past.forgetBefore(oldest)
+
+	excess := max(0, len(s.all)-mostSpells)
+	for _, x := range s.all[:excess] {
+		s.past.add(x)
+	}
+	s.all = slices.Delete(s.all, 0, excess)
 }
 
 // end forgets a series that is over.
@@ -131,23 +145,34 @@ func (x *spell) amidLoss(t *trace.Trace) bool {
 	return float64(single) > tooMuchLoss*float64(sent)
 }
 
-// endingPause returns the number of slots without a spell after which the spells have ended. A line has hundreds of pauses
-// a day, so chance must make next to none of them that long. The fewer spells are known, the less certain their distance is.
+// endingPause returns the number of slots without a spell after which the spells have ended.
 func (s *spells) endingPause(t *trace.Trace) int {
+	// A few spells would need days to rule chance out. They have ended after mostPause, and mostDistances.
 	const (
-		byChance = 1e-5
-
-		// A few spells would need days for that. They have ended after mostPause, and mostDistances.
 		leastPause    = 10 * time.Minute
 		mostPause     = time.Hour
 		mostDistances = 12
 	)
 
-	// After n pauses that have taken the time 1 together, the next is longer than x with the chance (1+x)^-n.
-	n, distance := float64(len(s.all)-1), s.distance()
-	pause := int(n * float64(distance) * (math.Pow(byChance, -1/n) - 1))
+	longest := max(t.SlotOf(mostPause), mostDistances*meanDistance(s.all))
 
-	return max(t.SlotOf(leastPause), min(pause, max(t.SlotOf(mostPause), mostDistances*distance)))
+	return max(t.SlotOf(leastPause), min(pauseByChance(s.all), longest))
+}
+
+// pauseByChance returns the longest pause that chance gives a series, in slots. A line has hundreds of pauses a day, so next
+// to none of them may be longer. The fewer spells are known, the less certain their distance is.
+func pauseByChance(series []*spell) int {
+	const byChance = 1e-5
+
+	// After n pauses that have taken the time 1 together, the next is longer than x with the chance (1+x)^-n.
+	n := float64(len(series) - 1)
+
+	return int(n * float64(meanDistance(series)) * (math.Pow(byChance, -1/n) - 1))
+}
+
+// meanDistance returns the mean number of slots from one spell to the next.
+func meanDistance(series []*spell) int {
+	return (series[len(series)-1].from - series[0].from) / (len(series) - 1)
 }
 
 // seriesBegin returns the index of the first spell of the present series. Spells from long before it would make it seem rare.
@@ -158,10 +183,8 @@ func (s *spells) seriesBegin() int {
 		longBefore  = 20 // times the mean distance in the series
 	)
 
-	last := len(s.all) - 1
 	for k := len(s.all) - leastSeries; k > 0; k-- {
-		distance := (s.all[last].from - s.all[k].from) / (last - k)
-		if s.all[k].from-s.all[k-1].from > longBefore*distance && s.lasting(s.all[k:]) {
+		if s.all[k].from-s.all[k-1].from > longBefore*meanDistance(s.all[k:]) && s.lasting(s.all[k:]) {
 			return k
 		}
 	}
@@ -192,9 +215,6 @@ func group(hits []hit, apart int) iter.Seq[*spell] {
 		}
 	}
 }
-
-// distance returns the mean number of slots from one spell to the next.
-func (s *spells) distance() int { return (s.all[len(s.all)-1].from - s.all[0].from) / (len(s.all) - 1) }
 
 // over returns the time since the first spell.
 func (s *spells) over() time.Duration { return time.Duration(s.now-s.all[0].from) * s.slot }

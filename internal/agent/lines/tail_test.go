@@ -61,6 +61,65 @@ func TestManySpellsHideNone(t *testing.T) {
 	}
 }
 
+// TestVerdictStays: jitter that costs about two tokens a week is never called tolerated once it was found to cost one.
+func TestVerdictStays(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	const weekly = 1.0 / (7 * 24)
+
+	l := slowfault.Generate(1030044, 12*time.Hour)
+	surveyAt := surveysOf(t, l, l.At)
+
+	found := false
+	for at := 30 * time.Minute; at <= l.Lasts; at += 30 * time.Minute {
+		line := surveyAt(at).Line
+		if found && line.Tolerated() {
+			t.Errorf("after %v: %v", at, line.TokenLoss)
+		}
+		found = found || line.TokenLoss.PerHour >= weekly
+	}
+	if !found {
+		t.Error("it was never found to cost a token a week")
+	}
+}
+
+// TestPastHidesNoChange: costly gaps begin after hours of slight delays, and end again while these go on.
+func TestPastHidesNoChange(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	const begin, end = 3 * time.Hour, 3*time.Hour + 20*time.Minute
+
+	l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: end + 40*time.Minute}
+
+	withGapsFrom := func(from time.Duration) func(time.Duration) *incident.Survey {
+		return surveysOf(t, l, func(at time.Duration) (s slowfault.State) {
+			switch {
+			case at >= from && at < end && at%time.Minute < 600*time.Millisecond:
+				s.Loss = 1
+			case at%(4*time.Second) < slot:
+				s.Delay = 120 * time.Millisecond
+			}
+			return s
+		})
+	}
+
+	surveyAt := withGapsFrom(begin)
+	found := map[time.Duration]*incident.Line{}
+	for at := 10 * time.Minute; at <= l.Lasts; at += 10 * time.Minute {
+		found[at] = surveyAt(at).Line
+	}
+
+	withoutPast := withGapsFrom(0)(10 * time.Minute).Line.TokenLoss
+	if got := found[end].TokenLoss; got.PerHour < withoutPast.Low || got.PerHour > withoutPast.High {
+		t.Errorf("with the gaps %v, want %v", got, withoutPast)
+	}
+	if !found[begin].Tolerated() || !found[l.Lasts].Tolerated() {
+		t.Errorf("before them %v, and after them %v", found[begin].TokenLoss, found[l.Lasts].TokenLoss)
+	}
+}
+
 // surveysOf records the paths of a line, and returns a function that surveys the record up to a time.
 func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State) func(time.Duration) *incident.Survey {
 	t.Helper()

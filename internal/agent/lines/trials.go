@@ -30,7 +30,7 @@ const (
 )
 
 func (s *spells) forgetTrials() {
-	s.unseen, s.cost, s.highest = nil, cost{}, cost{}
+	s.unseen, s.cost, s.past = nil, cost{}, past{}
 	for _, x := range s.all {
 		x.trials, x.losses = 0, 0
 	}
@@ -83,3 +83,6 @@ func (s *spells) try(lab laboratory) {
 
 // chance returns the share of the spell's trials that have cost the token.
 func (x *spell) chance() float64 { return float64(x.losses) / float64(max(x.trials, 1)) }
+
+// costly reports whether the spell has cost the token in any trial.
+func (x *spell) costly() bool { return x.losses > 0 }
