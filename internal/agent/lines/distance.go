@@ -16,7 +16,7 @@ type distances map[trace.Path]time.Duration
 
 // measureDistances returns the mean delays of the last minutes, without the late packets. shortest has the shortest ones.
 func measureDistances(t *trace.Trace, c model.Cluster, shortest map[trace.Path]time.Duration) distances {
-	const over = 5 * time.Minute
+	const over = 15 * time.Minute
 
 	all := distances{}
 	for path, s := range t.Paths {
@@ -36,11 +36,20 @@ func measureDistances(t *trace.Trace, c model.Cluster, shortest map[trace.Path]t
 	return all
 }
 
-// like reports whether the model would do about the same with both.
+// like reports whether the model would do about the same with both. On a real line one of many paths is always off by a
+// quarter, so that counts only for all of them together.
 func (d distances) like(o distances) bool {
-	near := func(a, b time.Duration) bool { return (a - b).Abs() <= max(time.Millisecond, min(a, b)/4) }
+	lessThanDouble := func(a, b time.Duration) bool { return (a - b).Abs() <= max(2*time.Millisecond, min(a, b)) }
+	a, b := d.mean(), o.mean()
 
-	return maps.EqualFunc(d, o, near)
+	return maps.EqualFunc(d, o, lessThanDouble) && (a-b).Abs() <= max(time.Millisecond, min(a, b)/4)
+}
+
+func (d distances) mean() (mean time.Duration) {
+	for _, delay := range d {
+		mean += delay / time.Duration(len(d))
+	}
+	return mean
 }
 
 // lines returns a network with these delays, and without loss.

@@ -137,6 +137,54 @@ func TestRecordedLine(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
+	record, c := recordedLine(t)
+
+	_, end := record.Span()
+	s := new(lines.Surveyor).Survey(lines.Input{
+		Now: record.Start.Add(record.At(end)), Record: record, Running: c.Cluster,
+		Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
+	})
+
+	t.Logf("%+v, %+v, %+v", s.Line, s.Line.TokenLoss, s.Cure)
+	if loss := s.Line.Loss.Ratio(); !s.Line.Hurts() || loss < 0.0005 || loss > 0.001 {
+		t.Errorf("%+v", s.Line)
+	}
+	if want := []string{"totem.interface.*.knet_ping_interval=200"}; s.Cure == nil || !slices.Equal(s.Cure.Set, want) {
+		t.Errorf("the cure is %+v, want %q", s.Cure, want)
+	}
+}
+
+// TestResultsAreKept: the delays of a real line vary all the time. The model must not begin anew for that.
+func TestResultsAreKept(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	record, c := recordedLine(t)
+	first, end := record.Span()
+
+	searches := 0
+	written := func() (whatif.Cluster, error) {
+		searches++
+		return c, nil
+	}
+
+	var surveyor lines.Surveyor
+	for until := end / 3; until < end; until += record.SlotOf(time.Minute) {
+		surveyor.Survey(lines.Input{
+			Now: record.Start.Add(record.At(until)), Record: record.Cut(first, until), Running: c.Cluster,
+			Written: written, Rest: func() bool { return true },
+		})
+	}
+
+	if searches != 1 {
+		t.Errorf("the cure was sought %d times", searches)
+	}
+}
+
+// recordedLine returns a real agent's record of a lossy line, and its cluster.
+func recordedLine(t *testing.T) (*trace.Trace, whatif.Cluster) {
+	t.Helper()
+
 	file, err := os.Open("testdata/lossy-line.trace")
 	if err != nil {
 		t.Fatal(err)
@@ -152,19 +200,7 @@ func TestRecordedLine(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	_, end := record.Span()
-	s := new(lines.Surveyor).Survey(lines.Input{
-		Now: record.Start.Add(record.At(end)), Record: record, Running: c.Cluster,
-		Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
-	})
-
-	t.Logf("%+v, %+v, %+v", s.Line, s.Line.TokenLoss, s.Cure)
-	if loss := s.Line.Loss.Ratio(); !s.Line.Hurts() || loss < 0.0005 || loss > 0.001 {
-		t.Errorf("%+v", s.Line)
-	}
-	if want := []string{"totem.interface.*.knet_ping_interval=200"}; s.Cure == nil || !slices.Equal(s.Cure.Set, want) {
-		t.Errorf("the cure is %+v, want %q", s.Cure, want)
-	}
+	return record, c
 }
 
 // TestShortBursts: bursts that take one or two probes of each path are gaps, and no steady loss. As that, they would seem
