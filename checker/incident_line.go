@@ -23,7 +23,17 @@ const (
 
 // hasFigure reports whether the incident's Line says what its paths do.
 func hasFigure(f *facts, i *Incident) bool {
-	return i.Line != nil && i.Line.Cause == i.Cause && !i.Outgrown(f.now)
+	return i.Line != nil && i.Line.Cause == i.Cause && !i.Outgrown(f.now) && !besideLine(i)
+}
+
+// besideLine reports whether none of the bad paths of an incident belongs to its Line. A second fault at one end of a line
+// begins like that.
+func besideLine(i *Incident) bool {
+	joins := func(near, far uint32) bool { return slices.Contains(i.Ends, near) && slices.Contains(i.Across, far) }
+	bad := func(p incident.Path) bool { return joins(p.A, p.B) || joins(p.B, p.A) }
+	known := len(i.Ends) > 0 && len(i.Line.Paths) > 0
+
+	return known && !slices.ContainsFunc(i.Line.Paths, bad)
 }
 
 // lineFault describes paths by their Line. It returns false if that does not say what they do.
