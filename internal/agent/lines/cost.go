@@ -57,13 +57,27 @@ func (s *spells) estimate(token time.Duration) estimate {
 		repaired := !slices.ContainsFunc(s.all, (*spell).costly) && s.past.ended(s.now)
 
 		if repaired || s.cost.exceeds(whole, s.now) {
-			s.past = past{}
+			s.past, s.highest = past{}, cost{}
 		} else {
 			s.cost = whole
 		}
 	}
+	s.holdHighest()
 
 	return estimate{rate: s.cost.perSlot(s.now) / s.slot.Hours(), variance: s.cost.wholeVariance()}
+}
+
+// holdHighest lets a cost fade only as time passes. It may rest on one lost token in the trials of the spell that is yet to
+// come. If the next such spell has none, that is luck, and does not show that the line is harmless.
+func (s *spells) holdHighest() {
+	const farMilder = 3
+
+	switch present, earlier := s.cost.perSlot(s.now), s.highest.perSlot(s.now); {
+	case present >= earlier:
+		s.highest = s.cost
+	case farMilder*present < earlier:
+		s.cost = s.highest
+	}
 }
 
 // exceeds reports whether its rate is above that of another cost by more than chance explains.

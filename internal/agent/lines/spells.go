@@ -21,9 +21,10 @@ type spells struct {
 	now   int
 	all   []*spell // The oldest is first.
 
-	unseen *spell // It is worse than all, and yet to come. It may be nil.
-	cost   cost   // The newest estimate rests on it.
-	past   past
+	unseen  *spell // It is worse than all, and yet to come. It may be nil.
+	cost    cost   // The newest estimate rests on it.
+	highest cost
+	past    past
 }
 
 // A spell is a short time in which paths carried nothing, or delayed their packets.
@@ -90,6 +91,9 @@ func (s *spells) trim(oldest int) {
 	}
 	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return x.from < oldest })
 	s.past.forgetBefore(oldest)
+	if s.highest.from < oldest {
+		s.highest = cost{}
+	}
 
 	excess := max(0, len(s.all)-mostSpells)
 	for _, x := range s.all[:excess] {

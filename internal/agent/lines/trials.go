@@ -30,7 +30,7 @@ const (
 )
 
 func (s *spells) forgetTrials() {
-	s.unseen, s.cost, s.past = nil, cost{}, past{}
+	s.unseen, s.cost, s.highest, s.past = nil, cost{}, cost{}, past{}
 	for _, x := range s.all {
 		x.trials, x.losses = 0, 0
 	}
