@@ -190,7 +190,10 @@ func (i *Incident) onlyFirstSignsOf(line *Line, now time.Time) bool {
 
 // helps reports whether a line costs far fewer tokens than before, although it is the same: Corosync has other timers.
 func helps(before, now *Line) bool {
-	if !before.Judged() || !now.Judged() || before.TokenLoss.PerHour == 0 || now.Tuned.Equal(before.Tuned) {
+	if !before.Judged() || !now.Judged() || before.TokenLoss.PerHour == 0 {
+		return false
+	}
+	if restarted := before.Tuned.IsZero(); restarted || now.Tuned.Equal(before.Tuned) {
 		return false
 	}
 

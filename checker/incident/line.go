@@ -34,6 +34,9 @@ type Line struct {
 	// Cured says that these timers do what the cure for the earlier ones would have done.
 	Cured bool `json:"-"`
 
+	// Peak is the most token losses an hour that the Spells were ever expected to cost with these timers.
+	Peak float64 `json:"-"`
+
 	// Paths are the paths that have the property, sorted.
 	Paths []Path `json:"-"`
 }
@@ -111,8 +114,17 @@ func (l *Line) costs(limit float64) bool {
 	return l.Judged() && (l.TokenLoss.Low >= limit || l.Spells.Over.Duration() >= aWhile && l.TokenLoss.PerHour >= leeway*limit)
 }
 
-// Tolerated reports whether the line is expected to cost the token far less than once a week.
-func (l *Line) Tolerated() bool { return l.Judged() && l.TokenLoss.PerHour < weekly/leeway }
+// Tolerated reports whether the line is expected to cost the token far less than once a week. The rate of spells varies by
+// more than the leeway, so once it was above that limit, its whole interval must be below.
+func (l *Line) Tolerated() bool {
+	if !l.Judged() {
+		return false
+	}
+
+	inDoubt := l.Peak >= weekly && l.TokenLoss.High >= weekly
+
+	return l.TokenLoss.PerHour < weekly/leeway && !inDoubt
+}
 
 // Has reports whether a path, or its pair of nodes for AllLinks, is a part of the line.
 func (l *Line) Has(p Path) bool {

@@ -50,6 +50,7 @@ type Surveyor struct {
 	cluster   model.Cluster
 	tuned     time.Time // It is when the cluster last changed.
 	cured     bool      // That change has passed the test of the cure.
+	peak      float64   // It is the highest rate of the spells since that change.
 	distances distances
 	shortest  map[trace.Path]time.Duration
 
@@ -72,7 +73,7 @@ const (
 // Survey returns what the record shows now.
 func (s *Surveyor) Survey(in Input) *incident.Survey {
 	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
-		s.cluster, s.tuned = c, in.Now
+		s.cluster, s.tuned, s.peak = c, in.Now, 0
 		s.cured = s.cure.isMetBy(s.laboratory(in))
 		s.forgetResults()
 	}
@@ -141,6 +142,9 @@ func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 	if s.spells.recur() {
 		s.spells.try(lab)
 		p.spells = new(s.spells.estimate(lab.cluster.Timeouts.Token))
+		s.peak = max(s.peak, p.spells.rate)
+	} else {
+		s.peak = 0
 	}
 	return p
 }
@@ -191,7 +195,7 @@ func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
 	}
 
 	if p.spells != nil {
-		line.Spells = s.spells.summary()
+		line.Spells, line.Peak = s.spells.summary(), s.peak
 		paths = append(paths, s.spells.paths()...)
 
 		if p.spells.rate >= p.loss.perHour() {

@@ -1,0 +1,39 @@
+package incident
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/forecast"
+)
+
+// TestDoubtIsNoAllClear has rates that one agent found for one line with jitter, within an hour.
+func TestDoubtIsNoAllClear(t *testing.T) {
+	doubtful := &forecast.Rate{PerHour: 0.0019, Low: 0.0003, High: 0.0108}
+
+	for name, x := range map[string]struct {
+		line Line
+		want bool
+	}{
+		"it never cost a token a week": {Line{Peak: 0.0041, TokenLoss: doubtful}, true},
+		"it did, and still may":        {Line{Peak: 0.0079, TokenLoss: doubtful}, false},
+		"it did, and was repaired":     {Line{Peak: 0.0079, TokenLoss: &forecast.Rate{Rare: true}}, true},
+	} {
+		if got := x.line.Tolerated(); got != x.want {
+			t.Errorf("%s: tolerated is %v", name, got)
+		}
+	}
+}
+
+// TestRestartIsNoCure: a restarted agent has a shorter record, and may find a far lower rate with the same timers.
+func TestRestartIsNoCure(t *testing.T) {
+	stored := &Line{TokenLoss: &forecast.Rate{PerHour: 1}}
+	found := &Line{TokenLoss: &forecast.Rate{PerHour: 0.05}, Tuned: time.Unix(2e9, 0)}
+
+	if helps(stored, found) {
+		t.Error("a restart has helped")
+	}
+	if stored.Tuned = time.Unix(1e9, 0); !helps(stored, found) {
+		t.Error("other timers have not helped")
+	}
+}
