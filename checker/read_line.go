@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
@@ -81,8 +82,7 @@ func readLine(f *facts, prev *lineState) knownLine {
 	// The model has judged the line with all other links at work.
 	if line.Judged() && !otherLinkDown(f, line) {
 		l.usual = line
-		roundTrip := 2 * line.Loss.Ratio()
-		heavy := roundTrip >= failingLoss || prev.failing && roundTrip >= failingLoss/2
+		heavy := onset.NoSpare(line.Loss.Lost, line.Loss.Sent, line.Loss.Over.Duration(), prev.failing)
 		l.failing = heavy && len(f.in.Cluster.Links) > 1
 	}
 	return l
