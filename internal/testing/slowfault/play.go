@@ -102,6 +102,13 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 	w.SetLine(l)
 	r.watch(w, start)
 
+	// A handful of token losses shows neither that an alarm is false, nor that its cure helps tenfold.
+	alarmed := len(w.Messages()) > 0 || lineIncident(w.Report(1)) != nil
+	if few := r.Truth.High > 4*r.Truth.Low; alarmed && few && l.Every > 0 {
+		truthFor *= 10
+		r.Truth = l.Truth(cluster.Cluster, truthFor)
+	}
+
 	r.checkMessages(w.Messages(), start)
 	r.checkState()
 
@@ -224,12 +231,6 @@ func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truth
 	if err != nil {
 		r.violate(RuleCure, "%v", err)
 		return
-	}
-
-	// A handful of token losses cannot show a factor of ten.
-	if few := r.Truth.High > 4*r.Truth.Low; few && r.Line.Every > 0 {
-		truthFor *= 10
-		r.Truth = r.Line.Truth(cluster.Cluster, truthFor)
 	}
 
 	if r.Cured = r.Line.Truth(cured.Cluster, truthFor); 10*r.Cured.PerHour > r.Truth.PerHour {
