@@ -7,7 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
 )
 
-// TestDoubtIsNoAllClear has rates that one agent found for one line with jitter, within an hour.
+// TestDoubtIsNoAllClear has rates that two agents found for one line with jitter.
 func TestDoubtIsNoAllClear(t *testing.T) {
 	doubtful := &forecast.Rate{PerHour: 0.0019, Low: 0.0003, High: 0.0108}
 
