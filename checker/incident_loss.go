@@ -1,15 +1,33 @@
 package checker
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
 // This file counts loss that no survey has measured yet.
 
 // Fewer than fewLost lost packets are no figure at all.
 const fewLost = 3
+
+// awaitsCount reports whether light loss leaves the state as it is until a survey has counted it. There is time for that
+// only while knet has another link.
+func awaitsCount(f *facts, i *Incident) bool {
+	if len(f.in.Cluster.Links) < 2 || !i.Doubtful(f.now) {
+		return false
+	}
+
+	for _, p := range f.reportedPaths {
+		if p.State == mesh.Down {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(f.paths, func(p *path) bool { return p.status == PathDown })
+}
 
 // countProbes keeps the worst ten seconds of this node's paths. If the loss is younger, it counts from its beginning.
 func countProbes(f *facts, i *Incident) {
@@ -70,6 +88,13 @@ func countedLoss(f *facts, i *Incident) incident.Count {
 		return count
 	}
 	return inTenSeconds(i.Probes)
+}
+
+// losesModerately reports whether an incident is present loss with which a ring still forms again.
+func losesModerately(f *facts, i *Incident) bool {
+	count := countedLoss(f, i)
+
+	return i.Cause == incident.Loss && !i.Silent && lasts(f, i) && count.Lost >= fewLost && count.Ratio() <= onset.MostLoss
 }
 
 // lossFault describes a loss that is too new for its share to be known.

@@ -114,7 +114,7 @@ func (f *facts) settledHealth(p incident.Path, health linkHealth, s symptom, ope
 
 	ended := false
 	for k := range open {
-		if i := &open[k]; !i.Cause.Own() && !shortGapOnly(i) && i.Place.Concerns(p) {
+		if i := &open[k]; !i.Cause.Own() && !shortGapOnly(i) && i.Place.Concerns(p) && !awaitsCount(f, i) {
 			if lasts(f, i) {
 				return linkFailing
 			}
@@ -122,7 +122,8 @@ func (f *facts) settledHealth(p incident.Path, health linkHealth, s symptom, ope
 		}
 	}
 
-	if f.onLine(p) && f.line.failing && !ended {
+	repaired := ended && f.ago(f.line.lostAt) > 0
+	if f.onLine(p) && f.line.failing && !repaired {
 		return linkFailing
 	}
 	return linkWorks

@@ -73,7 +73,7 @@ func (s *symptoms) noteCourse(i *Incident) {
 	case gapsRecur(s.facts, i):
 		s.threat = cmp.Or(s.threat, i)
 	case s.hasEnded(i) && (i.Blip() || i.AwaitsNextGap()): // There is nothing to recover from.
-	case i.Faint() && !i.HeldByPeer(s.now): // The survey will tell.
+	case i.Faint() && !i.HeldByPeer(s.now), awaitsCount(s.facts, i): // The survey will tell.
 	case s.hasEnded(i):
 		if s.ended == nil || i.Warned.After(s.ended.Warned) {
 			s.ended = i
@@ -123,7 +123,7 @@ func (s *symptoms) formsAsUsual() bool {
 	announced := s.incidentWith(func(i Incident) bool {
 		usual := i.Steady && i.Line.Judged() && !i.Outgrown(f.now)
 
-		return usual || gapsRecur(f, &i)
+		return usual || gapsRecur(f, &i) || losesModerately(f, &i) && threatensToken(f, &i)
 	})
 
 	return announced != nil && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()

@@ -3,6 +3,8 @@ package incident
 import (
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
 // The longest times from the first sign of a blip, or the end of its gap, to its last. One lost ping takes a link down for
@@ -38,9 +40,20 @@ func (i *Incident) Blip() bool {
 
 // Faint reports whether the incident is a little loss that has cost nothing, and whose Line is not known to hurt.
 func (i *Incident) Faint() bool {
-	harmless := i.Worst == Warning && i.TokenLosses == 0 && !i.Steady && !i.Tolerated
+	return i.harmlessLoss() && !i.Tolerated && i.Loss < fewProbes
+}
 
-	return harmless && i.Cause == Loss && i.Loss < fewProbes
+// Doubtful reports whether the incident is loss that a usable link has by chance, too: one that loses 1 % of its packets
+// loses twice fewProbes in some ten seconds. Only its Line can tell, here or on a peer, unless the signs go on.
+func (i *Incident) Doubtful(now time.Time) bool {
+	peerInsists := i.HeldByPeer(now) && now.Sub(i.heldFrom) > onset.Steady
+	brief := i.Bad.Duration() < onset.Judged
+
+	return i.harmlessLoss() && i.Loss <= 2*fewProbes && brief && !peerInsists
+}
+
+func (i *Incident) harmlessLoss() bool {
+	return i.Cause == Loss && i.Worst == Warning && i.TokenLosses == 0 && !i.Steady
 }
 
 // passed reports whether an incident is a blip that is over. It needs no calm period, unless it follows another.

@@ -69,6 +69,9 @@ func (i *Incident) followPeers(e *Evidence) {
 	quietHere := !i.Steady && e.Now.Sub(i.signed) > activeFor && len(i.Lost) == 0 && !i.NoQuorum
 	mayBeLine := i.Cause != Cut || i.WorstGap.Duration() < badFor
 	if quietHere && mayBeLine && e.Survey != nil && slices.ContainsFunc(e.Peers, holds) {
+		if !i.HeldByPeer(e.Now) {
+			i.heldFrom = e.Now
+		}
 		i.heldAt = e.Now
 	}
 }

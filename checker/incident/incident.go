@@ -106,6 +106,7 @@ type Incident struct {
 	brief    bool      // none of its stalls was long enough for a warning
 	renewed  time.Time // when the newest cut of its place began; zero: at Since
 	heldAt   time.Time // when a peer last kept it open for its line
+	heldFrom time.Time // since when peers have done so without a break
 	yielded  time.Time // when the cut began that has taken the incident over from its Line
 	mildest  float64   // the fewest token losses per hour that were expected while it was Steady
 	disputed time.Time // since when a peer has had another place for it; zero: none has
