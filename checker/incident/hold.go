@@ -166,7 +166,8 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	}
 
 	// An incident that is open anyway needs less evidence.
-	likely := line.Judged() && line.TokenLoss.PerHour >= weekly && e.Now.Sub(i.Warned) < badFor && !i.Tolerated
+	openAnyway := e.Now.Sub(i.Warned) < badFor && !i.Tolerated && !i.oneMoreSpellOf(line)
+	likely := openAnyway && line.Judged() && line.TokenLoss.PerHour >= weekly
 	if !i.Steady && (line.Hurts() || likely || spoils) {
 		i.Steady, i.Tolerated = true, false
 		i.mildest = 0
@@ -174,6 +175,11 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	if i.Steady {
 		i.renewBy(e, line)
 	}
+}
+
+// oneMoreSpellOf reports whether the incident is a single gap or stall that has cost nothing, on a line that has many.
+func (i *Incident) oneMoreSpellOf(line *Line) bool {
+	return line.Spells.Count > 0 && i.Worst == Warning && i.TokenLosses == 0 && i.Bad.Duration() < lateWithin && i.Queue.Longest == 0
 }
 
 // onlyFirstSignsOf reports whether the incident has only had the loss of a harmless line, before that was known. It needs

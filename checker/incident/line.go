@@ -106,12 +106,25 @@ func (l *Line) Hurts() bool {
 	return l.costs(weekly)
 }
 
-// costs reports whether the line is known to cost at least that many tokens an hour. The rate of spells rests on the worst
-// few, so its interval stays wide however long the agent waits. After a while it only has to be well above the limit.
+// costs reports whether the line is known to cost at least that many tokens an hour. After a while more packets hardly
+// narrow the interval, and the best estimate decides. That of spells may rest on one that is yet to come, and must be far
+// above the limit: a false alarm stays open, while a late one comes as soon as the line has done worse.
 func (l *Line) costs(limit float64) bool {
 	const aWhile = 45 * time.Minute
 
-	return l.Judged() && (l.TokenLoss.Low >= limit || l.Spells.Over.Duration() >= aWhile && l.TokenLoss.PerHour >= leeway*limit)
+	if !l.Judged() {
+		return false
+	}
+
+	rate, farAbove := l.TokenLoss, leeway*limit
+	if l.Cause == Delay { // A stall that is one probe longer costs several times as many tokens.
+		farAbove *= leeway
+	}
+
+	byLoss := l.Spells.Count == 0 && l.Loss.Over.Duration() >= aWhile && rate.Telling() && rate.PerHour >= limit
+	bySpells := l.Spells.Over.Duration() >= aWhile && rate.PerHour >= farAbove
+
+	return rate.Low >= limit || byLoss || bySpells
 }
 
 // Tolerated reports whether the line is expected to cost the token far less than once a week. The rate of spells varies by

@@ -15,6 +15,7 @@ import (
 type cost struct {
 	from     int
 	tokens   float64
+	foreseen float64  // It is the share of the spell that is yet to come.
 	variance float64  // It is that of the logarithm.
 	spells   []*spell // These have cost the token in the model.
 }
@@ -62,10 +63,21 @@ func (s *spells) estimate(token time.Duration) estimate {
 			s.cost = whole
 		}
 	}
+
+	present := s.cost
 	s.holdHighest()
 
-	return estimate{rate: s.cost.perSlot(s.now) / s.slot.Hours(), variance: s.cost.wholeVariance()}
+	return estimate{
+		rate:     max(s.perHour(present), min(s.perHour(s.cost), mostHeld)),
+		recorded: s.perHour(present) * (1 - present.foreseen),
+		variance: s.cost.wholeVariance(),
+	}
 }
+
+func (s *spells) perHour(c cost) float64 { return c.perSlot(s.now) / s.slot.Hours() }
+
+// An earlier cost counts up to a token a week. That prevents an all-clear, and raises no alarm.
+const mostHeld = 1.0 / (7 * 24)
 
 // holdHighest lets a cost fade only as time passes. It may rest on one lost token in the trials of the spell that is yet to
 // come. If the next such spell has none, that is luck, and does not show that the line is harmless.
@@ -100,7 +112,7 @@ func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
 		tried = append(tried, s.unseen)
 	}
 
-	var sum, squares, luck float64
+	var sum, squares, luck, foreseen float64
 	for k, x := range tried {
 		chance := x.chance()
 		if k == 0 && x.weight(token) > farHeavier*tried[1].weight(token) {
@@ -108,6 +120,7 @@ func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
 		}
 		if x == s.unseen { // A few minutes of spells do not show that worse ones come every few minutes.
 			chance *= min(1, s.over().Hours())
+			foreseen = chance
 		}
 		sum, squares, luck = sum+chance, squares+chance*chance, luck+chance/float64(x.trials)
 	}
@@ -119,5 +132,5 @@ func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
 	tokens := sum * float64(len(all)-1) / float64(len(tried))
 	costly := slices.DeleteFunc(tried, func(x *spell) bool { return !x.costly() })
 
-	return cost{from: from, tokens: tokens, variance: (squares + luck) / (sum * sum), spells: costly}
+	return cost{from: from, tokens: tokens, foreseen: foreseen / sum, variance: (squares + luck) / (sum * sum), spells: costly}
 }

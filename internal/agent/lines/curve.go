@@ -116,7 +116,9 @@ func (c *curve) at(lab laboratory, loss, lost float64) estimate {
 		variance = lowError + math.Pow(powerError*math.Log(lossAt(n)/loss), 2)
 	}
 
-	return estimate{rate: lowRate * math.Pow(rungStep, -steps*power), variance: variance + power*power/lost}
+	rate := lowRate * math.Pow(rungStep, -steps*power)
+
+	return estimate{rate: rate, recorded: rate, variance: variance + power*power/lost}
 }
 
 // wholePower returns 1 if a measured power shows that a single lost packet costs the token, and else 2.

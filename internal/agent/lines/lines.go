@@ -121,8 +121,12 @@ func (s *Surveyor) forgetResults() {
 	s.spells.forgetTrials()
 }
 
-// An estimate is a rate of token losses per hour, and the variance of its logarithm.
-type estimate struct{ rate, variance float64 }
+// An estimate is a rate of token losses per hour.
+type estimate struct {
+	rate     float64
+	recorded float64 // It is the rate if the line never does worse than it has done.
+	variance float64 // It is that of the logarithm.
+}
 
 // parts are the shares of the loss and of the spells in the token losses. A part is nil if it is no property.
 type parts struct{ loss, spells *estimate }
@@ -156,7 +160,7 @@ func (e *estimate) perHour() float64 {
 	return e.rate
 }
 
-// sum returns the rate of both parts, with its 90 % interval.
+// sum returns the rate of both parts, with its 90 % interval. The lower end rests only on what was recorded.
 func (p parts) sum() *forecast.Rate {
 	const z = 1.645
 
@@ -165,10 +169,11 @@ func (p parts) sum() *forecast.Rate {
 		return &forecast.Rate{Rare: true}
 	}
 
-	variance := modelError * modelError
+	variance, recorded := modelError*modelError, 0.0
 	for _, e := range []*estimate{p.loss, p.spells} {
 		if e != nil {
 			variance += e.variance * (e.rate / rate) * (e.rate / rate)
+			recorded += e.recorded
 		}
 	}
 
@@ -177,8 +182,8 @@ func (p parts) sum() *forecast.Rate {
 		return units.Seconds(min(1/perHour, 1e5) * float64(time.Hour))
 	}
 	return &forecast.Rate{
-		PerHour: rate, Low: rate / by, High: rate * by,
-		Every: every(rate), Least: every(rate * by), Most: every(rate / by),
+		PerHour: rate, Low: recorded / by, High: rate * by,
+		Every: every(rate), Least: every(rate * by), Most: every(recorded / by),
 	}
 }
 

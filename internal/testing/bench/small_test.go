@@ -36,6 +36,9 @@ const (
 
 	// smallSettles is how long the agents run before the measurement. They ask Corosync more often at first.
 	smallSettles = 15 * time.Second
+
+	// Within lossSettles more they have judged a lossy line. They do that once, so it would distort a short run.
+	lossSettles = time.Minute
 )
 
 // contender is one version of the agent. It runs on every node, with ports of its own.
@@ -64,6 +67,9 @@ func BenchmarkSmallCluster(b *testing.B) {
 		}
 	}
 	time.Sleep(smallSettles)
+	if os.Getenv(lossVariable) != "" {
+		time.Sleep(lossSettles)
+	}
 
 	for b.Loop() {
 		var measuring sync.WaitGroup
