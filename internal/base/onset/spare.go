@@ -14,12 +14,17 @@ const (
 )
 
 // NoSpare reports whether a link loses too much to replace another one. If that was so before, half the loss is enough, so
-// that the verdict does not come and go. But one that rested on the first few packets ends when more packets refute it.
+// that the verdict does not come and go. In the first minutes it follows the count, as far as chance does not explain that.
 func NoSpare(lost, sent uint64, over time.Duration, before bool) bool {
-	const deviations = 2
+	const deviations = 3
 
 	count, limit := float64(lost), spareLoss*float64(max(sent, 1))
-	refuted := over < wellCounted && count+deviations*math.Sqrt(count) < limit
 
-	return count >= limit || before && count >= limit/2 && !refuted
+	switch {
+	case over >= wellCounted:
+		return count >= limit || before && count >= limit/2
+	case math.Abs(count-limit) <= deviations*math.Sqrt(limit):
+		return before
+	}
+	return count > limit
 }

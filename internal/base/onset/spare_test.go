@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
-// TestNoSpare: after ten minutes the verdict follows the true loss, whatever chance did to the first counts.
+// TestNoSpare: after ten minutes the verdict follows the true loss, and chance does not condemn a usable link before.
 func TestNoSpare(t *testing.T) {
 	const packetsPerSurvey = 1200
 
@@ -25,6 +25,9 @@ func TestNoSpare(t *testing.T) {
 					}
 				}
 				verdict = onset.NoSpare(lost, sent, over, verdict)
+				if verdict && !want {
+					t.Errorf("seed %d: no spare for %d of %d", seed, lost, sent)
+				}
 			}
 
 			if verdict != want {
