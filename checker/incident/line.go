@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
 // Line is what some paths do to packets over a long time. It is a property of these paths, and no event.
@@ -84,7 +85,7 @@ type Survey struct {
 
 // Rates of token losses, per hour.
 const (
-	weekly = 1.0 / (7 * 24)
+	weekly = onset.Weekly
 	hourly = 1.0
 
 	// A verdict is taken back only at a rate that is lower by this factor, so that it does not come and go.

@@ -299,7 +299,6 @@ func TestOpenLines(t *testing.T) {
 	for name, line := range map[string]slowfault.Line{
 		"rare gaps get no message within an hour": slowfault.Generate(1010027, time.Hour),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
-		"new loss on three links is restless":     slowfault.Generate(1040028, time.Hour).Shifted(1040028),
 	} {
 		t.Run(name, func(t *testing.T) {
 			playLine(t, line, 20*time.Hour, func(*slowfault.Result) {})

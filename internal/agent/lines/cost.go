@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -77,7 +78,7 @@ func (s *spells) estimate(token time.Duration) estimate {
 func (s *spells) perHour(c cost) float64 { return c.perSlot(s.now) / s.slot.Hours() }
 
 // An earlier cost counts up to a token a week. That prevents an all-clear, and raises no alarm.
-const mostHeld = 1.0 / (7 * 24)
+const mostHeld = onset.Weekly
 
 // holdHighest lets a cost fade only as time passes. It may rest on one lost token in the trials of the spell that is yet to
 // come. If the next such spell has none, that is luck, and does not show that the line is harmless.

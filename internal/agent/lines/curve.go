@@ -13,6 +13,7 @@ import (
 type laboratory struct {
 	cluster model.Cluster
 	rest    func() bool
+	round   uint64 // Each has other random numbers.
 
 	distances distances
 	shortest  map[trace.Path]time.Duration // The delay of a hit is that beyond this one.
@@ -33,6 +34,8 @@ type sample struct {
 // rate returns the losses per hour. Without any, it is less than the sample can show.
 func (s sample) rate() float64 { return max(float64(s.losses), 0.5) / s.time.Hours() }
 
+func (s sample) plus(o sample) sample { return sample{s.losses + o.losses, s.time + o.time} }
+
 // ringFor is how long one ring runs. Each has other phases of the timers.
 const ringFor = 3 * time.Minute
 
@@ -40,7 +43,7 @@ const ringFor = 3 * time.Minute
 func (lab laboratory) run(network model.Lines, enough int, longest time.Duration) (s sample) {
 	network = append(lab.distances.lines(), network...)
 
-	rng := rand.New(rand.NewPCG(1, 1))
+	rng := rand.New(rand.NewPCG(1, 1+lab.round))
 	for s.time == 0 || s.losses < enough && s.time < longest && lab.rest() {
 		// A cluster that cannot be simulated loses nothing.
 		outcome, _ := model.Run(lab.cluster, network.Network(lab.cluster, rng), model.Settings{Rand: rng}, ringFor)
@@ -61,6 +64,21 @@ func (lab laboratory) longest() time.Duration {
 type curve struct {
 	shape shape
 	rungs map[int]sample
+
+	// further has what the rounds of refine have added to the rungs.
+	further map[int]sample
+	rounds  int
+}
+
+func newCurve(s shape) *curve {
+	return &curve{shape: s, rungs: map[int]sample{}, further: map[int]sample{}}
+}
+
+// fits reports whether the curve holds for a shape. The first lost packets show only some of the paths that lose them.
+func (c *curve) fits(s shape) bool {
+	const morePaths = 1.25
+
+	return c.shape.like(s) && float64(len(s.worstPaths())) < morePaths*float64(len(c.shape.worstPaths()))
 }
 
 const (
@@ -78,22 +96,43 @@ func lossAt(rung int) float64 { return topLoss / math.Pow(rungStep, float64(rung
 
 func (c *curve) rung(lab laboratory, n int) sample {
 	if _, known := c.rungs[n]; !known {
-		if c.rungs == nil {
-			c.rungs = map[int]sample{}
-		}
 		c.rungs[n] = lab.run(c.shape.network(lossAt(n)), enoughLosses, lab.longest())
 	}
 	return c.rungs[n]
 }
 
-// at returns the rate at a loss, which was measured from that many lost packets.
-func (c *curve) at(lab laboratory, loss, lost float64) estimate {
+// lowerRung returns the lower of the two rungs that give the rate at a loss.
+func (c *curve) lowerRung(lab laboratory, loss float64) int {
 	n := 1
 	for lossAt(n) > loss && c.rung(lab, n).losses >= enoughLosses {
 		n++
 	}
+	return n
+}
 
-	low, high := c.rung(lab, n), c.rung(lab, n-1)
+// refine runs the rungs of a loss for one more round. A power that rests on a handful of token losses can make a rate
+// several times too low. To save CPU time, a line gets one round for each roundEvery that it has lasted.
+func (c *curve) refine(lab laboratory, loss float64, lasted time.Duration) {
+	const roundEvery = 5 * time.Minute
+
+	if c.rounds >= int(min(lasted, time.Hour)/roundEvery) {
+		return
+	}
+
+	n := c.lowerRung(lab, loss)
+	c.rounds++
+	lab.round = uint64(c.rounds)
+
+	for _, k := range []int{n - 1, n} {
+		c.further[k] = c.further[k].plus(lab.run(c.shape.network(lossAt(k)), enoughLosses/2, lab.longest()))
+	}
+}
+
+// at returns the rate at a loss, which was measured from that many lost packets.
+func (c *curve) at(lab laboratory, loss, lost float64) estimate {
+	n := c.lowerRung(lab, loss)
+
+	low, high := c.rung(lab, n).plus(c.further[n]), c.rung(lab, n-1).plus(c.further[n-1])
 	if low.losses == 0 && high.losses == 0 {
 		return estimate{}
 	}

@@ -138,10 +138,7 @@ func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 	}
 
 	if loss.known() {
-		if s.curve == nil || !s.curve.shape.like(loss.shape) {
-			s.curve = &curve{shape: loss.shape}
-		}
-		p.loss = new(s.curve.at(lab, loss.ratio(), float64(loss.count.Lost)))
+		p.loss = s.costOfLoss(lab, loss)
 	}
 	if s.spells.recur() {
 		s.spells.try(lab)
@@ -151,6 +148,19 @@ func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 		s.peak = 0
 	}
 	return p
+}
+
+// costOfLoss returns how often the loss costs the token. While that may or may not be weekly, the next survey knows more.
+func (s *Surveyor) costOfLoss(lab laboratory, loss steadyLoss) *estimate {
+	if s.curve == nil || !s.curve.fits(loss.shape) {
+		s.curve = newCurve(loss.shape)
+	}
+
+	e := new(s.curve.at(lab, loss.ratio(), float64(loss.count.Lost)))
+	if rate := (parts{loss: e}).sum(); rate.Low < onset.Weekly && rate.High >= onset.Weekly {
+		s.curve.refine(lab, loss.ratio(), loss.count.Over.Duration())
+	}
+	return e
 }
 
 func (e *estimate) perHour() float64 {

@@ -18,3 +18,6 @@ const (
 
 // MostLoss is the share of lost packets up to which loss always becomes a property.
 const MostLoss = 0.08
+
+// Weekly is the rate of token losses, per hour, from which a line is announced.
+const Weekly = 1.0 / (7 * 24)
