@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -29,6 +30,9 @@ type distanceState struct {
 	steadySince time.Time     // Since when a supposed queue has neither varied nor dropped packets.
 	steadyFrom  time.Duration // The shortest round trip of the minute before that.
 	least       time.Duration // The shortest round trip of the longer route, or 0.
+
+	raisedAt time.Time // Since when the path has had half the wait of a full queue, or zero.
+	grownAt  time.Time // When the wait of the full queue last grew.
 }
 
 const (
@@ -54,6 +58,9 @@ const (
 	reroutedAfter = 2 * time.Minute
 	steadyWithin  = 10
 	growsBy       = 50
+
+	// A route changes in one step. A wait that has built up must be steady for as long as that took, up to mostSteady.
+	mostSteady = time.Hour
 )
 
 // fullFrom returns the wait from which a queue is full.
@@ -115,16 +122,27 @@ func (p *path) followDistance(f *facts) {
 	m := &p.state.distance
 	m.least = min(m.least, p.obs.Summary.RTT.Latest)
 
+	if !p.queue.Full() && p.extraDelay(f) < fullFrom(f)/2 {
+		m.raisedAt = time.Time{}
+	} else if m.raisedAt.IsZero() {
+		m.raisedAt = f.now
+	}
+
 	if !p.mayBeDistance(f) {
 		m.steadySince = time.Time{}
 		return
 	}
 
 	grown := growsBy*(p.minute.RTT.Min-m.steadyFrom) >= p.queue.Wait.Duration()
+	if grown {
+		m.grownAt = f.now
+	}
 	if m.steadySince.IsZero() || grown {
 		m.steadySince, m.steadyFrom = f.now, p.minute.RTT.Min
 	}
-	if f.ago(m.steadySince) >= reroutedAfter {
+
+	builtUp := instants.Later(m.grownAt, p.state.queue.filled).Sub(m.raisedAt)
+	if f.ago(m.steadySince) >= min(max(reroutedAfter, builtUp), mostSteady) {
 		m.least = p.minute.RTT.Min
 	}
 }
