@@ -26,13 +26,13 @@ func warningIsDue(now time.Time, i *checker.Incident, links int) bool {
 }
 
 // lossHasBegun reports whether a path has lost much in ten seconds, and its line is yet to be judged. On the only link that
-// cannot wait.
+// cannot wait, unless chance may have brought a few bursts together.
 func lossHasBegun(i *checker.Incident) bool {
 	const ofRoundTrips = 0.03
 
 	loses := i.Cause == incident.Loss || i.Probes.Lost > 0 // A short queue drops packets, too.
 
-	return loses && i.Loss >= ofRoundTrips && !i.Line.Judged()
+	return loses && i.Loss >= ofRoundTrips && !i.InBursts && !i.Line.Judged()
 }
 
 // awaitsCure reports whether loss on all links has only just begun, and the search of its cure may still go on. The

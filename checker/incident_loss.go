@@ -33,7 +33,7 @@ func awaitsCount(f *facts, i *Incident) bool {
 func countProbes(f *facts, i *Incident) {
 	delayed := i.Cause == incident.Delay && i.Queue.Longest == 0
 	if i.Cause != incident.Loss && !delayed || hasFigure(f, i) {
-		i.Probes = incident.Count{}
+		i.Probes, i.InBursts = incident.Count{}, false
 		return
 	}
 
@@ -42,7 +42,23 @@ func countProbes(f *facts, i *Incident) {
 		// The loss began about one pause before its first packet.
 		lasted += lasted / time.Duration(count.Lost)
 		i.Probes = countOver(count, min(lasted.Round(time.Second), count.Over.Duration()))
+		i.InBursts = inFewBursts(f, i)
 	}
+}
+
+// inFewBursts reports whether no path across an incident has had more than a few runs of lost probes in ten seconds, and
+// these were longer than chance makes them, but no outages. Three bursts are three events, however many probes they take.
+func inFewBursts(f *facts, i *Incident) bool {
+	const fewRuns = 4
+
+	var lost, runs, most uint64
+	for _, p := range f.paths {
+		if p.lostLately() && i.Place.Concerns(f.edge(p)) {
+			n, _ := scattered(p.ten, &f.timing)
+			lost, runs, most = lost+p.ten.Lost, runs+n, max(most, n)
+		}
+	}
+	return most <= fewRuns && 2*lost >= 3*runs && lost < outageRun*runs
 }
 
 // lostAcross counts the last ten seconds of this node's paths across an incident, and says for how long they have been losing.

@@ -89,6 +89,9 @@ type Incident struct {
 	// Probes counts the worst ten seconds of this node's paths, or the time since the loss began, while no Line has the loss.
 	Probes Count `json:"probes,omitzero"`
 
+	// InBursts says that the paths of this node have lost their probes in a few short runs so far.
+	InBursts bool `json:"-"`
+
 	// MutedBy is Muted without the reason that a person has typed.
 	MutedBy string `json:"muted_by,omitempty"`
 
