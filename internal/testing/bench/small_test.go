@@ -28,6 +28,7 @@ const (
 )
 
 // lossVariable has the share of the packets that all paths lose, such as 0.001. Without it they lose none.
+// Each version judges a lossy line at other moments of its first minutes, so such a run must last five minutes or more.
 const lossVariable = "QUORUMWATCH_BENCH_LOSS"
 
 const (
@@ -36,9 +37,6 @@ const (
 
 	// smallSettles is how long the agents run before the measurement. They ask Corosync more often at first.
 	smallSettles = 15 * time.Second
-
-	// Within lossSettles more they have judged a lossy line. They do that once, so it would distort a short run.
-	lossSettles = time.Minute
 )
 
 // contender is one version of the agent. It runs on every node, with ports of its own.
@@ -67,9 +65,6 @@ func BenchmarkSmallCluster(b *testing.B) {
 		}
 	}
 	time.Sleep(smallSettles)
-	if os.Getenv(lossVariable) != "" {
-		time.Sleep(lossSettles)
-	}
 
 	for b.Loop() {
 		var measuring sync.WaitGroup
@@ -154,13 +149,15 @@ func (c *contender) start(b *testing.B, n *lab.Node) {
 
 // requireWorking fails unless every agent follows Corosync and has answers on all paths. One that does nothing is cheap.
 func (c *contender) requireWorking(b *testing.B, nodes []*lab.Node) {
+	linksFlap := os.Getenv(lossVariable) != "" // One lost ping takes a link of knet down for seconds.
+
 	for _, n := range nodes {
 		var rep checker.Report
 		fetch(b, n.HTTPClient(), "http://"+c.webAddress()+"/api/v1/report", &rep)
 
 		answered := 0
 		for _, p := range rep.Paths {
-			if p.Total.Received > 0 && p.Knet == checker.KnetConnected {
+			if p.Total.Received > 0 && (p.Knet == checker.KnetConnected || linksFlap) {
 				answered++
 			}
 		}
