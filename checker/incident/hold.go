@@ -146,7 +146,7 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 
 	spoils := e.spoilsSpare(line, i.Steady)
 	helped := i.Steady && helps(i.Line, line)
-	harmless := i.Steady && line.Tolerated() || helped && !line.costs(weekly)
+	harmless := i.Steady && line.Tolerated() || helped && line.wellCured()
 
 	switch {
 	case harmless && !spoils:
@@ -169,6 +169,9 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	openAnyway := e.Now.Sub(i.Warned) < badFor && !i.Tolerated && !i.oneMoreSpellOf(line)
 	likely := openAnyway && line.Judged() && line.TokenLoss.PerHour >= weekly
 	if !i.Steady && (line.Hurts() || likely || spoils) {
+		if i.Tolerated && line.Cured { // The setting does less than it seemed to, and nobody has been told of it yet.
+			i.Helped = e.Now
+		}
 		i.Steady, i.Tolerated = true, false
 		i.mildest = 0
 	}

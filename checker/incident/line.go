@@ -140,6 +140,12 @@ func (l *Line) Tolerated() bool {
 	return l.TokenLoss.PerHour < weekly/leeway && !inDoubt
 }
 
+// wellCured reports whether a line that a setting has helped may be called over. The model goes on counting the cost of
+// loss, so its best estimate must be below the rate at which the line would be announced again.
+func (l *Line) wellCured() bool {
+	return !l.costs(weekly) && (l.Spells.Count > 0 || l.TokenLoss.PerHour < leeway*weekly)
+}
+
 // Has reports whether a path, or its pair of nodes for AllLinks, is a part of the line.
 func (l *Line) Has(p Path) bool {
 	return slices.ContainsFunc(l.Paths, func(o Path) bool {

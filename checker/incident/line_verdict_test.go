@@ -37,3 +37,18 @@ func TestRestartIsNoCure(t *testing.T) {
 		t.Error("other timers have not helped")
 	}
 }
+
+// TestPartialCure: loss that is still expected to cost a token a day is not called tolerated, however wide its interval is.
+func TestPartialCure(t *testing.T) {
+	for aWeek, want := range map[float64]bool{1: true, 7: false} {
+		e := &Evidence{Now: time.Unix(2e9, 0), Links: 1}
+		i := Incident{Cause: Loss, Steady: true, Line: &Line{TokenLoss: &forecast.Rate{PerHour: 50}, Tuned: time.Unix(1e9, 0)}}
+
+		rate := &forecast.Rate{PerHour: aWeek * weekly, Low: aWeek * weekly / 8, High: aWeek * weekly * 8}
+		i.followLine(e, &Line{Cause: Loss, Paths: []Path{{A: 1, B: 2}}, TokenLoss: rate, Tuned: e.Now, Cured: true})
+
+		if i.Tolerated != want || i.Helped.IsZero() != want {
+			t.Errorf("%g tokens a week: tolerated is %v, and helped %v", aWeek, i.Tolerated, i.Helped)
+		}
+	}
+}

@@ -111,12 +111,13 @@ func (c *curve) lowerRung(lab laboratory, loss float64) int {
 }
 
 // refine runs the rungs of a loss for one more round. A power that rests on a handful of token losses can make a rate
-// several times too low. To save CPU time, a line gets one round for each roundEvery that it has lasted.
-func (c *curve) refine(lab laboratory, loss float64, lasted time.Duration) {
+// several times too low. To save CPU time, a line gets one round for each roundEvery that it has lasted. refine reports
+// whether one was left.
+func (c *curve) refine(lab laboratory, loss float64, lasted time.Duration) bool {
 	const roundEvery = 5 * time.Minute
 
 	if c.rounds >= int(min(lasted, time.Hour)/roundEvery) {
-		return
+		return false
 	}
 
 	n := c.lowerRung(lab, loss)
@@ -126,6 +127,7 @@ func (c *curve) refine(lab laboratory, loss float64, lasted time.Duration) {
 	for _, k := range []int{n - 1, n} {
 		c.further[k] = c.further[k].plus(lab.run(c.shape.network(lossAt(k)), enoughLosses/2, lab.longest()))
 	}
+	return true
 }
 
 // at returns the rate at a loss, which was measured from that many lost packets.

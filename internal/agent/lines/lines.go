@@ -102,7 +102,7 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	switch {
 	case out.Line.Judged() && !out.Line.Tolerated():
 		out.Cure = s.cureFor(in, lab, parts.ailment(loss, &s.spells))
-	case out.Line.Judged(), s.tooLossy:
+	case out.Line.Judged(), s.tooLossy && onset.SurelyTooMuch(loss.count.Lost, loss.count.Sent):
 	case s.cure != nil && len(s.cure.loss) > 0: // What cures loss on some paths is the best guess for others.
 		out.Cure = s.cure.cure
 	case len(in.Suspects) > 0:
@@ -151,16 +151,23 @@ func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 }
 
 // costOfLoss returns how often the loss costs the token. While that may or may not be weekly, the next survey knows more.
+// After a cure this one waits for that, because it may call the line over.
 func (s *Surveyor) costOfLoss(lab laboratory, loss steadyLoss) *estimate {
 	if s.curve == nil || !s.curve.fits(loss.shape) {
 		s.curve = newCurve(loss.shape)
 	}
 
-	e := new(s.curve.at(lab, loss.ratio(), float64(loss.count.Lost)))
-	if rate := (parts{loss: e}).sum(); rate.Low < onset.Weekly && rate.High >= onset.Weekly {
-		s.curve.refine(lab, loss.ratio(), loss.count.Over.Duration())
+	for {
+		e := new(s.curve.at(lab, loss.ratio(), float64(loss.count.Lost)))
+
+		rate := parts{loss: e}.sum()
+		inDoubt := rate.Low < onset.Weekly && rate.High >= onset.Weekly
+		refined := inDoubt && s.curve.refine(lab, loss.ratio(), loss.count.Over.Duration())
+
+		if !refined || !s.cured {
+			return e
+		}
 	}
-	return e
 }
 
 func (e *estimate) perHour() float64 {

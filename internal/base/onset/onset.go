@@ -2,7 +2,10 @@
 // must agree on them, or one fault sends two messages.
 package onset
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 const (
 	// Placed is how long loss takes to show on all its paths. A warning before that would name the first path, and be
@@ -21,3 +24,9 @@ const MostLoss = 0.08
 
 // Weekly is the rate of token losses, per hour, from which a line is announced.
 const Weekly = 1.0 / (7 * 24)
+
+// SurelyTooMuch reports whether a count is above MostLoss by more than chance explains. The first few lost packets of a
+// line often show twice its loss.
+func SurelyTooMuch(lost, sent uint64) bool {
+	return float64(lost)-2*math.Sqrt(float64(lost)) > MostLoss*float64(sent)
+}
