@@ -250,7 +250,8 @@ func threatensToken(f *facts, i *Incident) bool {
 	critical := !i.Paged.IsZero() && f.ago(i.Paged) <= viewFresh && !i.Traits().Condition
 
 	// On the only link, loss that is bad enough for an incident costs tokens. The outlook of a few seconds may miss that.
-	onlyLink := i.Cause == incident.Loss && len(f.in.Cluster.Links) == 1 && !i.Tolerated
+	loses := i.Cause == incident.Loss || i.Probes.Lost > 0 // A short queue drops packets, too.
+	onlyLink := loses && len(f.in.Cluster.Links) == 1 && !i.Tolerated
 	expected := onlyLink || i.Outlook != nil && comesSoon(i.Outlook.TokenLoss)
 
 	ofLine := i.Steady && !i.Line.Tolerated() || i.HeldByPeer(f.now)
