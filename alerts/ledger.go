@@ -268,7 +268,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Repeat, l.config.Everyone && told && repeat
 	case i.Worst < l.config.MinSeverity:
 	case !told && l.toldUnderOtherKey(i):
-	case !told && causeInDoubt(now, i, s):
+	case !told && inDoubt(now, i, s):
 	case !told:
 		return New, i.Worst == checker.Critical || i.Severity == checker.Warning && warningIsDue(now, i, len(r.Cluster.Links))
 	case i.Severity > e.Severity, l.alarmUntold(i, e):
@@ -278,13 +278,13 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Worse, true
 	case l.resultUntold(now, i, name, s):
 		return l.resultReason(i, name), true
-	case l.warningOutdated(now, r, i, name):
+	case l.warningOutdated(now, r, i, name), l.cureUntold(i, name):
 		return Update, true
 	case l.unannounced(r, i, name) && !awaitsResult(r, e) && !l.decision.imminent(now):
 		return Worse, true
 	case e.By == l.node && e.Cause == incident.Cut && queueIsDue(now, i): // A queue that fills at once begins like a cut.
 		return Update, true
-	case e.By == l.node && i.Helped.After(e.At) && now.Sub(i.Helped) > i.Calm.Duration(): // By then its severity has followed.
+	case e.By == l.node && i.Helped.After(e.At) && helpIsDue(now, i):
 		return Update, true
 	case i.Severity < e.Severity && now.Sub(i.Paged) >= i.Calm.Duration()+easeAfter && l.mayEase(now, name, s.Peers):
 		return Eased, true
@@ -413,7 +413,7 @@ func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 	if l.said == nil {
 		l.said = map[string]said{}
 	}
-	l.said[m.name] = saidIn(&m.Notification)
+	l.said[m.name] = l.said[m.name].then(&m.Notification)
 
 	delete(l.due, m.name)
 	if l.failing { // the receiver answers again

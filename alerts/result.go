@@ -28,10 +28,17 @@ type said struct {
 
 	// losers are the nodes that it has announced to lose quorum.
 	losers []checker.NodeRef
+
+	// cure says that it, or an earlier message, has named the setting that cures a line, or the traffic to stop.
+	cure bool
 }
 
-func saidIn(n *Notification) said {
-	s := said{at: n.At, result: n.Incident.Result.At}
+// then returns what has been said after one more message.
+func (before said) then(n *Notification) said {
+	asked := &n.Incident.Instruction
+	cure := asked.Cure != nil || asked.Action == incident.ActionLimitTraffic
+
+	s := said{at: n.At, result: n.Incident.Result.At, cure: before.cure || cure}
 	if r := n.Report; r != nil && r.Outcome != nil {
 		s.stops, s.losers = slices.Contains(r.Outcome.Loses, r.Node), r.Outcome.Loses
 		s.guess = !decided(r)

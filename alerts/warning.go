@@ -95,3 +95,21 @@ const cureWithin = 45 * time.Second
 func gapIsDue(now time.Time, i *checker.Incident) bool {
 	return i.CostlyGap(now) > 0 && (i.Instruction.Cure != nil || now.Sub(i.Began()) >= cureWithin)
 }
+
+// cureUntold reports whether this node has announced a line before its cure was found. Nothing else would tell that.
+func (l *ledger) cureUntold(i *checker.Incident, name string) bool {
+	own, known := l.said[name]
+
+	return known && !own.cure && l.Sent[name].By == l.node && i.Steady && i.Instruction.Cure != nil
+}
+
+// helpIsDue reports whether the severity of a line has had time to follow the setting that has helped it. Good news should
+// page nobody, and the last trouble may have come some seconds after that setting.
+func helpIsDue(now time.Time, i *checker.Incident) bool {
+	wait := i.Calm.Duration()
+	if i.Severity == checker.Critical {
+		wait *= 2
+	}
+
+	return now.Sub(i.Helped) > wait
+}

@@ -64,7 +64,41 @@ func TestCureAfterAlarm(t *testing.T) {
 	if dueAt(cured.Add(5 * time.Second)) {
 		t.Error("an all-clear is due")
 	}
+	if dueAt(cured.Add(61 * time.Second)) {
+		t.Error("the good news is a page")
+	}
 	if i.Severity = checker.Warning; !dueAt(cured.Add(61 * time.Second)) {
 		t.Error("no message says that the setting has helped")
+	}
+}
+
+// TestLateCure checks that a cure that is found after the message about its line is sent, and only once.
+func TestLateCure(t *testing.T) {
+	began := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	cure := &incident.Cure{Set: []string{"totem.token=5000"}}
+
+	i := checker.Incident{
+		Key: "1", Cause: incident.Loss, Steady: true, Severity: checker.Critical, Worst: checker.Critical, Since: began, Opened: began,
+	}
+
+	var l ledger
+	for minute, step := range []struct {
+		cure *incident.Cure
+		sent bool
+	}{{nil, true}, {nil, false}, {cure, true}, {cure, false}, {nil, false}, {cure, false}} {
+		now := began.Add(time.Duration(minute) * time.Minute)
+		i.Instruction.Cure = step.cure
+
+		r := checker.Report{At: now, Incidents: []checker.Incident{i}}
+		r.Node.ID = 1
+		l.update(now, Input{Report: &r})
+
+		m := l.due["1"]
+		if (m != nil) != step.sent {
+			t.Fatalf("minute %d: due is %+v", minute, m)
+		}
+		if m != nil {
+			l.delivered(now, *m, Receipt{})
+		}
 	}
 }

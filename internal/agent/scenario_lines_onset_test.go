@@ -84,3 +84,94 @@ func TestCreepingQueue(t *testing.T) {
 		}
 	})
 }
+
+// TestRingThatOftenBreaks: 3 to 5 % loss on a short line costs the token several times a minute. The state does not follow that.
+func TestRingThatOftenBreaks(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, seed := range tier.Series(t, 0, 0, 10) {
+		rng := rand.New(rand.NewPCG(seed, 7))
+
+		line := slowfault.Line{
+			Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1 + int(seed%2)}, Links: 1}, Links: 1,
+			Loss: 0.03 + 0.02*rng.Float64(), Distance: time.Millisecond, Lasts: 10 * time.Minute,
+		}
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			playLine(t, line.Shifted(seed), time.Hour, func(r *slowfault.Result) {
+				if r.Rings == 0 {
+					t.Error("the ring never broke")
+				}
+			})
+		})
+	}
+}
+
+// TestFirstSecondsOfLoss: 3 to 6 % loss may cost the token before it is counted. Its message still names the loss and the cure.
+func TestFirstSecondsOfLoss(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for _, seed := range tier.Series(t, 0, 2, 100) {
+		rng := rand.New(rand.NewPCG(seed, 8))
+
+		line := slowfault.Line{
+			Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1 + int(seed%2)}, Links: 1}, Links: 1,
+			Loss: 0.03 + 0.03*rng.Float64(), Distance: oneWay,
+		}
+		begins := time.Duration(rng.Int64N(int64(30 * time.Second)))
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, line.Cluster, func(*node) {}, func(w *world) {
+				w.pass(begins)
+
+				start := time.Now()
+				(&lineWorld{world: w}).SetLine(line)
+				w.pass(20 * time.Second)
+
+				sent := w.Messages()
+				if len(sent) != 1 || !strings.Contains(sent[0].Text, " loses ") || !strings.Contains(sent[0].Text, "knet_ping_interval") {
+					w.t.Fatalf("%v: sent %v\n%s", line, sent, timelines(w.Report(1)))
+				}
+				w.t.Logf("told after %v", sent[0].At.Sub(start))
+			})
+		})
+	}
+}
+
+// TestShortQueueThatDrops: the state does not follow each few seconds of a backup that delays little, and loses 1 to 2 %.
+func TestShortQueueThatDrops(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, seed := range tier.Series(t, 0, 0, 20) {
+		rng := rand.New(rand.NewPCG(seed, 9))
+
+		wait, loss := time.Duration(40+rng.IntN(40))*time.Millisecond, 0.01+0.01*rng.Float64()
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, func(*node) {}, func(w *world) {
+				w.setWeather(func(d direction) simnet.Link {
+					if d.from != 3 {
+						return simnet.Link{Delay: oneWay}
+					}
+					return simnet.Link{Delay: oneWay, Queue: wait, Overflow: loss}
+				})
+
+				var changes []string
+				state := w.Report(1).Standing.State
+				for second := range 90 {
+					w.pass(time.Second)
+					if now := w.Report(1).Standing; now.State != state {
+						state = now.State
+						changes = append(changes, fmt.Sprintf("%d s %s: %s", second, now.Word(), now.Headline))
+					}
+				}
+
+				// Its end takes two more of the six changes that an hour may have.
+				if len(changes) == 0 || len(changes) > 4 {
+					w.t.Errorf("%v and %.2g %%:\n%s\n%s", wait, 100*loss, strings.Join(changes, "\n"), timelines(w.Report(1)))
+				}
+			})
+		})
+	}
+}
