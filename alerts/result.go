@@ -29,7 +29,7 @@ type said struct {
 	// losers are the nodes that it has announced to lose quorum.
 	losers []checker.NodeRef
 
-	// cure says that it, or an earlier message, has named the setting that cures a line, or the traffic to stop.
+	// cure is true once a message has named a setting to change, or the traffic to stop.
 	cure bool
 }
 

@@ -99,8 +99,10 @@ func gapIsDue(now time.Time, i *checker.Incident) bool {
 // cureUntold reports whether this node has announced a line before its cure was found. Nothing else would tell that.
 func (l *ledger) cureUntold(i *checker.Incident, name string) bool {
 	own, known := l.said[name]
+	spokeLast := known && l.Sent[name].By == l.node
+	cureFound := i.Steady && i.Instruction.Cure != nil
 
-	return known && !own.cure && l.Sent[name].By == l.node && i.Steady && i.Instruction.Cure != nil
+	return spokeLast && cureFound && !own.cure
 }
 
 // helpIsDue reports whether the severity of a line has had time to follow the setting that has helped it. Good news should

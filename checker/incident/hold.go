@@ -169,7 +169,7 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	openAnyway := e.Now.Sub(i.Warned) < badFor && !i.Tolerated && !i.oneMoreSpellOf(line)
 	likely := openAnyway && line.Judged() && line.TokenLoss.PerHour >= weekly
 	if !i.Steady && (line.Hurts() || likely || spoils) {
-		if i.Tolerated && line.Cured { // The setting does less than it seemed to, and nobody has been told of it yet.
+		if i.Tolerated && line.Cured { // The setting helped only in part. The next message must say so.
 			i.Helped = e.Now
 		}
 		i.Steady, i.Tolerated = true, false
