@@ -60,20 +60,20 @@ func (l *ledger) warningOutdated(now time.Time, r *checker.Report, i *checker.In
 	own := l.said[name]
 	outdated := own.guess || own.stops && r.Quorum.Quorate
 
-	return outdated && l.Sent[name].By == l.node && !l.sideSpokeAfter(r, name)
+	return outdated && l.Sent[name].By == l.node && !l.sideSpokeAfter(r, l.Sent[name].At)
 }
 
-// sideSpokeAfter reports whether a member of this ring has sent a newer message than that about an incident.
-func (l *ledger) sideSpokeAfter(r *checker.Report, name string) bool {
-	member := func(id uint32) bool {
-		return slices.ContainsFunc(r.Cluster.Nodes, func(n checker.Node) bool { return n.ID == id && n.Member == checker.Yes })
-	}
-
+// sideSpokeAfter reports whether a member of this ring has sent a message about an open incident after a time.
+func (l *ledger) sideSpokeAfter(r *checker.Report, t time.Time) bool {
 	for _, e := range l.Sent {
-		if !e.Over && e.At.After(l.Sent[name].At) && member(e.By) {
+		if !e.Over && e.At.After(t) && isMember(r, e.By) {
 			return true
 		}
 	}
 
 	return false
+}
+
+func isMember(r *checker.Report, id uint32) bool {
+	return slices.ContainsFunc(r.Cluster.Nodes, func(n checker.Node) bool { return n.ID == id && n.Member == checker.Yes })
 }

@@ -33,6 +33,7 @@ type ledger struct {
 	changed bool                 // Memory has to be saved
 
 	decision decision // about the quorum of this side
+	lastWord lastWord
 }
 
 // due is a message that the receiver should get.
@@ -159,6 +160,7 @@ func (l *ledger) update(now time.Time, s Input) {
 			e.Title, e.Cause, e.Since = faultOf(*i).Text, i.Cause, i.Since
 			l.Sent[name] = e
 		}
+		l.notePeersWord(s.Report, i, l.Sent[name])
 		l.noteImplied(s.Report, i, name)
 		if reason, ok := l.reason(now, i, name, s); ok {
 			n := Notification{Reason: reason, Severity: i.Severity, Incident: *i, Result: l.resultUntold(now, i, name, s)}
@@ -414,6 +416,7 @@ func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 		l.said = map[string]said{}
 	}
 	l.said[m.name] = l.said[m.name].then(&m.Notification)
+	l.noteOwnWord(now, &m.Notification)
 
 	delete(l.due, m.name)
 	if l.failing { // the receiver answers again

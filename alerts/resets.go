@@ -45,7 +45,9 @@ func (l *ledger) unannounced(r *checker.Report, i *checker.Incident, name string
 	newReset := i.ResetForeseen().After(l.toldAt(e)) && !moreResets && !repaired && !justSeen
 	newSplit := r.Outcome != nil && l.splitUnannounced(i, e) // The closing message reports a split that has ended.
 
-	return newReset || newSplit && !sameSplit && !l.warnedOfUnrest(r, name)
+	toldAnyway := sameSplit || l.warnedOfUnrest(r, name) || l.retells(r, i) || leavesSplitToOther(r, i)
+
+	return newReset || newSplit && !toldAnyway
 }
 
 // splitUnannounced reports whether the cut began after the last message. One about a failing link does not tell that the

@@ -79,9 +79,10 @@ func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s
 	return at.After(e.At)
 }
 
-// noteImplied notes a result whose message would repeat the warning word for word.
+// noteImplied notes a result whose message would repeat the last one word for word.
 func (l *ledger) noteImplied(r *checker.Report, i *checker.Incident, name string) {
-	if i.Result.Fate == incident.FateForced || !l.warnedOfUnrest(r, name) {
+	repeats := l.warnedOfUnrest(r, name) || l.retells(r, i)
+	if i.Result.Fate == incident.FateForced || !repeats {
 		return
 	}
 
