@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
@@ -23,17 +24,32 @@ const (
 
 // hasFigure reports whether the incident's Line says what its paths do.
 func hasFigure(f *facts, i *Incident) bool {
-	return i.Line != nil && i.Line.Cause == i.Cause && !i.Outgrown(f.now) && !besideLine(i)
+	return i.Line != nil && i.Line.Cause == i.Cause && !i.Outgrown(f.now) && !besideLine(i) && !mixesFaults(i)
+}
+
+// mixesFaults reports whether the Line of an incident has counted new loss at another place, too. Only the first signs of
+// light loss leave paths of their own line out.
+func mixesFaults(i *Incident) bool {
+	elsewhere := func(p incident.Path) bool { return !i.Place.Concerns(p) }
+	heavy := onset.SurelyTooMuch(i.Line.Loss.Lost, i.Line.Loss.Sent)
+
+	return (heavy || i.Steady) && !i.Line.Judged() && slices.ContainsFunc(i.Line.Paths, elsewhere)
 }
 
 // besideLine reports whether none of the bad paths of an incident belongs to its Line. A second fault at one end of a line
 // begins like that.
 func besideLine(i *Incident) bool {
-	joins := func(near, far uint32) bool { return slices.Contains(i.Ends, near) && slices.Contains(i.Across, far) }
-	bad := func(p incident.Path) bool { return joins(p.A, p.B) || joins(p.B, p.A) }
+	bad := func(p incident.Path) bool { return joinsEnds(i, p) }
 	known := len(i.Ends) > 0 && len(i.Line.Paths) > 0
 
 	return known && !slices.ContainsFunc(i.Line.Paths, bad)
+}
+
+// joinsEnds reports whether a path runs between the nodes at which an incident has had its signs.
+func joinsEnds(i *Incident, p incident.Path) bool {
+	joins := func(near, far uint32) bool { return slices.Contains(i.Ends, near) && slices.Contains(i.Across, far) }
+
+	return joins(p.A, p.B) || joins(p.B, p.A)
 }
 
 // lineFault describes paths by their Line. It returns false if that does not say what they do.
@@ -157,7 +173,8 @@ func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instructi
 	// A cure that is known before its line has been tested with up to this loss of round trips.
 	const testedLoss = 0.17
 	tested := i.Loss <= testedLoss || i.Line.Judged() && 2*inTenSeconds(i.Probes).Ratio() <= testedLoss
-	if hasFigure(f, i) || i.Cause == incident.Loss && tested {
+	tooMuch := onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent)
+	if hasFigure(f, i) || i.Cause == incident.Loss && tested && !tooMuch {
 		in.Cure = survey.Cure
 	}
 	return in

@@ -53,7 +53,7 @@ func inFewBursts(f *facts, i *Incident) bool {
 
 	var lost, runs, most uint64
 	for _, p := range f.paths {
-		if p.lostLately() && i.Place.Concerns(f.edge(p)) {
+		if losesFor(f, i, p) {
 			n, _ := scattered(p.ten, &f.timing)
 			lost, runs, most = lost+p.ten.Lost, runs+n, max(most, n)
 		}
@@ -61,12 +61,24 @@ func inFewBursts(f *facts, i *Incident) bool {
 	return most <= fewRuns && 2*lost >= 3*runs && lost < outageRun*runs
 }
 
+// losesFor reports whether a path has just lost probes by the fault of an incident. One that was losing long before, and has
+// given the incident no sign, has another fault.
+func losesFor(f *facts, i *Incident, p *path) bool {
+	const longBefore = 5 * time.Second
+
+	edge := f.edge(p)
+	unnamed := len(i.Ends) > 0 && !i.Place.Inside && !joinsEnds(i, edge)
+	otherFault := unnamed && i.Since.Sub(p.state.losingSince) >= longBefore
+
+	return p.lostLately() && i.Place.Concerns(edge) && !otherFault
+}
+
 // lostAcross counts the last ten seconds of this node's paths across an incident, and says for how long they have been losing.
 func lostAcross(f *facts, i *Incident) (count incident.Count, lasted time.Duration) {
 	lasted = time.Second
 
 	for _, p := range f.paths {
-		if !p.lostLately() || !i.Place.Concerns(f.edge(p)) || i.Cause == incident.Delay && queueing(p) == 0 {
+		if !losesFor(f, i, p) || i.Cause == incident.Delay && queueing(p) == 0 {
 			continue
 		}
 

@@ -164,8 +164,13 @@ func otherLinkDown(f *facts, line *incident.Line) bool {
 	return slices.ContainsFunc(f.paths, func(p *path) bool { return p.status == PathDown && beside(f.edge(p)) })
 }
 
-// onLine reports whether a path is one of those whose usual effects are no news.
-func (f *facts) onLine(p incident.Path) bool { return f.line.usual != nil && f.line.usual.Has(p) }
+// onLine reports whether a path is one of those whose usual effects are no news. So are those of a path that loses far
+// less than the line: it adds next to nothing to its cost.
+func (f *facts) onLine(p incident.Path) bool {
+	line := f.line.usual
+
+	return line != nil && (line.Has(p) || line.Counts[p].Lost >= fewLost)
+}
 
 // usualGap reports whether the line explains a gap of a path. It explains none that is close to the token timeout: the
 // warning of a cut must not wait for that long.

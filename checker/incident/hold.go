@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -20,13 +21,18 @@ func (s *State) hold(e *Evidence) {
 	}
 
 	owner := s.ownerOfLine(line)
+	parts, divided := s.divide(line)
+	if divided {
+		owner, line = parts.second, parts.newer
+	}
+
 	matters := line.Hurts() || e.spoilsSpare(line, false)
 	if owner == nil && (matters && !s.cutJustEnded(e.Now) || s.costsToken(e, line)) {
 		owner = s.begin(e, e.placeOf(line.Paths), line.Cause, line.Since)
 	}
 
 	// The first signs of a line show only a part of it.
-	if owner != nil && owner.Steady && line.Judged() && !owner.Place.crossesAll(line.Paths) {
+	if owner != nil && owner.Steady && line.Judged() && !owner.Place.crossesAll(line.Paths) && !s.blurred(owner, e.Now) {
 		s.extend(e, owner, e.placeOf(line.Paths), line.Paths)
 		owner = s.ownerOfLine(line)
 	}
@@ -35,7 +41,11 @@ func (s *State) hold(e *Evidence) {
 		switch i := &s.Open[k]; {
 		case i == owner:
 			i.followLine(e, line)
+		case divided && i == parts.first:
+			i.keepBeside(e.Now, parts.older)
 		case i.Steady && e.Survey == nil: // The agent has restarted, and has yet to read its record.
+			i.Warned = e.Now
+		case i.Steady && line == nil && i.awaitsRecount(e.Now):
 			i.Warned = e.Now
 		case i.Steady:
 			i.Steady = false
@@ -81,7 +91,7 @@ func (i *Incident) HeldByPeer(now time.Time) bool {
 	return !i.Steady && !i.heldAt.IsZero() && now.Sub(i.heldAt) < badFor
 }
 
-// ownerOfLine returns the incident that has paths of a line, the steady one first. It is nil if there is none.
+// ownerOfLine returns the incident that fits a line best. It is nil if none has any of its paths.
 func (s *State) ownerOfLine(line *Line) (owner *Incident) {
 	if line == nil {
 		return nil
@@ -90,11 +100,23 @@ func (s *State) ownerOfLine(line *Line) (owner *Incident) {
 	for k := range s.Open {
 		i := &s.Open[k]
 		about := i.Place.crossesAll(line.Paths) || i.Cause.Random() && slices.ContainsFunc(line.Paths, i.Place.crosses)
-		if about && i.onPaths() && (owner == nil || i.Steady) {
+		if about && i.onPaths() && (owner == nil || i.fitsBetter(line, owner)) {
 			owner = i
 		}
 	}
 	return owner
+}
+
+// fitsBetter prefers the steady incident for a line, then that with more of its paths, and then the older one. A second
+// fault at one end of a line has only the paths of its node.
+func (i *Incident) fitsBetter(line *Line, other *Incident) bool {
+	if i.Steady != other.Steady {
+		return i.Steady
+	}
+
+	missing := func(p Place) int { return len(slices.DeleteFunc(slices.Clone(line.Paths), p.crosses)) }
+
+	return i.Cause.Random() && cmp.Or(missing(i.Place)-missing(other.Place), i.Opened.Compare(other.Opened)) < 0
 }
 
 // cutJustEnded reports whether the cut of a line has just ended. Its closing message goes before the line is told again.

@@ -114,6 +114,9 @@ type Incident struct {
 	mildest  float64   // the fewest token losses per hour that were expected while it was Steady
 	disputed time.Time // since when a peer has had another place for it; zero: none has
 
+	// recountBy is when the survey must have found its Line again, which a worse loss has hidden.
+	recountBy time.Time
+
 	resting  bool          // see rest.go
 	before   *judgement    // from before it last came back
 	awaitsHA bool          // HA has yet to start guests of a node that went down

@@ -40,6 +40,9 @@ type Line struct {
 
 	// Paths are the paths that have the property, sorted.
 	Paths []Path `json:"-"`
+
+	// Counts has the packets of each path on the links that lose some, in the time of Loss.
+	Counts map[Path]Count `json:"-"`
 }
 
 // Count is how many packets were lost in some time. A probe and its answer are two packets.

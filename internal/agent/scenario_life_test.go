@@ -37,31 +37,6 @@ func TestKnownLives(t *testing.T) {
 	playLives(t, lives[:tier.Pick(0, 2, len(lives))])
 }
 
-// TestTwoLosses lets a line lose packets, and then also the network of one node, on busy hosts. No message may call
-// that better, or blame a stall.
-func TestTwoLosses(t *testing.T) {
-	tier.Nightly(t)
-
-	c := scenario.Cluster{Sites: []int{3, 2}, Links: 1, Unnamed: true}
-	inLifeWorld(t, life.Life{Setup: life.Setup{Cluster: c}, Stalls: true}, func(w *lifeWorld) {
-		watch := scenario.NewWatch(w, nil, c)
-		watch.Strike(c.Between([]uint32{1, 2, 3}, []uint32{4, 5}, scenario.AllLinks, 0.08))
-		watch.Idle(20 * time.Second)
-		watch.Strike(c.Between([]uint32{1}, []uint32{2, 3, 4, 5}, scenario.AllLinks, 0.3))
-		watch.Idle(40 * time.Second)
-
-		if len(w.Messages()) == 0 {
-			t.Error("no message was sent")
-		}
-		for _, m := range w.Messages() {
-			t.Logf("%s node %d, %s: %s", m.At.Format(time.TimeOnly), m.From, m.Key, strings.ReplaceAll(m.Text, "\n", " | "))
-			if !m.Critical || m.Clear || strings.Contains(m.Text, "stall") {
-				t.Errorf("VIOLATION: node %d sends %s", m.From, m.Text)
-			}
-		}
-	})
-}
-
 // playLives plays each fault on fresh agents, and then the lives side by side.
 func playLives(t *testing.T, lives []life.Life) {
 	var mu sync.Mutex

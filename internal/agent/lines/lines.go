@@ -214,6 +214,7 @@ func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
 	var paths []trace.Path
 	if loss.known() {
 		line.Loss, paths = loss.count, loss.shape.worstPaths()
+		line.Counts = loss.pairs
 	}
 
 	if p.spells != nil {

@@ -17,6 +17,7 @@ type steadyLoss struct {
 	// count is that of the worst paths. It is zero if no path has lost leastLost packets.
 	count incident.Count
 	shape shape
+	pairs map[incident.Path]incident.Count
 
 	// perSlot is the number of packets that all paths together lose in a slot.
 	perSlot float64
@@ -110,6 +111,7 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	}
 
 	out.shape = shapeOf(paths)
+	out.pairs = countPairs(paths, out.shape)
 
 	var sum tally
 	worst := out.shape.worstPaths()
@@ -223,15 +225,21 @@ type linkShape struct {
 
 // shapeOf returns the shape of the paths that lose packets.
 func shapeOf(tallies map[trace.Path]tally) shape {
-	most := map[int]float64{}
+	most, mostOfAll := map[int]float64{}, 0.0
 	for p, t := range tallies {
-		most[p.Link] = max(most[p.Link], t.lost())
+		most[p.Link], mostOfAll = max(most[p.Link], t.lost()), max(mostOfAll, t.lost())
 	}
+	if mostOfAll < leastLost {
+		return shape{}
+	}
+
+	// Of two links with the same loss, one is the first to show it. The other must not pass for a sound one meanwhile.
+	enough := min(leastLost, mostOfAll/2)
 
 	sums := map[int]tally{}
 	paths := map[int][]trace.Path{}
 	for _, p := range slices.SortedFunc(maps.Keys(tallies), trace.Path.Compare) {
-		if t := tallies[p]; most[p.Link] >= leastLost && t.lost() >= soundBelow*most[p.Link] {
+		if t := tallies[p]; most[p.Link] >= enough && t.lost() >= soundBelow*most[p.Link] {
 			sum := sums[p.Link]
 			sum.add(t)
 			sums[p.Link], paths[p.Link] = sum, append(paths[p.Link], p)
