@@ -62,7 +62,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{line, atA1(impair.Rule{Both: true, Loss: 0.3})}
 			},
-			says: `loses .*packets`, never: `whole cluster|stalled|network is back`,
+			says: `loses .*packets`, never: `whole cluster|stalled|network is back|a1 \(to a2 and a3\) loses \d\.\d %`,
 		},
 		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,
@@ -99,11 +99,16 @@ func TestRealCourses(t *testing.T) {
 var nextLine = regexp.MustCompile(`(?m)^Next: .*`)
 
 func (c course) judge(t *testing.T, sent []scenario.Message, start time.Time) {
-	said := false
+	said, last := false, map[uint32]string{}
 	for _, m := range sent {
 		subject, _, _ := strings.Cut(m.Text, "\n")
 		text := subject + "\n" + nextLine.FindString(m.Text)
 		t.Logf("%.1f s, node %d: %s", m.At.Sub(start).Seconds(), m.From, text)
+
+		if text == last[m.From] {
+			t.Error("that message repeats the one before")
+		}
+		last[m.From] = text
 
 		said = said || regexp.MustCompile(c.says).MatchString(text)
 		if wrong := regexp.MustCompile(c.never).FindString(text); wrong != "" {
