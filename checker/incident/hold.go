@@ -254,8 +254,12 @@ func (i *Incident) renewBy(e *Evidence, line *Line) {
 		i.Loss = max(i.Loss, line.Loss.Ratio())
 	}
 
+	// The longest spells cost most, and the first few seldom include them. Their cost rises although the line stays the same.
+	const spellsKnownAfter = 20 * time.Minute
+	learning := line.Loss.Lost == 0 && e.Now.Sub(i.Opened) < spellsKnownAfter
+
 	rate := line.TokenLoss
-	if cautious := math.Sqrt(rate.PerHour * rate.High); i.mildest == 0 || cautious < i.mildest {
+	if cautious := math.Sqrt(rate.PerHour * rate.High); i.mildest == 0 || cautious < i.mildest || learning {
 		i.mildest = cautious
 	}
 

@@ -175,3 +175,14 @@ func TestShortQueueThatDrops(t *testing.T) {
 		})
 	}
 }
+
+// TestFirstGapsAreShort: the longer gaps that follow by chance are no worsening of the line, and page nobody.
+func TestFirstGapsAreShort(t *testing.T) {
+	tier.Nightly(t)
+
+	playLine(t, slowfault.Generate(1080026, time.Hour).Shifted(1080026), 20*time.Hour, func(r *slowfault.Result) {
+		if all := strings.Join(r.Subjects, "\n"); strings.Contains(all, "[critical]") {
+			t.Errorf("sent:\n%s", all)
+		}
+	})
+}
