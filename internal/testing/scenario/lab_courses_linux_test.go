@@ -103,7 +103,7 @@ func (c course) judge(t *testing.T, sent []scenario.Message, start time.Time) {
 	for _, m := range sent {
 		subject, _, _ := strings.Cut(m.Text, "\n")
 		text := subject + "\n" + nextLine.FindString(m.Text)
-		t.Logf("%.1f s, node %d: %s", m.At.Sub(start).Seconds(), m.From, text)
+		t.Logf("%.1f s, node %d, %s: %s", m.At.Sub(start).Seconds(), m.From, m.Key, text)
 
 		if text == last[m.From] {
 			t.Error("that message repeats the one before")
