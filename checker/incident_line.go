@@ -24,7 +24,9 @@ const (
 
 // hasFigure reports whether the incident's Line says what its paths do.
 func hasFigure(f *facts, i *Incident) bool {
-	return i.Line != nil && i.Line.Cause == i.Cause && !i.Outgrown(f.now) && !besideLine(i) && !mixesFaults(i)
+	current := i.Line != nil && i.Line.Cause == i.Cause && !i.Outgrown(f.now)
+
+	return current && !besideLine(i) && !mixesFaults(i)
 }
 
 // mixesFaults reports whether the Line of an incident has counted new loss at another place, too. Only the first signs of

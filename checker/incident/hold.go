@@ -32,7 +32,8 @@ func (s *State) hold(e *Evidence) {
 	}
 
 	// The first signs of a line show only a part of it.
-	if owner != nil && owner.Steady && line.Judged() && !owner.Place.crossesAll(line.Paths) && !s.blurred(owner, e.Now) {
+	placeTooSmall := owner != nil && owner.Steady && line.Judged() && !owner.Place.crossesAll(line.Paths)
+	if placeTooSmall && !s.blurred(owner, e.Now) {
 		s.extend(e, owner, e.placeOf(line.Paths), line.Paths)
 		owner = s.ownerOfLine(line)
 	}

@@ -11,14 +11,14 @@ import (
 // A survey finds one Line. If a node's cable fails at one end of a line that has long been lossy, that Line has both faults.
 // This file divides it, so that each incident keeps its place and has its own figure.
 
-// A division gives each of two incidents its part of a Line.
-type division struct {
+// A sharedLine gives each of two incidents its part of a Line.
+type sharedLine struct {
 	first, second *Incident
 	older, newer  *Line
 }
 
 // divide looks for a later incident whose paths lose clearly more than the other paths of a steady one.
-func (s *State) divide(line *Line) (d division, found bool) {
+func (s *State) divide(line *Line) (d sharedLine, found bool) {
 	if line == nil || line.Cause != Loss {
 		return d, false
 	}
@@ -35,7 +35,7 @@ func (s *State) divide(line *Line) (d division, found bool) {
 			if onlySecond.Loss.exceeds(onlyFirst.Loss) {
 				newer := line.part(func(p Path) bool { return second.Place.crosses(p) && line.Has(p) })
 
-				return division{first, second, onlyFirst, newer}, len(newer.Paths) > 0
+				return sharedLine{first, second, onlyFirst, newer}, len(newer.Paths) > 0
 			}
 		}
 	}
@@ -45,8 +45,10 @@ func (s *State) divide(line *Line) (d division, found bool) {
 // beganBeside reports whether the incident is loss that began on the links of a steady one, well after that.
 func (i *Incident) beganBeside(steady *Incident) bool {
 	later := i.Opened.Sub(steady.Opened) >= onset.Steady/2
+	hasLine := steady.Steady && steady.Line != nil
+	losesOnSameLinks := i.Cause == Loss && i.onPaths() && i.Place.Link == steady.Place.Link
 
-	return steady.Steady && steady.Line != nil && later && i.Cause == Loss && i.onPaths() && i.Place.Link == steady.Place.Link
+	return hasLine && later && losesOnSameLinks
 }
 
 // blurred reports whether loss has just begun or ended beside a steady incident. A few seconds of it look like a part of that line.
@@ -80,7 +82,7 @@ func (c Count) exceeds(o Count) bool {
 	return o.Sent > 0 && atLeast > 2*o.Ratio()*float64(c.Sent)
 }
 
-// keepBeside keeps a steady incident open while a worse loss hides what its own costs. It keeps its earlier verdict.
+// keepBeside keeps a steady incident open while a worse loss hides what its own costs. Only its count is renewed.
 func (i *Incident) keepBeside(now time.Time, own *Line) {
 	i.Warned = now
 

@@ -176,7 +176,7 @@ func TestShortQueueThatDrops(t *testing.T) {
 	}
 }
 
-// TestFirstGapsAreShort: the longer gaps that follow by chance are no worsening of the line, and page nobody.
+// TestFirstGapsAreShort: longer gaps follow by chance. The line has not become worse, so the agent pages nobody.
 func TestFirstGapsAreShort(t *testing.T) {
 	tier.Nightly(t)
 

@@ -33,7 +33,7 @@ func (l steadyLoss) known() bool    { return l.count.Lost > 0 }
 func (l steadyLoss) ratio() float64 { return l.count.Ratio() }
 
 const (
-	// A link loses packets once one of its paths has lost leastLost. Its paths that lose less than a share of that are sound.
+	// Loss counts once one path has lost leastLost. Paths that lose less than a share of their link's worst are sound.
 	leastLost  = 8
 	soundBelow = 1.0 / 6
 
