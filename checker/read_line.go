@@ -307,7 +307,7 @@ func (f *facts) steadyHealth(p incident.Path, health linkHealth, s symptom) link
 	switch explained := gapExplained && lossExplained && (!s.knetDown || f.usualFlap(p, firstFlapFor)); {
 	case !explained, !onLine && !s.knetDown:
 		return health
-	case onLine && f.line.failing:
+	case f.line.failing && f.line.usual.Has(p):
 		return linkFailing
 	}
 	return linkWorks
