@@ -1,7 +1,7 @@
 // Package lines finds the lasting properties of a cluster's network in the record of its paths: steady loss, and gaps or
 // delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
 //
-// The loss is counted since it last changed (loss.go, change.go). A short gap or delay is a spell, and spells are a property once
+// The loss is counted since it last changed (loss.go, change.go, shape.go). A short gap or delay is a spell, and spells are a property once
 // they recur (spells.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, cost.go), and into one that
 // is worse than all so far (tail.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
@@ -157,12 +157,14 @@ func (s *Surveyor) costOfLoss(lab laboratory, loss steadyLoss) *estimate {
 		s.curve = newCurve(loss.shape)
 	}
 
+	worst := s.curve.shape.worstLoss(loss.total)
+
 	for {
-		e := new(s.curve.at(lab, loss.ratio(), float64(loss.count.Lost)))
+		e := new(s.curve.at(lab, worst, float64(loss.count.Lost)))
 
 		rate := parts{loss: e}.sum()
 		inDoubt := rate.Low < onset.Weekly && rate.High >= onset.Weekly
-		refined := inDoubt && s.curve.refine(lab, loss.ratio(), loss.count.Over.Duration())
+		refined := inDoubt && s.curve.refine(lab, worst, loss.count.Over.Duration())
 
 		if !refined || !s.cured {
 			return e

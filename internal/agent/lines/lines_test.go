@@ -26,13 +26,23 @@ func survey(t *testing.T, seed uint64, lasts time.Duration, loss func(time.Durat
 		t.Fatal(err)
 	}
 
+	return surveyOfPaths(c, seed, lasts, func(p trace.Path, at time.Duration) float64 {
+		if p.From != 3 && p.To != 3 {
+			return 0
+		}
+		return loss(at)
+	})
+}
+
+// surveyOfPaths returns the survey of a record in which each path has its own loss.
+func surveyOfPaths(c whatif.Cluster, seed uint64, lasts time.Duration, loss func(trace.Path, time.Duration) float64) *incident.Survey {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	record := &trace.Trace{Start: time.Unix(1e9, 0), Slot: slot, Paths: map[trace.Path]*trace.Series{}}
 	for _, p := range c.Paths() {
 		s := &trace.Series{}
 		for at := time.Duration(0); at < lasts; at += slot {
 			v := trace.Sample{State: trace.Arrived, Delay: time.Millisecond}
-			if (p.From == 3 || p.To == 3) && rng.Float64() < loss(at) {
+			if rng.Float64() < loss(p, at) {
 				v = trace.Sample{State: trace.Lost}
 			}
 			s.Append(1, v)

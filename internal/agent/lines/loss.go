@@ -1,7 +1,6 @@
 package lines
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -18,6 +17,9 @@ type steadyLoss struct {
 	count incident.Count
 	shape shape
 	pairs map[incident.Path]incident.Count
+
+	// total is the sum of the losses of the shape's links.
+	total float64
 
 	// perSlot is the number of packets that all paths together lose in a slot.
 	perSlot float64
@@ -111,6 +113,7 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	}
 
 	out.shape = shapeOf(paths)
+	out.total = out.shape.totalLoss(paths)
 	out.pairs = countPairs(paths, out.shape)
 
 	var sum tally
@@ -213,83 +216,4 @@ func shortestDelay(s *trace.Series) (shortest time.Duration) {
 // isLoss reports whether a stretch is a run of at most longest lost packets, between two that arrived.
 func isLoss(s *trace.Series, v trace.Stretch, longest int) bool {
 	return v.State == trace.Lost && v.Len() <= longest && s.At(v.From-1).State == trace.Arrived && s.At(v.Until).State == trace.Arrived
-}
-
-// A shape says which paths lose packets, and how much: for each link, as a share of the loss of the worst link.
-type shape map[int]linkShape
-
-type linkShape struct {
-	paths []trace.Path // They are sorted.
-	share float64
-}
-
-// shapeOf returns the shape of the paths that lose packets.
-func shapeOf(tallies map[trace.Path]tally) shape {
-	most, mostOfAll := map[int]float64{}, 0.0
-	for p, t := range tallies {
-		most[p.Link], mostOfAll = max(most[p.Link], t.lost()), max(mostOfAll, t.lost())
-	}
-	if mostOfAll < leastLost {
-		return shape{}
-	}
-
-	// Of two links with the same loss, one is the first to show it. The other must not pass for a sound one meanwhile.
-	enough := min(leastLost, mostOfAll/2)
-
-	sums := map[int]tally{}
-	paths := map[int][]trace.Path{}
-	for _, p := range slices.SortedFunc(maps.Keys(tallies), trace.Path.Compare) {
-		if t := tallies[p]; most[p.Link] >= enough && t.lost() >= soundBelow*most[p.Link] {
-			sum := sums[p.Link]
-			sum.add(t)
-			sums[p.Link], paths[p.Link] = sum, append(paths[p.Link], p)
-		}
-	}
-
-	worst := 0.0
-	for _, sum := range sums {
-		worst = max(worst, sum.ratio())
-	}
-
-	out := shape{}
-	for link, sum := range sums {
-		out[link] = linkShape{paths[link], sum.ratio() / worst}
-	}
-	return out
-}
-
-// evenShape returns the shape of paths that all lose the same.
-func evenShape(paths []trace.Path) shape {
-	out := shape{}
-	for _, p := range paths {
-		out[p.Link] = linkShape{append(out[p.Link].paths, p), 1}
-	}
-	return out
-}
-
-// worstPaths returns the paths of the links that lose about as much as the worst one.
-func (s shape) worstPaths() (paths []trace.Path) {
-	for _, link := range slices.Sorted(maps.Keys(s)) {
-		if s[link].share >= soundBelow {
-			paths = append(paths, s[link].paths...)
-		}
-	}
-	return paths
-}
-
-// like reports whether two shapes do about the same to the ring.
-func (s shape) like(o shape) bool {
-	near := func(a, b float64) bool { return a < changeBy*b && b < changeBy*a }
-
-	return maps.EqualFunc(s, o, func(a, b linkShape) bool {
-		return near(a.share, b.share) && near(float64(len(a.paths)), float64(len(b.paths)))
-	})
-}
-
-// network returns the lines of this shape whose worst link has that loss.
-func (s shape) network(loss float64) (lines model.Lines) {
-	for _, link := range slices.Sorted(maps.Keys(s)) {
-		lines = append(lines, model.Line{Paths: s[link].paths, Process: model.Process{Loss: loss * s[link].share}})
-	}
-	return lines
 }

@@ -1,6 +1,7 @@
 package lines
 
 import (
+	"math"
 	"testing"
 
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -24,6 +25,20 @@ func TestLinksOfShape(t *testing.T) {
 
 		if len(got) != c.links {
 			t.Errorf("%v and %v lost packets: %d links lose, want %d", c.first, c.second, len(got), c.links)
+		}
+	}
+}
+
+func TestShareOfLink(t *testing.T) {
+	for _, c := range []struct{ lost, worst, share float64 }{
+		{lost: 18, worst: 30, share: 1},
+		{lost: 180, worst: 300, share: 0.6},
+		{lost: 8, worst: 40, share: 0.2},
+	} {
+		got := tally{sent: 1e5, single: c.lost}.shareOf(tally{sent: 1e5, single: c.worst})
+
+		if math.Abs(got-c.share) > 1e-9 {
+			t.Errorf("%v beside %v lost packets: the share is %v, want %v", c.lost, c.worst, got, c.share)
 		}
 	}
 }
