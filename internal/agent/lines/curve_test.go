@@ -56,31 +56,39 @@ func TestLossNearLimit(t *testing.T) {
 	}
 }
 
-// TestUnequalLinks: the forecast holds the model's own rate if one link loses several times as much as the other.
-func TestUnequalLinks(t *testing.T) {
+// TestUnevenLoss: nine forecasts in ten hold the model's own rate, although some paths lose several times as much as others.
+func TestUnevenLoss(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	c, err := whatif.ReadCluster("corosync.conf", []byte(scenario.Cluster{Sites: []int{2, 1}, Links: 2}.Conf()), nil, "")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	seeds, missed := tier.Series(t, 0, 2, 20), 0
+	seeds, missed := tier.Series(t, 0, 4, 40), 0
 	for _, seed := range seeds {
 		rng := rand.New(rand.NewPCG(seed, 3))
+		kind := unevenKinds[seed%uint64(len(unevenKinds))]
 
-		worst := 0.06 + 0.02*rng.Float64()
-		losses := []float64{worst, worst / (2 + 3*rng.Float64())}
+		c, err := whatif.ReadCluster("corosync.conf", []byte(kind.cluster.Conf()), nil, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		losses := []float64{kind.worst, kind.worst / (2 + 8*rng.Float64())}
 		rng.Shuffle(len(losses), func(a, b int) { losses[a], losses[b] = losses[b], losses[a] })
 
-		said := surveyOfPaths(c, seed, 5*time.Minute, func(p trace.Path, _ time.Duration) float64 { return losses[p.Link] }).Line.TokenLoss
-		truth := tokenLossesAnHour(t, c.Cluster, losses, rng)
+		loss := func(p trace.Path, _ time.Duration) float64 {
+			if kind.first(p) {
+				return losses[0]
+			}
+			return losses[1]
+		}
 
-		t.Logf("seed %d: %.3f costs %.2g tokens an hour; the forecast is %.2g (%.2g to %.2g)", seed, losses, truth, said.PerHour, said.Low, said.High)
-		if truth < said.Low || truth > said.High {
+		said := surveyOfPaths(c, seed, 5*time.Minute, loss).Line.TokenLoss
+		truth := tokenLossesAnHour(t, c.Cluster, loss, rng)
+
+		held := said.Low <= truth && truth <= said.High
+		if !held {
 			missed++
 		}
+		t.Logf("seed %d, %s, %.3f: %.2g tokens an hour; forecast %.2g to %.2g: %v", seed, kind.name, losses, truth, said.Low, said.High, held)
 	}
 
 	if 10*missed > len(seeds) {
@@ -88,12 +96,25 @@ func TestUnequalLinks(t *testing.T) {
 	}
 }
 
-// tokenLossesAnHour runs the model alone, with a loss for each link.
-func tokenLossesAnHour(t *testing.T, c model.Cluster, losses []float64, rng *rand.Rand) float64 {
+// unevenKinds divide the paths of a cluster in two. The worst loss costs enough tokens to count them.
+var unevenKinds = []struct {
+	name    string
+	cluster scenario.Cluster
+	worst   float64
+	first   func(trace.Path) bool
+}{
+	{"links", scenario.Cluster{Sites: []int{3}, Links: 2}, 0.075, func(p trace.Path) bool { return p.Link == 0 }},
+	{"directions", scenario.Cluster{Sites: []int{3}, Links: 1}, 0.02, func(p trace.Path) bool { return p.From < p.To }},
+	{"a node", scenario.Cluster{Sites: []int{5}, Links: 1}, 0.02, func(p trace.Path) bool { return p.From == 5 || p.To == 5 }},
+	{"a sender", scenario.Cluster{Sites: []int{4}, Links: 1}, 0.02, func(p trace.Path) bool { return p.From == 2 }},
+}
+
+// tokenLossesAnHour runs the model alone, with a loss for each path.
+func tokenLossesAnHour(t *testing.T, c model.Cluster, loss func(trace.Path, time.Duration) float64, rng *rand.Rand) float64 {
 	const ringFor, enough = 10 * time.Minute, 60
 
 	network := totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
-		return time.Millisecond, rng.Float64() >= losses[p.Link]
+		return time.Millisecond, rng.Float64() >= loss(c.Path(p.From, p.To, p.Link), p.At)
 	})
 
 	lost, simulated := 0, time.Duration(0)
