@@ -38,6 +38,10 @@ func countProbes(f *facts, i *Incident) {
 	}
 
 	count, lasted := lostAcross(f, i)
+	if began, strays := onset.Jump(f.now, f.now.Add(-min(lasted, count.Over.Duration())), recentLosses(f, i)); strays < count.Lost {
+		count.Lost, lasted = count.Lost-strays, max(time.Second, f.ago(began))
+	}
+
 	if count.Lost > 0 && count.Lost >= i.Probes.Lost {
 		// The loss began about one pause before its first packet.
 		lasted += lasted / time.Duration(count.Lost)
@@ -73,12 +77,27 @@ func losesFor(f *facts, i *Incident, p *path) bool {
 	return p.lostLately() && i.Place.Concerns(edge) && !otherFault
 }
 
+// countsFor reports whether the lost probes of a path belong to the figure of an incident.
+func countsFor(f *facts, i *Incident, p *path) bool {
+	return losesFor(f, i, p) && (i.Cause != incident.Delay || queueing(p) != 0)
+}
+
+// recentLosses returns when this node's paths across an incident have lost their probes.
+func recentLosses(f *facts, i *Incident) (all []onset.Loss) {
+	for _, p := range f.paths {
+		if countsFor(f, i, p) {
+			all = append(all, p.state.lost.recent...)
+		}
+	}
+	return all
+}
+
 // lostAcross counts the last ten seconds of this node's paths across an incident, and says for how long they have been losing.
 func lostAcross(f *facts, i *Incident) (count incident.Count, lasted time.Duration) {
 	lasted = time.Second
 
 	for _, p := range f.paths {
-		if !losesFor(f, i, p) || i.Cause == incident.Delay && queueing(p) == 0 {
+		if !countsFor(f, i, p) {
 			continue
 		}
 

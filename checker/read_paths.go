@@ -58,7 +58,9 @@ type pathReaderState struct {
 	stalledSince   time.Time // Since when silence is attributed to this host's own stalls.
 	silentUntil    time.Time // When the last silence ended that was not the path's fault. Older windows do not count.
 	hole           bool      // Full-size packets are lost, and none has been answered since.
-	passingAt      time.Time // When its queue was last full without being a fault.
+	fullAt         time.Time // When its queue was last full.
+	passingAt      time.Time // When it was so without being a fault.
+	lost           lostProbes
 	stutter        stutterState
 	queue          queueState
 	distance       distanceState

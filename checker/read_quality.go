@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
@@ -70,12 +71,33 @@ func (p *path) readQuality(f *facts) {
 
 // noteLoss notes when the present loss began.
 func (p *path) noteLoss(now time.Time) {
+	p.state.lost = p.state.lost.follow(now, p.obs.Summary.Total.Lost)
+
 	switch w := window(&p.obs.Summary, 10*time.Second); {
 	case w == nil || w.Lost == 0:
 		p.state.losingSince = time.Time{}
 	case p.state.losingSince.IsZero():
 		p.state.losingSince = now
 	}
+}
+
+// lostProbes has the times at which a path lost probes in the last ten seconds.
+type lostProbes struct {
+	total  uint64
+	recent []onset.Loss
+}
+
+// follow notes what has been added to the number of all lost probes.
+func (l lostProbes) follow(now time.Time, total uint64) lostProbes {
+	recent := l.recent
+	for len(recent) > 0 && now.Sub(recent[0].At) > 10*time.Second {
+		recent = recent[1:]
+	}
+	if total > l.total {
+		recent = append(slices.Clip(recent), onset.Loss{At: now, Packets: total - l.total})
+	}
+
+	return lostProbes{total, recent}
 }
 
 // measured reports whether the statistics describe the path, and not an agent that is gone.

@@ -50,6 +50,9 @@ const (
 	// has ended by then, before anybody could stop it.
 	passesIn = 15 * time.Second
 
+	// A late answer is in the figures of ten seconds for at most showsFor.
+	showsFor = 12 * time.Second
+
 	// waitOver is the time over which a wait is smoothed.
 	waitOver = time.Second
 
@@ -97,7 +100,7 @@ func (p *path) readQueue(f *facts) {
 
 	if m.full {
 		p.queue = p.describeQueue(f)
-		p.state.passingAt = time.Time{}
+		p.state.fullAt, p.state.passingAt = f.now, time.Time{}
 		if p.mayPass(f) {
 			p.state.passingAt = f.now
 		}
@@ -115,7 +118,10 @@ func (p *path) mayPass(f *facts) bool {
 }
 
 // queuePasses reports whether the delay of the last ten seconds is that of a queue that is no fault.
-func (p *path) queuePasses(f *facts) bool { return f.within(p.state.passingAt, 12*time.Second) }
+func (p *path) queuePasses(f *facts) bool { return f.within(p.state.passingAt, showsFor) }
+
+// queueShows reports whether the figures of the last ten seconds have answers that waited in a full queue.
+func (p *path) queueShows(f *facts) bool { return f.within(p.state.fullAt, showsFor) }
 
 // followDistance accepts the round trip of a longer route as the usual one.
 func (p *path) followDistance(f *facts) {

@@ -1,0 +1,101 @@
+package agent_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
+)
+
+// TestLossAfterStrayPackets: a line has always lost a packet now and then, and suddenly loses many. The first message
+// counts from the jump. It has about 15 lost packets, so chance alone puts a few figures off by a factor of two.
+func TestLossAfterStrayPackets(t *testing.T) {
+	tier.Nightly(t)
+
+	seeds := tier.Series(t, 0, 0, 40)
+
+	var off atomic.Int64
+	t.Cleanup(func() {
+		if 10*int(off.Load()) > len(seeds) {
+			t.Errorf("%d of %d figures are off by more than a factor of two", off.Load(), len(seeds))
+		}
+	})
+
+	for _, seed := range seeds {
+		rng := rand.New(rand.NewPCG(seed, 12))
+
+		before, after := 0.001+0.001*rng.Float64(), 0.06+0.02*rng.Float64()
+		calm := 10*time.Second + time.Duration(rng.Int64N(int64(20*time.Second)))
+
+		// The simulated network would lose the same packets for each seed.
+		var drawing sync.Mutex
+		losing := func(share float64) func(direction) simnet.Link {
+			return func(d direction) simnet.Link {
+				drawing.Lock()
+				defer drawing.Unlock()
+
+				if (d.from > 2) != (d.to > 2) && rng.Float64() < share {
+					return simnet.Link{Delay: oneWay, Loss: 1}
+				}
+				return simnet.Link{Delay: oneWay}
+			}
+		}
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, scenario.Cluster{Sites: []int{2, 2}, Links: 1}, func(*node) {}, func(w *world) {
+				w.setWeather(losing(before))
+				w.pass(calm)
+
+				w.setWeather(losing(after))
+				w.expectMessage(10*time.Second, " loses ")
+				if w.t.Failed() {
+					return
+				}
+
+				subject, _, _ := strings.Cut(w.Messages()[0].Text, "\n")
+				share, _ := shareIn(subject, countOfFault)
+				w.t.Logf("%.2f times the true %.1f %%: %s", share/after, 100*after, subject)
+
+				if share < after/2 || share > 2*after {
+					off.Add(1)
+				}
+			})
+		})
+	}
+}
+
+// TestQueueDrains: the late answers stay in the figures for ten seconds after a backup. They do not bring its fault back.
+func TestQueueDrains(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, func(*node) {}, func(w *world) {
+		w.setWeather(func(d direction) simnet.Link {
+			if d.from != 3 {
+				return simnet.Link{Delay: oneWay}
+			}
+			return simnet.Link{Delay: oneWay, Queue: 530 * time.Millisecond}
+		})
+		w.pass(30 * time.Second)
+		w.setWeather(func(direction) simnet.Link { return simnet.Link{Delay: oneWay} })
+
+		var states []checker.Safety
+		for range 20 {
+			states = append(states, w.Report(1).Standing.State)
+			w.pass(time.Second)
+		}
+
+		if got := slices.Compact(states); !slices.Equal(got, []checker.Safety{checker.AtRisk, checker.Recovering}) {
+			w.t.Errorf("the state went through %v\n%s", got, timelines(w.Report(1)))
+		}
+	})
+}
