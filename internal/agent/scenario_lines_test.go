@@ -297,7 +297,8 @@ func TestOpenLines(t *testing.T) {
 	tier.Nightly(t)
 
 	for name, line := range map[string]slowfault.Line{
-		"rare gaps get no message within an hour": slowfault.Generate(1010027, time.Hour),
+		"the only gap of an hour gets no message": slowfault.Generate(1010027, time.Hour),
+		"a lossy link beside a sound one is told": slowfault.Generate(1080041, time.Hour).Shifted(1080041),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -84,6 +84,9 @@ func (r *Result) violate(rule, format string, args ...any) {
 	r.Violations = append(r.Violations, Violation{rule, fmt.Sprintf(format, args...)})
 }
 
+// A line that costs no token in sixWeeks costs less than one a week. The model needs minutes for them.
+const sixWeeks = 6 * 7 * 24 * time.Hour
+
 // Play plays a line, and then follows the setting in its instruction. The model runs for about truthFor to find the Truth.
 func Play(w World, l Line, truthFor time.Duration) *Result {
 	r := &Result{Line: l}
@@ -104,9 +107,15 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 
 	// A handful of token losses shows neither that an alarm is false, nor that its cure helps tenfold.
 	alarmed := len(w.Messages()) > 0 || lineIncident(w.Report(1)) != nil
-	if few := r.Truth.High > 4*r.Truth.Low; alarmed && few && l.Every > 0 {
+	few := r.Truth.High > 4*r.Truth.Low
+	nearWeekly := r.Truth.Low < weekly && r.Truth.High >= weekly
+
+	switch {
+	case alarmed && few && l.Every > 0:
 		truthFor *= 10
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
+	case alarmed && nearWeekly && l.Kind == Steady && l.Lasts >= time.Hour:
+		r.Truth = l.Truth(cluster.Cluster, sixWeeks)
 	}
 
 	r.checkMessages(w.Messages(), start)

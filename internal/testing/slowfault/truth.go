@@ -3,6 +3,7 @@ package slowfault
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"sort"
 	"time"
 
@@ -22,7 +23,7 @@ const (
 )
 
 // Costly returns the first lines from a seed on that stay as they are, and cost the token several times an hour. At most
-// half of them are of one kind.
+// half of them are of one kind. Each begins with its first spell: chance may leave a quarter of an hour without any.
 func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
 	kinds := map[Kind]int{}
 	for ; len(all) < count; seed++ {
@@ -36,11 +37,28 @@ func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
 			panic(err) // Package scenario writes only valid files.
 		}
 		if l.Truth(c.Cluster, ringFor).PerHour >= 6 {
-			all = append(all, l)
+			all = append(all, l.fromFirstSpell())
 			kinds[l.Kind]++
 		}
 	}
 	return all
+}
+
+// fromFirstSpell returns the line without most of the healthy time before its first spell.
+func (l Line) fromFirstSpell() Line {
+	const healthyFor = 30 * time.Second
+
+	if len(l.spells) == 0 {
+		return l
+	}
+
+	earlier := l.spells[0].from - healthyFor
+
+	l.spells = slices.Clone(l.spells)
+	for k := range l.spells {
+		l.spells[k].from -= earlier
+	}
+	return l
 }
 
 // ringFor is how long the model runs one ring.
@@ -72,7 +90,7 @@ func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
 	raised.Loss = max(l.Loss, countable)
 
 	rate := raised.count(c, longest)
-	if rate.Low == 0 && raised.Loss < 3*countable {
+	if uncounted := rate.Low == 0 && rate.High >= weekly; uncounted && raised.Loss < 3*countable {
 		raised.Loss *= 3
 		rate = raised.count(c, longest)
 	}
