@@ -81,14 +81,21 @@ func (p *path) noteLoss(now time.Time) {
 	}
 }
 
-// lostProbes has the times at which a path lost probes in the last ten seconds.
+// lostProbes has the times at which a path lost probes in the last ten seconds. It never changes, so states can share it.
 type lostProbes struct {
 	total  uint64
 	recent []onset.Loss
 }
 
 // follow notes what has been added to the number of all lost probes.
-func (l lostProbes) follow(now time.Time, total uint64) lostProbes {
+func (l *lostProbes) follow(now time.Time, total uint64) *lostProbes {
+	if l == nil {
+		l = &lostProbes{}
+	}
+	if total == l.total && len(l.recent) == 0 {
+		return l
+	}
+
 	recent := l.recent
 	for len(recent) > 0 && now.Sub(recent[0].At) > 10*time.Second {
 		recent = recent[1:]
@@ -97,7 +104,7 @@ func (l lostProbes) follow(now time.Time, total uint64) lostProbes {
 		recent = append(slices.Clip(recent), onset.Loss{At: now, Packets: total - l.total})
 	}
 
-	return lostProbes{total, recent}
+	return &lostProbes{total, recent}
 }
 
 // measured reports whether the statistics describe the path, and not an agent that is gone.

@@ -120,8 +120,10 @@ func (p *path) mayPass(f *facts) bool {
 // queuePasses reports whether the delay of the last ten seconds is that of a queue that is no fault.
 func (p *path) queuePasses(f *facts) bool { return f.within(p.state.passingAt, showsFor) }
 
-// queueShows reports whether the figures of the last ten seconds have answers that waited in a full queue.
-func (p *path) queueShows(f *facts) bool { return f.within(p.state.fullAt, showsFor) }
+// queueDrained reports whether that delay is from a queue that is empty again. Only answers show that; silence does not.
+func (p *path) queueDrained(f *facts) bool {
+	return f.within(p.state.fullAt, showsFor) && f.within(p.obs.Summary.LastReply, recent)
+}
 
 // followDistance accepts the round trip of a longer route as the usual one.
 func (p *path) followDistance(f *facts) {

@@ -43,7 +43,7 @@ func ruleDelay(f *facts) []Finding {
 		}
 
 		cause := incident.Unknown
-		if severity == Warning && !path.queueShows(f) { // The delay continues.
+		if severity == Warning && !path.queuePasses(f) && !path.queueDrained(f) { // The delay continues.
 			cause = incident.Delay
 		} else if s, text := slowness(f, path.minute); s > severity {
 			w = path.minute
