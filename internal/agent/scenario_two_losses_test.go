@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -38,13 +39,18 @@ func TestTwoLosses(t *testing.T) {
 
 				w.t.Logf("%.1f %% on the line, and after %v %.0f %% at node 1", 100*onLine, between, 100*atNode)
 				judgeTwoLosses(w.t, w.Messages(), onLine, atNode)
+
+				hasFigure := func(m scenario.Message) bool { return shareOfLine.MatchString(m.Text) }
+				if !c.Unnamed && !slices.ContainsFunc(w.Messages(), hasFigure) {
+					w.t.Error("no message has the figure of the line")
+				}
 			})
 		})
 	}
 }
 
 var (
-	shareOfLine = regexp.MustCompile(`line between sites a and b loses [\d.]+ % of its packets \((\d+ of \d+) in`)
+	shareOfLine = regexp.MustCompile(`line between sites a and b loses (?:[\d.]+ % of its )?packets \((\d+ of \d+) in`)
 	countOfNode = regexp.MustCompile(`network (?:of|from) a1 (?:\(.*\) )?loses .*\((\d+ of \d+) in`)
 )
 
