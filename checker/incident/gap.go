@@ -15,19 +15,27 @@ const (
 
 	// A longer one than MostGap is a cut.
 	MostGap = 1600 * time.Millisecond
+
+	// A route that fails and soon returns makes two gaps. With more in a row, the link is flapping.
+	mostInARow = 2
 )
 
 // cutSigns sums up the signs that nothing passes.
 type cutSigns struct {
-	began   time.Time // Signs that are more than activeFor apart begin anew.
+	began   time.Time // When the newest gap began.
 	newest  time.Time
 	longest time.Duration
+	inARow  int // The number of gaps since the last pause of activeFor.
 }
 
 func (c *cutSigns) add(at time.Time, gap time.Duration) {
-	if at.Sub(c.newest) > activeFor {
-		c.began = at.Add(-gap)
+	switch began := at.Add(-gap); {
+	case at.Sub(c.newest) > activeFor:
+		c.began, c.inARow = began, 1
+	case began.Sub(c.newest) > timeError:
+		c.began, c.inARow = began, c.inARow+1
 	}
+
 	c.newest, c.longest = instants.Later(c.newest, at), max(c.longest, gap)
 }
 
@@ -35,14 +43,14 @@ func (c cutSigns) short() bool { return isShort(c.longest) }
 
 func isShort(gap time.Duration) bool { return gap >= LeastGap && gap <= MostGap }
 
-// passes reports whether the newest fault has been one short gap so far, whose effects have yet to fade.
+// passes reports whether the newest fault has been a short gap or two so far, whose effects have yet to fade.
 func (i *Incident) passes(e *Evidence) bool {
 	short := i.cut.short() && i.cut.longest <= e.GapPasses
-	oneGap := short && i.cut.newest.Sub(i.cut.began) <= MostGap+timeError
+	isolated := short && i.cut.inARow <= mostInARow && i.cut.newest.Sub(i.cut.began) <= MostGap+timeError
 	nothingElse := i.onPaths() && (i.Cause != Loss || i.Steady) && !i.Queue.Full()
 	harmless := i.Severity < Critical && len(i.Lost) == 0 && !i.NoQuorum
 
-	return oneGap && nothingElse && harmless && e.Now.Sub(i.cut.began) < i.cut.longest+lateWithin
+	return isolated && nothingElse && harmless && e.Now.Sub(i.cut.began) < i.cut.longest+lateWithin
 }
 
 // excused reports whether a known line or a short gap explains what the incident does to the ring. It then pages nobody.

@@ -91,6 +91,30 @@ func TestSecondShortGap(t *testing.T) {
 	}
 }
 
+// TestPairOfGaps: a route that fails and soon returns makes two gaps. They page nobody, and send at most one warning.
+func TestPairOfGaps(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for _, seed := range tier.Series(t, 0, 4, 40) {
+		g := generateGap(seed, 900*time.Millisecond)
+		apart := time.Duration(5000+rand.New(rand.NewPCG(seed, 2)).IntN(7000)) * time.Millisecond
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, g.line.Cluster, func(*node) {}, func(w *world) {
+				w.pass(g.phase)
+				g.begin(w)
+				w.pass(apart)
+				g.play(w, func(string, *checker.Report) {})
+
+				if sent := w.Messages(); len(sent) > 1 || len(sent) == 1 && sent[0].Critical {
+					w.t.Errorf("%v came again after %v, and sent %v\n%s", g, apart, sent, timelines(w.Report(1)))
+				}
+			})
+		})
+	}
+}
+
 // TestGapsInSuccession: gaps that cost the token again and again are critical, and that message has the cure as well.
 func TestGapsInSuccession(t *testing.T) {
 	tier.Long(t)
@@ -105,7 +129,7 @@ func TestGapsInSuccession(t *testing.T) {
 		}
 		w.pass(50 * time.Second)
 
-		for range 2 {
+		for range 4 { // Two are a pair, and knet's pings miss the third.
 			g.begin(w)
 			w.pass(8 * time.Second)
 		}
