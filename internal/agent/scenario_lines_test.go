@@ -299,6 +299,7 @@ func TestOpenLines(t *testing.T) {
 	for name, line := range map[string]slowfault.Line{
 		"the only gap of an hour gets no message": slowfault.Generate(1010027, time.Hour),
 		"a lossy link beside a sound one is told": slowfault.Generate(1080041, time.Hour).Shifted(1080041),
+		"early bursts are called over too soon":   slowfault.Generate(1091004, time.Hour).Shifted(1091004),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
 	} {
 		t.Run(name, func(t *testing.T) {
