@@ -65,23 +65,31 @@ func (w *window) steady() bool {
 	const apart = 20 // events are separated by this many slots without loss: a second
 	middle := w.from + (w.to-w.from)/2
 	var events, lost, known [2]float64
-	var all []trace.Stretch
+	anyLost := make([]bool, max(0, w.to-w.from))
 	for i := range w.paths {
 		s := w.paths[i].fates
 		for half, part := range [2][2]int{{w.from, middle}, {middle, w.to}} {
 			k, l := s.Count(part[0], part[1])
 			known[half], lost[half] = known[half]+float64(k), lost[half]+float64(l)
 		}
-		all = append(all, s.Where(trace.Lost, []trace.Stretch{{From: w.from, Until: w.to}})...)
-	}
-	slices.SortFunc(all, func(a, b trace.Stretch) int { return a.From - b.From })
-	end := -apart
-	for _, v := range all {
-		if v.From >= end+apart {
-			events[btoi(v.From >= middle)]++
+		for v := range s.Between(w.from, w.to) {
+			for slot := v.From; v.State == trace.Lost && slot < v.Until; slot++ {
+				anyLost[slot-w.from] = true
+			}
 		}
-		end = max(end, v.Until)
 	}
+
+	end := -apart
+	for slot := w.from; slot < w.to; slot++ {
+		if !anyLost[slot-w.from] {
+			continue
+		}
+		if slot >= end+apart {
+			events[btoi(slot >= middle)]++
+		}
+		end = slot + 1
+	}
+
 	if known[0] <= 0 || known[1] <= 0 {
 		return true // nothing to compare
 	}

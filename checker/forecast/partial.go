@@ -74,12 +74,23 @@ func (w *window) count(s *scopeState, from, until int) packets {
 }
 
 // blocks returns the losses of the scopes that explain best why several paths lost packets in one block.
-func (w *window) blocks() []blockLoss {
+func (w *window) blocks() (out []blockLoss) {
+	const atOnce = 600 * block // The losses of a whole hour would take many megabytes in a large cluster.
+
+	var losses []blockLoss
+	for from := w.from; from < w.to; from += atOnce {
+		losses = w.appendBlockLosses(losses[:0], from, min(from+atOnce, w.to))
+		out = append(out, w.explainBlocks(losses)...)
+	}
+	return out
+}
+
+// explainBlocks turns losses of paths, in the order of blocks, into those of scopes.
+func (w *window) explainBlocks(losses []blockLoss) []blockLoss {
 	const evidence = 14 // higher than for slots, because there are many scopes that chance could select
 	sums := make([]blockLoss, len(w.scopes))
 	var touched []int
 	var out []blockLoss
-	losses := w.blockLosses()
 	for i := 0; i < len(losses); {
 		now, first := losses[i].block, losses[i].owner
 		touched = touched[:0]
@@ -120,12 +131,11 @@ func (w *window) blocks() []blockLoss {
 	return out
 }
 
-// blockLosses returns the losses of each path in each block, in the order of blocks.
-func (w *window) blockLosses() []blockLoss {
-	out := make([]blockLoss, 0, w.stretches()/2)
+// appendBlockLosses appends the losses of each path in each block of [begin, end), in the order of blocks.
+func (w *window) appendBlockLosses(out []blockLoss, begin, end int) []blockLoss {
 	for i := range w.paths {
 		mine := len(out)
-		for v := range w.paths[i].fates.Between(w.from, w.to) {
+		for v := range w.paths[i].fates.Between(begin, end) {
 			if v.State != trace.Lost {
 				continue
 			}

@@ -119,15 +119,15 @@ func (w *window) findFailures() {
 	w.lost = w.lost[:0]
 	transitions := w.transitions()
 	for i := 0; i < len(transitions); {
-		slot, next := transitions[i].slot, w.to
-		for ; i < len(transitions) && transitions[i].slot == slot; i++ {
-			w.transition(transitions[i].path, transitions[i].now)
+		offset, next := transitions[i].offset, w.to
+		for ; i < len(transitions) && transitions[i].offset == offset; i++ {
+			w.transition(int(transitions[i].path), transitions[i].now)
 		}
 		if i < len(transitions) {
-			next = transitions[i].slot
+			next = w.from + int(transitions[i].offset)
 		}
 		if len(w.lost) > 1 {
-			w.attribute(slot, next)
+			w.attribute(w.from+int(offset), next)
 		}
 	}
 	w.findPartial()
@@ -143,24 +143,25 @@ func (w *window) findFailures() {
 	}
 }
 
-// transition is a point at which the fate of a path's packets changes.
+// transition is a point at which the fate of a path's packets changes. It is small, because there can be a million.
 type transition struct {
-	slot, path int
-	now        trace.State
+	offset int32 // slots since the beginning of the window
+	path   int32
+	now    trace.State
 }
 
 func (w *window) transitions() []transition {
 	out := make([]transition, 0, w.stretches())
 	for i := range w.paths {
 		for v := range w.paths[i].fates.Between(w.from, w.to) {
-			out = append(out, transition{v.From, i, v.State})
+			out = append(out, transition{int32(v.From - w.from), int32(i), v.State})
 		}
 	}
-	slices.SortFunc(out, func(a, b transition) int { return cmp.Or(a.slot-b.slot, a.path-b.path) })
+	slices.SortFunc(out, func(a, b transition) int { return int(cmp.Or(a.offset-b.offset, a.path-b.path)) })
 	return out
 }
 
-// stretches returns the number of stretches on all paths. Callers allocate their lists once with it, which saves memory.
+// stretches returns the number of stretches on all paths. The list of transitions is allocated once with it, which saves memory.
 func (w *window) stretches() (count int) {
 	for i := range w.paths {
 		for range w.paths[i].fates.Between(w.from, w.to) {
