@@ -27,11 +27,15 @@ type toward struct {
 
 func (v *PeerView) toward(node uint32) toward {
 	t := toward{mute: true, gap: time.Hour}
-	known := false
+	known, mayCarry := false, false
 
 	for k := range v.Paths {
 		p := &v.Paths[k]
-		if p.Node != node || (p.State == mesh.Unknown && !p.KnetDown) {
+		if p.Node != node {
+			continue
+		}
+		if p.State == mesh.Unknown && !p.KnetDown { // The node's agent may have stopped.
+			mayCarry = true
 			continue
 		}
 
@@ -41,8 +45,8 @@ func (v *PeerView) toward(node uint32) toward {
 		t.gap = min(t.gap, p.Gap)
 	}
 
-	t.lost = known && !t.carries
-	t.mute = known && t.mute
+	t.lost = known && !mayCarry && !t.carries
+	t.mute = t.lost && t.mute
 	if !t.lost {
 		t.gap = 0
 	}
