@@ -49,7 +49,11 @@ func (j *judge) renewBulletin(rep *checker.Report, status corosync.Status) {
 	j.outbox.leaving = leaving
 
 	prober := j.probes.Latest()
-	if prober == nil || j.duty.standby.Load() {
+	if prober == nil {
+		return
+	}
+	if j.duty.standby.Load() { // One from before the standby would go out when the ports become free.
+		prober.SetBulletin(nil)
 		return
 	}
 

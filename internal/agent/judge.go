@@ -163,12 +163,7 @@ func (j *judge) step(now time.Time) {
 	j.silences.follow(now, views)
 
 	in := j.input(now, status, views)
-	canProbe := func(o checker.Observation) bool { return !o.Blind }
-	blind := len(in.Paths) > 0 && !slices.ContainsFunc(in.Paths, canProbe)
-
-	// When the other agent ends, its ports become free one after the other.
-	takingOver := j.duty.standby.Load() && slices.ContainsFunc(in.Paths, func(o checker.Observation) bool { return o.Blind })
-	j.setStandby(now, (blind || takingOver) && j.duty.rival.Load())
+	j.setStandby(now, j.waitsForRival(now, in.Paths))
 
 	var rep checker.Report
 	j.state, rep = checker.Step(j.state, in)

@@ -47,6 +47,7 @@ type keeping struct {
 	at        time.Time     // The memory was last saved then.
 	silence   uint32        // It is the stamp of the silence at that time.
 	recalling <-chan stored // It delivers the state of an earlier run, and is nil unless that is being read.
+	rivalAt   time.Time     // Another agent last had the control socket then.
 }
 
 // remember passes a changed memory to the task that writes it. It never waits for a disk.

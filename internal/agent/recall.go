@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -140,6 +141,20 @@ func (j *judge) awaitStored(ctx context.Context) {
 	case <-time.After(host.ReadWait):
 	case <-ctx.Done():
 	}
+}
+
+// waitsForRival reports whether another agent on this host has a port for probes. When that one ends, this one gets the
+// control socket and the ports one after the other.
+func (j *judge) waitsForRival(now time.Time, paths []checker.Observation) bool {
+	const reopenedWithin = 2 * time.Second
+
+	if j.duty.rival.Load() {
+		j.keeping.rivalAt = now
+	}
+
+	blind := func(o checker.Observation) bool { return o.Blind }
+
+	return now.Sub(j.keeping.rivalAt) < reopenedWithin && slices.ContainsFunc(paths, blind)
 }
 
 // setStandby notes whether another agent on this host is in charge. When that one has ended, this one stays in standby until

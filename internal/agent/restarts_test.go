@@ -247,23 +247,53 @@ func TestSilenceIsStored(t *testing.T) {
 	})
 }
 
-// TestSecondAgentTakesOver: when the first agent of a node ends, a second one continues its incidents, and adds none about its own wait.
+// TestSecondAgentTakesOver: when the first agent of a node ends, a second one continues its incidents, and adds none about
+// its own wait. It tries the control socket and the ports at different moments.
 func TestSecondAgentTakesOver(t *testing.T) {
 	pagedCluster(t, 2, func(c *cluster, _ *pager) {
 		first := c.nodes["a2"]
 		second := &node{id: first.id, host: first.host, config: first.config}
 		second.rebuild()
-		second.SetRival(true)
 		c.start(second)
+		c.pass(300 * time.Millisecond)
+		second.SetRival(true)
+
 		c.cut("a1 a2 w1", "b1 b2", 0, true)
 		c.pass(20 * time.Second)
+
 		c.halt("a2")
+		second.SetRival(false)
 		c.nodes["a2"] = second
 		c.pass(20 * time.Second)
-		for name, n := range c.nodes {
-			if r := n.Report(); len(r.Incidents) != 1 || r.Incidents[0].Key != "3,4@0" {
-				t.Errorf("%s:\n%s", name, timelines(r))
-			}
-		}
+
+		c.expectOnlyWarning("3,4@0")
 	})
+}
+
+// TestAgentStopsWhileLinkIsDown: nobody probes the node's other link then, but knet still uses it.
+func TestAgentStopsWhileLinkIsDown(t *testing.T) {
+	tier.NoRace(t)
+
+	pagedCluster(t, 2, func(c *cluster, _ *pager) {
+		c.cut("a1 a2 w1", "b1 b2", 0, true)
+		c.pass(10 * time.Second)
+
+		c.halt("a2")
+		c.pass(10 * time.Second)
+		c.revive("a2")
+		c.pass(5 * time.Second)
+
+		c.expectOnlyWarning("3,4@0")
+	})
+}
+
+// expectOnlyWarning checks that every node has one incident, which was never critical.
+func (c *cluster) expectOnlyWarning(key string) {
+	c.t.Helper()
+
+	for name, n := range c.nodes {
+		if r := n.Report(); len(r.Incidents) != 1 || r.Incidents[0].Key != key || r.Incidents[0].Worst != incident.Warning {
+			c.t.Errorf("%s:\n%s", name, timelines(r))
+		}
+	}
 }
