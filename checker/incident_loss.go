@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
+	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
 // This file counts loss that no survey has measured yet.
@@ -58,11 +59,23 @@ func inFewBursts(f *facts, i *Incident) bool {
 	var lost, runs, most uint64
 	for _, p := range f.paths {
 		if losesFor(f, i, p) {
-			n, _ := scattered(p.ten, &f.timing)
+			n := lostRuns(p.ten)
 			lost, runs, most = lost+p.ten.Lost, runs+n, max(most, n)
 		}
 	}
 	return most <= fewRuns && 2*lost >= 3*runs && lost < outageRun*runs
+}
+
+// lostRuns returns the number of runs of lost probes in a window, whatever their length.
+func lostRuns(w *stats.Window) (runs uint64) {
+	if len(w.Bursts) == 0 {
+		return w.Lost
+	}
+
+	for _, n := range w.Bursts {
+		runs += n
+	}
+	return runs
 }
 
 // losesFor reports whether a path has just lost probes by the fault of an incident. One that was losing long before, and has

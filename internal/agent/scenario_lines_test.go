@@ -278,16 +278,17 @@ func TestChanceLossPagesNobody(t *testing.T) {
 func TestMendedLines(t *testing.T) {
 	tier.Nightly(t)
 
-	for name, seed := range map[string]uint64{
-		"gaps cost the token before they are a line": 970020,
-		"the outlook of a backup comes and goes":     980033,
-		"an announced line has a bad minute":         980037,
-		"only the longest bursts cost the token":     1010011,
-		"only the longest stalls cost the token":     1010002,
-		"a backup fills a short queue":               1010030,
+	for name, line := range map[string]slowfault.Line{
+		"gaps cost the token before they are a line": slowfault.Generate(970020, time.Hour),
+		"the outlook of a backup comes and goes":     slowfault.Generate(980033, time.Hour),
+		"an announced line has a bad minute":         slowfault.Generate(980037, time.Hour),
+		"only the longest bursts cost the token":     slowfault.Generate(1010011, time.Hour),
+		"only the longest stalls cost the token":     slowfault.Generate(1010002, time.Hour),
+		"a backup fills a short queue":               slowfault.Generate(1010030, time.Hour),
+		"a long and a short burst come together":     slowfault.Generate(1091004, time.Hour).Shifted(1091004),
 	} {
 		t.Run(name, func(t *testing.T) {
-			playLine(t, slowfault.Generate(seed, time.Hour), 20*time.Hour, func(*slowfault.Result) {})
+			playLine(t, line, 20*time.Hour, func(*slowfault.Result) {})
 		})
 	}
 }
@@ -299,7 +300,6 @@ func TestOpenLines(t *testing.T) {
 	for name, line := range map[string]slowfault.Line{
 		"the only gap of an hour gets no message": slowfault.Generate(1010027, time.Hour),
 		"a lossy link beside a sound one is told": slowfault.Generate(1080041, time.Hour).Shifted(1080041),
-		"early bursts are called over too soon":   slowfault.Generate(1091004, time.Hour).Shifted(1091004),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
 	} {
 		t.Run(name, func(t *testing.T) {
