@@ -55,6 +55,7 @@ type Log struct {
 	node string
 	stop context.CancelFunc
 	done chan struct{}
+	asks chan chan struct{} // Each is closed when the file has been read to its end.
 
 	mu    sync.Mutex
 	lines []Line
@@ -64,7 +65,7 @@ type Log struct {
 // followLog reads the file from its beginning until close. The file may be created later.
 func followLog(node, file string) *Log {
 	ctx, cancel := context.WithCancel(context.Background())
-	l := &Log{node: node, stop: cancel, done: make(chan struct{}), grown: make(chan struct{})}
+	l := &Log{node: node, stop: cancel, done: make(chan struct{}), asks: make(chan chan struct{}), grown: make(chan struct{})}
 	go func() {
 		defer close(l.done)
 		l.follow(ctx, file)
@@ -80,6 +81,7 @@ func (l *Log) close() {
 func (l *Log) follow(ctx context.Context, file string) {
 	var f *os.File
 	var rest []byte
+	var asked chan struct{}
 	buf := make([]byte, 64<<10)
 	poll := time.NewTicker(logPoll)
 	defer poll.Stop()
@@ -98,7 +100,13 @@ func (l *Log) follow(ctx context.Context, file string) {
 				break
 			}
 		}
+		if asked != nil {
+			close(asked)
+			asked = nil
+		}
+
 		select {
+		case asked = <-l.asks:
 		case <-ctx.Done():
 			if f != nil {
 				f.Close()
@@ -134,8 +142,28 @@ func (l *Log) take(b []byte) []byte {
 	return bytes.Clone(b)
 }
 
-// Lines returns the lines starting at index i.
+// catchUp returns when all that the file has now was read, or when it is no longer followed.
+func (l *Log) catchUp() {
+	if l.asks == nil {
+		return
+	}
+
+	read := make(chan struct{})
+	select {
+	case l.asks <- read:
+	case <-l.done:
+	}
+
+	select {
+	case <-read:
+	case <-l.done:
+	}
+}
+
+// Lines returns the lines starting at index i, up to the last one that Corosync has written.
 func (l *Log) Lines(i int) []Line {
+	l.catchUp()
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.lines[min(max(i, 0), len(l.lines)):])
