@@ -27,8 +27,14 @@ func located(f *facts, i *Incident, t incident.Target) incident.Target {
 	others := slices.DeleteFunc(allNodes(f), func(n NodeRef) bool { return slices.Contains(t.Nodes, n) })
 	cut := i.Cause == incident.Cut && t.Link == incident.AllLinks
 
+	hearsay := len(t.Across) == 0 && !justBegan(f, i) // This node has only the word of a peer.
+	poorUplink := t.Kind == incident.TargetUplink && i.Cause.Random() && len(others) > 0
+
 	switch {
-	case len(t.Across) == 0 && !justBegan(f, i): // This node has only the word of a peer.
+	case hearsay && poorUplink && f.siteOf(idsOf(others)) != "": // Two sites have only one line.
+		near, far := t.Sites[0], f.siteOf(idsOf(others))
+		t.Kind, t.Sites, t.Across = incident.TargetLine, []string{min(near, far), max(near, far)}, others
+	case hearsay:
 		t.EitherEnd, t.Across = true, others
 	case !cut || len(t.Across) == 0:
 	case !divides(f, i), repairUnderWay(f): // There is nothing new to learn.

@@ -286,6 +286,7 @@ func TestMendedLines(t *testing.T) {
 		"only the longest stalls cost the token":     slowfault.Generate(1010002, time.Hour),
 		"a backup fills a short queue":               slowfault.Generate(1010030, time.Hour),
 		"a long and a short burst come together":     slowfault.Generate(1091004, time.Hour).Shifted(1091004),
+		"only a peer finds that the line hurts":      slowfault.Generate(1101023, time.Hour).Shifted(1101023),
 	} {
 		t.Run(name, func(t *testing.T) {
 			playLine(t, line, 20*time.Hour, func(*slowfault.Result) {})

@@ -1,0 +1,28 @@
+package checker
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
+)
+
+// TestLineOnWordOfPeer: a node that knows of a lossy line only from a peer gives it the same name as that peer.
+func TestLineOnWordOfPeer(t *testing.T) {
+	f := &facts{}
+	f.now = time.Unix(3600, 0)
+	f.nodes = []topology.Node{{ID: 1, Site: "a"}, {ID: 2, Site: "a"}, {ID: 3, Site: "b"}, {ID: 4, Site: "b"}}
+
+	i := &Incident{Cause: incident.Loss, Since: f.now.Add(-time.Hour)}
+	uplink := incident.Target{Kind: incident.TargetUplink, Sites: []string{"b"}, Nodes: f.refs([]uint32{3, 4}), Link: incident.AllLinks}
+
+	if got, want := namedPaths(located(f, i, uplink)).String(), "the line between sites a and b"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+
+	f.nodes = append(f.nodes, topology.Node{ID: 5, Site: "c"})
+	if got := located(f, i, uplink); !got.EitherEnd {
+		t.Errorf("with three sites the line is unknown, but the target is %+v", got)
+	}
+}
