@@ -8,8 +8,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 )
 
-// TestLineOnWordOfPeer: a node that knows of a lossy line only from a peer gives it the same name as that peer.
-func TestLineOnWordOfPeer(t *testing.T) {
+// TestLineReportedByPeer: only a peer reports a lossy line. This node still names both sites.
+func TestLineReportedByPeer(t *testing.T) {
 	f := &facts{}
 	f.now = time.Unix(3600, 0)
 	f.nodes = []topology.Node{{ID: 1, Site: "a"}, {ID: 2, Site: "a"}, {ID: 3, Site: "b"}, {ID: 4, Site: "b"}}
