@@ -23,7 +23,7 @@ const fewProbes = 0.03
 // Blip reports whether the incident is a single link flap, short gap or late answer that has cost nothing, or a few lost
 // probes on one of several links. Every line has one now and then. If they recur, they become a Line.
 func (i *Incident) Blip() bool {
-	if i.Worst != Warning || i.TokenLosses > 0 || i.Line != nil || !i.onPaths() {
+	if i.Worst != Warning || i.TokenLosses > 0 || i.standsForLine() || !i.onPaths() {
 		return false
 	}
 
@@ -36,6 +36,12 @@ func (i *Incident) Blip() bool {
 		return lasted < lateWithin && i.Loss <= fewProbes && i.Place.Link != AllLinks
 	}
 	return false
+}
+
+// standsForLine reports whether the incident is about its Line as a whole. One more gap or stall of a line that does not hurt
+// is not, even if it is the longest so far.
+func (i *Incident) standsForLine() bool {
+	return i.Line != nil && (i.Steady || i.Tolerated || !i.oneMoreSpellOf(i.Line))
 }
 
 // Faint reports whether the incident is a little loss that has cost nothing, and whose Line is not known to hurt.
