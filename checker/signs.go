@@ -280,7 +280,7 @@ func peerIncidents(f *facts) []incident.PeerIncident {
 			ago := func(d time.Duration) time.Time { return v.At.Add(-d) }
 			t := incident.PeerIncident{
 				By: v.Node, Named: incident.Place{Side: i.Side, Link: i.Link, Host: i.Host, Inside: i.Inside},
-				Cause: incident.CauseOf(i.Cause), Since: ago(i.Age), Warned: ago(i.Warned), Calm: i.Calm,
+				Cause: incident.CauseOf(i.Cause), Since: ago(i.Age), Warned: ago(i.Warned), Calm: i.Calm, Hurts: i.Hurts,
 			}
 			if i.Critical {
 				t.Paged = ago(i.Paged)

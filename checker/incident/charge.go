@@ -142,7 +142,7 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 		i.Paged = e.Now
 		i.note(c.At, EventQuorumLost, "this node lost quorum")
 	case c.Unsettled:
-		if !i.usual(e.Now) {
+		if !i.usual(e.Now) && !i.justCured(e.Now) {
 			i.Paged = e.Now
 			i.noteDanger(c.At, "the ring does not settle")
 		}

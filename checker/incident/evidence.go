@@ -133,6 +133,7 @@ type PeerIncident struct {
 	Warned time.Time
 	Paged  time.Time
 	Calm   time.Duration
+	Hurts  bool // The peer's own survey has found that its line costs tokens.
 }
 
 // PairState describes whether two nodes reach each other on any link.

@@ -69,29 +69,6 @@ func (e *Evidence) spoilsSpare(line *Line, known bool) bool {
 	return len(slices.DeleteFunc(slices.Clone(e.links(AllLinks)), lossy)) == 1
 }
 
-// followPeers notes that a peer keeps an incident open for its line. The records of the nodes differ a little, and so
-// does their luck with the model, so one may find that a line hurts while another does not.
-func (i *Incident) followPeers(e *Evidence) {
-	const fresh = 1500 * time.Millisecond
-
-	holds := func(t PeerIncident) bool {
-		return t.Cause.Random() && e.Now.Sub(t.Warned) < fresh && t.Named.Key() == i.Key
-	}
-	quietHere := !i.Steady && e.Now.Sub(i.signed) > activeFor && len(i.Lost) == 0 && !i.NoQuorum
-	mayBeLine := i.Cause != Cut || i.WorstGap.Duration() < badFor
-	if quietHere && mayBeLine && e.Survey != nil && slices.ContainsFunc(e.Peers, holds) {
-		if !i.HeldByPeer(e.Now) {
-			i.heldFrom = e.Now
-		}
-		i.heldAt = e.Now
-	}
-}
-
-// HeldByPeer reports whether the line of the incident hurts according to a peer, although not to this node.
-func (i *Incident) HeldByPeer(now time.Time) bool {
-	return !i.Steady && !i.heldAt.IsZero() && now.Sub(i.heldAt) < badFor
-}
-
 // ownerOfLine returns the incident that fits a line best. It is nil if none has any of its paths.
 func (s *State) ownerOfLine(line *Line) (owner *Incident) {
 	if line == nil {
@@ -191,15 +168,29 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	// An incident that is open anyway needs less evidence.
 	openAnyway := e.Now.Sub(i.Warned) < badFor && !i.Tolerated && !i.oneMoreSpellOf(line)
 	likely := openAnyway && line.Judged() && line.TokenLoss.PerHour >= weekly
-	if !i.Steady && (line.Hurts() || likely || spoils) {
+	hurts := line.Hurts() || likely || i.peerConfirms(e, line)
+
+	if !i.Steady && (hurts || spoils) {
 		if i.Tolerated && line.Cured { // The setting helped only in part. The next message must say so.
 			i.Helped = e.Now
 		}
 		i.Steady, i.Tolerated = true, false
 		i.mildest = 0
 	}
+	if i.Steady || i.HeldByPeer(e.Now) && len(i.Ends) == 0 {
+		i.addPathsOf(line)
+	}
 	if i.Steady {
 		i.renewBy(e, line)
+	}
+}
+
+// addPathsOf adds the paths of a line that cross the place of the incident.
+func (i *Incident) addPathsOf(line *Line) {
+	for _, p := range line.Paths {
+		if i.Place.crosses(p) {
+			i.addEnds(p)
+		}
 	}
 }
 
@@ -238,11 +229,6 @@ func helps(before, now *Line) bool {
 // likely to become bad again for that.
 func (i *Incident) renewBy(e *Evidence, line *Line) {
 	i.Warned = e.Now
-	for _, p := range line.Paths {
-		if i.Place.crosses(p) {
-			i.addEnds(p)
-		}
-	}
 	if !line.Judged() {
 		return
 	}
@@ -284,9 +270,14 @@ func (i *Incident) usual(now time.Time) bool {
 // awaitsVerdict reports whether the incident is new loss that has been measured, and is about to become usual. The tokens
 // that it costs meanwhile are no more news than those that it costs afterwards.
 func (i *Incident) awaitsVerdict(now time.Time) bool {
-	measured := i.Line != nil && i.Line.Loss.Lost > 0
+	if i.Line != nil && i.Line.Loss.Lost > 0 {
+		return i.newLoss(now) && i.Line.Loss.Ratio() <= onset.MostLoss
+	}
 
-	return i.newLoss(now) && measured && i.Line.Loss.Ratio() <= onset.MostLoss
+	// Light loss is announced before a survey has enough lost packets. Until then its worst ten seconds are the measure.
+	light := i.Loss > 0 && i.Loss <= onset.MostLoss
+
+	return i.newLoss(now) && light && now.Sub(i.Opened) >= onset.Placed
 }
 
 // newLoss reports whether the incident is loss that is too young to be known as a property of its line.
@@ -299,6 +290,11 @@ func (i *Incident) explained(now time.Time) bool {
 	aboutLine := i.Steady || i.Cause.Random() && !i.Silent
 
 	return aboutLine && i.Line.Judged() && !i.Outgrown(now)
+}
+
+// justCured reports whether a setting has cured the line so recently that the new rings of the last minute may be older.
+func (i *Incident) justCured(now time.Time) bool {
+	return i.Tolerated && i.explained(now) && now.Sub(i.Line.Tuned) < time.Minute
 }
 
 // Outgrown reports whether the paths of the incident do more than its Line explains.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
 // TestDoubtIsNoAllClear has rates that two agents found for one line with jitter.
@@ -49,6 +50,40 @@ func TestPartialCure(t *testing.T) {
 
 		if i.Tolerated != want || i.Helped.IsZero() != want {
 			t.Errorf("%g tokens a week: tolerated is %v, and helped %v", aWeek, i.Tolerated, i.Helped)
+		}
+	}
+}
+
+// TestTokenLostBeforeSurvey: new loss costs the token before a survey has counted it. After its warning, that is no page.
+func TestTokenLostBeforeSurvey(t *testing.T) {
+	for name, x := range map[string]struct {
+		loss  float64
+		age   time.Duration
+		pages bool
+	}{
+		"light":           {0.04, 10 * time.Second, false},
+		"too new to tell": {0.04, time.Second, true},
+		"heavy":           {0.3, 10 * time.Second, true},
+	} {
+		e := &Evidence{Now: time.Unix(2e9, 0), Links: 1}
+		i := Incident{Cause: Loss, Loss: x.loss, Opened: e.Now.Add(-x.age), Evidence: map[Cause]units.Seconds{Loss: 1}}
+
+		new(State).book(e, &i, Cost{At: e.Now})
+		if pages := !i.Paged.IsZero(); pages != x.pages {
+			t.Errorf("%s: pages is %v", name, pages)
+		}
+	}
+}
+
+// TestRingsFromBeforeCure: a ring that has formed again and again pages only if it goes on after the cure.
+func TestRingsFromBeforeCure(t *testing.T) {
+	for ago, want := range map[time.Duration]bool{5 * time.Second: false, 70 * time.Second: true} {
+		e := &Evidence{Now: time.Unix(2e9, 0), Links: 1}
+		i := Incident{Cause: Loss, Tolerated: true, Line: &Line{TokenLoss: &forecast.Rate{Rare: true}, Tuned: e.Now.Add(-ago)}}
+
+		new(State).book(e, &i, Cost{At: e.Now, Unsettled: true})
+		if pages := !i.Paged.IsZero(); pages != want {
+			t.Errorf("%v after the cure: pages is %v", ago, pages)
 		}
 	}
 }

@@ -136,7 +136,8 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 		}
 		incident := mesh.Incident{
 			Side: x.Named.Side, Link: x.Named.Link, Host: x.Named.Host, Inside: x.Named.Inside, Cause: uint8(x.Cause),
-			Age: rep.At.Sub(x.Since), Warned: rep.At.Sub(x.Warned), Calm: x.Calm.Duration(),
+			Hurts: x.Steady && x.Line.Hurts(),
+			Age:   rep.At.Sub(x.Since), Warned: rep.At.Sub(x.Warned), Calm: x.Calm.Duration(),
 		}
 		if !x.Paged.IsZero() {
 			incident.Critical, incident.Paged = true, rep.At.Sub(x.Paged)

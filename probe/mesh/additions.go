@@ -31,6 +31,7 @@ type Incident struct {
 	Critical bool          // there was critical evidence,
 	Paged    time.Duration // this long ago
 	Calm     time.Duration // how long it must stay quiet before it is closed
+	Hurts    bool          // it is about a line that costs tokens, by the author's own survey
 }
 
 // Receiver is a destination for the notifications of the author's agent.
@@ -171,7 +172,7 @@ func (i Incident) encode() []byte {
 	if len(i.Side) > maxSide {
 		return nil
 	}
-	r := []byte{flags(i.Host, i.Critical, i.Inside), byte(i.Link + 1), i.Cause}
+	r := []byte{flags(i.Host, i.Critical, i.Inside, i.Hurts), byte(i.Link + 1), i.Cause}
 	for _, d := range [...]time.Duration{i.Age, i.Warned, i.Paged, i.Calm} {
 		r = binary.BigEndian.AppendUint16(r, pack(d))
 	}
@@ -292,7 +293,8 @@ func (v *View) readAdditions(all []byte) error {
 
 func (d *decoder) incident() Incident {
 	set := d.byte()
-	i := Incident{Host: set&1 != 0, Critical: set&2 != 0, Inside: set&4 != 0, Link: int(d.byte()) - 1, Cause: d.byte()}
+	i := Incident{Host: set&1 != 0, Critical: set&2 != 0, Inside: set&4 != 0, Hurts: set&8 != 0}
+	i.Link, i.Cause = int(d.byte())-1, d.byte()
 	i.Age, i.Warned, i.Paged, i.Calm = unpack(d.uint16()), unpack(d.uint16()), unpack(d.uint16()), unpack(d.uint16())
 	node := uint64(0)
 	for len(d.data) > 0 && !d.short && !d.invalid {
