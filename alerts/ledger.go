@@ -272,7 +272,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 	case !told && l.toldUnderOtherKey(i):
 	case !told && inDoubt(now, i, s):
 	case !told:
-		return New, i.Worst == checker.Critical || i.Severity == checker.Warning && warningIsDue(now, i, len(r.Cluster.Links))
+		return New, i.Worst == checker.Critical || i.Severity == checker.Warning && warningIsDue(now, i, r)
 	case i.Severity > e.Severity, l.alarmUntold(i, e):
 		return Worse, true
 	case onlyFlaps(i) && !repeat:

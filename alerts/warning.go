@@ -16,13 +16,16 @@ const warnAhead = 30
 
 // warningIsDue reports whether a warning has waited long enough. It does not wait if its fault is expected to cost the
 // token meanwhile.
-func warningIsDue(now time.Time, i *checker.Incident, links int) bool {
-	if !i.Steady && (now.Sub(i.Opened) < onset.Placed || awaitsCure(now, i)) {
+func warningIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
+	incomplete := now.Sub(i.Opened) < onset.Placed || awaitsMoreLoss(now, i, r) || awaitsCure(now, i) || awaitsPeer(now, i)
+	if incomplete && !i.Steady {
 		return false
 	}
 
+	onOnlyLink := len(r.Cluster.Links) == 1 && lossHasBegun(i)
+
 	return costsTokenSoon(i) || newLossIsDue(i) || lineIsDue(now, i) || queueIsDue(now, i) || gapIsDue(now, i) ||
-		links == 1 && lossHasBegun(i) || now.Sub(i.Since) >= warnAfter
+		onOnlyLink || now.Sub(i.Since) >= warnAfter
 }
 
 // lossHasBegun reports whether a path has lost much in ten seconds, and its line is yet to be judged. On the only link that
@@ -33,6 +36,23 @@ func lossHasBegun(i *checker.Incident) bool {
 	loses := i.Cause == incident.Loss || i.Probes.Lost > 0 // A short queue drops packets, too.
 
 	return loses && i.Loss >= ofRoundTrips && !i.InBursts && !i.Line.Judged()
+}
+
+// awaitsMoreLoss reports whether light loss is too new for its only message, which must have its place and a count. Chance picks
+// the first path that shows it, and this node may not be at that path.
+func awaitsMoreLoss(now time.Time, i *checker.Incident, r *checker.Report) bool {
+	light := i.Cause == incident.Loss && i.Loss <= onset.MostLoss && i.TokenLosses == 0
+	onePath := i.Fault.Where.Kind == incident.TargetPath && len(r.Paths) > 1
+	uncounted := i.Probes.Lost < onset.FewLost && i.Line == nil
+
+	return light && (onePath || uncounted) && now.Sub(i.Opened) < onset.Steady
+}
+
+// awaitsPeer reports whether only a peer finds that a line hurts. That peer has the cure, so it gets time to speak first.
+func awaitsPeer(now time.Time, i *checker.Incident) bool {
+	justDue := now.Sub(i.Opened) < cureWithin || now.Sub(i.Since) < warnAfter+cureWithin
+
+	return justDue && i.HeldByPeer(now) && i.Line.Tolerated() && i.TokenLosses == 0
 }
 
 // awaitsCure reports whether loss on all links has only just begun, and the search of its cure may still go on. The

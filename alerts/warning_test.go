@@ -102,3 +102,34 @@ func TestLateCure(t *testing.T) {
 		}
 	}
 }
+
+// TestLossOnFirstPath checks that light loss on one of several paths has time to show on the others.
+func TestLossOnFirstPath(t *testing.T) {
+	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
+	for name, x := range map[string]struct {
+		change func(*checker.Incident, *checker.Report)
+		want   bool
+	}{
+		"it has just begun":     {func(*checker.Incident, *checker.Report) {}, false},
+		"it stays on that path": {func(i *checker.Incident, _ *checker.Report) { i.Opened = now.Add(-time.Minute) }, true},
+		"it shows on the line":  {func(i *checker.Incident, _ *checker.Report) { i.Fault.Where.Kind = incident.TargetLine }, true},
+		"only a peer has counted": {func(i *checker.Incident, _ *checker.Report) {
+			i.Fault.Where.Kind, i.Probes.Lost = incident.TargetLine, 0
+		}, false},
+		"it is heavy":            {func(i *checker.Incident, _ *checker.Report) { i.Loss = 0.15 }, true},
+		"it has cost the token":  {func(i *checker.Incident, _ *checker.Report) { i.TokenLosses = 1 }, true},
+		"there is no other path": {func(_ *checker.Incident, r *checker.Report) { r.Paths = r.Paths[:1] }, true},
+	} {
+		r := &checker.Report{Paths: make([]checker.Path, 2)}
+		r.Cluster.Links = make([]checker.Link, 1)
+
+		i := &checker.Incident{Cause: incident.Loss, Loss: 0.04, Since: now.Add(-time.Minute), Opened: now.Add(-5 * time.Second)}
+		i.Fault.Where.Kind, i.Probes.Lost = incident.TargetPath, 4
+
+		x.change(i, r)
+		if due := warningIsDue(now, i, r); due != x.want {
+			t.Errorf("%s: due is %v", name, due)
+		}
+	}
+}

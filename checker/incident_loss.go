@@ -12,9 +12,6 @@ import (
 
 // This file counts loss that no survey has measured yet.
 
-// Fewer than fewLost lost packets are no figure at all.
-const fewLost = 3
-
 // awaitsCount reports whether light loss leaves the state as it is until a survey has counted it. There is time for that
 // only while knet has another link.
 func awaitsCount(f *facts, i *Incident) bool {
@@ -154,7 +151,7 @@ func countedLoss(f *facts, i *Incident) incident.Count {
 func losesModerately(f *facts, i *Incident) bool {
 	count := countedLoss(f, i)
 
-	return i.Cause == incident.Loss && !i.Silent && lasts(f, i) && count.Lost >= fewLost && count.Ratio() <= onset.MostLoss
+	return i.Cause == incident.Loss && !i.Silent && lasts(f, i) && count.Lost >= onset.FewLost && count.Ratio() <= onset.MostLoss
 }
 
 // lossFault describes a loss that is too new for its share to be known.
@@ -164,7 +161,7 @@ func lossFault(i *Incident, where incident.Target) incident.Fault {
 		present, past = "%s delays and loses packets", "%s delayed and lost packets"
 	}
 
-	if i.Probes.Lost < fewLost {
+	if i.Probes.Lost < onset.FewLost {
 		return faultOf(where, present, past, namedPaths(where))
 	}
 	return faultOf(where, present+" (%s)", past+" (%s)", namedPaths(where), counted(i.Probes))

@@ -169,7 +169,7 @@ func otherLinkDown(f *facts, line *incident.Line) bool {
 func (f *facts) onLine(p incident.Path) bool {
 	line := f.line.usual
 
-	return line != nil && (line.Has(p) || line.Counts[p].Lost >= fewLost)
+	return line != nil && (line.Has(p) || line.Counts[p].Lost >= onset.FewLost)
 }
 
 // usualGap reports whether the line explains a gap of a path. It explains none that is close to the token timeout: the

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -236,6 +237,41 @@ func TestHarmlessLine(t *testing.T) {
 		}
 	})
 }
+
+// TestLongestStallSoFar: a harmless line with jitter stays Safe when it stalls for longer than before.
+func TestLongestStallSoFar(t *testing.T) {
+	tier.Nightly(t)
+
+	playLine(t, slowfault.Generate(1091006, 14*time.Minute).Shifted(1091006), time.Minute, func(r *slowfault.Result) {
+		if len(r.Changes) > 0 {
+			t.Error("the state has changed")
+		}
+	})
+}
+
+// TestPlaceOfLightLoss: the only message about a line that loses about 1 % names the line, and has a count.
+func TestPlaceOfLightLoss(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, seed := range tier.Series(t, 0, 0, 20) {
+		rng := rand.New(rand.NewPCG(seed, 6))
+
+		line := slowfault.Line{
+			Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1,
+			Loss: 0.007 + 0.008*rng.Float64(), Distance: time.Duration(rng.IntN(5)) * time.Millisecond, Lasts: 3 * time.Minute,
+		}
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			playLine(t, line.Shifted(seed), time.Hour, func(r *slowfault.Result) {
+				if len(r.Subjects) != 1 || !countedLine.MatchString(r.Subjects[0]) {
+					t.Error("want one message with the line and its count")
+				}
+			})
+		})
+	}
+}
+
+var countedLine = regexp.MustCompile(`the line between sites a and b loses .*\(\d+ of \d+ in `)
 
 // TestLossySpare: a link that loses much beside a sound one costs no token. The risk that the headline names has an incident.
 func TestLossySpare(t *testing.T) {

@@ -19,6 +19,9 @@ const (
 	Judged = Steady + 15*time.Second
 )
 
+// FewLost is the least number of lost packets that makes a figure.
+const FewLost = 3
+
 // MostLoss is the share of lost packets up to which loss always becomes a property.
 const MostLoss = 0.08
 
