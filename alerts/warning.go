@@ -18,7 +18,7 @@ const warnAhead = 30
 // token meanwhile.
 func warningIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
 	incomplete := now.Sub(i.Opened) < onset.Placed || awaitsMoreLoss(now, i, r) || awaitsCure(now, i) || awaitsPeer(now, i)
-	if incomplete && !i.Steady {
+	if incomplete && !i.Steady || onlyWeakensSpare(now, i) {
 		return false
 	}
 
@@ -78,6 +78,17 @@ const muchLoss = 0.015
 
 func losesOnAllLinks(i *checker.Incident, share float64) bool {
 	return i.Place.Link == incident.AllLinks && i.Line != nil && i.Line.Loss.Ratio() >= share
+}
+
+// onlyWeakensSpare reports whether one of several links loses a little, and costs less than a token a week. The state and
+// preflight show that, and it needs no message.
+func onlyWeakensSpare(now time.Time, i *checker.Incident) bool {
+	oneLink := i.Cause == incident.Loss && i.Place.Link != incident.AllLinks
+	if !oneLink || !i.Line.Judged() || i.Outgrown(now) {
+		return false
+	}
+
+	return i.TokenLosses == 0 && i.Line.TokenLoss.PerHour < onset.Weekly && i.Line.Loss.Ratio() < 2*muchLoss
 }
 
 // newLossIsDue reports whether loss that is too young to be a property has cost the token, or is sure to be muchLoss.

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
 // TestWarningBeforeTokenLoss checks that a new warning is due at once only if the token is expected to be lost before it
@@ -130,6 +131,31 @@ func TestLossOnFirstPath(t *testing.T) {
 		x.change(i, r)
 		if due := warningIsDue(now, i, r); due != x.want {
 			t.Errorf("%s: due is %v", name, due)
+		}
+	}
+}
+
+// TestWarningOfOneLossyLink checks when steady loss beside a sound link is worth a message.
+func TestWarningOfOneLossyLink(t *testing.T) {
+	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
+	for _, x := range []struct {
+		perThousand uint64
+		aWeek       float64
+		want        bool
+	}{
+		{15, 0.5, false},
+		{15, 2, true},
+		{40, 0, true},
+	} {
+		line := &incident.Line{
+			Loss:      incident.Count{Lost: x.perThousand, Sent: 1000},
+			TokenLoss: &checker.Rate{PerHour: x.aWeek * onset.Weekly},
+		}
+		i := &checker.Incident{Cause: incident.Loss, Place: incident.Place{Link: 1}, Steady: true, Line: line, Since: now.Add(-time.Hour)}
+
+		if due := warningIsDue(now, i, &checker.Report{}); due != x.want {
+			t.Errorf("%+v: due is %v", x, due)
 		}
 	}
 }

@@ -298,6 +298,31 @@ func TestLossySpare(t *testing.T) {
 	})
 }
 
+// TestMessagesOfLossySpare: a spare link that loses a little sends nothing until the cluster depends on it. One that loses
+// much sends a warning.
+func TestMessagesOfLossySpare(t *testing.T) {
+	tier.Nightly(t)
+
+	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 2}
+
+	for loss, want := range map[float64]int{0.015: 0, 0.025: 0, 0.04: 1} {
+		t.Run(fmt.Sprint(loss), func(t *testing.T) {
+			inWorld(t, cluster, func(*node) {}, func(w *world) {
+				lossy := cluster.Between([]uint32{1, 2}, []uint32{3}, 1, loss)
+				w.SetNetwork([]scenario.Fault{lossy})
+				w.pass(13 * time.Minute)
+
+				if r, sent := w.Report(1), w.Messages(); len(sent) != want || r.Standing.State != checker.AtRisk {
+					w.t.Errorf("%v, and sent %v\n%s", r.Standing.State, sent, timelines(r))
+				}
+
+				w.SetNetwork([]scenario.Fault{lossy, cluster.Between([]uint32{1, 2}, []uint32{3}, 0, 1)})
+				w.expectMessage(15*time.Second, "[critical]")
+			})
+		})
+	}
+}
+
 // TestChanceLossPagesNobody: a line that loses less than 1 % does three times that in some ten seconds. That is a warning.
 func TestChanceLossPagesNobody(t *testing.T) {
 	tier.Long(t)
@@ -336,7 +361,7 @@ func TestOpenLines(t *testing.T) {
 
 	for name, line := range map[string]slowfault.Line{
 		"the only gap of an hour gets no message": slowfault.Generate(1010027, time.Hour),
-		"a lossy link beside a sound one is told": slowfault.Generate(1080041, time.Hour).Shifted(1080041),
+		"a harmless lossy link is not Safe":       slowfault.Generate(1080041, time.Hour).Shifted(1080041),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
 	} {
 		t.Run(name, func(t *testing.T) {
