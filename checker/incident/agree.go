@@ -115,7 +115,10 @@ func (s *State) over(t PeerIncident) bool {
 		same := overlaps || p.Key == key || slices.Contains(p.Former, key)
 		harmless := p.Tolerated && t.Warned.Before(p.Ended)
 
-		return same && (harmless || t.Since.Before(p.Warned.Add(timeError)))
+		// A line is older than the single gaps and stalls that have ended on it.
+		lineLasts := t.Hurts && !p.Tolerated
+
+		return same && !lineLasts && (harmless || t.Since.Before(p.Warned.Add(timeError)))
 	})
 }
 

@@ -26,6 +26,10 @@ func TestLineThatPeerFinds(t *testing.T) {
 		line := &Line{Cause: Loss, Since: since, Paths: []Path{{A: 1, B: 3}, {A: 2, B: 3}}, TokenLoss: rate}
 
 		var s State
+		if x.peerIsSure { // One stall of the line has had an incident of its own.
+			s.Past = []Incident{{Key: "3", Named: Place{Side: []uint32{3}, Link: AllLinks}, Warned: since.Add(time.Minute)}}
+		}
+
 		for range 3 {
 			now = now.Add(time.Second)
 			peer := PeerIncident{
