@@ -117,9 +117,14 @@ func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
 	}
 	if i := s.forerunner(e, f, all); i != nil {
 		s.extend(e, i, f.place, paths)
-	} else if homeless {
+	} else if homeless && !f.pauses() {
 		s.begin(e, f.place, Unknown, f.since)
 	}
+}
+
+// pauses reports whether the fault is loss or delay without a sign in this Step. A new incident would have no cause.
+func (f fault) pauses() bool {
+	return f.kind == impaired && !slices.ContainsFunc(f.paths, func(b *badPath) bool { return len(b.seen) > 0 })
 }
 
 // outlasts reports whether a path of the fault has been silent for longer than that.

@@ -249,6 +249,17 @@ func TestLongestStallSoFar(t *testing.T) {
 	})
 }
 
+// TestLossThatPauses: the first signs of this cable end just before they have lasted long enough. No member is called lost.
+func TestLossThatPauses(t *testing.T) {
+	tier.Nightly(t)
+
+	playLine(t, slowfault.Generate(1111034, time.Hour).Shifted(1111034), time.Minute, func(r *slowfault.Result) {
+		if len(r.Subjects) != 1 || strings.Contains(strings.Join(r.Changes, "\n"), "the ring has lost") {
+			t.Error("want one message, and no lost member")
+		}
+	})
+}
+
 // TestPlaceOfLightLoss: the only message about a line that loses about 1 % names the line, and has a count.
 func TestPlaceOfLightLoss(t *testing.T) {
 	tier.Nightly(t)
@@ -362,6 +373,8 @@ func TestOpenLines(t *testing.T) {
 	for name, line := range map[string]slowfault.Line{
 		"the only gap of an hour gets no message": slowfault.Generate(1010027, time.Hour),
 		"a harmless lossy link is not Safe":       slowfault.Generate(1080041, time.Hour).Shifted(1080041),
+		"jitter is paged as a cut":                slowfault.Generate(1111026, time.Hour).Shifted(1111026),
+		"loss on two long links is overrated":     slowfault.Generate(1111036, time.Hour).Shifted(1111036),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
 	} {
 		t.Run(name, func(t *testing.T) {
