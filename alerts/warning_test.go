@@ -118,9 +118,9 @@ func TestLossOnFirstPath(t *testing.T) {
 		"only a peer has counted": {func(i *checker.Incident, _ *checker.Report) {
 			i.Fault.Where.Kind, i.Probes.Lost = incident.TargetLine, 0
 		}, false},
-		"it is heavy":            {func(i *checker.Incident, _ *checker.Report) { i.Loss = 0.15 }, true},
-		"it has cost the token":  {func(i *checker.Incident, _ *checker.Report) { i.TokenLosses = 1 }, true},
-		"there is no other path": {func(_ *checker.Incident, r *checker.Report) { r.Paths = r.Paths[:1] }, true},
+		"it is heavy":           {func(i *checker.Incident, _ *checker.Report) { i.Loss = 0.15 }, true},
+		"it has cost the token": {func(i *checker.Incident, _ *checker.Report) { i.TokenLosses = 1 }, true},
+		"the node has one path": {func(_ *checker.Incident, r *checker.Report) { r.Paths = r.Paths[:1] }, true},
 	} {
 		r := &checker.Report{Paths: make([]checker.Path, 2)}
 		r.Cluster.Links = make([]checker.Link, 1)

@@ -150,8 +150,9 @@ func countedLoss(f *facts, i *Incident) incident.Count {
 // losesModerately reports whether an incident is present loss with which a ring still forms again.
 func losesModerately(f *facts, i *Incident) bool {
 	count := countedLoss(f, i)
+	moderate := count.Lost >= onset.FewLost && count.Ratio() <= onset.MostLoss
 
-	return i.Cause == incident.Loss && !i.Silent && lasts(f, i) && count.Lost >= onset.FewLost && count.Ratio() <= onset.MostLoss
+	return i.Cause == incident.Loss && !i.Silent && lasts(f, i) && moderate
 }
 
 // lossFault describes a loss that is too new for its share to be known.

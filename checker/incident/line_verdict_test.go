@@ -54,7 +54,8 @@ func TestPartialCure(t *testing.T) {
 	}
 }
 
-// TestTokenLostBeforeSurvey: new loss costs the token before a survey has counted it. After its warning, that is no page.
+// TestTokenLostBeforeSurvey: new loss costs the token before a survey has counted it. If the loss is light and
+// its warning is due, the agent does not page.
 func TestTokenLostBeforeSurvey(t *testing.T) {
 	for name, x := range map[string]struct {
 		loss  float64
