@@ -152,9 +152,15 @@ func (c *curve) at(lab laboratory, loss, lost float64) estimate {
 	variance := (1+steps)*(1+steps)*lowError + steps*steps*highError
 
 	// A ring that is often broken loses fewer tokens, so the measured power is too low.
-	if whole := wholePower(power); steps > 0 && whole >= power {
+	switch whole, distance := wholePower(power), math.Log(lossAt(n)/loss); {
+	case steps <= 0:
+	case whole >= power:
 		power = whole
-		variance = lowError + math.Pow(powerError*math.Log(lossAt(n)/loss), 2)
+		variance = lowError + math.Pow(powerError*distance, 2)
+	default:
+		hidden := hiddenPower(high, lab.cluster.Timeouts.Token)
+		power += hidden
+		variance += math.Pow(hiddenError*hidden*distance, 2)
 	}
 
 	rate := lowRate * math.Pow(rungStep, -steps*power)
@@ -168,4 +174,18 @@ func wholePower(measured float64) float64 {
 		return 1
 	}
 	return 2
+}
+
+// hiddenError is the assumed relative error of hiddenPower.
+const hiddenError = 0.25
+
+// hiddenPower returns by how much a power is too low if the ring was often broken at its upper rung. The factor is fitted to
+// the model of long lines. With one link, the ring waited for a lost token for 9 % of the time, and the power was 0.5 too low.
+// With two links it waited for 16 %, and the power was 1.4 too low.
+func hiddenPower(upper sample, token time.Duration) float64 {
+	const harmless, factor = 0.05, 12
+
+	waiting := upper.rate() * token.Hours()
+
+	return factor * max(0, waiting-harmless)
 }

@@ -56,6 +56,43 @@ func TestLossNearLimit(t *testing.T) {
 	}
 }
 
+// TestLossOnLongLinks: the agent can count the token losses of a long line only under much loss. Its forecast for less loss
+// agrees with the model's own rate, and far less loss does not hurt.
+func TestLossOnLongLinks(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, seed := range tier.Series(t, 0, 0, 6) {
+		links := 1 + int(seed%3)
+		loss := map[int]float64{1: 0.01, 2: 0.04, 3: 0.06}[links]
+
+		l := slowfault.Line{
+			Seed: seed, Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: links}, Links: links,
+			Loss:     map[int]float64{1: 0.002, 2: 0.015, 3: 0.02}[links],
+			Distance: time.Duration(10+rand.New(rand.NewPCG(seed, 4)).IntN(10)) * time.Millisecond, Lasts: time.Hour,
+		}
+
+		surveyAt := surveysOf(t, l, l.At)
+		for at := time.Minute; at <= l.Lasts; at += 5 * time.Minute {
+			if line := surveyAt(at).Line; line.Hurts() {
+				t.Errorf("%v, after %v: %v", l, at, line.TokenLoss)
+			}
+		}
+
+		c, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		l.Loss = loss
+		said, truth := surveysOf(t, l, l.At)(l.Lasts).Line.TokenLoss, l.Truth(c.Cluster, 150*time.Hour)
+
+		t.Logf("%v: %.2g; forecast %.2g to %.2g", l, truth, said.Low, said.High)
+		if said.High < truth.Low || truth.High < said.Low {
+			t.Error("the forecast has missed")
+		}
+	}
+}
+
 // TestUnevenLoss: nine forecasts in ten hold the model's own rate, although some paths lose several times as much as others.
 func TestUnevenLoss(t *testing.T) {
 	tier.Long(t)
