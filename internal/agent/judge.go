@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -328,20 +327,4 @@ func (j *judge) pauses(now time.Time) probe.Pauses {
 		}
 	}
 	return p
-}
-
-// changingFor is how long after a change Corosync is asked more often than usual. An old problem can last for weeks.
-const changingFor = time.Minute
-
-// changing reports whether something is changing: an outage or an incident has begun recently, or an incident may be about
-// to end.
-func changing(rep *checker.Report, now time.Time) bool {
-	newOutage := func(p checker.Path) bool { return p.Gap > 0 && time.Duration(p.Gap) < changingFor }
-	unsettled := func(i checker.Incident) bool {
-		quiet := now.Sub(i.Warned)
-		mayEnd := quiet > time.Second && quiet < changingFor
-		return mayEnd || now.Sub(i.Opened) < changingFor
-	}
-
-	return slices.ContainsFunc(rep.Paths, newOutage) || slices.ContainsFunc(rep.Incidents, unsettled)
 }
