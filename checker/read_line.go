@@ -175,7 +175,12 @@ func (f *facts) onLine(p incident.Path) bool {
 // usualGap reports whether the line explains a gap of a path. It explains none that is close to the token timeout: the
 // warning of a cut must not wait for that long.
 func (f *facts) usualGap(p incident.Path, gap time.Duration) bool {
-	return f.onLine(p) && gap <= min(max(usualLossGap, f.longestSpell()), f.token/2)
+	// A spell lasts up to half of that timeout. The wait for the next probe and for its answer makes the silence longer.
+	const seenLonger = 200 * time.Millisecond
+
+	most := min(f.token/2+seenLonger, 3*f.token/5)
+
+	return f.onLine(p) && gap <= min(max(usualLossGap, f.longestSpell()), most)
 }
 
 // longestSpell returns how long a spell of the line may hold a round trip up.

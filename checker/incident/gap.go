@@ -39,6 +39,16 @@ func (c *cutSigns) add(at time.Time, gap time.Duration) {
 	c.newest, c.longest = instants.Later(c.newest, at), max(c.longest, gap)
 }
 
+// showsAt reports whether the figures of the paths still have the newest gap.
+func (c cutSigns) showsAt(now time.Time) bool { return now.Sub(c.began) < c.longest+lateWithin }
+
+// forgetLong forgets a long gap that is over. The incident of a line is open for months, and its next gap may be a short one.
+func (c *cutSigns) forgetLong(now time.Time) {
+	if c.longest > MostGap && !c.showsAt(now) {
+		*c = cutSigns{}
+	}
+}
+
 func (c cutSigns) short() bool { return isShort(c.longest) }
 
 func isShort(gap time.Duration) bool { return gap >= LeastGap && gap <= MostGap }
@@ -50,7 +60,15 @@ func (i *Incident) passes(e *Evidence) bool {
 	nothingElse := i.onPaths() && (i.Cause != Loss || i.Steady) && !i.Queue.Full()
 	harmless := i.Severity < Critical && len(i.Lost) == 0 && !i.NoQuorum
 
-	return isolated && nothingElse && harmless && e.Now.Sub(i.cut.began) < i.cut.longest+lateWithin
+	return isolated && nothingElse && harmless && i.cut.showsAt(e.Now)
+}
+
+// afterLongSpell reports whether a line that is known for gaps or stalls has just had a longer one. An outlook expects these
+// few seconds to repeat. The survey knows how often they do, and pages if the line has become worse.
+func (i *Incident) afterLongSpell(now time.Time) bool {
+	hasSpells := i.Steady && i.Line.Judged() && i.Line.Spells.Count > 0
+
+	return hasSpells && i.cut.inARow <= mostInARow && i.cut.showsAt(now)
 }
 
 // excused reports whether a known line or a short gap explains what the incident does to the ring. It then pages nobody.

@@ -113,7 +113,7 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	if i.Cause.Random() && !i.passes(e) { // One stall says nothing about the next.
 		i.Outlook = e.Outlook(i.Key)
 	}
-	if i.explained(e.Now) {
+	if i.explained(e.Now) || i.afterLongSpell(e.Now) {
 		return
 	}
 	if i.Outlook != nil && i.alarming(e.Now, i.Outlook.TokenLoss) {

@@ -236,6 +236,7 @@ func (i *Incident) renewBy(e *Evidence, line *Line) {
 	if i.usual(e.Now) {
 		i.Evidence = map[Cause]units.Seconds{line.Cause: max(i.Evidence[line.Cause], units.Seconds(time.Second))}
 		i.Bad, i.Quiet, i.Calm = 0, 0, units.Seconds(leastCalm)
+		i.cut.forgetLong(e.Now)
 	}
 	if line.Cause == Loss {
 		i.Loss = max(i.Loss, line.Loss.Ratio())

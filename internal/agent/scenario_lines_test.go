@@ -359,6 +359,8 @@ func TestMendedLines(t *testing.T) {
 		"a backup fills a short queue":               slowfault.Generate(1010030, time.Hour),
 		"a long and a short burst come together":     slowfault.Generate(1091004, time.Hour).Shifted(1091004),
 		"only a peer finds that the line hurts":      slowfault.Generate(1101023, time.Hour).Shifted(1101023),
+		"two long stalls come together":              slowfault.Generate(1111026, time.Hour).Shifted(1111026),
+		"two long links lose a little":               slowfault.Generate(1111036, time.Hour).Shifted(1111036),
 	} {
 		t.Run(name, func(t *testing.T) {
 			playLine(t, line, 20*time.Hour, func(*slowfault.Result) {})
@@ -373,8 +375,6 @@ func TestOpenLines(t *testing.T) {
 	for name, line := range map[string]slowfault.Line{
 		"the only gap of an hour gets no message": slowfault.Generate(1010027, time.Hour),
 		"a harmless lossy link is not Safe":       slowfault.Generate(1080041, time.Hour).Shifted(1080041),
-		"jitter is paged as a cut":                slowfault.Generate(1111026, time.Hour).Shifted(1111026),
-		"loss on two long links is overrated":     slowfault.Generate(1111036, time.Hour).Shifted(1111036),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
 	} {
 		t.Run(name, func(t *testing.T) {
