@@ -115,7 +115,8 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 		truthFor *= 10
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
 	case alarmed && nearWeekly && l.Kind == Steady && l.Lasts >= time.Hour:
-		r.Truth = l.Truth(cluster.Cluster, sixWeeks)
+		truthFor = sixWeeks
+		r.Truth = l.Truth(cluster.Cluster, truthFor)
 	}
 
 	r.checkMessages(w.Messages(), start)
