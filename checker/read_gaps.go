@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
@@ -56,6 +57,16 @@ func (f *facts) gapPasses() time.Duration { return min(incident.MostGap, 3*f.tok
 // shortGapOnly reports whether an incident has been nothing but short gaps or one stall so far.
 func shortGapOnly(i *Incident) bool {
 	return (i.Cause == incident.Cut || i.AfterShortGap()) && i.Blip() || i.AwaitsNextGap()
+}
+
+// fewStalls reports whether an incident has only been a few stalls that have cost nothing. A line with jitter has them until
+// a survey knows how long they get.
+func fewStalls(i *Incident) bool {
+	stalls := i.Cause == incident.Delay && i.Queue.Longest == 0 && i.Bad.Duration() < onset.Judged
+	harmless := i.Worst == Warning && i.TokenLosses == 0
+	aboutLine := i.Steady || i.Tolerated || i.Line.Hurts()
+
+	return stalls && harmless && !aboutLine
 }
 
 // gapsRecur reports whether short gaps have cost the token twice, or are just doing so for the second time. The cluster is

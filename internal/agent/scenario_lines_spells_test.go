@@ -52,3 +52,14 @@ func TestSpellsCloseTogether(t *testing.T) {
 		})
 	}
 }
+
+// TestFirstStalls: the first stalls of a spare link cost nothing, so the cluster has nothing to recover from.
+func TestFirstStalls(t *testing.T) {
+	tier.Nightly(t)
+
+	playLine(t, slowfault.Generate(1121014, 5*time.Minute).Shifted(1121014), time.Minute, func(r *slowfault.Result) {
+		if r.NotSafe > 0.01 {
+			t.Error("want Safe for 99 % of the time")
+		}
+	})
+}

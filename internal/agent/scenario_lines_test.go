@@ -374,6 +374,7 @@ func TestOpenLines(t *testing.T) {
 
 	for name, line := range map[string]slowfault.Line{
 		"the only gap of an hour gets no message": slowfault.Generate(1010027, time.Hour),
+		"three short gaps get no message":         slowfault.Generate(1121017, time.Hour).Shifted(1121017),
 		"a harmless lossy link is not Safe":       slowfault.Generate(1080041, time.Hour).Shifted(1080041),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
 	} {
