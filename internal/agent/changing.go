@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
-// This file decides when the agent asks Corosync more often than usual. That starts about eight processes a second.
+// This file decides when the agent asks Corosync more often than usual. That can start about eight processes a second.
 
 // changingFor is how long after a change it does so. An old problem can last for weeks.
 const changingFor = time.Minute

@@ -375,6 +375,7 @@ func TestOpenLines(t *testing.T) {
 	for name, line := range map[string]slowfault.Line{
 		"the only gap of an hour gets no message": slowfault.Generate(1010027, time.Hour),
 		"three short gaps get no message":         slowfault.Generate(1121017, time.Hour).Shifted(1121017),
+		"the longest gap is not in the message":   slowfault.Generate(1121034, time.Hour).Shifted(1121034),
 		"a harmless lossy link is not Safe":       slowfault.Generate(1080041, time.Hour).Shifted(1080041),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
 	} {

@@ -180,8 +180,8 @@ func wholePower(measured float64) float64 {
 const hiddenError = 0.25
 
 // hiddenPower returns by how much a power is too low if the ring was often broken at its upper rung. The factor is fitted to
-// the model of long lines. With one link, the ring waited for a lost token for 9 % of the time, and the power was 0.5 too low.
-// With two links it waited for 16 %, and the power was 1.4 too low.
+// the model of long lines. With one link, the ring lost about 90 tokens an hour, and the power was 0.5 too low.
+// With two links it lost about 155, and the power was 1.4 too low.
 func hiddenPower(upper sample, token time.Duration) float64 {
 	const harmless, factor = 0.05, 12
 
