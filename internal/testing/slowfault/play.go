@@ -75,10 +75,21 @@ type Result struct {
 	AfterCure []string // They are the subjects of the messages since the cure.
 
 	Violations []Violation
+
+	// exhaustive says that the model has run for sixWeeks. Its best estimate then decides whether the line is harmless.
+	exhaustive bool
 }
 
-// Harmless reports whether the line is known to cost the token less than once a week.
-func (r *Result) Harmless() bool { return !r.Line.Changes() && r.Truth.High < weekly }
+// Harmless reports whether the line is expected to cost the token less than once a week.
+func (r *Result) Harmless() bool {
+	if r.exhaustive {
+		return r.Truth.PerHour < weekly
+	}
+	return !r.Line.Changes() && r.Truth.High < weekly
+}
+
+// A harmless line is not Safe for at most this share of the time.
+const mostNotSafe = 0.01
 
 func (r *Result) violate(rule, format string, args ...any) {
 	r.Violations = append(r.Violations, Violation{rule, fmt.Sprintf(format, args...)})
@@ -110,12 +121,12 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 	few := r.Truth.High > 4*r.Truth.Low
 	nearWeekly := r.Truth.Low < weekly && r.Truth.High >= weekly
 
-	switch {
+	switch noticed := alarmed || r.NotSafe > mostNotSafe; {
+	case noticed && nearWeekly && l.Kind != Recorded && l.Lasts >= time.Hour:
+		truthFor, r.exhaustive = sixWeeks, true
+		r.Truth = l.Truth(cluster.Cluster, truthFor)
 	case alarmed && few && l.Every > 0:
 		truthFor *= 10
-		r.Truth = l.Truth(cluster.Cluster, truthFor)
-	case alarmed && nearWeekly && l.Kind == Steady && l.Lasts >= time.Hour:
-		truthFor = sixWeeks
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
 	}
 
@@ -222,7 +233,7 @@ var (
 func (r *Result) checkState() {
 	const changesAnHour = 6
 
-	if r.Harmless() && r.NotSafe > 0.01 {
+	if r.Harmless() && r.NotSafe > mostNotSafe {
 		r.violate(RuleNotSafe, "%.1f %% of the time", 100*r.NotSafe)
 	}
 	if float64(len(r.Changes)) > changesAnHour*max(r.Line.Lasts.Hours(), 1) {
