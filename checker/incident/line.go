@@ -122,7 +122,7 @@ func (l *Line) costs(limit float64) bool {
 
 	rate, farAbove := l.TokenLoss, leeway*limit
 	if l.Cause == Delay { // A stall that is one probe longer costs several times as many tokens.
-		farAbove *= leeway
+		farAbove *= 1.5
 	}
 
 	byLoss := l.Spells.Count == 0 && l.Loss.Over.Duration() >= aWhile && rate.Telling() && rate.PerHour >= limit

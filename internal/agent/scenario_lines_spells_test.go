@@ -53,6 +53,37 @@ func TestSpellsCloseTogether(t *testing.T) {
 	}
 }
 
+// TestWorstGapSoFar: a gap that is far longer than the usual ones of a line is in its figure when a message about it is due.
+func TestWorstGapSoFar(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	line := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Distance: oneWay}
+
+	for _, seed := range tier.Series(t, 0, 1, 10) {
+		rng := rand.New(rand.NewPCG(seed, 14))
+		worst := time.Duration(550+rng.IntN(500)) * time.Millisecond
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, line.Cluster, func(*node) {}, func(w *world) {
+				for range 8 {
+					shortGap{line: line, length: 200 * time.Millisecond}.begin(w)
+					w.pass(11 * time.Second)
+				}
+				w.pass(time.Duration(30+rng.IntN(30)) * time.Second)
+
+				shortGap{line: line, length: worst}.begin(w)
+				w.pass(11 * time.Second)
+
+				open := w.Report(1).Incidents
+				if len(open) != 1 || open[0].Line == nil || open[0].Line.Spells.LongestGap.Duration() < worst*9/10 {
+					w.t.Errorf("after a gap of %v:\n%s", worst, timelines(w.Report(1)))
+				}
+			})
+		})
+	}
+}
+
 // TestFirstStalls: the first stalls of a spare link cost nothing, so the cluster has nothing to recover from.
 func TestFirstStalls(t *testing.T) {
 	tier.Nightly(t)

@@ -77,7 +77,7 @@ func (s *surveys) run(ctx context.Context, liveness *liveness) error {
 
 		liveness.busy()
 		s.step(ctx, liveness)
-		timer.Reset(surveyEvery)
+		timer.Reset(s.surveyor.HoldsFor(surveyEvery))
 	}
 }
 

@@ -111,6 +111,15 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	return out
 }
 
+// HoldsFor returns how long the newest survey holds, up to a limit. One that has come too early for the worst spell of its line
+// holds only until the record has that spell: it may be the reason for the line's only message.
+func (s *Surveyor) HoldsFor(most time.Duration) time.Duration {
+	if s.spells.worstPending {
+		return min(most, recordSettles+spellApart)
+	}
+	return most
+}
+
 func (s *Surveyor) laboratory(in Input) laboratory {
 	return laboratory{cluster: in.Running, rest: in.Rest, distances: s.distances, shortest: s.shortest}
 }

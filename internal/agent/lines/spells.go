@@ -21,6 +21,9 @@ type spells struct {
 	now   int
 	all   []*spell // The oldest is first.
 
+	// worstPending says that the record ends in a spell that is deeper than all, and is not complete yet.
+	worstPending bool
+
 	unseen  *spell // It is worse than all, and yet to come. It may be nil.
 	cost    cost   // The newest estimate rests on it.
 	highest cost
@@ -113,6 +116,7 @@ func (s *spells) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyL
 	from := s.next
 	s.now = end - t.SlotOf(recordSettles)
 	s.next = max(from, s.now)
+	s.worstPending = false
 
 	for x := range group(hitsIn(t, c, loss, from, end), t.SlotOf(spellApart)) {
 		lasting := x.until-x.from > t.SlotOf(longestSpell)
@@ -121,6 +125,7 @@ func (s *spells) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyL
 		}
 		if x.until+t.SlotOf(spellApart) > s.now { // It may go on.
 			s.next = min(s.next, max(x.from, x.until-2*t.SlotOf(longestSpell)))
+			s.worstPending = s.recur() && s.deeperThanAll(x)
 			break
 		}
 		if !lasting && !x.amidLoss(t) {

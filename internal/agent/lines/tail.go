@@ -24,11 +24,16 @@ func (x *spell) depth(slot time.Duration) (longest time.Duration) {
 	return longest
 }
 
-// A growth says how much deeper than its hits a spell is in a trial, as a share of their depth.
-type growth struct{ mean, most float64 }
+// deeperThanAll reports whether a spell exceeds all that are kept.
+func (s *spells) deeperThanAll(x *spell) bool {
+	depth := x.depth(s.slot)
 
-// A spell grows until it would be a cut, which no setting cures. One that is about that deep still grows by leastGrowth.
-const leastGrowth = 0.1
+	return !slices.ContainsFunc(s.all, func(o *spell) bool { return o.depth(s.slot) >= depth })
+}
+
+// A growth says how much deeper than its hits a spell is in a trial, as a share of their depth. It grows until it would be
+// a cut, which no setting cures.
+type growth struct{ mean, most float64 }
 
 // draw returns the factor of one trial.
 func (g growth) draw(rng *rand.Rand) float64 {
@@ -78,7 +83,7 @@ func (s *spells) worseThanAll(token time.Duration) *spell {
 
 	x := deepest[0]
 	depth := float64(depths[x])
-	g := growth{mean: float64(excess) / depth, most: max(leastGrowth, float64(longestGap(token))/depth-1)}
+	g := growth{mean: float64(excess) / depth, most: max(0, float64(longestGap(token))/depth-1)}
 
 	return &spell{from: x.from, until: x.until, hits: x.hits, growth: g}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/agent/lines"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -34,6 +35,21 @@ func TestWorstSpells(t *testing.T) {
 		s := surveysOf(t, l, l.At)(l.Lasts)
 		if s.Line.Hurts() != x.hurts || (s.Cure != nil) != x.hurts {
 			t.Errorf("%s: %+v, cure %+v", name, s.Line.TokenLoss, s.Cure)
+		}
+	}
+}
+
+// TestStallsAtTheLimit: stalls of nearly half the token timeout are not expected to grow into cuts. In 60 hours of the model,
+// none of these lines has cost a token.
+func TestStallsAtTheLimit(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for _, seed := range []uint64{1130133, 1130177} {
+		l := slowfault.Generate(seed, time.Hour)
+
+		if line := surveysOf(t, l, l.At)(l.Lasts).Line; line.TokenLoss.PerHour >= onset.Weekly {
+			t.Errorf("%v: %+v", l, line.TokenLoss)
 		}
 	}
 }
