@@ -23,7 +23,7 @@ const fewProbes = 0.03
 // Blip reports whether the incident is a single link flap, short gap or late answer that has cost nothing, or a few lost
 // probes on one of several links. Every line has one now and then. If they recur, they become a Line.
 func (i *Incident) Blip() bool {
-	if i.Worst != Warning || i.TokenLosses > 0 || i.standsForLine() || !i.onPaths() {
+	if !i.costNothing() || i.standsForLine() || !i.onPaths() {
 		return false
 	}
 
@@ -37,6 +37,9 @@ func (i *Incident) Blip() bool {
 	}
 	return false
 }
+
+// costNothing reports whether the incident has been no more than a warning, and has lost no token.
+func (i *Incident) costNothing() bool { return i.Worst == Warning && i.TokenLosses == 0 }
 
 // standsForLine reports whether the incident is about its Line as a whole. One more gap or stall of a line that does not hurt
 // is not, even if it is the longest so far.
@@ -59,7 +62,7 @@ func (i *Incident) Doubtful(now time.Time) bool {
 }
 
 func (i *Incident) harmlessLoss() bool {
-	return i.Cause == Loss && i.Worst == Warning && i.TokenLosses == 0 && !i.Steady
+	return i.Cause == Loss && i.costNothing() && !i.Steady
 }
 
 // passed reports whether an incident is a blip that is over. It needs no calm period, unless it follows another.

@@ -196,13 +196,13 @@ func (i *Incident) addPathsOf(line *Line) {
 
 // oneMoreSpellOf reports whether the incident is a single gap or stall that has cost nothing, on a line that has many.
 func (i *Incident) oneMoreSpellOf(line *Line) bool {
-	return line.Spells.Count > 0 && i.Worst == Warning && i.TokenLosses == 0 && i.Bad.Duration() < lateWithin && i.Queue.Longest == 0
+	return line.Spells.Count > 0 && i.costNothing() && i.Bad.Duration() < lateWithin && i.Queue.Longest == 0
 }
 
 // onlyFirstSignsOf reports whether the incident has only had the loss of a harmless line, before that was known. It needs
 // no calm period, unless a peer finds that the line hurts.
 func (i *Incident) onlyFirstSignsOf(line *Line, now time.Time) bool {
-	harmless := i.Worst == Warning && i.TokenLosses == 0 && !i.Steady && !i.Tolerated
+	harmless := i.costNothing() && !i.Steady && !i.Tolerated
 	explained := i.Cause == Loss && line.Loss.Lost > 0 && now.Sub(i.signed) >= breakFor
 	young := line.Since.Before(i.Opened) && now.Sub(i.Opened) < 2*leastCalm
 	toleratedByAll := line.Tolerated() && !i.HeldByPeer(now)
