@@ -13,7 +13,7 @@ import (
 // doubtFor is the longest wait for the cause of an incident. An agent needs two queries to tell that its Corosync hangs.
 const doubtFor = 5 * time.Second
 
-// inDoubt reports whether a new incident that has cost no member will have a better instruction within seconds.
+// inDoubt reports whether a new incident that has cost no member will have a better message within seconds.
 func inDoubt(now time.Time, i *checker.Incident, s Input) bool {
 	if len(i.Lost) > 0 || i.NoQuorum || now.Sub(i.Opened) >= doubtFor {
 		return false
@@ -22,7 +22,7 @@ func inDoubt(now time.Time, i *checker.Incident, s Input) bool {
 		return mayHang(now, s) || losesProbes(i, s.Report)
 	}
 
-	return aheadOfSearch(now, i) && awaitsCure(now, i)
+	return aheadOfSearch(now, i) && (awaitsCure(now, i) || lacksCount(i))
 }
 
 // aheadOfSearch reports whether loss that a setting may cure has become critical before the search for that had a chance:

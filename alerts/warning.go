@@ -43,9 +43,13 @@ func lossHasBegun(i *checker.Incident) bool {
 func awaitsMoreLoss(now time.Time, i *checker.Incident, r *checker.Report) bool {
 	light := i.Cause == incident.Loss && i.Loss <= onset.MostLoss && i.TokenLosses == 0
 	onePath := i.Fault.Where.Kind == incident.TargetPath && len(r.Paths) > 1
-	uncounted := i.Probes.Lost < onset.FewLost && i.Line == nil
 
-	return light && (onePath || uncounted) && now.Sub(i.Opened) < onset.Steady
+	return light && (onePath || lacksCount(i)) && now.Sub(i.Opened) < onset.Steady
+}
+
+// lacksCount reports whether this node has seen too little of a loss to give a figure.
+func lacksCount(i *checker.Incident) bool {
+	return i.Cause == incident.Loss && i.Probes.Lost < onset.FewLost && i.Line == nil
 }
 
 // awaitsPeer reports whether only a peer finds that a line hurts. That peer has the cure, so it gets time to speak first.

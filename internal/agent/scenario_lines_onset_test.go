@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -130,13 +131,29 @@ func TestFirstSecondsOfLoss(t *testing.T) {
 				w.pass(20 * time.Second)
 
 				sent := w.Messages()
-				if len(sent) != 1 || !strings.Contains(sent[0].Text, " loses ") || !strings.Contains(sent[0].Text, "knet_ping_interval") {
+				if len(sent) != 1 || !countedLoss.MatchString(sent[0].Text) || !strings.Contains(sent[0].Text, "knet_ping_interval") {
 					w.t.Fatalf("%v: sent %v\n%s", line, sent, timelines(w.Report(1)))
 				}
 				w.t.Logf("told after %v", sent[0].At.Sub(start))
 			})
 		})
 	}
+}
+
+var countedLoss = regexp.MustCompile(` loses .*\(\d+ of \d+ in `)
+
+// TestTokenAmongFirstPackets: the node that speaks has lost only two probes when the token goes. Its page still has a count.
+func TestTokenAmongFirstPackets(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	line := slowfault.Generate(1141041, 15*time.Second).Shifted(1141041)
+
+	playLine(t, line, 10*time.Minute, func(r *slowfault.Result) {
+		if len(r.Subjects) != 1 || !countedLoss.MatchString(r.Subjects[0]) {
+			t.Error("want one message with a count")
+		}
+	})
 }
 
 // TestShortQueueThatDrops: the state does not follow each few seconds of a backup that delays little, and loses 1 to 2 %.
