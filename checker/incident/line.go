@@ -35,7 +35,8 @@ type Line struct {
 	// Cured says that these timers do what the cure for the earlier ones would have done.
 	Cured bool `json:"-"`
 
-	// Peak is the most token losses an hour that the Spells were ever expected to cost with these timers.
+	// Peak is the most token losses an hour that the Spells were ever expected to cost with these timers, or that the Loss
+	// was sure to cost.
 	Peak float64 `json:"-"`
 
 	// Paths are the paths that have the property, sorted.
@@ -131,7 +132,7 @@ func (l *Line) costs(limit float64) bool {
 	return rate.Low >= limit || byLoss || bySpells
 }
 
-// Tolerated reports whether the line is expected to cost the token far less than once a week. The rate of spells varies by
+// Tolerated reports whether the line is expected to cost the token far less than once a week. Its estimate varies by
 // more than the leeway, so once it was above that limit, its whole interval must be below.
 func (l *Line) Tolerated() bool {
 	if !l.Judged() {

@@ -361,6 +361,8 @@ func TestMendedLines(t *testing.T) {
 		"only a peer finds that the line hurts":      slowfault.Generate(1101023, time.Hour).Shifted(1101023),
 		"two long stalls come together":              slowfault.Generate(1111026, time.Hour).Shifted(1111026),
 		"two long links lose a little":               slowfault.Generate(1111036, time.Hour).Shifted(1111036),
+		"the longest gap is not in the message":      slowfault.Generate(1121034, time.Hour).Shifted(1121034),
+		"a backup is called tolerated":               slowfault.Generate(1141018, time.Hour).Shifted(1141018),
 	} {
 		t.Run(name, func(t *testing.T) {
 			playLine(t, line, 20*time.Hour, func(*slowfault.Result) {})
@@ -375,7 +377,6 @@ func TestOpenLines(t *testing.T) {
 	for name, line := range map[string]slowfault.Line{
 		"the only gap of an hour gets no message": slowfault.Generate(1010027, time.Hour),
 		"three short gaps get no message":         slowfault.Generate(1121017, time.Hour).Shifted(1121017),
-		"the longest gap is not in the message":   slowfault.Generate(1121034, time.Hour).Shifted(1121034),
 		"a harmless lossy link is not Safe":       slowfault.Generate(1080041, time.Hour).Shifted(1080041),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
 	} {

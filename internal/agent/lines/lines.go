@@ -51,6 +51,7 @@ type Surveyor struct {
 	tuned     time.Time // It is when the cluster last changed.
 	cured     bool      // That change has passed the test of the cure.
 	peak      float64   // It is the highest rate of the spells since that change.
+	lossPeak  float64   // It is the highest rate that the present loss was sure to have since then.
 	distances distances
 	shortest  map[trace.Path]time.Duration
 
@@ -73,7 +74,8 @@ const (
 // Survey returns what the record shows now.
 func (s *Surveyor) Survey(in Input) *incident.Survey {
 	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
-		s.cluster, s.tuned, s.peak = c, in.Now, 0
+		s.cluster, s.tuned = c, in.Now
+		s.peak, s.lossPeak = 0, 0
 		s.cured = s.cure.isMetBy(s.laboratory(in))
 		s.forgetResults()
 	}
@@ -142,12 +144,16 @@ type parts struct{ loss, spells *estimate }
 
 func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 	young := loss.known() && loss.count.Over.Duration() < onset.Steady
+	if young || !loss.known() {
+		s.lossPeak = 0
+	}
 	if young || s.tooLossy {
 		return p
 	}
 
 	if loss.known() {
 		p.loss = s.costOfLoss(lab, loss)
+		s.lossPeak = max(s.lossPeak, p.sum().Low)
 	}
 	if s.spells.recur() {
 		s.spells.try(lab)
@@ -229,7 +235,7 @@ func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
 	}
 
 	if p.spells != nil {
-		line.Spells, line.Peak = s.spells.summary(), s.peak
+		line.Spells = s.spells.summary()
 		paths = append(paths, s.spells.paths()...)
 
 		if p.spells.rate >= p.loss.perHour() {
@@ -241,7 +247,7 @@ func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
 	}
 
 	if p.loss != nil || p.spells != nil {
-		line.TokenLoss = p.sum()
+		line.TokenLoss, line.Peak = p.sum(), max(s.peak, s.lossPeak)
 	}
 	line.Paths = bothWays(paths)
 	line.Flaps = flaps(in.Record, line.Since)

@@ -100,6 +100,30 @@ func TestVerdictStays(t *testing.T) {
 	}
 }
 
+// TestVerdictOnLossStays: a queue makes a lossy line longer, so the model starts anew several times. Its first rough
+// estimates take no verdict back.
+func TestVerdictOnLossStays(t *testing.T) {
+	tier.Nightly(t)
+
+	l := slowfault.Generate(1141018, time.Hour)
+
+	for _, l.Seed = range tier.Series(t, 0, 0, 6) {
+		surveyAt := surveysOf(t, l, l.At)
+
+		found := false
+		for at := 20 * time.Minute; at <= 36*time.Minute; at += time.Minute {
+			line := surveyAt(at).Line
+			if found && line.Tolerated() && line.TokenLoss.High >= onset.Weekly {
+				t.Errorf("seed %d after %v: %+v", l.Seed, at, line.TokenLoss)
+			}
+			found = found || line.Hurts()
+		}
+		if !found {
+			t.Errorf("seed %d: it was never found to cost a token a week", l.Seed)
+		}
+	}
+}
+
 // TestPastHidesNoChange: costly gaps begin after hours of slight delays, and end again while these go on.
 func TestPastHidesNoChange(t *testing.T) {
 	tier.Long(t)

@@ -11,6 +11,7 @@
 //   - A figure is within a factor of 1.5 of the line's loss, gap or delay. A count of a few packets may differ by what chance explains.
 //   - No subject has the words of a diagnosis.
 //   - A message names the setting of the instruction. It makes token losses ten times as rare, and the agents then say that it has helped.
+//   - Without that setting, no message calls a backup, a decaying cable or a growing queue tolerated.
 //
 // A Series adds what only many lines can show: the intervals of the forecasts hold the truth in 9 of 10, and a line that
 // becomes worse is announced before its first token loss in 95 %.

@@ -51,6 +51,7 @@ const (
 	RuleUnnamed    = "cure in no message"
 	RuleCure       = "cure does not help"
 	RuleThanks     = "cure not confirmed"
+	RuleNoCure     = "tolerated without a cure"
 )
 
 // Result is what became of a line.
@@ -207,6 +208,9 @@ func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {
 
 		if diagnosis.MatchString(subject) {
 			r.violate(RuleWords, "%s", subject)
+		}
+		if r.Line.Changes() && helped.MatchString(subject) {
+			r.violate(RuleNoCure, "%s", subject)
 		}
 		if !m.Resolved {
 			r.checkFigure(subject, at)
