@@ -21,7 +21,7 @@ type spells struct {
 	now   int
 	all   []*spell // The oldest is first.
 
-	// worstPending says that the record ends in a spell that is deeper than all, and is not complete yet.
+	// worstPending is true if the newest gap or delay is the longest so far, and the record does not have all of it yet.
 	worstPending bool
 
 	unseen  *spell // It is worse than all, and yet to come. It may be nil.

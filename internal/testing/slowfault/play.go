@@ -77,7 +77,7 @@ type Result struct {
 
 	Violations []Violation
 
-	// exhaustive says that the model has run for sixWeeks. Its best estimate then decides whether the line is harmless.
+	// exhaustive is true if the model has simulated up to six weeks. Harmless then uses the rate instead of its upper bound.
 	exhaustive bool
 }
 
