@@ -95,6 +95,9 @@ const (
 	// A verdict is taken back only at a rate that is lower by this factor, so that it does not come and go.
 	leeway = 3
 
+	// The estimate for stalls needs more leeway: a stall that is one probe longer costs several times as many tokens.
+	stallLeeway = 4.5
+
 	// A line has become worse if it costs the token this many times as often as it did.
 	worseBy = 10
 )
@@ -122,8 +125,8 @@ func (l *Line) costs(limit float64) bool {
 	}
 
 	rate, farAbove := l.TokenLoss, leeway*limit
-	if l.Cause == Delay { // A stall that is one probe longer costs several times as many tokens.
-		farAbove *= 1.5
+	if l.Cause == Delay {
+		farAbove = stallLeeway * limit
 	}
 
 	byLoss := l.Spells.Count == 0 && l.Loss.Over.Duration() >= aWhile && rate.Telling() && rate.PerHour >= limit
