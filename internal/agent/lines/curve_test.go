@@ -93,6 +93,49 @@ func TestLossOnLongLinks(t *testing.T) {
 	}
 }
 
+// TestHeavyLossAtAnyDistance: nine forecasts in ten hold the model's own rate for a loss of 3 to 7 %.
+func TestHeavyLossAtAnyDistance(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	seeds, missed := tier.Series(t, 0, 3, 40), 0
+	for _, seed := range seeds {
+		rng := rand.New(rand.NewPCG(seed, 5))
+		l := slowfault.Line{
+			Seed: seed, Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1 + rng.IntN(2)}, Links: 1}, Links: 1,
+			Loss: 0.03 + 0.04*rng.Float64(), Distance: time.Duration(rng.IntN(20000)) * time.Microsecond, Lasts: 15 * time.Minute,
+		}
+
+		said, truth := surveysOf(t, l, l.At)(l.Lasts).Line.TokenLoss, meanTruth(t, l)
+
+		held := said.Low <= truth && truth <= said.High
+		if !held {
+			missed++
+		}
+		t.Logf("%v: %.0f tokens an hour; forecast %.0f (%.0f to %.0f): %v", l, truth, said.PerHour, said.Low, said.High, held)
+	}
+
+	if 10*missed > len(seeds) {
+		t.Errorf("%d of %d forecasts have missed", missed, len(seeds))
+	}
+}
+
+// meanTruth returns the token losses an hour in several runs of the model. A single run is almost as rough as a forecast.
+func meanTruth(t *testing.T, l slowfault.Line) (perHour float64) {
+	const runs = 4
+
+	c, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for range runs {
+		l.Seed++
+		perHour += l.Truth(c.Cluster, 20*time.Hour).PerHour / runs
+	}
+	return perHour
+}
+
 // TestUnevenLoss: nine forecasts in ten hold the model's own rate, although some paths lose several times as much as others.
 func TestUnevenLoss(t *testing.T) {
 	tier.Long(t)
