@@ -379,6 +379,7 @@ func TestOpenLines(t *testing.T) {
 		"three short gaps get no message":         slowfault.Generate(1121017, time.Hour).Shifted(1121017),
 		"a harmless lossy link is not Safe":       slowfault.Generate(1080041, time.Hour).Shifted(1080041),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
+		"one long stall is overrated":             slowfault.Generate(1121025, time.Hour).Shifted(1121025),
 	} {
 		t.Run(name, func(t *testing.T) {
 			playLine(t, line, 20*time.Hour, func(*slowfault.Result) {})
