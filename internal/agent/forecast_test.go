@@ -72,6 +72,7 @@ func TestForecastComesTrue(t *testing.T) {
 		if !found {
 			t.Errorf("no warning: %+v", r.Findings)
 		}
+		t.Log(timelines(r)) // A forecast leaves out the time of an incident that has ended.
 	})
 }
 
