@@ -115,8 +115,14 @@ func TestHeavyLossAtAnyDistance(t *testing.T) {
 		t.Logf("%v: %.0f tokens an hour; forecast %.0f (%.0f to %.0f): %v", l, truth, said.PerHour, said.Low, said.High, held)
 	}
 
-	if 10*missed > len(seeds) {
-		t.Errorf("%d of %d forecasts have missed", missed, len(seeds))
+	expectNineInTen(t, missed, len(seeds))
+}
+
+func expectNineInTen(t *testing.T, missed, forecasts int) {
+	t.Helper()
+
+	if 10*missed > forecasts {
+		t.Errorf("%d of %d forecasts have missed", missed, forecasts)
 	}
 }
 
@@ -171,9 +177,7 @@ func TestUnevenLoss(t *testing.T) {
 		t.Logf("seed %d, %s, %.3f: %.2g tokens an hour; forecast %.2g to %.2g: %v", seed, kind.name, losses, truth, said.Low, said.High, held)
 	}
 
-	if 10*missed > len(seeds) {
-		t.Errorf("%d of %d forecasts have missed", missed, len(seeds))
-	}
+	expectNineInTen(t, missed, len(seeds))
 }
 
 // unevenKinds divide the paths of a cluster in two. The worst loss costs enough tokens to count them.
