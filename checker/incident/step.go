@@ -121,6 +121,7 @@ func (s State) Step(e Evidence) State {
 	next.resets(&e, passed)
 	next.relate(&e)
 	next.grade(&e)
+	next.joinPieces(&e)
 	return next
 }
 
