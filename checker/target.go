@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
 // pathsTarget returns the faulty paths of an incident: the line between two sites, the path between two nodes, or the
@@ -192,14 +193,19 @@ func (t namedPaths) nearEnd() string {
 	return listed(t.Nodes)
 }
 
-// networkFrom names the paths between two groups of nodes, from the smaller one. Without the brackets, a sentence about
-// them would end in "a3 is down".
+// networkFrom names the paths between two groups of nodes, from the smaller one. The larger one has several nodes.
+// The word "nodes" holds them together, so that a sentence does not seem to end in "a3 is down".
 func networkFrom(a, b []NodeRef) string {
 	if len(b) < len(a) {
 		a, b = b, a
 	}
 
-	return fmt.Sprintf("the network from %s (to %s)", listed(a), listed(b))
+	far := listed(b)
+	if len(b) <= phrase.MostNames { // More are counted, as in "7 nodes".
+		far = "nodes " + far
+	}
+
+	return fmt.Sprintf("the network from %s to %s", listed(a), far)
 }
 
 // onLink names a link for the end of a clause. It is empty for all links.

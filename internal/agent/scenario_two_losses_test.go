@@ -51,7 +51,7 @@ func TestTwoLosses(t *testing.T) {
 
 var (
 	shareOfLine = regexp.MustCompile(`line between sites a and b loses (?:[\d.]+ % of its )?packets \((\d+ of \d+) in`)
-	countOfNode = regexp.MustCompile(`network (?:of|from) a1 (?:\(.*\) )?loses .*\((\d+ of \d+) in`)
+	countOfNode = regexp.MustCompile(`network (?:of|from) a1 (?:to nodes .* )?loses .*\((\d+ of \d+) in`)
 )
 
 // shareIn returns the share of lost packets that a pattern finds in a text.

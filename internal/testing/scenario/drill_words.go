@@ -132,15 +132,17 @@ var (
 	lostPhrase = regexp.MustCompile(who + ` (?:is|are) (down,? or cut off|cut off|down)`)
 	ownPhrase  = regexp.MustCompile(`(?i:the) (?:network of|line to) ` + who)
 	pathPhrase = regexp.MustCompile(`(?i:the) (?:path|network) between ([a-c]\d+(?: [a-c]\d+)*) and ([a-c]\d+(?: [a-c]\d+)*)`)
-	fromPhrase = regexp.MustCompile(`(?i:the) network from ` + who + ` \(to ` + who + `\)`)
+	fromPhrase = regexp.MustCompile(`(?i:the) network from ` + who + ` to nodes ` + who)
 	endsPhrase = regexp.MustCompile(`(?i:the) network between ` + who + ` and the other nodes`)
 	linePhrase = regexp.MustCompile(`(?i:the) line between sites ([\w-]+) and ([\w-]+)`)
 )
 
 // accusations returns what a text names as broken.
 func (r reader) accusations(text string) []accusation {
+	withoutPaths := fromPhrase.ReplaceAllString(pathPhrase.ReplaceAllString(text, ""), "")
+
 	var all []accusation
-	for _, m := range lostPhrase.FindAllStringSubmatch(pathPhrase.ReplaceAllString(text, ""), -1) {
+	for _, m := range lostPhrase.FindAllStringSubmatch(withoutPaths, -1) {
 		all = append(all, accusation{text: m[0], nodes: r.nodes(m[1]), orCutOff: m[2] != "down"})
 	}
 	for _, m := range ownPhrase.FindAllStringSubmatch(text, -1) {

@@ -62,7 +62,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{line, atA1(impair.Rule{Both: true, Loss: 0.3})}
 			},
-			says: `loses .*packets`, never: `whole cluster|stalled|network is back|a1 \(to a2 and a3\) loses \d\.\d %`,
+			says: `loses .*packets`, never: `whole cluster|stalled|network is back|a1 to nodes a2 and a3 loses \d\.\d %`,
 		},
 		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,
