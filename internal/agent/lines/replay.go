@@ -15,12 +15,18 @@ import (
 
 // costsToken runs a ring into the spell.
 func (x *spell) costsToken(lab laboratory, slot time.Duration, rng *rand.Rand) bool {
+	token := lab.cluster.Timeouts.Token
+
 	r := &replay{spell: x, lab: lab, factor: x.growth.draw(rng), heldUntil: map[trace.Path]time.Duration{}}
 	r.begin = time.Second + time.Duration(rng.Int64N(int64(2*time.Second)))
 	r.slot = r.grown(slot)
 	r.end = r.begin + time.Duration(x.until-x.from)*r.slot
+	if r.outage = x.asOutage(slot, token); r.outage != nil {
+		longest := max(r.outage.length, longestGap(token)) // It does not grow into a cut.
+		r.end = r.begin + min(r.grown(r.outage.length), longest)
+	}
 
-	until := r.end + 2*lab.cluster.Timeouts.Token
+	until := r.end + 2*token
 	outcome, _ := model.Run(lab.cluster, r, model.Settings{Rand: rng}, until) // A cluster that cannot be simulated loses nothing.
 
 	return outcome.Disruptions > 0
@@ -29,6 +35,7 @@ func (x *spell) costsToken(lab laboratory, slot time.Duration, rng *rand.Rand) b
 // A replay is a network that has one spell.
 type replay struct {
 	spell  *spell
+	outage *outage // If it is not nil, it stands for the hits of the spell.
 	lab    laboratory
 	begin  time.Duration
 	end    time.Duration // By then the spell is over, and its last packet has arrived.
@@ -54,6 +61,13 @@ func (r *replay) CalmUntil(now time.Duration) time.Duration {
 func (r *replay) Deliver(p totem.Packet) (time.Duration, bool) {
 	path := r.lab.cluster.Path(p.From, p.To, p.Link)
 	delay := max(totem.DefaultHandling, r.lab.distances[path], r.heldUntil[path]-p.At)
+
+	if r.outage != nil {
+		if p.At < r.begin || p.At >= r.end || !r.outage.paths[path] {
+			return delay, true
+		}
+		return delay + r.end - p.At, r.outage.holds
+	}
 
 	now := r.spell.from + int((p.At-r.begin)/r.slot)
 	if p.At < r.begin || now >= r.spell.until {

@@ -36,11 +36,13 @@ func (s *spells) forgetTrials() {
 	}
 }
 
-// weight says how much of the trials a spell is worth: the packets that it has lost, or held up for long enough to make
-// knet miss an answer.
+// grave reports whether the packets of a hit were lost, or held up for long enough to make knet miss an answer.
+func (h hit) grave(token time.Duration) bool { return h.State == trace.Lost || h.Delay >= token/8 }
+
+// weight says how much of the trials a spell is worth: the packets of its grave hits.
 func (x *spell) weight(token time.Duration) (packets int) {
 	for _, h := range x.hits {
-		if h.State == trace.Lost || h.Delay >= token/8 {
+		if h.grave(token) {
 			packets += min(h.Len(), 1000)
 		}
 	}
