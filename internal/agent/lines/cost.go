@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
-	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // This file turns the trials of the spells into a rate of token losses.
@@ -40,7 +39,7 @@ func (c cost) wholeVariance() float64 {
 
 	stalls := 0
 	for _, x := range c.spells {
-		if !slices.ContainsFunc(x.hits, func(h hit) bool { return h.State == trace.Lost }) {
+		if x.losesNothing() {
 			stalls++
 		}
 	}
@@ -52,7 +51,7 @@ func (c cost) wholeVariance() float64 {
 
 // estimate returns how often the spells cost the token. Their past counts until the line has clearly changed.
 func (s *spells) estimate(token time.Duration) estimate {
-	s.cost = s.costOf(s.all, s.all[0].from, token)
+	s.cost = s.costOf(s.all, s.countedFrom(), token)
 
 	if s.past.known {
 		whole := s.costOf(slices.Concat(s.past.costly, s.all), s.past.from, token)
@@ -104,7 +103,7 @@ func (c cost) exceeds(o cost, now int) bool {
 // the next: what came once is an event.
 func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
 	tried := slices.DeleteFunc(slices.Clone(all), func(x *spell) bool { return x.trials == 0 })
-	if len(tried) < leastSpells {
+	if len(tried) < pair {
 		return cost{}
 	}
 
@@ -129,7 +128,7 @@ func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
 		return cost{}
 	}
 
-	// The measured time begins with the first spell, so that spell does not count.
+	// The measured time begins with the first spell, so that spell does not count. For a pair that errs on the quiet side.
 	tokens := sum * float64(len(all)-1) / float64(len(tried))
 	costly := slices.DeleteFunc(tried, func(x *spell) bool { return !x.costly() })
 

@@ -110,6 +110,13 @@ func (c *curve) lowerRung(lab laboratory, loss float64) int {
 	return n
 }
 
+// restsOnFew reports whether the rate at a loss rests on fewer than enoughLosses.
+func (c *curve) restsOnFew(lab laboratory, loss float64) bool {
+	n := c.lowerRung(lab, loss)
+
+	return c.rung(lab, n).plus(c.further[n]).losses < enoughLosses
+}
+
 // refine runs the rungs of a loss for one more round. A power that rests on a handful of token losses can make a rate
 // several times too low. To save CPU time, a line gets one round for each roundEvery that it has lasted. refine reports
 // whether one was left.

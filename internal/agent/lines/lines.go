@@ -2,8 +2,8 @@
 // delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
 //
 // The loss is counted since it last changed (loss.go, change.go, shape.go). A short gap or delay is a spell, and spells are a property once
-// they recur (spells.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
-// more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, cost.go), and into one that
+// they recur (spells.go, young.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
+// more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, outage.go, cost.go), and into one that
 // is worse than all so far (tail.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
 //
 // All agents have the same record, and the model has a fixed seed, so they come to the same result.
@@ -155,6 +155,8 @@ func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 		p.loss = s.costOfLoss(lab, loss)
 		s.lossPeak = max(s.lossPeak, p.sum().Low)
 	}
+
+	s.spells.tryPair(lab)
 	if s.spells.recur() {
 		s.spells.try(lab)
 		p.spells = new(s.spells.estimate(lab.cluster.Timeouts.Token))
@@ -165,8 +167,8 @@ func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 	return p
 }
 
-// costOfLoss returns how often the loss costs the token. While that may or may not be weekly, the next survey knows more.
-// After a cure this one waits for that, because it may call the line over.
+// costOfLoss returns how often the loss costs the token. While that is rough, or may or may not be weekly, the next survey
+// knows more. After a cure this one settles the doubt itself, because it may call the line over.
 func (s *Surveyor) costOfLoss(lab laboratory, loss steadyLoss) *estimate {
 	if s.curve == nil || !s.curve.fits(loss.shape) {
 		s.curve = newCurve(loss.shape)
@@ -179,9 +181,10 @@ func (s *Surveyor) costOfLoss(lab laboratory, loss steadyLoss) *estimate {
 
 		rate := parts{loss: e}.sum()
 		inDoubt := rate.Low < onset.Weekly && rate.High >= onset.Weekly
-		refined := inDoubt && s.curve.refine(lab, worst, loss.count.Over.Duration())
+		rough := rate.High >= onset.Weekly && s.curve.restsOnFew(lab, worst)
+		refined := (inDoubt || rough) && s.curve.refine(lab, worst, loss.count.Over.Duration())
 
-		if !refined || !s.cured {
+		if waits := refined && inDoubt && s.cured; !waits {
 			return e
 		}
 	}

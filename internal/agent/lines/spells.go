@@ -21,6 +21,10 @@ type spells struct {
 	now   int
 	all   []*spell // The oldest is first.
 
+	// watchedFrom is the first slot that was read. costlyPair is true if the first two spells were enough: see young.go.
+	watchedFrom int
+	costlyPair  bool
+
 	// worstPending is true if the newest gap or delay is the longest so far, and the record does not have all of it yet.
 	worstPending bool
 
@@ -65,7 +69,8 @@ const (
 // follow forgets the spells if the record is another one than before.
 func (s *spells) follow(t *trace.Trace) {
 	if !s.start.Equal(t.Start) || s.slot != t.Slot {
-		*s = spells{start: t.Start, slot: t.Slot}
+		first, _ := t.Span()
+		*s = spells{start: t.Start, slot: t.Slot, watchedFrom: first}
 	}
 }
 
@@ -82,7 +87,7 @@ func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
 	s.readUpTo(end, t, c, loss)
 
 	s.trim(s.now - t.SlotOf(keepFor))
-	if n := len(s.all); n >= leastSpells && s.now-s.all[n-1].until > s.endingPause(t) {
+	if n := len(s.all); (n >= leastSpells || s.costlyPair) && s.now-s.all[n-1].until > s.endingPause(t) {
 		s.end()
 	}
 }
@@ -93,6 +98,7 @@ func (s *spells) trim(oldest int) {
 		oldest = max(oldest, s.all[begin].from)
 	}
 	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return x.from < oldest })
+	s.costlyPair = s.costlyPair && len(s.pathsWith(pair)) > 0
 	s.past.forgetBefore(oldest)
 	if s.highest.from < oldest {
 		s.highest = cost{}
@@ -107,7 +113,7 @@ func (s *spells) trim(oldest int) {
 
 // end forgets a series that is over.
 func (s *spells) end() {
-	s.all = nil
+	s.all, s.costlyPair = nil, false
 	s.forgetTrials()
 }
 
@@ -229,7 +235,7 @@ func group(hits []hit, apart int) iter.Seq[*spell] {
 func (s *spells) over() time.Duration { return time.Duration(s.now-s.all[0].from) * s.slot }
 
 // recur reports whether the spells are a property of the line.
-func (s *spells) recur() bool { return s.lasting(s.all) && len(s.paths()) > 0 }
+func (s *spells) recur() bool { return s.costlyPair || s.lasting(s.all) && len(s.paths()) > 0 }
 
 // lasting reports whether there are enough spells, over a long enough time.
 func (s *spells) lasting(series []*spell) bool {
@@ -237,9 +243,14 @@ func (s *spells) lasting(series []*spell) bool {
 		return false
 	}
 
-	over := time.Duration(series[len(series)-1].from-series[0].from) * s.slot
+	over := s.span(series)
 
 	return over >= recurOver || len(series) >= manySpells && over >= oftenOver
+}
+
+// span returns the time from the first spell of a series to its last.
+func (s *spells) span(series []*spell) time.Duration {
+	return time.Duration(series[len(series)-1].from-series[0].from) * s.slot
 }
 
 func (s *spells) summary() incident.Spells {
@@ -256,7 +267,16 @@ func (s *spells) summary() incident.Spells {
 }
 
 // paths returns the paths on which spells recur.
-func (s *spells) paths() (paths []trace.Path) {
+func (s *spells) paths() []trace.Path {
+	paths := s.pathsWith(leastSpells)
+	if len(paths) == 0 && s.costlyPair {
+		return s.pathsWith(pair)
+	}
+	return paths
+}
+
+// pathsWith returns the paths that have had at least that many spells, and half as many as the worst path.
+func (s *spells) pathsWith(least int) (paths []trace.Path) {
 	counts, most := map[trace.Path]int{}, 0
 	for _, x := range s.all {
 		seen := map[trace.Path]bool{}
@@ -270,7 +290,7 @@ func (s *spells) paths() (paths []trace.Path) {
 	}
 
 	for p, n := range counts {
-		if 2*n >= most && n >= leastSpells {
+		if 2*n >= most && n >= least {
 			paths = append(paths, p)
 		}
 	}
