@@ -249,6 +249,17 @@ func TestLongestStallSoFar(t *testing.T) {
 	})
 }
 
+// TestVagueForecast: the forecast from a single gap does not put the cluster at risk.
+func TestVagueForecast(t *testing.T) {
+	tier.Nightly(t)
+
+	playLine(t, slowfault.Generate(1141015, time.Hour).Shifted(1141015), time.Hour, func(r *slowfault.Result) {
+		if strings.Contains(strings.Join(r.Changes, "\n"), "At risk: if the network stays") {
+			t.Error("the forecast has changed the state")
+		}
+	})
+}
+
 // TestLossThatPauses: the first signs of this cable end just before they have lasted long enough. No member is called lost.
 func TestLossThatPauses(t *testing.T) {
 	tier.Nightly(t)
@@ -362,6 +373,7 @@ func TestMendedLines(t *testing.T) {
 		"two long stalls come together":              slowfault.Generate(1111026, time.Hour).Shifted(1111026),
 		"two long links lose a little":               slowfault.Generate(1111036, time.Hour).Shifted(1111036),
 		"the longest gap is not in the message":      slowfault.Generate(1121034, time.Hour).Shifted(1121034),
+		"two costly gaps get no message":             slowfault.Generate(1141026, time.Hour).Shifted(1141026),
 		"a backup is called tolerated":               slowfault.Generate(1141018, time.Hour).Shifted(1141018),
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -174,3 +174,29 @@ func wantLosses(w *world, want map[string]float64) {
 		}
 	}
 }
+
+// TestOneLossIsNotTwo: loss between two groups of nodes has one incident, whichever paths show it first.
+func TestOneLossIsNotTwo(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, seed := range tier.Series(t, 0, 0, 200) {
+		healthy := time.Duration(rand.New(rand.NewPCG(seed, 11)).Int64N(int64(5 * time.Second)))
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inBubble(t, 1, func(c *cluster) {
+				c.pass(healthy)
+
+				c.mu.Lock()
+				c.loss = 0.05
+				c.mu.Unlock()
+				c.pass(15 * time.Second)
+
+				for name, n := range c.nodes {
+					if r := n.Report(); len(r.Incidents) != 1 {
+						t.Errorf("%s:\n%s", name, timelines(r))
+					}
+				}
+			})
+		})
+	}
+}
