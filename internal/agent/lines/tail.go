@@ -35,12 +35,13 @@ func (s *spells) deeperThanAll(x *spell) bool {
 // a cut, which no setting cures.
 type growth struct{ mean, most float64 }
 
-// draw returns the factor of one trial.
+// draw returns the factor of one trial. A spell beyond the limit would be a cut, so it is drawn again instead of counting as
+// the worst possible spell. For an exponential distribution, the remainder does just that.
 func (g growth) draw(rng *rand.Rand) float64 {
-	if g.mean == 0 {
+	if g.mean == 0 || g.most == 0 {
 		return 1
 	}
-	return 1 + min(g.mean*rng.ExpFloat64(), g.most)
+	return 1 + math.Mod(g.mean*rng.ExpFloat64(), g.most)
 }
 
 // foresee renews the spell that is yet to come. It keeps its trials while it is about the same.
