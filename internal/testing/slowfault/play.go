@@ -126,6 +126,9 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 	case noticed && nearWeekly && l.Kind != Recorded && l.Lasts >= time.Hour:
 		truthFor, r.exhaustive = sixWeeks, true
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
+	case alarmed && few && l.Kind == Steady && l.Lasts >= time.Hour: // An extrapolation is too rough to judge a forecast.
+		rate := l.count(cluster.Cluster, sixWeeks)
+		r.Truth = Truth{rate.Low, rate.PerHour, rate.High}
 	case alarmed && few && l.Every > 0:
 		truthFor *= 10
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
