@@ -374,6 +374,7 @@ func TestMendedLines(t *testing.T) {
 		"two long links lose a little":               slowfault.Generate(1111036, time.Hour).Shifted(1111036),
 		"the longest gap is not in the message":      slowfault.Generate(1121034, time.Hour).Shifted(1121034),
 		"two costly gaps get no message":             slowfault.Generate(1141026, time.Hour).Shifted(1141026),
+		"jitter makes a short line seem long":        slowfault.Generate(1171020, time.Hour).Shifted(1171020),
 		"a backup is called tolerated":               slowfault.Generate(1141018, time.Hour).Shifted(1141018),
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -2,6 +2,7 @@ package lines
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
@@ -14,26 +15,39 @@ import (
 // distances has the usual delay of each path.
 type distances map[trace.Path]time.Duration
 
-// measureDistances returns the mean delays of the last minutes, without the late packets. shortest has the shortest ones.
+// measureDistances returns the median delays of the last minutes, without the late packets. shortest has the shortest ones.
+// A mean would make a line with jitter several times longer, because the record's delays stay high for a moment after a stall.
 func measureDistances(t *trace.Trace, c model.Cluster, shortest map[trace.Path]time.Duration) distances {
 	const over = 15 * time.Minute
 
 	all := distances{}
 	for path, s := range t.Paths {
-		var sum, packets time.Duration
+		packets := map[time.Duration]int{}
 		for v := range s.Between(max(s.First(), s.Next()-t.SlotOf(over)), s.Next()) {
 			if v.State == trace.Arrived && v.Delay > 0 && v.Delay-shortest[path] < c.Timeouts.Token/lateShare {
-				sum += v.Delay * time.Duration(v.Len())
-				packets += time.Duration(v.Len())
+				packets[v.Delay] += v.Len()
 			}
 		}
 
-		all[path] = shortest[path]
-		if packets > 0 {
-			all[path] = sum / packets
-		}
+		all[path] = max(shortest[path], medianDelay(packets))
 	}
 	return all
+}
+
+// medianDelay takes the number of packets for each delay. It returns 0 if there are none.
+func medianDelay(packets map[time.Duration]int) time.Duration {
+	total := 0
+	for _, n := range packets {
+		total += n
+	}
+
+	counted := 0
+	for _, delay := range slices.Sorted(maps.Keys(packets)) {
+		if counted += packets[delay]; 2*counted >= total {
+			return delay
+		}
+	}
+	return 0
 }
 
 // like reports whether the model would do about the same with both. On a real line one of many paths is always off by a

@@ -39,6 +39,32 @@ func TestOutagesAtAnyPhase(t *testing.T) {
 	expectNineInTen(t, missed, len(seeds))
 }
 
+// TestJitterIsNoDistance: slight delays after each few seconds do not hide what the long stalls of a short line cost.
+func TestJitterIsNoDistance(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	o := oneOutage{line: slowfault.Line{
+		Kind: slowfault.Jitter, Cluster: scenario.Cluster{Sites: []int{2, 2}, Links: 1}, Links: 1,
+		Length: 1500 * time.Millisecond, Distance: time.Millisecond, Lasts: 20 * time.Minute,
+	}}
+
+	rateWith := func(slight time.Duration) float64 {
+		surveyAt := surveysOf(t, o.line, func(at time.Duration) slowfault.State {
+			s := o.stateAt((at + time.Minute) % (3 * time.Minute))
+			if at%(3*time.Second) > 2500*time.Millisecond {
+				s.Delay += slight
+			}
+			return s
+		})
+		return surveyAt(o.line.Lasts).Line.TokenLoss.PerHour
+	}
+
+	if with, without := rateWith(60*time.Millisecond), rateWith(0); with <= without/2 {
+		t.Errorf("%.2g tokens an hour with them, and %.2g without", with, without)
+	}
+}
+
 // oneOutage is a network whose line has a single gap or stall.
 type oneOutage struct {
 	line    slowfault.Line
