@@ -61,7 +61,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 
 	warns := func(x Finding) bool { return x.Code == CodeLossForecast && x.Severity >= Warning }
 
-	// A survey knows more. A forecast with a wide interval rests on a gap or two, and the next one takes it back.
+	// A survey knows more. A forecast with a wide interval may rest on a single gap.
 	counts := f.line.usual == nil && expectedLoss(f).Telling()
 	if k := slices.IndexFunc(r.Findings, warns); k >= 0 && counts {
 		s.forecast = &r.Findings[k]
