@@ -40,6 +40,8 @@ type item struct {
 	err  error
 	mtu  int
 	tos  uint8
+
+	refusalOf *fate // The item says that this datagram met a closed port.
 }
 
 // put queues an item. The caller holds net.mu.
@@ -177,7 +179,7 @@ func (c *conn) deliver(data []byte, addr netip.AddrPort, f fate) {
 	to := s.socket(addr)
 	if to == nil {
 		if s.hosts[addr.Addr()] != nil {
-			c.put(item{at: f.at[0], kind: probe.PathError, from: addr, err: ErrRefused, buf: append(s.buffer(), data...)})
+			c.put(item{at: f.at[0], kind: probe.PathError, from: addr, err: ErrRefused, buf: append(s.buffer(), data...), refusalOf: new(f)})
 		}
 		return
 	}
@@ -188,6 +190,19 @@ func (c *conn) deliver(data []byte, addr netip.AddrPort, f fate) {
 		}
 		to.put(item{at: at, from: c.cfg.Addr, buf: b, tos: c.cfg.TOS})
 	}
+}
+
+// deliverTo delivers the datagrams that are still on their way to a port that has just opened, and takes their refusals
+// back. The caller holds net.mu.
+func (c *conn) deliverTo(opened netip.AddrPort, now time.Time) {
+	onItsWay := func(it item) bool { return it.refusalOf != nil && it.from == opened && !it.at.Before(now) }
+
+	for _, it := range slices.Clone(c.queue) {
+		if onItsWay(it) {
+			c.deliver(it.buf, opened, *it.refusalOf)
+		}
+	}
+	c.queue = slices.DeleteFunc(c.queue, onItsWay)
 }
 
 // LocalAddr implements probe.Conn.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -197,7 +198,7 @@ func (h *Host) Remove(addr netip.Addr) {
 	h.addrs = slices.DeleteFunc(h.addrs, func(a netip.Addr) bool { return a == addr })
 }
 
-// Listen opens a socket.
+// Listen opens a socket. It also receives the datagrams that are already on their way.
 func (h *Host) Listen(_ context.Context, cfg probe.ListenConfig) (probe.Conn, error) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -209,6 +210,13 @@ func (h *Host) Listen(_ context.Context, cfg probe.ListenConfig) (probe.Conn, er
 	}
 	c := &conn{host: h, cfg: cfg, done: make(chan struct{}), wake: make(chan struct{}, 1), timer: time.NewTimer(0)}
 	h.conns[cfg.Addr] = c
+
+	for _, addr := range slices.SortedFunc(maps.Keys(h.net.hosts), netip.Addr.Compare) {
+		senders := h.net.hosts[addr].conns
+		for _, port := range slices.SortedFunc(maps.Keys(senders), netip.AddrPort.Compare) {
+			senders[port].deliverTo(cfg.Addr, time.Now())
+		}
+	}
 	return c, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"net"
 	"net/netip"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -391,5 +392,29 @@ func TestClocks(t *testing.T) {
 		}
 		x.ca.Close()
 		x.cb.Close()
+	})
+}
+
+// TestPortOpensLate opens a port after the first datagram has arrived, and before the second does.
+func TestPortOpensLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := newBench(t, 1)
+		x.net.Set(addrA, addrB, Link{Delay: 15 * time.Millisecond})
+		x.cb.Close()
+		x.send(2, 100, 10*time.Millisecond)
+
+		x.cb = x.open(x.b, portB)
+		atA, atB := collect(x.ca), collect(x.cb)
+		time.Sleep(time.Second)
+		x.ca.Close()
+		x.cb.Close()
+
+		if received := <-atB; len(received) != 1 || received[0].id != 1 {
+			t.Errorf("b received %+v, want the second datagram", received)
+		}
+		refusals := slices.DeleteFunc(<-atA, func(g got) bool { return !errors.Is(g.err, ErrRefused) })
+		if len(refusals) != 1 || refusals[0].id != 0 {
+			t.Errorf("b refused %+v, want the first datagram", refusals)
+		}
 	})
 }
