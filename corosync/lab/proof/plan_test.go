@@ -80,14 +80,24 @@ func TestPlan(t *testing.T) {
 	for _, token := range tokens {
 		t.Run(fmt.Sprint("freeze with token ", token), func(t *testing.T) {
 			b, plan, once := begin(t, cell{name: "the path dies", token: token})
-			once()
-			stops, err := b.lab.Nodes()[0].Stops() // this node keeps quorum
-			if err != nil || len(stops) == 0 {
-				t.Fatalf("the cluster did not stop: %v", err)
+			freeze := plan.Timers.Freeze.Duration()
+			least := freeze * 3 / 4
+
+			// plan gives the worst case, and one cut can fall short of it. A node's token timeout runs while the node
+			// holds the token, and that token can still deliver a message after the cut.
+			const mostCuts = 4
+
+			var real time.Duration
+			for cuts := 0; cuts < mostCuts && real < least; cuts++ {
+				once()
+				stops, err := b.lab.Nodes()[0].Stops() // this node keeps quorum
+				if err != nil || len(stops) == 0 {
+					t.Fatalf("the cluster did not stop: %v", err)
+				}
+				real = slices.Max(stops)
+				t.Logf("no delivery for %v; plan: %v", stops, freeze)
 			}
-			real, freeze := slices.Max(stops), plan.Timers.Freeze.Duration()
-			t.Logf("no delivery for %v; plan: %v", real, freeze)
-			if real > freeze || real < freeze*3/4 {
+			if real > freeze || real < least {
 				t.Error("the freeze of plan is too short, or much too long")
 			}
 		})
