@@ -32,7 +32,7 @@ func plans(t tree) map[string]plan {
 		tiered   = t.where(usesTiers, not(usesLab))
 		untiered = t.where(not(usesTiers), not(usesLab))
 
-		raceUnit, raceLab = raceLanes(t)
+		racePlain, raceBubbles, raceLab = raceLanes(t)
 	)
 
 	return map[string]plan{
@@ -44,12 +44,14 @@ func plans(t tree) map[string]plan {
 			append(lane{
 				{flags: quick, packages: untiered},
 				{flags: flags("-timeout 45m"), packages: tiered, yields: true},
-			}, raceUnit...),
-			append(lane{
+			}, racePlain...),
+
+			// The laboratory ends first, so its lane takes over the slowest run with the race detector.
+			slices.Concat(lane{
 				{flags: flags("-p 1 -parallel 6 -count=1 -timeout 20m"), packages: lab},
-			}, raceLab...),
+			}, raceLab, raceBubbles),
 		},
-		"race": {raceUnit, raceLab},
+		"race": {slices.Concat(racePlain, raceBubbles), raceLab},
 		"shuffled": {{
 			{flags: flags("-short -shuffle=on -timeout 20m"), packages: unit},
 			{flags: flags("-short -shuffle=on -p 1 -timeout 20m"), packages: lab},
@@ -57,11 +59,11 @@ func plans(t tree) map[string]plan {
 	}
 }
 
-// raceLanes returns the quick tests with the race detector, outside the laboratory and in it. It leaves out the pure
-// packages, which an architecture test keeps free of goroutines.
-func raceLanes(t tree) (unit, lab lane) {
+// raceLanes returns the quick tests with the race detector: without synctest bubbles, with them, and in the laboratory.
+// It leaves out the pure packages, which an architecture test keeps free of goroutines.
+func raceLanes(t tree) (plain, inBubbles, lab lane) {
 	if !t.hasCompiler {
-		return nil, nil
+		return nil, nil, nil
 	}
 
 	race := flags("-race -short -timeout 20m")
@@ -78,14 +80,16 @@ func raceLanes(t tree) (unit, lab lane) {
 	// The slowest package begins first, so that it does not end alone.
 	bubbles := append([]string{module + "/internal/agent"}, t.where(not(isPure), not(usesLab), usesBubbles)...)
 
-	unit = lane{
+	plain = lane{
 		{flags: race, packages: t.where(not(isPure), not(usesLab), not(usesBubbles)), yields: true},
+	}
+	inBubbles = lane{
 		{flags: oneThread, packages: bubbles, yields: true},
 	}
 	lab = lane{
 		{flags: slices.Concat(oneThread, flags("-p 1 -count=1")), packages: t.where(not(isPure), usesLab)},
 	}
-	return unit, lab
+	return plain, inBubbles, lab
 }
 
 func flags(line string) []string { return strings.Fields(line) }
