@@ -240,8 +240,11 @@ func lineNote(f *facts) units.Text {
 		name += onLink(p.Link)
 	}
 
-	switch rate := *line.TokenLoss; {
-	case rate.Every == 0 || rate.Every.Duration() > 30*24*time.Hour:
+	rate := *line.TokenLoss
+	seldom := rate.Every == 0 || rate.Every.Duration() > 30*24*time.Hour
+
+	switch {
+	case seldom && rate.High < onset.Weekly:
 		return units.Textf("%s %s, which Corosync tolerates", name, lineHabit{line: line})
 	case rate.Telling():
 		return units.Textf("%s %s, which costs Corosync its token %s", name, lineHabit{line: line}, howOften(rate))

@@ -16,6 +16,7 @@ type cost struct {
 	from     int
 	tokens   float64
 	foreseen float64  // It is the share of the spell that is yet to come.
+	doubt    float64  // The trials cannot rule out that many tokens more.
 	variance float64  // It is that of the logarithm.
 	spells   []*spell // These have cost the token in the model.
 }
@@ -70,6 +71,7 @@ func (s *spells) estimate(token time.Duration) estimate {
 	return estimate{
 		rate:     max(s.perHour(present), min(s.perHour(s.cost), mostHeld)),
 		recorded: s.perHour(present) * (1 - present.foreseen),
+		doubt:    s.perHour(cost{from: present.from, tokens: present.doubt}),
 		variance: s.cost.wholeVariance(),
 	}
 }
@@ -100,7 +102,7 @@ func (c cost) exceeds(o cost, now int) bool {
 }
 
 // costOf sums up the trials of the spells since a slot. A spell that is far heavier than all others counts only as much as
-// the next: what came once is an event.
+// the next: what came once is an event. It may come again, so the rest of its cost is in doubt.
 func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
 	tried := slices.DeleteFunc(slices.Clone(all), func(x *spell) bool { return x.trials == 0 })
 	if len(tried) < pair {
@@ -112,11 +114,14 @@ func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
 		tried = append(tried, s.unseen)
 	}
 
+	doubt := tried[0].hiddenChance(token)
+
 	var sum, squares, luck, foreseen float64
 	for k, x := range tried {
 		chance := x.chance()
 		if k == 0 && x.weight(token) > farHeavier*tried[1].weight(token) {
 			chance = min(chance, tried[1].chance())
+			doubt += x.chance() - chance
 		}
 		if x == s.unseen { // A few minutes of spells do not show that worse ones come every few minutes.
 			chance *= min(1, s.over().Hours())
@@ -125,12 +130,15 @@ func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
 		sum, squares, luck = sum+chance, squares+chance*chance, luck+chance/float64(x.trials)
 	}
 	if sum == 0 {
-		return cost{}
+		return cost{from: from, doubt: doubt}
 	}
 
 	// The measured time begins with the first spell, so that spell does not count. For a pair that errs on the quiet side.
 	tokens := sum * float64(len(all)-1) / float64(len(tried))
 	costly := slices.DeleteFunc(tried, func(x *spell) bool { return !x.costly() })
 
-	return cost{from: from, tokens: tokens, foreseen: foreseen / sum, variance: (squares + luck) / (sum * sum), spells: costly}
+	return cost{
+		from: from, tokens: tokens, foreseen: foreseen / sum, spells: costly,
+		doubt: doubt, variance: (squares + luck) / (sum * sum),
+	}
 }

@@ -136,6 +136,7 @@ func (s *Surveyor) forgetResults() {
 type estimate struct {
 	rate     float64
 	recorded float64 // It is the rate if the line never does worse than it has done.
+	doubt    float64 // The rate may be that much higher, however low it is.
 	variance float64 // It is that of the logarithm.
 }
 
@@ -202,8 +203,17 @@ func (p parts) sum() *forecast.Rate {
 	const z = 1.645
 
 	rate := p.loss.perHour() + p.spells.perHour()
-	if rate == 0 {
+
+	high := rate
+	if p.spells != nil {
+		high += p.spells.doubt
+	}
+
+	switch {
+	case high == 0:
 		return &forecast.Rate{Rare: true}
+	case rate == 0:
+		return &forecast.Rate{Rare: true, High: high, Least: every(high)}
 	}
 
 	variance, recorded := modelError*modelError, 0.0
@@ -215,13 +225,17 @@ func (p parts) sum() *forecast.Rate {
 	}
 
 	by := math.Exp(z * math.Sqrt(variance))
-	every := func(perHour float64) units.Seconds {
-		return units.Seconds(min(1/perHour, 1e5) * float64(time.Hour))
-	}
+	high = max(high, rate*by)
+
 	return &forecast.Rate{
-		PerHour: rate, Low: recorded / by, High: rate * by,
-		Every: every(rate), Least: every(rate * by), Most: every(recorded / by),
+		PerHour: rate, Low: recorded / by, High: high,
+		Every: every(rate), Least: every(high), Most: every(recorded / by),
 	}
+}
+
+// every returns the mean time between token losses, up to about eleven years.
+func every(perHour float64) units.Seconds {
+	return units.Seconds(min(1/perHour, 1e5) * float64(time.Hour))
 }
 
 // describe returns the line, or nil if there is none. Its cause and its paths are those of the part that costs more.

@@ -1,6 +1,7 @@
 package lines
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -88,3 +89,14 @@ func (x *spell) chance() float64 { return float64(x.losses) / float64(max(x.tria
 
 // costly reports whether the spell has cost the token in any trial.
 func (x *spell) costly() bool { return x.losses > 0 }
+
+// hiddenChance returns the chance of a token loss that the spell's trials would miss in one case of twenty. A spell without a
+// grave hit has none.
+func (x *spell) hiddenChance(token time.Duration) float64 {
+	const missed = 0.05
+
+	if x.weight(token) == 0 {
+		return 0
+	}
+	return 1 - math.Pow(missed, 1/float64(x.trials))
+}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
@@ -65,7 +66,8 @@ func TestReroutedLines(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			truth, found := l.Truth(c.Cluster, 20*time.Hour), firstHurts(t, l)
+			truth := l.Truth(c.Cluster, 20*time.Hour)
+			found, _ := firstHurts(t, l)
 			t.Logf("%v: %.3g tokens a week; found after %v", l, truth.PerHour/onset.Weekly, found)
 
 			switch {
@@ -78,16 +80,16 @@ func TestReroutedLines(t *testing.T) {
 	}
 }
 
-// firstHurts returns the first minute in which a survey finds that a line hurts, or 0.
-func firstHurts(t *testing.T, l slowfault.Line) time.Duration {
+// firstHurts returns the first minute in which a survey finds that a line hurts, or 0. last is what the last survey found.
+func firstHurts(t *testing.T, l slowfault.Line) (found time.Duration, last *incident.Line) {
 	surveyAt := surveysOf(t, l, l.At)
 
 	for at := time.Minute; at <= l.Lasts; at += time.Minute {
-		if surveyAt(at).Line.Hurts() {
-			return at
+		if last = surveyAt(at).Line; last.Hurts() {
+			return at, last
 		}
 	}
-	return 0
+	return 0, last
 }
 
 // spanOfGaps returns the time from the first gap of a line to its last.
