@@ -191,7 +191,8 @@ func meanDistance(series []*spell) int {
 }
 
 // seriesBegin returns the index of the first spell of the present series. Spells from long before it would make it seem rare.
-// Chance brings a few spells close together, so they are a series only when they recur by themselves.
+// Chance brings a few spells close together, so they are a series only when they recur by themselves, and far more often
+// than the earlier ones did.
 func (s *spells) seriesBegin() int {
 	const (
 		leastSeries = 5
@@ -199,7 +200,9 @@ func (s *spells) seriesBegin() int {
 	)
 
 	for k := len(s.all) - leastSeries; k > 0; k-- {
-		if s.all[k].from-s.all[k-1].from > longBefore*meanDistance(s.all[k:]) && s.lasting(s.all[k:]) {
+		pause, usualPause := s.all[k].from-s.all[k-1].from, meanDistance(s.all[:k+1])
+
+		if min(pause, usualPause) > longBefore*meanDistance(s.all[k:]) && s.lasting(s.all[k:]) {
 			return k
 		}
 	}
