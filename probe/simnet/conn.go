@@ -41,7 +41,7 @@ type item struct {
 	mtu  int
 	tos  uint8
 
-	refusalOf *fate // The item says that this datagram met a closed port.
+	refusalOf *fate // If the item reports a closed port, this is the fate of the refused datagram.
 }
 
 // put queues an item. The caller holds net.mu.
