@@ -36,12 +36,8 @@ func (s *Surveyor) cureForGap(in Input, lab laboratory) *incident.Cure {
 	}
 	s.gap = &triedGap{Gap: in.Gap}
 
-	x, rng := in.Gap.spell(in.Record), rand.New(rand.NewPCG(1, 2))
-	for ; x.trials < gapTrials && lab.rest(); x.trials++ {
-		if x.costsToken(lab, in.Record.Slot, rng) {
-			x.losses++
-		}
-	}
+	x := in.Gap.spell(in.Record)
+	x.addTrials(gapTrials, lab, in.Record.Slot, rand.New(rand.NewPCG(1, 2)))
 
 	if x.losses > 0 {
 		s.gap.cure = ailment{spells: []*spell{x}, slot: in.Record.Slot}.search(in, lab).cure

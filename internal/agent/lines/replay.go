@@ -11,40 +11,66 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// This file runs one ring into one spell.
+// This file runs rings into one spell.
 
-// costsToken runs a ring into the spell.
-func (x *spell) costsToken(lab laboratory, slot time.Duration, rng *rand.Rand) bool {
-	token := lab.cluster.Timeouts.Token
+// A replay is a network that has one spell. It serves one ring after another.
+type replay struct {
+	spell  *spell
+	outage *outage // If it is not nil, it stands for the hits of the spell.
+	lab    laboratory
+	slot   time.Duration
+	paths  []replayedPath // They are in the order of model.Cluster.PathNumber.
 
-	r := &replay{spell: x, lab: lab, factor: x.growth.draw(rng), heldUntil: map[trace.Path]time.Duration{}}
+	// These are drawn anew for each ring.
+	begin  time.Duration
+	end    time.Duration // By then the spell is over, and its last packet has arrived.
+	factor float64       // The spell is this much longer and deeper than its hits.
+}
+
+// A replayedPath has what the model asks for each packet. Maps would take a fifth of a trial's time.
+type replayedPath struct {
+	trace.Path
+	distance time.Duration
+	inOutage bool
+
+	// heldUntil is when the last late packet arrives. No packet overtakes it: a stall that lets its packets out in any
+	// order can cost only half as many tokens.
+	heldUntil time.Duration
+}
+
+func (x *spell) replay(lab laboratory, slot time.Duration) *replay {
+	c := &lab.cluster
+
+	r := &replay{spell: x, outage: x.asOutage(slot, c.Timeouts.Token), lab: lab, slot: slot}
+	r.paths = make([]replayedPath, len(c.Nodes)*len(c.Nodes)*len(c.Links))
+
+	for _, path := range c.Paths() {
+		inOutage := r.outage != nil && r.outage.paths[path]
+		r.paths[c.PathNumber(path)] = replayedPath{Path: path, distance: lab.distances[path], inOutage: inOutage}
+	}
+	return r
+}
+
+// costsToken runs a new ring into the spell.
+func (r *replay) costsToken(rng *rand.Rand) bool {
+	token := r.lab.cluster.Timeouts.Token
+
+	for k := range r.paths {
+		r.paths[k].heldUntil = 0
+	}
+
+	r.factor = r.spell.growth.draw(rng)
 	r.begin = time.Second + time.Duration(rng.Int64N(int64(2*time.Second)))
-	r.slot = r.grown(slot)
-	r.end = r.begin + time.Duration(x.until-x.from)*r.slot
-	if r.outage = x.asOutage(slot, token); r.outage != nil {
+	r.end = r.begin + time.Duration(r.spell.until-r.spell.from)*r.grown(r.slot)
+	if r.outage != nil {
 		longest := max(r.outage.length, longestGap(token)) // It does not grow into a cut.
 		r.end = r.begin + min(r.grown(r.outage.length), longest)
 	}
 
 	until := r.end + 2*token
-	outcome, _ := model.Run(lab.cluster, r, model.Settings{Rand: rng}, until) // A cluster that cannot be simulated loses nothing.
+	outcome, _ := model.Run(r.lab.cluster, r, model.Settings{Rand: rng}, until) // A cluster that cannot be simulated loses nothing.
 
 	return outcome.Disruptions > 0
-}
-
-// A replay is a network that has one spell.
-type replay struct {
-	spell  *spell
-	outage *outage // If it is not nil, it stands for the hits of the spell.
-	lab    laboratory
-	begin  time.Duration
-	end    time.Duration // By then the spell is over, and its last packet has arrived.
-	factor float64       // The spell is this much longer and deeper than its hits.
-	slot   time.Duration
-
-	// heldUntil is when the last late packet of each path arrives. No packet overtakes it: a stall that lets its packets
-	// out in any order can cost only half as many tokens.
-	heldUntil map[trace.Path]time.Duration
 }
 
 func (r *replay) grown(d time.Duration) time.Duration { return time.Duration(float64(d) * r.factor) }
@@ -59,29 +85,30 @@ func (r *replay) CalmUntil(now time.Duration) time.Duration {
 
 // Deliver implements totem.Network.
 func (r *replay) Deliver(p totem.Packet) (time.Duration, bool) {
-	path := r.lab.cluster.Path(p.From, p.To, p.Link)
-	delay := max(totem.DefaultHandling, r.lab.distances[path], r.heldUntil[path]-p.At)
+	c := &r.lab.cluster
+	path := &r.paths[(p.From*len(c.Nodes)+p.To)*len(c.Links)+p.Link]
+	delay := max(totem.DefaultHandling, path.distance, path.heldUntil-p.At)
 
 	if r.outage != nil {
-		if p.At < r.begin || p.At >= r.end || !r.outage.paths[path] {
+		if p.At < r.begin || p.At >= r.end || !path.inOutage {
 			return delay, true
 		}
 		return delay + r.end - p.At, r.outage.holds
 	}
 
-	now := r.spell.from + int((p.At-r.begin)/r.slot)
+	now := r.spell.from + int((p.At-r.begin)/r.grown(r.slot))
 	if p.At < r.begin || now >= r.spell.until {
 		return delay, true
 	}
 
-	h, found := r.spell.hitAt(path, now)
+	h, found := r.spell.hitAt(path.Path, now)
 	if !found || h.State == trace.Lost {
 		return delay, !found
 	}
 
-	delay = max(delay, r.lab.shortest[path]+r.grown(h.Delay))
-	r.heldUntil[path] = p.At + delay
-	r.end = max(r.end, p.At+delay)
+	delay = max(delay, r.lab.shortest[path.Path]+r.grown(h.Delay))
+	path.heldUntil = p.At + delay
+	r.end = max(r.end, path.heldUntil)
 
 	return delay, true
 }

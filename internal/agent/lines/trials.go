@@ -70,16 +70,26 @@ func (s *spells) try(lab laboratory) {
 		costly := 0
 		for k, x := range slices.Backward(all) {
 			wanted := min(max(leastTrials, shared*weights[k]/whole), mostOfOne)
-			for ; x.trials < wanted && done < trialsAtOnce && lab.rest(); done++ {
-				x.trials++
-				if x.costsToken(lab, s.slot, rng) {
-					x.losses++
-				}
+			if more := min(wanted-x.trials, trialsAtOnce-done); more > 0 {
+				x.addTrials(more, lab, s.slot, rng)
+				done += more
 			}
 			costly += x.losses
 		}
 		if costly >= enoughCostly {
 			return
+		}
+	}
+}
+
+// addTrials runs that many more rings into the spell.
+func (x *spell) addTrials(count int, lab laboratory, slot time.Duration, rng *rand.Rand) {
+	r := x.replay(lab, slot)
+
+	for n := 0; n < count && lab.rest(); n++ {
+		x.trials++
+		if r.costsToken(rng) {
+			x.losses++
 		}
 	}
 }
