@@ -82,7 +82,7 @@ func readLine(f *facts, prev *lineState) knownLine {
 	// The model has judged the line with all other links at work.
 	if line.Judged() && !otherLinkDown(f, line) {
 		l.usual = line
-		heavy := onset.NoSpare(line.Loss.Lost, line.Loss.Sent, line.Loss.Over.Duration(), prev.failing)
+		heavy := onset.NoSpare(line.Loss.Lost, line.Loss.Sent, line.Loss.Over.Duration(), f.in.FailingLoss, prev.failing)
 		l.failing = heavy && len(f.in.Cluster.Links) > 1
 	}
 	return l

@@ -209,6 +209,11 @@ func exposedHeadline(f *facts) headline {
 		return saying("Corosync is not running on %s", listed(dying)).so(h.detail)
 	}
 
+	// A line that Corosync tolerates may have no incident, so nothing else would give its figure.
+	if f.line.failing {
+		return h.noting(lineNote(f))
+	}
+
 	return h
 }
 

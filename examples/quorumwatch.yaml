@@ -91,6 +91,11 @@ probe:
 # Nodes that are often off on purpose: names or nodeids. Their missing votes are not paged.
 #usually_off: []
 
+# Steady loss from which one of several links counts as failing, even if Corosync tolerates it.
+# Below it, the state and preflight count the link as a spare. Loss that costs a token a week is announced in any case.
+# Values: 1 to 8.
+#failing_loss_percent: 1
+
 # Hosts to monitor in addition to the cluster, or without one: names or addresses (docs/mesh.md).
 # They run 'quorumwatch mesh' or 'quorumwatch reflect', and share probe.key_file; without one probes are not authenticated, and they run 'reflect --open'.
 #targets: []

@@ -58,7 +58,7 @@ func (s *State) hold(e *Evidence) {
 // spoilsSpare reports whether a line loses so much that only one link is left to rely on. Corosync tolerates that while this
 // link works. Less loss is enough for a line that is known for it.
 func (e *Evidence) spoilsSpare(line *Line, known bool) bool {
-	if !line.Judged() || !onset.NoSpare(line.Loss.Lost, line.Loss.Sent, line.Loss.Over.Duration(), known) {
+	if !line.Judged() || !onset.NoSpare(line.Loss.Lost, line.Loss.Sent, line.Loss.Over.Duration(), e.FailingLoss, known) {
 		return false
 	}
 

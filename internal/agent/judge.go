@@ -206,6 +206,7 @@ func (j *judge) input(now time.Time, status corosync.Status, views []checker.Pee
 		Proxmox:       j.pve(),
 		FenceLog:      j.fenceLog.Latest(),
 		UsuallyOff:    j.planner.Settings().UsuallyOff,
+		FailingLoss:   j.planner.Settings().FailingLoss,
 		Silence:       j.silences.inForce(now),
 		Undelivered:   j.notifier.undelivered(),
 		ConfigErr:     valueOf(&j.planner.confErr),

@@ -15,24 +15,25 @@ import (
 
 // Config is a complete, checked configuration.
 type Config struct {
-	File       string // the file that was read, "" if there was none
-	Corosync   Corosync
-	Proxmox    Proxmox
-	Probe      Probe
-	UsuallyOff []string          // names or nodeids
-	Sites      map[string]string // site of each node, by name or nodeid
-	Targets    []string          // hosts that are watched without Corosync
-	Web        Web
-	Log        Log
-	StateDir   string // directory for data that is kept across restarts
-	Trace      Trace
-	Alerts     Alerts
-	Reports    Reports
-	Login      client.Login // how commands log in to agents
-	Clusters   []Cluster
-	Hint       string    // notice about a deprecated key; "" if none
-	Overrides  []string  // a sentence for each key of the shared file that this node sets itself
-	Settings   []Setting // every key with its effective value and origin, in the order of the example
+	File        string // the file that was read, "" if there was none
+	Corosync    Corosync
+	Proxmox     Proxmox
+	Probe       Probe
+	UsuallyOff  []string          // names or nodeids
+	FailingLoss float64           // share of lost packets from which one of several links is no spare
+	Sites       map[string]string // site of each node, by name or nodeid
+	Targets     []string          // hosts that are watched without Corosync
+	Web         Web
+	Log         Log
+	StateDir    string // directory for data that is kept across restarts
+	Trace       Trace
+	Alerts      Alerts
+	Reports     Reports
+	Login       client.Login // how commands log in to agents
+	Clusters    []Cluster
+	Hint        string    // notice about a deprecated key; "" if none
+	Overrides   []string  // a sentence for each key of the shared file that this node sets itself
+	Settings    []Setting // every key with its effective value and origin, in the order of the example
 }
 
 // DefaultPath is the file that is read by default. It need not exist.

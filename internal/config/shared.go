@@ -45,7 +45,9 @@ func (s Shared) Check() error {
 // shareable reports whether a key may be in the shared file. The others say what an agent reads, runs or serves, so
 // each node decides them for itself.
 func (k key) shareable() bool {
-	return k.path == "sites" || k.path == "usually_off" || strings.HasPrefix(k.path, "alerts.") && !k.old
+	ofCluster := k.path == "sites" || k.path == "usually_off" || k.path == "failing_loss_percent"
+
+	return ofCluster || strings.HasPrefix(k.path, "alerts.") && !k.old
 }
 
 // NamedFiles returns the files in SharedDir that the receivers and the heartbeat of a configuration file name.
@@ -110,7 +112,7 @@ func (m *merged) adopt() {
 		place := fmt.Sprintf("%s:%d", SharedPath, t.lines[k.path])
 		switch own := m.ownOrigin(k.path); {
 		case !k.shareable():
-			hint := "only sites, usually_off and alerts can be shared; move this key to " + DefaultPath
+			hint := "only sites, usually_off, failing_loss_percent and alerts can be shared; move this key to " + DefaultPath
 			if k.old {
 				hint = "use alerts.receivers"
 			}

@@ -96,7 +96,7 @@ func TestShareableKeys(t *testing.T) {
 		}
 	}
 
-	const want = "sites usually_off alerts.repeat_interval alerts.proxmox alerts.heartbeat alerts.heartbeat_interval alerts.receivers"
+	const want = "sites usually_off failing_loss_percent alerts.repeat_interval alerts.proxmox alerts.heartbeat alerts.heartbeat_interval alerts.receivers"
 	if got := strings.Join(accepted, " "); got != want {
 		t.Errorf("shared: %s\nwant:   %s", got, want)
 	}

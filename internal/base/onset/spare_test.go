@@ -24,7 +24,7 @@ func TestNoSpare(t *testing.T) {
 						lost++
 					}
 				}
-				verdict = onset.NoSpare(lost, sent, over, verdict)
+				verdict = onset.NoSpare(lost, sent, over, onset.FailingLoss, verdict)
 				if verdict && !want {
 					t.Errorf("seed %d: no spare for %d of %d", seed, lost, sent)
 				}
@@ -40,8 +40,17 @@ func TestNoSpare(t *testing.T) {
 // TestNoSpareStays: loss that drifts a little below the limit over hours does not change the verdict.
 func TestNoSpareStays(t *testing.T) {
 	for _, before := range []bool{false, true} {
-		if got := onset.NoSpare(1000, 144_000, time.Hour, before); got != before {
+		if got := onset.NoSpare(1000, 144_000, time.Hour, onset.FailingLoss, before); got != before {
 			t.Errorf("it was %v, and is %v", before, got)
+		}
+	}
+}
+
+// TestRaisedLimit: a limit that is one point above the loss takes the verdict back.
+func TestRaisedLimit(t *testing.T) {
+	for percent := uint64(1); percent < 8; percent++ {
+		if onset.NoSpare(percent*1440, 144_000, time.Hour, float64(percent+1)/100, true) {
+			t.Errorf("%d %% is still too much", percent)
 		}
 	}
 }
