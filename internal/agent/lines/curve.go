@@ -12,6 +12,7 @@ import (
 // A laboratory runs the model of a cluster's ring.
 type laboratory struct {
 	cluster model.Cluster
+	missing linkSet // The cluster lacks these links.
 	rest    func() bool
 	round   uint64 // Each has other random numbers.
 
@@ -21,7 +22,7 @@ type laboratory struct {
 
 // with returns the laboratory for another cluster.
 func (lab laboratory) with(c model.Cluster) laboratory {
-	lab.cluster = c
+	lab.cluster = lab.missing.removedFrom(c)
 	return lab
 }
 

@@ -1,10 +1,11 @@
 // Package lines finds the lasting properties of a cluster's network in the record of its paths: steady loss, and gaps or
 // delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
 //
-// The loss is counted since it last changed (loss.go, change.go, shape.go). A short gap or delay is a spell, and spells are a property once
+// The loss is counted since it last changed (loss.go, count.go, change.go, shape.go). A short gap or delay is a spell, and spells are a property once
 // they recur (spells.go, young.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, outage.go, cost.go), and into one that
 // is worse than all so far (tail.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
+// So do the links that are down (links.go).
 //
 // All agents have the same record, and the model has a fixed seed, so they come to the same result.
 package lines
@@ -35,6 +36,9 @@ type Input struct {
 	// Written returns the cluster of corosync.conf, from which a cure starts.
 	Written func() (whatif.Cluster, error)
 
+	// Down are the paths that carry nothing, while another link between their nodes works.
+	Down []trace.Path
+
 	// Suspects are paths that have just begun to lose packets. Their cure is sought before their loss is known.
 	Suspects []trace.Path
 
@@ -54,6 +58,10 @@ type Surveyor struct {
 	lossPeak  float64   // It is the highest rate that the present loss was sure to have since then.
 	distances distances
 	shortest  map[trace.Path]time.Duration
+
+	// The model runs without the missing links.
+	missing      linkSet
+	missingSince time.Time
 
 	tooLossy bool // The loss is more than a property can be.
 
@@ -81,6 +89,13 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	}
 
 	s.spells.follow(in.Record)
+	if missing := s.missingLinks(in); missing != s.missing {
+		s.missing, s.missingSince = missing, in.Now
+		s.peak, s.lossPeak = 0, 0
+		s.forgetResults()
+	}
+	in.Running = s.missing.removedFrom(in.Running)
+
 	loss := measureLoss(in.Record, in.Running, s.spells.has)
 	known := len(s.spells.all)
 	if s.spells.add(in.Record, in.Running, loss); len(s.spells.all) > known {
@@ -123,7 +138,7 @@ func (s *Surveyor) HoldsFor(most time.Duration) time.Duration {
 }
 
 func (s *Surveyor) laboratory(in Input) laboratory {
-	return laboratory{cluster: in.Running, rest: in.Rest, distances: s.distances, shortest: s.shortest}
+	return laboratory{missing: s.missing, rest: in.Rest, distances: s.distances, shortest: s.shortest}.with(in.Running)
 }
 
 // forgetResults forgets what the model has found.
@@ -265,6 +280,15 @@ func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
 
 	if p.loss != nil || p.spells != nil {
 		line.TokenLoss, line.Peak = p.sum(), max(s.peak, s.lossPeak)
+	}
+
+	paths = slices.DeleteFunc(paths, func(p trace.Path) bool { return s.missing.has(p.Link) })
+	if len(paths) == 0 {
+		return nil
+	}
+
+	if s.missing != 0 && s.missingSince.After(line.Since) {
+		line.Since = s.missingSince
 	}
 	line.Paths = bothWays(paths)
 	line.Flaps = flaps(in.Record, line.Since)

@@ -1,7 +1,6 @@
 package lines
 
 import (
-	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -78,13 +77,27 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	first, end := t.Span()
 	out := steadyLoss{usual: map[trace.Path]time.Duration{}}
 	width := max(1, t.SlotOf(block))
-	for path, s := range t.Paths {
-		out.usual[path] = shortestDelay(s)
+
+	count := counter{
+		record: t, usual: out.usual, slowest: map[trace.Path]time.Duration{},
+		longest: t.SlotOf(c.Timeouts.Token), full: c.Timeouts.Token / fullShare, inSpell: inSpell,
 	}
-	count := counter{record: t, usual: out.usual, longest: t.SlotOf(c.Timeouts.Token), full: c.Timeouts.Token / fullShare, inSpell: inSpell}
+	for path, s := range t.Paths {
+		out.usual[path], count.slowest[path] = delayRange(s)
+	}
+
+	paths := count.since(first, c)
+	for path, n := range paths {
+		if n.single+n.inGaps+n.inSpells > 0 {
+			out.links |= 1 << path.Link
+		}
+	}
+	if out.links == 0 {
+		return out
+	}
 
 	blocks := map[int][]tally{}
-	for path := range t.Paths {
+	for _, path := range losingPaths(paths) {
 		if blocks[path.Link] == nil {
 			blocks[path.Link] = make([]tally, (end-first)/width+1)
 		}
@@ -92,24 +105,14 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	}
 
 	since := first
-	for link, all := range blocks {
+	for _, all := range blocks {
 		since = max(since, first+width*lastChange(all))
-		if slices.ContainsFunc(all, func(b tally) bool { return b.single+b.inGaps+b.inSpells > 0 }) {
-			out.links |= 1 << link
-		}
 	}
-	if out.links == 0 {
-		return out
+	if since > first {
+		paths = count.since(since, c)
 	}
-
-	paths := map[trace.Path]tally{}
-	for path := range t.Paths {
-		if c.PathNumber(path) >= 0 {
-			whole := make([]tally, 1)
-			count.addBlocks(whole, path, since, end-since+1)
-			paths[path] = whole[0]
-			out.perSlot += whole[0].ratio()
-		}
+	for _, n := range paths {
+		out.perSlot += n.ratio()
 	}
 
 	out.shape = shapeOf(paths)
@@ -133,6 +136,21 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	return out
 }
 
+// losingPaths leaves the sound paths out. While those of a line are cut or full, they would show that its loss has ended.
+func losingPaths(all map[trace.Path]tally) (losing []trace.Path) {
+	most := map[int]float64{}
+	for path, n := range all {
+		most[path.Link] = max(most[path.Link], n.single)
+	}
+
+	for path, n := range all {
+		if n.single >= min(leastLost, soundBelow*most[path.Link]) {
+			losing = append(losing, path)
+		}
+	}
+	return losing
+}
+
 // lossyBlocks returns in how many blocks, from one on, the worst link has lost packets.
 func lossyBlocks(links map[int][]tally, from int) (most int) {
 	for _, blocks := range links {
@@ -145,75 +163,4 @@ func lossyBlocks(links map[int][]tally, from int) (most int) {
 		most = max(most, count)
 	}
 	return most
-}
-
-// A counter sorts the packets of a record.
-type counter struct {
-	record  *trace.Trace
-	usual   map[trace.Path]time.Duration
-	longest int           // A longer run of lost packets is an outage.
-	full    time.Duration // If round trips take this much longer than usual, a full queue drops the packets between them.
-	inSpell func(slot int) bool
-}
-
-// addBlocks adds the packets of a path from slot first on to blocks of a width. It leaves out the outages, and runs of lost
-// packets whose length is unknown.
-func (c counter) addBlocks(blocks []tally, path trace.Path, first, width int) {
-	s := c.record.Paths[path]
-	for v := range s.Between(max(first, s.First()), s.Next()) {
-		if v.State != trace.Arrived && !isLoss(s, v, c.longest) {
-			continue
-		}
-
-		for from := v.From; from < v.Until; {
-			b := (from - first) / width
-			next := min(v.Until, first+(b+1)*width)
-			n := float64(next - from)
-			from = next
-
-			blocks[b].sent += n
-			switch {
-			case v.State == trace.Arrived:
-			case c.queued(path, v.From), c.inSpell(v.From):
-				blocks[b].inSpells += n
-			case v.Len() < gapRun:
-				blocks[b].single += n
-			default:
-				blocks[b].inGaps += n
-			}
-		}
-	}
-}
-
-// queued reports whether a path and its way back had a full queue before a slot.
-func (c counter) queued(path trace.Path, slot int) bool {
-	back := trace.Path{From: path.To, To: path.From, Link: path.Link}
-
-	return c.waitBefore(path, slot)+c.waitBefore(back, slot) >= c.full
-}
-
-// waitBefore returns how much longer than usual the last packet took that arrived shortly before a slot.
-func (c counter) waitBefore(path trace.Path, slot int) time.Duration {
-	s := c.record.Paths[path]
-	for before := slot - 1; s != nil && before >= max(slot-c.longest, s.First()); before-- {
-		if v := s.At(before); v.State == trace.Arrived {
-			return max(0, v.Delay-c.usual[path])
-		}
-	}
-	return 0
-}
-
-// shortestDelay returns the shortest known delay of a path, or 0.
-func shortestDelay(s *trace.Series) (shortest time.Duration) {
-	for v := range s.Between(s.First(), s.Next()) {
-		if v.State == trace.Arrived && v.Delay > 0 && (shortest == 0 || v.Delay < shortest) {
-			shortest = v.Delay
-		}
-	}
-	return shortest
-}
-
-// isLoss reports whether a stretch is a run of at most longest lost packets, between two that arrived.
-func isLoss(s *trace.Series, v trace.Stretch, longest int) bool {
-	return v.State == trace.Lost && v.Len() <= longest && s.At(v.From-1).State == trace.Arrived && s.At(v.Until).State == trace.Arrived
 }

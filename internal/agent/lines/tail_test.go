@@ -161,7 +161,7 @@ func TestPastHidesNoChange(t *testing.T) {
 }
 
 // surveysOf records the paths of a line, and returns a function that surveys the record up to a time.
-func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State) func(time.Duration) *incident.Survey {
+func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State, down ...trace.Path) func(time.Duration) *incident.Survey {
 	t.Helper()
 
 	c, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
@@ -191,7 +191,7 @@ func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowf
 
 	return func(until time.Duration) *incident.Survey {
 		return surveyor.Survey(lines.Input{
-			Now: record.Start.Add(until), Record: record.Cut(0, record.SlotOf(until)), Running: c.Cluster,
+			Now: record.Start.Add(until), Record: record.Cut(0, record.SlotOf(until)), Running: c.Cluster, Down: down,
 			Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
 		})
 	}
