@@ -29,14 +29,14 @@ type said struct {
 	// losers are the nodes that it has announced to lose quorum.
 	losers []checker.NodeRef
 
-	// cure is true once a message has named a setting to change, or the traffic to stop.
+	// cure is true once a message has named a setting to change, the traffic to stop, or the spare link to repair.
 	cure bool
 }
 
 // then returns what has been said after one more message.
 func (before said) then(n *Notification) said {
 	asked := &n.Incident.Instruction
-	cure := asked.Cure != nil || asked.Action == incident.ActionLimitTraffic
+	cure := asked.Cure != nil || asked.Action == incident.ActionLimitTraffic || asked.Action == incident.ActionRepairOtherLinks
 
 	s := said{at: n.At, result: n.Incident.Result.At, cure: before.cure || cure}
 	if r := n.Report; r != nil && r.Outcome != nil {

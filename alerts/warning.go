@@ -22,6 +22,11 @@ func warningIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
 		return false
 	}
 
+	// Its cure needs quorum, and the side that has it would send the same message.
+	if i.Steady && r.Quorum.Known && !r.Quorum.Quorate {
+		return false
+	}
+
 	onOnlyLink := len(r.Cluster.Links) == 1 && lossHasBegun(i)
 
 	return costsTokenSoon(i) || newLossIsDue(i) || lineIsDue(now, i) || queueIsDue(now, i) || gapIsDue(now, i) ||
@@ -121,6 +126,14 @@ func lineIsDue(now time.Time, i *checker.Incident) bool {
 // queueIsDue reports whether the token has waited in a queue for long enough to say so.
 func queueIsDue(now time.Time, i *checker.Incident) bool {
 	return i.Queue.Full() && i.Queue.InUse && now.Sub(i.Began()) >= queueAfter
+}
+
+// queueUntold reports whether a queue has filled since a message about something else. One that fills at once begins like a cut.
+// And the incident of a lossy line stays open, so no new one would tell of it.
+func queueUntold(now time.Time, i *checker.Incident, e Entry) bool {
+	onKnownLine := e.Cause == incident.Loss && i.Steady && now.Sub(e.At) >= onset.Judged
+
+	return (e.Cause == incident.Cut || onKnownLine) && queueIsDue(now, i)
 }
 
 // cureWithin is how long a warning waits for the search of its cure.

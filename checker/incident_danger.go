@@ -26,12 +26,24 @@ func danger(f *facts, i *Incident, open []Incident) string {
 		return dangerDeadPair
 	case swallowsToken(f, i):
 		return dangerDaemon
-	case onLastLink(f, i, open):
+	case onLastLink(f, i, open) && !mildLine(f, i):
 		return dangerLastLink
 	case holdsToken(f, i):
 		return dangerQueue
 	}
 	return ""
+}
+
+// mildLine reports whether the incident is a known line that seldom costs the token. That is a warning on the only link, and so
+// it is on the last one: each restart of the other link's switch would page.
+func mildLine(f *facts, i *Incident) bool {
+	if !i.Line.Judged() {
+		return false
+	}
+
+	worse := i.Outgrown(f.now) && (i.Cause != i.Line.Cause || losesBetweenGaps(f, i))
+
+	return !worse && 2*i.Line.Loss.Ratio() < lossMinute && !i.Line.TokenLoss.Within(time.Hour)
 }
 
 // blocksToken reports whether the incident separates two members, so that the ring cannot go on.
@@ -101,7 +113,7 @@ func beyondChance(f *facts, i *Incident) bool {
 
 	count := countedLoss(f, i)
 	lost := float64(count.Lost)
-	uncounted := i.Cause != incident.Loss && i.Probes.Lost == 0 && !i.Queue.Full()
+	uncounted := i.Cause != incident.Loss && i.Probes.Lost == 0 && i.Queue.Longest == 0
 
 	return uncounted || lost-deviations*math.Sqrt(lost) > usual*float64(count.Sent)
 }

@@ -29,6 +29,14 @@ func hasFigure(f *facts, i *Incident) bool {
 	return current && !besideLine(i) && !mixesFaults(i)
 }
 
+// standsBy reports whether the incident is a line that does what it always does, and has cost no member. A split is then the
+// work of another fault, even if it parts nodes at both ends of the line.
+func standsBy(f *facts, i *Incident) bool {
+	usual := i.Steady && i.Line.Judged() && !i.Outgrown(f.now)
+
+	return usual && len(i.Lost) == 0 && !i.NoQuorum
+}
+
 // mixesFaults reports whether the Line of an incident has counted new loss at another place, too. Only the first signs of
 // light loss leave paths of their own line out.
 func mixesFaults(i *Incident) bool {
@@ -167,7 +175,7 @@ func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instructi
 	}
 
 	onPaths := []incident.Action{incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRepair}
-	curable := i.Cause.Random() && !i.Silent && !cutAcross(f, i)
+	curable := i.Cause.Random() && !i.Silent && (!cutAcross(f, i) || standsBy(f, i))
 	if survey == nil || survey.Cure == nil || !curable || !slices.Contains(onPaths, in.Action) {
 		return in
 	}

@@ -205,7 +205,7 @@ func (tell narrator) outcomeAcross(i *Incident) units.Text {
 
 // divides reports whether the incident lies between this node and another side, or between members that cannot agree on a ring.
 func divides(f *facts, i *Incident) bool {
-	if f.split == nil || i.Resting() {
+	if f.split == nil || i.Resting() || standsBy(f, i) {
 		return false
 	}
 

@@ -79,8 +79,7 @@ func readLine(f *facts, prev *lineState) knownLine {
 		return l
 	}
 
-	// The model has judged the line with all other links at work.
-	if line.Judged() && !otherLinkDown(f, line) {
+	if line.Judged() {
 		l.usual = line
 		heavy := onset.NoSpare(line.Loss.Lost, line.Loss.Sent, line.Loss.Over.Duration(), f.in.FailingLoss, prev.failing)
 		l.failing = heavy && len(f.in.Cluster.Links) > 1
@@ -148,20 +147,6 @@ func stoppedLosing(f *facts, line *incident.Line, lostAt time.Time) bool {
 
 	probes := float64(f.ago(lostAt)+10*time.Second) / float64(f.paths[0].interval)
 	return probes*line.Loss.Ratio() >= repairedBy
-}
-
-// otherLinkDown reports whether two nodes of the line have lost a link that is not a part of it.
-func otherLinkDown(f *facts, line *incident.Line) bool {
-	beside := func(p incident.Path) bool {
-		return !line.Has(p) && line.Has(incident.PathOf(p.A, p.B, incident.AllLinks))
-	}
-
-	for by, p := range f.reportedPaths {
-		if p.State == mesh.Down && beside(incident.PathOf(by, p.Node, p.Link)) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(f.paths, func(p *path) bool { return p.status == PathDown && beside(f.edge(p)) })
 }
 
 // onLine reports whether a path is one of those whose usual effects are no news. So are those of a path that loses far
@@ -256,7 +241,7 @@ func (f *facts) usualSign(s incident.Sign) bool {
 // usualQuality reports whether the line explains the loss and the delay of a path of this node.
 func (f *facts) usualQuality(p *path) bool {
 	edge := f.edge(p)
-	if !f.onLine(edge) {
+	if !f.onLine(edge) || f.newQueue(p) {
 		return false
 	}
 
@@ -264,7 +249,13 @@ func (f *facts) usualQuality(p *path) bool {
 		if w == nil {
 			continue
 		}
-		if _, share := scattered(w, &f.timing); !f.usualLoss(edge, share, w.Length) {
+
+		// After a cut, the share rests on the few probes since its end.
+		over := w.Length
+		if w.WorstGap >= f.token {
+			over = time.Duration(w.Received) * p.interval
+		}
+		if _, share := scattered(w, &f.timing); !f.usualLoss(edge, share, over) {
 			return false
 		}
 	}
@@ -275,6 +266,11 @@ func (f *facts) usualQuality(p *path) bool {
 	// A spell is short, so it leaves most round trips of a minute as they were.
 	least := p.obs.Summary.RTT.Min
 	return p.ten.RTT.Max-least <= max(f.share(spreadMatters), f.longestSpell()) && p.minute.RTT.P50-least < f.share(spreadSome)
+}
+
+// newQueue reports whether a path has a full queue, although the line is known only for its loss.
+func (f *facts) newQueue(p *path) bool {
+	return p.queue.Full() && f.line.usual != nil && f.line.usual.Spells.Count == 0
 }
 
 // withoutUsual returns the findings, of which those that the line explains are no signs of an incident.
@@ -304,6 +300,11 @@ type symptom struct {
 func (f *facts) steadyHealth(p incident.Path, health linkHealth, s symptom) linkHealth {
 	onLine := f.onLine(p)
 	if health == linkUnobserved || !onLine && len(f.line.flaps) == 0 {
+		return health
+	}
+
+	// A bulletin does not say why a path is degraded, so a queue on any path of this node counts for its whole link.
+	if slices.ContainsFunc(f.paths, func(o *path) bool { return o.obs.Link == p.Link && f.newQueue(o) }) {
 		return health
 	}
 

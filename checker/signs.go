@@ -203,6 +203,7 @@ func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 			}
 		case p.State == mesh.Degraded && p.Gap > 0:
 			s.Cause = incident.Cut
+		case p.State == mesh.Degraded && p.WorstGap >= f.token && f.onLine(s.Path): // Its loss may include that cut. The peer judges it.
 		case p.State == mesh.Degraded && p.LossRatio > 0: // Without loss, the first answers after an outage have just arrived.
 			s.Cause, s.Severity = incident.Loss, Warning
 		case p.KnetDown && p.State == mesh.Unknown: // nothing has passed since that agent started

@@ -168,7 +168,7 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	rank := func(i *Incident) int {
 		points := int(i.Severity)
 		pastStall := i.Cause == Stall && e.Now.Sub(i.signed) >= badFor
-		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall && !i.bypassed(e, c.Node) {
+		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall && !i.cannotExplain(e, c.Node) {
 			points += 20
 		}
 		if e.Now.Sub(i.Warned) < badFor && !i.usual(e.Now) {
@@ -193,8 +193,12 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	return worst
 }
 
-// bypassed reports whether the incident is the cut of one link, and another link still reaches a node.
-func (i *Incident) bypassed(e *Evidence, node uint32) bool {
+// cannotExplain reports whether the incident is too small for the loss of a node: it is the cut of one link while another still
+// reaches that node, or a usual line while nothing does.
+func (i *Incident) cannotExplain(e *Evidence, node uint32) bool {
+	if i.usual(e.Now) {
+		return e.Pair(node, e.Local) == PairLost
+	}
 	return i.Cause == Cut && i.Place.Link != AllLinks && e.Pair(node, e.Local) == PairCarries
 }
 

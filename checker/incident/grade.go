@@ -146,6 +146,10 @@ func (s *State) overtaken(i *Incident) bool {
 
 // silence returns for how long nothing has passed on any of the incident's bad paths; zero if something passes on one of them.
 func (s *State) silence(i *Incident) time.Duration {
+	if i.usual(s.At) { // A silent path of its line is the sign of another incident.
+		return 0
+	}
+
 	gaps := map[Path]time.Duration{}
 	for _, b := range s.bad {
 		if len(b.seen) > 0 && i.Place.crosses(b.Path) {

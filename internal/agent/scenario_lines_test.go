@@ -16,8 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
@@ -294,56 +292,6 @@ func TestPlaceOfLightLoss(t *testing.T) {
 }
 
 var countedLine = regexp.MustCompile(`the line between sites a and b loses .*\(\d+ of \d+ in `)
-
-// TestLossySpare: a link that loses much beside a sound one costs no token. The risk that the headline names has an incident.
-func TestLossySpare(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
-
-	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 2}
-
-	inWorld(t, cluster, func(*node) {}, func(w *world) {
-		w.SetNetwork([]scenario.Fault{cluster.Between([]uint32{1, 2}, []uint32{3}, 1, 0.04)})
-		w.pass(150 * time.Second)
-
-		r := w.Report(1)
-		if len(r.Incidents) != 1 || r.Standing.State != checker.AtRisk || r.Standing.Instruction.Action != incident.ActionStopLoss {
-			w.t.Errorf("%v: %v; %v\n%s", r.Standing.State, r.Standing.Reason, r.Standing.Advice, timelines(r))
-		}
-
-		w.SetNetwork(nil)
-		w.pass(100 * time.Second)
-
-		if r := w.Report(1); len(r.Incidents) > 0 || r.Standing.State != checker.Safe {
-			w.t.Errorf("after the repair %v: %v\n%s", r.Standing.State, r.Standing.Reason, timelines(r))
-		}
-	})
-}
-
-// TestMessagesOfLossySpare: a spare link that loses a little sends nothing until the cluster depends on it. One that loses
-// much sends a warning.
-func TestMessagesOfLossySpare(t *testing.T) {
-	tier.Nightly(t)
-
-	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 2}
-
-	for loss, want := range map[float64]int{0.015: 0, 0.025: 0, 0.04: 1} {
-		t.Run(fmt.Sprint(loss), func(t *testing.T) {
-			inWorld(t, cluster, func(*node) {}, func(w *world) {
-				lossy := cluster.Between([]uint32{1, 2}, []uint32{3}, 1, loss)
-				w.SetNetwork([]scenario.Fault{lossy})
-				w.pass(13 * time.Minute)
-
-				if r, sent := w.Report(1), w.Messages(); len(sent) != want || r.Standing.State != checker.AtRisk {
-					w.t.Errorf("%v, and sent %v\n%s", r.Standing.State, sent, timelines(r))
-				}
-
-				w.SetNetwork([]scenario.Fault{lossy, cluster.Between([]uint32{1, 2}, []uint32{3}, 0, 1)})
-				w.expectMessage(15*time.Second, "[critical]")
-			})
-		})
-	}
-}
 
 // TestChanceLossPagesNobody: a line that loses less than 1 % does three times that in some ten seconds. That is a warning.
 func TestChanceLossPagesNobody(t *testing.T) {

@@ -22,6 +22,7 @@ type surveys struct {
 	traces  *traces
 	newest  atomic.Pointer[incident.Survey]
 	hurry   signal
+	down    downWatch
 
 	surveyor lines.Surveyor
 	hurried  time.Time // Only the judge uses it.
@@ -43,7 +44,8 @@ const (
 // Latest returns the newest survey, or nil.
 func (s *surveys) Latest() *incident.Survey { return s.newest.Load() }
 
-// follow asks for a survey if loss has just begun or grown. The judge calls it in each step.
+// follow asks for a survey if loss has just begun or grown, or a link beside a line has failed or returned.
+// The judge calls it in each step.
 func (s *surveys) follow(now time.Time, rep *checker.Report) {
 	if now.Sub(s.hurried) < surveySoon {
 		return
@@ -56,7 +58,9 @@ func (s *surveys) follow(now time.Time, rep *checker.Report) {
 		young := now.Sub(i.Opened) < surveyNew && !i.Line.Judged()
 		return i.Cause == incident.Loss && (young || i.Outgrown(now)) || i.Steady && latest == nil
 	}
-	if wantsCure || slices.ContainsFunc(rep.Incidents, unsure) {
+	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
+
+	if wantsCure || linksChanged || slices.ContainsFunc(rep.Incidents, unsure) {
 		s.hurried = now
 		s.hurry.raise()
 	}
@@ -98,7 +102,8 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 	}
 
 	survey := s.surveyor.Survey(lines.Input{
-		Now: began, Record: record, Running: *cluster, Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Rest: rest,
+		Now: began, Record: record, Running: *cluster, Rest: rest,
+		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster),
 		Written: func() (whatif.Cluster, error) {
 			return whatif.ReadCluster("corosync.conf", p.text, nil, record.Libknet)
 		},
