@@ -86,6 +86,17 @@ func onLastLink(f *facts, i *Incident, open []Incident) bool {
 	return false
 }
 
+// lineHasOneLinkLeft reports whether the line of an incident has lost all links but that of its first path.
+func lineHasOneLinkLeft(f *facts, i *Incident, open []Incident) bool {
+	if len(f.in.Cluster.Links) < 2 || !standsBy(f, i) {
+		return false
+	}
+
+	return slices.ContainsFunc(i.Line.Paths, func(p incident.Path) bool {
+		return p.Link == i.Line.Paths[0].Link && otherLinksDown(f, p, open)
+	})
+}
+
 // losesTooMuch reports whether a site that loses packets on all its links is in danger. The forecast judges less. With
 // several links, knet moves on to the next when a ping is lost, and so bears far more.
 func losesTooMuch(f *facts, i *Incident) bool {

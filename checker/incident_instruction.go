@@ -236,6 +236,8 @@ func (tell narrator) pathInstruction(i *Incident, paths incident.Target) inciden
 	switch {
 	case oneLink && onLastLink(tell.facts, i, tell.open):
 		action = incident.ActionRepairOtherLinks
+	case !oneLink && lineHasOneLinkLeft(tell.facts, i, tell.open):
+		action, paths.Link = incident.ActionRepairOtherLinks, i.Line.Paths[0].Link
 	case oneLink && i.Cause == incident.Cut && otherLinks(tell.facts, i, tell.open) <= 1:
 		return incident.Instruction{Action: action, Target: paths, Avoid: incident.AvoidOtherLinks}
 	case !known:

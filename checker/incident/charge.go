@@ -174,6 +174,9 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 		if e.Now.Sub(i.Warned) < badFor && !i.usual(e.Now) {
 			points += 10
 		}
+		if c.token() && s.longUnused(i) {
+			points -= 15
+		}
 		if lasting := c.Quorum || c.Unsettled; lasting && e.Now.Sub(i.caused) < breakFor { // Such a cost renews Warned itself.
 			points += 5
 		}
@@ -191,6 +194,13 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 		}
 	}
 	return worst
+}
+
+// longUnused reports whether an incident is the cut of one link, which knet has left long ago. The token was not lost there.
+func (s *State) longUnused(i *Incident) bool {
+	const leftAfter = 10 * time.Second
+
+	return i.Cause == Cut && i.Place.Link != AllLinks && s.silence(i) >= leftAfter
 }
 
 // cannotExplain reports whether the incident is too small for the loss of a node: it is the cut of one link while another still

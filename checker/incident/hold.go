@@ -33,13 +33,16 @@ func (s *State) hold(e *Evidence) {
 
 	// The first signs of a line show only a part of it.
 	placeTooSmall := owner != nil && owner.Steady && line.Judged() && !owner.Place.crossesAll(line.Paths)
-	if placeTooSmall && !s.blurred(owner, e.Now) {
+	if placeTooSmall && !s.blurred(owner, e.Now) && !s.hasDeadLink(line) {
 		s.extend(e, owner, e.placeOf(line.Paths), line.Paths)
 		owner = s.ownerOfLine(line)
 	}
 
 	for k := range s.Open {
-		switch i := &s.Open[k]; {
+		i := &s.Open[k]
+		i.followPeers(e)
+
+		switch {
 		case i == owner:
 			i.followLine(e, line)
 		case divided && i == parts.first:
@@ -51,8 +54,14 @@ func (s *State) hold(e *Evidence) {
 		case i.Steady:
 			i.Steady = false
 		}
-		s.Open[k].followPeers(e)
 	}
+}
+
+// hasDeadLink reports whether a link of a line is cut. The next survey will leave it out.
+func (s *State) hasDeadLink(line *Line) bool {
+	return slices.ContainsFunc(s.Open, func(i Incident) bool {
+		return i.Silent && i.Place.Link != AllLinks && slices.ContainsFunc(line.Paths, i.Place.crosses)
+	})
 }
 
 // spoilsSpare reports whether a line loses so much that only one link is left to rely on. Corosync tolerates that while this

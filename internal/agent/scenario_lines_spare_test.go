@@ -146,6 +146,21 @@ func TestLastOfLossyLinks(t *testing.T) {
 	}
 }
 
+// TestCostlyLineLosesLink: the page about a line that was announced on both links asks for the link that has failed.
+func TestCostlyLineLosesLink(t *testing.T) {
+	tier.Nightly(t)
+
+	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 2}
+
+	inWorldWith(t, cluster, longLine(linkLosses{}), func(*node) {}, func(w *world) {
+		w.setWeather(longLine(linkLosses{0.035, 0.035}))
+		w.expectMessage(3*time.Minute, "[warning]")
+
+		w.setWeather(longLine(linkLosses{0.035, 1}))
+		w.expectMessage(15*time.Second, "repair the link that is down. Do not work on link 0")
+	})
+}
+
 // linkLosses has the share of the packets that each link loses.
 type linkLosses [2]float64
 

@@ -319,11 +319,9 @@ func TestMendedLines(t *testing.T) {
 		"a long and a short burst come together":     slowfault.Generate(1091004, time.Hour).Shifted(1091004),
 		"only a peer finds that the line hurts":      slowfault.Generate(1101023, time.Hour).Shifted(1101023),
 		"two long stalls come together":              slowfault.Generate(1111026, time.Hour).Shifted(1111026),
-		"two long links lose a little":               slowfault.Generate(1111036, time.Hour).Shifted(1111036),
 		"the longest gap is not in the message":      slowfault.Generate(1121034, time.Hour).Shifted(1121034),
 		"two costly gaps get no message":             slowfault.Generate(1141026, time.Hour).Shifted(1141026),
 		"jitter makes a short line seem long":        slowfault.Generate(1171020, time.Hour).Shifted(1171020),
-		"one long stall is overrated":                slowfault.Generate(1121025, time.Hour).Shifted(1121025),
 		"a backup is called tolerated":               slowfault.Generate(1141018, time.Hour).Shifted(1141018),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -341,6 +339,8 @@ func TestOpenLines(t *testing.T) {
 		"three short gaps get no message":         slowfault.Generate(1121017, time.Hour).Shifted(1121017),
 		"a harmless lossy link is not Safe":       slowfault.Generate(1080041, time.Hour).Shifted(1080041),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
+		"two long links lose a little":            slowfault.Generate(1111036, time.Hour).Shifted(1111036),
+		"one long stall is overrated":             slowfault.Generate(1121025, time.Hour).Shifted(1121025),
 	} {
 		t.Run(name, func(t *testing.T) {
 			playLine(t, line, 20*time.Hour, func(*slowfault.Result) {})

@@ -90,7 +90,7 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 
 	s.spells.follow(in.Record)
 	if missing := s.missingLinks(in); missing != s.missing {
-		s.missing, s.missingSince = missing, in.Now
+		s.missing, s.missingSince = missing, missing.downSince(in)
 		s.peak, s.lossPeak = 0, 0
 		s.forgetResults()
 	}
@@ -287,7 +287,7 @@ func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
 		return nil
 	}
 
-	if s.missing != 0 && s.missingSince.After(line.Since) {
+	if s.missingSince.After(line.Since) {
 		line.Since = s.missingSince
 	}
 	line.Paths = bothWays(paths)

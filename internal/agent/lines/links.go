@@ -2,6 +2,7 @@ package lines
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -20,6 +21,23 @@ func (s linkSet) removedFrom(c model.Cluster) model.Cluster {
 	c.Links = slices.DeleteFunc(slices.Clone(c.Links), func(l model.Link) bool { return s.has(l.Number) })
 
 	return c
+}
+
+// downSince returns when the dead paths of these links last carried a packet, or zero. All agents find about the same time.
+func (s linkSet) downSince(in Input) (since time.Time) {
+	for _, p := range in.Down {
+		series := in.Record.Paths[p]
+		if series == nil || !s.has(p.Link) {
+			continue
+		}
+
+		for v := range series.Between(series.First(), series.Next()) {
+			if at := in.Record.Start.Add(in.Record.At(v.Until)); v.State == trace.Arrived && at.After(since) {
+				since = at
+			}
+		}
+	}
+	return since
 }
 
 // missingLinks returns the links that are down between two nodes whose other links lose or delay packets. These are never all

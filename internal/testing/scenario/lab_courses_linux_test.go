@@ -16,6 +16,7 @@ import (
 type course struct {
 	name  string
 	sites []int
+	links int // 0: one
 	lasts time.Duration
 	rules func(since time.Duration) []impair.Rule
 
@@ -65,6 +66,17 @@ func slowCourses() []course {
 			says: `loses .*packets`, never: `whole cluster|stalled|network is back|a1 to nodes a2 and a3 loses \d\.\d %`,
 		},
 		{
+			name: "the sound link dies", sites: []int{2, 1}, links: 2, lasts: 2 * time.Minute,
+			rules: func(since time.Duration) []impair.Rule {
+				spare := between("spare", impair.Rule{Both: true, Links: []int{1}, Loss: 0.008})
+				if since < 90*time.Second {
+					return []impair.Rule{spare}
+				}
+				return []impair.Rule{spare, between("cut", impair.Rule{Both: true, Links: []int{0}, Blackout: true})}
+			},
+			says: `link 1 loses .* % of its packets.*\n.*repair the link that is down`, never: `nothing passes`, most: 1,
+		},
+		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,
 			rules: func(time.Duration) []impair.Rule {
 				return []impair.Rule{between("filter", impair.Rule{Both: true, Kinds: []impair.Kind{impair.Corosync}, Blackout: true})}
@@ -83,7 +95,7 @@ func TestRealCourses(t *testing.T) {
 	program := build(t)
 	for _, c := range slowCourses() {
 		t.Run(c.name, func(t *testing.T) {
-			w := newLabWorld(t, scenario.Cluster{Sites: c.sites, Links: 1}, program)
+			w := newLabWorld(t, scenario.Cluster{Sites: c.sites, Links: max(c.links, 1)}, program)
 
 			start := time.Now()
 			for ; time.Since(start) < c.lasts; w.Sleep(100 * time.Millisecond) {
