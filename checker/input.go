@@ -49,7 +49,7 @@ type Input struct {
 	Firewall      Firewall // the zero value: no rules are known
 	Self          Self
 
-	// FailingLoss is the steady share of lost packets from which one of several links counts as failing. Zero means 1 %.
+	// A link that steadily loses the share FailingLoss or more cannot replace another one. Zero means 1 %.
 	FailingLoss float64
 
 	// NoWatchdog says that this host has neither Proxmox VE nor SBD. The other nodes are taken to be like it.

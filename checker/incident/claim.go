@@ -65,7 +65,7 @@ func (i *Incident) claim(e *Evidence, f fault, p Path) claim {
 // admits reports whether a fault at another place can be a part of the incident. Loss shows on some paths first, and a
 // repair may mend some first. But a cut shows on all its paths at once, so a newer one that spares paths of the
 // incident is a fault of its own, unless it is one more link of nodes that are still in trouble on all. The usual
-// loss of their line is no such trouble.
+// loss of their line does not count as trouble.
 func (i *Incident) admits(e *Evidence, f fault) bool {
 	if !i.onPaths() {
 		// A host that stalls delays its answers, and not always on all paths.

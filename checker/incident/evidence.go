@@ -20,7 +20,7 @@ type Evidence struct {
 	Quorate bool // this node is known to have quorum
 	Settled bool // all members of its ring have, and none is about to leave it
 
-	// FailingLoss is the share of lost packets from which one of several links is no spare. Zero means 1 %.
+	// A link that loses the share FailingLoss or more cannot replace another one. Zero means 1 %.
 	FailingLoss float64
 
 	// GapPasses is the longest gap that pages nobody.

@@ -83,7 +83,7 @@ func (p Probe) besideAgent() bool { return p.From != 0 && p.From != p.Port }
 type Settings struct {
 	NodeName         string            // this node's name or nodeid; "": it is detected
 	UsuallyOff       []string          // names or nodeids of nodes whose absence is no fault
-	FailingLoss      float64           // share of lost packets from which one of several links is no spare; 0: 1 %
+	FailingLoss      float64           // a link that loses this share or more cannot replace another one; 0: 1 %
 	Sites            map[string]string // site by node name or nodeid
 	Interval         time.Duration     // of token-sized probes
 	FullSize         int               // UDP payload of full-size probes on IPv4; 0: none

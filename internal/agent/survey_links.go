@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// A downWatch knows which paths are down. It believes only what it has seen twice, because the links of a node do not all
-// return at the same moment.
+// A downWatch tracks which paths are down. It reports a change only after two equal samples, because the links of a node
+// do not all return at the same moment.
 type downWatch struct {
 	settled atomic.Pointer[[]trace.Path]
 

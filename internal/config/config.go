@@ -20,7 +20,7 @@ type Config struct {
 	Proxmox     Proxmox
 	Probe       Probe
 	UsuallyOff  []string          // names or nodeids
-	FailingLoss float64           // share of lost packets from which one of several links is no spare
+	FailingLoss float64           // a link that loses this share or more cannot replace another one
 	Sites       map[string]string // site of each node, by name or nodeid
 	Targets     []string          // hosts that are watched without Corosync
 	Web         Web
