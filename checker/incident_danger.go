@@ -34,8 +34,8 @@ func danger(f *facts, i *Incident, open []Incident) string {
 	return ""
 }
 
-// mildLine reports whether the incident is a known line that seldom costs the token. That is a warning on the only link, and so
-// it is on the last one: each restart of the other link's switch would page.
+// mildLine reports whether the incident is a known line that seldom costs the token. Such a line on the last link
+// gets only a warning. Otherwise each restart of the other link's switch would page.
 func mildLine(f *facts, i *Incident) bool {
 	if !i.Line.Judged() {
 		return false
