@@ -19,6 +19,7 @@ type queueState struct {
 	since    time.Time // Since when every packet has been late, or, in a full queue, none has.
 	received uint64    // The number of answers then.
 	filled   time.Time // When it became full.
+	fault    bool      // It has become a fault, and stays one until it is empty.
 
 	wait     time.Duration // Both are smoothed.
 	portWait time.Duration
@@ -101,7 +102,9 @@ func (p *path) readQueue(f *facts) {
 	if m.full {
 		p.queue = p.describeQueue(f)
 		p.state.fullAt, p.state.passingAt = f.now, time.Time{}
-		if p.mayPass(f) {
+
+		m.fault = m.fault || !p.mayPass(f)
+		if !m.fault {
 			p.state.passingAt = f.now
 		}
 	}

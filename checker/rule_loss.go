@@ -76,6 +76,10 @@ func lossFinding(f *facts, peer *peer, path *path) Finding {
 			found.Reason = queue + "; " + found.Reason
 		}
 		addDetail(&found, "a queue is full, in which packets wait %s", wait)
+
+		if !path.queue.Full() && path.queueDrained(f) && path.extraDelay(f) < leastQueue { // These packets were lost before it drained.
+			found.Cause = incident.Unknown
+		}
 	}
 
 	return found

@@ -102,7 +102,7 @@ func (s *symptoms) headline(d Diagnosis) headline {
 		return saying("the membership is changing")
 
 	case DiagnosisLosingQuorum, DiagnosisExposed:
-		return exposedHeadline(f)
+		return s.exposedHeadline()
 	case DiagnosisTokenAtRisk:
 		return headline{reason: s.threat.Title, short: s.threat.Fault.Text, detail: tokenRisk(f, s.threat)}
 	case DiagnosisDevice:
@@ -200,13 +200,18 @@ func (s *symptoms) unsettledHeadline() headline {
 }
 
 // exposedHeadline says which fault makes the next failure cost more.
-func exposedHeadline(f *facts) headline {
-	h := f.standing.verdict.headline
+func (s *symptoms) exposedHeadline() headline {
+	f, h := s.facts, s.standing.verdict.headline
 
 	// Until the ring drops such a member, the costs of failures see only that knet has lost its links.
 	dying := peersWith(f, func(f *facts, p *peer) bool { return p.inRing() && corosyncStopped(f, p) })
 	if len(dying) > 0 {
 		return saying("Corosync is not running on %s", listed(dying)).so(h.detail)
+	}
+
+	// The costs of failures know only that a link is failing, and would call a full queue loss.
+	if open := s.report.Incidents; len(open) == 1 && open[0].Queue.Full() && len(f.standing.present.Down) == 0 {
+		return headline{reason: open[0].Fault.Text, detail: h.detail}
 	}
 
 	// A line that Corosync tolerates may have no incident, so nothing else would give its figure.
