@@ -74,12 +74,12 @@ func awaitsCure(now time.Time, i *checker.Incident) bool {
 	return onAllLinks && i.Instruction.Cure == nil && now.Sub(i.Opened) < foundWithin
 }
 
-// costsTokenSoon reports whether a token loss is expected before a warning would be sent anyway. An estimate that may as
-// well be an hour rests on a few lost packets, and does not count.
+// costsTokenSoon reports whether a token loss is expected before a warning would be sent anyway. An estimate with a
+// wide interval rests on a few lost packets, and does not count.
 func costsTokenSoon(i *checker.Incident) bool {
 	o := i.Outlook
 
-	return o != nil && o.TokenLoss.Within(warnAfter) && o.TokenLoss.Most > 0 && o.TokenLoss.Most.Duration() <= time.Hour
+	return o != nil && o.TokenLoss.Within(warnAfter) && o.TokenLoss.Telling()
 }
 
 // A line that loses muchLoss on all its links is broken, however seldom that costs the token.

@@ -32,9 +32,7 @@ func hasFigure(f *facts, i *Incident) bool {
 // standsBy reports whether the incident is a line that does what it always does, and has cost no member. A split is then the
 // work of another fault, even if it parts nodes at both ends of the line.
 func standsBy(f *facts, i *Incident) bool {
-	usual := i.Steady && i.Line.Judged() && !i.Outgrown(f.now)
-
-	return usual && len(i.Lost) == 0 && !i.NoQuorum
+	return i.Usual(f.now) && len(i.Lost) == 0 && !i.NoQuorum
 }
 
 // mixesFaults reports whether the Line of an incident has counted new loss at another place, too. Only the first signs of

@@ -124,9 +124,7 @@ func (s *symptoms) unsafeGround() Ground {
 func (s *symptoms) formsAsUsual() bool {
 	f := s.facts
 	announced := s.incidentWith(func(i Incident) bool {
-		usual := i.Steady && i.Line.Judged() && !i.Outgrown(f.now)
-
-		return usual || gapsRecur(f, &i) || losesModerately(f, &i) && threatensToken(f, &i)
+		return i.Usual(f.now) || gapsRecur(f, &i) || losesModerately(f, &i) && threatensToken(f, &i)
 	})
 
 	return announced != nil && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
@@ -255,7 +253,7 @@ func threatensToken(f *facts, i *Incident) bool {
 	// On the only link, loss that is bad enough for an incident costs tokens. The outlook of a few seconds may miss that.
 	loses := i.Cause == incident.Loss || i.Probes.Lost > 0 // A short queue drops packets, too.
 	onlyLink := loses && len(f.in.Cluster.Links) == 1 && !i.Tolerated
-	expected := onlyLink || i.Outlook != nil && comesSoon(i.Outlook.TokenLoss)
+	expected := onlyLink || i.Outlook != nil && i.Outlook.TokenLoss.Telling() && comesSoon(i.Outlook.TokenLoss)
 
 	ofLine := i.Steady && !i.Line.Tolerated() || i.HeldByPeer(f.now)
 

@@ -142,7 +142,7 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 		i.Paged = e.Now
 		i.note(c.At, EventQuorumLost, "this node lost quorum")
 	case c.Unsettled:
-		if !i.usual(e.Now) && !i.justCured(e.Now) {
+		if !i.Usual(e.Now) && !i.justCured(e.Now) {
 			i.Paged = e.Now
 			i.noteDanger(c.At, "the ring does not settle")
 		}
@@ -171,7 +171,7 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall && !i.cannotExplain(e, c.Node) {
 			points += 20
 		}
-		if e.Now.Sub(i.Warned) < badFor && !i.usual(e.Now) {
+		if e.Now.Sub(i.Warned) < badFor && !i.Usual(e.Now) {
 			points += 10
 		}
 		if c.token() && s.longUnused(i) {
@@ -206,7 +206,7 @@ func (s *State) longUnused(i *Incident) bool {
 // cannotExplain reports whether the incident is too small for the loss of a node: it is the cut of one link while another still
 // reaches that node, or a usual line while nothing does.
 func (i *Incident) cannotExplain(e *Evidence, node uint32) bool {
-	if i.usual(e.Now) {
+	if i.Usual(e.Now) {
 		return e.Pair(node, e.Local) == PairLost
 	}
 	return i.Cause == Cut && i.Place.Link != AllLinks && e.Pair(node, e.Local) == PairCarries

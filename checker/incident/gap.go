@@ -72,7 +72,7 @@ func (i *Incident) afterLongSpell(now time.Time) bool {
 }
 
 // excused reports whether a known line or a short gap explains what the incident does to the ring. It then pages nobody.
-func (i *Incident) excused(e *Evidence) bool { return i.usual(e.Now) || i.passes(e) }
+func (i *Incident) excused(e *Evidence) bool { return i.Usual(e.Now) || i.passes(e) }
 
 // AfterShortGap reports whether the incident has had a short gap, and no longer one. If a stall has held the packets up,
 // its cause becomes Delay when they arrive.

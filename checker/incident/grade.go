@@ -146,7 +146,7 @@ func (s *State) overtaken(i *Incident) bool {
 
 // silence returns for how long nothing has passed on any of the incident's bad paths; zero if something passes on one of them.
 func (s *State) silence(i *Incident) time.Duration {
-	if i.usual(s.At) { // A silent path of its line is the sign of another incident.
+	if i.Usual(s.At) { // A silent path of its line is the sign of another incident.
 		return 0
 	}
 

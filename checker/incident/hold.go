@@ -242,7 +242,7 @@ func (i *Incident) renewBy(e *Evidence, line *Line) {
 		return
 	}
 
-	if i.usual(e.Now) {
+	if i.Usual(e.Now) {
 		i.Evidence = map[Cause]units.Seconds{line.Cause: max(i.Evidence[line.Cause], units.Seconds(time.Second))}
 		i.Bad, i.Quiet, i.Calm = 0, 0, units.Seconds(leastCalm)
 		i.cut.forgetLong(e.Now)
@@ -272,8 +272,8 @@ func (i *Incident) renewBy(e *Evidence, line *Line) {
 	}
 }
 
-// usual reports whether the incident is about a line that does only what it is known to do.
-func (i *Incident) usual(now time.Time) bool {
+// Usual reports whether the incident is about a line that does only what it is known to do.
+func (i *Incident) Usual(now time.Time) bool {
 	return i.Steady && i.Line.Judged() && !i.Outgrown(now)
 }
 
@@ -295,7 +295,7 @@ func (i *Incident) newLoss(now time.Time) bool {
 	return i.Cause == Loss && !i.Silent && now.Sub(i.Opened) < onset.Judged
 }
 
-// explained reports whether the line accounts for the incident. Unlike usual, that still holds just after its cure or end.
+// explained reports whether the line accounts for the incident. Unlike Usual, that still holds just after its cure or end.
 func (i *Incident) explained(now time.Time) bool {
 	aboutLine := i.Steady || i.Cause.Random() && !i.Silent
 

@@ -77,7 +77,7 @@ func (x *expectations) ask(now time.Time, key string, paths []trace.Path, cluste
 func faint(now time.Time, i *checker.Incident) bool {
 	const showsInAMinute = 0.003
 
-	return i.Steady && i.Line.Judged() && !i.Outgrown(now) && i.Line.Loss.Ratio() < showsInAMinute
+	return i.Usual(now) && i.Line.Loss.Ratio() < showsInAMinute
 }
 
 // affectedPaths returns the paths of an incident, in both directions.
