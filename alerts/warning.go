@@ -29,8 +29,21 @@ func warningIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
 
 	onOnlyLink := len(r.Cluster.Links) == 1 && lossHasBegun(i)
 
-	return costsTokenSoon(i) || newLossIsDue(i) || lineIsDue(now, i) || queueIsDue(now, i) || gapIsDue(now, i) ||
-		onOnlyLink || now.Sub(i.Since) >= warnAfter
+	return costsTokenSoon(i, r) || newLossIsDue(i) || lineIsDue(now, i) || queueIsDue(now, i) || gapIsDue(now, i) ||
+		onOnlyLink || hasLasted(now, i)
+}
+
+// hasLasted reports whether a warning is old enough to be sent in any case. The pauses between bouts do not count, if those only
+// weaken one of several links. Other bouts are told while one lasts, because the message then has its figure.
+func hasLasted(now time.Time, i *checker.Incident) bool {
+	switch r := i.Recurrence; {
+	case r.Count < 2 || !i.Cause.Random() && !i.Recurs(now):
+		return now.Sub(i.Since) >= warnAfter
+	case r.Matters:
+		return now.Sub(r.First) >= warnAfter && i.Usual(now) || now.Sub(i.Since) >= 2*warnAfter && i.Recurs(now)
+	default:
+		return r.Last.Sub(r.Began) >= warnAfter
+	}
 }
 
 // lossHasBegun reports whether a path has lost much in ten seconds, and its line is yet to be judged. On the only link that
@@ -74,12 +87,18 @@ func awaitsCure(now time.Time, i *checker.Incident) bool {
 	return onAllLinks && i.Instruction.Cure == nil && now.Sub(i.Opened) < foundWithin
 }
 
-// costsTokenSoon reports whether a token loss is expected before a warning would be sent anyway. An estimate with a
-// wide interval rests on a few lost packets, and does not count.
-func costsTokenSoon(i *checker.Incident) bool {
+// costsTokenSoon reports whether a token loss is expected before a warning would be sent anyway. An estimate that may as
+// well be an hour rests on a few lost packets, and does not count. Beside a working link, its interval must be narrow.
+func costsTokenSoon(i *checker.Incident, r *checker.Report) bool {
 	o := i.Outlook
+	if o == nil || !o.TokenLoss.Within(warnAfter) {
+		return false
+	}
 
-	return o != nil && o.TokenLoss.Within(warnAfter) && o.TokenLoss.Telling()
+	if len(r.Cluster.Links) > 1 && i.Place.Link != incident.AllLinks {
+		return o.TokenLoss.Telling()
+	}
+	return o.TokenLoss.Most > 0 && o.TokenLoss.Most.Duration() <= time.Hour
 }
 
 // A line that loses muchLoss on all its links is broken, however seldom that costs the token.
@@ -125,7 +144,9 @@ func lineIsDue(now time.Time, i *checker.Incident) bool {
 
 // queueIsDue reports whether the token has waited in a queue for long enough to say so.
 func queueIsDue(now time.Time, i *checker.Incident) bool {
-	return i.Queue.Full() && i.Queue.InUse && now.Sub(i.Began()) >= queueAfter
+	lasts := now.Sub(i.Warned) < time.Second
+
+	return i.Queue.Full() && i.Queue.InUse && lasts && now.Sub(i.Began()) >= queueAfter
 }
 
 // queueUntold reports whether a queue has filled since a message about something else. One that fills at once begins like a cut.
@@ -133,7 +154,15 @@ func queueIsDue(now time.Time, i *checker.Incident) bool {
 func queueUntold(now time.Time, i *checker.Incident, e Entry) bool {
 	onKnownLine := e.Cause == incident.Loss && i.Steady && now.Sub(e.At) >= onset.Judged
 
-	return (e.Cause == incident.Cut || onKnownLine) && queueIsDue(now, i)
+	return (e.Cause == incident.Cut || onKnownLine) && !e.Clear && queueIsDue(now, i)
+}
+
+// otherFaultUntold reports whether loss has followed on the bouts of a queue since a message, or a queue on those of loss.
+func otherFaultUntold(now time.Time, i *checker.Incident, e Entry) bool {
+	changed := i.Recurrence.Changed
+	hasCure := i.Queue.Full() || i.Instruction.Cure != nil || now.Sub(changed) >= cureWithin
+
+	return changed.After(e.At) && hasCure
 }
 
 // cureWithin is how long a warning waits for the search of its cure.
@@ -157,6 +186,9 @@ func (l *ledger) cureUntold(i *checker.Incident, name string) bool {
 // page nobody, and the last trouble may have come some seconds after that setting.
 func helpIsDue(now time.Time, i *checker.Incident) bool {
 	wait := i.Calm.Duration()
+	if i.Recurs(now) { // Its calm period includes the next bout.
+		wait = time.Minute
+	}
 	if i.Severity == checker.Critical {
 		wait *= 2
 	}

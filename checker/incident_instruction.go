@@ -22,6 +22,8 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 
 	var in incident.Instruction
 	switch {
+	case !lasts(tell.facts, i) && i.Habitual(tell.now):
+		return keepCure(tell.pathInstruction(i, paths), i)
 	case !lasts(tell.facts, i):
 		return incident.Instruction{Action: incident.ActionFindCause}
 	case i.Cause.Own():

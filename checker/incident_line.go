@@ -78,6 +78,9 @@ func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bo
 		fault.Text = fault.Past
 	case f.within(i.Helped, helpedFor):
 		fault.Text = units.Textf("the new setting has helped, but %s still %s", name, habit)
+		if i.Recurs(f.now) {
+			fault.Past = fault.Text
+		}
 	}
 	return fault, true
 }
@@ -134,6 +137,8 @@ func (tell narrator) addOutlook(a *account, i *Incident) {
 	ofLine := hasFigure(tell.facts, i) && i.Line.Judged()
 
 	switch {
+	case ofLine && i.Line.TokenLoss.Telling() && i.Recurs(tell.now):
+		a.add(incident.EffectOutlook, units.Textf("while it lasts, that costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
 	case ofLine && i.Line.TokenLoss.Telling():
 		a.add(incident.EffectOutlook, units.Textf("that costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
 	case !ofLine && i.Outlook != nil && i.Outlook.TokenLoss.Telling():
@@ -150,6 +155,8 @@ func tokenRisk(f *facts, i *Incident) units.Text {
 	switch {
 	case i.AwaitsNextGap():
 		return units.TextOf("such gaps cost Corosync its token")
+	case i.Habitual(f.now) && !lasts(f, i):
+		return units.TextOf("it is likely to come again")
 	case !i.Steady || !hasFigure(f, i) || !i.Line.Judged():
 		return units.TextOf("a token loss is expected soon")
 	case i.Line.TokenLoss.Telling():
@@ -232,8 +239,8 @@ func editText(edit string) string {
 
 // lineNote says what a line does that has no incident. It is empty if there is none.
 func lineNote(f *facts) units.Text {
-	line := f.line.usual
-	if line == nil {
+	line := f.line.present()
+	if !line.Judged() {
 		return units.Text{}
 	}
 

@@ -195,6 +195,10 @@ func (in worded) limitTraffic() string {
 		return fmt.Sprintf("stop or limit what fills %s, such as a backup, a replication or a migration", place)
 	}
 
+	if !q.Full() {
+		return fmt.Sprintf("limit the %s, or what else fills %s", q.Task, place)
+	}
+
 	began := units.Rough(max(q.TaskFor.Duration(), time.Second))
 	return fmt.Sprintf("stop or limit the %s, which began %s ago, or what else fills %s", q.Task, began, place)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
 // A narrator words the incidents of paths and hosts. What it says about one can depend on the others.
@@ -26,6 +27,10 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 		a.fault = pathFault(tell.facts, i, paths, i.Silent || cut)
 	}
 
+	if i.Recurrence.Count > 1 && i.Cause.Random() && !i.Silent && !i.Tolerated {
+		a.fault = withBouts(a.fault, i.Recurrence)
+	}
+
 	over := isOver(tell.facts, i)
 	if over {
 		a.fault.Text = a.fault.Past
@@ -44,6 +49,17 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 	}
 
 	return a
+}
+
+// withBouts adds to a fault how often it has come.
+func withBouts(fault incident.Fault, r incident.Recurrence) incident.Fault {
+	const format = "%s, for the %s time in %s"
+
+	nth, within := phrase.Ordinal(r.Count), units.Rough(r.Began.Sub(r.First))
+	fault.Text = units.Textf(format, fault.Text, nth, within)
+	fault.Past = units.Textf(format, fault.Past, nth, within)
+
+	return fault
 }
 
 // isOver reports whether the fault of an incident has ended, although its effects may last.

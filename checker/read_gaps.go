@@ -51,6 +51,13 @@ func (f *facts) mayPass(gap time.Duration) bool {
 	return f.line.expectsGaps && gap > 0 && gap <= f.gapPasses()
 }
 
+// bridged reports whether the gap of a path is still a short one, and another link connects its nodes meanwhile.
+func (f *facts) bridged(p incident.Path, gap time.Duration) bool {
+	short := gap > 0 && gap <= f.gapPasses()
+
+	return short && len(f.in.Cluster.Links) > 1 && f.pair(p.A, p.B) == incident.PairCarries
+}
+
 // gapPasses returns for how long a silence may be a short gap. The warning of a cut must come well before the token is lost.
 func (f *facts) gapPasses() time.Duration { return min(incident.MostGap, 3*f.token/5) }
 

@@ -32,6 +32,8 @@ type lineState struct {
 	lostAt  time.Time // When a path of the line last had a loss in its last ten seconds.
 	failing bool      // It loses so much that its paths are no full spare for another link.
 	flaps   []flap
+
+	tolerated toleratedLoss
 }
 
 // A flap is a link that knet on one node has down, although its probes pass.
@@ -57,8 +59,25 @@ const (
 	usualLossGap = 500 * time.Millisecond
 )
 
-// readLine checks the newest survey against the present.
+// readLine finds out what the line is known to do.
 func readLine(f *facts, prev *lineState) knownLine {
+	l := readSurvey(f, prev)
+	l.tolerated = prev.tolerated.next(f, l.present(), l.failing)
+	l.usual = l.tolerated.usualBeside(l.present())
+
+	return l
+}
+
+// present returns the line of the survey, or nil.
+func (l *knownLine) present() *incident.Line {
+	if l.survey == nil {
+		return nil
+	}
+	return l.survey.Line
+}
+
+// readSurvey checks the newest survey against the present.
+func readSurvey(f *facts, prev *lineState) knownLine {
 	l := knownLine{survey: f.in.Survey, lineState: lineState{lostAt: f.now, flaps: readFlaps(f, prev.flaps)}}
 	l.expectsGaps = expectsGaps(f)
 
@@ -80,7 +99,6 @@ func readLine(f *facts, prev *lineState) knownLine {
 	}
 
 	if line.Judged() {
-		l.usual = line
 		heavy := onset.NoSpare(line.Loss.Lost, line.Loss.Sent, line.Loss.Over.Duration(), f.in.FailingLoss, prev.failing)
 		l.failing = heavy && len(f.in.Cluster.Links) > 1
 	}

@@ -99,7 +99,19 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 // packets only while an incident or a line says so: a few lost probes come by chance, and the figures show an ended
 // fault for a minute more.
 func (f *facts) settledHealth(p incident.Path, health linkHealth, s symptom, open []Incident) linkHealth {
-	if health >= linkFailing && f.mayPass(s.gap) {
+	health = f.presentHealth(p, health, s, open)
+
+	for k := range open {
+		if i := &open[k]; health == linkWorks && i.Habitual(f.now) && i.Place.Concerns(p) {
+			return linkFailing
+		}
+	}
+	return health
+}
+
+// presentHealth is settledHealth without the bouts that are expected.
+func (f *facts) presentHealth(p incident.Path, health linkHealth, s symptom, open []Incident) linkHealth {
+	if health >= linkFailing && (f.mayPass(s.gap) || f.bridged(p, s.gap)) {
 		health, s = linkFailing, symptom{loss: s.loss}
 	}
 

@@ -117,11 +117,27 @@ func (p *path) mayPass(f *facts) bool {
 	explained := p.queue.Task != "" || slices.ContainsFunc(f.views, func(v *PeerView) bool { return slices.ContainsFunc(v.Queues, hasTask) })
 	harmless := f.clustered && p.loss != lossMatters && p.state.queue.wait < f.token/2
 
-	return harmless && !explained && f.ago(p.state.queue.filled) < passesIn
+	return harmless && !explained && f.ago(p.state.queue.filled) < passesIn && !peerHasFullQueue(f, p.obs.Link)
 }
 
-// queuePasses reports whether the delay of the last ten seconds is that of a queue that is no fault.
-func (p *path) queuePasses(f *facts) bool { return f.within(p.state.passingAt, showsFor) }
+// peerHasFullQueue reports whether a queue on a link is a fault for a peer. Chance decides which of its paths drops packets first,
+// and the incident must have all of them.
+func peerHasFullQueue(f *facts, link int) bool {
+	full := func(q mesh.Queue) bool { return q.Link == link }
+	delays := func(t mesh.Trouble) bool { return t.Link == link && incident.CauseOf(t.Cause) == incident.Delay }
+
+	return slices.ContainsFunc(f.views, func(v *PeerView) bool {
+		return f.current(v) && slices.ContainsFunc(v.Queues, full) && slices.ContainsFunc(v.Troubles, delays)
+	})
+}
+
+// queuePasses reports whether the delay of the last ten seconds is that of a queue that is no fault, or is just filling.
+func (p *path) queuePasses(f *facts) bool {
+	fills := !p.state.queue.full && f.within(p.state.queue.since, 2*fillsIn)
+	longestSoFar := p.ten != nil && p.obs.Summary.RTT.Latest >= p.ten.RTT.Max-leastQueue
+
+	return fills && longestSoFar || f.within(p.state.passingAt, showsFor)
+}
 
 // queueDrained reports whether that delay is from a queue that is empty again. Only answers show that; silence does not.
 func (p *path) queueDrained(f *facts) bool {

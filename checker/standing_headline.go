@@ -209,9 +209,11 @@ func (s *symptoms) exposedHeadline() headline {
 		return saying("Corosync is not running on %s", listed(dying)).so(h.detail)
 	}
 
-	// The costs of failures know only that a link is failing, and would call a full queue loss.
-	if open := s.report.Incidents; len(open) == 1 && open[0].Queue.Full() && len(f.standing.present.Down) == 0 {
-		return headline{reason: open[0].Fault.Text, detail: h.detail}
+	// The costs of failures know only that a link is failing. They would call a full queue, or a pause of bouts, present loss.
+	if open := s.report.Incidents; len(open) == 1 && len(f.standing.present.Down) == 0 {
+		if i := &open[0]; i.Queue.Full() || i.Habitual(f.now) {
+			return headline{reason: i.Fault.Text, detail: h.detail}
+		}
 	}
 
 	// A line that Corosync tolerates may have no incident, so nothing else would give its figure.

@@ -73,8 +73,11 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 // noteCourse notes an incident whose fault has ended, threatens the token, or has eased.
 func (s *symptoms) noteCourse(i *Incident) {
 	switch {
-	case gapsRecur(s.facts, i):
+	case i.Habitual(s.now) && !i.Recurrence.Matters && !threatensToken(s.facts, i): // Its link counts as failing.
+	case gapsRecur(s.facts, i), i.Habitual(s.now):
 		s.threat = cmp.Or(s.threat, i)
+	case i.Recurs(s.now) && s.ago(i.Recurrence.Last) > time.Minute && !threatensToken(s.facts, i): // A first sign is not yet a bout.
+		s.ended = cmp.Or(s.ended, i)
 	case s.hasEnded(i) && (i.Blip() || i.AwaitsNextGap() || fewStalls(i)): // There is nothing to recover from.
 	case i.Faint() && !i.HeldByPeer(s.now), awaitsCount(s.facts, i): // The survey will tell.
 	case s.hasEnded(i):
@@ -124,7 +127,9 @@ func (s *symptoms) unsafeGround() Ground {
 func (s *symptoms) formsAsUsual() bool {
 	f := s.facts
 	announced := s.incidentWith(func(i Incident) bool {
-		return i.Usual(f.now) || gapsRecur(f, &i) || losesModerately(f, &i) && threatensToken(f, &i)
+		recurs := gapsRecur(f, &i) || i.Habitual(f.now) && lasts(f, &i)
+
+		return i.Usual(f.now) || recurs || losesModerately(f, &i) && threatensToken(f, &i)
 	})
 
 	return announced != nil && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
@@ -287,7 +292,7 @@ func returningFault(f *facts, r *Report) *faulttime.Series {
 		switch quiet := f.ago(series.Newest.Warned); {
 		case loss.Within(lossSoon):
 			return series
-		case quiet == 0: // It is here now, and the costs of the next failures include it.
+		case quiet == 0, series.Newest.Habitual(f.now): // It is here now, and the costs of the next failures include it.
 		case loss.Within(lossSomeTime), series.Often() && quiet < returningCalm:
 			return series
 		}

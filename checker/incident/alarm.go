@@ -83,10 +83,14 @@ func (i *Incident) followAlarm(e *Evidence) {
 	case pages && (!raised || pause >= clearAfter):
 		earlier := slices.Clip(a.Starts[max(0, len(a.Starts)+1-manyAlarms):])
 		*a = Alarm{Starts: append(earlier, e.Now), Last: e.Now, Divided: divided}
+		i.onlyPaged = !threatens
 	case !raised, !a.Clear.IsZero():
 	case pages, !sound && pause < clearAfter:
 		a.Last = e.Now
 		a.Divided = a.Divided || divided
+		i.onlyPaged = i.onlyPaged && !threatens
+	case sound && i.onlyPaged && i.Recurs(e.Now) && pause >= clearAfter: // The next bout would take an all-clear back.
+		*a = Alarm{}
 	case sound && pause >= a.patience():
 		a.Clear = e.Now
 		i.note(e.Now, EventClear, "the danger is over")

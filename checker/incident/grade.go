@@ -20,6 +20,7 @@ func (s *State) grade(e *Evidence) {
 		i.judgeCause(e.Now, s.silence(&i))
 
 		i.Calm = max(i.Calm, min(max(2*i.Quiet, i.Bad/10), units.Seconds(mostCalm)))
+		s.followBouts(e, &i)
 		i.judgeSeverity(e.Now, s.passed(&i, e.Now))
 		i.classify()
 
@@ -63,7 +64,7 @@ func (i *Incident) judgeSeverity(now time.Time, passed bool) {
 	switch calm := i.Calm.Duration(); {
 	case passed:
 	case !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor: // By now its words tell the removal.
-	case !i.Paged.IsZero() && now.Sub(i.Paged) < calm:
+	case !i.Paged.IsZero() && now.Sub(i.Paged) < calm, i.staysCritical(now):
 		severity = Critical
 	case now.Sub(i.Warned) < calm, i.AwaitsNextGap() && now.Sub(i.Warned) < mostCalm:
 		severity = Warning

@@ -154,8 +154,14 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	}
 
 	spoils := e.spoilsSpare(line, i.Steady)
-	helped := i.Steady && helps(i.Line, line)
-	harmless := i.Steady && line.Tolerated() || helped && line.wellCured()
+	judged := i.judgedBy(line, e.Now)
+	if besideBouts := i.Recurs(e.Now) && line.Judged() && !judged; besideBouts && !line.Hurts() && !spoils {
+		i.Steady = false
+		return
+	}
+
+	helped := judged && (helps(i.Line, line) || i.curedBetweenBouts(line))
+	harmless := judged && line.Tolerated() || helped && line.wellCured()
 
 	switch {
 	case harmless && !spoils:
@@ -167,6 +173,9 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	}
 	if i.Steady || e.Now.Sub(i.Warned) < badFor || line.Hurts() {
 		i.Line = line
+	}
+	if newLoss := !line.Judged() && e.Now.Sub(i.signed) < breakFor; newLoss {
+		i.Tolerated = false
 	}
 	if i.onlyFirstSignsOf(line, e.Now) && !spoils {
 		i.Line, i.Tolerated = line, true
@@ -211,7 +220,7 @@ func (i *Incident) oneMoreSpellOf(line *Line) bool {
 // onlyFirstSignsOf reports whether the incident has only had the loss of a harmless line, before that was known. It needs
 // no calm period, unless a peer finds that the line hurts.
 func (i *Incident) onlyFirstSignsOf(line *Line, now time.Time) bool {
-	harmless := i.costNothing() && !i.Steady && !i.Tolerated
+	harmless := i.costNothing() && !i.Steady && !i.Tolerated && !i.Recurs(now)
 	explained := i.Cause == Loss && line.Loss.Lost > 0 && now.Sub(i.signed) >= breakFor
 	young := line.Since.Before(i.Opened) && now.Sub(i.Opened) < 2*leastCalm
 	toleratedByAll := line.Tolerated() && !i.HeldByPeer(now)

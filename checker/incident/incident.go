@@ -86,6 +86,9 @@ type Incident struct {
 	// Helped is when a setting made the token losses of a Steady incident far rarer, though not rare enough.
 	Helped time.Time `json:"helped,omitzero"`
 
+	// Recurrence is zero unless the incident has had a full queue or clear loss.
+	Recurrence Recurrence `json:"recurrence,omitzero"`
+
 	// Probes counts the worst ten seconds of this node's paths, or the time since the loss began, while no Line has the loss.
 	Probes Count `json:"probes,omitzero"`
 
@@ -116,6 +119,12 @@ type Incident struct {
 
 	// recountBy is when the survey must have found its Line again, which a worse loss has hidden.
 	recountBy time.Time
+
+	// heavyAt is when a sign last showed about as much loss as the worst one.
+	heavyAt time.Time
+
+	// onlyPaged says that the newest alarm has threatened neither a split nor a reset.
+	onlyPaged bool
 
 	resting  bool          // see rest.go
 	before   *judgement    // from before it last came back

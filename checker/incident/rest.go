@@ -33,19 +33,26 @@ type judgement struct {
 	evidence map[Cause]units.Seconds
 	reason   string
 	returned time.Time
+	queue    Queue
 }
 
 // forgetTrifle gives an incident its last judgement back, if that was an alarm and what has woken it since was none. Its
-// closing message is about the alarm.
+// closing message is about the alarm. The same holds for bouts and a short gap between them.
 func (i *Incident) forgetTrifle() {
 	was := i.before
-	if was == nil || len(i.Alarm.Starts) == 0 || !i.Alarm.Last.Before(i.Returned) {
+	if was == nil {
+		return
+	}
+
+	afterAlarm := len(i.Alarm.Starts) > 0 && i.Alarm.Last.Before(i.Returned) && i.Recurrence.Last.Before(i.Returned)
+	betweenBouts := i.aboutBouts() && was.cause.Random() && i.Recurrence.Last.Before(i.Returned)
+	if !afterAlarm && !betweenBouts {
 		return
 	}
 
 	i.setPlace(was.place, was.paths)
 	i.Cause, i.Evidence, i.Reason, i.Returned = was.cause, maps.Clone(was.evidence), was.reason, was.returned
-	i.before = nil
+	i.Queue, i.before = was.queue, nil
 }
 
 // Resting reports whether the fault of an open incident has ended, and all its evidence has faded.
@@ -71,7 +78,7 @@ func (i *Incident) ignores(f fault) bool {
 
 // wake begins an incident anew. It keeps what the fault has cost, and forgets all that a judgement rests on.
 func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time) {
-	i.before = &judgement{i.Place, i.seenPaths(), i.Cause, i.Evidence, i.Reason, i.Returned}
+	i.before = &judgement{i.Place, i.seenPaths(), i.Cause, i.Evidence, i.Reason, i.Returned, i.Queue}
 	i.Returned = instants.Later(since, i.Warned)
 	i.renewed = i.Returned
 	i.evident(now)

@@ -88,6 +88,7 @@ func (i *Incident) count(now time.Time, passed time.Duration, x Sign) {
 		i.cut.add(now, x.Gap)
 	}
 	i.Loss = max(i.Loss, x.Loss)
+	i.noteLoss(now, x.Loss)
 	if x.Severity >= Warning {
 		i.evident(now)
 	}
@@ -122,6 +123,9 @@ func (i *Incident) skip(d time.Duration) {
 	i.Warned = i.Warned.Add(d)
 	if !i.Paged.IsZero() {
 		i.Paged = i.Paged.Add(d)
+	}
+	if i.Recurrence.Count > 0 {
+		i.Recurrence.Last = i.Recurrence.Last.Add(d)
 	}
 	if !i.Alarm.Last.IsZero() {
 		i.Alarm.Last = i.Alarm.Last.Add(d)
@@ -162,6 +166,9 @@ func (i *Incident) absorb(part Incident) {
 	}
 	if len(i.Alarm.Starts) == 0 {
 		i.Alarm = part.Alarm
+	}
+	if part.Recurrence.Count > i.Recurrence.Count {
+		i.Recurrence = part.Recurrence
 	}
 	i.NoQuorum = i.NoQuorum || part.NoQuorum
 	i.TokenLosses += part.TokenLosses

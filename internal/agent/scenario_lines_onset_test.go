@@ -203,3 +203,29 @@ func TestFirstGapsAreShort(t *testing.T) {
 		}
 	})
 }
+
+// TestLossOnOneLink: 3 to 7 % on the first of several links changes the state once, and no warning comes before its cure.
+func TestLossOnOneLink(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, seed := range tier.Series(t, 0, 0, 20) {
+		rng := rand.New(rand.NewPCG(seed, 13))
+
+		line := slowfault.Line{
+			Kind: slowfault.Steady, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 2 + int(seed%2)}, Links: 1,
+			Loss: 0.03 + 0.04*rng.Float64(), Distance: oneWay + time.Duration(rng.IntN(6))*time.Millisecond,
+		}
+		healthy := func(d direction) simnet.Link { return simnet.Link{Delay: line.Usual(d.from, d.to)} }
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inLineWorld(t, line.Cluster, healthy, func(w *lineWorld) {
+				w.pass(time.Duration(rng.Int64N(int64(20 * time.Second))))
+				w.SetLine(line)
+
+				if told := w.listen(50 * time.Second); len(told.subjects) > 1 || len(told.changes) > 1 {
+					w.t.Errorf("%v:\n%v", line, told)
+				}
+			})
+		})
+	}
+}

@@ -154,25 +154,32 @@ func (c secondCourse) play(t *testing.T, told *toldOfFault) {
 		})
 		w.pass(c.before)
 
-		told.earlier = len(w.Messages())
-
-		state := w.Report(1).Standing.State
-		for time.Since(began) < c.lasts+calmsWithin {
-			w.pass(time.Second)
-
-			if s := w.Report(1).Standing; s.State != state && s.Diagnosis != checker.DiagnosisChanging {
-				state = s.State
-				told.changes = append(told.changes, fmt.Sprintf("%v %s: %s", time.Since(began), s.Word(), s.Headline))
-			}
-		}
-
-		for _, m := range w.Messages()[told.earlier:] {
-			told.add(m, m.At.Sub(began))
-		}
+		*told = w.listen(c.lasts + calmsWithin)
 		for id := range uint32(3) {
 			told.timelines += timelines(w.Report(id + 1))
 		}
 	})
+}
+
+// listen lets some time pass, and returns what people have seen in it.
+func (w *world) listen(lasts time.Duration) (told toldOfFault) {
+	began := time.Now()
+	told.earlier = len(w.Messages())
+
+	state := w.Report(1).Standing.State
+	for time.Since(began) < lasts {
+		w.pass(time.Second)
+
+		if s := w.Report(1).Standing; s.State != state && s.Diagnosis != checker.DiagnosisChanging {
+			state = s.State
+			told.changes = append(told.changes, fmt.Sprintf("%v %s: %s", time.Since(began), s.Word(), s.Headline))
+		}
+	}
+
+	for _, m := range w.Messages()[told.earlier:] {
+		told.add(m, m.At.Sub(began))
+	}
+	return told
 }
 
 func (told *toldOfFault) add(m scenario.Message, after time.Duration) {

@@ -415,22 +415,9 @@ func (w *world) expectMessage(within time.Duration, words string) {
 
 // playLine plays a line, reports its violations, and passes its result on.
 func playLine(t *testing.T, line slowfault.Line, truthFor time.Duration, done func(*slowfault.Result)) {
-	w := &lineWorld{daemons: map[uint32]*reloadedDaemon{}}
-	prepare := func(n *node) {
-		d := &reloadedDaemon{}
-		d.Store(n.config.Daemon.(*sim.Daemon))
-		w.daemons[n.id], n.config.Daemon = d, d
-	}
-
 	healthy := func(d direction) simnet.Link { return simnet.Link{Delay: line.Usual(d.from, d.to)} }
 
-	inWorldWith(t, line.Cluster, healthy, prepare, func(world *world) {
-		w.world = world
-		var stop context.CancelFunc
-		w.ctx, stop = context.WithCancel(w.t.Context())
-		defer w.drivers.Wait()
-		defer stop()
-
+	inLineWorld(t, line.Cluster, healthy, func(w *lineWorld) {
 		r := slowfault.Play(w, line, truthFor)
 		if after := tier.Pick(0, 0, 3*time.Minute); after > 0 && len(r.Cure) > 0 {
 			r.Linger(w, after)
@@ -446,6 +433,26 @@ func playLine(t *testing.T, line slowfault.Line, truthFor time.Duration, done fu
 			}
 		}
 		done(r)
+	})
+}
+
+// inLineWorld is inWorldWith for a cluster whose corosync.conf can be reloaded.
+func inLineWorld(t *testing.T, cluster scenario.Cluster, healthy func(direction) simnet.Link, body func(*lineWorld)) {
+	w := &lineWorld{daemons: map[uint32]*reloadedDaemon{}}
+	prepare := func(n *node) {
+		d := &reloadedDaemon{}
+		d.Store(n.config.Daemon.(*sim.Daemon))
+		w.daemons[n.id], n.config.Daemon = d, d
+	}
+
+	inWorldWith(t, cluster, healthy, prepare, func(world *world) {
+		w.world = world
+		var stop context.CancelFunc
+		w.ctx, stop = context.WithCancel(w.t.Context())
+		defer w.drivers.Wait()
+		defer stop()
+
+		body(w)
 	})
 }
 

@@ -1,6 +1,11 @@
 package lines
 
-import "math"
+import (
+	"math"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
+)
 
 // This file finds the moment at which the loss of a link last changed.
 
@@ -8,7 +13,7 @@ import "math"
 func lastChange(blocks []tally) (since int) {
 	for {
 		at := clearestChange(blocks[since:])
-		if at == 0 || cameBefore(blocks[since:], at) {
+		if at == 0 || cameBefore(blocks[since:], at) && !beginsBout(blocks[since:], at) {
 			return since
 		}
 		since += at
@@ -53,14 +58,7 @@ func clearestChange(blocks []tally) (at int) {
 func cameBefore(blocks []tally, at int) bool {
 	const several = 3
 
-	sum := func(blocks []tally) (s series) {
-		for _, b := range blocks {
-			s.add(b, 1)
-		}
-		return s
-	}
-
-	before, after, width := sum(blocks[:at]), sum(blocks[at:]), len(blocks)-at
+	before, after, width := sumOf(blocks[:at]), sumOf(blocks[at:]), len(blocks)-at
 	if after.ratio() <= before.ratio() {
 		return false
 	}
@@ -81,8 +79,45 @@ func cameBefore(blocks []tally, at int) bool {
 	return times >= several
 }
 
+// beginsBout reports whether loss returns at a block after a long pause, and has lasted long enough before to be judged by
+// itself. The mean of such bouts and their pauses would cost far fewer tokens than the bouts do.
+func beginsBout(blocks []tally, at int) bool {
+	const (
+		pauseBlocks = int(2 * time.Minute / block)
+		boutBlocks  = int(onset.Steady / block)
+	)
+
+	mean, pause := sumOf(blocks[:at]), sumOf(blocks[max(0, at-pauseBlocks):at])
+	if changeBy*pause.ratio() >= mean.ratio() {
+		return false
+	}
+
+	isBad := func(b tally) bool { return b.single > changeBy*mean.ratio()*b.sent }
+
+	bad := 0
+	for k, b := range blocks[:at] {
+		if isBad(b) {
+			bad++
+		}
+		if k >= boutBlocks && isBad(blocks[k-boutBlocks]) {
+			bad--
+		}
+		if 3*bad >= 2*boutBlocks {
+			return true
+		}
+	}
+	return false
+}
+
 // series is a sum of blocks.
 type series struct{ blocks, sent, lost float64 }
+
+func sumOf(blocks []tally) (s series) {
+	for _, b := range blocks {
+		s.add(b, 1)
+	}
+	return s
+}
 
 func (s *series) add(b tally, sign float64) {
 	if b.sent > 0 {

@@ -63,6 +63,7 @@ type Surveyor struct {
 	missing      linkSet
 	missingSince time.Time
 
+	lastLoss steadyLoss
 	tooLossy bool // The loss is more than a property can be.
 
 	spells spells
@@ -98,9 +99,10 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 
 	loss := measureLoss(in.Record, in.Running, s.spells.has)
 	known := len(s.spells.all)
-	if s.spells.add(in.Record, in.Running, loss); len(s.spells.all) > known {
+	if s.spells.add(in.Record, in.Running, loss.orEnded(s.lastLoss)); len(s.spells.all) > known {
 		loss = measureLoss(in.Record, in.Running, s.spells.has)
 	}
+	s.lastLoss = loss
 
 	if d := measureDistances(in.Record, in.Running, loss.usual); !d.like(s.distances) {
 		s.distances = d

@@ -33,6 +33,14 @@ type steadyLoss struct {
 func (l steadyLoss) known() bool    { return l.count.Lost > 0 }
 func (l steadyLoss) ratio() float64 { return l.count.Ratio() }
 
+// orEnded returns the loss, or that of the survey before if it has ended since. The gaps of its last seconds belong to it.
+func (l steadyLoss) orEnded(before steadyLoss) steadyLoss {
+	if !l.known() && before.known() && before.ratio() <= tooMuchLoss {
+		l.count, l.perSlot = before.count, before.perSlot
+	}
+	return l
+}
+
 const (
 	// Loss counts once one path has lost leastLost. Paths that lose less than a share of their link's worst are sound.
 	leastLost  = 8

@@ -1,0 +1,202 @@
+package incident
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
+)
+
+// A replication fills a line every 15 minutes, and a busy provider loses packets for a minute now and then. Each of these
+// bouts would send a warning and its end. From the second bout on, this file keeps one incident open for all of them.
+
+// Recurrence counts the bouts of a full queue or of loss at one place, including those of earlier incidents.
+type Recurrence struct {
+	Count int `json:"count"`
+
+	// First is when the first bout began. The newest has lasted from Began to Last.
+	First time.Time `json:"first"`
+	Began time.Time `json:"began"`
+	Last  time.Time `json:"last"`
+
+	// LongestPause is the longest time between two bouts.
+	LongestPause units.Seconds `json:"longest_pause,omitempty"`
+
+	// OfQueue says that they are bouts of a full queue.
+	OfQueue bool `json:"of_queue,omitempty"`
+
+	// Matters is false while they have only weakened one of several links.
+	Matters bool `json:"matters,omitempty"`
+
+	// Changed is when a queue followed on bouts of loss, or loss on those of a queue. The count then began anew.
+	Changed time.Time `json:"changed,omitzero"`
+}
+
+// From habitFrom bouts on, the next one is expected.
+const habitFrom = 3
+
+// calm returns how long the bouts must stay away until they are over.
+func (r Recurrence) calm() time.Duration {
+	return min(max(2*r.LongestPause.Duration(), leastCalm), mostCalm)
+}
+
+// withBout returns the recurrence with one more bout.
+func (r Recurrence) withBout(began, now time.Time) Recurrence {
+	r.Count++
+	r.LongestPause = max(r.LongestPause, units.Seconds(began.Sub(r.Last)))
+	r.Began, r.Last = began, now
+
+	return r
+}
+
+// Recurs reports whether the incident stays open because its queue or its loss has come back.
+func (i *Incident) Recurs(now time.Time) bool {
+	r := i.Recurrence
+
+	return i.aboutBouts() && !i.Tolerated && now.Sub(r.Last) < r.calm()
+}
+
+// Habitual reports whether the fault has come so often that it counts as present between its bouts.
+func (i *Incident) Habitual(now time.Time) bool {
+	return i.Recurs(now) && i.Recurrence.Count >= habitFrom
+}
+
+// inBout reports whether the incident has a full queue now, or more loss than chance explains. A minor bout is worth no
+// message, because it only weakens one of several links.
+func (i *Incident) inBout(e *Evidence) (found, minor bool) {
+	present := i.Steady || e.Now.Sub(i.signed) < breakFor
+	if !present || !i.Cause.Random() || i.Tolerated {
+		return false, false
+	}
+	if i.Queue.Full() {
+		return true, !i.Queue.InUse
+	}
+
+	loses := i.Cause == Loss || i.Probes.Lost > 0 // A short queue drops packets, too.
+	onlySpells := i.Line != nil && i.Line.Loss.Lost == 0
+	if !loses || onlySpells || !i.nearWorstLoss(e.Now) {
+		return false, false
+	}
+
+	onOnlyLink := e.Links == 1 && i.Loss >= fewProbes && !i.InBursts
+	if costly := i.Worst == Critical || i.TokenLosses > 0 || i.Line.Hurts(); costly || onOnlyLink {
+		return true, false
+	}
+	return i.Steady || i.Loss > 2*fewProbes && i.Bad.Duration() > lateWithin, true
+}
+
+// noteLoss notes the share of its round trips that a path has lost.
+func (i *Incident) noteLoss(now time.Time, share float64) {
+	const ofWorst = 1.0 / 3
+
+	if share > 0 && share >= ofWorst*i.Loss {
+		i.heavyAt = now
+	}
+}
+
+// nearWorstLoss reports whether the present loss is about the worst of the incident. A line may lose a little between its bouts.
+func (i *Incident) nearWorstLoss(now time.Time) bool {
+	// A round trip has two packets, and the worst ten seconds of light loss are far above its mean.
+	const ofWorst = 1.0 / 16
+
+	return now.Sub(i.heavyAt) < breakFor || i.Usual(now) && i.Line.Loss.Ratio() >= ofWorst*i.Loss
+}
+
+// aboutBouts reports whether no other fault has taken the incident over. A queue that fills at once begins with a short gap.
+func (i *Incident) aboutBouts() bool {
+	trifle := i.Cause <= Cut && i.gap <= MostGap && i.Alarm.Last.Before(i.Began()) && i.Warned.Sub(i.Began()) < onset.Steady
+
+	return i.Recurrence.Count > 1 && (i.Cause.Random() || trifle)
+}
+
+// followBouts counts the bouts of an incident, and adapts its calm period to their pauses.
+func (s *State) followBouts(e *Evidence, i *Incident) {
+	if found, minor := i.inBout(e); found {
+		i.countBout(e.Now)
+		s.recallBouts(i)
+		i.Recurrence.Matters = i.Recurrence.Matters || !minor
+	}
+	if !i.aboutBouts() {
+		return
+	}
+
+	// Once the bouts are over or cured, a link flap now and then must not keep the incident open.
+	i.Calm = units.Seconds(leastCalm)
+	if i.Recurs(e.Now) {
+		i.Calm = units.Seconds(i.Recurrence.calm())
+	}
+
+	// The next bout may have another cause.
+	if e.Now.Sub(i.Warned) >= leastCalm {
+		i.Evidence = map[Cause]units.Seconds{i.Cause: units.Seconds(time.Second)}
+	}
+}
+
+// countBout notes that a bout lasts now.
+func (i *Incident) countBout(now time.Time) {
+	r, queue := &i.Recurrence, i.Queue.Full()
+	otherFault := queue != r.OfQueue && (queue || i.Cause == Loss)
+	anew := func(began time.Time) Recurrence {
+		return Recurrence{Count: 1, First: began, Began: began, Last: now, OfQueue: queue}
+	}
+
+	switch pause := now.Sub(r.Last); {
+	case r.Count == 0:
+		*r = anew(i.Began())
+	case r.Count > 1 && otherFault:
+		*r = anew(now)
+		r.Changed = now
+	case pause >= mostCalm:
+		*r = anew(now)
+	case pause >= leastCalm:
+		*r = r.withBout(now, now)
+	case now.Sub(r.Began) >= mostCalm: // The fault has come to stay.
+		*r = anew(r.Began)
+	default:
+		r.Last, r.OfQueue = now, r.OfQueue || queue
+	}
+}
+
+// recallBouts adds the bouts of an incident that has ended at the same place. The first signs of loss show only a part of that.
+func (s *State) recallBouts(i *Incident) {
+	r := i.Recurrence
+	if r.Count > 1 || !r.Changed.IsZero() || r.Last.Sub(r.Began) >= mostCalm {
+		return
+	}
+
+	k := slices.IndexFunc(s.Past, func(p Incident) bool {
+		pause := r.Began.Sub(p.Recurrence.Last)
+		justBefore := p.Recurrence.Count > 0 && pause > 0 && pause < mostCalm
+		sameFault := p.Recurrence.OfQueue == r.OfQueue && p.Place.contains(i.Place)
+
+		return justBefore && sameFault && !p.Tolerated
+	})
+	if k >= 0 {
+		i.Recurrence = s.Past[k].Recurrence.withBout(r.Began, r.Last)
+	}
+}
+
+// staysCritical reports whether a bout has paged, and the next is expected. Chance decides which of them cost a token, and
+// the severity must not follow that.
+func (i *Incident) staysCritical(now time.Time) bool {
+	return i.Severity == Critical && i.Recurs(now) && len(i.Alarm.Starts) == 0 && i.Helped.Before(i.Paged)
+}
+
+// judgedBy reports whether a line tells what the fault of the incident costs. For bouts it must be that of the newest one:
+// the mean of bouts and pauses costs far fewer tokens.
+func (i *Incident) judgedBy(line *Line, now time.Time) bool {
+	if !i.Recurs(now) {
+		return i.Steady
+	}
+
+	r := i.Recurrence
+	ofBout := r.Began.Sub(line.Since) < leastCalm && line.Since.Before(i.signed.Add(-lateWithin))
+
+	return !r.OfQueue && line.Judged() && line.Loss.Lost > 0 && ofBout
+}
+
+// curedBetweenBouts reports whether the line of a bout is the first one since its cure.
+func (i *Incident) curedBetweenBouts(line *Line) bool {
+	return i.Recurrence.Count > 1 && line.Cured && line.Tuned.After(i.Opened) && line.Tuned.After(i.Helped)
+}
