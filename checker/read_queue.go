@@ -131,12 +131,20 @@ func peerHasFullQueue(f *facts, link int) bool {
 	})
 }
 
-// queuePasses reports whether the delay of the last ten seconds is that of a queue that is no fault, or is just filling.
+// queuePasses reports whether the delay of the last ten seconds is that of a queue that is no fault.
 func (p *path) queuePasses(f *facts) bool {
-	fills := !p.state.queue.full && f.within(p.state.queue.since, 2*fillsIn)
-	longestSoFar := p.ten != nil && p.obs.Summary.RTT.Latest >= p.ten.RTT.Max-leastQueue
+	return f.within(p.state.passingAt, showsFor) || p.queueFills(f)
+}
 
-	return fills && longestSoFar || f.within(p.state.passingAt, showsFor)
+// queueFills reports whether the first late answers of a path are just arriving, and their wait would page nobody.
+func (p *path) queueFills(f *facts) bool {
+	if p.state.queue.full || p.ten == nil || !f.within(p.state.queue.since, 2*fillsIn) {
+		return false
+	}
+
+	newest := p.obs.Summary.RTT.Latest
+
+	return newest >= p.ten.RTT.Max-leastQueue && newest < f.timers.TokenRetransmit
 }
 
 // queueDrained reports whether that delay is from a queue that is empty again. Only answers show that; silence does not.

@@ -33,8 +33,13 @@ type Recurrence struct {
 	Changed time.Time `json:"changed,omitzero"`
 }
 
-// From habitFrom bouts on, the next one is expected.
-const habitFrom = 3
+const (
+	// From habitFrom bouts on, the next one is expected.
+	habitFrom = 3
+
+	// A queue that pages nobody is a bout after queueCountsAfter, just before its warning is due.
+	queueCountsAfter = 8 * time.Second
+)
 
 // calm returns how long the bouts must stay away until they are over.
 func (r Recurrence) calm() time.Duration {
@@ -57,9 +62,13 @@ func (i *Incident) Recurs(now time.Time) bool {
 	return i.aboutBouts() && !i.Tolerated && now.Sub(r.Last) < r.calm()
 }
 
-// Habitual reports whether the fault has come so often that it counts as present between its bouts.
+// Habitual reports whether the fault has come so often that it counts as present between its bouts. Two bouts of
+// costly loss are enough. Two full queues may be two migrations.
 func (i *Incident) Habitual(now time.Time) bool {
-	return i.Recurs(now) && i.Recurrence.Count >= habitFrom
+	r := i.Recurrence
+	costlyLoss := r.Matters && !r.OfQueue
+
+	return i.Recurs(now) && (r.Count >= habitFrom || costlyLoss)
 }
 
 // inBout reports whether the incident has a full queue now, or more loss than chance explains. A minor bout is worth no
@@ -70,7 +79,7 @@ func (i *Incident) inBout(e *Evidence) (found, minor bool) {
 		return false, false
 	}
 	if i.Queue.Full() {
-		return true, !i.Queue.InUse
+		return i.Worst == Critical || e.Now.Sub(i.Began()) >= queueCountsAfter, !i.Queue.InUse
 	}
 
 	loses := i.Cause == Loss || i.Probes.Lost > 0 // A short queue drops packets, too.

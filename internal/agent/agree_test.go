@@ -173,7 +173,7 @@ func TestRepairedCutsLeaveNothing(t *testing.T) {
 }
 
 // TestFaultThatReturns lets the paths of a node lose packets twice, with a pause in which the first incident ends. The
-// forecast must rest on both times, and the cluster must not be Safe after the second incident.
+// forecast must rest on both times, and the second incident stays open while a third time is expected.
 func TestFaultThatReturns(t *testing.T) {
 	tier.Long(t)
 
@@ -186,7 +186,7 @@ func TestFaultThatReturns(t *testing.T) {
 		}
 
 		r := w.Report(1)
-		if len(r.Past) != 2 || len(r.Incidents) > 0 {
+		if len(r.Past) != 1 || len(r.Incidents) != 1 || r.Incidents[0].Recurrence.Count != 2 {
 			t.Fatalf("%d past incidents, %d open", len(r.Past), len(r.Incidents))
 		}
 		if f := r.Forecast; r.Standing.State != checker.AtRisk || !f.TokenLoss.Within(time.Hour) {
@@ -194,7 +194,7 @@ func TestFaultThatReturns(t *testing.T) {
 		}
 
 		w.Sleep(150 * time.Second)
-		if r := w.Report(1); r.Standing.State != checker.Safe || r.Forecast.TokenLoss.Every > 0 {
+		if r := w.Report(1); len(r.Past) != 2 || r.Standing.State != checker.Safe || r.Forecast.TokenLoss.Every > 0 {
 			t.Errorf("after it has stayed away: %s, with the forecast %+v", r.Standing.Word(), r.Forecast)
 		}
 	})

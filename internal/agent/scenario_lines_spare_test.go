@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -94,6 +95,7 @@ func TestAcceptedLoss(t *testing.T) {
 				if s.State != checker.AtRisk || !strings.Contains(s.Detail.String(), "% of its packets") {
 					w.t.Errorf("by default %v: %v; %v", s.State, s.Reason, s.Detail)
 				}
+				byDefault, _ := w.ask(1, preflight.Question{Link: "0"})
 
 				for _, n := range cluster.Nodes() {
 					settings := w.node(n.ID).Settings()
@@ -102,6 +104,10 @@ func TestAcceptedLoss(t *testing.T) {
 				}
 				w.pass(70 * time.Second)
 				w.expectSafeAndSilent(tier.Pick(0, 20*time.Second, 12*time.Minute))
+
+				if answer, text := w.ask(1, preflight.Question{Link: "0"}); answer.Verdict >= byDefault.Verdict {
+					w.t.Errorf("preflight has not changed its verdict: %s", text)
+				}
 
 				w.setWeather(longLine(linkLosses{1, losses[1]}))
 				w.expectMessage(30*time.Second, "[critical]")

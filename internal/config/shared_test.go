@@ -166,3 +166,16 @@ func FuzzShared(f *testing.F) {
 		}
 	})
 }
+
+// TestFailingLoss: the limit is a percentage in the shared file and in a node's own one.
+func TestFailingLoss(t *testing.T) {
+	for own, want := range map[string]float64{"": 0.03, "failing_loss_percent: 5": 0.05} {
+		got, err := Local{path: "f.yaml", text: []byte(own)}.With(sharing("failing_loss_percent: 3\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got.FailingLoss != want {
+			t.Errorf("%q gives %v, want %v", own, got.FailingLoss, want)
+		}
+	}
+}

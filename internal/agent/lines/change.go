@@ -79,16 +79,20 @@ func cameBefore(blocks []tally, at int) bool {
 	return times >= several
 }
 
-// beginsBout reports whether loss returns at a block after a long pause, and has lasted long enough before to be judged by
+// beginsBout reports whether loss returns at a block after two calm minutes, and has lasted long enough before to be judged by
 // itself. The mean of such bouts and their pauses would cost far fewer tokens than the bouts do.
 func beginsBout(blocks []tally, at int) bool {
 	const (
-		pauseBlocks = int(2 * time.Minute / block)
-		boutBlocks  = int(onset.Steady / block)
+		minute     = int(time.Minute / block)
+		boutBlocks = int(onset.Steady / block)
 	)
 
-	mean, pause := sumOf(blocks[:at]), sumOf(blocks[max(0, at-pauseBlocks):at])
-	if changeBy*pause.ratio() >= mean.ratio() {
+	mean := sumOf(blocks[:at])
+	calmUntil := func(end int) bool {
+		pause := sumOf(blocks[end-minute : end])
+		return changeBy*pause.ratio() < mean.ratio()
+	}
+	if at < 2*minute || !calmUntil(at) || !calmUntil(at-minute) {
 		return false
 	}
 

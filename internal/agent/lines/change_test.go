@@ -51,3 +51,20 @@ func TestBadHalfMinutes(t *testing.T) {
 		}
 	}
 }
+
+// TestBoutAfterLongPause: loss that returns after minutes is counted from its return, however often it has come.
+func TestBoutAfterLongPause(t *testing.T) {
+	for seed := range uint64(50) {
+		rng := rand.New(rand.NewPCG(seed, 2))
+
+		var past []tally
+		for range 6 {
+			past = append(past, lossyTime(rng, 20, 0.03)...)
+			past = append(past, lossyTime(rng, 70+rng.IntN(100), 0.001)...)
+		}
+
+		if since := lastChange(append(past, lossyTime(rng, 20, 0.03)...)); since < len(past)-10 {
+			t.Errorf("seed %d: the loss last changed at block %d of %d", seed, since, len(past))
+		}
+	}
+}

@@ -55,6 +55,16 @@ func slowCourses() []course {
 			says: `a1.* is full.*\n.*[Ss]top or limit`, never: `[Rr]epair|drops packets`, most: 2,
 		},
 		{
+			name: "a replication", sites: []int{2, 1}, lasts: 7 * time.Minute,
+			rules: func(since time.Duration) []impair.Rule {
+				if since%(2*time.Minute) >= 35*time.Second {
+					return nil
+				}
+				return []impair.Rule{between("queue", impair.Rule{Delay: 300 * time.Millisecond})}
+			},
+			says: `is full.*for the 2nd time.*\n.*[Ss]top or limit`, never: `[Rr]epair|cut off`, most: 3,
+		},
+		{
 			name: "two losses", sites: []int{3, 2}, lasts: 60 * time.Second,
 			rules: func(since time.Duration) []impair.Rule {
 				line := between("line", impair.Rule{Both: true, Loss: 0.08})
