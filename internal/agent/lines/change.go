@@ -85,6 +85,7 @@ func beginsBout(blocks []tally, at int) bool {
 	const (
 		minute     = int(time.Minute / block)
 		boutBlocks = int(onset.Steady / block)
+		blurred    = 5 // The loss may have begun that many blocks before its clearest change.
 	)
 
 	mean := sumOf(blocks[:at])
@@ -92,7 +93,7 @@ func beginsBout(blocks []tally, at int) bool {
 		pause := sumOf(blocks[end-minute : end])
 		return changeBy*pause.ratio() < mean.ratio()
 	}
-	if at < 2*minute || !calmUntil(at) || !calmUntil(at-minute) {
+	if at < 2*minute || !calmUntil(at-blurred) || !calmUntil(at-minute) {
 		return false
 	}
 
