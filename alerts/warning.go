@@ -34,13 +34,17 @@ func warningIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
 }
 
 // hasLasted reports whether a warning is old enough to be sent in any case. The pauses between bouts do not count, if those only
-// weaken one of several links. Other bouts are told while one lasts, because the message then has its figure.
+// weaken one of several links. Other bouts wait longer for one that a survey has judged, which gives the message its cure.
 func hasLasted(now time.Time, i *checker.Incident) bool {
 	switch r := i.Recurrence; {
-	case r.Count < 2 || !i.Cause.Random() && !i.Recurs(now):
+	case r.Count < 2:
 		return now.Sub(i.Since) >= warnAfter
+	case !i.Recurs(now): // Another fault has followed.
+		return min(now.Sub(i.Began()), now.Sub(r.Last)) >= warnAfter
+	case i.Usual(now) && i.Line.Hurts():
+		return now.Sub(r.First) >= warnAfter
 	case r.Matters:
-		return now.Sub(r.First) >= warnAfter && i.Usual(now) || now.Sub(i.Since) >= 2*warnAfter && i.Recurs(now)
+		return now.Sub(i.Since) >= 2*warnAfter
 	default:
 		return r.Last.Sub(r.Began) >= warnAfter
 	}

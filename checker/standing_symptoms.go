@@ -76,7 +76,7 @@ func (s *symptoms) noteCourse(i *Incident) {
 	case i.Habitual(s.now) && !i.Recurrence.Matters && !threatensToken(s.facts, i): // Its link counts as failing.
 	case gapsRecur(s.facts, i), i.Habitual(s.now):
 		s.threat = cmp.Or(s.threat, i)
-	case i.Recurs(s.now) && s.ago(i.Recurrence.Last) > time.Minute && !threatensToken(s.facts, i): // A first sign is not yet a bout.
+	case s.betweenBouts(i) && !threatensToken(s.facts, i):
 		s.ended = cmp.Or(s.ended, i)
 	case s.hasEnded(i) && (i.Blip() || i.AwaitsNextGap() || fewStalls(i)): // There is nothing to recover from.
 	case i.Faint() && !i.HeldByPeer(s.now), awaitsCount(s.facts, i): // The survey will tell.
@@ -91,6 +91,11 @@ func (s *symptoms) noteCourse(i *Incident) {
 			s.eased = i
 		}
 	}
+}
+
+// betweenBouts reports whether a fault that recurs is away, or shows only the first signs of its next bout.
+func (s *symptoms) betweenBouts(i *Incident) bool {
+	return i.Recurs(s.now) && (s.hasEnded(i) || s.ago(i.Recurrence.Last) > time.Minute)
 }
 
 // hasEnded reports whether an incident's fault is absent in this Step, which renews the evidence of any that lasts.

@@ -330,6 +330,6 @@ func (i *Incident) yieldToCut(since time.Time) {
 	i.Since, i.yielded = since, since
 	i.Bad, i.Quiet, i.Calm = 0, 0, units.Seconds(leastCalm)
 	i.TokenLosses, i.Loss, i.WorstGap, i.Reason = 0, 0, 0, ""
-	i.Outlook = nil
+	i.Outlook, i.Recurrence = nil, Recurrence{}
 	i.note(since, EventCause, "the cause is now "+Cut.String())
 }

@@ -121,6 +121,9 @@ func (i *Incident) aboutBouts() bool {
 
 // followBouts counts the bouts of an incident, and adapts its calm period to their pauses.
 func (s *State) followBouts(e *Evidence, i *Incident) {
+	if i.Steady && !i.Recurs(e.Now) && i.Recurrence.Count > 0 { // The bad seconds of a steady line are one bout.
+		i.Recurrence.Count, i.Recurrence.Last = 1, e.Now
+	}
 	if found, minor := i.inBout(e); found {
 		i.countBout(e.Now)
 		s.recallBouts(i)
@@ -170,7 +173,8 @@ func (i *Incident) countBout(now time.Time) {
 // recallBouts adds the bouts of an incident that has ended at the same place. The first signs of loss show only a part of that.
 func (s *State) recallBouts(i *Incident) {
 	r := i.Recurrence
-	if r.Count > 1 || !r.Changed.IsZero() || r.Last.Sub(r.Began) >= mostCalm {
+	young := r.Last.Sub(i.Opened) < 2*leastCalm
+	if r.Count > 1 || !r.Changed.IsZero() || !young {
 		return
 	}
 
@@ -193,9 +197,9 @@ func (i *Incident) staysCritical(now time.Time) bool {
 }
 
 // judgedBy reports whether a line tells what the fault of the incident costs. For bouts it must be that of the newest one:
-// the mean of bouts and pauses costs far fewer tokens.
+// the mean of bouts and pauses costs far fewer tokens. A cure has been tested with more loss than either.
 func (i *Incident) judgedBy(line *Line, now time.Time) bool {
-	if !i.Recurs(now) {
+	if !i.Recurs(now) || i.Steady && line.Cured {
 		return i.Steady
 	}
 

@@ -322,6 +322,7 @@ func TestMendedLines(t *testing.T) {
 		"the longest gap is not in the message":      slowfault.Generate(1121034, time.Hour).Shifted(1121034),
 		"two costly gaps get no message":             slowfault.Generate(1141026, time.Hour).Shifted(1141026),
 		"jitter makes a short line seem long":        slowfault.Generate(1171020, time.Hour).Shifted(1171020),
+		"a vague outlook sends a warning":            slowfault.Generate(1195007, 40*time.Second).Shifted(1195007),
 		"a backup is called tolerated":               slowfault.Generate(1141018, time.Hour).Shifted(1141018),
 	} {
 		t.Run(name, func(t *testing.T) {
