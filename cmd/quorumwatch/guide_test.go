@@ -78,6 +78,7 @@ func TestGuideParses(t *testing.T) {
 
 // TestGuide runs the commands of the guide in a shell, and compares their answers with the pages. -update writes them.
 func TestGuide(t *testing.T) {
+	tier.Long(t)
 	tier.NoRace(t)
 
 	pages := guidePages(t)

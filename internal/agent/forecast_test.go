@@ -24,7 +24,7 @@ func (c *cluster) knetDowns() (n uint64) {
 // TestForecastComesTrue: the forecast of the agents agrees with what the simulated daemons do afterwards on the same
 // network.
 func TestForecastComesTrue(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	inBubble(t, 1, func(c *cluster) {
 		c.mu.Lock()
 		c.loss = 0.05
@@ -78,7 +78,7 @@ func TestForecastComesTrue(t *testing.T) {
 
 // TestForecastOfGoodTimes: on a healthy network the forecast only gives an upper limit, and there are no warnings.
 func TestForecastOfGoodTimes(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	inBubble(t, 1, func(c *cluster) {
 		c.pass(11 * time.Minute)
 		f := c.nodes["b1"].Report().Forecast

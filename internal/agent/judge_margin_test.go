@@ -74,7 +74,7 @@ func TestMarginOfAgents(t *testing.T) {
 
 // TestMarginCalm: noisy but safe networks, a stopped agent and a restart of Corosync cause nothing above info.
 func TestMarginCalm(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	inBubble(t, 2, func(c *cluster) {
 		c.setWeather(func(d direction) simnet.Link {
 			switch {

@@ -55,8 +55,7 @@ func TestQueueOfHours(t *testing.T) {
 
 // TestBurstsAreNoLoss: three bursts that chance has brought together are not announced as loss, and then called over.
 func TestBurstsAreNoLoss(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
+	tier.Nightly(t)
 
 	line := slowfault.Generate(1050018, time.Hour).Shifted(1050018)
 	line.Lasts = 9 * time.Minute

@@ -11,7 +11,7 @@ import (
 
 // TestForgottenNode: a node that has left cleanly and taken the last spare vote with it is paged after an hour, and once.
 func TestForgottenNode(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	for name, tt := range map[string]struct {
 		usuallyOff []string
@@ -21,10 +21,6 @@ func TestForgottenNode(t *testing.T) {
 		"usually off": {[]string{"a3"}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if tt.want == 0 && !tier.IsNightly() {
-				t.Skip("runs with NIGHTLY")
-			}
-
 			prepare := func(n *node) {
 				n.config.Settings.UsuallyOff = tt.usuallyOff
 				n.config.Settings.Interval = 500 * time.Millisecond
