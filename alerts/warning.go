@@ -28,9 +28,10 @@ func warningIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
 	}
 
 	onOnlyLink := len(r.Cluster.Links) == 1 && lossHasBegun(i)
+	lossIsDue := onOnlyLink || newLossIsDue(i)
+	faultIsDue := lossIsDue || lineIsDue(now, i) || queueIsDue(now, i) || gapIsDue(now, i)
 
-	return costsTokenSoon(i, r) || newLossIsDue(i) || lineIsDue(now, i) || queueIsDue(now, i) || gapIsDue(now, i) ||
-		onOnlyLink || hasLasted(now, i)
+	return faultIsDue || costsTokenSoon(i, r) || hasLasted(now, i)
 }
 
 // hasLasted reports whether a warning is old enough to be sent in any case. The pauses between bouts do not count, if those only
@@ -164,9 +165,9 @@ func queueUntold(now time.Time, i *checker.Incident, e Entry) bool {
 // otherFaultUntold reports whether loss has followed on the bouts of a queue since a message, or a queue on those of loss.
 func otherFaultUntold(now time.Time, i *checker.Incident, e Entry) bool {
 	changed := i.Recurrence.Changed
-	hasCure := i.Queue.Full() || i.Instruction.Cure != nil || now.Sub(changed) >= cureWithin
+	ready := i.Queue.Full() || i.Instruction.Cure != nil || now.Sub(changed) >= cureWithin
 
-	return changed.After(e.At) && hasCure
+	return changed.After(e.At) && ready
 }
 
 // cureWithin is how long a warning waits for the search of its cure.

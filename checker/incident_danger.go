@@ -163,7 +163,8 @@ func lastsUnseen(f *facts, i *Incident) bool {
 
 	unsteady := i.Loss < lossTenSec || i.Loss < inClumps && i.Quiet.Duration() >= recent
 	countedAnew := f.line.present() == nil && i.Quiet.Duration() >= recent && !i.Tolerated
-	light := i.Cause == incident.Loss && i.Loss > 0 && unsteady && (i.Line == nil || countedAnew)
+	awaitsSurvey := i.Line == nil || countedAnew
+	light := i.Cause == incident.Loss && i.Loss > 0 && unsteady && awaitsSurvey
 
 	return i.HeldByPeer(f.now) || light && f.ago(i.Warned) < showsWithin
 }

@@ -155,7 +155,10 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 
 	spoils := e.spoilsSpare(line, i.Steady)
 	judged := i.judgedBy(line, e.Now)
-	if besideBouts := i.Recurs(e.Now) && line.Judged() && !judged; besideBouts && !line.Hurts() && !spoils {
+
+	besideBouts := i.Recurs(e.Now) && line.Judged() && !judged
+	matters := line.Hurts() || spoils
+	if besideBouts && !matters {
 		i.Steady = false
 		return
 	}

@@ -123,7 +123,7 @@ type Incident struct {
 	// heavyAt is when a sign last showed about as much loss as the worst one.
 	heavyAt time.Time
 
-	// onlyPaged says that the newest alarm has threatened neither a split nor a reset.
+	// onlyPaged is true if the agent expected no split and no reset during the newest alarm.
 	onlyPaged bool
 
 	resting  bool          // see rest.go

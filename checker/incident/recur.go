@@ -23,7 +23,7 @@ type Recurrence struct {
 	// LongestPause is the longest time between two bouts.
 	LongestPause units.Seconds `json:"longest_pause,omitempty"`
 
-	// OfQueue says that they are bouts of a full queue.
+	// OfQueue is true for a full queue, and false for packet loss.
 	OfQueue bool `json:"of_queue,omitempty"`
 
 	// Matters is false while they have only weakened one of several links.
@@ -62,8 +62,8 @@ func (i *Incident) Recurs(now time.Time) bool {
 	return i.aboutBouts() && !i.Tolerated && now.Sub(r.Last) < r.calm()
 }
 
-// Habitual reports whether the fault has come so often that it counts as present between its bouts. Two bouts of
-// costly loss are enough. Two full queues may be two migrations.
+// Habitual reports whether the agent expects the fault to return. It does so after three bouts, or after two bouts of
+// costly loss. A queue needs three, because an administrator may just have migrated two guests.
 func (i *Incident) Habitual(now time.Time) bool {
 	r := i.Recurrence
 	costlyLoss := r.Matters && !r.OfQueue
@@ -196,8 +196,8 @@ func (i *Incident) staysCritical(now time.Time) bool {
 	return i.Severity == Critical && i.Recurs(now) && len(i.Alarm.Starts) == 0 && i.Helped.Before(i.Paged)
 }
 
-// judgedBy reports whether a line tells what the fault of the incident costs. For bouts it must be that of the newest one:
-// the mean of bouts and pauses costs far fewer tokens. A cure has been tested with more loss than either.
+// judgedBy reports whether the forecast of a line applies to the incident. If the loss recurs, the line must cover only the
+// newest bout, because a mean that includes the pauses is too low. A cured line needs no such check: its test used more loss.
 func (i *Incident) judgedBy(line *Line, now time.Time) bool {
 	if !i.Recurs(now) || i.Steady && line.Cured {
 		return i.Steady

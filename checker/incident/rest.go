@@ -40,12 +40,12 @@ type judgement struct {
 // closing message is about the alarm. The same holds for bouts and a short gap between them.
 func (i *Incident) forgetTrifle() {
 	was := i.before
-	if was == nil {
+	if was == nil || !i.Recurrence.Last.Before(i.Returned) {
 		return
 	}
 
-	afterAlarm := len(i.Alarm.Starts) > 0 && i.Alarm.Last.Before(i.Returned) && i.Recurrence.Last.Before(i.Returned)
-	betweenBouts := i.aboutBouts() && was.cause.Random() && i.Recurrence.Last.Before(i.Returned)
+	afterAlarm := len(i.Alarm.Starts) > 0 && i.Alarm.Last.Before(i.Returned)
+	betweenBouts := i.aboutBouts() && was.cause.Random()
 	if !afterAlarm && !betweenBouts {
 		return
 	}

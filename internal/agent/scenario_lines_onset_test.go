@@ -203,7 +203,7 @@ func TestFirstGapsAreShort(t *testing.T) {
 	})
 }
 
-// TestLossOnOneLink: 3 to 7 % on the first of several links changes the state once, and no warning comes before its cure.
+// TestLossOnOneLink: 3 to 7 % on the first of several links causes at most one change of state and one message in 50 s.
 func TestLossOnOneLink(t *testing.T) {
 	tier.Nightly(t)
 
