@@ -102,7 +102,7 @@ const (
 	GroundLost     Ground = "lost"      // NotSafe: a node is outside of the membership, and has not left cleanly
 
 	GroundDeadPair    Ground = "dead-pair"    // AtRisk: two members have no link, although the ring runs
-	GroundFailingLink Ground = "failing-link" // AtRisk: some members have only a link that loses packets
+	GroundFailingLink Ground = "failing-link" // AtRisk: some members have only a link that loses or delays packets
 	GroundNextFailure Ground = "next-failure" // AtRisk: a failure would cost more than in the healthy cluster
 	GroundTokenLoss   Ground = "token-loss"   // AtRisk: a token loss is expected soon
 	GroundCeph        Ground = "ceph"         // AtRisk: the members have too few of Ceph's monitors

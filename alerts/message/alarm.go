@@ -34,6 +34,9 @@ func (m *Message) since(n alerts.Notification, i *checker.Incident) {
 	switch first := clock(n.Since, n.At); {
 	case n.Flaps():
 		m.add("Again", "it first came at %s. The next message follows when it stays, or stays away", first)
+	case i.Recurs(n.At) && n.Severity == checker.Critical: // Its reminders go on.
+		m.add("Again", "it first came at %s. The alert stays open until the fault has stayed away for %s",
+			clock(i.Recurrence.First, n.At), units.Rough(i.Calm.Duration()))
 	case i.Recurs(n.At):
 		m.add("Again", "it first came at %s. The next message follows when it becomes worse, or stays away for %s",
 			clock(i.Recurrence.First, n.At), units.Rough(i.Calm.Duration()))

@@ -27,7 +27,7 @@ func (l *layout) faultWords() (faults []string) {
 			faults = append(faults, linkDown(link.Number, place))
 		}
 		if place := l.place(&l.faults.failing[i]); place != "" {
-			faults = append(faults, fmt.Sprintf("link %d loses packets %s", link.Number, place))
+			faults = append(faults, fmt.Sprintf("link %d loses or delays packets %s", link.Number, place))
 		}
 	}
 

@@ -89,7 +89,7 @@ const (
 	DoubtDevice     Doubt = "device"      // the quorum device decides, by facts that are not known here
 	DoubtDeviceSite Doubt = "device-site" // the result depends on the quorum device, whose server may fail with the site
 	DoubtRing       Doubt = "ring"        // some nodes reach each other only through others, so the ring may not settle
-	DoubtFailing    Doubt = "failing"     // the result depends on a link that loses packets
+	DoubtFailing    Doubt = "failing"     // the result depends on a link that loses or delays packets
 	DoubtUnobserved Doubt = "unobserved"  // the result depends on a link that nobody measures
 )
 

@@ -74,7 +74,7 @@ func TestStand(t *testing.T) {
 		{
 			name: "one site has neither link 0 nor the device", cluster: clusterOf("a1 a2 b1 b2", 2, "ffsplit"),
 			present: Present{NoDevice: a, Down: between(0, a, b), Failing: between(1, a, b)},
-			faults:  "link 0 is down between sites a and b; link 1 loses packets between sites a and b; site a does not get the vote of the QDevice",
+			faults:  "link 0 is down between sites a and b; link 1 loses or delays packets between sites a and b; site a does not get the vote of the QDevice",
 			want: map[string]string{
 				"site b": "no true no node keeps quorum (2 of 5 votes, 3 needed), and site a is fenced",
 				"link 1": "no true site a loses quorum and is fenced; site b keeps quorum with 3 of 5 votes, through the QDevice",

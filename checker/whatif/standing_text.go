@@ -65,7 +65,7 @@ func (l *layout) keepers(p *prediction) string {
 	case p.doubt == DoubtDeviceSite:
 		return who + " quorum only if the QDevice survives, but its round trips suggest that it is at this site"
 	case p.doubt == DoubtFailing:
-		return who + " quorum, but only over a link that loses packets"
+		return who + " quorum, but only over a link that loses or delays packets"
 	case p.doubt == DoubtUnobserved:
 		return who + " quorum only if a link works that no agent measures"
 	}

@@ -27,7 +27,7 @@ type WeakPoint struct {
 // longFreeze is the name of the weak point that a failure stops the cluster for longer than HA should wait.
 const longFreeze = "long freeze"
 
-// failingLink is the name of the weak point that quorum depends on a link that loses packets.
+// failingLink is the name of the weak point that quorum depends on a link that loses or delays packets.
 const failingLink = "failing link"
 
 func hasWeak(all []WeakPoint, name string) bool {
@@ -81,7 +81,7 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 		switch {
 		case f.Doubt == DoubtFailing && f.Impact < Stopped:
 			if !hasWeak(out, failingLink) {
-				text := "quorum depends on a link that loses packets, now or after one more failure"
+				text := "quorum depends on a link that loses or delays packets, now or after one more failure"
 				out = append(out, WeakPoint{Limit: LimitLinks, Name: failingLink, Text: text, cases: 1, layout: true})
 			}
 		case f.Doubt == DoubtDeviceSite:
