@@ -68,7 +68,8 @@ func (r *ring) follow(
 
 	for i := range rep.Incidents {
 		if x := &rep.Incidents[i]; x.Cause.Random() && !faint(now, x) {
-			r.expectations.ask(now, x.Key, affectedPaths(x, m.cluster.Links), r.margin.Model(), recorder)
+			paths := recorder.Attended(affectedPaths(x, m.cluster.Links), now)
+			r.expectations.ask(now, x.Key, paths, r.margin.Model(), recorder)
 		}
 	}
 	r.surveys.follow(now, rep)

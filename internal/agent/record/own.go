@@ -137,7 +137,7 @@ func (r *Recorder) fate(now time.Time, o *ownPath, k *track, slot int, s stats.S
 	return trace.Sample{}, true
 }
 
-// awayNodes returns the peers whose silence says nothing about the network: those that have said goodbye, and those outside
+// awayNodes returns the peers whose silence says nothing about the network: those whose agent has ended, and those outside
 // of the membership that no incident is about. They are being rebooted, are off, or have yet to join.
 func awayNodes(rep *checker.Report) map[uint32]bool {
 	var away map[uint32]bool
@@ -147,7 +147,8 @@ func awayNodes(rep *checker.Report) map[uint32]bool {
 			return x.NoQuorum || x.Place.Separates(n.ID, rep.Node.ID) || slices.Contains(x.Lost, n.ID)
 		})
 
-		if n.Agent == checker.AgentStopped || (n.Member == checker.No && !explained) {
+		agentGone := n.Agent == checker.AgentStopped || n.Agent == checker.AgentSilent
+		if agentGone || (n.Member == checker.No && !explained) {
 			if away == nil {
 				away = map[uint32]bool{}
 			}

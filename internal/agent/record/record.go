@@ -39,7 +39,8 @@ type Recorder struct {
 	// awayAt has the last time at which each peer was away. Slots are judged some seconds late, when it may be back.
 	awayAt map[uint32]time.Time
 
-	// These are the times of the last Step, fill and trim.
+	// These are the times of the last Resume, Step, fill and trim.
+	resumed time.Time
 	last    time.Time
 	filled  time.Time
 	trimmed time.Time
@@ -154,6 +155,23 @@ func (r *Recorder) Cut(paths []trace.Path, from, to time.Time) *trace.Trace {
 	return part.Cut(r.SlotOf(from), r.SlotOf(to))
 }
 
+// Attended returns those of the paths whose agents have both run for long enough to be in the record. The record of the others
+// ends with silence, which says nothing about the network.
+func (r *Recorder) Attended(paths []trace.Path, now time.Time) []trace.Path {
+	if now.Sub(r.resumed) < Settled {
+		return nil
+	}
+
+	attends := map[uint32]bool{r.record.Author: true}
+	for key, p := range r.paths {
+		if !p.LastHeard.IsZero() && now.Sub(r.awayAt[key.node]) >= Settled {
+			attends[key.node] = true
+		}
+	}
+
+	return slices.DeleteFunc(slices.Clone(paths), func(p trace.Path) bool { return !attends[p.From] || !attends[p.To] })
+}
+
 // Resume continues the record of an earlier run, if there is one. What happened in between is unknown.
 func (r *Recorder) Resume(t *trace.Trace, now time.Time) {
 	if t == nil || t.Slot != r.grid.Slot {
@@ -170,7 +188,7 @@ func (r *Recorder) Resume(t *trace.Trace, now time.Time) {
 
 	t.Start = now.Add(-age) // This gives it a reading of the monotonic clock.
 	t.Software = r.record.Software
-	r.record = t
+	r.record, r.resumed = t, now
 	r.grid.Begin = t.Start
 	r.ready = r.SlotOf(now)
 
