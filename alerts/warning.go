@@ -28,7 +28,8 @@ func warningIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
 	}
 
 	onOnlyLink := len(r.Cluster.Links) == 1 && lossHasBegun(i)
-	lossIsDue := onOnlyLink || newLossIsDue(i)
+	unprobed := i.Unprobed(now) && now.Sub(i.Opened) >= time.Minute // No survey will judge it.
+	lossIsDue := onOnlyLink || unprobed || newLossIsDue(i)
 	faultIsDue := lossIsDue || lineIsDue(now, i) || queueIsDue(now, i) || gapIsDue(now, i)
 
 	return faultIsDue || costsTokenSoon(i, r) || hasLasted(now, i)

@@ -154,7 +154,7 @@ func otherLinksDown(f *facts, path incident.Path, open []Incident) bool {
 func lasts(f *facts, i *Incident) bool { return f.now.Sub(i.Warned) < recent || lastsUnseen(f, i) }
 
 // lastsUnseen reports whether a fault must be taken to last although this node has no present sign of it: a peer finds
-// that its line hurts, or it loses so few packets that it shows only now and then.
+// that its line hurts, the agent has just restarted, or it loses so few packets that it shows only now and then.
 func lastsUnseen(f *facts, i *Incident) bool {
 	const (
 		showsWithin = 50 * time.Second
@@ -165,6 +165,8 @@ func lastsUnseen(f *facts, i *Incident) bool {
 	countedAnew := f.line.present() == nil && i.Quiet.Duration() >= recent && !i.Tolerated
 	awaitsSurvey := i.Line == nil || countedAnew
 	light := i.Cause == incident.Loss && i.Loss > 0 && unsteady && awaitsSurvey
+	betterLine := i.Cause == incident.Loss && f.line.present() == nil && i.Outgrown(f.now) && !i.Tolerated
+	showsSeldom := betterLine || light && f.ago(i.Warned) < showsWithin
 
-	return i.HeldByPeer(f.now) || light && f.ago(i.Warned) < showsWithin
+	return i.HeldByPeer(f.now) || queueUnmeasured(f, i) || showsSeldom
 }

@@ -22,7 +22,7 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 
 	var in incident.Instruction
 	switch {
-	case !lasts(tell.facts, i) && i.Habitual(tell.now):
+	case !lasts(tell.facts, i) && expectedBack(tell.facts, i):
 		return keepCure(tell.pathInstruction(i, paths), i)
 	case !lasts(tell.facts, i):
 		return incident.Instruction{Action: incident.ActionFindCause}

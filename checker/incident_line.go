@@ -155,7 +155,9 @@ func tokenRisk(f *facts, i *Incident) units.Text {
 	switch {
 	case i.AwaitsNextGap():
 		return units.TextOf("such gaps cost Corosync its token")
-	case i.Habitual(f.now) && !lasts(f, i):
+	case i.Unprobed(f.now):
+		return units.TextOf("that can cost Corosync its token")
+	case expectedBack(f, i) && !lasts(f, i):
 		return units.TextOf("it is likely to come again")
 	case !i.Steady || !hasFigure(f, i) || !i.Line.Judged():
 		return units.TextOf("a token loss is expected soon")

@@ -27,6 +27,12 @@ func awaitsCount(f *facts, i *Incident) bool {
 	return !slices.ContainsFunc(f.paths, func(p *path) bool { return p.status == PathDown })
 }
 
+// tooLightToTell is awaitsCount, and includes faint loss on the only link. Chance moves that across the limit of a failing path
+// every few seconds.
+func tooLightToTell(f *facts, i *Incident) bool {
+	return awaitsCount(f, i) || len(f.in.Cluster.Links) == 1 && i.Faint()
+}
+
 // countProbes keeps the worst ten seconds of this node's paths. If the loss is younger, it counts from its beginning.
 func countProbes(f *facts, i *Incident) {
 	delayed := i.Cause == incident.Delay && i.Queue.Longest == 0
@@ -84,7 +90,7 @@ func losesFor(f *facts, i *Incident, p *path) bool {
 	unnamed := len(i.Ends) > 0 && !i.Place.Inside && !joinsEnds(i, edge)
 	otherFault := unnamed && i.Since.Sub(p.state.losingSince) >= longBefore
 
-	return p.lostLately() && i.Place.Concerns(edge) && !otherFault
+	return p.lostLately() && !p.unprobed() && i.Place.Concerns(edge) && !otherFault
 }
 
 // countsFor reports whether the lost probes of a path belong to the figure of an incident.

@@ -145,6 +145,48 @@ func queueFault(f *facts, q incident.Queue, where incident.Target) incident.Faul
 	return fault
 }
 
+// detourFault describes a wait that has not ended, but counts as distance.
+func detourFault(where incident.Target, longer time.Duration) incident.Fault {
+	const words = "%s seems to have a longer route: each round trip still takes %s more"
+
+	return faultOf(where, words, words, namedPaths(where), roundWait(Seconds(longer)))
+}
+
+const outOfSight = "%s was full, and may still be: no agent answers at its other end"
+
+// queueOutOfSight reports whether the queue of an incident has only seemed to end, because its far agents have stopped.
+func queueOutOfSight(f *facts, i *Incident) (found bool) {
+	for _, p := range f.paths {
+		if !i.Place.Concerns(f.edge(p)) {
+			continue
+		}
+		if !p.unprobed() {
+			return false
+		}
+		found = found || p.state.FaultyAt.After(p.since)
+	}
+	return found && !i.Queue.Full()
+}
+
+// expectedBack reports whether the fault of an incident is likely to return. Besides its bouts, that holds for a queue that
+// has filled again after a short pause: a backup pauses between its guests.
+func expectedBack(f *facts, i *Incident) bool {
+	const leastPause, mostPause = 10 * time.Second, time.Minute
+
+	pause := i.Quiet.Duration()
+	ofQueue := i.Cause == incident.Delay && i.Queue.InUse
+	paused := pause >= leastPause && pause <= mostPause
+
+	return i.Habitual(f.now) || ofQueue && paused && f.ago(i.Warned) < 2*mostPause
+}
+
+// queueUnmeasured reports whether the agent has restarted during the queue of an incident, and has yet to measure it.
+func queueUnmeasured(f *facts, i *Incident) bool {
+	return i.Queue.Longest > 0 && slices.ContainsFunc(f.paths, func(p *path) bool {
+		return p.fullBeforeStart(f) && i.Place.Concerns(f.edge(p))
+	})
+}
+
 // blameQueue returns the first clause of the summary of a split that a full queue causes. Before the split, that clause
 // would speak of lost contact.
 func blameQueue(f *facts, i *Incident, clause units.Text) units.Text {

@@ -119,6 +119,10 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
 	case cause == incident.Delay && i.Probes.Lost > 0:
 		return lossFault(i, where)
+	case cause == incident.Delay && !i.Queue.Full() && detour(f, i) > 0:
+		return detourFault(where, detour(f, i))
+	case cause == incident.Delay && queueOutOfSight(f, i):
+		return faultOf(where, outOfSight, outOfSight, name)
 	case cause == incident.Delay:
 		return queueFault(f, i.Queue, where)
 	case cause == incident.MTU:

@@ -29,9 +29,10 @@ type path struct {
 	byChance    bool // If probes are overdue, loss explains that.
 
 	// From the local knet.
-	knet   KnetState
-	downs  uint64
-	detect time.Duration // The longest time from the start of an outage until knet takes the link down.
+	knet     KnetState
+	flapping bool // It counts as connected, although it is down for a moment: see read_flaps.go.
+	downs    uint64
+	detect   time.Duration // The longest time from the start of an outage until knet takes the link down.
 
 	// These need the verdict about the peer, so readPeers sets them.
 	excused excuse
@@ -63,7 +64,9 @@ type pathReaderState struct {
 	lost           *lostProbes
 	stutter        stutterState
 	queue          queueState
-	distance       distanceState
+
+	Distance distanceState `json:",omitzero"`
+	FaultyAt time.Time     `json:",omitzero"` // When its queue was last a fault.
 
 	Heard  bool // An answer was ever received, also before a reload that replaced the path.
 	Remote netip.Addr
@@ -72,6 +75,7 @@ type pathReaderState struct {
 	knetSince time.Time // When knet's present state was first seen.
 	knetFlap  time.Time // When knet last took the link down, or the link was first seen. Its back-off starts there.
 	downCount uint64
+	flaps     unprobedFlaps
 
 	Route    route.Route
 	TTL      uint8     // The TTL of arriving packets.
@@ -112,6 +116,7 @@ func readPaths(f *facts, prev []pathReaderState) ([]*path, []pathReaderState) {
 		p.readProbes(f)
 		p.readKnet(f, &knet)
 	}
+	readUnprobedFlaps(f, paths)
 
 	return paths, states
 }
@@ -142,6 +147,7 @@ func (p *path) readProbes(f *facts) {
 		m.Heard = false
 		m.Route = route.Route{}
 		m.TTL = 0
+		m.Distance = distanceState{}
 	}
 	m.Heard = m.Heard || s.EverHeard
 	p.heard = m.Heard

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -102,14 +103,28 @@ func (f *facts) settledHealth(p incident.Path, health linkHealth, s symptom, ope
 	health = f.presentHealth(p, health, s, open)
 
 	for k := range open {
-		if i := &open[k]; health == linkWorks && i.Habitual(f.now) && i.Place.Concerns(p) {
+		if i := &open[k]; health == linkWorks && failsUnseen(f, i) && i.Place.Concerns(p) {
 			return linkFailing
 		}
 	}
 	return health
 }
 
-// presentHealth is settledHealth without the bouts that are expected.
+// failsUnseen reports whether the paths of an incident count as failing although they give no sign: the next bout is expected,
+// a restarted agent has yet to measure their queue, or their new loss is likely to be too much for a spare link.
+func failsUnseen(f *facts, i *Incident) bool {
+	if expectedBack(f, i) || queueUnmeasured(f, i) {
+		return true
+	}
+
+	newLoss := i.Cause == incident.Loss && i.Line.Judged() && !i.Steady && !i.Tolerated
+	if !newLoss || i.Place.Link == incident.AllLinks || awaitsCount(f, i) {
+		return false
+	}
+	return lasts(f, i) && onset.LikelyNoSpare(i.Line.Loss.Lost, i.Line.Loss.Sent, f.in.FailingLoss)
+}
+
+// presentHealth is settledHealth without the faults that give no sign.
 func (f *facts) presentHealth(p incident.Path, health linkHealth, s symptom, open []Incident) linkHealth {
 	if health >= linkFailing && (f.mayPass(s.gap) || f.bridged(p, s.gap)) {
 		health, s = linkFailing, symptom{loss: s.loss}
@@ -126,7 +141,7 @@ func (f *facts) presentHealth(p incident.Path, health linkHealth, s symptom, ope
 
 	ended := false
 	for k := range open {
-		if i := &open[k]; !i.Cause.Own() && !shortGapOnly(i) && i.Place.Concerns(p) && !awaitsCount(f, i) {
+		if i := &open[k]; !i.Cause.Own() && !shortGapOnly(i) && i.Place.Concerns(p) && !tooLightToTell(f, i) {
 			if lasts(f, i) {
 				return linkFailing
 			}

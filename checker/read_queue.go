@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -24,16 +23,6 @@ type queueState struct {
 	wait     time.Duration // Both are smoothed.
 	portWait time.Duration
 	at       time.Time // When they were updated.
-}
-
-// distanceState follows a path that has become longer for good.
-type distanceState struct {
-	steadySince time.Time     // Since when a supposed queue has neither varied nor dropped packets.
-	steadyFrom  time.Duration // The shortest round trip of the minute before that.
-	least       time.Duration // The shortest round trip of the longer route, or 0.
-
-	raisedAt time.Time // Since when the path has had half the wait of a full queue, or zero.
-	grownAt  time.Time // When the wait of the full queue last grew.
 }
 
 const (
@@ -56,15 +45,6 @@ const (
 
 	// waitOver is the time over which a wait is smoothed.
 	waitOver = time.Second
-
-	// A wait is the distance of another route if it has varied by less than a steadyWithin-th for reroutedAfter, and
-	// has grown by less than a growsBy-th.
-	reroutedAfter = 2 * time.Minute
-	steadyWithin  = 10
-	growsBy       = 50
-
-	// A route changes in one step. A wait that has built up must be steady for as long as that took, up to mostSteady.
-	mostSteady = time.Hour
 )
 
 // fullFrom returns the wait from which a queue is full.
@@ -103,12 +83,21 @@ func (p *path) readQueue(f *facts) {
 		p.queue = p.describeQueue(f)
 		p.state.fullAt, p.state.passingAt = f.now, time.Time{}
 
-		m.fault = m.fault || !p.mayPass(f)
-		if !m.fault {
+		m.fault = m.fault || p.fullBeforeStart(f) || !p.mayPass(f)
+		if m.fault {
+			p.state.FaultyAt = f.now
+		} else {
 			p.state.passingAt = f.now
 		}
 	}
 	p.followDistance(f)
+}
+
+// fullBeforeStart reports whether the queue of a path was a fault shortly before a restart, and this run has yet to measure it.
+func (p *path) fullBeforeStart(f *facts) bool {
+	const restartsIn, measuredIn = time.Minute, 5 * time.Second
+
+	return f.ago(f.started) < measuredIn && f.within(p.state.FaultyAt, restartsIn)
 }
 
 // mayPass reports whether the full queue of a path is no fault yet.
@@ -150,66 +139,6 @@ func (p *path) queueFills(f *facts) bool {
 // queueDrained reports whether that delay is from a queue that is empty again. Only answers show that; silence does not.
 func (p *path) queueDrained(f *facts) bool {
 	return f.within(p.state.fullAt, showsFor) && f.within(p.obs.Summary.LastReply, recent)
-}
-
-// followDistance accepts the round trip of a longer route as the usual one.
-func (p *path) followDistance(f *facts) {
-	m := &p.state.distance
-	m.least = min(m.least, p.obs.Summary.RTT.Latest)
-
-	if !p.queue.Full() && p.extraDelay(f) < fullFrom(f)/2 {
-		m.raisedAt = time.Time{}
-	} else if m.raisedAt.IsZero() {
-		m.raisedAt = f.now
-	}
-
-	if !p.mayBeDistance(f) {
-		m.steadySince = time.Time{}
-		return
-	}
-
-	grown := growsBy*(p.minute.RTT.Min-m.steadyFrom) >= p.queue.Wait.Duration()
-	if grown {
-		m.grownAt = f.now
-	}
-	if m.steadySince.IsZero() || grown {
-		m.steadySince, m.steadyFrom = f.now, p.minute.RTT.Min
-	}
-
-	builtUp := instants.Later(m.grownAt, p.state.queue.filled).Sub(m.raisedAt)
-	if f.ago(m.steadySince) >= min(max(reroutedAfter, builtUp), mostSteady) {
-		m.least = p.minute.RTT.Min
-	}
-}
-
-// mayBeDistance reports whether nothing but its delay speaks for the queue of a path. Traffic makes a queue vary or drop
-// packets. A wait as long as the retransmit timer of the token is always a queue.
-func (p *path) mayBeDistance(f *facts) bool {
-	ofTraffic := p.queue.AtPort() || p.queue.Task != "" || p.loss != lossNone
-	tooFar := f.clustered && p.queue.Wait.Duration() >= f.timers.TokenRetransmit
-	if !p.queue.Full() || ofTraffic || tooFar || p.minute == nil {
-		return false
-	}
-
-	explained := func(q mesh.Queue) bool { return q.Link == p.obs.Link && (q.Own || q.Task != "") }
-	byPeer := func(v *PeerView) bool { return v.Node == p.obs.Node && slices.ContainsFunc(v.Queues, explained) }
-
-	trips := p.minute.RTT
-	return steadyWithin*(trips.P90-trips.Min) < p.queue.Wait.Duration() && !slices.ContainsFunc(f.views, byPeer)
-}
-
-// extraDelay returns how much longer than the shortest one the newest round trip took, or 0 if that is not recent.
-func (p *path) extraDelay(f *facts) time.Duration {
-	s := &p.obs.Summary
-	if !f.within(s.LastReply, recent) {
-		return 0
-	}
-
-	least := s.RTT.Min
-	if hour := window(s, time.Hour); hour != nil && hour.RTT.Count > 0 { // It includes the time before a restart.
-		least = min(least, hour.RTT.Min)
-	}
-	return s.RTT.Latest - max(least, p.state.distance.least)
 }
 
 // smooth updates the waits. They rise at once, because a queue can fill within a second.

@@ -161,6 +161,9 @@ type Path struct {
 	Queue         incident.Queue `json:"queue,omitzero"` // in which every packet waits now
 	Routing       route.Routing  `json:"routing,omitzero"`
 	Authenticated bool           `json:"authenticated"`
+
+	// Flapping is true while a lost ping may explain that knet has lost its link to a peer without an agent.
+	Flapping bool `json:"-"`
 }
 
 // RTT is the round-trip estimate, without the time in the reflector, smoothed as in RFC 6298.

@@ -37,6 +37,9 @@ func buildPath(out *Path, f *facts, p *path) {
 	out.Reason = p.reason()
 	out.Knet = p.knet
 	out.KnetDowns = p.downs
+	if p.flapping {
+		out.Knet, out.Flapping = KnetDisconnected, true
+	}
 
 	if p.out {
 		out.Gap = Seconds(p.gap)

@@ -14,11 +14,38 @@ import (
 func ruleLoss(f *facts) []Finding {
 	var all []Finding
 	for peer, path := range f.peerPaths {
-		if path.lossy() {
+		switch {
+		case path.lossy():
 			all = append(all, lossFinding(f, peer, path))
+		case path.state.flaps.recur() && path.knet == KnetConnected:
+			all = append(all, flapsFinding(f, peer, path))
 		}
 	}
 	return all
+}
+
+// flapsFinding describes loss that only knet shows. It is a warning on the only link, unless probes measure loss on other
+// paths. These have a figure and a cure, and are likely to share its line.
+func flapsFinding(f *facts, peer *peer, path *path) Finding {
+	flaps := path.state.flaps
+	measured := f.line.usual != nil || f.line.present() != nil
+	serious := len(peer.paths) == 1 && !measured
+
+	found := Finding{
+		Code:     CodePathLoss,
+		Severity: finding.Grade(serious),
+		Subject:  subject(peer, path),
+		Title: units.Textf("%s link %d loses packets: knet took it down %s in %s",
+			peer.node.Name, path.obs.Link, times(flaps.count), units.Rough(f.ago(flaps.first))),
+		Path:     f.edge(path),
+		Evidence: units.Values{"flaps": flaps.count},
+	}
+	addReason(&found, "Corosync keeps taking the link down, and measuring the loss needs an agent on "+peer.node.Name)
+
+	if serious {
+		found.Cause = incident.Loss
+	}
+	return found
 }
 
 func lossFinding(f *facts, peer *peer, path *path) Finding {

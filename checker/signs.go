@@ -217,11 +217,21 @@ func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 		}
 		for _, t := range v.Troubles {
 			if t.Node == p.Node && t.Link == p.Link {
-				out = append(out, incident.Sign{Cause: incident.CauseOf(t.Cause), Severity: Warning, Path: s.Path, Gap: p.Gap, Loss: p.LossRatio})
+				out = append(out, troubleSign(t, s.Path, p))
 			}
 		}
 	}
 	return out
+}
+
+// troubleSign returns the sign for a peer's finding about one of its paths. Without an agent at the other end, all probes are lost,
+// so they are no figure of its loss.
+func troubleSign(t mesh.Trouble, path incident.Path, p *mesh.Path) incident.Sign {
+	s := incident.Sign{Cause: incident.CauseOf(t.Cause), Severity: Warning, Path: path}
+	if p.State != mesh.Unknown || s.Cause != incident.Loss {
+		s.Gap, s.Loss = p.Gap, p.LossRatio
+	}
+	return s
 }
 
 // silentAfter reports whether a peer has fallen silent since its bulletin. Nobody will learn whether a short gap in that has ended.

@@ -211,7 +211,7 @@ func (s *symptoms) exposedHeadline() headline {
 
 	// The costs of failures know only that a link is failing. They would call a full queue, or a pause of bouts, present loss.
 	if open := s.report.Incidents; len(open) == 1 && len(f.standing.present.Down) == 0 {
-		if i := &open[0]; i.Queue.Full() || i.Habitual(f.now) {
+		if i := &open[0]; i.Queue.Full() || expectedBack(f, i) || queueUnmeasured(f, i) {
 			return headline{reason: i.Fault.Text, detail: h.detail}
 		}
 	}

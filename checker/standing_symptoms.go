@@ -74,7 +74,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 func (s *symptoms) noteCourse(i *Incident) {
 	switch {
 	case i.Habitual(s.now) && !i.Recurrence.Matters && !threatensToken(s.facts, i): // Its link counts as failing.
-	case gapsRecur(s.facts, i), i.Habitual(s.now):
+	case gapsRecur(s.facts, i), expectedBack(s.facts, i), i.Unprobed(s.now):
 		s.threat = cmp.Or(s.threat, i)
 	case s.betweenBouts(i) && !threatensToken(s.facts, i):
 		s.ended = cmp.Or(s.ended, i)
@@ -132,7 +132,7 @@ func (s *symptoms) unsafeGround() Ground {
 func (s *symptoms) formsAsUsual() bool {
 	f := s.facts
 	announced := s.incidentWith(func(i Incident) bool {
-		recurs := gapsRecur(f, &i) || i.Habitual(f.now) && lasts(f, &i)
+		recurs := gapsRecur(f, &i) || i.Unprobed(f.now) || i.Habitual(f.now) && lasts(f, &i)
 
 		return i.Usual(f.now) || recurs || losesModerately(f, &i) && threatensToken(f, &i)
 	})

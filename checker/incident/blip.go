@@ -61,6 +61,11 @@ func (i *Incident) Doubtful(now time.Time) bool {
 	return i.harmlessLoss() && i.Loss <= 2*fewProbes && brief && !peerInsists
 }
 
+// Unprobed reports whether the incident is present loss without a lost probe. Only link flaps show it, because a node has no agent.
+func (i *Incident) Unprobed(now time.Time) bool {
+	return i.Cause == Loss && i.Loss == 0 && !i.Silent && now.Sub(i.signed) < badFor
+}
+
 func (i *Incident) harmlessLoss() bool {
 	return i.Cause == Loss && i.costNothing() && !i.Steady
 }

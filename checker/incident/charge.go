@@ -156,7 +156,8 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 		s.Tokens = slices.DeleteFunc(s.Tokens, func(t time.Time) bool { return e.Now.Sub(t) > lossesIn })
 
 		// A fault that has cost one token will cost the next. A single loss without any known fault can wait.
-		if (len(i.Evidence) > 0 || len(s.Tokens) > 1) && !i.excused(e) && !i.awaitsVerdict(e.Now) {
+		expected := i.excused(e) || i.awaitsVerdict(e.Now) || i.Unprobed(e.Now)
+		if (len(i.Evidence) > 0 || len(s.Tokens) > 1) && !expected {
 			i.Paged = e.Now
 		}
 	}

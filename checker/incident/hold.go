@@ -41,6 +41,7 @@ func (s *State) hold(e *Evidence) {
 	for k := range s.Open {
 		i := &s.Open[k]
 		i.followPeers(e)
+		wasSteady := i.Steady
 
 		switch {
 		case i == owner:
@@ -53,6 +54,10 @@ func (s *State) hold(e *Evidence) {
 			i.Warned = e.Now
 		case i.Steady:
 			i.Steady = false
+		}
+
+		if wasSteady && !i.Steady { // A peer may still hold it. The fault must not seem to end for one Step.
+			i.followPeers(e)
 		}
 	}
 }
@@ -70,7 +75,21 @@ func (e *Evidence) spoilsSpare(line *Line, known bool) bool {
 	if !line.Judged() || !onset.NoSpare(line.Loss.Lost, line.Loss.Sent, line.Loss.Over.Duration(), e.FailingLoss, known) {
 		return false
 	}
+	return e.leavesOneLink(line)
+}
 
+// maySpoilSpare reports whether the first signs of a line have put the cluster at risk, and its count is likely to confirm that.
+// The incident then lasts, or the cluster would be called safe in between.
+func (i *Incident) maySpoilSpare(e *Evidence, line *Line) bool {
+	atRisk := i.harmlessLoss() && !i.Tolerated && i.Loss > 2*fewProbes
+	lasts := e.Now.Sub(i.Warned) < badFor
+	likely := line.Judged() && onset.LikelyNoSpare(line.Loss.Lost, line.Loss.Sent, e.FailingLoss)
+
+	return atRisk && lasts && likely && e.leavesOneLink(line)
+}
+
+// leavesOneLink reports whether exactly one link is no part of a line.
+func (e *Evidence) leavesOneLink(line *Line) bool {
 	lossy := func(link int) bool {
 		return slices.ContainsFunc(line.Paths, func(p Path) bool { return p.Link == link })
 	}
@@ -180,7 +199,9 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	if newLoss := !line.Judged() && e.Now.Sub(i.signed) < breakFor; newLoss {
 		i.Tolerated = false
 	}
-	if i.onlyFirstSignsOf(line, e.Now) && !spoils {
+	if i.maySpoilSpare(e, line) {
+		i.Warned = e.Now
+	} else if i.onlyFirstSignsOf(line, e.Now) && !spoils {
 		i.Line, i.Tolerated = line, true
 		i.Warned = e.Now.Add(-i.Calm.Duration())
 		return

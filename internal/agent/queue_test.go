@@ -149,8 +149,8 @@ func TestLongerRoute(t *testing.T) {
 	inBubbleOf(t, withoutNodes("a2|b2|w1"), func(*cluster) {}, func(c *cluster) {
 		between("a1", "b1", simnet.Link{Delay: 100 * time.Millisecond, Jitter: 2 * time.Millisecond})(c)
 		c.pass(270 * time.Second)
-		if r := c.nodes["a1"].Report(); len(r.Incidents) > 0 {
-			t.Errorf("the incident lasts:\n%s", timelines(r))
+		if r := c.nodes["a1"].Report(); len(r.Incidents) > 0 || !strings.Contains(timelines(r), "still takes 200 ms more") {
+			t.Errorf("the incident lasts, or claims that the wait has ended:\n%s", timelines(r))
 		}
 
 		between("a1", "b1", simnet.Link{Delay: 250 * time.Millisecond})(c)

@@ -170,3 +170,22 @@ func TestReplication(t *testing.T) {
 		})
 	}
 }
+
+// TestBackupOfSeveralGuests: only the first pause between two guests changes the state.
+func TestBackupOfSeveralGuests(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	backup := bouts{every: 45 * time.Second, lasts: 30 * time.Second, wait: 300 * time.Millisecond}
+
+	inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, func(*node) {}, func(w *world) {
+		w.setWeather(backup.weather())
+
+		if told := w.listen(3 * backup.every); len(told.subjects) != 1 || len(told.changes) != 3 {
+			w.t.Errorf("want one message and three changes:\n%v", told)
+		}
+
+		w.setWeather(calmWeather)
+		w.expectMessage(70*time.Second, "[over]")
+	})
+}

@@ -78,7 +78,7 @@ func allPaths(rep *checker.Report) iter.Seq[checker.MeshRow] {
 	return func(yield func(checker.MeshRow) bool) {
 		for k := range rep.Paths {
 			p := &rep.Paths[k]
-			knetDown := p.Knet == checker.KnetDisconnected
+			knetDown := p.Knet == checker.KnetDisconnected && !p.Flapping
 
 			if !yield(checker.MeshRow{From: rep.Node, To: p.Peer, Link: p.Link, State: p.State, Gap: p.Gap, KnetDown: knetDown}) {
 				return

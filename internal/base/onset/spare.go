@@ -33,3 +33,8 @@ func NoSpare(lost, sent uint64, over time.Duration, failing float64, before bool
 	}
 	return count > limit
 }
+
+// LikelyNoSpare reports whether a count has reached the limit of NoSpare, if only by chance.
+func LikelyNoSpare(lost, sent uint64, failing float64) bool {
+	return NoSpare(lost, sent, wellCounted, failing, false)
+}

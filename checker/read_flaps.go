@@ -1,0 +1,91 @@
+package checker
+
+import (
+	"slices"
+	"time"
+)
+
+// One lost ping makes knet take a link down for two seconds. Probes show that this is no cut, but a member without an agent
+// answers none. This file waits for such a link to return, and counts its flaps, which are the only sign of its loss.
+
+// unprobedFlaps is a series of flaps on a path without an agent at its other end.
+type unprobedFlaps struct {
+	count       int
+	first, last time.Time
+
+	watched bool   // Its link was up or flapping in the last Step.
+	downs   uint64 // It is knet's counter when the link was last up.
+}
+
+const (
+	// From severalFlaps on, a path counts as one that loses packets. They must follow each other within flapsApart.
+	severalFlaps = 3
+	flapsApart   = 15 * time.Minute
+)
+
+// recur reports whether the path has had several flaps.
+func (s unprobedFlaps) recur() bool { return s.count >= severalFlaps }
+
+// endsAfter returns the pause that ends the series. Chance hardly ever makes one ten times as long as their mean.
+func (s unprobedFlaps) endsAfter() time.Duration {
+	if !s.recur() {
+		return flapsApart
+	}
+
+	mean := s.last.Sub(s.first) / time.Duration(s.count-1)
+	return min(max(10*mean, flapsApart), time.Hour)
+}
+
+// readUnprobedFlaps follows the paths to members without an agent. It waits for no link while the probes show an outage elsewhere.
+func readUnprobedFlaps(f *facts, paths []*path) {
+	outage := slices.ContainsFunc(paths, func(p *path) bool { return p.longOut && !p.unprobed() && p.gap < 2*f.token })
+
+	for _, p := range paths {
+		if !p.unprobed() {
+			p.state.flaps = unprobedFlaps{}
+			continue
+		}
+
+		p.flapping = !outage && p.mayFlap(f)
+		p.countFlaps(f)
+		if p.flapping {
+			p.knet = KnetConnected
+		}
+	}
+}
+
+// unprobed reports whether the path is known to have no agent at its other end.
+func (p *path) unprobed() bool {
+	agentGone := p.out && p.state.silentUntil.After(p.since)
+
+	return p.obs.Err == "" && (!p.heard || agentGone)
+}
+
+// mayFlap reports whether knet has had the link down only for as long as a lost ping explains.
+func (p *path) mayFlap(f *facts) bool {
+	since := p.state.knetSince
+	justDown := p.knet == KnetDisconnected && p.state.flaps.watched
+
+	return justDown && f.daemon.member(p.obs.Node) == Yes && !knetCritical(f, since, f.ago(since))
+}
+
+// countFlaps counts a flap when its link is up again.
+func (p *path) countFlaps(f *facts) {
+	s := &p.state.flaps
+	if f.ago(s.last) > s.endsAfter() {
+		s.count = 0
+	}
+
+	up := p.knet == KnetConnected
+	if up && s.watched && p.downs > s.downs {
+		if s.count == 0 {
+			s.first = f.now
+		}
+		s.count, s.last = s.count+1, f.now
+	}
+
+	if up {
+		s.downs = p.downs
+	}
+	s.watched = up || p.flapping
+}
