@@ -21,6 +21,9 @@ const (
 	// From severalFlaps on, a path counts as one that loses packets. They must follow each other within flapsApart.
 	severalFlaps = 3
 	flapsApart   = 15 * time.Minute
+
+	// Two flaps in a row keep a link down for less than flapsLast token timeouts.
+	flapsLast = 1.5
 )
 
 // recur reports whether the path has had several flaps.
@@ -39,6 +42,7 @@ func (s unprobedFlaps) endsAfter() time.Duration {
 // readUnprobedFlaps follows the paths to members without an agent. It waits for no link while the probes show an outage elsewhere.
 func readUnprobedFlaps(f *facts, paths []*path) {
 	outage := slices.ContainsFunc(paths, func(p *path) bool { return p.longOut && !p.unprobed() && p.gap < 2*f.token })
+	expected := slices.ContainsFunc(paths, func(p *path) bool { return p.state.flaps.count > 0 })
 
 	for _, p := range paths {
 		if !p.unprobed() {
@@ -46,7 +50,7 @@ func readUnprobedFlaps(f *facts, paths []*path) {
 			continue
 		}
 
-		p.flapping = !outage && p.mayFlap(f)
+		p.flapping = !outage && p.mayFlap(f, expected)
 		p.countFlaps(f)
 		if p.flapping {
 			p.knet = KnetConnected
@@ -61,18 +65,24 @@ func (p *path) unprobed() bool {
 	return p.obs.Err == "" && (!p.heard || agentGone)
 }
 
-// mayFlap reports whether knet has had the link down only for as long as a lost ping explains.
-func (p *path) mayFlap(f *facts) bool {
-	since := p.state.knetSince
-	justDown := p.knet == KnetDisconnected && p.state.flaps.watched
+// mayFlap reports whether knet has had the link down only for as long as a lost ping explains. Where flaps are expected, a late
+// token proves no cut: some of them cost the token.
+func (p *path) mayFlap(f *facts, expected bool) bool {
+	if p.knet != KnetDisconnected || !p.state.flaps.watched || f.daemon.member(p.obs.Node) == No {
+		return false
+	}
 
-	return justDown && f.daemon.member(p.obs.Node) == Yes && !knetCritical(f, since, f.ago(since))
+	since := p.state.knetSince
+	if expected {
+		return f.ago(since) < f.share(flapsLast)
+	}
+	return !knetCritical(f, since, f.ago(since))
 }
 
-// countFlaps counts a flap when its link is up again.
+// countFlaps counts a flap when its link is up again. A member that has left begins anew, so that the incident of its cut can end.
 func (p *path) countFlaps(f *facts) {
 	s := &p.state.flaps
-	if f.ago(s.last) > s.endsAfter() {
+	if f.ago(s.last) > s.endsAfter() || f.daemon.member(p.obs.Node) == No {
 		s.count = 0
 	}
 
@@ -87,5 +97,7 @@ func (p *path) countFlaps(f *facts) {
 	if up {
 		s.downs = p.downs
 	}
-	s.watched = up || p.flapping
+	if p.knet != KnetUnknown {
+		s.watched = up || p.flapping
+	}
 }

@@ -174,3 +174,25 @@ func TestQueueOutOfSight(t *testing.T) {
 		w.expectMessage(80*time.Second, "may still be")
 	})
 }
+
+// TestCutWithoutAgent: the wait for a flapping link does not hide its cut.
+func TestCutWithoutAgent(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, func(*node) {}, func(w *world) {
+		w.halt("b1")
+		defer w.revive("b1")
+
+		w.setWeather(lossyLine(0.01))
+		w.expectMessage(5*time.Minute, "loses packets")
+
+		w.cut("a1 a2", "b1", 0, true)
+		w.expectMessage(12*time.Second, "b1 is down or cut off")
+		w.pass(10 * time.Second)
+
+		w.setWeather(calmWeather)
+		w.cut("a1 a2", "b1", 0, false)
+		w.expectMessage(90*time.Second, "[over]")
+	})
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
+	labscenario "github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -19,10 +20,18 @@ type course struct {
 	links int // 0: one
 	lasts time.Duration
 	rules func(since time.Duration) []impair.Rule
+	work  []agentWork
 
 	// Some message must match says, and none may match never. Both see the subject and the instruction.
 	says, never string
 	most        int // messages; 0: any number
+}
+
+// agentWork is what an administrator does to the agent of a node during a course.
+type agentWork struct {
+	after time.Duration
+	node  uint32
+	verb  labscenario.Verb
 }
 
 func slowCourses() []course {
@@ -63,6 +72,26 @@ func slowCourses() []course {
 				return []impair.Rule{between("queue", impair.Rule{Delay: 300 * time.Millisecond})}
 			},
 			says: `is full.*for the 2nd time.*\n.*[Ss]top or limit`, never: `[Rr]epair|cut off`, most: 3,
+		},
+		{
+			name: "an update during a backup", sites: []int{2, 1}, lasts: 2 * time.Minute,
+			rules: func(time.Duration) []impair.Rule {
+				return []impair.Rule{between("queue", impair.Rule{Delay: 300 * time.Millisecond})}
+			},
+			work: []agentWork{
+				{35 * time.Second, 1, labscenario.Restart},
+				{35 * time.Second, 2, labscenario.Restart},
+				{40 * time.Second, 3, labscenario.Restart},
+			},
+			says: `is full.*\n.*[Ss]top or limit`, never: `was full`, most: 1,
+		},
+		{
+			name: "loss without an agent", sites: []int{2, 1}, lasts: 5 * time.Minute,
+			rules: func(time.Duration) []impair.Rule {
+				return []impair.Rule{between("line", impair.Rule{Both: true, Loss: 0.008})}
+			},
+			work: []agentWork{{0, 3, labscenario.Stop}},
+			says: `loses packets.*\n.*knet_ping_interval`, never: `is down|cut off`, most: 1,
 		},
 		{
 			name: "two losses", sites: []int{3, 2}, lasts: 60 * time.Second,
@@ -107,9 +136,13 @@ func TestRealCourses(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w := newLabWorld(t, scenario.Cluster{Sites: c.sites, Links: max(c.links, 1)}, program)
 
-			start := time.Now()
+			start, work := time.Now(), c.work
 			for ; time.Since(start) < c.lasts; w.Sleep(100 * time.Millisecond) {
 				w.must(w.lab.Hub().Set(c.rules(time.Since(start))...))
+
+				for ; len(work) > 0 && time.Since(start) >= work[0].after; work = work[1:] {
+					w.must(w.agents[work[0].node-1].Do(work[0].verb))
+				}
 			}
 
 			t.Log(w.lab.Quality())
