@@ -114,7 +114,7 @@ func TestMarginCalm(t *testing.T) {
 // TestSlowDegradation: loss between the sites grows slowly on the only link, until the simulated ring loses its token for the first time. Every
 // agent warns a minute before.
 func TestSlowDegradation(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	inBubble(t, 1, func(c *cluster) {
 		begin := time.Now()
 		c.setWeather(func(d direction) simnet.Link {

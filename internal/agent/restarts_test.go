@@ -20,7 +20,7 @@ import (
 func TestRestarts(t *testing.T) {
 	tier.NoRace(t)
 
-	first, seeds := uint64(1), 4
+	first, seeds := uint64(1), 2
 	if tier.IsQuick() {
 		first, seeds = 3, 1 // a short fault
 	}

@@ -18,10 +18,7 @@ import (
 func TestDrills(t *testing.T) {
 	tier.NoRace(t)
 
-	drills := scenario.KnownDrills()
-	if tier.IsQuick() {
-		drills = drills[:2]
-	}
+	drills := tier.Sample(2, scenario.KnownDrills())
 
 	// In the seeds 84 and 85 the administrator does something forbidden.
 	for _, seed := range tier.Pick([]uint64{85}, []uint64{84, 85}, []uint64{0, 3, 84, 85}) {

@@ -20,7 +20,7 @@ func TestLightLossOnSeveralLinks(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	for _, seed := range tier.Series(t, 0, 2, 30) {
+	for _, seed := range tier.Series(t, 0, 1, 30) {
 		rng := rand.New(rand.NewPCG(seed, 6))
 
 		links := 2 + rng.IntN(2)

@@ -111,7 +111,7 @@ func TestLossOnAllLinks(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	for _, seed := range tier.Series(t, 0, 2, 20) {
+	for _, seed := range tier.Series(t, 0, 1, 20) {
 		rng := rand.New(rand.NewPCG(seed, 2))
 
 		links := 2 + int(seed%2)

@@ -47,7 +47,7 @@ func TestScenarios(t *testing.T) {
 	for i, c := range known {
 		play(fmt.Sprint("known ", i), c)
 	}
-	for _, seed := range tier.Series(t, 1, 3, 300) {
+	for _, seed := range tier.Series(t, 1, 2, 300) {
 		play(fmt.Sprint("seed ", seed), scenario.Generate(seed, tier.Pick(6, 6, 12)))
 	}
 }

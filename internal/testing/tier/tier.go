@@ -7,6 +7,7 @@ package tier
 
 import (
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 )
@@ -97,10 +98,13 @@ func Count(t testing.TB, quick, long, nightly int) int {
 	return count
 }
 
-// Sample returns the first n cases of a table for the quick tests, and all of them for the others.
+// Sample returns the first n cases of a table for the quick tests. The long ones also get every second of the rest, and the
+// nightly ones all.
 func Sample[T any](n int, cases []T) []T {
-	if IsQuick() {
-		return cases[:n]
+	long := slices.Clone(cases[:n])
+	for k := n + 1; k < len(cases); k += 2 {
+		long = append(long, cases[k])
 	}
-	return cases
+
+	return Pick(cases[:n], long, cases)
 }
