@@ -236,6 +236,7 @@ func (d *Demo) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return d.driver.Run(ctx) })
 	if d.config.Device {
+		d.setDevicePaths() // The first probe of an agent must not come before that.
 		group.Go(func() error { return d.playDevice(ctx) })
 	}
 	if t := d.tour(); t != nil {

@@ -34,20 +34,27 @@ func deviceScenes() script {
 // playDevice applies the script to the paths to the quorum device until ctx ends.
 func (d *Demo) playDevice(ctx context.Context) error {
 	for {
-		since := time.Since(d.begin)
-		scene, next := deviceScenes().at(since)
-
-		d.driver.Do(func(c *sim.Cluster) {
-			for _, n := range d.nodes {
-				site := siteOf(n)
-				c.SetDevicePath(n.ID, sim.DevicePath{Down: site == scene.deviceLost, Delay: delays(site, siteC)})
-			}
-		})
+		lasts := d.setDevicePaths()
 
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(next - since):
+		case <-time.After(lasts):
 		}
 	}
+}
+
+// setDevicePaths sets the paths of the present scene, and returns how long that still lasts.
+func (d *Demo) setDevicePaths() time.Duration {
+	since := time.Since(d.begin)
+	scene, next := deviceScenes().at(since)
+
+	d.driver.Do(func(c *sim.Cluster) {
+		for _, n := range d.nodes {
+			site := siteOf(n)
+			c.SetDevicePath(n.ID, sim.DevicePath{Down: site == scene.deviceLost, Delay: delays(site, siteC)})
+		}
+	})
+
+	return next - since
 }
