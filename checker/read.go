@@ -13,8 +13,8 @@ import (
 
 // read returns the facts of this instant, and a State with the next state of each reader.
 //
-// A reader gets its last state and the facts so far, so the order matters. Three readers complete what an earlier one
-// has made: readPeers the paths, readCuts the peers, and readWatchdogs the Outcome.
+// A reader gets its last state and the facts so far, so the order matters. Four readers complete what an earlier one
+// has made: readReportedFlaps the bulletins, readPeers the paths, readCuts the peers, and readWatchdogs the Outcome.
 func read(prev *State, in *Input) (*facts, State) {
 	var next State
 	next.started = cmp.Or(prev.started, in.Now)
@@ -34,6 +34,7 @@ func read(prev *State, in *Input) (*facts, State) {
 
 	f.shutdown = prev.shutdown
 	f.paths, next.Paths = readPaths(f, prev.Paths)
+	next.flaps = readReportedFlaps(f, prev.flaps)
 	f.peers, next.Peers = readPeers(f, prev.Peers)
 	next.Changes = readRoutes(f, prev.Changes)
 	f.routeChanges = next.Changes

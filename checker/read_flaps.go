@@ -3,6 +3,9 @@ package checker
 import (
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
 // One lost ping makes knet take a link down for two seconds. Probes show that this is no cut, but a member without an agent
@@ -41,7 +44,7 @@ func (s unprobedFlaps) endsAfter() time.Duration {
 
 // readUnprobedFlaps follows the paths to members without an agent. It waits for no link while the probes show an outage elsewhere.
 func readUnprobedFlaps(f *facts, paths []*path) {
-	outage := slices.ContainsFunc(paths, func(p *path) bool { return p.longOut && !p.unprobed() && p.gap < 2*f.token })
+	outage := newOutage(f, paths)
 	expected := slices.ContainsFunc(paths, func(p *path) bool { return p.state.flaps.count > 0 })
 
 	for _, p := range paths {
@@ -56,6 +59,11 @@ func readUnprobedFlaps(f *facts, paths []*path) {
 			p.knet = KnetConnected
 		}
 	}
+}
+
+// newOutage reports whether the probes of a path have just shown an outage.
+func newOutage(f *facts, paths []*path) bool {
+	return slices.ContainsFunc(paths, func(p *path) bool { return p.longOut && !p.unprobed() && p.gap < 2*f.token })
 }
 
 // unprobed reports whether the path is known to have no agent at its other end.
@@ -100,4 +108,44 @@ func (p *path) countFlaps(f *facts) {
 	if p.knet != KnetUnknown {
 		s.watched = up || p.flapping
 	}
+}
+
+// readReportedFlaps takes the flaps of such links out of the bulletins in the facts. It returns all those that peers have down.
+func readReportedFlaps(f *facts, prev []flap) (down []flap) {
+	for n, v := range f.views {
+		for k := range v.Paths {
+			p := &v.Paths[k]
+			if p.State != mesh.Unknown || !p.KnetDown {
+				continue
+			}
+
+			x := continueFlap(prev, flap{v.Node, incident.PathOf(v.Node, p.Node, p.Link), f.now})
+			down = append(down, x)
+
+			if peerMayFlap(f, p, x.since) {
+				f.views[n] = f.views[n].withLinkUp(k)
+			}
+		}
+	}
+	return down
+}
+
+// peerMayFlap reports whether a lost ping explains that a peer has had a link down since then. It does not if this node has given
+// up on its own link: the place of that cut needs the paths of all nodes at once.
+func peerMayFlap(f *facts, theirs *mesh.Path, since time.Time) bool {
+	upHere := func(p *path) bool {
+		return p.compare(theirs.Node, theirs.Link) == 0 && p.unprobed() && p.knet == KnetConnected
+	}
+	justDown := since.Sub(f.started) > viewFresh && f.ago(since) < f.share(flapsLast)
+
+	return justDown && slices.ContainsFunc(f.paths, upHere) && !newOutage(f, f.paths)
+}
+
+// withLinkUp returns a copy of the bulletin in which knet uses the path with that index.
+func (v *PeerView) withLinkUp(k int) *PeerView {
+	changed := *v
+	changed.Paths = slices.Clone(v.Paths)
+	changed.Paths[k].KnetDown = false
+
+	return &changed
 }

@@ -36,7 +36,7 @@ type lineState struct {
 	tolerated toleratedLoss
 }
 
-// A flap is a link that knet on one node has down, although its probes pass.
+// A flap is a link that knet on one node has down, although no probes show a cut.
 type flap struct {
 	by    uint32
 	path  incident.Path
@@ -122,11 +122,7 @@ func (f *facts) reportedPaths(yield func(uint32, *mesh.Path) bool) {
 // readFlaps returns the links that knet has down, each with the time since which it has.
 func readFlaps(f *facts, prev []flap) (all []flap) {
 	add := func(by uint32, p incident.Path) {
-		since := f.now
-		if k := slices.IndexFunc(prev, func(o flap) bool { return o.by == by && o.path == p }); k >= 0 {
-			since = prev[k].since
-		}
-		all = append(all, flap{by, p, since})
+		all = append(all, continueFlap(prev, flap{by, p, f.now}))
 	}
 
 	for _, p := range f.paths {
@@ -140,6 +136,14 @@ func readFlaps(f *facts, prev []flap) (all []flap) {
 		}
 	}
 	return all
+}
+
+// continueFlap returns the earlier flap of the same link, or else the new one.
+func continueFlap(prev []flap, x flap) flap {
+	if k := slices.IndexFunc(prev, func(o flap) bool { return o.by == x.by && o.path == x.path }); k >= 0 {
+		return prev[k]
+	}
+	return x
 }
 
 // losesNow reports whether a path of the line has lost a probe in the last ten seconds.

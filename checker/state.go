@@ -23,6 +23,7 @@ type State struct {
 	ring      ringState
 	fate      fateState
 	line      lineState
+	flaps     []flap // Those of the peers, towards members without an agent.
 	repair    repairState
 	shutdown  shutdownState
 	Cuts      []*cutState       // The present cuts, oldest first.

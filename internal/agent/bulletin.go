@@ -107,7 +107,7 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 	for i := range rep.Paths {
 		p := &rep.Paths[i]
 		path := mesh.Path{
-			Node: p.Peer.ID, Link: p.Link, State: mesh.State(p.State), KnetDown: p.Knet == checker.KnetDisconnected && !p.Flapping,
+			Node: p.Peer.ID, Link: p.Link, State: mesh.State(p.State), KnetDown: p.Knet == checker.KnetDisconnected,
 			Gap: p.Gap.Duration(), RTT: p.RTT.Smoothed.Duration(),
 		}
 		if !p.LastHeard.IsZero() {
