@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// One lost ping makes knet take a link down for two seconds. Probes show that this is no cut, but a member without an agent
+// One lost ping makes knet take a link down for two seconds. Probes show that the path still works, but a member without an agent
 // answers none. This file waits for such a link to return, and counts its flaps, which are the only sign of its loss.
 
 // unprobedFlaps is a series of flaps on a path without an agent at its other end.
@@ -74,7 +74,7 @@ func (p *path) unprobed() bool {
 }
 
 // mayFlap reports whether knet has had the link down only for as long as a lost ping explains. Where flaps are expected, a late
-// token proves no cut: some of them cost the token.
+// token does not prove a cut: some of them cost the token.
 func (p *path) mayFlap(f *facts, expected bool) bool {
 	if p.knet != KnetDisconnected || !p.state.flaps.watched || f.daemon.member(p.obs.Node) == No {
 		return false

@@ -225,7 +225,7 @@ func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 }
 
 // troubleSign returns the sign for a peer's finding about one of its paths. Without an agent at the other end, all probes are lost,
-// so they are no figure of its loss.
+// so they do not measure the loss of the path.
 func troubleSign(t mesh.Trouble, path incident.Path, p *mesh.Path) incident.Sign {
 	s := incident.Sign{Cause: incident.CauseOf(t.Cause), Severity: Warning, Path: path}
 	if p.State != mesh.Unknown || s.Cause != incident.Loss {

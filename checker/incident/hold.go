@@ -88,7 +88,7 @@ func (i *Incident) maySpoilSpare(e *Evidence, line *Line) bool {
 	return atRisk && lasts && likely && e.leavesOneLink(line)
 }
 
-// leavesOneLink reports whether exactly one link is no part of a line.
+// leavesOneLink reports whether a line affects all links except one.
 func (e *Evidence) leavesOneLink(line *Line) bool {
 	lossy := func(link int) bool {
 		return slices.ContainsFunc(line.Paths, func(p Path) bool { return p.Link == link })

@@ -107,7 +107,7 @@ func TestWorkBesideSlowFault(t *testing.T) {
 	}
 }
 
-// TestLossWithoutAgent: knet's flaps on the way to a node without an agent are no cuts. On the only link they send one message.
+// TestLossWithoutAgent: knet's flaps on the way to a node without an agent are not cuts. On the only link they send one message.
 func TestLossWithoutAgent(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
