@@ -42,7 +42,7 @@ func buildMesh(f *facts) []MeshRow {
 	}
 
 	rows := make([]MeshRow, 0, count)
-	for _, v := range f.views {
+	for _, v := range viewsByNode(f.in.Views) { // The facts leave some flaps out.
 		from := f.ref(v.Node)
 		for k := range v.Paths {
 			p := &v.Paths[k]
