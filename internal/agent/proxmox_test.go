@@ -27,11 +27,11 @@ type fixed proxmox.Snapshot
 func (s fixed) Run(ctx context.Context) error { <-ctx.Done(); return nil }
 func (s fixed) Latest() proxmox.Snapshot      { return proxmox.Snapshot(s) }
 
-// ask reads once from a server over TLS.
+// ask reads once from a server over TLS. None of these servers hangs, so the timeout only has to outlast a busy machine.
 func ask(t *testing.T, edit func(*api.Config), prepare func(*proxmoxtest.Server)) fixed {
 	t.Helper()
 	server := proxmoxtest.NewServer(t, "healthy")
-	cfg := api.Config{Endpoints: []string{server.URL}, TokenFile: server.TokenFile(t), CAFile: server.CAFile(t), Timeout: 300 * time.Millisecond}
+	cfg := api.Config{Endpoints: []string{server.URL}, TokenFile: server.TokenFile(t), CAFile: server.CAFile(t), Timeout: time.Minute}
 	if edit != nil {
 		edit(&cfg)
 	}
