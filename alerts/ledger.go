@@ -284,14 +284,14 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Update, true
 	case l.unannounced(r, i, name) && !awaitsResult(r, e) && !l.decision.imminent(now):
 		return Worse, true
-	case e.By == l.node && (queueUntold(now, i, e) || otherFaultUntold(now, i, e)):
+	case e.By == l.node && (queueUntold(now, i, e) || otherFaultUntold(now, i, e) || deathUntold(i, e)):
 		return Update, true
 	case e.By == l.node && i.Helped.After(e.At) && helpIsDue(now, i):
 		return Update, true
 	case i.Severity < e.Severity && now.Sub(i.Paged) >= i.Calm.Duration()+easeAfter && l.mayEase(now, name, s.Peers):
 		return Eased, true
 	case i.Traits().Once && !l.config.Everyone:
-	case (i.Steady || i.Recurs(now)) && i.Severity == checker.Warning && !l.config.Everyone: // a property of a line is told once
+	case toldOnce(now, i) && !l.config.Everyone:
 	case repeat:
 		if i.Cause != e.Cause {
 			return NewCause, true

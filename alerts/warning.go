@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
@@ -39,6 +40,8 @@ func warningIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
 // weaken one of several links. Other bouts wait longer for one that a survey has judged, which gives the message its cure.
 func hasLasted(now time.Time, i *checker.Incident) bool {
 	switch r := i.Recurrence; {
+	case faulttime.LinkFlaps(i): // Work on a cable has ended by then.
+		return i.Outages.Last.Sub(i.Outages.First) >= warnAfter
 	case r.Count < 2:
 		return now.Sub(i.Since) >= warnAfter
 	case !i.Recurs(now): // Another fault has followed.
@@ -169,6 +172,16 @@ func otherFaultUntold(now time.Time, i *checker.Incident, e Entry) bool {
 	ready := i.Queue.Full() || i.Instruction.Cure != nil || now.Sub(changed) >= cureWithin
 
 	return changed.After(e.At) && ready
+}
+
+// deathUntold reports whether a link that was announced as flapping has stayed down since.
+func deathUntold(i *checker.Incident, e Entry) bool {
+	return i.Outages.Changed.After(e.At)
+}
+
+// toldOnce reports whether an incident is a warning about a property of a line, which gets no reminders.
+func toldOnce(now time.Time, i *checker.Incident) bool {
+	return (i.Steady || i.Recurs(now) || faulttime.LinkFlaps(i)) && i.Severity == checker.Warning
 }
 
 // cureWithin is how long a warning waits for the search of its cure.

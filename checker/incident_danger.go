@@ -22,6 +22,8 @@ func danger(f *facts, i *Incident, open []Incident) string {
 	switch {
 	case !f.clustered:
 		return ""
+	case betweenFlaps(f, i) && !onLastLink(f, i, open):
+		return ""
 	case blocksToken(f, i):
 		return dangerDeadPair
 	case swallowsToken(f, i):
@@ -68,7 +70,10 @@ func swallowsToken(f *facts, i *Incident) bool {
 
 // onLastLink reports whether nodes depend on the failing link of an incident, because they have no other that works.
 func onLastLink(f *facts, i *Incident, open []Incident) bool {
-	if !i.Cause.Steady() || len(i.Place.Side) == 0 {
+	switch {
+	case betweenFlaps(f, i): // A lost ping on another link must not count as its failure.
+		open = slices.DeleteFunc(slices.Clone(open), func(o Incident) bool { return !o.Silent })
+	case !i.Cause.Steady() || len(i.Place.Side) == 0:
 		return false
 	}
 

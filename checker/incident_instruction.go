@@ -37,7 +37,7 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 		return afterRepair(tell.facts)
 	case divides(tell.facts, i):
 		in = splitInstruction(tell.facts, i, paths)
-	case cutEnded(tell.facts, i):
+	case cutEnded(tell.facts, i) && !onlyFlaps(i):
 		return incident.Instruction{Action: incident.ActionAwaitRing}
 	default:
 		in = tell.pathInstruction(i, paths)

@@ -168,18 +168,6 @@ func queueOutOfSight(f *facts, i *Incident) (found bool) {
 	return found && !i.Queue.Full()
 }
 
-// expectedBack reports whether the fault of an incident is likely to return. Besides its bouts, that holds for a queue that
-// has filled again after a short pause: a backup pauses between its guests.
-func expectedBack(f *facts, i *Incident) bool {
-	const leastPause, mostPause = 10 * time.Second, time.Minute
-
-	pause := i.Quiet.Duration()
-	ofQueue := i.Cause == incident.Delay && i.Queue.InUse
-	paused := pause >= leastPause && pause <= mostPause
-
-	return i.Habitual(f.now) || ofQueue && paused && f.ago(i.Warned) < 2*mostPause
-}
-
 // queueUnmeasured reports whether the agent has restarted during the queue of an incident, and has yet to measure it.
 func queueUnmeasured(f *facts, i *Incident) bool {
 	return i.Queue.Longest > 0 && slices.ContainsFunc(f.paths, func(p *path) bool {

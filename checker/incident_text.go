@@ -6,7 +6,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
 // A narrator words the incidents of paths and hosts. What it says about one can depend on the others.
@@ -35,6 +34,9 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 	if over {
 		a.fault.Text = a.fault.Past
 	}
+	if onlyFlaps(i) && outcome.IsZero() {
+		a.fault = flappingFault(paths, i.Outages)
+	}
 
 	if !over && !i.Cause.Own() && i.Cause != incident.Unknown {
 		a.add(incident.EffectSecondFault, portsBehind(tell.facts, paths))
@@ -44,22 +46,11 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 	}
 	if !outcome.IsZero() {
 		a.add(incident.EffectOutcome, outcome)
-	} else if !over {
+	} else if !over || betweenFlaps(tell.facts, i) {
 		tell.addProspects(&a, i)
 	}
 
 	return a
-}
-
-// withBouts adds to a fault how often it has come.
-func withBouts(fault incident.Fault, r incident.Recurrence) incident.Fault {
-	const format = "%s, for the %s time in %s"
-
-	nth, within := phrase.Ordinal(r.Count), units.Rough(r.Began.Sub(r.First))
-	fault.Text = units.Textf(format, fault.Text, nth, within)
-	fault.Past = units.Textf(format, fault.Past, nth, within)
-
-	return fault
 }
 
 // isOver reports whether the fault of an incident has ended, although its effects may last.

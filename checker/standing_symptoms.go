@@ -73,7 +73,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 // noteCourse notes an incident whose fault has ended, threatens the token, or has eased.
 func (s *symptoms) noteCourse(i *Incident) {
 	switch {
-	case i.Habitual(s.now) && !i.Recurrence.Matters && !threatensToken(s.facts, i): // Its link counts as failing.
+	case habitual(s.facts, i) && !i.Recurrence.Matters && !threatensToken(s.facts, i): // Its link counts as failing.
 	case gapsRecur(s.facts, i), expectedBack(s.facts, i), i.Unprobed(s.now):
 		s.threat = cmp.Or(s.threat, i)
 	case s.betweenBouts(i) && !threatensToken(s.facts, i):
@@ -132,7 +132,7 @@ func (s *symptoms) unsafeGround() Ground {
 func (s *symptoms) formsAsUsual() bool {
 	f := s.facts
 	announced := s.incidentWith(func(i Incident) bool {
-		recurs := gapsRecur(f, &i) || i.Unprobed(f.now) || i.Habitual(f.now) && lasts(f, &i)
+		recurs := gapsRecur(f, &i) || i.Unprobed(f.now) || habitual(f, &i) && lasts(f, &i)
 
 		return i.Usual(f.now) || recurs || losesModerately(f, &i) && threatensToken(f, &i)
 	})
@@ -297,7 +297,7 @@ func returningFault(f *facts, r *Report) *faulttime.Series {
 		switch quiet := f.ago(series.Newest.Warned); {
 		case loss.Within(lossSoon):
 			return series
-		case quiet == 0, series.Newest.Habitual(f.now): // It is here now, and the costs of the next failures include it.
+		case quiet == 0, habitual(f, series.Newest): // It is here now, and the costs of the next failures include it.
 		case loss.Within(lossSomeTime), series.Often() && quiet < returningCalm:
 			return series
 		}

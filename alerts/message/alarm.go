@@ -5,6 +5,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
 
@@ -40,6 +41,9 @@ func (m *Message) since(n alerts.Notification, i *checker.Incident) {
 	case i.Recurs(n.At):
 		m.add("Again", "it first came at %s. The next message follows when it becomes worse, or stays away for %s",
 			clock(i.Recurrence.First, n.At), units.Rough(i.Calm.Duration()))
+	case faulttime.LinkFlaps(i):
+		m.add("Again", "it first came at %s. The alert stays open until the link has worked for %s",
+			clock(i.Outages.First, n.At), units.Rough(i.Calm.Duration()))
 	case began.After(n.Since):
 		m.add("Again", "it first came at %s", first)
 	}

@@ -23,7 +23,7 @@ const fewProbes = 0.03
 // Blip reports whether the incident is a single link flap, short gap or late answer that has cost nothing, or a few lost
 // probes on one of several links. Every line has one now and then. If they recur, they become a Line.
 func (i *Incident) Blip() bool {
-	if !i.costNothing() || i.standsForLine() || !i.onPaths() {
+	if !i.costNothing() || i.standsForLine() || !i.onPaths() || i.Outages.flapping() {
 		return false
 	}
 

@@ -221,7 +221,8 @@ func (s *State) pageDangers(e *Evidence) {
 
 	for k := range s.Open {
 		i := &s.Open[k]
-		if e.Now.Sub(i.Warned) >= badFor || i.passes(e) || i.explained(e.Now) && i.Place.Link == AllLinks {
+		ended := e.Now.Sub(i.Warned) >= badFor && !i.Outages.flapping()
+		if ended || i.passes(e) || i.explained(e.Now) && i.Place.Link == AllLinks {
 			continue
 		}
 		if why := e.Danger(i, s.Open); why != "" {

@@ -24,6 +24,7 @@ const (
 type cutSigns struct {
 	began   time.Time // When the newest gap began.
 	newest  time.Time
+	latest  time.Duration // The length of the newest gap.
 	longest time.Duration
 	inARow  int // The number of gaps since the last pause of activeFor.
 }
@@ -31,12 +32,13 @@ type cutSigns struct {
 func (c *cutSigns) add(at time.Time, gap time.Duration) {
 	switch began := at.Add(-gap); {
 	case at.Sub(c.newest) > activeFor:
-		c.began, c.inARow = began, 1
+		c.began, c.latest, c.inARow = began, 0, 1
 	case began.Sub(c.newest) > timeError:
-		c.began, c.inARow = began, c.inARow+1
+		c.began, c.latest, c.inARow = began, 0, c.inARow+1
 	}
 
-	c.newest, c.longest = instants.Later(c.newest, at), max(c.longest, gap)
+	c.newest = instants.Later(c.newest, at)
+	c.latest, c.longest = max(c.latest, gap), max(c.longest, gap)
 }
 
 // showsAt reports whether the figures of the paths still have the newest gap.

@@ -21,6 +21,7 @@ func (s *State) grade(e *Evidence) {
 
 		i.Calm = max(i.Calm, min(max(2*i.Quiet, i.Bad/10), units.Seconds(mostCalm)))
 		s.followBouts(e, &i)
+		s.followOutages(e.Now, &i)
 		i.judgeSeverity(e.Now, s.passed(&i, e.Now))
 		i.classify()
 

@@ -89,6 +89,9 @@ type Incident struct {
 	// Recurrence is zero unless the incident has had a full queue or clear loss.
 	Recurrence Recurrence `json:"recurrence,omitzero"`
 
+	// Outages is zero unless one of several links has been down briefly.
+	Outages Recurrence `json:"outages,omitzero"`
+
 	// Probes counts the worst ten seconds of this node's paths, or the time since the loss began, while no Line has the loss.
 	Probes Count `json:"probes,omitzero"`
 

@@ -11,7 +11,7 @@ import (
 // A replication fills a line every 15 minutes, and a busy provider loses packets for a minute now and then. Each of these
 // bouts would send a warning and its end. From the second bout on, this file keeps one incident open for all of them.
 
-// Recurrence counts the bouts of a full queue or of loss at one place, including those of earlier incidents.
+// Recurrence counts the bouts of a fault at one place, including those of earlier incidents.
 type Recurrence struct {
 	Count int `json:"count"`
 
@@ -29,7 +29,8 @@ type Recurrence struct {
 	// Matters is false while they have only weakened one of several links.
 	Matters bool `json:"matters,omitempty"`
 
-	// Changed is when a queue followed on bouts of loss, or loss on those of a queue. The count then began anew.
+	// Changed is when a queue followed on bouts of loss, or loss on those of a queue, or when a link that flapped
+	// had stayed down. The count then began anew.
 	Changed time.Time `json:"changed,omitzero"`
 }
 
@@ -193,7 +194,9 @@ func (s *State) recallBouts(i *Incident) {
 // staysCritical reports whether a bout has paged, and the next is expected. Chance decides which of them cost a token, and
 // the severity must not follow that.
 func (i *Incident) staysCritical(now time.Time) bool {
-	return i.Severity == Critical && i.Recurs(now) && len(i.Alarm.Starts) == 0 && i.Helped.Before(i.Paged)
+	expected := i.Recurs(now) || i.Outages.flapping() && now.Sub(i.Warned) < i.Calm.Duration()
+
+	return i.Severity == Critical && expected && len(i.Alarm.Starts) == 0 && i.Helped.Before(i.Paged)
 }
 
 // judgedBy reports whether the forecast of a line applies to the incident. If the loss recurs, the line must cover only the

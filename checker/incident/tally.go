@@ -127,6 +127,9 @@ func (i *Incident) skip(d time.Duration) {
 	if i.Recurrence.Count > 0 {
 		i.Recurrence.Last = i.Recurrence.Last.Add(d)
 	}
+	if i.Outages.Count > 0 {
+		i.Outages.Last = i.Outages.Last.Add(d)
+	}
 	if !i.Alarm.Last.IsZero() {
 		i.Alarm.Last = i.Alarm.Last.Add(d)
 	}
@@ -169,6 +172,9 @@ func (i *Incident) absorb(part Incident) {
 	}
 	if part.Recurrence.Count > i.Recurrence.Count {
 		i.Recurrence = part.Recurrence
+	}
+	if part.Outages.Count > i.Outages.Count {
+		i.Outages = part.Outages
 	}
 	i.NoQuorum = i.NoQuorum || part.NoQuorum
 	i.TokenLosses += part.TokenLosses

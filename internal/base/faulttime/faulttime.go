@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
 // rejoinWithin is how long after the end of a cut the ring may need to take all nodes back.
@@ -37,6 +38,9 @@ const (
 	often         = 3
 	remembered    = 24 * time.Hour
 )
+
+// LinkFlaps reports whether an incident is about one of several links that goes down again and again.
+func LinkFlaps(i *incident.Incident) bool { return i.Outages.Count >= onset.Flapping }
 
 // Series is the incidents of the last day at one place.
 type Series struct {

@@ -33,3 +33,6 @@ const Weekly = 1.0 / (7 * 24)
 func SurelyTooMuch(lost, sent uint64) bool {
 	return float64(lost)-2*math.Sqrt(float64(lost)) > MostLoss*float64(sent)
 }
+
+// Flapping is the number of brief outages from which a link is expected to fail again.
+const Flapping = 3

@@ -1,0 +1,56 @@
+package checker
+
+import (
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+)
+
+// This file recognizes and words faults that come again and again: a queue, loss, or the outage of one link.
+
+// habitual reports whether a fault has come so often that its link counts as failing in the pauses, too.
+func habitual(f *facts, i *Incident) bool {
+	return i.Habitual(f.now) || faulttime.LinkFlaps(i)
+}
+
+// expectedBack reports whether the fault of an incident is likely to return. Besides its bouts, that holds for a queue that
+// has filled again after a short pause: a backup pauses between its guests.
+func expectedBack(f *facts, i *Incident) bool {
+	const leastPause, mostPause = 10 * time.Second, time.Minute
+
+	pause := i.Quiet.Duration()
+	ofQueue := i.Cause == incident.Delay && i.Queue.InUse
+	paused := pause >= leastPause && pause <= mostPause
+
+	return habitual(f, i) || ofQueue && paused && f.ago(i.Warned) < 2*mostPause
+}
+
+// withBouts adds to a fault how often it has come.
+func withBouts(fault incident.Fault, r incident.Recurrence) incident.Fault {
+	const format = "%s, for the %s time in %s"
+
+	nth, within := phrase.Ordinal(r.Count), units.Rough(r.Began.Sub(r.First))
+	fault.Text = units.Textf(format, fault.Text, nth, within)
+	fault.Past = units.Textf(format, fault.Past, nth, within)
+
+	return fault
+}
+
+// onlyFlaps reports whether the link of an incident flaps, and has no other fault at present.
+func onlyFlaps(i *Incident) bool {
+	return faulttime.LinkFlaps(i) && (i.Cause == incident.Cut || i.Cause == incident.Knet)
+}
+
+// betweenFlaps reports whether the link of an incident flaps, and works at present.
+func betweenFlaps(f *facts, i *Incident) bool { return faulttime.LinkFlaps(i) && !lasts(f, i) }
+
+// flappingFault describes a link that flaps. The words are the same during an outage and in a pause.
+func flappingFault(where incident.Target, outages incident.Recurrence) incident.Fault {
+	within := units.Rough(outages.Last.Sub(outages.First))
+
+	return faultOf(where, "%s is flapping: it went down %s in %s", "%s went down %s in %s",
+		namedPaths(where), times(outages.Count), within)
+}
