@@ -5,7 +5,9 @@ VERSION  ?= $(shell git log -1 --format=v0.4.0+%ct.%h --abbrev=12)
 FUZZTIME ?= 10s
 SPEC     ?= examples/lab/stretched.yaml
 MODULE    = github.com/quorumwatch/quorumwatch
-BUILD     = CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X main.version=$(VERSION) $(LINK)'
+# Programs, lint and tests compile with the same flags, so that they share one build of each package.
+SAME      = CGO_ENABLED=0 GOFLAGS="$$($(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false"
+BUILD     = $(SAME) $(GO) build -ldflags '-s -w -X main.version=$(VERSION) $(LINK)'
 # The manual, and every file that it links to. The Debian package installs them in DOC, and the hints of its program name that place.
 MANUAL    = $(wildcard *.md */DESIGN.md */*/DESIGN.md) docs examples
 DOC       = /usr/share/doc/quorumwatch
@@ -15,11 +17,11 @@ export SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct)
 # The licenses of what is linked into the programs.
 NOTICES   = $(GO) list -deps -f '{{with .Module}}{{if .Version}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/quorumwatch ./cmd/quorumlab | sort -u | \
               while read -r path version dir; do printf '%s %s\n\n' "$$path" "$$version"; cat "$$dir"/LICENSE* "$$dir"/NOTICE* 2>/dev/null || true; echo; done
-NFPM      = $(GO) tool -modfile=.ci/nfpm.mod nfpm
+NFPM      = $(SAME) $(GO) tool -modfile=.ci/nfpm.mod nfpm
 # Compilers and simulations make much garbage, so they run faster with a larger heap.
 ROOMY     = GOGC=400
 # internal/testing/runner/plan.go says which packages each target tests, and how. Tests choose their tier: go doc ./internal/testing/tier.
-TEST      = $(ROOMY) $(GO) run ./internal/testing/runner
+TEST      = $(ROOMY) $(SAME) $(GO) run ./internal/testing/runner
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 13
 build: ## bin/quorumwatch and bin/quorumlab
@@ -50,8 +52,8 @@ check: not-on-a-node lint ## checks before a commit: lint, race detector, random
 	@$(TEST) race
 lint: ## gofmt, vet, staticcheck, go.mod, architecture, conflict markers
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo 'not formatted: gofmt -w .' >&2; exit 1; }
-	$(ROOMY) $(GO) vet ./...
-	$(ROOMY) $(GO) tool staticcheck ./...
+	$(ROOMY) $(SAME) $(GO) vet ./...
+	$(ROOMY) $(SAME) $(GO) tool staticcheck ./...
 	$(GO) mod tidy -diff
 	@$(TEST) -short -timeout 20m ./internal/testing/arch
 vulncheck: ## known vulnerabilities in the libraries and in Go that the programs can reach (needs the internet)

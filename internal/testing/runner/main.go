@@ -127,6 +127,9 @@ func goTest(r run, out io.Writer) tally {
 
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Stderr = os.Stderr
+	if slices.Contains(r.flags, "-race") { // The Makefile turns cgo off, but the race detector needs it.
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=1")
+	}
 
 	var result tally
 	events, err := cmd.StdoutPipe()
