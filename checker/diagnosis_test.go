@@ -205,6 +205,11 @@ func riskySituations() []situation {
 			s.stride(10 * time.Second)
 		}},
 		{checker.DiagnosisBetween, checker.Recovering, checker.GroundCalm, "", "comes and goes", func(s *scene) {
+			fail(s, 16*time.Minute) // After a shorter pause, the link would be flapping.
+			fail(s, 70*time.Second)
+			fail(s, 70*time.Second)
+		}},
+		{checker.DiagnosisExposed, checker.AtRisk, checker.GroundNextFailure, incident.ActionRepair, "is flapping", func(s *scene) {
 			for range 3 {
 				fail(s, 70*time.Second)
 			}
