@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/internal/agent"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/api"
 	"github.com/quorumwatch/quorumwatch/proxmox/proxmoxtest"
@@ -73,6 +74,8 @@ func (c *cluster) with(n *node, p agent.Proxmox) {
 // TestAPIFaults: an API that is dead, has another certificate, refuses the token, forbids half of the data or hangs
 // causes a finding. Agents probe and judge as often as before, and report a cut as usual.
 func TestAPIFaults(t *testing.T) {
+	tier.NoRace(t)
+
 	faulty := faultyAPIs(t)
 	inBubble(t, 1, func(c *cluster) {
 		end := make(chan struct{})

@@ -12,11 +12,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/agents"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 // TestPortsOfCorosync starts the agents before a Corosync that needs their usual ports. All links must come up, the agents
 // and commands must find each other, and Corosync must get no foreign packet.
 func TestPortsOfCorosync(t *testing.T) {
+	tier.NoRace(t) // The agent is a separate program, which has no race detector.
+
 	lab.Require(t)
 	program := build(t)
 	sites := []lab.Site{{Name: "a", Nodes: 2}}

@@ -19,6 +19,8 @@ var (
 )
 
 func TestRecordedRuns(t *testing.T) {
+	tier.NoRace(t)
+
 	runs, err := Load(cmp.Or(*folder, "testdata"))
 	if err != nil {
 		t.Fatal(err)
