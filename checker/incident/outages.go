@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
@@ -61,11 +62,20 @@ func (s *State) followOutages(now time.Time, i *Incident) {
 
 	if i.inOutage(now) {
 		s.recallOutages(i)
-		i.Outages = i.Outages.withOutage(i.cut.began, i.cut.newest)
+		i.Outages = i.Outages.withOutage(s.outageBegan(i), now)
 	}
 	if i.Outages.flapping() {
 		i.Calm = max(i.Calm, units.Seconds(i.Outages.calm()))
 	}
+}
+
+// outageBegan returns when the present outage of an incident began. A restarted agent cannot tell whether the link has
+// worked meanwhile, so it counts no new outage.
+func (s *State) outageBegan(i *Incident) time.Time {
+	if s.atStart(i.cut.began) && i.Outages.Count > 0 {
+		return instants.Earlier(i.cut.began, i.Outages.Last)
+	}
+	return i.cut.began
 }
 
 // inOutage reports whether a path of the incident has been silent for longer than a blip, and still is.

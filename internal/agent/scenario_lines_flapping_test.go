@@ -184,3 +184,29 @@ func TestAfterFlapping(t *testing.T) {
 		})
 	}
 }
+
+// TestDeadLinkDoesNotFlap: planned work interrupts the signs of a dead link, but it has still gone down only once.
+func TestDeadLinkDoesNotFlap(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for _, work := range tier.Sample(1, plannedWork) {
+		t.Run(work.name, func(t *testing.T) {
+			inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 2}, func(*node) {}, func(w *world) {
+				w.cut("a1 b1", "a2", 1, true)
+				w.pass(20 * time.Second)
+
+				for range 3 {
+					work.do(w)
+					w.pass(20 * time.Second)
+				}
+
+				for node := uint32(1); node <= 3; node++ {
+					if open := w.Report(node).Incidents; len(open) != 1 || open[0].Outages.Count != 1 {
+						w.t.Errorf("node %d: want one incident with one outage\n%s", node, timelines(w.Report(node)))
+					}
+				}
+			})
+		})
+	}
+}
