@@ -341,6 +341,7 @@ func TestOpenLines(t *testing.T) {
 		"a harmless lossy link is not Safe":       slowfault.Generate(1080041, time.Hour).Shifted(1080041),
 		"a gap that is yet to come is overrated":  slowfault.Generate(1040041, 12*time.Hour).Shifted(1040041),
 		"two long links lose a little":            slowfault.Generate(1111036, time.Hour).Shifted(1111036),
+		"a rerouted line is paged as a cut":       slowfault.Generate(1223031, time.Hour).Shifted(1223031),
 		"one long stall is overrated":             slowfault.Generate(1121025, time.Hour).Shifted(1121025),
 	} {
 		t.Run(name, func(t *testing.T) {
