@@ -40,7 +40,7 @@ func warningIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
 // weaken one of several links. Other bouts wait longer for one that a survey has judged, which gives the message its cure.
 func hasLasted(now time.Time, i *checker.Incident) bool {
 	switch r := i.Recurrence; {
-	case faulttime.LinkFlaps(i): // Work on a cable has ended by then.
+	case faulttime.LinkFlaps(i): // An administrator who replugs a cable a few times gets no message.
 		return i.Outages.Last.Sub(i.Outages.First) >= warnAfter
 	case r.Count < 2:
 		return now.Sub(i.Since) >= warnAfter
@@ -174,8 +174,8 @@ func otherFaultUntold(now time.Time, i *checker.Incident, e Entry) bool {
 	return changed.After(e.At) && ready
 }
 
-// deathUntold reports whether a link that was announced as flapping has stayed down since.
-func deathUntold(i *checker.Incident, e Entry) bool {
+// deadLinkUntold reports whether a link that was announced as flapping has stayed down since.
+func deadLinkUntold(i *checker.Incident, e Entry) bool {
 	return i.Outages.Changed.After(e.At)
 }
 

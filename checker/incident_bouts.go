@@ -11,7 +11,7 @@ import (
 
 // This file recognizes and words faults that come again and again: a queue, loss, or the outage of one link.
 
-// habitual reports whether a fault has come so often that its link counts as failing in the pauses, too.
+// habitual reports whether a fault keeps returning. The agent then treats the link as failing even while it works.
 func habitual(f *facts, i *Incident) bool {
 	return i.Habitual(f.now) || faulttime.LinkFlaps(i)
 }

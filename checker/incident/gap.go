@@ -24,7 +24,7 @@ const (
 type cutSigns struct {
 	began   time.Time // When the newest gap began.
 	newest  time.Time
-	latest  time.Duration // The length of the newest gap.
+	length  time.Duration // The length of the newest gap.
 	longest time.Duration
 	inARow  int // The number of gaps since the last pause of activeFor.
 }
@@ -32,13 +32,13 @@ type cutSigns struct {
 func (c *cutSigns) add(at time.Time, gap time.Duration) {
 	switch began := at.Add(-gap); {
 	case at.Sub(c.newest) > activeFor:
-		c.began, c.latest, c.inARow = began, 0, 1
+		c.began, c.length, c.inARow = began, 0, 1
 	case began.Sub(c.newest) > timeError:
-		c.began, c.latest, c.inARow = began, 0, c.inARow+1
+		c.began, c.length, c.inARow = began, 0, c.inARow+1
 	}
 
 	c.newest = instants.Later(c.newest, at)
-	c.latest, c.longest = max(c.latest, gap), max(c.longest, gap)
+	c.length, c.longest = max(c.length, gap), max(c.longest, gap)
 }
 
 // showsAt reports whether the figures of the paths still have the newest gap.

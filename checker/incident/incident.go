@@ -89,7 +89,7 @@ type Incident struct {
 	// Recurrence is zero unless the incident has had a full queue or clear loss.
 	Recurrence Recurrence `json:"recurrence,omitzero"`
 
-	// Outages is zero unless one of several links has been down briefly.
+	// Outages counts how often one of several links has gone down. It is zero for other faults.
 	Outages Recurrence `json:"outages,omitzero"`
 
 	// Probes counts the worst ten seconds of this node's paths, or the time since the loss began, while no Line has the loss.

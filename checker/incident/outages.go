@@ -20,7 +20,7 @@ const (
 	downForGood = 10 * time.Minute
 )
 
-// flapping reports whether there have been so many outages that the next is expected.
+// flapping reports whether the link has gone down at least onset.Flapping times.
 func (r Recurrence) flapping() bool { return r.Count >= onset.Flapping }
 
 // includes reports whether an outage that began then continues the series.
@@ -80,7 +80,7 @@ func (s *State) outageBegan(i *Incident) time.Time {
 
 // inOutage reports whether a path of the incident has been silent for longer than a blip, and still is.
 func (i *Incident) inOutage(now time.Time) bool {
-	return i.onPaths() && i.cut.newest.Equal(now) && i.cut.latest >= longestBlip
+	return i.onPaths() && i.cut.newest.Equal(now) && i.cut.length >= longestBlip
 }
 
 // recallOutages continues the series of an incident that has ended at the same place. It tries throughout the first outage,

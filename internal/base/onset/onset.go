@@ -34,5 +34,5 @@ func SurelyTooMuch(lost, sent uint64) bool {
 	return float64(lost)-2*math.Sqrt(float64(lost)) > MostLoss*float64(sent)
 }
 
-// Flapping is the number of brief outages from which a link is expected to fail again.
+// Flapping is the number of outages after which the agent expects a link to fail again.
 const Flapping = 3

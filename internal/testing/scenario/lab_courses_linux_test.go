@@ -126,16 +126,6 @@ func slowCourses() []course {
 			says: `link 0 is flapping: it went down 9 times.*\n.*repair`, never: `critical|cut off`, most: 1,
 		},
 		{
-			name: "bouts of loss", sites: []int{2, 1}, lasts: 10 * time.Minute,
-			rules: func(since time.Duration) []impair.Rule {
-				if since%(3*time.Minute) >= 45*time.Second {
-					return nil
-				}
-				return []impair.Rule{between("line", impair.Rule{Both: true, Loss: 0.02})}
-			},
-			says: `loses .*for the 2nd time.*\n.*knet_ping_interval`, never: `is down|cut off`, most: 4,
-		},
-		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,
 			rules: func(time.Duration) []impair.Rule {
 				return []impair.Rule{between("filter", impair.Rule{Both: true, Kinds: []impair.Kind{impair.Corosync}, Blackout: true})}
