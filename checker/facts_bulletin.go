@@ -117,7 +117,8 @@ func (f *facts) pair(a, b uint32) incident.PairState {
 	t := newest.toward(other)
 
 	// Probes must have failed, too, and for longer than a stall: a link that only knet has lost may soon be back.
-	dead := t.lost && t.gap >= bulletinLag/2 && !f.mayPass(t.gap)
+	explained := f.mayPass(t.gap) || f.usualGap(incident.PathOf(a, b, incident.AllLinks), t.gap)
+	dead := t.lost && t.gap >= bulletinLag/2 && !explained
 	switch {
 	case dead && (t.mute || t.gap+f.ago(newest.At) >= 2*f.token):
 		return incident.PairLost

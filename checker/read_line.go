@@ -179,15 +179,23 @@ func (f *facts) onLine(p incident.Path) bool {
 	return line != nil && (line.Has(p) || line.Counts[p].Lost >= onset.FewLost)
 }
 
-// usualGap reports whether the line explains a gap of a path. It explains none that is close to the token timeout: the
-// warning of a cut must not wait for that long.
+// usualGap reports whether the line explains a gap of a path. Unless the line has dropouts, it explains none that is close to
+// the token timeout: the warning of a cut must not wait for that long.
 func (f *facts) usualGap(p incident.Path, gap time.Duration) bool {
 	// A spell lasts up to half of that timeout. The wait for the next probe and for its answer makes the silence longer.
 	const seenLonger = 200 * time.Millisecond
 
-	most := min(f.token/2+seenLonger, 3*f.token/5)
+	most := min(onset.LongestSpell(f.token)+seenLonger, 3*f.token/5)
+	if f.lineDropsOut() {
+		most = onset.LongestDropout(f.token, f.timers.Membership()) + seenLonger
+	}
 
 	return f.onLine(p) && gap <= min(max(usualLossGap, f.longestSpell()), most)
+}
+
+// lineDropsOut reports whether the line is known for gaps of some seconds.
+func (f *facts) lineDropsOut() bool {
+	return f.line.usual != nil && f.line.usual.Spells.LongestGap.Duration() > onset.LongestSpell(f.token)
 }
 
 // longestSpell returns how long a spell of the line may hold a round trip up.
@@ -332,7 +340,9 @@ func (f *facts) steadyHealth(p incident.Path, health linkHealth, s symptom) link
 
 	gapExplained := s.gap < failingGap || f.usualGap(p, s.gap)
 	lossExplained := s.loss == 0 || f.usualLoss(p, s.loss, 10*time.Second)
-	switch explained := gapExplained && lossExplained && (!s.knetDown || f.usualFlap(p, firstFlapFor)); {
+	knetExplained := !s.knetDown || f.usualFlap(p, firstFlapFor) || s.gap >= failingGap
+
+	switch explained := gapExplained && lossExplained && knetExplained; {
 	case !explained, !onLine && !s.knetDown:
 		return health
 	case f.line.failing && f.line.usual.Has(p):

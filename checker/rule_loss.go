@@ -61,8 +61,12 @@ func lossFinding(f *facts, peer *peer, path *path) Finding {
 	}
 	runs, share := scattered(w, &f.timing)
 
+	// An outage takes the link down by itself. A few stray packets must not turn its incident into one of loss.
+	hadOutage := path.longOut || w.WorstGap >= f.timers.FatalOutage()
+	flaps := !hadOutage && lossFlaps(f, runs, share)
+
 	onlyLink := !peer.hasOther(path)
-	tooMuchAlone := onlyLink && (path.loss == lossMatters || lossFlaps(f, runs, share))
+	tooMuchAlone := onlyLink && (path.loss == lossMatters || flaps)
 	serious := heavy || tooMuchAlone
 
 	found := Finding{

@@ -131,7 +131,7 @@ func (a ailment) spellTest() func(laboratory) bool {
 		for n := 0; len(a.spells) > 0 && without < withoutCure && n < mostTrials && changed.rest(); n++ {
 			x := a.spells[n%len(a.spells)]
 			without += x.chance()
-			if x.replay(changed, a.slot).costsToken(rng) {
+			if x.withHeadroom().replay(changed, a.slot).costsToken(rng) {
 				losses++
 			}
 			if losses > withoutCure/helpsBy {

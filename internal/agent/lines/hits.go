@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -50,12 +51,9 @@ func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (
 	return hits
 }
 
-// longestGap returns the longest gap that is a spell. A longer one is announced as a cut, however often it comes.
-func longestGap(token time.Duration) time.Duration { return token / 2 }
-
 // lateOrLost yields the late packets and the gaps of all paths between two slots.
 func lateOrLost(t *trace.Trace, c model.Cluster, usual map[trace.Path]time.Duration, from, until int) iter.Seq[hit] {
-	longest := t.SlotOf(longestGap(c.Timeouts.Token))
+	longest, longestStall := longestDropout(t, c), t.SlotOf(onset.LongestSpell(c.Timeouts.Token))
 
 	return func(yield func(hit) bool) {
 		for path, series := range t.Paths {
@@ -67,9 +65,13 @@ func lateOrLost(t *trace.Trace, c model.Cluster, usual map[trace.Path]time.Durat
 				v.Delay = max(0, v.Delay-usual[path])
 				late := v.State == trace.Arrived && v.Delay >= c.Timeouts.Token/lateShare
 
+				lost := isLoss(series, v, longest)
+				stalled := lost && series.At(v.Until).Delay >= nearlyLost
+
 				var found []hit
-				switch lost := isLoss(series, v, longest); {
-				case lost && series.At(v.Until).Delay >= nearlyLost:
+				switch {
+				case stalled && v.Len() > longestStall: // A frozen host looks the same, so this is not counted as a dropout.
+				case stalled:
 					found = heldUp(hit{v, path}, series.At(v.Until).Delay-usual[path], t.Slot)
 				case late, lost:
 					found = []hit{{v, path}}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -63,7 +64,7 @@ func (r *replay) costsToken(rng *rand.Rand) bool {
 	r.begin = time.Second + time.Duration(rng.Int64N(int64(2*time.Second)))
 	r.end = r.begin + time.Duration(r.spell.until-r.spell.from)*r.grown(r.slot)
 	if r.outage != nil {
-		longest := max(r.outage.length, longestGap(token)) // It does not grow into a cut.
+		longest := max(r.outage.length, onset.LongestSpell(token)) // It does not grow into a cut.
 		r.end = r.begin + min(r.grown(r.outage.length), longest)
 	}
 

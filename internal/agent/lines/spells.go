@@ -21,6 +21,9 @@ type spells struct {
 	now   int
 	all   []*spell // The oldest is first.
 
+	// dropouts are also in all while they recur: see dropouts.go.
+	dropouts []*spell
+
 	// watchedFrom is the first slot that was read. costlyPair is true if the first two spells were enough: see young.go.
 	watchedFrom int
 	costlyPair  bool
@@ -39,6 +42,7 @@ type spell struct {
 	from, until int
 	hits        []hit  // Those of a spell that is kept are sorted by path, and then by time.
 	growth      growth // It is zero for a spell that was recorded.
+	admitted    bool   // It is a dropout that has become a part of the spells.
 
 	// The model has run into it trials times, and has lost the token in losses of them.
 	trials, losses int
@@ -86,6 +90,12 @@ func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
 	}
 	s.readUpTo(end, t, c, loss)
 
+	s.followDropouts(t)
+	s.expire(t)
+}
+
+// expire forgets old spells, and all of them if they have ended.
+func (s *spells) expire(t *trace.Trace) {
 	s.trim(s.now - t.SlotOf(keepFor))
 	if n := len(s.all); (n >= leastSpells || s.costlyPair) && s.now-s.all[n-1].until > s.endingPause(t) {
 		s.end()
@@ -115,13 +125,15 @@ func (s *spells) trim(oldest int) {
 func (s *spells) end() {
 	s.all, s.costlyPair = nil, false
 	s.forgetTrials()
+	s.setDropoutsAside()
 }
 
 // readUpTo adds the spells that have ended before a slot.
 func (s *spells) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyLoss) {
 	from := s.next
 	s.now = end - t.SlotOf(recordSettles)
-	s.next = max(from, s.now)
+	settled := beforeOpenGaps(t, s.now, longestDropout(t, c))
+	s.next = max(from, settled)
 	s.worstPending = false
 
 	for x := range group(hitsIn(t, c, loss, from, end), t.SlotOf(spellApart)) {
@@ -129,14 +141,14 @@ func (s *spells) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyL
 		if lasting { // The line is no longer the one that had these spells.
 			s.end()
 		}
-		if x.until+t.SlotOf(spellApart) > s.now { // It may go on.
+		if x.until+t.SlotOf(spellApart) > settled { // It may go on.
 			s.next = min(s.next, max(x.from, x.until-2*t.SlotOf(longestSpell)))
 			s.worstPending = s.recur() && s.deeperThanAll(x)
 			break
 		}
 		if !lasting && !x.amidLoss(t) {
 			x.hits = slices.SortedStableFunc(slices.Values(x.hits), func(a, b hit) int { return a.path.Compare(b.path) })
-			s.all = append(s.all, x)
+			s.keep(x, t, c)
 		}
 	}
 }
@@ -258,7 +270,7 @@ func (s *spells) span(series []*spell) time.Duration {
 
 func (s *spells) summary() incident.Spells {
 	out := incident.Spells{Count: len(s.all), Over: units.Seconds(s.over())}
-	for _, x := range s.all {
+	for _, x := range slices.Concat(s.all, s.recurringDropouts()) { // Much jitter soon pushes a dropout out of all.
 		for _, h := range x.hits {
 			if h.State == trace.Lost {
 				out.LongestGap = max(out.LongestGap, units.Seconds(time.Duration(h.Len())*s.slot))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -84,7 +85,7 @@ func (s *spells) worseThanAll(token time.Duration) *spell {
 
 	x := deepest[0]
 	depth := float64(depths[x])
-	g := growth{mean: float64(excess) / depth, most: max(0, float64(longestGap(token))/depth-1)}
+	g := growth{mean: float64(excess) / depth, most: max(0, float64(onset.LongestSpell(token))/depth-1)}
 
 	return &spell{from: x.from, until: x.until, hits: x.hits, growth: g}
 }

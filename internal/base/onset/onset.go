@@ -36,3 +36,14 @@ func SurelyTooMuch(lost, sent uint64) bool {
 
 // Flapping is the number of outages after which the agent expects a link to fail again.
 const Flapping = 3
+
+// LongestSpell returns the longest gap that can belong to a line although it has come only once.
+func LongestSpell(token time.Duration) time.Duration { return token / 2 }
+
+// LongestDropout returns the longest gap that can belong to a line if it recurs. The warning of a real cut waits for that
+// long, and must still come before the new membership.
+func LongestDropout(token, membership time.Duration) time.Duration {
+	const most = 5 * time.Second
+
+	return max(LongestSpell(token), min(most, 2*membership/3))
+}

@@ -1,0 +1,120 @@
+package lines
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// A line that carries nothing for some seconds has a dropout. A single one is a cut, and says nothing about the line.
+// This file sets dropouts aside, and adds them to the spells for as long as they recur.
+
+// longestDropout returns the longest gap that the spells may include, in slots.
+func longestDropout(t *trace.Trace, c model.Cluster) int {
+	return t.SlotOf(onset.LongestDropout(c.Timeouts.Token, c.Timeouts.Membership()))
+}
+
+// keep stores a spell that has ended. Long gaps of single links are left out, because package incident counts those.
+func (s *spells) keep(x *spell, t *trace.Trace, c model.Cluster) {
+	longest := t.SlotOf(onset.LongestSpell(c.Timeouts.Token))
+	long := func(h hit) bool { return h.State == trace.Lost && h.Len() > longest }
+
+	if slices.ContainsFunc(x.hits, func(h hit) bool { return long(h) && x.cutsAllLinks(h, c) }) {
+		s.dropouts = append(s.dropouts, x)
+		return
+	}
+	if x.hits = slices.DeleteFunc(x.hits, long); len(x.hits) > 0 {
+		s.all = append(s.all, x)
+	}
+}
+
+// cutsAllLinks reports whether all links between the nodes of a hit were silent in the middle of it.
+func (x *spell) cutsAllLinks(h hit, c model.Cluster) bool {
+	for _, link := range c.Links {
+		path := trace.Path{From: h.path.From, To: h.path.To, Link: link.Number}
+		if other, found := x.hitAt(path, (h.From+h.Until)/2); !found || other.State != trace.Lost {
+			return false
+		}
+	}
+	return true
+}
+
+// followDropouts makes the dropouts a part of the spells if they recur, and forgets them when they have ended. Other spells
+// of the line may go on.
+func (s *spells) followDropouts(t *trace.Trace) {
+	series := spells{slot: s.slot, now: s.now, all: slices.Clone(s.dropouts)}
+	series.expire(t)
+
+	if series.recur() {
+		for _, x := range series.all {
+			s.admit(x)
+		}
+	} else if s.recurringDropouts() != nil {
+		s.all = slices.DeleteFunc(s.all, isAdmitted)
+		s.forgetTrials()
+		s.setDropoutsAside()
+	}
+	s.dropouts = series.all
+}
+
+// admit adds a dropout to the spells, once.
+func (s *spells) admit(x *spell) {
+	if x.admitted {
+		return
+	}
+
+	k, _ := slices.BinarySearchFunc(s.all, x, func(a, b *spell) int { return cmp.Compare(a.from, b.from) })
+	s.all, x.admitted = slices.Insert(s.all, k, x), true
+}
+
+func isAdmitted(x *spell) bool { return x.admitted }
+
+// recurringDropouts returns the dropouts if they are a property of the line.
+func (s *spells) recurringDropouts() []*spell {
+	if !slices.ContainsFunc(s.dropouts, isAdmitted) {
+		return nil
+	}
+	return s.dropouts
+}
+
+// withHeadroom returns the spell that a cure must withstand. The first few dropouts seldom include the longest, so each
+// grows by a quarter.
+func (x *spell) withHeadroom() *spell {
+	if !x.admitted {
+		return x
+	}
+
+	stretched := func(slot int) int { return x.from + (slot-x.from)*5/4 }
+
+	longer := &spell{from: x.from, until: stretched(x.until)}
+	for _, h := range x.hits {
+		h.From, h.Until = stretched(h.From), stretched(h.Until)
+		longer.hits = append(longer.hits, h)
+	}
+	return longer
+}
+
+// setDropoutsAside notes that the spells no longer have the dropouts.
+func (s *spells) setDropoutsAside() {
+	for _, x := range s.dropouts {
+		x.admitted, x.trials, x.losses = false, 0, 0
+	}
+}
+
+// beforeOpenGaps returns the slot at which a gap began that still lasts in a given slot, or else that slot. A gap can only be
+// read as a whole.
+func beforeOpenGaps(t *trace.Trace, slot, longest int) int {
+	first := slot
+	for _, series := range t.Paths {
+		for at := slot; at >= slot-longest; at-- {
+			if series.At(at).State == trace.Arrived {
+				first = min(first, at+1)
+				break
+			}
+		}
+	}
+	return first
+}
