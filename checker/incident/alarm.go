@@ -85,6 +85,8 @@ func (i *Incident) followAlarm(e *Evidence) {
 		*a = Alarm{Starts: append(earlier, e.Now), Last: e.Now, Divided: divided}
 		i.onlyPaged = !threatens
 	case !raised, !a.Clear.IsZero():
+	case sound && i.alarmWasDropout(e.Now):
+		*a = Alarm{}
 	case pages, !sound && pause < clearAfter:
 		a.Last = e.Now
 		a.Divided = a.Divided || divided
@@ -103,4 +105,13 @@ func (i *Incident) pagedAgainByPeer(now time.Time) bool {
 	cleared := !i.Alarm.Clear.IsZero() && i.Returned.After(i.Alarm.Clear)
 
 	return cleared && i.Paged.After(i.Returned) && now.Sub(i.Paged) < badFor
+}
+
+// alarmWasDropout reports whether the cut behind an alarm has become a part of its line. The line now keeps the incident
+// critical, and an all-clear about that cut would come hours late.
+func (i *Incident) alarmWasDropout(now time.Time) bool {
+	dropsOut := i.Usual(now) && i.Line.Spells.LongestGap.Duration() > MostGap
+	announced := now.Sub(i.Alarm.Since()) >= leastCalm
+
+	return dropsOut && announced && i.Paged.Equal(now) && !i.Alarm.Divided
 }

@@ -216,8 +216,10 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 		if i.Tolerated && line.Cured { // The setting helped only in part. The next message must say so.
 			i.Helped = e.Now
 		}
+		if i.Tolerated || i.yielded.IsZero() { // The cut may have been a dropout, which makes the same line worse.
+			i.mildest = 0
+		}
 		i.Steady, i.Tolerated = true, false
-		i.mildest = 0
 	}
 	if i.Steady || i.HeldByPeer(e.Now) && len(i.Ends) == 0 {
 		i.addPathsOf(line)
