@@ -180,7 +180,7 @@ func (r *Recorder) Resume(t *trace.Trace, now time.Time) {
 
 	_, next := t.Span()
 	age := now.Round(0).Sub(t.Start)
-	clockSetBack := age < t.At(next)
+	clockSetBack := age < t.At(next-1) // The last slot may have only just begun.
 	tooOld := age-t.At(next) > r.keep
 	if clockSetBack || tooOld {
 		return
