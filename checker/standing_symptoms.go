@@ -58,6 +58,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 	for k := range r.Incidents {
 		s.noteCourse(&r.Incidents[k])
 	}
+	s.ended = cmp.Or(s.ended, s.cutOfCostlyLine())
 
 	warns := func(x Finding) bool { return x.Code == CodeLossForecast && x.Severity >= Warning }
 
@@ -91,6 +92,19 @@ func (s *symptoms) noteCourse(i *Incident) {
 			s.eased = i
 		}
 	}
+}
+
+// cutOfCostlyLine returns a split that has just closed while a line still costs tokens, or nil. The incident of that line
+// opens a minute later, and the cluster must not be called safe in between.
+func (s *symptoms) cutOfCostlyLine() *Incident {
+	if len(s.report.Past) == 0 || !s.line.present().Hurts() {
+		return nil
+	}
+
+	if last := &s.report.Past[0]; !last.Split.IsZero() && s.within(last.Ended, time.Minute) {
+		return last
+	}
+	return nil
 }
 
 // betweenBouts reports whether a fault that recurs is away, or shows only the first signs of its next bout.

@@ -148,7 +148,10 @@ func (l droppingLine) cure(w *lineWorld) {
 // cut checks that a real cut is announced, and that the dropouts are still known after it.
 func (l droppingLine) cut(w *lineWorld) {
 	l.expectCut(w)
-	w.t.Log(w.listen(4 * time.Minute))
+
+	if told := w.listen(4 * time.Minute); strings.Contains(told.String(), "Safe:") {
+		w.t.Errorf("after the cut:\n%v", told)
+	}
 	l.expectQuiet(w, checker.AtRisk)
 }
 
