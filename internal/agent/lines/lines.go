@@ -2,7 +2,7 @@
 // delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
 //
 // The loss is counted since it last changed (loss.go, count.go, change.go, shape.go). A short gap or delay is a spell, and spells are a property once
-// they recur (spells.go, young.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
+// they recur (spells.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, outage.go, cost.go), and into one that
 // is worse than all so far (tail.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
 // So do the links that are down (links.go).

@@ -1,0 +1,51 @@
+package lines_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+)
+
+// TestDropouts: gaps of some seconds belong to a line only while they recur on all its links. Surveys run during each of them.
+func TestDropouts(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	const first, apart = time.Minute, 6 * time.Minute
+
+	for name, x := range map[string]struct {
+		links, count  int
+		length, after time.Duration
+		belong        bool
+	}{
+		"three":        {1, 3, 4 * time.Second, 0, true},
+		"two":          {1, 2, 4 * time.Second, 0, false},
+		"too long":     {1, 3, 6 * time.Second, 0, false},
+		"on one link":  {2, 3, 4 * time.Second, 0, false},
+		"after an end": {1, 3, 4 * time.Second, 80 * time.Minute, false},
+	} {
+		end := first + time.Duration(x.count)*apart
+		l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: x.links}, Links: 1, Lasts: end + x.after}
+
+		surveyAt := surveysOf(t, l, func(at time.Duration) (s slowfault.State) {
+			if at >= first && at < end && (at-first)%apart < x.length {
+				s.Loss = 1
+			}
+			return s
+		})
+		for began := first; began < end; began += apart {
+			surveyAt(began + x.length - 200*time.Millisecond)
+			surveyAt(began + time.Minute)
+		}
+
+		switch s := surveyAt(l.Lasts); {
+		case (s.Line != nil) != x.belong, (s.Cure != nil) != x.belong:
+			t.Errorf("%s: %+v, cure %+v", name, s.Line, s.Cure)
+		case x.belong && (s.Line.Spells.Count != x.count || s.Line.Spells.LongestGap.Duration() != x.length):
+			t.Errorf("%s: %+v", name, s.Line.Spells)
+		}
+	}
+}
