@@ -63,7 +63,12 @@ func (i *Incident) Doubtful(now time.Time) bool {
 
 // Unprobed reports whether the incident is present loss without a lost probe. Only link flaps show it, because a node has no agent.
 func (i *Incident) Unprobed(now time.Time) bool {
-	return i.Cause == Loss && i.Loss == 0 && !i.Silent && now.Sub(i.signed) < badFor
+	cause := i.Cause
+	if cause == Unknown { // The flap that opens an incident may cost the token before the cause is set.
+		cause = i.mostLikely()
+	}
+
+	return cause == Loss && i.Loss == 0 && !i.Silent && now.Sub(i.signed) < badFor
 }
 
 func (i *Incident) harmlessLoss() bool {

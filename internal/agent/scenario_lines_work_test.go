@@ -97,7 +97,7 @@ func TestWorkBesideSlowFault(t *testing.T) {
 				told := w.listen(80 * time.Second)
 
 				if sent := w.Messages(); before == 0 || len(sent) > before {
-					w.t.Errorf("%s: %d messages before, and then %v", work.name, before, sent[before:])
+					w.t.Errorf("%s: %d messages before, and then %v\n%s", work.name, before, sent[before:], timelines(w.Report(1)))
 				}
 				if r := w.Report(1); r.Standing.State != checker.AtRisk || len(told.changes) > 1 {
 					w.t.Errorf("%s: %s\n%v\n%s", work.name, r.Standing.Headline, told, timelines(r))
