@@ -1,6 +1,7 @@
 package scenario_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
+	labscenario "github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -81,4 +83,34 @@ func (w *labLine) followCure() {
 
 	w.Reload(string(cured.Text))
 	w.Sleep(5 * time.Second)
+}
+
+// TestRealFreezes stops the programs of a node for 3 s, again and again. The agents must not blame the line.
+func TestRealFreezes(t *testing.T) {
+	tier.Nightly(t)
+	lab.Require(t)
+	tier.RealTime(t)
+
+	w := newLabWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, build(t))
+	agent, daemon := w.agents[2], w.lab.Node("b1").Corosync()
+
+	for range 9 {
+		w.must(errors.Join(agent.Do(labscenario.Pause), daemon.Pause()))
+		w.Sleep(3 * time.Second)
+		w.must(errors.Join(agent.Do(labscenario.Resume), daemon.Resume()))
+		w.Sleep(12 * time.Second)
+	}
+	w.Sleep(35 * time.Second)
+
+	for node := range uint32(3) {
+		open := w.Report(node + 1).Incidents
+		if len(open) == 0 {
+			t.Errorf("node %d has no incident", node+1)
+		}
+		for _, i := range open {
+			if t.Log(i.Title); i.Steady {
+				t.Errorf("node %d blames the line", node+1)
+			}
+		}
+	}
 }
