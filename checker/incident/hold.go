@@ -216,7 +216,7 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 		if i.Tolerated && line.Cured { // The setting helped only in part. The next message must say so.
 			i.Helped = e.Now
 		}
-		if i.Tolerated || i.yielded.IsZero() { // The cut may have been a dropout, which makes the same line worse.
+		if i.Tolerated || i.yielded.IsZero() { // After a cut the old rate stays, so that new dropouts count as worse.
 			i.mildest = 0
 		}
 		i.Steady, i.Tolerated = true, false

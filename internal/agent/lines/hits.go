@@ -70,7 +70,7 @@ func lateOrLost(t *trace.Trace, c model.Cluster, usual map[trace.Path]time.Durat
 
 				var found []hit
 				switch {
-				case stalled && v.Len() > longestStall: // A frozen host looks the same, so this is not counted as a dropout.
+				case stalled && v.Len() > longestStall: // A frozen host may be the cause, so this does not count as a dropout.
 				case stalled:
 					found = heldUp(hit{v, path}, series.At(v.Until).Delay-usual[path], t.Slot)
 				case late, lost:
