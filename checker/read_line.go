@@ -187,7 +187,8 @@ func (f *facts) usualGap(p incident.Path, gap time.Duration) bool {
 
 	most := min(onset.LongestSpell(f.token)+seenLonger, 3*f.token/5)
 	if f.lineDropsOut() {
-		most = onset.LongestDropout(f.token, f.timers.Membership()) + seenLonger
+		known := f.line.usual.Spells.LongestGap.Duration()
+		most = min(3*known/2, onset.LongestDropout(f.token, f.timers.Membership())+seenLonger)
 	}
 
 	return f.onLine(p) && gap <= min(max(usualLossGap, f.longestSpell()), most)

@@ -9,7 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// A line that carries nothing for some seconds has a dropout. A single one is a cut, and says nothing about the line.
+// A line that carries nothing for some seconds has a dropout. It loses the packets of that time, or delivers them at the end.
+// A single dropout is a cut, and says nothing about the line.
 // This file sets dropouts aside, and adds them to the spells for as long as they recur.
 
 // longestDropout returns the longest gap that the spells may include, in slots.
@@ -22,20 +23,50 @@ func (s *spells) keep(x *spell, t *trace.Trace, c model.Cluster) {
 	longest := t.SlotOf(onset.LongestSpell(c.Timeouts.Token))
 	long := func(h hit) bool { return h.State == trace.Lost && h.Len() > longest }
 
+	if t.SlotOf(x.depth(t.Slot)) > longestDropout(t, c) {
+		return
+	}
 	if slices.ContainsFunc(x.hits, func(h hit) bool { return long(h) && x.cutsAllLinks(h, c) }) {
 		s.dropouts = append(s.dropouts, x)
 		return
 	}
-	if x.hits = slices.DeleteFunc(x.hits, long); len(x.hits) > 0 {
-		s.all = append(s.all, x)
+	if x.hits = slices.DeleteFunc(x.hits, long); len(x.hits) == 0 {
+		return
 	}
+
+	if x.stallsAllLinks(t, c) {
+		s.dropouts = append(s.dropouts, x)
+	}
+	if x.depth(t.Slot) < c.Timeouts.Token { // A shorter stall also counts by itself, as the worst of a line's jitter.
+		s.insert(x)
+	}
+}
+
+// stallsAllLinks reports whether a spell has held the packets between two nodes for as long as a dropout. A queue that fills
+// slowly does not count, because packets keep arriving.
+func (x *spell) stallsAllLinks(t *trace.Trace, c model.Cluster) bool {
+	const rounding = 2 // slots
+
+	least := onset.LongestSpell(c.Timeouts.Token) + rounding*t.Slot
+
+	return slices.ContainsFunc(x.hits, func(h hit) bool {
+		if h.Delay <= least {
+			return false
+		}
+
+		before, _ := x.hitAt(h.path, h.From-1)
+
+		return h.Delay-before.Delay > least && x.cutsAllLinks(h, c)
+	})
 }
 
 // cutsAllLinks reports whether all links between the nodes of a hit were silent in the middle of it.
 func (x *spell) cutsAllLinks(h hit, c model.Cluster) bool {
+	middle := (h.From+h.Until)/2 + 1 // The other links are probed up to a slot later.
+
 	for _, link := range c.Links {
 		path := trace.Path{From: h.path.From, To: h.path.To, Link: link.Number}
-		if other, found := x.hitAt(path, (h.From+h.Until)/2); !found || other.State != trace.Lost {
+		if other, _ := x.hitAt(path, middle); other.State != trace.Lost && other.Delay < nearlyLost {
 			return false
 		}
 	}
@@ -50,7 +81,8 @@ func (s *spells) followDropouts(t *trace.Trace) {
 
 	if series.recur() {
 		for _, x := range series.all {
-			s.admit(x)
+			x.admitted = true
+			s.insert(x)
 		}
 	} else if s.recurringDropouts() != nil {
 		s.all = slices.DeleteFunc(s.all, isAdmitted)
@@ -60,14 +92,14 @@ func (s *spells) followDropouts(t *trace.Trace) {
 	s.dropouts = series.all
 }
 
-// admit adds a dropout to the spells, once.
-func (s *spells) admit(x *spell) {
-	if x.admitted {
+// insert adds a spell to the others, once.
+func (s *spells) insert(x *spell) {
+	if x.inserted {
 		return
 	}
 
 	k, _ := slices.BinarySearchFunc(s.all, x, func(a, b *spell) int { return cmp.Compare(a.from, b.from) })
-	s.all, x.admitted = slices.Insert(s.all, k, x), true
+	s.all, x.inserted = slices.Insert(s.all, k, x), true
 }
 
 func isAdmitted(x *spell) bool { return x.admitted }
@@ -92,6 +124,7 @@ func (x *spell) withHeadroom() *spell {
 	longer := &spell{from: x.from, until: stretched(x.until)}
 	for _, h := range x.hits {
 		h.From, h.Until = stretched(h.From), stretched(h.Until)
+		h.Delay += h.Delay / 4
 		longer.hits = append(longer.hits, h)
 	}
 	return longer
@@ -100,7 +133,8 @@ func (x *spell) withHeadroom() *spell {
 // setDropoutsAside notes that the spells no longer have the dropouts.
 func (s *spells) setDropoutsAside() {
 	for _, x := range s.dropouts {
-		x.admitted, x.trials, x.losses = false, 0, 0
+		x.admitted, x.inserted = false, slices.Contains(s.all, x)
+		x.trials, x.losses = 0, 0
 	}
 }
 

@@ -53,7 +53,7 @@ func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (
 
 // lateOrLost yields the late packets and the gaps of all paths between two slots.
 func lateOrLost(t *trace.Trace, c model.Cluster, usual map[trace.Path]time.Duration, from, until int) iter.Seq[hit] {
-	longest, longestStall := longestDropout(t, c), t.SlotOf(onset.LongestSpell(c.Timeouts.Token))
+	longest := longestDropout(t, c)
 
 	return func(yield func(hit) bool) {
 		for path, series := range t.Paths {
@@ -61,19 +61,22 @@ func lateOrLost(t *trace.Trace, c model.Cluster, usual map[trace.Path]time.Durat
 				continue
 			}
 
+			eventUntil := 0 // Late packets before this slot are the end of a cut, or of a frozen host.
+
 			for v := range series.Between(from, until) {
 				v.Delay = max(0, v.Delay-usual[path])
 				late := v.State == trace.Arrived && v.Delay >= c.Timeouts.Token/lateShare
 
 				lost := isLoss(series, v, longest)
-				stalled := lost && series.At(v.Until).Delay >= nearlyLost
+				stalled := v.State == trace.Lost && series.At(v.Until).Delay >= nearlyLost
 
 				var found []hit
 				switch {
-				case stalled && v.Len() > longestStall: // A frozen host may be the cause, so this does not count as a dropout.
+				case stalled && (!lost || mayBeFrozen(t, c, hit{v, path})):
+					eventUntil = v.Until + t.SlotOf(2*series.At(v.Until).Delay) // The delay may be half of a round trip.
 				case stalled:
 					found = heldUp(hit{v, path}, series.At(v.Until).Delay-usual[path], t.Slot)
-				case late, lost:
+				case late && v.From >= eventUntil, lost:
 					found = []hit{{v, path}}
 				}
 
@@ -85,6 +88,15 @@ func lateOrLost(t *trace.Trace, c model.Cluster, usual map[trace.Path]time.Durat
 			}
 		}
 	}
+}
+
+// mayBeFrozen reports whether a hit is long, and its receiver is not known to have sent probes right after it. A frozen host
+// takes its packets late, too, but sends none.
+func mayBeFrozen(t *trace.Trace, c model.Cluster, h hit) bool {
+	back := t.Paths[wayBack(h.path)]
+	sends := back != nil && back.At(h.Until+t.SlotOf(nearlyLost/2)).State != trace.Unknown
+
+	return !sends && h.Len() > t.SlotOf(onset.LongestSpell(c.Timeouts.Token))
 }
 
 // A probe counts as lost after a second. If the next one has taken nearlyLost, it was only held up for longer.

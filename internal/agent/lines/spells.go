@@ -42,7 +42,8 @@ type spell struct {
 	from, until int
 	hits        []hit  // Those of a spell that is kept are sorted by path, and then by time.
 	growth      growth // It is zero for a spell that was recorded.
-	admitted    bool   // It is a dropout that has become a part of the spells.
+	inserted    bool   // It has been added to the spells, which may have dropped it since.
+	admitted    bool   // It is one of several dropouts that recur.
 
 	// The model has run into it trials times, and has lost the token in losses of them.
 	trials, losses int
@@ -276,6 +277,9 @@ func (s *spells) summary() incident.Spells {
 				out.LongestGap = max(out.LongestGap, units.Seconds(time.Duration(h.Len())*s.slot))
 			}
 			out.LongestDelay = max(out.LongestDelay, units.Seconds(h.Delay))
+		}
+		if x.admitted { // A stall carries nothing from its first packet on, and is a gap, too.
+			out.LongestGap = max(out.LongestGap, units.Seconds(x.depth(s.slot)-s.slot))
 		}
 	}
 	return out
