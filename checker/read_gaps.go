@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
@@ -63,15 +62,18 @@ func (f *facts) gapPasses() time.Duration { return min(incident.MostGap, 3*f.tok
 
 // shortGapOnly reports whether an incident has been nothing but short gaps or one stall so far.
 func shortGapOnly(i *Incident) bool {
-	return (i.Cause == incident.Cut || i.AfterShortGap()) && i.Blip() || i.AwaitsNextGap()
+	return (i.Cause == incident.Cut || i.AfterShortGap()) && i.Blip() || costlyShortGaps(i)
 }
 
 // fewStalls reports whether an incident has only been a few stalls that have cost nothing. A line with jitter has them until
 // a survey knows how long they get.
 func fewStalls(i *Incident) bool {
-	stalls := i.Cause == incident.Delay && i.Queue.Longest == 0 && i.Bad.Duration() < onset.Judged
+	// Each stall gives signs for ten seconds, and the survey needs up to a dozen.
+	const surveyedAfter = 2 * time.Minute
+
+	stalls := i.Cause == incident.Delay && i.Queue.Longest == 0 && i.Bad.Duration() < surveyedAfter
 	harmless := i.Worst == Warning && i.TokenLosses == 0
-	aboutLine := i.Steady || i.Tolerated || i.Line.Hurts()
+	aboutLine := i.Steady || i.Line.Hurts() || i.Line.Judged() && i.Line.Cured
 
 	return stalls && harmless && !aboutLine
 }
@@ -83,5 +85,14 @@ func gapsRecur(f *facts, i *Incident) bool {
 
 	costsItNow := f.ring.forming && f.ago(i.Opened) > firstOverAfter
 
-	return i.AwaitsNextGap() && (i.TokenLosses > 1 || costsItNow)
+	return costlyShortGaps(i) && (i.TokenLosses > 1 || costsItNow)
+}
+
+// costlyShortGaps reports whether an incident is short gaps that have cost only tokens, and whose line is not known yet.
+// Several within a minute have paged.
+func costlyShortGaps(i *Incident) bool {
+	several := i.Cause == incident.Cut && i.AfterShortGap() && i.TokenLosses > 1
+	unknown := !i.Steady && !i.Tolerated
+
+	return i.AwaitsNextGap() || several && unknown && i.Split.IsZero()
 }

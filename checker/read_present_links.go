@@ -141,7 +141,10 @@ func (f *facts) presentHealth(p incident.Path, health linkHealth, s symptom, ope
 
 	ended := false
 	for k := range open {
-		if i := &open[k]; !i.Cause.Own() && !shortGapOnly(i) && i.Place.Concerns(p) && !tooLightToTell(f, i) {
+		i := &open[k]
+		passes := shortGapOnly(i) || fewStalls(i) && i.Probes.Lost == 0
+
+		if !i.Cause.Own() && !passes && i.Place.Concerns(p) && !tooLightToTell(f, i) {
 			if lasts(f, i) {
 				return linkFailing
 			}

@@ -121,7 +121,7 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	switch {
 	case out.Line.Judged() && !out.Line.Tolerated():
 		out.Cure = s.cureFor(in, lab, parts.ailment(loss, &s.spells))
-	case out.Line.Judged(), s.tooLossy && onset.SurelyTooMuch(loss.count.Lost, loss.count.Sent):
+	case out.Line.Judged() && loss.known(), s.tooLossy && onset.SurelyTooMuch(loss.count.Lost, loss.count.Sent):
 	case s.cure != nil && len(s.cure.loss) > 0: // What cures loss on some paths is the best guess for others.
 		out.Cure = s.cure.cure
 	case len(in.Suspects) > 0:
