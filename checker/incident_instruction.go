@@ -316,9 +316,13 @@ func (tell narrator) adviceFor(found *Finding, e *Entry) string {
 		return "look at this after the split"
 	}
 
-	// No incident has the split while it changes. The missing node may run, and have quorum.
-	if p := tell.peerNamed(found.Subject); tell.split != nil && found.Code == CodeMemberMissing && p != nil && corosyncRuns(tell.facts, p.node.ID) {
-		return worded(incident.Instruction{Action: incident.ActionRepairLostLinks}).String()
+	if p := tell.peerNamed(found.Subject); tell.split != nil && found.Code == CodeMemberMissing && p != nil {
+		switch {
+		case corosyncRuns(tell.facts, p.node.ID): // No incident has the split while it changes. The node may have quorum.
+			return worded(incident.Instruction{Action: incident.ActionRepairLostLinks}).String()
+		case p.out: // Even if it has left cleanly, it may have joined the other side since.
+			return adviceLostNode
+		}
 	}
 
 	aboutVotes := found.Code == CodeNotQuorate || found.Code == CodeNoSpareVotes

@@ -107,9 +107,6 @@ func missingMemberFinding(f *facts, peer *peer) Finding {
 		found.Advice = adviceLostNode
 	case leftCleanly:
 		found.Title = units.Textf("%s left the membership cleanly", name)
-		if peer.out && !f.daemon.quorum.Quorate { // It may have joined the other side since.
-			found.Advice = adviceLostNode
-		}
 	case notLeft:
 		found.Severity = finding.Grade(f.ago(f.daemon.runningAt) >= formTime)
 		if !f.daemon.quorum.Quorate {
