@@ -126,7 +126,9 @@ func (p *peer) belongsToCut(f *facts, joins *cut) bool {
 	case silent:
 		return p.state.InCut || p.gap >= settling
 	case reachable: // After a cut, knet may take the links down again. A stall that was too short to begin one leaves nothing.
-		return p.state.InCut && p.state.CutID != 0 && f.within(p.recovered(), max(5*time.Second, 3*f.token))
+		wasCut := p.state.InCut && p.state.CutID != 0 && !p.afterShortGap()
+
+		return wasCut && f.within(p.recovered(), max(5*time.Second, 3*f.token))
 	}
 	return false
 }

@@ -25,6 +25,11 @@ func (p *path) noteShortGap(now time.Time) {
 	}
 }
 
+// afterShortGap reports whether the last outage of a peer was a short gap.
+func (p *peer) afterShortGap() bool {
+	return slices.ContainsFunc(p.paths, func(x *path) bool { return !x.state.shortGapAt.IsZero() && x.state.shortGapAt.Equal(p.recovered()) })
+}
+
 // expectsGaps reports whether a path of this node has lately had a short gap, or loses probes. Chance then puts some lost
 // ones in a row, while knet has the link down for a lost ping.
 func expectsGaps(f *facts) bool {
@@ -65,17 +70,19 @@ func shortGapOnly(i *Incident) bool {
 	return (i.Cause == incident.Cut || i.AfterShortGap()) && i.Blip() || costlyShortGaps(i)
 }
 
-// fewStalls reports whether an incident has only been a few stalls that have cost nothing. A line with jitter has them until
-// a survey knows how long they get.
-func fewStalls(i *Incident) bool {
+// fewSpells reports whether an incident has only been a few stalls or short gaps that have cost nothing. A survey has yet
+// to find out what they do to Corosync.
+func fewSpells(i *Incident) bool {
 	// Each stall gives signs for ten seconds, and the survey needs up to a dozen.
 	const surveyedAfter = 2 * time.Minute
 
-	stalls := i.Cause == incident.Delay && i.Queue.Longest == 0 && i.Bad.Duration() < surveyedAfter
+	stalls := i.Cause == incident.Delay && i.Queue.Longest == 0
+	gaps := i.Cause == incident.Cut && i.AfterShortGap()
+	few := i.Bad.Duration() < surveyedAfter
 	harmless := i.Worst == Warning && i.TokenLosses == 0
 	aboutLine := i.Steady || i.Line.Hurts() || i.Line.Judged() && i.Line.Cured
 
-	return stalls && harmless && !aboutLine
+	return (stalls || gaps) && few && harmless && !aboutLine
 }
 
 // gapsRecur reports whether short gaps have cost the token twice, or are just doing so for the second time. The cluster is

@@ -142,7 +142,7 @@ func (f *facts) presentHealth(p incident.Path, health linkHealth, s symptom, ope
 	ended := false
 	for k := range open {
 		i := &open[k]
-		passes := shortGapOnly(i) || fewStalls(i) && i.Probes.Lost == 0
+		passes := shortGapOnly(i) || fewSpells(i) && i.Probes.Lost == 0
 
 		if !i.Cause.Own() && !passes && i.Place.Concerns(p) && !tooLightToTell(f, i) {
 			if lasts(f, i) {

@@ -79,7 +79,7 @@ func (s *symptoms) noteCourse(i *Incident) {
 		s.threat = cmp.Or(s.threat, i)
 	case s.betweenBouts(i) && !threatensToken(s.facts, i):
 		s.ended = cmp.Or(s.ended, i)
-	case s.hasEnded(i) && (i.Blip() || i.AwaitsNextGap() || fewStalls(i)): // There is nothing to recover from.
+	case s.hasEnded(i) && (i.Blip() || i.AwaitsNextGap() || fewSpells(i)): // There is nothing to recover from.
 	case i.Faint() && !i.HeldByPeer(s.now), awaitsCount(s.facts, i): // The survey will tell.
 	case s.hasEnded(i):
 		if s.ended == nil || i.Warned.After(s.ended.Warned) {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
@@ -21,6 +21,7 @@ type droppingLine struct {
 	distance time.Duration
 	loss     float64 // The line loses this share between its dropouts.
 	oneWay   bool
+	holds    bool // It delivers the packets of a dropout at its end.
 
 	length, pause time.Duration // Both vary by a tenth.
 	rng           *rand.Rand
@@ -36,12 +37,21 @@ func generateDropouts(seed uint64) droppingLine {
 		oneWay:   rng.IntN(4) == 0,
 		length:   time.Duration(2000+rng.IntN(1800)) * time.Millisecond,
 		pause:    time.Duration(165+rng.IntN(30)) * time.Second,
+		holds:    rng.IntN(2) == 0,
 		rng:      rng,
 	}
 }
 
 func (l droppingLine) String() string {
-	return fmt.Sprintf("%v: %v every %v, one way %v, loss %v", l.cluster, l.length, l.pause, l.oneWay, l.loss)
+	return fmt.Sprintf("%v: %v every %v, one way %v, holds %v, loss %v", l.cluster, l.length, l.pause, l.oneWay, l.holds, l.loss)
+}
+
+// words returns how a message describes the line.
+func (l droppingLine) words() string {
+	if l.holds {
+		return "delays packets by up to"
+	}
+	return "has gaps of up to"
 }
 
 func (l droppingLine) healthy(d direction) simnet.Link {
@@ -62,7 +72,11 @@ func (l droppingLine) silentFor(length time.Duration) func(direction) simnet.Lin
 		}
 
 		link.Loss = l.loss
-		if time.Now().Before(until) && (d.from > 2 || !l.oneWay) {
+		switch left := time.Until(until); {
+		case left <= 0, l.oneWay && d.from <= 2:
+		case l.holds:
+			link.Delay += left
+		default:
 			link.Loss = 1
 		}
 		return link
@@ -108,7 +122,7 @@ func TestDropouts(t *testing.T) {
 				w.t.Logf("%v\n%s", l, strings.Join(l.dropOut(w, 3, l.pause).subjects, "\n"))
 
 				hasCure := func(m scenario.Message) bool {
-					return strings.Contains(m.Text, "has gaps of up to") && strings.Contains(m.Text, "corosync.conf, set")
+					return strings.Contains(m.Text, l.words()) && strings.Contains(m.Text, "corosync.conf, set")
 				}
 				if !slices.ContainsFunc(w.Messages(), hasCure) {
 					w.t.Errorf("no message has the gaps and their cure\n%s", timelines(w.Report(1)))
@@ -123,19 +137,9 @@ func TestDropouts(t *testing.T) {
 
 // cure follows the instruction. The ring must then survive the dropouts.
 func (l droppingLine) cure(w *lineWorld) {
-	cure := w.Report(1).Standing.Instruction.Cure
-	cluster, err := whatif.ReadCluster("corosync.conf", []byte(w.Conf()), nil, "")
-	if cure == nil || err != nil {
-		w.t.Fatal(cure, err)
-	}
-
-	cured, err := cluster.With(whatif.Changes{Set: cure.Set})
-	if err != nil {
+	if err := slowfault.FollowInstruction(w); err != nil {
 		w.t.Fatal(err)
 	}
-
-	w.t.Log(cure.Set)
-	w.Reload(string(cured.Text))
 	w.expectMessage(150*time.Second, "Corosync now tolerates")
 
 	ring := w.Ring()
@@ -156,6 +160,7 @@ func (l droppingLine) cut(w *lineWorld) {
 }
 
 func (l droppingLine) expectCut(w *lineWorld) {
+	l.holds = false
 	w.setWeather(l.silentFor(30 * time.Second))
 	w.expectMessage(6500*time.Millisecond, "lose quorum")
 	w.expectMessage(23*time.Second, "quorum")

@@ -1,6 +1,7 @@
 package lines_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -46,6 +47,31 @@ func TestDropouts(t *testing.T) {
 			t.Errorf("%s: %+v, cure %+v", name, s.Line, s.Cure)
 		case x.belong && (s.Line.Spells.Count != x.count || s.Line.Spells.LongestGap.Duration() != x.length):
 			t.Errorf("%s: %+v", name, s.Line.Spells)
+		}
+	}
+}
+
+// TestLongStalls: a line that holds its packets for some seconds has their true delay, and a cure with a longer token timeout.
+// The late packets at the end of a still longer stall give no figure.
+func TestLongStalls(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	const apart = 3 * time.Minute
+
+	for length, belongs := range map[time.Duration]bool{4 * time.Second: true, 5500 * time.Millisecond: false, 8 * time.Second: false} {
+		l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: 3 * apart}
+
+		s := surveysOf(t, l, func(at time.Duration) slowfault.State {
+			return slowfault.State{Delay: max(0, length-(at+apart/2)%apart)}
+		})(l.Lasts)
+
+		switch {
+		case (s.Line != nil) != belongs, (s.Cure != nil) != belongs:
+			t.Errorf("%v: %+v, cure %+v", length, s.Line, s.Cure)
+		case !belongs:
+		case (s.Line.Spells.LongestDelay.Duration() - length).Abs() > slot, !strings.HasPrefix(s.Cure.Set[0], "totem.token="):
+			t.Errorf("%v: %+v, cure %+v", length, s.Line.Spells, s.Cure)
 		}
 	}
 }

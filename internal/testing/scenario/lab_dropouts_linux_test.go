@@ -7,24 +7,39 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 	labscenario "github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestRealDropouts cuts the only link of real daemons for 3 s, again and again, and follows the instruction.
-func TestRealDropouts(t *testing.T) {
+// silentLine is the only link between two sites of real daemons. It falls silent on demand.
+type silentLine struct {
+	*labLine
+	holds  bool    // It delivers the packets of a silence at its end.
+	loss   float64 // It always loses this share.
+	unsafe int     // The cluster was not Safe at the end of that many silences.
+}
+
+func newSilentLine(t *testing.T, holds bool) *silentLine {
 	tier.Nightly(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
-	const length = 3 * time.Second
+	w := newLabWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, build(t))
+	t.Cleanup(func() { t.Log(w.lab.Quality()) })
 
-	w := &labLine{labWorld: newLabWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, build(t))}
-	defer func() { t.Log(w.lab.Quality()) }()
+	return &silentLine{labLine: &labLine{labWorld: w}, holds: holds}
+}
+
+func TestRealDropouts(t *testing.T)   { playDropouts(t, newSilentLine(t, false)) }
+func TestRealLongStalls(t *testing.T) { playDropouts(t, newSilentLine(t, true)) }
+
+// playDropouts silences a line for 3 s, again and again, and follows the instruction.
+func playDropouts(t *testing.T, w *silentLine) {
+	const length = 3 * time.Second
 
 	w.dropOut(2, length, 150*time.Second)
 	if sent, _ := w.dropOut(1, length, 80*time.Second); !strings.Contains(sent, "corosync.conf, set") {
@@ -34,7 +49,9 @@ func TestRealDropouts(t *testing.T) {
 		t.Error("want new rings and no message")
 	}
 
-	w.followCure()
+	w.must(slowfault.FollowInstruction(w))
+	w.Sleep(5 * time.Second)
+
 	if sent, _ := w.dropOut(1, length, 2*time.Minute); !strings.Contains(sent, "Corosync now tolerates") {
 		t.Error("the agents have not confirmed the cure")
 	}
@@ -47,15 +64,28 @@ func TestRealDropouts(t *testing.T) {
 	}
 }
 
-// dropOut cuts the line between the sites that many times. It returns the messages of that time, and counts its new rings.
-func (w *labLine) dropOut(count int, length, pause time.Duration) (sent string, rings uint64) {
-	cut := impair.Rule{Name: "dropout", From: []string{"a"}, To: []string{"b"}, Both: true, Blackout: true}
+// silence lets nothing arrive for some time.
+func (w *silentLine) silence(length time.Duration) {
+	usual := impair.Rule{Name: "line", From: []string{"a"}, To: []string{"b"}, Both: true, Loss: w.loss}
+
+	for end := time.Now().Add(length); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+		silent := usual
+		silent.Blackout, silent.Delay = !w.holds, max(0, time.Until(end))
+		w.must(w.lab.Hub().Set(silent))
+	}
+	w.must(w.lab.Hub().Set(usual))
+
+	if w.Report(1).Standing.State != checker.Safe {
+		w.unsafe++
+	}
+}
+
+// dropOut silences the line that many times. It returns the messages of that time, and counts its new rings.
+func (w *silentLine) dropOut(count int, length, pause time.Duration) (sent string, rings uint64) {
 	start, ring, earlier := time.Now(), w.Ring(), len(w.Messages())
 
 	for range count {
-		w.must(w.lab.Hub().Set(cut))
-		w.Sleep(length)
-		w.must(w.lab.Hub().Set())
+		w.silence(length)
 		w.Sleep(pause)
 	}
 
@@ -69,20 +99,23 @@ func (w *labLine) dropOut(count int, length, pause time.Duration) (sent string, 
 	return sent, rings
 }
 
-// followCure edits corosync.conf as the first node's instruction says.
-func (w *labLine) followCure() {
-	cure := w.Report(1).Standing.Instruction.Cure
-	if cure == nil {
-		w.t.Fatal("the instruction has no cure")
+// TestRealFrequentStalls holds the packets of the only link for 600 ms, every six seconds. That costs nothing, so the cluster
+// stays safe. Loss that begins then is announced at once.
+func TestRealFrequentStalls(t *testing.T) {
+	const length, pause = 600 * time.Millisecond, 6 * time.Second
+
+	w := newSilentLine(t, true)
+	w.dropOut(1, length, pause) // The first one begins like a cut.
+
+	w.unsafe = 0
+	if sent, rings := w.dropOut(30, length, pause); sent != "" || rings > 0 || w.unsafe > 0 {
+		t.Errorf("want Safe, no new ring and no message; %d stalls have changed the state", w.unsafe)
 	}
 
-	cluster, err := whatif.ReadCluster("corosync.conf", []byte(w.Conf()), nil, w.Libknet())
-	w.must(err)
-	cured, err := cluster.With(whatif.Changes{Set: cure.Set})
-	w.must(err)
-
-	w.Reload(string(cured.Text))
-	w.Sleep(5 * time.Second)
+	w.loss = 0.05
+	if sent, _ := w.dropOut(3, length, pause); !strings.Contains(sent, " loses ") || !strings.Contains(sent, "corosync.conf, set") {
+		t.Error("no message has the new loss and its cure")
+	}
 }
 
 // TestRealFreezes stops the programs of a node for 3 s, again and again. The agents must not blame the line.
