@@ -39,7 +39,7 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 	for k := range s.Peers {
 		p := &s.Peers[k]
 		same := slices.IndexFunc(p.Receivers, func(r mesh.Receiver) bool { return r.ID == l.id })
-		if same < 0 || !present(now, s.Report, p) || m.Result && !isNewsTo(&m.Incident, p.Node) {
+		if same < 0 || !takesTurns(now, m, s.Report, p) || m.Result && !isNewsTo(&m.Incident, p.Node) {
 			continue
 		}
 		failing := p.Receivers[same].Failing || withoutPmxcfs(s.Report, p.Node) || withoutCorosync(s.Report, p)
@@ -89,6 +89,15 @@ func compare(a, b bool) int {
 		return -1
 	}
 	return 1
+}
+
+// takesTurns reports whether a peer may send a message in this node's place. A line that loses or delays packets also has
+// short silences, and both of its ends would send during one of them.
+func takesTurns(now time.Time, m *due, r *checker.Report, p *checker.PeerView) bool {
+	heardLately := !p.Leaving && now.Sub(p.At) < mesh.CurrentFor
+	slowFault := m.Incident.Cause.Random() && r.Outcome == nil
+
+	return present(now, r, p) || heardLately && slowFault
 }
 
 // present reports whether a peer's agent runs and can be reached.
