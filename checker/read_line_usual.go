@@ -69,15 +69,40 @@ func (f *facts) usualLoss(p incident.Path, share float64, over time.Duration) bo
 
 // usualRuns reports whether the line explains that many runs of lost probes in some time. A long spell may take most probes
 // of ten seconds, but only in a few runs. So their number shows new loss long before its share does.
-func (f *facts) usualRuns(runs uint64, over time.Duration) bool {
-	const mostPerSpell = 5
+func (f *facts) usualRuns(p *path, runs uint64, over time.Duration) bool {
+	return float64(runs) <= f.steadyLossIn(over)+f.spellsIn(over)*f.runsPerSpell(p)
+}
 
-	perSpell := 0.0
-	if spells := &f.line.usual.Spells; spells.Count > 0 {
-		perSpell = min(1+f.probesIn(spells.LongestGap.Duration()), mostPerSpell)
+// runsPerSpell returns in how many runs a spell of the line may lose the probes of a path. A clean gap has one.
+func (f *facts) runsPerSpell(p *path) float64 {
+	const (
+		mostRuns     = 5
+		enoughSpells = 8
+		leeway       = 3
+	)
+
+	spells := &f.line.usual.Spells
+	if spells.Count == 0 {
+		return 0
 	}
 
-	return float64(runs) <= f.steadyLossIn(over)+f.spellsIn(over)*perSpell
+	most := min(1+f.probesIn(spells.LongestGap.Duration()), mostRuns)
+
+	hour := window(&p.obs.Summary, time.Hour)
+	if hour == nil || p.minute == nil {
+		return most
+	}
+
+	// The last minute may have the new loss, so only the time before it counts.
+	before := time.Duration(hour.Sent)*p.interval - time.Minute
+	seen := float64(spells.Count) * min(1, float64(before)/float64(spells.Over.Duration()))
+	if seen < enoughSpells {
+		return most
+	}
+
+	runs := max(0, float64(shortRuns(hour))-float64(shortRuns(p.minute)))
+
+	return min(1+leeway*runs/seen, most)
 }
 
 // steadyLossIn returns how many probes of a path the steady loss of the line may take in some time.
@@ -155,7 +180,7 @@ func (f *facts) losesAsUsual(p *path) bool {
 		if w.WorstGap >= f.token {
 			over = time.Duration(w.Received) * p.interval
 		}
-		if runs, share := scattered(w, &f.timing); !f.usualLoss(f.edge(p), share, over) || !f.usualRuns(runs, over) {
+		if runs, share := scattered(w, &f.timing); !f.usualLoss(f.edge(p), share, over) || !f.usualRuns(p, runs, over) {
 			return false
 		}
 	}
