@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -78,7 +79,7 @@ func (l *knownLine) present() *incident.Line {
 	if l.survey == nil {
 		return nil
 	}
-	return l.survey.Line
+	return cmp.Or(l.survey.Whole, l.survey.Line)
 }
 
 // readSurvey checks the newest survey against the present.
@@ -93,7 +94,7 @@ func readSurvey(f *facts, prev *lineState) knownLine {
 		return l
 	}
 
-	line := l.survey.Line
+	line := l.present()
 
 	if !prev.lostAt.IsZero() && !losesNow(f, line) {
 		l.lostAt = prev.lostAt

@@ -46,11 +46,16 @@ func (s *State) hold(e *Evidence) {
 		switch {
 		case i == owner:
 			i.followLine(e, line)
+			if !divided && !s.blurred(i, e.Now) {
+				i.shrinkToLine(e)
+			}
 		case divided && i == parts.first:
 			i.keepBeside(e.Now, parts.older)
 		case i.Steady && e.Survey == nil: // The agent has restarted, and has yet to read its record.
 			i.Warned = e.Now
 		case i.Steady && line == nil && i.awaitsRecount(e.Now):
+			i.Warned = e.Now
+		case i.Steady && e.Survey.hides(i.Place):
 			i.Warned = e.Now
 		case i.Steady:
 			i.Steady = false

@@ -123,6 +123,9 @@ type Incident struct {
 	// recountBy is when the survey must have found its Line again, which a worse loss has hidden.
 	recountBy time.Time
 
+	// placedBy is the time of the last survey that the place was checked against.
+	placedBy time.Time
+
 	// heavyAt is when a sign last showed about as much loss as the worst one.
 	heavyAt time.Time
 

@@ -42,7 +42,7 @@ type Line struct {
 	// Paths are the paths that have the property, sorted.
 	Paths []Path `json:"-"`
 
-	// Counts has the packets of each path on the links that lose some, in the time of Loss.
+	// Counts has the packets of each path on the links that lose some, and of the sound paths of others, in the time of Loss.
 	Counts map[Path]Count `json:"-"`
 }
 
@@ -77,6 +77,9 @@ type Survey struct {
 	// Line is nil if the paths lose and delay too little to tell.
 	Line *Line
 
+	// Whole is nil unless loss and spells lie at different places. It then has both, and Line has the part that costs more.
+	Whole *Line
+
 	// Cure is nil if none is needed or known. It may be known before the Line is.
 	Cure *Cure
 
@@ -85,6 +88,11 @@ type Survey struct {
 
 	// Lossy has a bit for each link that loses a packet now and then.
 	Lossy uint16
+}
+
+// hides reports whether a place has only the lesser of two faults, which the Line leaves out.
+func (s *Survey) hides(p Place) bool {
+	return s.Whole != nil && s.Line.Hurts() && slices.ContainsFunc(s.Whole.Paths, p.crosses) && !slices.ContainsFunc(s.Line.Paths, p.crosses)
 }
 
 // Rates of token losses, per hour.

@@ -66,6 +66,8 @@ type Surveyor struct {
 	lastLoss steadyLoss
 	tooLossy bool // The loss is more than a property can be.
 
+	spellsLead bool // See places.go.
+
 	spells spells
 	curve  *curve
 	cure   *knownCure
@@ -116,6 +118,9 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	parts := s.judge(lab, loss)
 
 	out := &incident.Survey{At: in.Now, Line: s.describe(in, loss, parts), Lossy: loss.links}
+	if s.spellsLead = parts.spellsLead(s.spellsLead); parts.spells != nil && apart(loss.shape.worstPaths(), s.spells.paths()) {
+		out.Line, out.Whole = s.describeLeading(in, loss, parts), out.Line
+	}
 	out.GapCure = s.cureForGap(in, lab)
 
 	switch {

@@ -104,8 +104,8 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 		return out
 	}
 
-	blocks := map[int][]tally{}
-	for _, path := range losingPaths(paths) {
+	blocks, losing := map[int][]tally{}, losingPaths(paths)
+	for _, path := range losing {
 		if blocks[path.Link] == nil {
 			blocks[path.Link] = make([]tally, (end-first)/width+1)
 		}
@@ -116,6 +116,7 @@ func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) s
 	for _, all := range blocks {
 		since = max(since, first+width*lastChange(all))
 	}
+	since = count.lastRepair(losing, blocks, since, width)
 	if since > first {
 		paths = count.since(since, c)
 	}
