@@ -17,6 +17,7 @@ type Search struct {
 	begin     int // index of the round's first probe
 	left      int // waves of the round to send
 	tries     int
+	retried   bool // the largest size has had a round of its own
 	patience  time.Duration
 	start     time.Time
 	last      time.Time // when the last probe was sent
@@ -152,6 +153,8 @@ func (s *Search) plan(now time.Time) bool {
 		s.round = s.both.sizes()
 	case !s.copies && s.out.open():
 		s.round = s.out.sizes()
+	case s.both.pass == s.most-1 && !s.retried: // A lossy path may have dropped all probes of the largest size by chance.
+		s.round, s.left, s.retried = []int{s.most}, 3*waves, true
 	case s.both.pass < s.most && now.Sub(s.last) < s.patience+linger:
 		s.left, s.next = 0, s.last.Add(s.patience+linger)
 		return false

@@ -124,6 +124,21 @@ func TestDrops(t *testing.T) {
 	}
 }
 
+// TestLossIsNoLimit: a path that loses packets of all sizes has no limit.
+func TestLossIsNoLimit(t *testing.T) {
+	n := network{out: 1 << 16, back: 1 << 16, rtt: time.Millisecond, loss: 0.08}
+
+	limited := 0
+	for seed := range uint64(5000) {
+		if r, _, _ := n.search(t, 1472, rand.New(rand.NewPCG(seed, 0))); r.Limited() {
+			limited++
+		}
+	}
+	if limited > 0 {
+		t.Errorf("%d searches have found a limit", limited)
+	}
+}
+
 // TestSizes: the exact limit is found wherever it is.
 func TestSizes(t *testing.T) {
 	for limit := size.Least; limit <= 1472; limit++ {
