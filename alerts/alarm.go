@@ -83,7 +83,12 @@ func (l *ledger) alarmUntold(i *checker.Incident, e Entry) bool {
 		return a.Since().After(e.At.Add(-crossedWithin)) || a.Last.Sub(cmp.Or(e.learned, e.At)) >= outlastsAfter
 	}
 
-	return i.Returned.After(l.toldAt(e)) && !a.Since().Before(i.Returned) && !a.Flaps()
+	returned := i.Returned.After(l.toldAt(e)) && !a.Since().Before(i.Returned)
+
+	// A cut takes the incident of a lossy line over, and gives it a new beginning. That line may have paged days ago.
+	cutSince := i.Cause == incident.Cut && i.Since.After(l.toldAt(e)) && i.Since.After(i.Opened) && a.Since().After(i.Since)
+
+	return (returned || cutSince) && !a.Flaps()
 }
 
 // onlyFlaps reports whether a fault that comes and goes does no more than that.

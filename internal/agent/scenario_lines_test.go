@@ -383,10 +383,18 @@ func TestCutOfLossyLine(t *testing.T) {
 	tier.NoRace(t)
 
 	cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 1}
-	lossy := slowfault.Line{Kind: slowfault.Steady, Cluster: cluster, Links: 1, Loss: 0.005, Distance: oneWay}
 
-	for _, x := range []struct{ node, others string }{{"b1", "a1 a2"}, {"a2", "a1 b1"}} {
-		t.Run(x.node, func(t *testing.T) {
+	for _, x := range []struct {
+		node, others string
+		loss         float64
+	}{
+		{"b1", "a1 a2", 0.005},
+		{"a2", "a1 b1", 0.005},
+		{"b1", "a1 a2", 0.04}, // This line has paged already.
+	} {
+		lossy := slowfault.Line{Kind: slowfault.Steady, Cluster: cluster, Links: 1, Loss: x.loss, Distance: oneWay}
+
+		t.Run(fmt.Sprint(x.node, "/", x.loss), func(t *testing.T) {
 			inWorld(t, cluster, func(*node) {}, func(w *world) {
 				(&lineWorld{world: w}).SetLine(lossy)
 				w.pass(125 * time.Second)
