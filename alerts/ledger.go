@@ -280,7 +280,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Worse, true
 	case l.resultUntold(now, i, name, s):
 		return l.resultReason(i, name), true
-	case l.warningOutdated(now, r, i, name), l.cureUntold(i, name):
+	case l.warningOutdated(now, r, i, name), l.cureUntold(now, i, name):
 		return Update, true
 	case l.unannounced(r, i, name) && !awaitsResult(r, e) && !l.decision.imminent(now):
 		return Worse, true

@@ -193,12 +193,15 @@ func gapIsDue(now time.Time, i *checker.Incident) bool {
 }
 
 // cureUntold reports whether this node has announced a line before its cure was found. Nothing else would tell that.
-func (l *ledger) cureUntold(i *checker.Incident, name string) bool {
+func (l *ledger) cureUntold(now time.Time, i *checker.Incident, name string) bool {
 	own, known := l.said[name]
 	spokeLast := known && l.Sent[name].By == l.node
 	cureFound := i.Steady && i.Instruction.Cure != nil
 
-	return spokeLast && cureFound && !own.cure
+	// The signs of the last stall fade within seconds, and the message then has its figure.
+	lacksFigure := i.Cause == incident.Delay && i.Outgrown(now)
+
+	return spokeLast && cureFound && !lacksFigure && !own.cure
 }
 
 // helpIsDue reports whether the severity of a line has had time to follow the setting that has helped it. Good news should

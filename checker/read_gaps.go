@@ -92,13 +92,13 @@ func gapsRecur(f *facts, i *Incident) bool {
 
 	costsItNow := f.ring.forming && f.ago(i.Opened) > firstOverAfter
 
-	return costlyShortGaps(i) && (i.TokenLosses > 1 || costsItNow)
+	return costlyShortGaps(i) && (i.TokenLosses > 1 || i.Worst == Critical || costsItNow)
 }
 
 // costlyShortGaps reports whether an incident is short gaps that have cost only tokens, and whose line is not known yet.
 // Several within a minute have paged.
 func costlyShortGaps(i *Incident) bool {
-	several := i.Cause == incident.Cut && i.AfterShortGap() && i.TokenLosses > 1
+	several := i.Cause == incident.Cut && i.AfterShortGap() && i.TokenLosses > 0 && i.Worst == Critical
 	unknown := !i.Steady && !i.Tolerated
 
 	return i.AwaitsNextGap() || several && unknown && i.Split.IsZero()

@@ -77,7 +77,7 @@ type Survey struct {
 	// Line is nil if the paths lose and delay too little to tell.
 	Line *Line
 
-	// Whole is nil unless loss and spells lie at different places. It then has both, and Line has the part that costs more.
+	// Whole is nil unless two faults lie at different places. It then has both, and Line has the one that costs more.
 	Whole *Line
 
 	// Cure is nil if none is needed or known. It may be known before the Line is.

@@ -1,11 +1,11 @@
 // Package lines finds the lasting properties of a cluster's network in the record of its paths: steady loss, and gaps or
 // delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
 //
-// The loss is counted since it last changed (loss.go, count.go, change.go, shape.go). A short gap or delay is a spell, and spells are a property once
+// The loss is counted since it last changed (loss.go, count.go, change.go, repair.go, shape.go). A short gap or delay is a spell, and spells are a property once
 // they recur (spells.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, outage.go, cost.go), and into one that
 // is worse than all so far (tail.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
-// So do the links that are down (links.go).
+// So do the links that are down (links.go). Of two faults at different places, the costlier is named (places.go).
 //
 // All agents have the same record, and the model has a fixed seed, so they come to the same result.
 package lines
@@ -117,10 +117,8 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	lab := s.laboratory(in)
 	parts := s.judge(lab, loss)
 
-	out := &incident.Survey{At: in.Now, Line: s.describe(in, loss, parts), Lossy: loss.links}
-	if s.spellsLead = parts.spellsLead(s.spellsLead); parts.spells != nil && apart(loss.shape.worstPaths(), s.spells.paths()) {
-		out.Line, out.Whole = s.describeLeading(in, loss, parts), out.Line
-	}
+	out := &incident.Survey{At: in.Now, Lossy: loss.links}
+	out.Line, out.Whole = s.describeByPlace(in, loss, parts)
 	out.GapCure = s.cureForGap(in, lab)
 
 	switch {
@@ -260,8 +258,8 @@ func every(perHour float64) units.Seconds {
 	return units.Seconds(min(1/perHour, 1e5) * float64(time.Hour))
 }
 
-// describe returns the line, or nil if there is none. Its cause and its paths are those of the part that costs more.
-func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
+// describe returns the line, or nil if there is none. Its cause is that of the part that costs more.
+func (s *Surveyor) describe(in Input, loss steadyLoss, recurring placedSpells, p parts) *incident.Line {
 	if !loss.known() && p.spells == nil {
 		return nil
 	}
@@ -274,8 +272,8 @@ func (s *Surveyor) describe(in Input, loss steadyLoss, p parts) *incident.Line {
 	}
 
 	if p.spells != nil {
-		line.Spells = s.spells.summary()
-		paths = append(paths, s.spells.paths()...)
+		line.Spells = recurring.Spells
+		paths = append(paths, recurring.paths...)
 
 		if p.spells.rate >= p.loss.perHour() {
 			line.Since = in.Now.Add(-line.Spells.Over.Duration())

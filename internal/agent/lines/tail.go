@@ -17,12 +17,16 @@ import (
 // depth returns the longest gap or delay of a spell.
 func (x *spell) depth(slot time.Duration) (longest time.Duration) {
 	for _, h := range x.hits {
-		if h.State == trace.Lost {
-			longest = max(longest, time.Duration(h.Len())*slot)
-		}
-		longest = max(longest, h.Delay)
+		longest = max(longest, h.depth(slot))
 	}
 	return longest
+}
+
+func (h hit) depth(slot time.Duration) time.Duration {
+	if h.State == trace.Lost {
+		return time.Duration(h.Len()) * slot
+	}
+	return h.Delay
 }
 
 // deeperThanAll reports whether a spell exceeds all that are kept.
