@@ -104,7 +104,10 @@ func (p *path) fullBeforeStart(f *facts) bool {
 func (p *path) mayPass(f *facts) bool {
 	hasTask := func(q mesh.Queue) bool { return q.Task != "" }
 	explained := p.queue.Task != "" || slices.ContainsFunc(f.views, func(v *PeerView) bool { return slices.ContainsFunc(v.Queues, hasTask) })
-	harmless := f.clustered && p.loss != lossMatters && p.state.queue.wait < f.token/2
+
+	// A port that stalls once reports a long wait, too, but its answers do not keep arriving late.
+	deep := p.state.queue.wait >= f.token/2 || p.extraDelay(f) >= f.timers.TokenRetransmit
+	harmless := f.clustered && p.loss != lossMatters && !deep
 
 	return harmless && !explained && f.ago(p.state.queue.filled) < passesIn && !peerHasFullQueue(f, p.obs.Link)
 }

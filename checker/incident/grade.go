@@ -103,7 +103,8 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 		i.note(e.Now, EventQuorumBack, "this node has quorum again")
 	}
 	active := e.Now.Sub(i.Warned) < badFor
-	parts := active && !overtaken && !i.excused(e) && i.parted(e)
+	waits := i.excused(e) || i.awaitsQueue(e.Now)
+	parts := active && !overtaken && !waits && i.parted(e)
 	if len(i.Lost) > 0 || i.NoQuorum || parts {
 		i.evident(e.Now)
 		i.Paged = e.Now
@@ -115,12 +116,20 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	if i.Cause.Random() && !i.passes(e) { // One stall says nothing about the next.
 		i.Outlook = e.Outlook(i.Key)
 	}
-	if i.explained(e.Now) || i.afterLongSpell(e.Now) {
+	if i.explained(e.Now) || i.afterLongSpell(e.Now) || i.awaitsQueue(e.Now) {
 		return
 	}
 	if i.Outlook != nil && i.alarming(e.Now, i.Outlook.TokenLoss) {
 		i.Paged = e.Now
 	}
+}
+
+// awaitsQueue reports whether the first late answers have just opened the incident. A queue that fills at once takes its link
+// down, and has its place and its wait a moment later.
+func (i *Incident) awaitsQueue(now time.Time) bool {
+	const measuredIn = time.Second
+
+	return i.Evidence[Delay] > 0 && now.Sub(i.Opened) < measuredIn
 }
 
 // alarming reports whether an expected rate of token losses is a reason to page. Its interval must be narrow enough,

@@ -99,3 +99,45 @@ func TestQueueDrains(t *testing.T) {
 		}
 	})
 }
+
+// TestSuddenDeepQueue: a queue fills at once, until the token waits for longer than its retransmit timer. The agents must not
+// call it over while it is full.
+func TestSuddenDeepQueue(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for _, seed := range tier.Series(t, 0, 2, 40) {
+		rng := rand.New(rand.NewPCG(seed, 22))
+		wait, bothWays := time.Duration(750+rng.IntN(600))*time.Millisecond, seed%2 == 0
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, func(*node) {}, func(w *world) {
+				time.Sleep(time.Duration(rng.Int64N(int64(time.Second))))
+				w.setWeather(func(d direction) simnet.Link {
+					switch {
+					case bothWays && (d.from == 3 || d.to == 3):
+						return simnet.Link{Delay: oneWay + wait/2}
+					case d.from == 3:
+						return simnet.Link{Delay: oneWay + wait}
+					}
+					return calmWeather(d)
+				})
+
+				w.pass(5 * time.Second)
+
+				mildest := checker.NotSafe
+				w.watch(20*time.Second, func(_ string, r *checker.Report) {
+					if r.Standing.Diagnosis != checker.DiagnosisChanging {
+						mildest = min(mildest, r.Standing.State)
+					}
+				})
+				sent := fmt.Sprint(w.Messages())
+
+				// Such a queue can cost a token, so Not safe is true at times.
+				if mildest < checker.AtRisk || !strings.Contains(sent, " is full") || strings.Contains(sent, " was full") {
+					w.t.Errorf("%v: the state was %v; sent %s\n%s", wait, mildest, sent, timelines(w.Report(1)))
+				}
+			})
+		})
+	}
+}

@@ -164,6 +164,23 @@ func TestPastHidesNoChange(t *testing.T) {
 func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State, down ...trace.Path) func(time.Duration) *incident.Survey {
 	t.Helper()
 
+	onLine := func(p trace.Path, at time.Duration) (slowfault.State, bool) {
+		if !l.Has(p.From, p.To, p.Link) {
+			return slowfault.State{}, false
+		}
+		return stateAt(at), true
+	}
+
+	return surveysOfPaths(t, l, onLine, down)
+}
+
+// A pathState says what a path does at a time. It returns false for a sound path.
+type pathState func(trace.Path, time.Duration) (slowfault.State, bool)
+
+// surveysOfPaths is surveysOf for paths that differ from each other.
+func surveysOfPaths(t *testing.T, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.Survey {
+	t.Helper()
+
 	c, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
 	if err != nil {
 		t.Fatal(err)
@@ -177,8 +194,7 @@ func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowf
 
 		for at := time.Duration(rng.Int64N(int64(slot))); at < l.Lasts; at += slot {
 			v := trace.Sample{State: trace.Arrived, Delay: l.Usual(p.From, p.To)}
-			if l.Has(p.From, p.To, p.Link) {
-				s := stateAt(at)
+			if s, impaired := stateAt(p, at); impaired {
 				if v.Delay += s.Delay; rng.Float64() < s.Loss || s.Delay > time.Second {
 					v = trace.Sample{State: trace.Lost}
 				}
