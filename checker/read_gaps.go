@@ -85,7 +85,7 @@ func fewSpells(i *Incident) bool {
 	return (stalls || gaps) && few && harmless && !aboutLine
 }
 
-// gapsRecur reports whether short gaps have cost the token twice, or are just doing so for the second time. The cluster is
+// gapsRecur reports whether short gaps have paged, have cost the token twice, or are just doing so again. The cluster is
 // at risk from then on, although no survey has found their line yet.
 func gapsRecur(f *facts, i *Incident) bool {
 	const firstOverAfter = 15 * time.Second
@@ -96,10 +96,10 @@ func gapsRecur(f *facts, i *Incident) bool {
 }
 
 // costlyShortGaps reports whether an incident is short gaps that have cost only tokens, and whose line is not known yet.
-// Several within a minute have paged.
+// It includes those that have paged, as several within a minute do.
 func costlyShortGaps(i *Incident) bool {
-	several := i.Cause == incident.Cut && i.AfterShortGap() && i.TokenLosses > 0 && i.Worst == Critical
+	paged := i.Cause == incident.Cut && i.AfterShortGap() && i.TokenLosses > 0 && i.Worst == Critical
 	unknown := !i.Steady && !i.Tolerated
 
-	return i.AwaitsNextGap() || several && unknown && i.Split.IsZero()
+	return i.AwaitsNextGap() || paged && unknown && i.Split.IsZero()
 }
