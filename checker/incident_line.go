@@ -24,9 +24,15 @@ const (
 
 // hasFigure reports whether the incident's Line says what its paths do.
 func hasFigure(f *facts, i *Incident) bool {
-	current := i.Line != nil && i.Line.Cause == i.Cause && !i.Outgrown(f.now)
+	if i.Line == nil || i.Outgrown(f.now) {
+		return false
+	}
 
-	return current && !besideLine(i) && !mixesFaults(i)
+	// Once its stalls are cured, the slightest loss of a line costs more than they do.
+	curedStalls := i.Tolerated && i.Cause == incident.Delay && i.Line.Spells.LongestDelay > 0 && i.Queue.Longest == 0
+	sameCause := i.Line.Cause == i.Cause || curedStalls
+
+	return sameCause && !besideLine(i) && !mixesFaults(i)
 }
 
 // standsBy reports whether the incident is a line that does what it always does, and has cost no member. A split is then the

@@ -73,6 +73,13 @@ func (i *Incident) afterLongSpell(now time.Time) bool {
 	return hasSpells && i.cut.inARow <= mostInARow && i.cut.showsAt(now)
 }
 
+// afterLongStall reports whether the delay of an incident is only the late end of one stall that has paged as a cut.
+func (i *Incident) afterLongStall(now time.Time) bool {
+	oneLongGap := i.cut.inARow == 1 && i.cut.longest > MostGap && i.cut.showsAt(now)
+
+	return oneLongGap && i.Cause == Delay && i.Severity == Critical && !i.Queue.Full()
+}
+
 // excused reports whether a known line or a short gap explains what the incident does to the ring. It then pages nobody.
 func (i *Incident) excused(e *Evidence) bool { return i.Usual(e.Now) || i.passes(e) }
 
