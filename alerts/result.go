@@ -36,7 +36,12 @@ type said struct {
 // then returns what has been said after one more message.
 func (before said) then(n *Notification) said {
 	asked := &n.Incident.Instruction
-	cure := asked.Cure != nil || asked.Action == incident.ActionLimitTraffic || asked.Action == incident.ActionRepairOtherLinks
+
+	// After a stall that has paged as a cut, traffic is only a guess.
+	stalled := len(n.Incident.Alarm.Starts) > 0 && n.Incident.Queue.Longest == 0
+	namesTraffic := asked.Action == incident.ActionLimitTraffic && !stalled
+
+	cure := asked.Cure != nil || namesTraffic || asked.Action == incident.ActionRepairOtherLinks
 
 	s := said{at: n.At, result: n.Incident.Result.At, cure: before.cure || cure}
 	if r := n.Report; r != nil && r.Outcome != nil {

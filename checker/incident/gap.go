@@ -75,7 +75,7 @@ func (i *Incident) afterLongSpell(now time.Time) bool {
 
 // afterLongStall reports whether the delay of an incident is only the late end of one stall that has paged as a cut.
 func (i *Incident) afterLongStall(now time.Time) bool {
-	oneLongGap := i.cut.inARow == 1 && i.cut.longest > MostGap && i.cut.showsAt(now)
+	oneLongGap := i.cut.inARow == 1 && i.cut.longest > MostGap && now.Sub(i.cut.newest) < 2*lateWithin
 
 	return oneLongGap && i.Cause == Delay && i.Severity == Critical && !i.Queue.Full()
 }
