@@ -78,11 +78,11 @@ func fewSpells(i *Incident) bool {
 
 	stalls := i.Cause == incident.Delay && i.Queue.Longest == 0
 	gaps := i.Cause == incident.Cut && i.AfterShortGap()
-	few := i.Bad.Duration() < surveyedAfter
+	few := (stalls || gaps) && i.Bad.Duration() < surveyedAfter
 	harmless := i.Worst == Warning && i.TokenLosses == 0
 	aboutLine := i.Steady || i.Line.Hurts() || i.Line.Judged() && i.Line.Cured
 
-	return (stalls || gaps) && few && harmless && !aboutLine
+	return few && harmless && !aboutLine
 }
 
 // gapsRecur reports whether short gaps have paged, have cost the token twice, or are just doing so again. The cluster is

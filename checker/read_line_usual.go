@@ -202,7 +202,7 @@ func (f *facts) newQueue(p *path) bool {
 	return p.queue.Full() && f.line.usual != nil && f.line.usual.Spells.Count == 0
 }
 
-// withoutUsual returns the findings, of which those that the line explains are no signs of an incident.
+// withoutUsual clears the cause of each finding that the line explains, so that it opens no incident.
 func withoutUsual(f *facts, drafts []Finding) []Finding {
 	for k := range drafts {
 		d := &drafts[k]

@@ -174,7 +174,7 @@ func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowf
 	return surveysOfPaths(t, l, onLine, down)
 }
 
-// A pathState says what a path does at a time. It returns false for a sound path.
+// A pathState returns the loss and the delay of a path at a given time. It returns false for a sound path.
 type pathState func(trace.Path, time.Duration) (slowfault.State, bool)
 
 // surveysOfPaths is surveysOf for paths that differ from each other.
