@@ -22,6 +22,12 @@ func inDoubt(now time.Time, i *checker.Incident, s Input) bool {
 		return mayHang(now, s) || losesProbes(i, s.Report)
 	}
 
+	// This node may have only one of the lossy paths, and then needs longer for a count.
+	light := i.Loss > 0 && i.Loss <= onset.MostLoss && !i.Silent
+	if light && lacksCount(i) {
+		return true
+	}
+
 	return aheadOfSearch(now, i) && (awaitsCure(now, i) || lacksCount(i))
 }
 

@@ -18,7 +18,10 @@ func own(node uint32) incident.Path { return incident.Path{A: node, B: node, Lin
 
 // stepIncidents turns the findings of this instant and the peers' bulletins into incidents.
 func stepIncidents(f *facts, prev *incident.State, drafts []Finding) incident.State {
-	next := prev.Step(evidence(f, drafts))
+	e := evidence(f, drafts)
+	e.Signs = append(e.Signs, spreadSigns(f, e.Signs, prev.Open)...)
+
+	next := prev.Step(e)
 
 	if i := dividingIncident(f, next.Open); i != nil {
 		followResult(f, i, next.Open, f.now.Sub(prev.At))

@@ -3,6 +3,7 @@ package agent_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -118,6 +119,51 @@ func TestStallsElsewhere(t *testing.T) {
 					w.t.Errorf("want one message about loss, and one change of state:\n%v", told)
 				}
 				wantLosses(w, map[string]float64{lossy.name: share})
+			})
+		})
+	}
+}
+
+// TestLossAtSwitchOrCable: loss begins on all paths of the cluster, or of one part. One message names that place, with a count.
+// In a third of the cases, all paths have lost a stray packet now and then.
+func TestLossAtSwitchOrCable(t *testing.T) {
+	tier.Nightly(t)
+
+	everywhere := networkPart{"the network of the whole cluster", func(direction) bool { return true }}
+
+	for _, seed := range tier.Series(t, 0, 0, 30) {
+		rng := rand.New(rand.NewPCG(seed, 24))
+		share := 0.008 + 0.02*rng.Float64()
+
+		lossy, _ := twoParts(rng)
+		if seed%4 == 0 {
+			lossy = everywhere
+		}
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, twoAndTwo, func(*node) {}, func(w *world) {
+				time.Sleep(time.Duration(rng.Int64N(int64(5 * time.Second))))
+
+				var stray float64
+				if seed%3 == 0 {
+					stray = 0.0004 * rng.Float64()
+					w.setWeather(losingAt(stray, everywhere))
+					w.pass(2 * time.Minute)
+				}
+
+				w.setWeather(func(d direction) simnet.Link {
+					link := losingAt(share, lossy)(d)
+					link.Loss += stray
+					return link
+				})
+
+				told := w.listen(time.Minute)
+				w.t.Logf("%s loses %.1f %%:\n%v", lossy.name, 100*share, told)
+
+				withCount := regexp.MustCompile(lossy.name + ` loses .*\(\d+ of \d+`)
+				if len(told.subjects) != 1 || !withCount.MatchString(told.subjects[0]) {
+					w.t.Error("want one message with that place and a count")
+				}
 			})
 		})
 	}
