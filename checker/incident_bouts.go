@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -19,13 +20,20 @@ func habitual(f *facts, i *Incident) bool {
 // expectedBack reports whether the fault of an incident is likely to return. Besides its bouts, that holds for a queue that
 // has filled again after a short pause: a backup pauses between its guests.
 func expectedBack(f *facts, i *Incident) bool {
-	const leastPause, mostPause = 10 * time.Second, time.Minute
+	const leastPause = 10 * time.Second // The signs of a single queue have shorter breaks.
 
 	pause := i.Quiet.Duration()
 	ofQueue := i.Cause == incident.Delay && i.Queue.InUse
-	paused := pause >= leastPause && pause <= mostPause
+	paused := pause >= leastPause && pause <= pausesFor || refills(f, i)
 
-	return habitual(f, i) || ofQueue && paused && f.ago(i.Warned) < 2*mostPause
+	return habitual(f, i) || ofQueue && paused && f.ago(i.Warned) < 2*pausesFor
+}
+
+// refills reports whether this node has seen the queue of an incident drain and fill again.
+func refills(f *facts, i *Incident) bool {
+	return slices.ContainsFunc(f.paths, func(p *path) bool {
+		return p.state.refilledAt.After(i.Opened) && i.Place.Concerns(f.edge(p))
+	})
 }
 
 // withBouts adds to a fault how often it has come.

@@ -197,9 +197,11 @@ func (f *facts) delaysLike(line *incident.Line, p *path) bool {
 	return p.ten.RTT.Max-least <= max(f.share(spreadMatters), longestSpell(line)) && p.minute.RTT.P50-least < f.share(spreadSome)
 }
 
-// newQueue reports whether a path has a full queue, although the line is known only for its loss.
+// newQueue reports whether a path has a full queue, which the known delays of the line do not explain.
 func (f *facts) newQueue(p *path) bool {
-	return p.queue.Full() && f.line.usual != nil && f.line.usual.Spells.Count == 0
+	line := f.line.usual
+
+	return p.queue.Full() && line != nil && (line.Spells.Count == 0 || !f.delaysLike(line, p))
 }
 
 // withoutUsual clears the cause of each finding that the line explains, so that it opens no incident.

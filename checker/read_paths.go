@@ -61,6 +61,7 @@ type pathReaderState struct {
 	hole           bool      // Full-size packets are lost, and none has been answered since.
 	fullAt         time.Time // When its queue was last full.
 	passingAt      time.Time // When it was so without being a fault.
+	refilledAt     time.Time // When it last became a fault again after a short pause.
 	lost           *lostProbes
 	stutter        stutterState
 	queue          queueState

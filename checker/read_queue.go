@@ -40,6 +40,9 @@ const (
 	// has ended by then, before anybody could stop it.
 	passesIn = 15 * time.Second
 
+	// A queue that is back within pausesFor has only paused.
+	pausesFor = time.Minute
+
 	// A late answer is in the figures of ten seconds for at most showsFor.
 	showsFor = 12 * time.Second
 
@@ -83,7 +86,10 @@ func (p *path) readQueue(f *facts) {
 		p.queue = p.describeQueue(f)
 		p.state.fullAt, p.state.passingAt = f.now, time.Time{}
 
-		m.fault = m.fault || p.fullBeforeStart(f) || !p.mayPass(f)
+		if !m.fault && (p.fullBeforeStart(f) || !p.mayPass(f)) {
+			m.fault = true
+			p.noteRefill(f)
+		}
 		if m.fault {
 			p.state.FaultyAt = f.now
 		} else {
@@ -91,6 +97,13 @@ func (p *path) readQueue(f *facts) {
 		}
 	}
 	p.followDistance(f)
+}
+
+// noteRefill notes whether a queue that has just become a fault has only paused.
+func (p *path) noteRefill(f *facts) {
+	if last := p.state.FaultyAt; last.After(f.started) && f.within(last, pausesFor) {
+		p.state.refilledAt = f.now
+	}
 }
 
 // fullBeforeStart reports whether the queue of a path was a fault shortly before a restart, and this run has yet to measure it.
