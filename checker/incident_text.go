@@ -98,6 +98,8 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 
 	name := namedPaths(where)
 	switch cause := i.Cause; {
+	case i.ShortGap(f.now) > 0 && i.TokenLosses > 1:
+		return faultOf(where, "%s had gaps of up to %s", "%s had gaps of up to %s", name, i.ShortGap(f.now))
 	case i.ShortGap(f.now) > 0:
 		return faultOf(where, "%s had a gap of %s", "%s had a gap of %s", name, i.ShortGap(f.now))
 	case cause == incident.Cut && !lasts(f, i):

@@ -160,8 +160,10 @@ func gradeLoss(minute, ten *stats.Window, t *timing) lossKind {
 }
 
 // A run of outageRun or more lost probes is an outage rather than loss, unless there are outagesAreLoss or more such
-// runs, they take outagesShare of the probes, and none of them was fatal by itself.
+// runs, they take outagesShare of the probes, and none of them was fatal by itself. They remain outages if they are gapsApart
+// on average, and the path loses little between them.
 const (
+	gapsApart      = 4 * time.Second
 	outageRun      = 5
 	outagesAreLoss = 3
 	outagesShare   = 0.08
@@ -184,7 +186,8 @@ func scattered(w *stats.Window, t *timing) (runs uint64, share float64) {
 		lost += n * uint64(i+1)
 	}
 
-	frequent := long >= outagesAreLoss && lossRatio(w.Counters) >= outagesShare
+	cleanGaps := runs < long && time.Duration(long)*gapsApart < w.Covered
+	frequent := long >= outagesAreLoss && lossRatio(w.Counters) >= outagesShare && !cleanGaps
 	if frequent && w.WorstGap < max(t.timers.FatalOutage(), 500*time.Millisecond) {
 		return runs + long, lossRatio(w.Counters)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -209,9 +210,12 @@ func (s *symptoms) exposedHeadline() headline {
 		return saying("Corosync is not running on %s", listed(dying)).so(h.detail)
 	}
 
-	// The costs of failures know only that a link is failing. They would call a full queue, or a pause of bouts, present loss.
+	// The costs of failures know only that a link is failing. They lack its figure, and would call a full queue, or a pause of bouts, present loss.
 	if open := s.report.Incidents; len(open) == 1 && len(f.standing.present.Down) == 0 {
-		if i := &open[0]; i.Queue.Full() || expectedBack(f, i) || queueUnmeasured(f, i) {
+		i := &open[0]
+		countedOnAllLinks := i.Place.Link == incident.AllLinks && hasFigure(f, i) && lasts(f, i)
+
+		if i.Queue.Full() || expectedBack(f, i) || queueUnmeasured(f, i) || countedOnAllLinks {
 			return headline{reason: i.Fault.Text, detail: h.detail}
 		}
 	}

@@ -175,7 +175,7 @@ func (t namedPaths) String() string {
 	case incident.TargetUplink:
 		name = "the line to site " + t.Sites[0]
 	default:
-		name = "the network of " + Names(t.Nodes)
+		name = "the network of " + listed(t.Nodes)
 		if namesBothEnds(incident.Target(t)) {
 			name = networkFrom(t.Nodes, t.Across)
 		}
