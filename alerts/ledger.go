@@ -34,6 +34,7 @@ type ledger struct {
 
 	decision decision // about the quorum of this side
 	lastWord lastWord
+	splitAt  time.Time // see noteSplit
 }
 
 // due is a message that the receiver should get.
@@ -139,6 +140,7 @@ func (l *ledger) update(now time.Time, s Input) {
 	l.node = s.Report.Node.ID
 	l.learn(now, s.Peers)
 	l.decision = l.decision.next(now, s.Report)
+	l.noteSplit(now, s.Report)
 	l.open = map[string]bool{}
 	old := l.due
 	l.due = map[string]*due{}
@@ -164,6 +166,7 @@ func (l *ledger) update(now time.Time, s Input) {
 		l.noteImplied(s.Report, i, name)
 		if reason, ok := l.reason(now, i, name, s); ok {
 			n := Notification{Reason: reason, Severity: i.Severity, Incident: *i, Result: l.resultUntold(now, i, name, s)}
+			n.Reunited = reason == Update && l.reunionUntold(now, s.Report, i, name)
 			if i.Muted != "" { // the message only keeps the alert as it is
 				n.Severity = l.Sent[name].Severity
 			}
@@ -275,6 +278,8 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return New, i.Worst == checker.Critical || i.Severity == checker.Warning && warningIsDue(now, i, r)
 	case i.Severity > e.Severity, l.alarmUntold(i, e):
 		return Worse, true
+	case l.reunionUntold(now, r, i, name):
+		return Update, true
 	case onlyFlaps(i) && !repeat:
 	case l.resultUntold(now, i, name, s) && l.splitUnannounced(i, e):
 		return Worse, true

@@ -31,6 +31,9 @@ type Notification struct {
 	// Result means that the message tells what a cut has come to on this side. If Reason is Repeat, that is no worse
 	// than the warning said, and need not ring again.
 	Result bool
+
+	// Reunited is true if the message reports the end of a split whose fault goes on.
+	Reunited bool
 }
 
 // Late reports whether the incident has ended, and the receiver never heard that it was critical. A receiver that

@@ -26,6 +26,12 @@ type said struct {
 	// clean says that it has told of sides between which nothing passes.
 	clean bool
 
+	// split is true if the cluster had split at that time.
+	split bool
+
+	// reunions counts the updates about the end of a split: see reunion.go.
+	reunions int
+
 	// losers are the nodes that it has announced to lose quorum.
 	losers []checker.NodeRef
 
@@ -43,11 +49,14 @@ func (before said) then(n *Notification) said {
 
 	cure := asked.Cure != nil || namesTraffic || asked.Action == incident.ActionRepairOtherLinks
 
-	s := said{at: n.At, result: n.Incident.Result.At, cure: before.cure || cure}
+	s := said{at: n.At, result: n.Incident.Result.At, cure: before.cure || cure, reunions: before.reunions}
+	if n.Reunited {
+		s.reunions++
+	}
 	if r := n.Report; r != nil && r.Outcome != nil {
 		s.stops, s.losers = slices.Contains(r.Outcome.Loses, r.Node), r.Outcome.Loses
 		s.guess = !decided(r)
-		s.clean = r.Outcome.Transitive
+		s.clean, s.split = r.Outcome.Transitive, r.Outcome.Happened
 	}
 
 	return s

@@ -206,6 +206,9 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 	if n.Clear() && n.Report != nil {
 		return story.Subject(n.Report, i.Alarm.Summary)
 	}
+	if n.Reunited {
+		return "the split is over, but " + i.Fault.Text.String()
+	}
 	if n.Flaps() {
 		return "comes and goes: " + i.Fault.Text.String()
 	}

@@ -130,7 +130,7 @@ func (n *Notifier) mail(note alerts.Notification) (*gomail.Msg, error) {
 		m.SetGenHeader(gomail.HeaderReferences, note.Thread)
 	}
 	m.SetGenHeader("Auto-Submitted", "auto-generated") // RFC 3834: no out-of-office answers
-	if note.Severity == checker.Critical && !note.Clear() {
+	if note.Severity == checker.Critical && !note.Clear() && !note.Reunited {
 		m.SetImportance(gomail.ImportanceHigh)
 	}
 	text := message.New(note, n.config.Full)

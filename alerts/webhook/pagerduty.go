@@ -10,7 +10,7 @@ import (
 
 // page sends the events for one notification to PagerDuty, which only notifies people of an alert that is new.
 func (n *Notifier) page(ctx context.Context, note alerts.Notification) (alerts.Receipt, error) {
-	if note.Clear() { // It would page anew if somebody has resolved the alert after the repair.
+	if note.Clear() || note.Reunited { // It would page anew if somebody has resolved the alert after the repair.
 		return alerts.Receipt{Open: true}, nil
 	}
 

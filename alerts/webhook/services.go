@@ -76,7 +76,9 @@ func level[T any](n alerts.Notification, critical, other, over T) T {
 }
 
 // confirms reports whether a message is the result of a cut, and no worse than its warning, or its all-clear. That has rung already.
-func confirms(n alerts.Notification) bool { return n.Result && n.Reason == alerts.Repeat || n.Clear() }
+func confirms(n alerts.Notification) bool {
+	return n.Result && n.Reason == alerts.Repeat || n.Clear() || n.Reunited
+}
 
 // priority is like level, but gives a result that confirms its warning the value of an incident that has ended.
 func priority(n alerts.Notification, critical, other, over int) int {

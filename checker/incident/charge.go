@@ -22,6 +22,9 @@ func (s *State) charge(e *Evidence) {
 			wait = append(wait, c)
 			continue
 		}
+		if i == nil && s.lineAwaitsEndOfCut(e) && (c.token() || c.Unsettled) {
+			continue
+		}
 		if i == nil {
 			place := Place{Link: AllLinks}
 			if c.Node != 0 {

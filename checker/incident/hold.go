@@ -135,6 +135,18 @@ func (s *State) cutJustEnded(now time.Time) bool {
 	return len(s.Past) > 0 && s.Past[0].cutOfLine() && now.Sub(s.Past[0].Ended) < leastCalm
 }
 
+// lineAwaitsEndOfCut reports whether a line costs tokens, and will have its incident back after the calm period of a cut.
+// The tokens that it costs meanwhile need no incident of their own.
+func (s *State) lineAwaitsEndOfCut(e *Evidence) bool {
+	if e.Survey == nil || !e.Survey.Line.Hurts() {
+		return false
+	}
+
+	owner := s.ownerOfLine(e.Survey.Line)
+
+	return owner != nil && owner.cutOfLine()
+}
+
 // cutOfLine reports whether a cut has taken the incident over from its line, and has divided the cluster.
 func (i *Incident) cutOfLine() bool { return !i.yielded.IsZero() && !i.Split.IsZero() }
 
