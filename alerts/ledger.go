@@ -164,6 +164,7 @@ func (l *ledger) update(now time.Time, s Input) {
 		}
 		l.notePeersWord(s.Report, i, l.Sent[name])
 		l.noteImplied(s.Report, i, name)
+		l.noteQueue(now, i, name)
 		if reason, ok := l.reason(now, i, name, s); ok {
 			n := Notification{Reason: reason, Severity: i.Severity, Incident: *i, Result: l.resultUntold(now, i, name, s)}
 			n.Reunited = reason == Update && l.reunionUntold(now, s.Report, i, name)
@@ -285,7 +286,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Worse, true
 	case l.resultUntold(now, i, name, s):
 		return l.resultReason(i, name), true
-	case l.warningOutdated(now, r, i, name), l.cureUntold(now, i, name):
+	case l.warningOutdated(now, r, i, name), l.cureUntold(now, i, name), l.lossUntold(now, i, name):
 		return Update, true
 	case l.unannounced(r, i, name) && !awaitsResult(r, e) && !l.decision.imminent(now):
 		return Worse, true

@@ -37,6 +37,12 @@ type said struct {
 
 	// cure is true once a message has named a setting to change, the traffic to stop, or the spare link to repair.
 	cure bool
+
+	// setting is true once a message has named a setting.
+	setting bool
+
+	// fullAt is when the queue of the incident was last full.
+	fullAt time.Time
 }
 
 // then returns what has been said after one more message.
@@ -50,6 +56,7 @@ func (before said) then(n *Notification) said {
 	cure := asked.Cure != nil || namesTraffic || asked.Action == incident.ActionRepairOtherLinks
 
 	s := said{at: n.At, result: n.Incident.Result.At, cure: before.cure || cure, reunions: before.reunions}
+	s.setting, s.fullAt = before.setting || asked.Cure != nil, before.fullAt
 	if n.Reunited {
 		s.reunions++
 	}

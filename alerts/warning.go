@@ -158,27 +158,6 @@ func queueIsDue(now time.Time, i *checker.Incident) bool {
 	return i.Queue.Full() && i.Queue.InUse && lasts && now.Sub(i.Began()) >= queueAfter
 }
 
-// queueUntold reports whether a queue has filled since a message about something else. One that fills at once begins like a cut.
-// And the incident of a lossy line stays open, so no new one would tell of it.
-func queueUntold(now time.Time, i *checker.Incident, e Entry) bool {
-	onKnownLine := e.Cause == incident.Loss && i.Steady && now.Sub(e.At) >= onset.Judged
-
-	return (e.Cause == incident.Cut || onKnownLine) && !e.Clear && queueIsDue(now, i)
-}
-
-// otherFaultUntold reports whether loss has followed on the bouts of a queue since a message, or a queue on those of loss.
-func otherFaultUntold(now time.Time, i *checker.Incident, e Entry) bool {
-	changed := i.Recurrence.Changed
-	ready := i.Queue.Full() || i.Instruction.Cure != nil || now.Sub(changed) >= cureWithin
-
-	return changed.After(e.At) && ready
-}
-
-// deadLinkUntold reports whether a link that was announced as flapping has stayed down since.
-func deadLinkUntold(i *checker.Incident, e Entry) bool {
-	return i.Outages.Changed.After(e.At)
-}
-
 // toldOnce reports whether an incident is a warning about a property of a line, which gets no reminders.
 func toldOnce(now time.Time, i *checker.Incident) bool {
 	return (i.Steady || i.Recurs(now) || faulttime.LinkFlaps(i)) && i.Severity == checker.Warning
@@ -190,30 +169,4 @@ const cureWithin = 45 * time.Second
 // gapIsDue reports whether a short gap has cost the token, and its cure is known or will not be.
 func gapIsDue(now time.Time, i *checker.Incident) bool {
 	return i.CostlyGap(now) > 0 && (i.Instruction.Cure != nil || now.Sub(i.Began()) >= cureWithin)
-}
-
-// cureUntold reports whether this node has announced a line before its cure was found. Nothing else would tell that.
-func (l *ledger) cureUntold(now time.Time, i *checker.Incident, name string) bool {
-	own, known := l.said[name]
-	spokeLast := known && l.Sent[name].By == l.node
-	cureFound := i.Steady && i.Instruction.Cure != nil
-
-	// The signs of the last stall fade within seconds, and the message then has its figure.
-	lacksFigure := i.Cause == incident.Delay && i.Outgrown(now)
-
-	return spokeLast && cureFound && !lacksFigure && !own.cure
-}
-
-// helpIsDue reports whether the severity of a line has had time to follow the setting that has helped it. Good news should
-// page nobody, and the last trouble may have come some seconds after that setting.
-func helpIsDue(now time.Time, i *checker.Incident) bool {
-	wait := i.Calm.Duration()
-	if i.Recurs(now) { // Its calm period includes the next bout.
-		wait = time.Minute
-	}
-	if i.Severity == checker.Critical {
-		wait *= 2
-	}
-
-	return now.Sub(i.Helped) > wait
 }

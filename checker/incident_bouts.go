@@ -17,16 +17,36 @@ func habitual(f *facts, i *Incident) bool {
 	return i.Habitual(f.now) || faulttime.LinkFlaps(i)
 }
 
-// expectedBack reports whether the fault of an incident is likely to return. Besides its bouts, that holds for a queue that
-// has filled again after a short pause: a backup pauses between its guests.
-func expectedBack(f *facts, i *Incident) bool {
+// expectedBack reports whether the fault of an incident is likely to return.
+func expectedBack(f *facts, i *Incident) bool { return habitual(f, i) || queuePauses(f, i) }
+
+// queuePauses reports whether the queue of an incident has filled again after a short pause. A backup pauses between its
+// guests, and whenever it reads more slowly than it sends.
+func queuePauses(f *facts, i *Incident) bool {
 	const leastPause = 10 * time.Second // The signs of a single queue have shorter breaks.
 
-	pause := i.Quiet.Duration()
-	ofQueue := i.Cause == incident.Delay && i.Queue.InUse
-	paused := pause >= leastPause && pause <= pausesFor || refills(f, i)
+	if i.Cause != incident.Delay || f.ago(i.Warned) >= 2*pausesFor || detour(f, i) > 0 {
+		return false
+	}
 
-	return habitual(f, i) || ofQueue && paused && f.ago(i.Warned) < 2*pausesFor
+	pause := i.Quiet.Duration()
+
+	return refills(f, i) || i.Queue.InUse && pause >= leastPause && pause <= pausesFor
+}
+
+// queueReturns reports whether the signs of an incident may be the first of its next queue. They must not end the state Recovering.
+func queueReturns(f *facts, i *Incident) bool {
+	return i.Cause == incident.Delay && slices.ContainsFunc(f.paths, func(p *path) bool {
+		return !p.state.queue.fault && f.within(p.state.FaultyAt, pausesFor) && i.Place.Concerns(f.edge(p))
+	})
+}
+
+// weakensOneLink reports whether a fault that is expected back has only weakened one of several links.
+func weakensOneLink(f *facts, i *Incident) bool {
+	if habitual(f, i) {
+		return !i.Recurrence.Matters
+	}
+	return queuePauses(f, i) && !preferred(f, i.Place.Link)
 }
 
 // refills reports whether this node has seen the queue of an incident drain and fill again.

@@ -74,7 +74,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 // noteCourse notes an incident whose fault has ended, threatens the token, or has eased.
 func (s *symptoms) noteCourse(i *Incident) {
 	switch {
-	case habitual(s.facts, i) && !i.Recurrence.Matters && !threatensToken(s.facts, i): // Its link counts as failing.
+	case weakensOneLink(s.facts, i) && !threatensToken(s.facts, i): // Its link counts as failing.
 	case gapsRecur(s.facts, i), expectedBack(s.facts, i), i.Unprobed(s.now):
 		s.threat = cmp.Or(s.threat, i)
 	case s.betweenBouts(i) && !threatensToken(s.facts, i):
@@ -87,6 +87,8 @@ func (s *symptoms) noteCourse(i *Incident) {
 		}
 	case threatensToken(s.facts, i):
 		s.threat = cmp.Or(s.threat, i)
+	case queueReturns(s.facts, i):
+		s.ended = cmp.Or(s.ended, i)
 	case i.Severity == Critical && s.ago(i.Paged) > 0: // A harmless part of the fault lasts.
 		if s.eased == nil || i.Paged.After(s.eased.Paged) {
 			s.eased = i

@@ -129,6 +129,9 @@ type Incident struct {
 	// heavyAt is when a sign last showed about as much loss as the worst one.
 	heavyAt time.Time
 
+	// delayedAt is the time of the newest sign of delay.
+	delayedAt time.Time
+
 	// onlyPaged is true if the agent expected no split and no reset during the newest alarm.
 	onlyPaged bool
 

@@ -1,6 +1,8 @@
 package incident
 
 import (
+	"time"
+
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
@@ -34,3 +36,18 @@ func (q Queue) Full() bool { return q.Wait > 0 }
 
 // AtPort reports whether the queue is that of a node's own port.
 func (q Queue) AtPort() bool { return q.Node.ID != 0 }
+
+// weighQueue drops the evidence of a queue that has drained, if a path still loses packets after its drops have left the figures.
+// The incident would otherwise blame that queue for minutes.
+func (i *Incident) weighQueue(now time.Time, x Sign, b *badPath) {
+	if x.Cause == Delay {
+		i.delayedAt = now
+	}
+
+	ofQueue := i.Cause == Delay && i.Queue.Longest > 0 && !i.delayedAt.IsZero()
+	keepsLosing := x.Cause == Loss && x.Loss >= fewProbes && b.warned.Sub(b.standing) >= badFor
+
+	if ofQueue && keepsLosing && now.Sub(i.delayedAt) >= lateWithin {
+		i.Evidence = map[Cause]units.Seconds{Loss: units.Seconds(time.Second)}
+	}
+}

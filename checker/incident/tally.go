@@ -22,6 +22,7 @@ func (i *Incident) add(now time.Time, passed time.Duration, b *badPath) {
 
 	for _, x := range b.seen {
 		i.count(now, passed, x)
+		i.weighQueue(now, x, b)
 	}
 }
 

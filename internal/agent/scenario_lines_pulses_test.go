@@ -15,7 +15,7 @@ import (
 
 // pulsingQueue fills and drains several times a minute, as under a backup that reads and sends by turns.
 type pulsingQueue struct {
-	links              int
+	links, link        int
 	wait               time.Duration // at its fullest
 	fills, stays, idle time.Duration
 }
@@ -26,25 +26,28 @@ func generatePulsing(seed uint64) pulsingQueue {
 		return time.Duration(least+rng.IntN(most-least)) * time.Millisecond
 	}
 
-	return pulsingQueue{
-		links: 1 + rng.IntN(3)/2,
+	q := pulsingQueue{
+		links: 1 + rng.IntN(2),
 		wait:  span(250, 1400),
 		fills: span(1500, 8000),
 		stays: span(500, 12_000),
 		idle:  span(500, 12_000),
 	}
+	q.link = rng.IntN(q.links)
+
+	return q
 }
 
 func (q pulsingQueue) String() string {
-	return fmt.Sprintf("%d links: fills to %v in %v, stays for %v, is empty for %v", q.links, q.wait, q.fills, q.stays, q.idle)
+	return fmt.Sprintf("link %d of %d fills to %v in %v, stays for %v, is empty for %v", q.link, q.links, q.wait, q.fills, q.stays, q.idle)
 }
 
-// weather has the queue on link 0, for the packets of b1.
+// weather has the queue for the packets of b1.
 func (q pulsingQueue) weather(start time.Time) func(direction) simnet.Link {
 	emptyAt := q.fills + q.stays + q.wait
 
 	return func(d direction) simnet.Link {
-		if d.from != 3 || d.link != 0 {
+		if d.from != 3 || d.link != q.link {
 			return calmWeather(d)
 		}
 
@@ -56,7 +59,7 @@ func (q pulsingQueue) weather(start time.Time) func(direction) simnet.Link {
 }
 
 // play demands that the agents ignore the queue or treat it as one fault. They must not ignore one that holds the token
-// beyond its retransmit timer, which is 869 ms.
+// beyond its retransmit timer, which is 869 ms. On the spare link, a warning waits for longer than this course.
 func (q pulsingQueue) play(t *testing.T) {
 	const mostChanges, deep = 3, time.Second
 
@@ -75,13 +78,13 @@ func (q pulsingQueue) play(t *testing.T) {
 		after := w.listen(endsWithin)
 		w.t.Logf("%v\n%v\nat last %s: %s\n%v", q, during, standing.Word(), standing.Headline, after)
 
-		announced := len(during.subjects) > 0
+		announced, inUse := len(during.subjects) > 0, q.link == 0
 		switch {
 		case len(during.subjects) > 1+min(during.pages, 1) || len(during.changes) > mostChanges:
 			w.t.Error("the queue is noisy")
-		case !announced && q.wait >= deep:
+		case inUse && !announced && q.wait >= deep:
 			w.t.Error("the queue got no message")
-		case announced != (standing.State == checker.AtRisk):
+		case inUse && announced != (standing.State == checker.AtRisk):
 			w.t.Error("the state contradicts the messages")
 		case announced && !strings.Contains(after.String(), "[over]"), w.Report(1).Standing.State != checker.Safe:
 			w.t.Error("the queue does not end")
@@ -95,4 +98,20 @@ func TestPulsingQueues(t *testing.T) {
 	for _, seed := range tier.Series(t, 0, 0, 24) {
 		t.Run(fmt.Sprint(seed), generatePulsing(seed).play)
 	}
+}
+
+// TestBackupOnSpareLink is one course of that kind.
+func TestBackupOnSpareLink(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	q := pulsingQueue{links: 2, link: 1, wait: 900 * time.Millisecond, fills: time.Second, stays: 6 * time.Second, idle: 6 * time.Second}
+
+	inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: q.links}, func(*node) {}, func(w *world) {
+		w.setWeather(q.weather(time.Now()))
+
+		if told := w.listen(55 * time.Second); len(told.changes) > 3 || w.Report(1).Standing.State != checker.AtRisk {
+			w.t.Errorf("want At risk from the second queue on:\n%v", told)
+		}
+	})
 }

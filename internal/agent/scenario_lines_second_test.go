@@ -197,3 +197,32 @@ func (told *toldOfFault) add(m scenario.Message, after time.Duration) {
 func (told toldOfFault) String() string {
 	return strings.Join(slices.Concat(told.subjects, told.changes), "\n")
 }
+
+// TestQueueAndLossInTurn: one follows on the other, in the same incident. The last message must have the cure of the second.
+func TestQueueAndLossInTurn(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, seed := range tier.Series(t, 0, 0, 16) {
+		rng := rand.New(rand.NewPCG(seed, 26))
+
+		first := simnet.Link{Delay: time.Duration(120+rng.IntN(200)) * time.Millisecond}
+		second, cure := simnet.Link{Delay: oneWay, Loss: 0.01 + 0.025*rng.Float64()}, "knet_ping_interval"
+		if seed%2 == 0 {
+			first, second, cure = second, first, "stop or limit"
+		}
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, func(*node) {}, func(w *world) {
+				w.setWeather(onLine(func() simnet.Link { return first }))
+				before := w.listen(time.Duration(28+rng.IntN(40)) * time.Second)
+
+				w.setWeather(onLine(func() simnet.Link { return second }))
+				after, sent := w.listen(2*time.Minute), w.Messages()
+
+				if n := len(after.subjects); n == 0 || n > 2 || !strings.Contains(strings.ToLower(sent[len(sent)-1].Text), cure) {
+					w.t.Errorf("want a last message with %q:\n%v\nthen\n%v", cure, before, after)
+				}
+			})
+		})
+	}
+}

@@ -126,6 +126,32 @@ func slowCourses() []course {
 			says: `link 0 is flapping: it went down 9 times.*\n.*repair`, never: `critical|cut off`, most: 1,
 		},
 		{
+			name: "a backup outlasts its split", sites: []int{2, 1}, lasts: 150 * time.Second,
+			rules: func(since time.Duration) []impair.Rule {
+				queue := impair.Rule{Both: true, Delay: min(since/20, 450*time.Millisecond)}
+				if since > 30*time.Second && since < 50*time.Second {
+					queue.Loss = 0.8
+				}
+				return []impair.Rule{between("queue", queue)}
+			},
+			says: `split is over, but .* is full.*\n.*[Ss]top or limit`, never: `had a problem`,
+		},
+		{
+			name: "loss after a backup", sites: []int{2, 1}, lasts: 2 * time.Minute,
+			rules: func(since time.Duration) []impair.Rule {
+				if since < 40*time.Second {
+					return []impair.Rule{between("queue", impair.Rule{Delay: 300 * time.Millisecond})}
+				}
+				return []impair.Rule{between("line", impair.Rule{Both: true, Loss: 0.015})}
+			},
+			says: `loses .*\n.*knet_ping_interval`, never: `cut off`, most: 3,
+		},
+		{
+			name: "a cable loses", sites: []int{2, 2}, lasts: 45 * time.Second,
+			rules: func(time.Duration) []impair.Rule { return []impair.Rule{atA1(impair.Rule{Both: true, Loss: 0.015})} },
+			says:  `network of a1 loses`, never: `network from|path between|line between`, most: 1,
+		},
+		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,
 			rules: func(time.Duration) []impair.Rule {
 				return []impair.Rule{between("filter", impair.Rule{Both: true, Kinds: []impair.Kind{impair.Corosync}, Blackout: true})}
