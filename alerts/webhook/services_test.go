@@ -71,6 +71,8 @@ func TestPagerDuty(t *testing.T) {
 	warning.Severity = checker.Warning
 	unheard := with(over, alerts.Over, checker.Warning)
 	unheard.Unheard = true
+	reunited := with(critical, alerts.Update, checker.Critical)
+	reunited.Reunited = true
 
 	for name, test := range map[string]struct {
 		notes []alerts.Notification
@@ -79,6 +81,10 @@ func TestPagerDuty(t *testing.T) {
 	}{
 		"a repeat pages nobody": {
 			notes: []alerts.Notification{critical, with(critical, alerts.Repeat, checker.Critical), over},
+			pages: []string{"critical"},
+		},
+		"the end of a split does not reopen a resolved alert": {
+			notes: []alerts.Notification{critical, over, reunited},
 			pages: []string{"critical"},
 		},
 		"a warning turns critical": {

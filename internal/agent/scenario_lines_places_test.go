@@ -116,7 +116,7 @@ func TestStallsElsewhere(t *testing.T) {
 
 				w.setWeather(weather(share))
 				if told := w.listen(4 * time.Minute); len(told.subjects) != 1 || len(told.changes) != 1 || strings.Contains(told.String(), "delays") {
-					w.t.Errorf("want one message about loss, and one change of state:\n%v", told)
+					w.t.Errorf("want one message about loss, and one change of state:\n%v\n%s", told, timelines(w.Report(1)))
 				}
 				wantLosses(w, map[string]float64{lossy.name: share})
 			})
