@@ -49,10 +49,11 @@ func weakensOneLink(f *facts, i *Incident) bool {
 	return queuePauses(f, i) && !preferred(f, i.Place.Link)
 }
 
-// refills reports whether this node has seen the queue of an incident drain and fill again.
+// refills reports whether this node has seen the queue of an incident drain and fill again, and it was full
+// lately. The incident of a line outlasts its queue.
 func refills(f *facts, i *Incident) bool {
 	return slices.ContainsFunc(f.paths, func(p *path) bool {
-		return p.state.refilledAt.After(i.Opened) && i.Place.Concerns(f.edge(p))
+		return p.state.refilledAt.After(i.Opened) && f.within(p.state.FaultyAt, 2*pausesFor) && i.Place.Concerns(f.edge(p))
 	})
 }
 
