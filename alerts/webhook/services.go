@@ -75,7 +75,8 @@ func level[T any](n alerts.Notification, critical, other, over T) T {
 	return other
 }
 
-// confirms reports whether a message is the result of a cut, and no worse than its warning, or its all-clear. That has rung already.
+// confirms reports whether a message is the result of a cut, and no worse than its warning, or reports the end of a
+// danger or a split. The warning has rung already.
 func confirms(n alerts.Notification) bool {
 	return n.Result && n.Reason == alerts.Repeat || n.Clear() || n.Reunited
 }

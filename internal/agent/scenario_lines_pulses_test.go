@@ -59,7 +59,7 @@ func (q pulsingQueue) weather(start time.Time) func(direction) simnet.Link {
 }
 
 // play demands that the agents ignore the queue or treat it as one fault. They must not ignore one that holds the token
-// beyond its retransmit timer, which is 869 ms. On the spare link, a warning waits for longer than this course.
+// for a second. On the spare link, a warning waits for longer than this course.
 func (q pulsingQueue) play(t *testing.T) {
 	const mostChanges, deep = 3, time.Second
 
