@@ -26,7 +26,7 @@ func (s *State) agree(e *Evidence) {
 	rivals := map[string][]Place{} // by the key of the incident here
 
 	for _, t := range e.Peers {
-		if e.removed(t.Named) {
+		if e.removed(t.Named) || s.onlyCalms(e.Now, t) {
 			continue
 		}
 
@@ -120,6 +120,12 @@ func (s *State) over(t PeerIncident) bool {
 
 		return same && !lineLasts && (harmless || t.Since.Before(p.Warned.Add(timeError)))
 	})
+}
+
+// onlyCalms reports whether a peer's incident has ended here, and is in the last seconds of its calm period there. A new fault
+// at the same place must not inherit its cause or its start.
+func (s *State) onlyCalms(now time.Time, t PeerIncident) bool {
+	return now.Sub(t.Warned) > leastCalm-timeError && s.over(t)
 }
 
 // settle resolves the disputes about the places of incidents. A move can absorb other incidents, so it makes one in a Step.
