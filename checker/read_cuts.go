@@ -115,8 +115,7 @@ func (p *peer) belongsToCut(f *facts, joins *cut) bool {
 		settling = max(settling, f.token/4)
 	}
 
-	explained := p.out && (f.usualGap(f.allLinksTo(p), p.gap) || f.mayPass(p.gap))
-	if explained && !p.state.InCut {
+	if p.gapExplained(f) && !p.state.InCut && !p.followsIntoCut(f) {
 		return false
 	}
 
@@ -131,6 +130,23 @@ func (p *peer) belongsToCut(f *facts, joins *cut) bool {
 		return wasCut && f.within(p.recovered(), max(5*time.Second, 3*f.token))
 	}
 	return false
+}
+
+// gapExplained reports whether the silence of a peer is still short enough to pass by itself.
+func (p *peer) gapExplained(f *facts) bool {
+	return p.out && (f.usualGap(f.allLinksTo(p), p.gap) || f.mayPass(p.gap))
+}
+
+// followsIntoCut reports whether a peer fell silent just after another, whose silence is now too long to pass. On a lossy line the
+// last answers before a cut lie a few probes apart, and the first page would blame the earliest peer alone.
+func (p *peer) followsIntoCut(f *facts) bool {
+	const apart = 500 * time.Millisecond
+
+	return slices.ContainsFunc(f.peers, func(first *peer) bool {
+		justBefore := first.gap >= p.gap && first.gap-p.gap <= min(apart, p.gap/2)
+
+		return first.out && first.verdict != reachable && justBefore && !first.gapExplained(f)
+	})
 }
 
 // cutOffNow reports whether the peer is part of a cut, and has not come back.

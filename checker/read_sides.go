@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
 // This file divides the cluster into sides, anew in each Step. Nothing here is remembered from the start of a cut, so
@@ -197,8 +199,18 @@ func connected(node uint32, others []uint32, reach func(a, b uint32) bool) []uin
 // bulletins stay together, because they were members of one ring.
 func lastConnected(f *facts, a, b uint32) bool {
 	return !slices.ContainsFunc(f.views, func(v *PeerView) bool {
-		return (v.Node == a && v.toward(b).lost) || (v.Node == b && v.toward(a).lost)
+		return (v.Node == a && lostForGood(v, b)) || (v.Node == b && lostForGood(v, a))
 	})
+}
+
+// lostForGood reports whether the author of a bulletin has lost a node. A lossy link that still carries probes does not count,
+// because knet takes it down only for a moment.
+func lostForGood(v *PeerView, node uint32) bool {
+	flaps := func(p mesh.Path) bool {
+		return p.Node == node && p.Gap < bulletinLag && p.LossRatio > 0 && p.LossRatio < 2*onset.MostLoss
+	}
+
+	return v.toward(node).lost && !slices.ContainsFunc(v.Paths, flaps)
 }
 
 // ahead reports whether a peer is in a ring that has left this node behind.
