@@ -93,7 +93,7 @@ func onLastLink(f *facts, i *Incident, open []Incident) bool {
 
 // lineHasOneLinkLeft reports whether the line of an incident has lost all links but that of its first path.
 func lineHasOneLinkLeft(f *facts, i *Incident, open []Incident) bool {
-	if len(f.in.Cluster.Links) < 2 || !standsBy(f, i) {
+	if len(f.in.Cluster.Links) < 2 || !i.Usual(f.now) || !standsBy(f, i) {
 		return false
 	}
 

@@ -35,10 +35,22 @@ func hasFigure(f *facts, i *Incident) bool {
 	return sameCause && !besideLine(i) && !mixesFaults(i)
 }
 
-// standsBy reports whether the incident is a line that does what it always does, and has cost no member. A split is then the
-// work of another fault, even if it parts nodes at both ends of the line.
+// standsBy reports whether the incident is a slow fault that has cost no member, and does not explain a split. Either its line
+// does what it always does, or the split runs elsewhere.
 func standsBy(f *facts, i *Incident) bool {
-	return i.Usual(f.now) && len(i.Lost) == 0 && !i.NoQuorum
+	return len(i.Lost) == 0 && !i.NoQuorum && (i.Usual(f.now) || splitsElsewhere(f, i))
+}
+
+// splitsElsewhere reports whether one side of the present split has nodes at both ends of a slow fault. Its paths still hold that
+// side together.
+func splitsElsewhere(f *facts, i *Incident) bool {
+	if f.split == nil || !f.split.Transitive || !i.Cause.Random() || i.Place.Inside {
+		return false
+	}
+
+	return slices.ContainsFunc(f.split.Partitions, func(side Partition) bool {
+		return slices.ContainsFunc(side.Nodes, func(n NodeRef) bool { return i.Place.Separates(n.ID, side.Nodes[0].ID) })
+	})
 }
 
 // mixesFaults reports whether the Line of an incident has counted new loss at another place, too. Only the first signs of

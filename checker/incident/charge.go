@@ -178,8 +178,11 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 		if e.Now.Sub(i.Warned) < badFor && !i.Usual(e.Now) {
 			points += 10
 		}
-		if c.token() && s.longUnused(i) {
+		if c.token() && (s.longUnused(i) || i.rejoined(e.Now)) {
 			points -= 15
+		}
+		if c.Node != 0 && s.besideSplit(e, i) {
+			points -= 25
 		}
 		if lasting := c.Quorum || c.Unsettled; lasting && e.Now.Sub(i.caused) < breakFor { // Such a cost renews Warned itself.
 			points += 5
@@ -205,6 +208,11 @@ func (s *State) longUnused(i *Incident) bool {
 	const leftAfter = 10 * time.Second
 
 	return i.Cause == Cut && i.Place.Link != AllLinks && s.silence(i) >= leftAfter
+}
+
+// rejoined reports whether an incident is a cut that has ended, and whose nodes are members again.
+func (i *Incident) rejoined(now time.Time) bool {
+	return i.Cause == Cut && i.Alarm.Divided && len(i.Lost) == 0 && now.Sub(i.caused) >= badFor
 }
 
 // cannotExplain reports whether the incident is too small for the loss of a node: it is the cut of one link while another still

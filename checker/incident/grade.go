@@ -14,7 +14,7 @@ import (
 func (s *State) grade(e *Evidence) {
 	var open []Incident
 	for _, i := range s.Open {
-		i.consequences(e, s.overtaken(&i))
+		i.consequences(e, s.overtaken(&i) || s.besideSplit(e, &i))
 		i.noteRemoval(e)
 		i.followAlarm(e)
 		i.judgeCause(e.Now, s.silence(&i))
@@ -153,6 +153,20 @@ func (s *State) overtaken(i *Incident) bool {
 		otherLink := b.Link != i.Place.Link && i.Place.Separates(b.A, b.B)
 		return otherLink && b.kind == silent && b.witnessed && b.onset.Sub(i.Began()) > 2*timeError
 	})
+}
+
+// besideSplit reports whether an incident is loss or a queue, and another incident divides the cluster without it.
+func (s *State) besideSplit(e *Evidence, i *Incident) bool {
+	if e.Divides == nil || !i.Cause.Random() || e.Divides(i) {
+		return false
+	}
+
+	for k := range s.Open {
+		if e.Divides(&s.Open[k]) {
+			return true
+		}
+	}
+	return false
 }
 
 // silence returns for how long nothing has passed on any of the incident's bad paths; zero if something passes on one of them.

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -96,6 +97,23 @@ func affectedPaths(i *checker.Incident, links []topology.Link) []trace.Path {
 		}
 	}
 	return out
+}
+
+// withoutCuts removes the paths that another incident has lately cut. The model would expect that gap to repeat. A node that
+// was cut off itself has no usable record of any path.
+func withoutCuts(now time.Time, paths []trace.Path, r *checker.Report) []trace.Path {
+	for k := range r.Incidents {
+		cut := &r.Incidents[k]
+		if cut.Cause != incident.Cut || len(cut.Alarm.Starts) == 0 || now.Sub(cut.Warned) > expectPast {
+			continue
+		}
+		if cut.Place.Has(r.Node.ID) {
+			return nil
+		}
+
+		paths = slices.DeleteFunc(paths, func(p trace.Path) bool { return cut.Place.Concerns(incident.PathOf(p.From, p.To, p.Link)) })
+	}
+	return paths
 }
 
 // Latest returns the predictions for recent questions, by key.

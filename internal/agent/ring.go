@@ -68,8 +68,8 @@ func (r *ring) follow(
 
 	for i := range rep.Incidents {
 		if x := &rep.Incidents[i]; x.Cause.Random() && !faint(now, x) {
-			paths := recorder.Attended(affectedPaths(x, m.cluster.Links), now)
-			r.expectations.ask(now, x.Key, paths, r.margin.Model(), recorder)
+			paths := withoutCuts(now, affectedPaths(x, m.cluster.Links), rep)
+			r.expectations.ask(now, x.Key, recorder.Attended(paths, now), r.margin.Model(), recorder)
 		}
 	}
 	r.surveys.follow(now, rep)

@@ -1,0 +1,72 @@
+package agent_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
+)
+
+// TestNodeFailsDuringSlowFault: a node is cut off while the line has a queue or new loss. As on a clean line, each side must
+// page twice about that node, and one message must announce its return.
+func TestNodeFailsDuringSlowFault(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, seed := range tier.Series(t, 0, 0, 24) {
+		rng := rand.New(rand.NewPCG(seed, 27))
+
+		bad := simnet.Link{Delay: oneWay, Loss: 0.01 + 0.04*rng.Float64()}
+		if seed%2 == 0 {
+			bad = simnet.Link{Delay: time.Duration(100+rng.IntN(350)) * time.Millisecond}
+		}
+
+		before := time.Duration(28+rng.IntN(30)) * time.Second
+		failing := 1 + rng.Uint32N(4)
+		name := []string{"a1", "a2", "b1", "b2"}[failing-1]
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, twoAndTwo, func(*node) {}, func(w *world) {
+				badLine := onLine(func() simnet.Link { return bad })
+				w.setWeather(badLine)
+				w.t.Logf("%v, %.1f %% loss; %s fails after %v\n%v", bad.Delay, 100*bad.Loss, name, before, w.listen(before))
+
+				w.pullCable(failing, badLine, bad.Delay)
+				during := w.listen(25 * time.Second)
+
+				offTopic := func(s string) bool { return !strings.Contains(s, ": "+name+" ") }
+				if during.pages < 2 || during.pages > 4 || during.first > 4*time.Second || slices.ContainsFunc(during.subjects, offTopic) {
+					w.t.Errorf("want up to four prompt pages about %s:\n%v", name, during)
+				}
+
+				w.setWeather(badLine)
+				after := w.listen(45 * time.Second)
+
+				if len(after.subjects) != 1 || !strings.Contains(after.subjects[0], "whole again") {
+					w.t.Errorf("want one message that %s is back:\n%v", name, after)
+				}
+			})
+		})
+	}
+}
+
+// pullCable cuts a node off. The network decides about a packet when it is sent, so the packets that would arrive after the cut
+// must be dropped earlier.
+func (w *world) pullCable(node uint32, weather func(direction) simnet.Link, longestDelay time.Duration) {
+	dropping := func(drops func(direction) bool) func(direction) simnet.Link {
+		return func(d direction) simnet.Link {
+			if drops(d) {
+				return simnet.Link{Loss: 1}
+			}
+			return weather(d)
+		}
+	}
+
+	w.setWeather(dropping(func(d direction) bool { return d.to == node && weather(d).Delay == longestDelay }))
+	w.pass(longestDelay)
+	w.setWeather(dropping(func(d direction) bool { return d.touches(node) }))
+}
