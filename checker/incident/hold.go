@@ -20,22 +20,20 @@ func (s *State) hold(e *Evidence) {
 		line = e.Survey.Line
 	}
 
-	owner := s.ownerOfLine(line)
+	owned := map[string]*Line{} // by the key of the incident
+	give := func(line *Line, owner *Incident) {
+		if owner = s.houseLine(e, line, owner); owner != nil {
+			owned[owner.Key] = line
+		}
+	}
+
 	parts, divided := s.divide(line)
 	if divided {
-		owner, line = parts.second, parts.newer
-	}
-
-	matters := line.Hurts() || e.spoilsSpare(line, false)
-	if owner == nil && (matters && !s.cutJustEnded(e.Now) || s.costsToken(e, line)) {
-		owner = s.begin(e, e.placeOf(line.Paths), line.Cause, line.Since)
-	}
-
-	// The first signs of a line show only a part of it.
-	placeTooSmall := owner != nil && owner.Steady && line.Judged() && !owner.Place.crossesAll(line.Paths)
-	if placeTooSmall && !s.blurred(owner, e.Now) && !s.hasDeadLink(line) {
-		s.extend(e, owner, e.placeOf(line.Paths), line.Paths)
-		owner = s.ownerOfLine(line)
+		give(parts.newer, parts.second)
+	} else {
+		for _, part := range s.linesByLink(line) {
+			give(part, s.ownerOfLine(part))
+		}
 	}
 
 	for k := range s.Open {
@@ -44,8 +42,8 @@ func (s *State) hold(e *Evidence) {
 		wasSteady := i.Steady
 
 		switch {
-		case i == owner:
-			i.followLine(e, line)
+		case owned[i.Key] != nil:
+			i.followLine(e, owned[i.Key])
 			if !divided && !s.blurred(i, e.Now) {
 				i.shrinkToLine(e)
 			}
@@ -65,6 +63,22 @@ func (s *State) hold(e *Evidence) {
 			i.followPeers(e)
 		}
 	}
+}
+
+// houseLine returns the incident of a line, or nil. It opens one if the line matters and has no owner, and widens one that is too small.
+func (s *State) houseLine(e *Evidence, line *Line, owner *Incident) *Incident {
+	matters := line.Hurts() || e.spoilsSpare(line, false)
+	if owner == nil && (matters && !s.cutJustEnded(e.Now) || s.costsToken(e, line)) {
+		owner = s.begin(e, e.placeOf(line.Paths), line.Cause, line.Since)
+	}
+
+	// The first signs of a line show only a part of it.
+	placeTooSmall := owner != nil && owner.Steady && line.Judged() && !owner.Place.crossesAll(line.Paths)
+	if placeTooSmall && !s.blurred(owner, e.Now) && !s.hasDeadLink(line) {
+		s.extend(e, owner, e.placeOf(line.Paths), line.Paths)
+		return s.ownerOfLine(line)
+	}
+	return owner
 }
 
 // hasDeadLink reports whether a link of a line is cut. The next survey will leave it out.
