@@ -25,7 +25,7 @@ func expectedBack(f *facts, i *Incident) bool { return habitual(f, i) || queuePa
 func queuePauses(f *facts, i *Incident) bool {
 	const leastPause = 10 * time.Second // The signs of a single queue have shorter breaks.
 
-	if i.Cause != incident.Delay || f.ago(i.Warned) >= 2*pausesFor || detour(f, i) > 0 {
+	if i.Cause != incident.Delay || f.ago(i.Warned) >= 2*pausesFor || detour(f, i) > 0 || nextPortFull(f, i) {
 		return false
 	}
 

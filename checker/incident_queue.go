@@ -23,7 +23,7 @@ func followQueue(f *facts, i *Incident) {
 	}
 
 	q := explainingQueue(queuesOn(f, i), i)
-	if !q.Full() {
+	if !q.Full() || q.Node != old.Node && portDrained(f, i) {
 		return
 	}
 
@@ -32,9 +32,56 @@ func followQueue(f *facts, i *Incident) {
 		q.Node, q.Port, q.Task, q.TaskFor = old.Node, old.Port, old.Task, old.TaskFor
 	}
 
+	if !q.AtPort() && silentAcross(f, i) {
+		return
+	}
+
 	q.Longest = max(old.Longest, q.Wait)
 	q.InUse = preferred(f, i.Place.Link)
 	i.Queue = q
+}
+
+// portDrained reports whether the port of an incident is empty, and any queue on its paths belongs to another fault.
+func portDrained(f *facts, i *Incident) bool {
+	return nextPortFull(f, i) || atOnePort(i) && f.ago(i.Warned) > 0
+}
+
+func atOnePort(i *Incident) bool { return i.Queue.AtPort() && !i.Place.Inside }
+
+// nextPortFull reports whether the port of an incident is empty, and that of a node outside its place is full.
+func nextPortFull(f *facts, i *Incident) bool {
+	if !atOnePort(i) || len(f.nodes) < 3 { // Two nodes have only one path, and so one incident.
+		return false
+	}
+
+	full := fullPorts(f, i.Place.Link)
+
+	return len(full) > 0 && !slices.Contains(full, i.Queue.Node.ID) && !slices.ContainsFunc(full, i.Place.Has)
+}
+
+// silentAcross reports whether a cut has silenced all paths from this node across an incident. A queue on a line lets late
+// answers through.
+func silentAcross(f *facts, i *Incident) bool {
+	answers := func(p *path) bool {
+		return i.Place.Concerns(f.edge(p)) && f.within(p.obs.Summary.LastReply, time.Second)
+	}
+
+	return cutAcross(f, i) && !slices.ContainsFunc(f.paths, answers)
+}
+
+// fullPorts returns the nodes whose own ports are full, on one link or on any.
+func fullPorts(f *facts, link int) (nodes []uint32) {
+	counts := func(number int) bool { return link == incident.AllLinks || number == link }
+
+	if slices.ContainsFunc(f.paths, func(p *path) bool { return p.queue.AtPort() && counts(p.obs.Link) }) {
+		nodes = append(nodes, f.local.ID)
+	}
+	for _, v := range f.views {
+		if f.current(v) && slices.ContainsFunc(v.Queues, func(q mesh.Queue) bool { return q.Own && counts(q.Link) }) {
+			nodes = append(nodes, v.Node)
+		}
+	}
+	return nodes
 }
 
 // preferred reports whether knet, in passive mode, uses a link while all work. It does not leave a link for being slow.

@@ -62,6 +62,7 @@ type pathReaderState struct {
 	fullAt         time.Time // When its queue was last full.
 	passingAt      time.Time // When it was so without being a fault.
 	refilledAt     time.Time // When it last became a fault again after a short pause.
+	cutWhileFullAt time.Time // When it was last in an outage that began during that fault.
 	lost           *lostProbes
 	stutter        stutterState
 	queue          queueState

@@ -86,7 +86,7 @@ func (p *path) readQueue(f *facts) {
 		p.queue = p.describeQueue(f)
 		p.state.fullAt, p.state.passingAt = f.now, time.Time{}
 
-		if !m.fault && (p.fullBeforeStart(f) || !p.mayPass(f)) {
+		if !m.fault && (p.fullBeforeStart(f) || p.fullBeforeCut(f) || !p.mayPass(f)) {
 			m.fault = true
 			p.noteRefill(f)
 		}
@@ -95,6 +95,9 @@ func (p *path) readQueue(f *facts) {
 		} else {
 			p.state.passingAt = f.now
 		}
+	}
+	if p.longOut && p.state.FaultyAt.After(p.since) {
+		p.state.cutWhileFullAt = f.now
 	}
 	p.followDistance(f)
 }
@@ -111,6 +114,11 @@ func (p *path) fullBeforeStart(f *facts) bool {
 	const restartsIn, measuredIn = time.Minute, 5 * time.Second
 
 	return f.ago(f.started) < measuredIn && f.within(p.state.FaultyAt, restartsIn)
+}
+
+// fullBeforeCut reports whether a path has just come back from an outage, before which its queue was a fault.
+func (p *path) fullBeforeCut(f *facts) bool {
+	return f.within(p.state.cutWhileFullAt, passesIn)
 }
 
 // mayPass reports whether the full queue of a path is no fault yet.

@@ -84,6 +84,7 @@ func evidence(f *facts, drafts []Finding) incident.Evidence {
 		Countdowns:  countdowns(f),
 		Survey:      f.line.survey,
 		FailingLoss: f.in.FailingLoss,
+		FullPorts:   func(link int) []uint32 { return fullPorts(f, link) },
 
 		Name:    f.nodeName,
 		Pair:    f.pair,
@@ -206,7 +207,8 @@ func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 			}
 		case p.State == mesh.Degraded && p.Gap > 0:
 			s.Cause = incident.Cut
-		case p.State == mesh.Degraded && p.WorstGap >= f.token && f.onLine(s.Path): // Its loss may include that cut. The peer judges it.
+		case p.State == mesh.Degraded && p.WorstGap >= f.token && (f.onLine(s.Path) || len(v.Queues) > 0):
+			// Its loss may include that cut. The peer judges it.
 		case p.State == mesh.Degraded && p.LossRatio > 0: // Without loss, the first answers after an outage have just arrived.
 			s.Cause, s.Severity = incident.Loss, Warning
 		case p.KnetDown && p.State == mesh.Unknown: // nothing has passed since that agent started

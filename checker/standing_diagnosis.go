@@ -101,6 +101,8 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisLimit
 	case next.prospect == nil && s.threat != nil && s.formsAsUsual():
 		return DiagnosisTokenAtRisk
+	case next.prospect == nil && s.lineOutlastsCut() && s.formsAsUsual():
+		return DiagnosisForecast
 	case next.prospect == nil:
 		return DiagnosisChanging
 

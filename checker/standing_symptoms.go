@@ -58,7 +58,6 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 	for k := range r.Incidents {
 		s.noteCourse(&r.Incidents[k])
 	}
-	s.ended = cmp.Or(s.ended, s.cutOfCostlyLine())
 
 	warns := func(x Finding) bool { return x.Code == CodeLossForecast && x.Severity >= Warning }
 
@@ -66,6 +65,10 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 	counts := f.line.usual == nil && expectedLoss(f).Telling()
 	if k := slices.IndexFunc(r.Findings, warns); k >= 0 && counts {
 		s.forecast = &r.Findings[k]
+	}
+	if s.lineOutlastsCut() {
+		s.ended, s.eased = nil, nil
+		s.forecast = &Finding{Code: CodeLossForecast, Severity: Warning, Title: lineNote(f)}
 	}
 
 	return s
@@ -96,17 +99,18 @@ func (s *symptoms) noteCourse(i *Incident) {
 	}
 }
 
-// cutOfCostlyLine returns a split that has just closed while a line still costs tokens, or nil. The incident of that line
-// opens a minute later, and the cluster must not be called safe in between.
-func (s *symptoms) cutOfCostlyLine() *Incident {
-	if len(s.report.Past) == 0 || !s.line.present().Hurts() {
-		return nil
+// lineOutlastsCut reports whether a line still costs tokens after a split. Its incident opens again a minute after that of the
+// split has closed, and the cluster is at risk meanwhile.
+func (s *symptoms) lineOutlastsCut() bool {
+	if !s.line.present().Hurts() || s.incidentWith(func(i Incident) bool { return i.Steady }) != nil {
+		return false
 	}
 
-	if last := &s.report.Past[0]; !last.Split.IsZero() && s.within(last.Ended, time.Minute) {
-		return last
-	}
-	return nil
+	calms := func(i Incident) bool { return !i.Split.IsZero() && s.hasEnded(&i) }
+	past := s.report.Past
+	justClosed := len(past) > 0 && !past[0].Split.IsZero() && s.within(past[0].Ended, time.Minute)
+
+	return justClosed || s.incidentWith(calms) != nil
 }
 
 // betweenBouts reports whether a fault that recurs is away, or shows only the first signs of its next bout.
@@ -153,7 +157,7 @@ func (s *symptoms) formsAsUsual() bool {
 		return i.Usual(f.now) || recurs || losesModerately(f, &i) && threatensToken(f, &i)
 	})
 
-	return announced != nil && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
+	return (announced != nil || s.lineOutlastsCut()) && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
 }
 
 // inquorate reports whether the Report says that this node has no quorum.

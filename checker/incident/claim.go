@@ -40,7 +40,7 @@ const (
 
 // claim returns the right of the incident to one path of a fault.
 func (i *Incident) claim(e *Evidence, f fault, p Path) claim {
-	if i.ignores(f) {
+	if i.ignores(f) || i.drainedBefore(f) {
 		return noClaim
 	}
 	if !i.Place.crosses(p) {

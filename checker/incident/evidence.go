@@ -43,6 +43,9 @@ type Evidence struct {
 	// Divides reports whether an incident divides the cluster, or is about to. If it is nil, no incident has an Alarm.
 	Divides func(i *Incident) bool
 
+	// FullPorts returns the nodes whose own ports on a link have a full queue. It may be nil.
+	FullPorts func(link int) []uint32
+
 	// Unjoined says that this node's Corosync does not run, so that no node is a member.
 	Unjoined bool
 

@@ -43,7 +43,11 @@ func (i *Incident) onPaths() bool { return !i.Cause.Own() && !i.Place.Host && le
 // is a cut.
 func (i *Incident) beganWith(since time.Time, gradual bool) bool {
 	apart := min(i.Since.Sub(since).Abs(), i.renewed.Sub(since).Abs())
-	if gradual && i.Cause != Cut {
+
+	switch {
+	case gradual && i.atOnePort():
+		return apart <= impairedWithin
+	case gradual && i.Cause != Cut:
 		return apart <= gradualWithin
 	}
 	return apart <= timeError

@@ -37,6 +37,17 @@ func (q Queue) Full() bool { return q.Wait > 0 }
 // AtPort reports whether the queue is that of a node's own port.
 func (q Queue) AtPort() bool { return q.Node.ID != 0 }
 
+// atOnePort reports whether the incident is the queue of a single node's port. That node has measured it, so the place is certain.
+func (i *Incident) atOnePort() bool {
+	return i.Cause == Delay && i.Queue.AtPort() && !i.Place.Inside
+}
+
+// drainedBefore reports whether the port of the incident has drained, and a fault lies elsewhere. Any two nodes share a path, so
+// the backup of the next node would otherwise keep the incident open.
+func (i *Incident) drainedBefore(f fault) bool {
+	return i.atOnePort() && !i.Queue.Full() && f.kind == impaired && !(f.whole && f.place.Key() == i.Place.Key())
+}
+
 // weighQueue drops the evidence of a queue that has drained, if a path still loses packets after its drops have left the figures.
 // The incident would otherwise blame that queue for minutes.
 func (i *Incident) weighQueue(now time.Time, x Sign, b *badPath) {

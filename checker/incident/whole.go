@@ -150,7 +150,7 @@ func (x *explanation) gain(p Place) int {
 }
 
 // likeliest returns the suspect to take next. Of the oldest ones it is that which explains most, with the fewest nodes
-// and links, and the highest loss. The highest node id decides the rest, so that all nodes take the same.
+// and links, a full port, and the highest loss. The highest node id decides the rest, so that all nodes take the same.
 func (x *explanation) likeliest(suspects []suspect) suspect {
 	oldest := slices.MinFunc(suspects, func(a, b suspect) int { return a.onset.Compare(b.onset) }).onset
 	old := slices.DeleteFunc(slices.Clone(suspects), func(s suspect) bool { return s.onset.Sub(oldest) > x.kind.within() })
@@ -160,8 +160,23 @@ func (x *explanation) likeliest(suspects []suspect) suspect {
 			cmp.Compare(x.gain(a.Place), x.gain(b.Place)),
 			cmp.Compare(len(b.Side), len(a.Side)),
 			cmp.Compare(a.Link, b.Link),
+			cmp.Compare(x.fullPortsIn(a.Place), x.fullPortsIn(b.Place)),
 			cmp.Compare(a.loss, b.loss),
 			slices.Compare(a.Side, b.Side),
 		)
 	})
+}
+
+// fullPortsIn returns how many nodes of a place have a full port that explains an impairment.
+func (x *explanation) fullPortsIn(p Place) (count int) {
+	if x.kind != impaired || x.FullPorts == nil {
+		return 0
+	}
+
+	for _, node := range x.FullPorts(p.Link) {
+		if p.Has(node) {
+			count++
+		}
+	}
+	return count
 }

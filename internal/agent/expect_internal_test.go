@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
@@ -45,7 +46,7 @@ func TestExpectations(t *testing.T) {
 		}
 		var answers []time.Time
 		for range 40 { // a second of steps
-			x.ask(time.Now(), "2", paths, &cluster, recorder)
+			x.ask(time.Now(), &checker.Incident{Key: "2"}, paths, &cluster, recorder)
 			synctest.Wait()
 			f := x.Latest(time.Now())["2"]
 			if f == nil || !f.Enough || f.TokenLoss.Every == 0 || f.TokenLoss.Every.Duration() > time.Minute {

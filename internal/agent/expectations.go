@@ -52,7 +52,8 @@ type asked struct{ first, last time.Time }
 
 // ask requests a prediction for an incident. It can be called in every step, because it does nothing while the last
 // prediction is recent. Latest returns the result a few milliseconds later.
-func (x *expectations) ask(now time.Time, key string, paths []trace.Path, cluster *model.Cluster, r *record.Recorder) {
+func (x *expectations) ask(now time.Time, i *checker.Incident, paths []trace.Path, cluster *model.Cluster, r *record.Recorder) {
+	key := i.Key
 	before, known := x.asked[key]
 	if !known || now.Sub(before.last) > expectFor {
 		before = asked{first: now}
@@ -63,7 +64,7 @@ func (x *expectations) ask(now time.Time, key string, paths []trace.Path, cluste
 		return
 	}
 
-	q := question{key: key, at: now, cluster: *cluster, recent: r.Cut(paths, now.Add(-expectPast), now), paths: paths}
+	q := question{key: key, at: now, cluster: *cluster, recent: r.Cut(paths, recordBegins(now, i), now), paths: paths}
 	select {
 	case x.questions <- q:
 		before.last = now
@@ -72,6 +73,18 @@ func (x *expectations) ask(now time.Time, key string, paths []trace.Path, cluste
 	}
 
 	maps.DeleteFunc(x.asked, func(_ string, a asked) bool { return now.Sub(a.last) > expectFor })
+}
+
+// recordBegins returns since when the record shows the present trouble of an incident. What has split the cluster is over once
+// the members are back.
+func recordBegins(now time.Time, i *checker.Incident) time.Time {
+	begin := now.Add(-expectPast)
+	for _, event := range i.Timeline {
+		if event.Kind == incident.EventMemberBack && event.At.After(begin) {
+			begin = event.At
+		}
+	}
+	return begin
 }
 
 // faint reports whether an incident is about a line that loses too little for a minute of the record to show it.

@@ -69,7 +69,7 @@ func (r *ring) follow(
 	for i := range rep.Incidents {
 		if x := &rep.Incidents[i]; x.Cause.Random() && !faint(now, x) {
 			paths := withoutCuts(now, affectedPaths(x, m.cluster.Links), rep)
-			r.expectations.ask(now, x.Key, recorder.Attended(paths, now), r.margin.Model(), recorder)
+			r.expectations.ask(now, x, recorder.Attended(paths, now), r.margin.Model(), recorder)
 		}
 	}
 	r.surveys.follow(now, rep)

@@ -27,7 +27,7 @@ func TestNodeFailsDuringSlowFault(t *testing.T) {
 
 		before := time.Duration(28+rng.IntN(30)) * time.Second
 		failing := 1 + rng.Uint32N(4)
-		name := []string{"a1", "a2", "b1", "b2"}[failing-1]
+		name := nodeNames[failing]
 
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inWorld(t, twoAndTwo, func(*node) {}, func(w *world) {
