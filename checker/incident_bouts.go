@@ -53,7 +53,11 @@ func weakensOneLink(f *facts, i *Incident) bool {
 // lately. The incident of a line outlasts its queue.
 func refills(f *facts, i *Incident) bool {
 	return slices.ContainsFunc(f.paths, func(p *path) bool {
-		return p.state.refilledAt.After(i.Opened) && f.within(p.state.FaultyAt, 2*pausesFor) && i.Place.Concerns(f.edge(p))
+		// The next queue on this path may have an incident of its own.
+		refilled := p.state.refilledAt
+		own := refilled.After(i.Opened) && (f.within(refilled, recent) || i.Warned.After(refilled))
+
+		return own && f.within(p.state.FaultyAt, 2*pausesFor) && i.Place.Concerns(f.edge(p))
 	})
 }
 

@@ -36,7 +36,10 @@ func followQueue(f *facts, i *Incident) {
 		return
 	}
 
-	q.Longest = max(old.Longest, q.Wait)
+	q.Longest = old.Longest
+	if lasts(f, i) || old.Longest == 0 { // Otherwise it may be the queue of another incident.
+		q.Longest = max(old.Longest, q.Wait)
+	}
 	q.InUse = preferred(f, i.Place.Link)
 	i.Queue = q
 }

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
@@ -129,6 +130,10 @@ func (s *symptoms) instruction(d Diagnosis, i *Incident) incident.Instruction {
 		return asked
 	case DiagnosisSafe:
 		return asked
+	case DiagnosisForecast:
+		if cut := s.cutOfCostlyLine(); cut != nil && slices.ContainsFunc(s.line.present().Paths, cut.Place.Concerns) {
+			return incident.Instruction{Action: incident.ActionStopLoss, Target: pathsTarget(s.facts, cut), Cure: s.line.survey.Cure}
+		}
 	}
 
 	return s.forPresentFault(asked)

@@ -101,7 +101,7 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisLimit
 	case next.prospect == nil && s.threat != nil && s.formsAsUsual():
 		return DiagnosisTokenAtRisk
-	case next.prospect == nil && s.lineOutlastsCut() && s.formsAsUsual():
+	case next.prospect == nil && s.cutOfCostlyLine() != nil && s.formsAsUsual():
 		return DiagnosisForecast
 	case next.prospect == nil:
 		return DiagnosisChanging

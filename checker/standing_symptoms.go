@@ -66,7 +66,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 	if k := slices.IndexFunc(r.Findings, warns); k >= 0 && counts {
 		s.forecast = &r.Findings[k]
 	}
-	if s.lineOutlastsCut() {
+	if s.cutOfCostlyLine() != nil {
 		s.ended, s.eased = nil, nil
 		s.forecast = &Finding{Code: CodeLossForecast, Severity: Warning, Title: lineNote(f)}
 	}
@@ -99,18 +99,17 @@ func (s *symptoms) noteCourse(i *Incident) {
 	}
 }
 
-// lineOutlastsCut reports whether a line still costs tokens after a split. Its incident opens again a minute after that of the
-// split has closed, and the cluster is at risk meanwhile.
-func (s *symptoms) lineOutlastsCut() bool {
+// cutOfCostlyLine returns a split that has ended while a line still costs tokens, or nil. The incident of that line opens again
+// a minute after that of the split has closed, and the cluster is at risk meanwhile.
+func (s *symptoms) cutOfCostlyLine() *Incident {
 	if !s.line.present().Hurts() || s.incidentWith(func(i Incident) bool { return i.Steady }) != nil {
-		return false
+		return nil
 	}
 
-	calms := func(i Incident) bool { return !i.Split.IsZero() && s.hasEnded(&i) }
-	past := s.report.Past
-	justClosed := len(past) > 0 && !past[0].Split.IsZero() && s.within(past[0].Ended, time.Minute)
-
-	return justClosed || s.incidentWith(calms) != nil
+	if past := s.report.Past; len(past) > 0 && !past[0].Split.IsZero() && s.within(past[0].Ended, time.Minute) {
+		return &past[0]
+	}
+	return s.incidentWith(func(i Incident) bool { return !i.Split.IsZero() && s.hasEnded(&i) })
 }
 
 // betweenBouts reports whether a fault that recurs is away, or shows only the first signs of its next bout.
@@ -157,7 +156,7 @@ func (s *symptoms) formsAsUsual() bool {
 		return i.Usual(f.now) || recurs || losesModerately(f, &i) && threatensToken(f, &i)
 	})
 
-	return (announced != nil || s.lineOutlastsCut()) && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
+	return (announced != nil || s.cutOfCostlyLine() != nil) && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
 }
 
 // inquorate reports whether the Report says that this node has no quorum.

@@ -40,7 +40,7 @@ const (
 
 // claim returns the right of the incident to one path of a fault.
 func (i *Incident) claim(e *Evidence, f fault, p Path) claim {
-	if i.ignores(f) || i.drainedBefore(f) {
+	if i.ignores(f) || i.drainedBefore(f) || i.onlyMeets(f) {
 		return noClaim
 	}
 	if !i.Place.crosses(p) {
@@ -60,6 +60,15 @@ func (i *Incident) claim(e *Evidence, f fault, p Path) claim {
 		return claimSeen
 	}
 	return claimPlace
+}
+
+// onlyMeets reports whether the incident is a queue, and shares only some paths with a whole impairment at another place.
+func (i *Incident) onlyMeets(f fault) bool {
+	if f.kind != impaired || !f.whole || i.Cause != Delay || i.Queue.Longest == 0 {
+		return false
+	}
+
+	return !i.Place.crossesAll(pathsOn(AllLinks, f.paths)) && !f.place.crossesAll(i.seenPaths())
 }
 
 // admits reports whether a fault at another place can be a part of the incident. Loss shows on some paths first, and a

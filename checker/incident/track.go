@@ -37,6 +37,7 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 				i.add(e.Now, i.measured(e.Now, passed), b)
 			}
 		}
+		s.addSharedPaths(f)
 	}
 
 	for k := range s.Open {

@@ -14,8 +14,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
-// TestBackupsInTurn: three nodes fill their own ports one after the other, with a pause or an overlap. Each port must get one
-// warning and its end, and the cluster must be safe afterwards.
+// TestBackupsInTurn: three nodes fill their own ports one after the other, or receive migrations, with a pause or an overlap.
+// Each queue must get one warning and its end, and the cluster must be safe afterwards.
 func TestBackupsInTurn(t *testing.T) {
 	tier.Nightly(t)
 
@@ -28,6 +28,10 @@ func TestBackupsInTurn(t *testing.T) {
 		var from time.Duration
 		for _, k := range rng.Perm(nodes)[:3] {
 			backup := randomBackup(rng, uint32(k+1), from)
+			if seed%2 == 0 && nodes > 3 { // Among three nodes, the paths cannot tell which two have a queue.
+				backup = backup.towards(uint32(k + 1))
+			}
+
 			backups = append(backups, backup)
 			from = backup.until + time.Duration(rng.IntN(60)-25)*time.Second
 		}
@@ -64,4 +68,18 @@ func randomBackup(rng *rand.Rand, node uint32, from time.Duration) timedFault {
 			link.Queue = min(since/3, wait+since%(3*time.Second)/100, (lasts-since)/2)
 		},
 	}
+}
+
+// towards moves the queue of a backup into the switch, in front of a node. No agent sees a full port then.
+func (f timedFault) towards(node uint32) timedFault {
+	atPort := f.impair
+
+	f.where = nodeNames[node]
+	f.has = func(d direction) bool { return d.to == node && d.link == 0 }
+	f.impair = func(since time.Duration, link *simnet.Link) {
+		atPort(since, link)
+		link.Delay, link.Queue = link.Delay+link.Queue, 0
+	}
+
+	return f
 }
