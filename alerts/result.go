@@ -93,7 +93,8 @@ func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s
 
 	// A sender on this side settles at about the same time, and knows itself whether it has told that.
 	nearby := slices.ContainsFunc(s.Peers, func(p checker.PeerView) bool { return p.Node == e.By && present(now, s.Report, &p) })
-	if nearby && isNewsTo(i, e.By) && i.Result.Fate != incident.FateForced {
+	brieflySilent := now.Sub(at) > resultWithin && isMember(s.Report, e.By)
+	if (nearby || brieflySilent) && isNewsTo(i, e.By) && i.Result.Fate != incident.FateForced {
 		return at.After(e.At.Add(foreseenApart))
 	}
 

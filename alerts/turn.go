@@ -95,7 +95,7 @@ func compare(a, b bool) int {
 // short silences, and both of its ends would send during one of them.
 func takesTurns(now time.Time, m *due, r *checker.Report, p *checker.PeerView) bool {
 	heardLately := !p.Leaving && now.Sub(p.At) < mesh.CurrentFor
-	slowFault := m.Incident.Cause.Random() && r.Outcome == nil
+	slowFault := m.Incident.Cause.Random() && (r.Outcome == nil || r.Outcome.Happened && !m.Incident.Alarm.Divided)
 
 	return present(now, r, p) || heardLately && slowFault
 }

@@ -46,14 +46,12 @@ func followQueue(f *facts, i *Incident) {
 
 // portDrained reports whether the port of an incident is empty, and any queue on its paths belongs to another fault.
 func portDrained(f *facts, i *Incident) bool {
-	return nextPortFull(f, i) || atOnePort(i) && f.ago(i.Warned) > 0
+	return nextPortFull(f, i) || i.Queue.AtPort() && f.ago(i.Warned) > 0
 }
-
-func atOnePort(i *Incident) bool { return i.Queue.AtPort() && !i.Place.Inside }
 
 // nextPortFull reports whether the port of an incident is empty, and that of a node outside its place is full.
 func nextPortFull(f *facts, i *Incident) bool {
-	if !atOnePort(i) || len(f.nodes) < 3 { // Two nodes have only one path, and so one incident.
+	if !i.Queue.AtPort() || len(f.nodes) < 3 { // Two nodes have only one path, and so one incident.
 		return false
 	}
 

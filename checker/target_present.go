@@ -77,6 +77,9 @@ func lastDeadPairs(f *facts, i *Incident) (incident.Target, bool) {
 	if f.split == nil && len(f.deadPairs) == 0 || !i.Place.Inside && justBegan(f, i) {
 		return incident.Target{}, false
 	}
+	if i.AfterShortGap() && i.Split.IsZero() && i.Worst < Critical { // A pair that is still dead belongs to another fault.
+		return incident.Target{}, false
+	}
 
 	s := pairsAcross(f, i)
 	if len(s.lost) == 0 || s.working == 0 || s.unknown > 0 {

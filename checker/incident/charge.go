@@ -203,11 +203,12 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	return worst
 }
 
-// longUnused reports whether an incident is the cut of one link, which knet has left long ago. The token was not lost there.
+// longUnused reports whether an incident is the cut of a link that knet has left long ago, or of nodes that have left the
+// ring. The token was not lost there.
 func (s *State) longUnused(i *Incident) bool {
 	const leftAfter = 10 * time.Second
 
-	return i.Cause == Cut && i.Place.Link != AllLinks && s.silence(i) >= leftAfter
+	return i.Cause == Cut && (i.Place.Link != AllLinks || len(i.Lost) > 0) && s.silence(i) >= leftAfter
 }
 
 // rejoined reports whether an incident is a cut that has ended, and whose nodes are members again.

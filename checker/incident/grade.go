@@ -177,7 +177,7 @@ func (s *State) silence(i *Incident) time.Duration {
 
 	gaps := map[Path]time.Duration{}
 	for _, b := range s.bad {
-		if len(b.seen) > 0 && i.Place.crosses(b.Path) {
+		if len(b.seen) > 0 && i.Place.crosses(b.Path) && !s.cutBeside(i, b.Path) {
 			gaps[b.Path] = max(gaps[b.Path], b.gap())
 		}
 	}
@@ -186,6 +186,13 @@ func (s *State) silence(i *Incident) time.Duration {
 		return 0
 	}
 	return slices.Min(slices.Collect(maps.Values(gaps)))
+}
+
+// cutBeside reports whether a path of a slow fault belongs to the cut of another incident, which spares some of its paths.
+func (s *State) cutBeside(slow *Incident, p Path) bool {
+	return slow.Cause.Random() && slices.ContainsFunc(s.Open, func(cut Incident) bool {
+		return cut.Cause == Cut && cut.Silent && cut.Place.crosses(p) && !cut.Place.crossesAll(slow.seenPaths())
+	})
 }
 
 // parted reports whether more than half of the node pairs across the incident's place have lost each other on all links, of those whose

@@ -112,19 +112,17 @@ func affectedPaths(i *checker.Incident, links []topology.Link) []trace.Path {
 	return out
 }
 
-// withoutCuts removes the paths that another incident has lately cut. The model would expect that gap to repeat. A node that
-// was cut off itself has no usable record of any path.
+// withoutCuts removes the paths of the nodes that another incident has lately cut off from this one. Their record has a gap, and
+// the model would expect it to repeat.
 func withoutCuts(now time.Time, paths []trace.Path, r *checker.Report) []trace.Path {
 	for k := range r.Incidents {
 		cut := &r.Incidents[k]
 		if cut.Cause != incident.Cut || len(cut.Alarm.Starts) == 0 || now.Sub(cut.Warned) > expectPast {
 			continue
 		}
-		if cut.Place.Has(r.Node.ID) {
-			return nil
-		}
 
-		paths = slices.DeleteFunc(paths, func(p trace.Path) bool { return cut.Place.Concerns(incident.PathOf(p.From, p.To, p.Link)) })
+		beyond := func(node uint32) bool { return node != r.Node.ID && cut.Place.Separates(node, r.Node.ID) }
+		paths = slices.DeleteFunc(paths, func(p trace.Path) bool { return beyond(p.From) || beyond(p.To) })
 	}
 	return paths
 }

@@ -70,3 +70,44 @@ func (w *world) pullCable(node uint32, weather func(direction) simnet.Link, long
 	w.pass(longestDelay)
 	w.setWeather(dropping(func(d direction) bool { return d.touches(node) }))
 }
+
+// TestSlowFaultWhileNodeIsDown: a node has failed, and waits for its repair. A slow fault of the line must still get one message
+// with its cure, and no message may take it for news about that node.
+func TestSlowFaultWhileNodeIsDown(t *testing.T) {
+	tier.Nightly(t)
+
+	kinds := []struct {
+		random func(*rand.Rand) timedFault
+		cure   string // It is empty if the fault needs no message.
+	}{{randomQueue, "stop or limit"}, {randomLoss, "knet_ping_interval"}, {randomGaps, ""}}
+
+	for _, seed := range tier.Series(t, 0, 0, 18) {
+		rng := rand.New(rand.NewPCG(seed, 31))
+		kind, down := kinds[seed%3], 1+rng.Uint32N(4)
+
+		dead := cleanCut(rng)
+		dead.until, dead.has = time.Hour, func(d direction) bool { return d.touches(down) }
+
+		slow := kind.random(rng)
+		slow.from = time.Duration(45+rng.IntN(45)) * time.Second
+		slow.until, slow.has = slow.from+90*time.Second, func(d direction) bool { return (d.from > 2) != (d.to > 2) }
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, twoAndTwo, func(*node) {}, func(w *world) {
+				w.setWeather(weatherOf(time.Now(), dead, slow))
+				w.pass(slow.from)
+
+				during, after := w.listen(slow.until-slow.from), w.listen(100*time.Second)
+				w.t.Logf("%s is down; %v\n%v\nthen\n%v", nodeNames[down], slow, during, after)
+
+				hasCure := len(during.subjects) > 0 && strings.Contains(w.Messages()[during.earlier].Text, kind.cure)
+				if len(during.subjects) > 1 || len(after.subjects) > 1 || kind.cure != "" && !hasCure {
+					w.t.Errorf("want one message with %q, and at most its end", kind.cure)
+				}
+				if strings.Contains(fmt.Sprint(during.subjects, after.subjects), nodeNames[down]) {
+					w.t.Error("a subject names the failed node")
+				}
+			})
+		})
+	}
+}

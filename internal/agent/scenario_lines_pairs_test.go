@@ -45,6 +45,16 @@ func randomLoss(rng *rand.Rand) timedFault {
 	}}
 }
 
+func randomGaps(rng *rand.Rand) timedFault {
+	gap := time.Duration(400+rng.IntN(700)) * time.Millisecond
+
+	return timedFault{what: fmt.Sprint("gaps of ", gap), impair: func(since time.Duration, link *simnet.Link) {
+		if since%(37*time.Second) < gap {
+			link.Loss = 1
+		}
+	}}
+}
+
 func cleanCut(*rand.Rand) timedFault {
 	return timedFault{what: "a cut", impair: func(_ time.Duration, link *simnet.Link) { link.Loss = 1 }}
 }

@@ -125,7 +125,9 @@ func beginsToLose(rep *checker.Report) bool {
 
 	onOnlyLink := len(rep.Cluster.Links) == 1 && (slices.ContainsFunc(rep.Mesh, lossy) || slices.ContainsFunc(rep.Findings, here))
 
-	return rep.Outcome == nil && (onOnlyLink || slices.ContainsFunc(rep.Incidents, onAllLinks))
+	settled := rep.Outcome == nil || rep.Outcome.Happened && rep.Quorum.Quorate // A node may be down for days.
+
+	return settled && (onOnlyLink || slices.ContainsFunc(rep.Incidents, onAllLinks))
 }
 
 // suspects returns the paths of this node in both directions, if the cluster begins to lose packets.
