@@ -44,7 +44,8 @@ func standsBy(f *facts, i *Incident) bool {
 // splitsElsewhere reports whether one side of the present split has nodes at both ends of a slow fault. Its paths still hold that
 // side together.
 func splitsElsewhere(f *facts, i *Incident) bool {
-	if f.split == nil || !f.split.Transitive || !i.Cause.Random() || i.Place.Inside {
+	slow := i.Cause.Random() || i.AfterShortGap()
+	if f.split == nil || !f.split.Transitive || !slow || i.Place.Inside {
 		return false
 	}
 

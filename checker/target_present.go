@@ -77,7 +77,7 @@ func lastDeadPairs(f *facts, i *Incident) (incident.Target, bool) {
 	if f.split == nil && len(f.deadPairs) == 0 || !i.Place.Inside && justBegan(f, i) {
 		return incident.Target{}, false
 	}
-	if i.AfterShortGap() && i.Split.IsZero() && i.Worst < Critical { // A pair that is still dead belongs to another fault.
+	if i.AfterShortGap() && i.Split.IsZero() && !i.Place.Inside { // A pair that is still dead belongs to another fault.
 		return incident.Target{}, false
 	}
 

@@ -18,7 +18,7 @@ func (s *State) charge(e *Evidence) {
 		}
 
 		i := s.worst(e, c)
-		if i == nil && e.Now.Sub(c.At) < s.waitOf(c) {
+		if s.unexplained(e, c) && e.Now.Sub(c.At) < s.waitOf(c) {
 			wait = append(wait, c)
 			continue
 		}
@@ -201,6 +201,13 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 		}
 	}
 	return worst
+}
+
+// unexplained reports whether no incident accounts for a cost. A node that left the ring long ago costs no token.
+func (s *State) unexplained(e *Evidence, c Cost) bool {
+	i := s.worst(e, c)
+
+	return i == nil || c.token() && len(i.Lost) > 0 && s.longUnused(i)
 }
 
 // longUnused reports whether an incident is the cut of a link that knet has left long ago, or of nodes that have left the

@@ -190,7 +190,7 @@ func (s *State) silence(i *Incident) time.Duration {
 
 // cutBeside reports whether a path of a slow fault belongs to the cut of another incident, which spares some of its paths.
 func (s *State) cutBeside(slow *Incident, p Path) bool {
-	return slow.Cause.Random() && slices.ContainsFunc(s.Open, func(cut Incident) bool {
+	return (slow.Cause.Random() || slow.cut.short()) && slices.ContainsFunc(s.Open, func(cut Incident) bool {
 		return cut.Cause == Cut && cut.Silent && cut.Place.crosses(p) && !cut.Place.crossesAll(slow.seenPaths())
 	})
 }

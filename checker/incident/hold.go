@@ -166,7 +166,7 @@ func (i *Incident) cutOfLine() bool { return !i.yielded.IsZero() && !i.Split.IsZ
 
 // costsToken reports whether the ring has lost a token that nothing but the line explains.
 func (s *State) costsToken(e *Evidence, line *Line) bool {
-	unexplained := func(c Cost) bool { return c.token() && s.worst(e, c) == nil && e.Now.Sub(c.At) >= settleFor }
+	unexplained := func(c Cost) bool { return c.token() && s.unexplained(e, c) && e.Now.Sub(c.At) >= settleFor }
 
 	return line.Judged() && !line.Tolerated() && slices.ContainsFunc(s.costs, unexplained)
 }

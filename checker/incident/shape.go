@@ -77,7 +77,17 @@ func (e *Evidence) betweenSites(edges []Path) (a, b []uint32, ok bool) {
 	if node := hub(edges); node != 0 && len(edges) >= 3 && e.neighbourReaches(node, edges) {
 		return nil, nil, false
 	}
-	return e.Members(one), e.Members(other), true
+	return e.involved(one, edges), e.involved(other, edges), true
+}
+
+// involved returns the nodes of a site, without those that another fault has taken out of the ring. A whole fault leaves them out,
+// too, and both must give the same key.
+func (e *Evidence) involved(site string, edges []Path) []uint32 {
+	return slices.DeleteFunc(slices.Clone(e.Members(site)), func(node uint32) bool {
+		endsThere := func(p Path) bool { return p.A == node || p.B == node }
+
+		return e.Absent != nil && e.Absent(node) && !slices.ContainsFunc(edges, endsThere)
+	})
 }
 
 // neighbourReaches reports whether another node of the same site is known to reach a peer that node does not reach.

@@ -49,7 +49,7 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 // confirmed returns the paths of a fault that have been bad enough for long enough to be an incident. Any will do if
 // the ring has lost something that no incident explains.
 func (s *State) confirmed(e *Evidence, f fault) []Path {
-	costly := slices.ContainsFunc(s.costs, func(c Cost) bool { return s.worst(e, c) == nil })
+	costly := slices.ContainsFunc(s.costs, func(c Cost) bool { return s.unexplained(e, c) })
 	mayBeCards := f.kind == impaired && f.mayBeCards(e)
 
 	var paths []Path

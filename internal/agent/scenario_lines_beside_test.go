@@ -90,7 +90,7 @@ func TestSlowFaultWhileNodeIsDown(t *testing.T) {
 
 		slow := kind.random(rng)
 		slow.from = time.Duration(45+rng.IntN(45)) * time.Second
-		slow.until, slow.has = slow.from+90*time.Second, func(d direction) bool { return (d.from > 2) != (d.to > 2) }
+		slow.until, slow.has = slow.from+150*time.Second, func(d direction) bool { return (d.from > 2) != (d.to > 2) }
 
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inWorld(t, twoAndTwo, func(*node) {}, func(w *world) {

@@ -152,6 +152,40 @@ func slowCourses() []course {
 			says:  `network of a1 loses`, never: `network from|path between|line between`, most: 1,
 		},
 		{
+			name: "a node fails during a backup", sites: []int{2, 2}, lasts: 90 * time.Second,
+			rules: func(since time.Duration) []impair.Rule {
+				queue := between("queue", impair.Rule{Delay: 300 * time.Millisecond})
+				if since < 35*time.Second || since > time.Minute {
+					return []impair.Rule{queue}
+				}
+				return []impair.Rule{queue, atA1(impair.Rule{Both: true, Blackout: true})}
+			},
+			says: `whole again`, never: `critical.* full|did not split`, most: 6,
+		},
+		{
+			name: "loss while a node is down", sites: []int{2, 2}, lasts: 100 * time.Second,
+			rules: func(since time.Duration) []impair.Rule {
+				dead := atA1(impair.Rule{Both: true, Blackout: true})
+				if since < 40*time.Second {
+					return []impair.Rule{dead}
+				}
+				return []impair.Rule{dead, between("line", impair.Rule{Both: true, Loss: 0.03})}
+			},
+			says: `loses .*\n.*knet_ping_interval`, never: `nothing passes`, most: 5,
+		},
+		{
+			name: "queues in turn", sites: []int{3}, lasts: 130 * time.Second,
+			rules: func(since time.Duration) []impair.Rule {
+				if since%(45*time.Second) >= 40*time.Second {
+					return nil
+				}
+
+				node := []string{"a1", "a2", "a3"}[since/(45*time.Second)]
+				return []impair.Rule{{Name: node, From: []string{node}, Inside: true, Delay: 250 * time.Millisecond}}
+			},
+			says: `a3 is full`, never: `critical|whole cluster`, most: 4,
+		},
+		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,
 			rules: func(time.Duration) []impair.Rule {
 				return []impair.Rule{between("filter", impair.Rule{Both: true, Kinds: []impair.Kind{impair.Corosync}, Blackout: true})}
