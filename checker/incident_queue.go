@@ -61,13 +61,15 @@ func nextPortFull(f *facts, i *Incident) bool {
 }
 
 // silentAcross reports whether a cut has silenced all paths from this node across an incident. A queue on a line lets late
-// answers through.
+// answers through, and one that overflows drops single probes first.
 func silentAcross(f *facts, i *Incident) bool {
-	answers := func(p *path) bool {
-		return i.Place.Concerns(f.edge(p)) && f.within(p.obs.Summary.LastReply, time.Second)
+	mayBeQueue := func(p *path) bool {
+		dropped := p.ten != nil && slices.ContainsFunc(p.ten.Bursts, func(runs uint64) bool { return runs > 0 })
+
+		return i.Place.Concerns(f.edge(p)) && (dropped || f.within(p.obs.Summary.LastReply, time.Second))
 	}
 
-	return cutAcross(f, i) && !slices.ContainsFunc(f.paths, answers)
+	return cutAcross(f, i) && !slices.ContainsFunc(f.paths, mayBeQueue)
 }
 
 // fullPorts returns the nodes whose own ports are full, on one link or on any.

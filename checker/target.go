@@ -42,7 +42,12 @@ func pathsTarget(f *facts, i *Incident) incident.Target {
 
 	ofFewNodes := len(ends) > 1 && !justBegan(f, i) && partOfOneSite(f, t.Across, ends[0])
 
-	switch near, far := f.siteOf(ends), f.siteOf(idsOf(t.Across)); {
+	near, far := f.siteOf(ends), f.siteOf(idsOf(t.Across))
+	if len(i.Lost) == 0 && (i.Cause.Random() || i.ShortGap(f.now) > 0) {
+		near, far = remainderOfSite(f, ends), remainderOfSite(f, idsOf(t.Across))
+	}
+
+	switch {
 	case inside && len(ends) == len(f.nodes):
 		t.Kind = incident.TargetCluster
 	case inside:
@@ -59,6 +64,23 @@ func pathsTarget(f *facts, i *Incident) incident.Target {
 	}
 
 	return t
+}
+
+// remainderOfSite returns the site that consists of these nodes and of nodes that are down, or "". Without its neighbors, the
+// paths of a node cannot show that a fault is its own.
+func remainderOfSite(f *facts, nodes []uint32) string {
+	if len(nodes) == 0 || f.node(nodes[0]) == nil {
+		return ""
+	}
+
+	all := slices.Clone(nodes)
+	for _, p := range f.peers {
+		if down := p.member == No && p.out; down && p.node.Site == f.node(nodes[0]).Site {
+			all = append(all, p.node.ID)
+		}
+	}
+
+	return f.siteOf(all)
 }
 
 // partOfOneSite reports whether some nodes are in one site, and have a fault of their own: another node there

@@ -48,25 +48,6 @@ func (i *Incident) drainedBefore(f fault) bool {
 	return i.atOnePort() && !i.Queue.Full() && f.kind == impaired && !(f.whole && f.place.Key() == i.Place.Key())
 }
 
-// addSharedPaths gives the incident of a queue the paths of its place that an older queue has taken. Its name would otherwise
-// list the remaining nodes.
-func (s *State) addSharedPaths(f fault) {
-	if f.kind != impaired || !f.whole || len(f.paths) < 2 {
-		return
-	}
-
-	i := s.at(f.place)
-	if i == nil || !i.Queue.Full() {
-		return
-	}
-
-	for k := range s.bad {
-		if b := &s.bad[k]; b.kind == impaired && f.place.crosses(b.Path) {
-			i.addEnds(b.Path)
-		}
-	}
-}
-
 // weighQueue drops the evidence of a queue that has drained, if a path still loses packets after its drops have left the figures.
 // The incident would otherwise blame that queue for minutes.
 func (i *Incident) weighQueue(now time.Time, x Sign, b *badPath) {

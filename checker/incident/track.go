@@ -46,6 +46,29 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 	}
 }
 
+// addSharedPaths gives a cut or a queue the paths of its place that an older impairment has taken. It would otherwise be named
+// after the remaining paths.
+func (s *State) addSharedPaths(f fault) {
+	if !f.whole {
+		return
+	}
+
+	i := s.at(f.place)
+	if i == nil || i.resting {
+		return
+	}
+
+	queue := f.kind == impaired && len(f.paths) > 1 && i.Queue.Full()
+	for k := range s.bad {
+		b := &s.bad[k]
+		cut := f.kind == silent && b.gap() >= breakFor
+
+		if b.kind == impaired && f.place.crosses(b.Path) && (queue || cut) {
+			i.addEnds(b.Path)
+		}
+	}
+}
+
 // confirmed returns the paths of a fault that have been bad enough for long enough to be an incident. Any will do if
 // the ring has lost something that no incident explains.
 func (s *State) confirmed(e *Evidence, f fault) []Path {

@@ -43,6 +43,12 @@ func TestNodeFailsDuringSlowFault(t *testing.T) {
 					w.t.Errorf("want up to four prompt pages about %s:\n%v", name, during)
 				}
 
+				for _, m := range w.Messages()[during.earlier:] {
+					if !strings.Contains(m.Text, "epair the network of "+name) {
+						w.t.Errorf("a page asks for another repair: %.300q", m.Text)
+					}
+				}
+
 				w.setWeather(badLine)
 				after := w.listen(45 * time.Second)
 
@@ -104,8 +110,10 @@ func TestSlowFaultWhileNodeIsDown(t *testing.T) {
 				if len(during.subjects) > 1 || len(after.subjects) > 1 || kind.cure != "" && !hasCure {
 					w.t.Errorf("want one message with %q, and at most its end", kind.cure)
 				}
-				if strings.Contains(fmt.Sprint(during.subjects, after.subjects), nodeNames[down]) {
-					w.t.Error("a subject names the failed node")
+
+				elsewhere := func(s string) bool { return !strings.Contains(s, "the line between sites a and b") }
+				if slices.ContainsFunc(slices.Concat(during.subjects, after.subjects), elsewhere) {
+					w.t.Error("a subject does not name the line")
 				}
 			})
 		})

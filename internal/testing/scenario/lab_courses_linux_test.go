@@ -171,7 +171,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{dead, between("line", impair.Rule{Both: true, Loss: 0.03})}
 			},
-			says: `loses .*\n.*knet_ping_interval`, never: `nothing passes`, most: 5,
+			says: `loses .*\n.*knet_ping_interval`, never: `nothing passes|network of a2`, most: 5,
 		},
 		{
 			name: "queues in turn", sites: []int{3}, lasts: 130 * time.Second,
