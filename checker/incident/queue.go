@@ -45,7 +45,13 @@ func (i *Incident) atOnePort() bool {
 // drainedBefore reports whether the port of the incident has drained, and a fault lies elsewhere. Any two nodes share a path, so
 // the backup of the next node would otherwise keep the incident open.
 func (i *Incident) drainedBefore(f fault) bool {
-	return i.atOnePort() && !i.Queue.Full() && f.kind == impaired && !(f.whole && f.place.Key() == i.Place.Key())
+	if drained := i.atOnePort() && !i.Queue.Full(); !drained {
+		return false
+	}
+
+	samePlace := f.whole && f.place.Key() == i.Place.Key()
+
+	return f.kind == impaired && !samePlace
 }
 
 // weighQueue drops the evidence of a queue that has drained, if a path still loses packets after its drops have left the figures.
