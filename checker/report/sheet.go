@@ -51,19 +51,22 @@ func (s *Sheet) Wrap(label string, column int, text string) {
 
 // Fold breaks text at blanks.
 func Fold(text string, columns int) []string {
-	var out []string
-	line := ""
+	var (
+		lines []string
+		words []string // of the last line
+		used  int      // their width, with a blank after each
+	)
+
 	for word := range strings.FieldsSeq(text) {
-		if line != "" && width(line)+1+width(word) > columns {
-			out = append(out, line)
-			line = ""
+		if len(words) > 0 && used+width(word) > columns {
+			lines = append(lines, strings.Join(words, " "))
+			words, used = words[:0], 0
 		}
-		if line != "" {
-			line += " "
-		}
-		line += word
+
+		words = append(words, word)
+		used += width(word) + 1
 	}
-	return append(out, line)
+	return append(lines, strings.Join(words, " "))
 }
 
 // Table writes rows with aligned columns. It wraps the last column if the table is too wide. If that leaves too little room, it writes

@@ -81,8 +81,6 @@ func Run(ctx context.Context, s Source, t Terminal) error {
 	}
 	found := make(chan string, 1)
 	x := screen{Source: s, page: overview}
-	ticker := time.NewTicker(refresh)
-	defer ticker.Stop()
 	for {
 		columns, lines := t.Size()
 		if _, err := io.WriteString(t.Out, paint(x.frame(s.now(), columns, lines), columns, t.ASCII)); err != nil {
@@ -91,7 +89,7 @@ func Run(ctx context.Context, s Source, t Terminal) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-time.After(refresh): // This counts from the end of the drawing, so that a slow terminal does not delay keys.
 		case x.note = <-found:
 		case key := <-keys:
 			if x.press(key) {
