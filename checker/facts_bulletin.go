@@ -17,6 +17,16 @@ const viewFresh = mesh.CurrentFor
 // sent every 500 ms.
 const bulletinLag = time.Second
 
+// lag is bulletinLag for a peer that may have a full queue. Its probes then take longer to be overdue, and its bulletins longer
+// to arrive.
+func (v *PeerView) lag() time.Duration {
+	var wait time.Duration
+	for _, q := range v.Queues {
+		wait = max(wait, q.Wait)
+	}
+	return bulletinLag + 2*wait
+}
+
 // toward summarizes a peer's paths to another node, over all links.
 type toward struct {
 	carries bool          // Probes pass on a link that its knet uses.

@@ -154,7 +154,7 @@ func reachedFrom(f *facts, nodes []uint32, far uint32) bool {
 	}
 
 	return slices.ContainsFunc(f.views, func(v *PeerView) bool {
-		current := v.At.Sub(p.since) >= bulletinLag && f.current(v)
+		current := v.At.Sub(p.since) >= v.lag() && f.current(v)
 		return current && slices.Contains(nodes, v.Node) && v.answers(far)
 	})
 }

@@ -216,3 +216,8 @@ func (b *badPath) gap() time.Duration {
 	}
 	return gap
 }
+
+// delayed reports whether the path delays packets, according to the signs of this Step.
+func (b *badPath) delayed() bool {
+	return slices.ContainsFunc(b.seen, func(x Sign) bool { return x.Cause == Delay })
+}

@@ -135,7 +135,12 @@ func (x *explanation) shares(p Path, onset time.Time) bool {
 	if x.kind != silent || lossy == nil {
 		return false
 	}
-	return lossy.gap() > 0 && x.Now.Add(-lossy.gap()).Before(onset.Add(cutWithin))
+
+	within := cutWithin
+	if lossy.delayed() { // The last answers and the report of the gap both wait in the queue.
+		within = badFor
+	}
+	return lossy.gap() > 0 && x.Now.Add(-lossy.gap()).Before(onset.Add(within))
 }
 
 // gain returns how many of the open paths a place explains.
