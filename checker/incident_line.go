@@ -81,7 +81,7 @@ func joinsEnds(i *Incident, p incident.Path) bool {
 
 // lineFault describes paths by their Line. It returns false if that does not say what they do.
 func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bool) {
-	if !hasFigure(f, i) {
+	if !hasFigure(f, i) || tooNewForSurvey(f, i) && i.Probes.Lost >= onset.FewLost {
 		return incident.Fault{}, false
 	}
 

@@ -33,25 +33,23 @@ func tooLightToTell(f *facts, i *Incident) bool {
 	return awaitsCount(f, i) || len(f.in.Cluster.Links) == 1 && i.Faint()
 }
 
-// countProbes keeps the worst ten seconds of this node's paths. If the loss is younger, it counts from its beginning.
+// countProbes keeps the worst ten seconds of an incident's paths. If the loss is younger, it counts from its beginning.
 func countProbes(f *facts, i *Incident) {
 	delayed := i.Cause == incident.Delay && i.Queue.Longest == 0
-	if i.Cause != incident.Loss && !delayed || hasFigure(f, i) {
+	surveyed := hasFigure(f, i) && !tooNewForSurvey(f, i)
+	if i.Cause != incident.Loss && !delayed || surveyed {
 		i.Probes, i.InBursts = incident.Count{}, false
 		return
 	}
 
-	count, lasted := lostAcross(f, i)
-	if began, strays := onset.Jump(f.now, f.now.Add(-min(lasted, count.Over.Duration())), recentLosses(f, i)); strays < count.Lost {
-		count.Lost, lasted = count.Lost-strays, max(time.Second, f.ago(began))
+	if count := countSinceOnset(f.now, streamsOf(f, i)); count.Lost > 0 && count.Lost >= i.Probes.Lost {
+		i.Probes, i.InBursts = count, inFewBursts(f, i)
 	}
+}
 
-	if count.Lost > 0 && count.Lost >= i.Probes.Lost {
-		// The loss began about one pause before its first packet.
-		lasted += lasted / time.Duration(count.Lost)
-		i.Probes = countOver(count, min(lasted.Round(time.Second), count.Over.Duration()))
-		i.InBursts = inFewBursts(f, i)
-	}
+// tooNewForSurvey reports whether a loss is in its first seconds. The count of a survey may then include the time before it.
+func tooNewForSurvey(f *facts, i *Incident) bool {
+	return i.Cause == incident.Loss && !i.Line.Judged() && f.ago(i.Since) < countedFor
 }
 
 // inFewBursts reports whether no path across an incident has had more than a few runs of lost probes in ten seconds, and
@@ -61,7 +59,7 @@ func inFewBursts(f *facts, i *Incident) bool {
 
 	var lost, runs, most uint64
 	for _, p := range f.paths {
-		if losesFor(f, i, p) {
+		if p.countable() && p.lostLately() && belongsTo(i, f.edge(p), p.state.losingSince) {
 			n := lostRuns(p.ten)
 			lost, runs, most = lost+p.ten.Lost, runs+n, max(most, n)
 		}
@@ -81,65 +79,27 @@ func lostRuns(w *stats.Window) (runs uint64) {
 	return runs
 }
 
-// losesFor reports whether a path has just lost probes by the fault of an incident. One that was losing long before, and has
-// given the incident no sign, has another fault.
-func losesFor(f *facts, i *Incident, p *path) bool {
+// belongsTo reports whether the loss of a path is that of an incident. A path that was losing long before, and has given the
+// incident no sign, has another fault.
+func belongsTo(i *Incident, p incident.Path, losingSince time.Time) bool {
 	const longBefore = 5 * time.Second
 
-	edge := f.edge(p)
-	unnamed := len(i.Ends) > 0 && !i.Place.Inside && !joinsEnds(i, edge)
-	otherFault := unnamed && i.Since.Sub(p.state.losingSince) >= longBefore
+	unnamed := len(i.Ends) > 0 && !i.Place.Inside && !joinsEnds(i, p)
+	otherFault := unnamed && !losingSince.IsZero() && i.Since.Sub(losingSince) >= longBefore
 
-	return p.lostLately() && !p.unprobed() && i.Place.Concerns(edge) && !otherFault
+	return i.Place.Concerns(p) && !otherFault
 }
 
-// countsFor reports whether the lost probes of a path belong to the figure of an incident.
-func countsFor(f *facts, i *Incident, p *path) bool {
-	return losesFor(f, i, p) && (i.Cause != incident.Delay || queueing(p) != 0)
-}
-
-// recentLosses returns when this node's paths across an incident have lost their probes.
-func recentLosses(f *facts, i *Incident) (all []onset.Loss) {
-	for _, p := range f.paths {
-		if countsFor(f, i, p) {
-			all = append(all, p.state.lost.recent...)
-		}
-	}
-	return all
-}
-
-// lostAcross counts the last ten seconds of this node's paths across an incident, and says for how long they have been losing.
-func lostAcross(f *facts, i *Incident) (count incident.Count, lasted time.Duration) {
-	lasted = time.Second
-
-	for _, p := range f.paths {
-		if !countsFor(f, i, p) {
-			continue
-		}
-
-		probes := p.ten.Received + p.ten.Lost
-		count.Lost += p.ten.Lost
-		count.Sent += 2*probes - min(p.ten.LostForward, probes)
-		count.Over = Seconds(p.ten.Covered)
-		lasted = max(lasted, f.ago(p.state.losingSince))
-	}
-
-	return count, lasted
-}
-
-// countOver returns the count for another time that has the same lost packets. Probes are sent at an even pace.
-func countOver(c incident.Count, over time.Duration) incident.Count {
+// inTenSeconds returns a count of probes with the time before its loss began. One bad second must decide nothing.
+func inTenSeconds(c incident.Count) incident.Count {
 	if c.Over == 0 {
 		return c
 	}
 
-	sent := uint64(float64(c.Sent) * float64(over) / float64(c.Over))
+	sent := uint64(float64(c.Sent) * float64(countedFor) / float64(c.Over))
 
-	return incident.Count{Lost: c.Lost, Sent: max(sent, c.Lost), Over: Seconds(over)}
+	return incident.Count{Lost: c.Lost, Sent: max(sent, c.Lost), Over: Seconds(countedFor)}
 }
-
-// inTenSeconds returns a count of probes with the time before its loss began. One bad second must decide nothing.
-func inTenSeconds(c incident.Count) incident.Count { return countOver(c, 10*time.Second) }
 
 // countedLoss returns the lost packets of all paths of an incident together.
 func countedLoss(f *facts, i *Incident) incident.Count {
@@ -147,8 +107,7 @@ func countedLoss(f *facts, i *Incident) incident.Count {
 		return i.Line.Loss
 	}
 	if i.Queue.Full() { // Its figure is the wait, so it keeps no count.
-		count, _ := lostAcross(f, i)
-		return count
+		return countSince(f.now, f.now.Add(-countedFor), streamsOf(f, i))
 	}
 	return inTenSeconds(i.Probes)
 }

@@ -122,6 +122,9 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 			}
 		}
 		v.Paths = append(v.Paths, path)
+		if p.Loss != nil {
+			v.Losses = append(v.Losses, *p.Loss)
+		}
 	}
 	v.Troubles = rep.Troubles()
 	v.Queues = rep.Queues()

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,7 +16,7 @@ import (
 )
 
 // TestLossAfterStrayPackets: a line has always lost a packet now and then, and suddenly loses many. The first message
-// counts from the jump. It has about 15 lost packets, so chance alone puts a few figures off by a factor of two.
+// counts from the jump. Chance alone may put a few figures off by a factor of 1.5.
 func TestLossAfterStrayPackets(t *testing.T) {
 	tier.Nightly(t)
 
@@ -26,7 +25,7 @@ func TestLossAfterStrayPackets(t *testing.T) {
 	var off atomic.Int64
 	t.Cleanup(func() {
 		if 10*int(off.Load()) > len(seeds) {
-			t.Errorf("%d of %d figures are off by more than a factor of two", off.Load(), len(seeds))
+			t.Errorf("%d of %d figures are off by more than a factor of 1.5", off.Load(), len(seeds))
 		}
 	})
 
@@ -36,26 +35,12 @@ func TestLossAfterStrayPackets(t *testing.T) {
 		before, after := 0.001+0.001*rng.Float64(), 0.06+0.02*rng.Float64()
 		calm := 10*time.Second + time.Duration(rng.Int64N(int64(20*time.Second)))
 
-		// The simulated network would lose the same packets for each seed.
-		var drawing sync.Mutex
-		losing := func(share float64) func(direction) simnet.Link {
-			return func(d direction) simnet.Link {
-				drawing.Lock()
-				defer drawing.Unlock()
-
-				if (d.from > 2) != (d.to > 2) && rng.Float64() < share {
-					return simnet.Link{Delay: oneWay, Loss: 1}
-				}
-				return simnet.Link{Delay: oneWay}
-			}
-		}
-
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inWorld(t, scenario.Cluster{Sites: []int{2, 2}, Links: 1}, func(*node) {}, func(w *world) {
-				w.setWeather(losing(before))
+				w.setWeather(seededLoss(rng, before))
 				w.pass(calm)
 
-				w.setWeather(losing(after))
+				w.setWeather(seededLoss(rng, after))
 				w.expectMessage(10*time.Second, " loses ")
 				if w.t.Failed() {
 					return
@@ -65,7 +50,7 @@ func TestLossAfterStrayPackets(t *testing.T) {
 				share, _ := shareIn(subject, countOfFault)
 				w.t.Logf("%.2f times the true %.1f %%: %s", share/after, 100*after, subject)
 
-				if share < after/2 || share > 2*after {
+				if 1.5*share < after || share > 1.5*after {
 					off.Add(1)
 				}
 			})

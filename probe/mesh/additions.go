@@ -133,6 +133,11 @@ func appendAdditions(buf []byte, v View, room int) []byte {
 	if !v.Cabling.urgent(v.Sequence) {
 		add(tagCabling, v.Cabling.encode())
 	}
+	if len(v.Losses) <= maxLosses {
+		for _, l := range v.Losses {
+			add(tagLoss, l.encode())
+		}
+	}
 	for len(all)%unitBytes != 0 {
 		all = append(all, tagPadding)
 	}
@@ -256,6 +261,8 @@ func (v *View) readAdditions(all []byte) error {
 			v.Troubles = append(v.Troubles, t)
 		case tagQueue:
 			v.Queues = append(v.Queues, d.queue())
+		case tagLoss:
+			v.Losses = append(v.Losses, d.loss())
 		case tagIncident:
 			v.Incidents = append(v.Incidents, d.incident())
 		case tagReceiver:
@@ -281,8 +288,9 @@ func (v *View) readAdditions(all []byte) error {
 			v.Counters = append(v.Counters, c)
 		}
 		switch {
-		case d.invalid || len(v.Troubles) > maxTroubles || len(v.Queues) > maxQueues || len(v.Incidents) > maxIncidents ||
-			len(v.Receivers) > maxReceivers || len(v.Notices) > maxNotices || len(v.Counters) > counters.Most:
+		case d.invalid, len(v.Troubles) > maxTroubles, len(v.Queues) > maxQueues, len(v.Losses) > maxLosses,
+			len(v.Incidents) > maxIncidents, len(v.Receivers) > maxReceivers, len(v.Notices) > maxNotices,
+			len(v.Counters) > counters.Most:
 			return ErrInvalid
 		case d.short:
 			return ErrTruncated

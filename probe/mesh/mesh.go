@@ -10,7 +10,7 @@
 // version 4 the list of links with a KnetTurn.
 //
 // Decoders of the first releases reject versions above 4. So the layout remains that of version 4, and later fields
-// (Troubles, Queues, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk) are stored in additions, which these decoders skip: see
+// (Troubles, Queues, Losses, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk) are stored in additions, which these decoders skip: see
 // appendAdditions. Later versions may only add fields. Decode ignores those that it does not support.
 //
 // # Fates
@@ -63,6 +63,7 @@ type View struct {
 	Paths         []Path
 	Troubles      []Trouble          // of Paths, at most 32
 	Queues        []Queue            // that explain Troubles, at most 8
+	Losses        []Loss             // of Paths; none if there are more than 8
 	Counters      []counters.Counter // of the author that rose in the last 10 s, at most counters.Most
 	Incidents     []Incident         // open at the author, at most 8
 	Receivers     []Receiver         // of the author's notifications, at most 16

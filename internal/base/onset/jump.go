@@ -12,9 +12,9 @@ type Loss struct {
 	Packets uint64
 }
 
-// Jump returns when a loss really began, and how many stray packets were lost before. Most lines lose one now and then, and
+// Jump returns when a loss really began. Most lines lose a stray packet now and then, and
 // a count that began with it would show a third of the new loss. If the loss has been even since from, Jump returns that time.
-func Jump(now, from time.Time, losses []Loss) (began time.Time, strays uint64) {
+func Jump(now, from time.Time, losses []Loss) time.Time {
 	const (
 		// leastEvidence is the logarithm of a likelihood ratio.
 		leastEvidence = 4
@@ -38,12 +38,12 @@ func Jump(now, from time.Time, losses []Loss) (began time.Time, strays uint64) {
 		rises := float64(before)*lossy.Seconds() < float64(lost-before)*calm.Seconds()
 
 		if fit := likelihood(before, calm) + likelihood(lost-before, lossy); rises && fit > best {
-			began, strays, best = l.At, before, fit
+			began, best = l.At, fit
 		}
 		before += l.Packets
 	}
 
-	return began, strays
+	return began
 }
 
 // likelihood is the logarithm of the likelihood of an even loss, apart from a constant. Less than a second shows no rate.

@@ -30,12 +30,9 @@ func TestJump(t *testing.T) {
 		for range cases {
 			losses := append(drawLosses(rng, change, now, c.after), drawLosses(rng, from, change, c.before)...)
 
-			began, strays := onset.Jump(now, from, losses)
+			began := onset.Jump(now, from, losses)
 			if began.Sub(c.began).Abs() < time.Second {
 				right++
-			}
-			if want := lostBefore(losses, began); strays != want {
-				t.Fatalf("%s: %d stray packets, want %d", name, strays, want)
 			}
 		}
 
@@ -53,13 +50,4 @@ func drawLosses(rng *rand.Rand, from, until time.Time, perSecond float64) (all [
 		all = append(all, onset.Loss{At: at, Packets: 1})
 	}
 	return all
-}
-
-func lostBefore(losses []onset.Loss, at time.Time) (lost uint64) {
-	for _, l := range losses {
-		if l.At.Before(at) {
-			lost += l.Packets
-		}
-	}
-	return lost
 }
