@@ -279,7 +279,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return New, i.Worst == checker.Critical || i.Severity == checker.Warning && warningIsDue(now, i, r)
 	case i.Severity > e.Severity, l.alarmUntold(i, e):
 		return Worse, true
-	case l.reunionUntold(now, r, i, name):
+	case l.reunionIsDue(now, r, i, name):
 		return Update, true
 	case onlyFlaps(i) && !repeat:
 	case l.resultUntold(now, i, name, s) && l.splitUnannounced(i, e):

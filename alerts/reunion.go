@@ -22,6 +22,13 @@ func (l *ledger) noteSplit(now time.Time, r *checker.Report) {
 	}
 }
 
+// reunionIsDue reports whether the end of a split needs a message of its own. Any earlier update includes it.
+func (l *ledger) reunionIsDue(now time.Time, r *checker.Report, i *checker.Incident, name string) bool {
+	wait := reunitedAfter << min(l.said[name].reunions, mostDoublings)
+
+	return l.reunionUntold(now, r, i, name) && now.Sub(l.splitAt) >= wait
+}
+
 // reunionUntold reports whether this node has sent the last message about a slow fault, and the split in that message is over.
 func (l *ledger) reunionUntold(now time.Time, r *checker.Report, i *checker.Incident, name string) bool {
 	own, e := l.said[name], l.Sent[name]
@@ -31,7 +38,5 @@ func (l *ledger) reunionUntold(now time.Time, r *checker.Report, i *checker.Inci
 		return false
 	}
 
-	wholeNow := r.Outcome == nil && r.Standing != nil && r.Standing.State != checker.NotSafe
-
-	return wholeNow && now.Sub(l.splitAt) >= reunitedAfter<<min(own.reunions, mostDoublings)
+	return r.Outcome == nil && r.Standing != nil && r.Standing.State != checker.NotSafe && now.After(l.splitAt)
 }

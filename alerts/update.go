@@ -15,7 +15,7 @@ import (
 func queueUntold(now time.Time, i *checker.Incident, e Entry) bool {
 	afterLoss := e.Cause == incident.Loss && now.Sub(e.At) >= onset.Judged
 
-	return (e.Cause == incident.Cut || afterLoss) && !e.Clear && queueIsDue(now, i)
+	return (e.Cause == incident.Cut || afterLoss) && !e.calms(i) && queueIsDue(now, i)
 }
 
 // noteQueue notes that the queue of an incident is full, if this node has sent a message about that incident.
@@ -56,8 +56,8 @@ func (l *ledger) cureUntold(now time.Time, i *checker.Incident, name string) boo
 	spokeLast := known && l.Sent[name].By == l.node
 	cureFound := i.Steady && i.Instruction.Cure != nil
 
-	// The signs of the last stall fade within seconds, and the message then has its figure.
-	lacksFigure := i.Cause == incident.Delay && i.Outgrown(now)
+	// The signs from before the survey fade within seconds, and the message then has its figure.
+	lacksFigure := i.Outgrown(now) && (i.Cause == incident.Delay || !i.Split.IsZero())
 
 	return spokeLast && cureFound && !lacksFigure && !own.cure
 }
@@ -75,3 +75,6 @@ func helpIsDue(now time.Time, i *checker.Incident) bool {
 
 	return now.Sub(i.Helped) > wait
 }
+
+// calms reports whether the message was an all-clear, and the incident is still critical. An update would repeat that all-clear.
+func (e Entry) calms(i *checker.Incident) bool { return e.Clear && i.Severity == checker.Critical }

@@ -108,7 +108,7 @@ func losesTooMuch(f *facts, i *Incident) bool {
 	const ofRoundTrips, ofPackets = 0.2, 0.1
 
 	if len(f.in.Cluster.Links) == 1 {
-		paged := i.Severity == Critical // The loss varies, and the severity must not follow that.
+		paged := i.Severity == Critical && i.Alarm.Clear.IsZero() // The loss varies, and the severity must not follow that.
 
 		return i.Loss >= lossTenSec && (paged || losesBetweenGaps(f, i) && beyondChance(f, i))
 	}

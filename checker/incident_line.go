@@ -208,7 +208,8 @@ func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instructi
 
 	// A cure that is known before its line has been tested with up to this loss of round trips.
 	const testedLoss = 0.17
-	tested := i.Loss <= testedLoss || i.Line.Judged() && 2*inTenSeconds(i.Probes).Ratio() <= testedLoss
+	hasCount := i.Line.Judged() || i.Probes.Lost >= onset.FewLost // The highest loss may be that of an earlier cut.
+	tested := i.Loss <= testedLoss || hasCount && 2*inTenSeconds(i.Probes).Ratio() <= testedLoss
 	tooMuch := onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent)
 	if hasFigure(f, i) || i.Cause == incident.Loss && tested && !tooMuch {
 		in.Cure = survey.Cure

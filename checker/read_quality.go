@@ -48,7 +48,7 @@ func (p *path) readQuality(f *facts) {
 	p.minute = p.clean(&f.instant, time.Minute)
 	p.ten = p.clean(&f.instant, 10*time.Second)
 	p.loss = gradeLoss(p.minute, p.ten, &f.timing)
-	p.noteLoss(f.now)
+	p.noteLoss(f)
 	p.readQueue(f)
 	p.state.hole = p.hasHole()
 
@@ -69,15 +69,24 @@ func (p *path) readQuality(f *facts) {
 	}
 }
 
-// noteLoss notes when the present loss began.
-func (p *path) noteLoss(now time.Time) {
-	p.state.lost = p.state.lost.follow(now, p.obs.Summary.Total.Lost)
+// noteLoss notes when the present loss began. The probes that a cut has taken do not count.
+func (p *path) noteLoss(f *facts) {
+	const foundLostIn = 2 * time.Second
+
+	if p.out && p.gap > incident.MostGap {
+		p.state.cutAt = f.now
+	}
+
+	p.state.lost = p.state.lost.follow(f.now, p.obs.Summary.Total.Lost)
+	if f.within(p.state.cutAt, foundLostIn) {
+		p.state.lost = &lostProbes{total: p.state.lost.total}
+	}
 
 	switch w := window(&p.obs.Summary, 10*time.Second); {
-	case w == nil || w.Lost == 0:
+	case w == nil, w.Lost == 0, len(p.state.lost.recent) == 0:
 		p.state.losingSince = time.Time{}
 	case p.state.losingSince.IsZero():
-		p.state.losingSince = now
+		p.state.losingSince = f.now
 	}
 }
 

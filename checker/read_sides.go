@@ -95,7 +95,8 @@ func corosyncStopped(f *facts, p *peer) bool {
 	said := f.current(p.view) && !p.view.Corosync
 	knetLostFirst := p.knet == KnetDisconnected && (!p.out || p.knetSince.Before(p.since))
 
-	return said && (!p.inRing() || knetLostFirst)
+	// If a lost ping has taken the link down, the peer's notice of a clean stop may still be on its way.
+	return said && (!p.inRing() || knetLostFirst && !f.usualFlap(f.allLinksTo(p), 0))
 }
 
 // startedAnew reports whether a member says that it is alone in another ring, as after a restart of its Corosync.

@@ -91,12 +91,17 @@ func (i *Incident) followAlarm(e *Evidence) {
 		a.Last = e.Now
 		a.Divided = a.Divided || divided
 		i.onlyPaged = i.onlyPaged && !threatens
-	case sound && i.onlyPaged && i.Recurs(e.Now) && pause >= clearAfter: // The next bout would take an all-clear back.
+	case sound && i.onlyPaged && i.goesOn(e.Now) && pause >= clearAfter: // The next bad seconds would take an all-clear back.
 		*a = Alarm{}
 	case sound && pause >= a.patience():
 		a.Clear = e.Now
 		i.note(e.Now, EventClear, "the danger is over")
 	}
+}
+
+// goesOn reports whether the fault comes in bouts, or is loss that lasts.
+func (i *Incident) goesOn(now time.Time) bool {
+	return i.Recurs(now) || i.Evidence[Loss] > 0 && now.Sub(i.Warned) < breakFor
 }
 
 // pagedAgainByPeer reports whether the fault has come back since its all-clear, and another node has seen it cost

@@ -18,6 +18,7 @@ func (s *State) grade(e *Evidence) {
 		i.noteRemoval(e)
 		i.followAlarm(e)
 		i.judgeCause(e.Now, s.silence(&i))
+		i.followRepair(e.Now)
 
 		i.Calm = max(i.Calm, min(max(2*i.Quiet, i.Bad/10), units.Seconds(mostCalm)))
 		s.followBouts(e, &i)
@@ -65,7 +66,7 @@ func (i *Incident) judgeSeverity(now time.Time, passed bool) {
 	switch calm := i.Calm.Duration(); {
 	case passed:
 	case !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor: // By now its words tell the removal.
-	case !i.Paged.IsZero() && now.Sub(i.Paged) < calm, i.staysCritical(now):
+	case i.pagedLately(now), i.staysCritical(now):
 		severity = Critical
 	case now.Sub(i.Warned) < calm, i.AwaitsNextGap() && now.Sub(i.Warned) < mostCalm:
 		severity = Warning

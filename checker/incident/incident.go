@@ -135,6 +135,9 @@ type Incident struct {
 	// onlyPaged is true if the agent expected no split and no reset during the newest alarm.
 	onlyPaged bool
 
+	splitByCut bool      // Its newest alarm was a cut that divided the cluster.
+	repairedAt time.Time // That cut had its all-clear then, and a slow fault has followed.
+
 	resting  bool          // see rest.go
 	before   *judgement    // from before it last came back
 	awaitsHA bool          // HA has yet to start guests of a node that went down

@@ -83,7 +83,13 @@ func (c Count) exceeds(o Count) bool {
 }
 
 // keepBeside keeps a steady incident open while a worse loss hides what its own costs. Only its count is renewed.
+// It lets the incident end if its own paths have become sound.
 func (i *Incident) keepBeside(now time.Time, own *Line) {
+	if i.Line.absentFrom(own.Loss) {
+		i.Steady, i.recountBy = false, time.Time{}
+		return
+	}
+
 	i.Warned = now
 
 	if own.Loss.Lost > 0 {

@@ -17,7 +17,7 @@ func (i *Incident) shrinkToLine(e *Evidence) {
 		if place.crosses(p) {
 			continue
 		}
-		if !i.Line.spares(p) {
+		if !i.lineSpares(p) {
 			return
 		}
 		smaller = true
@@ -29,15 +29,21 @@ func (i *Incident) shrinkToLine(e *Evidence) {
 	}
 }
 
-// spares reports whether a path has carried enough packets to show the loss of the line, and has lost next to none.
-func (l *Line) spares(p Path) bool {
+// lineSpares reports whether a path is surely free of the line's loss. A place that comes from an earlier cut needs less evidence.
+func (i *Incident) lineSpares(p Path) bool {
+	watched := i.Line.Loss.Over.Duration() >= time.Minute || !i.repairedAt.IsZero()
+
+	return watched && i.Line.absentFrom(i.Line.Counts[p])
+}
+
+// absentFrom reports whether a count has enough packets to show the loss of the line, and has lost next to none.
+func (l *Line) absentFrom(count Count) bool {
 	const (
 		enough     = 20
 		soundBelow = 1.0 / 10
 	)
 
-	count := l.Counts[p]
 	expected := l.Loss.Ratio() * float64(count.Sent)
 
-	return l.Loss.Over.Duration() >= time.Minute && expected >= enough && float64(count.Lost) < soundBelow*expected
+	return expected >= enough && float64(count.Lost) < soundBelow*expected
 }
