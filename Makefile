@@ -35,13 +35,14 @@ lab: not-on-a-node build ## five real Corosync nodes with a degraded link, in ne
 	bin/quorumlab up $(SPEC)
 test: deps ## the tests without long ones (-short), and a real Corosync where root and apt allow it: minutes
 	@$(TEST) test
-test-all: deps ## also the long tests and the whole laboratory, and the quick tests with the race detector
+test-all: deps ## also the long tests and the whole laboratory, and most quick tests with the race detector
 	@$(TEST) test-all
-race: not-on-a-node ## only the race detector (needs gcc)
+race: not-on-a-node ## the quick tests with the race detector, also those that test-all leaves out (needs gcc)
 	@$(TEST) race
 nightly: deps ## tests that take hours: every fault, loss, cut and partition of real clusters, fuzzing (PART=./checker/...: only these tests)
 	@.ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring
 	NIGHTLY=$${NIGHTLY:-$$(date +%s)} $(TEST) -p 1 -count=1 -timeout 16h $(or $(PART),./...)
+	$(if $(PART),,NIGHTLY= $(MAKE) race)
 	$(if $(PART),,$(MAKE) fuzz FUZZTIME=5m)
 deps: ## install what the tests need (root, apt), or print what will be skipped
 	@.ci/deps

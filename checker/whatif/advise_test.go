@@ -43,6 +43,8 @@ func bursts(gap, mean time.Duration) func(int, time.Duration) bool {
 // TestProposalsHelp checks that the token is lost at least ten times less often with the proposed settings, on a network that no trial has
 // used.
 func TestProposalsHelp(t *testing.T) {
+	tier.Long(t)
+
 	for name, w := range map[string]world{
 		"1 % on the only link":         {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0.01}},
 		"5 %":                          {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 10 * time.Minute, loss: []float64{0.05}},
@@ -55,9 +57,6 @@ func TestProposalsHelp(t *testing.T) {
 		"5 % beside long stalls":       {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0.05}, burst: every(11*time.Minute, 5*time.Second)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if tier.IsQuick() && (w.nodes() > 3 || w.totem == oldToken) {
-				t.Skip("long: make test-all runs it")
-			}
 			begin := time.Now()
 			r := w.advise(t)
 			if r.Answer != Change {

@@ -17,6 +17,8 @@ import (
 const coefficient = "  token_coefficient: 125\n"
 
 func TestCheck(t *testing.T) {
+	tier.Long(t)
+
 	const day, burst = 25 * time.Hour, 10 * time.Second
 	for name, c := range map[string]struct {
 		measuredWorld
@@ -53,9 +55,6 @@ func TestCheck(t *testing.T) {
 		"a blackout of two seconds in two hours": {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "disarmed", length: 2 * time.Hour, interval: 100 * time.Millisecond, blackout: 2 * time.Second}, Change, LimitLoss},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if tier.IsQuick() && c.length > time.Hour {
-				t.Skip("long: make test-all runs it")
-			}
 			begin := time.Now()
 			v, err := Check(c.input(t, 1))
 			if err != nil {
@@ -65,7 +64,7 @@ func TestCheck(t *testing.T) {
 			if v.Answer != c.answer || v.Check.First != c.first {
 				t.Errorf("%s, first %q; want %s, %q\n%+v", v.Answer, v.Check.First, c.answer, c.first, v.Check.Limits)
 			}
-			if c.out+c.back == 0 || tier.IsQuick() {
+			if c.out+c.back == 0 {
 				return
 			}
 			if other, err := Check(c.input(t, 2)); err != nil || other.Answer != v.Answer || other.Check.First != v.Check.First {

@@ -28,7 +28,7 @@ import (
 // TestPreflight runs preflight against fake agents, fake tools of Corosync and Ceph, and runs the rolling update of
 // examples/ against a fake ssh and on this machine, with fakes of all that would change it.
 func TestPreflight(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	recorded, err := filepath.Abs("../../corosync/corosynctest/testdata/corosync-3.1.7")
 	if err != nil {

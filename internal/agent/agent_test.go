@@ -139,7 +139,7 @@ func TestAddressChanged(t *testing.T) {
 
 // TestPeerAgentGone: if an agent ends or hangs while its Corosync runs, its node is unknown, not cut off.
 func TestPeerAgentGone(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for what, end := range map[string]func(n *node){
 		"stopped": func(n *node) { n.stop() },
@@ -174,7 +174,7 @@ func TestPeerAgentGone(t *testing.T) {
 
 // TestClockStep: a node's clock that jumps by an hour has no effect.
 func TestClockStep(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for _, by := range []time.Duration{time.Hour, -time.Hour} {
 		t.Run(by.String(), func(t *testing.T) {

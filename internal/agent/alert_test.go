@@ -62,7 +62,7 @@ func pagedCluster(t *testing.T, links int, body func(c *cluster, p *pager)) {
 // TestSiteCutNotifiesAtOnce: the first message is sent within a second after the incident becomes critical, long before the membership changes. Each
 // side sends one and then its result, and one of them the all-clear and the end.
 func TestSiteCutNotifiesAtOnce(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for run := range tier.Pick(2, 2, 10) {
 		t.Run(strconv.Itoa(run), func(t *testing.T) {

@@ -40,7 +40,7 @@ func captured(t *testing.T, run string) map[string]string {
 
 // TestCapturedRuns replays the real lines of each run to whole agents; scenario.PlayHA has the rules.
 func TestCapturedRuns(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	runs := map[string]scenario.Act{
 		"fence-1":                     {Kind: scenario.NodeCut, Node: 2},
@@ -68,9 +68,6 @@ func TestCapturedRuns(t *testing.T) {
 	}
 
 	sample := []string{"pmxcfs-hung-on-idle-manager", "service-restarts", "corosync-stopped", "fence-1", "lrm-stopped", "orderly-reboot"}
-	if tier.IsQuick() {
-		sample = sample[:2]
-	}
 
 	for run, act := range runs {
 		t.Run(run, func(t *testing.T) {

@@ -41,7 +41,7 @@ func dropping(since time.Time) *agent.Host {
 
 // TestCounters: while a path loses packets, the agents at both of its ends name the counter that rises at one of them.
 func TestCounters(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	prepare := func(c *cluster) {
 		c.nodes["b1"].config.Host = dropping(time.Now())

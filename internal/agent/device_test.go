@@ -85,7 +85,7 @@ func (c *cluster) repairDevice() {
 }
 
 func TestEachDeviceFaultIsOneIncident(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	cut := func(s *sim.Cluster, node uint32) { s.CutDevice(node, true) }
 	tests := []struct {
@@ -229,7 +229,7 @@ func TestDeviceLostWithTheSiteIsNoSecondIncident(t *testing.T) {
 
 // A node that no longer hears of the others' fault must not call it over.
 func TestDeviceIncidentOutlastsSplit(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	withTwoSites(t, "ffsplit", nil, func(c *cluster, _ *pager) {
 		c.cutDevice("a1 a2", true)
@@ -306,7 +306,7 @@ func TestRestartOfCorosyncIsNoDeviceFault(t *testing.T) {
 }
 
 func TestDeviceIncidentSurvivesRestartOfAgents(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	withTwoSites(t, "ffsplit", nil, func(c *cluster, p *pager) {
 		c.cutDevice("a1 a2", true)

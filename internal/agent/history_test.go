@@ -13,7 +13,7 @@ import (
 
 // TestContinue: after a restart the history, the windows of paths and margin, and the record for the forecast go on.
 func TestContinue(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	prepare := func(c *cluster) {
 		n := c.nodes["a1"]

@@ -20,7 +20,7 @@ import (
 // TestMap injects faults into the lines and ports of a cluster, and checks that each node's map has each fault where it is,
 // and no other. A node whose own paths are affected must also show the direction. With NIGHTLY it tries 200 seeds.
 func TestMap(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for _, seed := range tier.Series(t, 2, 2, 200) {
 		layout, f := generateMapFault(seed)
@@ -150,7 +150,7 @@ func faultsOnMap(m *situation.Map) string {
 
 // TestMapOfAbsentNodes checks that a node that is gone is not mistaken for a fault of a line, nor the reverse.
 func TestMapOfAbsentNodes(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	c := scenario.Cluster{Sites: []int{3, 2}, Links: 1}
 	siteB := []uint32{4, 5}
@@ -209,7 +209,7 @@ func TestMapFollowsIncidents(t *testing.T) {
 
 // TestMapOfDroppedPath checks that a lossy port keeps its direction while knet has dropped the only path that shows it.
 func TestMapOfDroppedPath(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	c := scenario.Cluster{Sites: []int{2, 2}, Links: 2}
 	f := mapFault{a: []uint32{1}, b: []uint32{2, 3, 4}, loss: 0.15}

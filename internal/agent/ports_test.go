@@ -73,7 +73,7 @@ func (c *cluster) expectAllUp() {
 
 // TestPortsOfCorosync starts the agents before Corosync, whose link has a port of probes, of flows or of traceroutes.
 func TestPortsOfCorosync(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for _, port := range []uint16{5412, 5415, 5411} {
 		t.Run(fmt.Sprint(port), func(t *testing.T) {

@@ -74,7 +74,7 @@ func (c *cluster) with(n *node, p agent.Proxmox) {
 // TestAPIFaults: an API that is dead, has another certificate, refuses the token, forbids half of the data or hangs
 // causes a finding. Agents probe and judge as often as before, and report a cut as usual.
 func TestAPIFaults(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	faulty := faultyAPIs(t)
 	inBubble(t, 1, func(c *cluster) {

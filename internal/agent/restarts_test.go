@@ -18,12 +18,9 @@ import (
 // TestRestarts: agents are killed and restarted at any point of a fault. In the end every node has one incident with the same key, and it is over.
 // NIGHTLY=SEED runs 300 random sequences.
 func TestRestarts(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	first, seeds := uint64(1), 2
-	if tier.IsQuick() {
-		first, seeds = 3, 1 // a short fault
-	}
 	if tier.IsNightly() {
 		first, seeds = tier.Seed(t, first), 300
 	}
@@ -148,7 +145,7 @@ func (p *pager) expect(t *testing.T, want ...string) {
 
 // TestRestartsAfterTheEnd: an agent that missed the end of an incident does not bring it back, and repeats no message.
 func TestRestartsAfterTheEnd(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for _, away := range tier.Sample(1, []time.Duration{0, 62 * time.Minute}) {
 		t.Run(away.String(), func(t *testing.T) {
@@ -179,7 +176,7 @@ func TestRestartsAfterTheEnd(t *testing.T) {
 
 // TestRestartsWithoutConfig: a run without corosync.conf leaves the stored incidents as they are.
 func TestRestartsWithoutConfig(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	pagedCluster(t, 1, func(c *cluster, p *pager) {
 		c.cut("a1 a2 b1 w1", "b2", 0, true)
@@ -199,7 +196,7 @@ func TestRestartsWithoutConfig(t *testing.T) {
 
 // TestRestartsWithoutState: agents that start during a split without any state report it as if they had seen it begin.
 func TestRestartsWithoutState(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for _, fresh := range tier.Sample(1, []string{"b1 b2", "a1 a2 b1 b2 w1"}) {
 		t.Run(fresh, func(t *testing.T) {
@@ -272,7 +269,7 @@ func TestSecondAgentTakesOver(t *testing.T) {
 
 // TestAgentStopsWhileLinkIsDown: nobody probes the node's other link then, but knet still uses it.
 func TestAgentStopsWhileLinkIsDown(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	pagedCluster(t, 2, func(c *cluster, _ *pager) {
 		c.cut("a1 a2 w1", "b1 b2", 0, true)

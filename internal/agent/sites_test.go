@@ -54,7 +54,7 @@ func placed(r *checker.Report) string {
 
 // TestSitesFound: without configured sites all agents find the same ones, keep them during trouble and a cut, and use their names.
 func TestSitesFound(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	inBubble(t, 1, func(c *cluster) {
 		const want = "a1 a2|b1 b2|w1"
@@ -73,15 +73,13 @@ func TestSitesFound(t *testing.T) {
 		if s.Name != "b" || s.Within.Duration() > time.Millisecond || s.Between.Duration() < 2*oneWay || s.Between.Duration() > 7*time.Millisecond {
 			t.Errorf("%+v", s)
 		}
-		if !tier.IsQuick() {
-			c.stretch(30 * time.Millisecond)
-			for range 4 {
-				c.pass(15 * time.Second)
-				agree("30 ms more on one path")
-			}
-			c.stretch(0)
-			c.pass(10 * time.Second)
+		c.stretch(30 * time.Millisecond)
+		for range 4 {
+			c.pass(15 * time.Second)
+			agree("30 ms more on one path")
 		}
+		c.stretch(0)
+		c.pass(10 * time.Second)
 		c.cut(notB, siteB, 0, true)
 		c.pass(time.Second)
 		agree("in a cut")
@@ -90,9 +88,6 @@ func TestSitesFound(t *testing.T) {
 			if len(r.Incidents) != 1 || !strings.Contains(r.Incidents[0].Title.String(), "site b") || r.Outcome == nil || len(r.Outcome.Loses) != 2 {
 				t.Errorf("%s: %+v\n%s", name, r.Incidents, describe(r))
 			}
-		}
-		if tier.IsQuick() {
-			return
 		}
 		c.pass(time.Minute)
 		agree("after a minute of the cut")

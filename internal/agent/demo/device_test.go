@@ -11,7 +11,7 @@ import (
 )
 
 func TestDeviceStory(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	synctest.Test(t, func(t *testing.T) {
 		d, err := New(Config{Software: "test", Device: true})

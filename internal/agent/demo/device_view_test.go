@@ -87,7 +87,7 @@ func TestDeviceLines(t *testing.T) {
 
 // TestRepairedDeviceIsNotShownAsLost looks at the incident while it lasts, and in its calm period.
 func TestRepairedDeviceIsNotShownAsLost(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	withDevice(t, func(t *testing.T, d *Demo) {
 		for _, at := range []time.Duration{40 * time.Second, 110 * time.Second} {

@@ -20,6 +20,19 @@ type run struct {
 	yields bool
 }
 
+// racedAtNight lists the packages whose own tests take too long with the race detector, so that only make race has them.
+// The agent's tests also run the prober, the alerts and the history.
+var racedAtNight = []string{module + "/alerts", module + "/checker/history", module + "/cmd/quorumwatch", module + "/probe"}
+
+// without returns the lane without some packages.
+func (l lane) without(packages []string) lane {
+	rest := slices.Clone(l)
+	for k := range rest {
+		rest[k].packages = slices.DeleteFunc(slices.Clone(rest[k].packages), func(p string) bool { return slices.Contains(packages, p) })
+	}
+	return rest
+}
+
 // plans returns the plan of each make target.
 func plans(t tree) map[string]plan {
 	var (
@@ -44,12 +57,12 @@ func plans(t tree) map[string]plan {
 			append(lane{
 				{flags: quick, packages: untiered},
 				{flags: flags("-timeout 45m"), packages: tiered, yields: true},
-			}, racePlain...),
+			}, racePlain.without(racedAtNight)...),
 
 			// The laboratory ends first, so its lane takes over the slowest run with the race detector.
 			slices.Concat(lane{
 				{flags: flags("-p 1 -parallel 6 -count=1 -timeout 20m"), packages: lab},
-			}, raceLab, raceBubbles),
+			}, raceLab, raceBubbles.without(racedAtNight)),
 		},
 		"race": {slices.Concat(racePlain, raceBubbles), raceLab},
 		"shuffled": {{
