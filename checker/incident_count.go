@@ -18,11 +18,14 @@ const countedFor = 10 * time.Second
 // A stream is the probes that one agent sends on one path.
 type stream struct {
 	path     incident.Path
+	sender   uint32
 	interval time.Duration
 	until    time.Time // Its losses are known up to then.
 
 	losingSince time.Time // It is zero if the stream has lost nothing.
 	losses      []onset.Loss
+
+	forward, backward uint64 // So many probes are known to be lost in each direction.
 }
 
 // lostSince returns the number of probes that were found lost from a time on.
@@ -40,7 +43,10 @@ func streamsOf(f *facts, i *Incident) []stream {
 	var all []stream
 	for _, p := range f.paths {
 		if p.countable() && (i.Cause != incident.Delay || queueing(p) != 0) {
-			all = append(all, stream{f.edge(p), p.interval, f.now, p.state.losingSince, p.state.lost.recent})
+			all = append(all, stream{
+				path: f.edge(p), sender: f.local.ID, interval: p.interval, until: f.now,
+				losingSince: p.state.losingSince, losses: p.state.lost.recent, forward: p.ten.LostForward, backward: p.ten.LostBackward,
+			})
 		}
 	}
 	for _, v := range f.views {
@@ -79,12 +85,13 @@ func (v *PeerView) streams() []stream {
 			continue
 		}
 
-		s := stream{path: incident.PathOf(v.Node, p.Node, p.Link), interval: v.Interval, until: v.At}
+		s := stream{path: incident.PathOf(v.Node, p.Node, p.Link), sender: v.Node, interval: v.Interval, until: v.At}
 		listed := slices.IndexFunc(v.Losses, func(l mesh.Loss) bool { return l.Node == p.Node && l.Link == p.Link })
 
 		if listed >= 0 {
-			s.losingSince = v.At.Add(-v.Losses[listed].For)
-			for _, age := range v.Losses[listed].Ages {
+			loss := &v.Losses[listed]
+			s.losingSince, s.forward, s.backward = v.At.Add(-loss.For), loss.Forward, loss.Backward
+			for _, age := range loss.Ages {
 				s.losses = append(s.losses, onset.Loss{At: v.At.Add(-age), Packets: 1})
 			}
 		} else if p.LossRatio > 0 {
@@ -102,6 +109,8 @@ func (p *path) lossBulletin(f *facts) *mesh.Loss {
 	}
 
 	loss := &mesh.Loss{Node: p.obs.Node, Link: p.obs.Link, For: f.ago(p.state.losingSince)}
+	loss.Forward, loss.Backward = p.ten.LostForward, p.ten.LostBackward
+
 	for _, l := range p.state.lost.recent {
 		for range min(l.Packets, p.ten.Lost) {
 			loss.Ages = append(loss.Ages, f.ago(l.At))
@@ -143,4 +152,20 @@ func countSince(now, from time.Time, streams []stream) incident.Count {
 
 	// Half of the lost probes never reached the peer, which sent no answer to them.
 	return incident.Count{Lost: lost, Sent: 2*max(probes, lost) - lost/2, Over: Seconds(now.Sub(from))}
+}
+
+// losesOneWay reports whether the streams lose packets only on their way out of a place, or only on their way into it.
+func losesOneWay(place incident.Place, streams []stream) bool {
+	const enough, strayAmong = 10, 12
+
+	var out, in uint64
+	for _, s := range streams {
+		if place.Has(s.sender) {
+			out, in = out+s.forward, in+s.backward
+		} else {
+			out, in = out+s.backward, in+s.forward
+		}
+	}
+
+	return max(out, in) >= enough && strayAmong*min(out, in) <= max(out, in)
 }

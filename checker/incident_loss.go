@@ -42,7 +42,13 @@ func countProbes(f *facts, i *Incident) {
 		return
 	}
 
-	if count := countSinceOnset(f.now, streamsOf(f, i)); count.Lost > 0 && count.Lost >= i.Probes.Lost {
+	streams := streamsOf(f, i)
+	count := countSinceOnset(f.now, streams)
+	if losesOneWay(i.Place, streams) { // Like a survey, it then leaves the sound direction out.
+		count.Sent = max(count.Sent/2, count.Lost)
+	}
+
+	if count.Lost > 0 && count.Lost >= i.Probes.Lost {
 		i.Probes, i.InBursts = count, inFewBursts(f, i)
 	}
 }

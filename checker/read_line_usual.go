@@ -36,6 +36,11 @@ func (f *facts) usualGap(p incident.Path, gap time.Duration) bool {
 	return f.onLine(p) && gap <= min(max(usualLossGap, longestSpell(f.line.usual)), most)
 }
 
+// heldUpByLine reports whether a usual gap or stall explains that a peer's next bulletin is late.
+func (f *facts) heldUpByLine(v *PeerView) bool {
+	return f.usualGap(incident.PathOf(f.local.ID, v.Node, incident.AllLinks), f.ago(v.At)-bulletinLag)
+}
+
 // lineDropsOut reports whether the line is known for gaps of some seconds.
 func (f *facts) lineDropsOut() bool {
 	return f.line.usual != nil && f.line.usual.Spells.LongestGap.Duration() > onset.LongestSpell(f.token)

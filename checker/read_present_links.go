@@ -43,7 +43,7 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 		note(local, f.index(p.obs.Node), p.obs.Link, health)
 	}
 	for _, v := range f.views {
-		if !f.current(v) {
+		if !f.current(v) && !f.heldUpByLine(v) {
 			continue
 		}
 

@@ -14,8 +14,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
-// TestFirstFigure: loss begins on the only link, sometimes just after the agents' start. Its message is the only one, so its count
-// must be within a factor of 1.5. Chance may put one in ten beyond that.
+// TestFirstFigure: loss begins on the only link, sometimes in one direction or just after the agents' start. Its message is the
+// only one, so its count must be within a factor of 1.5. Chance may put one in ten beyond that.
 func TestFirstFigure(t *testing.T) {
 	tier.Nightly(t)
 
@@ -38,11 +38,17 @@ func TestFirstFigure(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inWorld(t, cluster, func(*node) {}, func(w *world) {
 				w.pass(calm)
-				w.setWeather(seededLoss(rng, loss))
+				lossy := seededLoss(rng, loss)
+				w.setWeather(func(d direction) simnet.Link {
+					if soundWayBack := seed%4 == 0; soundWayBack && d.from > d.to {
+						return calmWeather(d)
+					}
+					return lossy(d)
+				})
 
 				began := time.Now()
 				for len(w.Messages()) == 0 {
-					if w.pass(time.Second); time.Since(began) > time.Minute {
+					if w.pass(time.Second); time.Since(began) > 5*time.Minute {
 						w.t.Fatal("want a message")
 					}
 				}

@@ -14,6 +14,9 @@ type Loss struct {
 	// For is the time since the path lost a probe after ten seconds without.
 	For time.Duration
 
+	// Forward and Backward count those that are known to be lost on the way to the peer, and on the way back.
+	Forward, Backward uint64
+
 	// Ages has the time since each probe was found lost, in steps of 50 ms.
 	Ages []time.Duration
 }
@@ -35,6 +38,7 @@ func (l Loss) encode() []byte {
 
 	r := append(binary.AppendUvarint(nil, uint64(l.Node)), byte(l.Link))
 	r = binary.BigEndian.AppendUint16(r, pack(l.For))
+	r = binary.AppendUvarint(binary.AppendUvarint(r, l.Forward), l.Backward)
 	for _, age := range l.Ages {
 		r = append(r, byte(min(max(age/ageStep, 0), math.MaxUint8)))
 	}
@@ -43,6 +47,7 @@ func (l Loss) encode() []byte {
 
 func (d *decoder) loss() Loss {
 	l := Loss{Node: uint32(d.uvarint(math.MaxUint32)), Link: int(d.byte()), For: unpack(d.uint16())}
+	l.Forward, l.Backward = d.uvarint(math.MaxUint32), d.uvarint(math.MaxUint32)
 	d.invalid = d.invalid || len(d.data) > maxAges
 
 	for _, steps := range d.data {

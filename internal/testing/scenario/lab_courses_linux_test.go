@@ -186,6 +186,21 @@ func slowCourses() []course {
 			says: `a3 is full`, never: `critical|whole cluster`, most: 4,
 		},
 		{
+			name: "a backlog after a cut", sites: []int{2, 1}, lasts: 70 * time.Second,
+			rules: func(since time.Duration) []impair.Rule {
+				if since < 15*time.Second {
+					return []impair.Rule{between("cut", impair.Rule{Both: true, Blackout: true})}
+				}
+				return []impair.Rule{between("queue", impair.Rule{Delay: min((since-15*time.Second)/30, 300*time.Millisecond)})}
+			},
+			says: `warning.* is full.*\n.*[Ss]top or limit`, never: `critical.* full`, most: 6,
+		},
+		{
+			name: "loss in one direction", sites: []int{2, 2}, lasts: 25 * time.Second,
+			rules: func(time.Duration) []impair.Rule { return []impair.Rule{between("line", impair.Rule{Loss: 0.06})} },
+			says:  `line between .* loses .*\n.*knet_ping_interval`, never: `cut off`, most: 1,
+		},
+		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,
 			rules: func(time.Duration) []impair.Rule {
 				return []impair.Rule{between("filter", impair.Rule{Both: true, Kinds: []impair.Kind{impair.Corosync}, Blackout: true})}
