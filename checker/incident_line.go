@@ -81,15 +81,21 @@ func joinsEnds(i *Incident, p incident.Path) bool {
 
 // lineFault describes paths by their Line. It returns false if that does not say what they do.
 func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bool) {
-	if !hasFigure(f, i) || tooNewForSurvey(f, i) && i.Probes.Lost >= onset.FewLost {
+	if !hasFigure(f, i) {
 		return incident.Fault{}, false
 	}
 
-	name, habit := namedPaths(where), lineHabit{line: i.Line}
+	line := i.Line
+	if tooNewForSurvey(f, i) && i.Probes.Lost >= onset.FewLost {
+		line = new(*line)
+		line.Loss = i.Probes
+	}
+
+	name, habit := namedPaths(where), lineHabit{line: line}
 	fault := incident.Fault{
 		Where: where,
 		Text:  units.Textf("%s %s", name, habit),
-		Past:  units.Textf("%s %s", name, lineHabit{line: i.Line, past: true}),
+		Past:  units.Textf("%s %s", name, lineHabit{line: line, past: true}),
 	}
 	switch {
 	case i.Tolerated:

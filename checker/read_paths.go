@@ -54,7 +54,7 @@ type pathReaderState struct {
 	backAt         time.Time // In an outage, since when answers arrive again, too few so far to end it.
 	recovered      time.Time // When the last outage ended.
 	shortGapAt     time.Time // When the last short one did.
-	cutAt          time.Time // When it was last in a long one.
+	uncountedAt    time.Time // When it was last in a long one, or had no agent at its other end.
 	losingSince    time.Time // When a probe was lost after ten seconds without. It is zero after ten more.
 	errSince       time.Time // Since when nothing can be sent.
 	stalledSince   time.Time // Since when silence is attributed to this host's own stalls.

@@ -69,16 +69,16 @@ func (p *path) readQuality(f *facts) {
 	}
 }
 
-// noteLoss notes when the present loss began. The probes that a cut has taken do not count.
+// noteLoss notes when the present loss began. The probes that a cut or a missing agent has cost do not count.
 func (p *path) noteLoss(f *facts) {
 	const foundLostIn = 2 * time.Second
 
-	if p.out && p.gap > incident.MostGap {
-		p.state.cutAt = f.now
+	if !p.measured() || p.out && p.gap > incident.MostGap {
+		p.state.uncountedAt = f.now
 	}
 
 	p.state.lost = p.state.lost.follow(f.now, p.obs.Summary.Total.Lost)
-	if f.within(p.state.cutAt, foundLostIn) {
+	if f.within(p.state.uncountedAt, foundLostIn) {
 		p.state.lost = &lostProbes{total: p.state.lost.total}
 	}
 
