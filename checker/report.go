@@ -165,8 +165,8 @@ type Path struct {
 	// Flapping is true while a lost ping may explain that knet has lost its link to a peer without an agent.
 	Flapping bool `json:"-"`
 
-	// Loss has the newest lost probes for the bulletin, or is nil.
-	Loss *mesh.Loss `json:"-"`
+	// LostProbes goes into the bulletin. It is nil unless the path has just lost some.
+	LostProbes *mesh.Loss `json:"-"`
 }
 
 // RTT is the round-trip estimate, without the time in the reflector, smoothed as in RFC 6298.

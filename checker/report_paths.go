@@ -58,7 +58,7 @@ func buildPath(out *Path, f *facts, p *path) {
 	out.Total = s.Total
 	out.Flows = obs.Flows
 	out.Queue = p.queue
-	out.Loss = p.lossBulletin(f)
+	out.LostProbes = p.lossBulletin(f)
 	out.RTT = RTT{
 		Known:    s.RTT.Known,
 		Smoothed: Seconds(s.RTT.Smoothed),

@@ -92,7 +92,7 @@ type Incident struct {
 	// Outages counts how often one of several links has gone down. It is zero for other faults.
 	Outages Recurrence `json:"outages,omitzero"`
 
-	// Probes counts the worst ten seconds of its paths, or the time since the loss began, while no Line has the loss.
+	// Probes counts the worst ten seconds of its paths, or the time since the loss began. A Line later replaces it.
 	Probes Count `json:"probes,omitzero"`
 
 	// InBursts says that the paths of this node have lost their probes in a few short runs so far.

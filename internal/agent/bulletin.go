@@ -122,8 +122,8 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 			}
 		}
 		v.Paths = append(v.Paths, path)
-		if p.Loss != nil {
-			v.Losses = append(v.Losses, *p.Loss)
+		if p.LostProbes != nil {
+			v.Losses = append(v.Losses, *p.LostProbes)
 		}
 	}
 	v.Troubles = rep.Troubles()
