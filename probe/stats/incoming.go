@@ -122,7 +122,8 @@ func (in *incoming) reconcile(t, sent int64, step int32) {
 	pace := int64(in.interval) * int64(step)
 	came, left := t-in.lastAt, sent-in.sent
 	paced := time.Duration(came-pace).Abs() < in.interval/4
-	if diff := time.Duration(came - left); diff.Abs() > clockSlack && (paced || left < 0) {
+	jumped := time.Duration(left-pace).Abs() > clockSlack // Jitter of the network leaves the timestamps in step.
+	if diff := time.Duration(came - left); diff.Abs() > clockSlack && (paced && jumped || left < 0) {
 		in.offset.now += int64(diff)
 		in.offset.past += int64(diff)
 	}
