@@ -74,7 +74,7 @@ func (s *State) houseLine(e *Evidence, line *Line, owner *Incident) *Incident {
 
 	// The first signs of a line show only a part of it.
 	placeTooSmall := owner != nil && owner.Steady && line.Judged() && !owner.Place.crossesAll(line.Paths)
-	if placeTooSmall && !s.blurred(owner, e.Now) && !s.hasDeadLink(line) {
+	if placeTooSmall && !s.blurred(owner, e.Now) && !s.worsens(line) && !s.hasDeadLink(line) {
 		s.extend(e, owner, e.placeOf(line.Paths), line.Paths)
 		return s.ownerOfLine(line)
 	}

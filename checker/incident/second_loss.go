@@ -58,6 +58,12 @@ func (s *State) blurred(steady *Incident, now time.Time) bool {
 	return now.Before(steady.recountBy) || slices.ContainsFunc(s.Open, began)
 }
 
+// worsens reports whether a path of a line does more than that line explains. The survey may have counted the first seconds of a
+// second fault, whose incident has yet to open.
+func (s *State) worsens(line *Line) bool {
+	return slices.ContainsFunc(s.bad, func(b badPath) bool { return b.kind == impaired && line.Has(b.Path) })
+}
+
 // part returns the line with the loss of only some paths.
 func (l *Line) part(has func(Path) bool) *Line {
 	part := *l
