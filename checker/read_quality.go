@@ -179,7 +179,7 @@ const (
 )
 
 // scattered returns the number of runs of lost probes and their share of all probes, without the long runs that are
-// outages.
+// outages, and without a few short bursts.
 func scattered(w *stats.Window, t *timing) (runs uint64, share float64) {
 	if len(w.Bursts) == 0 {
 		return w.Lost, lossRatio(w.Counters)
@@ -200,8 +200,18 @@ func scattered(w *stats.Window, t *timing) (runs uint64, share float64) {
 	if frequent && w.WorstGap < max(t.timers.FatalOutage(), 500*time.Millisecond) {
 		return runs + long, lossRatio(w.Counters)
 	}
+
+	if fewBursts(runs, lost) {
+		runs, lost = w.Bursts[0], w.Bursts[0]
+	}
 	return runs, float64(lost) / float64(max(w.Received+lost, 1))
 }
+
+// Up to fewRuns runs of lost probes are single events, however many probes they take.
+const fewRuns = 4
+
+// fewBursts reports whether some runs of lost probes are few, and longer than chance makes them.
+func fewBursts(runs, lost uint64) bool { return runs <= fewRuns && 2*lost >= 3*runs }
 
 func lossRatio(c stats.Counters) float64 { return float64(c.Lost) / float64(max(c.Received+c.Lost, 1)) }
 
