@@ -60,15 +60,13 @@ func hasLasted(now time.Time, i *checker.Incident) bool {
 func lossHasBegun(i *checker.Incident) bool {
 	const ofRoundTrips = 0.03
 
-	loses := i.Cause == incident.Loss || i.Probes.Lost > 0 // A short queue drops packets, too.
-
-	return loses && i.Loss >= ofRoundTrips && !i.InBursts && !i.Line.Judged()
+	return faulttime.Loses(i) && i.Loss >= ofRoundTrips && !i.InBursts && !i.Line.Judged()
 }
 
 // awaitsMoreLoss reports whether light loss is too new for its only message, which must have its place and a count. Chance picks
 // the first path that shows it, and this node may not be at that path.
 func awaitsMoreLoss(now time.Time, i *checker.Incident, r *checker.Report) bool {
-	light := i.Cause == incident.Loss && i.Loss <= onset.MostLoss && i.TokenLosses == 0
+	light := faulttime.Loses(i) && i.Loss <= onset.MostLoss && i.TokenLosses == 0
 	onePath := i.Fault.Where.Kind == incident.TargetPath && len(r.Paths) > 1
 
 	return light && (onePath || lacksCount(i)) && now.Sub(i.Opened) < onset.Steady
@@ -91,7 +89,7 @@ func awaitsPeer(now time.Time, i *checker.Incident) bool {
 func awaitsCure(now time.Time, i *checker.Incident) bool {
 	const foundWithin = 15 * time.Second
 
-	onAllLinks := i.Cause == incident.Loss && i.Place.Link == incident.AllLinks
+	onAllLinks := faulttime.Loses(i) && i.Place.Link == incident.AllLinks
 
 	return onAllLinks && i.Instruction.Cure == nil && now.Sub(i.Opened) < foundWithin
 }

@@ -49,8 +49,10 @@ func streamsOf(f *facts, i *Incident) []stream {
 			})
 		}
 	}
+
+	shortQueue := i.Cause == incident.Delay && i.Queue.Longest == 0 && len(all) > 0
 	for _, v := range f.views {
-		if f.current(v) && i.Cause == incident.Loss {
+		if f.current(v) && (i.Cause == incident.Loss || shortQueue) {
 			all = append(all, v.streams()...)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
@@ -118,13 +119,16 @@ func losesTooMuch(f *facts, i *Incident) bool {
 }
 
 // beyondChance reports whether an incident has lost more packets than a line that loses one in a hundred does now and then.
-// Once its warning has been sent, a second message needs twice that.
+// Once its warning has been sent, a second message needs twice that. It needs more at first, when only the count is growing.
 func beyondChance(f *facts, i *Incident) bool {
 	const deviations = 2
 
 	usual := 0.012
-	if f.ago(i.Opened) >= onset.Placed {
+	switch age := f.ago(i.Opened); {
+	case age >= onset.Judged:
 		usual *= 2
+	case age >= onset.Placed:
+		usual *= 3
 	}
 
 	count := countedLoss(f, i)
@@ -169,7 +173,7 @@ func lastsUnseen(f *facts, i *Incident) bool {
 	unsteady := i.Loss < lossTenSec || i.Loss < inClumps && i.Quiet.Duration() >= recent
 	countedAnew := f.line.present() == nil && i.Quiet.Duration() >= recent && !i.Tolerated
 	awaitsSurvey := i.Line == nil || countedAnew
-	light := i.Cause == incident.Loss && i.Loss > 0 && unsteady && awaitsSurvey
+	light := faulttime.Loses(i) && i.Loss > 0 && unsteady && awaitsSurvey
 	betterLine := i.Cause == incident.Loss && f.line.present() == nil && i.Outgrown(f.now) && !i.Tolerated
 	showsSeldom := betterLine || light && f.ago(i.Warned) < showsWithin
 

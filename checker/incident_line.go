@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
@@ -217,7 +218,7 @@ func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instructi
 	hasCount := i.Line.Judged() || i.Probes.Lost >= onset.FewLost // The highest loss may be that of an earlier cut.
 	tested := i.Loss <= testedLoss || hasCount && 2*inTenSeconds(i.Probes).Ratio() <= testedLoss
 	tooMuch := onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent)
-	if hasFigure(f, i) || i.Cause == incident.Loss && tested && !tooMuch {
+	if hasFigure(f, i) || faulttime.Loses(i) && tested && !tooMuch {
 		in.Cure = survey.Cure
 	}
 	return in

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
@@ -51,6 +52,19 @@ func countProbes(f *facts, i *Incident) {
 	if count.Lost > 0 && count.Lost >= i.Probes.Lost {
 		i.Probes, i.InBursts = count, inFewBursts(f, i)
 	}
+	if delayed && count.Lost > 0 && i.Reason == "" {
+		i.Reason = shortWait(f, i)
+	}
+}
+
+// shortWait describes the wait on the paths of an incident, or returns "". Chance may have given all its signs to the peers.
+func shortWait(f *facts, i *Incident) string {
+	for _, p := range f.paths {
+		if wait := queueing(p); wait > 0 && i.Place.Concerns(f.edge(p)) {
+			return fullQueue(f, p, wait)
+		}
+	}
+	return ""
 }
 
 // tooNewForSurvey reports whether a loss is in its first seconds. The count of a survey may then include the time before it.
@@ -61,8 +75,6 @@ func tooNewForSurvey(f *facts, i *Incident) bool {
 // inFewBursts reports whether no path across an incident has had more than a few runs of lost probes in ten seconds, and
 // these were longer than chance makes them, but no outages. Three bursts are three events, however many probes they take.
 func inFewBursts(f *facts, i *Incident) bool {
-	const fewRuns = 4
-
 	var lost, runs, most uint64
 	for _, p := range f.paths {
 		if p.countable() && p.lostLately() && belongsTo(i, f.edge(p), p.state.losingSince) {
@@ -122,8 +134,16 @@ func countedLoss(f *facts, i *Incident) incident.Count {
 func losesModerately(f *facts, i *Incident) bool {
 	count := countedLoss(f, i)
 	moderate := count.Lost >= onset.FewLost && count.Ratio() <= onset.MostLoss
+	shortQueue := i.Queue.Full() && i.Queue.Wait.Duration() < fullFrom(f)
 
-	return i.Cause == incident.Loss && !i.Silent && lasts(f, i) && moderate
+	return (faulttime.Loses(i) || shortQueue) && !i.Silent && lasts(f, i) && moderate
+}
+
+// keepsItsMembers reports whether loss or a queue has paged and has lasted for a while, and the ring has so far formed again with all its members.
+func keepsItsMembers(f *facts, i *Incident) bool {
+	present := i.Cause.Random() && !i.Silent && lasts(f, i)
+
+	return present && i.Worst == Critical && i.Split.IsZero() && f.ago(i.Opened) >= onset.Judged
 }
 
 // lossFault describes a loss that is too new for its share to be known.

@@ -205,8 +205,13 @@ func (f *facts) delaysLike(line *incident.Line, p *path) bool {
 // newQueue reports whether a path has a full queue, which the known delays of the line do not explain.
 func (f *facts) newQueue(p *path) bool {
 	line := f.line.usual
+	if !p.queue.Full() || line == nil {
+		return false
+	}
 
-	return p.queue.Full() && line != nil && (line.Spells.Count == 0 || !f.delaysLike(line, p))
+	standing := p.overflows(f) || f.ago(p.state.queue.filled) >= onset.Steady
+
+	return standing || line.Spells.Count == 0 || !f.delaysLike(line, p)
 }
 
 // withoutUsual clears the cause of each finding that the line explains, so that it opens no incident.

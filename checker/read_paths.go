@@ -67,6 +67,7 @@ type pathReaderState struct {
 	lost           *lostProbes
 	stutter        stutterState
 	queue          queueState
+	overflow       overflowState
 
 	Distance distanceState `json:",omitzero"`
 	FaultyAt time.Time     `json:",omitzero"` // When its queue was last a fault.

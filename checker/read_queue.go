@@ -58,7 +58,9 @@ func (p *path) readQueue(f *facts) {
 	s, m := &p.obs.Summary, &p.state.queue
 	wait := max(p.extraDelay(f), s.PortWait)
 
-	limit := fullFrom(f)
+	p.followOverflow(f, wait)
+
+	limit := p.fullFrom(f, wait)
 	if m.full {
 		limit /= 2
 	}
@@ -128,7 +130,7 @@ func (p *path) mayPass(f *facts) bool {
 
 	// A port that stalls once reports a long wait, too, but its answers do not keep arriving late.
 	deep := p.state.queue.wait >= f.token/2 || p.extraDelay(f) >= f.timers.TokenRetransmit
-	harmless := f.clustered && p.loss != lossMatters && !deep
+	harmless := f.clustered && p.loss != lossMatters && !p.overflows(f) && !deep
 
 	return harmless && !explained && f.ago(p.state.queue.filled) < passesIn && !peerHasFullQueue(f, p.obs.Link)
 }

@@ -101,7 +101,7 @@ func lossFinding(f *facts, peer *peer, path *path) Finding {
 
 	if wait := queueing(path); wait > 0 && found.Cause == incident.Loss {
 		found.Cause = incident.Delay
-		if queue := fullQueue(f, wait, share); found.Reason == "" {
+		if queue := fullQueue(f, path, wait); found.Reason == "" {
 			found.Reason = queue
 		} else {
 			found.Reason = queue + "; " + found.Reason
@@ -127,21 +127,27 @@ func queueing(path *path) time.Duration {
 		return 0
 	}
 
-	trips := path.ten.RTT
-	wait := trips.P50 - usual.RTT.Min
-	nearLongest := trips.P90-trips.P50 < wait/3
-	if wait < max(leastQueue, usual.RTT.Min) || !nearLongest {
+	least := max(leastQueue, usual.RTT.Min)
+
+	typical, long := path.ten.RTT.P50, path.ten.RTT.P90
+	if newest := &path.obs.Summary.RTT; typical-usual.RTT.Min < least { // It may have filled only a moment ago.
+		typical, long = min(newest.Smoothed, newest.Latest), path.ten.RTT.P99
+	}
+
+	wait := typical - usual.RTT.Min
+	nearLongest := long-typical < wait/3
+	if wait < least || !nearLongest {
 		return 0
 	}
 	return wait
 }
 
-// fullQueue is the reason of an incident whose packets wait that long, and lose that share.
-func fullQueue(f *facts, wait time.Duration, loss float64) string {
-	if wait >= fullFrom(f) { // The incident has the present wait.
+// fullQueue is the reason of an incident whose packets wait that long in a queue that drops some.
+func fullQueue(f *facts, path *path, wait time.Duration) string {
+	if wait >= fullFrom(f) || path.queue.Full() { // The incident has the present wait.
 		return "the queue also drops packets"
 	}
-	return units.Textf("a queue is full: packets wait %s in it, and it drops %s of them", wait, units.Share(loss)).String()
+	return units.Textf("a queue is full: packets wait %s in it, and it drops some of them", wait).String()
 }
 
 // addOnlyLink says that no other link to the peer works, and what to do about that.

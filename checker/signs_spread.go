@@ -66,12 +66,18 @@ func strayLosses(f *facts) map[incident.Path]float64 {
 		}
 	}
 	for by, p := range f.reportedPaths {
-		carries := p.State == mesh.Up || p.State == mesh.Degraded
-		if carries && p.WorstGap < outageRun*f.paths[0].interval && f.node(p.Node) != nil {
+		if withoutOutage(f, p) && f.node(p.Node) != nil {
 			lost[incident.PathOf(by, p.Node, p.Link)] += math.Round(p.LossRatio * f.probesIn(10*time.Second))
 		}
 	}
 	return lost
+}
+
+// withoutOutage reports whether a peer's path carries probes, and has lately lost them only in short runs.
+func withoutOutage(f *facts, p *mesh.Path) bool {
+	carries := p.State == mesh.Up || p.State == mesh.Degraded
+
+	return carries && p.WorstGap < outageRun*f.paths[0].interval
 }
 
 // usualLosses returns the number that strayLosses expects without a new fault. Loss may be too rare to count as a line,

@@ -152,8 +152,9 @@ func (s *symptoms) formsAsUsual() bool {
 	f := s.facts
 	announced := s.incidentWith(func(i Incident) bool {
 		recurs := gapsRecur(f, &i) || i.Unprobed(f.now) || habitual(f, &i) && lasts(f, &i)
+		survivable := losesModerately(f, &i) || keepsItsMembers(f, &i)
 
-		return i.Usual(f.now) || recurs || losesModerately(f, &i) && threatensToken(f, &i)
+		return i.Usual(f.now) || recurs || survivable && threatensToken(f, &i)
 	})
 
 	return (announced != nil || s.cutOfCostlyLine() != nil) && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
@@ -280,8 +281,7 @@ func threatensToken(f *facts, i *Incident) bool {
 	critical := !i.Paged.IsZero() && f.ago(i.Paged) <= viewFresh && !i.Traits().Condition
 
 	// On the only link, loss that is bad enough for an incident costs tokens. The outlook of a few seconds may miss that.
-	loses := i.Cause == incident.Loss || i.Probes.Lost > 0 // A short queue drops packets, too.
-	onlyLink := loses && len(f.in.Cluster.Links) == 1 && !i.Tolerated
+	onlyLink := faulttime.Loses(i) && len(f.in.Cluster.Links) == 1 && !i.Tolerated
 	expected := onlyLink || i.Outlook != nil && i.Outlook.TokenLoss.Telling() && comesSoon(i.Outlook.TokenLoss)
 
 	ofLine := i.Steady && !i.Line.Tolerated() || i.HeldByPeer(f.now)

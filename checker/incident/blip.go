@@ -72,7 +72,7 @@ func (i *Incident) Unprobed(now time.Time) bool {
 }
 
 func (i *Incident) harmlessLoss() bool {
-	return i.Cause == Loss && i.costNothing() && !i.Steady
+	return i.loses() && i.costNothing() && !i.Steady
 }
 
 // passed reports whether an incident is a blip that is over. It needs no calm period, unless it follows another.

@@ -358,8 +358,11 @@ func (i *Incident) awaitsVerdict(now time.Time) bool {
 
 // newLoss reports whether the incident is loss that is too young to be known as a property of its line.
 func (i *Incident) newLoss(now time.Time) bool {
-	return i.Cause == Loss && !i.Silent && now.Sub(i.Opened) < onset.Judged
+	return i.loses() && !i.Silent && now.Sub(i.Opened) < onset.Judged
 }
+
+// loses reports whether lost packets are the main effect of the incident. A short queue drops packets, too.
+func (i *Incident) loses() bool { return i.Cause == Loss || i.Probes.Lost > 0 }
 
 // explained reports whether the line accounts for the incident. Unlike Usual, that still holds just after its cure or end.
 func (i *Incident) explained(now time.Time) bool {

@@ -83,9 +83,8 @@ func (i *Incident) inBout(e *Evidence) (found, minor bool) {
 		return i.Worst == Critical || e.Now.Sub(i.Began()) >= queueCountsAfter, !i.Queue.InUse
 	}
 
-	loses := i.Cause == Loss || i.Probes.Lost > 0 // A short queue drops packets, too.
 	onlySpells := i.Line != nil && i.Line.Loss.Lost == 0
-	if !loses || onlySpells || !i.nearWorstLoss(e.Now) {
+	if !i.loses() || onlySpells || !i.nearWorstLoss(e.Now) {
 		return false, false
 	}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/agent/lines"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -56,7 +57,7 @@ func (s *surveys) follow(now time.Time, rep *checker.Report) {
 
 	unsure := func(i checker.Incident) bool {
 		young := now.Sub(i.Opened) < surveyNew && !i.Line.Judged()
-		return i.Cause == incident.Loss && (young || i.Outgrown(now)) || i.Steady && latest == nil
+		return faulttime.Loses(&i) && (young || i.Outgrown(now)) || i.Steady && latest == nil
 	}
 	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
 
@@ -103,7 +104,7 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 
 	survey := s.surveyor.Survey(lines.Input{
 		Now: began, Record: record, Running: *cluster, Rest: rest,
-		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster),
+		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Queues: fullQueues(rep),
 		Written: func() (whatif.Cluster, error) {
 			return whatif.ReadCluster("corosync.conf", p.text, nil, record.Libknet)
 		},
@@ -121,7 +122,7 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 func beginsToLose(rep *checker.Report) bool {
 	lossy := func(p checker.MeshRow) bool { return p.State == checker.PathDegraded && p.Gap == 0 && p.LossRatio > 0 }
 	here := func(f checker.Finding) bool { return f.Cause == incident.Loss }
-	onAllLinks := func(i checker.Incident) bool { return i.Cause == incident.Loss && i.Place.Link == incident.AllLinks }
+	onAllLinks := func(i checker.Incident) bool { return faulttime.Loses(&i) && i.Place.Link == incident.AllLinks }
 
 	onOnlyLink := len(rep.Cluster.Links) == 1 && (slices.ContainsFunc(rep.Mesh, lossy) || slices.ContainsFunc(rep.Findings, here))
 
@@ -162,4 +163,14 @@ func gapUnderWay(rep *checker.Report) bool {
 	return slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool {
 		return i.AfterShortGap() && i.TokenLosses > 0 && !i.Steady && i.ShortGap(rep.At) == 0
 	})
+}
+
+// fullQueues returns the queues of the open and past incidents.
+func fullQueues(rep *checker.Report) (all []lines.Queue) {
+	for _, i := range slices.Concat(rep.Incidents, rep.Past) {
+		if i.Queue.Longest > 0 {
+			all = append(all, lines.Queue{Wait: i.Queue.Longest.Duration(), Seen: i.Warned})
+		}
+	}
+	return all
 }

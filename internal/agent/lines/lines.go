@@ -5,7 +5,7 @@
 // they recur (spells.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, outage.go, cost.go), and into one that
 // is worse than all so far (tail.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
-// So do the links that are down (links.go). Of two faults at different places, the costlier is named (places.go).
+// So do the links that are down (links.go). A full queue is an event, and is left out (queues.go). Of two faults at different places, the costlier is named (places.go).
 //
 // All agents have the same record, and the model has a fixed seed, so they come to the same result.
 package lines
@@ -44,6 +44,9 @@ type Input struct {
 
 	// Gap is a short gap that has just cost the token, or zero.
 	Gap Gap
+
+	// Queues have been full. The packets that they have dropped do not count as loss.
+	Queues []Queue
 
 	// Rest is called after each piece of work. If it returns false, the survey ends soon, and its result is useless.
 	Rest func() bool
@@ -99,10 +102,12 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	}
 	in.Running = s.missing.removedFrom(in.Running)
 
-	loss := measureLoss(in.Record, in.Running, s.spells.has)
+	loss := measureLoss(in.Record, in.Running, in.fullFrom(), s.spells.has)
 	known := len(s.spells.all)
-	if s.spells.add(in.Record, in.Running, loss.orEnded(s.lastLoss)); len(s.spells.all) > known {
-		loss = measureLoss(in.Record, in.Running, s.spells.has)
+	s.spells.add(in.Record, in.Running, loss.orEnded(s.lastLoss))
+	s.spells.forgetTeeth(in, loss.usual)
+	if len(s.spells.all) > known {
+		loss = measureLoss(in.Record, in.Running, in.fullFrom(), s.spells.has)
 	}
 	s.lastLoss = loss
 

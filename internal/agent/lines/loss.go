@@ -46,9 +46,6 @@ const (
 	leastLost  = 8
 	soundBelow = 1.0 / 6
 
-	// A queue is full, and has an incident of its own, if a round trip waits for this share of the token timeout.
-	fullShare = 20
-
 	// Losses are counted in blocks of this length.
 	block = 2 * time.Second
 
@@ -81,14 +78,14 @@ func (t *tally) add(o tally) {
 
 // measureLoss counts the loss of each path since that of any link last changed. What a spell or a full queue has lost is
 // no part of it.
-func measureLoss(t *trace.Trace, c model.Cluster, inSpell func(slot int) bool) steadyLoss {
+func measureLoss(t *trace.Trace, c model.Cluster, fullFrom time.Duration, inSpell func(slot int) bool) steadyLoss {
 	first, end := t.Span()
 	out := steadyLoss{usual: map[trace.Path]time.Duration{}}
 	width := max(1, t.SlotOf(block))
 
 	count := counter{
 		record: t, usual: out.usual, slowest: map[trace.Path]time.Duration{},
-		longest: t.SlotOf(c.Timeouts.Token), full: c.Timeouts.Token / fullShare, inSpell: inSpell,
+		longest: t.SlotOf(c.Timeouts.Token), full: fullFrom, inSpell: inSpell,
 	}
 	for path, s := range t.Paths {
 		out.usual[path], count.slowest[path] = delayRange(s)

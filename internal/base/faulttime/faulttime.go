@@ -1,4 +1,4 @@
-// Package faulttime says how long the fault of an incident lasted, and whether it is repaired or comes and goes. It is pure.
+// Package faulttime says how long the fault of an incident lasted, and whether it is repaired, comes and goes, or loses packets. It is pure.
 package faulttime
 
 import (

@@ -1,0 +1,136 @@
+package checker
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/probe/stats"
+)
+
+// A small buffer drops packets long before they wait for fullFrom. This file finds such queues. A longer route that loses
+// packets looks the same, so the wait counts only if a port has measured it, or while a task loads the network.
+
+// overflowState is the history of the wait on one path, while this node's port or task explains it.
+type overflowState struct {
+	waitedAt  time.Time     // When a packet last waited.
+	longest   time.Duration // The longest wait so far.
+	usualRuns float64       // The path lost that many runs of probes a minute before the wait.
+	droppedAt time.Time     // When the queue last dropped a probe. It is zero until the path loses clearly more than before.
+}
+
+// A queue that has dropped nothing for dropsFor has room again.
+const dropsFor = 90 * time.Second
+
+// followOverflow finds out whether this node's traffic fills a queue until it drops packets.
+func (p *path) followOverflow(f *facts, wait time.Duration) {
+	m := &p.state.overflow
+	if !f.within(m.waitedAt, showsFor) {
+		*m = overflowState{usualRuns: m.usualRuns}
+	}
+	if wait < leastQueue || !p.hasOwnTraffic(f) || !p.measured() {
+		return
+	}
+
+	if m.waitedAt.IsZero() && !f.within(p.state.fullAt, 10*time.Minute) { // The drops of the last queue must not count as usual.
+		m.usualRuns = max(runsAMinute(p.minute), runsAMinute(p.clean(&f.instant, 10*time.Minute)))
+	}
+	m.waitedAt, m.longest = f.now, max(m.longest, min(wait, p.obs.Summary.RTT.Smoothed))
+
+	goesOn := p.overflows(f) && (p.lostLately() || p.lossAtPeer(f) > 0)
+	standing := p.obs.Summary.PortWait >= leastQueue || queueing(p) > 0
+
+	if goesOn || standing && p.losesMoreThanBefore(f) {
+		m.droppedAt = f.now
+	}
+}
+
+// hasOwnTraffic reports whether a port or a task of this node explains a wait on the path.
+func (p *path) hasOwnTraffic(f *facts) bool {
+	_, hasTask := newestTask(&f.in.Proxmox)
+
+	return hasTask || p.obs.Summary.PortWait >= leastQueue
+}
+
+// overflows reports whether this node's traffic fills a queue on the path until it drops packets.
+func (p *path) overflows(f *facts) bool { return f.within(p.state.overflow.droppedAt, dropsFor) }
+
+// fullFrom returns the wait from which the queue of a path is full. A small buffer lowers that.
+func (p *path) fullFrom(f *facts, wait time.Duration) time.Duration {
+	if wait < leastQueue/2 { // Most paths have no wait, and need no search.
+		return fullFrom(f)
+	}
+
+	if depth := p.overflowsAt(f); depth > 0 {
+		return min(fullFrom(f), max(leastQueue, depth/2))
+	}
+	return fullFrom(f)
+}
+
+// overflowsAt returns the wait of a small buffer that overflows on the link of a path, or 0. Chance decides which path drops
+// packets first, so all follow that one. Nodes with traffic of their own do not follow each other, because that would never end.
+func (p *path) overflowsAt(f *facts) (wait time.Duration) {
+	if !p.state.overflow.waitedAt.IsZero() {
+		for _, o := range f.paths {
+			if o.obs.Link == p.obs.Link && o.overflows(f) {
+				wait = max(wait, o.state.overflow.longest)
+			}
+		}
+		return wait
+	}
+
+	for _, v := range f.views {
+		for _, q := range v.Queues {
+			explains := q.Link == p.obs.Link && (q.Own && v.Node == p.obs.Node || !q.Own && q.Task != "")
+			if explains && f.current(v) && q.Wait < fullFrom(f) {
+				wait = max(wait, q.Wait)
+			}
+		}
+	}
+	return wait
+}
+
+// losesMoreThanBefore reports whether the path has lost clearly more since its wait began, and enough to matter. With
+// several links, Corosync tolerates far more.
+func (p *path) losesMoreThanBefore(f *facts) bool {
+	const leastRuns, deviations = 4, 3
+
+	if p.ten == nil {
+		return false
+	}
+
+	_, ours := scattered(p.ten, &f.timing)
+	theirs := p.lossAtPeer(f)
+	if share := max(ours, theirs); share == 0 || len(f.in.Cluster.Links) > 1 && share < 2*lossTenSec {
+		return false
+	}
+
+	usual := p.state.overflow.usualRuns
+	runs := max(float64(shortRuns(p.minute)), float64(shortRuns(p.ten))+theirs*f.probesIn(10*time.Second))
+
+	return runs >= leastRuns+2*usual+deviations*math.Sqrt(usual)
+}
+
+// lossAtPeer returns the share of its probes that the agent at the other end has lately lost, or 0 after an outage. A full port
+// can drop the answers to them, and let the probes of this node pass.
+func (p *path) lossAtPeer(f *facts) float64 {
+	k := slices.IndexFunc(f.views, func(v *PeerView) bool { return v.Node == p.obs.Node && f.current(v) })
+	if k < 0 {
+		return 0
+	}
+
+	for _, theirs := range f.views[k].Paths {
+		if theirs.Node == f.local.ID && theirs.Link == p.obs.Link && withoutOutage(f, &theirs) {
+			return theirs.LossRatio
+		}
+	}
+	return 0
+}
+
+// runsAMinute returns how many short runs of lost probes a window has in a minute. The window may be nil.
+func runsAMinute(w *stats.Window) float64 {
+	if w == nil || w.Covered <= 0 {
+		return 0
+	}
+	return float64(shortRuns(w)) / w.Covered.Minutes()
+}
