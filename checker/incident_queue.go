@@ -128,7 +128,11 @@ func queuesOn(f *facts, i *Incident) []seenQueue {
 				onPath := t.Link == q.Link && i.Place.Concerns(incident.PathOf(v.Node, t.Node, t.Link))
 				return onPath && incident.CauseOf(t.Cause) == incident.Delay
 			}
-			if f.current(v) && slices.ContainsFunc(v.Troubles, delayed) {
+			behindPort := func(p *path) bool { // A peer lists its troubles some seconds later than its queue.
+				toPort := q.Own && p.obs.Node == v.Node && p.obs.Link == q.Link
+				return toPort && (p.queue.Full() || p.lostLately()) && i.Place.Concerns(f.edge(p))
+			}
+			if f.current(v) && (slices.ContainsFunc(v.Troubles, delayed) || slices.ContainsFunc(f.paths, behindPort)) {
 				all = append(all, seenQueue{peerQueue(f, v, q), v.Node})
 			}
 		}
@@ -247,10 +251,14 @@ func queuePlace(q incident.Queue, paths incident.Target) string {
 
 // roundWait rounds a wait, which changes with each packet.
 func roundWait(wait Seconds) time.Duration {
-	if wait.Duration() < time.Second {
-		return wait.Duration().Round(10 * time.Millisecond)
+	switch d := wait.Duration(); {
+	case d < 30*time.Millisecond:
+		return d.Round(time.Millisecond)
+	case d < time.Second:
+		return d.Round(10 * time.Millisecond)
+	default:
+		return d.Round(100 * time.Millisecond)
 	}
-	return wait.Duration().Round(100 * time.Millisecond)
 }
 
 // keepCure replaces the order to repair the paths of a split, if they carry probes and a full queue or a filter is at

@@ -19,8 +19,13 @@ type overflowState struct {
 	droppedAt time.Time     // When the queue last dropped a probe. It is zero until the path loses clearly more than before.
 }
 
-// A queue that has dropped nothing for dropsFor has room again.
-const dropsFor = 90 * time.Second
+const (
+	// A queue that has dropped nothing for dropsFor has room again.
+	dropsFor = 90 * time.Second
+
+	// A port is busy from leastPortWait on. A thousand full-size packets take only 12 ms at 1 Gbit/s.
+	leastPortWait = 2 * time.Millisecond
+)
 
 // followOverflow finds out whether this node's traffic fills a queue until it drops packets.
 func (p *path) followOverflow(f *facts, wait time.Duration) {
@@ -28,28 +33,48 @@ func (p *path) followOverflow(f *facts, wait time.Duration) {
 	if !f.within(m.waitedAt, showsFor) {
 		*m = overflowState{usualRuns: m.usualRuns}
 	}
-	if wait < leastQueue || !p.hasOwnTraffic(f) || !p.measured() {
+
+	atPort := p.state.port.follow(f.now, p.obs.Summary.PortWait)
+	if explained := atPort || wait >= leastQueue && runsTask(f); !explained || !p.measured() {
 		return
 	}
 
 	if m.waitedAt.IsZero() && !f.within(p.state.fullAt, 10*time.Minute) { // The drops of the last queue must not count as usual.
-		m.usualRuns = max(runsAMinute(p.minute), runsAMinute(p.clean(&f.instant, 10*time.Minute)))
+		m.usualRuns = max(p.earlierRuns(f, p.minute), p.earlierRuns(f, p.clean(&f.instant, 10*time.Minute)))
 	}
 	m.waitedAt, m.longest = f.now, max(m.longest, min(wait, p.obs.Summary.RTT.Smoothed))
 
 	goesOn := p.overflows(f) && (p.lostLately() || p.lossAtPeer(f) > 0)
-	standing := p.obs.Summary.PortWait >= leastQueue || queueing(p) > 0
+	standing := atPort || queueing(p) > 0
 
 	if goesOn || standing && p.losesMoreThanBefore(f) {
 		m.droppedAt = f.now
 	}
 }
 
-// hasOwnTraffic reports whether a port or a task of this node explains a wait on the path.
-func (p *path) hasOwnTraffic(f *facts) bool {
-	_, hasTask := newestTask(&f.in.Proxmox)
+// portLoad adds up the recent time in which the probes of a path waited in their port, less the time in which they did not.
+type portLoad struct {
+	surplus time.Duration
+	at      time.Time
+}
 
-	return hasTask || p.obs.Summary.PortWait >= leastQueue
+// follow reports whether the port is busy now, and mostly has been. A busy host delays single probes, and TCP leaves a small
+// buffer empty now and then.
+func (l *portLoad) follow(now time.Time, wait time.Duration) bool {
+	busy, step := wait >= leastPortWait, min(now.Sub(l.at), fillsIn/2)
+	if !busy {
+		step = -step
+	}
+
+	l.surplus, l.at = min(max(l.surplus+step, 0), 2*fillsIn), now
+
+	return busy && l.surplus > fillsIn
+}
+
+func runsTask(f *facts) bool {
+	_, found := newestTask(&f.in.Proxmox)
+
+	return found
 }
 
 // overflows reports whether this node's traffic fills a queue on the path until it drops packets.
@@ -57,12 +82,12 @@ func (p *path) overflows(f *facts) bool { return f.within(p.state.overflow.dropp
 
 // fullFrom returns the wait from which the queue of a path is full. A small buffer lowers that.
 func (p *path) fullFrom(f *facts, wait time.Duration) time.Duration {
-	if wait < leastQueue/2 { // Most paths have no wait, and need no search.
+	if wait < leastPortWait/2 { // Most paths have no wait, and need no search.
 		return fullFrom(f)
 	}
 
 	if depth := p.overflowsAt(f); depth > 0 {
-		return min(fullFrom(f), max(leastQueue, depth/2))
+		return min(fullFrom(f), max(leastPortWait, depth/2))
 	}
 	return fullFrom(f)
 }
@@ -127,10 +152,16 @@ func (p *path) lossAtPeer(f *facts) float64 {
 	return 0
 }
 
-// runsAMinute returns how many short runs of lost probes a window has in a minute. The window may be nil.
-func runsAMinute(w *stats.Window) float64 {
+// earlierRuns returns how many short runs of lost probes a window has in a minute. It leaves out the last seconds, in which the
+// queue has filled. The window may be nil.
+func (p *path) earlierRuns(f *facts, w *stats.Window) float64 {
+	const filledWithin = 2 * time.Second
+
 	if w == nil || w.Covered <= 0 {
 		return 0
 	}
-	return float64(shortRuns(w)) / w.Covered.Minutes()
+
+	newest := stream{losses: p.state.lost.recent}.lostSince(f.now.Add(-filledWithin))
+
+	return max(0, float64(shortRuns(w))-float64(newest)) / w.Covered.Minutes()
 }

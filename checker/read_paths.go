@@ -68,6 +68,7 @@ type pathReaderState struct {
 	stutter        stutterState
 	queue          queueState
 	overflow       overflowState
+	port           portLoad
 
 	Distance distanceState `json:",omitzero"`
 	FaultyAt time.Time     `json:",omitzero"` // When its queue was last a fault.

@@ -77,8 +77,10 @@ func (p *path) readQueue(f *facts) {
 	}
 
 	confirmed := s.PortWait >= limit || s.Total.Received >= m.received+fillAnswers
+	portDrops := s.PortWait >= limit && p.state.overflow.droppedAt.Equal(f.now) // It has been busy for long enough.
+
 	switch lasted := f.ago(m.since); {
-	case !m.full && lasted >= fillsIn && confirmed:
+	case !m.full && (lasted >= fillsIn && confirmed || portDrops):
 		m.full, m.since, m.filled = true, time.Time{}, f.now
 	case m.full && lasted >= drainsIn, !m.full && !late:
 		*m = queueState{}

@@ -99,7 +99,7 @@ func lossFinding(f *facts, peer *peer, path *path) Finding {
 	}
 	addReason(&found, cmp.Or(path.counted, path.lastHop(&f.instant)))
 
-	if wait := queueing(path); wait > 0 && found.Cause == incident.Loss {
+	if wait := cmp.Or(queueing(path), path.queue.Wait.Duration()); wait > 0 && found.Cause == incident.Loss {
 		found.Cause = incident.Delay
 		if queue := fullQueue(f, path, wait); found.Reason == "" {
 			found.Reason = queue

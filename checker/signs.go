@@ -218,7 +218,7 @@ func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 		}
 		lastWords := s.Severity < Warning && s.Gap < bulletinLag/2 && f.peer(v.Node).silentAfter(v)
 		if s.Cause != incident.Unknown && !f.usualSign(s) && !lastWords {
-			out = append(out, s)
+			out = append(out, blamePort(s, v))
 		}
 		for _, t := range v.Troubles {
 			if t.Node == p.Node && t.Link == p.Link {
@@ -227,6 +227,15 @@ func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 		}
 	}
 	return out
+}
+
+// blamePort turns the loss of a peer into a sign of its full port, if it has one on that link.
+func blamePort(s incident.Sign, v *PeerView) incident.Sign {
+	full := func(q mesh.Queue) bool { return q.Own && q.Link == s.Path.Link }
+	if s.Cause == incident.Loss && slices.ContainsFunc(v.Queues, full) {
+		s.Cause = incident.Delay
+	}
+	return s
 }
 
 // troubleSign returns the sign for a peer's finding about one of its paths. Without an agent at the other end, all probes are lost,

@@ -39,6 +39,9 @@ func TestSmallBuffer(t *testing.T) {
 			wait: time.Duration(25+rng.IntN(110)) * time.Millisecond, drops: 0.006 * math.Pow(12, rng.Float64()),
 			atPort: seed%3 == 1, task: seed%3 == 2,
 		}
+		if b.atPort && seed%2 == 0 { // It is a fast port.
+			b.wait /= 6
+		}
 		if !b.atPort && !b.task { // Lighter loss gets its message only after this course has ended.
 			b.drops += 0.015
 		}
@@ -104,7 +107,7 @@ func (b smallBuffer) describedBy(message string) bool {
 	}
 
 	said, _ := strconv.ParseFloat(figure[1], 64)
-	truth := float64(b.wait.Milliseconds())
+	truth := 1000 * b.wait.Seconds()
 
 	return said <= 1.5*truth && truth <= 1.5*said
 }
