@@ -108,7 +108,7 @@ func TestSlowFaultWhileNodeIsDown(t *testing.T) {
 
 				hasCure := len(during.subjects) > 0 && strings.Contains(w.Messages()[during.earlier].Text, kind.cure)
 				if len(during.subjects) > 1 || len(after.subjects) > 1 || kind.cure != "" && !hasCure {
-					w.t.Errorf("want one message with %q, and at most its end", kind.cure)
+					w.t.Errorf("want one message with %q, and at most its end\n%s", kind.cure, timelines(w.Report(1+down%4)))
 				}
 
 				elsewhere := func(s string) bool { return !strings.Contains(s, "the line between sites a and b") }

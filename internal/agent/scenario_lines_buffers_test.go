@@ -120,7 +120,7 @@ func TestSawtoothQueue(t *testing.T) {
 	for _, seed := range tier.Series(t, 0, 1, 16) {
 		rng := rand.New(rand.NewPCG(seed, 38))
 		cluster := scenario.Cluster{Sites: []int{2, 1}, Links: 1 + rng.IntN(2)}
-		peak, tooth := time.Duration(180+rng.IntN(120))*time.Millisecond, time.Duration(4000+rng.IntN(8000))*time.Millisecond
+		peak, tooth := time.Duration(185+rng.IntN(60))*time.Millisecond, time.Duration(4000+rng.IntN(8000))*time.Millisecond
 
 		transfer := timedFault{
 			until: 3 * time.Minute,

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync/atomic"
@@ -104,7 +105,7 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 
 	survey := s.surveyor.Survey(lines.Input{
 		Now: began, Record: record, Running: *cluster, Rest: rest,
-		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Queues: fullQueues(rep),
+		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Queue: shortestQueue(rep),
 		Written: func() (whatif.Cluster, error) {
 			return whatif.ReadCluster("corosync.conf", p.text, nil, record.Libknet)
 		},
@@ -165,12 +166,12 @@ func gapUnderWay(rep *checker.Report) bool {
 	})
 }
 
-// fullQueues returns the queues of the open and past incidents.
-func fullQueues(rep *checker.Report) (all []lines.Queue) {
-	for _, i := range slices.Concat(rep.Incidents, rep.Past) {
-		if i.Queue.Longest > 0 {
-			all = append(all, lines.Queue{Wait: i.Queue.Longest.Duration(), Seen: i.Warned})
+// shortestQueue returns the shortest wait in the full queue of an incident, or zero.
+func shortestQueue(rep *checker.Report) (shortest time.Duration) {
+	for k := range rep.Incidents {
+		if wait := rep.Incidents[k].Queue.Wait.Duration(); wait > 0 {
+			shortest = min(cmp.Or(shortest, wait), wait)
 		}
 	}
-	return all
+	return shortest
 }

@@ -15,7 +15,22 @@ type counter struct {
 	slowest map[trace.Path]time.Duration
 	longest int           // A longer run of lost packets is an outage.
 	full    time.Duration // If round trips take this much longer than usual, a full queue drops the packets between them.
+	queues  fullQueues
 	inSpell func(slot int) bool
+}
+
+// counter returns the counter of a survey.
+func (s *Surveyor) counter(in Input) counter {
+	t, token := in.Record, in.Running.Timeouts.Token
+
+	c := counter{
+		record: t, usual: map[trace.Path]time.Duration{}, slowest: map[trace.Path]time.Duration{},
+		longest: t.SlotOf(token), full: token / fullShare, queues: s.queues, inSpell: s.spells.has,
+	}
+	for path, series := range t.Paths {
+		c.usual[path], c.slowest[path] = delayRange(series)
+	}
+	return c
 }
 
 // since counts the packets of each path of a cluster from a slot on.
@@ -37,7 +52,7 @@ func (c counter) since(first int, cluster model.Cluster) map[trace.Path]tally {
 // packets whose length is unknown, and the time of a full queue: a backup must not seem to end the loss of its line.
 func (c counter) addBlocks(blocks []tally, path trace.Path, first, width int) {
 	s := c.record.Paths[path]
-	mayQueue := c.longestWait(path)+c.longestWait(wayBack(path)) >= c.full
+	mayQueue := len(c.queues) > 0 || c.longestWait(path)+c.longestWait(wayBack(path)) >= c.full
 
 	piece := width
 	if mayQueue {
@@ -75,7 +90,7 @@ func (c counter) addBlocks(blocks []tally, path trace.Path, first, width int) {
 
 // queued reports whether a path and its way back had a full queue before a slot.
 func (c counter) queued(path trace.Path, slot int) bool {
-	return c.waitBefore(path, slot)+c.waitBefore(wayBack(path), slot) >= c.full
+	return c.waitBefore(path, slot)+c.waitBefore(wayBack(path), slot) >= c.fullFrom(slot)
 }
 
 func wayBack(p trace.Path) trace.Path { return trace.Path{From: p.To, To: p.From, Link: p.Link} }

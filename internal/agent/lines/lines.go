@@ -45,8 +45,8 @@ type Input struct {
 	// Gap is a short gap that has just cost the token, or zero.
 	Gap Gap
 
-	// Queues have been full. The packets that they have dropped do not count as loss.
-	Queues []Queue
+	// Queue is the present wait in a full queue, or zero.
+	Queue time.Duration
 
 	// Rest is called after each piece of work. If it returns false, the survey ends soon, and its result is useless.
 	Rest func() bool
@@ -71,6 +71,7 @@ type Surveyor struct {
 
 	spellsLead bool // See places.go.
 
+	queues fullQueues
 	spells spells
 	curve  *curve
 	cure   *knownCure
@@ -95,6 +96,7 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	}
 
 	s.spells.follow(in.Record)
+	s.queues = s.queues.follow(in)
 	if missing := s.missingLinks(in); missing != s.missing {
 		s.missing, s.missingSince = missing, missing.downSince(in)
 		s.peak, s.lossPeak = 0, 0
@@ -102,12 +104,13 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	}
 	in.Running = s.missing.removedFrom(in.Running)
 
-	loss := measureLoss(in.Record, in.Running, in.fullFrom(), s.spells.has)
+	count := s.counter(in)
+	loss := measureLoss(count, in.Running)
 	known := len(s.spells.all)
 	s.spells.add(in.Record, in.Running, loss.orEnded(s.lastLoss))
-	s.spells.forgetTeeth(in, loss.usual)
+	s.spells.forgetPeaks(count)
 	if len(s.spells.all) > known {
-		loss = measureLoss(in.Record, in.Running, in.fullFrom(), s.spells.has)
+		loss = measureLoss(count, in.Running)
 	}
 	s.lastLoss = loss
 

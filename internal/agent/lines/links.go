@@ -51,7 +51,7 @@ func (s *Surveyor) missingLinks(in Input) (missing linkSet) {
 		return 0
 	}
 
-	loss := measureLoss(in.Record, down.removedFrom(in.Running), in.fullFrom(), s.spells.has)
+	loss := measureLoss(s.counter(in), down.removedFrom(in.Running))
 
 	troubled := map[[2]uint32]bool{}
 	for _, p := range slices.Concat(loss.shape.worstPaths(), s.spells.paths()) {

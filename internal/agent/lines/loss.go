@@ -78,18 +78,11 @@ func (t *tally) add(o tally) {
 
 // measureLoss counts the loss of each path since that of any link last changed. What a spell or a full queue has lost is
 // no part of it.
-func measureLoss(t *trace.Trace, c model.Cluster, fullFrom time.Duration, inSpell func(slot int) bool) steadyLoss {
+func measureLoss(count counter, c model.Cluster) steadyLoss {
+	t := count.record
 	first, end := t.Span()
-	out := steadyLoss{usual: map[trace.Path]time.Duration{}}
+	out := steadyLoss{usual: count.usual}
 	width := max(1, t.SlotOf(block))
-
-	count := counter{
-		record: t, usual: out.usual, slowest: map[trace.Path]time.Duration{},
-		longest: t.SlotOf(c.Timeouts.Token), full: fullFrom, inSpell: inSpell,
-	}
-	for path, s := range t.Paths {
-		out.usual[path], count.slowest[path] = delayRange(s)
-	}
 
 	paths := count.since(first, c)
 	for path, n := range paths {

@@ -7,43 +7,72 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// Queue is a full queue, which has an incident of its own.
-type Queue struct {
-	Wait time.Duration // Its packets have waited that long at most.
-	Seen time.Time     // It was last full then.
+// A full queue has an incident of its own. This file keeps its drops and its peaks from becoming a property of the line.
+
+// fullQueues are the times in which an incident had a full queue. A small buffer is full at a wait that is harmless at other times.
+type fullQueues []fullQueue
+
+type fullQueue struct {
+	from, until time.Time
+	wait        time.Duration // It is the shortest one that a survey has seen.
 }
 
-// Any queue is full if a round trip waits for this share of the token timeout.
-const fullShare = 20
+const (
+	// Any queue is full if a round trip waits for this share of the token timeout.
+	fullShare = 20
 
-// fullFrom returns the wait from which a queue in the record was full. A small buffer is full much sooner than others.
-func (in Input) fullFrom() time.Duration {
+	// A queue may have filled that long before a survey sees it, and may last that long after.
+	filledWithin = 90 * time.Second
+	lastsUpTo    = 30 * time.Second
+)
+
+// follow adds the present queue, and forgets those that have left the record.
+func (all fullQueues) follow(in Input) fullQueues {
 	first, _ := in.Record.Span()
-	recordedSince := in.Record.Start.Add(in.Record.At(first))
+	all = slices.DeleteFunc(all, func(q fullQueue) bool { return q.until.Before(timeOf(in.Record, first)) })
 
-	least := in.Running.Timeouts.Token / fullShare
-	for _, q := range in.Queues {
-		if q.Seen.After(recordedSince) {
-			least = min(least, q.Wait/2)
+	if in.Queue == 0 {
+		return all
+	}
+
+	present := fullQueue{in.Now.Add(-filledWithin), in.Now.Add(lastsUpTo), in.Queue}
+	if last := len(all) - 1; last >= 0 && all[last].until.After(present.from) {
+		present.from, present.wait = all[last].from, min(present.wait, all[last].wait)
+		all = all[:last]
+	}
+	return append(all, present)
+}
+
+// waitAt returns the wait of the queue that may have been full at a time, or 0.
+func (all fullQueues) waitAt(t time.Time) time.Duration {
+	for _, q := range all {
+		if t.After(q.from) && t.Before(q.until) {
+			return q.wait
 		}
 	}
-	return least
+	return 0
 }
 
-// forgetTeeth forgets the spells that were only the peaks of a standing queue. TCP fills a queue and backs off, again and again.
-func (s *spells) forgetTeeth(in Input, usual map[trace.Path]time.Duration) {
-	t := in.Record
-	count := counter{record: t, usual: usual, longest: t.SlotOf(in.Running.Timeouts.Token), full: in.fullFrom() / 2}
+func timeOf(t *trace.Trace, slot int) time.Time { return t.Start.Add(t.At(slot)) }
 
-	isTooth := func(x *spell) bool {
-		began := t.Start.Add(t.At(x.from))
-		known := slices.ContainsFunc(in.Queues, func(q Queue) bool { return q.Seen.After(began) })
+// fullFrom returns the wait from which a queue was full in a slot. TCP lets the wait of a known queue fall by half, and more.
+func (c counter) fullFrom(slot int) time.Duration {
+	if wait := c.queues.waitAt(timeOf(c.record, slot)); wait > 0 {
+		return min(c.full, wait/3)
+	}
+	return c.full
+}
+
+// forgetPeaks forgets the spells that were only the peaks of a standing queue. TCP fills a queue and backs off, again and again.
+func (s *spells) forgetPeaks(count counter) {
+	isPeak := func(x *spell) bool {
+		known := count.queues.waitAt(timeOf(count.record, x.from)) > 0
 
 		return known && !x.admitted && count.standsAround(x.hits[0].path, x.from)
 	}
 
 	before := len(s.all)
-	if s.all = slices.DeleteFunc(s.all, isTooth); len(s.all) < before {
+	if s.all = slices.DeleteFunc(s.all, isPeak); len(s.all) < before {
 		s.costlyPair = false
 		s.forgetTrials()
 	}
