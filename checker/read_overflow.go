@@ -47,7 +47,7 @@ func (p *path) followOverflow(f *facts, wait time.Duration) {
 	goesOn := p.overflows(f) && (p.lostLately() || p.lossAtPeer(f) > 0)
 	standing := atPort || queueing(p) > 0
 
-	if goesOn || standing && p.losesMoreThanBefore(f) {
+	if goesOn || p.fullBeforeStart(f) || standing && p.losesMoreThanBefore(f) {
 		m.droppedAt = f.now
 	}
 }

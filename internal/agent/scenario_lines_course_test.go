@@ -126,3 +126,20 @@ func TestSuddenDeepQueue(t *testing.T) {
 		})
 	}
 }
+
+// TestHeavyLossIsSteady: a line that loses 11 % costs the token twice a minute. The state must not follow each new ring.
+func TestHeavyLossIsSteady(t *testing.T) {
+	tier.Nightly(t)
+
+	inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, func(*node) {}, func(w *world) {
+		w.setWeather(onLine(func() simnet.Link { return simnet.Link{Delay: oneWay, Loss: 0.11} }))
+		w.pass(time.Minute)
+
+		before := w.Report(1).Incidents[0].TokenLosses
+		told := w.listen(3 * time.Minute)
+
+		if w.Report(1).Incidents[0].TokenLosses == before || len(told.changes)+len(told.subjects) > 0 {
+			w.t.Errorf("want lost tokens, a steady state and no more messages:\n%v\n%s", told, timelines(w.Report(1)))
+		}
+	})
+}

@@ -324,6 +324,8 @@ func TestMendedLines(t *testing.T) {
 		"jitter makes a short line seem long":        slowfault.Generate(1171020, time.Hour).Shifted(1171020),
 		"a vague outlook sends a warning":            slowfault.Generate(1195007, 40*time.Second).Shifted(1195007),
 		"a backup is called tolerated":               slowfault.Generate(1141018, time.Hour).Shifted(1141018),
+		"a backup fills a small buffer":              slowfault.Generate(1276010, time.Hour).Shifted(1276010),
+		"three bursts are called loss":               slowfault.Generate(1276035, time.Hour).Shifted(1276035),
 	} {
 		t.Run(name, func(t *testing.T) {
 			playLine(t, line, 20*time.Hour, func(*slowfault.Result) {})
