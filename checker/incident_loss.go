@@ -135,8 +135,9 @@ func losesModerately(f *facts, i *Incident) bool {
 	count := countedLoss(f, i)
 	moderate := count.Lost >= onset.FewLost && count.Ratio() <= onset.MostLoss
 	shortQueue := i.Queue.Full() && i.Queue.Wait.Duration() < fullFrom(f)
+	loses := faulttime.Loses(i) || shortQueue
 
-	return (faulttime.Loses(i) || shortQueue) && !i.Silent && lasts(f, i) && moderate
+	return loses && !i.Silent && lasts(f, i) && moderate
 }
 
 // keepsItsMembers reports whether loss or a queue has paged and has lasted for a while, and the ring has so far formed again with all its members.

@@ -106,7 +106,10 @@ func (p *path) overflowsAt(f *facts) (wait time.Duration) {
 
 	for _, v := range f.views {
 		for _, q := range v.Queues {
-			explains := q.Link == p.obs.Link && (q.Own && v.Node == p.obs.Node || !q.Own && q.Task != "")
+			atFarPort := q.Own && v.Node == p.obs.Node
+			filledByTask := !q.Own && q.Task != ""
+
+			explains := q.Link == p.obs.Link && (atFarPort || filledByTask)
 			if explains && f.current(v) && q.Wait < fullFrom(f) {
 				wait = max(wait, q.Wait)
 			}

@@ -58,7 +58,9 @@ func (s *surveys) follow(now time.Time, rep *checker.Report) {
 
 	unsure := func(i checker.Incident) bool {
 		young := now.Sub(i.Opened) < surveyNew && !i.Line.Judged()
-		return faulttime.Loses(&i) && (young || i.Outgrown(now)) || i.Steady && latest == nil
+		newLoss := faulttime.Loses(&i) && (young || i.Outgrown(now))
+
+		return newLoss || i.Steady && latest == nil
 	}
 	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
 
