@@ -134,7 +134,19 @@ func (p *path) mayPass(f *facts) bool {
 	deep := p.state.queue.wait >= f.token/2 || p.extraDelay(f) >= f.timers.TokenRetransmit
 	harmless := f.clustered && p.loss != lossMatters && !p.overflows(f) && !deep
 
-	return harmless && !explained && f.ago(p.state.queue.filled) < passesIn && !peerHasFullQueue(f, p.obs.Link)
+	young := f.ago(p.state.queue.filled) < passesIn
+
+	return harmless && !explained && young && !p.sharesFaultyQueue(f)
+}
+
+// sharesFaultyQueue reports whether the queue of a path is already a fault for a peer, or on a path that filled at the same
+// time. Two links may share one port or line.
+func (p *path) sharesFaultyQueue(f *facts) bool {
+	filledWithIt := func(o *path) bool {
+		return o.state.queue.fault && o.state.queue.filled.Sub(p.state.queue.filled).Abs() < recent
+	}
+
+	return slices.ContainsFunc(f.paths, filledWithIt) || peerHasFullQueue(f, p.obs.Link)
 }
 
 // peerHasFullQueue reports whether a queue on a link is a fault for a peer. Chance decides which of its paths drops packets first,

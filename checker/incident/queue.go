@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
@@ -51,7 +52,10 @@ func (i *Incident) drainedBefore(f fault) bool {
 
 	samePlace := f.whole && f.place.Key() == i.Place.Key()
 
-	return f.kind == impaired && !samePlace
+	// The drops of the port stay in the figures for a while, and leave one path after the other.
+	itsDrops := i.Place.crossesAll(pathsOn(AllLinks, f.paths)) && !slices.ContainsFunc(f.paths, (*badPath).delayed)
+
+	return f.kind == impaired && !samePlace && !itsDrops
 }
 
 // weighQueue drops the evidence of a queue that has drained, if a path still loses packets after its drops have left the figures.
