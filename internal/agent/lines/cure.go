@@ -1,7 +1,9 @@
 package lines
 
 import (
+	"cmp"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -83,11 +85,36 @@ func (a ailment) search(in Input, lab laboratory) remedy {
 	endsLoss, endsSpells := a.lossTest(lab), a.spellTest()
 	ends := func(changed laboratory) bool { return endsSpells(changed) && endsLoss(changed) }
 
-	set := written.Cure(losses, func(c model.Cluster) bool { return ends(lab.with(c.WithGuests(guestsOf(lab.cluster)))) })
-	if set == nil {
-		return remedy{}
+	tests := []func(laboratory) bool{ends}
+	if slices.ContainsFunc(a.spells, isAdmitted) {
+		endsForGood := func(changed laboratory) bool { return a.survivesDropouts(changed) && ends(changed) }
+		tests = slices.Insert(tests, 0, endsForGood)
 	}
-	return remedy{cure: &incident.Cure{Set: set}, ends: ends}
+
+	for _, passes := range tests {
+		helps := func(c model.Cluster) bool { return passes(lab.with(c.WithGuests(guestsOf(lab.cluster)))) }
+		if set := written.Cure(losses, helps); set != nil {
+			return remedy{cure: &incident.Cure{Set: set}, ends: ends}
+		}
+	}
+	return remedy{}
+}
+
+// survivesDropouts reports whether other timers lose no token at all in the longest dropout. Dropouts cost several tokens an
+// hour. If a setting left a twentieth of these, the agent would ask for a second one.
+func (a ailment) survivesDropouts(changed laboratory) bool {
+	const trials = 200
+
+	dropouts := slices.DeleteFunc(slices.Clone(a.spells), func(x *spell) bool { return !x.admitted })
+	longest := slices.MaxFunc(dropouts, func(x, y *spell) int { return cmp.Compare(x.until-x.from, y.until-y.from) })
+
+	rng, replay := rand.New(rand.NewPCG(1, 1)), longest.withHeadroom().replay(changed, a.slot)
+	for range trials {
+		if !changed.rest() || replay.costsToken(rng) {
+			return false
+		}
+	}
+	return true
 }
 
 func guestsOf(c model.Cluster) map[string]int {

@@ -185,7 +185,11 @@ func surveysOfPaths(t *testing.T, l slowfault.Line, stateAt pathState, down []tr
 	if err != nil {
 		t.Fatal(err)
 	}
+	return surveysWith(c, l, stateAt, down)
+}
 
+// surveysWith is surveysOfPaths for a cluster with other timers.
+func surveysWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.Survey {
 	rng := rand.New(rand.NewPCG(l.Seed, 1))
 	record := &trace.Trace{Start: time.Unix(1e9, 0), Slot: slot, Paths: map[trace.Path]*trace.Series{}}
 

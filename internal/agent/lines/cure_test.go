@@ -1,0 +1,75 @@
+package lines_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// TestOneCureIsEnough: with the first setting for a line that has gaps or stalls, and perhaps some loss, the survey asks for no second one.
+func TestOneCureIsEnough(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for _, seed := range tier.Series(t, 0, 1, 40) {
+		rng := rand.New(rand.NewPCG(seed, 40))
+
+		l := slowfault.Line{
+			Seed: seed, Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: 14 * time.Minute,
+			Every:    time.Duration(90+rng.IntN(90)) * time.Second,
+			Length:   time.Duration(900*math.Pow(4, rng.Float64())) * time.Millisecond,
+			Distance: time.Duration(200+rng.IntN(6000)) * time.Microsecond,
+			Loss:     []float64{0, 0.001, 0.003}[rng.IntN(3)],
+		}
+		holds := l.Length > 2*time.Second && rng.IntN(2) == 0
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Logf("%v every %v, holds %v, loss %v, %v away", l.Length, l.Every, holds, l.Loss, l.Distance)
+			expectOneCure(t, l, regularSpells(l, holds))
+		})
+	}
+}
+
+// regularSpells returns a line that loses or holds its packets at even distances, and has its loss in between.
+func regularSpells(l slowfault.Line, holds bool) pathState {
+	return func(p trace.Path, at time.Duration) (slowfault.State, bool) {
+		s := slowfault.State{Loss: l.Loss}
+
+		switch left := l.Length - (at+l.Every/2)%l.Every; {
+		case left > 0 && holds:
+			s.Delay = left
+		case left > 0:
+			s.Loss = 1
+		}
+		return s, l.Has(p.From, p.To, p.Link)
+	}
+}
+
+func expectOneCure(t *testing.T, l slowfault.Line, stateAt pathState) {
+	cluster, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	before := surveysWith(cluster, l, stateAt, nil)(l.Lasts)
+	if before.Cure == nil {
+		t.Fatalf("no cure for %+v", before.Line)
+	}
+	t.Logf("%v, cure %q", before.Line.TokenLoss, before.Cure.Set)
+
+	cured, err := cluster.With(whatif.Changes{Set: before.Cure.Set})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if after := surveysWith(cured, l, stateAt, nil)(l.Lasts); after.Line.Hurts() {
+		t.Errorf("the line still costs the token %v; the next cure is %v", after.Line.TokenLoss, after.Cure)
+	}
+}
