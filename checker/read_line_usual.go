@@ -211,7 +211,10 @@ func (f *facts) newQueue(p *path) bool {
 
 	standing := p.overflows(f) || f.ago(p.state.queue.filled) >= onset.Steady
 
-	return standing || line.Spells.Count == 0 || !f.delaysLike(line, p)
+	// A backup that pauses goes on. Only a line that hurts keeps its incident open without these signs.
+	pulsing := f.within(p.state.refilledAt, pausesFor) && !line.Hurts() && !line.Cured
+
+	return standing || pulsing || line.Spells.Count == 0 || !f.delaysLike(line, p)
 }
 
 // withoutUsual clears the cause of each finding that the line explains, so that it opens no incident.
