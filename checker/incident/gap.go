@@ -113,15 +113,21 @@ func (i *Incident) AwaitsNextGap() bool {
 	return costlyGap && i.Worst == Warning && !i.Steady && !i.Tolerated
 }
 
-// chargeGaps counts a new ring after a short gap as a lost token, if this node has logged none. Only the member that times
-// out first does, and all must keep the incident open alike.
+// chargeGaps counts a new ring after a short gap or a failover as a lost token, if this node has logged none. Only the member
+// that times out first does, and any other may send the message.
 func (s *State) chargeGaps(e *Evidence) {
 	if !e.Reformed {
 		return
 	}
 
 	lost := Cost{At: e.Now}
-	if i := s.worst(e, lost); i != nil && i.passes(e) && s.tokenLostAt.Before(i.cut.began) {
+	i := s.worst(e, lost)
+	if i == nil || !s.tokenLostAt.Before(i.cut.began) {
+		return
+	}
+
+	failover := i.Place.Link != AllLinks && e.Now.Sub(i.cut.began) < activeFor
+	if i.passes(e) || failover {
 		s.book(e, i, lost)
 	}
 }
