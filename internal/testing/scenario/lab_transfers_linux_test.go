@@ -25,10 +25,14 @@ type transfer struct {
 	buffer time.Duration
 	atPort bool // The bottleneck is the port of b1, and not the line.
 	says   string
+
+	spare    bool          // The cluster has a second, idle link.
+	bothWays bool          // As many flows fill the other direction of the line.
+	distance time.Duration // It is the delay of the idle line, each way.
 }
 
 // TestRealTransfers: each transfer gets one message and at most one more page, and keeps the cluster at risk. In the first
-// seconds of heavy loss, a lost token is still Not safe.
+// seconds of heavy loss, a lost token is still Not safe. Its end sends one message.
 func TestRealTransfers(t *testing.T) {
 	tier.Nightly(t)
 	lab.Require(t)
@@ -43,9 +47,12 @@ func TestRealTransfers(t *testing.T) {
 		{name: "medium line", flows: 2, buffer: 170 * time.Millisecond, says: `line between .* is full`},
 		{name: "deep line", flows: 4, buffer: 900 * time.Millisecond, says: `line between .* is full`},
 		{name: "tiny port", flows: 4, buffer: 12 * time.Millisecond, atPort: true, says: `b1's port link0 is full`},
+		{name: "port beside a spare", flows: 8, buffer: 300 * time.Millisecond, atPort: true, spare: true, says: `b1's port link0 is full`},
+		{name: "both ways", flows: 3, buffer: 250 * time.Millisecond, bothWays: true, says: `line between .* is full`},
+		{name: "one far flow", flows: 1, buffer: 260 * time.Millisecond, distance: 8 * time.Millisecond, says: `line between .* is full`},
 	} {
 		t.Run(x.name, func(t *testing.T) {
-			w := newLabWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, program)
+			w := newLabWorld(t, x.cluster(), program, x.line())
 			x.narrow(w)
 
 			start, stop := time.Now(), x.start(w)
@@ -58,24 +65,54 @@ func TestRealTransfers(t *testing.T) {
 
 			t.Log(w.lab.Quality())
 			course{says: x.says + `.*\n.*[Ss]top or limit`, never: `[Rr]epair|cut off|was full`, most: 2}.judge(t, w.Messages(), start)
+			w.expectEndOfTransfer(start)
 		})
 	}
 }
 
-// narrow makes the bottleneck. Reno fills it as Proxmox VE's CUBIC does, and every kernel allows it in a namespace.
+// expectEndOfTransfer checks that the cluster becomes safe, and that one message closes the alert.
+func (w *labWorld) expectEndOfTransfer(start time.Time) {
+	const endsWithin = 110 * time.Second
+
+	before := len(w.Messages())
+	if changes := w.stateChanges(endsWithin); changes > 2 || w.Report(1).Standing.State != checker.Safe {
+		w.t.Errorf("want Recovering and then Safe, got %d changes", changes)
+	}
+
+	course{says: `\[over\].*\d (ms|s|%)`, never: `tolerates`, most: 1}.judge(w.t, w.Messages()[before:], start)
+}
+
+func (x transfer) cluster() scenario.Cluster {
+	if x.spare {
+		return scenario.Cluster{Sites: []int{2, 1}, Links: 2}
+	}
+	return scenario.Cluster{Sites: []int{2, 1}, Links: 1}
+}
+
+// line returns the rule for link 0 between the sites.
+func (x transfer) line() impair.Rule {
+	rule := impair.Rule{Name: "line", From: []string{"b"}, To: []string{"a"}, Both: true, Links: []int{0}, Delay: x.distance}
+	if !x.atPort {
+		rule.Rate, rule.Queue = 10e6, x.buffer
+	}
+	return rule
+}
+
+// narrow prepares the nodes. Reno fills a buffer as Proxmox VE's CUBIC does, and every kernel allows it in a namespace.
 func (x transfer) narrow(w *labWorld) {
 	const perPacket = 1200 * time.Microsecond
 
 	script := "echo reno >/proc/sys/net/ipv4/tcp_congestion_control"
+	_, err := w.lab.Node("a1").Run(w.t.Context(), "sh", "-ec", script)
+	w.must(err)
+
 	if x.atPort {
 		script += fmt.Sprintf(`
 			tc qdisc add dev link0 root handle 1: tbf rate 10mbit burst 2k latency 1s
 			tc qdisc add dev link0 parent 1:1 pfifo limit %d`, x.buffer/perPacket)
-	} else {
-		w.must(w.lab.Hub().Set(impair.Rule{Name: "line", From: []string{"b"}, To: []string{"a"}, Rate: 10e6, Queue: x.buffer}))
 	}
 
-	_, err := w.lab.Node("b1").Run(w.t.Context(), "sh", "-ec", script)
+	_, err = w.lab.Node("b1").Run(w.t.Context(), "sh", "-ec", script)
 	w.must(err)
 }
 
@@ -103,6 +140,11 @@ func (x transfer) start(w *labWorld) (stop func()) {
 		context.AfterFunc(ctx, func() { _, _ = in.Close(), out.Close() })
 		flows.Go(func() { _, _ = io.Copy(io.Discard, in) })
 		senders = append(senders, out)
+
+		if x.bothWays {
+			flows.Go(func() { _, _ = io.Copy(io.Discard, out) })
+			senders = append(senders, in)
+		}
 	}
 	for _, out := range senders {
 		flows.Go(func() { sendUntilClosed(out) })
