@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 )
 
 // charge assigns the losses of the ring to the incident that caused them. A cost waits a moment for an incident, and then
@@ -18,7 +19,10 @@ func (s *State) charge(e *Evidence) {
 		}
 
 		i := s.worst(e, c)
-		if s.unexplained(e, c) && e.Now.Sub(c.At) < s.waitOf(c) {
+		awaitsIncident := s.unexplained(e, c) && e.Now.Sub(c.At) < s.waitOf(c)
+		awaitsCount := i != nil && c.token() && i.mayBeLightLoss(e.Now)
+
+		if awaitsIncident || awaitsCount {
 			wait = append(wait, c)
 			continue
 		}
@@ -40,6 +44,16 @@ func (s *State) charge(e *Evidence) {
 	for k := range s.Open {
 		s.handOver(e, &s.Open[k])
 	}
+}
+
+// mayBeLightLoss reports whether an incident has only lost a few probes, and is too new for their share to be known. The token
+// may be among the first lost packets, and that share decides whether it pages.
+func (i *Incident) mayBeLightLoss(now time.Time) bool {
+	cause := i.mostLikely()
+	light := i.Loss > 0 && i.Loss <= onset.MostLoss && i.cut.longest < LeastGap
+	unweighed := i.Paged.IsZero() && now.Sub(i.Opened) < onset.Placed
+
+	return light && unweighed && (cause == Loss || cause == Knet)
 }
 
 // handOver passes the lasting losses of an incident whose fault is repaired to another whose fault keeps them up.
