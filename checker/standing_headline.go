@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -213,7 +214,8 @@ func (s *symptoms) exposedHeadline() headline {
 	// The costs of failures know only that a link is failing. They lack its figure, and would call a full queue, or a pause of bouts, present loss.
 	if open := s.report.Incidents; len(open) == 1 && len(f.standing.present.Down) == 0 {
 		i := &open[0]
-		countedOnAllLinks := i.Place.Link == incident.AllLinks && hasFigure(f, i) && lasts(f, i)
+		counted := hasFigure(f, i) || i.Probes.Lost >= onset.FewLost
+		countedOnAllLinks := i.Place.Link == incident.AllLinks && counted && lasts(f, i)
 
 		if i.Queue.Full() || expectedBack(f, i) || queueUnmeasured(f, i) || countedOnAllLinks {
 			return headline{reason: i.Fault.Text, detail: h.detail}
