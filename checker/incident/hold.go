@@ -238,10 +238,7 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 		return
 	}
 
-	// An incident that is open anyway needs less evidence.
-	openAnyway := e.Now.Sub(i.Warned) < badFor && !i.Tolerated && !i.oneMoreSpellOf(line)
-	likely := openAnyway && line.Judged() && line.TokenLoss.PerHour >= weekly
-	hurts := line.Hurts() || likely || i.peerConfirms(e, line)
+	hurts := line.Hurts() || i.likelyHurts(e, line) || i.peerConfirms(e, line)
 
 	if !i.Steady && (hurts || spoils) {
 		if i.Tolerated && line.Cured { // The setting helped only in part. The next message must say so.
@@ -258,6 +255,19 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 	if i.Steady {
 		i.renewBy(e, line)
 	}
+}
+
+// likelyHurts reports whether the best estimate of a line is enough, because its incident is open anyway. With several links,
+// light loss has not changed the state yet, so a rough estimate can wait for a better one.
+func (i *Incident) likelyHurts(e *Evidence, line *Line) bool {
+	if !line.Judged() || line.TokenLoss.PerHour < weekly {
+		return false
+	}
+
+	openAnyway := e.Now.Sub(i.Warned) < badFor && !i.Tolerated && !i.oneMoreSpellOf(line)
+	canWait := e.Links > 1 && i.Doubtful(e.Now) && !line.TokenLoss.Telling()
+
+	return openAnyway && !canWait
 }
 
 // addPathsOf adds the paths of a line that cross the place of the incident.

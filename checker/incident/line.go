@@ -144,15 +144,16 @@ func (l *Line) costs(limit float64) bool {
 }
 
 // Tolerated reports whether the line is expected to cost the token far less than once a week. Its estimate varies by
-// more than the leeway, so once it was above that limit, its whole interval must be below.
+// more than the leeway, so once it was above that limit, its whole interval must be below. For mere loss, such an interval is enough.
 func (l *Line) Tolerated() bool {
 	if !l.Judged() {
 		return false
 	}
 
 	inDoubt := l.Peak >= weekly && l.TokenLoss.High >= weekly
+	provedByLoss := l.Loss.Lost > 0 && l.Spells.Count == 0 && l.TokenLoss.High < weekly
 
-	return l.TokenLoss.PerHour < weekly/leeway && !inDoubt
+	return provedByLoss || l.TokenLoss.PerHour < weekly/leeway && !inDoubt
 }
 
 // wellCured reports whether a line that a setting has helped may be called over. The model goes on counting the cost of

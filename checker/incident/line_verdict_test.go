@@ -8,9 +8,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
-// TestDoubtIsNoAllClear has rates that two agents found for one line with jitter.
+// TestDoubtIsNoAllClear has rates that two agents found for one line with jitter, and one of a lossy link.
 func TestDoubtIsNoAllClear(t *testing.T) {
 	doubtful := &forecast.Rate{PerHour: 0.0019, Low: 0.0003, High: 0.0108}
+	below := &forecast.Rate{PerHour: 0.0022, Low: 0.0011, High: 0.0047}
 
 	for name, x := range map[string]struct {
 		line Line
@@ -19,6 +20,8 @@ func TestDoubtIsNoAllClear(t *testing.T) {
 		"it never cost a token a week": {Line{Peak: 0.0041, TokenLoss: doubtful}, true},
 		"it did, and still may":        {Line{Peak: 0.0079, TokenLoss: doubtful}, false},
 		"it did, and was repaired":     {Line{Peak: 0.0079, TokenLoss: &forecast.Rate{Rare: true}}, true},
+		"its loss surely costs less":   {Line{Loss: Count{Lost: 500}, TokenLoss: below}, true},
+		"a longer gap may still come":  {Line{Spells: Spells{Count: 9}, TokenLoss: below}, false},
 	} {
 		if got := x.line.Tolerated(); got != x.want {
 			t.Errorf("%s: tolerated is %v", name, got)

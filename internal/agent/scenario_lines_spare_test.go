@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
@@ -191,5 +192,21 @@ func (w *world) expectSafeAndSilent(lasts time.Duration) {
 
 	if sent := w.Messages(); notSafe > lasts/100 || len(sent) > 0 {
 		w.t.Errorf("not Safe for %v, and sent %v\n%s", notSafe, sent, timelines(w.Report(1)))
+	}
+}
+
+// TestRoughEstimateBesideSpare: one of three links loses 1 %, which costs less than a token in two weeks. The first
+// estimates of that rate are several times too high now and then, and must not put the cluster at risk.
+func TestRoughEstimateBesideSpare(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, seed := range tier.Series(t, 0, 0, 20) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			playLine(t, slowfault.Generate(1290006, 100*time.Second).Shifted(seed), time.Minute, func(r *slowfault.Result) {
+				if len(r.Changes)+len(r.Subjects) > 0 {
+					t.Error("want a safe and silent cluster")
+				}
+			})
+		})
 	}
 }
