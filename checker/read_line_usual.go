@@ -211,7 +211,7 @@ func (f *facts) newQueue(p *path) bool {
 
 	standing := p.overflows(f) || f.ago(p.state.queue.filled) >= onset.Steady
 
-	// A backup that pauses goes on. Only a line that hurts keeps its incident open without these signs.
+	// If a harmless line explained these queues, their incident would end while the backup still runs.
 	pulsing := f.within(p.state.refilledAt, pausesFor) && !line.Hurts() && !line.Cured
 
 	return standing || pulsing || line.Spells.Count == 0 || !f.delaysLike(line, p)
