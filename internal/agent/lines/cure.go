@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
 
 // An ailment is what a cure has to end. A part that costs next to no tokens is missing.
@@ -66,12 +67,18 @@ func (s *Surveyor) cureFor(in Input, lab laboratory, a ailment) *incident.Cure {
 		return k.cure
 	}
 
-	s.cure = &knownCure{loss: a.loss, longest: longest, remedy: a.search(in, lab)}
+	var announced *incident.Cure
+	if s.hurt && s.cure != nil && s.cure.loss.like(a.loss) {
+		announced = s.cure.cure
+	}
+
+	s.cure = &knownCure{loss: a.loss, longest: longest, remedy: a.search(in, lab, announced)}
 	return s.cure.cure
 }
 
-// search returns the first of the settings of advise that ends the ailment, if there is one.
-func (a ailment) search(in Input, lab laboratory) remedy {
+// search returns the first of the settings of advise that ends the ailment, if there is one. It tries an announced cure
+// first, so that the instruction agrees with the message for as long as that cure works. announced may be nil.
+func (a ailment) search(in Input, lab laboratory, announced *incident.Cure) remedy {
 	written, err := in.Written()
 	if err != nil {
 		return remedy{}
@@ -82,22 +89,44 @@ func (a ailment) search(in Input, lab laboratory) remedy {
 		losses[link] = l.share
 	}
 
-	endsLoss, endsSpells := a.lossTest(lab), a.spellTest()
-	ends := func(changed laboratory) bool { return endsSpells(changed) && endsLoss(changed) }
+	endsLoss := a.lossTest(lab)
+	ends := func(changed laboratory) bool { return a.endsSpells(changed, fewLosses) && endsLoss(changed) }
+	withTimers := func(c model.Cluster) laboratory { return lab.with(c.WithGuests(guestsOf(lab.cluster))) }
+
+	if announced != nil {
+		stillEnds := func(changed laboratory) bool { return a.endsSpells(changed, someLosses) && endsLoss(changed) }
+
+		cured, err := written.With(whatif.Changes{Set: announced.Set})
+		if err == nil && stillEnds(withTimers(cured.Cluster)) {
+			return remedy{cure: announced, ends: stillEnds}
+		}
+	}
 
 	tests := []func(laboratory) bool{ends}
-	if slices.ContainsFunc(a.spells, isAdmitted) {
-		endsForGood := func(changed laboratory) bool { return a.survivesDropouts(changed) && ends(changed) }
+	if hasReserve := a.reserveTest(); hasReserve != nil {
+		endsForGood := func(changed laboratory) bool { return hasReserve(changed) && ends(changed) }
 		tests = slices.Insert(tests, 0, endsForGood)
 	}
 
 	for _, passes := range tests {
-		helps := func(c model.Cluster) bool { return passes(lab.with(c.WithGuests(guestsOf(lab.cluster)))) }
+		helps := func(c model.Cluster) bool { return passes(withTimers(c)) }
 		if set := written.Cure(losses, helps); set != nil {
 			return remedy{cure: &incident.Cure{Set: set}, ends: ends}
 		}
 	}
 	return remedy{}
+}
+
+// reserveTest returns a stricter test for dropouts and stalls, or nil for other ailments. Worse ones usually follow the first
+// few, so a setting that barely passes would soon need a second one.
+func (a ailment) reserveTest() func(laboratory) bool {
+	switch {
+	case slices.ContainsFunc(a.spells, isAdmitted):
+		return a.survivesDropouts
+	case slices.ContainsFunc(a.spells, (*spell).losesNothing):
+		return func(changed laboratory) bool { return a.endsSpells(changed, noLoss) }
+	}
+	return nil
 }
 
 // survivesDropouts reports whether other timers lose no token at all in the longest dropout. Dropouts cost several tokens an
@@ -149,22 +178,32 @@ func (a ailment) lossTest(lab laboratory) func(laboratory) bool {
 	}
 }
 
-// spellTest returns a test of whether other timers cure the spells.
-func (a ailment) spellTest() func(laboratory) bool {
-	return func(changed laboratory) bool {
-		rng := rand.New(rand.NewPCG(1, 1))
+// An allowance returns how many tokens a cure may lose in trials that would have cost some number of tokens without it.
+type allowance func(without float64) float64
 
-		without, losses := 0.0, 0
-		for n := 0; len(a.spells) > 0 && without < withoutCure && n < mostTrials && changed.rest(); n++ {
-			x := a.spells[n%len(a.spells)]
-			without += x.chance()
-			if x.withHeadroom().replay(changed, a.slot).costsToken(rng) {
-				losses++
-			}
-			if losses > withoutCure/helpsBy {
-				return false
-			}
+// noLoss is the allowance of a cure with a reserve.
+func noLoss(float64) float64 { return 0 }
+
+// fewLosses is the allowance of a new cure.
+func fewLosses(without float64) float64 { return without / helpsBy }
+
+// someLosses is the allowance of an announced cure. One unlucky trial must not change the instruction.
+func someLosses(without float64) float64 { return max(1, 2*without/helpsBy) }
+
+// endsSpells reports whether other timers cure the spells.
+func (a ailment) endsSpells(changed laboratory, allowed allowance) bool {
+	rng := rand.New(rand.NewPCG(1, 1))
+
+	var without, losses float64
+	for n := 0; len(a.spells) > 0 && without < withoutCure && n < mostTrials && changed.rest(); n++ {
+		x := a.spells[n%len(a.spells)]
+		without += x.chance()
+		if x.withHeadroom().replay(changed, a.slot).costsToken(rng) {
+			losses++
 		}
-		return float64(losses*helpsBy) <= without
+		if losses > allowed(withoutCure) {
+			return false
+		}
 	}
+	return losses <= allowed(without)
 }

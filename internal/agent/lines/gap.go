@@ -40,7 +40,7 @@ func (s *Surveyor) cureForGap(in Input, lab laboratory) *incident.Cure {
 	x.addTrials(gapTrials, lab, in.Record.Slot, rand.New(rand.NewPCG(1, 2)))
 
 	if x.losses > 0 {
-		s.gap.cure = ailment{spells: []*spell{x}, slot: in.Record.Slot}.search(in, lab).cure
+		s.gap.cure = ailment{spells: []*spell{x}, slot: in.Record.Slot}.search(in, lab, nil).cure
 	}
 	return s.gap.cure
 }

@@ -4,7 +4,7 @@
 // The loss is counted since it last changed (loss.go, count.go, change.go, repair.go, shape.go). A short gap or delay is a spell, and spells are a property once
 // they recur (spells.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, outage.go, cost.go), and into one that
-// is worse than all so far (tail.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
+// is worse than all so far (tail.go). A second stall can follow the first (followers.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
 // So do the links that are down (links.go). A full queue is an event, and is left out (queues.go). Of two faults at different places, the costlier is named (places.go).
 //
 // All agents have the same record, and the model has a fixed seed, so they come to the same result.
@@ -70,6 +70,7 @@ type Surveyor struct {
 	tooLossy bool // The loss is more than a property can be.
 
 	spellsLead bool // See places.go.
+	hurt       bool // The last survey found that the line hurts, so a message may have named its cure.
 
 	queues fullQueues
 	spells spells
@@ -138,6 +139,8 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	case len(in.Suspects) > 0:
 		out.Cure = s.cureFor(in, lab, ailment{loss: evenShape(in.Suspects)})
 	}
+	s.hurt = out.Line.Hurts()
+
 	return out
 }
 

@@ -26,6 +26,9 @@ type replay struct {
 	begin  time.Duration
 	end    time.Duration // By then the spell is over, and its last packet has arrived.
 	factor float64       // The spell is this much longer and deeper than its hits.
+
+	// The paths of an outage work between these times, and then stall once more. Both equal end if no stall follows.
+	pauseFrom, pauseUntil time.Duration
 }
 
 // A replayedPath has what the model asks for each packet. Maps would take a fifth of a trial's time.
@@ -64,14 +67,39 @@ func (r *replay) costsToken(rng *rand.Rand) bool {
 	r.begin = time.Second + time.Duration(rng.Int64N(int64(2*time.Second)))
 	r.end = r.begin + time.Duration(r.spell.until-r.spell.from)*r.grown(r.slot)
 	if r.outage != nil {
-		longest := max(r.outage.length, onset.LongestSpell(token)) // It does not grow into a cut.
-		r.end = r.begin + min(r.grown(r.outage.length), longest)
+		r.drawOutage(rng)
 	}
 
 	until := r.end + 2*token
 	outcome, _ := model.Run(r.lab.cluster, r, model.Settings{Rand: rng}, until) // A cluster that cannot be simulated loses nothing.
 
 	return outcome.Disruptions > 0
+}
+
+// drawOutage sets the times of the outage, and of a stall that may follow it.
+func (r *replay) drawOutage(rng *rand.Rand) {
+	longest := max(r.outage.length, onset.LongestSpell(r.lab.cluster.Timeouts.Token)) // It does not grow into a cut.
+	first := min(r.grown(r.outage.length), longest)
+
+	var pause, second time.Duration
+	if r.outage.holds {
+		pause, second = r.spell.followers.draw(first, rng)
+	}
+
+	r.pauseFrom = r.begin + first
+	r.pauseUntil = r.pauseFrom + pause
+	r.end = r.pauseUntil + second
+}
+
+// restOfOutage returns for how long the paths of the outage will still carry nothing. It is zero while they work.
+func (r *replay) restOfOutage(now time.Duration) time.Duration {
+	switch {
+	case r.begin <= now && now < r.pauseFrom:
+		return r.pauseFrom - now
+	case r.pauseUntil <= now && now < r.end:
+		return r.end - now
+	}
+	return 0
 }
 
 func (r *replay) grown(d time.Duration) time.Duration { return time.Duration(float64(d) * r.factor) }
@@ -91,10 +119,11 @@ func (r *replay) Deliver(p totem.Packet) (time.Duration, bool) {
 	delay := max(totem.DefaultHandling, path.distance, path.heldUntil-p.At)
 
 	if r.outage != nil {
-		if p.At < r.begin || p.At >= r.end || !path.inOutage {
+		rest := r.restOfOutage(p.At)
+		if rest == 0 || !path.inOutage {
 			return delay, true
 		}
-		return delay + r.end - p.At, r.outage.holds
+		return delay + rest, r.outage.holds
 	}
 
 	now := r.spell.from + int((p.At-r.begin)/r.grown(r.slot))

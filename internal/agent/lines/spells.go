@@ -45,6 +45,9 @@ type spell struct {
 	inserted    bool   // It has been added to the spells, which may have dropped it since.
 	admitted    bool   // It is one of several dropouts that recur.
 
+	// followers can come after it in a trial, if it is a stall.
+	followers followers
+
 	// The model has run into it trials times, and has lost the token in losses of them.
 	trials, losses int
 }

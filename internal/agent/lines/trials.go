@@ -65,6 +65,11 @@ func (s *spells) try(lab laboratory) {
 		all, weights = append(slices.Clip(all), s.unseen), append(weights, whole/unseenShare+1)
 	}
 
+	followers := s.followers()
+	for _, x := range all {
+		x.followers = followers
+	}
+
 	done := 0
 	for shared := firstTrials; shared <= mostTrials; shared *= 2 {
 		costly := 0

@@ -298,3 +298,17 @@ func (l Line) String() string {
 
 	return fmt.Sprintf("seed %d: %s, %v away, on %d links of %s", l.Seed, strings.Join(parts, " "), distance, l.Links, l.Cluster)
 }
+
+// RoughJitter returns a line that stalls on all its links every few seconds, so that a few minutes have several long stalls.
+func RoughJitter(seed uint64, lasts time.Duration) Line {
+	rng := rand.New(rand.NewPCG(seed, 0x726f756768))
+
+	like := Generate(seed, 8*time.Minute) // The length of a line affects its distance.
+
+	l := Line{Kind: Jitter, Cluster: like.Cluster, Links: like.Cluster.Links, Distance: like.Distance, Lasts: lasts}
+	l.Every = time.Duration(2000+rng.IntN(6000)) * time.Millisecond
+	l.Length = time.Duration(50+rng.IntN(100)) * time.Millisecond
+	l.spells = l.drawSpells(rng, math.MaxInt64, lasts+time.Hour)
+
+	return l.Shifted(seed)
+}
