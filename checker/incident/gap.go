@@ -73,11 +73,16 @@ func (i *Incident) afterLongSpell(now time.Time) bool {
 	return hasSpells && i.cut.inARow <= mostInARow && i.cut.showsAt(now)
 }
 
-// afterLongStall reports whether the delay of an incident is only the late end of one stall that has paged as a cut.
-func (i *Incident) afterLongStall(now time.Time) bool {
-	oneLongGap := i.cut.inARow == 1 && i.cut.longest > MostGap && now.Sub(i.cut.newest) < 2*lateWithin
+// afterStall reports whether the delay of an incident is only the late end of short stalls, or of a long one that has paged
+// as a cut. An outlook would repeat these few seconds without a pause. Only a survey can measure how often they come.
+func (i *Incident) afterStall(now time.Time) bool {
+	if i.Cause != Delay || i.Queue.Full() || now.Sub(i.cut.newest) >= 2*lateWithin {
+		return false
+	}
 
-	return oneLongGap && i.Cause == Delay && i.Severity == Critical && !i.Queue.Full()
+	pagedAsCut := i.cut.inARow == 1 && i.cut.longest > MostGap && i.Severity == Critical
+
+	return i.cut.short() || pagedAsCut
 }
 
 // excused reports whether a known line or a short gap explains what the incident does to the ring. It then pages nobody.

@@ -114,7 +114,7 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 		return
 	}
 	i.Outlook = nil
-	if i.Cause.Random() && !i.passes(e) && !i.afterLongStall(e.Now) { // One stall says nothing about the next.
+	if i.Cause.Random() && !i.passes(e) && !i.afterStall(e.Now) {
 		i.Outlook = e.Outlook(i.Key)
 	}
 	if i.explained(e.Now) || i.afterLongSpell(e.Now) || i.awaitsQueue(e.Now) {
