@@ -12,7 +12,7 @@ import (
 
 var (
 	lossText  = regexp.MustCompile(`loses ([\d.]+) % of its packets \(\d+ of \d+ in ([\d.]+) (s|min|h)\)`)
-	countText = regexp.MustCompile(`loses packets \((\d+) of (\d+) in `)
+	countText = regexp.MustCompile(`(?:loses|lost) packets \((\d+) of (\d+) in `)
 	spellText = regexp.MustCompile(`(?:gaps of|packets by) up to ([\d.]+) (ms|s)`)
 	waitText  = regexp.MustCompile(`packets wait ([\d.]+) (ms|s)( per round trip)?`)
 )

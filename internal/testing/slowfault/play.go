@@ -129,7 +129,7 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 	case alarmed && few && l.Kind == Steady && l.Lasts >= time.Hour: // An extrapolation is too rough to judge a forecast.
 		rate := l.count(cluster.Cluster, sixWeeks)
 		r.Truth = Truth{rate.Low, rate.PerHour, rate.High}
-	case alarmed && few && l.Every > 0:
+	case alarmed && few && (l.Every > 0 || l.Kind == Steady && l.Cluster.Links == 1):
 		truthFor *= 10
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
 	}
