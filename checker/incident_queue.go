@@ -104,7 +104,7 @@ func preferred(f *facts, number int) bool {
 func holdsToken(f *facts, i *Incident) bool {
 	const placedIn = 5 * time.Second // The bulletins that tell where the queue is have to pass it.
 
-	return i.Queue.InUse && i.Queue.Wait.Duration() >= f.timers.TokenRetransmit && f.ago(i.Since) >= placedIn
+	return i.Queue.InUse && i.Queue.Wait.Duration() >= f.timers.TokenRetransmit && f.ago(i.Since) >= placedIn && !onlyPeaks(f, i)
 }
 
 // A seenQueue is a full queue according to the agent of one node.

@@ -68,6 +68,7 @@ type pathReaderState struct {
 	stutter        stutterState
 	queue          queueState
 	overflow       overflowState
+	wander         wanderState
 	port           portLoad
 
 	Distance distanceState `json:",omitzero"`

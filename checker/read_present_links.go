@@ -183,7 +183,7 @@ func ownHealth(p *path, newRing bool) linkHealth {
 		return knetDownHealth(p.status == PathUp && newRing)
 	case p.status == PathDegraded:
 		lossy := !p.out || p.loss == lossMatters
-		if lossy || p.gap >= failingGap {
+		if lossy || p.gap >= failingGap || p.state.queue.fault { // A queue that grows delays the next answer.
 			return linkFailing
 		}
 		return linkWorks

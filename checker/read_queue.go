@@ -26,8 +26,8 @@ type queueState struct {
 }
 
 const (
-	// A queue is full if packets wait for queueMatters of the token timeout, but at least for leastFull. It is empty
-	// again below half of that.
+	// A queue is full if packets wait for queueMatters of the token timeout, but at least for leastFull. It ends
+	// below half of that.
 	queueMatters = 0.05
 	leastFull    = 100 * time.Millisecond
 
@@ -59,6 +59,7 @@ func (p *path) readQueue(f *facts) {
 	wait := max(p.extraDelay(f), s.PortWait)
 
 	p.followOverflow(f, wait)
+	p.state.wander.follow(f, wait)
 
 	limit := p.fullFrom(f, wait)
 	if m.full {
@@ -82,7 +83,7 @@ func (p *path) readQueue(f *facts) {
 	switch lasted := f.ago(m.since); {
 	case !m.full && (lasted >= fillsIn && confirmed || portDrops):
 		m.full, m.since, m.filled = true, time.Time{}, f.now
-	case m.full && lasted >= drainsIn, !m.full && !late:
+	case m.full && lasted >= p.drainsAfter(f), !m.full && !late:
 		*m = queueState{}
 	}
 
@@ -134,7 +135,7 @@ func (p *path) mayPass(f *facts) bool {
 	deep := p.state.queue.wait >= f.token/2 || p.extraDelay(f) >= f.timers.TokenRetransmit
 	harmless := f.clustered && p.loss != lossMatters && !p.overflows(f) && !deep
 
-	young := f.ago(p.state.queue.filled) < passesIn
+	young := f.ago(p.state.queue.filled) < p.faultAfter(f)
 
 	return harmless && !explained && young && !p.sharesFaultyQueue(f)
 }
