@@ -25,6 +25,8 @@ type Path struct {
 	ended   int64  // when probing ended; 0: it continues
 	anchor  mark   // the newest settled probe that was answered
 
+	bursts [keptBursts]run // The newest closed run of losses is first.
+
 	newest    mark // the newest probe that was answered
 	lastReply int64
 	released  bool // The last reply ended a silence, or came with one that did.

@@ -84,6 +84,8 @@ func (p *Path) restore(r *record, replied bool) {
 	in := p.inRun(r)
 	if in {
 		p.run.lost--
+	} else {
+		p.shortenBurst(r.at)
 	}
 	direction := r.direction
 	r.direction = 0
@@ -130,10 +132,8 @@ func (p *Path) inRun(r *record) bool {
 func (p *Path) endRun(b mark) {
 	if p.run.lost > 0 {
 		p.longest = max(p.longest, p.run.lost)
-		for i := range p.levels {
-			if s := p.levels[i].at(p.run.last); s != nil && p.anchor.known { // before the first answer, the peer may not have run yet
-				s.bursts[min(p.run.lost, longestBurst)-1]++
-			}
+		if p.anchor.known { // before the first answer, the peer may not have run yet
+			p.addBurst(p.run)
 		}
 		if out, ok := lostOut(p.anchor, b); ok {
 			p.attribute(out, b.seq)
