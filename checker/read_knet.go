@@ -52,10 +52,6 @@ func (p *path) followKnet(link *corosync.LinkStatus, readAt time.Time) {
 // knetOutlasts reports whether knet still had the link up at readAt, although it had the time to detect an outage
 // that began at since.
 func (p *path) knetOutlasts(since, readAt time.Time) bool {
-	if answered := p.obs.Summary.LastReply; p.state.queue.full && answered.After(since) { // A late answer proves that the agent runs.
-		since = answered
-	}
-
 	return p.knet == KnetConnected && !readAt.Before(since.Add(p.detect))
 }
 

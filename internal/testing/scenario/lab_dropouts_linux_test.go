@@ -147,3 +147,39 @@ func TestRealFreezes(t *testing.T) {
 		}
 	}
 }
+
+// TestRealPairsOfStalls checks what the survey assumes: two stalls in a row cost far more tokens than two single ones.
+// It then follows the instruction.
+func TestRealPairsOfStalls(t *testing.T) {
+	const (
+		pairs         = 8
+		length, pause = 1400 * time.Millisecond, 11300 * time.Millisecond
+	)
+
+	w := newSilentLine(t, true)
+	stallInPairs := func() (rings uint64) {
+		before := w.Ring()
+		for range pairs {
+			w.silence(length)
+			w.Sleep(300 * time.Millisecond)
+			w.dropOut(1, length, pause)
+		}
+		return w.Ring() - before
+	}
+
+	sent, single := w.dropOut(2*pairs, length, pause)
+	if strings.Contains(sent, " loses ") {
+		t.Error("a message calls late packets lost")
+	}
+
+	paired := stallInPairs()
+
+	w.must(slowfault.FollowInstruction(w))
+	w.Sleep(pause)
+	cured := stallInPairs()
+
+	t.Logf("new rings: %d in single stalls, %d in pairs, and %d in pairs with the cure", single, paired, cured)
+	if paired <= 2*single || cured > 0 {
+		t.Error("want most new rings in the pairs, and none with the cure")
+	}
+}
