@@ -50,7 +50,7 @@ func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *
 	newest := make(map[uint32]probe.Bulletin, len(in.decoded))
 	for _, b := range prober.Bulletins() {
 		peer := p.owners[b.Path].node
-		if old, ok := newest[peer]; !ok || b.At.After(old.At) {
+		if old, ok := newest[peer]; !ok || sentLater(b, old) {
 			newest[peer] = b
 		}
 	}
@@ -72,6 +72,18 @@ func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *
 		}
 	}
 	return in.views
+}
+
+// sentLater reports whether a node has sent one bulletin after another. A link with a full queue delivers an old bulletin after
+// a free link has delivered a new one, so the sender's clock decides. That clock may jump, and so counts only for a few seconds.
+func sentLater(b, other probe.Bulletin) bool {
+	const longestWait = 5 * time.Second
+
+	arrivedLater, leftLater := b.At.Sub(other.At), b.Clock-other.Clock
+	if (arrivedLater - leftLater).Abs() > longestWait {
+		return arrivedLater > 0
+	}
+	return leftLater > 0
 }
 
 // excusePause tells the prober that probes which a peer did not answer while it stalled are not losses.
