@@ -121,15 +121,16 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 	alarmed := len(w.Messages()) > 0 || lineIncident(w.Report(1)) != nil
 	few := r.Truth.High > 4*r.Truth.Low
 	nearWeekly := r.Truth.Low < weekly && r.Truth.High >= weekly
+	generated := l.Kind != Recorded
 
 	switch noticed := alarmed || r.NotSafe > mostNotSafe; {
-	case noticed && nearWeekly && l.Kind != Recorded && l.Lasts >= time.Hour:
+	case noticed && nearWeekly && generated && l.Lasts >= time.Hour:
 		truthFor, r.exhaustive = sixWeeks, true
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
 	case alarmed && few && l.Kind == Steady && l.Lasts >= time.Hour: // An extrapolation is too rough to judge a forecast.
 		rate := l.count(cluster.Cluster, sixWeeks)
 		r.Truth = Truth{rate.Low, rate.PerHour, rate.High}
-	case alarmed && few && (l.Every > 0 || l.Kind == Steady && l.Cluster.Links == 1):
+	case alarmed && few && generated:
 		truthFor *= 10
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
 	}
