@@ -7,7 +7,7 @@ import "time"
 // It also keeps a single peak from paging.
 
 const (
-	// A queue is empty below this fraction of the wait from which it is full.
+	// A queue is empty below 1/emptyBelow of the wait from which it is full.
 	emptyBelow = 8
 
 	// The fault of a queue that is not empty ends when its wait has stayed low for easesIn.
@@ -53,8 +53,8 @@ func (p *path) drainsAfter(f *facts) time.Duration {
 	return drainsIn
 }
 
-// faultAfter returns how long a harmless queue must be full until it is a fault. A fault that has only paused must be
-// back before its incident ends.
+// faultAfter returns how long a harmless queue must be full until it is a fault. The shorter time also applies for
+// pausesFor after a fault.
 func (p *path) faultAfter(f *facts) time.Duration {
 	wanders := p.state.queue.filled.Sub(p.state.wander.emptyAt) >= wandersAfter
 	if wanders && !f.within(p.state.FaultyAt, pausesFor) {

@@ -22,7 +22,7 @@ type followers struct {
 }
 
 // followers measures how closely the spells follow each other. A pause below spellApart merges two spells, so the count uses
-// slightly longer pauses. A line that stalls at fixed intervals has no short pauses, and gets no followers.
+// slightly longer pauses. A line whose pauses all last 3 s or more gets no followers.
 func (s *spells) followers() followers {
 	const countedSpans = 2 // Each is as long as spellApart.
 
