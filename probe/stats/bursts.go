@@ -8,6 +8,7 @@ const keptBursts = 8
 
 // addBurst counts a run that has just been closed.
 func (p *Path) addBurst(closed run) {
+	p.longest = max(p.longest, p.bursts[keptBursts-1].lost)
 	copy(p.bursts[1:], p.bursts[:])
 	p.bursts[0] = closed
 
@@ -39,4 +40,13 @@ func (p *Path) countBurst(b run, change int) {
 			*count = uint16(max(0, int(*count)+change))
 		}
 	}
+}
+
+// longestRun returns the longest run of lost probes, including the present one.
+func (p *Path) longestRun() uint32 {
+	longest := max(p.longest, p.run.lost)
+	for _, b := range p.bursts {
+		longest = max(longest, b.lost)
+	}
+	return longest
 }

@@ -37,7 +37,12 @@ func TestStallReleasesInAnyOrder(t *testing.T) {
 			}
 		}
 
-		w := p.Summary(sentAt(before + held + after)).Windows[1]
+		s := p.Summary(sentAt(before + held + after))
+		if s.LongestLoss > dropped {
+			t.Fatalf("seed %d: %d probes were dropped, but the longest run has %d", seed, dropped, s.LongestLoss)
+		}
+
+		w := s.Windows[1]
 
 		var inRuns uint64
 		for k, runs := range w.Bursts {

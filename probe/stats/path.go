@@ -21,7 +21,7 @@ type Path struct {
 	settled uint32 // probes below it are settled, and their run of losses is closed or equal to run
 	run     run
 	runs    uint32 // number of the current run
-	longest uint32 // longest closed run of losses
+	longest uint32 // longest closed run of losses, apart from those in bursts
 	ended   int64  // when probing ended; 0: it continues
 	anchor  mark   // the newest settled probe that was answered
 

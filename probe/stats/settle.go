@@ -131,9 +131,10 @@ func (p *Path) inRun(r *record) bool {
 // ds-dr on the way out.
 func (p *Path) endRun(b mark) {
 	if p.run.lost > 0 {
-		p.longest = max(p.longest, p.run.lost)
-		if p.anchor.known { // before the first answer, the peer may not have run yet
+		if p.anchor.known {
 			p.addBurst(p.run)
+		} else { // before the first answer, the peer may not have run yet
+			p.longest = max(p.longest, p.run.lost)
 		}
 		if out, ok := lostOut(p.anchor, b); ok {
 			p.attribute(out, b.seq)

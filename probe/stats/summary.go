@@ -19,7 +19,7 @@ func (p *Path) Present(now time.Time) Summary {
 		Trips:         p.sampled,
 		Outage:        p.outage(p.active(t)),
 		Full:          p.full.summary(t, p.lostAfter()),
-		LongestLoss:   int(max(p.longest, p.run.lost)),
+		LongestLoss:   int(p.longestRun()),
 		Authenticated: p.cfg.Authenticated,
 		EverHeard:     p.heard.ever,
 		Unanswered:    p.unanswered(t),
