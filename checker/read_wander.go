@@ -53,11 +53,11 @@ func (p *path) drainsAfter(f *facts) time.Duration {
 	return drainsIn
 }
 
-// faultAfter returns how long a harmless queue must be full until it is a fault. The shorter time also applies for
-// pausesFor after a fault.
+// faultAfter returns how long a harmless queue must be full until it is a fault. The shorter time also applies if it has
+// filled within pausesFor after a fault.
 func (p *path) faultAfter(f *facts) time.Duration {
 	wanders := p.state.queue.filled.Sub(p.state.wander.emptyAt) >= wandersAfter
-	if wanders && !f.within(p.state.FaultyAt, pausesFor) {
+	if wanders && p.state.queue.filled.Sub(p.state.FaultyAt) >= pausesFor {
 		return standsIn
 	}
 	return passesIn
