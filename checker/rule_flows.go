@@ -8,6 +8,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
+// With less loss than takesLinkDown, knet has a link up for much of the time.
+const takesLinkDown = 0.5
+
 // ruleFlows reports paths on which packets from some source ports are lost and others pass. The statistics of a path
 // are those of a flow that works, so the other rules do not see such a fault unless Corosync's own flow suffers: then
 // knet takes the link down.
@@ -37,6 +40,8 @@ func ruleFlows(f *facts) []Finding {
 				"if unrelated traffic causes the drops, look for a faulty member of a bond or an equal-cost path"
 		case path.knet == KnetDisconnected:
 			addDetail(&found, "Corosync's own packets are among them: knet has the link down")
+		case path.knet == KnetConnected && flows.Loss < takesLinkDown:
+			addDetail(&found, "Corosync's own packets may be among them")
 		case path.knet == KnetConnected:
 			addDetail(&found, "Corosync's own packets pass: knet has the link up")
 		}

@@ -45,6 +45,7 @@
 // probes leave from other source ports, which all paths of a local address share. Such a probe goes out every six
 // intervals, from each port in turn, and more often while the state of a flow changes. A flow loses a packet only if the
 // path answers the probes before and after it. Package stats finds the flows that lose more than the others.
+// Light loss needs more probes, so the path also compares the flows with its own probes, for up to an hour.
 //
 // If no probe of a path is answered, all of its flows are tried at once. The sessions of the path move to one that is
 // answered, so a faulty member does not look like an outage. That requires a peer that probes from several ports too.

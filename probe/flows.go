@@ -97,6 +97,7 @@ func (q *path) tryFlows(due []extra, turn int, now time.Time) []extra {
 			if missed { // and the path's own flow passed at that time
 				f.history.Add(true)
 				q.passedOwn(f)
+				q.weak.miss(now, i, f.seq, q.ownCount(now))
 			}
 			f.sent = time.Time{}
 		}
@@ -104,7 +105,19 @@ func (q *path) tryFlows(due []extra, turn int, now time.Time) []extra {
 			due = q.try(due, f, now)
 		}
 	}
+
+	if len(q.weak.misses) > 0 || q.weak.found.Faulty > 0 {
+		own := slices.IndexFunc(q.flows, func(f flow) bool { return f.socket == q.socket.Load() })
+		q.weak.judge(now, max(own, 0), q.ownCount(now))
+	}
 	return due
+}
+
+// ownCount counts the probes of the path's own flow. The caller holds q.mu.
+func (q *path) ownCount(now time.Time) probeCount {
+	total := q.stats.Present(now).Total
+
+	return probeCount{lost: float64(total.Lost), sent: float64(total.Lost + total.Received)}
 }
 
 // passedOwn records a delivered probe for the path's own flow while that has too few samples, unless f is that flow. This lets an agent compare flows soon
@@ -151,8 +164,12 @@ func (q *path) flowPassed(seq uint32) {
 		if f := &q.flows[i]; f.seq == seq && !f.sent.IsZero() {
 			f.history.Add(false)
 			f.passed, f.sent = f.sent, time.Time{}
+			q.weak.tried[i]++
+
+			return
 		}
 	}
+	q.weak.answeredLate(seq)
 }
 
 // flowLoss compares the flows. The caller holds q.mu.
@@ -162,6 +179,9 @@ func (q *path) flowLoss(now time.Time) stats.FlowLoss {
 		all[i] = q.flows[i].history
 	}
 	out := stats.CompareFlows(all[:len(q.flows)])
+	if out.Faulty == 0 {
+		out.Faulty, out.Loss = q.weak.found.Faulty, q.weak.found.Loss
+	}
 	out.Overrun = out.Faulty > 0 && slices.ContainsFunc(q.flows, func(f flow) bool {
 		at := f.socket.dropped.Load()
 		return f.history.Lost() > 0 && at != nil && now.Sub(*at) < overrunFor

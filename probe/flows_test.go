@@ -2,6 +2,7 @@ package probe_test
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"net/netip"
 	"os"
@@ -140,6 +141,8 @@ func TestEqualFlows(t *testing.T) {
 
 	for name, l := range map[string]simnet.Link{
 		"loss":   {Loss: 0.2},
+		"light":  {Loss: 0.02},
+		"late":   {Reorder: 0.05, ReorderBy: 400 * time.Millisecond},
 		"heavy":  {Loss: 0.6},
 		"bursts": {Bursts: simnet.Bursts{Enter: 0.01, Leave: 0.1, Loss: 1}},
 		"jitter": {Jitter: 800 * time.Millisecond},
@@ -195,4 +198,48 @@ func TestLargeIsLate(t *testing.T) {
 			t.Errorf("%v for large packets, %v for small ones", s.Full.RTT, s.RTT.Smoothed)
 		}
 	})
+}
+
+// TestWeakMember: a member that loses a little is found, stays found, and is forgotten after its repair.
+func TestWeakMember(t *testing.T) {
+	tier.NoRace(t)
+
+	for _, seed := range tier.Series(t, 1, 4, 40) {
+		rng := rand.New(rand.NewPCG(seed, 5))
+
+		sick := healthy
+		sick.Loss, sick.Flow = 0.01*math.Pow(20, rng.Float64()), member(2, uint16(1-seed%2))
+
+		// In this time, the regular probes of four flows lose about 40 round trips.
+		within := time.Duration(12 / sick.Loss * float64(time.Second))
+
+		synctest.Test(t, func(t *testing.T) {
+			x := newPairWith(t, func(c *probe.Config) { c.Flows = probe.Flows })
+			time.Sleep(time.Duration(rng.Int64N(int64(time.Minute))))
+
+			waitFor := func(faulty bool) (waited time.Duration) {
+				for ; waited < within && x.observe(0).Flows.Faulty > 0 != faulty; waited += time.Second {
+					time.Sleep(time.Second)
+				}
+				return waited
+			}
+
+			x.net.SetBoth(addrA, addrB, sick)
+			found := waitFor(true)
+			if ownFlowShowsIt := x.summary(0).Total.Lost > 200; found >= within && ownFlowShowsIt {
+				t.Logf("seed %d: the path's own probes show the loss", seed)
+				return
+			}
+
+			stayed, flows := waitFor(false), x.observe(0).Flows
+
+			x.net.SetBoth(addrA, addrB, healthy)
+			forgotten := waitFor(false)
+
+			t.Logf("seed %d: %.1f %% found after %v as %+v, forgotten after %v", seed, 100*sick.Loss, found, flows, forgotten)
+			if found >= within || stayed < within || forgotten >= within {
+				t.Errorf("seed %d: it stayed found for %v of %v", seed, stayed, within)
+			}
+		})
+	}
 }

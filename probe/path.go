@@ -33,8 +33,9 @@ type path struct {
 	ttl       uint8      // of the newest reply
 	hop       netip.Addr // that reported mtu
 	sizes     sizing
-	flows     []flow    // from all source ports; nil if there is only one
-	multiPort bool      // the peer probes from several source ports too, and so accepts sessions from any port of this node
+	flows     []flow // from all source ports; nil if there is only one
+	multiPort bool   // the peer probes from several source ports too, and so accepts sessions from any port of this node
+	weak      weakFlows
 	triedAll  time.Time // when all flows were last tried because of an outage
 	expected  time.Time // The peer's next token-sized probe should arrive then.
 	bulletin  Bulletin

@@ -46,7 +46,7 @@ const minLogRatio = 30
 type FlowLoss struct {
 	Faulty   int     `json:"faulty"`             // lose more than the others
 	Of       int     `json:"of"`                 // 0: there is one flow only
-	Loss     float64 `json:"loss_ratio"`         // share of the last eight probes of those flows that were lost
+	Loss     float64 `json:"loss_ratio"`         // share of the last eight probes of those flows that were lost; of more probes if few are lost
 	Filtered bool    `json:"filtered,omitempty"` // all flows but the first lose packets, which suggests a firewall
 	Overrun  bool    `json:"overrun,omitempty"`  // the socket of a flow with losses dropped packets, so this host may be the cause
 }
