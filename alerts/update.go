@@ -10,6 +10,11 @@ import (
 
 // A slow fault gets one message. This file decides when that message is outdated, because the fault or its cure has changed.
 
+// faultUntold reports whether the fault of an incident is another than in its last message.
+func faultUntold(now time.Time, i *checker.Incident, e Entry) bool {
+	return queueUntold(now, i, e) || otherFaultUntold(now, i, e) || memberUntold(now, i, e) || deadLinkUntold(i, e)
+}
+
 // queueUntold reports whether a queue has filled since a message about something else. One that fills at once begins like a cut.
 // And an incident of loss stays open, so no new one would announce it.
 func queueUntold(now time.Time, i *checker.Incident, e Entry) bool {
@@ -45,6 +50,13 @@ func otherFaultUntold(now time.Time, i *checker.Incident, e Entry) bool {
 	return changed.After(e.At) && ready
 }
 
+// memberUntold reports whether a fault has turned out to be one member of a bond. It first looks like a filter or a lossy line.
+func memberUntold(now time.Time, i *checker.Incident, e Entry) bool {
+	lasts := now.Sub(i.Warned) < time.Second && !e.calms(i)
+
+	return i.Cause == incident.Flows && e.Cause != incident.Flows && lasts && now.Sub(e.At) >= onset.Steady
+}
+
 // deadLinkUntold reports whether a link that was announced as flapping has stayed down since.
 func deadLinkUntold(i *checker.Incident, e Entry) bool {
 	return i.Outages.Changed.After(e.At)
@@ -57,7 +69,7 @@ func (l *ledger) cureUntold(now time.Time, i *checker.Incident, name string) boo
 	cureFound := i.Steady && i.Instruction.Cure != nil
 
 	// The signs from before the survey fade within seconds, and the message then has its figure.
-	lacksFigure := i.Outgrown(now) && (i.Cause == incident.Delay || !i.Split.IsZero())
+	lacksFigure := i.Outgrown(now) && (i.Cause == incident.Delay || !i.Split.IsZero() || i.Line.Uneven())
 
 	return spokeLast && cureFound && !lacksFigure && !own.cure
 }
@@ -73,7 +85,7 @@ func helpIsDue(now time.Time, i *checker.Incident) bool {
 		wait *= 2
 	}
 
-	return now.Sub(i.Helped) > wait
+	return now.Sub(i.Helped) > wait && !i.Tolerated // The closing message of a tolerated line is about to follow.
 }
 
 // calms reports whether the message was an all-clear, and the incident is still critical. An update would repeat that all-clear.

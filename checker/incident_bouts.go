@@ -18,7 +18,18 @@ func habitual(f *facts, i *Incident) bool {
 }
 
 // expectedBack reports whether the fault of an incident is likely to return.
-func expectedBack(f *facts, i *Incident) bool { return habitual(f, i) || queuePauses(f, i) }
+func expectedBack(f *facts, i *Incident) bool {
+	return habitual(f, i) || queuePauses(f, i) || lossPauses(f, i)
+}
+
+// lossPauses reports whether costly loss has stopped and returned within its incident. The survey needs one more peak to
+// recognize such a line.
+func lossPauses(f *facts, i *Incident) bool {
+	costly := i.Worst == Critical || i.Line.Hurts() || len(f.in.Cluster.Links) == 1 && i.Loss >= lossTenSec
+	returned := i.Quiet.Duration() >= recent && len(i.Alarm.Starts) == 0
+
+	return i.Cause == incident.Loss && !i.Tolerated && costly && returned
+}
 
 // queuePauses reports whether the queue of an incident has filled again after a short pause. A backup pauses between its
 // guests, and whenever it reads more slowly than it sends.

@@ -140,6 +140,10 @@ func (h lineHabit) String() string {
 		parts = append(parts, fmt.Sprintf("%s packets (%s)", verb("loses", "lost"), counted(loss)))
 	}
 
+	if h.line.Uneven() && len(parts) > 0 {
+		parts[0] += fmt.Sprintf(", with %d peaks", h.line.Peaks.Count)
+	}
+
 	if s := h.line.Spells; s.Count > 0 {
 		what := verb("has", "had") + " gaps of up to " + units.Round(s.LongestGap.Duration())
 		if s.LongestDelay > s.LongestGap {

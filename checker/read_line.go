@@ -169,7 +169,7 @@ func losesNow(f *facts, line *incident.Line) bool {
 
 // stoppedLosing reports whether a line that only loses packets has stopped that. The next survey would take longer to tell.
 func stoppedLosing(f *facts, line *incident.Line, lostAt time.Time) bool {
-	if line.Spells.Count > 0 || len(f.paths) == 0 || f.ago(lostAt) == 0 {
+	if line.Spells.Count > 0 || line.Uneven() || len(f.paths) == 0 || f.ago(lostAt) == 0 {
 		return false
 	}
 

@@ -114,9 +114,22 @@ func (f *facts) runsPerSpell(p *path) float64 {
 func (f *facts) steadyLossIn(over time.Duration) float64 {
 	const deviations = 5
 
-	expected := 2 * f.line.usual.Loss.Ratio() * f.probesIn(over)
+	expected := 2 * mostLoss(f.line.usual, over) * f.probesIn(over)
 
 	return expected + deviations*math.Sqrt(expected) + 2
+}
+
+// mostLoss returns the share of its packets that a line is known to lose in some time.
+func mostLoss(line *incident.Line, over time.Duration) float64 {
+	const nextPeak = 1.5 // It may be a little higher than those so far.
+
+	switch {
+	case !line.Uneven():
+		return line.Loss.Ratio()
+	case over < time.Minute:
+		return nextPeak * line.Peaks.InTenSeconds
+	}
+	return nextPeak * line.Peaks.InMinute
 }
 
 func (f *facts) probesIn(d time.Duration) float64 { return float64(d) / float64(f.paths[0].interval) }
@@ -134,7 +147,7 @@ func (f *facts) usualFlap(p incident.Path, unexplained time.Duration) bool {
 
 		limit := unexplained
 		switch onLine := f.onLine(x.path); {
-		case onLine && f.line.usual.Loss.Ratio() >= flapsOften:
+		case onLine && mostLoss(f.line.usual, 10*time.Second) >= flapsOften:
 			limit = longFlapFor
 		case onLine, f.line.survey != nil && f.line.survey.Lossy>>x.path.Link&1 != 0:
 			limit = flapFor

@@ -20,6 +20,9 @@ type Line struct {
 	// Loss counts the packets of the directions that lose some. It is zero if the line only has spells.
 	Loss Count `json:"loss,omitzero"`
 
+	// Peaks is zero unless the loss keeps rising and falling. Loss then includes the calm times.
+	Peaks Peaks `json:"peaks,omitzero"`
+
 	// Spells is zero unless gaps or delays recur.
 	Spells Spells `json:"spells,omitzero"`
 
@@ -55,6 +58,15 @@ type Count struct {
 
 // Ratio returns the share of the packets that were lost.
 func (c Count) Ratio() float64 { return float64(c.Lost) / float64(max(c.Sent, 1)) }
+
+// Peaks are the times in which a line lost far more packets than in between.
+type Peaks struct {
+	Count int `json:"count"`
+
+	// These are the greatest shares of the packets that the line has lost in that time.
+	InTenSeconds float64 `json:"worst_ten_seconds"`
+	InMinute     float64 `json:"worst_minute"`
+}
 
 // Spells are the short times in which a line carried nothing, or delayed its packets.
 type Spells struct {
@@ -112,6 +124,9 @@ const (
 
 // Judged reports whether it is known what the line does to Corosync. The line may be nil.
 func (l *Line) Judged() bool { return l != nil && l.TokenLoss != nil }
+
+// Uneven reports whether the line is judged, and its loss keeps rising and falling. The line may be nil.
+func (l *Line) Uneven() bool { return l.Judged() && l.Peaks.Count > 0 }
 
 // Hurts reports whether the line is known to cost the token once a week or more. After a cure it must cost clearly more, or
 // a line near that limit would be announced again a minute after it was called over.

@@ -121,6 +121,11 @@ func (i *Incident) aboutBouts() bool {
 
 // followBouts counts the bouts of an incident, and adapts its calm period to their pauses.
 func (s *State) followBouts(e *Evidence, i *Incident) {
+	if i.Steady && i.boutsArePeaksOf(i.Line) && !i.Queue.Full() {
+		i.Recurrence = Recurrence{Count: 1, First: i.Since, Began: i.Since, Last: e.Now, Matters: i.Line.Hurts()}
+		return
+	}
+
 	if i.Steady && !i.Recurs(e.Now) && i.Recurrence.Count > 0 { // The bad seconds of a steady line are one bout.
 		i.Recurrence.Count, i.Recurrence.Last = 1, e.Now
 	}
@@ -191,9 +196,10 @@ func (s *State) recallBouts(i *Incident) {
 }
 
 // staysCritical reports whether a bout has paged, and the next is expected. Chance decides which of them cost a token, and
-// the severity must not follow that.
+// the severity must not follow that. The same holds for the lost packets of a bond's member.
 func (i *Incident) staysCritical(now time.Time) bool {
-	expected := i.Recurs(now) || i.Outages.flapping() && now.Sub(i.Warned) < i.Calm.Duration()
+	lasting := i.Outages.flapping() || i.Evidence[Flows] > 0
+	expected := i.Recurs(now) || lasting && now.Sub(i.Warned) < i.Calm.Duration()
 
 	return i.Severity == Critical && expected && len(i.Alarm.Starts) == 0 && i.Helped.Before(i.Paged)
 }
@@ -205,11 +211,18 @@ func (i *Incident) judgedBy(line *Line, now time.Time) bool {
 		return i.Steady
 	}
 
+	if i.boutsArePeaksOf(line) {
+		return true
+	}
+
 	r := i.Recurrence
 	ofBout := r.Began.Sub(line.Since) < leastCalm && line.Since.Before(i.signed.Add(-lateWithin))
 
 	return !r.OfQueue && line.Judged() && line.Loss.Lost > 0 && ofBout
 }
+
+// boutsArePeaksOf reports whether a line accounts for the bouts of the incident and their pauses.
+func (i *Incident) boutsArePeaksOf(line *Line) bool { return line.Uneven() && !i.Recurrence.OfQueue }
 
 // curedBetweenBouts reports whether the line of a bout is the first one since its cure.
 func (i *Incident) curedBetweenBouts(line *Line) bool {

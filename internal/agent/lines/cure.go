@@ -14,6 +14,7 @@ import (
 // An ailment is what a cure has to end. A part that costs next to no tokens is missing.
 type ailment struct {
 	loss   shape
+	peak   float64  // It is the loss of the peaks, if that is more than any even line has.
 	spells []*spell // These have cost the token in the model.
 	slot   time.Duration
 }
@@ -30,6 +31,10 @@ func (p parts) ailment(loss steadyLoss, s *spells) ailment {
 
 	if p.loss.perHour() > least {
 		a.loss = loss.shape
+
+		if peak := loss.ratio() * loss.height(); peak > lossAt(1) {
+			a.peak = min(peak, topLoss)
+		}
 	}
 	if p.spells.perHour() > least {
 		a.spells = s.cost.spells
@@ -40,6 +45,7 @@ func (p parts) ailment(loss steadyLoss, s *spells) ailment {
 // knownCure is the result of a search.
 type knownCure struct {
 	loss    shape
+	peak    float64
 	longest int // It is the length of the longest spell, in slots.
 	remedy
 }
@@ -53,6 +59,20 @@ type remedy struct {
 // isMetBy reports whether the timers of a laboratory do as well as the cure. k may be nil.
 func (k *knownCure) isMetBy(lab laboratory) bool { return k != nil && k.cure != nil && k.ends(lab) }
 
+// covers reports whether the search was made for about the same ailment. k may be nil.
+func (k *knownCure) covers(a ailment) bool {
+	const higherBy = 1.25
+
+	if k == nil {
+		return false
+	}
+
+	sameLoss := k.loss.like(a.loss) && a.peak <= higherBy*max(k.peak, lossAt(1)) && k.peak <= changeBy*max(a.peak, lossAt(1))
+	longest := a.longestSpell()
+
+	return sameLoss && longest <= k.longest && 2*longest >= k.longest
+}
+
 func (a ailment) longestSpell() (slots int) {
 	for _, x := range a.spells {
 		slots = max(slots, x.until-x.from)
@@ -62,9 +82,8 @@ func (a ailment) longestSpell() (slots int) {
 
 // cureFor returns the cure of an ailment, or nil. It searches only if the ailment is another than last time.
 func (s *Surveyor) cureFor(in Input, lab laboratory, a ailment) *incident.Cure {
-	longest := a.longestSpell()
-	if k := s.cure; k != nil && k.loss.like(a.loss) && longest <= k.longest && 2*longest >= k.longest {
-		return k.cure
+	if s.cure.covers(a) {
+		return s.cure.cure
 	}
 
 	var announced *incident.Cure
@@ -72,7 +91,7 @@ func (s *Surveyor) cureFor(in Input, lab laboratory, a ailment) *incident.Cure {
 		announced = s.cure.cure
 	}
 
-	s.cure = &knownCure{loss: a.loss, longest: longest, remedy: a.search(in, lab, announced)}
+	s.cure = &knownCure{loss: a.loss, peak: a.peak, longest: a.longestSpell(), remedy: a.search(in, lab, announced)}
 	return s.cure.cure
 }
 
@@ -97,7 +116,7 @@ func (a ailment) search(in Input, lab laboratory, announced *incident.Cure) reme
 		stillEnds := func(changed laboratory) bool { return a.endsSpells(changed, someLosses) && endsLoss(changed) }
 
 		cured, err := written.With(whatif.Changes{Set: announced.Set})
-		if err == nil && stillEnds(withTimers(cured.Cluster)) {
+		if err == nil && stillEnds(withTimers(cured.Cluster)) && a.survivesDropouts(withTimers(cured.Cluster)) {
 			return remedy{cure: announced, ends: stillEnds}
 		}
 	}
@@ -135,6 +154,10 @@ func (a ailment) survivesDropouts(changed laboratory) bool {
 	const trials = 200
 
 	dropouts := slices.DeleteFunc(slices.Clone(a.spells), func(x *spell) bool { return !x.admitted })
+	if len(dropouts) == 0 {
+		return true
+	}
+
 	longest := slices.MaxFunc(dropouts, func(x, y *spell) int { return cmp.Compare(x.until-x.from, y.until-y.from) })
 
 	rng, replay := rand.New(rand.NewPCG(1, 1)), longest.withHeadroom().replay(changed, a.slot)
@@ -154,18 +177,18 @@ func guestsOf(c model.Cluster) map[string]int {
 	return guests
 }
 
-// lossTest returns a test of whether other timers cure the loss. It uses more loss than any line has: what helps then,
-// helps all the more with less.
+// lossTest returns a test of whether other timers cure the loss. It uses more loss than any even line has, or that of
+// the peaks: what helps then, helps all the more with less.
 func (a ailment) lossTest(lab laboratory) func(laboratory) bool {
 	if len(a.loss) == 0 {
 		return func(laboratory) bool { return true }
 	}
 
 	const enough = 12
-	network := a.loss.network(lossAt(1))
+	network := a.loss.network(max(a.peak, lossAt(1)))
 	now := lab.run(network, enough, lab.longest()/8)
 	if now.losses < enough {
-		network = a.loss.network(lossAt(1) * 2)
+		network = a.loss.network(max(a.peak, 2*lossAt(1)))
 		now = lab.run(network, enough, lab.longest()/2)
 	}
 	if now.losses < enough/2 { // Nothing could show that a change helps.

@@ -69,10 +69,12 @@ type curve struct {
 	// further has what the rounds of refine have added to the rungs.
 	further map[int]sample
 	rounds  int
+
+	pulses map[pulse]sample
 }
 
 func newCurve(s shape) *curve {
-	return &curve{shape: s, rungs: map[int]sample{}, further: map[int]sample{}}
+	return &curve{shape: s, rungs: map[int]sample{}, further: map[int]sample{}, pulses: map[pulse]sample{}}
 }
 
 // fits reports whether the curve holds for a shape. The first lost packets show only some of the paths that lose them.

@@ -27,7 +27,7 @@ func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (
 	const rareRun = 1e-8
 	shortest := gapRun
 	if loss.known() {
-		shortest = max(gapRun, int(math.Ceil(math.Log(rareRun)/math.Log(min(loss.ratio(), 0.9)))))
+		shortest = max(gapRun, int(math.Ceil(math.Log(rareRun)/math.Log(min(loss.ratio()*loss.height(), 0.9)))))
 	}
 
 	short := func(h hit) bool { return h.State == trace.Lost && h.Len() < shortest }
@@ -40,7 +40,7 @@ func hitsIn(t *trace.Trace, c model.Cluster, loss steadyLoss, from, until int) (
 		}
 	}
 
-	inBurst := bursts(lost, loss.perSlot)
+	inBurst := bursts(lost, loss.perSlot*loss.height())
 	for h := range all {
 		if !short(h) || inBurst[h.From-from] {
 			hits = append(hits, h)
@@ -115,9 +115,6 @@ func heldUp(h hit, next, slot time.Duration) (late []hit) {
 // that takes one probe of each path takes all of knet's pings, too, and so costs far more tokens than as many single
 // packets do. perSlot is the number of packets that the steady loss takes in a slot, on all paths together.
 func bursts(lost []int, perSlot float64) []bool {
-	// Chance brings that many together less than once in a day.
-	const rare = 1e-7
-
 	inBurst := make([]bool, len(lost))
 	for from := 0; from < len(lost); {
 		until, packets := from, 0
@@ -125,15 +122,53 @@ func bursts(lost []int, perSlot float64) []bool {
 			packets += lost[until]
 		}
 
-		expected, chance := perSlot*float64(until-from+2), 1.0
-		for n := range packets {
-			chance *= expected / float64(n+1)
-		}
-
+		burst := packets >= gapRun && beyondChance(packets, until-from, perSlot)
 		for slot := from; slot < until; slot++ {
-			inBurst[slot] = packets >= gapRun && chance < rare
+			inBurst[slot] = burst
 		}
 		from = until + 1
 	}
 	return inBurst
+}
+
+// beyondChance reports whether some slots have lost more packets than a steady loss takes in them once in a day.
+func beyondChance(packets, slots int, perSlot float64) bool {
+	const rare = 1e-7
+
+	expected, chance := perSlot*float64(slots+2), 1.0
+	for n := range packets {
+		chance *= expected / float64(n+1)
+	}
+	return chance < rare
+}
+
+// amidPeak reports whether the loss just before or after a spell explains it. The mean loss of a line is too low for its peaks.
+func (x *spell) amidPeak(t *trace.Trace) bool {
+	const around, leastSlots = 2 * time.Second, 3
+
+	packets := 0
+	for _, h := range x.hits {
+		if h.State != trace.Lost || h.Len() > 2*gapRun {
+			return false
+		}
+		packets += h.Len()
+	}
+
+	width := t.SlotOf(around)
+	lossy := max(lossySlots(t, x.from-width, x.from), lossySlots(t, x.until, x.until+width))
+
+	return lossy >= leastSlots && !beyondChance(packets, x.until-x.from, float64(lossy)/float64(width))
+}
+
+// lossySlots returns in how many slots a short run of lost packets has begun, on any path.
+func lossySlots(t *trace.Trace, from, until int) int {
+	slots := map[int]bool{}
+	for _, series := range t.Paths {
+		for v := range series.Between(from, until) {
+			if isLoss(series, v, gapRun-1) {
+				slots[v.From] = true
+			}
+		}
+	}
+	return len(slots)
 }

@@ -1,7 +1,8 @@
 // Package lines finds the lasting properties of a cluster's network in the record of its paths: steady loss, and gaps or
 // delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
 //
-// The loss is counted since it last changed (loss.go, count.go, change.go, repair.go, shape.go). A short gap or delay is a spell, and spells are a property once
+// The loss is counted since it last changed (loss.go, count.go, change.go, repair.go, shape.go), or over all its peaks if it keeps
+// rising and falling (phases.go, uneven.go, pulses.go). A short gap or delay is a spell, and spells are a property once
 // they recur (spells.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, outage.go, cost.go), and into one that
 // is worse than all so far (tail.go). A second stall can follow the first (followers.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
@@ -206,10 +207,14 @@ func (s *Surveyor) costOfLoss(lab laboratory, loss steadyLoss) *estimate {
 		s.curve = newCurve(loss.shape)
 	}
 
-	worst := s.curve.shape.worstLoss(loss.total)
+	mean := s.curve.shape.worstLoss(loss.total)
+	worst := mean * loss.height()
 
 	for {
-		e := new(s.curve.at(lab, worst, float64(loss.count.Lost)))
+		e := new(s.curve.at(lab, mean, float64(loss.count.Lost)))
+		if loss.uneven != nil {
+			*e = loss.uneven.cost(lab, s.curve, mean)
+		}
 
 		rate := parts{loss: e}.sum()
 		inDoubt := rate.Low < onset.Weekly && rate.High >= onset.Weekly
@@ -279,7 +284,7 @@ func (s *Surveyor) describe(in Input, loss steadyLoss, recurring placedSpells, p
 	var paths []trace.Path
 	if loss.known() {
 		line.Loss, paths = loss.count, loss.shape.worstPaths()
-		line.Counts = loss.pairs
+		line.Counts, line.Peaks = loss.pairs, loss.uneven.summary(loss.ratio())
 	}
 
 	if p.spells != nil {

@@ -20,11 +20,7 @@ const slot = 50 * time.Millisecond
 // survey returns the survey of a record in which the paths of node 3 lose packets as loss says.
 func survey(t *testing.T, seed uint64, lasts time.Duration, loss func(time.Duration) float64) *incident.Survey {
 	t.Helper()
-	conf := scenario.Cluster{Sites: []int{2, 1}, Links: 1}.Conf()
-	c, err := whatif.ReadCluster("corosync.conf", []byte(conf), nil, "")
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := readCluster(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1})
 
 	return surveyOfPaths(c, seed, lasts, func(p trace.Path, at time.Duration) float64 {
 		if p.From != 3 && p.To != 3 {

@@ -17,6 +17,9 @@ type steadyLoss struct {
 	shape shape
 	pairs map[incident.Path]incident.Count
 
+	// uneven is nil unless the loss keeps rising and falling. The other fields then have its mean.
+	uneven *unevenLoss
+
 	// total is the sum of the losses of the shape's links.
 	total float64
 
@@ -32,6 +35,14 @@ type steadyLoss struct {
 
 func (l steadyLoss) known() bool    { return l.count.Lost > 0 }
 func (l steadyLoss) ratio() float64 { return l.count.Ratio() }
+
+// height returns the loss of the peaks, as a multiple of the mean. It is 1 for even loss.
+func (l steadyLoss) height() float64 {
+	if l.uneven == nil {
+		return 1
+	}
+	return l.uneven.height()
+}
 
 // orEnded returns the loss, or that of the survey before if it has ended since. The gaps of its last seconds belong to it.
 func (l steadyLoss) orEnded(before steadyLoss) steadyLoss {
@@ -103,10 +114,14 @@ func measureLoss(count counter, c model.Cluster) steadyLoss {
 	}
 
 	since := first
-	for _, all := range blocks {
-		since = max(since, first+width*lastChange(all))
+	if out.uneven = count.unevenLoss(losing, blocks, width); out.uneven != nil {
+		since += width * out.uneven.whole().from
+	} else {
+		for _, all := range blocks {
+			since = max(since, first+width*lastChange(all))
+		}
+		since = count.lastRepair(losing, blocks, since, width)
 	}
-	since = count.lastRepair(losing, blocks, since, width)
 	if since > first {
 		paths = count.since(since, c)
 	}
@@ -129,7 +144,8 @@ func measureLoss(count counter, c model.Cluster) steadyLoss {
 	}
 
 	// Packets that were all lost within a few seconds were lost in an event, and that is over.
-	if out.count.Over.Duration() >= onset.Steady && lossyBlocks(blocks, (since-first)/width) < leastLost {
+	brief := out.uneven == nil && lossyBlocks(blocks, (since-first)/width) < leastLost
+	if brief && out.count.Over.Duration() >= onset.Steady {
 		out.count, out.shape = incident.Count{}, nil
 	}
 	return out

@@ -150,7 +150,7 @@ func (s *spells) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyL
 			s.worstPending = s.recur() && s.deeperThanAll(x)
 			break
 		}
-		if !lasting && !x.amidLoss(t) {
+		if !lasting && !x.amidLoss(t) && !x.amidPeak(t) {
 			x.hits = slices.SortedStableFunc(slices.Values(x.hits), func(a, b hit) int { return a.path.Compare(b.path) })
 			s.keep(x, t, c)
 		}

@@ -152,6 +152,13 @@ func slowCourses() []course {
 			says:  `network of a1 loses`, never: `network from|path between|line between`, most: 1,
 		},
 		{
+			name: "a cable in a bond loses", sites: []int{2, 1}, lasts: 4 * time.Minute,
+			rules: func(time.Duration) []impair.Rule {
+				return []impair.Rule{between("member", impair.Rule{Both: true, Loss: 0.05, Flow: &impair.Flow{Of: 2}})}
+			},
+			says: `member of a bond`, never: `had a problem|\[over\]`, most: 3,
+		},
+		{
 			name: "a node fails during a backup", sites: []int{2, 2}, lasts: 90 * time.Second,
 			rules: func(since time.Duration) []impair.Rule {
 				queue := between("queue", impair.Rule{Delay: 300 * time.Millisecond})

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -28,17 +29,31 @@ func TestRealLines(t *testing.T) {
 
 	program := build(t)
 	for _, line := range slowfault.Costly(tier.Seed(t, 0), int(tier.Count(t, 0, 0, 4)), *lineLasts/2) {
-		t.Run(line.String(), func(t *testing.T) {
-			w := &labLine{labWorld: newLabWorld(t, line.Cluster, program, lineRules(line, slowfault.State{})...)}
+		t.Run(line.String(), func(t *testing.T) { playRealLine(t, program, line) })
+	}
+}
 
-			r := slowfault.Play(w, line, time.Hour)
-			r.Linger(w, line.Lasts)
+// TestRealPulses does the same with a line that loses packets in pulses.
+func TestRealPulses(t *testing.T) {
+	tier.Nightly(t)
+	lab.Require(t)
+	tier.RealTime(t)
 
-			t.Logf("%v\n%d new rings after the cure; %v", r, r.CuredRings, w.lab.Quality())
-			for _, v := range r.Violations {
-				t.Errorf("%s: %s", v.Rule, v.Detail)
-			}
-		})
+	line := slowfault.UnevenLoss(2*tier.Seed(t, 0), *lineLasts/2)
+	line.Cluster, line.Links = scenario.Cluster{Sites: []int{2, 1}, Links: 1}, 1
+
+	playRealLine(t, build(t), line)
+}
+
+func playRealLine(t *testing.T, program string, line slowfault.Line) {
+	w := &labLine{labWorld: newLabWorld(t, line.Cluster, program, lineRules(line, slowfault.State{})...)}
+
+	r := slowfault.Play(w, line, time.Hour)
+	r.Linger(w, line.Lasts)
+
+	t.Logf("%v\n%d new rings after the cure; %v", r, r.CuredRings, w.lab.Quality())
+	for _, v := range r.Violations {
+		t.Errorf("%s: %s", v.Rule, v.Detail)
 	}
 }
 

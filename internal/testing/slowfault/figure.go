@@ -12,7 +12,7 @@ import (
 
 var (
 	lossText  = regexp.MustCompile(`loses ([\d.]+) % of its packets \(\d+ of \d+ in ([\d.]+) (s|min|h)\)`)
-	countText = regexp.MustCompile(`(?:loses|lost) packets \((\d+) of (\d+) in `)
+	countText = regexp.MustCompile(`(?:loses|lost) packets \((\d+) of (\d+) in ([\d.]+) (s|min|h)`)
 	spellText = regexp.MustCompile(`(?:gaps of|packets by) up to ([\d.]+) (ms|s)`)
 	waitText  = regexp.MustCompile(`packets wait ([\d.]+) (ms|s)( per round trip)?`)
 )
@@ -33,7 +33,11 @@ func (r *Result) checkFigure(subject string, at time.Duration) {
 	}
 
 	if m := countText.FindStringSubmatch(subject); m != nil && r.Line.Loss > 0 {
-		if lost, expected := number(m[1]), number(m[2])*r.Line.At(at).Loss; !byChance(lost, expected) {
+		share := r.Line.At(at).Loss
+		if r.Line.Kind == Pulses || r.Line.Kind == Swings {
+			share = r.Line.meanLoss(at-duration(m[3], m[4]), at)
+		}
+		if lost, expected := number(m[1]), number(m[2])*share; !byChance(lost, expected) {
 			check(lost, expected)
 		}
 	}

@@ -38,6 +38,8 @@ const (
 	Reroutes Kind = "reroutes" // It loses everything, seldom and for longer.
 	Jitter   Kind = "jitter"   // It stalls, and the lengths have a heavy tail.
 	Queues   Kind = "queues"   // A queue fills for some seconds.
+	Pulses   Kind = "pulses"   // It loses a share of its packets for some seconds.
+	Swings   Kind = "swings"   // Its loss rises and falls within minutes.
 	Recorded Kind = "recording"
 )
 
@@ -68,11 +70,12 @@ type Line struct {
 	// AtSender says that the queue of a kind that has one is in the port of the last node, and not on the line.
 	AtSender bool
 
-	Loss   float64       // It is that of Steady and Backup, and the last one of Decay.
+	Loss   float64       // It is that of Steady, Pulses and Backup, the median of Swings, and the last one of Decay.
 	Every  time.Duration // It is the mean time from one spell to the next.
 	Length time.Duration // It is the usual length of a gap, or the delay.
 
 	spells    []spell
+	waves     []wave
 	recording *recording
 }
 
@@ -164,6 +167,8 @@ func (l Line) drawSpells(rng *rand.Rand, longestPause, until time.Duration) (all
 		case Jitter:
 			s.length = min(times(l.Length, math.Pow(1-rng.Float64(), -1/1.3)), longestStall)
 			s.delay = s.length
+		case Pulses:
+			s.length = times(l.Length, 0.5+rng.Float64())
 		case Queues:
 			s.length, s.delay = times(10*time.Second, 0.5+rng.Float64()), l.Length
 		}
@@ -213,6 +218,8 @@ func (l Line) At(since time.Duration) State {
 	switch l.Kind {
 	case Steady:
 		return State{Loss: l.Loss}
+	case Swings:
+		return State{Loss: l.Loss * l.swing(since)}
 	case Recorded:
 		return l.recording.at(since)
 	case Decay:
@@ -233,6 +240,8 @@ func (l Line) At(since time.Duration) State {
 
 	// A queue drains in order: no packet overtakes another.
 	switch s := l.spells[k]; {
+	case l.Kind == Pulses:
+		return State{Loss: l.Loss}
 	case l.Queues():
 		return State{Delay: min(l.filled(since-s.from), s.from+s.length-since)}
 	case s.delay > 0:
@@ -252,7 +261,7 @@ func (l Line) longestSpell(until time.Duration) (longest time.Duration) {
 
 	for _, s := range l.spells {
 		switch {
-		case s.from > until:
+		case s.from > until, l.Kind == Pulses:
 		case s.delay > 0:
 			longest = max(longest, s.delay)
 		default:

@@ -221,8 +221,9 @@ func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {
 		}
 	}
 
-	// A line that changes has a worsening, and a backup has an end as well.
-	most := map[Kind]int{Decay: 2, Filling: 2, Backup: 3}[r.Line.Kind]
+	// A line that changes has a worsening, and a backup has an end as well. The first peak of uneven loss has its
+	// message and its end, and the second may become worse.
+	most := map[Kind]int{Decay: 2, Filling: 2, Backup: 3, Pulses: 4, Swings: 4}[r.Line.Kind]
 	switch n := len(messages); {
 	case r.Harmless() && n > 0:
 		r.violate(RuleFalseAlarm, "%d messages", n)

@@ -1,0 +1,48 @@
+package slowfault
+
+import (
+	"math"
+	"math/rand/v2"
+	"time"
+)
+
+// UnevenLoss returns a line whose loss follows its load. Even seeds give Pulses, and odd ones give Swings.
+func UnevenLoss(seed uint64, lasts time.Duration) Line {
+	rng := rand.New(rand.NewPCG(seed, 0x756e6576656e))
+	between := func(least, most float64) float64 { return least * math.Pow(most/least, rng.Float64()) }
+	seconds := func(least, most float64) time.Duration {
+		return time.Duration(1000*between(least, most)) * time.Millisecond
+	}
+
+	like := Generate(seed, 8*time.Minute) // The length of a line affects its distance.
+	l := Line{Cluster: like.Cluster, Links: like.Links, Distance: like.Distance, Lasts: lasts}
+
+	if seed%2 == 0 {
+		l.Kind, l.Loss = Pulses, between(0.03, 0.25)
+		l.Length, l.Every = seconds(3, 12), seconds(25, 120)
+		l.spells = l.drawSpells(rng, math.MaxInt64, lasts+time.Hour)
+
+		return l.Shifted(seed)
+	}
+
+	l.Kind, l.Loss = Swings, between(0.0007, 0.005)
+	for range 3 {
+		l.waves = append(l.waves, wave{period: seconds(90, 600), phase: rng.Float64(), height: between(0.5, 1.1)})
+	}
+	return l.Shifted(seed)
+}
+
+// A wave is one part of the logarithm of the loss of Swings.
+type wave struct {
+	period        time.Duration
+	phase, height float64
+}
+
+// swing returns the loss of Swings at a time, as a multiple of its median.
+func (l Line) swing(since time.Duration) float64 {
+	sum := 0.0
+	for _, w := range l.waves {
+		sum += w.height * math.Sin(2*math.Pi*(w.phase+float64(since)/float64(w.period)))
+	}
+	return math.Exp(sum)
+}
