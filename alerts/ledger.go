@@ -290,7 +290,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Update, true
 	case l.unannounced(r, i, name) && !awaitsResult(r, e) && !l.decision.imminent(now):
 		return Worse, true
-	case e.By == l.node && faultUntold(now, i, e):
+	case e.By == l.node && faultUntold(now, i, e, r):
 		return Update, true
 	case e.By == l.node && i.Helped.After(e.At) && helpIsDue(now, i):
 		return Update, true

@@ -11,8 +11,10 @@ import (
 // A slow fault gets one message. This file decides when that message is outdated, because the fault or its cure has changed.
 
 // faultUntold reports whether the fault of an incident is another than in its last message.
-func faultUntold(now time.Time, i *checker.Incident, e Entry) bool {
-	return queueUntold(now, i, e) || otherFaultUntold(now, i, e) || memberUntold(now, i, e) || deadLinkUntold(i, e)
+func faultUntold(now time.Time, i *checker.Incident, e Entry, r *checker.Report) bool {
+	memberFound := memberUntold(now, i, e) && !awaitsMoreFlows(now, i, r)
+
+	return queueUntold(now, i, e) || otherFaultUntold(now, i, e) || memberFound || deadLinkUntold(i, e)
 }
 
 // queueUntold reports whether a queue has filled since a message about something else. One that fills at once begins like a cut.

@@ -30,7 +30,7 @@ func warningIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
 
 	onOnlyLink := len(r.Cluster.Links) == 1 && lossHasBegun(i)
 	unprobed := i.Unprobed(now) && now.Sub(i.Opened) >= time.Minute // No survey will judge it.
-	lossIsDue := onOnlyLink || unprobed || newLossIsDue(i)
+	lossIsDue := onOnlyLink || unprobed || newLossIsDue(i) || memberIsDue(now, i, r)
 	faultIsDue := lossIsDue || lineIsDue(now, i) || queueIsDue(now, i) || gapIsDue(now, i)
 
 	return faultIsDue || costsTokenSoon(i, r) || hasLasted(now, i)
@@ -134,6 +134,20 @@ func newLossIsDue(i *checker.Incident) bool {
 	much := !i.Line.Judged() && losesOnAllLinks(i, 2*muchLoss) && i.Line.Loss.Lost >= enoughLost
 
 	return i.Cause == incident.Loss && (costly || much)
+}
+
+// memberIsDue reports whether Corosync loses packets on a faulty member of a bond, and has no other link or has lost its token.
+func memberIsDue(now time.Time, i *checker.Incident, r *checker.Report) bool {
+	onlyLink := i.Place.Link == incident.AllLinks && !awaitsMoreFlows(now, i, r)
+
+	return i.UsesFaultyMember(now) && (onlyLink || i.TokenLosses > 0)
+}
+
+// awaitsMoreFlows reports whether only one path has shown a faulty member so far. The others can take a minute longer.
+func awaitsMoreFlows(now time.Time, i *checker.Incident, r *checker.Report) bool {
+	const foundWithin = 2 * time.Minute
+
+	return i.Fault.Where.Kind == incident.TargetPath && len(r.Paths) > 1 && now.Sub(i.Opened) < foundWithin
 }
 
 // lineIsDue reports whether a judged line has cost the token, will soon, or is broken in any case. The signs from before

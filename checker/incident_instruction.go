@@ -233,6 +233,10 @@ func noPathToDevice(f *facts) bool {
 // pathInstruction is the instruction for a fault of paths that has not divided the cluster.
 func (tell narrator) pathInstruction(i *Incident, paths incident.Target) incident.Instruction {
 	action, known := pathActions[i.Cause]
+	if losesHeartbeats(tell.facts, i) {
+		action = incident.ActionStopLoss
+	}
+
 	oneLink := i.Place.Link != incident.AllLinks
 
 	switch {

@@ -98,8 +98,11 @@ func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bo
 		Text:  units.Textf("%s %s", name, habit),
 		Past:  units.Textf("%s %s", name, lineHabit{line: line, past: true}),
 	}
+	// A backup may end after its loss was found to be tolerable. No setting has helped then.
+	endedByItself := f.line.present() == nil && !line.Tuned.After(i.Opened)
+
 	switch {
-	case i.Tolerated:
+	case i.Tolerated && !endedByItself:
 		fault.Past = units.Textf("Corosync now tolerates that %s %s", name, habit)
 		fault.Text = fault.Past
 	case f.within(i.Helped, helpedFor):
@@ -185,7 +188,7 @@ func tokenRisk(f *facts, i *Incident) units.Text {
 	switch {
 	case i.AwaitsNextGap():
 		return units.TextOf("such gaps cost Corosync its token")
-	case i.Unprobed(f.now):
+	case i.Unprobed(f.now), i.UsesFaultyMember(f.now):
 		return units.TextOf("that can cost Corosync its token")
 	case expectedBack(f, i) && !lasts(f, i):
 		return units.TextOf("it is likely to come again")

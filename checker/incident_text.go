@@ -74,6 +74,9 @@ func (tell narrator) addProspects(a *account, i *Incident) {
 		a.add(incident.EffectLastLink, units.Textf("it is the last working link there"))
 	}
 	tell.addOutlook(a, i)
+	if i.UsesFaultyMember(tell.now) {
+		a.add(incident.EffectFlaps, units.Textf("Corosync's packets use it: the link went down %s", times(i.Flaps.Count)))
+	}
 	if (lastLink || i.Place.Link == incident.AllLinks) && i.Severity >= Warning && !i.Cause.Own() {
 		a.add(incident.EffectAtStake, atStake(tell.facts, i))
 	}
@@ -108,6 +111,8 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 		return faultOf(where, "%s has failed", "%s failed", name)
 	case cause == incident.Cut:
 		return faultOf(where, "%s is down", "%s was down", name)
+	case losesHeartbeats(f, i):
+		return faultOf(where, "%s loses some of Corosync's packets", "%s lost some of Corosync's packets", name)
 	case cause == incident.Knet:
 		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
 	case cause == incident.Delay && i.Probes.Lost > 0:

@@ -32,6 +32,7 @@ type lineState struct {
 	failing bool      // It loses so much that its paths are no full spare for another link.
 	flaps   []flap
 
+	pastFlaps []pastFlap
 	tolerated toleratedLoss
 
 	// lastJudged is the line of the survey, or the one before while its loss is too young or too heavy for a verdict.
@@ -44,6 +45,8 @@ type flap struct {
 	path  incident.Path
 	since time.Time
 }
+
+func (x flap) sameLink(o flap) bool { return o.by == x.by && o.path == x.path }
 
 const (
 	// surveyAge is the greatest age of a usable survey.
@@ -64,6 +67,7 @@ const (
 // readLine finds out what the line is known to do.
 func readLine(f *facts, prev *lineState) knownLine {
 	l := readSurvey(f, prev)
+	l.pastFlaps = readPastFlaps(f, prev, l.flaps)
 	l.tolerated = prev.tolerated.next(f, l.present(), l.failing)
 	l.usual = l.tolerated.usualBeside(l.present())
 
@@ -146,7 +150,7 @@ func readFlaps(f *facts, prev []flap) (all []flap) {
 
 // continueFlap returns the earlier flap of the same link, or else the new one.
 func continueFlap(prev []flap, x flap) flap {
-	if k := slices.IndexFunc(prev, func(o flap) bool { return o.by == x.by && o.path == x.path }); k >= 0 {
+	if k := slices.IndexFunc(prev, x.sameLink); k >= 0 {
 		return prev[k]
 	}
 	return x

@@ -111,9 +111,11 @@ func (f *facts) settledHealth(p incident.Path, health linkHealth, s symptom, ope
 }
 
 // failsUnseen reports whether the paths of an incident count as failing although they give no sign: the next bout is expected,
-// a restarted agent has yet to measure their queue, or their new loss is likely to be too much for a spare link.
+// a restarted agent has yet to measure their queue, only Corosync's flow loses packets, or their new loss is likely to be too
+// much for a spare link.
 func failsUnseen(f *facts, i *Incident) bool {
-	if expectedBack(f, i) || queueUnmeasured(f, i) {
+	noSpare := i.UsesFaultyMember(f.now) && i.Place.Link != incident.AllLinks && lasts(f, i)
+	if expectedBack(f, i) || queueUnmeasured(f, i) || noSpare {
 		return true
 	}
 

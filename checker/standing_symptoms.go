@@ -152,7 +152,7 @@ func (s *symptoms) formsAsUsual() bool {
 	f := s.facts
 	announced := s.incidentWith(func(i Incident) bool {
 		recurs := gapsRecur(f, &i) || i.Unprobed(f.now) || habitual(f, &i) && lasts(f, &i)
-		survivable := losesModerately(f, &i) || keepsItsMembers(f, &i) || costlyMember(&i) && i.TokenLosses > 1
+		survivable := losesModerately(f, &i) || keepsItsMembers(f, &i) || i.UsesFaultyMember(f.now)
 
 		return i.Usual(f.now) || recurs || survivable && threatensToken(f, &i)
 	})
@@ -290,12 +290,14 @@ func threatensToken(f *facts, i *Incident) bool {
 	pagedOnAllLinks := i.Severity == Critical && i.Place.Link == incident.AllLinks && !i.Tolerated
 	costly := i.Cause.Random() && (expected || i.TokenLosses > 0 || pagedOnAllLinks)
 
-	return critical || ofLine || costly || costlyMember(i)
+	return critical || ofLine || costly || costlyMember(f, i)
 }
 
-// costlyMember reports whether a faulty member of a bond has paged. The probes avoid it, so they give no forecast.
-func costlyMember(i *Incident) bool {
-	return i.Evidence[incident.Flows] > 0 && i.Severity == Critical
+// costlyMember reports whether a faulty member of a bond has paged or cost a token, or takes the only link down.
+func costlyMember(f *facts, i *Incident) bool {
+	onlyLink := i.UsesFaultyMember(f.now) && i.Place.Link == incident.AllLinks
+
+	return onlyLink || i.Evidence[incident.Flows] > 0 && (i.Severity == Critical || i.TokenLosses > 0)
 }
 
 // lossyToDevice returns the members whose paths to the quorum device are failing. The device is there for a split, and

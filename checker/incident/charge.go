@@ -159,7 +159,7 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 		i.Paged = e.Now
 		i.note(c.At, EventQuorumLost, "this node lost quorum")
 	case c.Unsettled:
-		if !i.Usual(e.Now) && !i.justCured(e.Now) {
+		if !i.Usual(e.Now) && !i.justCured(e.Now) && !i.usualForMember(e.Now) {
 			i.Paged = e.Now
 			i.noteDanger(c.At, "the ring does not settle")
 		}
@@ -173,7 +173,7 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 		s.Tokens = slices.DeleteFunc(s.Tokens, func(t time.Time) bool { return e.Now.Sub(t) > lossesIn })
 
 		// A fault that has cost one token will cost the next. A single loss without any known fault can wait.
-		expected := i.excused(e) || i.awaitsVerdict(e.Now) || i.Unprobed(e.Now)
+		expected := i.excused(e) || i.awaitsVerdict(e.Now) || i.Unprobed(e.Now) || i.usualForMember(e.Now)
 		if (len(i.Evidence) > 0 || len(s.Tokens) > 1) && !expected {
 			i.Paged = e.Now
 		}

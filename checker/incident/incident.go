@@ -92,6 +92,9 @@ type Incident struct {
 	// Outages counts how often one of several links has gone down. It is zero for other faults.
 	Outages Recurrence `json:"outages,omitzero"`
 
+	// Flaps is zero unless the fault is a member of a bond.
+	Flaps Flaps `json:"flaps,omitzero"`
+
 	// Probes counts the worst ten seconds of its paths, or the time since the loss began. A Line later replaces it.
 	Probes Count `json:"probes,omitzero"`
 

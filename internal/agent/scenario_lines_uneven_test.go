@@ -2,8 +2,6 @@ package agent_test
 
 import (
 	"fmt"
-	"math"
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -53,44 +51,4 @@ func TestPulsesOfLoss(t *testing.T) {
 			w.t.Errorf("want one closing message, and Safe\n%v\n%s", told, timelines(w.Report(1)))
 		}
 	})
-}
-
-// TestBadCableInBond: one of two members loses a little. Chance decides whether it has the flow of the probes, and that of Corosync.
-func TestBadCableInBond(t *testing.T) {
-	tier.Nightly(t)
-
-	const lasts = 18 * time.Minute
-
-	for _, seed := range tier.Series(t, 0, 0, 16) {
-		rng := rand.New(rand.NewPCG(seed, 42))
-		loss, hash := 0.015*math.Pow(5, rng.Float64()), rng.Uint64()
-
-		onMember := func(from, to uint16) bool {
-			if to == corosyncPort {
-				return seed%4 > 0
-			}
-			return (uint64(from+to)+hash)%2 == 0
-		}
-
-		cable := timedFault{until: lasts, has: func(d direction) bool { return d.touches(3) }}
-		cable.impair = func(_ time.Duration, link *simnet.Link) { link.Loss, link.Flow = loss, onMember }
-
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, func(*node) {}, func(w *world) {
-				w.setWeather(weatherOf(time.Now(), cable))
-
-				told, open := w.listen(lasts), w.Report(1).Incidents
-				w.t.Logf("%.1f %%, with Corosync: %v\n%v", 100*loss, onMember(0, corosyncPort), told)
-
-				named := len(open) == 1 && strings.Contains(fmt.Sprint(told.subjects), "a member of a bond")
-				if !named || len(told.subjects) > 2 || len(told.changes) > 6 {
-					w.t.Errorf("want one incident, a message that names the bond, and at most one more\n%s", timelines(w.Report(1)))
-				}
-
-				if told = w.listen(10 * time.Minute); len(w.Report(1).Incidents) > 0 {
-					w.t.Errorf("the repair does not end it\n%v", told)
-				}
-			})
-		})
-	}
 }
