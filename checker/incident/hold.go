@@ -249,7 +249,7 @@ func (i *Incident) followLine(e *Evidence, line *Line) {
 		}
 		i.Steady, i.Tolerated = true, false
 	}
-	if i.Steady || i.HeldByPeer(e.Now) && len(i.Ends) == 0 {
+	if i.Steady || i.HeldByPeer(e.Now) {
 		i.addPathsOf(line)
 	}
 	if i.Steady {
