@@ -235,6 +235,8 @@ func (tell narrator) pathInstruction(i *Incident, paths incident.Target) inciden
 	action, known := pathActions[i.Cause]
 	if losesHeartbeats(tell.facts, i) {
 		action = incident.ActionStopLoss
+	} else if waitWithLoss(tell.facts, i) > 0 {
+		action = incident.ActionLimitTraffic
 	}
 
 	oneLink := i.Place.Link != incident.AllLinks

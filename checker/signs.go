@@ -46,6 +46,7 @@ func stepIncidents(f *facts, prev *incident.State, drafts []Finding) incident.St
 
 		countProbes(f, i)
 		countMemberFlaps(f, i)
+		explainByWait(f, i)
 		where := located(f, i, pathsTarget(f, i))
 		if ofOtherFault := f.split != nil && !lasts(f, i); ofOtherFault && i.Fault.Where.Kind != "" {
 			where = i.Fault.Where // The present cut says nothing about where this fault was.

@@ -112,6 +112,37 @@ func (b smallBuffer) describedBy(message string) bool {
 	return said <= 1.5*truth && truth <= 1.5*said
 }
 
+// TestFewDropsOfSmallBuffer: a backup on the line drops so few packets that its message comes after the survey. That message
+// must still name the traffic, and the closing one must not claim a cure.
+func TestFewDropsOfSmallBuffer(t *testing.T) {
+	tier.Nightly(t)
+
+	const lasts = 12 * time.Minute
+
+	for _, seed := range tier.Series(t, 0, 0, 12) {
+		rng := rand.New(rand.NewPCG(seed, 39))
+		b := smallBuffer{wait: time.Duration(30+rng.IntN(60)) * time.Millisecond, drops: 0.01 + 0.005*rng.Float64()}
+
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, b.prepare, func(w *world) {
+				w.pass(time.Duration(rng.Int64N(int64(time.Minute)))) // All seeds would otherwise lose the same packets first.
+				w.setWeather(weatherOf(time.Now(), b.fullFor(lasts)))
+				during, after := w.listen(lasts), w.listen(4*time.Minute)
+				w.t.Logf("%+v\n%v\nthen\n%v", b, during, after)
+
+				if sent := w.Messages(); len(sent) == 0 || !namesTraffic.MatchString(sent[0].Text) {
+					w.t.Errorf("want a first message with the line, the traffic and the wait: %v", sent)
+				}
+				if len(during.subjects) > 2 || len(after.subjects) > 1 || strings.Contains(after.String(), "tolerates") {
+					w.t.Errorf("want at most two messages, and an end without a cure\n%s", timelines(w.Report(1)))
+				}
+			})
+		})
+	}
+}
+
+var namesTraffic = regexp.MustCompile(`(?si)line between sites a and b.*stop or limit.*wait (of )?\d+ ms`)
+
 // TestSawtoothQueue: TCP fills a queue, halves its rate, and fills it again. The peaks must not pass for harmless jitter.
 func TestSawtoothQueue(t *testing.T) {
 	tier.Long(t)

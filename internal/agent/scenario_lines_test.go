@@ -327,6 +327,7 @@ func TestMendedLines(t *testing.T) {
 		"a backup fills a small buffer":              slowfault.Generate(1276010, time.Hour).Shifted(1276010),
 		"three bursts are called loss":               slowfault.Generate(1276035, time.Hour).Shifted(1276035),
 		"the last drops of a port are called loss":   slowfault.Generate(1290002, time.Hour).Shifted(1290002),
+		"an ended backup is called tolerated":        slowfault.Generate(1311001, time.Hour).Shifted(1311001),
 		"a rough estimate raises a false alarm":      slowfault.Generate(1290006, time.Hour).Shifted(1290006),
 	} {
 		t.Run(name, func(t *testing.T) {
