@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 	labscenario "github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
@@ -25,6 +26,9 @@ type course struct {
 	// Some message must match says, and none may match never. Both see the subject and the instruction.
 	says, never string
 	most        int // messages; 0: any number
+
+	// In the end, the title of an open incident of the first node must match lasting, unless that is empty.
+	lasting string
 }
 
 // agentWork is what an administrator does to the agent of a node during a course.
@@ -154,9 +158,16 @@ func slowCourses() []course {
 		{
 			name: "a cable in a bond loses", sites: []int{2, 1}, lasts: 4 * time.Minute,
 			rules: func(time.Duration) []impair.Rule {
-				return []impair.Rule{between("member", impair.Rule{Both: true, Loss: 0.05, Flow: &impair.Flow{Of: 2}})}
+				return []impair.Rule{between("member", impair.Rule{Both: true, Loss: 0.02, Flow: &impair.Flow{Of: 2}})}
 			},
-			says: `member of a bond`, never: `had a problem|\[over\]`, most: 3,
+			says: `member of a bond`, never: `had a problem|\[over\]|firewall`, most: 2, lasting: `Corosync's packets use it`,
+		},
+		{
+			name: "a backup drops a few packets", sites: []int{2, 1}, lasts: 3 * time.Minute,
+			rules: func(time.Duration) []impair.Rule {
+				return []impair.Rule{between("queue", impair.Rule{Both: true, Delay: 25 * time.Millisecond, Loss: 0.006})}
+			},
+			says: `loses .*\n.*[Ss]top or limit`, never: `cut off|tolerates`, most: 1,
 		},
 		{
 			name: "a node fails during a backup", sites: []int{2, 2}, lasts: 90 * time.Second,
@@ -239,6 +250,7 @@ func TestRealCourses(t *testing.T) {
 
 			t.Log(w.lab.Quality())
 			c.judge(t, w.Messages(), start)
+			c.judgeEnd(t, w.Report(1), start)
 		})
 	}
 }
@@ -268,5 +280,23 @@ func (c course) judge(t *testing.T, sent []scenario.Message, start time.Time) {
 	}
 	if c.most > 0 && len(sent) > c.most {
 		t.Errorf("%d messages, want at most %d", len(sent), c.most)
+	}
+}
+
+func (c course) judgeEnd(t *testing.T, r *checker.Report, start time.Time) {
+	t.Logf("in the end, %s: %s", r.Standing.Word(), r.Standing.Headline)
+
+	found := c.lasting == ""
+	for _, i := range r.Incidents {
+		t.Log(i.Title)
+		for _, event := range i.Timeline {
+			t.Logf("%.1f s: %s", event.At.Sub(start).Seconds(), event.What)
+		}
+
+		found = found || regexp.MustCompile(c.lasting).MatchString(i.Title.String())
+	}
+
+	if !found {
+		t.Errorf("no open incident matches %q", c.lasting)
 	}
 }
