@@ -115,15 +115,15 @@ func losesOnAllLinks(i *checker.Incident, share float64) bool {
 	return i.Place.Link == incident.AllLinks && i.Line != nil && i.Line.Loss.Ratio() >= share
 }
 
-// onlyWeakensSpare reports whether one of several links loses a little, and costs less than a token a week. The state and
-// preflight show that, and it needs no message.
+// onlyWeakensSpare reports whether one of several links loses a little, and is not known to cost a token a week. The
+// state and preflight show that, and it needs no message.
 func onlyWeakensSpare(now time.Time, i *checker.Incident) bool {
 	oneLink := i.Cause == incident.Loss && i.Place.Link != incident.AllLinks
 	if !oneLink || !i.Line.Judged() || i.Outgrown(now) {
 		return false
 	}
 
-	return i.TokenLosses == 0 && i.Line.TokenLoss.PerHour < onset.Weekly && i.Line.Loss.Ratio() < 2*muchLoss
+	return i.TokenLosses == 0 && !i.Line.Hurts() && i.Line.Loss.Ratio() < 2*muchLoss
 }
 
 // newLossIsDue reports whether loss that is too young to be a property has cost the token, or is sure to be muchLoss.

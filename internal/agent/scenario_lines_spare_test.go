@@ -210,3 +210,20 @@ func TestRoughEstimateBesideSpare(t *testing.T) {
 		})
 	}
 }
+
+// TestSpareNearTheLimit: the estimate for a harmless lossy link is above a token a week for a while. That sends no warning.
+func TestSpareNearTheLimit(t *testing.T) {
+	tier.Nightly(t)
+
+	line := slowfault.Generate(1314008, time.Hour).Shifted(1314008)
+	healthy := func(d direction) simnet.Link { return simnet.Link{Delay: line.Usual(d.from, d.to)} }
+
+	inLineWorld(t, line.Cluster, healthy, func(w *lineWorld) {
+		w.Sleep(line.Begins)
+		w.SetLine(line)
+
+		if told := w.listen(line.Lasts); len(told.subjects) > 0 {
+			w.t.Errorf("want no message\n%v\n%s", told, timelines(w.Report(1)))
+		}
+	})
+}
