@@ -11,7 +11,7 @@ type Flaps struct {
 	Count int       `json:"count"`
 	Last  time.Time `json:"last"`
 
-	// Heavy says that the faulty member now loses more than Corosync can bear for long.
+	// Heavy is true while the faulty member loses so much that a split is likely.
 	Heavy bool `json:"-"`
 }
 
