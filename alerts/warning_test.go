@@ -142,15 +142,19 @@ func TestWarningOfOneLossyLink(t *testing.T) {
 	for _, x := range []struct {
 		perThousand uint64
 		aWeek       float64
+		within      float64 // The interval of that rate spans this factor on each side.
 		want        bool
 	}{
-		{15, 0.5, false},
-		{15, 2, true},
-		{40, 0, true},
+		{15, 0.5, 1.9, false},
+		{15, 2, 1.9, true},
+		{15, 1.2, 1.9, false},
+		{15, 2, 5, false},
+		{40, 0, 1.9, true},
 	} {
+		rate := x.aWeek * onset.Weekly
 		line := &incident.Line{
 			Loss:      incident.Count{Lost: x.perThousand, Sent: 1000},
-			TokenLoss: &checker.Rate{PerHour: x.aWeek * onset.Weekly},
+			TokenLoss: &checker.Rate{Low: rate / x.within, PerHour: rate, High: rate * x.within},
 		}
 		i := &checker.Incident{Cause: incident.Loss, Place: incident.Place{Link: 1}, Steady: true, Line: line, Since: now.Add(-time.Hour)}
 
