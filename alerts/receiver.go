@@ -162,6 +162,11 @@ func (r *Receiver) next(now time.Time) (due, bool) {
 // send makes one call. When the program ends, the call may continue for a moment, because it would be unknown whether
 // an interrupted one succeeded.
 func (r *Receiver) send(ctx context.Context, d due) {
+	if to, ok := r.config.Notifier.(decliner); ok && to.Declines(d.Notification) {
+		r.skip(time.Now(), d)
+		return
+	}
+
 	call, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopTimeout, cancel) })()
@@ -182,6 +187,18 @@ func (r *Receiver) send(ctx context.Context, d due) {
 	if err == nil && receipt.Failures != "" {
 		log.Warn().Str("error", receipt.Failures).Msg("notification did not reach every recipient")
 	}
+}
+
+// decliner is a Notifier that does not want every message.
+type decliner interface{ Declines(Notification) bool }
+
+// skip notes a message that the receiver does not want as told, so that no node sends it. It counts as no delivery.
+func (r *Receiver) skip(now time.Time, d due) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	defer r.show(now)
+
+	r.ledger.delivered(now, d, Receipt{})
 }
 
 // record notes the result of a call.
