@@ -63,6 +63,7 @@ compat: not-on-a-node ## compare the working tree with every release (part of te
 	@$(TEST) -count=1 -timeout 20m ./internal/testing/compat
 add-release: not-on-a-node ## record the last commit as a release that later commits must stay compatible with (root; NAME=v1.2.3)
 	$(GO) test -count=1 -timeout 20m -run TestAddRelease ./internal/testing/compat -add '$(or $(NAME),$(error name the release: NAME=v1.2.3))'
+	RECORD_EXPORTED=1 $(GO) test -count=1 -run TestNoNewExportedNames ./internal/testing/arch
 fuzz: not-on-a-node ## every fuzz target for FUZZTIME (10s)
 	@set -e; for p in $$($(GO) list ./...); do for f in $$($(GO) test -list '^Fuzz' $$p | sed -n '/^Fuzz/p'); do \
 	  echo "$$p $$f"; $(GO) test -run '^$$' -fuzz "^$$f\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x $$p; done; done
