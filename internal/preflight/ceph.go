@@ -42,7 +42,7 @@ func (s *State) checkCeph(action whatif.Action) Check {
 	case action.Device && onDevice:
 		return Check{"ceph", Condition, "A monitor of Ceph runs on this server. Check that all others are in its quorum: ceph mon stat."}
 	case missing != "" && !s.NoCeph:
-		return Check{"ceph", Condition, "It is unknown whether this concerns Ceph: " + missing + "."}
+		return Check{"ceph", unseenIf(s.acceptsUnseen()), "It is unknown whether this concerns Ceph: " + missing + "."}
 	case action.Device, monitors == nil && !s.HasCeph:
 		return Check{}
 	case len(action.Links) > 0:

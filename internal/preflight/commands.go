@@ -60,7 +60,7 @@ func (s *State) commands(action whatif.Action, all prospects) (next, afterwards 
 		return "", ""
 	}
 
-	if len(all.onForeignStorage()) > 0 {
+	if len(s.onForeignStorage(all)) > 0 {
 		return "", ""
 	}
 

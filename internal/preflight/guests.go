@@ -131,8 +131,9 @@ func (s *State) checkGuests(action whatif.Action) []Check {
 	if unread := s.awaited(action, all); unread != "" {
 		return []Check{{"guests", Condition, sentence(unread)}}
 	}
-	if foreign := all.onForeignStorage(); len(foreign) > 0 {
-		const text = "It is unknown whether %v can leave: the agent does not know that kind of storage. Move the guests before the shutdown."
+	if foreign := s.onForeignStorage(all); len(foreign) > 0 {
+		const text = "It is unknown whether %v can leave: storage.cfg lacks a storage, or the agent does not know that kind of storage. " +
+			"Move the guests before the shutdown."
 		return []Check{{"guests", Condition, fmt.Sprintf(text, foreign)}}
 	}
 

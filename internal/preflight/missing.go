@@ -53,9 +53,49 @@ func (s *State) awaited(action whatif.Action, guests prospects) string {
 	return ""
 }
 
-// onForeignStorage returns the guests whose fate depends on a kind of storage that the agent does not know.
-func (all prospects) onForeignStorage() prospects {
-	return all.where(func(p placement.Prospect) bool { return p.Foreign })
+// onForeignStorage returns the guests whose fate depends on a storage that the agent does not know. IgnoreGuests leaves
+// only those for which HA may hold up a shutdown.
+func (s *State) onForeignStorage(all prospects) prospects {
+	return all.where(func(p placement.Prospect) bool {
+		return p.Foreign && (!s.IgnoreGuests || p.Maintenance != "" || p.Reboot.MayBlock())
+	})
+}
+
+// acceptsUnseen reports whether IgnoreGuests accepts what only the files in /etc/pve show. An agent that does not read
+// them will never see it, so a script would wait for ever.
+func (s *State) acceptsUnseen() bool {
+	ha := s.report.HA
+	noGuestFiles := ha == nil || ha.Placement == nil && ha.GuestGroups == nil
+	noCephFile := s.report.Proxmox == nil || s.missing(proxmox.TopicCeph) != ""
+
+	return s.IgnoreGuests && noGuestFiles && noCephFile
+}
+
+// unseenIf returns the mark for something that the agent does not know.
+func unseenIf(accepted bool) Mark {
+	if accepted {
+		return Unseen
+	}
+
+	return Condition
+}
+
+// leavesProxmoxAlone reports whether an agent without the files does not even try to read Proxmox VE. One that tries
+// misses the placement.
+func (s *State) leavesProxmoxAlone() bool { return s.missing(proxmox.TopicPlacement) == "" }
+
+// showsNoHAGuests reports whether the cost of each node's failure shows that HA manages none of its guests.
+func (s *State) showsNoHAGuests(nodes []uint32) bool {
+	for _, id := range nodes {
+		shows := func(f whatif.NextFailure) bool {
+			return f.Kind == whatif.ElementNode && len(f.Nodes) == 1 && f.Nodes[0].ID == id && f.Now.Managed == 0
+		}
+		if s.stakes[id].Guests > 0 && !slices.ContainsFunc(s.report.Standing.Next, shows) {
+			return false
+		}
+	}
+
+	return true
 }
 
 // checkHA says if it is unknown whether HA works. For nodes that stop, the line about their guests does.
@@ -86,13 +126,14 @@ func (s *State) checkUnplacedGuests(action whatif.Action) Check {
 
 	switch ha := s.report.HA; {
 	case !s.knowsGuests():
-		return Check{"guests", Condition, fmt.Sprintf("The guests of %s are unknown: %s. Check that none is left there before it stops.", nodes, doubt)}
+		mark := unseenIf(s.acceptsUnseen() && s.leavesProxmoxAlone())
+		return Check{"guests", mark, fmt.Sprintf("The guests of %s are unknown: %s. Check that none is left there before it stops.", nodes, doubt)}
 	case s.report.Proxmox == nil && ha.GuestGroups != nil:
 		return s.checkGuestGroups(action)
 	case count == 0 && !mayBeManaged:
 		return Check{}
 	case count == 0:
-		return Check{"guests", Condition, fmt.Sprintf("It is unknown whether HA is moving a guest to %s: %s.", nodes, doubt)}
+		return Check{"guests", unseenIf(s.acceptsUnseen()), fmt.Sprintf("It is unknown whether HA is moving a guest to %s: %s.", nodes, doubt)}
 	}
 
 	text := fmt.Sprintf("%s on %s. It is unknown whether they can leave: %s. Check that none is left there before it stops.",
@@ -101,7 +142,8 @@ func (s *State) checkUnplacedGuests(action whatif.Action) Check {
 		return Check{"guests", Note, text}
 	}
 
-	return Check{"guests", Condition, text}
+	// Guests of HA may hold up the shutdown. That condition passes when maintenance has moved them.
+	return Check{"guests", unseenIf(s.acceptsUnseen() && s.showsNoHAGuests(stopping)), text}
 }
 
 // runsProxmox reports whether the agent has seen any sign of Proxmox VE.

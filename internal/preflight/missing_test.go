@@ -154,6 +154,7 @@ var proxmoxInputs = []struct {
 	{name: "a new kind of rule", files: rewritten("ha/rules.cfg", `\w+-affinity:`, "new:"), names: "a kind of rule"},
 	{name: "storages", files: unreadable("storage.cfg"), names: "storages and HA was not read"},
 	{name: "no storages", files: emptied("storage.cfg"), names: "storage.cfg lacks"},
+	{name: "one storage", files: rewritten("storage.cfg", `(?m)^(rbd|nfs): `, "$1: other-"), names: "storage.cfg lacks"},
 	{name: "a new kind of storage", files: rewritten("storage.cfg", `(?m)^(rbd|nfs):`, "new:"), names: "that kind of storage"},
 	{name: "replication", files: unreadable("replication.cfg"), names: "storages and HA was not read"},
 	{name: "mappings", files: unreadable("mapping/*"), names: "storages and HA was not read"},
@@ -344,6 +345,60 @@ func TestWithoutReportInput(t *testing.T) {
 	for _, input := range reportInputs {
 		if !mattered[input.name] {
 			t.Errorf("no case depends on %s", input.name)
+		}
+	}
+}
+
+// TestIgnoreGuestsWithoutFiles: an agent that never reads /etc/pve gives a script its yes, and says what it has not seen.
+func TestIgnoreGuestsWithoutFiles(t *testing.T) {
+	lacks := func(topics ...proxmox.Topic) *checker.ProxmoxView {
+		view := &checker.ProxmoxView{}
+		for _, topic := range topics {
+			view.Missing = append(view.Missing, proxmox.Missing{Topic: topic, Text: "it was not read"})
+		}
+
+		return view
+	}
+	onlyCounts := func(r *checker.Report, managed int) {
+		r.HA.Placement, r.HA.GuestGroups = nil, nil
+		for i := range r.Standing.Next {
+			r.Standing.Next[i].Now.Managed = managed
+		}
+	}
+
+	for name, c := range map[string]struct {
+		lose func(*checker.Report)
+		want Verdict
+	}{
+		"proxmox.files: never": {func(r *checker.Report) { r.HA, r.Proxmox = nil, lacks(proxmox.TopicHA, proxmox.TopicCeph) }, Yes},
+		"an older agent":       {func(r *checker.Report) { onlyCounts(r, 0); r.Proxmox = nil }, Yes},
+		"only the API": {func(r *checker.Report) {
+			onlyCounts(r, 0)
+			r.Proxmox = lacks(proxmox.TopicPlacement, proxmox.TopicCeph)
+		}, Yes},
+		"and guests of HA": {func(r *checker.Report) {
+			onlyCounts(r, 1)
+			r.Proxmox = lacks(proxmox.TopicPlacement, proxmox.TopicCeph)
+		}, Conditional},
+		"one file is missing":  {loseHA, Conditional},
+		"ceph.conf is missing": {loseCeph, Conditional},
+	} {
+		r := checkertest.Cluster{Nodes: 5, Sites: 2, Links: 2}.Report(now, checkertest.Healthy)
+		c.lose(r)
+
+		s, err := FromReport(confOf(t, r, false), r, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if a, _ := answer(t, s, stop("a1")); a.Verdict != Conditional {
+			t.Errorf("%s, without the flag: %s", name, a.Headline)
+		}
+
+		s.IgnoreGuests = true
+		a, _ := answer(t, s, stop("a1"))
+		saysUnseen := slices.ContainsFunc(a.Checks, func(c Check) bool { return c.Topic == "guests" && c.Mark == Unseen })
+		if a.Verdict != c.want || a.Verdict == Yes && !saysUnseen {
+			t.Errorf("%s: %s\n%v", name, a.Headline, a.Checks)
 		}
 	}
 }

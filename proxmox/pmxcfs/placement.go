@@ -31,9 +31,16 @@ type storage struct {
 // sharedKinds are shared without saying so (PVE/Storage/Plugin.pm SHARED_STORAGE).
 var sharedKinds = []string{"iscsi", "nfs", "cifs", "rbd", "cephfs", "iscsidirect", "glusterfs", "zfs", "drbd", "pbs"}
 
-// foreign reports whether a storage is of another maker's plug-in, which may count as shared without saying so.
+// defined reports whether storage.cfg has the storage.
+func (s storage) defined() bool { return s.kind != "" }
+
+// unshared reports whether a storage is defined, and not as a shared one.
+func (s storage) unshared() bool { return s.defined() && !s.shared }
+
+// foreign reports whether it is unknown if all nodes share a storage: it is not defined, or it is of another maker's
+// plug-in, which may count as shared without saying so.
 func (s storage) foreign() bool {
-	return s.kind != "" && !s.shared && !slices.Contains(copiedKinds, s.kind)
+	return !s.shared && !slices.Contains(copiedKinds, s.kind)
 }
 
 // readOffers reads the storages, replication jobs and mappings. It returns false if a file cannot be read.
@@ -107,6 +114,9 @@ func (p *pass) readPlacement(s *proxmox.Snapshot, known map[int]guest, settings 
 
 	if len(offered.storages) == 0 && slices.ContainsFunc(p.Guests, func(g proxmox.Guest) bool { return known[g.ID].needs.namesStorage() }) {
 		p.unclear(proxmox.TopicPlacement, "storage.cfg lacks the storages of the guests")
+	}
+	if !offered.storages["local"].defined() { // It always exists (PVE/Storage/Plugin.pm parse_config).
+		offered.storages["local"] = storage{kind: "dir"}
 	}
 	if settings != nil && !slices.Contains(shutdownPolicies, settings.Policy) {
 		p.unclear(proxmox.TopicPlacement, "datacenter.cfg has a shutdown_policy that the agent does not know")

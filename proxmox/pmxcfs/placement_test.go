@@ -92,7 +92,7 @@ func TestMoves(t *testing.T) {
 		{"qemu", "scsi0: thin:d\n[PENDING]\nscsi1: thin:e\n[special:cloudinit]\nide2: local:iso/a.iso,media=cdrom", "{ [] }"},
 		{"qemu", "scsi0: ceph:d\n[old]\nide2: local:iso/a.iso,media=cdrom", "{image [] }"},
 		{"qemu", "scsi0: ceph:d\n[old]\nvmstate: north:100/state.raw", "{storage [n2] }"},
-		{"qemu", "scsi0: missing:d", "{disk [] }"},
+		{"qemu", "scsi0: missing:d", "{ [] storage}"},
 		{"lxc", "rootfs: ceph:d\nhookscript: north:snippets/hook.sh", "{storage [n2] }"},
 	} {
 		got := "{ [] }"

@@ -158,10 +158,18 @@ func (o *offers) needsOf(g *proxmox.Guest, n *needs) placement.Needs {
 		Move:        move.reach(),
 		Cold:        n.cold || slices.ContainsFunc(n.mappings, func(name string) bool { return !o.liveMappings[name] }),
 		Lock:        n.lock,
-		LocalDisks:  slices.ContainsFunc(n.volumes, func(v volume) bool { return !v.image && !o.storages[v.storage].shared }),
-		Foreign:     slices.ContainsFunc(slices.Concat(n.volumes, n.idle), func(v volume) bool { return o.storages[v.storage].foreign() }),
+		LocalDisks:  slices.ContainsFunc(n.volumes, func(v volume) bool { return !v.image && o.storages[v.storage].unshared() }),
+		Foreign:     o.onUnknownStorage(n),
 		Unthrottled: o.unthrottled[strconv.Itoa(g.ID)],
 	}
+}
+
+// onUnknownStorage reports whether a guest has a volume on a foreign storage, or a snippet on one that is not defined.
+func (o *offers) onUnknownStorage(n *needs) bool {
+	foreign := func(v volume) bool { return o.storages[v.storage].foreign() }
+	undefined := func(name string) bool { return name != "" && !o.storages[name].defined() }
+
+	return slices.ContainsFunc(slices.Concat(n.volumes, n.idle), foreign) || slices.ContainsFunc(n.snippets, undefined) || undefined(n.hook)
 }
 
 // groupByNeeds groups the guests whose configuration was read. Snapshot.Settle adds what HA does with them.

@@ -131,7 +131,7 @@ type Needs struct {
 	// LocalDisks says that a migration copies or replicates disks.
 	LocalDisks bool `json:"local_disks,omitempty"`
 
-	// Foreign says that a volume is on a plug-in of another maker, of which it is unknown whether all nodes share it.
+	// Foreign says that it is unknown whether all nodes share a storage: storage.cfg lacks it, or it is another maker's plug-in.
 	Foreign bool `json:"foreign_storage,omitempty"`
 
 	// Unthrottled says that the guest has a replication job without a rate.
