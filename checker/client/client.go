@@ -44,8 +44,7 @@ type Reading struct {
 // Outdated reports whether the report says nothing about the present, however good it looks. Either the agent hangs, or
 // the report is dated in the future, so that its true age is unknown. Age is negative then.
 func (r Reading) Outdated() bool {
-	old := age.Age(r.Age)
-	return old.Outdated() || old.Ahead()
+	return !age.Age(r.Age).Current()
 }
 
 // Report returns the agent's newest report. It refuses one of more than 16 MiB.

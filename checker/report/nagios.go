@@ -52,7 +52,7 @@ func WhatIfNagios(w io.Writer, r *whatif.Report) error {
 const MaxAge = age.Limit
 
 // Status writes the report of a running agent as a monitoring plug-in and returns the exit status. It depends on the worst finding and
-// on the standing, and is Unknown if the report is outdated or the state of quorum is unknown.
+// on the standing, and is Unknown if the report is outdated or dated in the future, or the state of quorum is unknown.
 func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif.Answer, error) {
 	p := plugin.Output{Checkmk: checkmk}
 	state := checker.SafetyUnknown
@@ -63,6 +63,8 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 	switch {
 	case old.Outdated():
 		p.Status, p.First = whatif.Unknown, fmt.Sprintf("the agent's report is %s old", units.Time(old.Duration()))
+	case old.Ahead():
+		p.Status, p.First = whatif.Unknown, "the agent's report is dated in the future, so its age is unknown"
 	case r.Severity >= checker.Critical, state == checker.NotSafe:
 		p.Status = whatif.Bad
 	case r.Severity == checker.Warning, state == checker.AtRisk:
@@ -99,7 +101,7 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 			p.First += ", margin " + phrase.Margin(r.Margin.TenMin)
 		}
 	}
-	if r.Standing != nil && !old.Outdated() {
+	if r.Standing != nil && old.Current() {
 		addHeadline(&p, r)
 	}
 	if r.Margin.Known {

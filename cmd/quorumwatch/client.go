@@ -89,7 +89,7 @@ func (p *process) machine() gather.Machine {
 // warnIfHung says that an answer is about the past if the agent hangs.
 func (p *process) warnIfHung(source *client.Agent, reading client.Reading) {
 	if err := present.CheckAge(reading.Age()); err != nil {
-		printError(p.err, &hinted{fmt.Errorf("%s: %w", source, err), "what has happened since then is missing; restart the agent"})
+		printError(p.err, &hinted{fmt.Errorf("%s: %w", source, err), "the newest events may be missing; restart the agent"})
 	}
 }
 

@@ -174,6 +174,8 @@ func TestEverySource(t *testing.T) {
 	wrong := []string{agentWithClock(t, -off, 0), agentWithClock(t, off, 0)}
 	hung := []string{agentWithClock(t, 0, time.Hour), agentWithClock(t, time.Hour, time.Hour)} // The second looks new by our clock.
 
+	ahead := agentWithClock(t, 0, -4*365*24*time.Hour)
+
 	doubts := func(text string) bool {
 		return slices.ContainsFunc([]string{"hangs", "outdated", "it is old", "is dated"}, func(s string) bool { return strings.Contains(text, s) })
 	}
@@ -191,6 +193,10 @@ func TestEverySource(t *testing.T) {
 				if status, text := runLine(t, q.line+" --agent "+agent); status != want || doubts(text) {
 					t.Errorf("with a wrong clock: status %d, want %d: %s", status, want, text)
 				}
+			}
+
+			if status, text := runLine(t, q.line+" --agent "+ahead); status != q.hungStatus || !doubts(text) {
+				t.Errorf("with a report from the future: status %d, want %d: %s", status, q.hungStatus, text)
 			}
 
 			for _, agent := range hung {

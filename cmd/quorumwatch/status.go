@@ -180,6 +180,9 @@ func (s *statusRun) writeReport(w io.Writer, reply overview.Reply) (whatif.Answe
 	case old.Outdated():
 		out.Line("")
 		out.Wrap("Unknown:", len("Unknown: "), "The agent hangs. All of the above is "+units.Round(old.Duration())+" old.")
+	case old.Ahead():
+		out.Line("")
+		out.Wrap("Unknown:", len("Unknown: "), "The agent's report is dated in the future. All of the above may be outdated.")
 	case next != "" && scrolled:
 		out.Line("")
 		out.Wrap("Next:", len("Next: "), next)

@@ -251,3 +251,20 @@ func TestOneBadAgent(t *testing.T) {
 		}
 	}
 }
+
+// TestStatusFromTheFuture: a report whose age is unknown is Unknown in every format, for one cluster and for several.
+func TestStatusFromTheFuture(t *testing.T) {
+	ahead := func(r *checker.Report) { r.At = r.At.AddDate(4, 0, 0) }
+	one := "status " + patient + " --agent " + serving(t, reporting(checkertest.Healthy, 0, ahead))
+	several := one + " --agent " + serving(t, reporting(checkertest.Healthy, 0))
+
+	for _, line := range []string{
+		one, one + " --nagios", one + " --checkmk", one + " --line", one + " --json",
+		several, several + " --nagios", several + " --checkmk", several + " --json",
+	} {
+		status, text := runLine(t, line)
+		if explains := strings.Contains(text, "in the future") || line == one+" --json"; status != 3 || !explains {
+			t.Errorf("%s: status %d: %.300s", line, status, text)
+		}
+	}
+}

@@ -58,6 +58,8 @@ r write a report for other people, ? help (docs/top.md).`,
 				switch r := newest.Load(); {
 				case r.Age().Outdated():
 					return "The agent at " + source.String() + " hangs. The data below is outdated."
+				case r.Age().Ahead():
+					return "The report of " + source.String() + " is dated in the future. The data below may be outdated."
 				case age.Of(r.Report, now).Outdated():
 					return "No answer from " + source.String() + ". The data below is outdated."
 				}

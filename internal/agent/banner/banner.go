@@ -59,7 +59,7 @@ func Read(file string, now time.Time) (l Line, ok bool) {
 	}
 
 	old := age.Age(now.Sub(s.At))
-	return Line{Text: s.Text, Status: whatif.Answer(s.Status)}, !old.Outdated() && !old.Ahead()
+	return Line{Text: s.Text, Status: whatif.Answer(s.Status)}, old.Current()
 }
 
 // Keep writes the line of the newest report to a file until ctx ends, and then removes the file. latest returns nil while

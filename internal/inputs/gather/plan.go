@@ -198,6 +198,9 @@ func (p *Plan) start(ctx context.Context, c whatif.Cluster) (whatif.Input, error
 	case errors.Is(err, present.ErrHung) && p.Agent != nil:
 		return in, hint.Errorf("restart it; --healthy assumes that everything works", "%s: %w", p.Agent, err)
 
+	case errors.Is(err, present.ErrAhead) && p.Agent != nil:
+		return in, hint.Errorf("check the clock of its node; --healthy assumes that everything works", "%s: %w", p.Agent, err)
+
 	case err != nil && p.Agent != nil:
 		return in, hint.Errorf("its Corosync does not answer, or it is of an older version; --healthy assumes that everything works",
 			"%s: the agent does not know the present state of its cluster", p.Agent)

@@ -40,10 +40,11 @@ type Evidence struct {
 // The reasons why evidence shows no present state.
 var (
 	ErrHung    = errors.New("the agent hangs")
+	ErrAhead   = errors.New("the agent's report is dated in the future, so its age is unknown")
 	ErrUnknown = errors.New("the present state of the cluster is unknown")
 )
 
-// Input returns the question about a cluster in the state that the evidence shows. With ErrHung or ErrUnknown it returns
+// Input returns the question about a cluster in the state that the evidence shows. With one of these errors it returns
 // one that starts from a healthy cluster, and names no observer.
 func Input(c whatif.Cluster, e Evidence) (in whatif.Input, err error) {
 	in.Cluster = c
@@ -68,10 +69,13 @@ func Input(c whatif.Cluster, e Evidence) (in whatif.Input, err error) {
 	return in, err
 }
 
-// CheckAge returns an error that wraps ErrHung if a report is outdated.
+// CheckAge returns an error that wraps ErrHung if a report is outdated, and ErrAhead if its age is unknown.
 func CheckAge(a age.Age) error {
-	if a.Outdated() {
+	switch {
+	case a.Outdated():
 		return fmt.Errorf("%w: its report is %s old", ErrHung, units.Round(a.Duration()))
+	case a.Ahead():
+		return ErrAhead
 	}
 
 	return nil

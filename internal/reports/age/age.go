@@ -25,3 +25,6 @@ func (a Age) Outdated() bool { return a.Duration() > Limit }
 // Ahead reports whether the report is dated in the future, so that its true age is unknown. Either the agent's clock was
 // set back, or a proxy has answered with its own time.
 func (a Age) Ahead() bool { return a.Duration() < -Limit }
+
+// Current reports whether the report is known to describe the present.
+func (a Age) Current() bool { return !a.Outdated() && !a.Ahead() }

@@ -164,6 +164,8 @@ func rowOf(reply Reply) Row {
 		row.Why = fmt.Sprintf("its agent is too new for this command: the report has schema %d", r.Schema)
 	case old.Outdated():
 		row.Why = "the agent hangs: its report is " + units.Round(old.Duration()) + " old"
+	case old.Ahead():
+		row.Why = "the agent's report is dated in the future, so its age is unknown"
 	default:
 		row = guarded(row, func(row *Row) { row.read(r, reply.At) })
 	}

@@ -252,8 +252,11 @@ func (x *screen) head(r *checker.Report, v *view.View, old age.Age) {
 	x.add("", "%s", left+strings.Repeat(" ", max(1, x.columns-width(left)-width(right)))+right)
 
 	mark, title := v.Answer.Mark, v.Answer.Title
-	if old.Outdated() {
+	switch {
+	case old.Outdated():
 		mark, title = view.Unknown, units.Whole(old.Duration())+" ago: "+title
+	case old.Ahead():
+		mark, title = view.Unknown, "At an unknown time: "+title
 	}
 	x.hang(mark, mark.Sign()+" ", title)
 	for _, line := range slices.Concat(v.Answer.Steps(), v.Answer.Notes()) {
