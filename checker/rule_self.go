@@ -22,7 +22,7 @@ type Self struct {
 // SharedFault is a problem with the settings that the nodes share in /etc/pve.
 type SharedFault struct {
 	Text    string // It says what is wrong, and which settings are in force.
-	Mistake bool   // The file has a mistake. Otherwise /etc/pve cannot be read, which has findings of its own.
+	Mistake bool   // The file has a mistake, or its copy is lost. Otherwise /etc/pve cannot be read, which has findings of its own.
 }
 
 // StuckTask is a task of the agent that has not finished a piece of work in time.

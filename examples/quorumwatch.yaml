@@ -152,6 +152,10 @@ alerts:
   # Values: auto or never.
   #proxmox: auto
 
+  # Details in those notifications: brief omits addresses and names of guests, full does not.
+  # Values: brief or full.
+  #proxmox_details: brief
+
   # URL of an external dead man's switch, which raises an alarm if this node's agent stops calling it; empty: none.
   # Each node needs its own switch: {node} is replaced by its name, {slug} by that name as healthchecks.io needs it.
   #heartbeat: ""
@@ -164,7 +168,7 @@ alerts:
   # Types: alertmanager, discord, gotify, ntfy, pagerduty, slack, smtp, teams, telegram, webhook.
   # url, token, password and the value of a header can be in a file (file:/path) or in a variable (env:NAME).
   # All types have name (default: the type), min_severity (info, warning or critical), send_resolved and details: brief omits
-  # addresses and names of guests, full does not.
+  # addresses and names of guests, full does not. send_updates: false leaves out the all-clear and the other updates.
   #receivers:
   #  - type: ntfy
   #    url: https://ntfy.sh/a-name-that-nobody-guesses
@@ -188,6 +192,7 @@ alerts:
   #        value: file:/etc/quorumwatch/on-call.token
   #    min_severity: warning
   #    send_resolved: true
+  #    send_updates: true
   #    details: brief
   #    timeout: 10s
 

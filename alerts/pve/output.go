@@ -20,6 +20,7 @@ type output struct {
 	Failed    map[string]string // the reason of each target that failed
 	Mailed    string            // the address of root@pam, if the message was mailed to it
 	Problem   string            // why it was mailed instead
+	Unwanted  bool              // no matcher takes a message that is optional
 	Error     string            // why the message has to be sent again
 }
 
@@ -30,6 +31,8 @@ func (a output) receipt() (alerts.Receipt, error) {
 	switch {
 	case a.Error != "":
 		return alerts.Receipt{}, a.err()
+	case a.Unwanted:
+		return alerts.Receipt{Detail: "no matcher takes the severity info, so this good news is left out"}, nil
 	case len(a.Delivered) > 0:
 		r.Detail = "delivered to " + list(a.Delivered)
 		if len(a.Queued) > 0 {

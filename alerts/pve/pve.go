@@ -23,6 +23,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/base/brevity"
 )
 
 // Notifier hands notifications to Proxmox VE. It implements alerts.Deliverer.
@@ -66,6 +67,10 @@ type request struct {
 	Fields   map[string]string `json:"fields"` // for the matchers
 	Data     map[string]string `json:"data"`   // for the templates
 
+	// Good news is sent as info. An end keeps Severity if a target would otherwise miss it. What is optional needs no target.
+	Good     bool `json:"good"`
+	Optional bool `json:"optional"`
+
 	Mailed      bool    `json:"mailed"`       // root@pam already has this message
 	ReadTimeout float64 `json:"read_timeout"` // in seconds
 	SendTimeout float64 `json:"send_timeout"`
@@ -77,7 +82,7 @@ func (n *Notifier) Notify(ctx context.Context, note alerts.Notification) (thread
 	return "", err
 }
 
-// Deliver sends one notification, with all details, because it stays within the cluster.
+// Deliver sends one notification, with addresses and names of guests. The agent leaves those out by default.
 func (n *Notifier) Deliver(ctx context.Context, note alerts.Notification) (alerts.Receipt, error) {
 	if n.mailed == nil {
 		n.mailed = new(sync.Map)
@@ -87,10 +92,14 @@ func (n *Notifier) Deliver(ctx context.Context, note alerts.Notification) (alert
 	id := fmt.Sprint(note.Key, note.Since.Unix(), note.Status, note.Severity, note.Incident.Result.At.Unix())
 	_, mailed := n.mailed.Load(id)
 
-	m := message.New(note, true)
+	calms := note.Clear() || note.Reunited
+	ends := note.Status == alerts.Resolved && !note.Late()
+
+	m := message.New(note, !brevity.Asked(ctx))
 	body, err := json.Marshal(request{
 		Severity: severity(note), Fields: map[string]string{"type": "quorumwatch"},
-		Data:   map[string]string{"subject": m.Subject, "text": m.Text(), "html": m.HTML(), "runbook": m.Runbook},
+		Data: map[string]string{"subject": m.Subject, "text": m.Text(), "html": m.HTML(), "runbook": m.Runbook},
+		Good: calms || ends, Optional: calms,
 		Mailed: mailed, ReadTimeout: n.readTimeout.Seconds(), SendTimeout: n.sendTimeout.Seconds(),
 	})
 	if err != nil {
@@ -149,11 +158,11 @@ func (n *Notifier) call(ctx context.Context, body []byte, a *output) error {
 	return nil
 }
 
-// severity returns the severity in Proxmox VE. The end of an incident has the highest severity of the incident, so that
-// the same matchers accept it.
+// severity returns the severity in Proxmox VE. For the end of an incident that is its highest one, which the matchers
+// have seen.
 func severity(n alerts.Notification) string {
 	s := n.Severity
-	if n.Status == alerts.Resolved || n.Clear() {
+	if n.Status == alerts.Resolved {
 		s = n.Worst
 	}
 	switch s {

@@ -260,7 +260,7 @@ func TestContent(t *testing.T) {
 	if err := json.Unmarshal([]byte(n.read("sent")), &sent); err != nil {
 		t.Fatal(err)
 	}
-	if sent.Severity != "error" || sent.Template != "quorumwatch" || sent.Fields["type"] != "quorumwatch" || sent.Fields["hostname"] != "pve1" || sent.Data["cluster-name"] != "stretch" {
+	if sent.Severity != "info" || sent.Template != "quorumwatch" || sent.Fields["type"] != "quorumwatch" || sent.Fields["hostname"] != "pve1" || sent.Data["cluster-name"] != "stretch" {
 		t.Errorf("sent %+v", sent)
 	}
 	m := message.New(over, true)
@@ -272,6 +272,44 @@ func TestContent(t *testing.T) {
 		got := strings.NewReplacer("{{subject}}", sent.Data["subject"], "{{text}}", sent.Data["text"], "{{{html}}}", sent.Data["html"]).Replace(string(template))
 		if got != want {
 			t.Errorf("%s: %q, want %q", file, got, want)
+		}
+	}
+}
+
+// TestGoodNews checks that good news has the severity info, and that no target misses the end of an incident for that.
+func TestGoodNews(t *testing.T) {
+	allClear, reunion, missed := alertstest.Firing(), alertstest.Firing(), alertstest.Resolved()
+	allClear.Reason, allClear.Incident.Alarm.Summary = alerts.Update, []units.Text{units.TextOf("all nodes have quorum")}
+	reunion.Reason, reunion.Reunited = alerts.Update, true
+	missed.Unheard = true
+
+	const (
+		all    = `{"target": ["chat"]}`
+		errors = `{"match-severity": ["error"], "target": ["chat"]}`
+		infos  = `{"match-severity": ["info"], "target": ["chat"]}`
+		byDay  = `{"match-severity": ["error"], "match-calendar": ["8-17"], "target": ["mail-to-root"]}`
+	)
+	for name, test := range map[string]struct {
+		matchers string
+		note     alerts.Notification
+		want     string
+	}{
+		"page":                        {all, alertstest.Firing(), "error"},
+		"all-clear":                   {all, allClear, "info"},
+		"all-clear that nobody takes": {errors, allClear, "info"},
+		"end of a split":              {all, reunion, "info"},
+		"end":                         {all, alertstest.Resolved(), "info"},
+		"end, with two matchers":      {errors + "," + infos, alertstest.Resolved(), "info"},
+		"end, for a pager":            {errors, alertstest.Resolved(), "error"},
+		"end, for a pager by day":     {all + "," + byDay, alertstest.Resolved(), "error"},
+		"end of what nobody heard of": {all, missed, "error"},
+	} {
+		n := newNode(t, `{"matchers": [`+test.matchers+`], `+targets+`}`, true)
+		_, err := n.Notify(t.Context(), test.note)
+		n.end()
+
+		if sent := n.read("sent"); err != nil || !strings.Contains(sent, `"severity":"`+test.want+`"`) || n.read("mail") != "" {
+			t.Errorf("%s: error %v, mail %q, sent %s", name, err, n.read("mail"), sent)
 		}
 	}
 }

@@ -1,20 +1,20 @@
 package webhook
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
-	"text/template"
 
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/alerts/remote"
+	"github.com/quorumwatch/quorumwatch/internal/base/jsontemplate"
 	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
 )
 
@@ -23,8 +23,8 @@ type Notifier struct {
 	config   Config
 	service  service
 	client   *remote.Client
-	template *template.Template // nil: the service's own format
-	literals []string           // words of the template that may be secrets
+	template *jsontemplate.Template // nil: the service's own format
+	literals []string               // words of the template that may be secrets
 }
 
 // New checks the configuration and reads the template.
@@ -49,9 +49,7 @@ func (n *Notifier) readTemplate() error {
 	}
 	n.literals = tokenLike.FindAllString(text, -1)
 
-	// {{json .title}} quotes strings for JSON.
-	n.template, err = template.New(n.config.TemplateFile).Option("missingkey=error").
-		Funcs(template.FuncMap{"json": toJSON}).Parse(text)
+	n.template, err = jsontemplate.Parse(n.config.TemplateFile, text)
 	if err != nil {
 		return err
 	}
@@ -61,11 +59,6 @@ func (n *Notifier) readTemplate() error {
 
 // tokenLike matches the words that are long, or have a digit among at least six characters.
 var tokenLike = lazyregexp.New(`[\w-]{20,}|[\w-]{5,}\d[\w-]*|[\w-]*\d[\w-]{5,}`)
-
-func toJSON(v any) (string, error) {
-	b, err := json.Marshal(v)
-	return string(b), err
-}
 
 // String names the receiver.
 func (n *Notifier) String() string { return n.config.Name }
@@ -160,16 +153,7 @@ func (n *Notifier) object(note alerts.Notification) ([]byte, error) {
 	if n.template == nil {
 		return data, nil
 	}
-	// Templates use the field names of the JSON object; null is false.
-	var fields map[string]any
-	if err := json.Unmarshal(data, &fields); err != nil {
-		return nil, err
-	}
-	var out bytes.Buffer
-	if err := n.template.Execute(&out, fields); err != nil {
-		return nil, err
-	}
-	return out.Bytes(), nil
+	return n.template.Execute(data, reflect.TypeFor[Body]())
 }
 
 func (n *Notifier) header() (http.Header, error) {

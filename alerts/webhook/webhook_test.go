@@ -17,6 +17,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
 	"github.com/quorumwatch/quorumwatch/alerts/remote"
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	manual "github.com/quorumwatch/quorumwatch/internal/testing/example"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 )
@@ -157,6 +158,31 @@ func TestTemplate(t *testing.T) {
 	for name, text := range map[string]string{"syntax": "{{", "unknown field": "{{.titel}}", "null": "{{.outcome.text}}"} {
 		if _, err := webhook.New(webhook.Config{Name: "x", URL: "http://h/", TemplateFile: write("bad", text)}); err == nil {
 			t.Errorf("%s: accepted", name)
+		}
+	}
+}
+
+// TestTemplateSeesEveryField: a field that the JSON object omits is false or empty, and json does not add it.
+func TestTemplateSeesEveryField(t *testing.T) {
+	allClear := alertstest.Firing()
+	allClear.Reason, allClear.Incident.Alarm.Summary = alerts.Update, []units.Text{units.TextOf("all nodes have quorum")}
+
+	const urgent = `<{{if and (eq .severity "critical") (not .clear)}}urgent{{end}}>`
+	for _, c := range []struct {
+		template string
+		note     alerts.Notification
+		want     string
+	}{
+		{urgent, alertstest.Firing(), "<urgent>"},
+		{urgent, allClear, "<>"},
+		{urgent, alertstest.Resolved(), "<>"},
+		{`<{{.page}}{{.result}}{{range .timeline}}{{.kind}}{{end}} {{eq .result "runs"}}>`, alertstest.Firing(), "< false>"},
+		{`<{{json .clear}} {{json .page}}>`, alertstest.Firing(), "<false null>"},
+		{`<{{range .timeline}}{{json .}}{{break}}{{end}}>`, alertstest.Firing(), `<{"at":"2026-03-01T02:10:00Z","what":"first sign"}>`},
+	} {
+		request, _ := capture(t, webhook.Config{TemplateFile: "t", Template: &c.template}, c.note)
+		if !strings.Contains(request, c.want) {
+			t.Errorf("%s: request %s, want %s", c.template, request, c.want)
 		}
 	}
 }

@@ -119,12 +119,12 @@ func (r *reloader) startHeart(ctx context.Context) {
 func (r *reloader) announce(before loaded) {
 	log, shared := r.agent.Log(), r.inForce.shared
 
-	r.agent.SetSharedFault(checker.SharedFault{Text: shared.Fault(), Mistake: shared.Mistake()})
+	r.agent.SetSharedFault(checker.SharedFault{Text: shared.Fault(), Mistake: shared.NeedsRepair()})
 
 	changed := !shared.Files.Equal(before.shared.Files) || before.shared.Fault() != ""
 	switch {
 	case shared.Fault() != "":
-		event := log.Warn().Err(shared.Err)
+		event := log.Warn().Err(shared.Err).AnErr("copy", shared.Lost)
 		if p, ok := errors.AsType[*config.Problem](shared.Err); ok && p.Hint != "" {
 			event.Str("hint", p.Hint)
 		}
@@ -133,6 +133,10 @@ func (r *reloader) announce(before loaded) {
 		log.Info().Str("file", config.SharedPath).Msg("the shared settings are in force")
 	case before.shared.Files.Exists() && !shared.Files.Exists():
 		log.Info().Str("file", config.SharedPath).Msg("the shared settings were removed")
+	}
+
+	if flaws := errors.Join(r.inForce.Flaws...); flaws != nil {
+		log.Warn().Err(flaws).Msg("a template fails for some messages")
 	}
 
 	if !slices.Equal(r.inForce.Overrides, before.Overrides) {

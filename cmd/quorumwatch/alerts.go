@@ -17,6 +17,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/brevity"
 	"github.com/quorumwatch/quorumwatch/internal/base/manual"
 	"github.com/quorumwatch/quorumwatch/internal/config"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
@@ -87,8 +88,27 @@ func allReceivers(c config.Alerts) []alerts.Config {
 	if !c.Proxmox || !measure.OnProxmox() {
 		return c.Receivers
 	}
-	proxmox := alerts.Config{Notifier: pve.New(pve.Socket), MinSeverity: checker.Warning, SendResolved: true, Repeat: c.Repeat}
+	proxmox := alerts.Config{Notifier: proxmoxNotifier(pve.Socket, c.ProxmoxFull), MinSeverity: checker.Warning, SendResolved: true, Repeat: c.Repeat}
 	return append([]alerts.Config{proxmox}, c.Receivers...)
+}
+
+// proxmoxNotifier returns Proxmox VE's notifications, with full details or without.
+func proxmoxNotifier(socket string, full bool) alerts.Notifier {
+	if full {
+		return pve.New(socket)
+	}
+	return brief{pve.New(socket)}
+}
+
+// brief leaves out addresses and names of guests. The targets of Proxmox VE usually lead out of the cluster.
+type brief struct{ alerts.Deliverer }
+
+func (b brief) Notify(ctx context.Context, n alerts.Notification) (string, error) {
+	return b.Deliverer.Notify(brevity.Ask(ctx), n)
+}
+
+func (b brief) Deliver(ctx context.Context, n alerts.Notification) (alerts.Receipt, error) {
+	return b.Deliverer.Deliver(brevity.Ask(ctx), n)
 }
 
 // beat adapts the dead man's switch to alerts.Deliverer.

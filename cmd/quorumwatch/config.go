@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 
@@ -26,7 +27,8 @@ func newConfigCheckCommand(p *process) *cobra.Command {
 		Long: `check reads the configuration like the agent: flags, environment, file, defaults. It prints every
 error with its location and a hint, and exits with status 1. If there is none, it prints the name of
 the file, and exits with status 0. Without a file, it also checks the settings that the nodes of
-Proxmox VE share in /etc/pve/priv/quorumwatch.yaml.
+Proxmox VE share in /etc/pve/priv/quorumwatch.yaml. It renders each kind of message with the
+template of a webhook.
 
 A listener that the agent would refuse on this host is an error too. For one that stands for all
 addresses, such as :8412, it is a warning, because the agent still serves loopback. So is an address
@@ -46,6 +48,9 @@ on the network for which web.config_file has no TLS or no login.`,
 
 			c, err := p.load(p.source(cmd.Flags()), from)
 			if err != nil {
+				return err
+			}
+			if err := errors.Join(c.Flaws...); err != nil {
 				return err
 			}
 			if err := p.checkShared(c, wantsShared); err != nil {
@@ -79,6 +84,9 @@ func (p *process) checkShared(c loaded, wanted bool) error {
 	switch fault := c.shared.Err; {
 	case c.shared.Mistake(), fault != nil && wanted:
 		return fault
+	case c.shared.Lost != nil:
+		return &hinted{errors.Join(fault, c.shared.Lost),
+			"this node lacks the shared receivers until /etc/pve is back: see 'systemctl status pve-cluster'"}
 	case fault != nil:
 		fmt.Fprintf(p.out, "warning: %s is not checked: %v\n", config.SharedPath, fault)
 	case c.shared.Files.Exists():

@@ -2,6 +2,8 @@ package main
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/pflag"
@@ -73,7 +75,28 @@ func (p *process) load(source config.Source, from sharedFrom) (c loaded, err err
 }
 
 // usesShared reports whether the node's own settings leave room for the shared ones.
-func (c loaded) usesShared() bool { return c.Proxmox.Files && c.File != config.SharedPath }
+func (c loaded) usesShared() bool { return c.Proxmox.Files && !leadsToShared(c.File) }
+
+// leadsToShared reports whether a node's own file is the shared one, by name or by a link to it or to its folder. It does
+// not look into /etc/pve, which may hang.
+func leadsToShared(file string) bool {
+	if file == "" || file == config.SharedPath {
+		return file != ""
+	}
+
+	follow := func(name string) string {
+		target, err := os.Readlink(name)
+		switch {
+		case err != nil:
+			return name
+		case filepath.IsAbs(target):
+			return filepath.Clean(target)
+		}
+		return filepath.Join(filepath.Dir(name), target)
+	}
+
+	return filepath.Join(follow(filepath.Dir(file)), filepath.Base(file)) == config.SharedPath || follow(file) == config.SharedPath
+}
 
 // with returns the configuration with other shared settings. If they do not fit this node, for example because it lacks
 // a template, the configuration stays as it is, and has that fault.

@@ -49,10 +49,11 @@ func (m *merged) build() Config {
 			Size:  int64(m.number("trace.size")) << 20,
 		},
 		Alerts: Alerts{
-			Repeat:    repeat,
-			Receivers: m.buildReceivers(repeat),
-			Proxmox:   text("alerts.proxmox") == "auto",
-			Heartbeat: heartbeat.Config{URL: m.secret("alerts.heartbeat", text("alerts.heartbeat")), Every: duration("alerts.heartbeat_interval")},
+			Repeat:      repeat,
+			Receivers:   m.buildReceivers(repeat),
+			Proxmox:     text("alerts.proxmox") == "auto",
+			ProxmoxFull: text("alerts.proxmox_details") == "full",
+			Heartbeat:   heartbeat.Config{URL: m.secret("alerts.heartbeat", text("alerts.heartbeat")), Every: duration("alerts.heartbeat_interval")},
 		},
 		Reports: Reports{
 			Incidents: reports == "incidents" || reports == "both",

@@ -33,6 +33,7 @@ type Config struct {
 	Clusters    []Cluster
 	Hint        string    // notice about a deprecated key; "" if none
 	Overrides   []string  // a sentence for each key of the shared file that this node sets itself
+	Flaws       []error   // Problems that make only some messages fail, so that an agent starts despite them
 	Settings    []Setting // every key with its effective value and origin, in the order of the example
 }
 
@@ -123,10 +124,11 @@ type Trace struct {
 
 // Alerts configures the notifications.
 type Alerts struct {
-	Repeat    time.Duration    // between two notifications about an incident that does not change; 0: no repetition
-	Receivers []alerts.Config  // without Load, Save and Log
-	Proxmox   bool             // also use Proxmox VE's notifications, if there is Proxmox VE
-	Heartbeat heartbeat.Config // without a URL there is none
+	Repeat      time.Duration    // between two notifications about an incident that does not change; 0: no repetition
+	Receivers   []alerts.Config  // without Load, Save and Log
+	Proxmox     bool             // also use Proxmox VE's notifications, if there is Proxmox VE
+	ProxmoxFull bool             // with addresses and names of guests
+	Heartbeat   heartbeat.Config // without a URL there is none
 }
 
 // Setting is one key as it is in effect.

@@ -138,6 +138,8 @@ func keys() []key {
 		{path: "alerts.proxmox", kind: choice("auto", "never"), fallback: "auto", doc: []string{
 			"Use Proxmox VE's own notifications: auto (if there is Proxmox VE on this machine) or never",
 			"Its matchers get the type quorumwatch and the severities error (critical), warning and info."}},
+		{path: "alerts.proxmox_details", kind: choice("brief", "full"), fallback: "brief", doc: []string{
+			"Details in those notifications: brief omits addresses and names of guests, full does not"}},
 		{path: "alerts.heartbeat", kind: secretURL(), doc: []string{
 			"URL of an external dead man's switch, which raises an alarm if this node's agent stops calling it; empty: none",
 			"Each node needs its own switch: {node} is replaced by its name, {slug} by that name as healthchecks.io needs it."}},
@@ -148,7 +150,7 @@ func keys() []key {
 			"Types: " + strings.Join(slices.Sorted(maps.Keys(receiverTypes)), ", ") + ".",
 			"url, token, password and the value of a header can be in a file (file:/path) or in a variable (env:NAME).",
 			"All types have name (default: the type), min_severity (info, warning or critical), send_resolved and details: brief omits",
-			"addresses and names of guests, full does not.",
+			"addresses and names of guests, full does not. send_updates: false leaves out the all-clear and the other updates.",
 		}, sample: []string{
 			"- type: ntfy",
 			"  url: https://ntfy.sh/a-name-that-nobody-guesses",
@@ -172,6 +174,7 @@ func keys() []key {
 			"      value: file:/etc/quorumwatch/on-call.token",
 			"  min_severity: warning",
 			"  send_resolved: true",
+			"  send_updates: true",
 			"  details: brief",
 			"  timeout: 10s",
 		}},

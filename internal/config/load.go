@@ -92,7 +92,7 @@ func (l Local) With(shared Shared) (Config, error) {
 	if len(m.problems) > 0 {
 		return Config{}, joinProblems(m.problems)
 	}
-	c.File, c.Overrides = path, m.overrides
+	c.File, c.Overrides, c.Flaws = path, m.overrides, m.flaws
 	c.Settings = m.settings()
 	if len(listOf[rawWebhook](m, "alerts.webhooks")) > 0 {
 		c.Hint = m.originOf("alerts.webhooks") + ": alerts.webhooks still works, but alerts.receivers has replaced it: " + manual.Page("alerts.md")
@@ -119,6 +119,7 @@ type merged struct {
 	lines    map[string]int    // of the file, by path
 	from     map[string]string // the flag or variable that overrides the file, by path
 	problems []error
+	flaws    []error // for Config.Flaws
 
 	shared      Shared
 	sharedLines map[string]int  // of the shared file, by path
@@ -161,9 +162,13 @@ func (m *merged) check() {
 
 // report adds a Problem with the value at a path, unless it is nil.
 func (m *merged) report(path string, p *Problem) {
-	if p == nil {
-		return
+	if p != nil {
+		m.problems = append(m.problems, m.locate(path, p))
 	}
+}
+
+// locate gives a Problem the place of the value at a path.
+func (m *merged) locate(path string, p *Problem) *Problem {
 	key, index, _ := strings.Cut(path, "[")
 	if index != "" {
 		index = "[" + index
@@ -177,7 +182,7 @@ func (m *merged) report(path string, p *Problem) {
 	default:
 		p.at("environment", from+index)
 	}
-	m.problems = append(m.problems, p)
+	return p
 }
 
 // placeInFile returns file and line of a path, or of the object that it is in.

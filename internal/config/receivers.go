@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"reflect"
@@ -30,7 +31,7 @@ var receiverTypes = map[string][]string{
 }
 
 // receiverKeys are the keys of all receivers.
-var receiverKeys = []string{"type", "name", "min_severity", "send_resolved", "details"}
+var receiverKeys = []string{"type", "name", "min_severity", "send_resolved", "send_updates", "details"}
 
 // rawReceiver has the keys of all types of receivers.
 type rawReceiver struct {
@@ -50,6 +51,7 @@ type rawReceiver struct {
 	To           []string    `yaml:"to,omitempty"`
 	MinSeverity  string      `yaml:"min_severity,omitempty"`
 	SendResolved string      `yaml:"send_resolved,omitempty"`
+	SendUpdates  string      `yaml:"send_updates,omitempty"`
 	Details      string      `yaml:"details,omitempty"`
 }
 
@@ -123,9 +125,28 @@ func (m *merged) buildReceivers(repeat time.Duration) []alerts.Config {
 		if r.Type == "alertmanager" {
 			c.Everyone, c.Repeat = true, alertmanager.Repeat
 		}
+		if m.word(at+".send_updates", r.SendUpdates, 1, "false", "true") == 0 {
+			if c.Everyone {
+				m.report(at+".send_updates", problem("remove it: an update only renews the alert there", "not used with type %s", r.Type))
+			}
+			c.Notifier = withoutUpdates{notifier}
+		}
 		out = append(out, c)
 	}
 	return out
+}
+
+// withoutUpdates is a receiver that takes every firing message for an alarm. It gets no all-clear and no other update.
+type withoutUpdates struct{ alerts.Notifier }
+
+// Declines tells alerts.Receiver which messages to leave out.
+func (withoutUpdates) Declines(n alerts.Notification) bool {
+	return n.Reason == alerts.Update || n.Clear()
+}
+
+// Deliver passes on the Receipt, which a plain Notifier lacks.
+func (w withoutUpdates) Deliver(ctx context.Context, n alerts.Notification) (alerts.Receipt, error) {
+	return alerts.Deliver(ctx, w.Notifier, n)
 }
 
 // notifier returns the Notifier of the receiver at a path.
@@ -154,7 +175,14 @@ func (m *merged) notifier(at string, r rawReceiver, name string, timeout time.Du
 	for _, h := range r.Headers {
 		c.Headers = append(c.Headers, webhook.Header{Name: h.Name, Value: m.secret(at+".headers", h.Value)})
 	}
-	return webhook.New(c)
+
+	n, err := webhook.New(c)
+	if err == nil && c.TemplateFile != "" {
+		if p := tryTemplate(c); p != nil {
+			m.flaws = append(m.flaws, m.locate(at+".template_file", p))
+		}
+	}
+	return n, err
 }
 
 // word returns the index of s among the allowed words, or the fallback if s is empty.

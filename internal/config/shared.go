@@ -42,6 +42,26 @@ func (s Shared) Check() error {
 	return err
 }
 
+// CheckAfter is Check for files that replace the last good ones. A file that has lost all its receivers was probably
+// saved only in part, unless it says so with an empty list.
+func (s Shared) CheckAfter(last Shared) error {
+	if err := s.Check(); err != nil {
+		return err
+	}
+
+	if had, _ := last.receivers().([]any); len(had) > 0 && s.Exists() && s.receivers() == nil {
+		const hint = "write them again; to have none, write 'receivers: []'"
+		return problem(hint, "the file has lost all its receivers").at(SharedPath, "alerts.receivers")
+	}
+	return nil
+}
+
+// receivers returns the value of alerts.receivers, or nil.
+func (s Shared) receivers() any {
+	t, _ := readTree(usertext.Decode(s[SharedPath]), "", "", reflect.TypeFor[section]()) // Check reports the mistakes.
+	return t.value("alerts.receivers")
+}
+
 // shareable reports whether a key may be in the shared file. The others say what an agent reads, runs or serves, so
 // each node decides them for itself.
 func (k key) shareable() bool {
@@ -90,10 +110,6 @@ func (m *merged) adopt() {
 	}
 
 	text, err := asText(SharedPath, m.shared[SharedPath], nil)
-	if err == nil && len(text) == 0 {
-		// That is what remains if the node loses quorum while an editor saves the file.
-		err = problem("write it again; to have no shared settings, remove it", "the file is empty").at(SharedPath, "")
-	}
 	if err != nil {
 		m.problems = append(m.problems, err)
 		return
@@ -102,6 +118,12 @@ func (m *merged) adopt() {
 	t, problems := parseTree(text, SharedPath, "", reflect.TypeFor[section]())
 	m.problems = append(m.problems, problems...)
 	m.sharedLines = t.lines
+
+	// That is what remains if the node loses quorum while an editor saves the file.
+	if len(problems) == 0 && !slices.ContainsFunc(keys(), func(k key) bool { return t.value(k.path) != nil }) {
+		const hint = "write it again; to have no shared settings, remove it"
+		m.problems = append(m.problems, problem(hint, "the file is empty: no key has a value").at(SharedPath, ""))
+	}
 
 	for _, k := range keys() {
 		value := t.value(k.path)

@@ -65,6 +65,9 @@ func TestSharedMistakes(t *testing.T) {
 		want   string
 	}{
 		{sharing(""), ": the file is empty"},
+		{sharing("\n"), ": the file is empty"},
+		{sharing("# sites: []\n---\n"), ": the file is empty"},
+		{sharing("alerts:\n  receivers:"), ": the file is empty"},
 		{sharing("\x00"), ": not a configuration file"},
 		{sharing("\nsites: [{name: a}]"), ":2: sites[0]: a site needs nodes"},
 		{sharing("alerts:\n  repeat_interval: 4"), ":2: alerts.repeat_interval: "},
@@ -96,7 +99,7 @@ func TestShareableKeys(t *testing.T) {
 		}
 	}
 
-	const want = "sites usually_off failing_loss_percent alerts.repeat_interval alerts.proxmox alerts.heartbeat alerts.heartbeat_interval alerts.receivers"
+	const want = "sites usually_off failing_loss_percent alerts.repeat_interval alerts.proxmox alerts.proxmox_details alerts.heartbeat alerts.heartbeat_interval alerts.receivers"
 	if got := strings.Join(accepted, " "); got != want {
 		t.Errorf("shared: %s\nwant:   %s", got, want)
 	}

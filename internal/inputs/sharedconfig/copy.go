@@ -2,8 +2,10 @@ package sharedconfig
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
+	"syscall"
 
 	"github.com/quorumwatch/quorumwatch/internal/config"
 	"github.com/quorumwatch/quorumwatch/internal/host"
@@ -20,14 +22,26 @@ type storedCopy struct {
 	Files config.Shared `json:"files"`
 }
 
-// FromCopy returns the last good settings that the agent has stored. A copy that cannot be used counts as none, and the
-// agent replaces it as soon as it can read /etc/pve.
+// FromCopy returns the last good settings that the agent has stored. If the copy cannot be used, the agent replaces it as
+// soon as it has read good ones.
 func FromCopy(stateDir string) State {
 	var stored storedCopy
-	if text, err := host.ReadOwn(statedir.New(stateDir, nil).File(copyFile)); err == nil {
-		_ = statedir.Decode(text, copyFormat, &stored) // After an error it is empty.
+	file := statedir.New(stateDir, nil).File(copyFile)
+
+	text, err := host.ReadOwn(file)
+	if err == nil {
+		err = statedir.Decode(text, copyFormat, &stored)
 	}
-	return State{Files: stored.Files}
+
+	switch {
+	case err == nil:
+		return State{Files: stored.Files}
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
+		return State{}
+	case errors.Is(err, fs.ErrPermission) && os.Geteuid() > 0: // Only root uses shared settings.
+		return State{}
+	}
+	return State{Err: errors.New(config.SharedDir + " has not been read yet"), Lost: fmt.Errorf("%s: %w", file, err)}
 }
 
 // saveCopy replaces the copy, or removes it if there are no files.

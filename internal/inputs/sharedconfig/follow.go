@@ -43,7 +43,7 @@ func (f *Follower) Run(ctx context.Context, state State) {
 	unsaved := false
 
 	for {
-		reading := f.reader.read(state.Files, *f.also.Load())
+		reading := f.reader.read(state, *f.also.Load())
 		wait := every
 
 		switch {
@@ -58,7 +58,8 @@ func (f *Follower) Run(ctx context.Context, state State) {
 				break
 			}
 
-			unsaved = unsaved || !next.Files.Equal(state.Files)
+			recovered := state.Lost != nil && next.Lost == nil
+			unsaved = unsaved || recovered || !next.Files.Equal(state.Files)
 			state = next
 
 			select {

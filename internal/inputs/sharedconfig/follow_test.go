@@ -186,7 +186,7 @@ func randomStep(random *rand.Rand, pve *pmxcfs) {
 	case 1:
 		delete(pve.files, secretFile)
 	case 2:
-		pve.files[config.SharedPath] = []string{"", "hush", "state_dir: /hush"}[random.IntN(3)]
+		pve.files[config.SharedPath] = []string{"", "\n", "alerts:", "hush", "state_dir: /hush"}[random.IntN(5)]
 	case 3, 4:
 		pve.files[secretFile] = "https://example.org/hush" + version
 	default:
@@ -227,6 +227,58 @@ func TestEditorsAndHangs(t *testing.T) {
 	})
 }
 
+// TestHalfSavedFile cuts the file off at each byte. The receivers must stay, unless the file says that there are none.
+func TestHalfSavedFile(t *testing.T) {
+	const (
+		begin = "usually_off: [n3]\nalerts:\n  heartbeat: http://a/\n  receivers:"
+		whole = begin + "\n    - {type: webhook, url: 'http://a/'}\n"
+	)
+	last := State{Files: config.Shared{config.SharedPath: []byte(whole)}}
+	read := func(text string) State {
+		return Read(&pmxcfs{files: map[string]string{config.SharedPath: text}}, last, nil)
+	}
+
+	for size := range len(whole) - 1 {
+		if got := read(whole[:size]); !got.Files.Equal(last.Files) || !got.NeedsRepair() || got.Fault() == "" {
+			t.Errorf("%q: in force %q, fault %q", whole[:size], got.Files, got.Fault())
+		}
+	}
+	if got := read(begin + " []"); got.Err != nil || got.Files.Equal(last.Files) {
+		t.Errorf("an empty list is refused: %v", got.Err)
+	}
+}
+
+// TestLostCopy starts an agent with a copy that it cannot use. That is a fault until /etc/pve is back, with or without a file.
+func TestLostCopy(t *testing.T) {
+	for _, text := range []string{`{"format":1,"fil`, `{"format":2}`} {
+		for _, files := range []map[string]string{{config.SharedPath: "usually_off: [n3]"}, {}} {
+			synctest.Test(t, func(t *testing.T) {
+				stateDir := t.TempDir()
+				if err := os.WriteFile(filepath.Join(stateDir, copyFile), []byte(text), 0o600); err != nil {
+					t.Fatal(err)
+				}
+
+				pve := &pmxcfs{files: files, condition: unmounted}
+				a := startAgent(t, pve, stateDir)
+				defer a.stop()
+
+				for _, c := range []condition{unmounted, killed, emptied, working} {
+					pve.change(func() { pve.condition = c })
+
+					states := a.after(15 * time.Second)
+					if got := states[len(states)-1]; got.NeedsRepair() != (c != working) || (got.Fault() != "") != (c != working) {
+						t.Errorf("copy %s, condition %d: fault %q", text, c, got.Fault())
+					}
+				}
+
+				if got := FromCopy(stateDir); got.Lost != nil || len(got.Files) != len(files) {
+					t.Errorf("copy %s was not replaced: %+v", text, got)
+				}
+			})
+		}
+	}
+}
+
 // TestCopyIsPrivate checks that only its owner reads the copy, and that a copy which others can change is not used.
 func TestCopyIsPrivate(t *testing.T) {
 	stateDir := t.TempDir()
@@ -251,8 +303,8 @@ func TestCopyIsPrivate(t *testing.T) {
 		if err := change(); err != nil {
 			t.Fatal(err)
 		}
-		if FromCopy(stateDir).Files.Exists() {
-			t.Errorf("a %s copy is used", name)
+		if got := FromCopy(stateDir); got.Files.Exists() || got.Fault() == "" {
+			t.Errorf("a %s copy is used, or lost without a word", name)
 		}
 	}
 }

@@ -24,7 +24,7 @@ var (
 // or after 3 s it returns the files of last.
 func Read(root fs.FS, last State, also []string) State {
 	r := reader{root: root}
-	return r.read(last.Files, also).checked(last)
+	return r.read(last, also).checked(last)
 }
 
 // reader reads /etc/pve with a time limit.
@@ -36,7 +36,7 @@ type reader struct {
 }
 
 // read returns the present files, which it does not check, or an error.
-func (r *reader) read(last config.Shared, also []string) State {
+func (r *reader) read(last State, also []string) State {
 	if r.pending == nil {
 		done := make(chan State, 1)
 		go func() { done <- readFiles(r.root, last, also) }() // It ends when pmxcfs answers or dies.
@@ -55,22 +55,22 @@ func (r *reader) read(last config.Shared, also []string) State {
 // checked returns a reading if it is good, and otherwise the files of last with the reason.
 func (s State) checked(last State) State {
 	if s.Err == nil {
-		s.Err = s.Files.Check()
+		s.Err = s.Files.CheckAfter(last.Files)
 	}
 	if s.Err != nil {
-		s.Files = last.Files
+		s.Files, s.Lost = last.Files, last.Lost
 	}
 	return s
 }
 
 // readFiles reads the shared file, the files that it names, and those in also. It leaves out those that do not exist.
-func readFiles(root fs.FS, last config.Shared, also []string) State {
+func readFiles(root fs.FS, last State, also []string) State {
 	files := config.Shared{}
 	size := 0
 
 	add := func(name string) error {
 		content, err := fs.ReadFile(root, relative(name))
-		_, existed := last[name]
+		existed := last.had(name)
 
 		switch {
 		case err == nil:

@@ -21,6 +21,9 @@ type State struct {
 	// Err says why Files may not be the present ones. It may quote the file, so it is only for root.
 	Err error
 
+	// Lost says why the copy of the last good files cannot be used. It is nil once good ones have been read.
+	Lost error
+
 	// Misplaced says that the file Misplaced exists, and the shared file does not.
 	Misplaced bool
 }
@@ -40,10 +43,22 @@ func (s State) Fault() string {
 	if p, ok := errors.AsType[*config.Problem](s.Err); ok {
 		return fmt.Sprintf("%s has a mistake: the agent continues %s", p.Place, s.Instead())
 	}
+	if s.Lost != nil {
+		return fmt.Sprintf("the copy of the shared settings is unusable, and %s was not read: the agent continues without their receivers", config.SharedDir)
+	}
 	if s.Err != nil && len(s.Files) > 0 {
 		return fmt.Sprintf("%s cannot be read: the agent continues %s", config.SharedDir, s.Instead())
 	}
 	return ""
+}
+
+// NeedsRepair reports whether somebody has to act: the files have a mistake, or the last good ones are lost.
+func (s State) NeedsRepair() bool { return s.Mistake() || s.Lost != nil }
+
+// had reports whether a file may be among the last good ones.
+func (s State) had(name string) bool {
+	_, ok := s.Files[name]
+	return ok || s.Lost != nil && name == config.SharedPath
 }
 
 // Instead says which settings are in force after an error. It follows the word "continues".
