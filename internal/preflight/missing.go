@@ -54,10 +54,12 @@ func (s *State) awaited(action whatif.Action, guests prospects) string {
 }
 
 // onForeignStorage returns the guests whose fate depends on a storage that the agent does not know. IgnoreGuests leaves
-// only those for which HA may hold up a shutdown.
+// only those of HA, which may hold up a shutdown.
 func (s *State) onForeignStorage(all prospects) prospects {
 	return all.where(func(p placement.Prospect) bool {
-		return p.Foreign && (!s.IgnoreGuests || p.Maintenance != "" || p.Reboot.MayBlock())
+		withoutHA := p.Maintenance == "" && (p.Reason == "" || p.Reason == placement.Locked)
+
+		return p.Foreign && (!s.IgnoreGuests || !withoutHA)
 	})
 }
 

@@ -50,7 +50,7 @@ func holdTo(t *testing.T, whole, partial *Answer, names string) (differs bool) {
 
 	said := partial.Reason
 	for _, c := range partial.Checks {
-		if c.Mark == Condition {
+		if accepted := c.Mark == Unseen && c.Topic == "ceph"; c.Mark == Condition || accepted {
 			said += "\n" + c.Text
 		}
 	}
