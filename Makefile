@@ -33,40 +33,40 @@ run: ## a five-node stretched cluster in one process: no root, no Corosync; http
 	bin/quorumwatch demo
 lab: not-on-a-node build ## five real Corosync nodes with a degraded link, in network namespaces (root; SPEC=...)
 	bin/quorumlab up $(SPEC)
-test: deps ## the tests without long ones (-short), and a real Corosync where root and apt allow it: minutes
+test: deps ## the quick tests (-short), and a real Corosync where root and apt allow it: minutes
 	@$(TEST) test
-test-all: deps ## also the long tests and the whole laboratory, and most quick tests with the race detector
-	@$(TEST) test-all
-race: not-on-a-node ## the quick tests with the race detector, also those that test-all leaves out (needs gcc)
+gate: deps ## what every change has to pass: lint, the quick and the long tests, compatibility, the race detector on each task
+	@$(TEST) gate
+check: gate ## the same
+test-all: gate ## the same
+nightly: deps ## all tests, the whole machine and fuzzing: hours (PART=packages, agents, daemons, courses, models, machine, race, fuzz or ./probe/...)
+	@$(if $(if $(PART),$(filter %machine %...,$(PART)),all),.ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring)
+	@NIGHTLY=$${NIGHTLY:-on} $(TEST) nightly $(PART)
+race: not-on-a-node ## all quick tests with the race detector, in random order (part of nightly; needs gcc)
 	@$(TEST) race
-nightly: deps ## tests that take hours: every fault, loss, cut and partition of real clusters, fuzzing (PART=./checker/...: only these tests)
-	@.ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring
-	NIGHTLY=$${NIGHTLY:-$$(date +%s)} $(TEST) -p 1 -count=1 -timeout 16h $(or $(PART),./...)
-	$(if $(PART),,NIGHTLY= $(MAKE) race)
-	$(if $(PART),,$(MAKE) fuzz FUZZTIME=5m)
 deps: ## install what the tests need (root, apt), or print what will be skipped
 	@.ci/deps
 not-on-a-node:
 	@.ci/not-on-a-node
-check: not-on-a-node lint ## checks before a commit: lint, race detector, random order
-	@$(TEST) shuffled
-	@$(TEST) race
-lint: ## gofmt, vet, staticcheck, go.mod, architecture, conflict markers
-	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo 'not formatted: gofmt -w .' >&2; exit 1; }
-	$(ROOMY) $(SAME) $(GO) vet ./...
-	$(ROOMY) $(SAME) $(GO) tool staticcheck ./...
-	$(GO) mod tidy -diff
+lint: analyze ## gofmt, vet, staticcheck, go.mod, architecture, conflict markers
 	@$(TEST) -short -timeout 20m ./internal/testing/arch
+analyze:
+	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo 'not formatted: gofmt -w .' >&2; exit 1; }
+	$(ROOMY) $(SAME) $(GO) vet -tags byhand ./...
+	$(ROOMY) $(SAME) $(GO) tool staticcheck -tags byhand ./...
+	$(GO) mod tidy -diff
 vulncheck: ## known vulnerabilities in the libraries and in Go that the programs can reach (needs the internet)
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
-compat: not-on-a-node ## compare the working tree with every release (part of test-all; all but the Go API needs root)
-	@$(TEST) -count=1 -timeout 20m ./internal/testing/compat
+compat: not-on-a-node ## compare the working tree with every release (all but the Go API needs root)
+	@NIGHTLY=on $(TEST) -count=1 -timeout 20m ./internal/testing/compat
 add-release: not-on-a-node ## record the last commit as a release that later commits must stay compatible with (root; NAME=v1.2.3)
-	$(GO) test -count=1 -timeout 20m -run TestAddRelease ./internal/testing/compat -add '$(or $(NAME),$(error name the release: NAME=v1.2.3))'
+	$(GO) test -tags byhand -count=1 -timeout 20m -run TestAddRelease ./internal/testing/compat -add '$(or $(NAME),$(error name the release: NAME=v1.2.3))'
 	RECORD_EXPORTED=1 $(GO) test -count=1 -run TestNoNewExportedNames ./internal/testing/arch
 fuzz: not-on-a-node ## every fuzz target for FUZZTIME (10s)
-	@set -e; for p in $$($(GO) list ./...); do for f in $$($(GO) test -list '^Fuzz' $$p | sed -n '/^Fuzz/p'); do \
-	  echo "$$p $$f"; $(GO) test -run '^$$' -fuzz "^$$f\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x $$p; done; done
+	@set -e; targets=$$(grep -r -o --include='*_test.go' '^func Fuzz[A-Za-z0-9_]*' . | sed 's,/[^/]*:func ,:,' | sort); test -n "$$targets"; \
+	for t in $$targets; do echo "$$t"; \
+	  $(SAME) $(GO) test -vet=off -run '^$$' -fuzz "^$${t#*:}\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x $${t%:*} || failed="$$failed $$t"; done; \
+	test -z "$$failed" || { echo "failed:$$failed" >&2; exit 1; }
 bench: not-on-a-node ## all benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 compare: ## CPU time per probe of the agent, fping, irtt and smokeping_prober, at the same rate
@@ -107,4 +107,4 @@ release: ## what a release publishes, in dist/release: Debian packages, an apt r
 	cd dist/release && apt-ftparchive packages . > Packages && apt-ftparchive release . > Release && sha256sum * > SHA256SUMS
 clean: ## remove what was built
 	rm -rf bin dist
-.PHONY: help build run lab test test-all race nightly deps not-on-a-node check lint vulncheck compat add-release fuzz bench compare deb install picture release clean
+.PHONY: help build run lab test gate check test-all nightly race deps not-on-a-node lint analyze vulncheck compat add-release fuzz bench compare deb install picture release clean

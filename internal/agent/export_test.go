@@ -42,3 +42,11 @@ func (a *Agent) Alive() bool {
 
 // unchecked returns a liveness for a task that a test runs by itself.
 func unchecked() *liveness { return &liveness{} }
+
+// Tasks returns the names of the tasks that Run starts.
+func (a *Agent) Tasks() (names []string) {
+	for _, t := range a.tasks {
+		names = append(names, t.name)
+	}
+	return names
+}

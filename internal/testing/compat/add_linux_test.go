@@ -1,3 +1,5 @@
+//go:build byhand
+
 package compat
 
 import (
@@ -17,9 +19,6 @@ var add = flag.String("add", "", "record the last commit as the release with thi
 
 // TestAddRelease is make add-release. It records the surface of the last commit and a set of files that it stores.
 func TestAddRelease(t *testing.T) {
-	if *add == "" {
-		t.Skip("only for make add-release")
-	}
 	if os.Geteuid() != 0 {
 		t.Fatal("needs root, for network namespaces")
 	}

@@ -15,7 +15,7 @@ func TestAgentsSideBySide(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 
-	for _, r := range releasesFor(t, "agent") {
+	for _, r := range releasesToBuild(t, "agent") {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
 

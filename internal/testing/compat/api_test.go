@@ -17,7 +17,7 @@ func TestGoAPI(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 
-	releases := releasesFor(t, "api")
+	releases := releasesToBuild(t, "api")
 	today := exportedAPI(t, root)
 
 	for _, r := range releases {

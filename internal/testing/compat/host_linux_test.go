@@ -191,7 +191,7 @@ func (h *host) must(program string, args ...string) string {
 func (h *host) serve(url, program string, args ...string) (stop func()) {
 	h.t.Helper()
 
-	// make test-all gives this test the lowest priority, at which compilers stall an agent for seconds.
+	// Compilers would stall an agent for seconds.
 	var log bytes.Buffer
 	cmd := h.command("nice", append([]string{"-n", "-19", program}, args...)...)
 	cmd.Stderr = &log

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 const (
@@ -71,6 +73,15 @@ func releasesFor(t *testing.T, test string) []release {
 		t.Fatalf("%s: no release has the test %q", releasesFile, test)
 	}
 	return found
+}
+
+// releasesToBuild is releasesFor for a test that compiles each release. The gate has only the last one.
+func releasesToBuild(t *testing.T, test string) []release {
+	t.Helper()
+
+	all := releasesFor(t, test)
+	last := all[len(all)-1:]
+	return tier.Pick(last, last, all)
 }
 
 // dependOnSources reads every folder of the working tree. The go command does not see what other programs read for a

@@ -178,7 +178,7 @@ func (r *readers) refusals(document string) map[string]string {
 
 // TestOldReaders: status, incidents and the hub of a release read today's reports with every cause, and every other word.
 func TestOldReaders(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	t.Parallel()
 
 	for _, r := range releasesFor(t, "words") {

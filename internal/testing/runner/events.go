@@ -34,7 +34,7 @@ type reader struct {
 // readEvents counts the results of one go test, and prints the output of its failed tests.
 func readEvents(events io.Reader, out io.Writer) tally {
 	r := reader{
-		tally:    tally{skipped: map[string]int{}},
+		tally:    tally{skipped: map[string][]string{}},
 		out:      out,
 		running:  map[testName]string{},
 		failures: map[testName][]string{},
@@ -91,8 +91,12 @@ func (r *reader) testEvent(e event) {
 		return
 	case "pass":
 		r.passed++
+		if test == test.top() {
+			r.tops = append(r.tops, test)
+		}
 	case "skip":
-		r.skipped[skipReason(r.running[test])]++
+		reason := skipReason(r.running[test])
+		r.skipped[reason] = append(r.skipped[reason], test.name)
 	case "fail":
 		r.fail(test)
 	default:

@@ -1,23 +1,25 @@
 // Command runner runs the tests of a make target, as plan.go lists them, or else go test with its arguments:
 //
-//	runner test-all
+//	runner test | gate | race | nightly [PART...]
 //	runner -short ./probe/...
 //
-// It prints the output of failed tests and a line for each package. Its last line counts the tests and subtests that
-// passed, failed and were skipped, with the reasons for skipping.
+// It prints the output of failed tests, the time of each package and stage, and the reasons for skipping. Its last line
+// counts the tests and subtests that passed and failed. A stage that finds no test is a failure.
 //
 // A test that depends on the real clock, and failed while the machine stalled, runs once more at the end: see
-// tier.RealTime. That is a warning, and the last line names the test. No other test is repeated.
+// tier.RealTime. That is a warning, which names the test. No other test is repeated.
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"slices"
-	"strings"
 	"sync"
+	"time"
 )
 
 func main() {
@@ -35,36 +37,33 @@ func main() {
 	}
 }
 
-// planFor returns the plan that the command line names, or one run with its flags and packages.
+// planFor returns the plan that the command line names, or one stage with its flags and packages.
 func planFor(args []string) (plan, error) {
-	if len(args) != 1 || isPackage(args[0]) {
-		var r run
-		for _, arg := range args {
-			if isPackage(arg) {
-				r.packages = append(r.packages, arg)
-			} else {
-				r.flags = append(r.flags, arg)
-			}
-		}
-		return plan{{r}}, nil
-	}
-
 	t, err := readTree()
 	if err != nil {
 		return nil, err
 	}
-	p, found := plans(t)[args[0]]
-	if !found {
-		return nil, fmt.Errorf("there is no plan %q: see plan.go", args[0])
+
+	switch {
+	case len(args) > 0 && args[0] == "nightly":
+		return nightPlan(t, args[1:])
+	case slices.ContainsFunc(args, isPackage):
+		return plan{{stageOf(args)}}, nil
+	case slices.Equal(args, []string{"test"}):
+		return testPlan(t), nil
+	case slices.Equal(args, []string{"race"}):
+		return plan{{raceOfAll(t)}}, nil
+	case !slices.Equal(args, []string{"gate"}):
+		return nil, fmt.Errorf("there is no plan %q: name test, gate, race, nightly or a package", args)
 	}
+
 	if !t.hasCompiler {
+		if os.Getenv("CI") == "true" {
+			return nil, errors.New("the race detector needs gcc, and CI may not leave it out")
+		}
 		fmt.Println("SKIPPED: the race detector needs gcc")
 	}
-	return p, nil
-}
-
-func isPackage(arg string) bool {
-	return strings.HasPrefix(arg, "./") || strings.HasPrefix(arg, module)
+	return gatePlan(t), nil
 }
 
 // runAll runs a plan, and then the disturbed tests, one at a time.
@@ -72,18 +71,18 @@ func runAll(p plan, out io.Writer) tally {
 	var (
 		mu      sync.Mutex
 		total   tally
-		repeats []run
+		repeats []stage
 		all     sync.WaitGroup
 	)
 	for _, lane := range p {
 		all.Go(func() {
-			for _, r := range lane {
-				result := goTest(r, out)
+			for _, s := range lane {
+				result := s.run(out)
 
 				mu.Lock()
 				total.add(result)
 				for _, test := range result.disturbed {
-					repeats = append(repeats, r.only(test))
+					repeats = append(repeats, s.only(test))
 				}
 				mu.Unlock()
 			}
@@ -91,12 +90,13 @@ func runAll(p plan, out io.Writer) tally {
 	}
 	all.Wait()
 
-	for k, r := range repeats {
+	for k, s := range repeats {
 		fmt.Fprintln(out, repeatWarning(total.disturbed[k], os.Getenv("GITHUB_ACTIONS") == "true"))
 
-		again := goTest(r, out)
-		if again.failed > 0 || len(again.disturbed) > 0 || again.passed == 0 { // a test that now skips itself has not passed
+		if again := s.run(out); again.failed > 0 || len(again.disturbed) > 0 {
 			total.failed++
+		} else {
+			total.passed++
 		}
 	}
 	return total
@@ -111,25 +111,32 @@ func repeatWarning(test testName, forGitHub bool) string {
 	return "WARNING: " + text
 }
 
-// only returns the run of one test with the same flags.
-func (r run) only(test testName) run {
-	r.flags = slices.Concat(r.flags, []string{"-count=1", "-run=^" + test.name + "$"})
-	r.packages = []string{test.pkg}
-	return r
+// only returns the stage for one of its tests.
+func (s stage) only(test testName) stage {
+	s.flags = slices.Concat(s.flags, []string{"-count=1", "-run=^" + test.name + "$"})
+	s.packages, s.musts = []string{test.pkg}, []testName{test}
+	return s
 }
 
-// goTest is one go test. It leaves go vet to make lint.
-func goTest(r run, out io.Writer) tally {
-	command := slices.Concat(flags("go test -json -vet=off"), r.flags, r.packages)
-	if r.yields {
-		command = append(flags("nice -n 19"), command...)
+// command returns the process of a stage. Its go test leaves go vet to make lint.
+func (s stage) command() *exec.Cmd {
+	words := slices.Concat(flags("go test -json -vet=off"), s.flags, s.packages)
+	if s.target != "" {
+		words = []string{"make", "--no-print-directory", s.target}
+	}
+	if s.yields {
+		words = append(flags("nice -n 19"), words...)
 	}
 
-	cmd := exec.Command(command[0], command[1:]...)
+	cmd := exec.Command(words[0], words[1:]...)
+	cmd.Env = append(os.Environ(), s.env...)
 	cmd.Stderr = os.Stderr
-	if slices.Contains(r.flags, "-race") { // The Makefile turns cgo off, but the race detector needs it.
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=1")
-	}
+	return cmd
+}
+
+// run runs a stage, and counts its results.
+func (s stage) run(out io.Writer) tally {
+	began, cmd := time.Now(), s.command()
 
 	var result tally
 	events, err := cmd.StdoutPipe()
@@ -141,9 +148,34 @@ func goTest(r run, out io.Writer) tally {
 		err = cmd.Wait()
 	}
 
-	if err != nil && result.failed == 0 && len(result.disturbed) == 0 {
-		fmt.Fprintln(out, "go test:", err)
-		result.failed = 1
+	if result.failed == 0 && len(result.disturbed) == 0 {
+		if err == nil && s.target != "" {
+			result.passed++
+		}
+		if err = cmp.Or(err, s.checkComplete(result)); err != nil {
+			fmt.Fprintf(out, "FAIL\t%s: %v\n", s.name, err)
+			result.failed++
+		}
+	}
+
+	if state := cmd.ProcessState; state != nil {
+		took, cpu := time.Since(began).Round(time.Second), (state.UserTime() + state.SystemTime()).Round(time.Second)
+		result.times = []string{fmt.Sprintf("%s took %v, and %v of CPU time", s.name, took, cpu)}
 	}
 	return result
+}
+
+// checkComplete returns an error if a go test has passed without running what it should.
+func (s stage) checkComplete(result tally) error {
+	if result.passed == 0 && len(result.skipped) == 0 {
+		return errors.New("no test has run")
+	}
+
+	var errs []error
+	for _, test := range s.musts {
+		if !slices.Contains(result.tops, test) {
+			errs = append(errs, fmt.Errorf("%s of %s does not exist, or was skipped", test.name, test.pkg))
+		}
+	}
+	return errors.Join(errs...)
 }

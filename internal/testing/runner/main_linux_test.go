@@ -17,13 +17,14 @@ func TestRunAll(t *testing.T) {
 		repeated int
 		prints   string
 	}{
-		{"TestGood", 0, 0, "1 passed, 0 failed, 1 skipped: needs a cluster (1)"},
+		{"TestGood", 0, 0, "skipped: needs a cluster (TestGood/skipped)\n1 passed, 0 failed"},
 		{"TestDisturbedOnce", 0, 1, "TestDisturbedOnce ran twice"},
 		{"TestGood|TestDisturbedOnce", 0, 1, "::warning title=Repeated test::TestDisturbedOnce of"},
 		{"TestAlwaysWrong", 1, 1, "the gap is too long"},
 		{"TestNotMarked", 1, 0, "the database is locked"},
 		{"TestPanicsOnce", 1, 0, "no such node"},
 		{"TestDisturbedOnce|TestEndsTheProcess", 1, 1, "last words"},
+		{"TestRenamed", 1, 0, "no test has run"},
 		{"(", 1, 0, "invalid regexp"},
 	} {
 		t.Run(c.tests, func(t *testing.T) {
@@ -32,7 +33,7 @@ func TestRunAll(t *testing.T) {
 			t.Setenv("GITHUB_ACTIONS", "true")
 
 			var out strings.Builder
-			cases := run{flags: []string{"-count=1", "-run", c.tests}, packages: []string{"./testdata/cases"}, yields: true}
+			cases := stage{flags: []string{"-count=1", "-run", c.tests}, packages: []string{"./testdata/cases"}}
 			total := runAll(plan{{cases}}, &out)
 			printed := out.String() + total.String()
 
@@ -40,6 +41,19 @@ func TestRunAll(t *testing.T) {
 				t.Errorf("want %d failed, %d repeated and %q, got:\n%s", c.failed, c.repeated, c.prints, printed)
 			}
 		})
+	}
+}
+
+// TestNamedTestsMustRun: a stage cannot pass by leaving out a test that it names.
+func TestNamedTestsMustRun(t *testing.T) {
+	one, other := testName{"a", "TestOne"}, testName{"b", "TestOne"}
+	result := tally{passed: 1, tops: []testName{one}}
+
+	if err := (stage{musts: []testName{one}}).checkComplete(result); err != nil {
+		t.Error(err)
+	}
+	if err := (stage{musts: []testName{one, other}}).checkComplete(result); err == nil {
+		t.Error("a test of another package has counted")
 	}
 }
 

@@ -10,39 +10,43 @@ import (
 // tally counts the results of tests and subtests.
 type tally struct {
 	passed, failed int
-	skipped        map[string]int // by reason
-	disturbed      []testName     // failed while the machine stalled
+	tops           []testName          // passed, and are not subtests
+	skipped        map[string][]string // the names of tests, by reason
+	disturbed      []testName          // failed while the machine stalled
+	times          []string            // a line for each stage
 }
 
 func (t *tally) add(other tally) {
 	t.passed += other.passed
 	t.failed += other.failed
 	t.disturbed = append(t.disturbed, other.disturbed...)
+	t.times = append(t.times, other.times...)
 
 	if t.skipped == nil {
-		t.skipped = map[string]int{}
+		t.skipped = map[string][]string{}
 	}
-	for reason, n := range other.skipped {
-		t.skipped[reason] += n
+	for reason, names := range other.skipped {
+		t.skipped[reason] = append(t.skipped[reason], names...)
 	}
 }
 
-// String returns the last line of the output.
+// mostNames is the number of skipped tests that are named beside their reason.
+const mostNames = 4
+
+// String returns the last lines of the output.
 func (t tally) String() string {
-	var skipped int
-	var reasons []string
+	lines := slices.Clone(t.times)
+
 	for _, reason := range slices.Sorted(maps.Keys(t.skipped)) {
-		skipped += t.skipped[reason]
-		reasons = append(reasons, fmt.Sprintf("%s (%d)", reason, t.skipped[reason]))
+		which := strings.Join(t.skipped[reason], ", ")
+		if n := len(t.skipped[reason]); n > mostNames {
+			which = fmt.Sprint(n, " tests")
+		}
+		lines = append(lines, fmt.Sprintf("skipped: %s (%s)", reason, which))
 	}
-
-	line := fmt.Sprintf("%d passed, %d failed, %d skipped", t.passed, t.failed, skipped)
-	if skipped > 0 {
-		line += ": " + strings.Join(reasons, "; ")
-	}
-
 	for _, test := range t.disturbed {
-		line += fmt.Sprintf(". %s ran twice, because it failed while the machine stalled", test.name)
+		lines = append(lines, test.name+" ran twice, because it failed while the machine stalled")
 	}
-	return line
+
+	return strings.Join(append(lines, fmt.Sprintf("%d passed, %d failed", t.passed, t.failed)), "\n")
 }

@@ -51,12 +51,16 @@ func readTree() (tree, error) {
 	return t, nil
 }
 
-// where returns the packages that have all the properties.
+// where returns the packages that have all the properties. The slowest one comes first, so that it does not end alone.
 func (t tree) where(properties ...func(pkg) bool) (paths []string) {
 	for _, p := range t.packages {
 		if !slices.ContainsFunc(properties, func(has func(pkg) bool) bool { return !has(p) }) {
 			paths = append(paths, p.path)
 		}
+	}
+
+	if k := slices.Index(paths, agent); k > 0 {
+		paths[0], paths[k] = paths[k], paths[0]
 	}
 	return paths
 }
@@ -67,9 +71,11 @@ func usesLab(p pkg) bool {
 	return inLab(p.path) || slices.ContainsFunc(p.imports, inLab)
 }
 
-func usesTiers(p pkg) bool   { return slices.Contains(p.imports, module+"/internal/testing/tier") }
-func usesBubbles(p pkg) bool { return slices.Contains(p.imports, "testing/synctest") }
-func isPure(p pkg) bool      { return p.pure }
+func isPure(p pkg) bool { return p.pure }
+
+func is(paths ...string) func(pkg) bool {
+	return func(p pkg) bool { return slices.Contains(paths, p.path) }
+}
 
 func not(has func(pkg) bool) func(pkg) bool {
 	return func(p pkg) bool { return !has(p) }

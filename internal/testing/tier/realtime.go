@@ -14,7 +14,7 @@ const minStall = 50 * time.Millisecond
 
 // RealTime marks a test whose result depends on the real clock, such as one that measures a gap on real sockets. It
 // watches for stalls of the process. If the test fails and there was one, it adds StallNote to the output. The make
-// targets then run the test once more, alone, and that result counts. The nightly series count their first try.
+// targets then run the test once more, alone, and that result counts. The night counts its first try.
 func RealTime(t testing.TB) {
 	if IsNightly() {
 		return
