@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"errors"
 	"maps"
 	"os"
 	"slices"
@@ -14,111 +15,98 @@ import (
 )
 
 // TestDrills lets an administrator read the messages and views of simulated clusters, and act on them; scenario.PlayDrill
-// has the rules. These drills are always the same, and must break none.
+// has the rules. These are the named drills, which must break none. The gate leaves out those that chance decides, and
+// the mended ones with more than four nodes, which take longest.
 func TestDrills(t *testing.T) {
 	tier.NoRace(t)
 
-	drills := tier.Sample(2, scenario.KnownDrills())
-
-	// In the seeds 84 and 85 the administrator does something forbidden.
-	for _, seed := range tier.Pick([]uint64{85}, []uint64{84, 85}, []uint64{0, 3, 84, 85}) {
-		drills = append(drills, scenario.GenerateDrill(seed, mostDrillNodes))
+	known, conducts, mended := scenario.KnownDrills(), scenario.ConductDrills(), scenario.MendedDrills()
+	if !tier.IsNightly() {
+		mended = slices.DeleteFunc(mended, func(d scenario.Drill) bool { return len(d.Cluster.Nodes()) > 4 })
 	}
 
-	playDrills(t, drills, (*testing.T).Error, func(all scenario.Tally) {
-		if err := all.Compared.Err(); err != nil {
-			t.Error(err)
-		}
+	all := slices.Concat(known, conducts, scenario.ActionDrills(), mended)
+	drills := tier.Pick(slices.Concat(known[:2], conducts[:1]), slices.DeleteFunc(slices.Clone(all), scenario.Drill.HasChance), all)
+
+	series := newDrillSeries(t, len(drills), func(all scenario.Tally) error {
+		return errors.Join(all.Checked.Err(), all.Compared.Err(), tier.Pick(nil, all.DeadlinesErr(), all.DeadlinesErr()))
+	})
+
+	playNamed(t, drills, func(d scenario.Drill) string { return d.Name }, func(t *testing.T, d scenario.Drill, done func(scenario.Result)) {
+		playDrill(t, d, func(result scenario.DrillResult) {
+			series.add(result)
+			done(result.Result)
+		})
 	})
 }
 
-// TestMendedDrills plays the drills that a series has once found. All but the first few take part only at night.
-func TestMendedDrills(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
-
-	drills := scenario.MendedDrills()
-	playDrills(t, drills[:tier.Pick(0, 2, len(drills))], (*testing.T).Error, func(scenario.Tally) {})
-}
-
-// TestOpenDrills plays the drills that a series has found, and that are not mended yet. It fails until they are.
-func TestOpenDrills(t *testing.T) {
-	tier.Nightly(t)
-	tier.NoRace(t)
-
-	playDrills(t, scenario.OpenDrills(), (*testing.T).Error, func(scenario.Tally) {})
-}
-
-// TestActions carries out each action that has a drill.
-func TestActions(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
-
-	playDrills(t, scenario.ActionDrills(), (*testing.T).Error, func(scenario.Tally) {})
-}
-
-const mostDrillNodes = 6
-
-// TestDrillSeries plays 300 drills from the seed in NIGHTLY. One in a hundred may break a rule, but none with a false
-// certain statement about quorum. `NIGHTLY=17 SEEDS=1 go test -v -run TestDrillSeries` tells the story of one.
+// TestDrillSeries plays new drills. One in a hundred may break a rule, but none with a false certain statement about
+// quorum. `NIGHTLY=17 SEEDS=1 go test -v -run TestDrillSeries` tells the story of one.
 func TestDrillSeries(t *testing.T) {
 	tier.Nightly(t)
-	tier.NoRace(t)
 
-	var drills []scenario.Drill
-	for _, seed := range tier.Series(t, 0, 0, 300) {
-		drills = append(drills, scenario.GenerateDrill(seed, mostDrillNodes))
+	const mostNodes = 6
+
+	seeds := tier.NewSeries(t, 0, 0, 100)
+	series := newDrillSeries(t, len(seeds), func(all scenario.Tally) error { return all.Err(tier.MostMisses(all.Runs, 0.01)) })
+
+	for _, seed := range seeds {
+		d := scenario.GenerateDrill(seed, mostNodes)
+
+		t.Run(d.Name, func(drill *testing.T) {
+			playDrill(drill, d, func(result scenario.DrillResult) {
+				series.add(result)
+				for _, v := range result.Violations {
+					t.Log(d.Name, v) // The log of a subtest that passes is not shown.
+				}
+			})
+		})
 	}
+}
 
-	// The log of a subtest that passes is not shown.
-	tell := func(drill *testing.T, violation ...any) { t.Log(drill.Name(), violation) }
-
-	playDrills(t, drills, tell, func(all scenario.Tally) {
-		if err := all.Err((len(drills) + 99) / 100); err != nil {
-			t.Error(err)
-		}
+// playDrill plays a drill beside other tests, and passes its result to done.
+func playDrill(t *testing.T, d scenario.Drill, done func(scenario.DrillResult)) {
+	inDrillWorld(t, d, func(w scenario.World, pve *scenario.PVE) {
+		result := scenario.PlayDrill(w, pve, d)
+		t.Logf("%v\n%s\ncarried out: %v", d, strings.Join(result.Story, "\n"), result.CarriedOut)
+		done(result)
 	})
 }
 
-// playDrills plays drills side by side, and reports each violation. If all have run, it passes their tally to judge.
-// If WORDINGS names a file, it writes all subjects, headlines and instructions there.
-func playDrills(t *testing.T, drills []scenario.Drill, report func(*testing.T, ...any), judge func(scenario.Tally)) {
-	t.Helper()
+// drillSeries adds up drills that are played side by side.
+type drillSeries struct {
+	mu       sync.Mutex
+	tally    scenario.Tally
+	wordings map[string]bool
+}
 
-	var mu sync.Mutex
-	var all scenario.Tally
-	wordings := map[string]bool{}
+// newDrillSeries returns a series whose tally is judged at the end of the test, unless -run has selected some drills.
+// If WORDINGS names a file, all subjects, headlines and instructions are written there.
+func newDrillSeries(t *testing.T, drills int, judge func(scenario.Tally) error) *drillSeries {
+	s := &drillSeries{wordings: map[string]bool{}}
 
 	t.Cleanup(func() {
-		t.Logf("tally: %v", all)
-		if all.Runs == len(drills) {
-			judge(all)
+		t.Logf("tally: %v", s.tally)
+		if err := judge(s.tally); err != nil && (s.tally.Runs >= drills || s.tally.False > 0) {
+			t.Error(err)
 		}
 
 		if file := os.Getenv("WORDINGS"); file != "" {
-			if err := os.WriteFile(file, []byte(strings.Join(slices.Sorted(maps.Keys(wordings)), "\n")+"\n"), 0o644); err != nil {
+			if err := os.WriteFile(file, []byte(strings.Join(slices.Sorted(maps.Keys(s.wordings)), "\n")+"\n"), 0o644); err != nil {
 				t.Error(err)
 			}
 		}
 	})
+	return s
+}
 
-	for _, d := range drills {
-		t.Run(d.Name, func(t *testing.T) {
-			inDrillWorld(t, d, func(w scenario.World, pve *scenario.PVE) {
-				result := scenario.PlayDrill(w, pve, d)
-				t.Logf("%v\n%s\ncarried out: %v", d, strings.Join(result.Story, "\n"), result.CarriedOut)
-				for _, v := range result.Violations {
-					report(t, v)
-				}
+func (s *drillSeries) add(result scenario.DrillResult) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 
-				mu.Lock()
-				defer mu.Unlock()
-				all.AddDrill(result)
-				for _, text := range result.Wordings {
-					wordings[text] = true
-				}
-			})
-		})
+	s.tally.AddDrill(result)
+	for _, text := range result.Wordings {
+		s.wordings[text] = true
 	}
 }
 

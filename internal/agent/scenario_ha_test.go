@@ -17,20 +17,33 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox/pmxcfs"
 )
 
-// TestHAScenarios plays generated faults and normal work on a simulated Proxmox VE; scenario.PlayHA has the rules. With
-// NIGHTLY it plays 300 seeds, from that one. NIGHTLY=17 SEEDS=1 with -v tells the story of one.
+// TestHAScenarios plays faults and normal work on a simulated Proxmox VE; scenario.PlayHA has the rules. The night adds each
+// kind of them three times. NIGHTLY=17 SEEDS=1 with -v tells the story of one.
 func TestHAScenarios(t *testing.T) {
 	tier.NoRace(t)
 
-	seeds := tier.Pick([]uint64{13}, []uint64{7, 11, 13, 20}, tier.Series(t, 0, 0, 300))
+	known := scenario.KnownHA()
+	scenarios := tier.Pick(known[:1], known, known)
+	names := make([]string, len(scenarios))
+	for k, c := range scenarios {
+		names[k] = string(c.Acts[0].Kind)
+	}
+	for _, seed := range tier.Series(t, 0, 0, 63) {
+		scenarios, names = append(scenarios, scenario.GenerateHA(seed)), append(names, fmt.Sprint("seed ", seed))
+	}
 
 	var mu sync.Mutex
 	var total scenario.HAResult
-	t.Cleanup(func() { t.Log(total) })
+	played := 0
+	t.Cleanup(func() {
+		t.Log(total)
+		if played == len(scenarios) && !tier.IsQuick() && min(total.Resets, total.Deadlines, total.Normal) == 0 {
+			t.Error("no reset, no repair at a deadline or no normal work was compared")
+		}
+	})
 
-	for _, seed := range seeds {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			c := scenario.GenerateHA(seed)
+	for k, c := range scenarios {
+		t.Run(names[k], func(t *testing.T) {
 			inHAWorld(t, c, interval, func(w haWorld, pve *scenario.PVE) {
 				result := scenario.PlayHA(w, pve, c)
 				t.Logf("%v\n%s", c, strings.Join(result.Story, "\n"))
@@ -41,6 +54,7 @@ func TestHAScenarios(t *testing.T) {
 				mu.Lock()
 				defer mu.Unlock()
 				total.Add(result)
+				played++
 			})
 		})
 	}

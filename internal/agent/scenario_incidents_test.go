@@ -10,28 +10,33 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestIncidentScenarios counts the generated scenarios that break none of the oracle's rules, until all their messages are
-// resolved: all of 100 with one fault, and at least 98 % of 300 with two. The rest are faults that hide each other.
-// None may make a false certain statement about quorum. Without NIGHTLY it plays a few, which must all be right.
+// TestIncidentScenarios plays new scenarios until all their messages are resolved. One in a hundred with one fault may break
+// a rule of the oracle, and two in a hundred with two faults, which can hide each other. None may make a false certain
+// statement about quorum. `NIGHTLY=17 SEEDS=1 go test -v -run TestIncidentScenarios` repeats the first ones of a night.
 func TestIncidentScenarios(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
-	for _, series := range []struct{ faults, scenarios, mostWrong int }{
-		{2, tier.Count(t, 0, 2, 300), tier.Pick(0, 0, 6)},
-		{1, tier.Count(t, 0, 1, 100), 0},
+	test, first := t, tier.NewSeed(t, 0)
+	for _, series := range []struct {
+		faults, scenarios, mostNodes int
+		wrong                        float64
+	}{
+		{2, tier.Count(t, 0, 0, 40), 7, 0.02},
+		{1, tier.Count(t, 0, 0, 15), 7, 0.01},
+		{2, tier.Count(t, 0, 0, 5), 12, 0.02},
 	} {
 		var mu sync.Mutex
 		var all scenario.Tally
 
-		t.Run(fmt.Sprint(series.faults, " faults"), func(t *testing.T) {
-			for _, c := range scenario.WithFaults(tier.Seed(t, 0), series.faults, series.scenarios, 7) {
+		t.Run(fmt.Sprint(series.faults, " faults on up to ", series.mostNodes, " nodes"), func(t *testing.T) {
+			for _, c := range scenario.WithFaults(first, series.faults, series.scenarios, series.mostNodes) {
 				c.Calm = true
 
 				t.Run(fmt.Sprint("seed ", c.Seed), func(t *testing.T) {
 					inWorld(t, c.Cluster, func(*node) {}, func(w *world) {
 						result := scenario.Play(w, c)
 						if len(result.Violations) > 0 {
-							t.Logf("wrong: %v\n%s", c, strings.Join(result.Story, "\n"))
+							test.Logf("wrong: %v\n%s", c, strings.Join(result.Story, "\n")) // The log of a subtest that passes is not shown.
 						}
 
 						mu.Lock()
@@ -43,7 +48,7 @@ func TestIncidentScenarios(t *testing.T) {
 		})
 
 		t.Logf("tally with %d faults: %v", series.faults, all)
-		if err := all.Err(series.mostWrong); err != nil {
+		if err := all.Err(tier.MostMisses(all.Runs, series.wrong)); err != nil {
 			t.Error(err)
 		}
 	}

@@ -15,26 +15,16 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestLives plays generated lives; package life has the rules. With NIGHTLY it plays 20 lives of 30 steps, from that seed.
-// `NIGHTLY=17 SEEDS=1 go test -v -run TestLives` repeats one.
+// TestLives plays the short lives in which the past of real agents has leaked into the present; package life has the rules.
+// The night adds four generated lives of 30 steps. `NIGHTLY=17 SEEDS=1 go test -v -run TestLives` plays another one.
 func TestLives(t *testing.T) {
 	tier.Long(t)
-	tier.NoRace(t)
 
-	var lives []life.Life
-	for _, seed := range tier.Series(t, 0, 1, 20) {
-		lives = append(lives, life.Generate(seed, tier.Pick(0, 3, 30)))
+	lives := tier.Sample(2, life.Known())
+	for _, seed := range tier.Series(t, 0, 0, 4) {
+		lives = append(lives, life.Generate(seed, 30))
 	}
 	playLives(t, lives)
-}
-
-// TestKnownLives plays the short lives in which the past of real agents has leaked into the present.
-func TestKnownLives(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
-
-	lives := life.Known()
-	playLives(t, lives[:tier.Pick(0, 2, len(lives))])
 }
 
 // playLives plays each fault on fresh agents, and then the lives side by side.

@@ -21,6 +21,9 @@ type liar struct {
 
 	// standing changes what they show. It may be nil.
 	standing func(*checker.Standing)
+
+	// mute is a node whose agent has no report, or 0.
+	mute uint32
 }
 
 func (l liar) Messages() []scenario.Message {
@@ -31,6 +34,10 @@ func (l liar) Messages() []scenario.Message {
 }
 
 func (l liar) Report(node uint32) *checker.Report {
+	if node == l.mute {
+		return nil
+	}
+
 	r := l.World.Report(node)
 	if r == nil || l.standing == nil {
 		return r
@@ -100,6 +107,10 @@ func TestDrillsFindPlantedFaults(t *testing.T) {
 				}
 			}},
 			want: map[string]string{scenario.RulePromise: "b1 was reset"},
+		},
+		{
+			name: "an agent without a report", conduct: scenario.Obeys, lie: liar{mute: 2},
+			want: map[string]string{scenario.RuleUnwatched: "a2 has power"},
 		},
 		{
 			name: "a needless caution", conduct: scenario.Disobeys,

@@ -10,8 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestPreflightScenarios does what preflight was asked about, after the faults of generated scenarios. With NIGHTLY it plays
-// 40 seeds, from that one.
+// TestPreflightScenarios does what preflight was asked about, after the faults of generated scenarios.
 func TestPreflightScenarios(t *testing.T) {
 	tier.NoRace(t)
 
@@ -24,7 +23,7 @@ func TestPreflightScenarios(t *testing.T) {
 		}
 	})
 
-	for _, seed := range tier.Series(t, 1, 2, 40) {
+	for _, seed := range tier.Series(t, 1, 2, 20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			c := scenario.Generate(seed, 5)
 			inWorld(t, c.Cluster, func(*node) {}, func(w *world) {

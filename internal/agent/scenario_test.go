@@ -1,7 +1,7 @@
 package agent_test
 
 import (
-	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -10,44 +10,63 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestScenarios plays generated scenarios of faults on simulated daemons; package scenario has the rules that the agents must
-// keep. With NIGHTLY it plays 300 seeds, from that one. NIGHTLY=17 SEEDS=1 with -v tells the story of one.
+// TestScenarios plays the known scenarios of faults on simulated daemons; package scenario has the rules that the agents must
+// keep. The gate leaves out those that chance decides. TestIncidentScenarios has the generated ones.
 func TestScenarios(t *testing.T) {
 	tier.NoRace(t)
 
-	known := tier.Sample(1, scenario.Known())
+	all := scenario.Known()
+	known := tier.Pick(all[:1], slices.DeleteFunc(slices.Clone(all), scenario.Scenario.HasChance), all)
 
 	var mu sync.Mutex
-	var checked scenario.Checked
-	var splits bool // The first known scenario was played. A single seed need not cut anything.
-	t.Cleanup(func() {
-		t.Logf("compared: %+v", checked)
-		if err := checked.Err(); err != nil && splits {
-			t.Error(err)
-		}
+	var tally scenario.Tally
+
+	playNamed(t, known, scenario.Scenario.String, func(t *testing.T, c scenario.Scenario, done func(scenario.Result)) {
+		inWorld(t, c.Cluster, func(*node) {}, func(w *world) {
+			result := scenario.Play(w, c)
+			t.Log(strings.Join(result.Story, "\n"))
+			done(result)
+
+			mu.Lock()
+			defer mu.Unlock()
+			tally.Add(result)
+		})
 	})
 
-	play := func(name string, c scenario.Scenario) {
-		t.Run(name, func(t *testing.T) {
-			inWorld(t, c.Cluster, func(*node) {}, func(w *world) {
-				result := scenario.Play(w, c)
-				t.Logf("%v\n%s", c, strings.Join(result.Story, "\n"))
-				for _, v := range result.Violations {
-					t.Error(v)
-				}
+	t.Logf("compared: %+v", tally.Checked)
+	if err := tally.Checked.Err(); err != nil && tally.Runs >= len(known) {
+		t.Error(err)
+	}
+}
 
-				mu.Lock()
-				defer mu.Unlock()
-				checked.Add(result.Checked)
-				splits = splits || name == "known 0"
+// playNamed plays named cases side by side, and reports their violations. A case in which packets are lost at random takes
+// another course each time. It fails if it is wrong twice in a row, or makes one false certain statement about quorum.
+func playNamed[C interface{ HasChance() bool }](t *testing.T, cases []C, name func(C) string, play func(*testing.T, C, func(scenario.Result))) {
+	doubtful := make([]bool, len(cases))
+
+	round := func(t *testing.T, first bool) {
+		for k, c := range cases {
+			if !first && !doubtful[k] {
+				continue
+			}
+
+			t.Run(name(c), func(t *testing.T) {
+				play(t, c, func(r scenario.Result) {
+					certain := slices.ContainsFunc(r.Violations, scenario.Violation.FalseAboutQuorum)
+					if doubtful[k] = first && c.HasChance() && len(r.Violations) > 0 && !certain; doubtful[k] {
+						return
+					}
+					for _, v := range r.Violations {
+						t.Error(v)
+					}
+				})
 			})
-		})
+		}
 	}
 
-	for i, c := range known {
-		play(fmt.Sprint("known ", i), c)
-	}
-	for _, seed := range tier.Series(t, 1, 2, 300) {
-		play(fmt.Sprint("seed ", seed), scenario.Generate(seed, tier.Pick(6, 6, 12)))
+	// `-run TestDrills/named/CASE` selects a case in both rounds.
+	t.Run("named", func(t *testing.T) { round(t, true) })
+	if slices.Contains(doubtful, true) {
+		t.Run("named again", func(t *testing.T) { round(t, false) })
 	}
 }

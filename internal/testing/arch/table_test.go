@@ -160,7 +160,7 @@ func allowedLibraries() map[string][]string {
 		"github.com/vishvananda/netlink":         {"corosync/lab", "corosync/lab/*", "internal/base/netdev", "probe/nic/kernel", "probe/udp"},
 		"github.com/wneessen/go-mail":            {"alerts/smtp"},
 		"go.etcd.io/bbolt":                       {"checker/history"},
-		"gopkg.in/yaml.v3":                       {"internal/config", "internal/agent/server", "cmd/quorumwatch", "corosync/lab/scenario"},
+		"gopkg.in/yaml.v3":                       {"internal/config", "internal/agent/server", "cmd/quorumwatch", "corosync/lab/scenario", "internal/testing/scenario"},
 		"modernc.org/sqlite":                     {"internal/hub/store"},
 	}
 }

@@ -157,6 +157,9 @@ func (p *drillPlay) follow(o order) {
 
 	seen := p.sightOf(o.reader)
 	if o.Deadline != nil && o.Deadline.Duration() < time.Second {
+		if len(o.Saves) > 0 {
+			p.compared.Waived++
+		}
 		o.Saves = nil // Its words are that it may be too late.
 	}
 	mustStart := func() bool {

@@ -52,6 +52,9 @@ type Compared struct {
 	// Deadlines counts those of Followed that had to prevent a reset.
 	Deadlines int
 
+	// Waived counts the instructions that save nodes, but whose deadline was 0. They need not prevent the reset.
+	Waived int
+
 	// Harms counts the forbidden things that were done.
 	Harms int
 
@@ -75,6 +78,7 @@ func (c *Compared) Add(o Compared) {
 	c.Sides += o.Sides
 	c.Followed += o.Followed
 	c.Deadlines += o.Deadlines
+	c.Waived += o.Waived
 	c.Harms += o.Harms
 	c.Forced += o.Forced
 	c.Views += o.Views
@@ -161,7 +165,7 @@ func PlayDrill(w World, pve *PVE, d Drill) DrillResult {
 		drill:  d, pve: pve, random: rand.New(rand.NewPCG(d.Seed, 35)),
 		judged: map[string]bool{}, viewed: map[uint32]string{}, views: newViews(),
 	}
-	p.also = p.look
+	p.also, p.oracle.watched = p.look, map[uint32]time.Time{}
 
 	p.watch(2 * time.Second)
 	p.oracle.expectHealthy()

@@ -67,6 +67,19 @@ const (
 	Heuristics                     // they fail on the node
 )
 
+// UnmarshalText reads the name that a Process has in the named cases.
+func (p *Process) UnmarshalText(text []byte) error {
+	names := []string{"power", "corosync killed", "corosync stopped", "qdevice", "qnetd", "heuristics"}
+
+	k := slices.Index(names, string(text))
+	if k < 0 {
+		return fmt.Errorf("%q cannot stop: write one of %q", text, names)
+	}
+
+	*p = Process(k)
+	return nil
+}
+
 // lossy reports whether the fault lets some packets pass on a path, so that its effect is a matter of chance.
 func (f Fault) lossy() bool {
 	return len(f.PoorDevice) > 0 || slices.ContainsFunc(f.Paths, func(p Paths) bool { return p.Loss < 1 })

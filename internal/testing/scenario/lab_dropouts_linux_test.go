@@ -34,8 +34,15 @@ func newSilentLine(t *testing.T, holds bool) *silentLine {
 	return &silentLine{labLine: &labLine{labWorld: w}, holds: holds}
 }
 
-func TestRealDropouts(t *testing.T)   { playDropouts(t, newSilentLine(t, false)) }
-func TestRealLongStalls(t *testing.T) { playDropouts(t, newSilentLine(t, true)) }
+func TestRealDropouts(t *testing.T) {
+	tier.Weekly(t, time.Monday)
+	playDropouts(t, newSilentLine(t, false))
+}
+
+func TestRealLongStalls(t *testing.T) {
+	tier.Weekly(t, time.Tuesday)
+	playDropouts(t, newSilentLine(t, true))
+}
 
 // playDropouts silences a line for 3 s, again and again, and follows the instruction.
 func playDropouts(t *testing.T, w *silentLine) {
@@ -151,6 +158,8 @@ func TestRealFreezes(t *testing.T) {
 // TestRealPairsOfStalls checks what the survey assumes: two stalls in a row cost far more tokens than two single ones.
 // It then follows the instruction.
 func TestRealPairsOfStalls(t *testing.T) {
+	tier.Weekly(t, time.Wednesday)
+
 	const (
 		pairs         = 8
 		length, pause = 1400 * time.Millisecond, 11300 * time.Millisecond

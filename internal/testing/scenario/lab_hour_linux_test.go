@@ -21,7 +21,7 @@ import (
 // TestRealHour plays a life of about an hour on real Corosync with a QDevice, under the rules of package life, and follows
 // the memory and the files of one agent. SEEDS sets the number of steps.
 func TestRealHour(t *testing.T) {
-	tier.Nightly(t)
+	tier.Weekly(t, time.Saturday)
 	lab.Require(t)
 
 	program := build(t)
@@ -160,6 +160,9 @@ func (w *hourWorld) expectNoGrowth() {
 
 	quarter := len(w.footprint) / 4
 	if quarter < 2 {
+		if os.Getenv("SEEDS") == "" {
+			w.t.Error("the life was too short to compare the memory")
+		}
 		return
 	}
 

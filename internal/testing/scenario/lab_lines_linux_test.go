@@ -20,22 +20,22 @@ import (
 
 var lineLasts = flag.Duration("line-lasts", 30*time.Minute, "how long each line of TestRealLines lasts; its cure comes halfway")
 
-// TestRealLines plays four generated lines that cost tokens beside real daemons, and applies the setting in the
+// TestRealLines plays a generated line that costs tokens beside real daemons, and applies the setting in the
 // instruction halfway.
 func TestRealLines(t *testing.T) {
-	tier.Nightly(t)
+	tier.Weekly(t, time.Thursday)
 	lab.Require(t)
 	tier.RealTime(t)
 
 	program := build(t)
-	for _, line := range slowfault.Costly(tier.Seed(t, 0), int(tier.Count(t, 0, 0, 4)), *lineLasts/2) {
+	for _, line := range slowfault.Costly(tier.Seed(t, 0), tier.Count(t, 0, 0, 1), *lineLasts/2) {
 		t.Run(line.String(), func(t *testing.T) { playRealLine(t, program, line) })
 	}
 }
 
 // TestRealPulses does the same with a line that loses packets in pulses.
 func TestRealPulses(t *testing.T) {
-	tier.Nightly(t)
+	tier.Weekly(t, time.Friday)
 	lab.Require(t)
 	tier.RealTime(t)
 

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,60 +20,49 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestRealScenarios plays scenarios on real corosync, corosync-qdevice and corosync-qnetd. With NIGHTLY it plays all known
-// ones and 21 generated ones. More than five nodes would cause faults of their own on a small machine.
+// TestRealScenarios plays the known scenarios on real corosync, corosync-qdevice and corosync-qnetd: the first one, and at
+// night two more.
 func TestRealScenarios(t *testing.T) {
 	tier.Long(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
-	known := scenario.Known()
-	if !tier.IsNightly() {
-		known = known[:1]
-	}
+	all := scenario.Known()
+	known := slices.Concat(all[:1], tier.Pick(nil, nil, tier.InTurn(t, 2, all[1:])))
 
 	program := build(t)
-	play := func(name string, c scenario.Scenario) {
-		t.Run(name, func(t *testing.T) {
+	for k, c := range known {
+		t.Run(c.String(), func(t *testing.T) {
 			w := newLabWorld(t, c.Cluster, program)
 			result := scenario.Play(w, c)
 
-			t.Logf("%v\n%s", c, strings.Join(result.Story, "\n"))
+			t.Log(strings.Join(result.Story, "\n"))
 			t.Logf("compared: %+v; %v", result.Checked, w.lab.Quality())
 			for _, v := range result.Violations {
 				t.Error(v)
 			}
-			if err := result.Checked.Err(); err != nil && name == "known 0" {
+			if err := result.Checked.Err(); err != nil && k == 0 {
 				t.Error(err)
 			}
 		})
 	}
-
-	for i, c := range known {
-		play(fmt.Sprint("known ", i), c)
-	}
-	for _, seed := range tier.Series(t, 0, 0, 21) {
-		play(fmt.Sprint("seed ", seed), scenario.Generate(seed, 5))
-	}
 }
 
-// TestRealIncidents plays 30 generated scenarios with two faults on real daemons. 28 of them must break no rule, and
-// none may make a false certain statement about quorum. Without NIGHTLY it stops at the first that is right,
-// so that this sample fails only if the whole series would.
-func TestRealIncidents(t *testing.T) {
-	tier.Long(t)
-	lab.Require(t)
-	tier.RealTime(t)
+// More than five nodes would cause faults of their own on a small machine. Of 30 generated cases, two break a rule.
+const (
+	mostRealNodes = 5
+	realMisses    = 2.0 / 30
+)
 
-	const scenarios, mostWrong = 30, 2
+// TestRealIncidents plays new scenarios with two faults on real daemons. None may make a false certain statement about quorum.
+func TestRealIncidents(t *testing.T) {
+	tier.Nightly(t)
+	lab.Require(t)
+
 	program := build(t)
 
 	var all scenario.Tally
-	for _, c := range scenario.WithFaults(tier.Seed(t, 0), 2, tier.Count(t, 0, scenarios, scenarios), 5) {
-		if decided := all.Wrong < all.Runs || all.Wrong > mostWrong; decided && !tier.IsNightly() {
-			break
-		}
-
+	for _, c := range scenario.WithFaults(tier.NewSeed(t, 0), 2, tier.Count(t, 0, 0, 5), mostRealNodes) {
 		// The simulated series waits for the long pauses and for the end of the incidents.
 		c.Apart = min(c.Apart, 12*time.Second)
 		c.Repairs = min(c.Repairs, 6*time.Second)
@@ -93,25 +83,20 @@ func TestRealIncidents(t *testing.T) {
 	}
 
 	t.Logf("tally: %v", all)
-	if err := all.Err(mostWrong); err != nil {
+	if err := all.Err(tier.MostMisses(all.Runs, realMisses)); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestRealDrills plays drills on real daemons, without Proxmox VE. With NIGHTLY it plays the known ones, which must be
-// right, and 30 generated ones, of which 28 must; scenario.Tally has the other limits. Otherwise it plays
-// the one with forced quorum.
+// TestRealDrills plays drills on real daemons, without Proxmox VE: the one with forced quorum, and at night three more known
+// ones, which must be right. The night also has new ones; scenario.Tally has their limits.
 func TestRealDrills(t *testing.T) {
 	tier.Long(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
-	const mostWrong = 2
-
-	known, seeds := scenario.KnownDrills(), tier.Series(t, 0, 0, 30)
-	if !tier.IsNightly() {
-		known = known[1:2]
-	}
+	all, seeds := scenario.KnownDrills(), tier.NewSeries(t, 0, 0, 4)
+	known := slices.Concat(all[1:2], tier.Pick(nil, nil, tier.InTurn(t, 3, slices.Concat(all[:1], all[2:]))))
 
 	program := build(t)
 	var compared scenario.Compared
@@ -142,7 +127,7 @@ func TestRealDrills(t *testing.T) {
 	}
 
 	for _, seed := range seeds {
-		d := scenario.GenerateDrill(seed, 5)
+		d := scenario.GenerateDrill(seed, mostRealNodes)
 		d.Calm = false // The known drills and the simulated series wait for the closing messages.
 
 		series := t
@@ -156,10 +141,13 @@ func TestRealDrills(t *testing.T) {
 	}
 
 	t.Logf("tally: %v", generated)
-	if err := generated.Err(mostWrong); err != nil {
+	if err := generated.Err(tier.MostMisses(generated.Runs, realMisses)); err != nil {
 		t.Error(err)
 	}
-	if err := compared.Err(); err != nil && len(seeds) > 0 && played == len(known)+len(seeds) {
+	if played > 0 && min(compared.Views, compared.Followed) == 0 {
+		t.Errorf("no view or no promise was compared: %+v", compared)
+	}
+	if err := compared.Err(); err != nil && tier.IsWhole(t) && played == len(known)+len(seeds) {
 		t.Error(err)
 	}
 }

@@ -27,7 +27,7 @@ const (
 	risky                   // a no that names the faulty link; chance would decide what the work costs
 )
 
-// preflightStates returns the states that are tried with NIGHTLY.
+// preflightStates returns the states that are tried at night.
 func preflightStates() []preflightState {
 	three := scenario.Cluster{Sites: []int{2, 1}, Links: 2}
 	five := scenario.Cluster{Sites: []int{2, 2, 1}, Links: 1}
@@ -82,7 +82,7 @@ func preflightStates() []preflightState {
 }
 
 // TestRealPreflight does what preflight was asked about, on real daemons: it stops one node of three after a yes, and a
-// second one after a no. With NIGHTLY it also tries each of preflightStates, which takes about a minute for each.
+// second one after a no. At night it also tries some of preflightStates, each of which takes about a minute.
 func TestRealPreflight(t *testing.T) {
 	tier.Long(t)
 	lab.Require(t)
@@ -100,7 +100,7 @@ func TestRealPreflight(t *testing.T) {
 		return
 	}
 
-	for _, s := range preflightStates() {
+	for _, s := range tier.InTurn(t, 4, preflightStates()) {
 		t.Run(s.name, func(t *testing.T) {
 			answer, tried := playWork(t, program, scenario.Scenario{Cluster: s.cluster, Faults: s.faults}, s.work)
 

@@ -41,7 +41,7 @@ func TestRealTransfers(t *testing.T) {
 	const lasts = 130 * time.Second
 
 	program := build(t)
-	for _, x := range []transfer{
+	for _, x := range tier.InTurn(t, 1, []transfer{
 		{name: "small port", flows: 8, buffer: 50 * time.Millisecond, atPort: true, says: `b1's port link0 is full`},
 		{name: "small line", flows: 16, buffer: 50 * time.Millisecond, says: `line between .* loses`},
 		{name: "medium line", flows: 2, buffer: 170 * time.Millisecond, says: `line between .* is full`},
@@ -50,7 +50,7 @@ func TestRealTransfers(t *testing.T) {
 		{name: "port beside a spare", flows: 8, buffer: 300 * time.Millisecond, atPort: true, spare: true, says: `b1's port link0 is full`},
 		{name: "both ways", flows: 3, buffer: 250 * time.Millisecond, bothWays: true, says: `line between .* is full`},
 		{name: "one far flow", flows: 1, buffer: 260 * time.Millisecond, distance: 8 * time.Millisecond, says: `line between .* is full`},
-	} {
+	}) {
 		t.Run(x.name, func(t *testing.T) {
 			w := newLabWorld(t, x.cluster(), program, x.line())
 			x.narrow(w)

@@ -53,12 +53,18 @@ const (
 	ruleCount       = "more incidents than faults"
 )
 
+// RuleUnwatched is broken by a node that the other rules cannot look at.
+const RuleUnwatched = "node not watched"
+
 // The times that the agents are allowed.
 const (
 	statementLag = 2 * time.Second // after a decision of Corosync
 	messageLag   = time.Second     // after the loss of a member
 	safeLag      = time.Second     // after the loss of the token
 )
+
+// mostUnwatched is how long a node with power may be without a new report. No rule applies to its agent meanwhile.
+const mostUnwatched = 15 * time.Second
 
 // oracle compares the agents with the daemons.
 type oracle struct {
@@ -75,6 +81,9 @@ type oracle struct {
 	changes int // faults and repairs so far
 	changed time.Time
 	forced  bool // somebody has lowered the expected votes
+
+	// watched is when each node last had a new report, or no power. It is nil if agents may be missing.
+	watched map[uint32]time.Time
 
 	truths      map[uint32]*truth
 	reports     map[uint32]*checker.Report
@@ -189,6 +198,7 @@ func (o *oracle) look() {
 
 	for _, node := range o.cluster.all() {
 		r := o.reports[node]
+		o.checkWatched(node, r)
 		if r == nil {
 			continue
 		}
@@ -201,6 +211,21 @@ func (o *oracle) look() {
 	}
 	if o.settled() {
 		o.checkPredictions()
+	}
+}
+
+// checkWatched checks that a node does not pass the rules by having no report.
+func (o *oracle) checkWatched(node uint32, r *checker.Report) {
+	if o.watched == nil {
+		return
+	}
+
+	off := slices.ContainsFunc(o.active, func(f Fault) bool { return slices.Contains(f.Processes, Stoppage{Power, node}) })
+	if off || o.watched[node].IsZero() || r != nil && o.since(r.At) < statementLag {
+		o.watched[node] = o.world.Now()
+	}
+	if o.since(o.watched[node]) > mostUnwatched {
+		o.violate(RuleUnwatched, "%s has power, but has had no new report for %v", o.name(node), mostUnwatched)
 	}
 }
 

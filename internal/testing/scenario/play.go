@@ -71,6 +71,7 @@ type player struct {
 // Play plays a scenario in a world that has its cluster.
 func Play(w World, c Scenario) Result {
 	p := player{Scenario: c, world: w, oracle: newOracle(w, c.Cluster)}
+	p.oracle.watched = map[uint32]time.Time{}
 
 	p.watch(3 * time.Second)
 	p.oracle.expectHealthy()

@@ -68,10 +68,22 @@ func (t Tally) String() string {
 		return text
 	}
 
-	text += fmt.Sprintf(" flickers=%d promises-checked=%d deadlines=%d excused=%d",
-		t.Compared.Flickers, t.Compared.Followed, t.Compared.Deadlines, t.Compared.allExcused())
+	text += fmt.Sprintf(" flickers=%d promises-checked=%d deadlines=%d waived=%d excused=%d",
+		t.Compared.Flickers, t.Compared.Followed, t.Compared.Deadlines, t.Compared.Waived, t.Compared.allExcused())
 	for excuse, count := range t.Compared.Excused {
 		text += fmt.Sprintf(" excused-%v=%d", Excuse(excuse), count)
 	}
 	return text
+}
+
+// mostWaivedPercent is the share of the instructions that save nodes whose deadline may be 0.
+const mostWaivedPercent = 50
+
+// DeadlinesErr returns an error if a series with HA has passed because the agents promised too little.
+func (t Tally) DeadlinesErr() error {
+	c := t.Compared
+	if c.Deadlines == 0 || 100*c.Waived > mostWaivedPercent*(c.Waived+c.Deadlines) {
+		return fmt.Errorf("%d deadlines were tried, and %d were 0: want at most %d %% of those", c.Deadlines, c.Waived, mostWaivedPercent)
+	}
+	return nil
 }
