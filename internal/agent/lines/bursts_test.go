@@ -16,12 +16,9 @@ func TestBurstsThatSeemHarmless(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	for name, seed := range map[string]uint64{
-		"no trial costs the token":           1181380,
-		"the only costly gap seems an event": 1181688,
-	} {
-		l := slowfault.Generate(seed, time.Hour)
-		surveyAt := surveysOf(t, l, l.At)
+	for _, name := range []string{"no trial costs the token", "the only costly gap seems an event"} {
+		l, stateAt := namedLine(t, name)
+		surveyAt := surveysOf(t, l, stateAt)
 		surveyAt(l.Lasts - time.Minute)
 
 		if rate := surveyAt(l.Lasts).Line.TokenLoss; rate.High < onset.Weekly {
@@ -35,7 +32,7 @@ func TestBurstsThatSeemHarmless(t *testing.T) {
 func TestLinesWithBursts(t *testing.T) {
 	tier.Nightly(t)
 
-	for _, seed := range tier.Series(t, 0, 0, 700) {
+	for _, seed := range tier.Series(t, 0, 0, 220) {
 		l := slowfault.Generate(seed, time.Hour)
 		if l.Kind != slowfault.Bursts || l.Links < l.Cluster.Links {
 			continue

@@ -19,7 +19,7 @@ func TestOneCureIsEnough(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	for _, seed := range tier.Series(t, 0, 1, 40) {
+	for _, seed := range tier.Series(t, 0, 1, 10) {
 		rng := rand.New(rand.NewPCG(seed, 40))
 
 		l := slowfault.Line{

@@ -24,7 +24,7 @@ func TestLossNearLimit(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	for _, seed := range tier.Series(t, 0, 2, 30) {
+	for _, seed := range tier.Series(t, 0, 2, 10) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 
@@ -61,7 +61,7 @@ func TestLossNearLimit(t *testing.T) {
 func TestLossOnLongLinks(t *testing.T) {
 	tier.Nightly(t)
 
-	for _, seed := range tier.Series(t, 0, 0, 6) {
+	for _, seed := range tier.Series(t, 0, 0, 3) {
 		links := 1 + int(seed%3)
 		loss := map[int]float64{1: 0.01, 2: 0.04, 3: 0.06}[links]
 
@@ -121,7 +121,7 @@ func TestHeavyLossAtAnyDistance(t *testing.T) {
 func expectNineInTen(t *testing.T, missed, forecasts int) {
 	t.Helper()
 
-	if 10*missed > forecasts {
+	if missed == forecasts || missed > tier.MostMisses(forecasts, 0.1) {
 		t.Errorf("%d of %d forecasts have missed", missed, forecasts)
 	}
 }

@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
@@ -15,17 +13,16 @@ func TestPairsOfStalls(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	for _, seed := range tier.Sample(1, []uint64{1300007, 1300002}) {
-		l := slowfault.RoughJitter(seed, 10*time.Minute)
+	// The model's token losses an hour, in 20 hours of each line.
+	for name, truth := range map[string]struct{ low, high float64 }{
+		"pairs of stalls":        {0.161, 0.645},
+		"pairs of longer stalls": {0.193, 0.701},
+	} {
+		l, stateAt := namedLine(t, name)
 
-		c, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		truth, line := l.Truth(c.Cluster, 20*time.Hour), surveysOf(t, l, l.At)(l.Lasts).Line
-		if !line.Hurts() || line.TokenLoss.High < truth.Low || line.TokenLoss.Low > truth.High {
-			t.Errorf("%v costs %.2g tokens an hour, but the survey has %+v", l, truth, line.TokenLoss)
+		line := surveysOf(t, l, stateAt)(l.Lasts).Line
+		if !line.Hurts() || line.TokenLoss.High < truth.low || line.TokenLoss.Low > truth.high {
+			t.Errorf("%s cost %.2g tokens an hour, but the survey has %+v", name, truth, line.TokenLoss)
 		}
 	}
 }
@@ -35,9 +32,9 @@ func TestCureStaysTheSame(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	for _, seed := range tier.Sample(1, []uint64{1300005, 1300012}) {
-		l := slowfault.RoughJitter(seed, 12*time.Minute)
-		surveyAt := surveysOf(t, l, l.At)
+	for _, name := range tier.Sample(1, []string{"growing stalls on three links", "growing stalls between three sites"}) {
+		l, stateAt := namedLine(t, name)
+		surveyAt := surveysOf(t, l, stateAt)
 
 		var cures [][]string
 		for at := time.Minute; at <= l.Lasts; at += time.Minute {
@@ -47,7 +44,7 @@ func TestCureStaysTheSame(t *testing.T) {
 		}
 
 		if cures = slices.CompactFunc(cures, slices.Equal); len(cures) != 1 {
-			t.Errorf("%v has the cures %q", l, cures)
+			t.Errorf("%s have the cures %q", name, cures)
 		}
 	}
 }

@@ -41,9 +41,7 @@ func TestLineWithDeadLink(t *testing.T) {
 		}
 	}
 
-	if 10*missed > len(seeds) {
-		t.Errorf("%d of %d forecasts have missed", missed, len(seeds))
-	}
+	expectNineInTen(t, missed, len(seeds))
 }
 
 // rateWithDeadLink returns the token losses an hour.

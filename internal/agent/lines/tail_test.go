@@ -21,19 +21,16 @@ func TestWorstSpells(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	for name, x := range map[string]struct {
-		seed  uint64
-		hurts bool
-	}{
-		"long bursts cost 0.26 an hour": {1010011, true},
-		"short bursts cost nothing":     {1010143, false},
-		"long stalls cost 0.13 an hour": {1010211, true},
-		"short stalls cost nothing":     {1010233, false},
+	for name, hurts := range map[string]bool{
+		"long bursts cost 0.26 an hour": true,
+		"short bursts cost nothing":     false,
+		"long stalls cost 0.13 an hour": true,
+		"short stalls cost nothing":     false,
 	} {
-		l := slowfault.Generate(x.seed, time.Hour)
+		l, stateAt := namedLine(t, name)
 
-		s := surveysOf(t, l, l.At)(l.Lasts)
-		if s.Line.Hurts() != x.hurts || (s.Cure != nil) != x.hurts {
+		s := surveysOf(t, l, stateAt)(l.Lasts)
+		if s.Line.Hurts() != hurts || (s.Cure != nil) != hurts {
 			t.Errorf("%s: %+v, cure %+v", name, s.Line.TokenLoss, s.Cure)
 		}
 	}
@@ -45,11 +42,11 @@ func TestStallsAtTheLimit(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	for _, seed := range []uint64{1130133, 1130177} {
-		l := slowfault.Generate(seed, time.Hour)
+	for _, name := range []string{"frequent stalls at the limit", "rare stalls at the limit"} {
+		l, stateAt := namedLine(t, name)
 
-		if line := surveysOf(t, l, l.At)(l.Lasts).Line; line.TokenLoss.PerHour >= onset.Weekly {
-			t.Errorf("%v: %+v", l, line.TokenLoss)
+		if line := surveysOf(t, l, stateAt)(l.Lasts).Line; line.TokenLoss.PerHour >= onset.Weekly {
+			t.Errorf("%s: %+v", name, line.TokenLoss)
 		}
 	}
 }
@@ -84,8 +81,8 @@ func TestVerdictStays(t *testing.T) {
 
 	const weekly = 1.0 / (7 * 24)
 
-	l := slowfault.Generate(1030044, 12*time.Hour)
-	surveyAt := surveysOf(t, l, l.At)
+	l, stateAt := namedLine(t, "jitter costs two tokens a week")
+	surveyAt := surveysOf(t, l, stateAt)
 
 	found := false
 	for at := 30 * time.Minute; at <= l.Lasts; at += 30 * time.Minute {
@@ -105,10 +102,10 @@ func TestVerdictStays(t *testing.T) {
 func TestVerdictOnLossStays(t *testing.T) {
 	tier.Nightly(t)
 
-	l := slowfault.Generate(1141018, time.Hour)
+	l, stateAt := namedLine(t, "a backup that loses packets")
 
 	for _, l.Seed = range tier.Series(t, 0, 0, 6) {
-		surveyAt := surveysOf(t, l, l.At)
+		surveyAt := surveysOf(t, l, stateAt)
 
 		found := false
 		for at := 20 * time.Minute; at <= 36*time.Minute; at += time.Minute {

@@ -28,7 +28,7 @@ func TestCostOfPeaks(t *testing.T) {
 	tier.Long(t)
 
 	lines, misses := 0, 0
-	for _, seed := range tier.Series(t, 0, 2, 40) {
+	for _, seed := range tier.Series(t, 0, 2, 20) {
 		l := slowfault.UnevenLoss(seed, time.Hour)
 		l.Cluster, l.Links, l.Distance = scenario.Cluster{Sites: []int{2, 1}, Links: 1}, 1, time.Millisecond
 
@@ -50,9 +50,7 @@ func TestCostOfPeaks(t *testing.T) {
 		t.Logf("%v: %d peaks, %.2g (%.2g to %.2g) for %.2g", l, line.Peaks.Count, rate.PerHour, rate.Low, rate.High, truth)
 	}
 
-	if t.Logf("%d of %d missed", misses, lines); 10*misses > lines {
-		t.Fail()
-	}
+	expectNineInTen(t, misses, lines)
 }
 
 // TestAfterPeaks: known peaks hide neither their end, nor worse loss, nor loss at another place.

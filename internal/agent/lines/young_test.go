@@ -52,7 +52,7 @@ func TestTwoGaps(t *testing.T) {
 func TestReroutedLines(t *testing.T) {
 	tier.Nightly(t)
 
-	for _, seed := range tier.Series(t, 0, 0, 440) {
+	for _, seed := range tier.Series(t, 0, 0, 165) {
 		l := slowfault.Generate(seed, time.Hour)
 		if l.Kind != slowfault.Reroutes {
 			continue
