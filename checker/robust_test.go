@@ -20,7 +20,7 @@ import (
 // TestAnyInput checks that Step makes a valid Report of any input: clocks that run backwards, peers that come and go, random data from the
 // network. All findings must be declared, ordered and unique.
 func TestAnyInput(t *testing.T) {
-	rng := rand.New(rand.NewPCG(tier.Seed(t, 5), 6))
+	rng := rand.New(rand.NewPCG(tier.NewSeed(t, 5), 6))
 	declared := map[string]bool{}
 	for _, e := range checker.Catalogue() {
 		declared[e.Code] = true

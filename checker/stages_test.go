@@ -83,7 +83,7 @@ func firstWriter(stages checker.Stages) int {
 // forManySteps plays generated scenes with several troubles at once, and calls check with a sample of their Steps.
 // Every trouble is the first one of a scene. The others are chosen at random.
 func forManySteps(t *testing.T, check func(checker.State, checker.Input)) {
-	first := tier.Seed(t, 0)
+	first := tier.NewSeed(t, 0)
 
 	for seed := range tier.Pick(2, 2, 40) * len(troubles) {
 		rng := rand.New(rand.NewPCG(first+uint64(seed), 0))

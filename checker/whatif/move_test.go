@@ -291,7 +291,7 @@ func (tr trip) remedied(flags string) (trip, bool) {
 func TestMoveAgainstAllOrders(t *testing.T) {
 	tier.Long(t)
 
-	seeds := tier.Series(t, 0, 300, 10_000)
+	seeds := tier.NewSeries(t, 0, 300, 10_000)
 
 	var possible, choosy, impossible, remedies int
 	for _, seed := range seeds {

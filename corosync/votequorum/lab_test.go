@@ -16,21 +16,24 @@ import (
 )
 
 // TestVotequorum compares package votequorum with the real votequorum and qnetd for the same corosync.conf: the quorum
-// state of each node after each split and each merge. See corosync/votequorum/DESIGN.md. By default it tests a
-// selection of partitions. With NIGHTLY it tests all, which takes most of an hour, and each subtest less than 5
-// minutes.
+// state of each node after each split and each merge. See corosync/votequorum/DESIGN.md. A night has a
+// selection of partitions, and three whole plays. NIGHTLY=1 tests all, which takes most of an hour, and each subtest
+// less than 5 minutes.
 func TestVotequorum(t *testing.T) {
 	lab.Require(t)
 	tier.RealTime(t)
-	every := tier.IsNightly()
-	tier.Long(t)
+	tier.Nightly(t)
 	device := lab.CheckQdevice()
 	if device != nil && os.Getenv("CI") == "true" {
 		t.Fatalf("CI=true, so the QDevice must run: %v", device)
 	}
 	var sum score
 	began := time.Now()
-	for _, p := range plays(every) {
+	selection := plays(false)
+	if tier.IsWhole(t) {
+		selection = nil
+	}
+	for _, p := range slices.Concat(selection, tier.InTurn(t, 3, plays(true))) {
 		t.Run(p.name, func(t *testing.T) {
 			if p.device != nil && device != nil {
 				t.Skipf("no QDevice here: %v", errors.Join(device))

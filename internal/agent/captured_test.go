@@ -71,8 +71,8 @@ func TestCapturedRuns(t *testing.T) {
 
 	for run, act := range runs {
 		t.Run(run, func(t *testing.T) {
-			if !tier.IsNightly() && !slices.Contains(sample, run) {
-				t.Skip("set NIGHTLY to replay all runs")
+			if !slices.Contains(sample, run) {
+				tier.Nightly(t)
 			}
 
 			c := scenario.HAScenario{

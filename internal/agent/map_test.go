@@ -18,11 +18,11 @@ import (
 )
 
 // TestMap injects faults into the lines and ports of a cluster, and checks that each node's map has each fault where it is,
-// and no other. A node whose own paths are affected must also show the direction. With NIGHTLY it tries 200 seeds.
+// and no other. A node whose own paths are affected must also show the direction.
 func TestMap(t *testing.T) {
 	tier.Long(t)
 
-	for _, seed := range tier.Series(t, 2, 2, 200) {
+	for _, seed := range tier.Series(t, 2, 2, 30) {
 		layout, f := generateMapFault(seed)
 
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

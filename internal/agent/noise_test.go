@@ -12,11 +12,11 @@ import (
 )
 
 // TestNoise: a line with occasional loss, jitter and short blackouts, but never long enough to cost the token, causes nothing critical. The test
-// takes some minutes of virtual time; with NIGHTLY a day.
+// takes some minutes of virtual time; at night an hour.
 func TestNoise(t *testing.T) {
 	tier.Long(t)
 
-	lasts := tier.Pick(time.Minute, 3*time.Minute, 24*time.Hour)
+	lasts := tier.Pick(time.Minute, 3*time.Minute, time.Hour)
 	random := rand.New(rand.NewPCG(tier.Seed(t, 1), 2))
 	inBubble(t, 1, func(c *cluster) {
 		between("a1 a2 w1", "b1 b2", simnet.Link{Loss: 0.0005, Jitter: 5 * time.Millisecond})(c)

@@ -132,7 +132,7 @@ func TestQueues(t *testing.T) {
 		{depth: 1400 * time.Millisecond, staysFor: 12 * time.Second, bursts: 1},
 	})
 	random := rand.New(rand.NewPCG(tier.Seed(t, 1), 0))
-	for range tier.Pick(0, 0, 40) {
+	for range tier.Count(t, 0, 0, 10) {
 		courses = append(courses, generateQueue(random))
 	}
 

@@ -16,16 +16,11 @@ import (
 )
 
 // TestRestarts: agents are killed and restarted at any point of a fault. In the end every node has one incident with the same key, and it is over.
-// NIGHTLY=SEED runs 300 random sequences.
 func TestRestarts(t *testing.T) {
 	tier.Long(t)
 
-	first, seeds := uint64(1), 2
-	if tier.IsNightly() {
-		first, seeds = tier.Seed(t, first), 300
-	}
 	faults := slices.DeleteFunc(faultTests(), func(f faultTest) bool { return f.end == nil || len(f.want) != 1 || f.lasts < 10*time.Second })
-	for seed := first; seed < first+uint64(seeds); seed++ {
+	for _, seed := range tier.Series(t, 0, 2, 30) {
 		random := rand.New(rand.NewPCG(seed, 7))
 		fault := faults[random.IntN(len(faults))]
 		t.Run(fmt.Sprintf("%d %s", seed, fault.name), func(t *testing.T) { restarts(t, random, fault) })

@@ -150,9 +150,9 @@ func (d *deviceLab) accepted() string {
 	return strings.TrimSpace(string(out))
 }
 
-// TestDevice checks the agents against real corosync-qdevice and corosync-qnetd. NIGHTLY adds the faults that take long.
+// TestDevice checks the agents against real corosync-qdevice and corosync-qnetd.
 func TestDevice(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	d := newDeviceLab(t)
 	remove := func(rule string) func() error { return func() error { return d.Hub().Remove(rule) } }
 
@@ -167,10 +167,6 @@ func TestDevice(t *testing.T) {
 	t.Logf("accepted connections: %s, then %s", before, d.accepted())
 	if added := strings.TrimPrefix(d.Qnetd().Output(), log); strings.Count(added, "\n") > 2 {
 		t.Errorf("corosync-qnetd has logged:\n%s", added)
-	}
-
-	if !tier.IsNightly() {
-		return
 	}
 
 	d.must(d.Node("a2").Qdevice().Signal(syscall.SIGKILL))

@@ -19,10 +19,10 @@ import (
 // an agent.
 func TestCalm(t *testing.T) {
 	lab.Require(t)
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.RealTime(t)
 
-	lasts := tier.Pick(0, 12*time.Second, 2*time.Minute)
+	lasts := 2 * time.Minute
 	busy := lasts / 2
 	day := cell{name: "a day", lasts: lasts, do: func(ctx context.Context, b *bench) error {
 		node := b.lab.Nodes()[0]

@@ -1,7 +1,7 @@
 //go:build linux
 
 // Package proof compares the models, the agents and the commands with real Corosync daemons. It has only tests. make
-// test-all runs a sample of each series, NIGHTLY=SEED all of it. go test -v prints the tables, -artifacts
+// nightly runs a sample of each series, NIGHTLY=SEED all of it. go test -v prints the tables, -artifacts
 // keeps the logs.
 package proof
 

@@ -22,7 +22,7 @@ import (
 )
 
 // TestCells: the model predicts what real daemons do, and the agents report it. -run 'TestCells/3.2 nodes, 2
-// links/loss' selects cells by cluster and name. Without NIGHTLY it runs one cell of the smallest cluster.
+// links/loss' selects cells by cluster and name. The gate has one cell of the smallest cluster, and a night one cluster.
 func TestCells(t *testing.T) {
 	lab.Require(t)
 	tier.Long(t)
@@ -34,9 +34,7 @@ func TestCells(t *testing.T) {
 			clusters = append(clusters, cell{nodes: nodes, links: links, token: time.Second}, cell{nodes: nodes, links: links})
 		}
 	}
-	if !tier.IsNightly() {
-		clusters = clusters[:1]
-	}
+	clusters = tier.Pick(nil, clusters[:1], tier.InTurn(t, 1, clusters))
 
 	program := build(t)
 	for _, c := range clusters {
@@ -72,7 +70,7 @@ func TestCells(t *testing.T) {
 				line(out, row...)
 			}
 			predict(t, &p, results)
-			p.judge(t)
+			p.judgeSample(t)
 			keep(t, results)
 		})
 	}

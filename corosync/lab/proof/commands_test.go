@@ -50,14 +50,13 @@ func checks(links int) []cell {
 	}
 }
 
-// TestCheck: the answer of 'quorumwatch check --burst' on a real node is right, and takes seconds. Without NIGHTLY
-// it tries one network.
+// TestCheck: the answer of 'quorumwatch check --burst' on a real node is right, and takes seconds.
 func TestCheck(t *testing.T) {
 	lab.Require(t)
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.RealTime(t)
 	program := build(t)
-	for links := 1; links <= tier.Pick(1, 1, 2); links++ {
+	for links := 1; links <= 2; links++ {
 		t.Run(fmt.Sprint(links, " links"), func(t *testing.T) {
 			b := start(t.Context(), t, cell{nodes: [2]int{2, 1}, links: links}.spec(), "")
 			for _, n := range b.lab.Nodes()[1:] {
@@ -67,9 +66,6 @@ func TestCheck(t *testing.T) {
 			}
 			var p claims
 			for _, c := range checks(links) {
-				if !tier.IsNightly() && c.name != "black hole above 1400" {
-					continue
-				}
 				answer, text, took := b.check(t, program, c)
 				line(t.Output(), c.name, fmt.Sprint(c.want), answer, text, fmt.Sprintf("%.1f s", took.Seconds()))
 				named, right := c.want[answer]
@@ -121,7 +117,7 @@ func TestAdvice(t *testing.T) {
 	lab.Require(t)
 	tier.Nightly(t)
 	program := build(t)
-	for _, c := range []cell{{name: "loss 1 %", links: 1}, {name: "loss 10 %", links: 1}, {name: "loss 10 %", links: 2}} {
+	for _, c := range tier.InTurn(t, 1, []cell{{name: "loss 1 %", links: 1}, {name: "loss 10 %", links: 1}, {name: "loss 10 %", links: 2}}) {
 		t.Run(fmt.Sprint(c.name, ", ", c.links, " links"), func(t *testing.T) {
 			c.nodes, c.token = [2]int{2, 1}, time.Second
 			cluster, err := c.model()

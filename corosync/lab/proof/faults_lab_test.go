@@ -397,28 +397,25 @@ func listed(incidents map[string]string) string {
 }
 
 // TestFaults: one fault of a real cluster is one incident, with the same key and cause on every node, and few lines in
-// each log. By default it runs one short fault, with NIGHTLY=SEED all of them three times, and once until their incidents
-// are over. 19 of 20 runs must be right. go test -v prints the table, -artifacts keeps the logs.
+// each log. A night has six faults, and follows the first until its incidents are over. NIGHTLY=SEED runs all of them three
+// times, and once until they are over. 19 of 20 runs should be right. go test -v prints the table, -artifacts keeps the logs.
 func TestFaults(t *testing.T) {
 	lab.Require(t)
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.RealTime(t)
-	agent, faults := build(t), labFaults()
-	seed, all := tier.Seed(t, 1), tier.IsNightly()
+	agent, faults := build(t), tier.InTurn(t, 6, labFaults())
+	seed, all := tier.NewSeed(t, 1), tier.IsWhole(t)
 	if all {
 		faults = slices.Repeat(faults, 3)
 	}
 	rng := rand.New(rand.NewPCG(seed, 0))
 	rng.Shuffle(len(faults), func(i, k int) { faults[i], faults[k] = faults[k], faults[i] })
-	if !all {
-		faults = slices.DeleteFunc(faults, func(f cell) bool { return f.lasts > 20*time.Second })[:1]
-	}
 	t.Logf("seed %d", seed)
 	total, kinds := tally{}, map[string]*tally{}
-	for _, f := range faults {
+	for k, f := range faults {
 		t.Run(f.name, func(t *testing.T) {
 			var r faultRun
-			over := all && !strings.Contains(t.Name(), "#") // the end of an incident takes minutes: once for each kind
+			over := k == 0 || all && !strings.Contains(t.Name(), "#") // the end of an incident takes minutes: once for each kind
 			for try := range 3 {
 				r = f.run(t, agent, fmt.Sprint("try-", try+1), rng.Uint64(), over)
 				if f.right(r) || len(r.odd) == 0 {
@@ -444,8 +441,8 @@ func TestFaults(t *testing.T) {
 	if total.odd == total.runs {
 		t.Skip("the machine stalled in every run")
 	}
-	if wrong := len(total.wrong); total.right < 19*wrong {
-		t.Errorf("%d of %d runs were wrong: want one in twenty at most\n%s", wrong, total.runs, total.text)
+	if wrong := len(total.wrong); wrong > mostWrong(total.right+wrong) {
+		t.Errorf("%d of %d runs were wrong: want one in twenty\n%s", wrong, total.runs, total.text)
 	}
 }
 

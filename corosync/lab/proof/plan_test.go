@@ -17,11 +17,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestPlan: the figures of 'quorumwatch plan' are those of real daemons with the same corosync.conf and network. Without
-// NIGHTLY it compares one freeze.
+// TestPlan: the figures of 'quorumwatch plan' are those of real daemons with the same corosync.conf and network.
 func TestPlan(t *testing.T) {
 	lab.Require(t)
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.RealTime(t)
 	seed := tier.Seed(t, 1)
 	program := build(t)
@@ -47,7 +46,7 @@ func TestPlan(t *testing.T) {
 	}
 
 	t.Run("token losses", func(t *testing.T) {
-		tier.Nightly(t)
+		tier.Weekly(t, time.Monday)
 		_, plan, once := begin(t, cell{name: steadyLoss, guests: 10}, "--loss", fmt.Sprint(steadyRatio))
 		real, expected := once().disruptions, plan.Expected.PerHour*steadyTime.Hours()
 		t.Logf("Corosync: %d in %v; plan: %.1f", real, steadyTime, expected)
@@ -57,7 +56,6 @@ func TestPlan(t *testing.T) {
 	})
 
 	t.Run("failover", func(t *testing.T) {
-		tier.Nightly(t)
 		_, plan, once := begin(t, cell{name: "link 0 dies", links: 2})
 		worst := plan.LinkDeath.WorstGap.Duration()
 		var gaps []time.Duration
@@ -73,11 +71,7 @@ func TestPlan(t *testing.T) {
 		}
 	})
 
-	tokens := []time.Duration{0}
-	if tier.IsNightly() {
-		tokens = append(tokens, 15*time.Second)
-	}
-	for _, token := range tokens {
+	for _, token := range []time.Duration{0, 15 * time.Second} {
 		t.Run(fmt.Sprint("freeze with token ", token), func(t *testing.T) {
 			b, plan, once := begin(t, cell{name: "the path dies", token: token})
 			freeze := plan.Timers.Freeze.Duration()

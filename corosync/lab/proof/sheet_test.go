@@ -69,12 +69,12 @@ type sheetFigures struct {
 // figures on every node, also after a restart of its agent. With -artifacts the test keeps the sheets.
 func TestSheet(t *testing.T) {
 	lab.Require(t)
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.RealTime(t)
 	seed := tier.Seed(t, 1)
 	program := build(t)
 
-	for links := 1; links <= tier.Pick(1, 1, 2); links++ {
+	for _, links := range tier.InTurn(t, 1, []int{1, 2}) {
 		t.Run(fmt.Sprint(links, " links"), func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 			defer cancel()

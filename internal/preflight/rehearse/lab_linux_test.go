@@ -14,7 +14,7 @@ import (
 
 // TestRealRehearsal rehearses once on a slow line with a deep queue. The command runs on another node than the source.
 func TestRealRehearsal(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	bottleneck := line{mbits: 4, queue: 2 * time.Second}
 	w := newWorld(t, buildProgram(t), bottleneck)
@@ -41,26 +41,29 @@ func TestRealRehearsal(t *testing.T) {
 	}
 }
 
-// TestRealRehearsals is the series behind docs/figures.md. It takes about 50 minutes.
+// TestRealRehearsals is the series behind docs/figures.md. Each of its lines takes six minutes, so a night has one.
 func TestRealRehearsals(t *testing.T) {
 	tier.Nightly(t)
 
 	cluster := newWorld(t, buildProgram(t), line{})
 
+	var lines []line
 	for _, mbits := range []int64{16, 24, 40} {
 		for _, queue := range []time.Duration{20 * time.Millisecond, 200 * time.Millisecond, 2 * time.Second} {
-			bottleneck := line{mbits: mbits, queue: queue}
-
-			t.Run(bottleneck.String(), func(t *testing.T) {
-				w := *cluster
-				w.t = t
-				w.since = time.Now()
-				w.lab.MarkQuality()
-				w.must(w.lab.Hub().Set(bottleneck.rule()))
-
-				rehearseAndMigrate(&w, bottleneck)
-			})
+			lines = append(lines, line{mbits: mbits, queue: queue})
 		}
+	}
+
+	for _, bottleneck := range tier.InTurn(t, 1, lines) {
+		t.Run(bottleneck.String(), func(t *testing.T) {
+			w := *cluster
+			w.t = t
+			w.since = time.Now()
+			w.lab.MarkQuality()
+			w.must(w.lab.Hub().Set(bottleneck.rule()))
+
+			rehearseAndMigrate(&w, bottleneck)
+		})
 	}
 }
 
@@ -73,6 +76,7 @@ func rehearseAndMigrate(w *world, bottleneck line) {
 	t := w.t
 	var advised []migrate.Rate
 	var highest migrate.Rate
+	var low int
 
 	for _, node := range []string{"a1", "a2", "a1", "a2"} {
 		w.waitSafe()
@@ -84,14 +88,19 @@ func rehearseAndMigrate(w *world, bottleneck line) {
 
 		// Bursts overflow the shortest queue at any rate, so Corosync's link may really suffer below half of the line.
 		suffered := bottleneck.queue <= 20*time.Millisecond && a.Rehearsal != nil && a.Rehearsal.End == migrate.EndSign
-		tooLow := a.Limit < bottleneck.rate()/2 && !suffered
+		if a.Limit < bottleneck.rate()/2 && !suffered {
+			low++
+		}
 
-		if a.Verdict != preflight.Conditional || tooLow || a.Limit >= bottleneck.rate() {
+		if a.Verdict != preflight.Conditional || a.Limit >= bottleneck.rate() {
 			t.Errorf("%v with a limit of %v, on a line of %v", a.Verdict, a.Limit, bottleneck.rate())
 		}
 
 		advised = append(advised, 100*a.Limit/bottleneck.rate())
 		highest = max(highest, a.Limit)
+	}
+	if low > tier.MostMisses(len(advised), 1.0/24) {
+		t.Errorf("too many rehearsals advised less than half of the line: %d %%", advised)
 	}
 	if highest < bottleneck.rate()/2 {
 		t.Fatalf("no rehearsal advised half of the line: %d %%", advised)

@@ -60,7 +60,7 @@ const (
 
 // TestVisitors checks that no visitor can stop an agent with 32 nodes, three links and 30 days of history.
 func TestVisitors(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.NoRace(t)
 	tier.RealTime(t)
 

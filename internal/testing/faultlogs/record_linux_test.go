@@ -12,17 +12,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-var (
-	period     = flag.Duration("period", 140*time.Second, "how long each cluster plays faults")
-	pmxcfsPath = flag.String("pmxcfs", "pmxcfs", "the `program` behind /etc/pve, for the tests that need it")
-)
+var period = flag.Duration("period", 140*time.Second, "how long each cluster plays faults")
 
 func TestMain(m *testing.M) {
 	lab.Main()
 	os.Exit(m.Run())
 }
 
-// TestNewRuns records about 150 runs, and judges them.
+// TestNewRuns records about 25 runs in each cluster, and judges them. A night has one cluster.
 func TestNewRuns(t *testing.T) {
 	tier.Nightly(t)
 	lab.Require(t)
@@ -30,24 +27,7 @@ func TestNewRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	recordAndJudge(t, Clusters(), 0, "")
-}
-
-// TestNewRunsOfHosts records about 100 runs of nodes with pmxcfs, and judges them.
-func TestNewRunsOfHosts(t *testing.T) {
-	tier.Nightly(t)
-	lab.Require(t)
-
-	recordAndJudge(t, HostClusters(), len(Clusters()), program(t, *pmxcfsPath))
-}
-
-// program returns the path of a program, or skips the test.
-func program(t *testing.T, name string) string {
-	path, err := lab.FindProgram(name)
-	if err != nil {
-		t.Skipf("needs %s, which the tests do not build: put it on the PATH", name)
-	}
-	return path
+	recordAndJudge(t, tier.InTurn(t, 1, Clusters()), 0, "")
 }
 
 // recordAndJudge plays faults in each cluster. The clusters have the numbers from first on, which go into their seeds.
@@ -56,7 +36,7 @@ func recordAndJudge(t *testing.T, clusters []lab.Spec, first int, pmxcfs string)
 	into := cmp.Or(*folder, t.TempDir())
 	for i, spec := range clusters {
 		t.Run(strconv.Itoa(i), func(t *testing.T) {
-			err := Record(t.Context(), spec, 10*tier.Seed(t, 1)+uint64(first+i), pmxcfs, *period, func(run Run) error {
+			err := Record(t.Context(), spec, 10*tier.NewSeed(t, 1)+uint64(first+i), pmxcfs, *period, func(run Run) error {
 				runs = append(runs, run)
 				return Save(into, run)
 			})
@@ -65,5 +45,32 @@ func recordAndJudge(t *testing.T, clusters []lab.Spec, first int, pmxcfs string)
 			}
 		})
 	}
-	judgeAll(t, runs)
+
+	if tier.IsWhole(t) {
+		judgeAll(t, runs)
+	} else {
+		judgeNew(t, runs)
+	}
+}
+
+// judgeNew expects the right answer as often as docs/figures.md has it for runs that are new to the rules.
+func judgeNew(t *testing.T, runs []Run) {
+	const missRate = 5.0 / 91
+
+	var sound, missed int
+	for _, run := range runs {
+		if run.Doubt != "" || len(run.Logs) == 0 {
+			continue
+		}
+		sound++
+
+		if verdict, answer := judge(t, run, run.Whole()); !verdict.Right || len(verdict.Wrongs) > 0 {
+			missed++
+			t.Logf("%s is not right: %s %q\ntruth: %v", run.Name, answer, verdict.Wrongs, run.Faults)
+		}
+	}
+
+	if missed == sound || missed > tier.MostMisses(sound, missRate) {
+		t.Errorf("%d of %d runs are not right, and %d were left out", missed, sound, len(runs)-sound)
+	}
 }

@@ -1,8 +1,11 @@
+//go:build byhand
+
 package faultlogs
 
 import (
 	"context"
 	"errors"
+	"flag"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,6 +15,25 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
+
+var pmxcfsPath = flag.String("pmxcfs", "pmxcfs", "the `program` behind /etc/pve")
+
+// TestNewRunsOfHosts records about 100 runs of nodes with pmxcfs, and judges them.
+func TestNewRunsOfHosts(t *testing.T) {
+	tier.Nightly(t)
+	lab.Require(t)
+
+	recordAndJudge(t, HostClusters(), len(Clusters()), program(t, *pmxcfsPath))
+}
+
+// program returns the path of a program, which the tests do not build.
+func program(t *testing.T, name string) string {
+	path, err := lab.FindProgram(name)
+	if err != nil {
+		t.Fatalf("needs %s: put it on the PATH", name)
+	}
+	return path
+}
 
 // TestRepairWithoutQuorum breaks corosync.conf for all nodes, and then runs the commands of the runbook as they stand.
 // Only systemctl is replaced: the laboratory stops and starts Corosync itself.
