@@ -1,0 +1,17 @@
+package scenario
+
+import "time"
+
+// Step advances the simulation for a player outside this package. It switches off the nodes whose watchdog fires, and
+// returns them. ring gives the state of a node's Corosync, and whether no message goes around its ring.
+func (p *PVE) Step(now time.Time, ring func(node uint32) (d Daemon, stalled bool)) (reset []uint32) {
+	reset = p.step(now, func(node uint32) ringState {
+		d, stalled := ring(node)
+		return ringState{Daemon: d, stalled: stalled}
+	})
+
+	for _, node := range reset {
+		p.do(func() { p.powerOff(p.node(node)) })
+	}
+	return reset
+}
