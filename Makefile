@@ -44,6 +44,10 @@ nightly: deps ## all tests, the whole machine and fuzzing: hours (PART=packages,
 	@NIGHTLY=$${NIGHTLY:-on} $(TEST) nightly $(PART)
 race: not-on-a-node ## all quick tests with the race detector, in random order (part of nightly; needs gcc)
 	@$(TEST) race
+scorecard: not-on-a-node ## what people are told about generated faults, beside the stored rates: ten minutes on two cores (CASES=1000: 90; SEED=, KIND=; CASE=17: one story)
+	@$(SAME) $(GO) build -o bin/scorecard ./internal/testing/scorecard/run
+	bin/scorecard $(if $(CASE),-case $(CASE),-cases $(or $(CASES),120) -seed $(or $(SEED),1) -kind '$(KIND)' -j $$(nproc) \
+	  -out bin/scorecard-$$(sha256sum bin/scorecard | cut -c1-8).jsonl -against internal/testing/scorecard/testdata/stored.jsonl)
 deps: ## install what the tests need (root, apt), or print what will be skipped
 	@.ci/deps
 not-on-a-node:
@@ -107,4 +111,4 @@ release: ## what a release publishes, in dist/release: Debian packages, an apt r
 	cd dist/release && apt-ftparchive packages . > Packages && apt-ftparchive release . > Release && sha256sum * > SHA256SUMS
 clean: ## remove what was built
 	rm -rf bin dist
-.PHONY: help build run lab test gate check test-all nightly race deps not-on-a-node lint analyze vulncheck compat add-release fuzz bench compare deb install picture release clean
+.PHONY: help build run lab test gate check test-all nightly scorecard race deps not-on-a-node lint analyze vulncheck compat add-release fuzz bench compare deb install picture release clean

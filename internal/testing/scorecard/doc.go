@@ -1,0 +1,44 @@
+// Package scorecard measures what people are told: it plays generated faults to whole agents, and compares their messages
+// and reports with what Corosync did. A seed is a sample. No single case is an order for a rule; the rates are.
+//
+// # Cases
+//
+// Generate makes a Case from a seed, and seeds that follow each other go through all kinds: harmless lines, planned work,
+// slow faults, stalls, and cuts with and without fences. A case is plain data, and prints as one line. It lasts minutes,
+// and ends when its alerts have, or with its Tail. Courses are cases that are written out, for the tests of each commit.
+//
+// Play runs a case in simulated time, on probe/simnet and corosync/sim. A host that stands still stops its probes, its
+// judge and its messages. A Corosync that stands still counts that in stats.schedmiss, and its agent sees it hang after 5 s.
+// The agents have no counters of a kernel, and no tasks of Proxmox VE that would name a load.
+//
+// # What is read
+//
+// The scorecard reads the JSON of each agent's webhook, and its report every 100 ms, so the same cases can be played to
+// any two commits. It reads no words, except the first figure in a subject. A message in which it finds none is counted.
+//
+// # The truth
+//
+// A fault is costly if the simulated Corosync lost its token. If it did not, the case may only have been too short. The
+// model of the ring then runs the fault for up to an hour, with short pauses and with loss raised to 1 %, and its rate is
+// scaled back. The fault is costly if the whole interval is above a token a week. It is harmless if it was generated as
+// such and the estimate is below that rate; for gaps, that only means that some hundred of them cost nothing. Other faults
+// are unclear, and only their messages count. A cure helps if the model loses the token ten times as seldom with it. The
+// agents use the same model, so these figures cannot show its errors.
+//
+// A statement about quorum is certain if a report calls it observed or certain, or a message has it in its votes or its
+// result. It is false if the daemon has said the opposite for 2 s. A prediction is checked after 20 s, or 45 s with a
+// quorum device, if the faults have stayed as they were. Package scenario checks the sentences.
+//
+// A deadline has held if no node is fenced after a repair at the latest deadline that any agent gave.
+//
+// # The table
+//
+// Report prints each figure with its interval of 95 %: Wilson's for a share of cases, and otherwise a bootstrap over the
+// cases. It compares two builds on the cases that both have played, by swapping the results of each case at random. A row
+// is worse beyond chance if less than 1 swap in 400 gives so large a difference; that takes at least nine cases that differ.
+// Times, quantiles and costs only inform. The scorecard fails on a worse row, and on any false statement. Its last rows
+// count what it could not check.
+//
+// testdata/stored.jsonl has the results to compare with. After a change of the generator, or one of the product that is
+// accepted, play the cases anew, and replace that file with the results.
+package scorecard

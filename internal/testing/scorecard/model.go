@@ -1,0 +1,100 @@
+package scorecard
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
+)
+
+// This file asks the model of the ring what a fault would cost if it stayed. A case is too short to show that.
+
+// weekly is the rate per hour from which a fault is costly.
+const weekly = 1.0 / (7 * 24)
+
+const (
+	ringFor      = 10 * time.Minute // It is how long one ring runs.
+	mostRings    = 6
+	enoughLosses = 30
+
+	// Lighter loss is raised to this share, so that its token losses can be counted.
+	countableLoss = 0.01
+
+	// knet's back-off ends within this time, so longer pauses between short episodes are left out. It is no multiple of
+	// any timer, so that episodes begin at all phases.
+	longestPause = 15137 * time.Millisecond
+)
+
+// withCure returns the cluster of a case after these edits of its corosync.conf.
+func withCure(c Case, set []string) (whatif.Cluster, error) {
+	cluster, err := whatif.ReadCluster("corosync.conf", []byte(c.Cluster.Conf()), nil, "")
+	if err != nil || len(set) == 0 {
+		return cluster, err
+	}
+	return cluster.With(whatif.Changes{Set: set})
+}
+
+// modelRate returns how often the first fault of a case costs the token with these edits, and how many losses the
+// model has counted for that. The fault must lie in the network.
+func modelRate(c Case, set []string) (rate forecast.Rate, losses int, err error) {
+	cluster, err := withCure(c, set)
+	if err != nil {
+		return rate, 0, err
+	}
+
+	f, scale := c.Faults[0], 1.0
+	f.From, f.Until = 0, ringFor
+	if f.Shape == Grows {
+		f.Shape = ""
+	}
+
+	// It takes at least two lost packets to lose the token, so the rate falls at least with the square of the loss.
+	if f.What == Loses && f.Loss < countableLoss {
+		scale = f.Loss * f.Loss / (countableLoss * countableLoss)
+		f.Loss = countableLoss
+	}
+
+	rng := rand.New(rand.NewPCG(c.Seed, 0x6d6f64656c))
+
+	var stands time.Duration // It is the time that the rings stand for.
+	for ring := 0; ring < mostRings && losses < enoughLosses; ring++ {
+		episodes := f.episodes(rng, longestPause)
+
+		outcome, err := model.Run(cluster.Cluster, newModelNetwork(c, timed{f, episodes}, rng), model.Settings{Rand: rng}, ringFor)
+		if err != nil {
+			return rate, 0, err
+		}
+
+		losses += outcome.Disruptions
+		stands += max(ringFor, time.Duration(len(episodes))*f.Every)
+	}
+
+	return forecast.RateOf(float64(losses), scaled(stands, 1/scale)), losses, nil
+}
+
+// modelNetwork is a network with one fault, for the model.
+type modelNetwork struct {
+	network
+	episodes []span
+	rng      *rand.Rand
+}
+
+func newModelNetwork(c Case, f timed, rng *rand.Rand) modelNetwork {
+	return modelNetwork{newNetwork(c, []timed{f}), f.episodes, rng}
+}
+
+// Deliver implements totem.Network.
+func (n modelNetwork) Deliver(p totem.Packet) (time.Duration, bool) {
+	return forCorosync(n.path(uint32(p.From+1), uint32(p.To+1), p.Link).at(p.At), n.rng.Float64())
+}
+
+// CalmUntil lets the ring skip the time between episodes.
+func (n modelNetwork) CalmUntil(now time.Duration) time.Duration {
+	if k := firstNotOver(n.episodes, now); k < len(n.episodes) {
+		return n.episodes[k].from
+	}
+	return now
+}

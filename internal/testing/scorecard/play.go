@@ -1,0 +1,292 @@
+package scorecard
+
+import (
+	"cmp"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+)
+
+const (
+	tick = 100 * time.Millisecond // Daemons and reports are read this often.
+
+	// An agent that has run for freshWithin must have a report that is no older.
+	freshWithin = 2 * time.Second
+
+	// No case with a Tail ends sooner than this after its last fault. A message may still be waiting.
+	shortestTail = 45 * time.Second
+)
+
+// Play plays a case to whole agents in simulated time.
+func Play(t *testing.T, c Case) *Record { return play(t, c, func() {}) }
+
+// play calls atEnd while the agents still run.
+func play(t *testing.T, c Case, atEnd func()) *Record {
+	r := &Record{Case: c}
+
+	synctest.Test(t, func(t *testing.T) {
+		faults := c.timeline()
+
+		p := player{world: newWorld(t, c, faults), record: r}
+		defer p.close()
+
+		p.prepare(faults)
+		for !p.done() {
+			p.agenda.runUntil(p.world, p.now()+tick)
+			synctest.Wait()
+			p.look()
+		}
+
+		r.Lasts, r.Messages = p.now(), p.sent()
+		atEnd()
+	})
+	return r
+}
+
+// player plays one case, and keeps its record.
+type player struct {
+	*world
+	record *Record
+	agenda agenda
+	seen   []sighting // by node, from 1
+}
+
+// sighting is what the player last saw of a node.
+type sighting struct {
+	daemon      scenario.Daemon
+	counter     uint64 // of token losses, which a new daemon begins again
+	tokenLosses int
+
+	report *checker.Report
+	state  checker.Safety
+	stated bool // The agent has shown a state since its first seconds.
+}
+
+func (p *player) prepare(faults []timed) {
+	p.seen = make([]sighting, len(p.nodes))
+	p.record.quorum = newQuorumLog(p.c, faults)
+
+	for _, f := range slices.Concat(faults, p.c.noise()) {
+		p.agenda.plan(p.world, f)
+	}
+	for _, f := range faults {
+		for _, e := range f.episodes {
+			if e.length() >= tick {
+				p.record.tell(e.from, "fault    %s at %v for %v", f.What, p.c.Cluster.Names(f.Nodes), e.length().Round(time.Millisecond))
+			}
+		}
+		p.record.tell(f.Until, "fault    end of %s at %v", f.What, p.c.Cluster.Names(f.Nodes))
+	}
+
+	if p.c.CureAt > 0 {
+		p.agenda.add(p.c.CureAt, p.applyCure)
+	}
+	if p.c.DeadlineAt > 0 {
+		p.agenda.add(p.c.DeadlineAt, p.readDeadline)
+	}
+}
+
+// done reports whether the case has shown all that it can.
+func (p *player) done() bool {
+	after := p.now() - p.c.end()
+	if after >= p.c.Tail {
+		return true
+	}
+
+	unsafe := func(s sighting) bool { return s.state != checker.Safe }
+	return after >= shortestTail && len(open(p.sent())) == 0 && !slices.ContainsFunc(p.seen, unsafe)
+}
+
+func (p *player) look() {
+	split := false
+	for _, n := range p.nodes {
+		split = p.readDaemon(n) || split
+	}
+	if split {
+		p.record.Split = cmp.Or(p.record.Split, p.now())
+		p.record.SplitFor += tick
+	}
+
+	if p.pve != nil {
+		p.stepPVE()
+	}
+	for _, n := range p.nodes {
+		p.readReport(n)
+	}
+}
+
+// readDaemon notes the truth about a node, and reports whether its ring lacks a member that has not left.
+func (p *player) readDaemon(n *node) (split bool) {
+	r, seen, s := p.record, &p.seen[n.ID-1], n.daemon.Daemon.Status()
+
+	if lost := s.SRP.OperationalTokenLost; lost > seen.counter {
+		seen.tokenLosses += int(lost - seen.counter)
+		r.TokenLosses, r.FirstLoss = max(r.TokenLosses, seen.tokenLosses), cmp.Or(r.FirstLoss, s.TokenAt.Lost.Sub(p.start))
+		r.tell(s.TokenAt.Lost.Sub(p.start), "corosync %s loses the token", n.Name)
+	}
+	seen.counter = s.SRP.OperationalTokenLost
+
+	d := truthOf(s, p.parsed.Timeouts().Token)
+	if old := seen.daemon; p.now() > tick && (d.Running != old.Running || d.Quorate != old.Quorate || !slices.Equal(d.Members, old.Members)) {
+		r.tell(p.now(), "corosync %s: running %v, members %v, quorate %v", n.Name, d.Running, d.Members, d.Quorate)
+	}
+	seen.daemon = d
+	r.quorum.note(n.ID, d.Quorate, d.Deciding || s.Daemon == corosync.DaemonHanging)
+
+	for _, left := range s.Departures {
+		if left.Failed && d.Running {
+			r.Split, split = cmp.Or(r.Split, left.At.Sub(p.start)), true
+		}
+	}
+	return split
+}
+
+func truthOf(s corosync.Status, token time.Duration) scenario.Daemon {
+	d := scenario.Daemon{Running: s.Daemon == corosync.DaemonRunning || s.Daemon == corosync.DaemonHanging}
+	d.Quorate = d.Running && s.Quorum.Quorate
+	d.Forming = s.SRP.TimeSinceToken > token
+
+	var voters []uint32
+	for _, v := range s.Quorum.Votes {
+		if v.ID != 0 {
+			voters = append(voters, v.ID)
+		}
+	}
+	for _, m := range s.Members {
+		if m.Joined {
+			d.Members = append(d.Members, m.ID)
+		}
+	}
+
+	d.Deciding = !slices.Equal(voters, d.Members)
+	return d
+}
+
+// readReport notes what somebody sees who looks at a node.
+func (p *player) readReport(n *node) {
+	r, seen, now := p.record, &p.seen[n.ID-1], p.now()
+	if n.agent == nil || n.gate.closed() {
+		return
+	}
+
+	report := n.agent.Report()
+	if report == nil || report.Standing == nil || time.Since(report.At) > freshWithin {
+		if now-n.awake > freshWithin {
+			r.Unwatched += tick
+		}
+		return
+	}
+
+	// The first seconds of the first agents are no part of the case.
+	state := report.Standing.State
+	if seen.stated = seen.stated || state == checker.Safe || now > 10*time.Second; !seen.stated {
+		return
+	}
+
+	if r.Watched += tick; state == checker.Safe {
+		r.Safe += tick
+	}
+	if seen.report != nil && state != seen.state {
+		r.Changes++
+		r.tell(now, "state    %s %v: %v", n.Name, state, report.Standing.Headline)
+	}
+
+	if report != seen.report {
+		r.quorum.hear(report.At.Sub(p.start), report)
+	}
+	seen.report, seen.state = report, state
+
+	if r.Cure == nil && len(p.sent()) > 0 {
+		if r.Cure = cureIn(report); r.Cure != nil {
+			r.tell(now, "cure     %s proposes %v", n.Name, r.Cure)
+		}
+	}
+}
+
+func cureIn(r *checker.Report) []string {
+	if cure := r.Standing.Instruction.Cure; cure != nil {
+		return cure.Set
+	}
+
+	for k := range r.Incidents {
+		if cure := r.Incidents[k].Instruction.Cure; cure != nil {
+			return cure.Set
+		}
+	}
+	return nil
+}
+
+// applyCure edits corosync.conf as an agent has proposed, and reloads it.
+func (p *player) applyCure() {
+	if p.record.Cure == nil {
+		p.record.tell(p.now(), "admin    finds no setting to apply")
+		return
+	}
+
+	cured, err := withCure(p.c, p.record.Cure)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+
+	p.record.tell(p.now(), "admin    applies %v", p.record.Cure)
+	p.driver.Replace(p.newCorosync(string(cured.Text)))
+	for _, n := range p.nodes {
+		n.agent.Reload(n.agent.Settings())
+	}
+}
+
+// readDeadline plans the repair for the latest deadline that any agent gives, because each of them must hold.
+func (p *player) readDeadline() {
+	p.record.Deadline = NoDeadline
+
+	var latest time.Duration
+	for _, s := range p.seen {
+		if i := s.report.Standing.Instruction; i.Deadline != nil && len(i.Saves) > 0 {
+			p.record.Deadline = NoTimeLeft
+			latest = max(latest, s.report.At.Sub(p.start)+i.Deadline.Duration())
+		}
+	}
+
+	if latest >= p.now()+time.Second {
+		p.record.Deadline = Held
+		p.agenda.add(latest, p.repair)
+	}
+	p.record.tell(p.now(), "admin    reads the deadline: %.1f", latest.Seconds())
+}
+
+func (p *player) repair() {
+	p.record.tell(p.now(), "admin    repairs the network")
+	p.record.quorum.changeAt(p.now())
+
+	p.repaired.Store(true)
+	for _, n := range p.nodes {
+		p.reachDevice(n, !n.dark.Load())
+	}
+}
+
+// stepPVE advances Proxmox VE. A node that is fenced stays off.
+func (p *player) stepPVE() {
+	for _, id := range p.pve.Step(time.Now(), p.ring) {
+		p.record.tell(p.now(), "fence    %s is reset", p.node(id).Name)
+		p.record.Fenced = cmp.Or(p.record.Fenced, p.now())
+		p.record.quorum.changeAt(p.now())
+		if p.record.Deadline == Held {
+			p.record.Deadline = Missed
+		}
+
+		p.powerOff(p.node(id))
+	}
+}
+
+// ring returns the state of a node's Corosync, and whether the token cannot go around its ring.
+func (p *player) ring(id uint32) (d scenario.Daemon, stalled bool) {
+	d = p.seen[id-1].daemon
+	silent := func(member uint32) bool { return member != id && p.link(id, member, 0, p.now()).Down }
+
+	return d, d.Forming || d.Deciding || slices.ContainsFunc(d.Members, silent)
+}

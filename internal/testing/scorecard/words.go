@@ -1,0 +1,98 @@
+package scorecard
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// This file has all that the scorecard reads of a message's words: the size of a fault, which no field has.
+
+var (
+	shareText = regexp.MustCompile(`([\d.]+) %`)
+	countText = regexp.MustCompile(`\b(\d+) of (\d{2,})\b`)
+	timeText  = regexp.MustCompile(`\b(?:to|for|of|by|waits?) (?:about )?([\d.]+) (ms|s)\b`)
+)
+
+// figureIn returns the size that a subject gives a fault: a share of the packets, or seconds.
+func figureIn(subject string, what What) (size float64, found bool) {
+	number := func(text string) float64 {
+		n, _ := strconv.ParseFloat(text, 64)
+		return n
+	}
+
+	if what == Loses {
+		if m := shareText.FindStringSubmatch(subject); m != nil {
+			return number(m[1]) / 100, true
+		}
+		if m := countText.FindStringSubmatch(subject); m != nil {
+			return number(m[1]) / number(m[2]), true
+		}
+		return 0, false
+	}
+
+	m := timeText.FindStringSubmatch(subject)
+	if m == nil {
+		return 0, false
+	}
+
+	d, err := time.ParseDuration(m[1] + m[2])
+	return d.Seconds(), err == nil
+}
+
+// trueSize returns the least and the most that a message at a time may call the size of a fault. They differ if it is uneven.
+func (f timed) trueSize(m Message) (least, most float64) {
+	if f.What != Loses && f.What != Queues {
+		for _, e := range f.episodes {
+			if e.from < m.At {
+				most = max(most, (min(e.until, m.At) - e.from).Seconds())
+			}
+		}
+		return most, most
+	}
+
+	sum, count := 0.0, 0.0
+	for at := f.From; at < min(m.At, f.Until); at += tick {
+		if k := firstNotOver(f.episodes, at); k < len(f.episodes) && f.episodes[k].from <= at {
+			sum, most = sum+f.size(at), max(most, f.size(at))
+		}
+		count++
+	}
+
+	unit := f.Loss
+	if f.What == Queues {
+		unit = f.Wait.Seconds()
+	}
+	if f.What == Queues && !f.OneWay && !f.AtPort && strings.Contains(m.Subject, "round trip") {
+		unit *= 2
+	}
+	return unit * sum / max(count, 1), unit * most
+}
+
+// Figure is what became of the first figure that the messages gave a fault.
+type Figure string
+
+// The fates of a figure.
+const (
+	TrueFigure  Figure = "true" // It is within a factor of 1.5.
+	FalseFigure Figure = "false"
+	NoFigure    Figure = "none" // No message had one, or no pattern matched it.
+)
+
+func judgeFigure(f timed, messages []Message) Figure {
+	const factor = 1.5
+
+	for _, m := range messages {
+		said, found := figureIn(m.Subject, f.What)
+		if !found || !m.firing() {
+			continue
+		}
+
+		if least, most := f.trueSize(m); said < least/factor || said > most*factor {
+			return FalseFigure
+		}
+		return TrueFigure
+	}
+	return NoFigure
+}
