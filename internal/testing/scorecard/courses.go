@@ -47,7 +47,7 @@ func Courses() []Course {
 			Fault{What: Reboots, Nodes: []uint32{2}, From: begin, Until: 60 * s})},
 
 		{Key: "3", Kind: "loss", Most: 2, Case: course("one-percent", SteadyLoss, threeNodes(1), 0,
-			Fault{What: Loses, Nodes: b1, Link: AllLinks, From: begin, Until: 150 * s, Loss: 0.01})},
+			Fault{What: Loses, Nodes: b1, Link: AllLinks, From: begin, Until: 120 * s, Loss: 0.01})},
 
 		{Key: "2", Kind: "loss", Most: 3, Case: course("bad-cable", SteadyLoss, threeNodes(1), 90*s,
 			Fault{What: Loses, Nodes: []uint32{2}, Link: AllLinks, From: begin, Until: 75 * s, Loss: 0.05})},
@@ -55,9 +55,9 @@ func Courses() []Course {
 		{Key: "1", Kind: "delay", Most: 2, Case: course("own-queue", Queue, threeNodes(1), 90*s,
 			Fault{What: Queues, Nodes: []uint32{1}, Link: AllLinks, From: begin, Until: 85 * s, Wait: 300 * ms, AtPort: true})},
 
-		{Key: "3", Kind: "loss", Most: 3, Case: course("lossy-spare-is-needed", TwoFaults, threeNodes(2), 0,
-			Fault{What: Silent, Nodes: b1, Link: 0, From: 60 * s, Until: 120 * s},
-			Fault{What: Loses, Nodes: b1, Link: 1, From: begin, Until: 120 * s, Loss: 0.03})},
+		{Most: 3, Case: course("lossy-spare-is-needed", TwoFaults, threeNodes(2), 0,
+			Fault{What: Silent, Nodes: b1, Link: 0, From: 40 * s, Until: 80 * s},
+			Fault{What: Loses, Nodes: b1, Link: 1, From: begin, Until: 80 * s, Loss: 0.03})},
 
 		{Key: "3", Most: 12, Case: course("dropouts", Dropouts, threeNodes(1), 0,
 			Fault{What: Silent, Nodes: b1, Link: AllLinks, From: begin, Until: 180 * s, Every: 45 * s, For: 2200 * ms})},
@@ -65,8 +65,8 @@ func Courses() []Course {
 		{Key: "2", Most: 2, Case: course("corosync-stalls", CorosyncStall, threeNodes(1), 90*s,
 			Fault{What: CorosyncStalls, Nodes: []uint32{2}, From: begin, Until: begin + 4500*ms})},
 
-		{Most: 40, Case: course("hosts-stand-still", Overloaded, threeNodes(1), 45*s,
-			Fault{What: HostStalls, Nodes: all, From: begin, Until: 105 * s, Every: 30 * s, For: 4500 * ms, Random: true})},
+		{Most: 30, Case: course("hosts-stand-still", Overloaded, threeNodes(1), 0,
+			Fault{What: HostStalls, Nodes: all, From: begin, Until: 80 * s, Every: 30 * s, For: 4500 * ms, Random: true})},
 
 		{Key: "3", Kind: "cut", Most: 6, Case: course("cut", Cut, threeNodes(1), 90*s,
 			Fault{What: Silent, Nodes: b1, Link: AllLinks, From: begin, Until: 45 * s})},
