@@ -1,8 +1,7 @@
-// Package slowfault generates lines that lose or delay packets for hours, plays them on a cluster with agents, and compares
-// what people are told with what the line does. It is for tests only.
+// Package slowfault generates lines that lose or delay packets for hours, for the tests of the estimator and of real daemons.
+// Package scorecard measures what whole agents say about such lines.
 //
-// Generate makes a Line from a seed, and FromPing from a recording.
-// The model of the ring alone gives its Truth: how often it costs the token. Play runs
+// Generate makes a Line from a seed. The model of the ring alone gives its Truth: how often it costs the token. Play runs
 // it in a World, and returns each Violation of these rules:
 //
 //   - A line that costs the token less than once a week sends no message, and is Safe 99 % of the time.
@@ -12,9 +11,6 @@
 //   - No subject has the words of a diagnosis.
 //   - A message names the setting of the instruction. It makes token losses ten times as rare, and the agents then say that it has helped.
 //   - Without that setting, no message calls a backup, a decaying cable or a growing queue tolerated.
-//
-// A Series adds what only many lines can show: the intervals of the forecasts hold the truth in 9 of 10, and a line that
-// becomes worse is announced before its first token loss in 95 %.
 package slowfault
 
 import (
@@ -40,7 +36,6 @@ const (
 	Queues   Kind = "queues"   // A queue fills for some seconds.
 	Pulses   Kind = "pulses"   // It loses a share of its packets for some seconds.
 	Swings   Kind = "swings"   // Its loss rises and falls within minutes.
-	Recorded Kind = "recording"
 )
 
 // The kinds that change.
@@ -74,9 +69,8 @@ type Line struct {
 	Every  time.Duration // It is the mean time from one spell to the next.
 	Length time.Duration // It is the usual length of a gap, or the delay.
 
-	spells    []spell
-	waves     []wave
-	recording *recording
+	spells []spell
+	waves  []wave
 }
 
 // A spell is a time in which the line carries nothing, or delays its packets.
@@ -220,8 +214,6 @@ func (l Line) At(since time.Duration) State {
 		return State{Loss: l.Loss}
 	case Swings:
 		return State{Loss: l.Loss * l.swing(since)}
-	case Recorded:
-		return l.recording.at(since)
 	case Decay:
 		return State{Loss: l.Loss * math.Pow(1000, progress-1)}
 	case Filling:
@@ -255,10 +247,6 @@ func (l Line) filled(flowing time.Duration) time.Duration { return min(l.Length,
 
 // longestSpell returns the longest gap or delay up to a time.
 func (l Line) longestSpell(until time.Duration) (longest time.Duration) {
-	if l.Kind == Recorded {
-		return l.recording.longestSpell(until)
-	}
-
 	for _, s := range l.spells {
 		switch {
 		case s.from > until, l.Kind == Pulses:
@@ -271,25 +259,18 @@ func (l Line) longestSpell(until time.Duration) (longest time.Duration) {
 	return longest
 }
 
-// meanLoss returns the share of the packets that the line loses between two times. The gaps of a recording have a
-// figure of their own.
+// meanLoss returns the share of the packets that the line loses between two times.
 func (l Line) meanLoss(from, until time.Duration) float64 {
 	const step = 10 * time.Millisecond
 
 	sum := 0.0
 	for at := max(from, 0); at < until; at += step {
-		if l.Kind != Recorded || !l.recording.inGap(at) {
-			sum += l.At(at).Loss
-		}
+		sum += l.At(at).Loss
 	}
 	return sum * float64(step) / float64(until-from)
 }
 
 func (l Line) String() string {
-	if l.Kind == Recorded {
-		return fmt.Sprintf("the recording %s on %s", l.recording.name, l.Cluster)
-	}
-
 	parts := []string{string(l.Kind)}
 	if l.Loss > 0 {
 		parts = append(parts, fmt.Sprintf("%.2g %%", 100*l.Loss))

@@ -121,16 +121,15 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 	alarmed := len(w.Messages()) > 0 || lineIncident(w.Report(1)) != nil
 	few := r.Truth.High > 4*r.Truth.Low
 	nearWeekly := r.Truth.Low < weekly && r.Truth.High >= weekly
-	generated := l.Kind != Recorded
 
 	switch noticed := alarmed || r.NotSafe > mostNotSafe; {
-	case noticed && nearWeekly && generated && l.Lasts >= time.Hour:
+	case noticed && nearWeekly && l.Lasts >= time.Hour:
 		truthFor, r.exhaustive = sixWeeks, true
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
 	case alarmed && few && l.Kind == Steady && l.Lasts >= time.Hour: // An extrapolation is too rough to judge a forecast.
 		rate := l.count(cluster.Cluster, sixWeeks)
 		r.Truth = Truth{rate.Low, rate.PerHour, rate.High}
-	case alarmed && few && generated:
+	case alarmed && few:
 		truthFor *= 10
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
 	}

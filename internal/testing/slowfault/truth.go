@@ -71,7 +71,7 @@ const longestPause = 15137 * time.Millisecond
 // Truth runs the model of a cluster on a line that does not change, for at most longest in each of a few attempts.
 // Rare token losses are made countable: long pauses between spells are cut short, and loss is raised.
 func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
-	if l.Kind == Recorded || l.Kind == Swings {
+	if l.Kind == Swings {
 		rate := l.count(c, longest)
 		return Truth{rate.Low, rate.PerHour, rate.High}
 	}
@@ -119,9 +119,9 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 	for ; losses < enough && simulated < longest; simulated += ringFor {
 		l.spells = l.drawSpells(rng, longestPause, ringFor)
 
-		// Each ring meets a recording or the swings at another point.
+		// Each ring meets the swings at another point.
 		var begin time.Duration
-		if l.Kind == Recorded || l.Kind == Swings {
+		if l.Kind == Swings {
 			begin = time.Duration(rng.Int64N(int64(l.Lasts)))
 		}
 
