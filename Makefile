@@ -45,6 +45,7 @@ nightly: deps ## all tests, the whole machine and fuzzing: hours (PART=packages,
 race: not-on-a-node ## all quick tests with the race detector, in random order (part of nightly; needs gcc)
 	@$(TEST) race
 scorecard: not-on-a-node ## what people are told about generated faults, beside the stored rates: ten minutes on two cores (CASES=1000: 90; SEED=, KIND=; CASE=17: one story)
+	@mkdir -p bin
 	@$(SAME) $(GO) build -o bin/scorecard ./internal/testing/scorecard/run
 	bin/scorecard $(if $(CASE),-case $(CASE),-cases $(or $(CASES),120) -seed $(or $(SEED),1) -kind '$(KIND)' -j $$(nproc) \
 	  -out bin/scorecard-$$(sha256sum bin/scorecard | cut -c1-8).jsonl -against internal/testing/scorecard/testdata/stored.jsonl)
