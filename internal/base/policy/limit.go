@@ -1,0 +1,88 @@
+package policy
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// Unstable is the kind and the key of the incident of an unstable cluster.
+const Unstable = "unstable"
+
+// Alarms are the times at which any place has begun to divide the cluster. The zero value has none.
+type Alarms struct {
+	// Times has the alarms of the last Window. In an unstable cluster it has all since the first of those.
+	Times Series `json:"times,omitempty"`
+
+	// Count is their number, and First the oldest. Times is limited, so it may lack some.
+	Count int       `json:"count,omitempty"`
+	First time.Time `json:"first,omitzero"`
+}
+
+// Step adds the newest alarm of all places, unless it is known already. Alarms that follow at once have one cause.
+func (a Alarms) Step(now, newest time.Time) Alarms {
+	if a.Count >= UnstableFrom && a.Times.Course().Ended(now) {
+		a = Alarms{}
+	}
+
+	isNew := now.Sub(newest) < Apart && (len(a.Times) == 0 || newest.Sub(a.Times[len(a.Times)-1].To) >= Apart)
+	if !isNew {
+		return a
+	}
+
+	a.Times = a.Times.With(newest)
+	if a.Unstable() {
+		a.Count++
+		return a
+	}
+
+	a.Times = slices.DeleteFunc(a.Times, func(s Span) bool { return newest.Sub(s.To) > Window })
+	a.Count, a.First = len(a.Times), a.Times[0].From
+
+	return a
+}
+
+// Unstable reports whether the cluster is unstable.
+func (a Alarms) Unstable() bool { return a.Count >= UnstableFrom }
+
+// Vital names one thing that a message must tell in spite of all limits, such as the lost quorum of one node.
+type Vital string
+
+// Budget limits the messages of one agent to one receiver. The zero value is full.
+type Budget struct {
+	// Sent has the times of the messages in the last Window.
+	Sent []time.Time `json:"sent,omitempty"`
+
+	// Told has when each vital thing was told in that time.
+	Told map[Vital]time.Time `json:"told,omitempty"`
+}
+
+// Spent reports whether the agent must wait with any message that is not vital.
+func (b Budget) Spent(now time.Time) bool { return len(b.lately(now)) >= MostMessages }
+
+// Owes reports whether one of some vital things is yet to be told. cleared is when people were last told that the danger is over.
+func (b Budget) Owes(now, cleared time.Time, vital []Vital) bool {
+	return slices.ContainsFunc(vital, func(v Vital) bool {
+		told, known := b.Told[v]
+
+		return !known || now.Sub(told).Abs() >= Window || told.Before(cleared)
+	})
+}
+
+// After returns the budget after a message that has told some vital things.
+func (b Budget) After(now time.Time, vital []Vital) Budget {
+	next := Budget{Sent: append(b.lately(now), now), Told: map[Vital]time.Time{}}
+
+	maps.Copy(next.Told, b.Told)
+	maps.DeleteFunc(next.Told, func(_ Vital, told time.Time) bool { return now.Sub(told).Abs() >= Window })
+	for _, v := range vital {
+		next.Told[v] = now
+	}
+
+	return next
+}
+
+// lately returns the messages of the last Window. Times far in the future remain after a clock was set back.
+func (b Budget) lately(now time.Time) []time.Time {
+	return slices.DeleteFunc(slices.Clone(b.Sent), func(t time.Time) bool { return now.Sub(t).Abs() >= Window })
+}

@@ -1,0 +1,146 @@
+package policy
+
+import "time"
+
+// This file has every number that decides a level, a wait or a message. Each says whether it was measured, is derived
+// from Corosync's timers, or was chosen. The table in docs/policy.md is made from these comments.
+
+// What counts as an episode.
+const (
+	// LeastGap is the shortest gap. Chosen: shorter ones come in any network.
+	LeastGap = 250 * time.Millisecond
+
+	// LossInTenSeconds is the loss that is an episode on any link. Chosen: six probes, which a usable link seldom loses.
+	LossInTenSeconds RoundTrips = 0.03
+
+	// LossInMinute is the loss that is an episode on the only link. Measured: it costs the token within minutes.
+	LossInMinute RoundTrips = 0.01
+
+	// LossWithFlaps is the same if the model's knet takes the link down. Measured: it cost a token within ten minutes.
+	LossWithFlaps RoundTrips = 0.003
+
+	// FullQueue is the wait from which a queue is full, as a share of the token timeout. Chosen: a fifth of the token's
+	// retransmit timer.
+	FullQueue = 0.05
+
+	// QueueStands is how long a harmless queue must be full to be an episode. Chosen: most transfers have ended by then.
+	QueueStands = 15 * time.Second
+
+	// Stalled is the shortest stall, as a share of the token timeout. Measured: the token survives a shorter one.
+	Stalled = 0.5
+
+	// LinkStaysDown is when a flap has become a dead link. Derived: knet needs three pongs to use a link again.
+	LinkStaysDown = 10 * time.Second
+
+	// Apart is the shortest pause between two episodes. Chosen: bulletins and signs lag by up to 3 s.
+	Apart = 5 * time.Second
+)
+
+// What is a cut.
+const (
+	// LatestCut limits the wait for a cut, which is the token timeout. Chosen: a fence is about 60 s away.
+	LatestCut = 10 * time.Second
+
+	// RingStuck is the share of the consensus timeout after which a ring that has not formed is about to split. Derived:
+	// a whole ring forms as soon as knet has its links back, and a split comes at the end of that timeout.
+	RingStuck = 2.0 / 3
+)
+
+// What raises a level. Rates are token losses per hour.
+const (
+	// FailingLoss is the default loss from which a link is no spare. Chosen: it would cost tokens as the last link.
+	FailingLoss Packets = 0.01
+
+	// ByChance is how many standard deviations a young count must lie above that limit. Chosen.
+	ByChance = 3
+
+	// WellCounted is when a count is no longer young. Chosen: 1 % is then known to a tenth.
+	WellCounted = 10 * time.Minute
+
+	// Weekly is the rate from which a place is costly. Chosen: once a week.
+	Weekly = 1.0 / (7 * 24)
+
+	// WellWatched is when the best estimate counts, if it is Leeway times the limit. Measured: the interval of a
+	// forecast hardly narrows after that.
+	WellWatched = 45 * time.Minute
+
+	// EveryMinute is the rate from which a place is urgent. Measured: splits begin at a few token losses a minute.
+	EveryMinute = 60.0
+
+	// CountedOver is the time over which that rate is counted. Chosen: five losses are no chance.
+	CountedOver = 5 * time.Minute
+
+	// WorseBy is how many times worse than was told a place must be to be urgent. Chosen: estimates vary sixfold.
+	WorseBy = 10
+)
+
+// When a level falls.
+const (
+	// Calm is how long episodes must stay away at least. Chosen: HA needs that long to settle.
+	Calm = time.Minute
+
+	// LongestCalm is how long at most, and for how long episodes are remembered. Chosen: replications and backups
+	// return within it.
+	LongestCalm = time.Hour
+
+	// Recurs is the number of episodes from which the next is expected. Chosen: two may be planned work.
+	Recurs = 3
+
+	// TokenCounts is how long a lost token counts, unless its fault is seen to end. Chosen: nothing shows that gaps,
+	// flaps or stalls have ended.
+	TokenCounts = 10 * time.Minute
+
+	// Leeway is the factor by which a rate must fall below its limit. Measured: estimates of one line vary that much.
+	Leeway = 3
+
+	// LossLeeway is how far loss must fall below the limit for a spare link. Chosen: half of the step of its setting.
+	LossLeeway Packets = 0.005
+)
+
+// When a message is due.
+const (
+	// WarnAfter is the wait of a costly place. Measured: a slow fault has its place, figure and cure by then.
+	WarnAfter = 30 * time.Second
+
+	// PageAfter is the wait of a rate that is urgent. Chosen: a single burst has left the figures by then.
+	PageAfter = 10 * time.Second
+
+	// NoSpareAfter is the wait of any other warning. Chosen: a switch has restarted by then.
+	NoSpareAfter = 10 * time.Minute
+
+	// ResultWithin is how long news about a cut waits for its result. Derived: two changes of the membership.
+	ResultWithin = 25 * time.Second
+
+	// ClearAfter is how long a ring must be sound for an all-clear. Chosen: the bulletins have confirmed it by then.
+	ClearAfter = 4 * time.Second
+
+	// UpdateEvery is the least time between a message and other news about its alert. Chosen.
+	UpdateEvery = 10 * time.Minute
+)
+
+// The limits.
+const (
+	// UnstableFrom is the number of alarms within Window that make a cluster unstable. Chosen.
+	UnstableFrom = 3
+
+	// UnstableEvery is the least time between two messages about that. Chosen.
+	UnstableEvery = 5 * time.Minute
+
+	// MostMessages is how many an agent sends to a receiver within Window. Chosen: one cut has four.
+	MostMessages = 6
+
+	// Window is the time over which alarms and messages are counted. Chosen.
+	Window = 10 * time.Minute
+
+	// VitalAfter is when a lost quorum passes all limits. Derived: that leaves half a minute to prevent a fence.
+	VitalAfter = 20 * time.Second
+)
+
+// CutAfter returns how long a silence must last to be a cut. A setting can only shorten that; zero means none.
+func CutAfter(token, setting time.Duration) time.Duration {
+	if setting > 0 {
+		return min(token, LatestCut, setting)
+	}
+
+	return min(token, LatestCut)
+}
