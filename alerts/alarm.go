@@ -7,19 +7,14 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // An incident outlasts its danger by a calm period, in which the last message must stay true. So the end of an alarm is
-// told, and so is the next alarm. A fault that comes and goes is told once as that.
+// told, and so is the next alarm.
 
-const (
-	// crossedWithin is how long an all-clear of another node may be on its way while the fault comes back.
-	crossedWithin = 2 * time.Second
-
-	// staysAfter is when a fault that comes and goes has stayed for long enough to be told again. That leaves half a
-	// minute to keep a node from being fenced.
-	staysAfter = 20 * time.Second
-)
+// crossedWithin is how long an all-clear of another node may be on its way while the fault comes back.
+const crossedWithin = 2 * time.Second
 
 // clearUntold reports whether the danger of an incident is over, and the last message still tells it.
 func (l *ledger) clearUntold(i *checker.Incident, name string) bool {
@@ -31,20 +26,20 @@ func (l *ledger) clearUntold(i *checker.Incident, name string) bool {
 
 	untold := stands && outdated && !l.clearedSince(i.Alarm.Last)
 
-	return l.config.SendResolved && len(i.Alarm.Summary) > 0 && untold
+	return l.config.SendResolved && (len(i.Alarm.Summary) > 0 || outlivesSplit(i)) && untold
 }
 
-// curedSince reports whether a setting has helped a line since its last message. The message that says so follows after
-// the calm period, and does for the all-clear.
-func curedSince(i *checker.Incident, e Entry) bool {
-	return i.Cause.Random() && (i.Tolerated || i.Helped.After(e.At))
+// outlivesSplit reports whether a queue or loss is still urgent after the end of its split. A quiet update then takes the
+// place of the all-clear.
+func outlivesSplit(i *checker.Incident) bool {
+	return !i.Alarm.Clear.IsZero() && i.Verdict.Stands == policy.Urgent && i.Cause.Random()
 }
 
 // awaitsOtherAlarm reports whether the ring is whole, and the danger of another incident is not over yet. The two sides of
 // a cut may have given it two incidents, and one all-clear must do for both.
 func awaitsOtherAlarm(r *checker.Report) bool {
 	return r.Outcome == nil && slices.ContainsFunc(r.Incidents, func(o checker.Incident) bool {
-		return len(o.Alarm.Starts) > 0 && o.Alarm.Clear.IsZero() && !o.Alarm.Flaps()
+		return len(o.Alarm.Starts) > 0 && o.Alarm.Clear.IsZero() && o.Verdict.Stands < policy.Urgent
 	})
 }
 
@@ -88,14 +83,7 @@ func (l *ledger) alarmUntold(i *checker.Incident, e Entry) bool {
 	// A cut takes the incident of a lossy line over, and gives it a new beginning. That line may have paged days ago.
 	cutSince := i.Cause == incident.Cut && i.Since.After(l.toldAt(e)) && i.Since.After(i.Opened) && a.Since().After(i.Since)
 
-	return (returned || cutSince) && !a.Flaps()
-}
-
-// onlyFlaps reports whether a fault that comes and goes does no more than that.
-func onlyFlaps(i *checker.Incident) bool {
-	a := &i.Alarm
-
-	return a.Flaps() && a.Clear.IsZero() && a.Last.Sub(a.Since()) < staysAfter && i.Result.Fate != incident.FateForced
+	return returned || cutSince
 }
 
 // Clear reports whether the message says that the danger is over, while its incident stays open for the calm period.
@@ -105,5 +93,5 @@ func (n Notification) Clear() bool {
 	return n.Status == Firing && calms && len(n.Incident.Alarm.Summary) > 0 && n.Severity == checker.Critical
 }
 
-// Flaps reports whether the message says that a fault comes and goes. Its next returns are told only if they last.
-func (n Notification) Flaps() bool { return n.Status == Firing && onlyFlaps(&n.Incident) }
+// Flaps reports whether the message says that faults come and go. Their next returns are told only if they last.
+func (n Notification) Flaps() bool { return n.Status == Firing && n.Incident.Kind == policy.Unstable }

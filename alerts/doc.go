@@ -7,15 +7,17 @@
 // # What is sent
 //
 //   - a critical incident, at once
-//   - a warning that has lasted for ten minutes
+//   - a warning, when the wait of its level is over
 //   - an incident that gets worse, at once
-//   - the end of a split, of a countdown or of the danger of these, within seconds
-//   - a fault that comes back after that, at once; one that comes and goes, only when it stays
-//   - an incident that has been better for five minutes
+//   - the result of a cut; the end of a split, of a countdown or of the danger of these; and a fault that comes back after that
+//   - another place, cause or cure, or a lower severity, in one update at most every ten minutes
 //   - an incident that is still open after the repeat interval
 //   - the end of an incident whose beginning was sent, by an agent that has had the incident
 //   - an incident whose fault goes on after another agent has sent its end
 //   - an incident that was critical while the receiver was unreachable, afterwards
+//
+// While the cluster is unstable, one alert stands for all. And an agent sends at most six messages in ten minutes. Only a
+// quorum that stays lost, a countdown and a forced quorum pass both limits (limit.go).
 //
 // For a muted incident (checker.Incident.Muted) only the end is sent. A receiver with Config.Everyone also gets the
 // repeats of an alert that it already has, because it would otherwise take the alert for resolved.

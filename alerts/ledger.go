@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
@@ -32,9 +33,8 @@ type ledger struct {
 	failing bool                 // the last call failed
 	changed bool                 // Memory has to be saved
 
-	decision decision // about the quorum of this side
-	lastWord lastWord
-	splitAt  time.Time // see noteSplit
+	decision  decision             // about the quorum of this side
+	lostSince map[uint32]time.Time // see noteLosses
 }
 
 // due is a message that the receiver should get.
@@ -51,12 +51,10 @@ type due struct {
 }
 
 const (
-	warnAfter  = 10 * time.Minute // a warning is sent after this time
-	easeAfter  = 5 * time.Minute  // an improvement is sent after this time
-	missedFor  = 24 * time.Hour   // a critical incident that the receiver missed is still sent this long after its end
-	keepFor    = 48 * time.Hour   // lifetime of the entry of an incident that has ended; longer than missedFor
-	maxEntries = 256              // in a Memory
-	lingerFor  = 2 * time.Minute  // an alert about an incident that had already ended stays open for this time
+	missedFor  = 24 * time.Hour  // a critical incident that the receiver missed is still sent this long after its end
+	keepFor    = 48 * time.Hour  // lifetime of the entry of an incident that has ended; longer than missedFor
+	maxEntries = 256             // in a Memory
+	lingerFor  = 2 * time.Minute // an alert about an incident that had already ended stays open for this time
 
 	// The pauses after failed calls about one incident double from the first to the longest.
 	firstPause       = time.Second
@@ -68,6 +66,9 @@ const (
 type Memory struct {
 	Begun time.Time        `json:"begun"` // when the receiver was first used; incidents that ended earlier are not sent
 	Sent  map[string]Entry `json:"told"`  // by the key that the incident had in the first message
+
+	// Budget has this node's messages of the last minutes, so that a restart does not renew it.
+	Budget policy.Budget `json:"budget,omitzero"`
 }
 
 // Entry is the last message about an incident, from any node.
@@ -140,11 +141,15 @@ func (l *ledger) update(now time.Time, s Input) {
 	l.node = s.Report.Node.ID
 	l.learn(now, s.Peers)
 	l.decision = l.decision.next(now, s.Report)
-	l.noteSplit(now, s.Report)
+	l.noteLosses(now, s.Report)
 	l.open = map[string]bool{}
 	old := l.due
 	l.due = map[string]*due{}
 	add := func(n Notification, name string) {
+		if !l.passes(now, &n, name, s.Report) {
+			return
+		}
+
 		m := old[name]
 		if m == nil || n.Severity > m.Severity || n.Status != m.Status || n.Clear() != m.Clear() {
 			m = &due{since: now}
@@ -162,12 +167,10 @@ func (l *ledger) update(now time.Time, s Input) {
 			e.Title, e.Cause, e.Since = faultOf(*i).Text, i.Cause, i.Since
 			l.Sent[name] = e
 		}
-		l.notePeersWord(s.Report, i, l.Sent[name])
 		l.noteImplied(s.Report, i, name)
-		l.noteQueue(now, i, name)
 		if reason, ok := l.reason(now, i, name, s); ok {
 			n := Notification{Reason: reason, Severity: i.Severity, Incident: *i, Result: l.resultUntold(now, i, name, s)}
-			n.Reunited = reason == Update && l.reunionUntold(now, s.Report, i, name)
+			n.Reunited = reason == Update && outlivesSplit(i) && !l.Sent[name].Clear
 			if i.Muted != "" { // the message only keeps the alert as it is
 				n.Severity = l.Sent[name].Severity
 			}
@@ -268,36 +271,29 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 
 	switch {
 	case told && l.clearUntold(i, name):
-		return Update, !awaitsOtherAlarm(r) && !curedSince(i, e)
+		return Update, !awaitsOtherAlarm(r)
 	case i.Muted != "":
 		// A receiver that combines the messages of all nodes takes an alert for resolved when they stop.
 		return Repeat, l.config.Everyone && told && repeat
 	case i.Worst < l.config.MinSeverity:
 	case !told && l.toldUnderOtherKey(i):
-	case !told && inDoubt(now, i, s):
 	case !told:
-		return New, i.Worst == checker.Critical || i.Severity == checker.Warning && warningIsDue(now, i, r)
+		return New, isDue(now, i)
 	case i.Severity > e.Severity, l.alarmUntold(i, e):
 		return Worse, true
-	case l.reunionIsDue(now, r, i, name):
-		return Update, true
-	case onlyFlaps(i) && !repeat:
 	case l.resultUntold(now, i, name, s) && l.splitUnannounced(i, e):
 		return Worse, true
 	case l.resultUntold(now, i, name, s):
 		return l.resultReason(i, name), true
-	case l.warningOutdated(now, r, i, name), l.cureUntold(now, i, name), l.lossUntold(now, i, name):
+	case l.warningOutdated(now, r, i, name):
 		return Update, true
 	case l.unannounced(r, i, name) && !awaitsResult(r, e) && !l.decision.imminent(now):
 		return Worse, true
-	case e.By == l.node && faultUntold(now, i, e, r):
-		return Update, true
-	case e.By == l.node && i.Helped.After(e.At) && helpIsDue(now, i):
-		return Update, true
-	case i.Severity < e.Severity && now.Sub(i.Paged) >= i.Calm.Duration()+easeAfter && l.mayEase(now, name, s.Peers):
+	case i.Severity < e.Severity && now.Sub(e.At) >= policy.UpdateEvery && l.mayEase(now, name, s.Peers):
 		return Eased, true
+	case l.newsIsDue(now, i, name):
+		return Update, true
 	case i.Traits().Once && !l.config.Everyone:
-	case toldOnce(now, i) && !l.config.Everyone:
 	case repeat:
 		if i.Cause != e.Cause {
 			return NewCause, true
@@ -406,6 +402,14 @@ func (m *due) rank() int {
 
 // delivered records a message that was accepted.
 func (l *ledger) delivered(now time.Time, m due, r Receipt) {
+	if !l.config.Everyone {
+		l.Budget = l.Budget.After(now, l.vital(now, &m.Incident, m.Report))
+	}
+	l.told(now, m, r)
+}
+
+// told records a message that the receiver has, or does not want.
+func (l *ledger) told(now time.Time, m due, r Receipt) {
 	e := Entry{
 		Severity: m.Severity, Over: m.Status == Resolved, Cause: m.Incident.Cause, Title: faultOf(m.Incident).Text,
 		Since: m.Since, By: l.node, Thread: cmp.Or(m.Thread, r.Thread), HandedOver: r.HandedOver,
@@ -421,8 +425,7 @@ func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 	if l.said == nil {
 		l.said = map[string]said{}
 	}
-	l.said[m.name] = l.said[m.name].then(&m.Notification)
-	l.noteOwnWord(now, &m.Notification)
+	l.said[m.name] = saidBy(&m.Notification)
 
 	delete(l.due, m.name)
 	if l.failing { // the receiver answers again

@@ -198,7 +198,7 @@ func (r *Receiver) skip(now time.Time, d due) {
 	defer r.mu.Unlock()
 	defer r.show(now)
 
-	r.ledger.delivered(now, d, Receipt{})
+	r.ledger.told(now, d, Receipt{})
 }
 
 // record notes the result of a call.
@@ -229,7 +229,8 @@ func (r *Receiver) record(now time.Time, d due, receipt Receipt, err error) {
 // queueSave passes the Memory to the goroutine that saves it, if it has changed.
 func (r *Receiver) queueSave() {
 	r.mu.Lock()
-	changed, m := r.ledger.changed, Memory{r.ledger.Begun, maps.Clone(r.ledger.Sent)}
+	changed, m := r.ledger.changed, r.ledger.Memory
+	m.Sent = maps.Clone(m.Sent)
 	r.ledger.changed = false
 	r.mu.Unlock()
 	if !changed {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 const (
@@ -17,9 +18,6 @@ const (
 
 	// startsWithin is how long an agent takes after its start to learn of all countdowns.
 	startsWithin = 10 * time.Second
-
-	// Loss that has let one watchdog count down does so again and again. That is told again after warnAgainAfter.
-	warnAgainAfter = 2 * time.Minute
 )
 
 // unannounced reports whether a reset or a split has come into sight since the last message about an incident.
@@ -31,10 +29,8 @@ func (l *ledger) unannounced(r *checker.Report, i *checker.Incident, name string
 	toldAndRunning := func(x incident.Reset) bool { return x.Running() && told(x) }
 	hasToldOne := func(o checker.Incident) bool { return slices.ContainsFunc(o.Resets, toldAndRunning) }
 
-	sameCut := r.Outcome != nil && r.At.Sub(e.At) < resultWithin && slices.ContainsFunc(r.Incidents, hasToldOne)
-	sameLoss := i.Cause.Random() && !e.Clear && r.At.Sub(e.At) < warnAgainAfter && slices.ContainsFunc(i.Resets, told)
-	moreResets := sameCut || sameLoss
-	sameSplit := r.Outcome != nil && r.At.Sub(own.at) < resultWithin && len(own.losers) > 0 && slices.Equal(own.losers, r.Outcome.Loses)
+	moreResets := r.Outcome != nil && r.At.Sub(e.At) < policy.ResultWithin && slices.ContainsFunc(r.Incidents, hasToldOne)
+	sameSplit := r.Outcome != nil && r.At.Sub(own.at) < policy.ResultWithin && len(own.losers) > 0 && slices.Equal(own.losers, r.Outcome.Loses)
 
 	// After a repair, each side learns of the other's countdowns just before they end.
 	repaired := i.Instruction.Action == incident.ActionAwaitRing
@@ -45,7 +41,7 @@ func (l *ledger) unannounced(r *checker.Report, i *checker.Incident, name string
 	newReset := i.ResetForeseen().After(l.toldAt(e)) && !moreResets && !repaired && !justSeen
 	newSplit := r.Outcome != nil && l.splitUnannounced(i, e) // The closing message reports a split that has ended.
 
-	toldAnyway := sameSplit || l.warnedOfUnrest(r, name) || l.retells(r, i) || leavesSplitToOther(r, i)
+	toldAnyway := sameSplit || l.warnedOfUnrest(r, name)
 
 	return newReset || newSplit && !toldAnyway
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // A cut has four messages: the warning, the result once this side has settled, the all-clear, and the end.
@@ -26,44 +27,18 @@ type said struct {
 	// clean says that it has told of sides between which nothing passes.
 	clean bool
 
-	// split is true if the cluster had split at that time.
-	split bool
-
-	// reunions counts the updates about the end of a split: see reunion.go.
-	reunions int
-
 	// losers are the nodes that it has announced to lose quorum.
 	losers []checker.NodeRef
 
-	// cure is true once a message has named a setting to change, the traffic to stop, or the spare link to repair.
-	cure bool
-
-	// setting is true once a message has named a setting.
-	setting bool
-
-	// fullAt is when the queue of the incident was last full.
-	fullAt time.Time
+	gist gist
 }
 
-// then returns what has been said after one more message.
-func (before said) then(n *Notification) said {
-	asked := &n.Incident.Instruction
-
-	// After a stall that has paged as a cut, traffic is only a guess.
-	stalled := len(n.Incident.Alarm.Starts) > 0 && n.Incident.Queue.Longest == 0
-	namesTraffic := asked.Action == incident.ActionLimitTraffic && !stalled
-
-	cure := asked.Cure != nil || namesTraffic || asked.Action == incident.ActionRepairOtherLinks
-
-	s := said{at: n.At, result: n.Incident.Result.At, cure: before.cure || cure, reunions: before.reunions}
-	s.setting, s.fullAt = before.setting || asked.Cure != nil, before.fullAt
-	if n.Reunited {
-		s.reunions++
-	}
+// saidBy returns what a message has said.
+func saidBy(n *Notification) said {
+	s := said{at: n.At, result: n.Incident.Result.At, gist: gistOf(&n.Incident)}
 	if r := n.Report; r != nil && r.Outcome != nil {
 		s.stops, s.losers = slices.Contains(r.Outcome.Loses, r.Node), r.Outcome.Loses
-		s.guess = !decided(r)
-		s.clean, s.split = r.Outcome.Transitive, r.Outcome.Happened
+		s.guess, s.clean = !decided(r), r.Outcome.Transitive
 	}
 
 	return s
@@ -93,7 +68,7 @@ func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s
 
 	// A sender on this side settles at about the same time, and knows itself whether it has told that.
 	nearby := slices.ContainsFunc(s.Peers, func(p checker.PeerView) bool { return p.Node == e.By && present(now, s.Report, &p) })
-	brieflySilent := now.Sub(at) > resultWithin && isMember(s.Report, e.By)
+	brieflySilent := now.Sub(at) > policy.ResultWithin && isMember(s.Report, e.By)
 	if (nearby || brieflySilent) && isNewsTo(i, e.By) && i.Result.Fate != incident.FateForced {
 		return at.After(e.At.Add(foreseenApart))
 	}
@@ -103,8 +78,7 @@ func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s
 
 // noteImplied notes a result whose message would repeat the last one word for word.
 func (l *ledger) noteImplied(r *checker.Report, i *checker.Incident, name string) {
-	repeats := l.warnedOfUnrest(r, name) || l.retells(r, i)
-	if i.Result.Fate == incident.FateForced || !repeats {
+	if i.Result.Fate == incident.FateForced || !l.warnedOfUnrest(r, name) {
 		return
 	}
 
@@ -152,8 +126,5 @@ func awaitsResult(r *checker.Report, e Entry) bool {
 
 	settled := o.Happened && o.Partitions[0].Basis == checker.BasisObserved
 
-	return !settled && r.At.Sub(o.Since) < resultWithin
+	return !settled && r.At.Sub(o.Since) < policy.ResultWithin
 }
-
-// resultWithin is the longest time for which a reset is not announced because the result will do that.
-const resultWithin = 25 * time.Second

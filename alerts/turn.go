@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -34,7 +35,7 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 		waited -= endAfter
 	}
 
-	ownFailing := l.failing || withoutPmxcfs(s.Report, l.node) || s.Report.Clustered() && !s.Report.Corosync.Fresh
+	ownFailing := l.failing || l.Budget.Spent(now) || withoutPmxcfs(s.Report, l.node) || s.Report.Clustered() && !s.Report.Corosync.Fresh
 	ahead, aheadAndDue, trying := 0, 0, false
 	for k := range s.Peers {
 		p := &s.Peers[k]
@@ -95,7 +96,7 @@ func compare(a, b bool) int {
 // short silences, and both of its ends would send during one of them.
 func takesTurns(now time.Time, m *due, r *checker.Report, p *checker.PeerView) bool {
 	heardLately := !p.Leaving && now.Sub(p.At) < mesh.CurrentFor
-	slowFault := m.Incident.Cause.Random() && (r.Outcome == nil || r.Outcome.Happened && !m.Incident.Alarm.Divided)
+	slowFault := m.Incident.Verdict.Kind != policy.Cut && !m.Incident.Traits().Condition && (r.Outcome == nil || r.Outcome.Happened && !m.Incident.Alarm.Divided)
 
 	return present(now, r, p) || heardLately && slowFault
 }
@@ -124,15 +125,9 @@ func openAt(p *checker.PeerView, key string) bool {
 }
 
 // mayEase reports whether this node may call an incident better than its last message did. That is left to the sender
-// while it has the incident open, and for some minutes in any case, because this node may not hear it. Two nodes that
-// grade an incident differently would otherwise answer each other without end.
+// while it has the incident open. Two nodes that grade an incident differently would otherwise answer each other without end.
 func (l *ledger) mayEase(now time.Time, name string, peers []checker.PeerView) bool {
-	e := l.Sent[name]
-	if e.By == l.node {
-		return true
-	}
-
-	return !l.openAtSender(now, name, peers) && now.Sub(e.At) >= easeAfter
+	return l.Sent[name].By == l.node || !l.openAtSender(now, name, peers)
 }
 
 // openAtSender reports whether the node that sent the last message about an incident can be reached, and has it open.

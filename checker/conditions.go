@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // A condition is a fault without a place in the network, such as a missing quorum device. It becomes an incident of its
@@ -16,10 +17,13 @@ type condition struct {
 	instruction incident.Instruction
 }
 
-// stepConditions opens, continues and ends the incidents of conditions. open are the incidents of paths and hosts. It
+// stepConditions opens, continues and ends the incidents of conditions. ofRing has the incidents of paths and hosts. It
 // also returns the findings about the conditions, which are made here because each names its incident.
-func stepConditions(f *facts, prev *incident.Conditions, open []Incident) (incident.Conditions, []Finding) {
+func stepConditions(f *facts, prev *incident.Conditions, ofRing *incident.State, alarms policy.Alarms) (incident.Conditions, []Finding) {
+	open := ofRing.Open
+
 	present, findings := deviceConditions(f, prev, open)
+	present = append(present, unstableConditions(f, alarms, ofRing)...)
 	present = append(present, spareConditions(f)...)
 	present = append(present, forcedConditions(f, open)...)
 
@@ -72,6 +76,8 @@ func pastFault(f *facts, i *Incident) units.Text {
 	lasted, nodes := units.Rough(i.Warned.Sub(i.Since)), listed(f.refs(i.Place.Side))
 
 	switch i.Kind {
+	case policy.Unstable:
+		return units.Textf("the cluster was unstable, and has had no further alarm")
 	case incident.KindForcedQuorum:
 		return units.Textf("quorum was forced for %s", lasted)
 	case incident.KindNoSpareVote:

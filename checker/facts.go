@@ -48,7 +48,9 @@ type facts struct {
 	peers        []*peer
 	routeChanges []incident.Change
 	cuts         cuts
-	line         knownLine
+	survey       *incident.Survey // It is nil until the first one is made.
+	flaps        []flap
+	grades       []grade
 	damage       damage
 
 	// device is nil if the cluster has no quorum device. deviceStates has the order of its nodes.
@@ -153,6 +155,13 @@ func (f *facts) cutOf(node uint32) *cut {
 		return f.cuts.numbered(p.state.CutID)
 	}
 	return nil
+}
+
+// cutOff reports whether a peer is part of a cut that has outlasted the token timeout. Until then its silence is a gap.
+func (f *facts) cutOff(p *peer) bool {
+	c := f.cutOf(p.node.ID)
+
+	return c != nil && c.state.Outlasted
 }
 
 // reachesDevice reports whether a node can get the vote of the quorum device now. It is Unknown without a device.

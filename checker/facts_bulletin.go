@@ -104,9 +104,9 @@ func (f *facts) pairGap(p pair) time.Duration {
 func (f *facts) pair(a, b uint32) incident.PairState {
 	switch f.local.ID {
 	case a:
-		return f.peer(b).pairState()
+		return f.peer(b).pairState(f)
 	case b:
-		return f.peer(a).pairState()
+		return f.peer(a).pairState(f)
 	}
 
 	var newest *PeerView
@@ -126,9 +126,10 @@ func (f *facts) pair(a, b uint32) incident.PairState {
 	}
 	t := newest.toward(other)
 
-	// Probes must have failed, too, and for longer than a stall: a link that only knet has lost may soon be back.
-	explained := f.mayPass(t.gap) || f.usualGap(incident.PathOf(a, b, incident.AllLinks), t.gap)
-	dead := t.lost && t.gap >= bulletinLag/2 && !explained
+	// Probes must have failed, too, and for longer than a gap: a link that only knet has lost may soon be back. During a cut
+	// of this node, bulletins that lag behind must not make it seem smaller.
+	long := t.gap >= f.cutAfter || slices.ContainsFunc(f.cuts, func(c *cut) bool { return c.state.Outlasted && t.gap+bulletinLag >= f.cutAfter })
+	dead := t.lost && t.gap >= bulletinLag/2 && long
 	switch {
 	case dead && (t.mute || t.gap+f.ago(newest.At) >= 2*f.token):
 		return incident.PairLost
@@ -141,11 +142,11 @@ func (f *facts) pair(a, b uint32) incident.PairState {
 }
 
 // pairState reports whether this node and the peer, which may be nil, reach each other.
-func (p *peer) pairState() incident.PairState {
+func (p *peer) pairState(f *facts) incident.PairState {
 	switch {
 	case p == nil:
 		return incident.PairUnknown
-	case p.cutOffNow() && p.severity == Critical:
+	case p.cutOffNow() && p.severity == Critical && f.cutOff(p):
 		return incident.PairLost
 	case p.verdict == reachable && p.knet != KnetDisconnected:
 		return incident.PairCarries
@@ -175,4 +176,24 @@ func (f *facts) lostByPeers() bool {
 		}
 	}
 	return lost
+}
+
+// reportedPaths yields the paths in the peers' current bulletins, each with its author.
+func (f *facts) reportedPaths(yield func(uint32, *mesh.Path) bool) {
+	for _, v := range f.views {
+		if !f.current(v) {
+			continue
+		}
+		for k := range v.Paths {
+			if !yield(v.Node, &v.Paths[k]) {
+				return
+			}
+		}
+	}
+}
+
+// onlyCorosyncStalled reports whether the stall in a bulletin is that of Corosync alone. A trouble of the author with
+// itself says so, which older agents ignore.
+func (v *PeerView) onlyCorosyncStalled() bool {
+	return slices.ContainsFunc(v.Troubles, func(t mesh.Trouble) bool { return t.Node == v.Node })
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // instant is the time of a Step.
@@ -34,14 +35,17 @@ func (i *instant) minute() int64 { return int64(i.ago(i.started)/time.Minute) + 
 type timing struct {
 	timers totem.Timeouts
 	token  time.Duration // This is timers.Token.
+
+	// cutAfter is how long a silence must last to be a cut. A shorter one is a gap.
+	cutAfter time.Duration
 }
 
 // timingOf returns the effective timeouts, or Corosync's defaults if those are unknown.
-func timingOf(effective totem.Timeouts) timing {
+func timingOf(effective totem.Timeouts, cutAfter time.Duration) timing {
 	if effective.Token <= 0 {
 		effective = totem.Params{}.Timeouts()
 	}
-	return timing{timers: effective, token: effective.Token}
+	return timing{timers: effective, token: effective.Token, cutAfter: policy.CutAfter(effective.Token, cutAfter)}
 }
 
 // share returns that share of the token timeout.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // This file words the two ends of a fault that come before the end of its incident: the all-clear, and the removal of its place.
@@ -23,7 +24,7 @@ func allClear(f *facts, i *Incident) []units.Text {
 
 	// A larger fault may have taken over its paths, and keep its nodes away.
 	away := func(node uint32) bool { return absent(f, node) && !f.departed(node) }
-	if a.Clear.IsZero() || !ringSettled(f) || slices.ContainsFunc(i.Place.Side, away) {
+	if a.Clear.IsZero() || i.Verdict.Stands == policy.Urgent && i.Cause.Random() || !ringSettled(f) || slices.ContainsFunc(i.Place.Side, away) {
 		return nil
 	}
 

@@ -20,30 +20,31 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 		return resetInstruction(tell.facts, n)
 	}
 
+	f := tell.facts
+	paths, cause := aim(f, i, paths)
+	returns := expectedBack(f, i) && !divides(f, i)
+
 	var in incident.Instruction
 	switch {
-	case !lasts(tell.facts, i) && expectedBack(tell.facts, i):
-		return keepCure(tell.pathInstruction(i, paths), i)
-	case !lasts(tell.facts, i):
+	case i.Cause.Own() && (lasts(f, i) || returns && i.Cause == incident.Stall):
+		return hostInstruction(f, i)
+	case !lasts(f, i) && (!returns || i.Cause.Own()):
 		return incident.Instruction{Action: incident.ActionFindCause}
-	case i.Cause.Own():
-		return hostInstruction(tell.facts, i)
-	case awaitsRing(tell.facts):
+	case awaitsRing(f):
 		return incident.Instruction{Action: incident.ActionAwaitRing}
-	case i == outageIncident(tell.facts, tell.open):
-		in = incident.Instruction{Action: incident.ActionBringBack, Target: nodesTarget(nonMembers(tell.facts)...)}
-		in.Reconnect = cutOffToo(tell.facts, in.Target.Nodes)
-	case repaired(tell.facts, i), divides(tell.facts, i) && cutEnded(tell.facts, i):
-		return afterRepair(tell.facts)
-	case divides(tell.facts, i):
-		in = splitInstruction(tell.facts, i, paths)
-	case cutEnded(tell.facts, i) && !onlyFlaps(i):
+	case i == outageIncident(f, tell.open):
+		in = incident.Instruction{Action: incident.ActionBringBack, Target: nodesTarget(nonMembers(f)...)}
+		in.Reconnect = cutOffToo(f, in.Target.Nodes)
+	case lasts(f, i) && repaired(f, i), divides(f, i) && cutEnded(f, i):
+		return afterRepair(f)
+	case divides(f, i):
+		in = splitInstruction(f, i, paths)
+	case cutEnded(f, i) && !returns:
 		return incident.Instruction{Action: incident.ActionAwaitRing}
 	default:
-		in = tell.pathInstruction(i, paths)
+		in = tell.pathInstruction(i, paths, cause)
 	}
-	in = keepCure(aimed(tell.facts, i, in), i)
-	in.Saves, in.Deadline = avoidableResets(tell.facts, i)
+	in.Saves, in.Deadline = avoidableResets(f, i)
 
 	return in
 }
@@ -139,6 +140,12 @@ func splitInstruction(f *facts, i *Incident, paths incident.Target) incident.Ins
 	here := f.split.Partitions[0]
 	in := incident.Instruction{Action: incident.ActionRepair, Target: paths}
 
+	// The cure for a full queue or a filter does not change because the effect is worse.
+	carriesProbes := i.Queue.Full() || i.Cause == incident.Knet && i.Evidence[incident.Cut] == 0
+	if carriesProbes {
+		in.Action, in.Queue = pathActions[i.Cause], i.Queue
+	}
+
 	switch {
 	case i.Cause == incident.Unknown:
 		return incident.Instruction{Action: incident.ActionRepairLostLinks, Avoid: incident.AvoidCorosyncRestart}
@@ -152,6 +159,7 @@ func splitInstruction(f *facts, i *Incident, paths incident.Target) incident.Ins
 	}
 
 	switch lost, mayBeOff := silentSide(f, i, paths); {
+	case carriesProbes:
 	case lacksDecidingVote(f):
 		in.Action, in.Target.Address = incident.ActionRepairOrDevice, f.device.Host
 	case mayBeOff:
@@ -231,32 +239,41 @@ func noPathToDevice(f *facts) bool {
 }
 
 // pathInstruction is the instruction for a fault of paths that has not divided the cluster.
-func (tell narrator) pathInstruction(i *Incident, paths incident.Target) incident.Instruction {
-	action, known := pathActions[i.Cause]
-	if losesHeartbeats(tell.facts, i) {
-		action = incident.ActionStopLoss
-	} else if waitWithLoss(tell.facts, i) > 0 {
-		action = incident.ActionLimitTraffic
+func (tell narrator) pathInstruction(i *Incident, paths incident.Target, cause Cause) incident.Instruction {
+	f := tell.facts
+
+	action, known := pathActions[cause]
+	if !known {
+		return readLogs(f)
 	}
 
-	oneLink := i.Place.Link != incident.AllLinks
+	in := incident.Instruction{Action: action, Target: paths}
+	switch oneLink := i.Place.Link != incident.AllLinks; {
+	case onLastLink(f, i, tell.open):
+		in.Action = incident.ActionRepairOtherLinks
+		return in
+	case oneLink && i.Cause == incident.Cut && otherLinks(f, i, tell.open) <= 1:
+		in.Avoid = incident.AvoidOtherLinks
+	case action == incident.ActionLimitTraffic:
+		in.Queue = i.Queue
+	}
 
-	switch {
-	case oneLink && onLastLink(tell.facts, i, tell.open):
-		action = incident.ActionRepairOtherLinks
-	case !oneLink && lineHasOneLinkLeft(tell.facts, i, tell.open):
-		action, paths.Link = incident.ActionRepairOtherLinks, i.Line.Paths[0].Link
-	case oneLink && i.Cause == incident.Cut && otherLinks(tell.facts, i, tell.open) <= 1:
-		return incident.Instruction{Action: action, Target: paths, Avoid: incident.AvoidOtherLinks}
-	case !known:
-		return incident.Instruction{
-			Action:  incident.ActionReadLog,
-			Target:  incident.Target{Kind: incident.TargetAllNodes, Nodes: allNodes(tell.facts), Link: incident.AllLinks},
-			Command: incident.Command{"journalctl", "-u", "corosync", "-n", "100"},
+	if cure := cureOf(f, i); cure != nil {
+		if in.Absent = nonMembers(f); len(in.Absent) == 0 {
+			in.Cure = cure
 		}
 	}
 
-	return incident.Instruction{Action: action, Target: paths}
+	return in
+}
+
+// readLogs is the instruction if nothing explains what the ring has lost.
+func readLogs(f *facts) incident.Instruction {
+	return incident.Instruction{
+		Action:  incident.ActionReadLog,
+		Target:  incident.Target{Kind: incident.TargetAllNodes, Nodes: allNodes(f), Link: incident.AllLinks},
+		Command: incident.Command{"journalctl", "-u", "corosync", "-n", "100"},
+	}
 }
 
 // otherLinks counts the links that work where an incident has taken its own down.

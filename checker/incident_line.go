@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // This file has the figures of a line, their words, and the cure.
@@ -24,16 +25,12 @@ const (
 )
 
 // hasFigure reports whether the incident's Line says what its paths do.
-func hasFigure(f *facts, i *Incident) bool {
-	if i.Line == nil || i.Outgrown(f.now) {
+func hasFigure(i *Incident) bool {
+	if i.Line == nil || i.Queue.Full() {
 		return false
 	}
 
-	// Once its stalls are cured, the slightest loss of a line costs more than they do.
-	curedStalls := i.Tolerated && i.Cause == incident.Delay && i.Line.Spells.LongestDelay > 0 && i.Queue.Longest == 0
-	sameCause := i.Line.Cause == i.Cause || curedStalls
-
-	return sameCause && !besideLine(i) && !mixesFaults(i)
+	return i.Steady || i.Tolerated || i.Line.Cause == i.Cause && i.Queue.Longest == 0
 }
 
 // standsBy reports whether the incident is a slow fault that has cost no member, and does not explain a split. Either its line
@@ -45,7 +42,7 @@ func standsBy(f *facts, i *Incident) bool {
 // splitsElsewhere reports whether one side of the present split has nodes at both ends of a slow fault. Its paths still hold that
 // side together.
 func splitsElsewhere(f *facts, i *Incident) bool {
-	slow := i.Cause.Random() || i.AfterShortGap()
+	slow := i.Cause.Random() || i.Verdict.Kind == policy.Gap
 	if f.split == nil || !f.split.Transitive || !slow || i.Place.Inside {
 		return false
 	}
@@ -53,24 +50,6 @@ func splitsElsewhere(f *facts, i *Incident) bool {
 	return slices.ContainsFunc(f.split.Partitions, func(side Partition) bool {
 		return slices.ContainsFunc(side.Nodes, func(n NodeRef) bool { return i.Place.Separates(n.ID, side.Nodes[0].ID) })
 	})
-}
-
-// mixesFaults reports whether the Line of an incident has counted new loss at another place, too. Only the first signs of
-// light loss leave paths of their own line out.
-func mixesFaults(i *Incident) bool {
-	elsewhere := func(p incident.Path) bool { return !i.Place.Concerns(p) }
-	heavy := onset.SurelyTooMuch(i.Line.Loss.Lost, i.Line.Loss.Sent)
-
-	return (heavy || i.Steady) && !i.Line.Judged() && slices.ContainsFunc(i.Line.Paths, elsewhere)
-}
-
-// besideLine reports whether none of the bad paths of an incident belongs to its Line. A second fault at one end of a line
-// begins like that.
-func besideLine(i *Incident) bool {
-	bad := func(p incident.Path) bool { return joinsEnds(i, p) }
-	known := len(i.Ends) > 0 && len(i.Line.Paths) > 0
-
-	return known && !slices.ContainsFunc(i.Line.Paths, bad)
 }
 
 // joinsEnds reports whether a path runs between the nodes at which an incident has had its signs.
@@ -82,7 +61,7 @@ func joinsEnds(i *Incident, p incident.Path) bool {
 
 // lineFault describes paths by their Line. It returns false if that does not say what they do.
 func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bool) {
-	if !hasFigure(f, i) {
+	if !hasFigure(i) {
 		return incident.Fault{}, false
 	}
 
@@ -98,19 +77,18 @@ func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bo
 		Text:  units.Textf("%s %s", name, habit),
 		Past:  units.Textf("%s %s", name, lineHabit{line: line, past: true}),
 	}
-	// A backup may end after its loss was found to be tolerable. No setting has helped then.
-	endedByItself := f.line.present() == nil && !line.Tuned.After(i.Opened)
 
-	switch {
-	case i.Tolerated && !endedByItself:
-		fault.Past = units.Textf("Corosync now tolerates that %s %s", name, habit)
-		fault.Text = fault.Past
+	switch tuned := i.Verdict.Tuned.After(i.Opened); {
+	case i.Tolerated && tuned:
+		fault.Text = units.Textf("the new setting works, but %s still %s", name, habit)
+		fault.Past = fault.Text
+	case i.Tolerated:
+		fault.Text = units.Textf("%s %s, which Corosync tolerates", name, habit)
+		fault.Past = fault.Text
 	case f.within(i.Helped, helpedFor):
 		fault.Text = units.Textf("the new setting has helped, but %s still %s", name, habit)
-		if i.Recurs(f.now) {
-			fault.Past = fault.Text
-		}
 	}
+
 	return fault, true
 }
 
@@ -167,11 +145,9 @@ func lossShare(ratio float64) string {
 
 // addOutlook adds how often the fault costs the token, if that is known well enough, and how often knet has noticed it.
 func (tell narrator) addOutlook(a *account, i *Incident) {
-	ofLine := hasFigure(tell.facts, i) && i.Line.Judged()
+	ofLine := hasFigure(i) && i.Line.Judged()
 
 	switch {
-	case ofLine && i.Line.TokenLoss.Telling() && i.Recurs(tell.now):
-		a.add(incident.EffectOutlook, units.Textf("while it lasts, that costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
 	case ofLine && i.Line.TokenLoss.Telling():
 		a.add(incident.EffectOutlook, units.Textf("that costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
 	case !ofLine && i.Outlook != nil && i.Outlook.TokenLoss.Telling():
@@ -185,19 +161,18 @@ func (tell narrator) addOutlook(a *account, i *Incident) {
 
 // tokenRisk says what follows from an incident that threatens the token.
 func tokenRisk(f *facts, i *Incident) units.Text {
-	switch {
-	case i.AwaitsNextGap():
-		return units.TextOf("such gaps cost Corosync its token")
-	case i.Unprobed(f.now), i.UsesFaultyMember(f.now):
-		return units.TextOf("that can cost Corosync its token")
-	case expectedBack(f, i) && !lasts(f, i):
+	switch risk := i.Verdict.Risk; {
+	case risk.PerHour > 0 && risk.High < 10*risk.Low: // A wider interval is not worth reading.
+		return units.Textf("that costs Corosync its token %s", phrase.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
+	case i.Steady:
+		return units.TextOf("that costs Corosync its token now and then")
+	case i.TokenLosses > 0:
+		return units.Textf("that has cost Corosync its token %s", times(i.TokenLosses))
+	case !lasts(f, i):
 		return units.TextOf("it is likely to come again")
-	case !i.Steady || !hasFigure(f, i) || !i.Line.Judged():
-		return units.TextOf("a token loss is expected soon")
-	case i.Line.TokenLoss.Telling():
-		return units.Textf("that costs Corosync its token %s", howOften(*i.Line.TokenLoss))
 	}
-	return units.TextOf("that costs Corosync its token now and then")
+
+	return units.TextOf("that can cost Corosync its token")
 }
 
 // howOften words a rate.
@@ -205,44 +180,29 @@ type howOften Rate
 
 func (r howOften) String() string { return phrase.HowOften(r.Every.Duration()) }
 
-// withCure adds the setting with which Corosync tolerates the paths of an incident, whatever they have cost so far.
-func withCure(f *facts, i *Incident, in incident.Instruction) incident.Instruction {
-	survey := f.line.survey
-	nothingToRepair := in.Action == incident.ActionFindCause || in.Action == incident.ActionAwaitRing
-	if survey != nil && i.CostlyGap(f.now) > 0 && nothingToRepair {
-		in.Cure = survey.GapCure
-		return in
+// cureOf returns the setting with which Corosync tolerates the fault of an incident, or nil. It is nil, too, if the level
+// needs none.
+func cureOf(f *facts, i *Incident) *incident.Cure {
+	switch {
+	case f.survey == nil, i.Verdict.Stands < policy.Costly, i.Silent, i.Queue.Full(), cutAcross(f, i) && !standsBy(f, i):
+		return nil
+	case i.Verdict.Kind == policy.Gap && i.Line == nil:
+		return f.survey.GapCure
+	case hasFigure(i), faulttime.Loses(i) && !onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent):
+		return f.survey.Cure
 	}
 
-	onPaths := []incident.Action{incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRepair}
-	curable := i.Cause.Random() && !i.Silent && (!cutAcross(f, i) || standsBy(f, i))
-	if survey == nil || survey.Cure == nil || !curable || !slices.Contains(onPaths, in.Action) {
-		return in
-	}
-
-	// A cure that is known before its line has been tested with up to this loss of round trips.
-	const testedLoss = 0.17
-	hasCount := i.Line.Judged() || i.Probes.Lost >= onset.FewLost // The highest loss may be that of an earlier cut.
-	tested := i.Loss <= testedLoss || hasCount && 2*inTenSeconds(i.Probes).Ratio() <= testedLoss
-	tooMuch := onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent)
-	if hasFigure(f, i) || faulttime.Loses(i) && tested && !tooMuch {
-		in.Cure = survey.Cure
-	}
-	return in
+	return nil
 }
 
-// cureFirst begins the steps of an instruction with its cure.
-func (in worded) cureFirst(w wording) wording {
-	if in.Cure == nil {
-		return w
-	}
-
-	w.steps = append([]string{in.cureStep()}, w.steps...)
-	return w
-}
-
+// cureStep words a cure. A node that is off would return with the old file, and its Corosync would refuse to run.
 func (in worded) cureStep() string {
-	return "in corosync.conf, " + editsText(in.Cure) + " (the runbook has the steps)"
+	if len(in.Absent) > 0 {
+		return "a setting can tolerate this, but corosync.conf must not change while a node is missing: first bring " +
+			listed(in.Absent) + " back"
+	}
+
+	return "if you cannot repair it today, " + editsText(in.Cure) + ": `quorumwatch advise` shows how to change corosync.conf"
 }
 
 func editsText(cure *incident.Cure) string {
@@ -271,32 +231,4 @@ func editText(edit string) string {
 		return fmt.Sprintf("remove `%s` %s", name, where)
 	}
 	return fmt.Sprintf("set `%s: %s` %s", name, value, where)
-}
-
-// lineNote says what a line does that has no incident. It is empty if there is none.
-func lineNote(f *facts) units.Text {
-	line := f.line.present()
-	if !line.Judged() {
-		return units.Text{}
-	}
-
-	p := line.Paths[0]
-	name := "the network"
-	if a, b := f.node(p.A), f.node(p.B); a != nil && b != nil && len(line.Paths) == 1 {
-		name = "the path between " + a.Name + " and " + b.Name
-	}
-	if len(f.in.Cluster.Links) > 1 && !slices.ContainsFunc(line.Paths, func(o incident.Path) bool { return o.Link != p.Link }) {
-		name += onLink(p.Link)
-	}
-
-	rate := *line.TokenLoss
-	seldom := rate.Every == 0 || rate.Every.Duration() > 30*24*time.Hour
-
-	switch {
-	case seldom && rate.High < onset.Weekly:
-		return units.Textf("%s %s, which Corosync tolerates", name, lineHabit{line: line})
-	case rate.Telling():
-		return units.Textf("%s %s, which costs Corosync its token %s", name, lineHabit{line: line}, howOften(rate))
-	}
-	return units.Textf("%s %s", name, lineHabit{line: line})
 }

@@ -1,43 +1,19 @@
 package checker
 
 import (
-	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
-	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
 // This file counts loss that no survey has measured yet.
 
-// awaitsCount reports whether light loss leaves the state as it is until a survey has counted it. There is time for that
-// only while knet has another link.
-func awaitsCount(f *facts, i *Incident) bool {
-	if len(f.in.Cluster.Links) < 2 || !i.Doubtful(f.now) {
-		return false
-	}
-
-	for _, p := range f.reportedPaths {
-		if p.State == mesh.Down {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(f.paths, func(p *path) bool { return p.status == PathDown })
-}
-
-// tooLightToTell is awaitsCount, and includes faint loss on the only link. Chance moves that across the limit of a failing path
-// every few seconds.
-func tooLightToTell(f *facts, i *Incident) bool {
-	return awaitsCount(f, i) || len(f.in.Cluster.Links) == 1 && i.Faint()
-}
-
 // countProbes keeps the worst ten seconds of an incident's paths. If the loss is younger, it counts from its beginning.
 func countProbes(f *facts, i *Incident) {
 	delayed := i.Cause == incident.Delay && i.Queue.Longest == 0
-	surveyed := hasFigure(f, i) && !tooNewForSurvey(f, i)
+	surveyed := hasFigure(i) && !tooNewForSurvey(f, i)
 	if i.Cause != incident.Loss && !delayed || surveyed {
 		i.Probes, i.InBursts = incident.Count{}, false
 		return
@@ -106,45 +82,6 @@ func belongsTo(i *Incident, p incident.Path, losingSince time.Time) bool {
 	otherFault := unnamed && !losingSince.IsZero() && i.Since.Sub(losingSince) >= longBefore
 
 	return i.Place.Concerns(p) && !otherFault
-}
-
-// inTenSeconds returns a count of probes with the time before its loss began. One bad second must decide nothing.
-func inTenSeconds(c incident.Count) incident.Count {
-	if c.Over == 0 {
-		return c
-	}
-
-	sent := uint64(float64(c.Sent) * float64(countedFor) / float64(c.Over))
-
-	return incident.Count{Lost: c.Lost, Sent: max(sent, c.Lost), Over: Seconds(countedFor)}
-}
-
-// countedLoss returns the lost packets of all paths of an incident together.
-func countedLoss(f *facts, i *Incident) incident.Count {
-	if hasFigure(f, i) {
-		return i.Line.Loss
-	}
-	if i.Queue.Full() { // Its figure is the wait, so it keeps no count.
-		return countSince(f.now, f.now.Add(-countedFor), streamsOf(f, i))
-	}
-	return inTenSeconds(i.Probes)
-}
-
-// losesModerately reports whether an incident is present loss with which a ring still forms again.
-func losesModerately(f *facts, i *Incident) bool {
-	count := countedLoss(f, i)
-	moderate := count.Lost >= onset.FewLost && count.Ratio() <= onset.MostLoss
-	shortQueue := i.Queue.Full() && i.Queue.Wait.Duration() < fullFrom(f)
-	loses := faulttime.Loses(i) || shortQueue
-
-	return loses && !i.Silent && lasts(f, i) && moderate
-}
-
-// keepsItsMembers reports whether loss or a queue has paged and has lasted for a while, and the ring has so far formed again with all its members.
-func keepsItsMembers(f *facts, i *Incident) bool {
-	present := i.Cause.Random() && !i.Silent && lasts(f, i)
-
-	return present && i.Worst == Critical && i.Split.IsZero() && f.ago(i.Opened) >= onset.Judged
 }
 
 // lossFault describes a loss that is too new for its share to be known.

@@ -99,14 +99,6 @@ func preferred(f *facts, number int) bool {
 	})
 }
 
-// holdsToken reports whether the token waits in the queue of an incident until Corosync sends it again. One lost packet
-// can then cost it.
-func holdsToken(f *facts, i *Incident) bool {
-	const placedIn = 5 * time.Second // The bulletins that tell where the queue is have to pass it.
-
-	return i.Queue.InUse && i.Queue.Wait.Duration() >= f.timers.TokenRetransmit && f.ago(i.Since) >= placedIn && !onlyPeaks(f, i)
-}
-
 // A seenQueue is a full queue according to the agent of one node.
 type seenQueue struct {
 	incident.Queue
@@ -222,13 +214,6 @@ func queueOutOfSight(f *facts, i *Incident) (found bool) {
 	return found && !i.Queue.Full()
 }
 
-// queueUnmeasured reports whether the agent has restarted during the queue of an incident, and has yet to measure it.
-func queueUnmeasured(f *facts, i *Incident) bool {
-	return i.Queue.Longest > 0 && slices.ContainsFunc(f.paths, func(p *path) bool {
-		return p.fullBeforeStart(f) && i.Place.Concerns(f.edge(p))
-	})
-}
-
 // blameQueue returns the first clause of the summary of a split that a full queue causes. Before the split, that clause
 // would speak of lost contact.
 func blameQueue(f *facts, i *Incident, clause units.Text) units.Text {
@@ -259,20 +244,6 @@ func roundWait(wait Seconds) time.Duration {
 	default:
 		return d.Round(100 * time.Millisecond)
 	}
-}
-
-// keepCure replaces the order to repair the paths of a split, if they carry probes and a full queue or a filter is at
-// fault. The cure does not change because the effect is worse.
-func keepCure(in incident.Instruction, i *Incident) incident.Instruction {
-	repairs := in.Action == incident.ActionRepair || in.Action == incident.ActionRepairOrDevice
-	filtered := i.Cause == incident.Knet && i.Evidence[incident.Cut] == 0
-	if repairs && (i.Queue.Full() || filtered) {
-		in.Action, in.Target.Address = pathActions[i.Cause], ""
-	}
-	if in.Action == incident.ActionLimitTraffic {
-		in.Queue = i.Queue
-	}
-	return in
 }
 
 // limitTraffic words the action on a full queue.

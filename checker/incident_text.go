@@ -6,6 +6,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // A narrator words the incidents of paths and hosts. What it says about one can depend on the others.
@@ -26,16 +27,12 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 		a.fault = pathFault(tell.facts, i, paths, i.Silent || cut)
 	}
 
-	if i.Recurrence.Count > 1 && i.Cause.Random() && !i.Silent && !i.Tolerated {
-		a.fault = withBouts(a.fault, i.Recurrence)
-	}
-
 	over := isOver(tell.facts, i)
 	if over {
 		a.fault.Text = a.fault.Past
 	}
-	if onlyFlaps(i) && outcome.IsZero() {
-		a.fault = flappingFault(paths, i.Outages)
+	if outcome.IsZero() {
+		a.fault = withCourse(tell.facts, i, a.fault)
 	}
 
 	if !over && !i.Cause.Own() && i.Cause != incident.Unknown {
@@ -46,11 +43,35 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 	}
 	if !outcome.IsZero() {
 		a.add(incident.EffectOutcome, outcome)
-	} else if !over || betweenFlaps(tell.facts, i) {
+	} else if !over || expectedBack(tell.facts, i) {
 		tell.addProspects(&a, i)
 	}
 
 	return a
+}
+
+// withCourse adds to a fault how often it has come. The figures of a line say that themselves.
+func withCourse(f *facts, i *Incident, fault incident.Fault) incident.Fault {
+	v := &i.Verdict
+
+	course := v.Course
+	if v.Kind == policy.Gap || v.Kind == policy.Stall {
+		course = v.Seen
+	}
+
+	if flaps := v.Kind == policy.Cut && i.Place.Link != incident.AllLinks && v.Expected(f.now); flaps && !i.Cause.Own() {
+		return faultOf(fault.Where, "%s is flapping: it went down %s in %s", "%s went down %s in %s",
+			namedPaths(fault.Where), times(course.Count), units.Rough(course.Began.Sub(course.First)))
+	}
+	if course.Count < 2 || hasFigure(i) || v.Kind == policy.Cut || v.Kind == policy.Flap {
+		return fault
+	}
+
+	const format = "%s, %s in %s"
+	count, within := times(course.Count), units.Rough(course.Last.Sub(course.First))
+	fault.Text, fault.Past = units.Textf(format, fault.Text, count, within), units.Textf(format, fault.Past, count, within)
+
+	return fault
 }
 
 // isOver reports whether the fault of an incident has ended, although its effects may last.
@@ -69,13 +90,13 @@ func (tell narrator) addProspects(a *account, i *Incident) {
 		return
 	}
 
-	lastLink := i.Place.Link != incident.AllLinks && onLastLink(tell.facts, i, tell.open)
+	lastLink := onLastLink(tell.facts, i, tell.open)
 	if lastLink {
 		a.add(incident.EffectLastLink, units.Textf("it is the last working link there"))
 	}
 	tell.addOutlook(a, i)
-	if i.UsesFaultyMember(tell.now) {
-		a.add(incident.EffectFlaps, units.Textf("Corosync's packets use it: the link went down %s", times(i.Flaps.Count)))
+	if i.Cause == incident.Flows && i.Verdict.Seen.Recurs(tell.now) {
+		a.add(incident.EffectFlaps, units.Textf("Corosync's packets use it: the link went down %s", times(i.Verdict.Seen.Count)))
 	}
 	if (lastLink || i.Place.Link == incident.AllLinks) && i.Severity >= Warning && !i.Cause.Own() {
 		a.add(incident.EffectAtStake, atStake(tell.facts, i))
@@ -101,17 +122,17 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 
 	name := namedPaths(where)
 	switch cause := i.Cause; {
-	case i.ShortGap(f.now) > 0 && i.TokenLosses > 1:
-		return faultOf(where, "%s had gaps of up to %s", "%s had gaps of up to %s", name, i.ShortGap(f.now))
-	case i.ShortGap(f.now) > 0:
-		return faultOf(where, "%s had a gap of %s", "%s had a gap of %s", name, i.ShortGap(f.now))
+	case i.Verdict.Kind == policy.Gap && i.Verdict.Seen.Count > 1:
+		return faultOf(where, "%s stopped for up to %s", "%s stopped for up to %s", name, i.Verdict.Largest)
+	case i.Verdict.Kind == policy.Gap && i.Verdict.Largest > 0:
+		return faultOf(where, "%s stopped for %s", "%s stopped for %s", name, i.Verdict.Largest)
 	case cause == incident.Cut && !lasts(f, i):
 		return faultOf(where, "%s was down", "%s was down", name)
 	case cause == incident.Cut && i.Place.Inside: // A part of it may work again.
 		return faultOf(where, "%s has failed", "%s failed", name)
 	case cause == incident.Cut:
 		return faultOf(where, "%s is down", "%s was down", name)
-	case losesHeartbeats(f, i):
+	case cause == incident.Knet && i.Verdict.Stands != policy.Urgent && i.Verdict.Kind == policy.Flap:
 		return faultOf(where, "%s loses some of Corosync's packets", "%s lost some of Corosync's packets", name)
 	case cause == incident.Knet:
 		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
@@ -185,8 +206,10 @@ func nodeFault(f *facts, i *Incident) incident.Fault {
 	switch cause := i.Cause; {
 	case cause == incident.Stall && i.LongestStall == 0:
 		return faultOf(where, "%s stalled", "%s stalled", name)
+	case cause == incident.Stall && i.OnlyCorosync:
+		return faultOf(where, "Corosync on %s stalled for up to %s", "Corosync on %s stalled for up to %s", listed(where.Nodes), i.LongestStall)
 	case cause == incident.Stall:
-		return faultOf(where, "%s stalled for up to %s", "%s stalled for up to %s", name, i.LongestStall)
+		return faultOf(where, "%s stalled for up to %s", "%s stalled for up to %s", listed(where.Nodes), i.LongestStall)
 	case cause == incident.Interface:
 		return faultOf(where, "%s cannot send%s", "%s could not send%s", name, onLink(where.Link))
 	case cause == incident.Corosync && lasts(f, i) && i.Place.Has(f.local.ID) && f.in.Status.Daemon == corosync.DaemonHanging:
@@ -234,5 +257,19 @@ func divides(f *facts, i *Incident) bool {
 
 // cutAcross reports whether probes show a cut between this node and the other side of an incident.
 func cutAcross(f *facts, i *Incident) bool {
-	return slices.ContainsFunc(f.peers, func(p *peer) bool { return p.out && p.state.InCut && i.Place.Separates(p.node.ID, f.local.ID) })
+	return slices.ContainsFunc(f.peers, func(p *peer) bool { return p.out && f.cutOff(p) && i.Place.Separates(p.node.ID, f.local.ID) })
+}
+
+// noteStall notes whether the newest stall of an incident was that of Corosync alone.
+func noteStall(f *facts, i *Incident) {
+	long := f.share(policy.Stalled)
+
+	if h := f.in.Host; h.Pause >= long && i.Place.Has(f.local.ID) {
+		i.OnlyCorosync = h.OnlyCorosync
+	}
+	for _, v := range f.views {
+		if v.Pause >= long && f.current(v) && i.Place.Has(v.Node) {
+			i.OnlyCorosync = v.onlyCorosyncStalled()
+		}
+	}
 }

@@ -52,6 +52,9 @@ type Input struct {
 	// A link that steadily loses the share FailingLoss or more cannot replace another one. Zero means 1 %.
 	FailingLoss float64
 
+	// A silence on all links is a cut after CutAfter, if that is shorter than the token timeout. Zero means no such limit.
+	CutAfter time.Duration
+
 	// NoWatchdog says that this host has neither Proxmox VE nor SBD. The other nodes are taken to be like it.
 	NoWatchdog bool
 
@@ -80,6 +83,9 @@ type PeerView struct {
 type HostPauses struct {
 	Pause time.Duration // longest stall in the last 10 s
 	At    time.Time     // when the newest stall ended
+
+	// OnlyCorosync says that Corosync has counted that stall, and that the agent ran meanwhile.
+	OnlyCorosync bool
 }
 
 // Probing is the state of the local prober and reflector.

@@ -6,32 +6,38 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
-// aimed returns an instruction that repairs something. The paths of an incident are those that it has had so far. If a
-// repair has left others of its place broken, or has left them dead instead of lossy, the instruction names these.
-func aimed(f *facts, i *Incident, in incident.Instruction) incident.Instruction {
-	if in.Action != incident.ActionRepair && in.Action != incident.ActionStopLoss || justBegan(f, i) || repairUnderWay(f) {
-		return in
+// aim chooses the paths that an instruction is about, and the trouble that it must end there. The paths of an incident are
+// those that it has had so far. If a repair has left only others of its place broken, or has left them dead instead of
+// lossy, the damage decides.
+func aim(f *facts, i *Incident, paths incident.Target) (incident.Target, Cause) {
+	cause := i.Cause
+	if cause == incident.Knet && i.Verdict.Kind == policy.Flap && i.Verdict.Stands != policy.Urgent {
+		cause = incident.Loss // A filter would keep the link down.
 	}
-	if len(f.damage.where(func(p incident.Path) bool { return mends(f, in, p) })) > 0 {
-		return in
+	if cause != incident.Cut && cause != incident.Loss && !divides(f, i) || justBegan(f, i) || repairUnderWay(f) {
+		return paths, cause
 	}
 
 	// A node that nobody hears may be off, and has an incident of its own.
 	heard := func(node uint32) bool { return !f.departed(node) && !allSilent(f, f.refs([]uint32{node})) }
-
 	left := f.damage.where(func(p incident.Path) bool { return i.Place.Concerns(p) && heard(p.A) && heard(p.B) })
-	if len(left) == 0 {
-		return in
+
+	onlyLoss := cause == incident.Loss && !divides(f, i)
+	curable := func(t incident.Target) bool {
+		return len(f.damage.where(func(p incident.Path) bool { return covers(t, p) && !(onlyLoss && f.damage[p] == carriesNothing) })) > 0
+	}
+	if len(left) == 0 || curable(paths) {
+		return paths, cause
 	}
 
-	in.Target = mostDamaged(f, left)
-	if len(left.where(func(p incident.Path) bool { return mends(f, in, p) })) == 0 {
-		in.Action = incident.ActionRepair
+	if paths = mostDamaged(f, left); !curable(paths) {
+		cause = incident.Cut
 	}
 
-	return in
+	return paths, cause
 }
 
 // repairUnderWay reports whether a path has recovered so recently that others may still seem broken.

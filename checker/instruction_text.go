@@ -22,7 +22,7 @@ func (in worded) String() string { return in.wording().String() }
 // wording returns the words for any action. It has no steps if the action is not known here.
 func (in worded) wording() wording {
 	if w := in.onPaths(); w.steps != nil {
-		return in.orFenced(in.cureFirst(w)).note("%s", in.orPower()).note("%s", in.caution())
+		return in.withCure(in.orFenced(w)).note("%s", in.orPower()).note("%s", in.caution())
 	}
 	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onHardware} {
 		if w := words(); w.steps != nil {
@@ -31,6 +31,15 @@ func (in worded) wording() wording {
 	}
 
 	return wording{}
+}
+
+// withCure adds the setting after the repair, which is the harmless step.
+func (in worded) withCure(w wording) wording {
+	if in.Cure == nil && len(in.Absent) == 0 {
+		return w
+	}
+
+	return w.then("%s", in.cureStep())
 }
 
 // onPaths words an action on paths.
@@ -131,14 +140,8 @@ func (in worded) onNodes() wording {
 	case incident.ActionNone:
 		return step(calm).note("`quorumwatch incidents` shows when the fault began")
 	case incident.ActionFindCause:
-		if in.Cure != nil {
-			return in.cureFirst(step("find out why the line has gaps")).note("`quorumwatch incidents` shows when they came")
-		}
 		return step(calm).note("To find the cause, see when the fault began: `quorumwatch incidents`")
 	case incident.ActionAwaitRing:
-		if in.Cure != nil {
-			return wording{steps: []string{"wait until Corosync has formed its ring", in.cureStep()}}
-		}
 		return step("wait and change nothing: Corosync needs a moment to use the repaired network")
 	case incident.ActionReadLog:
 		return step("read `%s` on all nodes", in.Command)

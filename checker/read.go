@@ -34,13 +34,14 @@ func read(prev *State, in *Input) (*facts, State) {
 
 	f.shutdown = prev.shutdown
 	f.paths, next.Paths = readPaths(f, prev.Paths)
-	next.flaps = readReportedFlaps(f, prev.flaps)
+	next.unprobed = readReportedFlaps(f, prev.unprobed)
 	f.peers, next.Peers = readPeers(f, prev.Peers)
 	next.Changes = readRoutes(f, prev.Changes)
 	f.routeChanges = next.Changes
 
-	f.line = readLine(f, &prev.line)
-	next.line = f.line.lineState
+	f.survey = readSurvey(f)
+	next.flaps = readFlaps(f, prev.flaps)
+	f.flaps = next.flaps
 
 	f.device, next.Device = readDevice(f, prev.Device)
 	f.deviceStates = next.Device
@@ -58,7 +59,8 @@ func read(prev *State, in *Input) (*facts, State) {
 	next.fate = readFate(f, prev.fate)
 	f.fate = next.fate
 	next.Forced = f.fate.fate == incident.FateForced
-	f.damage = readDamage(f)
+	f.grades = readGrades(f)
+	f.damage = damageOf(f.grades)
 
 	f.machines, f.disks = readMachines(f), readDisks(f)
 	next.Statuses = readStatuses(f, prev.Statuses)
@@ -92,7 +94,7 @@ func readInput(in *Input, started time.Time) *facts {
 		in:        in,
 		instant:   instant{now: in.Now, started: started},
 		roster:    rosterOf(&in.Cluster),
-		timing:    timingOf(in.Cluster.Timeouts),
+		timing:    timingOf(in.Cluster.Timeouts, in.CutAfter),
 		voting:    in.Cluster.Quorum,
 		clustered: in.Status.Daemon != corosync.DaemonNone,
 		views:     viewsByNode(in.Views),

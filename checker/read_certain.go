@@ -66,20 +66,32 @@ func holdsTogether(f *facts, nodes []uint32) bool {
 // hasSoundLink reports whether a node says that one of its links to another works well.
 func hasSoundLink(f *facts, from, to uint32) bool {
 	if from == f.local.ID {
-		return slices.ContainsFunc(f.peer(to).paths, (*path).sound)
+		return slices.ContainsFunc(f.peer(to).paths, func(p *path) bool { return p.sound(f) })
 	}
 
 	v := f.peer(from).view
 
 	return f.current(v) && slices.ContainsFunc(v.Paths, func(p mesh.Path) bool {
-		return p.Node == to && reportedHealth(v, &p, false) == linkWorks && p.LossRatio < failingLoss
+		return p.Node == to && reportedReading(f, v, &p).sound(p.State == mesh.Degraded, p.LossRatio)
 	})
+}
+
+func (p *path) sound(f *facts) bool {
+	var lost float64
+	if lately := window(&p.obs.Summary, 10*time.Second); lately != nil {
+		lost = lossRatio(lately.Counters)
+	}
+
+	return ownReading(f, p).sound(p.status == PathDegraded, lost)
 }
 
 // sound reports whether a path works, and has lost next to nothing lately. The grade of its loss would not do: that
 // leaves out long runs of lost probes, and heavy loss consists of those.
-func (p *path) sound() bool {
-	lately := window(&p.obs.Summary, 10*time.Second)
+func (r reading) sound(degraded bool, lost float64) bool {
+	const nextToNothing = 0.02
 
-	return ownHealth(p, false) == linkWorks && (lately == nil || lossRatio(lately.Counters) < failingLoss)
+	known := r.probed || r.knet == KnetConnected
+	steady := r.gap < bulletinLag/2 && (!degraded || r.gap > 0) // A few overdue probes degrade any path for a moment.
+
+	return known && steady && r.knet != KnetDisconnected && lost < nextToNothing
 }

@@ -23,13 +23,14 @@ type cuts []*cut
 
 // cutState is the history of a cut, with the state of the cluster when it began.
 type cutState struct {
-	ID       int
-	Over     bool // Peers that become silent now belong to another cut.
-	Critical bool // It has been critical.
-	Since    time.Time
-	Members  []uint32 // The members when it began, or all nodes if they were unknown.
-	History  votequorum.History
-	Device   bool // The quorum device voted here when it began.
+	ID        int
+	Over      bool // Peers that become silent now belong to another cut.
+	Critical  bool // It has been critical.
+	Outlasted bool // It has lasted for longer than a gap.
+	Since     time.Time
+	Members   []uint32 // The members when it began, or all nodes if they were unknown.
+	History   votequorum.History
+	Device    bool // The quorum device voted here when it began.
 
 	Deviceless []uint32 // These nodes did not reach the quorum device when it began.
 }
@@ -71,6 +72,7 @@ func readCuts(f *facts, prev []*cutState, lastID int) (cuts, int) {
 			p.state.CutID = c.state.ID
 			p.severity = c.severityOf(f, p)
 			c.state.Critical = c.state.Critical || p.severity == Critical
+			c.state.Outlasted = c.state.Outlasted || p.outlasts(f)
 		}
 
 		old := f.ago(c.state.Since) >= max(overTime, overTokens*f.token)
@@ -115,38 +117,22 @@ func (p *peer) belongsToCut(f *facts, joins *cut) bool {
 		settling = max(settling, f.token/4)
 	}
 
-	if p.gapExplained(f) && !p.state.InCut && !p.followsIntoCut(f) {
-		return false
-	}
-
 	switch p.verdict {
 	case cutOff, muted:
 		return true
 	case silent:
 		return p.state.InCut || p.gap >= settling
 	case reachable: // After a cut, knet may take the links down again. A stall that was too short to begin one leaves nothing.
-		wasCut := p.state.InCut && p.state.CutID != 0 && !p.afterShortGap()
+		wasCut := p.state.InCut && p.state.CutID != 0
 
 		return wasCut && f.within(p.recovered(), max(5*time.Second, 3*f.token))
 	}
 	return false
 }
 
-// gapExplained reports whether the silence of a peer is still short enough to pass by itself.
-func (p *peer) gapExplained(f *facts) bool {
-	return p.out && (f.usualGap(f.allLinksTo(p), p.gap) || f.mayPass(p.gap))
-}
-
-// followsIntoCut reports whether a peer fell silent just after another, whose silence is now too long to pass. On a lossy line the
-// last answers before a cut lie a few probes apart, and the first page would blame the earliest peer alone.
-func (p *peer) followsIntoCut(f *facts) bool {
-	const apart = 500 * time.Millisecond
-
-	return slices.ContainsFunc(f.peers, func(first *peer) bool {
-		justBefore := first.gap >= p.gap && first.gap-p.gap <= min(apart, p.gap/2)
-
-		return first.out && first.verdict != reachable && justBefore && !first.gapExplained(f)
-	})
+// outlasts reports whether the silence of a peer is a cut. Without an agent there, only knet shows it, and does so late.
+func (p *peer) outlasts(f *facts) bool {
+	return p.lost() || p.gap >= f.cutAfter || p.knetOnly && p.severity == Critical
 }
 
 // cutOffNow reports whether the peer is part of a cut, and has not come back.

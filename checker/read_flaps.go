@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -13,39 +14,19 @@ import (
 
 // unprobedFlaps is a series of flaps on a path without an agent at its other end.
 type unprobedFlaps struct {
-	count       int
-	first, last time.Time
+	seen policy.Series
 
 	watched bool   // Its link was up or flapping in the last Step.
 	downs   uint64 // It is knet's counter when the link was last up.
 }
 
-const (
-	// From severalFlaps on, a path counts as one that loses packets. They must follow each other within flapsApart.
-	severalFlaps = 3
-	flapsApart   = 15 * time.Minute
-
-	// Two flaps in a row keep a link down for less than flapsLast token timeouts.
-	flapsLast = 1.5
-)
-
-// recur reports whether the path has had several flaps.
-func (s unprobedFlaps) recur() bool { return s.count >= severalFlaps }
-
-// endsAfter returns the pause that ends the series. Chance hardly ever makes one ten times as long as their mean.
-func (s unprobedFlaps) endsAfter() time.Duration {
-	if !s.recur() {
-		return flapsApart
-	}
-
-	mean := s.last.Sub(s.first) / time.Duration(s.count-1)
-	return min(max(10*mean, flapsApart), time.Hour)
-}
+// Two flaps in a row keep a link down for less than flapsLast token timeouts.
+const flapsLast = 1.5
 
 // readUnprobedFlaps follows the paths to members without an agent. It waits for no link while the probes show an outage elsewhere.
 func readUnprobedFlaps(f *facts, paths []*path) {
 	outage := newOutage(f, paths)
-	expected := slices.ContainsFunc(paths, func(p *path) bool { return p.state.flaps.count > 0 })
+	expected := slices.ContainsFunc(paths, func(p *path) bool { return len(p.state.flaps.seen) > 0 })
 
 	for _, p := range paths {
 		if !p.unprobed() {
@@ -90,16 +71,13 @@ func (p *path) mayFlap(f *facts, expected bool) bool {
 // countFlaps counts a flap when its link is up again. A member that has left begins anew, so that the incident of its cut can end.
 func (p *path) countFlaps(f *facts) {
 	s := &p.state.flaps
-	if f.ago(s.last) > s.endsAfter() || f.daemon.member(p.obs.Node) == No {
-		s.count = 0
+	if f.ago(s.seen.Course().Last) > policy.LongestCalm || f.daemon.member(p.obs.Node) == No {
+		s.seen = nil
 	}
 
 	up := p.knet == KnetConnected
 	if up && s.watched && p.downs > s.downs {
-		if s.count == 0 {
-			s.first = f.now
-		}
-		s.count, s.last = s.count+1, f.now
+		s.seen = s.seen.With(f.now)
 	}
 
 	if up {

@@ -7,36 +7,74 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
 // This file reads what a line is known to do. Package internal/agent/lines finds the line.
 
-// knownLine is the newest survey, as far as it still holds.
-type knownLine struct {
-	lineState
+// surveyAge is the greatest age of a usable survey.
+const surveyAge = 15 * time.Minute
 
-	// survey is nil until the first one is made.
-	survey *incident.Survey
+// readSurvey returns the newest survey. It is nil until the first one is made, and empty if that is too old.
+func readSurvey(f *facts) *incident.Survey {
+	if s := f.in.Survey; s == nil || f.ago(s.At) <= surveyAge {
+		return s
+	}
 
-	// usual is the line whose effects are no news, or nil.
-	usual *incident.Line
-
-	// expectsGaps does not wait for a survey: see read_gaps.go.
-	expectsGaps bool
+	return &incident.Survey{}
 }
 
-// lineState is the history of the line.
-type lineState struct {
-	lostAt  time.Time // When a path of the line last had a loss in its last ten seconds.
-	failing bool      // It loses so much that its paths are no full spare for another link.
-	flaps   []flap
+// line returns all that the survey has found, or nil.
+func (f *facts) line() *incident.Line {
+	if f.survey == nil {
+		return nil
+	}
 
-	pastFlaps []pastFlap
-	tolerated toleratedLoss
+	return cmp.Or(f.survey.Whole, f.survey.Line)
+}
 
-	// lastJudged is the line of the survey, or the one before while its loss is too young or too heavy for a verdict.
-	lastJudged *incident.Line
+// onLine reports whether a path belongs to a line that has been judged.
+func (f *facts) onLine(p incident.Path) bool {
+	line := f.line()
+
+	return line.Judged() && (line.Has(p) || line.Counts[p].Lost >= onset.FewLost)
+}
+
+// lineExplains reports whether a sign shows only what a judged line is known to do. The forecast of the line has its cost.
+func (f *facts) lineExplains(s incident.Sign) bool {
+	if !f.onLine(s.Path) {
+		return false
+	}
+
+	switch line := f.line(); s.Cause {
+	case incident.Loss:
+		return policy.RoundTrips(s.Loss) <= mostLoss(line)
+	case incident.Delay:
+		return !f.hasQueue(s.Path.Link) && (line.Spells.LongestDelay > 0 || s.Loss > 0 && policy.RoundTrips(s.Loss) <= mostLoss(line))
+	case incident.Knet:
+		return f.flapping(s.Path)
+	}
+
+	return false
+}
+
+// mostLoss returns how much a line may lose in ten seconds. Chance makes that far more than its mean.
+func mostLoss(line *incident.Line) policy.RoundTrips {
+	worst := policy.Packets(max(line.Loss.Ratio(), line.Peaks.InTenSeconds)).RoundTrips()
+	inGaps := policy.RoundTrips(line.Spells.LongestGap.Duration().Seconds() / 10)
+
+	return 2 * (worst + inGaps + policy.LossInTenSeconds)
+}
+
+// hasQueue reports whether this node or a peer has a full queue on a link.
+func (f *facts) hasQueue(link int) bool {
+	here := func(p *path) bool { return p.obs.Link == link && p.queue.Full() }
+	there := func(v *PeerView) bool {
+		return f.current(v) && slices.ContainsFunc(v.Queues, func(q mesh.Queue) bool { return q.Link == link })
+	}
+
+	return slices.ContainsFunc(f.paths, here) || slices.ContainsFunc(f.views, there)
 }
 
 // A flap is a link that knet on one node has down, although no probes show a cut.
@@ -48,88 +86,7 @@ type flap struct {
 
 func (x flap) sameLink(o flap) bool { return o.by == x.by && o.path == x.path }
 
-const (
-	// surveyAge is the greatest age of a usable survey.
-	surveyAge = 15 * time.Minute
-
-	// A line no longer loses packets if none of its paths has lost one in the time in which each used to lose repairedBy.
-	repairedBy = 14
-
-	// knet takes a link down for one lost ping, and has it back after flapFor. On a line that loses flapsOften, one flap
-	// follows another.
-	flapFor      = 5 * time.Second
-	firstFlapFor = 3 * time.Second // A shorter one changes no state, even if nothing has been lost before.
-	longFlapFor  = 30 * time.Second
-	flapsOften   = 0.005
-	usualLossGap = 500 * time.Millisecond
-)
-
-// readLine finds out what the line is known to do.
-func readLine(f *facts, prev *lineState) knownLine {
-	l := readSurvey(f, prev)
-	l.pastFlaps = readPastFlaps(f, prev, l.flaps)
-	l.tolerated = prev.tolerated.next(f, l.present(), l.failing)
-	l.usual = l.tolerated.usualBeside(l.present())
-
-	l.lastJudged = l.present()
-	if l.lastJudged != nil && !l.lastJudged.Judged() {
-		l.lastJudged = prev.lastJudged
-	}
-	return l
-}
-
-// present returns the line of the survey, or nil.
-func (l *knownLine) present() *incident.Line {
-	if l.survey == nil {
-		return nil
-	}
-	return cmp.Or(l.survey.Whole, l.survey.Line)
-}
-
-// readSurvey checks the newest survey against the present.
-func readSurvey(f *facts, prev *lineState) knownLine {
-	l := knownLine{survey: f.in.Survey, lineState: lineState{lostAt: f.now, flaps: readFlaps(f, prev.flaps)}}
-	l.expectsGaps = expectsGaps(f)
-
-	if l.survey != nil && f.ago(l.survey.At) > surveyAge {
-		l.survey = &incident.Survey{}
-	}
-	if l.survey == nil || l.survey.Line == nil {
-		return l
-	}
-
-	line := l.present()
-
-	if !prev.lostAt.IsZero() && !losesNow(f, line) {
-		l.lostAt = prev.lostAt
-	}
-	if stoppedLosing(f, line, l.lostAt) {
-		l.survey = &incident.Survey{At: l.survey.At, Lossy: l.survey.Lossy}
-		return l
-	}
-
-	if line.Judged() {
-		heavy := onset.NoSpare(line.Loss.Lost, line.Loss.Sent, line.Loss.Over.Duration(), f.in.FailingLoss, prev.failing)
-		l.failing = heavy && len(f.in.Cluster.Links) > 1
-	}
-	return l
-}
-
-// reportedPaths yields the paths in the peers' current bulletins, each with its author.
-func (f *facts) reportedPaths(yield func(uint32, *mesh.Path) bool) {
-	for _, v := range f.views {
-		if !f.current(v) {
-			continue
-		}
-		for k := range v.Paths {
-			if !yield(v.Node, &v.Paths[k]) {
-				return
-			}
-		}
-	}
-}
-
-// readFlaps returns the links that knet has down, each with the time since which it has.
+// readFlaps returns the links that knet has down while probes pass, each with the time since which it has.
 func readFlaps(f *facts, prev []flap) (all []flap) {
 	add := func(by uint32, p incident.Path) {
 		all = append(all, continueFlap(prev, flap{by, p, f.now}))
@@ -145,6 +102,7 @@ func readFlaps(f *facts, prev []flap) (all []flap) {
 			add(by, incident.PathOf(by, p.Node, p.Link))
 		}
 	}
+
 	return all
 }
 
@@ -153,30 +111,15 @@ func continueFlap(prev []flap, x flap) flap {
 	if k := slices.IndexFunc(prev, x.sameLink); k >= 0 {
 		return prev[k]
 	}
+
 	return x
 }
 
-// losesNow reports whether a path of the line has lost a probe in the last ten seconds.
-func losesNow(f *facts, line *incident.Line) bool {
-	for _, p := range f.paths {
-		if w := window(&p.obs.Summary, 10*time.Second); w != nil && w.Lost > 0 && line.Has(f.edge(p)) {
-			return true
-		}
-	}
-	for by, p := range f.reportedPaths {
-		if p.LossRatio > 0 && line.Has(incident.PathOf(by, p.Node, p.Link)) {
-			return true
-		}
-	}
-	return false
-}
+// flapping reports whether knet has had a path down only for a moment. For AllLinks it asks that of all paths of the pair.
+func (f *facts) flapping(p incident.Path) bool {
+	return !slices.ContainsFunc(f.flaps, func(x flap) bool {
+		onPath := x.path.A == p.A && x.path.B == p.B && (p.Link == incident.AllLinks || x.path.Link == p.Link)
 
-// stoppedLosing reports whether a line that only loses packets has stopped that. The next survey would take longer to tell.
-func stoppedLosing(f *facts, line *incident.Line, lostAt time.Time) bool {
-	if line.Spells.Count > 0 || line.Uneven() || len(f.paths) == 0 || f.ago(lostAt) == 0 {
-		return false
-	}
-
-	probes := float64(f.ago(lostAt)+10*time.Second) / float64(f.paths[0].interval)
-	return probes*line.Loss.Ratio() >= repairedBy
+		return onPath && f.ago(x.since) >= policy.LinkStaysDown
+	})
 }

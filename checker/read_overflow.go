@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
@@ -129,12 +131,12 @@ func (p *path) losesMoreThanBefore(f *facts) bool {
 
 	_, ours := scattered(p.ten, &f.timing)
 	theirs := p.lossAtPeer(f)
-	if share := max(ours, theirs); share == 0 || len(f.in.Cluster.Links) > 1 && share < 2*lossTenSec {
+	if share := max(ours, policy.RoundTrips(theirs)); share == 0 || len(f.in.Cluster.Links) > 1 && share < 2*policy.LossInTenSeconds {
 		return false
 	}
 
 	usual := p.state.overflow.usualRuns
-	runs := max(float64(shortRuns(p.minute)), float64(shortRuns(p.ten))+theirs*f.probesIn(10*time.Second))
+	runs := max(float64(shortRuns(p.minute)), float64(shortRuns(p.ten))+theirs*float64(10*time.Second/p.interval))
 
 	return runs >= leastRuns+2*usual+deviations*math.Sqrt(usual)
 }
@@ -167,4 +169,11 @@ func (p *path) earlierRuns(f *facts, w *stats.Window) float64 {
 	newest := stream{losses: p.state.lost.recent}.lostSince(f.now.Add(-filledWithin))
 
 	return max(0, float64(shortRuns(w))-float64(newest)) / w.Covered.Minutes()
+}
+
+// withoutOutage reports whether a peer's path carries probes, and has lately lost them only in short runs.
+func withoutOutage(f *facts, p *mesh.Path) bool {
+	carries := p.State == mesh.Up || p.State == mesh.Degraded
+
+	return carries && p.WorstGap < outageRun*f.paths[0].interval
 }

@@ -53,7 +53,6 @@ type pathReaderState struct {
 	received       uint64    // In an outage, the number of answers when the path was last certainly out.
 	backAt         time.Time // In an outage, since when answers arrive again, too few so far to end it.
 	recovered      time.Time // When the last outage ended.
-	shortGapAt     time.Time // When the last short one did.
 	uncountedAt    time.Time // When it was last in a long one, or had no agent at its other end.
 	losingSince    time.Time // When a probe was lost after ten seconds without. It is zero after ten more.
 	errSince       time.Time // Since when nothing can be sent.
@@ -294,7 +293,6 @@ func (p *path) recordOutage(now time.Time) {
 	switch {
 	case m.Out && !p.out:
 		m.recovered = now
-		p.noteShortGap(now)
 	case p.out && !m.Out:
 		m.received = p.obs.Summary.Total.Received
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/onset"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
@@ -34,14 +35,8 @@ const (
 	lossMatters
 )
 
-// Limits of loss. With default timers a single lost ping or pong makes knet take a link down, even if the token would
-// survive. In measurements, 1 % of independent loss on the only link cost token losses within minutes.
-const (
-	lossMinute   = 0.01  // Over a minute, this is a warning on the only link.
-	lossTenSec   = 0.03  // Over ten seconds, this is a warning on any link.
-	lossFlapping = 0.003 // Over a minute, this is a warning on the only link if the virtual knet takes it down.
-	lossSome     = 0.001 // Over a minute, this is information.
-)
+// lossSome is the loss over a minute from which a finding informs about it.
+const lossSome policy.RoundTrips = 0.001
 
 // readQuality grades the path, and sets its state for the Report. Its excuse must be known.
 func (p *path) readQuality(f *facts) {
@@ -73,7 +68,7 @@ func (p *path) readQuality(f *facts) {
 func (p *path) noteLoss(f *facts) {
 	const foundLostIn = 2 * time.Second
 
-	if !p.measured() || p.out && p.gap > incident.MostGap {
+	if !p.measured() || p.out && p.gap >= f.timers.FatalOutage() {
 		p.state.uncountedAt = f.now
 	}
 
@@ -151,7 +146,7 @@ func window(s *stats.Summary, length time.Duration) *stats.Window {
 // gradeLoss grades the loss in a minute and in ten seconds. A single run of lost probes is an outage, not loss.
 func gradeLoss(minute, ten *stats.Window, t *timing) lossKind {
 	if ten != nil {
-		if runs, share := scattered(ten, t); runs >= 3 && share >= lossTenSec {
+		if runs, share := scattered(ten, t); runs >= 3 && share >= policy.LossInTenSeconds {
 			return lossMatters
 		}
 	}
@@ -160,7 +155,7 @@ func gradeLoss(minute, ten *stats.Window, t *timing) lossKind {
 	}
 
 	switch runs, share := scattered(minute, t); {
-	case runs >= 3 && share >= lossMinute:
+	case runs >= 3 && share >= policy.LossInMinute:
 		return lossMatters
 	case runs >= 2 && share >= lossSome:
 		return lossLittle
@@ -180,9 +175,9 @@ const (
 
 // scattered returns the number of runs of lost probes and their share of all probes, without the long runs that are
 // outages, and without a few short bursts.
-func scattered(w *stats.Window, t *timing) (runs uint64, share float64) {
+func scattered(w *stats.Window, t *timing) (runs uint64, share policy.RoundTrips) {
 	if len(w.Bursts) == 0 {
-		return w.Lost, lossRatio(w.Counters)
+		return w.Lost, policy.RoundTrips(lossRatio(w.Counters))
 	}
 
 	var lost, long uint64
@@ -198,13 +193,25 @@ func scattered(w *stats.Window, t *timing) (runs uint64, share float64) {
 	cleanGaps := runs < long && time.Duration(long)*gapsApart < w.Covered
 	frequent := long >= outagesAreLoss && lossRatio(w.Counters) >= outagesShare && !cleanGaps
 	if frequent && w.WorstGap < max(t.timers.FatalOutage(), 500*time.Millisecond) {
-		return runs + long, lossRatio(w.Counters)
+		return runs + long, policy.RoundTrips(lossRatio(w.Counters))
 	}
 
 	if fewBursts(runs, lost) {
 		runs, lost = w.Bursts[0], w.Bursts[0]
 	}
-	return runs, float64(lost) / float64(max(w.Received+lost, 1))
+	return runs, policy.RoundTrips(lost) / policy.RoundTrips(max(w.Received+lost, 1))
+}
+
+// shortRuns counts the runs of lost probes in a window that have ended before they were an outage. The window may be nil.
+func shortRuns(w *stats.Window) (runs uint64) {
+	if w == nil {
+		return 0
+	}
+
+	for _, n := range w.Bursts[:min(len(w.Bursts), outageRun-1)] {
+		runs += n
+	}
+	return runs
 }
 
 // Up to fewRuns runs of lost probes are single events, however many probes they take.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -26,19 +27,13 @@ type queueState struct {
 }
 
 const (
-	// A queue is full if packets wait for queueMatters of the token timeout, but at least for leastFull. It ends
-	// below half of that.
-	queueMatters = 0.05
-	leastFull    = 100 * time.Millisecond
+	// A queue is full from a share of the token timeout, but not below leastFull. It ends below half of that.
+	leastFull = 100 * time.Millisecond
 
 	// Packets must be late for fillsIn, with fillAnswers answers, and then in time for drainsIn.
 	fillsIn     = 500 * time.Millisecond
 	fillAnswers = 4
 	drainsIn    = time.Second
-
-	// A queue that cannot cost the token, and that no task is known to fill, is a fault only after passesIn. Most traffic
-	// has ended by then, before anybody could stop it.
-	passesIn = 15 * time.Second
 
 	// A queue that is back within pausesFor has only paused.
 	pausesFor = time.Minute
@@ -51,7 +46,7 @@ const (
 )
 
 // fullFrom returns the wait from which a queue is full.
-func fullFrom(f *facts) time.Duration { return max(leastFull, f.share(queueMatters)) }
+func fullFrom(f *facts) time.Duration { return max(leastFull, f.share(policy.FullQueue)) }
 
 // readQueue finds out whether packets wait on the path, and where.
 func (p *path) readQueue(f *facts) {
@@ -123,7 +118,7 @@ func (p *path) fullBeforeStart(f *facts) bool {
 
 // fullBeforeCut reports whether a path has just come back from an outage, before which its queue was a fault.
 func (p *path) fullBeforeCut(f *facts) bool {
-	return f.within(p.state.cutWhileFullAt, passesIn)
+	return f.within(p.state.cutWhileFullAt, policy.QueueStands)
 }
 
 // mayPass reports whether the full queue of a path is no fault yet.

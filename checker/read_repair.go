@@ -29,7 +29,7 @@ func readRepair(f *facts, prev repairState) repairState {
 	for _, p := range f.peers {
 		if p.out && !f.departed(p.node.ID) {
 			silent = true
-			cutOff = cutOff || p.pairState() == incident.PairLost
+			cutOff = cutOff || p.pairState(f) == incident.PairLost
 		}
 	}
 

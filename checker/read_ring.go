@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // localRing is the state of the ring that this node is in, with its history.
@@ -16,6 +17,9 @@ type localRing struct {
 
 	// unsettled says that the ring forms again and again, or does not finish forming.
 	unsettled bool
+
+	// stuck says that it has been forming for so long that members are about to leave it.
+	stuck bool
 
 	// leftBehind says that the others have formed a ring without this node. Its own Corosync then goes on showing the
 	// old members and their quorum, for as long as it cannot form a ring itself.
@@ -62,6 +66,7 @@ func readRing(f *facts, prev *ringState) localRing {
 
 	r.forming = !r.lostSince.IsZero() || !f.daemon.membersVote()
 	r.unsettled = again || endless
+	r.stuck = f.daemon.fresh && !r.lostSince.IsZero() && f.ago(r.lostSince).Seconds() >= policy.RingStuck*f.timers.Consensus.Seconds()
 	r.leftBehind = f.ago(r.behind) >= bulletinLag
 	r.young = f.ago(f.daemon.membersAt) < viewFresh
 

@@ -43,7 +43,7 @@ func divide(f *facts) division {
 
 	var unreached, apart []uint32
 	for _, p := range f.peers {
-		cutOff := f.cutOf(p.node.ID) != nil && p.verdict != reachable
+		cutOff := f.cutOff(p) && p.verdict != reachable
 		switch {
 		case corosyncStopped(f, p):
 			d.leaving = d.leaving || p.inRing()
@@ -95,8 +95,7 @@ func corosyncStopped(f *facts, p *peer) bool {
 	said := f.current(p.view) && !p.view.Corosync
 	knetLostFirst := p.knet == KnetDisconnected && (!p.out || p.knetSince.Before(p.since))
 
-	// If a lost ping has taken the link down, the peer's notice of a clean stop may still be on its way.
-	return said && (!p.inRing() || knetLostFirst && !f.usualFlap(f.allLinksTo(p), 0))
+	return said && (!p.inRing() || knetLostFirst)
 }
 
 // startedAnew reports whether a member says that it is alone in another ring, as after a restart of its Corosync.

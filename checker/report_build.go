@@ -20,10 +20,12 @@ type sharedParts struct {
 func buildReport(
 	f *facts, prev *sharedParts, findings []Finding, incidents *incident.State, conditions *incident.Conditions,
 ) (Report, sharedParts) {
+	open, noted := shown(incidents.Open)
+
 	shared := sharedParts{
 		cluster: prev.cluster.next(f),
 		windows: nextWindows(f, prev.windows),
-		mesh:    prev.mesh.next(f, len(incidents.Open) > 0),
+		mesh:    prev.mesh.next(f, slices.ContainsFunc(incidents.Open, func(i Incident) bool { return i.Severity >= Warning || !i.Resting() })),
 		past:    prev.past.next(incidents.Past, conditions.Past),
 	}
 
@@ -46,7 +48,8 @@ func buildReport(
 		Margin:    buildMargin(f),
 		Forecast:  f.in.Forecast,
 		Probes:    Probes{Authenticated: !f.in.Probing.Unauthenticated, Drops: slices.Clone(f.in.Probing.Drops)},
-		Incidents: worstFirst(incidents.Open, conditions.Open),
+		Incidents: worstFirst(open, conditions.Open),
+		Noted:     noted,
 		Past:      shared.past.merged,
 		Silence:   f.in.Silence,
 		Findings:  findings,

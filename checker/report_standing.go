@@ -2,7 +2,6 @@ package checker
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
@@ -66,7 +65,7 @@ func (s *symptoms) grade(d Diagnosis) (Safety, Ground) {
 	case DiagnosisLimit:
 		return SafetyUnknown, GroundLimit
 
-	case DiagnosisTokenAtRisk, DiagnosisForecast, DiagnosisReturning:
+	case DiagnosisTokenAtRisk, DiagnosisReturning:
 		return AtRisk, GroundTokenLoss
 	case DiagnosisDevice:
 		return AtRisk, GroundDevice
@@ -75,7 +74,7 @@ func (s *symptoms) grade(d Diagnosis) (Safety, Ground) {
 	case DiagnosisLastPort:
 		return AtRisk, GroundNextFailure
 
-	case DiagnosisEnded, DiagnosisEased, DiagnosisBetween:
+	case DiagnosisEnded:
 		return Recovering, GroundCalm
 	}
 
@@ -93,6 +92,10 @@ func (s *symptoms) subject(d Diagnosis) *Incident {
 		named = s.withCountdown(s.counting)
 	case DiagnosisExposed, DiagnosisDevice:
 		named = s.pending
+	case DiagnosisTokenAtRisk:
+		named = s.threat
+	case DiagnosisReturning:
+		named = s.unstable
 	case DiagnosisHAStuck:
 		named = s.ofKind(stuckDaemon(s.facts).Kind())
 	case DiagnosisDisk:
@@ -123,17 +126,13 @@ func (s *symptoms) instruction(d Diagnosis, i *Incident) incident.Instruction {
 	case DiagnosisOutage, DiagnosisSplit, DiagnosisCutComing:
 		return s.forMissingNodes(asked)
 
-	case DiagnosisEnded, DiagnosisEased, DiagnosisBetween:
+	case DiagnosisEnded:
 		if i != nil && s.hasEnded(i) && !i.Traits().Condition { // The headline says that its fault has ended.
 			return incident.Instruction{Action: incident.ActionFindCause}
 		}
 		return asked
 	case DiagnosisSafe:
 		return asked
-	case DiagnosisForecast:
-		if cut := s.cutOfCostlyLine(); cut != nil && slices.ContainsFunc(s.line.present().Paths, cut.Place.Concerns) {
-			return incident.Instruction{Action: incident.ActionStopLoss, Target: pathsTarget(s.facts, cut), Cure: s.line.survey.Cure}
-		}
 	}
 
 	return s.forPresentFault(asked)
@@ -162,7 +161,7 @@ func (s *symptoms) forMissingNodes(asked incident.Instruction) incident.Instruct
 // about the present one, which has no incident yet.
 func (s *symptoms) forPresentFault(asked incident.Instruction) incident.Instruction {
 	switch {
-	case urgency.Pressing(asked), asked.Cure != nil && s.unsafe == "":
+	case urgency.Pressing(asked):
 		return asked
 	case lacksQuorum(s.facts) && !s.joins():
 		return incident.Instruction{Action: incident.ActionRestoreQuorum, Target: nodesTarget(s.ref(s.local.ID))}

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 const (
@@ -155,5 +156,5 @@ func rulePeerDaemons(f *facts) []Finding {
 func (p *peer) corosyncCostsRing(f *facts) bool {
 	beingLost := p.member == Yes && f.within(f.daemon.evidence, f.token) || p.lost() && f.within(p.state.leftAt, recent)
 
-	return beingLost && p.knet == KnetDisconnected && p.view.Pause < f.share(stallMatters)
+	return beingLost && p.knet == KnetDisconnected && p.view.Pause < f.share(policy.Stalled)
 }

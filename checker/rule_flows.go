@@ -5,7 +5,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
@@ -41,8 +40,6 @@ func ruleFlows(f *facts) []Finding {
 				"if unrelated traffic causes the drops, look for a faulty member of a bond or an equal-cost path"
 		case path.knet == KnetDisconnected:
 			addDetail(&found, "Corosync's own packets are among them: knet has the link down")
-		case path.knet == KnetConnected && flapsOn(f, f.edge(path)) >= onset.Flapping:
-			addDetail(&found, "Corosync's own packets are among them: knet keeps taking the link down")
 		case path.knet == KnetConnected && flows.Loss < takesLinkDown:
 			addDetail(&found, "Corosync's own packets may be among them")
 		case path.knet == KnetConnected:

@@ -8,15 +8,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 )
 
-// pauseSome and stallMatters are the shares of the token at which a stall of a host is reported, and becomes a warning.
-// The token survives a single shorter stall.
-const (
-	pauseSome    = 0.05
-	stallMatters = 0.5
-)
+// pauseSome is the share of the token timeout from which a stall of a host is reported.
+const pauseSome = 0.05
 
 // ruleHost reports stalled hosts: this one from the agent's own timers, and peers from their bulletins. Probes that
 // were delayed by a stall do not count against the network.
@@ -40,7 +37,7 @@ func ownStallFinding(f *facts) Finding {
 	h := f.in.Host
 	found := Finding{
 		Code:     CodeHostPause,
-		Severity: finding.Grade(h.Pause >= f.share(stallMatters)),
+		Severity: finding.Grade(h.Pause >= f.share(policy.Stalled)),
 		Subject:  f.local.Name,
 		Since:    h.At,
 		Title:    units.Textf("this host stalled for %s%s", h.Pause, ofToken(f, h.Pause)),
@@ -51,6 +48,9 @@ func ownStallFinding(f *facts) Finding {
 	if f.within(h.At, recent) {
 		found.Cause = incident.Stall
 		found.Gap = h.Pause
+	}
+	if h.OnlyCorosync {
+		found.Title = units.Textf("Corosync on this host stalled for %s%s", h.Pause, ofToken(f, h.Pause))
 	}
 	addReason(&found, stallReason(f, f.local.ID, h.Pause, f.in.Counters))
 
@@ -66,6 +66,9 @@ func peerStallFinding(f *facts, v *PeerView) Finding {
 		Title:    units.Textf("the host of %s stalled for %s%s", name, v.Pause, ofToken(f, v.Pause)),
 		Path:     own(v.Node),
 		Evidence: units.Values{"stall": v.Pause, "share_of_token": f.tokenShare(v.Pause)},
+	}
+	if v.onlyCorosyncStalled() {
+		found.Title = units.Textf("Corosync on %s stalled for %s%s", name, v.Pause, ofToken(f, v.Pause))
 	}
 	addReason(&found, stallReason(f, v.Node, v.Pause, v.Counters))
 

@@ -6,11 +6,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
-
-// knetSlow is how long knet may take to bring a link up again after its path is back: three pongs (libknet
-// threads_rx.c), with the default timers of a token of up to 5 s.
-const knetSlow = 10 * time.Second
 
 // ruleKnet reports links that knet has taken down although probes pass: either only Corosync's own packets are lost,
 // or knet is wrong. Without another link the ring soon loses the peer.
@@ -30,7 +27,7 @@ func ruleKnet(f *facts) []Finding {
 
 		// A link that was down before a node joined may take its time to come up.
 		awaited := func(downSince time.Time) bool {
-			return f.within(peer.state.joinedAt, knetSlow) && !downSince.After(peer.state.joinedAt)
+			return f.within(peer.state.joinedAt, policy.LinkStaysDown) && !downSince.After(peer.state.joinedAt)
 		}
 
 		if peer.knet == KnetDisconnected {
@@ -42,7 +39,7 @@ func ruleKnet(f *facts) []Finding {
 
 		for _, path := range peer.paths {
 			staysDown := path.knet == KnetDisconnected && f.ago(path.state.knetSince) >= 3*time.Second
-			justBack := awaited(path.state.knetSince) || f.within(path.state.recovered, knetSlow)
+			justBack := awaited(path.state.knetSince) || f.within(path.state.recovered, policy.LinkStaysDown)
 			if staysDown && path.heard && !path.out && !justBack {
 				all = append(all, unusedLinkFinding(f, peer, path))
 			}

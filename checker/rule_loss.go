@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/margin"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // ruleLoss reports paths that lose packets again and again, even during an outage of such a path.
@@ -17,7 +18,7 @@ func ruleLoss(f *facts) []Finding {
 		switch {
 		case path.lossy():
 			all = append(all, lossFinding(f, peer, path))
-		case path.state.flaps.recur() && path.knet == KnetConnected:
+		case path.state.flaps.seen.Course().Recurs(f.now) && path.knet == KnetConnected:
 			all = append(all, flapsFinding(f, peer, path))
 		}
 	}
@@ -27,18 +28,17 @@ func ruleLoss(f *facts) []Finding {
 // flapsFinding describes loss that only knet shows. It is a warning on the only link, unless probes measure loss on other
 // paths. These have a figure and a cure, and are likely to share its line.
 func flapsFinding(f *facts, peer *peer, path *path) Finding {
-	flaps := path.state.flaps
-	measured := f.line.usual != nil || f.line.present() != nil
-	serious := len(peer.paths) == 1 && !measured
+	flaps := path.state.flaps.seen.Course()
+	serious := len(peer.paths) == 1 && f.line() == nil
 
 	found := Finding{
 		Code:     CodePathLoss,
 		Severity: finding.Grade(serious),
 		Subject:  subject(peer, path),
 		Title: units.Textf("%s link %d loses packets: knet took it down %s in %s",
-			peer.node.Name, path.obs.Link, times(flaps.count), units.Rough(f.ago(flaps.first))),
+			peer.node.Name, path.obs.Link, times(flaps.Count), units.Rough(f.ago(flaps.First))),
 		Path:     f.edge(path),
-		Evidence: units.Values{"flaps": flaps.count},
+		Evidence: units.Values{"flaps": flaps.Count},
 	}
 	addReason(&found, "Corosync keeps taking the link down, and measuring the loss needs an agent on "+peer.node.Name)
 
@@ -52,7 +52,7 @@ func lossFinding(f *facts, peer *peer, path *path) Finding {
 	heavy := false
 	if path.ten != nil {
 		_, share := scattered(path.ten, &f.timing)
-		heavy = share >= lossTenSec
+		heavy = share >= policy.LossInTenSeconds
 	}
 
 	w := path.minute
@@ -73,7 +73,7 @@ func lossFinding(f *facts, peer *peer, path *path) Finding {
 		Code:     CodePathLoss,
 		Severity: finding.Grade(serious),
 		Subject:  subject(peer, path),
-		Title: units.Textf("%s link %d loses %s of packets (over %s)",
+		Title: units.Textf("%s link %d loses %s of its round trips (over %s)",
 			peer.node.Name, path.obs.Link, units.Share(share), w.Length),
 		Path: f.edge(path),
 		Evidence: units.Values{
@@ -86,12 +86,12 @@ func lossFinding(f *facts, peer *peer, path *path) Finding {
 		},
 	}
 
-	if serious && onlyLink && f.clustered {
+	if serious && onlyLink && f.clustered && !f.onLine(found.Path) { // The forecast of a line knows what it costs.
 		addOnlyLink(&found, peer)
 	}
 	if serious && path.lostLately() {
 		found.Cause = incident.Loss
-		found.Loss = share
+		found.Loss = float64(share)
 		found.Gap = path.ten.WorstGap
 	}
 	if f.in.Probing.Flooded {
@@ -163,9 +163,9 @@ func addOnlyLink(found *Finding, peer *peer) {
 }
 
 // lossFlaps reports whether the virtual knet takes links down because of such loss. Then even low loss matters on the
-// only link: 0.3 % cost a token within ten minutes.
-func lossFlaps(f *facts, runs uint64, share float64) bool {
+// only link.
+func lossFlaps(f *facts, runs uint64, share policy.RoundTrips) bool {
 	flaps := f.virtual != nil && f.virtual.Windows[margin.TenMinutes].LinkDowns >= 1
 
-	return flaps && runs >= 4 && share >= lossFlapping
+	return flaps && runs >= 4 && share >= policy.LossWithFlaps
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
@@ -47,6 +48,13 @@ func apply(rules []rule, f *facts) []Finding {
 	var drafts []Finding
 	for _, r := range rules {
 		drafts = append(drafts, r(f)...)
+	}
+
+	// A finding about what a line is known to do is no sign of a new fault.
+	for k := range drafts {
+		if d := &drafts[k]; f.lineExplains(incident.Sign{Cause: d.Cause, Path: d.Path, Loss: d.Loss}) {
+			d.Cause = incident.Unknown
+		}
 	}
 
 	slices.SortStableFunc(drafts, func(a, b Finding) int {

@@ -7,21 +7,16 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
-
-// recent is how long a stall counts as evidence after its end.
-const recent = 3 * time.Second
 
 // own returns the Path that stands for a node itself.
 func own(node uint32) incident.Path { return incident.Path{A: node, B: node, Link: incident.AllLinks} }
 
 // stepIncidents turns the findings of this instant and the peers' bulletins into incidents.
 func stepIncidents(f *facts, prev *incident.State, drafts []Finding) incident.State {
-	e := evidence(f, drafts)
-	e.Signs = append(e.Signs, spreadSigns(f, e.Signs, prev.Open)...)
-
-	next := prev.Step(e)
+	next := prev.Step(evidence(f, drafts))
 
 	if i := dividingIncident(f, next.Open); i != nil {
 		followResult(f, i, next.Open, f.now.Sub(prev.At))
@@ -45,14 +40,13 @@ func stepIncidents(f *facts, prev *incident.State, drafts []Finding) incident.St
 		followQueue(f, i)
 
 		countProbes(f, i)
-		countMemberFlaps(f, i)
-		explainByWait(f, i)
+		noteStall(f, i)
 		where := located(f, i, pathsTarget(f, i))
 		if ofOtherFault := f.split != nil && !lasts(f, i); ofOtherFault && i.Fault.Where.Kind != "" {
 			where = i.Fault.Where // The present cut says nothing about where this fault was.
 		}
 		describe(i, tell.withResets(i, tell.account(i, where)))
-		instruct(i, cautious(f, withCure(f, i, tell.instruction(i, where))))
+		instruct(i, cautious(f, tell.instruction(i, where)))
 		noteOtherSide(f, i, next.Open)
 		i.Result.Cost = costOf(f, i)
 		i.Alarm.Summary = allClear(f, i)
@@ -74,7 +68,7 @@ func evidence(f *facts, drafts []Finding) incident.Evidence {
 		Quorate: f.daemon.quorate(),
 		Settled: ringSettled(f),
 
-		GapPasses:   f.gapPasses(),
+		GapPasses:   f.cutAfter,
 		Reformed:    f.ring.repeats[0].Equal(f.now),
 		Unjoined:    f.daemon.notRunning(),
 		UnprobedFor: unprobedFor(f),
@@ -84,7 +78,7 @@ func evidence(f *facts, drafts []Finding) incident.Evidence {
 		Changes:     f.routeChanges,
 		Peers:       peerIncidents(f),
 		Countdowns:  countdowns(f),
-		Survey:      f.line.survey,
+		Survey:      f.survey,
 		FailingLoss: f.in.FailingLoss,
 		FullPorts:   func(link int) []uint32 { return fullPorts(f, link) },
 
@@ -93,7 +87,7 @@ func evidence(f *facts, drafts []Finding) incident.Evidence {
 		Carried: func(p incident.Path) time.Time { return carried(f, p) },
 		Absent:  func(node uint32) bool { return absent(f, node) },
 		Divides: func(i *Incident) bool { return divides(f, i) },
-		Danger:  func(i *Incident, open []Incident) string { return danger(f, i, open) },
+		Danger:  func(i *Incident, _ []Incident) string { return danger(f, i) },
 		Site: func(node uint32) string {
 			if n := f.node(node); n != nil {
 				return n.Site
@@ -188,7 +182,7 @@ func signs(f *facts, drafts []Finding) []incident.Sign {
 func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 	if v.Pause > 0 && v.PauseAgo+f.ago(v.At) < recent {
 		out = append(out, incident.Sign{
-			Cause: incident.Stall, Severity: finding.Grade(v.Pause >= f.share(stallMatters)), Path: own(v.Node), Gap: v.Pause,
+			Cause: incident.Stall, Severity: finding.Grade(v.Pause >= f.share(policy.Stalled)), Path: own(v.Node), Gap: v.Pause,
 			Reason: stallReason(f, v.Node, v.Pause, v.Counters),
 		})
 	}
@@ -219,12 +213,12 @@ func peerSigns(f *facts, out []incident.Sign, v *PeerView) []incident.Sign {
 			s.Cause = incident.Knet
 		}
 		lastWords := s.Severity < Warning && s.Gap < bulletinLag/2 && f.peer(v.Node).silentAfter(v)
-		if s.Cause != incident.Unknown && !f.usualSign(s) && !lastWords {
+		if s.Cause != incident.Unknown && !f.lineExplains(s) && !lastWords {
 			out = append(out, blamePort(s, v))
 		}
 		for _, t := range v.Troubles {
-			if t.Node == p.Node && t.Link == p.Link {
-				out = append(out, troubleSign(t, s.Path, p))
+			if trouble := troubleSign(t, s.Path, p); t.Node == p.Node && t.Link == p.Link && !f.lineExplains(trouble) {
+				out = append(out, trouble)
 			}
 		}
 	}
@@ -282,6 +276,8 @@ func costs(f *facts) []incident.Cost {
 	var out []incident.Cost
 	if f.daemon.tokenLost {
 		out = append(out, incident.Cost{At: f.daemon.lostAt})
+	} else if f.ring.lostSince.Equal(f.now) && f.daemon.seenBefore {
+		out = append(out, incident.Cost{At: f.now})
 	}
 	for _, p := range f.peers {
 		if p.justLost || p.lostEarlier && p.lost() {
@@ -291,7 +287,7 @@ func costs(f *facts) []incident.Cost {
 	if f.shutdown.faultAt.Equal(f.now) {
 		out = append(out, incident.Cost{At: f.shutdown.lostAt, Quorum: true})
 	}
-	if f.ring.unsettled {
+	if f.ring.stuck {
 		out = append(out, incident.Cost{At: f.now, Unsettled: true})
 	}
 	return out
@@ -326,10 +322,10 @@ func (tell narrator) incidentOf(found *Finding, e *Entry) string {
 	worst := OK
 	for k := range tell.open {
 		i := &tell.open[k]
-		if i.Place.Concerns(found.Path) {
+		if i.Place.Concerns(found.Path) && (i.Severity >= Warning || found.Cause == incident.Unknown || !i.Resting()) {
 			return i.Key
 		}
-		if i.Severity > worst || i.Severity == worst && i.Since.After(newest) {
+		if i.Severity >= Warning && (i.Severity > worst || i.Severity == worst && i.Since.After(newest)) {
 			ring, worst, newest = i.Key, i.Severity, i.Since
 		}
 	}

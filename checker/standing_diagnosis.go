@@ -47,16 +47,20 @@ const (
 	DiagnosisDisk        Diagnosis = "disk"          // the disk of a node keeps its pmxcfs from writing
 	DiagnosisStorage     Diagnosis = "storage"       // a node reports no status, as when a storage hangs
 	DiagnosisLastPort    Diagnosis = "last-port"     // a bond that carries all links of a node has one port left
-	DiagnosisForecast    Diagnosis = "forecast"      // the network as it has been is expected to cost the token
-	DiagnosisReturning   Diagnosis = "returning"     // so is a fault that comes and goes
+	DiagnosisReturning   Diagnosis = "returning"     // faults come and go: the cluster is unstable
 )
 
 // The diagnoses of a cluster that is recovering, or safe.
 const (
-	DiagnosisEnded   Diagnosis = "ended"   // a fault has ended, and its incident is in its calm period
-	DiagnosisEased   Diagnosis = "eased"   // its critical part has ended
-	DiagnosisBetween Diagnosis = "between" // a fault comes and goes, and is away now
-	DiagnosisSafe    Diagnosis = "safe"
+	DiagnosisEnded Diagnosis = "ended" // a fault has ended, and its incident is in its calm period
+	DiagnosisSafe  Diagnosis = "safe"
+)
+
+// The diagnoses that only older agents give.
+const (
+	DiagnosisForecast Diagnosis = "forecast" // At risk: the network as it has been is expected to cost the token
+	DiagnosisEased    Diagnosis = "eased"    // Recovering: the critical part of a fault has ended
+	DiagnosisBetween  Diagnosis = "between"  // Recovering: a fault comes and goes, and is away now
 )
 
 // diagnose names the situation. The first case that applies counts, so each may assume that the earlier ones do not.
@@ -99,10 +103,8 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisNoCorosync
 	case next.err != nil:
 		return DiagnosisLimit
-	case next.prospect == nil && s.threat != nil && s.formsAsUsual():
+	case next.prospect == nil && s.formsAsUsual():
 		return DiagnosisTokenAtRisk
-	case next.prospect == nil && s.cutOfCostlyLine() != nil && s.formsAsUsual():
-		return DiagnosisForecast
 	case next.prospect == nil:
 		return DiagnosisChanging
 
@@ -111,6 +113,8 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisLosingQuorum
 	case diskStopsPmxcfs(f):
 		return DiagnosisDisk
+	case s.unstable != nil:
+		return DiagnosisReturning
 	case next.verdict.state == AtRisk:
 		return DiagnosisExposed
 	case s.threat != nil:
@@ -127,14 +131,6 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisUnobserved
 	case s.ended != nil:
 		return DiagnosisEnded
-	case s.eased != nil:
-		return DiagnosisEased
-	case s.forecast != nil:
-		return DiagnosisForecast
-	case s.returning != nil && expectedLoss(f).Within(lossSoon):
-		return DiagnosisReturning
-	case s.returning != nil:
-		return DiagnosisBetween
 	}
 
 	return DiagnosisSafe

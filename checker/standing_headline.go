@@ -6,10 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -119,17 +117,11 @@ func (s *symptoms) headline(d Diagnosis) headline {
 		return conditionHeadline(storageConditions(f)[0])
 	case DiagnosisLastPort:
 		return conditionHeadline(portCondition(f, faultyPorts(f)))
-	case DiagnosisForecast:
-		return headline{reason: s.forecast.Title}
 	case DiagnosisReturning:
-		return s.comesAndGoes().so(units.Textf("a token loss is expected %s", expectedLoss(f).Text()))
+		return headline{reason: s.unstable.Fault.Text}
 
 	case DiagnosisEnded:
-		return saying("the fault ended %s ago", s.wholeAgo(s.ended.Warned)).so(next.verdict.reason)
-	case DiagnosisEased:
-		return saying("the worst of the fault ended %s ago", s.wholeAgo(s.eased.Paged)).so(remainingFaults(next))
-	case DiagnosisBetween:
-		return s.comesAndGoes().so(s.returning.Newest.Fault.Past)
+		return s.endedHeadline()
 	case DiagnosisSafe:
 		return s.safeHeadline()
 	}
@@ -156,7 +148,22 @@ func (s *symptoms) safeHeadline() headline {
 		}
 	}
 
-	return h.noting(lineNote(s.facts))
+	for k := range s.report.Noted {
+		if i := &s.report.Noted[k]; i.Tolerated {
+			h = h.noting(i.Fault.Text)
+		}
+	}
+
+	return h
+}
+
+// endedHeadline says that a level is about to fall. A fault that Corosync only tolerates has not ended.
+func (s *symptoms) endedHeadline() headline {
+	if lasts(s.facts, s.ended) && s.ended.Cause.Random() {
+		return headline{reason: s.ended.Fault.Text, detail: s.standing.verdict.reason}
+	}
+
+	return saying("the fault ended %s ago", s.wholeAgo(s.ended.Warned)).so(remainingFaults(&s.standing))
 }
 
 // summing returns the headline that says in clauses who runs.
@@ -212,19 +219,8 @@ func (s *symptoms) exposedHeadline() headline {
 	}
 
 	// The costs of failures know only that a link is failing. They lack its figure, and would call a full queue, or a pause of bouts, present loss.
-	if open := s.report.Incidents; len(open) == 1 && len(f.standing.present.Down) == 0 {
-		i := &open[0]
-		counted := hasFigure(f, i) || i.Probes.Lost >= onset.FewLost
-		countedOnAllLinks := i.Place.Link == incident.AllLinks && counted && lasts(f, i)
-
-		if i.Queue.Full() || expectedBack(f, i) || queueUnmeasured(f, i) || countedOnAllLinks {
-			return headline{reason: i.Fault.Text, detail: h.detail}
-		}
-	}
-
-	// A line that Corosync tolerates may have no incident, so nothing else would give its figure.
-	if f.line.failing {
-		return h.noting(lineNote(f))
+	if open := s.report.Incidents; len(open) == 1 && len(f.standing.present.Down) == 0 && failsItsLink(f, &open[0]) {
+		return headline{reason: open[0].Fault.Text, detail: h.detail}
 	}
 
 	return h
@@ -239,10 +235,6 @@ func lostDeviceHeadline(f *facts) headline {
 
 	return saying("%s packets on the way to the QDevice", namesAnd(f.refs(lossyToDevice(f)), "loses", "lose")).
 		so(units.TextOf("in a split, its vote may come too late or not at all"))
-}
-
-func (s *symptoms) comesAndGoes() headline {
-	return saying("a fault comes and goes, %d times so far", s.returning.Count)
 }
 
 // wholeAgo returns the time since t in whole seconds, at least one.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
 
@@ -25,25 +25,20 @@ type symptoms struct {
 	pending  *Incident // the most urgent one that still asks for work
 	dividing *Incident // it tells about the present cut
 	outage   *Incident // it has cost members or quorum without a cut
-	threat   *Incident // its fault lasts, and is expected to cost the token
-	ended    *Incident // the newest whose fault has ended
-	eased    *Incident // the newest whose critical part has ended
-
-	forecast  *Finding
-	returning *faulttime.Series
+	threat   *Incident // its place is costly or urgent, and its fault lasts or is expected back
+	unstable *Incident // the cluster has had one alarm after another
+	ended    *Incident // the newest whose level has yet to fall
 }
 
 // symptomsOf examines a Report that lacks only its Standing.
 func symptomsOf(f *facts, r *Report) *symptoms {
 	s := &symptoms{
-		facts:     f,
-		report:    r,
-		counting:  firstToReset(f),
-		dividing:  dividingIncident(f, r.Incidents),
-		outage:    outageIncident(f, r.Incidents),
-		returning: returningFault(f, r),
+		facts:    f,
+		report:   r,
+		counting: firstToReset(f),
+		dividing: dividingIncident(f, r.Incidents),
+		outage:   outageIncident(f, r.Incidents),
 	}
-	s.unsafe = s.unsafeGround()
 
 	if s.counting != nil && s.counting.Name == f.ownName {
 		s.own = s.counting
@@ -58,68 +53,33 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 	for k := range r.Incidents {
 		s.noteCourse(&r.Incidents[k])
 	}
-
-	warns := func(x Finding) bool { return x.Code == CodeLossForecast && x.Severity >= Warning }
-
-	// A survey knows more. A forecast with a wide interval may rest on a single gap.
-	counts := f.line.usual == nil && expectedLoss(f).Telling()
-	if k := slices.IndexFunc(r.Findings, warns); k >= 0 && counts {
-		s.forecast = &r.Findings[k]
-	}
-	if s.cutOfCostlyLine() != nil {
-		s.ended, s.eased = nil, nil
-		s.forecast = &Finding{Code: CodeLossForecast, Severity: Warning, Title: lineNote(f)}
-	}
+	s.unsafe = s.unsafeGround()
 
 	return s
 }
 
-// noteCourse notes an incident whose fault has ended, threatens the token, or has eased.
+// noteCourse notes an incident that threatens the token, or whose fault has ended.
 func (s *symptoms) noteCourse(i *Incident) {
-	switch {
-	case weakensOneLink(s.facts, i) && !threatensToken(s.facts, i): // Its link counts as failing.
-	case gapsRecur(s.facts, i), expectedBack(s.facts, i), i.Unprobed(s.now):
+	v := &i.Verdict
+
+	switch condition := i.Traits().Condition; {
+	case i.Kind == policy.Unstable && !s.hasEnded(i):
+		s.unstable = i
+	case v.Stands >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.now) || !s.hasEnded(i)):
 		s.threat = cmp.Or(s.threat, i)
-	case s.betweenBouts(i) && !threatensToken(s.facts, i):
-		s.ended = cmp.Or(s.ended, i)
-	case s.hasEnded(i) && (i.Blip() || i.AwaitsNextGap() || fewSpells(i)): // There is nothing to recover from.
-	case i.Faint() && !i.HeldByPeer(s.now), awaitsCount(s.facts, i): // The survey will tell.
-	case s.hasEnded(i):
-		if s.ended == nil || i.Warned.After(s.ended.Warned) {
-			s.ended = i
-		}
-	case threatensToken(s.facts, i):
-		s.threat = cmp.Or(s.threat, i)
-	case queueReturns(s.facts, i):
-		s.ended = cmp.Or(s.ended, i)
-	case i.Severity == Critical && s.ago(i.Paged) > 0: // A harmless part of the fault lasts.
-		if s.eased == nil || i.Paged.After(s.eased.Paged) {
-			s.eased = i
-		}
+	case condition && !s.hasEnded(i), v.Stands > policy.Noted && (v.Expected(s.now) || !s.hasEnded(i)): // The costs of the next failures have it.
+	case s.ended == nil || i.Warned.After(s.ended.Warned):
+		s.ended = i
 	}
-}
-
-// cutOfCostlyLine returns a split that has ended while a line still costs tokens, or nil. The incident of that line opens again
-// a minute after that of the split has closed, and the cluster is at risk meanwhile.
-func (s *symptoms) cutOfCostlyLine() *Incident {
-	if !s.line.present().Hurts() || s.incidentWith(func(i Incident) bool { return i.Steady }) != nil {
-		return nil
-	}
-
-	if past := s.report.Past; len(past) > 0 && !past[0].Split.IsZero() && s.within(past[0].Ended, time.Minute) {
-		return &past[0]
-	}
-	return s.incidentWith(func(i Incident) bool { return !i.Split.IsZero() && s.hasEnded(&i) })
-}
-
-// betweenBouts reports whether a fault that recurs is away, or shows only the first signs of its next bout.
-func (s *symptoms) betweenBouts(i *Incident) bool {
-	return i.Recurs(s.now) && (s.hasEnded(i) || s.ago(i.Recurrence.Last) > time.Minute)
 }
 
 // hasEnded reports whether an incident's fault is absent in this Step, which renews the evidence of any that lasts.
 func (s *symptoms) hasEnded(i *Incident) bool {
-	return s.ago(i.Warned) > 0 && !lastsUnseen(s.facts, i) || cutEnded(s.facts, i)
+	if i.Cause.Random() {
+		return !lasts(s.facts, i)
+	}
+
+	return s.ago(i.Warned) > 0 || cutEnded(s.facts, i)
 }
 
 // unsafeGround returns the most important sign that the cluster is not safe, or "".
@@ -147,18 +107,8 @@ func (s *symptoms) unsafeGround() Ground {
 	return ""
 }
 
-// formsAsUsual reports whether the ring forms again with all its members, as the incident of a line has announced.
-func (s *symptoms) formsAsUsual() bool {
-	f := s.facts
-	announced := s.incidentWith(func(i Incident) bool {
-		recurs := gapsRecur(f, &i) || i.Unprobed(f.now) || habitual(f, &i) && lasts(f, &i)
-		survivable := losesModerately(f, &i) || keepsItsMembers(f, &i) || i.UsesFaultyMember(f.now)
-
-		return i.Usual(f.now) || recurs || survivable && threatensToken(f, &i)
-	})
-
-	return (announced != nil || s.cutOfCostlyLine() != nil) && f.ring.forming && f.ago(f.ring.lostSince) < f.timers.Membership()
-}
+// formsAsUsual reports whether a known fault has cost the token, and the ring has time left to form again with all its members.
+func (s *symptoms) formsAsUsual() bool { return s.threat != nil && s.ring.forming && !s.ring.stuck }
 
 // inquorate reports whether the Report says that this node has no quorum.
 func (s *symptoms) inquorate() bool { return s.report.Quorum.Known && !s.report.Quorum.Quorate }
@@ -276,30 +226,6 @@ func peersWith(f *facts, condition func(*facts, *peer) bool) (nodes []NodeRef) {
 	return nodes
 }
 
-// threatensToken reports whether a fault that lasts is expected to cost the token soon.
-func threatensToken(f *facts, i *Incident) bool {
-	critical := !i.Paged.IsZero() && f.ago(i.Paged) <= viewFresh && !i.Traits().Condition
-
-	// On the only link, loss that is bad enough for an incident costs tokens. The outlook of a few seconds may miss that.
-	onlyLink := faulttime.Loses(i) && len(f.in.Cluster.Links) == 1 && !i.Tolerated
-	expected := onlyLink || i.Outlook != nil && i.Outlook.TokenLoss.Telling() && comesSoon(i.Outlook.TokenLoss)
-
-	ofLine := i.Steady && !i.Line.Tolerated() || i.HeldByPeer(f.now)
-
-	// The outlook comes and goes with each few seconds of the record, and the state must not follow that.
-	pagedOnAllLinks := i.Severity == Critical && i.Place.Link == incident.AllLinks && !i.Tolerated
-	costly := i.Cause.Random() && (expected || i.TokenLosses > 0 || pagedOnAllLinks)
-
-	return critical || ofLine || costly || costlyMember(f, i)
-}
-
-// costlyMember reports whether a faulty member of a bond has paged or cost a token, or takes the only link down.
-func costlyMember(f *facts, i *Incident) bool {
-	onlyLink := i.UsesFaultyMember(f.now) && i.Place.Link == incident.AllLinks
-
-	return onlyLink || i.Evidence[incident.Flows] > 0 && (i.Severity == Critical || i.TokenLosses > 0)
-}
-
 // lossyToDevice returns the members whose paths to the quorum device are failing. The device is there for a split, and
 // without sites no split is among the next failures.
 func lossyToDevice(f *facts) []uint32 {
@@ -308,35 +234,4 @@ func lossyToDevice(f *facts) []uint32 {
 	}
 
 	return slices.DeleteFunc(slices.Clone(f.daemon.members), func(id uint32) bool { return f.device.Node(id).Path != PathDegraded })
-}
-
-// returningCalm is for how long the cluster is recovering from a fault that came often, although it costs no token.
-const returningCalm = time.Hour
-
-// returningFault returns a fault that comes and goes, if it matters between two of its incidents.
-func returningFault(f *facts, r *Report) *faulttime.Series {
-	all := faulttime.Returning(f.now, r.Incidents, r.Past)
-
-	for k := range all {
-		series, loss := &all[k], expectedLoss(f)
-
-		switch quiet := f.ago(series.Newest.Warned); {
-		case loss.Within(lossSoon):
-			return series
-		case quiet == 0, habitual(f, series.Newest): // It is here now, and the costs of the next failures include it.
-		case loss.Within(lossSomeTime), series.Often() && quiet < returningCalm:
-			return series
-		}
-	}
-
-	return nil
-}
-
-// expectedLoss returns how often the token is expected to be lost. It is zero without a usable forecast.
-func expectedLoss(f *facts) Rate {
-	if expected := usableForecast(f); expected != nil {
-		return expected.TokenLoss
-	}
-
-	return Rate{}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // State is what one Step passes to the next: start times and the histories of paths, ring and membership. The zero
@@ -22,8 +23,8 @@ type State struct {
 	daemon    daemonState
 	ring      ringState
 	fate      fateState
-	line      lineState
-	flaps     []flap // Those of the peers, towards members without an agent.
+	flaps     []flap // Those of all nodes, on paths that carry probes.
+	unprobed  []flap // Those of the peers, towards members without an agent.
 	repair    repairState
 	shutdown  shutdownState
 	Cuts      []*cutState       // The present cuts, oldest first.
@@ -39,6 +40,7 @@ type State struct {
 	// Forced is true if this side had a forced quorum. The agent stores it, so that it can report the end after a reboot.
 	Forced bool `json:",omitzero"`
 
+	Alarms     policy.Alarms `json:",omitzero"`
 	Conditions incident.Conditions
 	Device     []deviceState // Sorted by node.
 	shared     sharedParts

@@ -5,11 +5,12 @@
 //
 //  1. The readers (read_*.go) turn the Input and the last State into facts. Each has a state, its own part of the State.
 //  2. The rules (rule_*.go) turn facts into findings. They remember nothing and write nothing.
-//  3. Package incident groups the findings. signs.go gives it its evidence, and incident_*.go word its results. An
-//     incident without a place in the network comes from a condition (condition_*.go).
-//  4. The builders (report_*.go) put facts, findings and incidents into the Report.
+//  3. Package incident groups the findings, and package policy gives each place its level. signs.go has their evidence.
+//     incident_*.go add the figures and the words, target*.go the paths, and instruction_*.go what to do. An incident
+//     without a place in the network comes from a condition (condition_*.go).
+//  4. The builders (report_*.go, standing_*.go) put facts, findings and incidents into the Report.
 //
-// Only the first stage changes the facts.
+// Only the first stage changes the facts, and no stage calls a later one.
 //
 // Other programs need two packages of this module: checker/client asks a running agent, and this one has the Report and
 // names the types in it. The other packages are parts of the agent. They stay compatible, but are not meant for import.
@@ -27,15 +28,15 @@ func Step(prev State, in Input) (State, Report) {
 
 // conclude runs the stages after the first. It completes next, which has the states of the readers.
 func conclude(f *facts, rules []rule, prev, next *State) Report {
-	drafts := withoutUsual(f, apply(rules, f))
+	drafts := apply(rules, f)
 
 	next.Incidents = stepIncidents(f, &prev.Incidents, drafts)
-	open := next.Incidents.Open
+	next.Alarms = stepAlarms(f, prev.Alarms, next.Incidents.Open)
 
-	conditions, aboutConditions := stepConditions(f, &prev.Conditions, open)
+	conditions, aboutConditions := stepConditions(f, &prev.Conditions, &next.Incidents, next.Alarms)
 	next.Conditions = conditions
 
-	findings, held := settleFindings(f, prev.findings, append(drafts, aboutConditions...), open)
+	findings, held := settleFindings(f, prev.findings, append(drafts, aboutConditions...), next.Incidents.Open)
 	next.findings = held
 
 	report, shared := buildReport(f, &prev.shared, findings, &next.Incidents, &next.Conditions)

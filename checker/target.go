@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // pathsTarget returns the faulty paths of an incident: the line between two sites, the path between two nodes, or the
@@ -43,7 +44,7 @@ func pathsTarget(f *facts, i *Incident) incident.Target {
 	ofFewNodes := len(ends) > 1 && !justBegan(f, i) && partOfOneSite(f, t.Across, ends[0])
 
 	near, far := f.siteOf(ends), f.siteOf(idsOf(t.Across))
-	if len(i.Lost) == 0 && (i.Cause.Random() || i.ShortGap(f.now) > 0) {
+	if len(i.Lost) == 0 && (i.Cause.Random() || i.Verdict.Kind == policy.Gap) {
 		near, far = remainderOfSite(f, ends), remainderOfSite(f, idsOf(t.Across))
 	}
 

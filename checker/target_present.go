@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // An incident keeps its place while a part of its fault is repaired, and two faults that begin together share one. This file
@@ -77,7 +78,7 @@ func lastDeadPairs(f *facts, i *Incident) (incident.Target, bool) {
 	if f.split == nil && len(f.deadPairs) == 0 || !i.Place.Inside && justBegan(f, i) {
 		return incident.Target{}, false
 	}
-	if i.AfterShortGap() && i.Split.IsZero() && !i.Place.Inside { // A pair that is still dead belongs to another fault.
+	if i.Verdict.Kind == policy.Gap && i.Split.IsZero() && !i.Place.Inside { // A pair that is still dead belongs to another fault.
 		return incident.Target{}, false
 	}
 

@@ -5,7 +5,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
 
@@ -33,17 +32,9 @@ func (m *Message) since(n alerts.Notification, i *checker.Incident) {
 	m.add("Since", "%s, for %s", clock(began, n.At), units.Time(n.At.Sub(began)))
 
 	switch first := clock(n.Since, n.At); {
-	case n.Flaps():
-		m.add("Again", "it first came at %s. The next message follows when it stays, or stays away", first)
-	case i.Recurs(n.At) && n.Severity == checker.Critical: // Its reminders go on.
+	case i.Verdict.Expected(n.At):
 		m.add("Again", "it first came at %s. The alert stays open until the fault has stayed away for %s",
-			clock(i.Recurrence.First, n.At), units.Rough(i.Calm.Duration()))
-	case i.Recurs(n.At):
-		m.add("Again", "it first came at %s. The next message follows when it becomes worse, or stays away for %s",
-			clock(i.Recurrence.First, n.At), units.Rough(i.Calm.Duration()))
-	case faulttime.LinkFlaps(i):
-		m.add("Again", "it first came at %s. The alert stays open until the link has worked for %s",
-			clock(i.Outages.First, n.At), units.Rough(i.Calm.Duration()))
+			clock(i.Verdict.Course.First, n.At), units.Rough(i.Calm.Duration()))
 	case began.After(n.Since):
 		m.add("Again", "it first came at %s", first)
 	}

@@ -82,8 +82,6 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 	summarized := summaryOf(n, i) != nil
 
 	switch {
-	case summarized && n.Flaps():
-		m.add("Now", "%s", story.Subject(r, r.Standing.Summary))
 	case summarized: // The subject has the effect.
 	case r.Standing != nil && len(r.Standing.Summary) > 0: // This is a second fault, and the reader may see no other message.
 		m.add("Now", "%s", story.Subject(r, r.Standing.Summary))
@@ -165,6 +163,9 @@ func (m *Message) ended(n alerts.Notification, i *checker.Incident) {
 	if len(i.Result.Cost) > 0 { // The subject has the cost.
 		m.add("Fault", "%s", i.Fault.Past)
 	}
+	if i.Tolerated {
+		m.add("Next", "Corosync is safe, but the fault has not ended: repair it this week. `quorumwatch status` shows it until then")
+	}
 	m.add("Lasted", "%s, from %s to %s", units.Time(end.Sub(n.Since)), clock(n.Since, n.At), clock(end, n.At))
 	if !i.Returned.IsZero() {
 		m.add("Again", "it went and came back in that time, last at %s", clock(i.Returned, n.At))
@@ -179,7 +180,7 @@ func (m *Message) ended(n alerts.Notification, i *checker.Incident) {
 // summaryOf returns the clauses of the headline that says who runs, if that is about this incident.
 func summaryOf(n alerts.Notification, i *checker.Incident) []units.Text {
 	r := n.Report
-	if r == nil || r.Standing == nil || len(r.Standing.Summary) == 0 {
+	if r == nil || r.Standing == nil || len(r.Standing.Summary) == 0 || n.Flaps() {
 		return nil
 	}
 
@@ -208,9 +209,6 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 	}
 	if n.Reunited {
 		return "the split is over, but " + i.Fault.Text.String()
-	}
-	if n.Flaps() {
-		return "comes and goes: " + i.Fault.Text.String()
 	}
 	if summary := summaryOf(n, i); summary != nil {
 		return story.Subject(n.Report, summary)

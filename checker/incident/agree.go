@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // Times in which the nodes come to the same incidents.
@@ -31,6 +31,11 @@ func (s *State) agree(e *Evidence) {
 		}
 
 		key := t.Named.Key()
+		if i := s.stalls(); i != nil && t.Cause == Stall && s.Open.find(key) == nil { // Stalls are one fault, wherever they are.
+			i.alsoKnownAs(key)
+			i.learn(e, t)
+			continue
+		}
 		if i := s.Open.find(key); i != nil {
 			i.wakeWith(e, t)
 			i.learn(e, t)
@@ -72,12 +77,16 @@ func (i *Incident) learn(e *Evidence, t PeerIncident) {
 		i.weighStop(e.Now, t.Cause)
 	}
 
-	i.Calm = max(i.Calm, units.Seconds(t.Calm))
+	if t.Hurts {
+		i.heldAt = e.Now
+		i.see(policy.At(e.Now, policy.Loss, policy.Hinders))
+	}
 	if e.after(t.Warned, i.Warned) {
 		i.Warned = t.Warned
 	}
 	if e.after(t.Paged, i.Paged) {
 		i.Paged = t.Paged
+		i.see(policy.At(t.Paged, policy.Cut, policy.Paged))
 	}
 	if ofLine := !i.yielded.IsZero() && e.after(i.yielded, t.Since); e.after(i.Since, t.Since) && !ofLine {
 		i.renewed = instants.Later(i.renewed, i.Since)
@@ -105,27 +114,23 @@ func (i *Incident) mayBe(e *Evidence, t PeerIncident) bool {
 	return !slices.ContainsFunc(e.Peers, func(o PeerIncident) bool { return has(o.By, i.Named) && has(o.By, t.Named) })
 }
 
-// over reports whether a peer's incident has already ended here: the peer's agent did not run at that time, or has yet to
-// find that its line is harmless.
+// over reports whether a peer's incident has already ended here, as when the peer's agent did not run at that time.
+// A line that costs tokens has not.
 func (s *State) over(t PeerIncident) bool {
 	key := t.Named.Key()
 
 	return slices.ContainsFunc(s.Past, func(p Incident) bool {
 		overlaps := p.Named.contains(t.Named) || t.Named.contains(p.Named)
 		same := overlaps || p.Key == key || slices.Contains(p.Former, key)
-		harmless := p.Tolerated && t.Warned.Before(p.Ended)
 
-		// A line is older than the single gaps and stalls that have ended on it.
-		lineLasts := t.Hurts && !p.Tolerated
-
-		return same && !lineLasts && (harmless || t.Since.Before(p.Warned.Add(timeError)))
+		return same && !t.Hurts && t.Since.Before(p.Warned.Add(timeError))
 	})
 }
 
 // onlyCalms reports whether a peer's incident has ended here, and is in the last seconds of its calm period there. A new fault
 // at the same place must not inherit its cause or its start.
 func (s *State) onlyCalms(now time.Time, t PeerIncident) bool {
-	return now.Sub(t.Warned) > leastCalm-timeError && s.over(t)
+	return now.Sub(t.Warned) > policy.Calm-timeError && s.over(t)
 }
 
 // settle resolves the disputes about the places of incidents. A move can absorb other incidents, so it makes one in a Step.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // Alarm follows the times in which a fault divides the cluster, is about to, or lets a watchdog count down. The severity
@@ -26,16 +27,8 @@ type Alarm struct {
 	Summary []units.Text `json:"summary,omitempty"`
 }
 
-// clearAfter is how long a ring must have been sound until an alarm is over.
-const clearAfter = 4 * time.Second
-
-// A fault comes and goes if it has raised fewAlarms within fewWithin, or manyAlarms within manyWithin.
-const (
-	fewAlarms  = 3
-	fewWithin  = 80 * time.Second
-	manyAlarms = 10
-	manyWithin = 15 * time.Minute
-)
+// mostAlarms limits Alarm.Starts.
+const mostAlarms = 10
 
 // Since returns when the newest alarm began. It is zero if there was none.
 func (a *Alarm) Since() time.Time {
@@ -43,23 +36,6 @@ func (a *Alarm) Since() time.Time {
 		return time.Time{}
 	}
 	return a.Starts[len(a.Starts)-1]
-}
-
-// Flaps reports whether the fault comes and goes.
-func (a *Alarm) Flaps() bool {
-	came := func(times int, within time.Duration) bool {
-		return len(a.Starts) >= times && a.Since().Sub(a.Starts[len(a.Starts)-times]) < within
-	}
-
-	return came(fewAlarms, fewWithin) || came(manyAlarms, manyWithin)
-}
-
-// patience returns how long the fault must stay away until the danger is over.
-func (a *Alarm) patience() time.Duration {
-	if !a.Flaps() {
-		return clearAfter
-	}
-	return 2 * a.Since().Sub(a.Starts[len(a.Starts)-2])
 }
 
 // followAlarm begins, continues or clears the alarm of an incident. Only this node's own evidence keeps it up.
@@ -70,53 +46,26 @@ func (i *Incident) followAlarm(e *Evidence) {
 
 	a := &i.Alarm
 	divided := len(i.Lost) > 0 || i.NoQuorum
-	onlyLossy := i.Cause == Loss && !i.Silent // knet takes its links down for a moment, again and again.
-	threatens := divided || !i.ResetForeseen().IsZero() || e.Divides(i) && !onlyLossy
-	raised := len(a.Starts) > 0
+	threatens := divided || !i.ResetForeseen().IsZero() || i.nearsSplit.Equal(e.Now) || e.Divides(i)
+	alarms := threatens && i.endangered.Equal(e.Now)
+	raised, sound := len(a.Starts) > 0, e.Settled && !threatens
 
-	// After an alarm, whatever pages takes the all-clear back, except the wait for HA to start guests.
-	pages := i.Paged.Equal(e.Now) && (threatens || raised && !i.awaitsHA)
-	pages = pages || i.pagedAgainByPeer(e.Now)
-	sound := e.Settled && !threatens
+	// While a slow fault stays urgent, its next split is likely to take an all-clear back.
+	patience := policy.ClearAfter
+	if i.Verdict.Stands == policy.Urgent && i.Cause.Random() {
+		patience = policy.WarnAfter
+	}
 
 	switch pause := e.Now.Sub(a.Last); {
-	case pages && (!raised || pause >= clearAfter):
-		earlier := slices.Clip(a.Starts[max(0, len(a.Starts)+1-manyAlarms):])
+	case alarms && (!raised || pause >= policy.ClearAfter):
+		earlier := slices.Clip(a.Starts[max(0, len(a.Starts)+1-mostAlarms):])
 		*a = Alarm{Starts: append(earlier, e.Now), Last: e.Now, Divided: divided}
-		i.onlyPaged = !threatens
 	case !raised, !a.Clear.IsZero():
-	case sound && i.alarmWasDropout(e.Now):
-		*a = Alarm{}
-	case pages, !sound && pause < clearAfter:
+	case !sound && pause < policy.ClearAfter:
 		a.Last = e.Now
 		a.Divided = a.Divided || divided
-		i.onlyPaged = i.onlyPaged && !threatens
-	case sound && i.onlyPaged && i.goesOn(e.Now) && pause >= clearAfter: // The next bad seconds would take an all-clear back.
-		*a = Alarm{}
-	case sound && pause >= a.patience():
+	case sound && pause >= patience:
 		a.Clear = e.Now
 		i.note(e.Now, EventClear, "the danger is over")
 	}
-}
-
-// goesOn reports whether the fault comes in bouts, or is loss that lasts.
-func (i *Incident) goesOn(now time.Time) bool {
-	return i.Recurs(now) || i.Evidence[Loss] > 0 && now.Sub(i.Warned) < breakFor
-}
-
-// pagedAgainByPeer reports whether the fault has come back since its all-clear, and another node has seen it cost
-// something. Only some members lose the token first.
-func (i *Incident) pagedAgainByPeer(now time.Time) bool {
-	cleared := !i.Alarm.Clear.IsZero() && i.Returned.After(i.Alarm.Clear)
-
-	return cleared && i.Paged.After(i.Returned) && now.Sub(i.Paged) < badFor
-}
-
-// alarmWasDropout reports whether the cut behind an alarm has become a part of its line. The line now keeps the incident
-// critical, and an all-clear about that cut would come hours late.
-func (i *Incident) alarmWasDropout(now time.Time) bool {
-	dropsOut := i.Usual(now) && i.Line.Spells.LongestGap.Duration() > MostGap
-	announced := now.Sub(i.Alarm.Since()) >= leastCalm
-
-	return dropsOut && announced && i.Paged.Equal(now) && !i.Alarm.Divided
 }

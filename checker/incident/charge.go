@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
-	"github.com/quorumwatch/quorumwatch/internal/base/onset"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // charge assigns the losses of the ring to the incident that caused them. A cost waits a moment for an incident, and then
@@ -18,16 +18,17 @@ func (s *State) charge(e *Evidence) {
 			continue // already charged
 		}
 
-		i := s.worst(e, c)
-		awaitsIncident := s.unexplained(e, c) && e.Now.Sub(c.At) < s.waitOf(c)
-		awaitsCount := i != nil && c.token() && i.mayBeLightLoss(e.Now)
+		if c.token() && c.At.Sub(s.tokenLostAt) < policy.Apart { // The log, the counter and the new ring all show one loss.
+			continue
+		}
 
-		if awaitsIncident || awaitsCount {
+		i := s.worst(e, c)
+		if s.unexplained(e, c) && e.Now.Sub(c.At) < s.waitOf(c) {
 			wait = append(wait, c)
 			continue
 		}
-		if i == nil && s.lineAwaitsEndOfCut(e) && (c.token() || c.Unsettled) {
-			continue
+		if i == nil && c.Node == 0 && !c.Quorum {
+			i = s.ofLine()
 		}
 		if i == nil {
 			place := Place{Link: AllLinks}
@@ -39,22 +40,37 @@ func (s *State) charge(e *Evidence) {
 		s.book(e, i, c)
 	}
 	s.costs = wait
-	s.chargeGaps(e)
+	s.chargeNewRing(e)
 
 	for k := range s.Open {
 		s.handOver(e, &s.Open[k])
 	}
 }
 
-// mayBeLightLoss reports whether an incident has only lost a few probes, and is too new for their share to be known. The token
-// may be among the first lost packets, and that share decides whether it pages.
-func (i *Incident) mayBeLightLoss(now time.Time) bool {
-	cause := i.mostLikely()
-	light := i.Loss > 0 && i.Loss <= onset.MostLoss && i.cut.longest < LeastGap
-	unweighed := i.Paged.IsZero() && now.Sub(i.Opened) < onset.Placed
+// chargeNewRing counts a new ring with the same members as a lost token, if a fault explains one and this node has logged
+// none. Only the member that times out first does, and any other may send the message.
+func (s *State) chargeNewRing(e *Evidence) {
+	lost := Cost{At: e.Now}
+	if !e.Reformed || e.Now.Sub(s.tokenLostAt) < activeFor {
+		return
+	}
 
-	return light && unweighed && (cause == Loss || cause == Knet)
+	if i := s.worst(e, lost); i != nil && !s.longUnused(i) {
+		s.book(e, i, lost)
+	}
 }
+
+// ofLine returns the incident that has a judged line, or nil. It takes the lost tokens that nothing else explains.
+func (s *State) ofLine() *Incident {
+	if k := slices.IndexFunc(s.Open, func(i Incident) bool { return i.Line.Judged() }); k >= 0 {
+		return &s.Open[k]
+	}
+
+	return nil
+}
+
+// token reports whether the cost is a lost token.
+func (c Cost) token() bool { return c.Node == 0 && !c.Quorum && !c.Unsettled }
 
 // handOver passes the lasting losses of an incident whose fault is repaired to another whose fault keeps them up.
 // Otherwise the repaired fault would seem to last.
@@ -145,38 +161,28 @@ func (s *State) waitOf(c Cost) time.Duration {
 	return costWaits
 }
 
-// book adds a cost to an incident, and decides whether it pages.
+// book adds a cost to an incident.
 func (s *State) book(e *Evidence, i *Incident, c Cost) {
-	i.evident(e.Now)
+	if overCut := i.resting && i.Line != nil && !i.fits(i.Line); !overCut { // The cost of a line does not wake the cut that covers it.
+		i.evident(e.Now)
+	}
 
 	switch {
 	case c.Node != 0:
 		i.Lost = append(slices.Clip(i.Lost), c.Node)
-		i.Paged = e.Now
+		i.endanger(e.Now)
 		i.note(c.At, EventMemberLost, "the ring lost "+e.Name(c.Node))
 	case c.Quorum:
 		i.NoQuorum = true
-		i.Paged = e.Now
+		i.endanger(e.Now)
 		i.note(c.At, EventQuorumLost, "this node lost quorum")
 	case c.Unsettled:
-		if !i.Usual(e.Now) && !i.justCured(e.Now) && !i.usualForMember(e.Now) {
-			i.Paged = e.Now
-			i.noteDanger(c.At, "the ring does not settle")
-		}
+		i.warnOfSplit(e.Now, "the ring does not settle")
 	default:
 		i.TokenLosses++
 		s.tokenLostAt = e.Now
+		i.see(policy.At(e.Now, i.trouble(e), policy.Token))
 		i.note(c.At, EventTokenLost, "Corosync lost the token")
-		if len(i.Evidence) == 0 {
-			s.Tokens = append(s.Tokens, c.At)
-		}
-		s.Tokens = slices.DeleteFunc(s.Tokens, func(t time.Time) bool { return e.Now.Sub(t) > lossesIn })
-
-		// A fault that has cost one token will cost the next. A single loss without any known fault can wait.
-		expected := i.excused(e) || i.awaitsVerdict(e.Now) || i.Unprobed(e.Now) || i.usualForMember(e.Now)
-		if (len(i.Evidence) > 0 || len(s.Tokens) > 1) && !expected {
-			i.Paged = e.Now
-		}
 	}
 }
 
@@ -184,7 +190,7 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 // most severe. Among equals it is the newest, because the ring had lived with the older ones.
 func (s *State) worst(e *Evidence, c Cost) *Incident {
 	rank := func(i *Incident) int {
-		points := int(i.Severity)
+		points := int(max(i.Severity, Warning))
 		pastStall := i.Cause == Stall && e.Now.Sub(i.signed) >= badFor
 		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall && !i.cannotExplain(e, c.Node) {
 			points += 20
@@ -246,28 +252,29 @@ func (i *Incident) cannotExplain(e *Evidence, node uint32) bool {
 	return i.Cause == Cut && i.Place.Link != AllLinks && e.Pair(node, e.Local) == PairCarries
 }
 
-// pageDangers makes the incidents critical that have cost nothing yet, but cannot wait.
-func (s *State) pageDangers(e *Evidence) {
+// findDangers finds the incidents that are about to divide the cluster, although not all their paths are dead.
+func (s *State) findDangers(e *Evidence) {
 	if e.Danger == nil {
 		return
 	}
 
 	for k := range s.Open {
 		i := &s.Open[k]
-		ended := e.Now.Sub(i.Warned) >= badFor && !i.Outages.flapping()
-		if ended || i.passes(e) || i.explained(e.Now) && i.Place.Link == AllLinks {
+		if e.Now.Sub(i.Warned) >= badFor {
 			continue
 		}
 		if why := e.Danger(i, s.Open); why != "" {
-			i.Paged = e.Now
-			i.noteDanger(e.Now, why)
+			i.warnOfSplit(e.Now, why)
 		}
 	}
 }
 
-// noteDanger adds a danger to the timeline unless it has that line.
-func (i *Incident) noteDanger(at time.Time, what string) {
-	if !slices.ContainsFunc(i.Timeline, func(x Event) bool { return x.What == what }) {
-		i.note(at, EventDanger, what)
+// warnOfSplit notes that a split is near, and adds the reason to the timeline unless it has that line.
+func (i *Incident) warnOfSplit(now time.Time, why string) {
+	i.endanger(now)
+	i.nearsSplit = now
+
+	if !slices.ContainsFunc(i.Timeline, func(x Event) bool { return x.What == why }) {
+		i.note(now, EventDanger, why)
 	}
 }

@@ -54,7 +54,7 @@ func (i *Incident) claim(e *Evidence, f fault, p Path) claim {
 	switch {
 	case same && f.whole && f.kind != unlinked:
 		return claimWhole
-	case !same && !i.admits(e, f):
+	case !same && (!i.admits(e, f) || i.Steady && f.kind == silent && f.outlasts(e.GapPasses)):
 		return noClaim
 	case i.hasSeen(p):
 		return claimSeen

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // Condition is a present fault that is not one of the ring's paths or hosts, such as a lost quorum device. Every node derives
@@ -85,7 +86,7 @@ func (c Condition) open(now time.Time) Incident {
 		Since:    c.Since,
 		Opened:   now,
 		Warned:   now,
-		Calm:     units.Seconds(leastCalm),
+		Calm:     units.Seconds(policy.Calm),
 		Evidence: map[Cause]units.Seconds{},
 	}
 	i.Timeline = []Event{{At: c.Since, Kind: EventFirstSign, What: "first sign: " + string(i.Traits().Kind)}}
@@ -113,9 +114,20 @@ func (i *Incident) renew(now time.Time, passed time.Duration, c Condition) {
 	}
 }
 
-// gradeCondition sets the severity. Only a condition that comes and goes gets a longer calm period: one that has lasted for
-// days is not more likely to return for that.
+// gradeCondition sets the severity to the worst of the calm period.
 func (i *Incident) gradeCondition(now time.Time) {
-	i.Calm = max(i.Calm, min(2*i.Quiet, units.Seconds(mostCalm)))
-	i.judgeSeverity(now, false)
+	calm := policy.CalmAfter(i.Quiet.Duration())
+
+	severity := OK
+	switch {
+	case now.Sub(i.Paged) < calm:
+		severity = Critical
+	case now.Sub(i.Warned) < calm:
+		severity = Warning
+	}
+
+	if severity != i.Severity {
+		i.note(now, EventSeverity, severity.String())
+	}
+	i.Severity, i.Worst, i.Calm = severity, max(i.Worst, severity), units.Seconds(calm)
 }

@@ -15,9 +15,7 @@
 //
 // # Severity
 //
-// An incident is critical when more than half of the node pairs across its place have lost each other; when it has cost the ring a token, a
-// member or quorum; when the ring does not settle; when the model expects the next token loss within a minute; or when Evidence.Danger says
-// so. A token loss that no fault explains is critical the second time in ten minutes.
-// Everything else is a warning. The severity rises immediately. It falls, and the incident ends, after a calm period that grows
-// with the duration of the problem and of the pauses in it.
+// Signs and costs are the episodes of a place, and package policy gives each place its level (level.go). An incident whose
+// place is only noted has the severity Info, and ends without a trace. Any other is a warning, or critical while its place
+// is urgent, and ends when the level has fallen.
 package incident

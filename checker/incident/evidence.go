@@ -23,7 +23,7 @@ type Evidence struct {
 	// A link that loses the share FailingLoss or more cannot replace another one. Zero means 1 %.
 	FailingLoss float64
 
-	// GapPasses is the longest gap that pages nobody.
+	// GapPasses is the longest gap that pages nobody. A longer silence is a cut.
 	GapPasses time.Duration
 
 	// Reformed is true in the Step in which Corosync forms a new ring with the same members.
@@ -96,7 +96,7 @@ type Sign struct {
 	Severity Severity
 	Path     Path          // for a problem of a node itself both ends are the node
 	Gap      time.Duration // how long nothing has passed, or the host has stalled
-	Loss     float64       // share of the packets that are lost
+	Loss     float64       // share of the round trips that are lost
 	Reason   string        // what explains it; "": unknown
 }
 
@@ -120,7 +120,7 @@ type Cost struct {
 	Node   uint32 // the member; 0: none
 	Quorum bool   // this node lost quorum
 
-	Unsettled bool // the ring forms again and again; this cost is repeated while that lasts
+	Unsettled bool // the ring fails to form; this cost is repeated while that lasts
 }
 
 // Change is an event that may have caused a fault, or be a part of it, such as another route.

@@ -1,13 +1,13 @@
 package incident
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/onset"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // grade determines the cause and the severity of every incident, and whether it is over.
@@ -16,27 +16,29 @@ func (s *State) grade(e *Evidence) {
 	for _, i := range s.Open {
 		i.consequences(e, s.overtaken(&i) || s.besideSplit(e, &i))
 		i.noteRemoval(e)
-		i.followAlarm(e)
-		i.judgeCause(e.Now, s.silence(&i))
-		i.followRepair(e.Now)
+		i.judgeSilence(e.Now, s.silence(&i))
 
-		i.Calm = max(i.Calm, min(max(2*i.Quiet, i.Bad/10), units.Seconds(mostCalm)))
-		s.followBouts(e, &i)
-		s.followOutages(e.Now, &i)
-		i.judgeSeverity(e.Now, s.passed(&i, e.Now))
+		s.judge(e, &i)
+		i.followLine(e.Now)
+		i.judgeCause(e.Now)
+		i.followAlarm(e)
+		i.followLevel(e.Now)
+		i.fillCounts()
 		i.classify()
 
-		if i.Severity == OK {
-			s.Past = i.end(e.Now, s.Past)
-		} else {
+		switch {
+		case i.Severity != OK:
 			open = append(open, i)
+		case i.shown():
+			s.Past = i.end(e.Now, s.Past)
 		}
 	}
 	s.Open = open
 }
 
-// judgeCause sets the cause. silence is the time for which none of the incident's paths has carried anything.
-func (i *Incident) judgeCause(now time.Time, silence time.Duration) {
+// judgeSilence drops the evidence that a silence has outdated. silence is the time for which none of the incident's paths
+// has carried anything.
+func (i *Incident) judgeSilence(now time.Time, silence time.Duration) {
 	i.Silent = silence >= badFor
 	if silence >= deadFor { // earlier causes no longer matter
 		for _, c := range []Cause{Loss, Delay, MTU, Flows} {
@@ -47,7 +49,10 @@ func (i *Incident) judgeCause(now time.Time, silence time.Duration) {
 	if i.exceedsStall(now, silence) {
 		delete(i.Evidence, Stall)
 	}
+}
 
+// judgeCause sets the cause.
+func (i *Incident) judgeCause(now time.Time) {
 	cause := i.mostLikely()
 	if cause == i.Cause {
 		return
@@ -60,34 +65,16 @@ func (i *Incident) judgeCause(now time.Time, silence time.Duration) {
 	i.Reason = ""
 }
 
-// judgeSeverity sets the severity to the worst of the calm period, unless the incident has passed without one.
-func (i *Incident) judgeSeverity(now time.Time, passed bool) {
-	severity := OK
-	switch calm := i.Calm.Duration(); {
-	case passed:
-	case !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor: // By now its words tell the removal.
-	case i.pagedLately(now), i.staysCritical(now):
-		severity = Critical
-	case now.Sub(i.Warned) < calm, i.AwaitsNextGap() && now.Sub(i.Warned) < mostCalm:
-		severity = Warning
-	}
-
-	if severity != i.Severity {
-		i.note(now, EventSeverity, severity.String())
-	}
-	i.Severity = severity
-	i.Worst = max(i.Worst, severity)
-}
-
 // end returns the past incidents with this one as the newest.
 func (i *Incident) end(now time.Time, past []Incident) []Incident {
 	i.Ended = now
+	i.Line = cmp.Or(i.Line, i.pastLine)
 	i.Advice, i.Instruction = units.Text{}, Instruction{}
 	return append([]Incident{*i}, past[:min(len(past), mostPast-1)]...)
 }
 
-// consequences updates what the incident has cost and what it is expected to cost. Lasting and expected losses keep it critical.
-// It does not page for nodes that have lost each other if it is overtaken.
+// consequences updates what the incident has cost and what it is expected to cost. Nodes that have lost each other
+// do not count if it is overtaken.
 func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	i.Lost = slices.DeleteFunc(slices.Clone(i.Lost), func(node uint32) bool {
 		switch {
@@ -104,47 +91,18 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 		i.note(e.Now, EventQuorumBack, "this node has quorum again")
 	}
 	active := e.Now.Sub(i.Warned) < badFor
-	waits := i.excused(e) || i.awaitsQueue(e.Now)
-	parts := active && !overtaken && !waits && i.parted(e)
+	parts := active && !overtaken && !i.Usual(e.Now) && i.parted(e)
 	if len(i.Lost) > 0 || i.NoQuorum || parts {
 		i.evident(e.Now)
-		i.Paged = e.Now
+		i.endanger(e.Now)
 	}
-	if !active {
-		return
+
+	if active {
+		i.Outlook = nil
 	}
-	i.Outlook = nil
-	if i.Cause.Random() && !i.passes(e) && !i.afterStall(e.Now) {
+	if active && i.Cause.Random() {
 		i.Outlook = e.Outlook(i.Key)
 	}
-	if i.explained(e.Now) || i.afterLongSpell(e.Now) || i.awaitsQueue(e.Now) {
-		return
-	}
-	if i.Outlook != nil && i.alarming(e.Now, i.Outlook.TokenLoss) {
-		i.Paged = e.Now
-	}
-}
-
-// awaitsQueue reports whether the first late answers have just opened the incident. A queue that fills at once takes its link
-// down, and has its place and its wait a moment later.
-func (i *Incident) awaitsQueue(now time.Time) bool {
-	const measuredIn = time.Second
-
-	return i.Evidence[Delay] > 0 && now.Sub(i.Opened) < measuredIn
-}
-
-// alarming reports whether an expected rate of token losses is a reason to page. Its interval must be narrow enough,
-// because a few lost packets prove nothing. A line that was announced has bad minutes, too, so the rate must be clearly above its own.
-func (i *Incident) alarming(now time.Time, rate forecast.Rate) bool {
-	atMostEvery := lossesIn
-	if i.newLoss(now) && i.Severity == Warning && now.Sub(i.Opened) >= onset.Placed { // The page would be a second message.
-		atMostEvery = oftenLost
-	}
-
-	certain := rate.Most > 0 && rate.Most.Duration() <= atMostEvery
-	asAnnounced := i.Steady && i.Line.Judged() && rate.Low < leeway*i.Line.TokenLoss.High
-
-	return rate.Within(oftenLost) && certain && !asAnnounced
 }
 
 // overtaken reports whether an incident has one link, and another link across its place has been cut since. That cut has
@@ -191,7 +149,7 @@ func (s *State) silence(i *Incident) time.Duration {
 
 // cutBeside reports whether a path of a slow fault belongs to the cut of another incident, which spares some of its paths.
 func (s *State) cutBeside(slow *Incident, p Path) bool {
-	return (slow.Cause.Random() || slow.cut.short()) && slices.ContainsFunc(s.Open, func(cut Incident) bool {
+	return (slow.Cause.Random() || slow.Verdict.Kind == policy.Gap) && slices.ContainsFunc(s.Open, func(cut Incident) bool {
 		return cut.Cause == Cut && cut.Silent && cut.Place.crosses(p) && !cut.Place.crossesAll(slow.seenPaths())
 	})
 }
@@ -235,7 +193,7 @@ func (i *Incident) mostLikely() Cause {
 		if cause == Knet && i.Cause == Cut && i.Bad.Duration() < deadFor { // after a short cut, knet may need longer than the cut lasted
 			break
 		}
-		if cause == Loss && i.cutOfLine() && i.Bad.Duration() < deadFor { // the probes that the cut has lost are still being counted
+		if cause == Loss && !i.yielded.IsZero() && i.Bad.Duration() < deadFor { // the probes that the cut has lost are still being counted
 			continue
 		}
 		if s := i.Evidence[cause]; s > 0 && (cause.Own() || 4*s >= most) {

@@ -12,7 +12,7 @@ func (s *State) hosts(e *Evidence, passed time.Duration) {
 			continue
 		}
 		if i := s.hostIncident(e, x); i != nil {
-			i.count(e.Now, passed, x)
+			i.count(e, passed, x)
 		}
 	}
 }
@@ -40,9 +40,11 @@ func (s *State) hostIncident(e *Evidence, x Sign) *Incident {
 		silence = i
 	}
 
-	switch {
+	switch stalls := s.stalls(); {
 	case silence != nil && silence.dueTo(e.Now, x):
 		return silence
+	case x.Cause == Stall && stalls != nil && stalls.Place.Has(x.Path.A):
+		return stalls
 	case x.Severity < Warning:
 		return nil
 	case silence != nil:

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // Signs of loss and delay that begin within gradualWithin can be those of one fault that grows.
@@ -28,7 +29,7 @@ func (s *State) begin(e *Evidence, place Place, cause Cause, since time.Time) *I
 		Since:    since,
 		Opened:   e.Now,
 		Warned:   e.Now,
-		Calm:     units.Seconds(leastCalm),
+		Calm:     units.Seconds(policy.Calm),
 		Evidence: map[Cause]units.Seconds{},
 		Timeline: []Event{{At: since, Kind: EventFirstSign, What: "first sign"}},
 	})
@@ -109,7 +110,7 @@ func (s *State) move(e *Evidence, moved *Incident, place Place) {
 	for _, o := range s.Open {
 		switch {
 		case o.Key == formerKey:
-		case o.Key == i.Key && o.resting:
+		case o.Key == i.Key && o.resting && o.shown():
 			i.Returned, i.renewed = i.Began(), i.Began()
 			i.absorb(o)
 		case o.Key == i.Key, o.partOf(place) && o.beganWith(i.Began(), i.Cause != Cut):

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // Incident is one fault, from its first sign to the end of a calm period: what is broken, why, how severe it is, and what it has cost. It
@@ -17,7 +18,7 @@ type Incident struct {
 	Across   []uint32   `json:"across,omitempty"` // nodes at the other ends of the bad paths, ascending
 	Ends     []uint32   `json:"ends,omitempty"`   // nodes of Place.Side whose paths are bad, ascending
 	Cause    Cause      `json:"cause"`
-	Severity Severity   `json:"severity"` // the worst of the calm period: it rises at once and falls slowly
+	Severity Severity   `json:"severity"` // follows the level of its place; Info: the fault is only noted
 	Worst    Severity   `json:"worst"`    // since it opened
 
 	Since  time.Time     `json:"since"`          // first sign
@@ -34,7 +35,7 @@ type Incident struct {
 	NoQuorum    bool          `json:"no_quorum,omitempty"`  // here, at present
 	Silent      bool          `json:"silent,omitempty"`     // at present nothing passes on any of its paths
 	WorstGap    units.Seconds `json:"worst_gap,omitempty"`  // longest time for which a path carried nothing, or a host stalled
-	Loss        float64       `json:"loss_ratio,omitempty"` // highest loss of a path
+	Loss        float64       `json:"loss_ratio,omitempty"` // highest loss of a path, as a share of its round trips
 	Reason      string        `json:"reason,omitempty"`     // what explains it, according to counters, tasks and routes
 	Outlook     *Outlook      `json:"outlook,omitempty"`    // expected losses of the ring if it stays as it is; null: unknown
 	Muted       string        `json:"muted,omitempty"`      // why there are no notifications about it
@@ -58,6 +59,9 @@ type Incident struct {
 	// LongestStall is the longest stall of a host that belongs to the incident.
 	LongestStall units.Seconds `json:"longest_stall,omitempty"`
 
+	// OnlyCorosync says that in the newest of those stalls only Corosync stood still, and the rest of its host ran.
+	OnlyCorosync bool `json:"only_corosync,omitempty"`
+
 	// Queue is the queue that delays the packets. It is zero if none is known.
 	Queue Queue `json:"queue,omitzero"`
 
@@ -77,10 +81,14 @@ type Incident struct {
 	// Line is what its paths do to packets over a long time, if that is known.
 	Line *Line `json:"line,omitempty"`
 
-	// Steady says that the incident stays open because its Line costs Corosync the token again and again.
+	// Verdict has the level of its place, and the episodes that have raised it. It is zero for a condition, and if an
+	// older agent has written the incident.
+	Verdict policy.Verdict `json:"verdict,omitzero"`
+
+	// Steady says that the incident stays open because its Line costs Corosync the token again and again, or is no spare.
 	Steady bool `json:"steady,omitempty"`
 
-	// Tolerated says that it was Steady, and that Corosync now tolerates the Line.
+	// Tolerated says that its Line lasts, and that Corosync tolerates it.
 	Tolerated bool `json:"tolerated,omitempty"`
 
 	// Helped is when a setting made the token losses of a Steady incident far rarer, though not rare enough.
@@ -117,35 +125,22 @@ type Incident struct {
 	stopped  time.Time // of the newest evidence that its Corosync does not run
 	brief    bool      // none of its stalls was long enough for a warning
 	renewed  time.Time // when the newest cut of its place began; zero: at Since
-	heldAt   time.Time // when a peer last kept it open for its line
-	heldFrom time.Time // since when peers have done so without a break
+	heldAt   time.Time // when a peer last found that its line costs tokens
 	yielded  time.Time // when the cut began that has taken the incident over from its Line
-	mildest  float64   // the fewest token losses per hour that were expected while it was Steady
 	disputed time.Time // since when a peer has had another place for it; zero: none has
 
-	// recountBy is when the survey must have found its Line again, which a worse loss has hidden.
-	recountBy time.Time
+	episodes   []policy.Episode // of this Step
+	endangered time.Time        // when it last divided the cluster, was about to, or let a watchdog count down
+	nearsSplit time.Time        // when it last kept the ring from forming, or from passing the token on
+	unlinkedAt time.Time        // when knet last had a link down for longer than a flap
+	delayedAt  time.Time        // of its newest sign of delay
+	forecast   policy.Risk      // of its Line, when that was last judged
+	pastLine   *Line            // the last one, once the survey no longer finds it
+	lastRate   float64          // of that forecast in the last Step
 
-	// placedBy is the time of the last survey that the place was checked against.
-	placedBy time.Time
-
-	// heavyAt is when a sign last showed about as much loss as the worst one.
-	heavyAt time.Time
-
-	// delayedAt is the time of the newest sign of delay.
-	delayedAt time.Time
-
-	// onlyPaged is true if the agent expected no split and no reset during the newest alarm.
-	onlyPaged bool
-
-	splitByCut bool      // Its newest alarm was a cut that divided the cluster.
-	repairedAt time.Time // That cut had its all-clear then, and a slow fault has followed.
-
-	resting  bool          // see rest.go
-	before   *judgement    // from before it last came back
-	awaitsHA bool          // HA has yet to start guests of a node that went down
-	gap      time.Duration // WorstGap since the fault last began
-	cut      cutSigns      // since then
+	resting bool          // see rest.go
+	before  *judgement    // from before it last came back
+	gap     time.Duration // WorstGap since the fault last began
 }
 
 // Cause is the kind of a fault.

@@ -31,8 +31,11 @@ type Instruction struct {
 	// Queue is the queue that ActionLimitTraffic empties, if it is known.
 	Queue Queue `json:"queue,omitzero"`
 
-	// Cure is a setting to apply before the action. Corosync then tolerates the fault.
+	// Cure is a setting with which Corosync tolerates the fault until the action has ended it.
 	Cure *Cure `json:"cure,omitempty"`
+
+	// Absent are the nodes that must be members again before corosync.conf may change. There is no Cure until then.
+	Absent []model.NodeRef `json:"absent,omitempty"`
 
 	// Avoid is what must not be done meanwhile.
 	Avoid Caution `json:"avoid,omitempty"`

@@ -3,6 +3,8 @@ package incident
 import (
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // Kind is what an incident is about. Its Cause says the same less exactly, because that list cannot grow. A later
@@ -90,6 +92,9 @@ var allKinds = []Traits{
 	{Kind: "device-stopped", Cause: DeviceStopped, Condition: true, Runbook: "device-stopped", Finding: "device-stopped"},
 	{Kind: "device-refused", Cause: DeviceRefused, Condition: true, Runbook: "device-refused", Finding: "device-refused"},
 	{Kind: "device-heuristics", Cause: DeviceHeuristics, Condition: true, Runbook: "device-heuristics", Finding: "device-heuristics"},
+
+	// The cluster as a whole.
+	{Kind: policy.Unstable, Cause: Unknown, Key: policy.Unstable, Condition: true, Runbook: "unstable", Finding: "token-lost", Muting: MutedBySilence},
 
 	// Faults of the votes.
 	{

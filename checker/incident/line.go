@@ -6,7 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/onset"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // Line is what some paths do to packets over a long time. It is a property of these paths, and no event.
@@ -95,31 +95,23 @@ type Survey struct {
 	// Cure is nil if none is needed or known. It may be known before the Line is.
 	Cure *Cure
 
-	// GapCure is a setting with which the gap of Incident.CostlyGap would not have cost the token. It may be nil.
+	// GapCure is a setting with which the gap of an incident would not have cost the token. It may be nil.
 	GapCure *Cure
+
+	// Tuned is when a survey first saw Corosync's present timers. It is zero if they have not changed since the agent started.
+	Tuned time.Time
 
 	// Lossy has a bit for each link that loses a packet now and then.
 	Lossy uint16
 }
 
-// hides reports whether a place has only the lesser of two faults, which the Line leaves out.
-func (s *Survey) hides(p Place) bool {
-	return s.Whole != nil && s.Line.Hurts() && slices.ContainsFunc(s.Whole.Paths, p.crosses) && !slices.ContainsFunc(s.Line.Paths, p.crosses)
-}
-
-// Rates of token losses, per hour.
+// A survey seeks a cure from these rates of token losses. Package policy decides the level.
 const (
-	weekly = onset.Weekly
-	hourly = 1.0
-
-	// A verdict is taken back only at a rate that is lower by this factor, so that it does not come and go.
-	leeway = 3
+	weekly = policy.Weekly
+	leeway = policy.Leeway
 
 	// The estimate for stalls needs more leeway: a stall that is one probe longer costs several times as many tokens.
 	stallLeeway = 4.5
-
-	// A line has become worse if it costs the token this many times as often as it did.
-	worseBy = 10
 )
 
 // Judged reports whether it is known what the line does to Corosync. The line may be nil.
@@ -141,7 +133,7 @@ func (l *Line) Hurts() bool {
 // narrow the interval, and the best estimate decides. That of spells may rest on one that is yet to come, and must be far
 // above the limit: a false alarm stays open, while a late one comes as soon as the line has done worse.
 func (l *Line) costs(limit float64) bool {
-	const aWhile = 45 * time.Minute
+	const aWhile = policy.WellWatched
 
 	if !l.Judged() {
 		return false
@@ -169,12 +161,6 @@ func (l *Line) Tolerated() bool {
 	provedByLoss := l.Loss.Lost > 0 && l.Spells.Count == 0 && l.TokenLoss.High < weekly
 
 	return provedByLoss || l.TokenLoss.PerHour < weekly/leeway && !inDoubt
-}
-
-// wellCured reports whether a line that a setting has helped may be called over. The model goes on counting the cost of
-// loss, so its best estimate must be below the rate at which the line would be announced again.
-func (l *Line) wellCured() bool {
-	return !l.costs(weekly) && (l.Spells.Count > 0 || l.TokenLoss.PerHour < leeway*weekly)
 }
 
 // Has reports whether a path, or its pair of nodes for AllLinks, is a part of the line.

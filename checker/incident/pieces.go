@@ -1,5 +1,11 @@
 package incident
 
+import (
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+)
+
 // Chance picks the first paths that show a loss, and these may all end at one node. That node then gets an incident beside
 // the one of the line. Peers take two incidents of one agent for two faults, so the agent must join them before it tells them.
 
@@ -23,4 +29,11 @@ func (i *Incident) pieceOf(whole *Incident) bool {
 	explained := len(i.seenPaths()) > 0 && i.partOf(whole.Named)
 
 	return together && explained && whole.Named.before(i.Named)
+}
+
+// newLoss reports whether the incident is loss that is too young to be known as a property of its line.
+func (i *Incident) newLoss(now time.Time) bool {
+	loses := i.Cause == Loss || i.Probes.Lost > 0
+
+	return loses && !i.Silent && now.Sub(i.Opened) < policy.WarnAfter
 }

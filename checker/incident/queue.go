@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // Queue is a queue in which Corosync's packets wait.
@@ -65,10 +66,13 @@ func (i *Incident) weighQueue(now time.Time, x Sign, b *badPath) {
 		i.delayedAt = now
 	}
 
-	ofQueue := i.Cause == Delay && i.Queue.Longest > 0 && !i.delayedAt.IsZero()
-	keepsLosing := x.Cause == Loss && x.Loss >= fewProbes && b.warned.Sub(b.standing) >= badFor
+	// A late answer or a dropped probe stays in the figures of its path for that long.
+	const showsFor = 13 * time.Second
 
-	if ofQueue && keepsLosing && now.Sub(i.delayedAt) >= lateWithin {
+	ofQueue := i.Cause == Delay && i.Queue.Longest > 0 && !i.delayedAt.IsZero()
+	keepsLosing := x.Cause == Loss && policy.RoundTrips(x.Loss) >= policy.LossInTenSeconds && b.warned.Sub(b.standing) >= badFor
+
+	if ofQueue && keepsLosing && now.Sub(i.delayedAt) >= showsFor {
 		i.Evidence = map[Cause]units.Seconds{Loss: units.Seconds(time.Second)}
 	}
 }

@@ -5,25 +5,21 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // A gap of a second is over before knet takes its link down, and long before the token is lost. The incident that these
 // effects open has no sign of the gap any more, and would blame a filter, or nothing.
 
-// recall gives gaps that were too short to open an incident to the incidents that they explain: a new one, or that of an
-// earlier gap.
+// recall gives gaps that were too short to open an incident to the new incidents that they explain.
 func (s *State) recall(e *Evidence) {
 	for k := range s.Open {
 		i := &s.Open[k]
 		unexplained := i.onlyEffects() && e.Now.Sub(i.Began()) <= 2*badFor
 
 		for n := range s.bad {
-			switch b := &s.bad[n]; {
-			case b.kind != silent || !i.Place.crosses(b.Path):
-			case unexplained && b.endedGap() >= LeastGap:
+			if b := &s.bad[n]; unexplained && b.kind == silent && i.Place.crosses(b.Path) && b.endedGap() >= policy.LeastGap {
 				i.addEndedGap(b)
-			case i.cut.short() && isShort(b.longest):
-				i.cut.add(b.last, b.longest)
 			}
 		}
 	}
@@ -54,7 +50,7 @@ func (i *Incident) addEndedGap(b *badPath) {
 	i.Evidence[Cut] = max(i.Evidence[Cut], units.Seconds(gap))
 	i.WorstGap = max(i.WorstGap, units.Seconds(gap))
 	i.gap = max(i.gap, gap)
-	i.cut.add(b.last, gap)
+	i.seeGap(b.last, gap)
 
 	if i.Returned.IsZero() {
 		i.Since = instants.Earlier(i.Since, b.onset)

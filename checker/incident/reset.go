@@ -125,9 +125,8 @@ func (s *State) resets(e *Evidence, passed time.Duration) {
 			i.evident(e.Now)
 		}
 		if c.Running() || c.Waiting { // The wait for HA keeps the incident open, but does not show that its fault lasts.
-			i.Paged = e.Now
+			i.endanger(e.Now)
 		}
-		i.awaitsHA = i.awaitsHA || c.Waiting
 	}
 }
 

@@ -37,16 +37,10 @@ type judgement struct {
 }
 
 // forgetTrifle gives an incident its last judgement back, if that was an alarm and what has woken it since was none. Its
-// closing message is about the alarm. The same holds for bouts and a short gap between them.
+// closing message is about the alarm.
 func (i *Incident) forgetTrifle() {
 	was := i.before
-	if was == nil || !i.Recurrence.Last.Before(i.Returned) {
-		return
-	}
-
-	afterAlarm := len(i.Alarm.Starts) > 0 && i.Alarm.Last.Before(i.Returned)
-	betweenBouts := i.aboutBouts() && was.cause.Random()
-	if !afterAlarm && !betweenBouts {
+	if was == nil || len(i.Alarm.Starts) == 0 || !i.Alarm.Last.Before(i.Returned) {
 		return
 	}
 
@@ -90,7 +84,6 @@ func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time
 	i.setPlace(place, nil)
 	i.Cause, i.Evidence = cause, map[Cause]units.Seconds{}
 	i.Reason, i.Outlook, i.Queue = "", nil, Queue{}
-	i.cut = cutSigns{}
 	i.gap, i.stalled, i.brief = 0, time.Time{}, false
 }
 

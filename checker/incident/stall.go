@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
@@ -22,6 +23,9 @@ func (i *Incident) weighStall(now time.Time, x Sign) {
 	switch {
 	case x.Cause == Stall:
 		i.stalled = now
+		if x.Severity >= Warning && now.Sub(i.stopped) <= x.Gap+badFor { // Its Corosync did not answer because it stood still.
+			delete(i.Evidence, Corosync)
+		}
 		i.brief = (i.brief || i.LongestStall == 0) && x.Severity < Warning
 		i.LongestStall = max(i.LongestStall, units.Seconds(x.Gap))
 	case x.Cause.Steady() && !i.stalled.IsZero() && now.Sub(i.stalled) > ownWithin:
@@ -38,4 +42,36 @@ func (i *Incident) exceedsStall(now time.Time, silence time.Duration) bool {
 	split := len(i.Lost) > 0 || i.NoQuorum
 
 	return i.Silent && (endedBefore || tooShort) || split && i.brief
+}
+
+// stalls returns the incident of stalls, or nil.
+func (s *State) stalls() *Incident {
+	if k := slices.IndexFunc(s.Open, func(i Incident) bool { return i.onlyStalls() }); k >= 0 {
+		return &s.Open[k]
+	}
+
+	return nil
+}
+
+func (i *Incident) onlyStalls() bool { return i.Cause == Stall && !i.Silent && len(i.Lost) == 0 }
+
+// joinStalls makes one fault of stalls on several hosts: what starves one usually starves the others. It makes one move in a Step.
+func (s *State) joinStalls(e *Evidence) {
+	first := s.stalls()
+	if first == nil {
+		return
+	}
+
+	k := slices.IndexFunc(s.Open, func(i Incident) bool { return i.Key != first.Key && i.onlyStalls() })
+	if k < 0 {
+		return
+	}
+
+	place, second := first.Place.union(s.Open[k].Place), s.Open[k].Key
+	place.Host, place.Inside, place.Link = true, false, AllLinks
+
+	s.move(e, first, place)
+	if other := s.Open.find(second); other != nil && second != place.Key() {
+		s.move(e, other, place)
+	}
 }

@@ -7,20 +7,27 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 )
 
 // State is what one Step passes to the next. The zero value is the state of an agent that has just started.
 type State struct {
-	Open openIncidents
-	Past []Incident // ended, newest first
+	Open openIncidents // including those that are only noted
+	Past []Incident    // ended, newest first
 
-	At     time.Time
-	began  time.Time   // first Step since the agent started
-	bad    badPaths    // by path and kind
-	Tokens []time.Time // when the token was lost without a known fault, newest last
-	costs  []Cost      // waiting for an incident
+	// Places has the episodes of the last hour. They outlast the incidents, so that no cut can erase what a line has done.
+	Places []placeRecord `json:",omitempty"`
+
+	At    time.Time
+	began time.Time // first Step since the agent started
+	bad   badPaths  // by path and kind
+	costs []Cost    // waiting for an incident
 
 	tokenLostAt time.Time // when a lost token was last charged to an incident
+	tuned       time.Time // Survey.Tuned of the last Step
+
+	// Deprecated: Places has the lost tokens.
+	Tokens []time.Time
 }
 
 // openIncidents are sorted by key.
@@ -65,14 +72,6 @@ const (
 	// ownWithin is how long after the start of a silence a fault of the node itself may still explain it.
 	ownWithin = 20 * time.Second
 
-	// A calm period lasts from leastCalm to mostCalm.
-	leastCalm = time.Minute
-	mostCalm  = time.Hour
-
-	// The second lost token within lossesIn is critical, and so is one that is expected within oftenLost.
-	lossesIn  = 10 * time.Minute
-	oftenLost = time.Minute
-
 	// A longer time than stalled between two Steps is a stall of the agent, in which nothing was measured.
 	stalled = 5 * time.Second
 )
@@ -114,14 +113,15 @@ func (s State) Step(e Evidence) State {
 	next.hosts(&e, passed)
 	next.track(&e, next.joinUnprobed(&e, explain(&e, next.bad)), passed)
 	next.recall(&e)
-	next.hold(&e)
+	next.placeLine(&e)
 
 	next.charge(&e)
-	next.pageDangers(&e)
+	next.findDangers(&e)
 	next.resets(&e, passed)
 	next.relate(&e)
 	next.grade(&e)
 	next.joinPieces(&e)
+	next.joinStalls(&e)
 	return next
 }
 
@@ -130,11 +130,15 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 	next := State{
 		At:     e.Now,
 		Past:   s.Past,
-		Tokens: slices.Clone(s.Tokens),
+		Places: s.keepRecords(e, passed),
 		began:  cmp.Or(s.began, e.Now),
 		costs:  slices.Concat(s.costs, e.Costs),
 
 		tokenLostAt: s.tokenLostAt,
+		tuned:       s.tuned,
+	}
+	if e.Survey != nil {
+		next.tuned = instants.Later(s.tuned, e.Survey.Tuned)
 	}
 
 	for _, i := range s.Open {
@@ -145,8 +149,9 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 			i.note(e.Now, EventUnmeasured, "nothing was measured for "+units.Rough(passed))
 		}
 		next.rest(e.Now, &i)
-		i.awaitsHA = false
-		next.Open = append(next.Open, i)
+		if i.shown() || !i.resting {
+			next.Open = append(next.Open, i)
+		}
 	}
 	return next
 }

@@ -6,10 +6,11 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // add adds a bad path to an incident, and its signs to the evidence.
-func (i *Incident) add(now time.Time, passed time.Duration, b *badPath) {
+func (i *Incident) add(e *Evidence, passed time.Duration, b *badPath) {
 	// Knet takes a moment to use the link of a node that returns. That explains no older incident, and makes no cut or
 	// loss wider.
 	if b.kind == unlinked && b.warned.IsZero() && b.first.After(i.Opened) {
@@ -21,8 +22,13 @@ func (i *Incident) add(now time.Time, passed time.Duration, b *badPath) {
 	}
 
 	for _, x := range b.seen {
-		i.count(now, passed, x)
-		i.weighQueue(now, x, b)
+		i.count(e, passed, x)
+		i.weighQueue(e.Now, x, b)
+	}
+
+	if staysDown := b.kind == unlinked && len(b.seen) > 0 && e.Now.Sub(b.first) >= policy.LinkStaysDown; staysDown && !i.Cause.Steady() {
+		i.unlinkedAt = e.Now
+		i.see(policy.At(e.Now, policy.Cut, policy.Spare))
 	}
 }
 
@@ -67,7 +73,8 @@ func with(nodes []uint32, node uint32) []uint32 {
 }
 
 // count adds a sign to the evidence.
-func (i *Incident) count(now time.Time, passed time.Duration, x Sign) {
+func (i *Incident) count(e *Evidence, passed time.Duration, x Sign) {
+	now := e.Now
 	i.signed = now
 	if x.Cause != Knet || i.Cause == Knet {
 		i.caused = now
@@ -85,17 +92,11 @@ func (i *Incident) count(now time.Time, passed time.Duration, x Sign) {
 	}
 	i.WorstGap = max(i.WorstGap, units.Seconds(x.Gap))
 	i.gap = max(i.gap, x.Gap)
-	if x.Cause == Cut {
-		i.cut.add(now, x.Gap)
-	}
 	i.Loss = max(i.Loss, x.Loss)
-	i.noteLoss(now, x.Loss)
 	if x.Severity >= Warning {
 		i.evident(now)
 	}
-	if x.Severity == Critical && x.Cause.Own() {
-		i.Paged = now
-	}
+	i.seeSign(e, x)
 }
 
 // reasonKind returns the kind of the event that explains a fault.
@@ -124,12 +125,6 @@ func (i *Incident) skip(d time.Duration) {
 	i.Warned = i.Warned.Add(d)
 	if !i.Paged.IsZero() {
 		i.Paged = i.Paged.Add(d)
-	}
-	if i.Recurrence.Count > 0 {
-		i.Recurrence.Last = i.Recurrence.Last.Add(d)
-	}
-	if i.Outages.Count > 0 {
-		i.Outages.Last = i.Outages.Last.Add(d)
 	}
 	if !i.Alarm.Last.IsZero() {
 		i.Alarm.Last = i.Alarm.Last.Add(d)
@@ -171,12 +166,14 @@ func (i *Incident) absorb(part Incident) {
 	if len(i.Alarm.Starts) == 0 {
 		i.Alarm = part.Alarm
 	}
-	if part.Recurrence.Count > i.Recurrence.Count {
-		i.Recurrence = part.Recurrence
+	if !i.shown() && part.shown() {
+		i.Opened = part.Opened
 	}
-	if part.Outages.Count > i.Outages.Count {
-		i.Outages = part.Outages
+	if part.Verdict.Level > i.Verdict.Level {
+		i.Verdict = part.Verdict
 	}
+	i.episodes = slices.Concat(i.episodes, part.episodes)
+	i.endangered = instants.Later(i.endangered, part.endangered)
 	i.NoQuorum = i.NoQuorum || part.NoQuorum
 	i.TokenLosses += part.TokenLosses
 

@@ -34,7 +34,7 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 		for _, b := range f.paths {
 			i := s.owner(e, f, b.Path)
 			if i != nil && (len(confirmed) > 0 || e.Now.Sub(i.Warned) <= activeFor) {
-				i.add(e.Now, i.measured(e.Now, passed), b)
+				i.add(e, i.measured(e.Now, passed), b)
 			}
 		}
 		s.addSharedPaths(f)

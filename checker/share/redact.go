@@ -63,7 +63,7 @@ func (d *Document) removeFreeText() {
 	if s := d.Report.Silence; s != nil {
 		s.Reason = ""
 	}
-	for _, incidents := range [][]checker.Incident{d.Report.Incidents, d.Report.Past} {
+	for _, incidents := range [][]checker.Incident{d.Report.Incidents, d.Report.Noted, d.Report.Past} {
 		for k := range incidents {
 			incidents[k].Muted = legacy.Incident(incidents[k], nil).MutedBy
 		}

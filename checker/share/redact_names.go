@@ -88,7 +88,7 @@ func (d *Document) names() (all names) {
 		}
 	}
 
-	for _, i := range slices.Concat(report.Incidents, report.Past) {
+	for _, i := range slices.Concat(report.Incidents, report.Noted, report.Past) {
 		for _, r := range i.Resets {
 			add(hostName, r.Name)
 			for _, guest := range r.Names {
@@ -114,7 +114,7 @@ func (d *Document) names() (all names) {
 	}
 
 	// An incident may be about a node, a site or a device that the cluster no longer has.
-	for _, i := range slices.Concat(report.Incidents, report.Past) {
+	for _, i := range slices.Concat(report.Incidents, report.Noted, report.Past) {
 		where := i.Fault.Where
 		for _, n := range slices.Concat(where.Nodes, where.Across) {
 			add(hostName, n.Name)

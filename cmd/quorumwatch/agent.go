@@ -183,7 +183,7 @@ func follower(c config.Proxmox) agent.Proxmox {
 // settings returns the settings that can change while the agent runs.
 func settings(c config.Config) agent.Settings {
 	s := agent.Settings{
-		NodeName: c.Corosync.Node, Sites: c.Sites, UsuallyOff: c.UsuallyOff, FailingLoss: c.FailingLoss,
+		NodeName: c.Corosync.Node, Sites: c.Sites, UsuallyOff: c.UsuallyOff, FailingLoss: c.FailingLoss, CutAfter: c.Alerts.CutAfter,
 		Interval: c.Probe.Interval, FullSize: c.Probe.FullSize, FullSizeInterval: c.Probe.FullSizeInterval,
 		Receivers: allReceivers(c.Alerts),
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -59,9 +60,12 @@ func (j *judge) renewBulletin(rep *checker.Report, status corosync.Status) {
 
 	s := j.planner.Settings()
 	v := viewOf(rep, status, s.Interval)
-	if p := j.pauses(now); p.Longest > 0 {
+	if p, onlyCorosync := j.pauses(now); p.Longest > 0 {
 		v.Pause = p.Longest
 		v.PauseAgo = now.Sub(p.Ended)
+		if onlyCorosync {
+			v.Troubles = slices.Insert(v.Troubles, 0, mesh.Trouble{Node: v.Node, Cause: uint8(incident.Stall)})
+		}
 	}
 
 	losesPackets := func(f checker.Finding) bool { return f.Code == checker.CodePathLoss || f.Code == checker.CodeHostPause }
@@ -132,20 +136,23 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 	v.Watchdog = rep.Watchdog()
 	v.Cabling = rep.CablingBulletin()
 	v.Disk = rep.DiskBulletin()
-	for i := range rep.Incidents {
-		x := &rep.Incidents[i]
-		if x.Traits().Condition { // peers derive it themselves
+	faults := faultsOf(rep)
+	for i := range faults {
+		x := &faults[i]
+
+		// Peers derive these themselves. A new silence needs its key before it is a cut.
+		if x.Traits().Condition || x.Severity < checker.Warning && x.Cause != incident.Cut {
 			continue
 		}
-		incident := mesh.Incident{
+		told := mesh.Incident{
 			Side: x.Named.Side, Link: x.Named.Link, Host: x.Named.Host, Inside: x.Named.Inside, Cause: uint8(x.Cause),
-			Hurts: x.Steady && x.Line.Hurts(),
+			Hurts: x.Steady && x.Verdict.Foreseen,
 			Age:   rep.At.Sub(x.Since), Warned: rep.At.Sub(x.Warned), Calm: x.Calm.Duration(),
 		}
 		if !x.Paged.IsZero() {
-			incident.Critical, incident.Paged = true, rep.At.Sub(x.Paged)
+			told.Critical, told.Paged = true, rep.At.Sub(x.Paged)
 		}
-		v.Incidents = append(v.Incidents, incident)
+		v.Incidents = append(v.Incidents, told)
 	}
 	return v
 }

@@ -19,7 +19,7 @@ func changing(rep *checker.Report, now time.Time) bool {
 	newOutage := func(p checker.Path) bool { return p.Gap > 0 && time.Duration(p.Gap) < changingFor }
 	unsettled := func(i checker.Incident) bool { return incidentChanges(&i, now) }
 
-	return slices.ContainsFunc(rep.Paths, newOutage) || slices.ContainsFunc(rep.Incidents, unsettled)
+	return slices.ContainsFunc(rep.Paths, newOutage) || slices.ContainsFunc(faultsOf(rep), unsettled)
 }
 
 // incidentChanges reports whether Corosync may have news about an incident. A line that loses a little has harmless
@@ -27,7 +27,7 @@ func changing(rep *checker.Report, now time.Time) bool {
 func incidentChanges(i *checker.Incident, now time.Time) bool {
 	quiet := now.Sub(i.Warned)
 	young := now.Sub(i.Opened) < changingFor
-	harmless := i.Worst == checker.Warning && i.TokenLosses == 0
+	harmless := i.Worst <= checker.Warning && i.TokenLosses == 0
 
 	switch {
 	case harmless && i.Cause.Random():

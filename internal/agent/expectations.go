@@ -87,11 +87,12 @@ func recordBegins(now time.Time, i *checker.Incident) time.Time {
 	return begin
 }
 
-// faint reports whether an incident is about a line that loses too little for a minute of the record to show it.
+// faint reports whether an incident is about a line that loses too little for a minute of the record to show it, or that
+// Corosync tolerates.
 func faint(now time.Time, i *checker.Incident) bool {
 	const showsInAMinute = 0.003
 
-	return i.Usual(now) && i.Line.Loss.Ratio() < showsInAMinute
+	return (i.Tolerated || i.Steady && i.Line.Loss.Ratio() < showsInAMinute) && !i.Outgrown(now)
 }
 
 // affectedPaths returns the paths of an incident, in both directions.

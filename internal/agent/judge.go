@@ -186,7 +186,7 @@ func (j *judge) step(now time.Time) {
 
 // input collects what checker.Step needs.
 func (j *judge) input(now time.Time, status corosync.Status, views []checker.PeerView) checker.Input {
-	pauses := j.pauses(now)
+	pauses, onlyCorosync := j.pauses(now)
 
 	in := checker.Input{
 		Now:           now,
@@ -199,7 +199,7 @@ func (j *judge) input(now time.Time, status corosync.Status, views []checker.Pee
 		Paths:         j.observations(now),
 		Views:         views,
 		DevicePath:    j.device.Latest(),
-		Host:          checker.HostPauses{Pause: pauses.Longest, At: pauses.Last},
+		Host:          checker.HostPauses{Pause: pauses.Longest, At: pauses.Last, OnlyCorosync: onlyCorosync},
 		Counters:      j.counters.Latest(now),
 		Disk:          j.disk.Latest(now),
 		Probing:       j.probes.probing(now),
@@ -207,6 +207,7 @@ func (j *judge) input(now time.Time, status corosync.Status, views []checker.Pee
 		FenceLog:      j.fenceLog.Latest(),
 		UsuallyOff:    j.planner.Settings().UsuallyOff,
 		FailingLoss:   j.planner.Settings().FailingLoss,
+		CutAfter:      j.planner.Settings().CutAfter,
 		Silence:       j.silences.inForce(now),
 		Undelivered:   j.notifier.undelivered(),
 		ConfigErr:     valueOf(&j.planner.confErr),
@@ -312,13 +313,14 @@ func (j *judge) observations(now time.Time) []checker.Observation {
 	return j.paths
 }
 
-// pauses returns the recent stalls of this host, as noticed by the prober or reported by Corosync.
-func (j *judge) pauses(now time.Time) probe.Pauses {
-	var p probe.Pauses
+// pauses returns the recent stalls of this host, as noticed by the prober or reported by Corosync. onlyCorosync is
+// true if the prober ran for most of the longest one.
+func (j *judge) pauses(now time.Time) (p probe.Pauses, onlyCorosync bool) {
 	if prober := j.probes.Latest(); prober != nil {
 		p = prober.Pauses()
 	}
 
+	ofProber := p.Longest
 	for _, s := range j.merged.status.Stalls {
 		ago := now.Sub(s.At)
 		if s.For > p.Longest && ago >= 0 && ago < countOver {
@@ -327,5 +329,5 @@ func (j *judge) pauses(now time.Time) probe.Pauses {
 			p.Last = p.Ended
 		}
 	}
-	return p
+	return p, p.Longest > 2*ofProber
 }

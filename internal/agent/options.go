@@ -83,6 +83,7 @@ func (p Probe) besideAgent() bool { return p.From != 0 && p.From != p.Port }
 type Settings struct {
 	NodeName         string            // this node's name or nodeid; "": it is detected
 	UsuallyOff       []string          // names or nodeids of nodes whose absence is no fault
+	CutAfter         time.Duration     // a silence is a cut after this time, if the token timeout is longer; 0: no such limit
 	FailingLoss      float64           // a link that loses this share or more cannot replace another one; 0: 1 %
 	Sites            map[string]string // site by node name or nodeid
 	Interval         time.Duration     // of token-sized probes

@@ -66,8 +66,9 @@ func (r *ring) follow(
 		return
 	}
 
-	for i := range rep.Incidents {
-		if x := &rep.Incidents[i]; x.Cause.Random() && !faint(now, x) {
+	faults := faultsOf(rep)
+	for i := range faults {
+		if x := &faults[i]; x.Cause.Random() && !faint(now, x) {
 			paths := withoutCuts(now, affectedPaths(x, m.cluster.Links), rep)
 			r.expectations.ask(now, x, recorder.Attended(paths, now), r.margin.Model(), recorder)
 		}

@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -13,18 +14,20 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/agent/lines"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // surveys find the lasting properties of the lines in the record, what they cost, and their cure.
 type surveys struct {
-	cluster func() *model.Cluster
-	plans   func() *plan
-	board   *board
-	traces  *traces
-	newest  atomic.Pointer[incident.Survey]
-	hurry   signal
-	down    downWatch
+	cluster  func() *model.Cluster
+	plans    func() *plan
+	board    *board
+	traces   *traces
+	newest   atomic.Pointer[incident.Survey]
+	surveyed atomic.Pointer[model.Cluster] // It is the cluster of that survey.
+	hurry    signal
+	down     downWatch
 
 	surveyor lines.Surveyor
 	hurried  time.Time // Only the judge uses it.
@@ -46,8 +49,8 @@ const (
 // Latest returns the newest survey, or nil.
 func (s *surveys) Latest() *incident.Survey { return s.newest.Load() }
 
-// follow asks for a survey if loss has just begun or grown, or a link beside a line has failed or returned.
-// The judge calls it in each step.
+// follow asks for a survey if loss has just begun, grown or ended, the timers have changed, or a link beside a line has failed
+// or returned. The judge calls it in each step.
 func (s *surveys) follow(now time.Time, rep *checker.Report) {
 	if now.Sub(s.hurried) < surveySoon {
 		return
@@ -57,17 +60,63 @@ func (s *surveys) follow(now time.Time, rep *checker.Report) {
 	wantsCure := (latest == nil || latest.Cure == nil) && now.Sub(s.hurried) >= surveyEvery && beginsToLose(rep)
 
 	unsure := func(i checker.Incident) bool {
-		young := now.Sub(i.Opened) < surveyNew && !i.Line.Judged()
-		newLoss := faulttime.Loses(&i) && (young || i.Outgrown(now))
+		young := now.Sub(i.Since) < surveyNew && !i.Line.Judged()
+		grown := i.Outgrown(now) && i.Verdict.Kind == policy.Loss && i.Probes.Lost > 0
 
-		return newLoss || i.Steady && latest == nil
+		return faulttime.Loses(&i) && young || grown || i.Steady && latest == nil
 	}
 	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
+	outdated := latest != nil && (stoppedLosing(latest.Line, rep) || s.timersChanged() || gapLacksCure(now, latest, rep))
 
-	if wantsCure || linksChanged || slices.ContainsFunc(rep.Incidents, unsure) {
+	if wantsCure || linksChanged || outdated || slices.ContainsFunc(faultsOf(rep), unsure) {
 		s.hurried = now
 		s.hurry.raise()
 	}
+}
+
+// faultsOf returns the open incidents, and the faults that are only noted.
+func faultsOf(rep *checker.Report) []checker.Incident {
+	if len(rep.Noted) == 0 {
+		return rep.Incidents
+	}
+
+	return slices.Concat(rep.Incidents, rep.Noted)
+}
+
+// timersChanged reports whether Corosync runs with other timers than in the last survey.
+func (s *surveys) timersChanged() bool {
+	was, is := s.surveyed.Load(), s.cluster()
+
+	return was != nil && is != nil && (was.Timeouts != is.Timeouts || !reflect.DeepEqual(was.Links, is.Links))
+}
+
+// stoppedLosing reports whether a line with clear and even loss has lost nothing in the last ten seconds. The line may be nil.
+func stoppedLosing(line *incident.Line, rep *checker.Report) bool {
+	if !line.Judged() || line.Uneven() || policy.Packets(line.Loss.Ratio()) < policy.FailingLoss {
+		return false
+	}
+
+	for k := range rep.Paths {
+		if p := &rep.Paths[k]; p.LostProbes != nil && line.Has(incident.PathOf(rep.Node.ID, p.Peer.ID, p.Link)) {
+			return false
+		}
+	}
+
+	return !slices.ContainsFunc(rep.Mesh, func(p checker.MeshRow) bool {
+		return p.LossRatio > 0 && line.Has(incident.PathOf(p.From.ID, p.To.ID, p.Link))
+	})
+}
+
+// gapLacksCure reports whether a gap has cost the token since the last survey. Its warning needs the cure.
+func gapLacksCure(now time.Time, latest *incident.Survey, rep *checker.Report) bool {
+	return slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool {
+		return isCostlyGap(&i) && latest.At.Before(i.Opened.Add(policy.Apart)) && now.Sub(i.Opened) >= policy.Apart
+	})
+}
+
+// isCostlyGap reports whether an incident is gaps that have cost the token, and that no survey has found to be a line.
+func isCostlyGap(i *checker.Incident) bool {
+	return i.Verdict.Kind == policy.Gap && i.Verdict.Level >= policy.Costly && i.Line == nil
 }
 
 func (s *surveys) run(ctx context.Context, liveness *liveness) error {
@@ -112,11 +161,9 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 			return whatif.ReadCluster("corosync.conf", p.text, nil, record.Libknet)
 		},
 	})
-	if last := s.Latest(); last != nil && gapUnderWay(rep) {
-		survey.GapCure = last.GapCure
-	}
 	if rest() {
 		s.newest.Store(survey)
+		s.surveyed.Store(cluster)
 	}
 }
 
@@ -125,13 +172,15 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 func beginsToLose(rep *checker.Report) bool {
 	lossy := func(p checker.MeshRow) bool { return p.State == checker.PathDegraded && p.Gap == 0 && p.LossRatio > 0 }
 	here := func(f checker.Finding) bool { return f.Cause == incident.Loss }
-	onAllLinks := func(i checker.Incident) bool { return faulttime.Loses(&i) && i.Place.Link == incident.AllLinks }
+	onAllLinks := func(i checker.Incident) bool {
+		return faulttime.Loses(&i) && !i.Tolerated && i.Place.Link == incident.AllLinks
+	}
 
 	onOnlyLink := len(rep.Cluster.Links) == 1 && (slices.ContainsFunc(rep.Mesh, lossy) || slices.ContainsFunc(rep.Findings, here))
 
 	settled := rep.Outcome == nil || rep.Outcome.Happened && rep.Quorum.Quorate // A node may be down for days.
 
-	return settled && (onOnlyLink || slices.ContainsFunc(rep.Incidents, onAllLinks))
+	return settled && (onOnlyLink || slices.ContainsFunc(faultsOf(rep), onAllLinks))
 }
 
 // suspects returns the paths of this node in both directions, if the cluster begins to lose packets.
@@ -148,24 +197,17 @@ func suspects(rep *checker.Report) []trace.Path {
 	return paths
 }
 
-// costlyGap returns a short gap that has just cost the token, or zero.
+// costlyGap returns the longest gap of a place that has cost the token, or zero.
 func costlyGap(rep *checker.Report, cluster *model.Cluster) lines.Gap {
 	for k := range rep.Incidents {
 		i := &rep.Incidents[k]
 		elsewhere := func(p trace.Path) bool { return !i.Place.Concerns(incident.PathOf(p.From, p.To, p.Link)) }
 
-		if length := i.CostlyGap(rep.At); length > 0 {
-			return lines.Gap{Paths: slices.DeleteFunc(cluster.Paths(), elsewhere), Length: length}
+		if isCostlyGap(i) {
+			return lines.Gap{Paths: slices.DeleteFunc(cluster.Paths(), elsewhere), Length: i.Verdict.Largest.Duration()}
 		}
 	}
 	return lines.Gap{}
-}
-
-// gapUnderWay reports whether a line whose gap has cost the token has another one right now. Its length is not known yet.
-func gapUnderWay(rep *checker.Report) bool {
-	return slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool {
-		return i.AfterShortGap() && i.TokenLosses > 0 && !i.Steady && i.ShortGap(rep.At) == 0
-	})
 }
 
 // shortestQueue returns the shortest wait in the full queue of an incident, or zero.

@@ -50,6 +50,7 @@ func (m *merged) build() Config {
 		},
 		Alerts: Alerts{
 			Repeat:      repeat,
+			CutAfter:    duration("alerts.cut_after"),
 			Receivers:   m.buildReceivers(repeat),
 			Proxmox:     text("alerts.proxmox") == "auto",
 			ProxmoxFull: text("alerts.proxmox_details") == "full",

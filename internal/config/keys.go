@@ -135,6 +135,9 @@ func keys() []key {
 			"Maximum size of these files together, in MiB"}},
 		{path: "alerts.repeat_interval", kind: timeSpan(time.Minute, 7*24*time.Hour, "never"), fallback: "4h", doc: []string{
 			"Time after which the notification of an open incident is repeated; 0 for never"}},
+		{path: "alerts.cut_after", kind: timeSpan(250*time.Millisecond, 10*time.Second, "the token timeout"), fallback: "0", doc: []string{
+			"Time after which a silence on all links is a cut and pages, if that is shorter than the token timeout; 0 for that timeout",
+			"With 1s a cut pages about 2 s earlier, but so does each gap of that length."}},
 		{path: "alerts.proxmox", kind: choice("auto", "never"), fallback: "auto", doc: []string{
 			"Use Proxmox VE's own notifications: auto (if there is Proxmox VE on this machine) or never",
 			"Its matchers get the type quorumwatch and the severities error (critical), warning and info."}},

@@ -57,6 +57,7 @@ type Input struct {
 type Surveyor struct {
 	cluster   model.Cluster
 	tuned     time.Time // It is when the cluster last changed.
+	retuned   time.Time // It is when its timers last did.
 	cured     bool      // That change has passed the test of the cure.
 	peak      float64   // It is the highest rate of the spells since that change.
 	lossPeak  float64   // It is the highest rate that the present loss was sure to have since then.
@@ -91,6 +92,9 @@ const (
 // Survey returns what the record shows now.
 func (s *Surveyor) Survey(in Input) *incident.Survey {
 	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
+		if !s.tuned.IsZero() && (c.Timeouts != s.cluster.Timeouts || !reflect.DeepEqual(c.Links, s.cluster.Links)) {
+			s.retuned = in.Now
+		}
 		s.cluster, s.tuned = c, in.Now
 		s.peak, s.lossPeak = 0, 0
 		s.cured = s.cure.isMetBy(s.laboratory(in))
@@ -127,7 +131,7 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	lab := s.laboratory(in)
 	parts := s.judge(lab, loss)
 
-	out := &incident.Survey{At: in.Now, Lossy: loss.links}
+	out := &incident.Survey{At: in.Now, Tuned: s.retuned, Lossy: loss.links}
 	out.Line, out.Whole = s.describeByPlace(in, loss, parts)
 	out.GapCure = s.cureForGap(in, lab)
 

@@ -65,6 +65,7 @@ func checkLengths(r *checker.Report) *Error {
 		{"cluster.nodes", nodes, maxNodes},
 		{"cluster.links", links, min(totem.MaxLinks, maxPaths/max(nodes*nodes, 1))},
 		{"incidents", len(r.Incidents), maxIncidents},
+		{"noted", len(r.Noted), maxIncidents},
 		{"past", len(r.Past), maxIncidents},
 	} {
 		if list.length > list.most {

@@ -1,0 +1,113 @@
+package alerts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+)
+
+// This file is the last stage before a receiver. Nothing is lost in it: what is held back is still a difference between
+// the present and what was told, and is due again as soon as it may pass.
+
+// passes reports whether a message that is due may be sent.
+func (l *ledger) passes(now time.Time, n *Notification, name string, r *checker.Report) bool {
+	if n.Status == Firing && l.Budget.Owes(now, l.cleared, l.vital(now, &n.Incident, r)) {
+		return true
+	}
+
+	// A receiver that combines the messages of all nodes needs them as a steady stream.
+	return l.config.Everyone || !l.covered(n, name, r) && !l.Budget.Spent(now)
+}
+
+// covered reports whether the alert of an unstable cluster stands for a message. An alert that is open still gets its end,
+// and one that has passed since gets its all-clear.
+func (l *ledger) covered(n *Notification, name string, r *checker.Report) bool {
+	i := &n.Incident
+	if i.Traits().Condition || n.Reason == Over {
+		return false
+	}
+
+	since, until, found := l.unstable(r)
+	if !found || n.Clear() && l.Sent[name].At.After(since) {
+		return false
+	}
+
+	// Afterwards the alarms of that time need no message of their own.
+	pagedMeanwhile := n.Reason == New && i.Worst == checker.Critical && i.Paged.Before(until) && !i.Opened.After(until)
+
+	return until.IsZero() || pagedMeanwhile && i.Verdict.Stands == policy.Noted
+}
+
+// unstable returns when the cluster was last unstable, according to this node or to what the receiver was told. until
+// is zero while it is.
+func (l *ledger) unstable(r *checker.Report) (since, until time.Time, found bool) {
+	if k := slices.IndexFunc(r.Incidents, func(i checker.Incident) bool { return i.Kind == policy.Unstable }); k >= 0 {
+		return r.Incidents[k].Opened, time.Time{}, r.Incidents[k].Muted == ""
+	}
+
+	switch e, told := l.Sent[policy.Unstable]; {
+	case !told:
+		return since, until, false
+	case e.Over:
+		return e.At, e.At, true
+	case r.At.Sub(e.At) >= policy.Window: // Its sender may be gone, and this node has had no reason to call the cluster unstable.
+		return e.At, e.At.Add(policy.Window), true
+	default:
+		return e.At, time.Time{}, true
+	}
+}
+
+// noteLosses notes since when each node has been without this node's quorum.
+func (l *ledger) noteLosses(now time.Time, r *checker.Report) {
+	var lost map[uint32]time.Time
+	for k := range r.Incidents {
+		for _, node := range withoutQuorum(&r.Incidents[k], r) {
+			if lost == nil {
+				lost = map[uint32]time.Time{}
+			}
+			lost[node] = cmp.Or(l.lostSince[node], now)
+		}
+	}
+
+	l.lostSince = lost
+}
+
+// withoutQuorum returns the nodes that an incident has cost their membership, and this one if it has cost its quorum.
+func withoutQuorum(i *checker.Incident, r *checker.Report) []uint32 {
+	if i.NoQuorum {
+		return append(slices.Clip(i.Lost), r.Node.ID)
+	}
+
+	return i.Lost
+}
+
+// vital returns what a message about an incident tells in spite of all limits: a quorum that stays lost, a countdown
+// to a fence, and a forced quorum.
+func (l *ledger) vital(now time.Time, i *checker.Incident, r *checker.Report) (all []policy.Vital) {
+	add := func(what string, node uint32) { all = append(all, policy.Vital(fmt.Sprint(what, " of ", node))) }
+
+	for _, node := range withoutQuorum(i, r) {
+		if since, lost := l.lostSince[node]; lost && now.Sub(since) >= policy.VitalAfter {
+			add("quorum", node)
+		}
+	}
+
+	// Each cut lets a watchdog count down for a moment. A fault of the node itself leaves no time to wait.
+	ofNode := i.Cause.Own() && i.Cause != incident.Stall
+	for k := range i.Resets {
+		if reset := &i.Resets[k]; reset.Running() && (ofNode || now.Sub(reset.Foreseen) >= policy.VitalAfter) {
+			add("countdown", reset.Node)
+		}
+	}
+
+	if i.Kind == incident.KindForcedQuorum || i.Instruction.Action == incident.ActionKeepOff {
+		add("forced quorum", l.node)
+	}
+
+	return all
+}

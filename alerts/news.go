@@ -1,0 +1,61 @@
+package alerts
+
+import (
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
+)
+
+// This file decides when the first message about an incident is due, and when an update is. Package policy has the waits.
+
+// isDue reports whether an incident has waited long enough for its first message.
+func isDue(now time.Time, i *checker.Incident) bool {
+	switch {
+	case i.Worst == checker.Critical:
+		return true
+	case i.Verdict.Level == policy.Noted: // It has no place, and so no level.
+		return i.Severity == checker.Warning && now.Sub(i.Since) >= policy.NoSpareAfter
+	}
+
+	return i.Verdict.Due
+}
+
+// A gist is what a reader takes from a message. Figures are no part of it, because they change all the time.
+type gist struct {
+	cause  checker.Cause
+	place  string
+	cure   string
+	alarms string
+}
+
+func gistOf(i *checker.Incident) gist {
+	g := gist{cause: i.Cause, place: i.Place.Key()}
+	if cure := i.Instruction.Cure; cure != nil {
+		g.cure = strings.Join(cure.Set, " ")
+	}
+	if i.Kind == policy.Unstable {
+		g.alarms = i.Fault.Text.String()
+	}
+
+	return g
+}
+
+// newsIsDue reports whether this node's last message about a fault that goes on is outdated, and old enough for an update.
+func (l *ledger) newsIsDue(now time.Time, i *checker.Incident, name string) bool {
+	e := l.Sent[name]
+
+	own, known := l.said[name]
+	if !known || e.By != l.node || e.Clear && len(i.Alarm.Summary) > 0 {
+		return false
+	}
+
+	goesOn, every := i.Verdict.Stands > policy.Noted, policy.UpdateEvery
+	if i.Kind == policy.Unstable {
+		goesOn, every = urgency.Pressing(i.Instruction), policy.UnstableEvery
+	}
+
+	return goesOn && now.Sub(e.At) >= every && gistOf(i) != own.gist
+}

@@ -1,0 +1,252 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+)
+
+// This file connects the incidents with package policy. Signs and costs become episodes of a place, and the level of that
+// place decides how severe its incident is, and when it ends.
+
+// placeRecord is the record of the place with a key.
+type placeRecord struct {
+	Key string `json:"key"`
+	policy.Record
+}
+
+// see notes an episode of this Step.
+func (i *Incident) see(e policy.Episode) { i.episodes = append(slices.Clip(i.episodes), e) }
+
+// endanger notes that the incident divides the cluster, is about to, or lets a watchdog count down.
+func (i *Incident) endanger(now time.Time) { i.endangered = now }
+
+// seeSign notes the episode that a sign shows.
+func (i *Incident) seeSign(e *Evidence, x Sign) {
+	seen := func(kind policy.Kind, cost policy.Cost) { i.see(policy.At(e.Now, kind, cost)) }
+
+	switch x.Cause {
+	case Cut:
+		i.seeSilence(e, x)
+	case Knet:
+		seen(policy.Flap, policy.Nothing)
+	case Loss:
+		seen(policy.Loss, policy.Nothing)
+		if i.Loss == 0 && x.Severity >= Warning { // Only knet's flaps show it, because a node has no agent.
+			seen(policy.Loss, policy.Hinders)
+		}
+	case Delay:
+		seen(policy.Wait, policy.Nothing)
+	case Stall:
+		if x.Severity >= Warning {
+			i.see(policy.Episode{Kind: policy.Stall, Span: policy.Span{From: e.Now, To: e.Now}, Size: units.Seconds(x.Gap)})
+		}
+	case MTU, Flows:
+		seen(policy.Loss, policy.Spare)
+	default:
+		if x.Severity >= Warning {
+			seen(policy.Cut, policy.Spare)
+		}
+	}
+
+	if x.Severity == Critical && x.Cause.Own() {
+		i.endanger(e.Now)
+	}
+}
+
+// seeSilence notes a gap, or a silence that has outlasted the token timeout.
+func (i *Incident) seeSilence(e *Evidence, x Sign) {
+	switch {
+	case x.Gap >= e.GapPasses && x.Severity >= Warning:
+		i.see(policy.At(e.Now, policy.Cut, policy.Spare))
+	case x.Gap >= policy.LeastGap:
+		i.seeGap(e.Now, x.Gap)
+	}
+}
+
+func (i *Incident) seeGap(end time.Time, length time.Duration) {
+	i.see(policy.Episode{Kind: policy.Gap, Span: policy.Span{From: end.Add(-length), To: end}, Size: units.Seconds(length)})
+}
+
+// seeLastingFaults notes the episodes that no single sign shows.
+func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
+	if i.endangered.Equal(e.Now) {
+		i.see(policy.At(e.Now, policy.Cut, policy.Member))
+	}
+	if i.Line != nil && i.Line.Loss.Lost > 0 {
+		i.see(policy.At(e.Now, policy.Loss, policy.Nothing))
+	}
+
+	if i.queueStands(e.Now) {
+		cost := policy.Spare
+		if i.Queue.InUse {
+			cost = policy.Hinders
+		}
+		i.see(policy.Episode{Kind: policy.Wait, Span: policy.Span{From: e.Now, To: e.Now}, Size: i.Queue.Wait, Cost: cost})
+	}
+
+	// The probes avoid a bad member of a bond. Only knet's flaps show whether Corosync uses it.
+	if i.Cause == Flows && e.Now.Sub(i.signed) < badFor {
+		if slices.ContainsFunc(e.Signs, func(x Sign) bool { return x.Cause == Knet && i.Place.crosses(x.Path) }) {
+			i.see(policy.At(e.Now, policy.Flap, policy.Nothing))
+		}
+		if past.Seen(policy.Flap).Recurs(e.Now) {
+			i.see(policy.At(e.Now, policy.Loss, policy.Hinders))
+		}
+	}
+}
+
+func (i *Incident) queueStands(now time.Time) bool {
+	return i.Queue.Full() && now.Sub(i.delayedAt) < breakFor
+}
+
+// trouble returns the main kind of trouble of an incident.
+func (i *Incident) trouble(e *Evidence) policy.Kind {
+	switch cause := i.mostLikely(); cause {
+	case Cut:
+		if len(i.Lost) > 0 || cmp.Or(i.gap, i.WorstGap.Duration()) >= e.GapPasses {
+			return policy.Cut
+		}
+		return policy.Gap
+	case Knet:
+		if i.unlinkedAt.After(i.Began()) {
+			return policy.Cut
+		}
+		return policy.Flap
+	case Flows, Unknown:
+		return policy.Flap
+	case Loss, MTU:
+		return policy.Loss
+	case Delay:
+		return policy.Wait
+	case Stall:
+		return policy.Stall
+	}
+
+	return policy.Cut
+}
+
+// judge lets the policy judge the place of an incident.
+func (s *State) judge(e *Evidence, i *Incident) {
+	record := s.takeRecord(i)
+	i.seeLastingFaults(e, record)
+
+	in := policy.Input{
+		Now:         e.Now,
+		Kind:        i.trouble(e),
+		Episodes:    i.episodes,
+		Forecast:    i.forecast,
+		FailingLoss: policy.Packets(e.FailingLoss),
+		AllLinks:    i.Place.Link == AllLinks,
+		OnlyLink:    e.Links < 2,
+	}
+
+	// An outlook expects the last seconds to repeat, so it fits only a fault that goes on.
+	losesNow := i.Cause == Loss && e.Now.Sub(i.signed) < badFor && !i.Silent
+	if i.Outlook != nil && (losesNow || i.queueStands(e.Now)) {
+		in.Outlook = riskOf(i.Outlook.TokenLoss, time.Time{})
+	}
+
+	switch {
+	case i.Line != nil && i.Line.Loss.Lost > 0:
+		in.Loss = i.Line.Loss.forPolicy()
+	case losesNow && !i.InBursts:
+		in.Loss = i.Probes.forPolicy()
+	}
+
+	record, i.Verdict = record.Step(in)
+	i.episodes = nil
+	s.Places = append(s.Places, placeRecord{i.Key, record})
+}
+
+// takeRecord removes the records of an incident's place from the State, and returns them as one.
+func (s *State) takeRecord(i *Incident) (record policy.Record) {
+	found := false
+	s.Places = slices.DeleteFunc(s.Places, func(p placeRecord) bool {
+		own := p.Key == i.Key || slices.Contains(i.Former, p.Key) && s.Open.find(p.Key) == nil
+		switch {
+		case own && found:
+			record = record.Joined(p.Record)
+		case own:
+			record, found = p.Record, true
+		}
+		return own
+	})
+
+	if !found && i.shown() { // An older agent has stored the incident.
+		i.see(policy.At(i.Warned, policy.Cut, policy.Spare))
+		if i.Severity == Critical {
+			i.see(policy.At(i.Paged, policy.Cut, policy.Paged))
+		}
+	}
+
+	return record
+}
+
+// keepRecords returns the records for the next Step. passed is the time since the last one.
+func (s *State) keepRecords(e *Evidence, passed time.Duration) []placeRecord {
+	retuned := e.Survey != nil && e.Survey.Tuned.After(s.tuned)
+
+	var kept []placeRecord
+	for _, p := range s.Places {
+		if passed > stalled {
+			p.Record = p.Skipped(passed)
+		}
+		if retuned {
+			p.Record = p.Retuned(e.Now)
+		}
+		if !p.Forgotten(e.Now) {
+			kept = append(kept, p)
+		}
+	}
+
+	return kept
+}
+
+// shown reports whether the incident is, or has been, more than noted.
+func (i *Incident) shown() bool { return i.Worst >= Warning }
+
+// followLevel sets the severity and the times that follow from the verdict. The severity is OK if the incident has ended.
+func (i *Incident) followLevel(now time.Time) {
+	v := &i.Verdict
+
+	// After an alarm, a slow fault that goes on at the same place gets an incident of its own.
+	alarmIsOver := len(i.Alarm.Starts) > 0 && v.Level < policy.Urgent
+	removed := !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor // By now its words tell the removal.
+
+	severity := Info
+	switch {
+	case removed, i.shown() && (v.Level == policy.Noted || alarmIsOver):
+		severity = OK
+	case v.Level == policy.Urgent:
+		severity = Critical
+	case i.shown() || v.Stands > policy.Noted:
+		severity = Warning
+	}
+
+	if severity >= Warning && !i.shown() {
+		i.Opened = now
+	}
+	if severity != i.Severity && (severity >= Warning || i.shown()) {
+		i.note(now, EventSeverity, severity.String())
+	}
+
+	i.Severity, i.Worst = severity, max(i.Worst, severity)
+	i.Calm = units.Seconds(v.Course.Calm())
+	if severity == Critical {
+		i.Paged = instants.Later(i.Paged, v.Urged)
+	}
+}
+
+func riskOf(rate forecast.Rate, since time.Time) policy.Risk {
+	return policy.Risk{PerHour: rate.PerHour, Low: rate.Low, High: rate.High, Basis: policy.Predicted, Since: since}
+}
+
+func (c Count) forPolicy() policy.Count {
+	return policy.Count{Lost: c.Lost, Sent: c.Sent, Over: c.Over.Duration()}
+}
