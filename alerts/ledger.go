@@ -403,7 +403,7 @@ func (m *due) rank() int {
 // delivered records a message that was accepted.
 func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 	if !l.config.Everyone {
-		l.Budget = l.Budget.After(now, l.vital(now, &m.Incident, m.Report))
+		l.Budget = l.Budget.After(now, l.cleared, l.vital(now, &m.Incident, m.Report))
 	}
 	l.told(now, m, r)
 }

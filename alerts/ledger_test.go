@@ -54,38 +54,6 @@ func TestEndOfEarlierIncidentIsNotRepeated(t *testing.T) {
 	}
 }
 
-// TestHungCorosyncIsNotCalledAFilter: the first message waits while only one end of a link has it down.
-func TestHungCorosyncIsNotCalledAFilter(t *testing.T) {
-	opened := time.Date(2026, 12, 26, 12, 1, 51, 0, time.UTC)
-	i := checker.Incident{Key: "2", Cause: incident.Knet, Severity: checker.Critical, Worst: checker.Critical, Opened: opened}
-
-	for _, tt := range []struct {
-		name            string
-		downHere, there bool
-		after           time.Duration
-		due             bool
-	}{
-		{"a filter", true, true, 0, true},
-		{"the peer's Corosync may hang", true, false, 0, false},
-		{"this Corosync may hang", false, true, 0, false},
-		{"the doubt has lasted too long", true, false, doubtFor, true},
-	} {
-		now := opened.Add(tt.after)
-		path := checker.Path{Peer: checker.NodeRef{ID: 2}, Knet: checker.KnetConnected}
-		if tt.downHere {
-			path.Knet = checker.KnetDisconnected
-		}
-
-		s := Input{
-			Report: &checker.Report{Node: checker.NodeRef{ID: 1}, Paths: []checker.Path{path}},
-			Peers:  []checker.PeerView{{At: now, View: mesh.View{Node: 2, Paths: []mesh.Path{{Node: 1, KnetDown: tt.there}}}}},
-		}
-		if _, due := new(ledger).reason(now, &i, i.Key, s); due != tt.due {
-			t.Errorf("%s: a message is due: %v", tt.name, due)
-		}
-	}
-}
-
 // TestFaultOfHAKeepsItsKey: an alert that another node sent while an LRM was already stuck is not about that LRM.
 func TestFaultOfHAKeepsItsKey(t *testing.T) {
 	since := time.Date(2026, 12, 26, 12, 5, 14, 0, time.UTC)

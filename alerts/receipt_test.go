@@ -126,12 +126,12 @@ func TestAlertsThatStayOpen(t *testing.T) {
 				s.begin("a", checker.Critical)
 				s.pass(time.Second)
 				s.begin("a", checker.Warning)
-				s.pass(7 * time.Minute)
+				s.pass(11 * time.Minute)
 				s.end("a")
 			},
 			[]string{
-				"0s firing new critical after ok", "6m0s firing eased warning after critical",
-				"7m6s resolved over ok after warning",
+				"0s firing new critical after ok", "10m0s firing eased warning after critical",
+				"11m6s resolved over ok after warning",
 			},
 		},
 		"a silence neither ends nor raises an alert that would expire": {

@@ -140,7 +140,7 @@ func TestReceiver(t *testing.T) {
 			s.pass(time.Minute)
 			s.begin("a", checker.Warning)
 			s.pass(10 * time.Minute)
-		}, []string{"10m0s a firing new", "11m0s a firing worse thread a", "17m0s a firing eased thread a"}},
+		}, []string{"10m0s a firing new", "11m0s a firing worse thread a", "21m0s a firing eased thread a"}},
 		{"sent again", Config{Repeat: 4 * time.Hour}, notifier{}, func(s *inputs) {
 			s.begin("a", checker.Critical)
 			s.pass(9 * time.Hour)

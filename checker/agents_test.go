@@ -132,7 +132,7 @@ func TestNoCorosync(t *testing.T) {
 	s.edit = func(in *checker.Input) { in.Status = s.in.Status }
 	s.run(30 * time.Second)
 	s.cutSite()
-	s.run(2 * time.Second)
+	s.run(4 * time.Second)
 	if s.first("incident 4,5", checker.Critical) < 0 {
 		t.Errorf("site cut not critical\n%s", s.log())
 	}

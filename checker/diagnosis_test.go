@@ -150,13 +150,6 @@ func unknownSituations() []situation {
 }
 
 func riskySituations() []situation {
-	expectLoss := func(s *scene, every time.Duration) {
-		change(s, func(in *checker.Input) {
-			in.Forecast = forecastScene(in.Now)
-			in.Forecast.TokenLoss.Every, in.Forecast.TokenLoss.Least = checker.Seconds(every), checker.Seconds(every/2)
-			in.Forecast.TokenLoss.Most = checker.Seconds(2 * every)
-		})
-	}
 	fail := func(s *scene, calm time.Duration) {
 		s.cut("b1", 1)
 		s.stride(5 * time.Second)
@@ -187,27 +180,24 @@ func riskySituations() []situation {
 			ha.pass(130 * time.Second)
 			s.last = ha.last
 		}},
-		{checker.DiagnosisForecast, checker.AtRisk, checker.GroundTokenLoss, "", "a token loss is expected", func(s *scene) {
-			expectLoss(s, 5*time.Minute)
-			s.stride(185 * time.Second)
-		}},
-		{checker.DiagnosisReturning, checker.AtRisk, checker.GroundTokenLoss, "", "comes and goes", func(s *scene) {
-			fail(s, 70*time.Second)
-			fail(s, 70*time.Second)
-			expectLoss(s, 5*time.Minute)
-			s.stride(time.Second)
+		{checker.DiagnosisReturning, checker.AtRisk, checker.GroundTokenLoss, incident.ActionRepair, "unstable: 3 alarms", func(s *scene) {
+			for range 3 {
+				s.cutSite()
+				s.stride(5 * time.Second)
+				s.healSite()
+				s.stride(20 * time.Second)
+			}
 		}},
 		{checker.DiagnosisEnded, checker.Recovering, checker.GroundCalm, incident.ActionFindCause, "The fault ended", func(s *scene) {
 			fail(s, 10*time.Second)
 		}},
-		{checker.DiagnosisEased, checker.Recovering, checker.GroundCalm, incident.ActionReduceLoad, "The worst of the fault ended", func(s *scene) {
-			costlyStall(s)
-			s.stride(10 * time.Second)
-		}},
-		{checker.DiagnosisBetween, checker.Recovering, checker.GroundCalm, "", "comes and goes", func(s *scene) {
-			fail(s, 16*time.Minute) // After a shorter pause, the link would be flapping.
-			fail(s, 70*time.Second)
-			fail(s, 70*time.Second)
+		{checker.DiagnosisEased, checker.Recovering, checker.GroundCalm, incident.ActionFindCause, "The worst of the fault ended", func(s *scene) {
+			*s = *newScene(s.t, time.Second, 3, "a1", "a2", "a3")
+			s.stride(5 * time.Second)
+			s.cut("a3")
+			s.stride(5 * time.Second)
+			s.heal("a3", 0, 1)
+			s.stride(40 * time.Second)
 		}},
 		{checker.DiagnosisExposed, checker.AtRisk, checker.GroundNextFailure, incident.ActionRepair, "is flapping", func(s *scene) {
 			for range 3 {
@@ -251,7 +241,8 @@ func TestDiagnoses(t *testing.T) {
 }
 
 func declaredDiagnoses(t *testing.T) (names []string) {
-	for _, m := range regexp.MustCompile(`Diagnosis = "(.*?)"`).FindAllStringSubmatch(readText(t, "standing_diagnosis.go"), -1) {
+	given, _, _ := strings.Cut(readText(t, "standing_diagnosis.go"), "// The diagnoses that only older agents give.")
+	for _, m := range regexp.MustCompile(`Diagnosis = "(.*?)"`).FindAllStringSubmatch(given, -1) {
 		names = append(names, m[1])
 	}
 	if len(names) == 0 {

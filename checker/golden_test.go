@@ -32,7 +32,7 @@ var scenes = map[string]func(*testing.T) checker.Report{
 		addWindows(s)
 		s.run(20 * time.Second)
 		s.cutSite()
-		s.run(2500 * time.Millisecond)
+		s.run(4 * time.Second)
 		return s.last
 	},
 	"split": func(t *testing.T) checker.Report {
@@ -60,7 +60,7 @@ var scenes = map[string]func(*testing.T) checker.Report{
 		addWindows(s)
 		s.run(20 * time.Second)
 		s.cut("b1 b2", 0)
-		s.run(3 * time.Second)
+		s.run(4 * time.Second)
 		return s.last
 	},
 	"low-margin": func(t *testing.T) checker.Report {

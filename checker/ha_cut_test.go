@@ -168,7 +168,7 @@ func TestNoSideLeft(t *testing.T) {
 	withHA(s, proxmox.HAArmed, "a1 a2 b1 b2")
 	s.run(30 * time.Second)
 	cutHalf(s, "a1 a2", "b1 b2")
-	s.run(2 * time.Second)
+	s.run(4 * time.Second)
 	o := s.last.Outcome
 	if o == nil || o.ResetCost == nil || len(o.ResetCost.Resets) != 4 || o.ResetCost.Restarts != 0 || o.ResetCost.Stuck != 4 || o.ResetCost.Guests != 8 {
 		t.Fatalf("%+v", o)
@@ -190,7 +190,7 @@ func TestNoTakeover(t *testing.T) {
 	})
 	s.run(30 * time.Second)
 	s.cutSite()
-	s.run(2 * time.Second)
+	s.run(4 * time.Second)
 	if o := s.last.Outcome; o == nil || o.ResetCost == nil || o.ResetCost.Guests != 1 || o.ResetCost.Restarts != 0 || o.ResetCost.Stuck != 1 {
 		t.Errorf("%+v", o)
 	}

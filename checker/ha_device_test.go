@@ -80,7 +80,7 @@ func TestDeviceInCut(t *testing.T) {
 				t.Errorf("before the cut: %+v", q)
 			}
 			cutHalf(s, names[0]+" "+names[1], names[2]+" "+names[3])
-			s.run(2 * time.Second)
+			s.run(3500 * time.Millisecond)
 			o := s.last.Outcome
 			if o == nil || o.Happened {
 				t.Fatalf("%+v\n%s", o, s.log())

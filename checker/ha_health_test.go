@@ -210,7 +210,7 @@ func TestNoRestartIsPromised(t *testing.T) {
 
 			s.cut("a2")
 			s.node("a3").others[2] = mesh.Down
-			for _, d := range []time.Duration{2 * time.Second, 10 * time.Second} {
+			for _, d := range []time.Duration{4 * time.Second, 8 * time.Second} {
 				s.run(d)
 				if cost := s.last.Outcome.ResetCost; cost.Restarts != test.restarts {
 					t.Errorf("at %v: %v", s.now, cost)

@@ -51,6 +51,7 @@ func withHA(s *scene, state proxmox.HAState, armed string) {
 func TestResetCost(t *testing.T) {
 	s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3", "b1", "b2")
 	withHA(s, proxmox.HAArmed, "a1 b1")
+	s.in.CutAfter = time.Second
 	s.run(30 * time.Second)
 	if s.last.HA == nil || s.last.HA.State != "armed" || len(s.last.HA.Nodes) != 5 {
 		t.Fatalf("HA %+v", s.last.HA)

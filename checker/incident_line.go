@@ -30,7 +30,16 @@ func hasFigure(i *Incident) bool {
 		return false
 	}
 
-	return i.Steady || i.Tolerated || i.Line.Cause == i.Cause && i.Queue.Longest == 0
+	return i.Steady || i.Tolerated || i.Line.Cause == i.Cause && i.Queue.Longest == 0 && !besideLine(i)
+}
+
+// besideLine reports whether none of the bad paths of an incident belongs to its Line. A second fault at one end of a line
+// begins like that.
+func besideLine(i *Incident) bool {
+	bad := func(p incident.Path) bool { return joinsEnds(i, p) }
+	known := len(i.Ends) > 0 && len(i.Line.Paths) > 0
+
+	return known && !slices.ContainsFunc(i.Line.Paths, bad)
 }
 
 // standsBy reports whether the incident is a slow fault that has cost no member, and does not explain a split. Either its line

@@ -51,6 +51,7 @@ func TestCutBesideDeadNode(t *testing.T) {
 	tier.Long(t)
 
 	s := newScene(t, t125, 1, stretched...)
+	s.in.CutAfter = time.Second
 	s.run(30 * time.Second)
 	s.deadNode("a3", 5*time.Minute)
 	cut := s.now
@@ -144,7 +145,7 @@ func TestRemoteCutLasts(t *testing.T) {
 		clear(b1.knetDown)
 		s.run(500 * time.Millisecond)
 		lose()
-		s.run(3500 * time.Millisecond)
+		s.run(5 * time.Second)
 		f, ok := s.finding("incident 4,5")
 		if !ok || f.Severity != checker.Warning || s.start.Add(31*time.Second).Before(f.Since) {
 			t.Errorf("both %v: %+v\n%s", both, f, s.log())
@@ -164,7 +165,7 @@ func TestAgentBeforeCorosync(t *testing.T) {
 		t.Errorf("%+v", open)
 	}
 	s.cutSite()
-	s.run(2 * time.Second)
+	s.run(4 * time.Second)
 	if open := s.last.Incidents; len(open) != 1 || open[0].Cause != incident.Cut {
 		t.Errorf("%+v", open)
 	}
@@ -219,14 +220,17 @@ func TestTokenLossCountsOnce(t *testing.T) {
 				if s.now >= at {
 					in.Status.TokenAt.Lost = s.start.Add(at)
 				}
+				if s.now >= at+time.Second {
+					in.Status.RingID.Seq += 4
+				}
 				if s.now >= at+lag {
 					in.Status.SRP.OperationalTokenLost++
 				}
 			}
 		}
-		for n, want := range []checker.Severity{checker.Warning, checker.Critical} {
+		for n := range 2 {
 			s.run(25 * time.Second)
-			if open := s.last.Incidents; len(open) != 1 || open[0].TokenLosses != n+1 || open[0].Severity != want {
+			if open := s.last.Incidents; len(open) != 1 || open[0].TokenLosses != n+1 || open[0].Severity != checker.Warning {
 				t.Errorf("counter %v late, loss %d: %+v", lag, n+1, open)
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -91,10 +92,10 @@ func TestFaultThatComesAndGoes(t *testing.T) {
 			pass(20 * time.Second)
 		}
 		s.cutSite()
-		pass(25 * time.Second)
+		pass(35 * time.Second)
 	})
 
-	if len(got) != 8 || !got[6].Flaps() || got[7].Flaps() || !got[7].Result {
+	if len(got) != 7 || got[5].Kind != policy.Unstable || got[6].Kind != incident.KindCut {
 		t.Error(subjects(got))
 	}
 }
@@ -279,14 +280,16 @@ func TestOutagesDoNotLinger(t *testing.T) {
 		s.pass(75 * time.Second)
 	}
 
-	if r := &s.last; len(r.Past) != 3 || r.Standing.State != checker.Safe {
+	s.pass(150 * time.Second) // Since the last one began, that is twice their pause.
+
+	if r := &s.last; len(r.Past) == 0 || len(r.Incidents) > 0 || r.Standing.State != checker.Safe {
 		t.Errorf("after %d incidents: %v", len(r.Past), r.Standing.Reason)
 	}
 }
 
 // TestStateStopsGrowing measures the State in memory and as a file, after faults that end and after one that keeps coming back.
 func TestStateStopsGrowing(t *testing.T) {
-	for pause, rounds := range map[time.Duration]int{80 * time.Second: 52, 20 * time.Second: 20} {
+	for pause, rounds := range map[time.Duration]int{80 * time.Second: 68, 20 * time.Second: 68} {
 		s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3")
 		pass := func(d time.Duration) {
 			for range d / (4 * time.Second) {

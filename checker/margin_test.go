@@ -139,6 +139,7 @@ func TestMarginFalling(t *testing.T) {
 // not.
 func TestMutedFar(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
+	s.in.CutAfter = time.Second
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(3 * time.Second)

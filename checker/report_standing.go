@@ -74,7 +74,7 @@ func (s *symptoms) grade(d Diagnosis) (Safety, Ground) {
 	case DiagnosisLastPort:
 		return AtRisk, GroundNextFailure
 
-	case DiagnosisEnded:
+	case DiagnosisEnded, DiagnosisEased:
 		return Recovering, GroundCalm
 	}
 
@@ -126,7 +126,7 @@ func (s *symptoms) instruction(d Diagnosis, i *Incident) incident.Instruction {
 	case DiagnosisOutage, DiagnosisSplit, DiagnosisCutComing:
 		return s.forMissingNodes(asked)
 
-	case DiagnosisEnded:
+	case DiagnosisEnded, DiagnosisEased:
 		if i != nil && s.hasEnded(i) && !i.Traits().Condition { // The headline says that its fault has ended.
 			return incident.Instruction{Action: incident.ActionFindCause}
 		}

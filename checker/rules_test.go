@@ -125,7 +125,7 @@ func networkRules() []ruleTest {
 		{name: "lint findings are copied", setup: func(s *scene) {
 			s.in.Lint = []checker.Finding{{Code: "single-link", Severity: checker.Info, Subject: "link0", Title: units.TextOf("t")}, {Code: "bond-mode", Severity: checker.Warning, Subject: "bond0", Title: units.TextOf("t")}}
 		}, want: []string{"single-link:link0 info", "bond-mode:bond0 warning"}, worst: checker.Warning},
-		{name: "one percent on the only link", setup: withWindows(one), want: []string{"path-loss:b1/link0 warning"}, title: "1.0 % of packets"},
+		{name: "one percent on the only link", setup: withWindows(one), want: []string{"path-loss:b1/link0 warning"}, title: "1.0 % of its round trips"},
 		{name: "one percent beside a healthy link", links: 2, setup: withWindows(one, 0), want: []string{"path-loss:b1/link0 info", "!path-loss:b1/link1"}},
 		{name: "a little loss", setup: withWindows(func() []stats.Window { return windows(1200, 3) }), want: []string{"path-loss:b1/link0 info"}},
 		{name: "a single lost probe is no finding", setup: withWindows(func() []stats.Window { return windows(1200, 1) }), want: []string{"!path-loss:b1/link0"}},
@@ -158,12 +158,12 @@ func networkRules() []ruleTest {
 			ws[2].Lost, ws[2].Received = 203, ws[2].Sent-203
 			ws[2].Bursts[7], ws[2].Bursts[0] = 1, 3
 			return ws
-		}), want: []string{"path-loss:b1/link0 info"}, title: "0.3 % of packets"},
+		}), want: []string{"path-loss:b1/link0 info"}, title: "0.3 % of its round trips"},
 		{name: "heavy loss of late", setup: withWindows(func() []stats.Window {
 			ws := windows(1200, 0)
 			ws[1].Lost, ws[1].Received, ws[1].Bursts[0] = 14, ws[1].Sent-14, 14
 			return ws
-		}), want: []string{"path-loss:b1/link0 warning"}, title: "7.0 % of packets (over 10"},
+		}), want: []string{"path-loss:b1/link0 warning"}, title: "7.0 % of its round trips (over 10"},
 		{name: "loss and the counters that rose", setup: withWindows(one), edit: rising(0),
 			want: []string{"path-loss:b1/link0 warning"}, title: "; ens2f1np1 (bnxt_en) on a1 dropped 312 packets in the same 10 s: rx_buf_errors; ens1 (igb) on b1 lost its link 1 time in the same 10 s: carrier_down_count"},
 		{name: "loss, and counters of another link", setup: withWindows(one), edit: rising(1), want: []string{"path-loss:b1/link0 warning"}, title: "takes it down; the kernel on a1 dropped 5 packets"},

@@ -126,6 +126,7 @@ func TestFlickerAfterSplit(t *testing.T) {
 // and that the bulletins of the peers concerned cause no other incident.
 func TestMuted(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
+	s.in.CutAfter = time.Second
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(1800 * time.Millisecond)
@@ -151,6 +152,7 @@ func TestMuted(t *testing.T) {
 // has taken the links up again.
 func TestStallAtHeal(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
+	s.in.CutAfter = time.Second
 	s.run(10 * time.Second)
 	s.cutSite() // an earlier outage, long over
 	s.run(300 * time.Millisecond)
@@ -199,8 +201,8 @@ func TestCutJustAfterAStall(t *testing.T) {
 
 	s.node("b1").pause = 2 * time.Second
 	s.run(time.Second)
-	if len(s.last.Incidents) != 1 || s.last.Incidents[0].Cause != incident.Stall {
-		t.Fatalf("the stall is no incident:\n%s", s.log())
+	if len(s.last.Noted) != 1 || s.last.Noted[0].Cause != incident.Stall {
+		t.Fatalf("the stall is not noted:\n%s", s.log())
 	}
 
 	s.cut("b1")

@@ -53,13 +53,13 @@ const (
 // The diagnoses of a cluster that is recovering, or safe.
 const (
 	DiagnosisEnded Diagnosis = "ended" // a fault has ended, and its incident is in its calm period
+	DiagnosisEased Diagnosis = "eased" // the critical part of a fault has ended, and its incident is still critical
 	DiagnosisSafe  Diagnosis = "safe"
 )
 
 // The diagnoses that only older agents give.
 const (
 	DiagnosisForecast Diagnosis = "forecast" // At risk: the network as it has been is expected to cost the token
-	DiagnosisEased    Diagnosis = "eased"    // Recovering: the critical part of a fault has ended
 	DiagnosisBetween  Diagnosis = "between"  // Recovering: a fault comes and goes, and is away now
 )
 
@@ -129,6 +129,8 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisLastPort
 	case next.verdict.state == SafetyUnknown:
 		return DiagnosisUnobserved
+	case s.eased != nil:
+		return DiagnosisEased
 	case s.ended != nil:
 		return DiagnosisEnded
 	}

@@ -27,6 +27,7 @@ type symptoms struct {
 	outage   *Incident // it has cost members or quorum without a cut
 	threat   *Incident // its place is costly or urgent, and its fault lasts or is expected back
 	unstable *Incident // the cluster has had one alarm after another
+	eased    *Incident // it is still urgent, but what is left of its fault costs only a spare
 	ended    *Incident // the newest whose level has yet to fall
 }
 
@@ -67,6 +68,8 @@ func (s *symptoms) noteCourse(i *Incident) {
 		s.unstable = i
 	case v.Stands >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.now) || !s.hasEnded(i)):
 		s.threat = cmp.Or(s.threat, i)
+	case v.Level == policy.Urgent && v.Stands == policy.NoSpare && !s.hasEnded(i):
+		s.eased = i
 	case condition && !s.hasEnded(i), v.Stands > policy.Noted && (v.Expected(s.now) || !s.hasEnded(i)): // The costs of the next failures have it.
 	case s.ended == nil || i.Warned.After(s.ended.Warned):
 		s.ended = i

@@ -27,13 +27,11 @@ func TestSiteCut(t *testing.T) {
 			if at := s.first("path-gap:b1/link0", checker.Info); at < 0 || at-cut > 3*interval+rtt {
 				t.Errorf("gap reported after %v, want within %v\n%s", at-cut, 3*interval+rtt, s.log())
 			}
-			at := s.first("incident 4,5", checker.Warning)
-			if at < 0 || at-cut > max(token/2, 800*time.Millisecond) {
-				t.Errorf("warning after %v\n%s", at-cut, s.log())
+			if at := s.first("incident 4,5", checker.Warning); at >= 0 && at-cut < token {
+				t.Errorf("an incident after %v, when the silence was still a gap\n%s", at-cut, s.log())
 			}
-			at = s.first("incident 4,5", checker.Critical)
-			if at < 0 || at-cut > 3*token/2 {
-				t.Errorf("critical after %v, want well before the membership changes at 2.1 T\n%s", at-cut, s.log())
+			if at := s.first("incident 4,5", checker.Critical); at < 0 || at-cut > token+4*frame {
+				t.Errorf("critical after %v, want at the token timeout, well before the membership changes at 2.1 T\n%s", at-cut, s.log())
 			}
 			o := s.last.Outcome
 			if o == nil || !o.Happened || o.Text.String() != "the cluster has split: a1 a2 a3 have quorum with 3 of 5 votes; b1 b2 probably have no quorum (2 of 5, 3 needed)" {
@@ -49,6 +47,7 @@ func TestSiteCut(t *testing.T) {
 // TestWouldSplit checks the outcome while Corosync's membership has not changed yet.
 func TestWouldSplit(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
+	s.in.CutAfter = time.Second
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(3 * time.Second)
@@ -98,7 +97,7 @@ func TestLinkDown(t *testing.T) {
 	if w := s.worst(cut); w != checker.Warning {
 		t.Errorf("one link: %v, want warning\n%s", w, s.log())
 	}
-	if at := s.first("incident 4,5@0", checker.Warning); at < 0 || at-cut > 3*time.Second {
+	if at := s.first("incident 4,5@0", checker.Warning); at < 0 || at-cut > s.token+4*frame {
 		t.Errorf("incident after %v\n%s", at-cut, s.log())
 	}
 	if s.last.Outcome != nil {
@@ -159,7 +158,7 @@ func TestBadPair(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
 	s.run(30 * time.Second)
 	s.cut("b2") // the token passes from b2 to a1
-	s.run(2500 * time.Millisecond)
+	s.run(4 * time.Second)
 	o := s.last.Outcome
 	if o == nil || o.Transitive || len(o.Undecided) != 5 || !strings.Contains(o.Text.String(), "a1 and b2 cannot reach each other, but other nodes reach both") {
 		t.Errorf("outcome %+v", o)
@@ -174,7 +173,7 @@ func TestBadPairBesideToken(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
 	s.run(30 * time.Second)
 	s.cut("b1")
-	s.run(2500 * time.Millisecond)
+	s.run(4 * time.Second)
 
 	if o := s.last.Outcome; o != nil {
 		t.Errorf("outcome %+v", o)

@@ -23,7 +23,7 @@ func TestInstructionIsCarriedOut(t *testing.T) {
 		s := newScene(t, 3375*time.Millisecond, 2, "a1", "a2", "a3", "b1", "b2")
 		s.run(20 * time.Second)
 		s.cut(fault.nodes, fault.links...)
-		s.run(2500 * time.Millisecond)
+		s.run(4 * time.Second)
 
 		in := s.last.Standing.Instruction
 		if in.Action != incident.ActionRepair || checker.Names(in.Target.Nodes) != fault.nodes {

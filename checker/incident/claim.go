@@ -79,7 +79,7 @@ func (i *Incident) admits(e *Evidence, f fault) bool {
 	if !i.onPaths() {
 		// A host that stalls delays its answers, and not always on all paths.
 		stalling := i.Cause == Stall && !f.whole && e.Now.Sub(i.Warned) <= activeFor
-		return stalling || f.kind == unlinked || (f.kind == silent && slices.Equal(i.Place.Side, f.place.Side))
+		return stalling || i.stallExplains(e.Now, f) || f.kind == unlinked || (f.kind == silent && slices.Equal(i.Place.Side, f.place.Side))
 	}
 
 	newer := f.since.Sub(instants.Later(i.Since, i.renewed)) > timeError

@@ -14,13 +14,14 @@ func TestPiecesOfLoss(t *testing.T) {
 	}{
 		"paths of the line":   {[]uint32{13, 14}, time.Second, []string{"3,4 loss at 3,4"}},
 		"one more path":       {[]uint32{12, 13, 14}, time.Second, []string{"1 loss at 1", "3,4 loss at 3,4"}},
-		"another, later loss": {[]uint32{13, 14}, 20 * time.Second, []string{"1 loss at 1", "3,4 loss at 3,4"}},
+		"another, later loss": {[]uint32{13, 14}, 40 * time.Second, []string{"1 loss at 1", "3,4 loss at 3,4"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWatcher()
 
 			w.openLoss([]uint32{3, 4}, 23, 24, 35, 45)
-			w.pass(x.later)
+			w.Open[0].Opened = w.Now.Add(-x.later)
+			w.Open[0].Since = w.Open[0].Opened
 			w.openLoss([]uint32{1}, x.paths...)
 			w.pass(100 * time.Millisecond)
 

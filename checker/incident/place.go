@@ -56,7 +56,9 @@ func (p Place) Key() string {
 func (p Place) Has(node uint32) bool { return slices.Contains(p.Side, node) }
 
 // Separates reports whether the fault lies between two different nodes.
-func (p Place) Separates(a, b uint32) bool { return p.Has(a) != p.Has(b) || p.Inside && p.Has(a) }
+func (p Place) Separates(a, b uint32) bool {
+	return p.Has(a) != p.Has(b) || (p.Inside || p.Host && a != b) && p.Has(a)
+}
 
 // crosses reports whether the fault lies on a path.
 func (p Place) crosses(e Path) bool {

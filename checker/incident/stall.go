@@ -44,13 +44,15 @@ func (i *Incident) exceedsStall(now time.Time, silence time.Duration) bool {
 	return i.Silent && (endedBefore || tooShort) || split && i.brief
 }
 
-// stalls returns the incident of stalls, or nil.
-func (s *State) stalls() *Incident {
-	if k := slices.IndexFunc(s.Open, func(i Incident) bool { return i.onlyStalls() }); k >= 0 {
-		return &s.Open[k]
+// stalls returns the oldest incident of stalls, or nil.
+func (s *State) stalls() (oldest *Incident) {
+	for k := range s.Open {
+		if i := &s.Open[k]; i.onlyStalls() && (oldest == nil || i.Since.Before(oldest.Since)) {
+			oldest = i
+		}
 	}
 
-	return nil
+	return oldest
 }
 
 func (i *Incident) onlyStalls() bool { return i.Cause == Stall && !i.Silent && len(i.Lost) == 0 }
@@ -74,4 +76,12 @@ func (s *State) joinStalls(e *Evidence) {
 	if other := s.Open.find(second); other != nil && second != place.Key() {
 		s.move(e, other, place)
 	}
+}
+
+// stallExplains reports whether bad paths began during the newest stall of the incident, and are no worse than that.
+func (i *Incident) stallExplains(now time.Time, f fault) bool {
+	longest := i.LongestStall.Duration()
+	during := f.since.Before(i.stalled) && i.stalled.Sub(f.since) <= longest+activeFor
+
+	return i.Cause == Stall && now.Sub(i.stalled) <= activeFor && during && !f.outlasts(stallFactor*longest)
 }

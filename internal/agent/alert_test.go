@@ -70,7 +70,7 @@ func TestSiteCutNotifiesAtOnce(t *testing.T) {
 				c.pass(time.Duration(run) * 37 * time.Millisecond)
 				var critical time.Time
 				c.cut("a1 a2 w1", "b1 b2", 0, true)
-				c.watch(3*time.Second, func(_ string, r *checker.Report) {
+				c.watch(4*time.Second, func(_ string, r *checker.Report) {
 					if critical.IsZero() && slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Severity == checker.Critical }) {
 						critical = r.At
 					}

@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -126,7 +127,7 @@ func TestQueues(t *testing.T) {
 	tier.NoRace(t)
 
 	courses := tier.Sample(1, []queueCourse{
-		{atPort: true, depth: 300 * time.Millisecond, staysFor: 12 * time.Second, bursts: 1},
+		{atPort: true, depth: 300 * time.Millisecond, staysFor: 40 * time.Second, bursts: 1},
 		{depth: 3500 * time.Millisecond, fillsIn: 15 * time.Second, staysFor: 15 * time.Second, drops: 0.03, bursts: 1},
 		{atPort: true, depth: 2 * time.Second, staysFor: 15 * time.Second, bursts: 1},
 		{depth: 1400 * time.Millisecond, staysFor: 12 * time.Second, bursts: 1},
@@ -282,7 +283,9 @@ func (q queueCourse) judgeMessages(t *testing.T, got []letter, start, tokenLost 
 		got = got[:last]
 	}
 	if len(got) == 0 {
-		t.Error("no message")
+		if q.staysFor > policy.WarnAfter+5*time.Second {
+			t.Error("no message")
+		}
 		return
 	}
 

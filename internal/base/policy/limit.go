@@ -57,8 +57,12 @@ type Budget struct {
 	Told map[Vital]time.Time `json:"told,omitempty"`
 }
 
-// Spent reports whether the agent must wait with any message that is not vital.
-func (b Budget) Spent(now time.Time) bool { return len(b.lately(now)) >= MostMessages }
+// Allows reports whether the agent may send a message that is not vital. A page or an all-clear may use the reserve.
+func (b Budget) Allows(now time.Time, pageOrClear bool) bool {
+	left := MostMessages - len(b.lately(now))
+
+	return left > Reserved || pageOrClear && left > 0
+}
 
 // Owes reports whether one of some vital things is yet to be told. cleared is when people were last told that the danger is over.
 func (b Budget) Owes(now, cleared time.Time, vital []Vital) bool {
@@ -69,9 +73,12 @@ func (b Budget) Owes(now, cleared time.Time, vital []Vital) bool {
 	})
 }
 
-// After returns the budget after a message that has told some vital things.
-func (b Budget) After(now time.Time, vital []Vital) Budget {
-	next := Budget{Sent: append(b.lately(now), now), Told: map[Vital]time.Time{}}
+// After returns the budget after a message that has told some vital things. One that was owed costs nothing.
+func (b Budget) After(now, cleared time.Time, vital []Vital) Budget {
+	next := Budget{Sent: b.lately(now), Told: map[Vital]time.Time{}}
+	if !b.Owes(now, cleared, vital) {
+		next.Sent = append(next.Sent, now)
+	}
 
 	maps.Copy(next.Told, b.Told)
 	maps.DeleteFunc(next.Told, func(_ Vital, told time.Time) bool { return now.Sub(told).Abs() >= Window })
