@@ -95,7 +95,7 @@ func TestFaultThatComesAndGoes(t *testing.T) {
 		pass(35 * time.Second)
 	})
 
-	if len(got) != 7 || got[5].Kind != policy.Unstable || got[6].Kind != incident.KindCut {
+	if len(got) != 7 || got[5].Incident.Kind != policy.Unstable || len(got[6].Incident.Lost) == 0 {
 		t.Error(subjects(got))
 	}
 }
