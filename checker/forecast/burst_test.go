@@ -35,7 +35,7 @@ func uncut(t *testing.T, c model.Cluster, l model.Line, n int, rng *rand.Rand) (
 
 // A long burst gives the same rates as if it were simulated to its end, whether the ring is quiet after a while or not.
 func TestLongBurstsTwin(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	c := fitCluster(time.Second, 0, 1, 2, 1)
 	both := acrossSites2(c)
 	for _, tt := range []struct {

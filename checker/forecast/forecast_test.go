@@ -89,7 +89,7 @@ func acrossSites(c model.Cluster) []trace.Path {
 
 // Forced bursts give the same rates as waiting for them.
 func TestRareBurstsTwin(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	c := fitCluster(3*time.Second, 125*time.Millisecond, 1, 3, 2)
 	ls := append(wan(c, model.Process{Loss: 0.0005, Delay: model.Delay{Usual: 5 * time.Millisecond}}), model.Line{Paths: acrossSites(c), Process: model.Process{Bursts: []model.Burst{
 		{Every: 10 * time.Minute, Mean: 6 * time.Second},
@@ -146,7 +146,7 @@ func TestSharedOutagesOfTwoLinks(t *testing.T) {
 
 // The intervals hold the true rate about as often as they should, however short the record.
 func TestIntervalsHoldTheTruth(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	c := fitCluster(1000*time.Millisecond, 0, 1, 2, 1)
 	ls := append(wan(c, model.Process{Loss: 0.001, Delay: model.Delay{Usual: 5 * time.Millisecond}}), model.Line{Paths: acrossSites2(c), Process: model.Process{Bursts: []model.Burst{
 		{Every: 90 * time.Second, Mean: 250 * time.Millisecond},

@@ -127,7 +127,7 @@ func sum(t *testing.T, file string) string {
 // systemd. So the agent runs with the privileges and limits of its unit.
 func TestPackage(t *testing.T) {
 	lab.Require(t)
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.RealTime(t)
 	file := makeDeb(t, "0.0.1")
 	first := sum(t, file)

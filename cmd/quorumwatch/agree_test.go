@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -67,6 +68,8 @@ func TestShortRecord(t *testing.T) {
 
 // TestSameFigures: advise and check give the same rates, and state that these leave out outages.
 func TestSameFigures(t *testing.T) {
+	tier.Long(t)
+
 	const file = "../../examples/demo.trace"
 	advise, check := answerTo(t, "advise", file), answerTo(t, "check", "--trace", file)
 	if a, c := advise.Last(), check.Last(); a.Ring.Losses != c.Ring.Losses || *a.Expected != *c.Expected {
@@ -128,6 +131,8 @@ func TestGuestsOfTrace(t *testing.T) {
 
 // TestProposalHolds: advise finds no weak point in settings that it proposed as a complete fix.
 func TestProposalHolds(t *testing.T) {
+	tier.Long(t)
+
 	advise := func(set ...string) *whatif.Report {
 		in, err := (&record{set: set}).input(t.Context(), nil, []string{"../../examples/demo.trace"})
 		if err != nil {

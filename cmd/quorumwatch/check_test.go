@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -115,6 +116,8 @@ func runCommand(t *testing.T, args ...string) (status int, out, err string) {
 
 // TestCheckAgent: an hour of an agent's record is judged without sending probes.
 func TestCheckAgent(t *testing.T) {
+	tier.Long(t)
+
 	url := anAgent(t, 0, func(*checker.Report) {})
 	status, out, errs := runCommand(t, "check", "--agent", url, "--json")
 	var v whatif.Report

@@ -43,7 +43,7 @@ func TestRules(t *testing.T) {
 // TestBoard lets a real Prometheus scrape the demo while a link fails, and runs all queries of the board and of the
 // recording rules.
 func TestBoard(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.RealTime(t)
 	server := program(t, "prometheus")
 	demo, withDevice, listen := freeAddress(t), freeAddress(t), freeAddress(t)

@@ -95,7 +95,7 @@ func joined(s corosync.Status) int {
 // TestPushLatency measures on a real Corosync the time between its log line about a new membership and the Status with
 // the members and the votes.
 func TestPushLatency(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	r := newRig(t, ctx)
@@ -125,11 +125,7 @@ func TestPushLatency(t *testing.T) {
 		}
 		members, votes = append(members, known.Sub(line.At)), append(votes, settled.Sub(line.At))
 	}
-	rounds := 5
-	if tier.IsQuick() {
-		rounds = 2
-	}
-	for range rounds {
+	for range 5 {
 		change("stop", 2, b1.Corosync().Stop)
 		change("start", 3, func() error { return b1.Corosync().Start(ctx) })
 	}

@@ -222,7 +222,7 @@ func TestBrokenConfig(t *testing.T) {
 
 // TestOddConfig: there are findings for files that Corosync accepts but that do not work for a cluster.
 func TestOddConfig(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	inBubble(t, 1, func(c *cluster) {
 		n := c.nodes["a1"]

@@ -102,7 +102,7 @@ func TestExampleIsWhatChanged(t *testing.T) {
 // TestOneOutage cuts a node off once, for a generated time, on hosts without a watchdog. No view may expect a reset or allow
 // a second stop, the incident must last as long as the cut, and afterwards no forecast may rest on it.
 func TestOneOutage(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	c := scenario.Cluster{Sites: []int{3}, Links: 1}
 	for _, seed := range tier.Series(t, 1, 1, 10) {
@@ -175,7 +175,7 @@ func TestRepairedCutsLeaveNothing(t *testing.T) {
 // TestFaultThatReturns lets the paths of a node lose packets twice, with a pause in which the first incident ends. The
 // forecast must rest on both times, and the second incident stays open while a third time is expected.
 func TestFaultThatReturns(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, func(*node) {}, func(w *world) {
 		for range 2 {

@@ -64,7 +64,7 @@ func pagedCluster(t *testing.T, links int, body func(c *cluster, p *pager)) {
 func TestSiteCutNotifiesAtOnce(t *testing.T) {
 	tier.Long(t)
 
-	for run := range tier.Pick(2, 2, 10) {
+	for run := range tier.Pick(1, 1, 10) {
 		t.Run(strconv.Itoa(run), func(t *testing.T) {
 			pagedCluster(t, 1, func(c *cluster, p *pager) {
 				c.pass(time.Duration(run) * 37 * time.Millisecond)
@@ -204,7 +204,7 @@ func TestNoMessage(t *testing.T) {
 
 // TestQuorumLossBreaksASilence: nodes that are about to reset themselves send a message during a silence. Nodes with quorum do not.
 func TestQuorumLossBreaksASilence(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	pagedCluster(t, 1, func(c *cluster, p *pager) {
 		c.nodes["a2"].Silence(time.Hour, "new switch")

@@ -16,7 +16,7 @@ import (
 
 // TestRestartsOfNodes: nodes go down, and boot one after the other. That is an incident only if one was lost, or has to wait long for quorum.
 func TestRestartsOfNodes(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for _, tt := range tier.Sample(1, []struct {
 		name  string
@@ -80,7 +80,7 @@ func TestRestartsOfNodes(t *testing.T) {
 // TestColdStarts: the whole cluster is shut down or loses its power, and the nodes boot within some seconds of each
 // other. As on a real node, each agent starts before its Corosync. No incident opens.
 func TestColdStarts(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for _, seed := range tier.Series(t, 1, 2, 60) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -31,7 +31,7 @@ func (p withMonitors) Latest() proxmox.Snapshot {
 
 // TestCablingAndCeph: the standing knows the link whose port leads to the quorum device, and the site that Ceph needs.
 func TestCablingAndCeph(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	layout := scenario.Cluster{Sites: []int{2, 2}, Links: 2, Device: &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}}
 	management := netip.MustParseAddr("192.0.2.1")

@@ -209,7 +209,7 @@ func TestDeadServerBesideStoppedDaemon(t *testing.T) {
 
 // A site that loses all its lines loses the device with them. That is one fault.
 func TestDeviceLostWithTheSiteIsNoSecondIncident(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	withTwoSites(t, "ffsplit", nil, func(c *cluster, _ *pager) {
 		for _, dead := range []bool{true, false} {

@@ -20,7 +20,7 @@ import (
 // TestMap injects faults into the lines and ports of a cluster, and checks that each node's map has each fault where it is,
 // and no other. A node whose own paths are affected must also show the direction.
 func TestMap(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	for _, seed := range tier.Series(t, 2, 2, 30) {
 		layout, f := generateMapFault(seed)

@@ -14,7 +14,7 @@ import (
 // TestNoise: a line with occasional loss, jitter and short blackouts, but never long enough to cost the token, causes nothing critical. The test
 // takes some minutes of virtual time; at night an hour.
 func TestNoise(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	lasts := tier.Pick(time.Minute, 3*time.Minute, time.Hour)
 	random := rand.New(rand.NewPCG(tier.Seed(t, 1), 2))

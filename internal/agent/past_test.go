@@ -198,7 +198,7 @@ func clockError(text string, want time.Time) time.Duration {
 
 // TestSheetAgreesWithFault: the figures on the page of an incident are those of a generated fault, on every node.
 func TestSheetAgreesWithFault(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for _, seed := range tier.Series(t, 1, 1, 60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -223,6 +223,8 @@ func TestSheetAgreesWithFault(t *testing.T) {
 
 // TestPastSurvivesRestart: a whole agent keeps the sheet of an ended incident, and notes a new corosync.conf and a new version.
 func TestPastSurvivesRestart(t *testing.T) {
+	tier.Long(t)
+
 	dir := t.TempDir()
 	prepare := func(c *cluster) {
 		c.nodes["a1"].config.StateDir = dir

@@ -144,8 +144,7 @@ func TestQueues(t *testing.T) {
 
 // TestLongerRoute has a path that becomes longer for good. That is no queue, but one that fills there later is.
 func TestLongerRoute(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
+	tier.Nightly(t)
 
 	inBubbleOf(t, withoutNodes("a2|b2|w1"), func(*cluster) {}, func(c *cluster) {
 		between("a1", "b1", simnet.Link{Delay: 100 * time.Millisecond, Jitter: 2 * time.Millisecond})(c)

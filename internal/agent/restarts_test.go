@@ -17,7 +17,7 @@ import (
 
 // TestRestarts: agents are killed and restarted at any point of a fault. In the end every node has one incident with the same key, and it is over.
 func TestRestarts(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	faults := slices.DeleteFunc(faultTests(), func(f faultTest) bool { return f.end == nil || len(f.want) != 1 || f.lasts < 10*time.Second })
 	for _, seed := range tier.Series(t, 0, 2, 30) {
@@ -140,7 +140,7 @@ func (p *pager) expect(t *testing.T, want ...string) {
 
 // TestRestartsAfterTheEnd: an agent that missed the end of an incident does not bring it back, and repeats no message.
 func TestRestartsAfterTheEnd(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	for _, away := range tier.Sample(1, []time.Duration{0, 62 * time.Minute}) {
 		t.Run(away.String(), func(t *testing.T) {
@@ -242,6 +242,8 @@ func TestSilenceIsStored(t *testing.T) {
 // TestSecondAgentTakesOver: when the first agent of a node ends, a second one continues its incidents, and adds none about
 // its own wait. It tries the control socket and the ports at different moments.
 func TestSecondAgentTakesOver(t *testing.T) {
+	tier.Long(t)
+
 	pagedCluster(t, 2, func(c *cluster, _ *pager) {
 		first := c.nodes["a2"]
 		second := &node{id: first.id, host: first.host, config: first.config}

@@ -54,6 +54,8 @@ func (g *gateway) prepare(c *cluster) {
 
 // TestRoutes: a VPN takes the routes of b1, and nothing passes any more. The timeline of the incident has both the route and the hop that no longer answers.
 func TestRoutes(t *testing.T) {
+	tier.Long(t)
+
 	g := &gateway{}
 	inPreparedBubble(t, 1, g.prepare, func(c *cluster) {
 		c.pass(30 * time.Second)

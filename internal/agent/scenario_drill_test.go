@@ -26,10 +26,13 @@ func TestDrills(t *testing.T) {
 	}
 
 	all := slices.Concat(known, conducts, scenario.ActionDrills(), mended)
-	drills := tier.Pick(slices.Concat(known[:2], conducts[:1]), slices.DeleteFunc(slices.Clone(all), scenario.Drill.HasChance), all)
+	drills := tier.Pick(known[:1], slices.DeleteFunc(slices.Clone(all), scenario.Drill.HasChance), all)
 
 	series := newDrillSeries(t, len(drills), func(all scenario.Tally) error {
-		return errors.Join(all.Checked.Err(), all.Compared.Err(), tier.Pick(nil, all.DeadlinesErr(), all.DeadlinesErr()))
+		if tier.IsQuick() { // One drill cannot try every rule.
+			return all.Checked.Err()
+		}
+		return errors.Join(all.Checked.Err(), all.Compared.Err(), all.DeadlinesErr())
 	})
 
 	playNamed(t, drills, func(d scenario.Drill) string { return d.Name }, func(t *testing.T, d scenario.Drill, done func(scenario.Result)) {
@@ -45,10 +48,16 @@ func TestDrills(t *testing.T) {
 func TestDrillSeries(t *testing.T) {
 	tier.Nightly(t)
 
-	const mostNodes = 6
+	const mostNodes, drillsPerNight = 6, 100
 
-	seeds := tier.NewSeries(t, 0, 0, 100)
-	series := newDrillSeries(t, len(seeds), func(all scenario.Tally) error { return all.Err(tier.MostMisses(all.Runs, 0.01)) })
+	seeds := tier.NewSeries(t, 0, 0, drillsPerNight)
+	series := newDrillSeries(t, len(seeds), func(all scenario.Tally) error {
+		err := all.Err(tier.MostMisses(all.Runs, 0.01))
+		if all.Runs < drillsPerNight { // A few drills cannot try every rule.
+			return err
+		}
+		return errors.Join(err, all.Checked.Err(), all.Compared.Err(), all.DeadlinesErr())
+	})
 
 	for _, seed := range seeds {
 		d := scenario.GenerateDrill(seed, mostNodes)

@@ -12,7 +12,7 @@ import (
 
 // TestPreflightScenarios does what preflight was asked about, after the faults of generated scenarios.
 func TestPreflightScenarios(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	var mu sync.Mutex
 	var all scenario.Tried

@@ -12,7 +12,7 @@ import (
 
 // TestFaultsAfterSwitch: the incident of a switch, which concerns all paths, does not hide a later fault.
 func TestFaultsAfterSwitch(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	for _, tt := range tier.Sample(1, []struct {
 		name  string

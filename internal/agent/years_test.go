@@ -179,7 +179,7 @@ func (c *trio) expectWorking(when string) {
 // TestYears runs an agent through years: with pauses, steps of its clock in both directions, and restarts at which the
 // clock may be behind. It must work after each event, and in the end its history must have the time after each.
 func TestYears(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	for _, seed := range tier.Series(t, 0, 1, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

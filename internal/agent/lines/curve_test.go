@@ -21,8 +21,7 @@ import (
 // TestLossNearLimit: within an hour, loss that costs two tokens a week is found to hurt, and loss that costs one in two
 // weeks is not.
 func TestLossNearLimit(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
+	tier.Nightly(t)
 
 	for _, seed := range tier.Series(t, 0, 2, 10) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -95,8 +94,7 @@ func TestLossOnLongLinks(t *testing.T) {
 
 // TestHeavyLossAtAnyDistance: nine forecasts in ten hold the model's own rate for a loss of 3 to 7 %.
 func TestHeavyLossAtAnyDistance(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
+	tier.Nightly(t)
 
 	seeds, missed := tier.Series(t, 0, 3, 40), 0
 	for _, seed := range seeds {
@@ -144,8 +142,7 @@ func meanTruth(t *testing.T, l slowfault.Line) (perHour float64) {
 
 // TestUnevenLoss: nine forecasts in ten hold the model's own rate, although some paths lose several times as much as others.
 func TestUnevenLoss(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
+	tier.Nightly(t)
 
 	seeds, missed := tier.Series(t, 0, 4, 40), 0
 	for _, seed := range seeds {

@@ -10,8 +10,7 @@ import (
 
 // TestPairsOfStalls: on these lines, nearly every token loss takes two stalls in a row. The record of ten minutes has no such pair.
 func TestPairsOfStalls(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
+	tier.Nightly(t)
 
 	// The model's token losses an hour, in 20 hours of each line.
 	for name, truth := range map[string]struct{ low, high float64 }{
@@ -29,8 +28,7 @@ func TestPairsOfStalls(t *testing.T) {
 
 // TestCureStaysTheSame: longer stalls start new searches. Each must keep the setting that the only message has named.
 func TestCureStaysTheSame(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
+	tier.Nightly(t)
 
 	for _, name := range tier.Sample(1, []string{"growing stalls on three links", "growing stalls between three sites"}) {
 		l, stateAt := namedLine(t, name)

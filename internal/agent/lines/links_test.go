@@ -24,8 +24,7 @@ func twoLossyLinks(seed uint64, loss float64) slowfault.Line {
 
 // TestLineWithDeadLink: nine of ten forecasts hold the rate of a ring that has both links, of which one drops all packets.
 func TestLineWithDeadLink(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
+	tier.Nightly(t)
 
 	seeds, missed := tier.Series(t, 0, 2, 20), 0
 	for _, seed := range seeds {

@@ -16,8 +16,7 @@ import (
 // TestOutagesAtAnyPhase: nine forecasts in ten hold the model's own rate for gaps and stalls that are just long enough to
 // cost the token, although each path is probed at other moments.
 func TestOutagesAtAnyPhase(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
+	tier.Nightly(t)
 
 	const every = 3*time.Minute + 13*time.Millisecond // Each outage has another phase.
 

@@ -76,8 +76,7 @@ func TestManySpellsHideNone(t *testing.T) {
 
 // TestVerdictStays: jitter that costs about two tokens a week is never called tolerated once it was found to cost one.
 func TestVerdictStays(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
+	tier.Nightly(t)
 
 	const weekly = 1.0 / (7 * 24)
 

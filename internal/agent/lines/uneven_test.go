@@ -25,7 +25,7 @@ func readCluster(t *testing.T, cluster scenario.Cluster) whatif.Cluster {
 
 // TestCostOfPeaks: the forecast for loss that rises and falls holds the model's rate in 9 of 10 lines.
 func TestCostOfPeaks(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	lines, misses := 0, 0
 	for _, seed := range tier.Series(t, 0, 2, 20) {

@@ -202,7 +202,7 @@ mon enable_stretch_mode tie stretch datacenter
 // TestRealMonitors stops real monitors in stretch mode, after a yes and after a no. Ceph's ok-to-stop and the prediction
 // from ceph.conf must both come true.
 func TestRealMonitors(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.RealTime(t)
 	if _, err := exec.LookPath("ceph-mon"); err != nil {
 		if os.Getenv("CI") == "true" && os.Geteuid() == 0 {

@@ -244,7 +244,7 @@ func TestTurns(t *testing.T) {
 
 // TestLongRun: the result after three hours includes the events of the first hour.
 func TestLongRun(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	synctest.Test(t, func(t *testing.T) {
 		a, b := addr(0, 0), addr(1, 0)
 		net := simnet.New(1)

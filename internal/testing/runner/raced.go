@@ -3,7 +3,7 @@ package main
 // raced has the tests that the gate runs with the race detector, by the folder of their package: a short one for each
 // task of the programs. make race has all quick tests.
 var raced = map[string]string{
-	"alerts":                       "TestReceiver TestReceiverFarewell",
+	"alerts":                       "TestReceiverRemembers TestReceiverFarewell",
 	"checker/history":              "TestWriteHangs",
 	"corosync/ctl":                 "TestLife TestExecStream TestSlowJournal",
 	"internal/agent":               "TestEveryTask TestControl TestExposure TestHosts",

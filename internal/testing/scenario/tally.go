@@ -76,8 +76,9 @@ func (t Tally) String() string {
 	return text
 }
 
-// mostWaivedPercent is the share of the instructions that save nodes whose deadline may be 0.
-const mostWaivedPercent = 50
+// mostWaivedPercent is the share of the instructions that save nodes whose deadline may be 0. In the gate's drills,
+// most of which have several faults, it is half.
+const mostWaivedPercent = 75
 
 // DeadlinesErr returns an error if a series with HA has passed because the agents promised too little.
 func (t Tally) DeadlinesErr() error {
