@@ -201,6 +201,8 @@ func TestTimers(t *testing.T) {
 
 // TestSame checks that equal questions have equal answers.
 func TestSame(t *testing.T) {
+	tier.Long(t)
+
 	w := world{sites: []int{2, 1}, links: 1, totem: oldToken, length: 4 * time.Minute, loss: []float64{0.05}}
 	if d := cmp.Diff(w.advise(t).String(), w.advise(t).String()); d != "" {
 		t.Error(d)

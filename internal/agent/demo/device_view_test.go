@@ -41,7 +41,7 @@ func withDevice(t *testing.T, test func(*testing.T, *Demo)) {
 
 // TestStandingFollowsHeuristics checks that every agent starts its standing from the heuristics of all nodes.
 func TestStandingFollowsHeuristics(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	withDevice(t, func(t *testing.T, d *Demo) {
 		time.Sleep(5 * time.Second)
@@ -59,7 +59,7 @@ func TestStandingFollowsHeuristics(t *testing.T) {
 
 // TestDeviceLines follows the view of a1 through the script.
 func TestDeviceLines(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	withDevice(t, func(t *testing.T, d *Demo) {
 		const lost = "! QDevice 10.20.3.1 for a1 and a2: unreachable\n"
@@ -106,7 +106,7 @@ func TestRepairedDeviceIsNotShownAsLost(t *testing.T) {
 // TestDeviceMetrics checks the metrics of a1 when its site reaches neither the device nor the other site, of which
 // nothing may be claimed then.
 func TestDeviceMetrics(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	const want = `
 # HELP quorumwatch_device_path_up Whether the device's server answers this node's probes; absent if unknown.
