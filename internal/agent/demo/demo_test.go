@@ -16,7 +16,7 @@ import (
 
 // TestStory compares the reports of the node that is shown with the script, in the time of a bubble.
 func TestStory(t *testing.T) {
-	tier.NoRace(t)
+	tier.Long(t)
 
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
