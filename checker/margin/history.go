@@ -137,7 +137,12 @@ func (b *bucket) median(free int) time.Duration {
 	if len(gaps) == 0 {
 		return 0
 	}
-	return slices.Sorted(slices.Values(gaps))[len(gaps)/2]
+
+	var buffer [max(maxFree, maxHeld)]time.Duration
+	sorted := append(buffer[:0], gaps...)
+	slices.Sort(sorted)
+
+	return sorted[len(sorted)/2]
 }
 
 // note stores a gap if it is the worst. offset is from the time of the trace to the time of the history.

@@ -322,8 +322,9 @@ func (l *Live) margin() Margin {
 		Trend: l.history.trend(l.when(l.free.at), len(l.free.rings), l.cluster.Timeouts.Token),
 	}
 	lengths := [...]time.Duration{TenSeconds: 10 * time.Second, Minute: time.Minute, TenMinutes: 10 * time.Minute, Hour: time.Hour, Day: 24 * time.Hour}
-	for _, length := range lengths {
-		m.Windows = append(m.Windows, l.window(length))
+	m.Windows = make([]Window, len(lengths))
+	for i, length := range lengths {
+		m.Windows[i] = l.window(length)
 	}
 	ten, minute, now := &m.Windows[TenMinutes], &m.Windows[Minute], &m.Windows[TenSeconds]
 	if minute.Covered == 0 { // new rings have not counted yet, so only older results exist
