@@ -2,6 +2,7 @@ package agent
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/rs/zerolog"
 
@@ -88,6 +89,11 @@ func incidentOf(rep *checker.Report, key string) *checker.Incident {
 
 // logFindings logs findings that began, changed their severity or ended between two Reports.
 func logFindings(log *zerolog.Logger, old, rep *checker.Report) {
+	same := func(a, b checker.Finding) bool { return a.Key == b.Key && a.Severity == b.Severity }
+	if slices.EqualFunc(old.Findings, rep.Findings, same) {
+		return
+	}
+
 	before := map[string]checker.Finding{}
 	for _, f := range old.Findings {
 		before[f.Key] = f
