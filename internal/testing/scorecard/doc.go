@@ -40,5 +40,5 @@
 // count what it could not check.
 //
 // testdata/stored.jsonl has the results to compare with. After a change of the generator, or one of the product that is
-// accepted, play the cases anew, and replace that file with the results.
+// accepted, play the cases anew, and replace that file with the results, which `make scorecard` leaves in bin.
 package scorecard

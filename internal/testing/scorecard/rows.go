@@ -78,6 +78,7 @@ var sections = []section{
 		{"told", share, higher, func(r Result) sample { return whether(r.costly(), r.told()) }},
 		{"told, if Corosync lost a token", share, higher, func(r Result) sample { return whether(r.Truth == CostsToken, r.told()) }},
 		{"told, if costly by the model only", share, higher, func(r Result) sample { return whether(r.Truth == CostlyByModel, r.told()) }},
+		{"standing queues told, whatever they cost", share, higher, func(r Result) sample { return whether(r.Kind == Queue, r.told()) }},
 		{"told before the first token loss", share, 0, func(r Result) sample {
 			return whether(r.Truth == CostsToken, r.told() && r.Told < r.FirstLoss)
 		}},

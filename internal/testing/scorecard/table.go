@@ -18,7 +18,10 @@ const byChance = 0.0025
 func Report(w io.Writer, results, stored []Result) (failures []string) {
 	before, after := pairs(stored, results)
 
-	fmt.Fprintf(w, "%s; %d of them are among the %d stored ones.\n", size(results), count(after), count(stored))
+	fmt.Fprintln(w, size(results))
+	if len(stored) > 0 {
+		fmt.Fprintf(w, "Only those are compared that are also among the %d stored ones: %d.\n", count(stored), count(after))
+	}
 	fmt.Fprintln(w, "Each figure has its interval of 95 % and its number of cases.")
 
 	columns, titles := [][]Result{results}, "\tthis build"
@@ -85,7 +88,7 @@ func size(results []Result) string {
 			hours += r.Lasts / 3600
 		}
 	}
-	return fmt.Sprintf("%d cases, %.1f simulated hours", count(results), hours)
+	return fmt.Sprintf("%d cases, %.1f simulated hours.", count(results), hours)
 }
 
 // pairs returns the results of the cases that both lists have, in the same order.
@@ -190,7 +193,7 @@ func number(x float64) string {
 	if math.Abs(x) >= 100 {
 		x = math.Round(x)
 	}
-	return strconv.FormatFloat(math.Round(10*x)/10+0, 'f', -1, 64)
+	return strconv.FormatFloat(math.Round(10*x)/10, 'f', -1, 64)
 }
 
 // writeKinds adds a row for each kind.
@@ -198,6 +201,9 @@ func writeKinds(w io.Writer, columns [][]Result) {
 	fmt.Fprintf(w, "By kind: told; messages with the end, mean and most%s\t\n", strings.Repeat("\t", len(columns)))
 
 	for _, kind := range Kinds() {
+		if !slices.ContainsFunc(columns[len(columns)-1], func(r Result) bool { return r.Kind == kind }) {
+			continue
+		}
 		fmt.Fprintf(w, "  %s", kind)
 
 		for _, results := range columns {
