@@ -146,7 +146,10 @@ func (f *facts) departed(node uint32) bool {
 	failed := p.lostEarlier || p.seemsLost(f) || p.cutOffNow() && p.state.seenMember
 	neverJoined := p.state.Left == notLeft && (p.member == No || booting) && !failed
 
-	return p.state.Left == leftCleanly || neverJoined
+	// Without its own Corosync, this node learns of a departure only from the goodbye of the agent.
+	saidGoodbye := f.daemon.notRunning() && p.leaving()
+
+	return p.state.Left == leftCleanly || neverJoined || saidGoodbye
 }
 
 // cutOf returns the present cut that a node is part of, or nil.

@@ -187,29 +187,45 @@ func TestStallOfAPeerDuringACut(t *testing.T) {
 	}
 }
 
-// TestWholeShutdown: the others leave one after the other. That is paged only if this node has something to lose, or stays on.
+// TestWholeShutdown: the others leave one after the other. That is paged only if this node can be fenced, or stays on.
 func TestWholeShutdown(t *testing.T) {
+	const never = time.Hour
+
 	for _, test := range []struct {
-		name   string
-		guests proxmox.Tri
-		waits  time.Duration
-		paged  bool
+		name       string
+		armed      bool
+		guestsStop time.Duration // when they are reported as stopped, since the loss of quorum
+		waits      time.Duration
+		then       func(*checker.Input) // for the last two seconds
+		paged      bool
 	}{
-		{"as the guide says", proxmox.No, 2 * time.Minute, false},
-		{"guests run", proxmox.Yes, 8 * time.Second, true},
-		{"forgotten", proxmox.No, 6 * time.Minute, true},
+		{name: "as the guide says", guestsStop: -time.Minute, waits: 2 * time.Minute},
+		{name: "the status of the guests lags", guestsStop: 20 * time.Second, waits: 2 * time.Minute},
+		{name: "guests run", guestsStop: never, waits: 65 * time.Second, paged: true},
+		{name: "HA is armed", armed: true, guestsStop: never, waits: 8 * time.Second, paged: true},
+		{name: "forgotten", guestsStop: -time.Minute, waits: 6 * time.Minute, paged: true},
+		{name: "Corosync stops before the agent", guestsStop: -time.Minute, waits: 11 * time.Second, then: func(in *checker.Input) {
+			in.Status.Stale = true
+		}},
+		{name: "pmxcfs stops before the agent", guestsStop: -time.Minute, waits: 2 * time.Minute, then: func(in *checker.Input) {
+			in.Proxmox = proxmox.Snapshot{}
+		}},
 	} {
 		s := &haScene{scene: newScene(t, 3*time.Second, 1, "a1", "a2", "a3")}
 		withHA(s.scene, proxmox.HADisarmed, "")
-
-		disarmed := s.edit
-		s.edit = func(in *checker.Input) {
-			disarmed(in)
-			in.Proxmox.Services = nil
-			for k := range in.Proxmox.Guests {
-				in.Proxmox.Guests[k].Running = test.guests
-			}
+		if test.armed {
+			withHA(s.scene, proxmox.HAArmed, "a1")
 		}
+
+		const quorumLost = 38 * time.Second
+		change(s.scene, func(in *checker.Input) {
+			if !test.armed {
+				in.Proxmox.Services = nil
+			}
+			for k := range in.Proxmox.Guests {
+				in.Proxmox.Guests[k].Running = proxmox.TriOf(s.now < quorumLost+test.guestsStop)
+			}
+		})
 		s.pass(15 * time.Second)
 
 		for _, name := range []string{"a3", "a2"} {
@@ -220,8 +236,34 @@ func TestWholeShutdown(t *testing.T) {
 		}
 		s.pass(test.waits)
 
+		if test.then != nil {
+			change(s.scene, test.then)
+			s.stride(2 * time.Second)
+		}
+
 		if paged := len(s.last.Incidents) > 0; paged != test.paged {
 			t.Errorf("%s:\n%s", test.name, s.log())
+		}
+	}
+}
+
+// TestGoodbyeIsNotExpulsion: the last bulletin of a node that shuts down says that its Corosync runs.
+func TestGoodbyeIsNotExpulsion(t *testing.T) {
+	s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3")
+	s.stride(15 * time.Second)
+
+	s.node("a3").left = true
+	goodbye := s.start.Add(s.now + 500*time.Millisecond)
+	s.edit = func(in *checker.Input) {
+		in.Status.Departures = []corosync.Departure{{Node: 3}}
+		if v := &in.Views[1]; v.At.After(goodbye) {
+			v.At, v.Leaving, v.Corosync = goodbye, true, true
+		}
+	}
+
+	for range 50 {
+		if s.run(100 * time.Millisecond); s.last.Standing.State == checker.NotSafe {
+			t.Fatal(s.last.Standing.Reason)
 		}
 	}
 }

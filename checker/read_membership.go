@@ -73,7 +73,9 @@ func (p *peer) followOutside(f *facts) {
 	}
 
 	m.ranOn = p.member == Yes || m.ranOn && runs && !f.daemon.notRunning()
-	if p.member == No && runs {
+
+	// The last bulletin of a node that shuts down may say that its Corosync runs.
+	if p.member == No && runs && !p.leaving() {
 		m.outsideSince = cmp.Or(m.outsideSince, f.now)
 	} else {
 		m.outsideSince = time.Time{}
@@ -128,7 +130,7 @@ func (p *peer) followDeparture(f *facts) departure {
 // to it, or pages its Corosync. All members must tell the same of one departure.
 func (p *peer) lostByOthers(f *facts) bool {
 	left := p.state.leftAt
-	if !f.within(left, recent) {
+	if !p.state.seenMember || !f.within(left, recent) { // A stored membership may be from before a shutdown.
 		return false
 	}
 

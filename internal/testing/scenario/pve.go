@@ -23,6 +23,8 @@ type PVE struct {
 	changed chan struct{} // closed when a line is logged, or a pmxcfs continues
 	closed  bool
 	muted   bool // it logs nothing, because a replay supplies the lines
+
+	guestsStopped time.Time // from then on pvestatd reports all guests as stopped; zero: never
 }
 
 // The timing of the simulated software.
