@@ -2,6 +2,7 @@ package checker
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -58,12 +59,19 @@ func (m *haState) watchOwn(f *facts, in *proxmox.FenceInput, node *haNodeState) 
 		in.Passing = true
 	case fault != "":
 		in.Fault = fault
-		in.Passing = f.ago(own.since) < daemonDown
+		in.Passing = f.ago(own.since) < daemonDown && !m.countedBeforeStart(f)
 	case f.within(instants.Later(own.faultAt, f.daemon.restarted), resuming):
 		in.Passing = true
 	default:
 		m.watchRing(f, in, node)
 	}
+}
+
+// countedBeforeStart reports whether the countdown of this node is older than its agent, to which the fault only seems new.
+func (m *haState) countedBeforeStart(f *facts) bool {
+	return slices.ContainsFunc(m.Resets, func(r resetState) bool {
+		return r.Node == f.local.ID && r.Running() && r.Since.Before(f.started)
+	})
 }
 
 // ownFault returns the daemon that keeps this node from renewing, and since when it does if that is known.

@@ -250,7 +250,9 @@ func followCountdown(f *facts, r *resetState, n *nodeFence, w witness) {
 	renewed := n != nil && n.out.Counting == No
 	due := !r.Latest.IsZero() && f.now.After(r.Latest)
 	missed := r.Node == f.local.ID && f.started.After(r.At.Add(-clockSlack)) && f.started.After(r.Since)
-	silent := !w.speaks || (r.Node != f.local.ID && due && w.booted.IsZero())
+
+	// An agent that has just started has heard nobody yet, and Resume has moved the times of the reset to its start.
+	silent := f.ago(f.started) >= startingUp && (!w.speaks || (r.Node != f.local.ID && due && w.booted.IsZero()))
 
 	switch {
 	case missed && r.State == incident.ResetCertain && w.booted.IsZero() && due:

@@ -71,8 +71,16 @@ const (
 //   - Normal work sends nothing, and feeds neither margin nor forecast.
 func PlayHA(w HAWorld, pve *PVE, c HAScenario) HAResult {
 	p := newPlay(w, pve, c)
+	p.playActs()
 
-	for _, a := range c.Acts {
+	return p.end()
+}
+
+// PlayHAActs plays a scenario up to its last repair, and checks nothing.
+func PlayHAActs(w HAWorld, pve *PVE, c HAScenario) { newPlay(w, pve, c).playActs() }
+
+func (p *haPlay) playActs() {
+	for _, a := range p.Acts {
 		p.pass(a.After)
 		p.oracle.tell("%s: %s", p.name(a.Node), a.Kind)
 
@@ -82,7 +90,6 @@ func PlayHA(w HAWorld, pve *PVE, c HAScenario) HAResult {
 			p.fail(a)
 		}
 	}
-	return p.end()
 }
 
 func newPlay(w HAWorld, pve *PVE, c HAScenario) *haPlay {
