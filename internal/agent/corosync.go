@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -54,9 +55,19 @@ func (c *corosyncCluster) complete(ctx context.Context, p *plan) error {
 	}
 	p.local = node.ID
 
+	p.marks = c.marks(p)
+	p.warnings = append(p.warnings, p.unusedMarks()...)
+
 	probing := c.config.Probe
 	probing.Route = nil // Corosync has one address on each link.
 	p.addTargets(probing)
+	return nil
+}
+
+func (c *corosyncCluster) marks(p *plan) *corosync.Config {
+	if h := c.config.Host; h != nil && h.SocketTOS != nil {
+		return host.Marks(p.config, p.addresses, p.local, h.SocketTOS)
+	}
 	return nil
 }
 

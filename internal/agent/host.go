@@ -33,6 +33,7 @@ type Host struct {
 	ClockUnsynchronized func() (bool, error)
 	Counters            func(interfaces map[string]uint8) []counters.Counter // as kernel.Meter.Read
 	Source              func(to netip.Addr) (netip.Addr, error)              // of packets to another host; may be nil
+	SocketTOS           func(at netip.AddrPort) (uint8, bool)                // as host.SocketTOS; may be nil
 
 	// These concern the disk below pmxcfs, and may be nil.
 	Space func() (host.Space, error)
@@ -51,6 +52,7 @@ func Machine() *Host {
 		ClockUnsynchronized: kernelclock.Unsynchronized,
 		Counters:            new(kernel.Meter).Read,
 		Source:              host.Route,
+		SocketTOS:           host.SocketTOS,
 		Space:               func() (host.Space, error) { return host.SpaceOf(host.SystemDisk) },
 		Touch:               func(stateDir string, flush bool) { host.Touch(host.SystemDisk, stateDir, flush) },
 	}

@@ -203,3 +203,5 @@ func (h *hostList) complete(_ context.Context, p *plan) error {
 	p.addTargets(h.probe)
 	return nil
 }
+
+func (h *hostList) marks(*plan) *corosync.Config { return nil }

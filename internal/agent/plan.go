@@ -26,6 +26,7 @@ type plan struct {
 	warnings  []corosync.Problem // relevant warnings about the file
 	local     uint32             // nodeid of this node
 	host      []netip.Addr       // addresses of this host's interfaces
+	marks     *corosync.Config   // the traffic class of the running Corosync, as host.Marks returns it
 	targets   []probe.Target
 	owners    map[probe.Path]linkKey
 
@@ -57,10 +58,27 @@ func (p *plan) unknownSites() []corosync.Problem {
 	return out
 }
 
+// unusedMarks reports that the running Corosync has another traffic class than the file.
+func (p *plan) unusedMarks() []corosync.Problem {
+	if p.marks == nil || p.marks.TOS() == p.config.TOS() {
+		return nil
+	}
+
+	return []corosync.Problem{{
+		File: p.config.File, Key: "totem.ip_dscp", Weight: corosync.Serious,
+		Reason: fmt.Sprintf("Corosync sends with DSCP %d, and not with %d as the file says; the probes do the same", p.marks.TOS()>>2, p.config.TOS()>>2),
+		Hint:   "the key needs Corosync 3.1.10 (Proxmox VE: 3.1.10-pve3), and takes effect at its next start; until then, prefer Corosync's UDP ports on the switches",
+	}}
+}
+
+// sameMarks reports whether two results of host.Marks are equal.
+func sameMarks(a, b *corosync.Config) bool { return (a == nil) == (b == nil) && a.TOS() == b.TOS() }
+
 // equal reports whether everything that p depends on is as it was for old.
 func (p *plan) equal(old *plan) bool {
 	return bytes.Equal(p.text, old.text) && p.settings == old.settings && p.local == old.local && slices.Equal(p.addresses, old.addresses) &&
-		slices.Equal(p.problems, old.problems) && slices.Equal(p.ownAddresses(p.host), old.ownAddresses(old.host))
+		slices.Equal(p.problems, old.problems) && slices.Equal(p.ownAddresses(p.host), old.ownAddresses(old.host)) &&
+		sameMarks(p.marks, old.marks)
 }
 
 // ownAddresses returns the host's addresses that are in corosync.conf.
@@ -108,7 +126,7 @@ func (p *plan) addTargets(c Probe) {
 		p.targets = append(p.targets, probe.Target{
 			Path: path, Port: c.Port, From: c.From,
 			Interval: s.Interval, FullSize: size.Payload(s.FullSize, local), FullInterval: s.FullSizeInterval,
-			TOS: p.config.TOS(), Priority: p.config.Priority(),
+			TOS: p.marks.TOS(), Priority: p.marks.Priority(),
 		})
 	}
 	slices.SortFunc(p.targets, func(x, y probe.Target) int { return x.Remote.Compare(y.Remote) })

@@ -40,6 +40,8 @@ type subject interface {
 
 	// complete adds this node, the addresses and the targets to a plan.
 	complete(ctx context.Context, p *plan) error
+	// marks returns the present traffic class of Corosync on the node of a plan, as host.Marks does.
+	marks(p *plan) *corosync.Config
 	// announce logs that a plan is in force.
 	announce(log *zerolog.Event, p *plan)
 
@@ -168,7 +170,7 @@ func (pl *planner) try(ctx context.Context, force bool) error {
 		return err
 	}
 
-	same := old != nil && bytes.Equal(old.text, text) && len(old.problems) == 0
+	same := old != nil && bytes.Equal(old.text, text) && len(old.problems) == 0 && sameMarks(old.marks, pl.subject.marks(old))
 	if same && !force && valueOf(&pl.confErr) == "" && !pl.addressesMoved(old) {
 		pl.useKey(old)
 		return nil

@@ -23,9 +23,9 @@ type (
 	// socketQuestion is struct inet_diag_req_v2 with its header.
 	socketQuestion struct {
 		syscall.NlMsghdr
-		Family, Protocol, _, _ uint8
-		States                 uint32
-		ID                     socketID
+		Family, Protocol, Extensions, _ uint8
+		States                          uint32
+		ID                              socketID
 	}
 
 	// socketAnswer is struct inet_diag_msg with its header.
@@ -51,7 +51,7 @@ var errClosed = errors.New("the server has closed the connection")
 
 // socketUser returns the user of the process that has the TCP socket with these addresses.
 func socketUser(local, remote *net.TCPAddr) (int, error) {
-	s, err := findSocket(local, remote)
+	s, _, err := findSocket(questionAbout(local, remote))
 
 	switch {
 	case errors.Is(err, syscall.ENOENT):
@@ -69,39 +69,42 @@ func socketUser(local, remote *net.TCPAddr) (int, error) {
 	return 0, errClosed
 }
 
-func findSocket(local, remote *net.TCPAddr) (answer socketAnswer, err error) {
+// findSocket asks the kernel about one socket. The attributes are the answers to the extensions of the question.
+func findSocket(q socketQuestion) (answer socketAnswer, attributes []byte, err error) {
 	fd, err := syscall.Socket(syscall.AF_NETLINK, syscall.SOCK_DGRAM|syscall.SOCK_CLOEXEC, syscall.NETLINK_INET_DIAG)
 	if err != nil {
-		return answer, os.NewSyscallError("socket", err)
+		return answer, nil, os.NewSyscallError("socket", err)
 	}
 	defer func() { _ = syscall.Close(fd) }() // The answer is complete.
 
-	message, err := binary.Append(nil, binary.NativeEndian, questionAbout(local, remote))
+	q.NlMsghdr = syscall.NlMsghdr{Len: uint32(binary.Size(q)), Type: sockDiagByFamily, Flags: syscall.NLM_F_REQUEST}
+	message, err := binary.Append(nil, binary.NativeEndian, q)
 	if err != nil {
-		return answer, err
+		return answer, nil, err
 	}
 	if err := syscall.Sendto(fd, message, 0, &syscall.SockaddrNetlink{Family: syscall.AF_NETLINK}); err != nil {
-		return answer, os.NewSyscallError("sendto", err)
+		return answer, nil, os.NewSyscallError("sendto", err)
 	}
 
 	// The kernel has answered when sendto returns.
 	message = make([]byte, 4096)
-	if _, _, err := syscall.Recvfrom(fd, message, syscall.MSG_DONTWAIT); err != nil {
-		return answer, os.NewSyscallError("recvfrom", err)
+	length, _, err := syscall.Recvfrom(fd, message, syscall.MSG_DONTWAIT)
+	if err != nil {
+		return answer, nil, os.NewSyscallError("recvfrom", err)
 	}
-	if _, err := binary.Decode(message, binary.NativeEndian, &answer); err != nil {
-		return answer, err
+	header, err := binary.Decode(message, binary.NativeEndian, &answer)
+	if err != nil {
+		return answer, nil, err
 	}
 	if answer.Type != sockDiagByFamily {
-		return answer, syscall.Errno(-int32(binary.NativeEndian.Uint32(message[syscall.NLMSG_HDRLEN:])))
+		return answer, nil, syscall.Errno(-int32(binary.NativeEndian.Uint32(message[syscall.NLMSG_HDRLEN:])))
 	}
 
-	return answer, nil
+	return answer, message[header:max(header, length)], nil
 }
 
 func questionAbout(local, remote *net.TCPAddr) socketQuestion {
 	q := socketQuestion{Family: syscall.AF_INET6, Protocol: syscall.IPPROTO_TCP, States: math.MaxUint32}
-	q.NlMsghdr = syscall.NlMsghdr{Len: uint32(binary.Size(q)), Type: sockDiagByFamily, Flags: syscall.NLM_F_REQUEST}
 	q.ID.Cookie = noCookie
 
 	from, to := local.IP, remote.IP

@@ -144,10 +144,13 @@ func (h *Host) Probes(key stamp.Master, port uint16) Config {
 	return Config{
 		Network: udp.Network{}, NewPacer: func() (probe.Pacer, error) { return udp.NewPacer() }, Key: key,
 		Local: h.Local, Port: port, PortTo: portTo, From: taken.Spare(host.FreePort()),
-		TOS: h.Conf.TOS(), Priority: h.Conf.Priority(),
+		TOS: h.marks().TOS(), Priority: h.marks().Priority(),
 		Interval: c.Interval, FullSize: c.FullSize, FullInterval: c.FullSizeInterval,
 	}
 }
+
+// marks returns the traffic class of the running Corosync.
+func (h *Host) marks() *corosync.Config { return host.Marks(h.Conf, h.ring, h.Local, host.SocketTOS) }
 
 // Follow follows the running Corosync until the returned function is called, which returns the last status.
 func (h *Host) Follow(ctx context.Context) func() corosync.Status {
@@ -190,9 +193,9 @@ func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosyn
 	facts := h.lint(targets)
 	facts.Status, facts.Armed = status, in.HA == string(proxmox.HAArmed)
 	for _, x := range facts.Interfaces {
-		marks := fmt.Sprintf("priority %d", h.Conf.Priority())
+		marks := fmt.Sprintf("priority %d", h.marks().Priority())
 		if x.Address.Is4() {
-			marks = fmt.Sprintf("TOS 0x%02x, %s", h.Conf.TOS(), marks)
+			marks = fmt.Sprintf("TOS 0x%02x, %s", h.marks().TOS(), marks)
 		}
 		route := fmt.Sprintf("link %d: from %s on %s (%s, MTU %d), marked as knet's packets (%s)", x.Link, x.Address, x.Name, x.Kind, x.MTU, marks)
 		if len(x.Bonds) > 0 {
