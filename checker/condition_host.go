@@ -68,15 +68,16 @@ func (in worded) onHardware() wording {
 			note("Leave the other cables there alone until then")
 	case incident.ActionRestoreStorage:
 		return step("bring back the storage that %s waits for", nodes).
-			note("`%s` there lists the mounted storages, whereas `df` may hang", in.Command).
-			note("If `systemctl status pvestatd` shows that it does not run, start it")
+			note("`systemctl status pvestatd` there lists the command that hangs, such as `vgs` on a lost disk; start pvestatd if it does not run").
+			note("`%s` lists the mounted storages, whereas `df` may hang", in.Command)
 	case incident.ActionFreeSpace:
 		w := step("free space on the system disk of %s", nodes)
 		if len(in.Command) > 0 {
 			w = w.then("run `%s` there", in.commands())
 		}
 
-		return in.beforeFence(w).note("Try `apt-get clean`, and old backups and images in /var/lib/vz")
+		return in.beforeFence(w).note("Try `apt-get clean`, and old backups and images in /var/lib/vz").
+			note("On ZFS, `zfs list -o space` shows the volumes and snapshots that fill the pool")
 	case incident.ActionThawDisk:
 		return in.beforeFence(step("run `%s` in an open shell on %s", in.Command, nodes)).
 			note("If that does not help, `dmesg` names the disk that hangs").

@@ -83,7 +83,7 @@ func diskOf(s host.Space) checker.Disk {
 	switch {
 	case s.ForRoot < min(unusable, s.Size*3/100):
 		return checker.Disk{Fault: checker.DiskFull}
-	case s.Free < min(plenty, s.Size*5/100):
+	case s.Free < plenty && (s.Pooled || s.Free < s.Size*5/100):
 		return checker.Disk{Fault: checker.DiskLow, Free: s.Free}
 	}
 

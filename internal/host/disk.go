@@ -8,4 +8,7 @@ type Space struct {
 	Size    uint64
 	Free    uint64 // as `df` shows it
 	ForRoot uint64 // with the reserve
+
+	// Pooled says that the file system shares its free space with others, as on ZFS. Its size then shrinks as they grow.
+	Pooled bool
 }

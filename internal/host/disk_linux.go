@@ -13,9 +13,10 @@ func SpaceOf(dir string) (Space, error) {
 		return Space{}, err
 	}
 
+	const zfs = 0x2fc12fc1 // ZFS_SUPER_MAGIC
 	block := uint64(s.Frsize)
 
-	return Space{Size: s.Blocks * block, Free: s.Bavail * block, ForRoot: s.Bfree * block}, nil
+	return Space{Size: s.Blocks * block, Free: s.Bavail * block, ForRoot: s.Bfree * block, Pooled: s.Type == zfs}, nil
 }
 
 // Touch blocks while the file system of disk is frozen, and with flush also while its device hangs. It needs a writable
