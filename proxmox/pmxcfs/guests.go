@@ -203,10 +203,9 @@ func parseRRD(text string) map[int]guestStatus {
 
 // parseReported returns the time of each node's newest entry in .rrd: "pve-storage-9.0/NODE/ID:ctime:..." or
 // "pve-node-9.0/NODE:uptime:level:ctime:...", and "pve2-storage" and "pve2-node" before Proxmox VE 9. It returns nil
-// without any entry of a storage.
+// without any entry. That of the node is enough: pvestatd still sends it when a dead metric server aborts its other reports.
 func parseReported(text string) map[string]int64 {
 	newest := map[string]int64{}
-	hasStorage := false
 
 	for line := range strings.Lines(text) {
 		kind, rest, _ := strings.Cut(line, "/")
@@ -214,7 +213,7 @@ func parseReported(text string) map[string]int64 {
 		var timeField int
 		switch {
 		case kind == "pve2-storage" || strings.HasPrefix(kind, "pve-storage-"):
-			timeField, hasStorage = 1, true
+			timeField = 1
 		case kind == "pve2-node" || strings.HasPrefix(kind, "pve-node-"):
 			timeField = 3
 		default:
@@ -227,7 +226,7 @@ func parseReported(text string) map[string]int64 {
 			newest[strings.Clone(node)] = max(newest[node], at)
 		}
 	}
-	if !hasStorage {
+	if len(newest) == 0 {
 		return nil
 	}
 

@@ -32,6 +32,13 @@ func TestHangingStorage(t *testing.T) {
 	}
 }
 
+// TestReportedWithoutStorages: a dead metric server aborts all reports of pvestatd but that of the node.
+func TestReportedWithoutStorages(t *testing.T) {
+	if got := parseReported("pve2-node/a:2601::17:2\n"); !maps.Equal(got, map[string]int64{"a": 17}) {
+		t.Errorf("the nodes have reported at %v", got)
+	}
+}
+
 func FuzzReported(f *testing.F) {
 	const version8 = "pve2-node/a:2601::17:2\npve2-storage/a/local:16:1:1\npve2-node/b:5:c:19:2\n\x00"
 	if got := parseReported(version8); !maps.Equal(got, map[string]int64{"a": 17, "b": 19}) {
