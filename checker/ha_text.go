@@ -143,6 +143,15 @@ func (n HANode) remedy(node NodeRef) incident.Instruction {
 	return in
 }
 
+// withQdevice starts corosync-qdevice with Corosync. Its unit stops with that of Corosync, but does not start with it.
+func withQdevice(f *facts, in incident.Instruction) incident.Instruction {
+	if in.Action == incident.ActionStartCorosync && f.voting.Device != nil {
+		in.Then = systemctl("start", "corosync-qdevice")
+	}
+
+	return in
+}
+
 // repairable reports whether a known time is left to prevent the reset.
 func (n HANode) repairable() bool {
 	timeLeft := n.Deadline != nil && n.Deadline.Duration() >= time.Second

@@ -37,7 +37,7 @@ func ownCountdown(f *facts, i *Incident) *HANode {
 func resetInstruction(f *facts, n *HANode) incident.Instruction {
 	node := NodeRef{ID: f.nodeID(n.Name), Name: n.Name}
 
-	in := n.remedy(node)
+	in := withQdevice(f, n.remedy(node))
 	hasQuorum := in.Action == incident.ActionRestoreQuorum && justRejoined(f, node.ID)
 	hasRing := in.Action == incident.ActionRestoreRing && justFormed(f)
 	if hasQuorum || hasRing {

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 )
 
 // ruleConfig reports problems of corosync.conf and the findings of package lint.
@@ -26,18 +27,34 @@ func ruleConfig(f *facts) []Finding {
 		// Without Corosync, the warning is about a host that cannot be probed.
 		serious := w.Weight >= corosync.Serious || !f.clustered
 
+		advice := w.Hint
+		if w.Line > 0 || w.Cure != "" { // The mistake is in the file.
+			advice = confedit.Advice(absentNames(f), cmp.Or(advice, lookup(CodeConfigWarning).Advice))
+		}
+
 		all = append(all, Finding{
 			Code:     CodeConfigWarning,
 			Severity: finding.Grade(serious),
 			Subject:  where,
 			Line:     w.Line,
 			Title:    units.Textf("%s: %s", where, w.Reason),
-			Advice:   w.Hint,
+			Advice:   advice,
 			Evidence: units.Values{"file": w.File, "line": w.Line},
 		})
 	}
 
 	return append(all, withPortIncident(f, f.in.Lint)...)
+}
+
+// absentNames returns the peers that must be members again before corosync.conf is changed.
+func absentNames(f *facts) (names []string) {
+	for _, p := range f.peers {
+		if !p.inRing() {
+			names = append(names, p.node.Name)
+		}
+	}
+
+	return names
 }
 
 func configErrorFinding(f *facts) Finding {

@@ -29,7 +29,7 @@ func ruleFence(f *facts) []Finding {
 			Severity: Critical,
 			Subject:  n.Name,
 			Title:    units.TextOf(n.Countdown()),
-			Advice:   n.Instruction(),
+			Advice:   worded(withQdevice(f, n.remedy(NodeRef{Name: n.Name}))).String(),
 			Evidence: units.Values{"reason": n.Reason, "cause": string(n.Cause), "basis": n.Basis, "guests": n.Guests},
 		}
 		if n.Guests > 0 {

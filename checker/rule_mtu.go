@@ -79,7 +79,7 @@ func addLargest(found *Finding, f *facts, path *path) {
 // is the MTU of the interface, or 0 if it is unknown.
 func MTUAdvice(mtu, ifaceMTU int) string {
 	fix := fmt.Sprintf("set the MTU of this link's interfaces to %d on all nodes, "+
-		"or totem.knet_mtu (Corosync 3.1.7 and later), until the path carries more", mtu)
+		"until the path carries more; while every node is a member, totem.knet_mtu (Corosync 3.1.7 and later) does that too", mtu)
 
 	if usual := size.Meaning(mtu, ifaceMTU); usual != "" {
 		return usual + "; " + fix

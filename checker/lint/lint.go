@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/probe/route"
@@ -58,6 +59,9 @@ type Rule struct {
 	check func(*check)
 
 	threat Threat
+
+	// edits says that Fix changes corosync.conf.
+	edits bool
 
 	// These replace Why and Fix in a cluster without Proxmox VE, if they are set.
 	plainWhy, plainFix string
@@ -138,6 +142,9 @@ func (c *check) add(serious bool, subject string, e evidence, title string, args
 	if !c.Proxmox {
 		why = cmp.Or(c.rule.plainWhy, why)
 		fix = cmp.Or(c.rule.plainFix, fix)
+	}
+	if c.rule.edits {
+		fix = confedit.Advice(confedit.Absent(c.Config, c.Status.Members), fix)
 	}
 
 	c.found = append(c.found, finding.Finding{

@@ -273,7 +273,7 @@ To check a new corosync.conf before the cluster uses it:
 
 The [exit status](commands.md#exit-statuses) is 0 only if there is no serious finding.
 
-` + "`--json`" + ` prints ` + "`schema`" + `, ` + "`answer`" + `, ` + "`files`" + ` and ` + "`differences`" + `. Each file has ` + "`name`" + `, ` + "`answer`" + `, ` + "`text`" + `, [` + "`findings`" + `](report-schema.md#finding) and ` + "`cure`" + `, the proposed correction.
+` + "`--json`" + ` prints ` + "`schema`" + `, ` + "`answer`" + `, ` + "`files`" + ` and ` + "`differences`" + `. Each file has ` + "`name`" + `, ` + "`answer`" + `, ` + "`text`" + `, [` + "`findings`" + `](report-schema.md#finding), ` + "`cure`" + `, the proposed correction, and ` + "`absent`" + `, the nodes that must be members again before it is applied.
 A serious finding has the severity ` + "`warning`" + `, or ` + "`critical`" + ` if Corosync does not start.
 
 Mistakes in the file, such as misspelled keys or conflicting options, have the code [config-warning](findings.md#config-warning). ` + "`lint`" + ` shows the 200 worst.

@@ -24,6 +24,7 @@ var linkRules = []Rule{
 		Finds: "the cluster has only one link; serious if HA is armed",
 		Why:   "Corosync needs a second link for redundancy. With a single link, an outage of 0.15 T can lose the token and one of 0.4 T always does, because knet keeps the link down for longer than the outage lasts.",
 		Fix:   "add a link over other hardware: another switch, not only another network card",
+		edits: true,
 		check: func(c *check) {
 			if len(c.Config.Links) != 1 || len(c.Config.Nodes) < 2 {
 				return
@@ -43,6 +44,7 @@ var linkRules = []Rule{
 		Finds: "the addresses of two links are in the same network on every node (/24 or /64 is assumed if this node's own networks are unknown)",
 		Why:   "Links whose addresses are in the same network usually share switches, so a single fault affects both. The kernel may also send both over one interface.",
 		Fix:   "give each link its own network on its own hardware",
+		edits: true,
 		check: func(c *check) {
 			known := func(link int) bool { // networks-overlap uses the real networks
 				return slices.ContainsFunc(c.Interfaces, func(i nic.Interface) bool { return i.Link == link && i.Network.IsValid() })
@@ -63,6 +65,7 @@ var linkRules = []Rule{
 		Finds: "no node has an address on link 0",
 		Why:   "token_coefficient counts the nodes on link 0. Without a link 0 the token timeout does not grow with the cluster (totemconfig.c, totem_volatile_config_read).",
 		Fix:   "number the links from 0",
+		edits: true,
 		check: func(c *check) {
 			if n := len(c.Config.Nodes); n > 2 && len(c.Config.Links) > 0 && !c.Config.Totem.HasLink0 {
 				c.add(true, "totem.token", nil, "there is no link 0, so the token timeout stays at %s for %d nodes", c.Config.Timeouts().Token, n)
@@ -74,6 +77,7 @@ var linkRules = []Rule{
 		Finds: "packets alternate between the links (round robin)",
 		Why:   "Links with different delays reorder the ring's packets, and a link that loses packets affects every message.",
 		Fix:   "set link_mode to passive",
+		edits: true,
 		check: func(c *check) {
 			if c.Config.LinkMode == "rr" && len(c.Config.Links) > 1 {
 				c.add(true, "totem.link_mode", nil, "packets alternate between the links (link_mode: rr)")
@@ -85,6 +89,7 @@ var linkRules = []Rule{
 		Finds: "ring addresses are host names",
 		Why:   "Corosync resolves names only at start and at reload, and nodes whose resolvers return different addresses cannot reach each other.",
 		Fix:   "use IP addresses for ringN_addr",
+		edits: true,
 		check: func(c *check) {
 			names, example := 0, ""
 			for _, n := range c.Config.Nodes {

@@ -17,6 +17,7 @@ var networkRules = []Rule{
 		Finds:  "the networks of two links' interfaces overlap on this node",
 		Why:    "The kernel selects the interface by the destination of a packet, not by its source address. With overlapping networks, packets of both links leave through one interface, and either interface answers ARP requests: two links are configured, but only one is used.",
 		Fix:    "give each link its own network",
+		edits:  true,
 		check: func(c *check) {
 			for i, x := range c.Interfaces {
 				for _, y := range c.Interfaces[:i] {
@@ -128,7 +129,7 @@ var networkRules = []Rule{
 		Code:  "mtu-path",
 		Finds: "the path MTU that knet found to all nodes of a site is smaller than the MTU of this node's interface",
 		Why:   "Part of the path has a smaller MTU than the interface: a switch without jumbo frames, a tunnel or a provider's line. Large packets are lost while pings pass, until knet has found the path MTU, and again after each change of the path.",
-		Fix:   "set the MTU of the interface to that of the path, or set knet_mtu (Corosync 3.1.7 and later)",
+		Fix:   "set the MTU of the interface to that of the path, or, while every node is a member, set knet_mtu (Corosync 3.1.7 and later)",
 		check: func(c *check) {
 			for _, r := range c.siteMTUs() {
 				i := slices.IndexFunc(c.Interfaces, func(i nic.Interface) bool { return i.Link == r.link })

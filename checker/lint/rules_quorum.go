@@ -19,6 +19,7 @@ var quorumRules = []Rule{
 		Finds: "four nodes or more have an even number of votes, and nothing breaks a tie",
 		Why:   "If an even number of votes splits into halves, neither has a majority, and all nodes lose quorum at once.",
 		Fix:   "remove a node from the nodelist if it is permanently gone; otherwise add a QDevice at a third site (pvecm qdevice setup), or another node",
+		edits: true,
 		check: func(c *check) {
 			if q := c.quorum; len(q.NodeVotes) >= 4 && q.Device == nil && !q.AutoTieBreaker && !q.TwoNode && q.Expected()%2 == 0 {
 				c.add(false, "quorum", nil, "%d votes and no QDevice: two halves of %d would both lose quorum", q.Expected(), q.Expected()/2)
@@ -30,6 +31,7 @@ var quorumRules = []Rule{
 		Finds: "the loss of one site, configured or detected from round-trip times, costs all others their quorum",
 		Why:   "If this site fails, all other sites lose quorum too and cannot take over its guests.",
 		Fix:   "distribute the votes so that no site has half of them or more; place a QDevice at a third site",
+		edits: true,
 		check: func(c *check) {
 			sites := c.sites()
 			for _, site := range slices.Sorted(maps.Keys(sites)) {
@@ -50,6 +52,7 @@ var quorumRules = []Rule{
 		Finds:  "several nodes become quorate when they start without contact with each other",
 		Why:    "If the switch is down after a power cut, each node that is quorate alone starts the same guests. wait_for_all prevents that, unless expected_votes is too low or wait_for_all is switched off.",
 		Fix:    "remove expected_votes and `wait_for_all: 0`, or two_node",
+		edits:  true,
 		check: func(c *check) {
 			q := c.quorum
 			alone := q.Alone()
@@ -77,6 +80,7 @@ var quorumRules = []Rule{
 		Finds:  "with two_node, both nodes of a Proxmox VE cluster keep quorum when they lose each other",
 		Why:    "Proxmox VE fences only a node without quorum. After a cut both nodes keep running, and each may start the guests of the other.",
 		Fix:    "remove two_node, and add a QDevice (pvecm qdevice setup)",
+		edits:  true,
 		check: func(c *check) {
 			q, nodes := c.quorum, c.quorum.Nodes()
 			if !c.Proxmox || !q.TwoNode || len(nodes) != 2 {
@@ -93,6 +97,7 @@ var quorumRules = []Rule{
 		Finds:  "the cluster has two nodes and no third vote",
 		Why:    "If both nodes have one vote, the loss of either stops the other; if the votes differ, the loss of the node with more votes does.",
 		Fix:    "add a QDevice (pvecm qdevice setup); two_node is not an alternative if HA runs",
+		edits:  true,
 
 		plainFix: "add a QDevice, or set two_node: 1 if the nodes can fence each other",
 
@@ -117,6 +122,7 @@ var quorumRules = []Rule{
 		Finds: "nodes have different numbers of votes",
 		Why:   "With different votes it is hard to predict which nodes stay quorate, and the loss of a node with several votes counts as the loss of several nodes.",
 		Fix:   "give every node one vote, unless the weights are intended; an even number of nodes then needs a QDevice",
+		edits: true,
 		check: func(c *check) {
 			if votes := slices.Sorted(maps.Values(c.quorum.NodeVotes)); len(votes) > 0 && votes[0] != votes[len(votes)-1] {
 				c.add(false, "nodelist", nil, "nodes have between %d and %d votes", votes[0], votes[len(votes)-1])
@@ -128,6 +134,7 @@ var quorumRules = []Rule{
 		Finds: "the cluster has a QDevice and an odd number of nodes",
 		Why:   "With an odd number of nodes the device has one vote less than all nodes together. If it fails, the loss of a single node costs quorum.",
 		Fix:   "remove the device, or add a node and set it up again",
+		edits: true,
 		check: func(c *check) {
 			if q, nodes := c.quorum, c.quorum.Nodes(); len(nodes)%2 == 1 && q.DeviceVotes() > 1 {
 				c.add(true, "quorum.device", nil, "a QDevice with %d votes and %d nodes: if the device fails, %s may fail",
@@ -140,6 +147,7 @@ var quorumRules = []Rule{
 		Finds: "the QDevice's server is a node of the cluster",
 		Why:   "A QDevice is meant to be independent of the nodes. If it runs on a node of the cluster, its vote is lost together with that node.",
 		Fix:   "run corosync-qnetd on a machine outside the cluster, at a site of its own",
+		edits: true,
 		check: func(c *check) {
 			switch n := c.nodeWithDevice(); {
 			case n == nil:
@@ -155,6 +163,7 @@ var quorumRules = []Rule{
 		Finds: "the QDevice's server is in the network of one of several sites (/24 or /64 is assumed)",
 		Why:   "A QDevice decides between sites that cannot reach each other. If it is located in one of the sites, or is reached through that site's network, its vote is lost together with the site.",
 		Fix:   "run corosync-qnetd at a third location that each site reaches independently",
+		edits: true,
 		check: func(c *check) {
 			if c.quorum.Device == nil || c.nodeWithDevice() != nil {
 				return
@@ -178,6 +187,7 @@ var quorumRules = []Rule{
 		Finds: "token + consensus + the QDevice's sync_timeout take more than " + units.Round(proxmox.SafeFreeze) + ", the time that Proxmox VE's HA guarantees before it fences nodes",
 		Why:   "After each change of the membership, votequorum waits up to sync_timeout (" + units.Round(corosync.DefaultSyncTimeout) + ") for the answer of the QDevice, and the cluster is frozen meanwhile. The answer usually arrives within one to three seconds. If the server is unreachable too, the wait may be long enough for armed nodes to be fenced.",
 		Fix:   "reduce quorum.device.sync_timeout, for example to 10000 ms, or shorten the token timeout",
+		edits: true,
 		check: func(c *check) {
 			freeze, d := c.Config.Timeouts().Membership(), c.quorum.Device
 			if !c.Proxmox || d == nil || freeze > proxmox.SafeFreeze || freeze+d.SyncTimeout <= proxmox.SafeFreeze { // fence-budget reports the third case
@@ -192,6 +202,7 @@ var quorumRules = []Rule{
 		Finds: "the key quorum.device.master_wins is set, but has no effect",
 		Why:   "Neither votequorum nor corosync-qdevice reads the key (Corosync 3.1, corosync-qdevice 3.0), so it does not decide which side stays quorate.",
 		Fix:   "remove the key; the option corosync-qdevice -S master_wins=on has the effect, but is seldom useful",
+		edits: true,
 		check: func(c *check) {
 			const key = "quorum.device.master_wins"
 			if v, ok := c.Config.Values[key]; ok {

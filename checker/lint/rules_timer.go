@@ -23,6 +23,7 @@ var timerRules = []Rule{
 		Finds: "token, consensus and synchronization take more than the recommended " + units.Round(proxmox.MostFreeze) + " (Proxmox VE's HA allows " + units.Round(proxmox.SafeFreeze) + "); without Proxmox VE, more than " + units.Round(proxmox.WatchdogTimeout),
 		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node fences itself about " + units.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy. That renewal may be " + units.Round(proxmox.LRMRound) + " old when the freeze begins.",
 		Fix:   fmt.Sprintf("lower token_coefficient (Proxmox VE writes %d into new clusters) or token, and remove consensus; disarm HA while you change it", proxmox.TokenCoefficient.Milliseconds()),
+		edits: true,
 
 		plainWhy: "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. Locks, shared file systems and the recovery of services wait that long.",
 		plainFix: "lower token or token_coefficient and remove consensus, unless the applications tolerate that",
@@ -46,6 +47,7 @@ var timerRules = []Rule{
 		Finds: "a cluster of eight nodes or more uses Corosync's default token_coefficient",
 		Why:   "With Corosync's default of " + units.Time(totem.Params{}.Coefficient()) + ", the freeze after a failure grows by " + units.Time(freezePerNode) + " with each node. A smaller coefficient shortens it, but the cluster then tolerates shorter disturbances of the network: check the margin first.",
 		Fix:   fmt.Sprintf("try token_coefficient: %d in `quorumwatch plan` and `quorumwatch advise`", proxmox.TokenCoefficient.Milliseconds()),
+		edits: true,
 		check: func(c *check) {
 			now, less := c.Config.Totem, proxmox.TokenCoefficient
 			if !c.Proxmox || now.TokenCoefficient != nil || now.Token != 0 || len(c.Config.Nodes) < 8 || !now.HasLink0 {
@@ -63,6 +65,7 @@ var timerRules = []Rule{
 		Finds: "the effective token timeout is below 2 s",
 		Why:   "A busy hypervisor, a switch that relearns addresses or a bond that fails over can delay the token for that long.",
 		Fix:   fmt.Sprintf("remove token and consensus from totem{} to get Corosync's %d ms", totem.Params{}.Timeouts().Token.Milliseconds()),
+		edits: true,
 		check: func(c *check) {
 			if t := c.Config.Timeouts().Token; t < 2*time.Second && len(c.Config.Nodes) > 1 { // Corosync raised its default from 1 to 3 s in 3.1.0
 				c.add(true, "totem.token", nil, "the token timeout is %s", t)
@@ -74,6 +77,7 @@ var timerRules = []Rule{
 		Finds: "the timers of knet and the token's retransmits add up to more than the token timeout",
 		Why:   "When a link dies, knet has to detect it, and the token has to be sent again over another link, before the token timeout expires. With these timers it expires first: a second link does not save the token.",
 		Fix:   "use a longer token, or a knet_ping_timeout of less than half of the token timeout, as is the default",
+		edits: true,
 		check: func(c *check) {
 			t := c.Config.Timeouts()
 			for _, l := range c.Config.Links {

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
+	"github.com/quorumwatch/quorumwatch/internal/base/manual"
 )
 
 // Lint writes the result for corosync.conf files as text: for each file its problems, the worst first, and a diff that fixes them.
@@ -17,6 +19,9 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 			s.Line("")
 		}
 		s.Wrap(strings.ToUpper(f.Answer.String()), labels, f.Name+": "+f.Text)
+		if len(f.Absent) > 0 {
+			s.Wrap("FIRST", labels, confedit.First(f.Absent))
+		}
 		for _, text := range f.Unknown {
 			s.Wrap("unknown", labels, text)
 		}
@@ -33,13 +38,16 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 				}
 				s.Wrap(label, labels, x.Sentence())
 			}
-			if serious && f.Cure != nil {
+			if serious && f.Cure != nil && len(f.Absent) == 0 {
 				s.Line("")
 				s.Wrap("FIX", labels, f.Cure.Text)
 				if len(f.Cure.Leaves) > 0 {
 					s.Wrap("", labels, "that is not enough; correct this by hand: "+strings.Join(f.Cure.Leaves, ", "))
 				}
 				s.diff(f.Cure.Diff)
+				if f.Answer != whatif.Bad {
+					s.Wrap("", labels, confedit.Rule+"; the steps: "+manual.Page("guide/network.md#apply-them"))
+				}
 				s.Line("")
 			}
 		}

@@ -52,6 +52,8 @@ func (a *answerWriter) tried() {
 func (a *answerWriter) proposals() {
 	switch {
 	case len(a.Proposals) == 0:
+	case len(a.Absent) > 0:
+		a.Line("\nWHAT HELPS when every node is a member, or was removed")
 	case a.Answer == whatif.Bad && a.Check != nil:
 		a.Line("\nWHAT HELPS, but does not replace the repair")
 	default:
@@ -60,7 +62,7 @@ func (a *answerWriter) proposals() {
 	for _, p := range a.Proposals {
 		a.Wrap("  ", 2, p.Change+": "+p.Text)
 		a.Wrap("    ", 4, effectOf(p.Effect))
-		if a.isPlan() {
+		if a.isPlan() || len(a.Absent) > 0 {
 			continue // plan shows the effect of a change, advise how to make it
 		}
 		if p.Diff != "" {

@@ -64,9 +64,9 @@ func (m *merger) nodeName(id uint32) string {
 	return fmt.Sprintf("node %d", id)
 }
 
-// proxmoxVersion compares the two corosync.conf. pmxcfs copies its file over Corosync's when it is newer (pmxcfs dcdb.c), so they differ
-// for a moment only. If the contents differ but not the versions, somebody has edited one of them: pmxcfs does not correct that, and the
-// change does not reach the other nodes.
+// proxmoxVersion compares the two corosync.conf. pmxcfs copies its file over Corosync's when that changes, unless its version is lower
+// (pmxcfs dcdb.c), so they differ for a moment only. If the contents differ but not the versions, somebody has edited Corosync's own
+// file: the change does not reach the other nodes, and pmxcfs will overwrite it.
 func (m *merger) proxmoxVersion() {
 	theirs, mine := m.in.Proxmox.Conf, m.c.ConfigVersion
 	switch {

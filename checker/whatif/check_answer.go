@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
 )
@@ -139,7 +140,7 @@ func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 // advise proposes them for the same record.
 func (c *check) stepsWithoutCure() []NextStep {
 	repair := "repair that first, and check again"
-	if i := slices.IndexFunc(c.Proposals, func(p Proposal) bool { return p.After != nil }); i >= 0 {
+	if i := slices.IndexFunc(c.Proposals, func(p Proposal) bool { return p.After != nil }); i >= 0 && len(c.Absent) == 0 {
 		repair += ". Until then this limits the damage, as 'quorumwatch advise' shows: " + c.Proposals[i].Text
 	}
 
@@ -175,6 +176,10 @@ func (c *check) withGeneralSteps(next []NextStep) []NextStep {
 	}
 	if slices.ContainsFunc(c.Proposals, func(p Proposal) bool { return p.After == nil }) {
 		next = append(next, NextStep{Text: "'quorumwatch plan' accepts the flags of each proposal, and shows all its effects"})
+	}
+
+	if len(c.Absent) > 0 {
+		next = slices.Insert(next, 0, NextStep{Text: confedit.First(c.Absent)})
 	}
 
 	switch {

@@ -137,6 +137,7 @@ func Judge(in Input) (*Report, error) {
 	why := r.decide(&in)
 	r.Answer = why.answer()
 	r.word(why, &in)
+	r.awaitAbsent(&in)
 
 	if in.Failures {
 		r.qualify()

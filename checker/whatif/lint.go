@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 )
 
 // Linted is the result for the corosync.conf of one or more nodes.
@@ -32,6 +33,7 @@ type LintedFile struct {
 	Findings []finding.Finding `json:"findings"`
 	Unknown  []string          `json:"unknown,omitempty"` // what a good answer does not cover, in sentences
 	Cure     *Proposal         `json:"cure,omitempty"`    // smallest edit that removes as many serious findings as possible
+	Absent   []string          `json:"absent,omitempty"`  // nodes that must be members again before the file is changed
 	config   *corosync.Config
 }
 
@@ -66,6 +68,9 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 		}
 	default:
 		f.Answer, f.Text = Change, units.Count(len(serious), "serious weak point")
+	}
+	if f.Answer != Bad { // Otherwise the file is why they are absent.
+		f.Absent = confedit.Absent(f.config, host.Status.Members)
 	}
 	if older && f.Answer != Bad {
 		f.Text += "; the file is written for Corosync 2, and the advice is for Corosync 3"

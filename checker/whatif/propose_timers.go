@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
@@ -25,7 +24,7 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		return nil
 	}
 	if c.Conf.Version == math.MaxUint64 {
-		return refuse("Corosync and pmxcfs accept a new file only with a higher config_version; to see what would help, pass a copy with a lower one to --config",
+		return refuse("without a higher config_version, Corosync cannot tell a node with the old file; to see what would help, pass a copy with a lower one to --config",
 			"there is a problem, but totem.config_version cannot be raised: no change can be written")
 	}
 	var best *Proposal
@@ -208,38 +207,4 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		}
 	}
 	return out
-}
-
-// steps returns how to apply changed timers. With fenced, Proxmox VE's HA resets nodes.
-func steps(c *Cluster, fenced bool) []string {
-	var shown []string
-	show := func(key string, d time.Duration) { shown = append(shown, fmt.Sprintf("%s %d", key, d.Milliseconds())) }
-	show("token", c.Timeouts.Token)
-	for _, l := range c.Links {
-		show(fmt.Sprintf("interface.%d.knet_ping_interval", l.Number), l.Timeouts.PingInterval)
-		show(fmt.Sprintf("interface.%d.knet_ping_timeout", l.Number), l.Timeouts.PingTimeout)
-	}
-
-	if !fenced && !lint.WrittenByProxmox(c.Conf) {
-		return []string{
-			"check that all nodes are online and quorate: corosync-quorumtool -s",
-			"keep a copy of /etc/corosync/corosync.conf, apply the diff above to the file on every node, then run corosync-cfgtool -R on one",
-			"on every node, corosync-cmapctl runtime.config.totem must show " + strings.Join(shown, ", ") +
-				" (Corosync before 3.1.10 applies knet's timers only at the next reload), and corosync-cfgtool -n all links connected",
-			"after an hour, run quorumwatch advise on the new record",
-		}
-	}
-
-	return []string{
-		"check that all nodes are online and quorate: pvecm status",
-		"disarm HA, so that no watchdog fires: ha-manager crm-command disarm-ha freeze (pve-ha-manager 5.1.3 and later; before: stop all HA resources), until ha-manager status shows it",
-		"on one node, keep a copy of /etc/pve/corosync.conf elsewhere; to go back, its config_version must be raised above the new one",
-		"cp /etc/pve/corosync.conf /etc/pve/corosync.conf.new, apply the diff above to the copy, and mv it into place: " +
-			"all nodes reload it (without Proxmox VE: change the file on every node, then corosync-cfgtool -R)",
-		"on every node, corosync-cmapctl runtime.config.totem must show " + strings.Join(shown,
-			", ") + " (Corosync before 3.1.10-pve1 applies knet's timers only at the next reload: " +
-			"corosync-cfgtool -R), and corosync-cfgtool -n all links connected",
-		"arm HA again: ha-manager crm-command arm-ha",
-		"after an hour, run quorumwatch advise on the new record",
-	}
 }

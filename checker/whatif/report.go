@@ -22,6 +22,9 @@ type Report struct {
 	Notes     []string   `json:"notes,omitempty"`
 	Next      []string   `json:"next,omitempty"` // what to do
 
+	// Absent are the nodes that must be members again before corosync.conf is changed.
+	Absent []string `json:"absent,omitempty"`
+
 	Way      *Way     `json:"way,omitempty"`      // the order in which nodes move to other sites
 	Measured []string `json:"measured,omitempty"` // the parts of Assumed that are measured, in words
 }

@@ -16,12 +16,12 @@ func newAdviseCommand(p *process) *cobra.Command {
 		Long: `advise tests settings of corosync.conf (knet's ping timers, token retransmits, token,
 token_coefficient, link priorities) in a model of Corosync, on a record of the network. It proposes
 the smallest change that helps: as a diff, with the figures before and after, and the steps to apply
-it. It changes nothing itself.
+it. It changes nothing itself. While a node is not a member, that node comes first: it could not
+join again after the change.
 
 The record is a trace file, or comes from this node's agent.`,
 		Example: `  quorumwatch advise                                   # with the record of this node's agent
-  quorumwatch advise incident.trace --corosync-config /etc/pve/corosync.conf
-  quorumwatch advise --diff | patch /etc/pve/corosync.conf.new`,
+  quorumwatch advise incident.trace --corosync-config /etc/pve/corosync.conf`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	from.register(p, cmd)

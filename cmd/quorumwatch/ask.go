@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -185,6 +186,9 @@ func (q *question) write(r *whatif.Report) error {
 	if len(r.Proposals) == 0 || r.Proposals[0].Diff == "" {
 		fmt.Fprintf(q.err, "quorumwatch: no diff: %s\n", r.Text)
 		return nil
+	}
+	if len(r.Absent) > 0 {
+		fmt.Fprintf(q.err, "quorumwatch: do not apply this yet: %s\n", confedit.First(r.Absent))
 	}
 	_, err := fmt.Fprint(q.out, r.Proposals[0].Diff)
 	return err

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/pasted"
+	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
 )
 
@@ -27,7 +28,7 @@ With several files, one from each node, it also shows the differences between th
 cluster it also checks the interfaces and routes of the links. It takes the sites from this node's
 agent or from quorumwatch's configuration, and says so if they are unknown.`,
 		Example: `  quorumwatch lint
-  quorumwatch lint new.conf && mv new.conf /etc/pve/corosync.conf
+  quorumwatch lint /etc/pve/corosync.conf.new
   ssh pve2 cat /etc/corosync/corosync.conf | quorumwatch lint /etc/corosync/corosync.conf -`,
 		Args: arguments(cobra.ArbitraryArgs),
 	}
@@ -60,6 +61,9 @@ agent or from quorumwatch's configuration, and says so if they are unknown.`,
 					r = machine.OwnReading(ctx, host.Config).Report
 				}
 				host.Sites = machine.KnownSites(host.Config, r)
+				if r != nil {
+					host.Status.Members = present.Members(r)
+				}
 			}
 			f := whatif.Lint(name, text, host)
 			if f.Answer == whatif.Bad && pasted.Is(text) {

@@ -9,7 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
+	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
 	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -43,11 +45,12 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 	if r.trace != "" {
 		args = append([]string{r.trace}, args...)
 	}
+
+	var source *client.Agent
 	switch {
 	case len(args) > 1:
 		err = usage("choose one of them", "--trace and an argument cannot be combined")
 	case len(args) == 0:
-		var source *client.Agent
 		if source, err = p.openAgent(ctx, r.agent); err == nil {
 			in.Trace, err = p.download(ctx, source)
 			in.Source = source.String()
@@ -62,7 +65,19 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 		return in, err
 	}
 	in.Cluster, in.Trace, err = gather.ClusterOf(in.Trace, r.config, nil, r.libknet)
-	return in, err
+	if err != nil {
+		return in, err
+	}
+
+	// A record does not say who is a member now. Without an answer, the steps begin with that check.
+	machine := p.machine()
+	if source != nil {
+		machine.Agents = []*client.Agent{source}
+	}
+	if now := machine.OwnReading(ctx, in.Cluster.Conf).Report; now != nil {
+		in.Cluster.Down = confedit.Absent(in.Cluster.Conf, present.Members(now))
+	}
+	return in, nil
 }
 
 func traceFile(name string) (*trace.Trace, error) {

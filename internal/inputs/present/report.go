@@ -26,6 +26,19 @@ func Describes(r *checker.Report, conf *corosync.Config) bool {
 	return r.Clustered() && r.Cluster.Name == conf.ClusterName && len(r.Cluster.Nodes) == len(conf.Nodes) && !stranger
 }
 
+// Members returns the nodes as the Corosync of an agent has them, or nil if the agent does not know that.
+func Members(r *checker.Report) (members []corosync.Member) {
+	if r.Standing == nil || r.Standing.Present == nil {
+		return nil
+	}
+
+	for _, n := range r.Cluster.Nodes {
+		members = append(members, corosync.Member{ID: n.ID, Joined: !slices.Contains(r.Standing.Present.Absent, n.ID)})
+	}
+
+	return members
+}
+
 // RoundTrips returns the median round trip of each line that an agent has measured, in the form of --rtt.
 func RoundTrips(c *whatif.Cluster, r *checker.Report) (texts []string) {
 	lines := map[string][]time.Duration{}
