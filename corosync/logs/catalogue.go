@@ -84,6 +84,9 @@ func Catalogue() []Message {
 type pattern struct {
 	*Message
 	literals []string // text before, between and after the values
+
+	// mark is the full stop or colon at the end of the message, which people leave out. It is not in literals.
+	mark string
 }
 
 // indexKey is the index key of a pattern: program and first word. The word is "" if the text begins with a value.
@@ -103,6 +106,8 @@ func newIndex(all []Message) map[indexKey][]pattern {
 			}
 			_, rest, _ = strings.Cut(value, "}")
 		}
+		p.splitMark()
+
 		word, whole := firstWord(p.literals[0])
 		if !whole && len(p.literals) > 1 { // the first value may continue the word
 			word = ""
@@ -112,6 +117,16 @@ func newIndex(all []Message) map[indexKey][]pattern {
 		}
 	}
 	return index
+}
+
+// splitMark moves the mark from the last literal, if the rest of that is long enough to tell the message from others.
+func (p *pattern) splitMark() {
+	const shortest = 20
+
+	last := &p.literals[len(p.literals)-1]
+	if words := strings.TrimRight(*last, ".:!"); len(words) >= shortest && len(words) == len(*last)-1 {
+		*last, p.mark = words, (*last)[len(words):]
+	}
 }
 
 // firstWord returns the first word of a text, and whether another character follows it.
@@ -147,6 +162,8 @@ func (e *Event) ofUserSession() bool { return e.Program == "systemd" && e.PID > 
 
 // match returns the values in a text. Each value extends to the next literal; the last literal must end the text.
 func (p *pattern) match(text string) ([]string, bool) {
+	text = strings.TrimSuffix(text, p.mark)
+
 	last := len(p.literals) - 1
 	if last == 0 {
 		return nil, text == p.literals[0]

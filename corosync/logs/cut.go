@@ -20,6 +20,31 @@ func withoutCutMark(text string) (string, bool) {
 	return text, false
 }
 
+// remarkMarks begin what people write behind a line. Programs hardly use the arrows, which come first.
+var remarkMarks = [...]string{" <-", " <=", " <<", " ←", "  ", " #", " //", " -- ", " ("}
+
+// dropRemark removes a remark behind a message of the catalogue.
+func (e *Event) dropRemark() {
+	const arrows = 4
+
+	marks := remarkMarks[:]
+	if e.Kind != "" || DaemonOf(e.Program) == NoDaemon {
+		if strings.IndexByte(e.Text, '<') < 0 && !strings.Contains(e.Text, "←") {
+			return
+		}
+		marks = marks[:arrows]
+	}
+
+	for _, mark := range marks {
+		if head, _, found := strings.Cut(e.Text, mark); found {
+			if plain := New(e.At, e.Host, e.Program, strings.TrimRight(head, " ")); plain.Kind != "" {
+				e.Text, e.Kind, e.Message, e.values = plain.Text, plain.Kind, plain.Message, plain.values
+				return
+			}
+		}
+	}
+}
+
 // identifyCut finds the message of which head is the beginning. It leaves the event without a Kind if messages of
 // several kinds begin like that.
 func (e *Event) identifyCut(head string) {

@@ -15,6 +15,7 @@ import (
 //	[10] pve1    crmd:  notice: function: text       the file of Pacemaker 1.1
 //	pve1 pacemaker-fenced [10] (function) notice: text   that of later versions
 //	error   text                                     corosync-qnetd -f and corosync-qdevice -f, if the text is in the catalogue
+//	WARN exited: text                                supervisord, as in containers
 //	pve1 text                                        if the text is in the catalogue
 func (e *Event) anyHeader(s string) bool {
 	s = strings.TrimLeft(s, " ")
@@ -25,6 +26,10 @@ func (e *Event) anyHeader(s string) bool {
 
 	host, rest := cutWord(s)
 	second, afterSecond := cutWord(rest)
+	if level := capitalLevel(host); level != "" {
+		e.Level = level
+		return e.supervisorMessage(rest) || e.bareMessage(rest) || e.programHeader(rest)
+	}
 	if hasPID := strings.HasSuffix(second, "]:"); hasPID && isHost(host) && host[0] != '[' { // Nearly all lines have this form.
 		e.Host = host
 		e.namedHeader(second, afterSecond)
@@ -52,6 +57,34 @@ func (e *Event) anyHeader(s string) bool {
 	if isHost(host) && e.bareMessage(rest) {
 		e.Host = host
 		return true
+	}
+	return false
+}
+
+// capitalLevel returns the level for a word in capitals, as programs without syslog write it, or "".
+func capitalLevel(word string) string {
+	switch word {
+	case "CRIT", "CRITICAL", "FATAL":
+		return "crit"
+	case "ERRO", "ERROR":
+		return "error"
+	case "WARN", "WARNING":
+		return "warning"
+	case "INFO", "NOTICE":
+		return "info"
+	case "DEBG", "DEBUG":
+		return "debug"
+	}
+	return ""
+}
+
+// supervisorMessage accepts what supervisord logs about its programs (supervisor/process.py).
+func (e *Event) supervisorMessage(s string) bool {
+	for _, start := range [...]string{"spawned: ", "spawnerr: ", "success: ", "exited: ", "stopped: ", "gave up: ", "supervisord "} {
+		if strings.HasPrefix(s, start) {
+			e.Program, e.Text = "supervisord", s
+			return true
+		}
 	}
 	return false
 }

@@ -201,6 +201,14 @@ var hostMessages = []Message{
 		"a network card lost its carrier; if on all nodes at once, suspect the switch"}, // drivers/net, e1000e, igb, ixgbe, i40e, ice, bnxt_en, bnx2x
 	{"kernel", CarrierDown, "{card}: Link down",
 		"a network card lost its carrier; if on all nodes at once, suspect the switch"}, // drivers/net, mlx5_core
+	{"kernel", CarrierDown, "{card}: Link is Down",
+		"a network card lost its carrier; if on all nodes at once, suspect the switch"}, // drivers/net/phy, r8169
+	{"kernel", CarrierDown, "{card}: {more}NIC Copper Link is Down",
+		"a network card lost its carrier; if on all nodes at once, suspect the switch"}, // drivers/net, bnx2
+	{"kernel", CarrierUp, "{card}: Link is Up - {speed}",
+		"a network card has a carrier"}, // drivers/net/phy, r8169
+	{"kernel", CarrierUp, "{card}: {more}NIC Copper Link is Up{speed}",
+		"a network card has a carrier"}, // drivers/net, bnx2
 	{"kernel", CarrierUp, "{card}: Link is up at {speed}",
 		"a network card has a carrier"}, // drivers/net, tg3, r8169
 	{"kernel", CarrierUp, "{card}: {more}NIC Link is Up{speed}",
@@ -211,6 +219,8 @@ var hostMessages = []Message{
 		"the node boots"}, // drivers/net/ethernet/broadcom/tg3.c
 	{"kernel", CardHangs, "e1000e {card}: Detected Hardware Unit Hang:",
 		"the network card has stopped sending, although it has a carrier"}, // drivers/net/ethernet/intel/e1000e/netdev.c
+	{"kernel", CardHangs, "{card}Detected Hardware Unit Hang:",
+		"the network card has stopped sending, although it has a carrier"}, // the same, as people shorten it
 	{"kernel", CardHangs, "{card}: NETDEV WATCHDOG: CPU: {cpu}: transmit queue {queue} timed out {ms} ms",
 		"the network card has stopped sending, although it has a carrier"}, // net/sched/sch_generic.c, 6.x
 	{"kernel", CardHangs, "NETDEV WATCHDOG: {card} ({driver}): transmit queue {queue} timed out",

@@ -10,6 +10,8 @@ import (
 const pacemaker = "pacemaker-fenced pacemaker-controld pacemaker-schedulerd pacemaker-attrd pacemaker-based " +
 	"pacemaker-execd pacemakerd stonith-ng stonithd crmd pengine attrd cib lrmd pacemaker"
 
+const stopFailed = "a resource did not stop; Pacemaker fences its node for that, unless fencing is off"
+
 // pacemakerMessages are the messages of Pacemaker and SBD about fencing.
 var pacemakerMessages = []Message{
 	{pacemaker, FencePlanned, "Cluster node {target} will be fenced: {reason}",
@@ -50,8 +52,30 @@ var pacemakerMessages = []Message{
 		"this node learned that it counts as fenced, and stops Pacemaker or panics"}, // controld_fencing.c
 	{pacemaker, FenceImpossible, "Node {target} is unclean{more}",
 		"Pacemaker does not know the state of that node until it is fenced"}, // pengine/allocate.c, lib/pengine/unpack.c
+	{pacemaker, PeerState, "Node {target}[{id}] - state is now {state} (was {old})",
+		"lost: the node left the cluster; member: it joined"}, // lib/cluster/membership.c, 1.1
 	{pacemaker, PeerState, "Node {target} state is now {state}",
 		"lost: the node left the cluster; member: it joined"}, // lib/cluster/membership.c
+	{pacemaker, Routine, "Result of stop operation for {resource} on {node}: ok{more}",
+		"a resource has stopped"}, // controld_execd.c
+	{pacemaker, Routine, "Result of stop operation for {resource} on {node}: OK{more}",
+		"a resource has stopped"}, // controld_execd.c
+	{pacemaker, Routine, "Result of stop operation for {resource} on {node}: 0 (ok){more}",
+		"a resource has stopped"}, // controld_execd.c, 1.1 and 2.0
+	{pacemaker, logkind.StopFailed, "Result of stop operation for {resource} on {node}: {result}",
+		stopFailed}, // controld_execd.c
+	{pacemaker, logkind.StopFailed, "Unexpected result ({result}) was recorded for stop of {resource} on {node} at {time}",
+		stopFailed}, // lib/pengine/unpack.c
+	{pacemaker, logkind.StopFailed, "Processing failed stop of {resource} on {node}: {result}",
+		stopFailed}, // lib/pengine/unpack.c, 1.1
+	{pacemaker, logkind.StopFailed, "Processing failed op stop for {resource} on {node}: {result}",
+		stopFailed}, // lib/pengine/unpack.c, 1.1
+	{pacemaker, logkind.StopFailed, "{resource}_stop_0 process (PID {pid}) timed out",
+		stopFailed}, // lib/services/services_linux.c
+	{pacemaker, logkind.StopFailed, "{resource}_stop_0[{pid}] timed out after {timeout}ms",
+		stopFailed}, // lib/services/services_linux.c
+	{pacemaker, logkind.StopFailed, "{resource}_stop_0:{pid} - timed out after {timeout}ms",
+		stopFailed}, // lib/services/services_linux.c, 1.1 and 2.0
 	{pacemaker, QuorumLost, "Quorum lost",
 		"this node lost quorum"}, // lib/cluster/corosync.c
 	{pacemaker, QuorumGained, "Quorum acquired",
@@ -110,10 +134,11 @@ func (e *Event) pacemakerBody() {
 		}
 	}
 
-	function, rest, ok := strings.Cut(e.Text, ": ")
-	isFunction := strings.Trim(function, "abcdefghijklmnopqrstuvwxyz0123456789_") == "" && !strings.Contains(function, " ")
-	if ok && isFunction {
-		e.Text = strings.TrimLeft(rest, " ")
+	for range 2 { // Some functions name their caller, too.
+		function, rest, ok := strings.Cut(e.Text, ": ")
+		if ok && strings.Trim(function, "abcdefghijklmnopqrstuvwxyz0123456789_") == "" {
+			e.Text = strings.TrimLeft(rest, " ")
+		}
 	}
 	e.Text, _, _ = strings.Cut(e.Text, " | ")
 }

@@ -178,15 +178,18 @@ func unixTime(s string) (time.Time, bool) {
 	return time.Unix(sec, int64(nanos)), err == nil
 }
 
-// nearestYear returns t, which has no year, in the year that is nearest to ref.
+// nearestYear returns t, which has no year, in the year that is nearest to ref. The 29th of February gets the last leap
+// year up to half a year after ref.
 func nearestYear(t, ref time.Time) time.Time {
+	const leapsApart = 8 // at most
+
 	var best time.Time
-	for year := ref.Year() - 1; year <= ref.Year()+1; year++ {
+	for year := ref.Year() + 1; year >= ref.Year()-1 || best.IsZero() && year >= ref.Year()-leapsApart; year-- {
 		c := time.Date(year, t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), ref.Location())
-		if c.Month() != t.Month() { // the 29th of February of another year
+		if c.Month() != t.Month() || t.Month() == time.February && t.Day() == 29 && c.After(ref.AddDate(0, 6, 0)) {
 			continue
 		}
-		if best.IsZero() || c.Sub(ref).Abs() < best.Sub(ref).Abs() {
+		if best.IsZero() || c.Sub(ref).Abs() <= best.Sub(ref).Abs() {
 			best = c
 		}
 	}

@@ -249,6 +249,10 @@ var proxmoxMessages = []Message{
 		"HA was disarmed on purpose"}, // PVE/HA/Manager.pm
 
 	// Other daemons.
+	{"pvestatd", WriteNoQuorum, "authkey rotation error: {error}no quorum!",
+		"this node has no quorum"},
+	{"", WriteNoQuorum, "cfs-lock '{lock}' error: no quorum!",
+		"this node has no quorum"}, // PVE/Cluster.pm, pve-cluster since 6.4-1
 	{"", WriteNoQuorum, "{task}: cfs-lock '{lock}' error: no quorum!",
 		"this node has no quorum; pvescheduler logs it every minute"}, // PVE/Cluster.pm, pve-cluster since 6.4-1
 	{"", WriteNoQuorum, "error with cfs lock '{lock}': no quorum!",
@@ -273,4 +277,6 @@ var proxmoxMessages = []Message{
 		"a task succeeded"},
 	{"", TaskFailed, "<{user}> end task {task}: {error}",
 		"a task failed"},
+	{"", WriteNoQuorum, "{task}cluster not ready - no quorum?",
+		"this node has no quorum"}, // PVE/Cluster.pm
 }

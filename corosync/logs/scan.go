@@ -55,7 +55,7 @@ func (s Scanner) Scan(r io.Reader) error {
 	}
 
 	run := &scan{Scanner: s, layout: layoutOf(text)}
-	run.calendar = calendar{ref: yearReference(s.Latest), day: s.Day, hosts: map[string]*undatedTimes{}}
+	run.calendar = calendar{ref: leapReference(text, yearReference(s.Latest)), day: s.Day, hosts: map[string]*undatedTimes{}}
 	if s.Day.IsZero() {
 		run.calendar.day = s.Latest
 	}
@@ -176,6 +176,7 @@ func (e *Event) afterStamp(st *stamp) bool {
 	}
 	if ok {
 		e.body()
+		e.dropRemark()
 	}
 	return ok
 }

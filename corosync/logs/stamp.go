@@ -266,6 +266,26 @@ type calendar struct {
 	}
 }
 
+// leapReference moves ref to the last leap year if a text has the 29th of February without a year, and the twelve
+// months around ref have none. The days before and after it then get the same year.
+func leapReference(text string, ref time.Time) time.Time {
+	for line := range strings.Lines(text) {
+		if !strings.Contains(line, "29") {
+			continue
+		}
+		if s, ok := findStamp(line); ok && s.year == 0 && s.month == time.February && s.day == 29 {
+			if leapDay := nearestYear(time.Date(leapYear, s.month, s.day, 0, 0, 0, 0, time.UTC), ref); leapDay.Before(ref.AddDate(0, -6, 0)) {
+				return leapDay
+			}
+			break
+		}
+	}
+	return ref
+}
+
+// leapYear is any year that has all dates.
+const leapYear = 2000
+
 // undatedTimes follows the times of one host's lines that have no date.
 type undatedTimes struct {
 	at    time.Time
@@ -284,7 +304,6 @@ func (c *calendar) time(s *stamp, host string) time.Time {
 		c.last = s.on(s.year, s.month, s.day, local)
 	default:
 		if known := &c.yearOf; known.month != s.month || known.day != s.day {
-			const leapYear = 2000
 			known.month, known.day = s.month, s.day
 			known.year = nearestYear(time.Date(leapYear, s.month, s.day, 0, 0, 0, 0, time.UTC), c.ref).Year()
 		}
