@@ -3,70 +3,120 @@ package explain
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
-// advice returns what to do about a fault.
-func (l *Logs) advice(f *fault) (out []string) {
-	texts := f.advice
+// advice returns what to do about a fault, the most useful first.
+func (l *Logs) advice(f *fault) []statement {
+	steps := f.advice
 	if s := f.firstSign(); s != nil && s.row != nil && s.row.remedy != "" {
-		texts = []string{s.row.remedy}
+		steps = []string{s.row.remedy}
 		if f.name == CauseUnknown {
-			texts = append(texts, f.advice...)
+			steps = append(steps, f.advice...)
 		}
 	}
 	if f.memoryBehind() != nil {
-		texts = slices.Concat(memoryAdvice, texts)
+		steps = slices.Concat(memoryAdvice, steps)
+	}
+	if f.atPort() { // The advice for the port has that step.
+		steps = slices.DeleteFunc(slices.Clone(steps), func(step string) bool { return step == switchLog })
+	} else if f.flapping() {
+		steps = slices.Concat([]string{askAdvise}, steps)
 	}
 	if !l.pacemaker() {
-		texts = slices.Concat(texts, f.pveAdvice)
+		steps = slices.Concat(steps, f.pveAdvice)
 	}
-	out = slices.Concat(l.seriesAdvice(f), l.flapCure(f), l.fillAll(texts, f))
+	if l.twoVotes() && (len(f.spells) > 0 || len(f.by(ByFencing)) > 0 && !f.fences) {
+		steps = slices.Concat(steps, []string{thirdVote})
+	}
 
-	if f.link != incident.AllLinks {
-		out = append(out, "until this link is repaired, give the other one a higher knet_link_priority in corosync.conf")
+	var out []statement
+	if slices.ContainsFunc(steps, l.changesConfig) {
+		out = l.absentFirst(f)
+	}
+	out = slices.Concat(l.unknownError(f), l.settleFence(f), l.carrierAdvice(f), out, l.seriesAdvice(f))
+	for _, step := range steps {
+		if l.changesConfig(step) {
+			step = onceOnline + strings.TrimPrefix(step, changeMark)
+		}
+		out = append(out, f.say(f.grounds, "%s", l.fill(step, f))...)
 	}
 	if f.trigger != nil {
 		out = append(out, l.advice(f.trigger)...)
 	}
+
+	failed, _ := l.stranded(f)
+	return append(out, f.say(failed, "put %s on shared or replicated storage, or tie them to their node with a strict HA rule; "+
+		"then take them out of the error state (ha-manager set ID --state disabled, move the configuration back, start)", guestsOf(failed))...)
+}
+
+// A node that is away while corosync.conf changes returns with an old file, and its Corosync refuses to run. Logs do
+// not show who is a member now, so each step that changes the file names that condition.
+const (
+	changeMark = "{change}" // begins such a step in the tables
+	onceOnline = "once all nodes are online, "
+
+	askAdvise  = changeMark + "run 'quorumwatch advise' on a node: it tests which settings of Corosync tolerate these losses, and has the steps"
+	thirdVote  = changeMark + "give the cluster a third vote, so that one of the two nodes may fail: a QDevice ({setUpDevice})"
+	secondLink = "{secondLink}"
+	switchLog  = "look at the log of the switch for {at}"
+)
+
+// changesConfig reports whether a step leads to a change of corosync.conf.
+func (l *Logs) changesConfig(step string) bool {
+	return strings.HasPrefix(step, changeMark) || step == secondLink && !l.severalLinks()
+}
+
+func (l *Logs) severalLinks() bool { return l.links() > 1 && !l.configuredWithOneLink() }
+
+// absentFirst asks for the nodes that left in a fault, and are still missing where the logs end. After a split each
+// side misses the other; the node that misses the fewest counts.
+func (l *Logs) absentFirst(f *fault) (out []statement) {
+	fewest := -1
+	for _, n := range l.nodes {
+		var missing []uint32
+		var lines []*sign
+		for _, s := range n.between(f.from.Add(-clockNoise), n.until(), logs.NewMembership, logs.LeaveMissing, logs.Members) {
+			if left := slices.Concat(s.IDs("left"), s.IDs("failed")); len(left) > 0 && f.owns(s) && s.At.Before(f.to.Add(nearby)) {
+				missing = appendNew(missing, left...)
+				lines = append(lines, s)
+			}
+			back := slices.Concat(s.IDs("joined"), s.IDs("nodes"))
+			missing = slices.DeleteFunc(missing, func(id uint32) bool { return slices.Contains(back, id) })
+		}
+
+		if len(lines) > 0 && (fewest < 0 || len(missing) < fewest) {
+			fewest = len(missing)
+			out = f.say(lines, "%s still missing where these logs end: restore contact first, until %s lists all nodes",
+				wasWere(l.names(missing)), l.fill("{showMembers}", f))
+		}
+	}
+
+	if fewest <= 0 || f.name == CauseUnknown { // The advice for an unknown cause begins with that node anyway.
+		return nil
+	}
 	return out
 }
 
-// flapCure returns the setting for links that go down again and again on a line that loses few packets. It is the first
-// that the agent and advise try. It returns none if all links have it.
-func (l *Logs) flapCure(f *fault) []string {
+// settleFence gives the command that shows whether a restart was a fence.
+func (l *Logs) settleFence(f *fault) []statement {
+	ends := f.mayBeFences()
+	if len(ends) == 0 {
+		return nil
+	}
+	return f.say(l.linesOfEnds(ends), "see on %s whether HA was active: journalctl -e -u pve-ha-lrm -u watchdog-mux --until '%s'",
+		units.List(endNames(ends)), l.moment(ends[0].node.own(ends[0].Back)))
+}
+
+// flapping reports whether links went down again and again, each time for a moment.
+func (f *fault) flapping() bool {
 	lasted := slices.ContainsFunc(f.downs, func(d down) bool { return !d.brief() })
-	flapping := f.cause == lossy && flaps(f.downs) || f.series != nil && !lasted
-	if !flapping || f.name == CauseUnknown || !slices.ContainsFunc(f.downs, down.ofLink) {
-		return nil
-	}
-
-	pingsSeldom := func(link corosync.Link) bool {
-		return link.Params.Timeouts(l.Config.Timeouts().Token).EffectiveInterval > totem.HeartbeatTick
-	}
-	if l.Config != nil && !slices.ContainsFunc(l.Config.Links, pingsSeldom) {
-		return nil
-	}
-	return []string{fmt.Sprintf("in corosync.conf, set `knet_ping_interval: %d` for each interface, which helps if the line loses few packets "+
-		"('quorumwatch advise' tests that, and has the steps); then find where it loses them", totem.HeartbeatTick.Milliseconds())}
-}
-
-// generalAdvice returns what the consequences of a fault show about the cluster, whatever the cause.
-func (l *Logs) generalAdvice(f *fault) (out []string) {
-	if guests, _ := l.stranded(f); len(guests) > 0 {
-		out = append(out, fmt.Sprintf("put %s on shared or replicated storage, or tie them to their node with a strict HA rule; "+
-			"then take them out of the error state (ha-manager set ID --state disabled, move the configuration back, start)", units.List(guests)))
-	}
-	if l.twoVotes() && (len(f.spells) > 0 || len(f.by(ByFencing)) > 0 && !f.fences) {
-		out = append(out, l.fill("give the cluster a third vote, so that one of the two nodes may fail: a QDevice ({setUpDevice})", f))
-	}
-	return out
+	again := f.cause == lossy && flaps(f.downs) || f.series != nil && !lasted
+	return again && f.name != CauseUnknown && slices.ContainsFunc(f.downs, down.ofLink)
 }
 
 // twoVotes reports whether the cluster has two nodes, and nothing shows a quorum device.
@@ -89,7 +139,11 @@ func (l *Logs) unknowns(f *fault) (out []string) {
 		out = append(out, l.unknowns(f.trigger)...)
 	}
 	if revived := f.revived(); len(revived) > 0 {
-		out = append(out, fmt.Sprintf("how and why %s restarted", wasWere(revived)))
+		out = append(out, fmt.Sprintf("how and why %s restarted", wasWere(endNames(revived))))
+	}
+
+	if ends := f.mayBeFences(); len(ends) > 0 {
+		out = append(out, fmt.Sprintf("why %s restarted: a fence, a loss of power and the reset button look alike in these lines", units.List(endNames(ends))))
 	}
 
 	var mayBeReset, undecided []*node
@@ -105,7 +159,8 @@ func (l *Logs) unknowns(f *fault) (out []string) {
 		}
 	}
 	if len(mayBeReset) > 0 {
-		out = append(out, fmt.Sprintf("whether %s was fenced afterwards: these logs do not show that it kept running", wasWere(nodeNames(mayBeReset))))
+		out = append(out, fmt.Sprintf("whether %s fenced afterwards: these logs do not show that %s kept running",
+			wasWere(nodeNames(mayBeReset)), units.Plural(len(mayBeReset), "it", "they")))
 	}
 	if len(undecided) > 0 {
 		out = append(out, fmt.Sprintf("whether %s kept quorum: these lines do not show it", units.List(nodeNames(undecided))))

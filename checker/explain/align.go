@@ -36,6 +36,9 @@ func (l *Logs) align() {
 	for _, u := range l.unknown.lines {
 		u.At = common(u.node, u.At)
 		u.last = common(u.node, u.last)
+		for _, s := range u.bursts {
+			s.At, s.last = common(u.node, s.At), common(u.node, s.last)
+		}
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 )
 
 // opening begins with three sentences: what happened, why, and what to do. The rest of the summary follows.
-func (l *Logs) opening(f *fault, advice []string) []string {
-	out := l.summary(f)
+func (l *Logs) opening(f *fault, summary []statement, advice []string) []string {
+	out := texts(summary)
 	if f.series != nil {
 		out[0] = withClause(out[0], l.howOften(f.series))
 	}
@@ -23,54 +23,39 @@ func (l *Logs) opening(f *fault, advice []string) []string {
 	return slices.Insert(out, 2, whatToDo(advice))
 }
 
-// answer is the opening, and the further consequences.
-func (l *Logs) answer(main, earlier *fault, all []*fault, advice []string) []string {
-	out := l.opening(main, advice)
-
+// outcome returns the consequences that belong into the answer.
+func (l *Logs) outcome(f *fault) (out []statement) {
 	var back []end
 	var away time.Duration
-	for _, e := range main.ends {
-		if (e.By == ByStop || e.By == ByShutdown) && !e.Back.IsZero() && !e.node.sparse() {
+	for _, e := range f.ends {
+		if (e.By == ByStop || e.By == ByShutdown) && !e.Back.IsZero() && !e.node.sparse() && e.withoutQuorum == nil {
 			back = append(back, e)
 			away = max(away, e.Back.Sub(e.At))
 		}
 	}
-	if len(back) > 0 {
-		out = append(out, fmt.Sprintf("%s back after %s.", wasWere(endNames(back)), units.Whole(away)))
+	out = f.say(l.linesOfEnds(back), "%s back after %s.", wasWere(endNames(back)), units.Whole(away))
+
+	if len(f.ends) == 0 {
+		out = append(out, l.withoutQuorum(f)...)
+	}
+	out = slices.Concat(out, l.ringAgain(f), l.forcedQuorum(f))
+	if len(f.ends) == 0 && f.name != CauseUnknown {
+		out = append(out, l.notReset(f)...)
 	}
 
-	if len(main.ends) == 0 {
-		out = append(out, l.withoutQuorum(main.spells)...)
-	}
-	out = append(out, l.forcedQuorum(main)...)
-	if len(l.allEnds()) == 0 && main.name != CauseUnknown {
-		out = append(out, l.notReset(main)...)
-	}
-	out = append(out, l.fencing(main)...)
-	guests, late := l.stranded(main)
-	out = append(out, late...)
-	if len(guests) > 0 {
-		out = append(out, fmt.Sprintf("%s did not start on another node.", units.List(guests)))
-	}
+	failed, late := l.stranded(f)
+	return slices.Concat(out, l.fencing(f), late, f.say(failed, "%s did not start on another node.", guestsOf(failed)))
+}
 
+// besides names an earlier fault, which may be nil, and counts the other incidents.
+func (l *Logs) besides(earlier *fault, others int) (out []string) {
 	if earlier != nil {
 		when := "on " + earlier.from.Format("2 January at 15:04")
 		if l.gaps.undated > 0 {
 			when = "at " + earlier.from.Format("15:04")
 		}
-		for i, text := range l.summary(earlier) {
-			if i == 0 {
-				text = "Before that, " + when + ": " + text
-			}
-			out = append(out, text)
-		}
-	}
-
-	others := 0
-	for _, f := range all {
-		if f != main && f != earlier && f.severity >= serious && !f.repeats(main) {
-			others++
-		}
+		out = texts(l.summary(earlier))
+		out[0] = "Before that, " + when + ": " + out[0]
 	}
 	if others > 0 {
 		out = append(out, fmt.Sprintf("These logs have %s.", units.Count(others, "other incident")))
@@ -106,7 +91,7 @@ func (l *Logs) firstReason(f *fault) string {
 }
 
 // resetSentences say which nodes a fault reset.
-func (l *Logs) resetSentences(f *fault) (out []string) {
+func (l *Logs) resetSentences(f *fault) (out []statement) {
 	for _, by := range []struct {
 		By
 		verb string
@@ -121,35 +106,60 @@ func (l *Logs) resetSentences(f *fault) (out []string) {
 			continue
 		}
 		first := slices.MinFunc(ends, func(a, b end) int { return a.At.Compare(b.At) })
-		out = append(out, fmt.Sprintf("%s %s%s%s%s.", wasWere(endNames(ends)), perhaps(ends), by.verb, l.whenAndHow(first), f.becauseOfQuorum(ends)))
+		out = append(out, f.say(l.linesOfEnds(ends), "%s %s%s%s%s.",
+			wasWere(endNames(ends)), perhaps(ends), by.verb, l.whenAndHow(first), f.becauseOfQuorum(ends))...)
 	}
-	return out
+	return append(out, l.unprovenFences(f)...)
+}
+
+// mayBeFences returns the sudden stops of nodes that had just lost quorum, and have no line of HA.
+func (f *fault) mayBeFences() []end {
+	return slices.DeleteFunc(f.by(ByStop), func(e end) bool { return e.withoutQuorum == nil || f.stopsHost })
+}
+
+// unprovenFences names a fence as a possibility.
+func (l *Logs) unprovenFences(f *fault) []statement {
+	ends := f.mayBeFences()
+	if len(ends) == 0 {
+		return nil
+	}
+
+	lost := ends[0].withoutQuorum.At
+	away := ends[0].Back.Sub(lost)
+	doubt := "no line shows that HA was active"
+	if away > rebootTakes {
+		doubt += ", and a fenced node is usually back within minutes"
+	}
+	return f.say(l.linesOfEnds(ends), "%s lost quorum at %s, and started again %s later: a fence is possible, but %s.",
+		units.List(endNames(ends)), l.clock(lost), units.Whole(away), doubt)
 }
 
 // summary says which nodes a fault reset, what the fault was, and why it came.
-func (l *Logs) summary(f *fault) []string {
-	out := append(l.resetSentences(f), l.sentence(f.what, f))
-	if reason := l.hostTrouble(f); reason != "" {
-		out = append(out, reason)
+func (l *Logs) summary(f *fault) []statement {
+	out := l.resetSentences(f)
+	if f.atPort() {
+		out = append(out, l.lostCarriers(f)...)
 	}
-	if f.because != "" {
-		out = append(out, l.sentence(f.because, f))
+	out = slices.Concat(out, l.tell(f, f.what), l.hostTrouble(f))
+	if f.because != "" && !(f.atPort() && f.cause == cut) {
+		out = append(out, l.tell(f, f.because)...)
 	}
+
 	for _, e := range f.by(BySBD) {
-		if e.proof.Value("reason") != "" {
-			out = append(out, fmt.Sprintf("Pacemaker on %s asked for the reset, with the reason %q.", e.node.name, e.proof.Value("reason")))
+		if reason := e.proof.Value("reason"); reason != "" {
+			out = append(out, f.say(one(e.proof), "Pacemaker on %s asked for the reset, with the reason %q.", e.node.name, reason)...)
 		}
 	}
 	if f.cause == unexplainedReset {
 		for _, e := range f.ends {
 			lost := e.node.between(f.from.Add(-nearby), e.At, logs.LockLost)
 			if i := slices.IndexFunc(lost, (*sign).lostOwnLock); i >= 0 {
-				out = append(out, fmt.Sprintf("HA on %s gave this reason: %q.", e.node.name, lost[i].Text))
+				out = append(out, f.say(one(lost[i]), "HA on %s gave this reason: %q.", e.node.name, lost[i].Text)...)
 			}
 		}
 	}
 	if f.trigger != nil {
-		out = append(out, l.sentence(f.trigger.what, f.trigger))
+		out = append(out, l.tell(f.trigger, f.trigger.what)...)
 	}
 	return out
 }
@@ -184,10 +194,16 @@ func (f *fault) becauseOfQuorum(ends []end) string {
 }
 
 // withoutQuorum names the nodes that had no quorum, with the longest duration.
-func (l *Logs) withoutQuorum(all []spell) []string {
+func (l *Logs) withoutQuorum(f *fault) []statement {
+	all := f.spells
 	if len(all) == 0 {
-		return nil
+		refused := l.linesOf(f, f.from, f.to.Add(nearby), logs.WriteNoQuorum)
+		if len(refused) == 0 || f.cause == noQuorum {
+			return nil
+		}
+		return f.say(refused, "%s had no quorum (contact with the majority) at %s.", refused[0].node.name, l.clock(refused[0].At))
 	}
+
 	longest := slices.MaxFunc(all, func(a, b spell) int { return cmp.Compare(a.length(), b.length()) })
 	var names []string
 	for _, s := range all {
@@ -199,7 +215,7 @@ func (l *Logs) withoutQuorum(all []spell) []string {
 	if len(names) > 1 && longest.back {
 		howLong = "for up to " + units.Whole(longest.length())
 	}
-	return []string{fmt.Sprintf("%s had no quorum (contact with the majority) %s.", units.List(names), howLong)}
+	return f.say(spellLines(all), "%s had no quorum (contact with the majority) %s.", units.List(names), howLong)
 }
 
 // howLong describes the duration of a spell.
@@ -226,13 +242,19 @@ func perhaps(ends []end) string {
 }
 
 // notReset names the nodes whose logs show that a fault did not reset them.
-func (l *Logs) notReset(f *fault) []string {
-	survivors := slices.DeleteFunc(slices.Clone(l.nodes), func(n *node) bool { return !l.survived(n, f) || !l.witnessed(n, f) })
-	switch {
-	case len(survivors) == 0:
-		return nil
-	case len(survivors) == len(l.nodes) && len(l.nodes) > 1 && len(l.missing()) == 0 && len(l.signs(f.from, l.span.last, logs.HATakeover)) == 0:
-		return []string{"No node was fenced."}
+func (l *Logs) notReset(f *fault) []statement {
+	var survivors []*node
+	var lines []*sign
+	for _, n := range l.nodes {
+		if l.survived(n, f) && l.witnessed(n, f) {
+			survivors = append(survivors, n)
+			lines = append(lines, n.between(f.from.Add(-clockNoise), f.to.Add(bootPause))...)
+		}
 	}
-	return []string{fmt.Sprintf("%s not fenced.", wasWere(nodeNames(survivors)))}
+
+	takenOver := len(l.linesOf(f, f.from, f.over().Add(aftermath), logs.HATakeover)) > 0
+	if len(survivors) == len(l.nodes) && len(l.nodes) > 1 && len(l.missing()) == 0 && !takenOver {
+		return f.say(lines, "No node was fenced.")
+	}
+	return f.say(lines, "%s not fenced.", wasWere(nodeNames(survivors)))
 }

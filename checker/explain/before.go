@@ -4,29 +4,29 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 )
 
 // This file finds what happened just before a fault, on its node or on another one.
 
-// hostTrouble says that a node lacked memory or a working disk just before one of its programs failed, or returns "".
-func (l *Logs) hostTrouble(f *fault) string {
+// hostTrouble says that a node lacked memory or a working disk just before one of its programs failed.
+func (l *Logs) hostTrouble(f *fault) []statement {
 	if s := f.memoryBehind(); s != nil {
-		return fmt.Sprintf("%s had run out of memory at %s, which is the likely reason.", s.node.name, l.clock(s.At))
+		return f.say(one(s), "%s had run out of memory at %s, which is the likely reason.", s.node.name, l.clock(s.At))
 	}
 	if s := f.justBefore(logkind.DiskError, diskUnwritable); s != nil {
-		return fmt.Sprintf("A disk of %s had trouble at %s, which may be the reason: %s.", s.node.name, l.clock(s.At), s.meaning())
+		return f.say(one(s), "A disk of %s had trouble at %s, which may be the reason: %s.", s.node.name, l.clock(s.At), s.meaning())
 	}
-	return ""
+	return nil
 }
 
 // changesBefore names the last change of the cluster before a fault whose cause is not sure: a node that joined or
 // left, or a new configuration.
-func (l *Logs) changesBefore(f *fault) []string {
+func (l *Logs) changesBefore(f *fault) []statement {
 	if f.cause != unexplainedReset && f.cause != blocked && f.cause != commonOutage {
 		return nil
 	}
@@ -41,7 +41,7 @@ func (l *Logs) changesBefore(f *fault) []string {
 		case s.Kind == logs.NewMembership:
 			continue
 		}
-		return []string{fmt.Sprintf("Just before, at %s, %s. If the synchronization after such a change hangs, HA stops on all nodes.", l.clock(s.At), what)}
+		return f.say(one(s), "Just before, at %s, %s. If the synchronization after such a change hangs, HA stops on all nodes.", l.clock(s.At), what)
 	}
 	return nil
 }
@@ -92,38 +92,49 @@ func (l *Logs) blameStaleMember(all []*fault) {
 	}
 }
 
-// unknownError returns the error of a cluster's daemon that is not understood and nearest to a fault, or nil.
-func (l *Logs) unknownError(f *fault) *unknownLine {
-	const lead = 2 * time.Minute
+// unknownError points to a warning that is not understood, if nothing else explains a fault, and the warning is its
+// first line. One that comes later may be a mere effect.
+func (l *Logs) unknownError(f *fault) []statement {
+	if f.name != CauseUnknown || f.cause == unknownWarning || len(f.grounds) == 0 {
+		return nil
+	}
+
+	from := f.from.Add(-briefOutage)
+	first := slices.MinFunc(f.grounds, func(a, b *sign) int { return a.At.Compare(b.At) }).At
+	for _, s := range l.linesOf(f, from, first) {
+		if s.weight == troubling {
+			first = instants.Earlier(first, s.At)
+		}
+	}
 
 	for _, u := range l.unknown.worthShowing(f.from) {
-		if u.alarming && u.last.After(f.from.Add(-lead)) && u.At.Before(f.from.Add(nearby)) {
-			return u
+		for _, s := range u.bursts {
+			if f.concerns(s.node) && !s.At.Before(from) && s.At.Before(first) {
+				return f.say(one(s), "look at what %s on %s logged just before, at %s, and quorumwatch does not know: %q", s.Program, s.node.name, l.clock(s.At), s.Text)
+			}
 		}
 	}
 	return nil
 }
 
-// otherErrors says what the warnings and errors mean that no fault explains, beginning with the nearest to the main one.
-func (l *Logs) otherErrors(main *fault, all []*fault) (out []string) {
+// otherErrors says what the warnings and errors around a fault mean, as far as it does not explain them.
+func (l *Logs) otherErrors(f *fault) (out []statement) {
 	const most = 3
 
-	signs := slices.DeleteFunc(l.signs(time.Time{}, l.span.last, effect, remark, diskUnwritable, logs.OutOfMemory), func(s *sign) bool {
-		if s.Kind == logs.OutOfMemory && !s.namesVictim() {
-			return true
-		}
-		return l.weight(s) == normal || s == main.firstSign() || slices.ContainsFunc(all, func(f *fault) bool {
-			sure := f.confidence == Certain || f.confidence == Likely
-			return sure && s.At.After(f.from.Add(-clockNoise)) && s.At.Before(f.over().Add(nearby))
-		})
+	sure := f.confidence == Certain || f.confidence == Likely
+	signs := l.linesOf(f, f.from.Add(-quietPeriod), f.over().Add(quietPeriod), effect, remark, diskUnwritable, logs.OutOfMemory)
+	signs = slices.DeleteFunc(signs, func(s *sign) bool {
+		explained := sure && s.At.After(f.from.Add(-clockNoise)) && s.At.Before(f.over().Add(nearby))
+		unrelated := s.Kind == remark && (s.last.Before(f.from.Add(-clockNoise)) || s.At.After(f.to))
+		return explained || unrelated || s.weight == normal || s == f.firstSign() || s.Kind == logs.OutOfMemory && !s.namesVictim()
 	})
-	slices.SortStableFunc(signs, func(a, b *sign) int { return cmp.Compare(a.At.Sub(main.from).Abs(), b.At.Sub(main.from).Abs()) })
+	slices.SortStableFunc(signs, func(a, b *sign) int { return cmp.Compare(a.At.Sub(f.from).Abs(), b.At.Sub(f.from).Abs()) })
 
 	var told []*meaning
 	for _, s := range signs {
 		if len(told) < most && !slices.Contains(told, s.row) {
 			told = append(told, s.row)
-			out = append(out, fmt.Sprintf("At %s, %s on %s also logged %q: %s.", l.clock(s.At), s.Program, s.node.name, s.Text, s.meaning()))
+			out = append(out, f.say(one(s), "At %s, %s on %s also logged %q: %s.", l.clock(s.At), s.Program, s.node.name, s.Text, s.meaning())...)
 		}
 	}
 	return out

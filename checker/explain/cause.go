@@ -49,6 +49,8 @@ const (
 
 	CauseFencing Cause = "fencing"
 	CauseSBD     Cause = "sbd"
+
+	causeUnsettled Cause = "ring-unsettled"
 )
 
 // Confidence is how well the given logs support a cause.
@@ -77,7 +79,7 @@ type cause struct {
 
 	kinds    []logs.Kind                        // messages that prove it; none: it follows from the pattern of events
 	when     func(l *Logs, s *sign) bool        // an additional condition on such a message; nil: none
-	complete func(f *fault)                     // finishes a fault once it has all its messages; may be nil
+	complete func(l *Logs, f *fault)            // finishes a fault once it has all its messages; may be nil
 	grade    func(l *Logs, f *fault) Confidence // replaces confidence once the consequences are known; may be nil
 
 	until  []logs.Kind   // the fault lasts until the node logs one of these; none: until the last message
@@ -99,9 +101,9 @@ type cause struct {
 	what    string // one sentence, written for people who do not know Corosync
 	because string // the sentence that says why; "": the first of why, or else of unknown
 	why     []string
-	reasons func(l *Logs, f *fault) []string // further conclusions; may be nil
-	unknown []string                         // what logs cannot show
-	advice  []string                         // the most useful first
+	reasons func(l *Logs, f *fault) []statement // further conclusions; may be nil
+	unknown []string                            // what logs cannot show
+	advice  []string                            // the most useful first
 
 	pveWhy, pveAdvice []string // not for a cluster of Pacemaker
 }
@@ -114,20 +116,35 @@ const (
 	detailMemory  = "out-of-memory"
 	detailStale   = "stale-member"
 	detailForeign = "foreign-packets"
+	detailCarrier = "carrier"
+	detailStop    = "failed-stop"
 )
 
 // fromPattern reports whether no single message proves the cause, so that missing lines can change it.
 func (c *cause) fromPattern() bool { return len(c.kinds) == 0 }
+
+const seeMembers = "see on {nodes} which nodes are missing: {showMembers}"
 
 // Causes that these logs do not show.
 var (
 	absent = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "{peers} disappeared from the cluster at {clock} without notice, and {back}.",
-		because: "It crashed, lost power, was cut off or stalled.",
+		because: "{whyAbsent}",
 		reasons: (*Logs).absenceReasons,
 		unknown: []string{"why {peers} disappeared: {ownLog}"},
 		advice:  []string{"get the full log of {peers} for {at}, and run this again with all logs"},
+	}
+	unheard = &cause{
+		name: CauseUnknown, confidence: None,
+		what:    "Contact with {peers} was lost at {clock}, and {back}{nobodyLeft}.",
+		because: "{whyAbsent}",
+		reasons: (*Logs).absenceReasons,
+		unknown: []string{"whether the network failed, or {peers}: {ownLog}"},
+		advice: []string{
+			"get the full log of {peers} for {at}, and run this again with all logs",
+			"if it happens again, measure all paths: run 'quorumwatch check' on a node",
+		},
 	}
 	ended = &cause{
 		name: CauseUnknown, confidence: None,
@@ -174,7 +191,7 @@ var (
 		name: CauseUnknown, confidence: None,
 		what:    "{nodes} started at {clock} after it had stopped without a shutdown, but the log from before that start is missing.",
 		why:     []string{"The file system or the journal had to be repaired: {line}"},
-		reasons: func(_ *Logs, f *fault) []string { return f.nodes[0].resetReason(f.from) },
+		reasons: func(_ *Logs, f *fault) []statement { return f.resetReason(f.nodes[0], f.from) },
 		unknown: []string{"why {nodes} stopped: the log of the previous boot shows it"},
 		advice:  []string{"get the log of the previous boot (journalctl -b -1), and run this again"},
 	}
@@ -183,7 +200,21 @@ var (
 		what:    "{nodes} had no contact with the majority of the cluster (no quorum) at {clock}.",
 		because: "These logs do not show why.",
 		unknown: []string{"why the other nodes were unreachable: their logs show it"},
-		advice:  []string{"get the full logs of all nodes for {at}, and run this again"},
+		advice:  []string{"get the full logs of all nodes for {at}, and run this again", seeMembers},
+	}
+	lostByName = &cause{
+		name: CauseUnknown, confidence: None,
+		what:    "{nodes} lost {blamed}, and with that its contact with the majority of the cluster (no quorum), at {clock}.",
+		because: "These logs do not show why: {blamed} may have been shut down, crashed, lost power or been cut off.",
+		unknown: []string{"what happened on {blamed}: its own log shows it"},
+		advice:  []string{"get the full log of {blamed} for {at}, and run this again with all logs", seeMembers},
+	}
+	noQuorum = &cause{
+		name: CauseUnknown, confidence: None,
+		what:    "{nodes} had no contact with the majority of the cluster (no quorum) at {clock}, so /etc/pve was read-only: {program} logged \"{line}\"{times}.",
+		because: "These logs do not show why, or since when.",
+		unknown: []string{"when and why {nodes} lost quorum: the lines of Corosync show it"},
+		advice:  []string{seeMembers + "; then run this again with Corosync's lines (journalctl -b -u corosync -u pve-cluster)"},
 	}
 	reconfigured = &cause{
 		name: CauseUnknown, confidence: None,
@@ -213,8 +244,8 @@ var (
 	}
 	unexplainedTrouble = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "These logs show trouble, but not its cause.",
-		because: "At {clock}, {nodes} logged \"{line}\": {meaning}.",
+		what:    "At {clock}, {nodes} logged \"{line}\"{times}: {meaning}.",
+		because: "These logs show that trouble, but not its cause.",
 		unknown: []string{"what caused it, and what followed"},
 		advice:  []string{"get the full logs of all nodes from some minutes before {at} to some minutes after, and run this again"},
 	}

@@ -82,29 +82,24 @@ var corosyncCauses = []*cause{
 	},
 	{
 		name: CauseAuthKey, confidence: Certain, kinds: []logs.Kind{logs.AuthKey}, reach: time.Minute, harm: grave,
-		complete: (*fault).blameKey,
+		complete: blameKey,
 		what:     "{blamed} cannot communicate with the rest of the cluster, because its key or its crypto settings differ from theirs.",
-		why:      []string{"Packets arrive on both sides and cannot be decrypted, so the network works.", "/etc/corosync/authkey is read when Corosync starts: one of them was changed at some time before."},
-		reasons: func(l *Logs, f *fault) (out []string) {
-			for _, s := range f.nodes[0].between(f.from.Add(-time.Hour), f.from, logs.CorosyncStart) {
-				out = append(out, fmt.Sprintf("It began when Corosync was started on %s at %s.", s.node.name, l.clock(s.At)))
-			}
-			return out
-		},
-		unknown: []string{"who changed the key, and when"},
-		advice:  []string{"compare on all nodes: sha256sum /etc/corosync/authkey; copy it from a healthy node to {blamed} (mode 400), then systemctl restart corosync there"},
+		why:      []string{"Packets arrive on both sides and cannot be decrypted, so the network works.", "Corosync reads /etc/corosync/authkey when it starts, and at each reload of corosync.conf: one of the keys was changed at some time before."},
+		reasons:  (*Logs).keyReasons,
+		unknown:  []string{"who changed the key, and when"},
+		advice:   []string{"compare on all nodes: sha256sum /etc/corosync/authkey; copy it from a healthy node to {blamed} (mode 400), then systemctl restart corosync there"},
 	},
 	{
 		name: CauseCorosyncStopped, kinds: []logs.Kind{logs.CorosyncStops, logs.CorosyncStop, logs.CorosyncSignal},
 		until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second,
 		when: stoppedAlone, grade: gradeStop,
 		what: "Somebody {stopped} Corosync, the program that holds the cluster together, on {nodes}.",
-		reasons: func(l *Logs, f *fault) []string {
+		reasons: func(l *Logs, f *fault) []statement {
 			why := "Corosync exited cleanly and on request: it did not crash."
 			if f.confidence == Possible {
 				why = "No line shows that Corosync obeyed. It may have hung before, and the stop was an attempt to repair that."
 			}
-			return append([]string{why}, l.notDisarmed(f)...)
+			return append(l.tell(f, why), l.notDisarmed(f)...)
 		},
 		unknown: []string{"who stopped it, and why"},
 		pveAdvice: []string{
@@ -134,7 +129,7 @@ var leftCleanly = &cause{
 		}
 		return rebooted(s)
 	},
-	complete: func(f *fault) {
+	complete: func(_ *Logs, f *fault) {
 		if !slices.ContainsFunc(f.signs, func(s *sign) bool { return s.Kind != logs.NewMembership || s.wholeRing() }) {
 			f.cause, f.confidence = leftSomehow, None
 		}
@@ -152,6 +147,7 @@ func (s *sign) wholeRing() bool {
 
 // asides are faults that leave the cluster running. They explain no other line, and every other fault comes before them.
 var asides = []*cause{
+	carrierAlone,
 	{
 		name: CauseAuthKey, detail: detailForeign, confidence: Possible, kinds: []logs.Kind{logs.ForeignPacket}, local: true, recurs: 24 * time.Hour,
 		what:    "Corosync on {nodes} gets packets that are not of its cluster, and throws them away; that alone does the cluster no harm.",
@@ -288,16 +284,31 @@ func gradeExit(_ *Logs, f *fault) Confidence {
 	return Certain
 }
 
+// keyReasons names the start or the reload with which a node read the other key.
+func (l *Logs) keyReasons(f *fault) []statement {
+	reads := f.nodes[0].between(f.from.Add(-time.Hour), f.from, logs.CorosyncStart, logs.ConfigReload)
+	if len(reads) == 0 {
+		return nil
+	}
+
+	s := reads[len(reads)-1]
+	if s.Kind == logs.ConfigReload {
+		return f.say(one(s), "It began when Corosync reloaded its configuration on %s at %s.", s.node.name, l.clock(s.At))
+	}
+	return f.say(one(s), "It began when Corosync was started on %s at %s.", s.node.name, l.clock(s.At))
+}
+
 // crashReasons names known crashes of libknet.
-func (l *Logs) crashReasons(f *fault) (out []string) {
+func (l *Logs) crashReasons(f *fault) (out []statement) {
 	for _, s := range f.signs {
 		if strings.HasPrefix(s.Value("file"), "libknet") {
-			out = append(out, "It crashed inside libknet, the library that carries its packets.")
+			out = append(out, f.say(one(s), "It crashed inside libknet, the library that carries its packets.")...)
 		}
 	}
 	for _, n := range f.nodes {
 		if n.version != "" && versionBelow(n.version, 3, 0, 4) && !versionBelow(n.version, 3) {
-			out = append(out, fmt.Sprintf("Corosync %s was usually installed with libknet 1.11 or 1.12, which have known crashes.", n.version))
+			out = append(out, f.say(n.between(time.Time{}, n.until(), logs.CorosyncStart),
+				"Corosync %s was usually installed with libknet 1.11 or 1.12, which have known crashes.", n.version)...)
 		}
 	}
 	return out

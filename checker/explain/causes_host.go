@@ -26,22 +26,19 @@ var hostCauses = []*cause{
 		unknown: []string{"whether the card, its driver or its firmware is at fault"},
 		advice: []string{
 			"switch off segmentation offload on the card (ethtool -K CARD tso off gso off), or use another card",
-			"add a second Corosync link over another card and switch",
+			changeMark + "add a second Corosync link over another card and switch",
 		},
 	},
 	{
 		name: CauseLoop, confidence: Likely, kinds: []logs.Kind{logs.Loop}, reach: time.Minute, everywhere: true,
 		what: "The local network has a loop or an echo: packets that {nodes} had sent came back.",
-		reasons: func(l *Logs, f *fault) []string {
-			if len(l.signs(f.from, f.to.Add(nearby), logs.LinkDown)) == 0 {
-				return nil
-			}
-			return []string{"Corosync's links went down and came back each time this happened."}
+		reasons: func(l *Logs, f *fault) []statement {
+			return f.say(l.signs(f.from, f.to.Add(nearby), logs.LinkDown), "Corosync's links went down and came back each time this happened.")
 		},
 		unknown: []string{"where the loop is"},
 		advice: []string{
 			"look for a device with two connections to the network (an access point with both Ethernet and Wi-Fi, a second patch cable), and switch on loop protection or STP",
-			"a dedicated Corosync link on another switch",
+			changeMark + "add a dedicated Corosync link on another switch",
 		},
 	},
 	{
@@ -95,7 +92,7 @@ var hostCauses = []*cause{
 	},
 	{
 		name: CauseHostStall, confidence: Certain, kinds: []logs.Kind{logs.NotScheduled, logs.ProcessPause}, reach: 5 * time.Second,
-		complete:  func(f *fault) { f.healed = true },
+		complete:  func(_ *Logs, f *fault) { f.healed = true },
 		momentary: true, ofHost: true,
 		what:    "{nodes} stalled{stall} and then continued.",
 		reasons: (*Logs).stallReasons,

@@ -18,7 +18,7 @@ var (
 		because:   "{culprit}",
 		reasons:   (*Logs).networkReasons,
 		unknown:   []string{"which part of the network failed (switch, cable, line), and why"},
-		advice:    []string{"{secondLink}", "look at the log of the switch for {at}"},
+		advice:    []string{secondLink, switchLog},
 		pveAdvice: []string{"until the links are independent, leave guests that do not need HA out of it: Proxmox VE fences only nodes with HA guests"},
 	}
 	oneLink = &cause{
@@ -38,7 +38,7 @@ var (
 		advice: []string{
 			"check the path between {between}{link}: cables, ports and their error counters, VPN, provider",
 			"measure both directions separately: run 'quorumwatch check' on a node",
-			"{secondLink}",
+			secondLink,
 		},
 	}
 )
@@ -50,7 +50,7 @@ var (
 	mtuWhy    = []string{"/etc/pve probably hangs on all nodes meanwhile, although they have quorum."}
 	mtuAdvice = []string{
 		"test all paths between nodes in both directions: ping -M do -s 1472 ADDRESS (8972 with jumbo frames)",
-		"until the path is repaired, set totem.knet_mtu in corosync.conf to the largest ping that passes, or less",
+		changeMark + "and until the path is repaired, set totem.knet_mtu in corosync.conf to the largest ping that passes, or less",
 	}
 	knetUnknown = []string{"the version of libknet on each node (dpkg -l 'libknet1*', rpm -q libknet1)"}
 	knetUpdate  = "install the newest libknet and Corosync on all nodes, and restart Corosync on one node after the other"
@@ -81,7 +81,8 @@ var ringSymptoms = []*cause{
 		unknown: []string{"whether the messages were dropped (packet size, multicast, a firewall) or only delayed: a packet capture on both nodes shows it"},
 		advice: []string{
 			mtuAdvice[0],
-			"with transport udp, check multicast (IGMP snooping and a querier), or change to knet or udpu",
+			"with transport udp, check multicast (IGMP snooping and a querier)",
+			changeMark + "change from transport udp to knet or udpu",
 			"look for what delays or reorders packets: a bond that balances, an overloaded hypervisor",
 		},
 	},
@@ -156,12 +157,12 @@ var deviceCauses = []*cause{
 	{
 		name: CauseQuorumDevice, confidence: Certain, kinds: []logs.Kind{logs.DeviceFailed}, symptom: true, local: true, ofDevice: true,
 		when:     func(l *Logs, s *sign) bool { return deviceInUse(l, s) && !s.around(clockNoise, deviceStops) },
-		complete: func(f *fault) { f.to = instants.Later(f.to, f.nodes[0].until()) },
+		complete: func(_ *Logs, f *fault) { f.to = instants.Later(f.to, f.nodes[0].until()) },
 		grade:    gradeDeviceFailure,
 		what:     "The QDevice gives no vote.",
-		because:  "On {nodes}, {meaning}.",
+		because:  "On {nodes}, {meaning}{times}.",
 		why:      append([]string{"It reported: {line}"}, deviceWhy...),
-		advice:   []string{"read why: journalctl -u corosync-qdevice -u corosync-qnetd; if certificates are missing, set the device up again ({setUpDevice})"},
+		advice:   []string{"read why: journalctl -u corosync-qdevice -u corosync-qnetd; if certificates are missing, set the device up again while all nodes are online ({setUpDevice})"},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Certain, kinds: []logs.Kind{logs.DeviceRefused}, symptom: true, local: true, ofDevice: true,
@@ -169,7 +170,7 @@ var deviceCauses = []*cause{
 		why:  append([]string{"The server can be reached, but the two ends do not accept each other.", "The log has: {line}"}, deviceWhy...),
 		advice: []string{
 			"compare both ends: corosync-qdevice-tool -sv on the nodes, corosync-qnetd-tool -lv on the server",
-			"for a fault of certificates, check the clocks, and set the device up again ({setUpDevice}); two clusters on one server need different names",
+			"for a fault of certificates, check the clocks, and set the device up again while all nodes are online ({setUpDevice}); two clusters on one server need different names",
 		},
 	},
 	{
@@ -192,7 +193,7 @@ var deviceCauses = []*cause{
 		when:    func(_ *Logs, s *sign) bool { return s.Value("vote") == voteDenied },
 		what:    "The QDevice denied its vote to {nodes}: its server chose another part of the cluster, or the node's heuristics failed.",
 		unknown: []string{"which part got the vote: corosync-qnetd-tool -lv on the server shows it"},
-		advice:  []string{"check the heuristics and the tie breaker in the quorum section of corosync.conf"},
+		advice:  []string{"check the heuristics and the tie breaker in the quorum section of corosync.conf; change them only while all nodes are online"},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Possible, kinds: []logs.Kind{logs.DeviceClientLost}, symptom: true, local: true, ofDevice: true,

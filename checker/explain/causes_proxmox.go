@@ -61,7 +61,7 @@ var proxmoxCauses = []*cause{
 	{
 		name: CausePmxcfsStopped, confidence: Certain, kinds: []logs.Kind{pmxcfsRefuses}, until: pmxcfsRuns, harm: serious, local: true,
 		when: func(_ *Logs, s *sign) bool { return !s.amid(clockNoise, logs.PmxcfsDisk) },
-		complete: func(f *fault) { // The line with the reason leads, whatever the order within a second.
+		complete: func(_ *Logs, f *fault) { // The line with the reason leads, whatever the order within a second.
 			i := max(0, slices.IndexFunc(f.signs, func(s *sign) bool { return s.meaning() != databaseUnusable }))
 			f.signs[0], f.signs[i] = f.signs[i], f.signs[0]
 		},
@@ -179,10 +179,12 @@ var blocked = &cause{
 	},
 	what: "HA on {nodes} hung from about {clock} on, and no line shows a lost quorum or a fault of the network; most often the reason is that pmxcfs, the program behind /etc/pve, hangs.",
 	why:  []string{lockInPmxcfs, "Without quorum HA logs \"lost lock\" within seconds. Here it logged nothing, so it was blocked."},
-	reasons: func(l *Logs, f *fault) (out []string) {
+	reasons: func(l *Logs, f *fault) (out []statement) {
 		for _, e := range f.ends {
 			if l.memberUntilEnd(e) {
-				out = append(out, "The other nodes lost "+e.node.name+" only at "+l.clock(l.missed(e))+", when it was fenced: until then the network worked.")
+				at := l.missed(e)
+				out = append(out, f.say(l.signs(at, at, logs.LinkDown, logs.LeaveMissing),
+					"The other nodes lost %s only at %s, when it was fenced: until then the network worked.", e.node.name, l.clock(at))...)
 			}
 		}
 		return out
@@ -230,7 +232,7 @@ func (s *sign) keptWaiting() bool {
 		slices.ContainsFunc(s.node.between(s.At, until, waiting...), func(o *sign) bool { return o.last.Sub(s.At) >= syncTakes })
 }
 
-func completeSync(f *fault) {
+func completeSync(_ *Logs, f *fault) {
 	f.healed = true
 	for _, s := range f.signs {
 		until, ended := s.syncEnd()
@@ -249,6 +251,7 @@ var syncAdvice = []string{
 
 // hangSymptoms are the faults in which programs wait. Any failure of the ring makes them wait, too.
 var hangSymptoms = []*cause{
+	unsettled,
 	{
 		name: CauseSyncHang, confidence: Likely, kinds: []logs.Kind{logs.NewMembership}, harm: serious, symptom: true, local: true,
 		when:     func(_ *Logs, s *sign) bool { return s.keptWaiting() },
@@ -278,17 +281,8 @@ var hangSymptoms = []*cause{
 		unknown: syncUnknown,
 		advice:  syncAdvice,
 	},
-	{
-		name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logs.PmxcfsWaits}, harm: serious, symptom: true, local: true,
-		when: func(_ *Logs, s *sign) bool {
-			return s.last.Sub(s.At) >= syncTakes && !s.node.has(s.At, s.last, logs.Synchronized)
-		},
-		what:    "Corosync on {nodes} took no messages from {clock} on, {for}, so /etc/pve hung.",
-		because: "It does that while a synchronization does not end.",
-		why:     []string{"pmxcfs kept trying: {line}"},
-		unknown: syncUnknown,
-		advice:  syncAdvice,
-	},
+	takesNoMessages,
+	takesNoClients,
 	{
 		name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logs.NewMembership}, harm: serious, symptom: true, local: true,
 		when: func(_ *Logs, s *sign) bool {
@@ -334,7 +328,8 @@ var hangSymptoms = []*cause{
 	{
 		name: CausePmxcfsHang, confidence: Possible, kinds: []logs.Kind{logs.WriteTimeout}, symptom: true, local: true,
 		when: func(_ *Logs, s *sign) bool {
-			return s.last.Sub(s.At) >= 30*time.Second || s.node.has(s.At.Add(30*time.Second), s.At.Add(3*time.Minute), logs.WriteTimeout)
+			lasts := s.last.Sub(s.At) >= 30*time.Second || s.node.has(s.At.Add(30*time.Second), s.At.Add(3*time.Minute), logs.WriteTimeout)
+			return lasts && !s.amid(nearby, logs.WriteNoQuorum)
 		},
 		what:    "/etc/pve hung on {nodes} at {clock}, {for}: programs waited in vain for its locks.",
 		why:     []string{"Without quorum they would have logged \"no quorum\". They logged: {line}"},

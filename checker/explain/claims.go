@@ -131,7 +131,7 @@ func (l *Logs) ringHeld(f *fault) bool {
 		return s.Kind != logs.NewMembership || s.Cut || s.Value("joined") != ""
 	})
 	alone := slices.ContainsFunc(l.signs(from, to, logs.Members), func(s *sign) bool { return s.Int("count") == 1 })
-	unexplained := f.name == CauseUnknown && f.cause != tokenOnly
+	unexplained := f.name == CauseUnknown && f.cause != tokenOnly && f.cause != unheard
 	costMembers := f.left || len(f.spells) > 0 || len(f.ends) > 0
 	if changed || alone || unexplained || costMembers {
 		return false

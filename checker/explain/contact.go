@@ -19,6 +19,7 @@ type down struct {
 	link    int
 	whole   bool      // no other link to the peer was left
 	up      time.Time // when the link came back; zero: the log does not show it
+	back    *sign     // the line that shows up
 	reached time.Time // when any link to the peer came back; zero: the log does not show it
 }
 
@@ -141,6 +142,14 @@ func (f *fault) lateReturn() (at time.Time) {
 	return at
 }
 
+// returns are the lines that show the links of a fault coming back.
+func (f *fault) returns() (lines []*sign) {
+	for _, d := range f.downs {
+		lines = append(lines, one(d.back)...)
+	}
+	return lines
+}
+
 // findReturn finds when the link and the peer came back.
 func (d *down) findReturn() {
 	n := d.node
@@ -166,7 +175,7 @@ func (d *down) findReturn() {
 
 		sameLink := linkUp && (!d.ofLink() || s.Int("link") == d.link)
 		if sameLink || joined && (!d.ofLink() || len(n.links) < 2) {
-			d.up = s.At
+			d.up, d.back = s.At, s
 			return
 		}
 	}

@@ -9,9 +9,10 @@
 //   - Find the faults: messages that prove a cause, stops without a visible reason, and links that went down for neither
 //     of these reasons (faults.go, network.go). New causes belong in the tables of causes (causes_*.go).
 //   - Give each reset and each time without quorum to one fault (impact.go).
-//   - Count equal faults (series.go), and look at what happened just before (before.go, memory.go).
-//   - Write the Report: it explains the fault with the worst consequences, and lists the others (report.go). What it says
-//     did not happen needs lines that show it (claims.go, quiet.go).
+//   - Make incidents of the trouble that is left (strays.go), and give each incident its lines (statement.go).
+//   - Count equal faults (series.go), and choose the one with the worst consequences (choose.go).
+//   - Write the Report from the account of that fault, in which each statement has its lines (account.go), and list the
+//     others (report.go). What it says did not happen needs lines that show it (claims.go, quiet.go).
 //
 // The confidence in a cause depends on the given lines. Loss of power, a freeze and the reset button look alike in a log. A missing line
 // proves nothing, because the extract may be incomplete.

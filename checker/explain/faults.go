@@ -23,6 +23,13 @@ type fault struct {
 	signs      []*sign
 	impact
 
+	// grounds are all lines that prove it, and turn is the time in which other lines can be its own (statement.go).
+	grounds []*sign
+	turn    stretch
+
+	// carriers are the lines of ports that lost their carrier when it took links down.
+	carriers []*sign
+
 	// downs are the losses of contact that make up a fault of the network, and pairs the nodes between which they were.
 	downs []down
 	pairs []incident.Path
@@ -115,8 +122,37 @@ func (f *fault) over() time.Time {
 	return at
 }
 
-// find returns all faults with their consequences, the oldest first.
+// find returns all incidents with their consequences and their lines, the oldest first.
 func (l *Logs) find() []*fault {
+	for _, n := range l.nodes {
+		l.findEnds(n)
+	}
+	l.findFencing()
+	for _, n := range l.nodes {
+		n.findSpells()
+		n.downs = l.findDowns(n)
+	}
+	l.weighSigns()
+
+	faults := l.findFaults()
+	for _, f := range faults {
+		l.markNear(f)
+	}
+	faults = slices.Concat(faults, l.strays(), l.findAsides())
+	if len(faults) == 0 {
+		faults = l.unknownWarnings()
+	}
+	sortFaults(faults)
+
+	for _, f := range faults {
+		l.claim(f)
+	}
+	takeTurns(faults)
+	return faults
+}
+
+// findFaults returns the faults that the rules find, with their consequences.
+func (l *Logs) findFaults() []*fault {
 	faults := l.proven(causes)
 	faults = append(faults, l.stops(faults)...)
 	faults = append(faults, l.outages(faults)...)
@@ -139,7 +175,6 @@ func (l *Logs) find() []*fault {
 			f.confidence = atMost(f.confidence, Likely)
 		}
 	}
-	sortFaults(faults)
 	return faults
 }
 
@@ -165,7 +200,7 @@ func (l *Logs) proven(table []*cause) (out []*fault) {
 
 	for _, f := range out {
 		if f.complete != nil {
-			f.complete(f)
+			f.complete(l, f)
 		}
 		if len(f.until) == 0 || len(f.nodes) == 0 {
 			continue
@@ -187,6 +222,9 @@ func (f *fault) continuesWith(s *sign) bool {
 	if f.momentary && pause > briefOutage && s.node.endIn(f.to, s.At) != nil {
 		return false
 	}
+	if f.shutsDown && f.cameBack(s) {
+		return false
+	}
 	if !slices.Contains(f.nodes, s.node) {
 		return pause <= quietPeriod
 	}
@@ -194,6 +232,14 @@ func (f *fault) continuesWith(s *sign) bool {
 		return false
 	}
 	return pause <= max(quietPeriod, f.recurs)
+}
+
+// cameBack reports whether a node that the fault had shut down ran again before a sign.
+func (f *fault) cameBack(s *sign) bool {
+	return slices.ContainsFunc(s.node.between(f.to, s.At), func(o *sign) bool {
+		joins := slices.ContainsFunc(o.IDs("joined"), func(id uint32) bool { return slices.Contains(f.ids, id) })
+		return o.At.After(f.to) && (joins || o.Kind == logs.CorosyncStart && f.concerns(s.node))
+	})
 }
 
 // nextAfter returns the first sign of one of these kinds that the node logged after s, or nil.
@@ -273,7 +319,7 @@ func blameDevice(all []*fault) []*fault {
 
 // blameKey finds the node whose key differs: the one that rejects packets from the most nodes. If two nodes reject each
 // other, it is the one that started last.
-func (f *fault) blameKey() {
+func blameKey(_ *Logs, f *fault) {
 	senders := map[*node]map[string]bool{}
 	started := map[*node]time.Time{}
 	for _, s := range f.signs {
@@ -313,6 +359,9 @@ func (l *Logs) stops(known []*fault) (out []*fault) {
 			}
 			if f := stopOwner(known, e); f != nil {
 				f.ends = append(f.ends, e)
+				continue
+			}
+			if e.withoutQuorum != nil { // It belongs to what cost the quorum.
 				continue
 			}
 
@@ -371,7 +420,7 @@ func (f *fault) stoppedWith(e end) bool {
 // missed returns when the others first missed a node that had stopped. That can be long after its last line.
 func (l *Logs) missed(e end) time.Time {
 	for _, s := range l.signs(e.gone, instants.Later(e.Back, e.At.Add(nearby)), logs.LinkDown, logs.LeaveMissing) {
-		if s.ID("node") == e.node.id || slices.Contains(s.IDs("failed"), e.node.id) {
+		if s.loses(e.node.id) {
 			return s.At
 		}
 	}
@@ -404,6 +453,8 @@ func (l *Logs) faultOfEnd(e end, others []*fault) *fault {
 	c := unexplainedReset
 	from := e.At
 	switch e.By {
+	case ByStop:
+		c = restart
 	case ByShutdown:
 		c = leftCleanly
 	case ByOtherWatchdog:

@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +30,9 @@ func (s *sign) ownReason() bool {
 	lost := slices.ContainsFunc(membershipReasons, func(part string) bool { return strings.Contains(reason, part) })
 	return s.Kind == logs.FencePlanned && reason != "" && !s.Cut && !lost
 }
+
+// forOwnReason is ownReason, also if only other lines show the reason.
+func (l *Logs) forOwnReason(plan *sign) bool { return plan.ownReason() || len(l.failedStops(plan)) > 0 }
 
 // findFencing adds the ends of boots that Pacemaker brought about. The fenced node usually logs nothing about it.
 func (l *Logs) findFencing() {
@@ -65,7 +67,7 @@ func (l *Logs) findFencing() {
 // leaves the ring because it is fenced, so the only node that leaves meanwhile is this one.
 func (l *Logs) fencedAsMember(e *end) {
 	plans := l.signs(e.At.Add(-quietPeriod), e.At, logs.FencePlanned)
-	i := slices.IndexFunc(plans, func(s *sign) bool { return s.ownReason() && shortName(s.Value("target")) == e.node.name })
+	i := slices.IndexFunc(plans, func(s *sign) bool { return l.forOwnReason(s) && shortName(s.Value("target")) == e.node.name })
 	if i < 0 {
 		return
 	}
@@ -89,7 +91,7 @@ func (l *Logs) fence(n *node, proof *sign) {
 	for _, s := range slices.Backward(l.signs(proof.At.Add(-quietPeriod), proof.At, logs.FencePlanned)) {
 		if l.byName(s.Value("target")) == n {
 			begun = s.At
-			stillMember = stillMember || s.ownReason()
+			stillMember = stillMember || l.forOwnReason(s)
 		}
 	}
 
@@ -124,10 +126,10 @@ func (l *Logs) lostAfter(n *node, last, before time.Time) bool {
 }
 
 // fencing describes what Pacemaker tried during a fault, as far as the ends of boots do not show it.
-func (l *Logs) fencing(f *fault) (out []string) {
+func (l *Logs) fencing(f *fault) (out []statement) {
 	var targets []string
 	outcome := map[string]*sign{}
-	for _, s := range l.signs(f.from.Add(-clockNoise), f.to.Add(quietPeriod), logs.FencePlanned, logs.FenceResult) {
+	for _, s := range l.linesOf(f, f.from.Add(-clockNoise), f.to.Add(quietPeriod), logs.FencePlanned, logs.FenceResult) {
 		name := shortName(s.Value("target"))
 		if name == "" || s.Kind == logs.FenceResult && !s.stops() {
 			continue
@@ -144,11 +146,11 @@ func (l *Logs) fencing(f *fault) (out []string) {
 		switch {
 		case told:
 		case s.fencedIt():
-			out = append(out, fmt.Sprintf("Pacemaker then fenced %s at %s.", name, l.clock(s.At)))
+			out = append(out, f.say(one(s), "Pacemaker then fenced %s at %s.", name, l.clock(s.At))...)
 		case s.Kind == logs.FenceResult:
-			out = append(out, l.expand("Pacemaker tried to fence {target}, and failed ({result}).", s, nil))
+			out = append(out, f.say(one(s), "%s", l.expand("Pacemaker tried to fence {target}, and failed ({result}).", s, nil))...)
 		default:
-			out = append(out, fmt.Sprintf("Pacemaker decided at %s to fence %s; these logs do not show the result.", l.clock(s.At), name))
+			out = append(out, f.say(one(s), "Pacemaker decided at %s to fence %s; these logs do not show the result.", l.clock(s.At), name)...)
 		}
 	}
 	return out

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
@@ -109,10 +111,17 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		"flaps": func() string {
 			return units.Count(mostDowns(f.downs), "time") + " on the worst link, from " + l.clock(f.from) + " to " + l.clock(f.downs[len(f.downs)-1].At)
 		},
-		"victim":     f.victim,
-		"blamed":     func() string { return f.blamed },
-		"between":    func() string { return l.place(f) },
-		"linkNumber": func() string { return units.Number(float64(f.link)) },
+		"whyAbsent":   f.whyAbsent,
+		"nobodyLeft":  func() string { return either(l.ringHeld(f), "; nobody left the cluster", "") },
+		"rings":       func() string { return l.howManyRings(l.mostRings(f)) },
+		"waits":       f.waits,
+		"timeout":     f.stopTimeout,
+		"times":       func() string { return l.times(f) },
+		"showMembers": func() string { return either(l.pacemaker(), "corosync-quorumtool -s", "pvecm status") },
+		"victim":      f.victim,
+		"blamed":      func() string { return f.blamed },
+		"between":     func() string { return l.place(f) },
+		"linkNumber":  func() string { return units.Number(float64(f.link)) },
 		"link": func() string {
 			return either(f.link == incident.AllLinks, "", " on link "+units.Number(float64(f.link)))
 		},
@@ -141,7 +150,7 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 			return either(f.healed && f.to.Sub(f.from) < nearby && len(f.ends) == 0, "restarted", "stopped")
 		},
 		"secondLink": func() string {
-			return either(l.links() > 1 && !l.configuredWithOneLink(),
+			return either(l.severalLinks(),
 				"check that the cluster's links share no card, switch or line",
 				"add a second Corosync link over another "+either(f.name == CausePacketLoss, "line", "switch or line"))
 		},
@@ -182,6 +191,23 @@ func (f *fault) duration() string {
 		return "for " + units.Whole(f.lateReturn().Sub(p.first))
 	}
 	return "from then on, as far as these logs go"
+}
+
+// times says how often the first line of a fault came, as " (3 times until 12:00:05)", or returns "" for once.
+func (l *Logs) times(f *fault) string {
+	first := f.firstSign()
+	count, last := 0, first.last
+	for _, s := range f.signs {
+		if s.node == first.node && s.Message == first.Message && s.row == first.row {
+			count += s.count
+			last = instants.Later(last, s.last)
+		}
+	}
+
+	if count < 2 || last.Equal(first.At) {
+		return ""
+	}
+	return fmt.Sprintf(" (%d times until %s)", count, l.clock(last))
 }
 
 // back says whether what had failed came back.

@@ -1,47 +1,55 @@
 package explain
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 )
 
 // This file finds quorum that somebody has forced. Corosync does not log `pvecm expected`, but it logs the effect.
 
 // forcedQuorum names the nodes that regained quorum without enough votes, and warns of a split brain.
-func (l *Logs) forcedQuorum(f *fault) []string {
-	var forced []*node
-	var at time.Time
-	apart := f.from
-	for _, n := range l.nodes {
-		for _, s := range n.spells {
-			near := s.to.After(f.from.Add(-time.Hour)) && s.sign.At.Before(f.over().Add(time.Hour))
-			if near && l.endsByForce(s) {
-				forced = appendNew(forced, n)
-				at = s.to
-				apart = instants.Earlier(apart, s.sign.At.Add(-quietPeriod))
+func (l *Logs) forcedQuorum(f *fault) []statement {
+	spells := slices.Clone(f.spells)
+	for _, e := range f.ends { // A node that the fault has reset may start without quorum.
+		for _, s := range e.node.spells {
+			if s.sign.Kind == logs.CorosyncStart && !e.Back.IsZero() && s.sign.At.Sub(e.Back).Abs() < quietPeriod && !s.sign.At.Before(e.At) {
+				spells = append(spells, s)
 			}
+		}
+	}
+
+	var forced []*node
+	var lines []*sign
+	var at time.Time
+	for _, s := range spells {
+		if l.endsByForce(s) {
+			forced = appendNew(forced, s.node)
+			lines = slices.Concat(lines, s.node.between(s.to.Add(-clockNoise), s.to.Add(clockNoise), logs.QuorumGained, logs.Members))
+			at = s.to
 		}
 	}
 	if len(forced) == 0 {
 		return nil
 	}
 
-	what := fmt.Sprintf("%s got quorum at %s although no node had returned, so somebody probably ran `pvecm expected`.",
+	what := f.say(lines, "%s got quorum at %s although no node had returned, so somebody probably ran `pvecm expected`.",
 		units.List(nodeNames(forced)), l.clock(at))
 
-	others := slices.DeleteFunc(slices.Clone(l.nodes), func(n *node) bool {
-		return l.keptQuorum(n, apart.Add(-clockNoise), at) == nil || !n.until().After(at)
-	})
-	if len(others) == 0 {
-		return []string{what, "If the other nodes had quorum too, guests may have run twice."}
+	var others []*node
+	var majorities []*sign
+	for _, n := range l.nodes {
+		if members := l.keptQuorum(n, f.from.Add(-quietPeriod), at); members != nil && n.until().After(at) {
+			others = append(others, n)
+			majorities = append(majorities, members)
+		}
 	}
-
-	return []string{what, fmt.Sprintf("%s had quorum too: look for guests that ran twice (split brain).", units.List(nodeNames(others)))}
+	if len(others) == 0 {
+		return append(what, f.say(lines, "If the other nodes had quorum too, guests may have run twice.")...)
+	}
+	return append(what, f.say(majorities, "%s had quorum too: look for guests that ran twice (split brain).", units.List(nodeNames(others)))...)
 }
 
 // endsByForce reports whether a spell ended in the ring in which it began, with at most half of the nodes, and without

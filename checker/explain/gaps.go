@@ -118,6 +118,24 @@ type unknownLines struct {
 type unknownLine struct {
 	sign
 	alarming bool
+
+	// bursts are the first lines of the last times at which an alarming one came after a pause.
+	bursts []*sign
+}
+
+// addBurst notes a line, unless it follows the previous one closely.
+func (u *unknownLine) addBurst(e logs.Event) {
+	const most = 16
+
+	if last := len(u.bursts) - 1; last >= 0 && e.At.Sub(u.bursts[last].last).Abs() <= nearby {
+		u.bursts[last].At = instants.Earlier(u.bursts[last].At, e.At)
+		u.bursts[last].last = e.At
+		return
+	}
+	if len(u.bursts) == most {
+		u.bursts = slices.Delete(u.bursts, 0, 1)
+	}
+	u.bursts = append(u.bursts, &sign{Event: e, row: u.row, node: u.node, last: e.At, count: 1, weight: troubling})
 }
 
 type shape struct {
@@ -145,13 +163,19 @@ func (u *unknownLines) add(n *node, e logs.Event, row *meaning) {
 		same.count++
 		same.At = instants.Earlier(same.At, e.At)
 		same.last = instants.Later(same.last, e.At)
+		if same.alarming {
+			same.addBurst(e)
+		}
 		return
 	}
 	if len(u.lines) >= 2*maxShapes {
 		return
 	}
 
-	line := &unknownLine{sign{Event: e, row: row, node: n, last: e.At, count: 1}, row != nil || e.Alarming()}
+	line := &unknownLine{sign: sign{Event: e, row: row, node: n, last: e.At, count: 1}, alarming: row != nil || e.Alarming()}
+	if line.alarming {
+		line.addBurst(e)
+	}
 	if line.alarming || len(u.lines) < maxShapes {
 		if u.byShape == nil {
 			u.byShape = map[shape]*unknownLine{}

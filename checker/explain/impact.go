@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -13,10 +14,13 @@ import (
 type severity int
 
 const (
-	trifling severity = iota - 1 // one of the asides
-	minor                        // no effect outside Corosync
-	serious                      // quorum was lost, a node was switched off, or a part of it does not work
-	grave                        // a node was reset, or cannot rejoin
+	trifling  severity = iota - 2 // one of the asides
+	stray                         // trouble in which no rule finds a fault
+	minor                         // no effect outside Corosync
+	planned                       // only as a rank: a shutdown, or a node that is added
+	unplanned                     // only as a rank: a member or quorum was lost for a moment
+	serious                       // quorum was lost, a node was switched off, or a part of it does not work
+	grave                         // a node was reset, or cannot rejoin
 )
 
 // impact holds the consequences of a fault for the cluster.
@@ -25,6 +29,7 @@ type impact struct {
 	spells   []spell // times without quorum
 	token    bool    // the token was lost
 	left     bool    // nodes left the cluster
+	missing  bool    // one of its own nodes left without notice
 	severity severity
 }
 
@@ -133,7 +138,25 @@ func (l *Logs) attributeSpells(faults []*fault) (rest []*fault) {
 			owner.spells = append(owner.spells, s)
 		}
 	}
+
+	for _, f := range rest {
+		if f.cause == isolated {
+			l.nameLost(f)
+		}
+	}
 	return rest
+}
+
+// nameLost names the nodes that Pacemaker lost when a node lost quorum.
+func (l *Logs) nameLost(f *fault) {
+	var names []string
+	for _, s := range f.nodes[0].between(f.from.Add(-briefOutage), f.from.Add(briefOutage), logs.PeerState) {
+		if name := shortName(s.Value("target")); s.Value("state") == peerLost && l.byName(name) == nil {
+			names = appendNew(names, name)
+			f.signs = append(f.signs, s)
+			f.cause, f.blamed = lostByName, units.List(names)
+		}
+	}
 }
 
 // cause returns what is known about a spell that no fault explains.
@@ -194,10 +217,11 @@ func spellOwner(faults []*fault, s spell) (owner *fault) {
 }
 
 // attributeEnds gives each end of a boot to the fault that caused it. It returns a fault for each of the rest. Sudden
-// stops have their fault already.
+// stops have their fault already, unless they may have been fences.
 func (l *Logs) attributeEnds(faults []*fault) (rest []*fault) {
 	for _, e := range l.allEnds() {
-		if e.By == ByStop {
+		has := func(f *fault) bool { return slices.Contains(f.ends, e) }
+		if e.By == ByStop && (e.withoutQuorum == nil || slices.ContainsFunc(faults, has)) {
 			continue
 		}
 		owner := endOwner(faults, e)
@@ -266,6 +290,8 @@ func (l *Logs) weigh(f *fault) {
 		f.token = f.token || s.Kind == logs.TokenLost
 		f.left = f.left || s.Kind == logs.LeaveMissing || s.Value("left") != ""
 	}
+
+	f.missing = l.missesMember(f)
 
 	longSpell := slices.ContainsFunc(f.spells, func(s spell) bool { return s.length() > 10*time.Second || !s.back })
 	switch {

@@ -53,12 +53,12 @@ func TestKinds(t *testing.T) {
 			"network-cut", explain.Likely, "", "nothing passed for 2 min"},
 		{"a firewall", "0 elm corosync: [MAIN  ] Totem is unable to form a cluster because of an operating system or network fault (reason: totem is continuously in gather state).\n",
 			"network-cut", explain.Likely, "", "cannot reach any other node: a firewall"},
-		{"Corosync's lines alone, after a reset by HA", cut + "8 elm corosync: [QUORUM] This node is within the non-primary component and will NOT provide any services.\n" +
+		{"Corosync's lines alone, after a restart without quorum", cut + "8 elm corosync: [QUORUM] This node is within the non-primary component and will NOT provide any services.\n" +
 			"90 elm journalctl: boot\n91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
-			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely fenced by Proxmox HA's watchdog, because it had no contact"},
+			"network-cut", explain.Likely, explain.ByStop, "^elm lost quorum.*a fence is possible, but no line shows that HA was active.*journalctl"},
 		{"the same without a line between boots", cut + "8 elm corosync: [QUORUM] This node is within the non-primary component and will NOT provide any services.\n" +
 			"91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
-			"network-cut", explain.Likely, explain.ByWatchdog, "^elm was most likely fenced by Proxmox HA's watchdog, because it had no contact"},
+			"network-cut", explain.Likely, explain.ByStop, "^elm lost quorum.*a fence is possible, but no line shows that HA was active.*journalctl"},
 		{"Corosync's lines alone, after a crash", "0 elm corosync: [QUORUM] Members[3]: 1 2 3\n90 elm journalctl: boot\n91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
 			"unknown", explain.None, explain.ByStop, "^Corosync stopped suddenly on elm"},
 		{"Corosync's lines alone, after a shutdown", "0 elm corosync: [SERV  ] Unloading all Corosync service engines.\n90 elm journalctl: boot\n" +

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 )
 
 // Logs collects the relevant messages from the logs of a cluster. The zero value is empty and ready to use.
@@ -58,10 +59,17 @@ type sign struct {
 	count int
 	part  *part
 	line  int // its place among all lines
+
+	// The analysis sets these.
+	weight    weight
+	proves    []*fault
+	nearFault bool // it lies within quietPeriod of a fault
 }
 
 // stretch is a period.
 type stretch struct{ first, last time.Time }
+
+func (s stretch) length() time.Duration { return s.last.Sub(s.first) }
 
 // include widens the period to a time.
 func (s *stretch) include(at time.Time) {
@@ -253,6 +261,9 @@ func (n *node) add(s sign, limit int) {
 	key := ""
 	if is(s.Kind, repeats) {
 		key = s.Text
+	}
+	if s.Kind == logkind.NotReady { // Each line names another client.
+		key = logkind.NotReady
 	}
 	if s.Kind == logs.Retransmit { // the first number shows whether it is always the same message
 		key, _, _ = strings.Cut(s.Value("messages"), " ")

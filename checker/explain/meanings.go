@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 )
 
 // The catalogue of package logs has the messages whose values the analysis reads. The table of meanings has all other
@@ -50,7 +51,7 @@ const (
 )
 
 // meanings are the rows for lines that the catalogue does not know. The first row that matches counts.
-var meanings = slices.Concat(pmxcfsMeanings, haMeanings, corosyncMeanings, knetMeanings, deviceMeanings, hostMeanings)
+var meanings = slices.Concat(pmxcfsMeanings, haMeanings, corosyncMeanings, knetMeanings, deviceMeanings, hostMeanings, pacemakerMeanings)
 
 // refinements single out some lines of a message that the catalogue knows.
 var refinements = []meaning{
@@ -63,6 +64,11 @@ var refinements = []meaning{
 	{"corosync", logs.CorosyncRefuses, "the node does not have its ring address, or another program has the port",
 		"compare the node's addresses (ip address) with corosync.conf, and see who has the port (ss -ulpn); then systemctl start corosync",
 		"udp: Unable to bind"},
+	{"corosync", logkind.NotReady, "Corosync runs, but takes no clients, because its first ring has not synchronized; for a few seconds after its start that is normal",
+		"if it lasts, the ring does not form: see on {nodes} which links work (corosync-cfgtool -s), and get the logs of all nodes",
+		"Denied connection, is not ready"},
+	{"corosync", remark, noPriority, allowPriority, "Could not set SCHED_RR\nCould not increase RLIMIT_MEMLOCK"},
+	{systemd, logs.DeviceFailed, serverEnds, readServer, "corosync-qnetd.service: Main process exited, code=exited"},
 	{"pmxcfs", pmxcfsRefuses, "the node's name does not resolve to one of its addresses", hostsRemedy, "Unable to resolve node name"},
 	{"pve-ha-lrm", guestRuns, "the guest runs", "", "service status * started"},
 	{"pve-ha-lrm", guestWaits, "HA waits for the start of a guest", "", "Task '*:qmstart:\nTask '*:vzstart:"},

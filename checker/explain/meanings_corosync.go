@@ -2,7 +2,12 @@ package explain
 
 import "github.com/quorumwatch/quorumwatch/corosync/logs"
 
-const lintConfig = "check corosync.conf with quorumwatch lint, and correct it"
+const lintConfig = "check corosync.conf with quorumwatch lint, and correct it while all nodes are online"
+
+const (
+	noPriority    = "Corosync runs without its priority or locked memory, so load can stall it"
+	allowPriority = "allow Corosync real-time priority and locked memory: CAP_SYS_NICE, CAP_IPC_LOCK, and the limits rtprio and memlock of its container or service"
+)
 
 // corosyncMeanings are from Corosync 3.1.2 to 3.1.10.
 var corosyncMeanings = []meaning{
@@ -72,6 +77,7 @@ var corosyncMeanings = []meaning{
 	{"corosync", effect, "a program such as pmxcfs sends to a group that it has left, or the members do not agree on who is in it", "", `
 		* can't mcast to group
 		Unknown node -> `},
+	{"corosync", effect, "the members of the ring changed", "", "A processor joined or left the membership"},
 	{"corosync", effect, "the ring took no message", "", "Failed to send * other nodes\nCan't inform other nodes\nUnable to send qdevice"},
 	{"corosync", effect, "Corosync has run out of memory or open files", "check the memory of {nodes}, and the clients of its Corosync", `
 		Unable to allocate
@@ -97,7 +103,7 @@ var corosyncMeanings = []meaning{
 		Could not change the Watchdog
 		Set watchdog_timeout`},
 
-	{"corosync", remark, "Corosync runs without its priority or locked memory, so load can stall it", "", `
+	{"corosync", remark, noPriority, allowPriority, `
 		Could not lock memory
 		Could not get maximum scheduler
 		Could not set priority
@@ -105,7 +111,7 @@ var corosyncMeanings = []meaning{
 		Could not set IP_TOS
 		The Platform is missing
 		Can't * cgroups tasks file`},
-	{"corosync", remark, "Corosync cannot write its log or its flight recorder; a disk or /dev/shm may be full", "", `
+	{"corosync", remark, "Corosync cannot write its log or its flight recorder; a disk or /dev/shm may be full", "check their space: df -h /var/log /var/lib/corosync /dev/shm", `
 		Can't * blackbox
 		Unable to initialize log flight
 		Unable to reopen log`},
@@ -158,7 +164,8 @@ var knetMeanings = []meaning{
 	{"corosync", logs.Routine, "libknet goes on with another level of compression", "", `
 		compress: Requested compression level
 		lzo2comp: Unknown`},
-	{"corosync", remark, "libknet has smaller buffers than it wants, as in a container, so it may drop packets", "", `
+	{"corosync", remark, "libknet has smaller buffers than it wants, as in a container, so it may drop packets",
+		"raise net.core.rmem_max and net.core.wmem_max on the host, or allow Corosync CAP_NET_ADMIN", `
 		transport: Failed to set socket buffer
 		transport: Continuing regardless`},
 	{"corosync", configIgnored, "a timer of knet is out of its useful range", lintConfig, "link: host: * too small\nhandle: reconnect"},
@@ -201,7 +208,12 @@ var knetMeanings = []meaning{
 		udp: Unable to`},
 }
 
-const deviceDaemons = "corosync-qdevice corosync-qnetd"
+const (
+	deviceDaemons = "corosync-qdevice corosync-qnetd"
+
+	serverEnds = "corosync-qnetd ends with an error"
+	readServer = "read the own output of corosync-qnetd, or run corosync-qnetd -f -d there, which prints the reason"
+)
 
 // deviceMeanings are from corosync-qdevice 3.0.1 to 3.0.4.
 var deviceMeanings = []meaning{
@@ -218,6 +230,12 @@ var deviceMeanings = []meaning{
 		50:50 split algorithm
 		Cant find nodeid
 		No configured nodes`},
+	{"supervisord", logs.DeviceFailed, serverEnds, readServer, "exited: *qnetd*not expected\ngave up: *qnetd"},
+	{"supervisord", logs.DeviceFailed, "corosync-qdevice ends with an error", "read its own output, or run corosync-qdevice -f -d, which prints the reason",
+		"exited: *qdevice*not expected\ngave up: *qdevice"},
+	{"supervisord", effect, "a program that supervisord runs ended with an error", "read that program's own output, which has the reason",
+		"exited: *not expected\ngave up:\nspawnerr:"},
+	{systemd, logs.DeviceFailed, serverEnds, readServer, "Failed to start corosync-qnetd\nFailed to start Corosync Qdevice Network"},
 	{"corosync-qnetd", logs.DeviceFailed, "corosync-qnetd cannot set up its certificates or its port", "", `
 		NSS error
 		Can't initialize qnetd
@@ -230,7 +248,7 @@ var deviceMeanings = []meaning{
 		Heuristics are enabled but
 		Server accepts maximum
 		Server may send`},
-	{"corosync-qnetd", remark, "something that is no corosync-qdevice, such as a port scanner, sends to the server", "", `
+	{"corosync-qnetd", remark, "something that is no corosync-qdevice, such as a port scanner, sends to the server", "let only the nodes reach the server's port", `
 		Client sent unsupported
 		Client wants to send too long
 		Unsupported message`},
@@ -268,7 +286,7 @@ var deviceMeanings = []meaning{
 		Unable to close
 		Unable to unregister
 		Unable to finalize`},
-	{"corosync-qdevice", remark, "corosync-qdevice ignores or adjusts a setting", "", `
+	{"corosync-qdevice", remark, "corosync-qdevice ignores or adjusts a setting", lintConfig, `
 		* key*Ignoring
 		Too much
 		Heartbeat interval too

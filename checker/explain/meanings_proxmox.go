@@ -129,7 +129,8 @@ var pmxcfsMeanings = []meaning{
 		memdb index
 		*received unexpected update message`},
 
-	{"pmxcfs", remark, "two guests have the same id: one configuration file is in the directories of two nodes", "", "detected duplicate VMID"},
+	{"pmxcfs", remark, "two guests have the same id: one configuration file is in the directories of two nodes",
+		"find both (ls /etc/pve/nodes/*/*/ID.conf), and move away the one of the node that does not have the guest", "detected duplicate VMID"},
 	{"pmxcfs", remark, "a program without permission tried to connect to pmxcfs", "", "connection from bad user"},
 	{"pmxcfs", logs.Routine, "only the graphs or the list of tasks are affected", "", `
 		RRD
@@ -195,7 +196,7 @@ var haMeanings = []meaning{
 		could not start fence job
 		tried all fence devices
 		* ignore line`},
-	{haDaemons, remark, "a guest did not start, stop or migrate as HA wanted; its task log says why", "", `
+	{haDaemons, remark, "a guest did not start, stop or migrate as HA wanted; its task log says why", "look at the guest's state (ha-manager status) and at its last task", `
 		resource agent
 		restart policy
 		service * is in an error state
@@ -261,5 +262,14 @@ var hostMeanings = []meaning{
 	{"kernel", memoryPressure, "the kernel found no free memory for a request", "", "*: page allocation failure"},
 	{"kernel", diskUnwritable, "a file system became read-only after an error", "check that disk of {nodes} (smartctl -a), and its file system",
 		"EXT4-fs (*Remounting filesystem read-only"},
-	{"kernel", remark, "the switch does not answer LACP on any port of a bond", "", "*No 802.3ad response from the link partner"},
+	{"kernel", remark, "the switch does not answer LACP on any port of a bond", "set up LACP for these ports on the switch", "*No 802.3ad response from the link partner"},
+}
+
+const pacemakerDaemons = "crmd pacemaker-controld"
+
+// pacemakerMeanings are warnings of Pacemaker that only follow from the loss of a node.
+var pacemakerMeanings = []meaning{
+	{pacemakerDaemons, effect, "a node left, and Pacemaker had not planned that", "", `
+		No match for shutdown action
+		Stonith/shutdown of`},
 }

@@ -27,7 +27,7 @@ var (
 	starved = &cause{
 		name: CauseHostStall, detail: detailMemory, confidence: Likely, kinds: lackOfMemory, local: true, recurs: 15 * time.Minute,
 		when: starves,
-		complete: func(f *fault) {
+		complete: func(_ *Logs, f *fault) {
 			if f.nodes[0].stoppedIn(f.from, f.to.Add(quietPeriod)) {
 				f.cause = starvedToStop
 			}
@@ -65,8 +65,8 @@ func (n *node) stoppedIn(from, to time.Time) bool {
 func (f *fault) justBefore(kinds ...logs.Kind) *sign {
 	from, to := f.from.Add(-quietPeriod), instants.Earlier(f.to, f.from.Add(nearby)).Add(clockNoise)
 	for _, n := range f.nodes {
-		if s := n.first(from, to, kinds...); s != nil && f.ofHost {
-			return s
+		if lines := f.own(n.between(from, to, kinds...)); len(lines) > 0 && f.ofHost {
+			return lines[0]
 		}
 	}
 	return nil

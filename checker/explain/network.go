@@ -31,7 +31,12 @@ func (l *Logs) outages(known []*fault) (out []*fault) {
 		group.episodes++
 		group.lasted = e.lasted
 	}
-	return append(out, l.faultsOf(group.downs)...)
+	out = append(out, l.faultsOf(group.downs)...)
+
+	for _, f := range out {
+		f.carriers = l.carriersAt(f.downs)
+	}
+	return out
 }
 
 // episode is links that were down at the same time, or several such episodes that belong together.
@@ -69,8 +74,8 @@ func (e episode) continuesWith(next episode) bool {
 	if next.downs[0].At.Sub(e.end) >= quietPeriod {
 		return false
 	}
-	if next.downs[0].At.Sub(e.end) > proxmox.ResetLatest && slices.ContainsFunc(next.downs, down.endsInReset) {
-		return false // What came before was over too long ago to have caused the reset.
+	if next.downs[0].At.Sub(e.end) > proxmox.ResetLatest && slices.ContainsFunc(next.downs, down.outlastsWatchdog) {
+		return false // What came before was over too long ago to have caused a reset.
 	}
 	if !e.lasted && !next.lasted {
 		return true
@@ -78,10 +83,12 @@ func (e episode) continuesWith(next episode) bool {
 	return e.episodes > 1 || mostDowns(e.downs) > 1 || mostDowns(next.downs) > 1
 }
 
-// endsInReset reports whether HA reset the node while it had no contact.
-func (d down) endsInReset() bool {
-	e := d.node.endIn(d.At, d.At.Add(2*nearby))
-	return e != nil && e.By == ByWatchdog && e.At.After(d.At) && !d.brief()
+// outlastsWatchdog reports whether contact was lost for so long that HA reset the node, or would have.
+func (d down) outlastsWatchdog() bool {
+	if e := d.node.endIn(d.At, d.At.Add(2*nearby)); e != nil && e.At.After(d.At) && !d.brief() {
+		return e.By == ByWatchdog || e.withoutQuorum != nil
+	}
+	return d.whole && d.reached.Sub(d.At) >= proxmox.WatchdogTimeout
 }
 
 // mostDowns returns how often the worst link went down.
@@ -400,6 +407,25 @@ func (l *Logs) absence(c *cause, id uint32, downs []down) *fault {
 	return f
 }
 
+// absenceOf returns what the losses of a silent node show: that it was gone, or only that its links were down.
+func absenceOf(downs []down) *cause {
+	gone := func(d down) bool {
+		until := d.At.Add(2 * nearby)
+		if !d.up.IsZero() {
+			until = instants.Earlier(until, d.up.Add(clockNoise))
+		}
+		left := slices.ContainsFunc(d.node.between(d.At.Add(-longerThanAMoment), until), func(s *sign) bool {
+			return slices.Contains(s.IDs("left"), d.peer) || slices.Contains(s.IDs("failed"), d.peer) || slices.Contains(quorumLosses, s.Kind)
+		})
+		return left || d.up.Sub(d.At) >= briefOutage
+	}
+
+	if slices.ContainsFunc(downs, gone) {
+		return absent
+	}
+	return unheard
+}
+
 // endOfCorosync returns the cause for a node whose Corosync started anew after the others had lost it.
 func (l *Logs) endOfCorosync(id uint32, lost time.Time) *cause {
 	n := l.byID(id)
@@ -463,7 +489,7 @@ func (l *Logs) cuts(downs []down) (out []*fault) {
 	ofPeer := func(id uint32) (own, others []down) { return divide(downs, func(d down) bool { return d.peer == id }) }
 	silent := slices.DeleteFunc(peersOf(downs), func(id uint32) bool {
 		own, others := ofPeer(id)
-		return answers(l.byID(id), own, others) || l.ranOn(id, downs) || slices.ContainsFunc(own, down.keptOut)
+		return answers(l.byID(id), own, others) || l.ranOn(id, downs) || slices.ContainsFunc(own, down.keptOut) || l.portExplains(id, downs)
 	})
 	if len(silent) > 1 && len(silent) == len(peersOf(downs)) {
 		return []*fault{l.oneSidedCut(downs)}
@@ -473,7 +499,7 @@ func (l *Logs) cuts(downs []down) (out []*fault) {
 		own, others := ofPeer(id)
 		keptBySome := slices.ContainsFunc(witnessesOf(others), func(n *node) bool { return n.id != id && !slices.Contains(witnessesOf(own), n) })
 		if len(others) == 0 || !keptBySome && !inOneStroke(downs) {
-			out = append(out, l.absence(absent, id, own))
+			out = append(out, l.absence(absenceOf(own), id, own))
 			downs = others
 		}
 	}
@@ -484,7 +510,7 @@ func (l *Logs) cuts(downs []down) (out []*fault) {
 	f := newNetworkFault(cut, downs)
 	guessed := slices.ContainsFunc(l.nodes, func(n *node) bool { return n.guessed && f.concerns(n) })
 	switch {
-	case !l.firm(downs), guessed && !bothEnds(downs, func(a, b down) bool { return true }):
+	case !l.firm(downs), guessed && len(l.carriersAt(downs)) == 0 && !bothEnds(downs, func(a, b down) bool { return true }):
 		f.confidence = Possible
 	case l.provesCut(f):
 		f.confidence = Certain
@@ -501,7 +527,8 @@ func (l *Logs) oneSidedCut(downs []down) *fault {
 	f := newNetworkFault(cut, downs)
 	f.confidence = Possible
 
-	if l.onlyWitness(f) && len(l.restarted(f)) < len(peersOf(downs)) && inOneStroke(downs) && l.firm(downs) {
+	restarted, _ := l.restarted(f)
+	if l.onlyWitness(f) && len(restarted) < len(peersOf(downs)) && inOneStroke(downs) && l.firm(downs) {
 		f.confidence = Likely
 	}
 	return f
@@ -536,8 +563,7 @@ func inOneStroke(downs []down) bool {
 
 // firm reports whether the lines rule out what else takes links down: a stall of the node that logged them, and losses.
 func (l *Logs) firm(downs []down) bool {
-	from := downs[0].At
-	if len(l.signs(from.Add(-30*time.Second), from.Add(10*time.Second), logs.CarrierDown, logs.BondDown)) > 0 {
+	if len(l.carriersAt(downs)) > 0 {
 		return true
 	}
 

@@ -154,7 +154,7 @@ func TestPasted(t *testing.T) {
 			if !regexp.MustCompile("(?s)" + c.truth.Says).MatchString(text) {
 				t.Errorf("does not say %q:\n%s", c.truth.Says, text)
 			}
-			for _, never := range []string{c.truth.Never, `\{\w+\}|not in the line`} {
+			for _, never := range []string{c.truth.Never, `\{\w+\}|not in the line|%!|\b(was|were) (was|were)\b`} {
 				if found := regexp.MustCompile(never).FindString(text); found != "" {
 					t.Errorf("says %q:\n%s", found, text)
 				}

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,7 +9,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 )
 
 // weight is what a sign says about the cluster's health if no fault explains it.
@@ -53,6 +53,11 @@ func (l *Logs) weight(s *sign) weight {
 		}
 		bad = true
 	case logs.ForeignPacket, configIgnored: // They are among the asides.
+	case remark: // What the catalogue calls routine is a remark only if no line shows that the node then worked.
+		if s.Message != nil && s.node.has(s.At, s.node.until(), signsOfHealth...) {
+			return normal
+		}
+		return notable
 	case logs.FenceResult:
 		bad = s.stops()
 	case logs.PmxcfsWaits:
@@ -81,74 +86,6 @@ func (l *Logs) weight(s *sign) weight {
 	return normal
 }
 
-// leftover returns a fault for the last trouble in logs in which no rule found a fault, or nil if there is none.
-func (l *Logs) leftover() *fault {
-	var last []*sign
-	for _, s := range l.signs(time.Time{}, l.span.last) {
-		if l.weight(s) != troubling {
-			continue
-		}
-		if len(last) > 0 && s.At.Sub(last[len(last)-1].last) > quietPeriod {
-			last = nil
-		}
-		last = append(last, s)
-	}
-
-	if len(last) == 0 {
-		lines := l.unknown.worthShowing(l.span.last)
-		if len(lines) == 0 || !lines[0].alarming {
-			return nil
-		}
-		f := newFault(unknownWarning, lines[0].At)
-		f.add(&lines[0].sign)
-		return f
-	}
-
-	// The text quotes one line: the first of those that every timeline shows, or else the first.
-	main := last[max(0, slices.IndexFunc(last, func(s *sign) bool { return eventKinds[s.Kind].always }))]
-	f := newFault(unexplainedTrouble, main.At)
-	resent := l.signs(main.At.Add(-briefOutage), main.At.Add(briefOutage), logs.Retransmit)
-	switch {
-	case main.Kind == logs.OutOfMemory:
-		f.cause = killedForMemory
-		f.confidence = Possible // Without the kernel's own line, it may have been the limit of one service.
-		if slices.ContainsFunc(last, (*sign).namesVictim) {
-			f.confidence = killedForMemory.confidence
-		}
-	case main.Kind == logs.HANode && main.Value("new") == nodeUnknown:
-		f.cause = missed
-	case !slices.ContainsFunc(last, func(s *sign) bool { return !s.tokenReplaced() }) && len(resent) < 2:
-		f.cause = tokenOnly
-	case main.Kind == logs.TokenLate && len(resent) > 1:
-		f.cause = resending
-		f.confidence = resending.confidence
-		for _, s := range resent {
-			f.add(s)
-		}
-	}
-	if len(f.nodes) == 0 {
-		f.addNode(main.node)
-	}
-	f.signs = appendNew([]*sign{main}, last[:min(len(last), maxEvents)]...)
-	f.to = instants.Later(main.last, last[len(last)-1].last)
-	l.weigh(f)
-	return f
-}
-
-// tokenReplaced reports whether a sign is a part of a lost token after which the same nodes formed a ring, and worked on.
-func (s *sign) tokenReplaced() bool {
-	if s.Kind != logs.TokenLate && s.Kind != logs.TokenLost && s.Kind != logs.NewMembership {
-		return false
-	}
-	n := s.node
-	ring := n.first(s.At, s.At.Add(harmlessLoss), logs.NewMembership)
-	if ring == nil || ring.Cut || ring.Value("joined")+ring.Value("left") != "" || !n.has(ring.At.Add(-harmlessLoss), ring.At, logs.TokenLost) {
-		return false
-	}
-	members := n.first(ring.At, ring.At.Add(syncTakes), logs.Members)
-	return members != nil && members.Int("count") > 1
-}
-
 // signsOfHealth are the messages that only a working cluster logs.
 var signsOfHealth = []logs.Kind{logs.QuorumGained, logs.PmxcfsQuorum, logs.PmxcfsSynced, logs.ConfigReload}
 
@@ -163,7 +100,7 @@ func (l *Logs) explainQuiet(r *Report) {
 	}
 	var notables []*sign
 	for _, s := range l.signs(time.Time{}, l.span.last) {
-		if l.weight(s) == notable {
+		if s.weight == notable {
 			notables = append(notables, s)
 		}
 	}
@@ -181,6 +118,8 @@ func (l *Logs) explainQuiet(r *Report) {
 	case len(notables) > 0 && !slices.ContainsFunc(notables, func(s *sign) bool { return !s.opensLog() }):
 		r.Answer = []string{"These logs begin as the nodes come together, as after a boot or an outage, and show no trouble after that."}
 		r.Unknown = []string{fmt.Sprintf("why the nodes were apart before %s, where the logs begin", l.moment(notables[0].At))}
+	case finding(notables) != nil:
+		r.Answer = []string{"Apart from that, these logs show no fault of the cluster."}
 	case len(notables) > 0:
 		r.Answer = []string{"These logs show no fault of the cluster, but some events that are worth a look."}
 	case len(healthy) == 0:
@@ -194,13 +133,49 @@ func (l *Logs) explainQuiet(r *Report) {
 	}
 
 	r.Advice = []string{"if something did happen, collect the full logs of all nodes for that time: journalctl --since TIME --until TIME"}
-	r.Answer = append(r.Answer, l.lookedFor(), whatToDo(r.Advice))
-	if i := slices.IndexFunc(notables, func(s *sign) bool { return s.Kind == remark }); i >= 0 {
-		r.Answer = append(r.Answer, fmt.Sprintf("On %s, %s.", notables[i].node.name, notables[i].meaning()))
+	if s := finding(notables); s != nil {
+		r.Advice = slices.Insert(r.Advice, 0, strings.ReplaceAll(s.cure(), "{nodes}", s.node.name))
+		r.Answer = []string{l.describeFinding(s), r.Answer[0], whatToDo(r.Advice), l.lookedFor()}
+		notables = slices.Concat(one(s), notables)
+	} else {
+		r.Answer = append(r.Answer, l.lookedFor(), whatToDo(r.Advice))
 	}
-	r.Evidence = firstOfEachKind(notables)
+	r.Evidence = asLines(firstOfEachKind(notables, mostProofs))
 	r.Timeline = l.timeline(nil, nil)
 	r.Unknown = append(r.Unknown, l.notCovered(nil)...)
+}
+
+// cures say what to do about the notable messages of the catalogue.
+var cures = map[logs.Kind]string{
+	logs.Segfault:           "if several programs crash on {nodes}, test its memory",
+	logs.BondPortDown:       "check that port of {nodes}, its cable and its switch: cat /proc/net/bonding/*",
+	logs.ClockUnstable:      "check the clock of {nodes}: chronyc tracking",
+	logs.StorageUnreachable: "check that storage, and the path to it from {nodes}: timeout 10 pvesm status",
+	logs.DiskNearlyFull:     "free space on {nodes}: df -h",
+	logs.WatchdogBusy:       "find the program that has the watchdog on {nodes}: fuser -v /dev/watchdog*",
+}
+
+// cure returns what to do about a notable line, or "" if it asks for nothing.
+func (s *sign) cure() string {
+	if s.Kind == remark {
+		return cmp.Or(s.row.remedy, "see on {nodes} whether it comes again: journalctl -p warning")
+	}
+	return cures[s.Kind]
+}
+
+// finding returns the first of some notable lines that asks for something, or nil.
+func finding(notables []*sign) *sign {
+	if i := slices.IndexFunc(notables, func(s *sign) bool { return s.cure() != "" }); i >= 0 {
+		return notables[i]
+	}
+	return nil
+}
+
+func (l *Logs) describeFinding(s *sign) string {
+	if s.Kind == remark {
+		return fmt.Sprintf("On %s, %s.", s.node.name, s.meaning())
+	}
+	return fmt.Sprintf("At %s, %s logged %q: %s.", l.clock(s.At), s.node.name, s.Text, s.meaning())
 }
 
 // lookedFor says which faults were looked for, and which the logs cannot show because they lack a program.
@@ -222,6 +197,10 @@ func (l *Logs) lookedFor() string {
 		case !ofProxmox || !l.pacemaker():
 			absent = append(absent, part.name)
 		}
+	}
+
+	if !slices.ContainsFunc(l.nodes, (*node).relevant) {
+		return "quorumwatch knows none of these lines: it needs those of " + units.List(absent) + "."
 	}
 
 	text := "quorumwatch looked for " + strings.Join(append(examined, "restarts and crashes"), "; for ") + ", and found no fault"

@@ -46,6 +46,9 @@ func (l *Logs) Redact() {
 	}
 	for _, u := range l.unknown.lines {
 		r.sign(&u.sign)
+		for _, s := range u.bursts {
+			r.sign(s)
+		}
 	}
 	for _, lost := range l.gaps.losses {
 		lost.file = ""

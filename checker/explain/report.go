@@ -2,14 +2,12 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 )
 
@@ -28,7 +26,7 @@ type Report struct {
 	Covers       []Coverage       `json:"covers"`
 	Lanes        []Lane           `json:"lanes"`
 
-	// Detail narrows Cause down: "out-of-memory", "stale-member", "foreign-packets", or "". More values may come.
+	// Detail narrows Cause down, as in "out-of-memory", or is "". docs/explain.md has the values; more may come.
 	Detail string `json:"detail,omitempty"`
 
 	Series       []Series   `json:"series,omitempty"`       // incidents that came at least three times
@@ -83,26 +81,7 @@ func (l *Logs) Explain() *Report {
 	if len(l.timeless) > 0 {
 		return l.explainTimeless()
 	}
-	for _, n := range l.nodes {
-		l.findEnds(n)
-	}
-	l.findFencing()
-	for _, n := range l.nodes {
-		n.findSpells()
-		n.downs = l.findDowns(n)
-	}
-
 	faults := l.find()
-	if len(faults) == 0 {
-		if f := l.leftover(); f != nil {
-			faults = append(faults, f)
-		}
-	}
-	for _, f := range l.proven(asides) {
-		f.severity = trifling
-		faults = append(faults, f)
-	}
-	sortFaults(faults)
 
 	r := &Report{Cause: CauseNone, Confidence: None, Resets: l.resets(), Covers: l.coverage(), Obstacles: l.obstacles()}
 	r.Lines = LineCount{
@@ -135,41 +114,39 @@ func (l *Logs) Explain() *Report {
 
 // explainFault completes the report for the main fault. earlier may be nil.
 func (l *Logs) explainFault(r *Report, main, earlier *fault, all []*fault) {
-	shown := []*fault{main}
 	r.Cause = main.name
 	r.Detail = main.details()
 	r.Confidence = main.confidence
-	if earlier != nil {
-		r.EarlierCause = earlier.name
-		shown = []*fault{earlier, main}
-	}
 	for _, e := range main.ends {
 		r.Resets[e.node.name] = e.Reset
 	}
 
-	r.Incidents = l.incidents(main, all)
-	r.Timeline = l.timeline(shown, all)
-	for _, f := range slices.Backward(shown) {
-		r.Unknown = appendNew(r.Unknown, l.unknowns(f)...)
-		r.Advice = appendNew(r.Advice, l.advice(f)...)
-	}
-	r.Advice = appendNew(r.Advice, l.generalAdvice(main)...)
-	if u := l.unknownError(main); u != nil && main.cause != unknownWarning {
-		look := fmt.Sprintf("look at an error of %s on %s at %s that quorumwatch does not know: %q", u.Program, u.node.name, l.clock(u.At), u.Text)
-		place := 0
-		if main.confidence == Certain { // The remedy of a proven cause comes first.
-			place = min(1, len(r.Advice))
+	// The answer names an earlier fault. It explains that one only if the main fault follows from it.
+	named, told := []*fault{main}, []*fault{main}
+	if earlier != nil {
+		r.EarlierCause = earlier.name
+		named = []*fault{earlier, main}
+		if earlier.ledTo(main) {
+			told = named
 		}
-		r.Advice = slices.Insert(r.Advice, place, look)
 	}
 
-	r.Answer = l.answer(main, earlier, all, r.Advice)
-	r.Why = slices.DeleteFunc(l.why(main, earlier, all), func(text string) bool { return slices.Contains(r.Answer, asSentence(text)) })
-	r.Unknown = appendNew(r.Unknown, l.notCovered(main)...)
-	for _, f := range shown {
-		r.Evidence = append(r.Evidence, l.evidence(f)...)
+	var own account
+	for _, f := range told {
+		own = l.accountOf(f)
+		r.Why = appendNew(r.Why, texts(own.reasons)...)
+		r.Unknown = appendNew(own.unknown, r.Unknown...)
+		r.Advice = appendNew(texts(own.advice), r.Advice...)
+		r.Evidence = append(r.Evidence, own.proof(f)...)
 	}
-	r.Lanes = l.lanes(shown)
+
+	r.Answer = slices.Concat(l.opening(main, own.summary, r.Advice), texts(own.outcome), l.besides(earlier, len(all)-1))
+	r.Why = slices.DeleteFunc(r.Why, func(text string) bool { return slices.Contains(r.Answer, asSentence(text)) })
+	r.Why = append(r.Why, l.clockNotes()...)
+	r.Unknown = appendNew(r.Unknown, l.notCovered(main)...)
+	r.Incidents = l.incidents(main, all)
+	r.Timeline = l.timeline(told, all)
+	r.Lanes = l.lanes(named)
 }
 
 // resets returns the last end of a boot of each node.
@@ -190,73 +167,27 @@ func (l *Logs) allEnds() []end {
 	return all
 }
 
-// choose returns the main fault and an earlier one, from faults in the order of time. The earlier fault is the last one
-// before the main one that has another cause and cost quorum or a node.
-func choose(faults []*fault) (main, earlier *fault) {
-	for _, f := range faults {
-		if main == nil || f.outranks(main) {
-			main = f
-		}
-	}
-	for _, f := range faults {
-		if f.severity >= serious && f.name != CauseUnknown && f.name != main.name && f.before(main) {
-			earlier = f
-		}
-	}
-	if main != nil && main.without != nil {
-		earlier = main.without
-	}
-	return main, earlier
-}
-
-// outranks reports whether a fault matters more than one that began before it. The worst consequences count, and of
-// resets the latest. Of other faults that are equally bad the later one counts, unless it may follow from the first.
-func (f *fault) outranks(first *fault) bool {
-	switch {
-	case f.severity != first.severity:
-		return f.severity > first.severity
-	case !f.lastReset().IsZero():
-		return f.lastReset().After(first.lastReset()) && !f.stopsWhileCutOff(first)
-	case !first.lastReset().IsZero():
-		return f.from.Sub(first.to) > 2*quietPeriod
-	case f.name == CauseUnknown && first.name != CauseUnknown:
-		return f.from.Sub(first.over()) > 2*quietPeriod
-	}
-	return first.before(f) || first.name == CauseUnknown && f.name != CauseUnknown
-}
-
-// stopsWhileCutOff reports whether a fault is the sudden stop of a node that a cut had fenced, and still kept from the
-// others. People switch such a node off, so the cut remains the story.
-func (f *fault) stopsWhileCutOff(o *fault) bool {
-	fenced := func(e end) bool { return slices.Contains(f.nodes, e.node) && f.from.Sub(e.At) < time.Hour }
-	return f.cause == freeze && o.cause == cut && f.from.Before(o.period().last) && slices.ContainsFunc(o.ends, fenced)
-}
-
 // details returns the value of Report.Detail.
 func (f *fault) details() string {
 	if f.memoryBehind() != nil {
 		return detailMemory
 	}
+	if f.atPort() {
+		return detailCarrier
+	}
 	return f.detail
-}
-
-// before reports whether a fault was over when another began.
-func (f *fault) before(o *fault) bool {
-	const calm = 20 * time.Second
-	return o.from.Sub(f.over()) > calm || o.from.Sub(f.to) > 2*quietPeriod
 }
 
 // incidents lists the main fault and then the others: those with resets first, each group with the latest first.
 func (l *Logs) incidents(main *fault, all []*fault) (out []Incident) {
-	const most = 20
-
 	others := slices.DeleteFunc(slices.Clone(all), func(f *fault) bool { return f == main })
 	slices.SortStableFunc(others, func(a, b *fault) int {
 		return cmp.Or(b.lastReset().Compare(a.lastReset()), cmp.Compare(b.severity, a.severity), b.from.Compare(a.from))
 	})
 
-	for _, f := range append([]*fault{main}, others[:min(len(others), most-1)]...) {
-		i := Incident{Cause: f.name, Confidence: f.confidence, From: f.from, To: f.over(), Text: strings.Join(l.summary(f), " ")}
+	for _, f := range append([]*fault{main}, others...) {
+		text := strings.Join(texts(slices.Concat(l.summary(f), l.forcedQuorum(f))), " ")
+		i := Incident{Cause: f.name, Confidence: f.confidence, From: f.from, To: f.over(), Text: text}
 		if f.series != nil {
 			i.Series = f.series.number
 		}
@@ -269,61 +200,6 @@ func (l *Logs) incidents(main *fault, all []*fault) (out []Incident) {
 		out = append(out, i)
 	}
 	return out
-}
-
-// evidence returns the lines that prove a fault, and those about its resets.
-func (l *Logs) evidence(f *fault) []Line {
-	signs := slices.Clone(f.signs)
-	if f.trigger != nil {
-		signs = append(signs, f.trigger.signs...)
-	}
-	for _, p := range f.spells {
-		if p.sign.Kind != logs.CorosyncStart {
-			signs = append(signs, p.sign)
-		}
-	}
-
-	var proofs []*sign
-	for _, e := range f.ends {
-		if e.proof != nil {
-			proofs = append(proofs, e.proof)
-		}
-		signs = append(signs, e.node.between(e.At.Add(-2*time.Minute), e.At, logs.LockLost, logs.WatchdogExpired, logs.WatchdogLast)...)
-		if e.By == ByStop {
-			kinds := []logs.Kind{logs.Segfault, logs.HardwareError, logs.CPUStuck, logs.UncleanEnd, logs.ResetReason}
-			signs = append(signs, e.node.between(e.At.Add(-24*time.Hour), e.At, kinds...)...)
-			signs = append(signs, e.node.between(e.awayUntil(), e.awayUntil().Add(nearby), kinds...)...)
-		}
-	}
-	return firstOfEachKind(slices.Concat(signs[:min(1, len(signs))], proofs, signs))
-}
-
-// firstOfEachKind returns the first of the signs for each node and kind, up to a dozen, in the order of time.
-func firstOfEachKind(all []*sign) (out []Line) {
-	const most = 12
-
-	var signs []*sign
-	for _, s := range all {
-		if len(signs) < most && !slices.ContainsFunc(signs, func(o *sign) bool { return o.Kind == s.Kind && o.node == s.node }) {
-			signs = append(signs, s)
-		}
-	}
-	slices.SortStableFunc(signs, func(a, b *sign) int { return a.At.Compare(b.At) })
-	for _, s := range signs {
-		out = append(out, s.asLine())
-	}
-	return out
-}
-
-func (s *sign) asLine() Line {
-	line := Line{At: s.node.own(s.At), Node: s.node.name, Program: s.Program, Text: s.Text, Meaning: cmp.Or(s.meaning(), "not in the catalogue")}
-	if s.Tag != "" {
-		line.Program += " [" + s.Tag + "]"
-	}
-	if s.count > 1 {
-		line.Count = s.count
-	}
-	return line
 }
 
 func (l *Logs) coverage() (out []Coverage) {

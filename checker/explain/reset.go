@@ -44,6 +44,9 @@ type end struct {
 	Reset
 	gone  time.Time // the earliest moment at which the node can have stopped
 	proof *sign     // the line that shows By, or nil
+
+	// withoutQuorum is the loss of quorum just before a sudden stop, if no line shows whether HA was active.
+	withoutQuorum *sign
 }
 
 // awayUntil returns when the node was back, or the end of its log.
@@ -214,8 +217,29 @@ func (l *Logs) endOf(n *node, begun, last, next time.Time) end {
 	}
 	if n.sparse() && !next.IsZero() && recent(nearby, logs.CorosyncStop) != nil {
 		e.By, e.Likely = ByShutdown, true
+		return e
+	}
+	if _, known := n.armed(last); !known && !next.IsZero() && !l.pacemaker() {
+		e.mayBeFenced(begun)
 	}
 	return e
+}
+
+// fencedWithin is the longest time from a loss of quorum to the last line before HA's fence.
+const fencedWithin = proxmox.WatchdogTimeout + 20*time.Second
+
+// mayBeFenced notes that a node lost quorum shortly before its log ends, and not because its Corosync ended.
+func (e *end) mayBeFenced(begun time.Time) {
+	n := e.node
+	changes := n.between(instants.Later(begun, e.At.Add(-fencedWithin)), e.At, slices.Concat(quorumLosses, quorumGains)...)
+	if len(changes) == 0 {
+		return
+	}
+
+	if s := changes[len(changes)-1]; slices.Contains(quorumLosses, s.Kind) && !s.around(nearby, logs.PmxcfsNoCorosync) {
+		e.withoutQuorum = s
+		e.gone = instants.Later(e.gone, instants.Earlier(s.At.Add(harmlessLoss), e.Back))
+	}
 }
 
 // cutShort reports whether a node stopped in the middle of the shutdown that e.proof shows: its log ends before Corosync
@@ -234,25 +258,25 @@ func (l *Logs) cutShort(e end) bool {
 	return missed || n.has(e.Back, e.Back.Add(nearby), logs.UncleanEnd)
 }
 
-// likelyFenced reports whether HA's watchdog ended a boot although its lines are missing, as they often are.
+// rebootTakes is the longest time from a reset to the next line.
+const rebootTakes = 15 * time.Minute
+
+// likelyFenced reports whether HA's watchdog ended a boot although its last lines are missing, as they often are. That
+// needs a line of HA: that it was active on the node, lost its lock, or took the node's guests over.
 func (l *Logs) likelyFenced(e *end, begun time.Time) bool {
-	const (
-		longest = proxmox.WatchdogTimeout + 20*time.Second
-		reboot  = 15 * time.Minute // longest time from a reset to the next line
-	)
 	n := e.node
 	armed, known := n.armed(e.At)
 	rebooted := !e.Back.IsZero()
-	takenOver := l.takenOver(n, e.At, e.At.Add(quietPeriod))
+	takenOver := len(l.takeovers(n, e.At, e.At.Add(quietPeriod))) > 0
 
-	for _, s := range slices.Backward(n.between(instants.Later(begun, e.At.Add(-longest)), e.At)) {
+	for _, s := range slices.Backward(n.between(instants.Later(begun, e.At.Add(-fencedWithin)), e.At)) {
 		if s.Kind == logs.WatchdogAverted || s.Kind == logs.LockAcquired || slices.Contains(quorumGains, s.Kind) {
 			return false
 		}
 
 		var due bool // the node stopped when the watchdog was due
 		waited := e.At.Sub(s.At) >= proxmox.SafeFreeze-5*time.Second
-		backInTime := rebooted && e.Back.Sub(s.At) >= proxmox.WatchdogTimeout && e.Back.Sub(s.At) <= reboot
+		backInTime := rebooted && e.Back.Sub(s.At) >= proxmox.WatchdogTimeout && e.Back.Sub(s.At) <= rebootTakes
 		switch {
 		case s.Kind == logs.WatchdogLast, s.Kind == logs.WatchdogWarning && rebooted:
 			e.proof = s
@@ -261,9 +285,7 @@ func (l *Logs) likelyFenced(e *end, begun time.Time) bool {
 			due = waited || backInTime || takenOver
 		case slices.Contains(quorumLosses, s.Kind) && (armed || !known):
 			stopped := n.sparse() && n.has(s.At.Add(-nearby), e.At, logs.CorosyncStop)
-			endedOnTime := waited && (armed || rebooted)
-			bootedOnTime := backInTime && (armed || n.sparse()) && !stopped
-			due = endedOnTime || bootedOnTime || takenOver
+			due = armed && (waited || backInTime && !stopped) || takenOver
 		case s.Kind == logs.LeaveMissing:
 			due = takenOver && (armed || !known)
 		}
@@ -276,9 +298,9 @@ func (l *Logs) likelyFenced(e *end, begun time.Time) bool {
 	return false
 }
 
-// takenOver reports whether the HA manager started the guests of a node elsewhere in a period.
-func (l *Logs) takenOver(n *node, from, to time.Time) bool {
-	return slices.ContainsFunc(l.signs(from, to, logs.HATakeover), func(s *sign) bool { return l.byName(s.away()) == n })
+// takeovers returns the lines of a period in which the HA manager starts the guests of a node elsewhere.
+func (l *Logs) takeovers(n *node, from, to time.Time) []*sign {
+	return slices.DeleteFunc(l.signs(from, to, logs.HATakeover), func(s *sign) bool { return l.byName(s.away()) != n })
 }
 
 // away returns the node whose guests HA takes over.
@@ -308,20 +330,25 @@ func (e end) otherWatchdog(begun time.Time) *sign {
 
 // armed reports whether the node's LRM had the watchdog armed at a time, and whether the log shows this at all.
 func (n *node) armed(at time.Time) (armed, known bool) {
+	s := n.lastOfHA(at)
+	if s == nil {
+		return false, false
+	}
+	return s.Kind == logs.WatchdogArmed || s.Value("new") == lrmActive || s.Value("new") == lrmLostLock, true
+}
+
+// lastOfHA returns the last line of a boot up to a time that shows whether the LRM had the watchdog armed, or nil.
+func (n *node) lastOfHA(at time.Time) *sign {
 	for _, s := range slices.Backward(n.between(time.Time{}, at)) {
 		switch {
 		case s.Kind == logs.Boot || s.Kind == logs.KernelStart:
-			return false, false
+			return nil
 		case s.daemon() != logs.LRM && !strings.HasPrefix(s.Text, "all watchdog client connections"):
-		case s.Kind == logs.HAStatus && !s.Cut:
-			return s.Value("new") == lrmActive || s.Value("new") == lrmLostLock, true
-		case s.Kind == logs.WatchdogArmed:
-			return true, true
-		case s.Kind == logs.WatchdogDisarmed:
-			return false, true
+		case s.Kind == logs.HAStatus && !s.Cut, s.Kind == logs.WatchdogArmed, s.Kind == logs.WatchdogDisarmed:
+			return s
 		}
 	}
-	return false, false
+	return nil
 }
 
 // lostByOthers reports whether the other nodes lost this one without notice when its log ended, while their own logs

@@ -51,6 +51,9 @@ func (s *series) takes(f *fault) bool {
 	if f.cause != first.cause || f.link != first.link || f.lastReset().IsZero() != first.lastReset().IsZero() {
 		return false
 	}
+	if (f.rank() >= serious) != (first.rank() >= serious) || f.shutsDown && len(f.ids) != len(first.ids) {
+		return false
+	}
 	if len(f.signs) > 0 && len(first.signs) > 0 && f.signs[0].row != first.signs[0].row {
 		return false
 	}
@@ -71,9 +74,6 @@ func (f *fault) hubs() []uint32 {
 		return slices.ContainsFunc(f.pairs, func(p incident.Path) bool { return p.A != id && p.B != id })
 	})
 }
-
-// repeats reports whether two faults are of one series.
-func (f *fault) repeats(o *fault) bool { return f.series != nil && f.series == o.series }
 
 func (s *series) last() *fault { return s.faults[len(s.faults)-1] }
 
@@ -117,17 +117,17 @@ func (s *series) schedule() string {
 }
 
 // seriesAdvice returns what follows from the things that the faults of a series have in common.
-func (l *Logs) seriesAdvice(f *fault) (out []string) {
+func (l *Logs) seriesAdvice(f *fault) (out []statement) {
 	s := f.series
 	if s == nil || f.shutsDown {
 		return nil
 	}
 
 	if schedule := s.schedule(); schedule != "" {
-		out = append(out, "look for a job that runs "+schedule+", such as a backup, a replication or a scrub")
+		out = f.say(f.grounds, "look for a job that runs %s, such as a backup, a replication or a scrub", schedule)
 	}
 	if len(f.pairs) > 0 && f.name != CauseUnknown && len(s.common) == 1 {
-		out = append(out, fmt.Sprintf("check the cable, the switch port and the network card of %s, and whether that node stalls", l.names(s.common)[0]))
+		out = append(out, f.say(f.grounds, "check the cable, the switch port and the network card of %s, and whether that node stalls", l.names(s.common)[0])...)
 	}
 	return out
 }
@@ -138,7 +138,7 @@ func (l *Logs) describeSeries(all []*series) (out []Series) {
 		last := s.last()
 		out = append(out, Series{
 			Cause: last.name, Count: len(s.faults), From: s.faults[0].from, To: last.from,
-			Text: withClause(l.summary(last)[0], l.howOften(s)),
+			Text: withClause(l.summary(last)[0].text, l.howOften(s)),
 		})
 	}
 	return out

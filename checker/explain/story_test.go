@@ -173,22 +173,23 @@ func TestThreeSentencesWithoutTimes(t *testing.T) {
 	}
 }
 
-// TestCureOfFlaps: the first advice is the setting in the agent's messages, unless the cluster has it.
+// TestCureOfFlaps: the settings come from advise alone, and a node that is still missing comes before them.
 func TestCureOfFlaps(t *testing.T) {
 	var log string
 	for at := time.Duration(0); at < 3*time.Minute; at += time.Minute {
 		log += logLine(at, "elm", "corosync[9]: [KNET  ] link: host: 2 link: 0 is down")
 		log += logLine(at+3*time.Second, "elm", "corosync[9]: [KNET  ] rx: host: 2 link: 0 is up")
 	}
-	const conf = "totem {\nversion: 2\ninterface {\nlinknumber: 0\n%s}\n}\nquorum {\nprovider: corosync_votequorum\n}\nnodelist {\n" +
-		"node {\nname: elm\nnodeid: 1\nring0_addr: 10.0.0.1\n}\nnode {\nname: oak\nnodeid: 2\nring0_addr: 10.0.0.2\n}\n}\n"
-	const cure = "knet_ping_interval: 200"
+	const cure = "once all nodes are online, run 'quorumwatch advise'"
 
-	if answer := explainText(t, fmt.Sprintf(conf, "")+log).Answer; !strings.HasPrefix(answer[2], "What to do: in corosync.conf, set `"+cure+"` for each interface") {
-		t.Error(answer)
+	if r := explainText(t, log); !strings.HasPrefix(r.Advice[0], cure) || strings.Contains(words(r), "knet_") {
+		t.Error(r.Advice)
 	}
-	if r := explainText(t, fmt.Sprintf(conf, cure+"\nknet_ping_timeout: 1500\n")+log); r.Cause != explain.CausePacketLoss || strings.Contains(words(r), cure) {
-		t.Error(r.Cause, r.Advice)
+
+	log += logLine(150*time.Second, "elm", "corosync[9]: [KNET  ] link: host: 2 link: 0 is down")
+	log += logLine(156*time.Second, "elm", "corosync[9]: [TOTEM ] A new membership (1.5b) was formed. Members left: 2")
+	if r := explainText(t, log); !strings.HasPrefix(r.Advice[0], "node 2 was still missing") || !strings.HasPrefix(r.Advice[1], cure) {
+		t.Error(r.Advice)
 	}
 }
 

@@ -68,18 +68,17 @@ func (l *Logs) explainTimeless() *Report {
 	r.Lines = LineCount{Read: l.lines, Unknown: l.unknown.count, Undated: l.lines, Unreadable: max(0, l.gaps.unreadable()-l.lines), Other: l.gaps.otherLines}
 	r.Obstacles = []string{obstacleTexts[l.timeless[0].why], "this makes a good log: " + GoodLog}
 
+	l.weighSigns()
 	faults := withoutSymptoms(l.proven(causes))
 	slices.SortStableFunc(faults, func(a, b *fault) int { return cmp.Compare(a.signs[0].line, b.signs[0].line) })
-	f := l.leftover()
-	if f == nil {
-		faults = append(faults, l.proven(asides)...)
-	}
-	if len(faults) > 0 {
+	var f *fault
+	if faults = slices.Concat(faults, l.strays(), l.findAsides(), l.unknownWarnings()); len(faults) > 0 {
 		f = faults[0]
+		l.claim(f)
 	}
 
 	if f != nil && f.name != CauseUnknown {
-		r.Advice = l.advice(f)
+		r.Advice = texts(l.advice(f))
 	}
 	r.Advice = append(r.Advice, "get the logs of all nodes with their times, and run this again")
 
@@ -89,9 +88,9 @@ func (l *Logs) explainTimeless() *Report {
 		r.Cause = f.name
 		r.Confidence = atMost(cmp.Or(f.confidence, Possible), Likely)
 		r.Detail = f.details()
-		r.Answer = l.opening(f, r.Advice)
-		for _, text := range f.why {
-			if why := l.sentence(text, f); !slices.Contains(r.Answer, asSentence(why)) {
+		r.Answer = l.opening(f, l.summary(f), r.Advice)
+		for _, why := range texts(l.tell(f, f.why...)) {
+			if !slices.Contains(r.Answer, asSentence(why)) {
 				r.Why = append(r.Why, why)
 			}
 		}
@@ -104,11 +103,11 @@ func (l *Logs) explainTimeless() *Report {
 	}
 	r.Answer = appendNew(r.Answer, withoutTimes)
 
-	troubling := slices.DeleteFunc(l.signs(time.Time{}, l.span.last), func(s *sign) bool { return l.weight(s) != troubling })
+	troubling := slices.DeleteFunc(l.signs(time.Time{}, l.span.last), func(s *sign) bool { return s.weight != troubling })
 	if f != nil {
 		troubling = slices.Concat(f.signs[:1], troubling)
 	}
-	r.Evidence = firstOfEachKind(troubling)
+	r.Evidence = asLines(firstOfEachKind(troubling, mostProofs))
 	for i := range r.Evidence {
 		r.Evidence[i].At = time.Time{}
 	}

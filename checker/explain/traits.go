@@ -108,6 +108,7 @@ var traits = map[logs.Kind]trait{
 	logs.ClockStepped:      repeats,
 	logkind.DiskError:      repeats,
 	logkind.KernelWarning:  repeats,
+	logkind.NotReady:       atStart | repeats,
 	effect:                 atStart | repeats,
 	memoryPressure:         repeats,
 	diskUnwritable:         repeats,

@@ -138,23 +138,27 @@ func basisText(r *explain.Report) string {
 	return text
 }
 
-// otherIncidents describes the incidents beside the explained one. A series takes one line, but each reset has its own.
+// otherIncidents describes the incidents beside the explained one, each once. A long series without resets takes one line.
 func otherIncidents(r *explain.Report) (out []string) {
-	for i, s := range r.Series {
-		if i+1 != r.Incidents[0].Series {
-			out = append(out, fmt.Sprintf("%s to %s, %s: %s", s.From.Format(dateForms(r).full), s.To.Format(dateForms(r).full), s.Cause, s.Text))
-		} else if len(r.Incidents[0].Resets) == 0 {
-			out = append(out, fmt.Sprintf("%s to %s, %s: the same, %d times in all",
-				s.From.Format(dateForms(r).full), s.To.Format(dateForms(r).full), s.Cause, s.Count))
-		}
-	}
+	const longSeries = 5
 
-	for _, i := range r.Incidents[min(1, len(r.Incidents)):] {
-		if i.Series != 0 && len(i.Resets) == 0 {
-			continue
+	full := dateForms(r).full
+	folded := map[int]bool{}
+	for place, i := range r.Incidents {
+		switch {
+		case i.Series == 0 || len(i.Resets) > 0 || r.Series[i.Series-1].Count < longSeries:
+			if place > 0 {
+				cause := causeText(&explain.Report{Cause: i.Cause, Confidence: i.Confidence})
+				out = append(out, fmt.Sprintf("%s, %s: %s", i.From.Format(full), cause, i.Text))
+			}
+		case !folded[i.Series]:
+			folded[i.Series] = true
+			s := r.Series[i.Series-1]
+			if place == 0 {
+				s.Text = fmt.Sprintf("the same, %d times in all", s.Count)
+			}
+			out = append(out, fmt.Sprintf("%s to %s, %s: %s", s.From.Format(full), s.To.Format(full), s.Cause, s.Text))
 		}
-		cause := causeText(&explain.Report{Cause: i.Cause, Confidence: i.Confidence})
-		out = append(out, fmt.Sprintf("%s, %s: %s", i.From.Format(dateForms(r).full), cause, i.Text))
 	}
 	return out
 }

@@ -62,6 +62,7 @@ var alarmingWords = []string{
 	"fail", "error", "unable", "cannot", "can't", "couldn't", "could not", "invalid", "denied", "refus", "reject",
 	"timed out", "timeout", "lost", "abort", "fatal", "assert", "corrupt", "expired", "faulty", "incorrect",
 	"mismatch", "not reachable", "unreachable", "too many", "too long", "no space", "warning", "panic", "killed",
+	"non-primary",
 }
 
 // Alarming reports whether a line is a warning or an error. Most formats do not show the level; then its words decide.

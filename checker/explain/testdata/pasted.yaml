@@ -103,14 +103,14 @@ old-file-resets-the-others:
   resets: {anise: ha-watchdog, basil: ha-watchdog, chive: ha-watchdog}
   says: 'dill had joined and left again.*update Corosync.*changed while the node was away'
   never: other incident
-one-node-flaps-all-day: {is: network-cut possible, says: '^[^\n]*12 times in 12 h 36 min, always to ruby.*card of ruby.*knet_ping_interval: 200', never: perhaps related}
+one-node-flaps-all-day: {is: network-cut possible, says: '^[^\n]*12 times in 12 h 36 min, always to ruby.*card of ruby.*quorumwatch advise', never: perhaps related}
 out-of-memory-then-reset: {is: host-hang likely, resets: {flint: unknown-hard-stop}, says: '^flint ran out of memory.*memory of the guests', never: 'power|pmxcfs'}
 packets-of-a-foreign-corosync: {is: authkey possible, says: 'no harm.*host of the QDevice.*tcpdump', never: does not know}
 picked-lines-look-like-a-shutdown: {is: unknown none, says: '^Node 1 disappeared.*back after 1 h 30 min', never: cleanly}
 program-taken-for-host: {is: config-error certain, says: '^Corosync on fern rejects', never: '3120'}
 start-of-pmxcfs-dropped: {is: pmxcfs-stopped certain, says: 'cycle in the order of units.*systemctl start pve-cluster', never: no trouble}
 sync-without-its-end: {is: sync-hang possible, says: 'did not finish synchronizing for at least 50 s.*will be fenced', never: no trouble}
-three-logs-four-nodes: {is: packet-loss certain, says: '^The network between dulse and wrack loses packets.*knet_ping_interval: 200', never: 'node \d'}
+three-logs-four-nodes: {is: packet-loss certain, says: '^The network between dulse and wrack loses packets.*quorumwatch advise', never: 'node \d'}
 token-lost-nobody-left: {is: unknown none, says: '^[^\n]*nobody left.*network is the first suspect', never: 'what followed|whether ibis'}
 watchdog-client-killed: {is: ha-daemon-died certain, resets: {fjord: ha-watchdog}, says: lvguard.service died, never: daemon of Proxmox HA}
 
@@ -129,3 +129,17 @@ host-fence-last-minutes: *bond
 host-panic: {is: host-hang possible, resets: {pve1: unknown-hard-stop}, says: 'stopped suddenly.*its start was interrupted'}
 host-short-cut: {is: network-cut possible, says: nothing passed for 2 s}
 host-short-pauses: {is: unknown none, says: '^Node 3 disappeared.*back after 20 s'}
+
+corosync-takes-no-messages: {is: sync-hang possible, says: '^Corosync on comfrey took no messages.*10 s.*corosync-cfgtool -n'}
+fence-without-a-line-of-ha: {is: unknown none, resets: {rowan: unknown-hard-stop}, says: '^rowan lost quorum.*fence is possible.*within minutes.*journalctl', never: 'likely fenced|because HA was active'}
+hang-left-out-of-the-answer: {is: nic-hang certain, says: 'card of teasel hung.*no quorum'}
+leap-day-is-no-log: {is: unknown none, says: '^Contact with node 3 was lost at 16:31:48'}
+no-priority-no-remedy: {is: none none, says: '^On box1, Corosync runs without its priority.*do: allow.*CAP_SYS_NICE'}
+no-quorum-is-not-said: {is: unknown none, says: '^yarrow had no contact with the majority.*pvecm status'}
+not-ready-line-not-known: {is: unknown none, says: 'takes no clients.*normal.*if it lasts', never: does not know}
+one-second-called-a-crash: {is: unknown none, says: 'back after 1 s; nobody left', never: 'crash|disappeared|power'}
+own-port-down-blamed-on-peer: {is: network-cut likely, says: '^The ports eno1 and eno2 of alder.*do: check the switch.*100 Mbit/s', never: 'crash|disappeared'}
+qnetd-exits-in-a-container: {is: quorum-device likely, says: 'corosync-qnetd ends with an error \(2 times.*own output', never: 'no fault|WARN|INFO'}
+ring-forms-again-and-again: {is: ring-unsettled possible, says: '^The ring does not settle.*24 times.*every 5 s.*one direction'}
+stop-timeout-not-linked: {is: fencing likely, says: '^Pacemaker fences db1 because the resource app-main did not stop there within 5 min', never: does not know}
+unknown-line-leads-the-advice: {is: unknown none, says: '^dunlin lost plover.*do: get the full log of plover', never: does not know}

@@ -69,7 +69,7 @@ one-link-of-two-flaps:
   says: ['only link 0 is affected. another link carried the traffic', 'quorum was never in danger.*no node left the cluster']
   never: ['viola (failed|stopped|stood)', 'viola (lost|had no) (its network|quorum)']
   unknown: ['how much is lost, and in which direction']
-  advice: ['check the path between viola.*on link 0: cables.*VPN.*knet_link_priority']
+  advice: ['quorumwatch advise.*check the path between viola.*on link 0: cables.*VPN']
 one-way-loss:
   title: 'between viola on one side and alto and bass on the other loses packets'
   says: ['only between these two sides', 'alto and bass lost each other as members of the cluster without any fault between them', 'alto had no quorum.*bass had no quorum.*HA would have fenced.*viola had no quorum']

@@ -9,6 +9,7 @@ const (
 	DiskError     = "disk-error"
 	SBDNoDisk     = "sbd-no-disk"
 	NoWatchdog    = "no-watchdog"
+	NotReady      = "not-ready"
 	StopFailed    = "stop-failed"
 
 	PmxcfsUnstopped = "pmxcfs-unstopped"

@@ -35,6 +35,7 @@ var (
 	// aboutNodes are the sentences that blame nodes.
 	aboutNodes = regexp.MustCompile(strings.Join([]string{
 		`^` + list + ` (?:stalled|disappeared|left the cluster cleanly|stopped suddenly|restarted|ran out of memory)`,
+		`^Contact with ` + list + ` was lost`,
 		`^Somebody \w+ Corosync, .* on ` + list,
 		`^Corosync (?:stopped suddenly|had ended) on ` + list,
 		`^(?:Corosync, the program|pmxcfs|Somebody stopped pmxcfs)[^.]*? on ` + list,
@@ -43,7 +44,7 @@ var (
 	}, "|"))
 
 	// aboutNoPlace are the sentences that say where something was logged, and blame nobody.
-	aboutNoPlace = regexp.MustCompile(`^These logs show trouble, but not its cause|These logs do not show (why|where)` +
+	aboutNoPlace = regexp.MustCompile(`These logs show that trouble, but not its cause|[Tt]hese logs do not show (why|where|what held)` +
 		`|that quorumwatch does not know|^Some messages between the nodes|^The server of the QDevice|^The QDevice gives no vote[.,]`)
 )
 

@@ -1,0 +1,141 @@
+package explain
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
+)
+
+// This file has the rings that do not come to work: they form again and again, or take no messages.
+
+const compareLinks = "see on each node whether it reaches all others (corosync-cfgtool -n), and which members it has ({showMembers})"
+
+var unsettled = &cause{
+	name: causeUnsettled, confidence: Possible, kinds: []logs.Kind{logs.NewMembership}, symptom: true, local: true,
+	when: func(_ *Logs, s *sign) bool {
+		return s.sameMembers() && len(s.node.sameRings(s.At.Add(-2*nearby), s.At.Add(2*nearby))) >= fewestRings
+	},
+	complete: func(_ *Logs, f *fault) { f.weighLength() },
+	what:     "The ring does not settle on {nodes}: {rings}.",
+	because:  "These logs do not show why; usually a further node is heard but cannot join, as when its packets pass in one direction only, or the token is lost again and again.",
+	pveWhy:   []string{"Corosync takes no messages while a ring forms, so /etc/pve waits each time."},
+	unknown:  []string{"which node or path disturbs the ring: the logs of all nodes show it, also of those that are no members"},
+	advice: []string{
+		compareLinks + "; stop Corosync on a node that is no member, and see whether the ring settles",
+		"measure both directions of all paths: run 'quorumwatch check' on a node",
+	},
+}
+
+var takesNoMessages = &cause{
+	name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logs.PmxcfsWaits}, symptom: true, local: true,
+	when: func(_ *Logs, s *sign) bool {
+		const usual = 3 * time.Second
+
+		if s.last.Sub(s.At) >= syncTakes || s.waited() >= syncTakes {
+			return true
+		}
+		return s.waited() >= usual && s.weight == troubling && !s.around(nearby, quorumLosses...)
+	},
+	complete: func(_ *Logs, f *fault) {
+		for _, s := range f.signs {
+			f.from = instants.Earlier(f.from, s.At.Add(time.Second-s.waited())) // The first second is within the time of a line.
+		}
+		slices.SortStableFunc(f.signs, func(a, b *sign) int { return cmp.Compare(b.waited(), a.waited()) })
+		f.weighLength()
+	},
+	what:    "Corosync on {nodes} took no messages from {clock} on, {waits}, so /etc/pve hung.",
+	because: "It does that while its ring forms or synchronizes; these logs do not show what held that up.",
+	why:     []string{"pmxcfs kept trying: {line}"},
+	unknown: syncUnknown,
+	advice:  slices.Concat([]string{compareLinks}, syncAdvice),
+}
+
+var takesNoClients = &cause{
+	name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logkind.NotReady}, harm: serious, symptom: true, local: true,
+	when:    func(_ *Logs, s *sign) bool { return s.last.Sub(s.At) >= syncTakes },
+	what:    "Corosync on {nodes} runs, but refused its clients from {clock} on, {for}{times}.",
+	because: "It does that from its start until its first ring has synchronized; these logs do not show what held that up.",
+	unknown: syncUnknown,
+}
+
+// fewestRings is the number of rings with the same members, within minutes, that are no longer single losses of the token.
+const fewestRings = 3
+
+// weighLength makes a fault serious if it lasted for longer than a synchronization takes.
+func (f *fault) weighLength() {
+	if f.to.Sub(f.from) >= syncTakes {
+		f.severity = serious
+	}
+}
+
+// waited returns for how long pmxcfs had been trying to send.
+func (s *sign) waited() time.Duration {
+	const retryTakes, mostRetries = 100 * time.Millisecond, 1 << 24
+	return time.Duration(min(s.Int("count"), mostRetries)) * retryTakes
+}
+
+// waits says for how long Corosync took no messages. Each message is given up after a time, and the next one waits anew.
+func (f *fault) waits() string {
+	longest, length := f.signs[0].waited(), f.to.Sub(f.from)
+	if length <= longest+clockNoise {
+		return "for at least " + units.Whole(longest)
+	}
+
+	times, most := map[shape]int{}, 0
+	for _, s := range f.signs {
+		key := shape{s.node, s.Text}
+		times[key] += s.count
+		most = max(most, times[key])
+	}
+	return "for " + units.Whole(length) + ", in which pmxcfs waited " + units.Count(most, "time") + " for up to " + units.Whole(longest)
+}
+
+// sameMembers reports whether a line is about a new ring that no node joined or left.
+func (s *sign) sameMembers() bool {
+	return s.Kind == logs.NewMembership && !s.Cut && s.Value("joined")+s.Value("left") == ""
+}
+
+// sameRings returns the node's new rings of a period that no node joined or left.
+func (n *node) sameRings(from, to time.Time) []*sign {
+	return slices.DeleteFunc(n.between(from, to, logs.NewMembership), func(s *sign) bool { return !s.sameMembers() })
+}
+
+// mostRings returns the rings with the same members that formed during a fault, on the node that has the most.
+func (l *Logs) mostRings(f *fault) (rings []*sign) {
+	until := f.to
+	if !f.healed && len(f.downs) > 0 {
+		until = until.Add(quietPeriod)
+	}
+
+	for _, n := range l.nodes {
+		if own := f.own(n.sameRings(f.from, until)); len(own) > len(rings) {
+			rings = own
+		}
+	}
+	return rings
+}
+
+// howManyRings says how often, and in which time, some rings formed.
+func (l *Logs) howManyRings(rings []*sign) string {
+	if len(rings) < 2 {
+		return "it formed again with the same nodes"
+	}
+
+	length := rings[len(rings)-1].At.Sub(rings[0].At)
+	return "it formed " + units.Count(len(rings), "time") + " with the same nodes in " + units.Whole(length) + " from " + l.clock(rings[0].At) +
+		" on, about every " + units.Whole(max(time.Second, length/time.Duration(len(rings)-1)))
+}
+
+// ringAgain says that the ring did not settle during a fault that has another cause.
+func (l *Logs) ringAgain(f *fault) []statement {
+	rings := l.mostRings(f)
+	if len(rings) < fewestRings || f.cause == unsettled {
+		return nil
+	}
+	return f.say(rings, "The ring did not settle on %s: %s.", rings[0].node.name, l.howManyRings(rings))
+}
