@@ -95,6 +95,7 @@ func fileRemedies() map[string][]remedy {
 		"links-one-network": {{words: "its own network", apply: ownNetworks}},
 		"no-link-0":         {{words: "from 0", apply: func(x *example) { x.conf.first = 0 }, promise: tokenAtLeast(3650 * time.Millisecond)}},
 		"link-mode-rr":      {{words: "link_mode to passive", apply: setTotem("link_mode: passive")}},
+		"ring-overlay":      {{words: "outside the VPN", apply: ownNetworks}},
 		"ring-host-name":    {{words: "IP addresses", apply: ownNetworks}},
 		"probe-port":        {{words: "set probe.port", apply: func(x *example) { x.in.ProbePort = 7412 }}},
 

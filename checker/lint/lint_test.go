@@ -94,6 +94,7 @@ func examples() map[string]struct {
 		"no-link-0":         {bad: example{conf{nodes: 3, first: 1}, Input{}}, good: example{conf{nodes: 3}, Input{}}, title: "stays at 3.00 s for 3 nodes"},
 		"link-mode-rr":      {bad: example{conf{nodes: 3, links: 2, totem: "link_mode: rr"}, Input{}}, good: example{conf{nodes: 3, links: 2, totem: "link_mode: passive"}, Input{}}, title: "alternate"},
 		"probe-port":        {bad: example{conf{nodes: 3, links: 8}, Input{}}, good: example{conf{nodes: 3, links: 7}, Input{}}, title: "probe link 7 on port 5420"},
+		"ring-overlay":      {bad: example{conf{nodes: 3, network: "100.7%d.%d.1"}, Input{}}, good: example{conf{nodes: 3, network: "100.6%d.%d.1"}, Input{}}, title: "link 0 probably runs through a VPN"},
 		"ring-host-name":    {bad: example{conf{nodes: 3, network: "ring%d-n%d.example"}, Input{}}, good: example{three, Input{}}, title: "3 ring addresses"},
 		"fence-budget":      {bad: example{conf{nodes: 32}, Input{Proxmox: true}}, good: example{conf{nodes: 32, totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "51.5 s; with Proxmox VE's HA, which allows 50 s"},
 		"token-coefficient": {bad: example{conf{nodes: 9}, Input{Proxmox: true}}, good: example{conf{nodes: 9, totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "9 nodes"},

@@ -85,6 +85,21 @@ var linkRules = []Rule{
 		},
 	},
 	{
+		Code:  "ring-overlay",
+		Finds: "ring addresses are in a range that overlay VPNs such as Tailscale give out: 100.64.0.0/10 or fd7a:115c:a1e0::/48",
+		Why:   "An overlay VPN adds delay, carries smaller packets (1280 bytes with Tailscale), and changes to a relay without notice if the direct path fails. Other networks may use the first range, too.",
+		Fix:   "use addresses outside the VPN if there is such a path; otherwise measure it with 'quorumwatch check' before HA is armed",
+		check: func(c *check) {
+			for _, link := range c.Config.Links {
+				known := slices.ContainsFunc(c.Interfaces, func(i nic.Interface) bool { return i.Link == link.Number }) // link-tunnel uses the real interface
+				if network := overlayOf(c.Config, link.Number); network.IsValid() && !known {
+					c.add(false, finding.LinkSubject(link.Number), evidence{"network": network.String()},
+						"link %d probably runs through a VPN, so delay, small packets and relays matter: it has addresses in %s", link.Number, network)
+				}
+			}
+		},
+	},
+	{
 		Code:  "ring-host-name",
 		Finds: "ring addresses are host names",
 		Why:   "Corosync resolves names only at start and at reload, and nodes whose resolvers return different addresses cannot reach each other.",
@@ -117,4 +132,20 @@ func sameNetwork(c *corosync.Config, a, b int) (network string) {
 		network = usualNetwork(x).String()
 	}
 	return network
+}
+
+// overlayRanges are the ranges of Tailscale (net/tsaddr). The first is the shared address space of RFC 6598.
+var overlayRanges = []netip.Prefix{netip.MustParsePrefix("100.64.0.0/10"), netip.MustParsePrefix("fd7a:115c:a1e0::/48")}
+
+// overlayOf returns the range of an overlay VPN that has an address of a link, or the zero value.
+func overlayOf(c *corosync.Config, link int) netip.Prefix {
+	for _, n := range c.Nodes {
+		address, _ := netip.ParseAddr(n.Addrs[link]) // No range contains what is no address.
+		for _, network := range overlayRanges {
+			if network.Contains(address) {
+				return network
+			}
+		}
+	}
+	return netip.Prefix{}
 }
