@@ -77,7 +77,8 @@ func (s *Status) present(conf *corosync.Config) *whatif.Present {
 	}
 
 	// The daemon's numbers are set only where they differ, because they would also hold for a changed configuration.
-	if run != nil && run.expected() > 0 && run.expected() != configuredVotes(conf) {
+	assumed := run != nil && run.ofDevice != nil && run.ofDevice.values["Expected votes"] == ""
+	if run != nil && !assumed && run.expected() > 0 && run.expected() != configuredVotes(conf) {
 		p.Expected = run.expected()
 	}
 	if run != nil && run.expected() > 0 && run.Quorum > run.expected()/2+1 {
@@ -150,11 +151,14 @@ func (run *quorumRun) withoutDevice(conf *corosync.Config, members []uint32) (la
 	}
 
 	for _, m := range run.members {
-		if !strings.HasPrefix(m.Qdevice, "A,V,") {
+		switch {
+		case m.Qdevice == "" && run.ofDevice != nil:
+			unknown = append(unknown, m.ID)
+		case !strings.HasPrefix(m.Qdevice, "A,V,"):
 			lack = append(lack, m.ID)
 		}
 	}
-	return lack, nil
+	return lack, unknown
 }
 
 // observed returns what the status shows, in sentences.
@@ -183,6 +187,13 @@ func (s *Status) observed(c *whatif.Cluster) (out []string) {
 		}
 		out = append(out, text)
 	}
+	if run := s.quorum; run != nil && run.ofDevice != nil && !run.Known {
+		out = append(out, "the status shows "+units.Count(run.count, "member"))
+	}
+	for _, run := range s.devices {
+		out = append(out, run.describe())
+	}
+	out = append(out, s.outside...)
 	if len(s.apart) > 0 {
 		out = append(out, "the cluster is split: "+names(s.apart)+units.Plural(len(s.apart), " runs", " run")+" apart, without quorum")
 	}
@@ -240,6 +251,8 @@ func (s *Status) unknown(c *whatif.Cluster) (out []string) {
 	switch run := s.quorum; {
 	case run == nil:
 		out = append(out, "the status does not show the needed votes: add the output of pvecm status or corosync-quorumtool -s")
+	case run.ofDevice != nil:
+		out = append(out, "corosync-qdevice-tool shows only the connection of its own node, and not the votes of the nodes: add the output of pvecm status")
 	case run.onlyVotes:
 		out = append(out, "the status shows only votes, so it is a guess which nodes or devices have them")
 	case len(run.members) == 0 && run.count < len(c.Nodes):
@@ -304,7 +317,14 @@ func (s *Status) Amend(r *whatif.Report, c *whatif.Cluster) {
 // addFaults keeps an answer from being good beside a fault that the status shows, even if the next failure is harmless.
 func (s *Status) addFaults(r *whatif.Report, c *whatif.Cluster) {
 	faults := s.ha.faults
-	if len(s.present(c.Conf).NoDevice) > 0 && r.Last().Layout.Device != "" {
+	if len(s.outside) > 0 && s.ofOneNode() {
+		faults = append([]fault{{
+			name:   "cluster of one",
+			text:   "the cluster has one node, and " + units.List(s.outside) + ": the join did not happen, or was undone",
+			repair: "join the other machine to this cluster: run pvecm add ADDRESS on it, with the address of this node; it must have no guests and no cluster of its own",
+		}}, faults...)
+	}
+	if s.deviceFails() || len(s.present(c.Conf).NoDevice) > 0 && r.Last().Layout.Device != "" {
 		faults = append([]fault{{
 			name:   "quorum device",
 			text:   "the QDevice does not vote, so the cluster survives less than it was built for",
@@ -365,6 +385,8 @@ func (s *Status) limitToStatus(r *whatif.Report, c *whatif.Cluster) {
 	case !linksKnown && s.quorum.mayLackDevice():
 		r.Answer = whatif.Unknown
 		r.Text = "not enough data: one vote is missing, that of a node or that of a QDevice whose daemon does not run; name the corosync.conf"
+	case s.ofOneNode() && len(c.Nodes) == 1:
+		r.Text = "the cluster has one node, which has quorum by itself; nothing takes over if it fails"
 	case linksKnown:
 		r.Text = "no single failure costs more than its own nodes"
 	default:

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
 )
 
 // Derived is the name of a corosync.conf that is made from a status.
@@ -27,6 +29,9 @@ var optionOfFlag = map[string]string{
 func (s *Status) DeriveConf() ([]byte, error) {
 	nodes, err := s.nodes()
 	if err != nil {
+		return nil, err
+	}
+	if err := s.renumber(nodes); err != nil {
 		return nil, err
 	}
 
@@ -55,6 +60,12 @@ func (s *Status) DeriveConf() ([]byte, error) {
 			if votes > 1 {
 				algorithm = "lms"
 			}
+			for _, shown := range s.devices {
+				algorithm = cmp.Or(shown.algorithm(), algorithm)
+			}
+			if len(s.devices) > 0 && s.devices[0].tieBreaker() != "" {
+				set("quorum.device.net.tie_breaker", s.devices[0].tieBreaker())
+			}
 			set("quorum.device.model", "net")
 			set("quorum.device.votes", votes)
 			set("quorum.device.net.host", "unknown")
@@ -66,6 +77,44 @@ func (s *Status) DeriveConf() ([]byte, error) {
 		return nil, &Error{Reason: strings.ReplaceAll(err.Error(), "\n", "; "), Hint: hintConfig}
 	}
 	return text, nil
+}
+
+var idLike = lazyregexp.New(`\b(0x[0-9a-f]{8}|[1-9][0-9]{4,9})\b`)
+
+// renumber gives small ids to the nodes, and in the status, in place of those that knet refuses. The transports udp and
+// udpu derive such ids from addresses. The nodes are in the order of their ids, and keep it, and their names.
+func (s *Status) renumber(nodes []corosync.Node) error {
+	if len(nodes) == 0 || nodes[len(nodes)-1].ID <= corosync.MaxKnetNodeID {
+		return nil
+	}
+
+	small := map[uint64]uint32{}
+	next := uint32(1)
+	for i := range nodes {
+		if id := nodes[i].ID; id >= 10000 { // Smaller numbers in the text may be no ids.
+			small[uint64(id)] = next
+			nodes[i].ID = next
+		}
+		next = nodes[i].ID + 1
+	}
+
+	same, err := Parse([]byte(idLike.ReplaceAllStringFunc(strings.Join(s.lines, "\n"), func(word string) string {
+		id, _ := strconv.ParseUint(word, 0, 32)
+		switch {
+		case small[id] == 0:
+			return word
+		case strings.HasPrefix(word, "0x"):
+			return fmt.Sprintf("0x%08x", small[id])
+		}
+		return fmt.Sprint(small[id])
+	})))
+	if err != nil {
+		return err
+	}
+
+	same.notes, same.renumbered = s.notes, true
+	*s = *same
+	return nil
 }
 
 const hintConfig = "name the cluster's corosync.conf with --config"
@@ -109,6 +158,9 @@ func (s *Status) nodes() ([]corosync.Node, error) {
 			shown[m.ID] = m
 		}
 		ids = append(ids, run.ids()...)
+		if run.ofDevice != nil {
+			ids = append(ids, run.ofDevice.configured...)
+		}
 		if run.local != 0 {
 			ids = append(ids, run.local)
 		}
@@ -194,9 +246,18 @@ func (s *Status) linkNumbers() []int {
 func (s *Status) assumed(c *whatif.Cluster) string {
 	parts := []string{"the timers of a new cluster of Proxmox VE"}
 
+	if s.renumbered {
+		parts = append(parts, "small node ids in the same order")
+	}
+
 	switch run := s.quorum; {
 	case run == nil:
 		parts = append(parts, "one vote for each node", "no QDevice")
+	case run.ofDevice != nil:
+		parts = append(parts, "one vote for each node")
+		if run.ofDevice.votes() && len(s.devices) < run.count {
+			parts = append(parts, "the QDevice's vote on the other nodes")
+		}
 	case run.expected() == 0 && run.Quorum > 0:
 		parts = append(parts, units.Count(run.expectedOrMost(), "expected vote"))
 	case run.expected() == 0:
@@ -204,7 +265,7 @@ func (s *Status) assumed(c *whatif.Cluster) string {
 	case len(c.Nodes) > run.count:
 		parts = append(parts, "a node for each missing vote (it may be that of a QDevice whose daemon does not run)")
 	}
-	if d := c.Quorum.Device; d != nil {
+	if d := c.Quorum.Device; d != nil && !slices.ContainsFunc(s.devices, func(run *deviceRun) bool { return run.algorithm() != "" }) {
 		parts = append(parts, "the algorithm "+d.Algorithm)
 	}
 

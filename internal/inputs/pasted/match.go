@@ -98,7 +98,7 @@ func (run *quorumRun) mismatch(conf *corosync.Config) string {
 		switch n := nodeOf(conf, m.ID); {
 		case n == nil:
 			return unknownNode(m.ID)
-		case m.Votes != n.Votes:
+		case m.Votes != n.Votes && run.ofDevice == nil:
 			return fmt.Sprintf("node %d has %d votes, and %d in the file", m.ID, m.Votes, n.Votes)
 		case named && !mayBe(n, m.Name):
 			return fmt.Sprintf("node %d is %s, and %s in the file", m.ID, m.Name, describe(n))

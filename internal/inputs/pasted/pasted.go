@@ -1,13 +1,16 @@
 // Package pasted reads the output of Corosync's tools as people paste it: pvecm status and pvecm nodes,
-// corosync-quorumtool, corosync-cfgtool -s or -n, and ha-manager status. A text may have several of them, from several nodes, between
-// prompts and prose. The package turns them into the present state of a whatif.Cluster.
+// corosync-quorumtool, corosync-cfgtool -s or -n, corosync-qdevice-tool -s, and ha-manager status. A text may have
+// several of them, from several nodes, between prompts and prose. The package turns them into the present state of a
+// whatif.Cluster.
 package pasted
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
 )
@@ -16,11 +19,18 @@ import (
 type Status struct {
 	Conf []byte // This is a corosync.conf that the text contains, or nil.
 
-	quorum *quorumRun // The answer starts from this run. It is nil if the text shows only links.
-	apart  []uint32   // These nodes show a ring of their own.
-	links  []*linkRun // There is at most one for each node.
-	ha     haStatus
-	notes  []string
+	quorum  *quorumRun   // The answer starts from this run. It is nil if the text shows only links.
+	apart   []uint32     // These nodes show a ring of their own.
+	links   []*linkRun   // There is at most one for each node.
+	devices []*deviceRun // There is at most one for each node.
+	ha      haStatus
+	notes   []string
+
+	// outside has a sentence for each machine that says that it is not in this cluster.
+	outside []string
+
+	lines      []string // These are the lines of the text, without decoration.
+	renumbered bool     // Large node ids were replaced.
 }
 
 // Error is the reason why a text cannot be used.
@@ -54,12 +64,21 @@ func Is(text []byte) bool {
 	return read(text).found()
 }
 
-func (r *reader) found() bool { return len(r.quorums) > 0 || len(r.links) > 0 || len(r.ha.nodes) > 0 }
+func (r *reader) found() bool {
+	return len(r.quorums) > 0 || len(r.links) > 0 || len(r.devices) > 0 || len(r.ha.nodes) > 0
+}
 
 // Parse reads a text. It refuses output that is cut off, and runs that contradict each other without showing which is newer.
 func Parse(text []byte) (*Status, error) {
 	r := read(text)
 	if !r.found() {
+		if len(r.outside) > 0 {
+			return nil, &Error{Reason: r.outside[0], Hint: "paste the output of pvecm status from a member of the cluster"}
+		}
+		if r.noDevice > 0 {
+			return nil, &Error{r.noDevice, "corosync-qdevice does not run there, so the node has no vote of the QDevice",
+				"see why with systemctl status corosync-qdevice; the output of pvecm status shows what that costs"}
+		}
 		if r.failed > 0 {
 			return nil, &Error{r.failed, "the tool could not reach Corosync, so the output shows nothing about the cluster",
 				"run it as root on a node where Corosync runs; 'quorumwatch explain' finds in the logs why it does not"}
@@ -67,7 +86,10 @@ func Parse(text []byte) (*Status, error) {
 		return nil, &Error{Reason: "no output of Corosync's tools was found", Hint: hintComplete}
 	}
 
-	s := &Status{Conf: r.conf.text(), ha: r.ha}
+	s := &Status{Conf: r.conf.text(), ha: r.ha, outside: r.outside, lines: r.lines}
+	if r.noDevice > 0 {
+		s.Note("line %d: corosync-qdevice does not run there", r.noDevice)
+	}
 	if r.failed > 0 {
 		s.Note("line %d: the tool could not reach Corosync there", r.failed)
 	}
@@ -77,8 +99,19 @@ func Parse(text []byte) (*Status, error) {
 	if err := s.chooseLinks(r.links); err != nil {
 		return nil, err
 	}
+	if err := s.chooseDevices(r.devices); err != nil {
+		return nil, err
+	}
+	if r.failed > 0 && len(s.outside) == 0 && s.ofOneNode() {
+		s.outside = []string{fmt.Sprintf("Corosync does not answer on the machine of line %d", r.failed)}
+	}
 
 	return s, nil
+}
+
+// ofOneNode reports whether the status shows a cluster that expects no other node.
+func (s *Status) ofOneNode() bool {
+	return s.quorum != nil && s.quorum.count == 1 && s.quorum.expected() <= s.quorum.nodeVotes()
 }
 
 // Note adds a sentence about the input to the answer.
@@ -88,14 +121,38 @@ func (s *Status) Note(format string, args ...any) {
 
 // reader sorts the lines of a text into the runs of the tools.
 type reader struct {
-	quorums []*quorumRun
-	links   []*linkRun
-	ha      haStatus
-	conf    confReader
-	failed  int // This is the first line with an error of a tool, or 0.
+	lines    []string
+	quorums  []*quorumRun
+	links    []*linkRun
+	devices  []*deviceRun
+	ha       haStatus
+	conf     confReader
+	failed   int // This is the first line with an error of a tool, or 0.
+	noDevice int // This is a line on which corosync-qdevice-tool finds no daemon, or 0.
+
+	host    string   // It is that of the last shell prompt.
+	outside []string // See Status.
 }
 
-var toolFailed = lazyregexp.New(`^(Cannot initialize \w+ service|Could not initialize corosync)`)
+var (
+	toolFailed = lazyregexp.New(`^(Cannot initialize \w+ service|Could not initialize corosync)`)
+	noCluster  = lazyregexp.New(`corosync\.conf\W* does not exist`)
+	prompt     = lazyregexp.New(`^\[?[a-z_][\w.-]*@([\w.-]{1,63})[: ]`)
+)
+
+// addOther takes what a line outside the output of the tools says about the machine.
+func (r *reader) addOther(number int, line string) {
+	switch m := prompt.FindStringSubmatch(line); {
+	case m != nil:
+		r.host = m[1]
+	case noCluster.MatchString(line):
+		r.outside = append(r.outside, fmt.Sprintf("%s is in no cluster (line %d)", cmp.Or(r.host, "a machine"), number))
+	case corosync.DeviceToolFindsNoDaemon(line):
+		r.noDevice = number
+	case r.failed == 0 && toolFailed.MatchString(line):
+		r.failed = number
+	}
+}
 
 func read(text []byte) *reader {
 	r := &reader{}
@@ -117,14 +174,15 @@ func read(text []byte) *reader {
 		}
 
 		switch {
-		case r.addLink(number, line):
+		case r.addDevice(number, line), r.addLink(number, line):
 			r.endTable()
 		case r.addQuorum(number, line):
-		case r.failed == 0 && toolFailed.MatchString(line):
-			r.failed = number
+		default:
+			r.addOther(number, line)
 		}
 	}
 
+	r.lines = lines
 	r.ha.end()
 
 	// Prose may have a line that begins with "Name:" or "Date:".

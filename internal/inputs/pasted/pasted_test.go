@@ -357,6 +357,7 @@ func FuzzParse(f *testing.F) {
 		f.Add(recorded(f, scene.name, "quorumtool-si", "cfgtool-s"))
 		f.Add(recorded(f, scene.name, "cfgtool-n"))
 	}
+	f.Add(deviceTool(f, "connected") + deviceTool(f, "connecting"))
 	f.Add("Expected votes: 3\nTotal votes: 2\nlrm n1 (old timestamp - dead?, Monday)\nservice vm:1 (n1, error)\n")
 	f.Add("Local node ID 1\nLINK ID 0\nstatus = n33\nLINK ID 1\nstatus = OK\n" + status(0, 3, "2Node", 1) + string(confOf(2, "")))
 

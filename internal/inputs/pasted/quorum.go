@@ -1,6 +1,8 @@
 package pasted
 
 import (
+	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +31,9 @@ type quorumRun struct {
 
 	// onlyVotes is true if count is taken from the votes, because the run has no number of members.
 	onlyVotes bool
+
+	// ofDevice is the output of corosync-qdevice-tool that the run was made from, or nil.
+	ofDevice *deviceRun
 }
 
 // device is what a run shows of a quorum device.
@@ -274,6 +279,16 @@ func (run *quorumRun) agrees(other *quorumRun) bool {
 	return (run.count == other.count || run.onlyVotes || other.onlyVotes) && sameMembers && sameVotes
 }
 
+// otherHost reports whether the first members of two runs have different addresses.
+func (run *quorumRun) otherHost(other *quorumRun) bool {
+	if len(run.members) == 0 || len(other.members) == 0 {
+		return false
+	}
+	a, errA := netip.ParseAddr(run.members[0].Name)
+	b, errB := netip.ParseAddr(other.members[0].Name)
+	return errA == nil && errB == nil && a != b
+}
+
 // chooseQuorum selects the run that the answer starts from.
 func (s *Status) chooseQuorum(runs []*quorumRun, links []*linkRun) error {
 	var states []*quorumRun // These have no member in common.
@@ -327,6 +342,11 @@ func (s *Status) merge(states []*quorumRun, run *quorumRun) ([]*quorumRun, error
 		if tables && !slices.ContainsFunc(run.ids(), old.has) {
 			kept = append(kept, old)
 			continue
+		}
+
+		if run.count == 1 && old.count == 1 && run.otherHost(old) {
+			s.outside = append(s.outside, fmt.Sprintf("%.60s is a cluster of its own (line %d)", run.members[0].Name, run.line))
+			return states, nil
 		}
 
 		if run.agrees(old) {
