@@ -5,13 +5,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
 const (
 	nearby       = 200 * time.Microsecond // It is the delay within a site.
-	corosyncPort = 5405
+	corosyncPort = corosync.DefaultPort
 )
 
 // path is one direction between two nodes on one link, with the faults that lie on it.
