@@ -1,45 +1,11 @@
 package checker
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
-
-// forcedQuorum reports whether this node has quorum only because somebody has lowered the expected votes. Where
-// votequorum lowers them by itself, the agent must have seen the ring without quorum.
-func forcedQuorum(f *facts) bool {
-	d, config := &f.daemon, &f.voting
-	if !d.quorate() || d.members == nil || !d.votesAgree() {
-		return false
-	}
-	if (config.LastManStanding || config.AllowDownscale) && !d.shortfall.waived {
-		return false
-	}
-	if d.quorum.Expected >= config.Expected() || quorateAsConfigured(f, d.members, deviceVotes(d.quorum.Votes)) {
-		return false
-	}
-
-	// While a node joins the cluster, corosync.conf has it before the daemon does.
-	running := f.in.Status.Runtime.Values
-	_, hasFirst := running["nodelist.node.0.nodeid"]
-	_, hasLast := running[fmt.Sprintf("nodelist.node.%d.nodeid", len(f.nodes)-1)]
-
-	return hasLast || !hasFirst
-}
-
-// quorateAsConfigured reports whether some nodes have quorum with the expected votes of corosync.conf.
-func quorateAsConfigured(f *facts, nodes []uint32, device bool) bool {
-	return f.voting.Outcome(votequorum.History{}, nodes, device).Quorate
-}
-
-// nonMembers returns the configured nodes that are not in this node's ring.
-func nonMembers(f *facts) []NodeRef {
-	return peersWith(f, func(_ *facts, p *peer) bool { return p.member != Yes })
-}
 
 // forcedClauses says who was forced to have quorum, and what the danger is.
 func forcedClauses(f *facts) []units.Text {

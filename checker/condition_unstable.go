@@ -59,9 +59,9 @@ func unstableConditions(f *facts, alarms policy.Alarms, incidents *incident.Stat
 		c.instruction = readLogs(f)
 	}
 
-	c.account.fault.Where = c.instruction.Target
 	c.account.add(incident.EffectOther, units.Textf("further alarms are told only if a node stays without quorum, or is about to be fenced"))
 	if c.instruction.Action != incident.ActionReadLog {
+		c.account.fault.Where = c.instruction.Target
 		c.instruction.Avoid = incident.AvoidCorosyncRestart
 	}
 	if forcedQuorum(f) { // The missing nodes must stay off.

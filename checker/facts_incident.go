@@ -66,3 +66,25 @@ func shown(all []Incident) (open, noted []Incident) {
 
 	return open, noted
 }
+
+// peerIncidents returns the incidents in the peers' current bulletins.
+func peerIncidents(f *facts) []incident.PeerIncident {
+	var out []incident.PeerIncident
+	for _, v := range f.views {
+		if !f.current(v) {
+			continue
+		}
+		for _, i := range v.Incidents {
+			ago := func(d time.Duration) time.Time { return v.At.Add(-d) }
+			t := incident.PeerIncident{
+				By: v.Node, Named: incident.Place{Side: i.Side, Link: i.Link, Host: i.Host, Inside: i.Inside},
+				Cause: incident.CauseOf(i.Cause), Since: ago(i.Age), Warned: ago(i.Warned), Calm: i.Calm, Hurts: i.Hurts,
+			}
+			if i.Critical {
+				t.Paged = ago(i.Paged)
+			}
+			out = append(out, t)
+		}
+	}
+	return out
+}

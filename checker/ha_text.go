@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -164,3 +165,14 @@ func (n HANode) doomed() bool { return n.Certain || n.Cause == proxmox.FenceKill
 
 // overdue reports whether the point of no return has passed by all estimates.
 func (n HANode) overdue() bool { return n.NoReturn != nil && n.NoReturn.Latest <= 0 }
+
+func systemctl(args ...string) incident.Command {
+	return append(incident.Command{"systemctl"}, args...)
+}
+
+func guestsGo(n int) units.Text {
+	if n == 0 {
+		return units.Text{}
+	}
+	return units.Textf("%d %s down with it", n, units.Plural(n, "guest goes", "guests go"))
+}

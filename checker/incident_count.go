@@ -28,16 +28,6 @@ type stream struct {
 	forward, backward uint64 // So many probes are known to be lost in each direction.
 }
 
-// lostSince returns the number of probes that were found lost from a time on.
-func (s stream) lostSince(from time.Time) (lost uint64) {
-	for _, l := range s.losses {
-		if !l.At.Before(from) {
-			lost += l.Packets
-		}
-	}
-	return lost
-}
-
 // streamsOf returns the streams that count for an incident. A path counts with both of its agents, even if one has lost nothing.
 func streamsOf(f *facts, i *Incident) []stream {
 	var all []stream

@@ -74,8 +74,6 @@ func cautious(f *facts, in incident.Instruction) incident.Instruction {
 	return in
 }
 
-func lacksQuorum(f *facts) bool { return f.daemon.quorum.Known && !f.daemon.quorum.Quorate }
-
 // hostInstruction is the instruction for a fault of a node itself.
 func hostInstruction(f *facts, i *Incident) incident.Instruction {
 	in := incident.Instruction{Target: nodesTarget(f.refs(i.Place.Side)...)}
@@ -111,15 +109,6 @@ func reviveInstruction(f *facts, nodes []uint32) incident.Instruction {
 	return in
 }
 
-// corosyncRuns reports whether the Corosync of a node answers: here, according to its agent, or to the knet of a third node.
-func corosyncRuns(f *facts, node uint32) bool {
-	if p := f.peer(node); p != nil {
-		return f.current(p.view) && p.view.Corosync || p.out && reachedFrom(f, idsOf(allNodes(f)), node)
-	}
-
-	return f.daemon.fresh
-}
-
 // killCorosync comes before the restart of a Corosync that hangs. The unit stops it with corosync-cfgtool, which would wait
 // for its answer until the node resets.
 var killCorosync = systemctl("kill", "-s", "KILL", "corosync")
@@ -128,10 +117,6 @@ var killCorosync = systemctl("kill", "-s", "KILL", "corosync")
 // Corosync that has ended from one that hangs.
 func corosyncEnded(f *facts, nodes []uint32) bool {
 	return slices.Equal(nodes, []uint32{f.local.ID}) && f.in.Status.Daemon == corosync.DaemonStopped
-}
-
-func systemctl(args ...string) incident.Command {
-	return append(incident.Command{"systemctl"}, args...)
 }
 
 // splitInstruction is the instruction for a fault that divides the cluster. Nodes that this side has lost may run and
@@ -298,15 +283,6 @@ var pathActions = map[Cause]incident.Action{
 	incident.Delay: incident.ActionLimitTraffic,
 	incident.MTU:   incident.ActionAlignMTU,
 	incident.Flows: incident.ActionRemoveBondMember,
-}
-
-func allNodes(f *facts) []NodeRef {
-	nodes := make([]NodeRef, len(f.nodes))
-	for k := range f.nodes {
-		nodes[k] = f.ref(f.nodes[k].ID)
-	}
-
-	return nodes
 }
 
 // adviceFor returns the advice of a finding. In a split it is the instruction of the finding's incident, because advice

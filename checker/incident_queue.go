@@ -234,18 +234,6 @@ func queuePlace(q incident.Queue, paths incident.Target) string {
 	return q.Node.Name + "'s port " + q.Port
 }
 
-// roundWait rounds a wait, which changes with each packet.
-func roundWait(wait Seconds) time.Duration {
-	switch d := wait.Duration(); {
-	case d < 30*time.Millisecond:
-		return d.Round(time.Millisecond)
-	case d < time.Second:
-		return d.Round(10 * time.Millisecond)
-	default:
-		return d.Round(100 * time.Millisecond)
-	}
-}
-
 // limitTraffic words the action on a full queue.
 func (in worded) limitTraffic() string {
 	q := in.Queue

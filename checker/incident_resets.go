@@ -179,13 +179,6 @@ func moreNodes(n int, state string) units.Text {
 	return units.Textf("%d more %s %s", rest, units.Plural(rest, "node is", "nodes are"), state)
 }
 
-func guestsGo(n int) units.Text {
-	if n == 0 {
-		return units.Text{}
-	}
-	return units.Textf("%d %s down with it", n, units.Plural(n, "guest goes", "guests go"))
-}
-
 // guestsWent returns the clause about the guests of nodes that went down, if they had any.
 func guestsWent(down []incident.Reset) units.Text {
 	guests, restarted := 0, 0

@@ -273,3 +273,16 @@ func noteStall(f *facts, i *Incident) {
 		}
 	}
 }
+
+// absence says what is known of lost nodes. One that answers this node's probes is neither down nor cut off from it.
+func absence(f *facts, lost group) string {
+	answers := func(n NodeRef) bool {
+		p := f.peer(n.ID)
+		return p != nil && p.heard && !p.out
+	}
+	if slices.ContainsFunc(lost.Nodes, answers) {
+		return "outside the ring"
+	}
+
+	return "down or cut off"
+}

@@ -177,3 +177,13 @@ func withoutOutage(f *facts, p *mesh.Path) bool {
 
 	return carries && p.WorstGap < outageRun*f.paths[0].interval
 }
+
+// lostSince returns the number of probes that were found lost from a time on.
+func (s stream) lostSince(from time.Time) (lost uint64) {
+	for _, l := range s.losses {
+		if !l.At.Before(from) {
+			lost += l.Packets
+		}
+	}
+	return lost
+}

@@ -212,3 +212,26 @@ func newestTask(pve *proxmox.Snapshot) (newest proxmox.Task, ok bool) {
 	}
 	return newest, ok
 }
+
+// queueing returns how long the packets of a lossy path wait in a queue, or 0. A queue drops packets only when it is
+// full, so most round trips are then near the longest. Jitter spreads them evenly, and a faulty cable leaves them as they were.
+func queueing(path *path) time.Duration {
+	usual := window(&path.obs.Summary, 10*time.Minute)
+	if path.ten == nil || usual == nil {
+		return 0
+	}
+
+	least := max(leastQueue, usual.RTT.Min)
+
+	typical, long := path.ten.RTT.P50, path.ten.RTT.P90
+	if newest := &path.obs.Summary.RTT; typical-usual.RTT.Min < least { // It may have filled only a moment ago.
+		typical, long = min(newest.Smoothed, newest.Latest), path.ten.RTT.P99
+	}
+
+	wait := typical - usual.RTT.Min
+	nearLongest := long-typical < wait/3
+	if wait < least || !nearLongest {
+		return 0
+	}
+	return wait
+}

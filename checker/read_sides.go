@@ -41,9 +41,13 @@ func pairOf(a, b uint32) pair { return pair{min(a, b), max(a, b)} }
 func divide(f *facts) division {
 	d := division{here: []uint32{f.local.ID}}
 
+	// Once the cluster is divided, the headline says who has quorum. That must not outlast the loss of one of those nodes.
+	divided := slices.ContainsFunc(f.peers, func(p *peer) bool { return f.cutOff(p) || p.lost() || corosyncStopped(f, p) })
+
 	var unreached, apart []uint32
 	for _, p := range f.peers {
-		cutOff := f.cutOff(p) && p.verdict != reachable
+		silent := divided && f.cutOf(p.node.ID) != nil && p.gap >= bulletinLag
+		cutOff := (f.cutOff(p) || silent) && p.verdict != reachable
 		switch {
 		case corosyncStopped(f, p):
 			d.leaving = d.leaving || p.inRing()

@@ -113,16 +113,3 @@ func (p *peer) reach(t *timing) Reach {
 	}
 	return ReachUp
 }
-
-// agentState returns the state of the peer's agent.
-func (p *peer) agentState() Agent {
-	switch {
-	case p.verdict == stoppedAgent, p.verdict == departed && p.leaving():
-		return AgentStopped
-	case p.verdict == silentAgent:
-		return AgentSilent
-	case p.heard:
-		return AgentHeard
-	}
-	return AgentUnknown
-}

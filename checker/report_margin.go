@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/margin"
@@ -90,30 +89,4 @@ func gapMargin(f *facts) Margin {
 	m.TenMin = marginAfter(ten, f.token)
 
 	return m
-}
-
-// bestGap returns the worst gap towards the peer in a window, or unknownGap, and its link. With one link it is the gap
-// of that path. With several links it is the time in which none of them worked; short gaps are only known to within a
-// few probes.
-func (p *peer) bestGap(f *facts, length time.Duration) (gap time.Duration, link int) {
-	gap = unknownGap
-	links := 0
-	for _, path := range p.paths {
-		if !path.measured() || path.obs.Blind {
-			continue
-		}
-		links++
-
-		w := cmp.Or(path.clean(&f.instant, length), path.minute, path.ten)
-		if w != nil && (gap == unknownGap || w.WorstGap < gap) {
-			gap = w.WorstGap
-			link = path.obs.Link
-		}
-	}
-
-	if links > 1 && gap != unknownGap {
-		shared := &p.state.gaps
-		gap = max(shared.open, shared.worst.longest(f.instant, length), min(gap, 3*p.interval))
-	}
-	return gap, link
 }

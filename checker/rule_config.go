@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/units"
@@ -105,4 +106,26 @@ func ruleStandalone(f *facts) []Finding {
 		Subject:  "cluster",
 		Title:    units.Textf("this node is not in a cluster: there is no corosync.conf"),
 	}}
+}
+
+// withPortIncident puts the weak points of this node under the incident about its ports, if that tells them.
+func withPortIncident(f *facts, weak []Finding) []Finding {
+	if f.in.Cabling == nil || len(f.in.Cabling.Faults) == 0 {
+		return weak
+	}
+
+	weak = slices.Clone(weak)
+	for k := range weak {
+		w := &weak[k]
+		names := func(p PortFault) bool {
+			ofBond := w.Code == lint.CodeBondPortDown && w.Subject == p.Bond && p.Working > 0
+
+			return ofBond || w.Code == lint.CodePortSlow && w.Subject == p.Port
+		}
+		if slices.ContainsFunc(f.in.Cabling.Faults, names) {
+			w.Incident = incident.KindPort.Traits().Key
+		}
+	}
+
+	return weak
 }

@@ -106,3 +106,6 @@ func times(n int) string {
 	}
 	return strconv.Itoa(n) + " times"
 }
+
+// own returns the Path that stands for a node itself.
+func own(node uint32) incident.Path { return incident.Path{A: node, B: node, Link: incident.AllLinks} }

@@ -11,9 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// own returns the Path that stands for a node itself.
-func own(node uint32) incident.Path { return incident.Path{A: node, B: node, Link: incident.AllLinks} }
-
 // stepIncidents turns the findings of this instant and the peers' bulletins into incidents.
 func stepIncidents(f *facts, prev *incident.State, drafts []Finding) incident.State {
 	next := prev.Step(evidence(f, drafts))
@@ -289,28 +286,6 @@ func costs(f *facts) []incident.Cost {
 	}
 	if f.ring.stuck {
 		out = append(out, incident.Cost{At: f.now, Unsettled: true})
-	}
-	return out
-}
-
-// peerIncidents returns the incidents in the peers' current bulletins.
-func peerIncidents(f *facts) []incident.PeerIncident {
-	var out []incident.PeerIncident
-	for _, v := range f.views {
-		if !f.current(v) {
-			continue
-		}
-		for _, i := range v.Incidents {
-			ago := func(d time.Duration) time.Time { return v.At.Add(-d) }
-			t := incident.PeerIncident{
-				By: v.Node, Named: incident.Place{Side: i.Side, Link: i.Link, Host: i.Host, Inside: i.Inside},
-				Cause: incident.CauseOf(i.Cause), Since: ago(i.Age), Warned: ago(i.Warned), Calm: i.Calm, Hurts: i.Hurts,
-			}
-			if i.Critical {
-				t.Paged = ago(i.Paged)
-			}
-			out = append(out, t)
-		}
 	}
 	return out
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // This file words who runs and who does not, for the headline of every view and the subject of every message.
@@ -37,11 +36,6 @@ func liesInLostNode(f *facts, i *Incident) bool {
 	}
 
 	return i.Cause.Own() && !revived(f, i) && !i.Place.Has(f.local.ID)
-}
-
-// cutExplains reports whether the repair of the network ends a countdown.
-func cutExplains(n *HANode) bool {
-	return n.Cause == proxmox.FenceNoQuorum || n.Cause == proxmox.FenceRing || n.Cause == proxmox.FenceRepaired
 }
 
 // farPartitions returns the partitions that are not in this node's ring, or will leave it.
@@ -167,19 +161,6 @@ func lostSideClause(f *facts, far []Partition) units.Text {
 	return units.Textf("%s %s %s", lost, lost.verb("is", "are"), absence(f, lost))
 }
 
-// absence says what is known of lost nodes. One that answers this node's probes is neither down nor cut off from it.
-func absence(f *facts, lost group) string {
-	answers := func(n NodeRef) bool {
-		p := f.peer(n.ID)
-		return p != nil && p.heard && !p.out
-	}
-	if slices.ContainsFunc(lost.Nodes, answers) {
-		return "outside the ring"
-	}
-
-	return "down or cut off"
-}
-
 // stoppedClause says that this side has no quorum, and when its armed nodes reset.
 func stoppedClause(f *facts, here group) units.Text {
 	has := here.verb("has", "have")
@@ -217,31 +198,6 @@ func hasDeadline(f *facts, nodes []NodeRef) bool {
 		named := slices.ContainsFunc(nodes, func(r NodeRef) bool { return r.Name == n.Name })
 		return named && n.Counting == Yes && n.repairable()
 	})
-}
-
-// countingAmong returns those of some nodes whose watchdogs count down, and the time from the first reset to the last.
-func countingAmong(f *facts, nodes []NodeRef) (counting []NodeRef, in *Until) {
-	if f.ha == nil {
-		return nil, nil
-	}
-
-	for _, n := range f.ha.Nodes {
-		k := slices.IndexFunc(nodes, func(r NodeRef) bool { return r.Name == n.Name })
-		if k < 0 || n.Counting != Yes {
-			continue
-		}
-
-		counting = append(counting, nodes[k])
-		switch u := n.Reset; {
-		case u == nil:
-		case in == nil:
-			in = u
-		default:
-			in = &Until{Earliest: min(in.Earliest, u.Earliest), Likely: min(in.Likely, u.Likely), Latest: max(in.Latest, u.Latest)}
-		}
-	}
-
-	return counting, in
 }
 
 // otherSideClause says what a side without quorum knows of the others.

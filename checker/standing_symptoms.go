@@ -3,7 +3,6 @@ package checker
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/policy"
@@ -137,25 +136,6 @@ func (s *symptoms) withCountdown(n *HANode) *Incident {
 	return s.incidentWith(func(i Incident) bool { return slices.ContainsFunc(i.Resets, runs) })
 }
 
-// firstToReset returns this node if its watchdog counts down, or else the node that resets first, or nil.
-func firstToReset(f *facts) (first *HANode) {
-	if f.ha == nil {
-		return nil
-	}
-
-	for k := range f.ha.Nodes {
-		switch n := &f.ha.Nodes[k]; {
-		case n.Counting != Yes:
-		case n.Name == f.ownName:
-			return n
-		case first == nil || first.Reset == nil || n.Reset != nil && n.Reset.Likely < first.Reset.Likely:
-			first = n
-		}
-	}
-
-	return first
-}
-
 // resettingNodes returns the nodes whose watchdogs count down. Another node whose time is over has been reset already.
 func resettingNodes(f *facts) (nodes []NodeRef) {
 	if f.ha == nil {
@@ -172,31 +152,6 @@ func resettingNodes(f *facts) (nodes []NodeRef) {
 	return nodes
 }
 
-// expelled reports whether a peer is outside of the membership although it has not left it cleanly: it was lost, its
-// Corosync has run for long enough to join, or others see it in danger.
-func expelled(f *facts, p *peer) bool {
-	wait := joinWithin
-	if p.state.ranOn {
-		wait = viewFresh
-	}
-
-	return p.member == No && (p.lost() || f.ago(p.state.outsideSince) > wait || pagedByOthers(f, p))
-}
-
-// pagedByOthers reports whether this node cannot hear a peer, and another has present evidence of a critical fault of
-// that peer itself, such as its countdown.
-func pagedByOthers(f *facts, p *peer) bool {
-	about := func(i incident.PeerIncident) bool {
-		present := !i.Paged.IsZero() && f.ago(i.Paged) < viewFresh && f.ago(i.Warned) < viewFresh
-		return present && i.Cause.Own() && slices.Equal(i.Named.Side, []uint32{p.node.ID})
-	}
-
-	return p.out && p.member == No && slices.ContainsFunc(peerIncidents(f), about)
-}
-
-// joinWithin is how long a Corosync that has started may take to join the others.
-const joinWithin = 15 * time.Second
-
 // joins reports whether this node lacks quorum only because its Corosync has just started, and has yet to join a ring that has it.
 func (s *symptoms) joins() bool {
 	f := s.facts
@@ -206,27 +161,6 @@ func (s *symptoms) joins() bool {
 	othersRun := slices.ContainsFunc(f.views, func(v *PeerView) bool { return f.current(v) && v.Corosync && v.Quorate })
 
 	return starting && (othersRun || unheard && f.daemon.seenStart)
-}
-
-// memberWithoutQuorum reports whether a member of this ring says that it has no quorum. That happens if it lacks the
-// vote of the quorum device.
-func memberWithoutQuorum(f *facts, p *peer) bool {
-	if p.member != Yes || !f.current(p.view) || !p.view.Corosync || f.ring.young {
-		return false
-	}
-
-	return !p.view.Quorate && p.view.RingSeq == f.in.Status.RingID.Seq
-}
-
-// peersWith returns the peers that meet a condition.
-func peersWith(f *facts, condition func(*facts, *peer) bool) (nodes []NodeRef) {
-	for _, p := range f.peers {
-		if condition(f, p) {
-			nodes = append(nodes, f.ref(p.node.ID))
-		}
-	}
-
-	return nodes
 }
 
 // lossyToDevice returns the members whose paths to the quorum device are failing. The device is there for a split, and

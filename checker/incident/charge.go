@@ -181,9 +181,23 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 	default:
 		i.TokenLosses++
 		s.tokenLostAt = e.Now
-		i.see(policy.At(e.Now, i.trouble(e), policy.Token))
+		i.see(policy.At(e.Now, s.tokenKind(e, i), policy.Token))
 		i.note(c.At, EventTokenLost, "Corosync lost the token")
 	}
+}
+
+// tokenKind returns the kind of trouble that has cost a token. While the ring takes in a cut or its repair, that is the cut.
+func (s *State) tokenKind(e *Evidence, charged *Incident) policy.Kind {
+	changesRing := func(i Incident) bool {
+		alarms := i.Verdict.Kind == policy.Cut && len(i.Alarm.Starts) > 0 && i.Alarm.Clear.IsZero()
+
+		return alarms && !s.longUnused(&i)
+	}
+	if slices.ContainsFunc(s.Open, changesRing) {
+		return policy.Cut
+	}
+
+	return charged.trouble(e)
 }
 
 // worst returns the active incident that a cost belongs to: the one about a lost node, else one whose fault lasts, else the

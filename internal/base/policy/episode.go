@@ -115,7 +115,7 @@ func (all episodes) last(meets func(*Episode) bool) (last time.Time) {
 
 // duringCut reports whether an episode is only an effect of a cut.
 func (all episodes) duringCut(e *Episode) bool {
-	return slices.ContainsFunc(all, func(o Episode) bool {
+	return e.Kind == Cut || slices.ContainsFunc(all, func(o Episode) bool {
 		return o.Kind == Cut && (o.Cost == Member || o.Cost == Spare) && o.touches(e.Span)
 	})
 }

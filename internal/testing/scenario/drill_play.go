@@ -37,6 +37,9 @@ type Compared struct {
 	// Results counts the sides that had settled.
 	Results int
 
+	// Unstable counts those that owed no result, because they had called the cluster unstable.
+	Unstable int
+
 	// Blames counts the parts of the cluster that were named as the fault.
 	Blames int
 
@@ -79,6 +82,7 @@ func (c *Compared) Add(o Compared) {
 	c.Followed += o.Followed
 	c.Deadlines += o.Deadlines
 	c.Waived += o.Waived
+	c.Unstable += o.Unstable
 	c.Harms += o.Harms
 	c.Forced += o.Forced
 	c.Views += o.Views

@@ -28,6 +28,7 @@ type remedy struct {
 var commandStarts = map[string][]Process{
 	"systemctl start corosync":                {CorosyncKilled, CorosyncStopped},
 	"systemctl restart corosync":              {CorosyncKilled, CorosyncStopped},
+	"systemctl start corosync-qdevice":        {CorosyncKilled, CorosyncStopped}, // It follows the start of Corosync.
 	"systemctl enable --now corosync-qdevice": {Qdevice},
 	"systemctl restart corosync-qdevice":      {Qdevice},
 	"systemctl restart corosync-qnetd":        {Qnetd},

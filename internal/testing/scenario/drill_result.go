@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // This file checks that each side says what has happened to it.
@@ -117,15 +119,29 @@ func (p *drillPlay) checkResults() {
 			continue
 		}
 
-		if key := fmt.Sprint(s.nodes, s.decided); !p.judged[key] {
+		unstable := p.toldUnstable(s.nodes)
+		switch key := fmt.Sprint(s.nodes, s.decided); {
+		case p.judged[key]:
+		case unstable:
+			p.judged[key] = true
+			p.compared.Unstable++
+		default:
 			p.judged[key] = true
 			p.compared.Results++
 		}
-		if wrong := p.wrongResult(s); wrong != "" {
+
+		if wrong := p.wrongResult(s); wrong != "" && !unstable {
 			p.oracle.violate(RuleResult, "%s settled %v ago, but %s", p.Cluster.list(s.nodes), p.oracle.since(s.decided), wrong)
 		}
 	}
 	p.twoQuorums = p.twoQuorums || p.sidesWithQuorum() > 1
+}
+
+// toldUnstable reports whether one of these nodes has called the cluster unstable. That alert stands for the results.
+func (p *drillPlay) toldUnstable(nodes []uint32) bool {
+	return slices.ContainsFunc(p.world.Messages(), func(m Message) bool {
+		return m.Key == policy.Unstable && slices.Contains(nodes, m.From)
+	})
 }
 
 func (p *drillPlay) sidesWithQuorum() int {
