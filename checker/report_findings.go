@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 )
@@ -43,6 +44,9 @@ func settleFindings(
 		found.Runbook = entry.Runbook()
 		found.Incident = cmp.Or(found.Incident, tell.incidentOf(&found, entry))
 		found.Advice = tell.adviceFor(&found, entry)
+		if harmlessLoss(&found, open) {
+			found.Severity = Info
+		}
 
 		since := cmp.Or(found.Since, f.now)
 		t, known := prev[found.Key]
@@ -64,4 +68,12 @@ func settleFindings(
 	markExplained(settled)
 
 	return settled, held
+}
+
+// harmlessLoss reports whether a finding has loss that Corosync tolerates, or loss that has ended with its incident.
+func harmlessLoss(found *Finding, open []Incident) bool {
+	tolerates := func(i Incident) bool { return i.Key == found.Incident && i.Tolerated && i.Severity < Warning }
+	over := found.Incident == "" && found.Cause == incident.Unknown
+
+	return found.Code == CodePathLoss && (over || slices.ContainsFunc(open, tolerates))
 }

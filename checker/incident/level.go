@@ -164,21 +164,20 @@ func (s *State) judge(e *Evidence, i *Incident) {
 	s.Places = append(s.Places, placeRecord{i.Key, record})
 }
 
-// takeRecord removes the records of an incident's place from the State, and returns them as one.
+// takeRecord removes the record of an incident's place from the State. It adds what the incident has left at its former places.
 func (s *State) takeRecord(i *Incident) (record policy.Record) {
-	found := false
-	s.Places = slices.DeleteFunc(s.Places, func(p placeRecord) bool {
-		own := p.Key == i.Key || slices.Contains(i.Former, p.Key) && s.Open.find(p.Key) == nil
-		switch {
-		case own && found:
-			record = record.Joined(p.Record)
-		case own:
-			record, found = p.Record, true
-		}
-		return own
-	})
+	if k := slices.IndexFunc(s.Places, func(p placeRecord) bool { return p.Key == i.Key }); k >= 0 {
+		record = s.Places[k].Record
+		s.Places = slices.Delete(s.Places, k, k+1)
+	}
 
-	if !found && i.shown() { // An older agent has stored the incident.
+	for k := range s.Places {
+		if p := &s.Places[k]; slices.Contains(i.Former, p.Key) && s.Open.find(p.Key) == nil {
+			record, p.Record = record.TakeSince(i.Since, p.Record)
+		}
+	}
+
+	if len(record.Episodes) == 0 && i.shown() { // An older agent has stored the incident.
 		i.see(policy.At(i.Warned, policy.Cut, policy.Spare))
 		if i.Severity == Critical {
 			i.see(policy.At(i.Paged, policy.Cut, policy.Paged))

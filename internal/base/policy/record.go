@@ -227,16 +227,23 @@ func (r Record) Retuned(now time.Time) Record {
 	return r
 }
 
-// Joined returns the record with the episodes of another, whose place has turned out to be the same.
-func (r Record) Joined(o Record) Record {
+// TakeSince moves the episodes since a time from another record to this one: their place has turned out to be this.
+func (r Record) TakeSince(since time.Time, o Record) (joined, rest Record) {
+	moves := func(e Episode) bool { return !e.To.Before(since) }
+	if !slices.ContainsFunc(o.Episodes, moves) {
+		return r, o
+	}
+
 	r.Episodes = slices.Clone(r.Episodes)
 	for _, e := range o.Episodes {
-		r.Episodes = r.Episodes.add(e)
+		if moves(e) {
+			r.Episodes = r.Episodes.add(e)
+		}
 	}
 	r.Tuned, r.Told = instants.Later(r.Tuned, o.Tuned), max(r.Told, o.Told)
 	r.Rising = cmp.Or(r.Rising, o.Rising)
 
-	return r
+	return r, Record{Episodes: slices.DeleteFunc(slices.Clone(o.Episodes), moves), Tuned: o.Tuned}
 }
 
 // Skipped returns the record after a time in which nothing was measured. That time is no pause, and no calm.

@@ -37,8 +37,8 @@ type Compared struct {
 	// Results counts the sides that had settled.
 	Results int
 
-	// Unstable counts those that owed no result, because they had called the cluster unstable.
-	Unstable int
+	// Limited counts those that owed no result, because they had reached a limit for messages.
+	Limited int
 
 	// Blames counts the parts of the cluster that were named as the fault.
 	Blames int
@@ -82,7 +82,7 @@ func (c *Compared) Add(o Compared) {
 	c.Followed += o.Followed
 	c.Deadlines += o.Deadlines
 	c.Waived += o.Waived
-	c.Unstable += o.Unstable
+	c.Limited += o.Limited
 	c.Harms += o.Harms
 	c.Forced += o.Forced
 	c.Views += o.Views

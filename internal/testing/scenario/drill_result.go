@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -119,29 +120,39 @@ func (p *drillPlay) checkResults() {
 			continue
 		}
 
-		unstable := p.toldUnstable(s.nodes)
+		limited := p.limited(s.nodes)
 		switch key := fmt.Sprint(s.nodes, s.decided); {
 		case p.judged[key]:
-		case unstable:
+		case limited:
 			p.judged[key] = true
-			p.compared.Unstable++
+			p.compared.Limited++
 		default:
 			p.judged[key] = true
 			p.compared.Results++
 		}
 
-		if wrong := p.wrongResult(s); wrong != "" && !unstable {
+		if wrong := p.wrongResult(s); wrong != "" && !limited {
 			p.oracle.violate(RuleResult, "%s settled %v ago, but %s", p.Cluster.list(s.nodes), p.oracle.since(s.decided), wrong)
 		}
 	}
 	p.twoQuorums = p.twoQuorums || p.sidesWithQuorum() > 1
 }
 
-// toldUnstable reports whether one of these nodes has called the cluster unstable. That alert stands for the results.
-func (p *drillPlay) toldUnstable(nodes []uint32) bool {
-	return slices.ContainsFunc(p.world.Messages(), func(m Message) bool {
-		return m.Key == policy.Unstable && slices.Contains(nodes, m.From)
-	})
+// limited reports whether one of these nodes has called the cluster unstable, or has sent as many messages as it may.
+func (p *drillPlay) limited(nodes []uint32) bool {
+	sent := map[uint32]int{}
+	for _, m := range p.world.Messages() {
+		if !slices.Contains(nodes, m.From) {
+			continue
+		}
+
+		sent[m.From]++
+		if path.Base(m.Key) == policy.Unstable || sent[m.From] >= policy.MostMessages {
+			return true
+		}
+	}
+
+	return false
 }
 
 func (p *drillPlay) sidesWithQuorum() int {

@@ -68,7 +68,7 @@ func (t Tally) String() string {
 		return text
 	}
 
-	text += fmt.Sprintf(" unstable-sides=%d", t.Compared.Unstable)
+	text += fmt.Sprintf(" limited-sides=%d", t.Compared.Limited)
 	text += fmt.Sprintf(" flickers=%d promises-checked=%d deadlines=%d waived=%d excused=%d",
 		t.Compared.Flickers, t.Compared.Followed, t.Compared.Deadlines, t.Compared.Waived, t.Compared.allExcused())
 	for excuse, count := range t.Compared.Excused {
