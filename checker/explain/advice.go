@@ -91,8 +91,12 @@ func (l *Logs) absentFirst(f *fault) (out []statement) {
 
 		if len(lines) > 0 && (fewest < 0 || len(missing) < fewest) {
 			fewest = len(missing)
-			out = f.say(lines, "%s still missing where these logs end: restore contact first, until %s lists all nodes",
-				wasWere(l.names(missing)), l.fill("{showMembers}", f))
+			step := "bring the missing node back"
+			if len(f.downs) > 0 {
+				step = "repair the connection"
+			}
+			out = f.say(lines, "first %s: where these logs end, %s is still without %s (%s shows whether it is now)",
+				step, n.name, units.List(l.names(missing)), l.fill("{showMembers}", f))
 		}
 	}
 

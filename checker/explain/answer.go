@@ -140,7 +140,10 @@ func (l *Logs) summary(f *fault) []statement {
 	if f.atPort() {
 		out = append(out, l.lostCarriers(f)...)
 	}
-	out = slices.Concat(out, l.tell(f, f.what), l.hostTrouble(f))
+	if f.cause != isolated || len(f.mayBeFences()) == 0 { // Otherwise the first sentence has said it.
+		out = append(out, l.tell(f, f.what)...)
+	}
+	out = append(out, l.hostTrouble(f)...)
 	if f.because != "" && !(f.atPort() && f.cause == cut) {
 		out = append(out, l.tell(f, f.because)...)
 	}

@@ -21,26 +21,54 @@ var carrierLosses = []logs.Kind{logs.CarrierDown, logs.BondDown}
 // carrierAlone is the cause for a port that lost its carrier while no line shows a fault of the cluster.
 var carrierAlone = &cause{
 	name: CauseNetworkCut, detail: detailCarrier, confidence: Possible, kinds: carrierLosses, local: true, recurs: time.Hour,
-	when: func(_ *Logs, s *sign) bool { // Drivers log it when they start and stop.
-		booting := s.node.has(s.At.Add(-quietPeriod), s.At, logs.Boot, logs.KernelStart)
-		return s.weight != normal && !s.nearFault && !booting
-	},
+	when:     func(_ *Logs, s *sign) bool { return !s.nearFault && !s.atBoot() },
 	complete: func(_ *Logs, f *fault) { f.carriers = f.signs },
 	what:     "No line shows that Corosync lost a link at that time.",
 	unknown:  []string{"whether Corosync uses that port: corosync-cfgtool -s and ip address show it"},
 }
 
+// carrierFirst is the cause for trouble of the ring that no line about a link places, after a port lost its carrier.
+var carrierFirst = &cause{
+	name: CauseNetworkCut, confidence: Possible,
+	what:    "At {clock}, {nodes} then logged \"{line}\": {meaning}.",
+	unknown: carrierAlone.unknown,
+}
+
+// The times by which a lost link follows a lost carrier, and a driver's line may follow a lost link.
+const (
+	linkFollows = 30 * time.Second
+	driverTakes = 10 * time.Second
+)
+
+// atBoot reports whether a line is one of a start. Drivers log a lost carrier then.
+func (s *sign) atBoot() bool {
+	return s.weight == normal || s.node.has(s.At.Add(-quietPeriod), s.At, logs.Boot, logs.KernelStart)
+}
+
+// blamePort makes a lost carrier the cause of trouble in the ring that has no other.
+func blamePort(f *fault) {
+	ofRing := f.cause == unexplainedTrouble && f.signs[0].telling() <= 0
+	if !ofRing && !slices.Contains([]*cause{isolated, lostByName, noQuorum, tokenOnly, unsettled, takesNoMessages}, f.cause) {
+		return
+	}
+
+	for _, n := range f.nodes {
+		for _, s := range n.between(f.from.Add(-linkFollows), f.from.Add(clockNoise), carrierLosses...) {
+			if !s.atBoot() {
+				s.nearFault = true
+				f.carriers = append(f.carriers, s)
+				f.cause, f.confidence = carrierFirst, carrierFirst.confidence
+			}
+		}
+	}
+}
+
 // carriersAt returns the lines of ports at either end of some links that lost their carrier when these went down. It
 // returns none if most of the links went down without that.
 func (l *Logs) carriersAt(downs []down) (lines []*sign) {
-	const (
-		knetTakes   = 30 * time.Second
-		driverTakes = 10 * time.Second
-	)
-
 	explained := 0
 	for _, d := range downs {
-		near := slices.DeleteFunc(l.signs(d.At.Add(-knetTakes), d.At.Add(driverTakes), carrierLosses...), func(s *sign) bool {
+		near := slices.DeleteFunc(l.signs(d.At.Add(-linkFollows), d.At.Add(driverTakes), carrierLosses...), func(s *sign) bool {
 			atAnEnd := s.node == d.node || s.node.id == d.peer || s.node.guessed || s.node.id >= noID
 			back := s.carrierBack()
 			return !atAnEnd || d.ofLink() && back != nil && d.At.Sub(back.At) > driverTakes
@@ -93,6 +121,10 @@ func (f *fault) atPort() bool { return len(f.carriers) > 0 && f.name != CauseUnk
 func portsOf(lines []*sign) (text string, ports int, nodes []*node) {
 	byNode := map[*node][]string{}
 	for _, s := range lines {
+		ofItsPort := func(o *sign) bool { return o.node == s.node && o.Kind == logs.CarrierDown }
+		if s.Kind == logs.BondDown && slices.ContainsFunc(lines, ofItsPort) { // A bond only follows its ports.
+			continue
+		}
 		nodes = appendNew(nodes, s.node)
 		byNode[s.node] = appendNew(byNode[s.node], s.port())
 	}
@@ -136,7 +168,7 @@ func (l *Logs) lostCarriers(f *fault) []statement {
 	}
 	switch {
 	case len(back) == 0:
-		text += "; no line shows that it came back"
+		text += "; no line shows that the carrier came back"
 	case most > 1 || len(back) > 1:
 		text += fmt.Sprintf("; %s back after at most %s", wasWere(back), units.Whole(max(longest, time.Second)))
 	default:
@@ -145,10 +177,10 @@ func (l *Logs) lostCarriers(f *fault) []statement {
 	return f.say(lines, "%s.", text)
 }
 
-// together reports whether several ports lost their carrier at one moment. A bond only follows its ports.
+// together reports whether several ports lost their carrier at one moment.
 func together(carriers []*sign) bool {
 	_, ports, _ := portsOf(slices.DeleteFunc(slices.Clone(carriers), func(s *sign) bool {
-		return s.Kind == logs.BondDown || s.At.Sub(carriers[0].At).Abs() > clockNoise
+		return s.At.Sub(carriers[0].At).Abs() > clockNoise
 	}))
 	return ports > 1
 }

@@ -32,7 +32,7 @@ var (
 	lossy = &cause{
 		name:    CausePacketLoss,
 		what:    "The network between {between} loses packets{link}, so that contact is repeatedly lost and restored.",
-		because: "knet takes a link down when it misses the answers to its pings, and that happened {flaps}.",
+		because: "{flaps}",
 		reasons: (*Logs).networkReasons,
 		unknown: []string{"how much is lost, and in which direction: both ends log the same"},
 		advice: []string{

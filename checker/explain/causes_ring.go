@@ -16,7 +16,7 @@ import (
 const compareLinks = "see on each node whether it reaches all others (corosync-cfgtool -n), and which members it has ({showMembers})"
 
 var unsettled = &cause{
-	name: causeUnsettled, confidence: Possible, kinds: []logs.Kind{logs.NewMembership}, symptom: true, local: true,
+	name: causeUnsettled, confidence: Possible, kinds: []logs.Kind{logs.NewMembership}, symptom: true,
 	when: func(_ *Logs, s *sign) bool {
 		return s.sameMembers() && len(s.node.sameRings(s.At.Add(-2*nearby), s.At.Add(2*nearby))) >= fewestRings
 	},
@@ -24,7 +24,15 @@ var unsettled = &cause{
 	what:     "The ring does not settle on {nodes}: {rings}.",
 	because:  "These logs do not show why; usually a further node is heard but cannot join, as when its packets pass in one direction only, or the token is lost again and again.",
 	pveWhy:   []string{"Corosync takes no messages while a ring forms, so /etc/pve waits each time."},
-	unknown:  []string{"which node or path disturbs the ring: the logs of all nodes show it, also of those that are no members"},
+	reasons: func(l *Logs, f *fault) []statement {
+		waits := l.linesOf(f, f.from, f.to.Add(nearby), logs.PmxcfsWaits, logs.PmxcfsWriteFailed)
+		if len(waits) == 0 {
+			return nil
+		}
+		s := slices.MaxFunc(waits, func(a, b *sign) int { return cmp.Compare(a.waited(), b.waited()) })
+		return f.say(one(s), "pmxcfs on %s waited for up to %s until Corosync took a message.", s.node.name, units.Whole(max(time.Second, s.waited())))
+	},
+	unknown: []string{"which node or path disturbs the ring: the logs of all nodes show it, also of those that are no members"},
 	advice: []string{
 		compareLinks + "; stop Corosync on a node that is no member, and see whether the ring settles",
 		"measure both directions of all paths: run 'quorumwatch check' on a node",
@@ -32,11 +40,11 @@ var unsettled = &cause{
 }
 
 var takesNoMessages = &cause{
-	name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logs.PmxcfsWaits}, symptom: true, local: true,
+	name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logs.PmxcfsWaits, logs.PmxcfsWriteFailed}, symptom: true, local: true,
 	when: func(_ *Logs, s *sign) bool {
 		const usual = 3 * time.Second
 
-		if s.last.Sub(s.At) >= syncTakes || s.waited() >= syncTakes {
+		if s.waited() > 0 && s.last.Sub(s.At) >= syncTakes || s.waited() >= syncTakes {
 			return true
 		}
 		return s.waited() >= usual && s.weight == troubling && !s.around(nearby, quorumLosses...)
@@ -50,7 +58,7 @@ var takesNoMessages = &cause{
 	},
 	what:    "Corosync on {nodes} took no messages from {clock} on, {waits}, so /etc/pve hung.",
 	because: "It does that while its ring forms or synchronizes; these logs do not show what held that up.",
-	why:     []string{"pmxcfs kept trying: {line}"},
+	why:     []string{"pmxcfs tried in vain to send: {line}"},
 	unknown: syncUnknown,
 	advice:  slices.Concat([]string{compareLinks}, syncAdvice),
 }
@@ -73,9 +81,17 @@ func (f *fault) weighLength() {
 	}
 }
 
-// waited returns for how long pmxcfs had been trying to send.
+// waited returns for how long pmxcfs had been trying to send, or 0.
 func (s *sign) waited() time.Duration {
-	const retryTakes, mostRetries = 100 * time.Millisecond, 1 << 24
+	const (
+		retryTakes  = 100 * time.Millisecond
+		lastRetry   = 100 // of a message; a join is tried for ever
+		mostRetries = 1 << 24
+	)
+
+	if reason := s.Value("error"); reason == "6" || reason == "CS_ERR_TRY_AGAIN" {
+		return lastRetry * retryTakes
+	}
 	return time.Duration(min(s.Int("count"), mostRetries)) * retryTakes
 }
 

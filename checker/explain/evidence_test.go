@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/explain"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
@@ -117,34 +118,46 @@ var foreign = [][]string{
 // its statements and its proof.
 func TestOtherIncidentsChangeNothing(t *testing.T) {
 	for i, whole := range journals(t) {
+		begins := latest
+		for _, cover := range read(t, whole.files).Explain().Covers {
+			begins = instants.Earlier(begins, cover.From)
+		}
+
 		random := rand.New(rand.NewPCG(tier.Seed(t, 5), uint64(i)))
 		for round := range rounds(9) {
-			// Both sides have a line at that time, because it is evidence that a log begins earlier.
 			c := whole.part(random, round)
 			other := foreign[random.IntN(len(foreign))]
 			earlier := time.Duration(20+random.IntN(300)) * time.Minute
+
+			// The journal without the incident has lines at that time, too: it is evidence that a log begins earlier.
 			with := func(incident []string) map[string][]byte {
-				return c.change(func(_ string, lines []string) []string {
-					first := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, "20") })
-					if first < 0 {
+				return c.change(func(name string, lines []string) []string {
+					if len(lines) < 2 { // The part lacks this node.
 						return lines
 					}
-					e, _ := logs.Parse(lines[first], latest)
+
+					line := func(before time.Duration, text string) string {
+						return begins.Add(-before).In(latest.Location()).Format(time.RFC3339) + " " + strings.TrimSuffix(name, ".log") + " " + text
+					}
 
 					var added []string
-					for _, line := range incident {
-						seconds, text, _ := strings.Cut(line, " ")
+					for _, step := range incident {
+						seconds, text, _ := strings.Cut(step, " ")
 						after, _ := time.ParseDuration(seconds + "s")
-						added = append(added, e.At.Add(after-earlier).Format(time.RFC3339Nano)+" "+e.Host+" "+text)
+						added = append(added, line(earlier-after, text))
 					}
-					return slices.Concat(added, []string{e.At.Add(-10*time.Minute).Format(time.RFC3339Nano) + " " + e.Host + " CRON[1]: x"}, lines)
+					return slices.Concat(added, []string{line(10*time.Minute, "CRON[1]: the node runs on")}, lines)
 				})
 			}
 
 			var neutral []string
 			for _, line := range other { // The same programs log.
 				head, _, _ := strings.Cut(line, ": ")
-				neutral = append(neutral, head+":")
+				if strings.Contains(head, "corosync") {
+					neutral = append(neutral, head+": [MAIN  ] Completed service synchronization, ready to provide service.")
+				} else {
+					neutral = append(neutral, head+":")
+				}
 			}
 			compareAccounts(t, fmt.Sprint(c.name, ", round ", round, ", ", other), read(t, with(neutral)).Accounts(), read(t, with(other)).Accounts())
 		}

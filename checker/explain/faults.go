@@ -138,7 +138,11 @@ func (l *Logs) find() []*fault {
 	for _, f := range faults {
 		l.markNear(f)
 	}
-	faults = slices.Concat(faults, l.strays(), l.findAsides())
+	faults = append(faults, l.strays()...)
+	for _, f := range faults {
+		blamePort(f)
+	}
+	faults = append(faults, l.findAsides()...)
 	if len(faults) == 0 {
 		faults = l.unknownWarnings()
 	}

@@ -109,7 +109,11 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		},
 		"culprit": func() string { return l.culprit(f) },
 		"flaps": func() string {
-			return units.Count(mostDowns(f.downs), "time") + " on the worst link, from " + l.clock(f.from) + " to " + l.clock(f.downs[len(f.downs)-1].At)
+			count := units.Count(mostDowns(f.downs), "time")
+			return either(slices.ContainsFunc(f.downs, down.ofLink),
+				"knet takes a link down when it misses the answers to its pings, and that happened "+count+" on the worst link",
+				"The ring does not settle: it lost the same member "+count) +
+				", from " + l.clock(f.from) + " to " + l.clock(f.downs[len(f.downs)-1].At) + "."
 		},
 		"whyAbsent":   f.whyAbsent,
 		"nobodyLeft":  func() string { return either(l.ringHeld(f), "; nobody left the cluster", "") },

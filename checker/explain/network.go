@@ -155,6 +155,26 @@ func (l *Logs) faultsOf(downs []down) (out []*fault) {
 			out = append(out, l.linkFailure(same))
 		}
 	}
+	return l.joinAbsences(out)
+}
+
+// joinAbsences makes one fault of a node that the others lost at one moment, also if it was back sooner for some.
+func (l *Logs) joinAbsences(all []*fault) (out []*fault) {
+	isAbsence := func(f *fault) bool { return f.cause == absent || f.cause == unheard }
+
+	for _, f := range all {
+		i := slices.IndexFunc(out, func(o *fault) bool {
+			return isAbsence(f) && isAbsence(o) && f.ids[0] == o.ids[0] && f.from.Sub(o.from).Abs() <= longerThanAMoment
+		})
+		if i < 0 {
+			out = append(out, f)
+			continue
+		}
+
+		downs := slices.Concat(out[i].downs, f.downs)
+		slices.SortStableFunc(downs, func(a, b down) int { return a.At.Compare(b.At) })
+		out[i] = l.absence(absenceOf(downs), f.ids[0], downs)
+	}
 	return out
 }
 
@@ -451,6 +471,9 @@ func (l *Logs) packetLoss(downs []down, confidence Confidence) *fault {
 	soonBack := func(d down) bool { return !d.up.IsZero() && d.up.Sub(d.At) < harmlessLoss }
 	if !l.surelyPlaced(f) || !slices.ContainsFunc(downs, soonBack) || !soonAgain(downs) {
 		f.confidence = atMost(f.confidence, Likely)
+	}
+	if !slices.ContainsFunc(downs, func(d down) bool { return !d.hidesLinks() }) { // Members come and go for many reasons.
+		f.confidence = Possible
 	}
 	return f
 }

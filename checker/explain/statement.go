@@ -75,6 +75,11 @@ func (l *Logs) linesOf(f *fault, from, to time.Time, kinds ...logs.Kind) []*sign
 func (l *Logs) claim(f *fault) {
 	f.turn = l.span
 	f.grounds = slices.Concat(f.signs, f.carriers, f.returns())
+	for _, s := range f.signs {
+		if slices.Contains(quorumLosses, s.Kind) { // Each daemon logs it.
+			f.grounds = append(f.grounds, s.node.between(s.At, s.At.Add(clockNoise), quorumLosses...)...)
+		}
+	}
 	for _, d := range f.downs {
 		if !d.ofLink() { // The line before names the same members.
 			f.grounds = append(f.grounds, d.node.between(d.At.Add(-time.Second), d.At, logs.NewMembership)...)

@@ -188,7 +188,7 @@ func TestCureOfFlaps(t *testing.T) {
 
 	log += logLine(150*time.Second, "elm", "corosync[9]: [KNET  ] link: host: 2 link: 0 is down")
 	log += logLine(156*time.Second, "elm", "corosync[9]: [TOTEM ] A new membership (1.5b) was formed. Members left: 2")
-	if r := explainText(t, log); !strings.HasPrefix(r.Advice[0], "node 2 was still missing") || !strings.HasPrefix(r.Advice[1], cure) {
+	if r := explainText(t, log); !strings.HasPrefix(r.Advice[0], "first repair the connection: where these logs end, elm is still without node 2") || !strings.HasPrefix(r.Advice[1], cure) {
 		t.Error(r.Advice)
 	}
 }

@@ -69,6 +69,8 @@ func (s *sign) telling() int {
 		return 3
 	case s.row != nil && s.row.remedy != "":
 		return 2
+	case s.Kind == logs.BondDown: // blamePort tells it.
+		return -1
 	case slices.Contains(waiting, s.Kind), slices.Contains(ringNoise, s.Kind):
 		return 0
 	}

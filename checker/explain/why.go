@@ -336,7 +336,7 @@ func (l *Logs) takeover(f *fault) (out []statement) {
 	logMissing := slices.ContainsFunc(f.ids, func(id uint32) bool { return l.byID(id) == nil })
 	for _, s := range l.linesOf(f, f.from, f.to.Add(aftermath), logs.HATakeover, logs.TaskFailed) {
 		switch n := l.byName(s.away()); {
-		case s.Kind == logs.HATakeover && (n == nil && logMissing || n != nil && f.concerns(n)):
+		case s.Kind == logs.HATakeover && (logMissing && (n == nil || n.id >= noID) || n != nil && f.concerns(n)):
 			moved = append(moved, s)
 		case s.Kind == logs.TaskFailed && s.daemon() == logs.LRM && why == "":
 			why = ": " + s.Value("error")

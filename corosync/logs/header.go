@@ -63,6 +63,10 @@ func (e *Event) anyHeader(s string) bool {
 
 // capitalLevel returns the level for a word in capitals, as programs without syslog write it, or "".
 func capitalLevel(word string) string {
+	if len(word) > 2 && word[0] == '[' {
+		word = word[1 : len(word)-1]
+	}
+
 	switch word {
 	case "CRIT", "CRITICAL", "FATAL":
 		return "crit"

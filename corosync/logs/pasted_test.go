@@ -73,7 +73,7 @@ func TestEditedLines(t *testing.T) {
 func TestCapitalLevelIsNoHost(t *testing.T) {
 	events := scanLines(t, "2026-05-17 09:30:02,215 INFO spawned: 'corosync-qnetd' with pid 8\n"+
 		"2026-05-17 09:30:02,340 WARN exited: corosync-qnetd (exit status 1; not expected)\n"+
-		"2026-05-17 09:30:03,000 ERROR app: no database\n", time.Now())
+		"2026-05-17 09:30:03,000 [ERROR] app: no database\n", time.Now())
 
 	if len(events) != 3 || events[1].Program != "supervisord" || events[0].Host+events[1].Host+events[2].Host != "" {
 		t.Errorf("%+v", events)
