@@ -2,9 +2,13 @@ package checker
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/internal/base/ack"
+	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -18,8 +22,12 @@ type Silence struct {
 
 // whyMuted returns why an incident causes no notifications, with and without the reason that a person has typed. Both
 // are empty if it does. An incident that costs this node its quorum, that resets a node, or in which quorum is forced,
-// is never muted.
+// is never muted. Only a reset that is over can be acknowledged.
 func whyMuted(f *facts, i *Incident) (why, by string) {
+	if reason, found := f.in.Acknowledged.Reason(i.Key, urgency.Extent(i)); found && urgency.CanWait(i) {
+		return "acknowledged: " + reason, "acknowledged"
+	}
+
 	resets := slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return r.State != incident.ResetPrevented })
 	muting := i.Traits().Muting
 	if muting == incident.MutedNever || i.NoQuorum || resets || i.Forced() {
@@ -40,6 +48,13 @@ func whyMuted(f *facts, i *Incident) (why, by string) {
 		by = "planned work on " + Names(f.refs(i.Place.Side))
 	}
 	return by, by
+}
+
+// acceptsOneLink reports whether the cluster has one link, and somebody has acknowledged that.
+func acceptsOneLink(f *facts) bool {
+	aboutIt := func(e ack.Entry) bool { return !e.Off && strings.HasPrefix(e.Key, lint.CodeSingleLink+":") }
+
+	return len(f.in.Cluster.Links) == 1 && slices.ContainsFunc(f.in.Acknowledged, aboutIt)
 }
 
 // inMaintenance reports whether a node is in maintenance according to Proxmox VE, or is being shut down or rebooted. An

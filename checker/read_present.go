@@ -28,9 +28,11 @@ type standingState struct {
 	stakes   []whatif.Stake  // They have the order of the nodes.
 	present  *whatif.Present // It is nil if the members or their votes are unknown.
 
+	oneLinkAccepted bool
+
 	prospect *whatif.Prospect // It is nil if there is no settled ring with quorum, or err says why.
 	err      error
-	verdict  nextVerdict // This follows from prospect alone.
+	verdict  nextVerdict // This follows from prospect and oneLinkAccepted.
 
 	// singlePoints follow from prospect, too.
 	singlePoints []string
@@ -48,6 +50,7 @@ func readPresent(f *facts, prev *standingState, open []Incident) standingState {
 
 	m := standingState{nodes: f.nodes, links: f.in.Cluster.Links, quorum: f.voting}
 	m.ports, m.switches = hardwareOf(f.in.Ports, f.machines)
+	m.oneLinkAccepted = acceptsOneLink(f)
 	m.ceph = prev.ceph
 	m.cephAt = f.in.Proxmox.At
 	if !m.cephAt.Equal(prev.cephAt) {
@@ -71,7 +74,7 @@ func readPresent(f *facts, prev *standingState, open []Incident) standingState {
 
 	switch {
 	case splitting, f.ring.forming, !f.daemon.quorum.Quorate:
-	case computed && m.sameInputs(prev):
+	case computed && m.oneLinkAccepted == prev.oneLinkAccepted && m.sameInputs(prev):
 		m.present = prev.present
 		m.prospect = prev.prospect
 		m.err = prev.err
@@ -125,7 +128,7 @@ func computeProspect(f *facts, m *standingState) {
 	}
 
 	m.prospect = &prospect
-	m.verdict = prospectVerdict(&prospect)
+	m.verdict = prospectVerdict(&prospect, m.oneLinkAccepted)
 	m.singlePoints = singlePoints(prospect.Next)
 }
 

@@ -18,7 +18,7 @@ type nextVerdict struct {
 }
 
 // prospectVerdict judges the costs of the next failures.
-func prospectVerdict(p *whatif.Prospect) nextVerdict {
+func prospectVerdict(p *whatif.Prospect, oneLinkAccepted bool) nextVerdict {
 	verdict := func(state Safety, ground Ground, reason, detail string) nextVerdict {
 		return nextVerdict{state, ground, headline{reason: units.TextOf(reason), detail: units.TextOf(detail)}}
 	}
@@ -73,7 +73,12 @@ func prospectVerdict(p *whatif.Prospect) nextVerdict {
 		remarks = append(slices.Clip(remarks), p.Unexamined)
 	}
 
-	return verdict(Safe, GroundNone, survives(p), strings.Join(remarks, ", and "))
+	reason := survives(p)
+	if oneLinkAccepted {
+		reason, _ = survivesHosts(p)
+	}
+
+	return verdict(Safe, GroundNone, reason, strings.Join(remarks, ", and "))
 }
 
 // firstFaults joins as many faults as a headline can have, and counts the others.

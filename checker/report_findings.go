@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
 
 // tracked is how long a finding has held.
@@ -46,6 +47,9 @@ func settleFindings(
 		found.Advice = tell.adviceFor(&found, entry)
 		if harmlessLoss(&found, open) {
 			found.Severity = Info
+		}
+		if found.Incident == "" {
+			found.Acknowledged, _ = f.in.Acknowledged.Reason(found.Key, urgency.ExtentOf(found.Severity))
 		}
 
 		since := cmp.Or(found.Since, f.now)

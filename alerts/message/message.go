@@ -17,6 +17,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
@@ -117,6 +118,11 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 		m.votes(r)
 	}
 	m.since(n, i)
+
+	if reminds := n.Reason == alerts.Repeat || n.Reason == alerts.NewCause; reminds && !n.Result && r.Clustered() && urgency.CanWait(i) {
+		command := incident.Command{"quorumwatch", "silence", "--fault", i.Key, "--reason", "known"}
+		m.add("Acknowledge", "`%s` on a node stops these reminders, unless the fault gets worse", command)
+	}
 }
 
 // decided reports whether Corosync has decided about the side of the reporting node.

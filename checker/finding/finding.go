@@ -27,6 +27,9 @@ type Finding struct {
 
 	ExplainedBy string `json:"cause,omitempty"` // key of the finding that explains its incident; "" in that one
 
+	// Acknowledged is the reason for which somebody has accepted a finding that belongs to no incident.
+	Acknowledged string `json:"acknowledged,omitempty"`
+
 	// Headline and Details are the parts of Title in an agent's Report. They are empty if there are no details, if
 	// package lint has made the finding, or if an older agent has.
 	Headline units.Text   `json:"headline,omitzero"`

@@ -101,7 +101,9 @@ func (p *printer) incidents() {
 		p.line("")
 		p.wrap(fmt.Sprintf("%-10s", strings.ToUpper(f.Severity.String())), f.Title.String())
 		p.line("          %s  since %s (%s)", f.Key, f.Since.Format("15:04:05"), units.Time(p.r.At.Sub(f.Since)))
-		if f.Advice != "" && f.Severity >= checker.Warning {
+		if f.Acknowledged != "" {
+			p.wrap("          acknowledged: ", f.Acknowledged)
+		} else if f.Advice != "" && f.Severity >= checker.Warning {
 			p.wrap("          next: ", f.Advice)
 		}
 	}

@@ -68,8 +68,11 @@ func (d *Document) removeFreeText() {
 			incidents[k].Muted = legacy.Incident(incidents[k], nil).MutedBy
 		}
 	}
-	for _, f := range d.Report.Findings {
+	for k, f := range d.Report.Findings {
 		delete(f.Evidence, "answers")
+		if f.Acknowledged != "" {
+			d.Report.Findings[k].Acknowledged = "yes"
+		}
 	}
 	for _, h := range d.Hosts {
 		for _, p := range h.Peers {

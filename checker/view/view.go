@@ -124,6 +124,9 @@ func trouble(p story.Problem) Trouble {
 
 	f := p.Findings[0]
 	t.Key, t.Since, t.Runbook = f.Key, f.Since, f.Runbook
+	if f.Acknowledged != "" {
+		t.Muted = "acknowledged: " + f.Acknowledged
+	}
 	if rules := f.Evidence.Strings()["rules"]; f.Code == checker.CodeFirewall && rules != "" {
 		t.Rules = strings.Split(rules, "; ")
 	}

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,25 +20,31 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/agent"
+	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
 	"github.com/quorumwatch/quorumwatch/internal/config"
 	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 func newSilenceCommand(p *process) *cobra.Command {
-	var reason string
+	var reason, fault string
 	cmd := &cobra.Command{
 		Use:   "silence [TIME|off]",
-		Short: "Suppress the notifications of all nodes for a while",
+		Short: "Suppress the notifications of all nodes for a while, or about one fault",
 		Long: `silence suppresses the notifications of all agents in the cluster, for planned work. Incidents that
 are still open at its end are reported then. A node that loses quorum sends notifications anyway.
 Without an argument, silence shows the current state.
+
+With --fault it acknowledges one incident or finding, until that ends or gets worse. Everything
+else is still reported. Each reminder has that command, and silence without an argument lists the keys.
 
 It needs root and a running agent on this node. The other nodes follow within a second.
 
 A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 		Example: `  quorumwatch silence 2h --reason maintenance
-  quorumwatch silence off`,
+  quorumwatch silence off
+  quorumwatch silence --fault 3@1 --reason 'new cable on Friday'
+  quorumwatch silence off --fault 3@1`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	addSettings(cmd, "state-dir")
@@ -46,6 +54,7 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 	_ = cmd.Flags().MarkHidden("agent")
 
 	cmd.Flags().StringVar(&reason, "reason", "", "`text` that is shown with the state of the cluster")
+	cmd.Flags().StringVar(&fault, "fault", "", "acknowledge only the incident or finding with this `key`")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if remote.named() {
 			return usage("run it on a node: ssh root@NODE quorumwatch silence ...", "--agent: an agent accepts no changes over the network")
@@ -54,6 +63,10 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 		if err != nil {
 			return err
 		}
+		if cmd.Flags().Changed("fault") {
+			return p.acknowledge(cmd.Context(), controlSocket(c), fault, reason, args)
+		}
+
 		method, query := http.MethodGet, url.Values{}
 		switch {
 		case len(args) == 1 && args[0] == "off":
@@ -68,21 +81,63 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 			}
 			method, query = http.MethodPut, url.Values{"for": {last.String()}, "reason": {reason}}
 		}
-		s, err := askSilence(cmd.Context(), controlSocket(c), method, query)
-		if err != nil {
+		var s *checker.Silence
+		if err := askControl(cmd.Context(), controlSocket(c), method, "/silence?"+query.Encode(), &s); err != nil {
 			return err
 		}
 		if s == nil {
 			fmt.Fprintln(p.out, "no silence: notifications are sent")
-			return nil
+		} else {
+			fmt.Fprintf(p.out, "no notifications until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), units.Time(s.Left.Duration()), units.Plain(s.Reason))
 		}
-		fmt.Fprintf(p.out, "no notifications until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), units.Time(s.Left.Duration()), units.Plain(s.Reason))
+
+		var answer agent.Acknowledged
+		if askControl(cmd.Context(), controlSocket(c), http.MethodGet, "/acknowledged", &answer) == nil { // An older agent has none.
+			p.listAcknowledged(answer.Faults)
+		}
+		if len(args) == 0 && len(answer.Others) > 0 {
+			fmt.Fprintln(p.out, "\nfaults that --fault can acknowledge:")
+			for _, key := range slices.Sorted(maps.Keys(answer.Others)) {
+				fmt.Fprintf(p.out, "  %s\n      %s\n", usertext.ShellWord(units.Plain(key)), units.Plain(answer.Others[key]))
+			}
+		}
 		if method == http.MethodPut && isTerminal(p.err) {
 			fmt.Fprintln(p.err, "hint: 'quorumwatch preflight' says whether a node or a link may stop now")
 		}
 		return nil
 	}
 	return cmd
+}
+
+// acknowledge begins or ends the acknowledgement of one fault.
+func (p *process) acknowledge(ctx context.Context, socket, fault, reason string, args []string) error {
+	method := http.MethodPut
+	switch {
+	case len(args) == 1 && args[0] == "off":
+		method = http.MethodDelete
+	case len(args) == 1:
+		return usage("leave out the time", "an acknowledgement lasts until its fault ends or gets worse")
+	case strings.TrimSpace(reason) == "":
+		return usage("use --reason TEXT", "an acknowledgement needs a reason")
+	}
+
+	var answer agent.Acknowledged
+	if err := askControl(ctx, socket, method, "/acknowledged?"+url.Values{"fault": {fault}, "reason": {reason}}.Encode(), &answer); err != nil {
+		return err
+	}
+
+	if method == http.MethodDelete {
+		fmt.Fprintf(p.out, "%s is no longer acknowledged\n", units.Plain(fault))
+	}
+	p.listAcknowledged(answer.Faults)
+
+	return nil
+}
+
+func (p *process) listAcknowledged(faults ack.List) {
+	for _, e := range faults {
+		fmt.Fprintf(p.out, "%s is acknowledged until it ends or gets worse: %s\n", units.Plain(e.Key), units.Plain(e.Reason))
+	}
 }
 
 // controlSocket returns the path of the agent's control socket.
@@ -93,34 +148,35 @@ func controlSocket(c config.Config) string {
 	return filepath.Join(c.StateDir, "control.sock")
 }
 
-// askSilence sends a request to the agent's control socket. It returns the silence in force afterwards, or nil.
-func askSilence(ctx context.Context, socket, method string, query url.Values) (*checker.Silence, error) {
+// askControl sends a request to the agent's control socket, and decodes the answer.
+func askControl(ctx context.Context, socket, method, path string, answer any) error {
 	control := &http.Client{Timeout: client.Quick, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 		},
 	}}
-	req, err := http.NewRequestWithContext(ctx, method, "http://agent/silence?"+query.Encode(), nil)
+	req, err := http.NewRequestWithContext(ctx, method, "http://agent"+path, nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	resp, err := control.Do(req)
 	if err != nil {
 		if e, ok := errors.AsType[*url.Error](err); ok {
 			err = e.Err
 		}
-		return nil, &hinted{err, "run this as root on a node where the agent runs; '" + client.StartCommand + "' starts it"}
+		return &hinted{err, "run this as root on a node where the agent runs; '" + client.StartCommand + "' starts it"}
 	}
 	defer func() { _ = resp.Body.Close() }() // read-only
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<16))
 	if err != nil {
-		return nil, err
+		return err
+	}
+	if resp.StatusCode == http.StatusNotFound {
+		return &hinted{errors.New("the running agent is older than this command"), "restart it: systemctl restart quorumwatch"}
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, errors.New(strings.TrimSpace(string(body)))
+		return errors.New(strings.TrimSpace(string(body)))
 	}
-	var s *checker.Silence
-	err = json.Unmarshal(body, &s)
-	return s, err
+	return json.Unmarshal(body, answer)
 }

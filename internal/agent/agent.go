@@ -150,7 +150,7 @@ func newAgent(c Config, o *outer) *Agent {
 	a.startWithLiveness("past", keepPast(a.past))
 
 	if c.Control != "" {
-		control := &control{socket: c.Control, silences: a.silences, duty: duty, log: c.Log}
+		control := &control{socket: c.Control, silences: a.silences, board: a.board, duty: duty, log: c.Log}
 		a.start("control", control.run)
 	}
 	if len(c.Targets) > 0 {
@@ -284,6 +284,11 @@ func (a *Agent) SetSharedFault(f checker.SharedFault) { a.planner.sharedFault.St
 
 // Silence stops all notifications of the cluster's agents for a while. A length of 0 ends the silence.
 func (a *Agent) Silence(length time.Duration, reason string) { a.silences.request(length, reason) }
+
+// Acknowledge stops the notifications of the cluster's agents about one fault, until it ends or gets worse.
+func (a *Agent) Acknowledge(key, reason string) error {
+	return a.silences.faults.request(a.board.Latest(), key, reason)
+}
 
 // Run runs the agent until ctx ends, announces the stop to the other nodes and returns nil. It returns an error if a task
 // fails.

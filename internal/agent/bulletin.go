@@ -81,6 +81,7 @@ func (j *judge) renewBulletin(rep *checker.Report, status corosync.Status) {
 	}
 	j.notifier.share(now, &v)
 	j.silences.Latest().share(now, &v)
+	v.Acknowledged = j.silences.faults.Latest().Shared(now)
 
 	j.outbox.sequence++
 	v.Sequence = j.outbox.sequence

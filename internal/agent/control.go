@@ -12,12 +12,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/internal/agent/server"
+	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 )
 
 // control serves the control socket. The rest of the agent does not depend on it.
 type control struct {
 	socket   string
 	silences *silences
+	board    *board
 	duty     *duty
 	log      zerolog.Logger
 }
@@ -52,13 +54,49 @@ func (c *control) serve(ctx context.Context) error {
 	return server.ServeSocket(ctx, l, c)
 }
 
-// ServeHTTP answers GET /silence, PUT /silence?for=2h&reason=TEXT and DELETE /silence.
 func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Path != "/silence" {
+	switch r.URL.Path {
+	case "/silence":
+		c.serveSilence(w, r)
+	case "/acknowledged":
+		c.serveAcknowledged(w, r)
+	default:
 		http.NotFound(w, r)
+	}
+}
+
+// Acknowledged is an answer of the control socket.
+type Acknowledged struct {
+	Faults ack.List          `json:"faults"`
+	Others map[string]string `json:"others"` // titles of the faults that could be acknowledged, by their keys
+}
+
+// serveAcknowledged answers GET, PUT ?fault=KEY&reason=TEXT and DELETE ?fault=KEY.
+func (c *control) serveAcknowledged(w http.ResponseWriter, r *http.Request) {
+	faults := &c.silences.faults
+
+	var err error
+	switch r.Method {
+	case http.MethodGet:
+	case http.MethodDelete:
+		err = faults.withdraw(r.FormValue("fault"))
+	case http.MethodPut:
+		err = faults.request(c.board.Latest(), r.FormValue("fault"), strings.Join(strings.Fields(r.FormValue("reason")), " "))
+	default:
+		http.Error(w, "use GET, PUT or DELETE", http.StatusMethodNotAllowed)
+		return
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
 
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(Acknowledged{faults.Latest().Active(), faults.titles(c.board.Latest())}) // The client may have left.
+}
+
+// serveSilence answers GET, PUT ?for=2h&reason=TEXT and DELETE.
+func (c *control) serveSilence(w http.ResponseWriter, r *http.Request) {
 	switch r.Method {
 	case http.MethodGet:
 	case http.MethodDelete:

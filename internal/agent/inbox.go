@@ -139,4 +139,5 @@ func distrust(v *mesh.View) {
 	v.Receivers = nil
 	v.Notices = nil
 	v.Silence = mesh.Silence{}
+	v.Acknowledged = nil
 }

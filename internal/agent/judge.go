@@ -170,6 +170,7 @@ func (j *judge) step(now time.Time) {
 
 	old := j.board.publish(&rep, views)
 	logChanges(&j.log, old, &rep)
+	j.silences.faults.follow(&rep, views)
 	j.remember(now, old, &rep)
 
 	j.sites.step(now, j.planner.Settings().Sites, j.merged.cluster.Nodes, &rep, &j.log)
@@ -209,6 +210,7 @@ func (j *judge) input(now time.Time, status corosync.Status, views []checker.Pee
 		FailingLoss:   j.planner.Settings().FailingLoss,
 		CutAfter:      j.planner.Settings().CutAfter,
 		Silence:       j.silences.inForce(now),
+		Acknowledged:  j.silences.faults.Latest(),
 		Undelivered:   j.notifier.undelivered(),
 		ConfigErr:     valueOf(&j.planner.confErr),
 		KeyErr:        valueOf(&j.planner.keyErr),

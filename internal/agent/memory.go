@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/internal/agent/record"
+	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -24,6 +25,8 @@ type memory struct {
 	Sites   []topology.Site      `json:"sites,omitempty"` // found from round trips
 	Trips   []topology.RoundTrip `json:"trips,omitempty"` // usual round trips
 	Silence silence              `json:"silence,omitzero"`
+
+	Acknowledged ack.List `json:"acknowledged,omitempty"`
 
 	record *trace.Trace // of the last hour, in a file of its own; nil: not to be written now
 }
@@ -46,6 +49,7 @@ const (
 type keeping struct {
 	at        time.Time     // The memory was last saved then.
 	silence   uint32        // It is the stamp of the silence at that time.
+	faults    ack.List      // These were acknowledged then.
 	recalling <-chan stored // It delivers the state of an earlier run, and is nil unless that is being read.
 	rivalAt   time.Time     // Another agent last had the control socket then.
 }
@@ -61,12 +65,13 @@ func (j *judge) remember(now time.Time, old, rep *checker.Report) {
 	}
 
 	stamp := j.silences.Latest().Stamp
-	newSilence := old != nil && stamp != j.keeping.silence
+	faults := j.silences.faults.Latest()
+	newSilence := old != nil && (stamp != j.keeping.silence || !faults.Same(j.keeping.faults))
 	if now.Sub(j.keeping.at) < every && !incidentsChanged(old, rep) && !newSilence {
 		return
 	}
 	j.keeping.at = now
-	j.keeping.silence = stamp
+	j.keeping.silence, j.keeping.faults = stamp, faults
 
 	j.queueMemory(now.Sub(j.recording.saved) >= recordFileEvery || j.recording.config.File != "")
 }
@@ -86,6 +91,8 @@ func (j *judge) queueMemory(withRecord bool) {
 		Sites:   j.sites.found,
 		Trips:   j.sites.places.Usual(),
 		Silence: j.silences.Latest(),
+
+		Acknowledged: j.silences.faults.Latest(),
 	}
 	if r := j.recording.recorder; withRecord && r != nil {
 		j.recording.saved = time.Now()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -90,10 +91,11 @@ func (ms *memories) readMemory(plans func() *plan) *memory {
 // salvage returns the incidents of a damaged memory that can still be read. One damaged value must not cost all of them.
 func salvage(text []byte) memory {
 	var parts struct {
-		Cluster string
-		Node    uint32
-		Silence silence
-		State   struct {
+		Cluster      string
+		Node         uint32
+		Silence      silence
+		Acknowledged ack.List
+		State        struct {
 			Incidents struct {
 				Open, Past []json.RawMessage
 				At         time.Time
@@ -112,7 +114,7 @@ func salvage(text []byte) memory {
 		return out
 	}
 
-	m := memory{Cluster: parts.Cluster, Node: parts.Node, Silence: parts.Silence}
+	m := memory{Cluster: parts.Cluster, Node: parts.Node, Silence: parts.Silence, Acknowledged: parts.Acknowledged}
 	m.State.Incidents.At = parts.State.Incidents.At
 	m.State.Incidents.Open = readable(parts.State.Incidents.Open)
 	m.State.Incidents.Past = readable(parts.State.Incidents.Past)
@@ -194,6 +196,7 @@ func (j *judge) recall(now time.Time, s stored) {
 	}
 	m.Silence.Until = now.Add(min(max(m.Silence.Until.Sub(written), 0), MaxSilence))
 	j.silences.newest.Store(&m.Silence)
+	j.silences.faults.list.Store(new(m.Acknowledged.Resume(now)))
 
 	j.state = m.State.Resume(now)
 	j.sites.recall(now, m.Sites, m.Trips)

@@ -47,15 +47,16 @@ func (s silence) report(now time.Time) *checker.Silence {
 // MaxSilence is the longest silence that can be requested.
 const MaxSilence = 7 * 24 * time.Hour
 
-// silences keeps the newest silence. The control socket and the judge both change it.
+// silences keeps the newest silence, and the acknowledged faults. The control socket and the judge both change it.
 type silences struct {
 	outer  *silences // The agent of Config.Targets has those of the cluster here.
 	log    zerolog.Logger
 	newest atomic.Pointer[silence]
+	faults acknowledgements
 }
 
 func newSilences(log zerolog.Logger) *silences {
-	s := &silences{log: log}
+	s := &silences{log: log, faults: acknowledgements{log: log}}
 	s.newest.Store(&silence{})
 	return s
 }

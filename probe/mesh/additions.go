@@ -122,6 +122,9 @@ func appendAdditions(buf []byte, v View, room int) []byte {
 	for _, q := range v.Queues[:min(len(v.Queues), maxQueues)] {
 		add(tagQueue, q.encode())
 	}
+	for _, e := range v.Acknowledged[:min(len(v.Acknowledged), maxAcknowledged)] {
+		add(tagAcknowledged, encodeAcknowledged(e))
+	}
 	for _, c := range v.Counters[:min(len(v.Counters), counters.Most)] {
 		if text := c.Owner + "|" + c.Name; len(text) <= maxCounter {
 			add(tagCounter, append(binary.AppendUvarint([]byte{c.Links}, c.Value), text...))
@@ -237,9 +240,13 @@ func (s Silence) encode() []byte {
 	}
 	r := binary.BigEndian.AppendUint32([]byte{flags(s.Off)}, s.Stamp)
 	r = binary.AppendUvarint(r, uint64(max(s.Left, 0)/time.Second))
-	reason := strings.ToValidUTF8(s.Reason[:min(len(s.Reason), maxReason)], "")
-	reason = strings.Join(strings.FieldsFunc(reason, unicode.IsControl), " ") // Decode rejects control characters
-	return append(r, reason...)
+	return append(r, printable(s.Reason, maxReason)...)
+}
+
+// printable returns at most some bytes of a text, without the control characters that Decode rejects.
+func printable(text string, most int) string {
+	text = strings.ToValidUTF8(text[:min(len(text), most)], "")
+	return strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
 }
 
 // readAdditions decodes the output of appendAdditions.
@@ -282,6 +289,8 @@ func (v *View) readAdditions(all []byte) error {
 		case tagSilence:
 			v.Silence = Silence{Off: d.byte()&1 != 0, Stamp: d.uint32(), Left: d.duration(time.Second)}
 			v.Silence.Reason = d.text(maxReason)
+		case tagAcknowledged:
+			v.Acknowledged = append(v.Acknowledged, d.acknowledged())
 		case tagCounter:
 			c := counters.Counter{Links: d.byte(), Value: d.uvarint(math.MaxUint64)}
 			c.Owner, c.Name, _ = strings.Cut(d.text(maxCounter), "|")
@@ -290,7 +299,7 @@ func (v *View) readAdditions(all []byte) error {
 		switch {
 		case d.invalid, len(v.Troubles) > maxTroubles, len(v.Queues) > maxQueues, len(v.Losses) > maxLosses,
 			len(v.Incidents) > maxIncidents, len(v.Receivers) > maxReceivers, len(v.Notices) > maxNotices,
-			len(v.Counters) > counters.Most:
+			len(v.Counters) > counters.Most, len(v.Acknowledged) > maxAcknowledged:
 			return ErrInvalid
 		case d.short:
 			return ErrTruncated

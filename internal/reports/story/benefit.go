@@ -36,7 +36,9 @@ func ByBenefit(hints []Problem) []Problem {
 
 // BestImprovement returns the weak point whose fix helps most, or nil. After what the cluster lacks, serious ones come first.
 func BestImprovement(now, later []Problem) *Problem {
-	weak := slices.DeleteFunc(slices.Concat(ByBenefit(findingsOf(now)), ByBenefit(later)), func(p Problem) bool { return !isWeakPoint(p) })
+	weak := slices.DeleteFunc(slices.Concat(ByBenefit(findingsOf(now)), ByBenefit(later)), func(p Problem) bool {
+		return !isWeakPoint(p) || p.Findings[0].Acknowledged != ""
+	})
 	if len(weak) == 0 {
 		return nil
 	}

@@ -256,7 +256,7 @@ func (x *screen) trouble(now time.Time, t *view.Trouble, advised bool, e extent)
 		}
 	}
 
-	if t.Muted != "" && (e.details || selected) {
+	if t.Muted != "" {
 		x.wrap("", indent, "No notifications: "+t.Muted)
 	}
 }

@@ -1,0 +1,192 @@
+// Package ack keeps the faults that somebody has acknowledged. It is pure.
+//
+// Each node has its own List, and repeats it in its bulletins. For each fault the newest Entry counts. A node keeps an
+// entry only while it has that fault itself, so no acknowledgement outlives its fault. One that is withdrawn, by a person
+// or because the fault got worse, stays for a week: nodes that have missed that would bring it back.
+package ack
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Entry is the acknowledgement of one fault.
+type Entry struct {
+	Key    string `json:"key"`   // of an incident, or of a finding that belongs to none
+	Stamp  uint32 `json:"stamp"` // seconds of the clock of the node that made the entry; always above those of earlier ones
+	Off    bool   `json:"off,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	Extent        // It is the most that was accepted.
+
+	// missed is since when this node has not had the fault.
+	missed time.Time
+}
+
+// Extent is how bad a fault is.
+type Extent struct {
+	Level uint8 `json:"level"` // a policy.Level
+	Harm  uint8 `json:"harm"`  // its alarms, the members that it has cost, and the countdowns that it has started
+}
+
+func (e Extent) exceeds(o Extent) bool { return e.Level > o.Level || e.Harm > o.Harm }
+
+// Faults are those that a node has now, by their keys.
+type Faults map[string]Extent
+
+// List has at most one entry for each fault, the newest first. Its methods return a new one.
+type List []Entry
+
+// Limits that keep an Entry within a bulletin.
+const (
+	MaxKey    = 140
+	MaxReason = 80
+	MaxActive = 16
+)
+
+const (
+	maxEntries = 2 * MaxActive
+	keepOff    = 7 * 24 * time.Hour
+
+	// A fault has ended when it has been missing for goneAfter. A new agent needs up to findWithin to find it again.
+	goneAfter  = 5 * time.Second
+	findWithin = 2 * time.Minute
+)
+
+func (l List) find(key string) (Entry, bool) {
+	if k := slices.IndexFunc(l, func(e Entry) bool { return e.Key == key }); k >= 0 {
+		return l[k], true
+	}
+
+	return Entry{}, false
+}
+
+// Has reports whether the list has an entry for a fault.
+func (l List) Has(key string) bool {
+	_, found := l.find(key)
+
+	return found
+}
+
+// Reason returns why a fault is acknowledged, and whether it is.
+func (l List) Reason(key string, is Extent) (string, bool) {
+	if e, found := l.find(key); found && !e.Off && !is.exceeds(e.Extent) {
+		return e.Reason, true
+	}
+
+	return "", false
+}
+
+// Active returns the entries that are not withdrawn.
+func (l List) Active() List {
+	return slices.DeleteFunc(slices.Clone(l), func(e Entry) bool { return e.Off })
+}
+
+// Add acknowledges a fault as it is now.
+func (l List) Add(now time.Time, key string, is Extent, reason string) List {
+	return l.with(Entry{Key: key, Stamp: l.stamp(now), Extent: is, Reason: reason})
+}
+
+// Withdraw ends the acknowledgement of a fault on all nodes.
+func (l List) Withdraw(now time.Time, key string) List {
+	return l.with(Entry{Key: key, Stamp: l.stamp(now), Off: true})
+}
+
+// Same reports whether two lists have the same entries.
+func (l List) Same(o List) bool {
+	return slices.EqualFunc(l, o, func(a, b Entry) bool { return a.Key == b.Key && a.Stamp == b.Stamp && a.Off == b.Off })
+}
+
+func (l List) stamp(now time.Time) uint32 {
+	if len(l) == 0 {
+		return uint32(now.Unix())
+	}
+
+	return max(l[0].Stamp+1, uint32(now.Unix()))
+}
+
+// with returns the list with an entry in place of that for the same fault. If it is full, a withdrawn entry goes first.
+func (l List) with(e Entry) List {
+	next := slices.DeleteFunc(slices.Clone(l), func(o Entry) bool { return o.Key == e.Key })
+	next = append(next, e)
+	slices.SortFunc(next, func(a, b Entry) int { return cmp.Or(cmp.Compare(b.Stamp, a.Stamp), cmp.Compare(a.Key, b.Key)) })
+
+	for k := len(next) - 1; k >= 0 && len(next) > maxEntries; k-- {
+		if next[k].Off {
+			next = slices.Delete(next, k, k+1)
+		}
+	}
+
+	return next[:min(len(next), maxEntries)]
+}
+
+// Learn takes over the entry of a peer if that is newer, and concerns this node.
+func (l List) Learn(e Entry, faults Faults) List {
+	own, known := l.find(e.Key)
+	is, present := faults[e.Key]
+
+	switch {
+	case known && (e.Stamp < own.Stamp || e.Stamp == own.Stamp && (own.Off || !e.Off)):
+		return l
+	case e.Off && known:
+		return l.with(e)
+	case e.Off || !present:
+		return l
+	}
+
+	// Nodes may judge the same fault differently. That is no rise.
+	e.Extent = Extent{Level: max(e.Level, is.Level), Harm: max(e.Harm, is.Harm)}
+
+	return l.with(e)
+}
+
+// Follow drops the entries of faults that have ended, and withdraws those of faults that have got worse.
+func (l List) Follow(now time.Time, faults Faults) List {
+	var next List
+	var worse []string
+
+	for _, e := range l {
+		is, present := faults[e.Key]
+
+		switch {
+		case e.Off:
+			if now.Sub(time.Unix(int64(e.Stamp), 0)) >= keepOff {
+				continue
+			}
+		case !present:
+			if e.missed = cmp.Or(e.missed, now); now.Sub(e.missed) >= goneAfter {
+				continue
+			}
+		case is.exceeds(e.Extent):
+			worse = append(worse, e.Key)
+		default:
+			e.missed = time.Time{}
+		}
+		next = append(next, e)
+	}
+
+	for _, key := range worse {
+		next = next.Withdraw(now, key)
+	}
+
+	return next
+}
+
+// Resume returns a stored list for an agent that has just started.
+func (l List) Resume(now time.Time) (next List) {
+	for _, e := range l {
+		e.missed = now.Add(findWithin - goneAfter)
+		next = next.with(e)
+	}
+
+	return next
+}
+
+// Shared returns the entries for a bulletin: the newest, and each second another one.
+func (l List) Shared(now time.Time) []Entry {
+	if len(l) <= 2 {
+		return l
+	}
+
+	return []Entry{l[0], l[1+uint64(now.Unix())%uint64(len(l)-1)]}
+}
