@@ -58,8 +58,13 @@ func (d *Driver) Run(ctx context.Context) error {
 func (d *Driver) Do(f func(c *Cluster)) { d.advance(f) }
 
 // Replace continues with another cluster of the same nodes, whose Start should be the current time. That stands for a
-// reload of corosync.conf: a Cluster cannot change its timers.
-func (d *Driver) Replace(c *Cluster) { d.advance(func(*Cluster) { d.cluster = c }) }
+// reload of corosync.conf: a Cluster cannot change its timers. As in a reload, running daemons keep their counters.
+func (d *Driver) Replace(c *Cluster) {
+	d.advance(func(old *Cluster) {
+		c.inherit(old)
+		d.cluster = c
+	})
+}
 
 // advance advances the cluster and publishes the changed states.
 func (d *Driver) advance(f func(c *Cluster)) {

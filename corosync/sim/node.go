@@ -61,6 +61,9 @@ type memberInfo struct {
 // dataMTU is the MTU that knet reports for 1500 bytes on IPv4 with encryption.
 const dataMTU = 1397
 
+// firstRing is the number of the long-established ring at the start.
+const firstRing = 4
+
 // begin sets the state at the start of the ring: either a long-established membership or no running daemon.
 func (n *node) begin() {
 	n.reset()
@@ -68,7 +71,7 @@ func (n *node) begin() {
 		return
 	}
 	n.state, n.reason = corosync.DaemonRunning, ""
-	n.ring = corosync.RingID{Rep: n.c.nodes[0].id, Seq: 4}
+	n.ring = corosync.RingID{Rep: n.c.nodes[0].id, Seq: firstRing}
 	for _, m := range n.c.nodes {
 		n.present = append(n.present, m.id)
 		n.members[m.id] = &memberInfo{joined: true, joins: 1}
@@ -183,7 +186,7 @@ func (n *node) membership(e totem.Event) {
 	if n.qdevice != nil {
 		n.qdevice.membershipChanged()
 	}
-	n.log("notice", "TOTEM", "A new membership (%v) was formed. Members%s%s", n.ring, listed(" joined:", joined), listed(" left:", left))
+	n.log("notice", "TOTEM", "A new membership (%v) was formed. Members%s%s", n.c.shown(n.ring), listed(" joined:", joined), listed(" left:", left))
 	if len(failed) > 0 {
 		n.log("notice", "TOTEM", "Failed to receive the leave message.%s", listed(" failed:", failed))
 	}
