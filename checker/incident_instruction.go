@@ -22,7 +22,7 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 
 	f := tell.facts
 	paths, cause := aim(f, i, paths)
-	returns := expectedBack(f, i) && !divides(f, i)
+	returns := (expectedBack(f, i) || i.Tolerated) && !divides(f, i)
 
 	var in incident.Instruction
 	switch {

@@ -90,10 +90,8 @@ func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bo
 	switch tuned := i.Verdict.Tuned.After(i.Opened); {
 	case i.Tolerated && tuned:
 		fault.Text = units.Textf("the new setting works, but %s still %s", name, habit)
-		fault.Past = fault.Text
 	case i.Tolerated:
 		fault.Text = units.Textf("%s %s, which Corosync tolerates", name, habit)
-		fault.Past = fault.Text
 	case f.within(i.Helped, helpedFor):
 		fault.Text = units.Textf("the new setting has helped, but %s still %s", name, habit)
 	}
@@ -125,7 +123,7 @@ func (h lineHabit) String() string {
 	var parts []string
 	switch loss := h.line.Loss; {
 	case loss.Lost >= enoughLost:
-		parts = append(parts, fmt.Sprintf("%s %s of its packets (%s)", verb("loses", "lost"), lossShare(loss.Ratio()), counted(loss)))
+		parts = append(parts, fmt.Sprintf("%s %s of its packets (%s)", verb("loses", "lost"), phrase.Loss(loss.Ratio()), counted(loss)))
 	case loss.Lost > 0:
 		parts = append(parts, fmt.Sprintf("%s packets (%s)", verb("loses", "lost"), counted(loss)))
 	}
@@ -142,14 +140,6 @@ func (h lineHabit) String() string {
 		parts = append(parts, fmt.Sprintf("%s (%s in %s)", what, times(s.Count), units.Rough(s.Over.Duration())))
 	}
 	return strings.Join(parts, " and ")
-}
-
-// lossShare formats a loss. Around 0.1 % one decimal would be too coarse.
-func lossShare(ratio float64) string {
-	if ratio >= 0.001 && ratio < 0.00995 {
-		return fmt.Sprintf("%.2f %%", 100*ratio)
-	}
-	return units.Percent(ratio)
 }
 
 // addOutlook adds how often the fault costs the token, if that is known well enough, and how often knet has noticed it.

@@ -28,7 +28,7 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 	}
 
 	over := isOver(tell.facts, i)
-	if over {
+	if over && !i.Tolerated {
 		a.fault.Text = a.fault.Past
 	}
 	if outcome.IsZero() {

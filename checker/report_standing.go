@@ -127,7 +127,7 @@ func (s *symptoms) instruction(d Diagnosis, i *Incident) incident.Instruction {
 		return s.forMissingNodes(asked)
 
 	case DiagnosisEnded, DiagnosisEased:
-		if i != nil && s.hasEnded(i) && !i.Traits().Condition { // The headline says that its fault has ended.
+		if i != nil && s.hasEnded(i) && !i.Tolerated && !i.Traits().Condition { // The headline says that its fault has ended.
 			return incident.Instruction{Action: incident.ActionFindCause}
 		}
 		return asked

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -80,7 +81,7 @@ func queueFinding(f *facts, peer *peer, path *path) Finding {
 		Code:     CodePathDelay,
 		Severity: Warning,
 		Subject:  subject(peer, path),
-		Title:    units.Textf("%s link %d: %s is full, and packets wait %s", peer.node.Name, path.obs.Link, where, roundWait(q.Wait)),
+		Title:    units.Textf("%s link %d: %s is full, and packets wait %s", peer.node.Name, path.obs.Link, where, phrase.RoundWait(q.Wait)),
 		Path:     f.edge(path),
 		Cause:    incident.Delay,
 		Evidence: units.Values{},

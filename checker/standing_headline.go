@@ -136,7 +136,7 @@ func conditionHeadline(c condition) headline {
 	return headline{reason: c.account.fault.Text, detail: c.account.effects[0].Text}
 }
 
-// safeHeadline says what the cluster survives, what that does not cover, and what its lines do.
+// safeHeadline says what the cluster survives, and what that does not cover.
 func (s *symptoms) safeHeadline() headline {
 	h := s.standing.verdict.headline
 
@@ -150,18 +150,12 @@ func (s *symptoms) safeHeadline() headline {
 		}
 	}
 
-	for k := range s.report.Noted {
-		if i := &s.report.Noted[k]; i.Tolerated {
-			h = h.noting(i.Fault.Text)
-		}
-	}
-
 	return h
 }
 
 // endedHeadline says that a level is about to fall. A fault that Corosync only tolerates has not ended.
 func (s *symptoms) endedHeadline() headline {
-	if lasts(s.facts, s.ended) && s.ended.Cause.Random() {
+	if s.ended.Tolerated || lasts(s.facts, s.ended) && s.ended.Cause.Random() {
 		return headline{reason: s.ended.Fault.Text, detail: s.standing.verdict.reason}
 	}
 

@@ -208,6 +208,9 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 		if len(i.Result.Cost) > 0 && n.Report != nil {
 			return story.Subject(n.Report, i.Result.Cost)
 		}
+		if i.Tolerated { // It has not ended.
+			return i.Fault.Text.String()
+		}
 		return cmp.Or(i.Fault.Past.String(), i.Fault.Text.String())
 	}
 	if n.Clear() && n.Report != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 	"github.com/quorumwatch/quorumwatch/internal/reports/plugin"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // addGap adds the worst gap. The warning level is half of the token timeout; the critical level is where Corosync warns by default.
@@ -125,7 +126,9 @@ func addHeadline(p *plugin.Output, r *checker.Report) {
 	answer := view.New(r).Answer
 	p.Details = slices.Insert(p.Details, 0, answer.Title+" "+answer.Detail)
 
-	switch {
+	switch tolerated := len(story.Tolerated(r)) > 0; {
+	case p.Status == whatif.Good && tolerated:
+		p.First += "; " + answer.Title
 	case p.Status == whatif.Good:
 		p.First += "; " + s.Word()
 	case p.Status == whatif.Unknown:
@@ -133,6 +136,8 @@ func addHeadline(p *plugin.Output, r *checker.Report) {
 		p.First = "Safe, but " + p.First
 	case s.State == checker.SafetyUnknown:
 		p.First = "Unknown; " + p.First
+	case s.State == checker.Recovering && tolerated:
+		p.First = answer.Title + " This status clears when Corosync stays calm."
 	case s.State == checker.Recovering:
 		p.First = answer.Title + " This status is that of the past fault, and clears when it stays calm."
 	default:

@@ -80,12 +80,13 @@ func (p *printer) header() {
 
 // incidents writes the incidents with their evidence, then the findings that belong to none.
 func (p *printer) incidents() {
-	if len(p.r.Incidents) == 0 && len(p.r.Findings) == 0 {
+	all := slices.Concat(p.r.Incidents, p.r.Noted)
+	if len(all) == 0 && len(p.r.Findings) == 0 {
 		p.line("")
 		p.line("no incidents, no findings")
 		return
 	}
-	for _, i := range p.r.Incidents {
+	for _, i := range all {
 		p.line("")
 		p.wrap(fmt.Sprintf("%-10s", strings.ToUpper(i.Severity.String())), i.Title.String())
 		p.line("          incident %s  since %s (%s)", i.Key, i.Since.Format("15:04:05"), units.Time(p.r.At.Sub(i.Since)))

@@ -31,6 +31,9 @@ type Present struct {
 
 	// DeviceNear is a site that is so close to the device's server that the server may fail with it. It is no fault.
 	DeviceNear string `json:"device_near,omitempty"`
+
+	// Tolerated has a clause for each lasting fault that Corosync tolerates. Such a fault makes no failure cost more.
+	Tolerated []string `json:"tolerated,omitempty"`
 }
 
 // Pairs stands for the paths of one link between a node and some others, in both directions.
@@ -45,6 +48,7 @@ func (p *Present) Equal(q *Present) bool {
 	samePairs := func(a, b Pairs) bool { return a.Link == b.Link && a.Node == b.Node && slices.Equal(a.Peers, b.Peers) }
 
 	return p.Expected == q.Expected && p.Needed == q.Needed && p.DeviceNear == q.DeviceNear &&
+		slices.Equal(p.Tolerated, q.Tolerated) &&
 		slices.Equal(p.Absent, q.Absent) && slices.Equal(p.Apart, q.Apart) && slices.Equal(p.Answering, q.Answering) &&
 		slices.EqualFunc(p.Down, q.Down, samePairs) &&
 		slices.EqualFunc(p.Failing, q.Failing, samePairs) &&

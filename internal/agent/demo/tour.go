@@ -19,7 +19,7 @@ import (
 type plot struct {
 	cutOff, lossy []string // These nodes are behind the faulty cable or line.
 
-	cut, back, loses, repaired string
+	cut, back, loses, tolerated, repaired string
 }
 
 func roomPlot() plot {
@@ -28,9 +28,10 @@ func roomPlot() plot {
 		cut:    "somebody pulls the cable of pve3",
 		back:   "the cable is plugged in again, before pve3 is fenced",
 
-		lossy:    []string{"pve2"},
-		loses:    "the cable of pve2 begins to lose 1 % of the packets",
-		repaired: "the administrator replaces the bad plug",
+		lossy:     []string{"pve2"},
+		loses:     "the cable of pve2 begins to lose 1 % of the packets",
+		tolerated: "Corosync is safe, but the cable still loses packets: pve2 stays yellow",
+		repaired:  "the administrator replaces the bad plug",
 	}
 }
 
@@ -40,9 +41,10 @@ func sitesPlot() plot {
 		cut:    "the line to site south fails",
 		back:   "the line is back, before pve3 and pve4 are fenced",
 
-		lossy:    []string{"pve5"},
-		loses:    "the line to site witness begins to lose 1 % of the packets",
-		repaired: "the provider repairs the line",
+		lossy:     []string{"pve5"},
+		loses:     "the line to site witness begins to lose 1 % of the packets",
+		tolerated: "Corosync is safe, but the line still loses packets: it stays yellow",
+		repaired:  "the provider repairs the line",
 	}
 }
 
@@ -75,7 +77,8 @@ func (p plot) steps() []step {
 		{text: p.cut, fault: dead, stays: 25 * time.Second},
 		{text: p.back, until: (*Demo).isSafe, stays: 10 * time.Second},
 		{text: p.loses, fault: lossy, until: (*Demo).cureIsSent, stays: 15 * time.Second},
-		{text: "the administrator changes corosync.conf as the message says", fault: lossy, begin: (*Demo).applyCure, until: (*Demo).isSafe, stays: 15 * time.Second},
+		{text: "the administrator changes corosync.conf as the message says", fault: lossy, begin: (*Demo).applyCure, until: (*Demo).isSafe},
+		{text: p.tolerated, fault: lossy, stays: 30 * time.Second},
 		{text: p.repaired + ". The tour is over, and the Month has its incidents"},
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/pasted"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // Evidence is what is known about a cluster now. The first of Pasted, Healthy, Daemon and Report that is set gives the
@@ -89,7 +90,10 @@ func startFromReport(in *whatif.Input, r *checker.Report, agentNow time.Time) er
 		return ErrUnknown
 	}
 
-	in.Cluster.Present = r.Standing.Present
+	in.Cluster.Present = new(*r.Standing.Present)
+	for _, i := range story.Tolerated(r) {
+		in.Cluster.Present.Tolerated = append(in.Cluster.Present.Tolerated, i.Fault.Text.String())
+	}
 	in.Cluster.Ports, in.Cluster.Switches = r.Standing.Hardware()
 	in.Observer = "the agent of " + r.Node.Name
 

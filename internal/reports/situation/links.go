@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // health is the state of one link between two nodes. The worse ones are greater.
@@ -26,6 +27,7 @@ type linkStates struct {
 
 	r      *checker.Report
 	sites  []Site
+	slow   []*checker.Incident
 	health []health // by node, node and link; symmetric
 	ports  []health // by node and link; unobserved unless the fault is the port's
 	gone   []bool   // by node: it does not answer although others at its site do
@@ -35,7 +37,7 @@ type linkStates struct {
 type pair struct{ a, b int }
 
 func newLinkStates(r *checker.Report) *linkStates {
-	s := &linkStates{Matrix: view.NewMatrix(r), r: r}
+	s := &linkStates{Matrix: view.NewMatrix(r), r: r, slow: story.SlowFaults(r)}
 	s.sites = sitesOf(s.Nodes)
 	s.health = make([]health, len(s.Nodes)*len(s.Nodes)*len(s.Links))
 	s.ports = make([]health, len(s.Nodes)*len(s.Links))
@@ -43,6 +45,7 @@ func newLinkStates(r *checker.Report) *linkStates {
 
 	s.readProbes()
 	s.readStanding()
+	s.readSlowFaults()
 
 	s.markGone()
 	for l := range s.Links {

@@ -64,6 +64,12 @@ func (s *linkStates) places(l int) []incident.Place {
 		}
 	}
 
+	for _, i := range s.slow {
+		if i.Place.Link == incident.AllLinks || i.Place.Link == s.Links[l] {
+			places = append(places, i.Place)
+		}
+	}
+
 	bad := s.badPaths(l)
 	for _, path := range bad {
 		if !slices.ContainsFunc(places, func(p incident.Place) bool { return p.Concerns(path) }) {

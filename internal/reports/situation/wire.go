@@ -286,7 +286,9 @@ func (s *linkStates) describeLoss(w *Wire, pairs []pair, l int) {
 	})
 
 	// Other nodes report their last ten seconds. A rare loss shows only in the last minute.
-	switch {
+	switch slow := s.slowState(pairs, l); {
+	case slow != "":
+		w.State = slow
 	case recent > 0:
 		w.State = "loses " + units.Percent(recent/paths)
 	case lost > 0:

@@ -21,6 +21,10 @@ var benefits = slices.Concat(lacks, []string{
 // ByBenefit sorts findings. Weak points of the cluster come first, by how much their fixes help.
 func ByBenefit(hints []Problem) []Problem {
 	rank := func(p Problem) int {
+		if p.Incident != nil { // A noted fault is news, so it comes first.
+			return -1
+		}
+
 		switch k := slices.Index(benefits, p.Findings[0].Code); {
 		case k >= 0:
 			return k

@@ -110,6 +110,20 @@ func NewHeadline(r *checker.Report, problems []Problem) Headline {
 		h.Action, h.Instruction = s.Instruction, s.Advice.String()
 	}
 
+	if len(problems) == 0 || problems[0].Incident == nil {
+		return h
+	}
+
+	// Under Safe, a step needs its subject. What the cluster survives then comes last.
+	first := problems[0]
+	if s.Diagnosis == checker.DiagnosisSafe && urgency.Pressing(first.Instruction) {
+		h.Reason, h.Action, h.Instruction = first.Fault, first.Instruction, first.Advice
+		h.Details = []string{s.Headline.String(), s.Detail.String()}
+	}
+	if first.Incident.Tolerated && (s.State == checker.Safe || s.State == checker.Recovering) {
+		h.Details = slices.Insert(h.Details, 0, "the fault has not ended: repair it this week")
+	}
+
 	return h
 }
 

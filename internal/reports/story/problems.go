@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
 )
 
-// Problem is an incident, or a finding that belongs to none.
+// Problem is an incident, a noted fault, or a finding that belongs to none.
 type Problem struct {
 	// Incident is nil for a finding.
 	Incident *checker.Incident
@@ -35,16 +35,29 @@ type Problem struct {
 	Quiet time.Duration
 }
 
-// Problems returns the problems in the order of repair, and the findings that can wait.
+// Problems returns the problems in the order of repair, and those that can wait. A tolerated fault has not ended, so it is
+// among the first. Any other noted fault can wait.
 func Problems(r *checker.Report) (now, later []Problem) {
 	moment := urgency.Moment{Now: r.At, Divided: r.Outcome != nil, Resetting: Resetting(r)}
 	for _, i := range moment.Order(r.Incidents) {
 		p := openProblem(r, i)
-		p.Quiet = moment.Quiet(i)
+		if !i.Tolerated {
+			p.Quiet = moment.Quiet(i)
+		}
 		now = append(now, p)
 	}
 	if r.Standing != nil {
 		now = followHeadline(r, now)
+	}
+
+	for k := range r.Noted {
+		if p := openProblem(r, &r.Noted[k]); p.Incident.Tolerated {
+			p.Severity = checker.Warning
+			now = append(now, p)
+		} else {
+			p.Instruction, p.Advice = incident.Instruction{}, ""
+			later = append(later, p)
+		}
 	}
 
 	for k := range r.Findings {
@@ -71,7 +84,7 @@ func followHeadline(r *checker.Report, list []Problem) []Problem {
 		p := &list[k]
 		i := p.Incident
 
-		ended := s.State == checker.Recovering && r.At.After(i.Warned)
+		ended := s.State == checker.Recovering && r.At.After(i.Warned) && !i.Tolerated
 		if past := i.Fault.Past.String(); past != "" && (ended || p.Quiet > 0) && !i.Traits().Condition {
 			p.Fault = past
 		}

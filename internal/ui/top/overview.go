@@ -1,6 +1,7 @@
 package top
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -270,13 +271,10 @@ func (x *screen) margin(r *checker.Report) {
 		return
 	}
 
-	figures := []string{margins[0].Text + " now"}
-	for _, m := range margins[1:] {
-		figures = append(figures, m.Text+" in "+m.When)
-	}
+	figures := fmt.Sprintf("%s now; lowest: %s last min, %s last 10 min", margins[0].Text, margins[1].Text, margins[2].Text)
 
 	mark := alarming(situation.MarkOfMargin(r.Margin.Minute))
-	x.add(mark, "  %s Margin  %s  %s", pad(mark.Sign(), 1), bar(r.Margin.Minute), strings.Join(figures, ", "))
+	x.add(mark, "  %s Margin  %s  %s", pad(mark.Sign(), 1), bar(r.Margin.Minute), figures)
 }
 
 // bar draws a share from 0 to 1.

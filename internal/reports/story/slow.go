@@ -1,0 +1,70 @@
+package story
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
+)
+
+// Tolerated returns the lasting faults that Corosync tolerates, whether their incidents are still open or only noted.
+func Tolerated(r *checker.Report) []*checker.Incident {
+	return slices.DeleteFunc(openAndNoted(r), func(i *checker.Incident) bool { return !i.Tolerated })
+}
+
+// SlowFaults returns the faults of paths that go on and still let packets pass: loss, waits and gaps. The most urgent is first.
+func SlowFaults(r *checker.Report) []*checker.Incident {
+	return slices.DeleteFunc(openAndNoted(r), func(i *checker.Incident) bool {
+		slow := i.Cause.Random() || i.Steady || i.Verdict.Kind == policy.Gap
+		goesOn := i.Severity >= checker.Warning && urgency.AsksForWork(i.Instruction)
+
+		return i.Silent || len(i.Lost) > 0 || !i.Tolerated && !(slow && goesOn)
+	})
+}
+
+// SlowSubject returns the slow fault that the headline is about, or nil.
+func SlowSubject(r *checker.Report) *checker.Incident {
+	slow := SlowFaults(r)
+	if len(slow) == 0 || r.Standing == nil || r.Outcome != nil || Resetting(r) {
+		return nil
+	}
+
+	problems, _ := Problems(r)
+	first := problems[0].Incident
+	if !slices.Contains(slow, first) || first.Key != r.Standing.Incident && r.Standing.State != checker.Safe {
+		return nil
+	}
+
+	return first
+}
+
+func openAndNoted(r *checker.Report) []*checker.Incident {
+	all := urgency.Moment{Now: r.At}.Order(r.Incidents)
+	for k := range r.Noted {
+		all = append(all, &r.Noted[k])
+	}
+
+	return all
+}
+
+// Includes reports whether the words for the fault of an incident include a path.
+func Includes(i *checker.Incident, p incident.Path) bool {
+	where := i.Fault.Where
+	has := func(nodes []checker.NodeRef, id uint32) bool {
+		return slices.ContainsFunc(nodes, func(n checker.NodeRef) bool { return n.ID == id })
+	}
+	joins := func(near, far uint32) bool { return has(where.Nodes, near) && has(where.Across, far) }
+
+	switch {
+	case !i.Place.Concerns(p) || where.Link != incident.AllLinks && where.Link != p.Link:
+		return false
+	case where.Kind == incident.TargetPath, where.Kind == incident.TargetLine, where.Kind == incident.TargetNetwork && len(where.Nodes) > 1:
+		return joins(p.A, p.B) || joins(p.B, p.A)
+	case where.Kind == incident.TargetNetwork:
+		return has(where.Nodes, p.A) || has(where.Nodes, p.B)
+	}
+
+	return true
+}
