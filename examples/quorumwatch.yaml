@@ -147,6 +147,11 @@ alerts:
   # Values: 1m to 168h, or 0: never.
   #repeat_interval: 4h
 
+  # Time after which a silence on all links is a cut and pages, if that is shorter than the token timeout; 0 for that timeout.
+  # With 1s a cut pages about 2 s earlier, but so does each gap of that length.
+  # Values: 250ms to 10s, or 0: the token timeout.
+  #cut_after: 0
+
   # Use Proxmox VE's own notifications: auto (if there is Proxmox VE on this machine) or never.
   # Its matchers get the type quorumwatch and the severities error (critical), warning and info.
   # Values: auto or never.

@@ -41,7 +41,7 @@ func TestRealRehearsal(t *testing.T) {
 	}
 }
 
-// TestRealRehearsals is the series behind docs/figures.md. Each of its lines takes six minutes, so a night has one.
+// TestRealRehearsals is the series behind ../DESIGN.md. Each of its lines takes six minutes, so a night has one.
 func TestRealRehearsals(t *testing.T) {
 	tier.Nightly(t)
 
