@@ -165,6 +165,10 @@ func TestSchemaDocumented(t *testing.T) {
 		text := sections[section]
 		for i := range ty.NumField() {
 			f := ty.Field(i)
+			if !f.IsExported() && !f.Anonymous { // It is not in the JSON.
+				continue
+			}
+
 			tag, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 			if tag != "" && tag != "-" && !strings.Contains(text, "`"+tag+"`") && !strings.Contains(text, "`"+tag+"[]`") {
 				t.Errorf("field %s%s is not in section %s of docs/report-schema.md", prefix, tag, section)
