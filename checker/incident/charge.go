@@ -177,7 +177,7 @@ func (s *State) book(e *Evidence, i *Incident, c Cost) {
 		i.endanger(e.Now)
 		i.note(c.At, EventQuorumLost, "this node lost quorum")
 	case c.Unsettled:
-		i.warnOfSplit(e.Now, "the ring does not settle")
+		i.warnOfSplit(e.Now, "the ring has not formed again")
 	default:
 		i.TokenLosses++
 		s.tokenLostAt = e.Now

@@ -2,12 +2,14 @@ package life
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
@@ -165,9 +167,18 @@ func (p *player) expectAllClear(since int) {
 	after := slices.DeleteFunc(clears(), func(m scenario.Message) bool { return m.At.Before(last.At) })
 
 	p.result.Alarms++
-	if len(after) != 1 && !last.Incident.Alarm.Flaps() {
+	if len(after) != 1 && !p.unstable() {
 		p.violate(&p.result.Untrue, "%d all-clears follow %q", len(after), last.Text)
 	}
+}
+
+// unstable reports whether a node calls the cluster unstable. That alert stands for the messages of single faults.
+func (p *player) unstable() bool {
+	has := func(r *checker.Report) bool {
+		return slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Kind == policy.Unstable })
+	}
+
+	return slices.ContainsFunc(slices.Collect(maps.Values(p.reports())), has)
 }
 
 // pause waits until the next step, and checks that no incident goes on meanwhile.
@@ -184,7 +195,7 @@ func (p *player) pause(from time.Time, d time.Duration) {
 
 	for _, r := range p.reports() {
 		for _, i := range r.Incidents {
-			if i.Warned.Sub(whole) > fadesWithin && !(p.Loss > 0 && i.Blip()) { // One lost ping takes a link down.
+			if i.Warned.Sub(whole) > fadesWithin && !(p.Loss > 0 && i.Verdict.Kind == policy.Flap) { // One lost ping takes a link down.
 				p.violate(&p.result.Stuck, "on %s %q goes on", r.Node.Name, i.Title)
 			}
 		}

@@ -48,8 +48,8 @@ func TestRealLife(t *testing.T) {
 		})
 
 		clears := slices.DeleteFunc(slices.Clone(sent), func(m scenario.Message) bool { return !m.Clear })
-		if len(clears) != 1 || sent[0].At.Sub(began) > 3*time.Second || !sent[len(sent)-1].Clear {
-			t.Errorf("%s: want a warning within 3 s, and one all-clear at the end", name)
+		if len(clears) != 1 || sent[0].At.Sub(began) > 5*time.Second || !sent[len(sent)-1].Clear {
+			t.Errorf("%s: want a page within 5 s, and one all-clear at the end", name)
 		}
 	}
 

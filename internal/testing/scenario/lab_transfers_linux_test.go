@@ -13,7 +13,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
-	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -38,7 +37,7 @@ func TestRealTransfers(t *testing.T) {
 	lab.Require(t)
 	tier.RealTime(t)
 
-	const lasts = 130 * time.Second
+	const lasts, settles = 130 * time.Second, 45 * time.Second
 
 	program := build(t)
 	for _, x := range tier.InTurn(t, 1, []transfer{
@@ -56,8 +55,8 @@ func TestRealTransfers(t *testing.T) {
 			x.narrow(w)
 
 			start, stop := time.Now(), x.start(w)
-			w.stateChanges(onset.Judged)
-			if changes := w.stateChanges(lasts - onset.Judged); changes > 0 || w.Report(1).Standing.State != checker.AtRisk {
+			w.stateChanges(settles)
+			if changes := w.stateChanges(lasts - settles); changes > 0 || w.Report(1).Standing.State != checker.AtRisk {
 				t.Errorf("want a steady risk, got %d more changes", changes)
 			}
 

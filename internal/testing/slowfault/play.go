@@ -220,13 +220,13 @@ func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {
 		}
 	}
 
-	// A line that changes has a worsening, and a backup has an end as well. The first peak of uneven loss has its
+	// Any line may get a page after its warning. A backup has an end as well. The first peak of uneven loss has its
 	// message and its end, and the second may become worse.
-	most := map[Kind]int{Decay: 2, Filling: 2, Backup: 3, Pulses: 4, Swings: 4}[r.Line.Kind]
+	most := map[Kind]int{Backup: 3, Pulses: 4, Swings: 4}[r.Line.Kind]
 	switch n := len(messages); {
 	case r.Harmless() && n > 0:
 		r.violate(RuleFalseAlarm, "%d messages", n)
-	case n > max(most, 1):
+	case n > max(most, 2):
 		r.violate(RuleTooMany, "%d messages", n)
 	case n == 0 && (r.Truth.Low >= daily || r.Lost > 0):
 		r.violate(RuleSilent, "none in %v", r.Line.Lasts)
@@ -235,7 +235,7 @@ func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {
 
 var (
 	diagnosis = regexp.MustCompile(`worse:|better:|the network between \w+ \w+ and|knet does not use|up to [\d.]+ %`)
-	helped    = regexp.MustCompile(`^\[over\].*Corosync now tolerates|the new setting has helped`)
+	helped    = regexp.MustCompile(`^\[over\].*the new setting works|the new setting has helped`)
 )
 
 func (r *Result) checkState() {
