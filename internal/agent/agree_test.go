@@ -166,6 +166,8 @@ func TestRepairedCutsLeaveNothing(t *testing.T) {
 			w.Sleep(100 * time.Second)
 		}
 
+		w.Sleep(2 * time.Minute) // The second calm period is twice the pause.
+
 		if r := w.Report(1); len(r.Past) != 2 || r.Standing.State != checker.Safe || r.Forecast.TokenLoss.Every > 0 {
 			t.Errorf("%d past incidents, %s, with the forecast %+v", len(r.Past), r.Standing.Word(), r.Forecast)
 		}
@@ -173,7 +175,7 @@ func TestRepairedCutsLeaveNothing(t *testing.T) {
 }
 
 // TestFaultThatReturns lets the paths of a node lose packets twice, with a pause in which the first incident ends. The
-// forecast must rest on both times, and the second incident stays open while a third time is expected.
+// forecast must rest on both times, and the second incident stays open for twice that pause.
 func TestFaultThatReturns(t *testing.T) {
 	tier.Nightly(t)
 
@@ -189,7 +191,7 @@ func TestFaultThatReturns(t *testing.T) {
 		if len(r.Past) != 1 || len(r.Incidents) != 1 || r.Incidents[0].Recurrence.Count != 2 {
 			t.Fatalf("%d past incidents, %d open", len(r.Past), len(r.Incidents))
 		}
-		if f := r.Forecast; r.Standing.State != checker.AtRisk || !f.TokenLoss.Within(time.Hour) {
+		if f := r.Forecast; r.Standing.State != checker.Recovering || !f.TokenLoss.Within(time.Hour) {
 			t.Errorf("%s, with the forecast %+v", r.Standing.Word(), f)
 		}
 

@@ -21,6 +21,7 @@ import (
 const (
 	expectSoonest = 500 * time.Millisecond
 	expectLatest  = 10 * time.Second
+	expectUsual   = 25 * time.Second
 	expectFor     = 3 * expectLatest // older results are discarded
 	expectPast    = time.Minute      // length of the record that is used
 	expectRest    = 19               // pause after each simulation, as a multiple of its duration
@@ -60,6 +61,9 @@ func (x *expectations) ask(now time.Time, i *checker.Incident, paths []trace.Pat
 	}
 
 	due := min(max(expectSoonest, before.last.Sub(before.first)/10), expectLatest)
+	if i.Usual(now) { // The forecast of its line says more.
+		due = expectUsual
+	}
 	if cluster == nil || now.Sub(before.last) < due {
 		return
 	}

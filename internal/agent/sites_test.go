@@ -81,7 +81,7 @@ func TestSitesFound(t *testing.T) {
 		c.stretch(0)
 		c.pass(10 * time.Second)
 		c.cut(notB, siteB, 0, true)
-		c.pass(time.Second)
+		c.pass(4 * time.Second)
 		agree("in a cut")
 		for _, name := range []string{"a1", "w1"} {
 			r := c.nodes[name].Report()

@@ -110,10 +110,14 @@ func (p *player) violate(count *int, format string, args ...any) {
 func (p *player) playFault(s Step) {
 	before := len(p.world.Messages())
 
-	p.result.Faults++
-	if all := p.strike(s).differences(p.fresh(s).Telling); len(all) > 0 {
+	switch all := p.strike(s).differences(p.fresh(s).Telling); {
+	case p.unstable():
+		p.result.Unstable++
+	case len(all) > 0:
+		p.result.Faults++
 		p.result.Differences = append(p.result.Differences, p.step+": "+strings.Join(all, "; "))
-	} else {
+	default:
+		p.result.Faults++
 		p.result.Same++
 	}
 	p.watch.Pass(max(0, s.Lasts-observeFor))

@@ -23,6 +23,9 @@ type Tally struct {
 	// Same counts those of Faults that were told as on fresh agents.
 	Faults, Same int
 
+	// Unstable counts the other faults, for which the alert of an unstable cluster has stood.
+	Unstable int
+
 	// Alarms counts the faults that needed an all-clear, Works the pieces of planned work, and Rests the comparisons of a calm cluster.
 	Alarms, Works, Rests int
 
@@ -36,6 +39,7 @@ func (t *Tally) Add(o Tally) {
 	t.Steps += o.Steps
 	t.Faults += o.Faults
 	t.Same += o.Same
+	t.Unstable += o.Unstable
 	t.Alarms += o.Alarms
 	t.Works += o.Works
 	t.Rests += o.Rests
