@@ -33,6 +33,9 @@ func (l *ledger) passes(now time.Time, n *Notification, name string, r *checker.
 // and one that has passed since gets its all-clear.
 func (l *ledger) covered(n *Notification, name string, r *checker.Report) bool {
 	i := &n.Incident
+	if e, told := l.Sent[name]; i.Kind == policy.Unstable && n.Status == Firing { // Each node finds that by itself.
+		return told && !e.Over && r.At.Sub(e.At) < policy.UnstableEvery
+	}
 	if i.Traits().Condition || n.Reason == Over {
 		return false
 	}
