@@ -87,6 +87,9 @@ type pattern struct {
 
 	// mark is the full stop or colon at the end of the message, which people leave out. It is not in literals.
 	mark string
+
+	// letters are those of the literals. A text that lacks one of them does not match.
+	letters letterSet
 }
 
 // indexKey is the index key of a pattern: program and first word. The word is "" if the text begins with a value.
@@ -107,6 +110,7 @@ func newIndex(all []Message) map[indexKey][]pattern {
 			_, rest, _ = strings.Cut(value, "}")
 		}
 		p.splitMark()
+		p.letters = lettersOf(strings.Join(p.literals, ""))
 
 		word, whole := firstWord(p.literals[0])
 		if !whole && len(p.literals) > 1 { // the first value may continue the word
@@ -140,11 +144,33 @@ func firstWord(s string) (word string, ends bool) {
 	return s, false
 }
 
+// letterSet has a bit for each letter of ASCII. Other bytes share these bits.
+type letterSet uint64
+
+func lettersOf(text string) (set letterSet) {
+	for i := range len(text) {
+		set |= letterSet(text[i]>>6&1) << (text[i] & 63)
+	}
+	return set
+}
+
 // identify finds the event's message in the catalogue.
 func (e *Event) identify() {
+	const few = 8
+
 	word, _ := firstWord(e.Text)
 	for _, at := range [...]indexKey{{e.Program, word}, {e.Program, ""}, {"", word}, {"", ""}} {
-		for _, p := range index[at] {
+		patterns := index[at]
+		letters := ^letterSet(0)
+		if len(patterns) > few && at.word == "" { // These have to be searched for in the whole text.
+			letters = lettersOf(e.Text)
+		}
+
+		for i := range patterns {
+			p := &patterns[i]
+			if p.letters&^letters != 0 {
+				continue
+			}
 			if values, ok := p.match(e.Text); ok {
 				e.Kind, e.Message, e.values = p.Kind, p.Message, values
 				if e.Kind == Shutdown && e.ofUserSession() {

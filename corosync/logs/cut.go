@@ -29,9 +29,6 @@ func (e *Event) dropRemark() {
 
 	marks := remarkMarks[:]
 	if e.Kind != "" || DaemonOf(e.Program) == NoDaemon {
-		if strings.IndexByte(e.Text, '<') < 0 && !strings.Contains(e.Text, "←") {
-			return
-		}
 		marks = marks[:arrows]
 	}
 

@@ -54,7 +54,7 @@ func (s Scanner) Scan(r io.Reader) error {
 		b = bufio.NewReaderSize(crLines{b}, bufferSize)
 	}
 
-	run := &scan{Scanner: s, layout: layoutOf(text)}
+	run := &scan{Scanner: s, layout: layoutOf(text), short: sampleErr != nil}
 	run.calendar = calendar{ref: leapReference(text, yearReference(s.Latest)), day: s.Day, hosts: map[string]*undatedTimes{}}
 	if s.Day.IsZero() {
 		run.calendar.day = s.Latest
@@ -94,6 +94,7 @@ type scan struct {
 	Scanner
 	layout   layout
 	calendar calendar
+	short    bool // the text is so short that somebody may have edited its lines
 
 	held  []string // a line with a time stamp, and the lines after it that may be its rest
 	stamp stamp    // of held[0]
@@ -176,7 +177,6 @@ func (e *Event) afterStamp(st *stamp) bool {
 	}
 	if ok {
 		e.body()
-		e.dropRemark()
 	}
 	return ok
 }
@@ -191,6 +191,9 @@ func (s *scan) flush() {
 
 	var e Event
 	ok := e.afterStamp(&s.stamp)
+	if ok && s.short {
+		e.dropRemark()
+	}
 	used := 1
 	if whole, n := s.join(lines, e.Kind != ""); n > 1 {
 		e, ok, used = whole, true, n
