@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -57,5 +58,8 @@ func (l *ledger) newsIsDue(now time.Time, i *checker.Incident, name string) bool
 		goesOn, every = urgency.Pressing(i.Instruction), policy.UnstableEvery
 	}
 
-	return goesOn && now.Sub(e.At) >= every && gistOf(i) != own.gist
+	is := gistOf(i)
+	is.cure = cmp.Or(is.cure, own.gist.cure) // A cure that is withheld for a while is no news.
+
+	return goesOn && now.Sub(e.At) >= every && is != own.gist
 }

@@ -201,33 +201,7 @@ func (in worded) cureStep() string {
 			listed(in.Absent) + " back"
 	}
 
-	return "if you cannot repair it today, " + editsText(in.Cure) + ": `quorumwatch advise` shows how to change corosync.conf"
-}
+	setting := phrase.Setting(in.Cure.Set, in.Cure.Failover, in.Cure.FailoverBefore)
 
-func editsText(cure *incident.Cure) string {
-	edits := make([]string, len(cure.Set))
-	for k, edit := range cure.Set {
-		edits[k] = editText(edit)
-	}
-	return units.List(edits)
-}
-
-// editText words an edit such as "totem.interface.*.knet_ping_interval=200".
-func editText(edit string) string {
-	key, value, _ := strings.Cut(edit, "=")
-	parts := strings.Split(key, ".")
-	name := parts[len(parts)-1]
-
-	where := "in the section totem"
-	switch link := parts[max(len(parts)-2, 0)]; {
-	case link == "*":
-		where = "for each interface"
-	case len(parts) > 2:
-		where = "for interface " + link
-	}
-
-	if value == "" {
-		return fmt.Sprintf("remove `%s` %s", name, where)
-	}
-	return fmt.Sprintf("set `%s: %s` %s", name, value, where)
+	return "if you cannot repair it today, " + setting + ": `quorumwatch advise` shows how to change corosync.conf"
 }

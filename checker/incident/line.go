@@ -80,6 +80,14 @@ type Spells struct {
 type Cure struct {
 	// Set has the edits of corosync.conf, as the flag --set takes them.
 	Set []string `json:"set"`
+
+	// Failover is how long the cluster then takes to go on without a failed node, and FailoverBefore how long it takes now.
+	// Both are zero unless the cure delays that.
+	Failover       units.Seconds `json:"failover,omitempty"`
+	FailoverBefore units.Seconds `json:"failover_before,omitempty"`
+
+	// Step numbers the settings for one corosync.conf from 1, the cheapest first. Agents agree on a cure by it.
+	Step int `json:"-"`
 }
 
 // Survey is what an agent has found in its record of all paths.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -29,6 +30,9 @@ type Input struct {
 	Propose  bool              // look for changes that help
 	Runs     int               // number of simulations of a record; 0: DefaultRuns. The accuracy of other figures grows with it
 	Seed     uint64            // of the phases of Corosync's timers
+
+	// Fault is an incident whose Instruction has a cure for Cluster, or nil. With Propose, that cure is the answer.
+	Fault *incident.Incident
 
 	// WithoutOutages leaves out the stalls that last longer than the token, as Propose always does.
 	WithoutOutages bool
@@ -111,6 +115,9 @@ func Judge(in Input) (*Report, error) {
 			return nil, err
 		}
 		r.State = l.stateWords(in.Observer)
+	}
+	if in.Propose && in.Fault != nil {
+		return r, j.proposeCure(r)
 	}
 	if r.Answer == Unknown { // the record has too little data
 		return r, nil

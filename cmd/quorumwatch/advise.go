@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 func newAdviseCommand(p *process) *cobra.Command {
@@ -19,7 +20,8 @@ the smallest change that helps: as a diff, with the figures before and after, an
 it. It changes nothing itself. While a node is not a member, that node comes first: it could not
 join again after the change.
 
-The record is a trace file, or comes from this node's agent.`,
+The record is a trace file, or comes from this node's agent. If the agents propose a setting for a
+present fault, advise shows that one.`,
 		Example: `  quorumwatch advise                                   # with the record of this node's agent
   quorumwatch advise incident.trace --corosync-config /etc/pve/corosync.conf`,
 		Args: arguments(cobra.MaximumNArgs(1)),
@@ -30,8 +32,13 @@ The record is a trace file, or comes from this node's agent.`,
 		if err != nil {
 			return nil, err
 		}
-		in.Propose = true
-		return q.judge(ctx, in)
+		in.Propose, in.Fault = true, story.Curable(from.report)
+
+		r, err := q.judge(ctx, in)
+		if err == nil && in.Fault == nil && len(r.Proposals) > 0 && story.Tolerates(from.report) {
+			r.Reasons = append(r.Reasons, "the agent finds that Corosync tolerates the present fault, so a change would only add a margin")
+		}
+		return r, err
 	})
 	cmd.Flags().BoolVar(&q.diff, "diff", false, "print only the diff, for patch(1)")
 	cmd.MarkFlagsMutuallyExclusive("json", "diff")

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
@@ -24,6 +26,9 @@ type record struct {
 	trace           string
 	seed            uint64
 	set             []string
+
+	// report is that of the agent, if the question is about its record and its corosync.conf. input sets it.
+	report *checker.Report
 }
 
 func (r *record) register(p *process, cmd *cobra.Command) {
@@ -64,6 +69,8 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 	if err != nil {
 		return in, err
 	}
+
+	agentsFile := in.Trace.Config
 	in.Cluster, in.Trace, err = gather.ClusterOf(in.Trace, r.config, nil, r.libknet)
 	if err != nil {
 		return in, err
@@ -76,6 +83,9 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 	}
 	if now := machine.OwnReading(ctx, in.Cluster.Conf).Report; now != nil {
 		in.Cluster.Down = confedit.Absent(in.Cluster.Conf, present.Members(now))
+		if source != nil && len(r.set) == 0 && bytes.Equal(in.Cluster.Text, agentsFile) {
+			r.report = now
+		}
 	}
 	return in, nil
 }

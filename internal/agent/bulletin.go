@@ -78,6 +78,7 @@ func (j *judge) renewBulletin(rep *checker.Report, status corosync.Status) {
 	}
 	if j.ring != nil {
 		j.ring.margin.share(&v, now, prober.Clock())
+		j.ring.surveys.agreed.share(rep, &v)
 	}
 	j.notifier.share(now, &v)
 	j.silences.Latest().share(now, &v)

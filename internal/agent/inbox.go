@@ -140,4 +140,5 @@ func distrust(v *mesh.View) {
 	v.Notices = nil
 	v.Silence = mesh.Silence{}
 	v.Acknowledged = nil
+	v.CureStep = 0
 }

@@ -20,17 +20,25 @@ import (
 
 // surveys find the lasting properties of the lines in the record, what they cost, and their cure.
 type surveys struct {
-	cluster  func() *model.Cluster
-	plans    func() *plan
-	board    *board
-	traces   *traces
-	newest   atomic.Pointer[incident.Survey]
-	surveyed atomic.Pointer[model.Cluster] // It is the cluster of that survey.
-	hurry    signal
-	down     downWatch
+	cluster func() *model.Cluster
+	plans   func() *plan
+	board   *board
+	traces  *traces
+	newest  atomic.Pointer[surveyed]
+	agreed  agreedCure
+	hurry   signal
+	down    downWatch
 
 	surveyor lines.Surveyor
 	hurried  time.Time // Only the judge uses it.
+}
+
+// surveyed is a survey, and what it was made for.
+type surveyed struct {
+	survey      *incident.Survey
+	withoutCure *incident.Survey
+	cluster     *model.Cluster
+	agreed      cureStep
 }
 
 func newSurveys(cluster func() *model.Cluster, plans func() *plan, board *board, traces *traces) *surveys {
@@ -47,7 +55,25 @@ const (
 )
 
 // Latest returns the newest survey, or nil.
-func (s *surveys) Latest() *incident.Survey { return s.newest.Load() }
+func (s *surveys) Latest() *incident.Survey { return valueOf(&s.newest).survey }
+
+// forJudge returns the newest survey, or nil. It has no cure for another file, or for one that has yet to be measured.
+func (s *surveys) forJudge(now time.Time, p *plan) *incident.Survey {
+	latest, file := valueOf(&s.newest), fileOf(p)
+	if !s.agreed.followFile(now, file) || latest.agreed.file != file {
+		return latest.withoutCure
+	}
+
+	return latest.survey
+}
+
+// disagrees reports whether the newest survey was made for another file, or has a lower cure than is agreed by now.
+func (s *surveys) disagrees() bool {
+	latest, agreed := valueOf(&s.newest), s.agreed.cureStep
+	lower := func(c *incident.Cure) bool { return c != nil && c.Step < agreed.step }
+
+	return latest.agreed.file != agreed.file || latest.agreed.step < agreed.step && (lower(latest.survey.Cure) || lower(latest.survey.GapCure))
+}
 
 // follow asks for a survey if loss has just begun, grown or ended, the timers have changed, or a link beside a line has failed
 // or returned. The judge calls it in each step.
@@ -66,7 +92,7 @@ func (s *surveys) follow(now time.Time, rep *checker.Report) {
 		return faulttime.Loses(&i) && young || grown || i.Steady && latest == nil
 	}
 	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
-	outdated := latest != nil && (stoppedLosing(latest.Line, rep) || s.timersChanged() || gapLacksCure(now, latest, rep))
+	outdated := latest != nil && (stoppedLosing(latest.Line, rep) || s.timersChanged() || s.disagrees() || gapLacksCure(now, latest, rep))
 
 	if wantsCure || linksChanged || outdated || slices.ContainsFunc(faultsOf(rep), unsure) {
 		s.hurried = now
@@ -85,7 +111,7 @@ func faultsOf(rep *checker.Report) []checker.Incident {
 
 // timersChanged reports whether Corosync runs with other timers than in the last survey.
 func (s *surveys) timersChanged() bool {
-	was, is := s.surveyed.Load(), s.cluster()
+	was, is := valueOf(&s.newest).cluster, s.cluster()
 
 	return was != nil && is != nil && (was.Timeouts != is.Timeouts || !reflect.DeepEqual(was.Links, is.Links))
 }
@@ -154,16 +180,18 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 		return ctx.Err() == nil
 	}
 
+	agreed := cureStep{file: fileOf(p), step: s.agreed.stepFor(fileOf(p))}
 	survey := s.surveyor.Survey(lines.Input{
-		Now: began, Record: record, Running: *cluster, Rest: rest,
+		Now: began, Record: record, Running: *cluster, Rest: rest, File: agreed.file, Agreed: agreed.step,
 		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Queue: shortestQueue(rep),
 		Written: func() (whatif.Cluster, error) {
 			return whatif.ReadCluster("corosync.conf", p.text, nil, record.Libknet)
 		},
 	})
 	if rest() {
-		s.newest.Store(survey)
-		s.surveyed.Store(cluster)
+		withoutCure := *survey
+		withoutCure.Cure, withoutCure.GapCure = nil, nil
+		s.newest.Store(&surveyed{survey: survey, withoutCure: &withoutCure, cluster: cluster, agreed: agreed})
 	}
 }
 

@@ -79,6 +79,7 @@ const (
 	tagCounter  = 6
 
 	tagThread = 16
+	tagCure   = 41
 
 	maxThread    = 120
 	maxTroubles  = 32
@@ -115,6 +116,9 @@ func appendAdditions(buf []byte, v View, room int) []byte {
 	}
 	for _, n := range inTurn(v.Notices, v.Sequence) {
 		add(tagNotice, n.encode())
+	}
+	if v.CureStep > 0 {
+		add(tagCure, binary.BigEndian.AppendUint32([]byte{v.CureStep}, v.CureFile))
 	}
 	for _, t := range v.Troubles[:min(len(v.Troubles), maxTroubles)] {
 		add(tagTrouble, append(binary.AppendUvarint(nil, uint64(t.Node)), byte(t.Link), t.Cause))
@@ -289,6 +293,10 @@ func (v *View) readAdditions(all []byte) error {
 		case tagSilence:
 			v.Silence = Silence{Off: d.byte()&1 != 0, Stamp: d.uint32(), Left: d.duration(time.Second)}
 			v.Silence.Reason = d.text(maxReason)
+		case tagCure:
+			if step, file := d.byte(), d.uint32(); step > 0 {
+				v.CureStep, v.CureFile = step, file
+			}
 		case tagAcknowledged:
 			v.Acknowledged = append(v.Acknowledged, d.acknowledged())
 		case tagCounter:

@@ -75,6 +75,10 @@ type View struct {
 	Watchdog      Watchdog // of the author's node
 	Cabling       Cabling  // A View may leave it out for lack of room.
 	Disk          Disk
+
+	// CureStep numbers the setting that the author proposes for the corosync.conf with the checksum CureFile; 0: none.
+	CureStep uint8
+	CureFile uint32
 }
 
 // Fates describes the slots whose fates a View contains.

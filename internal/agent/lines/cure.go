@@ -3,11 +3,13 @@ package lines
 import (
 	"cmp"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
 
@@ -50,10 +52,12 @@ type knownCure struct {
 	remedy
 }
 
-// A remedy is a cure, which may be nil, and the test that it has passed.
+// A remedy is a cure, which may be nil, the test that it has passed, and the Input's File and Agreed of its search.
 type remedy struct {
-	cure *incident.Cure
-	ends func(changed laboratory) bool
+	cure   *incident.Cure
+	ends   func(changed laboratory) bool
+	file   uint32
+	agreed int
 }
 
 // isMetBy reports whether the timers of a laboratory do as well as the cure. k may be nil.
@@ -80,60 +84,91 @@ func (a ailment) longestSpell() (slots int) {
 	return slots
 }
 
-// cureFor returns the cure of an ailment, or nil. It searches only if the ailment is another than last time.
+// answers reports whether the search still fits corosync.conf and the cure that the agents show.
+func (r remedy) answers(in Input) bool {
+	return r.file == in.File && (r.agreed >= in.Agreed || r.cure != nil && r.cure.Step >= in.Agreed)
+}
+
+// cureFor returns the cure of an ailment, or nil. It searches only if the question is another than last time.
 func (s *Surveyor) cureFor(in Input, lab laboratory, a ailment) *incident.Cure {
-	if s.cure.covers(a) {
-		return s.cure.cure
+	if !s.cure.covers(a) || !s.cure.answers(in) {
+		s.cure = &knownCure{loss: a.loss, peak: a.peak, longest: a.longestSpell(), remedy: a.search(in, lab)}
 	}
-
-	var announced *incident.Cure
-	if s.hurt && s.cure != nil && s.cure.loss.like(a.loss) {
-		announced = s.cure.cure
-	}
-
-	s.cure = &knownCure{loss: a.loss, peak: a.peak, longest: a.longestSpell(), remedy: a.search(in, lab, announced)}
 	return s.cure.cure
 }
 
-// search returns the first of the settings of advise that ends the ailment, if there is one. It tries an announced cure
-// first, so that the instruction agrees with the message for as long as that cure works. announced may be nil.
-func (a ailment) search(in Input, lab laboratory, announced *incident.Cure) remedy {
+// search returns the cheapest setting that ends the ailment, if there is one. It keeps the agreed one for as long as that
+// works, and never goes below it. So agents whose records differ come to the same setting, and it cannot go back and forth.
+func (a ailment) search(in Input, lab laboratory) remedy {
+	r := remedy{file: in.File, agreed: in.Agreed}
+
 	written, err := in.Written()
 	if err != nil {
-		return remedy{}
+		return r
 	}
 
+	endsLoss := a.lossTest(lab)
+	ends := func(changed laboratory) bool { return a.endsSpells(changed, fewLosses) && endsLoss(changed) }
+	stillEnds := func(changed laboratory) bool { return a.endsRecordedSpells(changed) && endsLoss(changed) }
+	withTimers := func(c model.Cluster) laboratory { return lab.with(c.WithGuests(guestsOf(lab.cluster))) }
+
+	// The file may have a cure that Corosync has yet to take up. A finding asks for that reload.
+	if asWritten := withTimers(written.Cluster); !sameTimers(asWritten.cluster, lab.cluster) && ends(asWritten) {
+		return r
+	}
+
+	type test func(step int, changed laboratory) bool
+	tests := []test{func(step int, changed laboratory) bool { return step == in.Agreed && stillEnds(changed) }}
+	if hasReserve := a.reserveTest(); hasReserve != nil {
+		tests = append(tests, func(step int, changed laboratory) bool {
+			return step > in.Agreed && hasReserve(changed) && ends(changed)
+		})
+	}
+	tests = append(tests, func(step int, changed laboratory) bool { return step > in.Agreed && ends(changed) })
+
+	for _, passes := range tests {
+		if r.cure = a.firstSetting(written, func(step int, c model.Cluster) bool { return passes(step, withTimers(c)) }); r.cure != nil {
+			r.ends = ends
+			break
+		}
+	}
+	return r
+}
+
+// firstSetting returns the first of the settings of advise that helps, or nil. Step 1 is kept for preferring another link,
+// which is tried only if the loss suggests it. The other steps follow from the file alone.
+func (a ailment) firstSetting(written whatif.Cluster, helps func(step int, c model.Cluster) bool) *incident.Cure {
 	losses := map[int]float64{}
 	for link, l := range a.loss {
 		losses[link] = l.share
 	}
 
-	endsLoss := a.lossTest(lab)
-	ends := func(changed laboratory) bool { return a.endsSpells(changed, fewLosses) && endsLoss(changed) }
-	withTimers := func(c model.Cluster) laboratory { return lab.with(c.WithGuests(guestsOf(lab.cluster))) }
+	cure := &incident.Cure{Step: 1}
+	var failover time.Duration
 
-	if announced != nil {
-		stillEnds := func(changed laboratory) bool { return a.endsSpells(changed, someLosses) && endsLoss(changed) }
-
-		cured, err := written.With(whatif.Changes{Set: announced.Set})
-		if err == nil && stillEnds(withTimers(cured.Cluster)) && a.survivesDropouts(withTimers(cured.Cluster)) {
-			return remedy{cure: announced, ends: stillEnds}
+	cure.Set = written.Cure(losses, func(c model.Cluster) bool {
+		if c.Preferred().Number == written.Preferred().Number {
+			cure.Step++
 		}
+		failover = failoverOf(c)
+
+		return helps(cure.Step, c)
+	})
+	if cure.Set == nil {
+		return nil
 	}
 
-	tests := []func(laboratory) bool{ends}
-	if hasReserve := a.reserveTest(); hasReserve != nil {
-		endsForGood := func(changed laboratory) bool { return hasReserve(changed) && ends(changed) }
-		tests = slices.Insert(tests, 0, endsForGood)
+	if before := failoverOf(written.Cluster); failover > before {
+		cure.Failover, cure.FailoverBefore = units.Seconds(failover), units.Seconds(before)
 	}
+	return cure
+}
 
-	for _, passes := range tests {
-		helps := func(c model.Cluster) bool { return passes(withTimers(c)) }
-		if set := written.Cure(losses, helps); set != nil {
-			return remedy{cure: &incident.Cure{Set: set}, ends: ends}
-		}
-	}
-	return remedy{}
+// failoverOf returns the time from the failure of a node to the ring without it.
+func failoverOf(c model.Cluster) time.Duration { return c.Timeouts.Token + c.Timeouts.Consensus }
+
+func sameTimers(a, b model.Cluster) bool {
+	return a.Timeouts == b.Timeouts && reflect.DeepEqual(a.Links, b.Links)
 }
 
 // reserveTest returns a stricter test for dropouts and stalls, or nil for other ailments. Worse ones usually follow the first
@@ -210,8 +245,24 @@ func noLoss(float64) float64 { return 0 }
 // fewLosses is the allowance of a new cure.
 func fewLosses(without float64) float64 { return without / helpsBy }
 
-// someLosses is the allowance of an announced cure. One unlucky trial must not change the instruction.
+// someLosses is the allowance of an agreed cure. One unlucky trial must not change the instruction.
 func someLosses(without float64) float64 { return max(1, 2*without/helpsBy) }
+
+// endsRecordedSpells is the test of an agreed cure. It asks for no headroom, because only a fault that has got worse may
+// change the instruction. Dropouts are so frequent that they must cost no token at all.
+func (a ailment) endsRecordedSpells(changed laboratory) bool {
+	if !slices.ContainsFunc(a.spells, isAdmitted) {
+		return a.endsSpells(changed, someLosses)
+	}
+
+	recorded := ailment{slot: a.slot}
+	for _, x := range a.spells {
+		plain := *x
+		plain.admitted = false
+		recorded.spells = append(recorded.spells, &plain)
+	}
+	return recorded.endsSpells(changed, noLoss)
+}
 
 // endsSpells reports whether other timers cure the spells.
 func (a ailment) endsSpells(changed laboratory, allowed allowance) bool {

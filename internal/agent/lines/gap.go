@@ -20,7 +20,7 @@ type Gap struct {
 // triedGap is the result of a search.
 type triedGap struct {
 	Gap
-	cure *incident.Cure
+	remedy
 }
 
 // A gap that costs the token in none of gapTrials is not understood, and gets no cure.
@@ -31,16 +31,16 @@ func (s *Surveyor) cureForGap(in Input, lab laboratory) *incident.Cure {
 	if in.Gap.Length == 0 {
 		return nil
 	}
-	if s.gap != nil && s.gap.Length == in.Gap.Length && slices.Equal(s.gap.Paths, in.Gap.Paths) {
+	if s.gap != nil && s.gap.Length == in.Gap.Length && slices.Equal(s.gap.Paths, in.Gap.Paths) && s.gap.answers(in) {
 		return s.gap.cure
 	}
-	s.gap = &triedGap{Gap: in.Gap}
+	s.gap = &triedGap{Gap: in.Gap, remedy: remedy{file: in.File, agreed: in.Agreed}}
 
 	x := in.Gap.spell(in.Record)
 	x.addTrials(gapTrials, lab, in.Record.Slot, rand.New(rand.NewPCG(1, 2)))
 
 	if x.losses > 0 {
-		s.gap.cure = ailment{spells: []*spell{x}, slot: in.Record.Slot}.search(in, lab, nil).cure
+		s.gap.remedy = ailment{spells: []*spell{x}, slot: in.Record.Slot}.search(in, lab)
 	}
 	return s.gap.cure
 }

@@ -37,6 +37,10 @@ type Input struct {
 	// Written returns the cluster of corosync.conf, from which a cure starts.
 	Written func() (whatif.Cluster, error)
 
+	// File identifies that corosync.conf, and Agreed is the Step of the cure that the agents show for it, or 0.
+	File   uint32
+	Agreed int
+
 	// Down are the paths that carry nothing, while another link between their nodes works.
 	Down []trace.Path
 
@@ -72,7 +76,6 @@ type Surveyor struct {
 	tooLossy bool // The loss is more than a property can be.
 
 	spellsLead bool // See places.go.
-	hurt       bool // The last survey found that the line hurts, so a message may have named its cure.
 
 	queues fullQueues
 	spells spells
@@ -92,7 +95,7 @@ const (
 // Survey returns what the record shows now.
 func (s *Surveyor) Survey(in Input) *incident.Survey {
 	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
-		if !s.tuned.IsZero() && (c.Timeouts != s.cluster.Timeouts || !reflect.DeepEqual(c.Links, s.cluster.Links)) {
+		if !s.tuned.IsZero() && !sameTimers(c, s.cluster) {
 			s.retuned = in.Now
 		}
 		s.cluster, s.tuned = c, in.Now
@@ -141,10 +144,12 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 	case out.Line.Judged() && loss.known(), s.tooLossy && onset.SurelyTooMuch(loss.count.Lost, loss.count.Sent):
 	case s.cure != nil && len(s.cure.loss) > 0: // What cures loss on some paths is the best guess for others.
 		out.Cure = s.cure.cure
+		if !s.cure.answers(in) {
+			out.Cure = s.cureFor(in, lab, ailment{loss: s.cure.loss, peak: s.cure.peak})
+		}
 	case len(in.Suspects) > 0:
 		out.Cure = s.cureFor(in, lab, ailment{loss: evenShape(in.Suspects)})
 	}
-	s.hurt = out.Line.Hurts()
 
 	return out
 }

@@ -204,11 +204,16 @@ func surveysWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []t
 	}
 
 	var surveyor lines.Surveyor
+	var agreed int
 
 	return func(until time.Duration) *incident.Survey {
-		return surveyor.Survey(lines.Input{
-			Now: record.Start.Add(until), Record: record.Cut(0, record.SlotOf(until)), Running: c.Cluster, Down: down,
+		s := surveyor.Survey(lines.Input{
+			Now: record.Start.Add(until), Record: record.Cut(0, record.SlotOf(until)), Running: c.Cluster, Down: down, Agreed: agreed,
 			Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
 		})
+		if s.Line.Hurts() && s.Cure != nil {
+			agreed = s.Cure.Step
+		}
+		return s
 	}
 }

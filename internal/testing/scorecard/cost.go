@@ -40,7 +40,7 @@ func Measure(t *testing.T, c Case) Result {
 	runtime.ReadMemStats(&before)
 	began := cpuTime()
 
-	r := play(t, c, func() {
+	r := play(t, c, func(*player) {}, func() {
 		cpu = cpuTime() - began
 		runtime.GC()
 		runtime.ReadMemStats(&after)

@@ -23,10 +23,10 @@ const (
 )
 
 // Play plays a case to whole agents in simulated time.
-func Play(t *testing.T, c Case) *Record { return play(t, c, func() {}) }
+func Play(t *testing.T, c Case) *Record { return play(t, c, func(*player) {}, func() {}) }
 
-// play calls atEnd while the agents still run.
-func play(t *testing.T, c Case, atEnd func()) *Record {
+// play calls atTick after each tick, and atEnd while the agents still run.
+func play(t *testing.T, c Case, atTick func(*player), atEnd func()) *Record {
 	r := &Record{Case: c}
 
 	synctest.Test(t, func(t *testing.T) {
@@ -40,6 +40,7 @@ func play(t *testing.T, c Case, atEnd func()) *Record {
 			p.agenda.runUntil(p.world, p.now()+tick)
 			synctest.Wait()
 			p.look()
+			atTick(&p)
 		}
 
 		r.Lasts, r.Messages = p.now(), p.sent()

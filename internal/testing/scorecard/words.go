@@ -41,6 +41,17 @@ func figureIn(subject string, what What) (size float64, found bool) {
 	return d.Seconds(), err == nil
 }
 
+// SameFigure reports whether two texts give a fault a size, and the same within a factor of 1.5.
+func SameFigure(a, b string) bool {
+	for _, what := range []What{Loses, Silent} {
+		x, inA := figureIn(a, what)
+		if y, inB := figureIn(b, what); inA && inB {
+			return max(x, y) <= 1.5*min(x, y)
+		}
+	}
+	return false
+}
+
 // trueSize returns the least and the most that a message at a time may call the size of a fault. They differ if it is uneven.
 func (f timed) trueSize(m Message) (least, most float64) {
 	if f.What != Loses && f.What != Queues {
