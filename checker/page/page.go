@@ -16,6 +16,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/htmlfile"
 	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
 	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
@@ -82,6 +83,9 @@ func New(text string) *template.Template {
 		"device":   view.Device,
 		"sentence": view.Sentence,
 		"counting": counting,
+		"ended":    endedIncidents,
+		"isSlow":   aboutSlowFault,
+		"slow":     slowFaultOf,
 		"allUp":    allUp,
 		"marks":    marksOf,
 		"code":     code,
@@ -133,9 +137,11 @@ func counting(r *checker.Report) bool { return r.Outcome != nil || story.Resetti
 // View returns the report in the form that people read.
 func (o Overview) View() view.View { return view.New(o.Report) }
 
-// Calm reports whether the cluster is safe, so that the page has room for its past and for advice that can wait.
+// Calm reports whether the cluster is safe and has no slow fault, so that the page has room for its past and for advice that can wait.
 func (o Overview) Calm() bool {
-	return o.Report.Clustered() && o.Report.Standing != nil && o.Report.Standing.State == checker.Safe
+	r := o.Report
+
+	return r.Clustered() && r.Standing != nil && r.Standing.State == checker.Safe && story.SlowSubject(r) == nil
 }
 
 // Improvement returns the change that would help a safe cluster most, or nil if none is known or the page has no place for it.
@@ -167,6 +173,20 @@ func (o Overview) Ended() []view.Trouble {
 		out = append(out, view.Incident(&o.Report.Past[i]))
 	}
 	return out
+}
+
+// endedIncident is an incident that is over. Lasted leaves out its calm period, as all messages and commands do.
+type endedIncident struct {
+	view.Trouble
+	Lasted time.Duration
+}
+
+func endedIncidents(r *checker.Report) (all []endedIncident) {
+	for k := range r.Past {
+		all = append(all, endedIncident{view.Incident(&r.Past[k]), faulttime.Lasted(&r.Past[k])})
+	}
+
+	return all
 }
 
 // incidentURL returns the link to the page of an incident; "" for a finding that belongs to none, and in a file.

@@ -113,7 +113,16 @@ func (h *handler) monthPage(v view, _ *http.Request, root string) (pages.Page, e
 	if err != nil {
 		return pages.Page{}, err
 	}
-	return h.pages().Month(m, root)
+	return h.drawMonth(v, m, root)
+}
+
+// drawMonth draws a month. Only its page has the charts of the lines.
+func (h *handler) drawMonth(v view, m *month.Month, root string) (pages.Page, error) {
+	lines, err := month.Lines(v.monthInput(), m.Days[0].Begin)
+	if err != nil {
+		return pages.Page{}, err
+	}
+	return h.pages().Month(m, lines, root)
 }
 
 // result is an answer of the API.
@@ -200,7 +209,7 @@ func (h *handler) sheet(v view, r *http.Request) (result, error) {
 
 func (h *handler) month(v view, _ *http.Request) (result, error) {
 	m, err := v.month()
-	draw := func() (pages.Page, error) { return h.pages().Month(m, "") }
+	draw := func() (pages.Page, error) { return h.drawMonth(v, m, "") }
 	return result{value: m, name: "quorumwatch-month-" + v.report.At.Format("20060102"), draw: draw}, err
 }
 

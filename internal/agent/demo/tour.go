@@ -77,8 +77,8 @@ func (p plot) steps() []step {
 		{text: p.cut, fault: dead, stays: 25 * time.Second},
 		{text: p.back, until: (*Demo).isSafe, stays: 10 * time.Second},
 		{text: p.loses, fault: lossy, until: (*Demo).cureIsSent, stays: 15 * time.Second},
-		{text: "the administrator changes corosync.conf as the message says", fault: lossy, begin: (*Demo).applyCure, until: (*Demo).isSafe},
-		{text: p.tolerated, fault: lossy, stays: 30 * time.Second},
+		{text: "the administrator changes corosync.conf as the message says", fault: lossy, begin: (*Demo).applyCure, until: (*Demo).isSafe, stays: 10 * time.Second},
+		{text: p.tolerated, fault: lossy, stays: 25 * time.Second},
 		{text: p.repaired + ". The tour is over, and the Month has its incidents"},
 	}
 }

@@ -28,7 +28,11 @@ var outcomes = []outcome{
 	{[]checker.Safety{checker.Safe}, true},
 	{[]checker.Safety{checker.AtRisk, checker.NotSafe}, true},
 	{[]checker.Safety{checker.Safe}, true},
+	{[]checker.Safety{checker.Safe}, false},
 }
+
+// The steps of the cure, and of the fault that Corosync then tolerates.
+const curing, tolerating = 4, 5
 
 // TestTourBegins plays a tour up to the end of its cut.
 func TestTourBegins(t *testing.T) {
@@ -60,8 +64,16 @@ func playTour(t *testing.T, c Config, outcomes []outcome, incidents, changes int
 		for n, want := range outcomes {
 			begun, before := time.Now(), len(d.Messages())
 			var last *checker.Report
+			first := d.Report()
 			for time.Sleep(time.Second / 2); int(tour.present.Load()) == n; time.Sleep(time.Second / 2) {
 				last = d.Report()
+			}
+
+			if n == curing && last.Corosync.LastLoss.After(first.At) {
+				t.Errorf("the cure has cost the token at %v", last.Corosync.LastLoss)
+			}
+			if n == tolerating {
+				checkTolerated(t, d)
 			}
 
 			if n == 0 && last.Severity > checker.Info {
@@ -88,6 +100,22 @@ func playTour(t *testing.T, c Config, outcomes []outcome, incidents, changes int
 			t.Errorf("%s is left", d.dir)
 		}
 	})
+}
+
+// checkTolerated checks that the page of each node has the fault, its chart and the change, and the month its line.
+func checkTolerated(t *testing.T, d *Demo) {
+	for name := range d.agents {
+		page := ask(d, "/nodes/"+name+"/")
+		for _, want := range []string{"Safe. ", "The fault has not ended", "Loss, up to", "corosync.conf changed"} {
+			if !strings.Contains(page, want) {
+				t.Errorf("the page of %s lacks %q", name, want)
+			}
+		}
+	}
+
+	if !strings.Contains(ask(d, "/month"), "Loss, up to") {
+		t.Error("the month has no chart with the loss")
+	}
 }
 
 func checkMonth(t *testing.T, d *Demo, incidents, changes int) {

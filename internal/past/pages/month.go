@@ -11,17 +11,19 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
 	"github.com/quorumwatch/quorumwatch/internal/past/month"
+	"github.com/quorumwatch/quorumwatch/internal/reports/smoke"
 )
 
-// Month draws a month. root leads to the front page of the agent; a file has none.
-func (p Pages) Month(m *month.Month, root string) (Page, error) {
-	return p.draw("month", "The month", monthView{Month: m, Root: root})
+// Month draws a month with the charts of its lines. root leads to the front page of the agent; a file has none.
+func (p Pages) Month(m *month.Month, lines []smoke.Chart, root string) (Page, error) {
+	return p.draw("month", "The month", monthView{Month: m, Lines: lines, Root: root})
 }
 
 // monthView is the data of the template.
 type monthView struct {
 	*month.Month
-	Root string
+	Lines []smoke.Chart
+	Root  string
 }
 
 // dayRow is one day of the calendar.

@@ -41,15 +41,15 @@ func (s *linkStates) slowFaultOf(p pair, l int) *checker.Incident {
 func (s *linkStates) slowState(pairs []pair, l int) string {
 	for _, p := range pairs {
 		if i := s.slowFaultOf(p, l); i != nil {
-			return figureOf(i)
+			return Figure(i)
 		}
 	}
 
 	return ""
 }
 
-// figureOf returns the figure of a slow fault as a predicate, or "".
-func figureOf(i *checker.Incident) string {
+// Figure returns the figure of a slow fault as a predicate, or "".
+func Figure(i *checker.Incident) string {
 	var line incident.Line
 	if i.Line != nil {
 		line = *i.Line

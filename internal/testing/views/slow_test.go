@@ -1,0 +1,102 @@
+package views
+
+import (
+	"bytes"
+	"html"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/checkertest"
+	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/web"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+)
+
+const (
+	lossText   = "loses 1.5 % of its packets"
+	repairText = "the port that drops packets"
+)
+
+// withNotedLoss returns a safe cluster whose last node loses packets on link 0.
+func withNotedLoss(tolerated bool) (*checker.Report, checker.NodeRef) {
+	r := checkertest.Cluster{Nodes: 3, Sites: 1, Links: 2}.Report(time.Now(), checkertest.Healthy)
+	r.Standing.Diagnosis = checker.DiagnosisSafe
+	node := r.Cluster.Nodes[2].NodeRef
+
+	where := incident.Target{Kind: incident.TargetNetwork, Nodes: []checker.NodeRef{node}, Link: 0}
+	text := units.TextOf("the network of " + node.Name + " " + lossText)
+	r.Noted = []checker.Incident{{
+		Key: "3@0", Title: text, Cause: incident.Loss, Severity: checker.Info, Tolerated: tolerated,
+		Since: r.At.Add(-time.Hour), Warned: r.At.Add(-time.Minute),
+		Place:       incident.Place{Side: []uint32{node.ID}, Link: 0},
+		Fault:       incident.Fault{Where: where, Text: text},
+		Line:        &incident.Line{Loss: incident.Count{Lost: 150, Sent: 10000}},
+		Instruction: incident.Instruction{Action: incident.ActionStopLoss, Target: where},
+		Advice:      units.TextOf("find " + repairText),
+	}}
+
+	return r, node
+}
+
+func frontPage(r *checker.Report) string {
+	w := httptest.NewRecorder()
+	handler := web.New(web.Config{Report: func() *checker.Report { return r }, History: history.New("")})
+	handler.ServeHTTP(w, httptest.NewRequest("GET", "/", nil))
+
+	return html.UnescapeString(w.Body.String())
+}
+
+// TestToleratedFault checks that all views say Safe, and still name the fault and its repair.
+func TestToleratedFault(t *testing.T) {
+	r, node := withNotedLoss(true)
+
+	var nagios, text bytes.Buffer
+	if status, err := report.Status(&nagios, r, r.At, false); status != whatif.Good || err != nil {
+		t.Errorf("the plug-in answers %v, %v", status, err)
+	}
+	if err := report.Text(&text, r); err != nil {
+		t.Fatal(err)
+	}
+
+	for name, shown := range map[string]string{
+		"page": frontPage(r), "banner": story.NewLine(r, r.At).Text, "plug-in": nagios.String(), "text": text.String(),
+	} {
+		shown = strings.Join(strings.Fields(shown), " ")
+		for _, want := range []string{"Safe. The network of " + node.Name + " " + lossText, repairText, "has not ended"} {
+			if !strings.Contains(shown, want) {
+				t.Errorf("the %s lacks %q", name, want)
+			}
+		}
+	}
+
+	faults := situation.NewMap(r).Sites[0].Faults()
+	if want := "link 0 at " + node.Name + " loses 1.5 %"; len(faults) != 1 || faults[0].Text != want {
+		t.Errorf("the map has %+v, want %q", faults, want)
+	}
+
+	in, err := present.Input(whatif.Cluster{}, present.Evidence{Report: r, AgentNow: r.At})
+	if err != nil || len(in.Cluster.Present.Tolerated) != 1 {
+		t.Errorf("check starts from %+v, %v", in.Cluster.Present, err)
+	}
+}
+
+// TestFaultTooNewToTell checks that such a fault is only a hint.
+func TestFaultTooNewToTell(t *testing.T) {
+	r, _ := withNotedLoss(false)
+
+	if page := frontPage(r); !strings.Contains(page, lossText) || strings.Contains(page, repairText) {
+		t.Error("the page must name the fault, and ask for nothing")
+	}
+	if line := story.NewLine(r, r.At); !line.Safe || strings.Contains(line.Text, lossText) {
+		t.Errorf("the banner is %+v", line)
+	}
+}
