@@ -89,6 +89,7 @@ func New(text string) *template.Template {
 		"allUp":    allUp,
 		"marks":    marksOf,
 		"code":     code,
+		"unbroken": strings.NewReplacer(" %", "\u00a0%").Replace,
 		"percent":  func(x float64) string { return fmt.Sprintf("%.1f%%", 100*x) },
 		"share":    units.Percent,
 		"time":     units.Time,

@@ -59,18 +59,26 @@ func slowFaultOf(r *checker.Report, past Past) slowFault {
 
 // smoke returns the chart of a path, from a little before the first sign of an incident.
 func (o Overview) smoke(i *checker.Incident, path *checker.Path) *smoke.Chart {
-	const shortest, longest = 3 * time.Minute, 7 * 24 * time.Hour
+	const before, longest = 45 * time.Second, 7 * 24 * time.Hour
 
 	r := o.Report
-	length := min(max(r.At.Sub(i.Since)*6/5, shortest), longest)
+	lasted := r.At.Sub(i.Since)
+	length := min(lasted+max(lasted/5, before), longest)
 	w := windowOf(r.At, length, stepOf(length))
 
 	c := &smoke.Chart{
 		Title: fmt.Sprintf("%s to %s, link %d", r.Node.Name, path.Peer.Name, path.Link),
-		From:  w.from, To: w.to, Step: w.step,
+		From:  w.from, To: w.to, End: "now", Step: w.step,
 		Points: o.points(history.Series{Peer: path.Peer.ID, Link: path.Link}, w.from, w.to, w.step),
 	}
-	c.MarkTokens(o.points(history.Series{}, w.from, w.to, w.step))
+
+	// The newest seconds are not in the history yet. An empty end would look like the end of the fault.
+	if n := len(c.Points); n > 0 && w.step == history.Step {
+		c.To = c.Points[n-1].At.Add(w.step).In(r.At.Location())
+		c.End = c.To.Format("15:04:05")
+	}
+
+	c.MarkTokens(o.points(history.Series{}, c.From, c.To, c.Step))
 	c.MarkChange(i.Verdict.Tuned)
 
 	return c

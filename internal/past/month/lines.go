@@ -32,7 +32,7 @@ type lineChart struct {
 func Lines(in Input, begin time.Time) ([]smoke.Chart, error) {
 	r := in.Report
 	step := stepOfLines(r.At.Sub(begin))
-	frame := smoke.Chart{From: begin.Truncate(step), To: r.At.Truncate(step).Add(step), Step: step}
+	frame := smoke.Chart{From: begin.Truncate(step), To: r.At.Truncate(step).Add(step), End: "now", Step: step}
 
 	ring, err := in.Points(history.Series{}, frame.From, frame.To, step)
 	if err != nil {

@@ -20,6 +20,7 @@ import (
 type Chart struct {
 	Title    string
 	From, To time.Time
+	End      string // is the label of To
 	Step     time.Duration
 	Points   []history.Point // Each covers a Step. The oldest is first.
 
@@ -130,7 +131,7 @@ func (c Chart) column(at time.Time) int { return int(at.Sub(c.From) / c.Step) }
 
 // trips returns the smoke and the medians.
 func (c Chart) trips(slowest units.Seconds, losses []float64) string {
-	y := func(trip units.Seconds) float64 { return 96 - 92*float64(min(trip, slowest))/float64(max(slowest, 1)) }
+	y := func(trip units.Seconds) float64 { return 96 - 76*float64(min(trip, slowest))/float64(max(slowest, 1)) }
 
 	var smoke, medians strings.Builder
 	for k := range c.Points {
@@ -183,7 +184,7 @@ func (c Chart) times(b *strings.Builder) {
 			fmt.Fprintf(b, label, c.x(tick.At), bottom+16, "middle", tick.Text)
 		}
 	}
-	fmt.Fprintf(b, label, 100.0, bottom+16, "end", "now")
+	fmt.Fprintf(b, label, 100.0, bottom+16, "end", html.EscapeString(c.End))
 }
 
 // MarkTokens adds the lost tokens from the points of the ring, which have the Step of the chart.
