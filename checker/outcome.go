@@ -130,7 +130,12 @@ func (o sides) String() string {
 
 // clause describes one partition.
 func (o sides) clause(p Partition) string {
-	names := Names(p.Nodes)
+	each := make([]string, len(p.Nodes))
+	for k, n := range p.Nodes {
+		each[k] = n.Name
+	}
+	names := units.List(each)
+
 	switch {
 	case p.WithDevice > 0:
 		return fmt.Sprintf("the QDevice decides about %s: quorum with its vote (%d of %d), none without it (%d of %d)",

@@ -322,7 +322,7 @@ func (p *printer) margin() {
 		p.line("MARGIN    unknown")
 		return
 	}
-	text := fmt.Sprintf("%s now, %s in the last minute, %s in 10 min", phrase.Margin(m.Now), phrase.Margin(m.Minute), phrase.Margin(m.TenMin))
+	text := fmt.Sprintf("%s now, %s in the last minute, %s in the last 10 min", phrase.Margin(m.Now), phrase.Margin(m.Minute), phrase.Margin(m.TenMin))
 	if len(m.Windows) < 5 {
 		p.line("MARGIN    %s (worst gap %s, %s link %d)", text, units.Time(m.WorstGap.Duration()), m.Peer.Name, m.Link)
 		if m.Reason != "" {

@@ -263,9 +263,9 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 		return who(f.Keep, "keeps", "keep") + " quorum" + losers
 	case Unstable:
 		if l.Present != nil && len(l.Present.Down) > 0 {
-			return "THE RING MAY NOT SETTLE: some nodes reach each other only through others"
+			return "THE CLUSTER MAY KEEP SPLITTING AND REJOINING: some nodes reach each other only through others"
 		}
-		return "THE RING DOES NOT SETTLE: a third site reaches both"
+		return "THE CLUSTER KEEPS SPLITTING AND REJOINING: a third site reaches both"
 	case SplitBrain:
 		return "BOTH SIDES keep quorum: guests may run twice"
 	}

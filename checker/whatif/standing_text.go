@@ -85,6 +85,8 @@ func (l *layout) resets(loses, armed, armedUnknown uint64) string {
 		return ", and " + l.subject(loses&armed, "is fenced", "are fenced")
 	case loses&armedUnknown != 0:
 		return ""
+	case l.faults.apart&armed != 0: // The present cut fences these.
+		return ", but no further node is fenced"
 	}
 
 	return ", but no node is fenced"

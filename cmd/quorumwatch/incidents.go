@@ -19,6 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
+	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 	"github.com/quorumwatch/quorumwatch/internal/past"
 	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
 	"github.com/quorumwatch/quorumwatch/internal/reports/client"
@@ -158,7 +159,10 @@ func writeIncident(w io.Writer, i checker.Incident, state, front string) {
 	fmt.Fprintf(w, "%s  incident %s  %s\n", i.Since.Local().Format(time.DateTime), units.Plain(i.Key), state)
 	fmt.Fprintf(w, "  %s\n", units.Plain(i.Title.String()))
 
-	if !i.Advice.IsZero() {
+	switch {
+	case i.Instruction.Action != "" && !urgency.Pressing(i.Instruction): // Its words would point to this command.
+		fmt.Fprintln(w, "  next: nothing needs repair now")
+	case !i.Advice.IsZero():
 		fmt.Fprintf(w, "  next: %s\n", units.Plain(i.Advice.String()))
 	}
 	if i.Muted != "" {
