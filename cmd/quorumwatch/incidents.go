@@ -28,9 +28,10 @@ import (
 // incidentsRun is one run of the command incidents.
 type incidentsRun struct {
 	*process
-	from  agentFlag
-	since string
-	json  bool
+	from   agentFlag
+	since  string
+	json   bool
+	redact bool
 }
 
 func newIncidentsCommand(p *process) *cobra.Command {
@@ -44,11 +45,16 @@ development and its consequences, and the URL of its page.
 
 With --since or a KEY it searches all that the agent keeps, up to 1000. A key names a place, so
 several incidents can have it; 'last' stands for the newest incident. With a KEY the command also
-prints the outages and the lost packets of the newest one.`,
+prints the outages and the lost packets of the newest one.
+
+If a message was wrong, --redact writes a file for a bug report: the newest incident, or that with
+the KEY, with its messages, its trace, the settings and the versions. The file has no names,
+addresses or guests, and nothing is sent.`,
 		Example: `  quorumwatch incidents
   quorumwatch incidents --since 30d
   quorumwatch incidents 3,4@1
-  quorumwatch incidents --json`,
+  quorumwatch incidents --json
+  quorumwatch incidents --redact > wrong.json`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return r.run(cmd.Context(), strings.Join(args, "")) },
 	}
@@ -56,6 +62,7 @@ prints the outages and the lost packets of the newest one.`,
 	r.from.register(p, cmd, agentUsage)
 	cmd.Flags().StringVar(&r.since, "since", "", "list those that ended after this `time`: "+sinceExamples)
 	cmd.Flags().BoolVar(&r.json, "json", false, "print JSON: the lists \"open\" and \"past\", as in the report (docs/report-schema.md)")
+	cmd.Flags().BoolVar(&r.redact, "redact", false, "write one incident as a file for a bug report, without names, addresses and guests")
 	return cmd
 }
 
@@ -71,6 +78,14 @@ func timeParameter(flag, text string) (string, error) {
 }
 
 func (r *incidentsRun) run(ctx context.Context, key string) error {
+	if r.redact && r.since != "" {
+		return usage("name its key, or choose an earlier one with 'quorumwatch report --incident KEY --at TIME --redact'",
+			"--redact writes one incident, so --since does not apply")
+	}
+	if r.redact {
+		return r.writeFeedback(ctx, r.from, url.Values{"incident": {cmp.Or(key, past.Newest)}})
+	}
+
 	query := url.Values{}
 	if key != "" {
 		query.Set("key", key)

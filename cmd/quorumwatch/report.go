@@ -50,10 +50,14 @@ names and addresses.
 
 For a provider, --incident writes one A4 sheet instead: both addresses, the time and direction of
 each outage, the packets sent and lost each way, and the route before and during. --peer and
---since write that sheet for any path and period. These and --month send no packets.`,
+--since write that sheet for any path and period. These and --month send no packets.
+
+If a message was wrong, --incident with --redact writes a file for a bug report: the incident, its
+messages, its trace, the settings and the versions, without names, addresses and guests.`,
 		Example: `  quorumwatch report > cluster.html
   quorumwatch report --redact > forum.html
   quorumwatch report --incident last > proof.html
+  quorumwatch report --incident last --redact > wrong.json
   quorumwatch report --peer pve4 --since 3d > proof.html
   quorumwatch report --month > month.html
   quorumwatch report --publish https://hub.example.org --key file:/etc/quorumwatch/hub.key`,
@@ -80,6 +84,11 @@ each outage, the packets sent and lost each way, and the route before and during
 		switch {
 		case err != nil:
 			return err
+		case redact && part.incident != "" && publish == "":
+			if asYAML || cmd.Flags().Changed("html") || part.peer != "" || part.link != "" {
+				return usage("leave out --html, --yaml, --peer and --link", "--incident with --redact writes JSON, with all paths")
+			}
+			return p.writeFeedback(cmd.Context(), from, query)
 		case path != "" && (redact || publish != ""):
 			return usage("a provider needs the addresses, and a hub takes only the whole report",
 				"--redact and --publish do not apply to a sheet or the month")

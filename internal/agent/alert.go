@@ -17,6 +17,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/host"
 	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
+	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -32,12 +33,15 @@ type notifier struct {
 	// host is in no cluster, and is nil for the agent of a cluster.
 	clusterName func() string
 
+	// told notes messages that receivers have got.
+	told func(...feedback.Message)
+
 	receivers atomic.Pointer[receivers]
 	ledgers   sync.Map // It has the ledger of each receiver, by file name.
 }
 
 func newNotifier(settings func() *Settings, board *board, duty *duty, state *statedir.Dir, log zerolog.Logger) *notifier {
-	n := &notifier{settings: settings, board: board, duty: duty, state: state, log: log}
+	n := &notifier{settings: settings, board: board, duty: duty, state: state, log: log, told: func(...feedback.Message) {}}
 	n.receivers.Store(n.newReceivers())
 	return n
 }
@@ -113,8 +117,11 @@ const ledgerFormat = 1
 // newReceivers returns the receivers of the current settings. Their ledgers are in state_dir, and in memory in case the disk is full.
 func (n *notifier) newReceivers() *receivers {
 	out := &receivers{settings: n.settings()}
-	for _, c := range out.settings.Receivers {
+	told := func(messages ...feedback.Message) { n.told(messages...) } // The first receivers are older than n.told.
+
+	for k, c := range out.settings.Receivers {
 		file := fmt.Sprintf("told-%08x.json", alerts.ID(c.Notifier))
+		c.Notifier = witness{Notifier: c.Notifier, number: k + 1, told: told, refreshed: c.Everyone}
 		c.Log = n.log
 		c.Load = func(v *alerts.Memory) error {
 			if ledger, ok := n.ledgers.Load(file); ok {
@@ -128,6 +135,9 @@ func (n *notifier) newReceivers() *receivers {
 		}
 		c.Save = func(v alerts.Memory) error {
 			n.ledgers.Store(file, v)
+			if r := n.board.Latest(); r != nil {
+				told(feedback.Heard(r.Node.ID, k+1, v)...)
+			}
 			return n.state.Save(file, ledgerFormat, v)
 		}
 		out.all = append(out.all, alerts.NewReceiver(c))

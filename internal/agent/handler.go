@@ -23,7 +23,7 @@ var (
 	quickRoutes = []string{"/{$}", "/part/", "/api/v1/report", "/report.txt", "/metrics", "/api/v1/incidents"}
 	slowRoutes  = []string{
 		"/path", "/part/path", "/api/v1/history", "/api/v1/document", "/api/v1/trace",
-		"/month", "/part/month", "/api/v1/month", "/incident/", "/sheet", "/api/v1/sheet",
+		"/month", "/part/month", "/api/v1/month", "/incident/", "/sheet", "/api/v1/sheet", "/api/v1/feedback",
 		"/whatif", "/preflight", "/part/preflight", "/api/v1/migration",
 	}
 )

@@ -5,11 +5,16 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/internal/agent/record"
 	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
 	"github.com/quorumwatch/quorumwatch/internal/past"
+	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
 	"github.com/quorumwatch/quorumwatch/internal/past/month"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -18,15 +23,17 @@ func newKeeper(c Config, s sources, out outputs, h *history.History, state *stat
 	setup := &setup{config: c, sources: s, kernel: sync.OnceValue(kernelRelease)}
 
 	return past.New(past.Config{
-		Report:  out.board.Latest,
-		Record:  out.traces.Snapshot,
-		Points:  h.Points,
-		Setup:   setup.read,
-		Tasks:   func() []proxmox.Task { return s.pve().Tasks },
-		Standby: s.duty.standby.Load,
-		State:   state,
-		Port:    c.Probe.Port,
-		Log:     c.Log,
+		Report:   out.board.Latest,
+		Record:   out.traces.Snapshot,
+		Points:   h.Points,
+		Setup:    setup.read,
+		Tasks:    func() []proxmox.Task { return s.pve().Tasks },
+		Standby:  s.duty.standby.Load,
+		Settings: func(r *checker.Report) feedback.Settings { return s.planner.Settings().public(r) },
+		Stored:   func(at time.Time) *trace.Trace { return record.Before(c.Trace.Dir, at) },
+		State:    state,
+		Port:     c.Probe.Port,
+		Log:      c.Log,
 	})
 }
 

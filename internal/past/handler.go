@@ -29,6 +29,7 @@ func (k *Keeper) Routes(mux *http.ServeMux) {
 	mux.Handle("GET /api/v1/sheet", h.api(h.sheet))
 	mux.Handle("GET /api/v1/month", h.api(h.month))
 	mux.Handle("GET /api/v1/incidents", h.api(h.incidents))
+	mux.Handle("GET /api/v1/feedback", h.api(h.feedback))
 }
 
 // Glance returns a function that draws the last 30 days for the front page, as web.Config.Month needs it.
@@ -130,6 +131,8 @@ type result struct {
 	value any                        // It is sent as JSON.
 	name  string                     // This names the file with the page.
 	draw  func() (pages.Page, error) // It is nil if there is no page.
+
+	forPeople bool // The JSON is indented.
 }
 
 // api returns a handler that answers with JSON, or with format=html with a page as a file.
@@ -157,6 +160,9 @@ func (h *handler) api(ask func(view, *http.Request) (result, error)) http.Handle
 func (h *handler) encode(header http.Header, x result, format string) ([]byte, error) {
 	if format == "" || format == "json" {
 		header.Set("Content-Type", "application/json")
+		if x.forPeople {
+			return json.MarshalIndent(x.value, "", "  ")
+		}
 		return json.Marshal(x.value)
 	}
 	if format != "html" || x.draw == nil {
@@ -211,6 +217,11 @@ func (h *handler) month(v view, _ *http.Request) (result, error) {
 	m, err := v.month()
 	draw := func() (pages.Page, error) { return h.drawMonth(v, m, "") }
 	return result{value: m, name: "quorumwatch-month-" + v.report.At.Format("20060102"), draw: draw}, err
+}
+
+func (h *handler) feedback(v view, r *http.Request) (result, error) {
+	f, err := v.feedback(r.Context(), r.URL.Query(), h.keeper.book.read())
+	return result{value: f, forPeople: true}, err
 }
 
 func (h *handler) incidents(v view, r *http.Request) (result, error) {

@@ -4,7 +4,8 @@
 // # Files
 //
 // Each incident has a file in the folder "incidents" of state_dir, so that a write is small and damage costs one incident.
-// The journal of changes and tasks is "journal.json". Both have a format number: see package statedir.
+// The journal of changes and tasks is "journal.json", and the log of levels and messages "messages.json". All have
+// a format number: see package statedir.
 package past
 
 import (
@@ -19,6 +20,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
 	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
+	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
 	"github.com/quorumwatch/quorumwatch/internal/past/month"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -33,6 +35,10 @@ type Config struct {
 	Tasks   func() []proxmox.Task
 	Standby func() bool // Another agent owns the files.
 
+	// The file for feedback needs these. Stored returns the newest trace on disk that begins before an instant, or nil.
+	Settings func(*checker.Report) feedback.Settings
+	Stored   func(time.Time) *trace.Trace
+
 	State *statedir.Dir
 	Port  uint16 // The probes go to this port.
 	Log   zerolog.Logger
@@ -42,6 +48,7 @@ type Config struct {
 type Keeper struct {
 	config Config
 	kept   atomic.Pointer[kept]
+	book   logbook
 }
 
 // kept is what a Keeper has. It is immutable once published.
@@ -73,8 +80,9 @@ func SaveJournal(dir *statedir.Dir, j month.Journal) error {
 
 // Run works until pause returns false, and then writes what is not written yet.
 func (k *Keeper) Run(ctx context.Context, pause func(context.Context, time.Duration) bool) {
-	r := run{Config: k.config, wait: time.Second}
+	r := run{Config: k.config, book: &k.book, wait: time.Second}
 	r.loadJournal()
+	r.loadLog()
 	r.entries = r.loadEntries()
 
 	for {
@@ -98,6 +106,7 @@ type run struct {
 	Config
 	kept
 
+	book           *logbook
 	listener       evidence.Listener
 	wait           time.Duration // The next step is due after this time.
 	followed       time.Time
@@ -108,6 +117,7 @@ type run struct {
 
 func (r *run) step(ctx context.Context, report *checker.Report) {
 	r.silences, r.wait = r.listener.Listen(report)
+	r.book.change(func(l feedback.Log) (feedback.Log, bool) { return l.Follow(report) })
 	if report.At.Sub(r.followed) < followEvery {
 		return
 	}
@@ -174,6 +184,9 @@ func (r *run) write(report *checker.Report, end bool) {
 	if err == nil && r.journalUnsaved {
 		err = SaveJournal(r.State, r.journal)
 		r.journalUnsaved = err != nil
+	}
+	if err == nil {
+		err = r.saveLog()
 	}
 
 	if err != nil && r.failed.IsZero() {

@@ -46,6 +46,7 @@ type world struct {
 	record *trace.Trace
 	report atomic.Pointer[checker.Report]
 	state  *statedir.Dir
+	keeper *past.Keeper
 	mux    *http.ServeMux
 	paused chan struct{}
 	resume chan bool
@@ -82,6 +83,7 @@ func (w *world) start() {
 		Port:    5412,
 	})
 
+	w.keeper = k
 	w.mux = http.NewServeMux()
 	w.mux.Handle("/", web.New(web.Config{Report: w.report.Load, History: history.New(""), Month: k.Glance()}))
 	k.Routes(w.mux)

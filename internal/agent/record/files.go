@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -68,6 +69,7 @@ func (r *Recorder) Due(now time.Time, end bool) (job Job, ok bool) {
 const (
 	tracePrefix  = "quorumwatch-"
 	traceSuffix  = ".trace"
+	traceTime    = "20060102T150405Z"
 	defaultFiles = 100
 	defaultSize  = 200 << 20
 )
@@ -86,6 +88,29 @@ func Write(c Config, job Job) (name string, err error) {
 	return name, statedir.Replace(name, func(w io.Writer) error { return trace.Encode(w, t) })
 }
 
+// Before returns the newest trace in a folder that begins before an instant. It returns nil if there is none, or if that
+// one cannot be read.
+func Before(dir string, at time.Time) *trace.Trace {
+	entries, _ := os.ReadDir(dir) // They are sorted by name, and so by time.
+
+	for _, e := range slices.Backward(entries) {
+		stamp, _, _ := strings.Cut(strings.TrimPrefix(e.Name(), tracePrefix), "-")
+		start, err := time.Parse(traceTime, stamp)
+		if err != nil || start.After(at) || !e.Type().IsRegular() || !strings.HasSuffix(e.Name(), traceSuffix) {
+			continue
+		}
+
+		file, err := os.Open(filepath.Join(dir, e.Name()))
+		if err != nil {
+			return nil
+		}
+		t, _ := trace.Decode(file)
+		file.Close()
+		return t
+	}
+	return nil
+}
+
 // traceName returns the file name: the start of the trace and the name of the node, which may come from a foreign
 // corosync.conf.
 func traceName(t *trace.Trace) string {
@@ -102,7 +127,7 @@ func traceName(t *trace.Trace) string {
 		}
 		return '_'
 	}, node)
-	return tracePrefix + t.Start.UTC().Format("20060102T150405Z") + "-" + node + traceSuffix
+	return tracePrefix + t.Start.UTC().Format(traceTime) + "-" + node + traceSuffix
 }
 
 // pruneTraces removes the oldest files until there is room for one more, and incomplete files of an earlier run.

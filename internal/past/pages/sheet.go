@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
+	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
 	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
 )
 
@@ -81,6 +82,15 @@ func (v sheetView) Download(format string) template.URL {
 	query.Set("format", format)
 	return template.URL(v.Root + "api/v1/sheet?" + query.Encode())
 }
+
+// Feedback returns the address of the redacted file about the incident.
+func (v sheetView) Feedback() template.URL {
+	query := url.Values{"incident": v.Query["incident"], "at": v.Query["at"]}
+	return template.URL(v.Root + "api/v1/feedback?" + query.Encode())
+}
+
+// IssueURL returns where that file is sent.
+func (sheetView) IssueURL() string { return feedback.IssueURL }
 
 // URL returns the address of this page for another pair.
 func (v sheetView) URL(p evidence.Pair) template.URL {
