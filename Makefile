@@ -49,6 +49,8 @@ scorecard: not-on-a-node ## what people are told about generated faults, beside 
 	@$(SAME) $(GO) build -o bin/scorecard ./internal/testing/scorecard/run
 	bin/scorecard $(if $(CASE),-case $(CASE),-cases $(or $(CASES),120) -seed $(or $(SEED),1) -kind '$(KIND)' -j $$(nproc) \
 	  -out bin/scorecard-$$(sha256sum bin/scorecard | cut -c1-8).jsonl -against internal/testing/scorecard/testdata/stored.jsonl)
+playback: not-on-a-node ## play a user's file to this build, beside what was recorded (FILE=wrong.json; FLAGS='-texts -seed 2 -receiver 2')
+	@$(SAME) $(GO) run ./internal/testing/playback/run $(FLAGS) '$(FILE)'
 deps: ## install what the tests need (root, apt), or print what will be skipped
 	@.ci/deps
 not-on-a-node:
@@ -112,4 +114,4 @@ release: ## what a release publishes, in dist/release: Debian packages, an apt r
 	cd dist/release && apt-ftparchive packages . > Packages && apt-ftparchive release . > Release && sha256sum * > SHA256SUMS
 clean: ## remove what was built
 	rm -rf bin dist
-.PHONY: help build run lab test gate check test-all nightly scorecard race deps not-on-a-node lint analyze vulncheck compat add-release fuzz bench compare deb install picture release clean
+.PHONY: help build run lab test gate check test-all nightly scorecard playback race deps not-on-a-node lint analyze vulncheck compat add-release fuzz bench compare deb install picture release clean

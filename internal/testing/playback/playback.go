@@ -1,0 +1,344 @@
+// Package playback plays the trace in a user's file (package feedback) to whole agents of this build, in simulated time.
+//
+// Each node gets an agent and a simulated Corosync with the recorded settings. Their packets have the fate of the
+// recorded probes. Corosync's timers have other phases than they had, so single token losses differ. A trace does not
+// have stalls, stopped daemons, HA, the path to a quorum device, the sizes and flows of packets, or a silence.
+package playback
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/alerts"
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/corosync/sim"
+	"github.com/quorumwatch/quorumwatch/internal/agent"
+	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
+	"github.com/quorumwatch/quorumwatch/probe"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
+	"github.com/quorumwatch/quorumwatch/probe/stamp"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// Case is a file, and how to play it.
+type Case struct {
+	File  *feedback.File
+	Trace *trace.Trace
+
+	Receiver int    // Its messages are compared. It counts from 1.
+	Seed     uint64 // It decides the phases of Corosync's timers.
+}
+
+// Result is what the agents have made of a case. Its times are those of the recording.
+type Result struct {
+	feedback.Log // The levels are those of the node that has made the file.
+
+	TokenLosses []time.Time // of that node
+}
+
+const (
+	tick = 250 * time.Millisecond // The report is read this often.
+
+	// The agents run this long before the trace begins, so that they know each other.
+	warmUp = 20 * time.Second
+
+	longestTrace = 25 * time.Hour
+)
+
+// Play plays a case.
+func Play(t *testing.T, c Case) (Result, error) { return play(t, c, func(*world) {}) }
+
+// play calls atEnd when the agents have stopped.
+func play(t *testing.T, c Case, atEnd func(*world)) (result Result, err error) {
+	confs, err := c.check()
+	if err != nil {
+		return result, err
+	}
+
+	synctest.Test(t, func(*testing.T) {
+		w := &world{Case: c, start: time.Now()}
+		if err = w.run(confs); err == nil {
+			atEnd(w)
+		}
+		result = w.result
+	})
+	return result, err
+}
+
+// check returns each corosync.conf of a case that can be played.
+func (c Case) check() (confs []*corosync.Config, err error) {
+	s := c.File.Settings
+
+	switch {
+	case c.Trace == nil:
+		return nil, errors.New("the file has no trace: the agent no longer had the packets")
+	case len(c.File.Corosync) == 0:
+		return nil, errors.New("the file has no corosync.conf")
+	case c.Receiver < 1 || c.Receiver > max(len(s.Receivers), 1):
+		return nil, fmt.Errorf("there is no receiver %d: the file has %d", c.Receiver, len(s.Receivers))
+	case s.Interval.Duration() < 10*time.Millisecond || s.FullSizeInterval.Duration() < 200*time.Millisecond:
+		return nil, errors.New("settings: an interval of the probes is shorter than any agent accepts")
+	case c.length() <= 0 || c.length() > longestTrace:
+		return nil, fmt.Errorf("the trace lasts %v; want up to %v", c.length(), longestTrace)
+	}
+
+	for _, conf := range c.File.Corosync {
+		parsed, err := corosync.Parse("corosync.conf in the file", strings.NewReader(conf.Text()))
+		if err != nil {
+			return nil, err
+		}
+		confs = append(confs, parsed)
+	}
+	return confs, nil
+}
+
+func (c Case) length() time.Duration {
+	_, next := c.Trace.Span()
+	return c.Trace.At(next)
+}
+
+// world is the simulated cluster. It lives in a synctest bubble.
+type world struct {
+	Case
+	start time.Time
+
+	conf   atomic.Pointer[string]
+	driver *sim.Driver
+	agents map[uint32]*agent.Agent
+
+	mu     sync.Mutex
+	result Result
+}
+
+// recorded converts a simulated time to that of the recording.
+func (w *world) recorded(t time.Time) time.Time { return w.Trace.Start.Add(t.Sub(w.start) - warmUp) }
+
+// due returns the number of the corosync.conf that was in force at this time of the recording.
+func (w *world) due() (k int) {
+	for k+1 < len(w.File.Corosync) && !w.File.Corosync[k+1].Since.After(w.recorded(time.Now())) {
+		k++
+	}
+	return k
+}
+
+func (w *world) run(confs []*corosync.Config) error {
+	inForce := w.due()
+	daemons, err := w.newCorosync(inForce, confs[inForce])
+	if err != nil {
+		return err
+	}
+	w.driver = sim.NewDriver(daemons, 0)
+	if err := w.addAgents(confs[inForce]); err != nil {
+		return err
+	}
+
+	ctx, stop := context.WithCancel(context.Background())
+	ended := make(chan error, len(w.agents))
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+
+	running.Go(func() { _ = w.driver.Run(ctx) })
+	for _, a := range w.agents {
+		running.Go(func() { ended <- a.Run(ctx) })
+	}
+
+	for time.Since(w.start) < warmUp+w.length() {
+		time.Sleep(tick)
+		synctest.Wait()
+		if len(ended) > 0 {
+			return fmt.Errorf("an agent has ended: %w", <-ended)
+		}
+		w.look()
+
+		if k := w.due(); k != inForce {
+			inForce = k
+			if err := w.reload(k, confs[k]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// newCorosync puts a corosync.conf in force, and returns daemons that run with it.
+func (w *world) newCorosync(k int, conf *corosync.Config) (*sim.Cluster, error) {
+	w.conf.Store(new(w.File.Corosync[k].Text()))
+	random := rand.New(rand.NewPCG(w.Seed, 1))
+
+	return sim.New(sim.Config{
+		Software: w.File.Versions["Corosync"], Corosync: conf, Start: time.Now(), Traffic: time.Second, Seed: w.Seed,
+		Path: func(from, to uint32, link int, at time.Time) (time.Duration, bool) {
+			l := w.link(trace.Path{From: from, To: to, Link: link}, at.Sub(w.start))
+
+			// Without any jitter, two rings can fail to merge in lockstep for ever.
+			return l.Delay + time.Duration(random.Int64N(int64(100*time.Microsecond))), !l.Down
+		},
+	})
+}
+
+func (w *world) reload(k int, conf *corosync.Config) error {
+	sameNodes := len(conf.Nodes) == len(w.agents) &&
+		!slices.ContainsFunc(conf.Nodes, func(n corosync.Node) bool { return w.agents[n.ID] == nil })
+	if !sameNodes {
+		return errors.New("a node was added or removed during the trace, and that cannot be played")
+	}
+
+	daemons, err := w.newCorosync(k, conf)
+	if err != nil {
+		return err
+	}
+	w.driver.Replace(daemons)
+	for _, a := range w.agents {
+		a.Reload(a.Settings())
+	}
+	return nil
+}
+
+// link returns what a path does to a packet. A node behind a cut cannot tell what it receives, so the way back stands in
+// for a slot without data. If that has none either, the packet arrives.
+func (w *world) link(p trace.Path, since time.Duration) simnet.Link {
+	slot := w.Trace.SlotOf(since - warmUp)
+
+	sample := w.sample(p, slot)
+	if sample.State == trace.Unknown {
+		sample = w.sample(trace.Path{From: p.To, To: p.From, Link: p.Link}, slot)
+	}
+	if sample.State == trace.Unknown {
+		sample.Delay = w.usual(p)
+	}
+	return simnet.Link{Delay: sample.Delay, Down: sample.State == trace.Lost}
+}
+
+func (w *world) sample(p trace.Path, slot int) trace.Sample {
+	if series := w.Trace.Paths[p]; series != nil {
+		return series.At(slot)
+	}
+	return trace.Sample{}
+}
+
+// usual returns the delay of the first packet that has arrived on a path.
+func (w *world) usual(p trace.Path) time.Duration {
+	if series := w.Trace.Paths[p]; series != nil {
+		for s := range series.Between(series.First(), series.Next()) {
+			if s.State == trace.Arrived {
+				return s.Delay
+			}
+		}
+	}
+	return time.Millisecond
+}
+
+func (w *world) addAgents(conf *corosync.Config) error {
+	addresses := map[uint32]map[int]netip.Addr{}
+	for _, n := range conf.Nodes {
+		addresses[n.ID] = map[int]netip.Addr{}
+		for link, text := range n.Addrs {
+			address, err := netip.ParseAddr(text)
+			if err != nil {
+				return fmt.Errorf("corosync.conf in the file: %w", err)
+			}
+			addresses[n.ID][link] = address
+		}
+	}
+	if addresses[w.File.Node] == nil {
+		return fmt.Errorf("node %d has made the file, but is not in its corosync.conf", w.File.Node)
+	}
+
+	network := simnet.New(w.Seed)
+	network.Polled = true // as real sockets are
+
+	w.agents = map[uint32]*agent.Agent{}
+	for _, n := range conf.Nodes {
+		own := slices.SortedFunc(maps.Values(addresses[n.ID]), netip.Addr.Compare)
+		host, daemon := network.Host(n.Name, own...), w.driver.Daemon(n.ID)
+
+		w.agents[n.ID] = agent.New(agent.Config{
+			Software: "playback", Hostname: n.Name, Daemon: daemon, Settings: w.settings(),
+			LocalAddrs: func() ([]netip.Addr, error) { return slices.Clone(own), nil },
+			ReadConf:   func() (string, []byte, error) { return "/etc/corosync/corosync.conf", []byte(*w.conf.Load()), nil },
+			Probe:      agent.Probe{Network: host, NewPacer: host.NewPacer, Port: probe.DefaultPort, Wall: host.Wall, Knock: daemon.Knock},
+		})
+	}
+
+	for from, links := range addresses {
+		for to, others := range addresses {
+			for link, address := range links {
+				p := trace.Path{From: from, To: to, Link: link}
+				network.Script(address, others[link], func(since time.Duration) simnet.Link { return w.link(p, since) })
+			}
+		}
+	}
+	return nil
+}
+
+// settings returns those of the file, for every node.
+func (w *world) settings() agent.Settings {
+	s := w.File.Settings
+
+	receiver := feedback.Receiver{MinSeverity: checker.Warning, SendResolved: true}
+	if len(s.Receivers) > 0 {
+		receiver = s.Receivers[w.Receiver-1]
+	}
+
+	out := agent.Settings{
+		Interval: s.Interval.Duration(), FullSize: s.FullSize, FullSizeInterval: s.FullSizeInterval.Duration(),
+		CutAfter: s.CutAfter.Duration(), FailingLoss: s.FailingLoss, Sites: map[string]string{},
+		Key: func(*corosync.Config) (stamp.Master, error) { return stamp.DeriveKey(bytes.Repeat([]byte("k"), 128)) },
+		Receivers: []alerts.Config{{
+			Notifier: w, MinSeverity: receiver.MinSeverity, SendResolved: receiver.SendResolved,
+			Repeat: receiver.Repeat.Duration(), Everyone: receiver.Everyone,
+		}},
+	}
+	for _, id := range s.UsuallyOff {
+		out.UsuallyOff = append(out.UsuallyOff, fmt.Sprint(id))
+	}
+	for _, n := range w.Trace.Nodes {
+		if n.Site != "" {
+			out.Sites[n.Name] = n.Site
+		}
+	}
+	return out
+}
+
+// look notes the levels and the token losses of the node that has made the file.
+func (w *world) look() {
+	report, status := w.agents[w.File.Node].Report(), w.driver.Daemon(w.File.Node).Status()
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	if report != nil {
+		then := *report
+		then.At = w.recorded(report.At)
+		w.result.Log, _ = w.result.Follow(&then)
+	}
+	if lost := w.recorded(status.TokenAt.Lost); !status.TokenAt.Lost.IsZero() && !slices.Contains(w.result.TokenLosses, lost) {
+		w.result.TokenLosses = append(w.result.TokenLosses, lost)
+	}
+}
+
+// String implements alerts.Notifier.
+func (*world) String() string { return "playback" }
+
+// Notify implements alerts.Notifier.
+func (w *world) Notify(_ context.Context, n alerts.Notification) (thread string, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	w.result.Messages = append(w.result.Messages, feedback.Sent(w.recorded(time.Now()), w.Receiver, n))
+	return "", nil
+}
