@@ -20,13 +20,8 @@ func (l *ledger) passes(now time.Time, n *Notification, name string, r *checker.
 		return true
 	}
 
-	if l.config.Everyone { // It combines the messages of all nodes, and needs them as a steady stream.
-		return true
-	}
-
-	pages := n.Status == Firing && n.Severity == checker.Critical && (n.Reason == New || n.Reason == Worse)
-
-	return !l.covered(n, name, r) && l.Budget.Allows(now, pages || n.Clear())
+	// A receiver that combines the messages of all nodes needs them as a steady stream.
+	return l.config.Everyone || !l.covered(n, name, r) && !l.Budget.Spent(now)
 }
 
 // covered reports whether the alert of an unstable cluster stands for a message. An alert that is open still gets its end,

@@ -31,7 +31,7 @@ func TestNoStreamFloods(t *testing.T) {
 			flood(s, rand.New(rand.NewPCG(seed, 0)))
 		})
 
-		if len(calls) < policy.MostMessages-policy.Reserved || len(calls) > policy.MostMessages {
+		if len(calls) != policy.MostMessages {
 			t.Errorf("seed %d: %q", seed, calls)
 		}
 	}

@@ -17,7 +17,7 @@ type shown struct {
 
 // show makes the present state of the ledger visible to Publish and Undelivered. The caller holds r.mu.
 func (r *Receiver) show(now time.Time) {
-	s := &shown{at: now, failing: r.ledger.failing || !r.ledger.Budget.Allows(now, true), err: r.err}
+	s := &shown{at: now, failing: r.ledger.failing || r.ledger.Budget.Spent(now), err: r.err}
 	if !r.config.Everyone {
 		s.notices = r.ledger.notices(now)
 	}

@@ -35,7 +35,7 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 		waited -= endAfter
 	}
 
-	ownFailing := l.failing || !l.Budget.Allows(now, true) || withoutPmxcfs(s.Report, l.node) || s.Report.Clustered() && !s.Report.Corosync.Fresh
+	ownFailing := l.failing || l.Budget.Spent(now) || withoutPmxcfs(s.Report, l.node) || s.Report.Clustered() && !s.Report.Corosync.Fresh
 	ahead, aheadAndDue, trying := 0, 0, false
 	for k := range s.Peers {
 		p := &s.Peers[k]

@@ -95,7 +95,8 @@ func TestFaultThatComesAndGoes(t *testing.T) {
 		pass(35 * time.Second)
 	})
 
-	if len(got) != 7 || got[5].Incident.Kind != policy.Unstable || len(got[6].Incident.Lost) == 0 {
+	// Two cuts use up the messages of an agent that has no peer to take over. The lost quorum passes.
+	if len(got) != policy.MostMessages+1 || len(got[policy.MostMessages].Incident.Lost) == 0 {
 		t.Error(subjects(got))
 	}
 }
@@ -322,7 +323,7 @@ func TestOutagesDoNotLinger(t *testing.T) {
 		s.pass(75 * time.Second)
 	}
 
-	s.pass(150 * time.Second) // Since the last one began, that is twice their pause.
+	s.pass(4 * time.Minute) // The calm period is twice the time between two alarms.
 
 	if r := &s.last; len(r.Past) == 0 || len(r.Incidents) > 0 || r.Standing.State != checker.Safe {
 		t.Errorf("after %d incidents: %v", len(r.Past), r.Standing.Reason)
@@ -331,7 +332,7 @@ func TestOutagesDoNotLinger(t *testing.T) {
 
 // TestStateStopsGrowing measures the State in memory and as a file, after faults that end and after one that keeps coming back.
 func TestStateStopsGrowing(t *testing.T) {
-	for pause, rounds := range map[time.Duration]int{80 * time.Second: 68, 20 * time.Second: 68} {
+	for pause, rounds := range map[time.Duration]int{80 * time.Second: 68, 20 * time.Second: 230} {
 		s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3")
 		pass := func(d time.Duration) {
 			for range d / (4 * time.Second) {

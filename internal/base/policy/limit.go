@@ -57,12 +57,8 @@ type Budget struct {
 	Told map[Vital]time.Time `json:"told,omitempty"`
 }
 
-// Allows reports whether the agent may send a message that is not vital. A page or an all-clear may use the reserve.
-func (b Budget) Allows(now time.Time, pageOrClear bool) bool {
-	left := MostMessages - len(b.lately(now))
-
-	return left > Reserved || pageOrClear && left > 0
-}
+// Spent reports whether the agent must wait with any message that is not vital.
+func (b Budget) Spent(now time.Time) bool { return len(b.lately(now)) >= MostMessages }
 
 // Owes reports whether one of some vital things is yet to be told. cleared is when people were last told that the danger is over.
 func (b Budget) Owes(now, cleared time.Time, vital []Vital) bool {

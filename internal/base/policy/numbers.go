@@ -129,9 +129,6 @@ const (
 	// MostMessages is how many an agent sends to a receiver within Window. Chosen: one cut has four.
 	MostMessages = 6
 
-	// Reserved is how many of those are kept for pages and all-clears. Chosen: the last word about a cut must be true.
-	Reserved = 2
-
 	// Window is the time over which alarms and messages are counted. Chosen.
 	Window = 10 * time.Minute
 

@@ -46,14 +46,14 @@ func TestBudgetHolds(t *testing.T) {
 				untold = now.Sub(told[vital[0]]) >= Window
 			}
 
-			page, before := random.IntN(2) == 0, within(now, sent)
-			owed, allowed := budget.Owes(now, time.Time{}, vital), budget.Allows(now, page)
+			before := within(now, sent)
+			owed, allowed := budget.Owes(now, time.Time{}, vital), !budget.Spent(now)
 
 			if owed != untold {
 				t.Fatalf("seed %d: %q is owed: %v, want %v", seed, vital, owed, untold)
 			}
-			if want := before < MostMessages-Reserved || page && before < MostMessages; allowed != want {
-				t.Fatalf("seed %d: after %d messages one more is allowed: %v; it is a page: %v", seed, before, allowed, page)
+			if allowed != (before < MostMessages) {
+				t.Fatalf("seed %d: after %d messages one more is allowed: %v", seed, before, allowed)
 			}
 			if !owed && !allowed {
 				return
