@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -134,7 +135,7 @@ func TestProposalHolds(t *testing.T) {
 	tier.Long(t)
 
 	advise := func(set ...string) *whatif.Report {
-		in, err := (&record{set: set}).input(t.Context(), nil, []string{"../../examples/demo.trace"})
+		in, err := (&record{set: set}).input(t.Context(), &process{err: io.Discard}, []string{"../../examples/demo.trace"})
 		if err != nil {
 			t.Fatal(err)
 		}
