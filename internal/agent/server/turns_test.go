@@ -172,7 +172,8 @@ func TestYield(t *testing.T) {
 		}))
 
 		ctx, hangUp := context.WithCancel(t.Context())
-		defer hangUp() // The bubble fails if the handler goes on.
+		defer time.Sleep(time.Second) // The bubble fails if the handler goes on after that.
+		defer hangUp()
 		go timed(ctx, endless)
 		synctest.Wait()
 
