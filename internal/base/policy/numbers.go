@@ -41,9 +41,9 @@ const (
 	// LatestCut limits the wait for a cut, which is the token timeout. Chosen: a fence is about 60 s away.
 	LatestCut = 10 * time.Second
 
-	// RingStuck is the share of the consensus timeout after which a ring that has not formed is about to split. Derived:
-	// a whole ring forms as soon as knet has its links back, and a split comes at the end of that timeout.
-	RingStuck = 2.0 / 3
+	// RingStuck is the share of the consensus timeout after which a ring that has not formed is about to split. Measured:
+	// a harmless gap can take two thirds of it, and a split comes at its end.
+	RingStuck = 0.8
 )
 
 // What raises a level. Rates are token losses per hour.

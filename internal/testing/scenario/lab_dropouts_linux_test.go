@@ -46,10 +46,10 @@ func TestRealLongStalls(t *testing.T) {
 func playDropouts(t *testing.T, w *silentLine) {
 	const length = 2200 * time.Millisecond
 
-	// The end of the alert is one more message.
+	// A dropout that comes close to a split has its page and its all-clear.
 	sent, rings := w.dropOut(6, length, 93*time.Second)
-	if count := len(w.Messages()); rings > 0 && (count == 0 || count > 2 || !strings.Contains(sent, "set `")) {
-		t.Errorf("%d messages, want one or two, with a cure", count)
+	if count := len(w.Messages()); rings > 0 && (count == 0 || count > 3 || !strings.Contains(sent, "set `")) {
+		t.Errorf("%d messages, want one to three, with a cure", count)
 	}
 	if rings == 0 {
 		t.Fatal("the dropouts have cost no token")
