@@ -2,10 +2,15 @@ package main
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
@@ -32,7 +37,7 @@ present fault, advise shows that one.`,
 		if err != nil {
 			return nil, err
 		}
-		in.Propose, in.Fault = true, story.Curable(from.report)
+		in.Propose, in.Fault = true, from.awaitCure(ctx)
 
 		r, err := q.judge(ctx, in)
 		if err == nil && in.Fault == nil && len(r.Proposals) > 0 && story.Tolerates(from.report) {
@@ -43,4 +48,25 @@ present fault, advise shows that one.`,
 	cmd.Flags().BoolVar(&q.diff, "diff", false, "print only the diff, for patch(1)")
 	cmd.MarkFlagsMutuallyExclusive("json", "diff")
 	return cmd
+}
+
+// awaitCure returns the incident for which the agent proposes a setting, or nil. A report has none during a gap, so it
+// asks again for a moment if a fault costs tokens.
+func (r *record) awaitCure(ctx context.Context) *checker.Incident {
+	const tries, pause = 12, 250 * time.Millisecond
+
+	costly := func(i checker.Incident) bool { return i.Verdict.Level >= policy.Costly }
+
+	for range tries {
+		if r.report == nil || story.Curable(r.report) != nil || !slices.ContainsFunc(r.report.Incidents, costly) || ctx.Err() != nil {
+			break
+		}
+
+		time.Sleep(pause)
+		if reading, err := r.source.Read(ctx, client.Quick); err == nil {
+			r.report = reading.Report
+		}
+	}
+
+	return story.Curable(r.report)
 }

@@ -27,7 +27,8 @@ type record struct {
 	seed            uint64
 	set             []string
 
-	// report is that of the agent, if the question is about its record and its corosync.conf. input sets it.
+	// report is that of the agent, if the question is about its record and its corosync.conf. input sets both.
+	source *client.Agent
 	report *checker.Report
 }
 
@@ -84,7 +85,7 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 	if now := machine.OwnReading(ctx, in.Cluster.Conf).Report; now != nil {
 		in.Cluster.Down = confedit.Absent(in.Cluster.Conf, present.Members(now))
 		if source != nil && len(r.set) == 0 && bytes.Equal(in.Cluster.Text, agentsFile) {
-			r.report = now
+			r.source, r.report = source, now
 		}
 	}
 	return in, nil
