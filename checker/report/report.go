@@ -322,7 +322,7 @@ func (p *printer) margin() {
 		p.line("MARGIN    unknown")
 		return
 	}
-	text := fmt.Sprintf("%s now, %s in the last minute, %s in the last 10 min", phrase.Margin(m.Now), phrase.Margin(m.Minute), phrase.Margin(m.TenMin))
+	text := fmt.Sprintf("%s now; lowest: %s last min, %s last 10 min", phrase.Margin(m.Now), phrase.Margin(m.Minute), phrase.Margin(m.TenMin))
 	if len(m.Windows) < 5 {
 		p.line("MARGIN    %s (worst gap %s, %s link %d)", text, units.Time(m.WorstGap.Duration()), m.Peer.Name, m.Link)
 		if m.Reason != "" {
@@ -330,7 +330,7 @@ func (p *printer) margin() {
 		}
 		return
 	}
-	for i, name := range []string{"in the hour", "in the day"} {
+	for i, name := range []string{"last hour", "last day"} {
 		text += ", " + phrase.Margin(m.Windows[3+i].Margin) + " " + name
 	}
 	p.line("MARGIN    %s", text)
