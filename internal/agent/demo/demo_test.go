@@ -36,8 +36,8 @@ func TestStory(t *testing.T) {
 		}{
 			{19 * time.Second, checker.OK, ""},
 			{44 * time.Second, checker.Warning, "@0"},
-			{60 * time.Second, checker.Critical, "3,4@0"}, // the failure of the link has cost a token
-			{119 * time.Second, checker.Critical, "3,4@1"},
+			{60 * time.Second, checker.Warning, "3,4@0"}, // one lost token does not page
+			{119 * time.Second, checker.Warning, "3,4@1"},
 			{125 * time.Second, checker.Critical, "3,4"},
 			{135 * time.Second, checker.Critical, "3,4"},
 		} {
