@@ -180,6 +180,10 @@ func riskySituations() []situation {
 			ha.pass(130 * time.Second)
 			s.last = ha.last
 		}},
+		{checker.DiagnosisForecast, checker.AtRisk, checker.GroundTokenLoss, "", "a token loss is expected", func(s *scene) {
+			change(s, func(in *checker.Input) { in.Forecast = forecastScene(in.Now) })
+			s.stride(185 * time.Second)
+		}},
 		{checker.DiagnosisReturning, checker.AtRisk, checker.GroundTokenLoss, incident.ActionRepair, "unstable: 3 alarms", func(s *scene) {
 			for range 3 {
 				s.cutSite()
@@ -241,7 +245,7 @@ func TestDiagnoses(t *testing.T) {
 }
 
 func declaredDiagnoses(t *testing.T) (names []string) {
-	given, _, _ := strings.Cut(readText(t, "standing_diagnosis.go"), "// The diagnoses that only older agents give.")
+	given, _, _ := strings.Cut(readText(t, "standing_diagnosis.go"), "// DiagnosisBetween is given only by older agents")
 	for _, m := range regexp.MustCompile(`Diagnosis = "(.*?)"`).FindAllStringSubmatch(given, -1) {
 		names = append(names, m[1])
 	}

@@ -65,7 +65,7 @@ func (s *symptoms) grade(d Diagnosis) (Safety, Ground) {
 	case DiagnosisLimit:
 		return SafetyUnknown, GroundLimit
 
-	case DiagnosisTokenAtRisk, DiagnosisReturning:
+	case DiagnosisTokenAtRisk, DiagnosisForecast, DiagnosisReturning:
 		return AtRisk, GroundTokenLoss
 	case DiagnosisDevice:
 		return AtRisk, GroundDevice

@@ -47,6 +47,7 @@ const (
 	DiagnosisDisk        Diagnosis = "disk"          // the disk of a node keeps its pmxcfs from writing
 	DiagnosisStorage     Diagnosis = "storage"       // a node reports no status, as when a storage hangs
 	DiagnosisLastPort    Diagnosis = "last-port"     // a bond that carries all links of a node has one port left
+	DiagnosisForecast    Diagnosis = "forecast"      // the network is expected to cost the token, and no place is known for that
 	DiagnosisReturning   Diagnosis = "returning"     // faults come and go: the cluster is unstable
 )
 
@@ -57,11 +58,8 @@ const (
 	DiagnosisSafe  Diagnosis = "safe"
 )
 
-// The diagnoses that only older agents give.
-const (
-	DiagnosisForecast Diagnosis = "forecast" // At risk: the network as it has been is expected to cost the token
-	DiagnosisBetween  Diagnosis = "between"  // Recovering: a fault comes and goes, and is away now
-)
+// DiagnosisBetween is given only by older agents: a fault comes and goes, and is away now.
+const DiagnosisBetween Diagnosis = "between"
 
 // diagnose names the situation. The first case that applies counts, so each may assume that the earlier ones do not.
 func (s *symptoms) diagnose() Diagnosis {
@@ -133,6 +131,8 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisEased
 	case s.ended != nil:
 		return DiagnosisEnded
+	case s.forecast() != nil:
+		return DiagnosisForecast
 	}
 
 	return DiagnosisSafe

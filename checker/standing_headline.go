@@ -122,6 +122,8 @@ func (s *symptoms) headline(d Diagnosis) headline {
 
 	case DiagnosisEnded:
 		return s.endedHeadline()
+	case DiagnosisForecast:
+		return headline{reason: s.forecast().Title}
 	case DiagnosisEased:
 		return saying("the worst of the fault ended %s ago", s.wholeAgo(s.eased.Paged)).so(remainingFaults(next))
 	case DiagnosisSafe:

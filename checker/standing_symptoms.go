@@ -75,6 +75,18 @@ func (s *symptoms) noteCourse(i *Incident) {
 	}
 }
 
+// forecast returns the warning of a token loss for which no survey has found a line, or nil. A wide interval may rest on one gap.
+func (s *symptoms) forecast() *Finding {
+	warns := func(x Finding) bool { return x.Code == CodeLossForecast && x.Severity >= Warning }
+
+	k := slices.IndexFunc(s.report.Findings, warns)
+	if k < 0 || s.line() != nil || !s.in.Forecast.TokenLoss.Telling() {
+		return nil
+	}
+
+	return &s.report.Findings[k]
+}
+
 // hasEnded reports whether an incident's fault is absent in this Step, which renews the evidence of any that lasts.
 func (s *symptoms) hasEnded(i *Incident) bool {
 	if i.Cause.Random() {

@@ -113,11 +113,8 @@ func (f mapFault) pattern(observer uint32) string {
 		direction = " both ways"
 	}
 
-	// Of 15 % in one direction or in both, 15 % or 28 % of the probes are lost.
+	// The figure is the share of the packets in one direction, as in the headline: 15 %.
 	state := `loses ([89]\.\d|1\d|2[0-2]) %` + direction
-	if f.both {
-		state = `loses [23]\d %` + direction
-	}
 	if f.loss == 1 {
 		state = "is down" + direction + ` for 1\d s`
 	}
