@@ -62,7 +62,7 @@ func allowed() map[string][]string {
 		"checker/chart":   {"checker", "checker/view", "checker/units"},
 		"checker/history": {"checker", "probe/stats"},
 		"checker/metrics": {"checker"},
-		"checker/page":    {"checker", "checker/chart", "checker/history", "checker/units", "checker/view"},
+		"checker/page":    {"checker", "checker/chart", "checker/history", "checker/incident", "checker/units", "checker/view"},
 		"checker/share":   {"checker", "checker/explain", "checker/history", "checker/page", "checker/units", "checker/view", "probe/counters", "probe/nic"},
 		"checker/web":     {"checker", "checker/history", "checker/page", "checker/report", "checker/share", "checker/units", "checker/view", "checker/whatif"},
 		"alerts":          {"checker", "checker/incident", "checker/units", "probe/mesh"},
