@@ -88,3 +88,15 @@ func peerIncidents(f *facts) []incident.PeerIncident {
 	}
 	return out
 }
+
+// joinsEnds reports whether a path runs between the nodes at which an incident has had its signs.
+func joinsEnds(i *Incident, p incident.Path) bool {
+	joins := func(near, far uint32) bool { return slices.Contains(i.Ends, near) && slices.Contains(i.Across, far) }
+
+	return joins(p.A, p.B) || joins(p.B, p.A)
+}
+
+// showsOn reports whether a path belongs to the place of an incident, and is not known to be spared.
+func showsOn(i *Incident, p incident.Path) bool {
+	return i.Place.Concerns(p) && (len(i.Ends) == 0 || i.Place.Inside || joinsEnds(i, p))
+}

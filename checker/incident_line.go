@@ -61,13 +61,6 @@ func splitsElsewhere(f *facts, i *Incident) bool {
 	})
 }
 
-// joinsEnds reports whether a path runs between the nodes at which an incident has had its signs.
-func joinsEnds(i *Incident, p incident.Path) bool {
-	joins := func(near, far uint32) bool { return slices.Contains(i.Ends, near) && slices.Contains(i.Across, far) }
-
-	return joins(p.A, p.B) || joins(p.B, p.A)
-}
-
 // lineFault describes paths by their Line. It returns false if that does not say what they do.
 func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bool) {
 	if !hasFigure(i) {
@@ -185,7 +178,7 @@ func cureOf(f *facts, i *Incident) *incident.Cure {
 	switch {
 	case f.survey == nil, i.Verdict.Stands < policy.Costly, i.Silent, i.Queue.Full(), cutAcross(f, i) && !standsBy(f, i):
 		return nil
-	case i.Verdict.Kind == policy.Gap && i.Line == nil:
+	case (i.Verdict.Kind == policy.Gap || faulttime.HeldUp(i)) && i.Line == nil:
 		return f.survey.GapCure
 	case hasFigure(i), faulttime.Loses(i) && !onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent):
 		return f.survey.Cure

@@ -2,12 +2,9 @@ package checker
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -48,13 +45,6 @@ func whyMuted(f *facts, i *Incident) (why, by string) {
 		by = "planned work on " + Names(f.refs(i.Place.Side))
 	}
 	return by, by
-}
-
-// acceptsOneLink reports whether the cluster has one link, and somebody has acknowledged that.
-func acceptsOneLink(f *facts) bool {
-	aboutIt := func(e ack.Entry) bool { return !e.Off && strings.HasPrefix(e.Key, lint.CodeSingleLink+":") }
-
-	return len(f.in.Cluster.Links) == 1 && slices.ContainsFunc(f.in.Acknowledged, aboutIt)
 }
 
 // inMaintenance reports whether a node is in maintenance according to Proxmox VE, or is being shut down or rebooted. An

@@ -6,6 +6,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
@@ -54,7 +55,7 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 func withCourse(f *facts, i *Incident, fault incident.Fault) incident.Fault {
 	v := &i.Verdict
 
-	course := v.Course
+	course := v.Bouts()
 	if v.Kind == policy.Gap || v.Kind == policy.Stall {
 		course = v.Seen
 	}
@@ -142,6 +143,8 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 		return detourFault(where, detour(f, i))
 	case cause == incident.Delay && queueOutOfSight(f, i):
 		return faultOf(where, outOfSight, outOfSight, name)
+	case faulttime.HeldUp(i):
+		return faultOf(where, "%s delays packets by up to %s", "%s delayed packets by up to %s", name, i.Verdict.Largest)
 	case cause == incident.Delay:
 		return queueFault(f, i.Queue, where)
 	case cause == incident.MTU:

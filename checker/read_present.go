@@ -9,10 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -235,4 +237,11 @@ func (m managedState) next(s *proxmox.Snapshot) managedState {
 	}
 
 	return managedState{guests: guests, at: s.At}
+}
+
+// acceptsOneLink reports whether the cluster has one link, and somebody has acknowledged that.
+func acceptsOneLink(f *facts) bool {
+	aboutIt := func(e ack.Entry) bool { return !e.Off && strings.HasPrefix(e.Key, lint.CodeSingleLink+":") }
+
+	return len(f.in.Cluster.Links) == 1 && slices.ContainsFunc(f.in.Acknowledged, aboutIt)
 }

@@ -4,7 +4,6 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
@@ -23,15 +22,15 @@ func presentLinks(f *facts, present *whatif.Present, open []Incident) {
 		}
 	}
 
-	var failing []incident.Place
+	var failing []*Incident
 	for k := range open {
 		if i := &open[k]; failsItsLink(f, i) {
-			failing = append(failing, i.Place)
+			failing = append(failing, i)
 		}
 	}
 
 	for _, g := range f.grades {
-		if g.health == linkWorks && slices.ContainsFunc(failing, func(p incident.Place) bool { return p.Concerns(g.path) }) {
+		if g.health == linkWorks && slices.ContainsFunc(failing, func(i *Incident) bool { return showsOn(i, g.path) }) {
 			g.health = linkFailing
 		}
 		note(f.index(g.path.A), f.index(g.path.B), g.path.Link, g.health)

@@ -55,7 +55,7 @@ func (i *Incident) fillCounts() {
 		return
 	}
 
-	c := v.Course
+	c := v.Bouts()
 	counted := Recurrence{Count: c.Count, First: c.First, Began: c.Began, Last: c.Last, LongestPause: c.LongestPause}
 	i.Recurrence, i.Outages, i.Flaps = Recurrence{}, Recurrence{}, Flaps{}
 

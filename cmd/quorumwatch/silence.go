@@ -36,14 +36,14 @@ are still open at its end are reported then. A node that loses quorum sends noti
 Without an argument, silence shows the current state.
 
 With --fault it acknowledges one incident or finding, until that ends or gets worse. Everything
-else is still reported. Each reminder has that command, and silence without an argument lists the keys.
+else is still reported. Each reminder has that command. Without an argument, silence lists the keys.
 
 It needs root and a running agent on this node. The other nodes follow within a second.
 
 A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 		Example: `  quorumwatch silence 2h --reason maintenance
   quorumwatch silence off
-  quorumwatch silence --fault 3@1 --reason 'new cable on Friday'
+  quorumwatch silence --fault 3@1 --reason ticket-4711
   quorumwatch silence off --fault 3@1`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}

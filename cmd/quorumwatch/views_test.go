@@ -31,8 +31,9 @@ func TestViewsAgree(t *testing.T) {
 
 	// Each fault is cured when the agents have judged its line, and goes on until they may ask for more.
 	for name, fault := range map[string]scorecard.Fault{
-		"loss": {What: scorecard.Loses, Loss: 0.01, Until: 210 * s},
-		"gaps": {What: scorecard.Silent, Every: 14 * s, For: 2400 * ms, Until: 310 * s},
+		"loss":  {What: scorecard.Loses, Loss: 0.01, Until: 210 * s},
+		"gaps":  {What: scorecard.Silent, Every: 14 * s, For: 2400 * ms, Until: 310 * s},
+		"holds": {What: scorecard.Holds, Every: 12 * s, For: 2700 * ms, Until: 310 * s},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

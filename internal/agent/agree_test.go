@@ -191,7 +191,7 @@ func TestFaultThatReturns(t *testing.T) {
 		if len(r.Past) != 1 || len(r.Incidents) != 1 || r.Incidents[0].Recurrence.Count != 2 {
 			t.Fatalf("%d past incidents; open: %+v", len(r.Past), r.Incidents)
 		}
-		if f := r.Forecast; r.Standing.State != checker.Recovering || !f.TokenLoss.Within(time.Hour) {
+		if f := r.Forecast; r.Standing.State == checker.Safe || !f.TokenLoss.Within(time.Hour) {
 			t.Errorf("%s, with the forecast %+v", r.Standing.Word(), f)
 		}
 

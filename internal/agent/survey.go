@@ -140,9 +140,9 @@ func gapLacksCure(now time.Time, latest *incident.Survey, rep *checker.Report) b
 	})
 }
 
-// isCostlyGap reports whether an incident is gaps that have cost the token, and that no survey has found to be a line.
+// isCostlyGap reports whether an incident is gaps or holds that have cost the token, and that no survey has found to be a line.
 func isCostlyGap(i *checker.Incident) bool {
-	return i.Verdict.Kind == policy.Gap && i.Verdict.Level >= policy.Costly && i.Line == nil
+	return (i.Verdict.Kind == policy.Gap || faulttime.HeldUp(i)) && i.Verdict.Level >= policy.Costly && i.Line == nil
 }
 
 func (s *surveys) run(ctx context.Context, liveness *liveness) error {

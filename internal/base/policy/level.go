@@ -83,3 +83,12 @@ type Verdict struct {
 
 // Expected reports whether the episodes that have raised the level are expected to come again.
 func (v *Verdict) Expected(now time.Time) bool { return v.Course.Recurs(now) }
+
+// Bouts returns how often the fault has come. One bout may raise the level several times.
+func (v *Verdict) Bouts() Course {
+	if v.Seen.Count > 0 && v.Seen.Count < v.Course.Count {
+		return v.Seen
+	}
+
+	return v.Course
+}

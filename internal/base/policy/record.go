@@ -147,7 +147,8 @@ func (r *Record) judge(now time.Time, v *Verdict) {
 	v.Seen = r.Seen(v.Kind)
 	for k := range r.Episodes {
 		e := &r.Episodes[k]
-		if e.Kind == v.Kind && !e.To.Before(v.Seen.First) {
+		held := v.Kind == Wait && e.Kind == Gap // Packets that are held back look like a gap until they arrive.
+		if (e.Kind == v.Kind || held) && e.To.Add(Apart).After(v.Seen.First) {
 			v.Largest = max(v.Largest, e.Size)
 		}
 		if e.Cost == Member {
