@@ -190,15 +190,3 @@ func ruleDistance(f *facts) []Finding {
 	}
 	return all
 }
-
-// roundWait rounds a wait, which changes with each packet.
-func roundWait(wait Seconds) time.Duration {
-	switch d := wait.Duration(); {
-	case d < 30*time.Millisecond:
-		return d.Round(time.Millisecond)
-	case d < time.Second:
-		return d.Round(10 * time.Millisecond)
-	default:
-		return d.Round(100 * time.Millisecond)
-	}
-}

@@ -59,13 +59,13 @@ func Courses() []Course {
 			Fault{What: Silent, Nodes: b1, Link: 0, From: 40 * s, Until: 80 * s},
 			Fault{What: Loses, Nodes: b1, Link: 1, From: begin, Until: 80 * s, Loss: 0.03})},
 
-		{Key: "3", Most: 12, Case: course("dropouts", Dropouts, threeNodes(1), 0,
+		{Key: "3", Most: 3, Case: course("dropouts", Dropouts, threeNodes(1), 0,
 			Fault{What: Silent, Nodes: b1, Link: AllLinks, From: begin, Until: 180 * s, Every: 45 * s, For: 2200 * ms})},
 
 		{Key: "2", Most: 2, Case: course("corosync-stalls", CorosyncStall, threeNodes(1), 90*s,
 			Fault{What: CorosyncStalls, Nodes: []uint32{2}, From: begin, Until: begin + 4500*ms})},
 
-		{Most: 30, Case: course("hosts-stand-still", Overloaded, threeNodes(1), 0,
+		{Most: 12, Case: course("hosts-stand-still", Overloaded, threeNodes(1), 0,
 			Fault{What: HostStalls, Nodes: all, From: begin, Until: 80 * s, Every: 30 * s, For: 4500 * ms, Random: true})},
 
 		{Key: "3", Kind: "cut", Most: 6, Case: course("cut", Cut, threeNodes(1), 90*s,

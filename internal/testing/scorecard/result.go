@@ -108,8 +108,8 @@ func seconds(d time.Duration) float64 {
 	return float64(d.Round(10*time.Millisecond).Milliseconds()) / 1000
 }
 
-func (res *Result) readMessages(r *Record) {
-	c := r.Case
+func (r *Result) readMessages(record *Record) {
+	c := record.Case
 
 	// A page about an earlier fault is none about the cut.
 	var since time.Duration
@@ -117,28 +117,28 @@ func (res *Result) readMessages(r *Record) {
 		since = c.Faults[len(c.Faults)-1].From
 	}
 
-	for _, m := range r.Messages {
+	for _, m := range record.Messages {
 		if m.pages() {
-			res.Pages++
+			r.Pages++
 		}
-		if m.pages() && m.At >= since && res.Paged == 0 {
-			res.Paged = seconds(m.At)
+		if m.pages() && m.At >= since && r.Paged == 0 {
+			r.Paged = seconds(m.At)
 		}
 	}
 	if c.Kind.isCut() {
-		res.Begin = seconds(since)
+		r.Begin = seconds(since)
 	}
-	if len(r.Messages) == 0 {
+	if len(record.Messages) == 0 {
 		return
 	}
 
-	first, fault := r.Messages[0], c.timeline()[0]
-	res.Told = seconds(first.At)
+	first, fault := record.Messages[0], c.timeline()[0]
+	r.Told = seconds(first.At)
 
 	if c.Kind.isSlow() {
-		res.RightPlace = fault.isAt(first.Key, c)
-		res.RightKind = slices.Contains(fault.kinds(), first.Kind)
-		res.Figure = judgeFigure(fault, r.Messages)
+		r.RightPlace = fault.isAt(first.Key, c)
+		r.RightKind = slices.Contains(fault.kinds(), first.Kind)
+		r.Figure = judgeFigure(fault, record.Messages)
 	}
 }
 
@@ -184,35 +184,35 @@ func (f Fault) kinds() []string {
 const resultAfter = 15 * time.Second
 
 // readResults looks for a result from each side of a cut that has a running agent.
-func (res *Result) readResults(r *Record) {
-	cut := r.Case.Faults[len(r.Case.Faults)-1]
+func (r *Result) readResults(record *Record) {
+	cut := record.Case.Faults[len(record.Case.Faults)-1]
 	toldBy := func(inside bool) bool {
-		return slices.ContainsFunc(r.Messages, func(m Message) bool {
+		return slices.ContainsFunc(record.Messages, func(m Message) bool {
 			return m.Result != "" && m.At >= cut.From && slices.Contains(cut.Nodes, m.From) == inside
 		})
 	}
 
-	res.OwesResult = r.SplitFor >= resultAfter
-	res.HasResult = toldBy(false) && (cut.What == PowerOff || toldBy(true))
+	r.OwesResult = record.SplitFor >= resultAfter
+	r.HasResult = toldBy(false) && (cut.What == PowerOff || toldBy(true))
 }
 
-func (res *Result) findTruth(r *Record) error {
-	c := r.Case
+func (r *Result) findTruth(record *Record) error {
+	c := record.Case
 
-	res.Truth = Unclear
-	if r.Cure != nil {
-		res.Cure = Untested
+	r.Truth = Unclear
+	if record.Cure != nil {
+		r.Cure = Untested
 	}
 
 	switch {
-	case r.TokenLosses > 0:
-		res.Truth = CostsToken
+	case record.TokenLosses > 0:
+		r.Truth = CostsToken
 	case c.Kind == PlannedWork:
-		res.Truth = CostsNothing
+		r.Truth = CostsNothing
 	}
 
 	modelled := (c.Kind.isSlow() || c.Kind == Harmless) && c.Faults[0].What.onPaths()
-	if !modelled || r.TokenLosses > 0 && r.Cure == nil {
+	if !modelled || record.TokenLosses > 0 && record.Cure == nil {
 		return nil
 	}
 
@@ -220,24 +220,24 @@ func (res *Result) findTruth(r *Record) error {
 	if err != nil {
 		return err
 	}
-	res.Rate = math.Round(1e4*rate.PerHour) / 1e4
+	r.Rate = math.Round(1e4*rate.PerHour) / 1e4
 
 	switch {
-	case r.TokenLosses > 0:
+	case record.TokenLosses > 0:
 	case rate.Low >= weekly:
-		res.Truth = CostlyByModel
+		r.Truth = CostlyByModel
 	case rate.PerHour < weekly && c.Kind == Harmless:
-		res.Truth = CostsNothing
+		r.Truth = CostsNothing
 	}
 
 	const fewLosses = 5
-	if r.Cure == nil || losses < fewLosses {
+	if record.Cure == nil || losses < fewLosses {
 		return nil
 	}
 
-	cured, _, err := modelRate(c, r.Cure)
-	if res.Cure = DoesNotHelp; err == nil && 10*cured.PerHour <= rate.PerHour {
-		res.Cure = Helps
+	cured, _, err := modelRate(c, record.Cure)
+	if r.Cure = DoesNotHelp; err == nil && 10*cured.PerHour <= rate.PerHour {
+		r.Cure = Helps
 	}
 	return nil
 }
