@@ -91,7 +91,7 @@ func (in worded) orPower() string {
 		return ""
 	}
 
-	return "If the network of " + listed(in.Target.Nodes) + " is fine, check the power and the line of " + listed(in.MayBeOff)
+	return "If " + listed(in.Target.Nodes) + " is connected, check the power and the line of " + listed(in.MayBeOff)
 }
 
 // orFenced adds the deadline, and the nodes that it is about.

@@ -14,7 +14,7 @@ import (
 
 // unprobedFlaps is a series of flaps on a path without an agent at its other end.
 type unprobedFlaps struct {
-	seen policy.Series
+	seen *policy.Series // It is nil if there are none. A slice would keep others from comparing the states of paths.
 
 	watched bool   // Its link was up or flapping in the last Step.
 	downs   uint64 // It is knet's counter when the link was last up.
@@ -26,7 +26,7 @@ const flapsLast = 1.5
 // readUnprobedFlaps follows the paths to members without an agent. It waits for no link while the probes show an outage elsewhere.
 func readUnprobedFlaps(f *facts, paths []*path) {
 	outage := newOutage(f, paths)
-	expected := slices.ContainsFunc(paths, func(p *path) bool { return len(p.state.flaps.seen) > 0 })
+	expected := slices.ContainsFunc(paths, func(p *path) bool { return p.state.flaps.seen != nil })
 
 	for _, p := range paths {
 		if !p.unprobed() {
@@ -71,13 +71,13 @@ func (p *path) mayFlap(f *facts, expected bool) bool {
 // countFlaps counts a flap when its link is up again. A member that has left begins anew, so that the incident of its cut can end.
 func (p *path) countFlaps(f *facts) {
 	s := &p.state.flaps
-	if f.ago(s.seen.Course().Last) > policy.LongestCalm || f.daemon.member(p.obs.Node) == No {
+	if f.ago(s.series().Course().Last) > policy.LongestCalm || f.daemon.member(p.obs.Node) == No {
 		s.seen = nil
 	}
 
 	up := p.knet == KnetConnected
 	if up && s.watched && p.downs > s.downs {
-		s.seen = s.seen.With(f.now)
+		s.seen = new(s.series().With(f.now))
 	}
 
 	if up {
@@ -126,4 +126,12 @@ func (v *PeerView) withLinkUp(k int) *PeerView {
 	changed.Paths[k].KnetDown = false
 
 	return &changed
+}
+
+func (s unprobedFlaps) series() policy.Series {
+	if s.seen == nil {
+		return nil
+	}
+
+	return *s.seen
 }

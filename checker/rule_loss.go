@@ -18,7 +18,7 @@ func ruleLoss(f *facts) []Finding {
 		switch {
 		case path.lossy():
 			all = append(all, lossFinding(f, peer, path))
-		case path.state.flaps.seen.Course().Recurs(f.now) && path.knet == KnetConnected:
+		case path.state.flaps.series().Course().Recurs(f.now) && path.knet == KnetConnected:
 			all = append(all, flapsFinding(f, peer, path))
 		}
 	}
@@ -28,7 +28,7 @@ func ruleLoss(f *facts) []Finding {
 // flapsFinding describes loss that only knet shows. It is a warning on the only link, unless probes measure loss on other
 // paths. These have a figure and a cure, and are likely to share its line.
 func flapsFinding(f *facts, peer *peer, path *path) Finding {
-	flaps := path.state.flaps.seen.Course()
+	flaps := path.state.flaps.series().Course()
 	serious := len(peer.paths) == 1 && f.line() == nil
 
 	found := Finding{

@@ -207,6 +207,10 @@ type Titled struct {
 
 // points returns the history of a series for a chart, or nothing if it cannot be read.
 func (o Overview) points(s history.Series, from, to time.Time, step time.Duration) []history.Point {
+	if o.Past == nil {
+		return nil
+	}
+
 	p, err := o.Past.Points(s, from, to, step)
 	if err != nil {
 		return nil

@@ -141,12 +141,17 @@ func (p *drillPlay) checkResults() {
 // limited reports whether one of these nodes has called the cluster unstable, or has sent as many messages as it may.
 func (p *drillPlay) limited(nodes []uint32) bool {
 	sent := map[uint32]int{}
+	var last Message
 	for _, m := range p.world.Messages() {
 		if !slices.Contains(nodes, m.From) {
 			continue
 		}
 
-		sent[m.From]++
+		if m.From != last.From || m.Text != last.Text { // A flood of copies excuses nothing.
+			sent[m.From]++
+		}
+		last = m
+
 		if path.Base(m.Key) == policy.Unstable || sent[m.From] >= policy.MostMessages {
 			return true
 		}
