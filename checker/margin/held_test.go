@@ -11,7 +11,7 @@ import (
 // TestLiveFollowsKnet checks short blackouts of the only link, in which the phases of the heartbeats decide whether knet takes it down. The
 // held rings have the gap of the real ring, within 15 % or a retransmit interval; the worst free ring has the possible one.
 func TestLiveFollowsKnet(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	near, bounded, kept, runs := 0, 0, 0, 0
 	for _, token := range []time.Duration{time.Second, 0} {

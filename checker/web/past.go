@@ -15,6 +15,9 @@ type requestPast struct {
 
 // Points implements page.Past.
 func (p requestPast) Points(s history.Series, from, to time.Time, step time.Duration) ([]history.Point, error) {
+	if p.history == nil {
+		return nil, nil
+	}
 	if err := p.request.Err(); err != nil {
 		return nil, err
 	}

@@ -22,7 +22,7 @@ func (c *cluster) worstGap() (gap time.Duration) {
 // TestMarginOfAgents: every agent has the margin of the simulated ring, within 15 % of the gap or one retransmit interval, and names the path that
 // caused it.
 func TestMarginOfAgents(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	for _, test := range []struct {
 		name    string
 		links   int

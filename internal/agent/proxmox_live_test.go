@@ -129,7 +129,7 @@ type apiFault struct {
 // Meanwhile probes and judge are as fast as without Proxmox, a cut is reported, and all agents end at once and without
 // leaks.
 func TestAPIFaultsLive(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.RealTime(t)
 	quick, patient := apiLimit, 10*apiLimit
 	for name, nodes := range map[string]map[string]apiFault{

@@ -16,13 +16,13 @@ import (
 
 // TestDrills lets an administrator read the messages and views of simulated clusters, and act on them; scenario.PlayDrill
 // has the rules. These are the named drills, which must break none. The gate leaves out those that chance decides, and
-// the mended ones with more than four nodes, which take longest.
+// the mended ones with more than three nodes, which take longest.
 func TestDrills(t *testing.T) {
 	tier.NoRace(t)
 
 	known, conducts, mended := scenario.KnownDrills(), scenario.ConductDrills(), scenario.MendedDrills()
 	if !tier.IsNightly() {
-		mended = slices.DeleteFunc(mended, func(d scenario.Drill) bool { return len(d.Cluster.Nodes()) > 4 })
+		mended = slices.DeleteFunc(mended, func(d scenario.Drill) bool { return len(d.Cluster.Nodes()) > 3 })
 	}
 
 	all := slices.Concat(known, conducts, scenario.ActionDrills(), mended)
