@@ -99,7 +99,7 @@ func TestForecastInShortPieces(t *testing.T) {
 
 // Events at the start of a ring that begins within a burst do not count.
 func TestBurstsBegunBefore(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	c := fitCluster(time.Second, 0, 1, 2, 1)
 	ls := model.Lines{{Name: "x", Paths: acrossSites2(c), Process: model.Process{Bursts: []model.Burst{{Every: 10 * time.Minute, Mean: 10 * time.Minute}}}}}
 	want := exact(t, c, ls, 20, rand.New(rand.NewPCG(1, 18)))

@@ -226,7 +226,7 @@ var burstCases = []burstCase{
 }
 
 func TestBurstsAreRecovered(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	for _, tc := range burstCases {
 		t.Run(tc.name, func(t *testing.T) {

@@ -109,7 +109,7 @@ func TestRareBurstsTwin(t *testing.T) {
 // Two links over one line of a provider fail together, so there is no redundancy. If the same losses were independent, they would not cost a token
 // in years.
 func TestSharedOutagesOfTwoLinks(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	c := fitCluster(3*time.Second, 125*time.Millisecond, 2, 3, 2)
 	burst := model.Burst{Every: 4 * time.Minute, Mean: 1200 * time.Millisecond}
 	shared := append(wan(c, model.Process{Delay: model.Delay{Usual: 5 * time.Millisecond}}), model.Line{Paths: acrossSites(c), Process: model.Process{Bursts: []model.Burst{burst}}})

@@ -100,7 +100,7 @@ var unchanged = []struct {
 
 // While the network stays the same, the earlier results are kept.
 func TestForecasterRemembersThroughNoise(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	const step, forecasts = 2 * time.Minute, 25
 	for _, tt := range unchanged {

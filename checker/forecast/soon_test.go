@@ -55,7 +55,7 @@ func soonOf(c model.Cluster, ls model.Lines, since time.Duration, seed uint64) F
 // Two and ten seconds after a loss begins, the mean forecast of token losses is within a factor of two of a real Corosync, and most intervals
 // include it.
 func TestSoonAgainstCorosync(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	const n = 10
 	all, hold := 0, 0

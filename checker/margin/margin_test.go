@@ -10,7 +10,7 @@ import (
 // TestThreatenedInTime increases the loss between the sites slowly, on the only link or on both, until a real ring loses its token. In most
 // runs the threat is visible at least a minute before. There is always a small chance of an early token loss.
 func TestThreatenedInTime(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	for _, c := range []struct {
 		links int
 		grows float64 // increase in an hour
@@ -45,7 +45,7 @@ func TestThreatenedInTime(t *testing.T) {
 
 // TestNotThreatened checks that there is no threat on networks that lose packets but never the token.
 func TestNotThreatened(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	for _, c := range []struct {
 		name  string
 		links int

@@ -43,7 +43,7 @@ func bursts(gap, mean time.Duration) func(int, time.Duration) bool {
 // TestProposalsHelp checks that the token is lost at least ten times less often with the proposed settings, on a network that no trial has
 // used.
 func TestProposalsHelp(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	for name, w := range map[string]world{
 		"1 % on the only link":         {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0.01}},
@@ -122,7 +122,7 @@ func TestNotEnoughData(t *testing.T) {
 
 // TestPathMustBeRepaired checks that on a path with heavy loss no setting is proposed as a complete cure.
 func TestPathMustBeRepaired(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	for _, loss := range []float64{0.6, 0.85} {
 		w := world{sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 10 * time.Minute, loss: []float64{loss}}
@@ -201,7 +201,7 @@ func TestTimers(t *testing.T) {
 
 // TestSame checks that equal questions have equal answers.
 func TestSame(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	w := world{sites: []int{2, 1}, links: 1, totem: oldToken, length: 4 * time.Minute, loss: []float64{0.05}}
 	if d := cmp.Diff(w.advise(t).String(), w.advise(t).String()); d != "" {

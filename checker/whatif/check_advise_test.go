@@ -11,7 +11,7 @@ import (
 
 // TestCheckNamesWhatAdviseFinds gives check and advise one record with so much loss that it needs a repair.
 func TestCheckNamesWhatAdviseFinds(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	w := measuredWorld{here: 2, away: 1, links: 1, totem: coefficient, ha: "armed", length: 3 * time.Minute, out: 0.04, back: 0.04}
 	in := w.input(t, 1)

@@ -17,7 +17,7 @@ import (
 const coefficient = "  token_coefficient: 125\n"
 
 func TestCheck(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	const day, burst = 25 * time.Hour, 10 * time.Second
 	for name, c := range map[string]struct {

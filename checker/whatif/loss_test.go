@@ -16,7 +16,7 @@ import (
 // TestLossAgainstCorosync checks that the token losses that plan computes are within a factor of two of those of real daemons, given the
 // uncertainty of the measurement.
 func TestLossAgainstCorosync(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	file, err := os.Open("../../corosync/lab/proof/testdata/measured.jsonl")
 	if err != nil {

@@ -289,7 +289,7 @@ func (tr trip) remedied(flags string) (trip, bool) {
 
 // TestMoveAgainstAllOrders checks that a safe order is found whenever one exists, and that each remedy makes one.
 func TestMoveAgainstAllOrders(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	seeds := tier.NewSeries(t, 0, 300, 10_000)
 

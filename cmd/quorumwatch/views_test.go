@@ -36,6 +36,9 @@ func TestViewsAgree(t *testing.T) {
 		"holds": {What: scorecard.Holds, Every: 12 * s, For: 2700 * ms, Until: 310 * s},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "loss" {
+				tier.Nightly(t)
+			}
 			t.Parallel()
 
 			fault.Nodes, fault.Link, fault.From = []uint32{3}, scorecard.AllLinks, 15*s
