@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -19,7 +20,7 @@ func cutAt(key string, begin, length time.Duration) incident.Incident {
 func TestRepairedWhileOpen(t *testing.T) {
 	once := cutAt("3", 0, time.Minute)
 	flapping := once
-	flapping.Quiet = units.Seconds(20 * time.Second)
+	flapping.Verdict.Stands = policy.Urgent
 
 	for _, test := range []struct {
 		name  string
@@ -29,8 +30,8 @@ func TestRepairedWhileOpen(t *testing.T) {
 	}{
 		{"lasts", once, 0, false},
 		{"ended", once, 20 * time.Second, true},
-		{"pauses again", flapping, 20 * time.Second, false},
-		{"stays away", flapping, time.Minute, true},
+		{"is expected back", flapping, time.Minute, false},
+		{"stays away", once, time.Minute, true},
 	} {
 		if got := len(Repaired(test.i.Warned.Add(test.quiet), []incident.Incident{test.i}, nil)) == 1; got != test.want {
 			t.Errorf("%s: repaired is %v", test.name, got)
