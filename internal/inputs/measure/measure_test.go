@@ -229,7 +229,7 @@ func (f faults) compare(t *testing.T, v *whatif.Report) {
 // TestTurns: at most eight paths are probed at the same time, and those to one peer together. Each gets all its probes,
 // and the trace has all paths.
 func TestTurns(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	nodes := []string{"a1", "a2", "a3", "a4", "a5", "a6"}
 	v := measured(t, faults{nodes: nodes, links: 2, burst: true}, 1)
 	if len(v.Check.Paths) != 10 || v.Check.Length.Duration() < 10*time.Second {

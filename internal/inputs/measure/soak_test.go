@@ -81,7 +81,7 @@ func TestSoakEqualsRun(t *testing.T) {
 
 // TestSoakContinues: after Ctrl-C, and after a crash in the middle of a write, a soak measures what is missing.
 func TestSoakContinues(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.NoRace(t)
 
 	const length = 100 * time.Second
