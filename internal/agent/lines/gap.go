@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -36,7 +37,9 @@ func (s *Surveyor) cureForGap(in Input, lab laboratory) *incident.Cure {
 	}
 	s.gap = &triedGap{Gap: in.Gap, remedy: remedy{file: in.File, agreed: in.Agreed}}
 
+	// The agents keep this cure when the gaps recur, so it needs the reserve of one for dropouts.
 	x := in.Gap.spell(in.Record)
+	x.admitted = in.Gap.Length > onset.LongestSpell(in.Running.Timeouts.Token)
 	x.addTrials(gapTrials, lab, in.Record.Slot, rand.New(rand.NewPCG(1, 2)))
 
 	if x.losses > 0 {
