@@ -24,6 +24,15 @@ const (
 // brief reports whether an episode of this kind is over in a moment, so that nothing shows whether its fault has ended.
 func (k Kind) brief() bool { return k == Gap || k == Flap || k == Stall }
 
+// leastCost returns the cost with which detectors note the trouble itself, whatever follows from it.
+func (k Kind) leastCost() Cost {
+	if k == Cut {
+		return Spare
+	}
+
+	return Nothing
+}
+
 // Cost is what an episode costs the cluster.
 type Cost string
 

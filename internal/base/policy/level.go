@@ -81,8 +81,11 @@ type Verdict struct {
 	Urged time.Time `json:"-"`
 }
 
-// Expected reports whether the episodes that have raised the level are expected to come again.
-func (v *Verdict) Expected(now time.Time) bool { return v.Course.Recurs(now) }
+// Expected reports whether the episodes that have raised the level are expected to come again. One long cut can
+// cause many alarms, so it has to recur itself.
+func (v *Verdict) Expected(now time.Time) bool {
+	return v.Course.Recurs(now) && (v.Kind != Cut || v.Bouts().Count >= Recurs)
+}
 
 // Bouts returns how often the fault has come. One bout may raise the level several times.
 func (v *Verdict) Bouts() Course {

@@ -213,7 +213,7 @@ func (r *Record) counts(now time.Time, e *Episode) (Span, Kind) {
 func (r Record) Seen(kind Kind) Course {
 	var series Series
 	for k := range r.Episodes {
-		if e := &r.Episodes[k]; e.Kind == kind && e.Cost == Nothing {
+		if e := &r.Episodes[k]; e.Kind == kind && e.Cost == kind.leastCost() {
 			series = append(series, e.Span)
 		}
 	}
