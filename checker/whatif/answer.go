@@ -14,6 +14,7 @@ type ground int
 
 const (
 	noWeakPoint     ground = iota
+	onlyTolerated          // There is no weak point, but a fault that Corosync tolerates.
 	recordTooShort         // There is no weak point, but the record cannot show that.
 	someChangesHelp        // Some of the changes that were asked about leave no weak point, and others do.
 	onlyMistakes           // All weak points are mistakes in corosync.conf.
@@ -24,7 +25,7 @@ const (
 // answer returns the answer that follows from the ground.
 func (g ground) answer() Answer {
 	switch g {
-	case noWeakPoint:
+	case noWeakPoint, onlyTolerated:
 		return Good
 	case recordTooShort:
 		return Unknown
@@ -48,6 +49,8 @@ func (r *Report) decide(in *Input) ground {
 	switch {
 	case helpful > 0 && helpful < len(r.asked()):
 		return someChangesHelp
+	case len(weak) == 0 && !in.Failures && in.tolerates(r.Last()):
+		return onlyTolerated
 	case len(weak) == 0 && in.Propose && r.Record != nil && r.Record.Length < units.Seconds(leastRecord):
 		return recordTooShort
 	case len(weak) == 0:
@@ -92,6 +95,9 @@ func (r *Report) word(g ground, in *Input) {
 	case g == onlyMistakes:
 		r.Text = units.Count(len(names), "mistake") + " in corosync.conf"
 		r.Reasons = texts
+	case g == onlyTolerated:
+		r.Text = "nothing to change in corosync.conf"
+		r.Reasons, r.Next = []string{toleratedText(in.Tolerated)}, []string{repairTolerated}
 	case g == recordTooShort:
 		r.Text = fmt.Sprintf("not enough data: these settings have no weak point, "+
 			"but the record is only %s long, and at least %s are needed",

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/units"
@@ -36,6 +37,10 @@ type Measured struct {
 	Armed    []string          // nodes that HA resets when they lose quorum; nil: all, unless HA is none or disarmed
 	Stopped  bool              // the measurement was interrupted
 	Earlier  Earlier           // zero: Trace has all of the measurement
+
+	// Cure and Tolerated are as in Input.
+	Cure      func() *incident.Cure
+	Tolerated []string
 
 	// PeerFlags are the flags with which check has reached nodes that will join; "" if it has probed the cluster's own.
 	PeerFlags string
@@ -130,6 +135,7 @@ func Check(in Measured) (*Report, error) {
 	}
 	question := Input{Cluster: c.Cluster, Changes: in.Changes, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true, repeat: true}
 	question.Observer, question.Armed = in.Observer, in.Armed
+	question.Cure, question.Tolerated = in.Cure, in.Tolerated
 	if !c.resets() {
 		question.Armed = []string{}
 	}
@@ -140,6 +146,7 @@ func Check(in Measured) (*Report, error) {
 	if c.Report, err = Judge(question); err != nil {
 		return nil, err
 	}
+	c.tolerated = question.tolerates(c.Last())
 	c.updateFindings()
 	first, next := in.Trace.Span()
 	length := in.Trace.At(next-first) - in.Earlier.Excerpt + in.Earlier.Length
@@ -173,6 +180,8 @@ type check struct {
 	*Report
 	paths []Path
 	gap   units.Seconds // longest time without a delivery on a path
+
+	tolerated bool // The agent's faults cost no token.
 }
 
 // resets reports whether nodes may reset themselves: unknown counts as yes.

@@ -22,6 +22,7 @@ const (
 	withinLimits  checkGround = iota
 	beyondCure                // A limit fails, and no change cures that.
 	beyondLimit               // A limit fails or warns.
+	safeButFaulty             // No measured limit fails, but the agent sees a fault that Corosync tolerates.
 	routedAway                // Paths do not answer, and a route explains that.
 	tooLittleData             // The measurement cannot support a good answer.
 )
@@ -60,6 +61,8 @@ func (c *check) decide() checkVerdict {
 	switch {
 	case measuredFailure != nil && c.answered() > 0:
 		return checkVerdict{ground: beyondLimit, limit: measuredFailure}
+	case c.tolerated:
+		return checkVerdict{ground: safeButFaulty}
 	case incomplete && c.answered() < len(c.paths) && route >= 0:
 		return checkVerdict{ground: routedAway, route: &c.Findings[route]}
 	case incomplete:
@@ -123,6 +126,8 @@ func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 		return v.limit.Name + ": " + v.limit.Text, c.stepsWithoutCure()
 	case beyondLimit:
 		return v.limit.Name + ": " + v.limit.Text, nil
+	case safeButFaulty:
+		return toleratedText(c.Tolerated), []NextStep{{Text: repairTolerated}}
 	case routedAway:
 		return v.route.Title.String(), []NextStep{{Text: v.route.Advice}}
 	case tooLittleData:
@@ -185,7 +190,7 @@ func (c *check) withGeneralSteps(next []NextStep) []NextStep {
 	switch {
 	case c.Last().needsRepair():
 		return slices.Insert(next, 0, c.Last().repairStep())
-	case c.Answer == Change:
+	case c.Answer == Change && !c.tolerated:
 		return append(next, NextStep{Text: "disarm HA, make the changes, and check again"})
 	}
 	return next

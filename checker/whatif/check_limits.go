@@ -200,6 +200,8 @@ func (c *check) loss() Limit {
 	}
 	repair := "repair " + where + ": the other links carry the token until then"
 	switch {
+	case c.tolerated && c.gap < token:
+		l.Status, l.Cure = Warn, "repair the line: Corosync tolerates the fault until then"
 	case pair >= hopelessLoss && worst.Lost() >= minLost:
 		l.Status, l.Cure = Fail, ""
 		l.Text += "; with this much loss the path must be repaired, whatever the settings"

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
@@ -60,25 +61,57 @@ func (c Cluster) needed(set []string) (needed []string) {
 
 // proposeCure answers with the cure that the agents have tested for a fault. It needs no search, and no long record.
 func (j *judge) proposeCure(r *Report) error {
-	cure := j.Fault.Instruction.Cure
-	changes := Changes{Set: cure.Set}
-
-	changed, err := j.Cluster.With(changes)
+	p, _, err := j.proposalOf(j.Fault.Instruction.Cure)
 	if err != nil {
-		return fmt.Errorf("the setting that the agent proposes does not fit corosync.conf: %w", err)
+		return err
 	}
+	p.Effect = Effect{Cures: []string{tokenLoss}, Leaves: []string{}}
 
 	const repair = "if you can repair that today, do so instead: 'quorumwatch status' says where to look"
 
-	r.Answer, r.Text = Change, strings.ReplaceAll(phrase.Setting(cure.Set, cure.Failover, cure.FailoverBefore), "`", "")
+	r.Answer, r.Text = Change, p.Text
 	r.Reasons = []string{j.Fault.Fault.Text.String(), repair}
-	r.Proposals = []Proposal{{
-		Text: r.Text, Change: changes.String(), Effect: Effect{Cures: []string{"token loss"}, Leaves: []string{}},
-		Steps:  steps(&changed, j.fenced()),
-		Before: j.Cluster.Text, After: changed.Text, changes: changes,
-	}}
+	r.Proposals = []Proposal{p}
 	r.Next = []string{"the setting does not end the fault: 'quorumwatch status' shows it until it is repaired"}
 	r.awaitAbsent(&j.Input)
 
 	return nil
+}
+
+// proposeWithFigures proposes a cure of the agents, and shows what it does on the record.
+func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Cure) error {
+	p, changed, err := j.proposalOf(cure)
+	if err != nil {
+		return err
+	}
+
+	s := Setting{Name: p.Text, cluster: &changed}
+	if err := j.runRing(&s); err != nil {
+		return err
+	}
+	s.Weak = j.weakPoints(&s)
+
+	p.add(weakOf(now.Weak, false), weakOf(s.Weak, false))
+	p.add(nil, weakOf(now.Weak, true)) // Other timers do not change the layout.
+
+	r.Tried, r.Proposals = append(r.Tried, s), append(r.Proposals, p)
+
+	return nil
+}
+
+// proposalOf returns a cure in the words of the agents, with its steps, and the cluster that has it.
+func (j *judge) proposalOf(cure *incident.Cure) (Proposal, Cluster, error) {
+	changes := Changes{Set: cure.Set}
+
+	changed, err := j.Cluster.With(changes)
+	if err != nil {
+		return Proposal{}, changed, fmt.Errorf("the setting that the agent proposes does not fit corosync.conf: %w", err)
+	}
+
+	return Proposal{
+		Text:   strings.ReplaceAll(phrase.Setting(cure.Set, cure.Failover, cure.FailoverBefore), "`", ""),
+		Change: changes.String(),
+		Steps:  steps(&changed, j.fenced()),
+		Before: j.Cluster.Text, After: changed.Text, changes: changes,
+	}, changed, nil
 }

@@ -34,6 +34,14 @@ type Input struct {
 	// Fault is an incident whose Instruction has a cure for Cluster, or nil. With Propose, that cure is the answer.
 	Fault *incident.Incident
 
+	// Cure returns the setting that the agents' search finds for Trace and Cluster, or nil. Propose calls it if the record
+	// costs the token, and tries other timers only if there is none. It may be nil.
+	Cure func() *incident.Cure
+
+	// Tolerated has a clause for each fault of an agent's Report, if Corosync tolerates all of them with the timers of Cluster.
+	// Propose then asks for other timers only if the record costs the token.
+	Tolerated []string
+
 	// WithoutOutages leaves out the stalls that last longer than the token, as Propose always does.
 	WithoutOutages bool
 

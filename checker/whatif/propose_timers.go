@@ -16,8 +16,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// proposeTimers tries other timers, the smallest change first. It proposes the first one that leaves no weak point, or else the one that
-// loses the token least often, if that is less than half as often as now.
+// proposeTimers proposes the agents' cure, if there is one. Otherwise it tries other timers, the smallest change first. It proposes the
+// first one that leaves no weak point, or else the one that loses the token least often, if that is less than half as often as now.
 func (j *judge) proposeTimers(r *Report, now *Setting) error {
 	c, before := now.cluster, weakOf(now.Weak, false)
 	if len(before) == 0 {
@@ -26,6 +26,11 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 	if c.Conf.Version == math.MaxUint64 {
 		return refuse("without a higher config_version, Corosync cannot tell a node with the old file; to see what would help, pass a copy with a lower one to --config",
 			"there is a problem, but totem.config_version cannot be raised: no change can be written")
+	}
+	if j.Cure != nil && len(j.Changes) == 0 && hasWeak(before, tokenLoss) {
+		if cure := j.Cure(); cure != nil {
+			return j.proposeWithFigures(r, now, cure)
+		}
 	}
 	var best *Proposal
 	losses := now.losses()

@@ -27,6 +27,9 @@ type WeakPoint struct {
 // longFreeze is the name of the weak point that a failure stops the cluster for longer than HA should wait.
 const longFreeze = "long freeze"
 
+// tokenLoss is the name of the weak point that the network costs the token, or nearly does.
+const tokenLoss = "token loss"
+
 // failingLink is the name of the weak point that quorum depends on a link that loses or delays packets.
 const failingLink = "failing link"
 
@@ -114,22 +117,25 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 		add(LimitLinks, fmt.Sprintf("link %d dies", d.Link), float64(d.Lost),
 			"the token is lost in %d of %d trials, though another link could carry it", d.Lost, d.Trials)
 	}
+	if j.tolerates(s) {
+		return out
+	}
 	late := time.Duration(0)
 	if s.Ring != nil {
 		late = s.Ring.WorstGap.Duration()
 	}
 	switch {
 	case s.Ring != nil && s.Ring.Lost > 0:
-		add(LimitLoss, "token loss", 1+s.Ring.Losses.PerHour,
+		add(LimitLoss, tokenLoss, 1+s.Ring.Losses.PerHour,
 			"on the recorded network the token is lost in %d of %d runs of the model: %s", s.Ring.Lost, s.Ring.Runs, j.record.describe(s.Ring.Losses))
 	case s.Expected != nil && !s.Expected.Rare && s.Expected.PerHour*24 >= 1:
 		text := "token losses are expected " + s.Expected.String()
 		if j.record == nil {
 			text += ". If packets are lost during migrations, backups or high load of guests, move that traffic off Corosync's network, or limit their bandwidth"
 		}
-		add(LimitLoss, "token loss", 1+s.Expected.PerHour, "%s", text)
+		add(LimitLoss, tokenLoss, 1+s.Expected.PerHour, "%s", text)
 	case late >= time.Duration(lateShare*float64(token)):
-		add(LimitLoss, "token loss", late.Seconds()/token.Seconds(),
+		add(LimitLoss, tokenLoss, late.Seconds()/token.Seconds(),
 			"on the recorded network the token is up to %s late, and its timeout is %s", units.Time(late), units.Time(token))
 	}
 	if j.record != nil && j.Propose {

@@ -8,10 +8,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/agent/lines"
 	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 func newAdviseCommand(p *process) *cobra.Command {
@@ -25,8 +28,8 @@ the smallest change that helps: as a diff, with the figures before and after, an
 it. It changes nothing itself. While a node is not a member, that node comes first: it could not
 join again after the change.
 
-The record is a trace file, or comes from this node's agent. If the agents propose a setting for a
-present fault, advise shows that one.`,
+The record is a trace file, or comes from this node's agent. For a fault that costs the token,
+advise makes the same search as the agents. If they propose a setting now, it shows that one.`,
 		Example: `  quorumwatch advise                                   # with the record of this node's agent
   quorumwatch advise incident.trace --corosync-config /etc/pve/corosync.conf`,
 		Args: arguments(cobra.MaximumNArgs(1)),
@@ -38,16 +41,21 @@ present fault, advise shows that one.`,
 			return nil, err
 		}
 		in.Propose, in.Fault = true, from.awaitCure(ctx)
-
-		r, err := q.judge(ctx, in)
-		if err == nil && in.Fault == nil && len(r.Proposals) > 0 && story.Tolerates(from.report) {
-			r.Reasons = append(r.Reasons, "the agent finds that Corosync tolerates the present fault, so a change would only add a margin")
+		in.Cure = searchCure(in.Trace, in.Cluster)
+		if story.Tolerates(from.report) {
+			in.Tolerated = story.ToleratedTexts(from.report)
 		}
-		return r, err
+
+		return q.judge(ctx, in)
 	})
 	cmd.Flags().BoolVar(&q.diff, "diff", false, "print only the diff, for patch(1)")
 	cmd.MarkFlagsMutuallyExclusive("json", "diff")
 	return cmd
+}
+
+// searchCure returns the agents' search for a record.
+func searchCure(record *trace.Trace, c whatif.Cluster) func() *incident.Cure {
+	return func() *incident.Cure { return lines.CureOf(record, c) }
 }
 
 // awaitCure returns the incident for which the agent proposes a setting, or nil. A report has none during a gap, so it

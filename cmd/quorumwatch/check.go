@@ -107,6 +107,9 @@ restart.
 		if err != nil {
 			return nil, err
 		}
+		if in.Cure == nil && !f.own {
+			in.Cure = searchCure(in.Trace, in.Cluster)
+		}
 		in.Changes = changesOf(f.set)
 		in.PeerFlags = peerFlags(flags, q.isText())
 

@@ -5,6 +5,8 @@ import (
 	"html"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,8 +23,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestViewsAgree: from the first message on, all nodes show one setting for a slow fault. Message, status, advise and
-// page have the same setting, figure, place and state. Once the setting is applied, no agent asks for more.
+// TestViewsAgree: from the first message on, all nodes show one setting for a slow fault. Message, status, advise, check
+// and page have the same setting, figure, place and state. Once the setting is applied, no view asks for more.
 func TestViewsAgree(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
@@ -31,7 +33,7 @@ func TestViewsAgree(t *testing.T) {
 
 	// Each fault is cured when the agents have judged its line, and goes on until they may ask for more.
 	for name, fault := range map[string]scorecard.Fault{
-		"loss":  {What: scorecard.Loses, Loss: 0.01, Until: 210 * s},
+		"loss":  {What: scorecard.Loses, Loss: 0.01, Until: 270 * s},
 		"gaps":  {What: scorecard.Silent, Every: 14 * s, For: 2400 * ms, Until: 310 * s},
 		"holds": {What: scorecard.Holds, Every: 12 * s, For: 2700 * ms, Until: 310 * s},
 	} {
@@ -64,10 +66,75 @@ func TestViewsAgree(t *testing.T) {
 
 			w.compareNodes(t)
 			for _, n := range w.nodes {
-				n.compareViews(t, w.settings[0])
+				n.compareViews(t, story.Curable(n.report))
+			}
+
+			if w.beforeCure == nil || w.tolerating == nil {
+				t.Fatalf("an agent had the setting just before the cure: %t; tolerated the fault after it: %t", w.beforeCure != nil, w.tolerating != nil)
+			}
+			w.beforeCure.compareRecord(t, w.settings[0])
+			w.tolerating.compareTolerated(t)
+		})
+	}
+}
+
+// TestViewsOfGeneratedFaults compares the views for the scorecard's slow faults, soon after their first message.
+func TestViewsOfGeneratedFaults(t *testing.T) {
+	tier.Nightly(t)
+
+	slow := []scorecard.Kind{
+		scorecard.SteadyLoss, scorecard.UnevenLoss, scorecard.RecurringLoss, scorecard.Gaps, scorecard.Jitter, scorecard.Queue,
+		scorecard.SmallBuffer, scorecard.FlappingLink, scorecard.LossySpare, scorecard.Dropouts,
+	}
+
+	var played, compared int
+	for _, seed := range tier.Series(t, 0, 0, 30) {
+		c := scorecard.Generate(seed)
+		if !slices.Contains(slow, c.Kind) {
+			continue
+		}
+
+		t.Run(c.Name, func(t *testing.T) {
+			nodes := nodesAfterMessage(t, c)
+			if played++; len(nodes) > 0 {
+				compared++
+			}
+
+			settings := map[string]bool{}
+			for _, n := range nodes {
+				i := story.SlowSubject(n.report)
+				if n.compareViews(t, i); i.Instruction.Cure != nil {
+					settings[settingOf(i.Instruction.Cure)] = true
+				}
+			}
+			if len(settings) > 1 {
+				t.Errorf("%v: the nodes show %v", c, settings)
 			}
 		})
 	}
+
+	if t.Logf("%d of %d cases were compared", compared, played); 2*compared < played {
+		t.Error("that is too few")
+	}
+}
+
+// nodesAfterMessage plays a case. It returns its agents as soon as all lead with the fault, at least 5 s after the first message.
+func nodesAfterMessage(t *testing.T, c scorecard.Case) (nodes []frozenAgent) {
+	c.Tail = 0
+	leadsWithOther := func(a *agent.Agent) bool {
+		return story.SlowSubject(a.Report()) == nil || a.Report().Standing.State == checker.Safe
+	}
+
+	scorecard.Watch(t, c, func(scene scorecard.Scene) {
+		told := len(scene.Messages) > 0 && scene.At-scene.Messages[0].At >= 5*time.Second
+		if nodes == nil && told && !slices.ContainsFunc(scene.Agents, leadsWithOther) {
+			for _, a := range scene.Agents {
+				nodes = append(nodes, freeze(a))
+			}
+		}
+	})
+
+	return nodes
 }
 
 // cureWatch notes what the agents of a case say about a cure.
@@ -80,6 +147,9 @@ type cureWatch struct {
 
 	nodes      []frozenAgent // as soon as all have the setting, at most 5 s after the message
 	comparedAt time.Duration
+
+	beforeCure *frozenAgent // one agent, in the last ten seconds before the cure
+	tolerating *frozenAgent // the same, once it calls the fault tolerated
 }
 
 func settingOf(cure *incident.Cure) string {
@@ -108,6 +178,13 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 	}
 	if before {
 		w.shown, w.looks = w.shown+showing, w.looks+len(scene.Agents)
+	}
+
+	switch first := scene.Agents[0]; {
+	case w.beforeCure == nil && before && scene.At > w.cureAt-10*time.Second && story.Curable(first.Report()) != nil:
+		w.beforeCure = new(freeze(first))
+	case w.tolerating == nil && scene.At > w.cureAt && story.Tolerates(first.Report()):
+		w.tolerating = new(freeze(first))
 	}
 
 	if w.nodes == nil && showing == len(scene.Agents) && scene.At-w.message.At <= 5*time.Second {
@@ -165,33 +242,79 @@ func bareWords(text string) string {
 	return strings.ToLower(strings.Join(strings.Fields(html.UnescapeString(markup.ReplaceAllString(text, ""))), " "))
 }
 
-func (f frozenAgent) compareViews(t *testing.T, setting string) {
+// ask runs a command on the agent, and returns its exit status and its output.
+func (f frozenAgent) ask(t *testing.T, args ...string) (int, string) {
 	server := httptest.NewServer(f)
 	defer server.Close()
 
-	ask := func(command string) string {
-		var out bytes.Buffer
-		if status := run(t.Context(), []string{command, "--agent", server.URL}, &process{out: &out, err: &out}); status == 0 || status == 3 {
-			t.Errorf("%s ends with %d:\n%s", command, status, &out)
-		}
-		return out.String()
-	}
+	var out bytes.Buffer
+	status := run(t.Context(), append(args, "--agent", server.URL), &process{out: &out, err: &out})
 
-	fault := story.Curable(f.report).Fault.Text.String()
-	state := strings.ReplaceAll(f.report.Standing.State.String(), "-", " ")
+	return status, out.String()
+}
 
-	for view, x := range map[string]struct {
-		text string
-		want []string
-	}{
-		"status": {ask("status"), []string{setting, fault, state}},
-		"page":   {string(f.answers["/"]), []string{setting, fault, state}},
-		"advise": {ask("advise"), []string{setting, fault, "+++ b/corosync.conf", "config_version"}},
-	} {
-		for _, want := range x.want {
-			if !strings.Contains(bareWords(x.text), bareWords(want)) {
-				t.Errorf("%s on %s lacks %q:\n%.1500s", view, f.report.Node.Name, want, bareWords(x.text))
-			}
+// expect checks that a view has all phrases.
+func (f frozenAgent) expect(t *testing.T, view, text string, phrases ...string) {
+	t.Helper()
+
+	for _, want := range phrases {
+		if !strings.Contains(bareWords(text), bareWords(want)) {
+			t.Errorf("%s on %s lacks %q:\n%.1500s", view, f.report.Node.Name, want, bareWords(text))
 		}
 	}
+}
+
+// expectOf checks the exit status of a command line, and that its output has all phrases.
+func (f frozenAgent) expectOf(t *testing.T, command string, statuses []int, phrases ...string) {
+	t.Helper()
+
+	status, text := f.ask(t, strings.Fields(command)...)
+	if !slices.Contains(statuses, status) {
+		t.Errorf("%s on %s ends with %d:\n%s", command, f.report.Node.Name, status, text)
+	}
+	f.expect(t, command, text, phrases...)
+}
+
+// The exit statuses of a view.
+var (
+	calm    = []int{0}
+	yellow  = []int{1}
+	alarmed = []int{1, 2}
+)
+
+// compareViews checks that all views of a node have the state, the place and the figure of an incident, and its setting.
+func (f frozenAgent) compareViews(t *testing.T, i *checker.Incident) {
+	fault := i.Fault.Text.String()
+	want := []string{fault, strings.ReplaceAll(f.report.Standing.State.String(), "-", " ")}
+
+	if cure := i.Instruction.Cure; cure != nil {
+		want = append(want, settingOf(cure))
+		f.expectOf(t, "advise", yellow, settingOf(cure), fault, "+++ b/corosync.conf", "config_version")
+	}
+
+	f.expectOf(t, "status", alarmed, want...)
+	f.expect(t, "the page", string(f.answers["/"]), want...)
+}
+
+// compareRecord checks that the commands which judge the record find the setting of the agents, also in a file.
+func (f frozenAgent) compareRecord(t *testing.T, setting string) {
+	f.expectOf(t, "check --all", alarmed, setting)
+
+	file := filepath.Join(t.TempDir(), "agent.trace")
+	if err := os.WriteFile(file, f.answers["/api/v1/trace"], 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	_, out, errs := runCommand(t, "advise", file)
+	f.expect(t, "advise with a file", out+errs, "CHANGE "+setting)
+}
+
+// compareTolerated checks that all views call Corosync safe, name the fault, and ask for its repair.
+func (f frozenAgent) compareTolerated(t *testing.T) {
+	fault := story.ToleratedTexts(f.report)[0]
+
+	f.expect(t, "the page", string(f.answers["/"]), "safe", fault)
+	f.expectOf(t, "status", []int{0, 1}, "safe", fault)
+	f.expectOf(t, "check", yellow, "Corosync is safe", fault, "repair")
+	f.expectOf(t, "advise", calm, "nothing to change", fault, "repair")
 }

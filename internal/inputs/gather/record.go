@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -14,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
 	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -92,6 +94,14 @@ func (rec Record) Measured(file string, sites map[string]string, healthy bool) (
 	}
 	if present.Describes(r, in.Cluster.Conf) {
 		Start(&in, present.Evidence{Healthy: healthy, Report: r, AgentNow: rec.Reading.At})
+	}
+	if bytes.Equal(in.Cluster.Text, t.Config) {
+		if i := story.Curable(r); i != nil {
+			in.Cure = func() *incident.Cure { return i.Instruction.Cure }
+		}
+		if story.Tolerates(r) {
+			in.Tolerated = story.ToleratedTexts(r)
+		}
 	}
 	for i := range r.Paths {
 		if p := &r.Paths[i]; p.Full.Bytes > 0 {

@@ -91,9 +91,7 @@ func startFromReport(in *whatif.Input, r *checker.Report, agentNow time.Time) er
 	}
 
 	in.Cluster.Present = new(*r.Standing.Present)
-	for _, i := range story.Tolerated(r) {
-		in.Cluster.Present.Tolerated = append(in.Cluster.Present.Tolerated, i.Fault.Text.String())
-	}
+	in.Cluster.Present.Tolerated = story.ToleratedTexts(r)
 	in.Cluster.Ports, in.Cluster.Switches = r.Standing.Hardware()
 	in.Observer = "the agent of " + r.Node.Name
 

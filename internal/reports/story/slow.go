@@ -14,6 +14,15 @@ func Tolerated(r *checker.Report) []*checker.Incident {
 	return slices.DeleteFunc(openAndNoted(r), func(i *checker.Incident) bool { return !i.Tolerated })
 }
 
+// ToleratedTexts returns a clause for each of them.
+func ToleratedTexts(r *checker.Report) (texts []string) {
+	for _, i := range Tolerated(r) {
+		texts = append(texts, i.Fault.Text.String())
+	}
+
+	return texts
+}
+
 // SlowFaults returns the faults of paths that go on and still let packets pass: loss, waits and gaps. The most urgent is first.
 func SlowFaults(r *checker.Report) []*checker.Incident {
 	return slices.DeleteFunc(openAndNoted(r), func(i *checker.Incident) bool {
