@@ -151,7 +151,7 @@ func TestOtherIncidentsChangeNothing(t *testing.T) {
 			}
 
 			var neutral []string
-			for _, line := range other { // The same programs log.
+			for _, line := range other { // The same programs log in both journals: that shows that they ran.
 				head, _, _ := strings.Cut(line, ": ")
 				if strings.Contains(head, "corosync") {
 					neutral = append(neutral, head+": [MAIN  ] Completed service synchronization, ready to provide service.")
@@ -159,7 +159,7 @@ func TestOtherIncidentsChangeNothing(t *testing.T) {
 					neutral = append(neutral, head+":")
 				}
 			}
-			compareAccounts(t, fmt.Sprint(c.name, ", round ", round, ", ", other), read(t, with(neutral)).Accounts(), read(t, with(other)).Accounts())
+			compareAccounts(t, fmt.Sprint(c.name, ", round ", round, ", ", other), read(t, with(neutral)).Accounts(), read(t, with(slices.Concat(neutral, other))).Accounts())
 		}
 	}
 }

@@ -57,7 +57,9 @@ func (g *gaps) note(e logs.Event) {
 	if !e.Cut || is(e.Kind, ignored) {
 		return
 	}
-	if e.Kind != "" || logs.DaemonOf(e.Program).OfCluster() || strings.HasPrefix(e.Text, "corosync.service") {
+
+	aboutUnit := strings.Contains(e.Text, "corosync.service") || strings.Contains(e.Text, "pve-cluster.service")
+	if e.Kind != "" || logs.DaemonOf(e.Program).OfCluster() || aboutUnit {
 		g.cut++
 	}
 }

@@ -46,6 +46,7 @@ type form struct {
 	name   string
 	change func(random *rand.Rand, file string, lines []string) []string
 	lossy  bool // it removes information, so the answer may name the obstacle instead
+	guess  bool // the reader has to guess where lines end, which can fail in a short log
 }
 
 func eachLine(f func(file, line string) string) func(*rand.Rand, string, []string) []string {
@@ -137,8 +138,8 @@ var (
 		{name: "from a web page", change: eachLine(func(_, line string) string {
 			return strings.NewReplacer("  ", " \u00a0", "'", "’", ">", "&gt;").Replace(line)
 		})},
-		{name: "wrapped at words", change: wrap(true)},
-		{name: "wrapped at a column", change: wrap(false)},
+		{name: "wrapped at words", change: wrap(true), guess: true},
+		{name: "wrapped at a column", change: wrap(false), guess: true},
 		{name: "in a post", change: func(_ *rand.Rand, _ string, lines []string) []string {
 			return slices.Concat([]string{"Hi, at 04:00:00 all went wrong:", "```"}, lines, []string{"```", "Any ideas?"})
 		}},
@@ -164,8 +165,11 @@ var (
 	})
 )
 
-// TestForms: in another form a log gives the same answer, or names the obstacle and how to avoid it.
+// TestForms: in another form a log gives the same answer, or names the obstacle and how to avoid it. One in 500
+// wrapped logs may lose a line, but that must not make the answer certain, or reassure.
 func TestForms(t *testing.T) {
+	var guesses, wrongGuesses int
+
 	for i, c := range allCases(t) {
 		want := read(t, c.files).Explain()
 		wantIs, wantResets := verdict(want)
@@ -195,8 +199,16 @@ func TestForms(t *testing.T) {
 			same := is == wantIs && maps.Equal(resets, wantResets) && got.EarlierCause == want.EarlierCause
 			refused := got.Lines.Read == 0 // then the command gives no answer, and names GoodLog itself
 			named := (stamp.lossy || paste.lossy) && (refused || strings.Contains(strings.Join(got.Obstacles, "\n"), explain.GoodLog))
+			if paste.guess {
+				guesses++
+			}
 			if !same && !named {
-				t.Errorf("%s, %s, %s, reversed %v: %s %v, want %s %v", c.name, stamp.name, paste.name, reversed, is, resets, wantIs, wantResets)
+				report := t.Errorf
+				if paste.guess && got.Confidence != explain.Certain {
+					report = t.Logf
+					wrongGuesses++
+				}
+				report("%s, %s, %s, reversed %v: %s %v, want %s %v", c.name, stamp.name, paste.name, reversed, is, resets, wantIs, wantResets)
 			}
 			if got.Cause != explain.CauseNone || want.Cause == explain.CauseNone {
 				continue
@@ -206,10 +218,20 @@ func TestForms(t *testing.T) {
 			}
 		}
 	}
+
+	if t.Logf("%d of %d wrapped logs lost a line", wrongGuesses, guesses); wrongGuesses > tier.Pick(0, 0, tier.MostMisses(guesses, 0.002)) {
+		t.Error("that is too many")
+	}
 }
 
 // alarm matches the lines about a reset or a lost quorum.
 var alarm = regexp.MustCompile(`watchdog expired|did not stop watchdog|lost quorum|non-primary component|was terminated|Rebooting system`)
+
+// partsOf has the causes that are told as a part of another. Without the lines of the whole, the part is all that is certain.
+var partsOf = map[explain.Cause][]explain.Cause{
+	explain.CauseDiskFull: {explain.CausePmxcfsCrash},
+	explain.CauseSyncHang: {explain.CauseConfigVersion},
+}
 
 // TestDeletions: without some lines or nodes the answer may be less certain. It is never certain of a cause that the whole
 // logs do not have, never denies a reset, and never reassures while a line about a reset or a lost quorum remains.
@@ -219,6 +241,7 @@ func TestDeletions(t *testing.T) {
 		causes := []explain.Cause{whole.Cause}
 		for _, incident := range whole.Incidents {
 			causes = append(causes, incident.Cause)
+			causes = append(causes, partsOf[incident.Cause]...)
 		}
 
 		random := rand.New(rand.NewPCG(tier.Seed(t, 2), uint64(i)))
