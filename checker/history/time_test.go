@@ -134,7 +134,7 @@ func TestYears(t *testing.T) {
 		now := begin
 		h := opened(t, file, now)
 		a := Series{Peer: 2}
-		added := map[slot]uint64{}
+		added, addedFine := map[slot]uint64{}, map[slot]uint64{}
 
 		for range 120 {
 			spans := []time.Duration{10 * time.Minute, 3 * time.Hour, 2 * day, 60 * day, 3 * year}
@@ -156,7 +156,12 @@ func TestYears(t *testing.T) {
 				for peer := range uint32(3) {
 					h.Add(Series{Peer: peer + 1}, NewPath(now, statsWindow(), trips(1, 2)))
 				}
-				added[coarse.slotOf(now)] += statsWindow().Sent
+				hour := coarse.slotOf(now)
+				if added[hour] == 0 {
+					added[hour] = leftOf(h, hour, addedFine)
+				}
+				added[hour] += statsWindow().Sent
+				addedFine[fine.slotOf(now)] = leftIn(h, fine.slotOf(now), addedFine) + statsWindow().Sent
 				now = now.Add(time.Duration(random.IntN(160)) * Step)
 
 				if err := h.Write(now); err != nil {
@@ -176,6 +181,22 @@ func TestYears(t *testing.T) {
 			t.Errorf("seed %d: %d hours and %d fine slots, want a full history", seed, len(added), len(h.db.index.fine))
 		}
 	}
+}
+
+// leftOf returns the probes that an hour still has after it was deleted: its fine slots can outlive it if the clock jumps.
+func leftOf(h *History, hour slot, addedFine map[slot]uint64) (probes uint64) {
+	for n := fine.slotOf(coarse.begin(hour)); n < fine.slotOf(coarse.begin(hour+1)); n++ {
+		probes += leftIn(h, n, addedFine)
+	}
+	return probes
+}
+
+// leftIn returns the probes of a fine slot, or 0 if it was deleted.
+func leftIn(h *History, n slot, addedFine map[slot]uint64) uint64 {
+	if !h.db.index.fine[n] {
+		return 0
+	}
+	return addedFine[n]
 }
 
 // forget removes the hours that the history has deleted from added. It checks that the history was full, and that they are
