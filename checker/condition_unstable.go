@@ -15,7 +15,7 @@ import (
 func stepAlarms(f *facts, prev policy.Alarms, open []Incident) policy.Alarms {
 	var newest time.Time
 	for k := range open {
-		newest = instants.Later(newest, open[k].Verdict.Alarm)
+		newest = instants.Later(newest, open[k].Alarm.Since())
 	}
 
 	return prev.Step(f.now, newest)

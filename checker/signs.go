@@ -273,7 +273,7 @@ func costs(f *facts) []incident.Cost {
 	var out []incident.Cost
 	if f.daemon.tokenLost {
 		out = append(out, incident.Cost{At: f.daemon.lostAt})
-	} else if f.ring.lostSince.Equal(f.now) && f.daemon.seenBefore {
+	} else if f.ring.lostSince.Equal(f.now) && f.daemon.seenBefore && len(nonMembers(f)) == 0 { // The token also rests while a node joins.
 		out = append(out, incident.Cost{At: f.now})
 	}
 	for _, p := range f.peers {

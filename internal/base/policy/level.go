@@ -76,8 +76,7 @@ type Verdict struct {
 	Foreseen bool `json:"-"`
 	TooLossy bool `json:"-"`
 
-	// Alarm is when the place last began to divide the cluster, and Urged when it last had a reason to be urgent.
-	Alarm time.Time `json:"-"`
+	// Urged is when the place last had a reason to be urgent.
 	Urged time.Time `json:"-"`
 }
 

@@ -151,9 +151,6 @@ func (r *Record) judge(now time.Time, v *Verdict) {
 		if (e.Kind == v.Kind || held) && e.To.Add(Apart).After(v.Seen.First) {
 			v.Largest = max(v.Largest, e.Size)
 		}
-		if e.Cost == Member {
-			v.Alarm = instants.Later(v.Alarm, e.From)
-		}
 		if e.Cost.level() == Urgent {
 			v.Urged = instants.Later(v.Urged, e.To)
 		}
