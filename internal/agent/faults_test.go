@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -27,6 +28,7 @@ type faultTest struct {
 	lasts time.Duration
 	end   func(c *cluster)  // nil: it lasts
 	want  map[string]string // cause by key
+	noted bool              // want includes faults that are only noted
 	blind map[string]string // the same where no sites are known, if it is another
 	worst checker.Severity  // of any; 0: not looked at
 	says  string            // in the title of an incident on every node
@@ -140,7 +142,7 @@ func faultTests() []faultTest {
 		{name: "a host stands still for 3 s", quick: true, links: 1, begin: func(c *cluster) {
 			c.nodes["a2"].host.Suspend()
 			c.driver.Do(func(s *sim.Cluster) { s.Pause(2, 3*time.Second) })
-		}, lasts: 3 * time.Second, end: func(c *cluster) { c.nodes["a2"].host.Cont() }, want: map[string]string{"2": "stall"}},
+		}, lasts: 3 * time.Second, end: func(c *cluster) { c.nodes["a2"].host.Cont() }, want: map[string]string{"2": "stall"}, noted: true},
 		{name: "an interface goes down", quick: true, links: 1, begin: func(c *cluster) {
 			cutLink("a1 b1 b2 w1", "a2", true, 0)(c)
 			c.nodes["a2"].host.Remove(c.nodes["a2"].addrs[0])
@@ -165,7 +167,7 @@ func faultTests() []faultTest {
 			c.driver.Do(func(s *sim.Cluster) { s.Pause(2, 3*time.Second) })
 			c.pass(3 * time.Second)
 			c.nodes["a2"].host.Cont()
-		}, lasts: 10 * time.Second, end: calm, want: map[string]string{"2": "stall", "3,4": "loss"}, worst: checker.Critical},
+		}, lasts: 10 * time.Second, end: calm, want: map[string]string{"2": "stall", "3,4": "loss"}, noted: true, worst: checker.Critical},
 		{name: "power loss", links: 1, begin: func(c *cluster) {
 			c.nodes["b1"].host.Suspend()
 			c.driver.Do(func(s *sim.Cluster) { s.PowerOff(3) })
@@ -225,7 +227,7 @@ func (tt faultTest) run(t *testing.T, sites bool) {
 		for name, n := range c.nodes {
 			rep := n.Report()
 			got, worst := map[string]string{}, checker.OK
-			for _, i := range slices.Concat(rep.Incidents, rep.Past) {
+			for _, i := range tt.faultsOf(rep) {
 				got[i.Key] = i.Cause.String()
 				worst = max(worst, i.Worst)
 			}
@@ -243,6 +245,16 @@ func (tt faultTest) run(t *testing.T, sites bool) {
 			}
 		}
 	})
+}
+
+// faultsOf returns the incidents of a report that have a place. An unstable cluster only sums these up.
+func (tt faultTest) faultsOf(r *checker.Report) []checker.Incident {
+	all := slices.Concat(r.Incidents, r.Past)
+	if tt.noted {
+		all = append(all, r.Noted...)
+	}
+
+	return slices.DeleteFunc(all, func(i checker.Incident) bool { return i.Key == policy.Unstable })
 }
 
 func timelines(r *checker.Report) string {

@@ -291,8 +291,11 @@ func (q queueCourse) judgeMessages(t *testing.T, got []letter, start, tokenLost 
 	if !tokenLost.IsZero() {
 		t.Logf("the first message came %v before the first token loss", tokenLost.Sub(got[0].At))
 	}
-	if growing := q.fillsIn >= 15*time.Second; growing && !tokenLost.IsZero() && got[0].At.After(tokenLost) {
-		t.Error("the message came after the token loss")
+	if growing := q.fillsIn >= 15*time.Second; growing && got[0].Incident.Alarm.Divided {
+		t.Error("the first message came after the split")
+	}
+	if late := got[0].At.Sub(start) - q.known(); late > policy.WarnAfter {
+		t.Errorf("the first message came %v after the full queue was known", late)
 	}
 	if tokenLost.IsZero() && len(got) > 2 {
 		t.Errorf("%d messages without a token loss, want one, and at most one more if it gets worse", len(got))

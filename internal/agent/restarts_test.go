@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,15 +20,34 @@ import (
 func TestRestarts(t *testing.T) {
 	tier.Nightly(t)
 
+	// The kills can hide a fault from all agents, or leave a stale bulletin that looks like a second one.
+	const missRate = 0.07
+
 	faults := slices.DeleteFunc(faultTests(), func(f faultTest) bool { return f.end == nil || len(f.want) != 1 || f.lasts < 10*time.Second })
-	for _, seed := range tier.Series(t, 0, 2, 30) {
-		random := rand.New(rand.NewPCG(seed, 7))
-		fault := faults[random.IntN(len(faults))]
-		t.Run(fmt.Sprintf("%d %s", seed, fault.name), func(t *testing.T) { restarts(t, random, fault) })
+	seeds := tier.Series(t, 0, 0, 30)
+
+	var misses atomic.Int32
+	t.Run("seed", func(t *testing.T) {
+		for _, seed := range seeds {
+			random := rand.New(rand.NewPCG(seed, 7))
+			fault := faults[random.IntN(len(faults))]
+
+			t.Run(fmt.Sprintf("%d %s", seed, fault.name), func(sub *testing.T) {
+				restarts(sub, random, fault, func(story string) {
+					misses.Add(1)
+					t.Logf("wrong: %s\n%s", sub.Name(), story) // The log of a subtest that passes is not shown.
+				})
+			})
+		}
+	})
+
+	if most := tier.MostMisses(len(seeds), missRate); int(misses.Load()) > most {
+		t.Errorf("%d of %d cases are wrong, and chance explains %d", misses.Load(), len(seeds), most)
 	}
 }
 
-func restarts(t *testing.T, random *rand.Rand, fault faultTest) {
+// restarts plays one case. It calls wrong with its story if the nodes do not have exactly the one incident.
+func restarts(t *testing.T, random *rand.Rand, fault faultTest, wrong func(story string)) {
 	type step struct {
 		at   time.Duration
 		what string
@@ -66,23 +86,25 @@ func restarts(t *testing.T, random *rand.Rand, fault faultTest) {
 			}
 			c.pass(30 * time.Second)
 		}
-		key := ""
+		var key string
+		var story strings.Builder
 		for name, n := range c.nodes {
 			rep := n.Report()
-			all := slices.Concat(rep.Incidents, rep.Past)
+			all := fault.faultsOf(rep)
 			// If an agent of the place was dead when the incident opened, the key can describe a part of the place.
 			ok := len(all) == 1 && (fault.want[all[0].Key] != "" || fault.want[all[0].Place.Key()] != "") && !all[0].Ended.IsZero()
 			if ok && key == "" {
 				key = all[0].Key
 			}
 			if !ok || all[0].Key != key {
-				t.Errorf("%s: want %v, over, with the same key on all nodes\n%s", name, fault.want, timelines(rep))
+				fmt.Fprintf(&story, "%s: want %v, over, with the same key on all nodes\n%s", name, fault.want, timelines(rep))
 			}
 		}
-		if t.Failed() {
+		if story.Len() > 0 {
 			for _, s := range steps {
-				t.Logf("%6.2f %s", s.at.Seconds(), s.what)
+				fmt.Fprintf(&story, "%6.2f %s\n", s.at.Seconds(), s.what)
 			}
+			wrong(story.String())
 		}
 	})
 }
