@@ -89,12 +89,15 @@ func (r *roster) allLinksTo(p *peer) incident.Path {
 }
 
 // Names joins the names of nodes.
-func Names(refs []NodeRef) string {
-	s := make([]string, len(refs))
-	for i, r := range refs {
-		s[i] = r.Name
+func Names(refs []NodeRef) string { return strings.Join(nodeNames(refs), " ") }
+
+func nodeNames(nodes []NodeRef) []string {
+	names := make([]string, len(nodes))
+	for i, n := range nodes {
+		names[i] = n.Name
 	}
-	return strings.Join(s, " ")
+
+	return names
 }
 
 // namesAnd lists nodes, with the form of a verb that fits: "n1 is", "n1 and n2 are".
@@ -103,11 +106,7 @@ func namesAnd(nodes []NodeRef, singular, plural string) string {
 }
 
 // listed returns the names of a few nodes, or the number of many.
-func listed(nodes []NodeRef) string {
-	names := make([]string, len(nodes))
-	for i, n := range nodes {
-		names[i] = n.Name
-	}
+func listed(nodes []NodeRef) string { return phrase.Nodes(nodeNames(nodes)) }
 
-	return phrase.Nodes(names)
-}
+// allListed names all nodes, however many they are: "a1, a2 and b1".
+func allListed(nodes []NodeRef) string { return units.List(nodeNames(nodes)) }

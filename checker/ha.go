@@ -75,13 +75,13 @@ type ResetCost struct {
 	Complete bool      `json:"complete,omitempty"` // guests and services are known, so that the counts are complete
 }
 
-// String describes the resets, such as "b1 b2 will be fenced in 61 to 70 s: 14 guests go down, HA restarts 9".
+// String describes the resets, such as "b1 and b2 will be fenced in 61 to 70 s: 14 guests go down, HA restarts 9".
 func (t ResetCost) String() string {
-	text := Names(t.Resets) + " will be fenced"
+	text := allListed(t.Resets) + " will be fenced"
 	switch {
 	case t.In == nil:
 	case t.In.Latest <= 0:
-		text = Names(t.Resets) + units.Plural(len(t.Resets), " has", " have") + " probably been fenced by now"
+		text = allListed(t.Resets) + units.Plural(len(t.Resets), " has", " have") + " probably been fenced by now"
 	default:
 		text += " in " + t.In.String()
 	}
@@ -97,7 +97,7 @@ func (t ResetCost) After(deadline Seconds) string {
 	}
 	later := max((t.In.Earliest - deadline).Duration().Round(step), step)
 
-	return fmt.Sprintf("%s will be fenced about %s after the deadline%s", Names(t.Resets), units.Whole(later), t.guestsText())
+	return fmt.Sprintf("%s will be fenced about %s after the deadline%s", allListed(t.Resets), units.Whole(later), t.guestsText())
 }
 
 // guestsText says what becomes of the guests, for the end of a clause.

@@ -150,7 +150,7 @@ func TestAlreadyReset(t *testing.T) {
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(75 * time.Second)
-	if o := s.last.Outcome; o == nil || !strings.Contains(o.Text.String(), "b1 b2 have probably been fenced by now") {
+	if o := s.last.Outcome; o == nil || !strings.Contains(o.Text.String(), "b1 and b2 have probably been fenced by now") {
 		t.Errorf("outcome %+v", o)
 	}
 	s.run(15 * time.Second)
@@ -173,7 +173,7 @@ func TestNoSideLeft(t *testing.T) {
 	if o == nil || o.ResetCost == nil || len(o.ResetCost.Resets) != 4 || o.ResetCost.Restarts != 0 || o.ResetCost.Stuck != 4 || o.ResetCost.Guests != 8 {
 		t.Fatalf("%+v", o)
 	}
-	if !strings.Contains(o.Text.String(), "no side with quorum; a1 a2 b1 b2 will be fenced in ") || !strings.Contains(o.Text.String(), "4 cannot start anywhere") {
+	if !strings.Contains(o.Text.String(), "no side with quorum; a1, a2, b1 and b2 will be fenced in ") || !strings.Contains(o.Text.String(), "4 cannot start anywhere") {
 		t.Errorf("%q", o.Text)
 	}
 }

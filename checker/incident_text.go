@@ -205,7 +205,7 @@ func nodeFault(f *facts, i *Incident) incident.Fault {
 	where := nodesTarget(f.refs(i.Place.Side)...)
 	where.Link = i.Place.Link
 
-	name := Names(where.Nodes)
+	name := allListed(where.Nodes)
 	switch cause := i.Cause; {
 	case cause == incident.Stall && i.LongestStall == 0:
 		return faultOf(where, "%s stalled", "%s stalled", name)

@@ -179,7 +179,7 @@ func (in worded) keepOff() wording {
 
 // bringBack words the action on nodes whose votes are missing.
 func (in worded) bringBack() wording {
-	nodes := Names(in.Target.Nodes)
+	nodes := allListed(in.Target.Nodes)
 
 	switch {
 	case in.Reconnect:

@@ -29,7 +29,7 @@ func (m *haState) addResets(o *Outcome, f *facts, fences []nodeFence) {
 		return !slices.ContainsFunc(fences, func(x nodeFence) bool { return x.out.Node == n.Name && x.out.Armed == Yes })
 	})
 	if len(armed) > 0 {
-		o.setEffect(units.Textf("%s; without quorum, %s would be fenced about a minute after the cut", o.Effect, Names(armed)))
+		o.setEffect(units.Textf("%s; without quorum, %s would be fenced about a minute after the cut", o.Effect, allListed(armed)))
 	}
 }
 

@@ -31,7 +31,7 @@ func (p *printer) resetCost() {
 	if resets != story.ResetsExpected {
 		return
 	}
-	text := checker.Names(t.Resets)
+	text := listNodes(t.Resets)
 	if t.In != nil {
 		text += ", in " + until(*t.In)
 	}

@@ -150,7 +150,7 @@ func (p *printer) outcome() {
 		if part.Local {
 			here = " (here)"
 		}
-		p.wrap(fmt.Sprintf("          %-10s", part.Basis), checker.Names(part.Nodes)+here+" "+o.Verb(part)+": "+part.Reason)
+		p.wrap(fmt.Sprintf("          %-10s", part.Basis), listNodes(part.Nodes)+here+" "+o.Verb(part)+": "+part.Reason)
 	}
 }
 
@@ -376,4 +376,14 @@ func (p *printer) forecast() {
 		text += fmt.Sprintf(" (made %s ago)", units.Time(age))
 	}
 	p.wrap("FORECAST  ", text)
+}
+
+// listNodes names all nodes, however many they are: "a1, a2 and b1".
+func listNodes(nodes []checker.NodeRef) string {
+	names := make([]string, len(nodes))
+	for i, n := range nodes {
+		names[i] = n.Name
+	}
+
+	return units.List(names)
 }

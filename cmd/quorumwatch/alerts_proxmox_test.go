@@ -16,7 +16,7 @@ func TestProxmoxDetails(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "s")
 	listener, err := net.Listen("unix", socket)
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	defer listener.Close()
 

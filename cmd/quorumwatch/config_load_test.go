@@ -97,7 +97,7 @@ func TestLinkToSharedFile(t *testing.T) {
 	dir := t.TempDir()
 	for name, target := range map[string]string{"file": config.SharedPath, "folder": config.PrivateDir + "/", "other": config.PrivateDir + "/other"} {
 		if err := os.Symlink(target, filepath.Join(dir, name)); err != nil {
-			t.Skip(err)
+			t.Fatal(err)
 		}
 	}
 
