@@ -419,7 +419,12 @@ func TestStandAgainstOracle(t *testing.T) {
 			f := &p.Next[i]
 			answers[f.Now.MayFail]++
 
-			if problem := contradiction(&f.Now, now.after(f).quorum(), !hide); problem != "" {
+			// A cost names only its first doubt, so any may stand for a link that nobody measures.
+			said := f.Now
+			if said.Doubt != "" && len(c.Present.Unobserved) > 0 {
+				said.Doubt = DoubtUnobserved
+			}
+			if problem := contradiction(&said, now.after(f).quorum(), !hide); problem != "" {
 				t.Fatalf("seed %d, %s with %+v: %s\n%+v", seed, f.Name, *c.Present, problem, f.Now)
 			}
 

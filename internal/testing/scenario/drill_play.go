@@ -133,6 +133,9 @@ type drillPlay struct {
 	// earlierSides are all that there have been so far.
 	earlierSides [][]uint32
 
+	// allOver says for each node whether its screen called all faults over at the last look.
+	allOver map[uint32]bool
+
 	// twoQuorums says that two sides have had quorum at once.
 	twoQuorums bool
 
@@ -167,7 +170,7 @@ func PlayDrill(w World, pve *PVE, d Drill) DrillResult {
 	p := &drillPlay{
 		player: &player{Scenario: Scenario{Seed: d.Seed, Cluster: d.Cluster}, world: w, oracle: newOracle(w, d.Cluster)},
 		drill:  d, pve: pve, random: rand.New(rand.NewPCG(d.Seed, 35)),
-		judged: map[string]bool{}, viewed: map[uint32]string{}, views: newViews(),
+		judged: map[string]bool{}, viewed: map[uint32]string{}, allOver: map[uint32]bool{}, views: newViews(),
 	}
 	p.also, p.oracle.watched = p.look, map[uint32]time.Time{}
 

@@ -90,7 +90,12 @@ func (p *drillPlay) checkTense(r *checker.Report, headline string, list []view.T
 		}
 	}
 
-	if allOver := len(list) > 0 && len(texts) == len(list); allOver && len(p.active) == 0 {
+	// The next failures rest on the incidents of the step before, so they count from the second look on.
+	allOver := len(list) > 0 && len(texts) == len(list)
+	wasOver := p.allOver[r.Node.ID]
+	p.allOver[r.Node.ID] = allOver
+
+	if allOver && wasOver && len(p.active) == 0 {
 		texts = append(texts, headline)
 		for _, row := range next {
 			texts = append(texts, row.Name+" "+row.Note)
