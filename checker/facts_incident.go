@@ -26,7 +26,7 @@ func lasts(f *facts, i *Incident) bool {
 func expectedBack(f *facts, i *Incident) bool {
 	v := &i.Verdict
 
-	return v.Expected(f.now) || v.Stands == policy.Costly && v.Kind != policy.Cut
+	return v.Expected(f.now) || v.Stands >= policy.Costly && v.Kind != policy.Cut
 }
 
 // failsItsLink reports whether the level of an incident keeps its paths from counting as a link that works.

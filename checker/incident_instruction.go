@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
 
@@ -30,6 +31,8 @@ func (tell narrator) instruction(i *Incident, paths incident.Target) incident.In
 		return hostInstruction(f, i)
 	case !lasts(f, i) && (!returns || i.Cause.Own()):
 		return incident.Instruction{Action: incident.ActionFindCause}
+	case returns && passingGaps(i): // Their instruction stays the same during a gap, and while the ring forms after it.
+		in = tell.pathInstruction(i, paths, cause)
 	case awaitsRing(f):
 		return incident.Instruction{Action: incident.ActionAwaitRing}
 	case i == outageIncident(f, tell.open):
@@ -248,6 +251,7 @@ func (tell narrator) pathInstruction(i *Incident, paths incident.Target, cause C
 			in.Cure = cure
 		}
 	}
+	in.Measuring = f.survey != nil && f.survey.Measuring && i.Verdict.Stands >= policy.Costly && (i.Cause.Random() || passingGaps(i))
 
 	return in
 }

@@ -176,15 +176,24 @@ func (r howOften) String() string { return phrase.HowOften(r.Every.Duration()) }
 // needs none.
 func cureOf(f *facts, i *Incident) *incident.Cure {
 	switch {
-	case f.survey == nil, i.Verdict.Stands < policy.Costly, i.Silent, i.Queue.Full(), cutAcross(f, i) && !standsBy(f, i):
+	case f.survey == nil, i.Verdict.Stands < policy.Costly, i.Queue.Full():
 		return nil
-	case (i.Verdict.Kind == policy.Gap || faulttime.HeldUp(i)) && i.Line == nil:
+	case passingGaps(i) && i.Line == nil:
+		return f.survey.GapCure
+	case i.Silent, cutAcross(f, i) && !standsBy(f, i):
+		return nil
+	case faulttime.HeldUp(i) && i.Line == nil:
 		return f.survey.GapCure
 	case hasFigure(i), faulttime.Loses(i) && !onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent):
 		return f.survey.Cure
 	}
 
 	return nil
+}
+
+// passingGaps reports whether an incident has gaps, none of which has become a cut or has cost a member.
+func passingGaps(i *Incident) bool {
+	return i.Verdict.Kind == policy.Gap && len(i.Lost) == 0 && !i.NoQuorum
 }
 
 // cureStep words a cure. A node that is off would return with the old file, and its Corosync would refuse to run.

@@ -35,11 +35,14 @@ func (in worded) wording() wording {
 
 // withCure adds the setting after the repair, which is the harmless step.
 func (in worded) withCure(w wording) wording {
+	if in.Measuring {
+		return w.note("Change nothing more in corosync.conf for now: the agent is measuring the new setting")
+	}
 	if in.Cure == nil && len(in.Absent) == 0 {
 		return w
 	}
 
-	return w.then("%s", in.cureStep())
+	return w.closed().then("%s", in.cureStep())
 }
 
 // onPaths words an action on paths.

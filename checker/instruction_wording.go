@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 )
 
-// A wording is an instruction in words. Each step and each note is one sentence without its full stop.
+// A wording is an instruction in words. Steps and notes have no full stop at their end.
 type wording struct {
 	// steps are the actions, in their order. They begin in lower case.
 	steps []string
@@ -35,6 +35,13 @@ func (w wording) note(format string, args ...any) wording {
 	}
 
 	return w
+}
+
+// closed makes the notes a part of the last action, so that they are not taken for notes on a later one.
+func (w wording) closed() wording {
+	last := len(w.steps) - 1
+
+	return wording{steps: append(slices.Clone(w.steps[:last]), strings.Join(slices.Concat(w.steps[last:], w.notes), ". "))}
 }
 
 // numbered returns the steps. Several get numbers.

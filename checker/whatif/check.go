@@ -38,7 +38,8 @@ type Measured struct {
 	Stopped  bool              // the measurement was interrupted
 	Earlier  Earlier           // zero: Trace has all of the measurement
 
-	// Cure and Tolerated are as in Input.
+	// Fault, Cure and Tolerated are as in Input. The cure of Fault takes the place of a search.
+	Fault     *incident.Incident
 	Cure      func() *incident.Cure
 	Tolerated []string
 
@@ -136,6 +137,9 @@ func Check(in Measured) (*Report, error) {
 	question := Input{Cluster: c.Cluster, Changes: in.Changes, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true, repeat: true}
 	question.Observer, question.Armed = in.Observer, in.Armed
 	question.Cure, question.Tolerated = in.Cure, in.Tolerated
+	if c.hasCure() {
+		question.Cure = func() *incident.Cure { return in.Fault.Instruction.Cure }
+	}
 	if !c.resets() {
 		question.Armed = []string{}
 	}
@@ -183,6 +187,9 @@ type check struct {
 
 	tolerated bool // The agent's faults cost no token.
 }
+
+// hasCure reports whether the agents propose a setting for the cluster that is judged.
+func (c *check) hasCure() bool { return c.Fault != nil && len(c.Changes) == 0 }
 
 // resets reports whether nodes may reset themselves: unknown counts as yes.
 func (c *check) resets() bool { return c.HA != NoProxmox && c.HA != string(proxmox.HADisarmed) }

@@ -188,6 +188,8 @@ func (c *check) withGeneralSteps(next []NextStep) []NextStep {
 	}
 
 	switch {
+	case c.hasCure():
+		return slices.Insert(next, 0, NextStep{Text: repairOrCure})
 	case c.Last().needsRepair():
 		return slices.Insert(next, 0, c.Last().repairStep())
 	case c.Answer == Change && !c.tolerated:

@@ -70,13 +70,42 @@ func (j *judge) proposeCure(r *Report) error {
 	const repair = "if you can repair that today, do so instead: 'quorumwatch status' says where to look"
 
 	r.Answer, r.Text = Change, p.Text
-	r.Reasons = []string{j.Fault.Fault.Text.String(), repair}
+	r.Reasons = []string{faultWithOutlook(j.Fault), repair}
 	r.Proposals = []Proposal{p}
 	r.Next = []string{"the setting does not end the fault: 'quorumwatch status' shows it until it is repaired"}
+	if ring := r.Last().Ring; ring != nil && ring.Lost == 0 {
+		r.Notes = append(r.Notes, "the table replays only this record, which is too short to lose the token; the agents have run the fault for longer")
+	}
 	r.awaitAbsent(&j.Input)
 
 	return nil
 }
+
+// awaitMeasurement answers that it is too early for another change.
+func (r *Report) awaitMeasurement() {
+	r.Answer, r.Text = Unknown, "corosync.conf has just changed, and the agents are measuring whether that is enough"
+	r.Reasons, r.Next = nil, []string{"change nothing now, and run quorumwatch advise again in two minutes"}
+}
+
+// faultWithOutlook words the fault of an incident, and how often it costs the token.
+func faultWithOutlook(i *incident.Incident) string {
+	text := i.Fault.Text.String()
+	for _, e := range i.Effects {
+		if e.Kind == incident.EffectOutlook {
+			text += "; " + e.Text.String()
+		}
+	}
+
+	return text
+}
+
+// cureText words a cure as the agents do.
+func cureText(cure *incident.Cure) string {
+	return strings.ReplaceAll(phrase.Setting(cure.Set, cure.Failover, cure.FailoverBefore), "`", "")
+}
+
+// repairOrCure is the next step of check for a fault that has a cure.
+const repairOrCure = "'quorumwatch status' says where to repair, and 'quorumwatch advise' how to apply the setting"
 
 // proposeWithFigures proposes a cure of the agents, and shows what it does on the record.
 func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Cure) error {
@@ -109,7 +138,7 @@ func (j *judge) proposalOf(cure *incident.Cure) (Proposal, Cluster, error) {
 	}
 
 	return Proposal{
-		Text:   strings.ReplaceAll(phrase.Setting(cure.Set, cure.Failover, cure.FailoverBefore), "`", ""),
+		Text:   cureText(cure),
 		Change: changes.String(),
 		Steps:  steps(&changed, j.fenced()),
 		Before: j.Cluster.Text, After: changed.Text, changes: changes,

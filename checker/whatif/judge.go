@@ -42,6 +42,10 @@ type Input struct {
 	// Propose then asks for other timers only if the record costs the token.
 	Tolerated []string
 
+	// Measuring says that corosync.conf has just changed, and that an agent is measuring what that does to a fault. Propose
+	// then tries no other timers.
+	Measuring bool
+
 	// WithoutOutages leaves out the stalls that last longer than the token, as Propose always does.
 	WithoutOutages bool
 
@@ -126,6 +130,9 @@ func Judge(in Input) (*Report, error) {
 	}
 	if in.Propose && in.Fault != nil {
 		return r, j.proposeCure(r)
+	}
+	if in.Propose && in.Measuring && !in.tolerates(last) {
+		r.awaitMeasurement()
 	}
 	if r.Answer == Unknown { // the record has too little data
 		return r, nil

@@ -32,8 +32,8 @@ type Present struct {
 	// DeviceNear is a site that is so close to the device's server that the server may fail with it. It is no fault.
 	DeviceNear string `json:"device_near,omitempty"`
 
-	// Tolerated has a clause for each lasting fault that Corosync tolerates. Such a fault makes no failure cost more.
-	Tolerated []string `json:"tolerated,omitempty"`
+	// Slow has a clause for each fault that goes on, and lets packets pass. By itself it makes no failure cost more.
+	Slow []string `json:"slow,omitempty"`
 }
 
 // Pairs stands for the paths of one link between a node and some others, in both directions.
@@ -48,7 +48,7 @@ func (p *Present) Equal(q *Present) bool {
 	samePairs := func(a, b Pairs) bool { return a.Link == b.Link && a.Node == b.Node && slices.Equal(a.Peers, b.Peers) }
 
 	return p.Expected == q.Expected && p.Needed == q.Needed && p.DeviceNear == q.DeviceNear &&
-		slices.Equal(p.Tolerated, q.Tolerated) &&
+		slices.Equal(p.Slow, q.Slow) &&
 		slices.Equal(p.Absent, q.Absent) && slices.Equal(p.Apart, q.Apart) && slices.Equal(p.Answering, q.Answering) &&
 		slices.EqualFunc(p.Down, q.Down, samePairs) &&
 		slices.EqualFunc(p.Failing, q.Failing, samePairs) &&

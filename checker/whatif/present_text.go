@@ -210,11 +210,11 @@ func (l *layout) missingWords() (missing []string) {
 
 // stateWords says which state the failures start from. source says where that is known from, and may be empty.
 func (l *layout) stateWords(source string) string {
-	var tolerated []string
+	var slow []string
 	if l.Present != nil {
-		tolerated = l.Present.Tolerated
+		slow = l.Present.Slow
 	}
-	state := strings.Join(slices.Concat(l.faultWords(), tolerated, l.missingWords()), "; ")
+	state := strings.Join(slices.Concat(l.faultWords(), slow, l.missingWords()), "; ")
 
 	working := "all nodes and links work"
 	if l.whole.device {

@@ -41,9 +41,10 @@ advise makes the same search as the agents. If they propose a setting now, it sh
 			return nil, err
 		}
 		in.Propose, in.Fault = true, from.awaitCure(ctx)
+		in.Measuring = story.Measures(from.report)
 		in.Cure = searchCure(in.Trace, in.Cluster)
 		if story.Tolerates(from.report) {
-			in.Tolerated = story.ToleratedTexts(from.report)
+			in.Tolerated = story.FaultTexts(story.Tolerated(from.report))
 		}
 
 		return q.judge(ctx, in)
@@ -58,7 +59,7 @@ func searchCure(record *trace.Trace, c whatif.Cluster) func() *incident.Cure {
 	return func() *incident.Cure { return lines.CureOf(record, c) }
 }
 
-// awaitCure returns the incident for which the agent proposes a setting, or nil. A report has none during a gap, so it
+// awaitCure returns the incident for which the agent proposes a setting, or nil. The agent may be searching for one, so it
 // asks again for a moment if a fault costs tokens.
 func (r *record) awaitCure(ctx context.Context) *checker.Incident {
 	const tries, pause = 12, 250 * time.Millisecond

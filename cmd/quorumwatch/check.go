@@ -107,7 +107,7 @@ restart.
 		if err != nil {
 			return nil, err
 		}
-		if in.Cure == nil && !f.own {
+		if !f.own {
 			in.Cure = searchCure(in.Trace, in.Cluster)
 		}
 		in.Changes = changesOf(f.set)

@@ -59,7 +59,7 @@ func TestViewsAgree(t *testing.T) {
 			if len(w.afterCure) > 0 {
 				t.Errorf("after the cure, agents ask for %q", w.afterCure)
 			}
-			if w.shown < w.looks*9/10 {
+			if w.shown < w.looks*98/100 {
 				t.Errorf("the setting was shown in %d of %d reports", w.shown, w.looks)
 			}
 			t.Logf("%s, in %d of %d reports; compared %v after the message", w.settings[0], w.shown, w.looks, w.comparedAt-w.message.At)
@@ -74,6 +74,10 @@ func TestViewsAgree(t *testing.T) {
 			}
 			w.beforeCure.compareRecord(t, w.settings[0])
 			w.tolerating.compareTolerated(t)
+
+			if status, text := w.justCured.ask(t, "advise"); status == 1 {
+				t.Errorf("just after the cure, advise asks for more:\n%s", text)
+			}
 		})
 	}
 }
@@ -149,6 +153,7 @@ type cureWatch struct {
 	comparedAt time.Duration
 
 	beforeCure *frozenAgent // one agent, in the last ten seconds before the cure
+	justCured  *frozenAgent // the same, three seconds after the cure
 	tolerating *frozenAgent // the same, once it calls the fault tolerated
 }
 
@@ -183,7 +188,9 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 	switch first := scene.Agents[0]; {
 	case w.beforeCure == nil && before && scene.At > w.cureAt-10*time.Second && story.Curable(first.Report()) != nil:
 		w.beforeCure = new(freeze(first))
-	case w.tolerating == nil && scene.At > w.cureAt && story.Tolerates(first.Report()):
+	case w.justCured == nil && scene.At > w.cureAt+3*time.Second:
+		w.justCured = new(freeze(first))
+	case w.tolerating == nil && scene.At > w.cureAt && story.Tolerates(first.Report()) && first.Report().Standing.State == checker.Safe:
 		w.tolerating = new(freeze(first))
 	}
 
@@ -298,7 +305,7 @@ func (f frozenAgent) compareViews(t *testing.T, i *checker.Incident) {
 
 // compareRecord checks that the commands which judge the record find the setting of the agents, also in a file.
 func (f frozenAgent) compareRecord(t *testing.T, setting string) {
-	f.expectOf(t, "check --all", alarmed, setting)
+	f.expectOf(t, "check", alarmed, setting, story.Curable(f.report).Fault.Text.String())
 
 	file := filepath.Join(t.TempDir(), "agent.trace")
 	if err := os.WriteFile(file, f.answers["/api/v1/trace"], 0o600); err != nil {
@@ -311,7 +318,7 @@ func (f frozenAgent) compareRecord(t *testing.T, setting string) {
 
 // compareTolerated checks that all views call Corosync safe, name the fault, and ask for its repair.
 func (f frozenAgent) compareTolerated(t *testing.T) {
-	fault := story.ToleratedTexts(f.report)[0]
+	fault := story.Tolerated(f.report)[0].Fault.Text.String()
 
 	f.expect(t, "the page", string(f.answers["/"]), "safe", fault)
 	f.expectOf(t, "status", []int{0, 1}, "safe", fault)

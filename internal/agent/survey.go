@@ -190,7 +190,7 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 	})
 	if rest() {
 		withoutCure := *survey
-		withoutCure.Cure, withoutCure.GapCure = nil, nil
+		withoutCure.Cure, withoutCure.GapCure, withoutCure.Measuring = nil, nil, true
 		s.newest.Store(&surveyed{survey: survey, withoutCure: &withoutCure, cluster: cluster, agreed: agreed})
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -96,11 +95,9 @@ func (rec Record) Measured(file string, sites map[string]string, healthy bool) (
 		Start(&in, present.Evidence{Healthy: healthy, Report: r, AgentNow: rec.Reading.At})
 	}
 	if bytes.Equal(in.Cluster.Text, t.Config) {
-		if i := story.Curable(r); i != nil {
-			in.Cure = func() *incident.Cure { return i.Instruction.Cure }
-		}
+		in.Fault = story.Curable(r)
 		if story.Tolerates(r) {
-			in.Tolerated = story.ToleratedTexts(r)
+			in.Tolerated = story.FaultTexts(story.Tolerated(r))
 		}
 	}
 	for i := range r.Paths {

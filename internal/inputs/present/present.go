@@ -91,7 +91,7 @@ func startFromReport(in *whatif.Input, r *checker.Report, agentNow time.Time) er
 	}
 
 	in.Cluster.Present = new(*r.Standing.Present)
-	in.Cluster.Present.Tolerated = story.ToleratedTexts(r)
+	in.Cluster.Present.Slow = story.FaultTexts(story.SlowFaults(r))
 	in.Cluster.Ports, in.Cluster.Switches = r.Standing.Hardware()
 	in.Observer = "the agent of " + r.Node.Name
 

@@ -21,7 +21,14 @@ func Curable(r *checker.Report) *checker.Incident {
 	return nil
 }
 
+// Measures reports whether the agent is still measuring what a change of corosync.conf does to a fault. The Report may be nil.
+func Measures(r *checker.Report) bool {
+	return r != nil && slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Instruction.Measuring })
+}
+
 // Tolerates reports whether the only faults of a Report are lasting ones that Corosync tolerates. The Report may be nil.
 func Tolerates(r *checker.Report) bool {
-	return r != nil && len(r.Incidents) == 0 && slices.ContainsFunc(r.Noted, func(i checker.Incident) bool { return i.Tolerated })
+	harms := func(i checker.Incident) bool { return !i.Tolerated }
+
+	return r != nil && len(Tolerated(r)) > 0 && !slices.ContainsFunc(r.Incidents, harms)
 }

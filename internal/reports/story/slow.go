@@ -14,9 +14,9 @@ func Tolerated(r *checker.Report) []*checker.Incident {
 	return slices.DeleteFunc(openAndNoted(r), func(i *checker.Incident) bool { return !i.Tolerated })
 }
 
-// ToleratedTexts returns a clause for each of them.
-func ToleratedTexts(r *checker.Report) (texts []string) {
-	for _, i := range Tolerated(r) {
+// FaultTexts returns a clause for the fault of each incident.
+func FaultTexts(incidents []*checker.Incident) (texts []string) {
+	for _, i := range incidents {
 		texts = append(texts, i.Fault.Text.String())
 	}
 
@@ -28,8 +28,9 @@ func SlowFaults(r *checker.Report) []*checker.Incident {
 	return slices.DeleteFunc(openAndNoted(r), func(i *checker.Incident) bool {
 		slow := i.Cause.Random() || i.Steady || i.Verdict.Kind == policy.Gap
 		goesOn := i.Severity >= checker.Warning && urgency.AsksForWork(i.Instruction)
+		cut := i.Silent && i.Verdict.Kind != policy.Gap || len(i.Lost) > 0
 
-		return i.Silent || len(i.Lost) > 0 || !i.Tolerated && !(slow && goesOn)
+		return cut || !i.Tolerated && !(slow && goesOn)
 	})
 }
 

@@ -84,7 +84,7 @@ func TestToleratedFault(t *testing.T) {
 	}
 
 	in, err := present.Input(whatif.Cluster{}, present.Evidence{Report: r, AgentNow: r.At})
-	if err != nil || len(in.Cluster.Present.Tolerated) != 1 {
+	if err != nil || len(in.Cluster.Present.Slow) != 1 {
 		t.Errorf("check starts from %+v, %v", in.Cluster.Present, err)
 	}
 }
