@@ -17,6 +17,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/agent"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scorecard"
@@ -301,6 +302,12 @@ func (f frozenAgent) compareViews(t *testing.T, i *checker.Incident) {
 
 	f.expectOf(t, "status", alarmed, want...)
 	f.expect(t, "the page", string(f.answers["/"]), want...)
+
+	if figure := situation.Figure(i); figure != "" {
+		f.expect(t, "the chart", string(f.answers["/"]), "): "+figure)
+	} else if i.Instruction.Cure != nil {
+		t.Errorf("on %s the map has no figure for %q", f.report.Node.Name, fault)
+	}
 }
 
 // compareRecord checks that the commands which judge the record find the setting of the agents, also in a file.

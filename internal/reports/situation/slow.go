@@ -6,6 +6,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
@@ -66,6 +67,8 @@ func Figure(i *checker.Incident) string {
 		return "delays by up to " + units.Round(spells.LongestDelay.Duration())
 	case spells.LongestGap > 0:
 		return "stops for up to " + units.Round(spells.LongestGap.Duration())
+	case faulttime.HeldUp(i):
+		return "delays by up to " + i.Verdict.Largest.String()
 	case i.Verdict.Kind == policy.Gap && i.Verdict.Largest > 0:
 		return "stops for up to " + i.Verdict.Largest.String()
 	}

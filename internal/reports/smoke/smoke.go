@@ -96,7 +96,7 @@ func (c Chart) SVG() template.HTML {
 
 	var slowest units.Seconds
 	for k := range c.Points {
-		slowest = max(slowest, c.Points[k].P99)
+		slowest = max(slowest, slowTrip(&c.Points[k]))
 	}
 	trips, loss := "Round trip, up to "+units.Time(slowest.Duration()), "Loss, up to "+phrase.Loss(mostLost)
 	switch {
@@ -129,6 +129,16 @@ func (c Chart) panel(b *strings.Builder, top, height int, shapes string) {
 
 func (c Chart) column(at time.Time) int { return int(at.Sub(c.From) / c.Step) }
 
+// slowTrip returns the top of a point's smoke. Answers that were held up and arrive at once are missing in its quantiles,
+// but their wait is a gap without loss.
+func slowTrip(p *history.Point) units.Seconds {
+	if p.Lost > 0 {
+		return p.P99
+	}
+
+	return max(p.P99, p.WorstGap)
+}
+
 // trips returns the smoke and the medians.
 func (c Chart) trips(slowest units.Seconds, losses []float64) string {
 	y := func(trip units.Seconds) float64 { return 96 - 76*float64(min(trip, slowest))/float64(max(slowest, 1)) }
@@ -136,7 +146,7 @@ func (c Chart) trips(slowest units.Seconds, losses []float64) string {
 	var smoke, medians strings.Builder
 	for k := range c.Points {
 		if p := &c.Points[k]; p.Median > 0 {
-			fmt.Fprintf(&smoke, "M%d %.1fh1V%.1fh-1z", c.column(p.At), y(p.P99), y(p.Least))
+			fmt.Fprintf(&smoke, "M%d %.1fh1V%.1fh-1z", c.column(p.At), y(slowTrip(p)), y(p.Least))
 			fmt.Fprintf(&medians, `<path class="median %s" d="M%d %.1fh1"/>`, classOf(losses[k]), c.column(p.At), y(p.Median))
 		}
 	}
