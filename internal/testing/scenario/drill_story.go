@@ -90,8 +90,10 @@ func (p *drillPlay) checkTense(r *checker.Report, headline string, list []view.T
 		}
 	}
 
-	// The next failures rest on the incidents of the step before, so they count from the second look on.
-	allOver := len(list) > 0 && len(texts) == len(list)
+	// A fault that is expected back is not over in its pauses. The next failures rest on the incidents of the step before,
+	// so they count from the second look on.
+	recurs := slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Verdict.Expected(r.At) })
+	allOver := len(list) > 0 && len(texts) == len(list) && !recurs
 	wasOver := p.allOver[r.Node.ID]
 	p.allOver[r.Node.ID] = allOver
 

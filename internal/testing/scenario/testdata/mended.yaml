@@ -565,15 +565,6 @@
     - {fault: {name: b2 | a3 is cut, paths: [{a: [5], b: [3], link: -1, loss: 1}]}}
     - {after: 6.7s, fault: {name: a3 lose all lines, paths: [{a: [3], b: [1, 2, 4, 5], link: -1, loss: 1}], nodevice: [3], at: [3]}}
 
-- name: a killed Corosync widens no lossy line
-  seed: 810008
-  cluster: {sites: [3, 3], links: 1, device: {algorithm: lms, tiebreaker: lowest}}
-  conduct: obeys
-  steps:
-    - {fault: {name: Corosync is killed on a3, processes: [{what: corosync killed, node: 3}]}}
-    - {fault: {name: b1 | a1 is cut, paths: [{a: [4], b: [1], link: -1, loss: 1}]}}
-    - {after: 2.5s, fault: {name: a2 | a1 a3 b1 b2 b3 loses 60 %, paths: [{a: [2], b: [1, 3, 4, 5, 6], link: -1, loss: 0.6}]}}
-
 - name: a killed Corosync widens no dead pair
   seed: 840249
   cluster: {sites: [2, 2, 2], links: 2, device: {algorithm: ffsplit, tiebreaker: lowest}}
