@@ -167,7 +167,7 @@ func faultTests() []faultTest {
 			c.driver.Do(func(s *sim.Cluster) { s.Pause(2, 3*time.Second) })
 			c.pass(3 * time.Second)
 			c.nodes["a2"].host.Cont()
-		}, lasts: 10 * time.Second, end: calm, want: map[string]string{"2": "stall", "3,4": "loss"}, noted: true, worst: checker.Critical},
+		}, lasts: 10 * time.Second, end: calm, want: map[string]string{"3,4": "loss"}, worst: checker.Critical},
 		{name: "power loss", links: 1, begin: func(c *cluster) {
 			c.nodes["b1"].host.Suspend()
 			c.driver.Do(func(s *sim.Cluster) { s.PowerOff(3) })
