@@ -7,7 +7,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
 
@@ -251,7 +250,7 @@ func (tell narrator) pathInstruction(i *Incident, paths incident.Target, cause C
 			in.Cure = cure
 		}
 	}
-	in.Measuring = f.survey != nil && f.survey.Measuring && i.Verdict.Stands >= policy.Costly && (i.Cause.Random() || passingGaps(i))
+	in.Measuring = awaitsMeasurement(f, i)
 
 	return in
 }

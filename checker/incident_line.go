@@ -191,6 +191,15 @@ func cureOf(f *facts, i *Incident) *incident.Cure {
 	return nil
 }
 
+// awaitsMeasurement reports whether a costly slow fault has no cure only because corosync.conf has just changed.
+func awaitsMeasurement(f *facts, i *Incident) bool {
+	if f.survey == nil || !f.survey.Measuring {
+		return false
+	}
+
+	return i.Verdict.Stands >= policy.Costly && (i.Cause.Random() || passingGaps(i))
+}
+
 // passingGaps reports whether an incident has gaps, none of which has become a cut or has cost a member.
 func passingGaps(i *Incident) bool {
 	return i.Verdict.Kind == policy.Gap && len(i.Lost) == 0 && !i.NoQuorum

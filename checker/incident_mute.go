@@ -42,7 +42,7 @@ func whyMuted(f *facts, i *Incident) (why, by string) {
 
 	unplanned := func(node uint32) bool { return !inMaintenance(f, node) }
 	if len(i.Place.Side) > 0 && !slices.ContainsFunc(i.Place.Side, unplanned) {
-		by = "planned work on " + listed(f.refs(i.Place.Side))
+		by = "planned work on " + Names(f.refs(i.Place.Side))
 	}
 	return by, by
 }

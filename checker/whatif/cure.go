@@ -74,7 +74,7 @@ func (j *judge) proposeCure(r *Report) error {
 	r.Proposals = []Proposal{p}
 	r.Next = []string{"the setting does not end the fault: 'quorumwatch status' shows it until it is repaired"}
 	if ring := r.Last().Ring; ring != nil && ring.Lost == 0 {
-		r.Notes = append(r.Notes, "the table replays only this record, which is too short to lose the token; the agents have run the fault for longer")
+		r.Notes = append(r.Notes, "the table replays only this record, in which the token is not lost; the agents have run the fault for longer")
 	}
 	r.awaitAbsent(&j.Input)
 
