@@ -37,7 +37,7 @@ type Instruction struct {
 	// Absent are the nodes that must be members again before corosync.conf may change. There is no Cure until then.
 	Absent []model.NodeRef `json:"absent,omitempty"`
 
-	// Measuring says that corosync.conf has just changed. There is no Cure until the agent has measured what that does.
+	// Measuring is true just after a change of corosync.conf. Cure is nil until the agent has measured the new setting.
 	Measuring bool `json:"measuring,omitempty"`
 
 	// Avoid is what must not be done meanwhile.

@@ -106,7 +106,7 @@ type Survey struct {
 	// GapCure is a setting with which the gap of an incident would not have cost the token. It may be nil.
 	GapCure *Cure
 
-	// Measuring says that there is no cure because corosync.conf has just changed.
+	// Measuring is true just after a change of corosync.conf. Both cures are nil then.
 	Measuring bool
 
 	// Tuned is when a survey first saw Corosync's present timers. It is zero if they have not changed since the agent started.

@@ -42,8 +42,7 @@ type Input struct {
 	// Propose then asks for other timers only if the record costs the token.
 	Tolerated []string
 
-	// Measuring says that corosync.conf has just changed, and that an agent is measuring what that does to a fault. Propose
-	// then tries no other timers.
+	// Measuring is true while an agent measures a new setting in corosync.conf. Propose then tries no other timers.
 	Measuring bool
 
 	// WithoutOutages leaves out the stalls that last longer than the token, as Propose always does.
