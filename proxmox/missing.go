@@ -83,6 +83,9 @@ var (
 	lrmStates  = []string{LRMActive, LRMMaintenance, lrmLostLock, lrmWaiting}
 )
 
+// mayRunOrNot has the states of HA that do not show whether a guest runs, and the word for such a guest.
+var mayRunOrNot = map[string]string{"freeze": "frozen", "error": "failed"}
+
 // noteUnclearStates adds what HA's status leaves open about the guests that it manages.
 func (s *Snapshot) noteUnclearStates() {
 	if len(s.Services) == 0 {
@@ -98,20 +101,17 @@ func (s *Snapshot) noteUnclearStates() {
 		}
 	}
 
-	// The state of a frozen guest does not show whether it is meant to run.
-	frozen := map[string]bool{}
+	kinds := map[string]string{}
 	for _, v := range s.Services {
-		if v.State == "freeze" {
-			frozen[v.SID] = true
-		}
+		kinds[v.SID] = mayRunOrNot[v.State]
 		if !slices.Contains(serviceStates, v.State) {
 			s.addUnclear(Missing{Topic: TopicPlacement, Text: "HA has a guest in a state that the agent does not know"})
 		}
 	}
 
 	for _, g := range s.Guests {
-		if n, _ := s.Node(g.Node); g.Running == Unknown && n.Online == Yes && frozen[g.SID()] {
-			s.addUnclear(Missing{Topic: TopicPlacement, Text: "pvestatd has not reported whether a frozen guest runs"})
+		if n, _ := s.Node(g.Node); g.Running == Unknown && n.Online == Yes && kinds[g.SID()] != "" {
+			s.addUnclear(Missing{Topic: TopicPlacement, Text: "pvestatd has not reported whether a " + kinds[g.SID()] + " guest runs"})
 		}
 	}
 }
