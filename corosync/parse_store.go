@@ -123,7 +123,7 @@ func (p *parser) sectionStart(outer section, line string) (section, *Problem) {
 			p.nested = append(p.nested, *p.fail(s.path, "a section inside another one: Corosync before 3.1.10 ends the outer one with it",
 				"is a closing brace missing above? Corosync ignores sections here"))
 		case "uidgid", "totem.interface.member":
-			return s, p.fail(s.path, "no sections are allowed here", "")
+			return s, p.fail(s.path, "no sections are allowed here; only Corosync before 3.1.10 lets them pass", "is a closing brace missing above?")
 		}
 	}
 	return s, nil
