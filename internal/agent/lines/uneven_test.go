@@ -53,7 +53,8 @@ func TestCostOfPeaks(t *testing.T) {
 	expectNineInTen(t, misses, lines)
 }
 
-// TestAfterPeaks: known peaks hide neither their end, nor worse loss, nor loss at another place.
+// TestAfterPeaks: known peaks hide neither their end, nor worse loss, nor loss at another place. The packets are lost at
+// random, so 1 survey in 100 may take longer to see the change.
 func TestAfterPeaks(t *testing.T) {
 	tier.Long(t)
 
@@ -64,6 +65,7 @@ func TestAfterPeaks(t *testing.T) {
 		return l != nil && l.Peaks.Count == 0 && l.Loss.Over.Duration() < 2*time.Minute
 	}
 
+	surveys, misses := 0, 0
 	for _, seed := range tier.Series(t, 0, 1, 20) {
 		every := time.Duration(30+rand.New(rand.NewPCG(seed, 3)).IntN(60)) * time.Second
 
@@ -91,9 +93,15 @@ func TestAfterPeaks(t *testing.T) {
 				return 0
 			}).Line
 
+			surveys++
 			if !then.want(line) {
-				t.Errorf("seed %d, after %s: %+v", seed, then.name, line)
+				misses++
+				t.Logf("seed %d, after %s: %+v", seed, then.name, line)
 			}
 		}
+	}
+
+	if misses > tier.Pick(0, 0, tier.MostMisses(surveys, 0.01)) {
+		t.Errorf("%d of %d surveys have missed the change", misses, surveys)
 	}
 }
