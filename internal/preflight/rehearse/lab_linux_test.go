@@ -116,23 +116,18 @@ func rehearseAndMigrate(w *world, bottleneck line) {
 	t.Logf("advised %d %% of the line; sent %v; %v", advised, sent, w.lab.Quality())
 }
 
-// TestRealOverload shows that the laboratory's line can do the harm that a rehearsal must avoid: a load without a
-// limit costs the token within five minutes. That is a property of the laboratory, and no promise of the product.
+// TestRealOverload shows that the laboratory's load can do the harm that a rehearsal must avoid, and that these tests
+// would see it. The line is so slow that the data in flight wait for longer than the token timeout. On the faster lines
+// of the series, a token loss is a matter of chance.
 func TestRealOverload(t *testing.T) {
 	tier.Nightly(t)
 
-	w := newWorld(t, buildProgram(t), line{mbits: 16, queue: 2 * time.Second})
+	w := newWorld(t, buildProgram(t), line{mbits: 2, queue: 10 * time.Second})
 
-	// It is chance whether a full queue drops the packets that matter.
-	for minute := 1; minute <= 5; minute++ {
-		w.migrateFor(time.Minute, 0)
-		if w.tokenLosses() > 0 {
-			t.Logf("the token was lost in minute %d", minute)
-			return
-		}
+	w.migrateFor(time.Minute, 0)
+	if w.tokenLosses() == 0 {
+		t.Error("a minute without a limit cost no token")
 	}
-
-	t.Error("five minutes without a limit cost no token")
 }
 
 func TestRealSeparateNetworks(t *testing.T) {
