@@ -1,0 +1,117 @@
+package scorecard
+
+import (
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+)
+
+// expectState plays a case up to a time, and fails if a running agent shows another state on the way.
+func expectState(p *player, until func(time.Duration), want checker.Safety, end time.Duration) {
+	for p.now() < end {
+		until(p.now() + time.Second)
+
+		for _, n := range p.nodes {
+			if n.agent == nil {
+				continue
+			}
+			if s := n.agent.Report().Standing; s.State != want {
+				p.t.Errorf("after %v %s is %v, want %v: %v", p.now(), n.Name, s.State, want, s.Headline)
+				return
+			}
+		}
+	}
+}
+
+// TestFaultsThatLast: a fault does not become the normal state, although it outlasts the hour that the agents remember.
+func TestFaultsThatLast(t *testing.T) {
+	tier.Nightly(t)
+
+	const begin, toldBy, end = 15 * time.Second, 5 * time.Minute, 75 * time.Minute
+
+	for kind, fault := range map[Kind]Fault{
+		SteadyLoss: {What: Loses, Loss: 0.01},
+		Queue:      {What: Queues, Wait: 250 * time.Millisecond},
+	} {
+		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
+
+			fault.Nodes, fault.Link, fault.From, fault.Until = []uint32{3}, AllLinks, begin, end
+			c := Case{Name: "lasting", Seed: 1, Kind: kind, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{fault}}
+
+			direct(t, c, func(p *player, until func(time.Duration)) {
+				until(toldBy)
+				expectState(p, until, checker.AtRisk, end-time.Second)
+
+				if sent := p.sent(); len(sent) > 2 || !slices.Equal(open(sent), []string{"3"}) {
+					p.t.Errorf("%d messages leave the alerts %q open, want at most two about b1", len(sent), open(sent))
+				}
+			})
+		})
+	}
+}
+
+// TestLossWithoutAgent: only Corosync shows the loss on the way to a node without an agent. It is told, and not as a cut.
+func TestLossWithoutAgent(t *testing.T) {
+	tier.Nightly(t)
+
+	const end = 10 * time.Minute
+	b1 := []uint32{3}
+
+	c := Case{Name: "no agent", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{
+		{What: Loses, Nodes: b1, Link: AllLinks, From: 30 * time.Second, Until: end + time.Second, Loss: 0.01},
+		{What: AgentOff, Nodes: b1, From: 15 * time.Second, Until: end + time.Second},
+	}}
+
+	direct(t, c, func(p *player, until func(time.Duration)) {
+		until(end)
+
+		sent := p.sent()
+		isCut := func(m Message) bool { return m.Kind == "cut" }
+		if len(sent) > 2 || len(open(sent)) != 1 || slices.ContainsFunc(sent, isCut) {
+			p.t.Errorf("%d messages leave the alerts %q open, want at most two about one fault that is no cut", len(sent), open(sent))
+		}
+	})
+}
+
+// TestAcceptedLoss: a spare link that loses 3 % is a risk by default, but not with a failing_loss_percent above that.
+// When the cluster comes to depend on it, people are told all the same.
+func TestAcceptedLoss(t *testing.T) {
+	tier.Nightly(t)
+
+	const s, needed, end = time.Second, 7 * time.Minute, 9 * time.Minute
+	b1 := []uint32{3}
+
+	c := Case{Name: "accepted", Seed: 1, Kind: LossySpare, Cluster: threeNodes(2), Distance: 2 * time.Millisecond, Faults: []Fault{
+		{What: Loses, Nodes: b1, Link: 1, From: 15 * s, Until: end, Loss: 0.03},
+		{What: Silent, Nodes: b1, Link: 0, From: needed, Until: end},
+	}}
+
+	direct(t, c, func(p *player, until func(time.Duration)) {
+		until(90 * s)
+		expectState(p, until, checker.AtRisk, 120*s)
+
+		for _, n := range p.nodes {
+			settings := n.agent.Settings()
+			settings.FailingLoss = 0.06
+			n.agent.Reload(settings)
+		}
+		until(5 * time.Minute)
+
+		told := len(p.sent())
+		expectState(p, until, checker.Safe, needed-s)
+		if sent := p.sent(); len(sent) > told || len(open(sent)) > 0 {
+			p.t.Errorf("the accepted loss has sent %d messages, and left %q open", len(sent)-told, open(sent))
+		}
+
+		until(needed + time.Minute)
+		asksForRepair := regexp.MustCompile(`Next: repair (the link that is down|.* on link 0)`)
+		if !slices.ContainsFunc(p.sent()[told:], func(m Message) bool { return m.firing() && asksForRepair.MatchString(m.Text) }) {
+			p.t.Error("nobody was told to repair the good link")
+		}
+	})
+}
