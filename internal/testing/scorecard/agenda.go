@@ -70,6 +70,12 @@ func (a *agenda) planEpisode(w *world, f Fault, n *node, e span) {
 	case PowerOff:
 		a.add(e.from, func() { w.powerOff(n) })
 		a.add(e.until, func() { w.boot(n) })
+	case CorosyncKilled:
+		a.add(e.from, func() { w.driver.Do(func(c *sim.Cluster) { c.KillDaemon(n.ID) }) })
+		a.add(e.until, func() { w.driver.Do(func(c *sim.Cluster) { c.StartDaemon(n.ID) }) })
+	case CorosyncStopped:
+		a.add(e.from, func() { w.driver.Do(func(c *sim.Cluster) { c.StopDaemon(n.ID) }) })
+		a.add(e.until, func() { w.driver.Do(func(c *sim.Cluster) { c.StartDaemon(n.ID) }) })
 	}
 }
 

@@ -73,19 +73,23 @@ const (
 	Fence      Kind = "cut-with-fence"
 )
 
+// Open is the kind of the OpenCases, which no seed generates.
+const Open Kind = "open"
+
 func (k Kind) isCut() bool { return k == Cut || k == Fence }
 
 // isSlow reports whether the kind has exactly one slow fault.
 func (k Kind) isSlow() bool {
-	return !k.isCut() && !slices.Contains([]Kind{Harmless, PlannedWork, TwoFaults, Overloaded}, k)
+	return !k.isCut() && !slices.Contains([]Kind{Harmless, PlannedWork, TwoFaults, Overloaded, Open}, k)
 }
 
 // Fault is one thing that goes wrong, or one piece of planned work.
 type Fault struct {
 	What What
 
-	// Nodes are those that it happens to. A fault of the network lies on the paths between them and all others.
+	// Nodes are those that it happens to. A fault of the network lies on the paths between them and Peers, or all others.
 	Nodes []uint32
+	Peers []uint32
 	Link  int // or AllLinks
 
 	From, Until time.Duration
@@ -129,6 +133,9 @@ const (
 	AgentOff       What = "agent stopped"
 	Reboots        What = "reboot"
 	PowerOff       What = "power off"
+
+	CorosyncKilled  What = "Corosync killed"
+	CorosyncStopped What = "Corosync stopped"
 )
 
 func (w What) onPaths() bool { return w == Loses || w == Silent || w == Holds || w == Queues }
@@ -203,6 +210,7 @@ func (f Fault) describe(c scenario.Cluster) string {
 	add(f.Every > 0, "for %v every %v", f.For, f.Every)
 	add(f.Random, "at random")
 	add(true, "at %s", strings.Join(c.Names(f.Nodes), " "))
+	add(f.Peers != nil, "towards %s", strings.Join(c.Names(f.Peers), " "))
 	add(f.What.onPaths() && f.Link != AllLinks, "on link %d", f.Link)
 	add(f.OneWay, "one way")
 	add(f.AtPort, "in the port")

@@ -49,6 +49,7 @@ func TestNetwork(t *testing.T) {
 		{What: Silent, Nodes: b1, Link: AllLinks, From: 30 * s, Until: 50 * s, Every: 10 * s, For: s},
 		{What: Holds, Nodes: b1, Link: 1, From: 60 * s, Until: 61 * s},
 		{What: Queues, Nodes: b1, Link: 0, From: 70 * s, Until: 90 * s, Wait: 300 * ms, AtPort: true},
+		{What: Silent, Nodes: b1, Peers: []uint32{2}, Link: 0, From: 100 * s, Until: 110 * s},
 	}}
 	n := newNetwork(c, c.timeline())
 
@@ -70,6 +71,8 @@ func TestNetwork(t *testing.T) {
 		{3, 2, 0, 70400 * ms, 105 * ms, true},
 		{3, 2, 0, 80 * s, 305 * ms, true},
 		{2, 3, 0, 80 * s, 5 * ms, true},
+		{2, 3, 0, 100 * s, 5 * ms, false},
+		{1, 3, 0, 100 * s, 5 * ms, true},
 	} {
 		if delay, arrives := forCorosync(n.path(x.from, x.to, x.link).at(x.at), 0.25); delay != x.delay || arrives != x.arrives {
 			t.Errorf("%+v: got %v and %v", x, delay, arrives)

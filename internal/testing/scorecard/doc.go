@@ -6,6 +6,7 @@
 // Generate makes a Case from a seed, and seeds that follow each other go through all kinds: harmless lines, planned work,
 // slow faults, stalls, and cuts with and without fences. A case is plain data, and prints as one line. It lasts minutes,
 // and ends when its alerts have, or with its Tail. Courses are cases that are written out, for the tests of each commit.
+// OpenCases are written out, too, and join every run that chooses neither kinds nor a seed.
 //
 // Play runs a case in simulated time, on probe/simnet and corosync/sim. A host that stands still stops its probes, its
 // judge and its messages. A Corosync that stands still counts that in stats.schedmiss, and its agent sees it hang after 5 s.

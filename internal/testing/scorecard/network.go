@@ -59,6 +59,9 @@ func (f Fault) liesOn(from, to uint32, link int) bool {
 	if !f.What.onPaths() || sends == receives || f.Link != AllLinks && f.Link != link {
 		return false
 	}
+	if f.Peers != nil && !slices.Contains(f.Peers, from) && !slices.Contains(f.Peers, to) {
+		return false
+	}
 	return sends || !f.OneWay && !f.AtPort
 }
 

@@ -200,7 +200,7 @@ func number(x float64) string {
 func writeKinds(w io.Writer, columns [][]Result) {
 	fmt.Fprintf(w, "By kind: told; messages with the end, mean and most%s\t\n", strings.Repeat("\t", len(columns)))
 
-	for _, kind := range Kinds() {
+	for _, kind := range append(Kinds(), Open) {
 		if !slices.ContainsFunc(columns[len(columns)-1], func(r Result) bool { return r.Kind == kind }) {
 			continue
 		}

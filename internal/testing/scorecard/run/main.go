@@ -25,7 +25,7 @@ import (
 )
 
 var (
-	cases   = flag.Int("cases", 0, "how many cases the run has")
+	cases   = flag.Int("cases", 0, "how many generated cases the run has")
 	first   = flag.Uint64("seed", 1, "the first seed")
 	kinds   = flag.String("kind", "", "only these kinds, with commas: "+fmt.Sprint(scorecard.Kinds()))
 	out     = flag.String("out", "", "the `file` with this build's results; its cases are not played again")
@@ -97,6 +97,10 @@ func chosen() (all []scorecard.Case) {
 			all = append(all, c)
 		}
 	}
+
+	if *kinds == "" && *first == 1 {
+		all = append(all, scorecard.OpenCases()...)
+	}
 	return all
 }
 
@@ -105,7 +109,7 @@ func named(name string) (scorecard.Case, error) {
 		return scorecard.Generate(seed), nil
 	}
 
-	known := scorecard.CostCases()
+	known := slices.Concat(scorecard.CostCases(), scorecard.OpenCases())
 	for _, course := range scorecard.Courses() {
 		known = append(known, course.Case)
 	}
