@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 // TestAgentGone checks that when an agent goes away while its node is up, the node's paths are unknown and never a cut.
@@ -53,6 +54,8 @@ func TestAgentGone(t *testing.T) {
 // TestTwoAgentsKilled checks that two agents killed at the same moment, soon after this one started or later, are not critical, because knet
 // still has links to their nodes.
 func TestTwoAgentsKilled(t *testing.T) {
+	tier.Long(t)
+
 	for _, token := range []time.Duration{time.Second, t125} {
 		for _, after := range []time.Duration{3 * time.Second, 30 * time.Second} {
 			s := newScene(t, token, 1, stretched...)

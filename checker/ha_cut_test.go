@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -57,6 +58,8 @@ func haNode(t *testing.T, s *scene, name string) checker.HANode {
 // TestMinority checks that a node without quorum reports its own countdown, and none for the nodes of the other side, of which it has only
 // old data.
 func TestMinority(t *testing.T) {
+	tier.Long(t)
+
 	s := newScene(t, 3*time.Second, 1, "b1", "b2", "a1", "a2", "a3")
 	withHA(s, proxmox.HAArmed, "b1 a1")
 	change(s, func(in *checker.Input) { in.Proxmox.View = "b1" })
@@ -145,6 +148,8 @@ func TestRestarted(t *testing.T) {
 
 // TestAlreadyReset checks that the countdown of a node ends when its time has run out, and that the outcome reports the reset.
 func TestAlreadyReset(t *testing.T) {
+	tier.Long(t)
+
 	s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3", "b1", "b2")
 	withHA(s, proxmox.HAArmed, "b1 b2")
 	s.run(30 * time.Second)

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -50,6 +51,8 @@ func cutHalf(s *scene, near, far string) {
 // TestDeviceInCut checks that the quorum device decides which nodes reset in a cut into halves: with its vote one side keeps quorum,
 // without it neither does.
 func TestDeviceInCut(t *testing.T) {
+	tier.Long(t)
+
 	for _, tt := range []struct {
 		name     string
 		nodes    string // the local one first

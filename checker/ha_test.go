@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -139,6 +140,8 @@ var secondsLeft = regexp.MustCompile(`\b(?:within|in) (\d+(?: to \d+)?) s\b`)
 
 // TestOneDeadline: while a repair can prevent a fence, the message and the headline of either side count down to one moment.
 func TestOneDeadline(t *testing.T) {
+	tier.Long(t)
+
 	for _, lost := range []string{"b1 b2", "a2 a3 b1 b2"} {
 		s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3", "b1", "b2")
 		withHA(s, proxmox.HAArmed, "a1 b1")

@@ -198,6 +198,8 @@ func TestUnexplainedIncidentSurvives(t *testing.T) {
 
 // TestLostUntilKnown checks that lost nodes stay lost while the membership is unknown, as it is just after the agent has started.
 func TestLostUntilKnown(t *testing.T) {
+	tier.Long(t)
+
 	s := newScene(t, t125, 1, stretched...)
 	s.run(30 * time.Second)
 	s.cutSite()

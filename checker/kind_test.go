@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 func TestKinds(t *testing.T) {
@@ -87,6 +88,8 @@ func forceAlone(s *scene, pass func(time.Duration), clean bool) {
 }
 
 func TestForcedQuorumIsRepeatedAndNothingAdvisesAgainstIt(t *testing.T) {
+	tier.Long(t)
+
 	startsNode := regexp.MustCompile(`(?i)start (the missing|it again|them|it with|Corosync)|bring .* back|remove it from the cluster`)
 
 	for name, clean := range map[string]bool{"after a cut": false, "after a shutdown": true} {

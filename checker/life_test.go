@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -332,6 +333,8 @@ func TestOutagesDoNotLinger(t *testing.T) {
 
 // TestStateStopsGrowing measures the State in memory and as a file, after faults that end and after one that keeps coming back.
 func TestStateStopsGrowing(t *testing.T) {
+	tier.Long(t)
+
 	for pause, rounds := range map[time.Duration]int{80 * time.Second: 68, 20 * time.Second: 230} {
 		s := newScene(t, 3*time.Second, 1, "a1", "a2", "a3")
 		pass := func(d time.Duration) {

@@ -6,12 +6,15 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // TestPlannedWork checks that an incident of a node that Proxmox VE has in maintenance, shuts down or reboots is muted until it costs this
 // node its quorum.
 func TestPlannedWork(t *testing.T) {
+	tier.Long(t)
+
 	for mode, muted := range map[string]bool{"active": false, "maintenance": true, "shutdown": true, "reboot": true} {
 		s := newScene(t, 3*time.Second, 1, "a1", "a2", "b1")
 		withHA(s, proxmox.HAArmed, "")

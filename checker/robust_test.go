@@ -141,6 +141,8 @@ func TestRepeatedGaps(t *testing.T) {
 // TestAnyMemory checks that Step works with any State that can be read from a file, even if another program, a newer version or a broken
 // disk has damaged it.
 func TestAnyMemory(t *testing.T) {
+	tier.Long(t)
+
 	rng := rand.New(rand.NewPCG(7, 8))
 	s := newScene(t, time.Second, 2, stretched...)
 	s.run(5 * time.Second)

@@ -19,6 +19,8 @@ import (
 
 // TestRulesInAnyOrder checks that the order of the rules changes neither the Report nor the next State.
 func TestRulesInAnyOrder(t *testing.T) {
+	tier.Long(t)
+
 	rng := rand.New(rand.NewPCG(1, 2))
 
 	forManySteps(t, func(prev checker.State, in checker.Input) {
@@ -37,6 +39,8 @@ func TestRulesInAnyOrder(t *testing.T) {
 // TestOnlyReadersWrite checks that no rule and no later stage changes the facts or anything that they point to, and
 // that no stage changes the last State. Each rule must have had something to report.
 func TestOnlyReadersWrite(t *testing.T) {
+	tier.Long(t)
+
 	rng := rand.New(rand.NewPCG(3, 4))
 	reported := map[int]int{} // The number of findings, by rule.
 

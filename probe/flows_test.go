@@ -90,6 +90,7 @@ func TestFlowsSimulated(t *testing.T) {
 
 // TestFlowsInTime: faulty members are found within ten seconds in 95 % of cases, at any phase of the probes.
 func TestFlowsInTime(t *testing.T) {
+	tier.Long(t)
 	tier.NoRace(t)
 
 	const runs = 20
@@ -137,6 +138,7 @@ func TestFlowsOnLoopback(t *testing.T) {
 
 // TestEqualFlows: what affects all flows is not a difference between them.
 func TestEqualFlows(t *testing.T) {
+	tier.Long(t)
 	tier.NoRace(t)
 
 	for name, l := range map[string]simnet.Link{

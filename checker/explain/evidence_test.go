@@ -117,6 +117,8 @@ var foreign = [][]string{
 // TestOtherIncidentsChangeNothing puts another incident some time before a journal. Each incident of the journal keeps
 // its statements and its proof.
 func TestOtherIncidentsChangeNothing(t *testing.T) {
+	tier.Long(t)
+
 	for i, whole := range journals(t) {
 		begins := latest
 		for _, cover := range read(t, whole.files).Explain().Covers {

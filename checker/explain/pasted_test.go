@@ -19,6 +19,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/quorumwatch/quorumwatch/checker/explain"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 var (
@@ -165,6 +166,8 @@ func TestPasted(t *testing.T) {
 
 // TestRedactAll gives the nodes of all cases awkward names. None may remain, and the answer has to stay.
 func TestRedactAll(t *testing.T) {
+	tier.Long(t)
+
 	for _, c := range allCases(t) {
 		want := read(t, c.files).Explain()
 		hosts := []string{"oak"} // a fenced node whose log is missing

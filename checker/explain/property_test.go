@@ -236,6 +236,8 @@ var partsOf = map[explain.Cause][]explain.Cause{
 // TestDeletions: without some lines or nodes the answer may be less certain. It is never certain of a cause that the whole
 // logs do not have, never denies a reset, and never reassures while a line about a reset or a lost quorum remains.
 func TestDeletions(t *testing.T) {
+	tier.Long(t)
+
 	for i, c := range allCases(t) {
 		whole := read(t, c.files).Explain()
 		causes := []explain.Cause{whole.Cause}

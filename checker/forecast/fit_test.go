@@ -148,6 +148,8 @@ func describe(ls model.Lines) string {
 }
 
 func TestIndependentLossIsNoBurst(t *testing.T) {
+	tier.Long(t)
+
 	c := fitCluster(3*time.Second, 125*time.Millisecond, 1, 2, 1)
 	for _, loss := range []float64{0, 0.0005, 0.01, 0.05, 0.1, 0.3} {
 		for seed := range uint64(4) {

@@ -44,6 +44,8 @@ var labRows = []struct {
 // A forecast from twenty minutes of probes with a known loss is within a factor of two of a real Corosync. Two rows rest on three events and on
 // one: there the interval must include a quarter or four times the count.
 func TestForecastAgainstLab(t *testing.T) {
+	tier.Long(t)
+
 	var table strings.Builder
 	for i, row := range labRows {
 		rng := rand.New(rand.NewPCG(uint64(i), 3))
@@ -202,6 +204,8 @@ func TestNotEnoughData(t *testing.T) {
 
 // A rate is never lower than the record can show. With more known data it can be lower. Time without measurements does not count.
 func TestRareIsBoundedByTheRecord(t *testing.T) {
+	tier.Long(t)
+
 	c := fitCluster(3*time.Second, 0, 1, 2, 1)
 	ls := wan(c, model.Process{Delay: model.Delay{Usual: 5 * time.Millisecond}})
 	for _, tt := range []struct {

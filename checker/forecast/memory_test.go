@@ -19,6 +19,8 @@ func onLink(link int, p model.Process) model.Lines {
 // A Forecaster does not use earlier results for a different network, even if the total loss is the same: on another link, with longer or heavier
 // bursts, or with late packets.
 func TestForecasterForgetsOtherNetworks(t *testing.T) {
+	tier.Long(t)
+
 	usual := model.Delay{Usual: 5 * time.Millisecond}
 	bursts := func(every, mean time.Duration, loss float64) model.Process {
 		return model.Process{Bursts: []model.Burst{{Every: every, Mean: mean, Loss: loss}}, Delay: usual}

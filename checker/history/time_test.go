@@ -128,6 +128,8 @@ func TestClock(t *testing.T) {
 // TestYears writes at random times, with restarts, pauses and steps of the clock, and compares the history with a map of
 // all that was added. An hour may go only to make room, and the file stays within its capacity.
 func TestYears(t *testing.T) {
+	testtier.Long(t)
+
 	for _, seed := range testtier.NewSeries(t, 1, 1, 50) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		file := filepath.Join(t.TempDir(), "history.db")

@@ -36,6 +36,8 @@ func (s sick) weather(from, to uint32, link int, at time.Duration) (time.Duratio
 // interval in most runs. Gaps beyond the token timeout are token losses in both. The other runs have short blackouts of the only link, where the
 // result depends on unknown phases.
 func TestLiveAgainstRing(t *testing.T) {
+	tier.Long(t)
+
 	close, runs, seeds := 0, 0, uint64(3)
 	if tier.IsQuick() {
 		seeds = 1
@@ -146,6 +148,8 @@ func TestLiveSettles(t *testing.T) {
 
 // TestLiveSkips checks that Live skips what it cannot catch up with, and that the work of a Step stays bounded.
 func TestLiveSkips(t *testing.T) {
+	tier.Long(t)
+
 	w := newWorld(t, stretched(t, 2, 0), 1, "", sick{loss: 0.1, both: true}.weather)
 	w.run(30 * time.Second)
 	for range int(4 * time.Hour / slot) {

@@ -74,6 +74,8 @@ func TestProposalsHelp(t *testing.T) {
 
 // TestNothingToChange checks that nothing is proposed if nothing is wrong, or nothing that a setting can cure.
 func TestNothingToChange(t *testing.T) {
+	tier.Long(t)
+
 	for name, w := range map[string]world{
 		"healthy":                          {sites: []int{3, 2}, links: 1, totem: proxmoxNow, length: 15 * time.Minute, loss: []float64{0}},
 		"the second link is good":          {sites: []int{3, 2}, links: 2, totem: proxmoxNow, length: 15 * time.Minute, loss: []float64{0.03, 0}},

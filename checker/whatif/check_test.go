@@ -76,6 +76,8 @@ func TestCheck(t *testing.T) {
 
 // TestSameVerdict checks that equal measurements give equal reports.
 func TestSameVerdict(t *testing.T) {
+	tier.Long(t)
+
 	w := measuredWorld{here: 2, away: 1, links: 1, totem: coefficient, ha: "armed", out: 0.02, back: 0.02}
 	a, err := Check(w.input(t, 7))
 	if err != nil {

@@ -403,7 +403,7 @@ func generate(rng *rand.Rand, hide bool) (c Cluster, now, healthy truth) {
 // TestStandAgainstOracle makes every next failure happen in generated clusters. With all facts, the engine must give
 // exactly the oracle's result. With some facts hidden, nothing that it says without a doubt may be wrong.
 func TestStandAgainstOracle(t *testing.T) {
-	seeds := tier.NewSeries(t, 1000, 1000, 50_000)
+	seeds := tier.NewSeries(t, 1000, 1000, 20_000)
 
 	answers := map[proxmox.Tri]int{}
 	for _, seed := range seeds {

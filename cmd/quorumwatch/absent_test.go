@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -46,6 +47,8 @@ func agentWithoutN3(t *testing.T) (url string) {
 
 // TestAbsentNodeComesFirst: no command shows how to change corosync.conf while a node would miss that.
 func TestAbsentNodeComesFirst(t *testing.T) {
+	tier.Long(t)
+
 	const first = "bring n3 back first"
 
 	url := agentWithoutN3(t)

@@ -95,6 +95,8 @@ func TestAdviseTypo(t *testing.T) {
 
 // TestCheckFindings: the findings are those of the file that the answer is about, and those of the host.
 func TestCheckFindings(t *testing.T) {
+	tier.Long(t)
+
 	slow := strings.Replace(checkConf, "secauth", "token: 40000\n  secauth", 1)
 	file := oneLinkTrace(t, slow, 10*time.Minute, 0)
 	url := anAgent(t, 0, func(r *checker.Report) { r.Findings = []checker.Finding{{Code: "bond-mode"}} })

@@ -5,10 +5,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 // TestEachNamesItsQuestion checks that the commands which can give one cluster different verdicts say what they answer.
 func TestEachNamesItsQuestion(t *testing.T) {
+	tier.Long(t)
+
 	const conf, record = "../../examples/plan-corosync.conf", "../../examples/demo.trace"
 
 	asked := map[string]string{}

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 // What a real Corosync did, and the same in the model. `go test -run AgainstMeasured -v` prints the tables of DESIGN.md.
@@ -179,6 +181,8 @@ func poissonAtMost(mean, count float64) float64 {
 }
 
 func TestModelAgainstMeasuredLoss(t *testing.T) {
+	tier.Long(t)
+
 	seeds := trials(40)
 	var table strings.Builder
 	for _, row := range measuredLoss {
@@ -207,6 +211,8 @@ func TestModelAgainstMeasuredLoss(t *testing.T) {
 
 // TestModelAgainstMeasuredPatientKnet compares with the recorded range of rates over three tokens.
 func TestModelAgainstMeasuredPatientKnet(t *testing.T) {
+	tier.Long(t)
+
 	seeds := trials(40)
 	var table strings.Builder
 	for _, row := range measuredPatient {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 func randomConfig(rng *rand.Rand) votequorum.Config {
@@ -167,6 +168,8 @@ func shown(c votequorum.Cluster) map[uint32]string {
 // daemons. If the token starts at the lowest node, the results must always agree. If it starts anywhere, they may
 // differ only where the package reports that the order matters.
 func TestAgainstTwin(t *testing.T) {
+	tier.Long(t)
+
 	rng := rand.New(rand.NewPCG(1, 2))
 	same, chance, unforeseen, decided := 0, 0, 0, map[string]int{}
 	for range 4000 {

@@ -42,6 +42,7 @@ func (c *cluster) clear(d time.Duration, except ...string) {
 }
 
 func TestHealthyClusterIsCalm(t *testing.T) {
+	tier.Long(t)
 	tier.NoRace(t)
 
 	inBubble(t, 2, func(c *cluster) {

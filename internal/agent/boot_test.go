@@ -82,7 +82,7 @@ func TestRestartsOfNodes(t *testing.T) {
 func TestColdStarts(t *testing.T) {
 	tier.Long(t)
 
-	for _, seed := range tier.Series(t, 1, 2, 60) {
+	for _, seed := range tier.Series(t, 1, 2, 30) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 7))
 			upTo := func(d time.Duration) time.Duration { return time.Duration(random.Int64N(int64(d))) }

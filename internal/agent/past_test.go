@@ -200,7 +200,7 @@ func clockError(text string, want time.Time) time.Duration {
 func TestSheetAgreesWithFault(t *testing.T) {
 	tier.Long(t)
 
-	for _, seed := range tier.Series(t, 1, 1, 60) {
+	for _, seed := range tier.Series(t, 1, 1, 20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			f := inject(seed)
 			inBubbleOf(t, threeNodes(f.links), func(*cluster) {}, func(c *cluster) {

@@ -96,6 +96,7 @@ func TestRoutes(t *testing.T) {
 
 // TestWhereMTUShrinks: large packets vanish behind the first router, and the finding names the hop that they do not reach.
 func TestWhereMTUShrinks(t *testing.T) {
+	tier.Long(t)
 	tier.NoRace(t)
 
 	g := &gateway{}

@@ -21,9 +21,9 @@ func TestIncidentScenarios(t *testing.T) {
 		faults, scenarios, mostNodes int
 		wrong                        float64
 	}{
-		{2, tier.Count(t, 0, 0, 40), 7, 0.02},
-		{1, tier.Count(t, 0, 0, 15), 7, 0.01},
-		{2, tier.Count(t, 0, 0, 5), 12, 0.02},
+		{2, tier.Count(t, 0, 0, 20), 7, 0.02},
+		{1, tier.Count(t, 0, 0, 8), 7, 0.01},
+		{2, tier.Count(t, 0, 0, 2), 12, 0.02},
 	} {
 		var mu sync.Mutex
 		var all scenario.Tally

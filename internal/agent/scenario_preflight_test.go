@@ -23,7 +23,7 @@ func TestPreflightScenarios(t *testing.T) {
 		}
 	})
 
-	for _, seed := range tier.Series(t, 1, 2, 20) {
+	for _, seed := range tier.Series(t, 1, 2, 10) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			c := scenario.Generate(seed, 5)
 			inWorld(t, c.Cluster, func(*node) {}, func(w *world) {

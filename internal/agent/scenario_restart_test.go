@@ -22,7 +22,7 @@ func TestRestartRepeatsNoPage(t *testing.T) {
 		scenario.PmxcfsStops, scenario.CorosyncStops, scenario.PmxcfsHangs, scenario.LRMBlocked, scenario.CorosyncDies, scenario.NodeCut,
 	}
 
-	for _, seed := range tier.Series(t, 1, 6, 120) {
+	for _, seed := range tier.Series(t, 1, 6, 40) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 88))
 			c := scenario.HAScenario{

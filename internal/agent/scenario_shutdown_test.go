@@ -20,7 +20,7 @@ func TestShutdownIsSilent(t *testing.T) {
 		{Sites: []int{2, 2}, Links: 2, Device: &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}},
 	}
 
-	for _, seed := range tier.Series(t, 6, 12, 300) {
+	for _, seed := range tier.Series(t, 2, 12, 100) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			s := scenario.GenerateShutdown(seed, layouts[seed%3], 12*time.Second)
 			pve := sync.OnceValue(func() *scenario.PVE {

@@ -18,6 +18,7 @@ import (
 // TestPortsOfCorosync starts the agents before a Corosync that needs their usual ports. All links must come up, the agents
 // and commands must find each other, and Corosync must get no foreign packet.
 func TestPortsOfCorosync(t *testing.T) {
+	tier.Long(t)
 	tier.NoRace(t) // The agent is a separate program, which has no race detector.
 
 	lab.Require(t)

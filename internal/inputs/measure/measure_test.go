@@ -170,8 +170,8 @@ func TestRuns(t *testing.T) {
 		"broken off after 3 s": {faults{nodes: []string{"a1", "a2", "a3"}, links: 2, breakOff: 3 * time.Second}, whatif.Unknown, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if raced := []string{"burst, 1 % loss", "nobody answers", "broken off after 3 s"}; !slices.Contains(raced, name) {
-				tier.NoRace(t)
+			if quick := []string{"burst, 1 % loss", "nobody answers", "broken off after 3 s"}; !slices.Contains(quick, name) {
+				tier.Long(t)
 			}
 
 			seeds := []uint64{1, 2}

@@ -19,6 +19,7 @@ var (
 )
 
 func TestRecordedRuns(t *testing.T) {
+	tier.Long(t)
 	tier.NoRace(t)
 
 	runs, err := Load(cmp.Or(*folder, "testdata"))

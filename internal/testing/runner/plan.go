@@ -76,7 +76,7 @@ func nightParts(t tree) lane {
 		{name: "models", flags: long, packages: []string{proof}},
 		{name: "machine", flags: long, packages: []string{machine}},
 		raceOfAll(t),
-		{name: "fuzz", env: []string{"NIGHTLY=", "FUZZTIME=20s"}, target: "fuzz"},
+		{name: "fuzz", env: []string{"NIGHTLY="}, target: "fuzz"},
 	}
 }
 

@@ -51,6 +51,8 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 
 // TestAcknowledgedLoss: reminders stop on all nodes, also after a restart of all agents. A cut at the same place pages.
 func TestAcknowledgedLoss(t *testing.T) {
+	tier.Long(t)
+
 	const s = time.Second
 
 	c := Case{Name: "acknowledged", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{

@@ -1,6 +1,7 @@
 package scorecard
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -12,6 +13,9 @@ func TestCourses(t *testing.T) {
 
 	for _, course := range Courses() {
 		t.Run(course.Name, func(t *testing.T) {
+			if quick := []string{"reboot", "one-percent", "cut"}; !slices.Contains(quick, course.Name) {
+				tier.Long(t)
+			}
 			t.Parallel()
 
 			record := Play(t, course.Case)
