@@ -82,7 +82,10 @@ func (n *notifier) run(ctx context.Context, liveness *liveness) error {
 			renew()
 		}
 
-		n.update()
+		// The other agents take over as soon as they hear that this one stops, so its messages would arrive twice.
+		if !n.duty.leaving.Load() {
+			n.update()
+		}
 	}
 }
 

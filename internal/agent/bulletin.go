@@ -29,7 +29,7 @@ type outbox struct {
 // leave makes the judge announce that the agent stops, so that peers do not mistake that for an outage. It returns the time
 // until every node has received the bulletin. Any goroutine may call it.
 func (j *judge) leave() time.Duration {
-	j.leaving.Store(true)
+	j.duty.leaving.Store(true)
 	j.hurry.raise()
 
 	s := j.planner.Settings()
@@ -42,7 +42,7 @@ func (j *judge) leave() time.Duration {
 // renewBulletin renews the bulletin that is sent with the probes, if that is due.
 func (j *judge) renewBulletin(rep *checker.Report, status corosync.Status) {
 	now := rep.At
-	leaving := j.leaving.Load()
+	leaving := j.duty.leaving.Load()
 	if leaving == j.outbox.leaving && now.Sub(j.outbox.at) < bulletinEvery {
 		return
 	}

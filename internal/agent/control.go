@@ -24,12 +24,14 @@ type control struct {
 	log      zerolog.Logger
 }
 
-// duty says whether another agent on this host is in charge.
+// duty says whether another agent is in charge.
 type duty struct {
-	// rival is set while another agent owns the control socket.
+	// rival is set while another agent on this host owns the control socket.
 	rival atomic.Bool
 	// standby is set while that agent also owns the port for probes. Then it notifies people and stores the state.
 	standby atomic.Bool
+	// leaving is set when this agent is about to stop.
+	leaving atomic.Bool
 }
 
 // run serves the socket, and retries after errors.

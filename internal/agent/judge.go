@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"maps"
-	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -59,8 +58,7 @@ type judge struct {
 	page string
 	log  zerolog.Logger
 
-	hurry   signal      // It makes the judge run at once.
-	leaving atomic.Bool // The agent is about to stop.
+	hurry signal // It makes the judge run at once.
 
 	// Only the judge's goroutine uses the rest.
 	state     checker.State
