@@ -160,7 +160,8 @@ func (p *peer) lostOutside(f *facts) bool {
 	neverMember := !p.state.seenMember || p.state.leftAt.Before(f.daemon.restarted)
 	unreachable := p.out && p.gap >= f.token && p.knet == KnetDisconnected
 
-	return ran && neverMember && unreachable
+	// The first bulletin of a node that boots can arrive before its first answer.
+	return ran && neverMember && unreachable && f.ago(p.view.At) >= bulletinLag
 }
 
 // inferDeparture returns how a peer that has just disappeared from the membership seems to have left it. A leave
