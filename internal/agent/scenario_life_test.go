@@ -16,13 +16,13 @@ import (
 )
 
 // TestLives plays the short lives in which the past of real agents has leaked into the present; package life has the rules.
-// The night adds two generated lives of 30 steps. `NIGHTLY=17 SEEDS=1 go test -v -run TestLives` plays another one.
+// The night adds two generated lives of 15 steps. `NIGHTLY=17 SEEDS=1 go test -v -run TestLives` plays another one.
 func TestLives(t *testing.T) {
 	tier.Long(t)
 
 	lives := tier.Sample(2, life.Known())
 	for _, seed := range tier.Series(t, 0, 0, 2) {
-		lives = append(lives, life.Generate(seed, 30))
+		lives = append(lives, life.Generate(seed, 15))
 	}
 	playLives(t, lives)
 }

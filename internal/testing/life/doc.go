@@ -9,5 +9,6 @@
 //   - The last message is true. One all-clear follows within 15 s after the cluster is whole again.
 //   - Planned work sends nothing, and the reboot of a node never shows Not safe.
 //
+// The alert of an unstable cluster and the limit on messages go before these rules; a Tally counts how often.
 // The oracle of package scenario looks on, and finds false statements about quorum.
 package life

@@ -43,6 +43,9 @@ type player struct {
 	watch scenario.Watch
 	step  string
 
+	// heldBack says that an agent had sent as many messages as it may when the step began.
+	heldBack bool
+
 	// healthy is what fresh agents say without a fault.
 	healthy string
 
@@ -55,7 +58,7 @@ const (
 	fadesWithin  = 20 * time.Second // the evidence of a fault, after the cluster is whole
 	closesWithin = 15 * time.Second // an alert, after its incident has ended
 	wholeWithin  = time.Minute
-	longestCalm  = 20 * time.Minute // after the longest pause of a life
+	calmWithin   = policy.LongestCalm + time.Minute
 )
 
 // Play plays a life in a world that has its setup. fresh returns what Observe has found for a step with a fault.
@@ -66,6 +69,7 @@ func Play(w World, pve *scenario.PVE, l Life, fresh func(Step) Fresh) Result {
 	for k, s := range l.Steps {
 		p.watch = scenario.NewWatch(w, pve, l.Cluster)
 		p.step = fmt.Sprintf("step %d, %v", k+1, s)
+		p.heldBack = p.atLimit()
 		found := len(p.result.Violations) + len(p.result.Differences)
 
 		if s.IsFault() {
@@ -77,7 +81,7 @@ func Play(w World, pve *scenario.PVE, l Life, fresh func(Step) Fresh) Result {
 	}
 
 	p.step = "the end"
-	for end := w.Now().Add(longestCalm); !p.calm() && w.Now().Before(end); {
+	for end := w.Now().Add(calmWithin); !p.calm() && w.Now().Before(end); {
 		p.watch.Idle(5 * time.Second)
 	}
 	p.expectNothingSticks()
@@ -90,7 +94,7 @@ func Play(w World, pve *scenario.PVE, l Life, fresh func(Step) Fresh) Result {
 func (p *player) endStep(foundBefore int) {
 	watched := p.watch.Result()
 	for _, v := range watched.Violations {
-		if !v.Guess() {
+		if excused := v.Silence() && p.heldBack; !v.Guess() && !excused {
 			p.violate(&p.result.False, "%v", v)
 		}
 	}
@@ -113,6 +117,8 @@ func (p *player) playFault(s Step) {
 	switch all := p.strike(s).differences(p.fresh(s).Telling); {
 	case p.unstable():
 		p.result.Unstable++
+	case len(all) > 0 && p.heldBack:
+		p.result.HeldBack++
 	case len(all) > 0:
 		p.result.Faults++
 		p.result.Differences = append(p.result.Differences, p.step+": "+strings.Join(all, "; "))
@@ -171,7 +177,11 @@ func (p *player) expectAllClear(since int) {
 	after := slices.DeleteFunc(clears(), func(m scenario.Message) bool { return m.At.Before(last.At) })
 
 	p.result.Alarms++
-	if len(after) != 1 && !p.unstable() {
+	switch {
+	case len(after) == 1, p.unstable():
+	case len(after) == 0 && p.atLimit():
+		p.result.HeldBack++
+	default:
 		p.violate(&p.result.Untrue, "%d all-clears follow %q", len(after), last.Text)
 	}
 }
@@ -185,7 +195,21 @@ func (p *player) unstable() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(p.reports())), has)
 }
 
-// pause waits until the next step, and checks that no incident goes on meanwhile.
+// atLimit reports whether an agent has sent as many messages as it may, so that its next one has to wait.
+func (p *player) atLimit() bool {
+	sent := map[uint32]int{}
+	for _, m := range p.world.Messages() {
+		if p.world.Now().Sub(m.At) < policy.Window {
+			sent[m.From]++
+		}
+		if sent[m.From] >= policy.MostMessages {
+			return true
+		}
+	}
+	return false
+}
+
+// pause waits until the next step, and checks that no fault goes on meanwhile. An unstable cluster stays so in its pauses.
 func (p *player) pause(from time.Time, d time.Duration) {
 	whole := p.world.Now()
 	p.watch.Idle(from.Add(d).Sub(p.world.Now()))
@@ -199,7 +223,8 @@ func (p *player) pause(from time.Time, d time.Duration) {
 
 	for _, r := range p.reports() {
 		for _, i := range r.Incidents {
-			if i.Warned.Sub(whole) > fadesWithin && !(p.Loss > 0 && i.Verdict.Kind == policy.Flap) { // One lost ping takes a link down.
+			byChance := p.Loss > 0 && i.Verdict.Kind == policy.Flap // One lost ping takes a link down.
+			if i.Warned.Sub(whole) > fadesWithin && !byChance && i.Kind != policy.Unstable {
 				p.violate(&p.result.Stuck, "on %s %q goes on", r.Node.Name, i.Title)
 			}
 		}

@@ -26,6 +26,9 @@ type Tally struct {
 	// Unstable counts the other faults, for which the alert of an unstable cluster has stood.
 	Unstable int
 
+	// HeldBack counts the first messages and all-clears that had to wait, because an agent had reached its limit.
+	HeldBack int
+
 	// Alarms counts the faults that needed an all-clear, Works the pieces of planned work, and Rests the comparisons of a calm cluster.
 	Alarms, Works, Rests int
 
@@ -40,6 +43,7 @@ func (t *Tally) Add(o Tally) {
 	t.Faults += o.Faults
 	t.Same += o.Same
 	t.Unstable += o.Unstable
+	t.HeldBack += o.HeldBack
 	t.Alarms += o.Alarms
 	t.Works += o.Works
 	t.Rests += o.Rests

@@ -88,3 +88,6 @@ func (w Watch) Result() Result { return w.play.oracle.result }
 
 // Guess reports whether the violation is a statement with "probably" that was wrong.
 func (v Violation) Guess() bool { return v.Rule == ruleGuess }
+
+// Silence reports whether a message was missing.
+func (v Violation) Silence() bool { return v.Rule == ruleMessage }
