@@ -33,6 +33,9 @@ type faultTest struct {
 	worst checker.Severity  // of any; 0: not looked at
 	says  string            // in the title of an incident on every node
 	quick bool              // one of the few that -short keeps
+
+	// byChance is a second fault, which gets an incident only if the first one costs a token just then.
+	byChance map[string]string
 }
 
 const everyNode = "a1 a2 b1 b2 w1"
@@ -167,7 +170,7 @@ func faultTests() []faultTest {
 			c.driver.Do(func(s *sim.Cluster) { s.Pause(2, 3*time.Second) })
 			c.pass(3 * time.Second)
 			c.nodes["a2"].host.Cont()
-		}, lasts: 10 * time.Second, end: calm, want: map[string]string{"3,4": "loss"}, worst: checker.Critical},
+		}, lasts: 10 * time.Second, end: calm, want: map[string]string{"3,4": "loss"}, byChance: map[string]string{"2": "stall"}, worst: checker.Critical},
 		{name: "power loss", links: 1, begin: func(c *cluster) {
 			c.nodes["b1"].host.Suspend()
 			c.driver.Do(func(s *sim.Cluster) { s.PowerOff(3) })
@@ -228,7 +231,9 @@ func (tt faultTest) run(t *testing.T, sites bool) {
 			rep := n.Report()
 			got, worst := map[string]string{}, checker.OK
 			for _, i := range tt.faultsOf(rep) {
-				got[i.Key] = i.Cause.String()
+				if tt.byChance[i.Key] != i.Cause.String() {
+					got[i.Key] = i.Cause.String()
+				}
 				worst = max(worst, i.Worst)
 			}
 			if n.host.String() == "b1" && tt.name == "power loss" {
