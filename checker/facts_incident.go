@@ -36,7 +36,7 @@ func failsItsLink(f *facts, i *Incident) bool {
 	switch {
 	case v.Stands == policy.Noted, i.Cause.Own(), i.Cause == incident.MTU:
 		return false
-	case v.Kind == policy.Cut: // A link that is down now is more than failing.
+	case v.Kind == policy.Cut, i.Cause == incident.Cut && i.Place.Link != incident.AllLinks: // A link that is down now is more than failing.
 		return i.Place.Link != incident.AllLinks && v.Expected(f.now)
 	case i.Cause == incident.Flows:
 		return v.Stands >= policy.Costly && i.Place.Link != incident.AllLinks
