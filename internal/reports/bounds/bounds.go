@@ -15,6 +15,9 @@ const (
 	maxSites     = 128
 	maxIncidents = 1000
 
+	// maxSwitches is one for each link of each node of a cluster. Preflight compares their names and failures.
+	maxSwitches = 64 * totem.MaxLinks
+
 	// maxSameKey applies to open incidents. A finding is shown once for each that has its key.
 	maxSameKey = 4
 
@@ -67,6 +70,7 @@ func checkLengths(r *checker.Report) *Error {
 		{"incidents", len(r.Incidents), maxIncidents},
 		{"noted", len(r.Noted), maxIncidents},
 		{"past", len(r.Past), maxIncidents},
+		{"standing.machines.cabling.switches", countSwitches(r.Standing), maxSwitches},
 	} {
 		if list.length > list.most {
 			return &Error{list.place, fmt.Sprintf("%d elements; at most %d are accepted", list.length, list.most)}
@@ -74,6 +78,21 @@ func checkLengths(r *checker.Report) *Error {
 	}
 
 	return nil
+}
+
+// countSwitches returns the number of different switches. s may be nil.
+func countSwitches(s *checker.Standing) int {
+	if s == nil {
+		return 0
+	}
+
+	ids := map[uint32]bool{}
+	for k := range s.Machines {
+		for _, uplink := range s.Machines[k].Cabling.Switches {
+			ids[uplink.ID] = true
+		}
+	}
+	return len(ids)
 }
 
 func checkNodes(nodes []checker.Node) *Error {

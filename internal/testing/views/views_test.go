@@ -312,7 +312,14 @@ func TestSmallReportsWithHugeViews(t *testing.T) {
 		return r
 	}
 
+	wired := recorded(t, "healthy")
+	wired.Standing.Machines = make([]checker.Machine, 1)
+	for id := range uint32(4000) {
+		wired.Standing.Machines[0].Cabling.Switches = append(wired.Standing.Machines[0].Cabling.Switches, checker.Uplink{ID: id})
+	}
+
 	for want, r := range map[string]*checker.Report{
+		"switches: 4000 elements":    wired,
 		"cluster.links: 64 elements": widened(t, 1015, 64),
 		"cluster.links: 8 elements":  widened(t, 1015, 8),
 		"incidents: 4000 elements":   withLists(4000),
