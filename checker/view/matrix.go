@@ -99,10 +99,18 @@ func (m *Matrix) Between(from, to int) []Path {
 	}
 
 	paths := make([]Path, len(m.Links))
-	for l, link := range m.Links {
-		paths[l] = Path{From: m.Nodes[from].NodeRef, To: m.Nodes[to].NodeRef, Link: link}
+	for l := range paths {
+		paths[l] = m.Path(from, to, l)
 	}
 	return paths
+}
+
+// Path returns one path of Between, and allocates nothing. link is an index of Links.
+func (m *Matrix) Path(from, to, link int) Path {
+	if paths, ok := m.measured[[2]int{from, to}]; ok {
+		return paths[link]
+	}
+	return Path{From: m.Nodes[from].NodeRef, To: m.Nodes[to].NodeRef, Link: m.Links[link]}
 }
 
 // From returns the paths of a node, the worst first.

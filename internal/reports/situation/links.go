@@ -76,9 +76,9 @@ func (s *linkStates) readProbes() {
 	for a := range s.Nodes {
 		for b := range a {
 			unused := s.hasLeft(a) || s.hasLeft(b)
-			there, back := s.Between(a, b), s.Between(b, a)
 			for l := range s.Links {
-				s.set(pair{a, b}, l, max(healthOf(&there[l], unused), healthOf(&back[l], unused)))
+				there, back := s.Path(a, b, l), s.Path(b, a, l)
+				s.set(pair{a, b}, l, max(healthOf(&there, unused), healthOf(&back, unused)))
 			}
 		}
 	}

@@ -40,7 +40,14 @@ func (x *screen) matrix(r *checker.Report) {
 			}
 			row := pad(label, name) + fmt.Sprintf(" link %d ", link)
 			for k := range m.Nodes {
-				p := &m.Between(i, k)[l]
+				p := m.Path(i, k, l)
+				if i != k && (p.Mark() == view.Critical || p.Mark() == view.Warning && worst == view.Fine) {
+					worst = p.Mark()
+				}
+				if k*cell > x.columns { // The screen has ended.
+					continue
+				}
+
 				text := p.Short()
 				switch {
 				case i == k:
@@ -51,9 +58,6 @@ func (x *screen) matrix(r *checker.Report) {
 					text = p.Mark().Sign()
 				case p.Mark() == view.Warning && width(text) >= cell:
 					text = "!" + units.Percent(p.Loss)
-				}
-				if i != k && (p.Mark() == view.Critical || p.Mark() == view.Warning && worst == view.Fine) {
-					worst = p.Mark()
 				}
 				row += pad(units.Clip(text, cell-1), -cell)
 			}
