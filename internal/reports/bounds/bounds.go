@@ -61,12 +61,18 @@ func Check(r *checker.Report) *Error {
 func checkLengths(r *checker.Report) *Error {
 	nodes, links := len(r.Cluster.Nodes), len(r.Cluster.Links)
 
+	partitions := 0
+	if r.Outcome != nil {
+		partitions = len(r.Outcome.Partitions)
+	}
+
 	for _, list := range []struct {
 		place        string
 		length, most int
 	}{
 		{"cluster.nodes", nodes, maxNodes},
 		{"cluster.links", links, min(totem.MaxLinks, maxPaths/max(nodes*nodes, 1))},
+		{"outcome.partitions", partitions, maxNodes},
 		{"incidents", len(r.Incidents), maxIncidents},
 		{"noted", len(r.Noted), maxIncidents},
 		{"past", len(r.Past), maxIncidents},
