@@ -35,7 +35,7 @@ func TestFaultsThatLast(t *testing.T) {
 
 	for kind, fault := range map[Kind]Fault{
 		SteadyLoss: {What: Loses, Loss: 0.01},
-		Queue:      {What: Queues, Wait: 250 * time.Millisecond},
+		Queue:      {What: Queues, Wait: 250 * time.Millisecond, Shape: Sawtooth},
 	} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
