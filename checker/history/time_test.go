@@ -125,6 +125,28 @@ func TestClock(t *testing.T) {
 	}
 }
 
+// TestClockSetBackInFullHistory: the points that lie ahead in the present hour do not make room, because it is not merged yet.
+func TestClockSetBackInFullHistory(t *testing.T) {
+	h := opened(t, filepath.Join(t.TempDir(), "history.db"), begin)
+	a, hour := Series{Peer: 2}, begin.Truncate(time.Hour)
+
+	add := func(at time.Time) {
+		h.Add(a, NewPath(at, statsWindow(), trips(1)))
+		if err := h.Write(at.Add(fine.value)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for at := hour.Add(year); at.Before(hour.Add(year + 25*time.Hour)); at = at.Add(fine.value) {
+		add(at)
+	}
+	add(hour.Add(40 * time.Minute))
+	add(hour.Add(10 * time.Minute))
+
+	if got, want := sent(t, h, a, hour, hour.Add(time.Hour), Step), 2*statsWindow().Sent; got != want {
+		t.Errorf("%d probes, want %d", got, want)
+	}
+}
+
 // TestYears writes at random times, with restarts, pauses and steps of the clock, and compares the history with a map of
 // all that was added. An hour may go only to make room, and the file stays within its capacity.
 func TestYears(t *testing.T) {

@@ -84,10 +84,10 @@ func (w writer) write(values map[string][]byte, now time.Time) error {
 		}
 	}
 
-	if err := fine.prune(w.fine, w.index.fine, now); err != nil {
+	if err := w.prune(fine, w.fine, w.index.fine, now); err != nil {
 		return err
 	}
-	return coarse.prune(w.coarse, w.index.coarse, now)
+	return w.prune(coarse, w.coarse, w.index.coarse, now)
 }
 
 // add appends points to a fine value. If their hour is already merged, as after the clock was set back, it adds them there
@@ -175,7 +175,8 @@ func (h *hour) value() (value []byte) {
 }
 
 // prune deletes the slots that exceed the tier's capacity: the lowest of those that lie outside its period before now.
-func (t tier) prune(b *bbolt.Bucket, held map[slot]bool, now time.Time) error {
+// It spares an hour that is not merged yet, of which a part lies ahead if the clock was set back.
+func (w writer) prune(t tier, b *bbolt.Bucket, held map[slot]bool, now time.Time) error {
 	newest := t.slotOf(now)
 	oldest := newest - slot(t.keep/t.value)
 	capacity := int(newest-oldest) + 1
@@ -184,7 +185,7 @@ func (t tier) prune(b *bbolt.Bucket, held map[slot]bool, now time.Time) error {
 		if len(held) <= capacity {
 			break
 		}
-		if n >= oldest && n <= newest {
+		if n >= oldest && n <= newest || w.index.unmerged[coarse.slotOf(t.begin(n))] {
 			continue
 		}
 
