@@ -70,10 +70,7 @@ add-release: not-on-a-node ## record the last commit as a release that later com
 	$(GO) test -tags byhand -count=1 -timeout 20m -run TestAddRelease ./internal/testing/compat -add '$(or $(NAME),$(error name the release: NAME=v1.2.3))'
 	RECORD_EXPORTED=1 $(GO) test -count=1 -run TestNoNewExportedNames ./internal/testing/arch
 fuzz: not-on-a-node ## every fuzz target for FUZZTIME (10s)
-	@set -e; targets=$$(grep -r -o --include='*_test.go' '^func Fuzz[A-Za-z0-9_]*' . | sed 's,/[^/]*:func ,:,' | sort); test -n "$$targets"; \
-	for t in $$targets; do echo "$$t"; \
-	  $(SAME) $(GO) test -vet=off -run '^$$' -fuzz "^$${t#*:}\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x $${t%:*} || failed="$$failed $$t"; done; \
-	test -z "$$failed" || { echo "failed:$$failed" >&2; exit 1; }
+	@$(SAME) GO=$(GO) .ci/fuzz $(FUZZTIME)
 bench: not-on-a-node ## all benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 compare: ## CPU time per probe of the agent, fping, irtt and smokeping_prober, at the same rate
