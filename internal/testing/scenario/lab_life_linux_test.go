@@ -16,31 +16,36 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestRealLife takes the agents of four real nodes with a QDevice through two cuts of one node, the loss and the removal
-// of another, and the shutdown and start of the whole cluster. It takes three minutes.
-func TestRealLife(t *testing.T) {
+// newLifeWorld returns four real nodes with a QDevice.
+func newLifeWorld(t *testing.T) (scenario.Cluster, *labWorld) {
 	tier.Nightly(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
 	c := scenario.Cluster{Sites: []int{4}, Links: 1, Device: &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}}
-	w := newLabWorld(t, c, build(t))
 
-	// during returns the messages that a part of the life has sent.
-	during := func(name string, part func()) []scenario.Message {
-		began, before := time.Now(), len(w.Messages())
-		part()
+	return c, newLabWorld(t, c, build(t))
+}
 
-		sent := w.Messages()[before:]
-		for _, m := range sent {
-			t.Logf("%s, %.1f s, node %d, %s: %s", name, m.At.Sub(began).Seconds(), m.From, m.Key, m.Text)
-		}
-		return sent
+// during returns the messages that a part of a life has sent.
+func (w *labWorld) during(name string, part func()) []scenario.Message {
+	began, before := time.Now(), len(w.Messages())
+	part()
+
+	sent := w.Messages()[before:]
+	for _, m := range sent {
+		w.t.Logf("%s, %.1f s, node %d, %s: %s", name, m.At.Sub(began).Seconds(), m.From, m.Key, m.Text)
 	}
+	return sent
+}
+
+// TestRealSecondCut cuts one node off twice. A third alarm would make the cluster unstable.
+func TestRealSecondCut(t *testing.T) {
+	c, w := newLifeWorld(t)
 
 	for _, name := range []string{"first cut", "second cut"} {
 		began := time.Now()
-		sent := during(name, func() {
+		sent := w.during(name, func() {
 			w.SetNetwork([]scenario.Fault{c.Isolate([]uint32{2})})
 			w.Sleep(15 * time.Second)
 			w.SetNetwork(nil)
@@ -52,8 +57,13 @@ func TestRealLife(t *testing.T) {
 			t.Errorf("%s: want a page within 5 s, and one all-clear at the end", name)
 		}
 	}
+}
 
-	sent := during("removal", func() {
+// TestRealLife takes the agents through the loss and the removal of a node, and the shutdown and start of the whole cluster.
+func TestRealLife(t *testing.T) {
+	c, w := newLifeWorld(t)
+
+	sent := w.during("removal", func() {
 		w.SetNetwork([]scenario.Fault{c.PowerOff([]uint32{4})})
 		w.Stop(scenario.Stoppage{What: scenario.Power, Node: 4})
 		w.Sleep(15 * time.Second)
@@ -66,7 +76,7 @@ func TestRealLife(t *testing.T) {
 		t.Errorf("after the removal: %v: %v", r.Standing.State, r.Standing.Reason)
 	}
 
-	sent = during("shutdown and start", func() {
+	sent = w.during("shutdown and start", func() {
 		for _, node := range []uint32{3, 2, 1} {
 			w.must(w.agents[node-1].Do(labscenario.Stop))
 			w.Stop(scenario.Stoppage{What: scenario.CorosyncStopped, Node: node})
