@@ -76,6 +76,13 @@ func unsafeSituations() []situation {
 			s.node("b1").left = true
 			s.stride(5 * time.Second)
 		}},
+		{checker.DiagnosisOutage, checker.NotSafe, checker.GroundLost, incident.ActionReviveCorosync, "Corosync does not answer on b1", func(s *scene) {
+			s.node("b1").noCorosync, s.node("b1").hangs = true, true
+			s.setKnet(false, "b1")
+			s.stride(7 * time.Second)
+			s.node("b1").left = true
+			s.stride(5 * time.Second)
+		}},
 		{checker.DiagnosisUnsettled, checker.NotSafe, checker.GroundSplit, incident.ActionRepair, "The ring cannot settle", func(s *scene) {
 			s.cut("a2")
 			s.stride(5 * time.Second)

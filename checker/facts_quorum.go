@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -118,6 +119,17 @@ func corosyncRuns(f *facts, node uint32) bool {
 	}
 
 	return f.daemon.fresh
+}
+
+// corosyncHangs reports whether the Corosync of one of the nodes has not ended, but does not answer.
+func corosyncHangs(f *facts, nodes []NodeRef) bool {
+	return slices.ContainsFunc(nodes, func(n NodeRef) bool {
+		if p := f.peer(n.ID); p != nil {
+			return f.current(p.view) && p.view.Hangs
+		}
+
+		return n.ID == f.local.ID && f.in.Status.Daemon == corosync.DaemonHanging
+	})
 }
 
 // cutExplains reports whether the repair of the network ends a countdown.

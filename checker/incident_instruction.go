@@ -115,8 +115,8 @@ func reviveInstruction(f *facts, nodes []uint32) incident.Instruction {
 // for its answer until the node resets.
 var killCorosync = systemctl("kill", "-s", "KILL", "corosync")
 
-// corosyncEnded reports whether these nodes are this one, and its Corosync has ended. A bulletin does not tell a
-// Corosync that has ended from one that hangs.
+// corosyncEnded reports whether these nodes are this one, and its Corosync has ended. The bulletin of an older agent
+// does not tell a Corosync that has ended from one that hangs.
 func corosyncEnded(f *facts, nodes []uint32) bool {
 	return slices.Equal(nodes, []uint32{f.local.ID}) && f.in.Status.Daemon == corosync.DaemonStopped
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
@@ -215,7 +214,7 @@ func nodeFault(f *facts, i *Incident) incident.Fault {
 		return faultOf(where, "%s stalled for up to %s", "%s stalled for up to %s", listed(where.Nodes), i.LongestStall)
 	case cause == incident.Interface:
 		return faultOf(where, "%s cannot send%s", "%s could not send%s", name, onLink(where.Link))
-	case cause == incident.Corosync && lasts(f, i) && i.Place.Has(f.local.ID) && f.in.Status.Daemon == corosync.DaemonHanging:
+	case cause == incident.Corosync && lasts(f, i) && corosyncHangs(f, where.Nodes):
 		return faultOf(where, "Corosync does not answer on %s", "Corosync did not answer on %s", name)
 	case cause == incident.Corosync && lasts(f, i) && !revived(f, i):
 		return faultOf(where, "Corosync is not running on %s", "Corosync was not running on %s", name)

@@ -212,6 +212,9 @@ func (s *symptoms) exposedHeadline() headline {
 
 	// Until the ring drops such a member, the costs of failures see only that knet has lost its links.
 	dying := peersWith(f, func(f *facts, p *peer) bool { return p.inRing() && corosyncStopped(f, p) })
+	if corosyncHangs(f, dying) {
+		return saying("Corosync does not answer on %s", listed(dying)).so(h.detail)
+	}
 	if len(dying) > 0 {
 		return saying("Corosync is not running on %s", listed(dying)).so(h.detail)
 	}

@@ -124,6 +124,9 @@ func outageClauses(f *facts, i *Incident) []units.Text {
 	here, gone := groupOf(f, parts[0].Nodes), groupOf(f, nonMembers(f))
 
 	fault := units.Textf("Corosync is not running on %s", gone)
+	if corosyncHangs(f, gone.Nodes) {
+		fault = units.Textf("Corosync does not answer on %s", gone)
+	}
 	if slices.ContainsFunc(f.peers, func(p *peer) bool { return neverSeen(f, p) }) {
 		fault = units.Textf("%s %s down or cut off", gone, gone.verb("is", "are"))
 	}

@@ -96,6 +96,7 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 		Node:          rep.Node.ID,
 		Interval:      interval,
 		Corosync:      status.Daemon == corosync.DaemonRunning && !status.Stale,
+		Hangs:         status.Daemon == corosync.DaemonHanging || status.Daemon == corosync.DaemonRunning && status.Stale,
 		Quorate:       status.Quorum.Known && status.Quorum.Quorate,
 		RingRep:       status.RingID.Rep,
 		RingSeq:       status.RingID.Seq,

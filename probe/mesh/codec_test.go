@@ -59,6 +59,7 @@ func TestRoundTrip(t *testing.T) {
 	for _, peers := range []int{0, 1, 4, 31} {
 		for _, links := range []int{1, 2, 3} {
 			v := sample(peers, links, 1)
+			v.Corosync, v.Hangs = links != 2, links == 2
 			b := Encode(nil, v)
 			if len(b) > MaxSize {
 				t.Fatalf("%d peers, %d links: %d bytes", peers, links, len(b))

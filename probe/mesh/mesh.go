@@ -79,6 +79,9 @@ type View struct {
 	// CureStep numbers the setting that the author proposes for the corosync.conf with the checksum CureFile; 0: none.
 	CureStep uint8
 	CureFile uint32
+
+	// Hangs says that its Corosync has not ended, but does not respond. Agents up to 0.5 never set it.
+	Hangs bool
 }
 
 // Fates describes the slots whose fates a View contains.

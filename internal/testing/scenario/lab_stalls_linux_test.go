@@ -21,21 +21,40 @@ func TestRealStalledCorosync(t *testing.T) {
 	lab.Require(t)
 	tier.RealTime(t)
 
-	w := newLabWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, build(t))
-	start, daemon := time.Now(), w.node(2).Corosync()
+	program := build(t)
 
-	w.must(daemon.Pause())
-	w.Sleep(4500 * time.Millisecond)
-	w.must(daemon.Resume())
-	w.Sleep(40 * time.Second)
+	// The ring drops the node about 7 s after the stall began, and knet takes over 2 s to bring its links back.
+	// So a stall of 4.5 s may end either way.
+	for _, c := range []struct {
+		name  string
+		lasts time.Duration
+		most  int
+	}{
+		{"costs the token", 3600 * time.Millisecond, 2},
+		{"costs the member", 8 * time.Second, 5},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := newLabWorld(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1}, program)
+			start, daemon := time.Now(), w.node(2).Corosync()
 
-	subjects := w.subjectsSince(start)
-	if all := strings.Join(subjects, "\n"); len(subjects) > 2 || !strings.Contains(all, "Corosync on a2 stalled") || blamesPaths.MatchString(all) {
-		t.Error("want at most two messages, which name the Corosync of a2 and no path")
+			w.must(daemon.Pause())
+			w.Sleep(c.lasts)
+			w.must(daemon.Resume())
+			w.Sleep(40 * time.Second)
+
+			subjects := w.subjectsSince(start)
+			all := strings.Join(subjects, "\n")
+			if len(subjects) > c.most || !namesStall.MatchString(all) || blamesOthers.MatchString(all) {
+				t.Errorf("want at most %d messages, which name the Corosync of a2, and neither its end nor a path", c.most)
+			}
+		})
 	}
 }
 
-var blamesPaths = regexp.MustCompile(`network|line|path|loses`)
+var (
+	namesStall   = regexp.MustCompile(`Corosync on a2 stalled|Corosync does not answer on a2`)
+	blamesOthers = regexp.MustCompile(`network|line|path|loses|not running`)
+)
 
 // TestRealHostsStandStill stops all programs of each of five nodes now and then, for 1 to 8 s.
 func TestRealHostsStandStill(t *testing.T) {
