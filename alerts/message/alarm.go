@@ -10,8 +10,13 @@ import (
 
 // cleared adds the facts of an all-clear: what the fault was, what is left to do, and what it has cost.
 func (m *Message) cleared(n alerts.Notification, i *checker.Incident) {
-	m.add("Fault", "%s", i.Fault.Past)
-	if i.Place.Link != incident.AllLinks && urgency.AsksForWork(i.Instruction) {
+	fault, goesOn := i.Fault.Past, i.Queue.Full() // A queue may outlast its split.
+	if goesOn {
+		fault = i.Fault.Text
+	}
+	m.add("Fault", "%s", fault)
+
+	if (goesOn || i.Place.Link != incident.AllLinks) && urgency.AsksForWork(i.Instruction) {
 		m.add("Next", "%s", i.Advice)
 	}
 

@@ -1,0 +1,33 @@
+package message
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/alerts"
+	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+)
+
+// TestAllClearBesideQueue checks that an all-clear does not call a queue over that is still full.
+func TestAllClearBesideQueue(t *testing.T) {
+	for wait, want := range map[time.Duration]string{
+		0:           "Fault: the line was full\nAlert: ",
+		time.Second: "Fault: the line is full\nNext: stop what fills it\nAlert: ",
+	} {
+		n := alertstest.Firing()
+		n.Reason = alerts.Update
+
+		i := &n.Incident
+		i.Alarm.Summary = []units.Text{units.TextOf("the cluster is whole again")}
+		i.Place.Link, i.Queue.Wait = incident.AllLinks, units.Seconds(wait)
+		i.Fault = incident.Fault{Text: units.TextOf("the line is full"), Past: units.TextOf("the line was full")}
+		i.Instruction, i.Advice = incident.Instruction{Action: incident.ActionRepair}, units.TextOf("stop what fills it")
+
+		if text := New(n, false).Text(); !strings.Contains(text, want) {
+			t.Errorf("with a wait of %v the all-clear lacks %q:\n%s", wait, want, text)
+		}
+	}
+}
