@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
 // Case is a cluster, and what happens to it. All times count from the start of the agents.
@@ -27,6 +28,12 @@ type Case struct {
 	Armed bool
 
 	Faults []Fault
+
+	// Script changes what the Faults leave of a path, for a course that they cannot describe. It may be nil.
+	Script func(l *simnet.Link, from, to uint32, link int, now time.Duration)
+
+	// ScriptEnds is when the Script has no more to play.
+	ScriptEnds time.Duration
 
 	// CureAt is when an administrator applies the setting that an agent proposes. Zero means never.
 	CureAt time.Duration
@@ -162,7 +169,8 @@ const (
 )
 
 // end returns when the last fault ends.
-func (c Case) end() (last time.Duration) {
+func (c Case) end() time.Duration {
+	last := c.ScriptEnds
 	for _, f := range c.Faults {
 		last = max(last, f.Until)
 	}

@@ -44,6 +44,9 @@ func play(t *testing.T, c Case, atTick func(*player), atEnd func()) *Record {
 		}
 
 		r.Lasts, r.Messages = p.now(), p.sent()
+		for _, s := range p.seen {
+			r.Reports = append(r.Reports, s.report)
+		}
 		atEnd()
 	})
 	return r

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
 )
 
 // Message is what a receiver reads in the JSON object of a webhook.
@@ -45,6 +47,7 @@ type Record struct {
 	Fenced      time.Duration // It is when the first node was reset.
 
 	Messages []Message
+	Reports  []*checker.Report // They are the last that each node has shown, by id from 1.
 
 	// Watched, Safe and Unwatched are sums over the nodes. An agent that runs but has no fresh report is unwatched.
 	Watched, Safe, Unwatched time.Duration

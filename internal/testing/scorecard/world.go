@@ -169,7 +169,12 @@ func (w *world) link(from, to uint32, link int, now time.Duration) simnet.Link {
 	case w.repaired.Load():
 		return simnet.Link{Delay: p.usual}
 	}
-	return p.at(now)
+
+	l := p.at(now)
+	if w.c.Script != nil && from != to {
+		w.c.Script(&l, from, to, link, now)
+	}
+	return l
 }
 
 func (w *world) startAgent(n *node) {
