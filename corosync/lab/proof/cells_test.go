@@ -22,7 +22,8 @@ import (
 )
 
 // TestCells: the model predicts what real daemons do, and the agents report it. -run 'TestCells/3.2 nodes, 2
-// links/loss' selects cells by cluster and name. The gate has one cell of the smallest cluster, and a night one cluster.
+// links/loss' selects cells by cluster and name. The gate has one cell of the smallest cluster. A night has one
+// cluster, and one of its rates of loss.
 func TestCells(t *testing.T) {
 	lab.Require(t)
 	tier.Long(t)
@@ -47,10 +48,7 @@ func TestCells(t *testing.T) {
 			var p claims
 			var results []result
 			var rows [][]string
-			for _, c := range c.cells(cluster.Timeouts.Token) {
-				if !tier.IsNightly() && c.name != "the path dies" {
-					continue
-				}
+			for _, c := range chosen(t, c.cells(cluster.Timeouts.Token)) {
 				t.Run(c.name, func(t *testing.T) {
 					r, err := b.runValid(t, c, cluster)
 					if err != nil {
@@ -69,11 +67,32 @@ func TestCells(t *testing.T) {
 			for _, row := range rows {
 				line(out, row...)
 			}
+			if len(results) == 0 && len(rows) > 0 {
+				t.Skip("the machine stalled in every run")
+			}
+			t.Logf("%d of %d cells are judged", len(results), len(rows))
 			predict(t, &p, results)
 			p.judgeSample(t)
 			keep(t, results)
 		})
 	}
+}
+
+// chosen returns the cells of a cluster that this tier runs, in their order.
+func chosen(t *testing.T, cells []cell) []cell {
+	if !tier.IsNightly() {
+		return slices.DeleteFunc(cells, func(c cell) bool { return c.name != "the path dies" })
+	}
+
+	var rates []string
+	for _, c := range cells {
+		if strings.HasPrefix(c.name, "loss") {
+			rates = append(rates, c.name)
+		}
+	}
+	tonight := tier.InTurn(t, 1, rates)
+
+	return slices.DeleteFunc(cells, func(c cell) bool { return slices.Contains(rates, c.name) && !slices.Contains(tonight, c.name) })
 }
 
 // runValid runs a cell, and up to two more times if the machine stalled.
@@ -134,7 +153,7 @@ func (r run) judge(p *claims, c cell, timeouts totem.Timeouts) {
 		if r.left > 0 {
 			p.note("the state is critical before a node leaves the membership", a.before != nil && a.before.Severity == checker.Critical, about)
 		}
-		if r.left > 0 && c.cuts() && r.left < c.lasts {
+		if r.left > 0 && c.cuts() && r.left < c.lasts && r.staysSplit() {
 			p.note("the partitions and their quorum are reported before they form", a.before != nil && named(a.before) == r.parts, fmt.Sprintf("%s: %s, not %s", about, named(a.before), r.parts))
 		}
 		if a.gap > 0 && r.left == 0 { // the hub does not see the token of a node that is alone in its ring

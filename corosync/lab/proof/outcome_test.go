@@ -25,6 +25,10 @@ type outcome struct {
 	parts       string        // partitions and their quorum at the end of the cell's rules
 }
 
+// staysSplit reports whether there is more than one partition at the end of the cell's rules. With a sound link to spare,
+// a split heals before that.
+func (o outcome) staysSplit() bool { return strings.Contains(o.parts, ", ") }
+
 // follow evaluates the log lines of all nodes since their start. Events before the cell, or later than span after its
 // start, are not counted as its effects.
 func follow(nodes []string, lines []lab.Line, begin time.Time, lasts, span time.Duration) outcome {

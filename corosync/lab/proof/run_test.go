@@ -59,20 +59,24 @@ func (b *bench) runOnce(ctx context.Context, c cell, cluster model.Cluster) (r r
 		return r, err
 	}
 	at, span := hub.Time(begin), c.span(cluster)
-	reports, err := b.watch(ctx, at.Add(span+windows/2))
-	if err != nil {
+
+	var tokens []lab.Token
+	var tapErr error
+	var tapping sync.WaitGroup
+	until := at.Add(span + windows/2)
+	tapping.Go(func() { tokens, tapErr = b.tap(ctx, until) })
+	reports, err := b.watch(ctx, until)
+	tapping.Wait()
+	if err = errors.Join(err, tapErr); err != nil {
 		return r, err
 	}
-	r.doubts = b.lab.Quality().Doubts
+
+	r.doubts = stalls(b.lab.Quality())
 	var nodes []string
 	for _, n := range b.lab.Nodes() {
 		nodes = append(nodes, n.Name())
 	}
 	r.outcome = follow(nodes, b.lab.Lines(time.Time{}), at, c.lasts, span)
-	var tokens []lab.Token
-	if tokens, b.tokens, err = hub.Tokens(b.tokens); err != nil {
-		return r, err
-	}
 	r.token = slices.Max(longestGaps(accepted(tokens, b.muted()), len(nodes), begin, begin+impair.Instant(span)))
 	drops, err := hub.Drops(rules[0].Name)
 	if err != nil {
@@ -90,6 +94,29 @@ func (b *bench) runOnce(ctx context.Context, c cell, cluster model.Cluster) (r r
 		err = errors.Join(err, hub.Remove(rule.Name))
 	}
 	return r, err
+}
+
+// stalls returns the doubts that matter to Corosync's timers. Packets that were late by less than a probe interval do not.
+func stalls(q lab.Quality) []string {
+	return slices.DeleteFunc(q.Doubts, func(doubt string) bool { return strings.Contains(doubt, "was late by") })
+}
+
+// tap collects the tokens that pass the hub until a time. The hub keeps those of a busy ring for less than two minutes.
+func (b *bench) tap(ctx context.Context, until time.Time) (all []lab.Token, err error) {
+	const every = 30 * time.Second
+
+	for time.Now().Before(until) {
+		if err := sleep(ctx, min(every, time.Until(until))); err != nil {
+			return nil, err
+		}
+
+		var tokens []lab.Token
+		if tokens, b.tokens, err = b.lab.Hub().Tokens(b.tokens); err != nil {
+			return nil, err
+		}
+		all = append(all, tokens...)
+	}
+	return all, nil
 }
 
 // watch collects the reports of all agents until a time.
