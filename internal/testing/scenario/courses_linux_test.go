@@ -16,13 +16,15 @@ type course struct {
 	rules func(since time.Duration) []impair.Rule
 	work  []agentWork
 
-	// Some message must match says, and none may match never. Both see the subject and the instruction.
-	// Without says, there must be no message.
+	// Some message must match says, unless that is empty, and none may match never. Both see the subject and the instruction.
 	says, never string
 	most        int // messages; 0: any number
 
 	// In the end, the title of an open incident of the first node must match lasting, unless that is empty.
 	lasting string
+
+	// With real daemons, that title may match orLasting instead.
+	orLasting string
 }
 
 // agentWork is what an administrator does to the agent of a node during a course.
@@ -41,6 +43,7 @@ func slowCourses() []course {
 		r.Name, r.From, r.Inside = "a1", []string{"a1"}, true
 		return r
 	}
+	held := func(since, stall time.Duration) time.Duration { return max(0, stall-since%(6*time.Second+stall)) }
 
 	return []course{
 		{
@@ -127,7 +130,10 @@ func slowCourses() []course {
 			name: "a backup outlasts its split", sites: []int{2, 1}, lasts: 150 * time.Second,
 			rules: func(since time.Duration) []impair.Rule {
 				queue := impair.Rule{Both: true, Delay: min(since/20, 450*time.Millisecond)}
-				if since > 30*time.Second && since < 50*time.Second {
+				switch {
+				case since >= 50*time.Second: // Behind a longer queue, b1 joins again only by luck.
+					queue.Delay = 150 * time.Millisecond
+				case since > 30*time.Second:
 					queue.Loss = 0.8
 				}
 				return []impair.Rule{between("queue", queue)}
@@ -155,6 +161,7 @@ func slowCourses() []course {
 				return []impair.Rule{between("member", impair.Rule{Both: true, Loss: 0.02, Flow: &impair.Flow{Of: 2}})}
 			},
 			says: `los(es|t) .*packets`, never: `had a problem|\[over\]|firewall`, most: 2, lasting: `member of a bond.*Corosync's packets use it`,
+			orLasting: `loses \d\.\d % of its packets`, // While the probes take that member too, it looks like a lossy line (docs/limits.md).
 		},
 		{ // Without a known task, a small buffer counts as loss after 30 s (docs/limits.md).
 			name: "a backup drops a few packets", sites: []int{2, 1}, lasts: 3 * time.Minute,
@@ -212,12 +219,23 @@ func slowCourses() []course {
 			rules: func(time.Duration) []impair.Rule { return []impair.Rule{between("line", impair.Rule{Loss: 0.06})} },
 			says:  `line between .* loses .*\n.*knet_ping_interval`, never: `cut off`, most: 1,
 		},
-		{
+		{ // The model gives each of these stalls about 1 % to cost the token, so they may get a warning.
 			name: "frequent stalls", sites: []int{2, 1}, lasts: 200 * time.Second,
 			rules: func(since time.Duration) []impair.Rule {
-				held := max(0, 600*time.Millisecond-since%(6600*time.Millisecond))
-				return []impair.Rule{between("line", impair.Rule{Both: true, Delay: held})}
+				return []impair.Rule{between("line", impair.Rule{Both: true, Delay: held(since, 600*time.Millisecond)})}
 			},
+			never: `critical|cut off| loses `, most: 1,
+		},
+		{
+			name: "loss amid harmless stalls", sites: []int{2, 1}, lasts: 190 * time.Second,
+			rules: func(since time.Duration) []impair.Rule {
+				line := impair.Rule{Both: true, Delay: held(since, 400*time.Millisecond)}
+				if since > 2*time.Minute {
+					line.Loss = 0.05
+				}
+				return []impair.Rule{between("line", line)}
+			},
+			says: ` loses `, never: `cut off|delays packets`, most: 1,
 		},
 		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,

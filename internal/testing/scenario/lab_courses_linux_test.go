@@ -32,6 +32,10 @@ func TestRealCourses(t *testing.T) {
 				}
 			}
 
+			if c.orLasting != "" {
+				c.lasting += "|" + c.orLasting
+			}
+
 			t.Log(w.lab.Quality())
 			c.judge(t, w.Messages(), start)
 			c.judgeEnd(t, w.Report(1), start)
@@ -59,9 +63,6 @@ func (c course) judge(t *testing.T, sent []scenario.Message, start time.Time) {
 		}
 	}
 
-	if c.says == "" && len(sent) > 0 {
-		t.Error("want no message")
-	}
 	if c.says != "" && !said {
 		t.Errorf("no message matches %q", c.says)
 	}

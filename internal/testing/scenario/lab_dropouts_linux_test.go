@@ -16,9 +16,7 @@ import (
 // silentLine is the only link between two sites of real daemons. It falls silent on demand.
 type silentLine struct {
 	*labLine
-	holds  bool    // It delivers the packets of a silence at its end.
-	loss   float64 // It always loses this share.
-	unsafe int     // The cluster was not Safe at the end of that many silences.
+	holds bool // It delivers the packets of a silence at its end.
 }
 
 func newSilentLine(t *testing.T, holds bool) *silentLine {
@@ -69,7 +67,7 @@ func playDropouts(t *testing.T, w *silentLine) {
 
 // silence lets nothing arrive for some time.
 func (w *silentLine) silence(length time.Duration) {
-	usual := impair.Rule{Name: "line", From: []string{"a"}, To: []string{"b"}, Both: true, Loss: w.loss}
+	usual := impair.Rule{Name: "line", From: []string{"a"}, To: []string{"b"}, Both: true}
 
 	for end := time.Now().Add(length); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		silent := usual
@@ -77,10 +75,6 @@ func (w *silentLine) silence(length time.Duration) {
 		w.must(w.lab.Hub().Set(silent))
 	}
 	w.must(w.lab.Hub().Set(usual))
-
-	if w.Report(1).Standing.State != checker.Safe {
-		w.unsafe++
-	}
 }
 
 // dropOut silences the line that many times. It returns the messages of that time, and counts its new rings.
@@ -100,22 +94,6 @@ func (w *silentLine) dropOut(count int, length, pause time.Duration) (sent strin
 		sent += m.Text
 	}
 	return sent, rings
-}
-
-// TestRealFrequentStalls holds the packets of the only link for 600 ms, every six seconds. That costs nothing, so the cluster
-// stays safe. Loss that begins then is announced after its wait.
-func TestRealFrequentStalls(t *testing.T) {
-	const length, pause = 600 * time.Millisecond, 6 * time.Second
-
-	w := newSilentLine(t, true)
-	if sent, rings := w.dropOut(30, length, pause); sent != "" || rings > 0 || w.unsafe > 0 {
-		t.Errorf("want Safe, no new ring and no message; %d stalls have changed the state", w.unsafe)
-	}
-
-	w.loss = 0.05
-	if sent, _ := w.dropOut(9, length, pause); !strings.Contains(sent, " loses ") {
-		t.Error("no message has the new loss")
-	}
 }
 
 // TestRealPairsOfStalls checks what the survey assumes: two stalls in a row cost far more tokens than two single ones.
