@@ -235,7 +235,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("line", line)}
 			},
-			says: ` loses `, never: `cut off|delays packets`, most: 1,
+			says: ` loses `, never: `cut off|and b delays`, most: 1,
 		},
 		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,
