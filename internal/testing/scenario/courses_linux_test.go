@@ -235,7 +235,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("line", line)}
 			},
-			says: ` loses `, never: `cut off|and b delays`, most: 1,
+			says: ` loses `, never: `cut off|and b delays`, most: 2, // A token loss a minute turns the warning into a page.
 		},
 		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,
