@@ -25,19 +25,19 @@ const (
 	ringBroken outcome = "the ring does not run with all nodes"
 )
 
-// startCluster returns when Corosync and the agent of pve1 see all links. The agent stops with the test of the layout.
+// startCluster returns when Corosync and the agent of pve1 see all links. The agents stop with the test of the layout.
 func (b *bench) startCluster() {
 	b.Cleanup(func() {
 		if b.Failed() {
 			b.shell("describe_cluster")
 		}
-		b.shell("stop_agent")
+		b.shell("stop_agents")
 	})
 
 	b.shell("start_cluster")
 	b.awaitWholeCluster()
 
-	b.shell("start_agent")
+	b.shell("start_agents")
 	b.awaitPaths(nil)
 }
 

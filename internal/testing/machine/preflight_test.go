@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -13,40 +14,50 @@ import (
 
 // This file asks the installed program, and compares its answers with what Corosync does.
 
-// ask asks on a node whether a link of pve1 may go down. An emulated machine stalls now and then, so it asks again while
-// the answer rests on timing. broken are the links that really do not work.
+// ask asks on a node whether a link of pve1 may go down. broken are the links that really do not work.
+// An emulated machine stalls now and then, and the agents remember that for ten minutes. So ask waits only a little for an
+// answer that does not rest on timing.
 func (b *bench) ask(node string, link int, broken []int) (a preflight.Answer) {
-	b.await("an answer that does not rest on timing", func() bool {
+	const (
+		patience = 15 * time.Second
+		pause    = 3 * time.Second // Each question takes the processor from the agents.
+	)
+
+	start := time.Now()
+	b.await("an answer about measured links", func() bool {
 		text, failure := command(fmt.Sprintf("on %s quorumwatch preflight link %d pve1 --json", node, link)).Output()
 
-		before := a.Reason
 		a = preflight.Answer{}
 		if err := json.Unmarshal(text, &a); err != nil {
-			b.Fatalf("preflight on %s has printed %q: %v, %v", node, text, err, failure)
-		}
-		if restsOnTiming(a, broken) && a.Reason != before {
-			b.Logf("%s, link %d: %s", node, link, a.Reason)
+			b.Logf("preflight on %s has printed %q: %v, %v", node, text, err, failure) // Its agent may still be starting.
 		}
 
-		return !restsOnTiming(a, broken)
+		measured := a.Cost != nil && a.Cost.Doubt != whatif.DoubtUnobserved
+		if measured && !restsOnTiming(a, broken) {
+			return true
+		}
+
+		b.Logf("%s, link %d: %s", node, link, a.Reason)
+		time.Sleep(pause)
+
+		return measured && time.Since(start) > patience
 	})
 
 	return a
 }
 
-// restsOnTiming reports whether an answer is about a ring that is not calm, late packets or missing measurements.
+// restsOnTiming reports whether an answer is about a ring that is not calm, or about late packets.
 func restsOnTiming(a preflight.Answer, broken []int) bool {
-	if a.Cost == nil {
-		return true
-	}
-
-	unmeasured := a.Cost.Doubt == whatif.DoubtFailing || a.Cost.Doubt == whatif.DoubtUnobserved
-	lowMargin := a.Verdict == preflight.No && a.Cost.Harmless()
-
 	faultyLinks := func(c preflight.Check) bool { return c.Topic == "links" && c.Mark == preflight.Condition }
-	lateProbes := len(broken) == 0 && slices.ContainsFunc(a.Checks, faultyLinks)
 
-	return unmeasured || lowMargin || lateProbes
+	return cautious(a) || len(broken) == 0 && slices.ContainsFunc(a.Checks, faultyLinks)
+}
+
+// cautious reports whether an answer is no because of the margin or a failing link, although all nodes keep quorum.
+func cautious(a preflight.Answer) bool {
+	overFailingLink := a.Cost.Doubt == whatif.DoubtFailing && len(a.Cost.Loses) == 0
+
+	return a.Verdict == preflight.No && (a.Cost.Harmless() || overFailingLink)
 }
 
 // askLinks returns the answer for each link. A peer, which knows the ports only from bulletins, must give the same.
@@ -69,7 +80,7 @@ func foretold(a preflight.Answer) outcome {
 	switch {
 	case a.Verdict == preflight.Unknown:
 		return "unknown"
-	case a.Verdict != preflight.No:
+	case a.Verdict != preflight.No, cautious(a):
 		return ringRuns
 	case slices.ContainsFunc(a.Cost.Loses, isMachine):
 		return quorumLost

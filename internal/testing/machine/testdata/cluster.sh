@@ -11,7 +11,7 @@ install_cluster() {
 
     # Three agents at the usual rate would take most of an emulated processor.
     echo 'probe: {interval: 200ms}' >/etc/quorumwatch/quorumwatch.yaml
-    stop_agent
+    systemctl stop quorumwatch
 }
 
 # as_peer NODE COMMAND...
@@ -28,10 +28,14 @@ run_peer() {
     touch /etc/libqb/force-filesystem-sockets
 
     corosync -f &
-    as_peer "$1" quorumwatch agent
+    while :; do
+        until [ -e /run/start-agent ]; do sleep 1; done
+        rm -rf /run/start-agent /var/lib/quorumwatch/*
+        (as_peer "$1" quorumwatch agent) || true
+    done
 }
 
-# Corosync and the peers run on from one layout to the next, because starting them takes long.
+# Corosync runs on from one layout to the next, because starting it takes long.
 start_cluster() {
     systemctl start corosync
     for node in pve2 pve3; do
@@ -40,9 +44,18 @@ start_cluster() {
     done
 }
 
-# The agent of pve1 begins each layout without a past.
-start_agent() { rm -rf /var/lib/quorumwatch/*; systemctl start quorumwatch; }
-stop_agent() { systemctl stop quorumwatch; }
+# The agents begin each layout without a past. Otherwise the pulled cables of earlier ones would make the cluster unstable.
+start_agents() {
+    for node in pve2 pve3; do (on $node touch /run/start-agent); done
+
+    rm -rf /var/lib/quorumwatch/*
+    systemctl start quorumwatch
+}
+
+stop_agents() {
+    for node in pve2 pve3; do pkill -KILL -x quorumwatch -P "$(systemctl show -P MainPID $node)" || true; done
+    systemctl stop quorumwatch
+}
 
 # on NODE COMMAND...
 on() {
