@@ -142,11 +142,15 @@ type generator struct {
 func pick[T any](g generator, options ...T) T { return options[g.IntN(len(options))] }
 
 func (g generator) pause() time.Duration {
-	usual := time.Duration(pick(g, 20, 20, 25, 30, 40, 50, 70, 100)) * time.Second
+	usual := g.shortPause()
 	if g.IntN(30) == 0 {
 		return time.Duration(3+g.IntN(8)) * time.Minute
 	}
 	return usual
+}
+
+func (g generator) shortPause() time.Duration {
+	return time.Duration(pick(g, 20, 20, 25, 30, 40, 50, 70, 100)) * time.Second
 }
 
 func (g generator) drawSetup() Setup {

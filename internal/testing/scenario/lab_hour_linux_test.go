@@ -18,14 +18,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestRealHour plays a life of about an hour on real Corosync with a QDevice, under the rules of package life, and follows
-// the memory and the files of one agent. SEEDS sets the number of steps.
-func TestRealHour(t *testing.T) {
+// TestRealHalfHour plays a life on real Corosync with a QDevice, under the rules of package life, and follows the memory and
+// the files of one agent.
+func TestRealHalfHour(t *testing.T) {
 	tier.Weekly(t, time.Saturday)
 	lab.Require(t)
 
 	program := build(t)
-	l := life.ForRealNodes(tier.Seed(t, 0), tier.Count(t, 0, 0, 46))
+	l := life.ForRealNodes(tier.Seed(t, 0))
 
 	fresh := map[string]life.Fresh{}
 	for _, s := range l.Steps {
@@ -52,6 +52,9 @@ func TestRealHour(t *testing.T) {
 	if err := r.Err(); err != nil {
 		t.Error(err)
 	}
+	if r.Unstable > 0 {
+		t.Errorf("%d faults were not compared, because the cluster was called unstable", r.Unstable)
+	}
 
 	w.expectNoGrowth()
 }
@@ -70,7 +73,7 @@ type footprint struct {
 	files  map[string]int64 // in KiB, by their first name below the state directory
 }
 
-const footprintEvery = 5 * time.Minute
+const footprintEvery = 2 * time.Minute
 
 func newHourWorld(t *testing.T, l life.Life, program string) *hourWorld {
 	w := &hourWorld{labWorld: newLabWorld(t, l.Cluster, program), began: time.Now()}
@@ -152,7 +155,7 @@ func (w *hourWorld) measure(after time.Duration) footprint {
 }
 
 // expectNoGrowth compares the memory in the last quarter of the life with that in the quarter before. The files have limits
-// of their own, which an hour does not reach, so they are only shown.
+// of their own, which this life does not reach, so they are only shown.
 func (w *hourWorld) expectNoGrowth() {
 	for _, f := range w.footprint {
 		w.t.Logf("after %v: %d KiB of memory, files in KiB: %v", f.after, f.memory, f.files)
@@ -160,10 +163,7 @@ func (w *hourWorld) expectNoGrowth() {
 
 	quarter := len(w.footprint) / 4
 	if quarter < 2 {
-		if os.Getenv("SEEDS") == "" {
-			w.t.Error("the life was too short to compare the memory")
-		}
-		return
+		w.t.Fatal("the life was too short to compare the memory")
 	}
 
 	highest := func(all []footprint) (most int64) {
