@@ -3,6 +3,7 @@ package scorecard
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -53,6 +54,48 @@ func TestFaultsThatLast(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestQueueThatGrowsForHours: a wait that grows by 3 ms a minute does not come to count as distance.
+func TestQueueThatGrowsForHours(t *testing.T) {
+	tier.Nightly(t)
+
+	const full, end = time.Hour, 2 * time.Hour
+
+	c := Case{Name: "growing", Seed: 1, Kind: Queue, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{
+		{What: Queues, Nodes: []uint32{3}, Link: AllLinks, From: 15 * time.Second, Until: end, Wait: 360 * time.Millisecond, Shape: Grows},
+	}}
+
+	direct(t, c, func(p *player, until func(time.Duration)) {
+		until(full)
+		expectState(p, until, checker.AtRisk, end-time.Second)
+
+		if sent := p.sent(); len(sent) > 2 || !slices.Equal(open(sent), []string{"3"}) {
+			p.t.Errorf("%d messages leave the alerts %q open, want at most two about b1", len(sent), open(sent))
+		}
+	})
+}
+
+// TestQueueOutOfSight: the last message about a queue that nobody measures does not claim its end.
+func TestQueueOutOfSight(t *testing.T) {
+	tier.Nightly(t)
+
+	const end = 4 * time.Minute
+	b1 := []uint32{3}
+
+	c := Case{Name: "out of sight", Seed: 1, Kind: Queue, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{
+		{What: Queues, Nodes: b1, Link: AllLinks, From: 15 * time.Second, Until: end + time.Second, Wait: 200 * time.Millisecond, Shape: Sawtooth},
+		{What: AgentOff, Nodes: b1, From: 90 * time.Second, Until: end + time.Second},
+	}}
+
+	direct(t, c, func(p *player, until func(time.Duration)) {
+		until(end)
+
+		sent := p.sent()
+		if len(sent) != 2 || !strings.Contains(sent[0].Subject, "is full") || !strings.Contains(sent[1].Subject, "may still be") {
+			p.t.Errorf("the messages are %+v, want one about a full queue, and one that it may still be full", sent)
+		}
+	})
 }
 
 // TestLossWithoutAgent: only Corosync shows the loss on the way to a node without an agent. It is told, and not as a cut.
