@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -155,9 +156,11 @@ func (s *symptoms) safeHeadline() headline {
 	return h
 }
 
-// endedHeadline says that a level is about to fall. A fault that Corosync only tolerates has not ended.
+// endedHeadline says that a level is about to fall. A fault that Corosync only tolerates has not ended, and a queue
+// that nobody measures may still be full.
 func (s *symptoms) endedHeadline() headline {
-	if s.ended.Tolerated || lasts(s.facts, s.ended) && s.ended.Cause.Random() {
+	unmeasured := s.ended.Cause == incident.Delay && queueOutOfSight(s.facts, s.ended)
+	if s.ended.Tolerated || unmeasured || lasts(s.facts, s.ended) && s.ended.Cause.Random() {
 		return headline{reason: s.ended.Fault.Text, detail: s.standing.verdict.reason}
 	}
 

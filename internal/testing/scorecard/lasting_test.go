@@ -76,7 +76,7 @@ func TestQueueThatGrowsForHours(t *testing.T) {
 	})
 }
 
-// TestQueueOutOfSight: the last message about a queue that nobody measures does not claim its end.
+// TestQueueOutOfSight: neither the state nor a message claims the end of a queue that nobody measures.
 func TestQueueOutOfSight(t *testing.T) {
 	tier.Nightly(t)
 
@@ -89,8 +89,12 @@ func TestQueueOutOfSight(t *testing.T) {
 	}}
 
 	direct(t, c, func(p *player, until func(time.Duration)) {
-		until(end)
+		until(2 * time.Minute)
+		if headline := p.nodes[0].agent.Report().Standing.Headline.String(); !strings.Contains(headline, "may still be") {
+			p.t.Errorf("a1 says %q, want that the queue may still be full", headline)
+		}
 
+		until(end)
 		sent := p.sent()
 		if len(sent) != 2 || !strings.Contains(sent[0].Subject, "is full") || !strings.Contains(sent[1].Subject, "may still be") {
 			p.t.Errorf("the messages are %+v, want one about a full queue, and one that it may still be full", sent)
