@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// This file compares the figures in a subject with the line.
+// This file compares the figures in a subject with the line. A count is judged by the time that it names, which may begin
+// before the fault.
 
 var (
 	lossText  = regexp.MustCompile(`loses ([\d.]+) % of its packets \(\d+ of \d+ in ([\d.]+) (s|min|h)\)`)
@@ -25,18 +26,11 @@ func (r *Result) checkFigure(subject string, at time.Duration) {
 	}
 
 	if m := lossText.FindStringSubmatch(subject); m != nil {
-		truth := r.Line.Loss
-		if r.Line.Kind != Steady {
-			truth = r.Line.meanLoss(at-duration(m[2], m[3]), at)
-		}
-		check(number(m[1]), 100*truth)
+		check(number(m[1]), 100*r.Line.meanLoss(at-duration(m[2], m[3]), at))
 	}
 
 	if m := countText.FindStringSubmatch(subject); m != nil && r.Line.Loss > 0 {
-		share := r.Line.At(at).Loss
-		if r.Line.Kind == Pulses || r.Line.Kind == Swings {
-			share = r.Line.meanLoss(at-duration(m[3], m[4]), at)
-		}
+		share := r.Line.meanLoss(at-duration(m[3], m[4]), at)
 		if lost, expected := number(m[1]), number(m[2])*share; !byChance(lost, expected) {
 			check(lost, expected)
 		}

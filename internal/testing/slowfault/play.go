@@ -274,17 +274,27 @@ func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truth
 		r.violate(RuleUnnamed, "%v is not in %q", set, w.Messages()[0].Text)
 	}
 
+	// The all-clear of an alarm waits while the line is urgent, so the cure may release it.
+	paged := slices.ContainsFunc(w.Messages(), func(m scenario.Message) bool { return m.Critical })
+	news := func() []scenario.Message {
+		after := w.Messages()[before:]
+		if paged && len(after) > 0 && after[0].Clear {
+			return after[1:]
+		}
+		return after
+	}
+
 	w.Reload(string(cured.Text))
-	for end := w.Now().Add(confirmWithin); before > 0 && len(w.Messages()) == before && w.Now().Before(end); {
+	for end := w.Now().Add(confirmWithin); before > 0 && len(news()) == 0 && w.Now().Before(end); {
 		w.Sleep(time.Second)
 	}
 
-	after := w.Messages()[before:]
-	for _, m := range after {
+	for _, m := range w.Messages()[before:] {
 		subject, _, _ := strings.Cut(m.Text, "\n")
 		r.AfterCure = append(r.AfterCure, subject)
 	}
 
+	after := news()
 	confirmed := len(after) == 1 && helped.MatchString(after[0].Text)
 	if before > 0 && !confirmed {
 		r.violate(RuleThanks, "%v; now: %s", after, w.Report(1).Standing.Reason)
