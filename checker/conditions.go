@@ -77,7 +77,7 @@ func pastFault(f *facts, i *Incident) units.Text {
 
 	switch i.Kind {
 	case policy.Unstable:
-		return units.Textf("the cluster was unstable, and has had no further alarm")
+		return units.Textf("the cluster was unstable for %s", lasted)
 	case incident.KindForcedQuorum:
 		return units.Textf("quorum was forced for %s", lasted)
 	case incident.KindNoSpareVote:
