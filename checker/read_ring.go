@@ -76,12 +76,18 @@ func readRing(f *facts, prev *ringState) localRing {
 // followID notices a new ring.
 func (m *ringState) followID(f *facts) {
 	id := f.in.Status.RingID
-	if !f.daemon.fresh || id == m.id || !f.daemon.membersVote() {
+	if !f.daemon.fresh || !f.daemon.membersVote() {
+		return
+	}
+	if id == m.id {
+		if m.members == nil { // The members are read apart from the ring id, and may come later.
+			m.members = f.daemon.members
+		}
 		return
 	}
 
 	repeats := m.repeats
-	if slices.Equal(m.members, f.daemon.members) {
+	if m.members != nil && slices.Equal(m.members, f.daemon.members) {
 		copy(repeats[1:], m.repeats[:])
 		repeats[0] = f.now
 	} else if len(f.daemon.members) > len(m.members) { // What kept a smaller ring from settling is repaired.
