@@ -7,8 +7,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
-// TestRingBeforeItsMembers: a starting agent may read the ring id before the members. Its first ring is no repeat, which would
-// count as a lost token, but the next ring with the same members is.
+// TestRingBeforeItsMembers: a starting agent may read the ring id before the members. Its first ring must not count as a
+// lost token, but the next ring with the same members must.
 func TestRingBeforeItsMembers(t *testing.T) {
 	var state ringState
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)

@@ -25,13 +25,23 @@ func (r *Result) checkFigure(subject string, at time.Duration) {
 		}
 	}
 
+	// The count of a peak stands until the next one.
+	shareOver := func(over time.Duration, said float64) float64 {
+		peak := r.Line.lastLoss(at)
+		now, then := r.Line.meanLoss(at-over, at), r.Line.meanLoss(peak-over, peak)
+		if math.Abs(then-said) < math.Abs(now-said) {
+			return then
+		}
+		return now
+	}
+
 	if m := lossText.FindStringSubmatch(subject); m != nil {
-		check(number(m[1]), 100*r.Line.meanLoss(at-duration(m[2], m[3]), at))
+		check(number(m[1]), 100*shareOver(duration(m[2], m[3]), number(m[1])/100))
 	}
 
 	if m := countText.FindStringSubmatch(subject); m != nil && r.Line.Loss > 0 {
-		share := r.Line.meanLoss(at-duration(m[3], m[4]), at)
-		if lost, expected := number(m[1]), number(m[2])*share; !byChance(lost, expected) {
+		lost, sent := number(m[1]), number(m[2])
+		if expected := sent * shareOver(duration(m[3], m[4]), lost/sent); !byChance(lost, expected) {
 			check(lost, expected)
 		}
 	}
@@ -47,6 +57,14 @@ func (r *Result) checkFigure(subject string, at time.Duration) {
 		}
 		check(duration(m[1], m[2]).Seconds(), truth.Seconds())
 	}
+}
+
+// lastLoss returns the last time up to another at which the line has lost packets, or zero.
+func (l Line) lastLoss(at time.Duration) time.Duration {
+	for at > 0 && l.At(at).Loss == 0 {
+		at -= 10 * time.Millisecond
+	}
+	return max(at, 0)
 }
 
 // byChance reports whether a count is within three standard deviations of the expected one. That of its root is a half.

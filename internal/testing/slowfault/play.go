@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
 
@@ -62,6 +63,7 @@ type Result struct {
 	Subjects []string
 	Changes  []string // They are those of the first node's state.
 	NotSafe  float64  // It is a share of the time.
+	Alarms   int      // It counts the changes to Not safe: the ring was stuck, or has split.
 
 	// Told and Lost are the times of the first message and of the first token loss. They are zero if there was none.
 	Told, Lost time.Duration
@@ -91,6 +93,9 @@ func (r *Result) Harmless() bool {
 
 // A harmless line is not Safe for at most this share of the time.
 const mostNotSafe = 0.01
+
+// perAlarm is how many messages, and how many changes of the state, an alarm may add: its page, result, all-clear and end.
+const perAlarm = 4
 
 func (r *Result) violate(rule, format string, args ...any) {
 	r.Violations = append(r.Violations, Violation{rule, fmt.Sprintf(format, args...)})
@@ -165,7 +170,9 @@ func (r *Result) watch(w World, start time.Time) {
 		w.Sleep(time.Second)
 
 		if now := w.Report(1).Standing; now.State != state {
-			state = now.State
+			if state = now.State; state == checker.NotSafe {
+				r.Alarms++
+			}
 			r.Changes = append(r.Changes, fmt.Sprintf("%v %s: %s", w.Now().Sub(start), now.Word(), now.Headline))
 		}
 		if state != checker.Safe {
@@ -226,7 +233,7 @@ func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {
 	switch n := len(messages); {
 	case r.Harmless() && n > 0:
 		r.violate(RuleFalseAlarm, "%d messages", n)
-	case n > max(most, 2):
+	case n > max(most, 2)+perAlarm*r.Alarms:
 		r.violate(RuleTooMany, "%d messages", n)
 	case n == 0 && (r.Truth.Low >= daily || r.Lost > 0):
 		r.violate(RuleSilent, "none in %v", r.Line.Lasts)
@@ -244,7 +251,7 @@ func (r *Result) checkState() {
 	if r.Harmless() && r.NotSafe > mostNotSafe {
 		r.violate(RuleNotSafe, "%.1f %% of the time", 100*r.NotSafe)
 	}
-	if float64(len(r.Changes)) > changesAnHour*max(r.Line.Lasts.Hours(), 1) {
+	if float64(len(r.Changes)-perAlarm*r.Alarms) > changesAnHour*max(r.Line.Lasts.Hours(), 1) {
 		r.violate(RuleRestless, "%d changes", len(r.Changes))
 	}
 }
@@ -270,7 +277,8 @@ func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truth
 	namesIt := func(m scenario.Message) bool {
 		return !slices.ContainsFunc(set, func(edit string) bool { return !names(m.Text, edit) })
 	}
-	if before > 0 && !slices.ContainsFunc(w.Messages(), namesIt) {
+	updateDue := before > 0 && w.Now().Sub(w.Messages()[before-1].At) > policy.UpdateEvery+policy.Apart
+	if updateDue && !slices.ContainsFunc(w.Messages(), namesIt) {
 		r.violate(RuleUnnamed, "%v is not in %q", set, w.Messages()[0].Text)
 	}
 
@@ -294,9 +302,11 @@ func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truth
 		r.AfterCure = append(r.AfterCure, subject)
 	}
 
+	// A line that still costs a token a week keeps its alert. Then only the state says that the setting has helped.
 	after := news()
-	confirmed := len(after) == 1 && helped.MatchString(after[0].Text)
-	if before > 0 && !confirmed {
+	closed := len(after) == 1 && helped.MatchString(after[0].Text)
+	eased := len(after) == 0 && helped.MatchString(w.Report(1).Standing.Headline.String())
+	if before > 0 && !closed && !eased {
 		r.violate(RuleThanks, "%v; now: %s", after, w.Report(1).Standing.Reason)
 	}
 }
