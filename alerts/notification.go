@@ -32,7 +32,7 @@ type Notification struct {
 	// than the warning said, and need not ring again.
 	Result bool
 
-	// Reunited is true if the message reports the end of a split whose fault goes on.
+	// Reunited is true if the message reports the end of a split, or of the danger of one, whose fault goes on.
 	Reunited bool
 }
 

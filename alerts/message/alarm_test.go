@@ -31,3 +31,20 @@ func TestAllClearBesideQueue(t *testing.T) {
 		}
 	}
 }
+
+// TestFaultOutlivesAlarm checks that only a cluster that has split is told that its split is over.
+func TestFaultOutlivesAlarm(t *testing.T) {
+	for divided, want := range map[bool]string{
+		true:  "the split is over, but the line loses packets",
+		false: "the cluster did not split, but the line loses packets",
+	} {
+		n := alertstest.Firing()
+		n.Reason, n.Reunited = alerts.Update, true
+		n.Incident.Alarm.Divided = divided
+		n.Incident.Fault.Text = units.TextOf("the line loses packets")
+
+		if subject := New(n, false).Subject; !strings.HasSuffix(subject, want) {
+			t.Errorf("the subject is %q, want %q", subject, want)
+		}
+	}
+}

@@ -216,8 +216,11 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 	if n.Clear() && n.Report != nil {
 		return story.Subject(n.Report, i.Alarm.Summary)
 	}
-	if n.Reunited {
+	if n.Reunited && i.Alarm.Divided {
 		return "the split is over, but " + i.Fault.Text.String()
+	}
+	if n.Reunited {
+		return "the cluster did not split, but " + i.Fault.Text.String()
 	}
 	if summary := summaryOf(n, i); summary != nil {
 		return story.Subject(n.Report, summary)
