@@ -33,16 +33,19 @@ func TestRealLines(t *testing.T) {
 	}
 }
 
-// TestRealPulses does the same with a line that loses packets in pulses.
+// TestRealPulses does the same with a line that loses packets in pulses. One comes every 10 s, so each count of
+// ten seconds holds a whole pulse. Much heavier pulses split the cluster, and are no slow fault.
 func TestRealPulses(t *testing.T) {
 	tier.Weekly(t, time.Friday)
 	lab.Require(t)
 	tier.RealTime(t)
 
-	line := slowfault.UnevenLoss(2*tier.Seed(t, 0), *lineLasts/2)
-	line.Cluster, line.Links = scenario.Cluster{Sites: []int{2, 1}, Links: 1}, 1
+	line := slowfault.Line{
+		Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Distance: 2 * time.Millisecond,
+		Loss: 0.06, Length: 3 * time.Second, Every: 7 * time.Second, Lasts: *lineLasts / 2,
+	}
 
-	playRealLine(t, build(t), line)
+	playRealLine(t, build(t), line.WithEvenPulses())
 }
 
 func playRealLine(t *testing.T, program string, line slowfault.Line) {

@@ -190,7 +190,7 @@ func (r *Result) watch(w World, start time.Time) {
 }
 
 // Linger lets the line go on after its cure. The daemons themselves must then lose their ring ten times as seldom, and
-// nobody is told anything more.
+// nobody is told anything more, unless a page is still to be taken back.
 func (r *Result) Linger(w World, lasts time.Duration) {
 	ring, before := w.Ring(), len(w.Messages())
 	for end := w.Now().Add(lasts); w.Now().Before(end); w.Sleep(time.Second) {
@@ -203,9 +203,22 @@ func (r *Result) Linger(w World, lasts time.Duration) {
 	if len(r.Cure) > 0 && 10*float64(r.CuredRings)/lasts.Hours() > float64(r.Rings)/r.Line.Lasts.Hours() {
 		r.violate(RuleCure, "%d new rings in %v with it, %d in %v without", r.CuredRings, lasts, r.Rings, r.Line.Lasts)
 	}
-	if more := w.Messages()[before:]; len(more) > 0 {
-		r.violate(RuleTooMany, "after the cure: %v", more)
+
+	all := w.Messages()
+	for k := before; k < len(all); k++ {
+		if k == 0 || !calms(all[k-1], all[k]) {
+			r.violate(RuleTooMany, "after the cure: %v", all[k])
+		}
 	}
+}
+
+// calms reports whether a message is the update of a critical alert that lowers its severity, or says that the setting has
+// helped. Both wait for their turn.
+func calms(last, next scenario.Message) bool {
+	staysOpen := !last.Resolved && !next.Resolved
+	waited := next.At.Sub(last.At) >= policy.UpdateEvery-time.Second // The receiver has taken the times.
+
+	return last.Critical && staysOpen && waited && (!next.Critical || helped.MatchString(next.Text))
 }
 
 func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {

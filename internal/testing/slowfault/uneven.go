@@ -32,6 +32,15 @@ func UnevenLoss(seed uint64, lasts time.Duration) Line {
 	return l.Shifted(seed)
 }
 
+// WithEvenPulses returns a line of Pulses whose pulses all have its Length, and begin after pauses of Every.
+func (l Line) WithEvenPulses() Line {
+	l.Kind, l.spells = Pulses, nil
+	for at := l.Every; at < l.Lasts+time.Hour; at += l.Length + l.Every {
+		l.spells = append(l.spells, spell{from: at, length: l.Length})
+	}
+	return l
+}
+
 // A wave is one part of the logarithm of the loss of Swings.
 type wave struct {
 	period        time.Duration
