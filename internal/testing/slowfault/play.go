@@ -11,7 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
 
@@ -79,6 +78,10 @@ type Result struct {
 
 	Violations []Violation
 
+	// curedAt is when the line got its cure, if it has one, and beforeCure counts the messages until then.
+	curedAt    time.Time
+	beforeCure int
+
 	// exhaustive is true if the model has simulated up to six weeks. Harmless then uses the rate instead of its upper bound.
 	exhaustive bool
 }
@@ -142,6 +145,7 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 	r.checkMessages(w.Messages(), start)
 	r.checkState()
 
+	r.curedAt, r.beforeCure = w.Now(), len(w.Messages())
 	if i := lineIncident(w.Report(1)); i != nil && !l.Changes() {
 		if i.Line.Judged() && i.Line.TokenLoss.Telling() {
 			r.Forecast = i.Line.TokenLoss
@@ -190,9 +194,9 @@ func (r *Result) watch(w World, start time.Time) {
 }
 
 // Linger lets the line go on after its cure. The daemons themselves must then lose their ring ten times as seldom, and
-// nobody is told anything more, unless a page is still to be taken back.
+// people get only good news.
 func (r *Result) Linger(w World, lasts time.Duration) {
-	ring, before := w.Ring(), len(w.Messages())
+	ring := w.Ring()
 	for end := w.Now().Add(lasts); w.Now().Before(end); w.Sleep(time.Second) {
 		if now := w.Ring(); now != ring {
 			ring = now
@@ -204,21 +208,7 @@ func (r *Result) Linger(w World, lasts time.Duration) {
 		r.violate(RuleCure, "%d new rings in %v with it, %d in %v without", r.CuredRings, lasts, r.Rings, r.Line.Lasts)
 	}
 
-	all := w.Messages()
-	for k := before; k < len(all); k++ {
-		if k == 0 || !calms(all[k-1], all[k]) {
-			r.violate(RuleTooMany, "after the cure: %v", all[k])
-		}
-	}
-}
-
-// calms reports whether a message is the update of a critical alert that lowers its severity, or says that the setting has
-// helped. Both wait for their turn.
-func calms(last, next scenario.Message) bool {
-	staysOpen := !last.Resolved && !next.Resolved
-	waited := next.At.Sub(last.At) >= policy.UpdateEvery-time.Second // The receiver has taken the times.
-
-	return last.Critical && staysOpen && waited && (!next.Critical || helped.MatchString(next.Text))
+	r.checkAfterCure(w.Messages())
 }
 
 func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {
@@ -253,10 +243,7 @@ func (r *Result) checkMessages(messages []scenario.Message, start time.Time) {
 	}
 }
 
-var (
-	diagnosis = regexp.MustCompile(`worse:|better:|the network between \w+ \w+ and|knet does not use|up to [\d.]+ %`)
-	helped    = regexp.MustCompile(`^\[over\].*the new setting works|the new setting has helped`)
-)
+var diagnosis = regexp.MustCompile(`worse:|better:|the network between \w+ \w+ and|knet does not use|up to [\d.]+ %`)
 
 func (r *Result) checkState() {
 	const changesAnHour = 6
@@ -267,71 +254,6 @@ func (r *Result) checkState() {
 	if float64(len(r.Changes)-perAlarm*r.Alarms) > changesAnHour*max(r.Line.Lasts.Hours(), 1) {
 		r.violate(RuleRestless, "%d changes", len(r.Changes))
 	}
-}
-
-// confirmWithin is how long the agents may take to say that a cure has helped.
-const confirmWithin = 3 * time.Minute
-
-// followCure edits corosync.conf as an instruction says.
-func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truthFor time.Duration) {
-	r.Cure = set
-
-	cured, err := cluster.With(whatif.Changes{Set: set})
-	if err != nil {
-		r.violate(RuleCure, "%v", err)
-		return
-	}
-
-	if r.Cured = r.Line.Truth(cured.Cluster, truthFor); 10*r.Cured.PerHour > r.Truth.PerHour {
-		r.violate(RuleCure, "%v leaves %.2g of %.2g token losses an hour", set, r.Cured.PerHour, r.Truth.PerHour)
-	}
-
-	before := len(w.Messages())
-	namesIt := func(m scenario.Message) bool {
-		return !slices.ContainsFunc(set, func(edit string) bool { return !names(m.Text, edit) })
-	}
-	updateDue := before > 0 && w.Now().Sub(w.Messages()[before-1].At) > policy.UpdateEvery+policy.Apart
-	if updateDue && !slices.ContainsFunc(w.Messages(), namesIt) {
-		r.violate(RuleUnnamed, "%v is not in %q", set, w.Messages()[0].Text)
-	}
-
-	// The all-clear of an alarm waits while the line is urgent, so the cure may release it.
-	paged := slices.ContainsFunc(w.Messages(), func(m scenario.Message) bool { return m.Critical })
-	news := func() []scenario.Message {
-		after := w.Messages()[before:]
-		if paged && len(after) > 0 && after[0].Clear {
-			return after[1:]
-		}
-		return after
-	}
-
-	w.Reload(string(cured.Text))
-	for end := w.Now().Add(confirmWithin); before > 0 && len(news()) == 0 && w.Now().Before(end); {
-		w.Sleep(time.Second)
-	}
-
-	for _, m := range w.Messages()[before:] {
-		subject, _, _ := strings.Cut(m.Text, "\n")
-		r.AfterCure = append(r.AfterCure, subject)
-	}
-
-	// A line that still costs a token a week keeps its alert. Then only the state says that the setting has helped.
-	after := news()
-	closed := len(after) == 1 && helped.MatchString(after[0].Text)
-	eased := len(after) == 0 && helped.MatchString(w.Report(1).Standing.Headline.String())
-	if before > 0 && !closed && !eased {
-		r.violate(RuleThanks, "%v; now: %s", after, w.Report(1).Standing.Reason)
-	}
-}
-
-// names reports whether a text asks for an edit such as "totem.token=5000".
-func names(text, edit string) bool {
-	key, value, _ := strings.Cut(edit, "=")
-	name := key[strings.LastIndex(key, ".")+1:]
-	if value == "" {
-		return strings.Contains(text, "remove `"+name+"`")
-	}
-	return strings.Contains(text, "set `"+name+": "+value+"`")
 }
 
 func (r *Result) String() string {
