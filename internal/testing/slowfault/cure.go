@@ -17,7 +17,10 @@ import (
 // confirmWithin is how long the agents may take to say that a cure has helped.
 const confirmWithin = 3 * time.Minute
 
-var helped = regexp.MustCompile(`^\[over\].*the new setting works|the new setting has helped`)
+var (
+	helped   = regexp.MustCompile(`^\[over\].*the new setting works|the new setting has helped`)
+	nextStep = regexp.MustCompile(`(?m)^Next: .*`)
+)
 
 // followCure edits corosync.conf as an instruction says.
 func (r *Result) followCure(w World, cluster whatif.Cluster, set []string, truthFor time.Duration) {
@@ -69,14 +72,14 @@ func (r *Result) checkAfterCure(all []scenario.Message) {
 		subject, _, _ := strings.Cut(all[k].Text, "\n")
 		r.AfterCure = append(r.AfterCure, fmt.Sprintf("%v after the cure: %s", all[k].At.Sub(r.curedAt).Round(time.Second), subject))
 
-		if k == 0 || !goodNews(all[k-1], all[k]) {
+		if k == 0 || !mayFollowCure(all[k-1], all[k]) {
 			r.violate(RuleTooMany, "after the cure: %s", all[k].Text)
 		}
 	}
 }
 
-// goodNews reports whether docs/incidents.md lets a message follow another once the line is cured.
-func goodNews(last, next scenario.Message) bool {
+// mayFollowCure reports whether docs/incidents.md lets a message follow another once the line is cured. An update needs news.
+func mayFollowCure(last, next scenario.Message) bool {
 	switch {
 	case last.Resolved:
 		return false
@@ -87,9 +90,10 @@ func goodNews(last, next scenario.Message) bool {
 	}
 
 	waited := next.At.Sub(last.At) >= policy.UpdateEvery-time.Second // The receiver has taken the times.
-	lowered := last.Critical && !next.Critical
+	raised, lowered := next.Critical && !last.Critical, last.Critical && !next.Critical
+	betterStep := nextStep.FindString(next.Text) != nextStep.FindString(last.Text)
 
-	return waited && (lowered || helped.MatchString(next.Text))
+	return waited && !raised && (lowered || betterStep || helped.MatchString(next.Text))
 }
 
 // names reports whether a text asks for an edit such as "totem.token=5000".

@@ -12,8 +12,9 @@ func TestMessagesAfterCure(t *testing.T) {
 	type message = scenario.Message
 
 	const (
-		hasHelped = "[critical] lab: the new setting has helped, but the line still loses packets"
-		works     = "[over] lab: the new setting works, but the line still loses packets"
+		hasHelped   = "[critical] lab: the new setting has helped, but the line still loses packets"
+		works       = "[over] lab: the new setting works, but the line still loses packets"
+		furtherCure = "[warning] lab: the line loses packets\nNext: set `token_retransmits_before_loss_const: 10`"
 	)
 
 	start := time.Date(2026, 3, 1, 2, 0, 0, 0, time.UTC)
@@ -30,6 +31,9 @@ func TestMessagesAfterCure(t *testing.T) {
 		"an all-clear":             {page, allClear, true},
 		"a lower severity":         {page, message{At: due}, true},
 		"the setting has helped":   {page, message{At: due, Critical: true, Text: hasHelped}, true},
+		"a further cure":           {warning, message{At: due, Text: furtherCure}, true},
+		"the same cure again":      {message{At: start, Text: furtherCure}, message{At: due, Text: furtherCure}, false},
+		"a higher severity":        {warning, message{At: due, Critical: true, Text: furtherCure}, false},
 		"an end without thanks":    {warning, message{At: early, Resolved: true, Text: "[over] lab: the line lost packets"}, false},
 		"a second all-clear":       {allClear, allClear, false},
 		"an update out of turn":    {page, message{At: early}, false},
@@ -37,7 +41,7 @@ func TestMessagesAfterCure(t *testing.T) {
 		"another warning":          {warning, message{At: due}, false},
 		"any message after an end": {end, end, false},
 	} {
-		if got := goodNews(c.last, c.next); got != c.want {
+		if got := mayFollowCure(c.last, c.next); got != c.want {
 			t.Errorf("%s: allowed is %t, want %t", name, got, c.want)
 		}
 	}

@@ -10,7 +10,7 @@
 //   - A figure is within a factor of 1.5 of the line's loss, gap or delay. A count of a few packets may differ by what chance explains.
 //   - No subject has the words of a diagnosis.
 //   - A message names the setting of the instruction. It makes token losses ten times as rare, and the agents then say that it has helped.
-//   - After it people get only good news: an all-clear, a lower severity, and that it has helped.
+//   - After it nobody is paged. People may get an all-clear, the end, and updates that have news and wait for their turn.
 //   - Without that setting, no message calls a backup, a decaying cable or a growing queue tolerated.
 package slowfault
 

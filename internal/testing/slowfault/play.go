@@ -194,7 +194,7 @@ func (r *Result) watch(w World, start time.Time) {
 }
 
 // Linger lets the line go on after its cure. The daemons themselves must then lose their ring ten times as seldom, and
-// people get only good news.
+// people get no more messages than the manual allows.
 func (r *Result) Linger(w World, lasts time.Duration) {
 	ring := w.Ring()
 	for end := w.Now().Add(lasts); w.Now().Before(end); w.Sleep(time.Second) {
