@@ -14,17 +14,7 @@ import (
 func (s *State) grade(e *Evidence) {
 	var open []Incident
 	for _, i := range s.Open {
-		i.consequences(e, s.overtaken(&i) || s.besideSplit(e, &i))
-		i.noteRemoval(e)
-		i.judgeSilence(e.Now, s.silence(&i))
-
-		s.judge(e, &i)
-		i.followLine(e.Now)
-		i.judgeCause(e.Now)
-		i.followAlarm(e)
-		i.followLevel(e.Now)
-		i.fillCounts()
-		i.classify()
+		s.gradeIncident(e, &i)
 
 		switch {
 		case i.Severity != OK:
@@ -34,6 +24,20 @@ func (s *State) grade(e *Evidence) {
 		}
 	}
 	s.Open = open
+}
+
+func (s *State) gradeIncident(e *Evidence, i *Incident) {
+	i.consequences(e, s.overtaken(i) || s.besideSplit(e, i))
+	i.noteRemoval(e)
+	i.judgeSilence(e.Now, s.silence(i))
+
+	s.judge(e, i)
+	i.followLine(e.Now)
+	i.judgeCause(e.Now)
+	i.followAlarm(e)
+	i.followLevel(e.Now)
+	i.fillCounts()
+	i.classify()
 }
 
 // judgeSilence drops the evidence that a silence has outdated. silence is the time for which none of the incident's paths

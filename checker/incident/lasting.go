@@ -37,6 +37,25 @@ func (s *State) placeLine(e *Evidence) {
 	}
 }
 
+// rehouseLine gives the line an incident of its own in the Step in which that of its alarm has ended. Without one, the
+// cluster would count as safe until the next Step.
+func (s *State) rehouseLine(e *Evidence) {
+	if e.Survey == nil {
+		return
+	}
+
+	line := e.Survey.Line
+	hadIt := func(i Incident) bool { return i.Ended.Equal(e.Now) && i.Line == line && len(i.Alarm.Starts) > 0 }
+	if !line.Judged() || !slices.ContainsFunc(s.Past, hadIt) {
+		return
+	}
+
+	if owner := s.houseLine(e, line); owner != nil && owner.Severity == OK { // It is new, and has not been graded.
+		owner.takeLine(line)
+		s.gradeIncident(e, owner)
+	}
+}
+
 // takeLine sets the line of an incident. While loss is counted anew, the last forecast holds.
 func (i *Incident) takeLine(line *Line) {
 	switch {

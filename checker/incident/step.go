@@ -120,6 +120,7 @@ func (s State) Step(e Evidence) State {
 	next.resets(&e, passed)
 	next.relate(&e)
 	next.grade(&e)
+	next.rehouseLine(&e)
 	next.joinPieces(&e)
 	next.joinStalls(&e)
 	return next

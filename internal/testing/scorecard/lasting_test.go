@@ -162,3 +162,32 @@ func TestAcceptedLoss(t *testing.T) {
 		}
 	})
 }
+
+// TestLossAfterAlarm: a line that loses packets is still a risk at the moment at which the incident of its alarm ends.
+func TestLossAfterAlarm(t *testing.T) {
+	tier.Nightly(t)
+
+	const s, cut, end = time.Second, 2 * time.Minute, 7 * time.Minute
+	b1 := []uint32{3}
+
+	c := Case{Name: "loss after an alarm", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{
+		{What: Loses, Nodes: b1, Link: AllLinks, From: 15 * s, Until: end + s, Loss: 0.018},
+		{What: Silent, Nodes: b1, Link: AllLinks, From: cut, Until: cut + 4*s},
+	}}
+
+	direct(t, c, func(p *player, until func(time.Duration)) {
+		for until(time.Minute); p.now() < end; until(p.now() + 50*time.Millisecond) {
+			for _, n := range p.nodes {
+				if n.agent.Report().Standing.State == checker.Safe {
+					p.t.Errorf("after %v %s is Safe", p.now(), n.Name)
+					return
+				}
+			}
+		}
+
+		hadAlarm := func(i checker.Incident) bool { return len(i.Alarm.Starts) > 0 }
+		if !slices.ContainsFunc(p.nodes[0].agent.Report().Past, hadAlarm) {
+			p.t.Error("no incident with an alarm has ended")
+		}
+	})
+}
