@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
 
@@ -62,7 +63,7 @@ type Result struct {
 	Subjects []string
 	Changes  []string // They are those of the first node's state.
 	NotSafe  float64  // It is a share of the time.
-	Alarms   int      // It counts the changes to Not safe: the ring was stuck, or has split.
+	Alarms   int      // It counts the times at which the ring was stuck, or has split.
 
 	// Told and Lost are the times of the first message and of the first token loss. They are zero if there was none.
 	Told, Lost time.Duration
@@ -167,20 +168,22 @@ func lineIncident(r *checker.Report) *checker.Incident {
 
 // watch reads the state of the first node each second. A line that becomes worse has shown all with its first token loss.
 func (r *Result) watch(w World, start time.Time) {
-	state, ring := w.Report(1).Standing.State, w.Ring()
+	state, ring, alarm := w.Report(1).Standing.State, w.Ring(), time.Time{}
 
 	seconds, notSafe := 0, 0
 	for ; w.Now().Sub(start) < r.Line.Lasts && (r.Lost == 0 || r.Line.Kind != Filling); seconds++ {
 		w.Sleep(time.Second)
 
 		if now := w.Report(1).Standing; now.State != state {
-			if state = now.State; state == checker.NotSafe {
-				r.Alarms++
-			}
+			state = now.State
 			r.Changes = append(r.Changes, fmt.Sprintf("%v %s: %s", w.Now().Sub(start), now.Word(), now.Headline))
 		}
 		if state != checker.Safe {
 			notSafe++
+		}
+		if began := newestAlarm(w, r.Line); began.Sub(alarm) >= policy.ClearAfter {
+			alarm = began
+			r.Alarms++
 		}
 		if now := w.Ring(); now != ring {
 			ring = now
@@ -191,6 +194,19 @@ func (r *Result) watch(w World, start time.Time) {
 		}
 	}
 	r.NotSafe = float64(notSafe) / float64(seconds)
+}
+
+// newestAlarm returns when the newest alarm of any node began, or zero. The state does not show each: one may last less than
+// a second, and not all nodes have it.
+func newestAlarm(w World, l Line) (began time.Time) {
+	for _, n := range l.Cluster.Nodes() {
+		for _, i := range w.Report(n.ID).Incidents {
+			if since := i.Alarm.Since(); since.After(began) {
+				began = since
+			}
+		}
+	}
+	return began
 }
 
 // Linger lets the line go on after its cure. The daemons themselves must then lose their ring ten times as seldom, and
@@ -258,8 +274,8 @@ func (r *Result) checkState() {
 
 func (r *Result) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n  truth %.2g/h (%.2g to %.2g), %d new rings, first token loss %v; not Safe %.1f %%, %d changes",
-		r.Line, r.Truth.PerHour, r.Truth.Low, r.Truth.High, r.Rings, r.Lost, 100*r.NotSafe, len(r.Changes))
+	fmt.Fprintf(&b, "%s\n  truth %.2g/h (%.2g to %.2g), %d new rings, first token loss %v; not Safe %.1f %%, %d changes, %d alarms",
+		r.Line, r.Truth.PerHour, r.Truth.Low, r.Truth.High, r.Rings, r.Lost, 100*r.NotSafe, len(r.Changes), r.Alarms)
 
 	if f := r.Forecast; f != nil {
 		fmt.Fprintf(&b, "; forecast %.2g/h (%.2g to %.2g)", f.PerHour, f.Low, f.High)
