@@ -32,7 +32,7 @@ func TestAllClearBesideQueue(t *testing.T) {
 	}
 }
 
-// TestFaultOutlivesAlarm checks that only a cluster that has split is told that its split is over.
+// TestFaultOutlivesAlarm checks that a message says "the split is over" only after a split.
 func TestFaultOutlivesAlarm(t *testing.T) {
 	for divided, want := range map[bool]string{
 		true:  "the split is over, but the line loses packets",

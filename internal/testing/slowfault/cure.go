@@ -14,7 +14,7 @@ import (
 
 // This file applies the cure of a line, and judges what the agents say about it.
 
-// confirmWithin is how long the agents may take to say that a cure has helped.
+// The agents must confirm a cure within this time.
 const confirmWithin = 3 * time.Minute
 
 var (
@@ -91,9 +91,10 @@ func mayFollowCure(last, next scenario.Message) bool {
 
 	waited := next.At.Sub(last.At) >= policy.UpdateEvery-time.Second // The receiver has taken the times.
 	raised, lowered := next.Critical && !last.Critical, last.Critical && !next.Critical
-	betterStep := nextStep.FindString(next.Text) != nextStep.FindString(last.Text)
+	otherStep := nextStep.FindString(next.Text) != nextStep.FindString(last.Text)
+	hasNews := lowered || otherStep || helped.MatchString(next.Text)
 
-	return waited && !raised && (lowered || betterStep || helped.MatchString(next.Text))
+	return waited && hasNews && !raised
 }
 
 // names reports whether a text asks for an edit such as "totem.token=5000".
