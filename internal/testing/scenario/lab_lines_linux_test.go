@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
@@ -106,6 +107,15 @@ func lineRules(l slowfault.Line, s slowfault.State) (all []impair.Rule) {
 		}
 	}
 	return all
+}
+
+// Report ends the test if an agent gives none: a line stops no agent, and a node that is not watched proves nothing.
+func (w *labLine) Report(node uint32) *checker.Report {
+	r := w.labWorld.Report(node)
+	if r == nil {
+		w.t.Fatalf("the agent of %s gives no report", w.node(node).Name())
+	}
+	return r
 }
 
 func (w *labLine) Conf() string { return w.lab.Conf() }
