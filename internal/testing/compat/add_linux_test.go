@@ -78,7 +78,8 @@ func store(t *testing.T, dir string) {
 	}
 }
 
-// storeIncident runs agents until a cut has been reported and its incident has ended.
+// storeIncident runs agents until a cut has been reported and its incident has ended. They stop in a second cut, which
+// is acknowledged.
 func (c *cluster) storeIncident(program string) {
 	c.start(program, program, program)
 	defer c.stop()
@@ -90,6 +91,10 @@ func (c *cluster) storeIncident(program string) {
 	awaitReports(c.nodes[:1], "has ended the incident", func(r *checker.Report) bool { return len(r.Past) > 0 })
 
 	writeFile(c.t, pve1.file("report.json"), pve1.must(program, "report", "--json"))
+	writeFile(c.t, pve1.file("redacted.json"), pve1.must(program, "incidents", "3", "--redact"))
+
+	c.cutOffThird()
+	pve1.must(program, "silence", "--state-dir", pve1.stateDir, "--fault", "3", "--reason", "ticket-4711")
 }
 
 func (h *host) storeSoak(program string) {

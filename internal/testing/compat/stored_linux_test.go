@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -66,6 +67,7 @@ func openStored(t *testing.T, dir string) []string {
 		{"state/traces/*.trace", r.trace},
 		{"check.json", r.savedAnswer},
 		{"soak.json.gz", r.soak},
+		{"redacted.json", r.redactedIncident},
 		{"hub.db", r.hub},
 		{"state/history.db", r.history},
 		{"state/incidents.json", r.agent},
@@ -128,6 +130,25 @@ func (r *reading) savedAnswer(name string) {
 	r.note(name, "check diff has status %d and reads %s%s", diff.status, measured, diff.stderr)
 }
 
+func (r *reading) redactedIncident(name string) {
+	f, t, err := feedback.Decode(bytes.NewReader(readFile(r.t, r.file(name))))
+	if err != nil {
+		r.note(name, "%v", err)
+		return
+	}
+
+	r.note(name, "by node %d, %d versions of corosync.conf, %d paths", f.Node, len(f.Corosync), len(t.Paths))
+	r.noteMessages(name, f.Messages)
+}
+
+func (r *reading) noteMessages(name string, messages []feedback.Message) {
+	for _, m := range messages {
+		if m.At.Before(r.written) {
+			r.note(name, "message at %s about %s", m.At.UTC().Format(time.RFC3339Nano), m.Key)
+		}
+	}
+}
+
 // soakCommand makes, or reads, a soak of four seconds.
 var soakCommand = strings.Fields(
 	"check --json --soak 4s --state soak.json.gz --config corosync.conf --peer new=127.0.0.1 --open")
@@ -179,6 +200,14 @@ func (r *reading) agent(name string) {
 
 	r.await("the agent has its paths", func() bool { return len(r.report().Paths) > 0 })
 	report := r.report()
+	if slices.Contains(before, "state/messages.json") {
+		r.noteMessages("state/messages.json", decode[feedback.File](r.t, r.must(r.program, "incidents", "3", "--redact")).Messages)
+	}
+	for line := range strings.Lines(r.must(r.program, "silence", "--state-dir", r.stateDir)) {
+		if strings.Contains(line, "ticket-4711") {
+			r.note(name, "silence lists the acknowledgement of %s", strings.Fields(line)[0])
+		}
+	}
 	r.stop()
 
 	// An incident that was open may have ended by now, or go on, so only its beginning is compared.
