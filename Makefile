@@ -64,11 +64,10 @@ analyze:
 	$(GO) mod tidy -diff
 vulncheck: ## known vulnerabilities in the libraries and in Go that the programs can reach (needs the internet)
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
-compat: not-on-a-node ## compare the working tree with every release (all but the Go API needs root)
+compat: not-on-a-node ## compare the working tree with the last release, and open the files of every release (root)
 	@NIGHTLY=on $(TEST) -count=1 -timeout 20m ./internal/testing/compat
 add-release: not-on-a-node ## record the last commit as a release that later commits must stay compatible with (root; NAME=v1.2.3)
 	$(GO) test -tags byhand -count=1 -timeout 20m -run TestAddRelease ./internal/testing/compat -add '$(or $(NAME),$(error name the release: NAME=v1.2.3))'
-	RECORD_EXPORTED=1 $(GO) test -count=1 -run TestNoNewExportedNames ./internal/testing/arch
 fuzz: not-on-a-node ## every fuzz target for FUZZTIME (10s)
 	@$(SAME) GO=$(GO) .ci/fuzz $(FUZZTIME)
 bench: not-on-a-node ## all benchmarks

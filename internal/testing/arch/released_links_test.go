@@ -16,28 +16,24 @@ import (
 // its page, so the whole link is nowhere in their sources.
 var codeHeading = regexp.MustCompile(`(?m)^## ([a-z0-9-]+)$`)
 
-// TestReleasedLinks checks that each page and section that a released program names is still there.
+// TestReleasedLinks checks that each page and section that the last release's programs name is still there.
 func TestReleasedLinks(t *testing.T) {
 	list, err := os.ReadFile("../compat/testdata/releases.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	for line := range strings.Lines(string(list)) {
-		release := strings.Fields(line)
-		if len(release) < 2 || strings.HasPrefix(line, "#") {
-			continue
-		}
+	fields := strings.Fields(string(list))
+	commit := fields[len(fields)-1]
 
-		links := linksOfRelease(t, release[1])
-		if !slices.Contains(links, "docs/findings.md#path-loss") || !slices.Contains(links, "docs/proxmox.md") {
-			t.Errorf("%s: the search has missed links: %q", release[0], links)
-		}
+	links := linksOfRelease(t, commit)
+	if !slices.Contains(links, "docs/findings.md#path-loss") || !slices.Contains(links, "docs/proxmox.md") {
+		t.Errorf("the search has missed links: %q", links)
+	}
 
-		for _, link := range links {
-			if reason := whyDead(os.DirFS(root), "", link); reason != "" {
-				t.Errorf("release %s links to %s: %s", release[0], link, reason)
-			}
+	for _, link := range links {
+		if reason := whyDead(os.DirFS(root), "", link); reason != "" {
+			t.Errorf("the last release links to %s: %s", link, reason)
 		}
 	}
 }

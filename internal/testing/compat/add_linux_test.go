@@ -44,10 +44,16 @@ func TestAddRelease(t *testing.T) {
 	store(t, r.file("stored"))
 	writeLines(t, r.file("stored.txt"), openStored(t, r.file("stored")))
 
-	if !t.Failed() {
-		line := fmt.Sprintf("%s %s surface stored api agent meanings\n", r.name, r.commit)
-		writeFile(t, releasesFile, string(readFile(t, releasesFile))+line)
+	if t.Failed() {
+		return
 	}
+
+	for _, name := range []string{"surface.txt", "corrected.txt"} { // Only the last release needs these.
+		if err := os.Remove(lastRelease(t).file(name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	writeFile(t, releasesFile, fmt.Sprintf("%s%s %s\n", readFile(t, releasesFile), r.name, r.commit))
 }
 
 func writeLines(t *testing.T, name string, lines []string) {

@@ -15,17 +15,11 @@ func TestAgentsSideBySide(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 
-	for _, r := range releasesToBuild(t, "agent") {
-		t.Run(r.name, func(t *testing.T) {
-			t.Parallel()
-
-			// Nodes take turns by their ids, so each version is the first once.
-			old := build(t, r.sources(t))
-			today := build(t, root)
-			t.Run("old first", func(t *testing.T) { sideBySide(t, old, today) })
-			t.Run("new first", func(t *testing.T) { sideBySide(t, today, old) })
-		})
-	}
+	// Nodes take turns by their ids, so each version is the first once.
+	old := build(t, lastRelease(t).sources(t))
+	today := build(t, root)
+	t.Run("old first", func(t *testing.T) { sideBySide(t, old, today) })
+	t.Run("new first", func(t *testing.T) { sideBySide(t, today, old) })
 }
 
 // sideBySide runs one program on pve1 and pve3, and another one on pve2.

@@ -23,8 +23,7 @@ func TestMeanings(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 
-	releases := releasesFor(t, "meanings")
-	last := releases[len(releases)-1]
+	last := lastRelease(t)
 	versions := []string{last.sources(t), root}
 	kinds := []struct {
 		name    string

@@ -9,12 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
-
-	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 const (
@@ -45,43 +42,32 @@ func TestMain(m *testing.M) {
 type release struct {
 	name   string
 	commit string
-	tests  []string
 }
 
 // file returns the name of a file that was recorded for the release.
 func (r release) file(name string) string { return filepath.Join("testdata", r.name, name) }
 
-// releasesFor returns the releases that a kind of test applies to, oldest first.
-func releasesFor(t *testing.T, test string) []release {
+// releases returns all releases, oldest first.
+func releases(t *testing.T) []release {
 	t.Helper()
 	dependOnSources(t)
 
 	var found []release
 	for _, line := range readLines(t, releasesFile) {
-		fields := strings.Fields(line)
-		if len(fields) < 3 {
-			t.Fatalf("%s: %q is not a name, a commit and tests", releasesFile, line)
+		name, commit, ok := strings.Cut(line, " ")
+		if !ok {
+			t.Fatalf("%s: %q is not a name and a commit", releasesFile, line)
 		}
-
-		r := release{name: fields[0], commit: fields[1], tests: fields[2:]}
-		if slices.Contains(r.tests, test) {
-			found = append(found, r)
-		}
-	}
-
-	if len(found) == 0 {
-		t.Fatalf("%s: no release has the test %q", releasesFile, test)
+		found = append(found, release{name, commit})
 	}
 	return found
 }
 
-// releasesToBuild is releasesFor for a test that compiles each release. The gate has only the last one.
-func releasesToBuild(t *testing.T, test string) []release {
+func lastRelease(t *testing.T) release {
 	t.Helper()
 
-	all := releasesFor(t, test)
-	last := all[len(all)-1:]
-	return tier.Pick(last, last, all)
+	all := releases(t)
+	return all[len(all)-1]
 }
 
 // dependOnSources reads every folder of the working tree. The go command does not see what other programs read for a

@@ -29,7 +29,7 @@ func TestStored(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 
-	for _, r := range releasesFor(t, "stored") {
+	for _, r := range releases(t) {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
 

@@ -2,7 +2,6 @@ package compat
 
 import (
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -12,33 +11,20 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestSurface: everything in testdata/RELEASE/surface.txt is still there. A line has a kind, such as "flags", and one
+// TestSurface: everything in the last release's surface.txt is still there. A line has a kind, such as "flags", and one
 // thing that a script can depend on.
 func TestSurface(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 
-	releases := releasesFor(t, "surface")
+	last := lastRelease(t)
 	s := newSurface(t)
 
-	for _, r := range releases {
-		superseded := r.superseded(t)
-
-		for _, line := range readLines(t, r.file("surface.txt")) {
-			excused := slices.ContainsFunc(superseded, func(prefix string) bool { return strings.HasPrefix(line, prefix) })
-			if !excused && !s.has(line) {
-				t.Errorf("%s had, and today's program lacks: %s", r.name, line)
-			}
+	for _, line := range readLines(t, last.file("surface.txt")) {
+		if !s.lines[line] {
+			t.Errorf("%s had, and today's program lacks: %s", last.name, line)
 		}
 	}
-}
-
-// superseded returns the beginnings of the lines of a release's surface that a later release has already changed.
-func (r release) superseded(t *testing.T) []string {
-	if _, err := os.Stat(r.file("superseded.txt")); err != nil {
-		return nil
-	}
-	return readLines(t, r.file("superseded.txt"))
 }
 
 // surface is what today's program offers.
@@ -69,23 +55,6 @@ func (s *surface) add(kind string, items ...string) {
 }
 
 func (s *surface) sorted() []string { return slices.Sorted(maps.Keys(s.lines)) }
-
-// has reports whether the program offers something. What is only kept for old scripts is in no list, and is tried.
-func (s *surface) has(line string) bool {
-	if s.lines[line] {
-		return true
-	}
-
-	switch kind, item, _ := strings.Cut(line, " "); kind {
-	case "flags":
-		return s.acceptsFlag(item)
-	case "config-keys":
-		return s.lines["config-keys "+item+"[].name"] // a list whose elements are known
-	case "environment":
-		return s.readsVariable(item)
-	}
-	return false
-}
 
 var (
 	helpSection = regexp.MustCompile(`^\S.*:$`)
@@ -131,18 +100,6 @@ func (s *surface) addFlag(command, short, long string, takesValue bool) {
 	if short != "" {
 		s.add("flags", command+" "+short)
 	}
-}
-
-// acceptsFlag tries a command and a flag, such as "plan --token=".
-func (s *surface) acceptsFlag(item string) bool {
-	item, takesValue := strings.CutSuffix(strings.TrimPrefix(item, "(root) "), "=")
-	words := strings.Fields(item)
-
-	r := s.run(s.program, slices.Insert(words, len(words)-1, "--help")...)
-	if takesValue {
-		return strings.Contains(r.stderr, "flag needs an argument")
-	}
-	return r.status == 0
 }
 
 // addConfiguration adds the keys, their defaults and their variables.

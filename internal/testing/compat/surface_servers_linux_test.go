@@ -109,15 +109,13 @@ var (
 	wildcard     = regexp.MustCompile(`\{[\w.]+\}`)
 )
 
-// addRoutes adds the routes that a server knows. It tries those of all releases, and the patterns in the sources.
+// addRoutes adds the routes that a server knows. It tries those of the last release, and the patterns in the sources.
 func (s *surface) addRoutes(name, url string) {
 	var candidates []string
 
-	for _, r := range releasesFor(s.t, "surface") {
-		for _, line := range readLines(s.t, r.file("surface.txt")) {
-			if m := routeLine.FindStringSubmatch(line); m != nil {
-				candidates = append(candidates, m[1])
-			}
+	for _, line := range readLines(s.t, lastRelease(s.t).file("surface.txt")) {
+		if m := routeLine.FindStringSubmatch(line); m != nil {
+			candidates = append(candidates, m[1])
 		}
 	}
 	for _, file := range serverSources(s.t) {

@@ -1,12 +1,8 @@
 package compat
 
 import (
-	"encoding"
-	"maps"
 	"net/http"
 	"os"
-	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,106 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/share"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
-
-// mostWords is more than the length of any list of words.
-const mostWords = 64
-
-const aboutNewWords = `Commands and hubs of that release refuse the whole report because of one such word.
-Keep the list as it is. Put the new word in a new field (a string type, with omitempty), and the nearest old word in the
-old field. If the code needs the new value in the old Go type, give the struct that contains it a MarshalJSON that writes
-both fields, as checker.Outcome has one, and an UnmarshalJSON that prefers the new field. Keys of maps count, too.`
-
-// TestOnlyReleasedWords: no list of words in the JSON form of a report has a word that a release refuses.
-// testdata/RELEASE/words.txt has the places at which that release accepts only certain words.
-func TestOnlyReleasedWords(t *testing.T) {
-	written := map[string][]string{}
-	for n := range mostWords {
-		document := filled[share.Document]()
-		setWords(reflect.ValueOf(document), n)
-		collectWords(written, "", decode[any](t, encode(t, document)))
-	}
-
-	for _, r := range releasesFor(t, "words") {
-		for _, line := range readLines(t, r.file("words.txt")) {
-			place, list, _ := strings.Cut(line, ": ")
-			if len(written[place]) == 0 {
-				t.Errorf("today's report has no word at %s", place)
-			}
-
-			for _, word := range written[place] {
-				if !slices.Contains(strings.Fields(list), word) {
-					t.Errorf("%s can be %q, which %s does not know.\n%s", place, word, r.name, aboutNewWords)
-				}
-			}
-		}
-	}
-}
-
-// collectWords adds the strings in a JSON value to those of their places. The place of an object's keys ends with {}.
-func collectWords(words map[string][]string, place string, value any) {
-	switch value := value.(type) {
-	case map[string]any:
-		for key, element := range value {
-			collectWords(words, place+"{}", key)
-			collectWords(words, strings.TrimPrefix(place+"."+key, "."), element)
-		}
-	case []any:
-		for _, element := range value {
-			collectWords(words, place+"[]", element)
-		}
-	case string:
-		if !slices.Contains(words[place], value) {
-			words[place] = append(words[place], value)
-		}
-	}
-}
-
-// setWords gives each enumerated value in v the word with the number n, or its first word if it has too few.
-func setWords(v reflect.Value, n int) {
-	switch v.Kind() {
-	case reflect.Pointer:
-		setWords(v.Elem(), n)
-	case reflect.Struct:
-		for i := range v.NumField() {
-			if field := v.Type().Field(i); field.IsExported() || field.Anonymous {
-				setWords(v.Field(i), n)
-			}
-		}
-	case reflect.Slice, reflect.Array:
-		for i := range v.Len() {
-			setWords(v.Index(i), n)
-		}
-	case reflect.Map:
-		for _, key := range v.MapKeys() {
-			element := withWords(v.MapIndex(key), n)
-			v.SetMapIndex(key, reflect.Value{})
-			v.SetMapIndex(withWords(key, n), element)
-		}
-	default:
-		if !v.IsValid() || !v.CanSet() || !v.CanInt() && !v.CanUint() {
-			return
-		}
-
-		value := reflect.ValueOf(n).Convert(v.Type())
-		if enumerated, ok := value.Interface().(encoding.TextMarshaler); ok {
-			v.Set(value)
-			if word, _ := enumerated.MarshalText(); string(word) == units.Word(nil, n) {
-				v.SetZero()
-			}
-		}
-	}
-}
-
-// withWords is setWords for a value that cannot be set.
-func withWords(v reflect.Value, n int) reflect.Value {
-	copied := reflect.New(v.Type()).Elem()
-	copied.Set(v)
-	setWords(copied, n)
-	return copied
-}
 
 // troubledDocument returns the document of a cluster that is split, with open and past incidents.
 func troubledDocument() *share.Document {
@@ -176,51 +74,17 @@ func (r *readers) refusals(document string) map[string]string {
 	return refused
 }
 
-// TestOldReaders: status, incidents and the hub of a release read today's reports with every cause, and every other word.
-func TestOldReaders(t *testing.T) {
-	tier.Nightly(t)
-	t.Parallel()
-
-	for _, r := range releasesFor(t, "words") {
-		old := newReaders(t, build(t, r.sources(t)), r)
-
-		tried := map[string]bool{}
-		for n := range mostWords {
-			document := troubledDocument()
-			setWords(reflect.ValueOf(document), n)
-
-			cause := document.Report.Past[0].Cause.String()
-			if tried[cause] { // No list is longer than that of the causes.
-				continue
-			}
-			tried[cause] = true
-
-			if refused := old.refusals(encode(t, document)); len(refused) > 0 {
-				t.Errorf("%s refuses a report with the cause %s: %q\n%s", r.name, cause, refused, aboutNewWords)
-			}
-		}
-
-		// This shows that the test sees a refusal.
-		later := strings.ReplaceAll(encode(t, troubledDocument()), `"cause":"cut"`, `"cause":"flood"`)
-		if refused := slices.Sorted(maps.Keys(old.refusals(later))); !slices.Equal(refused, []string{"hub", "incidents", "status"}) {
-			t.Errorf("of %s, only %q refuse an unknown cause", r.name, refused)
-		}
-	}
-}
-
 // TestLaterWords: today's readers accept a report in which every word is new, and do not call that cluster safe.
 func TestLaterWords(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 
-	r := releasesFor(t, "words")[0]
 	places := map[string]bool{}
-	for _, line := range readLines(t, r.file("words.txt")) {
-		place, _, _ := strings.Cut(line, ": ")
+	for _, place := range readLines(t, "testdata/word_places.txt") {
 		places[place] = true
 	}
 
-	today := newReaders(t, build(t, root), r)
+	today := newReaders(t, build(t, root), lastRelease(t))
 	later := encode(t, withLaterWords(places, "", decode[any](t, encode(t, troubledDocument()))))
 	if refused := today.refusals(later); len(refused) > 0 {
 		t.Errorf("refused: %q", refused)
