@@ -64,10 +64,10 @@ func (tell narrator) keepsOff(i *Incident) bool {
 }
 
 // cautious adds the warning against `pvecm expected` to any instruction on a node without quorum. That command is what
-// administrators know, and it can make guests run twice. It also puts the repair of a faulty disk first, and takes the
-// deadline from a repair that is not enough.
+// administrators know, and it can make guests run twice. It also puts the repair of a faulty disk or a dead link first,
+// and takes the deadline from a repair that is not enough.
 func cautious(f *facts, in incident.Instruction) incident.Instruction {
-	in = diskFirst(f, in)
+	in = diskFirst(f, spareLastLink(f, in))
 	if lacksQuorum(f) && urgency.Pressing(in) {
 		in.Avoid = incident.AvoidForcedQuorum
 	}
