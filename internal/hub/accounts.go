@@ -44,7 +44,7 @@ func (h *hub) start(w http.ResponseWriter, r *http.Request, account, report stri
 }
 
 func (h *hub) loginPage(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	return h.show(w, http.StatusOK, "login", view{By: by, Title: "Sign in", Next: r.FormValue("report"), Data: h.OIDC != nil})
+	return h.show(w, r, http.StatusOK, "login", view{By: by, Title: "Sign in", Next: r.FormValue("report"), Data: h.OIDC != nil})
 }
 
 // An address may try maxRefused wrong passwords for an account in refusedPeriod. They are counted in the audit log,
@@ -127,7 +127,7 @@ func (h *hub) showAccount(w http.ResponseWriter, r *http.Request, by store.Token
 	if err != nil {
 		return err
 	}
-	return h.show(w, http.StatusOK, "account", view{By: by, Title: "Account " + by.Owner, Data: struct {
+	return h.show(w, r, http.StatusOK, "account", view{By: by, Title: "Account " + by.Owner, Data: struct {
 		Tokens []store.Token
 		Groups []string
 		New    *newKey
@@ -182,7 +182,7 @@ func (h *hub) showAdmin(w http.ResponseWriter, r *http.Request, by store.Token, 
 	if err != nil {
 		return err
 	}
-	return h.show(w, http.StatusOK, "admin", view{By: by, Title: "Administration", Data: struct {
+	return h.show(w, r, http.StatusOK, "admin", view{By: by, Title: "Administration", Data: struct {
 		Accounts []store.Account
 		Events   []store.Event
 		Name     string // of an account that was just made
@@ -202,11 +202,4 @@ func (h *hub) addAccount(w http.ResponseWriter, r *http.Request, by store.Token)
 func (h *hub) setGroups(w http.ResponseWriter, r *http.Request, _ store.Token) error {
 	groups := strings.FieldsFunc(r.PostForm.Get("groups"), func(c rune) bool { return c == ',' || c == ' ' })
 	return redirect(w, r, "/admin", h.Store.SetGroups(r.Context(), r.PathValue("name"), groups))
-}
-
-func (h *hub) removeAccount(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	if r.PathValue("name") == by.Owner {
-		return &failure{http.StatusUnprocessableEntity, "this is your own account", "another administrator can remove it"}
-	}
-	return redirect(w, r, "/admin", h.Store.RemoveAccount(r.Context(), r.PathValue("name")))
 }

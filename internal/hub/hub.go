@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	_ "embed"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"html/template"
@@ -88,6 +89,7 @@ func (h *hub) routes() []route {
 		{"GET /reports/{id}/sharing", account, h.sharing, ""},
 		{"POST /reports/{id}/audience", account, h.setAudience, "change who sees a report"},
 		{"POST /reports/{id}/links", account, h.addLink, "make a link to a report"},
+		{"GET /reports/{id}/delete", account, h.askDeleteReport, ""},
 		{"POST /reports/{id}/delete", account, h.deleteReport, "delete a report"},
 		{"GET /account", account, h.account, ""},
 		{"POST /account/password", account, h.setPassword, "change a password"},
@@ -97,7 +99,11 @@ func (h *hub) routes() []route {
 		{"GET /admin", admin, h.admin, ""},
 		{"POST /admin/accounts", admin, h.addAccount, "add an account"},
 		{"POST /admin/accounts/{name}/groups", admin, h.setGroups, "change the groups of an account"},
+		{"GET /admin/accounts/{name}/delete", admin, h.askRemoveAccount, ""},
 		{"POST /admin/accounts/{name}/delete", admin, h.removeAccount, "remove an account"},
+		{"GET /admin/reports", admin, h.listShared, ""},
+		{"GET /admin/reports/{id}/withdraw", admin, h.askWithdraw, ""},
+		{"POST /admin/reports/{id}/withdraw", admin, h.withdraw, "withdraw a report"},
 
 		{"POST /api/v1/reports", uploader, h.upload, "upload a report"},
 		{"GET /api/v1/reports", anybody, h.search, ""},
@@ -108,7 +114,12 @@ func (h *hub) routes() []route {
 // New returns the handler of a hub.
 func New(c Config) (http.Handler, error) {
 	t := page.New("")
-	t.Funcs(template.FuncMap{"day": func(t time.Time) string { return t.Format("2 Jan 2006 15:04") }, "url": func() string { return c.URL }})
+	t.Funcs(template.FuncMap{
+		"day":      day,
+		"url":      func() string { return c.URL },
+		"audience": describeAudience,
+		"choices":  audienceChoices,
+	})
 	if _, err := t.Parse(pages); err != nil {
 		return nil, err
 	}
@@ -136,6 +147,8 @@ func New(c Config) (http.Handler, error) {
 	}
 	return web.Secured(protection.Handler(mux), ""), nil
 }
+
+func day(t time.Time) string { return t.Format("2 Jan 2006 15:04") }
 
 // failure is an error with an HTTP status.
 type failure struct {
@@ -217,7 +230,7 @@ func (h *hub) fail(w http.ResponseWriter, r *http.Request, by store.Token, err e
 		reply(w, f.status, map[string]string{"error": f.reason, "hint": f.hint})
 		return
 	}
-	if err := h.show(w, f.status, "error", view{By: by, Title: f.reason, Data: f.hint, Next: r.PathValue("id")}); err != nil {
+	if err := h.show(w, r, f.status, "error", view{By: by, Title: f.reason, Data: f.hint, Next: r.PathValue("id")}); err != nil {
 		http.Error(w, f.reason, f.status)
 	}
 }
@@ -252,16 +265,40 @@ func redirect(w http.ResponseWriter, r *http.Request, page string, err error) er
 	return err
 }
 
+// done shows another page with a notice that says what a request has done. A cookie carries the notice, so that no link
+// can make the hub say anything.
+func (h *hub) done(w http.ResponseWriter, r *http.Request, page, notice string) error {
+	h.setCookie(w, h.noticeCookie(), base64.RawURLEncoding.EncodeToString([]byte(notice)), time.Minute)
+	return redirect(w, r, page, nil)
+}
+
+func (h *hub) noticeCookie() string { return h.cookie() + "-notice" }
+
+// takeNotice returns the notice of the previous request, once.
+func (h *hub) takeNotice(w http.ResponseWriter, r *http.Request) string {
+	c, err := r.Cookie(h.noticeCookie())
+	if err != nil {
+		return ""
+	}
+	h.setCookie(w, c.Name, "", -time.Second)
+
+	notice, _ := base64.RawURLEncoding.DecodeString(c.Value) // Only a client can have changed it.
+	return string(notice)
+}
+
 // view is the data of a page.
 type view struct {
-	By    store.Token // the viewer
-	Title string
-	Next  string // report to show after signing in
-	Data  any
+	Notice string      // see done
+	By     store.Token // the viewer
+	Title  string
+	Next   string // report to show after signing in
+	Data   any
 }
 
 // show writes a page.
-func (h *hub) show(w http.ResponseWriter, status int, name string, v view) error {
+func (h *hub) show(w http.ResponseWriter, r *http.Request, status int, name string, v view) error {
+	v.Notice = h.takeNotice(w, r)
+
 	var b bytes.Buffer
 	if err := h.pages.ExecuteTemplate(&b, name, v); err != nil {
 		return err

@@ -47,10 +47,16 @@ func (h *hub) list(w http.ResponseWriter, r *http.Request, by store.Token) error
 		Older       string // address of the next page
 	}{query.Get("q"), query.Get("from"), query.Get("to"), found, ""}
 	if len(found) == maxList {
-		query.Set("before", found[maxList-1].ID.String())
-		data.Older = "/?" + query.Encode()
+		data.Older = olderThan(r, found[maxList-1].ID)
 	}
-	return h.show(w, http.StatusOK, "list", view{By: by, Title: "Reports", Data: data})
+	return h.show(w, r, http.StatusOK, "list", view{By: by, Title: "Reports", Data: data})
+}
+
+// olderThan returns the address of the next page of a list.
+func olderThan(r *http.Request, last store.ID) string {
+	query := r.URL.Query()
+	query.Set("before", last.String())
+	return r.URL.Path + "?" + query.Encode()
 }
 
 // document returns a report as it was uploaded.
@@ -194,12 +200,17 @@ func (h *hub) showSharing(w http.ResponseWriter, r *http.Request, by store.Token
 			data.Links = append(data.Links, t)
 		}
 	}
-	return h.show(w, http.StatusOK, "sharing", view{By: by, Title: "Who can see this report", Data: data})
+	return h.show(w, r, http.StatusOK, "sharing", view{By: by, Title: "Who can see this report", Data: data})
 }
 
 func (h *hub) setAudience(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	id := r.PathValue("id")
-	return redirect(w, r, "/reports/"+id+"/sharing", h.Store.Share(r.Context(), by.Owner, store.ParseID(id), r.PostForm.Get("audience")))
+	found, err := h.owned(r, by)
+
+	// The present audience may be a group that the owner has left, which Share refuses.
+	if audience := r.PostForm.Get("audience"); err == nil && audience != found.Audience {
+		err = h.Store.Share(r.Context(), by.Owner, found.ID, audience)
+	}
+	return redirect(w, r, "/reports/"+found.ID.String()+"/sharing", err)
 }
 
 // addLink makes a link that opens one report without an account.
@@ -216,6 +227,7 @@ func (h *hub) addLink(w http.ResponseWriter, r *http.Request, by store.Token) er
 	if err != nil {
 		return err
 	}
+	found.Linked = true
 	return h.showSharing(w, r, by, found, h.URL+"/s/"+secret)
 }
 
@@ -226,8 +238,4 @@ func expiry(r *http.Request) (time.Time, error) {
 		return time.Time{}, &failure{http.StatusUnprocessableEntity, "invalid number of days", "use 1 to 3650"}
 	}
 	return time.Now().AddDate(0, 0, days), nil
-}
-
-func (h *hub) deleteReport(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	return redirect(w, r, "/", h.Store.Delete(r.Context(), by.Owner, store.ParseID(r.PathValue("id"))))
 }

@@ -118,6 +118,32 @@ func (s *Store) SignIn(ctx context.Context, subject, name string) (string, error
 	return name, err
 }
 
+// Removed is the owner of the reports of a removed account. No account can have this name.
+const Removed = "(removed)"
+
+// Holdings counts what an account has.
+type Holdings struct {
+	Private, Shared int // reports, by their audience
+	Keys, Links     int // that have not expired
+}
+
+// Holdings returns what an account has.
+func (s *Store) Holdings(ctx context.Context, name string) (Holdings, error) {
+	if checkName(name) != nil {
+		return Holdings{}, ErrNotFound
+	}
+
+	const (
+		reports = "(SELECT count(*) FROM reports WHERE owner = $1 AND audience "
+		tokens  = "(SELECT count(*) FROM tokens WHERE owner = $1 AND expires > $2 AND scope "
+		text    = "SELECT " + reports + "= 'private'), " + reports + "<> 'private'), " +
+			tokens + "IN ('upload', 'read')), " + tokens + "= 'link') FROM accounts WHERE name = $1"
+	)
+	return one(query(ctx, s, func(scan func(...any) error, h *Holdings) error {
+		return scan(&h.Private, &h.Shared, &h.Keys, &h.Links)
+	}, text, name, time.Now().UnixMilli()))
+}
+
 // RemoveAccount removes an account with its keys, links and private reports. Others keep the reports that it shared with them.
 func (s *Store) RemoveAccount(ctx context.Context, name string) error {
 	if checkName(name) != nil {
@@ -127,7 +153,7 @@ func (s *Store) RemoveAccount(ctx context.Context, name string) error {
 	return s.transact(ctx, func(tx *sql.Tx) error {
 		for _, text := range []string{
 			"DELETE FROM reports WHERE owner = $1 AND audience = 'private'",
-			"UPDATE reports SET owner = '(removed)' WHERE owner = $1",
+			"UPDATE reports SET owner = '" + Removed + "' WHERE owner = $1",
 		} {
 			if _, err := tx.ExecContext(ctx, text, name); err != nil {
 				return err

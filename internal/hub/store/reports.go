@@ -28,7 +28,8 @@ type Report struct {
 	Node     string `json:"node"`
 	Title    string `json:"title"`
 	Severity string `json:"severity"`
-	Size     int    `json:"size"` // of the document in bytes
+	Size     int    `json:"size"`   // of the document in bytes
+	Linked   bool   `json:"linked"` // It has a link that has not expired.
 }
 
 // Uploaded returns the time of the upload.
@@ -65,11 +66,19 @@ func (id ID) String() string { return strconv.FormatInt(int64(id), 36) }
 // MarshalText returns the form in JSON.
 func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
 
-// columns are the columns of a Report in the order of scanReport.
+// columns are the stored columns of a Report.
 const columns = "id, owner, audience, cluster, node, title, severity, size"
 
+// linked returns the condition that a report has a link that works now.
+func linked() string {
+	return fmt.Sprintf("EXISTS (SELECT 1 FROM tokens WHERE tokens.report = reports.id AND expires > %d)", time.Now().UnixMilli())
+}
+
+// selectReports returns the beginning of a query for scanReport.
+func selectReports() string { return "SELECT " + columns + ", " + linked() + " AS linked FROM reports" }
+
 func scanReport(scan func(...any) error, r *Report) error {
-	return scan(&r.ID, &r.Owner, &r.Audience, &r.Cluster, &r.Node, &r.Title, &r.Severity, &r.Size)
+	return scan(&r.ID, &r.Owner, &r.Audience, &r.Cluster, &r.Node, &r.Title, &r.Severity, &r.Size, &r.Linked)
 }
 
 // visible selects the reports that the account $1 may see; an empty name is a visitor without an account.
@@ -202,8 +211,8 @@ func (s *Store) Search(ctx context.Context, account string, q Query, before ID, 
 			column = "owner"
 		}
 		args = append(args, value)
-		parts = append(parts, fmt.Sprintf("SELECT * FROM (SELECT %s FROM reports WHERE %s = $%d AND %s ORDER BY id DESC LIMIT %d) AS part%d",
-			columns, column, len(args), filter, limit, i))
+		parts = append(parts, fmt.Sprintf("SELECT * FROM (%s WHERE %s = $%d AND %s ORDER BY id DESC LIMIT %d) AS part%d",
+			selectReports(), column, len(args), filter, limit, i))
 	}
 	return query(ctx, s, scanReport, strings.Join(parts, " UNION ")+fmt.Sprintf(" ORDER BY id DESC LIMIT %d", limit), args...)
 }
@@ -218,7 +227,7 @@ func (s *Store) rare(ctx context.Context, p span) (bool, error) {
 
 // Report returns a report that the account may see.
 func (s *Store) Report(ctx context.Context, account string, id ID) (Report, error) {
-	return one(query(ctx, s, scanReport, "SELECT "+columns+" FROM reports WHERE "+visible+" AND id = $2", account, int64(id)))
+	return one(query(ctx, s, scanReport, selectReports()+" WHERE "+visible+" AND id = $2", account, int64(id)))
 }
 
 // Document returns the document of a report as it was uploaded. The caller has checked who may see it.
