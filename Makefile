@@ -99,7 +99,7 @@ picture: build ## docs/pictures/healthy.png and page.png: the web page of the de
 	@bin/quorumwatch demo --plain --listen 127.0.0.1:8499 >/dev/null & demo=$$!; sleep 133; \
 	  chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=1200,1160 --virtual-time-budget=500 --screenshot=docs/pictures/page.png http://127.0.0.1:8499/; \
 	  kill $$demo
-release: ## what a release publishes, in dist/release: Debian packages, an apt repository, archives for Linux, macOS and Windows, checksums
+release: ## what a release publishes, in dist/release: Debian packages, archives for Linux, macOS and Windows, checksums; with SIGNING_KEY=FILE, signatures and an apt repository
 	rm -rf dist
 	$(MAKE) deb ARCH=amd64
 	$(MAKE) deb ARCH=arm64
@@ -107,7 +107,7 @@ release: ## what a release publishes, in dist/release: Debian packages, an apt r
 	  GOOS=$${p%_*} GOARCH=$${p#*_} $(BUILD) -o dist/$$p/ ./cmd/quorumwatch; \
 	  cp -r --parents $(MANUAL) LICENSE dist/$$p; cp dist/NOTICES dist/$$p; \
 	  tar -c --sort=name --mtime=@$(SOURCE_DATE_EPOCH) --owner=0 --group=0 --numeric-owner --mode=go=rX,u+rw -C dist $$p | gzip -9n > dist/release/quorumwatch_$(VERSION)_$$p.tar.gz; done
-	cd dist/release && apt-ftparchive packages . > Packages && apt-ftparchive release . > Release && sha256sum * > SHA256SUMS
+	.ci/sign dist/release
 clean: ## remove what was built
 	rm -rf bin dist
 .PHONY: help build run lab test gate check test-all nightly scorecard playback race deps not-on-a-node lint analyze vulncheck compat add-release fuzz bench compare deb install picture release clean
