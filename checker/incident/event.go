@@ -33,6 +33,7 @@ const (
 	EventClear      EventKind = "clear"      // its danger is over
 	EventReturned   EventKind = "returned"   // its fault has come back in the calm period
 	EventRemoved    EventKind = "removed"    // its nodes or its link have left corosync.conf
+	EventMerged     EventKind = "merged"     // another incident has taken it in
 )
 
 // The kinds of events that are about the cluster.

@@ -122,11 +122,17 @@ type memories struct {
 	recordPath string // It is "" if the record is not stored.
 	log        zerolog.Logger
 	queue      chan *memory // The judge closes it.
+
+	// recalled passes the open incidents of the earlier run to the record of the past.
+	recalled chan []checker.Incident
 }
 
 func newMemories(state *statedir.Dir, c record.Config, log zerolog.Logger) *memories {
 	path := cmp.Or(c.File, state.File(recordFile))
-	return &memories{state: state, recordPath: path, log: log, queue: make(chan *memory, 1)}
+	return &memories{
+		state: state, recordPath: path, log: log,
+		queue: make(chan *memory, 1), recalled: make(chan []checker.Incident, 1),
+	}
 }
 
 // replace queues a memory in place of one that has not been written yet. Only the judge calls it.

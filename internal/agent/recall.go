@@ -200,4 +200,9 @@ func (j *judge) recall(now time.Time, s stored) {
 
 	j.state = m.State.Resume(now)
 	j.sites.recall(now, m.Sites, m.Trips)
+
+	select {
+	case j.memories.recalled <- slices.Concat(j.state.Incidents.Open, j.state.Conditions.Open):
+	default: // The judge never waits.
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
 )
 
@@ -19,7 +20,8 @@ type entry struct {
 	onDisk   bool      // Only the file has the pairs.
 	unsaved  bool      // The file is out of date.
 	saved    time.Time // The file was written at this time.
-	absorbed bool      // Another incident has taken this one in, so it is to be removed.
+	recalled bool      // An earlier run of the agent has had the incident.
+	absorbed bool      // Another incident has taken this one in with all its packets, so it is to be removed.
 }
 
 // head is the part of an entry that is always in memory.
@@ -47,7 +49,10 @@ func merge(old []entry, r *checker.Report) []entry {
 	present := map[int]bool{}
 	for k := range reported {
 		i := &reported[k]
-		n := indexOf(entries, i)
+		n := continuedBy(entries, i, reported)
+		if n < 0 {
+			n = indexOf(entries, i)
+		}
 		if n < 0 {
 			n = len(entries)
 			entries = append(entries, entry{})
@@ -68,28 +73,88 @@ func merge(old []entry, r *checker.Report) []entry {
 	return entries
 }
 
-// indexOf returns the position of an incident's entry, or -1.
+// recall returns the entries with the incidents that the previous run has stored as open. Their files may be older or
+// missing, and the first Report may already lack them. It does not change old.
+func recall(old []entry, open []checker.Incident) []entry {
+	entries := slices.Clone(old)
+
+	for _, i := range open {
+		if i.Worst < checker.Warning { // A fault that is only noted is no incident.
+			continue
+		}
+
+		n := indexOf(entries, &i)
+		if n < 0 {
+			n = len(entries)
+			entries = append(entries, entry{})
+		}
+		e := &entries[n]
+		e.head, e.recalled, e.unsaved = head{Incident: i}, true, true
+	}
+	return entries
+}
+
+// indexOf returns the position of an incident's entry, or -1. That is not the entry of a part that it has taken in.
 func indexOf(entries []entry, i *checker.Incident) int {
 	for n := len(entries) - 1; n >= 0; n-- {
-		if same(&entries[n].Incident, i) {
+		if e := &entries[n]; same(&e.Incident, i) && (e.Incident.Key == i.Key || !e.merged()) {
 			return n
 		}
 	}
 	return -1
 }
 
+// continuedBy returns the position of the entry whose key an incident has taken over together with its fault, or -1. Links
+// cannot tell the two apart, so the incident continues that entry, which has the earlier packets.
+func continuedBy(entries []entry, i *checker.Incident, reported []checker.Incident) int {
+	for n := range entries {
+		old := &entries[n].Incident
+		if old.Key != i.Key || !old.Ended.IsZero() || !tookIn(i, old) {
+			continue
+		}
+		if !slices.ContainsFunc(reported, func(o checker.Incident) bool { return same(old, &o) }) {
+			return n
+		}
+	}
+	return -1
+}
+
+// tookIn reports whether an incident has taken in another one, given that the Report no longer has that.
+func tookIn(whole, part *checker.Incident) bool {
+	overlaps := !whole.Since.After(part.Warned) && !whole.Warned.Before(part.Since)
+	return overlaps && hasKey(whole, part.Key)
+}
+
+// merged reports whether another incident has taken this one in.
+func (e *entry) merged() bool {
+	events := e.Incident.Timeline
+	return len(events) > 0 && events[len(events)-1].Kind == incident.EventMerged
+}
+
 // vanish closes an open incident that the Report no longer has. Either another one took it in, or the agent has lost its
 // state.
 func (e *entry) vanish(reported []checker.Incident) {
 	i := &e.Incident
-	e.absorbed = slices.ContainsFunc(reported, func(o checker.Incident) bool {
-		overlaps := !o.Since.After(i.Warned) && !o.Warned.Before(i.Since)
-		return overlaps && hasKey(&o, i.Key)
-	})
-
-	i.Ended = i.Warned
+	i.Ended, i.Severity = i.Warned, checker.OK
 	i.Advice, i.Instruction = units.Text{}, incident.Instruction{}
+	if !i.Fault.Past.IsZero() {
+		i.Title, i.Fault.Text, i.Effects = i.Fault.Past, i.Fault.Past, nil
+	}
 	e.unsaved = true
+
+	k := slices.IndexFunc(reported, func(o checker.Incident) bool { return tookIn(&o, i) })
+	if k < 0 {
+		return
+	}
+	at := i.Ended
+	for _, event := range i.Timeline {
+		at = instants.Later(at, event.At)
+	}
+	event := incident.Event{At: at, Kind: incident.EventMerged, What: "it continues as incident " + reported[k].Key}
+	i.Timeline = append(slices.Clip(i.Timeline), event)
+
+	// The other incident finds the packets of a young part in the record. Earlier ones are only in the part's file.
+	e.absorbed = !e.recalled && i.Warned.Sub(i.Opened) < young
 }
 
 // update counts the newest packets, given the pairs so far.
@@ -129,7 +194,9 @@ func find(entries []entry, key string, at time.Time) *entry {
 
 		// Links have whole seconds.
 		distance := max(i.Since.Sub(at)-time.Second, at.Sub(i.Warned), 0)
-		if at.IsZero() || distance <= nearest {
+		// An incident that took another one in has its key and its time, too.
+		secondBest := found != nil && distance == nearest && found.Incident.Key == key && i.Key != key
+		if at.IsZero() || distance <= nearest && !secondBest {
 			found = e
 			nearest = distance
 		}

@@ -48,7 +48,7 @@ func (c Config) loadEntries() (entries []entry) {
 			continue
 		}
 
-		e := entry{file: filepath.Join(entryFolder, f.Name()), onDisk: true}
+		e := entry{file: filepath.Join(entryFolder, f.Name()), onDisk: true, recalled: true}
 		err := c.State.ReadFile(c.State.File(e.file), func(text []byte) error {
 			if err := statedir.Decode(text, entryFormat, &e.head); err != nil {
 				return err
@@ -177,7 +177,7 @@ func fileName(i *checker.Incident) string {
 	return filepath.Join(entryFolder, fmt.Sprintf("%s-%.*s.json", opened, longestKey, key))
 }
 
-// prune removes the incidents that others took in, and the oldest ones beyond the limit. Those of the Report stay.
+// prune removes the incidents that others have absorbed, and the oldest ones beyond the limit. Those of the Report stay.
 func (r *run) prune(report *checker.Report) {
 	excess := len(r.entries) - mostEntries
 	if r.State.File(entryFolder) == "" {

@@ -35,6 +35,9 @@ type Config struct {
 	Tasks   func() []proxmox.Task
 	Standby func() bool // Another agent owns the files.
 
+	// Recalled delivers the incidents that an earlier run has stored as open, before the first Report that continues them.
+	Recalled <-chan []checker.Incident
+
 	// The file for feedback needs these. Stored returns the newest trace on disk that begins before an instant, or nil.
 	Settings func(*checker.Report) feedback.Settings
 	Stored   func(time.Time) *trace.Trace
@@ -96,7 +99,7 @@ func (k *Keeper) Run(ctx context.Context, pause func(context.Context, time.Durat
 	}
 
 	if report := r.Report(); report != nil {
-		r.entries = merge(r.entries, report)
+		r.merge(report)
 		r.write(report, true)
 	}
 }
@@ -123,10 +126,21 @@ func (r *run) step(ctx context.Context, report *checker.Report) {
 	}
 	r.followed = report.At
 
-	r.entries = merge(r.entries, report)
+	r.merge(report)
 	r.follow(ctx, report)
 	r.noteSetup(report.At)
 	r.write(report, false)
+}
+
+// merge brings the entries up to date with a Report.
+func (r *run) merge(report *checker.Report) {
+	select {
+	case open := <-r.Recalled:
+		r.entries = recall(r.entries, open)
+	default:
+	}
+
+	r.entries = merge(r.entries, report)
 }
 
 // follow adds the newest packets to the incidents that are not final.
