@@ -7,6 +7,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
@@ -119,13 +120,13 @@ func (m *merged) buildReceivers(repeat time.Duration) []alerts.Config {
 		c := alerts.Config{
 			Notifier:     notifier,
 			MinSeverity:  checker.Info + checker.Severity(m.word(at+".min_severity", r.MinSeverity, 1, "info", "warning", "critical")),
-			SendResolved: m.word(at+".send_resolved", r.SendResolved, 1, "false", "true") == 1,
+			SendResolved: m.enabled(at+".send_resolved", r.SendResolved),
 			Repeat:       repeat,
 		}
 		if r.Type == "alertmanager" {
 			c.Everyone, c.Repeat = true, alertmanager.Repeat
 		}
-		if m.word(at+".send_updates", r.SendUpdates, 1, "false", "true") == 0 {
+		if !m.enabled(at+".send_updates", r.SendUpdates) {
 			if c.Everyone {
 				m.report(at+".send_updates", problem("remove it: an update only renews the alert there", "not used with type %s", r.Type))
 			}
@@ -192,6 +193,11 @@ func (m *merged) word(path, s string, fallback int, words ...string) int {
 	}
 	m.report(path, choice(words...).check(s))
 	return max(slices.Index(words, s), 0)
+}
+
+// enabled reads a boolean whose default is true. YAML also spells the values with capitals.
+func (m *merged) enabled(path, s string) bool {
+	return m.word(path, strings.ToLower(s), 1, "false", "true") == 1
 }
 
 // asReceivers converts alerts.webhooks to alerts.receivers.
