@@ -9,7 +9,7 @@ MODULE    = github.com/quorumwatch/quorumwatch
 SAME      = CGO_ENABLED=0 GOFLAGS="$$($(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false"
 BUILD     = $(SAME) $(GO) build -ldflags '-s -w -X main.version=$(VERSION) $(LINK)'
 # The manual, and every file that it links to. The Debian package installs them in DOC, and the hints of its program name that place.
-MANUAL    = $(wildcard *.md */DESIGN.md */*/DESIGN.md */*/*/DESIGN.md) docs examples
+MANUAL    = $(filter-out dist/%,$(wildcard *.md */DESIGN.md */*/DESIGN.md */*/*/DESIGN.md)) docs examples
 DOC       = /usr/share/doc/quorumwatch
 PACKAGED  = -X $(MODULE)/internal/base/manual.root=$(DOC)
 ARCH     ?= $(shell $(GO) env GOARCH)
