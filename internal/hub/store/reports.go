@@ -74,8 +74,8 @@ func linked() string {
 	return fmt.Sprintf("EXISTS (SELECT 1 FROM tokens WHERE tokens.report = reports.id AND expires > %d)", time.Now().UnixMilli())
 }
 
-// selectReports returns the beginning of a query for scanReport.
-func selectReports() string { return "SELECT " + columns + ", " + linked() + " AS linked FROM reports" }
+// selectReports returns the beginning of a query for scanReport. A table with the name reports must follow.
+func selectReports() string { return "SELECT " + columns + ", " + linked() + " FROM " }
 
 func scanReport(scan func(...any) error, r *Report) error {
 	return scan(&r.ID, &r.Owner, &r.Audience, &r.Cluster, &r.Node, &r.Title, &r.Severity, &r.Size, &r.Linked)
@@ -211,10 +211,11 @@ func (s *Store) Search(ctx context.Context, account string, q Query, before ID, 
 			column = "owner"
 		}
 		args = append(args, value)
-		parts = append(parts, fmt.Sprintf("SELECT * FROM (%s WHERE %s = $%d AND %s ORDER BY id DESC LIMIT %d) AS part%d",
-			selectReports(), column, len(args), filter, limit, i))
+		parts = append(parts, fmt.Sprintf("SELECT * FROM (SELECT %s FROM reports WHERE %s = $%d AND %s ORDER BY id DESC LIMIT %d) AS part%d",
+			columns, column, len(args), filter, limit, i))
 	}
-	return query(ctx, s, scanReport, strings.Join(parts, " UNION ")+fmt.Sprintf(" ORDER BY id DESC LIMIT %d", limit), args...)
+	newest := fmt.Sprintf("(%s) AS reports ORDER BY id DESC LIMIT %d", strings.Join(parts, " UNION "), limit)
+	return query(ctx, s, scanReport, selectReports()+newest, args...)
 }
 
 // rare reports whether few terms are in a span. Then it is faster to look at their reports than at the newest ones.
@@ -227,7 +228,7 @@ func (s *Store) rare(ctx context.Context, p span) (bool, error) {
 
 // Report returns a report that the account may see.
 func (s *Store) Report(ctx context.Context, account string, id ID) (Report, error) {
-	return one(query(ctx, s, scanReport, selectReports()+" WHERE "+visible+" AND id = $2", account, int64(id)))
+	return one(query(ctx, s, scanReport, selectReports()+"reports WHERE "+visible+" AND id = $2", account, int64(id)))
 }
 
 // Document returns the document of a report as it was uploaded. The caller has checked who may see it.
