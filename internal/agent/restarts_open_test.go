@@ -129,6 +129,9 @@ func TestOpenIncidentsOutliveRestart(t *testing.T) {
 						_ = os.RemoveAll(filepath.Join(dir, name, "incidents"))
 					}
 				}
+				if r.conf == withoutW1 {
+					p.forgetUnheard(dir, "w1")
+				}
 				time.Sleep(r.away)
 				expectContinued(t, r.conf, dir, p, r.next)
 			})
@@ -316,4 +319,18 @@ func (p *pager) firing() (keys []string) {
 		}
 	}
 	return keys
+}
+
+// forgetUnheard drops the messages of a node that a1 has not heard of, because the node was cut off. No agent can close
+// those alerts once the node has left the cluster.
+func (p *pager) forgetUnheard(dir, node string) {
+	var heard alerts.Memory
+	text, _ := os.ReadFile(filepath.Join(dir, "a1", fmt.Sprintf("told-%08x.json", alerts.ID(from{}))))
+	_ = json.Unmarshal(text, &heard) // An agent that has heard of no message may have no file.
+
+	p.got = slices.DeleteFunc(p.got, func(message string) bool {
+		fields := strings.Fields(message)
+		_, known := heard.Sent[fields[1]]
+		return fields[0] == node && !known
+	})
 }

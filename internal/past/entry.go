@@ -137,9 +137,6 @@ func (e *entry) vanish(reported []checker.Incident) {
 	i := &e.Incident
 	i.Ended, i.Severity = i.Warned, checker.OK
 	i.Advice, i.Instruction = units.Text{}, incident.Instruction{}
-	if !i.Fault.Past.IsZero() {
-		i.Title, i.Fault.Text, i.Effects = i.Fault.Past, i.Fault.Past, nil
-	}
 	e.unsaved = true
 
 	k := slices.IndexFunc(reported, func(o checker.Incident) bool { return tookIn(&o, i) })
