@@ -72,6 +72,8 @@ const (
 	CodeDisarmed          = "ha-disarmed"
 	CodeProxmox           = "proxmox-unread"
 	CodeNobodyNotified    = "nobody-notified"
+	CodeNoReceiver        = "no-receiver"
+	CodeDeliveryFailed    = "delivery-failed"
 	CodeTaskStuck         = "task-stuck"
 	CodeStateUnwritable   = "state-unwritable"
 	CodeStateSetAside     = "state-set-aside"
@@ -125,6 +127,8 @@ var catalogue = append([]Entry{
 	{Code: CodeDisarmed, Severity: Warning, Advice: "when the work is done: `ha-manager crm-command arm-ha`"},
 	{Code: CodeProxmox, Severity: Warning, delay: settle, Advice: "without it, fencing and guests are unknown; everything else continues"},
 	{Code: CodeNobodyNotified, Severity: Critical, Advice: "the agent's log shows each receiver's response: correct its address, token or network; add a second receiver that uses another route"},
+	{Code: CodeNoReceiver, Severity: Info, Advice: "add one under `alerts.receivers`; if another system warns you: `quorumwatch silence --fault " + CodeNoReceiver + ":alerts --reason TEXT`"},
+	{Code: CodeDeliveryFailed, Severity: Warning, Advice: "`quorumwatch alerts test` shows why, and clears this when it succeeds"},
 	{Code: CodeTaskStuck, Severity: Warning, Advice: "look for a disk or a network driver that hangs: `dmesg`; systemd restarts the agent, and its log then shows where the task was"},
 	{Code: CodeStateUnwritable, Severity: Warning, Advice: "free some space, or make the file system writable: `df -h`, `dmesg`; the agent tries again every 30 s"},
 	{Code: CodeStateSetAside, Severity: Warning, Advice: "after a downgrade, keep the file for the next upgrade; otherwise check the disk, and delete the file"},

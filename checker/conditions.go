@@ -27,6 +27,9 @@ func stepConditions(f *facts, prev *incident.Conditions, ofRing *incident.State,
 	present = append(present, spareConditions(f)...)
 	present = append(present, forcedConditions(f, open)...)
 
+	present = append(present, protectionConditions(f)...)
+	findings = append(findings, disarmedFindings(f)...)
+
 	ofHA, aboutHA := haConditions(f)
 	present = append(present, ofHA...)
 	findings = append(findings, aboutHA...)
@@ -84,6 +87,10 @@ func pastFault(f *facts, i *Incident) units.Text {
 		return units.Textf("the cluster had no spare vote for %s", lasted)
 	case incident.KindPort, incident.KindDisk, incident.KindStorage:
 		return hostPastFault(i, nodes, lasted)
+	case incident.KindHADisarmed:
+		return units.Textf("HA was disarmed for %s", lasted)
+	case incident.KindAgentAway:
+		return units.Textf("%s ran without an agent for %s", nodes, lasted)
 	case incident.KindHAManager:
 		return units.Textf("no HA manager worked for %s", lasted)
 	case incident.KindHALRM:

@@ -187,6 +187,12 @@ func riskySituations() []situation {
 			ha.pass(130 * time.Second)
 			s.last = ha.last
 		}},
+		{checker.DiagnosisDisarmed, checker.AtRisk, checker.GroundHA, incident.ActionArmHA, "HA has been disarmed for 1 h", func(s *scene) {
+			withHA(s, proxmox.HADisarmed, "")
+			s.stride(time.Second)
+			s.now += time.Hour
+			s.stride(12 * time.Second)
+		}},
 		{checker.DiagnosisForecast, checker.AtRisk, checker.GroundTokenLoss, "", "a token loss is expected", func(s *scene) {
 			change(s, func(in *checker.Input) { in.Forecast = forecastScene(in.Now) })
 			s.stride(185 * time.Second)

@@ -88,6 +88,9 @@ type facts struct {
 	// noSpareSince is zero unless the cluster lacks a spare vote that it should have.
 	noSpareSince time.Time
 
+	// protection says for how long HA has been disarmed, and agents have been away.
+	protection protection
+
 	// standing has the costs of the next failures.
 	standing standingState
 }

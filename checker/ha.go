@@ -26,6 +26,9 @@ type HA struct {
 	Placement *proxmox.Placement `json:"placement,omitempty"`
 }
 
+// Disarmed reports whether HA is disarmed or is being disarmed, so that it restarts no guest.
+func (h *HA) Disarmed() bool { return disarmRequested(proxmox.HAState(h.State)) }
+
 // HANode is one node's watchdog.
 type HANode struct {
 	Name     string `json:"name"`

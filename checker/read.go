@@ -79,6 +79,9 @@ func read(prev *State, in *Input) (*facts, State) {
 	next.drops = readDrops(f, prev.drops)
 	f.drops = next.drops
 
+	next.Protection = readProtection(f, prev.Protection)
+	f.protection = next.Protection
+
 	next.NoSpare = readSpare(f, prev.NoSpare)
 	f.noSpareSince = next.NoSpare
 

@@ -73,12 +73,7 @@ func prospectVerdict(p *whatif.Prospect, oneLinkAccepted bool) nextVerdict {
 		remarks = append(slices.Clip(remarks), p.Unexamined)
 	}
 
-	reason := survives(p)
-	if oneLinkAccepted {
-		reason, _ = survivesHosts(p)
-	}
-
-	return verdict(Safe, GroundNone, reason, strings.Join(remarks, ", and "))
+	return verdict(Safe, GroundNone, survival(p, oneLinkAccepted, "the cluster"), strings.Join(remarks, ", and "))
 }
 
 // firstFaults joins as many faults as a headline can have, and counts the others.
@@ -104,9 +99,12 @@ func ifFails(f *NextFailure) string {
 	return text
 }
 
-// survives words what a safe cluster survives, and the part of the network that would stop it.
-func survives(p *whatif.Prospect) string {
-	hosts, limited := survivesHosts(p)
+// survival words what a safe cluster survives, and the part of the network that would stop it. who is the subject.
+func survival(p *whatif.Prospect, oneLinkAccepted bool, who string) string {
+	hosts, limited := survivesHosts(p, who)
+	if oneLinkAccepted {
+		return hosts
+	}
 
 	var fatal []string
 	for _, kind := range []whatif.Element{whatif.ElementLink, whatif.ElementLine, whatif.ElementSwitch, whatif.ElementPort} {
@@ -133,8 +131,8 @@ func survives(p *whatif.Prospect) string {
 }
 
 // survivesHosts words which nodes and sites may fail, and reports whether some must not.
-func survivesHosts(p *whatif.Prospect) (text string, limited bool) {
-	const loss = "the cluster survives the loss of "
+func survivesHosts(p *whatif.Prospect, who string) (text string, limited bool) {
+	loss := who + " survives the loss of "
 
 	var nodes, sites int
 	var neededNodes, neededSites []string // those that must not fail

@@ -31,6 +31,7 @@ func buildStanding(f *facts, r *Report) *Standing {
 		Headline:    words.shown(),
 		Detail:      words.detail,
 		Summary:     words.summary,
+		Lapses:      found.lapses,
 		Instruction: instruction,
 		Next:        []NextFailure{},
 		Present:     next.present,
@@ -69,7 +70,7 @@ func (s *symptoms) grade(d Diagnosis) (Safety, Ground) {
 		return AtRisk, GroundTokenLoss
 	case DiagnosisDevice:
 		return AtRisk, GroundDevice
-	case DiagnosisHAStuck, DiagnosisDisk, DiagnosisStorage:
+	case DiagnosisHAStuck, DiagnosisDisarmed, DiagnosisDisk, DiagnosisStorage:
 		return AtRisk, GroundHA
 	case DiagnosisLastPort:
 		return AtRisk, GroundNextFailure
@@ -98,6 +99,10 @@ func (s *symptoms) subject(d Diagnosis) *Incident {
 		named = s.unstable
 	case DiagnosisHAStuck:
 		named = s.ofKind(stuckDaemon(s.facts).Kind())
+	case DiagnosisDisarmed:
+		named = s.ofKind(incident.KindHADisarmed)
+	case DiagnosisSafe, DiagnosisUnobserved:
+		named = cmp.Or(s.first, s.ofKind(incident.KindAgentAway))
 	case DiagnosisDisk:
 		named = s.ofKind(incident.KindDisk)
 	case DiagnosisStorage:

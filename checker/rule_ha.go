@@ -1,15 +1,10 @@
 package checker
 
 import (
-	"time"
-
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
-
-// disarmedLong is how long HA may be disarmed before that is a warning, because it may have been forgotten.
-const disarmedLong = time.Hour
 
 // ruleFence reports the countdown to the reset of each node whose watchdog is not renewed. These findings are no signs:
 // package incident gets the countdowns themselves.
@@ -50,34 +45,6 @@ func ruleFence(f *facts) []Finding {
 		all = append(all, found)
 	}
 	return all
-}
-
-// ruleDisarmed reports disarmed HA.
-func ruleDisarmed(f *facts) []Finding {
-	if f.ha == nil {
-		return nil
-	}
-	if f.ha.State != string(proxmox.HADisarmed) && f.ha.State != string(proxmox.HADisarming) {
-		return nil
-	}
-
-	lasted := f.ago(f.ha.Since)
-	state := units.Textf("is %s", f.ha.State)
-	if lasted >= disarmedLong {
-		state = units.Textf("has been %s for %s", f.ha.State, lasted.Truncate(time.Minute))
-	}
-
-	effect := "no node is fenced, and HA restarts no guest"
-	if f.ha.State == string(proxmox.HADisarming) {
-		effect = "a node whose watchdog is still open can be fenced"
-	}
-
-	return []Finding{{
-		Code:     CodeDisarmed,
-		Severity: finding.Grade(lasted >= disarmedLong),
-		Subject:  "HA",
-		Title:    units.Textf("HA %s: %s", state, effect),
-	}}
 }
 
 // ruleProxmox reports errors in reading Proxmox VE.

@@ -3,6 +3,7 @@ package checker
 import (
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
@@ -17,6 +18,19 @@ type Self struct {
 
 	// Shared says why the agent does not use the present shared settings. It is zero if it does, or if there are none.
 	Shared SharedFault
+
+	// NoReceiver says that the agent is meant to send messages, and has nobody to send them to.
+	NoReceiver bool
+
+	// Failed has the receivers that the last message has not reached.
+	Failed []FailedDelivery
+}
+
+// FailedDelivery is a receiver that the last message has not reached, or not all of its recipients.
+type FailedDelivery struct {
+	Receiver string
+	Since    time.Time // of the first failure after the last success
+	Error    string
 }
 
 // SharedFault is a problem with the settings that the nodes share in /etc/pve.
@@ -97,6 +111,28 @@ func ruleSelf(f *facts) []Finding {
 	return all
 }
 
+// ruleReceivers reports that a message would reach nobody. Some people are warned by another system, and a retry may
+// succeed, so only a failure that lasts is a warning.
+func ruleReceivers(f *facts) (all []Finding) {
+	if f.in.Self.NoReceiver && f.clustered && f.local.Name != "" {
+		title := units.Textf("%s has no receiver, so it sends no message about a fault", f.local.Name)
+		all = append(all, Finding{Code: CodeNoReceiver, Severity: Info, Subject: "alerts", Title: title})
+	}
+
+	for _, d := range f.in.Self.Failed {
+		all = append(all, Finding{
+			Code:     CodeDeliveryFailed,
+			Severity: finding.Grade(f.ago(d.Since) >= undeliveredAfter),
+			Subject:  d.Receiver,
+			Since:    d.Since,
+			Title:    units.Textf("the last message to %s has failed", d.Receiver),
+			Evidence: units.Values{"answer": d.Error},
+		})
+	}
+
+	return all
+}
+
 // Undelivered describes a critical incident that no receiver has accepted.
 type Undelivered struct {
 	Since time.Time // zero: there is none
@@ -105,7 +141,7 @@ type Undelivered struct {
 	HandedOver bool // no receiver has failed, but none can confirm a delivery
 }
 
-// undeliveredAfter is how long a critical incident may go without a notification before that is a finding.
+// undeliveredAfter is how long messages may fail before that raises the severity of the Report.
 const undeliveredAfter = time.Minute
 
 // ruleUndelivered reports that no receiver has confirmed a notification about a critical incident.

@@ -19,7 +19,7 @@ type rule func(*facts) []Finding
 
 var rules = []rule{
 	// The agent and its configuration.
-	ruleConfig, ruleKey, ruleProbing, ruleUndelivered, ruleSelf, ruleFirewall,
+	ruleConfig, ruleKey, ruleProbing, ruleReceivers, ruleUndelivered, ruleSelf, ruleFirewall,
 
 	// Hosts and paths.
 	ruleHost, ruleLocalLink, ruleGap, ruleCut, ruleAgent, ruleLoss, ruleFlows, ruleDelay, ruleMTU,
@@ -30,7 +30,7 @@ var rules = []rule{
 	inCluster(ruleDistance), inCluster(ruleMargin), inCluster(ruleForecast),
 
 	// Proxmox VE.
-	inCluster(ruleFence), inCluster(ruleDisarmed), inCluster(ruleProxmox),
+	inCluster(ruleFence), inCluster(ruleProxmox),
 }
 
 // inCluster returns a rule that says nothing about hosts without Corosync.

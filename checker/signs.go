@@ -77,6 +77,7 @@ func evidence(f *facts, drafts []Finding) incident.Evidence {
 		Countdowns:  countdowns(f),
 		Survey:      f.survey,
 		FailingLoss: f.in.FailingLoss,
+		LastSpare:   func(i *Incident) bool { return onLastSpare(f, i) },
 		FullPorts:   func(link int) []uint32 { return fullPorts(f, link) },
 
 		Name:    f.nodeName,

@@ -24,6 +24,10 @@ type Standing struct {
 	// and Headline then consist of these.
 	Summary []units.Text `json:"summary,omitempty"`
 
+	// Lapses names the protection that is missing: first HA that is switched off, then members whose agent is away. With
+	// DiagnosisSafe, Reason begins with them.
+	Lapses []units.Text `json:"lapses,omitempty"`
+
 	// Incident is the key of the open incident to repair first, which has the fault and its effects.
 	Incident string `json:"incident,omitempty"`
 
@@ -107,7 +111,7 @@ const (
 	GroundTokenLoss   Ground = "token-loss"   // AtRisk: a token loss is expected soon
 	GroundCeph        Ground = "ceph"         // AtRisk: the members have too few of Ceph's monitors
 	GroundDevice      Ground = "device"       // AtRisk: a member has lost the quorum device, or its path to it is failing
-	GroundHA          Ground = "ha"           // AtRisk: the HA manager or an LRM does not work, or a disk or a storage that HA needs
+	GroundHA          Ground = "ha"           // AtRisk: HA stays disarmed, or its manager or an LRM does not work, or a disk or a storage that it needs
 
 	GroundCalm Ground = "calm" // Recovering
 	GroundNone Ground = "none" // Safe

@@ -44,6 +44,7 @@ const (
 	DiagnosisTokenAtRisk Diagnosis = "token-at-risk" // a fault that lasts is expected to cost the token
 	DiagnosisDevice      Diagnosis = "device"        // the quorum device is lost or failing
 	DiagnosisHAStuck     Diagnosis = "ha-stuck"      // the HA manager or an LRM does not work
+	DiagnosisDisarmed    Diagnosis = "ha-disarmed"   // HA has been disarmed for longer than planned work takes
 	DiagnosisDisk        Diagnosis = "disk"          // the disk of a node keeps its pmxcfs from writing
 	DiagnosisStorage     Diagnosis = "storage"       // a node reports no status, as when a storage hangs
 	DiagnosisLastPort    Diagnosis = "last-port"     // a bond that carries all links of a node has one port left
@@ -121,6 +122,8 @@ func (s *symptoms) diagnose() Diagnosis {
 		return DiagnosisDevice
 	case stuckDaemon(f) != "":
 		return DiagnosisHAStuck
+	case f.protection.Disarmed.forgotten():
+		return DiagnosisDisarmed
 	case len(staleStatuses(f)) > 0:
 		return DiagnosisStorage
 	case onLastPort(f):

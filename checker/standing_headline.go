@@ -112,6 +112,8 @@ func (s *symptoms) headline(d Diagnosis) headline {
 		a := haAccount(f, stuckWaits(f, stuckDaemon(f)))
 
 		return headline{reason: a.fault.Text, detail: a.effects[0].Text}
+	case DiagnosisDisarmed:
+		return conditionHeadline(condition{account: disarmedAccount(f)})
 	case DiagnosisDisk:
 		return conditionHeadline(diskConditions(f)[0])
 	case DiagnosisStorage:
@@ -142,6 +144,13 @@ func conditionHeadline(c condition) headline {
 // safeHeadline says what the cluster survives, and what that does not cover.
 func (s *symptoms) safeHeadline() headline {
 	h := s.standing.verdict.headline
+
+	if !haLapse(s.facts).IsZero() { // The guests of a lost node would stay down.
+		h.reason = units.TextOf(survival(s.standing.prospect, s.standing.oneLinkAccepted, "quorum"))
+	}
+	for _, text := range slices.Backward(s.lapses) {
+		h.reason = units.Textf("%s; %s", text, h.reason)
+	}
 
 	if unknown := unknownLinks(s.in.Cabling, s.machines); len(unknown) > 0 && len(s.in.Cluster.Links) > 1 {
 		h = h.noting(units.TextOf(lint.PortsUnknown(unknown)))

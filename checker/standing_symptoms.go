@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
@@ -19,6 +20,9 @@ type symptoms struct {
 
 	// counting is the node that resets first, and own is this node if its watchdog counts down.
 	counting, own *HANode
+
+	// lapses names the protection that is missing.
+	lapses []units.Text
 
 	first    *Incident // the most urgent one
 	pending  *Incident // the most urgent one that still asks for work
@@ -35,6 +39,7 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 	s := &symptoms{
 		facts:    f,
 		report:   r,
+		lapses:   lapses(f),
 		counting: firstToReset(f),
 		dividing: dividingIncident(f, r.Incidents),
 		outage:   outageIncident(f, r.Incidents),
@@ -46,6 +51,9 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 
 	moment := urgency.Moment{Now: f.now, Divided: f.split != nil, Resetting: s.counting != nil}
 	for _, i := range slices.Backward(moment.Order(r.Incidents)) {
+		if i.Kind == incident.KindHADisarmed || i.Kind == incident.KindAgentAway { // Their steps repair no other fault.
+			continue
+		}
 		if s.first = i; urgency.AsksForWork(i.Instruction) {
 			s.pending = i
 		}

@@ -37,6 +37,8 @@ type State struct {
 	Health    haHealth     `json:",omitzero"`
 	Statuses  nodeStatuses `json:",omitzero"`
 
+	Protection protection `json:",omitzero"`
+
 	// Forced is true if this side had a forced quorum. The agent stores it, so that it can report the end after a reboot.
 	Forced bool `json:",omitzero"`
 

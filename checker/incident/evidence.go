@@ -43,6 +43,9 @@ type Evidence struct {
 	// Divides reports whether an incident divides the cluster, or is about to. If it is nil, no incident has an Alarm.
 	Divides func(i *Incident) bool
 
+	// LastSpare reports whether an incident is on the last spare link of a cluster whose HA is armed. It may be nil.
+	LastSpare func(i *Incident) bool
+
 	// FullPorts returns the nodes whose own ports on a link have a full queue. It may be nil.
 	FullPorts func(link int) []uint32
 

@@ -139,6 +139,12 @@ const (
 	ActionClearError     Action = "clear-error" // disable the guest, repair it, and start it
 )
 
+// The actions that restore protection after planned work.
+const (
+	ActionArmHA      Action = "arm-ha" // the command runs on any node
+	ActionStartAgent Action = "start-agent"
+)
+
 // The actions on the hardware of nodes.
 const (
 	ActionRepairPort       Action = "repair-port"        // check its cable, its transceiver and its switch port

@@ -20,6 +20,9 @@ const (
 	KindHARecovery   Kind = "ha-recovery"
 	KindHAError      Kind = "ha-error"
 
+	KindHADisarmed Kind = "ha-disarmed" // HA has stayed disarmed
+	KindAgentAway  Kind = "agent-away"  // the agent of a member has stayed away
+
 	KindPort    Kind = "port"    // a bond has lost a port, or a port its speed
 	KindDisk    Kind = "disk"    // the disk below pmxcfs is full, nearly full or frozen
 	KindStorage Kind = "storage" // a node reports no status, as when a storage hangs
@@ -127,6 +130,13 @@ var allKinds = []Traits{
 		Kind: KindHAError, Cause: Watchdog, HAFault: HAError, Key: "ha/error", Condition: true,
 		Runbook: haRunbook, Finding: "ha-guest-stuck", Muting: MutedBySilence,
 	},
+
+	// Protection that planned work has not restored.
+	{
+		Kind: KindHADisarmed, Cause: Watchdog, Key: "ha/disarmed", Condition: true,
+		Runbook: "ha-disarmed", Finding: "ha-disarmed", Muting: MutedBySilence,
+	},
+	{Kind: KindAgentAway, Cause: Unknown, Key: "host/agent", Condition: true, Runbook: "agent", Finding: "agent-silent"},
 
 	// Faults of a node's hardware.
 	{Kind: KindPort, Cause: Interface, Key: "host/port", Condition: true, Runbook: "port", Finding: "port-degraded", Once: true},

@@ -144,6 +144,7 @@ func (s *State) judge(e *Evidence, i *Incident) {
 		FailingLoss: policy.Packets(e.FailingLoss),
 		AllLinks:    i.Place.Link == AllLinks,
 		OnlyLink:    e.Links < 2,
+		LastSpare:   e.LastSpare != nil && e.LastSpare(i),
 	}
 
 	// An outlook expects the last seconds to repeat, so it fits only a fault that goes on.

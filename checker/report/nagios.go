@@ -73,11 +73,11 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 	case r.Clustered() && !r.Quorum.Known:
 		p.Status, p.First = whatif.Unknown, "the state of quorum is unknown"
 	}
+	if p.First == "" && p.Status > 0 {
+		p.First = worstFinding(r)
+	}
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		if p.First == "" && f.Severity == r.Severity && p.Status > 0 {
-			p.First = f.Title.String()
-		}
 		if f.Severity >= checker.Warning {
 			p.Details = append(p.Details, fmt.Sprintf("[%s] %s: %s", f.Severity, f.Code, f.Title))
 		}
@@ -97,7 +97,7 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 	}
 	p.Details = append(p.Details, fmt.Sprintf("node %s, cluster %s", r.Node.Name, r.Cluster.Name))
 	if p.First == "" {
-		p.First = fmt.Sprintf("quorate, %d %s to spare", r.Quorum.SpareVotes, units.Plural(r.Quorum.SpareVotes, "vote", "votes"))
+		p.First = spareVotes(r)
 		if r.Margin.Known {
 			p.First += ", margin " + phrase.Margin(r.Margin.TenMin)
 		}
@@ -126,12 +126,24 @@ func addHeadline(p *plugin.Output, r *checker.Report) {
 	answer := view.New(r).Answer
 	p.Details = slices.Insert(p.Details, 0, answer.Title+" "+answer.Detail)
 
+	var lapses []string
+	for _, text := range s.Lapses {
+		lapses = append(lapses, text.String())
+	}
+
 	switch tolerated := len(story.Tolerated(r)) > 0; {
+	case p.Status == whatif.Good && len(lapses) > 0: // The line has no room for the margin.
+		p.First = fmt.Sprintf("%s; %s, but %s", spareVotes(r), s.Word(), strings.Join(lapses, "; "))
 	case p.Status == whatif.Good && tolerated:
 		p.First += "; " + answer.Title
 	case p.Status == whatif.Good:
 		p.First += "; " + s.Word()
 	case p.Status == whatif.Unknown:
+	case s.State == checker.Safe && len(lapses) > 0:
+		if worst := worstFinding(r); worst != "" {
+			lapses = slices.Insert(lapses, 0, worst)
+		}
+		p.First = "Safe, but " + strings.Join(lapses, "; ")
 	case s.State == checker.Safe:
 		p.First = "Safe, but " + p.First
 	case s.State == checker.SafetyUnknown:
@@ -143,6 +155,19 @@ func addHeadline(p *plugin.Output, r *checker.Report) {
 	default:
 		p.First = strings.TrimSuffix(answer.Title, ".") + resets(r)
 	}
+}
+
+func spareVotes(r *checker.Report) string {
+	return fmt.Sprintf("quorate, %d %s to spare", r.Quorum.SpareVotes, units.Plural(r.Quorum.SpareVotes, "vote", "votes"))
+}
+
+// worstFinding returns the title of the finding that gives a report its severity, or "".
+func worstFinding(r *checker.Report) string {
+	if k := slices.IndexFunc(r.Findings, func(f checker.Finding) bool { return f.Severity == r.Severity }); k >= 0 {
+		return r.Findings[k].Title.String()
+	}
+
+	return ""
 }
 
 // resets ends the first line: with the resets that a cut will cause, unless the headline has them, or with a full stop.

@@ -14,7 +14,7 @@ type Answer struct {
 	Detail string // the time left to act, or what needs attention
 
 	// These are Title and Detail in lines. They are no slices, so that Answers can be compared.
-	title, steps, notes string
+	title, steps, notes, lapses string
 }
 
 // Sentences returns Title in the parts between which a line may best be broken.
@@ -25,6 +25,9 @@ func (a Answer) Steps() []string { return lines(a.steps) }
 
 // Notes returns the rest of Detail: a line for each note on the steps, and one for the risk.
 func (a Answer) Notes() []string { return lines(a.notes) }
+
+// Lapses returns a line for each missing protection that Title does not name, with what to do about it.
+func (a Answer) Lapses() []string { return lines(a.lapses) }
 
 func lines(text string) []string {
 	return strings.FieldsFunc(text, func(c rune) bool { return c == '\n' })
@@ -39,6 +42,10 @@ func answer(r *checker.Report, h story.Headline) Answer {
 	steps, notes := checker.InstructionLines(h.Action, h.Instruction)
 	a.steps = strings.Join(sentences(steps), "\n")
 	a.notes = strings.Join(append(sentences(notes), risk), "\n")
+
+	for _, l := range h.Lapses {
+		a.lapses += strings.TrimSpace(story.Sentence(r, l.Text)+" "+Sentence(l.Advice)) + "\n"
+	}
 
 	return a
 }

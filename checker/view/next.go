@@ -38,18 +38,23 @@ func nextFailures(r *checker.Report) (rows []Next) {
 	for _, group := range alikeFailures(all) {
 		f := slices.MaxFunc(group, func(a, b *checker.NextFailure) int { return a.Now.Guests - b.Now.Guests })
 
+		cost := f.Now
+		if r.HA != nil && r.HA.Disarmed() {
+			cost.Managed = 0
+		}
+
 		row := Next{
 			Mark:   markOfFailure(f),
 			Worse:  f.Worse,
 			Name:   strings.TrimSuffix(Sentence(groupName(group, all)), "."),
 			Now:    story.Sentence(r, f.Now.Text),
-			Guests: guestsDown(&f.Now, going),
+			Guests: guestsDown(&cost, going),
 			Down:   f.Now.Guests + going.Guests,
 
 			Harmless: f.Now.Harmless(),
 		}
 		if len(f.Now.Keeps)+len(f.Now.Undecided) > 0 {
-			row.Managed = f.Now.Managed + going.Restarts
+			row.Managed = cost.Managed + going.Restarts
 		}
 		if f.Healthy.Text != f.Now.Text {
 			row.Healthy = story.Sentence(r, f.Healthy.Text)

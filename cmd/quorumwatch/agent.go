@@ -185,7 +185,7 @@ func settings(c config.Config) agent.Settings {
 	s := agent.Settings{
 		NodeName: c.Corosync.Node, Sites: c.Sites, UsuallyOff: c.UsuallyOff, FailingLoss: c.FailingLoss, CutAfter: c.Alerts.CutAfter,
 		Interval: c.Probe.Interval, FullSize: c.Probe.FullSize, FullSizeInterval: c.Probe.FullSizeInterval,
-		Receivers: allReceivers(c.Alerts),
+		Receivers: allReceivers(c.Alerts), WantsReceiver: true,
 	}
 	switch c.Probe.Auth {
 	case config.AuthCorosyncKey:

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/report"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/agent"
 	"github.com/quorumwatch/quorumwatch/internal/base/brevity"
 	"github.com/quorumwatch/quorumwatch/internal/base/manual"
 	"github.com/quorumwatch/quorumwatch/internal/config"
@@ -37,7 +40,8 @@ critical, so it has the same effect as a real one.
 
 Each result is one of three. "accepted": the service has confirmed it. "handed over": it is in a
 queue, such as the node's mail queue, and its delivery is unknown. "failed", with the reason.
-An alert that the test opens in PagerDuty is resolved again.
+An alert that the test opens in PagerDuty is resolved again. Run as root, the test also tells this
+node's agent its results: a success clears the warning of 'status' about a failed message.
 
 The exit status is 0 unless a receiver or one of its recipients failed. Check that the message
 arrives: a pager may delay it, and mail may end up in a spam folder.`,
@@ -59,6 +63,9 @@ arrives: a pager may delay it, and mail may end up in a spam folder.`,
 
 		// Without a valid corosync.conf the test uses the name of the host.
 		host, _ := measure.Look(cmd.Context(), c, "")
+		for k, n := range chosen {
+			chosen[k] = reported{n, controlSocket(c)}
+		}
 		return testAlerts(cmd.Context(), p, chosen, testNotification(time.Now(), host), *resolveAfter)
 	}
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
@@ -123,6 +130,21 @@ func (b beat) Notify(ctx context.Context, n alerts.Notification) (string, error)
 func (b beat) Deliver(ctx context.Context, n alerts.Notification) (alerts.Receipt, error) {
 	_, err := b.Notify(ctx, n)
 	return alerts.Receipt{Detail: b.Caveat()}, err
+}
+
+// reported tells this node's agent what has become of a test message, so that `status` follows it.
+type reported struct {
+	alerts.Notifier
+	socket string
+}
+
+func (r reported) Deliver(ctx context.Context, n alerts.Notification) (alerts.Receipt, error) {
+	receipt, err := alerts.Deliver(ctx, r.Notifier, n)
+
+	result := url.Values{"receiver": {r.String()}, "error": {agent.DeliveryError(receipt, err)}}
+	_ = askControl(ctx, r.socket, http.MethodPut, "/tested?"+result.Encode(), new(struct{})) // The test needs no agent.
+
+	return receipt, err
 }
 
 func names(all []alerts.Notifier) []string {

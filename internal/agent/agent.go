@@ -37,6 +37,7 @@ type Agent struct {
 
 // outer is what the agent of Config.Targets takes from the agent of the cluster.
 type outer struct {
+	deliveries      *deliveries
 	livenessChecker *livenessChecker
 	ports           *portGuard
 	silences        *silences
@@ -91,7 +92,11 @@ func newAgent(c Config, o *outer) *Agent {
 	a.probes = newProbes(c.Probe, guard.avoid)
 
 	clusterName := func() string { return "" }
-	if o != nil {
+	deliveries := newDeliveries(a.state, c.Log)
+	if o == nil {
+		a.start("deliveries", deliveries.run)
+	} else {
+		deliveries = o.deliveries
 		a.livenessChecker = o.livenessChecker.below("targets/")
 		a.silences.outer = o.silences
 		a.probes.avoid = o.ports.avoidOutside
@@ -103,7 +108,7 @@ func newAgent(c Config, o *outer) *Agent {
 	a.traces = newTraces(c.Trace, a.state, c.Log)
 
 	duty := &duty{}
-	a.notifier = newNotifier(a.planner.Settings, a.board, duty, a.state, c.Log)
+	a.notifier = newNotifier(a.planner.Settings, a.board, duty, a.state, deliveries, c.Log)
 	storage := &storage{dir: a.state, duty: duty, folders: []string{c.StateDir, c.Trace.Dir}}
 	memories := newMemories(a.state, c.Trace, c.Log)
 	historian := &historian{
@@ -129,7 +134,7 @@ func newAgent(c Config, o *outer) *Agent {
 	a.start("probes", a.probes.run)
 	a.livenessChecker.follow("probes", stuckAfter, a.probes.progress)
 
-	inner := outer{livenessChecker: a.livenessChecker, ports: guard, silences: a.silences, clusterName: clusterName}
+	inner := outer{livenessChecker: a.livenessChecker, ports: guard, silences: a.silences, deliveries: deliveries, clusterName: clusterName}
 	if len(c.Hosts) > 0 {
 		a.watchHosts(clusterName)
 	} else {
@@ -151,7 +156,7 @@ func newAgent(c Config, o *outer) *Agent {
 	a.startWithLiveness("past", keepPast(a.past))
 
 	if c.Control != "" {
-		control := &control{socket: c.Control, silences: a.silences, board: a.board, duty: duty, log: c.Log}
+		control := &control{socket: c.Control, silences: a.silences, deliveries: deliveries, board: a.board, duty: duty, log: c.Log}
 		a.start("control", control.run)
 	}
 	if len(c.Targets) > 0 {

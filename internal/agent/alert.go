@@ -29,6 +29,8 @@ type notifier struct {
 	state    *statedir.Dir
 	log      zerolog.Logger
 
+	deliveries *deliveries
+
 	// clusterName names the cluster in messages about hosts, whose Report has only a placeholder. It returns "" if this
 	// host is in no cluster, and is nil for the agent of a cluster.
 	clusterName func() string
@@ -40,8 +42,8 @@ type notifier struct {
 	ledgers   sync.Map // It has the ledger of each receiver, by file name.
 }
 
-func newNotifier(settings func() *Settings, board *board, duty *duty, state *statedir.Dir, log zerolog.Logger) *notifier {
-	n := &notifier{settings: settings, board: board, duty: duty, state: state, log: log, told: func(...feedback.Message) {}}
+func newNotifier(settings func() *Settings, board *board, duty *duty, state *statedir.Dir, deliveries *deliveries, log zerolog.Logger) *notifier {
+	n := &notifier{settings: settings, board: board, duty: duty, state: state, deliveries: deliveries, log: log, told: func(...feedback.Message) {}}
 	n.receivers.Store(n.newReceivers())
 	return n
 }
@@ -96,6 +98,7 @@ func (n *notifier) update() {
 		in.Cluster = new(n.clusterName())
 	}
 
+	n.deliveries.follow(n.settings().Receivers, in.Peers)
 	for _, r := range n.receivers.Load().all {
 		r.Update(in)
 	}
@@ -106,6 +109,7 @@ func (n *notifier) share(now time.Time, v *mesh.View) {
 	for _, r := range n.receivers.Load().all {
 		r.Publish(now, v)
 	}
+	n.deliveries.share(now, n.settings().Receivers, v)
 }
 
 // receivers are the receivers that one version of the settings configures.
@@ -124,7 +128,7 @@ func (n *notifier) newReceivers() *receivers {
 
 	for k, c := range out.settings.Receivers {
 		file := fmt.Sprintf("told-%08x.json", alerts.ID(c.Notifier))
-		c.Notifier = witness{Notifier: c.Notifier, number: k + 1, told: told, refreshed: c.Everyone}
+		c.Notifier = witness{Notifier: c.Notifier, number: k + 1, told: told, deliveries: n.deliveries, refreshed: c.Everyone}
 		c.Log = n.log
 		c.Load = func(v *alerts.Memory) error {
 			if ledger, ok := n.ledgers.Load(file); ok {
@@ -161,8 +165,7 @@ func (r *receivers) run(ctx context.Context) (stop func()) {
 	}
 }
 
-// newReceiverMetrics returns a Collector of the notifications to each receiver. Apart from the log only these metrics show that a receiver fails,
-// for example because its token has expired.
+// newReceiverMetrics returns a Collector of the notifications to each receiver.
 func newReceiverMetrics(n *notifier) prometheus.Collector {
 	return &receiverMetrics{
 		notifier: n,

@@ -17,11 +17,12 @@ import (
 
 // control serves the control socket. The rest of the agent does not depend on it.
 type control struct {
-	socket   string
-	silences *silences
-	board    *board
-	duty     *duty
-	log      zerolog.Logger
+	socket     string
+	silences   *silences
+	deliveries *deliveries
+	board      *board
+	duty       *duty
+	log        zerolog.Logger
 }
 
 // duty says whether another agent is in charge.
@@ -62,9 +63,23 @@ func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.serveSilence(w, r)
 	case "/acknowledged":
 		c.serveAcknowledged(w, r)
+	case "/tested":
+		c.serveTested(w, r)
 	default:
 		http.NotFound(w, r)
 	}
+}
+
+// serveTested answers PUT ?receiver=NAME&error=TEXT, with which `alerts test` reports a result. A success has no error.
+func (c *control) serveTested(w http.ResponseWriter, r *http.Request) {
+	if r.Method != http.MethodPut || r.FormValue("receiver") == "" {
+		http.Error(w, "use PUT with the name of a receiver", http.StatusBadRequest)
+		return
+	}
+	c.deliveries.note(time.Now(), r.FormValue("receiver"), r.FormValue("error"))
+
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(struct{}{}) // The client may have left.
 }
 
 // Acknowledged is an answer of the control socket.

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -17,6 +18,8 @@ type witness struct {
 	number int // It counts the receivers from 1.
 	told   func(...feedback.Message)
 
+	deliveries *deliveries
+
 	// refreshed says that the receiver gets each open alert again and again, only to keep it open.
 	refreshed bool
 }
@@ -24,6 +27,9 @@ type witness struct {
 // Deliver implements alerts.Deliverer.
 func (w witness) Deliver(ctx context.Context, n alerts.Notification) (alerts.Receipt, error) {
 	receipt, err := alerts.Deliver(ctx, w.Notifier, n)
+	if !errors.Is(ctx.Err(), context.Canceled) { // The outcome of an interrupted call is unknown.
+		w.deliveries.note(time.Now(), w.String(), DeliveryError(receipt, err))
+	}
 
 	refresh := w.refreshed && n.Reason == alerts.Repeat && !n.Result
 	if err == nil && !refresh {

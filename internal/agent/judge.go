@@ -216,6 +216,8 @@ func (j *judge) input(now time.Time, status corosync.Status, views []checker.Pee
 		Self:          self(j.livenessChecker, j.storage),
 	}
 	in.Self.Exposure = j.exposure.Latest()
+	in.Self.NoReceiver = j.planner.Settings().WantsReceiver && len(j.planner.Settings().Receivers) == 0
+	in.Self.Failed = j.notifier.deliveries.failing(j.planner.Settings().Receivers)
 	in.Self.Shared = valueOf(&j.planner.sharedFault)
 
 	if p := j.merged.plan; p != nil {

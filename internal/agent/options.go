@@ -93,6 +93,7 @@ type Settings struct {
 	HostKey          func(c *corosync.Config) (stamp.Master, error) // replaces Key for hosts without Corosync
 	KeyFile          string                                         // read by Key; "": the file named in corosync.conf
 	Receivers        []alerts.Config                                // Load, Save and Log are set by the agent
+	WantsReceiver    bool                                           // people rely on this agent, so that having no receiver is a finding
 }
 
 // Daemon follows one Corosync daemon, real (corosync/ctl) or simulated (corosync/sim).

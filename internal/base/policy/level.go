@@ -13,7 +13,7 @@ type Level int
 // The levels.
 const (
 	Noted   Level = iota // Safe, and no message
-	NoSpare              // At risk, and a warning after NoSpareAfter
+	NoSpare              // At risk, and a warning after NoSpareAfter or LastSpareAfter
 	Costly               // At risk, and a warning after WarnAfter
 	Urgent               // a page
 )

@@ -105,6 +105,13 @@ const (
 	// PageAfter is the wait of a rate that is urgent. Chosen: a single burst has left the figures by then.
 	PageAfter = 10 * time.Second
 
+	// LastSpareAfter is the wait of a link that is down or lossy, if only one other works and HA is armed. Chosen: the
+	// next failure fences nodes, and somebody may be about to restart the second switch.
+	LastSpareAfter = 2 * time.Minute
+
+	// ForgottenAfter is the wait of disarmed HA, and of a member whose agent is away. Chosen: planned work takes less.
+	ForgottenAfter = time.Hour
+
 	// NoSpareAfter is the wait of any other warning. Chosen: a switch has restarted by then.
 	NoSpareAfter = 10 * time.Minute
 

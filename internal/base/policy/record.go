@@ -21,6 +21,9 @@ type Record struct {
 
 	// Rising is since when the predicted rate has been urgent.
 	Rising time.Time `json:"rising,omitzero"`
+
+	// LastSpare is since when the place has been the last spare link.
+	LastSpare time.Time `json:"last_spare,omitzero"`
 }
 
 // Input is what is known of a place at one instant.
@@ -42,6 +45,9 @@ type Input struct {
 
 	// AllLinks says that no link avoids the place, and OnlyLink that the cluster has just one.
 	AllLinks, OnlyLink bool
+
+	// LastSpare says that at most one other link works there, and that its failure would fence a node.
+	LastSpare bool
 }
 
 // Step adds the episodes of an instant, and returns the verdict.
@@ -55,6 +61,11 @@ func (r Record) Step(in Input) (Record, Verdict) {
 	v.TooLossy = r.weighLoss(&in, v.Risk)
 	v.Foreseen = r.weighForecast(&in)
 	r.weighUrgency(&in, v.Risk)
+
+	r.LastSpare = cmp.Or(r.LastSpare, in.Now)
+	if !in.LastSpare {
+		r.LastSpare = time.Time{}
+	}
 
 	r.judge(in.Now, &v)
 	if v.Level < Costly {
@@ -139,7 +150,7 @@ func (r *Record) judge(now time.Time, v *Verdict) {
 		v.Level, v.Course = level, course
 		if present || course.Recurs(now) {
 			v.Stands = level
-			v.Due = v.Due || now.Sub(course.Returned) >= level.wait()
+			v.Due = v.Due || now.Sub(course.Returned) >= level.wait() || r.lacksLastSpare(now, v.Kind, course)
 		}
 	}
 	v.Due = v.Due || v.Level == Urgent
@@ -155,6 +166,12 @@ func (r *Record) judge(now time.Time, v *Verdict) {
 			v.Urged = instants.Later(v.Urged, e.To)
 		}
 	}
+}
+
+// lacksLastSpare reports whether the last spare link has been down or lossy for LastSpareAfter. One with a queue, or
+// with a bad member of a bond, still carries Corosync's packets.
+func (r *Record) lacksLastSpare(now time.Time, kind Kind, course Course) bool {
+	return (kind == Cut || kind == Loss) && !r.LastSpare.IsZero() && now.Sub(instants.Later(r.LastSpare, course.Returned)) >= LastSpareAfter
 }
 
 // raising returns the times in which the place had a reason for a level or a higher one, and whether it has one now.
@@ -239,7 +256,7 @@ func (r Record) TakeSince(since time.Time, o Record) (joined, rest Record) {
 		}
 	}
 	r.Tuned, r.Told = instants.Later(r.Tuned, o.Tuned), max(r.Told, o.Told)
-	r.Rising = cmp.Or(r.Rising, o.Rising)
+	r.Rising, r.LastSpare = cmp.Or(r.Rising, o.Rising), cmp.Or(r.LastSpare, o.LastSpare)
 
 	return r, Record{Episodes: slices.DeleteFunc(slices.Clone(o.Episodes), moves), Tuned: o.Tuned}
 }
@@ -254,7 +271,7 @@ func (r Record) Skipped(d time.Duration) Record {
 	if !r.Tuned.IsZero() {
 		r.Tuned = r.Tuned.Add(d)
 	}
-	r.Rising = time.Time{}
+	r.Rising, r.LastSpare = time.Time{}, time.Time{}
 
 	return r
 }

@@ -34,6 +34,9 @@ type Headline struct {
 
 	// Details are the time left to act, or what needs attention.
 	Details []string
+
+	// Lapses are the missing protection that Reason does not name.
+	Lapses []Lapse
 }
 
 // Title returns the word and the reason as sentences.
@@ -53,14 +56,21 @@ func (h Headline) TitleLines(r *checker.Report) []string {
 	return lines
 }
 
-// Detail returns the instruction and the details as sentences.
+// Detail returns the instruction, the details and the lapses as sentences.
 func (h Headline) Detail(r *checker.Report) string {
-	return sentences(r, append([]string{h.Instruction}, h.Details...)...)
+	clauses := append([]string{h.Instruction}, h.Details...)
+	for _, l := range h.Lapses {
+		clauses = append(clauses, l.Text)
+	}
+
+	return sentences(r, clauses...)
 }
 
 // Says reports whether the headline has a piece of advice, which a view then need not repeat.
 func (h Headline) Says(advice string) bool {
-	return advice != "" && (advice == h.Instruction || slices.Contains(h.Details, advice))
+	ofLapse := slices.ContainsFunc(h.Lapses, func(l Lapse) bool { return l.Advice == advice })
+
+	return advice != "" && (advice == h.Instruction || slices.Contains(h.Details, advice) || ofLapse)
 }
 
 // Subject returns clauses as the subject of a message: as sentences, without the last full stop.
@@ -94,6 +104,14 @@ func headline(state checker.Safety, reason string, details ...string) Headline {
 
 // NewHeadline returns the headline of a report, given its problems.
 func NewHeadline(r *checker.Report, problems []Problem) Headline {
+	h := stateHeadline(r, slices.DeleteFunc(slices.Clone(problems), Problem.isLapse))
+	h.Lapses = lapses(r)
+
+	return h
+}
+
+// stateHeadline returns the headline without its lapses.
+func stateHeadline(r *checker.Report, problems []Problem) Headline {
 	switch {
 	case !r.Clustered():
 		return hostsHeadline(r, problems)

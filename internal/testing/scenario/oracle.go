@@ -50,6 +50,7 @@ const (
 	ruleKeys        = "different keys"
 	rulePlace       = "healthy place"
 	ruleMissed      = "fault without a place"
+	ruleLapse       = "false lapse"
 	ruleCount       = "more incidents than faults"
 )
 
@@ -87,6 +88,7 @@ type oracle struct {
 
 	truths      map[uint32]*truth
 	reports     map[uint32]*checker.Report
+	runs        map[uint32]run
 	readAt      time.Time
 	messages    int               // how many have been read
 	said        map[uint32]string // by each agent, as last written to the story
@@ -113,6 +115,7 @@ func newOracle(w World, c Cluster) *oracle {
 	o := &oracle{
 		world: w, cluster: c, began: w.Now(), longestSettle: shortestSettle + 5*time.Second,
 		ids: map[string]uint32{}, truths: map[uint32]*truth{}, reports: map[uint32]*checker.Report{}, said: map[uint32]string{},
+		runs: map[uint32]run{},
 	}
 	if c.Device != nil {
 		o.longestSettle = 45 * time.Second // votequorum waits up to 30 s for the device
@@ -191,6 +194,8 @@ func (o *oracle) look() {
 		o.reports[node] = o.world.Report(node)
 	}
 
+	o.followAgents()
+
 	// Real agents take a moment to answer, and the truth must not be older than their reports.
 	for _, node := range o.cluster.all() {
 		o.readDaemon(node)
@@ -207,6 +212,7 @@ func (o *oracle) look() {
 		o.checkClaims(r.Node.Name, claimsOf(r, o.ids))
 		o.checkSplitBrain(r)
 		o.checkSafe(r)
+		o.checkLapses(r)
 		o.checkInstructions(r)
 	}
 	if o.settled() {

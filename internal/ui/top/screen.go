@@ -262,6 +262,9 @@ func (x *screen) head(r *checker.Report, v *view.View, old age.Age) {
 	for _, line := range slices.Concat(v.Answer.Steps(), v.Answer.Notes()) {
 		x.wrap("", "  ", line)
 	}
+	for _, line := range v.Answer.Lapses() {
+		x.hang(view.Warning, view.Warning.Sign()+" ", line)
+	}
 	if x.note != "" {
 		x.wrap("", "  ", x.note)
 	}

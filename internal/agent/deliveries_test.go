@@ -1,0 +1,145 @@
+package agent_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/alerts"
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+)
+
+// refusing is an inbox that refuses the messages of some nodes.
+type refusing struct {
+	inbox
+	nodes *sync.Map
+}
+
+func (r refusing) Notify(ctx context.Context, n alerts.Notification) (string, error) {
+	if _, refused := r.nodes.Load(r.node); refused {
+		return "", errors.New("answered 401 Unauthorized")
+	}
+	return r.inbox.Notify(ctx, n)
+}
+
+// inRefusedWorld runs body with three nodes, of which the receiver refuses some.
+func inRefusedWorld(t *testing.T, nodes []uint32, body func(*world)) {
+	var refused sync.Map
+	for _, node := range nodes {
+		refused.Store(node, true)
+	}
+
+	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 2}, func(n *node) {
+		receiver := &n.config.Settings.Receivers[0]
+		receiver.Notifier = refusing{receiver.Notifier.(inbox), &refused}
+		n.config.Settings.Interval = 2 * interval
+	}, body)
+}
+
+// expectLapse checks whether the lines below the headline have a text.
+func (w *world) expectLapse(text string, want bool, nodes ...uint32) {
+	w.t.Helper()
+
+	for _, node := range nodes {
+		a := view.New(w.Report(node)).Answer
+		if got := strings.Join(a.Lapses(), "\n"); strings.Contains(got, text) != want {
+			w.t.Errorf("node %d has %q below %q; want %q: %v", node, got, a.Title, text, want)
+		}
+	}
+}
+
+const failedLine = "The last message to webhook inbox has failed"
+
+func (w *world) cutOffBriefly(node uint32) {
+	w.SetNetwork([]scenario.Fault{w.layout.Isolate([]uint32{node})})
+	w.Sleep(20 * time.Second)
+	w.SetNetwork(nil)
+	w.Sleep(4 * time.Minute)
+}
+
+// TestFailedDeliveryStays: a failed message stays in sight after its incident and after a restart, until a test on any node succeeds.
+func TestFailedDeliveryStays(t *testing.T) {
+	tier.Long(t)
+
+	inRefusedWorld(t, []uint32{1, 2, 3}, func(w *world) {
+		w.expectLapse(failedLine, false, 1, 2, 3)
+		w.cutOffBriefly(3)
+		w.expectLapse(failedLine, true, 1, 2, 3)
+
+		// Nothing is left to send, so that only the stored outcome can tell.
+		for _, node := range []uint32{1, 2, 3} {
+			w.stopAgent(node)
+			w.forgetLedgers(node)
+		}
+		for _, node := range []uint32{1, 2, 3} {
+			w.startAgent(node)
+		}
+		w.Sleep(30 * time.Second)
+		w.expectLapse(failedLine, true, 1, 2, 3)
+		if r := w.Report(1); r.Standing.State != checker.Safe || r.Severity != checker.Warning {
+			t.Errorf("%v with the severity %v", r.Standing.State, r.Severity)
+		}
+
+		w.node(2).Tested("another receiver", "")
+		w.Sleep(3 * time.Second)
+		w.expectLapse(failedLine, true, 1, 2, 3)
+
+		w.node(2).Tested("webhook inbox", "")
+		w.Sleep(3 * time.Second)
+		w.expectLapse(failedLine, false, 1, 2, 3)
+
+		// That success does not hide a later failure.
+		w.node(3).Tested("webhook inbox", "failed: timeout")
+		w.stopAgent(1)
+		w.startAgent(1)
+		w.Sleep(30 * time.Second)
+		w.expectLapse(failedLine, false, 1, 2)
+		w.expectLapse(failedLine, true, 3)
+	})
+}
+
+// TestDeliveredByAnotherNode: a failure is over when another node has reached the receiver since.
+func TestDeliveredByAnotherNode(t *testing.T) {
+	tier.Long(t)
+
+	inRefusedWorld(t, []uint32{1}, func(w *world) {
+		w.cutOffBriefly(3)
+		if failed := w.node(1).FailedCalls(); failed == 0 || len(w.Messages()) == 0 {
+			t.Fatalf("%d calls have failed, and the receiver has %v", failed, w.Messages())
+		}
+		w.expectLapse(failedLine, false, 1, 2, 3)
+	})
+}
+
+// TestNoReceiver: the lack of a receiver is below the headline until somebody adds one or acknowledges it, and changes no status.
+func TestNoReceiver(t *testing.T) {
+	const line = "has no receiver"
+
+	var receivers []alerts.Config
+	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 2}, func(n *node) {
+		receivers = n.config.Settings.Receivers
+		n.config.Settings.Receivers, n.config.Settings.WantsReceiver = nil, true
+		n.config.Cabling = &checker.Cabling{}
+	}, func(w *world) {
+		w.expectLapse(line, true, 1, 2, 3)
+		w.expectHeadline(1, "Safe. The cluster survives", whatif.Good)
+
+		s := w.node(3).Settings()
+		s.Receivers = receivers
+		w.node(3).Reload(s)
+		w.Sleep(time.Second)
+		w.expectLapse(line, false, 3)
+		w.expectLapse(line, true, 1, 2)
+
+		w.acknowledge(1, "no-receiver:alerts")
+		w.Sleep(time.Minute)
+		w.expectLapse(line, false, 1, 2)
+	})
+}
