@@ -24,7 +24,7 @@ func (in worded) wording() wording {
 	if w := in.onPaths(); w.steps != nil {
 		return in.withCure(in.orFenced(w)).note("%s", in.orPower()).note("%s", in.caution())
 	}
-	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onHardware} {
+	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onHardware, in.onProtection} {
 		if w := words(); w.steps != nil {
 			return w.note("%s", in.caution())
 		}

@@ -117,7 +117,7 @@ func (q question) Consequences() (sentences []string) {
 	if next := q.next(); next != nil && next.Now.Guests > 0 {
 		c := &next.Now
 		text := fmt.Sprintf("%d %s down", c.Guests, units.Plural(c.Guests, "guest goes", "guests go"))
-		if len(c.Keeps) > 0 {
+		if disarmed := q.Report.HA != nil && q.Report.HA.Disarmed(); len(c.Keeps) > 0 && !disarmed {
 			text += fmt.Sprintf(", and HA tries to start %d elsewhere", c.Managed)
 		}
 		sentences = append(sentences, text+".")
