@@ -12,7 +12,6 @@ import (
 
 // Commands of Proxmox VE (CLI/ha_manager.pm, CLI/pvenode.pm).
 const (
-	armHA      = "ha-manager crm-command arm-ha"
 	stopGuests = "pvenode stopall"
 	setNoout   = "ceph osd set noout"
 	unsetNoout = "ceph osd unset noout"
@@ -35,10 +34,6 @@ func haManager(words ...string) string {
 }
 
 func setState(id, state string) string { return haManager("set", id, "--state", state) }
-
-func disarmHA(mode placement.DisarmMode) string {
-	return haManager("crm-command", "disarm-ha", string(mode))
-}
 
 func maintenance(change, node string) string {
 	return haManager("crm-command", "node-maintenance", change, node)
@@ -73,7 +68,7 @@ func (s *State) commands(action whatif.Action, all prospects) (next, afterwards 
 		if !mayBlock {
 			return "", ""
 		}
-		arm, disarm = []string{armHA}, []string{awaitGuests, disarmHA(c.Disarm)}
+		arm, disarm = []string{proxmox.ArmHA}, []string{awaitGuests, proxmox.DisarmHA(c.Disarm)}
 	}
 
 	var enable, disable []string

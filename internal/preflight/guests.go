@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/base/placement"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // reasons has the words for each reason why a guest cannot go elsewhere, in the order of the answer.
@@ -223,7 +224,7 @@ func troublesOf(all prospects) (sentences []string) {
 	say(failed, "HA does not move %v in the state error.", failed)
 
 	disarmed := alone.because(placement.Disarmed)
-	say(disarmed, "HA is disarmed, and neither moves nor shuts down %v until you run '%s'.", disarmed, armHA)
+	say(disarmed, "HA is disarmed, and neither moves nor shuts down %v until you run '%s'.", disarmed, proxmox.ArmHA)
 
 	return sentences
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/internal/base/placement"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // TestGuestWords asks about a1, which has the guest vm:100, in a cluster with a2, b1 and b2.
@@ -69,7 +70,7 @@ func TestGuestWords(t *testing.T) {
 		{"no manager", []change{func(c *cluster) { c.NoManager = true }}, Conditional, Conditional, "Repair HA first"},
 		{"in error", []change{in(placement.Failed)}, Conditional, Yes, "does not move vm:100 in the state error"},
 		{"disarmed and frozen", []change{in(placement.Frozen), disarm(placement.Freeze)}, Conditional, Yes, "neither moves nor shuts down vm:100"},
-		{"disarmed and ignored", []change{disarm(placement.Ignore)}, Conditional, Conditional, "Next: " + armHA + " && " + enable},
+		{"disarmed and ignored", []change{disarm(placement.Ignore)}, Conditional, Conditional, "Next: " + proxmox.ArmHA + " && " + enable},
 		{"and afterwards", []change{disarm(placement.Ignore)}, Conditional, Conditional, "disable a1 && sleep 60 && ha-manager crm-command disarm-ha ignore\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -174,7 +175,7 @@ func TestStepsWithCeph(t *testing.T) {
 		commands = append(commands, step.Command)
 	}
 
-	const want = "pvenode stopall; ceph osd set noout; poweroff; pvecm status; ceph osd unset noout; " + armHA
+	const want = "pvenode stopall; ceph osd set noout; poweroff; pvecm status; ceph osd unset noout; " + proxmox.ArmHA
 	if !strings.Contains(strings.Join(commands, "; "), want) || !strings.Contains(text, "QDevice") {
 		t.Errorf("got:\n%s", text)
 	}

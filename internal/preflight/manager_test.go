@@ -285,8 +285,8 @@ func (c *recorded) compareFence(t *testing.T, pve *proxmox.Snapshot, n tally) {
 func (c *recorded) compareAdvice(t *testing.T, a *Answer) {
 	// An HA that was armed for the reboot is disarmed at the end. The recorded trial ends before that.
 	afterwards := c.Advice.Afterwards
-	if strings.HasPrefix(a.Next, armHA) {
-		afterwards += " && sleep 60 && " + disarmHA(c.disarmMode(t))
+	if strings.HasPrefix(a.Next, proxmox.ArmHA) {
+		afterwards += " && sleep 60 && " + proxmox.DisarmHA(c.disarmMode(t))
 	}
 
 	if a.Next == "" || a.Next != c.Advice.Next || a.Afterwards != afterwards {
@@ -350,7 +350,7 @@ func (c *recorded) compareWhole(t *testing.T, a *Answer) {
 
 	// A disarmed HA is left so. The recorded trial has only the steps before that.
 	if mode := c.disarmMode(t); mode != "" {
-		if last := commands[len(commands)-1]; last != disarmHA(mode) {
+		if last := commands[len(commands)-1]; last != proxmox.DisarmHA(mode) {
 			t.Errorf("HA was disarmed, and the last step is %q", last)
 		}
 		commands = commands[:len(commands)-1]

@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -13,12 +12,8 @@ import (
 
 // This file has the steps that stop HA before the whole cluster shuts down, and those that start it again.
 
-// firstWithDisarm is the version of pve-ha-manager that brought disarm-ha.
-var firstWithDisarm = []int{5, 1, 3}
-
 const (
-	stopLRM     = "systemctl stop pve-ha-lrm"
-	stopTheRest = "systemctl stop pve-ha-crm && " + stopGuests
+	stopTheRest = proxmox.StopCRM + " && " + stopGuests
 
 	// checkDisarm fails if HA is disarmed, or lacks disarm-ha: the line came with that command (API2/HA/Status.pm).
 	checkDisarm = "ha-manager status | grep -E '^fencing (armed|standby)'"
@@ -42,12 +37,7 @@ func (s *State) canDisarm() checker.Tri {
 		return checker.Yes
 	}
 
-	var major, minor, patch int
-	if _, err := fmt.Sscanf(s.haVersion(), "%d.%d.%d", &major, &minor, &patch); err != nil {
-		return checker.Unknown
-	}
-
-	return proxmox.TriOf(slices.Compare([]int{major, minor, patch}, firstWithDisarm) >= 0)
+	return proxmox.HasDisarm(s.haVersion())
 }
 
 // usesHA reports whether HA may have a guest or a watchdog. c may be nil.
@@ -70,8 +60,8 @@ func (s *State) stepsBeforeAsking(c *placement.Cluster, nodes []string) []Step {
 
 	case mustArmFirst(c, nodes):
 		return []Step{
-			{Down, "A disarmed HA would keep its guests or the nodes from shutting down. Arm it, wait a minute, and ask again", armHA},
-			{Up, "Note this for the end: when HA has started its guests, disarm it as it is now", disarmHA(c.Disarm)},
+			{Down, "A disarmed HA would keep its guests or the nodes from shutting down. Arm it, wait a minute, and ask again", proxmox.ArmHA},
+			{Up, "Note this for the end: when HA has started its guests, disarm it as it is now", proxmox.DisarmHA(c.Disarm)},
 		}
 
 	case old && len(c.InState(placement.Frozen, nodes)) > 0:
@@ -96,11 +86,11 @@ func mustArmFirst(c *placement.Cluster, nodes []string) bool {
 // boot before all nodes and their storage are there.
 func (s *State) stepsWithDisarm(c *placement.Cluster) (down, up []Step) {
 	down = []Step{
-		{Down, "On each node, freeze the guests of HA, which keep running", stopLRM},
-		{Down, `Then disarm HA, until 'ha-manager status' says "resource mode: ignore"`, disarmHA(placement.Ignore)},
+		{Down, "On each node, freeze the guests of HA, which keep running", proxmox.StopLRM},
+		{Down, `Then disarm HA, until 'ha-manager status' says "resource mode: ignore"`, proxmox.DisarmHA(placement.Ignore)},
 		{Down, "On each node, stop the manager and the guests", stopTheRest},
 	}
-	up = []Step{{Up, "Arm HA, which then starts its guests", armHA}}
+	up = []Step{{Up, "Arm HA, which then starts its guests", proxmox.ArmHA}}
 
 	if c == nil {
 		const text = "The state of HA is unknown. On each node, check that it is armed and has disarm-ha, and that it moves no guest. " +
@@ -111,7 +101,7 @@ func (s *State) stepsWithDisarm(c *placement.Cluster) (down, up []Step) {
 
 	if c.Disarm != "" {
 		down = slices.Delete(down, 1, 2)
-		up = []Step{{Up, "HA is disarmed now, and stays so. It starts no guest until you run '" + armHA + "'. To see its state", "ha-manager status"}}
+		up = []Step{{Up, "HA is disarmed now, and stays so. It starts no guest until you run '" + proxmox.ArmHA + "'. To see its state", "ha-manager status"}}
 	}
 
 	if restless := c.Restless(); len(restless) > 0 {
@@ -152,7 +142,7 @@ func stepsWithoutDisarm(c *placement.Cluster, nodes []string) (down, up []Step) 
 	}
 
 	down = append(down,
-		Step{Down, "On each node, wait until HA has stopped its guests, and stop the LRM", awaitStopped + " && " + stopLRM},
+		Step{Down, "On each node, wait until HA has stopped its guests, and stop the LRM", awaitStopped + " && " + proxmox.StopLRM},
 		Step{Down, "Then on each node, stop the manager and the other guests", stopTheRest})
 
 	if all := slices.Concat(released, failed, started); len(all) > 0 {

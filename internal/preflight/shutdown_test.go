@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/internal/base/placement"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // TestStepsFitHA asks about all nodes. a1 has vm:100 in HA.
@@ -34,11 +35,11 @@ func TestStepsFitHA(t *testing.T) {
 		change  change
 		want    string
 	}{
-		{"5.2.5", plain, disarming + power + armHA},
-		{"5.1.3", plain, disarming + power + armHA},
-		{"5.10.0~test1", plain, disarming + power + armHA},
-		{"", plain, checkDisarm + "; " + disarming + power + armHA},
-		{"next", plain, checkDisarm + "; " + disarming + power + armHA},
+		{"5.2.5", plain, disarming + power + proxmox.ArmHA},
+		{"5.1.3", plain, disarming + power + proxmox.ArmHA},
+		{"5.10.0~test1", plain, disarming + power + proxmox.ArmHA},
+		{"", plain, checkDisarm + "; " + disarming + power + proxmox.ArmHA},
+		{"next", plain, checkDisarm + "; " + disarming + power + proxmox.ArmHA},
 
 		{"5.1.2", plain, "ha-manager set vm:100 --state stopped; " + stopping + power + restart},
 		{"4.0.7", plain, "ha-manager set vm:100 --state stopped; " + stopping + power + restart},
@@ -46,8 +47,8 @@ func TestStepsFitHA(t *testing.T) {
 		{"4.0.7", in(placement.Failed, ""), "ha-manager set vm:100 --state disabled; " + stopping + power + restart},
 		{"4.0.7", in(placement.Frozen, ""), "systemctl start pve-ha-lrm"},
 
-		{"5.2.0", in(placement.Frozen, placement.Freeze), armHA + "; ha-manager crm-command disarm-ha freeze"},
-		{"", in(placement.Started, placement.Ignore), armHA + "; ha-manager crm-command disarm-ha ignore"},
+		{"5.2.0", in(placement.Frozen, placement.Freeze), proxmox.ArmHA + "; ha-manager crm-command disarm-ha freeze"},
+		{"", in(placement.Started, placement.Ignore), proxmox.ArmHA + "; ha-manager crm-command disarm-ha ignore"},
 		{"", in(placement.Frozen, placement.Ignore), "systemctl stop pve-ha-lrm; systemctl stop pve-ha-crm; pvenode stopall; " + power + "ha-manager status"},
 	} {
 		r := checkertest.Report(now, checkertest.Healthy, 3, 2)
