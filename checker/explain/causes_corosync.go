@@ -103,7 +103,7 @@ var corosyncCauses = []*cause{
 		},
 		unknown: []string{"who stopped it, and why"},
 		pveAdvice: []string{
-			"before such work, disarm HA (ha-manager crm-command disarm-ha freeze; needs pve-ha-manager 5.1.3), or put the node into maintenance and wait until its log has \"watchdog closed (disabled)\"",
+			"before such work, " + disarmHA + ", or put the node into maintenance and wait until its log has \"watchdog closed (disabled)\"",
 		},
 	},
 	{

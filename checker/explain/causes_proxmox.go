@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // pmxcfsRuns are the messages that show that pmxcfs runs again.
@@ -26,7 +27,7 @@ var proxmoxCauses = []*cause{
 		what:    "The disk of {nodes} is full or broken ({error}), so nothing under /etc/pve can be changed there.",
 		why:     []string{"/etc/pve is a database on the root disk: once a write has failed, all fail until pve-cluster is restarted, with or without quorum."},
 		unknown: []string{"what filled the disk"},
-		advice:  []string{"free space on / (df -h /, journalctl --disk-usage), then systemctl restart pve-cluster", "set an alert for disks that are 80 % full"},
+		advice:  []string{"free space on / (df -h /, journalctl --disk-usage; on ZFS: zfs list -o space), then systemctl restart pve-cluster", "set an alert for disks that are 80 % full"},
 	},
 	{
 		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logs.WatchdogAbandoned}, local: true, provesReset: true, ofHost: true,
@@ -111,7 +112,7 @@ var proxmoxCauses = []*cause{
 		why:     []string{lockInPmxcfs},
 		reasons: (*Logs).notDisarmed,
 		unknown: []string{"who stopped it, and why"},
-		advice:  []string{"start it again (systemctl start pve-cluster); before such work, disarm HA or put the node into maintenance"},
+		advice:  []string{"start it again (systemctl start pve-cluster); before such work, put the node into maintenance, or " + disarmHA},
 	},
 }
 
@@ -241,11 +242,16 @@ func completeSync(_ *Logs, f *fault) {
 	}
 }
 
+// disarmHA names no command: the right ones depend on the version of HA, which logs do not show.
+var disarmHA = "disarm HA (" + proxmox.DisarmPage() + ")"
+
+const fencedAnyway = "do not try to disarm HA: that needs /etc/pve, and nodes with active HA are fenced anyway while it hangs"
+
 var syncUnknown = []string{"which node holds the synchronization up: it waits for all members, so compare the logs of all"}
 
 var syncAdvice = []string{
 	"test whether large packets pass between all nodes (ping -M do -s 1472 ADDRESS): small ones keep the ring alive, and the synchronization needs large ones",
-	"stop Corosync on the node that joined last; if that does not help, disarm HA, and restart Corosync{restartPmxcfs} on all nodes",
+	"stop Corosync on the node that joined last; if that does not help, restart Corosync{restartPmxcfs} on all nodes",
 	"install the newest Corosync and libknet",
 }
 
@@ -254,13 +260,14 @@ var hangSymptoms = []*cause{
 	unsettled,
 	{
 		name: CauseSyncHang, confidence: Likely, kinds: []logs.Kind{logs.NewMembership}, harm: serious, symptom: true, local: true,
-		when:     func(_ *Logs, s *sign) bool { return s.keptWaiting() },
-		complete: completeSync,
-		what:     "The cluster formed anew at {clock}, but Corosync on {nodes} did not finish synchronizing {for}.",
-		because:  "Meanwhile it takes no messages, so the cluster hangs although it may look quorate.",
-		why:      []string{"\"Completed service synchronization\" does not follow the new membership, and other programs log that they wait."},
-		unknown:  syncUnknown,
-		advice:   syncAdvice,
+		when:      func(_ *Logs, s *sign) bool { return s.keptWaiting() },
+		complete:  completeSync,
+		what:      "The cluster formed anew at {clock}, but Corosync on {nodes} did not finish synchronizing {for}.",
+		because:   "Meanwhile it takes no messages, so the cluster hangs although it may look quorate.",
+		why:       []string{"\"Completed service synchronization\" does not follow the new membership, and other programs log that they wait."},
+		unknown:   syncUnknown,
+		advice:    syncAdvice,
+		pveAdvice: []string{fencedAnyway},
 	},
 	{
 		name: CauseSyncHang, kinds: []logs.Kind{logs.PmxcfsSync}, harm: serious, symptom: true, local: true,
@@ -275,11 +282,12 @@ var hangSymptoms = []*cause{
 			}
 			return Possible
 		},
-		what:    "pmxcfs on {nodes} began to synchronize /etc/pve at {clock}, and did not finish {for}.",
-		because: "Meanwhile /etc/pve hangs, although the node has quorum.",
-		why:     []string{"\"all data is up to date\" does not follow \"starting data syncronisation\".", lockInPmxcfs},
-		unknown: syncUnknown,
-		advice:  syncAdvice,
+		what:      "pmxcfs on {nodes} began to synchronize /etc/pve at {clock}, and did not finish {for}.",
+		because:   "Meanwhile /etc/pve hangs, although the node has quorum.",
+		why:       []string{"\"all data is up to date\" does not follow \"starting data syncronisation\".", lockInPmxcfs},
+		unknown:   syncUnknown,
+		advice:    syncAdvice,
+		pveAdvice: []string{fencedAnyway},
 	},
 	takesNoMessages,
 	takesNoClients,
@@ -289,12 +297,13 @@ var hangSymptoms = []*cause{
 			until, ended := s.syncEnd()
 			return !ended && until.Sub(s.At) >= syncTakes && s.around(time.Second, syncBegins) // A filter would have removed that line, too.
 		},
-		complete: completeSync,
-		what:     "The cluster formed anew at {clock}, but Corosync on {nodes} did not finish synchronizing {for}, so the cluster hangs although it may look quorate.",
-		pveWhy:   []string{"While that lasts, /etc/pve hangs, and nodes with HA guests will be fenced."},
-		because:  "These logs do not show why, only that \"Completed service synchronization\" does not follow the new membership.",
-		unknown:  syncUnknown,
-		advice:   syncAdvice,
+		complete:  completeSync,
+		what:      "The cluster formed anew at {clock}, but Corosync on {nodes} did not finish synchronizing {for}, so the cluster hangs although it may look quorate.",
+		pveWhy:    []string{"While that lasts, /etc/pve hangs, and nodes with HA guests will be fenced."},
+		because:   "These logs do not show why, only that \"Completed service synchronization\" does not follow the new membership.",
+		unknown:   syncUnknown,
+		advice:    syncAdvice,
+		pveAdvice: []string{fencedAnyway},
 	},
 	{
 		name: CauseStorageHang, confidence: Likely, kinds: []logs.Kind{logs.TaskHangs}, symptom: true, local: true,

@@ -56,11 +56,12 @@ var takesNoMessages = &cause{
 		slices.SortStableFunc(f.signs, func(a, b *sign) int { return cmp.Compare(b.waited(), a.waited()) })
 		f.weighLength()
 	},
-	what:    "Corosync on {nodes} took no messages from {clock} on, {waits}, so /etc/pve hung.",
-	because: "It does that while its ring forms or synchronizes; these logs do not show what held that up.",
-	why:     []string{"pmxcfs tried in vain to send: {line}"},
-	unknown: syncUnknown,
-	advice:  slices.Concat([]string{compareLinks}, syncAdvice),
+	what:      "Corosync on {nodes} took no messages from {clock} on, {waits}, so /etc/pve hung.",
+	because:   "It does that while its ring forms or synchronizes; these logs do not show what held that up.",
+	why:       []string{"pmxcfs tried in vain to send: {line}"},
+	unknown:   syncUnknown,
+	advice:    slices.Concat([]string{compareLinks}, syncAdvice),
+	pveAdvice: []string{fencedAnyway},
 }
 
 var takesNoClients = &cause{

@@ -27,7 +27,7 @@ var corosyncMeanings = []meaning{
 		Therefore auto_tie_breaker
 		disabling quorum device
 		Last Man Standing`},
-	{"corosync", configIgnored, "a reload cannot make this change", "disarm HA, and restart Corosync on one node after the other", `
+	{"corosync", configIgnored, "a reload cannot make this change", disarmHA + ", and restart Corosync on one node after the other", `
 		New config has different knet transport
 		Crypto reconfiguration is not supported`},
 	{"corosync", logs.CorosyncRefuses, "it cannot set up its threads, services or sockets", "", `

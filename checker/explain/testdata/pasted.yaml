@@ -109,12 +109,12 @@ packets-of-a-foreign-corosync: {is: authkey possible, says: 'no harm.*host of th
 picked-lines-look-like-a-shutdown: {is: unknown none, says: '^Node 1 disappeared.*back after 1 h 30 min', never: cleanly}
 program-taken-for-host: {is: config-error certain, says: '^Corosync on fern rejects', never: '3120'}
 start-of-pmxcfs-dropped: {is: pmxcfs-stopped certain, says: 'cycle in the order of units.*systemctl start pve-cluster', never: no trouble}
-sync-without-its-end: {is: sync-hang possible, says: 'did not finish synchronizing for at least 50 s.*will be fenced', never: no trouble}
+sync-without-its-end: {is: sync-hang possible, says: 'did not finish synchronizing for at least 50 s.*will be fenced.*do not try to disarm HA', never: 'no trouble|help, disarm'}
 three-logs-four-nodes: {is: packet-loss certain, says: '^The network between dulse and wrack loses packets.*quorumwatch advise', never: 'node \d'}
 token-lost-nobody-left: {is: unknown none, says: '^[^\n]*nobody left.*network is the first suspect', never: 'what followed|whether ibis'}
 watchdog-client-killed: {is: ha-daemon-died certain, resets: {fjord: ha-watchdog}, says: lvguard.service died, never: daemon of Proxmox HA}
 
-pve-disk-full: {is: disk-full certain, resets: {pve3: ha-watchdog}, says: '^pve3 was fenced.*disk of pve3 is full', never: 'on purpose|other incident|did not obey'}
+pve-disk-full: {is: disk-full certain, resets: {pve3: ha-watchdog}, says: '^pve3 was fenced.*disk of pve3 is full.*zfs list -o space', never: 'on purpose|other incident|did not obey'}
 pve-forced-after-reset: {is: network-cut certain, resets: {pve1: ha-watchdog}, says: 'pvecm expected.*run twice', never: will not fence}
 pve-guest-starts-late: {is: unknown none, says: HA started vm:107 on pve2 only at 00:13:52, never: 'did not start on another|replicated'}
 pve-second-cut: {is: network-cut certain, resets: {pve1: ha-watchdog}, says: '^pve1 was fenced.*pve1 on one side.*pvecm expected.*split brain.*pve1 stopped suddenly', never: BIOS}

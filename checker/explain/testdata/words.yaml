@@ -23,7 +23,7 @@ corosync-stopped-ha-armed:
   says: ['somebody stopped Corosync.*on oak.*on request', 'HA fences a node that could not renew its lock.*ash kept quorum|the network works.*HA fences a node', 'HA had not been disarmed']
   never: ['network.*failed', 'Corosync.*crashed|it crashed']
   unknown: ['who stopped it, and why']
-  advice: ['disarm-ha freeze.*maintenance.*watchdog closed \(disabled\)']
+  advice: ['disarm HA .*switch.md#disarm-ha.*maintenance.*watchdog closed \(disabled\)']
 host-stood-still:
   title: 'bass stalled.*no node was fenced'
   says: ['bass stalled for 4.62 s and then continued.*network works', 'alto and viola never lost contact with each other', 'no node lost quorum.*no node left']
