@@ -60,6 +60,16 @@ func (p *plan) unknownSites() []corosync.Problem {
 
 // unusedMarks reports that the running Corosync has another traffic class than the file.
 func (p *plan) unusedMarks() []corosync.Problem {
+	// knet sets only the option of IPv4, also on a socket of IPv6 (transport_common.c).
+	ipv6 := slices.IndexFunc(p.addresses, func(a corosync.Address) bool { return a.Node == p.local && a.Addr.Unmap().Is6() })
+	if ipv6 >= 0 && p.config.TOS() != corosync.DefaultTOS {
+		return []corosync.Problem{{
+			File: p.config.File, Key: "totem.ip_dscp", Weight: corosync.Serious,
+			Reason: fmt.Sprintf("link %d uses IPv6, where Corosync sends without a DSCP", p.addresses[ipv6].Link),
+			Hint:   "the key works only with IPv4; prefer Corosync's UDP ports on the switches",
+		}}
+	}
+
 	if p.marks == nil || p.marks.TOS() == p.config.TOS() {
 		return nil
 	}
