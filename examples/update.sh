@@ -68,7 +68,10 @@ while [ $# -gt 0 ]; do
     for id in $vms; do on "$node" qm migrate "$id" "$(target "$id")" --online --with-local-disks; done
     for id in $containers; do on "$node" pct migrate "$id" "$(target "$id")" --restart; done
 
-    if_ceph osd set noout
+    # A noout that somebody else has set is theirs to unset.
+    osd_map=$(if_ceph osd dump --format json)
+    had_noout=$(printf '%s\n' "$osd_map" | grep -Ec '"flags": *"([^"]*,)?noout[,"]') || true
+    [ "$had_noout" -gt 0 ] || if_ceph osd set noout
     on "$node" 'apt-get update && apt-get -y dist-upgrade'
     old=$(boot_id)
 
@@ -81,7 +84,7 @@ while [ $# -gt 0 ]; do
     await has_quorum "its /etc/pve has no quorum"
 
     await osds_are_up "an OSD is down"
-    if_ceph osd unset noout
+    [ "$had_noout" -gt 0 ] || if_ceph osd unset noout
     maintenance disable
     for id in $vms; do on "$(target "$id")" qm migrate "$id" "$node" --online --with-local-disks; done
     for id in $containers; do on "$(target "$id")" pct migrate "$id" "$node" --restart; done

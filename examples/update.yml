@@ -16,6 +16,8 @@
     next: "{{ answer.stdout_lines | select('match', 'Next:') | join }}"
     afterwards: "{{ answer.stdout_lines | select('match', 'Afterwards:') | join }}"
     migration: "ha-manager migrate [^ ]+ [^ ]+"
+    # A noout that somebody else has set is theirs to unset.
+    noout: '"flags": *"([^"]*,)?noout[,"]'
 
   tasks:
     - name: Wait until the cluster can spare this node
@@ -66,8 +68,14 @@
       ansible.builtin.command: pct migrate {{ item }} {{ target | quote }} --restart
       loop: "{{ containers }}"
 
+    - name: Read the flags of Ceph
+      ansible.builtin.command: { cmd: ceph osd dump --format json, removes: /etc/pve/ceph.conf }
+      register: osd_map
+      changed_when: false
+
     - name: Keep Ceph from moving data
       ansible.builtin.command: { cmd: ceph osd set noout, removes: /etc/pve/ceph.conf }
+      when: osd_map.stdout is not search(noout)
 
     - name: Update the packages
       ansible.builtin.apt:
@@ -104,6 +112,7 @@
 
     - name: Let Ceph move data again
       ansible.builtin.command: { cmd: ceph osd unset noout, removes: /etc/pve/ceph.conf }
+      when: osd_map.stdout is not search(noout)
 
     - name: End the maintenance
       ansible.builtin.command: ha-manager crm-command node-maintenance disable {{ node | quote }}
