@@ -14,10 +14,20 @@ for vmid in "$@"; do
     fi
 done
 
-answer=$(quorumwatch preflight migrate "$(hostname -s)" "$target" --rehearse --json) || [ $? -eq 1 ]
-limit=$(printf '%s' "$answer" | jq -r '.bwlimit // empty')
+field() { printf '%s' "$answer" | jq -r "$1 // empty"; }
+ask() { answer=$(quorumwatch preflight migrate "$(hostname -s)" "$target" --json "$@") || [ -n "$answer" ]; }
 
-replication=$(printf '%s' "$answer" | jq -r '.checks[] | select(.topic == "replication") | .text')
+# Where a rehearsal could fence nodes, only what earlier migrations have shown counts.
+ask --rehearse
+[ -z "$(field .instead)" ] || ask
+
+limit=$(field .bwlimit)
+if [ "$(field .verdict)" != yes ] && [ -z "$limit" ]; then
+    field '.headline, .reason, (.checks[] | select(.topic == "rehearsal") | .text), .instead' >&2
+    exit 1
+fi
+
+replication=$(field '.checks[] | select(.topic == "replication") | .text')
 if [ -n "$replication" ]; then
     echo "$replication" >&2
     exit 1

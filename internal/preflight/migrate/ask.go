@@ -24,6 +24,9 @@ type Answer struct {
 	// Workers is how many migrations HA runs at once. It is 0 if HA has no guest on the source, or if that is unknown.
 	Workers int `json:"max_workers,omitempty"`
 
+	// Instead says what to do if a rehearsal could fence nodes. Next is then empty.
+	Instead string `json:"instead,omitempty"`
+
 	guests sourceGuests
 
 	Source    string     `json:"source"`
@@ -59,7 +62,12 @@ func (c *Case) Ask() *Answer {
 
 	c.weigh(a)
 
-	if a.Verdict != preflight.Yes {
+	switch risk, instead := c.riskOfFence(a.Links); {
+	case a.Verdict == preflight.Yes:
+	case risk != "":
+		a.Instead = instead
+		a.Checks = append(a.Checks, preflight.Check{Topic: "rehearsal", Mark: preflight.Condition, Text: risk})
+	default:
 		a.Next = fmt.Sprintf("quorumwatch preflight migrate %s %s --rehearse", usertext.ShellWord(c.fromName), usertext.ShellWord(c.toName))
 	}
 	a.mindGuests(c.sourceGuests())

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/preflight"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Plan is what a rehearsal needs to know.
@@ -99,7 +100,10 @@ func (c *Case) Plan() (Plan, *Answer) {
 
 	verdict, reason := c.refusal(p, a.Links)
 	if verdict == preflight.Yes {
-		return p, nil
+		if reason, a.Instead = c.riskOfFence(a.Links); reason == "" {
+			return p, nil
+		}
+		verdict = preflight.No
 	}
 
 	a.decide(verdict, "The rehearsal did not start.", reason)
@@ -138,6 +142,71 @@ func (c *Case) refusal(p Plan, links []Link) (preflight.Verdict, string) {
 	}
 
 	return preflight.Yes, ""
+}
+
+// riskOfFence says why a rehearsal could fence nodes, and what to do instead. It returns "" if it cannot.
+// The load can take a link down, and Corosync then needs another one.
+func (c *Case) riskOfFence(links []Link) (reason, instead string) {
+	armed := c.armed()
+	if armed == checker.No {
+		return "", ""
+	}
+
+	risk := "HA is armed, so a rehearsal could fence nodes: "
+	if armed == checker.Unknown {
+		risk = "HA may be armed, so a rehearsal could fence nodes: "
+	}
+
+	whole, paths := Case{report: c.report, from: c.report.Cluster.Nodes, to: c.report.Cluster.Nodes}, Paths(c.report)
+	working := slices.DeleteFunc(slices.Clone(links), func(l Link) bool { return whole.healthy(paths, l.Number) == checker.No })
+	instead = "Give Corosync a link over another port, or disarm HA for the time of a rehearsal: " + proxmox.DisarmPage()
+
+	switch {
+	case len(links) < 2:
+		return risk + "Corosync has only one link.", instead
+	case len(working) < 2:
+		return risk + "Corosync has no second link that works.", "Repair the link, or disarm HA for the time of a rehearsal: " + proxmox.DisarmPage()
+	case !slices.ContainsFunc(working, func(l Link) bool { return !l.Shared() }):
+		return risk + "all links compete with the load.", instead
+	case c.onOnePort(working):
+		return risk + "all links use one port.", instead
+	case len(c.farEnd()) == 0:
+		source, _ := c.Ends()
+		return risk + c.facts.Node + " cannot see whether all links compete with the load.", "Ask on " + source.Name + ", which sees its ports."
+	}
+
+	return "", ""
+}
+
+// armed reports whether HA fences any node that loses quorum.
+func (c *Case) armed() checker.Tri {
+	ha := c.report.HA
+	switch {
+	case c.report.Standing.NoWatchdog:
+		return checker.No
+	case ha == nil || !ha.Known:
+		return checker.Unknown
+	case slices.ContainsFunc(ha.Nodes, func(h checker.HANode) bool { return h.Armed == checker.Yes }):
+		return checker.Yes
+	}
+
+	for _, n := range c.report.Cluster.Nodes {
+		if !slices.ContainsFunc(ha.Nodes, func(h checker.HANode) bool { return h.Name == n.Name && h.Armed == checker.No }) {
+			return checker.Unknown
+		}
+	}
+
+	return checker.No
+}
+
+// onOnePort reports whether links all leave this node through one port or bond, towards a node at the other end.
+func (c *Case) onOnePort(links []Link) bool {
+	return slices.ContainsFunc(c.farEnd(), func(n checker.Node) bool {
+		carriers := c.facts.Ways[n.Name].Links
+		apart := func(l Link) bool { return compare(carriers[links[0].Number], carriers[l.Number]) < SharesPort }
+
+		return !slices.ContainsFunc(links[1:], apart)
+	})
 }
 
 // Conclude answers from a rehearsal.

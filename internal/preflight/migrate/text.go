@@ -25,7 +25,7 @@ const columnGap = 3
 
 // Word returns the verdict as people read it.
 func (a *Answer) Word() string {
-	needsLimit := a.Limit > 0 || a.Next != ""
+	needsLimit := a.Limit > 0 || a.Next != "" || a.Instead != ""
 	if a.Verdict == preflight.Conditional && needsLimit {
 		return "LIMIT"
 	}
@@ -211,7 +211,7 @@ func (a *Answer) tips() (tips []tip) {
 		}
 		tips = append(tips, tip{"In datacenter.cfg", fmt.Sprintf("bwlimit: migration=%d", int64(cmp.Or(a.DatacenterLimit, a.Limit)))})
 	}
-	if a.Limit == 0 && a.Verdict <= preflight.Conditional && a.Next == "" {
+	if a.Limit == 0 && a.Verdict <= preflight.Conditional && a.Next == "" && a.Instead == "" {
 		text := "This holds for one migration at a time."
 		if a.Workers > 1 {
 			text += fmt.Sprintf(" HA runs up to %d at once, as for maintenance (max_workers).", a.Workers)
@@ -220,6 +220,9 @@ func (a *Answer) tips() (tips []tip) {
 	}
 	if a.Next != "" {
 		tips = append(tips, tip{"To measure it", a.Next})
+	}
+	if a.Instead != "" {
+		tips = append(tips, tip{text: a.Instead})
 	}
 
 	return tips
