@@ -36,6 +36,7 @@ func check(c *Config) []Problem {
 	v.logging()
 	if !slices.Contains([]string{"knet", "udpu", "udp"}, v.Transport) {
 		p := v.add("totem.transport", excerpt(v.Transport)+" is not a transport", "use knet, which is the default")
+		p.Cure = "totem.transport=knet"
 		if v.Transport == "iba" {
 			v.since3(p, "use knet")
 		}
@@ -54,7 +55,7 @@ func check(c *Config) []Problem {
 	v.families()
 	v.limits()
 	if version, ok := v.Values.u32("totem.version"); !ok || version != 2 {
-		v.add("totem.version", "Corosync supports only version 2", "write `version: 2` into totem{}")
+		v.add("totem.version", "Corosync supports only version 2", "write `version: 2` into totem{}").Cure = "totem.version=2"
 	}
 	sortProblems(v.problems)
 	return v.problems
@@ -90,7 +91,7 @@ func (v *validator) logging() {
 func (v *validator) crypto() {
 	cipher, hash := cryptoOf(v.Values)
 	if cipher != "none" && hash == "none" {
-		v.add("totem.crypto_cipher", "a cipher needs a crypto_hash other than none", "add `crypto_hash: sha256`")
+		v.add("totem.crypto_cipher", "a cipher needs a crypto_hash other than none", "add `crypto_hash: sha256`").Cure = "totem.crypto_hash=sha256"
 	}
 	if v.Crypto && v.Transport != "knet" {
 		key := "totem.crypto_cipher"
@@ -117,10 +118,10 @@ func (v *validator) interfaces() {
 			v.add(prefix+"knet_transport", excerpt(t)+" is not a transport of knet", "use udp or sctp")
 		}
 		if ttl, ok := v.Values.unsigned(prefix+"ttl", typeU8); ok && ttl != 1 && v.Transport != "udp" {
-			v.add(prefix+"ttl", "only the udp transport can have a ttl other than 1", "remove the line")
+			v.add(prefix+"ttl", "only the udp transport can have a ttl other than 1", "remove the line").removable()
 		}
 		if v.Transport != "knet" && l.Priority != 1 {
-			v.add(prefix+"knet_link_priority", "only knet has link priorities", "remove the line or use `transport: knet`")
+			v.add(prefix+"knet_link_priority", "only knet has link priorities", "remove the line or use `transport: knet`").removable()
 		}
 		if addr, ok := v.Values.str(prefix + "mcastaddr"); ok { // Corosync resolves it even if it does not use it
 			v.address(prefix+"mcastaddr", addr)
@@ -264,6 +265,7 @@ func (v *validator) links() {
 	if v.Transport != "knet" {
 		const hint = "use `transport: knet`"
 		p := v.add("totem.transport", fmt.Sprintf("%d links: the transport %s supports only one", len(v.Links), v.Transport), hint)
+		p.Cure = "totem.transport=knet"
 		if _, rings := v.Values["totem.rrp_mode"]; rings {
 			v.since3(p, hint)
 		}
@@ -338,7 +340,7 @@ func (v *validator) limits() {
 			}
 		}
 		if !seen[key] {
-			v.add(key, reason, hint)
+			v.add(key, reason, hint).removable()
 		}
 		seen[key] = true
 	}

@@ -21,6 +21,13 @@ type Problem struct {
 	Corosync2 bool // Corosync 3 does not start because of it, but Corosync 2 does, and the file is written for that.
 }
 
+// removable makes the removal of the key the cure. That is for a key whose default is right: any other problem must not
+// cost the setting that the line is there for.
+func (p *Problem) removable() *Problem {
+	p.Cure = p.Key + "="
+	return p
+}
+
 // Weight is the importance of a problem, in ascending order.
 type Weight int
 

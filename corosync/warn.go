@@ -94,7 +94,7 @@ func (v *validator) timers() {
 	t := v.Timeouts()
 	if v.Totem.Consensus != 0 && t.Consensus < t.LeastConsensus() {
 		v.add("totem.consensus", fmt.Sprintf("%v is less than 1.2 x the token of %v, the minimum in corosync.conf(5)", t.Consensus, t.Token),
-			"remove the line: the default is 1.2 x token").Weight = Serious
+			"remove the line: the default is 1.2 x token").removable().Weight = Serious
 	}
 	if t.HeartbeatFailuresAllowed > 0 {
 		if least := time.Duration(t.HeartbeatFailuresAllowed)*t.TokenRetransmit + t.MaxNetworkDelay; least >= t.Token {
@@ -116,7 +116,7 @@ func (v *validator) linkTimers() {
 			if _, written := v.Values[key]; written {
 				v.add(key,
 					fmt.Sprintf("knet pings every %v and waits %v for an answer: the link goes down again and again", t.EffectiveInterval, t.PingTimeout),
-					"remove the line: the default is a quarter of the token").Weight = Serious
+					"remove the line: the default is a quarter of the token").removable().Weight = Serious
 			}
 		}
 		for _, limit := range l.Params.Check(token) {
@@ -124,7 +124,7 @@ func (v *validator) linkTimers() {
 			if _, ok := v.Lines[key]; !ok {
 				key, reason = "totem.token", fmt.Sprintf("%s of link %d: %s", limit.Key, l.Number, reason)
 			}
-			v.add(key, reason, "use a larger value; the default is a share of the token").Weight = Refusal
+			v.add(key, reason, "use a larger value; the default is a share of the token").removable().Weight = Refusal
 		}
 	}
 }
@@ -201,7 +201,7 @@ func (v *validator) quorum() {
 	effective, notes, err := q.Effective()
 	for _, note := range notes {
 		if option, _, ok := strings.Cut(note, " is ignored: "); ok {
-			v.add("quorum."+option, note, "remove the option or the one that it conflicts with").Weight = Serious
+			v.add("quorum."+option, note, "remove the option or the one that it conflicts with").removable().Weight = Serious
 		} else { // "the quorum device never votes: ..."
 			v.addAt(v.Lines["quorum.device.model"], "quorum.device", note, "correct the settings, or remove the device").Weight = Serious
 		}
@@ -213,18 +213,23 @@ func (v *validator) quorum() {
 			votequorum.ErrDeviceDownscale: "quorum.allow_downscale", votequorum.ErrDeviceVotesUnknown: "quorum.device.model",
 			votequorum.ErrDeviceVotesHigh: "quorum.device.votes",
 		}[err]
-		v.add(cmp.Or(key, "quorum.provider"), err.Error()+": Corosync does not start", "remove one of the two, or add what is missing").Weight = Refusal
+		p := v.add(cmp.Or(key, "quorum.provider"), err.Error()+": Corosync does not start", "remove one of the two, or add what is missing")
+		p.Weight = Refusal
+		if key != "" && key != "quorum.device.model" {
+			p.removable()
+		}
 	}
 	if effective.TwoNode && len(v.Nodes) > 2 {
 		v.add("quorum.two_node", fmt.Sprintf("there are %d nodes: with two_node every partition of one or two of them is quorate", len(v.Nodes)),
-			"remove the line").Weight = Serious
+			"remove the line").removable().Weight = Serious
 	}
 	if _, written := v.Values.str("quorum.auto_tie_breaker_node"); written && !q.AutoTieBreaker {
 		v.add("quorum.auto_tie_breaker_node", "no effect without `auto_tie_breaker: 1`", "remove the line or set auto_tie_breaker")
 	}
 	if q.LastManStanding && !q.WaitForAll {
-		v.add("quorum.last_man_standing", "without wait_for_all a node that starts alone can become quorate separately from the others",
-			"add `wait_for_all: 1`").Weight = Serious
+		p := v.add("quorum.last_man_standing", "without wait_for_all a node that starts alone can become quorate separately from the others",
+			"add `wait_for_all: 1`")
+		p.Weight, p.Cure = Serious, "quorum.wait_for_all=1"
 	}
 	votes := 0
 	for _, n := range v.Nodes {
@@ -235,7 +240,7 @@ func (v *validator) quorum() {
 		if q.WaitForAll && int(n) < votes {
 			reason += fmt.Sprintf(", and wait_for_all waits for %d only", n)
 		}
-		v.add("quorum.expected_votes", reason, "remove the line").Weight = Serious
+		v.add("quorum.expected_votes", reason, "remove the line").removable().Weight = Serious
 	}
 	for _, key := range []string{"two_node", "wait_for_all", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking"} {
 		if n, ok := v.Values.unsigned("quorum."+key, typeU8); ok && n > 1 {
@@ -246,7 +251,7 @@ func (v *validator) quorum() {
 		return
 	}
 	if votes, written := v.Values.u32("quorum.device.votes"); written && votes == 0 {
-		v.add("quorum.device.votes", "a QDevice without a vote changes nothing", "use 1 vote, or remove the device").Weight = Serious
+		v.add("quorum.device.votes", "a QDevice without a vote changes nothing", "use 1 vote, or remove the device").removable().Weight = Serious
 	}
 	if q.Device.Model == "net" && q.Device.Host == "" {
 		v.add("quorum.device.model", "no net.host: corosync-qdevice does not start",

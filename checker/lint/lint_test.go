@@ -285,6 +285,9 @@ Mistakes in the file, such as misspelled keys or conflicting options, have the c
 | a key that is set twice | the values differ, and Corosync 3 uses the key for more than logging |
 | a key of an older Corosync | never |
 
+The FIX corrects a line if its meaning is certain: it moves a comment to a line of its own, removes quotes, and corrects the spelling of a key or a value.
+A line that it cannot read stays, and you correct it by hand. It removes a key only if the default is the cure, as for a token that is too long. If it switches encryption on, a CAUTION (` + "`cure.caution`" + `) says what a running cluster needs first.
+
 ` + "`lint`" + ` checks for Corosync 3. If a file is written for Corosync 2, the answer says so; if Corosync 3 refuses that file, ` + "`lint`" + ` proposes no correction, because it would stop the running cluster.
 The advice speaks of Proxmox VE's HA on a node of Proxmox VE, or if the file has the keys that Proxmox VE writes.
 

@@ -45,6 +45,9 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 					s.Wrap("", labels, "that is not enough; correct this by hand: "+strings.Join(f.Cure.Leaves, ", "))
 				}
 				s.diff(f.Cure.Diff)
+				if f.Cure.Caution != "" {
+					s.Wrap("CAUTION", labels, f.Cure.Caution)
+				}
 				if f.Answer != whatif.Bad {
 					s.Wrap("", labels, confedit.Rule+"; the steps: "+manual.Page("guide/network.md#apply-them"))
 				}

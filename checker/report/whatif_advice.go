@@ -60,8 +60,11 @@ func (a *answerWriter) proposals() {
 		a.Line("\nWHAT HELPS")
 	}
 	for _, p := range a.Proposals {
-		a.Wrap("  ", 2, p.Change+": "+p.Text)
+		a.Wrap("  ", 2, strings.TrimPrefix(p.Change+": "+p.Text, ": "))
 		a.Wrap("    ", 4, effectOf(p.Effect))
+		if p.Caution != "" {
+			a.Wrap("    ", 4, p.Caution)
+		}
 		if a.isPlan() || len(a.Absent) > 0 {
 			continue // plan shows the effect of a change, advise how to make it
 		}
@@ -73,7 +76,10 @@ func (a *answerWriter) proposals() {
 			a.Line("")
 		}
 		for i, step := range p.Steps {
-			a.Wrap(fmt.Sprintf("  %d.", i+1), 5, step)
+			a.Wrap(fmt.Sprintf("%3d.", i+1), 5, step.Text)
+			for _, command := range step.Commands {
+				a.Line("       %s", command)
+			}
 		}
 	}
 }

@@ -107,25 +107,33 @@ func cureText(cure *incident.Cure) string {
 // repairOrCure is the next step of check for a fault that has a cure.
 const repairOrCure = "'quorumwatch status' says where to repair, and 'quorumwatch advise' how to apply the setting"
 
-// proposeWithFigures proposes a cure of the agents, and shows what it does on the record.
-func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Cure) error {
+// proposeWithFigures shows what a cure of the agents does on the record, and proposes it if it helps there.
+func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Cure) (proposed bool, err error) {
 	p, changed, err := j.proposalOf(cure)
 	if err != nil {
-		return err
+		return false, err
 	}
 
 	s := Setting{Name: p.Text, cluster: &changed}
 	if err := j.runRing(&s); err != nil {
-		return err
+		return false, err
 	}
 	s.Weak = j.weakPoints(&s)
 
 	p.add(weakOf(now.Weak, false), weakOf(s.Weak, false))
 	p.add(nil, weakOf(now.Weak, true)) // Other timers do not change the layout.
 
-	r.Tried, r.Proposals = append(r.Tried, s), append(r.Proposals, p)
+	s.Refused = s.worseThan(now)
+	if s.Refused == "" && len(p.Cures) == 0 && s.losses() >= now.losses() && s.delay() >= now.delay() {
+		s.Refused = "it does not help on this record"
+	}
 
-	return nil
+	r.Tried = append(r.Tried, s)
+	if s.Refused == "" {
+		r.Proposals = append(r.Proposals, p)
+	}
+
+	return s.Refused == "", nil
 }
 
 // proposalOf returns a cure in the words of the agents, with its steps, and the cluster that has it.
@@ -140,7 +148,7 @@ func (j *judge) proposalOf(cure *incident.Cure) (Proposal, Cluster, error) {
 	return Proposal{
 		Text:   cureText(cure),
 		Change: changes.String(),
-		Steps:  steps(&changed, j.fenced()),
+		Steps:  j.steps(&changed),
 		Before: j.Cluster.Text, After: changed.Text, changes: changes,
 	}, changed, nil
 }

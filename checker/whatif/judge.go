@@ -42,6 +42,9 @@ type Input struct {
 	// Propose then asks for other timers only if the record costs the token.
 	Tolerated []string
 
+	// HAVersion is that of pve-ha-manager, which the steps of a proposal fit; "" if it is unknown.
+	HAVersion string
+
 	// Measuring is true while an agent measures a new setting in corosync.conf. Propose then tries no other timers.
 	Measuring bool
 

@@ -32,7 +32,7 @@ type LintedFile struct {
 	Text     string            `json:"text"` // the answer in a sentence
 	Findings []finding.Finding `json:"findings"`
 	Unknown  []string          `json:"unknown,omitempty"` // what a good answer does not cover, in sentences
-	Cure     *Proposal         `json:"cure,omitempty"`    // smallest edit that removes as many serious findings as possible
+	Cure     *Proposal         `json:"cure,omitempty"`    // it corrects lines, and removes as many serious findings as possible
 	Absent   []string          `json:"absent,omitempty"`  // nodes that must be members again before the file is changed
 	config   *corosync.Config
 }
@@ -75,29 +75,9 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 	if older && f.Answer != Bad {
 		f.Text += "; the file is written for Corosync 2, and the advice is for Corosync 3"
 	}
-	if f.config == nil || len(serious) == 0 {
-		return f
+	if len(serious) > 0 && !slices.ContainsFunc(problems, func(p corosync.Problem) bool { return p.Corosync2 }) {
+		f.correct(text, problems, host)
 	}
-
-	// Each trial parses the file several times, so a huge file gets few.
-	const budget = 512 << 10
-	candidates := corrections(f.config, problems)
-	candidates = candidates[:min(len(candidates), budget/max(len(text), 1))]
-
-	proposals := search(candidates, weigh(f.Findings), func(x candidate) ([]WeakPoint, error) {
-		out, err := f.edited(text, x.Set)
-		found, _, _ := examine(name, out, host)
-		return weigh(found), err
-	})
-	if len(proposals) == 0 {
-		return f
-	}
-	best := slices.MaxFunc(proposals, func(a, b Proposal) int {
-		return cmp.Or(cmp.Compare(len(a.Cures), len(b.Cures)), cmp.Compare(len(b.Change), len(a.Change)))
-	})
-	best.Before = text
-	best.After, _ = f.edited(text, best.changes.Set) // it has succeeded before
-	f.Cure = &best
 	return f
 }
 

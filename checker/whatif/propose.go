@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/base/manual"
 )
 
 // Proposal is a change that removes weak points. It was examined like any other change.
@@ -15,10 +16,13 @@ type Proposal struct {
 	Text   string `json:"text"`
 	Change string `json:"change"` // as flags of the command line
 	Effect
-	Diff   string   `json:"diff,omitempty"`
-	Steps  []string `json:"steps,omitempty"` // how to apply it, in order
-	Before []byte   `json:"-"`               // corosync.conf as it is, and changed; nil if the change is more than that
-	After  []byte   `json:"-"`
+	Diff   string        `json:"diff,omitempty"`
+	Steps  []manual.Step `json:"steps,omitempty"` // how to apply it, in order
+	Before []byte        `json:"-"`               // corosync.conf as it is, and changed; nil if the change is more than that
+	After  []byte        `json:"-"`
+
+	// Caution is what to know before a running cluster gets the change.
+	Caution string `json:"caution,omitempty"`
 
 	changes Changes
 }
@@ -173,21 +177,29 @@ func (j *judge) addSideEffects(proposals []Proposal, now *Setting) error {
 }
 
 // corrections returns edits that may correct a file: the cures of its problems, and the removal of keys that have a default.
-func corrections(c *corosync.Config, problems []corosync.Problem) (out []candidate) {
+// They remove none of the keys in keep, and no key with a problem that only its author can correct.
+func corrections(c *corosync.Config, problems []corosync.Problem, keep ...string) (out []candidate) {
+	for _, p := range problems {
+		if p.Cure == "" && p.Weight >= corosync.Serious {
+			keep = append(keep, p.Key)
+		}
+	}
+	loses := func(edit string) bool {
+		key, value, _ := strings.Cut(edit, "=")
+		return value == "" && slices.Contains(keep, key)
+	}
 	add := func(edits ...string) {
-		if !slices.ContainsFunc(out, func(x candidate) bool { return slices.Equal(x.Set, edits) }) {
+		if !slices.ContainsFunc(edits, loses) && !slices.ContainsFunc(out, func(x candidate) bool { return slices.Equal(x.Set, edits) }) {
 			x := set("", edits...)
 			x.whole = true
 			out = append(out, x)
 		}
 	}
 	for _, p := range problems {
-		if _, written := c.Values[p.Key]; p.Corosync2 {
+		if p.Corosync2 {
 			return nil // An edit for Corosync 3 would stop the cluster that runs with this file.
 		} else if p.Cure != "" {
 			add(strings.Fields(p.Cure)...)
-		} else if written && p.Weight >= corosync.Serious && !strings.HasPrefix(p.Key, "nodelist.") {
-			add(p.Key + "=")
 		}
 	}
 
@@ -217,7 +229,7 @@ func corrections(c *corosync.Config, problems []corosync.Problem) (out []candida
 			timers.Set = append(timers.Set, key+"=")
 		}
 	}
-	if len(timers.Set) > 0 {
+	if timers.Set = slices.DeleteFunc(timers.Set, loses); len(timers.Set) > 0 {
 		out = append(out, timers)
 	}
 	return out

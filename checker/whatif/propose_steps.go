@@ -8,45 +8,65 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
+	"github.com/quorumwatch/quorumwatch/internal/base/manual"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // This file says how and when to apply a proposal.
 
-// steps returns how to apply changed timers. With fenced, Proxmox VE's HA resets nodes.
-func steps(c *Cluster, fenced bool) []string {
-	const (
-		members = "check with %s that every node is a member. If one is missing, stop here: it would return with the old file, " +
-			"and its Corosync would exit"
-		again = "after an hour, run quorumwatch advise on the new record"
+// steps returns how to apply a cluster's changed timers to the file of j.Cluster.
+func (j *judge) steps(changed *Cluster) []manual.Step {
+	const members = "check that every node is a member. If one is missing, stop here: it would return with the old file, and its Corosync would exit"
 
+	running := manual.Do("on every node, check that all links are connected, and that the timers are "+runningTimers(changed),
+		"corosync-cfgtool -n", "corosync-cmapctl runtime.config.totem")
+	reload := manual.Do("older versions of Corosync apply knet's timers only at the next reload. If they differ, run on one node", "corosync-cfgtool -R")
+	again := manual.Do("after an hour, run quorumwatch advise on the new record")
+
+	edit := []manual.Step{
+		manual.Do("keep a copy of /etc/corosync/corosync.conf, edit the file on every node as the diff above shows, then run on one", "corosync-cfgtool -R"),
+	}
+	if !j.fenced() && !lint.WrittenByProxmox(changed.Conf) {
+		return slices.Concat([]manual.Step{manual.Do(members, "corosync-quorumtool -s")}, edit, []manual.Step{running, reload, again})
+	}
+
+	var back []manual.Step
+	if _, versioned := changed.Conf.Values["totem.config_version"]; versioned { // Proxmox VE's file always is.
+		edit, back = proxmoxEdit(j.Cluster.Conf.Version, changed.Conf.Version)
+	}
+	disarm, arm := proxmox.DisarmSteps(j.HAVersion)
+
+	return slices.Concat([]manual.Step{manual.Do(members, "pvecm status")}, disarm, edit, []manual.Step{running, reload, arm, again}, back)
+}
+
+// proxmoxEdit returns how to change Proxmox VE's corosync.conf from one config_version to another, and how to undo that.
+// Each command first checks the version. So a repeated one keeps the backup, and the way back undoes no later change.
+func proxmoxEdit(from, to uint64) (edit, back []manual.Step) {
+	const (
 		file   = "/etc/pve/corosync.conf"
 		edited = file + ".new"
-		backup = "/root/corosync.conf.bak"
+		move   = "mv " + edited + " " + file
 	)
 
-	running := "on every node, corosync-cmapctl runtime.config.totem must show " + runningTimers(c) +
-		", and corosync-cfgtool -n all links connected. Older versions of Corosync apply knet's timers only at the next reload: corosync-cfgtool -R"
-
-	if !fenced && !lint.WrittenByProxmox(c.Conf) {
-		return []string{
-			fmt.Sprintf(members, "corosync-quorumtool -s"),
-			"keep a copy of /etc/corosync/corosync.conf, edit the file on every node as the diff above shows, then run corosync-cfgtool -R on one",
-			running,
-			again,
-		}
+	backup := fmt.Sprint("/root/corosync.conf.", from)
+	at := func(version uint64, commands ...string) string {
+		return fmt.Sprintf(`grep -q "^\s*config_version:\s*%d\b" %s && %s || echo STOP`, version, file, strings.Join(commands, " && "))
 	}
 
-	return []string{
-		fmt.Sprintf(members, "pvecm status"),
-		"disarm HA, so that no watchdog fires: ha-manager crm-command disarm-ha freeze (pve-ha-manager 5.1.3 and later; before: stop all HA resources), until ha-manager status shows it",
-		fmt.Sprintf("on one node, make two copies: cp %s %s; cp %[1]s %[3]s", file, backup, edited),
-		fmt.Sprintf("edit %s as the diff above shows, with config_version: %d. Do not edit corosync.conf itself, which takes effect when it is saved", edited, c.Conf.Version),
-		fmt.Sprintf("check the copy, which must not be BAD: quorumwatch lint %s", edited),
-		fmt.Sprintf("move it into place, and all nodes reload it: mv %s %s", edited, file),
-		running,
-		"arm HA again: ha-manager crm-command arm-ha",
-		fmt.Sprintf("%s. To go back, repeat these steps with a copy of %s, and a config_version above %d", again, backup, c.Conf.Version),
+	edit = []manual.Step{
+		manual.Do(fmt.Sprintf("on one node, make a backup and a copy to edit. After STOP, do not go on: the copy has failed, or the config_version is not %d", from),
+			at(from, "cp "+file+" "+backup, "cp "+file+" "+edited)),
+		manual.Do(fmt.Sprintf("edit %s as the diff above shows, with config_version: %d. Do not edit corosync.conf itself, which takes effect when it is saved", edited, to)),
+		manual.Do("check the copy, which must not be BAD", "quorumwatch lint "+edited),
+		manual.Do("move it into place, and all nodes reload it", move),
 	}
+	back = []manual.Step{
+		manual.Do("only to go back: check the members and disarm HA as above, run this on the node with the backup, and arm HA again. "+
+			fmt.Sprintf("After STOP, the file is as it was: the copy has failed, or the config_version is not %d", to),
+			at(to, fmt.Sprintf(`sed "s/config_version:.*/config_version: %d/" %s >%s`, to+1, backup, edited), move)),
+	}
+
+	return edit, back
 }
 
 // runningTimers lists the timers as corosync-cmapctl shows them.
@@ -93,7 +113,7 @@ func (r *Report) awaitAbsent(in *Input) {
 
 	for i := range r.Proposals {
 		if p := &r.Proposals[i]; len(p.Steps) > 0 {
-			p.Steps = slices.Insert(p.Steps, 0, first)
+			p.Steps = slices.Insert(p.Steps, 0, manual.Do(first))
 		}
 	}
 }

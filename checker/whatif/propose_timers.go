@@ -11,12 +11,12 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/base/manual"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// proposeTimers proposes the agents' cure, if there is one. Otherwise it tries other timers, the smallest change first. It proposes the
+// proposeTimers proposes the agents' cure, if there is one that helps on the record. Otherwise it tries other timers, the smallest change first. It proposes the
 // first one that leaves no weak point, or else the one that loses the token least often, if that is less than half as often as now.
 func (j *judge) proposeTimers(r *Report, now *Setting) error {
 	c, before := now.cluster, weakOf(now.Weak, false)
@@ -29,7 +29,9 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 	}
 	if j.Cure != nil && len(j.Changes) == 0 && hasWeak(before, tokenLoss) {
 		if cure := j.Cure(); cure != nil {
-			return j.proposeWithFigures(r, now, cure)
+			if proposed, err := j.proposeWithFigures(r, now, cure); proposed || err != nil {
+				return err
+			}
 		}
 	}
 	var best *Proposal
@@ -44,17 +46,19 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		} else if err := j.try(&s, &changed, now); err != nil {
 			return err
 		}
-		r.Tried = append(r.Tried, s)
-		if s.Refused != "" {
-			continue
-		}
 		effect := compare(before, s.Weak)
-		if cured := len(effect.Cures) > 0 && len(effect.Leaves) == 0; cured || s.losses()*2 < losses {
+		cured := len(effect.Cures) > 0 && len(effect.Leaves) == 0
+		better := cured || s.losses()*2 < losses
+		if s.Refused == "" && better {
+			s.Refused = s.worseThan(now)
+		}
+		r.Tried = append(r.Tried, s)
+		if s.Refused == "" && better {
 			losses = s.losses()
 			effect.add(j.mistakes(c), slices.Concat(s.Weak, j.mistakes(&changed)))
 			effect.add(nil, weakOf(now.Weak, true)) // other timers do not change the layout
 			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Effect: effect, Before: c.Text, After: changed.Text,
-				Steps: steps(&changed, j.fenced()), changes: x.Changes}
+				Steps: j.steps(&changed), changes: x.Changes}
 			if cured {
 				break
 			}
@@ -68,8 +72,9 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		if err != nil {
 			return err
 		}
+		best.Steps = j.steps(&changed)
 		if best.Before, best.After = j.Cluster.Text, changed.Text; bytes.Equal(best.Before, best.After) {
-			best.Before, best.After, best.Steps = nil, nil, []string{"leave corosync.conf as it is: the proposal only undoes --set"}
+			best.Before, best.After, best.Steps = nil, nil, []manual.Step{manual.Do("leave corosync.conf as it is: the proposal only undoes --set")}
 		}
 	}
 	covered := func(p Proposal) bool {
@@ -109,14 +114,7 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/DefaultRuns), j.checkpoint); err != nil {
 		return err
 	}
-	was := cmp.Or(now.LinkDeath, &LinkDeath{WorstGap: now.Timers.Token}) // nil if the current token is too short to circulate
-	late := func(d *LinkDeath, t Timers) bool { return float64(d.WorstGap) >= lateShare*float64(t.Token) }
-	if d := s.LinkDeath; d != nil && d.Lost > was.Lost {
-		s.Refused = fmt.Sprintf("a failure of link %d would cause a token loss in %d of %d trials", d.Link, d.Lost, d.Trials)
-		return nil
-	} else if d != nil && late(d, s.Timers) && !late(was, now.Timers) {
-		s.Refused = fmt.Sprintf("a failure of link %d would delay the token by %s, and its timeout is %s",
-			d.Link, units.Time(d.WorstGap.Duration()), units.Time(s.Timers.Token.Duration()))
+	if s.Refused = s.worseFailover(now); s.Refused != "" {
 		return nil
 	}
 	if s.Expected = j.expect(c, network); worse() {

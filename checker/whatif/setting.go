@@ -1,6 +1,9 @@
 package whatif
 
 import (
+	"cmp"
+	"fmt"
+
 	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/model"
 	"github.com/quorumwatch/quorumwatch/checker/units"
@@ -31,6 +34,50 @@ func (s *Setting) losses() (n float64) {
 		n = max(n, s.Expected.PerHour)
 	}
 	return n
+}
+
+// worseThan says which figure about the token is worse than with the present setting, or returns "".
+func (s *Setting) worseThan(now *Setting) string {
+	if a, b := s.Ring, now.Ring; a != nil && b != nil {
+		switch delay := s.delay(); {
+		case a.Lost*b.Runs > b.Lost*a.Runs:
+			return fmt.Sprintf("it loses the token in %d of %d runs, and the present setting in %d of %d", a.Lost, a.Runs, b.Lost, b.Runs)
+		case a.Losses.PerHour > b.Losses.PerHour:
+			return "it loses the token more often than the present setting"
+		case a.Splits.PerHour > b.Splits.PerHour:
+			return "it loses nodes more often than the present setting"
+		case delay >= lateShare && delay > now.delay():
+			return "it brings the token closer to its timeout than the present setting"
+		}
+	}
+	if a, b := s.Expected, now.Expected; a != nil && b != nil && !a.Rare && (b.Rare || a.PerHour > b.PerHour) {
+		return "on other networks like this one it would lose the token " + a.String()
+	}
+	return s.worseFailover(now)
+}
+
+// delay returns the worst delay of the token on the record, as a share of its timeout.
+func (s *Setting) delay() float64 {
+	if s.Ring == nil {
+		return 1
+	}
+	return min(1, float64(s.Ring.WorstGap)/float64(s.Timers.Token))
+}
+
+// worseFailover says why the failure of a link is more dangerous than with the present setting, or returns "".
+func (s *Setting) worseFailover(now *Setting) string {
+	was := cmp.Or(now.LinkDeath, &LinkDeath{WorstGap: now.Timers.Token}) // nil if the current token is too short to circulate
+	late := func(d *LinkDeath, t Timers) bool { return float64(d.WorstGap) >= lateShare*float64(t.Token) }
+
+	switch d := s.LinkDeath; {
+	case d == nil:
+	case d.Lost > was.Lost:
+		return fmt.Sprintf("a failure of link %d would cause a token loss in %d of %d trials", d.Link, d.Lost, d.Trials)
+	case late(d, s.Timers) && !late(was, now.Timers):
+		return fmt.Sprintf("a failure of link %d would delay the token by %s, and its timeout is %s",
+			d.Link, units.Time(d.WorstGap.Duration()), units.Time(s.Timers.Token.Duration()))
+	}
+	return ""
 }
 
 // Timers are Totem's effective timeouts, and the times that also depend on the links and the network.

@@ -84,6 +84,9 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 	}
 	if now := machine.OwnReading(ctx, in.Cluster.Conf).Report; now != nil {
 		in.Cluster.Down = confedit.Absent(in.Cluster.Conf, present.Members(now))
+		if now.Proxmox != nil && present.Describes(now, in.Cluster.Conf) {
+			in.HAVersion = now.Proxmox.HAVersion
+		}
 		if source != nil && len(r.set) == 0 && bytes.Equal(in.Cluster.Text, agentsFile) {
 			r.source, r.report = source, now
 		}
