@@ -4,17 +4,20 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/metrics"
 	"github.com/quorumwatch/quorumwatch/checker/page"
 	"github.com/quorumwatch/quorumwatch/checker/share"
 	"github.com/quorumwatch/quorumwatch/checker/web"
 	"github.com/quorumwatch/quorumwatch/internal/agent/record"
 	"github.com/quorumwatch/quorumwatch/internal/agent/server"
+	"github.com/quorumwatch/quorumwatch/internal/base/anonymous"
 )
 
 // The routes by what they cost. Each has a queue of its own. Those that are in no list share one, and count as quick.
@@ -53,7 +56,7 @@ func (a *Agent) handler(turns *server.Turns) http.Handler {
 	return mux
 }
 
-// routes answers the requests that were admitted.
+// routes answers the requests that were admitted. An anonymous visitor gets no name of a guest.
 func (a *Agent) routes() http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(
@@ -63,31 +66,50 @@ func (a *Agent) routes() http.Handler {
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)
 	registry.MustRegister(selfMetrics(a.livenessChecker, a.judge.storage)...)
+	measured := promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})
+
+	// Package past looks at the mark itself, because it also has stored incidents.
+	mux := http.NewServeMux()
+	a.past.Routes(mux)
+	mux.Handle("GET /api/v1/trace", &record.Handler{Snapshot: a.traces.Snapshot, Log: a.config.Log})
+
+	whole := a.views(a.Report, measured)
+	withoutGuests := sync.OnceValue(func() http.Handler {
+		return a.views(func() *checker.Report { return a.Report().WithoutGuestNames() }, measured)
+	})
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		if anonymous.Is(r.Context()) {
+			withoutGuests().ServeHTTP(w, r)
+			return
+		}
+		whole.ServeHTTP(w, r)
+	})
+	return mux
+}
+
+// views answers the requests about the present from a Report.
+func (a *Agent) views(report func() *checker.Report, measured http.Handler) http.Handler {
+	migrations := migrationCollector{report: report, history: a.history, proxmox: a.config.Proxmox}
 
 	mux := http.NewServeMux()
-	mux.Handle("GET /api/v1/trace", &record.Handler{Snapshot: a.traces.Snapshot, Log: a.config.Log})
-	a.past.Routes(mux)
-	migrations := migrationCollector{report: a.Report, history: a.history, proxmox: a.config.Proxmox}
 	mux.Handle("GET /api/v1/migration", migrations)
-
 	mux.Handle("/", web.New(web.Config{
-		Report:    a.Report,
+		Report:    report,
 		History:   a.history,
 		WhatIf:    a.adviser.whatIf,
 		Token:     a.adviser.token,
 		Preflight: preflighter{a.adviser, migrations}.ask,
-		ShareFrom: a.documentFrom,
+		ShareFrom: func(past page.Past) (*share.Document, error) { return a.documentOf(report(), past) },
 		Month:     a.past.Glance(),
-		Metrics:   promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}),
+		Metrics:   measured,
 	}))
 	return mux
 }
 
 // Document returns the Report, the history and the redacted corosync.conf for sharing.
-func (a *Agent) Document() (*share.Document, error) { return a.documentFrom(a.history) }
+func (a *Agent) Document() (*share.Document, error) { return a.documentOf(a.Report(), a.history) }
 
-func (a *Agent) documentFrom(past page.Past) (*share.Document, error) {
-	r := a.Report()
+func (a *Agent) documentOf(r *checker.Report, past page.Past) (*share.Document, error) {
 	p := a.planner.Latest()
 	if r == nil || p == nil {
 		return nil, errors.New("no report yet: the agent has only just started")

@@ -74,7 +74,7 @@ func (h *handler) page(draw func(v view, r *http.Request, root string) (pages.Pa
 		root := cmp.Or(strings.Repeat("../", strings.Count(r.URL.EscapedPath(), "/")-1), "./")
 		content, refusal := answer(h, r, func(v view) (pages.Page, error) { return draw(v, r, root) })
 
-		report := h.keeper.config.Report()
+		report := h.keeper.config.Report().WithoutGuestNames() // It is only for the frame.
 		if refusal != nil {
 			var err error
 			if content, err = h.pages().Missing(root, refusal.Reason, refusal.Hint); err != nil || report == nil {

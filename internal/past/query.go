@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/base/anonymous"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
 	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
@@ -77,7 +78,8 @@ type view struct {
 	report *checker.Report
 }
 
-// view returns the present view. It fails before the first Report, and reads no history once ctx has ended.
+// view returns the present view. It fails before the first Report, and reads no history once ctx has ended. The view of
+// an anonymous visitor names no guest.
 func (k *Keeper) view(ctx context.Context) (view, error) {
 	v := view{Config: k.config, kept: *k.kept.Load(), report: k.config.Report()}
 	if v.report == nil {
@@ -92,6 +94,12 @@ func (k *Keeper) view(ctx context.Context) (view, error) {
 	}
 
 	v.entries = slices.DeleteFunc(merge(v.entries, v.report), func(e entry) bool { return e.absorbed })
+	if anonymous.Is(ctx) {
+		v.report = v.report.WithoutGuestNames()
+		for n := range v.entries {
+			v.entries[n].Incident = checker.WithoutGuestNames(v.entries[n].Incident)
+		}
+	}
 	return v, nil
 }
 

@@ -17,23 +17,32 @@ type Protection struct{ TLS, Login bool }
 const ExposureHint = "add tls_server_config and basic_auth_users to web.config_file, and restart the agent; " +
 	"on a node of Proxmox VE, remove web.config_file to use the certificate and the login of its web interface"
 
-// ReadProtection reads a file that Check accepts.
-func ReadProtection(webConfig string) (Protection, error) {
+// webFile is the part of a web configuration file that is about visitors.
+type webFile struct {
+	TLS struct {
+		Cert       string `yaml:"cert"`
+		CertFile   string `yaml:"cert_file"`
+		ClientAuth string `yaml:"client_auth_type"`
+	} `yaml:"tls_server_config"`
+	Users map[string]string `yaml:"basic_auth_users"`
+}
+
+func readWebFile(webConfig string) (file webFile, err error) {
 	text, err := host.ReadFile(webConfig)
 	if err != nil {
-		return Protection{}, err
-	}
-
-	var file struct {
-		TLS struct {
-			Cert       string `yaml:"cert"`
-			CertFile   string `yaml:"cert_file"`
-			ClientAuth string `yaml:"client_auth_type"`
-		} `yaml:"tls_server_config"`
-		Users map[string]string `yaml:"basic_auth_users"`
+		return file, err
 	}
 	if err := yaml.Unmarshal(text, &file); err != nil {
-		return Protection{}, fmt.Errorf("%s: %w", webConfig, err)
+		return file, fmt.Errorf("%s: %w", webConfig, err)
+	}
+	return file, nil
+}
+
+// ReadProtection reads a file that Check accepts.
+func ReadProtection(webConfig string) (Protection, error) {
+	file, err := readWebFile(webConfig)
+	if err != nil {
+		return Protection{}, err
 	}
 
 	return Protection{

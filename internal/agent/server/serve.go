@@ -127,7 +127,7 @@ func Serve(ctx context.Context, l net.Listener, c Config) error {
 	l = &limitListener{Listener: l, limit: cmp.Or(c.Connections, connections(1))}
 	switch {
 	case isTCP && address.IP.IsLoopback():
-		c.Handler = localOnly(c.Handler)
+		c.Handler = localOnly(markAnonymous(c.Handler, c.WebConfig))
 	case c.WebConfig == "" && c.Login != (Login{}):
 		g, err := newGate(ctx, c.Login, c.Handler)
 		if err != nil {
@@ -136,6 +136,8 @@ func Serve(ctx context.Context, l net.Listener, c Config) error {
 		g.log = c.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})
 		l = g.listen(l)
 		c.Handler = g
+	default:
+		c.Handler = markAnonymous(c.Handler, c.WebConfig)
 	}
 
 	// Clients can cause these messages, so only some are logged.
@@ -143,6 +145,7 @@ func Serve(ctx context.Context, l net.Listener, c Config) error {
 	logger := slog.New(untimed{zerolog.NewSlogHandler(log)})
 	server := &http.Server{
 		Handler:        c.Handler,
+		ConnContext:    withConn,
 		ReadTimeout:    readTimeout,
 		WriteTimeout:   writeTimeout,
 		MaxHeaderBytes: maxHeaderBytes,

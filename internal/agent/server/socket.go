@@ -67,8 +67,7 @@ func ServeSocket(ctx context.Context, l net.Listener, handler http.Handler) erro
 func ownerOnly(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		uid, known := r.Context().Value(userKey{}).(uint32)
-		owner := uid == 0 || int(uid) == os.Getuid()
-		if !known || !owner {
+		if !known || !isOwner(int(uid)) {
 			http.Error(w, "only root may do this", http.StatusForbidden)
 			return
 		}

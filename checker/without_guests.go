@@ -1,0 +1,44 @@
+package checker
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+)
+
+// WithoutGuestNames returns a copy of the Report that names no guest. It keeps their numbers and ids. The Report may be nil.
+func (r *Report) WithoutGuestNames() *Report {
+	if r == nil {
+		return nil
+	}
+
+	out := *r
+	for _, list := range []*[]Incident{&out.Incidents, &out.Noted, &out.Past} {
+		*list = slices.Clone(*list)
+		for k, i := range *list {
+			(*list)[k] = WithoutGuestNames(i)
+		}
+	}
+
+	if o := r.Outcome; o != nil && o.ResetCost != nil {
+		out.Outcome = new(*o)
+		out.Outcome.ResetCost = new(*o.ResetCost)
+		out.Outcome.ResetCost.Names = nil
+	}
+	return &out
+}
+
+// WithoutGuestNames returns a copy of an incident that names no guest.
+func WithoutGuestNames(i Incident) Incident {
+	i.Timeline = incident.WithoutGuests(i.Timeline)
+	i.Resets = slices.Clone(i.Resets)
+
+	for k := range i.Resets {
+		reset := &i.Resets[k]
+		reset.Names, reset.Restarted = nil, slices.Clone(reset.Restarted)
+		for n := range reset.Restarted {
+			reset.Restarted[n].Guest = "a guest"
+		}
+	}
+	return i
+}
