@@ -41,3 +41,11 @@ func (l *Logs) Accounts() (all []Told) {
 	}
 	return all
 }
+
+// Texts returns the lines that an answer can quote.
+func Texts(l *Logs) (all []string) {
+	for _, s := range l.allSigns() {
+		all = append(all, s.Text)
+	}
+	return all
+}

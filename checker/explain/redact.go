@@ -1,54 +1,48 @@
 package explain
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
+	"github.com/quorumwatch/quorumwatch/checker/redact"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
 )
 
-// Redact replaces everything that identifies the cluster: host names, addresses, and all words in messages that are
-// neither in the catalogue nor common in errors. Equal words get equal replacements. Call it before Explain.
+// Redact replaces names, addresses and unknown words, each always with the same stand-in. The fixed parts of known messages
+// stay. Call it before Explain.
 func (l *Logs) Redact() {
 	l.settle() // needs the original names
 
-	r := &logRedactor{Redactor: NewRedactor(), hosts: map[string]string{}}
-	for _, name := range l.hostNames() {
-		r.host(name)
+	r := redact.New()
+	signs := l.allSigns()
+	for _, n := range l.nodes {
+		n.name = r.Name(redact.Node, n.name)
 	}
-	r.names = slices.SortedFunc(maps.Keys(r.hosts), func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
-
 	if l.Config != nil {
 		conf := *l.Config
 		conf.Nodes = slices.Clone(conf.Nodes)
 		for i := range conf.Nodes {
-			conf.Nodes[i].Name = r.host(conf.Nodes[i].Name)
+			conf.Nodes[i].Name = r.Name(redact.Node, conf.Nodes[i].Name)
 		}
 		l.Config = &conf
 	}
+	for _, s := range signs {
+		s.teach(r)
+	}
 
+	for _, s := range signs {
+		s.redact(r)
+	}
 	for _, n := range l.nodes {
-		n.name = r.host(n.name)
-		n.version = r.free(n.version)
-		for _, s := range n.signs {
-			r.sign(s)
-		}
+		n.version = r.Fixed(n.version)
 		programs := map[string]bool{}
 		for _, program := range slices.Sorted(maps.Keys(n.programs)) {
-			programs[r.program(program)] = true
+			programs[redactProgram(r, program)] = true
 		}
 		n.programs = programs
-	}
-	for _, u := range l.unknown.lines {
-		r.sign(&u.sign)
-		for _, s := range u.bursts {
-			r.sign(s)
-		}
 	}
 	for _, lost := range l.gaps.losses {
 		lost.file = ""
@@ -57,51 +51,55 @@ func (l *Logs) Redact() {
 	l.sortNodes()
 }
 
-// hostNames returns the names of the nodes, and of other hosts that the configuration and the messages mention.
-func (l *Logs) hostNames() []string {
-	names := nodeNames(l.nodes)
-	if l.Config != nil {
-		for _, c := range l.Config.Nodes {
-			names = append(names, c.Name)
-		}
-	}
-
+// allSigns returns the lines that an answer can quote.
+func (l *Logs) allSigns() (all []*sign) {
 	for _, n := range l.nodes {
-		for _, s := range n.signs {
-			named := []string{s.Value("node"), s.Value("target")}
-			switch lock, isAgentLock := strings.CutPrefix(s.Value("lock"), agentLockStart); {
-			case isAgentLock:
-				named = append(named, strings.TrimSuffix(lock, agentLockEnd))
-			case s.Kind == logs.HATakeover:
-				named = append(named, s.Value("old"), s.Value("new"))
-			case s.Kind == logs.StorageUnreachable:
-				host, _, _ := strings.Cut(s.Value("address"), ":")
-				named = append(named, host)
-			}
-			for _, host := range named {
-				if strings.ContainsFunc(shortName(host), unicode.IsLetter) { // otherwise an id or an address
-					names = append(names, host)
-				}
-			}
+		all = append(all, n.signs...)
+	}
+	for _, u := range l.unknown.lines {
+		all = append(append(all, &u.sign), u.bursts...)
+	}
+	return all
+}
+
+// nameKinds are the values of messages that are names.
+var nameKinds = map[string]redact.Kind{
+	"node": redact.Node, "target": redact.Node, "cluster": redact.Cluster, "storage": redact.Storage, "user": redact.User,
+	"ups": redact.Device, "device": redact.Device, "resource": redact.Other,
+	"card": redact.Port, "bond": redact.Port, "bridge": redact.Port, "port": redact.Port,
+}
+
+// kindOf returns the kind of name that a value of the message is, or "".
+func (s *sign) kindOf(name, value string) redact.Kind {
+	switch {
+	case !strings.ContainsFunc(shortName(value), unicode.IsLetter), usualValue.MatchString(value): // an id or an address
+		return ""
+	case s.Kind == logs.HATakeover && (name == "old" || name == "new"):
+		return redact.Node
+	}
+	return nameKinds[name]
+}
+
+// usualValue matches the user and the devices that every cluster has.
+var usualValue = lazyregexp.New(`^(root@pam|Qdevice|watchdog\d*|dm-\d+|md\d+|[sv]d[a-z]{1,2}\d*|nvme\d+(n\d+(p\d+)?)?|rpool)$`)
+
+// teach tells a Redactor the names in a line.
+func (s *sign) teach(r *redact.Redactor) {
+	s.Map(func(name, value string) string {
+		if kind := s.kindOf(name, value); kind != "" && !strings.ContainsAny(value, " :") {
+			r.Name(kind, value)
 		}
-	}
-	return names
-}
+		return value
+	})
 
-// logRedactor redacts the lines of logs.
-type logRedactor struct {
-	*Redactor
-	hosts map[string]string // replacements, by the short name in lower case
-	names []string          // the keys of hosts, the longest first
-}
-
-// host returns the replacement of a host's name.
-func (r *logRedactor) host(name string) string {
-	key := strings.ToLower(shortName(name))
-	if r.hosts[key] == "" && key != "" {
-		r.hosts[key] = r.Word("host-", key)
+	if lock, isAgentLock := strings.CutPrefix(s.Value("lock"), agentLockStart); isAgentLock {
+		r.Name(redact.Node, strings.TrimSuffix(lock, agentLockEnd))
 	}
-	return r.hosts[key]
+	if s.Kind == logs.StorageUnreachable {
+		host, _, _ := strings.Cut(s.Value("address"), ":")
+		r.Name(redact.Server, host)
+	}
+	r.LearnFrom(s.Text)
 }
 
 // keywords are the values of messages that programs choose from a fixed list, and on which the analysis relies.
@@ -109,81 +107,65 @@ var keywords = slices.Concat(stoppingActions, []string{
 	lrmActive, lrmLostLock, crmLostLock, nodeUnknown, nodeFence, peerLost, voteDenied, "OK",
 })
 
-func (r *logRedactor) sign(s *sign) {
-	kind := s.Kind
-	s.Event = s.Map(func(name, text string) string {
-		ofTakeover := kind == logs.HATakeover && (name == "old" || name == "new")
-		isHost := name == "node" || name == "target" || ofTakeover
-		switch {
-		case name == "storage" || name == "cluster" || name == "ups":
-			return r.Word(name+"-", text)
-		case isHost && r.hosts[strings.ToLower(shortName(text))] != "":
-			return r.host(text)
-		case !isHost && slices.Contains(keywords, text), name == "messages" && kind == logs.Retransmit:
-			return text
+// numbers matches the ids of nodes, which may be long, and Corosync's lists of messages.
+var numbers = lazyregexp.New(`^([0-9a-f]{1,10}[ ,]*)+$`)
+
+func (s *sign) redact(r *redact.Redactor) {
+	s.Event = s.Map(func(name, value string) string {
+		switch kind := s.kindOf(name, value); {
+		case name == "":
+			return s.redactMessage(r)
+		case kind != "" && !strings.ContainsAny(value, " :"):
+			return r.Name(kind, value)
+		case slices.Contains(keywords, value), usualValue.MatchString(value):
+			return value
+		case slices.Contains(numberLists, name) && numbers.MatchString(value) && kind == "":
+			return value
 		}
-		return r.free(text)
+		return r.Text(value)
 	})
+
 	s.Host = s.node.name
-	s.Program = r.program(s.Program)
-	if !commonTag.MatchString(s.Tag) {
-		s.Tag = r.free(s.Tag)
-	}
+	s.Program = redactProgram(r, s.Program)
+	s.Tag = r.Fixed(s.Tag)
 }
 
-var (
-	commonTag = lazyregexp.New(`^(TOTEM|KNET|MAIN|QUORUM|VOTEQ|SERV|CFG|CMAP|CPG|QB|WD|SYNC|dcdb|status|quorum|confdb|database|main)$`)
+var numberLists = []string{"node", "messages", "members", "joined", "left", "failed"}
 
-	// commonName matches the usual names of interfaces and their drivers. enx, with a hardware address, is not one.
-	commonName = lazyregexp.New(`^((en[ops]|eth|nic|vmbr|bond|vlan|ib)[0-9][0-9a-z]{0,8}|igb|igc|ixgbe|i40e|ice|r8169|bnx2x|libknet)$`)
-)
+// redactMessage redacts a line that is not in the catalogue. If the table of meanings knows it, the words of its fragment
+// stay, even if a node or a storage has such a name.
+func (s *sign) redactMessage(r *redact.Redactor) string {
+	fragments := meaningFragments[s.Program]
+	k := slices.IndexFunc(fragments, func(f fragment) bool { return f.matches(s.Text) })
+	if k < 0 {
+		return r.Text(s.Text)
+	}
 
-func (r *logRedactor) program(name string) string {
+	var out strings.Builder
+	done, at := 0, 0
+	for _, part := range fragments[k].parts {
+		begin := at + strings.Index(s.Text[at:], part)
+		at = begin + len(part)
+
+		// A part may begin or end inside a word, which is then judged as a whole.
+		end := at
+		for begin > 0 && begin < end && s.Text[begin-1] != ' ' {
+			begin++
+		}
+		for end < len(s.Text) && begin < end && s.Text[end] != ' ' {
+			end--
+		}
+		if begin < end {
+			out.WriteString(r.Text(s.Text[done:begin]) + s.Text[begin:end])
+			done = end
+		}
+	}
+	return out.String() + r.Text(s.Text[done:])
+}
+
+func redactProgram(r *redact.Redactor, name string) string {
 	if logs.DaemonOf(name) != logs.NoDaemon {
 		return name
 	}
-	return r.free(name)
-}
-
-// free redacts any text. It replaces the names of hosts wherever they stand, and keeps only common words of the rest.
-func (r *logRedactor) free(text string) string {
-	isWordPart := func(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) }
-	rest := func(text string) string {
-		return mapWords(text, partOfName, func(word string) string {
-			if commonName.MatchString(strings.Trim(word, ".:-")) {
-				return word
-			}
-			return r.replace(word, true)
-		})
-	}
-
-	var b strings.Builder
-	done := 0
-	for i := 0; i < len(text); i++ {
-		if before, _ := utf8.DecodeLastRuneInString(text[:i]); i > 0 && isWordPart(before) {
-			continue
-		}
-		for _, name := range r.names {
-			end := i + len(name)
-			if end > len(text) || !strings.EqualFold(text[i:end], name) {
-				continue
-			}
-			if after, _ := utf8.DecodeRuneInString(text[end:]); end < len(text) && isWordPart(after) {
-				continue
-			}
-
-			if strings.HasPrefix(text[end:], ".") { // its domain
-				domain := text[end:]
-				if n := strings.IndexFunc(domain, func(c rune) bool { return !partOfName(c) || c == ':' }); n >= 0 {
-					domain = domain[:n]
-				}
-				end += len(strings.TrimRight(domain, "."))
-			}
-			b.WriteString(rest(text[done:i]) + r.hosts[name])
-			done = end
-			i = end - 1
-			break
-		}
-	}
-	return b.String() + rest(text[done:])
+	return r.Fixed(name)
 }

@@ -8,15 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/redact"
 	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
 	"github.com/quorumwatch/quorumwatch/internal/past/month"
 )
 
 var (
-	// harmlessValue matches the values of corosync.conf that are copied: numbers, and Corosync's own words.
-	harmlessValue = lazyregexp.New(`^(\d{1,8}( \d{1,8})*|on|off|yes|no|none|sync|required|passive|active|rr|knet|udpu?|sctp|` +
-		`net|ffsplit|lms|lowest|highest|corosync_votequorum|aes\d{3}|sha\d{1,3}|md5)$`)
-
 	// harmlessKey matches the sections that are copied. Its group is the name of the key.
 	harmlessKey = lazyregexp.New(`^(?:totem|totem\.interface\.\d|quorum|quorum\.device|quorum\.device\.net)\.([a-z_]+)$`)
 
@@ -24,7 +21,7 @@ var (
 )
 
 // confs returns corosync.conf at the beginning of a period, and after each change in it.
-func (c *censor) confs(j month.Journal, from, until time.Time) []Conf {
+func confs(r *redact.Redactor, j month.Journal, from, until time.Time) []Conf {
 	all := []Conf{}
 	if j.Setup.Settings == nil {
 		return all
@@ -36,21 +33,21 @@ func (c *censor) confs(j month.Journal, from, until time.Time) []Conf {
 			continue
 		}
 		if change.At.Before(until) {
-			all = append(all, Conf{change.At.UTC(), c.conf(settings)})
+			all = append(all, Conf{change.At.UTC(), conf(r, settings)})
 		}
 		for _, e := range change.Edits {
 			settings[e.Name] = e.Old
 		}
 	}
 
-	all = append(all, Conf{from.UTC(), c.conf(settings)})
+	all = append(all, Conf{from.UTC(), conf(r, settings)})
 	slices.Reverse(all)
 	return all
 }
 
 // conf writes a new corosync.conf with the same timers, links and votes as some month.Settings. It invents all names and
 // addresses, and learns the real names.
-func (c *censor) conf(settings map[string]string) []string {
+func conf(r *redact.Redactor, settings map[string]string) []string {
 	root := &section{}
 	root.set("totem.cluster_name", clusterName)
 
@@ -63,15 +60,17 @@ func (c *censor) conf(settings map[string]string) []string {
 		case value == "":
 		case colon >= 0:
 			name, key := key[:colon], key[colon+2:]
-			if id, err := strconv.ParseUint(settings[name+": nodeid"], 10, mostIDBits); err == nil {
-				c.learnHost(uint32(id), name)
+			if id, err := strconv.ParseUint(settings[name+": nodeid"], 10, redact.IDBits); err == nil {
+				r.NameAs(redact.Node, name, hostName(uint32(id)))
 				setOfNode(nodes, uint32(id), key, value)
 			}
 		case key == "totem.cluster_name":
-			c.learn(value, clusterName)
+			learnCluster(r, value)
 		case key == "quorum.device.net.host":
+			r.Name(redact.Server, value)
 			root.set(key, "198.19.255.1")
-		case copied != nil && copied[1] != "key" && (c.own[key] || c.own[copied[1]]) && harmlessValue.MatchString(value):
+		case key == "totem.ip_version", key == "totem.keyfile": // They do not fit the new addresses, or the reader's host.
+		case copied != nil && redact.PublicSetting(copied[1], value):
 			root.set(key, value)
 		}
 	}
@@ -93,7 +92,7 @@ func setOfNode(nodes map[uint32]*section, id uint32, key, value string) {
 	if ring := ringKey.FindStringSubmatch(key); ring != nil {
 		nodes[id].set(key, ringAddress(ring[1], id))
 	}
-	if key == "quorum_votes" && harmlessValue.MatchString(value) {
+	if key == "quorum_votes" && redact.PublicSetting(key, value) {
 		nodes[id].set(key, value)
 	}
 }

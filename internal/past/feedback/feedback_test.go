@@ -18,6 +18,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/redact"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/policy"
@@ -251,7 +252,7 @@ func TestSameCluster(t *testing.T) {
 		}
 
 		compared++
-		written := Conf{Lines: newCensor().conf(month.Settings(old))}.Text()
+		written := Conf{Lines: conf(redact.New(), month.Settings(old))}.Text()
 		if got, want := meaning(parse(t, written)), meaning(old); got != want {
 			t.Errorf("%s:\n got %s\nwant %s", file, got, want)
 		}
@@ -320,23 +321,6 @@ func FuzzDecode(f *testing.F) {
 		}
 		if file.Format != format || (packets == nil) != (len(file.Trace) == 0) {
 			t.Fatalf("format %d, %d bytes of trace, decoded: %v", file.Format, len(file.Trace), packets != nil)
-		}
-	})
-}
-
-// FuzzCensor puts private words between any texts, and beside any name.
-func FuzzCensor(f *testing.F) {
-	f.Add("the path to ", ":5405", "Bad Tölz")
-	f.Add("x", "\xff", "(")
-
-	f.Fuzz(func(t *testing.T, before, after, name string) {
-		c := newCensor()
-		c.site(name)
-
-		for _, word := range []string{"walhalla", "203.0.113.77", "2001:470:77::59"} {
-			if got := c.text(before + word + after); strings.Contains(got, word) {
-				t.Fatalf("%q remains in %q", word, got)
-			}
 		}
 	})
 }

@@ -5,7 +5,7 @@
 //
 //   - corosync.conf and the trace are written anew, from numbers and fixed words (conf.go, make.go).
 //   - The settings of the agent have no field for a text.
-//   - In all other texts, only figures and the product's own words stay (censor.go).
+//   - In all other texts, only figures and the product's own words stay (package redact).
 package feedback
 
 import (

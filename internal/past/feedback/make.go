@@ -5,13 +5,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/redact"
 	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
 	"github.com/quorumwatch/quorumwatch/internal/past/month"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -34,50 +35,49 @@ func Period(i *checker.Incident, now time.Time) (from, until time.Time) {
 	return i.Since.Add(-before), cmp.Or(i.Ended, now).Add(after)
 }
 
-// mostIDBits limits a nodeid. Corosync derives a larger one from the address of a node that has none.
-const mostIDBits = 24
-
-// ErrNodeIDs refuses such a cluster, and hosts without Corosync, whose ids are made from their names.
+// ErrNodeIDs refuses a cluster whose nodeids Corosync has derived from addresses, and hosts without Corosync, whose ids
+// are made from their names.
 var ErrNodeIDs = errors.New("the ids of these nodes are made from their addresses or names, and the file cannot hide them")
 
 // Make returns the file.
 func Make(in Input) (*File, error) {
-	c := newCensor()
+	r := redact.New()
+	r.HideGuestIDs = true
 	from, until := Period(in.Incident, in.Report.At)
 
-	if err := c.learnNames(in); err != nil {
+	if err := learnNames(r, in); err != nil {
 		return nil, err
 	}
 
 	f := &File{
-		Format: format, Versions: c.versions(in), Node: in.Report.Node.ID, Settings: in.Settings,
-		Corosync: c.confs(in.Journal, from, until), Log: in.Log.between(from, until),
+		Format: format, Versions: versions(in), Node: in.Report.Node.ID, Settings: in.Settings,
+		Corosync: confs(r, in.Journal, from, until), Log: in.Log.between(from, until),
 	}
 
 	for k := range f.Levels {
 		l := &f.Levels[k]
-		*l = Level{At: l.At.UTC(), Key: c.fixed(l.Key), Level: c.fixed(l.Level)}
+		*l = Level{At: l.At.UTC(), Key: r.Fixed(l.Key), Level: r.Fixed(l.Level)}
 	}
 	for k := range f.Messages {
 		m := &f.Messages[k]
 		*m = Message{
-			At: m.At.UTC(), By: m.By, Receiver: m.Receiver, Key: c.fixed(m.Key), Severity: m.Severity, Clear: m.Clear,
-			Subject: c.text(m.Subject), Text: c.text(m.Text),
+			At: m.At.UTC(), By: m.By, Receiver: m.Receiver, Key: r.Fixed(m.Key), Severity: m.Severity, Clear: m.Clear,
+			Subject: r.Text(m.Subject), Text: r.Text(m.Text),
 		}
 	}
 
 	var err error
-	if f.Incident, err = c.incident(*in.Incident); err != nil {
+	if f.Incident, err = redactIncident(r, *in.Incident); err != nil {
 		return nil, err
 	}
 	if in.Trace != nil {
-		f.Trace, err = c.trace(in.Trace, from, until, f.Corosync)
+		f.Trace, err = newTrace(r, in.Trace, from, until, f.Corosync)
 	}
 	return f, err
 }
 
 // learnNames learns the nodes, the sites and the cluster, also those that only the incident or the trace still has.
-func (c *censor) learnNames(in Input) error {
+func learnNames(r *redact.Redactor, in Input) error {
 	where := in.Incident.Fault.Where
 
 	var nodes []trace.Node
@@ -87,29 +87,39 @@ func (c *censor) learnNames(in Input) error {
 	for _, n := range slices.Concat(where.Nodes, where.Across, in.Incident.Result.Side) {
 		nodes = append(nodes, trace.Node{ID: n.ID, Name: n.Name})
 	}
-	for _, r := range in.Incident.Resets {
-		nodes = append(nodes, trace.Node{ID: r.Node, Name: r.Name})
+	for _, reset := range in.Incident.Resets {
+		nodes = append(nodes, trace.Node{ID: reset.Node, Name: reset.Name})
 	}
 	if in.Trace != nil {
 		nodes = append(nodes, in.Trace.Nodes...)
 	}
 
 	for _, n := range nodes {
-		if n.ID >= 1<<mostIDBits || !in.Report.Clustered() {
+		if n.ID >= 1<<redact.IDBits || !in.Report.Clustered() {
 			return ErrNodeIDs
 		}
-		c.learnHost(n.ID, n.Name)
+		r.NameAs(redact.Node, n.Name, hostName(n.ID))
 	}
 	for _, n := range nodes {
-		c.site(n.Site)
+		r.Name(redact.Site, n.Site)
 	}
 	for _, site := range where.Sites {
-		c.site(site)
+		r.Name(redact.Site, site)
 	}
 
-	c.learn(in.Report.Cluster.Name, clusterName)
+	learnCluster(r, in.Report.Cluster.Name)
+	r.Learn(in.Report)
+	r.Learn(in.Incident)
 	return nil
 }
+
+// The stand-ins are like those of 'report --redact'.
+const clusterName = "cluster-1"
+
+func hostName(id uint32) string { return fmt.Sprint("host-", id) }
+
+// learnCluster learns the cluster's name like that of a site, because the subject of a message has it among other words.
+func learnCluster(r *redact.Redactor, name string) { r.NameAs(redact.Site, name, clusterName) }
 
 // incidentFields are the fields of an incident that the file has. What a person can type, such as the reason in
 // "muted", is in none of them.
@@ -117,27 +127,57 @@ const incidentFields = `key former_keys title advice kind cause severity worst s
 	token_losses lost no_quorum silent worst_gap loss_ratio reason outlook muted_by split resets timeline fault effects
 	returned alarm longest_stall only_corosync queue instruction result ha_fault line verdict probes place across evidence`
 
-func (c *censor) incident(i checker.Incident) (json.RawMessage, error) {
-	i.Timeline = incident.WithoutGuests(i.Timeline)
-
-	text, err := json.Marshal(i)
-	if err != nil {
+func redactIncident(r *redact.Redactor, i checker.Incident) (json.RawMessage, error) {
+	var copied checker.Incident // The Report shares the parts of i.
+	if err := convert(checker.WithoutGuestNames(i), &copied); err != nil {
 		return nil, err
 	}
+	r.Value(&copied)
+
 	var fields map[string]any
-	if err := json.Unmarshal(text, &fields); err != nil {
+	if err := convert(copied, &fields); err != nil {
 		return nil, err
 	}
-
 	wanted := strings.Fields(incidentFields)
 	maps.DeleteFunc(fields, func(name string, _ any) bool { return !slices.Contains(wanted, name) })
-	return json.Marshal(c.value("", fields))
+	return json.Marshal(withoutGuestsAndZones(fields))
+}
+
+// convert copies a value through JSON.
+func convert(from, to any) error {
+	text, err := json.Marshal(from)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, to)
+}
+
+// withoutGuestsAndZones removes the fields about guests from a JSON value, and converts its times to UTC.
+func withoutGuestsAndZones(v any) any {
+	switch v := v.(type) {
+	case string:
+		if t, err := time.Parse(time.RFC3339, v); err == nil {
+			return t.UTC()
+		}
+
+	case []any:
+		for k := range v {
+			v[k] = withoutGuestsAndZones(v[k])
+		}
+
+	case map[string]any:
+		maps.DeleteFunc(v, func(name string, _ any) bool { return name == "names" || name == "restarted" || name == "guest" })
+		for name := range v {
+			v[name] = withoutGuestsAndZones(v[name])
+		}
+	}
+	return v
 }
 
 // version matches the public part of a version. A kernel that somebody has built may have any name after that.
 var version = lazyregexp.New(`^v?\d+(\.\d+){1,2}([-+~](pve|deb|bpo|rc)?\d+|-pve\b)*`)
 
-func (c *censor) versions(in Input) map[string]string {
+func versions(in Input) map[string]string {
 	all := map[string]string{}
 	for program, text := range in.Journal.Setup.Versions {
 		all[program] = cmp.Or(version.FindString(text), "unknown")
@@ -147,8 +187,8 @@ func (c *censor) versions(in Input) map[string]string {
 	return all
 }
 
-// trace returns a new trace with the packets of a period, or nil if there are none. Its marks have no texts.
-func (c *censor) trace(old *trace.Trace, from, until time.Time, confs []Conf) ([]byte, error) {
+// newTrace returns a new trace with the packets of a period, or nil if there are none. Its marks have no texts.
+func newTrace(r *redact.Redactor, old *trace.Trace, from, until time.Time, confs []Conf) ([]byte, error) {
 	first, next := old.Span()
 	first, next = max(first, old.SlotOf(from.Sub(old.Start))), min(next, old.SlotOf(until.Sub(old.Start)))
 	if first >= next {
@@ -164,10 +204,10 @@ func (c *censor) trace(old *trace.Trace, from, until time.Time, confs []Conf) ([
 		t.Config = []byte(confs[0].Text())
 	}
 	for _, n := range old.Nodes {
-		t.Nodes = append(t.Nodes, trace.Node{ID: n.ID, Name: hostName(n.ID), Site: c.site(n.Site)})
+		t.Nodes = append(t.Nodes, trace.Node{ID: n.ID, Name: hostName(n.ID), Site: r.Name(redact.Site, n.Site)})
 	}
 	for _, m := range old.Marks {
-		t.Marks = append(t.Marks, trace.Mark{At: m.At, Node: m.Node, Kind: c.fixed(m.Kind)})
+		t.Marks = append(t.Marks, trace.Mark{At: m.At, Node: m.Node, Kind: r.Fixed(m.Kind)})
 	}
 
 	var b bytes.Buffer

@@ -47,7 +47,8 @@ func allowed() map[string][]string {
 		"checker/whatif": {
 			"checker/finding", "checker/forecast", "checker/incident", "checker/lint", "checker/model", "checker/topology", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace", "proxmox",
 		},
-		"checker/explain":  {"checker/incident", "checker/units", "corosync", "corosync/logs", "corosync/totem", "probe/trace", "proxmox"},
+		"checker/redact":   {"checker/units"},
+		"checker/explain":  {"checker/incident", "checker/redact", "checker/units", "corosync", "corosync/logs", "corosync/totem", "probe/trace", "proxmox"},
 		"checker/units":    {},
 		"checker/incident": {"checker/forecast", "checker/model", "checker/units", "corosync/totem"},
 		"checker": {
@@ -63,7 +64,7 @@ func allowed() map[string][]string {
 		"checker/history": {"checker", "probe/stats"},
 		"checker/metrics": {"checker"},
 		"checker/page":    {"checker", "checker/chart", "checker/history", "checker/incident", "checker/units", "checker/view"},
-		"checker/share":   {"checker", "checker/explain", "checker/history", "checker/page", "checker/units", "checker/view", "probe/counters", "probe/nic"},
+		"checker/share":   {"checker", "checker/history", "checker/incident", "checker/page", "checker/redact", "checker/units", "checker/view", "probe/counters", "probe/nic"},
 		"checker/web":     {"checker", "checker/history", "checker/page", "checker/report", "checker/share", "checker/units", "checker/view", "checker/whatif"},
 		"alerts":          {"checker", "checker/incident", "checker/units", "probe/mesh"},
 		"alerts/message":  {"alerts", "checker", "checker/incident", "checker/units"},
