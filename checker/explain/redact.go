@@ -17,6 +17,8 @@ func (l *Logs) Redact() {
 	l.settle() // needs the original names
 
 	r := redact.New()
+	r.ClusterInSentences = true
+
 	signs := l.allSigns()
 	for _, n := range l.nodes {
 		n.name = r.Name(redact.Node, n.name)

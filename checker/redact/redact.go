@@ -44,6 +44,10 @@ type Redactor struct {
 	// HideGuestIDs also replaces the number in "guest 100" and "vm:100".
 	HideGuestIDs bool
 
+	// ClusterInSentences is for messages and logs. Many clusters are called "pve" or "cluster", and the sentences of
+	// a Report have that name only after the word "cluster".
+	ClusterInSentences bool
+
 	names     map[string]*name // The keys are in lower case, as are those of words.
 	byInitial map[rune][]*name // The longest name is first, so that a name inside it does not break it up.
 	words     map[string]string
@@ -87,7 +91,7 @@ func (r *Redactor) NameAs(kind Kind, text, standIn string) string {
 	}
 
 	if known := r.names[lower]; known != nil {
-		if !known.kind.inSentences() {
+		if !r.inSentences(known.kind) {
 			known.kind = kind
 		}
 		return known.standIn
@@ -115,9 +119,11 @@ func (r *Redactor) NameAs(kind Kind, text, standIn string) string {
 // longestName is in bytes, as in DNS.
 const longestName = 253
 
-// inSentences reports whether sentences have such names among other words. Those of guests and the cluster stand in
-// places of their own, so a guest "backup" need not change a sentence about a backup.
-func (k Kind) inSentences() bool { return k != Guest && k != Cluster }
+// inSentences reports whether sentences have such names among other words. Those of guests stand in places of their
+// own, so a guest "backup" need not change a sentence about a backup.
+func (r *Redactor) inSentences(k Kind) bool {
+	return k != Guest && (k != Cluster || r.ClusterInSentences)
+}
 
 func (r *Redactor) add(n *name) {
 	lower := strings.ToLower(n.text)

@@ -12,18 +12,20 @@ import (
 
 func TestText(t *testing.T) {
 	for text, want := range map[string]string{
-		"Odin and odin.asgard.org lose 2.5 % in site Bad Tölz":      "host-1 and host-1 lose 2.5 % in site s1",
-		"path-gap/odin/link0, ha_agent_odin_lock and 3@1":           "path-gap/host-1/link0, ha_agent_host-1_lock and 3@1",
-		"/etc/pve/nodes/odin/lrm_status and /etc/pve/backup":        "/etc/pve/nodes/host-1/lrm_status and /etc/pve/guest-1",
-		"storage/link0 and Storage, but restore-storage":            "host-2/link0 and host-2, but restore-storage",
-		"the QDevice qdevice, and pve1 with 3.1.10-pve1":            "the QDevice host-3, and host-4 with 3.1.10-pve1",
-		"ring.a.org and ring.b.org are on the ring":                 "host-5 and host-6 are on the ring",
-		"the backup of guest 100 and vm:101":                        "the backup of guest 100 and vm:101",
-		"10.1.2.3:5405, [fd00:1::]:5405, fd00:1::/64 and 10.9.9.9":  "198.18.0.1:5405, [address-1]:5405, address-1/64 and address-2",
-		"eno1.100, enp7s0f1np1, enx001122334455, 00:11:22:33:44:55": "eno1.100, enp7s0f1np1, word-1, address-1",
-		"backup.service, /backup, backup@node and Zebra, zebra":     "guest-1.service, word-1, word-2 and word-3, word-3",
-		"1m30s, 250 µs, 12:00:01.5 CEST, 2026-01-31, 1.2f3, 0x1f":   "1m30s, 250 µs, 12:00:01.5 CEST, 2026-01-31, 1.2f3, 0x1f",
-		"rx_missed_errors of v0.6.0-12-g5f19eaf1-dirty":             "rx_missed_errors of v0.6.0-12-g5f19eaf1-dirty",
+		"Odin and odin.asgard.org lose 2.5 % in site Bad Tölz":                                            "host-1 and host-1 lose 2.5 % in site s1",
+		"path-gap/odin/link0, ha_agent_odin_lock and 3@1":                                                 "path-gap/host-1/link0, ha_agent_host-1_lock and 3@1",
+		"/etc/pve/nodes/odin/lrm_status and /etc/pve/backup":                                              "/etc/pve/nodes/host-1/lrm_status and /etc/pve/guest-1",
+		"storage/link0 and storage, but restore-storage":                                                  "host-2/link0 and host-2, but restore-storage",
+		"the QDevice qdevice, and pve1 with 3.1.10-pve1":                                                  "the QDevice host-3, and host-4 with 3.1.10-pve1",
+		"ring.a.org and ring.b.org are on the ring":                                                       "host-5 and host-6 are on the ring",
+		"the backup of guest 100 and vm:101":                                                              "the backup of guest 100 and vm:101",
+		"10.1.2.3:5405, [fd00:1::]:5405, fd00:1::/64 and 10.9.9.9":                                        "198.18.0.1:5405, [address-1]:5405, address-1/64 and address-2",
+		"eno1.100, enp7s0f1np1, enx001122334455, 00:11:22:33:44:55":                                       "eno1.100, enp7s0f1np1, word-1, address-1",
+		"backup.service, /backup, backup@node and Zebra, zebra":                                           "guest-1.service, word-1, word-2 and word-3, word-3",
+		"1m30s, 250 µs, 12:00:01.5 CEST, 2026-01-31, 1.2f3, 0x1f":                                         "1m30s, 250 µs, 12:00:01.5 CEST, 2026-01-31, 1.2f3, 0x1f",
+		"A,NV,NMW in ring a.1f3, totem.interface.1.mcastport":                                             "A,NV,NMW in ring a.1f3, totem.interface.1.mcastport",
+		"https://github.com/quorumwatch/quorumwatch/blob/main/docs/proxmox.md#token, https://hub/r?key=5": "https://github.com/quorumwatch/quorumwatch/blob/main/docs/proxmox.md#token, word-1",
+		"rx_missed_errors of v0.6.0-12-g5f19eaf1-dirty":                                                   "rx_missed_errors of v0.6.0-12-g5f19eaf1-dirty",
 	} {
 		r := New()
 		for _, node := range []string{"odin.asgard.org", "storage", "qdevice", "pve1"} {

@@ -134,7 +134,7 @@ func (r *Redactor) special(text string, ordinaryNames bool) (length int, standIn
 		}
 	}
 	if strings.Contains(near, "://") {
-		if link := url.FindString(text); link != "" && !vocabulary()[strings.ToLower(link)] {
+		if link := url.FindString(text); link != "" && !isKnown(strings.ToLower(link)) {
 			return len(link), r.hide(unknownWord, link)
 		}
 	}
@@ -144,26 +144,32 @@ func (r *Redactor) special(text string, ordinaryNames bool) (length int, standIn
 		}
 	}
 
+	if rest, found := strings.CutPrefix(text, "cluster "); found {
+		if n := r.names[strings.ToLower(firstWord(rest))]; n != nil && n.kind == Cluster && n.begins(rest) {
+			return len(text) - len(rest) + len(n.text), "cluster " + n.standIn
+		}
+	}
+
 	if length, standIn = r.address(near); length > 0 {
 		return length, standIn
 	}
 	for _, n := range r.byInitial[initialOf(text)] {
-		if n.begins(text) && (!n.ordinary || ordinaryNames && n.kind.inSentences()) {
+		if n.begins(text) && (!n.ordinary || ordinaryNames && r.inSentences(n.kind)) {
 			return len(n.text) + n.domainIn(text[len(n.text):]), n.standIn
 		}
 	}
 	return 0, ""
 }
 
-// begins reports whether a text begins with the name, in any case. An ordinary word with capitals inside is not the name,
-// unless that is spelled so: a host "qdevice" leaves "QDevice" as it is.
+// begins reports whether a text begins with the name, in any case. An ordinary word with other capitals is not the
+// name: a port "corosync" leaves "Corosync" as it is.
 func (n *name) begins(text string) bool {
 	if len(text) < len(n.text) || !strings.EqualFold(text[:len(n.text)], n.text) || !endsWord(text[len(n.text):]) {
 		return false
 	}
 
 	start := text[:len(n.text)]
-	return !n.ordinary || start == n.text || !strings.ContainsFunc(start[1:], unicode.IsUpper)
+	return !n.ordinary || start == n.text || !strings.ContainsFunc(start, unicode.IsUpper)
 }
 
 var domain = lazyregexp.New(`^(\.[\pL\pN_-]+)+`)
@@ -219,7 +225,7 @@ var mentions = []struct {
 	{Server, "'", lazyregexp.New(`\b(?:host|server|target) '([^'\s]+)'`)},
 	{Node, "node '", lazyregexp.New(`\bnode '([^'\s]+)'`)},
 	{User, "ser", lazyregexp.New(`(?:[uU]ser(?: ['"]|=)|(?:for|of|[iI]nvalid) user )([\w.@-]*\w)`)},
-	{User, "@p", lazyregexp.New(`([\w.-]+@(?:pam|pve|pbs))\b`)},
+	{User, "@p", lazyregexp.New(`([\w.-]+@(?:pam|pve|pbs)(?:![\w.-]+)?)\b`)},
 }
 
 // Every node has these users.

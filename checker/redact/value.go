@@ -45,17 +45,30 @@ func (r *Redactor) LearnAddresses(value any) {
 
 // Learn learns the names in a value. It does not change the value.
 func (r *Redactor) Learn(value any) {
-	walker{
-		text: func(field, text string, _ bool) string {
-			if kind := nameFields[field]; kind != "" && text != "Qdevice" { // votequorum lists it like a node
-				r.Name(kind, text)
-			} else {
-				r.LearnFrom(text)
-			}
-			return text
-		},
-		address: func(a netip.Addr) netip.Addr { return a },
-	}.walk(reflect.ValueOf(value), "")
+	read := func(learn func(kind Kind, text string)) {
+		walker{
+			text: func(field, text string, _ bool) string {
+				if text != "Qdevice" { // votequorum lists it like a node
+					learn(nameFields[field], text)
+				}
+				return text
+			},
+			address: func(a netip.Addr) netip.Addr { return a },
+		}.walk(reflect.ValueOf(value), "")
+	}
+
+	read(func(kind Kind, text string) { // The nodes come first, because a site may be named after one.
+		if kind == Node {
+			r.Name(kind, text)
+		}
+	})
+	read(func(kind Kind, text string) {
+		if kind != "" {
+			r.Name(kind, text)
+		} else {
+			r.LearnFrom(text)
+		}
+	})
 }
 
 // Value redacts all texts, addresses and ids in the value that a pointer leads to, whichever fields it has. The general

@@ -2,6 +2,7 @@ package redact
 
 import (
 	_ "embed"
+	"slices"
 	"strings"
 	"sync"
 
@@ -50,7 +51,7 @@ const (
 
 var (
 	// figure matches a number with or without a unit, a range, the id of a ring, a flag word, a link, a time and a date.
-	figure = lazyregexp.New(`^(` + numberPattern + `|\d{1,5}-\d{1,5}|/\d{1,3}|\d{1,8}\.[0-9a-f]{1,8}|0x[0-9a-f]{1,6}|link\d|ring\d_addr|` + timePattern + `)$`)
+	figure = lazyregexp.New(`^(` + numberPattern + `|\d{1,5}-\d{1,5}|/\d{1,3}|(\d{1,8}|[a-f]|\d[a-f])\.[0-9a-f]{1,8}|0x[0-9a-f]{1,6}|link\d|ring\d_addr|` + timePattern + `)$`)
 
 	version = lazyregexp.New(`^` + versionPattern + `$`)
 
@@ -58,12 +59,14 @@ var (
 	// a MAC address, and do not match.
 	usualPort = lazyregexp.New(`^(lo|(en[ops]|ibp|em|eth|nic|vmbr|br|bond|vlan|ib|wg|tun)\d{1,4}((s|f|d|n|np|v|p)\d{1,4}){0,4}(\.\d{1,4})?)$`)
 
+	manualPage = lazyregexp.New(`^https://github\.com/quorumwatch/quorumwatch/blob/main/docs/(guide/)?[a-z-]+\.md$`)
+
 	trivialName = lazyregexp.New(`^([a-zA-Z]|\d{1,3})$`)
 )
 
 // isKnown reports whether a word in lower case may be published.
 func isKnown(word string) bool {
-	return isPlain(word) || version.MatchString(word) || isKey(word) || isCounter(word)
+	return isPlain(word) || version.MatchString(word) || isKey(word) || isCounter(word) || isSetting(word) || manualPage.MatchString(word)
 }
 
 func isPlain(word string) bool {
@@ -102,4 +105,11 @@ func isCounter(word string) bool {
 		ofCard = ofCard || part == "rx" || part == "tx"
 	}
 	return ofCard
+}
+
+// isSetting reports whether a word is a key of corosync.conf with its sections, such as "totem.interface.1.mcastport".
+func isSetting(word string) bool {
+	parts := strings.Split(word, ".")
+	isSection := slices.Contains([]string{"totem", "nodelist", "quorum"}, parts[0])
+	return isSection && len(parts) == 4 && trivialName.MatchString(parts[2]) && isPlain(parts[1]) && isPlain(parts[3])
 }

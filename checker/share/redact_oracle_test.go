@@ -174,3 +174,16 @@ func TestRedactOrdinaryGuest(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// TestRedactSharedNames has a site that is named after a later node, and a cluster whose name is an ordinary word.
+func TestRedactSharedNames(t *testing.T) {
+	d := document(t, checkertest.Healthy, 3, 1)
+	r := d.Report
+	r.Cluster.Name, r.Cluster.Nodes[0].Site = "backup", r.Cluster.Nodes[1].Name
+	r.Standing.Headline = units.TextOf("the API shows cluster backup during a backup")
+
+	d.Redact()
+	if got, want := r.Cluster.Nodes[1].Name+": "+r.Standing.Headline.String(), "host-2: the API shows cluster cluster-1 during a backup"; got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}

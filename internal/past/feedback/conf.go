@@ -65,7 +65,7 @@ func conf(r *redact.Redactor, settings map[string]string) []string {
 				setOfNode(nodes, uint32(id), key, value)
 			}
 		case key == "totem.cluster_name":
-			learnCluster(r, value)
+			r.NameAs(redact.Cluster, value, clusterName)
 		case key == "quorum.device.net.host":
 			r.Name(redact.Server, value)
 			root.set(key, "198.19.255.1")

@@ -42,7 +42,7 @@ var ErrNodeIDs = errors.New("the ids of these nodes are made from their addresse
 // Make returns the file.
 func Make(in Input) (*File, error) {
 	r := redact.New()
-	r.HideGuestIDs = true
+	r.HideGuestIDs, r.ClusterInSentences = true, true
 	from, until := Period(in.Incident, in.Report.At)
 
 	if err := learnNames(r, in); err != nil {
@@ -107,7 +107,7 @@ func learnNames(r *redact.Redactor, in Input) error {
 		r.Name(redact.Site, site)
 	}
 
-	learnCluster(r, in.Report.Cluster.Name)
+	r.NameAs(redact.Cluster, in.Report.Cluster.Name, clusterName)
 	r.Learn(in.Report)
 	r.Learn(in.Incident)
 	return nil
@@ -117,9 +117,6 @@ func learnNames(r *redact.Redactor, in Input) error {
 const clusterName = "cluster-1"
 
 func hostName(id uint32) string { return fmt.Sprint("host-", id) }
-
-// learnCluster learns the cluster's name like that of a site, because the subject of a message has it among other words.
-func learnCluster(r *redact.Redactor, name string) { r.NameAs(redact.Site, name, clusterName) }
 
 // incidentFields are the fields of an incident that the file has. What a person can type, such as the reason in
 // "muted", is in none of them.

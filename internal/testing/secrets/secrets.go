@@ -38,8 +38,8 @@ func (o *Oracle) Any() string {
 	forms := []string{
 		"W", "W7", "7W", "W-W", "W_W", "U", "sw7.dc2.W.example", "W@pve", "backup@W", "backup@storage.local", "backup.storage.local",
 		"/srv/W/corosync.log", "/srv/backup", "/etc/pve/W", "/mnt/pve/W/dump", "W.service", "https://W.example/?key=W", "W:vm-100-disk-0",
-		"172.29.N.N", "172.29.N.N:5405", "172.29.N.0/24", "addr:172.29.N.N", "::ffff:172.29.N.N", "172-29-N-N.dsl.W.net", "172.29.N",
-		"fd3a:c17:N::", "fd3a:c17:N::/48", "[fd3a:c17::N]:5405", "fe80::c17:N%W", "fd3a:c17:0:0:0:0:N:N",
+		"172.29.N.N", "172.29.N.N:7000", "172.29.N.0/24", "addr:172.29.N.N", "::ffff:172.29.N.N", "172-29-N-N.dsl.W.net", "172.29.N",
+		"fd3a:c17:N::", "fd3a:c17:N::/48", "[fd3a:c17::N]:7000", "fe80::c17:N%W", "fd3a:c17:0:0:0:0:N:N",
 		"02:5e:7f:11:22:33", "02-5E-7F-11-22-33", "enx025e7f112233", "enx025e7f112233.100", "тайна", "秘密", "'W W'", "<W>", "W\x1b[0m",
 	}
 
