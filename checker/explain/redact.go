@@ -17,7 +17,7 @@ func (l *Logs) Redact() {
 	l.settle() // needs the original names
 
 	r := redact.New()
-	r.ClusterInSentences = true
+	r.ClusterInSentences, r.HideLetters = true, true
 
 	signs := l.allSigns()
 	for _, n := range l.nodes {

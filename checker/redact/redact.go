@@ -48,6 +48,9 @@ type Redactor struct {
 	// a Report have that name only after the word "cluster".
 	ClusterInSentences bool
 
+	// HideLetters also replaces a node whose name is one letter. That would spoil a sentence with the article "a".
+	HideLetters bool
+
 	names     map[string]*name // The keys are in lower case, as are those of words.
 	byInitial map[rune][]*name // The longest name is first, so that a name inside it does not break it up.
 	words     map[string]string
@@ -80,7 +83,8 @@ func (r *Redactor) Name(kind Kind, text string) string { return r.NameAs(kind, t
 // NameAs is Name with a stand-in of the caller's choice. A name that has a stand-in keeps it.
 func (r *Redactor) NameAs(kind Kind, text, standIn string) string {
 	lower := strings.ToLower(text)
-	if text == "" || trivialName.MatchString(text) || kind == Port && usualPort.MatchString(lower) {
+	trivial := trivialName.MatchString(text) && !(r.HideLetters && kind == Node && unicode.IsLetter(initialOf(text)))
+	if text == "" || trivial || kind == Port && usualPort.MatchString(lower) {
 		return text
 	}
 	if a, err := netip.ParseAddr(text); err == nil {
