@@ -201,12 +201,13 @@ func (s *State) tokenKind(e *Evidence, charged *Incident) policy.Kind {
 }
 
 // worst returns the active incident that a cost belongs to: the one about a lost node, else one whose fault lasts, else the
-// most severe. Among equals it is the newest, because the ring had lived with the older ones.
+// most severe. Among equals it is the newest, because the ring had lived with the older ones. For the same reason the fault of
+// one link leaves a lost node to the later cut of another.
 func (s *State) worst(e *Evidence, c Cost) *Incident {
 	rank := func(i *Incident) int {
 		points := int(max(i.Severity, Warning))
 		pastStall := i.Cause == Stall && e.Now.Sub(i.signed) >= badFor
-		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall && !i.cannotExplain(e, c.Node) {
+		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall && !i.cannotExplain(e, c.Node) && !s.overtaken(i) {
 			points += 20
 		}
 		if e.Now.Sub(i.Warned) < badFor && !i.Usual(e.Now) {
@@ -227,7 +228,7 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	var worst *Incident
 	for k := range s.Open {
 		i := &s.Open[k]
-		if e.Now.Sub(i.Warned) > activeFor+costWaits || i.resting && !i.flickers() {
+		if e.Now.Sub(i.Warned) > activeFor+costWaits || i.resting && !i.flickers() || !c.token() && s.storedSpare(e.Now, i) {
 			continue
 		}
 		if worst == nil || cmp.Or(cmp.Compare(rank(i), rank(worst)), i.Began().Compare(worst.Began())) > 0 {
@@ -235,6 +236,12 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 		}
 	}
 	return worst
+}
+
+// storedSpare reports whether the agent has just started, and an incident is a stored one of a link that has cost no member.
+// A node that boots is alone at first, whichever of its links work.
+func (s *State) storedSpare(now time.Time, i *Incident) bool {
+	return s.atStart(now) && i.Opened.Before(s.began) && i.Place.Link != AllLinks && len(i.Lost) == 0 && !i.NoQuorum
 }
 
 // unexplained reports whether no incident accounts for a cost. A node that left the ring long ago costs no token.
