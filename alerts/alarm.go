@@ -36,10 +36,15 @@ func outlivesSplit(i *checker.Incident) bool {
 }
 
 // awaitsOtherAlarm reports whether the ring is whole, and the danger of another incident is not over yet. The two sides of
-// a cut may have given it two incidents, and one all-clear must do for both.
-func awaitsOtherAlarm(r *checker.Report) bool {
+// a cut may have given it two incidents, and one all-clear must do for both. A link that is still down is a danger
+// for as long as the loss or the queue of another one is urgent.
+func awaitsOtherAlarm(r *checker.Report, i *checker.Incident) bool {
 	return r.Outcome == nil && slices.ContainsFunc(r.Incidents, func(o checker.Incident) bool {
-		return len(o.Alarm.Starts) > 0 && o.Alarm.Clear.IsZero() && o.Verdict.Stands < policy.Urgent
+		if o.Verdict.Stands == policy.Urgent {
+			return i.Silent && o.Cause.Random() && o.Key != i.Key
+		}
+
+		return len(o.Alarm.Starts) > 0 && o.Alarm.Clear.IsZero()
 	})
 }
 

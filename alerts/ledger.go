@@ -33,8 +33,10 @@ type ledger struct {
 	failing bool                 // the last call failed
 	changed bool                 // Memory has to be saved
 
-	decision  decision             // about the quorum of this side
-	lostSince map[uint32]time.Time // see noteLosses
+	decision decision              // about the quorum of this side
+	losses   map[policy.Vital]loss // see noteLosses
+	dangerAt time.Time             // when the cluster was last in danger
+	wary     bool                  // good news must wait
 }
 
 // due is a message that the receiver should get.
@@ -142,12 +144,16 @@ func (l *ledger) update(now time.Time, s Input) {
 	l.learn(now, s.Peers)
 	l.decision = l.decision.next(now, s.Report)
 	l.noteLosses(now, s.Report)
+	l.noteDanger(now, s.Report)
 	l.open = map[string]bool{}
 	old := l.due
 	l.due = map[string]*due{}
 	add := func(n Notification, name string) {
 		if !l.passes(now, &n, name, s.Report) {
 			return
+		}
+		if n.Status == Resolved {
+			n.Incident = s.Report.WithLaterFences(n.Incident)
 		}
 
 		m := old[name]
@@ -168,12 +174,7 @@ func (l *ledger) update(now time.Time, s Input) {
 			l.Sent[name] = e
 		}
 		l.noteImplied(s.Report, i, name)
-		if reason, ok := l.reason(now, i, name, s); ok {
-			n := Notification{Reason: reason, Severity: i.Severity, Incident: *i, Result: l.resultUntold(now, i, name, s)}
-			n.Reunited = reason == Update && outlivesSplit(i) && !l.Sent[name].Clear
-			if i.Muted != "" { // the message only keeps the alert as it is
-				n.Severity = l.Sent[name].Severity
-			}
+		if n, ok := l.aboutOpen(now, i, name, s); ok {
 			add(n, name)
 		}
 	}
@@ -204,6 +205,35 @@ func (l *ledger) update(now time.Time, s Input) {
 		}
 	}
 	l.forget(now)
+}
+
+// aboutOpen returns the message that is due about an open incident, if one is.
+func (l *ledger) aboutOpen(now time.Time, i *checker.Incident, name string, s Input) (Notification, bool) {
+	e := l.Sent[name]
+	reason, ok := l.reason(now, i, name, s)
+
+	// A loss that has come back must ring. An update does not, and some receivers take none.
+	untold, lasts := l.lostAgain(now, i, name, s.Report)
+	rings := untold && (lasts || ok && reason == Update)
+	if !ok && !rings {
+		return Notification{}, false
+	}
+
+	n := Notification{Reason: reason, Severity: i.Severity, Incident: *i, Result: l.resultUntold(now, i, name, s)}
+	switch {
+	case rings && (e.Over || e.At.IsZero()):
+		n.Reason = New
+	case rings && (!ok || reason != New):
+		n.Reason = Worse
+	case i.Muted != "": // the message only keeps the alert as it is
+		n.Severity = e.Severity
+	}
+	if l.wary { // A reminder must not become an all-clear.
+		n.Incident.Alarm.Clear, n.Incident.Alarm.Summary = time.Time{}, nil
+	}
+	n.Reunited = n.Reason == Update && outlivesSplit(&n.Incident) && !e.Clear
+
+	return n, true
 }
 
 // keyOf returns the key of an open incident in the messages to the receiver, which can be a former key. It marks all its
@@ -270,8 +300,10 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 	repeat := l.config.Repeat > 0 && now.Sub(e.At) >= l.config.Repeat
 
 	switch {
+	case told && l.clearUntold(i, name) && !l.wary && !awaitsOtherAlarm(r, i):
+		return Update, true
 	case told && l.clearUntold(i, name):
-		return Update, !awaitsOtherAlarm(r)
+		return Repeat, l.config.Everyone && repeat && l.wary
 	case i.Muted != "":
 		// A receiver that combines the messages of all nodes takes an alert for resolved when they stop.
 		return Repeat, l.config.Everyone && told && repeat
@@ -279,7 +311,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 	case !told && l.toldUnderOtherKey(i):
 	case !told:
 		return New, isDue(now, i)
-	case i.Severity > e.Severity, l.alarmUntold(i, e):
+	case i.Severity > e.Severity, l.alarmUntold(i, e), outgrown(now, i, e):
 		return Worse, true
 	case l.resultUntold(now, i, name, s) && l.splitUnannounced(i, e):
 		return Worse, true
@@ -289,7 +321,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Update, true
 	case l.unannounced(r, i, name) && !awaitsResult(r, e) && !l.decision.imminent(now):
 		return Worse, true
-	case i.Severity < e.Severity && now.Sub(e.At) >= policy.UpdateEvery && l.mayEase(now, name, s.Peers):
+	case i.Severity < e.Severity && now.Sub(e.At) >= policy.UpdateEvery && !l.wary && l.mayEase(now, name, s.Peers):
 		return Eased, true
 	case l.newsIsDue(now, i, name):
 		return Update, true
@@ -403,7 +435,8 @@ func (m *due) rank() int {
 // delivered records a message that was accepted.
 func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 	if !l.config.Everyone {
-		l.Budget = l.Budget.After(now, l.cleared, l.vital(now, &m.Incident, m.Report))
+		vital, since := l.vital(now, &m.Incident, m.Report)
+		l.Budget = l.Budget.After(now, since, vital)
 	}
 	l.told(now, m, r)
 }

@@ -1,13 +1,10 @@
 package alerts
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
@@ -16,7 +13,10 @@ import (
 
 // passes reports whether a message that is due may be sent.
 func (l *ledger) passes(now time.Time, n *Notification, name string, r *checker.Report) bool {
-	if n.Status == Firing && l.Budget.Owes(now, l.cleared, l.vital(now, &n.Incident, r)) {
+	if n.Status == Resolved && l.wary {
+		return false
+	}
+	if vital, since := l.vital(now, &n.Incident, r); n.Status == Firing && l.Budget.Owes(now, since, vital) {
 		return true
 	}
 
@@ -63,54 +63,4 @@ func (l *ledger) unstable(r *checker.Report) (since, until time.Time, found bool
 	default:
 		return e.At, time.Time{}, true
 	}
-}
-
-// noteLosses notes since when each node has been without this node's quorum.
-func (l *ledger) noteLosses(now time.Time, r *checker.Report) {
-	var lost map[uint32]time.Time
-	for k := range r.Incidents {
-		for _, node := range withoutQuorum(&r.Incidents[k], r) {
-			if lost == nil {
-				lost = map[uint32]time.Time{}
-			}
-			lost[node] = cmp.Or(l.lostSince[node], now)
-		}
-	}
-
-	l.lostSince = lost
-}
-
-// withoutQuorum returns the nodes that an incident has cost their membership, and this one if it has cost its quorum.
-func withoutQuorum(i *checker.Incident, r *checker.Report) []uint32 {
-	if i.NoQuorum {
-		return append(slices.Clip(i.Lost), r.Node.ID)
-	}
-
-	return i.Lost
-}
-
-// vital returns what a message about an incident tells in spite of all limits: a quorum that stays lost, a countdown
-// to a fence, and a forced quorum.
-func (l *ledger) vital(now time.Time, i *checker.Incident, r *checker.Report) (all []policy.Vital) {
-	add := func(what string, node uint32) { all = append(all, policy.Vital(fmt.Sprint(what, " of ", node))) }
-
-	for _, node := range withoutQuorum(i, r) {
-		if since, lost := l.lostSince[node]; lost && now.Sub(since) >= policy.VitalAfter {
-			add("quorum", node)
-		}
-	}
-
-	// Each cut lets a watchdog count down for a moment. A fault of the node itself leaves no time to wait.
-	ofNode := i.Cause.Own() && i.Cause != incident.Stall
-	for k := range i.Resets {
-		if reset := &i.Resets[k]; reset.Running() && (ofNode || now.Sub(reset.Foreseen) >= policy.VitalAfter) {
-			add("countdown", reset.Node)
-		}
-	}
-
-	if i.Kind == incident.KindForcedQuorum || i.Instruction.Action == incident.ActionKeepOff {
-		add("forced quorum", l.node)
-	}
-
-	return all
 }

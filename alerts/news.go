@@ -63,3 +63,9 @@ func (l *ledger) newsIsDue(now time.Time, i *checker.Incident, name string) bool
 
 	return goesOn && now.Sub(e.At) >= every && is != own.gist
 }
+
+// outgrown reports whether a fault has outgrown its acknowledgement since the last message. The time comes from the clock of
+// any node, and each node finds that by itself.
+func outgrown(now time.Time, i *checker.Incident, e Entry) bool {
+	return i.Unacknowledged.After(e.At.Add(foreseenApart)) && !i.Unacknowledged.After(now)
+}

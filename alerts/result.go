@@ -109,7 +109,10 @@ func summarized(r *checker.Report, i *checker.Incident) bool {
 // resultReason returns Worse, which rings a pager again, if the result is worse than the last message said. Any other
 // result only updates the alert.
 func (l *ledger) resultReason(i *checker.Incident, name string) Reason {
-	if fate := i.Result.Fate; fate == incident.FateForced || fate == incident.FateStopped && !l.said[name].stops {
+	own := l.said[name]
+	announced := own.stops && !own.at.Before(l.losses[quorumOf(l.node)].before) // and not just the loss before this one
+
+	if fate := i.Result.Fate; fate == incident.FateForced || fate == incident.FateStopped && !announced {
 		return Worse
 	}
 

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -17,12 +18,52 @@ type Silence struct {
 	Reason string    `json:"reason"`
 }
 
+// MutedByAcknowledgement is the MutedBy of an incident that somebody has acknowledged.
+const MutedByAcknowledgement = "acknowledged"
+
+// mute notes what acknowledgements, silences and planned work mean for an open incident.
+func mute(f *facts, i *Incident) {
+	i.Parts = faultyParts(f, i.Kind, i.HAFault)
+	i.Unacknowledged = f.in.Acknowledged.Outgrown(i.Key)
+	i.Muted, i.MutedBy = whyMuted(f, i)
+}
+
+// faultyParts names what has a kind of fault, of which one incident stands for all.
+func faultyParts(f *facts, kind incident.Kind, ofHA incident.HAFault) (parts []string) {
+	switch kind {
+	case incident.KindPort:
+		for _, p := range faultyPorts(f) {
+			parts = append(parts, fmt.Sprintf("port %s of node %d", p.Port, p.node.ID))
+		}
+	case incident.KindDisk: // The incident has only the nodes with the worst fault.
+		for _, d := range f.disks {
+			parts = append(parts, fmt.Sprintf("disk of node %d", d.Node.ID))
+		}
+	case incident.KindStorage:
+		for _, w := range staleStatuses(f) {
+			for _, v := range f.in.Proxmox.Services {
+				if v.Node == w.Node && slices.Contains(f.in.Proxmox.Starting, v.SID) {
+					parts = append(parts, "guest "+v.SID)
+				}
+			}
+		}
+	}
+
+	for _, w := range stuckWaits(f, ofHA) {
+		if w.Guest != "" {
+			parts = append(parts, "guest "+w.Guest)
+		}
+	}
+
+	return parts
+}
+
 // whyMuted returns why an incident causes no notifications, with and without the reason that a person has typed. Both
 // are empty if it does. An incident that costs this node its quorum, that resets a node, or in which quorum is forced,
 // is never muted. Only a reset that is over can be acknowledged.
 func whyMuted(f *facts, i *Incident) (why, by string) {
 	if reason, found := f.in.Acknowledged.Reason(i.Key, urgency.Extent(i)); found && urgency.CanWait(i) {
-		return "acknowledged: " + reason, "acknowledged"
+		return MutedByAcknowledgement + ": " + reason, MutedByAcknowledgement
 	}
 
 	resets := slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return r.State != incident.ResetPrevented })

@@ -152,7 +152,11 @@ func (tell narrator) resetEffects(i *Incident, ofNode bool) []incident.Effect {
 			ended.add(incident.EffectReset, units.TextOf(r.Outcome()))
 			down = append(down, r)
 		case r.State == incident.ResetPrevented && ofNode && newest && !stoppedAgain:
-			ended.add(incident.EffectReset, units.TextOf(r.Outcome()))
+			if mayBeFenced(tell.facts, r.Node, r.Since) {
+				ended.add(incident.EffectReset, units.TextOf(r.Counted()))
+			} else {
+				ended.add(incident.EffectReset, units.TextOf(r.Outcome()))
+			}
 		}
 	}
 	running.add(incident.EffectCountdown, moreNodes(counting, "counting down"))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/units"
 )
 
@@ -289,23 +290,25 @@ func wereOff(i *Incident) bool {
 	})
 }
 
-// resetCostOf says which nodes were reset. It is empty if the state of HA is unknown.
+// resetCostOf says which nodes were reset. It is empty if that is not known.
 func resetCostOf(f *facts, i *Incident) units.Text {
 	var reset []NodeRef
 	presumed := false
 	for _, r := range i.Resets {
 		node := NodeRef{ID: r.Node, Name: r.Name}
-		if (r.State == incident.ResetHappened || r.State == incident.ResetPresumed) && !slices.Contains(reset, node) {
+		if r.Fenced() && !slices.Contains(reset, node) {
 			reset = append(reset, node)
 			presumed = presumed || r.State == incident.ResetPresumed
 		}
 	}
 
+	doubted := func(n topology.Node) bool { return mayBeFenced(f, n.ID, i.Since) }
+
 	switch {
 	case len(reset) > 0:
 		return units.Textf("%s%s fenced", namesAnd(reset, "was", "were"), probably(presumed))
-	case f.ha != nil && f.ha.Known:
-		return units.TextOf("no node was fenced")
+	case f.ha != nil && f.ha.Known && !slices.ContainsFunc(f.nodes, doubted):
+		return units.TextOf(noneFenced)
 	}
 
 	return units.Text{}

@@ -135,7 +135,7 @@ func Resolved() alerts.Notification {
 	n.Report.Outcome = nil
 	over := n.Incident
 	over.Title, over.Ended = units.TextOf("the line between sites north and south was down; Corosync lost the token once"), n.At
-	n.Report.Past = []checker.Incident{over}
+	n.Incident, n.Report.Past = over, []checker.Incident{over}
 	return n
 }
 

@@ -10,13 +10,15 @@ import (
 
 // cleared adds the facts of an all-clear: what the fault was, what is left to do, and what it has cost.
 func (m *Message) cleared(n alerts.Notification, i *checker.Incident) {
-	fault, goesOn := i.Fault.Past, i.Queue.Full() // A queue may outlast its split.
+	// A queue, or the fault of one link, may outlast its alarm.
+	work := urgency.AsksForWork(i.Instruction)
+	fault, goesOn := i.Fault.Past, i.Queue.Full() || work && i.Place.Link != incident.AllLinks
 	if goesOn {
 		fault = i.Fault.Text
 	}
 	m.add("Fault", "%s", fault)
 
-	if (goesOn || i.Place.Link != incident.AllLinks) && urgency.AsksForWork(i.Instruction) {
+	if goesOn && work {
 		m.add("Next", "%s", i.Advice)
 	}
 

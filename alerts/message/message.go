@@ -36,18 +36,11 @@ type Fact struct{ Name, Text string }
 // New formats a notification. Without full details it leaves out addresses and names of guests, for services outside
 // the cluster.
 func New(n alerts.Notification, full bool) Message {
-	i := n.Incident
-	if n.Status == alerts.Resolved && n.Report != nil {
-		if k := slices.IndexFunc(n.Report.Past, func(p checker.Incident) bool { return p.Key == i.Key }); k >= 0 {
-			i = n.Report.Past[k] // its title describes the whole incident
-		}
-	}
-
 	var outcome *checker.Outcome
 	if n.Report != nil {
 		outcome = n.Report.Outcome
 	}
-	i = legacy.Incident(i, outcome)
+	i := legacy.Incident(n.Incident, outcome)
 	m := Message{Subject: subject(n, &i), Runbook: runbook(n), Page: page(n, full)}
 
 	switch {

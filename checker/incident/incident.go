@@ -112,6 +112,12 @@ type Incident struct {
 	// MutedBy is Muted without the reason that a person has typed.
 	MutedBy string `json:"muted_by,omitempty"`
 
+	// Parts names the ports, disks and guests that have the fault of a condition. Only acknowledgements read it.
+	Parts []string `json:"-"`
+
+	// Unacknowledged is when its acknowledgement ended because the fault got worse. It is zero if that has not happened.
+	Unacknowledged time.Time `json:"-"`
+
 	Evidence map[Cause]units.Seconds `json:"evidence"`              // how long there were signs of each cause, summed over paths
 	Named    Place                   `json:"named"`                 // the place that Key describes
 	Former   []string                `json:"former_keys,omitempty"` // other keys that it has had, here or on another node

@@ -52,6 +52,14 @@ func (r *Reset) Running() bool { return r.State == ResetExpected || r.State == R
 // WentDown reports whether the node and its guests went down.
 func (r *Reset) WentDown() bool { return !r.Running() && r.State != ResetPrevented }
 
+// Fenced reports whether the watchdog has reset the node, or most likely has.
+func (r *Reset) Fenced() bool { return r.State == ResetHappened || r.State == ResetPresumed }
+
+// Counted describes a countdown without saying what came of it.
+func (r *Reset) Counted() string {
+	return fmt.Sprintf("the watchdog of %s counted down, because %s", r.Name, r.Why)
+}
+
 // Outcome describes what came of a countdown that has ended.
 func (r *Reset) Outcome() string {
 	at := r.At.Format("15:04:05 MST")

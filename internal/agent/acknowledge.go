@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -18,7 +19,12 @@ import (
 type acknowledgements struct {
 	log  zerolog.Logger
 	list atomic.Pointer[ack.List]
+
+	began time.Time // of the first Report; only the judge uses it
 }
+
+// seesAllAfter is how long a new agent needs to learn which nodes and ports have a fault.
+const seesAllAfter = 10 * time.Second
 
 // Latest returns the list, which must not be changed.
 func (a *acknowledgements) Latest() ack.List { return valueOf(&a.list) }
@@ -55,10 +61,14 @@ func (a *acknowledgements) logChanges(was, is ack.List) {
 
 // follow takes over what was requested on other nodes, and ends what the faults of a Report have outdated.
 func (a *acknowledgements) follow(rep *checker.Report, views []checker.PeerView) {
+	a.began = cmp.Or(a.began, rep.At)
+
 	var told []ack.Entry
+	heard := 0
 	for k := range views {
 		if v := &views[k]; rep.At.Sub(v.At) < freshView {
 			told = append(told, v.Acknowledged...)
+			heard++
 		}
 	}
 	if len(told)+len(a.Latest()) == 0 {
@@ -66,11 +76,18 @@ func (a *acknowledgements) follow(rep *checker.Report, views []checker.PeerView)
 	}
 
 	faults := acknowledgeable(rep)
+	if rep.At.Sub(a.began).Abs() < seesAllAfter {
+		for key, is := range faults {
+			is.Scope = nil
+			faults[key] = is
+		}
+	}
+
 	a.change(func(l ack.List) ack.List {
 		for _, e := range told {
 			l = l.Learn(e, faults)
 		}
-		return l.Follow(rep.At, faults)
+		return l.Follow(rep.At, faults).Narrow(rep.At, faults, heard >= len(rep.Cluster.Nodes)-1)
 	})
 }
 

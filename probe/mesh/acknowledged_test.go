@@ -1,7 +1,7 @@
 package mesh
 
 import (
-	"slices"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -15,7 +15,7 @@ func TestAcknowledgedTravel(t *testing.T) {
 	}
 
 	got, err := Decode(Encode(nil, View{Node: 1, Acknowledged: sent}))
-	if err != nil || !slices.Equal(got.Acknowledged, sent) {
+	if err != nil || !reflect.DeepEqual(got.Acknowledged, sent) {
 		t.Errorf("%+v, %v", got.Acknowledged, err)
 	}
 }

@@ -3,6 +3,9 @@
 // Each node has its own List, and repeats it in its bulletins. For each fault the newest Entry counts. A node keeps an
 // entry only while it has that fault itself, so no acknowledgement outlives its fault. One that is withdrawn, by a person
 // or because the fault got worse, stays for a week: nodes that have missed that would bring it back.
+//
+// Bulletins do not carry the Scope of an entry. Each node notes what it sees when it learns the entry, and the first one
+// that sees more withdraws it. Agents of 0.6 know no Scope, and follow that withdrawal like any other.
 package ack
 
 import (
@@ -17,19 +20,31 @@ type Entry struct {
 	Stamp  uint32 `json:"stamp"` // seconds of the clock of the node that made the entry; always above those of earlier ones
 	Off    bool   `json:"off,omitempty"`
 	Reason string `json:"reason,omitempty"`
-	Extent        // It is the most that was accepted.
+	Extent        // It is the most that was accepted. With Off it is zero, unless the fault has outgrown it.
 
 	// missed is since when this node has not had the fault.
 	missed time.Time
+
+	// smaller is since when the fault has lacked a part of its Scope.
+	smaller time.Time
 }
 
 // Extent is how bad a fault is.
 type Extent struct {
 	Level uint8 `json:"level"` // a policy.Level
 	Harm  uint8 `json:"harm"`  // its alarms, the members that it has cost, and the countdowns that it has started
+
+	// Scope names the nodes, ports and guests that have it. It is nil if that is not known.
+	Scope []string `json:"scope,omitzero"`
 }
 
-func (e Extent) exceeds(o Extent) bool { return e.Level > o.Level || e.Harm > o.Harm }
+func (e Extent) exceeds(o Extent) bool {
+	return e.Level > o.Level || e.Harm > o.Harm || o.Scope != nil && !within(e.Scope, o.Scope)
+}
+
+func within(some, all []string) bool {
+	return !slices.ContainsFunc(some, func(name string) bool { return !slices.Contains(all, name) })
+}
 
 // Faults are those that a node has now, by their keys.
 type Faults map[string]Extent
@@ -77,6 +92,15 @@ func (l List) Reason(key string, is Extent) (string, bool) {
 	return "", false
 }
 
+// Outgrown returns when the acknowledgement of a fault was withdrawn because that got worse. It is zero if it was not.
+func (l List) Outgrown(key string) time.Time {
+	if e, found := l.find(key); found && e.Off && e.Level > 0 {
+		return time.Unix(int64(e.Stamp), 0)
+	}
+
+	return time.Time{}
+}
+
 // Active returns the entries that are not withdrawn.
 func (l List) Active() List {
 	return slices.DeleteFunc(slices.Clone(l), func(e Entry) bool { return e.Off })
@@ -94,7 +118,9 @@ func (l List) Withdraw(now time.Time, key string) List {
 
 // Same reports whether two lists have the same entries.
 func (l List) Same(o List) bool {
-	return slices.EqualFunc(l, o, func(a, b Entry) bool { return a.Key == b.Key && a.Stamp == b.Stamp && a.Off == b.Off })
+	return slices.EqualFunc(l, o, func(a, b Entry) bool {
+		return a.Key == b.Key && a.Stamp == b.Stamp && a.Off == b.Off && slices.Equal(a.Scope, b.Scope)
+	})
 }
 
 func (l List) stamp(now time.Time) uint32 {
@@ -135,7 +161,7 @@ func (l List) Learn(e Entry, faults Faults) List {
 	}
 
 	// Nodes may judge the same fault differently. That is no rise.
-	e.Extent = Extent{Level: max(e.Level, is.Level), Harm: max(e.Harm, is.Harm)}
+	e.Extent = Extent{Level: max(e.Level, is.Level), Harm: max(e.Harm, is.Harm), Scope: is.Scope}
 
 	return l.with(e)
 }
@@ -161,12 +187,33 @@ func (l List) Follow(now time.Time, faults Faults) List {
 			worse = append(worse, e.Key)
 		default:
 			e.missed = time.Time{}
+			if e.Scope == nil { // An agent of 0.6 has stored it, or this one had just started.
+				e.Scope = is.Scope
+			}
 		}
 		next = append(next, e)
 	}
 
 	for _, key := range worse {
-		next = next.Withdraw(now, key)
+		next = next.with(Entry{Key: key, Stamp: next.stamp(now), Off: true, Extent: Extent{Level: faults[key].Level}})
+	}
+
+	return next
+}
+
+// Narrow takes what was repaired out of each Scope, so that its next fault is news. whole says that this node hears all
+// others. Otherwise a part may just be out of sight.
+func (l List) Narrow(now time.Time, faults Faults, whole bool) List {
+	next := slices.Clone(l)
+	for k := range next {
+		switch e, is := &next[k], faults[next[k].Key].Scope; {
+		case !whole || is == nil || within(e.Scope, is):
+			e.smaller = time.Time{}
+		case e.smaller.IsZero():
+			e.smaller = now
+		case now.Sub(e.smaller) >= findWithin:
+			e.Scope = slices.DeleteFunc(slices.Clone(e.Scope), func(name string) bool { return !slices.Contains(is, name) })
+		}
 	}
 
 	return next

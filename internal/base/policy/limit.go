@@ -60,19 +60,20 @@ type Budget struct {
 // Spent reports whether the agent must wait with any message that is not vital.
 func (b Budget) Spent(now time.Time) bool { return len(b.lately(now)) >= MostMessages }
 
-// Owes reports whether one of some vital things is yet to be told. cleared is when people were last told that the danger is over.
-func (b Budget) Owes(now, cleared time.Time, vital []Vital) bool {
+// Owes reports whether one of some vital things is yet to be told. A message from before since does not count: they
+// have come back since, or people were told that the danger is over.
+func (b Budget) Owes(now, since time.Time, vital []Vital) bool {
 	return slices.ContainsFunc(vital, func(v Vital) bool {
 		told, known := b.Told[v]
 
-		return !known || now.Sub(told).Abs() >= Window || told.Before(cleared)
+		return !known || now.Sub(told).Abs() >= Window || told.Before(since)
 	})
 }
 
 // After returns the budget after a message that has told some vital things. One that was owed costs nothing.
-func (b Budget) After(now, cleared time.Time, vital []Vital) Budget {
+func (b Budget) After(now, since time.Time, vital []Vital) Budget {
 	next := Budget{Sent: b.lately(now), Told: map[Vital]time.Time{}}
-	if !b.Owes(now, cleared, vital) {
+	if !b.Owes(now, since, vital) {
 		next.Sent = append(next.Sent, now)
 	}
 

@@ -1,0 +1,28 @@
+package message
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorumwatch/quorumwatch/alerts"
+	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/units"
+)
+
+// TestAllClearBesideDeadLink checks that an all-clear does not call a link repaired that is still down.
+func TestAllClearBesideDeadLink(t *testing.T) {
+	for action, want := range map[incident.Action]string{incident.ActionRepair: "is down", incident.ActionFindCause: "was down"} {
+		n := alertstest.Firing()
+		n.Reason = alerts.Update
+
+		i := &n.Incident
+		i.Alarm.Summary = []units.Text{units.TextOf("the cluster did not split")}
+		i.Place.Link, i.Instruction = 1, incident.Instruction{Action: action}
+		i.Fault = incident.Fault{Text: units.TextOf("link 1 is down"), Past: units.TextOf("link 1 was down")}
+
+		if text := New(n, false).Text(); !strings.Contains(text, "Fault: link 1 "+want) {
+			t.Errorf("the all-clear lacks %q:\n%s", want, text)
+		}
+	}
+}
