@@ -35,6 +35,11 @@ func outlivesSplit(i *checker.Incident) bool {
 	return !i.Alarm.Clear.IsZero() && i.Verdict.Stands == policy.Urgent && i.Cause.Random()
 }
 
+// clearWaits reports whether the all-clear of an incident would be better than the state of the cluster.
+func (l *ledger) clearWaits(r *checker.Report, i *checker.Incident) bool {
+	return l.wary || awaitsOtherAlarm(r, i)
+}
+
 // awaitsOtherAlarm reports whether the ring is whole, and the danger of another incident is not over yet. The two sides of
 // a cut may have given it two incidents, and one all-clear must do for both. A link that is still down is a danger
 // for as long as the loss or the queue of another one is urgent.

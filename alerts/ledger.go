@@ -228,7 +228,7 @@ func (l *ledger) aboutOpen(now time.Time, i *checker.Incident, name string, s In
 	case i.Muted != "": // the message only keeps the alert as it is
 		n.Severity = e.Severity
 	}
-	if l.wary { // A reminder must not become an all-clear.
+	if l.clearWaits(s.Report, i) { // A reminder must not become an all-clear.
 		n.Incident.Alarm.Clear, n.Incident.Alarm.Summary = time.Time{}, nil
 	}
 	n.Reunited = n.Reason == Update && outlivesSplit(&n.Incident) && !e.Clear
@@ -300,10 +300,10 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 	repeat := l.config.Repeat > 0 && now.Sub(e.At) >= l.config.Repeat
 
 	switch {
-	case told && l.clearUntold(i, name) && !l.wary && !awaitsOtherAlarm(r, i):
+	case told && l.clearUntold(i, name) && !l.clearWaits(r, i):
 		return Update, true
 	case told && l.clearUntold(i, name):
-		return Repeat, l.config.Everyone && repeat && l.wary
+		return Repeat, l.config.Everyone && repeat
 	case i.Muted != "":
 		// A receiver that combines the messages of all nodes takes an alert for resolved when they stop.
 		return Repeat, l.config.Everyone && told && repeat

@@ -9,11 +9,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/policy"
-	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // This file finds what passes all limits: a quorum that stays lost, a countdown to a fence, and a forced quorum. Each passes
 // once, and again when it has ended and come back.
+
+// nearFence is the time left from which a countdown no longer waits. A short cut ends before that.
+const nearFence = 30 * time.Second
 
 // loss is the newest time in which a node had no quorum, or its watchdog counted down.
 type loss struct {
@@ -44,7 +46,7 @@ func threats(i *checker.Incident, r *checker.Report) (all []threat) {
 	ofNode := i.Cause.Own() && i.Cause != incident.Stall
 	for k := range i.Resets {
 		if reset := &i.Resets[k]; reset.Running() {
-			near := !reset.At.IsZero() && reset.At.Sub(r.At) <= proxmox.WatchdogTimeout/2
+			near := !reset.At.IsZero() && reset.At.Sub(r.At) <= nearFence
 			all = append(all, threat{policy.Vital(fmt.Sprint("countdown of ", reset.Node)), reset.Foreseen, ofNode || near})
 		}
 	}
