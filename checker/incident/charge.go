@@ -228,7 +228,7 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	var worst *Incident
 	for k := range s.Open {
 		i := &s.Open[k]
-		if e.Now.Sub(i.Warned) > activeFor+costWaits || i.resting && !i.flickers() || !c.token() && s.storedSpare(e.Now, i) {
+		if e.Now.Sub(i.Warned) > activeFor+costWaits || i.resting && !i.flickers() || s.onlySpare(e.Now, i, c) {
 			continue
 		}
 		if worst == nil || cmp.Or(cmp.Compare(rank(i), rank(worst)), i.Began().Compare(worst.Began())) > 0 {
@@ -238,10 +238,17 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	return worst
 }
 
-// storedSpare reports whether the agent has just started, and an incident is a stored one of a link that has cost no member.
-// A node that boots is alone at first, whichever of its links work.
-func (s *State) storedSpare(now time.Time, i *Incident) bool {
-	return s.atStart(now) && i.Opened.Before(s.began) && i.Place.Link != AllLinks && len(i.Lost) == 0 && !i.NoQuorum
+// onlySpare reports whether an incident is an old fault of one link, and has nothing to do with a cost other than a token.
+// That holds for a node elsewhere while no other link has been cut, and at the start: a node that boots is alone at first,
+// whichever of its links work.
+func (s *State) onlySpare(now time.Time, i *Incident, c Cost) bool {
+	if c.token() || i.Place.Link == AllLinks || len(i.Lost) > 0 || i.NoQuorum {
+		return false
+	}
+
+	elsewhere := c.Node != 0 && !i.Place.Has(c.Node) && s.longUnused(i) && !s.overtaken(i)
+
+	return elsewhere || s.atStart(now) && i.Opened.Before(s.began)
 }
 
 // unexplained reports whether no incident accounts for a cost. A node that left the ring long ago costs no token.
