@@ -46,7 +46,7 @@ func stepConditions(f *facts, prev *incident.Conditions, ofRing *incident.State,
 	next := prev.Step(f.now, holding)
 	for k := range next.Open {
 		i := &next.Open[k]
-		i.Muted, i.MutedBy = whyMuted(f, i)
+		mute(f, i)
 		past := pastFault(f, i)
 
 		if n := slices.IndexFunc(present, func(c condition) bool { return c.Key == i.Key }); n >= 0 {

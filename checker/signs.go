@@ -47,7 +47,7 @@ func stepIncidents(f *facts, prev *incident.State, drafts []Finding) incident.St
 		noteOtherSide(f, i, next.Open)
 		i.Result.Cost = costOf(f, i)
 		i.Alarm.Summary = allClear(f, i)
-		i.Muted, i.MutedBy = whyMuted(f, i)
+		mute(f, i)
 		if i.Split.IsZero() && len(i.Lost) > 0 && divides(f, i) && f.split.Happened {
 			i.Split = f.split.Since
 		}
