@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash/crc32"
-	"io"
 	"math/rand/v2"
 	"os"
 	"runtime"
@@ -70,7 +68,7 @@ func noise(n int) []byte {
 }
 
 func TestSmallFilesAreCheap(t *testing.T) {
-	for name, mostMiB := range map[string]uint64{"dict4g.log.xz": 60, "long.log.zst": 200} {
+	for name, mostMiB := range map[string]uint64{"best.log.xz": 60, "long.log.zst": 200} {
 		lines, complaints, allocated := read(slices.Repeat([][]byte{testdata(t, name)}, 50)...)
 		if lines < 50*50 || complaints != "" || allocated > mostMiB {
 			t.Errorf("50 times %s: %d lines, %d MiB: %s", name, lines, allocated, complaints)
@@ -92,7 +90,8 @@ func TestRefusals(t *testing.T) {
 		cause, hint string
 	}{
 		"xz":            {wideXZ, "xz dictionary is too large: the limit is 128 MiB", "xz -dc FILE"},
-		"second stream": {append(testdata(t, "dict4g.log.xz"), wideXZ...), "xz dictionary is too large", "xz -dc FILE"},
+		"small xz":      {testdata(t, "dict4g.log.xz"), "xz dictionary is too large", "xz -dc FILE"},
+		"second stream": {append(testdata(t, "best.log.xz"), wideXZ...), "xz dictionary is too large", "xz -dc FILE"},
 		"zstd":          {wideZstd, "zstd window is too large: the limit is 128 MiB", "zstd -dc --long=31 FILE"},
 		"newlines":      {testdata(t, "20MB-of-newlines.gz.gz"), "the limit is 2000 times the packed size", "unpack it yourself"},
 	} {
@@ -103,29 +102,18 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestXZUnchanged expects that the guard changes no content, whatever the blocks, checksums and streams are.
-func TestXZUnchanged(t *testing.T) {
-	var text []byte
-	for i := range 3000 {
-		text = fmt.Appendf(text, "line %d of a log\n", i*i)
-	}
-
-	for _, plain := range [][]byte{nil, text[:1], text, append(noise(150<<10), text...)} {
-		for _, config := range []xz.WriterConfig{{}, {BlockSize: 9001, CheckSum: xz.CRC32}, {CheckSum: xz.SHA256}, {NoCheckSum: true}} {
-			stream := packXZ(t, config, plain)
-			r, err := newXZReader(bytes.NewReader(slices.Concat(stream, make([]byte, 8), stream)))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, slices.Concat(plain, plain)) {
-				t.Errorf("%d bytes, %+v: got %d bytes, %v", len(plain), config, len(got), err)
-			}
+// TestDamagedXZ: wherever a file ends too early, the user is told.
+func TestDamagedXZ(t *testing.T) {
+	whole := testdata(t, "best.log.xz")
+	for _, length := range []int{8, xz.HeaderLen, xz.HeaderLen + 3, 100, len(whole) / 2, len(whole) - 20, len(whole) - 12, len(whole) - 1} {
+		if _, complaints, _ := read(whole[:length]); complaints == "" {
+			t.Errorf("%d of %d bytes: no complaint", length, len(whole))
 		}
 	}
 }
 
 func FuzzXZ(f *testing.F) {
-	f.Add(testdata(f, "dict4g.log.xz"))
+	f.Add(testdata(f, "best.log.xz"))
 	f.Add(packXZ(f, xz.WriterConfig{BlockSize: 8, NoCheckSum: true}, []byte("three short blocks")))
 	f.Fuzz(func(t *testing.T, input []byte) {
 		if _, _, allocated := read(input); allocated > 4*maxWindow>>20 {

@@ -13,6 +13,8 @@ import (
 	"os"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/ulikunitz/xz"
+	"github.com/ulikunitz/xz/lzma"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
@@ -69,7 +71,7 @@ func (r *Reader) unpack(f logFile, in io.Reader) error {
 	case begins("BZh"):
 		plain, err = bzip2.NewReader(rest), nil
 	case begins("\xfd7zXZ\x00"):
-		plain, err = newXZReader(rest)
+		plain, err = xz.ReaderConfig{DictCap: maxWindow}.NewReader(rest)
 	case begins("\x28\xb5\x2f\xfd"):
 		plain, err = r.newZstdReader(rest, f.depth)
 	case begins("PK\x03\x04"):
@@ -94,7 +96,7 @@ func (r *Reader) unpack(f logFile, in io.Reader) error {
 	}
 
 	f.depth++
-	return r.unpack(f, plain)
+	return r.unpack(f, decompressor{plain})
 }
 
 // failingReader returns an error.
@@ -181,14 +183,17 @@ func (r *Reader) newZstdReader(in io.Reader, depth int) (_ io.Reader, err error)
 			return nil, err
 		}
 	}
-	return zstdReader{r.zstd[depth]}, r.zstd[depth].Reset(in)
+	return r.zstd[depth], r.zstd[depth].Reset(in)
 }
 
-// zstdReader explains the error about a window that is too large.
-type zstdReader struct{ from io.Reader }
+// decompressor explains the errors about a window that is too large.
+type decompressor struct{ from io.Reader }
 
-func (z zstdReader) Read(p []byte) (int, error) {
-	n, err := z.from.Read(p)
+func (d decompressor) Read(p []byte) (int, error) {
+	n, err := d.from.Read(p)
+	if _, ok := errors.AsType[*lzma.ErrDictSize](err); ok {
+		err = windowTooLarge("xz dictionary", "xz -dc")
+	}
 	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
 		err = windowTooLarge("zstd window", "zstd -dc --long=31")
 	}
