@@ -126,7 +126,7 @@ func (a *Agent) Trace(ctx context.Context, last time.Duration) (*trace.Trace, er
 // Get requests a path, which may have a query, and passes the body of a successful answer to read. It refuses a
 // body that is too large. Its error is an *Error.
 func (a *Agent) Get(ctx context.Context, path string, wait time.Duration, read func(io.Reader) error) error {
-	return a.get(ctx, path, wait, func(response *http.Response) error { return read(&bounded{body: response.Body, limit: maxPast}) })
+	return a.get(ctx, path, wait, func(response *http.Response) error { return read(http.MaxBytesReader(nil, response.Body, maxPast)) })
 }
 
 func (a *Agent) get(ctx context.Context, path string, wait time.Duration, read func(*http.Response) error) error {

@@ -160,6 +160,9 @@ func (a *Agent) refusal(path string, response *http.Response) *Error {
 
 // unreadable explains an answer that cannot be decoded. Its text may be nil.
 func (a *Agent) unreadable(path string, text []byte, err error) *Error {
+	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		err = fmt.Errorf("%w: the limit is %d MiB", errTooLarge, large.Limit>>20)
+	}
 	e := &Error{Place: a.String() + path, Reason: err.Error(), Brief: "the answer is not that of an agent", hint: hintAgent, err: err}
 
 	if errors.Is(err, errTooLarge) {

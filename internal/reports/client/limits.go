@@ -3,7 +3,6 @@ package client
 import (
 	"errors"
 	"fmt"
-	"io"
 )
 
 // The limits of an answer, which docs/limits.md states. The size alone does not bound the memory: the three bytes "{},"
@@ -32,21 +31,6 @@ var (
 
 // errTooLarge means that an answer is past a limit.
 var errTooLarge = errors.New("the answer is too large")
-
-// bounded is a body that fails once more than limit bytes were read.
-type bounded struct {
-	body        io.Reader
-	limit, read int
-}
-
-func (b *bounded) Read(p []byte) (int, error) {
-	n, err := b.body.Read(p)
-	if b.read += n; b.read > b.limit {
-		return 0, fmt.Errorf("%w: the limit is %d MiB", errTooLarge, b.limit>>20)
-	}
-
-	return n, err
-}
 
 // checkCounts refuses a JSON text whose lists and objects would take too much memory. It leaves the syntax to package json,
 // which checks all of it before it stores anything.

@@ -44,7 +44,7 @@ func (a *Agent) Read(ctx context.Context, wait time.Duration) (Reading, error) {
 	err := a.get(ctx, path, wait, func(response *http.Response) (err error) {
 		reading.received = time.Now()
 		reading.At = clockOf(response.Header, reading.received)
-		text, err = io.ReadAll(&bounded{body: response.Body, limit: maxReport})
+		text, err = io.ReadAll(http.MaxBytesReader(nil, response.Body, maxReport))
 		return err
 	})
 	if err != nil {
