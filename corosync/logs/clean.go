@@ -2,9 +2,9 @@ package logs
 
 import (
 	"bytes"
+	"html"
 	"io"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
 )
@@ -44,7 +44,6 @@ var writtenColour = lazyregexp.New(`(\^\[|ESC|#033|\\x1[bB]|\\033|\\e|␛|\x{FFF
 // typography undoes what editors and web pages do to a text.
 var typography = strings.NewReplacer(
 	"\u00a0", " ", "\u202f", " ", "\u2007", " ", "‘", "'", "’", "'", "“", `"`, "”", `"`, "…", "...", "–", "-", "—", "--",
-	"&gt;", ">", "&lt;", "<", "&quot;", `"`, "&#39;", "'", "&#039;", "'", "&#x27;", "'", "&nbsp;", " ", "&amp;", "&",
 )
 
 // ordinary tells for each byte that it is printable ASCII, and neither begins an entity nor ends a colour.
@@ -77,9 +76,7 @@ func clean(line string) string {
 	if plain {
 		return line
 	}
-	if !utf8.ValidString(line) {
-		line = fromLatin1(line)
-	}
+	line = html.UnescapeString(strings.ToValidUTF8(line, " ")) // A space, because the no-break space of Latin-1 is invalid.
 	return strings.TrimSuffix(printable(typography.Replace(line)+"."), ".")
 }
 
@@ -89,14 +86,6 @@ func trimEnd(s string, a, b byte) string {
 		s = s[:len(s)-1]
 	}
 	return s
-}
-
-func fromLatin1(text string) string {
-	runes := make([]rune, len(text))
-	for i := range len(text) {
-		runes[i] = rune(text[i])
-	}
-	return string(runes)
 }
 
 // margin are the characters with which people and their programs indent or quote lines.
