@@ -36,7 +36,7 @@ func DeriveKey(secret []byte) (Master, error) {
 	}
 
 	var m Master
-	for i, spelling := range append([][]byte{secret}, otherSpellings(secret)...) {
+	for i, spelling := range spellings(secret) {
 		prk, err := hkdf.Extract(sha256.New, spelling, []byte(masterSalt))
 		if err != nil {
 			return Master{}, errors.Join(ErrKey, err)

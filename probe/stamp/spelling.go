@@ -16,8 +16,8 @@ import (
 // Spellings returns the keys of files with the same text as this key's, but with other line ends or another encoding.
 // It returns none for a binary file.
 //
-// A sender always uses the exact bytes of its file, as all versions do. A reflector accepts these keys, too, and answers
-// with the one that the request has.
+// A sender uses the text without what surrounds it. Agents up to 0.6 accept that, but send with the bytes of their file.
+// For them a reflector accepts these keys, too, and answers with the one that the request has.
 func (m Master) Spellings() []Master {
 	var all []Master
 	for rest := m.others; rest != ""; rest = rest[sha256.Size:] {
@@ -26,17 +26,17 @@ func (m Master) Spellings() []Master {
 	return all
 }
 
-// otherSpellings returns the other ways in which editors and shells save the text of a secret.
-func otherSpellings(secret []byte) (all [][]byte) {
+// spellings returns the ways in which editors and shells save the text of a secret. The first is the bare text.
+func spellings(secret []byte) (all [][]byte) {
 	text := strings.ReplaceAll(usertext.Secret(secret), "\r\n", "\n")
 	control := func(c rune) bool { return unicode.IsControl(c) && c != '\n' && c != '\t' }
 	if len(text) < minKey || !utf8.ValidString(text) || strings.ContainsFunc(text, control) {
-		return nil
+		return [][]byte{secret}
 	}
 
 	add := func(spelling []byte) {
 		same := func(other []byte) bool { return bytes.Equal(other, spelling) }
-		if !same(secret) && !slices.ContainsFunc(all, same) {
+		if !slices.ContainsFunc(all, same) {
 			all = append(all, spelling)
 		}
 	}
@@ -54,6 +54,6 @@ func otherSpellings(secret []byte) (all [][]byte) {
 		powerShell = binary.LittleEndian.AppendUint16(powerShell, unit)
 	}
 	add(powerShell)
-
+	add(secret)
 	return all
 }

@@ -3,16 +3,20 @@ package stamp
 import (
 	"crypto/hkdf"
 	"crypto/sha256"
+	"slices"
 	"testing"
 )
 
-// TestOwnKeyIsThatOfTheBytes: an agent that knows no spellings must understand one with the same file.
-func TestOwnKeyIsThatOfTheBytes(t *testing.T) {
-	for _, secret := range []string{"0123456789abcdef", "0123456789abcdef\n", "\ufeff0123456789abcdef\r\n"} {
+// TestKeysOfTextFiles: a sender uses the bare text, and a reflector also accepts the bytes of its file, as 0.6 sends them.
+func TestKeysOfTextFiles(t *testing.T) {
+	const text = "0123456789abcdef"
+	bare, _ := hkdf.Extract(sha256.New, []byte(text), []byte(masterSalt))
+
+	for _, secret := range []string{text + "\n", text + " \n\n", "\ufeff" + text + "\r\n"} {
 		m, err := DeriveKey([]byte(secret))
-		want, _ := hkdf.Extract(sha256.New, []byte(secret), []byte(masterSalt))
-		if err != nil || m.prk != string(want) {
-			t.Errorf("%q: the key is not that of its bytes: %v", secret, err)
+		raw, _ := hkdf.Extract(sha256.New, []byte(secret), []byte(masterSalt))
+		if err != nil || m.prk != string(bare) || !slices.Contains(m.Spellings(), Master{prk: string(raw)}) {
+			t.Errorf("%q: wrong keys: %v", secret, err)
 		}
 	}
 
