@@ -46,6 +46,9 @@ func (s Secret) Value() (string, error) {
 		if text = usertext.Secret(data); text == "" {
 			return "", fmt.Errorf("%s: empty", path)
 		}
+		if strings.Contains(text, "\x00") {
+			return "", fmt.Errorf("%s: not UTF-8 text: it has NUL bytes; save it as UTF-8", path)
+		}
 	} else if name, ok := strings.CutPrefix(text, "env:"); ok {
 		if text = usertext.Secret([]byte(os.Getenv(name))); text == "" {
 			return "", fmt.Errorf("variable %s: not set", name)

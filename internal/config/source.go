@@ -67,7 +67,7 @@ func asText(path string, data []byte, err error) ([]byte, error) {
 	case err != nil:
 		p.Reason = strings.TrimPrefix(err.Error(), path+": ")
 	case bytes.IndexByte(data, 0) >= 0 || !utf8.Valid(data):
-		p.Reason = "not a configuration file: not UTF-8 text"
+		p.Reason, p.Hint = "not a configuration file: not UTF-8 text", "save it as UTF-8"
 	default:
 		return data, nil
 	}

@@ -12,8 +12,8 @@ import (
 // BOM is the byte order mark of UTF-8, which some editors write at the start of a file.
 const BOM = "\ufeff"
 
-// Decode returns the text of a file as UTF-8 without a byte order mark. It converts UTF-16, which PowerShell writes
-// when it redirects output. It returns anything else unchanged.
+// Decode returns the text of a file as UTF-8 without a byte order mark. It converts UTF-16 that has one, as
+// PowerShell writes it. It returns anything else unchanged.
 func Decode(data []byte) []byte {
 	if order := utf16Order(data); order != nil {
 		units := make([]uint16, len(data)/2)
@@ -26,29 +26,12 @@ func Decode(data []byte) []byte {
 	return bytes.TrimPrefix(data, []byte(BOM))
 }
 
-// IsUTF16 reports whether data is text in UTF-16.
+// IsUTF16 reports whether data is text in UTF-16, with a byte order mark.
 func IsUTF16(data []byte) bool { return utf16Order(data) != nil }
 
-// utf16Order returns the byte order of a text in UTF-16, or nil for other data. A text without a byte order mark must
-// begin with four characters of ASCII.
 func utf16Order(data []byte) binary.ByteOrder {
-	const sample = 4
-
-	if len(data) < 2 || len(data)%2 != 0 {
-		return nil
-	}
-
 	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		if order.Uint16(data) == 0xfeff {
-			return order
-		}
-
-		ascii := len(data) >= 2*sample
-		for i := 0; ascii && i < sample; i++ {
-			c := order.Uint16(data[2*i:])
-			ascii = c >= '\t' && c <= '~'
-		}
-		if ascii {
+		if len(data) >= 2 && len(data)%2 == 0 && order.Uint16(data) == 0xfeff {
 			return order
 		}
 	}

@@ -35,10 +35,6 @@ func TestSecretIsTheSameInEveryForm(t *testing.T) {
 			}
 		}
 	}
-
-	if got := Secret(encode("token\r\n", binary.LittleEndian)); got != "token" {
-		t.Errorf("UTF-16 without a byte order mark: got %q", got)
-	}
 }
 
 // TestShellWord lets a shell split the words again.

@@ -83,11 +83,7 @@ func (r *Reader) unpack(f logFile, in io.Reader) error {
 	case begins("7z\xbc\xaf"), begins("Rar!"):
 		return &refusal{errors.New("an archive of 7-Zip or RAR"), unpackFirst}
 	case usertext.IsUTF16(start): // PowerShell's >
-		order := unicode.LittleEndian
-		if start[0] == 0 {
-			order = unicode.BigEndian
-		}
-		return r.text(f, transform.NewReader(rest, unicode.UTF16(order, unicode.UseBOM).NewDecoder()))
+		return r.text(f, transform.NewReader(rest, unicode.BOMOverride(transform.Nop)))
 	default:
 		return r.text(f, rest)
 	}
