@@ -1,13 +1,13 @@
 package config
 
 import (
-	"bytes"
-	"strconv"
+	"fmt"
 	"strings"
 	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
 )
 
@@ -42,46 +42,27 @@ func (w *walker) scalar(n *yaml.Node, path string) string {
 	return value
 }
 
-// withPlainSpaces returns a text without no-break spaces and invisible characters, and a Problem about the first one
-// outside of comments. The Problem is nil if there is none.
-func withPlainSpaces(data []byte, name string) ([]byte, *Problem) {
-	plain := bytes.Map(func(c rune) rune {
-		switch {
-		case usertext.OddSpace(c):
-			return ' '
-		case usertext.Invisible(c):
-			return -1
-		}
-		return c
-	}, data)
+// oddClass has the characters of oddCharacter.
+const oddClass = `(?:[^\P{Zs} ]|[\x{feff}\x{200b}\x{2060}])`
 
-	for i, line := range strings.Split(string(data), "\n") {
-		line, _, _ = strings.Cut(" "+line, " #")
-		if at := strings.IndexFunc(line, oddCharacter); at >= 0 {
-			c, _ := utf8.DecodeRuneInString(line[at:])
-			what := "a no-break space"
-			if usertext.Invisible(c) {
-				what = "an invisible character"
-			}
+// oddLine matches a line up to an odd character that is neither in a comment nor inside a word.
+var oddLine = lazyregexp.New(`(?m)^[^#\n]*?(?:\B` + oddClass + `|` + oddClass + `\B)`)
 
-			hint := "it comes from copying out of a web page or a document; replace all with: sed -i 's/" + escaped(c)
-			if usertext.Invisible(c) {
-				hint += "//g' FILE"
-			} else {
-				hint += "/ /g' FILE"
-			}
-
-			return plain, problem(hint, "the line has %s (%U), which YAML reads as a letter", what, c).at(name+":"+strconv.Itoa(i+1), "")
-		}
+// oddProblem returns a Problem about the first line that oddLine matches, or nil.
+func oddProblem(text, name string) *Problem {
+	at := oddLine.FindStringIndex(text)
+	if at == nil {
+		return nil
 	}
 
-	return plain, nil
-}
-
-// escaped returns the bytes of a character as sed reads them.
-func escaped(c rune) (out string) {
-	for _, b := range []byte(string(c)) {
-		out += `\x` + strconv.FormatUint(uint64(b), 16)
+	c, _ := utf8.DecodeLastRuneInString(text[:at[1]])
+	what, plain := "a no-break space", " "
+	if usertext.Invisible(c) {
+		what, plain = "an invisible character", ""
 	}
-	return out
+	escaped := strings.ReplaceAll(fmt.Sprintf(" % x", string(c)), " ", `\x`)
+	hint := "it comes from copying out of a web page or a document; replace all with: sed -i 's/" + escaped + "/" + plain + "/g' FILE"
+	place := fmt.Sprintf("%s:%d", name, 1+strings.Count(text[:at[0]], "\n"))
+
+	return problem(hint, "the line has %s (%U), which YAML reads as a letter", what, c).at(place, "")
 }

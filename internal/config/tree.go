@@ -40,11 +40,9 @@ func parseTree(data []byte, name, key string, want reflect.Type) (tree, []error)
 		return t, nil
 	}
 
-	// A no-break space causes errors that name something else. It is the cause if plain spaces give other ones.
-	if plain, p := withPlainSpaces(data, name); p != nil {
-		if _, left := readTree(plain, name, key, want); fmt.Sprint(left) != fmt.Sprint(problems) {
-			return t, append([]error{p}, left...)
-		}
+	// A no-break space causes errors that name something else.
+	if p := oddProblem(string(data), name); p != nil {
+		return t, []error{p}
 	}
 
 	return t, problems
