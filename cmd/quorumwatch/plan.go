@@ -85,7 +85,6 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 	flags.BoolVar(&f.NoDevice, "no-qdevice", false, "remove the QDevice")
 	flags.StringVar(&f.DeviceSite, "qdevice-site", "", "the QDevice's server is at this `site` (default: a separate site)")
 	flags.StringArrayVar(&f.Changes.Set, "set", nil, setUsage)
-	addShorthands(cmd, planShorthands)
 	flags.BoolVar(&f.Thorough, "thorough", false, "run the model twenty times as long, for more precise figures")
 
 	name := func(n model.Node) string { return n.Name }

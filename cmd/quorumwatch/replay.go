@@ -41,7 +41,6 @@ different phases.`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	from.register(p, cmd)
-	addShorthands(cmd, replayShorthands)
 	cmd.Flags().StringArrayVar(&compare, "compare", nil, "another set of `settings` to compare: key=value,key=value; repeatable")
 	cmd.Flags().IntVar(&passes, "passes", whatif.DefaultRuns, "`number` of runs for each set of settings, with different phases of Corosync's timers")
 	cmd.Flags().BoolVar(&withoutOutages, "without-outages", false, "leave out outages longer than the token, as advise does")

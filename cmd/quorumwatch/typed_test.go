@@ -44,13 +44,6 @@ func TestLinksInFlags(t *testing.T) {
 	if _, query, err := (&pastFlags{peer: "b1", link: "link1"}).request(); err != nil || query.Get("link") != "1" {
 		t.Errorf("--link: %v, %v", query, err)
 	}
-
-	for name, value := range map[string]string{"priority": "1=20", "without-link": "1"} {
-		want, _ := shorthands[name].edits(value)
-		if got, err := shorthands[name].edits("link" + value); err != nil || !slices.Equal(got, want) {
-			t.Errorf("--%s: %q, %v", name, got, err)
-		}
-	}
 }
 
 func TestDaysEverywhere(t *testing.T) {
