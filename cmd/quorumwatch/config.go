@@ -56,9 +56,6 @@ on the network for which web.config_file has no TLS or no login.`,
 			if err := p.checkShared(c, wantsShared); err != nil {
 				return err
 			}
-			if c.Hint != "" {
-				fmt.Fprintln(p.out, c.Hint)
-			}
 			verdict := "valid"
 			if !otherHost {
 				warnings, err := checkListeners(c.Web, proxmoxLogin())

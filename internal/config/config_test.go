@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -168,41 +166,21 @@ func TestEverything(t *testing.T) {
 	}
 }
 
-// TestWebhooks: alerts.webhooks, which alerts.receivers has replaced, still works.
-func TestWebhooks(t *testing.T) {
-	var got http.Header
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got = r.Header }))
-	defer server.Close()
-	dir := t.TempDir()
-	for name, text := range map[string]string{"url": server.URL, "token": "abc"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	const hooks = "[{url: http://h}, {name: b, url_file: DIR/url, headers: [{name: A, value_file: DIR/token}], timeout: 2s, min_severity: info, send_resolved: false, content_type: text/x}]"
-	variable := "QUORUMWATCH_ALERTS_WEBHOOKS=" + strings.ReplaceAll(hooks, "DIR", dir)
-	for from, s := range map[string]Source{"f.yaml:1": {}, "QUORUMWATCH_ALERTS_WEBHOOKS": {Environ: []string{variable}}} {
-		text := ""
-		if s.Environ == nil {
-			text = strings.ReplaceAll("alerts: {receivers: [{type: ntfy, url: http://n}], webhooks: "+hooks+"}", "DIR", dir)
-		}
-		c, err := Local{source: s, path: "f.yaml", text: []byte(text)}.With(nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		receivers := c.Alerts.Receivers[max(0, len(c.Alerts.Receivers)-2):]
-		want := []alerts.Config{
-			{Notifier: named("webhook 1"), MinSeverity: checker.Critical, SendResolved: true, Repeat: 4 * time.Hour},
-			{Notifier: named("b"), MinSeverity: checker.Info, Repeat: 4 * time.Hour},
-		}
-		if d := cmp.Diff(want, receivers, ignoreSources()); d != "" {
-			t.Errorf("(-want +got):\n%s", d)
-		}
-		if _, err := receivers[1].Notifier.Notify(t.Context(), alerts.Notification{}); err != nil || got.Get("A") != "abc" || got.Get("Content-Type") != "text/x" {
-			t.Errorf("error %v, header %v", err, got)
-		}
-		if !strings.HasPrefix(c.Hint, from+": alerts.webhooks still works") {
-			t.Errorf("hint %q", c.Hint)
+// TestRemovedKey: in each place, the error names what replaces the key.
+func TestRemovedKey(t *testing.T) {
+	const text = "alerts:\n  webhooks: [{url: http://h}]\n"
+
+	_, inFile := parse(text)
+	_, inShared := Local{}.With(sharing(text))
+	_, inVariable := Load(Source{Environ: []string{"QUORUMWATCH_ALERTS_WEBHOOKS=[]"}, NoFile: true})
+
+	for want, err := range map[string]error{
+		"f.yaml:2: alerts.webhooks: this key was removed":            inFile,
+		SharedPath + ":2: alerts.webhooks: this key was removed":     inShared,
+		"environment: QUORUMWATCH_ALERTS_WEBHOOKS: unknown variable": inVariable,
+	} {
+		if got := problems(err); !strings.HasPrefix(got, want+" | use alerts.receivers, with type: webhook") {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }
@@ -260,8 +238,6 @@ func TestMistakes(t *testing.T) {
 		"alerts:\n  receivers:\n  - {type: ntfy, url: http://h,\n    send_resolved: yes}\n":             `f.yaml:4: alerts.receivers[0].send_resolved: "yes" is not one of false or true | known here: false, true`,
 		"alerts:\n  receivers:\n  - {type: webhook, url: http://h, headers: [{name: a b, value: x}]}\n": `f.yaml:3: alerts.receivers[0]: webhook: headers[0]: name: not a header name | `,
 		"alerts:\n  receivers:\n  - {type: ntfy, url: http://h}\n  - {type: ntfy, url: http://i}\n":     `f.yaml:4: alerts.receivers[1].name: two receivers are named "ntfy" | give each a unique name`,
-		"alerts:\n  webhooks:\n  - name: x\n":                                                           `f.yaml:3: alerts.webhooks[0]: x: url: missing | `,
-		"alerts:\n  webhooks:\n  - url: http://h\n    timeout: 1h\n":                                    `f.yaml:4: alerts.webhooks[0].timeout: 1h is out of range: 100ms to 2m | `,
 		"alerts:\n  repeat_interval: 10s\n":                                                             `f.yaml:2: alerts.repeat_interval: 10s is out of range: 1m to 168h, or 0: never | `,
 		"a: &x 1\nb: *x\n":                                                                              "f.yaml:1: a: unknown key | known here: agent, alerts, clusters, corosync, failing_loss_percent, log, probe, proxmox, reports, sites, state_dir, targets, trace, usually_off, web\nf.yaml:2: b: unknown key | known here: agent, alerts, clusters, corosync, failing_loss_percent, log, probe, proxmox, reports, sites, state_dir, targets, trace, usually_off, web",
 		"probe:\n  port: &x 1\n":                                                                        `f.yaml:2: probe.port: anchors and aliases are not supported | write the value itself`,
@@ -302,10 +278,6 @@ func TestNoSecretInErrors(t *testing.T) {
 		"alerts: {receivers: [{type: webhook, url: https://h, headers: [{name: A, value: \"SECRET\\n\"}]}]}\n",
 		"alerts: {receivers: [{type: webhook, url: https://h, headers: [{name: A, value: \"file:Bearer SECRET\"}]}]}\n",
 		"alerts: {webhooks: [https://h/SECRET]}\n",
-		"alerts: {webhooks: [{url: h/SECRET}]}\n",
-		"alerts: {webhooks: [{url_file: SECRET}]}\n",
-		"alerts: {webhooks: [{url: https://h, headers: [{name: A, value_file: SECRET}]}]}\n",
-		"alerts: {webhooks: [{url: https://h, headers: [\"A: SECRET\"]}]}\n",
 		"proxmox: {endpoints: [pve1], token_file: root@pam!q=SECRET}\n",
 		"proxmox: {endpoints: [\"https://root:SECRET@pve1\"], token_file: /t}\n",
 		"probe: {auth: key-file, key_file: SECRET}\n",

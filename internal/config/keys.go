@@ -18,7 +18,6 @@ type key struct {
 	fallback string   // the default, as written in a file
 	doc      []string // the meaning, for the example and (first line) the help of the flag
 	sample   []string // for lists of objects: the YAML below the key in the example
-	old      bool     // still read, but not in the example
 	noFlag   bool     // the agent has no use for it; the commands that ask an agent add the flag
 }
 
@@ -207,7 +206,6 @@ func keys() []key {
 			"  ca_file: /etc/quorumwatch/atlas-ca.pem",
 			"  token: file:/etc/quorumwatch/atlas.token",
 		}},
-		{path: "alerts.webhooks", kind: objects[rawWebhook](), old: true},
 	}
 }
 

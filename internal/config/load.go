@@ -12,8 +12,6 @@ import (
 
 	"github.com/spf13/viper"
 	"gopkg.in/yaml.v3"
-
-	"github.com/quorumwatch/quorumwatch/internal/base/manual"
 )
 
 // Load reads, merges and checks a configuration without the shared file. Its error is one Problem or several, joined.
@@ -94,9 +92,6 @@ func (l Local) With(shared Shared) (Config, error) {
 	}
 	c.File, c.Overrides, c.Flaws = path, m.overrides, m.flaws
 	c.Settings = m.settings()
-	if len(listOf[rawWebhook](m, "alerts.webhooks")) > 0 {
-		c.Hint = m.originOf("alerts.webhooks") + ": alerts.webhooks still works, but alerts.receivers has replaced it: " + manual.Page("alerts.md")
-	}
 	return c, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/internal/base/manual"
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
 )
 
@@ -47,6 +48,12 @@ func (p *Problem) Unwrap() error { return p.Err }
 // Hints returns what to do about it.
 func (p *Problem) Hints() []string { return []string{p.Hint} }
 
+// removedKeys are keys that no longer exist, each with what replaces it.
+var removedKeys = map[string]string{
+	"alerts.webhooks": "use alerts.receivers, with type: webhook and, for the same messages as before, min_severity: critical; see " +
+		manual.Page("alerts.md"),
+}
+
 // hintForKey suggests a key for an unknown one: a sibling, or a key elsewhere.
 func hintForKey(path, word string, siblings map[string]reflect.Type) string {
 	word = clip(word)
@@ -67,6 +74,12 @@ func hintForKey(path, word string, siblings map[string]reflect.Type) string {
 
 // hintForVariable suggests a variable for an unknown one. It compares the names without the common prefix.
 func hintForVariable(name string, known []string) string {
+	for path, hint := range removedKeys {
+		if name == (key{path: path}).variable() {
+			return hint
+		}
+	}
+
 	names := make([]string, len(known))
 	for i, k := range known {
 		names[i] = strings.ToLower(strings.TrimPrefix(k, prefix))

@@ -67,7 +67,7 @@ func (s Shared) receivers() any {
 func (k key) shareable() bool {
 	ofCluster := k.path == "sites" || k.path == "usually_off" || k.path == "failing_loss_percent"
 
-	return ofCluster || strings.HasPrefix(k.path, "alerts.") && !k.old
+	return ofCluster || strings.HasPrefix(k.path, "alerts.")
 }
 
 // NamedFiles returns the files in SharedDir that the receivers and the heartbeat of a configuration file name.
@@ -132,12 +132,9 @@ func (m *merged) adopt() {
 		}
 
 		place := fmt.Sprintf("%s:%d", SharedPath, t.lines[k.path])
-		switch own := m.ownOrigin(k.path); {
+		switch own := m.originOf(k.path); {
 		case !k.shareable():
 			hint := "only sites, usually_off, failing_loss_percent and alerts can be shared; move this key to " + DefaultPath
-			if k.old {
-				hint = "use alerts.receivers"
-			}
 			m.problems = append(m.problems, problem(hint, "this key cannot be shared").at(place, k.path))
 		case own != "default":
 			m.overrides = append(m.overrides, fmt.Sprintf("%s: this node uses %s, and not %s", k.path, own, place))
@@ -146,15 +143,6 @@ func (m *merged) adopt() {
 			m.viper.Set(k.path, value)
 		}
 	}
-}
-
-// ownOrigin is originOf for a key that the shared file sets too. A node's receivers may be under their old key.
-func (m *merged) ownOrigin(path string) string {
-	origin := m.originOf(path)
-	if path == "alerts.receivers" && origin == "default" {
-		return m.originOf("alerts.webhooks")
-	}
-	return origin
 }
 
 // isShared reports whether the value at a path comes from the shared file.
@@ -189,6 +177,9 @@ func (m *merged) secret(path, value string) remote.Secret {
 
 	content, ok := m.copyOf(path, name)
 	text := usertext.Secret(content)
+	if strings.Contains(text, "\x00") {
+		m.report(path, problem("save it as UTF-8", "%s is not UTF-8 text: it has NUL bytes", name))
+	}
 	if text != "" && !strings.HasPrefix(text, "file:") && !strings.HasPrefix(text, "env:") {
 		return remote.Secret(text)
 	}

@@ -34,7 +34,6 @@ func TestSharedPrecedence(t *testing.T) {
 		"another key":     {file: "alerts: {repeat_interval: 1h}", want: "all [ntfy] " + SharedPath + ":1"},
 		"own sites":       {file: "sites: [{name: own, nodes: [n1]}]", want: "own [ntfy] f.yaml:1", overrides: 1},
 		"empty lists":     {file: "sites: []\nalerts: {receivers: []}", want: " [] f.yaml:1", overrides: 2},
-		"the old key":     {file: "alerts: {webhooks: [{name: ntfy, url: 'http://a/'}]}", want: "all [ntfy] " + SharedPath + ":1", overrides: 1},
 		"a variable":      {variable: "QUORUMWATCH_SITES=[{name: env, nodes: [n1]}]", want: "env [ntfy] QUORUMWATCH_SITES", overrides: 1},
 		"an own receiver": {file: "alerts: {receivers: [{type: teams, url: 'http://a/'}]}", want: "all [teams] " + SharedPath + ":1", overrides: 1},
 	} {
@@ -73,6 +72,7 @@ func TestSharedMistakes(t *testing.T) {
 		{sharing("alerts:\n  repeat_interval: 4"), ":2: alerts.repeat_interval: "},
 		{sharing(token("file:/etc/pve/priv/t")), ":3: alerts.receivers[0].token: /etc/pve/priv/t does not exist"},
 		{sharing(token("file:/etc/pve/priv/t"), "/etc/pve/priv/t", "\n"), ":3: alerts.receivers[0].token: /etc/pve/priv/t is empty"},
+		{sharing(token("file:/etc/pve/priv/t"), "/etc/pve/priv/t", "a\x00b\x00"), ":3: alerts.receivers[0].token: /etc/pve/priv/t is not UTF-8 text"},
 		{sharing(token("file:/etc/pve/priv/t"), "/etc/pve/priv/t", "file:/etc/pve/t"), ":3: alerts.receivers[0].token: /etc/pve/priv/t is empty, or names"},
 		{sharing(token("file:/etc/pve/priv/../t"), "/etc/pve/t", "x"), ":3: alerts.receivers[0].token: the user www-data can read /etc/pve/t"},
 		{sharing("alerts: {heartbeat: 'file:/etc/pve/private'}", "/etc/pve/private", "x"), ":1: alerts.heartbeat: the user www-data"},

@@ -17,16 +17,11 @@ func (m *merged) settings() []Setting {
 	var out []Setting
 	for _, k := range keys() {
 		s := Setting{Key: k.path, Origin: m.originOf(k.path)}
-		if k.old && s.Origin == "default" {
-			continue
-		}
 		switch k.path {
 		case "sites":
 			s.Value = flow(listOf[rawSite](m, k.path))
 		case "alerts.receivers":
 			s.Value = flow(masked(listOf[rawReceiver](m, k.path)))
-		case "alerts.webhooks":
-			s.Value = flow(masked(asReceivers(listOf[rawWebhook](m, k.path))))
 		case "clusters":
 			s.Value = flow(maskedClusters(listOf[rawCluster](m, k.path)))
 		case "agent.token", "agent.password":
@@ -101,9 +96,6 @@ func WriteExample(w io.Writer) error {
 	fmt.Fprint(out, exampleHead)
 	sections := sections()
 	for _, k := range keys() {
-		if k.old {
-			continue
-		}
 		group, name, nested := strings.Cut(k.path, ".")
 		indent := "  "
 		if !nested {

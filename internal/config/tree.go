@@ -146,6 +146,10 @@ func (w *walker) mapping(n *yaml.Node, want reflect.Type, path string) any {
 		at := strings.TrimPrefix(path+"."+k.Value, ".")
 		field, ok := fields[k.Value]
 		if !ok {
+			if hint, removed := removedKeys[at]; removed {
+				w.report(k, at, problem(hint, "this key was removed"))
+				continue
+			}
 			if w.secret(path) && !plainWord.MatchString(k.Value) {
 				w.report(k, path, problem("known here: "+strings.Join(slices.Sorted(maps.Keys(fields)), ", "), "unknown key"))
 				continue

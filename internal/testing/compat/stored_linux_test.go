@@ -93,7 +93,7 @@ func (r *reading) glob(pattern string) []string {
 
 func (r *reading) configuration(name string) {
 	check := r.run(r.program, "config", "check", name)
-	r.note(name, "config check has status %d%s", check.status, check.stderr)
+	r.note(name, "config check has status %d %s", check.status, strings.ReplaceAll(check.stderr, "\n", " "))
 }
 
 func (r *reading) trace(name string) {

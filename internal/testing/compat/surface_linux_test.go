@@ -121,8 +121,6 @@ func (s *surface) addConfiguration() {
 		"sites[]":                      "sites: [{zzzzzzzz: 1}]",
 		"alerts.receivers[]":           "alerts: {receivers: [{zzzzzzzz: 1}]}",
 		"alerts.receivers[].headers[]": "alerts: {receivers: [{headers: [{zzzzzzzz: 1}]}]}",
-		"alerts.webhooks[]":            "alerts: {webhooks: [{zzzzzzzz: 1}]}",
-		"alerts.webhooks[].headers[]":  "alerts: {webhooks: [{headers: [{zzzzzzzz: 1}]}]}",
 	} {
 		writeFile(s.t, s.file("unknown.yaml"), yaml)
 
