@@ -91,6 +91,7 @@ func TestRefusals(t *testing.T) {
 	}{
 		"xz":            {wideXZ, "xz dictionary is too large: the limit is 128 MiB", "xz -dc FILE"},
 		"small xz":      {testdata(t, "dict4g.log.xz"), "xz dictionary is too large", "xz -dc FILE"},
+		"damaged xz":    {append(testdata(t, "best.log.xz")[:1200], make([]byte, 1200)...), "the file is damaged", "copy it again"},
 		"second stream": {append(testdata(t, "best.log.xz"), wideXZ...), "xz dictionary is too large", "xz -dc FILE"},
 		"zstd":          {wideZstd, "zstd window is too large: the limit is 128 MiB", "zstd -dc --long=31 FILE"},
 		"newlines":      {testdata(t, "20MB-of-newlines.gz.gz"), "the limit is 2000 times the packed size", "unpack it yourself"},

@@ -182,16 +182,22 @@ func (r *Reader) newZstdReader(in io.Reader, depth int) (_ io.Reader, err error)
 	return r.zstd[depth], r.zstd[depth].Reset(in)
 }
 
-// decompressor explains the errors about a window that is too large.
+// decompressor explains the errors of a decoder.
 type decompressor struct{ from io.Reader }
 
 func (d decompressor) Read(p []byte) (int, error) {
 	n, err := d.from.Read(p)
-	if _, ok := errors.AsType[*lzma.ErrDictSize](err); ok {
+	_, explained := errors.AsType[*refusal](err)
+	_, wideXZ := errors.AsType[*lzma.ErrDictSize](err)
+
+	switch {
+	case err == nil, explained, errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+	case wideXZ:
 		err = windowTooLarge("xz dictionary", "xz -dc")
-	}
-	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
+	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
 		err = windowTooLarge("zstd window", "zstd -dc --long=31")
+	default:
+		err = &refusal{fmt.Errorf("the file is damaged, or compressed with unusual options: %w", err), "copy it again, or unpack it first"}
 	}
 	return n, err
 }
