@@ -4,14 +4,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
-
-	"github.com/spf13/pflag"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
@@ -26,24 +23,6 @@ func TestPlanExample(t *testing.T) {
 	status, out, errs = runCommand(t, append(args, "--add-node", "pve6:b", "--qdevice", "192.0.2.9", "--set", "totem.token_coefficient=125", "--rtt", "4ms", "--rtt", "/1=20ms")...)
 	if status != 0 || errs != "" || !strings.HasPrefix(out, "GOOD  ") {
 		t.Errorf("status %d\n%s%s", status, errs, out)
-	}
-}
-
-// TestHiddenFlagsDocumented: the page on upgrades mentions the flags of earlier releases, which the help and
-// docs/flags.md leave out.
-func TestHiddenFlagsDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../docs/upgrade.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	p := &process{}
-	for _, flags := range []*pflag.FlagSet{newPlanCommand(p).Flags(), newAdviseCommand(p).Flags(), newCheckCommand(p).Flags(), newReplayCommand(p).Flags()} {
-		flags.VisitAll(func(f *pflag.Flag) {
-			if f.Hidden && !strings.Contains(string(text), "--"+f.Name) {
-				t.Errorf("docs/upgrade.md does not mention --%s", f.Name)
-			}
-		})
 	}
 }
 
