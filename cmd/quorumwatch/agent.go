@@ -74,9 +74,6 @@ func runAgent(ctx context.Context, p *process, source config.Source) error {
 	defer queue.flush()
 
 	log.Info().Str("version", readVersion().String()).Str("config", c.File).Msg("agent started")
-	if c.Hint != "" {
-		log.Info().Msg(c.Hint)
-	}
 	full, err := agentConfig(c, log)
 	if err != nil {
 		return err

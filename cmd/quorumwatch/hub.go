@@ -14,6 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
 	"github.com/quorumwatch/quorumwatch/internal/config"
@@ -82,7 +84,9 @@ func (f hubFiles) load(s *hub.Server) error {
 		if err != nil {
 			return err
 		}
-		s.Secret = usertext.Secret(secret)
+		if s.Secret = usertext.Secret(secret); strings.Contains(s.Secret, "\x00") {
+			return &hinted{fmt.Errorf("%s: not UTF-8 text: it has NUL bytes", f.secret), "save it as UTF-8"}
+		}
 	}
 
 	if f.cert == "" {
@@ -162,12 +166,11 @@ func readPassword(ctx context.Context, p *process) (string, error) {
 	}
 
 	const maxLine = 1024 // The store refuses much shorter passwords.
-	data, _ := bufio.NewReader(io.LimitReader(p.in, maxLine)).ReadBytes('\n')
-	if complete := append(data, 0); usertext.IsUTF16(complete) { // The line end has a second byte.
-		data = complete
+	line, _ := bufio.NewReader(transform.NewReader(io.LimitReader(p.in, maxLine), unicode.BOMOverride(transform.Nop))).ReadString('\n')
+	line = strings.TrimRight(line, "\r\n")
+	if strings.Contains(line, "\x00") {
+		return "", &hinted{errors.New("the password on standard input is not UTF-8 text: it has NUL bytes"), "save it as UTF-8"}
 	}
-
-	line := strings.TrimRight(string(usertext.Decode(data)), "\r\n")
 	if line == "" {
 		return "", &hinted{errors.New("no password on standard input"), "pipe it to this command, or run the command in a terminal to be prompted"}
 	}

@@ -31,7 +31,6 @@ type Config struct {
 	Reports     Reports
 	Login       client.Login // how commands log in to agents
 	Clusters    []Cluster
-	Hint        string    // notice about a deprecated key; "" if none
 	Overrides   []string  // a sentence for each key of the shared file that this node sets itself
 	Flaws       []error   // Problems that make only some messages fail, so that an agent starts despite them
 	Settings    []Setting // every key with its effective value and origin, in the order of the example

@@ -61,34 +61,11 @@ type rawHeader struct {
 	Value string `yaml:"value,omitempty"`
 }
 
-// rawWebhook is an element of alerts.webhooks, which alerts.receivers has replaced. It is still read.
-type rawWebhook struct {
-	Name         string             `yaml:"name"`
-	URL          string             `yaml:"url"`
-	URLFile      string             `yaml:"url_file"`
-	Headers      []rawWebhookHeader `yaml:"headers"`
-	Timeout      string             `yaml:"timeout"`
-	MinSeverity  string             `yaml:"min_severity"`
-	SendResolved string             `yaml:"send_resolved"`
-	TemplateFile string             `yaml:"template_file"`
-	ContentType  string             `yaml:"content_type"`
-}
-
-type rawWebhookHeader struct {
-	Name      string `yaml:"name"`
-	Value     string `yaml:"value"`
-	ValueFile string `yaml:"value_file"`
-}
-
 func (m *merged) buildReceivers(repeat time.Duration) []alerts.Config {
 	out := []alerts.Config{}
 	var names []string
-	receivers := listOf[rawReceiver](m, "alerts.receivers")
-	for i, r := range slices.Concat(receivers, asReceivers(listOf[rawWebhook](m, "alerts.webhooks"))) {
+	for i, r := range listOf[rawReceiver](m, "alerts.receivers") {
 		at := fmt.Sprintf("alerts.receivers[%d]", i)
-		if i >= len(receivers) {
-			at = fmt.Sprintf("alerts.webhooks[%d]", i-len(receivers))
-		}
 		keys, ok := receiverTypes[r.Type]
 		if !ok {
 			m.report(at+".type", choice(slices.Sorted(maps.Keys(receiverTypes))...).check(r.Type))
@@ -198,29 +175,4 @@ func (m *merged) word(path, s string, fallback int, words ...string) int {
 // enabled reads a boolean whose default is true. YAML also spells the values with capitals.
 func (m *merged) enabled(path, s string) bool {
 	return m.word(path, strings.ToLower(s), 1, "false", "true") == 1
-}
-
-// asReceivers converts alerts.webhooks to alerts.receivers.
-func asReceivers(webhooks []rawWebhook) []rawReceiver {
-	valueOrFile := func(value, file string) string {
-		if value == "" && file != "" {
-			return "file:" + file
-		}
-		return value
-	}
-	out := []rawReceiver{}
-	for i, w := range webhooks {
-		r := rawReceiver{
-			Type: "webhook", Name: cmp.Or(w.Name, fmt.Sprintf("webhook %d", i+1)), URL: valueOrFile(w.URL, w.URLFile),
-			Timeout: w.Timeout, MinSeverity: cmp.Or(w.MinSeverity, "critical"), SendResolved: w.SendResolved, TemplateFile: w.TemplateFile,
-		}
-		for _, h := range w.Headers {
-			r.Headers = append(r.Headers, rawHeader{Name: h.Name, Value: valueOrFile(h.Value, h.ValueFile)})
-		}
-		if w.ContentType != "" {
-			r.Headers = append(r.Headers, rawHeader{Name: "Content-Type", Value: w.ContentType})
-		}
-		out = append(out, r)
-	}
-	return out
 }
