@@ -184,6 +184,7 @@ var troubles = []func(*scene){
 		in.Probing.Drops = []checker.Drop{{Reason: "bad_mac", Count: uint64(in.Now.Unix())}}
 		in.Undelivered.Since = in.Now.Add(-time.Hour)
 		in.Self.Stuck = []checker.StuckTask{{Name: "history", Since: in.Now}}
+		in.Self.Failed = []checker.FailedDelivery{{Receiver: "hook", Since: in.Now, Error: "refused"}}
 	}),
 }
 
