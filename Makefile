@@ -11,7 +11,7 @@ BUILD     = $(SAME) $(GO) build -ldflags '-s -w -X main.version=$(VERSION) $(LIN
 # The manual, and every file that it links to. The Debian package installs them in DOC, and the hints of its program name that place.
 MANUAL    = $(filter-out dist/%,$(wildcard *.md */DESIGN.md */*/DESIGN.md */*/*/DESIGN.md)) docs examples
 DOC       = /usr/share/doc/quorumwatch
-PACKAGED  = -X $(MODULE)/internal/base/manual.root=$(DOC)
+PACKAGED  = -X $(MODULE)/internal/manual.root=$(DOC)
 ARCH     ?= $(shell $(GO) env GOARCH)
 export SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct)
 # The licenses of what is linked into the programs.

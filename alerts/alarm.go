@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // An incident outlasts its danger by a calm period, in which the last message must stay true. So the end of an alarm is

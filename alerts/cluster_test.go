@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
@@ -115,7 +115,7 @@ func (w *world) report(id uint32, a *agent) *checker.Report {
 		i := checker.Incident{
 			Key: f.key(), Place: incident.Place{Side: []uint32{f.node}, Link: incident.AllLinks}, Named: incident.Place{Side: []uint32{f.node}, Link: incident.AllLinks},
 			Since: w.start.Add(f.start), Opened: w.start.Add(opened), Calm: checker.Seconds(calm), Severity: checker.Warning, Worst: checker.Warning,
-			Title: units.TextOf("a fault"), Warned: w.start.Add(min(w.past(), f.end)),
+			Title: format.TextOf("a fault"), Warned: w.start.Add(min(w.past(), f.end)),
 		}
 		if f.page {
 			i.Severity, i.Worst, i.Paged = checker.Critical, checker.Critical, w.start.Add(min(w.past(), f.end))
@@ -170,7 +170,7 @@ func (w *world) work(id uint32, a *agent, s Input) {
 	}
 	for name, e := range a.Sent {
 		if a.old && e.hearsay() {
-			e.Title = units.TextOf("unknown")
+			e.Title = format.TextOf("unknown")
 			a.Sent[name] = e
 		}
 	}

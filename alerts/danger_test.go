@@ -7,13 +7,13 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // dueAbout returns the message that is due about an incident whose page was sent a minute ago, or nil.
 func dueAbout(key string, r *checker.Report) *due {
-	page := Entry{Severity: checker.Critical, Title: units.TextOf("a fault"), By: 1, At: r.At.Add(-time.Minute)}
+	page := Entry{Severity: checker.Critical, Title: format.TextOf("a fault"), By: 1, At: r.At.Add(-time.Minute)}
 	l := ledger{Memory: Memory{Sent: map[string]Entry{key: page}}, config: Config{SendResolved: true}}
 
 	r.Node.ID = 1
@@ -41,7 +41,7 @@ func TestAllClearWaits(t *testing.T) {
 		"the other link is urgent":     {checker.Report{Incidents: []checker.Incident{lossy}}, false},
 	} {
 		link := checker.Incident{Key: "3,4@1", Cause: incident.Cut, Silent: true, Severity: checker.Critical, Worst: checker.Critical}
-		link.Alarm = incident.Alarm{Starts: []time.Time{timeOf(40)}, Last: timeOf(90), Clear: now, Summary: []units.Text{units.TextOf("the cluster did not split")}}
+		link.Alarm = incident.Alarm{Starts: []time.Time{timeOf(40)}, Last: timeOf(90), Clear: now, Summary: []format.Text{format.TextOf("the cluster did not split")}}
 
 		r := c.report
 		r.At, r.Incidents = now, append(r.Incidents, link)
@@ -54,18 +54,18 @@ func TestAllClearWaits(t *testing.T) {
 // TestEndAfterLaterFence: a node survived one countdown, and was fenced in another incident before the end of the first was sent.
 func TestEndAfterLaterFence(t *testing.T) {
 	survived := incident.Reset{Node: 1, Name: "pve1", State: incident.ResetPrevented, Why: "it had no quorum", Since: timeOf(10)}
-	words := units.TextOf(survived.Outcome())
+	words := format.TextOf(survived.Outcome())
 
 	first := checker.Incident{Key: "2", Since: timeOf(10), Ended: timeOf(80), Resets: []incident.Reset{survived}, Title: words}
 	first.Fault, first.Effects = incident.Fault{Text: words, Past: words}, []incident.Effect{{Text: words}}
-	first.Result.Cost = []units.Text{units.TextOf("pve1 had no quorum for 9 s"), units.TextOf("no node was fenced")}
+	first.Result.Cost = []format.Text{format.TextOf("pve1 had no quorum for 9 s"), format.TextOf("no node was fenced")}
 
 	for at, denials := range map[int]int{5: 5, 90: 0} {
 		other := checker.Incident{Key: "1", Resets: []incident.Reset{{Node: 1, State: incident.ResetHappened, At: timeOf(at)}}}
 		i := dueAbout("2", &checker.Report{At: timeOf(100), Past: []checker.Incident{other, first}}).Incident
 
 		var all string
-		for _, text := range append([]units.Text{i.Title, i.Fault.Text, i.Fault.Past, i.Effects[0].Text}, i.Result.Cost...) {
+		for _, text := range append([]format.Text{i.Title, i.Fault.Text, i.Fault.Past, i.Effects[0].Text}, i.Result.Cost...) {
 			all += text.String() + "\n"
 		}
 		if strings.Count(all, "fenced") != denials || !strings.Contains(all, "it had no quorum") {

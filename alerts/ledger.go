@@ -9,9 +9,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
-	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
+	"github.com/quorumwatch/quorumwatch/checker/legacy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -78,7 +78,7 @@ type Entry struct {
 	Severity checker.Severity `json:"severity"`
 	Over     bool             `json:"over,omitempty"` // the message was about the end. The incident may still be open here, up to Severity, without a new message
 	Cause    checker.Cause    `json:"cause"`
-	Title    units.Text       `json:"title"` // of the incident, as far as it names the fault
+	Title    format.Text      `json:"title"` // of the incident, as far as it names the fault
 	Since    time.Time        `json:"since"` // of the incident
 	At       time.Time        `json:"at"`    // of the message
 	Thread   string           `json:"thread,omitempty"`
@@ -594,7 +594,7 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 				e.Thread = ""
 			}
 			if e.Over && !n.Over { // It is a new alert, whose incident this node may not have.
-				e.Title = units.Text{}
+				e.Title = format.Text{}
 			}
 			e.Thread = cmp.Or(n.Thread, e.Thread)
 			e.HandedOver = n.HandedOver

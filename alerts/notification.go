@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Notification is a message about one incident.
@@ -58,7 +58,7 @@ const (
 var statusNames = []string{Firing: "firing", Resolved: "resolved"}
 
 // String returns firing or resolved.
-func (s Status) String() string { return units.Word(statusNames, int(s)) }
+func (s Status) String() string { return format.Word(statusNames, int(s)) }
 
 // MarshalText returns String.
 func (s Status) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
@@ -80,7 +80,7 @@ const (
 var reasonNames = []string{New: "new", Worse: "worse", NewCause: "cause", Repeat: "repeat", Over: "over", Eased: "eased", Update: "update"}
 
 // String returns new, worse, cause, repeat, over, eased or update.
-func (r Reason) String() string { return units.Word(reasonNames, int(r)) }
+func (r Reason) String() string { return format.Word(reasonNames, int(r)) }
 
 // MarshalText returns String.
 func (r Reason) MarshalText() ([]byte, error) { return []byte(r.String()), nil }

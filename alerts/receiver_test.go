@@ -15,7 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // notifier returns its answers one after the other, then nil, and records the calls.
@@ -65,7 +65,7 @@ type inputs struct {
 func (s *inputs) begin(key string, severity checker.Severity) {
 	i, known := s.open[key]
 	if !known {
-		i = checker.Incident{Key: key, Title: units.TextOf("a fault"), Since: time.Now(), Opened: time.Now(), Calm: checker.Seconds(time.Minute)}
+		i = checker.Incident{Key: key, Title: format.TextOf("a fault"), Since: time.Now(), Opened: time.Now(), Calm: checker.Seconds(time.Minute)}
 	}
 	i.Severity, i.Worst, i.Warned = severity, max(severity, i.Worst), time.Now()
 	if severity == checker.Critical {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
@@ -88,7 +88,7 @@ func (s *stream) report(second int) *checker.Report {
 		}
 
 		if a := &i.Alarm; len(a.Starts) > 0 && a.Clear.IsZero() && now.Sub(a.Last) >= policy.ClearAfter {
-			a.Clear, a.Summary = now, []units.Text{units.TextOf("the cluster is whole again")}
+			a.Clear, a.Summary = now, []format.Text{format.TextOf("the cluster is whole again")}
 		}
 		s.open[key] = i
 
@@ -116,7 +116,7 @@ func (s *stream) newestAlarm() (newest time.Time) {
 func (s *stream) renew(now time.Time, key string) checker.Incident {
 	i, known := s.open[key]
 	if !known {
-		i = checker.Incident{Key: key, Title: units.TextOf("a fault"), Cause: incident.Cut, Since: now, Opened: now}
+		i = checker.Incident{Key: key, Title: format.TextOf("a fault"), Cause: incident.Cut, Since: now, Opened: now}
 	}
 	i.Severity, i.Worst, i.Warned, i.Paged = checker.Critical, checker.Critical, now, now
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/probe/knock"
+	"github.com/quorumwatch/quorumwatch/probe/tcpprobe"
 )
 
 // TestNotSafeBesideCritical checks a node that comes back on two of its three links. The third one costs nothing, but
@@ -42,9 +42,9 @@ func TestDeviceTitleInCalmPeriod(t *testing.T) {
 	s := newScene(t, time.Second, 1, "a1", "a2", "b1", "b2")
 	withDevice(s, func() bool { return true })
 
-	title := func(state knock.State) string {
+	title := func(state tcpprobe.State) string {
 		since := s.start.Add(s.now)
-		s.in.DevicePath = knock.Path{State: state, Since: since, Answered: since}
+		s.in.DevicePath = tcpprobe.Path{State: state, Since: since, Answered: since}
 		s.run(5 * time.Second)
 
 		if len(s.last.Incidents) != 1 {
@@ -54,10 +54,10 @@ func TestDeviceTitleInCalmPeriod(t *testing.T) {
 	}
 
 	s.run(5 * time.Second)
-	if got := title(knock.Silent); !strings.HasPrefix(got, "a1 cannot reach the QDevice 10.9.9.9; ") {
+	if got := title(tcpprobe.Silent); !strings.HasPrefix(got, "a1 cannot reach the QDevice 10.9.9.9; ") {
 		t.Errorf("during the fault: %q", got)
 	}
-	if got, want := title(knock.Open), "a1 could not reach the QDevice 10.9.9.9"; got != want {
+	if got, want := title(tcpprobe.Open), "a1 could not reach the QDevice 10.9.9.9"; got != want {
 		t.Errorf("after the repair: %q, want %q", got, want)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // The codes of findings about the quorum device.
@@ -142,7 +142,7 @@ func deviceConditions(f *facts, prev *incident.Conditions, ofPaths []Incident) (
 			Details:  c.account.effectTexts(),
 			Advice:   worded(c.instruction).String(),
 			Incident: key,
-			Evidence: units.Values{"host": f.device.Host, "problem": fault.problem},
+			Evidence: format.Values{"host": f.device.Host, "problem": fault.problem},
 		})
 	}
 

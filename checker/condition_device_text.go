@@ -5,8 +5,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // deviceAccount describes a fault and its effect.
@@ -16,11 +16,11 @@ func deviceAccount(f *facts, fault deviceFault, where incident.Target) account {
 
 	switch {
 	case !known:
-		a.add(incident.EffectLastKnown, units.Textf("that is the last known state"))
+		a.add(incident.EffectLastKnown, format.Textf("that is the last known state"))
 	case fault.problem == DeviceLossy:
-		a.add(incident.EffectVotes, units.Textf("the vote may drop out, and every change of membership waits for it"))
+		a.add(incident.EffectVotes, format.Textf("the vote may drop out, and every change of membership waits for it"))
 	case fault.problem == DeviceHeuristics:
-		a.add(incident.EffectAtStake, units.Textf("in an even split the QDevice prefers a side whose heuristics pass"))
+		a.add(incident.EffectAtStake, format.Textf("in an even split the QDevice prefers a side whose heuristics pass"))
 	default:
 		votes, stake := withoutDevice(f, fault)
 		a.add(incident.EffectVotes, votes)
@@ -31,34 +31,34 @@ func deviceAccount(f *facts, fault deviceFault, where incident.Target) account {
 }
 
 // deviceHeadline says what is wrong, and where.
-func deviceHeadline(f *facts, fault deviceFault, where incident.Target) units.Text {
+func deviceHeadline(f *facts, fault deviceFault, where incident.Target) format.Text {
 	host, place := where.Address, namedNodes(where)
 
 	switch fault.problem {
 	case DeviceUnreachable:
 		if everyPathDown(f, fault.problem) {
-			return units.Textf("no node reaches the QDevice %s", host)
+			return format.Textf("no node reaches the QDevice %s", host)
 		}
-		return units.Textf("%s cannot reach the QDevice %s", place, host)
+		return format.Textf("%s cannot reach the QDevice %s", place, host)
 	case DeviceClosed:
 		if everyPathDown(f, fault.problem) {
-			return units.Textf("corosync-qnetd does not listen on the QDevice %s", host)
+			return format.Textf("corosync-qnetd does not listen on the QDevice %s", host)
 		}
-		return units.Textf("the port of the QDevice %s is closed for %s", host, place)
+		return format.Textf("the port of the QDevice %s is closed for %s", host, place)
 	case DeviceLossy:
-		return units.Textf("the path from %s to the QDevice %s loses up to %s of its probes",
-			place, host, units.Share(fault.loss))
+		return format.Textf("the path from %s to the QDevice %s loses up to %s of its probes",
+			place, host, format.Share(fault.loss))
 	case DeviceStopped:
-		return units.Textf("corosync-qdevice is not running on %s", place)
+		return format.Textf("corosync-qdevice is not running on %s", place)
 	case DeviceRefused:
-		return units.Textf("the QDevice %s refuses %s, probably because of a certificate", host, place)
+		return format.Textf("the QDevice %s refuses %s, probably because of a certificate", host, place)
 	}
 
-	return units.Textf("the heuristics of the QDevice fail on %s", place)
+	return format.Textf("the heuristics of the QDevice fail on %s", place)
 }
 
 // devicePastFault says what was wrong with the quorum device, which may have been removed since.
-func devicePastFault(f *facts, i *Incident) units.Text {
+func devicePastFault(f *facts, i *Incident) format.Text {
 	device := "the QDevice"
 	if f.device != nil {
 		device += " " + f.device.Host
@@ -68,20 +68,20 @@ func devicePastFault(f *facts, i *Incident) units.Text {
 	switch i.Cause {
 	case incident.DeviceUnreachable:
 		if everyNode(f, i.Place.Side) {
-			return units.Textf("no node reached %s", device)
+			return format.Textf("no node reached %s", device)
 		}
-		return units.Textf("%s could not reach %s", place, device)
+		return format.Textf("%s could not reach %s", place, device)
 	case incident.DeviceLoss:
-		return units.Textf("the path from %s to %s lost packets", place, device)
+		return format.Textf("the path from %s to %s lost packets", place, device)
 	case incident.DeviceStopped:
-		return units.Textf("corosync-qdevice was not running on %s", place)
+		return format.Textf("corosync-qdevice was not running on %s", place)
 	case incident.DeviceRefused:
-		return units.Textf("%s refused %s", device, place)
+		return format.Textf("%s refused %s", device, place)
 	case incident.DeviceHeuristics:
-		return units.Textf("the heuristics of the QDevice failed on %s", place)
+		return format.Textf("the heuristics of the QDevice failed on %s", place)
 	}
 
-	return units.Text{} // A later version has stored it.
+	return format.Text{} // A later version has stored it.
 }
 
 // everyNode reports whether no other node is left that runs Corosync, or may run it.
@@ -112,7 +112,7 @@ func someNodeReachesPort(f *facts) bool {
 }
 
 // withoutDevice says what the missing vote of the device costs some nodes, and what a cut between the sites would cost.
-func withoutDevice(f *facts, fault deviceFault) (votes, stake units.Text) {
+func withoutDevice(f *facts, fault deviceFault) (votes, stake format.Text) {
 	q, config, members := f.in.Status.Quorum, f.voting, f.daemon.members
 	who := listed(f.refs(fault.nodes))
 	if everyNode(f, fault.nodes) {
@@ -121,12 +121,12 @@ func withoutDevice(f *facts, fault deviceFault) (votes, stake units.Text) {
 
 	present := !slices.ContainsFunc(fault.nodes, func(n uint32) bool { return !slices.Contains(members, n) })
 	if !f.daemon.fresh || !q.Known || !present {
-		return units.Textf("the QDevice's vote is missing there"), stake
+		return format.Textf("the QDevice's vote is missing there"), stake
 	}
 
 	h := votequorum.History{Quorum: q.Quorum, Expected: q.Expected, Members: members}
 	without := config.Outcome(h, members, false)
-	votes = units.Textf("that leaves %s with %d of %d votes, %d needed",
+	votes = format.Textf("that leaves %s with %d of %d votes, %d needed",
 		who, without.Votes, without.Expected, without.Needed)
 
 	sites := membersBySite(f)
@@ -136,7 +136,7 @@ func withoutDevice(f *facts, fault deviceFault) (votes, stake units.Text) {
 	case config.Spare(h, members, false).Nodes == 0:
 		votes.Addf(": no quorum after the loss of one node")
 	case len(sites) == 2:
-		stake = units.Textf("if the line between the sites fails, %s", wouldSplit(f, sites[0], sites[1]))
+		stake = format.Textf("if the line between the sites fails, %s", wouldSplit(f, sites[0], sites[1]))
 	}
 
 	return votes, stake

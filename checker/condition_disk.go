@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // thawDisk works for any folder of the frozen file system, and is harmless if that is not frozen.
@@ -48,22 +48,22 @@ func diskConditions(f *facts) []condition {
 	switch in, fault, names := &c.instruction, &c.account.fault, listed(nodes); disks[0].Fault {
 	case DiskLow:
 		c.Severity, in.Action = Warning, incident.ActionFreeSpace
-		fault.Text = units.Textf("the system disk of %s is nearly full, with %d MiB free", names, least>>20)
+		fault.Text = format.Textf("the system disk of %s is nearly full, with %d MiB free", names, least>>20)
 		effect = "when it is full, pmxcfs stops, and " + fenced
 	case DiskFull:
 		in.Action, in.Command = incident.ActionFreeSpace, restartPmxcfs
-		fault.Text = units.Textf("the system disk of %s is full", names)
+		fault.Text = format.Textf("the system disk of %s is full", names)
 		effect = "the first failed write stops pmxcfs, and " + fenced
 	case DiskFrozen:
 		in.Action, in.Command = incident.ActionThawDisk, thawDisk
-		fault.Text = units.Textf("the system disk of %s is frozen or hangs", names)
+		fault.Text = format.Textf("the system disk of %s is frozen or hangs", names)
 		effect = "the next write blocks pmxcfs, and " + fenced
 	default:
 		in.Action, in.Command = incident.ActionRestartAfterDisk, restartPmxcfs
-		fault.Text = units.Textf("pmxcfs on %s has stopped writing after an error of its disk", names)
+		fault.Text = format.Textf("pmxcfs on %s has stopped writing after an error of its disk", names)
 		effect = "no guest can be started or changed there, and a node with HA is fenced"
 	}
-	c.account.add(incident.EffectAtStake, units.TextOf(effect))
+	c.account.add(incident.EffectAtStake, format.TextOf(effect))
 
 	return []condition{c}
 }

@@ -4,16 +4,16 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // forcedClauses says who was forced to have quorum, and what the danger is.
-func forcedClauses(f *facts) []units.Text {
+func forcedClauses(f *facts) []format.Text {
 	here, others := groupOf(f, f.refs(f.daemon.members)), groupOf(f, nonMembers(f))
 
-	return []units.Text{
-		units.Textf("%s %s forced to have quorum", here, here.verb("was", "were")),
-		units.Textf("guests may run twice unless %s %s off", others, others.verb("is", "are")),
+	return []format.Text{
+		format.Textf("%s %s forced to have quorum", here, here.verb("was", "were")),
+		format.Textf("guests may run twice unless %s %s off", others, others.verb("is", "are")),
 	}
 }
 

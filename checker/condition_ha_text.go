@@ -2,8 +2,8 @@ package checker
 
 import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // haAccount describes daemons or guests with the same fault. It has at least one effect.
@@ -13,21 +13,21 @@ func haAccount(f *facts, stuck []haWait) account {
 
 	switch fault := stuck[0].Fault; fault {
 	case incident.HAManager:
-		a.fault.Text = units.TextOf("no HA manager works")
-		a.add(incident.EffectAtStake, units.TextOf("HA moves no guest, and restarts none if a node fails"))
+		a.fault.Text = format.TextOf("no HA manager works")
+		a.add(incident.EffectAtStake, format.TextOf("HA moves no guest, and restarts none if a node fails"))
 	case incident.HALRM:
 		state := "is dead or stuck"
 		if allStopped(stuck) {
 			state = "is stopped"
 		}
-		a.fault.Text = units.Textf("pve-ha-lrm on %s %s", listed(nodes), state)
+		a.fault.Text = format.Textf("pve-ha-lrm on %s %s", listed(nodes), state)
 		a.addLRMEffects(f, stuck)
 	default:
 		a.addGuests(stuck, nodes)
 	}
 
 	if f.health.blind {
-		a.add(incident.EffectLastKnown, units.TextOf("that is the last known state"))
+		a.add(incident.EffectLastKnown, format.TextOf("that is the last known state"))
 	}
 
 	return a
@@ -45,9 +45,9 @@ func (a *account) addLRMEffects(f *facts, stuck []haWait) {
 	}
 
 	if len(waiting) > 0 {
-		a.add(incident.EffectGuests, units.Textf("HA cannot start, stop or move %s", phrase.Few(waiting)))
+		a.add(incident.EffectGuests, format.Textf("HA cannot start, stop or move %s", phrase.Few(waiting)))
 	}
-	a.add(incident.EffectAtStake, units.TextOf("a guest that HA recovers there stays down"))
+	a.add(incident.EffectAtStake, format.TextOf("a guest that HA recovers there stays down"))
 }
 
 // addGuests describes guests that stay in the same state.
@@ -57,16 +57,16 @@ func (a *account) addGuests(stuck []haWait, nodes []NodeRef) {
 		ids[k] = w.Guest
 	}
 
-	fault, them := stuck[0].Fault, units.Plural(len(ids), "it", "them")
-	a.fault.Text = units.Textf("%s %s in the HA state %s", phrase.Few(ids), units.Plural(len(ids), "stays", "stay"), string(fault))
+	fault, them := stuck[0].Fault, format.Plural(len(ids), "it", "them")
+	a.fault.Text = format.Textf("%s %s in the HA state %s", phrase.Few(ids), format.Plural(len(ids), "stays", "stay"), string(fault))
 
 	switch fault {
 	case incident.HAFence:
-		a.add(incident.EffectGuests, units.Textf("HA cannot restart %s until the manager gets the lock of %s", them, listed(nodes)))
+		a.add(incident.EffectGuests, format.Textf("HA cannot restart %s until the manager gets the lock of %s", them, listed(nodes)))
 	case incident.HARecovery:
-		a.add(incident.EffectGuests, units.Textf("HA finds no node for %s", them))
+		a.add(incident.EffectGuests, format.Textf("HA finds no node for %s", them))
 	default:
-		a.add(incident.EffectGuests, units.Textf("HA no longer starts or moves %s", them))
+		a.add(incident.EffectGuests, format.Textf("HA no longer starts or moves %s", them))
 	}
 }
 

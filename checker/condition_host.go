@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // The codes of findings about the nodes' hardware.
@@ -45,17 +45,17 @@ func hostConditions(f *facts, prev *incident.Conditions) (conditions []condition
 }
 
 // hostPastFault says what was wrong in an incident about hardware. It is empty for any other.
-func hostPastFault(i *Incident, nodes, lasted string) units.Text {
+func hostPastFault(i *Incident, nodes, lasted string) format.Text {
 	switch i.Kind {
 	case incident.KindPort:
-		return units.Textf("a port of %s was faulty for %s", nodes, lasted)
+		return format.Textf("a port of %s was faulty for %s", nodes, lasted)
 	case incident.KindDisk:
-		return units.Textf("the system disk of %s lacked space or did not write for %s", nodes, lasted)
+		return format.Textf("the system disk of %s lacked space or did not write for %s", nodes, lasted)
 	case incident.KindStorage:
-		return units.Textf("%s reported no status for %s", nodes, lasted)
+		return format.Textf("%s reported no status for %s", nodes, lasted)
 	}
 
-	return units.Text{}
+	return format.Text{}
 }
 
 // onHardware words an action on a port, a disk or a storage.

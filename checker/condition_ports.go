@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // nodePort is a fault of some node's port.
@@ -47,7 +47,7 @@ func portClauses(ports []nodePort) string {
 		clauses = append(clauses, p.On(p.node.Name))
 	}
 	if more := len(ports) - most; more > 0 {
-		clauses = append(clauses, fmt.Sprintf("%d more %s faulty", more, units.Plural(more, "port is", "ports are")))
+		clauses = append(clauses, fmt.Sprintf("%d more %s faulty", more, format.Plural(more, "port is", "ports are")))
 	}
 
 	return strings.Join(clauses, ", and ")
@@ -81,13 +81,13 @@ func portCondition(f *facts, ports []nodePort) condition {
 
 	c := condition{Condition: incident.KindPort.Condition(Warning, f.now)}
 	c.instruction = incident.Instruction{Action: incident.ActionRepairPort, Target: nodesTarget(slices.Compact(nodes)...)}
-	c.account.fault = incident.Fault{Where: c.instruction.Target, Text: units.TextOf(portClauses(ports))}
+	c.account.fault = incident.Fault{Where: c.instruction.Target, Text: format.TextOf(portClauses(ports))}
 
 	switch {
 	case len(atStake) > 0:
-		c.account.add(incident.EffectAtStake, units.Textf("one more cable cuts %s off", eitherOf(slices.Compact(atStake))))
+		c.account.add(incident.EffectAtStake, format.Textf("one more cable cuts %s off", eitherOf(slices.Compact(atStake))))
 	case len(links) > 0:
-		c.account.add(incident.EffectAtStake, units.Textf("one more cable takes %s down there", linkWords(links)))
+		c.account.add(incident.EffectAtStake, format.Textf("one more cable takes %s down there", linkWords(links)))
 	}
 
 	return c
@@ -111,7 +111,7 @@ func linkWords(links []int) string {
 }
 
 // portsBehind names the faulty ports at the ends of some paths. It is empty if there are none.
-func portsBehind(f *facts, paths incident.Target) units.Text {
+func portsBehind(f *facts, paths incident.Target) format.Text {
 	ports := slices.DeleteFunc(faultyPorts(f), func(p nodePort) bool {
 		onLink := paths.Link == incident.AllLinks || slices.Contains(p.Links, paths.Link)
 
@@ -122,8 +122,8 @@ func portsBehind(f *facts, paths incident.Target) units.Text {
 		return !onLink || !(alone(paths.Nodes) || alone(paths.Across) || among)
 	})
 	if len(ports) == 0 {
-		return units.Text{}
+		return format.Text{}
 	}
 
-	return units.TextOf(portClauses(ports))
+	return format.TextOf(portClauses(ports))
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -38,7 +38,7 @@ func disarmedFindings(f *facts) []Finding {
 	}
 
 	a := disarmedAccount(f)
-	found := Finding{Code: CodeDisarmed, Severity: Info, Subject: "HA", Title: units.Textf("%s: %s", a.fault.Text, a.effects[0].Text)}
+	found := Finding{Code: CodeDisarmed, Severity: Info, Subject: "HA", Title: format.Textf("%s: %s", a.fault.Text, a.effects[0].Text)}
 	if l.forgotten() {
 		found.Severity, found.Incident = Warning, incident.KindHADisarmed.Traits().Key
 	}
@@ -53,11 +53,11 @@ func disarmedAccount(f *facts) (a account) {
 		state, effect = "disarming", "a node whose watchdog is still open can be fenced"
 	}
 
-	a.fault.Text = units.Textf("HA is %s", state)
+	a.fault.Text = format.Textf("HA is %s", state)
 	if l := f.protection.Disarmed; l.forgotten() {
-		a.fault.Text = units.Textf("HA has been %s for %s", state, units.Rough(l.Lasted))
+		a.fault.Text = format.Textf("HA has been %s for %s", state, format.Rough(l.Lasted))
 	}
-	a.add(incident.EffectAtStake, units.TextOf(effect))
+	a.add(incident.EffectAtStake, format.TextOf(effect))
 
 	return a
 }
@@ -65,37 +65,37 @@ func disarmedAccount(f *facts) (a account) {
 // awayAccount describes members whose agent is away.
 func awayAccount(f *facts, ids []uint32, l lapse) (a account) {
 	nodes := f.refs(ids)
-	agents := units.Plural(len(nodes), "the agent on ", "the agents on ") + listed(nodes)
+	agents := format.Plural(len(nodes), "the agent on ", "the agents on ") + listed(nodes)
 
 	a.fault.Where = nodesTarget(nodes...)
-	a.fault.Text = units.Textf("%s %s not answer", agents, units.Plural(len(nodes), "does", "do"))
+	a.fault.Text = format.Textf("%s %s not answer", agents, format.Plural(len(nodes), "does", "do"))
 	if len(nodes) == 1 && l.forgotten() {
-		a.fault.Text = units.Textf("%s has not answered for %s", agents, units.Rough(l.Lasted))
+		a.fault.Text = format.Textf("%s has not answered for %s", agents, format.Rough(l.Lasted))
 	}
-	a.add(incident.EffectAtStake, units.Textf("%s in the cluster, but no probe measures %s paths",
-		namesAnd(nodes, "is", "are"), units.Plural(len(nodes), "its", "their")))
+	a.add(incident.EffectAtStake, format.Textf("%s in the cluster, but no probe measures %s paths",
+		namesAnd(nodes, "is", "are"), format.Plural(len(nodes), "its", "their")))
 
 	return a
 }
 
 // haLapse says that somebody has switched HA off, or is zero.
-func haLapse(f *facts) units.Text {
+func haLapse(f *facts) format.Text {
 	lrms := slices.DeleteFunc(slices.Clone(f.health.Waits), func(w haWait) bool { return w.Fault != incident.HALRM })
 
 	switch {
 	case f.protection.Disarmed.active() && f.in.Proxmox.HA.State == proxmox.HADisarming:
 		return disarmedAccount(f).fault.Text
 	case f.protection.Disarmed.active():
-		return units.Textf("%s and restarts no guest", disarmedAccount(f).fault.Text)
+		return format.Textf("%s and restarts no guest", disarmedAccount(f).fault.Text)
 	case len(lrms) > 1 && allStopped(lrms): // Older versions have no other way. That becomes a fault of HA's daemons.
-		return units.TextOf("HA is stopped and restarts no guest")
+		return format.TextOf("HA is stopped and restarts no guest")
 	}
 
-	return units.Text{}
+	return format.Text{}
 }
 
 // lapses names the protection that is missing now.
-func lapses(f *facts) (all []units.Text) {
+func lapses(f *facts) (all []format.Text) {
 	if text := haLapse(f); !text.IsZero() {
 		all = append(all, text)
 	}

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // sparePagedAfter is how long a cluster may be without a spare vote before that is paged. A reboot or a repair takes
@@ -20,20 +20,20 @@ func spareConditions(f *facts) []condition {
 	}
 
 	c := condition{Condition: incident.KindNoSpareVote.Condition(Critical, since)}
-	c.account.fault.Text = units.Textf("the cluster has had no spare vote for %s", units.Rough(f.ago(since)))
+	c.account.fault.Text = format.Textf("the cluster has had no spare vote for %s", format.Rough(f.ago(since)))
 
 	if missing := f.refs(forgottenNodes(f)); len(missing) > 0 {
-		c.account.add(incident.EffectVotes, units.Textf("%s missing", namesAnd(missing, "is", "are")))
+		c.account.add(incident.EffectVotes, format.Textf("%s missing", namesAnd(missing, "is", "are")))
 		c.instruction = incident.Instruction{Action: incident.ActionBringBack, Target: nodesTarget(missing...)}
 	} else {
-		c.account.add(incident.EffectVotes, units.Textf("the QDevice does not vote"))
+		c.account.add(incident.EffectVotes, format.Textf("the QDevice does not vote"))
 		c.instruction = incident.Instruction{Action: incident.ActionRepairDevice, Target: deviceHost(f)}
 	}
 	c.account.fault.Where = c.instruction.Target
 	if forcedQuorum(f) { // The missing nodes must stay off.
 		c.instruction = forcedInstruction(f)
 	}
-	c.account.add(incident.EffectAtStake, units.Textf("if one more node fails, the cluster loses quorum"))
+	c.account.add(incident.EffectAtStake, format.Textf("if one more node fails, the cluster loses quorum"))
 
 	return []condition{c}
 }

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // listMounts touches no storage, and so cannot hang.
@@ -40,14 +40,14 @@ func storageConditions(f *facts) []condition {
 	c.instruction = incident.Instruction{Action: incident.ActionRestoreStorage, Target: nodesTarget(nodes...), Command: listMounts}
 	c.account.fault = incident.Fault{
 		Where: c.instruction.Target,
-		Text:  units.Textf("%s no status: a storage hangs there, or pvestatd does not run", namesAnd(nodes, "reports", "report")),
+		Text:  format.Textf("%s no status: a storage hangs there, or pvestatd does not run", namesAnd(nodes, "reports", "report")),
 	}
 
 	if len(starting) > 0 {
 		c.Severity = Critical
-		c.account.add(incident.EffectGuests, units.Textf("HA's start of %s has not finished", phrase.Few(starting)))
+		c.account.add(incident.EffectGuests, format.Textf("HA's start of %s has not finished", phrase.Few(starting)))
 	}
-	c.account.add(incident.EffectAtStake, units.TextOf("a guest that needs such a storage cannot start or migrate"))
+	c.account.add(incident.EffectAtStake, format.TextOf("a guest that needs such a storage cannot start or migrate"))
 
 	return []condition{c}
 }

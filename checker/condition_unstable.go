@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // stepAlarms adds the newest alarm of any incident to those of the cluster.
@@ -29,7 +29,7 @@ func unstableConditions(f *facts, alarms policy.Alarms, incidents *incident.Stat
 	}
 
 	c := condition{Condition: incident.Kind(policy.Unstable).Condition(Critical, alarms.First)}
-	count := units.Textf("%d alarms in %s", alarms.Count, units.Rough(alarms.Times.Course().Last.Sub(alarms.First)))
+	count := format.Textf("%d alarms in %s", alarms.Count, format.Rough(alarms.Times.Course().Last.Sub(alarms.First)))
 
 	var stalled []uint32
 	var longest Seconds
@@ -48,18 +48,18 @@ func unstableConditions(f *facts, alarms policy.Alarms, incidents *incident.Stat
 	const unstable = "the cluster is unstable: "
 	switch hosts := f.refs(slices.Compact(stalled)); {
 	case len(hosts) > 0 && longest.Duration() >= f.cutAfter:
-		c.account.fault.Text = units.Textf(unstable+"%s stood still for up to %s, with %s", listed(hosts), longest, count)
+		c.account.fault.Text = format.Textf(unstable+"%s stood still for up to %s, with %s", listed(hosts), longest, count)
 		c.instruction = incident.Instruction{Action: incident.ActionReduceLoad, Target: nodesTarget(hosts...)}
 	case len(alarming) == 1 && len(alarming[0].Fault.Where.Across) > 0 && !alarming[0].Cause.Own():
 		paths := alarming[0].Fault.Where
-		c.account.fault.Text = units.Textf(unstable+"%s, all on %s", count, namedPaths(paths))
+		c.account.fault.Text = format.Textf(unstable+"%s, all on %s", count, namedPaths(paths))
 		c.instruction = incident.Instruction{Action: cmp.Or(pathActions[alarming[0].Cause], incident.ActionRepair), Target: paths}
 	default:
-		c.account.fault.Text = units.Textf(unstable+"%s", count)
+		c.account.fault.Text = format.Textf(unstable+"%s", count)
 		c.instruction = readLogs(f)
 	}
 
-	c.account.add(incident.EffectOther, units.Textf("further alarms are told only if a node stays without quorum, or is about to be fenced"))
+	c.account.add(incident.EffectOther, format.Textf("further alarms are told only if a node stays without quorum, or is about to be fenced"))
 	if c.instruction.Action != incident.ActionReadLog {
 		c.account.fault.Where = c.instruction.Target
 		c.instruction.Avoid = incident.AvoidCorosyncRestart

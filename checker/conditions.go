@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // A condition is a fault without a place in the network, such as a missing quorum device. It becomes an incident of its
@@ -67,36 +67,36 @@ func stepConditions(f *facts, prev *incident.Conditions, ofRing *incident.State,
 }
 
 // pastFault says what was wrong in the incident of a condition. It is empty if that cannot be said.
-func pastFault(f *facts, i *Incident) units.Text {
+func pastFault(f *facts, i *Incident) format.Text {
 	if len(f.nodes) == 0 { // corosync.conf has not been read yet, so nothing shows that it has ended.
-		return units.Text{}
+		return format.Text{}
 	}
 
 	if slices.ContainsFunc(i.Place.Side, func(node uint32) bool { return f.node(node) == nil }) { // Only the last words have its name.
 		return i.Fault.Past
 	}
 
-	lasted, nodes := units.Rough(i.Warned.Sub(i.Since)), listed(f.refs(i.Place.Side))
+	lasted, nodes := format.Rough(i.Warned.Sub(i.Since)), listed(f.refs(i.Place.Side))
 
 	switch i.Kind {
 	case policy.Unstable:
-		return units.Textf("the cluster was unstable for %s", lasted)
+		return format.Textf("the cluster was unstable for %s", lasted)
 	case incident.KindForcedQuorum:
-		return units.Textf("quorum was forced for %s", lasted)
+		return format.Textf("quorum was forced for %s", lasted)
 	case incident.KindNoSpareVote:
-		return units.Textf("the cluster had no spare vote for %s", lasted)
+		return format.Textf("the cluster had no spare vote for %s", lasted)
 	case incident.KindPort, incident.KindDisk, incident.KindStorage:
 		return hostPastFault(i, nodes, lasted)
 	case incident.KindHADisarmed:
-		return units.Textf("HA was disarmed for %s", lasted)
+		return format.Textf("HA was disarmed for %s", lasted)
 	case incident.KindAgentAway:
-		return units.Textf("%s ran without an agent for %s", nodes, lasted)
+		return format.Textf("%s ran without an agent for %s", nodes, lasted)
 	case incident.KindHAManager:
-		return units.Textf("no HA manager worked for %s", lasted)
+		return format.Textf("no HA manager worked for %s", lasted)
 	case incident.KindHALRM:
-		return units.Textf("pve-ha-lrm on %s did not work for %s", nodes, lasted)
+		return format.Textf("pve-ha-lrm on %s did not work for %s", nodes, lasted)
 	case incident.KindHAFence, incident.KindHARecovery, incident.KindHAError:
-		return units.Textf("guests of %s were in the HA state %s for %s", nodes, string(i.HAFault), lasted)
+		return format.Textf("guests of %s were in the HA state %s for %s", nodes, string(i.HAFault), lasted)
 	}
 
 	return devicePastFault(f, i)

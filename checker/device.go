@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Device is the quorum device: its server, corosync-qnetd, and the corosync-qdevice of each node.
@@ -41,7 +41,7 @@ type DeviceNode struct {
 }
 
 // DeviceDaemon is the state of a node's corosync-qdevice.
-type DeviceDaemon = units.Enum[deviceDaemonWords]
+type DeviceDaemon = format.Enum[deviceDaemonWords]
 
 // The states of a corosync-qdevice, as in corosync.DeviceState.
 const (
@@ -52,7 +52,7 @@ const (
 )
 
 // DeviceProblem is what is wrong between a node and the quorum device. Bulletins contain its number.
-type DeviceProblem = units.Enum[deviceProblemWords]
+type DeviceProblem = format.Enum[deviceProblemWords]
 
 // The problems. From DeviceUnreachable on, the node has lost the device.
 const (

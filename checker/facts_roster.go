@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // roster has the configured nodes.
@@ -102,11 +102,11 @@ func nodeNames(nodes []NodeRef) []string {
 
 // namesAnd lists nodes, with the form of a verb that fits: "n1 is", "n1 and n2 are".
 func namesAnd(nodes []NodeRef, singular, plural string) string {
-	return listed(nodes) + " " + units.Plural(len(nodes), singular, plural)
+	return listed(nodes) + " " + format.Plural(len(nodes), singular, plural)
 }
 
 // listed returns the names of a few nodes, or the number of many.
 func listed(nodes []NodeRef) string { return phrase.Nodes(nodeNames(nodes)) }
 
 // allListed names all nodes, however many they are: "a1, a2 and b1".
-func allListed(nodes []NodeRef) string { return units.List(nodeNames(nodes)) }
+func allListed(nodes []NodeRef) string { return format.List(nodeNames(nodes)) }

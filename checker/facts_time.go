@@ -3,9 +3,9 @@ package checker
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // instant is the time of a Step.
@@ -52,7 +52,9 @@ func timingOf(effective totem.Timeouts, cutAfter time.Duration) timing {
 func (t *timing) share(s float64) time.Duration { return time.Duration(s * float64(t.token)) }
 
 // tokenShare returns a time as a share of the token timeout.
-func (t *timing) tokenShare(d time.Duration) units.Share { return units.Share(units.Ratio(d, t.token)) }
+func (t *timing) tokenShare(d time.Duration) format.Share {
+	return format.Share(format.Ratio(d, t.token))
+}
 
 // warnAfter returns how long an outage without another link may last before it is a warning: as long as is certainly
 // safe, but at least five intervals.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 )
 
 // forecastScene is the forecast for a lossy line between two sites.

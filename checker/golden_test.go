@@ -13,8 +13,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/checker/margin"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -48,7 +48,7 @@ var scenes = map[string]func(*testing.T) checker.Report{
 		addWindows(s)
 		withHA(s, proxmox.HAArmed, "a2 b1")
 		s.in.Lint = []checker.Finding{{
-			Code: "bond-lacp-slow", Severity: checker.Warning, Subject: "bond0", Title: units.TextOf("link 0 runs over bond bond0 with the slow LACP rate"), Advice: "set bond-lacp-rate fast",
+			Code: "bond-lacp-slow", Severity: checker.Warning, Subject: "bond0", Title: format.TextOf("link 0 runs over bond bond0 with the slow LACP rate"), Advice: "set bond-lacp-rate fast",
 		}}
 		s.run(20 * time.Second)
 		s.cutSite()

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -62,7 +62,7 @@ func (u Until) imminent() bool { return u.Latest.Duration() < 2*time.Second }
 func (u Until) String() string {
 	low, high := max(0, u.Earliest.Duration()), max(0, u.Latest.Duration())
 	if high-low < 2*time.Second {
-		return units.Whole(max(0, u.Likely.Duration()))
+		return format.Whole(max(0, u.Likely.Duration()))
 	}
 	return fmt.Sprintf("%.0f to %.0f s", low.Round(time.Second).Seconds(), high.Round(time.Second).Seconds())
 }
@@ -84,7 +84,7 @@ func (t ResetCost) String() string {
 	switch {
 	case t.In == nil:
 	case t.In.Latest <= 0:
-		text = allListed(t.Resets) + units.Plural(len(t.Resets), " has", " have") + " probably been fenced by now"
+		text = allListed(t.Resets) + format.Plural(len(t.Resets), " has", " have") + " probably been fenced by now"
 	default:
 		text += " in " + t.In.String()
 	}
@@ -100,13 +100,13 @@ func (t ResetCost) After(deadline Seconds) string {
 	}
 	later := max((t.In.Earliest - deadline).Duration().Round(step), step)
 
-	return fmt.Sprintf("%s will be fenced about %s after the deadline%s", allListed(t.Resets), units.Whole(later), t.guestsText())
+	return fmt.Sprintf("%s will be fenced about %s after the deadline%s", allListed(t.Resets), format.Whole(later), t.guestsText())
 }
 
 // guestsText says what becomes of the guests, for the end of a clause.
 func (t ResetCost) guestsText() (text string) {
 	if t.Guests > 0 {
-		text += fmt.Sprintf(": %d %s down", t.Guests, units.Plural(t.Guests, "guest goes", "guests go"))
+		text += fmt.Sprintf(": %d %s down", t.Guests, format.Plural(t.Guests, "guest goes", "guests go"))
 	}
 	if t.Restarts > 0 {
 		text += fmt.Sprintf(", HA restarts %d", t.Restarts)

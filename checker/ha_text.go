@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -170,9 +170,9 @@ func systemctl(args ...string) incident.Command {
 	return append(incident.Command{"systemctl"}, args...)
 }
 
-func guestsGo(n int) units.Text {
+func guestsGo(n int) format.Text {
 	if n == 0 {
-		return units.Text{}
+		return format.Text{}
 	}
-	return units.Textf("%d %s down with it", n, units.Plural(n, "guest goes", "guests go"))
+	return format.Textf("%d %s down with it", n, format.Plural(n, "guest goes", "guests go"))
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // An account has the parts of an incident's title.
@@ -19,14 +19,14 @@ type account struct {
 }
 
 // add appends an effect, unless its text is empty.
-func (a *account) add(kind incident.EffectKind, text units.Text) {
+func (a *account) add(kind incident.EffectKind, text format.Text) {
 	if !text.IsZero() {
 		a.effects = append(a.effects, incident.Effect{Kind: kind, Text: text})
 	}
 }
 
-func (a account) effectTexts() []units.Text {
-	texts := make([]units.Text, len(a.effects))
+func (a account) effectTexts() []format.Text {
+	texts := make([]format.Text, len(a.effects))
 	for k, e := range a.effects {
 		texts[k] = e.Text
 	}
@@ -35,7 +35,7 @@ func (a account) effectTexts() []units.Text {
 }
 
 // title returns all parts in one sentence, which is made when somebody reads it.
-func (a account) title() units.Text { return units.Textf("%s", a) }
+func (a account) title() format.Text { return format.Textf("%s", a) }
 
 func (a account) String() string {
 	clauses := []string{a.fault.Text.String()}

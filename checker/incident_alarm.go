@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // This file words the two ends of a fault that come before the end of its incident: the all-clear, and the removal of its place.
@@ -19,7 +19,7 @@ func ringSettled(f *facts) bool {
 }
 
 // allClear says that the danger of an incident is over, and who has quorum. It is empty if it is not.
-func allClear(f *facts, i *Incident) []units.Text {
+func allClear(f *facts, i *Incident) []format.Text {
 	a := &i.Alarm
 
 	// A larger fault may have taken over its paths, and keep its nodes away.
@@ -31,19 +31,19 @@ func allClear(f *facts, i *Incident) []units.Text {
 	members, missing := groupOf(f, f.refs(f.daemon.members)), groupOf(f, nonMembers(f))
 	countedDown := slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return !r.Since.Before(a.Since()) })
 
-	var over units.Text
+	var over format.Text
 	switch {
 	case len(missing.Nodes) > 0:
-		over = units.Textf("this fault has ended, but %s %s still missing", missing, missing.verb("is", "are"))
+		over = format.Textf("this fault has ended, but %s %s still missing", missing, missing.verb("is", "are"))
 	case a.Divided:
-		over = units.TextOf("the cluster is whole again")
+		over = format.TextOf("the cluster is whole again")
 	case countedDown:
-		over = units.TextOf("no watchdog counts down any more")
+		over = format.TextOf("no watchdog counts down any more")
 	default:
-		over = units.TextOf("the cluster did not split")
+		over = format.TextOf("the cluster did not split")
 	}
 
-	return []units.Text{over, units.Textf("%s %s quorum", members.after(f, missing), members.verb("has", "have"))}
+	return []format.Text{over, format.Textf("%s %s quorum", members.after(f, missing), members.verb("has", "have"))}
 }
 
 // removedAccount describes an incident whose place has left corosync.conf. It keeps the last words for the fault, which
@@ -56,9 +56,9 @@ func removedAccount(f *facts, i *Incident) account {
 	gone := slices.DeleteFunc(slices.Concat(where.Nodes, where.Across), func(n NodeRef) bool { return f.node(n.ID) != nil })
 
 	if len(gone) > 0 {
-		a.add(incident.EffectOther, units.Textf("%s removed from the cluster", namesAnd(gone, "was", "were")))
+		a.add(incident.EffectOther, format.Textf("%s removed from the cluster", namesAnd(gone, "was", "were")))
 	} else if i.Place.Link != incident.AllLinks {
-		a.add(incident.EffectOther, units.Textf("link %d was removed from the cluster", i.Place.Link))
+		a.add(incident.EffectOther, format.Textf("link %d was removed from the cluster", i.Place.Link))
 	}
 
 	return a

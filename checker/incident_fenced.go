@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // This file decides whether an incident may say that a node was not fenced. The countdowns of one outage can belong to
@@ -40,10 +40,10 @@ func (r *Report) WithLaterFences(i Incident) Incident {
 		return i
 	}
 
-	i.Result.Cost = slices.DeleteFunc(slices.Clone(i.Result.Cost), func(t units.Text) bool { return t.String() == noneFenced })
+	i.Result.Cost = slices.DeleteFunc(slices.Clone(i.Result.Cost), func(t format.Text) bool { return t.String() == noneFenced })
 	i.Effects = slices.Clone(i.Effects)
 
-	texts := []*units.Text{&i.Title, &i.Fault.Text, &i.Fault.Past}
+	texts := []*format.Text{&i.Title, &i.Fault.Text, &i.Fault.Past}
 	for k := range i.Effects {
 		texts = append(texts, &i.Effects[k].Text)
 	}
@@ -52,7 +52,7 @@ func (r *Report) WithLaterFences(i Incident) Incident {
 			continue
 		}
 		for _, t := range texts {
-			*t = units.TextOf(strings.ReplaceAll(t.String(), x.Outcome(), x.Counted()))
+			*t = format.TextOf(strings.ReplaceAll(t.String(), x.Outcome(), x.Counted()))
 		}
 	}
 

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/base/onset"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // This file has the figures of a line, their words, and the cure.
@@ -76,17 +76,17 @@ func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bo
 	name, habit := namedPaths(where), lineHabit{line: line}
 	fault := incident.Fault{
 		Where: where,
-		Text:  units.Textf("%s %s", name, habit),
-		Past:  units.Textf("%s %s", name, lineHabit{line: line, past: true}),
+		Text:  format.Textf("%s %s", name, habit),
+		Past:  format.Textf("%s %s", name, lineHabit{line: line, past: true}),
 	}
 
 	switch tuned := i.Verdict.Tuned.After(i.Opened); {
 	case i.Tolerated && tuned:
-		fault.Text = units.Textf("the new setting works, but %s still %s", name, habit)
+		fault.Text = format.Textf("the new setting works, but %s still %s", name, habit)
 	case i.Tolerated:
-		fault.Text = units.Textf("%s %s, which Corosync tolerates", name, habit)
+		fault.Text = format.Textf("%s %s, which Corosync tolerates", name, habit)
 	case f.within(i.Helped, helpedFor):
-		fault.Text = units.Textf("the new setting has helped, but %s still %s", name, habit)
+		fault.Text = format.Textf("the new setting has helped, but %s still %s", name, habit)
 	}
 
 	return fault, true
@@ -96,7 +96,7 @@ func lineFault(f *facts, i *Incident, where incident.Target) (incident.Fault, bo
 type counted incident.Count
 
 func (c counted) String() string {
-	return fmt.Sprintf("%d of %d in %s", c.Lost, c.Sent, units.Rough(c.Over.Duration()))
+	return fmt.Sprintf("%d of %d in %s", c.Lost, c.Sent, format.Rough(c.Over.Duration()))
 }
 
 // lineHabit words what a line does, as the rest of a clause about its paths.
@@ -126,11 +126,11 @@ func (h lineHabit) String() string {
 	}
 
 	if s := h.line.Spells; s.Count > 0 {
-		what := verb("has", "had") + " gaps of up to " + units.Round(s.LongestGap.Duration())
+		what := verb("has", "had") + " gaps of up to " + format.Round(s.LongestGap.Duration())
 		if s.LongestDelay > s.LongestGap {
-			what = verb("delays", "delayed") + " packets by up to " + units.Round(s.LongestDelay.Duration())
+			what = verb("delays", "delayed") + " packets by up to " + format.Round(s.LongestDelay.Duration())
 		}
-		parts = append(parts, fmt.Sprintf("%s (%s in %s)", what, times(s.Count), units.Rough(s.Over.Duration())))
+		parts = append(parts, fmt.Sprintf("%s (%s in %s)", what, times(s.Count), format.Rough(s.Over.Duration())))
 	}
 	return strings.Join(parts, " and ")
 }
@@ -141,30 +141,30 @@ func (tell narrator) addOutlook(a *account, i *Incident) {
 
 	switch {
 	case ofLine && i.Line.TokenLoss.Telling():
-		a.add(incident.EffectOutlook, units.Textf("that costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
+		a.add(incident.EffectOutlook, format.Textf("that costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
 	case !ofLine && i.Outlook != nil && i.Outlook.TokenLoss.Telling():
-		a.add(incident.EffectOutlook, units.Textf("if this continues, Corosync loses its token %s", howOften(i.Outlook.TokenLoss)))
+		a.add(incident.EffectOutlook, format.Textf("if this continues, Corosync loses its token %s", howOften(i.Outlook.TokenLoss)))
 	}
 
 	if ofLine && i.Line.Flaps > 0 {
-		a.add(incident.EffectFlaps, units.Textf("Corosync on %s took a link down %s", tell.local.Name, times(i.Line.Flaps)))
+		a.add(incident.EffectFlaps, format.Textf("Corosync on %s took a link down %s", tell.local.Name, times(i.Line.Flaps)))
 	}
 }
 
 // tokenRisk says what follows from an incident that threatens the token.
-func tokenRisk(f *facts, i *Incident) units.Text {
+func tokenRisk(f *facts, i *Incident) format.Text {
 	switch risk := i.Verdict.Risk; {
 	case risk.PerHour > 0 && risk.High < 10*risk.Low: // A wider interval is not worth reading.
-		return units.Textf("that costs Corosync its token %s", phrase.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
+		return format.Textf("that costs Corosync its token %s", phrase.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
 	case i.Steady:
-		return units.TextOf("that costs Corosync its token now and then")
+		return format.TextOf("that costs Corosync its token now and then")
 	case i.TokenLosses > 0:
-		return units.Textf("that has cost Corosync its token %s", times(i.TokenLosses))
+		return format.Textf("that has cost Corosync its token %s", times(i.TokenLosses))
 	case !lasts(f, i):
-		return units.TextOf("it is likely to come again")
+		return format.TextOf("it is likely to come again")
 	}
 
-	return units.TextOf("that can cost Corosync its token")
+	return format.TextOf("that can cost Corosync its token")
 }
 
 // howOften words a rate.

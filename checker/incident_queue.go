@@ -8,8 +8,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -183,11 +183,11 @@ func queueFault(f *facts, q incident.Queue, where incident.Target) incident.Faul
 	}
 
 	fault := incident.Fault{Where: where}
-	fault.Past = units.Textf("%s was full: %s waited up to %s%s", name, packets, phrase.RoundWait(q.Longest), perTrip)
+	fault.Past = format.Textf("%s was full: %s waited up to %s%s", name, packets, phrase.RoundWait(q.Longest), perTrip)
 
 	fault.Text = fault.Past
 	if q.Full() {
-		fault.Text = units.Textf("%s is full: %s wait %s%s", name, packets, phrase.RoundWait(q.Wait), perTrip)
+		fault.Text = format.Textf("%s is full: %s wait %s%s", name, packets, phrase.RoundWait(q.Wait), perTrip)
 	}
 	return fault
 }
@@ -217,11 +217,11 @@ func queueOutOfSight(f *facts, i *Incident) (found bool) {
 
 // blameQueue returns the first clause of the summary of a split that a full queue causes. Before the split, that clause
 // would speak of lost contact.
-func blameQueue(f *facts, i *Incident, clause units.Text) units.Text {
+func blameQueue(f *facts, i *Incident, clause format.Text) format.Text {
 	if !f.split.Happened || f.split.Partitions[0].Basis != BasisObserved {
 		return i.Fault.Text
 	}
-	return units.Textf("%s, because %s is full", clause, queuePlace(i.Queue, i.Fault.Where))
+	return format.Textf("%s, because %s is full", clause, queuePlace(i.Queue, i.Fault.Where))
 }
 
 // queuePlace names the port that has a queue, or else its paths.
@@ -247,7 +247,7 @@ func (in worded) limitTraffic() string {
 		return fmt.Sprintf("limit the %s, or what else fills %s", q.Task, place)
 	}
 
-	began := units.Rough(max(q.TaskFor.Duration(), time.Second))
+	began := format.Rough(max(q.TaskFor.Duration(), time.Second))
 	return fmt.Sprintf("stop or limit the %s, which began %s ago, or what else fills %s", q.Task, began, place)
 }
 

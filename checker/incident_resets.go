@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -144,18 +144,18 @@ func (tell narrator) resetEffects(i *Incident, ofNode bool) []incident.Effect {
 		switch {
 		case n != nil && (ofNode || !tell.outcomeAnnounces(i, n)):
 			if counting++; counting <= mostResetClauses {
-				running.add(incident.EffectCountdown, units.TextOf(n.Countdown()))
+				running.add(incident.EffectCountdown, format.TextOf(n.Countdown()))
 				running.add(incident.EffectGuests, guestsGo(r.Guests))
 			}
 		case r.Since.Before(i.Returned) && lasts(tell.facts, i): // It belongs to the last time.
 		case r.WentDown():
-			ended.add(incident.EffectReset, units.TextOf(r.Outcome()))
+			ended.add(incident.EffectReset, format.TextOf(r.Outcome()))
 			down = append(down, r)
 		case r.State == incident.ResetPrevented && ofNode && newest && !stoppedAgain:
 			if mayBeFenced(tell.facts, r.Node, r.Since) {
-				ended.add(incident.EffectReset, units.TextOf(r.Counted()))
+				ended.add(incident.EffectReset, format.TextOf(r.Counted()))
 			} else {
-				ended.add(incident.EffectReset, units.TextOf(r.Outcome()))
+				ended.add(incident.EffectReset, format.TextOf(r.Outcome()))
 			}
 		}
 	}
@@ -175,16 +175,16 @@ func (tell narrator) outcomeAnnounces(i *Incident, n *HANode) bool {
 }
 
 // moreNodes returns the clause about those of n nodes that a title does not name, if there are any.
-func moreNodes(n int, state string) units.Text {
+func moreNodes(n int, state string) format.Text {
 	rest := n - mostResetClauses
 	if rest <= 0 {
-		return units.Text{}
+		return format.Text{}
 	}
-	return units.Textf("%d more %s %s", rest, units.Plural(rest, "node is", "nodes are"), state)
+	return format.Textf("%d more %s %s", rest, format.Plural(rest, "node is", "nodes are"), state)
 }
 
 // guestsWent returns the clause about the guests of nodes that went down, if they had any.
-func guestsWent(down []incident.Reset) units.Text {
+func guestsWent(down []incident.Reset) format.Text {
 	guests, restarted := 0, 0
 	for _, r := range down {
 		guests += r.Guests
@@ -193,9 +193,9 @@ func guestsWent(down []incident.Reset) units.Text {
 
 	switch {
 	case guests == 0:
-		return units.Text{}
+		return format.Text{}
 	case restarted == 0:
-		return units.Textf("%s went down", units.Count(guests, "guest"))
+		return format.Textf("%s went down", format.Count(guests, "guest"))
 	}
-	return units.Textf("%s went down, and HA started %d of them elsewhere", units.Count(guests, "guest"), restarted)
+	return format.Textf("%s went down, and HA started %d of them elsewhere", format.Count(guests, "guest"), restarted)
 }

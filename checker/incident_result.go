@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // This file records what a cut has come to, and what it has cost.
@@ -249,32 +249,32 @@ func noteOtherSide(f *facts, i *Incident, open []Incident) {
 }
 
 // costOf words what an incident has cost. It is empty if the cluster was never divided.
-func costOf(f *facts, i *Incident) []units.Text {
+func costOf(f *facts, i *Incident) []format.Text {
 	r := &i.Result
-	forced := units.Rough(max(time.Second, r.ForcedFor.Duration()))
-	stopped := units.Rough(max(time.Second, r.StoppedFor.Duration()))
+	forced := format.Rough(max(time.Second, r.ForcedFor.Duration()))
+	stopped := format.Rough(max(time.Second, r.StoppedFor.Duration()))
 
-	var first units.Text
+	var first format.Text
 	switch who := groupOf(f, r.Stopped); {
 	case r.BothSides && r.ForcedFor > 0:
-		first = units.Textf("both sides%s had quorum for %s: look for guests that ran twice", probably(!r.BothSeen), forced)
+		first = format.Textf("both sides%s had quorum for %s: look for guests that ran twice", probably(!r.BothSeen), forced)
 	case r.BothSides:
-		first = units.Textf("both sides had quorum: look for guests that ran twice")
+		first = format.Textf("both sides had quorum: look for guests that ran twice")
 	case r.ForcedFor > 0:
-		first = units.Textf("quorum was forced for %s: if the other side ran, guests may have run twice", forced)
+		first = format.Textf("quorum was forced for %s: if the other side ran, guests may have run twice", forced)
 	case len(r.Stopped) == 0, i.Cause.Own(): // The fault of a node itself says more than its missing quorum.
 		return nil
 	case wereOff(i):
-		return []units.Text{units.Textf("%s %s down for %s", who, who.verb("was", "were"), stopped)}
+		return []format.Text{format.Textf("%s %s down for %s", who, who.verb("was", "were"), stopped)}
 	default:
-		first = units.Textf("%s%s had no quorum for %s", who, probably(r.Presumed), stopped)
+		first = format.Textf("%s%s had no quorum for %s", who, probably(r.Presumed), stopped)
 	}
 
 	if resets := resetCostOf(f, i); !resets.IsZero() {
-		return []units.Text{first, resets}
+		return []format.Text{first, resets}
 	}
 
-	return []units.Text{first}
+	return []format.Text{first}
 }
 
 // wereOff reports whether all nodes that an incident has stopped went down by themselves, before their watchdogs ran out.
@@ -291,7 +291,7 @@ func wereOff(i *Incident) bool {
 }
 
 // resetCostOf says which nodes were reset. It is empty if that is not known.
-func resetCostOf(f *facts, i *Incident) units.Text {
+func resetCostOf(f *facts, i *Incident) format.Text {
 	var reset []NodeRef
 	presumed := false
 	for _, r := range i.Resets {
@@ -306,10 +306,10 @@ func resetCostOf(f *facts, i *Incident) units.Text {
 
 	switch {
 	case len(reset) > 0:
-		return units.Textf("%s%s fenced", namesAnd(reset, "was", "were"), probably(presumed))
+		return format.Textf("%s%s fenced", namesAnd(reset, "was", "were"), probably(presumed))
 	case f.ha != nil && f.ha.Known && !slices.ContainsFunc(f.nodes, doubted):
-		return units.TextOf(noneFenced)
+		return format.TextOf(noneFenced)
 	}
 
-	return units.Text{}
+	return format.Text{}
 }

@@ -3,17 +3,17 @@ package checker
 import (
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // atStake describes what would happen if the paths of an incident failed altogether, from the present members. It is
 // empty if one of its sides has no members.
-func atStake(f *facts, i *Incident) units.Text {
+func atStake(f *facts, i *Incident) format.Text {
 	if !f.clustered {
-		return units.Text{}
+		return format.Text{}
 	}
 	if slices.ContainsFunc(f.deadPairs, func(p pair) bool { return i.Place.Separates(p[0], p[1]) }) {
-		return units.Textf("the token does not take this path now, but the next change of the ring would expel a node")
+		return format.Textf("the token does not take this path now, but the next change of the ring would expel a node")
 	}
 
 	var here, there []uint32
@@ -33,11 +33,11 @@ func atStake(f *facts, i *Incident) units.Text {
 
 	switch {
 	case len(here) == 0 || len(there) == 0:
-		return units.Text{}
+		return format.Text{}
 	case bystanders && len(i.Across) > 0:
-		return units.Textf("if it fails, other nodes still reach both ends, so the ring may re-form again and again")
+		return format.Textf("if it fails, other nodes still reach both ends, so the ring may re-form again and again")
 	}
-	return units.Textf("if it fails, %s", wouldSplit(f, here, there))
+	return format.Textf("if it fails, %s", wouldSplit(f, here, there))
 }
 
 // wouldSplit describes two sides that lose each other while each keeps the path to the quorum device that it has now.

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // A narrator words the incidents of paths and hosts. What it says about one can depend on the others.
@@ -39,7 +39,7 @@ func (tell narrator) account(i *Incident, paths incident.Target) account {
 		a.add(incident.EffectSecondFault, portsBehind(tell.facts, paths))
 	}
 	if i.TokenLosses > 0 {
-		a.add(incident.EffectTokenLost, units.Textf("Corosync lost the token %s", times(i.TokenLosses)))
+		a.add(incident.EffectTokenLost, format.Textf("Corosync lost the token %s", times(i.TokenLosses)))
 	}
 	if !outcome.IsZero() {
 		a.add(incident.EffectOutcome, outcome)
@@ -61,15 +61,15 @@ func withCourse(f *facts, i *Incident, fault incident.Fault) incident.Fault {
 
 	if flaps := v.Kind == policy.Cut && i.Place.Link != incident.AllLinks && v.Expected(f.now); flaps && !i.Cause.Own() {
 		return faultOf(fault.Where, "%s is flapping: it went down %s in %s", "%s went down %s in %s",
-			namedPaths(fault.Where), times(course.Count), units.Rough(course.Began.Sub(course.First)))
+			namedPaths(fault.Where), times(course.Count), format.Rough(course.Began.Sub(course.First)))
 	}
 	if course.Count < 2 || hasFigure(i) || v.Kind == policy.Cut || v.Kind == policy.Flap {
 		return fault
 	}
 
-	const format = "%s, %s in %s"
-	count, within := times(course.Count), units.Rough(course.Last.Sub(course.First))
-	fault.Text, fault.Past = units.Textf(format, fault.Text, count, within), units.Textf(format, fault.Past, count, within)
+	const layout = "%s, %s in %s"
+	count, within := times(course.Count), format.Rough(course.Last.Sub(course.First))
+	fault.Text, fault.Past = format.Textf(layout, fault.Text, count, within), format.Textf(layout, fault.Past, count, within)
 
 	return fault
 }
@@ -84,7 +84,7 @@ func isOver(f *facts, i *Incident) bool {
 // addProspects adds what may follow from a fault that lasts, and has not divided the cluster.
 func (tell narrator) addProspects(a *account, i *Incident) {
 	if tell.ring.unsettled {
-		a.add(incident.EffectUnsettled, units.Textf("the ring forms again and again"))
+		a.add(incident.EffectUnsettled, format.Textf("the ring forms again and again"))
 	}
 	if len(i.Place.Side) == 0 {
 		return
@@ -92,11 +92,11 @@ func (tell narrator) addProspects(a *account, i *Incident) {
 
 	lastLink := onLastLink(tell.facts, i, tell.open)
 	if lastLink {
-		a.add(incident.EffectLastLink, units.Textf("it is the last working link there"))
+		a.add(incident.EffectLastLink, format.Textf("it is the last working link there"))
 	}
 	tell.addOutlook(a, i)
 	if i.Cause == incident.Flows && i.Verdict.Seen.Recurs(tell.now) {
-		a.add(incident.EffectFlaps, units.Textf("Corosync's packets use it: the link went down %s", times(i.Verdict.Seen.Count)))
+		a.add(incident.EffectFlaps, format.Textf("Corosync's packets use it: the link went down %s", times(i.Verdict.Seen.Count)))
 	}
 	if (lastLink || i.Place.Link == incident.AllLinks) && i.Severity >= Warning && !i.Cause.Own() {
 		a.add(incident.EffectAtStake, atStake(tell.facts, i))
@@ -105,7 +105,7 @@ func (tell narrator) addProspects(a *account, i *Incident) {
 
 // faultOf returns a fault whose clause has one format for the present and one for the past, with the same arguments.
 func faultOf(where incident.Target, present, past string, args ...any) incident.Fault {
-	return incident.Fault{Where: where, Text: units.Textf(present, args...), Past: units.Textf(past, args...)}
+	return incident.Fault{Where: where, Text: format.Textf(present, args...), Past: format.Textf(past, args...)}
 }
 
 // pathFault describes a fault of paths. silent says that nothing passes on them at present.
@@ -176,8 +176,8 @@ func silenceFault(f *facts, i *Incident, where incident.Target) (fault incident.
 
 	a, b := groupOf(f, where.Nodes), groupOf(f, where.Across)
 	if lost != nil && len(a.Nodes) < len(b.Nodes) {
-		fault.Text = units.Textf("%s %s %s", a, a.verb("is", "are"), absence(f, a))
-		fault.Past = units.Textf("%s %s down or cut off", a, a.verb("was", "were"))
+		fault.Text = format.Textf("%s %s %s", a, a.verb("is", "are"), absence(f, a))
+		fault.Past = format.Textf("%s %s down or cut off", a, a.verb("was", "were"))
 	} else {
 		fault = faultOf(where, "%s lost contact with %s", "%s had no contact with %s", a, b)
 	}
@@ -233,17 +233,17 @@ func nodeFault(f *facts, i *Incident) incident.Fault {
 
 // outcomeAcross returns the outcome of the present cut across the incident's place. It is empty if there is none, or if a newer incident has cut the
 // last link.
-func (tell narrator) outcomeAcross(i *Incident) units.Text {
+func (tell narrator) outcomeAcross(i *Incident) format.Text {
 	newer := slices.ContainsFunc(tell.open, func(o Incident) bool {
 		return o.Began().After(i.Began()) && (i.Place.Inside || slices.Equal(o.Place.Side, i.Place.Side))
 	})
 	if newer || len(i.Place.Side) == 0 {
-		return units.Text{}
+		return format.Text{}
 	}
 	if divides(tell.facts, i) {
 		return tell.split.Text
 	}
-	return units.Text{}
+	return format.Text{}
 }
 
 // divides reports whether the incident lies between this node and another side, or between members that cannot agree on a ring.

@@ -10,9 +10,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
-	"github.com/quorumwatch/quorumwatch/probe/knock"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/route"
+	"github.com/quorumwatch/quorumwatch/probe/tcpprobe"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -29,7 +29,7 @@ type Input struct {
 	KeyErr        string             // why the key for probes cannot be used; the last good one stays in force, and without one nothing is probed
 	Status        corosync.Status
 	Paths         []Observation // any order; Step does not keep the slice
-	DevicePath    knock.Path    // to the server of the quorum device; the zero value: not probed
+	DevicePath    tcpprobe.Path // to the server of the quorum device; the zero value: not probed
 	Views         []PeerView    // newest of each peer, any order
 	Host          HostPauses
 	Counters      []counters.Counter // of this host that rose in the last 10 s (counters.Rises)

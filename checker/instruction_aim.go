@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // aim chooses the paths that an instruction is about, and the trouble that it must end there. The paths of an incident are

@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // This file has the words of all instructions. It sees nothing but their values.
 
 // instructionText returns the words of an instruction, which are made when somebody reads them.
-func instructionText(in incident.Instruction) units.Text { return units.Textf("%s", worded(in)) }
+func instructionText(in incident.Instruction) format.Text { return format.Textf("%s", worded(in)) }
 
 // worded is an Instruction that can put itself into words.
 type worded incident.Instruction
@@ -123,7 +123,7 @@ func (in worded) orFenced(w wording) wording {
 	return w
 }
 
-func (in worded) timeLeft() string { return units.Whole(in.Deadline.Duration().Truncate(time.Second)) }
+func (in worded) timeLeft() string { return format.Whole(in.Deadline.Duration().Truncate(time.Second)) }
 
 // commands returns the commands as one line for a shell.
 func (in worded) commands() string {

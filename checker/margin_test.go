@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/margin"
+	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
 )
 
 // withMargin adds a margin from the virtual token to every Input. gap and worst are the median and the worst token gap of its rings in the

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Outcome is the effect of the present cuts: what has happened, or what will happen if they last.
@@ -20,14 +20,14 @@ type Outcome struct {
 	// Undecided are the nodes of which this node cannot know that: the quorum device decides, or the ring cannot agree.
 	Undecided []NodeRef `json:"undecided,omitempty"`
 
-	Transitive   bool       `json:"transitive"`           // false: some nodes reach both sides; the ring cannot agree and re-forms again and again
-	TokenLossIn  Seconds    `json:"token_loss_in"`        // earliest, from now; 0: due or over
-	MembershipIn Seconds    `json:"membership_in"`        // earliest new membership without the other side
-	ResetCost    *ResetCost `json:"reset_cost,omitempty"` // cost of the resets; absent: Proxmox VE's HA is unknown
-	Text         units.Text `json:"text"`
+	Transitive   bool        `json:"transitive"`           // false: some nodes reach both sides; the ring cannot agree and re-forms again and again
+	TokenLossIn  Seconds     `json:"token_loss_in"`        // earliest, from now; 0: due or over
+	MembershipIn Seconds     `json:"membership_in"`        // earliest new membership without the other side
+	ResetCost    *ResetCost  `json:"reset_cost,omitempty"` // cost of the resets; absent: Proxmox VE's HA is unknown
+	Text         format.Text `json:"text"`
 
 	// Effect is Text without the opening that says whether it has happened. An older agent leaves it empty.
-	Effect units.Text `json:"effect,omitzero"`
+	Effect format.Text `json:"effect,omitzero"`
 }
 
 // Partition is one set of nodes that reach each other.
@@ -52,7 +52,7 @@ type Partition struct {
 }
 
 // Basis says where a statement comes from.
-type Basis = units.Enum[basisWords]
+type Basis = format.Enum[basisWords]
 
 // The values of a Basis.
 const (
@@ -80,26 +80,26 @@ func (o *Outcome) Verb(p Partition) string {
 	}
 	switch {
 	case p.Basis == BasisObserved:
-		return units.Plural(n, "has ", "have ") + pick("quorum", "no quorum")
+		return format.Plural(n, "has ", "have ") + pick("quorum", "no quorum")
 	case p.Basis == BasisUnknown && past:
 		return "may have lost quorum"
 	case p.Basis == BasisUnknown:
 		return "may lose quorum"
 	case past:
-		return units.Plural(n, "probably has ", "probably have ") + pick("quorum", "no quorum")
+		return format.Plural(n, "probably has ", "probably have ") + pick("quorum", "no quorum")
 	case p.Certain:
-		return pick("keep", "lose") + units.Plural(n, "s quorum", " quorum")
+		return pick("keep", "lose") + format.Plural(n, "s quorum", " quorum")
 	}
 	return "will probably " + pick("keep quorum", "lose quorum")
 }
 
 // setEffect sets Effect and Text.
-func (o *Outcome) setEffect(effect units.Text) {
+func (o *Outcome) setEffect(effect format.Text) {
 	o.Effect = effect
 	if o.Happened {
-		o.Text = units.Textf("the cluster has split: %s", effect)
+		o.Text = format.Textf("the cluster has split: %s", effect)
 	} else {
-		o.Text = units.Textf("if this lasts: %s", effect)
+		o.Text = format.Textf("if this lasts: %s", effect)
 	}
 }
 
@@ -134,7 +134,7 @@ func (o sides) clause(p Partition) string {
 	for k, n := range p.Nodes {
 		each[k] = n.Name
 	}
-	names := units.List(each)
+	names := format.List(each)
 
 	switch {
 	case p.WithDevice > 0:

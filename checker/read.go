@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -147,7 +147,7 @@ func virtualToken(m *Margin, now time.Time) (usable *Margin, reason string) {
 	case !m.Known:
 		return nil, m.Reason
 	case m.Coverage < enough:
-		return nil, "too few paths are known (" + units.Percent(m.Coverage) + "): agents on the other nodes are missing"
+		return nil, "too few paths are known (" + format.Percent(m.Coverage) + "): agents on the other nodes are missing"
 	case now.Sub(m.At) > fresh:
 		return nil, "the simulation could not keep up"
 	}

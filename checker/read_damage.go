@@ -2,7 +2,7 @@ package checker
 
 import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // An incident follows one fault over time, and keeps its place. An instruction must fit the network as it is now, with

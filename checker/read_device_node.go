@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
-	"github.com/quorumwatch/quorumwatch/probe/knock"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+	"github.com/quorumwatch/quorumwatch/probe/tcpprobe"
 )
 
 // This file judges one node and the quorum device. The evidence is, best first: the local daemon and the local probes,
@@ -50,7 +50,7 @@ func deviceNode(f *facts, m *deviceState) DeviceNode {
 		return DeviceNode{}
 	}
 
-	return judgeDevice(f, m, countedDeviceNode(f, m.Node), knock.Path{})
+	return judgeDevice(f, m, countedDeviceNode(f, m.Node), tcpprobe.Path{})
 }
 
 // ownDeviceNode judges this node.
@@ -106,13 +106,13 @@ func deviceOwesVote(f *facts) bool {
 }
 
 // judgeDevice completes n, which has the state of the daemon, with the probes of the path.
-func judgeDevice(f *facts, m *deviceState, n DeviceNode, path knock.Path) DeviceNode {
+func judgeDevice(f *facts, m *deviceState, n DeviceNode, path tcpprobe.Path) DeviceNode {
 	connected := n.Daemon == DeviceDaemonConnected
 
 	// Probes that fail while the daemon gets answers meet a filter, and prove nothing.
-	failing := path.State == knock.Silent || path.State == knock.Closed
+	failing := path.State == tcpprobe.Silent || path.State == tcpprobe.Closed
 	if failing && connected && (path.Answered.IsZero() || n.Heard.After(path.Since)) {
-		path = knock.Path{}
+		path = tcpprobe.Path{}
 	}
 
 	n.Path = devicePathState(path)
@@ -126,9 +126,9 @@ func judgeDevice(f *facts, m *deviceState, n DeviceNode, path knock.Path) Device
 		setDeviceProblem(f, m, DeviceStopped, f.now)
 	case n.Path == PathDown && n.Daemon == DeviceDaemonUnknown && path.Answered.IsZero():
 		n.Reaches = Unknown
-	case path.State == knock.Silent:
+	case path.State == tcpprobe.Silent:
 		setDeviceProblem(f, m, DeviceUnreachable, path.Since)
-	case path.State == knock.Closed:
+	case path.State == tcpprobe.Closed:
 		setDeviceProblem(f, m, DeviceClosed, path.Since)
 	case n.Daemon == DeviceDaemonUnknown:
 		n.Reaches = Unknown
@@ -169,11 +169,11 @@ func lesserDeviceProblem(n DeviceNode) DeviceProblem {
 	return DeviceFine
 }
 
-func devicePathState(path knock.Path) PathState {
+func devicePathState(path tcpprobe.Path) PathState {
 	switch {
-	case path.State == knock.Unknown:
+	case path.State == tcpprobe.Unknown:
 		return PathUnknown
-	case path.State != knock.Open:
+	case path.State != tcpprobe.Open:
 		return PathDown
 	case path.Lossy:
 		return PathDegraded

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -20,7 +20,7 @@ func (m *haState) addResets(o *Outcome, f *facts, fences []nodeFence) {
 	if len(o.Loses) > 0 {
 		o.ResetCost = m.resetCost(f, fences)
 		if len(o.ResetCost.Resets) > 0 {
-			o.setEffect(units.Textf("%s; %s", o.Effect, *o.ResetCost))
+			o.setEffect(format.Textf("%s; %s", o.Effect, *o.ResetCost))
 		}
 	}
 
@@ -29,7 +29,7 @@ func (m *haState) addResets(o *Outcome, f *facts, fences []nodeFence) {
 		return !slices.ContainsFunc(fences, func(x nodeFence) bool { return x.out.Node == n.Name && x.out.Armed == Yes })
 	})
 	if len(armed) > 0 {
-		o.setEffect(units.Textf("%s; without quorum, %s would be fenced about a minute after the cut", o.Effect, allListed(armed)))
+		o.setEffect(format.Textf("%s; without quorum, %s would be fenced about a minute after the cut", o.Effect, allListed(armed)))
 	}
 }
 

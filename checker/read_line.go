@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/onset"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// This file reads what a line is known to do. Package internal/agent/lines finds the line.
+// This file reads what a line is known to do. Package checker/risk/lines finds the line.
 
 // surveyAge is the greatest age of a usable survey.
 const surveyAge = 15 * time.Minute

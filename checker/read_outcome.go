@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // readOutcome judges who has quorum, and who will have it if the present faults last. The Outcome is nil if the
@@ -42,17 +42,17 @@ func readOutcome(f *facts) (*Outcome, []pair) {
 	if d.tangled {
 		o.setEffect(tangleText(f, d))
 	} else {
-		o.setEffect(units.Textf("%s", sides{*o, expectedVotes(f)}))
+		o.setEffect(format.Textf("%s", sides{*o, expectedVotes(f)}))
 	}
 	return o, d.deadPairs
 }
 
 // tangleText describes members that cannot agree on a ring.
-func tangleText(f *facts, d division) units.Text {
+func tangleText(f *facts, d division) format.Text {
 	first := d.deadPairs[0]
-	text := units.Textf("%s and %s cannot reach each other", f.nodeName(first[0]), f.nodeName(first[1]))
+	text := format.Textf("%s and %s cannot reach each other", f.nodeName(first[0]), f.nodeName(first[1]))
 	if more := len(d.deadPairs) - 1; more > 0 {
-		text.Addf(" (nor can %d more %s)", more, units.Plural(more, "pair", "pairs"))
+		text.Addf(" (nor can %d more %s)", more, format.Plural(more, "pair", "pairs"))
 	}
 	text.Addf(", but other nodes reach both, so the ring cannot agree: it will re-form again and again, and may expel any of them")
 	return text

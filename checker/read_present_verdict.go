@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // A nextVerdict is what the costs of the next failures alone say.
@@ -20,7 +20,7 @@ type nextVerdict struct {
 // prospectVerdict judges the costs of the next failures.
 func prospectVerdict(p *whatif.Prospect, oneLinkAccepted bool) nextVerdict {
 	verdict := func(state Safety, ground Ground, reason, detail string) nextVerdict {
-		return nextVerdict{state, ground, headline{reason: units.TextOf(reason), detail: units.TextOf(detail)}}
+		return nextVerdict{state, ground, headline{reason: format.TextOf(reason), detail: format.TextOf(detail)}}
 	}
 
 	// ifFirst words the worst failure that meets one of the conditions, the first condition first.
@@ -86,14 +86,14 @@ func firstFaults(faults []string) string {
 
 	more := len(faults) - most
 
-	return fmt.Sprintf("%s, and %s (and %d more %s)", faults[0], faults[1], more, units.Plural(more, "fault", "faults"))
+	return fmt.Sprintf("%s, and %s (and %d more %s)", faults[0], faults[1], more, format.Plural(more, "fault", "faults"))
 }
 
 // ifFails words a failure and its cost.
 func ifFails(f *NextFailure) string {
 	text := fmt.Sprintf("if %s fails, %s", phrase.Element(f.Name), f.Now.Text)
 	if f.Now.Guests > 0 {
-		text += fmt.Sprintf("; %d %s down", f.Now.Guests, units.Plural(f.Now.Guests, "guest goes", "guests go"))
+		text += fmt.Sprintf("; %d %s down", f.Now.Guests, format.Plural(f.Now.Guests, "guest goes", "guests go"))
 	}
 
 	return text
@@ -127,7 +127,7 @@ func survival(p *whatif.Prospect, oneLinkAccepted bool, who string) string {
 		joint = ", and "
 	}
 
-	return hosts + joint + phrase.Few(fatal) + units.Plural(len(fatal), " is a single point", " are single points") + " of failure"
+	return hosts + joint + phrase.Few(fatal) + format.Plural(len(fatal), " is a single point", " are single points") + " of failure"
 }
 
 // survivesHosts words which nodes and sites may fail, and reports whether some must not.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // localRing is the state of the ring that this node is in, with its history.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/margin"
+	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
 )
 
 // This file explains why a peer is silent. Probes alone cannot distinguish a dead path from a dead agent, so a cut

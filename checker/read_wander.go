@@ -3,7 +3,7 @@ package checker
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // The wait on a shared line wanders: it rises and falls all day, and never ends. Near the limit of a full queue, each swing

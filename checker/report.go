@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/margin"
-	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/route"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
@@ -248,7 +248,7 @@ type Drop struct {
 
 // Parts of a Report that other packages define.
 type (
-	Seconds     = units.Seconds
+	Seconds     = format.Seconds
 	Severity    = incident.Severity
 	Finding     = finding.Finding
 	Incident    = incident.Incident
@@ -280,7 +280,7 @@ const (
 )
 
 // Reach is the state of a peer over all links, according to the probes.
-type Reach = units.Enum[reachWords]
+type Reach = format.Enum[reachWords]
 
 // The values of a Reach.
 const (
@@ -292,7 +292,7 @@ const (
 )
 
 // Agent is the state of a peer's agent.
-type Agent = units.Enum[agentWords]
+type Agent = format.Enum[agentWords]
 
 // The values of an Agent.
 const (
@@ -303,7 +303,7 @@ const (
 )
 
 // PathState is the judgement of one path.
-type PathState = units.Enum[pathWords]
+type PathState = format.Enum[pathWords]
 
 // The states of a path, as in bulletins.
 const (
@@ -314,7 +314,7 @@ const (
 )
 
 // KnetState is the state of a link in the local knet.
-type KnetState = units.Enum[knetWords]
+type KnetState = format.Enum[knetWords]
 
 // The states of a knet link.
 const (
@@ -324,7 +324,7 @@ const (
 )
 
 // Direction names a direction of a path as seen from here.
-type Direction = units.Enum[directionWords]
+type Direction = format.Enum[directionWords]
 
 // The directions.
 const (

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // The values of Corosync.State that views treat specially.
@@ -30,7 +30,7 @@ var daemonNames = []string{
 func buildCorosync(f *facts) Corosync {
 	s := &f.in.Status
 	c := Corosync{
-		State:       units.Word(daemonNames, int(s.Daemon)),
+		State:       format.Word(daemonNames, int(s.Daemon)),
 		Reason:      s.Reason,
 		Since:       s.Since,
 		Version:     s.Software,

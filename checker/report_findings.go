@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // tracked is how long a finding has held.
@@ -40,7 +40,7 @@ func settleFindings(
 			found.Headline = found.Title
 		}
 		for _, detail := range found.Details {
-			found.Title = units.Textf("%s; %s", found.Title, detail)
+			found.Title = format.Textf("%s; %s", found.Title, detail)
 		}
 		found.Runbook = entry.Runbook()
 		found.Incident = cmp.Or(found.Incident, tell.incidentOf(&found, entry))

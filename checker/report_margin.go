@@ -3,8 +3,8 @@ package checker
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/margin"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // buildMargin returns how far the token was from its timeout.
@@ -41,7 +41,7 @@ func buildMargin(f *facts) Margin {
 }
 
 // marginAfter returns the share of the token timeout that a gap leaves.
-func marginAfter(gap, token time.Duration) float64 { return 1 - min(1, units.Ratio(gap, token)) }
+func marginAfter(gap, token time.Duration) float64 { return 1 - min(1, format.Ratio(gap, token)) }
 
 // basisGaps is the basis of a margin computed from the delivery gaps of the paths. Only the best link to each peer
 // counts.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
@@ -43,7 +43,7 @@ func buildPath(out *Path, f *facts, p *path) {
 
 	if p.out {
 		out.Gap = Seconds(p.gap)
-		out.GapShare = units.Ratio(p.gap, f.token)
+		out.GapShare = format.Ratio(p.gap, f.token)
 		out.GapDirection = p.direction
 		out.Outage = p.since
 	}
@@ -161,7 +161,7 @@ func buildWindow(w *stats.Window, token time.Duration) Window {
 		WorstGap:         Seconds(w.WorstGap),
 		WorstGapForward:  Seconds(w.WorstGapForward),
 		WorstGapBackward: Seconds(w.WorstGapBackward),
-		WorstGapShare:    units.Ratio(w.WorstGap, token),
+		WorstGapShare:    format.Ratio(w.WorstGap, token),
 		Jitter:           Seconds(w.Jitter),
 		Bursts:           w.Bursts,
 		RTT: Quantiles{

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // helloTime is how long a path is probed before it is reported that no answer ever came.
@@ -30,19 +30,19 @@ func ruleAgent(f *facts) []Finding {
 }
 
 // agentFinding returns what all findings about the agent of a peer have in common.
-func agentFinding(peer *peer, title units.Text) Finding {
+func agentFinding(peer *peer, title format.Text) Finding {
 	return Finding{
 		Code:     CodeAgentSilent,
 		Severity: Info,
 		Subject:  peer.node.Name,
 		Since:    peer.since,
 		Title:    title,
-		Evidence: units.Values{"knet": peer.knet, "member": peer.member},
+		Evidence: format.Values{"knet": peer.knet, "member": peer.member},
 	}
 }
 
 func stoppedAgentFinding(peer *peer) Finding {
-	title := units.Textf("the agent on %s was stopped, and has been silent for %s", peer.node.Name, peer.gap)
+	title := format.Textf("the agent on %s was stopped, and has been silent for %s", peer.node.Name, peer.gap)
 	found := agentFinding(peer, title)
 	found.Code = CodeAgentStopped
 
@@ -50,7 +50,7 @@ func stoppedAgentFinding(peer *peer) Finding {
 }
 
 func silentAgentFinding(f *facts, peer *peer) Finding {
-	found := agentFinding(peer, units.Textf("%s has not answered probes for %s", peer.node.Name, peer.gap))
+	found := agentFinding(peer, format.Textf("%s has not answered probes for %s", peer.node.Name, peer.gap))
 	found.Evidence["silent_for"] = peer.gap
 
 	if !peer.refused() {
@@ -78,11 +78,11 @@ func neverHeardFindings(f *facts, peer *peer) []Finding {
 		return nil
 	}
 
-	found := agentFinding(peer, units.Textf("no agent has ever answered on %s: its paths are unknown", peer.node.Name))
+	found := agentFinding(peer, format.Textf("no agent has ever answered on %s: its paths are unknown", peer.node.Name))
 	found.Since = probedSince
 	if !f.clustered {
 		found.Severity = Warning
-		found.Title = units.Textf("%s has never answered", peer.node.Name)
+		found.Title = format.Textf("%s has never answered", peer.node.Name)
 		found.Advice = "run 'quorumwatch mesh' or 'quorumwatch reflect' there with the same key, " +
 			"and let UDP port " + probePort + " pass in both directions"
 	}
@@ -103,8 +103,8 @@ func silentLinkFindings(f *facts, peer *peer) []Finding {
 				Severity: Info,
 				Subject:  subject(peer, path),
 				Since:    path.since,
-				Title:    units.Textf("probes to %s on link %d are not answered, but knet's are", name, link),
-				Evidence: units.Values{"knet": path.knet, "silent_for": path.gap},
+				Title:    format.Textf("probes to %s on link %d are not answered, but knet's are", name, link),
+				Evidence: format.Values{"knet": path.knet, "silent_for": path.gap},
 			})
 		case !path.heard && path.knet == KnetConnected && f.ago(path.obs.Since) >= helloTime:
 			all = append(all, Finding{
@@ -112,8 +112,8 @@ func silentLinkFindings(f *facts, peer *peer) []Finding {
 				Severity: Info,
 				Subject:  subject(peer, path),
 				Since:    path.obs.Since,
-				Title:    units.Textf("probes to %s on link %d were never answered, but knet's are", name, link),
-				Evidence: units.Values{"knet": path.knet},
+				Title:    format.Textf("probes to %s on link %d were never answered, but knet's are", name, link),
+				Evidence: format.Values{"knet": path.knet},
 			})
 		}
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // ruleConfig reports problems of corosync.conf and the findings of package lint.
@@ -38,9 +38,9 @@ func ruleConfig(f *facts) []Finding {
 			Severity: finding.Grade(serious),
 			Subject:  where,
 			Line:     w.Line,
-			Title:    units.Textf("%s: %s", where, w.Reason),
+			Title:    format.Textf("%s: %s", where, w.Reason),
 			Advice:   advice,
-			Evidence: units.Values{"file": w.File, "line": w.Line},
+			Evidence: format.Values{"file": w.File, "line": w.Line},
 		})
 	}
 
@@ -63,11 +63,11 @@ func configErrorFinding(f *facts) Finding {
 		Code:     CodeConfigError,
 		Severity: Warning,
 		Subject:  "corosync.conf",
-		Title:    units.Textf("corosync.conf cannot be used, the last good one stays in force: %s", f.in.ConfigErr),
+		Title:    format.Textf("corosync.conf cannot be used, the last good one stays in force: %s", f.in.ConfigErr),
 	}
 
 	if len(f.nodes) == 0 {
-		found.Title = units.Textf(
+		found.Title = format.Textf(
 			"corosync.conf cannot be used, and no good one was read before, so nothing is monitored: %s", f.in.ConfigErr)
 		found.Advice = "correct the file; `corosync -t` checks it. The agent reads it again when it changes"
 	}
@@ -104,7 +104,7 @@ func ruleStandalone(f *facts) []Finding {
 		Code:     CodeNoCluster,
 		Severity: Info,
 		Subject:  "cluster",
-		Title:    units.Textf("this node is not in a cluster: there is no corosync.conf"),
+		Title:    format.Textf("this node is not in a cluster: there is no corosync.conf"),
 	}}
 }
 

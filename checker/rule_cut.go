@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // ruleCut reports every peer that is unreachable on all links.
@@ -25,11 +25,11 @@ func cutFinding(f *facts, peer *peer) Finding {
 		Severity: peer.severity,
 		Subject:  peer.node.Name,
 		Since:    peer.since,
-		Title:    units.Textf("%s has been unreachable on all links for %s", peer.node.Name, peer.gap),
+		Title:    format.Textf("%s has been unreachable on all links for %s", peer.node.Name, peer.gap),
 		Path:     f.allLinksTo(peer),
 		Cause:    incident.Cut,
 		Gap:      peer.gap,
-		Evidence: units.Values{
+		Evidence: format.Values{
 			"gap":            peer.gap,
 			"share_of_token": f.tokenShare(peer.gap),
 			"direction":      direction,
@@ -47,7 +47,7 @@ func cutFinding(f *facts, peer *peer) Finding {
 	switch {
 	case peer.verdict == muted:
 		found.Cause = incident.Knet
-		found.Title = units.Textf("the paths to %s work again, but knet does not use them yet", peer.node.Name)
+		found.Title = format.Textf("the paths to %s work again, but knet does not use them yet", peer.node.Name)
 	case direction == DirectionForward:
 		addDetail(&found, "its packets still arrive")
 	case direction == DirectionBackward:
@@ -82,7 +82,7 @@ func seenByOthers(f *facts, peer *peer) string {
 
 	var parts []string
 	if len(reach) > 0 {
-		parts = append(parts, strings.Join(reach, " ")+units.Plural(len(reach), " reaches it", " reach it"))
+		parts = append(parts, strings.Join(reach, " ")+format.Plural(len(reach), " reaches it", " reach it"))
 	}
 	if len(lost) > 0 {
 		parts = append(parts, strings.Join(lost, " ")+" cannot reach it either")

@@ -5,10 +5,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 const (
@@ -40,7 +40,7 @@ func ruleDaemon(f *facts) []Finding {
 
 	case corosync.DaemonStopped:
 		found.Code = CodeCorosyncStopped
-		found.Title = units.Textf("Corosync is not running on this node")
+		found.Title = format.Textf("Corosync is not running on this node")
 		if awaitsFirstStart(f) {
 			found.Severity = Info
 			break
@@ -57,7 +57,7 @@ func ruleDaemon(f *facts) []Finding {
 
 	case corosync.DaemonHanging:
 		found.Code = CodeCorosyncHanging
-		found.Title = units.Textf("Corosync does not answer on this node")
+		found.Title = format.Textf("Corosync does not answer on this node")
 		critical = lasted >= daemonDown
 		if critical && f.lostByPeers() {
 			found.Cause = incident.Corosync
@@ -65,17 +65,17 @@ func ruleDaemon(f *facts) []Finding {
 
 	case corosync.DaemonStarting:
 		found.Code = CodeCorosyncStarting
-		found.Title = units.Textf("Corosync is starting or synchronizing")
+		found.Title = format.Textf("Corosync is starting or synchronizing")
 		found.Severity = finding.Grade(lasted >= 30*time.Second)
 
 	case corosync.DaemonAbsent:
 		found.Code = CodeCorosyncAbsent
-		found.Title = units.Textf("Corosync is not installed on this machine")
+		found.Title = format.Textf("Corosync is not installed on this machine")
 		found.Severity = Info
 
 	case corosync.DaemonDenied:
 		found.Code = CodeCorosyncDenied
-		found.Title = units.Textf("the agent has no permission to query Corosync")
+		found.Title = format.Textf("the agent has no permission to query Corosync")
 
 	default:
 		return nil
@@ -106,7 +106,7 @@ func runningDaemonFindings(f *facts) []Finding {
 			Severity: Warning,
 			Subject:  f.local.Name,
 			Since:    s.At,
-			Title:    units.Textf("Corosync has not answered for %s: membership and quorum are unknown", f.ago(s.At)),
+			Title:    format.Textf("Corosync has not answered for %s: membership and quorum are unknown", f.ago(s.At)),
 		})
 	}
 
@@ -116,7 +116,7 @@ func runningDaemonFindings(f *facts) []Finding {
 			Severity: Info,
 			Subject:  f.local.Name,
 			Since:    restarted,
-			Title:    units.Textf("Corosync was restarted on this node %s ago", f.ago(restarted)),
+			Title:    format.Textf("Corosync was restarted on this node %s ago", f.ago(restarted)),
 		})
 	}
 
@@ -139,9 +139,9 @@ func rulePeerDaemons(f *facts) []Finding {
 			Subject:  name,
 			Since:    peer.knetSince,
 			Path:     own(peer.node.ID),
-			Title:    units.Textf("Corosync is not running or not answering on %s", name),
-			Details:  []units.Text{units.TextOf("the network to it is fine")},
-			Evidence: units.Values{"knet": peer.knet, "member": peer.member},
+			Title:    format.Textf("Corosync is not running or not answering on %s", name),
+			Details:  []format.Text{format.TextOf("the network to it is fine")},
+			Evidence: format.Values{"knet": peer.knet, "member": peer.member},
 		}
 		if peer.corosyncCostsRing(f) {
 			found.Cause, found.Gap = incident.Corosync, f.ago(peer.knetSince)

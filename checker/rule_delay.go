@@ -6,8 +6,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -37,10 +37,10 @@ func ruleDelay(f *facts) []Finding {
 		}
 
 		w := path.ten
-		var details []units.Text
+		var details []format.Text
 		severity, what := slowness(f, w)
 		if s, text := slownessBySize(f, path); s > OK && s >= severity {
-			severity, what, details = s, text, []units.Text{units.TextOf("the MTU is not the cause")}
+			severity, what, details = s, text, []format.Text{format.TextOf("the MTU is not the cause")}
 		}
 
 		cause := incident.Unknown
@@ -58,7 +58,7 @@ func ruleDelay(f *facts) []Finding {
 			Code:     CodePathDelay,
 			Severity: severity,
 			Subject:  subject(peer, path),
-			Title:    units.Textf("%s link %d: %s", peer.node.Name, path.obs.Link, what),
+			Title:    format.Textf("%s link %d: %s", peer.node.Name, path.obs.Link, what),
 			Details:  details,
 			Path:     f.edge(path),
 			Cause:    cause,
@@ -81,10 +81,10 @@ func queueFinding(f *facts, peer *peer, path *path) Finding {
 		Code:     CodePathDelay,
 		Severity: Warning,
 		Subject:  subject(peer, path),
-		Title:    units.Textf("%s link %d: %s is full, and packets wait %s", peer.node.Name, path.obs.Link, where, phrase.RoundWait(q.Wait)),
+		Title:    format.Textf("%s link %d: %s is full, and packets wait %s", peer.node.Name, path.obs.Link, where, phrase.RoundWait(q.Wait)),
 		Path:     f.edge(path),
 		Cause:    incident.Delay,
-		Evidence: units.Values{},
+		Evidence: format.Values{},
 	}
 	if w := window(&path.obs.Summary, 10*time.Second); w != nil {
 		found.Evidence = delayEvidence(f, path, w)
@@ -97,8 +97,8 @@ func queueFinding(f *facts, peer *peer, path *path) Finding {
 	return found
 }
 
-func delayEvidence(f *facts, path *path, w *stats.Window) units.Values {
-	evidence := units.Values{
+func delayEvidence(f *facts, path *path, w *stats.Window) format.Values {
+	evidence := format.Values{
 		"p50":            w.RTT.P50,
 		"p99":            w.RTT.P99,
 		"max":            w.RTT.Max,
@@ -112,46 +112,46 @@ func delayEvidence(f *facts, path *path, w *stats.Window) units.Values {
 }
 
 // slowness returns the severity of a window's round-trip times, and its description.
-func slowness(f *facts, w *stats.Window) (Severity, units.Text) {
+func slowness(f *facts, w *stats.Window) (Severity, format.Text) {
 	if w == nil {
-		return OK, units.Text{}
+		return OK, format.Text{}
 	}
 
 	queued := w.Length <= 10*time.Second && w.Late >= lateMany && 4*w.Late >= w.Lost
 	switch {
 	case queued:
-		return Warning, units.Textf("%d answers in %s came too late to count", w.Late, w.Length)
+		return Warning, format.Textf("%d answers in %s came too late to count", w.Late, w.Length)
 	case w.RTT.Count < 50:
-		return OK, units.Text{}
+		return OK, format.Text{}
 	case f.clustered && w.RTT.P99 >= f.timers.TokenRetransmit:
-		return Warning, units.Textf("one round trip in a hundred takes %s or more, as long as the token's retransmit timer (%s)",
+		return Warning, format.Textf("one round trip in a hundred takes %s or more, as long as the token's retransmit timer (%s)",
 			w.RTT.P99, f.timers.TokenRetransmit)
 	}
 
 	spread := w.RTT.P99 - w.RTT.P50
 	matters := spread >= f.share(spreadMatters)
 	if !matters && spread < leastSpread(f) {
-		return OK, units.Text{}
+		return OK, format.Text{}
 	}
-	return finding.Grade(matters), units.Textf("round trips vary between %s and %s", w.RTT.P50, w.RTT.P99)
+	return finding.Grade(matters), format.Textf("round trips vary between %s and %s", w.RTT.P50, w.RTT.P99)
 }
 
 // leastSpread returns the least difference between round trips that is reported.
 func leastSpread(f *facts) time.Duration { return max(20*time.Millisecond, f.share(spreadSome)) }
 
 // slownessBySize returns the severity of an additional delay of full-size packets, and its description.
-func slownessBySize(f *facts, path *path) (Severity, units.Text) {
+func slownessBySize(f *facts, path *path) (Severity, format.Text) {
 	full, small := &path.obs.Summary.Full, path.ten
 	if small == nil || small.RTT.Count < 50 || full.RTT == 0 || full.Received == 0 {
-		return OK, units.Text{}
+		return OK, format.Text{}
 	}
 
 	more := full.RTT - small.RTT.P50
 	if more < leastSpread(f) {
-		return OK, units.Text{}
+		return OK, format.Text{}
 	}
 
-	text := units.Textf("packets of %d bytes take %s longer than small ones: "+
+	text := format.Textf("packets of %d bytes take %s longer than small ones: "+
 		"a device delays packets by size, such as a traffic shaper", full.Size, more)
 	return finding.Grade(more >= f.share(spreadMatters)), text
 }
@@ -181,11 +181,11 @@ func ruleDistance(f *facts) []Finding {
 			Code:     CodePathDelay,
 			Severity: Info,
 			Subject:  finding.LinkSubject(link.Number),
-			Title:    units.Textf("link %d: a round trip takes up to %s", link.Number, worst),
-			Details: []units.Text{units.Textf(
+			Title:    format.Textf("link %d: a round trip takes up to %s", link.Number, worst),
+			Details: []format.Text{format.Textf(
 				"Proxmox documents %d ms, and considers %d ms unlikely to be stable with more than three nodes",
 				proxmox.SupportedRTT.Milliseconds(), proxmox.UnstableRTT.Milliseconds())},
-			Evidence: units.Values{"peers": strings.Join(far, " "), "p50": worst},
+			Evidence: format.Values{"peers": strings.Join(far, " "), "p50": worst},
 		})
 	}
 	return all

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 )
 
@@ -37,14 +37,14 @@ func ruleFirewall(f *facts) []Finding {
 		Code:     CodeFirewall,
 		Severity: Info,
 		Subject:  "probes",
-		Title: units.Textf("a firewall drops probes from other source ports on %d of %d paths: "+
+		Title: format.Textf("a firewall drops probes from other source ports on %d of %d paths: "+
 			"faulty members of bonds are not found, and `mtu` and `check --own` get no answer", filtered, len(f.paths)),
-		Evidence: units.Values{"paths": filtered + blocked},
+		Evidence: format.Values{"paths": filtered + blocked},
 	}
 	if blocked > 0 {
 		needed = slices.Concat(needed, f.in.Firewall.Out)
 		found.Severity = Warning
-		found.Title = units.Textf("the firewall of this node lets Corosync pass, but no probes: %d of %d paths are not monitored",
+		found.Title = format.Textf("the firewall of this node lets Corosync pass, but no probes: %d of %d paths are not monitored",
 			blocked, len(f.paths))
 	}
 

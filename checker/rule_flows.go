@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
@@ -27,10 +27,10 @@ func ruleFlows(f *facts) []Finding {
 			Code:     CodePathFlows,
 			Severity: Warning,
 			Subject:  subject(peer, path),
-			Title:    units.Textf("%s link %d: %s", peer.node.Name, path.obs.Link, describeFlows(flows)),
+			Title:    format.Textf("%s link %d: %s", peer.node.Name, path.obs.Link, describeFlows(flows)),
 			Path:     f.edge(path),
 			Cause:    incident.Flows,
-			Evidence: units.Values{"faulty": flows.Faulty, "of": flows.Of, "loss": units.Share(flows.Loss), "knet": path.knet},
+			Evidence: format.Values{"faulty": flows.Faulty, "of": flows.Of, "loss": format.Share(flows.Loss), "knet": path.knet},
 		}
 
 		switch {
@@ -60,16 +60,16 @@ func describeFlows(flows *stats.FlowLoss) string {
 	}
 
 	lose := fmt.Sprintf("%d of %d flows %s %s of %s packets",
-		n, flows.Of, units.Plural(n, "loses", "lose"), units.Percent(flows.Loss), units.Plural(n, "its", "their"))
+		n, flows.Of, format.Plural(n, "loses", "lose"), format.Percent(flows.Loss), format.Plural(n, "its", "their"))
 
 	switch {
 	case flows.Overrun:
-		sockets := units.Plural(n, "its socket on this host drops", "their sockets on this host drop")
+		sockets := format.Plural(n, "its socket on this host drops", "their sockets on this host drop")
 		return fmt.Sprintf("%s, and %s packets", lose, sockets)
 	case flows.Filtered:
 		return "only packets from the probe port pass, those from other ports are lost: a firewall blocks them"
 	case flows.Loss > 0.95:
-		return fmt.Sprintf("%d of %d flows %s dead: %s", n, flows.Of, units.Plural(n, "is", "are"), suspects)
+		return fmt.Sprintf("%d of %d flows %s dead: %s", n, flows.Of, format.Plural(n, "is", "are"), suspects)
 	}
 	return lose + ", the others pass: " + suspects
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 const (
@@ -33,13 +33,13 @@ func ruleForecast(f *facts) []Finding {
 		Code:     CodeLossForecast,
 		Severity: finding.Grade(comesSoon(loss)),
 		Subject:  "cluster",
-		Title:    units.Textf("if the network stays as it is, a token loss is expected %s", loss.Text()),
-		Evidence: units.Values{
+		Title:    format.Textf("if the network stays as it is, a token loss is expected %s", loss.Text()),
+		Evidence: format.Values{
 			"link_flap":   expected.LinkFlap.Text(),
 			"token_loss":  loss.Text(),
 			"split":       expected.Split.Text(),
 			"quorum_loss": expected.QuorumLoss.Text(),
-			"rests_on":    units.Rough(expected.Window.Duration()) + " of probes" + expected.Assumed(),
+			"rests_on":    format.Rough(expected.Window.Duration()) + " of probes" + expected.Assumed(),
 		},
 	}
 	if len(expected.Network) > 0 {

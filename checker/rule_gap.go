@@ -6,7 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // ruleGap reports every path that has no answers now, unless only the agent at the other end is gone.
@@ -47,11 +47,11 @@ func gapFinding(f *facts, peer *peer, path *path) Finding {
 		Severity: finding.Grade(matters && path.longOut && !peer.mayBeAgent),
 		Subject:  subject(peer, path),
 		Since:    path.since,
-		Title:    units.Textf("%s link %d: %s for %s%s", peer.node.Name, path.obs.Link, what, path.gap, ofToken(f, path.gap)),
+		Title:    format.Textf("%s link %d: %s for %s%s", peer.node.Name, path.obs.Link, what, path.gap, ofToken(f, path.gap)),
 		Path:     f.edge(path),
 		Cause:    incident.Cut,
 		Gap:      path.gap,
-		Evidence: units.Values{
+		Evidence: format.Values{
 			"gap":            path.gap,
 			"share_of_token": f.tokenShare(path.gap),
 			"direction":      path.direction,
@@ -67,7 +67,7 @@ func gapFinding(f *facts, peer *peer, path *path) Finding {
 // unprobedGapFinding describes a link that knet has lost, and on which no agent answers.
 func unprobedGapFinding(f *facts, peer *peer, path *path) Finding {
 	down := f.ago(path.state.knetSince)
-	title := units.Textf("%s link %d: knet has had it down for %s", peer.node.Name, path.obs.Link, down)
+	title := format.Textf("%s link %d: knet has had it down for %s", peer.node.Name, path.obs.Link, down)
 
 	return Finding{
 		Code:     CodePathGap,
@@ -75,7 +75,7 @@ func unprobedGapFinding(f *facts, peer *peer, path *path) Finding {
 		Subject:  subject(peer, path),
 		Since:    path.state.knetSince,
 		Title:    title,
-		Details:  []units.Text{units.TextOf("no agent answers there")},
+		Details:  []format.Text{format.TextOf("no agent answers there")},
 		Path:     f.edge(path),
 		Cause:    incident.Cut,
 		Gap:      down,
@@ -106,17 +106,17 @@ func localLinkFinding(f *facts, path *path) Finding {
 		Severity: Warning,
 		Subject:  finding.LinkSubject(link),
 		Since:    path.state.errSince,
-		Title:    units.Textf("this node cannot send on link %d: %s", link, path.obs.Err),
+		Title:    format.Textf("this node cannot send on link %d: %s", link, path.obs.Err),
 		Path:     incident.Path{A: f.local.ID, B: f.local.ID, Link: link},
 		Cause:    incident.Interface,
-		Evidence: units.Values{"address": path.obs.Local, "error": path.obs.Err},
+		Evidence: format.Values{"address": path.obs.Local, "error": path.obs.Err},
 	}
 
 	if len(f.in.Cluster.Links) < 2 {
 		found.Path.Link = incident.AllLinks
 	}
 	if path.obs.Blind {
-		found.Title = units.Textf("this agent cannot probe on link %d, so its paths are unknown: %s",
+		found.Title = format.Textf("this agent cannot probe on link %d, so its paths are unknown: %s",
 			link, path.obs.Err)
 		found.Advice = "only one agent can run on a node: check whether another one runs, or set probe.port on all nodes"
 	}

@@ -2,7 +2,7 @@ package checker
 
 import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -23,9 +23,9 @@ func ruleFence(f *facts) []Finding {
 			Code:     CodeFence,
 			Severity: Critical,
 			Subject:  n.Name,
-			Title:    units.TextOf(n.Countdown()),
+			Title:    format.TextOf(n.Countdown()),
 			Advice:   worded(withQdevice(f, n.remedy(NodeRef{Name: n.Name}))).String(),
-			Evidence: units.Values{"reason": n.Reason, "cause": string(n.Cause), "basis": n.Basis, "guests": n.Guests},
+			Evidence: format.Values{"reason": n.Reason, "cause": string(n.Cause), "basis": n.Basis, "guests": n.Guests},
 		}
 		if n.Guests > 0 {
 			found.Details = append(found.Details, guestsGo(n.Guests))
@@ -70,9 +70,9 @@ func ruleProxmox(f *facts) []Finding {
 			Code:     CodeProxmox,
 			Severity: finding.Grade(serious),
 			Subject:  string(fault.Source) + " " + fault.Where,
-			Title:    units.TextOf(fault.Error()),
+			Title:    format.TextOf(fault.Error()),
 			Advice:   fault.Hint,
-			Evidence: units.Values{"kind": string(fault.Kind), "part": fault.Part},
+			Evidence: format.Values{"kind": string(fault.Kind), "part": fault.Part},
 		})
 	}
 	return all

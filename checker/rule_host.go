@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 )
 
@@ -40,9 +40,9 @@ func ownStallFinding(f *facts) Finding {
 		Severity: finding.Grade(h.Pause >= f.share(policy.Stalled)),
 		Subject:  f.local.Name,
 		Since:    h.At,
-		Title:    units.Textf("this host stalled for %s%s", h.Pause, ofToken(f, h.Pause)),
+		Title:    format.Textf("this host stalled for %s%s", h.Pause, ofToken(f, h.Pause)),
 		Path:     own(f.local.ID),
-		Evidence: units.Values{"stall": h.Pause, "share_of_token": f.tokenShare(h.Pause), "worst_10_min": f.worstPause},
+		Evidence: format.Values{"stall": h.Pause, "share_of_token": f.tokenShare(h.Pause), "worst_10_min": f.worstPause},
 	}
 
 	if f.within(h.At, recent) {
@@ -50,7 +50,7 @@ func ownStallFinding(f *facts) Finding {
 		found.Gap = h.Pause
 	}
 	if h.OnlyCorosync {
-		found.Title = units.Textf("Corosync on this host stalled for %s%s", h.Pause, ofToken(f, h.Pause))
+		found.Title = format.Textf("Corosync on this host stalled for %s%s", h.Pause, ofToken(f, h.Pause))
 	}
 	addReason(&found, stallReason(f, f.local.ID, h.Pause, f.in.Counters))
 
@@ -63,12 +63,12 @@ func peerStallFinding(f *facts, v *PeerView) Finding {
 		Code:     CodePeerPause,
 		Severity: Info,
 		Subject:  name,
-		Title:    units.Textf("the host of %s stalled for %s%s", name, v.Pause, ofToken(f, v.Pause)),
+		Title:    format.Textf("the host of %s stalled for %s%s", name, v.Pause, ofToken(f, v.Pause)),
 		Path:     own(v.Node),
-		Evidence: units.Values{"stall": v.Pause, "share_of_token": f.tokenShare(v.Pause)},
+		Evidence: format.Values{"stall": v.Pause, "share_of_token": f.tokenShare(v.Pause)},
 	}
 	if v.onlyCorosyncStalled() {
-		found.Title = units.Textf("Corosync on %s stalled for %s%s", name, v.Pause, ofToken(f, v.Pause))
+		found.Title = format.Textf("Corosync on %s stalled for %s%s", name, v.Pause, ofToken(f, v.Pause))
 	}
 	addReason(&found, stallReason(f, v.Node, v.Pause, v.Counters))
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // ruleKnet reports links that knet has taken down although probes pass: either only Corosync's own packets are lost,
@@ -50,7 +50,7 @@ func ruleKnet(f *facts) []Finding {
 
 // unusedLinkFinding describes one of several links that knet does not use.
 func unusedLinkFinding(f *facts, peer *peer, path *path) Finding {
-	title := units.Textf("knet has link %d to %s down, but probes pass", path.obs.Link, peer.node.Name)
+	title := format.Textf("knet has link %d to %s down, but probes pass", path.obs.Link, peer.node.Name)
 
 	return Finding{
 		Code:     CodeKnetDown,
@@ -58,10 +58,10 @@ func unusedLinkFinding(f *facts, peer *peer, path *path) Finding {
 		Subject:  subject(peer, path),
 		Since:    path.state.knetSince,
 		Title:    title,
-		Details:  []units.Text{units.TextOf("another link works")},
+		Details:  []format.Text{format.TextOf("another link works")},
 		Path:     f.edge(path),
 		Cause:    incident.Knet,
-		Evidence: units.Values{"down_for": f.ago(path.state.knetSince)},
+		Evidence: format.Values{"down_for": f.ago(path.state.knetSince)},
 	}
 }
 
@@ -79,11 +79,11 @@ func unlinkedPeerFinding(f *facts, peer *peer) Finding {
 		Severity: severity,
 		Subject:  peer.node.Name,
 		Since:    peer.knetSince,
-		Title: units.Textf("knet has had no link to %s for %s, but probes pass: Corosync's packets to it are not sent",
+		Title: format.Textf("knet has had no link to %s for %s, but probes pass: Corosync's packets to it are not sent",
 			peer.node.Name, gone),
 		Path:     f.allLinksTo(peer),
 		Cause:    incident.Knet,
 		Gap:      gone,
-		Evidence: units.Values{"down_for": gone, "share_of_token": f.tokenShare(gone), "member": peer.member},
+		Evidence: format.Values{"down_for": gone, "share_of_token": f.tokenShare(gone), "member": peer.member},
 	}
 }

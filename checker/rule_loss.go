@@ -6,9 +6,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/margin"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // ruleLoss reports paths that lose packets again and again, even during an outage of such a path.
@@ -35,10 +35,10 @@ func flapsFinding(f *facts, peer *peer, path *path) Finding {
 		Code:     CodePathLoss,
 		Severity: finding.Grade(serious),
 		Subject:  subject(peer, path),
-		Title: units.Textf("%s link %d loses packets: knet took it down %s in %s",
-			peer.node.Name, path.obs.Link, times(flaps.Count), units.Rough(f.ago(flaps.First))),
+		Title: format.Textf("%s link %d loses packets: knet took it down %s in %s",
+			peer.node.Name, path.obs.Link, times(flaps.Count), format.Rough(f.ago(flaps.First))),
 		Path:     f.edge(path),
-		Evidence: units.Values{"flaps": flaps.Count},
+		Evidence: format.Values{"flaps": flaps.Count},
 	}
 	addReason(&found, "Corosync keeps taking the link down, and measuring the loss needs an agent on "+peer.node.Name)
 
@@ -73,10 +73,10 @@ func lossFinding(f *facts, peer *peer, path *path) Finding {
 		Code:     CodePathLoss,
 		Severity: finding.Grade(serious),
 		Subject:  subject(peer, path),
-		Title: units.Textf("%s link %d loses %s of its round trips (over %s)",
-			peer.node.Name, path.obs.Link, units.Share(share), w.Length),
+		Title: format.Textf("%s link %d loses %s of its round trips (over %s)",
+			peer.node.Name, path.obs.Link, format.Share(share), w.Length),
 		Path: f.edge(path),
-		Evidence: units.Values{
+		Evidence: format.Values{
 			"lost":      w.Lost,
 			"of":        w.Received + w.Lost,
 			"forward":   w.LostForward,
@@ -124,7 +124,7 @@ func fullQueue(f *facts, path *path, wait time.Duration) string {
 	if wait >= fullFrom(f) || path.queue.Full() { // The incident has the present wait.
 		return "the queue also drops packets"
 	}
-	return units.Textf("a queue is full: packets wait %s in it, and it drops some of them", wait).String()
+	return format.Textf("a queue is full: packets wait %s in it, and it drops some of them", wait).String()
 }
 
 // addOnlyLink says that no other link to the peer works, and what to do about that.

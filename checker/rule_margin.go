@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/margin"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // lowMargin is the margin of the last ten minutes below which it is reported. An idle ring has 0.8; a failover to a
@@ -25,14 +25,14 @@ func ruleMargin(f *facts) []Finding {
 
 	var all []Finding
 	if t := f.virtual.Trend; t != nil && t.Falling && len(f.cuts) == 0 {
-		title := units.Textf("the margin has fallen from %s to %s within the hour",
-			units.Share(t.Before), units.Share(t.Now))
+		title := format.Textf("the margin has fallen from %s to %s within the hour",
+			format.Share(t.Before), format.Share(t.Now))
 		all = append(all, Finding{
 			Code:     CodeMarginFalling,
 			Severity: Info,
 			Subject:  "ring",
 			Title:    title,
-			Evidence: units.Values{"usual_gap": t.GapBefore, "gap_now": t.GapNow},
+			Evidence: format.Values{"usual_gap": t.GapBefore, "gap_now": t.GapNow},
 		})
 	}
 
@@ -64,9 +64,9 @@ func longGapFindings(f *facts) []Finding {
 			Code:     CodeLowMargin,
 			Severity: finding.Grade(several),
 			Subject:  peer.node.Name,
-			Title: units.Textf("%s was unreachable for up to %s in the last 10 min%s: the margin fell to %s",
+			Title: format.Textf("%s was unreachable for up to %s in the last 10 min%s: the margin fell to %s",
 				peer.node.Name, worst, often, phrase.Margin(1-float64(share))),
-			Evidence: units.Values{"worst_gap": worst, "share_of_token": share, "link": finding.LinkSubject(link)},
+			Evidence: format.Values{"worst_gap": worst, "share_of_token": share, "link": finding.LinkSubject(link)},
 		})
 	}
 	return all
@@ -78,29 +78,29 @@ func lowMarginFinding(f *facts, w *margin.Window) Finding {
 		Code:     CodeLowMargin,
 		Severity: finding.Grade(w.Threatened()),
 		Subject:  "ring",
-		Evidence: units.Values{
+		Evidence: format.Values{
 			"token_gap":      w.Gap,
 			"share_of_token": f.tokenShare(w.Gap.Duration()),
 			"worst_ring":     w.WorstGap,
 			"spells":         w.Spells,
-			"virtual_losses": units.Textf("%.2f", w.Losses),
+			"virtual_losses": format.Textf("%.2f", w.Losses),
 			"token_losses":   w.TokenLosses,
-			"coverage":       units.Share(f.virtual.Coverage),
+			"coverage":       format.Share(f.virtual.Coverage),
 		},
 	}
 
 	switch rings := f.virtual.Rings; {
 	case w.TokenLosses > 0:
-		found.Title = units.Textf("Corosync lost the token %s in the last 10 min", times(w.TokenLosses))
+		found.Title = format.Textf("Corosync lost the token %s in the last 10 min", times(w.TokenLosses))
 	case w.LossShare > 0 && w.Threatened():
-		found.Title = units.Textf("the paths were bad enough to lose the token: %.0f of %d virtual rings lost it in the last 10 min",
+		found.Title = format.Textf("the paths were bad enough to lose the token: %.0f of %d virtual rings lost it in the last 10 min",
 			w.LossShare*float64(rings), rings)
 	default:
-		found.Title = units.Textf("the token came within %s of its timeout in the last 10 min", units.Share(w.Margin))
+		found.Title = format.Textf("the token came within %s of its timeout in the last 10 min", format.Share(w.Margin))
 	}
 
 	if w.From.ID != 0 {
-		hop := units.Textf("%s to %s on link %d", w.From.Name, w.To.Name, w.Link)
+		hop := format.Textf("%s to %s on link %d", w.From.Name, w.To.Name, w.Link)
 		addDetail(&found, "it was delayed from %s", hop)
 		found.Evidence["hop"] = hop
 		found.Evidence["hop_cause"] = w.Cause

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 )
 
@@ -25,10 +25,10 @@ func holeFinding(f *facts, peer *peer, path *path) Finding {
 		Code:     CodeMTU,
 		Severity: Warning,
 		Subject:  subject(peer, path),
-		Title:    units.Textf("%s link %d: ", peer.node.Name, path.obs.Link),
+		Title:    format.Textf("%s link %d: ", peer.node.Name, path.obs.Link),
 		Path:     f.edge(path),
 		Cause:    incident.MTU,
-		Evidence: units.Values{"bytes": full.Size, "sent": full.Sent, "received": full.Received},
+		Evidence: format.Values{"bytes": full.Size, "sent": full.Sent, "received": full.Received},
 	}
 
 	if path.obs.Largest.Both == 0 {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe"
 )
 
@@ -19,7 +19,7 @@ func ruleProbing(f *facts) []Finding {
 			Code:     CodeUnauthenticated,
 			Severity: Info,
 			Subject:  f.local.Name,
-			Title:    units.Textf("probes are not authenticated: anybody on the network could forge answers"),
+			Title:    format.Textf("probes are not authenticated: anybody on the network could forge answers"),
 		})
 	}
 
@@ -32,17 +32,17 @@ func ruleProbing(f *facts) []Finding {
 }
 
 func dropFinding(reason string, n uint64) Finding {
-	packets := units.Plural(int(n), "packet was", "packets were")
+	packets := format.Plural(int(n), "packet was", "packets were")
 	found := Finding{
 		Code:     CodeProbeDrops,
 		Severity: finding.Grade(n >= dropsMany),
 		Subject:  reason,
-		Title:    units.Textf("%d probe %s discarded in a minute: %s", n, packets, reason),
-		Evidence: units.Values{"reason": reason, "per_minute": n},
+		Title:    format.Textf("%d probe %s discarded in a minute: %s", n, packets, reason),
+		Evidence: format.Values{"reason": reason, "per_minute": n},
 	}
 
 	if reason == probe.KernelDropped.String() {
-		found.Title = units.Textf("the kernel discarded %d packets for the probe port in a minute: "+
+		found.Title = format.Textf("the kernel discarded %d packets for the probe port in a minute: "+
 			"their checksum was wrong, or the buffer was full", n)
 		found.Advice = "somebody is flooding the port, or this host is overloaded; " +
 			"the firewall should open it to the cluster's nodes only. " +
@@ -64,6 +64,6 @@ func ruleKey(f *facts) []Finding {
 		Code:     CodeProbeKey,
 		Severity: Warning,
 		Subject:  "key",
-		Title:    units.Textf("the key for probes cannot be used: %s", f.in.KeyErr),
+		Title:    format.Textf("the key for probes cannot be used: %s", f.in.KeyErr),
 	}}
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // ruleQuorum reports lost quorum, and that the loss of one more node would cost it.
@@ -25,8 +25,8 @@ func ruleQuorum(f *facts) []Finding {
 	return nil
 }
 
-func describeVotes(q *corosync.QuorumStatus) units.Text {
-	return units.Textf("%d of %d votes, %d needed", q.Total, q.Expected, q.Quorum)
+func describeVotes(q *corosync.QuorumStatus) format.Text {
+	return format.Textf("%d of %d votes, %d needed", q.Total, q.Expected, q.Quorum)
 }
 
 func noQuorumFindings(f *facts) []Finding {
@@ -41,18 +41,18 @@ func noQuorumFindings(f *facts) []Finding {
 		Code:     CodeNotQuorate,
 		Severity: severity,
 		Subject:  f.local.Name,
-		Title:    units.Textf("%s has no quorum: %s", f.local.Name, describeVotes(q)),
-		Evidence: units.Values{"votes": q.Total, "expected": q.Expected, "needed": q.Quorum},
+		Title:    format.Textf("%s has no quorum: %s", f.local.Name, describeVotes(q)),
+		Evidence: format.Values{"votes": q.Total, "expected": q.Expected, "needed": q.Quorum},
 	}}
 
 	if f.daemon.waitingForAll() {
-		verb := units.Plural(q.Total, "is", "are")
+		verb := format.Plural(q.Total, "is", "are")
 		all = append(all, Finding{
 			Code:     CodeWaitForAll,
 			Severity: Warning,
 			Subject:  "quorum",
-			Title:    units.Textf("votequorum waits for all %d votes", q.Expected),
-			Details:  []units.Text{units.Textf("%d %s present", q.Total, verb)},
+			Title:    format.Textf("votequorum waits for all %d votes", q.Expected),
+			Details:  []format.Text{format.Textf("%d %s present", q.Total, verb)},
 		})
 	}
 	return all
@@ -64,8 +64,8 @@ func noSpareFinding(f *facts) Finding {
 		Code:     CodeNoSpareVotes,
 		Severity: finding.Grade(missing),
 		Subject:  "quorum",
-		Title:    units.Textf("no further node may be lost: %s", describeVotes(&f.daemon.quorum)),
-		Evidence: units.Values{"spare_votes": f.daemon.spare.Votes},
+		Title:    format.Textf("no further node may be lost: %s", describeVotes(&f.daemon.quorum)),
+		Evidence: format.Values{"spare_votes": f.daemon.spare.Votes},
 	}
 
 	if !missing {
@@ -95,18 +95,18 @@ func missingMemberFinding(f *facts, peer *peer) Finding {
 		Severity: Warning,
 		Subject:  name,
 		Since:    peer.state.leftAt,
-		Title:    units.Textf("%s is not in the membership", name),
+		Title:    format.Textf("%s is not in the membership", name),
 		Path:     own(peer.node.ID),
-		Evidence: units.Values{"agent": peer.agentState(), "votes": peer.node.Votes},
+		Evidence: format.Values{"agent": peer.agentState(), "votes": peer.node.Votes},
 	}
 
 	switch peer.state.Left {
 	case leftByLoss:
-		found.Title = units.Textf("%s was lost from the membership", name)
+		found.Title = format.Textf("%s was lost from the membership", name)
 		found.Path = f.allLinksTo(peer) // The fault may be on this side.
 		found.Advice = adviceLostNode
 	case leftCleanly:
-		found.Title = units.Textf("%s left the membership cleanly", name)
+		found.Title = format.Textf("%s left the membership cleanly", name)
 	case notLeft:
 		found.Severity = finding.Grade(f.ago(f.daemon.runningAt) >= formTime)
 		if !f.daemon.quorum.Quorate {

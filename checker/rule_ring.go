@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 const (
@@ -28,13 +28,13 @@ func ruleToken(f *facts) []Finding {
 			Severity: Warning,
 			Subject:  "ring",
 			Since:    d.lostAt,
-			Title:    units.Textf("Corosync lost its token %s ago", f.ago(d.lostAt)),
-			Details:  append([]units.Text{units.TextOf("the ring is re-forming")}, missingNodes(f)...),
-			Evidence: units.Values{"token": f.token, "losses_since_start": d.lost},
+			Title:    format.Textf("Corosync lost its token %s ago", f.ago(d.lostAt)),
+			Details:  append([]format.Text{format.TextOf("the ring is re-forming")}, missingNodes(f)...),
+			Evidence: format.Values{"token": f.token, "losses_since_start": d.lost},
 		}}
 
 	case late:
-		title := units.Textf("Corosync waited for its token for %s or more, %s ago", f.timers.Late(), f.ago(d.evidence))
+		title := format.Textf("Corosync waited for its token for %s or more, %s ago", f.timers.Late(), f.ago(d.evidence))
 
 		return []Finding{{
 			Code:     CodeTokenWarning,
@@ -42,14 +42,14 @@ func ruleToken(f *facts) []Finding {
 			Subject:  "ring",
 			Since:    d.evidence,
 			Title:    title,
-			Evidence: units.Values{"token": f.token, "warning_at": f.timers.Late()},
+			Evidence: format.Values{"token": f.token, "warning_at": f.timers.Late()},
 		}}
 	}
 	return nil
 }
 
 // missingNodes lists the nodes that are missing after a token loss, if that is known.
-func missingNodes(f *facts) []units.Text {
+func missingNodes(f *facts) []format.Text {
 	if f.daemon.members == nil {
 		return nil
 	}
@@ -62,9 +62,9 @@ func missingNodes(f *facts) []units.Text {
 	}
 
 	if len(gone) == 0 {
-		return []units.Text{units.TextOf("no node has left")}
+		return []format.Text{format.TextOf("no node has left")}
 	}
-	return []units.Text{units.Textf("missing nodes: %s", strings.Join(gone, ", "))}
+	return []format.Text{format.Textf("missing nodes: %s", strings.Join(gone, ", "))}
 }
 
 // ruleJoins reports a storm of join messages.
@@ -79,11 +79,11 @@ func ruleJoins(f *facts) []Finding {
 		Severity: Warning,
 		Subject:  "ring",
 		Since:    m.since,
-		Title: units.Textf("Corosync has been sending %.0f join messages a second for %s: the nodes do not agree on a ring",
+		Title: format.Textf("Corosync has been sending %.0f join messages a second for %s: the nodes do not agree on a ring",
 			m.rate, f.ago(m.since)),
-		Evidence: units.Values{
-			"joins_per_second": units.Textf("%.0f", m.rate),
-			"usual_at_most":    units.Textf("%.0f", usualJoins(f.timers)),
+		Evidence: format.Values{
+			"joins_per_second": format.Textf("%.0f", m.rate),
+			"usual_at_most":    format.Textf("%.0f", usualJoins(f.timers)),
 		},
 	}}
 }

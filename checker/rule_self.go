@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Self is what the agent has found wrong with its own tasks and files.
@@ -63,13 +63,13 @@ func ruleSelf(f *facts) []Finding {
 			Severity: Warning,
 			Subject:  task.Name,
 			Since:    task.Since,
-			Title:    units.Textf("the agent's task %q has been stuck for %s", task.Name, f.ago(task.Since)),
+			Title:    format.Textf("the agent's task %q has been stuck for %s", task.Name, f.ago(task.Since)),
 		})
 	}
 
 	// A full disk makes all files fail, so one finding stands for them.
 	if len(self.Unwritable) > 0 {
-		evidence := units.Values{}
+		evidence := format.Values{}
 		for _, fault := range self.Unwritable {
 			evidence[fault.File] = fault.Reason
 		}
@@ -79,8 +79,8 @@ func ruleSelf(f *facts) []Finding {
 			Code:     CodeStateUnwritable,
 			Severity: Warning,
 			Subject:  "state_dir",
-			Title:    units.Textf("the agent cannot write to %s: %s", example.File, example.Reason),
-			Details:  []units.Text{units.TextOf("a restart would lose what is not stored")},
+			Title:    format.Textf("the agent cannot write to %s: %s", example.File, example.Reason),
+			Details:  []format.Text{format.TextOf("a restart would lose what is not stored")},
 			Evidence: evidence,
 		})
 	}
@@ -90,17 +90,17 @@ func ruleSelf(f *facts) []Finding {
 			Code:     CodeStateSetAside,
 			Severity: Warning,
 			Subject:  fault.Kept,
-			Title:    units.Textf("%s could not be used, and is kept as %s: %s", fault.File, fault.Kept, fault.Reason),
-			Evidence: units.Values{"file": fault.File, "kept_as": fault.Kept},
+			Title:    format.Textf("%s could not be used, and is kept as %s: %s", fault.File, fault.Kept, fault.Reason),
+			Evidence: format.Values{"file": fault.File, "kept_as": fault.Kept},
 		})
 	}
 
 	if self.Exposure != "" {
-		all = append(all, Finding{Code: CodeWebOpen, Severity: Info, Subject: "web.config_file", Title: units.TextOf(self.Exposure)})
+		all = append(all, Finding{Code: CodeWebOpen, Severity: Info, Subject: "web.config_file", Title: format.TextOf(self.Exposure)})
 	}
 
 	if self.Shared.Text != "" {
-		found := Finding{Code: CodeSharedConfig, Severity: Warning, Subject: "/etc/pve", Title: units.TextOf(self.Shared.Text)}
+		found := Finding{Code: CodeSharedConfig, Severity: Warning, Subject: "/etc/pve", Title: format.TextOf(self.Shared.Text)}
 		if !self.Shared.Mistake {
 			found.Severity = Info
 			found.Advice = "the agent reads the settings again when /etc/pve is back: `systemctl status pve-cluster`"
@@ -115,7 +115,7 @@ func ruleSelf(f *facts) []Finding {
 // succeed, so only a failure that lasts is a warning.
 func ruleReceivers(f *facts) (all []Finding) {
 	if f.in.Self.NoReceiver && f.clustered && f.local.Name != "" {
-		title := units.Textf("%s has no receiver, so it sends no message about a fault", f.local.Name)
+		title := format.Textf("%s has no receiver, so it sends no message about a fault", f.local.Name)
 		all = append(all, Finding{Code: CodeNoReceiver, Severity: Info, Subject: "alerts", Title: title})
 	}
 
@@ -125,8 +125,8 @@ func ruleReceivers(f *facts) (all []Finding) {
 			Severity: finding.Grade(f.ago(d.Since) >= undeliveredAfter),
 			Subject:  d.Receiver,
 			Since:    d.Since,
-			Title:    units.Textf("the last message to %s has failed", d.Receiver),
-			Evidence: units.Values{"answer": d.Error},
+			Title:    format.Textf("the last message to %s has failed", d.Receiver),
+			Evidence: format.Values{"answer": d.Error},
 		})
 	}
 
@@ -157,12 +157,12 @@ func ruleUndelivered(f *facts) []Finding {
 		Severity: Critical,
 		Subject:  "alerts",
 		Since:    u.Since,
-		Title:    units.Textf("nobody is being notified: for %s no receiver has delivered a critical incident", waited),
-		Evidence: units.Values{"answers": u.Why},
+		Title:    format.Textf("nobody is being notified: for %s no receiver has delivered a critical incident", waited),
+		Evidence: format.Values{"answers": u.Why},
 	}
 	if u.HandedOver {
 		found.Severity = Warning
-		found.Title = units.Textf("it is unknown whether anybody was notified: a critical incident was only handed over")
+		found.Title = format.Textf("it is unknown whether anybody was notified: a critical incident was only handed over")
 		found.Advice = "check that the message arrived (`mailq` shows mail that waits); add a receiver that confirms delivery"
 	}
 	return []Finding{found}

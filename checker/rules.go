@@ -9,8 +9,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // A rule returns the findings that hold at this instant. It writes nothing, so no rule depends on another, and their
@@ -69,8 +69,8 @@ func apply(rules []rule, f *facts) []Finding {
 }
 
 // addDetail adds a clause to a finding. In a draft, Title is only the headline; settleFindings appends the details.
-func addDetail(found *Finding, format string, args ...any) {
-	found.Details = append(found.Details, units.Textf(format, args...))
+func addDetail(found *Finding, layout string, args ...any) {
+	found.Details = append(found.Details, format.Textf(layout, args...))
 }
 
 // addReason adds what counters, tasks or routes show about a finding. An empty reason adds nothing.
@@ -87,14 +87,14 @@ func subject(peer *peer, path *path) string {
 }
 
 // ofToken describes the margin that a gap leaves, for the end of a title. It is empty without Corosync.
-func ofToken(f *facts, d time.Duration) units.Text {
+func ofToken(f *facts, d time.Duration) format.Text {
 	if !f.clustered {
-		return units.Text{}
+		return format.Text{}
 	}
 	if f.tokenShare(d) > 1 {
-		return units.TextOf(", longer than the token timeout")
+		return format.TextOf(", longer than the token timeout")
 	}
-	return units.Textf(", which leaves a margin of %s", phrase.Margin(1-float64(f.tokenShare(d))))
+	return format.Textf(", which leaves a margin of %s", phrase.Margin(1-float64(f.tokenShare(d))))
 }
 
 func times(n int) string {

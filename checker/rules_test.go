@@ -8,8 +8,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
@@ -123,7 +123,7 @@ func networkRules() []ruleTest {
 	return []ruleTest{
 		{name: "healthy", worst: checker.OK},
 		{name: "lint findings are copied", setup: func(s *scene) {
-			s.in.Lint = []checker.Finding{{Code: "single-link", Severity: checker.Info, Subject: "link0", Title: units.TextOf("t")}, {Code: "bond-mode", Severity: checker.Warning, Subject: "bond0", Title: units.TextOf("t")}}
+			s.in.Lint = []checker.Finding{{Code: "single-link", Severity: checker.Info, Subject: "link0", Title: format.TextOf("t")}, {Code: "bond-mode", Severity: checker.Warning, Subject: "bond0", Title: format.TextOf("t")}}
 		}, want: []string{"single-link:link0 info", "bond-mode:bond0 warning"}, worst: checker.Warning},
 		{name: "one percent on the only link", setup: withWindows(one), want: []string{"path-loss:b1/link0 warning"}, title: "1.0 % of its round trips"},
 		{name: "one percent beside a healthy link", links: 2, setup: withWindows(one, 0), want: []string{"path-loss:b1/link0 info", "!path-loss:b1/link1"}},
@@ -395,11 +395,11 @@ func configRules() []ruleTest {
 			in.Warnings = []corosync.Problem{{File: "c", Line: 3, Key: "totem.tokn", Reason: "unknown key", Hint: "token?"}}
 		}, want: []string{"config-warning:totem.tokn info"}, title: "unknown key"},
 		{name: "disagreement that lasts", edit: func(in *checker.Input, _ time.Duration) {
-			in.Disagreements = []checker.Finding{{Code: topology.ConfigVersion, Subject: "b1", Title: units.TextOf("b1 has 4"), Severity: checker.Warning}}
+			in.Disagreements = []checker.Finding{{Code: topology.ConfigVersion, Subject: "b1", Title: format.TextOf("b1 has 4"), Severity: checker.Warning}}
 		}, want: []string{"config-version:b1 warning"}},
 		{name: "disagreement of a reload", edit: func(in *checker.Input, now time.Duration) {
 			if now > 10*time.Second {
-				in.Disagreements = []checker.Finding{{Code: topology.ConfigVersion, Subject: "b1", Title: units.TextOf("b1 has 4"), Severity: checker.Warning}}
+				in.Disagreements = []checker.Finding{{Code: topology.ConfigVersion, Subject: "b1", Title: format.TextOf("b1 has 4"), Severity: checker.Warning}}
 			}
 		}, want: []string{"!config-version:b1"}},
 		{name: "unauthenticated", edit: func(in *checker.Input, _ time.Duration) { in.Probing.Unauthenticated = true }, want: []string{"unauthenticated:a1 info"}},

@@ -2,8 +2,8 @@ package checker
 
 import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Standing says how safe the cluster is now, and what each next failure would cost. docs/standing.md explains it.
@@ -11,22 +11,22 @@ type Standing struct {
 	// Diagnosis names the situation. An older agent leaves it empty.
 	Diagnosis Diagnosis `json:"diagnosis,omitempty"`
 
-	State  Safety     `json:"state"`
-	Ground Ground     `json:"ground"` // why it has this state
-	Reason units.Text `json:"reason"` // the same in a sentence; for Safe: what may fail
-	Detail units.Text `json:"detail"` // the consequence, or what is missing; may be empty
+	State  Safety      `json:"state"`
+	Ground Ground      `json:"ground"` // why it has this state
+	Reason format.Text `json:"reason"` // the same in a sentence; for Safe: what may fail
+	Detail format.Text `json:"detail"` // the consequence, or what is missing; may be empty
 
 	// Headline is Reason as the views show it: without the effects that follow a fault, and with the time left in a
 	// countdown. An older agent leaves it empty.
-	Headline units.Text `json:"headline,omitzero"`
+	Headline format.Text `json:"headline,omitzero"`
 
 	// Summary says who runs and who does not, in clauses, while a cut divides the cluster or quorum is forced. Reason
 	// and Headline then consist of these.
-	Summary []units.Text `json:"summary,omitempty"`
+	Summary []format.Text `json:"summary,omitempty"`
 
 	// Lapses names the protection that is missing: first HA that is switched off, then members whose agent is away. With
 	// DiagnosisSafe, Reason begins with them.
-	Lapses []units.Text `json:"lapses,omitempty"`
+	Lapses []format.Text `json:"lapses,omitempty"`
 
 	// Incident is the key of the open incident to repair first, which has the fault and its effects.
 	Incident string `json:"incident,omitempty"`
@@ -34,7 +34,7 @@ type Standing struct {
 	// Instruction is the one thing to do: what prevents the reset that the headline announces, or else what that
 	// incident asks for. Advice has its words.
 	Instruction incident.Instruction `json:"instruction,omitzero"`
-	Advice      units.Text           `json:"advice,omitzero"`
+	Advice      format.Text          `json:"advice,omitzero"`
 
 	// Next has the failures, the worst first. It is empty while this node has no quorum or its membership is changing.
 	Next       []NextFailure `json:"next"`
@@ -77,7 +77,7 @@ type (
 )
 
 // Safety is the state of a Standing.
-type Safety = units.Enum[safetyWords]
+type Safety = format.Enum[safetyWords]
 
 // The states of a Standing.
 const (
@@ -123,5 +123,5 @@ const (
 
 // Word returns a state as people read it: "Not safe", "At risk", "Recovering", "Safe" or "Unknown".
 func (s *Standing) Word() string {
-	return units.Word([]string{"Unknown", "Safe", "Recovering", "At risk", "Not safe"}, int(s.State))
+	return format.Word([]string{"Unknown", "Safe", "Recovering", "At risk", "Not safe"}, int(s.State))
 }

@@ -8,36 +8,36 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // A headline has the words of a Standing.
 type headline struct {
 	// reason says why the cluster has its state, and detail what follows from that.
-	reason, detail units.Text
+	reason, detail format.Text
 
 	// short stands for reason in the views. It is empty if they show reason itself.
-	short units.Text
+	short format.Text
 
 	// summary has the clauses of reason if that says who runs.
-	summary []units.Text
+	summary []format.Text
 }
 
 // saying returns a headline without a detail.
-func saying(format string, args ...any) headline {
-	return headline{reason: units.Textf(format, args...)}
+func saying(layout string, args ...any) headline {
+	return headline{reason: format.Textf(layout, args...)}
 }
 
 // so adds what follows from the reason.
-func (h headline) so(detail units.Text) headline {
+func (h headline) so(detail format.Text) headline {
 	h.detail = detail
 
 	return h
 }
 
 // noting adds a remark to the detail. It may be empty.
-func (h headline) noting(note units.Text) headline {
+func (h headline) noting(note format.Text) headline {
 	switch {
 	case note.IsZero():
 		return h
@@ -45,11 +45,11 @@ func (h headline) noting(note units.Text) headline {
 		return h.so(note)
 	}
 
-	return h.so(units.Textf("%s; %s", h.detail, note))
+	return h.so(format.Textf("%s; %s", h.detail, note))
 }
 
 // shown returns the reason as the views show it.
-func (h headline) shown() units.Text {
+func (h headline) shown() format.Text {
 	if h.short.IsZero() {
 		return h.reason
 	}
@@ -66,7 +66,7 @@ func (s *symptoms) headline(d Diagnosis) headline {
 		return s.summing(forcedClauses(f))
 	case DiagnosisOwnCountdown, DiagnosisCountdown:
 		h := saying("%s about to be fenced", namesAnd(resettingNodes(f), "is", "are"))
-		h.short = units.TextOf(s.counting.Countdown())
+		h.short = format.TextOf(s.counting.Countdown())
 
 		return h
 	case DiagnosisRepaired:
@@ -94,11 +94,11 @@ func (s *symptoms) headline(d Diagnosis) headline {
 		return saying("this node is not in a cluster").so(standaloneDetail(f))
 	case DiagnosisNoCorosync:
 		daemon := &s.report.Corosync
-		why := units.TextOf(cmp.Or(daemon.Reason, "Corosync there: "+daemon.State))
+		why := format.TextOf(cmp.Or(daemon.Reason, "Corosync there: "+daemon.State))
 
 		return saying("%s gets no answer from Corosync", cmp.Or(f.local.Name, "this node")).so(why)
 	case DiagnosisLimit:
-		return saying("the next failures cannot be computed").so(units.Textf("%v", next.err))
+		return saying("the next failures cannot be computed").so(format.Textf("%v", next.err))
 	case DiagnosisChanging:
 		return saying("the membership is changing")
 
@@ -146,19 +146,19 @@ func (s *symptoms) safeHeadline() headline {
 	h := s.standing.verdict.headline
 
 	if !haLapse(s.facts).IsZero() { // The guests of a lost node would stay down.
-		h.reason = units.TextOf(survival(s.standing.prospect, s.standing.oneLinkAccepted, "quorum"))
+		h.reason = format.TextOf(survival(s.standing.prospect, s.standing.oneLinkAccepted, "quorum"))
 	}
 	for _, text := range slices.Backward(s.lapses) {
-		h.reason = units.Textf("%s; %s", text, h.reason)
+		h.reason = format.Textf("%s; %s", text, h.reason)
 	}
 
 	if unknown := unknownLinks(s.in.Cabling, s.machines); len(unknown) > 0 && len(s.in.Cluster.Links) > 1 {
-		h = h.noting(units.TextOf(lint.PortsUnknown(unknown)))
+		h = h.noting(format.TextOf(lint.PortsUnknown(unknown)))
 	}
 	if view := s.report.Proxmox; view != nil {
 		decides := func(m proxmox.Missing) bool { return m.Topic == proxmox.TopicHA || m.Topic == proxmox.TopicGuests }
 		if i := slices.IndexFunc(view.Missing, decides); i >= 0 {
-			h = h.noting(units.TextOf(view.Missing[i].Text))
+			h = h.noting(format.TextOf(view.Missing[i].Text))
 		}
 	}
 
@@ -177,10 +177,10 @@ func (s *symptoms) endedHeadline() headline {
 }
 
 // summing returns the headline that says in clauses who runs.
-func (s *symptoms) summing(clauses []units.Text) headline {
+func (s *symptoms) summing(clauses []format.Text) headline {
 	h := headline{reason: clauses[0], summary: clauses}
 	for _, clause := range clauses[1:] {
-		h.reason = units.Textf("%s; %s", h.reason, clause)
+		h.reason = format.Textf("%s; %s", h.reason, clause)
 	}
 	if s.unsafe == GroundSplit {
 		h.detail = s.split.Text
@@ -195,7 +195,7 @@ func (s *symptoms) repairedHeadline() headline {
 
 	f := s.facts
 	if hasSides(f) && sideDecided(f) {
-		return s.summing(append([]units.Text{units.TextOf(back)}, settledClauses(f)...))
+		return s.summing(append([]format.Text{format.TextOf(back)}, settledClauses(f)...))
 	}
 
 	h := saying(back + ", and Corosync is forming a new ring")
@@ -203,7 +203,7 @@ func (s *symptoms) repairedHeadline() headline {
 		h = saying(back+", but the countdown on %s has not stopped yet", listed(resetting))
 	}
 	if s.own != nil && s.own.Reset != nil {
-		h.detail = units.Textf("unless it stops, %s will be fenced in %s", s.own.Name, *s.own.Reset)
+		h.detail = format.Textf("unless it stops, %s will be fenced in %s", s.own.Name, *s.own.Reset)
 	}
 
 	return h
@@ -212,7 +212,7 @@ func (s *symptoms) repairedHeadline() headline {
 // unsettledHeadline says what keeps the ring from settling.
 func (s *symptoms) unsettledHeadline() headline {
 	if i := s.dividing; i != nil && !s.split.Transitive && !revived(s.facts, i) {
-		return s.summing([]units.Text{i.Fault.Text, units.TextOf("the ring cannot settle, and any node may lose quorum")})
+		return s.summing([]format.Text{i.Fault.Text, format.TextOf("the ring cannot settle, and any node may lose quorum")})
 	}
 
 	return headline{reason: splitReason(s.split), detail: s.split.Text}
@@ -243,23 +243,23 @@ func (s *symptoms) exposedHeadline() headline {
 func lostDeviceHeadline(f *facts) headline {
 	if next := &f.standing; len(next.present.NoDevice) > 0 {
 		return saying("%s", strings.Join(next.prospect.Faults, ", and ")).
-			so(units.TextOf("in a split, a side without its vote may lose quorum"))
+			so(format.TextOf("in a split, a side without its vote may lose quorum"))
 	}
 
 	return saying("%s packets on the way to the QDevice", namesAnd(f.refs(lossyToDevice(f)), "loses", "lose")).
-		so(units.TextOf("in a split, its vote may come too late or not at all"))
+		so(format.TextOf("in a split, its vote may come too late or not at all"))
 }
 
 // wholeAgo returns the time since t in whole seconds, at least one.
-func (s *symptoms) wholeAgo(t time.Time) string { return units.Whole(max(time.Second, s.ago(t))) }
+func (s *symptoms) wholeAgo(t time.Time) string { return format.Whole(max(time.Second, s.ago(t))) }
 
 // splitReason words an Outcome in a short sentence.
-func splitReason(o *Outcome) units.Text {
+func splitReason(o *Outcome) format.Text {
 	switch {
 	case !o.Transitive:
-		return units.TextOf("some nodes cannot reach each other, and the ring does not settle")
+		return format.TextOf("some nodes cannot reach each other, and the ring does not settle")
 	case o.Happened:
-		return units.TextOf("the cluster has split")
+		return format.TextOf("the cluster has split")
 	}
 
 	var losers []NodeRef
@@ -273,19 +273,19 @@ func splitReason(o *Outcome) units.Text {
 
 	switch {
 	case len(losers) == 0:
-		return units.TextOf("the cluster is about to split")
+		return format.TextOf("the cluster is about to split")
 	case !certain:
-		return units.Textf("%s about to lose quorum", namesAnd(losers, "may be", "may be"))
+		return format.Textf("%s about to lose quorum", namesAnd(losers, "may be", "may be"))
 	}
 
-	return units.Textf("%s about to lose quorum", namesAnd(losers, "is", "are"))
+	return format.Textf("%s about to lose quorum", namesAnd(losers, "is", "are"))
 }
 
 // standaloneDetail says what the agent does without a cluster. On a host beside one, that is what the API shows of it.
-func standaloneDetail(f *facts) units.Text {
+func standaloneDetail(f *facts) format.Text {
 	pve := &f.in.Proxmox
 	if pve.Standalone != No {
-		return units.TextOf("the agent begins to watch when the node creates or joins a cluster")
+		return format.TextOf("the agent begins to watch when the node creates or joins a cluster")
 	}
 
 	online := 0
@@ -294,7 +294,7 @@ func standaloneDetail(f *facts) units.Text {
 			online++
 		}
 	}
-	text := units.Textf("the API of %s shows cluster %s with %d of %d nodes online (quorum: %s)",
+	text := format.Textf("the API of %s shows cluster %s with %d of %d nodes online (quorum: %s)",
 		pve.View, pve.ClusterName, online, len(pve.Nodes), pve.Quorate)
 
 	if f.ha == nil || f.ha.State == "" {
@@ -315,10 +315,10 @@ func standaloneDetail(f *facts) units.Text {
 }
 
 // remainingFaults names the faults that make no failure cost more, and what may fail in spite of them.
-func remainingFaults(state *standingState) units.Text {
+func remainingFaults(state *standingState) format.Text {
 	if len(state.prospect.Faults) == 0 {
 		return state.verdict.reason
 	}
 
-	return units.Textf("%s; %s", strings.Join(state.prospect.Faults, ", and "), state.verdict.reason)
+	return format.Textf("%s; %s", strings.Join(state.prospect.Faults, ", and "), state.verdict.reason)
 }

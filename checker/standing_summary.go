@@ -4,14 +4,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // This file words who runs and who does not, for the headline of every view and the subject of every message.
 
 // sidesClauses says who has lost whom in a cut, and what becomes of this side. Its incident may be nil.
-func sidesClauses(f *facts, i *Incident) []units.Text {
-	var clauses []units.Text
+func sidesClauses(f *facts, i *Incident) []format.Text {
+	var clauses []format.Text
 	if sideDecided(f) {
 		clauses = settledClauses(f)
 	} else {
@@ -26,7 +26,7 @@ func sidesClauses(f *facts, i *Incident) []units.Text {
 		first = i.Fault.Text
 	}
 
-	return append([]units.Text{first}, clauses[1:]...)
+	return append([]format.Text{first}, clauses[1:]...)
 }
 
 // liesInLostNode reports whether this side keeps quorum, and knows that the fault lies in a node that it has lost.
@@ -59,113 +59,113 @@ func isQuorate(p Partition) bool  { return p.Quorate }
 func isObserved(p Partition) bool { return p.Basis == BasisObserved }
 
 // warningClauses says who has lost whom, and what will become of this side.
-func warningClauses(f *facts) []units.Text {
+func warningClauses(f *facts) []format.Text {
 	o := f.split
 	own := o.Partitions[0]
 	here, far := groupOf(f, own.Nodes), groupOf(f, nodesOf(o.Partitions[1:], anyPartition))
 
-	contact := units.Textf("%s lost contact with %s", here, far.after(f, here))
+	contact := format.Textf("%s lost contact with %s", here, far.after(f, here))
 	if len(far.Nodes) == 1 && len(here.Nodes) > 1 || own.Quorate && !here.single() && len(far.Nodes) < len(here.Nodes) {
-		contact = units.Textf("%s %s %s", far, far.verb("is", "are"), absence(f, far))
+		contact = format.Textf("%s %s %s", far, far.verb("is", "are"), absence(f, far))
 	}
 
 	when := ""
 	if left := o.MembershipIn.Duration(); left >= time.Second && !hasDeadline(f, own.Nodes) {
-		when = " in " + units.Whole(left)
+		when = " in " + format.Whole(left)
 	}
 
 	will := "will" + probably(!own.Certain)
 	switch {
 	case own.Basis == BasisUnknown:
-		return []units.Text{contact, units.Textf("the QDevice decides%s who keeps quorum", when)}
+		return []format.Text{contact, format.Textf("the QDevice decides%s who keeps quorum", when)}
 	case own.Quorate:
-		return []units.Text{contact, units.Textf("%s %s keep quorum", here.after(f, far), will)}
+		return []format.Text{contact, format.Textf("%s %s keep quorum", here.after(f, far), will)}
 	case len(o.Keeps)+len(o.Undecided) == 0:
-		return []units.Text{contact, units.Textf("both sides will probably lose quorum%s", when)}
+		return []format.Text{contact, format.Textf("both sides will probably lose quorum%s", when)}
 	}
 
-	return []units.Text{contact, units.Textf("%s %s lose quorum%s", here, will, when)}
+	return []format.Text{contact, format.Textf("%s %s lose quorum%s", here, will, when)}
 }
 
 // settledClauses says what has become of this side, and what is known of the others.
-func settledClauses(f *facts) []units.Text {
+func settledClauses(f *facts) []format.Text {
 	o := f.split
 	here, far := groupOf(f, o.Partitions[0].Nodes), farPartitions(o)
 
-	var clauses []units.Text
+	var clauses []format.Text
 	if o.Partitions[0].Quorate {
-		clauses = []units.Text{lostSideClause(f, far), runsClause(f, here, groupOf(f, nodesOf(far, anyPartition)))}
+		clauses = []format.Text{lostSideClause(f, far), runsClause(f, here, groupOf(f, nodesOf(far, anyPartition)))}
 	} else {
-		clauses = []units.Text{stoppedClause(f, here), otherSideClause(f, here, far)}
+		clauses = []format.Text{stoppedClause(f, here), otherSideClause(f, here, far)}
 	}
 
 	// The quorum device votes for each node by itself, so it can leave out a member of this ring.
 	for _, p := range o.Partitions[1:] {
 		if !p.Apart {
-			clauses = append(clauses, units.Textf("%s %s", listed(p.Nodes), o.Verb(p)))
+			clauses = append(clauses, format.Textf("%s %s", listed(p.Nodes), o.Verb(p)))
 		}
 	}
 
-	return slices.DeleteFunc(clauses, units.Text.IsZero)
+	return slices.DeleteFunc(clauses, format.Text.IsZero)
 }
 
 // runsClause says that this side has quorum, after a clause that names the nodes that it has lost. If none does, lost is empty.
-func runsClause(f *facts, here, lost group) units.Text {
+func runsClause(f *facts, here, lost group) format.Text {
 	if here.counted() && len(lost.Nodes) == 0 {
-		return units.Textf("the %s on this side keep running", here)
+		return format.Textf("the %s on this side keep running", here)
 	}
 
-	return units.Textf("%s %s running", here.after(f, lost), here.verb("keeps", "keep"))
+	return format.Textf("%s %s running", here.after(f, lost), here.verb("keeps", "keep"))
 }
 
 // outageClauses says what has become of this ring since Corosync has stopped on other nodes.
-func outageClauses(f *facts, i *Incident) []units.Text {
+func outageClauses(f *facts, i *Incident) []format.Text {
 	parts := observedHere(f, division{here: f.daemon.members})
 	here, gone := groupOf(f, parts[0].Nodes), groupOf(f, nonMembers(f))
 
-	fault := units.Textf("Corosync is not running on %s", gone)
+	fault := format.Textf("Corosync is not running on %s", gone)
 	if corosyncHangs(f, gone.Nodes) {
-		fault = units.Textf("Corosync does not answer on %s", gone)
+		fault = format.Textf("Corosync does not answer on %s", gone)
 	}
 	if slices.ContainsFunc(f.peers, func(p *peer) bool { return neverSeen(f, p) }) {
-		fault = units.Textf("%s %s down or cut off", gone, gone.verb("is", "are"))
+		fault = format.Textf("%s %s down or cut off", gone, gone.verb("is", "are"))
 	}
 
-	clauses := []units.Text{stoppedClause(f, here), fault}
+	clauses := []format.Text{stoppedClause(f, here), fault}
 	if f.daemon.quorate() {
-		clauses = []units.Text{fault, runsClause(f, here, gone)}
+		clauses = []format.Text{fault, runsClause(f, here, gone)}
 		if ownCountdown(f, i) != nil {
-			clauses = []units.Text{i.Fault.Text, runsClause(f, here, group{})}
+			clauses = []format.Text{i.Fault.Text, runsClause(f, here, group{})}
 		}
 	}
 
 	for _, p := range parts[1:] {
-		clauses = append(clauses, units.Textf("%s %s", listed(p.Nodes), (&Outcome{Happened: true}).Verb(p)))
+		clauses = append(clauses, format.Textf("%s %s", listed(p.Nodes), (&Outcome{Happened: true}).Verb(p)))
 	}
 
 	return clauses
 }
 
 // lostSideClause says what a side with quorum knows of the others.
-func lostSideClause(f *facts, far []Partition) units.Text {
+func lostSideClause(f *facts, far []Partition) format.Text {
 	lost := groupOf(f, nodesOf(far, anyPartition))
 	rivals := groupOf(f, nodesOf(far, isQuorate))
 	heard := len(nodesOf(far, isObserved)) == len(lost.Nodes)
 
 	switch {
 	case len(far) == 0:
-		return units.Text{}
+		return format.Text{}
 	case len(rivals.Nodes) > 0 && heard:
-		return units.Textf("split brain: %s %s quorum, too", rivals, rivals.verb("has", "have"))
+		return format.Textf("split brain: %s %s quorum, too", rivals, rivals.verb("has", "have"))
 	case len(rivals.Nodes) > 0:
-		return units.Textf("%s %s down, or cut off with a quorum of %s own", rivals, rivals.verb("is", "are"), rivals.verb("its", "their"))
+		return format.Textf("%s %s down, or cut off with a quorum of %s own", rivals, rivals.verb("is", "are"), rivals.verb("its", "their"))
 	}
 
-	return units.Textf("%s %s %s", lost, lost.verb("is", "are"), absence(f, lost))
+	return format.Textf("%s %s %s", lost, lost.verb("is", "are"), absence(f, lost))
 }
 
 // stoppedClause says that this side has no quorum, and when its armed nodes reset.
-func stoppedClause(f *facts, here group) units.Text {
+func stoppedClause(f *facts, here group) format.Text {
 	has := here.verb("has", "have")
 	armed, in := countingAmong(f, here.Nodes)
 
@@ -187,12 +187,12 @@ func stoppedClause(f *facts, here group) units.Text {
 
 	switch len(armed) {
 	case 0:
-		return units.Textf("%s %s no quorum", who, has)
+		return format.Textf("%s %s no quorum", who, has)
 	case len(here.Nodes):
-		return units.Textf("%s %s no quorum and %s", who, has, fenced)
+		return format.Textf("%s %s no quorum and %s", who, has, fenced)
 	}
 
-	return units.Textf("%s %s no quorum, and %s %s", who, has, listed(armed), fenced)
+	return format.Textf("%s %s no quorum, and %s %s", who, has, listed(armed), fenced)
 }
 
 // hasDeadline reports whether the instruction has a deadline for one of these nodes. The headline then has no other time.
@@ -204,7 +204,7 @@ func hasDeadline(f *facts, nodes []NodeRef) bool {
 }
 
 // otherSideClause says what a side without quorum knows of the others.
-func otherSideClause(f *facts, here group, far []Partition) units.Text {
+func otherSideClause(f *facts, here group, far []Partition) format.Text {
 	running := groupOf(f, nodesOf(far, isQuorate))
 	undecided := groupOf(f, nodesOf(far, func(p Partition) bool { return p.Basis == BasisUnknown }))
 	others := groupOf(f, nodesOf(far, anyPartition))
@@ -212,12 +212,12 @@ func otherSideClause(f *facts, here group, far []Partition) units.Text {
 
 	switch {
 	case len(far) == 0:
-		return units.Text{}
+		return format.Text{}
 	case len(running.Nodes) > 0:
-		return units.Textf("%s%s %s running", running.after(f, here), hedge, running.verb("keeps", "keep"))
+		return format.Textf("%s%s %s running", running.after(f, here), hedge, running.verb("keeps", "keep"))
 	case len(undecided.Nodes) > 0:
-		return units.Textf("%s may keep running", undecided.after(f, here))
+		return format.Textf("%s may keep running", undecided.after(f, here))
 	}
 
-	return units.Textf("%s%s %s no quorum either", others.after(f, here), hedge, others.verb("has", "have"))
+	return format.Textf("%s%s %s no quorum either", others.after(f, here), hedge, others.verb("has", "have"))
 }

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // symptoms are what a diagnosis rests on. Each is found by itself, and is nil or empty if it is absent.
@@ -22,7 +22,7 @@ type symptoms struct {
 	counting, own *HANode
 
 	// lapses names the protection that is missing.
-	lapses []units.Text
+	lapses []format.Text
 
 	first    *Incident // the most urgent one
 	pending  *Incident // the most urgent one that still asks for work

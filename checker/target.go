@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // pathsTarget returns the faulty paths of an incident: the line between two sites, the path between two nodes, or the

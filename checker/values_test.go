@@ -8,9 +8,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -61,7 +61,7 @@ func TestViewsReadParts(t *testing.T) {
 			t.Errorf("%s: recovered %v and %v, want %v and %v", name, got.Fault, got.Timeline, i.Fault, i.Timeline)
 		}
 
-		i.Title = units.TextOf("other; words")
+		i.Title = format.TextOf("other; words")
 		if got := view.New(&r); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: the view depends on the title: %+v", name, got.Troubles)
 		}

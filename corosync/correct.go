@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // Correction is the repair of one line that Corosync does not read as its author meant it.
@@ -192,7 +192,7 @@ func onlyNearest(s string, words []string, most int) (best string) {
 			continue
 		}
 
-		switch d := usertext.TypingErrors(strings.ToLower(s), w); {
+		switch d := input.TypingErrors(strings.ToLower(s), w); {
 		case d < least:
 			best, least = w, d
 		case d == least:

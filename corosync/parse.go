@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // Parse parses a corosync.conf as Corosync does, without using the network, the key file or the user database. The name
@@ -67,7 +67,7 @@ func refuse(problems []Problem, raw []byte) *ParseError {
 	nul := bytes.IndexByte(raw, 0)
 	for i := range problems {
 		problems[i].Weight = Refusal
-		if usertext.IsUTF16(raw) {
+		if input.IsUTF16(raw) {
 			problems[i].Hint = "the file is in UTF-16, as PowerShell saves it: convert it with iconv -f UTF-16 -t UTF-8"
 		} else if nul < 0 && bytes.Contains(raw, []byte("\r")) && bytes.Count(raw, []byte("\n")) <= 1 {
 			problems[i].Hint = "the lines end with CR alone, so Corosync reads them as one: save the file with LF"

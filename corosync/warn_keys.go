@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // unknownKeys finds keys and sections that Corosync stores but never reads, usually because of a typing error. Typed keys that are
@@ -157,7 +157,7 @@ func nearest(s string, words []string) string {
 		if max(len(s)-len(w), len(w)-len(s)) >= least || bits.OnesCount64(letters(s)^letters(w)) > 2*(least-1) {
 			continue
 		}
-		if d := usertext.TypingErrors(s, w); d < least && 2*d < len(w) {
+		if d := input.TypingErrors(s, w); d < least && 2*d < len(w) {
 			best, least = w, d
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/placement"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // Blast is the effect of lost nodes on the HA services that ran there.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // CephMonitor is a monitor of the cluster's own Ceph. Either field can be empty.
@@ -43,7 +43,7 @@ func readCephConf(text string) (hosts []string, sections []CephMonitor) {
 	section := ""
 	monitor := -1 // the index of the section's monitor
 
-	for line := range strings.Lines(strings.ReplaceAll(usertext.Unix(text), "\\\n", " ")) {
+	for line := range strings.Lines(strings.ReplaceAll(input.Unix(text), "\\\n", " ")) {
 		line = strings.TrimSpace(cephComment.ReplaceAllString(line, ""))
 
 		if header, ok := strings.CutPrefix(line, "["); ok {

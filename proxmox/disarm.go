@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/manual"
-	"github.com/quorumwatch/quorumwatch/internal/base/placement"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/input"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // The commands that disarm and arm HA (CLI/ha_manager.pm).
@@ -18,7 +18,7 @@ const (
 
 // DisarmHA returns the command that disarms HA in the whole cluster. It needs HasDisarm.
 func DisarmHA(mode placement.DisarmMode) string {
-	return "ha-manager crm-command disarm-ha " + usertext.ShellWord(string(mode))
+	return "ha-manager crm-command disarm-ha " + input.ShellWord(string(mode))
 }
 
 // DisarmPage returns the place in the manual that has DisarmSteps for all versions.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/placement"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // Placement is all that decides where HA takes the guests of a node that stops. docs/report-schema.md describes it.

@@ -16,8 +16,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/alertmanager"
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
 
 func newNotifier(t *testing.T, urls ...remote.Secret) *alertmanager.Notifier {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Secret must not appear in any error, name or log of a receiver.
@@ -120,8 +120,8 @@ func Firing() alerts.Notification {
 		Severity: checker.Critical, Worst: checker.Critical, Since: since, At: since.Add(1400 * time.Millisecond),
 		Incident: checker.Incident{
 			Key: "4,5", Cause: incident.Cut, Severity: checker.Critical, Worst: checker.Critical, Since: since,
-			Title:    units.TextOf("the line between sites north and south is down; if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed)"),
-			Advice:   units.TextOf("repair the line between sites north and south, and do not stop any node on this side until then"),
+			Title:    format.TextOf("the line between sites north and south is down; if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed)"),
+			Advice:   format.TextOf("repair the line between sites north and south, and do not stop any node on this side until then"),
 			Timeline: []incident.Event{{At: since, What: "first sign"}, {At: since.Add(1400 * time.Millisecond), What: "critical"}},
 		},
 		Report: report(),
@@ -134,7 +134,7 @@ func Resolved() alerts.Notification {
 	n.Status, n.Reason, n.Severity, n.At = alerts.Resolved, alerts.Over, checker.OK, n.Since.Add(time.Minute)
 	n.Report.Outcome = nil
 	over := n.Incident
-	over.Title, over.Ended = units.TextOf("the line between sites north and south was down; Corosync lost the token once"), n.At
+	over.Title, over.Ended = format.TextOf("the line between sites north and south was down; Corosync lost the token once"), n.At
 	n.Incident, n.Report.Past = over, []checker.Incident{over}
 	return n
 }
@@ -152,10 +152,10 @@ func report() *checker.Report {
 		Quorum:   checker.Quorum{Known: true, Quorate: true, Total: 5, Needed: 3, SpareKnown: true, SpareVotes: 2, SpareNodes: 2},
 		Margin:   checker.Margin{Known: true, WorstGap: checker.Seconds(1400 * time.Millisecond)},
 		Findings: []checker.Finding{{
-			Code: checker.CodePathGap, Severity: checker.Warning, Subject: "s1/link0", Key: "path-gap:s1/link0", Incident: "4,5", Title: units.TextOf(`no answer from "s1"`),
+			Code: checker.CodePathGap, Severity: checker.Warning, Subject: "s1/link0", Key: "path-gap:s1/link0", Incident: "4,5", Title: format.TextOf(`no answer from "s1"`),
 		}},
 		Outcome: &checker.Outcome{
-			Text:  units.TextOf("if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed); s1, s2 will be fenced in 61 to 67 s: 3 guests go down"),
+			Text:  format.TextOf("if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed); s1, s2 will be fenced in 61 to 67 s: 3 guests go down"),
 			Keeps: nodes("n1", "n2", "n3"), Loses: nodes("s1", "s2"),
 			ResetCost:   &checker.ResetCost{Resets: nodes("s1", "s2"), Guests: 3, Names: []string{"db", "mail"}},
 			TokenLossIn: checker.Seconds(1975 * time.Millisecond), MembershipIn: checker.Seconds(6025 * time.Millisecond),

@@ -14,7 +14,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
 	"github.com/quorumwatch/quorumwatch/alerts/heartbeat"
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
+	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
 
 // healthchecks runs a server with the documented behaviour of Healthchecks. alarms has, for the slug of each check that

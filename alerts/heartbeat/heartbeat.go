@@ -14,7 +14,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
+	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
 
 // Config describes a dead man's switch.

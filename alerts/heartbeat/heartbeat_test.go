@@ -15,7 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
 	"github.com/quorumwatch/quorumwatch/alerts/heartbeat"
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
+	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
 
 // beater adapts a Heart to the interface that the contract tests.

@@ -4,8 +4,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // cleared adds the facts of an all-clear: what the fault was, what is left to do, and what it has cost.
@@ -27,7 +27,7 @@ func (m *Message) cleared(n alerts.Notification, i *checker.Incident) {
 			m.add("Result", "%s", r.Outcome())
 		}
 	}
-	m.add("Alert", "it stays open until the fault has stayed away for %s", units.Rough(i.Calm.Duration()))
+	m.add("Alert", "it stays open until the fault has stayed away for %s", format.Rough(i.Calm.Duration()))
 }
 
 // since adds when the fault began, and whether it has come back.
@@ -36,12 +36,12 @@ func (m *Message) since(n alerts.Notification, i *checker.Incident) {
 	if i.Returned.After(began) {
 		began = i.Returned
 	}
-	m.add("Since", "%s, for %s", clock(began, n.At), units.Time(n.At.Sub(began)))
+	m.add("Since", "%s, for %s", clock(began, n.At), format.Time(n.At.Sub(began)))
 
 	switch first := clock(n.Since, n.At); {
 	case i.Verdict.Expected(n.At):
 		m.add("Again", "it first came at %s. The alert stays open until the fault has stayed away for %s",
-			clock(i.Verdict.Course.First, n.At), units.Rough(i.Calm.Duration()))
+			clock(i.Verdict.Course.First, n.At), format.Rough(i.Calm.Duration()))
 	case began.After(n.Since):
 		m.add("Again", "it first came at %s", first)
 	}

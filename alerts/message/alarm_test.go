@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // TestAllClearBesideQueue checks that an all-clear does not call a queue over that is still full.
@@ -21,10 +21,10 @@ func TestAllClearBesideQueue(t *testing.T) {
 		n.Reason = alerts.Update
 
 		i := &n.Incident
-		i.Alarm.Summary = []units.Text{units.TextOf("the cluster is whole again")}
-		i.Place.Link, i.Queue.Wait = incident.AllLinks, units.Seconds(wait)
-		i.Fault = incident.Fault{Text: units.TextOf("the line is full"), Past: units.TextOf("the line was full")}
-		i.Instruction, i.Advice = incident.Instruction{Action: incident.ActionRepair}, units.TextOf("stop what fills it")
+		i.Alarm.Summary = []format.Text{format.TextOf("the cluster is whole again")}
+		i.Place.Link, i.Queue.Wait = incident.AllLinks, format.Seconds(wait)
+		i.Fault = incident.Fault{Text: format.TextOf("the line is full"), Past: format.TextOf("the line was full")}
+		i.Instruction, i.Advice = incident.Instruction{Action: incident.ActionRepair}, format.TextOf("stop what fills it")
 
 		if text := New(n, false).Text(); !strings.Contains(text, want) {
 			t.Errorf("with a wait of %v the all-clear lacks %q:\n%s", wait, want, text)
@@ -41,7 +41,7 @@ func TestFaultOutlivesAlarm(t *testing.T) {
 		n := alertstest.Firing()
 		n.Reason, n.Reunited = alerts.Update, true
 		n.Incident.Alarm.Divided = divided
-		n.Incident.Fault.Text = units.TextOf("the line loses packets")
+		n.Incident.Fault.Text = format.TextOf("the line loses packets")
 
 		if subject := New(n, false).Subject; !strings.HasSuffix(subject, want) {
 			t.Errorf("the subject is %q, want %q", subject, want)

@@ -7,7 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // TestAllClearBesideDeadLink checks that an all-clear does not call a link repaired that is still down.
@@ -17,9 +17,9 @@ func TestAllClearBesideDeadLink(t *testing.T) {
 		n.Reason = alerts.Update
 
 		i := &n.Incident
-		i.Alarm.Summary = []units.Text{units.TextOf("the cluster did not split")}
+		i.Alarm.Summary = []format.Text{format.TextOf("the cluster did not split")}
 		i.Place.Link, i.Instruction = 1, incident.Instruction{Action: action}
-		i.Fault = incident.Fault{Text: units.TextOf("link 1 is down"), Past: units.TextOf("link 1 was down")}
+		i.Fault = incident.Fault{Text: format.TextOf("link 1 is down"), Past: format.TextOf("link 1 was down")}
 
 		if text := New(n, false).Text(); !strings.Contains(text, "Fault: link 1 "+want) {
 			t.Errorf("the all-clear lacks %q:\n%s", want, text)

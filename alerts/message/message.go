@@ -14,11 +14,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
-	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
@@ -165,7 +165,7 @@ func (m *Message) ended(n alerts.Notification, i *checker.Incident) {
 	if i.Tolerated {
 		m.add("Next", "Corosync is safe, but the fault has not ended: repair it this week. `quorumwatch status` shows it until then")
 	}
-	m.add("Lasted", "%s, from %s to %s", units.Time(end.Sub(n.Since)), clock(n.Since, n.At), clock(end, n.At))
+	m.add("Lasted", "%s, from %s to %s", format.Time(end.Sub(n.Since)), clock(n.Since, n.At), clock(end, n.At))
 	if !i.Returned.IsZero() {
 		m.add("Again", "it went and came back in that time, last at %s", clock(i.Returned, n.At))
 	}
@@ -177,7 +177,7 @@ func (m *Message) ended(n alerts.Notification, i *checker.Incident) {
 }
 
 // summaryOf returns the clauses of the headline that says who runs, if that is about this incident.
-func summaryOf(n alerts.Notification, i *checker.Incident) []units.Text {
+func summaryOf(n alerts.Notification, i *checker.Incident) []format.Text {
 	r := n.Report
 	if r == nil || r.Standing == nil || len(r.Standing.Summary) == 0 || n.Flaps() {
 		return nil
@@ -237,12 +237,12 @@ func subject(n alerts.Notification, i *checker.Incident) string {
 		cluster = cmp.Or(n.Report.Cluster.Name, n.Report.Node.Name)
 	}
 	line := fmt.Sprintf("[%s] %s: %s", state, cmp.Or(cluster, "cluster"), headline(n, i))
-	return strings.Join(strings.Fields(units.Plain(line)), " ")
+	return strings.Join(strings.Fields(format.Plain(line)), " ")
 }
 
 // add appends a line, unless it would be empty.
-func (m *Message) add(name, format string, args ...any) {
-	if text := strings.TrimSpace(units.Plain(fmt.Sprintf(format, args...))); text != "" {
+func (m *Message) add(name, layout string, args ...any) {
+	if text := strings.TrimSpace(format.Plain(fmt.Sprintf(layout, args...))); text != "" {
 		m.Facts = append(m.Facts, Fact{name, text})
 	}
 }
@@ -254,7 +254,7 @@ func (m *Message) outcome(o *checker.Outcome) {
 	} else {
 		m.add("If it lasts", "%s", legacy.Outcome(*o).Effect)
 		m.add("Time left", "%s until the token is lost, %s until the cluster splits",
-			units.Round(o.TokenLossIn.Duration()), units.Round(o.MembershipIn.Duration()))
+			format.Round(o.TokenLossIn.Duration()), format.Round(o.MembershipIn.Duration()))
 	}
 }
 
@@ -286,7 +286,7 @@ func spare(votes int) string {
 	if votes == 0 {
 		return "No spare vote"
 	}
-	return units.Count(votes, "spare vote")
+	return format.Count(votes, "spare vote")
 }
 
 func (m *Message) reporter(n alerts.Notification) {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/internal/testing/example"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
@@ -19,15 +19,15 @@ import (
 func TestMessage(t *testing.T) {
 	worse := alertstest.Firing()
 	worse.Reason, worse.Thread = alerts.Worse, "1"
-	worse.Report.Outcome.Happened, worse.Report.Outcome.Text = true, units.TextOf("the cluster has split: s1, s2 have none (2 of 5, 3 needed); n1, n2, n3 have quorum with 3 of 5 votes")
+	worse.Report.Outcome.Happened, worse.Report.Outcome.Text = true, format.TextOf("the cluster has split: s1, s2 have none (2 of 5, 3 needed); n1, n2, n3 have quorum with 3 of 5 votes")
 	worse.Report.Quorum = checker.Quorum{Known: true, Total: 2, Needed: 3}
 	worse.Side = []checker.NodeRef{{ID: 4, Name: "s1"}, {ID: 5, Name: "s2"}}
 	loss := alertstest.Firing()
 	loss.Severity, loss.Reason, loss.Report.Outcome = checker.Warning, alerts.NewCause, nil
 	loss.Incident.Cause = incident.Loss
-	loss.Incident.Title = units.TextOf(`the path between 192.0.2.1 and <b>2001:db8::1</b> loses up to 4.5 % of its packets; if this continues, the token is lost every 40 s (20 s to 1.5 min); eno1 on n1 received 7 damaged frames`)
+	loss.Incident.Title = format.TextOf(`the path between 192.0.2.1 and <b>2001:db8::1</b> loses up to 4.5 % of its packets; if this continues, the token is lost every 40 s (20 s to 1.5 min); eno1 on n1 received 7 damaged frames`)
 	loss.Incident.Reason = "eno1 on n1 received 7 damaged frames"
-	loss.Incident.Advice = units.TextOf("find the port that drops packets: `ip -s link` at both ends")
+	loss.Incident.Advice = format.TextOf("find the port that drops packets: `ip -s link` at both ends")
 	late := alertstest.Resolved()
 	late.Reason, late.At = alerts.New, late.At.Add(time.Hour)
 	for name, n := range map[string]alerts.Notification{
@@ -69,7 +69,7 @@ func TestRemedies(t *testing.T) {
 		for _, quorate := range []bool{true, false} {
 			n := alertstest.Firing()
 			n.Incident.Cause = incident.Cause(number)
-			n.Incident.Advice = units.Text{}
+			n.Incident.Advice = format.Text{}
 			n.Report.Quorum.Quorate = quorate
 
 			m := New(n, true)
@@ -86,7 +86,7 @@ func TestTarget(t *testing.T) {
 	n := alertstest.Firing()
 	n.Severity = checker.Warning
 	n.Incident.Place = incident.Place{Side: []uint32{7}}
-	n.Incident.Title = units.TextOf("the path between 198.51.100.7 and pve-a loses packets")
+	n.Incident.Title = format.TextOf("the path between 198.51.100.7 and pve-a loses packets")
 	n.Report = &checker.Report{Node: checker.NodeRef{Name: "pve-a"}, Cluster: hosts("pve-a", "198.51.100.7")}
 
 	m := New(n, false)
@@ -138,7 +138,7 @@ func TestSubjectOfAWarning(t *testing.T) {
 	for severity, want := range map[checker.Severity]bool{checker.Warning: false, checker.Critical: true} {
 		n := alertstest.Firing()
 		n.Severity = severity
-		n.Report.Standing = &checker.Standing{Incident: n.Incident.Key, Summary: []units.Text{units.TextOf("site b " + news)}}
+		n.Report.Standing = &checker.Standing{Incident: n.Incident.Key, Summary: []format.Text{format.TextOf("site b " + news)}}
 
 		if subject := New(n, false).Subject; strings.Contains(subject, news) != want {
 			t.Errorf("%v: the subject is %q", severity, subject)

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // output is the output of the program on the node.
@@ -78,5 +78,5 @@ var link = regexp.MustCompile(`(https?://)(?:[^\s/]*@)?([^\s/?]+)\S*`)
 // clean makes one short line of a text of Proxmox VE. Of a URL only the host remains: the rest may be a secret.
 func clean(text string) string {
 	text = link.ReplaceAllString(text, "$1$2")
-	return units.Clip(units.Plain(strings.Join(strings.Fields(text), " ")), 300)
+	return format.Clip(format.Plain(strings.Join(strings.Fields(text), " ")), 300)
 }

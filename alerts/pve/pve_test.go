@@ -16,7 +16,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/alerts/pve"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // node simulates a node of Proxmox VE. For each connection it starts the program, as systemd would, with a PVE::Notify that writes to a file.
@@ -279,7 +279,7 @@ func TestContent(t *testing.T) {
 // TestGoodNews checks that good news has the severity info, and that no target misses the end of an incident for that.
 func TestGoodNews(t *testing.T) {
 	allClear, reunion, missed := alertstest.Firing(), alertstest.Firing(), alertstest.Resolved()
-	allClear.Reason, allClear.Incident.Alarm.Summary = alerts.Update, []units.Text{units.TextOf("all nodes have quorum")}
+	allClear.Reason, allClear.Incident.Alarm.Summary = alerts.Update, []format.Text{format.TextOf("all nodes have quorum")}
 	reunion.Reason, reunion.Reunited = alerts.Update, true
 	missed.Unheard = true
 
@@ -350,7 +350,7 @@ func TestFails(t *testing.T) {
 	const scene = `{"fails": "ipcc_send_rec failed: Connection refused"}`
 	n := newNode(t, scene, true)
 	note := alertstest.Firing()
-	note.Severity, note.Incident.Title = checker.Warning, units.TextOf("a path is slow: 300 µs")
+	note.Severity, note.Incident.Title = checker.Warning, format.TextOf("a path is slow: 300 µs")
 	if _, err := n.Notify(t.Context(), note); err != nil || !strings.HasSuffix(n.Route(), "ipcc_send_rec failed: Connection refused") {
 		t.Errorf("route %q, error %v", n.Route(), err)
 	}

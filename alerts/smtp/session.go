@@ -17,7 +17,7 @@ import (
 	gomail "github.com/wneessen/go-mail"
 	"github.com/wneessen/go-mail/smtp"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // session is a connection to the server.
@@ -234,7 +234,7 @@ func (r refusal) Permanent() bool { return r.permanent }
 func (n *Notifier) withoutPassword(err error, password string) error {
 	answer, isAnswer := errors.AsType[*textproto.Error](err)
 	r := refusal{
-		text:      units.Clip(units.Plain(strings.ReplaceAll(err.Error(), "\n", "; ")), 500),
+		text:      format.Clip(format.Plain(strings.ReplaceAll(err.Error(), "\n", "; ")), 500),
 		permanent: isAnswer && answer.Code >= 500,
 	}
 

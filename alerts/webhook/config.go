@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
+	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
 
 // Config configures one receiver.

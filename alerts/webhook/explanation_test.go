@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // TestExplanation: a template with the fields of the first release gets the finding that explains the incident.
@@ -26,7 +26,7 @@ func TestExplanation(t *testing.T) {
 		checker.Finding{Code: checker.CodePathLoss, Incident: "other"},
 		checker.Finding{
 			Code: checker.CodePeerCut, Incident: cut.Incident.Key, Advice: "look at the line",
-			Evidence: units.Values{"remote": "192.0.2.4"},
+			Evidence: format.Values{"remote": "192.0.2.4"},
 		},
 	)
 	over := alertstest.Resolved()

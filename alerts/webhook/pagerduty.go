@@ -5,7 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // page sends the events for one notification to PagerDuty, which only notifies people of an alert that is new.
@@ -45,7 +45,7 @@ func endOf(note alerts.Notification) alerts.Notification {
 // pagerduty opens, updates and closes an alert, identified by its key:
 // https://developer.pagerduty.com/docs/send-alert-event
 func pagerduty(r *request) {
-	body := object{"routing_key": r.token, "event_action": "trigger", "dedup_key": units.Clip(r.Key, 255)}
+	body := object{"routing_key": r.token, "event_action": "trigger", "dedup_key": format.Clip(r.Key, 255)}
 	r.body = body
 	if !triggers(r.Notification) {
 		body["event_action"] = "resolve"
@@ -63,7 +63,7 @@ func pagerduty(r *request) {
 
 	body["client"] = "quorumwatch"
 	body["payload"] = object{
-		"summary": units.Clip(r.message.Subject, 1024), "source": source,
+		"summary": format.Clip(r.message.Subject, 1024), "source": source,
 		"severity":  level(r.Notification, "critical", "warning", "critical"),
 		"timestamp": r.At.UTC(), "class": r.Incident.Cause, "custom_details": details,
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 // service describes the requests to a kind of receiver.
@@ -38,7 +38,7 @@ type request struct {
 	err    error // why there is no request
 }
 
-// services holds the formats, from the documentation of each service. A new one also needs its name in internal/config/receivers.go, an example in
+// services holds the formats, from the documentation of each service. A new one also needs its name in cmd/quorumwatch/config/receivers.go, an example in
 // docs/alerts.md, and a case in the tests of this package. Every request is a POST.
 var services = map[string]service{
 	"":          {render: func(*request) {}},
@@ -101,7 +101,7 @@ func ntfy(r *request) {
 		}
 
 		r.body = object{
-			"topic": path.Base(u.Path), "title": r.message.Subject, "message": units.Clip(r.message.Text(), 3900), "click": r.message.Runbook,
+			"topic": path.Base(u.Path), "title": r.message.Subject, "message": format.Clip(r.message.Text(), 3900), "click": r.message.Runbook,
 			"priority": priority(r.Notification, 5, 4, 3), "tags": []string{level(r.Notification, "rotating_light", "warning", "white_check_mark")},
 		}
 		u.Path, _ = path.Split(u.Path)
@@ -126,7 +126,7 @@ func gotify(r *request) {
 func telegram(r *request) {
 	r.url = strings.TrimSuffix(r.url, "/") + "/bot" + r.token + "/sendMessage"
 	body := object{
-		"chat_id": r.channel, "text": units.Clip(r.message.Subject+"\n\n"+r.message.Text(), 4096),
+		"chat_id": r.channel, "text": format.Clip(r.message.Subject+"\n\n"+r.message.Text(), 4096),
 		"link_preview_options": object{"is_disabled": true},
 	}
 	if confirms(r.Notification) {
@@ -195,8 +195,8 @@ func discord(r *request) {
 	body := object{
 		"allowed_mentions": object{"parse": []string{}},
 		"embeds": []object{{
-			"title": units.Clip(withoutMarkdown(r.message.Subject), 256), "url": r.message.Runbook,
-			"description": units.Clip(withoutMarkdown(r.message.Text()), 4096),
+			"title": format.Clip(withoutMarkdown(r.message.Subject), 256), "url": r.message.Runbook,
+			"description": format.Clip(withoutMarkdown(r.message.Text()), 4096),
 			"color":       level(r.Notification, 0xd5351d, 0xc88600, 0x1d7457),
 		}},
 	}

@@ -14,10 +14,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
 
 // serve returns a receiver of a kind of configs whose URL is that of the handler, followed by a path.
@@ -207,7 +207,7 @@ func TestNtfyTopic(t *testing.T) {
 // TestDiscord checks that a message that Discord does not save is an error, and that names stay text.
 func TestDiscord(t *testing.T) {
 	note := alertstest.Firing()
-	note.Incident.Title = units.TextOf("_a_ and [b](c) are down")
+	note.Incident.Title = format.TextOf("_a_ and [b](c) are down")
 
 	_, err := serve(t, "discord", "/hook?thread_id=7", func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)

@@ -13,9 +13,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
 	"github.com/quorumwatch/quorumwatch/internal/base/jsontemplate"
-	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
 
 // Notifier posts to one receiver. It implements alerts.Deliverer.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/remote"
 	manual "github.com/quorumwatch/quorumwatch/internal/testing/example"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 )
@@ -165,7 +165,7 @@ func TestTemplate(t *testing.T) {
 // TestTemplateSeesEveryField: a field that the JSON object omits is false or empty, and json does not add it.
 func TestTemplateSeesEveryField(t *testing.T) {
 	allClear := alertstest.Firing()
-	allClear.Reason, allClear.Incident.Alarm.Summary = alerts.Update, []units.Text{units.TextOf("all nodes have quorum")}
+	allClear.Reason, allClear.Incident.Alarm.Summary = alerts.Update, []format.Text{format.TextOf("all nodes have quorum")}
 
 	const urgent = `<{{if and (eq .severity "critical") (not .clear)}}urgent{{end}}>`
 	for _, c := range []struct {

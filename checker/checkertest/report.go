@@ -8,8 +8,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/placement"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // State is the state of a cluster.
@@ -132,7 +132,7 @@ func (c Cluster) Report(at time.Time, state State) *checker.Report {
 		r.Incidents = append(r.Incidents, trouble(at.Add(-90*time.Second), incident.Loss, checker.Warning, "b@1",
 			fmt.Sprintf("the line between sites a and b on link %d loses up to 2.4 %% of its packets; if this continues, the token is lost every 4 h (2 h to 9 h)", links-1)))
 		r.Findings = append(r.Findings, checker.Finding{
-			Code: checker.CodePathLoss, Severity: checker.Warning, Subject: "b1", Title: units.TextOf("b1 loses 2.4 % of packets (over 60.0 s)"), Since: at.Add(-90 * time.Second),
+			Code: checker.CodePathLoss, Severity: checker.Warning, Subject: "b1", Title: format.TextOf("b1 loses 2.4 % of packets (over 60.0 s)"), Since: at.Add(-90 * time.Second),
 			Key: "path-loss:b1", Incident: "b@1", Advice: "look for errors and drops with `ip -s link` and `ethtool -S`",
 		})
 	case Split:
@@ -174,7 +174,7 @@ func (c Cluster) split(r *checker.Report) {
 	if here.Quorate {
 		o.ResetCost.Restarts = 3 * len(o.Loses)
 	}
-	o.Text = units.TextOf(fmt.Sprintf("the cluster has split: %d nodes have no quorum", len(o.Loses)))
+	o.Text = format.TextOf(fmt.Sprintf("the cluster has split: %d nodes have no quorum", len(o.Loses)))
 	r.Outcome, r.Quorum.Quorate, r.Quorum.Total = o, here.Quorate, here.Votes
 	r.Quorum.SpareNodes, r.Quorum.SpareVotes = max(0, here.Votes-here.Needed), max(0, here.Votes-here.Needed)
 	for i := range r.HA.Nodes {
@@ -186,7 +186,7 @@ func (c Cluster) split(r *checker.Report) {
 	r.Incidents = append(r.Incidents, trouble(r.At.Add(-10*time.Second), incident.Cut, checker.Critical, "b", "the line between sites a and b is down; "+o.Text.String()))
 	for _, n := range there.Nodes {
 		r.Findings = append(r.Findings, checker.Finding{
-			Code: checker.CodePeerCut, Severity: checker.Critical, Subject: n.Name, Title: units.TextOf(n.Name + " has been unreachable on all links for 10.0 s"), Since: r.At.Add(-10 * time.Second),
+			Code: checker.CodePeerCut, Severity: checker.Critical, Subject: n.Name, Title: format.TextOf(n.Name + " has been unreachable on all links for 10.0 s"), Since: r.At.Add(-10 * time.Second),
 			Key: "peer-cut:" + n.Name, Incident: "b", Advice: "check whether the node is off (console, IPMI) or its paths are down; do not restart Corosync on other nodes",
 		})
 	}
@@ -250,7 +250,7 @@ func (c Cluster) addDevice(r *checker.Report, state State) {
 // trouble returns an open incident.
 func trouble(since time.Time, cause checker.Cause, severity checker.Severity, key, title string) checker.Incident {
 	return checker.Incident{
-		Key: key, Title: units.TextOf(title), Cause: cause, Severity: severity, Worst: severity, Since: since, Opened: since.Add(time.Second), Warned: since.Add(time.Second),
+		Key: key, Title: format.TextOf(title), Cause: cause, Severity: severity, Worst: severity, Since: since, Opened: since.Add(time.Second), Warned: since.Add(time.Second),
 		Timeline: []incident.Event{{At: since, What: "first sign"}, {At: since.Add(time.Second), What: severity.String()}},
 	}
 }

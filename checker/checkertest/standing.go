@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // standing returns the Standing of a Report. Its failures come from the real engine.
@@ -47,13 +47,13 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.Standing {
 	s.Cabling = &checker.Cabling{DeviceKnown: c.Device}
 	switch state {
 	case Healthy:
-		s.Reason = units.TextOf(fmt.Sprintf("any %d nodes may fail, but not site a", r.Quorum.SpareNodes))
+		s.Reason = format.TextOf(fmt.Sprintf("any %d nodes may fail, but not site a", r.Quorum.SpareNodes))
 		if r.Quorum.SpareNodes < 2 {
-			s.Reason = units.TextOf([]string{"no node may fail", "any one node may fail, but not site a"}[r.Quorum.SpareNodes])
+			s.Reason = format.TextOf([]string{"no node may fail", "any one node may fail, but not site a"}[r.Quorum.SpareNodes])
 		}
 	case Degraded:
 		s.State, s.Ground = checker.AtRisk, checker.GroundFailingLink
-		s.Reason = units.TextOf("the line between sites a and b loses packets")
+		s.Reason = format.TextOf("the line between sites a and b loses packets")
 		present.Failing = line(len(engine.Links) - 1)
 		if c.Device {
 			present.NoDevice = siteB
@@ -63,7 +63,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.Standing {
 		}
 	case Split:
 		s.State, s.Ground = checker.NotSafe, checker.GroundSplit
-		s.Reason, s.Detail = units.TextOf("the cluster has split"), r.Outcome.Text
+		s.Reason, s.Detail = format.TextOf("the cluster has split"), r.Outcome.Text
 		present.Absent, present.Apart = siteB, siteB
 	}
 

@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
-	base "github.com/quorumwatch/quorumwatch/internal/reports/client"
 )
 
 // Client asks one agent. It is safe for concurrent use. A request ends with its context, or after a minute.
-type Client struct{ agent *base.Agent }
+type Client struct{ agent *agentapi.Agent }
 
 // New returns a client for the agent at HOST, HOST:PORT or a URL, and sends nothing. The default port is 8412.
 //
@@ -25,7 +25,7 @@ type Client struct{ agent *base.Agent }
 // its Transport add the header "Authorization: Bearer TOKEN". So that this header stays private, requests with an
 // http.Client follow no redirect to another server, and use TLS unless the address is on loopback or begins with http://.
 func New(address string, httpClient *http.Client) (*Client, error) {
-	agent, err := base.NewThrough(address, httpClient)
+	agent, err := agentapi.NewThrough(address, httpClient)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (r Reading) Outdated() bool {
 
 // Report returns the agent's newest report. It refuses one of more than 16 MiB.
 func (c *Client) Report(ctx context.Context) (Reading, error) {
-	r, err := c.agent.Read(ctx, base.Slow)
+	r, err := c.agent.Read(ctx, agentapi.Slow)
 	if err != nil {
 		return Reading{}, err
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // advice returns what to do about a fault, the most useful first.
@@ -96,7 +96,7 @@ func (l *Logs) absentFirst(f *fault) (out []statement) {
 				step = "repair the connection"
 			}
 			out = f.say(lines, "first %s: where these logs end, %s is still without %s (%s shows whether it is now)",
-				step, n.name, units.List(l.names(missing)), l.fill("{showMembers}", f))
+				step, n.name, format.List(l.names(missing)), l.fill("{showMembers}", f))
 		}
 	}
 
@@ -113,7 +113,7 @@ func (l *Logs) settleFence(f *fault) []statement {
 		return nil
 	}
 	return f.say(l.linesOfEnds(ends), "see on %s whether HA was active: journalctl -e -u pve-ha-lrm -u watchdog-mux --until '%s'",
-		units.List(endNames(ends)), l.moment(ends[0].node.own(ends[0].Back)))
+		format.List(endNames(ends)), l.moment(ends[0].node.own(ends[0].Back)))
 }
 
 // flapping reports whether links went down again and again, each time for a moment.
@@ -147,7 +147,7 @@ func (l *Logs) unknowns(f *fault) (out []string) {
 	}
 
 	if ends := f.mayBeFences(); len(ends) > 0 {
-		out = append(out, fmt.Sprintf("why %s restarted: a fence, a loss of power and the reset button look alike in these lines", units.List(endNames(ends))))
+		out = append(out, fmt.Sprintf("why %s restarted: a fence, a loss of power and the reset button look alike in these lines", format.List(endNames(ends))))
 	}
 
 	var mayBeReset, undecided []*node
@@ -164,10 +164,10 @@ func (l *Logs) unknowns(f *fault) (out []string) {
 	}
 	if len(mayBeReset) > 0 {
 		out = append(out, fmt.Sprintf("whether %s fenced afterwards: these logs do not show that %s kept running",
-			wasWere(nodeNames(mayBeReset)), units.Plural(len(mayBeReset), "it", "they")))
+			wasWere(nodeNames(mayBeReset)), format.Plural(len(mayBeReset), "it", "they")))
 	}
 	if len(undecided) > 0 {
-		out = append(out, fmt.Sprintf("whether %s kept quorum: these lines do not show it", units.List(nodeNames(undecided))))
+		out = append(out, fmt.Sprintf("whether %s kept quorum: these lines do not show it", format.List(nodeNames(undecided))))
 	}
 	return out
 }
@@ -176,18 +176,18 @@ func (l *Logs) unknowns(f *fault) (out []string) {
 func (l *Logs) notCovered(f *fault) (out []string) {
 	if unclear := l.unclear(); len(unclear) > 0 {
 		out = append(out, fmt.Sprintf("whether %s crashed, %s reset or shut down before Corosync started: the log has no kernel or HA messages",
-			units.List(unclear), units.Plural(len(unclear), "was", "were")))
+			format.List(unclear), format.Plural(len(unclear), "was", "were")))
 	}
 
 	if ids := l.missing(); len(ids) > 0 {
 		const most = 10
-		missing := units.List(l.names(ids))
+		missing := format.List(l.names(ids))
 		if len(ids) > most {
 			missing = fmt.Sprintf("%d other nodes", len(ids))
 		}
 		text := fmt.Sprintf("what happened on %s: the log is missing", missing)
 		if nameless := l.unidentified(ids); len(nameless) > 0 {
-			text += fmt.Sprintf(", unless it is that of %s; add corosync.conf, which has the ids", units.List(nodeNames(nameless)))
+			text += fmt.Sprintf(", unless it is that of %s; add corosync.conf, which has the ids", format.List(nodeNames(nameless)))
 		}
 		out = append(out, text)
 	}

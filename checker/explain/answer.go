@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // opening begins with three sentences: what happened, why, and what to do. The rest of the summary follows.
@@ -33,7 +33,7 @@ func (l *Logs) outcome(f *fault) (out []statement) {
 			away = max(away, e.Back.Sub(e.At))
 		}
 	}
-	out = f.say(l.linesOfEnds(back), "%s back after %s.", wasWere(endNames(back)), units.Whole(away))
+	out = f.say(l.linesOfEnds(back), "%s back after %s.", wasWere(endNames(back)), format.Whole(away))
 
 	if len(f.ends) == 0 {
 		out = append(out, l.withoutQuorum(f)...)
@@ -58,7 +58,7 @@ func (l *Logs) besides(earlier *fault, others int) (out []string) {
 		out[0] = "Before that, " + when + ": " + out[0]
 	}
 	if others > 0 {
-		out = append(out, fmt.Sprintf("These logs have %s.", units.Count(others, "other incident")))
+		out = append(out, fmt.Sprintf("These logs have %s.", format.Count(others, "other incident")))
 	}
 	return out
 }
@@ -131,7 +131,7 @@ func (l *Logs) unprovenFences(f *fault) []statement {
 		doubt += ", and a fenced node is usually back within minutes"
 	}
 	return f.say(l.linesOfEnds(ends), "%s lost quorum at %s, and started again %s later: a fence is possible, but %s.",
-		units.List(endNames(ends)), l.clock(lost), units.Whole(away), doubt)
+		format.List(endNames(ends)), l.clock(lost), format.Whole(away), doubt)
 }
 
 // summary says which nodes a fault reset, what the fault was, and why it came.
@@ -189,7 +189,7 @@ func (f *fault) becauseOfQuorum(ends []end) string {
 		tooLate = tooLate || !slices.ContainsFunc(f.spells, func(s spell) bool { return s.node == e.node && s.stop })
 	}
 
-	they := units.Plural(len(endNames(ends)), "it", "they")
+	they := format.Plural(len(endNames(ends)), "it", "they")
 	if tooLate {
 		return fmt.Sprintf(", because %s had no contact with the majority of the cluster (no quorum), and got it back too late", they)
 	}
@@ -216,9 +216,9 @@ func (l *Logs) withoutQuorum(f *fault) []statement {
 
 	howLong := l.howLong(longest)
 	if len(names) > 1 && longest.back {
-		howLong = "for up to " + units.Whole(longest.length())
+		howLong = "for up to " + format.Whole(longest.length())
 	}
-	return f.say(spellLines(all), "%s had no quorum (contact with the majority) %s.", units.List(names), howLong)
+	return f.say(spellLines(all), "%s had no quorum (contact with the majority) %s.", format.List(names), howLong)
 }
 
 // howLong describes the duration of a spell.
@@ -229,11 +229,11 @@ func (l *Logs) howLong(s spell) string {
 	case s.stop && s.length() < time.Second:
 		return "at " + l.clock(s.sign.At) + ", where its log ends"
 	case s.stop:
-		return "for " + units.Whole(s.length()) + ", until its log ends"
+		return "for " + format.Whole(s.length()) + ", until its log ends"
 	case !s.back:
 		return "from " + l.clock(s.sign.At) + " on, as far as the log goes"
 	}
-	return "for " + units.Whole(s.length())
+	return "for " + format.Whole(s.length())
 }
 
 // perhaps returns the qualifier for ends whose cause is not proven.

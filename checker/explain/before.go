@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // This file finds what happened just before a fault, on its node or on another one.
@@ -35,9 +35,9 @@ func (l *Logs) changesBefore(f *fault) []statement {
 		what := "Corosync reloaded its configuration"
 		switch joined, left := s.IDs("joined"), s.IDs("left"); {
 		case len(left) > 0:
-			what = units.List(l.names(left)) + " left the cluster"
+			what = format.List(l.names(left)) + " left the cluster"
 		case len(joined) > 0:
-			what = fmt.Sprintf("%s formed a ring with %s", s.node.name, units.List(l.names(joined)))
+			what = fmt.Sprintf("%s formed a ring with %s", s.node.name, format.List(l.names(joined)))
 		case s.Kind == logs.NewMembership:
 			continue
 		}
@@ -81,7 +81,7 @@ func (l *Logs) blameStaleMember(all []*fault) {
 			continue
 		}
 		stale := f.signs[0].staleMembers()
-		f.blamed = units.List(l.names(stale))
+		f.blamed = format.List(l.names(stale))
 
 		for _, o := range all {
 			itsEnd := o != f && slices.Contains(o.ids, stale[0]) && o.from.Sub(f.from).Abs() < briefOutage && len(o.ends) == 0

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
-	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 // This file is about ports that lose their carrier. Such a line places a fault of the network at its node.
@@ -132,7 +132,7 @@ func portsOf(lines []*sign) (text string, ports int, nodes []*node) {
 
 	var parts []string
 	for _, n := range nodes {
-		parts = append(parts, units.List(byNode[n])+" of "+n.name)
+		parts = append(parts, format.List(byNode[n])+" of "+n.name)
 		ports += len(byNode[n])
 	}
 	return strings.Join(parts, ", and "), ports, nodes
@@ -141,8 +141,8 @@ func portsOf(lines []*sign) (text string, ports int, nodes []*node) {
 // lostCarriers says which ports lost their carrier, how often, and for how long.
 func (l *Logs) lostCarriers(f *fault) []statement {
 	names, ports, _ := portsOf(f.carriers)
-	text := fmt.Sprintf("The %s %s lost %s carrier at %s", units.Plural(ports, "port", "ports"), names,
-		units.Plural(ports, "its", "their"), l.clock(f.carriers[0].At))
+	text := fmt.Sprintf("The %s %s lost %s carrier at %s", format.Plural(ports, "port", "ports"), names,
+		format.Plural(ports, "its", "their"), l.clock(f.carriers[0].At))
 
 	var (
 		lines   = slices.Clone(f.carriers)
@@ -170,9 +170,9 @@ func (l *Logs) lostCarriers(f *fault) []statement {
 	case len(back) == 0:
 		text += "; no line shows that the carrier came back"
 	case most > 1 || len(back) > 1:
-		text += fmt.Sprintf("; %s back after at most %s", wasWere(back), units.Whole(max(longest, time.Second)))
+		text += fmt.Sprintf("; %s back after at most %s", wasWere(back), format.Whole(max(longest, time.Second)))
 	default:
-		text += fmt.Sprintf("; %s back after %s", wasWere(back), units.Whole(max(longest, time.Second)))
+		text += fmt.Sprintf("; %s back after %s", wasWere(back), format.Whole(max(longest, time.Second)))
 	}
 	return f.say(lines, "%s.", text)
 }

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 const (
@@ -228,7 +228,7 @@ func (s *sign) expiresWatchdog() bool {
 func (s *sign) stepText() string {
 	step := stepOf(s.Event)
 	if step < 0 {
-		return units.Whole(-step) + " ahead"
+		return format.Whole(-step) + " ahead"
 	}
-	return units.Whole(step) + " behind"
+	return format.Whole(step) + " behind"
 }

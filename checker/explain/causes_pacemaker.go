@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // fenceCauses are fencing by Pacemaker and SBD. They are the cause only if the logs show no fault that led to them.
@@ -74,7 +74,7 @@ func (l *Logs) failedStops(request *sign) []*sign {
 func (f *fault) stopTimeout() string {
 	for _, s := range f.signs {
 		if timeout := s.Millis("timeout"); timeout > 0 {
-			return " within " + units.Whole(timeout)
+			return " within " + format.Whole(timeout)
 		}
 	}
 	return ""

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // This file has the rings that do not come to work: they form again and again, or take no messages.
@@ -30,7 +30,7 @@ var unsettled = &cause{
 			return nil
 		}
 		s := slices.MaxFunc(waits, func(a, b *sign) int { return cmp.Compare(a.waited(), b.waited()) })
-		return f.say(one(s), "pmxcfs on %s waited for up to %s until Corosync took a message.", s.node.name, units.Whole(max(time.Second, s.waited())))
+		return f.say(one(s), "pmxcfs on %s waited for up to %s until Corosync took a message.", s.node.name, format.Whole(max(time.Second, s.waited())))
 	},
 	unknown: []string{"which node or path disturbs the ring: the logs of all nodes show it, also of those that are no members"},
 	advice: []string{
@@ -100,7 +100,7 @@ func (s *sign) waited() time.Duration {
 func (f *fault) waits() string {
 	longest, length := f.signs[0].waited(), f.to.Sub(f.from)
 	if length <= longest+clockNoise {
-		return "for at least " + units.Whole(longest)
+		return "for at least " + format.Whole(longest)
 	}
 
 	times, most := map[shape]int{}, 0
@@ -109,7 +109,7 @@ func (f *fault) waits() string {
 		times[key] += s.count
 		most = max(most, times[key])
 	}
-	return "for " + units.Whole(length) + ", in which pmxcfs waited " + units.Count(most, "time") + " for up to " + units.Whole(longest)
+	return "for " + format.Whole(length) + ", in which pmxcfs waited " + format.Count(most, "time") + " for up to " + format.Whole(longest)
 }
 
 // sameMembers reports whether a line is about a new ring that no node joined or left.
@@ -144,8 +144,8 @@ func (l *Logs) howManyRings(rings []*sign) string {
 	}
 
 	length := rings[len(rings)-1].At.Sub(rings[0].At)
-	return "it formed " + units.Count(len(rings), "time") + " with the same nodes in " + units.Whole(length) + " from " + l.clock(rings[0].At) +
-		" on, about every " + units.Whole(max(time.Second, length/time.Duration(len(rings)-1)))
+	return "it formed " + format.Count(len(rings), "time") + " with the same nodes in " + format.Whole(length) + " from " + l.clock(rings[0].At) +
+		" on, about every " + format.Whole(max(time.Second, length/time.Duration(len(rings)-1)))
 }
 
 // ringAgain says that the ring did not settle during a fault that has another cause.

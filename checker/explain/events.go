@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -138,7 +138,7 @@ func (s *sign) events() []Event {
 		begin.At, begin.Event, begin.Text = s.At.Add(-s.Millis("stall")), "stall-begins", "{nodes} stalled"
 		e.Event, e.Text = "stall-ends", "{nodes} continued"
 		if stall := s.Millis("stall"); stall > 0 {
-			e.Text += " after " + units.Time(stall)
+			e.Text += " after " + format.Time(stall)
 		}
 		begin.always, e.always = true, true
 		return []Event{begin, e}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/explain"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 

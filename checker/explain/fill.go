@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // expand replaces the {placeholders} of a text: by what known has for them, or else by the values of a message, which
@@ -52,7 +52,7 @@ func (l *Logs) valueOf(s *sign, name string) string {
 	case name == "error" && s.Message == nil:
 		value = strings.TrimSuffix(strings.TrimSpace(s.Text[strings.LastIndex(s.Text, ":")+1:]), "#010")
 	case name == "peer" && s.ID("node") != 0:
-		value = units.List(l.names(s.IDs("node")))
+		value = format.List(l.names(s.IDs("node")))
 	case name == "away":
 		value = s.away()
 	default:
@@ -101,15 +101,15 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		return no
 	}
 	return map[string]func() string{
-		"nodes":  func() string { return units.List(nodeNames(f.nodes)) },
-		"peers":  func() string { return units.List(l.names(f.ids)) },
+		"nodes":  func() string { return format.List(nodeNames(f.nodes)) },
+		"peers":  func() string { return format.List(l.names(f.ids)) },
 		"holder": func() string { return first.holder() },
 		"notStarted": func() string {
 			return either(f.healed, "did not start at first", "does not start")
 		},
 		"culprit": func() string { return l.culprit(f) },
 		"flaps": func() string {
-			count := units.Count(mostDowns(f.downs), "time")
+			count := format.Count(mostDowns(f.downs), "time")
 			return either(slices.ContainsFunc(f.downs, down.ofLink),
 				"knet takes a link down when it misses the answers to its pings, and that happened "+count+" on the worst link",
 				"The ring does not settle: it lost the same member "+count) +
@@ -125,9 +125,9 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		"victim":      f.victim,
 		"blamed":      func() string { return f.blamed },
 		"between":     func() string { return l.place(f) },
-		"linkNumber":  func() string { return units.Number(float64(f.link)) },
+		"linkNumber":  func() string { return format.Number(float64(f.link)) },
 		"link": func() string {
-			return either(f.link == incident.AllLinks, "", " on link "+units.Number(float64(f.link)))
+			return either(f.link == incident.AllLinks, "", " on link "+format.Number(float64(f.link)))
 		},
 		"at":          func() string { return l.clock(f.from) },
 		"clock":       func() string { return l.clock(f.period().first) },
@@ -180,19 +180,19 @@ func (f *fault) duration() string {
 	// If contact came back as soon as a node had started again, the network may have worked long before.
 	for _, e := range f.ends {
 		if e.At.After(p.first) && e.At.Before(p.last) && e.node.has(p.last.Add(-15*time.Second), p.last.Add(clockNoise), logs.CorosyncStart) {
-			return "for at least " + units.Whole(e.At.Sub(p.first))
+			return "for at least " + format.Whole(e.At.Sub(p.first))
 		}
 	}
 
 	switch length := p.last.Sub(p.first); {
 	case length >= time.Second && (f.healed || f.reconnected):
-		return "for " + units.Whole(length)
+		return "for " + format.Whole(length)
 	case f.healed, f.reconnected:
 		return "for a moment"
 	case length >= time.Second && !f.fromPattern():
-		return "for at least " + units.Whole(length)
+		return "for at least " + format.Whole(length)
 	case !f.lateReturn().IsZero():
-		return "for " + units.Whole(f.lateReturn().Sub(p.first))
+		return "for " + format.Whole(f.lateReturn().Sub(p.first))
 	}
 	return "from then on, as far as these logs go"
 }
@@ -218,15 +218,15 @@ func (l *Logs) times(f *fault) string {
 func (f *fault) back() string {
 	switch length := f.to.Sub(f.from); {
 	case !f.healed && f.reconnected:
-		return "was back after " + units.Whole(f.blackout.last.Sub(f.from))
+		return "was back after " + format.Whole(f.blackout.last.Sub(f.from))
 	case !f.healed && !f.lateReturn().IsZero():
-		return "was back after " + units.Whole(f.lateReturn().Sub(f.from))
+		return "was back after " + format.Whole(f.lateReturn().Sub(f.from))
 	case !f.healed:
 		return "did not come back, as far as these logs go"
 	case length < time.Second:
 		return "was back within a second"
 	default:
-		return "was back after " + units.Whole(length)
+		return "was back after " + format.Whole(length)
 	}
 }
 
@@ -239,7 +239,7 @@ func (f *fault) stall() string {
 	if longest == 0 {
 		return ""
 	}
-	return " for " + units.Time(longest)
+	return " for " + format.Time(longest)
 }
 
 // shutdownVerb says what kind of shutdown was requested.
@@ -277,7 +277,7 @@ func (l *Logs) moment(t time.Time) string {
 
 // wasWere returns "a was" or "a and b were".
 func wasWere(names []string) string {
-	return units.List(names) + " " + units.Plural(len(names), "was", "were")
+	return format.List(names) + " " + format.Plural(len(names), "was", "were")
 }
 
 func nodeNames(nodes []*node) []string {

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // This file finds quorum that somebody has forced. Corosync does not log `pvecm expected`, but it logs the effect.
@@ -36,7 +36,7 @@ func (l *Logs) forcedQuorum(f *fault) []statement {
 	}
 
 	what := f.say(lines, "%s got quorum at %s although no node had returned, so somebody probably ran `pvecm expected`.",
-		units.List(nodeNames(forced)), l.clock(at))
+		format.List(nodeNames(forced)), l.clock(at))
 
 	var others []*node
 	var majorities []*sign
@@ -49,7 +49,7 @@ func (l *Logs) forcedQuorum(f *fault) []statement {
 	if len(others) == 0 {
 		return append(what, f.say(lines, "If the other nodes had quorum too, guests may have run twice.")...)
 	}
-	return append(what, f.say(majorities, "%s had quorum too: look for guests that ran twice (split brain).", units.List(nodeNames(others)))...)
+	return append(what, f.say(majorities, "%s had quorum too: look for guests that ran twice (split brain).", format.List(nodeNames(others)))...)
 }
 
 // endsByForce reports whether a spell ended in the ring in which it began, with at most half of the nodes, and without

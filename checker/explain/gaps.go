@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // gaps records what the input had, and the analysis cannot use.
@@ -43,7 +43,7 @@ func (g *gaps) lose(file, line string, why logs.Obstacle) *loss {
 	i := slices.IndexFunc(g.losses, func(o *loss) bool { return o.why == why })
 	if i < 0 {
 		i = len(g.losses)
-		g.losses = append(g.losses, &loss{why: why, file: units.Plain(file), example: units.Clip(line, 160)})
+		g.losses = append(g.losses, &loss{why: why, file: format.Plain(file), example: format.Clip(line, 160)})
 	}
 	g.losses[i].count++
 	return g.losses[i]
@@ -77,14 +77,14 @@ func (g *gaps) unreadable() int {
 func (l *Logs) obstacles() (out []string) {
 	g := &l.gaps
 	for _, lost := range g.losses {
-		text := fmt.Sprintf("%s could not be read: %s", units.Count(lost.count, "line"), obstacleTexts[lost.why])
+		text := fmt.Sprintf("%s could not be read: %s", format.Count(lost.count, "line"), obstacleTexts[lost.why])
 		if lost.example != "" {
 			text += fmt.Sprintf(" (%s: %q)", cmp.Or(lost.file, "-"), lost.example)
 		}
 		out = append(out, text)
 	}
 	if g.cut > 0 {
-		out = append(out, units.Count(g.cut, "line")+" that may matter "+units.Plural(g.cut, "is", "are")+" cut off, as by a pager")
+		out = append(out, format.Count(g.cut, "line")+" that may matter "+format.Plural(g.cut, "is", "are")+" cut off, as by a pager")
 	}
 	if g.undated > 0 {
 		out = append(out, "the lines have no date, so they are taken to follow each other within a day")
@@ -97,14 +97,14 @@ func (l *Logs) obstacles() (out []string) {
 		}
 	}
 	if len(nameless) > 0 {
-		out = append(out, "the lines name no host, so each file is taken for one node: "+units.List(nodeNames(nameless)))
+		out = append(out, "the lines name no host, so each file is taken for one node: "+format.List(nodeNames(nameless)))
 	}
 
 	if len(out) > 0 {
 		out = append(out, "this makes a good log: "+GoodLog)
 	}
 	if g.beyondNodes > 0 {
-		out = append(out, fmt.Sprintf("%s of further hosts were left out: at most %d hosts are read", units.Count(g.beyondNodes, "line"), maxNodes))
+		out = append(out, fmt.Sprintf("%s of further hosts were left out: at most %d hosts are read", format.Count(g.beyondNodes, "line"), maxNodes))
 	}
 	return out
 }

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // usualFiles are names of files that say nothing about the node that they come from.
@@ -22,7 +22,7 @@ func nodeOfFile(file string) string {
 		var name string
 		file, name = path.Split(strings.TrimRight(file, "/"))
 		if name, _, _ = strings.Cut(name, "."); !slices.Contains(usualFiles, name) {
-			return units.Plain(name)
+			return format.Plain(name)
 		}
 	}
 	return "this-node"

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -154,7 +154,7 @@ func (l *Logs) nameLost(f *fault) {
 		if name := shortName(s.Value("target")); s.Value("state") == peerLost && l.byName(name) == nil {
 			names = appendNew(names, name)
 			f.signs = append(f.signs, s)
-			f.cause, f.blamed = lostByName, units.List(names)
+			f.cause, f.blamed = lostByName, format.List(names)
 		}
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // Lane shows one aspect of some nodes over time. Outside of Spans there was no trouble.
@@ -83,7 +83,7 @@ func (n *node) linkSpans() (out []Span) {
 		}
 	}
 	for i, s := range out {
-		out[i].Text = "down for " + units.Whole(s.To.Sub(s.From))
+		out[i].Text = "down for " + format.Whole(s.To.Sub(s.From))
 	}
 	return out
 }
@@ -99,7 +99,7 @@ func (n *node) pairUp(begin, end []logs.Kind, state, text string) (out []Span) {
 		if last := len(out) - 1; last >= 0 && open.Sub(out[last].To) < minGap {
 			open, out = out[last].From, out[:last]
 		}
-		out = append(out, Span{open, at, state, text + " for " + units.Whole(at.Sub(open))})
+		out = append(out, Span{open, at, state, text + " for " + format.Whole(at.Sub(open))})
 		open = time.Time{}
 	}
 	for _, s := range n.signs {
@@ -120,7 +120,7 @@ func (n *node) pairUp(begin, end []logs.Kind, state, text string) (out []Span) {
 
 func (n *node) quorumSpans() (out []Span) {
 	for _, s := range n.spells {
-		out = append(out, Span{s.sign.At, s.to, "critical", "none for " + units.Whole(s.to.Sub(s.sign.At))})
+		out = append(out, Span{s.sign.At, s.to, "critical", "none for " + format.Whole(s.to.Sub(s.sign.At))})
 	}
 	return out
 }
@@ -133,13 +133,13 @@ var endTexts = map[By]string{
 func (n *node) nodeSpans() (out []Span) {
 	for _, s := range n.signs {
 		if d := s.Millis("stall"); d > 0 {
-			out = append(out, Span{s.At.Add(-d), s.At, "critical", "stalled for " + units.Time(d.Round(100*time.Millisecond))})
+			out = append(out, Span{s.At.Add(-d), s.At, "critical", "stalled for " + format.Time(d.Round(100*time.Millisecond))})
 		}
 	}
 	for _, e := range n.ends {
 		text := endTexts[e.By]
 		if !e.Back.IsZero() {
-			text += ", back after " + units.Whole(e.Back.Sub(e.At))
+			text += ", back after " + format.Whole(e.Back.Sub(e.At))
 		}
 		out = append(out, Span{e.At, e.awayUntil(), "critical", text})
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // This file names the place of a fault of the network. It names no pair of nodes that no line shows as lost.
@@ -95,7 +95,7 @@ func (l *Logs) place(f *fault) string {
 		if lost := l.names(peersOf(own)); len(lost) == 1 {
 			places = append(places, n.name+" and "+lost[0])
 		} else {
-			places = append(places, n.name+" on one side and "+units.List(lost)+" on the other")
+			places = append(places, n.name+" on one side and "+format.List(lost)+" on the other")
 		}
 	}
 	return strings.Join(places, ", and between ")
@@ -107,19 +107,19 @@ func (l *Logs) between(pairs []incident.Path) string {
 		return "all nodes"
 	}
 	if ids := eachOther(pairs); ids != nil {
-		return "each two of " + units.List(l.names(ids))
+		return "each two of " + format.List(l.names(ids))
 	}
 	all := blocks(pairs)
 	if len(all) == 0 || len(all) > mostPlaces {
-		return "some of " + units.List(l.names(slices.Collect(maps.Keys(neighbours(pairs)))))
+		return "some of " + format.List(l.names(slices.Collect(maps.Keys(neighbours(pairs)))))
 	}
 
 	var places []string
 	for _, b := range all {
 		if len(b[0])+len(b[1]) == 2 {
-			places = append(places, units.List(l.names(slices.Concat(b[0], b[1]))))
+			places = append(places, format.List(l.names(slices.Concat(b[0], b[1]))))
 		} else {
-			places = append(places, units.List(l.names(b[0]))+" on one side and "+units.List(l.names(b[1]))+" on the other")
+			places = append(places, format.List(l.names(b[0]))+" on one side and "+format.List(l.names(b[1]))+" on the other")
 		}
 	}
 	return strings.Join(places, ", and between ")

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // weight is what a sign says about the cluster's health if no fault explains it.
@@ -125,7 +125,7 @@ func (l *Logs) explainQuiet(r *Report) {
 	case len(healthy) == 0:
 		r.Answer = []string{"These logs do not show how the cluster was doing: they have no line about its quorum, and none about a fault."}
 	case covered < 10*time.Minute:
-		r.Answer = []string{fmt.Sprintf("These logs show no trouble, but they cover only %s.", units.Whole(covered))}
+		r.Answer = []string{fmt.Sprintf("These logs show no trouble, but they cover only %s.", format.Whole(covered))}
 		r.Why = []string{workedNormally(healthy)}
 	default:
 		r.Answer = []string{"These logs show no trouble."}
@@ -200,12 +200,12 @@ func (l *Logs) lookedFor() string {
 	}
 
 	if !slices.ContainsFunc(l.nodes, (*node).relevant) {
-		return "quorumwatch knows none of these lines: it needs those of " + units.List(absent) + "."
+		return "quorumwatch knows none of these lines: it needs those of " + format.List(absent) + "."
 	}
 
 	text := "quorumwatch looked for " + strings.Join(append(examined, "restarts and crashes"), "; for ") + ", and found no fault"
 	if len(absent) > 0 {
-		text += ", but it had no lines of " + units.List(absent) + " to examine"
+		text += ", but it had no lines of " + format.List(absent) + " to examine"
 	}
 	return text + "."
 }
@@ -217,5 +217,5 @@ func (s *sign) opensLog() bool {
 }
 
 func workedNormally(nodes []*node) string {
-	return fmt.Sprintf("As far as these lines go, the cluster worked normally: %s logged a working membership, and no warning.", units.List(nodeNames(nodes)))
+	return fmt.Sprintf("As far as these lines go, the cluster worked normally: %s logged a working membership, and no warning.", format.List(nodeNames(nodes)))
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/redact"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 // Redact replaces names, addresses and unknown words, each always with the same stand-in. The fixed parts of known messages

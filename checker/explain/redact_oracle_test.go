@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorumwatch/quorumwatch/checker/explain"
-	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/testing/secrets"
 )
@@ -23,7 +23,7 @@ func allFormats(t *testing.T, files map[string][]byte) []byte {
 	r := l.Explain()
 
 	var out bytes.Buffer
-	for _, err := range []error{json.NewEncoder(&out).Encode(r), report.ExplainHTML(&out, r), report.Explain(&out, r, 1000)} {
+	for _, err := range []error{json.NewEncoder(&out).Encode(r), text.ExplainHTML(&out, r), text.Explain(&out, r, 1000)} {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // Report is the result of Explain. It is read-only.
@@ -68,11 +68,11 @@ type Line struct {
 
 // Coverage describes which part of a node's log was given.
 type Coverage struct {
-	Node     string        `json:"node"`
-	From     time.Time     `json:"from"`
-	To       time.Time     `json:"to"`
-	Programs []string      `json:"programs"`
-	Ahead    units.Seconds `json:"clock_ahead,omitempty"` // compared with the clocks of most nodes
+	Node     string         `json:"node"`
+	From     time.Time      `json:"from"`
+	To       time.Time      `json:"to"`
+	Programs []string       `json:"programs"`
+	Ahead    format.Seconds `json:"clock_ahead,omitempty"` // compared with the clocks of most nodes
 }
 
 // Explain analyses the logs. Call it once, after the last line was added.
@@ -104,10 +104,10 @@ func (l *Logs) Explain() *Report {
 		r.Unrecognized = append(r.Unrecognized, u.asLine())
 	}
 	if more := len(unknown) - mostUnrecognized; more > 0 {
-		r.Unknown = append(r.Unknown, "what "+units.Count(more, "further kind")+" of unknown lines mean; a shorter period of the logs shows them")
+		r.Unknown = append(r.Unknown, "what "+format.Count(more, "further kind")+" of unknown lines mean; a shorter period of the logs shows them")
 	}
 	if lost := r.Lines.Unreadable + l.gaps.cut; lost > 0 {
-		r.Answer = append(r.Answer, units.Count(lost, "line")+" could not be read in full, so this answer may be incomplete.")
+		r.Answer = append(r.Answer, format.Count(lost, "line")+" could not be read in full, so this answer may be incomplete.")
 	}
 	return r
 }
@@ -206,7 +206,7 @@ func (l *Logs) coverage() (out []Coverage) {
 	for _, n := range l.nodes {
 		out = append(out, Coverage{
 			Node: n.name, From: instants.Later(n.keptFrom, n.span.first), To: n.until(),
-			Programs: slices.Sorted(maps.Keys(n.programs)), Ahead: units.Seconds(n.ahead),
+			Programs: slices.Sorted(maps.Keys(n.programs)), Ahead: format.Seconds(n.ahead),
 		})
 	}
 	return out

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -34,8 +34,8 @@ type Reset struct {
 
 // The watchdog's times as they appear in texts.
 var (
-	watchdogTimeout = units.Whole(proxmox.WatchdogTimeout)
-	resetDelay      = units.Whole(proxmox.ResetLatest - proxmox.WatchdogTimeout) // from its expiry to the reset
+	watchdogTimeout = format.Whole(proxmox.WatchdogTimeout)
+	resetDelay      = format.Whole(proxmox.ResetLatest - proxmox.WatchdogTimeout) // from its expiry to the reset
 )
 
 // end is the end of a node's boot.

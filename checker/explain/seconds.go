@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // seconds is the set of the seconds in which a node logged anything. It shows where a log pauses, in whatever order the

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Series is incidents that have the same cause and the same place.
@@ -80,13 +80,13 @@ func (s *series) last() *fault { return s.faults[len(s.faults)-1] }
 // howOften says how often a fault came, and what the times had in common.
 func (l *Logs) howOften(s *series) string {
 	first := s.faults[0]
-	text := fmt.Sprintf("this happened %d times in %s", len(s.faults), units.Whole(s.last().from.Sub(first.from)))
+	text := fmt.Sprintf("this happened %d times in %s", len(s.faults), format.Whole(s.last().from.Sub(first.from)))
 
 	switch names := l.names(s.common); {
 	case len(names) == 2 && len(first.pairs) > 0:
-		text += ", always between " + units.List(names)
+		text += ", always between " + format.List(names)
 	case len(names) > 0:
-		text += ", always to " + units.List(names)
+		text += ", always to " + format.List(names)
 	}
 	if first.link != incident.AllLinks {
 		text += fmt.Sprintf(", always on link %d", first.link)

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 // People quote lines without their times, and dmesg has none. If that is all there is, the answer is what single lines
@@ -99,7 +99,7 @@ func (l *Logs) explainTimeless() *Report {
 
 	lostQuorum := slices.DeleteFunc(slices.Clone(l.nodes), func(n *node) bool { return !n.has(time.Time{}, n.until(), quorumLosses...) })
 	if len(lostQuorum) > 0 {
-		r.Answer = append(r.Answer, fmt.Sprintf("%s lost quorum.", units.List(nodeNames(lostQuorum))))
+		r.Answer = append(r.Answer, fmt.Sprintf("%s lost quorum.", format.List(nodeNames(lostQuorum))))
 	}
 	r.Answer = appendNew(r.Answer, withoutTimes)
 

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // Event is an entry of the timeline.
@@ -202,7 +202,7 @@ var scatteredTexts = map[string]string{
 func (l *Logs) finish(e *Event) {
 	slices.SortFunc(e.nodes, func(a, b *node) int { return strings.Compare(a.name, b.name) })
 	names := nodeNames(e.nodes)
-	e.Node = units.List(names)
+	e.Node = format.List(names)
 	if len(e.nodes) == len(l.nodes) && len(e.nodes) > 1 {
 		e.Node = "all"
 		names = []string{"all nodes"}
@@ -218,9 +218,9 @@ func (l *Logs) finish(e *Event) {
 		if slices.ContainsFunc(e.nodes, func(n *node) bool { return slices.Contains(b, n.id) }) {
 			a, b = b, a
 		}
-		one, other = units.List(l.names(a)), units.List(l.names(b))
+		one, other = format.List(l.names(a)), format.List(l.names(b))
 		if !slices.ContainsFunc(e.nodes, func(n *node) bool { return slices.Contains(b, n.id) }) { // only one side logged it
-			one = units.List(names)
+			one = format.List(names)
 		}
 	}
 	if len(e.nodes) > 1 && slices.ContainsFunc(e.nodes, func(n *node) bool { return slices.Contains(e.peers, n.id) }) {
@@ -241,7 +241,7 @@ func (l *Logs) finish(e *Event) {
 		e.Text += " on link {link}"
 	}
 
-	words := map[string]string{"nodes": units.List(names), "peers": units.List(e.Peers), "one": one, "other": other}
+	words := map[string]string{"nodes": format.List(names), "peers": format.List(e.Peers), "one": one, "other": other}
 	e.Text = l.expand(e.Text, e.sign, func(name string) (string, bool) {
 		word, ok := words[name]
 		return word, ok

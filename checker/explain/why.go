@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -23,7 +23,7 @@ func (l *Logs) clockNotes() (out []string) {
 				word = "behind"
 			}
 			out = append(out, fmt.Sprintf("The clock of %s is %s %s the others: both logged the same events at different times. "+
-				"All times here are those of the others, except in PROOF.", n.name, units.Whole(n.ahead.Abs()), word))
+				"All times here are those of the others, except in PROOF.", n.name, format.Whole(n.ahead.Abs()), word))
 		}
 	}
 	return out
@@ -48,22 +48,22 @@ func (l *Logs) networkReasons(f *fault) (out []statement) {
 	a, b := f.sides[0], f.sides[1]
 	witnessed := len(slices.DeleteFunc(slices.Clone(b), f.loggedBy)) < 2 // Each pair of that side has a witness.
 	if len(a)+len(b) > 2 && len(b) > 1 && witnessed {
-		say(f.signs, "Contact was lost only between these two sides, never within %s.", units.List(l.names(b)))
+		say(f.signs, "Contact was lost only between these two sides, never within %s.", format.List(l.names(b)))
 	}
 	if a != nil && (f.confidence == Certain || slices.ContainsFunc(f.ids, func(id uint32) bool { return !f.loggedBy(id) && l.ranOn(id, f.downs) })) {
 		say(f.signs, "Both ends went on logging, so neither failed: the fault is between them.")
 	}
 	if others, lines := l.keptLinks(f); f.name != CauseUnknown {
-		say(lines, "%s logged at that time, and lost no link.", units.List(nodeNames(others)))
+		say(lines, "%s logged at that time, and lost no link.", format.List(nodeNames(others)))
 	}
 
 	again, lines := l.restarted(f)
-	say(lines, "%s restarted meanwhile: its pmxcfs (/etc/pve) has had a different PID since then.", units.List(l.names(again)))
+	say(lines, "%s restarted meanwhile: its pmxcfs (/etc/pve) has had a different PID since then.", format.List(l.names(again)))
 
 	for _, side := range f.sides {
 		if lost, lines := l.bystanders(f, side); len(lost) > 1 {
 			say(lines, "%s lost each other as members of the cluster without any fault between them: a bad path to a third node is enough.",
-				units.List(l.names(lost)))
+				format.List(l.names(lost)))
 		}
 	}
 
@@ -155,7 +155,7 @@ func (l *Logs) absenceReasons(f *fault) []statement {
 
 // stallReasons says what the lines show about the links and the members during a stall.
 func (l *Logs) stallReasons(f *fault) (out []statement) {
-	names := units.List(nodeNames(f.nodes))
+	names := format.List(nodeNames(f.nodes))
 
 	var downs []down
 	for _, n := range l.nodes {
@@ -192,7 +192,7 @@ func (l *Logs) stopReasons(f *fault) (out []statement) {
 		}
 	}
 	return append(out, f.say(disarmed, "HA was not active on %s, so its watchdog did not fence %s.",
-		units.List(endNames(idle)), units.Plural(len(idle), "it", "them"))...)
+		format.List(endNames(idle)), format.Plural(len(idle), "it", "them"))...)
 }
 
 // notDisarmed points out that work on a node led to a reset.
@@ -223,7 +223,7 @@ func (l *Logs) healthy(f *fault) []statement {
 	if len(others) < 2 {
 		return nil
 	}
-	return f.say(lines, "%s never lost contact with each other in these lines.", units.List(nodeNames(others)))
+	return f.say(lines, "%s never lost contact with each other in these lines.", format.List(nodeNames(others)))
 }
 
 // effects describes the consequences of the fault for the cluster.
@@ -237,7 +237,7 @@ func (l *Logs) effects(f *fault) (out []statement) {
 	}
 	if revived := f.revived(); len(revived) > 0 {
 		say(l.linesOfEnds(revived), "%s then restarted without a shutdown, perhaps because somebody tried to revive %s.",
-			wasWere(endNames(revived)), units.Plural(len(revived), "it", "them"))
+			wasWere(endNames(revived)), format.Plural(len(revived), "it", "them"))
 	}
 
 	out = slices.Concat(out, l.quorumLost(f), l.quorumKept(f))
@@ -316,7 +316,7 @@ func (l *Logs) quorumKept(f *fault) []statement {
 	}
 
 	count, total := members[len(members)-1].Int("count"), len(l.allIDs())
-	text := fmt.Sprintf("%s kept quorum (%d of %d nodes)", units.List(nodeNames(kept)), count, total)
+	text := fmt.Sprintf("%s kept quorum (%d of %d nodes)", format.List(nodeNames(kept)), count, total)
 	if 2*count == total {
 		text += " with the extra vote of the QDevice"
 	}
@@ -405,7 +405,7 @@ func (l *Logs) hints(f *fault, e end) (out []statement) {
 				core = " on CPU " + on
 			}
 		case logs.HardwareError, logs.CPUStuck:
-			out = append(out, f.say(one(s), "%s earlier, %s had logged: %s.", units.Round(e.At.Sub(s.At)), n.name, s.Text)...)
+			out = append(out, f.say(one(s), "%s earlier, %s had logged: %s.", format.Round(e.At.Sub(s.At)), n.name, s.Text)...)
 		}
 	}
 	if len(crashed) > 1 {
@@ -414,7 +414,7 @@ func (l *Logs) hints(f *fault, e end) (out []statement) {
 	}
 	out = append(out, f.resetReason(n, e.Back)...)
 	if away := e.Back.Sub(e.At); away > 24*time.Hour {
-		out = append(out, f.say(l.endLines(e), "%s was off for %s. A reset takes much less time, so it most likely had no power.", n.name, units.Whole(away))...)
+		out = append(out, f.say(l.endLines(e), "%s was off for %s. A reset takes much less time, so it most likely had no power.", n.name, format.Whole(away))...)
 	}
 	return out
 }
@@ -451,7 +451,7 @@ func guestsOf(lines []*sign) string {
 	for _, s := range lines {
 		guests = append(guests, s.Value("service"))
 	}
-	return units.List(guests)
+	return format.List(guests)
 }
 
 // laterStart returns where and when HA started a guest after its last failure, unless that was on its own node again.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Finding is one observation with its evidence and advice.
@@ -16,10 +16,10 @@ type Finding struct {
 	Severity incident.Severity `json:"severity"`
 	Subject  string            `json:"subject"`        // a path, link, node, interface, key or the cluster
 	Line     int               `json:"line,omitempty"` // in corosync.conf
-	Title    units.Text        `json:"title"`          // one line for people
+	Title    format.Text       `json:"title"`          // one line for people
 	Why      string            `json:"why,omitempty"`  // why a weak point matters
 	Since    time.Time         `json:"since,omitzero"` // when an agent first saw it
-	Evidence units.Values      `json:"evidence,omitempty"`
+	Evidence format.Values     `json:"evidence,omitempty"`
 	Advice   string            `json:"advice,omitempty"`   // what to do next
 	Key      string            `json:"key,omitempty"`      // identity in an agent's Reports: code and subject
 	Incident string            `json:"incident,omitempty"` // key of the incident that it is evidence of
@@ -32,8 +32,8 @@ type Finding struct {
 
 	// Headline and Details are the parts of Title in an agent's Report. They are empty if there are no details, if
 	// package lint has made the finding, or if an older agent has.
-	Headline units.Text   `json:"headline,omitzero"`
-	Details  []units.Text `json:"details,omitempty"`
+	Headline format.Text   `json:"headline,omitzero"`
+	Details  []format.Text `json:"details,omitempty"`
 
 	// A finding with a Cause is a sign of an incident on Path. See incident.Sign.
 	Path   incident.Path  `json:"-"`

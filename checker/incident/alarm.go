@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Alarm follows the times in which a fault divides the cluster, is about to, or lets a watchdog count down. The severity
@@ -24,7 +24,7 @@ type Alarm struct {
 	Clear time.Time `json:"clear,omitzero"`
 
 	// Summary says in clauses that the danger is over, and who has quorum. It is empty while Clear is zero.
-	Summary []units.Text `json:"summary,omitempty"`
+	Summary []format.Text `json:"summary,omitempty"`
 }
 
 // mostAlarms limits Alarm.Starts.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Condition is a present fault that is not one of the ring's paths or hosts, such as a lost quorum device. Every node derives
@@ -17,8 +17,8 @@ type Condition struct {
 	Severity Severity
 	Since    time.Time
 	Nodes    []uint32 // that have it, ascending
-	Title    units.Text
-	Advice   units.Text
+	Title    format.Text
+	Advice   format.Text
 }
 
 // Conditions are the incidents of conditions. The zero value has none.
@@ -57,7 +57,7 @@ func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 			i.skip(passed)
 		}
 
-		i.Advice = units.Text{}
+		i.Advice = format.Text{}
 		if k := slices.IndexFunc(present, func(c Condition) bool { return c.Key == i.Key }); k >= 0 {
 			i.renew(now, passed, present[k])
 		}
@@ -86,8 +86,8 @@ func (c Condition) open(now time.Time) Incident {
 		Since:    c.Since,
 		Opened:   now,
 		Warned:   now,
-		Calm:     units.Seconds(policy.Calm),
-		Evidence: map[Cause]units.Seconds{},
+		Calm:     format.Seconds(policy.Calm),
+		Evidence: map[Cause]format.Seconds{},
 	}
 	i.Timeline = []Event{{At: c.Since, Kind: EventFirstSign, What: "first sign: " + string(i.Traits().Kind)}}
 
@@ -106,7 +106,7 @@ func (i *Incident) renew(now time.Time, passed time.Duration, c Condition) {
 	i.Advice = c.Advice
 
 	i.Evidence = maps.Clone(i.Evidence)
-	i.Evidence[c.Cause] += units.Seconds(min(passed, time.Second))
+	i.Evidence[c.Cause] += format.Seconds(min(passed, time.Second))
 
 	i.evident(now)
 	if c.Severity == Critical {
@@ -129,5 +129,5 @@ func (i *Incident) gradeCondition(now time.Time) {
 	if severity != i.Severity {
 		i.note(now, EventSeverity, severity.String())
 	}
-	i.Severity, i.Worst, i.Calm = severity, max(i.Worst, severity), units.Seconds(calm)
+	i.Severity, i.Worst, i.Calm = severity, max(i.Worst, severity), format.Seconds(calm)
 }

@@ -3,8 +3,8 @@ package incident
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Release 0.5 decided with these names. They keep their meaning, and now follow from the Verdict.
@@ -27,7 +27,7 @@ type Recurrence struct {
 	Last  time.Time `json:"last"`
 
 	// LongestPause is the longest time between two of them.
-	LongestPause units.Seconds `json:"longest_pause,omitempty"`
+	LongestPause format.Seconds `json:"longest_pause,omitempty"`
 
 	// OfQueue is true for a full queue, and false for packet loss.
 	OfQueue bool `json:"of_queue,omitempty"`

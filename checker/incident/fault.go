@@ -1,8 +1,8 @@
 package incident
 
 import (
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Fault is what is broken, without its effects. Its incident has its Kind.
@@ -11,10 +11,10 @@ type Fault struct {
 	Where Target `json:"where,omitzero"`
 
 	// Text says in one clause what is broken.
-	Text units.Text `json:"text"`
+	Text format.Text `json:"text"`
 
 	// Past is the same clause for the time after the incident.
-	Past units.Text `json:"past"`
+	Past format.Text `json:"past"`
 }
 
 // HAFault is a fault of Proxmox VE's HA that resets no node.
@@ -76,8 +76,8 @@ const (
 
 // Effect is one thing that a fault has done, does, or may do.
 type Effect struct {
-	Kind EffectKind `json:"kind"`
-	Text units.Text `json:"text"`
+	Kind EffectKind  `json:"kind"`
+	Text format.Text `json:"text"`
 }
 
 // EffectKind is the kind of an Effect.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // grade determines the cause and the severity of every incident, and whether it is over.
@@ -73,7 +73,7 @@ func (i *Incident) judgeCause(now time.Time) {
 func (i *Incident) end(now time.Time, past []Incident) []Incident {
 	i.Ended = now
 	i.Line = cmp.Or(i.Line, i.pastLine)
-	i.Advice, i.Instruction = units.Text{}, Instruction{}
+	i.Advice, i.Instruction = format.Text{}, Instruction{}
 	return append([]Incident{*i}, past[:min(len(past), mostPast-1)]...)
 }
 
@@ -189,7 +189,7 @@ func (i *Incident) parted(e *Evidence) bool {
 // mostLikely returns the most specific cause with at least a quarter of the evidence of the most common one. A fault of the node itself
 // explains all others.
 func (i *Incident) mostLikely() Cause {
-	most := units.Seconds(0)
+	most := format.Seconds(0)
 	for _, s := range i.Evidence {
 		most = max(most, s)
 	}

@@ -3,7 +3,7 @@ package incident
 import (
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // guesses explains the remaining paths by their shape: a line between two sites, a pair of nodes, or the two sides of a

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Signs of loss and delay that begin within gradualWithin can be those of one fault that grows.
@@ -29,8 +29,8 @@ func (s *State) begin(e *Evidence, place Place, cause Cause, since time.Time) *I
 		Since:    since,
 		Opened:   e.Now,
 		Warned:   e.Now,
-		Calm:     units.Seconds(policy.Calm),
-		Evidence: map[Cause]units.Seconds{},
+		Calm:     format.Seconds(policy.Calm),
+		Evidence: map[Cause]format.Seconds{},
 		Timeline: []Event{{At: since, Kind: EventFirstSign, What: "first sign"}},
 	})
 	s.Open.sort()

@@ -3,45 +3,45 @@ package incident
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Incident is one fault, from its first sign to the end of a calm period: what is broken, why, how severe it is, and what it has cost. It
 // has the same Key on every node. A Step does not change Incidents that were returned before.
 type Incident struct {
-	Key      string     `json:"key"` // describes Named
-	Title    units.Text `json:"title"`
-	Advice   units.Text `json:"advice,omitzero"` // the one thing to do now, on this node's side; empty once it has ended
-	Place    Place      `json:"place"`
-	Across   []uint32   `json:"across,omitempty"` // nodes at the other ends of the bad paths, ascending
-	Ends     []uint32   `json:"ends,omitempty"`   // nodes of Place.Side whose paths are bad, ascending
-	Cause    Cause      `json:"cause"`
-	Severity Severity   `json:"severity"` // follows the level of its place; Info: the fault is only noted
-	Worst    Severity   `json:"worst"`    // since it opened
+	Key      string      `json:"key"` // describes Named
+	Title    format.Text `json:"title"`
+	Advice   format.Text `json:"advice,omitzero"` // the one thing to do now, on this node's side; empty once it has ended
+	Place    Place       `json:"place"`
+	Across   []uint32    `json:"across,omitempty"` // nodes at the other ends of the bad paths, ascending
+	Ends     []uint32    `json:"ends,omitempty"`   // nodes of Place.Side whose paths are bad, ascending
+	Cause    Cause       `json:"cause"`
+	Severity Severity    `json:"severity"` // follows the level of its place; Info: the fault is only noted
+	Worst    Severity    `json:"worst"`    // since it opened
 
-	Since  time.Time     `json:"since"`          // first sign
-	Opened time.Time     `json:"opened"`         // when it was first shown here
-	Ended  time.Time     `json:"ended,omitzero"` // zero: open
-	Calm   units.Seconds `json:"calm"`           // calm period after which it ends
-	Warned time.Time     `json:"warned"`         // newest evidence of a warning
-	Paged  time.Time     `json:"paged,omitzero"` // newest evidence of something critical
-	Bad    units.Seconds `json:"bad"`            // total time with evidence
-	Quiet  units.Seconds `json:"longest_quiet"`  // longest time between two pieces of evidence
+	Since  time.Time      `json:"since"`          // first sign
+	Opened time.Time      `json:"opened"`         // when it was first shown here
+	Ended  time.Time      `json:"ended,omitzero"` // zero: open
+	Calm   format.Seconds `json:"calm"`           // calm period after which it ends
+	Warned time.Time      `json:"warned"`         // newest evidence of a warning
+	Paged  time.Time      `json:"paged,omitzero"` // newest evidence of something critical
+	Bad    format.Seconds `json:"bad"`            // total time with evidence
+	Quiet  format.Seconds `json:"longest_quiet"`  // longest time between two pieces of evidence
 
-	TokenLosses int           `json:"token_losses,omitempty"`
-	Lost        []uint32      `json:"lost,omitempty"`       // members that the ring has lost because of it, and that are still missing
-	NoQuorum    bool          `json:"no_quorum,omitempty"`  // here, at present
-	Silent      bool          `json:"silent,omitempty"`     // at present nothing passes on any of its paths
-	WorstGap    units.Seconds `json:"worst_gap,omitempty"`  // longest time for which a path carried nothing, or a host stalled
-	Loss        float64       `json:"loss_ratio,omitempty"` // highest loss of a path, as a share of its round trips
-	Reason      string        `json:"reason,omitempty"`     // what explains it, according to counters, tasks and routes
-	Outlook     *Outlook      `json:"outlook,omitempty"`    // expected losses of the ring if it stays as it is; null: unknown
-	Muted       string        `json:"muted,omitempty"`      // why there are no notifications about it
-	Split       time.Time     `json:"split,omitzero"`       // when the cut began that first divided the cluster; zero: none has
-	Resets      []Reset       `json:"resets,omitempty"`     // countdowns of watchdogs, and what came of them; oldest first
-	Timeline    []Event       `json:"timeline"`             // oldest first
+	TokenLosses int            `json:"token_losses,omitempty"`
+	Lost        []uint32       `json:"lost,omitempty"`       // members that the ring has lost because of it, and that are still missing
+	NoQuorum    bool           `json:"no_quorum,omitempty"`  // here, at present
+	Silent      bool           `json:"silent,omitempty"`     // at present nothing passes on any of its paths
+	WorstGap    format.Seconds `json:"worst_gap,omitempty"`  // longest time for which a path carried nothing, or a host stalled
+	Loss        float64        `json:"loss_ratio,omitempty"` // highest loss of a path, as a share of its round trips
+	Reason      string         `json:"reason,omitempty"`     // what explains it, according to counters, tasks and routes
+	Outlook     *Outlook       `json:"outlook,omitempty"`    // expected losses of the ring if it stays as it is; null: unknown
+	Muted       string         `json:"muted,omitempty"`      // why there are no notifications about it
+	Split       time.Time      `json:"split,omitzero"`       // when the cut began that first divided the cluster; zero: none has
+	Resets      []Reset        `json:"resets,omitempty"`     // countdowns of watchdogs, and what came of them; oldest first
+	Timeline    []Event        `json:"timeline"`             // oldest first
 
 	// Fault, Effects and Reason are the parts of Title. Fault is zero if an older agent has written the incident.
 	Fault   Fault    `json:"fault,omitzero"`
@@ -57,7 +57,7 @@ type Incident struct {
 	Alarm Alarm `json:"alarm,omitzero"`
 
 	// LongestStall is the longest stall of a host that belongs to the incident.
-	LongestStall units.Seconds `json:"longest_stall,omitempty"`
+	LongestStall format.Seconds `json:"longest_stall,omitempty"`
 
 	// OnlyCorosync says that in the newest of those stalls only Corosync stood still, and the rest of its host ran.
 	OnlyCorosync bool `json:"only_corosync,omitempty"`
@@ -118,10 +118,10 @@ type Incident struct {
 	// Unacknowledged is when its acknowledgement ended because the fault got worse. It is zero if that has not happened.
 	Unacknowledged time.Time `json:"-"`
 
-	Evidence map[Cause]units.Seconds `json:"evidence"`              // how long there were signs of each cause, summed over paths
-	Named    Place                   `json:"named"`                 // the place that Key describes
-	Former   []string                `json:"former_keys,omitempty"` // other keys that it has had, here or on another node
-	Wide     time.Time               `json:"-"`                     // when no smaller place last explained its bad paths
+	Evidence map[Cause]format.Seconds `json:"evidence"`              // how long there were signs of each cause, summed over paths
+	Named    Place                    `json:"named"`                 // the place that Key describes
+	Former   []string                 `json:"former_keys,omitempty"` // other keys that it has had, here or on another node
+	Wide     time.Time                `json:"-"`                     // when no smaller place last explained its bad paths
 
 	seen     []Path    // its bad paths since the agent started, sorted
 	part     *Part     // what is broken, if that is less than its Place
@@ -194,7 +194,7 @@ var causeNames = []string{
 }
 
 // String returns the cause's name.
-func (c Cause) String() string { return units.Word(causeNames, int(c)) }
+func (c Cause) String() string { return format.Word(causeNames, int(c)) }
 
 // MarshalText writes String.
 func (c Cause) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
@@ -202,7 +202,7 @@ func (c Cause) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 // UnmarshalText reads what MarshalText wrote. A word of a later version is read as Unknown.
 func (c *Cause) UnmarshalText(b []byte) error {
 	*c = Unknown
-	if i, err := units.ParseWord("cause", causeNames, b); err == nil {
+	if i, err := format.ParseWord("cause", causeNames, b); err == nil {
 		*c = Cause(i)
 	}
 	return nil

@@ -3,9 +3,9 @@ package incident
 import (
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // Instruction is the one thing to do about a fault. It has all that is needed to carry it out, and to put it into words.
@@ -50,7 +50,7 @@ type Instruction struct {
 	Saves []model.NodeRef `json:"saves,omitempty"`
 
 	// Deadline is the time from the Report until the action comes too late for one of them. It is nil if that is unknown.
-	Deadline *units.Seconds `json:"deadline,omitempty"`
+	Deadline *format.Seconds `json:"deadline,omitempty"`
 }
 
 // Command is a program and its arguments.
@@ -60,7 +60,7 @@ type Command []string
 func (c Command) String() string {
 	words := make([]string, len(c))
 	for i, word := range c {
-		words[i] = usertext.ShellWord(word)
+		words[i] = input.ShellWord(word)
 	}
 
 	return strings.Join(words, " ")

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/onset"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // A survey finds the lasting property of a line: steady loss, or gaps and waits that recur. What that explains is no
@@ -81,7 +81,7 @@ func (s *State) houseLine(e *Evidence, line *Line) *Incident {
 	if owner == nil {
 		owner = s.begin(e, place, line.Cause, line.Since)
 		owner.Warned, owner.resting = line.Since, true
-		owner.Evidence[line.Cause] = units.Seconds(time.Second)
+		owner.Evidence[line.Cause] = format.Seconds(time.Second)
 	}
 	if !owner.fits(line) {
 		return owner
@@ -177,7 +177,7 @@ func (i *Incident) followLine(now time.Time) {
 		i.Warned, i.resting = now, false
 	}
 	if ofLine && i.Line.Judged() && now.Sub(i.delayedAt) >= badFor {
-		i.Evidence = map[Cause]units.Seconds{i.Line.Cause: units.Seconds(deadFor)}
+		i.Evidence = map[Cause]format.Seconds{i.Line.Cause: format.Seconds(deadFor)}
 		i.Loss = max(i.Loss, float64(policy.Packets(i.Line.Loss.Ratio()).RoundTrips()))
 	}
 }
@@ -224,7 +224,7 @@ func (i *Incident) yieldToCut(since time.Time) {
 	}
 
 	i.Steady, i.Tolerated, i.Probes = false, false, Count{}
-	i.Cause, i.Evidence = Cut, map[Cause]units.Seconds{}
+	i.Cause, i.Evidence = Cut, map[Cause]format.Seconds{}
 	i.Since, i.yielded = since, since
 	i.Bad, i.Quiet = 0, 0
 	i.TokenLosses, i.Loss, i.WorstGap, i.Reason = 0, 0, 0, ""

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // This file connects the incidents with package policy. Signs and costs become episodes of a place, and the level of that
@@ -44,7 +44,7 @@ func (i *Incident) seeSign(e *Evidence, x Sign) {
 		seen(policy.Wait, policy.Nothing)
 	case Stall:
 		if x.Severity >= Warning {
-			i.see(policy.Episode{Kind: policy.Stall, Span: policy.Span{From: e.Now, To: e.Now}, Size: units.Seconds(x.Gap)})
+			i.see(policy.Episode{Kind: policy.Stall, Span: policy.Span{From: e.Now, To: e.Now}, Size: format.Seconds(x.Gap)})
 		}
 	case MTU, Flows:
 		seen(policy.Loss, policy.Spare)
@@ -70,7 +70,7 @@ func (i *Incident) seeSilence(e *Evidence, x Sign) {
 }
 
 func (i *Incident) seeGap(end time.Time, length time.Duration) {
-	i.see(policy.Episode{Kind: policy.Gap, Span: policy.Span{From: end.Add(-length), To: end}, Size: units.Seconds(length)})
+	i.see(policy.Episode{Kind: policy.Gap, Span: policy.Span{From: end.Add(-length), To: end}, Size: format.Seconds(length)})
 }
 
 // seeLastingFaults notes the episodes that no single sign shows.
@@ -237,7 +237,7 @@ func (i *Incident) followLevel(now time.Time) {
 	}
 
 	i.Severity, i.Worst = severity, max(i.Worst, severity)
-	i.Calm = units.Seconds(v.Course.Calm())
+	i.Calm = format.Seconds(v.Course.Calm())
 	if severity == Critical {
 		i.Paged = instants.Later(i.Paged, v.Urged)
 	}

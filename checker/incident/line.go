@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Line is what some paths do to packets over a long time. It is a property of these paths, and no event.
@@ -51,9 +51,9 @@ type Line struct {
 
 // Count is how many packets were lost in some time. A probe and its answer are two packets.
 type Count struct {
-	Lost uint64        `json:"lost"`
-	Sent uint64        `json:"sent"`
-	Over units.Seconds `json:"over"`
+	Lost uint64         `json:"lost"`
+	Sent uint64         `json:"sent"`
+	Over format.Seconds `json:"over"`
 }
 
 // Ratio returns the share of the packets that were lost.
@@ -70,10 +70,10 @@ type Peaks struct {
 
 // Spells are the short times in which a line carried nothing, or delayed its packets.
 type Spells struct {
-	Count        int           `json:"count"`
-	Over         units.Seconds `json:"over"`
-	LongestGap   units.Seconds `json:"longest_gap,omitempty"`
-	LongestDelay units.Seconds `json:"longest_delay,omitempty"` // one way, beyond the usual delay
+	Count        int            `json:"count"`
+	Over         format.Seconds `json:"over"`
+	LongestGap   format.Seconds `json:"longest_gap,omitempty"`
+	LongestDelay format.Seconds `json:"longest_delay,omitempty"` // one way, beyond the usual delay
 }
 
 // Cure is a setting with which Corosync tolerates a line.
@@ -83,8 +83,8 @@ type Cure struct {
 
 	// Failover is how long the cluster then takes to go on without a failed node, and FailoverBefore how long it takes now.
 	// Both are zero unless the cure delays that.
-	Failover       units.Seconds `json:"failover,omitempty"`
-	FailoverBefore units.Seconds `json:"failover_before,omitempty"`
+	Failover       format.Seconds `json:"failover,omitempty"`
+	FailoverBefore format.Seconds `json:"failover_before,omitempty"`
 
 	// Step numbers the settings for one corosync.conf from 1, the cheapest first. Agents agree on a cure by it.
 	Step int `json:"-"`

@@ -7,7 +7,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // kind is a way in which a path is bad. A path can be bad in several ways at once, each with a fault of its own.

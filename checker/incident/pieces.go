@@ -3,7 +3,7 @@ package incident
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // Chance picks the first paths that show a loss, and these may all end at one node. That node then gets an incident beside

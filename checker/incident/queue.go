@@ -4,18 +4,18 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Queue is a queue in which Corosync's packets wait.
 type Queue struct {
 	// Wait is how much longer than usual a round trip takes now. It is zero once the queue is empty.
-	Wait units.Seconds `json:"wait"`
+	Wait format.Seconds `json:"wait"`
 
 	// Longest is the longest Wait of an incident.
-	Longest units.Seconds `json:"longest,omitempty"`
+	Longest format.Seconds `json:"longest,omitempty"`
 
 	// InUse says that the token passes through the queue of an incident. On a spare link only knet's heartbeats do.
 	InUse bool `json:"in_use,omitempty"`
@@ -30,7 +30,7 @@ type Queue struct {
 	Task string `json:"task,omitempty"`
 
 	// TaskFor is how long Task has run.
-	TaskFor units.Seconds `json:"task_for,omitempty"`
+	TaskFor format.Seconds `json:"task_for,omitempty"`
 }
 
 // Full reports whether packets wait in the queue now.
@@ -73,6 +73,6 @@ func (i *Incident) weighQueue(now time.Time, x Sign, b *badPath) {
 	keepsLosing := x.Cause == Loss && policy.RoundTrips(x.Loss) >= policy.LossInTenSeconds && b.warned.Sub(b.standing) >= badFor
 
 	if ofQueue && keepsLosing && now.Sub(i.delayedAt) >= showsFor {
-		i.Evidence = map[Cause]units.Seconds{Loss: units.Seconds(time.Second)}
+		i.Evidence = map[Cause]format.Seconds{Loss: format.Seconds(time.Second)}
 	}
 }

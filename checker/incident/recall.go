@@ -3,9 +3,9 @@ package incident
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // A gap of a second is over before knet takes its link down, and long before the token is lost. The incident that these
@@ -47,8 +47,8 @@ func (i *Incident) addEndedGap(b *badPath) {
 	gap := b.endedGap()
 
 	i.addEnds(b.Path)
-	i.Evidence[Cut] = max(i.Evidence[Cut], units.Seconds(gap))
-	i.WorstGap = max(i.WorstGap, units.Seconds(gap))
+	i.Evidence[Cut] = max(i.Evidence[Cut], format.Seconds(gap))
+	i.WorstGap = max(i.WorstGap, format.Seconds(gap))
 	i.gap = max(i.gap, gap)
 	i.seeGap(b.last, gap)
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Reset is the countdown of one node's watchdog, and what came of it.
@@ -120,7 +120,7 @@ func (s *State) resets(e *Evidence, passed time.Duration) {
 		i := s.Open.holder(&c.Reset)
 		if i == nil && c.Running() && !s.awaitsCut(e, c) {
 			i = s.threatened(e, c)
-			i.Evidence[c.Fault] = max(i.Evidence[c.Fault], units.Seconds(passed), 1)
+			i.Evidence[c.Fault] = max(i.Evidence[c.Fault], format.Seconds(passed), 1)
 			delete(i.Evidence, Unknown)
 		}
 		if i == nil {
@@ -216,10 +216,10 @@ func (i *Incident) follow(now time.Time, r Reset) {
 	}
 
 	if r.WentDown() && (old.State == "" || !old.WentDown()) && r.Guests > 0 {
-		i.noteGuests(now, EventGuestsDown, units.Count(r.Guests, "guest")+" of "+r.Name+" went down", r.GuestNames())
+		i.noteGuests(now, EventGuestsDown, format.Count(r.Guests, "guest")+" of "+r.Name+" went down", r.GuestNames())
 	}
 	if len(r.Restarted) > len(old.Restarted) {
 		more := r.Restarted[len(old.Restarted):]
-		i.noteGuests(now, EventGuestsStarted, "HA started "+units.Count(len(more), "guest")+" of "+r.Name+" elsewhere", Restarts(more))
+		i.noteGuests(now, EventGuestsStarted, "HA started "+format.Count(len(more), "guest")+" of "+r.Name+" elsewhere", Restarts(more))
 	}
 }

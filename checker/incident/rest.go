@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // An incident stays open for a calm period, so that a fault that comes back is the same alert. That must not change how
@@ -30,7 +30,7 @@ type judgement struct {
 	place    Place
 	paths    []Path
 	cause    Cause
-	evidence map[Cause]units.Seconds
+	evidence map[Cause]format.Seconds
 	reason   string
 	returned time.Time
 	queue    Queue
@@ -82,7 +82,7 @@ func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time
 	i.note(i.Returned, EventReturned, "it has come back")
 
 	i.setPlace(place, nil)
-	i.Cause, i.Evidence = cause, map[Cause]units.Seconds{}
+	i.Cause, i.Evidence = cause, map[Cause]format.Seconds{}
 	i.Reason, i.Outlook, i.Queue = "", nil, Queue{}
 	i.gap, i.stalled, i.brief = 0, time.Time{}, false
 }

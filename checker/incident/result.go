@@ -3,8 +3,8 @@ package incident
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Result is what a fault that divided the cluster has come to, as the reporting node saw it.
@@ -25,13 +25,13 @@ type Result struct {
 
 	// Stopped are the nodes that were without quorum at some time, and StoppedFor is for how long any of them was.
 	Stopped    []model.NodeRef `json:"stopped,omitempty"`
-	StoppedFor units.Seconds   `json:"stopped_for,omitempty"`
+	StoppedFor format.Seconds  `json:"stopped_for,omitempty"`
 
 	// Presumed says that nobody has observed this of some of them.
 	Presumed bool `json:"presumed,omitempty"`
 
 	// ForcedFor is for how long this side had quorum only because somebody had lowered the expected votes.
-	ForcedFor units.Seconds `json:"forced_for,omitempty"`
+	ForcedFor format.Seconds `json:"forced_for,omitempty"`
 
 	// BothSides says that another side had quorum while this one had it, by observation or by its votes.
 	BothSides bool `json:"both_sides,omitempty"`
@@ -40,7 +40,7 @@ type Result struct {
 	BothSeen bool `json:"both_seen,omitempty"`
 
 	// Cost puts these figures and the resets into clauses, for the time after the incident.
-	Cost []units.Text `json:"cost,omitempty"`
+	Cost []format.Text `json:"cost,omitempty"`
 }
 
 // Fate is what has become of one side of a cut.

@@ -1,6 +1,6 @@
 package incident
 
-import "github.com/quorumwatch/quorumwatch/checker/units"
+import "github.com/quorumwatch/quorumwatch/internal/format"
 
 // Severity orders incidents and findings.
 type Severity int
@@ -16,7 +16,7 @@ const (
 var severityNames = []string{"ok", "info", "warning", "critical"}
 
 // String returns ok, info, warning or critical.
-func (s Severity) String() string { return units.Word(severityNames, int(s)) }
+func (s Severity) String() string { return format.Word(severityNames, int(s)) }
 
 // MarshalText writes String.
 func (s Severity) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
@@ -24,7 +24,7 @@ func (s Severity) MarshalText() ([]byte, error) { return []byte(s.String()), nil
 // UnmarshalText reads what MarshalText wrote. A word of a later version is read as Warning, so that somebody looks at it.
 func (s *Severity) UnmarshalText(b []byte) error {
 	*s = Warning
-	if i, err := units.ParseWord("severity", severityNames, b); err == nil {
+	if i, err := format.ParseWord("severity", severityNames, b); err == nil {
 		*s = Severity(i)
 	}
 	return nil

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // A busy host stalls all the time, also while its network fails. So a stall is the cause of an incident only if it is
@@ -27,7 +27,7 @@ func (i *Incident) weighStall(now time.Time, x Sign) {
 			delete(i.Evidence, Corosync)
 		}
 		i.brief = (i.brief || i.LongestStall == 0) && x.Severity < Warning
-		i.LongestStall = max(i.LongestStall, units.Seconds(x.Gap))
+		i.LongestStall = max(i.LongestStall, format.Seconds(x.Gap))
 	case x.Cause.Steady() && !i.stalled.IsZero() && now.Sub(i.stalled) > ownWithin:
 		delete(i.Evidence, Stall)
 	}

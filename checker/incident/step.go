@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // State is what one Step passes to the next. The zero value is the state of an agent that has just started.
@@ -147,7 +147,7 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 		i.Evidence = maps.Clone(i.Evidence)
 		if passed > stalled {
 			i.skip(passed)
-			i.note(e.Now, EventUnmeasured, "nothing was measured for "+units.Rough(passed))
+			i.note(e.Now, EventUnmeasured, "nothing was measured for "+format.Rough(passed))
 		}
 		next.rest(e.Now, &i)
 		if i.shown() || !i.resting {

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/instants"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // add adds a bad path to an incident, and its signs to the evidence.
@@ -81,7 +81,7 @@ func (i *Incident) count(e *Evidence, passed time.Duration, x Sign) {
 	}
 	i.weighStall(now, x)
 	i.weighStop(now, x.Cause)
-	i.Evidence[x.Cause] += units.Seconds(min(passed, time.Second))
+	i.Evidence[x.Cause] += format.Seconds(min(passed, time.Second))
 	if x.Reason != "" && x.Cause == i.Cause {
 		if i.Reason == "" {
 			i.note(now, reasonKind(x.Cause), x.Reason)
@@ -90,7 +90,7 @@ func (i *Incident) count(e *Evidence, passed time.Duration, x Sign) {
 			i.Reason = x.Reason
 		}
 	}
-	i.WorstGap = max(i.WorstGap, units.Seconds(x.Gap))
+	i.WorstGap = max(i.WorstGap, format.Seconds(x.Gap))
 	i.gap = max(i.gap, x.Gap)
 	i.Loss = max(i.Loss, x.Loss)
 	if x.Severity >= Warning {
@@ -112,9 +112,9 @@ func (i *Incident) evident(now time.Time) {
 	i.resting = false
 	if quiet := now.Sub(i.Warned); quiet > 0 {
 		if quiet > 2*time.Second {
-			i.Quiet = max(i.Quiet, units.Seconds(quiet))
+			i.Quiet = max(i.Quiet, format.Seconds(quiet))
 		} else {
-			i.Bad += units.Seconds(quiet)
+			i.Bad += format.Seconds(quiet)
 		}
 		i.Warned = now
 	}

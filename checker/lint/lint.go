@@ -9,11 +9,11 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/probe/route"
 )
@@ -118,7 +118,7 @@ func Mistakes(problems []corosync.Problem, proxmox bool) (out []finding.Finding)
 		if p.Weight == corosync.Refusal {
 			severity = incident.Critical
 		}
-		out = append(out, finding.Finding{Code: CodeMistake, Severity: severity, Line: p.Line, Subject: p.Key, Title: units.TextOf(p.Reason), Advice: p.Hint})
+		out = append(out, finding.Finding{Code: CodeMistake, Severity: severity, Line: p.Line, Subject: p.Key, Title: format.TextOf(p.Reason), Advice: p.Hint})
 	}
 	return out
 }
@@ -131,7 +131,7 @@ type check struct {
 	found  []finding.Finding
 }
 
-type evidence = units.Values
+type evidence = format.Values
 
 // RunbookBase is the page that Finding.Runbook refers to; the finding's code is the anchor.
 const RunbookBase = "https://github.com/quorumwatch/quorumwatch/blob/main/docs/lint.md"
@@ -148,7 +148,7 @@ func (c *check) add(serious bool, subject string, e evidence, title string, args
 	}
 
 	c.found = append(c.found, finding.Finding{
-		Code: c.rule.Code, Severity: finding.Grade(serious), Subject: subject, Title: units.Textf(title, args...),
+		Code: c.rule.Code, Severity: finding.Grade(serious), Subject: subject, Title: format.Textf(title, args...),
 		Why: why, Advice: fix, Evidence: e, Runbook: RunbookBase + "#" + c.rule.Code,
 	})
 }

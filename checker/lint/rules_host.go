@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -37,7 +37,7 @@ var hostRules = []Rule{
 	{
 		Code:  CodeBondLACPSlow,
 		Finds: "a link runs over an 802.3ad bond with the slow LACP rate",
-		Why:   "With LACP frames every 30 s the bond detects a dead member after 90 s; Proxmox VE's HA fences nodes after about " + units.Round(proxmox.WatchdogTimeout) + ".",
+		Why:   "With LACP frames every 30 s the bond detects a dead member after 90 s; Proxmox VE's HA fences nodes after about " + format.Round(proxmox.WatchdogTimeout) + ".",
 		Fix:   "set bond-lacp-rate fast (Open vSwitch: other_config:lacp-time=fast) on this node and on the switch: the bond then detects a dead member after 3 s",
 		check: func(c *check) {
 			for link, b := range c.bonds() {

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
@@ -115,7 +115,7 @@ var linkRules = []Rule{
 				}
 			}
 			if names > 0 {
-				c.add(false, "nodelist", nil, "%d %s %s", names, units.Plural(names, "ring address is a host name:", "ring addresses are host names, for example"), example)
+				c.add(false, "nodelist", nil, "%d %s %s", names, format.Plural(names, "ring address is a host name:", "ring addresses are host names, for example"), example)
 			}
 		},
 	},

@@ -6,9 +6,9 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -138,7 +138,7 @@ var quorumRules = []Rule{
 		check: func(c *check) {
 			if q, nodes := c.quorum, c.quorum.Nodes(); len(nodes)%2 == 1 && q.DeviceVotes() > 1 {
 				c.add(true, "quorum.device", nil, "a QDevice with %d votes and %d nodes: if the device fails, %s may fail",
-					q.DeviceVotes(), len(nodes), units.Count(q.Spare(votequorum.History{}, nodes, false).Nodes, "node"))
+					q.DeviceVotes(), len(nodes), format.Count(q.Spare(votequorum.History{}, nodes, false).Nodes, "node"))
 			}
 		},
 	},
@@ -184,8 +184,8 @@ var quorumRules = []Rule{
 	},
 	{
 		Code:  CodeDeviceSync,
-		Finds: "token + consensus + the QDevice's sync_timeout take more than " + units.Round(proxmox.SafeFreeze) + ", the time that Proxmox VE's HA guarantees before it fences nodes",
-		Why:   "After each change of the membership, votequorum waits up to sync_timeout (" + units.Round(corosync.DefaultSyncTimeout) + ") for the answer of the QDevice, and the cluster is frozen meanwhile. The answer usually arrives within one to three seconds. If the server is unreachable too, the wait may be long enough for armed nodes to be fenced.",
+		Finds: "token + consensus + the QDevice's sync_timeout take more than " + format.Round(proxmox.SafeFreeze) + ", the time that Proxmox VE's HA guarantees before it fences nodes",
+		Why:   "After each change of the membership, votequorum waits up to sync_timeout (" + format.Round(corosync.DefaultSyncTimeout) + ") for the answer of the QDevice, and the cluster is frozen meanwhile. The answer usually arrives within one to three seconds. If the server is unreachable too, the wait may be long enough for armed nodes to be fenced.",
 		Fix:   "reduce quorum.device.sync_timeout, for example to 10000 ms, or shorten the token timeout",
 		edits: true,
 		check: func(c *check) {

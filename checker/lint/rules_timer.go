@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -20,8 +20,8 @@ var freezePerNode = totem.Params{Nodes: 4, HasLink0: true}.Timeouts().Membership
 var timerRules = []Rule{
 	{
 		Code:  CodeFenceBudget,
-		Finds: "token, consensus and synchronization take more than the recommended " + units.Round(proxmox.MostFreeze) + " (Proxmox VE's HA allows " + units.Round(proxmox.SafeFreeze) + "); without Proxmox VE, more than " + units.Round(proxmox.WatchdogTimeout),
-		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node fences itself about " + units.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy. That renewal may be " + units.Round(proxmox.LRMRound) + " old when the freeze begins.",
+		Finds: "token, consensus and synchronization take more than the recommended " + format.Round(proxmox.MostFreeze) + " (Proxmox VE's HA allows " + format.Round(proxmox.SafeFreeze) + "); without Proxmox VE, more than " + format.Round(proxmox.WatchdogTimeout),
+		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node fences itself about " + format.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy. That renewal may be " + format.Round(proxmox.LRMRound) + " old when the freeze begins.",
 		Fix:   fmt.Sprintf("lower token_coefficient (Proxmox VE writes %d into new clusters) or token, and remove consensus; disarm HA while you change it", proxmox.TokenCoefficient.Milliseconds()),
 		edits: true,
 
@@ -33,11 +33,11 @@ var timerRules = []Rule{
 			if nodes < 2 || frozen <= proxmox.MostFreeze || !c.Proxmox && frozen <= proxmox.WatchdogTimeout {
 				return
 			}
-			limit := fmt.Sprintf("Proxmox VE's HA allows %s, and at most %s is recommended", units.Round(proxmox.SafeFreeze), units.Round(proxmox.MostFreeze))
+			limit := fmt.Sprintf("Proxmox VE's HA allows %s, and at most %s is recommended", format.Round(proxmox.SafeFreeze), format.Round(proxmox.MostFreeze))
 			if !c.Proxmox {
 				limit = "everything that needs the cluster waits that long"
 			} else if frozen > proxmox.SafeFreeze {
-				limit = fmt.Sprintf("with Proxmox VE's HA, which allows %s, healthy nodes may be fenced too", units.Round(proxmox.SafeFreeze))
+				limit = fmt.Sprintf("with Proxmox VE's HA, which allows %s, healthy nodes may be fenced too", format.Round(proxmox.SafeFreeze))
 			}
 			c.add(true, "totem.token", nil, "a dead node or path freezes the cluster of %d nodes for %s; %s", nodes, frozen, limit)
 		},
@@ -45,7 +45,7 @@ var timerRules = []Rule{
 	{
 		Code:  "token-coefficient",
 		Finds: "a cluster of eight nodes or more uses Corosync's default token_coefficient",
-		Why:   "With Corosync's default of " + units.Time(totem.Params{}.Coefficient()) + ", the freeze after a failure grows by " + units.Time(freezePerNode) + " with each node. A smaller coefficient shortens it, but the cluster then tolerates shorter disturbances of the network: check the margin first.",
+		Why:   "With Corosync's default of " + format.Time(totem.Params{}.Coefficient()) + ", the freeze after a failure grows by " + format.Time(freezePerNode) + " with each node. A smaller coefficient shortens it, but the cluster then tolerates shorter disturbances of the network: check the margin first.",
 		Fix:   fmt.Sprintf("try token_coefficient: %d in `quorumwatch plan` and `quorumwatch advise`", proxmox.TokenCoefficient.Milliseconds()),
 		edits: true,
 		check: func(c *check) {

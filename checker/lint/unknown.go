@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
@@ -63,5 +63,5 @@ func linkList(links []int) string {
 		names = append(names, fmt.Sprint("link ", link))
 	}
 
-	return units.List(names)
+	return format.List(names)
 }

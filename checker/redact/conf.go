@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 // settingValue matches numbers, and the words that Corosync has as values.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // nameFields are the fields of a Report and of its document that hold a name. A field that is missing here is redacted as
@@ -210,7 +210,7 @@ func (w walker) entries(v reflect.Value, field string) {
 	}
 
 	from := v
-	values, isValues := v.Interface().(units.Values)
+	values, isValues := v.Interface().(format.Values)
 	if isValues {
 		from = reflect.ValueOf(values.Strings())
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 // ownWords are the words in the product's texts, and in the messages that it knows. TestOwnWords writes the file from the

@@ -18,11 +18,11 @@ import (
 
 // speakers are the packages whose texts reach a report, a message or a line of a log, and those that name the keys of
 // corosync.conf.
-const speakers = `alerts alerts/message checker checker/explain checker/finding checker/forecast checker/incident checker/lint
-	checker/margin checker/model checker/topology checker/units checker/whatif corosync corosync/ctl corosync/logs corosync/totem
+const speakers = `alerts alerts/message checker checker/explain checker/finding checker/risk/forecast checker/incident checker/lint
+	checker/risk/margin checker/risk/model checker/topology internal/format checker/whatif corosync corosync/ctl corosync/logs corosync/totem
 	corosync/votequorum proxmox proxmox/api proxmox/pmxcfs probe probe/counters probe/echo probe/nic probe/nic/kernel probe/route
-	probe/size probe/stamp probe/trace probe/udp internal/agent internal/agent/lines internal/agent/record internal/base/*
-	internal/host/statedir internal/inputs/measure internal/reports/legacy internal/reports/story`
+	probe/size probe/stamp probe/trace probe/udp cmd/quorumwatch/agent checker/risk/lines checker/history/record internal/base/*
+	internal/statedir cmd/quorumwatch/measure checker/legacy internal/reports/story`
 
 // TestOwnWords keeps words.txt equal to the sources; -update rewrites it. A word that it lacks would spoil a sentence.
 func TestOwnWords(t *testing.T) {

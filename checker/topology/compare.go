@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -25,7 +25,7 @@ func (m *merger) votes() {
 	}
 	for _, v := range q.Votes {
 		if configured, ok := m.c.Quorum.NodeVotes[v.ID]; ok && v.ID != 0 && configured != v.Votes {
-			m.report(NodeVotes, m.nodeName(v.ID), "%s has %s in the running cluster, %d in the file", m.nodeName(v.ID), units.Count(v.Votes, "vote"), configured)
+			m.report(NodeVotes, m.nodeName(v.ID), "%s has %s in the running cluster, %d in the file", m.nodeName(v.ID), format.Count(v.Votes, "vote"), configured)
 		}
 	}
 }

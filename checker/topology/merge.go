@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -58,12 +58,12 @@ type merger struct {
 
 // report adds a serious disagreement.
 func (m *merger) report(code, subject, format string, args ...any) {
-	m.add(code, true, subject, fmt.Sprintf(format, args...)) // units.Textf would round the timeouts that differ
+	m.add(code, true, subject, fmt.Sprintf(format, args...)) // format.Textf would round the timeouts that differ
 }
 
 // add adds a disagreement. It is serious if the cluster may not behave as its file describes.
 func (m *merger) add(code string, serious bool, subject, title string) {
-	m.found = append(m.found, finding.Finding{Code: code, Severity: finding.Grade(serious), Subject: subject, Title: units.TextOf(title)})
+	m.found = append(m.found, finding.Finding{Code: code, Severity: finding.Grade(serious), Subject: subject, Title: format.TextOf(title)})
 }
 
 // fromConfig adds nodes, links and votes of the file, and the nodes' addresses.

@@ -5,16 +5,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Site is a place whose nodes fail together, because they share power, switches and the connection to other places.
 type Site struct {
-	Name    string        `json:"name"`
-	Nodes   []uint32      `json:"nodes"`                 // ascending
-	Found   bool          `json:"found"`                 // derived from round-trip times; false: configured
-	Within  units.Seconds `json:"rtt_within,omitempty"`  // longest usual round trip between two of its nodes, on the fastest link; 0: unknown
-	Between units.Seconds `json:"rtt_between,omitempty"` // shortest to a node of another site; 0: unknown
+	Name    string         `json:"name"`
+	Nodes   []uint32       `json:"nodes"`                 // ascending
+	Found   bool           `json:"found"`                 // derived from round-trip times; false: configured
+	Within  format.Seconds `json:"rtt_within,omitempty"`  // longest usual round trip between two of its nodes, on the fastest link; 0: unknown
+	Between format.Seconds `json:"rtt_between,omitempty"` // shortest to a node of another site; 0: unknown
 }
 
 // RoundTrip is the round-trip time between two nodes.
@@ -168,7 +168,7 @@ func (m matrix) describe(nodes []Node, sites []Site) {
 	}
 	for a := range m {
 		for b := range a {
-			x, y, rtt := at[a], at[b], units.Seconds(m[a][b])
+			x, y, rtt := at[a], at[b], format.Seconds(m[a][b])
 			if rtt == 0 || x < 0 || y < 0 {
 				continue
 			}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // ms parses a list of round trips in milliseconds: "12=0.2 13=5" for nodes below 10.
@@ -98,8 +98,8 @@ func TestFindSites(t *testing.T) {
 func TestFoundSite(t *testing.T) {
 	got := topology.FindSites(nodes(3), ms("12=0.2 13=5 23=7"))
 	want := []topology.Site{
-		{Name: "n1-2", Nodes: []uint32{1, 2}, Found: true, Within: units.Seconds(200 * time.Microsecond), Between: units.Seconds(5 * time.Millisecond)},
-		{Name: "n3", Nodes: []uint32{3}, Found: true, Between: units.Seconds(5 * time.Millisecond)},
+		{Name: "n1-2", Nodes: []uint32{1, 2}, Found: true, Within: format.Seconds(200 * time.Microsecond), Between: format.Seconds(5 * time.Millisecond)},
+		{Name: "n3", Nodes: []uint32{3}, Found: true, Between: format.Seconds(5 * time.Millisecond)},
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("%+v", got)

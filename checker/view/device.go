@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // DeviceLine is the state of the quorum device for some nodes.
@@ -44,7 +44,7 @@ func Device(r *checker.Report) []DeviceLine {
 
 		answers := own.Path == checker.PathUp || own.Path == checker.PathDegraded
 		if answers && slices.Contains(groups[i], own.NodeRef) {
-			lines[i].Text += fmt.Sprintf(" (%s from here, %s lost)", units.Time(own.RTT.Duration()), units.Percent(own.LossRatio))
+			lines[i].Text += fmt.Sprintf(" (%s from here, %s lost)", format.Time(own.RTT.Duration()), format.Percent(own.LossRatio))
 		}
 	}
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -49,7 +49,7 @@ func NewMatrix(r *checker.Report) Matrix {
 		place[m.Nodes[i].ID] = i
 	}
 	share := func(silent, worst checker.Seconds) float64 {
-		return min(1, units.Ratio(max(silent, worst).Duration(), r.Timeouts.Token.Duration()))
+		return min(1, format.Ratio(max(silent, worst).Duration(), r.Timeouts.Token.Duration()))
 	}
 	at := func(from, to uint32, link int) *Path {
 		i, known := place[from]
@@ -144,17 +144,17 @@ func (p *Path) Short() string {
 	case p.State == checker.PathUnknown:
 		return "?"
 	case p.State == checker.PathDown && p.Silent > 0:
-		return "✕ " + units.Round(p.Silent)
+		return "✕ " + format.Round(p.Silent)
 	case p.State == checker.PathDown:
 		return "✕"
 	case p.State == checker.PathDegraded && p.Loss > 0:
-		return units.Percent(p.Loss) + " lost"
+		return format.Percent(p.Loss) + " lost"
 	case p.State == checker.PathDegraded && p.Silent > 0:
-		return "! " + units.Round(p.Silent)
+		return "! " + format.Round(p.Silent)
 	case p.State == checker.PathDegraded:
 		return "! unsteady"
 	case p.RTT > 0:
-		return units.Time(p.RTT)
+		return format.Time(p.RTT)
 	}
 	return "✓"
 }
@@ -166,16 +166,16 @@ func (p *Path) Text() string {
 	case p.State == checker.PathUnknown:
 		text = "unknown"
 	case p.Silent > 0:
-		text = "no answer for " + units.Time(p.Silent)
+		text = "no answer for " + format.Time(p.Silent)
 	case p.State == checker.PathDown:
 		text = "down"
 	case p.RTT > 0:
-		text = units.Time(p.RTT)
+		text = format.Time(p.RTT)
 	default:
 		text = "up"
 	}
 	if p.Loss > 0 && p.Silent == 0 && p.State != checker.PathUnknown {
-		text += ", lost " + units.Percent(p.Loss) + " in the last minute"
+		text += ", lost " + format.Percent(p.Loss) + " in the last minute"
 	}
 	if p.Reason != "" {
 		text += " (" + p.Reason + ")"

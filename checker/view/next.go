@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
@@ -180,7 +180,7 @@ func guestsDown(c *checker.FailureCost, going checker.ResetCost) string {
 		return ""
 	}
 
-	text := fmt.Sprintf("%d %s down", down, units.Plural(down, "guest goes", "guests go"))
+	text := fmt.Sprintf("%d %s down", down, format.Plural(down, "guest goes", "guests go"))
 	switch {
 	case going.Guests == down:
 		text += " with " + Names(going.Resets)

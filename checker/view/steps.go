@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -47,15 +47,15 @@ func steps(r *checker.Report) []Step {
 	worst := r.Margin.WorstGap.Duration()
 	first := Step{Title: "Packets stop", When: "0 s", Text: "Or they arrive late."}
 	if r.Margin.Known {
-		first.Done = min(1, units.Ratio(worst, t.Token.Duration()))
-		first.Now = "worst " + units.Time(worst)
+		first.Done = min(1, format.Ratio(worst, t.Token.Duration()))
+		first.Now = "worst " + format.Time(worst)
 		first.Text = "The lowest margin of the last 10 minutes was " + phrase.Margin(1-first.Done) + "."
 	}
 	return []Step{
 		first,
-		{Title: "The token is lost", When: "after " + units.Time(t.Token.Duration()), Text: "All nodes wait while the ring forms again."},
-		{Title: "Membership changes", When: "after " + units.Time(t.Membership.Duration()), Text: "The cluster continues without the silent nodes."},
-		{Title: "Quorum is decided", When: "after " + units.Time(t.Membership.Duration()), Text: q},
+		{Title: "The token is lost", When: "after " + format.Time(t.Token.Duration()), Text: "All nodes wait while the ring forms again."},
+		{Title: "Membership changes", When: "after " + format.Time(t.Membership.Duration()), Text: "The cluster continues without the silent nodes."},
+		{Title: "Quorum is decided", When: "after " + format.Time(t.Membership.Duration()), Text: q},
 		resets,
 	}
 }
@@ -66,10 +66,10 @@ func happening(r *checker.Report, o *story.Cut) []Step {
 	token, members := o.TokenLossIn.Duration(), o.MembershipIn.Duration()
 	unreachable := Names(o.Partitions[len(o.Partitions)-1].Nodes)
 	out := []Step{
-		{Title: "Packets stopped", When: units.Time(elapsed) + " ago", Text: unreachable + " cannot be reached."},
-		{Title: "The token is lost", When: "in " + units.Time(token), Text: "All nodes wait while the ring forms again."},
-		{Title: "Membership changes", When: "in " + units.Time(members), Text: fmt.Sprintf("The cluster becomes %d parts.", len(o.Partitions))},
-		{Title: "Quorum is decided", When: "in " + units.Time(members), Text: quorumText(o)},
+		{Title: "Packets stopped", When: format.Time(elapsed) + " ago", Text: unreachable + " cannot be reached."},
+		{Title: "The token is lost", When: "in " + format.Time(token), Text: "All nodes wait while the ring forms again."},
+		{Title: "Membership changes", When: "in " + format.Time(members), Text: fmt.Sprintf("The cluster becomes %d parts.", len(o.Partitions))},
+		{Title: "Quorum is decided", When: "in " + format.Time(members), Text: quorumText(o)},
 		{Title: "Nodes are fenced", When: "unknown", Text: "The state of Proxmox VE's HA is unknown."},
 	}
 	if !o.Transitive {
@@ -105,7 +105,7 @@ func happening(r *checker.Report, o *story.Cut) []Step {
 			last.When = "in " + story.Countdown(t.In)
 		}
 		if t.Complete {
-			last.Text += fmt.Sprintf(": %d %s down, HA restarts %d", t.Guests, units.Plural(t.Guests, "guest goes", "guests go"), t.Restarts)
+			last.Text += fmt.Sprintf(": %d %s down, HA restarts %d", t.Guests, format.Plural(t.Guests, "guest goes", "guests go"), t.Restarts)
 		}
 		last.Text += "."
 	}
@@ -113,11 +113,11 @@ func happening(r *checker.Report, o *story.Cut) []Step {
 	now.Now, now.Done = "now", 0
 	switch {
 	case at == 0:
-		now.Done = units.Ratio(elapsed, elapsed+token)
+		now.Done = format.Ratio(elapsed, elapsed+token)
 	case at == 1:
-		now.Done = 1 - units.Ratio(members, r.Timeouts.Consensus.Duration())
+		now.Done = 1 - format.Ratio(members, r.Timeouts.Consensus.Duration())
 	case o.ResetCost != nil && o.ResetCost.In != nil:
-		now.Done = 1 - units.Ratio(o.ResetCost.In.Latest.Duration(), proxmox.ResetLatest)
+		now.Done = 1 - format.Ratio(o.ResetCost.In.Latest.Duration(), proxmox.ResetLatest)
 	}
 	now.Done = min(max(now.Done, 0), 1)
 	return out

@@ -9,8 +9,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 var at = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -25,7 +25,7 @@ func TestAnswer(t *testing.T) {
 	older := func(r *checker.Report) { r.Standing = nil }
 	stand := func(state checker.Safety, ground checker.Ground, reason string) func(*checker.Report) {
 		return func(r *checker.Report) {
-			r.Standing = &checker.Standing{State: state, Ground: ground, Reason: units.TextOf(reason)}
+			r.Standing = &checker.Standing{State: state, Ground: ground, Reason: format.TextOf(reason)}
 		}
 	}
 	for _, test := range []struct {

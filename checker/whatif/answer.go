@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // ground is why a Report has its answer.
@@ -51,7 +51,7 @@ func (r *Report) decide(in *Input) ground {
 		return someChangesHelp
 	case len(weak) == 0 && !in.Failures && in.tolerates(r.Last()):
 		return onlyTolerated
-	case len(weak) == 0 && in.Propose && r.Record != nil && r.Record.Length < units.Seconds(leastRecord):
+	case len(weak) == 0 && in.Propose && r.Record != nil && r.Record.Length < format.Seconds(leastRecord):
 		return recordTooShort
 	case len(weak) == 0:
 		return noWeakPoint
@@ -93,7 +93,7 @@ func (r *Report) word(g ground, in *Input) {
 	case g == someChangesHelp:
 		r.Text = "no weak point with " + strings.Join(r.helpfulChanges(), ", or with ")
 	case g == onlyMistakes:
-		r.Text = units.Count(len(names), "mistake") + " in corosync.conf"
+		r.Text = format.Count(len(names), "mistake") + " in corosync.conf"
 		r.Reasons = texts
 	case g == onlyTolerated:
 		r.Text = "nothing to change in corosync.conf"
@@ -101,7 +101,7 @@ func (r *Report) word(g ground, in *Input) {
 	case g == recordTooShort:
 		r.Text = fmt.Sprintf("not enough data: these settings have no weak point, "+
 			"but the record is only %s long, and at least %s are needed",
-			units.Time(r.Record.Length.Duration()), units.Round(leastRecord))
+			format.Time(r.Record.Length.Duration()), format.Round(leastRecord))
 	case in.Failures:
 		r.wordFailures(g, names)
 	case in.Propose:
@@ -114,12 +114,12 @@ func (r *Report) word(g ground, in *Input) {
 // wordFailures words the answer about what may fail. names are those of the weak points.
 func (r *Report) wordFailures(g ground, names []string) {
 	if g == noWeakPoint {
-		freeze := units.Time(r.Last().Timers.Freeze.Duration())
+		freeze := format.Time(r.Last().Timers.Freeze.Duration())
 		r.Text = "no single failure costs more than its own nodes and a freeze of " + freeze
 		return
 	}
 
-	r.Text = units.Count(len(names), "weak point") + ": " + strings.Join(names, ", ")
+	r.Text = format.Count(len(names), "weak point") + ": " + strings.Join(names, ", ")
 }
 
 // wordAdvice words the answer about which settings to change. texts are those of the weak points.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -180,7 +180,7 @@ func (c *Ceph) down() []Monitor {
 // String says where the monitors are, and what is assumed about them.
 func (c *Ceph) String() string {
 	if !c.examined() {
-		return "Ceph's quorum is not examined: no node is known for " + units.Plural(len(c.Unplaced), "monitor ", "monitors ") + units.List(c.Unplaced)
+		return "Ceph's quorum is not examined: no node is known for " + format.Plural(len(c.Unplaced), "monitor ", "monitors ") + format.List(c.Unplaced)
 	}
 
 	var places []string
@@ -195,7 +195,7 @@ func (c *Ceph) String() string {
 		}
 	}
 
-	text := "monitors on " + units.List(places)
+	text := "monitors on " + format.List(places)
 	if c.Link != nil {
 		text += fmt.Sprintf(", in the network of link %d", *c.Link)
 	}

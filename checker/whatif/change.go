@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // Changes describes changes of a cluster in the form of the command line. The zero value changes nothing.
@@ -62,10 +62,10 @@ func (c Changes) String() string {
 // shellWord quotes the value of a flag. The * in a key of --set stays bare: it matches no file, and scripts split such a
 // change at its spaces.
 func shellWord(value string) string {
-	if plain := strings.Replace(value, ".*.", ".", 1); usertext.ShellWord(plain) == plain {
+	if plain := strings.Replace(value, ".*.", ".", 1); input.ShellWord(plain) == plain {
 		return value
 	}
-	return usertext.ShellWord(value)
+	return input.ShellWord(value)
 }
 
 // and returns both changes. If they contradict each other, d takes precedence.

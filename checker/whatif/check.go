@@ -10,8 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -64,10 +64,10 @@ type FullSize struct {
 type Checked struct {
 	At         time.Time         `json:"at"`
 	Confidence string            `json:"confidence"` // high, medium, low, none
-	Length     units.Seconds     `json:"length"`
-	Need       units.Seconds     `json:"needed"` // length of measurement that a good answer requires
+	Length     format.Seconds    `json:"length"`
+	Need       format.Seconds    `json:"needed"` // length of measurement that a good answer requires
 	HA         string            `json:"ha"`
-	Gap        units.Seconds     `json:"worst_gap"` // longest time without a delivery, or without the token in the model
+	Gap        format.Seconds    `json:"worst_gap"` // longest time without a delivery, or without the token in the model
 	Where      string            `json:"worst_gap_where,omitempty"`
 	Share      float64           `json:"worst_gap_share"` // of the token; 1: it would be lost
 	First      string            `json:"first_limit,omitempty"`
@@ -155,12 +155,12 @@ func Check(in Measured) (*Report, error) {
 	first, next := in.Trace.Span()
 	length := in.Trace.At(next-first) - in.Earlier.Excerpt + in.Earlier.Length
 	c.Report.Check = &Checked{
-		At: in.At, Length: units.Seconds(length), HA: cmp.Or(in.HA, "unknown"), Paths: c.paths,
+		At: in.At, Length: format.Seconds(length), HA: cmp.Or(in.HA, "unknown"), Paths: c.paths,
 		Routes: append([]string{}, in.Routes...), Load: append([]string{}, in.Load...),
 		Findings: append([]finding.Finding{}, c.Findings...),
 	}
 	c.limits()
-	c.Check.Need = units.Seconds(c.need())
+	c.Check.Need = format.Seconds(c.need())
 
 	v := c.decide()
 	c.Answer = v.ground.answer()
@@ -183,7 +183,7 @@ type check struct {
 	Measured
 	*Report
 	paths []Path
-	gap   units.Seconds // longest time without a delivery on a path
+	gap   format.Seconds // longest time without a delivery on a path
 
 	tolerated bool // The agent's faults cost no token.
 }
@@ -248,7 +248,7 @@ func (c *check) findSites() (err error) {
 	for _, p := range c.paths {
 		if p.Received > 0 {
 			trips = append(trips, topology.RoundTrip{A: c.Local, B: p.Node, RTT: p.P50.Duration()})
-			if p.P50 >= units.Seconds(time.Millisecond) {
+			if p.P50 >= format.Seconds(time.Millisecond) {
 				here[p.Peer], away = "away", true
 			}
 		}
@@ -301,7 +301,7 @@ func (c *check) lacks() string {
 	case stalled > 0.1:
 		return "this host stalled too often to measure"
 	case length < need-need/50:
-		return fmt.Sprintf("%s of probes, but a good answer requires %s", units.Round(length), units.Round(need))
+		return fmt.Sprintf("%s of probes, but a good answer requires %s", format.Round(length), format.Round(need))
 	case need >= 24*time.Hour && len(c.Load) == 0 && !c.NoHost:
 		return "a day without a backup, migration or replication: the path was not measured under load"
 	}

@@ -9,10 +9,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // checkGround is why Check gives its answer.
@@ -202,7 +202,7 @@ func (c *check) withGeneralSteps(next []NextStep) []NextStep {
 func (c *check) measureLonger() NextStep {
 	need := c.Check.Need.Duration()
 	step := NextStep{
-		Text:    "measure for " + units.Round(need) + ", including a backup or migration",
+		Text:    "measure for " + format.Round(need) + ", including a backup or migration",
 		Command: "quorumwatch check --for " + strings.TrimSuffix(need.String(), "0m0s"),
 	}
 
@@ -220,30 +220,30 @@ func (c *check) getAnswers() string {
 		return "run 'quorumwatch reflect' at the other end, use the code or key that it has, and open its UDP port"
 	}
 
-	return "run an agent on every node, or `quorumwatch reflect --key-file " + usertext.ShellWord(c.Cluster.Conf.KeyFile) +
+	return "run an agent on every node, or `quorumwatch reflect --key-file " + input.ShellWord(c.Cluster.Conf.KeyFile) +
 		"` where there is none, and open its UDP port"
 }
 
 // wordBasis describes the measurement, and what it does not cover.
 func (c *check) wordBasis() []string {
-	load := units.Count(len(c.Load), "backup, migration or replication job") + " during that time"
+	load := format.Count(len(c.Load), "backup, migration or replication job") + " during that time"
 	if c.NoHost {
 		load = "no data about backups or migrations: make sure that the measurement covers one"
 	}
 
-	paths := " on " + units.Count(c.answered(), "path")
+	paths := " on " + format.Count(c.answered(), "path")
 	if c.answered() == 0 {
 		paths = ", no path answered"
 	}
 
-	length := units.Round(c.Check.Length.Duration())
+	length := format.Round(c.Check.Length.Duration())
 	reasons := []string{fmt.Sprintf("%s of %s: %d probes%s, %s", length, cmp.Or(c.Source, "probes"), c.probes(), paths, load)}
 	if c.Stopped {
 		reasons = append(reasons, "the measurement was interrupted: this is the answer so far")
 	}
 	reasons = append(reasons, c.Missing...)
 
-	if r := c.Record; r != nil && r.Lost > 0 && r.Length < units.Seconds(shortRecord) {
+	if r := c.Record; r != nil && r.Lost > 0 && r.Length < format.Seconds(shortRecord) {
 		reasons = append(reasons, "the model repeats this short record, so its rates can differ from those of replay; "+
 			"their intervals are based on the measured time")
 	}

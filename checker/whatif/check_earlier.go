@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -41,7 +41,7 @@ func (c *check) addEarlier() {
 	if e.Length > e.Excerpt+time.Second {
 		c.Missing = append(c.Missing, fmt.Sprintf(
 			"of the first %s only the counts and the worst and the last minutes were kept (%s): the model's rates can be too high",
-			units.Round(e.Length), units.Round(e.Excerpt)))
+			format.Round(e.Length), format.Round(e.Excerpt)))
 	}
 }
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -26,13 +26,13 @@ func (c *check) limits() {
 	v.Share = min(1, float64(v.Gap)/float64(last.Timers.Token))
 	freeze := last.Timers.Freeze.Duration()
 	fence := Limit{Name: LimitFence, Status: Warn, Text: fmt.Sprintf("a failure stops the cluster for %s; a watchdog allows %s",
-		units.Round(freeze), units.Round(proxmox.SafeFreeze))}
+		format.Round(freeze), format.Round(proxmox.SafeFreeze))}
 	if freeze > proxmox.SafeFreeze {
 		fence.Status = Fail
 	}
 	v.Limits = []Limit{
 		c.pause(), c.mtu(), c.oneWay(), c.loss(), c.delay(),
-		c.weak(Limit{Name: LimitLinks, Status: Warn, Text: units.Count(len(last.Layout.Links), "link")}, "shorter knet_ping_timeout, or a longer token"),
+		c.weak(Limit{Name: LimitLinks, Status: Warn, Text: format.Count(len(last.Layout.Links), "link")}, "shorter knet_ping_timeout, or a longer token"),
 		c.weak(Limit{Name: LimitVotes, Status: Fail, Text: fmt.Sprintf("no single failure costs all nodes their quorum; %d of %d nodes may be lost at once",
 			last.Layout.SpareNodes, len(c.Cluster.Nodes))},
 			"a QDevice at a third site, or a third site with votes"),
@@ -89,7 +89,7 @@ func (c *check) pause() Limit {
 	}
 	share := float64(c.Pause) / float64(c.Last().Timers.Token)
 	l := Limit{Name: LimitPause, Status: Pass, Text: fmt.Sprintf("this host stalled for up to %s (margin %s)",
-		units.Round(c.Pause), phrase.Margin(1-share))}
+		format.Round(c.Pause), phrase.Margin(1-share))}
 	switch {
 	case c.Pause >= c.Last().cluster.Timeouts.SchedulingPause():
 		l.Status = Fail
@@ -142,7 +142,7 @@ func (c *check) oneWay() Limit {
 		share := float64(more) / float64(max(s.Sent, 1))
 		if more >= 5 && more >= 5*(less+uint64(s.Burst)) && share > max(worst, 0.0005) {
 			worst, l.Status = share, Warn
-			l.Text = fmt.Sprintf("link %d: %s of the %s from %s to %s are lost, %d the other way", s.path.Link, units.Percent(share), s.name, from, to, less)
+			l.Text = fmt.Sprintf("link %d: %s of the %s from %s to %s are lost, %d the other way", s.path.Link, format.Percent(share), s.name, from, to, less)
 			l.Cure = "find what differs between the two directions: routes, a policer, one member of a bond"
 		}
 	}
@@ -189,8 +189,8 @@ func (c *check) loss() Limit {
 	l := Limit{Name: LimitLoss, Status: Pass, Text: fmt.Sprintf("none of %d probes lost", c.probes()), Cure: c.cure(LimitLoss)}
 	if worst.Lost() > 0 {
 		l.Text = fmt.Sprintf("%d of %d %s lost on %s (%s); longest gap %s (margin %s)",
-			worst.Lost(), worst.Sent, worst.name, where, units.Percent(worst.Loss()),
-			units.Time(c.gap.Duration()), phrase.Margin(1-float64(c.gap)/float64(token)))
+			worst.Lost(), worst.Sent, worst.name, where, format.Percent(worst.Loss()),
+			format.Time(c.gap.Duration()), phrase.Margin(1-float64(c.gap)/float64(token)))
 	}
 	if worst.Probes != &worst.path.Probes && worst.Lost() >= minLost && worst.Loss() >= 5*worst.path.Loss() {
 		l.Text += "; small ones much less often: a rate limit, a full queue or a damaged line"
@@ -219,7 +219,7 @@ func (c *check) loss() Limit {
 		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "measure for longer, and find what loses packets")
 	case c.Check.Gap*safety >= token && worst.Lost() == 0:
 		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "a longer token")
-		l.Text += fmt.Sprintf(", but the model waits up to %s for the token, half of its timeout or more", units.Time(c.Check.Gap.Duration()))
+		l.Text += fmt.Sprintf(", but the model waits up to %s for the token, half of its timeout or more", format.Time(c.Check.Gap.Duration()))
 	case c.Check.Gap*safety >= token:
 		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "measure for longer, and find what loses packets")
 	default:
@@ -235,7 +235,7 @@ func (c *check) delay() Limit {
 		pair = max(pair, p.P50.Duration())
 	}
 	l := Limit{Name: LimitDelay, Status: Pass, Text: fmt.Sprintf("the token takes %s around the ring of %d nodes, and is sent again after %s",
-		units.Round(t.Round.Duration()), nodes, units.Round(t.Retransmit.Duration()))}
+		format.Round(t.Round.Duration()), nodes, format.Round(t.Retransmit.Duration()))}
 	const cure = "use a shorter path, or accept a setup that Proxmox does not support"
 	switch {
 	case t.Round >= t.Retransmit:
@@ -244,10 +244,10 @@ func (c *check) delay() Limit {
 	case pair >= proxmox.UnstableRTT && nodes > proxmox.SmallCluster:
 		l.Status, l.Cure = Warn, cure
 		l.Text += fmt.Sprintf("; with a round trip of %s, above %d ms, Proxmox considers more than three nodes unlikely to be stable",
-			units.Round(pair), proxmox.UnstableRTT.Milliseconds())
+			format.Round(pair), proxmox.UnstableRTT.Milliseconds())
 	case pair >= proxmox.SupportedRTT:
 		l.Status, l.Cure = Warn, cure
-		l.Text += fmt.Sprintf("; a round trip of %s is outside of Proxmox's range (%d ms)", units.Round(pair), proxmox.SupportedRTT.Milliseconds())
+		l.Text += fmt.Sprintf("; a round trip of %s is outside of Proxmox's range (%d ms)", format.Round(pair), proxmox.SupportedRTT.Milliseconds())
 	}
 	return l
 }
@@ -295,5 +295,5 @@ func (c *check) config() Limit {
 	if n == 0 {
 		return Limit{Name: LimitConfig, Status: Pass, Text: "no serious weak points" + where}
 	}
-	return Limit{Name: LimitConfig, Status: Warn, Text: units.Count(n, "serious weak point") + where, Cure: "see the findings"}
+	return Limit{Name: LimitConfig, Status: Warn, Text: format.Count(n, "serious weak point") + where, Cure: "see the findings"}
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -26,16 +26,16 @@ type Path struct {
 
 // Probes counts the probes of one size whose fate is known.
 type Probes struct {
-	Sent      uint64        `json:"sent"`
-	Received  uint64        `json:"received"`
-	LostThere uint64        `json:"lost_there"` // on the way to the peer, as far as that is known
-	LostBack  uint64        `json:"lost_back"`
-	Burst     int           `json:"longest_burst"` // largest number of probes lost in a row
-	Gap       units.Seconds `json:"worst_gap"`     // longest time without a round trip
-	P50       units.Seconds `json:"rtt_p50"`
-	P99       units.Seconds `json:"rtt_p99"`
-	P999      units.Seconds `json:"rtt_p999"`
-	Max       units.Seconds `json:"rtt_max"`
+	Sent      uint64         `json:"sent"`
+	Received  uint64         `json:"received"`
+	LostThere uint64         `json:"lost_there"` // on the way to the peer, as far as that is known
+	LostBack  uint64         `json:"lost_back"`
+	Burst     int            `json:"longest_burst"` // largest number of probes lost in a row
+	Gap       format.Seconds `json:"worst_gap"`     // longest time without a round trip
+	P50       format.Seconds `json:"rtt_p50"`
+	P99       format.Seconds `json:"rtt_p99"`
+	P999      format.Seconds `json:"rtt_p999"`
+	Max       format.Seconds `json:"rtt_max"`
 }
 
 // Lost returns the number of probes that were not answered.
@@ -139,14 +139,14 @@ func roundTrips(there, back *trace.Series, slot time.Duration, from int) (p Prob
 		}
 		p.Sent += uint64(n)
 		burst += n
-		p.Burst, p.Gap = max(p.Burst, burst), max(p.Gap, units.Seconds(time.Duration(burst)*slot))
+		p.Burst, p.Gap = max(p.Burst, burst), max(p.Gap, format.Seconds(time.Duration(burst)*slot))
 	}
 	slices.SortFunc(rtts, func(a, b trips) int { return cmp.Compare(a.rtt, b.rtt) })
 	seen := 0
 	for _, t := range rtts {
-		for share, value := range map[float64]*units.Seconds{0.5: &p.P50, 0.99: &p.P99, 0.999: &p.P999, 1: &p.Max} {
+		for share, value := range map[float64]*format.Seconds{0.5: &p.P50, 0.99: &p.P99, 0.999: &p.P999, 1: &p.Max} {
 			if float64(seen) < share*float64(p.Received) {
-				*value = units.Seconds(t.rtt)
+				*value = format.Seconds(t.rtt)
 			}
 		}
 		seen += t.n

@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -175,7 +175,7 @@ func TestCuredFinding(t *testing.T) {
 func TestElsewhere(t *testing.T) {
 	w := measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "armed", silent: true}
 	in := w.input(t, 1)
-	in.Findings = []finding.Finding{{Code: "route-elsewhere", Severity: incident.Warning, Subject: "link0", Title: units.TextOf("packets to b leave by tailscale0, not by vmbr0"), Advice: "take the route back"}}
+	in.Findings = []finding.Finding{{Code: "route-elsewhere", Severity: incident.Warning, Subject: "link0", Title: format.TextOf("packets to b leave by tailscale0, not by vmbr0"), Advice: "take the route back"}}
 	if v, err := Check(in); err != nil || v.Answer != Change || v.Text != in.Findings[0].Title.String() {
 		t.Errorf("%v %+v", err, v)
 	}

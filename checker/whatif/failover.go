@@ -6,17 +6,17 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // LinkDeath is the effect on the token when the preferred link dies and another one can replace it.
 type LinkDeath struct {
-	Link     int           `json:"link"`
-	Trials   int           `json:"trials"` // at random moments of knet's heartbeat, the token and the traffic
-	Lost     int           `json:"lost"`   // number of trials in which the token was lost
-	WorstGap units.Seconds `json:"worst_gap"`
+	Link     int            `json:"link"`
+	Trials   int            `json:"trials"` // at random moments of knet's heartbeat, the token and the traffic
+	Lost     int            `json:"lost"`   // number of trials in which the token was lost
+	WorstGap format.Seconds `json:"worst_gap"`
 }
 
 // Weak reports whether the death costs the token in more than one of twenty cases, beyond chance. Such a loss stops the cluster for one membership, and links
@@ -43,7 +43,7 @@ func linkDies(c model.Cluster, network paths, times int, checkpoint func() error
 	}
 	if c.Timeouts.Token > longestToken {
 		return nil, refuse("totem.token is in milliseconds; choose a shorter one",
-			"the effective token timeout is %s; the model supports up to %s", units.Round(c.Timeouts.Token), units.Round(longestToken))
+			"the effective token timeout is %s; the model supports up to %s", format.Round(c.Timeouts.Token), format.Round(longestToken))
 	}
 	out := &LinkDeath{Link: c.Preferred().Number, Trials: times * min(64, max(12, 1600/(len(c.Nodes)*len(c.Nodes))))}
 	dead := slices.DeleteFunc(c.Paths(), func(p trace.Path) bool { return p.Link != out.Link })
@@ -75,7 +75,7 @@ func linkDies(c model.Cluster, network paths, times int, checkpoint func() error
 			out.Lost++
 		}
 		for node := range c.Nodes {
-			out.WorstGap = max(out.WorstGap, units.Seconds(ring.LongestGap(node).Length))
+			out.WorstGap = max(out.WorstGap, format.Seconds(ring.LongestGap(node).Length))
 		}
 	}
 	return out, nil

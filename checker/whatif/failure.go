@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Failure is the failure of one part of the cluster, and its effect.
@@ -52,7 +52,7 @@ const (
 )
 
 // Impact is the effect of a failure on the running nodes, in order of increasing harm.
-type Impact = units.Enum[impacts]
+type Impact = format.Enum[impacts]
 
 // The impacts.
 const (
@@ -234,11 +234,11 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 	who := func(nodes []string, singular, plural string) string {
 		n, named := len(nodes), strings.Join(nodes, " ")
 		if n > 4 || f.Kind == NodeDown || f.Kind == NodeCutOff {
-			named = units.Count(n, "node")
+			named = format.Count(n, "node")
 		}
-		return named + " " + units.Plural(n, singular, plural)
+		return named + " " + format.Plural(n, singular, plural)
 	}
-	spare, losers := "; then "+units.Count(f.Spare, "more node")+" may fail", ""
+	spare, losers := "; then "+format.Count(f.Spare, "more node")+" may fail", ""
 	if f.Spare == 0 {
 		spare = "; then NO other node may fail"
 	}
@@ -258,7 +258,7 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 	case Failover:
 		return "another link takes over"
 	case Freeze:
-		return "the others keep quorum, after " + units.Time(l.Timeouts.Membership()) + spare
+		return "the others keep quorum, after " + format.Time(l.Timeouts.Membership()) + spare
 	case Partial:
 		return who(f.Keep, "keeps", "keep") + " quorum" + losers
 	case Unstable:
@@ -273,7 +273,7 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 		return "no node is left"
 	}
 	best := slices.MaxFunc(parts, func(a, b part) int { return a.Votes - b.Votes })
-	return fmt.Sprintf("NO QUORUM (%s, %d needed)%s", units.Count(best.Votes, "vote"), best.Needed, losers)
+	return fmt.Sprintf("NO QUORUM (%s, %d needed)%s", format.Count(best.Votes, "vote"), best.Needed, losers)
 }
 
 // Alike groups failures of the same kind and text, the worst first.

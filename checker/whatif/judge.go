@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -256,7 +256,7 @@ func (j *judge) read(r *Report) (err error) {
 	d.Add(j.record.trace, j.record.slots.Until)
 	j.fitted = d.Fit(j.Cluster.Cluster)
 	const known = 0.5
-	short := r.Record.Length < units.Seconds(shortRecord)
+	short := r.Record.Length < format.Seconds(shortRecord)
 	if short && j.repeat {
 		j.record.trace = repeated(j.record.trace, 10*time.Minute+10*time.Second)
 		j.record.slots.From, j.record.slots.Until = j.record.trace.Span()
@@ -265,10 +265,10 @@ func (j *judge) read(r *Report) (err error) {
 	switch {
 	case short && !j.repeat:
 		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: the record is %s long, and at least %s are needed",
-			units.Time(r.Record.Length.Duration()), units.Round(shortRecord))
+			format.Time(r.Record.Length.Duration()), format.Round(shortRecord))
 	case 1-r.Record.Unknown < known:
 		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: no measurements for %s of the packets. Does an agent run on every node?",
-			units.Percent(r.Record.Unknown))
+			format.Percent(r.Record.Unknown))
 	}
 	return nil
 }
@@ -338,7 +338,7 @@ func (j *judge) network(c *Cluster) (paths, error) {
 func (j *judge) resets(c *Cluster) string {
 	who := "Proxmox VE's HA"
 	if c.Watchdog > 0 {
-		who = "SBD, after " + units.Round(c.Watchdog) + ","
+		who = "SBD, after " + format.Round(c.Watchdog) + ","
 	}
 	switch {
 	case j.Armed == nil:

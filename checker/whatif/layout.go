@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -141,7 +141,7 @@ func (l *layout) describe() *Layout {
 		}
 	}
 	if q.Device != nil {
-		out.Device = fmt.Sprintf("%s with %s", cmp.Or(q.Device.Algorithm, votequorum.FFSplit), units.Count(q.DeviceVotes(), "vote"))
+		out.Device = fmt.Sprintf("%s with %s", cmp.Or(q.Device.Algorithm, votequorum.FFSplit), format.Count(q.DeviceVotes(), "vote"))
 	}
 	return out
 }
@@ -154,7 +154,7 @@ func (l *layout) notes() []string {
 		add("corosync.conf names no quorum provider: every partition continues, and no node ever stops")
 	}
 	if l.quorum.LastManStanding {
-		add("last_man_standing: %s after a failure one more may follow; the failures shown here are simultaneous", units.Round(l.quorum.LastManStandingWindow))
+		add("last_man_standing: %s after a failure one more may follow; the failures shown here are simultaneous", format.Round(l.quorum.LastManStandingWindow))
 	}
 	d := l.quorum.Device
 	if d == nil {
@@ -166,13 +166,13 @@ func (l *layout) notes() []string {
 	if d.Algorithm == votequorum.LMS {
 		with, without := l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), true), l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), false)
 		add("pvecm sets up a QDevice with lms only when forced. If the device fails, %s may be lost instead of %d",
-			units.Count(without.Nodes, "node"), with.Nodes)
+			format.Count(without.Nodes, "node"), with.Nodes)
 	}
 	if uneven := slices.ContainsFunc(l.Nodes, func(n model.Node) bool { return l.quorum.NodeVotes[n.ID] != 1 }); d.Algorithm == votequorum.LMS && (uneven || l.quorum.ExpectedVotes > 0) {
 		add("`votes: %d` must be written by hand into quorum.device: pvecm writes none with lms, and Corosync would not start", d.Votes)
 	}
 	if wait := l.Timeouts.Membership() + d.SyncTimeout; d.SyncTimeout > 0 && wait > proxmox.SafeFreeze {
-		add("while the QDevice's server does not answer, a new membership may take %s: then the watchdogs expire", units.Time(wait))
+		add("while the QDevice's server does not answer, a new membership may take %s: then the watchdogs expire", format.Time(wait))
 	}
 	return out
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Linted is the result for the corosync.conf of one or more nodes.
@@ -67,7 +67,7 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 			f.Unknown = append(f.Unknown, lint.Unknown(host)...)
 		}
 	default:
-		f.Answer, f.Text = Change, units.Count(len(serious), "serious weak point")
+		f.Answer, f.Text = Change, format.Count(len(serious), "serious weak point")
 	}
 	if f.Answer != Bad { // Otherwise the file is why they are absent.
 		f.Absent = confedit.Absent(f.config, host.Status.Members)

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -18,7 +18,7 @@ import (
 func TestLossAgainstCorosync(t *testing.T) {
 	tier.Nightly(t)
 
-	file, err := os.Open("../../corosync/lab/proof/testdata/measured.jsonl")
+	file, err := os.Open("../../internal/testing/proof/testdata/measured.jsonl")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -95,7 +95,7 @@ func (n Network) of(c *Cluster) (paths, error) {
 		}
 		if d < 0 || d > maxRTT {
 			return nil, refuse("a millisecond per 100 km of fibre, twice that with detours; 600 ms over a satellite",
-				"--rtt: a round trip of %s is out of range", units.Time(d))
+				"--rtt: a round trip of %s is out of range", format.Time(d))
 		}
 		return func(p *model.Process) { p.Delay.Usual = d / 2 }, nil
 	}); err != nil {
@@ -120,26 +120,26 @@ func (n Network) describe(c *Cluster) string {
 	if len(c.Nodes) < 2 {
 		return ""
 	}
-	where, least, most, loss := "between sites", units.Seconds(math.MaxInt64), units.Seconds(0), 0.0
+	where, least, most, loss := "between sites", format.Seconds(math.MaxInt64), format.Seconds(0), 0.0
 	if len(c.sites()) < 2 {
 		where = "between nodes"
 	}
 	network, _ := n.of(c) // it was valid before
 	for p, process := range network {
 		if from, to := c.Ends(p); from.Site != to.Site || len(c.sites()) < 2 {
-			least, most = min(least, units.Seconds(2*process.Delay.Usual)), max(most, units.Seconds(2*process.Delay.Usual))
+			least, most = min(least, format.Seconds(2*process.Delay.Usual)), max(most, format.Seconds(2*process.Delay.Usual))
 		}
 		loss = max(loss, process.Loss)
 	}
-	text := "round trips of " + units.Time(least.Duration())
+	text := "round trips of " + format.Time(least.Duration())
 	if most > least {
-		text += " to " + units.Time(most.Duration())
+		text += " to " + format.Time(most.Duration())
 	}
 	text += " " + where
 	if loss > 0 {
-		text += "; a loss of up to " + units.Percent(loss)
+		text += "; a loss of up to " + format.Percent(loss)
 		if t := c.Preferred().Timeouts; most.Duration() > t.TolerantRTT() {
-			text += fmt.Sprintf(" (above %s knet tolerates a single lost ping, so a slower path can lose the token less often)", units.Time(t.TolerantRTT()))
+			text += fmt.Sprintf(" (above %s knet tolerates a single lost ping, so a slower path can lose the token less often)", format.Time(t.TolerantRTT()))
 		}
 		text += "; libknet " + cmp.Or(c.Libknet, "1.27 or later")
 	}
@@ -149,7 +149,7 @@ func (n Network) describe(c *Cluster) string {
 // place parses the part of an assumption that selects paths. It may also name other sites than the cluster has.
 func (c *Cluster) place(flag, text string, others []string) (fits func(trace.Path) bool, err error) {
 	pair, number, hasLink := strings.Cut(text, "/")
-	number = usertext.LinkNumber(number)
+	number = input.LinkNumber(number)
 	if hasLink && !slices.ContainsFunc(c.Links, func(l model.Link) bool { return fmt.Sprint(l.Number) == number }) {
 		return nil, refuse(flag+" /1=... is for link 1", "%s: %q is not a link of the cluster", flag, number)
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // faultWords says how the present state differs from a healthy one, with one clause for each fault.
@@ -50,7 +50,7 @@ func (l *layout) faultWords() (faults []string) {
 	}
 
 	if configured := l.quorum.Expected(); l.history.Expected != 0 && l.history.Expected != configured {
-		faults = append(faults, fmt.Sprintf("Corosync expects %s instead of %d", units.Count(l.history.Expected, "vote"), configured))
+		faults = append(faults, fmt.Sprintf("Corosync expects %s instead of %d", format.Count(l.history.Expected, "vote"), configured))
 	}
 
 	return faults
@@ -100,7 +100,7 @@ func (l *layout) place(paths *[MaxNodes]uint64) string {
 	case everywhere:
 		return "everywhere"
 	case len(sites) == 2 && len(borders) == 2:
-		return "between sites " + units.List(sites)
+		return "between sites " + format.List(sites)
 	case len(borders) == 1:
 		return "to site " + borders[0]
 	}

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/manual"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
 )
 
 // Proposal is a change that removes weak points. It was examined like any other change.
@@ -59,7 +59,7 @@ func (c candidate) String() string {
 	}
 	if len(removed) > 0 {
 		slices.Sort(removed)
-		parts = append(parts, "remove "+units.List(slices.Compact(removed)))
+		parts = append(parts, "remove "+format.List(slices.Compact(removed)))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -148,7 +148,7 @@ func (j *judge) proposeLayout(r *Report, now *Setting) {
 			return nil, err
 		}
 		s := Setting{Timers: now.Timers}
-		s.Timers.Freeze = units.Seconds(changed.Freeze())
+		s.Timers.Freeze = format.Seconds(changed.Freeze())
 		err = s.failAll(&changed, j.Armed, false)
 		weak := j.weakPoints(&s)
 		if hasWeak(weak, longFreeze) && !hasWeak(now.Weak, longFreeze) { // nodes and devices add to it

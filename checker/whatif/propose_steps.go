@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
-	"github.com/quorumwatch/quorumwatch/internal/base/manual"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 

@@ -8,24 +8,24 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // Record summarizes the trace of a cluster's network. All instants in a Report are seconds since Start.
 type Record struct {
-	Source  string        `json:"source"` // file, or URL of an agent
-	Author  string        `json:"author"` // node that recorded it
-	Start   time.Time     `json:"start"`
-	Length  units.Seconds `json:"length"`
-	Lost    float64       `json:"lost"`          // ratio of the packets whose fate is known
-	Unknown float64       `json:"unknown"`       // ratio of all packets
-	Links   []Loss        `json:"links"`         // the worst path of each link
-	Stall   Stall         `json:"longest_stall"` // without outages
-	Outages []Stall       `json:"outages"`       // stalls that last longer than the token, oldest first
-	Logged  []Mark        `json:"logged"`        // log lines of Corosync in that time
+	Source  string         `json:"source"` // file, or URL of an agent
+	Author  string         `json:"author"` // node that recorded it
+	Start   time.Time      `json:"start"`
+	Length  format.Seconds `json:"length"`
+	Lost    float64        `json:"lost"`          // ratio of the packets whose fate is known
+	Unknown float64        `json:"unknown"`       // ratio of all packets
+	Links   []Loss         `json:"links"`         // the worst path of each link
+	Stall   Stall          `json:"longest_stall"` // without outages
+	Outages []Stall        `json:"outages"`       // stalls that last longer than the token, oldest first
+	Logged  []Mark         `json:"logged"`        // log lines of Corosync in that time
 }
 
 // describe returns a rate of the model on this record in words, with the outages that it leaves out.
@@ -33,7 +33,7 @@ func (r *Record) describe(rate forecast.Rate) string {
 	if len(r.Outages) == 0 {
 		return rate.String()
 	}
-	return rate.String() + ", not counting " + units.Count(len(r.Outages), "outage")
+	return rate.String() + ", not counting " + format.Count(len(r.Outages), "outage")
 }
 
 // Loss is how much a path lost.
@@ -46,17 +46,17 @@ type Loss struct {
 
 // Stall is a time in which nothing that one node sent arrived at another, on any link.
 type Stall struct {
-	From   string        `json:"from"`
-	To     string        `json:"to"`
-	At     units.Seconds `json:"at"`
-	Length units.Seconds `json:"length"`
+	From   string         `json:"from"`
+	To     string         `json:"to"`
+	At     format.Seconds `json:"at"`
+	Length format.Seconds `json:"length"`
 }
 
 // Mark is a line of a log.
 type Mark struct {
-	At   units.Seconds `json:"at"`
-	Kind string        `json:"kind"` // see package trace
-	Text string        `json:"text"`
+	At   format.Seconds `json:"at"`
+	Kind string         `json:"kind"` // see package trace
+	Text string         `json:"text"`
 }
 
 // Errors for a record and a configuration that do not match.
@@ -85,11 +85,11 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 	r := &record{cluster: c, trace: &copied, usual: paths{}}
 	r.slots.From, r.slots.Until = t.Span()
 	r.Record = Record{
-		Source: source, Author: r.cluster.Name(t.Author), Start: t.Start.UTC(), Length: units.Seconds(t.At(r.slots.Len())),
+		Source: source, Author: r.cluster.Name(t.Author), Start: t.Start.UTC(), Length: format.Seconds(t.At(r.slots.Len())),
 		Outages: []Stall{}, Logged: []Mark{},
 	}
 	for _, m := range t.Marks {
-		r.Logged = append(r.Logged, Mark{units.Seconds(m.At), m.Kind, m.Text})
+		r.Logged = append(r.Logged, Mark{format.Seconds(m.At), m.Kind, m.Text})
 	}
 	copied.Paths = map[trace.Path]*trace.Series{}
 	lost, known, all, worst := 0, 0, c.Paths(), map[int]Loss{}
@@ -184,8 +184,8 @@ func (r *record) withoutOutages() *record {
 			}
 			var outages []trace.Stretch
 			for _, s := range r.stalls(a.ID, b.ID) {
-				stall := Stall{a.Name, b.Name, units.Seconds(r.trace.At(s.From)), units.Seconds(r.trace.At(s.Len()))}
-				if stall.Length > units.Seconds(r.cluster.Timeouts.Token) {
+				stall := Stall{a.Name, b.Name, format.Seconds(r.trace.At(s.From)), format.Seconds(r.trace.At(s.Len()))}
+				if stall.Length > format.Seconds(r.cluster.Timeouts.Token) {
 					outages = append(outages, trace.Stretch{From: s.From, Until: s.Until})
 					out.Outages = append(out.Outages, stall)
 				} else if stall.Length > out.Stall.Length {

@@ -8,35 +8,35 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
-	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // Ring is the result of simulated rings on a recorded network.
 type Ring struct {
-	Runs      int           `json:"runs"`         // each with different phases of Corosync's timers
-	Lost      int           `json:"runs_lost"`    // number of runs in which the token was lost
-	Losses    forecast.Rate `json:"token_losses"` // how often the ring re-formed, with or without all nodes
-	Splits    forecast.Rate `json:"splits"`       // of those: nodes left
-	LinkDowns forecast.Rate `json:"link_downs"`   // each end counts
-	WorstGap  units.Seconds `json:"worst_gap"`    // longest time without the token, at any node; the token timeout if it was lost
-	Stop      units.Seconds `json:"longest_stop"` // longest time from a node's last token until its services answered again
-	Broken    float64       `json:"broken"`       // share of the time in which not all nodes were in service in one ring
-	Events    []Event       `json:"events,omitempty"`
+	Runs      int            `json:"runs"`         // each with different phases of Corosync's timers
+	Lost      int            `json:"runs_lost"`    // number of runs in which the token was lost
+	Losses    forecast.Rate  `json:"token_losses"` // how often the ring re-formed, with or without all nodes
+	Splits    forecast.Rate  `json:"splits"`       // of those: nodes left
+	LinkDowns forecast.Rate  `json:"link_downs"`   // each end counts
+	WorstGap  format.Seconds `json:"worst_gap"`    // longest time without the token, at any node; the token timeout if it was lost
+	Stop      format.Seconds `json:"longest_stop"` // longest time from a node's last token until its services answered again
+	Broken    float64        `json:"broken"`       // share of the time in which not all nodes were in service in one ring
+	Events    []Event        `json:"events,omitempty"`
 	// for each token loss that Corosync logged: in how many runs the token was lost within a token timeout of it
 	Logged []int `json:"logged_losses,omitempty"`
 }
 
 // Event is a token loss that occurred in one or more runs at about the same time.
 type Event struct {
-	At    units.Seconds `json:"at"`   // when the token timer expired, in the first of them
-	Runs  int           `json:"runs"` // number of runs
-	Split bool          `json:"split"`
-	Stop  units.Seconds `json:"longest_stop"`
-	Where string        `json:"where"` // paths that lost packets in the time before
+	At    format.Seconds `json:"at"`   // when the token timer expired, in the first of them
+	Runs  int            `json:"runs"` // number of runs
+	Split bool           `json:"split"`
+	Stop  format.Seconds `json:"longest_stop"`
+	Where string         `json:"where"` // paths that lost packets in the time before
 }
 
 // loss is a token loss in one run. Its instants are in the time of the trace.
@@ -89,11 +89,11 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 				return nil, err
 			}
 			disruptions, splits, downs, broken = disruptions+o.Disruptions, splits+o.Splits, downs+o.LinkDowns, broken+o.Broken
-			out.WorstGap = max(out.WorstGap, units.Seconds(o.Worst))
+			out.WorstGap = max(out.WorstGap, format.Seconds(o.Worst))
 			for _, l := range o.Losses {
 				l.At, l.Since, l.End = l.At+begin, l.Since+begin, l.End+begin
 				losses = append(losses, loss{l, run})
-				out.Stop = max(out.Stop, units.Seconds(l.Freeze))
+				out.Stop = max(out.Stop, format.Seconds(l.Freeze))
 			}
 		}
 		if len(losses) > lost {
@@ -123,11 +123,11 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 func (r *record) events(c *model.Cluster, losses []loss) (out []Event) {
 	slices.SortStableFunc(losses, func(a, b loss) int { return cmp.Compare(a.At, b.At) })
 	for i := 0; i < len(losses); {
-		e, first, seen := Event{At: units.Seconds(losses[i].At)}, i, map[int]bool{}
+		e, first, seen := Event{At: format.Seconds(losses[i].At)}, i, map[int]bool{}
 		for ; i < len(losses) && (i == first || losses[i].At <= losses[i-1].At+c.Timeouts.TokenRetransmit); i++ {
 			l := losses[i]
 			seen[l.run] = true
-			e.Split, e.Stop = e.Split || l.Split, max(e.Stop, units.Seconds(l.Freeze))
+			e.Split, e.Stop = e.Split || l.Split, max(e.Stop, format.Seconds(l.Freeze))
 		}
 		middle := losses[(first+i)/2]
 		e.Runs, e.Where = len(seen), r.where(middle.Since, middle.At)

@@ -1,6 +1,6 @@
 package whatif
 
-import "github.com/quorumwatch/quorumwatch/checker/units"
+import "github.com/quorumwatch/quorumwatch/internal/format"
 
 // Schema is the version of the JSON form of a Report. It increases when a field is removed or changes its meaning.
 const Schema = 5
@@ -30,7 +30,7 @@ type Report struct {
 }
 
 // Answer is the result of a question. It is also the exit status of the command, and the state of a monitoring plug-in.
-type Answer = units.Enum[answers]
+type Answer = format.Enum[answers]
 
 // The answers.
 const (

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/quorumwatch/quorumwatch/checker/forecast"
-	"github.com/quorumwatch/quorumwatch/checker/model"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -75,7 +75,7 @@ func (s *Setting) worseFailover(now *Setting) string {
 		return fmt.Sprintf("a failure of link %d would cause a token loss in %d of %d trials", d.Link, d.Lost, d.Trials)
 	case late(d, s.Timers) && !late(was, now.Timers):
 		return fmt.Sprintf("a failure of link %d would delay the token by %s, and its timeout is %s",
-			d.Link, units.Time(d.WorstGap.Duration()), units.Time(s.Timers.Token.Duration()))
+			d.Link, format.Time(d.WorstGap.Duration()), format.Time(s.Timers.Token.Duration()))
 	}
 	return ""
 }
@@ -83,20 +83,20 @@ func (s *Setting) worseFailover(now *Setting) string {
 // Timers are Totem's effective timeouts, and the times that also depend on the links and the network.
 type Timers struct {
 	model.Timeouts
-	PingInterval units.Seconds `json:"knet_ping_interval"` // of the preferred link: effective value, rounded up to knet's tick
-	PingTimeout  units.Seconds `json:"knet_ping_timeout"`
-	Freeze       units.Seconds `json:"freeze"` // how long the death of a node or path stops the cluster, including synchronization
-	Round        units.Seconds `json:"round"`  // time of the token around the ring
+	PingInterval format.Seconds `json:"knet_ping_interval"` // of the preferred link: effective value, rounded up to knet's tick
+	PingTimeout  format.Seconds `json:"knet_ping_timeout"`
+	Freeze       format.Seconds `json:"freeze"` // how long the death of a node or path stops the cluster, including synchronization
+	Round        format.Seconds `json:"round"`  // time of the token around the ring
 }
 
 func timersOf(c *Cluster, network paths) Timers {
 	best := c.Preferred()
 	out := Timers{
-		Timeouts: model.TimeoutsOf(c.Timeouts), Freeze: units.Seconds(c.Freeze()),
-		PingInterval: units.Seconds(best.Timeouts.EffectiveInterval), PingTimeout: units.Seconds(best.Timeouts.PingTimeout),
+		Timeouts: model.TimeoutsOf(c.Timeouts), Freeze: format.Seconds(c.Freeze()),
+		PingInterval: format.Seconds(best.Timeouts.EffectiveInterval), PingTimeout: format.Seconds(best.Timeouts.PingTimeout),
 	}
 	for i, a := range c.Nodes {
-		out.Round += units.Seconds(network[trace.Path{From: a.ID, To: c.Nodes[(i+1)%len(c.Nodes)].ID, Link: best.Number}].Delay.Usual)
+		out.Round += format.Seconds(network[trace.Path{From: a.ID, To: c.Nodes[(i+1)%len(c.Nodes)].ID, Link: best.Number}].Delay.Usual)
 	}
 	return out
 }

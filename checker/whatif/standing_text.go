@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // sentences words a prediction. Failures with the same result have the same text, so that a view can group them. The
@@ -101,5 +101,5 @@ func (l *layout) subject(nodes uint64, singular, plural string) string {
 		return "site " + l.places[site] + " " + singular
 	}
 
-	return l.listed(nodes) + " " + units.Plural(count, singular, plural)
+	return l.listed(nodes) + " " + format.Plural(count, singular, plural)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Survey is what Check has measured on the paths to a site that nodes will join or move to.
@@ -65,13 +65,13 @@ func (r *Report) addSurvey(s Survey) {
 	for _, link := range r.Last().cluster.Links {
 		rtt, loss, answered := s.figures(link.Number)
 		if answered {
-			figures = append(figures, fmt.Sprintf("link %d: %s, %s lost", link.Number, units.Time(rtt), units.Percent(loss)))
+			figures = append(figures, fmt.Sprintf("link %d: %s, %s lost", link.Number, format.Time(rtt), format.Percent(loss)))
 		} else {
 			lacks = append(lacks, fmt.Sprintf("has no answers on link %d", link.Number))
 		}
 	}
 	if c := s.Checked; c.Length < c.Need {
-		lacks = append(lacks, fmt.Sprintf("lasted %s, and %s are needed", units.Time(c.Length.Duration()), units.Round(c.Need.Duration())))
+		lacks = append(lacks, fmt.Sprintf("lasted %s, and %s are needed", format.Time(c.Length.Duration()), format.Round(c.Need.Duration())))
 	}
 
 	if len(figures) > 0 {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -75,7 +75,7 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 		if d, watchdog := s.cluster.Quorum.Device, s.cluster.Watchdog; watchdog > 0 && d != nil && d.SyncTimeout.Truncate(time.Second) > watchdog {
 			out = append(out, WeakPoint{Limit: LimitFence, Name: "SBD", harm: float64(Stopped), cases: 1, layout: true,
 				Text: fmt.Sprintf("SBD does not trust a QDevice with a sync_timeout of %s, "+
-					"longer than its watchdog's %s: every node is treated as having no quorum", units.Round(d.SyncTimeout), units.Round(watchdog))})
+					"longer than its watchdog's %s: every node is treated as having no quorum", format.Round(d.SyncTimeout), format.Round(watchdog))})
 		}
 	}
 	for _, same := range Alike(failures) {
@@ -103,15 +103,15 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 	out = append(out, cephWeakPoints(failures)...)
 	token, freeze := s.Timers.Token.Duration(), s.Timers.Freeze.Duration()
 	if freeze > proxmox.MostFreeze && j.fenced() {
-		why := fmt.Sprintf("more than the recommended %s; above %s healthy nodes may be fenced", units.Round(proxmox.MostFreeze), units.Round(proxmox.SafeFreeze))
+		why := fmt.Sprintf("more than the recommended %s; above %s healthy nodes may be fenced", format.Round(proxmox.MostFreeze), format.Round(proxmox.SafeFreeze))
 		if freeze > proxmox.SafeFreeze {
 			why = "nodes that keep quorum may be fenced, too"
 		}
-		add(LimitFence, longFreeze, freeze.Seconds(), "a failure stops the cluster for %s: %s", units.Time(freeze), why)
+		add(LimitFence, longFreeze, freeze.Seconds(), "a failure stops the cluster for %s: %s", format.Time(freeze), why)
 	}
 	if !s.Timers.circulates() {
 		add(LimitDelay, "slow ring", 0, "the token takes %s around the ring, and its timeout is %s: no ring is stable",
-			units.Time(s.Timers.Round.Duration()), units.Time(token))
+			format.Time(s.Timers.Round.Duration()), format.Time(token))
 	}
 	if d := s.LinkDeath; d != nil && d.Weak() {
 		add(LimitLinks, fmt.Sprintf("link %d dies", d.Link), float64(d.Lost),
@@ -136,12 +136,12 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 		add(LimitLoss, tokenLoss, 1+s.Expected.PerHour, "%s", text)
 	case late >= time.Duration(lateShare*float64(token)):
 		add(LimitLoss, tokenLoss, late.Seconds()/token.Seconds(),
-			"on the recorded network the token is up to %s late, and its timeout is %s", units.Time(late), units.Time(token))
+			"on the recorded network the token is up to %s late, and its timeout is %s", format.Time(late), format.Time(token))
 	}
 	if j.record != nil && j.Propose {
 		if stall := j.record.Stall; stall.Length*safety >= s.Timers.Token {
 			add(LimitLoss, "stall", 0, "nothing arrived from %s at %s for %s: the token timeout of %s should be more than twice that",
-				stall.From, stall.To, units.Time(stall.Length.Duration()), units.Time(token))
+				stall.From, stall.To, format.Time(stall.Length.Duration()), format.Time(token))
 		}
 	}
 	return out

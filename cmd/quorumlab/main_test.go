@@ -19,9 +19,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
@@ -71,7 +71,7 @@ func waitFor(ts *testscript.TestScript, neg bool, args []string) {
 
 func TestTracker(t *testing.T) {
 	now := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
-	cut := checker.Incident{Key: "3,4", Severity: checker.Warning, Cause: incident.Cut, Title: units.TextOf("the line is down")}
+	cut := checker.Incident{Key: "3,4", Severity: checker.Warning, Cause: incident.Cut, Title: format.TextOf("the line is down")}
 	worse := cut
 	worse.Severity = checker.Critical
 	tr := tracker{node: "a1"}

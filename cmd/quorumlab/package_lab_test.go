@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumlab/agents"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
-	"github.com/quorumwatch/quorumwatch/corosync/lab/agents"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 

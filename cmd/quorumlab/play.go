@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/cmd/quorumlab/agents"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
-	"github.com/quorumwatch/quorumwatch/corosync/lab/agents"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
 )

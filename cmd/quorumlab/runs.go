@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumwatch/quorumwatch/cmd/quorumlab/agents"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
-	"github.com/quorumwatch/quorumwatch/corosync/lab/agents"
 )
 
 // runningLab returns the running lab with the given name, or the only one.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumwatch/quorumwatch/cmd/quorumlab/agents"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
-	"github.com/quorumwatch/quorumwatch/corosync/lab/agents"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
 )
 

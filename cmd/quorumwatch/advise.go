@@ -8,11 +8,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/agent/lines"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -72,7 +72,7 @@ func (r *record) awaitCure(ctx context.Context) *checker.Incident {
 		}
 
 		time.Sleep(pause)
-		if reading, err := r.source.Read(ctx, client.Quick); err == nil {
+		if reading, err := r.source.Read(ctx, agentapi.Quick); err == nil {
 			r.report = reading.Report
 		}
 	}

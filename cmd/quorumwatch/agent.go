@@ -16,14 +16,14 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/banner"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
-	"github.com/quorumwatch/quorumwatch/internal/agent"
-	"github.com/quorumwatch/quorumwatch/internal/agent/banner"
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/host"
-	"github.com/quorumwatch/quorumwatch/internal/host/handshake"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/probe/tcpprobe/handshake"
 	"github.com/quorumwatch/quorumwatch/probe/udp"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/api"
@@ -203,7 +203,7 @@ func newLoggerTo(out io.Writer, p *process, c config.Log) zerolog.Logger {
 	if c.Format == config.FormatConsole || c.Format == config.FormatAuto && isTerminal(p.err) {
 		out = zerolog.ConsoleWriter{Out: out, TimeFormat: "15:04:05.000", FormatPrepare: func(event map[string]any) error {
 			if text, ok := event[zerolog.MessageFieldName].(string); ok { // it may contain untrusted text; fields are quoted anyway
-				event[zerolog.MessageFieldName] = units.Plain(strings.ReplaceAll(text, "\n", " "))
+				event[zerolog.MessageFieldName] = format.Plain(strings.ReplaceAll(text, "\n", " "))
 			}
 			return nil
 		}}

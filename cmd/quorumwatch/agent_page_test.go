@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 )
 
 func TestPageURL(t *testing.T) {

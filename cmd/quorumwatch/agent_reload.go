@@ -13,8 +13,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts/heartbeat"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/agent"
-	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/sharedconfig"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )

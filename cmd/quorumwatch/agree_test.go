@@ -14,7 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -126,7 +126,7 @@ func TestCheckFindings(t *testing.T) {
 func TestGuestsOfTrace(t *testing.T) {
 	record := lossyTrace(time.Second, 0)
 	record.Config, record.Nodes[1].Guests = []byte(threeNodes), 7
-	c, _, err := gather.ClusterOf(record, "", nil, "")
+	c, _, err := source.ClusterOf(record, "", nil, "")
 	if got := c.Traffic().Burst; err != nil || !slices.Equal(got, []int{0, 7, 0}) {
 		t.Errorf("bursts %v, %v", got, err)
 	}

@@ -17,13 +17,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/heartbeat"
 	"github.com/quorumwatch/quorumwatch/alerts/pve"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/agent"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/internal/base/brevity"
-	"github.com/quorumwatch/quorumwatch/internal/base/manual"
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
 )
 
 func newAlertsCommand(p *process) *cobra.Command {
@@ -211,11 +211,11 @@ func testAlerts(ctx context.Context, p *process, all []alerts.Notifier, note ale
 	for i, r := range results {
 		if r.Open {
 			open = append(open, all[i])
-			r.Detail = fmt.Sprintf("the alert will be resolved in %s", units.Round(openFor))
+			r.Detail = fmt.Sprintf("the alert will be resolved in %s", format.Round(openFor))
 		}
 		rows = append(rows, []string{all[i].String(), r.String()})
 	}
-	out := report.Sheet{Columns: report.Width}
+	out := text.Sheet{Columns: text.Width}
 	out.Table(rows)
 	_, writeErr := out.WriteTo(p.out)
 
@@ -267,7 +267,7 @@ func testNotification(now time.Time, h *measure.Host) alerts.Notification {
 	return alerts.Notification{
 		Key: host + "/test", Severity: checker.Critical, Worst: checker.Critical, Since: now, At: now, Report: r,
 		Incident: checker.Incident{
-			Title: units.TextOf("this is a test, nothing is wrong"), Severity: checker.Critical, Worst: checker.Critical,
+			Title: format.TextOf("this is a test, nothing is wrong"), Severity: checker.Critical, Worst: checker.Critical,
 		},
 		Previous: checker.Critical, // an earlier test may have left its alert open, and then this one would page nobody
 	}

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
 )
 
 // answering is a receiver that always gives the same Receipt, and records the states of its notifications.

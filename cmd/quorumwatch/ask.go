@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -120,7 +120,7 @@ func (q *question) unanswered(err error) error {
 const modelling = "running the model of Corosync"
 
 // download returns the whole record of an agent, and shows progress.
-func (p *process) download(ctx context.Context, source *client.Agent) (*trace.Trace, error) {
+func (p *process) download(ctx context.Context, source *agentapi.Agent) (*trace.Trace, error) {
 	defer p.startProgress("downloading the record of " + source.String()).end()
 
 	return source.Trace(ctx, 0)
@@ -168,17 +168,17 @@ func (q *question) write(r *whatif.Report) error {
 	addDiffs(r)
 	switch {
 	case q.json:
-		return report.JSON(q.out, r)
+		return text.JSON(q.out, r)
 	case q.yaml:
 		return writeYAML(q.out, r)
 	case q.html:
 		return writeAnswerPage(q.out, r, textWidth(q.out, q.columns))
 	case q.nagios:
-		return report.WhatIfNagios(q.out, r)
+		return text.WhatIfNagios(q.out, r)
 	case q.more != "":
-		return report.Summary(q.out, r, textWidth(q.out, q.columns), q.more)
+		return text.Summary(q.out, r, textWidth(q.out, q.columns), q.more)
 	case !q.diff:
-		return report.WhatIf(q.out, r, textWidth(q.out, q.columns), q.all)
+		return text.WhatIf(q.out, r, textWidth(q.out, q.columns), q.all)
 	}
 	for _, note := range r.Notes { // the diff may be for another cluster
 		fmt.Fprintf(q.err, "quorumwatch: %s\n", note)

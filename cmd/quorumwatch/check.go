@@ -10,15 +10,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/host"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 
@@ -202,20 +202,20 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 }
 
 // ofAgent returns what an agent has measured, and whether its Corosync answers.
-func (f *checkFlags) ofAgent(ctx context.Context, q *question, source *client.Agent, sites map[string]string) (in whatif.Measured, status corosync.Status, err error) {
-	reading, err := source.Read(ctx, client.Quick)
+func (f *checkFlags) ofAgent(ctx context.Context, q *question, agent *agentapi.Agent, sites map[string]string) (in whatif.Measured, status corosync.Status, err error) {
+	reading, err := agent.Read(ctx, agentapi.Quick)
 	if err != nil {
 		return in, status, err
 	}
 	if err := present.CheckAge(reading.Age()); err != nil {
-		return in, status, &hinted{fmt.Errorf("%s: %w", source, err), "restart it; on a node, 'quorumwatch check --own' measures without it"}
+		return in, status, &hinted{fmt.Errorf("%s: %w", agent, err), "restart it; on a node, 'quorumwatch check --own' measures without it"}
 	}
-	t, err := q.download(ctx, source)
+	t, err := q.download(ctx, agent)
 	if err != nil {
 		return in, status, err
 	}
 
-	return gather.Record{Agent: source, Reading: reading, Trace: t}.Measured(cmp.Or(f.plan, f.config), sites, f.healthy)
+	return source.Record{Agent: agent, Reading: reading, Trace: t}.Measured(cmp.Or(f.plan, f.config), sites, f.healthy)
 }
 
 // ofTrace returns the measurements in a trace file.
@@ -226,7 +226,7 @@ func (f *checkFlags) ofTrace(sites map[string]string) (in whatif.Measured, err e
 	}
 	_, end := t.Span()
 	in = whatif.Measured{At: t.Start.Add(t.At(end)), Source: f.trace, NoHost: true}
-	if in.Cluster, in.Trace, err = gather.ClusterOf(t, cmp.Or(f.plan, f.config), sites, ""); err == nil {
+	if in.Cluster, in.Trace, err = source.ClusterOf(t, cmp.Or(f.plan, f.config), sites, ""); err == nil {
 		in.Local = in.Trace.Author
 	}
 	return in, err
@@ -257,14 +257,14 @@ func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host, 
 		}
 		c.Interval, c.Burst = time.Millisecond, 10_000
 	}
-	shown := q.startProgress("probing " + units.Count(len(targets), "path"))
+	shown := q.startProgress("probing " + format.Count(len(targets), "path"))
 	c.Progress = func(x measure.Progress) {
 		f.hint = ""
 		if x.Answered < x.Paths {
 			f.hint = h.SilenceHint(f.port, targets)
 		}
 		shown.set(fmt.Sprintf("%.0f %%, %s left, %d of %d paths answer, %d of %d probes lost",
-			100*float64(x.Done)/float64(x.Of), units.Round(x.Of-x.Done), x.Answered, x.Paths, x.Lost, x.Probes))
+			100*float64(x.Done)/float64(x.Of), format.Round(x.Of-x.Done), x.Answered, x.Paths, x.Lost, x.Probes))
 	}
 	follow := h.Follow(context.WithoutCancel(ctx))
 	in, err = f.probe(ctx, q, h, c, &cluster)
@@ -280,7 +280,7 @@ func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host, 
 	}
 	in.Cluster = cluster
 	if f.plan == "" && len(f.peers) == 0 {
-		gather.Start(&in, present.Evidence{Healthy: f.healthy, Daemon: &status})
+		source.Start(&in, present.Evidence{Healthy: f.healthy, Daemon: &status})
 	}
 	h.Describe(context.WithoutCancel(ctx), &in, status, targets)
 	if len(f.peers) > 0 && f.plan == "" && h.Conf == nil {
@@ -326,7 +326,7 @@ func (f *checkFlags) cluster(ctx context.Context, h *measure.Host) (c whatif.Clu
 		return c, nil, &hinted{fmt.Errorf("%s: no other node shares a link with this one", h.File), "a cluster of one node has no paths to check"}
 	}
 	if f.plan != "" {
-		c, err = gather.ReadCluster(host.ReadFile, f.plan, h.Sites, "")
+		c, err = source.ReadCluster(host.ReadFile, f.plan, h.Sites, "")
 	} else {
 		c, err = whatif.ReadCluster(h.File, h.Text, h.Sites, "")
 	}

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/htmlfile"
 )
@@ -30,7 +30,7 @@ var answerPage = template.Must(htmlfile.New(answerStyle).Parse(`{{head (print "q
 // writeAnswerPage writes an answer as a page that needs no other file.
 func writeAnswerPage(w io.Writer, r *whatif.Report, columns int) error {
 	var details strings.Builder
-	if err := report.WhatIf(&details, r, columns, false); err != nil {
+	if err := text.WhatIf(&details, r, columns, false); err != nil {
 		return err
 	}
 

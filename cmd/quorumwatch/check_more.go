@@ -5,7 +5,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
 
@@ -23,7 +23,7 @@ func (f *checkFlags) whereIsMore(q *question, r *whatif.Report) string {
 	}
 
 	addDiffs(r)
-	if errors.Join(report.WhatIf(file, r, textWidth(q.out, q.columns), false), file.Close()) != nil {
+	if errors.Join(text.WhatIf(file, r, textWidth(q.out, q.columns), false), file.Close()) != nil {
 		_ = os.Remove(file.Name())
 		return ""
 	}

@@ -14,12 +14,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
-	"github.com/quorumwatch/quorumwatch/internal/host"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // This file has the part of check that is about nodes that will join the cluster.
@@ -39,7 +39,7 @@ func readPeer(ctx context.Context, text string) (p peer, err error) {
 	if p.name = name; name == "" || host == "" || strings.ContainsAny(name, " {}:") {
 		return p, usage(hint, "--peer %q is not name=address", text)
 	}
-	if p.link, err = strconv.Atoi(usertext.LinkNumber(link)); hasLink && (err != nil || p.link < 0 || p.link >= totem.MaxLinks) {
+	if p.link, err = strconv.Atoi(input.LinkNumber(link)); hasLink && (err != nil || p.link < 0 || p.link >= totem.MaxLinks) {
 		return p, usage(hint, "--peer %q: %q is not a link, 0 to %d", text, link, totem.MaxLinks-1)
 	}
 	if p.addr, err = netip.ParseAddr(host); err != nil {
@@ -81,7 +81,7 @@ func (f *checkFlags) joined(ctx context.Context, h *measure.Host) (c whatif.Clus
 	}
 	switch {
 	case f.plan != "":
-		c, err = gather.ReadCluster(host.ReadFile, f.plan, sites, "")
+		c, err = source.ReadCluster(host.ReadFile, f.plan, sites, "")
 	case h.Conf != nil:
 		if c, err = whatif.ReadCluster(h.File, h.Text, sites, ""); err == nil {
 			changes.Add = slices.DeleteFunc(changes.Add, func(text string) bool {
@@ -147,14 +147,14 @@ func peerFlags(flags *pflag.FlagSet, withCode bool) string {
 		case !f.Changed:
 		case isList:
 			for _, value := range list.GetSlice() {
-				words = append(words, "--"+name, usertext.ShellWord(value))
+				words = append(words, "--"+name, input.ShellWord(value))
 			}
 		case name == "open":
 			words = append(words, "--open")
 		case name == "code" && !withCode:
 			words = append(words, "--code", "CODE")
 		default:
-			words = append(words, "--"+name, usertext.ShellWord(f.Value.String()))
+			words = append(words, "--"+name, input.ShellWord(f.Value.String()))
 		}
 	}
 

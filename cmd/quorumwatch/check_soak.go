@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // soakFlags holds the flags of check for a measurement that is kept in a file.
@@ -76,7 +76,7 @@ func (f *checkFlags) probe(
 	case soak.Complete():
 		fmt.Fprintf(q.err, "the soak in %s is complete; a longer --soak continues it, and --fresh begins a new one\n", file)
 	case done > 0:
-		fmt.Fprintf(q.err, "continuing after %s of %s (%s)\n", units.Round(done), units.Round(c.For), file)
+		fmt.Fprintf(q.err, "continuing after %s of %s (%s)\n", format.Round(done), format.Round(c.For), file)
 	}
 	return soak.Run(ctx)
 }

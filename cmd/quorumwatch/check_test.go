@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -165,7 +165,7 @@ func TestStatus(t *testing.T) {
 		url := anAgent(t, 0, func(r *checker.Report) {
 			r.Severity = c.severity
 			if c.severity > checker.Info {
-				r.Findings = []checker.Finding{{Code: "x", Severity: c.severity, Title: units.TextOf("two links down")}}
+				r.Findings = []checker.Finding{{Code: "x", Severity: c.severity, Title: format.TextOf("two links down")}}
 			}
 		})
 		status, out, errs := runCommand(t, "status", "--nagios", "--agent", url)

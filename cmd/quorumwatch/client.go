@@ -9,18 +9,18 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/quorumwatch/quorumwatch/internal/agent/server"
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 )
 
 // This file finds the agent that a command asks. Its flags are in flags.go.
 
 // openAgent returns the agent of --agent, or without that flag this node's. For the name of a configured cluster it
 // returns the first of its agents that answers.
-func (p *process) openAgent(ctx context.Context, flag agentFlag) (*client.Agent, error) {
+func (p *process) openAgent(ctx context.Context, flag agentFlag) (*agentapi.Agent, error) {
 	if !flag.named() {
 		return p.ownAgent()
 	}
@@ -43,7 +43,7 @@ func (p *process) openAgent(ctx context.Context, flag agentFlag) (*client.Agent,
 }
 
 // ownAgent returns this node's agent.
-func (p *process) ownAgent() (*client.Agent, error) {
+func (p *process) ownAgent() (*agentapi.Agent, error) {
 	c, err := p.config(nil)
 	if err != nil {
 		return nil, err
@@ -63,16 +63,16 @@ func ownCluster(c config.Config) (config.Cluster, error) {
 }
 
 // ownLogin returns the configured login if this node's agent may need one. Else it is meant for other agents.
-func ownLogin(c config.Config) client.Login {
+func ownLogin(c config.Config) agentapi.Login {
 	if c.Web.ConfigFile == "" {
-		return client.Login{}
+		return agentapi.Login{}
 	}
 	return c.Login
 }
 
 // machine returns this host. Its commands also work while the configuration file has a mistake.
-func (p *process) machine() gather.Machine {
-	m := gather.Machine{Warnings: p.err}
+func (p *process) machine() source.Machine {
+	m := source.Machine{Warnings: p.err}
 
 	var err error
 	if m.Settings, err = p.config(nil); err != nil {
@@ -87,7 +87,7 @@ func (p *process) machine() gather.Machine {
 }
 
 // warnIfHung says that an answer is about the past if the agent hangs.
-func (p *process) warnIfHung(source *client.Agent, reading client.Reading) {
+func (p *process) warnIfHung(source *agentapi.Agent, reading agentapi.Reading) {
 	if err := present.CheckAge(reading.Age()); err != nil {
 		printError(p.err, &hinted{fmt.Errorf("%s: %w", source, err), "the newest events may be missing; restart the agent"})
 	}
@@ -126,17 +126,17 @@ func clusterNamed(c config.Config, name string) config.Cluster {
 }
 
 // agentsOfCluster returns the agents of a cluster, with the login of the flags, of the cluster, or else fallback.
-func (p *process) agentsOfCluster(fallback client.Login, cluster config.Cluster) ([]*client.Agent, error) {
+func (p *process) agentsOfCluster(fallback agentapi.Login, cluster config.Cluster) ([]*agentapi.Agent, error) {
 	login, err := p.login.checked()
 	if err != nil {
 		return nil, err
 	}
 	login = login.Or(cluster.Login.Or(fallback))
 
-	var agents []*client.Agent
+	var agents []*agentapi.Agent
 	for _, address := range cluster.Agents {
-		a, err := client.New(address, login)
-		if errors.Is(err, client.ErrAddress) {
+		a, err := agentapi.New(address, login)
+		if errors.Is(err, agentapi.ErrAddress) {
 			return nil, usage("use pve1, pve1:8412, https://pve1:8412, or a name from clusters in the configuration", "--agent: %w", err)
 		}
 		if err != nil {
@@ -149,7 +149,7 @@ func (p *process) agentsOfCluster(fallback client.Login, cluster config.Cluster)
 }
 
 // firstToAnswer returns the first agent of the list that answers, or the first one if none does.
-func firstToAnswer(ctx context.Context, agents []*client.Agent) *client.Agent {
+func firstToAnswer(ctx context.Context, agents []*agentapi.Agent) *agentapi.Agent {
 	if len(agents) == 1 {
 		return agents[0]
 	}
@@ -164,7 +164,7 @@ func firstToAnswer(ctx context.Context, agents []*client.Agent) *client.Agent {
 	for i, a := range agents {
 		answers[i] = make(chan error, 1)
 		requests.Go(func() {
-			_, err := a.Read(ctx, client.Quick)
+			_, err := a.Read(ctx, agentapi.Quick)
 			answers[i] <- err
 		})
 	}

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
-	"github.com/quorumwatch/quorumwatch/internal/agent/server"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
 )
 
 // onNetwork is a listener on loopback that a server takes for one on the network.

@@ -8,16 +8,16 @@ import (
 	"os/user"
 	"strconv"
 
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/host"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 )
 
 // ownAgents returns this node's agent at each of its addresses, the best first.
 //
 // Any user can take its port while it is stopped. So root, and everybody on a node of a cluster, believes only the
 // users who may run it.
-func (p *process) ownAgents(c config.Config) ([]*client.Agent, error) {
+func (p *process) ownAgents(c config.Config) ([]*agentapi.Agent, error) {
 	agents, err := p.agentsOfCluster(ownLogin(c), config.Cluster{Agents: agentsOf(c)})
 
 	if os.Geteuid() == 0 || !inNoCluster(c) {
@@ -30,7 +30,7 @@ func (p *process) ownAgents(c config.Config) ([]*client.Agent, error) {
 }
 
 // ownAgentOf returns this node's agent at its best address.
-func (p *process) ownAgentOf(c config.Config) (*client.Agent, error) {
+func (p *process) ownAgentOf(c config.Config) (*agentapi.Agent, error) {
 	if _, err := ownCluster(c); err != nil {
 		return nil, err
 	}
@@ -65,5 +65,5 @@ func refuseStranger(ctx context.Context, conn net.Conn, stateDir string) error {
 		name = u.Username
 	}
 
-	return &client.StrangerError{User: name, Port: conn.RemoteAddr().(*net.TCPAddr).Port}
+	return &agentapi.StrangerError{User: name, Port: conn.RemoteAddr().(*net.TCPAddr).Port}
 }

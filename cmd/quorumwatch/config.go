@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/sharedconfig"
 )
 
@@ -119,9 +119,9 @@ func newConfigShowCommand(p *process) *cobra.Command {
 				}
 			}
 			if asJSON {
-				return report.JSON(p.out, rows)
+				return text.JSON(p.out, rows)
 			}
-			out := report.Sheet{Columns: math.MaxInt32} // one line for each setting, however long, so that grep finds it
+			out := text.Sheet{Columns: math.MaxInt32} // one line for each setting, however long, so that grep finds it
 			if len(table) > 0 {
 				out.Table(table)
 			}

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 )
 
 // TestSharedSettings runs the commands of the configuration on a node of Proxmox VE.

@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"net"
 
-	"github.com/quorumwatch/quorumwatch/internal/agent/server"
-	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 

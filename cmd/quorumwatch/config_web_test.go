@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorumwatch/quorumwatch/internal/agent/server"
-	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
 )
 
 func TestCheckListeners(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/internal/agent/demo"
-	"github.com/quorumwatch/quorumwatch/internal/ui/top"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/demo"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
 )
 
 func newDemoCommand(p *process) *cobra.Command {

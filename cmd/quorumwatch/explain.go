@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker/explain"
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/logfiles"
+	"github.com/quorumwatch/quorumwatch/checker/explain/logfiles"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 )
 
 func newExplainCommand(p *process) *cobra.Command {
@@ -66,11 +66,11 @@ Clocks and time zones of the nodes may differ. Lines without a time zone are rea
 		r := l.Explain()
 		switch {
 		case asJSON:
-			return report.JSON(p.out, r)
+			return text.JSON(p.out, r)
 		case html:
-			return report.ExplainHTML(p.out, r)
+			return text.ExplainHTML(p.out, r)
 		}
-		return report.Explain(p.out, r, textWidth(p.out, columns))
+		return text.Explain(p.out, r, textWidth(p.out, columns))
 	}
 	return cmd
 }

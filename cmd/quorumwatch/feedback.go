@@ -12,9 +12,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -27,29 +27,29 @@ func (p *process) writeFeedback(ctx context.Context, from agentFlag, query url.V
 
 	var file *feedback.File
 	var packets *trace.Trace
-	err = source.Get(ctx, "/api/v1/feedback?"+query.Encode(), client.Slow, func(body io.Reader) (err error) {
+	err = source.Get(ctx, "/api/v1/feedback?"+query.Encode(), agentapi.Slow, func(body io.Reader) (err error) {
 		file, packets, err = feedback.Decode(body)
 		return err
 	})
-	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Status == http.StatusNotFound && refusal.Place != "" {
+	if refusal, ok := errors.AsType[*agentapi.Error](err); ok && refusal.Status == http.StatusNotFound && refusal.Place != "" {
 		return &hinted{errors.New("this agent cannot write a redacted incident"), "update it, and restart it"}
 	}
 	if err != nil {
 		return err
 	}
 
-	var text bytes.Buffer
-	if err := report.JSON(&text, file); err != nil {
+	var content bytes.Buffer
+	if err := text.JSON(&content, file); err != nil {
 		return err
 	}
 	if isTerminal(p.out) {
 		name := "quorumwatch-feedback-" + time.Now().Format("20060102-150405") + ".json"
-		if err := os.WriteFile(name, text.Bytes(), 0o600); err != nil {
+		if err := os.WriteFile(name, content.Bytes(), 0o600); err != nil {
 			return err
 		}
-		text = *bytes.NewBufferString(name + "\n")
+		content = *bytes.NewBufferString(name + "\n")
 	}
-	if _, err := text.WriteTo(p.out); err != nil {
+	if _, err := content.WriteTo(p.out); err != nil {
 		return err
 	}
 

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
 
 // This file has the flags that several commands share, so that the same thing has the same flag everywhere.
@@ -65,25 +65,25 @@ func (f *loginFlags) register(flags *pflag.FlagSet) {
 }
 
 // checked returns the login of the flags, or a usage error that does not repeat a secret.
-func (f *loginFlags) checked() (client.Login, error) {
+func (f *loginFlags) checked() (agentapi.Login, error) {
 	token, err := secretFlag("--agent-token", f.token)
 	if err != nil {
-		return client.Login{}, err
+		return agentapi.Login{}, err
 	}
 
 	password, err := secretFlag("--agent-password", f.password)
 	if err != nil {
-		return client.Login{}, err
+		return agentapi.Login{}, err
 	}
 
 	if f.token != "" && (f.user != "" || f.password != "") {
-		return client.Login{}, usage("choose one of them", "--agent-token cannot be combined with a user and a password")
+		return agentapi.Login{}, usage("choose one of them", "--agent-token cannot be combined with a user and a password")
 	}
 	if err := config.CheckFingerprints(f.fingerprints); err != nil {
-		return client.Login{}, usage("'pvenode cert info' on the agent's node shows it", "--agent-fingerprints: %v", err)
+		return agentapi.Login{}, usage("'pvenode cert info' on the agent's node shows it", "--agent-fingerprints: %v", err)
 	}
 
-	return client.Login{CAFile: f.caFile, Fingerprints: f.fingerprints, Token: token, User: f.user, Password: password}, nil
+	return agentapi.Login{CAFile: f.caFile, Fingerprints: f.fingerprints, Token: token, User: f.user, Password: password}, nil
 }
 
 // secretFlag returns the secret that the value of a flag refers to. It refuses the secret itself.

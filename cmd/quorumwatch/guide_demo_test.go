@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/agent/demo"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/demo"
 )
 
 // demoBegin is the virtual time at which the guide's demo starts.

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/manual"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
 )
 
 // task is something that people want to do, and the command for it.

@@ -17,10 +17,10 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/hub"
-	"github.com/quorumwatch/quorumwatch/internal/hub/store"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/hub"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/hub/store"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
 )
 
@@ -84,7 +84,7 @@ func (f hubFiles) load(s *hub.Server) error {
 		if err != nil {
 			return err
 		}
-		if s.Secret = usertext.Secret(secret); strings.Contains(s.Secret, "\x00") {
+		if s.Secret = input.Secret(secret); strings.Contains(s.Secret, "\x00") {
 			return &hinted{fmt.Errorf("%s: not UTF-8 text: it has NUL bytes", f.secret), "save it as UTF-8"}
 		}
 	}
@@ -102,7 +102,7 @@ func (f hubFiles) load(s *hub.Server) error {
 		return err
 	}
 
-	pair, err := tls.X509KeyPair(usertext.Decode(cert), usertext.Decode(key))
+	pair, err := tls.X509KeyPair(input.Decode(cert), input.Decode(key))
 	if err != nil {
 		return fmt.Errorf("%s and %s: %w", f.cert, f.key, err)
 	}

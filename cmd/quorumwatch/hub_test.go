@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorumwatch/quorumwatch/internal/hub/store"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/hub/store"
 )
 
 func TestHubUserRole(t *testing.T) {

@@ -15,14 +15,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
-	"github.com/quorumwatch/quorumwatch/internal/past"
-	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // incidentsRun is one run of the command incidents.
@@ -70,9 +70,9 @@ const sinceExamples = "90m, 7d, 2026-11-18 or '2026-11-18 14:00'"
 
 // timeParameter converts the value of a flag for the API. A date is one of this host's zone, not of the agent's.
 func timeParameter(flag, text string) (string, error) {
-	t, err := past.ParseTime(text, time.Now())
+	t, err := archive.ParseTime(text, time.Now())
 	if err != nil {
-		return "", usage(past.TimeHint, "--%s: %w", flag, err)
+		return "", usage(archive.TimeHint, "--%s: %w", flag, err)
 	}
 	return t.Format(time.RFC3339), nil
 }
@@ -83,7 +83,7 @@ func (r *incidentsRun) run(ctx context.Context, key string) error {
 			"--redact writes one incident, so --since does not apply")
 	}
 	if r.redact {
-		return r.writeFeedback(ctx, r.from, url.Values{"incident": {cmp.Or(key, past.Newest)}})
+		return r.writeFeedback(ctx, r.from, url.Values{"incident": {cmp.Or(key, archive.Newest)}})
 	}
 
 	query := url.Values{}
@@ -102,7 +102,7 @@ func (r *incidentsRun) run(ctx context.Context, key string) error {
 	if err != nil {
 		return err
 	}
-	reading, err := source.Read(ctx, client.Quick)
+	reading, err := source.Read(ctx, agentapi.Quick)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (r *incidentsRun) run(ctx context.Context, key string) error {
 		return &hinted{fmt.Errorf("%s has no incident %q", present.Node.Name, key), "'quorumwatch incidents --since 30d' lists the keys"}
 	}
 	if r.json {
-		return report.JSON(r.out, list)
+		return text.JSON(r.out, list)
 	}
 
 	front := ""
@@ -135,20 +135,20 @@ func (r *incidentsRun) run(ctx context.Context, key string) error {
 // search returns the incidents that a query selects, and whether the agent has pages for them. An agent of an earlier
 // version has only the incidents of its Report.
 func (r *incidentsRun) search(
-	ctx context.Context, source *client.Agent, present *checker.Report, query url.Values,
-) (list past.Incidents, hasPages bool, err error) {
-	reported := past.Incidents{Open: present.Incidents, Past: present.Past}
+	ctx context.Context, source *agentapi.Agent, present *checker.Report, query url.Values,
+) (list archive.Incidents, hasPages bool, err error) {
+	reported := archive.Incidents{Open: present.Incidents, Past: present.Past}
 
 	asked := query
 	if len(query) == 0 { // The Report has the answer, so this only finds out about the pages.
-		asked = url.Values{"key": {past.Newest}}
+		asked = url.Values{"key": {archive.Newest}}
 	}
 	list.Open, list.Past, err = source.Incidents(ctx, asked)
 	if len(query) == 0 {
 		return reported, err == nil, nil
 	}
 
-	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Status == http.StatusNotFound {
+	if refusal, ok := errors.AsType[*agentapi.Error](err); ok && refusal.Status == http.StatusNotFound {
 		printError(r.err, &hinted{errors.New("this agent keeps only its last 50 incidents"), "update it to keep more"})
 		since, _ := time.Parse(time.RFC3339, query.Get("since")) // Without one it is zero.
 		return reported.Select(query.Get("key"), since), false, nil
@@ -157,52 +157,52 @@ func (r *incidentsRun) search(
 }
 
 // writeIncidents prints incidents, with links below the URL of the agent's front page unless that is empty.
-func writeIncidents(w io.Writer, list past.Incidents, now time.Time, front string) {
+func writeIncidents(w io.Writer, list archive.Incidents, now time.Time, front string) {
 	if len(list.Open)+len(list.Past) == 0 {
 		fmt.Fprintln(w, "no incidents")
 	}
 
 	for _, i := range list.Open {
-		writeIncident(w, i, fmt.Sprintf("%s for %s", i.Severity, units.Time(now.Sub(i.Since))), front)
+		writeIncident(w, i, fmt.Sprintf("%s for %s", i.Severity, format.Time(now.Sub(i.Since))), front)
 	}
 	for _, i := range list.Past {
-		writeIncident(w, i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, units.Time(faulttime.Lasted(&i))), front)
+		writeIncident(w, i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, format.Time(faulttime.Lasted(&i))), front)
 	}
 }
 
 func writeIncident(w io.Writer, i checker.Incident, state, front string) {
-	fmt.Fprintf(w, "%s  incident %s  %s\n", i.Since.Local().Format(time.DateTime), units.Plain(i.Key), state)
-	fmt.Fprintf(w, "  %s\n", units.Plain(i.Title.String()))
+	fmt.Fprintf(w, "%s  incident %s  %s\n", i.Since.Local().Format(time.DateTime), format.Plain(i.Key), state)
+	fmt.Fprintf(w, "  %s\n", format.Plain(i.Title.String()))
 
 	switch {
 	case i.Instruction.Action != "" && !urgency.Pressing(i.Instruction): // Its words would point to this command.
 		fmt.Fprintln(w, "  next: nothing needs repair now")
 	case !i.Advice.IsZero():
-		fmt.Fprintf(w, "  next: %s\n", units.Plain(i.Advice.String()))
+		fmt.Fprintf(w, "  next: %s\n", format.Plain(i.Advice.String()))
 	}
 	if i.Muted != "" {
-		fmt.Fprintf(w, "  not notified: %s\n", units.Plain(i.Muted))
+		fmt.Fprintf(w, "  not notified: %s\n", format.Plain(i.Muted))
 	}
 	if page := pagelink.Below(front, pagelink.Incident(i.Key, i.Since)); page != "" {
-		fmt.Fprintf(w, "  page: %s\n", units.Plain(page))
+		fmt.Fprintf(w, "  page: %s\n", format.Plain(page))
 	}
 
 	for _, e := range i.Timeline {
-		fmt.Fprintf(w, "    %s  %s\n", e.At.Local().Format("15:04:05.0"), units.Plain(e.What))
+		fmt.Fprintf(w, "    %s  %s\n", e.At.Local().Format("15:04:05.0"), format.Plain(e.What))
 	}
 	fmt.Fprintln(w)
 }
 
 // writeEvidence prints the outages and packets of the newest incident with a key, if it has any.
-func (r *incidentsRun) writeEvidence(ctx context.Context, source *client.Agent, key string) error {
-	var s past.SheetAnswer
-	err := source.GetJSON(ctx, "/api/v1/sheet?"+url.Values{"incident": {key}}.Encode(), client.Slow, &s)
+func (r *incidentsRun) writeEvidence(ctx context.Context, source *agentapi.Agent, key string) error {
+	var s archive.SheetAnswer
+	err := source.GetJSON(ctx, "/api/v1/sheet?"+url.Values{"incident": {key}}.Encode(), agentapi.Slow, &s)
 	if err != nil || s.Sheet == nil || s.Incident == nil || s.Figures == nil || len(s.Pairs) == 0 {
 		return err
 	}
 
 	pair, f := &s.Pairs[0], s.Figures
-	out := &report.Sheet{Columns: math.MaxInt32} // The rows are for a ticket, so they are not wrapped.
+	out := &text.Sheet{Columns: math.MaxInt32} // The rows are for a ticket, so they are not wrapped.
 
 	out.Line("The incident of %s UTC:", s.Incident.Since.UTC().Format(time.DateTime))
 	out.Line("%s", s.Headline)

@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/past"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 func TestWriteIncidents(t *testing.T) {
@@ -16,14 +16,14 @@ func TestWriteIncidents(t *testing.T) {
 	r := &checker.Report{
 		At: at.Add(time.Minute),
 		Incidents: []checker.Incident{{
-			Key: "3,4", Title: units.TextOf("the line to site b is down\x1b[2J"), Severity: checker.Critical, Since: at, Muted: "silence until 04:00: maintenance",
-			Advice:   units.TextOf("repair the line"),
+			Key: "3,4", Title: format.TextOf("the line to site b is down\x1b[2J"), Severity: checker.Critical, Since: at, Muted: "silence until 04:00: maintenance",
+			Advice:   format.TextOf("repair the line"),
 			Timeline: []incident.Event{{At: at, What: "first sign"}, {At: at.Add(1200 * time.Millisecond), What: "critical"}},
 		}},
-		Past: []checker.Incident{{Key: "2", Title: units.TextOf("a2 stood still"), Worst: checker.Warning, Since: at.Add(-time.Hour), Ended: at.Add(-58 * time.Minute)}},
+		Past: []checker.Incident{{Key: "2", Title: format.TextOf("a2 stood still"), Worst: checker.Warning, Since: at.Add(-time.Hour), Ended: at.Add(-58 * time.Minute)}},
 	}
 	var b bytes.Buffer
-	writeIncidents(&b, past.Incidents{Open: r.Incidents, Past: r.Past}, r.At, "")
+	writeIncidents(&b, archive.Incidents{Open: r.Incidents, Past: r.Past}, r.At, "")
 	want := `2026-03-01 02:10:00  incident 3,4  critical for 60.0 s
   the line to site b is down�[2J
   next: repair the line

@@ -8,9 +8,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -49,14 +49,14 @@ func judgeTrace(ts *testscript.TestScript, neg bool, args []string) {
 	t, err := traceFile(ts.MkAbs(args[1]))
 	ts.Check(err)
 	t.Config = []byte(ts.ReadFile(args[2]))
-	c, _, err := gather.ClusterOf(t, "", nil, "")
+	c, _, err := source.ClusterOf(t, "", nil, "")
 	ts.Check(err)
 	in := whatif.Measured{At: t.Start, Cluster: c, Source: "own probes", Local: 1, HA: "armed", Trace: t}
 	v, err := whatif.Check(in)
 	ts.Check(err)
 	if args[0] == "json" {
-		ts.Check(report.JSON(ts.Stdout(), v))
+		ts.Check(text.JSON(ts.Stdout(), v))
 		return
 	}
-	ts.Check(report.WhatIf(ts.Stdout(), v, 120, false))
+	ts.Check(text.WhatIf(ts.Stdout(), v, 120, false))
 }

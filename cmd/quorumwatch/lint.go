@@ -7,11 +7,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/pasted"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
+	"github.com/quorumwatch/quorumwatch/checker/whatif/pasted"
+	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
 )
 
@@ -77,9 +77,9 @@ agent or from quorumwatch's configuration, and says so if they are unknown.`,
 		}
 		l := whatif.Compare(files)
 		if q.json {
-			return l.Answer, report.JSON(q.out, l)
+			return l.Answer, text.JSON(q.out, l)
 		}
-		return l.Answer, report.Lint(q.out, &l, textWidth(q.out, q.columns))
+		return l.Answer, text.Lint(q.out, &l, textWidth(q.out, q.columns))
 	})
 	return cmd
 }

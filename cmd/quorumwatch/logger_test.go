@@ -9,8 +9,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/host"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 )
 
 // TestLogOnTerminal: foreign text in a log line has no effect on a terminal, and does not start a second line.

@@ -22,9 +22,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/agent/banner"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/banner"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 func main() {
@@ -169,14 +169,14 @@ func printError(w io.Writer, err error) {
 		}
 		return
 	}
-	fmt.Fprintf(w, "quorumwatch: %s\n", units.Plain(err.Error()))
+	fmt.Fprintf(w, "quorumwatch: %s\n", format.Plain(err.Error()))
 	var h interface{ Hints() []string }
 	if !errors.As(err, &h) {
 		return
 	}
 	for _, hint := range h.Hints() {
 		if hint != "" {
-			fmt.Fprintf(w, "hint: %s\n", units.Plain(hint))
+			fmt.Fprintf(w, "hint: %s\n", format.Plain(hint))
 		}
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
-	"github.com/quorumwatch/quorumwatch/checker/share"
-	"github.com/quorumwatch/quorumwatch/checker/web"
+	"github.com/quorumwatch/quorumwatch/checker/view/share"
+	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/manual"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
 )
 
 // newManCommand writes the man pages. It is for packaging, and hidden from users.

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/quorumwatch/quorumwatch/internal/preflight"
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
 )
 
 // guardWait is the time for the answer before a shutdown. A hung agent and a hung Ceph together take less.

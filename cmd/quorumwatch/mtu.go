@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/host"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
 	"github.com/quorumwatch/quorumwatch/probe/nic/kernel"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 )
@@ -97,7 +97,7 @@ HOST is a node of this cluster, on all its links, or any name or address. It mus
 
 		status := follow()
 		if asJSON {
-			return cmp.Or(report.JSON(p.out, map[string]any{"schema": 1, "paths": paths}), failed)
+			return cmp.Or(text.JSON(p.out, map[string]any{"schema": 1, "paths": paths}), failed)
 		}
 		printKnet(p, h, status, targets)
 		return failed

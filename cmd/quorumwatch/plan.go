@@ -6,14 +6,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/model"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 )
 
 // planFlags holds the flags of plan.
 type planFlags struct {
-	gather.Plan
+	source.Plan
 
 	agent  agentFlag
 	guests uint16

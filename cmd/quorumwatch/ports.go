@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/ports"
-	"github.com/quorumwatch/quorumwatch/internal/host"
 )
 
 // corosyncPorts returns the ports of this host's corosync.conf, for commands that also run without one. It returns none if

@@ -11,13 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
-	"github.com/quorumwatch/quorumwatch/internal/preflight"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
@@ -108,7 +108,7 @@ func newPreflight(p *process, cmd *cobra.Command, ask preflightAsk) *cobra.Comma
 		}
 
 		if r.json {
-			err = report.JSON(r.out, a)
+			err = text.JSON(r.out, a)
 		} else {
 			err = a.Write(r.out)
 		}
@@ -137,7 +137,7 @@ func (r *preflightRun) await(ctx context.Context, ask preflightAsk, args []strin
 		}
 
 		if time.Since(told) >= tellEvery {
-			fmt.Fprintf(r.err, "waiting up to %s: %s\n", units.Whole(left), units.Plain(a.Obstacle()))
+			fmt.Fprintf(r.err, "waiting up to %s: %s\n", format.Whole(left), format.Plain(a.Obstacle()))
 			told = time.Now()
 		}
 
@@ -151,10 +151,10 @@ func (r *preflightRun) await(ctx context.Context, ask preflightAsk, args []strin
 
 // state returns what the agent knows. If this node's agent does not answer, it returns what Corosync knows.
 func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
-	var reading client.Reading
-	source, err := r.openAgent(ctx, r.agent)
+	var reading agentapi.Reading
+	asked, err := r.openAgent(ctx, r.agent)
 	if err == nil {
-		reading, err = source.Read(ctx, client.Quick)
+		reading, err = asked.Read(ctx, agentapi.Quick)
 	}
 
 	// The local Corosync and its file may belong to another cluster than the agent that the user named.
@@ -162,13 +162,13 @@ func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
 		return nil, err
 	}
 	agentAnswers := err == nil
-	if _, isStranger := errors.AsType[*client.StrangerError](err); isStranger {
+	if _, isStranger := errors.AsType[*agentapi.StrangerError](err); isStranger {
 		printError(r.err, err)
 	}
 
 	var c whatif.Cluster
 	if r.agent.named() && r.config == "" {
-		c, err = gather.ClusterAt(ctx, source)
+		c, err = source.ClusterAt(ctx, asked)
 	} else {
 		c, err = r.localCluster()
 	}
@@ -180,12 +180,12 @@ func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
 		r.ownNode = reading.Report.Node.Name
 		state, err := preflight.FromReport(c, reading.Report, reading.At)
 		if err != nil && reading.Report.Cluster.Name != c.Conf.ClusterName {
-			return nil, &hinted{err, "to ask about the agent's cluster, such as the demo, use --agent " + source.String() + " without --config"}
+			return nil, &hinted{err, "to ask about the agent's cluster, such as the demo, use --agent " + asked.String() + " without --config"}
 		}
 		if err != nil {
 			return nil, err
 		}
-		state.Agent = source.String()
+		state.Agent = asked.String()
 
 		return state, nil
 	}
@@ -218,7 +218,7 @@ func (r *preflightRun) localCluster() (whatif.Cluster, error) {
 	return whatif.ReadCluster(name, text, nil, "")
 }
 
-const cephConfigUsage = "the cluster's ceph.conf `file` (default: " + gather.CephConfig + ", if it exists)"
+const cephConfigUsage = "the cluster's ceph.conf `file` (default: " + source.CephConfig + ", if it exists)"
 
 // cephFile returns the ceph.conf of the cluster; "" if it has none. This node's may not be that of a named agent.
 func (r *preflightRun) cephFile() string {
@@ -226,5 +226,5 @@ func (r *preflightRun) cephFile() string {
 		return r.cephConfig
 	}
 
-	return gather.OwnCephFile()
+	return source.OwnCephFile()
 }

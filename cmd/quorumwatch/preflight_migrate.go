@@ -12,12 +12,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/preflight"
-	"github.com/quorumwatch/quorumwatch/internal/preflight/migrate"
-	"github.com/quorumwatch/quorumwatch/internal/preflight/rehearse"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/rehearse"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
@@ -66,7 +66,7 @@ func (r *migrateRun) run(cmd *cobra.Command, from, to string) error {
 	}
 
 	if r.json {
-		err = report.JSON(r.out, a)
+		err = text.JSON(r.out, a)
 	} else {
 		err = a.Write(r.out)
 	}
@@ -105,7 +105,7 @@ func (r *migrateRun) ask(ctx context.Context, from, to string) (*migrate.Answer,
 		return nil, err
 	}
 
-	reading, err := agent.Read(ctx, client.Quick)
+	reading, err := agent.Read(ctx, agentapi.Quick)
 	if err != nil {
 		return nil, err
 	}
@@ -122,20 +122,20 @@ func (r *migrateRun) ask(ctx context.Context, from, to string) (*migrate.Answer,
 }
 
 // migrationFacts downloads what an agent knows about migrations.
-func migrationFacts(ctx context.Context, agent *client.Agent) (*migrate.Facts, error) {
+func migrationFacts(ctx context.Context, agent *agentapi.Agent) (*migrate.Facts, error) {
 	const wait = 10 * time.Second // The agent reads logs and its history.
 
 	facts := &migrate.Facts{}
 	err := agent.GetJSON(ctx, "/api/v1/migration", wait, facts)
 
-	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusNotFound {
+	if refused, ok := errors.AsType[*agentapi.Error](err); ok && refused.Status == http.StatusNotFound {
 		return nil, &hinted{fmt.Errorf("%s knows nothing about migrations", agent), "upgrade that agent, and restart it"}
 	}
 
 	return facts, err
 }
 
-func (r *migrateRun) runRehearsal(ctx context.Context, agent *client.Agent, c *migrate.Case) (*migrate.Answer, error) {
+func (r *migrateRun) runRehearsal(ctx context.Context, agent *agentapi.Agent, c *migrate.Case) (*migrate.Answer, error) {
 	plan, refusal := c.Plan()
 	if refusal != nil {
 		return refusal, nil
@@ -151,7 +151,7 @@ func (r *migrateRun) runRehearsal(ctx context.Context, agent *client.Agent, c *m
 		return nil, &hinted{err, "run it as root on a node; a migration needs the same login, which 'pvecm updatecerts' repairs"}
 	}
 
-	fmt.Fprintf(r.err, "Testing: %s sends a rising load to %s. No guest moves.\n", units.Plain(plan.Source.Name), units.Plain(plan.Target.Name))
+	fmt.Fprintf(r.err, "Testing: %s sends a rising load to %s. No guest moves.\n", format.Plain(plan.Source.Name), format.Plain(plan.Target.Name))
 	fmt.Fprintf(r.err, "The load stops at the first sign on Corosync's paths, or when you press Ctrl-C.\n\n%s\n", migrate.StepHeading)
 
 	config := rehearse.Config{
@@ -159,7 +159,7 @@ func (r *migrateRun) runRehearsal(ctx context.Context, agent *client.Agent, c *m
 		Ceiling:  migrate.Rate(r.upTo),
 		StepTime: r.stepTime,
 		Report: func(ctx context.Context) (*checker.Report, error) {
-			reading, err := agent.Read(ctx, client.Quick)
+			reading, err := agent.Read(ctx, agentapi.Quick)
 			return reading.Report, err
 		},
 		Progress: showSteps(r.err, isTerminal(r.err)),
@@ -179,7 +179,7 @@ func showSteps(w io.Writer, terminal bool) func(migrate.Step, bool) {
 		case terminal && done:
 			fmt.Fprintf(w, "%s%s\n", clearLine, s.Row())
 		case terminal:
-			fmt.Fprintf(w, "%s%s  running for %s", clearLine, s.Row(), units.Whole(s.Length.Duration()))
+			fmt.Fprintf(w, "%s%s  running for %s", clearLine, s.Row(), format.Whole(s.Length.Duration()))
 		case done:
 			fmt.Fprintln(w, s.Row())
 		}

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
-	"github.com/quorumwatch/quorumwatch/internal/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 

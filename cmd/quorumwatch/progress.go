@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // progressUsage is the help of --progress.
@@ -33,7 +33,7 @@ func (p *process) startProgress(text string) *progress {
 	case g.terminal:
 		g.drawing.Go(func() { g.drawEvery(500 * time.Millisecond) })
 	case p.progress:
-		fmt.Fprintln(g.w, units.Plain(text))
+		fmt.Fprintln(g.w, format.Plain(text))
 		g.drawing.Go(func() { g.drawEvery(5 * time.Second) })
 	}
 
@@ -73,12 +73,12 @@ func (g *progress) drawEvery(interval time.Duration) {
 		}
 
 		g.mu.Lock()
-		line := fmt.Sprintf("[%s] %s", units.Whole(time.Since(start)), units.Plain(g.text))
+		line := fmt.Sprintf("[%s] %s", format.Whole(time.Since(start)), format.Plain(g.text))
 		g.mu.Unlock()
 
 		if g.terminal {
 			columns, _ := terminalSize(g.w)
-			fmt.Fprint(g.w, clearLine+units.Clip(line, columns-1))
+			fmt.Fprint(g.w, clearLine+format.Clip(line, columns-1))
 		} else {
 			fmt.Fprintln(g.w, line)
 		}

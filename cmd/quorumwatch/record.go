@@ -10,12 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/gather"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -28,7 +28,7 @@ type record struct {
 	set             []string
 
 	// report is that of the agent, if the question is about its record and its corosync.conf. input sets both.
-	source *client.Agent
+	source *agentapi.Agent
 	report *checker.Report
 }
 
@@ -44,7 +44,7 @@ func (r *record) register(p *process, cmd *cobra.Command) {
 
 // input reads the trace and the configuration.
 func (r *record) input(ctx context.Context, p *process, args []string) (in whatif.Input, err error) {
-	if err := gather.CheckLibknet(r.libknet); err != nil {
+	if err := source.CheckLibknet(r.libknet); err != nil {
 		return in, err
 	}
 	in.Seed, in.Changes = r.seed, changesOf(r.set)
@@ -52,14 +52,14 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 		args = append([]string{r.trace}, args...)
 	}
 
-	var source *client.Agent
+	var asked *agentapi.Agent
 	switch {
 	case len(args) > 1:
 		err = usage("choose one of them", "--trace and an argument cannot be combined")
 	case len(args) == 0:
-		if source, err = p.openAgent(ctx, r.agent); err == nil {
-			in.Trace, err = p.download(ctx, source)
-			in.Source = source.String()
+		if asked, err = p.openAgent(ctx, r.agent); err == nil {
+			in.Trace, err = p.download(ctx, asked)
+			in.Source = asked.String()
 		}
 	case r.agent.named():
 		err = usage("choose one of them", "--agent and a trace file cannot be combined")
@@ -72,23 +72,23 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 	}
 
 	agentsFile := in.Trace.Config
-	in.Cluster, in.Trace, err = gather.ClusterOf(in.Trace, r.config, nil, r.libknet)
+	in.Cluster, in.Trace, err = source.ClusterOf(in.Trace, r.config, nil, r.libknet)
 	if err != nil {
 		return in, err
 	}
 
 	// A record does not say who is a member now. Without an answer, the steps begin with that check.
 	machine := p.machine()
-	if source != nil {
-		machine.Agents = []*client.Agent{source}
+	if asked != nil {
+		machine.Agents = []*agentapi.Agent{asked}
 	}
 	if now := machine.OwnReading(ctx, in.Cluster.Conf).Report; now != nil {
 		in.Cluster.Down = confedit.Absent(in.Cluster.Conf, present.Members(now))
 		if now.Proxmox != nil && present.Describes(now, in.Cluster.Conf) {
 			in.HAVersion = now.Proxmox.HAVersion
 		}
-		if source != nil && len(r.set) == 0 && bytes.Equal(in.Cluster.Text, agentsFile) {
-			r.source, r.report = source, now
+		if asked != nil && len(r.set) == 0 && bytes.Equal(in.Cluster.Text, agentsFile) {
+			r.source, r.report = asked, now
 		}
 	}
 	return in, nil

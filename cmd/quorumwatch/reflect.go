@@ -14,11 +14,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/ports"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
-	"github.com/quorumwatch/quorumwatch/internal/host"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 	"github.com/quorumwatch/quorumwatch/probe/udp"
@@ -73,13 +73,13 @@ traffic.`,
 		switch {
 		case open:
 		case keyFile != "":
-			how = "--key-file " + usertext.ShellWord(keyFile)
+			how = "--key-file " + input.ShellWord(keyFile)
 		default:
 			if code == "" {
 				text := rand.Text()[:20] // 5 bits each, 100 bits together, in groups that are easy to read aloud
 				code = strings.Join([]string{text[:5], text[5:10], text[10:15], text[15:]}, "-")
 			}
-			how = "--code " + usertext.ShellWord(code)
+			how = "--code " + input.ShellWord(code)
 		}
 		if c.Key, err = sharedKey(code, keyFile); err != nil {
 			return err
@@ -170,9 +170,9 @@ func runReflect(ctx context.Context, p *process, c probe.Config, name, how strin
 	}
 	fmt.Fprint(p.out, "\nrun this at the other end:\n\n")
 	for _, a := range addrs[:min(len(addrs), 4)] {
-		fmt.Fprintf(p.out, "  quorumwatch check --peer %s %s\n", usertext.ShellWord(name+"="+a), how)
+		fmt.Fprintf(p.out, "  quorumwatch check --peer %s %s\n", input.ShellWord(name+"="+a), how)
 	}
-	fmt.Fprintf(p.out, "\nor, to monitor the path: quorumwatch mesh %s %s\n", usertext.ShellWord(addrs[0]), how)
+	fmt.Fprintf(p.out, "\nor, to monitor the path: quorumwatch mesh %s %s\n", input.ShellWord(addrs[0]), how)
 	fmt.Fprintln(p.out, "\nadd --plan FILE for a planned corosync.conf. Press Ctrl-C to stop.")
 	if !c.Key.Authenticated() {
 		fmt.Fprintln(p.out, "not authenticated: anyone who can send packets to this host can forge the result")
@@ -182,10 +182,10 @@ func runReflect(ctx context.Context, p *process, c probe.Config, name, how strin
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(p.out, "%d %s answered\n", n.Reflected, units.Plural(int(n.Reflected), "probe", "probes"))
+	fmt.Fprintf(p.out, "%d %s answered\n", n.Reflected, format.Plural(int(n.Reflected), "probe", "probes"))
 	for _, reason := range slices.Sorted(maps.Keys(n.Dropped)) {
 		if n.Dropped[reason] > 0 {
-			fmt.Fprintf(p.out, "%d %s dropped: %s\n", n.Dropped[reason], units.Plural(int(n.Dropped[reason]), "packet", "packets"), reason)
+			fmt.Fprintf(p.out, "%d %s dropped: %s\n", n.Dropped[reason], format.Plural(int(n.Dropped[reason]), "packet", "packets"), reason)
 		}
 	}
 	return nil

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 func newReplayCommand(p *process) *cobra.Command {
@@ -69,7 +69,7 @@ different phases.`,
 			r.Next = []string{"replay tests only the given settings; 'quorumwatch advise' searches for better ones"}
 		}
 		if r.Answer == whatif.Good && r.Record != nil && len(r.Record.Outages) > 0 {
-			r.Text += ", except in " + units.Count(len(r.Record.Outages), "outage") + " that this run leaves out"
+			r.Text += ", except in " + format.Count(len(r.Record.Outages), "outage") + " that this run leaves out"
 		}
 		if !withoutOutages && splits(r) {
 			r.Next = append(r.Next, "no setting helps against a cut: --without-outages judges the settings on the rest of the record")

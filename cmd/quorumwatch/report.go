@@ -19,15 +19,15 @@ import (
 	"github.com/spf13/cobra"
 	"gopkg.in/yaml.v3"
 
-	"github.com/quorumwatch/quorumwatch/alerts/remote"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/share"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/agent"
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view/share"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/remote"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 )
@@ -113,11 +113,11 @@ messages, its trace, the settings and the versions, without names, addresses and
 		if err != nil {
 			return err
 		}
-		if reading, err := source.Read(ctx, client.Quick); err == nil { // The document is worth having without its age.
+		if reading, err := source.Read(ctx, agentapi.Quick); err == nil { // The document is worth having without its age.
 			p.warnIfHung(source, reading)
 		}
 		if isTerminal(p.err) {
-			fmt.Fprintf(p.err, "measuring %d %s...\n", len(d.Report.Paths), units.Plural(len(d.Report.Paths), "path", "paths"))
+			fmt.Fprintf(p.err, "measuring %d %s...\n", len(d.Report.Paths), format.Plural(len(d.Report.Paths), "path", "paths"))
 		}
 		if here, err := addRoutes(ctx, c, d); err != nil {
 			return err
@@ -139,7 +139,7 @@ messages, its trace, the settings and the versions, without names, addresses and
 			}
 			return err
 		case asJSON:
-			return report.JSON(p.out, d)
+			return text.JSON(p.out, d)
 		case asYAML:
 			return writeYAML(p.out, d)
 		case !isTerminal(p.out):
@@ -155,8 +155,8 @@ messages, its trace, the settings and the versions, without names, addresses and
 }
 
 // documentOf downloads the document of an agent.
-func documentOf(ctx context.Context, source *client.Agent) (d *share.Document, err error) {
-	err = source.Get(ctx, "/api/v1/document", client.Slow, func(r io.Reader) error {
+func documentOf(ctx context.Context, source *agentapi.Agent) (d *share.Document, err error) {
+	err = source.Get(ctx, "/api/v1/document", agentapi.Slow, func(r io.Reader) error {
 		d, err = share.Decode(r)
 		return err
 	})
@@ -277,7 +277,7 @@ func (m *reportRules) due(r *checker.Report) (reason string) {
 		p := &r.Paths[i]
 		for _, w := range p.Windows {
 			if m.rules.Loss && reason == "" && w.Length.Duration() == time.Minute && w.Covered >= w.Length*9/10 && w.LossRatio > reportLoss {
-				reason = fmt.Sprintf("The path to %s on link %d lost %s in a minute", p.Peer.Name, p.Link, units.Percent(w.LossRatio))
+				reason = fmt.Sprintf("The path to %s on link %d lost %s in a minute", p.Peer.Name, p.Link, format.Percent(w.LossRatio))
 			}
 		}
 	}

@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
-	"github.com/quorumwatch/quorumwatch/internal/past"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // pastFlags are the flags with which report writes a sheet or the month, instead of the whole report.
@@ -40,7 +40,7 @@ func (f *pastFlags) register(cmd *cobra.Command) {
 // request returns the path and the query of what the flags ask for. The path is empty if they ask for nothing.
 func (f *pastFlags) request() (path string, query url.Values, err error) {
 	query = url.Values{}
-	for name, value := range map[string]string{"incident": f.incident, "peer": f.peer, "link": usertext.LinkNumber(f.link)} {
+	for name, value := range map[string]string{"incident": f.incident, "peer": f.peer, "link": input.LinkNumber(f.link)} {
 		if value != "" {
 			query.Set(name, value)
 		}
@@ -59,7 +59,7 @@ func (f *pastFlags) request() (path string, query url.Values, err error) {
 
 	switch {
 	case f.incident == "" && (f.at != "" || f.all):
-		return "", nil, usage("add --incident "+past.Newest+", or a key from 'quorumwatch incidents'", "--at and --all need --incident")
+		return "", nil, usage("add --incident "+archive.Newest+", or a key from 'quorumwatch incidents'", "--at and --all need --incident")
 	case f.incident != "" && f.since != "":
 		return "", nil, usage("an incident has its own period; --at selects an earlier one", "--incident and --since cannot be combined")
 	case f.month && len(query) > 0:
@@ -87,7 +87,7 @@ func (p *process) writePast(ctx context.Context, from agentFlag, path string, qu
 		query.Set("format", format)
 	}
 	var answer bytes.Buffer
-	err = source.Get(ctx, path+"?"+query.Encode(), client.Slow, func(body io.Reader) error {
+	err = source.Get(ctx, path+"?"+query.Encode(), agentapi.Slow, func(body io.Reader) error {
 		_, err := answer.ReadFrom(body)
 		return err
 	})
@@ -96,7 +96,7 @@ func (p *process) writePast(ctx context.Context, from agentFlag, path string, qu
 	case err != nil:
 		return err
 	case format == "json":
-		return report.JSON(p.out, json.RawMessage(answer.Bytes()))
+		return text.JSON(p.out, json.RawMessage(answer.Bytes()))
 	case format == "yaml":
 		return writeYAML(p.out, json.RawMessage(answer.Bytes()))
 	case !isTerminal(p.out):

@@ -9,12 +9,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/checker/web"
-	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
-	"github.com/quorumwatch/quorumwatch/internal/past"
-	"github.com/quorumwatch/quorumwatch/internal/past/month"
+	"github.com/quorumwatch/quorumwatch/checker/view/web"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -26,7 +26,7 @@ func servePast(t *testing.T, mux *http.ServeMux) {
 	ended := func(key, title string, cause incident.Cause, ago time.Duration) checker.Incident {
 		since := now.Add(-ago)
 		return checker.Incident{
-			Key: key, Title: units.TextOf(title), Cause: cause, Place: incident.Place{Side: []uint32{2}}, Worst: checker.Warning,
+			Key: key, Title: format.TextOf(title), Cause: cause, Place: incident.Place{Side: []uint32{2}}, Worst: checker.Warning,
 			Since: since, Opened: since, Warned: since.Add(12 * time.Second), Ended: since.Add(2 * time.Minute), TokenLosses: 1,
 		}
 	}
@@ -48,7 +48,7 @@ func servePast(t *testing.T, mux *http.ServeMux) {
 	}
 
 	report := func() *checker.Report { return r }
-	keeper := past.New(past.Config{
+	keeper := archive.New(archive.Config{
 		Report: report, Record: func(context.Context) *trace.Trace { return record }, Points: history.New("").Points,
 		Setup: func() month.Setup { return month.Setup{} }, Tasks: func() []proxmox.Task { return nil },
 		Standby: func() bool { return false }, State: statedir.New("", nil),

@@ -18,12 +18,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/agent"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/internal/base/ack"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 func newSilenceCommand(p *process) *cobra.Command {
@@ -72,7 +72,7 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 		case len(args) == 1 && args[0] == "off":
 			method = http.MethodDelete
 		case len(args) == 1:
-			last, err := usertext.ParseDuration(args[0])
+			last, err := input.ParseDuration(args[0])
 			if err != nil || last < time.Minute || last > agent.MaxSilence {
 				return usage("use a duration such as 30m, 2h or 1d", "%q is not a duration from 1m to 168h", args[0])
 			}
@@ -88,7 +88,7 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 		if s == nil {
 			fmt.Fprintln(p.out, "no silence: notifications are sent")
 		} else {
-			fmt.Fprintf(p.out, "no notifications until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), units.Time(s.Left.Duration()), units.Plain(s.Reason))
+			fmt.Fprintf(p.out, "no notifications until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), format.Time(s.Left.Duration()), format.Plain(s.Reason))
 		}
 
 		var answer agent.Acknowledged
@@ -98,7 +98,7 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 		if len(args) == 0 && len(answer.Others) > 0 {
 			fmt.Fprintln(p.out, "\nfaults that --fault can acknowledge:")
 			for _, key := range slices.Sorted(maps.Keys(answer.Others)) {
-				fmt.Fprintf(p.out, "  %s\n      %s\n", usertext.ShellWord(units.Plain(key)), units.Plain(answer.Others[key]))
+				fmt.Fprintf(p.out, "  %s\n      %s\n", input.ShellWord(format.Plain(key)), format.Plain(answer.Others[key]))
 			}
 		}
 		if method == http.MethodPut && isTerminal(p.err) {
@@ -127,7 +127,7 @@ func (p *process) acknowledge(ctx context.Context, socket, fault, reason string,
 	}
 
 	if method == http.MethodDelete {
-		fmt.Fprintf(p.out, "%s is no longer acknowledged\n", units.Plain(fault))
+		fmt.Fprintf(p.out, "%s is no longer acknowledged\n", format.Plain(fault))
 	}
 	p.listAcknowledged(answer.Faults)
 
@@ -136,7 +136,7 @@ func (p *process) acknowledge(ctx context.Context, socket, fault, reason string,
 
 func (p *process) listAcknowledged(faults ack.List) {
 	for _, e := range faults {
-		fmt.Fprintf(p.out, "%s is acknowledged until it ends or gets worse: %s\n", units.Plain(e.Key), units.Plain(e.Reason))
+		fmt.Fprintf(p.out, "%s is acknowledged until it ends or gets worse: %s\n", format.Plain(e.Key), format.Plain(e.Reason))
 	}
 }
 
@@ -150,7 +150,7 @@ func controlSocket(c config.Config) string {
 
 // askControl sends a request to the agent's control socket, and decodes the answer.
 func askControl(ctx context.Context, socket, method, path string, answer any) error {
-	control := &http.Client{Timeout: client.Quick, Transport: &http.Transport{
+	control := &http.Client{Timeout: agentapi.Quick, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
@@ -165,7 +165,7 @@ func askControl(ctx context.Context, socket, method, path string, answer any) er
 		if e, ok := errors.AsType[*url.Error](err); ok {
 			err = e.Err
 		}
-		return &hinted{err, "run this as root on a node where the agent runs; '" + client.StartCommand + "' starts it"}
+		return &hinted{err, "run this as root on a node where the agent runs; '" + agentapi.StartCommand + "' starts it"}
 	}
 	defer func() { _ = resp.Body.Close() }() // read-only
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<16))

@@ -11,14 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
 	"github.com/quorumwatch/quorumwatch/internal/reports/plugin"
 	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
-	"github.com/quorumwatch/quorumwatch/internal/ui/top"
 )
 
 // overviewWait is how long the agents of several clusters have to answer. It keeps the whole command under 3 s.
@@ -87,7 +87,7 @@ func (s *statusRun) run(ctx context.Context) error {
 		return err
 	}
 
-	wait := client.Quick
+	wait := agentapi.Quick
 	if several {
 		wait = overviewWait
 	}
@@ -116,7 +116,7 @@ func (s *statusRun) writeOverview(o *overview.Overview) (whatif.Answer, error) {
 	case s.checkmk:
 		return status, o.WriteCheckmk(s.out)
 	case s.json:
-		return status, report.JSON(s.out, o)
+		return status, text.JSON(s.out, o)
 	}
 
 	return status, o.WriteText(s.out, textWidth(s.out, s.columns), isTerminal(s.out) || s.columns > 0)
@@ -128,7 +128,7 @@ func (s *statusRun) writeOne(reply overview.Reply) (whatif.Answer, error) {
 
 	switch {
 	case reply.Err != nil && forMonitoring:
-		return whatif.Bad, report.NoAgent(s.out, reply.Err, s.checkmk)
+		return whatif.Bad, text.NoAgent(s.out, reply.Err, s.checkmk)
 	case reply.Err != nil:
 		printError(s.err, reply.Err)
 		return whatif.Bad, nil
@@ -157,15 +157,15 @@ func (s *statusRun) writeOne(reply overview.Reply) (whatif.Answer, error) {
 // writeReport writes a report in the requested format, and returns the exit status.
 func (s *statusRun) writeReport(w io.Writer, reply overview.Reply) (whatif.Answer, error) {
 	if s.nagios || s.checkmk {
-		return report.Status(w, reply.Report, reply.At, s.checkmk)
+		return text.Status(w, reply.Report, reply.At, s.checkmk)
 	}
 
-	status, _ := report.Status(io.Discard, reply.Report, reply.At, false) // Writing cannot fail.
+	status, _ := text.Status(io.Discard, reply.Report, reply.At, false) // Writing cannot fail.
 	if s.json {
-		return status, report.JSON(w, reply.Report)
+		return status, text.JSON(w, reply.Report)
 	}
 
-	out := report.Sheet{Columns: textWidth(s.out, s.columns)}
+	out := text.Sheet{Columns: textWidth(s.out, s.columns)}
 	var page strings.Builder
 	_ = top.Print(&page, reply.Report, out.Columns) // A Builder does not fail.
 	if _, err := io.WriteString(w, page.String()); err != nil {
@@ -179,7 +179,7 @@ func (s *statusRun) writeReport(w io.Writer, reply overview.Reply) (whatif.Answe
 	switch next := overview.Instruction(reply.Report); {
 	case old.Outdated():
 		out.Line("")
-		out.Wrap("Unknown:", len("Unknown: "), "The agent hangs. All of the above is "+units.Round(old.Duration())+" old.")
+		out.Wrap("Unknown:", len("Unknown: "), "The agent hangs. All of the above is "+format.Round(old.Duration())+" old.")
 	case old.Ahead():
 		out.Line("")
 		out.Wrap("Unknown:", len("Unknown: "), "The agent's report is dated in the future. All of the above may be outdated.")

@@ -7,16 +7,16 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
 )
 
 // watched is a cluster that status asks.
 type watched struct {
 	config.Cluster
-	agents []*client.Agent // They are in the order of Cluster.Agents.
-	err    error           // It says why there are no agents, such as a CA file that is missing.
+	agents []*agentapi.Agent // They are in the order of Cluster.Agents.
+	err    error             // It says why there are no agents, such as a CA file that is missing.
 }
 
 // clusters returns the clusters of --agent, or else the configured ones, or else this node's. It also reports whether
@@ -33,7 +33,7 @@ func (s *statusRun) clusters() (all []watched, several bool, err error) {
 	}
 
 	chosen := c.Clusters
-	open := func(cluster config.Cluster) ([]*client.Agent, error) { return s.agentsOfCluster(c.Login, cluster) }
+	open := func(cluster config.Cluster) ([]*agentapi.Agent, error) { return s.agentsOfCluster(c.Login, cluster) }
 
 	switch {
 	case s.agents.named():
@@ -50,7 +50,7 @@ func (s *statusRun) clusters() (all []watched, several bool, err error) {
 			return nil, false, err
 		}
 		chosen = []config.Cluster{own}
-		open = func(config.Cluster) ([]*client.Agent, error) { return s.ownAgents(c) }
+		open = func(config.Cluster) ([]*agentapi.Agent, error) { return s.ownAgents(c) }
 	}
 
 	for _, cluster := range chosen {
@@ -82,12 +82,12 @@ func askAll(ctx context.Context, clusters []watched, wait time.Duration) []overv
 
 // ask asks the agent with an index.
 func (c *watched) ask(ctx context.Context, i int, wait time.Duration) overview.Reply {
-	reply := overview.Reply{Address: client.WithoutUser(c.Agents[i]), Err: c.err}
+	reply := overview.Reply{Address: agentapi.WithoutUser(c.Agents[i]), Err: c.err}
 	if c.err == nil {
 		reading, err := c.agents[i].Read(ctx, wait)
 		reply.Report, reply.At, reply.Err = reading.Report, reading.At, err
 	}
-	if e, ok := errors.AsType[*client.Error](reply.Err); ok {
+	if e, ok := errors.AsType[*agentapi.Error](reply.Err); ok {
 		reply.Reason = e.Brief
 	}
 

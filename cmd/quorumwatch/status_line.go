@@ -12,10 +12,10 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/agent/banner"
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/banner"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
 )
@@ -82,13 +82,13 @@ func (s *statusRun) askLine(ctx context.Context, wait time.Duration) (banner.Lin
 	}
 
 	reading, err := source.Read(ctx, wait)
-	failure, failed := errors.AsType[*client.Error](err)
+	failure, failed := errors.AsType[*agentapi.Error](err)
 
 	switch {
 	case mayBeAlone && (err != nil || len(reading.Report.Cluster.Nodes) == 0):
 		return banner.Line{}, nil
 	case errors.Is(err, syscall.ECONNREFUSED) && !s.agents.named():
-		return unknownLine(whatif.Bad, "The agent does not run; start it with '"+client.StartCommand+"'"), nil
+		return unknownLine(whatif.Bad, "The agent does not run; start it with '"+agentapi.StartCommand+"'"), nil
 	case failed && !errors.Is(err, context.DeadlineExceeded):
 		return unknownLine(whatif.Bad, "There is no report: "+failure.Brief), nil
 	case err != nil:
@@ -109,7 +109,7 @@ func (s *statusRun) askLine(ctx context.Context, wait time.Duration) (banner.Lin
 
 // lineAgent returns the agent to ask, and whether it is that of a host without a corosync.conf. Such a host may still
 // reach a cluster through a tunnel.
-func (s *statusRun) lineAgent(ctx context.Context) (source *client.Agent, mayBeAlone bool, err error) {
+func (s *statusRun) lineAgent(ctx context.Context) (source *agentapi.Agent, mayBeAlone bool, err error) {
 	if s.agents.named() {
 		source, err = s.openAgent(ctx, s.agents)
 		return source, false, err

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/internal/ui/top"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
 )
 
 // isTerminal reports whether w is a terminal.
@@ -30,7 +30,7 @@ func terminalSize(w io.Writer) (columns, lines int) {
 }
 
 // textWidth returns the number of columns for text: the requested one, else the terminal's within readable
-// limits, else report.Width.
+// limits, else text.Width.
 func textWidth(w io.Writer, asked int) int {
 	const least, most = 60, 140
 	switch {
@@ -40,7 +40,7 @@ func textWidth(w io.Writer, asked int) int {
 		columns, _ := terminalSize(w)
 		return min(max(columns, least), most)
 	}
-	return report.Width
+	return text.Width
 }
 
 // watch runs an agent or another source of reports, and shows them until the user quits or ctx ends: as a screen on a

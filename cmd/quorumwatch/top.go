@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
-	"github.com/quorumwatch/quorumwatch/internal/ui/top"
 )
 
 func newTopCommand(p *process) *cobra.Command {
@@ -33,15 +33,15 @@ r write a report for other people, ? help (docs/top.md).`,
 		if err != nil {
 			return err
 		}
-		var newest atomic.Pointer[client.Reading]
-		r, err := source.Read(cmd.Context(), client.Quick)
+		var newest atomic.Pointer[agentapi.Reading]
+		r, err := source.Read(cmd.Context(), agentapi.Quick)
 		if err != nil {
 			return err
 		}
 		newest.Store(&r)
 		follow := func(ctx context.Context) error {
 			for ctx.Err() == nil {
-				if r, err := source.Read(ctx, client.Quick); err == nil {
+				if r, err := source.Read(ctx, agentapi.Quick); err == nil {
 					newest.Store(&r)
 				}
 				select {

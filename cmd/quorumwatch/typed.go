@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // This file lets all commands understand what people type, where the flag parser would not.
@@ -34,7 +34,7 @@ func acceptDays(cmd *cobra.Command) {
 type durationWithDays struct{ pflag.Value }
 
 func (v durationWithDays) Set(text string) error {
-	d, err := usertext.ParseDuration(text)
+	d, err := input.ParseDuration(text)
 	if err != nil {
 		return err
 	}

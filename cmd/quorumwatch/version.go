@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 )
 
 // version is set by the linker (-X main.version=v1.2.3) in packaged builds. Otherwise the version that Go recorded is
@@ -77,7 +77,7 @@ func newVersionCommand(p *process) *cobra.Command {
 		Args:  arguments(cobra.NoArgs),
 		RunE: func(*cobra.Command, []string) error {
 			if asJSON {
-				return report.JSON(p.out, readVersion())
+				return text.JSON(p.out, readVersion())
 			}
 			_, err := fmt.Fprintln(p.out, "quorumwatch", readVersion())
 			return err

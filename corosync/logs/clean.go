@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 const escape = 0x1b

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 // unitStatus collects the head of systemctl status. It shows how a service ended, even if its log lines are gone.

@@ -10,7 +10,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // Spellings returns the keys of files with the same text as this key's, but with other line ends or another encoding.
@@ -28,7 +28,7 @@ func (m Master) Spellings() []Master {
 
 // spellings returns the ways in which editors and shells save the text of a secret. The first is the bare text.
 func spellings(secret []byte) (all [][]byte) {
-	text := strings.ReplaceAll(usertext.Secret(secret), "\r\n", "\n")
+	text := strings.ReplaceAll(input.Secret(secret), "\r\n", "\n")
 	control := func(c rune) bool { return unicode.IsControl(c) && c != '\n' && c != '\t' }
 	if len(text) < minKey || !utf8.ValidString(text) || strings.ContainsFunc(text, control) {
 		return [][]byte{secret}
@@ -43,14 +43,14 @@ func spellings(secret []byte) (all [][]byte) {
 
 	for _, lineEnd := range []string{"\n", "\r\n"} {
 		lines := strings.ReplaceAll(text, "\n", lineEnd)
-		for _, start := range []string{"", usertext.BOM} {
+		for _, start := range []string{"", input.BOM} {
 			add([]byte(start + lines))
 			add([]byte(start + lines + lineEnd))
 		}
 	}
 
 	var powerShell []byte
-	for _, unit := range utf16.Encode([]rune(usertext.BOM + strings.ReplaceAll(text+"\n", "\n", "\r\n"))) {
+	for _, unit := range utf16.Encode([]rune(input.BOM + strings.ReplaceAll(text+"\n", "\n", "\r\n"))) {
 		powerShell = binary.LittleEndian.AppendUint16(powerShell, unit)
 	}
 	add(powerShell)

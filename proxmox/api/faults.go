@@ -14,7 +14,7 @@ import (
 
 	pve "github.com/luthermonson/go-proxmox"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/manual"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/lazyregexp"
-	"github.com/quorumwatch/quorumwatch/internal/base/manual"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/input"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -36,13 +36,13 @@ func readToken(name string) (token, *proxmox.Fault) {
 		f.Reason = reasonOf(err)
 		return token{}, f
 	}
-	t, ok := parseToken(usertext.Secret(data))
+	t, ok := parseToken(input.Secret(data))
 	if !ok {
 		f.Reason, f.Hint = "not a token", "want one line: user@realm!tokenid=secret"
 		return token{}, f
 	}
 	if mode&0o027 != 0 {
-		f.Kind, f.Reason, f.Hint = proxmox.TokenExposed, fmt.Sprintf("mode %04o lets others read it", mode), "chmod 0600 "+usertext.ShellWord(name)
+		f.Kind, f.Reason, f.Hint = proxmox.TokenExposed, fmt.Sprintf("mode %04o lets others read it", mode), "chmod 0600 "+input.ShellWord(name)
 		return t, f
 	}
 	return t, nil

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/placement"
 	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // parseMigration parses the settings for migrations in datacenter.cfg (PVE/DataCenterConfig.pm), all of which are

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/placement"
 	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // choice is the other nodes to which a guest could go, and the reason that last took some of them away.

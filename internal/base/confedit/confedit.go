@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Rule is the rule in words.
@@ -17,7 +17,7 @@ const Rule = "corosync.conf may change only while every node is a member"
 
 // First returns the step that comes before a change while these nodes are absent.
 func First(absent []string) string {
-	return "bring " + phrase.Few(absent) + " back first, or remove " + units.Plural(len(absent), "it if it is", "them if they are") +
+	return "bring " + phrase.Few(absent) + " back first, or remove " + format.Plural(len(absent), "it if it is", "them if they are") +
 		" gone for good: " + Rule
 }
 

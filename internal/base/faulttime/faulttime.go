@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // rejoinWithin is how long after the end of a cut the ring may need to take all nodes back.

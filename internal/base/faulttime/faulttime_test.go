@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -14,7 +14,7 @@ var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 func cutAt(key string, begin, length time.Duration) incident.Incident {
 	since := start.Add(begin)
 
-	return incident.Incident{Key: key, Cause: incident.Cut, Since: since, Warned: since.Add(length), Calm: units.Seconds(time.Minute)}
+	return incident.Incident{Key: key, Cause: incident.Cut, Since: since, Warned: since.Add(length), Calm: format.Seconds(time.Minute)}
 }
 
 func TestRepairedWhileOpen(t *testing.T) {

@@ -2,7 +2,7 @@ package faulttime
 
 import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // Loses reports whether lost packets are the main effect of an incident. That includes a short wait with loss, which may be a

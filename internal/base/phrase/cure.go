@@ -5,22 +5,22 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Setting words edits of corosync.conf. If they delay a failover, it adds that price.
-func Setting(set []string, failover, before units.Seconds) string {
+func Setting(set []string, failover, before format.Seconds) string {
 	edits := make([]string, len(set))
 	for k, edit := range set {
 		edits[k] = editText(edit)
 	}
 	if failover <= before {
-		return units.List(edits)
+		return format.List(edits)
 	}
 
-	seconds := func(s units.Seconds) float64 { return s.Duration().Round(time.Second).Seconds() }
+	seconds := func(s format.Seconds) float64 { return s.Duration().Round(time.Second).Seconds() }
 
-	return fmt.Sprintf("%s (a failed node is then noticed after %.0f s instead of %.0f)", units.List(edits), seconds(failover), seconds(before))
+	return fmt.Sprintf("%s (a failed node is then noticed after %.0f s instead of %.0f)", format.List(edits), seconds(failover), seconds(before))
 }
 
 // editText words an edit such as "totem.interface.*.knet_ping_interval=200".

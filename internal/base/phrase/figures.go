@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Loss formats a share of lost packets. Around 0.1 % one decimal would be too coarse.
@@ -13,11 +13,11 @@ func Loss(ratio float64) string {
 		return fmt.Sprintf("%.2f %%", 100*ratio)
 	}
 
-	return units.Percent(ratio)
+	return format.Percent(ratio)
 }
 
 // RoundWait rounds a wait, which changes with each packet.
-func RoundWait(wait units.Seconds) time.Duration {
+func RoundWait(wait format.Seconds) time.Duration {
 	switch d := wait.Duration(); {
 	case d < 30*time.Millisecond:
 		return d.Round(time.Millisecond)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // MostNames is the greatest number of names in a list.
@@ -16,16 +16,16 @@ const MostNames = 4
 // Nodes returns the names of a few nodes, or the number of many: "a1, a2 and b1", "7 nodes".
 func Nodes(names []string) string {
 	if len(names) > MostNames {
-		return units.Count(len(names), "node")
+		return format.Count(len(names), "node")
 	}
 
-	return units.List(names)
+	return format.List(names)
 }
 
 // Few lists the first few names, and counts the others: "a1, a2 and b1", "a1, a2, a3 and 4 more".
 func Few(names []string) string {
 	if len(names) <= MostNames {
-		return units.List(names)
+		return format.List(names)
 	}
 
 	named := names[:MostNames-1]

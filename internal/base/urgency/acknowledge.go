@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/base/ack"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
 )
 
 // CanWait reports whether an incident can be acknowledged. A lost quorum, a forced one and a countdown cannot.

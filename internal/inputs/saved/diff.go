@@ -6,19 +6,19 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Diff returns the text that compares two answers, and whether the later answer or one of its limits is worse.
-func Diff(earlier, later *Check, columns int) (text *report.Sheet, worse bool) {
-	d := checkDiff{Sheet: report.Sheet{Columns: columns}}
+func Diff(earlier, later *Check, columns int) (content *text.Sheet, worse bool) {
+	d := checkDiff{Sheet: text.Sheet{Columns: columns}}
 	d.row("answer", earlier.answer.String(), later.answer.String())
 	d.row("measured", earlier.basis(), later.basis())
-	d.row("token", units.Time(earlier.token.Duration()), units.Time(later.token.Duration()))
+	d.row("token", format.Time(earlier.token.Duration()), format.Time(later.token.Duration()))
 	d.row("worst gap", earlier.headroom(), later.headroom())
-	d.row("ring", units.Time(earlier.round.Duration()), units.Time(later.round.Duration()))
+	d.row("ring", format.Time(earlier.round.Duration()), format.Time(later.round.Duration()))
 	limitIsWorse := d.limits(earlier.Limits, later.Limits)
 	d.paths(earlier.Paths, later.Paths)
 
@@ -29,7 +29,7 @@ func Diff(earlier, later *Check, columns int) (text *report.Sheet, worse bool) {
 var bestFirst = []whatif.Answer{whatif.Good, whatif.Change, whatif.Unknown, whatif.Bad}
 
 // checkDiff is the text of a comparison.
-type checkDiff struct{ report.Sheet }
+type checkDiff struct{ text.Sheet }
 
 func (d *checkDiff) row(label, earlier, later string) {
 	const labelWidth = 11
@@ -38,7 +38,7 @@ func (d *checkDiff) row(label, earlier, later string) {
 	if later != earlier {
 		text += " -> " + later
 	}
-	d.Wrap(label, labelWidth, units.Plain(text))
+	d.Wrap(label, labelWidth, format.Plain(text))
 }
 
 // limits adds the limits whose status has changed, and reports whether one is worse.
@@ -93,17 +93,17 @@ func pathFigures(p whatif.Path) string {
 		return "no answer"
 	}
 
-	loss := units.Percent(p.Loss()) + " lost"
+	loss := format.Percent(p.Loss()) + " lost"
 	if p.Full != nil {
-		loss += " (full size: " + units.Percent(p.Full.Loss()) + ")"
+		loss += " (full size: " + format.Percent(p.Full.Loss()) + ")"
 	}
 	return fmt.Sprintf("%s, RTT %s (99.9 %%: %s), worst gap %s",
-		loss, units.Time(p.P50.Duration()), units.Time(p.P999.Duration()), units.Time(p.Gap.Duration()))
+		loss, format.Time(p.P50.Duration()), format.Time(p.P999.Duration()), format.Time(p.Gap.Duration()))
 }
 
 // pathChanged reports whether a time differs by more than a tenth and 0.2 ms, or a loss by more than 0.1 %.
 func pathChanged(a, b whatif.Path) bool {
-	timeDiffers := func(x, y units.Seconds) bool {
+	timeDiffers := func(x, y format.Seconds) bool {
 		return (x - y).Duration().Abs() > max(max(x, y).Duration()/10, 200*time.Microsecond)
 	}
 	lossDiffers := func(x, y *whatif.Probes) bool {

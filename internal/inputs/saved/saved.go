@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/internal/base/hint"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/measure"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
 )
 
@@ -19,7 +19,7 @@ import (
 type Check struct {
 	whatif.Checked
 	answer       whatif.Answer
-	token, round units.Seconds
+	token, round format.Seconds
 }
 
 func (s *Check) basis() string {
@@ -27,14 +27,14 @@ func (s *Check) basis() string {
 	for _, p := range s.Paths {
 		probes += p.Sent
 	}
-	return fmt.Sprintf("%s, %d probes on %s", units.Round(s.Length.Duration()), probes, units.Count(len(s.Paths), "path"))
+	return fmt.Sprintf("%s, %d probes on %s", format.Round(s.Length.Duration()), probes, format.Count(len(s.Paths), "path"))
 }
 
 func (s *Check) headroom() string {
 	if !slices.ContainsFunc(s.Paths, func(p whatif.Path) bool { return p.Received > 0 }) {
 		return "unknown"
 	}
-	return fmt.Sprintf("%s (margin %s)", units.Time(s.Gap.Duration()), phrase.Margin(1-s.Share))
+	return fmt.Sprintf("%s (margin %s)", format.Time(s.Gap.Duration()), phrase.Margin(1-s.Share))
 }
 
 // maxSavedCheck limits the size of a saved answer.
@@ -84,12 +84,12 @@ var errNoMeasurement = errors.New("not an answer of check with a measurement")
 func decodeFirstSchema(text []byte) (*Check, error) {
 	var old struct {
 		Verdict  string
-		Basis    struct{ Length units.Seconds }
-		Ring     struct{ Round units.Seconds }
+		Basis    struct{ Length format.Seconds }
+		Ring     struct{ Round format.Seconds }
 		Limits   []whatif.Limit
 		Paths    []measure.FirstPath
 		Headroom struct {
-			Token, Gap units.Seconds
+			Token, Gap format.Seconds
 			Share      float64
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/quorumwatch/quorumwatch/internal/config"
-	"github.com/quorumwatch/quorumwatch/internal/host"
-	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
+	"github.com/quorumwatch/quorumwatch/internal/statedir"
 )
 
 // The copy in state_dir. It contains secrets, and only its owner can read it.

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 

@@ -10,7 +10,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/quorumwatch/quorumwatch/internal/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 )
 
 // State is what is known about the shared settings.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/internal/base/timeaxis"
-	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // zoom is the chart of a sheet: lanes above one axis of time. Positions are percentages.
@@ -121,11 +121,11 @@ func (p plot) leastSent() int { return max(p.binsPerBar*int(p.pair.Step/p.pair.S
 // losses returns the lane of a way.
 func (p plot) losses(w *evidence.Way, title string, top float64) lane {
 	l := lane{
-		Title: title, Top: units.Percent(top), Height: 44,
-		Note: "in each " + units.Whole(time.Duration(p.binsPerBar)*p.pair.Step.Duration()),
+		Title: title, Top: format.Percent(top), Height: 44,
+		Note: "in each " + format.Whole(time.Duration(p.binsPerBar)*p.pair.Step.Duration()),
 	}
 	if most := p.mostLost(w); top == 1 && most > 0 && !p.pair.Coarse {
-		l.Note += "; up to " + units.Percent(most) + " outside of outages"
+		l.Note += "; up to " + format.Percent(most) + " outside of outages"
 	}
 
 	for i := p.first; i < p.end; i += p.binsPerBar {
@@ -167,13 +167,13 @@ func (p plot) trips() lane {
 	}
 	top := time.Duration(roundUp(float64(slowest) * 1.05))
 
-	l := lane{Title: "Round trip", Note: "mean", Top: units.Round(top), Height: 28}
+	l := lane{Title: "Round trip", Note: "mean", Top: format.Round(top), Height: 28}
 	if p.pair.Coarse {
 		l.Note = "median"
 	}
 	for i := p.first; i < p.end; i += p.binsPerBar {
 		if d, known := trip(i); known {
-			l.Boxes = append(l.Boxes, p.bar(i, "trip", float64(d)/float64(top), units.Time(d)))
+			l.Boxes = append(l.Boxes, p.bar(i, "trip", float64(d)/float64(top), format.Time(d)))
 		}
 	}
 	return l

@@ -5,9 +5,9 @@ import (
 	"html/template"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
-	"github.com/quorumwatch/quorumwatch/internal/past/month"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -41,9 +41,9 @@ func (v glanceView) Scope() string {
 		}
 	}
 
-	text := units.Count(v.Incidents, "incident")
+	text := format.Count(v.Incidents, "incident")
 	if measured < len(v.Days) {
-		text += ", " + units.Count(measured, "day") + " recorded"
+		text += ", " + format.Count(measured, "day") + " recorded"
 	}
 	return text
 }

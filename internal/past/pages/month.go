@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
-	"github.com/quorumwatch/quorumwatch/internal/past/month"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/smoke"
 )
 
@@ -76,7 +76,7 @@ func (v monthView) Rows() []dayRow {
 			row.Class = class(worst)
 			row.Worst = worst.Margin()
 			if !v.Clustered {
-				row.Worst = units.Time(worst.Gap.Duration())
+				row.Worst = format.Time(worst.Gap.Duration())
 			}
 		}
 
@@ -146,12 +146,12 @@ func (v monthView) cells(d *month.Day, notes []note) (cells []cell) {
 
 // describe words the worst of an hour.
 func describe(w month.Worst, clustered bool) string {
-	text := units.Time(w.Gap.Duration())
+	text := format.Time(w.Gap.Duration())
 	switch {
 	case !w.Measured:
 		return "no data"
 	case w.TokenLosses > 0:
-		text = units.Count(w.TokenLosses, "lost token")
+		text = format.Count(w.TokenLosses, "lost token")
 	case clustered:
 		text = "margin " + w.Margin() + ", " + text + " without the token"
 	}
@@ -173,7 +173,7 @@ func (v monthView) notes() (notes []note) {
 			n.weight++
 		}
 
-		n.Rest = fmt.Sprintf("for %s. %s", units.Round(e.Lasted.Duration()), e.Cost)
+		n.Rest = fmt.Sprintf("for %s. %s", format.Round(e.Lasted.Duration()), e.Cost)
 		if e.Open {
 			n.Rest = "(open). " + e.Cost
 		}

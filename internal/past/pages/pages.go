@@ -1,5 +1,5 @@
 // Package pages draws a sheet and a month as HTML, for the agent's frame or as a file of its own. It is pure. The style sheet
-// is checker/page/past.css.
+// is checker/view/page/past.css.
 package pages
 
 import (
@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/page"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
+	"github.com/quorumwatch/quorumwatch/checker/view/page"
 	"github.com/quorumwatch/quorumwatch/internal/base/htmlfile"
-	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
@@ -31,7 +31,7 @@ func New() Pages {
 		"number":  number,
 		"length":  evidence.Length,
 		"utc":     func(layout string, t time.Time) string { return t.UTC().Format(layout) },
-		"plain":   units.Plain,
+		"plain":   format.Plain,
 		"runbook": story.Runbook,
 	})
 	return Pages{template.Must(t.ParseFS(files, "*.html"))}

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/past/evidence"
-	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
-	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Place says where a sheet is shown. The zero value is a file for a provider.
@@ -59,7 +59,7 @@ func (v sheetView) Subject() string {
 	if v.Incident != nil {
 		return "Incident of " + v.Incident.Since.UTC().Format(date)
 	}
-	return "Measurement of " + units.Round(v.Pair.Until.Sub(v.Pair.Begin)) + ", until " + v.Pair.Until.UTC().Format(date+", 15:04")
+	return "Measurement of " + format.Round(v.Pair.Until.Sub(v.Pair.Begin)) + ", until " + v.Pair.Until.UTC().Format(date+", 15:04")
 }
 
 // status is the state of the incident.
@@ -126,7 +126,7 @@ type arrow struct {
 // Arrows returns the way out and the way back.
 func (v sheetView) Arrows() [2]arrow {
 	describe := func(t evidence.Total) arrow {
-		a := arrow{Text: units.Percent(t.Loss()) + " lost"}
+		a := arrow{Text: format.Percent(t.Loss()) + " lost"}
 		switch {
 		case t.Sent == 0:
 			return arrow{Class: "unknown", Text: "not measured"}
@@ -211,7 +211,7 @@ func (v sheetView) Hops(r *evidence.Route) []hopRow {
 			row = hopRow{Number: i + 1, Address: h.Address.String(), New: r == v.Pair.During && v.Pair.IsNew(i)}
 		}
 		if h.RTT > 0 {
-			row.RTT = units.Time(h.RTT.Duration())
+			row.RTT = format.Time(h.RTT.Duration())
 		}
 		rows = append(rows, row)
 	}
@@ -229,10 +229,10 @@ func (v sheetView) Hops(r *evidence.Route) []hopRow {
 	first := min(max(v.firstDifference()-2, 0), len(rows)-mostHops)
 	shown := slices.Clone(rows[first : first+mostHops])
 	if first > 0 {
-		shown[0] = hopRow{Remark: units.Count(first+1, "earlier hop")}
+		shown[0] = hopRow{Remark: format.Count(first+1, "earlier hop")}
 	}
 	if rest := len(rows) - first - mostHops; rest > 0 {
-		shown[mostHops-1] = hopRow{Remark: units.Count(rest+1, "more hop")}
+		shown[mostHops-1] = hopRow{Remark: format.Count(rest+1, "more hop")}
 	}
 	return shown
 }
@@ -277,11 +277,11 @@ func (v sheetView) LongRoutes() (lines []string) {
 
 // Costs says what the incident cost the cluster.
 func (v sheetView) Costs() string {
-	return cmp.Or(units.Clip(evidence.Cost(v.Incident), 180), v.Node.Name+" saw no lost token and no split.")
+	return cmp.Or(format.Clip(evidence.Cost(v.Incident), 180), v.Node.Name+" saw no lost token and no split.")
 }
 
 // Reason returns what the hosts counted meanwhile.
-func (v sheetView) Reason() string { return units.Clip(evidence.Reason(v.Incident), 220) }
+func (v sheetView) Reason() string { return format.Clip(evidence.Reason(v.Incident), 220) }
 
 // eventsLeftOut are the kinds of events that tell a provider nothing.
 var eventsLeftOut = []incident.EventKind{incident.EventFirstSign, incident.EventSeverity, incident.EventCause, incident.EventPressure}
@@ -310,7 +310,7 @@ func (v sheetView) Events() []incident.Event {
 
 	var events []incident.Event
 	for _, i := range largest(all, room, importance) {
-		events = append(events, incident.Event{At: all[i].At, Kind: all[i].Kind, What: units.Clip(all[i].What, 90)})
+		events = append(events, incident.Event{At: all[i].At, Kind: all[i].Kind, What: format.Clip(all[i].What, 90)})
 	}
 	return events
 }

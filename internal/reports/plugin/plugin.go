@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Output is one short line, then details, then performance data.
@@ -40,12 +40,12 @@ func (o *Output) Write(w io.Writer) error {
 		details = append(details, line(d))
 	}
 
-	text := units.Clip(line(status+" - "+o.First), 79) + "\n" + strings.Join(details, "\n")
+	text := format.Clip(line(status+" - "+o.First), 79) + "\n" + strings.Join(details, "\n")
 	if len(o.data) > 0 {
 		text += " | " + strings.Join(o.data, " ")
 	}
 
-	_, err := io.WriteString(w, units.Plain(text+"\n"))
+	_, err := io.WriteString(w, format.Plain(text+"\n"))
 	return err
 }
 
@@ -69,7 +69,7 @@ func (o *Output) writeLocal(w io.Writer) error {
 	}
 
 	check := fmt.Sprintf("%d %s %s %s\n", o.Status, service, cmp.Or(strings.Join(values, "|"), "-"), text)
-	_, err := io.WriteString(w, units.Plain(check))
+	_, err := io.WriteString(w, format.Plain(check))
 	return err
 }
 

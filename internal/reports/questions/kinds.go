@@ -1,6 +1,6 @@
 // Package questions lists the questions of preflight, for the command, the page and the tests. It is pure.
 //
-// A new question needs a field and a row in this file, its meaning in internal/preflight/question.go, the fault that
+// A new question needs a field and a row in this file, its meaning in checker/preflight/question.go, the fault that
 // carries it out in internal/testing/scenario/preflight.go, and a line in docs/preflight.md.
 package questions
 

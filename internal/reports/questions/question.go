@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // Kind is a row in the table of questions.
@@ -90,7 +90,7 @@ func (p part) set(q *Question, values []string) (rest []string) {
 	case len(values) > 0:
 		*p.text(q) = values[0]
 		if p.isLink {
-			*p.text(q) = usertext.LinkNumber(values[0])
+			*p.text(q) = input.LinkNumber(values[0])
 		}
 		return values[1:]
 	}
@@ -169,7 +169,7 @@ func Command(q Question) string {
 			continue
 		}
 		for _, value := range p.get(q) {
-			line += " " + usertext.ShellWord(value)
+			line += " " + input.ShellWord(value)
 		}
 	}
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
@@ -63,7 +63,7 @@ func (c *Cut) addContact(r *checker.Report, o *story.Cut) {
 	}
 
 	if len(unheard) > 0 {
-		text := fmt.Sprintf("%s cannot see whether %s %s running.", r.Node.Name, view.Names(unheard), units.Plural(len(unheard), "is", "are"))
+		text := fmt.Sprintf("%s cannot see whether %s %s running.", r.Node.Name, view.Names(unheard), format.Plural(len(unheard), "is", "are"))
 		c.Unknown = append(c.Unknown, Statement{Text: text})
 	}
 }
@@ -123,7 +123,7 @@ func (c *Cut) addResets(r *checker.Report, o *story.Cut) {
 		c.Deadline = c.Now
 
 		if left := n.Deadline.Duration().Truncate(time.Second); left > 0 && !n.Certain {
-			late.When = "in " + units.Whole(left)
+			late.When = "in " + format.Whole(left)
 			c.Deadline += left
 		}
 		if cost.In == nil || cost.In.Latest > 0 {
@@ -135,7 +135,7 @@ func (c *Cut) addResets(r *checker.Report, o *story.Cut) {
 	switch {
 	case cost.In == nil:
 	case cost.In.Latest <= 0:
-		reset.When, reset.Text = "by now", view.Names(cost.Resets)+units.Plural(len(cost.Resets), " has", " have")+" probably been fenced"
+		reset.When, reset.Text = "by now", view.Names(cost.Resets)+format.Plural(len(cost.Resets), " has", " have")+" probably been fenced"
 	default:
 		reset.When = "in " + cost.In.String()
 		c.FirstReset = c.Now + max(cost.In.Earliest.Duration(), 0)
@@ -143,13 +143,13 @@ func (c *Cut) addResets(r *checker.Report, o *story.Cut) {
 	}
 
 	if cost.Complete {
-		reset.Text += fmt.Sprintf(": %d %s down", cost.Guests, units.Plural(cost.Guests, "guest goes", "guests go"))
+		reset.Text += fmt.Sprintf(": %d %s down", cost.Guests, format.Plural(cost.Guests, "guest goes", "guests go"))
 	}
 	reset.Text += "."
 	c.Predicted = append(c.Predicted, reset)
 
 	if cost.Complete && cost.Restarts+cost.Stuck > 0 {
-		text := fmt.Sprintf("HA restarts %s on other nodes.", units.Count(cost.Restarts, "guest"))
+		text := fmt.Sprintf("HA restarts %s on other nodes.", format.Count(cost.Restarts, "guest"))
 		if cost.Stuck > 0 {
 			text += fmt.Sprintf(" %d cannot start anywhere.", cost.Stuck)
 		}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Device is the quorum device's server on the map.
@@ -81,7 +81,7 @@ func troubleOf(n checker.DeviceNode) int {
 func deviceState(n checker.DeviceNode) string {
 	switch n.Problem {
 	case checker.DeviceLossy:
-		return "loses " + units.Percent(n.LossRatio)
+		return "loses " + format.Percent(n.LossRatio)
 	case checker.DeviceHeuristics:
 		return "heuristics fail"
 	case checker.DeviceUnreachable:

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Map is the places of a cluster and the lines between them. The state of the cluster never changes their order.
@@ -189,10 +189,10 @@ func formatAge(d time.Duration) string {
 	case d <= 0:
 		return ""
 	case d >= time.Second && d < 10*time.Second:
-		return "for " + units.Whole(d)
+		return "for " + format.Whole(d)
 	}
 
-	return "for " + units.Round(d)
+	return "for " + format.Round(d)
 }
 
 // watchdogOf returns what HA knows about a node, or nil.

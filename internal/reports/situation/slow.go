@@ -5,10 +5,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
@@ -58,15 +58,15 @@ func Figure(i *checker.Incident) string {
 
 	switch spells := line.Spells; {
 	case i.Queue.Full():
-		return units.Textf("delays by %s", phrase.RoundWait(i.Queue.Wait)).String()
+		return format.Textf("delays by %s", phrase.RoundWait(i.Queue.Wait)).String()
 	case i.Probes.Lost > 0:
 		return "loses " + phrase.Loss(i.Probes.Ratio())
 	case line.Loss.Lost > 0:
 		return "loses " + phrase.Loss(line.Loss.Ratio())
 	case spells.LongestDelay > spells.LongestGap:
-		return "delays by up to " + units.Round(spells.LongestDelay.Duration())
+		return "delays by up to " + format.Round(spells.LongestDelay.Duration())
 	case spells.LongestGap > 0:
-		return "stops for up to " + units.Round(spells.LongestGap.Duration())
+		return "stops for up to " + format.Round(spells.LongestGap.Duration())
 	case faulttime.HeldUp(i):
 		return "delays by up to " + i.Verdict.Largest.String()
 	case i.Verdict.Kind == policy.Gap && i.Verdict.Largest > 0:

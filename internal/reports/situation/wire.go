@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // NoLink is the Link of a Wire to the quorum device.
@@ -218,7 +218,7 @@ func medianTrip(trips []time.Duration) string {
 
 	slices.Sort(trips)
 
-	return units.Time(trips[len(trips)/2])
+	return format.Time(trips[len(trips)/2])
 }
 
 func (s *linkStates) longestSilence(pairs []pair, l int) (longest time.Duration) {
@@ -290,9 +290,9 @@ func (s *linkStates) describeLoss(w *Wire, pairs []pair, l int) {
 	case slow != "":
 		w.State = slow
 	case recent > 0:
-		w.State = "loses " + units.Percent(recent/paths)
+		w.State = "loses " + format.Percent(recent/paths)
 	case lost > 0:
-		w.State = "loses " + units.Percent(float64(lost)/float64(decided))
+		w.State = "loses " + format.Percent(float64(lost)/float64(decided))
 	default:
 		w.is(w.Mark, "unsteady")
 	}

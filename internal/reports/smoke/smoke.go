@@ -1,5 +1,5 @@
 // Package smoke draws the history of a path in the manner of SmokePing: the median round trip, coloured by loss, in the grey
-// smoke of its spread. It is pure. The style sheet is checker/page/smoke.css, and the template "smoke" shows a Chart.
+// smoke of its spread. It is pure. The style sheet is checker/view/page/smoke.css, and the template "smoke" shows a Chart.
 package smoke
 
 import (
@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/history"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/base/timeaxis"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Chart is the history of one path.
@@ -94,11 +94,11 @@ func (c Chart) SVG() template.HTML {
 	losses := c.losses()
 	mostLost := slices.Max(append([]float64{0}, losses...))
 
-	var slowest units.Seconds
+	var slowest format.Seconds
 	for k := range c.Points {
 		slowest = max(slowest, slowTrip(&c.Points[k]))
 	}
-	trips, loss := "Round trip, up to "+units.Time(slowest.Duration()), "Loss, up to "+phrase.Loss(mostLost)
+	trips, loss := "Round trip, up to "+format.Time(slowest.Duration()), "Loss, up to "+phrase.Loss(mostLost)
 	switch {
 	case len(c.Points) == 0:
 		trips, loss = "Round trip: not recorded", "Loss: not recorded"
@@ -131,7 +131,7 @@ func (c Chart) column(at time.Time) int { return int(at.Sub(c.From) / c.Step) }
 
 // slowTrip returns the top of a point's smoke. Answers that were held up and arrive at once are missing in its quantiles,
 // but their wait is a gap without loss.
-func slowTrip(p *history.Point) units.Seconds {
+func slowTrip(p *history.Point) format.Seconds {
 	if p.Lost > 0 {
 		return p.P99
 	}
@@ -140,8 +140,8 @@ func slowTrip(p *history.Point) units.Seconds {
 }
 
 // trips returns the smoke and the medians.
-func (c Chart) trips(slowest units.Seconds, losses []float64) string {
-	y := func(trip units.Seconds) float64 { return 96 - 76*float64(min(trip, slowest))/float64(max(slowest, 1)) }
+func (c Chart) trips(slowest format.Seconds, losses []float64) string {
+	y := func(trip format.Seconds) float64 { return 96 - 76*float64(min(trip, slowest))/float64(max(slowest, 1)) }
 
 	var smoke, medians strings.Builder
 	for k := range c.Points {
@@ -170,7 +170,7 @@ func (c Chart) bars(mostLost float64, losses []float64) string {
 }
 
 // x returns the position of an instant in percent.
-func (c Chart) x(at time.Time) float64 { return 100 * units.Ratio(at.Sub(c.From), c.To.Sub(c.From)) }
+func (c Chart) x(at time.Time) float64 { return 100 * format.Ratio(at.Sub(c.From), c.To.Sub(c.From)) }
 
 // marks writes the lost tokens and the changes.
 func (c Chart) marks(b *strings.Builder) {

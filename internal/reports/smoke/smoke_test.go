@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/history"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 var begin = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -17,7 +17,7 @@ func measured(random *rand.Rand, points int, loss func(point int) (forward, back
 	c := Chart{From: begin, To: begin.Add(time.Duration(points) * history.Step), Step: history.Step}
 
 	for k := range points {
-		trip := units.Seconds(time.Millisecond)
+		trip := format.Seconds(time.Millisecond)
 		p := history.Point{At: begin.Add(time.Duration(k) * c.Step), Sent: 300, Least: trip, Median: trip, P99: trip}
 		forward, backward := loss(k)
 		for range p.Sent {
@@ -105,7 +105,7 @@ func TestUnknownIsNotNone(t *testing.T) {
 func TestHeldAnswers(t *testing.T) {
 	for lost, want := range []string{"Round trip, up to 2.50 s", "Round trip, up to 1.0 ms"} {
 		c := measured(rand.New(rand.NewPCG(1, 1)), 4, func(int) (float64, float64) { return 0, 0 })
-		c.Points[2].WorstGap, c.Points[2].Lost = units.Seconds(2500*time.Millisecond), uint64(lost)
+		c.Points[2].WorstGap, c.Points[2].Lost = format.Seconds(2500*time.Millisecond), uint64(lost)
 
 		if svg := string(c.SVG()); !strings.Contains(svg, want) {
 			t.Errorf("with %d lost probes the chart lacks %q:\n%s", lost, want, svg)

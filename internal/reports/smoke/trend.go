@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/history"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Trend says whether a fault grows. It compares the last third of its time with the rest.
@@ -94,12 +94,12 @@ func count(points []history.Point) (lost, sent float64) {
 }
 
 // usualP99 returns the median of the 99th percentiles, or 0.
-func usualP99(points []history.Point) units.Seconds {
+func usualP99(points []history.Point) format.Seconds {
 	if len(points) == 0 {
 		return 0
 	}
 
-	all := make([]units.Seconds, len(points))
+	all := make([]format.Seconds, len(points))
 	for k := range points {
 		all[k] = points[k].P99
 	}

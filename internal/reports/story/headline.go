@@ -8,9 +8,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
-	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Headline is the answer to "is my cluster safe?".
@@ -74,11 +74,11 @@ func (h Headline) Says(advice string) bool {
 }
 
 // Subject returns clauses as the subject of a message: as sentences, without the last full stop.
-func Subject(r *checker.Report, clauses []units.Text) string {
+func Subject(r *checker.Report, clauses []format.Text) string {
 	return strings.TrimSuffix(sentences(r, texts(clauses)...), ".")
 }
 
-func texts(clauses []units.Text) []string {
+func texts(clauses []format.Text) []string {
 	all := make([]string, len(clauses))
 	for k, clause := range clauses {
 		all[k] = clause.String()
@@ -188,7 +188,7 @@ func safeDetails(r *checker.Report, problems []Problem, faults string) []string 
 		return []string{fmt.Sprintf("%d of %d nodes answer no probes", down+unknown, nodes)}
 	}
 
-	return []string{units.Plural(nodes, "this is the only node", fmt.Sprintf("all %d nodes reach each other", nodes))}
+	return []string{format.Plural(nodes, "this is the only node", fmt.Sprintf("all %d nodes reach each other", nodes))}
 }
 
 // unreached counts the nodes that are unreachable, and those whose state is unknown.
@@ -221,7 +221,7 @@ func headlineWithoutStanding(r *checker.Report, problems []Problem) Headline {
 	case o != nil && len(o.Loses) == 0:
 		return headline(checker.NotSafe, "the cluster is about to split", consequence)
 	case o != nil:
-		return headline(checker.NotSafe, Names(o.Loses)+units.Plural(len(o.Loses), " is", " are")+" about to lose quorum", consequence)
+		return headline(checker.NotSafe, Names(o.Loses)+format.Plural(len(o.Loses), " is", " are")+" about to lose quorum", consequence)
 	case !r.Corosync.Fresh || !r.Quorum.Known:
 		reason := cmp.Or(r.Corosync.Reason, "Corosync there: "+r.Corosync.State)
 
@@ -247,7 +247,7 @@ func headlineWithoutStanding(r *checker.Report, problems []Problem) Headline {
 func hostsHeadline(r *checker.Report, problems []Problem) Headline {
 	down, unknown := unreached(r)
 	all := max(len(r.Cluster.Nodes)-1, 0)
-	answering := fmt.Sprintf("%d of %d %s", all-down-unknown, all, units.Plural(all, "host answers", "hosts answer"))
+	answering := fmt.Sprintf("%d of %d %s", all-down-unknown, all, format.Plural(all, "host answers", "hosts answer"))
 
 	switch {
 	case down > 0:

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
@@ -31,7 +31,7 @@ func NewLine(r *checker.Report, agentNow time.Time) Line {
 	case r.Schema > checker.SchemaVersion:
 		return UnknownLine("The agent is too new for this command")
 	case old.Outdated():
-		return UnknownLine("The agent hangs: its report is " + units.Round(old.Duration()) + " old")
+		return UnknownLine("The agent hangs: its report is " + format.Round(old.Duration()) + " old")
 	case old.Ahead():
 		return UnknownLine("The agent's report is dated in the future, so its age is unknown")
 	case !r.Clustered():
@@ -48,4 +48,4 @@ func NewLine(r *checker.Report, agentNow time.Time) Line {
 }
 
 // oneLine removes line breaks and control characters, which names may contain.
-func oneLine(text string) string { return strings.Join(strings.Fields(units.Plain(text)), " ") }
+func oneLine(text string) string { return strings.Join(strings.Fields(format.Plain(text)), " ") }

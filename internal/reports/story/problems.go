@@ -9,8 +9,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
-	"github.com/quorumwatch/quorumwatch/internal/reports/legacy"
 )
 
 // Problem is an incident, a noted fault, or a finding that belongs to none.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Sentence formats a clause as a sentence. It leaves the name of a node at its beginning as it is, even if that is a
@@ -75,7 +75,7 @@ func Countdown(u *checker.Until) string {
 func left(s checker.Seconds) string {
 	d := max(0, s.Duration())
 	if d >= 10*time.Second {
-		return units.Round(d.Truncate(time.Second))
+		return format.Round(d.Truncate(time.Second))
 	}
 
 	return fmt.Sprintf("%.1f s", d.Truncate(100*time.Millisecond).Seconds())

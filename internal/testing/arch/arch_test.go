@@ -179,10 +179,10 @@ func TestPlanted(t *testing.T) {
 	for want, pkgs := range map[string][]pkg{
 		"probe imports corosync;":                               plant("probe", module+"/corosync"),
 		"corosync/totem imports corosync;":                      plant("corosync/totem", module+"/corosync"),
-		"checker imports internal/config;":                      plant("checker", module+"/internal/config"),
+		"checker imports cmd/quorumwatch/config;":               plant("checker", module+"/cmd/quorumwatch/config"),
 		"alerts/pager imports alerts/webhook;":                  plant("alerts/pager", module+"/alerts/webhook"),
-		"internal/agent imports corosync/lab;":                  plant("internal/agent", module+"/corosync/lab"),
-		"internal/host imports internal/agent;":                 plant("internal/host", module+"/internal/agent"),
+		"cmd/quorumwatch/agent imports corosync/lab;":           plant("cmd/quorumwatch/agent", module+"/corosync/lab"),
+		"cmd/quorumwatch/host imports cmd/quorumwatch/agent;":   plant("cmd/quorumwatch/host", module+"/cmd/quorumwatch/agent"),
 		"cmd/quorumwatch imports internal/testing/tier;":        plant("cmd/quorumwatch", module+"/internal/testing/tier"),
 		"internal/base/table imports checker;":                  plant("internal/base/table", module+"/checker"),
 		"internal/util: not in the table":                       plant("internal/util"),
@@ -200,7 +200,7 @@ func TestPlanted(t *testing.T) {
 	good := slices.Concat(
 		plant("probe/udp", module+"/probe", "golang.org/x/sys/unix", "time"),
 		plant("alerts/webhook", module+"/alerts", "github.com/rs/zerolog", "net/http"),
-		plant("internal/agent", module+"/probe/udp", module+"/checker"),
+		plant("cmd/quorumwatch/agent", module+"/probe/udp", module+"/checker"),
 	)
 	if faults := slices.Concat(directions(good), forbiddenLibraries(good)); len(faults) > 0 {
 		t.Errorf("good imports: %q", faults)

@@ -32,14 +32,14 @@ var marks = []string{`"."`, `" "`, "\" `\""}
 // the texts of other programs into fields of the same names.
 var (
 	agentSide = []string{
-		"checker", "checker/incident", "checker/view", "checker/share", "checker/page", "checker/metrics", "checker/history",
+		"checker", "checker/incident", "checker/view", "checker/view/share", "checker/view/page", "checker/view/metrics", "checker/history",
 		"internal/reports/situation", "internal/reports/story", "internal/base/urgency", "cmd/quorumwatch",
 	}
-	agentSideTrees = []string{"alerts", "internal/ui", "internal/past"}
+	agentSideTrees = []string{"alerts", "internal/ui", "cmd/quorumwatch/archive"}
 )
 
 // TestNoSentenceIsTakenApart checks that nothing splits or searches a title or a similar text. A rewording would still
-// compile there, and silently change what the code does. Only internal/reports/legacy may, for older agents and stored files.
+// compile there, and silently change what the code does. Only checker/legacy may, for older agents and stored files.
 func TestNoSentenceIsTakenApart(t *testing.T) {
 	for _, p := range goList(t, "./...") {
 		inTree := func(tree string) bool { return strings.HasPrefix(p.name()+"/", tree+"/") }
@@ -55,7 +55,7 @@ func TestNoSentenceIsTakenApart(t *testing.T) {
 	}
 
 	// The search finds what it should in the one place where that is allowed.
-	if len(dissections(t, filepath.Join(root, "internal/reports/legacy/legacy.go"), nil)) == 0 {
+	if len(dissections(t, filepath.Join(root, "checker/legacy/legacy.go"), nil)) == 0 {
 		t.Error("found nothing in package legacy")
 	}
 }

@@ -35,54 +35,54 @@ func allowed() map[string][]string {
 		"probe/udp":        {"probe", "probe/route"},
 		"probe/simnet":     {"probe", "probe/size"},
 		"probe/echo":       {},
-		"probe/knock":      {},
+		"probe/tcpprobe":   {},
 
 		// Judgement: pure.
-		"checker/finding":  {"checker/incident", "checker/units"},
-		"checker/topology": {"checker/finding", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "proxmox", "probe/mesh"},
-		"checker/model":    {"checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace", "proxmox"},
-		"checker/margin":   {"checker/model", "checker/units", "corosync", "corosync/totem", "probe/trace"},
-		"checker/forecast": {"checker/model", "checker/units", "corosync/totem", "probe/trace"},
-		"checker/lint":     {"checker/finding", "checker/incident", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/nic", "probe/route", "proxmox"},
+		"checker/finding":       {"checker/incident", "internal/format"},
+		"checker/topology":      {"checker/finding", "internal/format", "corosync", "corosync/totem", "corosync/votequorum", "proxmox", "probe/mesh"},
+		"checker/risk/model":    {"internal/format", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace", "proxmox"},
+		"checker/risk/margin":   {"checker/risk/model", "internal/format", "corosync", "corosync/totem", "probe/trace"},
+		"checker/risk/forecast": {"checker/risk/model", "internal/format", "corosync/totem", "probe/trace"},
+		"checker/lint":          {"checker/finding", "checker/incident", "internal/format", "corosync", "corosync/totem", "corosync/votequorum", "probe/nic", "probe/route", "proxmox"},
 		"checker/whatif": {
-			"checker/finding", "checker/forecast", "checker/incident", "checker/lint", "checker/model", "checker/topology", "checker/units", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace", "proxmox",
+			"checker/finding", "checker/risk/forecast", "checker/incident", "checker/lint", "checker/risk/model", "checker/topology", "internal/format", "corosync", "corosync/totem", "corosync/votequorum", "probe/trace", "proxmox",
 		},
-		"checker/redact":   {"checker/units"},
-		"checker/explain":  {"checker/incident", "checker/redact", "checker/units", "corosync", "corosync/logs", "corosync/totem", "probe/trace", "proxmox"},
-		"checker/units":    {},
-		"checker/incident": {"checker/forecast", "checker/model", "checker/units", "corosync/totem"},
+		"checker/redact":   {"internal/format"},
+		"checker/explain":  {"checker/incident", "checker/redact", "internal/format", "corosync", "corosync/logs", "corosync/totem", "probe/trace", "proxmox"},
+		"internal/format":  {},
+		"checker/incident": {"checker/risk/forecast", "checker/risk/model", "internal/format", "corosync/totem"},
 		"checker": {
-			"checker/incident", "checker/finding", "checker/forecast", "checker/lint", "checker/margin", "checker/model", "checker/topology", "checker/units", "checker/whatif", "corosync",
-			"corosync/totem", "corosync/votequorum", "probe", "probe/counters", "probe/knock", "probe/mesh", "probe/route", "probe/size", "probe/stats", "proxmox",
+			"checker/incident", "checker/finding", "checker/risk/forecast", "checker/lint", "checker/risk/margin", "checker/risk/model", "checker/topology", "internal/format", "checker/whatif", "corosync",
+			"corosync/totem", "corosync/votequorum", "probe", "probe/counters", "probe/tcpprobe", "probe/mesh", "probe/route", "probe/size", "probe/stats", "proxmox",
 		},
 
 		// Views.
-		"checker/client":  {"checker"},
-		"checker/report":  {"checker", "checker/explain", "checker/units", "checker/view", "checker/whatif", "corosync/totem", "probe/trace", "proxmox"},
-		"checker/view":    {"checker", "checker/incident", "checker/units", "checker/whatif", "probe/mesh", "proxmox"},
-		"checker/chart":   {"checker", "checker/view", "checker/units"},
-		"checker/history": {"checker", "probe/stats"},
-		"checker/metrics": {"checker"},
-		"checker/page":    {"checker", "checker/chart", "checker/history", "checker/incident", "checker/units", "checker/view"},
-		"checker/share":   {"checker", "checker/history", "checker/incident", "checker/page", "checker/redact", "checker/units", "checker/view", "probe/counters", "probe/nic"},
-		"checker/web":     {"checker", "checker/history", "checker/page", "checker/report", "checker/share", "checker/units", "checker/view", "checker/whatif"},
-		"alerts":          {"checker", "checker/incident", "checker/units", "probe/mesh"},
-		"alerts/message":  {"alerts", "checker", "checker/incident", "checker/units"},
-		"alerts/remote":   {"checker/units"},
-		"alerts/*":        {"alerts", "alerts/message", "alerts/remote", "checker", "checker/incident", "checker/units"},
+		"checker/client":       {"checker"},
+		"checker/view/text":    {"checker", "checker/explain", "internal/format", "checker/view", "checker/whatif", "corosync/totem", "probe/trace", "proxmox"},
+		"checker/view":         {"checker", "checker/incident", "internal/format", "checker/whatif", "probe/mesh", "proxmox"},
+		"checker/view/chart":   {"checker", "checker/view", "internal/format"},
+		"checker/history":      {"checker", "probe/stats"},
+		"checker/view/metrics": {"checker"},
+		"checker/view/page":    {"checker", "checker/view/chart", "checker/history", "checker/incident", "internal/format", "checker/view"},
+		"checker/view/share":   {"checker", "checker/history", "checker/incident", "checker/view/page", "checker/redact", "internal/format", "checker/view", "probe/counters", "probe/nic"},
+		"checker/view/web":     {"checker", "checker/history", "checker/view/page", "checker/view/text", "checker/view/share", "internal/format", "checker/view", "checker/whatif"},
+		"alerts":               {"checker", "checker/incident", "internal/format", "probe/mesh"},
+		"alerts/message":       {"alerts", "checker", "checker/incident", "internal/format"},
+		"internal/remote":      {"internal/format"},
+		"alerts/*":             {"alerts", "alerts/message", "internal/remote", "checker", "checker/incident", "internal/format"},
 
 		"cmd/quorumwatch": {"*"},
 
 		// The laboratory. Agents and proofs compare reports with Corosync. The product does not import the laboratory.
-		"corosync/lab":          {"corosync", "corosync/lab/impair", "corosync/logs"},
-		"corosync/lab/impair":   {},
-		"corosync/lab/scenario": {"corosync/lab", "corosync/lab/impair"},
-		"corosync/lab/agents":   {"checker", "corosync/lab", "corosync/lab/scenario"},
-		"corosync/lab/proof":    {}, // tests only
-		"cmd/quorumlab":         {"checker", "corosync/lab", "corosync/lab/*", "corosync/logs"},
+		"corosync/lab":           {"corosync", "corosync/lab/impair", "corosync/logs"},
+		"corosync/lab/impair":    {},
+		"corosync/lab/scenario":  {"corosync/lab", "corosync/lab/impair"},
+		"cmd/quorumlab/agents":   {"checker", "corosync/lab", "corosync/lab/scenario"},
+		"internal/testing/proof": {}, // tests only
+		"cmd/quorumlab":          {"checker", "corosync/lab", "corosync/lab/*", "corosync/logs"},
 
 		// Test doubles.
-		"checker/checkertest":   {"checker", "checker/incident", "checker/model", "checker/units", "checker/whatif", "corosync/votequorum"},
+		"checker/checkertest":   {"checker", "checker/incident", "checker/risk/model", "internal/format", "checker/whatif", "corosync/votequorum"},
 		"corosync/corosynctest": {"corosync", "corosync/ctl"},
 		"proxmox/proxmoxtest":   {"proxmox", "proxmox/*"},
 	}
@@ -109,7 +109,7 @@ func groups() map[string][]string {
 // belowBase returns the only public packages that the group base may import. Package checker imports base, so all of
 // them lie below checker.
 func belowBase() []string {
-	return []string{"checker/incident", "checker/units", "corosync", "probe/nic", "proxmox"}
+	return []string{"checker/incident", "internal/format", "corosync", "probe/nic", "proxmox"}
 }
 
 // testSupport returns the public packages that only tests and the laboratory's program may import.
@@ -120,7 +120,7 @@ func testSupport() []string {
 // never returns imports that the groups would allow, but that are faults.
 func never() map[string][]string {
 	return map[string][]string{
-		"internal/agent": {"internal/agent/demo", "internal/inputs/measure", "internal/preflight/rehearse"}, // No request may start a load.
+		"cmd/quorumwatch/agent": {"cmd/quorumwatch/demo", "cmd/quorumwatch/measure", "checker/preflight/rehearse"}, // No request may start a load.
 	}
 }
 
@@ -129,40 +129,40 @@ func never() map[string][]string {
 func allowedLibraries() map[string][]string {
 	return map[string][]string{
 		"os/exec": {
-			"corosync/ctl", "corosync/lab", "internal/preflight/rehearse",
+			"corosync/ctl", "corosync/lab", "checker/preflight/rehearse",
 			"alerts/alertstest", "internal/testing/browser", "internal/testing/runner", "internal/testing/storetest",
 		},
-		"golang.org/x/sys/unix": {"internal/base/kernelclock", "internal/base/netdev", "internal/host/handshake", "probe/nic/kernel", "probe/udp", "corosync/lab", "corosync/lab/*"},
-		"golang.org/x/crypto":   {"internal/hub/store"},
-		"golang.org/x/net":      {"probe/echo", "probe/udp", "alerts/*", "internal/agent"},
-		"golang.org/x/oauth2":   {"internal/hub"},
-		"golang.org/x/sync":     {"internal/agent", "internal/agent/demo", "corosync/lab", "corosync/lab/*"},
+		"golang.org/x/sys/unix": {"internal/base/kernelclock", "probe/nic/netdev", "probe/tcpprobe/handshake", "probe/nic/kernel", "probe/udp", "corosync/lab", "corosync/lab/*"},
+		"golang.org/x/crypto":   {"cmd/quorumwatch/hub/store"},
+		"golang.org/x/net":      {"probe/echo", "probe/udp", "alerts/*", "cmd/quorumwatch/agent"},
+		"golang.org/x/oauth2":   {"cmd/quorumwatch/hub"},
+		"golang.org/x/sync":     {"cmd/quorumwatch/agent", "cmd/quorumwatch/demo", "corosync/lab", "corosync/lab/*"},
 		"golang.org/x/term":     {"cmd/quorumwatch"},
-		"golang.org/x/text":     {"cmd/quorumwatch", "internal/inputs/logfiles"},
+		"golang.org/x/text":     {"cmd/quorumwatch", "checker/explain/logfiles"},
 
-		"github.com/coreos/go-oidc":              {"internal/hub"},
-		"github.com/coreos/go-systemd":           {"internal/agent"},
-		"github.com/fsnotify/fsnotify":           {"internal/host"},
+		"github.com/coreos/go-oidc":              {"cmd/quorumwatch/hub"},
+		"github.com/coreos/go-systemd":           {"cmd/quorumwatch/agent"},
+		"github.com/fsnotify/fsnotify":           {"cmd/quorumwatch/host"},
 		"github.com/google/go-cmp":               {"internal/testing/golden"},
-		"github.com/jackc/pgx":                   {"internal/hub/store"},
-		"github.com/klauspost/compress":          {"internal/inputs/logfiles"},
-		"github.com/landlock-lsm/go-landlock":    {"internal/host"},
+		"github.com/jackc/pgx":                   {"cmd/quorumwatch/hub/store"},
+		"github.com/klauspost/compress":          {"checker/explain/logfiles"},
+		"github.com/landlock-lsm/go-landlock":    {"cmd/quorumwatch/host"},
 		"github.com/luthermonson/go-proxmox":     {"proxmox/api"},
 		"github.com/mattn/go-isatty":             {"cmd/quorumwatch"},
-		"github.com/oschwald/maxminddb-golang":   {"internal/hub"},
-		"github.com/prometheus/client_golang":    {"checker/metrics", "internal/agent"},
-		"github.com/prometheus/exporter-toolkit": {"internal/agent/server"},
+		"github.com/oschwald/maxminddb-golang":   {"cmd/quorumwatch/hub"},
+		"github.com/prometheus/client_golang":    {"checker/view/metrics", "cmd/quorumwatch/agent"},
+		"github.com/prometheus/exporter-toolkit": {"cmd/quorumwatch/server"},
 		"github.com/rogpeppe/go-internal/diff":   {"cmd/quorumwatch"},
-		"github.com/rs/zerolog":                  {"alerts", "alerts/*", "internal/agent", "internal/agent/*", "internal/config", "internal/hub", "internal/past", "cmd/quorumwatch"},
+		"github.com/rs/zerolog":                  {"alerts", "alerts/*", "cmd/quorumwatch/agent", "cmd/quorumwatch/agent/*", "cmd/quorumwatch/config", "cmd/quorumwatch/hub", "cmd/quorumwatch/archive", "cmd/quorumwatch"},
 		"github.com/spf13/cobra":                 {"cmd/quorumwatch", "cmd/quorumlab"},
-		"github.com/spf13/pflag":                 {"internal/config", "cmd/quorumwatch"},
-		"github.com/spf13/viper":                 {"internal/config"},
-		"github.com/ulikunitz/xz":                {"internal/inputs/logfiles"},
-		"github.com/vishvananda/netlink":         {"corosync/lab", "corosync/lab/*", "internal/base/netdev", "probe/nic/kernel", "probe/udp"},
+		"github.com/spf13/pflag":                 {"cmd/quorumwatch/config", "cmd/quorumwatch"},
+		"github.com/spf13/viper":                 {"cmd/quorumwatch/config"},
+		"github.com/ulikunitz/xz":                {"checker/explain/logfiles"},
+		"github.com/vishvananda/netlink":         {"corosync/lab", "corosync/lab/*", "probe/nic/netdev", "probe/nic/kernel", "probe/udp"},
 		"github.com/wneessen/go-mail":            {"alerts/smtp"},
 		"go.etcd.io/bbolt":                       {"checker/history"},
-		"gopkg.in/yaml.v3":                       {"internal/config", "internal/agent/server", "cmd/quorumwatch", "corosync/lab/scenario", "internal/testing/scenario"},
-		"modernc.org/sqlite":                     {"internal/hub/store"},
+		"gopkg.in/yaml.v3":                       {"cmd/quorumwatch/config", "cmd/quorumwatch/server", "cmd/quorumwatch", "corosync/lab/scenario", "internal/testing/scenario"},
+		"modernc.org/sqlite":                     {"cmd/quorumwatch/hub/store"},
 	}
 }
 

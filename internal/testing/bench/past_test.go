@@ -16,7 +16,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
-	"github.com/quorumwatch/quorumwatch/internal/host/statedir"
+	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -82,7 +82,7 @@ func pathPoint(length time.Duration) history.Point {
 func writeIncidents(dir string, now time.Time) error {
 	const count = 1000
 
-	text, err := os.ReadFile("../../past/testdata/format1/incidents/20261118T140110.000Z-3,4.json")
+	text, err := os.ReadFile("../../../cmd/quorumwatch/archive/testdata/format1/incidents/20261118T140110.000Z-3,4.json")
 	if err != nil {
 		return err
 	}

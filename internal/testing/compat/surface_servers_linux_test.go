@@ -16,8 +16,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
-	"github.com/quorumwatch/quorumwatch/checker/metrics"
-	"github.com/quorumwatch/quorumwatch/checker/share"
+	"github.com/quorumwatch/quorumwatch/checker/view/metrics"
+	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
 
@@ -138,7 +138,7 @@ func (s *surface) addRoutes(name, url string) {
 // serverSources returns the files in which routes are registered.
 func serverSources(t *testing.T) []string {
 	var files []string
-	for _, dir := range []string{"checker/web", "internal/agent", "internal/hub"} {
+	for _, dir := range []string{"checker/view/web", "cmd/quorumwatch/agent", "cmd/quorumwatch/hub"} {
 		all, err := filepath.Glob(filepath.Join(root, dir, "*.go"))
 		if err != nil {
 			t.Fatal(err)

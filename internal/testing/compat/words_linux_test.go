@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
-	"github.com/quorumwatch/quorumwatch/checker/share"
+	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Warning returns the first notification about a cut between two sites. It is alertstest.Firing, which has only the
@@ -24,14 +24,14 @@ func Warning() alerts.Notification {
 	n := alertstest.Firing()
 
 	i := &n.Incident
-	i.Title = units.TextOf(fault + "; " + outcome)
-	i.Fault = incident.Fault{Text: units.TextOf(fault)}
-	i.Effects = []incident.Effect{{Kind: incident.EffectOutcome, Text: units.TextOf(outcome)}}
-	i.Advice = units.TextOf(advice)
+	i.Title = format.TextOf(fault + "; " + outcome)
+	i.Fault = incident.Fault{Text: format.TextOf(fault)}
+	i.Effects = []incident.Effect{{Kind: incident.EffectOutcome, Text: format.TextOf(outcome)}}
+	i.Advice = format.TextOf(advice)
 
 	n.Report.Standing = &checker.Standing{
 		State: checker.NotSafe, Ground: checker.GroundSplit, Incident: i.Key, Advice: i.Advice,
-		Summary: []units.Text{units.TextOf("site north lost contact with site south"), units.TextOf("site north will keep quorum")},
+		Summary: []format.Text{format.TextOf("site north lost contact with site south"), format.TextOf("site north will keep quorum")},
 	}
 	n.Report.Outcome.ResetCost.In = &checker.Until{
 		Earliest: checker.Seconds(61 * time.Second), Likely: checker.Seconds(64 * time.Second), Latest: checker.Seconds(67 * time.Second),

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/netdev"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
+	"github.com/quorumwatch/quorumwatch/probe/nic/netdev"
 )
 
 // The machine begins the lines that are meant for TestMachine with these words.

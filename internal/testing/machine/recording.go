@@ -13,8 +13,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/netdev"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
+	"github.com/quorumwatch/quorumwatch/probe/nic/netdev"
 )
 
 //go:embed testdata/*.jsonl

@@ -23,10 +23,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
-	"github.com/quorumwatch/quorumwatch/internal/agent"
-	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"

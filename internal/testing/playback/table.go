@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -40,10 +40,10 @@ func (c Case) Table(played Result, texts bool) string {
 
 	var b strings.Builder
 	line := func(at, left, right string) {
-		fmt.Fprintln(&b, strings.TrimRight(fmt.Sprintf("%-8s  %-*s  %s", at, columnWidth, units.Plain(left), units.Plain(right)), " "))
+		fmt.Fprintln(&b, strings.TrimRight(fmt.Sprintf("%-8s  %-*s  %s", at, columnWidth, format.Plain(left), format.Plain(right)), " "))
 	}
 
-	fmt.Fprintf(&b, "%s\n\n", units.Plain(fmt.Sprintf("incident %s on host-%d: %s", incident.Key, c.File.Node, incident.Title)))
+	fmt.Fprintf(&b, "%s\n\n", format.Plain(fmt.Sprintf("incident %s on host-%d: %s", incident.Key, c.File.Node, incident.Title)))
 	line("UTC", "RECORDED by "+c.File.Versions["quorumwatch"], "PLAYED to this build")
 	for _, r := range rows {
 		at := r.at.UTC().Format(time.TimeOnly)
@@ -83,7 +83,7 @@ func (r Result) Worst() (worst checker.Severity) {
 }
 
 func (r Result) sum() string {
-	return fmt.Sprintf("%s, worst %v; %s", units.Count(len(r.Messages), "message"), r.Worst(), units.Count(len(r.TokenLosses), "lost token"))
+	return fmt.Sprintf("%s, worst %v; %s", format.Count(len(r.Messages), "message"), r.Worst(), format.Count(len(r.TokenLosses), "lost token"))
 }
 
 func rowsOf(r Result, column int, texts bool) (rows []row) {

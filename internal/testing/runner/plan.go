@@ -30,11 +30,11 @@ type stage struct {
 
 // The packages that have a stage of their own.
 const (
-	agent   = module + "/internal/agent"
+	agent   = module + "/cmd/quorumwatch/agent"
 	compat  = module + "/internal/testing/compat"
 	courses = module + "/internal/testing/scenario"
 	machine = module + "/internal/testing/machine"
-	proof   = module + "/corosync/lab/proof"
+	proof   = module + "/internal/testing/proof"
 )
 
 // testPlan is make test. Only one package can have the laboratory at a time.
@@ -153,7 +153,7 @@ func raceStage(packages []string) stage {
 	race := flags("-race -cpu 1 -short -count=1 -timeout 30m")
 
 	// The model would take 50 times as long. It is pure, so it is left as it is; so are password hashes.
-	for _, model := range strings.Fields("corosync/totem checker/incident checker/model checker/margin checker/forecast checker/whatif") {
+	for _, model := range strings.Fields("corosync/totem checker/incident checker/risk/model checker/risk/margin checker/risk/forecast checker/whatif") {
 		race = append(race, "-gcflags="+module+"/"+model+"=-race=false")
 	}
 	race = append(race, "-gcflags=golang.org/x/crypto/...=-race=false")

@@ -11,11 +11,11 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/web"
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/preflight"
-	"github.com/quorumwatch/quorumwatch/internal/ui/top"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
 )
 
 // This file compares the views of one moment with each other.
@@ -56,19 +56,19 @@ func (v *views) show(r *checker.Report) shown {
 	v.report = r
 	page := httptest.NewRecorder()
 	v.page.ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/part/now", nil))
-	text := func(markup string) string { return plain(html.UnescapeString(tag.ReplaceAllString(markup, ""))) }
+	content := func(markup string) string { return plain(html.UnescapeString(tag.ReplaceAllString(markup, ""))) }
 
 	// A Builder does not fail.
 	var screen, nagios, checkmk strings.Builder
 	_ = top.Print(&screen, r, wide)
-	_, _ = report.Status(&checkmk, r, r.At, true)
-	exit, _ := report.Status(&nagios, r, r.At, false)
+	_, _ = text.Status(&checkmk, r, r.At, true)
+	exit, _ := text.Status(&nagios, r, r.At, false)
 
 	s := shown{exit: exit, texts: map[string]string{
-		"the page": text(page.Body.String()), "top": plain(screen.String()), "Nagios": plain(nagios.String()), "Checkmk": plain(checkmk.String()),
+		"the page": content(page.Body.String()), "top": plain(screen.String()), "Nagios": plain(nagios.String()), "Checkmk": plain(checkmk.String()),
 	}}
 	if m := heading.FindStringSubmatch(page.Body.String()); m != nil {
-		s.headline = text(m[1])
+		s.headline = content(m[1])
 	}
 	return s
 }

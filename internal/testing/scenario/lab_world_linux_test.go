@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumlab/agents"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
-	"github.com/quorumwatch/quorumwatch/corosync/lab/agents"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 	labscenario "github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"

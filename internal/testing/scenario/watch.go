@@ -3,7 +3,7 @@ package scenario
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/preflight"
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
 )
 
 // Watch lets another package play a course of its own under the rules of Play that hold at every moment.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
-	"github.com/quorumwatch/quorumwatch/internal/ui/top"
 )
 
 // direct lets a test act while a case is played. until plays it up to a time.

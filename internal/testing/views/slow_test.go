@@ -12,11 +12,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/units"
-	"github.com/quorumwatch/quorumwatch/checker/web"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/present"
+	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
@@ -33,7 +33,7 @@ func withNotedLoss(tolerated bool) (*checker.Report, checker.NodeRef) {
 	node := r.Cluster.Nodes[2].NodeRef
 
 	where := incident.Target{Kind: incident.TargetNetwork, Nodes: []checker.NodeRef{node}, Link: 0}
-	text := units.TextOf("the network of " + node.Name + " " + lossText)
+	text := format.TextOf("the network of " + node.Name + " " + lossText)
 	r.Noted = []checker.Incident{{
 		Key: "3@0", Title: text, Cause: incident.Loss, Severity: checker.Info, Tolerated: tolerated,
 		Since: r.At.Add(-time.Hour), Warned: r.At.Add(-time.Minute),
@@ -41,7 +41,7 @@ func withNotedLoss(tolerated bool) (*checker.Report, checker.NodeRef) {
 		Fault:       incident.Fault{Where: where, Text: text},
 		Line:        &incident.Line{Loss: incident.Count{Lost: 150, Sent: 10000}},
 		Instruction: incident.Instruction{Action: incident.ActionStopLoss, Target: where},
-		Advice:      units.TextOf("find " + repairText),
+		Advice:      format.TextOf("find " + repairText),
 	}}
 
 	return r, node
@@ -59,16 +59,16 @@ func frontPage(r *checker.Report) string {
 func TestToleratedFault(t *testing.T) {
 	r, node := withNotedLoss(true)
 
-	var nagios, text bytes.Buffer
-	if status, err := report.Status(&nagios, r, r.At, false); status != whatif.Good || err != nil {
+	var nagios, content bytes.Buffer
+	if status, err := text.Status(&nagios, r, r.At, false); status != whatif.Good || err != nil {
 		t.Errorf("the plug-in answers %v, %v", status, err)
 	}
-	if err := report.Text(&text, r); err != nil {
+	if err := text.Text(&content, r); err != nil {
 		t.Fatal(err)
 	}
 
 	for name, shown := range map[string]string{
-		"page": frontPage(r), "banner": story.NewLine(r, r.At).Text, "plug-in": nagios.String(), "text": text.String(),
+		"page": frontPage(r), "banner": story.NewLine(r, r.At).Text, "plug-in": nagios.String(), "text": content.String(),
 	} {
 		shown = strings.Join(strings.Fields(shown), " ")
 		for _, want := range []string{"Safe. The network of " + node.Name + " " + lossText, repairText, "has not ended"} {

@@ -18,17 +18,17 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/history"
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/share"
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/checker/view/share"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/preflight"
-	"github.com/quorumwatch/quorumwatch/internal/reports/client"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/internal/testing/caps"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
-	"github.com/quorumwatch/quorumwatch/internal/ui/top"
 )
 
 const (
@@ -91,7 +91,7 @@ func (a answering) RoundTrip(*http.Request) (*http.Response, error) {
 
 // fetch returns a report as a command gets it from an agent.
 func fetch(t *testing.T, r *checker.Report) (*checker.Report, error) {
-	agent, err := client.NewThrough("localhost", &http.Client{Transport: answering(encode(t, r))})
+	agent, err := agentapi.NewThrough("localhost", &http.Client{Transport: answering(encode(t, r))})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,12 +118,12 @@ func look(t *testing.T, name string, draw func() error) {
 // showInTerminal draws what the commands make of a report.
 func showInTerminal(t *testing.T, name string, r *checker.Report) {
 	look(t, name+": status", func() error { return top.Print(io.Discard, r, 100) })
-	look(t, name+": text", func() error { return report.Text(io.Discard, r) })
+	look(t, name+": text", func() error { return text.Text(io.Discard, r) })
 
 	look(t, name+": one line", func() error {
 		story.NewLine(r, r.At)
 		overview.Instruction(r)
-		if _, err := report.Status(io.Discard, r, r.At, false); err != nil {
+		if _, err := text.Status(io.Discard, r, r.At, false); err != nil {
 			return err
 		}
 

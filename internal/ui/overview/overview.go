@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/units"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
@@ -134,7 +134,7 @@ func rowOfCluster(c Cluster) Row {
 
 	slices.Sort(names)
 	if names = slices.Compact(names); len(names) > 1 {
-		row.Why = "its agents belong to different clusters: " + units.List(names) + "; " + row.Why
+		row.Why = "its agents belong to different clusters: " + format.List(names) + "; " + row.Why
 		row.atLeastUnknown()
 	}
 
@@ -163,7 +163,7 @@ func rowOf(reply Reply) Row {
 	case r.Schema > checker.SchemaVersion:
 		row.Why = fmt.Sprintf("its agent is too new for this command: the report has schema %d", r.Schema)
 	case old.Outdated():
-		row.Why = "the agent hangs: its report is " + units.Round(old.Duration()) + " old"
+		row.Why = "the agent hangs: its report is " + format.Round(old.Duration()) + " old"
 	case old.Ahead():
 		row.Why = "the agent's report is dated in the future, so its age is unknown"
 	default:
@@ -177,7 +177,7 @@ func rowOf(reply Reply) Row {
 func (row *Row) read(r *checker.Report, now time.Time) {
 	problems, _ := story.Problems(r)
 	h := story.NewHeadline(r, problems)
-	status, _ := report.Status(io.Discard, r, now, false) // Writing cannot fail.
+	status, _ := text.Status(io.Discard, r, now, false) // Writing cannot fail.
 	row.Status = int(status)
 
 	row.Next = Instruction(r)
@@ -300,13 +300,13 @@ func (row *Row) needsAttention() bool {
 // headline says in a sentence where to look first.
 func (o *Overview) headline() string {
 	worst := &o.Clusters[0]
-	all := units.Plural(len(o.Clusters), worst.Name+" is safe", fmt.Sprintf("All %d clusters are safe", len(o.Clusters)))
+	all := format.Plural(len(o.Clusters), worst.Name+" is safe", fmt.Sprintf("All %d clusters are safe", len(o.Clusters)))
 
 	switch {
 	case !worst.needsAttention():
 		return all + "."
 	case worst.State == checker.Safe:
-		return fmt.Sprintf("%s, but %s needs attention.", all, units.Plural(len(o.Clusters), "it", worst.Name))
+		return fmt.Sprintf("%s, but %s needs attention.", all, format.Plural(len(o.Clusters), "it", worst.Name))
 	}
 
 	return fmt.Sprintf("Look at %s first: %s.", worst.Name, worst.Why)

@@ -7,11 +7,11 @@ import (
 	"unicode/utf8"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/report"
-	"github.com/quorumwatch/quorumwatch/checker/units"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/usertext"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/internal/reports/plugin"
 )
 
@@ -20,7 +20,7 @@ import (
 func (o *Overview) WriteText(w io.Writer, columns int, clip bool) error {
 	const leastWhy = 20
 
-	out := report.Sheet{Columns: columns}
+	out := text.Sheet{Columns: columns}
 	worst := &o.Clusters[0]
 
 	state := strings.ToUpper(worst.word())
@@ -36,7 +36,7 @@ func (o *Overview) WriteText(w io.Writer, columns int, clip bool) error {
 		left := fmt.Sprintf("%s %-*s  %-10s  %5s  %6s  ", sign, names, oneLine(name), state, votes, margin)
 		why = oneLine(why)
 		if clip {
-			why = units.Clip(why, max(leastWhy, columns-utf8.RuneCountInString(left)))
+			why = format.Clip(why, max(leastWhy, columns-utf8.RuneCountInString(left)))
 		}
 		out.Line("%s%s", left, why)
 	}
@@ -54,7 +54,7 @@ func (o *Overview) WriteText(w io.Writer, columns int, clip bool) error {
 		if worst.Next != "" {
 			out.Wrap("Next:", labels, worst.Next)
 		}
-		out.Line("Details: quorumwatch status --agent %s", usertext.ShellWord(worst.Agent))
+		out.Line("Details: quorumwatch status --agent %s", input.ShellWord(worst.Agent))
 	}
 
 	_, err := out.WriteTo(w)

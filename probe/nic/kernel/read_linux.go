@@ -8,8 +8,8 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/quorumwatch/quorumwatch/internal/base/kernelclock"
-	"github.com/quorumwatch/quorumwatch/internal/base/netdev"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
+	"github.com/quorumwatch/quorumwatch/probe/nic/netdev"
 	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 

@@ -9,7 +9,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/quorumwatch/quorumwatch/internal/past/feedback"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 	"github.com/quorumwatch/quorumwatch/internal/testing/playback"
 )
 

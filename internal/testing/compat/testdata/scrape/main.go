@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/metrics"
+	"github.com/quorumwatch/quorumwatch/checker/view/metrics"
 )
 
 func main() {

@@ -1,0 +1,323 @@
+package evidence
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/legacy"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// Title returns what was wrong in an incident, without its consequences.
+func Title(i *checker.Incident) string {
+	told := legacy.Incident(*i, nil)
+	if !i.Ended.IsZero() && !told.Fault.Past.IsZero() {
+		told.Fault.Text = told.Fault.Past
+	}
+	return view.Incident(&told).Title
+}
+
+// leastScattered is the number of packets lost between outages that deserves a sentence.
+const leastScattered = 3
+
+// Lossy reports whether a direction lost more than a stray packet between its outages.
+func (t Total) Lossy() bool { return t.Scattered() >= leastScattered }
+
+// Headline says in one sentence what happened.
+func (s *Sheet) Headline() string {
+	if len(s.Pairs) == 0 {
+		return Title(s.Incident) + "."
+	}
+
+	p := &s.Pairs[0]
+	f := p.Figures()
+	a, b := p.From.Address, p.To.Address
+	cause := incident.Unknown
+	if s.Incident != nil {
+		cause = s.Incident.Cause
+	}
+
+	switch {
+	case cause == incident.MTU && p.Large != nil:
+		return fmt.Sprintf("The path between %s and %s dropped UDP packets with more than %d bytes of data.", a, b, p.Large.Passes)
+	case cause == incident.Flows && p.Flows != nil:
+		return fmt.Sprintf("The path from %s to %s lost packets from %d of %d source ports.", a, b, p.Flows.Faulty, p.Flows.Of)
+	case cause.Own() || cause == incident.Delay && len(f.Stops) == 0:
+		return Title(s.Incident) + "."
+	}
+
+	loss := p.lossClause(&f)
+	switch {
+	case loss != "" && len(f.Stops) > 0:
+		return fmt.Sprintf("%s. %s outside of that time.", outages(&f), loss)
+	case loss != "":
+		return loss + "."
+	case len(f.Stops) > 0:
+		return p.stopSentence(&f)
+	case s.Incident != nil:
+		return Title(s.Incident) + "."
+	case f.Out.Sent+f.Back.Sent == 0:
+		return fmt.Sprintf("Nothing was measured between %s and %s in this period.", a, b)
+	}
+	return fmt.Sprintf("The path between %s and %s lost %s.", a, b, format.Count(f.Out.Lost+f.Back.Lost+f.Undirected, "packet"))
+}
+
+// lossClause describes the loss between the outages. It is empty if there was none to speak of.
+func (p *Pair) lossClause(f *Figures) string {
+	a, b := p.From.Address, p.To.Address
+	out, back := format.Percent(f.Out.Loss()), format.Percent(f.Back.Loss())
+
+	switch {
+	case f.Undirected >= leastScattered:
+		all := format.Percent(float64(f.Out.Lost+f.Back.Lost+f.Undirected) / float64(max(f.Out.Sent, 1)))
+		return fmt.Sprintf("The path between %s and %s lost %s of the probes or their replies", a, b, all)
+	case f.Out.Lossy() && f.Back.Lossy():
+		return fmt.Sprintf("The path lost %s of the packets from %s to %s and %s on the way back", out, a, b, back)
+	case f.Out.Lossy():
+		return fmt.Sprintf("The path lost %s of the packets from %s to %s", out, a, b)
+	case f.Back.Lossy():
+		return fmt.Sprintf("The path lost %s of the packets from %s to %s", back, b, a)
+	}
+	return ""
+}
+
+// outages counts the outages, and gives their length.
+func outages(f *Figures) string {
+	switch {
+	case len(f.Stops) > 1:
+		return fmt.Sprintf("%d outages, %s in all", len(f.Stops), Length(f.Stopped()))
+	case f.Stops[0].Continues:
+		return "An outage of at least " + Length(f.Stopped())
+	}
+	return "An outage of " + Length(f.Stopped())
+}
+
+// stopSentence describes outages without other loss.
+func (p *Pair) stopSentence(f *Figures) string {
+	first := f.Stops[0]
+	alike := !slices.ContainsFunc(f.Stops, func(s Stop) bool { return s.Direction != first.Direction || s.Presumed })
+
+	where := fmt.Sprintf("between %s and %s", p.From.Address, p.To.Address)
+	switch {
+	case alike && first.Direction == checker.DirectionForward:
+		where = fmt.Sprintf("from %s to %s", p.From.Address, p.To.Address)
+	case alike && first.Direction == checker.DirectionBackward:
+		where = fmt.Sprintf("from %s to %s", p.To.Address, p.From.Address)
+	}
+
+	switch {
+	case len(f.Stops) > 1:
+		return fmt.Sprintf("The path %s stopped %s, for %s in all.", where, Times(len(f.Stops)), Length(f.Stopped()))
+	case first.Continues:
+		return fmt.Sprintf("The path %s stopped, for at least %s.", where, Length(f.Stopped()))
+	}
+	return fmt.Sprintf("The path %s stopped for %s.", where, Length(f.Stopped()))
+}
+
+// Lead adds the period, the direction and the route to the Headline.
+func (s *Sheet) Lead() string {
+	if len(s.Pairs) == 0 {
+		return s.leadWithoutPairs()
+	}
+
+	p := &s.Pairs[0]
+	f := p.Figures()
+	if f.Out.Sent+f.Back.Sent == 0 {
+		return "No packets of this period are recorded yet."
+	}
+
+	period := Period(f.From, f.To)
+	var sentences []string
+	oneWay := f.Out.Lossy() != f.Back.Lossy()
+	switch {
+	case p.Coarse:
+		sentences = append(sentences, fmt.Sprintf("The figures cover the time %s UTC.", period))
+	case p.lost() == 0:
+		sentences = append(sentences, fmt.Sprintf("No small packet was lost %s UTC.", period))
+	case oneWay && len(f.Stops) > 0:
+		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, between the outages in this direction only.", period))
+	case oneWay:
+		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, in this direction only.", period))
+	default:
+		sentences = append(sentences, fmt.Sprintf("Packets were lost %s UTC.", period))
+	}
+
+	if len(f.Stops) > 0 && p.lossClause(&f) != "" {
+		outages := format.Plural(len(f.Stops), "outage", "outages")
+		length := Length(f.Stopped())
+		if slices.ContainsFunc(f.Stops, func(x Stop) bool { return x.Continues }) {
+			length = "at least " + length
+		}
+		sentences = append(sentences, fmt.Sprintf("The %s lasted %s.", outages, length))
+	}
+	sentences = append(sentences, p.routeSentence(), s.hostSentence(p))
+	return strings.Join(strings.Fields(strings.Join(sentences, " ")), " ")
+}
+
+// leadWithoutPairs says when an incident happened, and why its sheet has no packets.
+func (s *Sheet) leadWithoutPairs() string {
+	i := s.Incident
+	why := "The agent has no record of packets for it."
+	switch {
+	case i.Traits().Condition:
+		why = "It did not concern the paths between the nodes, and only those are recorded packet by packet."
+	case i.Cause.Own() || i.Place.Host:
+		why = "The fault lay in a host, so there is nothing to show to a provider."
+	}
+	return fmt.Sprintf("It showed %s UTC. %s", Period(i.Since, i.Since.Add(faulttime.Lasted(i))), why)
+}
+
+// routeSentence says how the route during the fault differed. It is empty if it did not, or if that is unknown.
+func (p *Pair) routeSentence() string {
+	if p.During == nil || p.Before == nil {
+		return ""
+	}
+
+	if n := p.NewRouters(); n > 0 {
+		return fmt.Sprintf("Meanwhile the route had %s.", format.Count(n, "new router"))
+	}
+	if hops := p.During.Hops; !p.During.Reached && p.Before.Reached && len(hops) > 0 {
+		return fmt.Sprintf("Meanwhile the last hop that answered was %s.", hops[len(hops)-1].Address)
+	}
+	return ""
+}
+
+// hostSentence warns that a host failed, because that loses packets through no fault of the network.
+func (s *Sheet) hostSentence(p *Pair) string {
+	if s.Incident == nil {
+		return ""
+	}
+
+	for _, r := range s.Incident.Resets {
+		for _, e := range []End{p.From, p.To} {
+			if r.Node != e.Node.ID || !r.WentDown() {
+				continue
+			}
+
+			when := "during the incident"
+			if !r.At.IsZero() {
+				when = "at " + r.At.UTC().Format(time.TimeOnly)
+			}
+			return fmt.Sprintf("The host %s went down %s, so later losses say nothing about the network.", e.Address, when)
+		}
+	}
+
+	if cause := s.Incident.Cause; cause == incident.Stall || cause == incident.Interface {
+		return "The fault of the host may explain these losses."
+	}
+	return ""
+}
+
+// Method says how the figures were measured, and what limits them.
+func (s *Sheet) Method() string {
+	p := &s.Pairs[0]
+	f := p.Figures()
+	rate := format.Number(float64(time.Second) / float64(p.Slot))
+
+	text := fmt.Sprintf("Each end sent %s numbered UDP packets a second to port %d, and the other end counted them.", rate, s.Port)
+	if p.Coarse || p.Reflector {
+		text = fmt.Sprintf("%s sent numbered UDP packets to port %d, and the other end numbered its replies.", p.From.Address, s.Port)
+	}
+	if p.Coarse {
+		text += " The list has the outages of incidents and of the last hour."
+	}
+	text += fmt.Sprintf(" An outage is %s or more without a packet.", Length(leastOutage))
+	text += fmt.Sprintf(" Times are by the clock of %s, to %s.", s.Node.Name, Length(2*p.Slot.Duration()))
+
+	if slices.ContainsFunc(f.Stops, func(x Stop) bool { return x.Presumed || x.Direction == checker.DirectionUnknown }) {
+		text += " Where a direction is unknown, packets without a reply count as lost."
+	}
+	if n := max(p.Out.Unlisted, p.Back.Unlisted); n > 0 {
+		text += fmt.Sprintf(" %s %s as loss between the outages.", format.Count(n, "short outage"), format.Plural(n, "counts", "count"))
+	}
+
+	missing := f.To.Sub(f.From) - time.Duration(min(f.Out.Sent, f.Back.Sent))*p.Slot.Duration()
+	if missing > time.Second && !p.Coarse && !p.Reflector {
+		text += fmt.Sprintf(" %s of the period were not measured, and do not count.", format.Round(missing))
+	}
+	return text
+}
+
+// Summary describes a further pair in a few words.
+func (p *Pair) Summary() string {
+	f := p.Figures()
+	loss := fmt.Sprintf("%s lost out, %s back", format.Percent(f.Out.Loss()), format.Percent(f.Back.Loss()))
+	if len(f.Stops) == 0 {
+		return loss
+	}
+
+	outages := fmt.Sprintf("100 %% lost in %s of %s", format.Count(len(f.Stops), "outage"), Length(f.Stopped()))
+	if p.lossClause(&f) == "" {
+		return outages
+	}
+	return outages + "; otherwise " + loss
+}
+
+// Words describes the direction of an outage, given the names of the first and the second end of its pair.
+func (s Stop) Words(from, to string) string {
+	text := s.Direction.String()
+	switch s.Direction {
+	case checker.DirectionForward:
+		text = "to " + to
+	case checker.DirectionBackward:
+		text = "to " + from
+	}
+
+	if s.Presumed {
+		text += ", or both"
+	}
+	return text
+}
+
+// Cost says what an incident cost the cluster, as far as this node saw it.
+func Cost(i *checker.Incident) string {
+	var costs []string
+	if i.TokenLosses > 0 {
+		costs = append(costs, "Corosync lost the token "+Times(i.TokenLosses)+".")
+	}
+	if !i.Split.IsZero() {
+		costs = append(costs, "The cluster split.")
+	}
+	for k := range i.Resets {
+		if r := &i.Resets[k]; r.WentDown() {
+			costs = append(costs, fmt.Sprintf("%s went down with %s.", r.Name, format.Count(r.Guests, "guest")))
+		}
+	}
+	return strings.Join(costs, " ")
+}
+
+// Reason returns what counters, tasks and routes said about an incident.
+func Reason(i *checker.Incident) string { return view.Sentence(legacy.Incident(*i, nil).Reason) }
+
+// Times returns "once", "2 times" and so on.
+func Times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return strconv.Itoa(n) + " times"
+}
+
+// Length formats the length of an outage: in seconds with up to two decimals, unless it is very long.
+func Length(d time.Duration) string {
+	if d >= 10*time.Minute {
+		return format.Time(d)
+	}
+	return strconv.FormatFloat(float64(d.Round(10*time.Millisecond).Milliseconds())/1000, 'f', -1, 64) + " s"
+}
+
+// Period formats a period in UTC, with dates if it passes midnight.
+func Period(from, to time.Time) string {
+	from, to = from.UTC(), to.UTC()
+	layout := time.TimeOnly
+	if from.YearDay() != to.YearDay() {
+		layout = "2 Jan " + layout
+	}
+	return "from " + from.Format(layout) + " to " + to.Format(layout)
+}

@@ -1,0 +1,198 @@
+// Package month sums up the last 30 days of a node: the worst gap of each hour, the incidents, and the figures before and
+// after each change of corosync.conf or of a version. It is pure.
+package month
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// Input is what a Month is made of. Its days and hours are those of the zone of Report.At.
+type Input struct {
+	Report    *checker.Report
+	Points    evidence.Points
+	Journal   Journal
+	Incidents []checker.Incident
+}
+
+// Month is the last 30 days, or as many as have data. In all its lists the oldest is first.
+type Month struct {
+	Made      time.Time       `json:"made"`
+	Software  string          `json:"software"`
+	Cluster   string          `json:"cluster,omitempty"`
+	Clustered bool            `json:"clustered"`
+	Node      checker.NodeRef `json:"node"`
+
+	Days      []Day        `json:"days"`
+	Incidents []Entry      `json:"incidents"`
+	Changes   []Comparison `json:"changes"`
+	Jobs      []Job        `json:"jobs"`
+}
+
+// Day is one day of the calendar. An hour that the clock repeats in autumn has the worst of both.
+type Day struct {
+	Begin time.Time `json:"begin"`
+	Hours [24]Worst `json:"hours"`
+}
+
+// Worst returns the worst of the day.
+func (d *Day) Worst() (worst Worst) {
+	for _, w := range d.Hours {
+		worst.add(w)
+	}
+	return worst
+}
+
+// Entry is an incident in a few words.
+type Entry struct {
+	Key      string           `json:"key"`
+	Title    string           `json:"title"`
+	Cost     string           `json:"cost,omitempty"`
+	Worst    checker.Severity `json:"worst"`
+	Since    time.Time        `json:"since"`
+	Lasted   checker.Seconds  `json:"lasted"`
+	Open     bool             `json:"open,omitempty"`
+	Split    bool             `json:"split,omitempty"`
+	WentDown int              `json:"went_down,omitempty"` // So many nodes went down.
+}
+
+// Job is a series of backups or migrations of this node, and the worst that happened meanwhile.
+type Job struct {
+	Task
+	Tasks int `json:"tasks"`
+	Worst
+}
+
+const (
+	day  = 24 * time.Hour
+	days = 30
+
+	// Tasks with a shorter pause between them are one Job.
+	jobPause = 2 * time.Minute
+)
+
+// Make returns the month that ends with the Report.
+func Make(in Input) (*Month, error) {
+	r := in.Report
+	m := &Month{Made: r.At, Software: r.Software, Clustered: r.Clustered(), Node: r.Node}
+	begin := midnight(r.At, 1-days)
+
+	paths, err := in.readPaths(begin)
+	if err != nil {
+		return nil, err
+	}
+	gaps := paths
+	if r.Clustered() {
+		m.Cluster = r.Cluster.Name
+		if gaps, err = in.readRing(begin); err != nil {
+			return nil, err
+		}
+	}
+
+	m.Incidents = entries(in.Incidents, begin)
+	m.Jobs = jobs(in.Journal.Tasks, begin, gaps)
+	m.Changes = comparer{month: m, gaps: gaps, paths: paths}.compareAll(in.Journal.Changes, begin)
+	m.fillDays(begin, gaps)
+	return m, nil
+}
+
+// midnight returns the beginning of a day, which is some days after that of t.
+func midnight(t time.Time, later int) time.Time {
+	year, month, day := t.Date()
+	begin := time.Date(year, month, day+later, 0, 0, 0, 0, t.Location())
+	if begin.Hour() != 0 { // In some zones summer time skips midnight.
+		begin = begin.Add(time.Hour)
+	}
+	return begin
+}
+
+// fillDays adds the days, from the first one on which anything is known.
+func (m *Month) fillDays(begin time.Time, gaps samples) {
+	first := m.Made
+	known := func(at time.Time) {
+		if at.Before(first) {
+			first = at
+		}
+	}
+	if len(gaps) > 0 {
+		known(gaps[0].from)
+	}
+	if len(m.Incidents) > 0 {
+		known(m.Incidents[0].Since)
+	}
+	if len(m.Changes) > 0 {
+		known(m.Changes[0].Changes[0].At)
+	}
+
+	for n := range days {
+		d := Day{Begin: midnight(begin, n)}
+		end := midnight(begin, n+1)
+		if !end.After(first) {
+			continue
+		}
+
+		for _, s := range gaps.overlapping(d.Begin, end) {
+			d.Hours[s.from.In(begin.Location()).Hour()].add(s.worst)
+		}
+		m.Days = append(m.Days, d)
+	}
+}
+
+// entries returns the incidents that showed after an instant.
+func entries(incidents []checker.Incident, begin time.Time) []Entry {
+	all := []Entry{}
+	for k := range incidents {
+		i := &incidents[k]
+		if i.Warned.Before(begin) && !i.Ended.IsZero() {
+			continue
+		}
+
+		e := Entry{
+			Key: i.Key, Title: evidence.Title(i), Cost: evidence.Cost(i), Worst: i.Worst,
+			Since: i.Since, Lasted: checker.Seconds(faulttime.Lasted(i)), Open: i.Ended.IsZero(), Split: !i.Split.IsZero(),
+		}
+		for n := range i.Resets {
+			if i.Resets[n].WentDown() {
+				e.WentDown++
+			}
+		}
+		all = append(all, e)
+	}
+
+	slices.SortStableFunc(all, func(a, b Entry) int { return a.Since.Compare(b.Since) })
+	return all
+}
+
+// jobs combines the tasks that ended after an instant.
+func jobs(tasks []Task, begin time.Time, gaps samples) []Job {
+	all := []Job{}
+	newest := map[proxmox.Load]int{}
+
+	for _, t := range tasks {
+		if t.End.Before(begin) {
+			continue
+		}
+
+		i, known := newest[t.Load]
+		if !known || t.Start.Sub(all[i].End) >= jobPause {
+			i = len(all)
+			newest[t.Load] = i
+			all = append(all, Job{Task: t})
+		}
+
+		all[i].Tasks++
+		if t.End.After(all[i].End) {
+			all[i].End = t.End
+		}
+	}
+
+	for i := range all {
+		all[i].Worst = gaps.overlapping(all[i].Start, all[i].End).sum().worst
+	}
+	return all
+}

@@ -1,0 +1,130 @@
+package policy
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// Kind is a kind of trouble.
+type Kind string
+
+// The five kinds of trouble, and what is more than trouble.
+const (
+	Loss  Kind = "loss"  // a share of the packets does not arrive
+	Gap   Kind = "gap"   // nothing arrives, for less than the token timeout
+	Wait  Kind = "wait"  // packets arrive late
+	Flap  Kind = "flap"  // knet takes a link down for a moment
+	Stall Kind = "stall" // a host, or only its Corosync, does not run for a moment
+
+	Cut Kind = "cut" // a link, a node or a daemon is gone for longer than the token timeout
+)
+
+// brief reports whether an episode of this kind is over in a moment, so that nothing shows whether its fault has ended.
+func (k Kind) brief() bool { return k == Gap || k == Flap || k == Stall }
+
+// leastCost returns the cost with which detectors note the trouble itself, whatever follows from it.
+func (k Kind) leastCost() Cost {
+	if k == Cut {
+		return Spare
+	}
+
+	return Nothing
+}
+
+// Cost is what an episode costs the cluster.
+type Cost string
+
+// The costs that detectors see.
+const (
+	Nothing Cost = ""
+	Spare   Cost = "spare"   // a link or a part of one cannot replace another
+	Hinders Cost = "hinders" // the token waits in a queue, or meets loss that no model can weigh; or a peer expects its loss
+	Token   Cost = "token"   // Corosync has lost its token
+	Paged   Cost = "paged"   // a peer has found the place urgent
+	Member  Cost = "member"  // the cluster is divided or about to be, or a watchdog counts down
+)
+
+// The costs that follow from a rate.
+const (
+	weeklyTokens Cost = "weekly"
+	manyTokens   Cost = "many"
+)
+
+// level returns the level to which a cost raises a place.
+func (c Cost) level() Level {
+	switch c {
+	case Member, Paged, manyTokens:
+		return Urgent
+	case Hinders, Token, weeklyTokens:
+		return Costly
+	case Spare:
+		return NoSpare
+	}
+
+	return Noted
+}
+
+// curable reports whether other timers can end a cost.
+func (c Cost) curable() bool { return c.level() >= Costly && c != Member }
+
+// Episode is one time of trouble at a place.
+type Episode struct {
+	Kind Kind `json:"kind"`
+	Span
+
+	// Size is the length of a gap or a stall, or the wait in a queue.
+	Size format.Seconds `json:"size,omitempty"`
+
+	Cost Cost `json:"cost,omitempty"`
+}
+
+// At returns an episode that is seen at one moment.
+func At(t time.Time, kind Kind, cost Cost) Episode {
+	return Episode{Kind: kind, Span: Span{t, t}, Cost: cost}
+}
+
+// episodes are in the order in which they were first seen.
+type episodes []Episode
+
+// add appends an episode, or lets it continue the newest one of its kind and cost. Each lost token stays an episode of its own.
+// It may change all in place.
+func (all episodes) add(e Episode) episodes {
+	oldest, alike := -1, 0
+	for k := len(all) - 1; k >= 0; k-- {
+		o := &all[k]
+		if o.Kind != e.Kind || o.Cost != e.Cost {
+			continue
+		}
+		if e.Cost != Token && o.touches(e.Span) {
+			o.Span, o.Size = o.union(e.Span), max(o.Size, e.Size)
+			return all
+		}
+		oldest, alike = k, alike+1
+	}
+
+	if alike >= mostSpans {
+		all = slices.Delete(all, oldest, oldest+1)
+	}
+
+	return append(all, e)
+}
+
+// last returns the end of the newest episode that meets a condition, or zero.
+func (all episodes) last(meets func(*Episode) bool) (last time.Time) {
+	for k := range all {
+		if e := &all[k]; e.To.After(last) && meets(e) {
+			last = e.To
+		}
+	}
+
+	return last
+}
+
+// duringCut reports whether an episode is only an effect of a cut.
+func (all episodes) duringCut(e *Episode) bool {
+	return e.Kind == Cut || slices.ContainsFunc(all, func(o Episode) bool {
+		return o.Kind == Cut && (o.Cost == Member || o.Cost == Spare) && o.touches(e.Span)
+	})
+}

@@ -1,0 +1,96 @@
+package policy
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// Level is how much a place matters.
+type Level int
+
+// The levels.
+const (
+	Noted   Level = iota // Safe, and no message
+	NoSpare              // At risk, and a warning after NoSpareAfter or LastSpareAfter
+	Costly               // At risk, and a warning after WarnAfter
+	Urgent               // a page
+)
+
+var levelNames = []string{"noted", "no-spare", "costly", "urgent"}
+
+func (l Level) String() string { return format.Word(levelNames, int(l)) }
+
+// MarshalText writes String.
+func (l Level) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
+
+// UnmarshalText reads what MarshalText wrote. A word of a later version is read as Costly, so that somebody looks at it.
+func (l *Level) UnmarshalText(text []byte) error {
+	*l = Costly
+	if k := slices.Index(levelNames, string(text)); k >= 0 {
+		*l = Level(k)
+	}
+
+	return nil
+}
+
+// wait returns how long a level must have stood until its message is due.
+func (l Level) wait() time.Duration {
+	switch l {
+	case NoSpare:
+		return NoSpareAfter
+	case Costly:
+		return WarnAfter
+	}
+
+	return 0
+}
+
+// Verdict is what the policy makes of a place.
+type Verdict struct {
+	// Level rises at once, and falls when its episodes have stayed away.
+	Level Level `json:"level"`
+
+	// Stands is the highest level whose reason holds now, or is expected back.
+	Stands Level `json:"stands"`
+
+	// Due says that the wait for a message is over.
+	Due bool `json:"due,omitempty"`
+
+	// Course is that of the episodes that have raised Level.
+	Course Course `json:"course,omitzero"`
+
+	// Kind is the main kind of trouble. Seen counts its episodes, whatever they cost, and Largest is their greatest size.
+	Kind    Kind           `json:"kind,omitempty"`
+	Seen    Course         `json:"seen,omitzero"`
+	Largest format.Seconds `json:"largest,omitempty"`
+
+	// Risk is zero if it is unknown.
+	Risk Risk `json:"risk,omitzero"`
+
+	// Tuned is when Corosync got other timers, if it has since the first episode.
+	Tuned time.Time `json:"tuned,omitzero"`
+
+	// Foreseen says that the forecast makes the place costly, and TooLossy that its loss makes it no spare.
+	Foreseen bool `json:"-"`
+	TooLossy bool `json:"-"`
+
+	// Urged is when the place last had a reason to be urgent.
+	Urged time.Time `json:"-"`
+}
+
+// Expected reports whether the episodes that have raised the level are expected to come again. One long cut can
+// cause many alarms, so it has to recur itself.
+func (v *Verdict) Expected(now time.Time) bool {
+	return v.Course.Recurs(now) && (v.Kind != Cut || v.Bouts().Count >= Recurs)
+}
+
+// Bouts returns how often the fault has come. One bout may raise the level several times.
+func (v *Verdict) Bouts() Course {
+	if v.Seen.Count > 0 && v.Seen.Count < v.Course.Count {
+		return v.Seen
+	}
+
+	return v.Course
+}

@@ -1,0 +1,282 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+)
+
+// Record is the last hour of one place: a node, a line, a link or a host. The zero value has no past. Its methods do
+// not change it, but return a new one.
+type Record struct {
+	Episodes episodes `json:"episodes"`
+
+	// Tuned is when Corosync last got other timers.
+	Tuned time.Time `json:"tuned,omitzero"`
+
+	// Told is the upper end of the forecast that made the place costly.
+	Told float64 `json:"told,omitempty"`
+
+	// Rising is since when the predicted rate has been urgent.
+	Rising time.Time `json:"rising,omitzero"`
+
+	// LastSpare is since when the place has been the last spare link.
+	LastSpare time.Time `json:"last_spare,omitzero"`
+}
+
+// Input is what is known of a place at one instant.
+type Input struct {
+	Now time.Time
+
+	// Kind is its main kind of trouble.
+	Kind Kind
+
+	// Episodes are those that detectors see now.
+	Episodes []Episode
+
+	// Forecast rests on the whole time in which the place has been as it is, and Outlook on its last minute.
+	Forecast, Outlook Risk
+
+	// Loss is its present loss. From the share FailingLoss on it is no spare; zero stands for the default.
+	Loss        Count
+	FailingLoss Packets
+
+	// AllLinks says that no link avoids the place, and OnlyLink that the cluster has just one.
+	AllLinks, OnlyLink bool
+
+	// LastSpare says that at most one other link works there, and that its failure would fence a node.
+	LastSpare bool
+}
+
+// Step adds the episodes of an instant, and returns the verdict.
+func (r Record) Step(in Input) (Record, Verdict) {
+	r.Episodes = slices.DeleteFunc(slices.Clone(r.Episodes), func(e Episode) bool { return in.Now.Sub(e.To) > 2*LongestCalm })
+	for _, e := range in.Episodes {
+		r.Episodes = r.Episodes.add(e)
+	}
+
+	v := Verdict{Kind: in.Kind, Risk: r.risk(&in), Tuned: r.Tuned}
+	v.TooLossy = r.weighLoss(&in, v.Risk)
+	v.Foreseen = r.weighForecast(&in)
+	r.weighUrgency(&in, v.Risk)
+
+	r.LastSpare = cmp.Or(r.LastSpare, in.Now)
+	if !in.LastSpare {
+		r.LastSpare = time.Time{}
+	}
+
+	r.judge(in.Now, &v)
+	if v.Level < Costly {
+		r.Told = 0
+	}
+
+	return r, v
+}
+
+// weighLoss notes loss that leaves no spare link, or whose cost is unknown. It reports whether the place is no spare.
+func (r *Record) weighLoss(in *Input, risk Risk) bool {
+	before := in.Now.Sub(r.Episodes.last(func(e *Episode) bool { return e.Kind == Loss && e.Cost == Spare })) < Apart
+	if !in.Loss.reaches(cmp.Or(in.FailingLoss, FailingLoss), before) {
+		return false
+	}
+
+	if in.AllLinks && !risk.Known() {
+		r.Episodes = r.Episodes.add(At(in.Now, Loss, Hinders))
+	}
+	if !in.OnlyLink {
+		r.Episodes = r.Episodes.add(At(in.Now, Loss, Spare))
+	}
+
+	return !in.OnlyLink
+}
+
+// weighForecast notes a prediction of a token a week. It reports whether that comes from the forecast.
+func (r *Record) weighForecast(in *Input) bool {
+	predicted := in.Forecast
+	if !predicted.Known() {
+		predicted = in.Outlook
+	}
+	if !predicted.Reaches(in.Now, Weekly, r.lasts(in.Now, weeklyTokens)) {
+		return false
+	}
+
+	// The forecast has watched its line, so the wait for the warning has run meanwhile.
+	e := At(in.Now, in.Kind, weeklyTokens)
+	e.From = cmp.Or(predicted.Since, in.Now)
+	r.Episodes = r.Episodes.add(e)
+	r.Told = cmp.Or(r.Told, in.Forecast.High)
+
+	return in.Forecast.Known()
+}
+
+// weighUrgency notes a token loss every minute, and a forecast that is far worse than was told.
+func (r *Record) weighUrgency(in *Input, risk Risk) {
+	if risk.Basis == Counted { // A count says nothing about the time since its newest loss.
+		r.Episodes = r.Episodes.add(At(r.Episodes.last(func(e *Episode) bool { return e.Cost == Token }), in.Kind, manyTokens))
+	}
+
+	before := !r.Rising.IsZero() && r.lasts(in.Now, manyTokens)
+	often := in.Outlook.Reaches(in.Now, EveryMinute, before) || in.Forecast.Reaches(in.Now, EveryMinute, before)
+	worse := r.Told > 0 && in.Forecast.Reaches(in.Now, WorseBy*r.Told, before)
+	if !often && !worse {
+		r.Rising = time.Time{}
+		return
+	}
+
+	r.Rising = cmp.Or(r.Rising, in.Now)
+	if in.Now.Sub(r.Rising) >= PageAfter {
+		r.Episodes = r.Episodes.add(At(in.Now, in.Kind, manyTokens))
+	}
+}
+
+// lasts reports whether the present timers have had a cost until a moment ago.
+func (r *Record) lasts(now time.Time, cost Cost) bool {
+	last := r.Episodes.last(func(e *Episode) bool { return e.Cost == cost })
+
+	return now.Sub(last) < Apart && !last.Before(r.Tuned)
+}
+
+// judge is the only function that sets a level. It is the highest one whose episodes have not ended.
+func (r *Record) judge(now time.Time, v *Verdict) {
+	for level := NoSpare; level <= Urgent; level++ {
+		series, present := r.raising(now, level)
+		course := series.Course()
+		if course.Ended(now) {
+			continue
+		}
+
+		v.Level, v.Course = level, course
+		if present || course.Recurs(now) {
+			v.Stands = level
+			v.Due = v.Due || now.Sub(course.Returned) >= level.wait() || r.lacksLastSpare(now, v.Kind, course)
+		}
+	}
+	v.Due = v.Due || v.Level == Urgent
+
+	v.Seen = r.Seen(v.Kind)
+	for k := range r.Episodes {
+		e := &r.Episodes[k]
+		held := v.Kind == Wait && e.Kind == Gap // Packets that are held back look like a gap until they arrive.
+		if (e.Kind == v.Kind || held) && e.To.Add(Apart).After(v.Seen.First) {
+			v.Largest = max(v.Largest, e.Size)
+		}
+		if e.Cost.level() == Urgent {
+			v.Urged = instants.Later(v.Urged, e.To)
+		}
+	}
+}
+
+// lacksLastSpare reports whether the last spare link has been down or lossy for LastSpareAfter. One with a queue, or
+// with a bad member of a bond, still carries Corosync's packets.
+func (r *Record) lacksLastSpare(now time.Time, kind Kind, course Course) bool {
+	return (kind == Cut || kind == Loss) && !r.LastSpare.IsZero() && now.Sub(instants.Later(r.LastSpare, course.Returned)) >= LastSpareAfter
+}
+
+// raising returns the times in which the place had a reason for a level or a higher one, and whether it has one now.
+func (r *Record) raising(now time.Time, level Level) (series Series, present bool) {
+	var cured Span // Other timers wipe the slate. Only the calm period is left of what came before them.
+	for k := range r.Episodes {
+		e := &r.Episodes[k]
+		if e.Cost.level() < level {
+			continue
+		}
+
+		span, kind := r.counts(now, e)
+		if e.Cost.curable() && e.To.Before(r.Tuned) {
+			if end := instants.Earlier(span.To, r.Tuned); end.After(cured.To) {
+				cured = Span{span.From, end}
+			}
+			continue
+		}
+
+		series = append(series, span)
+		present = present || span.To.Equal(now) || kind != Cut && now.Sub(span.To) < Apart
+	}
+
+	if now.Sub(cured.To) < Calm {
+		series = append(series, cured)
+	}
+
+	return series, present
+}
+
+// counts returns for how long an episode counts, and as what. A lost token counts for TokenCounts, or until its fault is
+// seen to end.
+func (r *Record) counts(now time.Time, e *Episode) (Span, Kind) {
+	if e.Cost != Token {
+		return e.Span, e.Kind
+	}
+
+	kind := e.Kind
+	if r.Episodes.duringCut(e) {
+		kind = Cut
+	}
+
+	until := instants.Earlier(e.To.Add(TokenCounts), now)
+	if !kind.brief() {
+		faultSeen := r.Episodes.last(func(o *Episode) bool { return o.Kind == kind && o.From.Sub(e.To) < Calm })
+		until = instants.Earlier(until, instants.Later(faultSeen, e.To))
+	}
+
+	return Span{e.From, until}, kind
+}
+
+// Seen returns the course of one kind of trouble, as the detectors have seen it.
+func (r Record) Seen(kind Kind) Course {
+	var series Series
+	for k := range r.Episodes {
+		if e := &r.Episodes[k]; e.Kind == kind && e.Cost == kind.leastCost() {
+			series = append(series, e.Span)
+		}
+	}
+
+	return series.Course()
+}
+
+// Retuned returns the record after Corosync has got other timers. The place must earn its level anew.
+func (r Record) Retuned(now time.Time) Record {
+	r.Tuned, r.Told, r.Rising = now, 0, time.Time{}
+
+	return r
+}
+
+// TakeSince moves the episodes since a time from another record to this one: their place has turned out to be this.
+func (r Record) TakeSince(since time.Time, o Record) (joined, rest Record) {
+	moves := func(e Episode) bool { return !e.To.Before(since) }
+	if !slices.ContainsFunc(o.Episodes, moves) {
+		return r, o
+	}
+
+	r.Episodes = slices.Clone(r.Episodes)
+	for _, e := range o.Episodes {
+		if moves(e) {
+			r.Episodes = r.Episodes.add(e)
+		}
+	}
+	r.Tuned, r.Told = instants.Later(r.Tuned, o.Tuned), max(r.Told, o.Told)
+	r.Rising, r.LastSpare = cmp.Or(r.Rising, o.Rising), cmp.Or(r.LastSpare, o.LastSpare)
+
+	return r, Record{Episodes: slices.DeleteFunc(slices.Clone(o.Episodes), moves), Tuned: o.Tuned}
+}
+
+// Skipped returns the record after a time in which nothing was measured. That time is no pause, and no calm.
+func (r Record) Skipped(d time.Duration) Record {
+	r.Episodes = slices.Clone(r.Episodes)
+	for k := range r.Episodes {
+		e := &r.Episodes[k]
+		e.Span = Span{e.From.Add(d), e.To.Add(d)}
+	}
+	if !r.Tuned.IsZero() {
+		r.Tuned = r.Tuned.Add(d)
+	}
+	r.Rising, r.LastSpare = time.Time{}, time.Time{}
+
+	return r
+}
+
+// Forgotten reports whether the record no longer matters.
+func (r Record) Forgotten(now time.Time) bool {
+	return !slices.ContainsFunc(r.Episodes, func(e Episode) bool { return now.Sub(e.To) <= LongestCalm+TokenCounts })
+}

@@ -1,0 +1,92 @@
+package policy
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+)
+
+// Span is the time that something has lasted.
+type Span struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+}
+
+// touches reports whether no pause lies between two spans.
+func (s Span) touches(o Span) bool { return o.From.Sub(s.To) < Apart && s.From.Sub(o.To) < Apart }
+
+func (s Span) union(o Span) Span {
+	return Span{instants.Earlier(s.From, o.From), instants.Later(s.To, o.To)}
+}
+
+// Series is the times at which something has happened, in any order.
+type Series []Span
+
+// mostSpans limits a Series, and the episodes of one kind and cost.
+const mostSpans = 64
+
+// With returns the series with one more time, and without those that are forgotten by then.
+func (s Series) With(at time.Time) Series {
+	kept := slices.DeleteFunc(slices.Clone(s), func(o Span) bool { return at.Sub(o.To) > LongestCalm })
+
+	return append(kept[max(0, len(kept)+1-mostSpans):], Span{at, at})
+}
+
+// Course says how often something has come, and when it has ended.
+type Course struct {
+	// Count is the number of times that it has come.
+	Count int `json:"count"`
+
+	// First is when it first came. The newest time has lasted from Began to Last.
+	First time.Time `json:"first"`
+	Began time.Time `json:"began"`
+	Last  time.Time `json:"last"`
+
+	// Returned is when it last came after it had ended. That is First if it has never ended.
+	Returned time.Time `json:"-"`
+
+	// LongestPause is the longest time between two of them.
+	LongestPause format.Seconds `json:"longest_pause,omitempty"`
+}
+
+// Course is the only rule for recurrence. A pause of more than LongestCalm begins a new course.
+func (s Series) Course() Course {
+	byBeginning := func(a, b Span) int { return a.From.Compare(b.From) }
+	if !slices.IsSortedFunc(s, byBeginning) {
+		s = slices.SortedFunc(slices.Values(s), byBeginning)
+	}
+
+	var c Course
+	for _, span := range s {
+		switch pause := span.From.Sub(c.Last); {
+		case c.Count == 0, pause > LongestCalm:
+			c = Course{Count: 1, First: span.From, Began: span.From, Returned: span.From}
+		case pause >= Apart:
+			if pause >= c.Calm() {
+				c.Returned = span.From
+			}
+			c.Count++
+			c.Began = span.From
+			c.LongestPause = max(c.LongestPause, format.Seconds(pause))
+		}
+		c.Last = instants.Later(c.Last, span.To)
+	}
+
+	return c
+}
+
+// CalmAfter returns how long something must stay away whose longest pause was that long.
+func CalmAfter(longestPause time.Duration) time.Duration {
+	return min(max(2*longestPause, Calm), LongestCalm)
+}
+
+// Calm returns how long it must stay away until it has ended.
+func (c Course) Calm() time.Duration { return CalmAfter(c.LongestPause.Duration()) }
+
+// Ended reports whether it has stayed away for that long, or has never come.
+func (c Course) Ended(now time.Time) bool { return c.Count == 0 || now.Sub(c.Last) >= c.Calm() }
+
+// Recurs reports whether it is expected to come again.
+func (c Course) Recurs(now time.Time) bool { return c.Count >= Recurs && !c.Ended(now) }

@@ -1,0 +1,162 @@
+// Package preflight answers whether an operator may take something out of service now.
+//
+// A State is what is known about the cluster, from an agent or from Corosync alone. Ask puts a Question to it. Package
+// whatif computes who keeps quorum; this package weighs the evidence and words the Answer. It is pure.
+package preflight
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
+)
+
+// Verdict is an answer in one word. Its number is the exit status.
+type Verdict = format.Enum[verdictWords]
+
+// The verdicts.
+const (
+	Yes Verdict = iota
+	Conditional
+	No
+	Unknown
+)
+
+type verdictWords struct{}
+
+func (verdictWords) Words() []string { return []string{"yes", "conditional", "no", "unknown"} }
+
+// Answer is the answer to a Question. docs/preflight.md describes its JSON.
+type Answer struct {
+	Verdict  Verdict      `json:"verdict"`
+	Headline string       `json:"headline"`
+	Reason   string       `json:"reason"`
+	Cost     *whatif.Cost `json:"cost,omitempty"` // nil: it could not be computed
+	Checks   []Check      `json:"checks"`
+
+	MustHold []string `json:"must_hold,omitempty"` // what may not fail meanwhile, the worst first
+	Repair   string   `json:"repair,omitempty"`    // what to repair first
+	Next     string   `json:"next,omitempty"`      // the command to begin with
+	Incident string   `json:"incident,omitempty"`  // the key of the worst open incident, after a no or an unknown
+	Page     string   `json:"page,omitempty"`      // the URL of that incident
+
+	// Afterwards is the command that undoes Next when the nodes are back.
+	Afterwards string `json:"afterwards,omitempty"`
+
+	// Guests says what happens to each guest of the stopping nodes.
+	Guests []placement.Prospect `json:"guests,omitempty"`
+
+	// Steps shut the whole cluster down and start it again, if the question names all its members.
+	Steps []Step `json:"steps,omitempty"`
+
+	// Idle says that no member runs a guest or can be fenced, as before the last step of the shutdown of the whole cluster.
+	Idle bool `json:"-"`
+
+	// HAVersion is that of pve-ha-manager on the node that answers, which the Steps fit. It is empty if that is unknown.
+	HAVersion string `json:"ha_version,omitempty"`
+}
+
+// Check is one piece of evidence.
+type Check struct {
+	Topic string `json:"topic"`
+	Mark  Mark   `json:"mark"`
+	Text  string `json:"text"`
+}
+
+// Mark says how a Check bears on the verdict.
+type Mark string
+
+// The marks.
+const (
+	Fine      Mark = "ok"
+	Note      Mark = "note"      // it does not change the verdict
+	Unseen    Mark = "unseen"    // there is no data
+	Condition Mark = "condition" // it makes a yes conditional
+	Refusal   Mark = "refusal"   // it makes the answer a no
+)
+
+// Obstacle returns in one sentence why the answer is not a plain yes.
+func (a *Answer) Obstacle() string {
+	for _, c := range a.Checks {
+		if a.Verdict == Conditional && c.Mark == Condition {
+			return c.Text
+		}
+	}
+
+	return a.Reason
+}
+
+// Write prints the answer for people, in at most 15 lines.
+func (a *Answer) Write(w io.Writer) error {
+	var b strings.Builder
+	line := func(layout string, args ...any) {
+		text := format.Plain(fmt.Sprintf(layout, args...))
+		b.WriteString(strings.ReplaceAll(text, "\n", " ") + "\n")
+	}
+
+	line("%s  %s", []string{"YES", "YES, BUT", "NO", "UNKNOWN"}[a.Verdict], a.Headline)
+	line("%s", a.Reason)
+
+	checks := a.Checks
+	if len(a.Steps) > 0 {
+		checks = nil
+		for _, text := range stepLines(a.Steps) {
+			line("%s", text)
+		}
+	}
+
+	if len(checks) > 0 {
+		line("")
+	}
+	symbols := map[Mark]string{Fine: "ok", Note: "-", Unseen: "?", Condition: "!", Refusal: "X"}
+	for _, c := range checks {
+		line("  %-2s  %-7s  %s", symbols[c.Mark], c.Topic, c.Text)
+	}
+
+	if len(a.MustHold) > 0 || a.Repair != "" || a.Next != "" || a.Afterwards != "" || a.Page != "" {
+		line("")
+	}
+	if len(a.MustHold) > 0 {
+		line("%s", a.Dependence())
+	}
+	if a.Repair != "" {
+		line("Repair first: %s. Then ask again.", a.Repair)
+	}
+	if a.Next != "" {
+		line("Next: %s", a.Next)
+	}
+	if a.Afterwards != "" {
+		line("Afterwards: %s", a.Afterwards)
+	}
+	if a.Page != "" {
+		line("Incident: %s", a.Page)
+	}
+
+	_, err := io.WriteString(w, b.String())
+
+	return err
+}
+
+// sentence ends a clause with a period, and begins it with a capital if it begins with an article.
+func sentence(clause string) string {
+	return phrase.CapitalIf(clause, "the") + "."
+}
+
+// Dependence names what must not fail during the work. Semicolons divide the list, because a name may contain "and".
+func (a *Answer) Dependence() string {
+	named := a.MustHold
+	if len(named) > phrase.MostNames {
+		named = named[:phrase.MostNames-1]
+	}
+
+	text := phrase.Element(strings.Join(named, "; "))
+	if more := len(a.MustHold) - len(named); more > 0 {
+		text += fmt.Sprintf("; and %d more", more)
+	}
+
+	return "During the work you depend on: " + text + "."
+}

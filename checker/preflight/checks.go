@@ -1,0 +1,178 @@
+package preflight
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// lowMargin is the margin of the last ten minutes below which a yes is conditional.
+const lowMargin = 0.5
+
+// checks returns the evidence, with at most one line for each topic.
+func (s *State) checks(action whatif.Action) ([]Check, error) {
+	nodes, err := s.checkNodes(action)
+	all := []Check{nodes, s.checkLinks(), s.checkDevice(action)}
+
+	if s.report == nil {
+		text := "No agent answers. Packet loss, the margin, ports, watchdogs and guests were not seen."
+		all = append(all, Check{"agent", Condition, text})
+	} else {
+		all = append(all, s.checkPorts(action), s.checkCables(action), s.checkMargin(), s.checkStanding())
+		all = append(all, s.checkHA(action))
+		all = append(all, s.checkGuests(action)...)
+	}
+	all = append(all, s.checkCeph(action))
+
+	return slices.DeleteFunc(all, func(c Check) bool { return c.Text == "" }), err
+}
+
+// checkNodes looks for nodes that are missing or may be leaving. An agent stops before its node's Corosync does.
+func (s *State) checkNodes(action whatif.Action) (Check, error) {
+	var leaving []uint32
+	if s.report != nil {
+		for _, n := range s.report.Cluster.Nodes {
+			if n.Member == checker.Yes && n.Agent == checker.AgentStopped && !slices.Contains(action.Stop, n.ID) {
+				leaving = append(leaving, n.ID)
+			}
+		}
+	}
+
+	if len(leaving) > 0 {
+		action.Stop = slices.Concat(action.Stop, leaving)
+		cost, _, err := whatif.Try(s.cluster, s.stakes, action)
+		text := fmt.Sprintf("%s may be shutting down, since the agent there was stopped. If so, %s.", s.names(leaving), cost.Text)
+
+		return Check{"nodes", Condition, text}, err
+	}
+
+	absent := s.cluster.Present.Absent
+	switch unplaced := s.unplaced(action); {
+	case len(unplaced) > 0:
+		return Check{"nodes", Condition, "The site of " + s.names(unplaced) + " is unknown. The answer holds only if that is another one."}, nil
+	case len(without(absent, action.Stop)) > 0:
+		return Check{"nodes", Condition, "Not in the membership: " + s.names(absent) + "."}, nil
+	case len(absent) > 0:
+		return Check{"nodes", Note, "Already out of the membership: " + s.names(absent) + "."}, nil
+	}
+
+	return Check{"nodes", Fine, "All nodes are members."}, nil
+}
+
+// unplaced returns the members that may belong to the site of an action, because they have none.
+func (s *State) unplaced(action whatif.Action) (ids []uint32) {
+	for _, n := range s.cluster.Nodes {
+		if action.Site != "" && n.Site == "" {
+			ids = append(ids, n.ID)
+		}
+	}
+
+	return without(ids, s.cluster.Present.Absent)
+}
+
+func (s *State) checkLinks() Check {
+	var troubles []string
+	for _, l := range s.cluster.Links {
+		if trouble := s.linkTrouble(l.Number); trouble != "" {
+			troubles = append(troubles, trouble)
+		}
+	}
+
+	switch {
+	case len(troubles) > 0:
+		return Check{"links", Condition, "Faulty: " + phrase.Few(troubles) + "."}
+	case len(s.cluster.Present.Unobserved) > 0:
+		return Check{"links", Condition, "No link is known to be down, but some paths between other nodes are not measured."}
+	}
+
+	return Check{"links", Fine, "All links are up between all members."}
+}
+
+// linkTrouble words the worst fault of a link, such as "link 0 (down between n1 and n2)"; "" if it has none.
+func (s *State) linkTrouble(link int) string {
+	describe := func(state string, all []whatif.Pairs) string {
+		var pairs []string
+		for _, p := range all {
+			if p.Link != link {
+				continue
+			}
+			for _, peer := range p.Peers {
+				pairs = append(pairs, s.names([]uint32{p.Node, peer}))
+			}
+		}
+
+		switch len(pairs) {
+		case 0:
+			return ""
+		case 1:
+			return fmt.Sprintf("link %d (%s between %s)", link, state, pairs[0])
+		}
+
+		return fmt.Sprintf("link %d (%s between %s, and %s)", link, state, pairs[0], format.Count(len(pairs)-1, "more pair"))
+	}
+
+	if down := describe("down", s.cluster.Present.Down); down != "" {
+		return down
+	}
+
+	return describe("failing", s.cluster.Present.Failing)
+}
+
+func (s *State) checkDevice(action whatif.Action) Check {
+	switch p := s.cluster.Present; {
+	case s.cluster.Quorum.Device == nil:
+		return Check{}
+	case len(p.NoDevice) > 0:
+		return Check{"device", Condition, "The QDevice is lost for " + s.names(p.NoDevice) + "."}
+	case len(p.DeviceUnknown) > 0:
+		return Check{"device", Condition, "The state of the QDevice is unknown for " + s.names(p.DeviceUnknown) + "."}
+	case action.Site != "" && action.Site == p.DeviceNear:
+		return Check{"device", Note, "All members reach the QDevice, but its server seems to be at this site."}
+	case len(action.Stop) > 0:
+		return Check{"device", Note, "All members reach the QDevice. Make sure that its server does not stop too."}
+	}
+
+	return Check{"device", Fine, "All members reach the QDevice."}
+}
+
+func (s *State) checkMargin() Check {
+	m := &s.report.Margin
+	percent := phrase.Margin(m.TenMin)
+
+	switch {
+	case !m.Known:
+		return Check{"margin", Condition, "The margin is not known yet."}
+	case m.TenMin < lowMargin && m.Now >= lowMargin && s.justRecovered():
+		return Check{"margin", Note, fmt.Sprintf("The margin fell to %s in the last 10 min, in which a fault was repaired.", percent)}
+	case m.TenMin < lowMargin:
+		return Check{"margin", Condition, fmt.Sprintf("The margin fell to %s in the last 10 min.", percent)}
+	}
+
+	return Check{"margin", Fine, fmt.Sprintf("The lowest margin measured in the last 10 min was %s.", percent)}
+}
+
+// justRecovered reports whether the last ten minutes had a cut or a critical fault that is repaired, and all incidents have ended.
+func (s *State) justRecovered() bool {
+	r := s.report
+	explains := func(i *checker.Incident) bool {
+		return (i.Worst == checker.Critical || i.Cause == incident.Cut) && r.At.Sub(i.Warned) < 11*time.Minute
+	}
+
+	return len(r.Incidents) == 0 && slices.ContainsFunc(faulttime.Repaired(r.At, nil, r.Past), explains)
+}
+
+func (s *State) checkStanding() Check {
+	standing := s.report.Standing
+	if standing.State == checker.Safe {
+		return Check{}
+	}
+
+	return Check{"cluster", Condition, standing.Word() + ": " + standing.Reason.String() + "."}
+}

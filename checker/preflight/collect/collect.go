@@ -1,0 +1,109 @@
+// Package collect collects what a node knows about migrations: the settings of Proxmox VE, the interfaces that
+// migrations and links leave through, and what the history shows for the node's earlier jobs. It only reads.
+package collect
+
+import (
+	"context"
+	"io/fs"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// Node is what the agent of a node has.
+type Node struct {
+	Report  *checker.Report
+	History *history.History
+	Proxmox *proxmox.Snapshot // nil: the agent does not follow Proxmox VE
+	Root    fs.FS             // the root directory, for the logs of tasks
+}
+
+// Facts returns the node's facts.
+func (n Node) Facts(ctx context.Context) *migrate.Facts {
+	f := &migrate.Facts{Node: n.Report.Node.Name, Settings: n.settings(), Hosts: n.hosts(ctx)}
+	f.Ways = ways(n.Report, f)
+
+	if n.Proxmox == nil {
+		return f
+	}
+
+	f.Jobs = readJobs(n.Root, n.Report.At.Add(-history.MaxAge))
+	for i := range f.Jobs {
+		f.Jobs[i].Effect = n.effect(f.Jobs[i])
+	}
+
+	f.RunningUnknown = !n.Proxmox.Known(proxmox.PartTasks)
+	for _, t := range n.Proxmox.Tasks {
+		if t.Running == proxmox.Yes {
+			f.Running = append(f.Running, t.String())
+		}
+	}
+
+	return f
+}
+
+func (n Node) settings() migrate.Settings {
+	if n.Proxmox == nil {
+		// The agent may have been told not to read the files of Proxmox VE.
+		if _, err := fs.Stat(n.Root, "var/lib/pve-cluster"); err == nil {
+			return migrate.Settings{Origin: migrate.Unread}
+		}
+
+		return migrate.Settings{Origin: migrate.Assumed}
+	}
+
+	m := n.Proxmox.Migration
+	if !m.Known {
+		return migrate.Settings{Origin: migrate.Unread}
+	}
+
+	return migrate.Settings{Origin: migrate.Read, Network: m.Network, Insecure: m.Insecure, Limit: migrate.Rate(m.Limit)}
+}
+
+// hosts returns the addresses of the nodes' host names. Like Proxmox VE, it asks pmxcfs first, and then the resolver.
+func (n Node) hosts(ctx context.Context) map[string]netip.Addr {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+
+	nodes := n.Report.Cluster.Nodes
+	addresses := make([]netip.Addr, len(nodes))
+
+	var lookups sync.WaitGroup
+	for i, node := range nodes {
+		if n.Proxmox != nil {
+			member, _ := n.Proxmox.Node(node.Name)
+			addresses[i] = member.IP
+		}
+		if !addresses[i].IsValid() {
+			lookups.Go(func() { addresses[i] = lookUp(ctx, node.Name) })
+		}
+	}
+	lookups.Wait()
+
+	hosts := map[string]netip.Addr{}
+	for i, a := range addresses {
+		if a.IsValid() {
+			hosts[nodes[i].Name] = a
+		}
+	}
+
+	return hosts
+}
+
+// lookUp returns the first address of a name that other nodes can reach, or an invalid one.
+func lookUp(ctx context.Context, name string) netip.Addr {
+	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", name) // The answer says that the address is unknown.
+	for _, a := range addresses {
+		if !a.IsLoopback() {
+			return a.Unmap()
+		}
+	}
+
+	return netip.Addr{}
+}

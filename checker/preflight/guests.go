@@ -1,0 +1,291 @@
+package preflight
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
+)
+
+// reasons has the words for each reason why a guest cannot go elsewhere, in the order of the answer.
+var reasons = []struct {
+	reason placement.Reason
+	words  string
+}{
+	{placement.Device, "passed-through device"},
+	{placement.NotLive, "no live migration"},
+	{placement.Disk, "local storage"},
+	{placement.Image, "local CD image"},
+	{placement.Snapshot, "snapshot on local storage"},
+	{placement.Clone, "linked clone on local storage"},
+	{placement.Snippet, "local snippet, which other nodes may lack"},
+	{placement.Storage, "storage that other nodes lack"},
+	{placement.Rule, "HA rule"},
+	{placement.NoNode, "no other node takes guests"},
+	{placement.Stalled, "the HA manager or an LRM does not work"},
+	{placement.Locked, "locked, as by a backup"},
+	{placement.Unread, "not read yet"},
+}
+
+// byReason returns "vm:100 (passed-through device); ct:101 and ct:102 (local storage)".
+func byReason(all map[placement.Reason]guests) string {
+	var parts []string
+	for _, r := range reasons {
+		if g := all[r.reason]; g.count > 0 {
+			parts = append(parts, fmt.Sprintf("%v (%s)", g, r.words))
+		}
+	}
+
+	return strings.Join(parts, "; ")
+}
+
+// placement returns what decides where guests go, as far as Corosync's membership agrees. It is nil if that is unknown.
+func (s *State) placement() *placement.Cluster {
+	if s.report == nil || s.report.HA == nil || s.report.HA.Placement == nil || s.guestDoubt() != "" {
+		return nil
+	}
+
+	c := *s.report.HA.Placement
+	c.Nodes = slices.Clone(c.Nodes)
+	absent := s.nameList(s.cluster.Present.Absent)
+	for i := range c.Nodes {
+		c.Nodes[i].Away = c.Nodes[i].Away || slices.Contains(absent, c.Nodes[i].Name)
+	}
+
+	return &c
+}
+
+func (s *State) nameList(ids []uint32) (names []string) {
+	for _, id := range ids {
+		names = append(names, s.cluster.Name(id))
+	}
+
+	return names
+}
+
+// stoppingMembers returns the names of the stopping nodes that are still members.
+func (s *State) stoppingMembers(action whatif.Action) []string {
+	return s.nameList(without(action.Stop, s.cluster.Present.Absent))
+}
+
+// prospects is what happens to some guests.
+type prospects []placement.Prospect
+
+// prospects returns what happens to the guests of the stopping nodes; nil if that is unknown.
+func (s *State) prospects(action whatif.Action) prospects {
+	c := s.placement()
+	if c == nil || len(action.Stop) == 0 {
+		return nil
+	}
+
+	return c.Stop(s.stoppingMembers(action))
+}
+
+func (all prospects) where(matches func(placement.Prospect) bool) prospects {
+	return slices.DeleteFunc(slices.Clone(all), func(p placement.Prospect) bool { return !matches(p) })
+}
+
+// inMaintenance returns the guests with this fate in maintenance.
+func (all prospects) inMaintenance(fate placement.Fate) prospects {
+	return all.where(func(p placement.Prospect) bool { return p.Maintenance == fate })
+}
+
+func (all prospects) because(reasons ...placement.Reason) prospects {
+	return all.where(func(p placement.Prospect) bool { return slices.Contains(reasons, p.Reason) })
+}
+
+// String returns "vm:100 and ct:101", or "vm:100, vm:101 and 7 more".
+func (all prospects) String() string {
+	named := guests{count: len(all)}
+	for _, p := range all {
+		named.names = append(named.names, p.ID)
+	}
+
+	return named.String()
+}
+
+// explained lists the guests with a reason of each.
+func (all prospects) explained(reasonOf func(placement.Prospect) placement.Reason) string {
+	sorted := map[placement.Reason]guests{}
+	for _, p := range all {
+		same := sorted[reasonOf(p)]
+		sorted[reasonOf(p)] = guests{same.count + 1, append(same.names, p.ID)}
+	}
+
+	return byReason(sorted)
+}
+
+// checkGuests says where the guests of the stopping nodes can go, and what a reboot would do to them now.
+func (s *State) checkGuests(action whatif.Action) []Check {
+	if s.placement() == nil {
+		return []Check{s.checkUnplacedGuests(action)}
+	}
+
+	all := s.prospects(action)
+	if unread := s.awaited(action, all); unread != "" {
+		return []Check{{"guests", Condition, sentence(unread)}}
+	}
+	if foreign := s.onForeignStorage(all); len(foreign) > 0 {
+		const text = "It is unknown whether %v can leave: storage.cfg lacks a storage, or the agent does not know that kind of storage. " +
+			"Move the guests before the shutdown."
+		return []Check{{"guests", Condition, fmt.Sprintf(text, foreign)}}
+	}
+
+	stopping := s.stoppingMembers(action)
+	own := all.where(func(p placement.Prospect) bool { return p.Reason != placement.Arriving })
+
+	return []Check{s.checkMoves(own, stopping), s.checkReboot(all, stopping)}
+}
+
+// checkMoves says which guests can leave, and how.
+func (s *State) checkMoves(all prospects, stopping []string) Check {
+	if len(all) == 0 {
+		return Check{}
+	}
+
+	sentences := []string{fmt.Sprintf("%s on %s.", format.Count(len(all), "guest"), phrase.Few(stopping))}
+
+	var moves []string
+	if live := all.inMaintenance(placement.Live); len(live) > 0 {
+		moves = append(moves, fmt.Sprintf("%d live", len(live)))
+	}
+	if restarts := all.inMaintenance(placement.Restart); len(restarts) > 0 {
+		moves = append(moves, fmt.Sprintf("%d with a restart", len(restarts)))
+	}
+	if len(moves) > 0 {
+		sentences = append(sentences, "In maintenance HA moves "+format.List(moves)+".")
+	}
+
+	alone := all.inMaintenance("")
+	if free := alone.because("").where(func(p placement.Prospect) bool { return p.Tie == "" }); len(free) > 0 {
+		sentences = append(sentences, fmt.Sprintf("Migrate %v yourself.", free))
+	}
+
+	troubles := troublesOf(all)
+	sentences = append(sentences, troubles...)
+
+	if risky := all.where(func(p placement.Prospect) bool { return p.Risky }); len(risky) > 0 {
+		sentences = append(sentences, fmt.Sprintf("After a fence HA may choose a node on which %v cannot start.", risky))
+	}
+
+	restarted := all.where(func(p placement.Prospect) bool { return p.Remedy.Action == placement.Stop && len(p.Targets) > 0 })
+	if len(restarted) > 0 && s.placement().RebalanceOnStart {
+		const text = "Afterwards HA may start %v on a node that does not suit (ha-rebalance-on-start): add a strict rule first."
+		sentences = append(sentences, fmt.Sprintf(text, restarted))
+	}
+
+	if len(troubles) > 0 && !s.IgnoreGuests {
+		return Check{"guests", Condition, strings.Join(sentences, " ")}
+	}
+
+	return Check{"guests", Note, strings.Join(sentences, " ")}
+}
+
+// troublesOf returns a sentence for each kind of guest that cannot simply leave its node.
+func troublesOf(all prospects) (sentences []string) {
+	reason := func(p placement.Prospect) placement.Reason { return p.Reason }
+	tie := func(p placement.Prospect) placement.Reason { return p.Tie }
+	say := func(some prospects, format string, args ...any) {
+		if len(some) > 0 {
+			sentences = append(sentences, fmt.Sprintf(format, args...))
+		}
+	}
+
+	blocking := all.inMaintenance(placement.Blocks)
+	say(blocking, "HA cannot move %s.", blocking.explained(reason))
+
+	unsure := all.inMaintenance(placement.Unknown)
+	say(unsure, "HA may fail to move %s.", unsure.explained(reason))
+
+	copied := all.where(func(p placement.Prospect) bool { return p.Maintenance.Moves() && p.Tie != "" })
+	say(copied, "HA must copy the local disks of %v.", copied)
+
+	straying := all.where(func(p placement.Prospect) bool { return p.Strays })
+	say(straying, "HA may move %v to a node without a replica, which breaks the replication.", straying)
+
+	alone := all.inMaintenance("")
+	tied := alone.where(func(p placement.Prospect) bool { return p.Tie != "" })
+	say(tied, "%d cannot start elsewhere: %s.", len(tied), tied.explained(tie))
+
+	locked := alone.because(placement.Locked)
+	say(locked, "A job, such as a backup, has locked %v.", locked)
+
+	frozen := alone.because(placement.Restarting)
+	say(frozen, "HA has frozen %v, as it does while it restarts after an update. Ask again.", frozen)
+
+	failed := alone.because(placement.InError)
+	say(failed, "HA does not move %v in the state error.", failed)
+
+	disarmed := alone.because(placement.Disarmed)
+	say(disarmed, "HA is disarmed, and neither moves nor shuts down %v until you run '%s'.", disarmed, proxmox.ArmHA)
+
+	return sentences
+}
+
+// checkReboot says what a reboot would do now to the guests of HA. One that may hang is a condition in any case.
+func (s *State) checkReboot(all prospects, stopping []string) Check {
+	c := s.placement()
+	cause := "shutdown_policy=" + string(c.Policy)
+	switch i := slices.IndexFunc(stopping, func(name string) bool { return c.Node(name).Maintenance }); {
+	case c.Disarm != "":
+		cause = "HA is disarmed"
+	case i >= 0:
+		cause = stopping[i] + " is in maintenance"
+	}
+
+	blocking := all.where(func(p placement.Prospect) bool { return p.Reboot == placement.Blocks })
+	unsure := all.where(func(p placement.Prospect) bool { return p.Reboot == placement.Unknown })
+	moving := unsure.because(placement.Moving, placement.Arriving)
+	managed := all.where(func(p placement.Prospect) bool { return p.Maintenance != "" })
+
+	switch stalled := unsure.because(placement.Stalled); {
+	case len(stalled) > 0:
+		return Check{"reboot", Condition, fmt.Sprintf("A shutdown may wait for ever for %v. Repair HA first: see 'quorumwatch status'.", stalled)}
+	case len(blocking) > 0:
+		return Check{"reboot", Condition, fmt.Sprintf("A shutdown would wait for ever for %v (%s). Run the next command first.", blocking, cause)}
+	case len(unsure) > len(moving):
+		return Check{"reboot", Condition, fmt.Sprintf("A shutdown may wait for ever for %v (%s). Run the next command first.", unsure, cause)}
+	case len(moving) > 0:
+		return Check{"reboot", Condition, fmt.Sprintf("HA is moving %v. Wait for that, or the shutdown may hang.", moving)}
+	case len(managed) == 0:
+		return Check{}
+	}
+
+	text := fmt.Sprintf("Without maintenance a reboot stops the guests of HA too (%s).", cause)
+	if c.Policy == placement.Migrate {
+		text = fmt.Sprintf("A shutdown first waits until HA has moved its guests (%s).", cause)
+	}
+
+	return Check{"reboot", Note, text + s.acrossSites(managed, c.Workers)}
+}
+
+// acrossSites returns a warning if HA may migrate guests to another site, and otherwise "".
+func (s *State) acrossSites(all prospects, workers int) string {
+	sites := map[string]string{}
+	for _, n := range s.cluster.Nodes {
+		sites[n.Name] = n.Site
+	}
+
+	for _, p := range all {
+		for _, target := range p.Targets {
+			if site := sites[target]; site != "" && site != sites[p.Node] && p.Maintenance != placement.Blocks {
+				return fmt.Sprintf(" HA migrates up to %d at once, also to site %s: ask 'preflight migrate %s %s' first.",
+					workers, site, input.ShellWord(p.Node), input.ShellWord(site))
+			}
+		}
+	}
+
+	return ""
+}
+
+// isArmed reports whether one of some nodes is armed.
+func (s *State) isArmed(nodes []uint32) bool {
+	return slices.ContainsFunc(nodes, func(id uint32) bool { return s.stakes[id].Armed == checker.Yes })
+}

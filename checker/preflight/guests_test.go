@@ -1,0 +1,186 @@
+package preflight
+
+import (
+	"io/fs"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/checkertest"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
+)
+
+// TestGuestWords asks about a1, which has the guest vm:100, in a cluster with a2, b1 and b2.
+func TestGuestWords(t *testing.T) {
+	type (
+		cluster = placement.Cluster
+		needs   = placement.Needs
+		change  = func(*cluster)
+	)
+
+	const enable = "ha-manager crm-command node-maintenance enable a1"
+
+	with := func(n needs) change { return func(c *cluster) { c.Guests[0].Needs = &n } }
+	in := func(state placement.State) change { return func(c *cluster) { c.Guests[0].State = state } }
+	disarm := func(mode placement.DisarmMode) change { return func(c *cluster) { c.Disarm = mode } }
+	only := func(reason placement.Reason, nodes ...string) placement.Reach {
+		return placement.Reach{Limit: reason, Nodes: nodes}
+	}
+
+	migrates := func(c *cluster) { c.Policy = placement.Migrate }
+	maintained := func(c *cluster) { c.Nodes[0].Maintenance = true }
+	pinned := with(needs{Start: only(placement.Device), Move: only(placement.Device)})
+
+	for _, test := range []struct {
+		name    string
+		changes []change
+
+		// want is the verdict, and ignoring the one with IgnoreGuests.
+		want, ignoring Verdict
+		text           string
+	}{
+		{"the default policy", nil, Yes, Yes, "a reboot stops the guests of HA too (shutdown_policy=conditional)"},
+		{"two sites", nil, Yes, Yes, "up to 4 at once, also to site b: ask 'preflight migrate a1 b' first"},
+		{"the policy migrate", []change{migrates}, Yes, Yes, "first waits until HA has moved its guests"},
+		{"a device", []change{pinned}, Conditional, Yes, "Next: ha-manager set vm:100 --state stopped && " + enable},
+		{"a device, and rebalancing", []change{pinned, func(c *cluster) { c.RebalanceOnStart = true }}, Conditional, Yes, "add a strict rule first"},
+		{"a device, and migrate", []change{pinned, migrates}, Conditional, Conditional, "would wait for ever for vm:100 (shutdown_policy=migrate)"},
+		{"a device, in maintenance", []change{pinned, maintained}, Conditional, Conditional, "Next: ha-manager set vm:100 --state stopped\n"},
+		{"not empty yet", []change{maintained}, Conditional, Conditional, "HA is moving vm:100"},
+		{"a mapped device", []change{with(needs{Cold: true})}, Conditional, Yes, "Next: ha-manager relocate vm:100 a2 && " + enable},
+		{
+			"the storage of some", []change{with(needs{Start: only(placement.Storage, "b2"), Move: only(placement.Storage, "b2")})},
+			Conditional, Yes, "Next: ha-manager migrate vm:100 b2 && " + enable,
+		},
+		{"one replica", []change{with(needs{Start: only(placement.Disk, "a2")})}, Yes, Yes, "a node on which vm:100 cannot start"},
+		{
+			"a replicated VM", []change{with(needs{Start: only(placement.Disk, "b1"), LocalDisks: true})}, Conditional, Yes,
+			"Next: ha-manager migrate vm:100 b1 && " + enable + "\nAfterwards: ha-manager crm-command node-maintenance disable a1 && sleep 60 && ha-manager migrate vm:100 a1",
+		},
+		{"replicas on all nodes", []change{with(needs{LocalDisks: true})}, Yes, Yes, "Next: " + enable},
+		{"no replica", []change{with(needs{Start: only(placement.Disk)})}, Conditional, Yes, "must copy the local disks of vm:100"},
+		{"a backup", []change{with(needs{Lock: "backup"})}, Conditional, Yes, "may fail to move vm:100 (locked, as by a backup)"},
+		{"one outside of HA", []change{with(needs{Lock: "backup"}), in(placement.Unmanaged)}, Conditional, Yes, "has locked vm:100"},
+		{"after an update", []change{in(placement.Frozen)}, Conditional, Yes, "1 guest on a1. HA has frozen vm:100"},
+		{"a device, about to thaw", []change{in(placement.Frozen), pinned, migrates}, Conditional, Conditional, "may wait for ever"},
+		{"a target's LRM is stuck", []change{func(c *cluster) { c.Stalled = []string{"b1"} }}, Conditional, Yes, "may fail to move vm:100 (the HA manager or an LRM"},
+		{"its own LRM is stuck", []change{func(c *cluster) { c.Stalled = []string{"a1"} }}, Conditional, Conditional, "Repair HA first"},
+		{"no manager", []change{func(c *cluster) { c.NoManager = true }}, Conditional, Conditional, "Repair HA first"},
+		{"in error", []change{in(placement.Failed)}, Conditional, Yes, "does not move vm:100 in the state error"},
+		{"disarmed and frozen", []change{in(placement.Frozen), disarm(placement.Freeze)}, Conditional, Yes, "neither moves nor shuts down vm:100"},
+		{"disarmed and ignored", []change{disarm(placement.Ignore)}, Conditional, Conditional, "Next: " + proxmox.ArmHA + " && " + enable},
+		{"and afterwards", []change{disarm(placement.Ignore)}, Conditional, Conditional, "disable a1 && sleep 60 && ha-manager crm-command disarm-ha ignore\n"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			r := checkertest.Report(now, checkertest.Healthy, 4, 2)
+			r.HA.Placement = &cluster{
+				Policy: placement.Conditional, Workers: 4,
+				Nodes:  []placement.Node{{Name: "a1"}, {Name: "a2"}, {Name: "b1"}, {Name: "b2"}},
+				Guests: []placement.Group{{Situation: placement.Situation{Node: "a1", State: placement.Started}, IDs: []string{"vm:100"}}},
+			}
+			for _, change := range test.changes {
+				change(r.HA.Placement)
+			}
+
+			s, err := FromReport(confOf(t, r, true), r, now)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			if a, text := answer(t, s, stop("a1")); a.Verdict != test.want || !strings.Contains(text, test.text) {
+				t.Errorf("want %v and %q, got:\n%s", test.want, test.text, text)
+			}
+
+			s.IgnoreGuests = true
+			if a, text := answer(t, s, stop("a1")); a.Verdict != test.ignoring {
+				t.Errorf("want %v if guests are ignored, got:\n%s", test.ignoring, text)
+			}
+		})
+	}
+}
+
+// TestCapturedRules reads the files of a real cluster whose node pve2 is in maintenance. Its HA moved neither of the two
+// guests that were left there, and the reboot did not end.
+func TestCapturedRules(t *testing.T) {
+	files := os.DirFS("testdata/pve-9.2-maintenance")
+	c := recorded{Nodes: []string{"pve1", "pve2", "pve3", "pve4"}, Stop: []string{"pve2"}, Files: map[string]string{}}
+	c.Stopped = []string{"vm:201", "vm:204"}
+
+	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+
+		text, err := fs.ReadFile(files, name)
+		c.Files[name] = string(text)
+
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	pve := read(t, c.host(t))
+	_, text := answer(t, c.stateOf(t, &pve), stop("pve2"))
+	for _, want := range []string{
+		"2 guests on pve2. HA cannot move vm:203 (HA rule). HA may fail to move vm:205 (storage that other nodes lack).",
+		"A shutdown would wait for ever for vm:203",
+		"ha-manager set vm:205 --state stopped",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("want %q, got:\n%s", want, text)
+		}
+	}
+
+	// After a loss of power, vm:205 ended in the state error, and vm:203 found no node.
+	if blast := pve.BlastRadius("pve2"); len(blast.Moves) != 0 || len(blast.Stuck) != 1 || blast.Known {
+		t.Errorf("after a fence: %+v", blast)
+	}
+}
+
+func TestNoout(t *testing.T) {
+	r := checkertest.Report(now, checkertest.Healthy, 3, 2)
+
+	s, err := FromReport(confOf(t, r, false), r, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Ceph = &Ceph{OK: checker.Yes, NeedsNoout: true}
+
+	a, text := answer(t, s, stop("a1"))
+	if a.Next != "ceph osd set noout && "+maintenance("enable", "a1") || a.Afterwards != maintenance("disable", "a1")+" && ceph osd unset noout" {
+		t.Error(text)
+	}
+}
+
+// TestStepsWithCeph: the longest list of steps keeps to the 15 lines, and minds Ceph on both ways.
+func TestStepsWithCeph(t *testing.T) {
+	r := checkertest.Report(now, checkertest.Healthy, 4, 2)
+	r.HA.Placement = &placement.Cluster{
+		Guests: []placement.Group{{Situation: placement.Situation{Node: "a1", Target: "a2", State: placement.Started}, IDs: []string{"vm:100"}}},
+	}
+
+	s, err := FromReport(confOf(t, r, true), r, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.HasCeph = true
+
+	a, text := answer(t, s, stop("a1", "a2", "b1", "b2"))
+
+	var commands []string
+	for _, step := range a.Steps {
+		commands = append(commands, step.Command)
+	}
+
+	const want = "pvenode stopall; ceph osd set noout; poweroff; pvecm status; ceph osd unset noout; " + proxmox.ArmHA
+	if !strings.Contains(strings.Join(commands, "; "), want) || !strings.Contains(text, "QDevice") {
+		t.Errorf("got:\n%s", text)
+	}
+
+	if a, _ := answer(t, s, stop("a1", "a2", "b1")); a.Steps != nil {
+		t.Errorf("steps although a node remains: %v", a.Steps)
+	}
+}

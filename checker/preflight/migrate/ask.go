@@ -1,0 +1,228 @@
+package migrate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
+)
+
+// Answer says whether guests may migrate now. docs/migrate.md describes its JSON.
+type Answer struct {
+	preflight.Answer
+
+	// Limit is the value for bwlimit. It is 0 if none is needed, or none is known to be safe.
+	Limit Rate `json:"bwlimit,omitempty"`
+
+	// DatacenterLimit is the value for datacenter.cfg with which all migrations of HA together keep to Limit. It is
+	// 0 if that is unknown.
+	DatacenterLimit Rate `json:"datacenter_bwlimit,omitempty"`
+
+	// Workers is how many migrations HA runs at once. It is 0 if HA has no guest on the source, or if that is unknown.
+	Workers int `json:"max_workers,omitempty"`
+
+	// Instead says what to do if a rehearsal could fence nodes. Next is then empty.
+	Instead string `json:"instead,omitempty"`
+
+	guests sourceGuests
+
+	Source    string     `json:"source"`
+	Target    string     `json:"target"`
+	SeenFrom  string     `json:"seen_from"` // the node whose ports and jobs were seen
+	Network   Network    `json:"network"`
+	Links     []Link     `json:"links"`
+	Earlier   []Job      `json:"earlier"` // the newest first
+	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
+}
+
+// Network is the way that the migration would take.
+type Network struct {
+	Settings
+	Interface string `json:"interface,omitempty"` // at the node that answers; "": unknown
+	Speed     int    `json:"speed,omitempty"`     // Mbit/s of its slowest port; 0: unknown
+	Text      string `json:"text"`
+}
+
+// Ask answers from the configuration, the present state and earlier jobs.
+func (c *Case) Ask() *Answer {
+	a := c.evidence()
+
+	if verdict, reason := c.obstacle(); verdict != preflight.Yes {
+		headlines := map[preflight.Verdict]string{
+			preflight.No:      "Do not migrate now.",
+			preflight.Unknown: "It is unknown whether you can migrate now.",
+		}
+		a.decide(verdict, headlines[verdict], reason)
+
+		return a
+	}
+
+	c.weigh(a)
+
+	switch risk, instead := c.riskOfFence(a.Links); {
+	case a.Verdict == preflight.Yes:
+	case risk != "":
+		a.Instead = instead
+		a.Checks = append(a.Checks, preflight.Check{Topic: "rehearsal", Mark: preflight.Condition, Text: risk})
+	default:
+		a.Next = fmt.Sprintf("quorumwatch preflight migrate %s %s --rehearse", input.ShellWord(c.fromName), input.ShellWord(c.toName))
+	}
+	a.mindGuests(c.sourceGuests())
+	a.applyConditions()
+
+	return a
+}
+
+// weigh decides for a cluster whose state allows a migration.
+func (c *Case) weigh(a *Answer) {
+	shared := sharedLinks(a.Links)
+	proven := c.provenRate()
+	configured := c.facts.Settings.Limit
+	harmed := slices.ContainsFunc(c.sameWay(), Job.Harmed)
+	separate := !slices.ContainsFunc(a.Links, func(l Link) bool { return l.Shares != SharesNothing })
+	portsSeen := !slices.ContainsFunc(a.Links, func(l Link) bool { return l.Shares == MayShareAny })
+
+	danger := shared
+	if danger == "" && harmed {
+		danger = "Corosync suffered during an earlier migration over this network."
+	}
+
+	switch {
+	case danger == "" && separate:
+		a.decide(preflight.Yes, c.youCan(), "At "+a.SeenFrom+" no link shares a port with the migration, and it stays within one site.")
+
+	case danger == "" && portsSeen && c.ranFreely():
+		a.decide(preflight.Yes, c.youCan(), "An earlier migration without a limit used this network, and delayed no link.")
+
+	case configured > 0 && c.limitProven(configured):
+		a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("datacenter.cfg limits each migration to %v, which did no harm before.", configured))
+
+	case proven > 0:
+		a.Limit = proven.withReserve()
+		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v: %v did no harm before.", a.Limit, proven), danger)
+		if danger == "" {
+			a.Reason = "Whether a link shares a line with the migration is unknown."
+		}
+
+	case danger != "":
+		a.decide(preflight.Conditional, "Migrate only with a bandwidth limit. No safe value is known yet.", danger)
+
+	default:
+		a.decide(preflight.Unknown, "It is unknown whether a migration would delay Corosync.",
+			"No link is known to share a port or a line with it, but "+a.SeenFrom+" cannot see all of them.")
+	}
+}
+
+func (c *Case) youCan() string {
+	return fmt.Sprintf("You can migrate from %s to %s.", c.fromName, c.toName)
+}
+
+func (a *Answer) decide(verdict preflight.Verdict, headline, reason string) {
+	a.Verdict = verdict
+	a.Headline = headline
+	a.Reason = reason
+}
+
+// applyConditions makes a yes conditional if a check says so.
+func (a *Answer) applyConditions() {
+	isCondition := func(c preflight.Check) bool { return c.Mark == preflight.Condition }
+	if a.Verdict == preflight.Yes && slices.ContainsFunc(a.Checks, isCondition) {
+		a.Verdict = preflight.Conditional
+	}
+}
+
+// evidence returns an Answer without a verdict.
+func (c *Case) evidence() *Answer {
+	source, target := c.Ends()
+
+	a := &Answer{
+		Source:   source.Name,
+		Target:   target.Name,
+		SeenFrom: c.report.Node.Name,
+		Network:  c.network(),
+		Links:    c.links(),
+		Earlier:  append([]Job{}, c.facts.Jobs...),
+	}
+	a.Checks = c.checks(a)
+
+	return a
+}
+
+// network describes the way from this node.
+func (c *Case) network() Network {
+	n := Network{Settings: c.facts.Settings}
+
+	if far := c.farEnd(); len(far) > 0 {
+		carrier := c.facts.Ways[far[0].Name].Migration
+		n.Interface = carrier.Name
+		for _, p := range carrier.Ports {
+			if p.Speed > 0 && (n.Speed == 0 || p.Speed < n.Speed) {
+				n.Speed = p.Speed
+			}
+		}
+	}
+
+	_, target := c.Ends()
+	switch host := c.facts.Hosts[target.Name]; {
+	case n.Origin == Unread:
+		n.Text = "unknown"
+		return n
+	case n.Network.IsValid():
+		n.Text = n.Network.String()
+	case host.IsValid():
+		n.Text = fmt.Sprintf("to %s at %s", target.Name, host)
+	default:
+		n.Text = "to the host name " + target.Name
+	}
+
+	if n.Insecure {
+		n.Text += ", without ssh"
+	}
+	if n.Limit > 0 {
+		n.Text += ", bwlimit " + n.Limit.String()
+	} else {
+		n.Text += ", no bwlimit"
+	}
+
+	return n
+}
+
+// checks returns what else bears on the answer.
+func (c *Case) checks(a *Answer) []preflight.Check {
+	checks := []preflight.Check{}
+	add := func(topic string, mark preflight.Mark, format string, args ...any) {
+		checks = append(checks, preflight.Check{Topic: topic, Mark: mark, Text: fmt.Sprintf(format, args...)})
+	}
+
+	if verdict, _ := c.obstacle(); verdict == preflight.Yes && c.report.Standing.State != checker.Safe {
+		add("cluster", preflight.Condition, "%s", c.standing())
+	}
+	if slices.ContainsFunc(a.Links, func(l Link) bool { return l.Healthy == checker.No }) {
+		add("links", preflight.Condition, "A link is faulty between %s and %s. Repair it first.", c.fromName, c.toName)
+	} else if slices.ContainsFunc(a.Links, func(l Link) bool { return l.Healthy == checker.Unknown }) {
+		add("links", preflight.Condition, "A link is not measured between %s and %s, so it may be faulty.", c.fromName, c.toName)
+	}
+	if c.facts.RunningUnknown {
+		add("jobs", preflight.Condition, "It is unknown whether %s already runs a backup or a migration.", a.SeenFrom)
+	}
+	if len(c.facts.Running) > 0 {
+		add("jobs", preflight.Condition, "%s already runs %s, such as a %s.",
+			a.SeenFrom, format.Count(len(c.facts.Running), "job"), c.facts.Running[0])
+	}
+
+	switch {
+	case c.facts.Settings.Origin == Assumed:
+		add("network", preflight.Unseen, "%s does not run Proxmox VE. Its default network is assumed.", a.SeenFrom)
+	case !has(c.from, c.report.Node.ID):
+		add("seen", preflight.Unseen, "Ask on %s to see its ports and its earlier migrations.", a.Source)
+	case c.facts.Jobs == nil:
+		add("seen", preflight.Condition, "Only the ports of %s were seen. Its earlier jobs cannot be read.", a.SeenFrom)
+	default:
+		add("seen", preflight.Unseen, "Only the ports and jobs of %s were seen.", a.SeenFrom)
+	}
+
+	return checks
+}

@@ -1,0 +1,242 @@
+package migrate
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/base/table"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
+)
+
+// The most rows of the tables in the text. JSON has all.
+const (
+	shownJobs  = 4
+	shownSteps = 6
+)
+
+// columnGap is the number of blanks between the columns of a table.
+const columnGap = 3
+
+// Word returns the verdict as people read it.
+func (a *Answer) Word() string {
+	needsLimit := a.Limit > 0 || a.Next != "" || a.Instead != ""
+	if a.Verdict == preflight.Conditional && needsLimit {
+		return "LIMIT"
+	}
+
+	return []string{"YES", "YES, BUT", "NO", "UNKNOWN"}[a.Verdict]
+}
+
+// Write prints the answer for people.
+func (a *Answer) Write(w io.Writer) error {
+	middle := a.jobLines()
+	if a.Rehearsal != nil {
+		middle = a.stepLines()
+	}
+
+	var paragraphs []string
+	for _, lines := range [][]string{{a.Word() + "  " + a.Headline, a.Reason}, a.wayLines(), middle, a.checkLines(), a.adviceLines()} {
+		for i, line := range lines {
+			lines[i] = strings.TrimRight(strings.ReplaceAll(format.Plain(line), "\n", " "), " ")
+		}
+		if len(lines) > 0 {
+			paragraphs = append(paragraphs, strings.Join(lines, "\n")+"\n")
+		}
+	}
+
+	_, err := io.WriteString(w, strings.Join(paragraphs, "\n"))
+
+	return err
+}
+
+// wayLines returns the table of the migration's network and the links.
+func (a *Answer) wayLines() []string {
+	port := cmp.Or(a.Network.Interface, "?")
+	switch speed := a.Network.Speed; {
+	case speed >= 1000:
+		port += fmt.Sprintf(", %g Gbit/s", float64(speed)/1000)
+	case speed > 0:
+		port += fmt.Sprintf(", %d Mbit/s", speed)
+	}
+
+	rows := [][]string{{"  migration", port, a.Network.Text}}
+	for _, l := range a.Links {
+		rows = append(rows, []string{fmt.Sprint("  link ", l.Number), cmp.Or(l.Interface, "?"), l.Text})
+	}
+
+	return table.Lines(rows, columnGap)
+}
+
+// jobLines returns the table of earlier jobs.
+func (a *Answer) jobLines() []string {
+	if len(a.Earlier) == 0 {
+		return nil
+	}
+
+	row := func(start, job, rate, margin string) []string {
+		return []string{"  " + start, fmt.Sprintf("%-20s", job), fmt.Sprintf("%10s", rate), margin}
+	}
+	rows := [][]string{row("earlier", "job", "rate", "margin")}
+
+	for _, j := range a.relevantJobs() {
+		rate := "?"
+		if j.Rate > 0 {
+			rate = j.Rate.String()
+		}
+
+		margin := fmt.Sprintf("%5s", j.margin())
+		if harm := j.harm(); harm != "" {
+			margin += "  ! " + harm
+		}
+
+		rows = append(rows, row(j.Start.UTC().Format("_2 Jan 15:04 UTC"), j.what(), rate, margin))
+	}
+
+	return table.Lines(rows, columnGap)
+}
+
+// relevantJobs returns a few of the earlier jobs, the newest first. It prefers those that did harm, and then migrations.
+func (a *Answer) relevantJobs() []Job {
+	rank := func(j Job) int {
+		return slices.Index([]bool{j.Harmed(), j.harmless(), j.Effect != nil, true}, true)
+	}
+	jobs := slices.Clone(a.Earlier)
+	slices.SortStableFunc(jobs, func(x, y Job) int { return rank(x) - rank(y) })
+	jobs = jobs[:min(len(jobs), shownJobs)]
+	slices.SortStableFunc(jobs, func(x, y Job) int { return y.Start.Compare(x.Start) })
+
+	return jobs
+}
+
+// what words the tasks of a job.
+func (j Job) what() string {
+	what := format.Count(j.Tasks, string(j.Load))
+	if j.Target != "" {
+		what += " to " + j.Target
+	}
+
+	return what
+}
+
+// harm words the harm that a job did to Corosync. It returns "" if there was none.
+func (j Job) harm() string {
+	switch {
+	case j.Effect != nil && j.Effect.TokenLosses > 0:
+		return "token lost"
+	case j.Harmed():
+		return "did harm"
+	}
+
+	return ""
+}
+
+// margin words the margin during a job.
+func (j Job) margin() string {
+	if j.Effect == nil {
+		return "not measured"
+	}
+
+	return phrase.Margin(j.Effect.Margin)
+}
+
+// stepLines returns the table of the last steps of a rehearsal.
+func (a *Answer) stepLines() []string {
+	steps := a.Rehearsal.Steps
+	if len(steps) == 0 {
+		return nil
+	}
+
+	lines := []string{StepHeading}
+	for i := max(0, len(steps)-shownSteps); i < len(steps); i++ {
+		note := ""
+		switch {
+		case a.Limit > 0 && i == a.Rehearsal.best():
+			note = "<- the limit is a tenth lower"
+		case a.Rehearsal.End == EndUnnoticed && !steps[i].Intact:
+			note = "full"
+		case i == len(steps)-1 && !steps[i].Intact:
+			note = "! stopped at " + format.Rough(steps[i].Length.Duration())
+		case !steps[i].Intact:
+			note = "! does not count"
+		}
+
+		lines = append(lines, steps[i].Row()+"  "+note)
+	}
+
+	return lines
+}
+
+// StepHeading is the heading of the table whose rows Step.Row returns.
+const StepHeading = "        load   round trip     lost   margin"
+
+// Row returns the step as a row of a table.
+func (s Step) Row() string {
+	return fmt.Sprintf("  %10v   %10s   %6s   %6s", s.Load, format.Time(s.RTT.Duration()), format.Percent(s.LossRatio), phrase.Margin(s.Margin))
+}
+
+func (a *Answer) checkLines() (lines []string) {
+	symbols := map[preflight.Mark]string{preflight.Unseen: "?", preflight.Condition: "!"}
+	for _, c := range a.Checks {
+		lines = append(lines, "  "+symbols[c.Mark]+"  "+c.Text)
+	}
+
+	return lines
+}
+
+// tip is a sentence, or the label of a command or setting that can be copied.
+type tip struct{ text, command string }
+
+// tips returns how to use the limit, and how to find a better one.
+func (a *Answer) tips() (tips []tip) {
+	if a.Limit > 0 {
+		online := "--online"
+		if a.guests.localDisks {
+			online += " --with-local-disks"
+		}
+
+		tips = append(tips,
+			tip{text: "The limit applies to each migration, so migrate one guest at a time."},
+			tip{"For one guest", fmt.Sprintf("qm migrate VMID %s %s --bwlimit %d", input.ShellWord(a.Target), online, int64(a.Limit))})
+		switch {
+		case a.Workers > 0:
+			tips = append(tips, tip{text: fmt.Sprintf("For its guests HA drops --bwlimit, and it migrates up to %d at once (max_workers).", a.Workers)})
+		case a.guests.managed:
+			tips = append(tips, tip{text: "For its guests HA drops --bwlimit. Divide the next value by max_workers, which this agent does not see."})
+		}
+		tips = append(tips, tip{"In datacenter.cfg", fmt.Sprintf("bwlimit: migration=%d", int64(cmp.Or(a.DatacenterLimit, a.Limit)))})
+	}
+	if a.Limit == 0 && a.Verdict <= preflight.Conditional && a.Next == "" && a.Instead == "" {
+		text := "This holds for one migration at a time."
+		if a.Workers > 1 {
+			text += fmt.Sprintf(" HA runs up to %d at once, as for maintenance (max_workers).", a.Workers)
+		}
+		tips = append(tips, tip{text: text})
+	}
+	if a.Next != "" {
+		tips = append(tips, tip{"To measure it", a.Next})
+	}
+	if a.Instead != "" {
+		tips = append(tips, tip{text: a.Instead})
+	}
+
+	return tips
+}
+
+// adviceLines returns the tips, with their commands in one column.
+func (a *Answer) adviceLines() (lines []string) {
+	for _, t := range a.tips() {
+		if t.command == "" {
+			lines = append(lines, t.text)
+		} else {
+			lines = append(lines, fmt.Sprintf("%-20s%s", t.text+":", t.command))
+		}
+	}
+
+	return lines
+}

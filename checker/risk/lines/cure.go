@@ -1,0 +1,283 @@
+package lines
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// An ailment is what a cure has to end. A part that costs next to no tokens is missing.
+type ailment struct {
+	loss   shape
+	peak   float64  // It is the loss of the peaks, if that is more than any even line has.
+	spells []*spell // These have cost the token in the model.
+	slot   time.Duration
+}
+
+// A cure makes token losses rarer by helpsBy. It is tested until there would have been withoutCure of them.
+const (
+	helpsBy     = 20
+	withoutCure = 40
+)
+
+func (p parts) ailment(loss steadyLoss, s *spells) ailment {
+	a := ailment{slot: s.slot}
+	least := (p.loss.perHour() + p.spells.perHour()) / helpsBy
+
+	if p.loss.perHour() > least {
+		a.loss = loss.shape
+
+		if peak := loss.ratio() * loss.height(); peak > lossAt(1) {
+			a.peak = min(peak, topLoss)
+		}
+	}
+	if p.spells.perHour() > least {
+		a.spells = s.cost.spells
+	}
+	return a
+}
+
+// knownCure is the result of a search.
+type knownCure struct {
+	loss    shape
+	peak    float64
+	longest int // It is the length of the longest spell, in slots.
+	remedy
+}
+
+// A remedy is a cure, which may be nil, the test that it has passed, and the Input's File and Agreed of its search.
+type remedy struct {
+	cure   *incident.Cure
+	ends   func(changed laboratory) bool
+	file   uint32
+	agreed int
+}
+
+// isMetBy reports whether the timers of a laboratory do as well as the cure. k may be nil.
+func (k *knownCure) isMetBy(lab laboratory) bool { return k != nil && k.cure != nil && k.ends(lab) }
+
+// covers reports whether the search was made for about the same ailment. k may be nil.
+func (k *knownCure) covers(a ailment) bool {
+	const higherBy = 1.25
+
+	if k == nil {
+		return false
+	}
+
+	sameLoss := k.loss.like(a.loss) && a.peak <= higherBy*max(k.peak, lossAt(1)) && k.peak <= changeBy*max(a.peak, lossAt(1))
+	longest := a.longestSpell()
+
+	return sameLoss && longest <= k.longest && 2*longest >= k.longest
+}
+
+func (a ailment) longestSpell() (slots int) {
+	for _, x := range a.spells {
+		slots = max(slots, x.until-x.from)
+	}
+	return slots
+}
+
+// answers reports whether the search still fits corosync.conf and the cure that the agents show.
+func (r remedy) answers(in Input) bool {
+	return r.file == in.File && (r.agreed >= in.Agreed || r.cure != nil && r.cure.Step >= in.Agreed)
+}
+
+// cureFor returns the cure of an ailment, or nil. It searches only if the question is another than last time.
+func (s *Surveyor) cureFor(in Input, lab laboratory, a ailment) *incident.Cure {
+	if !s.cure.covers(a) || !s.cure.answers(in) {
+		s.cure = &knownCure{loss: a.loss, peak: a.peak, longest: a.longestSpell(), remedy: a.search(in, lab)}
+	}
+	return s.cure.cure
+}
+
+// search returns the cheapest setting that ends the ailment, if there is one. It keeps the agreed one for as long as that
+// works, and never goes below it. So agents whose records differ come to the same setting, and it cannot go back and forth.
+func (a ailment) search(in Input, lab laboratory) remedy {
+	r := remedy{file: in.File, agreed: in.Agreed}
+
+	written, err := in.Written()
+	if err != nil {
+		return r
+	}
+
+	endsLoss := a.lossTest(lab)
+	ends := func(changed laboratory) bool { return a.endsSpells(changed, fewLosses) && endsLoss(changed) }
+	stillEnds := func(changed laboratory) bool { return a.endsRecordedSpells(changed) && endsLoss(changed) }
+	withTimers := func(c model.Cluster) laboratory { return lab.with(c.WithGuests(guestsOf(lab.cluster))) }
+
+	// The file may have a cure that Corosync has yet to take up. A finding asks for that reload.
+	if asWritten := withTimers(written.Cluster); !sameTimers(asWritten.cluster, lab.cluster) && ends(asWritten) {
+		return r
+	}
+
+	type test func(step int, changed laboratory) bool
+	tests := []test{func(step int, changed laboratory) bool { return step == in.Agreed && stillEnds(changed) }}
+	if hasReserve := a.reserveTest(); hasReserve != nil {
+		tests = append(tests, func(step int, changed laboratory) bool {
+			return step > in.Agreed && hasReserve(changed) && ends(changed)
+		})
+	}
+	tests = append(tests, func(step int, changed laboratory) bool { return step > in.Agreed && ends(changed) })
+
+	for _, passes := range tests {
+		if r.cure = a.firstSetting(written, func(step int, c model.Cluster) bool { return passes(step, withTimers(c)) }); r.cure != nil {
+			r.ends = ends
+			break
+		}
+	}
+	return r
+}
+
+// firstSetting returns the first of the settings of advise that helps, or nil. Step 1 is kept for preferring another link,
+// which is tried only if the loss suggests it. The other steps follow from the file alone.
+func (a ailment) firstSetting(written whatif.Cluster, helps func(step int, c model.Cluster) bool) *incident.Cure {
+	losses := map[int]float64{}
+	for link, l := range a.loss {
+		losses[link] = l.share
+	}
+
+	cure := &incident.Cure{Step: 1}
+	var failover time.Duration
+
+	cure.Set = written.Cure(losses, func(c model.Cluster) bool {
+		if c.Preferred().Number == written.Preferred().Number {
+			cure.Step++
+		}
+		failover = failoverOf(c)
+
+		return helps(cure.Step, c)
+	})
+	if cure.Set == nil {
+		return nil
+	}
+
+	if before := failoverOf(written.Cluster); failover > before {
+		cure.Failover, cure.FailoverBefore = format.Seconds(failover), format.Seconds(before)
+	}
+	return cure
+}
+
+// failoverOf returns the time from the failure of a node to the ring without it.
+func failoverOf(c model.Cluster) time.Duration { return c.Timeouts.Token + c.Timeouts.Consensus }
+
+func sameTimers(a, b model.Cluster) bool {
+	return a.Timeouts == b.Timeouts && reflect.DeepEqual(a.Links, b.Links)
+}
+
+// reserveTest returns a stricter test for dropouts and stalls, or nil for other ailments. Worse ones usually follow the first
+// few, so a setting that barely passes would soon need a second one.
+func (a ailment) reserveTest() func(laboratory) bool {
+	switch {
+	case slices.ContainsFunc(a.spells, isAdmitted):
+		return a.survivesDropouts
+	case slices.ContainsFunc(a.spells, (*spell).losesNothing):
+		return func(changed laboratory) bool { return a.endsSpells(changed, noLoss) }
+	}
+	return nil
+}
+
+// survivesDropouts reports whether other timers lose no token at all in the longest dropout. Dropouts cost several tokens an
+// hour. If a setting left a twentieth of these, the agent would ask for a second one.
+func (a ailment) survivesDropouts(changed laboratory) bool {
+	const trials = 200
+
+	dropouts := slices.DeleteFunc(slices.Clone(a.spells), func(x *spell) bool { return !x.admitted })
+	if len(dropouts) == 0 {
+		return true
+	}
+
+	longest := slices.MaxFunc(dropouts, func(x, y *spell) int { return cmp.Compare(x.until-x.from, y.until-y.from) })
+
+	rng, replay := rand.New(rand.NewPCG(1, 1)), longest.withHeadroom().replay(changed, a.slot)
+	for range trials {
+		if !changed.rest() || replay.costsToken(rng) {
+			return false
+		}
+	}
+	return true
+}
+
+func guestsOf(c model.Cluster) map[string]int {
+	guests := map[string]int{}
+	for _, n := range c.Nodes {
+		guests[n.Name] = n.Guests
+	}
+	return guests
+}
+
+// lossTest returns a test of whether other timers cure the loss. It uses more loss than any even line has, or that of
+// the peaks: what helps then, helps all the more with less.
+func (a ailment) lossTest(lab laboratory) func(laboratory) bool {
+	if len(a.loss) == 0 {
+		return func(laboratory) bool { return true }
+	}
+
+	const enough = 12
+	network := a.loss.network(max(a.peak, lossAt(1)))
+	now := lab.run(network, enough, lab.longest()/8)
+	if now.losses < enough {
+		network = a.loss.network(max(a.peak, 2*lossAt(1)))
+		now = lab.run(network, enough, lab.longest()/2)
+	}
+	if now.losses < enough/2 { // Nothing could show that a change helps.
+		return func(laboratory) bool { return false }
+	}
+
+	return func(changed laboratory) bool {
+		const allowed = withoutCure / helpsBy
+		return changed.run(network, allowed+1, now.time*withoutCure/time.Duration(now.losses)).losses <= allowed
+	}
+}
+
+// An allowance returns how many tokens a cure may lose in trials that would have cost some number of tokens without it.
+type allowance func(without float64) float64
+
+// noLoss is the allowance of a cure with a reserve.
+func noLoss(float64) float64 { return 0 }
+
+// fewLosses is the allowance of a new cure.
+func fewLosses(without float64) float64 { return without / helpsBy }
+
+// someLosses is the allowance of an agreed cure. One unlucky trial must not change the instruction.
+func someLosses(without float64) float64 { return max(1, 2*without/helpsBy) }
+
+// endsRecordedSpells is the test of an agreed cure. It asks for no headroom, because only a fault that has got worse may
+// change the instruction. Dropouts are so frequent that they must cost no token at all.
+func (a ailment) endsRecordedSpells(changed laboratory) bool {
+	if !slices.ContainsFunc(a.spells, isAdmitted) {
+		return a.endsSpells(changed, someLosses)
+	}
+
+	recorded := ailment{slot: a.slot}
+	for _, x := range a.spells {
+		plain := *x
+		plain.admitted = false
+		recorded.spells = append(recorded.spells, &plain)
+	}
+	return recorded.endsSpells(changed, noLoss)
+}
+
+// endsSpells reports whether other timers cure the spells.
+func (a ailment) endsSpells(changed laboratory, allowed allowance) bool {
+	rng := rand.New(rand.NewPCG(1, 1))
+
+	var without, losses float64
+	for n := 0; len(a.spells) > 0 && without < withoutCure && n < mostTrials && changed.rest(); n++ {
+		x := a.spells[n%len(a.spells)]
+		without += x.chance()
+		if x.withHeadroom().replay(changed, a.slot).costsToken(rng) {
+			losses++
+		}
+		if losses > allowed(withoutCure) {
+			return false
+		}
+	}
+	return losses <= allowed(without)
+}

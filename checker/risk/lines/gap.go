@@ -1,0 +1,58 @@
+package lines
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// The first gap of a line can cost the token, long before gaps are known to recur. This file finds its cure.
+
+// Gap is a time in which some paths carried nothing.
+type Gap struct {
+	Paths  []trace.Path
+	Length time.Duration
+}
+
+// triedGap is the result of a search.
+type triedGap struct {
+	Gap
+	remedy
+}
+
+// A gap that costs the token in none of gapTrials is not understood, and gets no cure.
+const gapTrials = 50
+
+// cureForGap returns the cure of the newest gap, or nil.
+func (s *Surveyor) cureForGap(in Input, lab laboratory) *incident.Cure {
+	if in.Gap.Length == 0 {
+		return nil
+	}
+	if s.gap != nil && s.gap.Length == in.Gap.Length && slices.Equal(s.gap.Paths, in.Gap.Paths) && s.gap.answers(in) {
+		return s.gap.cure
+	}
+	s.gap = &triedGap{Gap: in.Gap, remedy: remedy{file: in.File, agreed: in.Agreed}}
+
+	// The agents keep this cure when the gaps recur, so it needs the reserve of one for dropouts.
+	x := in.Gap.spell(in.Record)
+	x.admitted = in.Gap.Length > onset.LongestSpell(in.Running.Timeouts.Token)
+	x.addTrials(gapTrials, lab, in.Record.Slot, rand.New(rand.NewPCG(1, 2)))
+
+	if x.losses > 0 {
+		s.gap.remedy = ailment{spells: []*spell{x}, slot: in.Record.Slot}.search(in, lab)
+	}
+	return s.gap.cure
+}
+
+// spell returns the gap as a record would have it.
+func (g Gap) spell(t *trace.Trace) *spell {
+	x := &spell{until: t.SlotOf(g.Length)}
+	for _, path := range slices.SortedFunc(slices.Values(g.Paths), trace.Path.Compare) {
+		x.hits = append(x.hits, hit{trace.Stretch{Until: x.until, Sample: trace.Sample{State: trace.Lost}}, path})
+	}
+	return x
+}

@@ -1,0 +1,350 @@
+// Package lines finds the lasting properties of a cluster's network in the record of its paths: steady loss, and gaps or
+// delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
+//
+// The loss is counted since it last changed (loss.go, count.go, change.go, repair.go, shape.go), or over all its peaks if it keeps
+// rising and falling (phases.go, uneven.go, pulses.go). A short gap or delay is a spell, and spells are a property once
+// they recur (spells.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
+// more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, outage.go, cost.go), and into one that
+// is worse than all so far (tail.go). A second stall can follow the first (followers.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
+// So do the links that are down (links.go). A full queue is an event, and is left out (queues.go). Of two faults at different places, the costlier is named (places.go).
+//
+// All agents have the same record, and the model has a fixed seed, so they come to the same result.
+package lines
+
+import (
+	"math"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// Input is what a survey is made of.
+type Input struct {
+	Now    time.Time
+	Record *trace.Trace
+
+	// Running is the cluster with the timers of the running daemon.
+	Running model.Cluster
+
+	// Written returns the cluster of corosync.conf, from which a cure starts.
+	Written func() (whatif.Cluster, error)
+
+	// File identifies that corosync.conf, and Agreed is the Step of the cure that the agents show for it, or 0.
+	File   uint32
+	Agreed int
+
+	// Down are the paths that carry nothing, while another link between their nodes works.
+	Down []trace.Path
+
+	// Suspects are paths that have just begun to lose packets. Their cure is sought before their loss is known.
+	Suspects []trace.Path
+
+	// Gap is a short gap that has just cost the token, or zero.
+	Gap Gap
+
+	// Queue is the present wait in a full queue, or zero.
+	Queue time.Duration
+
+	// Rest is called after each piece of work. If it returns false, the survey ends soon, and its result is useless.
+	Rest func() bool
+}
+
+// Surveyor makes one survey after another. The zero value is ready to use. It is not safe for concurrent use.
+type Surveyor struct {
+	cluster   model.Cluster
+	tuned     time.Time // It is when the cluster last changed.
+	retuned   time.Time // It is when its timers last did.
+	cured     bool      // That change has passed the test of the cure.
+	peak      float64   // It is the highest rate of the spells since that change.
+	lossPeak  float64   // It is the highest rate that the present loss was sure to have since then.
+	distances distances
+	shortest  map[trace.Path]time.Duration
+
+	// The model runs without the missing links.
+	missing      linkSet
+	missingSince time.Time
+
+	lastLoss steadyLoss
+	tooLossy bool // The loss is more than a property can be.
+
+	spellsLead bool // See places.go.
+
+	queues fullQueues
+	spells spells
+	curve  *curve
+	cure   *knownCure
+	gap    *triedGap
+}
+
+const (
+	// With more than tooMuchLoss the ring is hardly ever whole. That is an event until the loss is down to onset.MostLoss.
+	tooMuchLoss = 0.09
+
+	// modelError is the relative error of the model: see corosync/totem/DESIGN.md.
+	modelError = 0.2
+)
+
+// Survey returns what the record shows now.
+func (s *Surveyor) Survey(in Input) *incident.Survey {
+	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
+		if !s.tuned.IsZero() && !sameTimers(c, s.cluster) {
+			s.retuned = in.Now
+		}
+		s.cluster, s.tuned = c, in.Now
+		s.peak, s.lossPeak = 0, 0
+		s.cured = s.cure.isMetBy(s.laboratory(in))
+		s.forgetResults()
+	}
+
+	s.spells.follow(in.Record)
+	s.queues = s.queues.follow(in)
+	if missing := s.missingLinks(in); missing != s.missing {
+		s.missing, s.missingSince = missing, missing.downSince(in)
+		s.peak, s.lossPeak = 0, 0
+		s.forgetResults()
+	}
+	in.Running = s.missing.removedFrom(in.Running)
+
+	count := s.counter(in)
+	loss := measureLoss(count, in.Running)
+	known := len(s.spells.all)
+	s.spells.add(in.Record, in.Running, loss.orEnded(s.lastLoss))
+	s.spells.forgetPeaks(count)
+	if len(s.spells.all) > known {
+		loss = measureLoss(count, in.Running)
+	}
+	s.lastLoss = loss
+
+	if d := measureDistances(in.Record, in.Running, loss.usual); !d.like(s.distances) {
+		s.distances = d
+		s.forgetResults()
+	}
+
+	s.tooLossy = loss.ratio() > tooMuchLoss || s.tooLossy && loss.ratio() > onset.MostLoss
+
+	s.shortest = loss.usual
+	lab := s.laboratory(in)
+	parts := s.judge(lab, loss)
+
+	out := &incident.Survey{At: in.Now, Tuned: s.retuned, Lossy: loss.links}
+	out.Line, out.Whole = s.describeByPlace(in, loss, parts)
+	out.GapCure = s.cureForGap(in, lab)
+
+	switch {
+	case out.Line.Judged() && !out.Line.Tolerated():
+		out.Cure = s.cureFor(in, lab, parts.ailment(loss, &s.spells))
+	case out.Line.Judged() && loss.known(), s.tooLossy && onset.SurelyTooMuch(loss.count.Lost, loss.count.Sent):
+	case s.cure != nil && len(s.cure.loss) > 0: // What cures loss on some paths is the best guess for others.
+		out.Cure = s.cure.cure
+		if !s.cure.answers(in) {
+			out.Cure = s.cureFor(in, lab, ailment{loss: s.cure.loss, peak: s.cure.peak})
+		}
+	case len(in.Suspects) > 0:
+		out.Cure = s.cureFor(in, lab, ailment{loss: evenShape(in.Suspects)})
+	}
+
+	return out
+}
+
+// HoldsFor returns how long the newest survey holds, up to a limit. One that has come too early for the worst spell of its line
+// holds only until the record has that spell: it may be the reason for the line's only message.
+func (s *Surveyor) HoldsFor(most time.Duration) time.Duration {
+	if s.spells.worstPending {
+		return min(most, recordSettles+spellApart)
+	}
+	return most
+}
+
+func (s *Surveyor) laboratory(in Input) laboratory {
+	return laboratory{missing: s.missing, rest: in.Rest, distances: s.distances, shortest: s.shortest}.with(in.Running)
+}
+
+// forgetResults forgets what the model has found.
+func (s *Surveyor) forgetResults() {
+	s.curve, s.cure, s.gap = nil, nil, nil
+	s.spells.forgetTrials()
+}
+
+// An estimate is a rate of token losses per hour.
+type estimate struct {
+	rate     float64
+	recorded float64 // It is the rate if the line never does worse than it has done.
+	doubt    float64 // The rate may be that much higher, however low it is.
+	variance float64 // It is that of the logarithm.
+}
+
+// parts are the shares of the loss and of the spells in the token losses. A part is nil if it is no property.
+type parts struct{ loss, spells *estimate }
+
+func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
+	young := loss.known() && loss.count.Over.Duration() < onset.Steady
+	if young || !loss.known() {
+		s.lossPeak = 0
+	}
+	if young || s.tooLossy {
+		return p
+	}
+
+	if loss.known() {
+		p.loss = s.costOfLoss(lab, loss)
+		s.lossPeak = max(s.lossPeak, p.sum().Low)
+	}
+
+	s.spells.tryPair(lab)
+	if s.spells.recur() {
+		s.spells.try(lab)
+		p.spells = new(s.spells.estimate(lab.cluster.Timeouts.Token))
+		s.peak = max(s.peak, p.spells.rate)
+	} else {
+		s.peak = 0
+	}
+	return p
+}
+
+// costOfLoss returns how often the loss costs the token. While that is rough, or may or may not be weekly, the next survey
+// knows more. After a cure this one settles the doubt itself, because it may call the line over.
+func (s *Surveyor) costOfLoss(lab laboratory, loss steadyLoss) *estimate {
+	if s.curve == nil || !s.curve.fits(loss.shape) {
+		s.curve = newCurve(loss.shape)
+	}
+
+	mean := s.curve.shape.worstLoss(loss.total)
+	worst := mean * loss.height()
+
+	for {
+		e := new(s.curve.at(lab, mean, float64(loss.count.Lost)))
+		if loss.uneven != nil {
+			*e = loss.uneven.cost(lab, s.curve, mean)
+		}
+
+		rate := parts{loss: e}.sum()
+		inDoubt := rate.Low < onset.Weekly && rate.High >= onset.Weekly
+		rough := rate.High >= onset.Weekly && s.curve.restsOnFew(lab, worst)
+		refined := (inDoubt || rough) && s.curve.refine(lab, worst, loss.count.Over.Duration())
+
+		if waits := refined && inDoubt && s.cured; !waits {
+			return e
+		}
+	}
+}
+
+func (e *estimate) perHour() float64 {
+	if e == nil {
+		return 0
+	}
+	return e.rate
+}
+
+// sum returns the rate of both parts, with its 90 % interval. The lower end rests only on what was recorded.
+func (p parts) sum() *forecast.Rate {
+	const z = 1.645
+
+	rate := p.loss.perHour() + p.spells.perHour()
+
+	high := rate
+	if p.spells != nil {
+		high += p.spells.doubt
+	}
+
+	switch {
+	case high == 0:
+		return &forecast.Rate{Rare: true}
+	case rate == 0:
+		return &forecast.Rate{Rare: true, High: high, Least: every(high)}
+	}
+
+	variance, recorded := modelError*modelError, 0.0
+	for _, e := range []*estimate{p.loss, p.spells} {
+		if e != nil {
+			variance += e.variance * (e.rate / rate) * (e.rate / rate)
+			recorded += e.recorded
+		}
+	}
+
+	by := math.Exp(z * math.Sqrt(variance))
+	high = max(high, rate*by)
+
+	return &forecast.Rate{
+		PerHour: rate, Low: recorded / by, High: high,
+		Every: every(rate), Least: every(high), Most: every(recorded / by),
+	}
+}
+
+// every returns the mean time between token losses, up to about eleven years.
+func every(perHour float64) format.Seconds {
+	return format.Seconds(min(1/perHour, 1e5) * float64(time.Hour))
+}
+
+// describe returns the line, or nil if there is none. Its cause is that of the part that costs more.
+func (s *Surveyor) describe(in Input, loss steadyLoss, recurring placedSpells, p parts) *incident.Line {
+	if !loss.known() && p.spells == nil {
+		return nil
+	}
+
+	line := &incident.Line{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration()), Tuned: s.tuned, Cured: s.cured}
+	var paths []trace.Path
+	if loss.known() {
+		line.Loss, paths = loss.count, loss.shape.worstPaths()
+		line.Counts, line.Peaks = loss.pairs, loss.uneven.summary(loss.ratio())
+	}
+
+	if p.spells != nil {
+		line.Spells = recurring.Spells
+		paths = append(paths, recurring.paths...)
+
+		if p.spells.rate >= p.loss.perHour() {
+			line.Since = in.Now.Add(-line.Spells.Over.Duration())
+			if line.Spells.LongestDelay > line.Spells.LongestGap {
+				line.Cause = incident.Delay
+			}
+		}
+	}
+
+	if p.loss != nil || p.spells != nil {
+		line.TokenLoss, line.Peak = p.sum(), max(s.peak, s.lossPeak)
+	}
+
+	paths = slices.DeleteFunc(paths, func(p trace.Path) bool { return s.missing.has(p.Link) })
+	if len(paths) == 0 {
+		return nil
+	}
+
+	if s.missingSince.After(line.Since) {
+		line.Since = s.missingSince
+	}
+	line.Paths = bothWays(paths)
+	line.Flaps = flaps(in.Record, line.Since)
+	return line
+}
+
+// bothWays returns the paths without their directions, sorted.
+func bothWays(paths []trace.Path) []incident.Path {
+	for k, p := range paths {
+		paths[k] = trace.Path{From: min(p.From, p.To), To: max(p.From, p.To), Link: p.Link}
+	}
+	slices.SortFunc(paths, trace.Path.Compare)
+
+	var out []incident.Path
+	for _, p := range slices.Compact(paths) {
+		out = append(out, incident.PathOf(p.From, p.To, p.Link))
+	}
+	return out
+}
+
+// flaps counts how often knet has taken a link down.
+func flaps(t *trace.Trace, since time.Time) (n int) {
+	for _, m := range t.Marks {
+		if m.Kind == trace.KindLinkDown && !t.Start.Add(m.At).Before(since) {
+			n++
+		}
+	}
+	return n
+}

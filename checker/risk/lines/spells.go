@@ -1,0 +1,320 @@
+package lines
+
+import (
+	"iter"
+	"math"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// spells are the short gaps and delays of the last day. They reach further back than the record.
+type spells struct {
+	start time.Time // It is that of the record, which gives the slots their meaning.
+	slot  time.Duration
+	next  int // The record has been read up to this slot.
+	now   int
+	all   []*spell // The oldest is first.
+
+	// dropouts are also in all while they recur: see dropouts.go.
+	dropouts []*spell
+
+	// watchedFrom is the first slot that was read. costlyPair is true if the first two spells were enough: see young.go.
+	watchedFrom int
+	costlyPair  bool
+
+	// worstPending is true if the newest gap or delay is the longest so far, and the record does not have all of it yet.
+	worstPending bool
+
+	unseen  *spell // It is worse than all, and yet to come. It may be nil.
+	cost    cost   // The newest estimate rests on it.
+	highest cost
+	past    past
+}
+
+// A spell is a short time in which paths carried nothing, or delayed their packets.
+type spell struct {
+	from, until int
+	hits        []hit  // Those of a spell that is kept are sorted by path, and then by time.
+	growth      growth // It is zero for a spell that was recorded.
+	inserted    bool   // It has been added to the spells, which may have dropped it since.
+	admitted    bool   // It is one of several dropouts that recur.
+
+	// followers can come after it in a trial, if it is a stall.
+	followers followers
+
+	// The model has run into it trials times, and has lost the token in losses of them.
+	trials, losses int
+}
+
+const (
+	// A packet is late if it takes this share of the token timeout longer than usual.
+	lateShare = 32
+
+	// Hits that are less than spellApart apart are one spell. One that lasts longer than longestSpell is an event.
+	spellApart   = time.Second
+	longestSpell = 30 * time.Second
+
+	// The record is complete after this time.
+	recordSettles = 3 * time.Second
+
+	// Spells recur if there are leastSpells of them over at least recurOver, or manySpells over oftenOver.
+	leastSpells = 3
+	recurOver   = 5 * time.Minute
+	manySpells  = 8
+	oftenOver   = time.Minute
+
+	// Spells are kept for keepFor, in which one that comes each night recurs, and at most mostSpells of them.
+	keepFor    = 4 * 24 * time.Hour
+	mostSpells = 200
+)
+
+// follow forgets the spells if the record is another one than before.
+func (s *spells) follow(t *trace.Trace) {
+	if !s.start.Equal(t.Start) || s.slot != t.Slot {
+		first, _ := t.Span()
+		*s = spells{start: t.Start, slot: t.Slot, watchedFrom: first}
+	}
+}
+
+// add reads what is new in the record. After a restart that is an hour, whose hits would take too much memory at once.
+func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
+	const piece = 10 * longestSpell
+
+	first, end := t.Span()
+	s.next = max(s.next, first)
+
+	for s.next+t.SlotOf(piece) < end {
+		s.readUpTo(s.next+t.SlotOf(piece), t, c, loss)
+	}
+	s.readUpTo(end, t, c, loss)
+
+	s.followDropouts(t)
+	s.expire(t)
+}
+
+// expire forgets old spells, and all of them if they have ended.
+func (s *spells) expire(t *trace.Trace) {
+	s.trim(s.now - t.SlotOf(keepFor))
+	if n := len(s.all); (n >= leastSpells || s.costlyPair) && s.now-s.all[n-1].until > s.endingPause(t) {
+		s.end()
+	}
+}
+
+// trim forgets what came before a slot, or before the present series. Of the rest it keeps the newest spells.
+func (s *spells) trim(oldest int) {
+	if begin := s.seriesBegin(); begin > 0 {
+		oldest = max(oldest, s.all[begin].from)
+	}
+	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return x.from < oldest })
+	s.costlyPair = s.costlyPair && len(s.pathsWith(pair)) > 0
+	s.past.forgetBefore(oldest)
+	if s.highest.from < oldest {
+		s.highest = cost{}
+	}
+
+	excess := max(0, len(s.all)-mostSpells)
+	for _, x := range s.all[:excess] {
+		s.past.add(x)
+	}
+	s.all = slices.Delete(s.all, 0, excess)
+}
+
+// end forgets a series that is over.
+func (s *spells) end() {
+	s.all, s.costlyPair = nil, false
+	s.forgetTrials()
+	s.setDropoutsAside()
+}
+
+// readUpTo adds the spells that have ended before a slot.
+func (s *spells) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyLoss) {
+	from := s.next
+	s.now = end - t.SlotOf(recordSettles)
+	settled := beforeOpenGaps(t, s.now, longestDropout(t, c))
+	s.next = max(from, settled)
+	s.worstPending = false
+
+	for x := range group(hitsIn(t, c, loss, from, end), t.SlotOf(spellApart)) {
+		lasting := x.until-x.from > t.SlotOf(longestSpell)
+		if lasting { // The line is no longer the one that had these spells.
+			s.end()
+		}
+		if x.until+t.SlotOf(spellApart) > settled { // It may go on.
+			s.next = min(s.next, max(x.from, x.until-2*t.SlotOf(longestSpell)))
+			s.worstPending = s.recur() && s.deeperThanAll(x)
+			break
+		}
+		if !lasting && !x.amidLoss(t) && !x.amidPeak(t) {
+			x.hits = slices.SortedStableFunc(slices.Values(x.hits), func(a, b hit) int { return a.path.Compare(b.path) })
+			s.keep(x, t, c)
+		}
+	}
+}
+
+// amidLoss reports whether the first path of a spell lost more single packets around it than a property can. The spell is
+// then a part of that event, and has ended with it.
+func (x *spell) amidLoss(t *trace.Trace) bool {
+	const around = 5 * time.Second
+
+	var sent, single int
+	for v := range t.Paths[x.hits[0].path].Between(x.from-t.SlotOf(around), x.until+t.SlotOf(around)) {
+		switch {
+		case v.State == trace.Arrived:
+			sent += v.Len()
+		case v.State == trace.Lost && v.Len() < gapRun:
+			sent += v.Len()
+			single += v.Len()
+		}
+	}
+
+	return float64(single) > tooMuchLoss*float64(sent)
+}
+
+// endingPause returns the number of slots without a spell after which the spells have ended.
+func (s *spells) endingPause(t *trace.Trace) int {
+	// A few spells would need days to rule chance out. They have ended after mostPause, and mostDistances.
+	const (
+		leastPause    = 10 * time.Minute
+		mostPause     = time.Hour
+		mostDistances = 12
+	)
+
+	longest := max(t.SlotOf(mostPause), mostDistances*meanDistance(s.all))
+
+	return max(t.SlotOf(leastPause), min(pauseByChance(s.all), longest))
+}
+
+// pauseByChance returns the longest pause that chance gives a series, in slots. A line has hundreds of pauses a day, so next
+// to none of them may be longer. The fewer spells are known, the less certain their distance is.
+func pauseByChance(series []*spell) int {
+	const byChance = 1e-5
+
+	// After n pauses that have taken the time 1 together, the next is longer than x with the chance (1+x)^-n.
+	n := float64(len(series) - 1)
+
+	return int(n * float64(meanDistance(series)) * (math.Pow(byChance, -1/n) - 1))
+}
+
+// meanDistance returns the mean number of slots from one spell to the next.
+func meanDistance(series []*spell) int {
+	return (series[len(series)-1].from - series[0].from) / (len(series) - 1)
+}
+
+// seriesBegin returns the index of the first spell of the present series. Spells from long before it would make it seem rare.
+// Chance brings a few spells close together, so they are a series only when they recur by themselves, and far more often
+// than the earlier ones did.
+func (s *spells) seriesBegin() int {
+	const (
+		leastSeries = 5
+		longBefore  = 20 // times the mean distance in the series
+	)
+
+	for k := len(s.all) - leastSeries; k > 0; k-- {
+		pause, usualPause := s.all[k].from-s.all[k-1].from, meanDistance(s.all[:k+1])
+
+		if min(pause, usualPause) > longBefore*meanDistance(s.all[k:]) && s.lasting(s.all[k:]) {
+			return k
+		}
+	}
+	return 0
+}
+
+// has reports whether a slot lies in a spell.
+func (s *spells) has(slot int) bool {
+	k := sort.Search(len(s.all), func(k int) bool { return s.all[k].until > slot })
+	return k < len(s.all) && s.all[k].from <= slot
+}
+
+// group yields the spells of some hits that are sorted by time. They share the memory of these.
+func group(hits []hit, apart int) iter.Seq[*spell] {
+	return func(yield func(*spell) bool) {
+		for rest := hits; len(rest) > 0; {
+			x := &spell{from: rest[0].From, until: rest[0].Until}
+
+			n := 1
+			for ; n < len(rest) && rest[n].From < x.until+apart; n++ {
+				x.until = max(x.until, rest[n].Until)
+			}
+
+			x.hits, rest = rest[:n], rest[n:]
+			if !yield(x) {
+				return
+			}
+		}
+	}
+}
+
+// over returns the time since the first spell.
+func (s *spells) over() time.Duration { return time.Duration(s.now-s.all[0].from) * s.slot }
+
+// recur reports whether the spells are a property of the line.
+func (s *spells) recur() bool { return s.costlyPair || s.lasting(s.all) && len(s.paths()) > 0 }
+
+// lasting reports whether there are enough spells, over a long enough time.
+func (s *spells) lasting(series []*spell) bool {
+	if len(series) < leastSpells {
+		return false
+	}
+
+	over := s.span(series)
+
+	return over >= recurOver || len(series) >= manySpells && over >= oftenOver
+}
+
+// span returns the time from the first spell of a series to its last.
+func (s *spells) span(series []*spell) time.Duration {
+	return time.Duration(series[len(series)-1].from-series[0].from) * s.slot
+}
+
+func (s *spells) summary() incident.Spells {
+	out := incident.Spells{Count: len(s.all), Over: format.Seconds(s.over())}
+	for _, x := range slices.Concat(s.all, s.recurringDropouts()) { // Much jitter soon pushes a dropout out of all.
+		for _, h := range x.hits {
+			if h.State == trace.Lost {
+				out.LongestGap = max(out.LongestGap, format.Seconds(time.Duration(h.Len())*s.slot))
+			}
+			out.LongestDelay = max(out.LongestDelay, format.Seconds(h.Delay))
+		}
+		if x.admitted { // A stall carries nothing from its first packet on, and is a gap, too.
+			out.LongestGap = max(out.LongestGap, format.Seconds(x.depth(s.slot)-s.slot))
+		}
+	}
+	return out
+}
+
+// paths returns the paths on which spells recur.
+func (s *spells) paths() []trace.Path {
+	paths := s.pathsWith(leastSpells)
+	if len(paths) == 0 && s.costlyPair {
+		return s.pathsWith(pair)
+	}
+	return paths
+}
+
+// pathsWith returns the paths that have had at least that many spells, and half as many as the worst path.
+func (s *spells) pathsWith(least int) (paths []trace.Path) {
+	counts, most := map[trace.Path]int{}, 0
+	for _, x := range s.all {
+		seen := map[trace.Path]bool{}
+		for _, h := range x.hits {
+			if !seen[h.path] {
+				seen[h.path] = true
+				counts[h.path]++
+				most = max(most, counts[h.path])
+			}
+		}
+	}
+
+	for p, n := range counts {
+		if 2*n >= most && n >= least {
+			paths = append(paths, p)
+		}
+	}
+	return paths
+}

@@ -1,0 +1,219 @@
+package lines_test
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// TestWorstSpells has lines on which only the worst spells could cost the token. The names have the rates that the model
+// gives for 50 hours of each.
+func TestWorstSpells(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for name, hurts := range map[string]bool{
+		"long bursts cost 0.26 an hour": true,
+		"short bursts cost nothing":     false,
+		"long stalls cost 0.13 an hour": true,
+		"short stalls cost nothing":     false,
+	} {
+		l, stateAt := namedLine(t, name)
+
+		s := surveysOf(t, l, stateAt)(l.Lasts)
+		if s.Line.Hurts() != hurts || (s.Cure != nil) != hurts {
+			t.Errorf("%s: %+v, cure %+v", name, s.Line.TokenLoss, s.Cure)
+		}
+	}
+}
+
+// TestStallsAtTheLimit: stalls of nearly half the token timeout are not expected to grow into cuts. In 60 hours of the model,
+// none of these lines has cost a token.
+func TestStallsAtTheLimit(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	for _, name := range []string{"frequent stalls at the limit", "rare stalls at the limit"} {
+		l, stateAt := namedLine(t, name)
+
+		if line := surveysOf(t, l, stateAt)(l.Lasts).Line; line.TokenLoss.PerHour >= onset.Weekly {
+			t.Errorf("%s: %+v", name, line.TokenLoss)
+		}
+	}
+}
+
+// TestManySpellsHideNone: costly gaps still count, and keep their cure, when hundreds of slight delays have followed them.
+func TestManySpellsHideNone(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: 30 * time.Minute}
+
+	surveyAt := surveysOf(t, l, func(at time.Duration) (s slowfault.State) {
+		switch {
+		case at < 10*time.Minute && at%(2*time.Minute) < 600*time.Millisecond:
+			s.Loss = 1
+		case at%(4*time.Second) < slot:
+			s.Delay = 120 * time.Millisecond
+		}
+		return s
+	})
+
+	early, late := surveyAt(10*time.Minute), surveyAt(l.Lasts)
+	if !late.Line.Hurts() || late.Cure == nil || late.Line.TokenLoss.PerHour >= early.Line.TokenLoss.PerHour/2 {
+		t.Errorf("first %+v, then %+v with the cure %+v", early.Line.TokenLoss, late.Line.TokenLoss, late.Cure)
+	}
+}
+
+// TestVerdictStays: jitter that costs about two tokens a week is never called tolerated once it was found to cost one.
+func TestVerdictStays(t *testing.T) {
+	tier.Nightly(t)
+
+	const weekly = 1.0 / (7 * 24)
+
+	l, stateAt := namedLine(t, "jitter costs two tokens a week")
+	surveyAt := surveysOf(t, l, stateAt)
+
+	found := false
+	for at := 30 * time.Minute; at <= l.Lasts; at += 30 * time.Minute {
+		line := surveyAt(at).Line
+		if found && line.Tolerated() {
+			t.Errorf("after %v: %v", at, line.TokenLoss)
+		}
+		found = found || line.TokenLoss.PerHour >= weekly
+	}
+	if !found {
+		t.Error("it was never found to cost a token a week")
+	}
+}
+
+// TestVerdictOnLossStays: a queue makes a lossy line longer, so the model starts anew several times. Its first rough
+// estimates take no verdict back.
+func TestVerdictOnLossStays(t *testing.T) {
+	tier.Nightly(t)
+
+	l, stateAt := namedLine(t, "a backup that loses packets")
+
+	for _, l.Seed = range tier.Series(t, 0, 0, 6) {
+		surveyAt := surveysOf(t, l, stateAt)
+
+		found := false
+		for at := 20 * time.Minute; at <= 36*time.Minute; at += time.Minute {
+			line := surveyAt(at).Line
+			if found && line.Tolerated() && line.TokenLoss.High >= onset.Weekly {
+				t.Errorf("seed %d after %v: %+v", l.Seed, at, line.TokenLoss)
+			}
+			found = found || line.Hurts()
+		}
+		if !found {
+			t.Errorf("seed %d: it was never found to cost a token a week", l.Seed)
+		}
+	}
+}
+
+// TestPastHidesNoChange: costly gaps begin after hours of slight delays, and end again while these go on.
+func TestPastHidesNoChange(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	const begin, end = 3 * time.Hour, 3*time.Hour + 20*time.Minute
+
+	l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: end + 40*time.Minute}
+
+	withGapsFrom := func(from time.Duration) func(time.Duration) *incident.Survey {
+		return surveysOf(t, l, func(at time.Duration) (s slowfault.State) {
+			switch {
+			case at >= from && at < end && at%time.Minute < 600*time.Millisecond:
+				s.Loss = 1
+			case at%(4*time.Second) < slot:
+				s.Delay = 120 * time.Millisecond
+			}
+			return s
+		})
+	}
+
+	surveyAt := withGapsFrom(begin)
+	found := map[time.Duration]*incident.Line{}
+	for at := 10 * time.Minute; at <= l.Lasts; at += 10 * time.Minute {
+		found[at] = surveyAt(at).Line
+	}
+
+	withoutPast := withGapsFrom(0)(10 * time.Minute).Line.TokenLoss
+	if got := found[end].TokenLoss; got.PerHour < withoutPast.Low || got.PerHour > withoutPast.High {
+		t.Errorf("with the gaps %v, want %v", got, withoutPast)
+	}
+	if !found[begin].Tolerated() || !found[l.Lasts].Tolerated() {
+		t.Errorf("before them %v, and after them %v", found[begin].TokenLoss, found[l.Lasts].TokenLoss)
+	}
+}
+
+// surveysOf records the paths of a line, and returns a function that surveys the record up to a time.
+func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State, down ...trace.Path) func(time.Duration) *incident.Survey {
+	t.Helper()
+
+	onLine := func(p trace.Path, at time.Duration) (slowfault.State, bool) {
+		if !l.Has(p.From, p.To, p.Link) {
+			return slowfault.State{}, false
+		}
+		return stateAt(at), true
+	}
+
+	return surveysOfPaths(t, l, onLine, down)
+}
+
+// A pathState returns the loss and the delay of a path at a given time. It returns false for a sound path.
+type pathState func(trace.Path, time.Duration) (slowfault.State, bool)
+
+// surveysOfPaths is surveysOf for paths that differ from each other.
+func surveysOfPaths(t *testing.T, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.Survey {
+	t.Helper()
+
+	c, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return surveysWith(c, l, stateAt, down)
+}
+
+// surveysWith is surveysOfPaths for a cluster with other timers.
+func surveysWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.Survey {
+	rng := rand.New(rand.NewPCG(l.Seed, 1))
+	record := &trace.Trace{Start: time.Unix(1e9, 0), Slot: slot, Paths: map[trace.Path]*trace.Series{}}
+
+	for _, p := range c.Paths() {
+		record.Paths[p] = &trace.Series{}
+
+		for at := time.Duration(rng.Int64N(int64(slot))); at < l.Lasts; at += slot {
+			v := trace.Sample{State: trace.Arrived, Delay: l.Usual(p.From, p.To)}
+			if s, impaired := stateAt(p, at); impaired {
+				if v.Delay += s.Delay; rng.Float64() < s.Loss || s.Delay > time.Second {
+					v = trace.Sample{State: trace.Lost}
+				}
+			}
+			record.Paths[p].Append(1, v)
+		}
+	}
+
+	var surveyor lines.Surveyor
+	var agreed int
+
+	return func(until time.Duration) *incident.Survey {
+		s := surveyor.Survey(lines.Input{
+			Now: record.Start.Add(until), Record: record.Cut(0, record.SlotOf(until)), Running: c.Cluster, Down: down, Agreed: agreed,
+			Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
+		})
+		if s.Line.Hurts() && s.Cure != nil {
+			agreed = s.Cure.Step
+		}
+		return s
+	}
+}

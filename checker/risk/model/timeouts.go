@@ -1,0 +1,28 @@
+package model
+
+import (
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// Timeouts are the effective timeouts, from a gap to the new membership.
+type Timeouts struct {
+	From         string         `json:"from,omitempty"` // runtime or corosync.conf; "" unknown
+	Token        format.Seconds `json:"token"`          // the effective token timeout T
+	TokenWarning format.Seconds `json:"token_warning"`  // age of the token at which Corosync logs a warning; 0: never
+	Retransmit   format.Seconds `json:"token_retransmit"`
+	Hold         format.Seconds `json:"hold"`
+	Consensus    format.Seconds `json:"consensus"`
+	Membership   format.Seconds `json:"membership"`   // T + consensus
+	SafeOutage   format.Seconds `json:"safe_outage"`  // 0.15 T: with one link, an outage up to this length is safe
+	FatalOutage  format.Seconds `json:"fatal_outage"` // 0.4 T: with one link, an outage of this length or more loses the token
+}
+
+// TimeoutsOf returns Totem's timeouts as reports show them.
+func TimeoutsOf(t totem.Timeouts) Timeouts {
+	return Timeouts{
+		Token: format.Seconds(t.Token), TokenWarning: format.Seconds(t.TokenWarning), Retransmit: format.Seconds(t.TokenRetransmit),
+		Hold: format.Seconds(t.Hold), Consensus: format.Seconds(t.Consensus), Membership: format.Seconds(t.Membership()),
+		SafeOutage: format.Seconds(t.SafeOutage()), FatalOutage: format.Seconds(t.FatalOutage()),
+	}
+}

@@ -1,0 +1,79 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"html/template"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/view/chart"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
+)
+
+// Charts returns the margin since the record began, or of the last day. A long record also gets a chart of its last ten
+// minutes.
+func (o Overview) Charts() []Titled {
+	const (
+		recent   = 10 * time.Minute
+		fileStep = 3 * time.Minute
+	)
+
+	whole := o.fit(history.Series{}, 24*time.Hour, fileStep)
+	charts := []Titled{{"From " + whole.from.Format("2 January, 15:04"), o.ring(whole)}}
+	if whole.step > history.Step {
+		charts = append(charts, Titled{"Last 10 minutes", o.ring(o.fit(history.Series{}, recent, history.Step))})
+	}
+
+	return charts
+}
+
+// ring draws the margins, and the incidents that began in the window.
+func (o Overview) ring(w window) template.HTML {
+	r := o.Report
+	token := r.Timeouts.Token.Duration()
+	t := chart.Timeline{
+		Title: "Longest time without the token", From: w.from, To: w.to, Step: w.step, Rest: true,
+		Top: "Token timeout: " + format.Time(token), Empty: "not recorded", End: o.end(),
+	}
+
+	for _, p := range o.points(history.Series{}, w.from, w.to, w.step) {
+		bar := marginBar(&p, token)
+		bar.At = p.At.In(w.to.Location())
+		t.Bars = append(t.Bars, bar)
+	}
+
+	for _, i := range slices.Concat(r.Past, r.Incidents) {
+		trouble := view.Incident(&i)
+		t.Flags = append(t.Flags, chart.Flag{
+			At:   i.Since,
+			Mark: trouble.Mark,
+			Text: i.Since.Format("15:04 ") + trouble.Title,
+			Link: cmp.Or(incidentURL(o.File, trouble), fmt.Sprintf("#incident-%s-%d", i.Key, i.Since.Unix())),
+		})
+	}
+
+	return t.SVG()
+}
+
+// marginBar returns the bar of a point of the ring. token is the timeout for a point that has none.
+func marginBar(p *history.Point, token time.Duration) chart.Bar {
+	gap := p.WorstGap.Duration()
+	share := format.Ratio(gap, cmp.Or(p.Token.Duration(), token))
+
+	bar := chart.Bar{Height: share, Mark: situation.MarkOfMargin(1 - share)}
+	bar.Text = format.Time(gap) + " without the token, margin " + phrase.Margin(1-share)
+	if p.TokenLosses > 0 || share >= 1 {
+		bar = chart.Bar{Height: 1, Mark: view.Critical, Text: "the token was lost"}
+	}
+	if p.Quorum == checker.No {
+		bar.Text += ", no quorum"
+	}
+
+	return bar
+}

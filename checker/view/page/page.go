@@ -1,0 +1,227 @@
+// Package page has the parts that all pages about a Report consist of. The agent serves them (package web), and a document for other people contains them
+// (package share).
+package page
+
+import (
+	"embed"
+	"fmt"
+	"html/template"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/view/chart"
+	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
+	"github.com/quorumwatch/quorumwatch/internal/base/htmlfile"
+	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+)
+
+// Overview is a Report with its history. Its methods compute only what a part of the page uses.
+type Overview struct {
+	Report *checker.Report
+	Past   Past
+	WhatIf bool // the page has a link to what-if questions
+	File   bool // the page is a file, which has no other pages
+
+	Preflight bool // the page has links that ask whether something may be taken out of service
+
+	// Monthly says that the page has a place for the last 30 days. Month fills it until the script does.
+	Monthly bool
+	Month   template.HTML
+}
+
+// Past returns measurements of the past. Each point covers a step.
+type Past interface {
+	Points(s history.Series, from, to time.Time, step time.Duration) ([]history.Point, error)
+}
+
+// files has the templates and the style sheets. The name of each says which part of the pages it is for.
+//
+//go:embed *.html *.css
+var files embed.FS
+
+// Style returns the style sheet: that of the charts, the base of all pages, and then those of the parts.
+func Style() string {
+	var b strings.Builder
+	b.WriteString(chart.Style)
+	b.WriteString(htmlfile.BaseStyle)
+
+	names, _ := fs.Glob(files, "*.css") // The pattern is valid, and embedded files can be read.
+	for _, name := range names {
+		text, _ := files.ReadFile(name)
+		b.Write(text)
+	}
+
+	return b.String()
+}
+
+// mostRows is the largest number of paths in the table of a node's worst paths.
+const mostRows = 12
+
+// New parses the templates of a page. They can use the parts now, ring and mesh, whose data is an Overview, and the part charts.
+func New(text string) *template.Template {
+	t := template.New("").Funcs(template.FuncMap{
+		"mark":     func(m view.Mark, size float64) template.HTML { return chart.Mark(m, size, 0) },
+		"layout":   layoutOf,
+		"ballot":   ballotBar,
+		"guests":   guestsBar,
+		"total":    totalGuests,
+		"timeline": timelineBar,
+		"cut":      situation.NewCut,
+		"margins":  situation.Margins,
+		"incident": incidentURL,
+		"count":    format.Count,
+		"worst":    func(m view.Matrix, node uint32) []view.Path { p := m.From(node); return p[:min(len(p), mostRows)] },
+		"votes":    chart.Votes,
+		"device":   view.Device,
+		"sentence": view.Sentence,
+		"counting": counting,
+		"ended":    endedIncidents,
+		"isSlow":   aboutSlowFault,
+		"slow":     slowFaultOf,
+		"allUp":    allUp,
+		"marks":    marksOf,
+		"code":     code,
+		"unbroken": strings.NewReplacer(" %", "\u00a0%").Replace,
+		"percent":  func(x float64) string { return fmt.Sprintf("%.1f%%", 100*x) },
+		"share":    format.Percent,
+		"time":     format.Time,
+		"clock":    func(t time.Time) string { return t.Format("15:04:05") },
+		"date":     func(t time.Time) string { return t.Format("2 Jan 15:04") },
+		"age":      func(now, since time.Time) string { return format.Round(now.Sub(since)) },
+	})
+	return template.Must(template.Must(t.ParseFS(files, "*.html")).Parse(text))
+}
+
+// code formats text between backquotes as code.
+func code(text string) template.HTML {
+	parts := strings.Split(template.HTMLEscapeString(text), "`")
+	for i := 1; i < len(parts)-1; i += 2 {
+		parts[i] = "<code>" + parts[i] + "</code>"
+	}
+	return template.HTML(strings.Join(parts, ""))
+}
+
+// marksOf returns the different marks in the table of next failures, for its legend.
+func marksOf(rows []view.Next) (marks []view.Mark) {
+	for _, row := range rows {
+		if row.Mark != "" && !slices.Contains(marks, row.Mark) {
+			marks = append(marks, row.Mark)
+		}
+	}
+
+	return marks
+}
+
+// allUp reports whether all paths are known to work.
+func allUp(m view.Matrix, r *checker.Report) bool {
+	for _, n := range r.Cluster.Nodes {
+		if slices.ContainsFunc(m.From(n.ID), func(p view.Path) bool { return p.Mark() != view.Fine }) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// counting reports whether time runs out in the headline and the instructions of a report. A page strikes them out when
+// it is outdated.
+func counting(r *checker.Report) bool { return r.Outcome != nil || story.Resetting(r) }
+
+// View returns the report in the form that people read.
+func (o Overview) View() view.View { return view.New(o.Report) }
+
+// Calm reports whether the cluster is safe and has no slow fault, so that the page has room for its past and for advice that can wait.
+func (o Overview) Calm() bool {
+	r := o.Report
+
+	return r.Clustered() && r.Standing != nil && r.Standing.State == checker.Safe && story.SlowSubject(r) == nil
+}
+
+// Improvement returns the change that would help a safe cluster most, or nil if none is known or the page has no place for it.
+func (o Overview) Improvement() *view.Trouble {
+	if !o.Monthly || !o.Calm() {
+		return nil
+	}
+
+	return o.View().Best
+}
+
+// WithoutImprovement returns a list without the Improvement, which has its own place.
+func (o Overview) WithoutImprovement(list []view.Trouble) []view.Trouble {
+	best := o.Improvement()
+
+	return slices.DeleteFunc(slices.Clone(list), func(t view.Trouble) bool { return best != nil && t.Key == best.Key })
+}
+
+// Matrix returns the state of all paths.
+func (o Overview) Matrix() view.Matrix { return view.NewMatrix(o.Report) }
+
+// Picture draws the state of all paths.
+func (o Overview) Picture(m view.Matrix) template.HTML { return chart.Matrix(&m, o.URL) }
+
+// Ended returns the incidents that are over.
+func (o Overview) Ended() []view.Trouble {
+	var out []view.Trouble
+	for i := range o.Report.Past {
+		out = append(out, view.Incident(&o.Report.Past[i]))
+	}
+	return out
+}
+
+// endedIncident is an incident that is over. Lasted leaves out its calm period, as all messages and commands do.
+type endedIncident struct {
+	view.Trouble
+	Lasted time.Duration
+}
+
+func endedIncidents(r *checker.Report) (all []endedIncident) {
+	for k := range r.Past {
+		all = append(all, endedIncident{view.Incident(&r.Past[k]), faulttime.Lasted(&r.Past[k])})
+	}
+
+	return all
+}
+
+// incidentURL returns the link to the page of an incident; "" for a finding that belongs to none, and in a file.
+func incidentURL(file bool, t view.Trouble) string {
+	if file || len(t.Timeline) == 0 {
+		return ""
+	}
+
+	return pagelink.Incident(t.Key, t.Since)
+}
+
+// Titled is a chart with its title.
+type Titled struct {
+	Title string
+	SVG   template.HTML
+}
+
+// points returns the history of a series for a chart, or nothing if it cannot be read.
+func (o Overview) points(s history.Series, from, to time.Time, step time.Duration) []history.Point {
+	if o.Past == nil {
+		return nil
+	}
+
+	p, err := o.Past.Points(s, from, to, step)
+	if err != nil {
+		return nil
+	}
+	return p
+}
+
+// end returns the label of the end of charts.
+func (o Overview) end() string {
+	if o.File {
+		return o.Report.At.Format("15:04")
+	}
+	return "now"
+}

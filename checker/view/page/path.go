@@ -1,0 +1,98 @@
+package page
+
+import (
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/view/chart"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// URL returns the link to the details of the paths from one node to another; "" if there are none.
+func (o Overview) URL(from, to string) string {
+	switch {
+	case !o.File:
+		return "path?from=" + url.QueryEscape(from) + "&to=" + url.QueryEscape(to)
+	case from == o.Report.Node.Name:
+		return "#to-" + url.PathEscape(to)
+	}
+	return ""
+}
+
+// Link is one of the paths from one node to another.
+type Link struct {
+	Path   view.Path
+	Charts []Titled // of a path that the reporting node probes
+}
+
+// Links returns the paths from one node to another with their history. The numbers are indices of m.Nodes. The charts
+// cover as much of the last period as was recorded, and choose their steps to fit. Only a file uses the given step.
+func (o Overview) Links(m *view.Matrix, from, to int, last, step time.Duration) []Link {
+	var out []Link
+	for _, path := range m.Between(from, to) {
+		l := Link{Path: path}
+		if path.Own != nil {
+			l.Charts = o.pathCharts(history.Series{Peer: path.To.ID, Link: path.Link}, last, step)
+		}
+		out = append(out, l)
+	}
+	return out
+}
+
+// pathCharts draws the history of a path: gaps, losses and round trips.
+func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Titled {
+	r := o.Report
+	w := o.fit(s, last, stored)
+	to := w.to
+	points := o.points(s, w.from, to, w.step)
+	token, slowest, mostLost := r.Timeouts.Token.Duration(), time.Duration(0), 0.01
+	lost := func(p *history.Point) float64 { return float64(p.Lost) / float64(max(p.Sent, 1)) }
+	for i := range points {
+		slowest, mostLost = max(slowest, points[i].P99.Duration()), max(mostLost, lost(&points[i]))
+	}
+	clustered := token > 0
+	limit := "token lost at " + format.Time(token)
+	if !clustered {
+		for i := range points {
+			token = max(token, points[i].WorstGap.Duration())
+		}
+		limit = format.Time(token)
+	}
+	draw := func(title, top string, limit bool, bar func(p *history.Point) chart.Bar) Titled {
+		t := chart.Timeline{Title: title, From: w.from, To: to, Step: w.step, Top: top, Limit: limit, Empty: "not recorded", End: o.end()}
+		for i := range points {
+			b := bar(&points[i])
+			b.At = points[i].At.In(to.Location())
+			t.Bars = append(t.Bars, b)
+		}
+		return Titled{title, t.SVG()}
+	}
+	return []Titled{
+		draw("Longest time without an answer", limit, clustered, func(p *history.Point) chart.Bar {
+			gap := p.WorstGap.Duration()
+			b := chart.Bar{Height: float64(gap) / float64(max(token, 1)), Mark: view.Fine, Text: format.Time(gap)}
+			if b.Height >= 1 && clustered {
+				b.Mark = view.Critical
+			}
+			return b
+		}),
+		draw("Packets lost", format.Percent(mostLost), false, func(p *history.Point) chart.Bar {
+			return chart.Bar{
+				Height: lost(p) / mostLost, Mark: view.Warning,
+				Text: fmt.Sprintf("%s, %d of %d; %d on the way to the peer, %d on the way back",
+					format.Percent(lost(p)), p.Lost, p.Sent, p.LostForward, p.LostBackward),
+			}
+		}),
+		draw("Round trips: median and 99th percentile", format.Time(slowest), false, func(p *history.Point) chart.Bar {
+			top := float64(max(slowest, 1))
+			return chart.Bar{
+				Height: float64(p.P99) / top, Inner: float64(p.Median) / top, Mark: view.Fine,
+				Text: fmt.Sprintf("%s, 99 %% within %s, at most %s",
+					format.Time(p.Median.Duration()), format.Time(p.P99.Duration()), format.Time(p.Most.Duration())),
+			}
+		}),
+	}
+}

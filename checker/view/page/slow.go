@@ -1,0 +1,85 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
+	"github.com/quorumwatch/quorumwatch/internal/reports/smoke"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+)
+
+// slowFault is the slow fault of the headline at a glance.
+type slowFault struct {
+	Sentence string       // says how much, since when, and whether it grows
+	Chart    *smoke.Chart // is nil if none of this node's paths has the fault
+	Where    string       // then names a node that has its chart
+}
+
+// aboutSlowFault reports whether the page is about a slow fault. It then has its chart, and folds the rest. A file shows all.
+func aboutSlowFault(r *checker.Report, file bool) bool { return !file && story.SlowSubject(r) != nil }
+
+// slowFaultOf returns the fault of a report that is aboutSlowFault.
+func slowFaultOf(r *checker.Report, past Past) slowFault {
+	i := story.SlowSubject(r)
+
+	since := i.Since.In(r.At.Location())
+	layout := "15:04"
+	if r.At.Sub(since) > 12*time.Hour {
+		layout = "2 January, 15:04"
+	}
+
+	var s slowFault
+	s.Sentence = fmt.Sprintf("Since %s (%s)", since.Format(layout), format.Rough(r.At.Sub(since)))
+	if figure := situation.Figure(i); figure != "" {
+		s.Sentence += ": " + figure
+	}
+
+	own := slices.IndexFunc(r.Paths, func(p checker.Path) bool { return story.Includes(i, incident.PathOf(r.Node.ID, p.Peer.ID, p.Link)) })
+	if own < 0 {
+		s.Where = story.Names(i.Fault.Where.Nodes)
+		return s
+	}
+
+	s.Chart = Overview{Report: r, Past: past}.smoke(i, &r.Paths[own])
+	switch {
+	case i.Queue.Full():
+		s.Sentence += ", " + string(s.Chart.DelayTrend(since))
+	case i.Cause == incident.Loss: // Gaps are too few for a trend.
+		s.Sentence += ", " + string(s.Chart.LossTrend(since))
+	}
+
+	return s
+}
+
+// smoke returns the chart of a path, from a little before the first sign of an incident.
+func (o Overview) smoke(i *checker.Incident, path *checker.Path) *smoke.Chart {
+	const before, longest = 45 * time.Second, 7 * 24 * time.Hour
+
+	r := o.Report
+	lasted := r.At.Sub(i.Since)
+	length := min(lasted+max(lasted/5, before), longest)
+	w := windowOf(r.At, length, stepOf(length))
+
+	c := &smoke.Chart{
+		Title: fmt.Sprintf("%s to %s, link %d", r.Node.Name, path.Peer.Name, path.Link),
+		From:  w.from, To: w.to, End: "now", Step: w.step,
+		Points: o.points(history.Series{Peer: path.Peer.ID, Link: path.Link}, w.from, w.to, w.step),
+	}
+
+	// The newest seconds are not in the history yet. An empty end would look like the end of the fault.
+	if n := len(c.Points); n > 0 && w.step == history.Step {
+		c.To = c.Points[n-1].At.Add(w.step).In(r.At.Location())
+		c.End = c.To.Format("15:04:05")
+	}
+
+	c.MarkTokens(o.points(history.Series{}, c.From, c.To, c.Step))
+	c.MarkChange(i.Verdict.Tuned)
+
+	return c
+}

@@ -1,0 +1,191 @@
+package text
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/reports/age"
+	"github.com/quorumwatch/quorumwatch/internal/reports/plugin"
+	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+)
+
+// addGap adds the worst gap. The warning level is half of the token timeout; the critical level is where Corosync warns by default.
+func addGap(p *plugin.Output, gap, token time.Duration) {
+	p.Add("token", "%gs", token.Seconds())
+	p.Add("worst_gap", "%.6fs;%.3f;%.3f;0;%.3f", gap.Seconds(), token.Seconds()/2, token.Seconds()*totem.DefaultTokenWarning/100, token.Seconds())
+	p.Add("gap_share", "%.1f%%;50;%d;0;100", 100*min(1, gap.Seconds()/token.Seconds()), totem.DefaultTokenWarning)
+}
+
+// WhatIfNagios writes the result of the command check as a monitoring plug-in. The matching exit status is r.Answer.
+func WhatIfNagios(w io.Writer, r *whatif.Report) error {
+	p := plugin.Output{Status: r.Answer, First: r.Text}
+	if r.Check == nil { // Corosync refuses the file
+		p.Details = r.Reasons
+		return p.Write(w)
+	}
+	for _, l := range r.Check.Limits {
+		if l.Status == whatif.Fail || l.Status == whatif.Warn {
+			p.Details = append(p.Details, fmt.Sprintf("[%s] %s: %s", l.Status, l.Name, l.Text))
+		}
+	}
+	p.Details = append(p.Details, r.Reasons...)
+	addGap(&p, r.Check.Gap.Duration(), r.Last().Timers.Token.Duration())
+	for i := range r.Check.Paths {
+		path := &r.Check.Paths[i]
+		p.Add(fmt.Sprintf("loss_%s_link%d", path.Peer, path.Link), "%.3f%%;;;0;100", 100*path.Loss())
+		if path.Full != nil {
+			p.Add(fmt.Sprintf("loss_full_%s_link%d", path.Peer, path.Link), "%.3f%%;;;0;100", 100*path.Full.Loss())
+		}
+	}
+	return p.Write(w)
+}
+
+// MaxAge is the age after which a Report is outdated. An agent publishes several per second, so an older one means that it hangs.
+const MaxAge = age.Limit
+
+// Status writes the report of a running agent as a monitoring plug-in and returns the exit status. It depends on the worst finding and
+// on the standing, and is Unknown if the report is outdated or dated in the future, or the state of quorum is unknown.
+func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif.Answer, error) {
+	p := plugin.Output{Checkmk: checkmk}
+	state := checker.SafetyUnknown
+	if r.Standing != nil {
+		state = r.Standing.State
+	}
+	old := age.Of(r, now)
+	switch {
+	case old.Outdated():
+		p.Status, p.First = whatif.Unknown, fmt.Sprintf("the agent's report is %s old", format.Time(old.Duration()))
+	case old.Ahead():
+		p.Status, p.First = whatif.Unknown, "the agent's report is dated in the future, so its age is unknown"
+	case r.Severity >= checker.Critical, state == checker.NotSafe:
+		p.Status = whatif.Bad
+	case r.Severity == checker.Warning, state == checker.AtRisk:
+		p.Status = whatif.Change
+	case r.Clustered() && !r.Quorum.Known:
+		p.Status, p.First = whatif.Unknown, "the state of quorum is unknown"
+	}
+	if p.First == "" && p.Status > 0 {
+		p.First = worstFinding(r)
+	}
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		if f.Severity >= checker.Warning {
+			p.Details = append(p.Details, fmt.Sprintf("[%s] %s: %s", f.Severity, f.Code, f.Title))
+		}
+	}
+	if !r.Clustered() {
+		p.Details = append(p.Details, "seen by "+r.Node.Name)
+		if p.First == "" {
+			n := len(r.Cluster.Nodes) - 1
+			p.First = format.Plural(n, "the other host answers", fmt.Sprintf("all %d hosts answer", n))
+		}
+		for i := range r.Paths {
+			path := &r.Paths[i]
+			p.Add(fmt.Sprintf("loss_%s_link%d", path.Peer.Name, path.Link), "%.3f%%;;;0;100", 100*lastMinute(path).LossRatio)
+			p.Add(fmt.Sprintf("rtt_%s_link%d", path.Peer.Name, path.Link), "%.6fs", path.RTT.Smoothed.Duration().Seconds())
+		}
+		return p.Status, p.Write(w)
+	}
+	p.Details = append(p.Details, fmt.Sprintf("node %s, cluster %s", r.Node.Name, r.Cluster.Name))
+	if p.First == "" {
+		p.First = spareVotes(r)
+		if r.Margin.Known {
+			p.First += ", margin " + phrase.Margin(r.Margin.TenMin)
+		}
+	}
+	if r.Standing != nil && old.Current() {
+		addHeadline(&p, r)
+	}
+	if r.Margin.Known {
+		addGap(&p, r.Margin.WorstGap.Duration(), r.Timeouts.Token.Duration())
+	} else {
+		p.Add("token", "%gs", r.Timeouts.Token.Duration().Seconds())
+	}
+	if r.Quorum.SpareKnown {
+		p.Add("spare_votes", "%d;;;0", r.Quorum.SpareVotes)
+	}
+	if r.Standing != nil {
+		p.Add("standing", "%d;;;0;%d", int(state), int(checker.NotSafe))
+	}
+	return p.Status, p.Write(w)
+}
+
+// addHeadline adds the standing to the first line, and its whole headline to the details. While the status is OK, the line
+// still begins with the votes.
+func addHeadline(p *plugin.Output, r *checker.Report) {
+	s := r.Standing
+	answer := view.New(r).Answer
+	p.Details = slices.Insert(p.Details, 0, answer.Title+" "+answer.Detail)
+
+	var lapses []string
+	for _, text := range s.Lapses {
+		lapses = append(lapses, text.String())
+	}
+
+	switch tolerated := len(story.Tolerated(r)) > 0; {
+	case p.Status == whatif.Good && len(lapses) > 0: // The line has no room for the margin.
+		p.First = fmt.Sprintf("%s; %s, but %s", spareVotes(r), s.Word(), strings.Join(lapses, "; "))
+	case p.Status == whatif.Good && tolerated:
+		p.First += "; " + answer.Title
+	case p.Status == whatif.Good:
+		p.First += "; " + s.Word()
+	case p.Status == whatif.Unknown:
+	case s.State == checker.Safe && len(lapses) > 0:
+		if worst := worstFinding(r); worst != "" {
+			lapses = slices.Insert(lapses, 0, worst)
+		}
+		p.First = "Safe, but " + strings.Join(lapses, "; ")
+	case s.State == checker.Safe:
+		p.First = "Safe, but " + p.First
+	case s.State == checker.SafetyUnknown:
+		p.First = "Unknown; " + p.First
+	case s.State == checker.Recovering && tolerated:
+		p.First = answer.Title + " This status clears when Corosync stays calm."
+	case s.State == checker.Recovering:
+		p.First = answer.Title + " This status is that of the past fault, and clears when it stays calm."
+	default:
+		p.First = strings.TrimSuffix(answer.Title, ".") + resets(r)
+	}
+}
+
+func spareVotes(r *checker.Report) string {
+	return fmt.Sprintf("quorate, %d %s to spare", r.Quorum.SpareVotes, format.Plural(r.Quorum.SpareVotes, "vote", "votes"))
+}
+
+// worstFinding returns the title of the finding that gives a report its severity, or "".
+func worstFinding(r *checker.Report) string {
+	if k := slices.IndexFunc(r.Findings, func(f checker.Finding) bool { return f.Severity == r.Severity }); k >= 0 {
+		return r.Findings[k].Title.String()
+	}
+
+	return ""
+}
+
+// resets ends the first line: with the resets that a cut will cause, unless the headline has them, or with a full stop.
+func resets(r *checker.Report) string {
+	if r.Standing.Ground != checker.GroundSplit || r.Outcome == nil {
+		return "."
+	}
+
+	cost := r.Outcome.ResetCost
+	if cost == nil || len(cost.Resets) == 0 || cost.In == nil || cost.In.Latest <= 0 {
+		return "."
+	}
+
+	return fmt.Sprintf("; %s may be fenced in %s.", format.Count(len(cost.Resets), "node"), cost.In)
+}
+
+// NoAgent writes the output of a monitoring plug-in for an agent that does not answer. This is critical, because nothing is monitored.
+func NoAgent(w io.Writer, err error, checkmk bool) error {
+	p := plugin.Output{Checkmk: checkmk, Status: whatif.Bad, First: "the agent does not answer", Details: []string{err.Error()}}
+	return p.Write(w)
+}

@@ -1,0 +1,18 @@
+package text
+
+// The questions that lint, plan and check answer. One cluster can get three verdicts, so each command names its own.
+const (
+	lintQuestion  = "are there mistakes in the configuration? ('plan' tries failures)"
+	planQuestion  = "what would failures cost? ('check' measures the network)"
+	checkQuestion = "was the network good enough for this cluster while it was measured?"
+)
+
+// question writes the question of plan or check.
+func (a *answerWriter) question() {
+	switch {
+	case a.Check != nil:
+		a.Wrap("question", labels, checkQuestion)
+	case a.isPlan():
+		a.Wrap("question", labels, planQuestion)
+	}
+}

@@ -1,0 +1,36 @@
+package text
+
+import (
+	"strings"
+
+	"github.com/quorumwatch/quorumwatch/checker/view"
+)
+
+// headline writes the state of the standing, and its reason.
+func (p *printer) headline() {
+	if p.r.Standing == nil {
+		return
+	}
+
+	answer := view.New(p.r).Answer
+	p.line("")
+	p.wrap("STANDING  ", strings.TrimSpace(answer.Title+" "+answer.Detail))
+}
+
+// nextFailures writes what each next failure would cost.
+func (p *printer) nextFailures() {
+	const column = 36
+
+	for i, row := range view.New(p.r).Next {
+		if i == 0 {
+			p.line("")
+			p.line("NEXT      if this fails, as predicted from the present state:")
+		}
+
+		text := strings.TrimSpace(row.Now + " " + row.Guests)
+		if row.Worse {
+			text += " When healthy: " + row.Healthy
+		}
+		p.Wrap("          "+strings.TrimSpace(row.Mark.Sign()+" "+row.Name), column, text)
+	}
+}

@@ -1,0 +1,307 @@
+package agent
+
+import (
+	"context"
+	"net"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/banner"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
+	"github.com/quorumwatch/quorumwatch/internal/statedir"
+)
+
+// Agent monitors the cluster from one node. It only connects its parts: none of them knows the Agent.
+type Agent struct {
+	config          Config
+	state           *statedir.Dir
+	livenessChecker *livenessChecker
+	planner         *planner
+	probes          *probes
+	judge           *judge
+	board           *board
+	notifier        *notifier
+	silences        *silences
+	traces          *traces
+	history         *history.History
+	past            *archive.Keeper
+	adviser         *adviser
+	targets         *Agent // It watches Config.Targets, and is nil if there are none.
+	tasks           []task
+}
+
+// outer is what the agent of Config.Targets takes from the agent of the cluster.
+type outer struct {
+	deliveries      *deliveries
+	livenessChecker *livenessChecker
+	ports           *portGuard
+	silences        *silences
+	clusterName     func() string
+}
+
+// New returns an agent. Run starts it.
+func New(c Config) *Agent {
+	if c.Resolver == nil {
+		c.Resolver = net.DefaultResolver
+	}
+	if c.Probe.Route == nil {
+		c.Probe.Route = host.Route
+	}
+
+	a := newAgent(c, nil)
+	a.start("pulses", a.livenessChecker.run)
+
+	if c.BannerFile != "" {
+		a.start("banner", a.keepBanner)
+	}
+
+	serving := make(chan struct{})
+	if len(c.Listen) > 0 {
+		requests := &server.Requests{}
+		a.livenessChecker.follow("web", simulationStuckAfter, requests.Oldest)
+		a.start("web", func(ctx context.Context) error { return serve(ctx, c, requests.Count(a.Handler()), serving) })
+
+		if c.WebConfig != "" {
+			a.judge.exposure = &exposure{file: c.WebConfig, addresses: c.Listen, log: c.Log}
+			a.start("exposure", a.judge.exposure.run)
+		}
+	} else {
+		close(serving)
+	}
+
+	a.start("systemd", func(ctx context.Context) error {
+		return notifySystemd(ctx, a.board, a.livenessChecker, a.planner.loaded, serving)
+	})
+	return a
+}
+
+// newAgent makes and connects the parts that the agent of a cluster and that of Config.Targets both have. Only the latter
+// has an outer one.
+func newAgent(c Config, o *outer) *Agent {
+	a := &Agent{config: c, board: newBoard(), state: statedir.New(c.StateDir, host.ReadPatiently)}
+	a.history = history.New(a.state.File(HistoryFile))
+	a.livenessChecker = newLivenessChecker(c.Log)
+	a.silences = newSilences(c.Log)
+
+	guard := newPortGuard(c.Probe.Network)
+	a.probes = newProbes(c.Probe, guard.avoid)
+
+	clusterName := func() string { return "" }
+	deliveries := newDeliveries(a.state, c.Log)
+	if o == nil {
+		a.start("deliveries", deliveries.run)
+	} else {
+		deliveries = o.deliveries
+		a.livenessChecker = o.livenessChecker.below("targets/")
+		a.silences.outer = o.silences
+		a.probes.avoid = o.ports.avoidOutside
+		clusterName = o.clusterName
+	}
+
+	addresses := &addresses{list: c.LocalAddrs}
+	a.planner = newPlanner(c, addresses, a.probes)
+	a.traces = newTraces(c.Trace, a.state, c.Log)
+
+	duty := &duty{}
+	a.notifier = newNotifier(a.planner.Settings, a.board, duty, a.state, deliveries, c.Log)
+	storage := &storage{dir: a.state, duty: duty, folders: []string{c.StateDir, c.Trace.Dir}}
+	memories := newMemories(a.state, c.Trace, c.Log)
+	historian := &historian{
+		history: a.history, state: a.state, board: a.board, plans: a.planner.Latest, probes: a.probes,
+		wallClock: c.Probe.Wall, log: c.Log,
+	}
+
+	a.judge = newJudge(c, sources{
+		planner: a.planner, addresses: addresses, probes: a.probes, duty: duty, silences: a.silences,
+		notifier: a.notifier, storage: storage, livenessChecker: a.livenessChecker, daemon: noCorosync{}, pve: latestOf(c.Proxmox),
+		facts: &hostFacts{}, counters: &hostCounters{}, routes: &routes{}, device: &device{}, fenceLog: &fenceLog{},
+		exposure: &exposure{}, disk: &systemDisk{},
+	}, outputs{board: a.board, traces: a.traces, memories: memories})
+
+	a.startWithLiveness("config", a.planner.run)
+	a.startWithLiveness("addresses", addresses.run)
+	a.startWithLiveness("judge", a.judge.run)
+	a.startWithLiveness("traces", a.traces.run)
+	a.startWithLiveness("memory", memories.run)
+	a.startWithLiveness("history", historian.run)
+	a.startWithLiveness("alerts", a.notifier.run)
+	a.startWithLiveness("state", storage.run)
+	a.start("probes", a.probes.run)
+	a.livenessChecker.follow("probes", stuckAfter, a.probes.progress)
+
+	inner := outer{livenessChecker: a.livenessChecker, ports: guard, silences: a.silences, deliveries: deliveries, clusterName: clusterName}
+	if len(c.Hosts) > 0 {
+		a.watchHosts(clusterName)
+	} else {
+		a.watchCluster(guard, historian)
+		inner.clusterName = a.board.clusterName
+	}
+
+	a.adviser = newAdviser(a.planner.Latest, a.board, a.judge.daemon, a.judge.pve)
+
+	if c.Proxmox != nil {
+		a.watchProxmox()
+	}
+	if c.Host != nil {
+		a.watchMachine(guard)
+	}
+
+	a.past = newKeeper(c, a.judge.sources, a.judge.outputs, a.history, a.state)
+	a.notifier.told = a.past.Told
+	a.startWithLiveness("past", keepPast(a.past))
+
+	if c.Control != "" {
+		control := &control{socket: c.Control, silences: a.silences, deliveries: deliveries, board: a.board, duty: duty, log: c.Log}
+		a.start("control", control.run)
+	}
+	if len(c.Targets) > 0 {
+		a.targets = newAgent(c.forTargets(), &inner)
+		a.start("targets", a.targets.Run)
+	}
+	return a
+}
+
+// watchHosts makes Config.Hosts the subject of the agent.
+func (a *Agent) watchHosts(clusterName func() string) {
+	c := a.config
+
+	a.planner.subject = &hostList{
+		names: c.Hosts, hostname: c.Hostname, localAddrs: c.LocalAddrs, resolver: c.Resolver, probe: c.Probe, log: c.Log,
+	}
+	a.notifier.clusterName = clusterName
+}
+
+// watchCluster makes the cluster of corosync.conf the subject of the agent, and adds the parts that need a Corosync.
+func (a *Agent) watchCluster(guard *portGuard, historian *historian) {
+	c := a.config
+
+	portsChanged := func() {
+		a.probes.retarget()
+		if a.targets != nil {
+			a.targets.planner.reload.raise()
+		}
+	}
+	a.planner.subject = &corosyncCluster{config: c, guard: guard, portsChanged: portsChanged}
+
+	ring := newRing(c, guard, historian.takeRingPast)
+	ring.forecasts = newForecasts(ring.margin.Model, a.board, a.traces)
+	ring.surveys = newSurveys(ring.margin.Model, a.planner.Latest, a.board, a.traces)
+	a.judge.ring = ring
+	a.judge.daemon = c.Daemon
+
+	a.start("daemon", func(ctx context.Context) error { return c.Daemon.Run(ctx) })
+	a.livenessChecker.followRounds("daemon", c.Daemon)
+	a.startSimulation("forecast", ring.forecasts.run)
+	a.startSimulation("lines", ring.surveys.run)
+	a.startSimulation("expectations", ring.expectations.run)
+
+	if c.Probe.Knock != nil {
+		a.judge.device = &device{planner: a.planner, knock: c.Probe.Knock, resolver: c.Resolver, changed: a.judge.hurry, log: c.Log}
+		a.startWithLiveness("device", a.judge.device.run)
+	}
+}
+
+// watchProxmox adds the parts that follow Proxmox VE.
+func (a *Agent) watchProxmox() {
+	a.start("proxmox", a.config.Proxmox.Run)
+	a.livenessChecker.followRounds("proxmox", a.config.Proxmox)
+
+	if a.config.Journal != nil {
+		a.judge.fenceLog = &fenceLog{journal: a.config.Journal, log: a.config.Log}
+		a.start("fence log", a.judge.fenceLog.run)
+	}
+}
+
+// watchMachine adds the parts that ask this host's kernel.
+func (a *Agent) watchMachine(guard *portGuard) {
+	c := a.config
+	j := a.judge
+
+	j.facts = &hostFacts{host: c.Host, planner: a.planner, resolver: c.Resolver, changed: j.hurry, log: c.Log}
+	j.counters = &hostCounters{read: c.Host.Counters, facts: j.facts, probes: a.probes, pve: j.pve}
+	j.routes = &routes{
+		host: c.Host, port: c.Probe.Port, guard: guard, planner: a.planner, board: a.board, state: a.state, duty: j.duty,
+		log: c.Log,
+	}
+
+	a.startWithLiveness("host", j.facts.run)
+	a.startWithLiveness("counters", j.counters.run)
+	a.startWithLiveness("routes", j.routes.run)
+
+	if c.OnProxmox && c.Host.Space != nil {
+		j.disk = &systemDisk{host: c.Host, stateDir: c.StateDir, pve: j.pve}
+		a.start("disk", j.disk.run)
+	}
+}
+
+// keepBanner writes Config.BannerFile, unless another agent on this host is in charge.
+func (a *Agent) keepBanner(ctx context.Context) error {
+	banner.Keep(ctx, a.config.BannerFile, func() *checker.Report {
+		if a.judge.duty.rival.Load() {
+			return nil
+		}
+		return a.board.Latest()
+	})
+	return nil
+}
+
+// start adds a task to those of Run.
+func (a *Agent) start(name string, run func(context.Context) error) {
+	a.tasks = append(a.tasks, task{name, run})
+}
+
+// startWithLiveness adds a task that is checked for being stuck.
+func (a *Agent) startWithLiveness(name string, run func(context.Context, *liveness) error) {
+	a.start(name, a.livenessChecker.checked(name, stuckAfter, run))
+}
+
+// startSimulation is startWithLiveness for a task whose pieces of work may take long.
+func (a *Agent) startSimulation(name string, run func(context.Context, *liveness) error) {
+	a.start(name, a.livenessChecker.checked(name, simulationStuckAfter, run))
+}
+
+// Report returns the newest Report, or nil before the first. It is immutable.
+func (a *Agent) Report() *checker.Report { return a.board.Latest() }
+
+// Targets returns the agent that watches Config.Targets, or nil.
+func (a *Agent) Targets() *Agent { return a.targets }
+
+// Log returns the agent's logger.
+func (a *Agent) Log() *zerolog.Logger { return &a.config.Log }
+
+// Settings returns the current settings.
+func (a *Agent) Settings() Settings { return *a.planner.Settings() }
+
+// Reload applies new settings, and reads corosync.conf and the key again. It never blocks.
+func (a *Agent) Reload(s Settings) {
+	a.planner.Reload(s)
+	if a.targets != nil {
+		a.targets.Reload(s)
+	}
+}
+
+// SetSharedFault sets what the Reports say about the shared settings. It never blocks.
+func (a *Agent) SetSharedFault(f checker.SharedFault) { a.planner.sharedFault.Store(&f) }
+
+// Silence stops all notifications of the cluster's agents for a while. A length of 0 ends the silence.
+func (a *Agent) Silence(length time.Duration, reason string) { a.silences.request(length, reason) }
+
+// Acknowledge stops the notifications of the cluster's agents about one fault, until it ends or gets worse.
+func (a *Agent) Acknowledge(key, reason string) error {
+	return a.silences.faults.request(a.board.Latest(), key, reason)
+}
+
+// Run runs the agent until ctx ends, announces the stop to the other nodes and returns nil. It returns an error if a task
+// fails.
+func (a *Agent) Run(ctx context.Context) error {
+	working, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(a.judge.leave(), stop) })()
+
+	return runTasks(working, a.config.Log, a.tasks)
+}

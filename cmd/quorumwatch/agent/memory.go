@@ -1,0 +1,195 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/history/record"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/internal/base/ack"
+	"github.com/quorumwatch/quorumwatch/internal/statedir"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// memory is the state that survives a restart: open and past incidents, and what the agent cannot measure at once.
+type memory struct {
+	Cluster string               `json:"cluster"` // name of the cluster
+	Node    uint32               `json:"node"`
+	State   checker.State        `json:"state"`
+	Sites   []topology.Site      `json:"sites,omitempty"` // found from round trips
+	Trips   []topology.RoundTrip `json:"trips,omitempty"` // usual round trips
+	Silence silence              `json:"silence,omitzero"`
+
+	Acknowledged ack.List `json:"acknowledged,omitempty"`
+
+	record *trace.Trace // of the last hour, in a file of its own; nil: not to be written now
+}
+
+// The file of the memory in state_dir, and how often it is written if no incident changes.
+const (
+	memoryFile      = "incidents.json"
+	memoryFormat    = 1 // An added field needs no new format: see package statedir.
+	memoryEvery     = 5 * time.Minute
+	memoryEveryOpen = 30 * time.Second // while an incident is open
+
+	// memoryEveryForced keeps the time of a forced quorum true: such a node is told to be switched off at once.
+	memoryEveryForced = 3 * time.Second
+
+	recordFile      = "record.trace"
+	recordFileEvery = 30 * time.Minute
+)
+
+// keeping is what the judge knows about the stored memory.
+type keeping struct {
+	at        time.Time     // The memory was last saved then.
+	silence   uint32        // It is the stamp of the silence at that time.
+	faults    ack.List      // These were acknowledged then.
+	recalling <-chan stored // It delivers the state of an earlier run, and is nil unless that is being read.
+	rivalAt   time.Time     // Another agent last had the control socket then.
+}
+
+// remember passes a changed memory to the task that writes it. It never waits for a disk.
+func (j *judge) remember(now time.Time, old, rep *checker.Report) {
+	every := memoryEvery
+	if len(rep.Incidents) > 0 {
+		every = memoryEveryOpen
+	}
+	if rep.Standing != nil && rep.Standing.Diagnosis == checker.DiagnosisForced {
+		every = memoryEveryForced
+	}
+
+	stamp := j.silences.Latest().Stamp
+	faults := j.silences.faults.Latest()
+	newSilence := old != nil && (stamp != j.keeping.silence || !faults.Same(j.keeping.faults))
+	if now.Sub(j.keeping.at) < every && !incidentsChanged(old, rep) && !newSilence {
+		return
+	}
+	j.keeping.at = now
+	j.keeping.silence, j.keeping.faults = stamp, faults
+
+	j.queueMemory(now.Sub(j.recording.saved) >= recordFileEvery || j.recording.config.File != "")
+}
+
+// queueMemory passes the memory to the task that writes it, optionally with the record of the last hour.
+func (j *judge) queueMemory(withRecord bool) {
+	// Without corosync.conf, or before the stored state has been read, nothing is known that should replace it.
+	p := j.merged.plan
+	if j.duty.standby.Load() || p == nil || j.keeping.recalling != nil {
+		return
+	}
+
+	m := &memory{
+		Cluster: p.config.ClusterName,
+		Node:    p.local,
+		State:   j.state,
+		Sites:   j.sites.found,
+		Trips:   j.sites.places.Usual(),
+		Silence: j.silences.Latest(),
+
+		Acknowledged: j.silences.faults.Latest(),
+	}
+	if r := j.recording.recorder; withRecord && r != nil {
+		j.recording.saved = time.Now()
+		m.record = r.Snapshot()
+	}
+
+	j.memories.replace(m)
+}
+
+// incidentsChanged reports whether an incident began, ended, or has a new line in its timeline.
+func incidentsChanged(old, rep *checker.Report) bool {
+	if old == nil || len(old.Incidents) != len(rep.Incidents) {
+		return old != nil
+	}
+	for i := range rep.Incidents {
+		was, is := &old.Incidents[i], &rep.Incidents[i]
+		if was.Key != is.Key || len(was.Timeline) != len(is.Timeline) || was.Timeline[len(was.Timeline)-1] != is.Timeline[len(is.Timeline)-1] {
+			return true
+		}
+	}
+	return false
+}
+
+// memories reads and writes the files of the memory and of the record.
+type memories struct {
+	state      *statedir.Dir
+	recordPath string // It is "" if the record is not stored.
+	log        zerolog.Logger
+	queue      chan *memory // The judge closes it.
+
+	// recalled passes the open incidents of the earlier run to the record of the past.
+	recalled chan []checker.Incident
+}
+
+func newMemories(state *statedir.Dir, c record.Config, log zerolog.Logger) *memories {
+	path := cmp.Or(c.File, state.File(recordFile))
+	return &memories{
+		state: state, recordPath: path, log: log,
+		queue: make(chan *memory, 1), recalled: make(chan []checker.Incident, 1),
+	}
+}
+
+// replace queues a memory in place of one that has not been written yet. Only the judge calls it.
+func (ms *memories) replace(m *memory) {
+	select {
+	case old := <-ms.queue:
+		m.record = cmp.Or(m.record, old.record)
+	default:
+	}
+
+	ms.queue <- m
+}
+
+// run writes the memory until the judge has ended. It repeats a write that has failed.
+func (ms *memories) run(_ context.Context, liveness *liveness) error {
+	var unsaved *memory
+	for {
+		var again <-chan time.Time
+		if unsaved != nil {
+			again = time.After(stateEvery)
+		}
+
+		m, open := unsaved, true
+		liveness.idle()
+		select {
+		case m, open = <-ms.queue:
+		case <-again:
+		}
+		if !open {
+			return nil
+		}
+		liveness.busy()
+
+		if m.record == nil && unsaved != nil {
+			m.record = unsaved.record
+		}
+		err := ms.write(m)
+		if err != nil && unsaved == nil {
+			ms.log.Error().Err(err).Msg("incidents cannot be saved; a restart would lose them")
+		}
+
+		unsaved = nil
+		if err != nil {
+			unsaved = m
+		}
+	}
+}
+
+// write writes the memory, and its record if it has one.
+func (ms *memories) write(m *memory) error {
+	err := ms.state.Save(memoryFile, memoryFormat, m)
+
+	if m.record != nil && ms.recordPath != "" {
+		err = errors.Join(err, ms.state.WriteFile(ms.recordPath, func(w io.Writer) error {
+			first, next := m.record.Span()
+			return trace.Encode(w, m.record.Cut(first, next)) // so that its slots begin at zero
+		}))
+	}
+	return err
+}

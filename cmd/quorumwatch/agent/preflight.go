@@ -1,0 +1,123 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/view/web"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
+)
+
+// preflighter answers the questions of the page as the command preflight does. It runs no tool, so it neither asks Ceph
+// nor rehearses a migration.
+type preflighter struct {
+	*adviser
+	migrationCollector migrationCollector
+}
+
+func (a preflighter) ask(ctx context.Context, q web.Question) (*web.Verdict, error) {
+	if questions.KindOf(questions.Question(q)).Migration {
+		return a.askMigration(ctx, q.From, q.To)
+	}
+
+	p := a.plans()
+	r := a.board.Latest()
+	if p == nil || r == nil {
+		return nil, errors.New("the agent has not read corosync.conf yet")
+	}
+
+	c, err := whatif.ReadCluster("corosync.conf", p.text, nil, "")
+	if err != nil {
+		return nil, err
+	}
+
+	state, err := preflight.FromReport(c, r, time.Now())
+	if err != nil {
+		return nil, err
+	}
+
+	answer, err := state.Ask(questions.Question(q))
+	if err != nil {
+		return nil, err
+	}
+
+	return verdictOf(answer), nil
+}
+
+func (a preflighter) askMigration(ctx context.Context, from, to string) (*web.Verdict, error) {
+	facts, r, err := a.migrationCollector.facts(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	c, err := migrate.New(r, facts, from, to, time.Now())
+	if err != nil {
+		return nil, err
+	}
+
+	answer := c.Ask()
+	answer.Checks = answer.Evidence()
+
+	v := verdictOf(&answer.Answer)
+	v.Advice = answer.Advice()
+
+	return v, nil
+}
+
+// token returns totem.token as corosync.conf has it, or its default; 0 before the file has been read.
+func (a *adviser) token() time.Duration {
+	p := a.plans()
+	if p == nil || p.config == nil {
+		return 0
+	}
+
+	params := p.config.Totem
+	params.Nodes = 0 // Then token_coefficient adds nothing.
+
+	return params.Timeouts().Token
+}
+
+// verdictOf returns an answer in the form of the page.
+func verdictOf(a *preflight.Answer) *web.Verdict {
+	verdicts := map[preflight.Verdict]view.Mark{
+		preflight.Yes:         view.Fine,
+		preflight.Conditional: view.Warning,
+		preflight.No:          view.Critical,
+		preflight.Unknown:     view.Unknown,
+	}
+	marks := map[preflight.Mark]view.Mark{
+		preflight.Fine:      view.Fine,
+		preflight.Condition: view.Warning,
+		preflight.Refusal:   view.Critical,
+		preflight.Unseen:    view.Unknown,
+	}
+
+	v := &web.Verdict{Mark: verdicts[a.Verdict], Headline: a.Headline, Reason: a.Reason, Incident: a.Incident}
+	for _, c := range a.Checks {
+		v.Checks = append(v.Checks, web.Check{Mark: marks[c.Mark], Topic: c.Topic, Text: c.Text})
+	}
+
+	if len(a.MustHold) > 0 {
+		v.Advice = append(v.Advice, a.Dependence())
+	}
+	if a.Repair != "" {
+		v.Advice = append(v.Advice, "Repair first: "+a.Repair+".")
+	}
+	if a.Next != "" {
+		v.Advice = append(v.Advice, "Next: `"+a.Next+"`")
+	}
+	if a.Afterwards != "" {
+		v.Advice = append(v.Advice, "Afterwards: `"+a.Afterwards+"`")
+	}
+	for i, step := range a.Steps {
+		v.Advice = append(v.Advice, fmt.Sprintf("Step %d (%s). %s: `%s`", i+1, step.Way, step.Text, step.Command))
+	}
+
+	return v
+}

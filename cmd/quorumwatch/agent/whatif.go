@@ -1,0 +1,53 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// adviser answers questions about the cluster in its present state.
+type adviser struct {
+	plans  func() *plan
+	board  *board
+	daemon Daemon
+	pve    func() proxmox.Snapshot
+}
+
+func newAdviser(plans func() *plan, board *board, daemon Daemon, pve func() proxmox.Snapshot) *adviser {
+	return &adviser{plans: plans, board: board, daemon: daemon, pve: pve}
+}
+
+// whatIf compares the cluster with a changed one, with every failure in both. The failures start from the present state.
+func (a *adviser) whatIf(ctx context.Context, change whatif.Changes) (*whatif.Report, error) {
+	p := a.plans()
+	r := a.board.Latest()
+	if p == nil || r == nil {
+		return nil, errors.New("the agent has not read corosync.conf yet")
+	}
+
+	c, err := whatif.ReadCluster("corosync.conf", p.text, present.Sites(r), a.daemon.Status().Libknet)
+	if err != nil {
+		return nil, err
+	}
+	c.Cluster = c.WithGuests(a.pve().GuestCounts())
+
+	// If Corosync does not answer, the failures start from a healthy cluster, and the answer says so.
+	in, err := present.Input(c, present.Evidence{Report: r, AgentNow: time.Now()})
+	if err != nil && !errors.Is(err, present.ErrUnknown) {
+		return nil, err
+	}
+
+	in.Failures = true
+	in.Checkpoint = func() error { return server.Yield(ctx) }
+	if change.String() != "" {
+		in.Changes = []whatif.Changes{change}
+	}
+
+	return whatif.Judge(in)
+}

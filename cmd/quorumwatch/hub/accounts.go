@@ -1,0 +1,205 @@
+package hub
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/hub/store"
+)
+
+// cookie returns the name of the session cookie. Browsers accept one with this prefix only from the hub itself, over TLS.
+func (h *hub) cookie() string {
+	if strings.HasPrefix(h.URL, "https://") {
+		return "__Host-session"
+	}
+	return "session"
+}
+
+// setCookie sets a cookie that is sent only to this hub and hidden from scripts.
+func (h *hub) setCookie(w http.ResponseWriter, name, value string, length time.Duration) {
+	http.SetCookie(w, &http.Cookie{
+		Name: name, Value: value, Path: "/", MaxAge: int(length.Seconds()),
+		HttpOnly: true, Secure: strings.HasPrefix(h.URL, "https://"), SameSite: http.SameSiteLaxMode,
+	})
+}
+
+// start begins a session, and shows the report that the visitor wanted to see, or the list.
+func (h *hub) start(w http.ResponseWriter, r *http.Request, account, report string) error {
+	secret, err := h.Store.Issue(r.Context(), store.Token{Owner: account, Scope: store.Session, Expires: time.Now().Add(sessionLifetime)})
+	if err != nil {
+		return err
+	}
+	h.setCookie(w, h.cookie(), secret, sessionLifetime)
+	r.SetPathValue("name", account) // for the audit log
+	next := "/"
+	if id := store.ParseID(report); id > 0 {
+		next = "/reports/" + id.String()
+	}
+	return redirect(w, r, next, nil)
+}
+
+func (h *hub) loginPage(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	return h.show(w, r, http.StatusOK, "login", view{By: by, Title: "Sign in", Next: r.FormValue("report"), Data: h.OIDC != nil})
+}
+
+// An address may try maxRefused wrong passwords for an account in refusedPeriod. They are counted in the audit log,
+// and in memory while that cannot be written.
+const (
+	maxRefused    = 10
+	refusedPeriod = 15 * time.Minute
+	refused       = "refused password"
+)
+
+func (h *hub) login(w http.ResponseWriter, r *http.Request, _ store.Token) error {
+	// Counting, checking and logging are one step; otherwise concurrent requests would all pass the limit.
+	return h.passwords.do(r.Context(), func() error { return h.tryPassword(w, r) })
+}
+
+func (h *hub) tryPassword(w http.ResponseWriter, r *http.Request) error {
+	name := r.PostForm.Get("name")
+	attempt := store.Event{At: time.Now(), Address: client(r), Action: refused, Subject: strings.Clone(name[:min(len(name), 200)])}
+	wrong, err := h.countRefused(r.Context(), attempt)
+	if err != nil {
+		return err
+	}
+	if wrong >= maxRefused {
+		return &failure{http.StatusTooManyRequests, "too many wrong passwords", "try again in 15 minutes"}
+	}
+	err = h.Store.CheckPassword(r.Context(), name, r.PostForm.Get("password"))
+	if errors.Is(err, store.ErrNotFound) {
+		if !h.log(r, "", refused) {
+			h.unlogged = append(h.unlogged, attempt)
+		}
+		return &failure{http.StatusUnauthorized, "wrong name or password", "try again, or ask an administrator for a new password"}
+	}
+	if err != nil {
+		return err
+	}
+	return h.start(w, r, name, r.PostForm.Get("report"))
+}
+
+// countRefused returns how many wrong passwords came from the same address for the same account shortly before an attempt.
+func (h *hub) countRefused(ctx context.Context, attempt store.Event) (int, error) {
+	since := attempt
+	since.At = attempt.At.Add(-refusedPeriod)
+	n, err := h.Store.Count(ctx, since)
+
+	h.unlogged = slices.DeleteFunc(h.unlogged, func(e store.Event) bool { return e.At.Before(since.At) })
+	for _, e := range h.unlogged {
+		if e.Address == attempt.Address && e.Subject == attempt.Subject {
+			n++
+		}
+	}
+
+	return n, err
+}
+
+func (h *hub) logout(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	err := h.Store.Revoke(r.Context(), by.Owner, by.ID)
+	if err == nil {
+		h.setCookie(w, h.cookie(), "", -time.Second)
+	}
+	return redirect(w, r, "/", err)
+}
+
+func (h *hub) account(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	return h.showAccount(w, r, by, nil)
+}
+
+// newKey is a key that was just made. It is shown once.
+type newKey struct {
+	Secret  string
+	Scope   store.Scope
+	Expires time.Time
+}
+
+func (h *hub) showAccount(w http.ResponseWriter, r *http.Request, by store.Token, key *newKey) error {
+	tokens, err := h.Store.Tokens(r.Context(), by.Owner)
+	if err != nil {
+		return err
+	}
+	groups, err := h.Store.Groups(r.Context(), by.Owner)
+	if err != nil {
+		return err
+	}
+	return h.show(w, r, http.StatusOK, "account", view{By: by, Title: "Account " + by.Owner, Data: struct {
+		Tokens []store.Token
+		Groups []string
+		New    *newKey
+	}{tokens, groups, key}})
+}
+
+func (h *hub) setPassword(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	return h.passwords.do(r.Context(), func() error { return h.replacePassword(w, r, by) })
+}
+
+func (h *hub) replacePassword(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	if err := h.Store.CheckPassword(r.Context(), by.Owner, r.PostForm.Get("old")); errors.Is(err, store.ErrNotFound) {
+		return &failure{http.StatusForbidden, "wrong current password", "try again"}
+	} else if err != nil {
+		return err
+	}
+	return redirect(w, r, "/login", h.Store.SetPassword(r.Context(), by.Owner, r.PostForm.Get("password"))) // all sessions have ended
+}
+
+func (h *hub) addKey(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	scope := store.Scope(r.PostForm.Get("scope"))
+	if scope != store.Uploads && scope != store.Reads {
+		return &failure{http.StatusUnprocessableEntity, "invalid scope", "use upload or read"}
+	}
+	expires, err := expiry(r)
+	if err != nil {
+		return err
+	}
+	key, err := h.Store.Issue(r.Context(), store.Token{
+		Owner: by.Owner, Scope: scope, Name: r.PostForm.Get("name"), Audience: r.PostForm.Get("audience"), Expires: expires,
+	})
+	if err != nil {
+		return err
+	}
+	return h.showAccount(w, r, by, &newKey{Secret: key, Scope: scope, Expires: expires})
+}
+
+func (h *hub) revoke(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	return redirect(w, r, "/account", h.Store.Revoke(r.Context(), by.Owner, r.PathValue("id")))
+}
+
+func (h *hub) admin(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	return h.showAdmin(w, r, by, "")
+}
+
+func (h *hub) showAdmin(w http.ResponseWriter, r *http.Request, by store.Token, password string) error {
+	accounts, err := h.Store.Accounts(r.Context())
+	if err != nil {
+		return err
+	}
+	events, err := h.Store.Events(r.Context(), 200)
+	if err != nil {
+		return err
+	}
+	return h.show(w, r, http.StatusOK, "admin", view{By: by, Title: "Administration", Data: struct {
+		Accounts []store.Account
+		Events   []store.Event
+		Name     string // of an account that was just made
+		Password string // its password, shown once
+	}{accounts, events, r.PostForm.Get("name"), password}})
+}
+
+// addAccount adds an account with a random password, which its owner can change.
+func (h *hub) addAccount(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	password := strings.ToLower(rand.Text()[:16])
+	if err := h.Store.AddAccount(r.Context(), r.PostForm.Get("name"), store.User, password); err != nil {
+		return err
+	}
+	return h.showAdmin(w, r, by, password)
+}
+
+func (h *hub) setGroups(w http.ResponseWriter, r *http.Request, _ store.Token) error {
+	groups := strings.FieldsFunc(r.PostForm.Get("groups"), func(c rune) bool { return c == ',' || c == ' ' })
+	return redirect(w, r, "/admin", h.Store.SetGroups(r.Context(), r.PathValue("name"), groups))
+}

@@ -1,0 +1,88 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/checker/whatif/pasted"
+	"github.com/quorumwatch/quorumwatch/internal/base/hint"
+	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
+)
+
+// readStatus reads the output of Corosync's tools from the file of --status.
+func (p *Plan) readStatus() (*pasted.Status, error) {
+	text, err := userfile.ReadOrStdin(p.Status, p.Stdin, userfile.MaxText)
+	if err != nil {
+		return nil, err
+	}
+
+	status, err := pasted.Parse(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", p.statusName(), err)
+	}
+	return status, nil
+}
+
+func (p *Plan) statusName() string {
+	if p.Status == "-" {
+		return userfile.Stdin
+	}
+	return p.Status
+}
+
+// clusterOfStatus returns the cluster that a status is about. Flags may name it. Otherwise it is that of a corosync.conf
+// in the same text, or that of this machine if the status fits it, or what the status itself shows.
+func (p *Plan) clusterOfStatus(ctx context.Context, status *pasted.Status) (c whatif.Cluster, err error) {
+	sites, planned, err := whatif.ReadSites(p.Sites)
+	if err = errors.Join(err, CheckLibknet(p.Libknet)); err != nil {
+		return c, err
+	}
+
+	read := func(name string, text []byte) (whatif.Cluster, error) {
+		c, err := whatif.ReadCluster(name, text, sites, p.Libknet)
+		if err != nil {
+			return c, err
+		}
+		return c, c.CheckSites(sites)
+	}
+
+	switch {
+	case p.Config != "" || len(planned) > 0:
+		c, err = p.Cluster(ctx)
+	case status.Conf != nil:
+		c, err = read("the corosync.conf in "+p.statusName(), status.Conf)
+	default:
+		// The sites may have names that only the status has.
+		own := Plan{Libknet: p.Libknet, Machine: p.Machine}
+		if c, err = own.Cluster(ctx); err == nil {
+			reason := status.Mismatch(c.Conf)
+			switch {
+			case reason != "":
+				status.Note("%s is not used, because the status does not fit it: %s", c.Conf.File, reason)
+			case status.Names(c.Conf):
+				status.Note("the status is of this machine's cluster, so %s and what this machine knows are used, too", c.Conf.File)
+				return p.Cluster(ctx)
+			default:
+				status.Note("%s is not used, because the status names neither its cluster nor one of its nodes; --corosync-config uses it", c.Conf.File)
+			}
+		} else if !errors.Is(err, errNoCorosync) {
+			status.Note("this machine's corosync.conf is not used; 'quorumwatch lint' shows what is wrong with it")
+		}
+
+		var text []byte
+		if text, err = status.DeriveConf(); err == nil {
+			c, err = read(pasted.Derived, text)
+		}
+	}
+	if err != nil {
+		return c, err
+	}
+
+	if reason := status.Mismatch(c.Conf); reason != "" {
+		return c, hint.With(fmt.Errorf("%s does not fit %s: %s", p.statusName(), c.Conf.File, reason),
+			"use the complete output and the corosync.conf of one cluster; the status alone gives an answer, too")
+	}
+	return c, nil
+}

@@ -1,0 +1,99 @@
+package top
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// barWidth is the width of the bar that shows a path's silence as a share of the token timeout.
+const barWidth = 16
+
+// ownPaths returns the paths of the reporting node that match the filter, the worst first.
+func (x *screen) ownPaths(r *checker.Report) []view.Path {
+	m := view.NewMatrix(r)
+
+	return slices.DeleteFunc(m.From(r.Node.ID), func(p view.Path) bool { return p.Own == nil || !x.matches(p.To.Name+" "+p.Text()) })
+}
+
+// paths lists the first of some paths, at most limit.
+func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
+	x.path = nil
+	if len(rows) > 0 {
+		x.path = rows[0].Own
+	}
+	if limit == 0 {
+		return
+	}
+
+	name := 4
+	for _, p := range rows {
+		name = min(max(name, width(p.To.Name)), max(12, x.columns-68))
+	}
+	middle := pad("margin", barWidth)
+	if !r.Clustered() {
+		middle = pad("address", barWidth)
+	}
+	x.add("", "  %s  link  state     %s  silent for    lost  round trip", pad("Path", name), middle)
+
+	for i := range rows[:min(len(rows), limit)] {
+		p := &rows[i]
+		own := p.Own
+		middle = bar(1 - p.Share)
+		if p.State == checker.PathUnknown {
+			middle = pad("-", barWidth)
+		}
+		if !r.Clustered() {
+			middle = pad(own.Remote.String(), barWidth)
+		}
+		state := map[view.Mark]string{view.Fine: "fine", view.Unknown: "? unknown", view.Warning: "! lossy", view.Critical: "✕ silent"}[p.Mark()]
+		silent, loss, trip := "-", "-", "-"
+		if p.Silent > 0 {
+			silent = format.Round(p.Silent)
+		} else if p.Mark() == view.Critical { // knet does not use the path
+			state = "✕ down"
+		} else if own.Queue.Full() {
+			state = "! slow"
+		}
+		if p.State != checker.PathUnknown {
+			loss = format.Percent(p.Loss)
+		}
+		if p.RTT > 0 {
+			trip = format.Time(p.RTT)
+		}
+		if x.selectable(p.Mark(), "%s  %4d  %s %s  %s  %s  %s",
+			pad(p.To.Name, name), p.Link, pad(state, 9), middle, pad(silent, -10), pad(loss, -6), pad(trip, -10)) {
+			x.path = own
+			x.details(own)
+		}
+	}
+
+	if len(rows) > limit {
+		x.add("", "  and %d more: press p", len(rows)-limit)
+	}
+}
+
+// details writes the figures of the selected path.
+func (x *screen) details(p *checker.Path) {
+	x.add("", "      %s to %s  %s", p.Local, p.Remote, p.Reason)
+	x.add("", "      last    lost there    back  longest gap   median      p99")
+	for _, w := range p.Windows {
+		n := w.Received + w.Lost
+		if n == 0 {
+			continue
+		}
+		share := func(lost uint64) string { return format.Percent(float64(lost) / float64(n)) }
+		x.add("", "      %s %s %s %s %s %s", pad(format.Round(w.Length.Duration()), 7), pad(share(w.LostForward), -10), pad(share(w.LostBackward), -7),
+			pad(format.Time(w.WorstGap.Duration()), -12), pad(format.Time(w.RTT.P50.Duration()), -8), pad(format.Time(w.RTT.P99.Duration()), -8))
+	}
+	if f := p.Full; f.Bytes > 0 {
+		text := fmt.Sprintf("%d of %d probes of %d bytes answered", f.Received, f.Sent, f.Bytes)
+		if f.Error != "" {
+			text = fmt.Sprintf("probes of %d bytes cannot be sent: %s", f.Bytes, f.Error)
+		}
+		x.add("", "      %s", text)
+	}
+}

@@ -1,0 +1,54 @@
+package top
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+func printed(t *testing.T, r *checker.Report) string {
+	t.Helper()
+
+	var out strings.Builder
+	if err := Print(&out, r, 80); err != nil {
+		t.Fatal(err)
+	}
+
+	return out.String()
+}
+
+// TestPrintShowsFirewallRules uses a title and rules that are longer than a line.
+func TestPrintShowsFirewallRules(t *testing.T) {
+	const (
+		title = "firewall drops probes from other source ports on 4 of 4 paths: faulty members of bonds are not found"
+		in    = "IN ACCEPT -source 10.20.1.1,10.20.1.2,10.20.2.1,10.20.2.2,10.20.3.1 -p udp -dport 5411:5412"
+		out   = "OUT ACCEPT -dest 10.20.1.1,10.20.1.2,10.20.2.1,10.20.2.2,10.20.3.1 -p udp -dport 5411:5412"
+	)
+
+	for _, severity := range []checker.Severity{checker.Info, checker.Warning} {
+		r := readReport(t, "healthy")
+		r.Findings = []checker.Finding{{
+			Code: checker.CodeFirewall, Severity: severity, Since: r.At, Title: format.TextOf("a " + title),
+			Advice:   "on Proxmox VE, add to [RULES] in /etc/pve/firewall/cluster.fw: `" + in + "` and `" + out + "`",
+			Evidence: format.Values{"rules": in + "; " + out},
+		}}
+
+		text := printed(t, r)
+		for _, want := range []string{"are not found\n", "[RULES] in /etc/pve/firewall/cluster.fw:\n", " " + in + "\n", " " + out + "\n"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("%v: %q is missing:\n%s", severity, want, text)
+			}
+		}
+	}
+}
+
+func TestPrintNamesANodeWithoutCluster(t *testing.T) {
+	in := checker.Input{Now: readReport(t, "healthy").At, Hostname: "pve1.example.org", NoConfig: true}
+	_, r := checker.Step(checker.State{}, in)
+
+	if text := printed(t, &r); !strings.HasPrefix(text, "quorumwatch  seen by pve1 ") {
+		t.Error(text)
+	}
+}
