@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
 
 // This file decides when the first message about an incident is due, and when an update is. Package policy has the waits.
@@ -55,7 +55,7 @@ func (l *ledger) newsIsDue(now time.Time, i *checker.Incident, name string) bool
 
 	goesOn, every := i.Verdict.Stands > policy.Noted, policy.UpdateEvery
 	if i.Kind == policy.Unstable {
-		goesOn, every = urgency.Pressing(i.Instruction), policy.UnstableEvery
+		goesOn, every = incident.Pressing(i.Instruction), policy.UnstableEvery
 	}
 
 	is := gistOf(i)

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -39,7 +39,7 @@ func TestAcknowledgementCoversItsScope(t *testing.T) {
 
 		s.change = c.first
 		s.pass(3 * time.Minute)
-		list := ack.List{}.Add(s.last.At, c.key, urgency.Extent(find()), "known")
+		list := mesh.Acks{}.Add(s.last.At, c.key, incident.Extent(find()), "known")
 		change(s.scene, func(in *checker.Input) { in.Acknowledged = list })
 
 		s.change = together(c.first, c.then)

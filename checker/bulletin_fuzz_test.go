@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/reports/bounds"
 	"github.com/quorumwatch/quorumwatch/internal/testing/caps"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
@@ -54,7 +53,7 @@ func FuzzBulletin(f *testing.F) {
 		if err == nil {
 			err = json.Unmarshal(text, &read)
 		}
-		if e := bounds.Check(&read); err != nil || e != nil {
+		if e := checker.CheckBounds(&read); err != nil || e != nil {
 			t.Errorf("the report cannot be read: %v, %v", err, e)
 		}
 	})

@@ -2,7 +2,6 @@ package checker
 
 import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -45,7 +44,7 @@ func (a *account) addLRMEffects(f *facts, stuck []haWait) {
 	}
 
 	if len(waiting) > 0 {
-		a.add(incident.EffectGuests, format.Textf("HA cannot start, stop or move %s", phrase.Few(waiting)))
+		a.add(incident.EffectGuests, format.Textf("HA cannot start, stop or move %s", format.Few(waiting)))
 	}
 	a.add(incident.EffectAtStake, format.TextOf("a guest that HA recovers there stays down"))
 }
@@ -58,7 +57,7 @@ func (a *account) addGuests(stuck []haWait, nodes []NodeRef) {
 	}
 
 	fault, them := stuck[0].Fault, format.Plural(len(ids), "it", "them")
-	a.fault.Text = format.Textf("%s %s in the HA state %s", phrase.Few(ids), format.Plural(len(ids), "stays", "stay"), string(fault))
+	a.fault.Text = format.Textf("%s %s in the HA state %s", format.Few(ids), format.Plural(len(ids), "stays", "stay"), string(fault))
 
 	switch fault {
 	case incident.HAFence:

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -107,7 +106,7 @@ func linkWords(links []int) string {
 		words = append(words, fmt.Sprint("link ", link))
 	}
 
-	return phrase.Few(words)
+	return format.Few(words)
 }
 
 // portsBehind names the faulty ports at the ends of some paths. It is empty if there are none.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -45,7 +44,7 @@ func storageConditions(f *facts) []condition {
 
 	if len(starting) > 0 {
 		c.Severity = Critical
-		c.account.add(incident.EffectGuests, format.Textf("HA's start of %s has not finished", phrase.Few(starting)))
+		c.account.add(incident.EffectGuests, format.Textf("HA's start of %s has not finished", format.Few(starting)))
 	}
 	c.account.add(incident.EffectAtStake, format.TextOf("a guest that needs such a storage cannot start or migrate"))
 

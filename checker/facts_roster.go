@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -106,7 +105,7 @@ func namesAnd(nodes []NodeRef, singular, plural string) string {
 }
 
 // listed returns the names of a few nodes, or the number of many.
-func listed(nodes []NodeRef) string { return phrase.Nodes(nodeNames(nodes)) }
+func listed(nodes []NodeRef) string { return format.Nodes(nodeNames(nodes)) }
 
 // allListed names all nodes, however many they are: "a1, a2 and b1".
 func allListed(nodes []NodeRef) string { return format.List(nodeNames(nodes)) }

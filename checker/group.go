@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // A group is some nodes as the subject of a sentence: all nodes, a site, or their names.
@@ -39,7 +39,7 @@ func (g group) after(f *facts, named group) string {
 
 // counted reports whether the group has too many nodes to name them.
 func (g group) counted() bool {
-	return g.Kind == incident.TargetNodes && len(g.Nodes) > phrase.MostNames
+	return g.Kind == incident.TargetNodes && len(g.Nodes) > format.MostNames
 }
 
 func (g group) target() incident.Target { return incident.Target(g) }

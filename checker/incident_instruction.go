@@ -7,7 +7,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
 
 // instruction returns the one thing to do about an incident on these paths, at this moment and on this node's side of it.
@@ -68,7 +67,7 @@ func (tell narrator) keepsOff(i *Incident) bool {
 // and takes the deadline from a repair that is not enough.
 func cautious(f *facts, in incident.Instruction) incident.Instruction {
 	in = diskFirst(f, spareLastLink(f, in))
-	if lacksQuorum(f) && urgency.Pressing(in) {
+	if lacksQuorum(f) && incident.Pressing(in) {
 		in.Avoid = incident.AvoidForcedQuorum
 	}
 	in.Deadline = triedDeadline(f, in)

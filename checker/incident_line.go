@@ -9,8 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -116,7 +114,7 @@ func (h lineHabit) String() string {
 	var parts []string
 	switch loss := h.line.Loss; {
 	case loss.Lost >= enoughLost:
-		parts = append(parts, fmt.Sprintf("%s %s of its packets (%s)", verb("loses", "lost"), phrase.Loss(loss.Ratio()), counted(loss)))
+		parts = append(parts, fmt.Sprintf("%s %s of its packets (%s)", verb("loses", "lost"), format.Loss(loss.Ratio()), counted(loss)))
 	case loss.Lost > 0:
 		parts = append(parts, fmt.Sprintf("%s packets (%s)", verb("loses", "lost"), counted(loss)))
 	}
@@ -155,7 +153,7 @@ func (tell narrator) addOutlook(a *account, i *Incident) {
 func tokenRisk(f *facts, i *Incident) format.Text {
 	switch risk := i.Verdict.Risk; {
 	case risk.PerHour > 0 && risk.High < 10*risk.Low: // A wider interval is not worth reading.
-		return format.Textf("that costs Corosync its token %s", phrase.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
+		return format.Textf("that costs Corosync its token %s", format.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
 	case i.Steady:
 		return format.TextOf("that costs Corosync its token now and then")
 	case i.TokenLosses > 0:
@@ -170,7 +168,7 @@ func tokenRisk(f *facts, i *Incident) format.Text {
 // howOften words a rate.
 type howOften Rate
 
-func (r howOften) String() string { return phrase.HowOften(r.Every.Duration()) }
+func (r howOften) String() string { return format.HowOften(r.Every.Duration()) }
 
 // cureOf returns the setting with which Corosync tolerates the fault of an incident, or nil. It is nil, too, if the level
 // needs none.
@@ -182,9 +180,9 @@ func cureOf(f *facts, i *Incident) *incident.Cure {
 		return f.survey.GapCure
 	case i.Silent, cutAcross(f, i) && !standsBy(f, i):
 		return nil
-	case faulttime.HeldUp(i) && i.Line == nil:
+	case incident.HeldUp(i) && i.Line == nil:
 		return f.survey.GapCure
-	case hasFigure(i), faulttime.Loses(i) && !onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent):
+	case hasFigure(i), incident.LosesPackets(i) && !onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent):
 		return f.survey.Cure
 	}
 
@@ -212,7 +210,7 @@ func (in worded) cureStep() string {
 			listed(in.Absent) + " back"
 	}
 
-	setting := phrase.Setting(in.Cure.Set, in.Cure.Failover, in.Cure.FailoverBefore)
+	setting := format.Setting(in.Cure.Set, in.Cure.Failover, in.Cure.FailoverBefore)
 
 	return "if you cannot repair it today, " + setting + ": `quorumwatch advise` shows how to change corosync.conf"
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -62,7 +61,7 @@ func faultyParts(f *facts, kind incident.Kind, ofHA incident.HAFault) (parts []s
 // are empty if it does. An incident that costs this node its quorum, that resets a node, or in which quorum is forced,
 // is never muted. Only a reset that is over can be acknowledged.
 func whyMuted(f *facts, i *Incident) (why, by string) {
-	if reason, found := f.in.Acknowledged.Reason(i.Key, urgency.Extent(i)); found && urgency.CanWait(i) {
+	if reason, found := f.in.Acknowledged.Reason(i.Key, incident.Extent(i)); found && incident.CanWait(i) {
 		return MutedByAcknowledgement + ": " + reason, MutedByAcknowledgement
 	}
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
@@ -183,11 +182,11 @@ func queueFault(f *facts, q incident.Queue, where incident.Target) incident.Faul
 	}
 
 	fault := incident.Fault{Where: where}
-	fault.Past = format.Textf("%s was full: %s waited up to %s%s", name, packets, phrase.RoundWait(q.Longest), perTrip)
+	fault.Past = format.Textf("%s was full: %s waited up to %s%s", name, packets, format.RoundWait(q.Longest), perTrip)
 
 	fault.Text = fault.Past
 	if q.Full() {
-		fault.Text = format.Textf("%s is full: %s wait %s%s", name, packets, phrase.RoundWait(q.Wait), perTrip)
+		fault.Text = format.Textf("%s is full: %s wait %s%s", name, packets, format.RoundWait(q.Wait), perTrip)
 	}
 	return fault
 }
@@ -196,7 +195,7 @@ func queueFault(f *facts, q incident.Queue, where incident.Target) incident.Faul
 func detourFault(where incident.Target, longer time.Duration) incident.Fault {
 	const words = "%s seems to have a longer route: each round trip still takes %s more"
 
-	return faultOf(where, words, words, namedPaths(where), phrase.RoundWait(Seconds(longer)))
+	return faultOf(where, words, words, namedPaths(where), format.RoundWait(Seconds(longer)))
 }
 
 const outOfSight = "%s was full, and may still be: no agent answers at its other end"

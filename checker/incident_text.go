@@ -5,7 +5,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -142,7 +141,7 @@ func pathFault(f *facts, i *Incident, where incident.Target, silent bool) incide
 		return detourFault(where, detour(f, i))
 	case cause == incident.Delay && queueOutOfSight(f, i):
 		return faultOf(where, outOfSight, outOfSight, name)
-	case faulttime.HeldUp(i):
+	case incident.HeldUp(i):
 		return faultOf(where, "%s delays packets by up to %s", "%s delayed packets by up to %s", name, i.Verdict.Largest)
 	case cause == incident.Delay:
 		return queueFault(f, i.Queue, where)

@@ -7,7 +7,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -45,7 +44,7 @@ type Input struct {
 	Cabling       *Cabling             // of this node; nil: unknown
 	Disk          Disk                 // of this node, according to its file system
 	Silence       *Silence             // requested by an operator; nil: none
-	Acknowledged  ack.List             // faults that an operator has accepted
+	Acknowledged  mesh.Acks            // faults that an operator has accepted
 	UsuallyOff    []string             // names or ids of nodes whose absence is no fault
 	Undelivered   Undelivered
 	Firewall      Firewall // the zero value: no rules are known

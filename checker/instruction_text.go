@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -297,7 +296,7 @@ func (in worded) caution() string {
 // anyOf names the nodes of this side, if they are few: "a1, a2 or c1".
 func anyOf(nodes []NodeRef) string {
 	switch last := len(nodes) - 1; {
-	case last < 0 || len(nodes) > phrase.MostNames:
+	case last < 0 || len(nodes) > format.MostNames:
 		return "any node on this side"
 	case last == 0:
 		return nodes[0].Name

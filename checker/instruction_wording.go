@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // A wording is an instruction in words. Steps and notes have no full stop at their end.
@@ -52,7 +52,7 @@ func (w wording) numbered() []string {
 
 	lines := make([]string, len(w.steps))
 	for k, text := range w.steps {
-		lines[k] = fmt.Sprintf("%d. %s", k+1, phrase.Capital(text))
+		lines[k] = fmt.Sprintf("%d. %s", k+1, format.Capital(text))
 	}
 
 	return lines

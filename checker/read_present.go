@@ -14,7 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -241,7 +241,7 @@ func (m managedState) next(s *proxmox.Snapshot) managedState {
 
 // acceptsOneLink reports whether the cluster has one link, and somebody has acknowledged that.
 func acceptsOneLink(f *facts) bool {
-	aboutIt := func(e ack.Entry) bool { return !e.Off && strings.HasPrefix(e.Key, lint.CodeSingleLink+":") }
+	aboutIt := func(e mesh.Ack) bool { return !e.Off && strings.HasPrefix(e.Key, lint.CodeSingleLink+":") }
 
 	return len(f.in.Cluster.Links) == 1 && slices.ContainsFunc(f.in.Acknowledged, aboutIt)
 }

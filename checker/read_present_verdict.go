@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -91,7 +90,7 @@ func firstFaults(faults []string) string {
 
 // ifFails words a failure and its cost.
 func ifFails(f *NextFailure) string {
-	text := fmt.Sprintf("if %s fails, %s", phrase.Element(f.Name), f.Now.Text)
+	text := fmt.Sprintf("if %s fails, %s", format.Element(f.Name), f.Now.Text)
 	if f.Now.Guests > 0 {
 		text += fmt.Sprintf("; %d %s down", f.Now.Guests, format.Plural(f.Now.Guests, "guest goes", "guests go"))
 	}
@@ -111,7 +110,7 @@ func survival(p *whatif.Prospect, oneLinkAccepted bool, who string) string {
 		for i := range p.Next {
 			f := &p.Next[i]
 			if f.Kind == kind && f.Now.MayFail == No && len(f.Now.Keeps)+len(f.Now.Undecided) == 0 {
-				fatal = append(fatal, phrase.Element(f.Name))
+				fatal = append(fatal, format.Element(f.Name))
 			}
 		}
 		if len(fatal) > 0 { // The smaller parts belong to these.
@@ -127,7 +126,7 @@ func survival(p *whatif.Prospect, oneLinkAccepted bool, who string) string {
 		joint = ", and "
 	}
 
-	return hosts + joint + phrase.Few(fatal) + format.Plural(len(fatal), " is a single point", " are single points") + " of failure"
+	return hosts + joint + format.Few(fatal) + format.Plural(len(fatal), " is a single point", " are single points") + " of failure"
 }
 
 // survivesHosts words which nodes and sites may fail, and reports whether some must not.

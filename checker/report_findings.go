@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -49,7 +48,7 @@ func settleFindings(
 			found.Severity = Info
 		}
 		if found.Incident == "" {
-			found.Acknowledged, _ = f.in.Acknowledged.Reason(found.Key, urgency.ExtentOf(found.Severity))
+			found.Acknowledged, _ = f.in.Acknowledged.Reason(found.Key, incident.ExtentOf(found.Severity))
 		}
 
 		since := cmp.Or(found.Since, f.now)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
 
 // buildStanding returns the Standing of a Report that is otherwise complete, or nil for hosts without Corosync. Its
@@ -145,7 +144,7 @@ func (s *symptoms) instruction(d Diagnosis, i *Incident) incident.Instruction {
 
 // forCountdown returns what prevents the first reset. If a cut causes it, its incident knows which paths to repair.
 func (s *symptoms) forCountdown() incident.Instruction {
-	if cutExplains(s.counting) && s.dividing != nil && urgency.Pressing(s.dividing.Instruction) {
+	if cutExplains(s.counting) && s.dividing != nil && incident.Pressing(s.dividing.Instruction) {
 		return s.dividing.Instruction
 	}
 
@@ -154,7 +153,7 @@ func (s *symptoms) forCountdown() incident.Instruction {
 
 // forMissingNodes returns what the incident that has cost members asks for. Without one, a countdown comes first.
 func (s *symptoms) forMissingNodes(asked incident.Instruction) incident.Instruction {
-	explained := cmp.Or(s.dividing, s.outage) != nil && urgency.Pressing(asked)
+	explained := cmp.Or(s.dividing, s.outage) != nil && incident.Pressing(asked)
 	if s.unsafe == GroundReset && !explained {
 		return resetInstruction(s.facts, s.counting)
 	}
@@ -166,7 +165,7 @@ func (s *symptoms) forMissingNodes(asked incident.Instruction) incident.Instruct
 // about the present one, which has no incident yet.
 func (s *symptoms) forPresentFault(asked incident.Instruction) incident.Instruction {
 	switch {
-	case urgency.Pressing(asked):
+	case incident.Pressing(asked):
 		return asked
 	case lacksQuorum(s.facts) && !s.joins():
 		return incident.Instruction{Action: incident.ActionRestoreQuorum, Target: nodesTarget(s.ref(s.local.ID))}

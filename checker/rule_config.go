@@ -11,7 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -30,7 +29,7 @@ func ruleConfig(f *facts) []Finding {
 
 		advice := w.Hint
 		if w.Line > 0 || w.Cure != "" { // The mistake is in the file.
-			advice = confedit.Advice(absentNames(f), cmp.Or(advice, lookup(CodeConfigWarning).Advice))
+			advice = corosync.EditAdvice(absentNames(f), cmp.Or(advice, lookup(CodeConfigWarning).Advice))
 		}
 
 		all = append(all, Finding{

@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -81,7 +80,7 @@ func queueFinding(f *facts, peer *peer, path *path) Finding {
 		Code:     CodePathDelay,
 		Severity: Warning,
 		Subject:  subject(peer, path),
-		Title:    format.Textf("%s link %d: %s is full, and packets wait %s", peer.node.Name, path.obs.Link, where, phrase.RoundWait(q.Wait)),
+		Title:    format.Textf("%s link %d: %s is full, and packets wait %s", peer.node.Name, path.obs.Link, where, format.RoundWait(q.Wait)),
 		Path:     f.edge(path),
 		Cause:    incident.Delay,
 		Evidence: format.Values{},

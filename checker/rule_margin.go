@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -65,7 +64,7 @@ func longGapFindings(f *facts) []Finding {
 			Severity: finding.Grade(several),
 			Subject:  peer.node.Name,
 			Title: format.Textf("%s was unreachable for up to %s in the last 10 min%s: the margin fell to %s",
-				peer.node.Name, worst, often, phrase.Margin(1-float64(share))),
+				peer.node.Name, worst, often, format.Margin(1-float64(share))),
 			Evidence: format.Values{"worst_gap": worst, "share_of_token": share, "link": finding.LinkSubject(link)},
 		})
 	}

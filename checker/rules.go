@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -94,7 +93,7 @@ func ofToken(f *facts, d time.Duration) format.Text {
 	if f.tokenShare(d) > 1 {
 		return format.TextOf(", longer than the token timeout")
 	}
-	return format.Textf(", which leaves a margin of %s", phrase.Margin(1-float64(f.tokenShare(d))))
+	return format.Textf(", which leaves a margin of %s", format.Margin(1-float64(f.tokenShare(d))))
 }
 
 func times(n int) string {

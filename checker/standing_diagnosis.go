@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 )
 
 // Diagnosis names the situation of a cluster, as one node sees it. The state, the headline and the instruction of a
@@ -170,5 +169,5 @@ func (s *symptoms) onlyWaits() bool {
 func (s *symptoms) stillDivides(i Incident) bool {
 	costly := divides(s.facts, &i) || len(i.Lost) > 0 || i.NoQuorum
 
-	return costly && !i.Traits().Condition && urgency.AsksForWork(i.Instruction)
+	return costly && !i.Traits().Condition && incident.AsksForWork(i.Instruction)
 }

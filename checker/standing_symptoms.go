@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -49,12 +48,12 @@ func symptomsOf(f *facts, r *Report) *symptoms {
 		s.own = s.counting
 	}
 
-	moment := urgency.Moment{Now: f.now, Divided: f.split != nil, Resetting: s.counting != nil}
+	moment := incident.Moment{Now: f.now, Divided: f.split != nil, Resetting: s.counting != nil}
 	for _, i := range slices.Backward(moment.Order(r.Incidents)) {
 		if i.Kind == incident.KindHADisarmed || i.Kind == incident.KindAgentAway { // Their steps repair no other fault.
 			continue
 		}
-		if s.first = i; urgency.AsksForWork(i.Instruction) {
+		if s.first = i; incident.AsksForWork(i.Instruction) {
 			s.pending = i
 		}
 	}

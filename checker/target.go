@@ -6,7 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // pathsTarget returns the faulty paths of an incident: the line between two sites, the path between two nodes, or the
@@ -224,7 +224,7 @@ func networkFrom(a, b []NodeRef) string {
 	}
 
 	far := listed(b)
-	if len(b) <= phrase.MostNames { // More are counted, as in "7 nodes".
+	if len(b) <= format.MostNames { // More are counted, as in "7 nodes".
 		far = "nodes " + far
 	}
 

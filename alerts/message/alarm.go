@@ -4,14 +4,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // cleared adds the facts of an all-clear: what the fault was, what is left to do, and what it has cost.
 func (m *Message) cleared(n alerts.Notification, i *checker.Incident) {
 	// A queue, or the fault of one link, may outlast its alarm.
-	work := urgency.AsksForWork(i.Instruction)
+	work := incident.AsksForWork(i.Instruction)
 	fault, goesOn := i.Fault.Past, i.Queue.Full() || work && i.Place.Link != incident.AllLinks
 	if goesOn {
 		fault = i.Fault.Text

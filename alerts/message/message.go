@@ -15,11 +15,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/legacy"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // Message is a notification as text.
@@ -78,7 +75,7 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 	switch {
 	case summarized: // The subject has the effect.
 	case r.Standing != nil && len(r.Standing.Summary) > 0: // This is a second fault, and the reader may see no other message.
-		m.add("Now", "%s", story.Subject(r, r.Standing.Summary))
+		m.add("Now", "%s", view.Subject(r, r.Standing.Summary))
 		m.add("Effect", "%s", effects(i))
 	case divides:
 		m.outcome(r.Outcome)
@@ -112,7 +109,7 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 	}
 	m.since(n, i)
 
-	if reminds := n.Reason == alerts.Repeat || n.Reason == alerts.NewCause; reminds && !n.Result && r.Clustered() && urgency.CanWait(i) {
+	if reminds := n.Reason == alerts.Repeat || n.Reason == alerts.NewCause; reminds && !n.Result && r.Clustered() && incident.CanWait(i) {
 		command := incident.Command{"quorumwatch", "silence", "--fault", i.Key, "--reason", "known"}
 		m.add("Acknowledge", "`%s` on a node stops these reminders, unless the fault gets worse", command)
 	}
@@ -134,7 +131,7 @@ func (m *Message) sides(i *checker.Incident, o *checker.Outcome, deadline *check
 	}
 
 	switch {
-	case story.ResetsOf(o) != story.ResetsExpected, o.ResetCost.In != nil && o.ResetCost.In.Latest <= 0:
+	case view.ResetsOf(o) != view.ResetsExpected, o.ResetCost.In != nil && o.ResetCost.In.Latest <= 0:
 	case o.Happened:
 		m.add("Watchdog", "%s", costText(o.ResetCost, deadline))
 	default:
@@ -156,7 +153,7 @@ func (m *Message) ended(n alerts.Notification, i *checker.Incident) {
 	// An incident ends a calm period after its last sign, and the message may be later still.
 	end := cmp.Or(i.Ended, n.At)
 	if i.Warned.After(n.Since) {
-		end = n.Since.Add(faulttime.Lasted(i))
+		end = n.Since.Add(incident.Lasted(i))
 	}
 
 	if len(i.Result.Cost) > 0 { // The subject has the cost.
@@ -199,7 +196,7 @@ func hasOutcome(i *checker.Incident) bool {
 func headline(n alerts.Notification, i *checker.Incident) string {
 	if n.Status == alerts.Resolved {
 		if len(i.Result.Cost) > 0 && n.Report != nil {
-			return story.Subject(n.Report, i.Result.Cost)
+			return view.Subject(n.Report, i.Result.Cost)
 		}
 		if i.Tolerated { // It has not ended.
 			return i.Fault.Text.String()
@@ -207,7 +204,7 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 		return cmp.Or(i.Fault.Past.String(), i.Fault.Text.String())
 	}
 	if n.Clear() && n.Report != nil {
-		return story.Subject(n.Report, i.Alarm.Summary)
+		return view.Subject(n.Report, i.Alarm.Summary)
 	}
 	if n.Reunited && i.Alarm.Divided {
 		return "the split is over, but " + i.Fault.Text.String()
@@ -216,7 +213,7 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 		return "the cluster did not split, but " + i.Fault.Text.String()
 	}
 	if summary := summaryOf(n, i); summary != nil {
-		return story.Subject(n.Report, summary)
+		return view.Subject(n.Report, summary)
 	}
 
 	why := map[alerts.Reason]string{alerts.NewCause: "other cause: ", alerts.Repeat: "still: "}
@@ -263,7 +260,7 @@ func (m *Message) guests(t *checker.ResetCost) {
 	if t == nil || len(t.Names) == 0 {
 		return
 	}
-	m.add("Guests", "%s", phrase.AndMore(t.Names, t.Guests-len(t.Names)))
+	m.add("Guests", "%s", format.AndMore(t.Names, t.Guests-len(t.Names)))
 }
 
 func (m *Message) votes(r *checker.Report) {

@@ -10,9 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
-	"github.com/quorumwatch/quorumwatch/internal/testing/example"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 )
 
@@ -53,7 +52,7 @@ func TestDocument(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m := New(example.Warning(), false); !strings.Contains(string(doc), "```\n"+m.Subject+"\n\n"+m.Text()+"```") {
+	if m := New(alertstest.ExampleWarning(), false); !strings.Contains(string(doc), "```\n"+m.Subject+"\n\n"+m.Text()+"```") {
 		t.Errorf("docs/alerts.md does not show this message:\n%s\n\n%s", m.Subject, m.Text())
 	}
 }
@@ -73,7 +72,7 @@ func TestRemedies(t *testing.T) {
 			n.Report.Quorum.Quorate = quorate
 
 			m := New(n, true)
-			section, found := strings.CutPrefix(m.Runbook, story.RunbookPage+"#")
+			section, found := strings.CutPrefix(m.Runbook, view.RunbookPage+"#")
 			if strings.Count(m.Text(), "\nNext: ") != 1 || !found || !strings.Contains(string(runbooks), "\n## "+section+"\n") {
 				t.Errorf("%v: no remedy in\n%s", n.Incident.Cause, m.Text())
 			}

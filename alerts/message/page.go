@@ -2,7 +2,7 @@ package message
 
 import (
 	"github.com/quorumwatch/quorumwatch/alerts"
-	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 )
 
 // page returns the URL of the incident's page on the reporting node, or "". Without full details a URL with an address is
@@ -16,5 +16,5 @@ func page(n alerts.Notification, full bool) string {
 	if !full && WithoutAddresses(front) != front {
 		return ""
 	}
-	return pagelink.Below(front, pagelink.Incident(n.Incident.Key, n.Since))
+	return view.LinkBelow(front, view.IncidentLink(n.Incident.Key, n.Since))
 }

@@ -3,7 +3,7 @@ package message
 import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 )
 
 // deadline adds what prevents the earliest reset of an incident, and by when, unless its instruction says that.
@@ -12,7 +12,7 @@ func (m *Message) deadline(i *checker.Incident, r *checker.Report) {
 		return
 	}
 
-	first := story.FirstDeadline(r)
+	first := view.FirstDeadline(r)
 	if first != nil && !i.Cause.Own() && first.Instruction() != i.Advice.String() {
 		m.add("Deadline", "%s", first.Instruction())
 	}

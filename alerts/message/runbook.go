@@ -4,15 +4,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 )
 
 // runbook returns the URL of the steps for a notification.
 func runbook(n alerts.Notification) string {
 	if n.Incident.Key == "" { // a test message
-		return story.RunbookPage
+		return view.RunbookPage
 	}
-	return story.Runbook(&n.Incident)
+	return view.Runbook(&n.Incident)
 }
 
 // UsualFinding returns the kind of finding that usually shows a cause. For an incident, use UsualFindingOf.

@@ -23,7 +23,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/brevity"
 )
 
 // Notifier hands notifications to Proxmox VE. It implements alerts.Deliverer.
@@ -95,7 +94,7 @@ func (n *Notifier) Deliver(ctx context.Context, note alerts.Notification) (alert
 	calms := note.Clear() || note.Reunited
 	ends := note.Status == alerts.Resolved && !note.Late()
 
-	m := message.New(note, !brevity.Asked(ctx))
+	m := message.New(note, !alerts.BriefAsked(ctx))
 	body, err := json.Marshal(request{
 		Severity: severity(note), Fields: map[string]string{"type": "quorumwatch"},
 		Data: map[string]string{"subject": m.Subject, "text": m.Text(), "html": m.HTML(), "runbook": m.Runbook},

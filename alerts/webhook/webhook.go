@@ -13,7 +13,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
-	"github.com/quorumwatch/quorumwatch/internal/base/jsontemplate"
 	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
@@ -23,8 +22,8 @@ type Notifier struct {
 	config   Config
 	service  service
 	client   *remote.Client
-	template *jsontemplate.Template // nil: the service's own format
-	literals []string               // words of the template that may be secrets
+	template *Template // nil: the service's own format
+	literals []string  // words of the template that may be secrets
 }
 
 // New checks the configuration and reads the template.
@@ -49,7 +48,7 @@ func (n *Notifier) readTemplate() error {
 	}
 	n.literals = tokenLike.FindAllString(text, -1)
 
-	n.template, err = jsontemplate.Parse(n.config.TemplateFile, text)
+	n.template, err = ParseTemplate(n.config.TemplateFile, text)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/remote"
-	manual "github.com/quorumwatch/quorumwatch/internal/testing/example"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 )
 
@@ -110,7 +109,7 @@ func TestDocument(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	request, _ := capture(t, webhook.Config{}, manual.Warning())
+	request, _ := capture(t, webhook.Config{}, alertstest.ExampleWarning())
 	_, example, _ := strings.Cut(request, "\n\n")
 	if !strings.Contains(string(doc), "```json\n"+example+"```") {
 		t.Errorf("docs/webhook.md does not show this request:\n%s", example)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // Client asks one agent. It is safe for concurrent use. A request ends with its context, or after a minute.
@@ -44,7 +43,7 @@ type Reading struct {
 // Outdated reports whether the report says nothing about the present, however good it looks. Either the agent hangs, or
 // the report is dated in the future, so that its true age is unknown. Age is negative then.
 func (r Reading) Outdated() bool {
-	return !age.Age(r.Age).Current()
+	return !checker.Age(r.Age).Current()
 }
 
 // Report returns the agent's newest report. It refuses one of more than 16 MiB.

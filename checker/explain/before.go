@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -18,7 +17,7 @@ func (l *Logs) hostTrouble(f *fault) []statement {
 	if s := f.memoryBehind(); s != nil {
 		return f.say(one(s), "%s had run out of memory at %s, which is the likely reason.", s.node.name, l.clock(s.At))
 	}
-	if s := f.justBefore(logkind.DiskError, diskUnwritable); s != nil {
+	if s := f.justBefore(logs.DiskError, diskUnwritable); s != nil {
 		return f.say(one(s), "A disk of %s had trouble at %s, which may be the reason: %s.", s.node.name, l.clock(s.At), s.meaning())
 	}
 	return nil

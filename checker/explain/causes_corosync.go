@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 )
 
 var configAdvice = []string{
@@ -24,7 +23,7 @@ var corosyncCauses = []*cause{
 		name: CauseCorosyncCrash, confidence: Certain, kinds: []logs.Kind{logs.CorosyncCrash},
 		until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second, ofHost: true,
 		when: func(_ *Logs, s *sign) bool {
-			return !s.node.shuttingDown(s.At) && !s.around(time.Second, logkind.CorosyncKilled)
+			return !s.node.shuttingDown(s.At) && !s.around(time.Second, logs.CorosyncKilled)
 		},
 		what:    "Corosync, the program that holds the cluster together, crashed on {nodes}.",
 		why:     []string{"A node without Corosync has no quorum, and systemd does not start Corosync again by itself."},
@@ -107,7 +106,7 @@ var corosyncCauses = []*cause{
 		},
 	},
 	{
-		name: CauseCorosyncStopped, confidence: Certain, kinds: []logs.Kind{logkind.CorosyncKilled},
+		name: CauseCorosyncStopped, confidence: Certain, kinds: []logs.Kind{logs.CorosyncKilled},
 		until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second,
 		when:    func(l *Logs, s *sign) bool { return !l.lostBefore(s.node, s.At) }, // Otherwise it was the repair.
 		what:    "Somebody killed Corosync, the program that holds the cluster together, on {nodes} with systemctl.",

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -47,7 +46,7 @@ var hostCauses = []*cause{
 		advice: []string{"look at the lines around the panic, and in /var/lib/systemd/pstore", "install the newest kernel, or boot the previous one"},
 	},
 	{
-		name: CauseKernelPanic, confidence: Likely, kinds: []logs.Kind{logkind.Oops}, reach: quietPeriod, stopsHost: true, harm: serious,
+		name: CauseKernelPanic, confidence: Likely, kinds: []logs.Kind{logs.Oops}, reach: quietPeriod, stopsHost: true, harm: serious,
 		when:    func(_ *Logs, s *sign) bool { return !s.node.has(s.At, s.At.Add(quietPeriod), logs.Panic) },
 		what:    "The kernel of {nodes} crashed at {clock} with an oops: \"{line}\".",
 		why:     []string{"After an oops the kernel may keep running, but it is damaged, and often freezes."},

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -37,7 +36,7 @@ var fencing = &cause{
 }
 
 var fencedForStop = &cause{
-	name: CauseFencing, detail: detailStop, kinds: []logs.Kind{logkind.StopFailed}, harm: serious, symptom: true, fences: true,
+	name: CauseFencing, detail: detailStop, kinds: []logs.Kind{logs.StopFailed}, harm: serious, symptom: true, fences: true,
 	grade:   gradeFencing,
 	what:    "Pacemaker fences {blamed} because the resource {resource} did not stop there{timeout}.",
 	because: "That is a fault of the resource, not of the cluster: Pacemaker cannot start it elsewhere while it may still run.",
@@ -65,7 +64,7 @@ func gradeFencing(_ *Logs, f *fault) Confidence {
 // failedStops returns the lines about resources that did not stop on a node just before a line asks to fence it.
 func (l *Logs) failedStops(request *sign) []*sign {
 	target := shortName(request.Value("target"))
-	return slices.DeleteFunc(l.signs(request.At.Add(-nearby), request.At.Add(clockNoise), logkind.StopFailed), func(s *sign) bool {
+	return slices.DeleteFunc(l.signs(request.At.Add(-nearby), request.At.Add(clockNoise), logs.StopFailed), func(s *sign) bool {
 		return !strings.EqualFold(shortName(cmp.Or(s.Value("node"), s.node.name)), target)
 	})
 }
@@ -92,7 +91,7 @@ var selfFenced = &cause{
 }
 
 var sbdWithoutDisk = &cause{
-	name: CauseSBD, confidence: Certain, kinds: []logs.Kind{logkind.SBDNoDisk}, local: true, harm: serious,
+	name: CauseSBD, confidence: Certain, kinds: []logs.Kind{logs.SBDNoDisk}, local: true, harm: serious,
 	what:   "SBD does not start on {nodes}, because it can open none of its shared disks, and Pacemaker does not start without it.",
 	advice: []string{"connect the disks of SBD_DEVICE on {nodes} (iSCSI, multipath), check them with sbd -d DEVICE dump, and start the cluster again"},
 }

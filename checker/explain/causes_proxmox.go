@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -37,13 +36,13 @@ var proxmoxCauses = []*cause{
 		advice:  []string{"never kill pve-ha-lrm, watchdog-mux or another program that holds the watchdog; stop them with systemctl", "check whether memory ran out before the fence"},
 	},
 	{
-		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logkind.NoWatchdog}, local: true, harm: serious,
+		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logs.NoWatchdog}, local: true, harm: serious,
 		what:    "HA does not work on {nodes}: {program} ended at {clock}, because it cannot reach watchdog-mux ({error}).",
 		unknown: []string{"why watchdog-mux does not run: usually it cannot open the watchdog device"},
 		advice:  []string{"on {nodes}: journalctl -u watchdog-mux; ls -l /dev/watchdog*; then systemctl start watchdog-mux pve-ha-crm pve-ha-lrm"},
 	},
 	{
-		name: CausePmxcfsHang, confidence: Likely, kinds: []logs.Kind{logkind.PmxcfsUnstopped}, local: true, ofHost: true,
+		name: CausePmxcfsHang, confidence: Likely, kinds: []logs.Kind{logs.PmxcfsUnstopped}, local: true, ofHost: true,
 		symptom: true, // The stop is often an attempt to repair another fault.
 		when:    func(_ *Logs, s *sign) bool { return !s.node.shuttingDown(s.At) },
 		what:    "pmxcfs, the program behind /etc/pve, hung on {nodes}: it did not obey a stop or a restart, and systemd killed it at {clock}.",
@@ -53,7 +52,7 @@ var proxmoxCauses = []*cause{
 	{
 		name: CausePmxcfsCrash, confidence: Certain, kinds: []logs.Kind{logs.PmxcfsCrash}, until: pmxcfsRuns, local: true, ofHost: true,
 		when: func(_ *Logs, s *sign) bool {
-			return !s.node.shuttingDown(s.At) && !s.around(time.Second, logkind.PmxcfsUnstopped)
+			return !s.node.shuttingDown(s.At) && !s.around(time.Second, logs.PmxcfsUnstopped)
 		},
 		what:    "pmxcfs, the program behind /etc/pve, died or was killed on {nodes} at {clock} ({code}, {status}), and {back}.",
 		unknown: []string{"what ended it, unless an earlier line shows it"},

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -65,7 +64,7 @@ var takesNoMessages = &cause{
 }
 
 var takesNoClients = &cause{
-	name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logkind.NotReady}, harm: serious, symptom: true, local: true,
+	name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logs.NotReady}, harm: serious, symptom: true, local: true,
 	when:    func(_ *Logs, s *sign) bool { return s.last.Sub(s.At) >= syncTakes },
 	what:    "Corosync on {nodes} runs, but refused its clients from {clock} on, {for}{times}.",
 	because: "It does that from its start until its first ring has synchronized; these logs do not show what held that up.",

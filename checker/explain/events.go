@@ -5,7 +5,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -46,7 +45,7 @@ var eventKinds = map[logs.Kind]eventKind{
 	logs.CorosyncStops:      {eventCorosyncStopped, "Corosync was stopped on {nodes}, on request", false},
 	logs.CorosyncStop:       {eventCorosyncStopped, "Corosync exited on {nodes}", false},
 	logs.CorosyncStart:      {"corosync-started", "Corosync started on {nodes}", false},
-	logkind.CorosyncKilled:  {"corosync-crash", "somebody killed Corosync on {nodes}", true},
+	logs.CorosyncKilled:     {"corosync-crash", "somebody killed Corosync on {nodes}", true},
 	logs.CorosyncCrash:      {"corosync-crash", "Corosync crashed on {nodes}", true},
 	logs.ConfigVersion:      {"corosync-exit", "Corosync exited on {nodes}: its configuration has version {own}, that of the others {theirs}", true},
 	logs.AuthKey:            {"packets-rejected", "{nodes} rejected packets that could not be decrypted", true},
@@ -70,9 +69,9 @@ var eventKinds = map[logs.Kind]eventKind{
 	logs.CPUStuck:           {"cpu-stuck", "a processor of {nodes} hung", true},
 	logs.Panic:              {"kernel-panic", "the kernel of {nodes} crashed: {reason}", true},
 	logs.OutOfMemory:        {"out-of-memory", "{nodes} ran out of memory and killed {process}", true},
-	logkind.Oops:            {"kernel-oops", "the kernel of {nodes} had an oops", true},
-	logkind.KernelWarning:   {"kernel-warning", "the kernel of {nodes} logged an error of its own", true},
-	logkind.DiskError:       {"disk-error", "{nodes} had an error on the disk {device}", true},
+	logs.Oops:               {"kernel-oops", "the kernel of {nodes} had an oops", true},
+	logs.KernelWarning:      {"kernel-warning", "the kernel of {nodes} logged an error of its own", true},
+	logs.DiskError:          {"disk-error", "{nodes} had an error on the disk {device}", true},
 	logs.HANode:             {"ha-node-lost", "the HA manager on {nodes} lost {node}", true},
 	logs.TaskHangs:          {"task-hangs", "{process} on {nodes} hung, usually because of a disk or storage", true},
 	logs.HASlow:             {"ha-slow", "HA on {nodes} hung", false},
@@ -147,7 +146,7 @@ func (s *sign) events() []Event {
 			return nil
 		}
 	case logs.CorosyncCrash:
-		if s.around(clockNoise, logkind.CorosyncKilled) {
+		if s.around(clockNoise, logs.CorosyncKilled) {
 			return nil
 		}
 	case logs.WatchdogDisarmed:

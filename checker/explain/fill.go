@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -89,7 +88,7 @@ func (l *Logs) fillAll(texts []string, f *fault) (out []string) {
 
 // sentence is fill for a text that begins a sentence. Host names keep their spelling.
 func (l *Logs) sentence(text string, f *fault) string {
-	return phrase.CapitalIf(l.fill(text, f), "node")
+	return format.CapitalIf(l.fill(text, f), "node")
 }
 
 // placeholders returns the words that texts can have about a fault.

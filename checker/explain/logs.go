@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
@@ -262,8 +261,8 @@ func (n *node) add(s sign, limit int) {
 	if is(s.Kind, repeats) {
 		key = s.Text
 	}
-	if s.Kind == logkind.NotReady { // Each line names another client.
-		key = logkind.NotReady
+	if s.Kind == logs.NotReady { // Each line names another client.
+		key = logs.NotReady
 	}
 	if s.Kind == logs.Retransmit { // the first number shows whether it is always the same message
 		key, _, _ = strings.Cut(s.Value("messages"), " ")

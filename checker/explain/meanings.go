@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 )
 
 // The catalogue of package logs has the messages whose values the analysis reads. The table of meanings has all other
@@ -64,7 +63,7 @@ var refinements = []meaning{
 	{"corosync", logs.CorosyncRefuses, "the node does not have its ring address, or another program has the port",
 		"compare the node's addresses (ip address) with corosync.conf, and see who has the port (ss -ulpn); then systemctl start corosync",
 		"udp: Unable to bind"},
-	{"corosync", logkind.NotReady, "Corosync runs, but takes no clients, because its first ring has not synchronized; for a few seconds after its start that is normal",
+	{"corosync", logs.NotReady, "Corosync runs, but takes no clients, because its first ring has not synchronized; for a few seconds after its start that is normal",
 		"if it lasts, the ring does not form: see on {nodes} which links work (corosync-cfgtool -s), and get the logs of all nodes",
 		"Denied connection, is not ready"},
 	{"corosync", remark, noPriority, allowPriority, "Could not set SCHED_RR\nCould not increase RLIMIT_MEMLOCK"},

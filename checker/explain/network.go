@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -453,7 +452,7 @@ func (l *Logs) endOfCorosync(id uint32, lost time.Time) *cause {
 		return ended
 	}
 
-	kill := n.first(lost.Add(clockNoise), lost.Add(quietPeriod), logkind.CorosyncKilled)
+	kill := n.first(lost.Add(clockNoise), lost.Add(quietPeriod), logs.CorosyncKilled)
 	if kill == nil || n.has(lost.Add(-nearby), kill.At, logs.LinkDown, logs.CorosyncStart) {
 		return ended
 	}

@@ -1,9 +1,6 @@
 package explain
 
-import (
-	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
-)
+import "github.com/quorumwatch/quorumwatch/corosync/logs"
 
 // trait is a property of a kind of message. A kind that is neither ignored, harmless nor aside means trouble, so a new
 // kind in the catalogue never passes for normal.
@@ -106,9 +103,9 @@ var traits = map[logs.Kind]trait{
 	logs.Loop:              repeats,
 	logs.HardwareError:     repeats,
 	logs.ClockStepped:      repeats,
-	logkind.DiskError:      repeats,
-	logkind.KernelWarning:  repeats,
-	logkind.NotReady:       atStart | repeats,
+	logs.DiskError:         repeats,
+	logs.KernelWarning:     repeats,
+	logs.NotReady:          atStart | repeats,
 	effect:                 atStart | repeats,
 	memoryPressure:         repeats,
 	diskUnwritable:         repeats,

@@ -15,7 +15,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/aside"
+	"github.com/quorumwatch/quorumwatch/internal/statedir"
 )
 
 // The number of the format is stored as text under formatKey in metaBucket. It rises with a change that an older version
@@ -49,7 +49,7 @@ func (e *ReplacedError) Unwrap() error { return errors.Join(ErrReplaced, e.Reaso
 func (h *History) replace(now time.Time, reason error) error {
 	h.abandon()
 
-	kept, err := aside.Move(h.file)
+	kept, err := statedir.MoveAside(h.file)
 	if err != nil {
 		return errors.Join(reason, err)
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -80,7 +79,7 @@ func (r *Reset) Outcome() string {
 
 // GuestNames lists the guests of the node, as far as their names are kept.
 func (r *Reset) GuestNames() string {
-	return phrase.AndMore(r.Names, r.Guests-len(r.Names))
+	return format.AndMore(r.Names, r.Guests-len(r.Names))
 }
 
 // Restarts lists guests with the nodes on which HA started them.

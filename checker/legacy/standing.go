@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -22,7 +22,7 @@ func Standing(r *checker.Report) checker.Standing {
 	switch n := Counting(r); {
 	case n != nil && len(s.Summary) == 0 && (n.Name == r.Node.Name || s.Ground == checker.GroundReset):
 		reason, remedy := Countdown(n)
-		if urgency.Pressing(s.Instruction) {
+		if incident.Pressing(s.Instruction) {
 			remedy = ""
 		}
 		s.Diagnosis, s.State = checker.DiagnosisCountdown, checker.NotSafe

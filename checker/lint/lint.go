@@ -11,8 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
-	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/probe/route"
@@ -144,7 +142,7 @@ func (c *check) add(serious bool, subject string, e evidence, title string, args
 		fix = cmp.Or(c.rule.plainFix, fix)
 	}
 	if c.rule.edits {
-		fix = confedit.Advice(confedit.Absent(c.Config, c.Status.Members), fix)
+		fix = corosync.EditAdvice(corosync.AbsentNodes(c.Config, c.Status.Members), fix)
 	}
 
 	c.found = append(c.found, finding.Finding{
@@ -168,7 +166,7 @@ func (c *check) names(ids []uint32) string { return strings.Join(c.namesOf(ids),
 
 // nodeList lists the names of nodes, and only counts the rest if there are too many.
 func (c *check) nodeList(ids []uint32) string {
-	return phrase.Few(c.namesOf(ids))
+	return format.Few(c.namesOf(ids))
 }
 
 // siteOf returns the site of a node, or "" if it is unknown.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/ports"
 )
 
 // portRules are about ports that Corosync and the agents both want.
@@ -25,7 +24,7 @@ func checkProbePort(c *check) {
 		return
 	}
 	configured := cmp.Or(c.ProbePort, corosync.LastDefaultPort)
-	table := ports.Of(c.Config)
+	table := corosync.PortsOf(c.Config)
 
 	agents := "the agents"
 	if c.ProbePort == 0 {
@@ -41,7 +40,7 @@ func checkProbePort(c *check) {
 		switch {
 		case used != configured:
 			c.add(false, subject, e, "Corosync uses UDP port %d, so %s probe link %d on port %d", configured, agents, link.Number, used)
-		case link.Port > configured && link.Port-configured < ports.Block:
+		case link.Port > configured && link.Port-configured < corosync.FirewallBlock:
 			c.add(false, subject, e, "link %d uses UDP port %d, so %s send no probes from it", link.Number, link.Port, agents)
 		}
 	}

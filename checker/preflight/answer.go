@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
@@ -143,17 +142,17 @@ func (a *Answer) Write(w io.Writer) error {
 
 // sentence ends a clause with a period, and begins it with a capital if it begins with an article.
 func sentence(clause string) string {
-	return phrase.CapitalIf(clause, "the") + "."
+	return format.CapitalIf(clause, "the") + "."
 }
 
 // Dependence names what must not fail during the work. Semicolons divide the list, because a name may contain "and".
 func (a *Answer) Dependence() string {
 	named := a.MustHold
-	if len(named) > phrase.MostNames {
-		named = named[:phrase.MostNames-1]
+	if len(named) > format.MostNames {
+		named = named[:format.MostNames-1]
 	}
 
-	text := phrase.Element(strings.Join(named, "; "))
+	text := format.Element(strings.Join(named, "; "))
 	if more := len(a.MustHold) - len(named); more > 0 {
 		text += fmt.Sprintf("; and %d more", more)
 	}

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Ask answers a question. The error says what the question names that the cluster does not have.
@@ -28,7 +28,7 @@ func (s *State) Ask(q Question) (*Answer, error) {
 
 	if i := s.worstIncident(); i != nil && a.Verdict >= No {
 		a.Incident = i.Key
-		a.Page = pagelink.Below(cmp.Or(s.report.Page, s.Agent), pagelink.Incident(i.Key, i.Since))
+		a.Page = view.LinkBelow(cmp.Or(s.report.Page, s.Agent), view.IncidentLink(i.Key, i.Since))
 	}
 
 	a.Headline = []string{
@@ -179,7 +179,7 @@ func faultNames(faults []fault) string {
 		return ""
 	}
 
-	return phrase.Few(names)
+	return format.Few(names)
 }
 
 // faults returns what could be repaired before an action.

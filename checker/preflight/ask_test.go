@@ -10,7 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 	"github.com/quorumwatch/quorumwatch/internal/testing/conftext"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -231,7 +230,7 @@ func TestEveryOfferHasAnAnswer(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, kind := range questions.Kinds() {
+	for _, kind := range Kinds() {
 		if kind.Migration {
 			continue
 		}
@@ -239,7 +238,7 @@ func TestEveryOfferHasAnAnswer(t *testing.T) {
 		offers, _ := kind.Offers(r)
 		for _, o := range offers {
 			if a, text := answer(t, s, o.Question); a.Cost == nil {
-				t.Errorf("%s has no cost:\n%s", questions.Command(o.Question), text)
+				t.Errorf("%s has no cost:\n%s", Command(o.Question), text)
 			}
 		}
 	}

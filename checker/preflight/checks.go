@@ -8,8 +8,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -87,7 +85,7 @@ func (s *State) checkLinks() Check {
 
 	switch {
 	case len(troubles) > 0:
-		return Check{"links", Condition, "Faulty: " + phrase.Few(troubles) + "."}
+		return Check{"links", Condition, "Faulty: " + format.Few(troubles) + "."}
 	case len(s.cluster.Present.Unobserved) > 0:
 		return Check{"links", Condition, "No link is known to be down, but some paths between other nodes are not measured."}
 	}
@@ -144,7 +142,7 @@ func (s *State) checkDevice(action whatif.Action) Check {
 
 func (s *State) checkMargin() Check {
 	m := &s.report.Margin
-	percent := phrase.Margin(m.TenMin)
+	percent := format.Margin(m.TenMin)
 
 	switch {
 	case !m.Known:
@@ -165,7 +163,7 @@ func (s *State) justRecovered() bool {
 		return (i.Worst == checker.Critical || i.Cause == incident.Cut) && r.At.Sub(i.Warned) < 11*time.Minute
 	}
 
-	return len(r.Incidents) == 0 && slices.ContainsFunc(faulttime.Repaired(r.At, nil, r.Past), explains)
+	return len(r.Incidents) == 0 && slices.ContainsFunc(incident.Repaired(r.At, nil, r.Past), explains)
 }
 
 func (s *State) checkStanding() Check {

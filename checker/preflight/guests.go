@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -150,7 +149,7 @@ func (s *State) checkMoves(all prospects, stopping []string) Check {
 		return Check{}
 	}
 
-	sentences := []string{fmt.Sprintf("%s on %s.", format.Count(len(all), "guest"), phrase.Few(stopping))}
+	sentences := []string{fmt.Sprintf("%s on %s.", format.Count(len(all), "guest"), format.Few(stopping))}
 
 	var moves []string
 	if live := all.inMaintenance(placement.Live); len(live) > 0 {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
@@ -31,7 +30,7 @@ func (g guests) String() string {
 
 	named := g.names[:min(len(g.names), most-1)]
 
-	return phrase.AndMore(named, g.count-len(named))
+	return format.AndMore(named, g.count-len(named))
 }
 
 // checkGuestGroups is checkGuests for an older agent. Its report says where guests could start, but not what HA does.
@@ -76,7 +75,7 @@ func (s *State) checkGuestGroups(action whatif.Action) Check {
 		return Check{}
 	}
 
-	text := fmt.Sprintf("%s on %s.", format.Count(all.count, "guest"), phrase.Few(stopping))
+	text := fmt.Sprintf("%s on %s.", format.Count(all.count, "guest"), format.Few(stopping))
 	if managed.count > 0 {
 		text += fmt.Sprintf(" HA manages %d, but this agent does not see whether it can move them.", managed.count)
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -119,7 +118,7 @@ func (s *State) portDoubt(machines []checker.Machine) string {
 	case len(unknown) > 0:
 		links := linkNames(slices.Compact(slices.Sorted(slices.Values(unknown))))
 
-		return fmt.Sprintf("The port of %s is unknown on %s. Check that no other link goes down with this one.", format.List(links), phrase.Few(where))
+		return fmt.Sprintf("The port of %s is unknown on %s. Check that no other link goes down with this one.", format.List(links), format.Few(where))
 	case s.cluster.Quorum.Device != nil && !deviceKnown:
 		return "It is unknown whether the path to the QDevice uses this link's port."
 	}
@@ -156,9 +155,9 @@ func (s *State) checkPorts(a whatif.Action) Check {
 
 	switch doubt := s.portDoubt(machines); {
 	case len(where) > 0:
-		text := fmt.Sprintf("On %s, %s share a port, and go down together.", phrase.Few(where), format.List(users))
+		text := fmt.Sprintf("On %s, %s share a port, and go down together.", format.Few(where), format.List(users))
 		if len(unseen) > 0 {
-			text = fmt.Sprintf("On %s, %s share a port. They are taken to go down together, on other nodes too.", phrase.Few(where), format.List(users))
+			text = fmt.Sprintf("On %s, %s share a port. They are taken to go down together, on other nodes too.", format.Few(where), format.List(users))
 		}
 		if doubt != "" {
 			return Check{"ports", Condition, text + " " + doubt}
@@ -168,7 +167,7 @@ func (s *State) checkPorts(a whatif.Action) Check {
 	case doubt != "":
 		return Check{"ports", Condition, doubt}
 	case len(unseen) > 0:
-		text := fmt.Sprintf("On %s, nothing else of Corosync uses the port of %s. Other nodes' ports are not seen.", phrase.Few(seen), users[0])
+		text := fmt.Sprintf("On %s, nothing else of Corosync uses the port of %s. Other nodes' ports are not seen.", format.Few(seen), users[0])
 
 		return Check{"ports", Unseen, text}
 	case a.At == 0:
@@ -193,5 +192,5 @@ func (s *State) checkCables(a whatif.Action) Check {
 		return Check{}
 	}
 
-	return Check{"cables", Condition, sentence(phrase.Few(faults))}
+	return Check{"cables", Condition, sentence(format.Few(faults))}
 }

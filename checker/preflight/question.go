@@ -6,12 +6,8 @@ import (
 	"strconv"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
-
-// Question names what an operator wants to take out of service. Package questions lists the kinds.
-type Question = questions.Question
 
 // Action returns what a question means in this cluster, and the same in words, such as "stop n2".
 func (s *State) Action(q Question) (a whatif.Action, words string, err error) {
@@ -77,7 +73,7 @@ func (s *State) linkAction(q Question) (a whatif.Action, words string, err error
 			links = append(links, fmt.Sprint("link ", l.Number))
 		}
 
-		return a, "", fmt.Errorf("no link has the number %q; the cluster has %s", q.Link, phrase.Few(links))
+		return a, "", fmt.Errorf("no link has the number %q; the cluster has %s", q.Link, format.Few(links))
 	}
 
 	a.Links = []int{number}
@@ -109,7 +105,7 @@ func (s *State) siteAction(site string) (a whatif.Action, words string, err erro
 	case len(sites) == 0:
 		return a, "", fmt.Errorf("no site is named %q: no sites are known, so ask about its nodes", site)
 	case len(a.Stop) == 0:
-		return a, "", fmt.Errorf("no site is named %q; the cluster has %s", site, phrase.Few(sites))
+		return a, "", fmt.Errorf("no site is named %q; the cluster has %s", site, format.Few(sites))
 	}
 
 	a.Site = site
@@ -131,7 +127,7 @@ func (s *State) nodeID(text string) (uint32, error) {
 		return uint32(id), nil
 	}
 
-	return 0, fmt.Errorf("no node is named %q; the cluster has %s", text, phrase.Few(names))
+	return 0, fmt.Errorf("no node is named %q; the cluster has %s", text, format.Few(names))
 }
 
 // names lists nodes for a sentence.
@@ -141,5 +137,5 @@ func (s *State) names(ids []uint32) string {
 		names[i] = s.cluster.Name(id)
 	}
 
-	return phrase.Few(names)
+	return format.Few(names)
 }

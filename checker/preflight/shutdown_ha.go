@@ -5,7 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
@@ -105,7 +105,7 @@ func (s *State) stepsWithDisarm(c *placement.Cluster) (down, up []Step) {
 	}
 
 	if restless := c.Restless(); len(restless) > 0 {
-		names := phrase.Few(restless)
+		names := format.Few(restless)
 		down = slices.Insert(down, 0, Step{Down, "Take " + names + " out of HA, which is trying to move them", setStates(restless, "ignored")})
 		up = append(up, Step{Up, "Give " + names + " back to HA, which then tries again", setStates(restless, "started")})
 	}
@@ -132,10 +132,10 @@ func stepsWithoutDisarm(c *placement.Cluster, nodes []string) (down, up []Step) 
 	failed := c.InState(placement.Failed, nodes)
 
 	if len(released) > 0 {
-		down = append(down, Step{Down, "Take " + phrase.Few(released) + " out of HA, which cannot stop them now", setStates(released, "ignored")})
+		down = append(down, Step{Down, "Take " + format.Few(released) + " out of HA, which cannot stop them now", setStates(released, "ignored")})
 	}
 	if len(failed) > 0 {
-		down = append(down, Step{Down, "Disable " + phrase.Few(failed) + ", which HA has in the state error", setStates(failed, "disabled")})
+		down = append(down, Step{Down, "Disable " + format.Few(failed) + ", which HA has in the state error", setStates(failed, "disabled")})
 	}
 	if len(started) > 0 {
 		down = append(down, Step{Down, "This version of HA lacks disarm-ha. Let it stop its guests", setStates(started, "stopped")})

@@ -11,7 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // State is what is known about a cluster at one moment.
@@ -58,7 +57,7 @@ func FromReport(c whatif.Cluster, r *checker.Report, now time.Time) (*State, err
 	}
 
 	blind := len(standing.Next) == 0 || err != nil
-	switch old := age.Of(r, now); {
+	switch old := checker.AgeOf(r, now); {
 	case old.Ahead():
 		s.obstacle = &obstacle{Unknown, "The agent's report is dated " + format.Whole(-old.Duration()) + " ahead, so its age is unknown"}
 	case old.Outdated():

@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // Answer is the answer to "is my cluster safe?".
@@ -34,17 +33,17 @@ func lines(text string) []string {
 }
 
 // answer puts the headline of a report into sentences.
-func answer(r *checker.Report, h story.Headline) Answer {
+func answer(r *checker.Report, h Headline) Answer {
 	a := Answer{Mark: markOfSafety(h.State), Title: h.Title(r), Detail: h.Detail(r)}
 	a.title = strings.Join(h.TitleLines(r), "\n")
-	risk := story.Headline{Details: h.Details}.Detail(r)
+	risk := Headline{Details: h.Details}.Detail(r)
 
 	steps, notes := checker.InstructionLines(h.Action, h.Instruction)
 	a.steps = strings.Join(sentences(steps), "\n")
 	a.notes = strings.Join(append(sentences(notes), risk), "\n")
 
 	for _, l := range h.Lapses {
-		a.lapses += strings.TrimSpace(story.Sentence(r, l.Text)+" "+Sentence(l.Advice)) + "\n"
+		a.lapses += strings.TrimSpace(SentenceAbout(r, l.Text)+" "+Sentence(l.Advice)) + "\n"
 	}
 
 	return a

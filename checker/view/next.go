@@ -7,9 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // Next is a row of the table of next failures. It stands for all failures of one kind that have the same result.
@@ -47,7 +45,7 @@ func nextFailures(r *checker.Report) (rows []Next) {
 			Mark:   markOfFailure(f),
 			Worse:  f.Worse,
 			Name:   strings.TrimSuffix(Sentence(groupName(group, all)), "."),
-			Now:    story.Sentence(r, f.Now.Text),
+			Now:    SentenceAbout(r, f.Now.Text),
 			Guests: guestsDown(&cost, going),
 			Down:   f.Now.Guests + going.Guests,
 
@@ -57,7 +55,7 @@ func nextFailures(r *checker.Report) (rows []Next) {
 			row.Managed = cost.Managed + going.Restarts
 		}
 		if f.Healthy.Text != f.Now.Text {
-			row.Healthy = story.Sentence(r, f.Healthy.Text)
+			row.Healthy = SentenceAbout(r, f.Healthy.Text)
 		}
 
 		costsLess := func(other *checker.NextFailure) bool { return other.Now.Guests < f.Now.Guests }
@@ -147,7 +145,7 @@ func shortName(f *checker.NextFailure) string {
 		return fmt.Sprint(f.Links[0])
 	}
 
-	return phrase.Element(f.Name)
+	return format.Element(f.Name)
 }
 
 // markOfFailure returns the mark of a failure, or "" if it needs none.
@@ -166,7 +164,7 @@ func markOfFailure(f *checker.NextFailure) Mark {
 
 // goingDown returns the cost of the present cut, which comes on top of that of any next failure.
 func goingDown(r *checker.Report) checker.ResetCost {
-	if story.ResetsOf(r.Outcome) != story.ResetsExpected {
+	if ResetsOf(r.Outcome) != ResetsExpected {
 		return checker.ResetCost{}
 	}
 

@@ -6,9 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -27,7 +25,7 @@ func steps(r *checker.Report) []Step {
 	if r.Timeouts.Token == 0 {
 		return nil
 	}
-	if cut := story.NewCut(r); cut != nil {
+	if cut := NewCut(r); cut != nil {
 		return happening(r, cut)
 	}
 	t := &r.Timeouts
@@ -37,7 +35,7 @@ func steps(r *checker.Report) []Step {
 	}
 	resets := Step{Title: "Nodes are fenced", When: fmt.Sprintf("after %d to %d s", proxmox.ResetEarliest/time.Second, proxmox.ResetLatest/time.Second)}
 	switch nodes := armed(r); {
-	case !story.NoWatchdog(r) && (r.HA == nil || !r.HA.Known):
+	case !NoWatchdog(r) && (r.HA == nil || !r.HA.Known):
 		resets.When, resets.Text = "unknown", "The state of Proxmox VE's HA is unknown."
 	case len(nodes) == 0:
 		resets.When, resets.Text = "never", "HA is not active on any node."
@@ -49,7 +47,7 @@ func steps(r *checker.Report) []Step {
 	if r.Margin.Known {
 		first.Done = min(1, format.Ratio(worst, t.Token.Duration()))
 		first.Now = "worst " + format.Time(worst)
-		first.Text = "The lowest margin of the last 10 minutes was " + phrase.Margin(1-first.Done) + "."
+		first.Text = "The lowest margin of the last 10 minutes was " + format.Margin(1-first.Done) + "."
 	}
 	return []Step{
 		first,
@@ -61,7 +59,7 @@ func steps(r *checker.Report) []Step {
 }
 
 // happening returns the steps of a cut.
-func happening(r *checker.Report, o *story.Cut) []Step {
+func happening(r *checker.Report, o *Cut) []Step {
 	elapsed := r.At.Sub(o.Since)
 	token, members := o.TokenLossIn.Duration(), o.MembershipIn.Duration()
 	unreachable := Names(o.Partitions[len(o.Partitions)-1].Nodes)
@@ -94,15 +92,15 @@ func happening(r *checker.Report, o *story.Cut) []Step {
 	}
 	last := &out[4]
 	switch t := o.ResetCost; {
-	case o.Resets != story.ResetsExpected && len(o.Undecided) > 0 && r.HA != nil:
+	case o.Resets != ResetsExpected && len(o.Undecided) > 0 && r.HA != nil:
 		last.Text = "Nodes with active HA will be fenced if they lose quorum."
-	case o.Resets == story.ResetsUnknown && !story.NoWatchdog(r):
-	case o.Resets != story.ResetsExpected:
+	case o.Resets == ResetsUnknown && !NoWatchdog(r):
+	case o.Resets != ResetsExpected:
 		last.When, last.Text = "never", "HA is not active on any node that loses quorum."
 	default:
 		last.When, last.Text = "expected", Names(t.Resets)
 		if t.In != nil {
-			last.When = "in " + story.Countdown(t.In)
+			last.When = "in " + Countdown(t.In)
 		}
 		if t.Complete {
 			last.Text += fmt.Sprintf(": %d %s down, HA restarts %d", t.Guests, format.Plural(t.Guests, "guest goes", "guests go"), t.Restarts)
@@ -124,7 +122,7 @@ func happening(r *checker.Report, o *story.Cut) []Step {
 }
 
 // quorumText words who keeps quorum.
-func quorumText(o *story.Cut) string {
+func quorumText(o *Cut) string {
 	switch {
 	case !o.Transitive:
 		return "Any node may lose it: the ring cannot agree on its members."

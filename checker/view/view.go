@@ -10,8 +10,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // View is a Report prepared for people.
@@ -57,17 +56,17 @@ func markOf(s checker.Severity) Mark {
 
 // New returns the view of a report.
 func New(r *checker.Report) View {
-	problems, hints := story.Problems(r)
-	headline := story.NewHeadline(r, problems)
+	problems, hints := Problems(r)
+	headline := NewHeadline(r, problems)
 
-	v := View{Answer: answer(r, headline), Troubles: troubles(problems), Hints: troubles(story.ByBenefit(hints))}
+	v := View{Answer: answer(r, headline), Troubles: troubles(problems), Hints: troubles(ByBenefit(hints))}
 	for k, p := range problems {
-		sameAdvice := func(other story.Problem) bool { return other.Advice == p.Advice }
+		sameAdvice := func(other Problem) bool { return other.Advice == p.Advice }
 		if p.Advice != "" && !headline.Says(p.Advice) && !slices.ContainsFunc(problems[:k], sameAdvice) {
 			v.Troubles[k].Steps = sentences(slices.Concat(checker.InstructionLines(p.Instruction, p.Advice)))
 		}
 	}
-	if best := story.BestImprovement(problems, hints); best != nil {
+	if best := BestImprovement(problems, hints); best != nil {
 		v.Best = new(trouble(*best))
 	}
 	if r.Clustered() {
@@ -96,7 +95,7 @@ type Trouble struct {
 	Quiet time.Duration // is the time since the last sign of an open incident whose fault has ended; 0 while it lasts
 }
 
-func troubles(problems []story.Problem) (all []Trouble) {
+func troubles(problems []Problem) (all []Trouble) {
 	for _, p := range problems {
 		all = append(all, trouble(p))
 	}
@@ -104,7 +103,7 @@ func troubles(problems []story.Problem) (all []Trouble) {
 }
 
 // trouble puts a problem into sentences.
-func trouble(p story.Problem) Trouble {
+func trouble(p Problem) Trouble {
 	t := Trouble{
 		Mark:   markOf(p.Severity),
 		Title:  strings.TrimSuffix(Sentence(p.Fault), "."),
@@ -115,7 +114,7 @@ func trouble(p story.Problem) Trouble {
 
 	if i := p.Incident; i != nil {
 		t.Key, t.Since, t.Ended, t.Timeline, t.Muted = i.Key, i.Since, i.Ended, i.Timeline, i.Muted
-		t.Runbook = story.Runbook(i)
+		t.Runbook = Runbook(i)
 		for _, f := range p.Findings {
 			t.Evidence = append(t.Evidence, Sentence(f.Title.String()))
 		}
@@ -134,7 +133,7 @@ func trouble(p story.Problem) Trouble {
 }
 
 // Incident returns an incident, open or past, without its findings.
-func Incident(i *checker.Incident) Trouble { return trouble(story.OfIncident(i)) }
+func Incident(i *checker.Incident) Trouble { return trouble(ProblemOf(i)) }
 
 // sentences makes a sentence of each clause.
 func sentences(clauses []string) []string {
@@ -151,11 +150,8 @@ func Sentence(clause string) string {
 	if clause == "" {
 		return ""
 	}
-	return strings.TrimSuffix(phrase.Capital(clause), ".") + "."
+	return strings.TrimSuffix(format.Capital(clause), ".") + "."
 }
-
-// Names lists nodes: "a1", "a1 and a2", "a1, a2 and b1". For many nodes it returns their number.
-func Names(nodes []checker.NodeRef) string { return story.Names(nodes) }
 
 // Side is a set of nodes that reach each other, and their votes.
 type Side struct {
@@ -170,7 +166,7 @@ type Side struct {
 
 func sides(r *checker.Report) []Side {
 	q := &r.Quorum
-	if cut := story.NewCut(r); cut != nil {
+	if cut := NewCut(r); cut != nil {
 		var out []Side
 		for _, p := range cut.Partitions {
 			s := Side{Votes: p.Votes, Needed: p.Needed, Expected: max(q.Expected, p.Votes), Mark: Fine}
@@ -190,12 +186,12 @@ func sides(r *checker.Report) []Side {
 		return nil
 	}
 	s := Side{Votes: q.Total, Needed: q.Needed, Expected: max(q.Expected, q.Total), Mark: Fine}
-	s.Text = story.Votes(q)
+	s.Text = Votes(q)
 	switch {
 	case !q.Quorate:
 		s.Mark = Critical
 	case r.Standing == nil && q.SpareKnown: // else the standing says what may fail
-		s.Text += " " + Sentence(story.Spare(q.SpareNodes))
+		s.Text += " " + Sentence(Spare(q.SpareNodes))
 	}
 	if q.SpareKnown && q.SpareNodes == 0 && s.Mark == Fine {
 		s.Mark = Warning

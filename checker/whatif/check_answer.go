@@ -9,8 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/input"
 )
@@ -134,7 +133,7 @@ func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 		return c.wordLack()
 	}
 
-	text = "the lowest margin was " + phrase.Margin(1-c.Check.Share)
+	text = "the lowest margin was " + format.Margin(1-c.Check.Share)
 	if c.Last().cluster.sitesUnknown() {
 		text += "; " + SitesUnknown
 	}
@@ -184,7 +183,7 @@ func (c *check) withGeneralSteps(next []NextStep) []NextStep {
 	}
 
 	if len(c.Absent) > 0 {
-		next = slices.Insert(next, 0, NextStep{Text: confedit.First(c.Absent)})
+		next = slices.Insert(next, 0, NextStep{Text: corosync.EditFirstStep(c.Absent)})
 	}
 
 	switch {

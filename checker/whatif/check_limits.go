@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -89,7 +88,7 @@ func (c *check) pause() Limit {
 	}
 	share := float64(c.Pause) / float64(c.Last().Timers.Token)
 	l := Limit{Name: LimitPause, Status: Pass, Text: fmt.Sprintf("this host stalled for up to %s (margin %s)",
-		format.Round(c.Pause), phrase.Margin(1-share))}
+		format.Round(c.Pause), format.Margin(1-share))}
 	switch {
 	case c.Pause >= c.Last().cluster.Timeouts.SchedulingPause():
 		l.Status = Fail
@@ -190,7 +189,7 @@ func (c *check) loss() Limit {
 	if worst.Lost() > 0 {
 		l.Text = fmt.Sprintf("%d of %d %s lost on %s (%s); longest gap %s (margin %s)",
 			worst.Lost(), worst.Sent, worst.name, where, format.Percent(worst.Loss()),
-			format.Time(c.gap.Duration()), phrase.Margin(1-float64(c.gap)/float64(token)))
+			format.Time(c.gap.Duration()), format.Margin(1-float64(c.gap)/float64(token)))
 	}
 	if worst.Probes != &worst.path.Probes && worst.Lost() >= minLost && worst.Loss() >= 5*worst.path.Loss() {
 		l.Text += "; small ones much less often: a rate limit, a full queue or a damaged line"

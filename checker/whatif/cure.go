@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Cure returns the edits of the first timers that `advise` would try and accept, and for which helps is true. It
@@ -101,7 +101,7 @@ func faultWithOutlook(i *incident.Incident) string {
 
 // cureText words a cure as the agents do.
 func cureText(cure *incident.Cure) string {
-	return strings.ReplaceAll(phrase.Setting(cure.Set, cure.Failover, cure.FailoverBefore), "`", "")
+	return strings.ReplaceAll(format.Setting(cure.Set, cure.Failover, cure.FailoverBefore), "`", "")
 }
 
 // repairOrCure is the next step of check for a fault that has a cure.

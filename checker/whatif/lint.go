@@ -13,7 +13,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
-	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -70,7 +69,7 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 		f.Answer, f.Text = Change, format.Count(len(serious), "serious weak point")
 	}
 	if f.Answer != Bad { // Otherwise the file is why they are absent.
-		f.Absent = confedit.Absent(f.config, host.Status.Members)
+		f.Absent = corosync.AbsentNodes(f.config, host.Status.Members)
 	}
 	if older && f.Answer != Bad {
 		f.Text += "; the file is written for Corosync 2, and the advice is for Corosync 3"

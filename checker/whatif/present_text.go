@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -140,7 +139,7 @@ func (l *layout) hub(paths *[MaxNodes]uint64) uint64 {
 
 // listed returns the names of a few nodes, or the number of many.
 func (l *layout) listed(nodes uint64) string {
-	return phrase.Nodes(l.names(nodes))
+	return format.Nodes(l.names(nodes))
 }
 
 // unlinked returns the pairs of members that have no link if the paths in doubted count as dead.

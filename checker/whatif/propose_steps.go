@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -104,7 +104,7 @@ func (r *Report) awaitAbsent(in *Input) {
 		return
 	}
 
-	first := confedit.First(r.Absent)
+	first := corosync.EditFirstStep(r.Absent)
 	r.Next = slices.Insert(r.Next, 0, first)
 	if len(r.Proposals) > 0 && r.Text == r.Proposals[0].Text {
 		r.Text = first

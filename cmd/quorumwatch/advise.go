@@ -12,8 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -41,10 +41,10 @@ advise makes the same search as the agents. If they propose a setting now, it sh
 			return nil, err
 		}
 		in.Propose, in.Fault = true, from.awaitCure(ctx)
-		in.Measuring = story.Measures(from.report)
+		in.Measuring = view.Measures(from.report)
 		in.Cure = searchCure(in.Trace, in.Cluster)
-		if story.Tolerates(from.report) {
-			in.Tolerated = story.FaultTexts(story.Tolerated(from.report))
+		if view.Tolerates(from.report) {
+			in.Tolerated = view.FaultTexts(view.Tolerated(from.report))
 		}
 
 		return q.judge(ctx, in)
@@ -67,7 +67,7 @@ func (r *record) awaitCure(ctx context.Context) *checker.Incident {
 	costly := func(i checker.Incident) bool { return i.Verdict.Level >= policy.Costly }
 
 	for range tries {
-		if r.report == nil || story.Curable(r.report) != nil || !slices.ContainsFunc(r.report.Incidents, costly) || ctx.Err() != nil {
+		if r.report == nil || view.Curable(r.report) != nil || !slices.ContainsFunc(r.report.Incidents, costly) || ctx.Err() != nil {
 			break
 		}
 
@@ -77,5 +77,5 @@ func (r *record) awaitCure(ctx context.Context) *checker.Incident {
 		}
 	}
 
-	return story.Curable(r.report)
+	return view.Curable(r.report)
 }

@@ -15,8 +15,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/sharedconfig"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // reloader passes new settings to a running agent: the node's file at each SIGHUP, and the shared one when it changes.
@@ -42,7 +40,7 @@ func (r *reloader) run(ctx context.Context, sharedFiles fs.FS) {
 	r.startHeart(ctx)
 	r.announce(loaded{})
 
-	follower := sharedconfig.NewFollower(sharedFiles, r.atStart.StateDir)
+	follower := config.NewSharedFollower(sharedFiles, r.atStart.StateDir)
 	follower.Also(r.inForce.local.NamedFiles())
 	if sharedFiles != nil && r.inForce.usesShared() {
 		go follower.Run(ctx, r.inForce.shared)
@@ -64,7 +62,7 @@ func (r *reloader) run(ctx context.Context, sharedFiles fs.FS) {
 }
 
 // takeShared applies a new state of the shared settings.
-func (r *reloader) takeShared(ctx context.Context, shared sharedconfig.State) {
+func (r *reloader) takeShared(ctx context.Context, shared config.SharedState) {
 	before := r.inForce
 	r.inForce = before.with(shared)
 
@@ -149,7 +147,7 @@ func (r *reloader) announce(before loaded) {
 // heartbeatName returns this node's name while the agent judges the cluster, and "" if its newest Report is old or there is
 // no cluster.
 func heartbeatName(r *checker.Report, now time.Time) string {
-	if r == nil || age.Of(r, now).Outdated() || len(r.Cluster.Nodes) == 0 {
+	if r == nil || checker.AgeOf(r, now).Outdated() || len(r.Cluster.Nodes) == 0 {
 		return ""
 	}
 	return r.Node.Name

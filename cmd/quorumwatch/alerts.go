@@ -21,7 +21,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
-	"github.com/quorumwatch/quorumwatch/internal/base/brevity"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 )
@@ -111,11 +110,11 @@ func proxmoxNotifier(socket string, full bool) alerts.Notifier {
 type brief struct{ alerts.Deliverer }
 
 func (b brief) Notify(ctx context.Context, n alerts.Notification) (string, error) {
-	return b.Deliverer.Notify(brevity.Ask(ctx), n)
+	return b.Deliverer.Notify(alerts.AskBrief(ctx), n)
 }
 
 func (b brief) Deliver(ctx context.Context, n alerts.Notification) (alerts.Receipt, error) {
-	return b.Deliverer.Deliver(brevity.Ask(ctx), n)
+	return b.Deliverer.Deliver(alerts.AskBrief(ctx), n)
 }
 
 // beat adapts the dead man's switch to alerts.Deliverer.

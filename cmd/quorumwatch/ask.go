@@ -14,7 +14,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -188,7 +187,7 @@ func (q *question) write(r *whatif.Report) error {
 		return nil
 	}
 	if len(r.Absent) > 0 {
-		fmt.Fprintf(q.err, "quorumwatch: do not apply this yet: %s\n", confedit.First(r.Absent))
+		fmt.Fprintf(q.err, "quorumwatch: do not apply this yet: %s\n", corosync.EditFirstStep(r.Absent))
 	}
 	_, err := fmt.Fprint(q.out, r.Proposals[0].Diff)
 	return err

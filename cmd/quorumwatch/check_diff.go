@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumwatch/quorumwatch/internal/inputs/saved"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 )
 
 func newCheckDiffCommand(p *process) *cobra.Command {
@@ -33,16 +33,16 @@ Exit status:
 
 // diffChecks compares the answers in two files.
 func diffChecks(w io.Writer, earlierFile, laterFile string) error {
-	earlier, err := saved.Read(earlierFile)
+	earlier, err := source.ReadSavedCheck(earlierFile)
 	if err != nil {
 		return err
 	}
-	later, err := saved.Read(laterFile)
+	later, err := source.ReadSavedCheck(laterFile)
 	if err != nil {
 		return err
 	}
 
-	text, worse := saved.Diff(earlier, later, textWidth(w, 0))
+	text, worse := source.DiffChecks(earlier, later, textWidth(w, 0))
 	if _, err := text.WriteTo(w); err != nil {
 		return err
 	}

@@ -5,9 +5,9 @@ import (
 	"io"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/checker/view/page"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/htmlfile"
 )
 
 const answerStyle = `h1 { margin: 26px 0 12px; font-size: 22px; padding-left: 12px; border-left: 8px solid var(--unk); }
@@ -18,7 +18,7 @@ h1.bad { border-color: var(--critfill); }
 pre { margin-bottom: 32px; }
 `
 
-var answerPage = template.Must(htmlfile.New(answerStyle).Parse(`{{head (print "quorumwatch check: " .Answer)}}
+var answerPage = template.Must(page.NewTemplate(answerStyle).Parse(`{{head (print "quorumwatch check: " .Answer)}}
 <h1 class="{{.Answer}}">quorumwatch check: {{.Answer}}</h1>
 <p class="verdict">{{.Text}}</p>
 {{with .Check}}<p>Measured until {{.At.UTC.Format "2006-01-02 15:04:05 UTC"}}</p>

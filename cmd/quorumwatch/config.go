@@ -10,7 +10,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/sharedconfig"
 )
 
 // newConfigCommand returns the parent of the commands for the configuration.
@@ -94,9 +93,9 @@ func (p *process) checkShared(c loaded, wanted bool) error {
 	case wanted:
 		return &hinted{fmt.Errorf("%s does not exist, or this node does not use it", config.SharedPath),
 			"it needs root and Proxmox VE, and proxmox.files must not be never"}
-	case c.shared.Misplaced && c.File != sharedconfig.Misplaced:
+	case c.shared.Misplaced && c.File != config.MisplacedShared:
 		fmt.Fprintf(p.out, "note: the shared settings belong in %s, not in %s, which the user www-data can read\n",
-			config.SharedPath, sharedconfig.Misplaced)
+			config.SharedPath, config.MisplacedShared)
 	}
 	return nil
 }

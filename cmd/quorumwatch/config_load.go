@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/sharedconfig"
 )
 
 // sharedFrom says where a command gets the shared settings from.
@@ -26,7 +25,7 @@ type loaded struct {
 	config.Config
 
 	local  config.Local
-	shared sharedconfig.State
+	shared config.SharedState
 }
 
 // source returns the inputs of the configuration. The flags may be nil.
@@ -67,9 +66,9 @@ func (p *process) load(source config.Source, from sharedFrom) (c loaded, err err
 		return c, nil
 	}
 
-	shared := sharedconfig.FromCopy(c.StateDir)
+	shared := config.SharedFromCopy(c.StateDir)
 	if from == fromProxmox {
-		shared = sharedconfig.Read(p.sharedFiles, shared, c.local.NamedFiles())
+		shared = config.ReadShared(p.sharedFiles, shared, c.local.NamedFiles())
 	}
 	return c.with(shared), nil
 }
@@ -100,7 +99,7 @@ func leadsToShared(file string) bool {
 
 // with returns the configuration with other shared settings. If they do not fit this node, for example because it lacks
 // a template, the configuration stays as it is, and has that fault.
-func (c loaded) with(shared sharedconfig.State) loaded {
+func (c loaded) with(shared config.SharedState) loaded {
 	next, err := c.local.With(shared.Files)
 	if err != nil {
 		c.shared.Err = err

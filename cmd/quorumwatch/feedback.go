@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -59,6 +60,6 @@ func (p *process) writeFeedback(ctx context.Context, from agentFlag, query url.V
 	if k := slices.IndexFunc(file.Messages, func(m feedback.Message) bool { return m.Subject == "" }); k >= 0 {
 		fmt.Fprintf(p.err, "The node with nodeid %d has sent a message. If its words were wrong, make the file there.\n", file.Messages[k].By)
 	}
-	fmt.Fprintf(p.err, "Nothing was sent. Read the file, and attach it to an issue: %s\n", feedback.IssueURL)
+	fmt.Fprintf(p.err, "Nothing was sent. Read the file, and attach it to an issue: %s\n", view.IssueURL)
 	return nil
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/hub"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/hub/store"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/internal/input"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
 )
 
 func newHubCommand(p *process) *cobra.Command {
@@ -80,7 +80,7 @@ func (f hubFiles) load(s *hub.Server) error {
 		if f.secret == "" {
 			return &hinted{errors.New("--oidc-issuer needs --oidc-secret-file"), "save the hub's secret at the provider in a file"}
 		}
-		secret, err := userfile.Read(f.secret, userfile.MaxText)
+		secret, err := source.ReadFile(f.secret, source.MaxText)
 		if err != nil {
 			return err
 		}
@@ -96,8 +96,8 @@ func (f hubFiles) load(s *hub.Server) error {
 		return &hinted{errors.New("--tls-cert needs --tls-key"), "name the same file if it has both"}
 	}
 
-	cert, certErr := userfile.Read(f.cert, userfile.MaxText)
-	key, keyErr := userfile.Read(f.key, userfile.MaxText)
+	cert, certErr := source.ReadFile(f.cert, source.MaxText)
+	key, keyErr := source.ReadFile(f.key, source.MaxText)
 	if err := cmp.Or(certErr, keyErr); err != nil {
 		return err
 	}

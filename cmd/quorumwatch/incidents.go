@@ -17,11 +17,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -166,7 +165,7 @@ func writeIncidents(w io.Writer, list archive.Incidents, now time.Time, front st
 		writeIncident(w, i, fmt.Sprintf("%s for %s", i.Severity, format.Time(now.Sub(i.Since))), front)
 	}
 	for _, i := range list.Past {
-		writeIncident(w, i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, format.Time(faulttime.Lasted(&i))), front)
+		writeIncident(w, i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, format.Time(incident.Lasted(&i))), front)
 	}
 }
 
@@ -175,7 +174,7 @@ func writeIncident(w io.Writer, i checker.Incident, state, front string) {
 	fmt.Fprintf(w, "  %s\n", format.Plain(i.Title.String()))
 
 	switch {
-	case i.Instruction.Action != "" && !urgency.Pressing(i.Instruction): // Its words would point to this command.
+	case i.Instruction.Action != "" && !incident.Pressing(i.Instruction): // Its words would point to this command.
 		fmt.Fprintln(w, "  next: nothing needs repair now")
 	case !i.Advice.IsZero():
 		fmt.Fprintf(w, "  next: %s\n", format.Plain(i.Advice.String()))
@@ -183,7 +182,7 @@ func writeIncident(w io.Writer, i checker.Incident, state, front string) {
 	if i.Muted != "" {
 		fmt.Fprintf(w, "  not notified: %s\n", format.Plain(i.Muted))
 	}
-	if page := pagelink.Below(front, pagelink.Incident(i.Key, i.Since)); page != "" {
+	if page := view.LinkBelow(front, view.IncidentLink(i.Key, i.Since)); page != "" {
 		fmt.Fprintf(w, "  page: %s\n", format.Plain(page))
 	}
 

@@ -12,7 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif/pasted"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 )
 
 func newLintCommand(p *process) *cobra.Command {
@@ -46,13 +46,13 @@ agent or from quorumwatch's configuration, and says so if they are unknown.`,
 		for _, name := range args {
 			text, err := []byte(nil), error(nil)
 			if name == "-" {
-				name = userfile.Stdin
-				text, err = userfile.ReadAtMost(q.in, name, userfile.MaxText)
+				name = source.Stdin
+				text, err = source.ReadAtMost(q.in, name, source.MaxText)
 			} else {
 				name, text, err = machine.ReadCorosync(name)
 			}
 			if err != nil {
-				return 0, userfile.NotAConf(err)
+				return 0, source.NotAConf(err)
 			}
 			host := measure.Here(name, text)
 			if host.Config != nil {

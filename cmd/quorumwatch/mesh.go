@@ -16,9 +16,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
@@ -110,7 +110,7 @@ func checkResumable(file string, interval time.Duration) error {
 		return nil
 	}
 	if err != nil {
-		return userfile.Error(file, err)
+		return source.FileError(file, err)
 	}
 	t, err := trace.Decode(bytes.NewReader(text))
 	if err != nil {
@@ -132,7 +132,7 @@ func sharedKey(code, file string) (key stamp.Master, err error) {
 	case file != "":
 		secret, err := host.ReadFile(file)
 		if err != nil {
-			return key, userfile.Error(file, err)
+			return key, source.FileError(file, err)
 		}
 		return stamp.DeriveKey(secret)
 	}

@@ -7,27 +7,26 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/ports"
 )
 
 // corosyncPorts returns the ports of this host's corosync.conf, for commands that also run without one. It returns none if
 // the file cannot be read.
-func corosyncPorts(p *process) ports.Table {
+func corosyncPorts(p *process) corosync.PortTable {
 	c, err := p.config(nil)
 	if err != nil {
-		return ports.Table{}
+		return corosync.PortTable{}
 	}
 
 	text, err := host.ReadFile(c.Corosync.ConfigFile)
 	if err != nil {
-		return ports.Table{}
+		return corosync.PortTable{}
 	}
 
 	conf, err := corosync.Parse(c.Corosync.ConfigFile, bytes.NewReader(text))
 	if err != nil {
-		return ports.Table{}
+		return corosync.PortTable{}
 	}
-	return ports.Of(conf)
+	return corosync.PortsOf(conf)
 }
 
 // freeSource returns the source port for the probes of mesh. It is the port that is probed, so that both ends share a
@@ -38,7 +37,7 @@ func freeSource(p *process, port uint16) uint16 {
 
 	if taken.Has(port) || taken.Skipped(port) != 0 {
 		fmt.Fprintf(p.err, "mesh answers no probes here, because Corosync needs one of the ports %d to %d; to change that, use another --port on all hosts\n",
-			port, int(port)+ports.Block-1)
+			port, int(port)+corosync.FirewallBlock-1)
 		return other
 	}
 

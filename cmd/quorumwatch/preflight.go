@@ -18,12 +18,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 func newPreflightCommand(p *process) *cobra.Command {
 	cmd := parent("preflight", "Ask whether you may stop a node, a site, a link or the QDevice, or migrate")
-	for _, kind := range questions.Kinds() {
+	for _, kind := range preflight.Kinds() {
 		if kind.Migration {
 			cmd.AddCommand(newMigrateCommand(p, kind))
 		} else {
@@ -48,7 +47,7 @@ func newPreflightCommand(p *process) *cobra.Command {
 }
 
 // commandOfKind returns the subcommand for a kind of question, without its flags and its action.
-func commandOfKind(kind questions.Kind) *cobra.Command {
+func commandOfKind(kind preflight.Kind) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     kind.Usage(),
 		Short:   kind.Summary,

@@ -18,7 +18,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/preflight/rehearse"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 // migrateRun is one run of preflight migrate.
@@ -30,7 +29,7 @@ type migrateRun struct {
 	stepTime time.Duration
 }
 
-func newMigrateCommand(p *process, kind questions.Kind) *cobra.Command {
+func newMigrateCommand(p *process, kind preflight.Kind) *cobra.Command {
 	r := &migrateRun{question: question{process: p}}
 
 	cmd := commandOfKind(kind)

@@ -9,7 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
-	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 	"github.com/quorumwatch/quorumwatch/proxmox/ceph"
 )
 
@@ -24,7 +23,7 @@ const (
 
 // newOutageCommand returns a subcommand of preflight that asks about taking something out of service. unnamed are the
 // nodes that it means if none are named.
-func newOutageCommand(p *process, kind questions.Kind, unnamed nodeChoice) *cobra.Command {
+func newOutageCommand(p *process, kind preflight.Kind, unnamed nodeChoice) *cobra.Command {
 	cmd := commandOfKind(kind)
 	cmd.Long = kind.Summary + ". preflight changes nothing."
 
@@ -67,7 +66,7 @@ var stopAliases = []stopAlias{
 	},
 }
 
-func newStopAliasCommand(p *process, stop questions.Kind, alias stopAlias) *cobra.Command {
+func newStopAliasCommand(p *process, stop preflight.Kind, alias stopAlias) *cobra.Command {
 	cmd := newOutageCommand(p, stop, alias.unnamed)
 	cmd.Use = alias.name + " [NODE...]"
 	cmd.Short = "The same as stop; without a node, " + alias.short

@@ -14,8 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
-	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -83,7 +82,7 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 		machine.Agents = []*agentapi.Agent{asked}
 	}
 	if now := machine.OwnReading(ctx, in.Cluster.Conf).Report; now != nil {
-		in.Cluster.Down = confedit.Absent(in.Cluster.Conf, present.Members(now))
+		in.Cluster.Down = corosync.AbsentNodes(in.Cluster.Conf, present.Members(now))
 		if now.Proxmox != nil && present.Describes(now, in.Cluster.Conf) {
 			in.HAVersion = now.Proxmox.HAVersion
 		}
@@ -97,7 +96,7 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 func traceFile(name string) (*trace.Trace, error) {
 	file, err := os.Open(name)
 	if err != nil {
-		return nil, userfile.Error(name, err)
+		return nil, source.FileError(name, err)
 	}
 	defer func() { _ = file.Close() }() // read-only
 	t, err := trace.Decode(file)

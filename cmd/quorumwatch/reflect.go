@@ -16,7 +16,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/ports"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/probe"
@@ -100,7 +99,7 @@ type reflector struct {
 
 // newReflectors returns a reflector for the configured port, and others for addresses on which Corosync needs that port. Those
 // use the same port as an agent would.
-func newReflectors(ctx context.Context, c probe.Config, taken ports.Table) ([]reflector, error) {
+func newReflectors(ctx context.Context, c probe.Config, taken corosync.PortTable) ([]reflector, error) {
 	byPort := map[uint16][]netip.Addr{}
 	for _, a := range c.Reflect {
 		port := taken.Between(a, a, c.Port)

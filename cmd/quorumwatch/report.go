@@ -21,6 +21,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
@@ -28,7 +29,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/remote"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 )
 
@@ -270,7 +270,7 @@ func (m *reportRules) due(r *checker.Report) (reason string) {
 	}
 	if m.rules.Incidents {
 		if i := slices.IndexFunc(r.Past, func(i checker.Incident) bool { return i.Ended.After(before) }); i >= 0 {
-			reason = "An incident ended: " + story.OfIncident(&r.Past[i]).Fault
+			reason = "An incident ended: " + view.ProblemOf(&r.Past[i]).Fault
 		}
 	}
 	for i := range r.Paths {

@@ -21,9 +21,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/input"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
 func newSilenceCommand(p *process) *cobra.Command {
@@ -134,7 +134,7 @@ func (p *process) acknowledge(ctx context.Context, socket, fault, reason string,
 	return nil
 }
 
-func (p *process) listAcknowledged(faults ack.List) {
+func (p *process) listAcknowledged(faults mesh.Acks) {
 	for _, e := range faults {
 		fmt.Fprintf(p.out, "%s is acknowledged until it ends or gets worse: %s\n", format.Plain(e.Key), format.Plain(e.Reason))
 	}

@@ -18,10 +18,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
-	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -141,9 +141,9 @@ func agentQuestions() []agentQuestion {
 		{"preflight shutdown", "The agent", 3},
 	}
 
-	for _, kind := range questions.Kinds() {
+	for _, kind := range preflight.Kinds() {
 		offers, _ := kind.Offers(sourcesReport(time.Now()))
-		all = append(all, agentQuestion{strings.TrimPrefix(questions.Command(offers[0].Question), "quorumwatch "), "The agent", 3})
+		all = append(all, agentQuestion{strings.TrimPrefix(preflight.Command(offers[0].Question), "quorumwatch "), "The agent", 3})
 	}
 
 	return all

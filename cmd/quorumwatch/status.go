@@ -11,14 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
-	"github.com/quorumwatch/quorumwatch/internal/reports/plugin"
-	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
 )
 
 // overviewWait is how long the agents of several clusters have to answer. It keeps the whole command under 3 s.
@@ -95,7 +93,7 @@ func (s *statusRun) run(ctx context.Context) error {
 
 	var status whatif.Answer
 	if several {
-		status, err = s.writeOverview(overview.New(asked, time.Now()))
+		status, err = s.writeOverview(text.NewOverview(asked, time.Now()))
 	} else {
 		status, err = s.writeOne(asked[0].Shown())
 	}
@@ -107,7 +105,7 @@ func (s *statusRun) run(ctx context.Context) error {
 }
 
 // writeOverview writes one line for each cluster, and returns the exit status.
-func (s *statusRun) writeOverview(o *overview.Overview) (whatif.Answer, error) {
+func (s *statusRun) writeOverview(o *text.Overview) (whatif.Answer, error) {
 	status := whatif.Answer(o.Status)
 
 	switch {
@@ -123,7 +121,7 @@ func (s *statusRun) writeOverview(o *overview.Overview) (whatif.Answer, error) {
 }
 
 // writeOne writes the report of one agent, and returns the exit status.
-func (s *statusRun) writeOne(reply overview.Reply) (whatif.Answer, error) {
+func (s *statusRun) writeOne(reply text.Reply) (whatif.Answer, error) {
 	forMonitoring := s.nagios || s.checkmk // Monitoring reads only standard output.
 
 	switch {
@@ -134,28 +132,28 @@ func (s *statusRun) writeOne(reply overview.Reply) (whatif.Answer, error) {
 		return whatif.Bad, nil
 	}
 
-	var text bytes.Buffer
+	var content bytes.Buffer
 	var status whatif.Answer
-	err := overview.Guard(func() (err error) {
-		status, err = s.writeReport(&text, reply)
+	err := text.Guard(func() (err error) {
+		status, err = s.writeReport(&content, reply)
 		return err
 	})
 
 	switch {
 	case err != nil && forMonitoring:
-		unknown := plugin.Output{Checkmk: s.checkmk, Status: whatif.Unknown, First: reply.Address + ": " + err.Error()}
+		unknown := text.PluginOutput{Checkmk: s.checkmk, Status: whatif.Unknown, First: reply.Address + ": " + err.Error()}
 		return whatif.Unknown, unknown.Write(s.out)
 	case err != nil:
 		printError(s.err, &hinted{fmt.Errorf("%s: %w", reply.Address, err), "check that this is the address of a quorumwatch agent"})
 		return whatif.Unknown, nil
 	}
 
-	_, err = text.WriteTo(s.out)
+	_, err = content.WriteTo(s.out)
 	return status, err
 }
 
 // writeReport writes a report in the requested format, and returns the exit status.
-func (s *statusRun) writeReport(w io.Writer, reply overview.Reply) (whatif.Answer, error) {
+func (s *statusRun) writeReport(w io.Writer, reply text.Reply) (whatif.Answer, error) {
 	if s.nagios || s.checkmk {
 		return text.Status(w, reply.Report, reply.At, s.checkmk)
 	}
@@ -175,8 +173,8 @@ func (s *statusRun) writeReport(w io.Writer, reply overview.Reply) (whatif.Answe
 	// These lines come last, where a terminal still shows them. The instruction is repeated only if it has scrolled away.
 	_, height := terminalSize(s.out)
 	scrolled := isTerminal(s.out) && strings.Count(page.String(), "\n") > height
-	old := age.Of(reply.Report, reply.At)
-	switch next := overview.Instruction(reply.Report); {
+	old := checker.AgeOf(reply.Report, reply.At)
+	switch next := text.Instruction(reply.Report); {
 	case old.Outdated():
 		out.Line("")
 		out.Wrap("Unknown:", len("Unknown: "), "The agent hangs. All of the above is "+format.Round(old.Duration())+" old.")

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
-	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
 )
 
 // watched is a cluster that status asks.
@@ -65,12 +65,12 @@ func (s *statusRun) clusters() (all []watched, several bool, err error) {
 }
 
 // askAll asks all agents at the same time.
-func askAll(ctx context.Context, clusters []watched, wait time.Duration) []overview.Cluster {
-	asked := make([]overview.Cluster, len(clusters))
+func askAll(ctx context.Context, clusters []watched, wait time.Duration) []text.ClusterReplies {
+	asked := make([]text.ClusterReplies, len(clusters))
 
 	var requests sync.WaitGroup
 	for i, c := range clusters {
-		asked[i] = overview.Cluster{Name: c.Name, Replies: make([]overview.Reply, len(c.Agents))}
+		asked[i] = text.ClusterReplies{Name: c.Name, Replies: make([]text.Reply, len(c.Agents))}
 		for k := range c.Agents {
 			requests.Go(func() { asked[i].Replies[k] = c.ask(ctx, k, wait) })
 		}
@@ -81,8 +81,8 @@ func askAll(ctx context.Context, clusters []watched, wait time.Duration) []overv
 }
 
 // ask asks the agent with an index.
-func (c *watched) ask(ctx context.Context, i int, wait time.Duration) overview.Reply {
-	reply := overview.Reply{Address: agentapi.WithoutUser(c.Agents[i]), Err: c.err}
+func (c *watched) ask(ctx context.Context, i int, wait time.Duration) text.Reply {
+	reply := text.Reply{Address: agentapi.WithoutUser(c.Agents[i]), Err: c.err}
 	if c.err == nil {
 		reading, err := c.agents[i].Read(ctx, wait)
 		reply.Report, reply.At, reply.Err = reading.Report, reading.At, err

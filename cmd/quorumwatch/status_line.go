@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/banner"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
-	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
 )
 
 // lineWait is the time for all the work of status --line. With the start and the end of the process, a login waits
@@ -26,7 +26,7 @@ const lineWait = 200 * time.Millisecond
 
 // unknownLine returns the answer for a cluster whose state is unknown.
 func unknownLine(status whatif.Answer, reason string) banner.Line {
-	return banner.Line{Text: story.UnknownLine(reason).Text, Status: status}
+	return banner.Line{Text: view.UnknownBanner(reason).Text, Status: status}
 }
 
 // runLine prints one line unless the cluster is Safe.
@@ -96,7 +96,7 @@ func (s *statusRun) askLine(ctx context.Context, wait time.Duration) (banner.Lin
 	}
 
 	var answer banner.Line
-	err = overview.Guard(func() (err error) {
+	err = text.Guard(func() (err error) {
 		answer, err = banner.Of(reading.Report, reading.At)
 		return err
 	})

@@ -15,7 +15,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
-	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
 )
 
 // refusing is an address at which nothing listens.
@@ -55,11 +55,11 @@ func writeTemp(t testing.TB, name, text string) string {
 	return file
 }
 
-func overviewOf(t *testing.T, args ...string) (int, overview.Overview) {
+func overviewOf(t *testing.T, args ...string) (int, text.Overview) {
 	t.Helper()
 	status, out, errs := runCommand(t, append([]string{"status", "--json"}, args...)...)
 
-	var o overview.Overview
+	var o text.Overview
 	if err := json.Unmarshal([]byte(out), &o); err != nil || errs != "" || o.Status != status {
 		t.Fatalf("status %d: %v\n%s%s", status, err, out, errs)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 func newTopCommand(p *process) *cobra.Command {
@@ -60,7 +59,7 @@ r write a report for other people, ? help (docs/top.md).`,
 					return "The agent at " + source.String() + " hangs. The data below is outdated."
 				case r.Age().Ahead():
 					return "The report of " + source.String() + " is dated in the future. The data below may be outdated."
-				case age.Of(r.Report, now).Outdated():
+				case checker.AgeOf(r.Report, now).Outdated():
 					return "No answer from " + source.String() + ". The data below is outdated."
 				}
 				return ""

@@ -15,10 +15,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scorecard"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -67,7 +66,7 @@ func TestViewsAgree(t *testing.T) {
 
 			w.compareNodes(t)
 			for _, n := range w.nodes {
-				n.compareViews(t, story.Curable(n.report))
+				n.compareViews(t, view.Curable(n.report))
 			}
 
 			if w.beforeCure == nil || w.tolerating == nil {
@@ -107,7 +106,7 @@ func TestViewsOfGeneratedFaults(t *testing.T) {
 
 			settings := map[string]bool{}
 			for _, n := range nodes {
-				i := story.SlowSubject(n.report)
+				i := view.SlowSubject(n.report)
 				if n.compareViews(t, i); i.Instruction.Cure != nil {
 					settings[settingOf(i.Instruction.Cure)] = true
 				}
@@ -127,7 +126,7 @@ func TestViewsOfGeneratedFaults(t *testing.T) {
 func nodesAfterMessage(t *testing.T, c scorecard.Case) (nodes []frozenAgent) {
 	c.Tail = 0
 	leadsWithOther := func(a *agent.Agent) bool {
-		return story.SlowSubject(a.Report()) == nil || a.Report().Standing.State == checker.Safe
+		return view.SlowSubject(a.Report()) == nil || a.Report().Standing.State == checker.Safe
 	}
 
 	scorecard.Watch(t, c, func(scene scorecard.Scene) {
@@ -159,7 +158,7 @@ type cureWatch struct {
 }
 
 func settingOf(cure *incident.Cure) string {
-	return phrase.Setting(cure.Set, cure.Failover, cure.FailoverBefore)
+	return format.Setting(cure.Set, cure.Failover, cure.FailoverBefore)
 }
 
 func (w *cureWatch) look(scene scorecard.Scene) {
@@ -175,7 +174,7 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 
 	showing := 0
 	for _, a := range scene.Agents {
-		if i := story.Curable(a.Report()); i != nil {
+		if i := view.Curable(a.Report()); i != nil {
 			showing++
 			if setting := settingOf(i.Instruction.Cure); !slices.Contains(*seen, setting) {
 				*seen = append(*seen, setting)
@@ -187,11 +186,11 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 	}
 
 	switch first := scene.Agents[0]; {
-	case w.beforeCure == nil && before && scene.At > w.cureAt-10*time.Second && story.Curable(first.Report()) != nil:
+	case w.beforeCure == nil && before && scene.At > w.cureAt-10*time.Second && view.Curable(first.Report()) != nil:
 		w.beforeCure = new(freeze(first))
 	case w.justCured == nil && scene.At > w.cureAt+3*time.Second:
 		w.justCured = new(freeze(first))
-	case w.tolerating == nil && scene.At > w.cureAt && story.Tolerates(first.Report()) && first.Report().Standing.State == checker.Safe:
+	case w.tolerating == nil && scene.At > w.cureAt && view.Tolerates(first.Report()) && first.Report().Standing.State == checker.Safe:
 		w.tolerating = new(freeze(first))
 	}
 
@@ -211,10 +210,10 @@ func (w *cureWatch) compareNodes(t *testing.T) {
 
 	first := w.nodes[0].report
 	for _, n := range w.nodes {
-		i := story.Curable(n.report)
+		i := view.Curable(n.report)
 		fault := i.Fault.Text.String()
 
-		samePlace := i.Key == w.message.Key && i.Fault.Where.Kind == story.Curable(first).Fault.Where.Kind
+		samePlace := i.Key == w.message.Key && i.Fault.Where.Kind == view.Curable(first).Fault.Where.Kind
 		if !samePlace || !scorecard.SameFigure(fault, w.message.Subject) || n.report.Standing.State != first.Standing.State {
 			t.Errorf("%s is %v, and has %s: %s\nthe message has %s: %s", n.report.Node.Name, n.report.Standing.State, i.Key, fault, w.message.Key, w.message.Subject)
 		}
@@ -303,7 +302,7 @@ func (f frozenAgent) compareViews(t *testing.T, i *checker.Incident) {
 	f.expectOf(t, "status", alarmed, want...)
 	f.expect(t, "the page", string(f.answers["/"]), want...)
 
-	if figure := situation.Figure(i); figure != "" {
+	if figure := view.Figure(i); figure != "" {
 		f.expect(t, "the chart", string(f.answers["/"]), "): "+figure)
 	} else if i.Instruction.Cure != nil {
 		t.Errorf("on %s the map has no figure for %q", f.report.Node.Name, fault)
@@ -312,7 +311,7 @@ func (f frozenAgent) compareViews(t *testing.T, i *checker.Incident) {
 
 // compareRecord checks that the commands which judge the record find the setting of the agents, also in a file.
 func (f frozenAgent) compareRecord(t *testing.T, setting string) {
-	f.expectOf(t, "check", alarmed, setting, story.Curable(f.report).Fault.Text.String())
+	f.expectOf(t, "check", alarmed, setting, view.Curable(f.report).Fault.Text.String())
 
 	file := filepath.Join(t.TempDir(), "agent.trace")
 	if err := os.WriteFile(file, f.answers["/api/v1/trace"], 0o600); err != nil {
@@ -325,7 +324,7 @@ func (f frozenAgent) compareRecord(t *testing.T, setting string) {
 
 // compareTolerated checks that all views call Corosync safe, name the fault, and ask for its repair.
 func (f frozenAgent) compareTolerated(t *testing.T) {
-	fault := story.Tolerated(f.report)[0].Fault.Text.String()
+	fault := view.Tolerated(f.report)[0].Fault.Text.String()
 
 	f.expect(t, "the page", string(f.answers["/"]), "safe", fault)
 	f.expectOf(t, "status", []int{0, 1}, "safe", fault)

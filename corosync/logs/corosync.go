@@ -1,7 +1,5 @@
 package logs
 
-import "github.com/quorumwatch/quorumwatch/internal/base/logkind"
-
 // corosyncMessages are the messages of Corosync and Kronosnet.
 var corosyncMessages = []Message{
 	// The ring and the process.
@@ -75,7 +73,7 @@ var corosyncMessages = []Message{
 		"a program without permission tried to connect to Corosync"}, // exec/ipc_glue.c
 	{"corosync", ClientDenied, "Invalid IPC credentials ({socket}).",
 		"a program without permission tried to connect to Corosync"}, // libqb
-	{"corosync", logkind.NotReady, "Denied connection, is not ready{client}",
+	{"corosync", NotReady, "Denied connection, is not ready{client}",
 		"Corosync runs, but takes no clients until its first ring has synchronized"}, // libqb, for exec/ipc_glue.c
 	{"corosync", Routine, "Could not increase RLIMIT_MEMLOCK, not locking memory: {error}",
 		"Corosync starts in a container"}, // exec/main.c

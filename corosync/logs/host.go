@@ -1,7 +1,5 @@
 package logs
 
-import "github.com/quorumwatch/quorumwatch/internal/base/logkind"
-
 // hostMessages are the messages of systemd, the kernel and the clock.
 var hostMessages = []Message{
 	// Boots, shutdowns and services.
@@ -45,9 +43,9 @@ var hostMessages = []Message{
 		"pmxcfs ended by itself, with an error"},
 	{"systemd", PmxcfsCrash, "pve-cluster.service: Main process exited, code={code}, status={status}",
 		"pmxcfs died; systemd starts it again"},
-	{"systemd", logkind.PmxcfsUnstopped, "pve-cluster.service: State 'stop-sigterm' timed out. Killing.",
+	{"systemd", PmxcfsUnstopped, "pve-cluster.service: State 'stop-sigterm' timed out. Killing.",
 		"pmxcfs was told to stop, and did not within 10 s"},
-	{"systemd", logkind.CorosyncKilled, "corosync.service: Sent signal SIGKILL to main process {pid} ({name}) on client request.",
+	{"systemd", CorosyncKilled, "corosync.service: Sent signal SIGKILL to main process {pid} ({name}) on client request.",
 		"somebody ran systemctl kill"},
 	{"systemd", PmxcfsFailed, "Failed to start pve-cluster.service{more}",
 		"pmxcfs did not start"},
@@ -97,37 +95,37 @@ var hostMessages = []Message{
 		"the previous boot did not end cleanly"}, // fs/ext4/super.c
 	{"kernel", Panic, "Kernel panic - not syncing: {reason}",
 		"the kernel gave up; seldom reaches the journal"}, // kernel/panic.c
-	{"kernel", logkind.Oops, "BUG: kernel NULL pointer dereference{more}",
+	{"kernel", Oops, "BUG: kernel NULL pointer dereference{more}",
 		"the kernel hit an error of its own (an oops); the node often freezes afterwards"}, // arch/x86/mm/fault.c
-	{"kernel", logkind.Oops, "BUG: unable to handle {more}",
+	{"kernel", Oops, "BUG: unable to handle {more}",
 		"the kernel hit an error of its own (an oops); the node often freezes afterwards"}, // arch/x86/mm/fault.c
-	{"kernel", logkind.Oops, "Oops: {more}",
+	{"kernel", Oops, "Oops: {more}",
 		"the kernel hit an error of its own (an oops); the node often freezes afterwards"}, // arch/x86/kernel/dumpstack.c
-	{"kernel", logkind.Oops, "general protection fault{more}",
+	{"kernel", Oops, "general protection fault{more}",
 		"the kernel hit an error of its own (an oops); the node often freezes afterwards"}, // arch/x86/kernel/traps.c
-	{"kernel", logkind.Oops, "kernel BUG at {place}",
+	{"kernel", Oops, "kernel BUG at {place}",
 		"the kernel hit an error of its own (an oops); the node often freezes afterwards"}, // lib/bug.c
-	{"kernel", logkind.Oops, "Unable to handle kernel {access} at virtual address {more}",
+	{"kernel", Oops, "Unable to handle kernel {access} at virtual address {more}",
 		"the kernel hit an error of its own (an oops); the node often freezes afterwards"}, // arch/arm64/mm/fault.c
-	{"kernel", logkind.Oops, "Fixing recursive fault but reboot is needed!",
+	{"kernel", Oops, "Fixing recursive fault but reboot is needed!",
 		"the kernel hit an error of its own (an oops); the node often freezes afterwards"}, // kernel/exit.c
-	{"kernel", logkind.Oops, "{trap}: {code} [#{number}]{more}",
+	{"kernel", Oops, "{trap}: {code} [#{number}]{more}",
 		"the kernel hit an error of its own (an oops); the node often freezes afterwards"}, // arch/x86/kernel/dumpstack.c, arch/arm64/kernel/traps.c
 	{"kernel", CPUStuck, "NMI watchdog: BUG: soft lockup{more}",
 		"a processor hung; in virtual machines also after a pause"}, // kernel/watchdog.c
-	{"kernel", logkind.DiskError, "WARNING: Pool '{device}' has encountered an uncorrectable I/O failure{more}",
+	{"kernel", DiskError, "WARNING: Pool '{device}' has encountered an uncorrectable I/O failure{more}",
 		"ZFS has suspended a pool: all that uses it hangs"}, // module/zfs/zio.c
-	{"kernel", logkind.DiskError, "nvme {device}: controller is down; will reset: {more}",
+	{"kernel", DiskError, "nvme {device}: controller is down; will reset: {more}",
 		"a disk has stopped answering"}, // drivers/nvme/host/pci.c
-	{"kernel", logkind.KernelWarning, "BUG: {more}",
+	{"kernel", KernelWarning, "BUG: {more}",
 		"the kernel found its own state damaged, and went on"},
-	{"kernel", logkind.KernelWarning, "WARNING: CPU: {more}",
+	{"kernel", KernelWarning, "WARNING: CPU: {more}",
 		"the kernel found something that should not happen, and went on"}, // kernel/panic.c
-	{"kernel", logkind.KernelWarning, "WARNING: {place}, CPU#{more}",
+	{"kernel", KernelWarning, "WARNING: {place}, CPU#{more}",
 		"the kernel found something that should not happen, and went on"}, // kernel/panic.c, newer versions
-	{"kernel", logkind.DiskError, "{layer}I/O error, dev {device}, sector {more}",
+	{"kernel", DiskError, "{layer}I/O error, dev {device}, sector {more}",
 		"a disk could not be read or written"}, // block/blk-mq.c
-	{"kernel", logkind.DiskError, "EXT4-fs error (device {device}){more}",
+	{"kernel", DiskError, "EXT4-fs error (device {device}){more}",
 		"a file system is damaged"}, // fs/ext4/super.c
 	{"kernel", OutOfMemory, "{caller} invoked oom-killer: {more}",
 		"no memory left: the kernel looks for a process to kill"}, // mm/oom_kill.c

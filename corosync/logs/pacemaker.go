@@ -1,10 +1,6 @@
 package logs
 
-import (
-	"strings"
-
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
-)
+import "strings"
 
 // pacemaker names the daemons of Pacemaker 2 and 3, those of 1.1, and their unit.
 const pacemaker = "pacemaker-fenced pacemaker-controld pacemaker-schedulerd pacemaker-attrd pacemaker-based " +
@@ -62,19 +58,19 @@ var pacemakerMessages = []Message{
 		"a resource has stopped"}, // controld_execd.c
 	{pacemaker, Routine, "Result of stop operation for {resource} on {node}: 0 (ok){more}",
 		"a resource has stopped"}, // controld_execd.c, 1.1 and 2.0
-	{pacemaker, logkind.StopFailed, "Result of stop operation for {resource} on {node}: {result}",
+	{pacemaker, StopFailed, "Result of stop operation for {resource} on {node}: {result}",
 		stopFailed}, // controld_execd.c
-	{pacemaker, logkind.StopFailed, "Unexpected result ({result}) was recorded for stop of {resource} on {node} at {time}",
+	{pacemaker, StopFailed, "Unexpected result ({result}) was recorded for stop of {resource} on {node} at {time}",
 		stopFailed}, // lib/pengine/unpack.c
-	{pacemaker, logkind.StopFailed, "Processing failed stop of {resource} on {node}: {result}",
+	{pacemaker, StopFailed, "Processing failed stop of {resource} on {node}: {result}",
 		stopFailed}, // lib/pengine/unpack.c, 1.1
-	{pacemaker, logkind.StopFailed, "Processing failed op stop for {resource} on {node}: {result}",
+	{pacemaker, StopFailed, "Processing failed op stop for {resource} on {node}: {result}",
 		stopFailed}, // lib/pengine/unpack.c, 1.1
-	{pacemaker, logkind.StopFailed, "{resource}_stop_0 process (PID {pid}) timed out",
+	{pacemaker, StopFailed, "{resource}_stop_0 process (PID {pid}) timed out",
 		stopFailed}, // lib/services/services_linux.c
-	{pacemaker, logkind.StopFailed, "{resource}_stop_0[{pid}] timed out after {timeout}ms",
+	{pacemaker, StopFailed, "{resource}_stop_0[{pid}] timed out after {timeout}ms",
 		stopFailed}, // lib/services/services_linux.c
-	{pacemaker, logkind.StopFailed, "{resource}_stop_0:{pid} - timed out after {timeout}ms",
+	{pacemaker, StopFailed, "{resource}_stop_0:{pid} - timed out after {timeout}ms",
 		stopFailed}, // lib/services/services_linux.c, 1.1 and 2.0
 	{pacemaker, QuorumLost, "Quorum lost",
 		"this node lost quorum"}, // lib/cluster/corosync.c
@@ -92,7 +88,7 @@ var pacemakerMessages = []Message{
 	// SBD.
 	{"sbd", SBDReset, "Rebooting system: {action}",
 		"SBD resets this node"}, // sbd-common.c
-	{"sbd", logkind.SBDNoDisk, "No devices were available at start-up{more}",
+	{"sbd", SBDNoDisk, "No devices were available at start-up{more}",
 		"SBD does not start, because it can open none of its shared disks"}, // sbd-md.c
 	{"sbd", Routine, "Received command test from {node} on disk {file}",
 		"somebody tests the shared disk"}, // sbd-md.c

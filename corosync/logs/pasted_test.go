@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
-	"github.com/quorumwatch/quorumwatch/internal/base/logkind"
 )
 
 func scanLines(t *testing.T, text string, latest time.Time) (events []logs.Event) {
@@ -57,8 +56,8 @@ func TestEditedLines(t *testing.T) {
 
 		"crmd: notice: crm_update_peer_state: pcmk_quorum_notification: Node oak[2] - state is now lost (was member)": logs.PeerState,
 
-		"lrmd: warning: db_stop_0:31 - timed out after 20000ms":            logkind.StopFailed,
-		"crmd: error: Result of stop operation for db on oak: Timed Out":   logkind.StopFailed,
+		"lrmd: warning: db_stop_0:31 - timed out after 20000ms":            logs.StopFailed,
+		"crmd: error: Result of stop operation for db on oak: Timed Out":   logs.StopFailed,
 		"crmd: notice: Result of stop operation for db on oak: 0 (ok)":     logs.Routine,
 		"pvestatd: authkey rotation error: cfs-lock 'a' error: no quorum!": logs.WriteNoQuorum,
 	} {

@@ -1,7 +1,5 @@
 package logs
 
-import "github.com/quorumwatch/quorumwatch/internal/base/logkind"
-
 // proxmoxMessages are the messages of pmxcfs, HA with its watchdog, and the other daemons of Proxmox VE.
 var proxmoxMessages = []Message{
 	// The cluster file system, /etc/pve.
@@ -151,7 +149,7 @@ var proxmoxMessages = []Message{
 		"the HA daemon hung, usually in /etc/pve or a storage; the node is fenced if that outlasts the watchdog timeout"}, // PVE/HA/Env/PVE2.pm, since 3.3-3
 	{"pve-ha-lrm pve-ha-crm", HASlow, "loop take too long ({seconds} seconds)",
 		"the HA daemon hung, usually in /etc/pve or a storage; the node is fenced if that outlasts the watchdog timeout"}, // PVE/HA/Env/PVE2.pm, older versions
-	{"pve-ha-lrm pve-ha-crm", logkind.NoWatchdog, "ERROR: unable to open watchdog socket - {error}",
+	{"pve-ha-lrm pve-ha-crm", NoWatchdog, "ERROR: unable to open watchdog socket - {error}",
 		"watchdog-mux does not run, so this HA daemon ends"}, // PVE/HA/Env/PVE2.pm, through PVE/Daemon.pm
 	{"pve-ha-lrm pve-ha-crm", HASlow, "cluster file system update failed - {error}",
 		"/etc/pve does not answer"}, // PVE/HA/Env/PVE2.pm, since 2.0-5

@@ -9,8 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/quorumwatch/quorumwatch/internal/base/aside"
 )
 
 // temporary is the beginning of the name of every file that is still being written.
@@ -38,7 +36,7 @@ func (d *Dir) setAside(file string) error {
 		return nil
 	}
 
-	kept, err := aside.Move(file)
+	kept, err := MoveAside(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

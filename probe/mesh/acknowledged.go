@@ -1,29 +1,25 @@
 package mesh
 
-import (
-	"encoding/binary"
-
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
-)
+import "encoding/binary"
 
 const (
 	tagAcknowledged = 40
 	maxAcknowledged = 2 // per View; the others take turns
 )
 
-func encodeAcknowledged(e ack.Entry) []byte {
-	if len(e.Key) > ack.MaxKey || printable(e.Key, ack.MaxKey) != e.Key {
+func encodeAcknowledged(e Ack) []byte {
+	if len(e.Key) > MaxAckKey || printable(e.Key, MaxAckKey) != e.Key {
 		return nil
 	}
 
 	r := binary.BigEndian.AppendUint32([]byte{flags(e.Off), e.Level, e.Harm}, e.Stamp)
 	r = append(append(r, byte(len(e.Key))), e.Key...)
 
-	return append(r, printable(e.Reason, ack.MaxReason)...)
+	return append(r, printable(e.Reason, MaxAckReason)...)
 }
 
-func (d *decoder) acknowledged() ack.Entry {
-	e := ack.Entry{Off: d.byte()&1 != 0, Extent: ack.Extent{Level: d.byte(), Harm: d.byte()}, Stamp: d.uint32()}
+func (d *decoder) acknowledged() Ack {
+	e := Ack{Off: d.byte()&1 != 0, AckExtent: AckExtent{Level: d.byte(), Harm: d.byte()}, Stamp: d.uint32()}
 
 	length := int(d.byte())
 	if length > len(d.data) {
@@ -33,10 +29,10 @@ func (d *decoder) acknowledged() ack.Entry {
 
 	reason := d.data[length:]
 	d.data = d.data[:length]
-	e.Key = d.text(ack.MaxKey)
+	e.Key = d.text(MaxAckKey)
 
 	d.data = reason
-	e.Reason = d.text(ack.MaxReason)
+	e.Reason = d.text(MaxAckReason)
 
 	return e
 }

@@ -4,13 +4,11 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 )
 
 func TestAcknowledgedTravel(t *testing.T) {
-	sent := []ack.Entry{
-		{Key: strings.Repeat("k", ack.MaxKey), Stamp: 7, Reason: strings.Repeat("ü", ack.MaxReason/2), Extent: ack.Extent{Level: 2, Harm: 1}},
+	sent := []Ack{
+		{Key: strings.Repeat("k", MaxAckKey), Stamp: 7, Reason: strings.Repeat("ü", MaxAckReason/2), AckExtent: AckExtent{Level: 2, Harm: 1}},
 		{Key: "3@1", Stamp: 6, Off: true},
 	}
 

@@ -30,7 +30,6 @@ package mesh
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 )
 
@@ -70,7 +69,7 @@ type View struct {
 	Receivers     []Receiver         // of the author's notifications, at most 16
 	Notices       []Notice           // newest first; each View holds a few, the others take turns
 	Silence       Silence
-	Acknowledged  []ack.Entry // at most 2; the others take turns
+	Acknowledged  []Ack // at most 2; the others take turns
 	Device        Device
 	Watchdog      Watchdog // of the author's node
 	Cabling       Cabling  // A View may leave it out for lack of room.

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/replication"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -30,7 +29,7 @@ func readOwn(host fs.FS, now time.Time) proxmox.Snapshot {
 		s.Tasks = parseActive(string(text))
 		s.Origins[proxmox.PartTasks] = origin
 	}
-	if data, err := readFile(host, replication.StateFile); err == nil {
+	if data, err := readFile(host, proxmox.ReplicationStateFile); err == nil {
 		if jobs, err := parseReplication(data); err == nil {
 			s.Tasks = append(s.Tasks, jobs...)
 		}

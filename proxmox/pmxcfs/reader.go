@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/dpkg"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -16,7 +15,7 @@ import (
 type Reader struct {
 	host      fs.FS
 	running   chan proxmox.Snapshot // result of the goroutine that reads /etc/pve; nil: none is running
-	haPackage dpkg.Package
+	haPackage proxmox.InstalledPackage
 
 	// Only that goroutine uses these fields.
 	guests  map[int]guest
@@ -32,7 +31,7 @@ const (
 
 // New returns a Reader. host is the machine's root directory, os.DirFS("/").
 func New(host fs.FS) *Reader {
-	return &Reader{host: host, haPackage: dpkg.Package{Name: "pve-ha-manager"}, guests: map[int]guest{}}
+	return &Reader{host: host, haPackage: proxmox.InstalledPackage{Name: "pve-ha-manager"}, guests: map[int]guest{}}
 }
 
 // Source returns FromFiles.

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/replication"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -30,7 +29,7 @@ func parseActive(text string) []proxmox.Task {
 
 // parseReplication returns the replication jobs that are running, according to their state file.
 func parseReplication(data []byte) ([]proxmox.Task, error) {
-	runs, err := replication.Parse(data)
+	runs, err := proxmox.ParseReplication(data)
 
 	var tasks []proxmox.Task
 	for _, run := range runs {

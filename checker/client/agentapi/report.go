@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
-	"github.com/quorumwatch/quorumwatch/internal/reports/bounds"
 )
 
 // Reading is a report, and the time at which it arrived.
@@ -27,7 +25,7 @@ type Reading struct {
 }
 
 // Age returns the age that the report had when it arrived.
-func (r Reading) Age() age.Age { return age.Of(r.Report, r.At) }
+func (r Reading) Age() checker.Age { return checker.AgeOf(r.Report, r.At) }
 
 // AgentNow returns the time that the agent's clock shows now.
 func (r Reading) AgentNow() time.Time { return r.At.Add(time.Since(r.received)) }
@@ -76,7 +74,7 @@ func (a *Agent) decodeReport(path string, text []byte, r *checker.Report) error 
 	if err := json.Unmarshal(text, r); err != nil {
 		return a.unreadable(path, text, err)
 	}
-	if err := bounds.Check(r); err != nil {
+	if err := checker.CheckBounds(r); err != nil {
 		return a.unreadable(path, nil, fmt.Errorf("%w: %w", errTooLarge, err))
 	}
 

@@ -11,7 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -171,7 +170,7 @@ func (s *Sheet) leadWithoutPairs() string {
 	case i.Cause.Own() || i.Place.Host:
 		why = "The fault lay in a host, so there is nothing to show to a provider."
 	}
-	return fmt.Sprintf("It showed %s UTC. %s", Period(i.Since, i.Since.Add(faulttime.Lasted(i))), why)
+	return fmt.Sprintf("It showed %s UTC. %s", Period(i.Since, i.Since.Add(incident.Lasted(i))), why)
 }
 
 // routeSentence says how the route during the fault differed. It is empty if it did not, or if that is unknown.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
-	"github.com/quorumwatch/quorumwatch/internal/reports/smoke"
+	"github.com/quorumwatch/quorumwatch/checker/view/chart"
 )
 
 // mostLines is the number of charts that a page has room for.
@@ -23,16 +23,16 @@ type line struct {
 
 // lineChart is the chart of the path that has lost most on a line.
 type lineChart struct {
-	smoke.Chart
+	chart.Smoke
 	line line
 	lost uint64
 }
 
 // Lines returns a chart for each line of the node, those that have lost most packets first. They begin at an instant.
-func Lines(in Input, begin time.Time) ([]smoke.Chart, error) {
+func Lines(in Input, begin time.Time) ([]chart.Smoke, error) {
 	r := in.Report
 	step := stepOfLines(r.At.Sub(begin))
-	frame := smoke.Chart{From: begin.Truncate(step), To: r.At.Truncate(step).Add(step), End: "now", Step: step}
+	frame := chart.Smoke{From: begin.Truncate(step), To: r.At.Truncate(step).Add(step), End: "now", Step: step}
 
 	ring, err := in.Points(history.Series{}, frame.From, frame.To, step)
 	if err != nil {
@@ -48,7 +48,7 @@ func Lines(in Input, begin time.Time) ([]smoke.Chart, error) {
 	var worst []lineChart
 	for k := range r.Paths {
 		p := &r.Paths[k]
-		c := lineChart{Chart: frame, line: lineOf(r, p)}
+		c := lineChart{Smoke: frame, line: lineOf(r, p)}
 		c.Title = fmt.Sprintf("%s to %s, link %d", r.Node.Name, p.Peer.Name, p.Link)
 		if c.Points, err = in.Points(history.Series{Peer: p.Peer.ID, Link: p.Link}, frame.From, frame.To, step); err != nil {
 			return nil, err
@@ -60,9 +60,9 @@ func Lines(in Input, begin time.Time) ([]smoke.Chart, error) {
 		worst = keepWorst(worst, c)
 	}
 
-	charts := make([]smoke.Chart, len(worst))
+	charts := make([]chart.Smoke, len(worst))
 	for k := range worst {
-		charts[k] = worst[k].Chart
+		charts[k] = worst[k].Smoke
 	}
 
 	return charts, nil

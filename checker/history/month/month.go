@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -154,7 +154,7 @@ func entries(incidents []checker.Incident, begin time.Time) []Entry {
 
 		e := Entry{
 			Key: i.Key, Title: evidence.Title(i), Cost: evidence.Cost(i), Worst: i.Worst,
-			Since: i.Since, Lasted: checker.Seconds(faulttime.Lasted(i)), Open: i.Ended.IsZero(), Split: !i.Split.IsZero(),
+			Since: i.Since, Lasted: checker.Seconds(incident.Lasted(i)), Open: i.Ended.IsZero(), Split: !i.Split.IsZero(),
 		}
 		for n := range i.Resets {
 			if i.Resets[n].WentDown() {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -134,7 +133,7 @@ func (m *Month) describeHabit(first, hours, days int) string {
 }
 
 // Margin formats the part of the token timeout that the gap left.
-func (w Worst) Margin() string { return phrase.Margin(1 - w.Share) }
+func (w Worst) Margin() string { return format.Margin(1 - w.Share) }
 
 // Title names a change in a few words.
 func (c Change) Title() string {
@@ -201,7 +200,7 @@ func (x *Comparison) Rows(clustered bool) (rows []Row) {
 
 	b, a := &x.Before, &x.After
 	margin := func(name string, before, after float64) {
-		rows = append(rows, Row{name, phrase.Margin(1 - before), phrase.Margin(1 - after), trend(before, after, 0.1)})
+		rows = append(rows, Row{name, format.Margin(1 - before), format.Margin(1 - after), trend(before, after, 0.1)})
 	}
 	count := func(name string, before, after int) {
 		rows = append(rows, Row{name, strconv.Itoa(before), strconv.Itoa(after), trend(float64(before), float64(after), 1)})

@@ -12,7 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
-	"github.com/quorumwatch/quorumwatch/internal/base/replication"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -76,7 +75,7 @@ func newNode(f files, troubleFrom, troubleTo time.Time) Node {
 }
 
 func TestJobs(t *testing.T) {
-	f := files{fstest.MapFS{replication.StateFile: {
+	f := files{fstest.MapFS{proxmox.ReplicationStateFile: {
 		Data: fmt.Appendf(nil, `{"100": {"local/a2": {"last_try": %d, "duration": 42.5}, "local/b1": {}}}`, now.Add(-10*time.Minute).Unix()),
 	}}}
 	f.task("qmigrate", 40*24*time.Hour, time.Minute, migrationLog)
@@ -153,9 +152,9 @@ func FuzzJobs(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, index, log, replications string) {
 		root := fstest.MapFS{
-			tasksDir + "/index":     {Data: []byte(index)},
-			tasksDir + "/B/" + upid: {Data: []byte(log)},
-			replication.StateFile:   {Data: []byte(replications)},
+			tasksDir + "/index":          {Data: []byte(index)},
+			tasksDir + "/B/" + upid:      {Data: []byte(log)},
+			proxmox.ReplicationStateFile: {Data: []byte(replications)},
 		}
 
 		for _, j := range readJobs(root, time.Unix(0, 0)) {

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
-	"github.com/quorumwatch/quorumwatch/internal/base/replication"
 	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -171,12 +170,12 @@ func parseSize(number, prefix string) (bytes, rounding float64) {
 
 // readReplications returns the last run of each replication. Proxmox VE keeps no earlier ones, and no task for them.
 func readReplications(root fs.FS) (jobs []migrate.Job) {
-	data, err := fs.ReadFile(root, replication.StateFile)
+	data, err := fs.ReadFile(root, proxmox.ReplicationStateFile)
 	if err != nil {
 		return nil
 	}
 
-	runs, _ := replication.Parse(data) // A damaged file has no runs.
+	runs, _ := proxmox.ParseReplication(data) // A damaged file has no runs.
 	for _, run := range runs {
 		if run.Took > 0 {
 			jobs = append(jobs, migrate.Job{

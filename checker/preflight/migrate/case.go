@@ -8,7 +8,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // Case is a migration in a cluster, as one node sees it at one moment.
@@ -127,7 +126,7 @@ func (c *Case) obstacle() (verdict preflight.Verdict, reason string) {
 	linksAtRisk := standing.State == checker.AtRisk && standing.Ground != checker.GroundNextFailure &&
 		standing.Ground != checker.GroundDevice && standing.Ground != checker.GroundHA
 
-	switch old := age.Of(c.report, c.now); {
+	switch old := checker.AgeOf(c.report, c.now); {
 	case old.Outdated(), old.Ahead():
 		return preflight.Unknown, "The agent's report is " + format.Whole(old.Duration().Abs()) + " from now: it is old, or its clock was set back."
 	case standing.State == checker.NotSafe, linksAtRisk:

@@ -6,7 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
@@ -97,7 +97,7 @@ func (a *Answer) mindGuests(g sourceGuests) {
 		if megabytes := int64(each) * 1024 / 1e6; megabytes > 0 {
 			remedy = fmt.Sprintf("Limit it first: pvesr update JOB --rate %d", megabytes)
 		}
-		add("replication", fmt.Sprintf("A migration of %s first runs a replication job, which ignores bwlimit. %s", phrase.Few(g.unthrottled), remedy))
+		add("replication", fmt.Sprintf("A migration of %s first runs a replication job, which ignores bwlimit. %s", format.Few(g.unthrottled), remedy))
 	}
 	if g.unknown {
 		add("guests", "The agent has not read all about the guests of "+a.Source+". Their replication jobs and HA's rebalancing may exceed the limit.")

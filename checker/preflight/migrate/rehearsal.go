@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -134,7 +133,7 @@ func (c *Case) refusal(p Plan, links []Link) (preflight.Verdict, string) {
 	case !margin.Known:
 		return preflight.Unknown, "The margin is not known yet."
 	case margin.Now < lowestStart:
-		return preflight.No, "The margin is only " + phrase.Margin(margin.Now) + " without the load."
+		return preflight.No, "The margin is only " + format.Margin(margin.Now) + " without the load."
 	case len(c.facts.Running) > 0:
 		return preflight.No, fmt.Sprintf("A %s runs on %s. Wait until it has ended.", c.facts.Running[0], c.facts.Node)
 	case !p.Source.Address.IsValid() || !p.Target.Address.IsValid():
@@ -254,7 +253,7 @@ func (c *Case) Conclude(r *Rehearsal) *Answer {
 		step := r.Steps[best]
 		a.Limit = min(step.Load, step.Delivered).withReserve()
 		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v. %v left a margin of %s.",
-			a.Limit, step.Delivered, phrase.Margin(step.Margin)), ended)
+			a.Limit, step.Delivered, format.Margin(step.Margin)), ended)
 		a.Checks = append(a.Checks, r.strayLosses()...)
 	}
 

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
-	"github.com/quorumwatch/quorumwatch/internal/base/table"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/input"
 )
@@ -70,7 +68,7 @@ func (a *Answer) wayLines() []string {
 		rows = append(rows, []string{fmt.Sprint("  link ", l.Number), cmp.Or(l.Interface, "?"), l.Text})
 	}
 
-	return table.Lines(rows, columnGap)
+	return format.Table(rows, columnGap)
 }
 
 // jobLines returns the table of earlier jobs.
@@ -98,7 +96,7 @@ func (a *Answer) jobLines() []string {
 		rows = append(rows, row(j.Start.UTC().Format("_2 Jan 15:04 UTC"), j.what(), rate, margin))
 	}
 
-	return table.Lines(rows, columnGap)
+	return format.Table(rows, columnGap)
 }
 
 // relevantJobs returns a few of the earlier jobs, the newest first. It prefers those that did harm, and then migrations.
@@ -142,7 +140,7 @@ func (j Job) margin() string {
 		return "not measured"
 	}
 
-	return phrase.Margin(j.Effect.Margin)
+	return format.Margin(j.Effect.Margin)
 }
 
 // stepLines returns the table of the last steps of a rehearsal.
@@ -177,7 +175,7 @@ const StepHeading = "        load   round trip     lost   margin"
 
 // Row returns the step as a row of a table.
 func (s Step) Row() string {
-	return fmt.Sprintf("  %10v   %10s   %6s   %6s", s.Load, format.Time(s.RTT.Duration()), format.Percent(s.LossRatio), phrase.Margin(s.Margin))
+	return fmt.Sprintf("  %10v   %10s   %6s   %6s", s.Load, format.Time(s.RTT.Duration()), format.Percent(s.LossRatio), format.Margin(s.Margin))
 }
 
 func (a *Answer) checkLines() (lines []string) {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -239,7 +238,7 @@ func (w *watch) judgeRing(r *checker.Report) *ending {
 	case r.Standing.State != checker.Safe:
 		why = "the cluster was no longer Safe: " + r.Standing.Reason.String()
 	case r.Margin.Now < migrate.MarginFloor(w.idleMargin):
-		why = "the margin fell to " + phrase.Margin(r.Margin.Now)
+		why = "the margin fell to " + format.Margin(r.Margin.Now)
 	default:
 		return nil
 	}

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/timeaxis"
 )
 
 // Style is the style sheet of the pictures. It uses the colours --well, --line, --rail, --ink, --text, --dim, --crit, --critfill, --warn,
@@ -210,7 +209,7 @@ func (t Timeline) ticks() iter.Seq2[time.Time, string] {
 	const most = 5
 
 	return func(yield func(time.Time, string) bool) {
-		for _, tick := range timeaxis.Ticks(t.From, t.To, most) {
+		for _, tick := range Ticks(t.From, t.To, most) {
 			hasRoom := tick.Share > 1.0/20 && tick.Share < 5.0/6 // The label of the end needs the last sixth.
 			if hasRoom && !yield(tick.At, tick.Text) {
 				return

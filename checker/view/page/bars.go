@@ -9,7 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 )
 
 // mostCells is the largest number of votes or guests that get a cell each. More become one block for each kind.
@@ -35,7 +34,7 @@ func cells(b *strings.Builder, first, end, total int, attributes string) {
 }
 
 // ballotBar draws the votes that a site counts, and a line after those that quorum needs.
-func ballotBar(ballot situation.Ballot) template.HTML {
+func ballotBar(ballot view.Ballot) template.HTML {
 	if ballot.Expected == 0 {
 		return ""
 	}
@@ -88,7 +87,7 @@ func guestsBar(total int, row view.Next) template.HTML {
 }
 
 // timelineBar draws the time from a cut to the resets that it is about to cause.
-func timelineBar(c *situation.Cut) template.HTML {
+func timelineBar(c *view.Timeline) template.HTML {
 	if c.LastReset == 0 {
 		return ""
 	}

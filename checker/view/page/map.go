@@ -10,7 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 )
 
 // layout arranges a map for map.html. It has no coordinates: a grid places the boxes, and borders draw the lines.
@@ -24,10 +23,10 @@ type layout struct {
 	Tiers   []tier
 	Flat    bool // There are too many places to draw lines between them.
 
-	Ballot *situation.Ballot // stands for those of all sites; nil if they differ
+	Ballot *view.Ballot // stands for those of all sites; nil if they differ
 
-	Notes     []situation.Statement // describe the wires that have no room for their words
-	Doubtful  bool                  // Something on the map is predicted or unknown.
+	Notes     []view.Statement // describe the wires that have no room for their words
+	Doubtful  bool             // Something on the map is predicted or unknown.
 	Preflight bool
 	Targets   []target // are the other sites, to which the reporting node's site may migrate guests
 	Naming    string   // is the configuration that names detected sites; "" if they are configured
@@ -46,7 +45,7 @@ type tier struct {
 
 // box is a site as it is drawn.
 type box struct {
-	situation.Site
+	view.MapSite
 
 	Ask    string // is the link that asks whether it may stop; may be empty
 	Nodes  []node
@@ -56,27 +55,27 @@ type box struct {
 	Rails  []rail
 	Guests string // sums up a grid of nodes
 	Reset  string // sums up their resets
-	Faults []situation.Statement
+	Faults []view.Statement
 }
 
 type node struct {
-	situation.Node
+	view.MapNode
 	Ask string
 }
 
 // rail is a link within the only site, with a stub for each node.
 type rail struct {
 	wire
-	Stubs []situation.Wire
+	Stubs []view.Wire
 }
 
 type device struct {
-	situation.Device
+	view.MapDevice
 	Ask string
 }
 
 type wire struct {
-	situation.Wire
+	view.Wire
 	Ask  string
 	Lane int // counts the bent wires from the outside
 
@@ -95,7 +94,7 @@ const (
 
 // layoutOf arranges the map of a report. With preflight its parts are links.
 func layoutOf(r *checker.Report, preflight bool) *layout {
-	m := situation.NewMap(r)
+	m := view.NewMap(r)
 	if len(m.Sites) == 0 {
 		return nil
 	}
@@ -138,7 +137,7 @@ func layoutOf(r *checker.Report, preflight bool) *layout {
 }
 
 // place draws a line where there is room for it, and adds the notes that it needs.
-func (l *layout) place(m *situation.Map, line situation.Line) {
+func (l *layout) place(m *view.Map, line view.MapLine) {
 	var wires []wire
 	for _, w := range line.Wires {
 		// A wire from the second site runs from right to left.
@@ -162,16 +161,16 @@ func (l *layout) place(m *situation.Map, line situation.Line) {
 		l.note(m, line)
 	default: // These two places would seem to have no line.
 		for _, w := range line.Wires {
-			l.Notes = append(l.Notes, situation.Statement{Mark: w.Mark, Text: m.Sentence(line, w)})
+			l.Notes = append(l.Notes, view.Statement{Mark: w.Mark, Text: m.Sentence(line, w)})
 		}
 	}
 }
 
 // note describes the wires of a line that are not known to work.
-func (l *layout) note(m *situation.Map, line situation.Line) {
+func (l *layout) note(m *view.Map, line view.MapLine) {
 	for _, w := range line.Wires {
 		if w.Mark != view.Fine {
-			l.Notes = append(l.Notes, situation.Statement{Mark: w.Mark, Text: m.Sentence(line, w)})
+			l.Notes = append(l.Notes, view.Statement{Mark: w.Mark, Text: m.Sentence(line, w)})
 		}
 	}
 }
@@ -188,12 +187,12 @@ func (l *layout) assignLanes(lanes int) {
 	}
 }
 
-func (l *layout) wire(w situation.Wire, leftwards bool) wire {
+func (l *layout) wire(w view.Wire, leftwards bool) wire {
 	drawn := wire{Wire: w, ToRight: w.Forward, ToLeft: w.Backward}
 	if leftwards {
 		drawn.ToRight, drawn.ToLeft = drawn.ToLeft, drawn.ToRight
 	}
-	if w.Link != situation.NoLink {
+	if w.Link != view.NoLink {
 		drawn.Ask = l.ask("link", fmt.Sprint(w.Link))
 	}
 
@@ -209,8 +208,8 @@ func (l *layout) ask(what, name string) string {
 	return "preflight?" + url.Values{what: {name}}.Encode()
 }
 
-func (l *layout) box(m *situation.Map, site *situation.Site, clusterSize int) box {
-	b := box{Site: *site, Ask: l.ask("site", site.Name), Faults: site.Faults(), Agrees: m.Unanimous()}
+func (l *layout) box(m *view.Map, site *view.MapSite, clusterSize int) box {
+	b := box{MapSite: *site, Ask: l.ask("site", site.Name), Faults: site.Faults(), Agrees: m.Unanimous()}
 	alone := len(m.Sites) == 1
 
 	b.Many = len(site.Nodes) > mostListed || clusterSize > mostInAll
@@ -250,8 +249,8 @@ func (l *layout) box(m *situation.Map, site *situation.Site, clusterSize int) bo
 }
 
 // targets returns the questions about migrations from the reporting node's site, if there are few.
-func targets(m *situation.Map) (all []target) {
-	here := slices.IndexFunc(m.Sites, func(s situation.Site) bool { return s.Local && s.Name != "" })
+func targets(m *view.Map) (all []target) {
+	here := slices.IndexFunc(m.Sites, func(s view.MapSite) bool { return s.Local && s.Name != "" })
 	if here < 0 || len(m.Sites) > mostSites {
 		return nil
 	}
@@ -266,8 +265,8 @@ func targets(m *situation.Map) (all []target) {
 }
 
 // resets sums up the predicted resets of many nodes.
-func resets(nodes []situation.Node) string {
-	counting := slices.DeleteFunc(slices.Clone(nodes), func(n situation.Node) bool { return n.Reset == "" })
+func resets(nodes []view.MapNode) string {
+	counting := slices.DeleteFunc(slices.Clone(nodes), func(n view.MapNode) bool { return n.Reset == "" })
 	if len(counting) == 0 {
 		return ""
 	}

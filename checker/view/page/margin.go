@@ -11,9 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/chart"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 )
 
 // Charts returns the margin since the record began, or of the last day. A long record also gets a chart of its last ten
@@ -66,8 +64,8 @@ func marginBar(p *history.Point, token time.Duration) chart.Bar {
 	gap := p.WorstGap.Duration()
 	share := format.Ratio(gap, cmp.Or(p.Token.Duration(), token))
 
-	bar := chart.Bar{Height: share, Mark: situation.MarkOfMargin(1 - share)}
-	bar.Text = format.Time(gap) + " without the token, margin " + phrase.Margin(1-share)
+	bar := chart.Bar{Height: share, Mark: view.MarkOfMargin(1 - share)}
+	bar.Text = format.Time(gap) + " without the token, margin " + format.Margin(1-share)
 	if p.TokenLosses > 0 || share >= 1 {
 		bar = chart.Bar{Height: 1, Mark: view.Critical, Text: "the token was lost"}
 	}

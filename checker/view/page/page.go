@@ -13,14 +13,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/chart"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/base/htmlfile"
-	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // Overview is a Report with its history. Its methods compute only what a part of the page uses.
@@ -51,7 +47,7 @@ var files embed.FS
 func Style() string {
 	var b strings.Builder
 	b.WriteString(chart.Style)
-	b.WriteString(htmlfile.BaseStyle)
+	b.WriteString(BaseStyle)
 
 	names, _ := fs.Glob(files, "*.css") // The pattern is valid, and embedded files can be read.
 	for _, name := range names {
@@ -74,8 +70,8 @@ func New(text string) *template.Template {
 		"guests":   guestsBar,
 		"total":    totalGuests,
 		"timeline": timelineBar,
-		"cut":      situation.NewCut,
-		"margins":  situation.Margins,
+		"cut":      view.NewTimeline,
+		"margins":  view.Margins,
 		"incident": incidentURL,
 		"count":    format.Count,
 		"worst":    func(m view.Matrix, node uint32) []view.Path { p := m.From(node); return p[:min(len(p), mostRows)] },
@@ -133,7 +129,7 @@ func allUp(m view.Matrix, r *checker.Report) bool {
 
 // counting reports whether time runs out in the headline and the instructions of a report. A page strikes them out when
 // it is outdated.
-func counting(r *checker.Report) bool { return r.Outcome != nil || story.Resetting(r) }
+func counting(r *checker.Report) bool { return r.Outcome != nil || view.Resetting(r) }
 
 // View returns the report in the form that people read.
 func (o Overview) View() view.View { return view.New(o.Report) }
@@ -142,7 +138,7 @@ func (o Overview) View() view.View { return view.New(o.Report) }
 func (o Overview) Calm() bool {
 	r := o.Report
 
-	return r.Clustered() && r.Standing != nil && r.Standing.State == checker.Safe && story.SlowSubject(r) == nil
+	return r.Clustered() && r.Standing != nil && r.Standing.State == checker.Safe && view.SlowSubject(r) == nil
 }
 
 // Improvement returns the change that would help a safe cluster most, or nil if none is known or the page has no place for it.
@@ -184,7 +180,7 @@ type endedIncident struct {
 
 func endedIncidents(r *checker.Report) (all []endedIncident) {
 	for k := range r.Past {
-		all = append(all, endedIncident{view.Incident(&r.Past[k]), faulttime.Lasted(&r.Past[k])})
+		all = append(all, endedIncident{view.Incident(&r.Past[k]), incident.Lasted(&r.Past[k])})
 	}
 
 	return all
@@ -196,7 +192,7 @@ func incidentURL(file bool, t view.Trouble) string {
 		return ""
 	}
 
-	return pagelink.Incident(t.Key, t.Since)
+	return view.IncidentLink(t.Key, t.Since)
 }
 
 // Titled is a chart with its title.

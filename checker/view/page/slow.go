@@ -8,25 +8,24 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/view/chart"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
-	"github.com/quorumwatch/quorumwatch/internal/reports/smoke"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // slowFault is the slow fault of the headline at a glance.
 type slowFault struct {
 	Sentence string       // says how much, since when, and whether it grows
-	Chart    *smoke.Chart // is nil if none of this node's paths has the fault
+	Chart    *chart.Smoke // is nil if none of this node's paths has the fault
 	Where    string       // then names a node that has its chart
 }
 
 // aboutSlowFault reports whether the page is about a slow fault. It then has its chart, and folds the rest. A file shows all.
-func aboutSlowFault(r *checker.Report, file bool) bool { return !file && story.SlowSubject(r) != nil }
+func aboutSlowFault(r *checker.Report, file bool) bool { return !file && view.SlowSubject(r) != nil }
 
 // slowFaultOf returns the fault of a report that is aboutSlowFault.
 func slowFaultOf(r *checker.Report, past Past) slowFault {
-	i := story.SlowSubject(r)
+	i := view.SlowSubject(r)
 
 	since := i.Since.In(r.At.Location())
 	layout := "15:04"
@@ -36,13 +35,13 @@ func slowFaultOf(r *checker.Report, past Past) slowFault {
 
 	var s slowFault
 	s.Sentence = fmt.Sprintf("Since %s (%s)", since.Format(layout), format.Rough(r.At.Sub(since)))
-	if figure := situation.Figure(i); figure != "" {
+	if figure := view.Figure(i); figure != "" {
 		s.Sentence += ": " + figure
 	}
 
-	own := slices.IndexFunc(r.Paths, func(p checker.Path) bool { return story.Includes(i, incident.PathOf(r.Node.ID, p.Peer.ID, p.Link)) })
+	own := slices.IndexFunc(r.Paths, func(p checker.Path) bool { return view.IncludesPath(i, incident.PathOf(r.Node.ID, p.Peer.ID, p.Link)) })
 	if own < 0 {
-		s.Where = story.Names(i.Fault.Where.Nodes)
+		s.Where = view.Names(i.Fault.Where.Nodes)
 		return s
 	}
 
@@ -58,7 +57,7 @@ func slowFaultOf(r *checker.Report, past Past) slowFault {
 }
 
 // smoke returns the chart of a path, from a little before the first sign of an incident.
-func (o Overview) smoke(i *checker.Incident, path *checker.Path) *smoke.Chart {
+func (o Overview) smoke(i *checker.Incident, path *checker.Path) *chart.Smoke {
 	const before, longest = 45 * time.Second, 7 * 24 * time.Hour
 
 	r := o.Report
@@ -66,7 +65,7 @@ func (o Overview) smoke(i *checker.Incident, path *checker.Path) *smoke.Chart {
 	length := min(lasted+max(lasted/5, before), longest)
 	w := windowOf(r.At, length, stepOf(length))
 
-	c := &smoke.Chart{
+	c := &chart.Smoke{
 		Title: fmt.Sprintf("%s to %s, link %d", r.Node.Name, path.Peer.Name, path.Link),
 		From:  w.from, To: w.to, End: "now", Step: w.step,
 		Points: o.points(history.Series{Peer: path.Peer.ID, Link: path.Link}, w.from, w.to, w.step),

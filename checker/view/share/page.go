@@ -13,7 +13,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/page"
-	"github.com/quorumwatch/quorumwatch/internal/base/htmlfile"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
@@ -39,7 +38,7 @@ type pageData struct {
 
 // Head returns the beginning of the page.
 func (s pageData) Head() template.HTML {
-	return htmlfile.Head(s.View().Answer.Title+" – "+s.Doc.Subject(), template.CSS(page.Style()))
+	return page.Head(s.View().Answer.Title+" – "+s.Doc.Subject(), template.CSS(page.Style()))
 }
 
 // peer is the part about the paths to a peer.

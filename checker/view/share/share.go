@@ -17,7 +17,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/page"
-	"github.com/quorumwatch/quorumwatch/internal/reports/bounds"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
@@ -173,7 +172,7 @@ func (d *Document) check() error {
 		}
 		ids[n.ID] = true
 	}
-	if e := bounds.Check(r); e != nil {
+	if e := checker.CheckBounds(r); e != nil {
 		return &DecodeError{"report." + e.Place, e.Reason, hintVersion}
 	}
 	return nil

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -42,7 +41,7 @@ func (a *answerWriter) margin() string {
 	}
 
 	return fmt.Sprintf("%s; the worst gap was %s: %s",
-		phrase.Margin(1-float64(v.Gap)/float64(token)), format.Time(v.Gap.Duration()), v.Where)
+		format.Margin(1-float64(v.Gap)/float64(token)), format.Time(v.Gap.Duration()), v.Where)
 }
 
 // findings returns the findings of lint in words.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/explain"
-	"github.com/quorumwatch/quorumwatch/internal/base/htmlfile"
-	"github.com/quorumwatch/quorumwatch/internal/base/timeaxis"
+	"github.com/quorumwatch/quorumwatch/checker/view/chart"
+	"github.com/quorumwatch/quorumwatch/checker/view/page"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -210,7 +210,7 @@ type drawnSpan struct {
 
 // ExplainHTML writes an explanation as a self-contained HTML page.
 func ExplainHTML(w io.Writer, r *explain.Report) error {
-	page, err := htmlfile.New(explainStyle).Funcs(template.FuncMap{
+	page, err := page.NewTemplate(explainStyle).Funcs(template.FuncMap{
 		"odd": func(i int) bool { return i%2 == 1 }, "event": eventText, "cause": causeText,
 		"basis": basisText, "covers": coverTexts,
 		"when": func(t time.Time) string { return t.Format(strings.Replace(dateForms(r).line, "Jan 02", "2 Jan", 1)) },
@@ -271,7 +271,7 @@ func draw(lanes []explain.Lane) (out []drawnLane, ticks []drawnSpan, when string
 		out = append(out, d)
 	}
 	const most = 8
-	for _, tick := range timeaxis.Ticks(from, to, most) {
+	for _, tick := range chart.Ticks(from, to, most) {
 		if left := at(tick.At); left > 4 && left < 97 { // room for the text
 			ticks = append(ticks, drawnSpan{Text: tick.Text, Left: left})
 		}

@@ -8,27 +8,27 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // resetCost writes the consequences of the resets that a cut causes.
 func (p *printer) resetCost() {
 	o := p.r.Outcome
-	resets := story.ResetsOf(o)
-	if resets == story.ResetsUnknown {
+	resets := view.ResetsOf(o)
+	if resets == view.ResetsUnknown {
 		return
 	}
 	t := o.ResetCost
 	unsure := p.armedUnknown(o.Loses)
-	if resets != story.ResetsExpected && unsure == "" {
+	if resets != view.ResetsExpected && unsure == "" {
 		p.wrap("          ", "no node will be fenced: the nodes that lose quorum are not armed")
 		return
 	}
 	if unsure != "" {
 		p.wrap(fmt.Sprintf("          %-10s", "unknown"), "whether these nodes are armed and would be fenced: "+unsure)
 	}
-	if resets != story.ResetsExpected {
+	if resets != view.ResetsExpected {
 		return
 	}
 	text := listNodes(t.Resets)
@@ -50,7 +50,7 @@ func (p *printer) armedUnknown(nodes []checker.NodeRef) string {
 	var out []string
 	for _, n := range nodes {
 		known := p.r.HA != nil && slices.ContainsFunc(p.r.HA.Nodes, func(h checker.HANode) bool { return h.Name == n.Name && h.Armed != checker.Unknown })
-		if !known && !story.NoWatchdog(p.r) {
+		if !known && !view.NoWatchdog(p.r) {
 			out = append(out, n.Name)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/confedit"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 )
 
@@ -20,7 +20,7 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 		}
 		s.Wrap(strings.ToUpper(f.Answer.String()), labels, f.Name+": "+f.Text)
 		if len(f.Absent) > 0 {
-			s.Wrap("FIRST", labels, confedit.First(f.Absent))
+			s.Wrap("FIRST", labels, corosync.EditFirstStep(f.Absent))
 		}
 		for _, text := range f.Unknown {
 			s.Wrap("unknown", labels, text)
@@ -49,7 +49,7 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 					s.Wrap("CAUTION", labels, f.Cure.Caution)
 				}
 				if f.Answer != whatif.Bad {
-					s.Wrap("", labels, confedit.Rule+"; the steps: "+manual.Page("guide/network.md#apply-them"))
+					s.Wrap("", labels, corosync.EditRule+"; the steps: "+manual.Page("guide/network.md#apply-them"))
 				}
 				s.Line("")
 			}

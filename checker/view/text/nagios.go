@@ -11,15 +11,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
-	"github.com/quorumwatch/quorumwatch/internal/reports/plugin"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // addGap adds the worst gap. The warning level is half of the token timeout; the critical level is where Corosync warns by default.
-func addGap(p *plugin.Output, gap, token time.Duration) {
+func addGap(p *PluginOutput, gap, token time.Duration) {
 	p.Add("token", "%gs", token.Seconds())
 	p.Add("worst_gap", "%.6fs;%.3f;%.3f;0;%.3f", gap.Seconds(), token.Seconds()/2, token.Seconds()*totem.DefaultTokenWarning/100, token.Seconds())
 	p.Add("gap_share", "%.1f%%;50;%d;0;100", 100*min(1, gap.Seconds()/token.Seconds()), totem.DefaultTokenWarning)
@@ -27,7 +23,7 @@ func addGap(p *plugin.Output, gap, token time.Duration) {
 
 // WhatIfNagios writes the result of the command check as a monitoring plug-in. The matching exit status is r.Answer.
 func WhatIfNagios(w io.Writer, r *whatif.Report) error {
-	p := plugin.Output{Status: r.Answer, First: r.Text}
+	p := PluginOutput{Status: r.Answer, First: r.Text}
 	if r.Check == nil { // Corosync refuses the file
 		p.Details = r.Reasons
 		return p.Write(w)
@@ -50,17 +46,17 @@ func WhatIfNagios(w io.Writer, r *whatif.Report) error {
 }
 
 // MaxAge is the age after which a Report is outdated. An agent publishes several per second, so an older one means that it hangs.
-const MaxAge = age.Limit
+const MaxAge = checker.MaxAge
 
 // Status writes the report of a running agent as a monitoring plug-in and returns the exit status. It depends on the worst finding and
 // on the standing, and is Unknown if the report is outdated or dated in the future, or the state of quorum is unknown.
 func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif.Answer, error) {
-	p := plugin.Output{Checkmk: checkmk}
+	p := PluginOutput{Checkmk: checkmk}
 	state := checker.SafetyUnknown
 	if r.Standing != nil {
 		state = r.Standing.State
 	}
-	old := age.Of(r, now)
+	old := checker.AgeOf(r, now)
 	switch {
 	case old.Outdated():
 		p.Status, p.First = whatif.Unknown, fmt.Sprintf("the agent's report is %s old", format.Time(old.Duration()))
@@ -99,7 +95,7 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 	if p.First == "" {
 		p.First = spareVotes(r)
 		if r.Margin.Known {
-			p.First += ", margin " + phrase.Margin(r.Margin.TenMin)
+			p.First += ", margin " + format.Margin(r.Margin.TenMin)
 		}
 	}
 	if r.Standing != nil && old.Current() {
@@ -121,7 +117,7 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 
 // addHeadline adds the standing to the first line, and its whole headline to the details. While the status is OK, the line
 // still begins with the votes.
-func addHeadline(p *plugin.Output, r *checker.Report) {
+func addHeadline(p *PluginOutput, r *checker.Report) {
 	s := r.Standing
 	answer := view.New(r).Answer
 	p.Details = slices.Insert(p.Details, 0, answer.Title+" "+answer.Detail)
@@ -131,7 +127,7 @@ func addHeadline(p *plugin.Output, r *checker.Report) {
 		lapses = append(lapses, text.String())
 	}
 
-	switch tolerated := len(story.Tolerated(r)) > 0; {
+	switch tolerated := len(view.Tolerated(r)) > 0; {
 	case p.Status == whatif.Good && len(lapses) > 0: // The line has no room for the margin.
 		p.First = fmt.Sprintf("%s; %s, but %s", spareVotes(r), s.Word(), strings.Join(lapses, "; "))
 	case p.Status == whatif.Good && tolerated:
@@ -186,6 +182,6 @@ func resets(r *checker.Report) string {
 
 // NoAgent writes the output of a monitoring plug-in for an agent that does not answer. This is critical, because nothing is monitored.
 func NoAgent(w io.Writer, err error, checkmk bool) error {
-	p := plugin.Output{Checkmk: checkmk, Status: whatif.Bad, First: "the agent does not answer", Details: []string{err.Error()}}
+	p := PluginOutput{Checkmk: checkmk, Status: whatif.Bad, First: "the agent does not answer", Details: []string{err.Error()}}
 	return p.Write(w)
 }

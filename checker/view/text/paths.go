@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -28,7 +27,7 @@ func (p *printer) paths() {
 			gap = format.Time(path.Gap.Duration())
 		}
 		if w := lastMinute(path); w.Covered > 0 && path.State != checker.PathUnknown {
-			worst, share = format.Time(w.WorstGap.Duration()), phrase.Margin(1-w.WorstGapShare)
+			worst, share = format.Time(w.WorstGap.Duration()), format.Margin(1-w.WorstGapShare)
 			if decided := w.Received + w.Lost; decided > 0 {
 				forward, backward = format.Percent(float64(w.LostForward)/float64(decided)), format.Percent(float64(w.LostBackward)/float64(decided))
 			}

@@ -15,7 +15,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -322,7 +321,7 @@ func (p *printer) margin() {
 		p.line("MARGIN    unknown")
 		return
 	}
-	text := fmt.Sprintf("%s now; lowest: %s last min, %s last 10 min", phrase.Margin(m.Now), phrase.Margin(m.Minute), phrase.Margin(m.TenMin))
+	text := fmt.Sprintf("%s now; lowest: %s last min, %s last 10 min", format.Margin(m.Now), format.Margin(m.Minute), format.Margin(m.TenMin))
 	if len(m.Windows) < 5 {
 		p.line("MARGIN    %s (worst gap %s, %s link %d)", text, format.Time(m.WorstGap.Duration()), m.Peer.Name, m.Link)
 		if m.Reason != "" {
@@ -331,7 +330,7 @@ func (p *printer) margin() {
 		return
 	}
 	for i, name := range []string{"last hour", "last day"} {
-		text += ", " + phrase.Margin(m.Windows[3+i].Margin) + " " + name
+		text += ", " + format.Margin(m.Windows[3+i].Margin) + " " + name
 	}
 	p.line("MARGIN    %s", text)
 	p.wrap("          ", p.worstTen(&m))

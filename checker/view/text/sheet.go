@@ -6,7 +6,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/table"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -74,7 +73,7 @@ func Fold(text string, columns int) []string {
 func (s *Sheet) Table(rows [][]string) {
 	const least = 30 // the narrowest column that text is wrapped in
 	last := len(rows[0]) - 1
-	wide, all := table.Widths(rows), 0
+	wide, all := format.ColumnWidths(rows), 0
 	for _, w := range wide {
 		all += w + 2
 	}
@@ -95,7 +94,7 @@ func (s *Sheet) Table(rows [][]string) {
 		return
 	}
 	for _, row := range rows {
-		line := table.Pad(row[:last], wide, 2)
+		line := format.Pad(row[:last], wide, 2)
 		for _, part := range Fold(row[last], max(least, s.Columns-begin)) {
 			s.Line("%s%s", line, part)
 			line = strings.Repeat(" ", begin)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -68,5 +67,5 @@ func someOf(names []string, all bool) string {
 		return format.List(names)
 	}
 
-	return phrase.Few(names)
+	return format.Few(names)
 }

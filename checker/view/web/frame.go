@@ -18,8 +18,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/page"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 //go:embed *.html
@@ -70,7 +68,7 @@ func (h handler) frame(rep *checker.Report, r *http.Request) frame {
 }
 
 // Stale reports whether the Report no longer describes the present.
-func (f frame) Stale() bool { return age.Age(f.Age).Outdated() }
+func (f frame) Stale() bool { return checker.Age(f.Age).Outdated() }
 
 // tab is the state of the cluster as the browser's tab shows it.
 type tab struct {
@@ -83,8 +81,8 @@ type tab struct {
 // Tab returns the state of the cluster in a word, with an icon in its colour.
 func (f frame) Tab() tab {
 	answer := f.View().Answer
-	problems, _ := story.Problems(f.Report)
-	word := cmp.Or(story.NewHeadline(f.Report, problems).Word, format.Clip(strings.TrimSuffix(answer.Title, "."), 40))
+	problems, _ := view.Problems(f.Report)
+	word := cmp.Or(view.NewHeadline(f.Report, problems).Word, format.Clip(strings.TrimSuffix(answer.Title, "."), 40))
 
 	name := f.Report.Node.Name
 	if f.Report.Clustered() {

@@ -10,7 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/page"
-	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
 )
 
 // pair is the data of the page about the paths from one node to another.
@@ -61,7 +60,7 @@ func (h handler) path(name string) http.HandlerFunc {
 }
 
 // Sheet returns the link to the outages and losses of the last hour.
-func (p pair) Sheet() string { return pagelink.Sheet(p.From.Name, p.To.Name) }
+func (p pair) Sheet() string { return view.SheetLink(p.From.Name, p.To.Name) }
 
 // Keeper returns the link to this page on the node that probes the paths, or "" if the browser cannot reach it.
 func (p pair) Keeper() string {

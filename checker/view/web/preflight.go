@@ -5,15 +5,14 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
-	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 // Question names what an operator wants to do now. Exactly one of these is set: Nodes, which stop at once; Site; Link, the
 // number of a link that goes down everywhere or At one node; Device, whose server stops; From and To, the nodes or sites
 // between which guests migrate.
-type Question questions.Question
+type Question preflight.Question
 
 // Verdict is the answer to a Question.
 type Verdict struct {
@@ -54,7 +53,7 @@ func (h handler) preflight(name string) http.HandlerFunc {
 		p := preflightPage{frame: h.frame(rep, r)}
 		p.Title = "May I?"
 
-		asked, err := questions.FromQuery(r.URL.Query())
+		asked, err := preflight.FromQuery(r.URL.Query())
 		p.Question = Question(asked)
 		p.Query = template.URL(p.Question.query())
 		if err == nil && p.Query != "" {
@@ -69,10 +68,10 @@ func (h handler) preflight(name string) http.HandlerFunc {
 }
 
 // query returns the query of the page that answers a question.
-func (q Question) query() string { return questions.Query(questions.Question(q)).Encode() }
+func (q Question) query() string { return preflight.Query(preflight.Question(q)).Encode() }
 
 // Command returns the command line that asks the same question.
-func (p preflightPage) Command() string { return questions.Command(questions.Question(p.Question)) }
+func (p preflightPage) Command() string { return preflight.Command(preflight.Question(p.Question)) }
 
 // Word returns the verdict as the beginning of the heading.
 func (p preflightPage) Word() string {
@@ -83,7 +82,7 @@ func (p preflightPage) Word() string {
 func (p preflightPage) Obstacle() string {
 	for _, i := range p.Report.Incidents {
 		if i.Key == p.Verdict.Incident {
-			return pagelink.Incident(i.Key, i.Since)
+			return view.IncidentLink(i.Key, i.Since)
 		}
 	}
 
@@ -108,7 +107,7 @@ type offer struct {
 
 // Choices returns the kinds of questions that apply to the cluster.
 func (p preflightPage) Choices() (rows []questionRow) {
-	for _, kind := range questions.Kinds() {
+	for _, kind := range preflight.Kinds() {
 		offers, applies := kind.Offers(p.Report)
 		if !applies {
 			continue
@@ -116,7 +115,7 @@ func (p preflightPage) Choices() (rows []questionRow) {
 
 		c := questionRow{Name: kind.Name, Heading: kind.Heading}
 		for _, o := range offers {
-			current := questions.Includes(questions.Question(p.Question), o.Question)
+			current := preflight.QuestionIncludes(preflight.Question(p.Question), o.Question)
 			c.Offers = append(c.Offers, offer{o.Label, template.URL(Question(o.Question).query()), current})
 		}
 		rows = append(rows, c)

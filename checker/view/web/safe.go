@@ -5,14 +5,14 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 )
 
 // safe responds with the headline. The status is 200 only while a current report shows a Safe cluster, and else 503.
 func (h handler) safe(w http.ResponseWriter, _ *http.Request) {
-	line := story.UnknownLine("The agent has only just started")
+	line := view.UnknownBanner("The agent has only just started")
 	if r := h.Report(); r != nil {
-		line = story.NewLine(r, time.Now())
+		line = view.NewBanner(r, time.Now())
 	}
 
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")

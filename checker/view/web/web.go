@@ -19,7 +19,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 //go:embed page.js
@@ -189,7 +188,7 @@ func (h handler) health(w http.ResponseWriter, _ *http.Request) {
 	}{Status: "starting"}
 	code := http.StatusServiceUnavailable
 	if rep := h.Report(); rep != nil {
-		old := age.Of(rep, time.Now())
+		old := checker.AgeOf(rep, time.Now())
 		answer.ReportAge, answer.Severity = old.Duration().Seconds(), rep.Severity.String()
 		for i := range rep.Findings {
 			if f := &rep.Findings[i]; f.Code == checker.CodeTaskStuck {

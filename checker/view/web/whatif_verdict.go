@@ -12,7 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // How a change of settings affects the result of a failure.
@@ -132,7 +131,7 @@ func (q question) Consequences() (sentences []string) {
 
 // mayReset says which nodes of a ring that does not settle would reset if it expels them for a minute.
 func (q question) mayReset(nodes []string) string {
-	if story.NoWatchdog(q.Report) {
+	if view.NoWatchdog(q.Report) {
 		return "none is fenced, because there is no watchdog"
 	}
 

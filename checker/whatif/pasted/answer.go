@@ -10,7 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
-	"github.com/quorumwatch/quorumwatch/internal/base/phrase"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -346,7 +345,7 @@ func (s *Status) addFaults(r *whatif.Report, c *whatif.Cluster) {
 		for _, f := range faults {
 			last.Weak = append(last.Weak, whatif.WeakPoint{Limit: whatif.LimitVotes, Name: f.name, Text: f.text})
 		}
-		r.Answer, r.Text = whatif.Bad, format.Count(len(names), "weak point")+": "+phrase.Element(format.List(names))
+		r.Answer, r.Text = whatif.Bad, format.Count(len(names), "weak point")+": "+format.Element(format.List(names))
 	}
 }
 

@@ -8,12 +8,11 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/pasted"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // Evidence is what is known about a cluster now. The first of Pasted, Healthy, Daemon and Report that is set gives the
@@ -71,7 +70,7 @@ func Input(c whatif.Cluster, e Evidence) (in whatif.Input, err error) {
 }
 
 // CheckAge returns an error that wraps ErrHung if a report is outdated, and ErrAhead if its age is unknown.
-func CheckAge(a age.Age) error {
+func CheckAge(a checker.Age) error {
 	switch {
 	case a.Outdated():
 		return fmt.Errorf("%w: its report is %s old", ErrHung, format.Round(a.Duration()))
@@ -83,7 +82,7 @@ func CheckAge(a age.Age) error {
 }
 
 func startFromReport(in *whatif.Input, r *checker.Report, agentNow time.Time) error {
-	if err := CheckAge(age.Of(r, agentNow)); err != nil {
+	if err := CheckAge(checker.AgeOf(r, agentNow)); err != nil {
 		return err
 	}
 	if r.Standing == nil || r.Standing.Present == nil { // Its Corosync does not answer, or it is of an older version.
@@ -91,7 +90,7 @@ func startFromReport(in *whatif.Input, r *checker.Report, agentNow time.Time) er
 	}
 
 	in.Cluster.Present = new(*r.Standing.Present)
-	in.Cluster.Present.Slow = story.FaultTexts(story.SlowFaults(r))
+	in.Cluster.Present.Slow = view.FaultTexts(view.SlowFaults(r))
 	in.Cluster.Ports, in.Cluster.Switches = r.Standing.Hardware()
 	in.Observer = "the agent of " + r.Node.Name
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -111,7 +111,7 @@ func Unknown(r *checker.Report) (out []string) {
 
 // armedOf returns the nodes that reset, or may reset, when they lose quorum. It returns nil if HA is unknown.
 func armedOf(r *checker.Report) []string {
-	if story.NoWatchdog(r) {
+	if view.NoWatchdog(r) {
 		return []string{}
 	}
 	if r.HA == nil || !r.HA.Known {
@@ -132,7 +132,7 @@ func armedOf(r *checker.Report) []string {
 // Stakes returns what each node of a report has to lose, by its id.
 func Stakes(r *checker.Report) map[uint32]whatif.Stake {
 	stakes := map[uint32]whatif.Stake{}
-	if story.NoWatchdog(r) {
+	if view.NoWatchdog(r) {
 		for _, n := range r.Cluster.Nodes {
 			stakes[n.ID] = whatif.Stake{Armed: checker.No}
 		}

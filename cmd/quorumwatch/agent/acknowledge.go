@@ -11,14 +11,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
-	"github.com/quorumwatch/quorumwatch/internal/base/urgency"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
 // acknowledgements are the silences for single faults. The control socket and the judge both change them.
 type acknowledgements struct {
 	log  zerolog.Logger
-	list atomic.Pointer[ack.List]
+	list atomic.Pointer[mesh.Acks]
 
 	began time.Time // of the first Report; only the judge uses it
 }
@@ -27,14 +27,14 @@ type acknowledgements struct {
 const seesAllAfter = 10 * time.Second
 
 // Latest returns the list, which must not be changed.
-func (a *acknowledgements) Latest() ack.List { return valueOf(&a.list) }
+func (a *acknowledgements) Latest() mesh.Acks { return valueOf(&a.list) }
 
 // change replaces the list, and logs the difference.
-func (a *acknowledgements) change(next func(ack.List) ack.List) {
+func (a *acknowledgements) change(next func(mesh.Acks) mesh.Acks) {
 	for {
 		old := a.list.Load()
 
-		var was ack.List
+		var was mesh.Acks
 		if old != nil {
 			was = *old
 		}
@@ -46,7 +46,7 @@ func (a *acknowledgements) change(next func(ack.List) ack.List) {
 	}
 }
 
-func (a *acknowledgements) logChanges(was, is ack.List) {
+func (a *acknowledgements) logChanges(was, is mesh.Acks) {
 	for _, e := range is {
 		if !was.Has(e.Key) {
 			a.log.Info().Str("fault", e.Key).Str("reason", e.Reason).Msg("fault acknowledged")
@@ -63,7 +63,7 @@ func (a *acknowledgements) logChanges(was, is ack.List) {
 func (a *acknowledgements) follow(rep *checker.Report, views []checker.PeerView) {
 	a.began = cmp.Or(a.began, rep.At)
 
-	var told []ack.Entry
+	var told []mesh.Ack
 	heard := 0
 	for k := range views {
 		if v := &views[k]; rep.At.Sub(v.At) < freshView {
@@ -83,7 +83,7 @@ func (a *acknowledgements) follow(rep *checker.Report, views []checker.PeerView)
 		}
 	}
 
-	a.change(func(l ack.List) ack.List {
+	a.change(func(l mesh.Acks) mesh.Acks {
 		for _, e := range told {
 			l = l.Learn(e, faults)
 		}
@@ -92,14 +92,14 @@ func (a *acknowledgements) follow(rep *checker.Report, views []checker.PeerView)
 }
 
 // acknowledgeable returns the open incidents of a Report, and the findings that belong to none.
-func acknowledgeable(rep *checker.Report) ack.Faults {
-	faults := ack.Faults{}
+func acknowledgeable(rep *checker.Report) mesh.AckFaults {
+	faults := mesh.AckFaults{}
 	for k := range rep.Incidents {
-		faults[rep.Incidents[k].Key] = urgency.Extent(&rep.Incidents[k])
+		faults[rep.Incidents[k].Key] = incident.Extent(&rep.Incidents[k])
 	}
 	for k := range rep.Findings {
 		if f := &rep.Findings[k]; f.Incident == "" {
-			faults[f.Key] = urgency.ExtentOf(f.Severity)
+			faults[f.Key] = incident.ExtentOf(f.Severity)
 		}
 	}
 
@@ -114,7 +114,7 @@ func (a *acknowledgements) titles(rep *checker.Report) map[string]string {
 	}
 
 	for k := range rep.Incidents {
-		if i := &rep.Incidents[k]; urgency.CanWait(i) {
+		if i := &rep.Incidents[k]; incident.CanWait(i) {
 			titles[i.Key] = i.Fault.Text.String()
 		}
 	}
@@ -138,22 +138,22 @@ func (a *acknowledgements) request(rep *checker.Report, key, reason string) erro
 
 	faults, active := acknowledgeable(rep), a.Latest().Active()
 	extent, found := faults[key]
-	cannotWait := func(i checker.Incident) bool { return i.Key == key && !urgency.CanWait(&i) }
+	cannotWait := func(i checker.Incident) bool { return i.Key == key && !incident.CanWait(&i) }
 
 	switch {
 	case !found:
 		return fmt.Errorf("this node has no fault with the key %q: 'quorumwatch silence' lists the keys", key)
 	case slices.ContainsFunc(rep.Incidents, cannotWait):
 		return errors.New("a lost or forced quorum and a countdown to a fence cannot be acknowledged: 'quorumwatch status' says what to do")
-	case reason == "" || len(reason) > ack.MaxReason:
-		return fmt.Errorf("an acknowledgement needs a reason of at most %d bytes", ack.MaxReason)
-	case len(key) > ack.MaxKey:
+	case reason == "" || len(reason) > mesh.MaxAckReason:
+		return fmt.Errorf("an acknowledgement needs a reason of at most %d bytes", mesh.MaxAckReason)
+	case len(key) > mesh.MaxAckKey:
 		return errors.New("the key of this fault is too long to be sent to the other nodes")
-	case len(active) >= ack.MaxActive && !active.Has(key):
+	case len(active) >= mesh.MaxActiveAcks && !active.Has(key):
 		return fmt.Errorf("%d faults are acknowledged already: 'quorumwatch silence' lists them", len(active))
 	}
 
-	a.change(func(l ack.List) ack.List { return l.Add(time.Now(), key, extent, reason) })
+	a.change(func(l mesh.Acks) mesh.Acks { return l.Add(time.Now(), key, extent, reason) })
 
 	return nil
 }
@@ -164,7 +164,7 @@ func (a *acknowledgements) withdraw(key string) error {
 		return fmt.Errorf("%q is not acknowledged on this node: 'quorumwatch silence' lists what is", key)
 	}
 
-	a.change(func(l ack.List) ack.List { return l.Withdraw(time.Now(), key) })
+	a.change(func(l mesh.Acks) mesh.Acks { return l.Withdraw(time.Now(), key) })
 
 	return nil
 }

@@ -9,12 +9,11 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -124,7 +123,7 @@ func TestOneOutage(t *testing.T) {
 				w.Sleep(75 * time.Second)
 
 				r := w.Report(1)
-				if len(r.Past) != 1 || (faulttime.Lasted(&r.Past[0])-length).Abs() > 300*time.Millisecond {
+				if len(r.Past) != 1 || (incident.Lasted(&r.Past[0])-length).Abs() > 300*time.Millisecond {
 					t.Errorf("a cut of %v: %+v", length, r.Past)
 				}
 				if f := r.Forecast; r.Standing.State != checker.Safe || f == nil || len(f.Network) > 0 || f.TokenLoss.Every > 0 {
@@ -147,7 +146,7 @@ func (w *world) expectNoResets(r *checker.Report) {
 			w.t.Errorf("%s: %s", f.Name, f.Now.Text)
 		}
 	}
-	if r.Outcome != nil && story.ResetsOf(r.Outcome) != story.ResetsNone {
+	if r.Outcome != nil && view.ResetsOf(r.Outcome) != view.ResetsNone {
 		w.t.Errorf("the cut: %s", r.Outcome.Text)
 	}
 	if in, _ := present.Input(w.readCluster(), present.Evidence{Report: r, AgentNow: r.At}); in.Armed == nil || len(in.Armed) > 0 {

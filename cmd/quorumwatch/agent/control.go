@@ -12,7 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
 // control serves the control socket. The rest of the agent does not depend on it.
@@ -84,7 +84,7 @@ func (c *control) serveTested(w http.ResponseWriter, r *http.Request) {
 
 // Acknowledged is an answer of the control socket.
 type Acknowledged struct {
-	Faults ack.List          `json:"faults"`
+	Faults mesh.Acks         `json:"faults"`
 	Others map[string]string `json:"others"` // titles of the faults that could be acknowledged, by their keys
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/ports"
+	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
 // firewall keeps the rules that let the probes pass, and tells them to the operator. Only the judge uses it.
@@ -31,7 +31,7 @@ func (f *firewall) rulesFor(p *plan) checker.Firewall {
 	rules := taken.Firewall(f.port, p.addresses)
 	f.plan = p
 	f.ports = taken
-	f.rules = checker.Firewall{File: ports.FirewallFile, In: rules.In, Out: rules.Out}
+	f.rules = checker.Firewall{File: corosync.FirewallFile, In: rules.In, Out: rules.Out}
 	return f.rules
 }
 

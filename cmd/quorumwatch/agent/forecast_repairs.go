@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -18,7 +17,7 @@ func repairsAt(now time.Time, r *checker.Report) repairs {
 		return nil
 	}
 
-	return faulttime.Repaired(now, r.Incidents, r.Past)
+	return incident.Repaired(now, r.Incidents, r.Past)
 }
 
 // differ reports whether a record that begins at a time would be read differently with these repairs than with the old ones.

@@ -14,14 +14,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/dpkg"
-	"github.com/quorumwatch/quorumwatch/internal/base/kernelclock"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/probe/nic/kernel"
 	"github.com/quorumwatch/quorumwatch/probe/nic/netdev"
 	"github.com/quorumwatch/quorumwatch/probe/route"
 	"github.com/quorumwatch/quorumwatch/probe/udp"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Host provides facts about this host: the interfaces of its addresses and their counters, and whether its clock is synchronized.
@@ -49,7 +48,7 @@ func Machine() *Host {
 		PortsChanged:        watcher.Changed,
 		Route:               kernel.Route,
 		Trace:               udp.Trace,
-		ClockUnsynchronized: kernelclock.Unsynchronized,
+		ClockUnsynchronized: kernel.ClockUnsynchronized,
 		Counters:            new(kernel.Meter).Read,
 		Source:              host.Route,
 		SocketTOS:           host.SocketTOS,
@@ -96,7 +95,7 @@ func (h *hostFacts) Latest() *machineFacts { return h.newest.Load() }
 func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 	h.planner.await(ctx)
 	h.speeds = speeds{}
-	installed := dpkg.Package{Name: "corosync"} // Only that shows which fixes Proxmox has added.
+	installed := proxmox.InstalledPackage{Name: "corosync"} // Only that shows which fixes Proxmox has added.
 
 	var (
 		facts machineFacts

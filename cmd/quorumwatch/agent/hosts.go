@@ -14,10 +14,10 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
@@ -40,7 +40,7 @@ func (c Config) forTargets() Config {
 	c.Hosts, c.Targets = c.Targets, nil
 	c.Proxmox, c.Journal, c.Host, c.Control, c.Listen = nil, nil, nil, "", nil
 	c.Probe.From = host.FreePort()
-	c.Page = pagelink.Below(c.Page, "targets/")
+	c.Page = view.LinkBelow(c.Page, "targets/")
 	if c.StateDir != "" {
 		c.StateDir = filepath.Join(c.StateDir, "targets")
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
 // logChanges logs incidents that began, got worse, changed their cause or ended between two Reports. Findings are logged at
@@ -54,7 +54,7 @@ func logEnd(log *zerolog.Logger, rep *checker.Report, key string) {
 		}
 
 		withKeys(log.Info(), p).Stringer("cause", p.Cause).Stringer("worst", p.Worst).
-			Float64("lasted_s", faulttime.Lasted(p).Seconds()).Float64("worst_gap_s", p.WorstGap.Duration().Seconds()).
+			Float64("lasted_s", incident.Lasted(p).Seconds()).Float64("worst_gap_s", p.WorstGap.Duration().Seconds()).
 			Int("token_losses", p.TokenLosses).Msg("over: " + p.Title.String())
 		return
 	}

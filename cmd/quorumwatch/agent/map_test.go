@@ -11,7 +11,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -31,7 +30,7 @@ func TestMap(t *testing.T) {
 				w.Sleep(15 * time.Second)
 
 				for _, n := range layout.Nodes() {
-					got := faultsOnMap(situation.NewMap(w.Report(n.ID)))
+					got := faultsOnMap(view.NewMap(w.Report(n.ID)))
 					if want := f.pattern(n.ID); !regexp.MustCompile("^" + want + "$").MatchString(got) {
 						t.Errorf("%v: %s shows %q, want %q", layout, n.Name, got, want)
 					}
@@ -123,7 +122,7 @@ func (f mapFault) pattern(observer uint32) string {
 }
 
 // faultsOnMap returns all that a map does not show as fine.
-func faultsOnMap(m *situation.Map) string {
+func faultsOnMap(m *view.Map) string {
 	var all []string
 	for i := range m.Sites {
 		for _, f := range m.Sites[i].Faults() {
@@ -168,7 +167,7 @@ func TestMapOfAbsentNodes(t *testing.T) {
 				}
 				w.Sleep(15 * time.Second)
 
-				if got := faultsOnMap(situation.NewMap(w.Report(1))); !regexp.MustCompile("^" + test.want + "$").MatchString(got) {
+				if got := faultsOnMap(view.NewMap(w.Report(1))); !regexp.MustCompile("^" + test.want + "$").MatchString(got) {
 					t.Errorf("a1 shows %q, want %q", got, test.want)
 				}
 			})
@@ -192,13 +191,13 @@ func TestMapFollowsIncidents(t *testing.T) {
 			t.Fatalf("incidents: %+v", report.Incidents)
 		}
 
-		got := faultsOnMap(situation.NewMap(&report))
+		got := faultsOnMap(view.NewMap(&report))
 		if !strings.Contains(got, "link 0 at a1 is down") || strings.Contains(got, "site b is down") {
 			t.Errorf("a1 shows %q, but its incident is at a1", got)
 		}
 
 		report.Incidents = nil
-		if early := faultsOnMap(situation.NewMap(&report)); early != got {
+		if early := faultsOnMap(view.NewMap(&report)); early != got {
 			t.Errorf("before the incident a1 shows %q, and then %q", early, got)
 		}
 	})
@@ -220,7 +219,7 @@ func TestMapOfDroppedPath(t *testing.T) {
 		present.Down = []whatif.Pairs{{Node: 1, Peers: []uint32{3}}}
 		standing.Present, report.Standing = &present, &standing
 
-		if got := faultsOnMap(situation.NewMap(&report)); !regexp.MustCompile(`^link 0 at a1 loses \S+ % outbound$`).MatchString(got) {
+		if got := faultsOnMap(view.NewMap(&report)); !regexp.MustCompile(`^link 0 at a1 loses \S+ % outbound$`).MatchString(got) {
 			t.Errorf("b1 shows %q", got)
 		}
 	})

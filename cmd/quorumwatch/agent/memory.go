@@ -12,8 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/record"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -26,7 +26,7 @@ type memory struct {
 	Trips   []topology.RoundTrip `json:"trips,omitempty"` // usual round trips
 	Silence silence              `json:"silence,omitzero"`
 
-	Acknowledged ack.List `json:"acknowledged,omitempty"`
+	Acknowledged mesh.Acks `json:"acknowledged,omitempty"`
 
 	record *trace.Trace // of the last hour, in a file of its own; nil: not to be written now
 }
@@ -49,7 +49,7 @@ const (
 type keeping struct {
 	at        time.Time     // The memory was last saved then.
 	silence   uint32        // It is the stamp of the silence at that time.
-	faults    ack.List      // These were acknowledged then.
+	faults    mesh.Acks     // These were acknowledged then.
 	recalling <-chan stored // It delivers the state of an earlier run, and is nil unless that is being read.
 	rivalAt   time.Time     // Another agent last had the control socket then.
 }

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
-	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
@@ -214,7 +214,7 @@ func TestSheetAgreesWithFault(t *testing.T) {
 						t.Fatalf("%s has no incident", name)
 					}
 					t.Log(name)
-					f.check(t, c.page(name, pagelink.Incident(r.Incidents[0].Key, r.Incidents[0].Since)), begin)
+					f.check(t, c.page(name, view.IncidentLink(r.Incidents[0].Key, r.Incidents[0].Since)), begin)
 				}
 			})
 		})
@@ -257,7 +257,7 @@ func TestPastSurvivesRestart(t *testing.T) {
 		c.start(a1)
 		c.pass(10 * time.Second)
 
-		f.check(t, c.page("a1", pagelink.Incident(r.Past[0].Key, r.Past[0].Since)), begin)
+		f.check(t, c.page("a1", view.IncidentLink(r.Past[0].Key, r.Past[0].Since)), begin)
 
 		month := c.page("a1", "month")
 		for _, want := range []string{"corosync.conf: totem.token_warning", "quorumwatch test → newer", `href="./incident/`} {

@@ -10,7 +10,6 @@ import (
 	"syscall"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/ports"
 	"github.com/quorumwatch/quorumwatch/probe"
 )
 
@@ -22,7 +21,7 @@ type portGuard struct {
 
 func newPortGuard(network probe.Network) *portGuard {
 	g := &portGuard{network: network}
-	g.inForce.Store(newCorosyncPorts(ports.Table{}, false))
+	g.inForce.Store(newCorosyncPorts(corosync.PortTable{}, false))
 	return g
 }
 
@@ -31,15 +30,15 @@ func (g *portGuard) Latest() *corosyncPorts { return g.inForce.Load() }
 
 // corosyncPorts are the ports that Corosync binds, or will bind at its next start or reload.
 type corosyncPorts struct {
-	ports.Table
+	corosync.PortTable
 	lingering bool // The daemon still has a port that corosync.conf no longer names.
 
 	valid   context.Context // It ends when other ports replace these.
 	replace context.CancelFunc
 }
 
-func newCorosyncPorts(table ports.Table, lingering bool) *corosyncPorts {
-	p := &corosyncPorts{Table: table, lingering: lingering}
+func newCorosyncPorts(table corosync.PortTable, lingering bool) *corosyncPorts {
+	p := &corosyncPorts{PortTable: table, lingering: lingering}
 	p.valid, p.replace = context.WithCancel(context.Background())
 	return p
 }
@@ -54,12 +53,12 @@ func (g *portGuard) yield(ctx context.Context, file string, text []byte, inForce
 	}
 
 	old := g.Latest()
-	table := ports.Of(config)
-	lingering := g.lingeringPorts(ctx, inForce, old.Table, table)
+	table := corosync.PortsOf(config)
+	lingering := g.lingeringPorts(ctx, inForce, old.PortTable, table)
 	for _, at := range lingering {
 		table = table.With(at)
 	}
-	if table.Equal(old.Table) {
+	if table.Equal(old.PortTable) {
 		return false
 	}
 
@@ -70,7 +69,7 @@ func (g *portGuard) yield(ctx context.Context, file string, text []byte, inForce
 
 // lingeringPorts returns the old ports of this node that are still in use although the file no longer names them. Corosync
 // changes the port of a link only when it restarts.
-func (g *portGuard) lingeringPorts(ctx context.Context, p *plan, old, table ports.Table) (out []netip.AddrPort) {
+func (g *portGuard) lingeringPorts(ctx context.Context, p *plan, old, table corosync.PortTable) (out []netip.AddrPort) {
 	if p == nil {
 		return nil
 	}

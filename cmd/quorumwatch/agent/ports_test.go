@@ -11,16 +11,16 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
-	"github.com/quorumwatch/quorumwatch/internal/base/ports"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 
 func TestBlockOfPorts(t *testing.T) {
-	if ports.Block != probe.Flows {
-		t.Errorf("a block has %d ports, want %d", ports.Block, probe.Flows)
+	if corosync.FirewallBlock != probe.Flows {
+		t.Errorf("a block has %d ports, want %d", corosync.FirewallBlock, probe.Flows)
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
 )
 
 // preflighter answers the questions of the page as the command preflight does. It runs no tool, so it neither asks Ceph
@@ -22,7 +21,7 @@ type preflighter struct {
 }
 
 func (a preflighter) ask(ctx context.Context, q web.Question) (*web.Verdict, error) {
-	if questions.KindOf(questions.Question(q)).Migration {
+	if preflight.KindOf(preflight.Question(q)).Migration {
 		return a.askMigration(ctx, q.From, q.To)
 	}
 
@@ -42,7 +41,7 @@ func (a preflighter) ask(ctx context.Context, q web.Question) (*web.Verdict, err
 		return nil, err
 	}
 
-	answer, err := state.Ask(questions.Question(q))
+	answer, err := state.Ask(preflight.Question(q))
 	if err != nil {
 		return nil, err
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
-	"github.com/quorumwatch/quorumwatch/internal/base/ack"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -94,7 +94,7 @@ func salvage(text []byte) memory {
 		Cluster      string
 		Node         uint32
 		Silence      silence
-		Acknowledged ack.List
+		Acknowledged mesh.Acks
 		State        struct {
 			Incidents struct {
 				Open, Past []json.RawMessage

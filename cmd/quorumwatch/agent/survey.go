@@ -14,7 +14,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/faulttime"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -89,7 +88,7 @@ func (s *surveys) follow(now time.Time, rep *checker.Report) {
 		young := now.Sub(i.Since) < surveyNew && !i.Line.Judged()
 		grown := i.Outgrown(now) && i.Verdict.Kind == policy.Loss && i.Probes.Lost > 0
 
-		return faulttime.Loses(&i) && young || grown || i.Steady && latest == nil
+		return incident.LosesPackets(&i) && young || grown || i.Steady && latest == nil
 	}
 	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
 	outdated := latest != nil && (stoppedLosing(latest.Line, rep) || s.timersChanged() || s.disagrees() || gapLacksCure(now, latest, rep))
@@ -142,7 +141,7 @@ func gapLacksCure(now time.Time, latest *incident.Survey, rep *checker.Report) b
 
 // isCostlyGap reports whether an incident is gaps or holds that have cost the token, and that no survey has found to be a line.
 func isCostlyGap(i *checker.Incident) bool {
-	return (i.Verdict.Kind == policy.Gap || faulttime.HeldUp(i)) && i.Verdict.Level >= policy.Costly && i.Line == nil
+	return (i.Verdict.Kind == policy.Gap || incident.HeldUp(i)) && i.Verdict.Level >= policy.Costly && i.Line == nil
 }
 
 func (s *surveys) run(ctx context.Context, liveness *liveness) error {
@@ -201,7 +200,7 @@ func beginsToLose(rep *checker.Report) bool {
 	lossy := func(p checker.MeshRow) bool { return p.State == checker.PathDegraded && p.Gap == 0 && p.LossRatio > 0 }
 	here := func(f checker.Finding) bool { return f.Cause == incident.Loss }
 	onAllLinks := func(i checker.Incident) bool {
-		return faulttime.Loses(&i) && !i.Tolerated && i.Place.Link == incident.AllLinks
+		return incident.LosesPackets(&i) && !i.Tolerated && i.Place.Link == incident.AllLinks
 	}
 
 	onOnlyLink := len(rep.Cluster.Links) == 1 && (slices.ContainsFunc(rep.Mesh, lossy) || slices.ContainsFunc(rep.Findings, here))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -81,7 +82,7 @@ func (r *run) saveLog() error {
 }
 
 // feedback returns the file about the incident that a query selects.
-func (v view) feedback(ctx context.Context, q url.Values, log feedback.Log) (*feedback.File, error) {
+func (v snapshot) feedback(ctx context.Context, q url.Values, log feedback.Log) (*feedback.File, error) {
 	at, err := instant(q, "at", v.report.At)
 	if err != nil {
 		return nil, err
@@ -98,13 +99,13 @@ func (v view) feedback(ctx context.Context, q url.Values, log feedback.Log) (*fe
 
 	f, err := feedback.Make(in)
 	if errors.Is(err, feedback.ErrNodeIDs) {
-		return nil, refuse(http.StatusConflict, "describe the incident in your own words at "+feedback.IssueURL, "%v", err)
+		return nil, refuse(http.StatusConflict, "describe the incident in your own words at "+view.IssueURL, "%v", err)
 	}
 	return f, err
 }
 
 // traceOf returns a trace with the beginning of an incident. If there is none, it returns the record, which may have its end.
-func (v view) traceOf(ctx context.Context, i *checker.Incident) *trace.Trace {
+func (v snapshot) traceOf(ctx context.Context, i *checker.Incident) *trace.Trace {
 	record := v.Record(ctx)
 	if hasPackets(record, i.Since) || v.Stored == nil {
 		return record

@@ -15,13 +15,13 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
+	"github.com/quorumwatch/quorumwatch/checker/view/page"
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
-	"github.com/quorumwatch/quorumwatch/internal/past/pages"
 )
 
 // Routes adds the pages and their API to the mux that also serves web.New. The caller limits how many requests run at once.
 func (k *Keeper) Routes(mux *http.ServeMux) {
-	h := &handler{keeper: k, frame: sync.OnceValue(web.NewFrame), pages: sync.OnceValue(pages.New)}
+	h := &handler{keeper: k, frame: sync.OnceValue(web.NewFrame), pages: sync.OnceValue(page.NewPast)}
 
 	mux.Handle("GET /incident/{key...}", h.page(h.sheetPage))
 	mux.Handle("GET /sheet", h.page(h.sheetPage))
@@ -34,7 +34,7 @@ func (k *Keeper) Routes(mux *http.ServeMux) {
 
 // Glance returns a function that draws the last 30 days for the front page, as web.Config.Month needs it.
 func (k *Keeper) Glance() func(context.Context) (template.HTML, error) {
-	templates := sync.OnceValue(pages.New)
+	templates := sync.OnceValue(page.NewPast)
 
 	return func(ctx context.Context) (template.HTML, error) {
 		v, err := k.view(ctx)
@@ -53,11 +53,11 @@ func (k *Keeper) Glance() func(context.Context) (template.HTML, error) {
 type handler struct {
 	keeper *Keeper
 	frame  func() *web.Frame
-	pages  func() pages.Pages
+	pages  func() page.PastPages
 }
 
 // answer runs work on the present view, for as long as the request lasts.
-func answer[T any](h *handler, r *http.Request, work func(view) (T, error)) (result T, refusal *Refusal) {
+func answer[T any](h *handler, r *http.Request, work func(snapshot) (T, error)) (result T, refusal *Refusal) {
 	v, err := h.keeper.view(r.Context())
 	if err == nil {
 		result, err = work(v)
@@ -69,10 +69,10 @@ func answer[T any](h *handler, r *http.Request, work func(view) (T, error)) (res
 }
 
 // page returns a handler for a page in the agent's frame.
-func (h *handler) page(draw func(v view, r *http.Request, root string) (pages.Page, error)) http.Handler {
+func (h *handler) page(draw func(v snapshot, r *http.Request, root string) (page.PastPage, error)) http.Handler {
 	serve := func(w http.ResponseWriter, r *http.Request) {
 		root := cmp.Or(strings.Repeat("../../../internal/", strings.Count(r.URL.EscapedPath(), "/")-1), "./")
-		content, refusal := answer(h, r, func(v view) (pages.Page, error) { return draw(v, r, root) })
+		content, refusal := answer(h, r, func(v snapshot) (page.PastPage, error) { return draw(v, r, root) })
 
 		report := h.keeper.config.Report().WithoutGuestNames() // It is only for the frame.
 		if refusal != nil {
@@ -89,7 +89,7 @@ func (h *handler) page(draw func(v view, r *http.Request, root string) (pages.Pa
 	return web.Secured(http.HandlerFunc(serve), "; script-src 'self'; connect-src 'self'")
 }
 
-func (h *handler) sheetPage(v view, r *http.Request, root string) (pages.Page, error) {
+func (h *handler) sheetPage(v snapshot, r *http.Request, root string) (page.PastPage, error) {
 	q := r.URL.Query()
 	q.Del("cost")
 	if strings.HasPrefix(r.URL.Path, "/incident/") {
@@ -98,7 +98,7 @@ func (h *handler) sheetPage(v view, r *http.Request, root string) (pages.Page, e
 
 	s, err := v.sheet(r.Context(), q)
 	if err != nil {
-		return pages.Page{}, err
+		return page.PastPage{}, err
 	}
 
 	// The links of the page must lead to the same incident when a newer one has its key.
@@ -106,39 +106,39 @@ func (h *handler) sheetPage(v view, r *http.Request, root string) (pages.Page, e
 		q.Set("incident", s.Incident.Key)
 		q.Set("at", strconv.FormatInt(s.Incident.Since.Unix(), 10))
 	}
-	return h.pages().Sheet(s, pages.Place{Root: root, Query: q, Cost: true})
+	return h.pages().Sheet(s, page.SheetPlace{Root: root, Query: q, Cost: true})
 }
 
-func (h *handler) monthPage(v view, _ *http.Request, root string) (pages.Page, error) {
+func (h *handler) monthPage(v snapshot, _ *http.Request, root string) (page.PastPage, error) {
 	m, err := v.month()
 	if err != nil {
-		return pages.Page{}, err
+		return page.PastPage{}, err
 	}
 	return h.drawMonth(v, m, root)
 }
 
 // drawMonth draws a month. Only its page has the charts of the lines.
-func (h *handler) drawMonth(v view, m *month.Month, root string) (pages.Page, error) {
+func (h *handler) drawMonth(v snapshot, m *month.Month, root string) (page.PastPage, error) {
 	lines, err := month.Lines(v.monthInput(), m.Days[0].Begin)
 	if err != nil {
-		return pages.Page{}, err
+		return page.PastPage{}, err
 	}
 	return h.pages().Month(m, lines, root)
 }
 
 // result is an answer of the API.
 type result struct {
-	value any                        // It is sent as JSON.
-	name  string                     // This names the file with the page.
-	draw  func() (pages.Page, error) // It is nil if there is no page.
+	value any                           // It is sent as JSON.
+	name  string                        // This names the file with the page.
+	draw  func() (page.PastPage, error) // It is nil if there is no page.
 
 	forPeople bool // The JSON is indented.
 }
 
 // api returns a handler that answers with JSON, or with format=html with a page as a file.
-func (h *handler) api(ask func(view, *http.Request) (result, error)) http.Handler {
+func (h *handler) api(ask func(snapshot, *http.Request) (result, error)) http.Handler {
 	serve := func(w http.ResponseWriter, r *http.Request) {
-		body, refusal := answer(h, r, func(v view) ([]byte, error) {
+		body, refusal := answer(h, r, func(v snapshot) ([]byte, error) {
 			x, err := ask(v, r)
 			if err != nil {
 				return nil, err
@@ -191,7 +191,7 @@ type SheetAnswer struct {
 	Figures  *evidence.Figures `json:"figures,omitempty"` // They are those of the first pair.
 }
 
-func (h *handler) sheet(v view, r *http.Request) (result, error) {
+func (h *handler) sheet(v snapshot, r *http.Request) (result, error) {
 	q := r.URL.Query()
 	s, err := v.sheet(r.Context(), q)
 	if err != nil {
@@ -209,22 +209,24 @@ func (h *handler) sheet(v view, r *http.Request) (result, error) {
 		name = "quorumwatch-incident-" + s.Incident.Since.UTC().Format(stamp)
 	}
 
-	draw := func() (pages.Page, error) { return h.pages().Sheet(s, pages.Place{Cost: q.Get("cost") == "true"}) }
+	draw := func() (page.PastPage, error) {
+		return h.pages().Sheet(s, page.SheetPlace{Cost: q.Get("cost") == "true"})
+	}
 	return result{value: value, name: name, draw: draw}, nil
 }
 
-func (h *handler) month(v view, _ *http.Request) (result, error) {
+func (h *handler) month(v snapshot, _ *http.Request) (result, error) {
 	m, err := v.month()
-	draw := func() (pages.Page, error) { return h.drawMonth(v, m, "") }
+	draw := func() (page.PastPage, error) { return h.drawMonth(v, m, "") }
 	return result{value: m, name: "quorumwatch-month-" + v.report.At.Format("20060102"), draw: draw}, err
 }
 
-func (h *handler) feedback(v view, r *http.Request) (result, error) {
+func (h *handler) feedback(v snapshot, r *http.Request) (result, error) {
 	f, err := v.feedback(r.Context(), r.URL.Query(), h.keeper.book.read())
 	return result{value: f, forPeople: true}, err
 }
 
-func (h *handler) incidents(v view, r *http.Request) (result, error) {
+func (h *handler) incidents(v snapshot, r *http.Request) (result, error) {
 	q := r.URL.Query()
 	since, err := instant(q, "since", v.report.At)
 	return result{value: v.incidents().Select(q.Get("key"), since)}, err

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
-	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
 )
 
 // TestMergedIncidentKeepsEvidence: a new fault takes in an incident whose packets only its file has.
@@ -41,7 +41,7 @@ func TestMergedIncidentKeepsEvidence(t *testing.T) {
 
 			for range 2 {
 				w.pass(15 * time.Second)
-				page := w.get(http.StatusOK, pagelink.Incident(old.Key, old.Since))
+				page := w.get(http.StatusOK, view.IncidentLink(old.Key, old.Since))
 				wantIn(t, page, "stopped for 10 s.", "It is over.")
 				if test.incidents > 1 {
 					wantIn(t, page, "continues as incident 3,4")

@@ -15,8 +15,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
-	"github.com/quorumwatch/quorumwatch/internal/base/pagelink"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -31,7 +31,7 @@ func (w *world) outage(key string, length time.Duration) string {
 	w.pass(length + 30*time.Second)
 	w.end()
 	w.pass(15 * time.Second)
-	return pagelink.Incident(i.Key, i.Since)
+	return view.IncidentLink(i.Key, i.Since)
 }
 
 func wantIn(t *testing.T, text string, parts ...string) {
@@ -60,7 +60,7 @@ func TestKeyRepeats(t *testing.T) {
 		w.restart()
 	}
 
-	wantIn(t, w.get(http.StatusNotFound, pagelink.Incident("3,4", begin.Add(time.Hour))), "has no incident")
+	wantIn(t, w.get(http.StatusNotFound, view.IncidentLink("3,4", begin.Add(time.Hour))), "has no incident")
 }
 
 // TestRestartInIncident: the sheet continues, and says that a part was not measured.
@@ -87,7 +87,7 @@ func TestKeyChanges(t *testing.T) {
 	w.pass(5 * time.Second)
 	w.begin("4")
 	w.pass(time.Minute)
-	links := []string{pagelink.Incident("3/host", w.open[0].Since), pagelink.Incident("4", w.open[1].Since), "incident/3/host"}
+	links := []string{view.IncidentLink("3/host", w.open[0].Since), view.IncidentLink("4", w.open[1].Since), "incident/3/host"}
 
 	w.open = w.open[:1]
 	w.open[0].Key = "3,4"
@@ -196,7 +196,7 @@ func TestStall(t *testing.T) {
 func TestPeriod(t *testing.T) {
 	w := newWorld(t, t.TempDir(), begin)
 	w.outage("3,4", 10*time.Second)
-	wantIn(t, w.get(http.StatusOK, pagelink.Sheet("b2", "a2")), "stopped for 10 s.", "Only a2 and b2 trace this route")
+	wantIn(t, w.get(http.StatusOK, view.SheetLink("b2", "a2")), "stopped for 10 s.", "Only a2 and b2 trace this route")
 	wantIn(t, w.get(http.StatusOK, "sheet?peer=b1&since=20s"), "lost no packets.")
 
 	w.stop()

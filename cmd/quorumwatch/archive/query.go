@@ -71,8 +71,8 @@ func instant(q url.Values, name string, now time.Time) (time.Time, error) {
 	return t, nil
 }
 
-// view is what a Keeper has, together with the newest Report.
-type view struct {
+// snapshot is what a Keeper has, together with the newest Report.
+type snapshot struct {
 	Config
 	kept
 	report *checker.Report
@@ -80,8 +80,8 @@ type view struct {
 
 // view returns the present view. It fails before the first Report, and reads no history once ctx has ended. The view of
 // an anonymous visitor names no guest.
-func (k *Keeper) view(ctx context.Context) (view, error) {
-	v := view{Config: k.config, kept: *k.kept.Load(), report: k.config.Report()}
+func (k *Keeper) view(ctx context.Context) (snapshot, error) {
+	v := snapshot{Config: k.config, kept: *k.kept.Load(), report: k.config.Report()}
 	if v.report == nil {
 		return v, refuse(http.StatusServiceUnavailable, "try again in a second", "the agent has only just started")
 	}
@@ -127,7 +127,7 @@ func (all Incidents) Select(key string, since time.Time) Incidents {
 }
 
 // incidents returns all incidents.
-func (v view) incidents() Incidents {
+func (v snapshot) incidents() Incidents {
 	all := Incidents{Open: v.report.Incidents}
 	for n := range v.entries {
 		if i := &v.entries[n].Incident; !i.Ended.IsZero() {
@@ -140,15 +140,15 @@ func (v view) incidents() Incidents {
 }
 
 // month returns the last 30 days.
-func (v view) month() (*month.Month, error) { return month.Make(v.monthInput()) }
+func (v snapshot) month() (*month.Month, error) { return month.Make(v.monthInput()) }
 
-func (v view) monthInput() month.Input {
+func (v snapshot) monthInput() month.Input {
 	all := v.incidents()
 	return month.Input{Report: v.report, Points: v.Points, Journal: v.journal, Incidents: slices.Concat(all.Past, all.Open)}
 }
 
 // sheet returns the sheet that a query selects: that of an incident, or else that of a period.
-func (v view) sheet(ctx context.Context, q url.Values) (*evidence.Sheet, error) {
+func (v snapshot) sheet(ctx context.Context, q url.Values) (*evidence.Sheet, error) {
 	r := v.report
 	s := &evidence.Sheet{Made: r.At, Software: r.Software, Node: r.Node, Port: v.Port}
 	if r.Clustered() {
@@ -163,7 +163,7 @@ func (v view) sheet(ctx context.Context, q url.Values) (*evidence.Sheet, error) 
 }
 
 // fillIncident adds an incident and its pairs to a sheet.
-func (v view) fillIncident(s *evidence.Sheet, q url.Values, choice evidence.Choice) error {
+func (v snapshot) fillIncident(s *evidence.Sheet, q url.Values, choice evidence.Choice) error {
 	at, err := instant(q, "at", v.report.At)
 	if err != nil {
 		return err
@@ -190,7 +190,7 @@ func (v view) fillIncident(s *evidence.Sheet, q url.Values, choice evidence.Choi
 }
 
 // noIncident explains that find found nothing.
-func (v view) noIncident(key string, at time.Time) error {
+func (v snapshot) noIncident(key string, at time.Time) error {
 	what := fmt.Sprintf("no incident %q", key)
 	if key == Newest {
 		what = "no incident"
@@ -204,7 +204,7 @@ func (v view) noIncident(key string, at time.Time) error {
 }
 
 // fillPeriod adds the pairs of a period to a sheet. The default is the last hour, or as much of it as is recorded.
-func (v view) fillPeriod(ctx context.Context, s *evidence.Sheet, q url.Values, choice evidence.Choice) error {
+func (v snapshot) fillPeriod(ctx context.Context, s *evidence.Sheet, q url.Values, choice evidence.Choice) error {
 	now := v.report.At
 	since, err := instant(q, "since", now)
 	if err != nil {
@@ -238,14 +238,14 @@ func (v view) fillPeriod(ctx context.Context, s *evidence.Sheet, q url.Values, c
 }
 
 // hasHistory reports whether the agent measured anything between two instants.
-func (v view) hasHistory(from, to time.Time) bool {
+func (v snapshot) hasHistory(from, to time.Time) bool {
 	points, err := v.Points(history.Series{}, from, to, time.Hour)
 	return err != nil || len(points) > 0
 }
 
 // pairsSince returns the pairs that know the outages of a long period: those of the record, and those of incidents.
 // It reads no more files once ctx has ended.
-func (v view) pairsSince(ctx context.Context, source evidence.Source, choice evidence.Choice, since time.Time) []evidence.Pair {
+func (v snapshot) pairsSince(ctx context.Context, source evidence.Source, choice evidence.Choice, since time.Time) []evidence.Pair {
 	if choice.From == "" && choice.Peer == "" { // A long period has only the pairs of this node.
 		choice.From = v.report.Node.Name
 	}
@@ -268,7 +268,7 @@ func (v view) pairsSince(ctx context.Context, source evidence.Source, choice evi
 }
 
 // noPath explains that a choice selects no pair.
-func (v view) noPath(long bool) error {
+func (v snapshot) noPath(long bool) error {
 	var names []string
 	for _, n := range v.report.Cluster.Nodes {
 		names = append(names, n.Name)

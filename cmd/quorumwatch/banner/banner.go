@@ -11,11 +11,10 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 // File is where the agent of a node keeps its line. It is in memory, so a slow disk delays neither side.
@@ -35,7 +34,7 @@ type Line struct {
 
 // Of returns the line for a report. The time must come from the clock of its agent.
 func Of(r *checker.Report, agentNow time.Time) (l Line, err error) {
-	if line := story.NewLine(r, agentNow); !line.Safe {
+	if line := view.NewBanner(r, agentNow); !line.Safe {
 		l.Text = line.Text
 	}
 
@@ -58,7 +57,7 @@ func Read(file string, now time.Time) (l Line, ok bool) {
 		return Line{}, false
 	}
 
-	old := age.Age(now.Sub(s.At))
+	old := checker.Age(now.Sub(s.At))
 	return Line{Text: s.Text, Status: whatif.Answer(s.Status)}, old.Current()
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/base/jsontemplate"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
@@ -23,7 +22,7 @@ func tryTemplate(c webhook.Config) *Problem {
 		c.Template = new(string(text))
 	}
 
-	template, err := jsontemplate.Parse(c.TemplateFile, *c.Template)
+	template, err := webhook.ParseTemplate(c.TemplateFile, *c.Template)
 	if err != nil {
 		return problem("", "%v", err)
 	}

@@ -21,9 +21,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// IssueURL is where users send the file.
-const IssueURL = "https://github.com/quorumwatch/quorumwatch/issues/new?template=wrong-message.md"
-
 const (
 	fileFormat = 1 // An added field needs no new one.
 	mostBytes  = 32 << 20

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/ports"
 )
 
 // SilenceHint says what to do if targets do not answer on a port, or on the agents' port if it is 0. It ends with the
@@ -17,9 +16,9 @@ func (h *Host) SilenceHint(port uint16, targets []Target) string {
 	}
 
 	// A host outside the ring does not avoid Corosync's ports.
-	taken, addresses := ports.Of(h.Conf), h.ring
+	taken, addresses := corosync.PortsOf(h.Conf), h.ring
 	if !slices.ContainsFunc(targets, inRing) {
-		taken, addresses = ports.Table{}, nil
+		taken, addresses = corosync.PortTable{}, nil
 		for _, t := range targets {
 			addresses = append(addresses, corosync.Address{Addr: t.Local}, corosync.Address{Addr: t.Remote})
 		}
@@ -29,7 +28,7 @@ func (h *Host) SilenceHint(port uint16, targets []Target) string {
 	return strings.Join(slices.Concat(
 		[]string{
 			"the other end must run quorumwatch with the same key, and firewalls must let the probes pass.",
-			"On Proxmox VE, add to [RULES] in " + ports.FirewallFile + ":",
+			"On Proxmox VE, add to [RULES] in " + corosync.FirewallFile + ":",
 		},
 		rules.In,
 		[]string{"and, if the policy for output is not ACCEPT:"},

@@ -21,8 +21,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
-	"github.com/quorumwatch/quorumwatch/internal/base/kernelclock"
-	"github.com/quorumwatch/quorumwatch/internal/base/ports"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/nic/kernel"
 	"github.com/quorumwatch/quorumwatch/probe/nic/netdev"
@@ -131,7 +129,7 @@ func (h *Host) Targets() (out []Target) {
 func (h *Host) Probes(key stamp.Master, port uint16) Config {
 	c := &h.Config.Probe
 	port = cmp.Or(port, c.Port)
-	taken := ports.Of(h.Conf)
+	taken := corosync.PortsOf(h.Conf)
 
 	portTo := func(t Target) uint16 {
 		inRing := slices.ContainsFunc(h.ring, func(a corosync.Address) bool { return a.Addr == t.Remote })
@@ -187,7 +185,7 @@ func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosyn
 			in.Load = jobsBetween(s.Tasks, in.At.Add(-in.Trace.At(next-first)), in.At)
 		}
 	}
-	if _, err := kernelclock.Unsynchronized(); err != nil {
+	if _, err := kernel.ClockUnsynchronized(); err != nil {
 		in.Missing = append(in.Missing, "it is unknown whether this host's clock is synchronized: "+err.Error())
 	}
 	facts := h.lint(targets)
@@ -246,7 +244,7 @@ func (h *Host) lint(targets []Target) lint.Input {
 		}
 	}
 	in.Interfaces, _ = netdev.Read(ends) // without them there are fewer findings
-	in.Unsynced = kernel.ClockUnsynchronized()
+	in.Unsynced, _ = kernel.ClockUnsynchronized()
 	if h.Conf != nil {
 		in.Key = host.LintKey(cmp.Or(h.Config.Corosync.AuthKey, h.Conf.KeyFile))
 	}

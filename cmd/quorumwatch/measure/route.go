@@ -14,7 +14,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/ports"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/echo"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
@@ -45,7 +44,7 @@ func AddRoutes(ctx context.Context, d *share.Document, largest func(context.Cont
 		return cmp.Or(cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Name, b.Name))
 	})
 	conf, _ := corosync.Parse("corosync.conf", strings.NewReader(d.Config)) // Hosts without Corosync have none.
-	port := ports.Of(conf).Spare(tracePort)
+	port := corosync.PortsOf(conf).Spare(tracePort)
 	var all sync.WaitGroup
 	slots := make(chan struct{}, maxParallel)
 	for i := range h.Peers {

@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
-	"github.com/quorumwatch/quorumwatch/internal/base/hint"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // clusterOfAgent returns the cluster of the agent of --agent: with its corosync.conf, or with that of --config.
@@ -22,7 +22,7 @@ func (p *Plan) clusterOfAgent(ctx context.Context) (c whatif.Cluster, err error)
 		return c, err
 	}
 	if len(planned) > 0 {
-		return c, hint.Errorf("use --site a=NODE,NODE for the nodes of the agent's cluster", "--agent cannot be combined with node counts in --site")
+		return c, input.Errorf("use --site a=NODE,NODE for the nodes of the agent's cluster", "--agent cannot be combined with node counts in --site")
 	}
 
 	if p.reading, err = p.Agent.Read(ctx, agentapi.Quick); err != nil {
@@ -47,7 +47,7 @@ func (p *Plan) clusterOfAgent(ctx context.Context) (c whatif.Cluster, err error)
 	}
 
 	if p.Config != "" && !present.Describes(p.reading.Report, c.Conf) {
-		return c, hint.With(fmt.Errorf("%s is not the corosync.conf of the cluster at %s", p.Config, p.Agent),
+		return c, input.WithHint(fmt.Errorf("%s is not the corosync.conf of the cluster at %s", p.Config, p.Agent),
 			"leave out --config to use the agent's; --add-node and --remove-node change its nodes")
 	}
 

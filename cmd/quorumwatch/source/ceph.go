@@ -8,8 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
-	"github.com/quorumwatch/quorumwatch/internal/base/hint"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/ceph"
 )
@@ -62,16 +61,16 @@ func (p *Plan) namedMonitors(in *whatif.Input) (*whatif.Ceph, error) {
 		case name == cephDevice && changed.Quorum.Device != nil:
 			m.WithDevice = true
 		case name != cephOutside:
-			return nil, hint.Errorf(advice, "--ceph: the cluster has no %q", name)
+			return nil, input.Errorf(advice, "--ceph: the cluster has no %q", name)
 		}
 
 		if name != cephOutside && slices.Contains(named.Monitors, m) {
-			return nil, hint.Errorf(advice, "--ceph names %s twice", name)
+			return nil, input.Errorf(advice, "--ceph names %s twice", name)
 		}
 		named.Monitors = append(named.Monitors, m)
 	}
 	if len(named.Monitors) == 0 {
-		return nil, hint.Errorf(advice, "--ceph names no monitor")
+		return nil, input.Errorf(advice, "--ceph names no monitor")
 	}
 
 	return named, nil
@@ -79,9 +78,9 @@ func (p *Plan) namedMonitors(in *whatif.Input) (*whatif.Ceph, error) {
 
 // monitorsOf returns the monitors of the Ceph of a ceph.conf. It asks Ceph itself, unless the cluster is taken to be healthy.
 func (p *Plan) monitorsOf(ctx context.Context, file string, c *whatif.Cluster) (*whatif.Ceph, error) {
-	text, err := userfile.Read(file, userfile.MaxText)
+	text, err := ReadFile(file, MaxText)
 	if err != nil {
-		return nil, hint.With(err, "--ceph none leaves Ceph out, and --ceph NODE,NODE,NODE names its monitors")
+		return nil, input.WithHint(err, "--ceph none leaves Ceph out, and --ceph NODE,NODE,NODE names its monitors")
 	}
 
 	if !p.Healthy {
@@ -95,7 +94,7 @@ func (p *Plan) monitorsOf(ctx context.Context, file string, c *whatif.Cluster) (
 
 	monitors := proxmox.ParseCephMonitors(string(text))
 	if len(monitors) == 0 && p.CephConfig != "" {
-		return nil, hint.Errorf("--ceph NODE,NODE,NODE names the monitors", "%s has neither mon_host nor a section [mon.NAME]", file)
+		return nil, input.Errorf("--ceph NODE,NODE,NODE names the monitors", "%s has neither mon_host nor a section [mon.NAME]", file)
 	}
 
 	return whatif.PlaceMonitors(monitors, c.Hosts(), c.DeviceHost()), nil

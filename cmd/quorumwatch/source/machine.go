@@ -14,8 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/hint"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // Machine is the host on which a command runs.
@@ -58,16 +57,16 @@ func (m Machine) ReadCorosync(name string) (string, []byte, error) {
 	}
 
 	for _, n := range names {
-		text, err := userfile.ReadConf(n)
+		text, err := ReadConf(n)
 		switch {
-		case err == nil, errors.Is(err, userfile.ErrTooLarge):
+		case err == nil, errors.Is(err, ErrTooLarge):
 			return n, text, err
 		case name != "", !errors.Is(err, os.ErrNotExist):
-			return n, nil, hint.With(err, advice)
+			return n, nil, input.WithHint(err, advice)
 		}
 	}
 
-	return "", nil, hint.With(missing, advice)
+	return "", nil, input.WithHint(missing, advice)
 }
 
 // AskCorosync returns the status of this machine's Corosync.

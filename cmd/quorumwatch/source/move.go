@@ -7,8 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/base/hint"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/saved"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // firstSite is the name of the site from which nodes move if the cluster has no sites, as in check --peer.
@@ -60,9 +59,9 @@ func readSurveys(text string, c *whatif.Cluster) (surveys []whatif.Survey, err e
 		site, file = "", text
 	}
 
-	answer, err := saved.Read(file)
+	answer, err := ReadSavedCheck(file)
 	if err != nil && named && site == "" {
-		return nil, hint.Errorf("SITE=FILE needs a site that the cluster has, or that --move or --add-node names", "--measured: %v", err)
+		return nil, input.Errorf("SITE=FILE needs a site that the cluster has, or that --move or --add-node names", "--measured: %v", err)
 	}
 	if err != nil {
 		return nil, err
@@ -76,7 +75,7 @@ func readSurveys(text string, c *whatif.Cluster) (surveys []whatif.Survey, err e
 
 	for _, path := range answer.Paths {
 		if !isSite(path.Peer) {
-			return nil, hint.Errorf("name the site that it is at: --measured SITE="+file, "%s: its peer %q is not named after a site", file, path.Peer)
+			return nil, input.Errorf("name the site that it is at: --measured SITE="+file, "%s: its peer %q is not named after a site", file, path.Peer)
 		}
 		if slices.ContainsFunc(surveys, func(s whatif.Survey) bool { return s.Site == path.Peer }) {
 			continue

@@ -7,13 +7,12 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/pasted"
-	"github.com/quorumwatch/quorumwatch/internal/base/hint"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // readStatus reads the output of Corosync's tools from the file of --status.
 func (p *Plan) readStatus() (*pasted.Status, error) {
-	text, err := userfile.ReadOrStdin(p.Status, p.Stdin, userfile.MaxText)
+	text, err := ReadFileOrStdin(p.Status, p.Stdin, MaxText)
 	if err != nil {
 		return nil, err
 	}
@@ -27,7 +26,7 @@ func (p *Plan) readStatus() (*pasted.Status, error) {
 
 func (p *Plan) statusName() string {
 	if p.Status == "-" {
-		return userfile.Stdin
+		return Stdin
 	}
 	return p.Status
 }
@@ -81,7 +80,7 @@ func (p *Plan) clusterOfStatus(ctx context.Context, status *pasted.Status) (c wh
 	}
 
 	if reason := status.Mismatch(c.Conf); reason != "" {
-		return c, hint.With(fmt.Errorf("%s does not fit %s: %s", p.statusName(), c.Conf.File, reason),
+		return c, input.WithHint(fmt.Errorf("%s does not fit %s: %s", p.statusName(), c.Conf.File, reason),
 			"use the complete output and the corosync.conf of one cluster; the status alone gives an answer, too")
 	}
 	return c, nil

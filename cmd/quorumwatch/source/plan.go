@@ -17,7 +17,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
-	"github.com/quorumwatch/quorumwatch/internal/base/hint"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -128,7 +128,7 @@ func (p *Plan) Input(ctx context.Context) (whatif.Input, error) {
 	}
 	if watchdog != "" && watchdog != "proxmox" && watchdog != "none" {
 		if c.Watchdog, err = time.ParseDuration(watchdog); err != nil || c.Watchdog <= 0 {
-			return in, hint.Errorf("for SBD use its SBD_WATCHDOG_TIMEOUT: --watchdog 5s", "--watchdog %q is neither proxmox, none nor a duration", watchdog)
+			return in, input.Errorf("for SBD use its SBD_WATCHDOG_TIMEOUT: --watchdog 5s", "--watchdog %q is neither proxmox, none nor a duration", watchdog)
 		}
 	}
 	return in, nil
@@ -196,13 +196,13 @@ func (p *Plan) start(ctx context.Context, c whatif.Cluster) (whatif.Input, error
 		return in, fmt.Errorf("%s: %w", p.statusName(), err)
 
 	case errors.Is(err, present.ErrHung) && p.Agent != nil:
-		return in, hint.Errorf("restart it; --healthy assumes that everything works", "%s: %w", p.Agent, err)
+		return in, input.Errorf("restart it; --healthy assumes that everything works", "%s: %w", p.Agent, err)
 
 	case errors.Is(err, present.ErrAhead) && p.Agent != nil:
-		return in, hint.Errorf("check the clock of its node; --healthy assumes that everything works", "%s: %w", p.Agent, err)
+		return in, input.Errorf("check the clock of its node; --healthy assumes that everything works", "%s: %w", p.Agent, err)
 
 	case err != nil && p.Agent != nil:
-		return in, hint.Errorf("its Corosync does not answer, or it is of an older version; --healthy assumes that everything works",
+		return in, input.Errorf("its Corosync does not answer, or it is of an older version; --healthy assumes that everything works",
 			"%s: the agent does not know the present state of its cluster", p.Agent)
 
 	case in.Observer == "" && !p.Healthy && p.aboutThisNode() && c.Conf.File != whatif.Planned:
@@ -239,7 +239,7 @@ func (p *Plan) Cluster(ctx context.Context) (c whatif.Cluster, err error) {
 	case err != nil:
 		return c, err
 	case len(nodes) > 0 && p.Config != "":
-		return c, hint.Errorf("use --site a=NODE,NODE for the nodes of the configuration", "--config cannot be combined with node counts in --site")
+		return c, input.Errorf("use --site a=NODE,NODE for the nodes of the configuration", "--config cannot be combined with node counts in --site")
 	case len(nodes) > 0:
 		return whatif.NewCluster(nodes, sites, cmp.Or(p.Changes.Links, 1), p.Libknet)
 	}

@@ -9,12 +9,11 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/base/hint"
-	"github.com/quorumwatch/quorumwatch/internal/inputs/userfile"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -23,7 +22,7 @@ import (
 func CheckLibknet(version string) error {
 	var major, minor int
 	if n, _ := fmt.Sscanf(version, "%d.%d", &major, &minor); version != "" && n != 2 {
-		return hint.Errorf("use dpkg's version format: 1.28 or 1.28-pve1", "--libknet: invalid version %q", version)
+		return input.Errorf("use dpkg's version format: 1.28 or 1.28-pve1", "--libknet: invalid version %q", version)
 	}
 	return nil
 }
@@ -41,9 +40,9 @@ func ClusterOf(t *trace.Trace, file string, sites map[string]string, libknet str
 	}
 	switch {
 	case file != "":
-		c, err = ReadCluster(userfile.ReadConf, file, sites, libknet)
+		c, err = ReadCluster(ReadConf, file, sites, libknet)
 	case len(t.Config) == 0:
-		err = hint.With(errors.New("the record contains no corosync.conf"), "use --corosync-config /etc/pve/corosync.conf")
+		err = input.WithHint(errors.New("the record contains no corosync.conf"), "use --corosync-config /etc/pve/corosync.conf")
 	default:
 		c, err = whatif.ReadCluster("corosync.conf", t.Config, sites, libknet)
 	}
@@ -59,11 +58,11 @@ func ClusterOf(t *trace.Trace, file string, sites map[string]string, libknet str
 	return c, t, c.CheckSites(given)
 }
 
-// ReadCluster reads the cluster in a corosync.conf file. read is host.ReadFile on a node, where pmxcfs may hang, and userfile.ReadConf elsewhere.
+// ReadCluster reads the cluster in a corosync.conf file. read is host.ReadFile on a node, where pmxcfs may hang, and source.ReadConf elsewhere.
 func ReadCluster(read func(name string) ([]byte, error), file string, sites map[string]string, libknet string) (whatif.Cluster, error) {
 	text, err := read(file)
 	if err != nil {
-		return whatif.Cluster{}, userfile.Error(file, err)
+		return whatif.Cluster{}, FileError(file, err)
 	}
 	return whatif.ReadCluster(file, text, sites, libknet)
 }
@@ -79,7 +78,7 @@ type Record struct {
 func (rec Record) Measured(file string, sites map[string]string, healthy bool) (in whatif.Measured, status corosync.Status, err error) {
 	source, r, t := rec.Agent, rec.Reading.Report, rec.Trace
 	if len(t.Config) == 0 {
-		return in, status, hint.With(fmt.Errorf("%s: the agent has no valid corosync.conf", source), "the agent's log has the reason")
+		return in, status, input.WithHint(fmt.Errorf("%s: the agent has no valid corosync.conf", source), "the agent's log has the reason")
 	}
 	in = whatif.Measured{At: time.Now(), Source: "the agent at " + source.String(), Local: r.Node.ID, Pause: max(r.Host.Pause, r.Host.WorstPause).Duration()}
 	if in.Cluster, in.Trace, err = ClusterOf(t, file, sites, ""); err != nil {
@@ -95,9 +94,9 @@ func (rec Record) Measured(file string, sites map[string]string, healthy bool) (
 		Start(&in, present.Evidence{Healthy: healthy, Report: r, AgentNow: rec.Reading.At})
 	}
 	if bytes.Equal(in.Cluster.Text, t.Config) {
-		in.Fault = story.Curable(r)
-		if story.Tolerates(r) {
-			in.Tolerated = story.FaultTexts(story.Tolerated(r))
+		in.Fault = view.Curable(r)
+		if view.Tolerates(r) {
+			in.Tolerated = view.FaultTexts(view.Tolerated(r))
 		}
 	}
 	for i := range r.Paths {

@@ -9,13 +9,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 )
 
 // drawMap writes a row for each site, with its faults below it, and then one for each line between two places.
 // Sites that are all fine, and count the same votes, share a row.
-func (x *screen) drawMap(m *situation.Map, e extent) {
-	if m.Unanimous() && !slices.ContainsFunc(m.Sites, func(s situation.Site) bool { return len(s.Faults()) > 0 }) {
+func (x *screen) drawMap(m *view.Map, e extent) {
+	if m.Unanimous() && !slices.ContainsFunc(m.Sites, func(s view.MapSite) bool { return len(s.Faults()) > 0 }) {
 		x.allSites(m, e)
 		x.lines(m, e)
 
@@ -41,7 +40,7 @@ func (x *screen) drawMap(m *situation.Map, e extent) {
 }
 
 // allSites writes the votes that all sites count, and then their nodes.
-func (x *screen) allSites(m *situation.Map, e extent) {
+func (x *screen) allSites(m *view.Map, e extent) {
 	x.site(&m.Sites[0], "each site", e)
 	if !e.fineSites {
 		return
@@ -59,7 +58,7 @@ func (x *screen) allSites(m *situation.Map, e extent) {
 }
 
 // nodeList returns the names of a site's nodes, or their number if they need too much room.
-func (x *screen) nodeList(site *situation.Site) string {
+func (x *screen) nodeList(site *view.MapSite) string {
 	var names []string
 	for _, n := range site.Nodes {
 		if n.Name != site.Title {
@@ -77,7 +76,7 @@ func (x *screen) nodeList(site *situation.Site) string {
 }
 
 // site writes the votes of a site after a label, and the faults within it.
-func (x *screen) site(site *situation.Site, label string, e extent) {
+func (x *screen) site(site *view.MapSite, label string, e extent) {
 	b := site.Ballot
 	mark := alarming(b.Mark)
 
@@ -104,7 +103,7 @@ func (x *screen) site(site *situation.Site, label string, e extent) {
 }
 
 // votes draws a ballot of a few votes.
-func votes(b situation.Ballot) string {
+func votes(b view.Ballot) string {
 	const most = 9
 
 	possible := 0 <= b.Votes && b.Votes <= b.Expected
@@ -121,10 +120,10 @@ func votes(b situation.Ballot) string {
 }
 
 // lines writes the lines between the places. The links within an only site count as one.
-func (x *screen) lines(m *situation.Map, e extent) {
+func (x *screen) lines(m *view.Map, e extent) {
 	type row struct {
 		name  string
-		wires []situation.Wire
+		wires []view.Wire
 	}
 
 	var rows []row
@@ -163,7 +162,7 @@ func (x *screen) lines(m *situation.Map, e extent) {
 }
 
 // wires writes wires after a label, side by side as far as they fit.
-func (x *screen) wires(mark view.Mark, label string, wires []situation.Wire) {
+func (x *screen) wires(mark view.Mark, label string, wires []view.Wire) {
 	const cellWidth = 28
 
 	text := ""
@@ -188,7 +187,7 @@ func (x *screen) wires(mark view.Mark, label string, wires []situation.Wire) {
 }
 
 // strokes draws a wire from its first place on the left to its second.
-func strokes(w situation.Wire) string {
+func strokes(w view.Wire) string {
 	stroke := "─"
 	switch {
 	case w.Mark == view.Unknown:
@@ -211,9 +210,9 @@ func strokes(w situation.Wire) string {
 }
 
 // worstOf returns the worst mark of some wires.
-func worstOf(wires []situation.Wire) view.Mark {
+func worstOf(wires []view.Wire) view.Mark {
 	for _, mark := range []view.Mark{view.Critical, view.Warning, view.Unknown} {
-		if slices.ContainsFunc(wires, func(w situation.Wire) bool { return w.Mark == mark }) {
+		if slices.ContainsFunc(wires, func(w view.Wire) bool { return w.Mark == mark }) {
 			return mark
 		}
 	}

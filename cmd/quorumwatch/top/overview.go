@@ -11,7 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
 )
 
 // all is a limit that is never reached.
@@ -21,8 +20,8 @@ const all = math.MaxInt
 type firstPage struct {
 	report *checker.Report
 	view   *view.View
-	places *situation.Map // is nil for hosts without Corosync
-	cut    *situation.Cut
+	places *view.Map // is nil for hosts without Corosync
+	cut    *view.Timeline
 	paths  []view.Path
 }
 
@@ -43,9 +42,9 @@ type extent struct {
 // overview is the first page. It has the order of the web page: the map, the timeline of a cut, the next failures, the
 // incidents, the margin and the paths. It shortens them until all fit into room lines.
 func (x *screen) overview(r *checker.Report, v *view.View, room int) {
-	p := firstPage{report: r, view: v, cut: situation.NewCut(r), paths: x.ownPaths(r)}
+	p := firstPage{report: r, view: v, cut: view.NewTimeline(r), paths: x.ownPaths(r)}
 	if r.Clustered() {
-		p.places = situation.NewMap(r)
+		p.places = view.NewMap(r)
 	}
 
 	e := extent{
@@ -159,7 +158,7 @@ func (x *screen) drawFirstPage(p *firstPage, e extent) {
 }
 
 // timeline writes what is observed, predicted and unknown about a cut. The map has who is observed to have quorum.
-func (x *screen) timeline(c *situation.Cut, e extent) {
+func (x *screen) timeline(c *view.Timeline, e extent) {
 	const whenWidth = 14
 
 	if e.details {
@@ -264,7 +263,7 @@ func (x *screen) trouble(now time.Time, t *view.Trouble, advised bool, e extent)
 
 // margin writes the lowest margins in one line, with a bar for the last minute.
 func (x *screen) margin(r *checker.Report) {
-	margins := situation.Margins(r)
+	margins := view.Margins(r)
 	if len(margins) == 0 {
 		x.add(view.Unknown, "  ? Margin  unknown")
 
@@ -273,7 +272,7 @@ func (x *screen) margin(r *checker.Report) {
 
 	figures := fmt.Sprintf("%s now; lowest: %s last min, %s last 10 min", margins[0].Text, margins[1].Text, margins[2].Text)
 
-	mark := alarming(situation.MarkOfMargin(r.Margin.Minute))
+	mark := alarming(view.MarkOfMargin(r.Margin.Minute))
 	x.add(mark, "  %s Margin  %s  %s", pad(mark.Sign(), 1), bar(r.Margin.Minute), figures)
 }
 

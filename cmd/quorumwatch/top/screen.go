@@ -13,7 +13,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/age"
 )
 
 // screen is the content of the terminal, and the state that keys change.
@@ -142,7 +141,7 @@ func (x *screen) frame(now time.Time, columns, lines int) []line {
 		return x.body
 	}
 	v := view.New(r)
-	x.head(r, &v, age.Of(r, now))
+	x.head(r, &v, checker.AgeOf(r, now))
 	head := x.body
 	x.body = nil
 	room := max(lines-len(head)-1, 1)
@@ -243,7 +242,7 @@ func (x *screen) matches(text string) bool {
 
 // head writes the head of each page: the reporting node, the time and the answer. An outdated answer has its age,
 // and loses its colour.
-func (x *screen) head(r *checker.Report, v *view.View, old age.Age) {
+func (x *screen) head(r *checker.Report, v *view.View, old checker.Age) {
 	name := r.Cluster.Name + ", "
 	if !r.Clustered() || r.Cluster.Name == "" {
 		name = ""

@@ -184,7 +184,7 @@ func TestPlanted(t *testing.T) {
 		"cmd/quorumwatch/agent imports corosync/lab;":           plant("cmd/quorumwatch/agent", module+"/corosync/lab"),
 		"cmd/quorumwatch/host imports cmd/quorumwatch/agent;":   plant("cmd/quorumwatch/host", module+"/cmd/quorumwatch/agent"),
 		"cmd/quorumwatch imports internal/testing/tier;":        plant("cmd/quorumwatch", module+"/internal/testing/tier"),
-		"internal/base/table imports checker;":                  plant("internal/base/table", module+"/checker"),
+		"internal/format imports checker;":                      plant("internal/format", module+"/checker"),
 		"internal/util: not in the table":                       plant("internal/util"),
 		"util: not in the table":                                plant("util"),
 		"checker imports github.com/rs/zerolog/log;":            plant("checker", "github.com/rs/zerolog/log"),

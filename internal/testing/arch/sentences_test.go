@@ -33,7 +33,7 @@ var marks = []string{`"."`, `" "`, "\" `\""}
 var (
 	agentSide = []string{
 		"checker", "checker/incident", "checker/view", "checker/view/share", "checker/view/page", "checker/view/metrics", "checker/history",
-		"internal/reports/situation", "internal/reports/story", "internal/base/urgency", "cmd/quorumwatch",
+		"checker/view", "checker/view", "checker/incident", "cmd/quorumwatch",
 	}
 	agentSideTrees = []string{"alerts", "internal/ui", "cmd/quorumwatch/archive"}
 )

@@ -132,7 +132,7 @@ func allowedLibraries() map[string][]string {
 			"corosync/ctl", "corosync/lab", "checker/preflight/rehearse",
 			"alerts/alertstest", "internal/testing/browser", "internal/testing/runner", "internal/testing/storetest",
 		},
-		"golang.org/x/sys/unix": {"internal/base/kernelclock", "probe/nic/netdev", "probe/tcpprobe/handshake", "probe/nic/kernel", "probe/udp", "corosync/lab", "corosync/lab/*"},
+		"golang.org/x/sys/unix": {"probe/nic/kernel", "probe/nic/netdev", "probe/tcpprobe/handshake", "probe/nic/kernel", "probe/udp", "corosync/lab", "corosync/lab/*"},
 		"golang.org/x/crypto":   {"cmd/quorumwatch/hub/store"},
 		"golang.org/x/net":      {"probe/echo", "probe/udp", "alerts/*", "cmd/quorumwatch/agent"},
 		"golang.org/x/oauth2":   {"cmd/quorumwatch/hub"},

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/quorumwatch/quorumwatch/internal/reports/questions"
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
 )
 
 // TestEveryQuestionIsCarriedOut checks that no question of the table escapes the comparison with the daemons.
@@ -13,14 +13,14 @@ func TestEveryQuestionIsCarriedOut(t *testing.T) {
 	p := &player{Scenario: Scenario{Cluster: c}}
 
 	// TestRealPreflight stops sites; a generated scenario may not know its sites yet.
-	done := map[string]bool{questions.KindOf(c.SiteWork(SiteName(0)).Question).Name: true}
+	done := map[string]bool{preflight.KindOf(c.SiteWork(SiteName(0)).Question).Name: true}
 
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 200 {
-		done[questions.KindOf(p.drawWork(random, c.all()).Question).Name] = true
+		done[preflight.KindOf(p.drawWork(random, c.all()).Question).Name] = true
 	}
 
-	for _, kind := range questions.Kinds() {
+	for _, kind := range preflight.Kinds() {
 		if !kind.Migration && !done[kind.Name] {
 			t.Errorf("drawWork never asks %q", kind.Name)
 		}

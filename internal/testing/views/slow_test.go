@@ -12,13 +12,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/reports/situation"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 )
 
 const (
@@ -68,7 +67,7 @@ func TestToleratedFault(t *testing.T) {
 	}
 
 	for name, shown := range map[string]string{
-		"page": frontPage(r), "banner": story.NewLine(r, r.At).Text, "plug-in": nagios.String(), "text": content.String(),
+		"page": frontPage(r), "banner": view.NewBanner(r, r.At).Text, "plug-in": nagios.String(), "text": content.String(),
 	} {
 		shown = strings.Join(strings.Fields(shown), " ")
 		for _, want := range []string{"Safe. The network of " + node.Name + " " + lossText, repairText, "has not ended"} {
@@ -78,7 +77,7 @@ func TestToleratedFault(t *testing.T) {
 		}
 	}
 
-	faults := situation.NewMap(r).Sites[0].Faults()
+	faults := view.NewMap(r).Sites[0].Faults()
 	if want := "link 0 at " + node.Name + " loses 1.5 %"; len(faults) != 1 || faults[0].Text != want {
 		t.Errorf("the map has %+v, want %q", faults, want)
 	}
@@ -96,7 +95,7 @@ func TestFaultTooNewToTell(t *testing.T) {
 	if page := frontPage(r); !strings.Contains(page, lossText) || strings.Contains(page, repairText) {
 		t.Error("the page must name the fault, and ask for nothing")
 	}
-	if line := story.NewLine(r, r.At); !line.Safe || strings.Contains(line.Text, lossText) {
+	if line := view.NewBanner(r, r.At); !line.Safe || strings.Contains(line.Text, lossText) {
 		t.Errorf("the banner is %+v", line)
 	}
 }

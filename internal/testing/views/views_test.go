@@ -21,14 +21,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
-	"github.com/quorumwatch/quorumwatch/internal/reports/story"
 	"github.com/quorumwatch/quorumwatch/internal/testing/caps"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
-	"github.com/quorumwatch/quorumwatch/internal/ui/overview"
 )
 
 const (
@@ -121,14 +120,14 @@ func showInTerminal(t *testing.T, name string, r *checker.Report) {
 	look(t, name+": text", func() error { return text.Text(io.Discard, r) })
 
 	look(t, name+": one line", func() error {
-		story.NewLine(r, r.At)
-		overview.Instruction(r)
+		view.NewBanner(r, r.At)
+		text.Instruction(r)
 		if _, err := text.Status(io.Discard, r, r.At, false); err != nil {
 			return err
 		}
 
-		clusters := []overview.Cluster{{Replies: []overview.Reply{{Report: r, At: r.At}}}}
-		return overview.New(clusters, r.At).WriteText(io.Discard, 100, true)
+		clusters := []text.ClusterReplies{{Replies: []text.Reply{{Report: r, At: r.At}}}}
+		return text.NewOverview(clusters, r.At).WriteText(io.Discard, 100, true)
 	})
 
 	look(t, name+": top", func() error {

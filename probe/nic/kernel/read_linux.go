@@ -7,7 +7,6 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/quorumwatch/quorumwatch/internal/base/kernelclock"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/probe/nic/netdev"
 	"github.com/quorumwatch/quorumwatch/probe/route"
@@ -42,11 +41,4 @@ func Route(from, to netip.Addr) (route.Route, error) {
 	out.Gateway, _ = netip.AddrFromSlice(routes[0].Gw) // invalid without a gateway
 	out.Gateway = out.Gateway.Unmap()
 	return out, nil
-}
-
-// ClockUnsynchronized reports whether the kernel considers its clock unsynchronized (adjtimex(2), STA_UNSYNC). It
-// also returns false if the kernel cannot be asked, so false does not mean that the clock is synchronized.
-func ClockUnsynchronized() bool {
-	unsynchronized, _ := kernelclock.Unsynchronized()
-	return unsynchronized
 }

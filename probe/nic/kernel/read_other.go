@@ -22,6 +22,3 @@ func Read(map[netip.Addr]int) ([]nic.Interface, error) { return nil, nil }
 
 // Route is only implemented on Linux.
 func Route(_, _ netip.Addr) (route.Route, error) { return route.Route{}, errors.ErrUnsupported }
-
-// ClockUnsynchronized is only implemented on Linux. It returns false elsewhere.
-func ClockUnsynchronized() bool { return false }

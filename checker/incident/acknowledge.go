@@ -1,0 +1,54 @@
+package incident
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
+)
+
+// CanWait reports whether an incident can be acknowledged. A lost quorum, a forced one and a countdown cannot.
+func CanWait(i *Incident) bool {
+	countsDown := slices.ContainsFunc(i.Resets, func(r Reset) bool { return r.Running() })
+
+	return i.Traits().Muting != MutedNever && !i.NoQuorum && !i.Forced() && !countsDown
+}
+
+// Extent returns how bad an incident is.
+func Extent(i *Incident) mesh.AckExtent {
+	return mesh.AckExtent{
+		Level: max(ExtentOf(i.Severity).Level, uint8(i.Verdict.Level)),
+		Harm:  uint8(min(len(i.Alarm.Starts)+len(i.Lost)+len(i.Resets), 255)),
+		Scope: scope(i),
+	}
+}
+
+// scope names the nodes, ports and guests that have the fault of an incident. It is never nil.
+func scope(i *Incident) []string {
+	names := append([]string{}, i.Parts...)
+	for _, node := range i.Place.Side {
+		names = append(names, fmt.Sprint("node ", node))
+	}
+
+	// The place of a dead link can be a whole site. Light loss shows its ends only one by one, so these say nothing.
+	if i.Cause == Cut {
+		for _, node := range i.Ends {
+			names = append(names, fmt.Sprint("end ", node))
+		}
+	}
+
+	return names
+}
+
+// ExtentOf returns how bad a fault is that only has a severity.
+func ExtentOf(s Severity) mesh.AckExtent {
+	switch s {
+	case Critical:
+		return mesh.AckExtent{Level: uint8(policy.Urgent)}
+	case Warning:
+		return mesh.AckExtent{Level: uint8(policy.NoSpare)}
+	}
+
+	return mesh.AckExtent{}
+}

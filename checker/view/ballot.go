@@ -1,0 +1,132 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+)
+
+// Ballot is the votes that the nodes of a site count.
+type Ballot struct {
+	Votes, Needed, Expected int // are zero if nothing is known
+
+	Basis   checker.Basis
+	Mark    Mark
+	Verdict string // "Has quorum", "Should have no quorum"
+}
+
+// Count returns the votes in words, or "" if they are unknown.
+func (b Ballot) Count() string {
+	if b.Expected == 0 {
+		return ""
+	}
+
+	return fmt.Sprintf("%d of %d votes, needs %d", b.Votes, b.Expected, b.Needed)
+}
+
+// Unanimous reports whether there are several sites, and all are known to have quorum with the same votes.
+func (m *Map) Unanimous() bool {
+	differs := func(s MapSite) bool {
+		return s.Ballot != m.Sites[0].Ballot || s.Ballot.Mark != Fine || s.Ballot.Basis != checker.BasisObserved || s.Unheard != ""
+	}
+
+	return len(m.Sites) > 1 && !slices.ContainsFunc(m.Sites, differs)
+}
+
+// ballotOf returns the votes of a site. If a cut runs through the site, they are those of the reporting node, or else of
+// the site's largest part.
+func ballotOf(r *checker.Report, site *MapSite) Ballot {
+	if o := r.Outcome; o != nil {
+		if p := partitionOf(o, site); p != nil {
+			return ballotInCut(r, p)
+		}
+	}
+
+	q := &r.Quorum
+	unknown := Ballot{Basis: checker.BasisUnknown, Mark: Unknown, Verdict: "Quorum unknown"}
+	members := slices.DeleteFunc(slices.Clone(site.Nodes), func(n MapNode) bool { return n.Member != checker.Yes })
+	if !q.Known || len(members) == 0 || r.Corosync.Forming {
+		return unknown
+	}
+
+	b := Ballot{Votes: q.Total, Needed: q.Needed, Expected: max(q.Expected, q.Total), Basis: checker.BasisObserved}
+	quorate := q.Quorate
+
+	// Members count the same nodes, but each has the vote of the device or not.
+	if r.Device != nil && !site.Local {
+		votes := func(vote checker.Tri) int {
+			return count(members, func(n MapNode) bool { return r.Device.Node(n.ID).Vote == vote })
+		}
+
+		b.Votes = memberVotes(r)
+		switch {
+		case votes(checker.No) > 0:
+		case votes(checker.Yes) > 0:
+			b.Votes += r.Device.Votes
+		case b.Votes < b.Needed:
+			return unknown
+		}
+		quorate = b.Votes >= b.Needed && !q.WaitingForAll
+	}
+
+	b.Mark, b.Verdict = Fine, "Has quorum"
+	if !quorate {
+		b.Mark, b.Verdict = Critical, "Has no quorum"
+	}
+
+	return b
+}
+
+// memberVotes returns the votes of the members, without that of the device.
+func memberVotes(r *checker.Report) (votes int) {
+	for _, n := range r.Cluster.Nodes {
+		if n.Member == checker.Yes {
+			votes += n.Votes
+		}
+	}
+
+	return votes
+}
+
+// partitionOf returns the partition that stands for a site, or nil if none has a node of it.
+func partitionOf(o *checker.Outcome, site *MapSite) (found *checker.Partition) {
+	most := 0
+	for i := range o.Partitions {
+		p := &o.Partitions[i]
+		if p.Local && site.Local {
+			return p
+		}
+
+		inside := func(n MapNode) bool { return slices.Contains(p.Nodes, n.NodeRef) }
+		if n := count(site.Nodes, inside); n > most {
+			found, most = p, n
+		}
+	}
+
+	return found
+}
+
+func ballotInCut(r *checker.Report, p *checker.Partition) Ballot {
+	b := Ballot{Votes: p.Votes, Needed: p.Needed, Expected: max(r.Quorum.Expected, p.Votes), Basis: p.Basis, Mark: markOfPartition(p)}
+
+	// The subject is the site, however many nodes it has.
+	one := *p
+	one.Nodes = make([]checker.NodeRef, 1)
+	verdict := Sentence(r.Outcome.Verb(one))
+	b.Verdict = verdict[:len(verdict)-1]
+
+	return b
+}
+
+// markOfPartition grades the quorum of a partition.
+func markOfPartition(p *checker.Partition) Mark {
+	switch {
+	case p.Basis == checker.BasisUnknown:
+		return Unknown
+	case p.Quorate:
+		return Fine
+	}
+
+	return Critical
+}

@@ -1,0 +1,70 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker/lint"
+)
+
+// lacks has the rules of lint about a vote or a link that the cluster lacks. No other fix helps as much.
+var lacks = []string{lint.CodeTwoNodes, lint.CodeEvenSplit, lint.CodeSiteDecides, lint.CodeSingleLink}
+
+// benefits has the rules whose fixes help most, the best first: those, links that fail together, known defects and timers,
+// and last traffic that disturbs Corosync.
+var benefits = slices.Concat(lacks, []string{
+	lint.CodeLinksOnePort, lint.CodeLinksOneNetwork, lint.CodeDeviceInside, lint.CodeDeviceNear,
+	lint.CodeCorosyncVersion, lint.CodeFenceBudget, lint.CodeFailoverLate, lint.CodeTokenShort, lint.CodeBondLACPSlow,
+	lint.CodeSharedWithMigration, lint.CodeSharedWithGuests,
+})
+
+// ByBenefit sorts findings. Weak points of the cluster come first, by how much their fixes help.
+func ByBenefit(hints []Problem) []Problem {
+	rank := func(p Problem) int {
+		if p.Incident != nil { // A noted fault is news, so it comes first.
+			return -1
+		}
+
+		switch k := slices.Index(benefits, p.Findings[0].Code); {
+		case k >= 0:
+			return k
+		case isWeakPoint(p):
+			return len(benefits)
+		}
+
+		return len(benefits) + 1
+	}
+
+	return slices.SortedStableFunc(slices.Values(hints), func(a, b Problem) int { return cmp.Compare(rank(a), rank(b)) })
+}
+
+// BestImprovement returns the weak point whose fix helps most, or nil. After what the cluster lacks, serious ones come first.
+func BestImprovement(now, later []Problem) *Problem {
+	weak := slices.DeleteFunc(slices.Concat(ByBenefit(findingsOf(now)), ByBenefit(later)), func(p Problem) bool {
+		return !isWeakPoint(p) || p.Findings[0].Acknowledged != ""
+	})
+	if len(weak) == 0 {
+		return nil
+	}
+
+	lacking := slices.IndexFunc(weak, func(p Problem) bool { return slices.Contains(lacks, p.Findings[0].Code) })
+
+	return &weak[max(lacking, 0)]
+}
+
+// findingsOf returns the problems that are no incidents.
+func findingsOf(problems []Problem) []Problem {
+	return slices.DeleteFunc(slices.Clone(problems), func(p Problem) bool { return p.Incident != nil })
+}
+
+// isWeakPoint reports whether a problem is about the cluster's setup, and no event.
+func isWeakPoint(p Problem) bool { return p.Incident == nil && lintCodes[p.Findings[0].Code] }
+
+var lintCodes = func() map[string]bool {
+	codes := map[string]bool{}
+	for _, rule := range lint.Rules() {
+		codes[rule.Code] = true
+	}
+
+	return codes
+}()

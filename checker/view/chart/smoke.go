@@ -1,0 +1,213 @@
+package chart
+
+import (
+	"fmt"
+	"html"
+	"html/template"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file draws the history of a path in the manner of SmokePing: the median round trip, coloured by loss, in the grey
+// smoke of its spread. It is pure. The style sheet is checker/view/page/smoke.css, and the template "smoke" shows a Chart.
+
+// Smoke is the history of one path.
+type Smoke struct {
+	Title    string
+	From, To time.Time
+	End      string // is the label of To
+	Step     time.Duration
+	Points   []history.Point // Each covers a Step. The oldest is first.
+
+	TokenLosses []time.Time
+	Changes     []time.Time // of corosync.conf
+}
+
+// Geometry: a label and the marks, the round trips, a label, the loss, and the times.
+const (
+	marksBase   = 34
+	tripsTop    = 40
+	tripsHeight = 64
+	lossTop     = tripsTop + tripsHeight + 22
+	lossHeight  = 44
+	bottom      = lossTop + lossHeight
+)
+
+// A SmokeGrade is a range of loss with one colour.
+type SmokeGrade struct {
+	Class, Text string
+	upTo        float64
+}
+
+var grades = []SmokeGrade{
+	{"none", "no loss", 0},
+	{"light", "up to 0.3 %", 0.003},
+	{"some", "up to 3 %", 0.03},
+	{"heavy", "more", 1},
+}
+
+// Grades returns the legend.
+func (Smoke) Grades() []SmokeGrade { return grades }
+
+func classOf(loss float64) string {
+	return grades[slices.IndexFunc(grades, func(g SmokeGrade) bool { return loss <= g.upTo })].Class
+}
+
+// packetsPerProbe returns 2, because a probe and its answer are two packets. If only one direction loses some, it returns 1:
+// the figure of an incident leaves the sound direction out, too.
+func (c Smoke) packetsPerProbe() float64 {
+	var forward, backward uint64
+	for k := range c.Points {
+		forward += c.Points[k].LostForward
+		backward += c.Points[k].LostBackward
+	}
+
+	if max(forward, backward) > 10*max(min(forward, backward), 1) {
+		return 1
+	}
+
+	return 2
+}
+
+// losses returns the share of the packets that each point has lost.
+func (c Smoke) losses() []float64 {
+	perProbe := c.packetsPerProbe()
+
+	all := make([]float64, len(c.Points))
+	for k := range c.Points {
+		p := &c.Points[k]
+		if all[k] = float64(p.Lost) / (perProbe * float64(max(p.Sent, 1))); p.Lost > 0 && p.Lost >= p.Sent {
+			all[k] = 1
+		}
+	}
+
+	return all
+}
+
+// SVG draws the chart.
+func (c Smoke) SVG() template.HTML {
+	losses := c.losses()
+	mostLost := slices.Max(append([]float64{0}, losses...))
+
+	var slowest format.Seconds
+	for k := range c.Points {
+		slowest = max(slowest, slowTrip(&c.Points[k]))
+	}
+	trips, loss := "Round trip, up to "+format.Time(slowest.Duration()), "Loss, up to "+format.Loss(mostLost)
+	switch {
+	case len(c.Points) == 0:
+		trips, loss = "Round trip: not recorded", "Loss: not recorded"
+	case mostLost == 0:
+		loss = "Loss: none"
+	}
+
+	var b strings.Builder
+	fmt.Fprintf(&b, `<svg class="timeline" width="100%%" height="%d" role="img" aria-label="%s">`,
+		bottom+22, html.EscapeString(c.Title+". "+trips+". "+loss))
+	fmt.Fprintf(&b, `<text y="14">%s</text><text y="%d">%s</text>`, trips, lossTop-6, loss)
+
+	c.panel(&b, tripsTop, tripsHeight, c.trips(slowest, losses))
+	c.panel(&b, lossTop, lossHeight, c.bars(mostLost, losses))
+	c.marks(&b)
+	c.times(&b)
+	b.WriteString(`</svg>`)
+
+	return template.HTML(b.String())
+}
+
+// panel writes shapes whose units are steps from left to right, and percent from top to bottom.
+func (c Smoke) panel(b *strings.Builder, top, height int, shapes string) {
+	columns := c.column(c.To)
+	fmt.Fprintf(b, `<svg y="%d" width="100%%" height="%d" viewBox="0 0 %d 100" preserveAspectRatio="none">`, top, height, columns)
+	fmt.Fprintf(b, `<rect class="well" width="%d" height="100"/>%s</svg>`, columns, shapes)
+}
+
+func (c Smoke) column(at time.Time) int { return int(at.Sub(c.From) / c.Step) }
+
+// slowTrip returns the top of a point's smoke. Answers that were held up and arrive at once are missing in its quantiles,
+// but their wait is a gap without loss.
+func slowTrip(p *history.Point) format.Seconds {
+	if p.Lost > 0 {
+		return p.P99
+	}
+
+	return max(p.P99, p.WorstGap)
+}
+
+// trips returns the smoke and the medians.
+func (c Smoke) trips(slowest format.Seconds, losses []float64) string {
+	y := func(trip format.Seconds) float64 { return 96 - 76*float64(min(trip, slowest))/float64(max(slowest, 1)) }
+
+	var smoke, medians strings.Builder
+	for k := range c.Points {
+		if p := &c.Points[k]; p.Median > 0 {
+			fmt.Fprintf(&smoke, "M%d %.1fh1V%.1fh-1z", c.column(p.At), y(slowTrip(p)), y(p.Least))
+			fmt.Fprintf(&medians, `<path class="median %s" d="M%d %.1fh1"/>`, classOf(losses[k]), c.column(p.At), y(p.Median))
+		}
+	}
+
+	return `<path class="spread" d="` + smoke.String() + `"/>` + medians.String()
+}
+
+// bars returns a bar for each loss.
+func (c Smoke) bars(mostLost float64, losses []float64) string {
+	const leastHeight = 4
+
+	var b strings.Builder
+	for k, loss := range losses {
+		if p := &c.Points[k]; loss > 0 {
+			fmt.Fprintf(&b, `<path class="%s" d="M%d 100h1v-%.1fh-1z"><title>%s: %s lost</title></path>`, classOf(loss), c.column(p.At),
+				max(100*loss/mostLost, leastHeight), p.At.In(c.To.Location()).Format("2 Jan 15:04:05"), format.Loss(loss))
+		}
+	}
+
+	return b.String()
+}
+
+// x returns the position of an instant in percent.
+func (c Smoke) x(at time.Time) float64 { return 100 * format.Ratio(at.Sub(c.From), c.To.Sub(c.From)) }
+
+// marks writes the lost tokens and the changes.
+func (c Smoke) marks(b *strings.Builder) {
+	const sign = `<text class="%s" x="%.1f%%" y="%d" text-anchor="middle">%s</text>`
+
+	for _, at := range c.TokenLosses {
+		fmt.Fprintf(b, sign, "lost", c.x(at), marksBase, "✕")
+	}
+	for _, at := range c.Changes {
+		fmt.Fprintf(b, `<line class="limit" x1="%.1f%%" x2="%.1f%%" y1="%d" y2="%d"/>`, c.x(at), c.x(at), tripsTop, bottom)
+		fmt.Fprintf(b, sign, "changed", c.x(at), marksBase, "◆")
+	}
+}
+
+// times writes the axis.
+func (c Smoke) times(b *strings.Builder) {
+	const most, label = 5, `<text x="%.1f%%" y="%d" text-anchor="%s">%s</text>`
+
+	for _, tick := range Ticks(c.From, c.To, most) {
+		if tick.Share > 1.0/15 && tick.Share < 5.0/6 { // The label of the end needs the last sixth.
+			fmt.Fprintf(b, label, c.x(tick.At), bottom+16, "middle", tick.Text)
+		}
+	}
+	fmt.Fprintf(b, label, 100.0, bottom+16, "end", html.EscapeString(c.End))
+}
+
+// MarkTokens adds the lost tokens from the points of the ring, which have the Step of the chart.
+func (c *Smoke) MarkTokens(ring []history.Point) {
+	for k := range ring {
+		if ring[k].TokenLosses > 0 {
+			c.TokenLosses = append(c.TokenLosses, ring[k].At.Add(c.Step/2))
+		}
+	}
+}
+
+// MarkChange adds a change of corosync.conf, if it lies within the chart.
+func (c *Smoke) MarkChange(at time.Time) {
+	if at.After(c.From) && at.Before(c.To) {
+		c.Changes = append(c.Changes, at)
+	}
+}

@@ -1,0 +1,114 @@
+package chart
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+var begin = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+// measured returns the chart of a path that loses packets at random. The shares are those of each direction at a point.
+func measured(random *rand.Rand, points int, loss func(point int) (forward, backward float64)) Smoke {
+	c := Smoke{From: begin, To: begin.Add(time.Duration(points) * history.Step), Step: history.Step}
+
+	for k := range points {
+		trip := format.Seconds(time.Millisecond)
+		p := history.Point{At: begin.Add(time.Duration(k) * c.Step), Sent: 300, Least: trip, Median: trip, P99: trip}
+		forward, backward := loss(k)
+		for range p.Sent {
+			if random.Float64() < forward {
+				p.LostForward++
+			} else if random.Float64() < backward {
+				p.LostBackward++
+			}
+		}
+		p.Lost = p.LostForward + p.LostBackward
+		c.Points = append(c.Points, p)
+	}
+
+	return c
+}
+
+func TestLossTrend(t *testing.T) {
+	for name, c := range map[string]struct {
+		points      int
+		first, last float64 // The last third has the second loss.
+		want        Trend
+	}{
+		"steady":    {60, 0.01, 0.01, Steady},
+		"triples":   {60, 0.01, 0.03, Grows},
+		"ends":      {60, 0.01, 0, Falls},
+		"too short": {4, 0.05, 0.05, Unknown},
+		"too rare":  {12, 0.0005, 0.0005, Unknown},
+	} {
+		const runs = 100
+
+		random, right := rand.New(rand.NewPCG(1, 2)), 0
+		for range runs {
+			chart := measured(random, c.points, func(k int) (float64, float64) {
+				if 3*k < 2*c.points {
+					return c.first, c.first
+				}
+				return c.last, c.last
+			})
+			if chart.LossTrend(begin) == c.want {
+				right++
+			}
+		}
+		if right < runs-2 {
+			t.Errorf("%s: %q in %d of %d runs", name, c.want, right, runs)
+		}
+	}
+}
+
+func TestDelayTrend(t *testing.T) {
+	c := measured(rand.New(rand.NewPCG(1, 2)), 9, func(int) (float64, float64) { return 0, 0 })
+
+	c.Points[8].P99 *= 50
+	if got := c.DelayTrend(begin); got != Steady {
+		t.Errorf("one slow point: %q", got)
+	}
+	c.Points[7].P99 *= 50
+	if got := c.DelayTrend(begin); got != Grows {
+		t.Errorf("two slow points of the last three: %q", got)
+	}
+}
+
+// The chart counts packets as the headline does: those of the directions that lose some.
+func TestLossIsThatOfPackets(t *testing.T) {
+	for _, backward := range []float64{0, 0.02} {
+		c := measured(rand.New(rand.NewPCG(1, 2)), 100, func(int) (float64, float64) { return 0.02, backward })
+
+		mean := 0.0
+		for _, loss := range c.losses() {
+			mean += loss / 100
+		}
+		if mean < 0.017 || mean > 0.023 {
+			t.Errorf("2 %% there and %v back: %v", backward, mean)
+		}
+	}
+}
+
+func TestUnknownIsNotNone(t *testing.T) {
+	c := Smoke{Title: "<a1>", From: begin, To: begin.Add(time.Minute), Step: history.Step}
+	if svg := string(c.SVG()); !strings.Contains(svg, "Loss: not recorded") || strings.Contains(svg, "<a1>") {
+		t.Error(svg)
+	}
+}
+
+// TestHeldAnswers: a gap without loss is a wait, and shows in the smoke. One that lost probes have made does not.
+func TestHeldAnswers(t *testing.T) {
+	for lost, want := range []string{"Round trip, up to 2.50 s", "Round trip, up to 1.0 ms"} {
+		c := measured(rand.New(rand.NewPCG(1, 1)), 4, func(int) (float64, float64) { return 0, 0 })
+		c.Points[2].WorstGap, c.Points[2].Lost = format.Seconds(2500*time.Millisecond), uint64(lost)
+
+		if svg := string(c.SVG()); !strings.Contains(svg, want) {
+			t.Errorf("with %d lost probes the chart lacks %q:\n%s", lost, want, svg)
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package view
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// A slow fault shows on each of its paths only now and then, and one that Corosync tolerates fails no link. So the map takes
+// its place and its figure from its incident, as the headline does.
+
+// readSlowFaults marks all paths of the slow faults as failing.
+func (s *linkStates) readSlowFaults() {
+	for a := range s.Nodes {
+		for b := range a {
+			for l := range s.Links {
+				if p := (pair{a, b}); s.at(p, l) == works && s.slowFaultOf(p, l) != nil {
+					s.set(p, l, failing)
+				}
+			}
+		}
+	}
+}
+
+// slowFaultOf returns the slow fault of a path, or nil.
+func (s *linkStates) slowFaultOf(p pair, l int) *checker.Incident {
+	path := incident.PathOf(s.Nodes[p.a].ID, s.Nodes[p.b].ID, s.Links[l])
+	if k := slices.IndexFunc(s.slow, func(i *checker.Incident) bool { return IncludesPath(i, path) }); k >= 0 {
+		return s.slow[k]
+	}
+
+	return nil
+}
+
+// slowState returns what the slow fault of some paths does to packets. It returns "" if there is none, or it has no figure.
+func (s *linkStates) slowState(pairs []pair, l int) string {
+	for _, p := range pairs {
+		if i := s.slowFaultOf(p, l); i != nil {
+			return Figure(i)
+		}
+	}
+
+	return ""
+}
+
+// Figure returns the figure of a slow fault as a predicate, or "".
+func Figure(i *checker.Incident) string {
+	var line incident.Line
+	if i.Line != nil {
+		line = *i.Line
+	}
+
+	switch spells := line.Spells; {
+	case i.Queue.Full():
+		return format.Textf("delays by %s", format.RoundWait(i.Queue.Wait)).String()
+	case i.Probes.Lost > 0:
+		return "loses " + format.Loss(i.Probes.Ratio())
+	case line.Loss.Lost > 0:
+		return "loses " + format.Loss(line.Loss.Ratio())
+	case spells.LongestDelay > spells.LongestGap:
+		return "delays by up to " + format.Round(spells.LongestDelay.Duration())
+	case spells.LongestGap > 0:
+		return "stops for up to " + format.Round(spells.LongestGap.Duration())
+	case incident.HeldUp(i):
+		return "delays by up to " + i.Verdict.Largest.String()
+	case i.Verdict.Kind == policy.Gap && i.Verdict.Largest > 0:
+		return "stops for up to " + i.Verdict.Largest.String()
+	}
+
+	return ""
+}

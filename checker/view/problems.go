@@ -1,0 +1,180 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/legacy"
+)
+
+// This file derives from a Report what all views tell: the headline, the problems in the order of repair, and the
+// course of a cut. Its texts are clauses. A view makes sentences of them, or joins them, and never takes them apart.
+
+// Problem is an incident, a noted fault, or a finding that belongs to none.
+type Problem struct {
+	// Incident is nil for a finding.
+	Incident *checker.Incident
+
+	// Findings are the evidence of the incident, or the finding itself.
+	Findings []*checker.Finding
+
+	Severity checker.Severity
+	Fault    string
+	Advice   string
+
+	// Instruction is the value behind Advice. It is zero for a finding.
+	Instruction incident.Instruction
+
+	// Details are the effects of the fault, and what explains it.
+	Details []string
+
+	// Quiet is the time since the last sign of an open incident whose fault has ended. It is 0 while the fault lasts.
+	Quiet time.Duration
+}
+
+// Problems returns the problems in the order of repair, and those that can wait. A tolerated fault has not ended, so it is
+// among the first. Any other noted fault can wait.
+func Problems(r *checker.Report) (now, later []Problem) {
+	moment := incident.Moment{Now: r.At, Divided: r.Outcome != nil, Resetting: Resetting(r)}
+	for _, i := range moment.Order(r.Incidents) {
+		p := openProblem(r, i)
+		if !i.Tolerated {
+			p.Quiet = moment.Quiet(i)
+		}
+		now = append(now, p)
+	}
+	if r.Standing != nil {
+		now = followHeadline(r, now)
+	}
+
+	for k := range r.Noted {
+		if p := openProblem(r, &r.Noted[k]); p.Incident.Tolerated {
+			p.Severity = checker.Warning
+			now = append(now, p)
+		} else {
+			p.Instruction, p.Advice = incident.Instruction{}, ""
+			later = append(later, p)
+		}
+	}
+
+	for k := range r.Findings {
+		switch f := &r.Findings[k]; {
+		case f.Incident != "":
+		case addCountdown(now, f):
+		case f.Severity >= checker.Warning:
+			now = append(now, findingProblem(f))
+		default:
+			later = append(later, findingProblem(f))
+		}
+	}
+
+	return now, later
+}
+
+// followHeadline makes the list of incidents begin with that of the headline, and with its instruction. The others keep
+// their own if it asks for a further repair.
+func followHeadline(r *checker.Report, list []Problem) []Problem {
+	s := r.Standing
+	pressing := incident.Pressing(s.Instruction)
+
+	for k := range list {
+		p := &list[k]
+		i := p.Incident
+
+		ended := s.State == checker.Recovering && r.At.After(i.Warned) && !i.Tolerated
+		if past := i.Fault.Past.String(); past != "" && (ended || p.Quiet > 0) && !i.Traits().Condition {
+			p.Fault = past
+		}
+
+		idle := i.Instruction.Action != "" && !incident.AsksForWork(i.Instruction)
+		switch {
+		case i.Key == s.Incident && p.Quiet == 0 && !s.Advice.IsZero():
+			p.Instruction, p.Advice = s.Instruction, s.Advice.String()
+		case pressing && idle, ended && p.Quiet == 0:
+			p.Advice = ""
+		}
+	}
+
+	if k := slices.IndexFunc(list, func(p Problem) bool { return p.Incident.Key == s.Incident }); k > 0 {
+		return slices.Concat(list[k:k+1], list[:k], list[k+1:])
+	}
+
+	return list
+}
+
+// addCountdown adds the finding about a countdown to the incident that has this countdown, and reports whether one has.
+func addCountdown(list []Problem, f *checker.Finding) bool {
+	if f.Code != checker.CodeFence {
+		return false
+	}
+
+	runs := func(r incident.Reset) bool { return r.Name == f.Subject && r.Running() }
+	k := slices.IndexFunc(list, func(p Problem) bool { return p.Incident != nil && slices.ContainsFunc(p.Incident.Resets, runs) })
+	if k >= 0 {
+		list[k].Findings = append(list[k].Findings, f)
+	}
+
+	return k >= 0
+}
+
+// ProblemOf returns an incident, open or past, without its findings and its advice.
+func ProblemOf(i *checker.Incident) Problem {
+	whole := legacy.Incident(*i, nil)
+
+	p := Problem{Incident: i, Severity: i.Severity, Fault: whole.Fault.Text.String()}
+	if !i.Ended.IsZero() {
+		p.Severity, p.Fault = i.Worst, cmp.Or(whole.Fault.Past.String(), p.Fault)
+	}
+	for _, e := range whole.Effects {
+		p.Details = append(p.Details, e.Text.String())
+	}
+	if whole.Reason != "" {
+		p.Details = append(p.Details, whole.Reason)
+	}
+
+	return p
+}
+
+// openProblem returns an open incident with its findings. It leaves out the outcome of a cut, which has its own place
+// in every view.
+func openProblem(r *checker.Report, open *checker.Incident) Problem {
+	i := legacy.Incident(*open, r.Outcome)
+	i.Effects = slices.DeleteFunc(slices.Clone(i.Effects), func(e incident.Effect) bool { return e.Kind == incident.EffectOutcome })
+
+	p := ProblemOf(&i)
+	p.Incident, p.Instruction, p.Advice = open, i.Instruction, i.Advice.String()
+	if i.Traits().Condition && r.At.After(i.Warned) { // It is in its calm period.
+		p.Details = nil
+		if p.Fault != i.Fault.Past.String() || i.Instruction.Action == "" { // An older agent keeps the present tense.
+			p.Fault = "no longer true: " + p.Fault
+		}
+	}
+
+	for k := range r.Findings {
+		if f := &r.Findings[k]; f.Incident == i.Key {
+			p.Findings = append(p.Findings, f)
+			p.Advice = cmp.Or(p.Advice, f.Advice) // An older agent gives no instruction.
+		}
+	}
+
+	return p
+}
+
+func findingProblem(f *checker.Finding) Problem {
+	whole := legacy.Finding(*f)
+
+	p := Problem{Findings: []*checker.Finding{f}, Severity: f.Severity, Fault: whole.Headline.String(), Advice: f.Advice}
+	for _, detail := range whole.Details {
+		p.Details = append(p.Details, detail.String())
+	}
+
+	return p
+}
+
+// Resetting reports whether the watchdog of any node counts down.
+func Resetting(r *checker.Report) bool {
+	return r.HA != nil && slices.ContainsFunc(r.HA.Nodes, func(n checker.HANode) bool { return n.Counting == checker.Yes })
+}

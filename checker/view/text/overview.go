@@ -1,0 +1,311 @@
+package text
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file condenses the reports of several clusters to one line each, the worst first.
+
+// OverviewSchema is the version of the JSON form of an Overview.
+const OverviewSchema = 1
+
+// ClusterReplies has the replies of a cluster's agents. It has at least one.
+type ClusterReplies struct {
+	Name    string // If it is empty, the report names the cluster.
+	Replies []Reply
+}
+
+// Reply is the result of asking one agent.
+type Reply struct {
+	Address string // This is what --agent takes. It contains no secret.
+
+	Report *checker.Report
+	At     time.Time // The report arrived at this time, by the agent's clock.
+
+	Err    error  // It is set if there is no report.
+	Reason string // This is Err in a few words.
+}
+
+// Overview is the state of several clusters.
+type Overview struct {
+	Schema   int           `json:"schema"`
+	At       time.Time     `json:"at"`
+	Status   int           `json:"status"` // This is the exit status.
+	Text     string        `json:"text"`
+	Clusters []OverviewRow `json:"clusters"` // The worst is first.
+}
+
+// OverviewRow is the state of one cluster.
+type OverviewRow struct {
+	Name   string          `json:"name"`
+	State  checker.Safety  `json:"state"`
+	Status int             `json:"status"` // This is the exit status for this cluster alone.
+	Why    string          `json:"why"`
+	Next   string          `json:"next,omitempty"` // This is the instruction for its worst problem.
+	Votes  *OverviewVotes  `json:"votes,omitempty"`
+	Margin *float64        `json:"margin,omitempty"` // This is the lowest of the last 10 minutes, from 0 to 1.
+	Agent  string          `json:"agent"`            // The row shows the view of this agent.
+	Agents []OverviewAgent `json:"agents"`
+
+	service string // This names it in Checkmk, and stays the same if no agent answers.
+}
+
+// OverviewVotes are the votes that an agent's Corosync counts.
+type OverviewVotes struct {
+	Total    int `json:"total"`
+	Expected int `json:"expected"`
+	Needed   int `json:"needed"`
+}
+
+// OverviewAgent is an agent that was asked.
+type OverviewAgent struct {
+	Address  string `json:"address"`
+	Node     string `json:"node,omitempty"`
+	Software string `json:"software,omitempty"`
+	Error    string `json:"error,omitempty"`
+}
+
+// NewOverview returns the overview of at least one cluster.
+func NewOverview(clusters []ClusterReplies, now time.Time) *Overview {
+	o := &Overview{Schema: OverviewSchema, At: now}
+	for _, c := range clusters {
+		o.Clusters = append(o.Clusters, rowOfCluster(c))
+	}
+
+	distinguish(o.Clusters)
+	slices.SortFunc(o.Clusters, func(a, b OverviewRow) int { return cmp.Or(worstFirst(a, b), cmp.Compare(a.Name, b.Name)) })
+
+	o.Status = slices.MinFunc(o.Clusters, func(a, b OverviewRow) int { return worstStatusFirst(a.Status, b.Status) }).Status
+	o.Text = o.headline()
+
+	return o
+}
+
+// Shown returns the reply that stands for a cluster: the worst among those that know its state.
+func (c ClusterReplies) Shown() Reply {
+	// What one agent knows about the cluster counts more than what another one does not.
+	ignorance := func(reply Reply, row OverviewRow) int {
+		switch {
+		case row.State != checker.SafetyUnknown:
+			return 0
+		case reply.Err == nil:
+			return 1
+		}
+		return 2
+	}
+
+	return slices.MinFunc(c.Replies, func(a, b Reply) int {
+		x, y := rowOf(a), rowOf(b)
+		return cmp.Or(cmp.Compare(ignorance(a, x), ignorance(b, y)), worstFirst(x, y))
+	})
+}
+
+func rowOfCluster(c ClusterReplies) OverviewRow {
+	row := rowOf(c.Shown())
+	row.Name = cmp.Or(c.Name, row.Name, row.Agent)
+	row.service = cmp.Or(c.Name, row.Agent)
+
+	silent := 0
+	var names []string
+	for _, reply := range c.Replies {
+		a := OverviewAgent{Address: reply.Address}
+		if reply.Err != nil {
+			a.Error = reply.Err.Error()
+			silent++
+		} else {
+			a.Node = reply.Report.Node.Name
+			a.Software = reply.Report.Software
+			names = append(names, reply.Report.Cluster.Name)
+		}
+		row.Agents = append(row.Agents, a)
+	}
+
+	slices.Sort(names)
+	if names = slices.Compact(names); len(names) > 1 {
+		row.Why = "its agents belong to different clusters: " + format.List(names) + "; " + row.Why
+		row.atLeastUnknown()
+	}
+
+	if 0 < silent && silent < len(c.Replies) {
+		row.Why += fmt.Sprintf("; no report from %d of %d agents", silent, len(c.Replies))
+	}
+
+	return row
+}
+
+// rowOf returns what one agent says about its cluster.
+func rowOf(reply Reply) OverviewRow {
+	row := OverviewRow{Agent: reply.Address, Status: int(whatif.Unknown)}
+	if reply.Err != nil {
+		row.Why = reply.Reason
+		row.Status = int(whatif.Bad) // The cluster is not monitored.
+		return row
+	}
+
+	r := reply.Report
+	row.Name = r.Cluster.Name
+
+	switch old := checker.AgeOf(r, reply.At); {
+	case r.At.IsZero():
+		row.Why = "the answer is not a report"
+	case r.Schema > checker.SchemaVersion:
+		row.Why = fmt.Sprintf("its agent is too new for this command: the report has schema %d", r.Schema)
+	case old.Outdated():
+		row.Why = "the agent hangs: its report is " + format.Round(old.Duration()) + " old"
+	case old.Ahead():
+		row.Why = "the agent's report is dated in the future, so its age is unknown"
+	default:
+		row = guarded(row, func(row *OverviewRow) { row.read(r, reply.At) })
+	}
+
+	return row
+}
+
+// read fills the row from a current report.
+func (row *OverviewRow) read(r *checker.Report, now time.Time) {
+	problems, _ := view.Problems(r)
+	h := view.NewHeadline(r, problems)
+	status, _ := Status(io.Discard, r, now, false) // Writing cannot fail.
+	row.Status = int(status)
+
+	row.Next = Instruction(r)
+	if q := r.Quorum; q.Known {
+		row.Votes = &OverviewVotes{Total: q.Total, Expected: q.Expected, Needed: q.Needed}
+	}
+	if r.Margin.Known {
+		row.Margin = new(r.Margin.TenMin)
+	}
+
+	switch {
+	case !r.Clustered():
+		row.Why = "hosts without Corosync: " + clauses(h.Reason)
+
+	case h.State == checker.NotSafe:
+		row.State = checker.NotSafe
+		row.Status = int(whatif.Bad)
+		row.Why = clauses(append([]string{h.Reason}, h.Details...)...)
+
+	case r.Standing == nil && r.Quorum.Known && r.Corosync.Fresh:
+		row.Why = clauses("it has quorum; its agent is too old to judge more", firstFault(problems))
+
+	case r.Standing != nil && r.Standing.State == checker.Safe:
+		row.State = checker.Safe
+		row.Why = clauses(h.Reason, firstFault(problems))
+
+	case r.Standing != nil:
+		row.State = r.Standing.State
+		row.Why = clauses(h.Reason)
+
+	default:
+		row.Why = clauses(h.Reason)
+	}
+
+	if row.State == checker.SafetyUnknown {
+		row.atLeastUnknown()
+	}
+}
+
+// Instruction returns what to do about the worst problem of a report, or "". An older agent has none for a cut, and
+// its advice about the paths would mislead.
+func Instruction(r *checker.Report) string {
+	troubles := view.New(r).Troubles
+	if len(troubles) == 0 || r.Standing == nil && r.Outcome != nil {
+		return ""
+	}
+
+	return troubles[0].Advice
+}
+
+// atLeastUnknown takes back whatever would reassure.
+func (row *OverviewRow) atLeastUnknown() {
+	if row.State == checker.Safe || row.State == checker.Recovering {
+		row.State = checker.SafetyUnknown
+	}
+	if row.Status == int(whatif.Good) {
+		row.Status = int(whatif.Unknown)
+	}
+}
+
+func firstFault(problems []view.Problem) string {
+	if len(problems) == 0 {
+		return ""
+	}
+	return problems[0].Fault
+}
+
+// clauses joins clauses, some of which may be empty, to a line of a table.
+func clauses(all ...string) string {
+	var parts []string
+	for _, clause := range all {
+		if clause != "" {
+			parts = append(parts, strings.TrimSuffix(clause, "."))
+		}
+	}
+
+	return strings.Join(parts, "; ")
+}
+
+// distinguish adds the agent's address to the names that several rows have.
+func distinguish(rows []OverviewRow) {
+	count := map[string]int{}
+	for _, row := range rows {
+		count[row.Name]++
+	}
+
+	for i := range rows {
+		if row := &rows[i]; count[row.Name] > 1 {
+			row.Name += "@" + row.Agent
+		}
+	}
+}
+
+// The orders of states and of exit statuses, the worst first.
+var (
+	states   = []checker.Safety{checker.NotSafe, checker.AtRisk, checker.SafetyUnknown, checker.Recovering, checker.Safe}
+	statuses = []whatif.Answer{whatif.Bad, whatif.Change, whatif.Unknown, whatif.Good}
+)
+
+// worstFirst orders rows by their state, their exit status and their margin.
+func worstFirst(a, b OverviewRow) int {
+	margin := func(row OverviewRow) float64 { return *cmp.Or(row.Margin, new(1.0)) }
+
+	return cmp.Or(
+		cmp.Compare(slices.Index(states, a.State), slices.Index(states, b.State)),
+		worstStatusFirst(a.Status, b.Status),
+		cmp.Compare(margin(a), margin(b)),
+	)
+}
+
+func worstStatusFirst(a, b int) int {
+	return cmp.Compare(slices.Index(statuses, whatif.Answer(a)), slices.Index(statuses, whatif.Answer(b)))
+}
+
+// needsAttention reports whether there is a reason to look at a cluster.
+func (row *OverviewRow) needsAttention() bool {
+	return row.State != checker.Safe || row.Status != int(whatif.Good)
+}
+
+// headline says in a sentence where to look first.
+func (o *Overview) headline() string {
+	worst := &o.Clusters[0]
+	all := format.Plural(len(o.Clusters), worst.Name+" is safe", fmt.Sprintf("All %d clusters are safe", len(o.Clusters)))
+
+	switch {
+	case !worst.needsAttention():
+		return all + "."
+	case worst.State == checker.Safe:
+		return fmt.Sprintf("%s, but %s needs attention.", all, format.Plural(len(o.Clusters), "it", worst.Name))
+	}
+
+	return fmt.Sprintf("Look at %s first: %s.", worst.Name, worst.Why)
+}

@@ -1,0 +1,81 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// SentenceAbout formats a clause as a sentence. It leaves the name of a node at its beginning as it is, even if that is a
+// plain word.
+func SentenceAbout(r *checker.Report, clause string) string {
+	if clause == "" {
+		return ""
+	}
+
+	word, _, _ := strings.Cut(clause, " ")
+	if !slices.ContainsFunc(r.Cluster.Nodes, func(n checker.Node) bool { return n.Name == word }) {
+		clause = format.Capital(clause)
+	}
+
+	return strings.TrimSuffix(clause, ".") + "."
+}
+
+// Names lists nodes: "a1", "a1 and a2", "a1, a2 and b1". For many nodes it returns their number.
+func Names(nodes []checker.NodeRef) string {
+	if len(nodes) == 0 {
+		return "no node"
+	}
+
+	names := make([]string, len(nodes))
+	for i, n := range nodes {
+		names[i] = n.Name
+	}
+
+	return format.Nodes(names)
+}
+
+// Votes says how many votes this node counts, and whether it lacks quorum.
+func Votes(q *checker.Quorum) string {
+	text := fmt.Sprintf("%d of %d votes are present, %d are needed.", q.Total, q.Expected, q.Needed)
+	if !q.Quorate {
+		text += " This node has no quorum."
+	}
+
+	return text
+}
+
+// Spare says how many nodes may fail.
+func Spare(nodes int) string {
+	switch nodes {
+	case 0:
+		return "no node may fail"
+	case 1:
+		return "any one node may fail"
+	}
+
+	return fmt.Sprintf("any %d nodes may fail", nodes)
+}
+
+// Countdown formats u, or returns "a moment" if the event is overdue.
+func Countdown(u *checker.Until) string {
+	if u.Latest <= 0 {
+		return "a moment"
+	}
+
+	return u.String()
+}
+
+// left formats the time that is left, rounded down.
+func left(s checker.Seconds) string {
+	d := max(0, s.Duration())
+	if d >= 10*time.Second {
+		return format.Round(d.Truncate(time.Second))
+	}
+
+	return fmt.Sprintf("%.1f s", d.Truncate(100*time.Millisecond).Seconds())
+}
