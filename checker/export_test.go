@@ -13,9 +13,9 @@ type Stages struct {
 
 // Read runs the first stage.
 func Read(prev State, in Input) Stages {
-	f, next := read(&prev, &in)
+	f, next := read(&prev.readerState, &in)
 
-	return Stages{prev: prev, next: next, facts: f}
+	return Stages{prev: prev, next: State{readerState: next}, facts: f}
 }
 
 // Facts returns a pointer to the facts.

@@ -28,7 +28,7 @@ func TestRuleForecast(t *testing.T) {
 		{"old", Forecast{Enough: true, TokenLoss: every(30*time.Minute, 15*time.Minute, time.Hour)}, 2 * time.Hour, OK},
 	} {
 		tt.f.At = now.Add(-tt.age)
-		f, _ := read(&State{}, &Input{Now: now, Forecast: &tt.f})
+		f, _ := read(&readerState{}, &Input{Now: now, Forecast: &tt.f})
 		got := OK
 		for _, d := range ruleForecast(f) {
 			got = max(got, d.Severity)

@@ -15,8 +15,8 @@ import (
 //
 // A reader gets its last state and the facts so far, so the order matters. Four readers complete what an earlier one
 // has made: readReportedFlaps the bulletins, readPeers the paths, readCuts the peers, and readWatchdogs the Outcome.
-func read(prev *State, in *Input) (*facts, State) {
-	var next State
+func read(prev *readerState, in *Input) (*facts, readerState) {
+	var next readerState
 	next.started = cmp.Or(prev.started, in.Now)
 
 	f := readInput(in, next.started)

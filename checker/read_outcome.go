@@ -341,7 +341,9 @@ func speaksFor(f *facts, s side, h votequorum.History) *PeerView {
 	}
 
 	// A ring counts the vote of a node that has gone for some seconds more.
-	loses := func(v *PeerView) bool { return slices.ContainsFunc(s.nodes, v.missesLong) }
+	loses := func(v *PeerView) bool {
+		return slices.ContainsFunc(s.nodes, func(node uint32) bool { return v.missesLong(node) })
+	}
 	if views[0].Quorate && slices.ContainsFunc(views, loses) {
 		return nil
 	}

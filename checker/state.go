@@ -2,7 +2,6 @@ package checker
 
 import (
 	"reflect"
-	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -12,39 +11,13 @@ import (
 // State is what one Step passes to the next: start times and the histories of paths, ring and membership. The zero
 // value is the state of an agent that has just started. A Step does not change the State that it is given.
 //
-// The JSON form has the exported fields only: what a restarted agent cannot observe again. Resume makes it usable.
+// Its JSON form has only what a restarted agent cannot observe again. Resume makes it usable.
 type State struct {
-	started   time.Time
-	pauses    worstGaps          // The stalls of this host.
-	Paths     []pathReaderState  // Sorted by node and link.
-	Peers     []peerState        // Sorted by node.
-	findings  map[string]tracked // Indexed by key.
-	Incidents incident.State
-	daemon    daemonState
-	ring      ringState
-	fate      fateState
-	flaps     []flap // Those of all nodes, on paths that carry probes.
-	unprobed  []flap // Those of the peers, towards members without an agent.
-	repair    repairState
-	shutdown  shutdownState
-	Cuts      []*cutState       // The present cuts, oldest first.
-	NoSpare   time.Time         // Since when the cluster has lacked a spare vote that it should have.
-	LastCut   int               // The number of the newest cut.
-	Changes   []incident.Change // The changes of routes in the last minute.
-	drops     []dropState
-	standing  standingState
-	HA        haState
-	Health    haHealth     `json:",omitzero"`
-	Statuses  nodeStatuses `json:",omitzero"`
+	readerState
 
-	Protection protection `json:",omitzero"`
-
-	// Forced is true if this side had a forced quorum. The agent stores it, so that it can report the end after a reboot.
-	Forced bool `json:",omitzero"`
-
-	Alarms     policy.Alarms `json:",omitzero"`
+	findings   map[string]tracked // Indexed by key.
+	Alarms     policy.Alarms      `json:",omitzero"`
 	Conditions incident.Conditions
-	Device     []deviceState // Sorted by node.
 	shared     sharedParts
 }
 
@@ -57,11 +30,7 @@ func (s State) Resume(now time.Time) State {
 		ref = s.Incidents.At
 	}
 	eachTime(reflect.ValueOf(&s), func(t time.Time) time.Time { return now.Add(min(t.Sub(ref), 0)) })
-	s.Cuts = slices.DeleteFunc(s.Cuts, func(c *cutState) bool { return c == nil })
-	if s.Forced {
-		s.fate.fate = incident.FateForced
-	}
-	s.Incidents = s.Incidents.Sanitize()
+	s.readerState = s.readerState.Sanitize()
 	s.Conditions = s.Conditions.Sanitize()
 	return s
 }

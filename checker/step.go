@@ -20,7 +20,8 @@ package checker
 // prev is not changed. The data that in points to must not be changed afterwards, because the Report shares parts of
 // it. Step is meant to be called about 20 times a second.
 func Step(prev State, in Input) (State, Report) {
-	f, next := read(&prev, &in)
+	f, readers := read(&prev.readerState, &in)
+	next := State{readerState: readers}
 	report := conclude(f, rules, &prev, &next)
 
 	return next, report
