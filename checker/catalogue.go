@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe"
+	"github.com/quorumwatch/quorumwatch/probe/size"
 )
 
 // Entry declares one kind of finding. docs/findings.md, or docs/lint.md, has a section for each.
@@ -18,8 +19,8 @@ type Entry struct {
 	Code     string
 	Severity Severity      // the highest severity of such a finding
 	Advice   string        // what to do next
-	delay    time.Duration // how long the condition must hold before it is reported
-	ring     bool          // may be a symptom of any fault of the ring: belongs to the worst open incident
+	Delay    time.Duration // how long the condition must hold before it is reported
+	Ring     bool          // may be a symptom of any fault of the ring: belongs to the worst open incident
 	page     string        // with the runbook; "": RunbookBase
 }
 
@@ -88,44 +89,44 @@ const settle = 10 * time.Second
 var catalogue = append([]Entry{
 	{Code: CodePathGap, Severity: Warning, Advice: "check whether the other paths to this peer, and the other peers on this link, are down as well; check switches, cables and tunnels in between"},
 	{Code: CodePeerCut, Severity: Critical, Advice: "check whether the node is off (console, IPMI) or its paths are down; do not restart Corosync on other nodes"},
-	{Code: CodeAgentSilent, Severity: Warning, Advice: "on the peer: `systemctl status quorumwatch`; UDP port " + probePort + " must be open between the ring addresses"},
+	{Code: CodeAgentSilent, Severity: Warning, Advice: "on the peer: `systemctl status quorumwatch`; UDP port " + ProbePort + " must be open between the ring addresses"},
 	{Code: CodeAgentStopped, Severity: Info, Advice: "start it again when the work there is done: `systemctl start quorumwatch`"},
 	{Code: CodeKnetDown, Severity: Critical, Advice: fmt.Sprintf("check `corosync-cfgtool -n` and Corosync's log at both ends; a firewall may block its UDP ports %d to %d", corosync.DefaultPort, corosync.LastDefaultPort)},
 	{Code: CodeLocalLink, Severity: Warning, Advice: "check the ring address, its interface and its route: `ip -br addr; ip route`"},
-	{Code: CodePathLoss, Severity: Warning, delay: 2 * time.Second, Advice: "look for errors and drops at both ends with `ip -s link` and `ethtool -S`, and ask whoever runs the line"},
+	{Code: CodePathLoss, Severity: Warning, Delay: 2 * time.Second, Advice: "look for errors and drops at both ends with `ip -s link` and `ethtool -S`, and ask whoever runs the line"},
 	{Code: CodePathFlows, Severity: Warning, Advice: "check each member of the bonds on the route (`cat /proc/net/bonding/*`, the switches' port counters), and ask the provider about equal-cost paths: their load is spread by addresses and ports, so most pings pass"},
-	{Code: CodeFirewall, Severity: Warning, delay: 2 * time.Second, Advice: "let UDP pass from all source ports of the other hosts to the probe port"},
-	{Code: CodePathDelay, Severity: Warning, delay: 2 * time.Second, Advice: "check what else uses the line (backup, replication, migration), and give Corosync a link of its own"},
+	{Code: CodeFirewall, Severity: Warning, Delay: 2 * time.Second, Advice: "let UDP pass from all source ports of the other hosts to the probe port"},
+	{Code: CodePathDelay, Severity: Warning, Delay: 2 * time.Second, Advice: "check what else uses the line (backup, replication, migration), and give Corosync a link of its own"},
 	{Code: CodeMTU, Severity: Warning, Advice: "some hop has a smaller MTU and does not report it: correct that, or, while every node is a member, set knet_mtu (Corosync 3.1.7 and later) or netmtu"},
-	{Code: CodeLowMargin, Severity: Warning, ring: true, Advice: "repair the named path before the gaps get longer: check errors and drops with `ip -s link`, and what else uses the line; `quorumwatch advise` shows whether other settings help; another, independent link helps most"},
-	{Code: CodeMarginFalling, Severity: Info, ring: true, Advice: "check what has changed on the named path: load, route, equipment"},
-	{Code: CodeLossForecast, Severity: Warning, delay: 3 * time.Minute, Advice: "repair the named part of the network; another, independent link helps most; `quorumwatch advise` tries other settings in the model"},
+	{Code: CodeLowMargin, Severity: Warning, Ring: true, Advice: "repair the named path before the gaps get longer: check errors and drops with `ip -s link`, and what else uses the line; `quorumwatch advise` shows whether other settings help; another, independent link helps most"},
+	{Code: CodeMarginFalling, Severity: Info, Ring: true, Advice: "check what has changed on the named path: load, route, equipment"},
+	{Code: CodeLossForecast, Severity: Warning, Delay: 3 * time.Minute, Advice: "repair the named part of the network; another, independent link helps most; `quorumwatch advise` tries other settings in the model"},
 	{Code: CodeHostPause, Severity: Warning, Advice: "look for CPU or I/O starvation: `cat /proc/pressure/*`, steal time in `top`, overcommitted hypervisor; Corosync stalls together with this agent"},
 	{Code: CodePeerPause, Severity: Info, Advice: "look for CPU or I/O starvation on that host"},
 	{Code: CodeUnauthenticated, Severity: Info, Advice: "anybody on the network can forge answers: let the agent read /etc/corosync/authkey, or give it a key file"},
 	{Code: CodeProbeDrops, Severity: Warning, Advice: "the nodes have different keys, two clusters share a network, or somebody is sending forged packets: compare the key file on all nodes: probe.key_file if it is set, else /etc/corosync/authkey"},
 	{Code: CodeCorosyncStopped, Severity: Critical, Advice: "`journalctl -u corosync -b` shows why; start it with `systemctl start corosync` when the cause is known, and with a QDevice also corosync-qdevice"},
-	{Code: CodeCorosyncHanging, Severity: Critical, ring: true, Advice: "`journalctl -u corosync -b`; look for host stalls; a restart of Corosync removes this node from the membership"},
+	{Code: CodeCorosyncHanging, Severity: Critical, Ring: true, Advice: "`journalctl -u corosync -b`; look for host stalls; a restart of Corosync removes this node from the membership"},
 	{Code: CodeCorosyncStarting, Severity: Warning, Advice: "wait; if it lasts, `journalctl -u corosync -b`"},
 	{Code: CodeCorosyncAbsent, Severity: Info, Advice: "nothing to do if this machine is only meant to answer probes"},
 	{Code: CodeCorosyncDenied, Severity: Warning, Advice: "run the agent as root, or add its user with a uidgid{} section"},
-	{Code: CodeCorosyncStale, Severity: Warning, ring: true, delay: 3 * time.Second, Advice: "membership, quorum and link states are unknown until Corosync answers again: see its log and the agent's"},
+	{Code: CodeCorosyncStale, Severity: Warning, Ring: true, Delay: 3 * time.Second, Advice: "membership, quorum and link states are unknown until Corosync answers again: see its log and the agent's"},
 	{Code: CodeCorosyncRestarted, Severity: Info, Advice: "nothing to do if that was intended"},
-	{Code: CodePeerCorosync, Severity: Warning, delay: 5 * time.Second, Advice: "`journalctl -u corosync -b` on that node"},
-	{Code: CodeTokenLost, Severity: Warning, ring: true, Advice: "see the findings about paths and hosts at that time"},
-	{Code: CodeTokenWarning, Severity: Warning, ring: true, Advice: "see the findings about paths and hosts at that time"},
-	{Code: CodeJoinStorm, Severity: Warning, ring: true, Advice: "the nodes answer each other endlessly and form no ring: repair the paths that lose packets; if it continues after that, restart Corosync on one node of the smallest group"},
-	{Code: CodeNotQuorate, Severity: Critical, ring: true, Advice: "nodes with active HA are fenced about a minute after this began; restore the paths or start the missing nodes. Do not run `pvecm expected`: your guests may be running on the other side"},
-	{Code: CodeWaitForAll, Severity: Warning, ring: true, Advice: "start the missing nodes; if one is gone for good: `corosync-cmapctl -s quorum.cancel_wait_for_all u8 1`"},
+	{Code: CodePeerCorosync, Severity: Warning, Delay: 5 * time.Second, Advice: "`journalctl -u corosync -b` on that node"},
+	{Code: CodeTokenLost, Severity: Warning, Ring: true, Advice: "see the findings about paths and hosts at that time"},
+	{Code: CodeTokenWarning, Severity: Warning, Ring: true, Advice: "see the findings about paths and hosts at that time"},
+	{Code: CodeJoinStorm, Severity: Warning, Ring: true, Advice: "the nodes answer each other endlessly and form no ring: repair the paths that lose packets; if it continues after that, restart Corosync on one node of the smallest group"},
+	{Code: CodeNotQuorate, Severity: Critical, Ring: true, Advice: "nodes with active HA are fenced about a minute after this began; restore the paths or start the missing nodes. Do not run `pvecm expected`: your guests may be running on the other side"},
+	{Code: CodeWaitForAll, Severity: Warning, Ring: true, Advice: "start the missing nodes; if one is gone for good: `corosync-cmapctl -s quorum.cancel_wait_for_all u8 1`"},
 	{Code: CodeMemberMissing, Severity: Warning, Advice: "start it again, or remove it from the cluster if it is gone for good: until then its vote is missing"},
-	{Code: CodeNoSpareVotes, Severity: Warning, ring: true, Advice: "start the missing nodes before you stop another one; a cluster with an even number of nodes needs a QDevice"},
+	{Code: CodeNoSpareVotes, Severity: Warning, Ring: true, Advice: "start the missing nodes before you stop another one; a cluster with an even number of nodes needs a QDevice"},
 	{Code: CodeConfigError, Severity: Warning, Advice: "correct the file; `corosync -t` checks it. The agent continues with the last good one"},
 	{Code: CodeProbeKey, Severity: Warning, Advice: "make the file readable by the agent and identical on all nodes; or set probe.auth and probe.key_file"},
 	{Code: CodeConfigWarning, Severity: Warning, Advice: "correct the key, raise config_version, and reload"},
 	{Code: CodeFence, Severity: Critical, Advice: "remove the cause before the deadline; killing pve-ha-lrm or pve-ha-crm fences the node at once"},
 	{Code: CodeNoCluster, Severity: Info, Advice: "nothing to do: the agent begins to watch when the node creates or joins a cluster"},
 	{Code: CodeDisarmed, Severity: Warning, Advice: "when the work is done: `ha-manager crm-command arm-ha`"},
-	{Code: CodeProxmox, Severity: Warning, delay: settle, Advice: "without it, fencing and guests are unknown; everything else continues"},
+	{Code: CodeProxmox, Severity: Warning, Delay: settle, Advice: "without it, fencing and guests are unknown; everything else continues"},
 	{Code: CodeNobodyNotified, Severity: Critical, Advice: "the agent's log shows each receiver's response: correct its address, token or network; add a second receiver that uses another route"},
 	{Code: CodeNoReceiver, Severity: Info, Advice: "add one under `alerts.receivers`; if another system warns you: `quorumwatch silence --fault " + CodeNoReceiver + ":alerts --reason TEXT`"},
 	{Code: CodeDeliveryFailed, Severity: Warning, Advice: "`quorumwatch alerts test` shows why, and clears this when it succeeds"},
@@ -135,21 +136,21 @@ var catalogue = append([]Entry{
 	{Code: CodeWebOpen, Severity: Info, Advice: "others on the network can read the weak points of the cluster: add tls_server_config and basic_auth_users to web.config_file, and restart the agent"},
 	{Code: CodeSharedConfig, Severity: Warning, Advice: "`quorumwatch config check` shows the mistake; correct it on any node"},
 	{Code: topology.LocalUnknown, Severity: Warning, Advice: "the name or ring0_addr of one node{} must match this host"},
-	{Code: topology.MemberUnknown, Severity: Warning, delay: settle, Advice: "compare corosync.conf on all nodes"},
-	{Code: topology.RuntimeDrift, Severity: Warning, delay: settle, Advice: "`corosync-cfgtool -R` reloads; some keys need a restart; Corosync before 3.1.10-pve1 applies derived knet timers only at the second reload"},
-	{Code: topology.ConfigVersion, Severity: Warning, delay: settle, Advice: "compare the files before any Corosync is restarted: a node with an older version may be refused, or stop the others"},
-	{Code: topology.TokenDiffers, Severity: Warning, delay: settle, Advice: "reload with `corosync-cfgtool -R`; compare corosync.conf on all nodes"},
-	{Code: topology.ExpectedVotes, Severity: Warning, delay: settle, Advice: "keep the missing nodes off until they can rejoin: with a lower number both halves of a cluster can have quorum"},
-	{Code: topology.NodeVotes, Severity: Warning, delay: settle, Advice: "compare quorum_votes on all nodes, then reload"},
+	{Code: topology.MemberUnknown, Severity: Warning, Delay: settle, Advice: "compare corosync.conf on all nodes"},
+	{Code: topology.RuntimeDrift, Severity: Warning, Delay: settle, Advice: "`corosync-cfgtool -R` reloads; some keys need a restart; Corosync before 3.1.10-pve1 applies derived knet timers only at the second reload"},
+	{Code: topology.ConfigVersion, Severity: Warning, Delay: settle, Advice: "compare the files before any Corosync is restarted: a node with an older version may be refused, or stop the others"},
+	{Code: topology.TokenDiffers, Severity: Warning, Delay: settle, Advice: "reload with `corosync-cfgtool -R`; compare corosync.conf on all nodes"},
+	{Code: topology.ExpectedVotes, Severity: Warning, Delay: settle, Advice: "keep the missing nodes off until they can rejoin: with a lower number both halves of a cluster can have quorum"},
+	{Code: topology.NodeVotes, Severity: Warning, Delay: settle, Advice: "compare quorum_votes on all nodes, then reload"},
 	{Code: topology.QuorumOptions, Severity: Warning, Advice: "see votequorum(5); drop one of the options while every node is a member"},
-	{Code: topology.ProxmoxConfig, Severity: Warning, delay: 3 * settle, Advice: "`diff /etc/pve/corosync.conf /etc/corosync/corosync.conf`; edit only the one in /etc/pve, which pmxcfs installs as soon as it is saved, unless its config_version is lower: `systemctl status pve-cluster`"},
-	{Code: topology.ProxmoxNodes, Severity: Warning, delay: 3 * settle, Advice: "compare `pvecm nodes`, /etc/pve/nodes and the nodelist; a node that was removed leaves its directory behind"},
-	{Code: topology.ProxmoxMembers, Severity: Warning, delay: 2 * settle, Advice: "on that node: `systemctl status pve-cluster`"},
-	{Code: topology.ProxmoxQuorum, Severity: Warning, delay: 2 * settle, Advice: "compare `cat /etc/pve/.members` with `corosync-quorumtool -s`; a restart of pve-cluster updates the first"},
-	{Code: topology.ProxmoxStatus, Severity: Info, delay: 2 * settle, Advice: "do not rely on GET /cluster/status; `pvecm status` is correct"},
-	{Code: topology.AddressUnresolved, Severity: Warning, delay: settle, Advice: "put the name into /etc/hosts on every node; while every node is a member, you can also replace it by the address"},
+	{Code: topology.ProxmoxConfig, Severity: Warning, Delay: 3 * settle, Advice: "`diff /etc/pve/corosync.conf /etc/corosync/corosync.conf`; edit only the one in /etc/pve, which pmxcfs installs as soon as it is saved, unless its config_version is lower: `systemctl status pve-cluster`"},
+	{Code: topology.ProxmoxNodes, Severity: Warning, Delay: 3 * settle, Advice: "compare `pvecm nodes`, /etc/pve/nodes and the nodelist; a node that was removed leaves its directory behind"},
+	{Code: topology.ProxmoxMembers, Severity: Warning, Delay: 2 * settle, Advice: "on that node: `systemctl status pve-cluster`"},
+	{Code: topology.ProxmoxQuorum, Severity: Warning, Delay: 2 * settle, Advice: "compare `cat /etc/pve/.members` with `corosync-quorumtool -s`; a restart of pve-cluster updates the first"},
+	{Code: topology.ProxmoxStatus, Severity: Info, Delay: 2 * settle, Advice: "do not rely on GET /cluster/status; `pvecm status` is correct"},
+	{Code: topology.AddressUnresolved, Severity: Warning, Delay: settle, Advice: "put the name into /etc/hosts on every node; while every node is a member, you can also replace it by the address"},
 	{Code: topology.AddressDuplicate, Severity: Warning, Advice: "give each its own address"},
-	{Code: topology.AddressNotLocal, Severity: Warning, delay: 2 * time.Second, Advice: "bring the interface up or correct the file: `ip -br addr`"},
+	{Code: topology.AddressNotLocal, Severity: Warning, Delay: 2 * time.Second, Advice: "bring the interface up or correct the file: `ip -br addr`"},
 }, slices.Concat(deviceEntries, haEntries, hostEntries, lintEntries())...)
 
 // lintEntries returns the entries for the rules of package lint. They have no delay: such a finding holds until its cause is fixed.
@@ -161,18 +162,30 @@ func lintEntries() []Entry {
 	return out
 }
 
-// probePort names the port of probes in the texts of advice, which do not depend on the configuration.
-var probePort = strconv.Itoa(probe.DefaultPort) + " (or your `probe.port`)"
+// ProbePort names the port of probes in the texts of advice, which do not depend on the configuration.
+var ProbePort = strconv.Itoa(probe.DefaultPort) + " (or your `probe.port`)"
 
 // Catalogue returns all kinds of findings.
 func Catalogue() []Entry { return slices.Clone(catalogue) }
 
-// lookup returns the entry of code, or an Entry with nothing but the code if there is none.
-func lookup(code string) *Entry {
+// LookupEntry returns the entry of code, or an Entry with nothing but the code if there is none.
+func LookupEntry(code string) *Entry {
 	for i := range catalogue {
 		if catalogue[i].Code == code {
 			return &catalogue[i]
 		}
 	}
 	return &Entry{Code: code}
+}
+
+// MTUAdvice returns what it usually means that a path carries IP packets of up to mtu bytes, and what to do. ifaceMTU
+// is the MTU of the interface, or 0 if it is unknown.
+func MTUAdvice(mtu, ifaceMTU int) string {
+	fix := fmt.Sprintf("set the MTU of this link's interfaces to %d on all nodes, "+
+		"until the path carries more; while every node is a member, totem.knet_mtu (Corosync 3.1.7 and later) does that too", mtu)
+
+	if usual := size.Meaning(mtu, ifaceMTU); usual != "" {
+		return usual + "; " + fix
+	}
+	return fix
 }

@@ -1,62 +1,37 @@
 package checker
 
 import (
-	"cmp"
-	"slices"
+	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// A group is some nodes as the subject of a sentence: all nodes, a site, or their names.
-type group incident.Target
+// A NodeGroup is some nodes as the subject of a sentence: all nodes, a site, or their names.
+type NodeGroup incident.Target
 
-func groupOf(f *facts, nodes []NodeRef) group {
-	nodes = slices.SortedFunc(slices.Values(nodes), func(a, b NodeRef) int { return cmp.Compare(a.ID, b.ID) })
-	g := group(nodesTarget(nodes...))
+func (g NodeGroup) String() string { return NodesText(g).String() }
 
-	switch site := f.siteOf(idsOf(nodes)); {
-	case len(nodes) < 2:
-	case len(nodes) == len(f.nodes):
-		g.Kind = incident.TargetAllNodes
-	case site != "":
-		g.Kind, g.Sites = incident.TargetSite, []string{site}
-	}
-
-	return g
-}
-
-func (g group) String() string { return namedNodes(g).String() }
-
-// after names a group in a text that has just named another. Many nodes are "the other" ones if the two are the cluster.
-func (g group) after(f *facts, named group) string {
-	if g.counted() && len(g.Nodes)+len(named.Nodes) == len(f.nodes) {
-		return "the other " + g.String()
-	}
-
-	return g.String()
-}
-
-// counted reports whether the group has too many nodes to name them.
-func (g group) counted() bool {
+// Counted reports whether the group has too many nodes to name them.
+func (g NodeGroup) Counted() bool {
 	return g.Kind == incident.TargetNodes && len(g.Nodes) > format.MostNames
 }
 
-func (g group) target() incident.Target { return incident.Target(g) }
+func (g NodeGroup) Target() incident.Target { return incident.Target(g) }
 
-// single reports whether the group is one node or one site.
-func (g group) single() bool { return len(g.Nodes) == 1 || g.Kind == incident.TargetSite }
+// Single reports whether the group is one node or one site.
+func (g NodeGroup) Single() bool { return len(g.Nodes) == 1 || g.Kind == incident.TargetSite }
 
-// verb returns the form of a verb that fits the group.
-func (g group) verb(singular, plural string) string {
-	if g.single() {
+// Verb returns the form of a verb that fits the group.
+func (g NodeGroup) Verb(singular, plural string) string {
+	if g.Single() {
 		return singular
 	}
 
 	return plural
 }
 
-func idsOf(nodes []NodeRef) []uint32 {
+func IDsOf(nodes []NodeRef) []uint32 {
 	ids := make([]uint32, len(nodes))
 	for k, n := range nodes {
 		ids[k] = n.ID
@@ -65,11 +40,29 @@ func idsOf(nodes []NodeRef) []uint32 {
 	return ids
 }
 
-// probably returns the word that hedges a statement, after a space, or nothing.
-func probably(hedged bool) string {
+// HedgeWord returns the word that hedges a statement, after a space, or nothing.
+func HedgeWord(hedged bool) string {
 	if hedged {
 		return " probably"
 	}
 
 	return ""
 }
+
+// Names joins the names of nodes.
+func Names(refs []NodeRef) string { return strings.Join(nodeNames(refs), " ") }
+
+func nodeNames(nodes []NodeRef) []string {
+	names := make([]string, len(nodes))
+	for i, n := range nodes {
+		names[i] = n.Name
+	}
+
+	return names
+}
+
+// ListNodes returns the names of a few nodes, or the number of many.
+func ListNodes(nodes []NodeRef) string { return format.Nodes(nodeNames(nodes)) }
+
+// ListAllNodes names all nodes, however many they are: "a1, a2 and b1".
+func ListAllNodes(nodes []NodeRef) string { return format.List(nodeNames(nodes)) }

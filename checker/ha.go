@@ -27,7 +27,7 @@ type HA struct {
 }
 
 // Disarmed reports whether HA is disarmed or is being disarmed, so that it restarts no guest.
-func (h *HA) Disarmed() bool { return disarmRequested(proxmox.HAState(h.State)) }
+func (h *HA) Disarmed() bool { return DisarmRequested(proxmox.HAState(h.State)) }
 
 // HANode is one node's watchdog.
 type HANode struct {
@@ -55,8 +55,8 @@ type Until struct {
 	Latest   Seconds `json:"latest"`
 }
 
-// imminent reports whether the time is too short to be worth a number.
-func (u Until) imminent() bool { return u.Latest.Duration() < 2*time.Second }
+// Imminent reports whether the time is too short to be worth a number.
+func (u Until) Imminent() bool { return u.Latest.Duration() < 2*time.Second }
 
 // String returns "41 s" or "36 to 46 s".
 func (u Until) String() string {
@@ -80,11 +80,11 @@ type ResetCost struct {
 
 // String describes the resets, such as "b1 and b2 will be fenced in 61 to 70 s: 14 guests go down, HA restarts 9".
 func (t ResetCost) String() string {
-	text := allListed(t.Resets) + " will be fenced"
+	text := ListAllNodes(t.Resets) + " will be fenced"
 	switch {
 	case t.In == nil:
 	case t.In.Latest <= 0:
-		text = allListed(t.Resets) + format.Plural(len(t.Resets), " has", " have") + " probably been fenced by now"
+		text = ListAllNodes(t.Resets) + format.Plural(len(t.Resets), " has", " have") + " probably been fenced by now"
 	default:
 		text += " in " + t.In.String()
 	}
@@ -100,7 +100,7 @@ func (t ResetCost) After(deadline Seconds) string {
 	}
 	later := max((t.In.Earliest - deadline).Duration().Round(step), step)
 
-	return fmt.Sprintf("%s will be fenced about %s after the deadline%s", allListed(t.Resets), format.Whole(later), t.guestsText())
+	return fmt.Sprintf("%s will be fenced about %s after the deadline%s", ListAllNodes(t.Resets), format.Whole(later), t.guestsText())
 }
 
 // guestsText says what becomes of the guests, for the end of a clause.
@@ -115,4 +115,8 @@ func (t ResetCost) guestsText() (text string) {
 		text += fmt.Sprintf(", %d cannot start anywhere", t.Stuck)
 	}
 	return text
+}
+
+func DisarmRequested(s proxmox.HAState) bool {
+	return s == proxmox.HADisarmed || s == proxmox.HADisarming
 }

@@ -95,3 +95,21 @@ type Probing struct {
 	Flooded         bool   // the kernel drops so many packets for the probe port that answers may be among them
 	Drops           []Drop // since the agent started
 }
+
+// Silence is a period without notifications on all nodes. An incident that costs a node its quorum is reported
+// nevertheless.
+type Silence struct {
+	Until  time.Time `json:"until"`
+	Left   Seconds   `json:"left"`
+	Reason string    `json:"reason"`
+}
+
+// MutedByAcknowledgement is the MutedBy of an incident that somebody has acknowledged.
+const MutedByAcknowledgement = "acknowledged"
+
+// Firewall has the rules that let this cluster's probes through the firewall of Proxmox VE.
+type Firewall struct {
+	File string   // where they belong, in the section [RULES]
+	In   []string // for probes that arrive
+	Out  []string // for probes that leave
+}

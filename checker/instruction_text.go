@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -10,16 +11,18 @@ import (
 
 // This file has the words of all instructions. It sees nothing but their values.
 
-// instructionText returns the words of an instruction, which are made when somebody reads them.
-func instructionText(in incident.Instruction) format.Text { return format.Textf("%s", worded(in)) }
+// InstructionText returns the words of an instruction, which are made when somebody reads them.
+func InstructionText(in incident.Instruction) format.Text {
+	return format.Textf("%s", InstructionWords(in))
+}
 
-// worded is an Instruction that can put itself into words.
-type worded incident.Instruction
+// InstructionWords is an Instruction that can put itself into words.
+type InstructionWords incident.Instruction
 
-func (in worded) String() string { return in.wording().String() }
+func (in InstructionWords) String() string { return in.wording().String() }
 
 // wording returns the words for any action. It has no steps if the action is not known here.
-func (in worded) wording() wording {
+func (in InstructionWords) wording() wording {
 	if w := in.onPaths(); w.steps != nil {
 		return in.withCure(in.orFenced(w)).note("%s", in.orPower()).note("%s", in.caution())
 	}
@@ -33,7 +36,7 @@ func (in worded) wording() wording {
 }
 
 // withCure adds the setting after the repair, which is the harmless step.
-func (in worded) withCure(w wording) wording {
+func (in InstructionWords) withCure(w wording) wording {
 	if in.Measuring {
 		return w.note("Change nothing more in corosync.conf for now: the agent is measuring the new setting")
 	}
@@ -45,8 +48,8 @@ func (in worded) withCure(w wording) wording {
 }
 
 // onPaths words an action on paths.
-func (in worded) onPaths() wording {
-	paths := namedPaths(in.Target)
+func (in InstructionWords) onPaths() wording {
+	paths := PathsText(in.Target)
 	switch in.Action {
 	case incident.ActionRepair:
 		return step("repair %s", paths)
@@ -78,32 +81,32 @@ func (in worded) onPaths() wording {
 
 // startOrRepair words the action on nodes that are down or cut off. A deadline holds only for the repair: a node that is
 // off takes minutes to start.
-func (in worded) startOrRepair() wording {
-	paths := namedPaths(in.Target)
+func (in InstructionWords) startOrRepair() wording {
+	paths := PathsText(in.Target)
 	if len(paths.Nodes) > 1 {
-		return step("check the power of %s, and start them if they are off", listed(paths.Nodes)).then("if they are on, repair %s", paths)
+		return step("check the power of %s, and start them if they are off", ListNodes(paths.Nodes)).then("if they are on, repair %s", paths)
 	}
 
 	return step("look at the console of %s, and start it if it is off", Names(paths.Nodes)).then("if it is on, repair %s", paths)
 }
 
 // orPower words what else may have silenced the other nodes, or returns "".
-func (in worded) orPower() string {
+func (in InstructionWords) orPower() string {
 	if len(in.MayBeOff) == 0 {
 		return ""
 	}
 
-	return "If " + listed(in.Target.Nodes) + " is connected, check the power and the line of " + listed(in.MayBeOff)
+	return "If " + ListNodes(in.Target.Nodes) + " is connected, check the power and the line of " + ListNodes(in.MayBeOff)
 }
 
 // orFenced adds the deadline, and the nodes that it is about.
-func (in worded) orFenced(w wording) wording {
+func (in InstructionWords) orFenced(w wording) wording {
 	if len(in.Saves) == 0 {
 		return w
 	}
 
 	var deadline string
-	switch nodes := listed(in.Saves); {
+	switch nodes := ListNodes(in.Saves); {
 	case in.Deadline == nil:
 		deadline = "at once, or " + nodes + " will be fenced (hard reboot)"
 	case in.Deadline.Duration() < time.Second:
@@ -122,10 +125,12 @@ func (in worded) orFenced(w wording) wording {
 	return w
 }
 
-func (in worded) timeLeft() string { return format.Whole(in.Deadline.Duration().Truncate(time.Second)) }
+func (in InstructionWords) timeLeft() string {
+	return format.Whole(in.Deadline.Duration().Truncate(time.Second))
+}
 
 // commands returns the commands as one line for a shell.
-func (in worded) commands() string {
+func (in InstructionWords) commands() string {
 	if len(in.Then) == 0 {
 		return in.Command.String()
 	}
@@ -134,10 +139,10 @@ func (in worded) commands() string {
 }
 
 // onNodes words an action on nodes, or one that repairs nothing.
-func (in worded) onNodes() wording {
+func (in InstructionWords) onNodes() wording {
 	const calm = "nothing needs repair now"
 
-	nodes := listed(in.Target.Nodes)
+	nodes := ListNodes(in.Target.Nodes)
 	switch in.Action {
 	case incident.ActionNone:
 		return step(calm).note("`quorumwatch incidents` shows when the fault began")
@@ -170,18 +175,18 @@ func (in worded) onNodes() wording {
 }
 
 // keepOff words the action after a forced quorum.
-func (in worded) keepOff() wording {
-	others := group(in.Target)
+func (in InstructionWords) keepOff() wording {
+	others := NodeGroup(in.Target)
 	if len(in.Target.Across) == 0 {
 		return step("switch %s off now, before the network returns", others)
 	}
 
-	return step("unless you know that %s %s off, switch %s off now", others, others.verb("is", "are"), listed(in.Target.Across))
+	return step("unless you know that %s %s off, switch %s off now", others, others.Verb("is", "are"), ListNodes(in.Target.Across))
 }
 
 // bringBack words the action on nodes whose votes are missing.
-func (in worded) bringBack() wording {
-	nodes := allListed(in.Target.Nodes)
+func (in InstructionWords) bringBack() wording {
+	nodes := ListAllNodes(in.Target.Nodes)
 
 	switch {
 	case in.Reconnect:
@@ -194,7 +199,7 @@ func (in worded) bringBack() wording {
 }
 
 // onCountdown words an action on a node whose watchdog counts down.
-func (in worded) onCountdown() wording {
+func (in InstructionWords) onCountdown() wording {
 	node := Names(in.Target.Nodes)
 	run := step("run `%s` on %s", in.commands(), node)
 	if in.Reconnect {
@@ -223,7 +228,7 @@ func (in worded) onCountdown() wording {
 }
 
 // inTime adds the deadline to what prevents a fence.
-func (in worded) inTime(w wording) wording {
+func (in InstructionWords) inTime(w wording) wording {
 	if len(in.Saves) == 0 && in.Action == incident.ActionRestoreQuorum {
 		return w
 	}
@@ -245,8 +250,8 @@ func (in worded) inTime(w wording) wording {
 }
 
 // onDevice words an action on the quorum device.
-func (in worded) onDevice() wording {
-	host, nodes := in.Target.Address, namedNodes(in.Target)
+func (in InstructionWords) onDevice() wording {
+	host, nodes := in.Target.Address, NodesText(in.Target)
 
 	switch in.Action {
 	case incident.ActionRepairDevice:
@@ -274,7 +279,7 @@ func (in worded) onDevice() wording {
 }
 
 // caution words what must not be done, or returns "".
-func (in worded) caution() string {
+func (in InstructionWords) caution() string {
 	switch in.Avoid {
 	case incident.AvoidForcedQuorum:
 		return "Do not run `pvecm expected`: your guests may be running on the other side"
@@ -307,4 +312,47 @@ func anyOf(nodes []NodeRef) string {
 		}
 		return strings.Join(names, ", ") + " or " + nodes[last].Name
 	}
+}
+
+// KillCorosync comes before the restart of a Corosync that hangs. The unit stops it with corosync-cfgtool, which would wait
+// for its answer until the node resets.
+var KillCorosync = Systemctl("kill", "-s", "KILL", "corosync")
+
+// cureStep words a cure. A node that is off would return with the old file, and its Corosync would refuse to run.
+func (in InstructionWords) cureStep() string {
+	if len(in.Absent) > 0 {
+		return "a setting can tolerate this, but corosync.conf must not change while a node is missing: first bring " +
+			ListNodes(in.Absent) + " back"
+	}
+
+	setting := format.Setting(in.Cure.Set, in.Cure.Failover, in.Cure.FailoverBefore)
+
+	return "if you cannot repair it today, " + setting + ": `quorumwatch advise` shows how to change corosync.conf"
+}
+
+// QueuePlace names the port that has a queue, or else its paths.
+func QueuePlace(q incident.Queue, paths incident.Target) string {
+	switch {
+	case !q.AtPort():
+		return PathsText(paths).String()
+	case q.Port == "":
+		return q.Node.Name + "'s port" + OnLink(paths.Link)
+	}
+	return q.Node.Name + "'s port " + q.Port
+}
+
+// limitTraffic words the action on a full queue.
+func (in InstructionWords) limitTraffic() string {
+	q := in.Queue
+	place := QueuePlace(q, in.Target)
+	if q.Task == "" {
+		return fmt.Sprintf("stop or limit what fills %s, such as a backup, a replication or a migration", place)
+	}
+
+	if !q.Full() {
+		return fmt.Sprintf("limit the %s, or what else fills %s", q.Task, place)
+	}
+
+	began := format.Rough(max(q.TaskFor.Duration(), time.Second))
+	return fmt.Sprintf("stop or limit the %s, which began %s ago, or what else fills %s", q.Task, began, place)
 }

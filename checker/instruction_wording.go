@@ -64,7 +64,7 @@ func (w wording) String() string { return strings.Join(slices.Concat(w.numbered(
 // InstructionLines divides the advice of an incident or a Standing into its steps and its notes. Advice in the words of
 // another release stays one step.
 func InstructionLines(in incident.Instruction, advice string) (steps, notes []string) {
-	if w := worded(in).wording(); w.String() == advice {
+	if w := InstructionWords(in).wording(); w.String() == advice {
 		return w.numbered(), w.notes
 	}
 	if advice == "" {

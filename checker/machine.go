@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
@@ -85,8 +86,72 @@ const (
 	DiskFrozen DiskFault = "frozen" // writes do not return
 )
 
-// diskFaults are the faults by their number in a bulletin, which is also the order of their harm.
-var diskFaults = []DiskFault{"", DiskLow, DiskFailed, DiskFull, DiskFrozen}
+// DiskFaults are the faults by their number in a bulletin, which is also the order of their harm.
+var DiskFaults = []DiskFault{"", DiskLow, DiskFailed, DiskFull, DiskFrozen}
 
-// stopsPmxcfs reports whether the fault keeps pmxcfs from writing.
-func (d DiskFault) stopsPmxcfs() bool { return d != "" && d != DiskLow }
+// StopsPmxcfs reports whether the fault keeps pmxcfs from writing.
+func (d DiskFault) StopsPmxcfs() bool { return d != "" && d != DiskLow }
+
+// NodeDisk is the faulty system disk of a node.
+type NodeDisk struct {
+	Node NodeRef `json:"node"`
+	Disk
+}
+
+// Hardware returns the ports and switches that several links or nodes depend on, as far as the agent knows them.
+func (s *Standing) Hardware() ([]whatif.Port, []whatif.Switch) {
+	return HardwareOf(s.Ports, s.Machines)
+}
+
+// HardwareOf joins the cabling of all nodes. own are this node's ports, which an older agent has without any machines.
+func HardwareOf(own []whatif.Port, machines []Machine) (ports []whatif.Port, switches []whatif.Switch) {
+	if len(machines) == 0 {
+		return own, nil
+	}
+
+	var ids []uint32
+	for k := range machines {
+		m := &machines[k]
+		ports = append(ports, m.Ports...)
+
+		for _, uplink := range m.Cabling.Switches {
+			n := slices.Index(ids, uplink.ID)
+			if n < 0 {
+				n, ids = len(ids), append(ids, uplink.ID)
+				switches = append(switches, whatif.Switch{Name: switchName(switches, uplink.Name, m.Node)})
+			}
+			switches[n].Ports = append(switches[n].Ports, whatif.Port{Node: m.Node.ID, Links: uplink.Links})
+		}
+	}
+
+	return ports, switches
+}
+
+// switchName tells apart switches that still have the name from their factory.
+func switchName(others []whatif.Switch, name string, at NodeRef) string {
+	taken := func(name string) bool {
+		return slices.ContainsFunc(others, func(s whatif.Switch) bool { return s.Name == name })
+	}
+
+	unique := name
+	for n := 2; taken(unique); n++ {
+		unique = fmt.Sprintf("%s (no. %d, at %s)", name, n, at.Name)
+	}
+
+	return unique
+}
+
+// UnknownLinks returns the links whose ports this node or another does not know.
+func (s *Standing) UnknownLinks() []int { return UnknownLinks(s.Cabling, s.Machines) }
+
+func UnknownLinks(own *Cabling, machines []Machine) (links []int) {
+	if own != nil {
+		links = slices.Clone(own.UnknownLinks)
+	}
+	for k := range machines {
+		links = append(links, machines[k].Cabling.UnknownLinks...)
+	}
+	slices.Sort(links)
+
+	return slices.Compact(links)
+}

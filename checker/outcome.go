@@ -93,8 +93,8 @@ func (o *Outcome) Verb(p Partition) string {
 	return "will probably " + pick("keep quorum", "lose quorum")
 }
 
-// setEffect sets Effect and Text.
-func (o *Outcome) setEffect(effect format.Text) {
+// SetEffect sets Effect and Text.
+func (o *Outcome) SetEffect(effect format.Text) {
 	o.Effect = effect
 	if o.Happened {
 		o.Text = format.Textf("the cluster has split: %s", effect)
@@ -103,13 +103,13 @@ func (o *Outcome) setEffect(effect format.Text) {
 	}
 }
 
-// sides describes the quorum of each partition of an Outcome.
-type sides struct {
+// SidesText describes the quorum of each partition of an Outcome.
+type SidesText struct {
 	Outcome
-	expected int // votes
+	Expected int // votes
 }
 
-func (o sides) String() string {
+func (o SidesText) String() string {
 	var clauses []string
 	for _, p := range o.Partitions {
 		clauses = append(clauses, o.clause(p))
@@ -129,7 +129,7 @@ func (o sides) String() string {
 }
 
 // clause describes one partition.
-func (o sides) clause(p Partition) string {
+func (o SidesText) clause(p Partition) string {
 	each := make([]string, len(p.Nodes))
 	for k, n := range p.Nodes {
 		each[k] = n.Name
@@ -139,11 +139,11 @@ func (o sides) clause(p Partition) string {
 	switch {
 	case p.WithDevice > 0:
 		return fmt.Sprintf("the QDevice decides about %s: quorum with its vote (%d of %d), none without it (%d of %d)",
-			names, p.WithDevice, o.expected, p.Votes, o.expected)
-	case p.Quorate && p.Votes > o.expected: // Somebody has lowered the expected votes of this side.
+			names, p.WithDevice, o.Expected, p.Votes, o.Expected)
+	case p.Quorate && p.Votes > o.Expected: // Somebody has lowered the expected votes of this side.
 		return fmt.Sprintf("%s %s with %d votes", names, o.Verb(p), p.Votes)
 	case p.Quorate:
-		return fmt.Sprintf("%s %s with %d of %d votes", names, o.Verb(p), p.Votes, o.expected)
+		return fmt.Sprintf("%s %s with %d of %d votes", names, o.Verb(p), p.Votes, o.Expected)
 	}
-	return fmt.Sprintf("%s %s (%d of %d, %d needed)", names, o.Verb(p), p.Votes, o.expected, p.Needed)
+	return fmt.Sprintf("%s %s (%d of %d, %d needed)", names, o.Verb(p), p.Votes, o.Expected, p.Needed)
 }

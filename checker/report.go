@@ -2,6 +2,7 @@ package checker
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
@@ -53,11 +54,11 @@ type Report struct {
 // fields.
 const SchemaVersion = 2
 
-// withoutCorosync is the state of Corosync in a Report about hosts without it.
-const withoutCorosync = "none"
+// WithoutCorosync is the state of Corosync in a Report about hosts without it.
+const WithoutCorosync = "none"
 
 // Clustered reports whether r is about a cluster. If not, it is about hosts without Corosync, and has only nodes, paths and incidents.
-func (r *Report) Clustered() bool { return r.Corosync.State != withoutCorosync }
+func (r *Report) Clustered() bool { return r.Corosync.State != WithoutCorosync }
 
 // Cluster is the configured cluster with the present state of each node.
 type Cluster struct {
@@ -347,4 +348,41 @@ func (pathWords) Words() []string  { return []string{"unknown", "up", "degraded"
 func (knetWords) Words() []string  { return []string{"unknown", "connected", "disconnected"} }
 func (directionWords) Words() []string {
 	return []string{"none", "unknown", "forward", "backward", "both"}
+}
+
+// Queues returns the full queues of this node's paths for its peers, one for each link.
+func (r *Report) Queues() []mesh.Queue {
+	var all []mesh.Queue
+	for i := range r.Paths {
+		p := &r.Paths[i]
+		if !p.Queue.Full() {
+			continue
+		}
+
+		q := mesh.Queue{
+			Link: p.Link, Wait: p.Queue.Wait.Duration(), Own: p.Queue.AtPort(), Port: p.Queue.Port,
+			Task: p.Queue.Task, TaskFor: p.Queue.TaskFor.Duration(),
+		}
+		switch k := slices.IndexFunc(all, func(o mesh.Queue) bool { return o.Link == q.Link }); {
+		case k < 0:
+			all = append(all, q)
+		case q.Own && !all[k].Own, q.Own == all[k].Own && q.Wait > all[k].Wait:
+			all[k] = q
+		}
+	}
+	return all
+}
+
+// The values of Corosync.State that views treat specially.
+const (
+	CorosyncUnknown = "unknown"
+	CorosyncRunning = "running"
+)
+
+// ProxmoxView says how much the agent knows of Proxmox VE.
+type ProxmoxView struct {
+	// HAVersion is that of the package pve-ha-manager on this node. It is absent if that is unknown.
+	HAVersion string `json:"ha_version,omitempty"`
+
+	Missing []proxmox.Missing `json:"missing,omitempty"`
 }

@@ -23,7 +23,7 @@ type Agent struct {
 	livenessChecker *livenessChecker
 	planner         *planner
 	probes          *probes
-	judge           *judge
+	judge           *judgeTask
 	board           *board
 	notifier        *notifier
 	silences        *silences

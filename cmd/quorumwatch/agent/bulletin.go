@@ -28,7 +28,7 @@ type outbox struct {
 
 // leave makes the judge announce that the agent stops, so that peers do not mistake that for an outage. It returns the time
 // until every node has received the bulletin. Any goroutine may call it.
-func (j *judge) leave() time.Duration {
+func (j *judgeTask) leave() time.Duration {
 	j.duty.leaving.Store(true)
 	j.hurry.raise()
 
@@ -40,7 +40,7 @@ func (j *judge) leave() time.Duration {
 }
 
 // renewBulletin renews the bulletin that is sent with the probes, if that is due.
-func (j *judge) renewBulletin(rep *checker.Report, status corosync.Status) {
+func (j *judgeTask) renewBulletin(rep *checker.Report, status corosync.Status) {
 	now := rep.At
 	leaving := j.duty.leaving.Load()
 	if leaving == j.outbox.leaving && now.Sub(j.outbox.at) < bulletinEvery {

@@ -15,6 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
@@ -250,11 +251,11 @@ func TestCapturedStandalone(t *testing.T) {
 		in := checker.Input{Proxmox: readSnapshot(t, files, "pve1"), ConfigErr: "no such file", NoConfig: true}
 		in.Status.Daemon = corosync.DaemonStopped
 
-		var state checker.State
+		var state judge.State
 		var r checker.Report
 		for second := range 120 {
 			in.Now = time.Now().Add(time.Duration(second) * time.Second)
-			state, r = checker.Step(state, in)
+			state, r = judge.Step(state, in)
 		}
 
 		if _, ok := has(&r, checker.CodeNoCluster); !ok || r.Severity > checker.Info || len(r.Past) > 0 {

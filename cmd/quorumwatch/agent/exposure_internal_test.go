@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/judge"
 )
 
 // TestExposure follows a web configuration that gets users and a certificate while the agent runs.
@@ -42,7 +43,7 @@ func TestExposure(t *testing.T) {
 			time.Sleep(2*recheck + time.Second)
 			synctest.Wait()
 
-			_, r := checker.Step(checker.State{}, a.judge.input(time.Now(), noCorosync{}.Status(), nil))
+			_, r := judge.Step(judge.State{}, a.judge.input(time.Now(), noCorosync{}.Status(), nil))
 			for _, f := range r.Findings {
 				if f.Code == checker.CodeWebOpen && strings.HasSuffix(f.Title.String(), want) && strings.Count(log.String(), want+`"`) == 1 {
 					return

@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe"
@@ -45,8 +46,8 @@ type outputs struct {
 	memories *memories
 }
 
-// judge makes a Report of everything that is known, several times a second.
-type judge struct {
+// judgeTask makes a Report of everything that is known, several times a second.
+type judgeTask struct {
 	sources
 	outputs
 
@@ -61,7 +62,7 @@ type judge struct {
 	hurry signal // It makes the judge run at once.
 
 	// Only the judge's goroutine uses the rest.
-	state     checker.State
+	state     judge.State
 	merged    merged
 	ring      *ring // It is nil for a list of hosts.
 	inbox     inbox
@@ -88,8 +89,8 @@ type merged struct {
 	drift []corosync.Problem
 }
 
-func newJudge(c Config, in sources, out outputs) *judge {
-	return &judge{
+func newJudge(c Config, in sources, out outputs) *judgeTask {
+	return &judgeTask{
 		sources:    in,
 		outputs:    out,
 		software:   c.Software,
@@ -103,7 +104,7 @@ func newJudge(c Config, in sources, out outputs) *judge {
 	}
 }
 
-func (j *judge) run(ctx context.Context, liveness *liveness) error {
+func (j *judgeTask) run(ctx context.Context, liveness *liveness) error {
 	defer j.end()
 	j.planner.await(ctx)
 	j.awaitStored(ctx)
@@ -142,7 +143,7 @@ func (j *judge) run(ctx context.Context, liveness *liveness) error {
 }
 
 // end passes the open trace and the memory to their tasks, which end when they have written them.
-func (j *judge) end() {
+func (j *judgeTask) end() {
 	j.recording.flush(time.Now(), true)
 	close(j.traces.jobs)
 
@@ -151,7 +152,7 @@ func (j *judge) end() {
 }
 
 // step makes one Report, and passes it on.
-func (j *judge) step(now time.Time) {
+func (j *judgeTask) step(now time.Time) {
 	status := j.daemon.Status()
 	prober := j.probes.Latest()
 	views := j.inbox.collect(now, prober, j.merged.plan, j.recording.recorder)
@@ -163,7 +164,7 @@ func (j *judge) step(now time.Time) {
 	j.setStandby(now, j.waitsForRival(now, in.Paths))
 
 	var rep checker.Report
-	j.state, rep = checker.Step(j.state, in)
+	j.state, rep = judge.Step(j.state, in)
 	rep.Page = j.page
 
 	old := j.board.publish(&rep, views)
@@ -183,8 +184,8 @@ func (j *judge) step(now time.Time) {
 	j.renewBulletin(&rep, status)
 }
 
-// input collects what checker.Step needs.
-func (j *judge) input(now time.Time, status corosync.Status, views []checker.PeerView) checker.Input {
+// input collects what judge.Step needs.
+func (j *judgeTask) input(now time.Time, status corosync.Status, views []checker.PeerView) checker.Input {
 	pauses, onlyCorosync := j.pauses(now)
 
 	in := checker.Input{
@@ -230,7 +231,7 @@ func (j *judge) input(now time.Time, status corosync.Status, views []checker.Pee
 }
 
 // merge updates the merged state of the cluster if a source has changed, and at regular intervals.
-func (j *judge) merge(now time.Time, status corosync.Status, views []checker.PeerView) {
+func (j *judgeTask) merge(now time.Time, status corosync.Status, views []checker.PeerView) {
 	m := &j.merged
 	p := j.planner.Latest()
 
@@ -281,7 +282,7 @@ func (j *judge) merge(now time.Time, status corosync.Status, views []checker.Pee
 }
 
 // observations returns what the prober measured on each path, with the node and link. The next call overwrites the result.
-func (j *judge) observations(now time.Time) []checker.Observation {
+func (j *judgeTask) observations(now time.Time) []checker.Observation {
 	prober := j.probes.Latest()
 	p := j.merged.plan
 	if prober == nil || p == nil {
@@ -317,7 +318,7 @@ func (j *judge) observations(now time.Time) []checker.Observation {
 
 // pauses returns the recent stalls of this host, as noticed by the prober or reported by Corosync. onlyCorosync is
 // true if the prober ran for most of the longest one.
-func (j *judge) pauses(now time.Time) (p probe.Pauses, onlyCorosync bool) {
+func (j *judgeTask) pauses(now time.Time) (p probe.Pauses, onlyCorosync bool) {
 	if prober := j.probes.Latest(); prober != nil {
 		p = prober.Pauses()
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/record"
+	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -21,7 +22,7 @@ import (
 type memory struct {
 	Cluster string               `json:"cluster"` // name of the cluster
 	Node    uint32               `json:"node"`
-	State   checker.State        `json:"state"`
+	State   judge.State          `json:"state"`
 	Sites   []topology.Site      `json:"sites,omitempty"` // found from round trips
 	Trips   []topology.RoundTrip `json:"trips,omitempty"` // usual round trips
 	Silence silence              `json:"silence,omitzero"`
@@ -55,7 +56,7 @@ type keeping struct {
 }
 
 // remember passes a changed memory to the task that writes it. It never waits for a disk.
-func (j *judge) remember(now time.Time, old, rep *checker.Report) {
+func (j *judgeTask) remember(now time.Time, old, rep *checker.Report) {
 	every := memoryEvery
 	if len(rep.Incidents) > 0 {
 		every = memoryEveryOpen
@@ -77,7 +78,7 @@ func (j *judge) remember(now time.Time, old, rep *checker.Report) {
 }
 
 // queueMemory passes the memory to the task that writes it, optionally with the record of the last hour.
-func (j *judge) queueMemory(withRecord bool) {
+func (j *judgeTask) queueMemory(withRecord bool) {
 	// Without corosync.conf, or before the stored state has been read, nothing is known that should replace it.
 	p := j.merged.plan
 	if j.duty.standby.Load() || p == nil || j.keeping.recalling != nil {

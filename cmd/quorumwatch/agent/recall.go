@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -25,7 +26,7 @@ type stored struct {
 }
 
 // readStored reads the files of an earlier run in the background, so that the judge never waits for a disk.
-func (j *judge) readStored() <-chan stored {
+func (j *judgeTask) readStored() <-chan stored {
 	done := make(chan stored, 1)
 
 	go func() {
@@ -134,7 +135,7 @@ func (m *memory) dropIncomplete() error {
 }
 
 // awaitStored lets the first Report continue the incidents of the earlier run, unless the disk is too slow.
-func (j *judge) awaitStored(ctx context.Context) {
+func (j *judgeTask) awaitStored(ctx context.Context) {
 	j.keeping.recalling = j.readStored()
 
 	select {
@@ -147,7 +148,7 @@ func (j *judge) awaitStored(ctx context.Context) {
 
 // waitsForRival reports whether another agent on this host has a port for probes. When that one ends, this one gets the
 // control socket and the ports one after the other.
-func (j *judge) waitsForRival(now time.Time, paths []checker.Observation) bool {
+func (j *judgeTask) waitsForRival(now time.Time, paths []checker.Observation) bool {
 	const reopenedWithin = 2 * time.Second
 
 	if j.duty.rival.Load() {
@@ -161,7 +162,7 @@ func (j *judge) waitsForRival(now time.Time, paths []checker.Observation) bool {
 
 // setStandby notes whether another agent on this host is in charge. When that one has ended, this one stays in standby until
 // it has read the other's state.
-func (j *judge) setStandby(now time.Time, standby bool) {
+func (j *judgeTask) setStandby(now time.Time, standby bool) {
 	takingOver := j.duty.standby.Load() && !standby
 	if takingOver && j.keeping.recalling == nil {
 		j.keeping.recalling = j.readStored()
@@ -170,7 +171,7 @@ func (j *judge) setStandby(now time.Time, standby bool) {
 	select {
 	case s := <-j.keeping.recalling:
 		if takingOver {
-			j.state = checker.State{}
+			j.state = judge.State{}
 		}
 		j.recall(now, s)
 	default:
@@ -180,7 +181,7 @@ func (j *judge) setStandby(now time.Time, standby bool) {
 }
 
 // recall continues from the state of an earlier run.
-func (j *judge) recall(now time.Time, s stored) {
+func (j *judgeTask) recall(now time.Time, s stored) {
 	j.keeping.recalling = nil
 	j.recording.recalled = s.record
 	j.keeping.at = now.Add(10*time.Second - memoryEvery) // The results of the first seconds are worth keeping.

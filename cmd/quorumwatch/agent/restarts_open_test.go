@@ -19,6 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
+	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
 	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
@@ -203,7 +204,7 @@ func readIncidentFile(file string) (content struct {
 
 // storedOpen returns the open incidents of a state_dir, apart from faults that are only noted.
 func storedOpen(t *testing.T, dir string) (all []storedIncident) {
-	var memory struct{ State checker.State }
+	var memory struct{ State judge.State }
 	if text, err := os.ReadFile(filepath.Join(dir, "incidents.json")); err == nil {
 		if err := json.Unmarshal(text, &memory); err != nil {
 			t.Fatal(err)

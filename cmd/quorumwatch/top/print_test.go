@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -46,7 +47,7 @@ func TestPrintShowsFirewallRules(t *testing.T) {
 
 func TestPrintNamesANodeWithoutCluster(t *testing.T) {
 	in := checker.Input{Now: readReport(t, "healthy").At, Hostname: "pve1.example.org", NoConfig: true}
-	_, r := checker.Step(checker.State{}, in)
+	_, r := judge.Step(judge.State{}, in)
 
 	if text := printed(t, &r); !strings.HasPrefix(text, "quorumwatch  seen by pve1 ") {
 		t.Error(text)

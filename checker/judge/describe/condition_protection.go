@@ -1,0 +1,109 @@
+package describe
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// Disarmed HA and an agent that is away are in the headline at once, and become conditions when they seem forgotten.
+
+// protectionConditions reports the lapses that have outlasted any planned work.
+func protectionConditions(f *facts.Facts) (conditions []Condition) {
+	if l := f.Protection.Disarmed; l.Forgotten() {
+		conditions = append(conditions, Condition{
+			Condition:   incident.KindHADisarmed.Condition(checker.Warning, l.Since),
+			Account:     DisarmedAccount(f),
+			instruction: incident.Instruction{Action: incident.ActionArmHA, Command: incident.Command{"ha-manager", "crm-command", "arm-ha"}},
+		})
+	}
+
+	if nodes, l := facts.AgentsAway(f, facts.Lapse.Forgotten); len(nodes) > 0 {
+		c := Condition{Condition: incident.KindAgentAway.Condition(checker.Warning, l.Since), Account: awayAccount(f, nodes, l)}
+		c.Nodes = nodes
+		c.instruction = incident.Instruction{Action: incident.ActionStartAgent, Target: c.Account.Fault.Where, Command: checker.Systemctl("restart", "quorumwatch")}
+		conditions = append(conditions, c)
+	}
+
+	return conditions
+}
+
+// disarmedFindings reports disarmed HA at once.
+func disarmedFindings(f *facts.Facts) []checker.Finding {
+	l := f.Protection.Disarmed
+	if !l.Active() {
+		return nil
+	}
+
+	a := DisarmedAccount(f)
+	found := checker.Finding{Code: checker.CodeDisarmed, Severity: checker.Info, Subject: "HA", Title: format.Textf("%s: %s", a.Fault.Text, a.Effects[0].Text)}
+	if l.Forgotten() {
+		found.Severity, found.Incident = checker.Warning, incident.KindHADisarmed.Traits().Key
+	}
+
+	return []checker.Finding{found}
+}
+
+// DisarmedAccount describes HA that is disarmed, or is being disarmed. It has one effect.
+func DisarmedAccount(f *facts.Facts) (a account) {
+	state, effect := "disarmed", "no node is fenced, and HA restarts no guest"
+	if f.In.Proxmox.HA.State == proxmox.HADisarming {
+		state, effect = "disarming", "a node whose watchdog is still open can be fenced"
+	}
+
+	a.Fault.Text = format.Textf("HA is %s", state)
+	if l := f.Protection.Disarmed; l.Forgotten() {
+		a.Fault.Text = format.Textf("HA has been %s for %s", state, format.Rough(l.Lasted))
+	}
+	a.add(incident.EffectAtStake, format.TextOf(effect))
+
+	return a
+}
+
+// awayAccount describes members whose agent is away.
+func awayAccount(f *facts.Facts, ids []uint32, l facts.Lapse) (a account) {
+	nodes := f.Refs(ids)
+	agents := format.Plural(len(nodes), "the agent on ", "the agents on ") + checker.ListNodes(nodes)
+
+	a.Fault.Where = checker.NodesTarget(nodes...)
+	a.Fault.Text = format.Textf("%s %s not answer", agents, format.Plural(len(nodes), "does", "do"))
+	if len(nodes) == 1 && l.Forgotten() {
+		a.Fault.Text = format.Textf("%s has not answered for %s", agents, format.Rough(l.Lasted))
+	}
+	a.add(incident.EffectAtStake, format.Textf("%s in the cluster, but no probe measures %s paths",
+		facts.NamesAnd(nodes, "is", "are"), format.Plural(len(nodes), "its", "their")))
+
+	return a
+}
+
+// HALapse says that somebody has switched HA off, or is zero.
+func HALapse(f *facts.Facts) format.Text {
+	lrms := slices.DeleteFunc(slices.Clone(f.Health.Waits), func(w facts.HAWait) bool { return w.Fault != incident.HALRM })
+
+	switch {
+	case f.Protection.Disarmed.Active() && f.In.Proxmox.HA.State == proxmox.HADisarming:
+		return DisarmedAccount(f).Fault.Text
+	case f.Protection.Disarmed.Active():
+		return format.Textf("%s and restarts no guest", DisarmedAccount(f).Fault.Text)
+	case len(lrms) > 1 && allStopped(lrms): // Older versions have no other way. That becomes a fault of HA's daemons.
+		return format.TextOf("HA is stopped and restarts no guest")
+	}
+
+	return format.Text{}
+}
+
+// Lapses names the protection that is missing now.
+func Lapses(f *facts.Facts) (all []format.Text) {
+	if text := HALapse(f); !text.IsZero() {
+		all = append(all, text)
+	}
+	if nodes, l := facts.AgentsAway(f, facts.Lapse.Active); len(nodes) > 0 {
+		all = append(all, awayAccount(f, nodes, l).Fault.Text)
+	}
+
+	return all
+}

@@ -1,0 +1,74 @@
+package describe
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+)
+
+// StepAlarms adds the newest alarm of any incident to those of the cluster.
+func StepAlarms(f *facts.Facts, prev policy.Alarms, open []checker.Incident) policy.Alarms {
+	var newest time.Time
+	for k := range open {
+		newest = instants.Later(newest, open[k].Alarm.Since())
+	}
+
+	return prev.Step(f.Now, newest)
+}
+
+// unstableConditions reports a cluster with one alarm after another, and what these have in common. Its message stands for
+// those of all its incidents.
+func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *incident.State) []Condition {
+	if !alarms.Unstable() {
+		return nil
+	}
+
+	c := Condition{Condition: incident.Kind(policy.Unstable).Condition(checker.Critical, alarms.First)}
+	count := format.Textf("%d alarms in %s", alarms.Count, format.Rough(alarms.Times.Course().Last.Sub(alarms.First)))
+
+	var stalled []uint32
+	var longest checker.Seconds
+	var alarming []checker.Incident
+	for _, i := range slices.Concat(incidents.Open, incidents.Past) {
+		switch {
+		case i.Warned.Before(alarms.First):
+		case i.Cause == incident.Stall:
+			stalled, longest = append(stalled, i.Place.Side...), max(longest, i.LongestStall)
+		case i.Paged.After(alarms.First):
+			alarming = append(alarming, i)
+		}
+	}
+	slices.Sort(stalled)
+
+	const unstable = "the cluster is unstable: "
+	switch hosts := f.Refs(slices.Compact(stalled)); {
+	case len(hosts) > 0 && longest.Duration() >= f.CutAfter:
+		c.Account.Fault.Text = format.Textf(unstable+"%s stood still for up to %s, with %s", checker.ListNodes(hosts), longest, count)
+		c.instruction = incident.Instruction{Action: incident.ActionReduceLoad, Target: checker.NodesTarget(hosts...)}
+	case len(alarming) == 1 && len(alarming[0].Fault.Where.Across) > 0 && !alarming[0].Cause.Own():
+		paths := alarming[0].Fault.Where
+		c.Account.Fault.Text = format.Textf(unstable+"%s, all on %s", count, checker.PathsText(paths))
+		c.instruction = incident.Instruction{Action: cmp.Or(pathActions[alarming[0].Cause], incident.ActionRepair), Target: paths}
+	default:
+		c.Account.Fault.Text = format.Textf(unstable+"%s", count)
+		c.instruction = readLogs(f)
+	}
+
+	c.Account.add(incident.EffectOther, format.Textf("further alarms are told only if a node stays without quorum, or is about to be fenced"))
+	if c.instruction.Action != incident.ActionReadLog {
+		c.Account.Fault.Where = c.instruction.Target
+		c.instruction.Avoid = incident.AvoidCorosyncRestart
+	}
+	if facts.ForcedQuorum(f) { // The missing nodes must stay off.
+		c.instruction = ForcedInstruction(f)
+	}
+
+	return []Condition{c}
+}

@@ -1,0 +1,105 @@
+package describe
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// A Condition is a fault without a place in the network, such as a missing quorum device. It becomes an incident of its
+// own, unless an incident of the paths explains it.
+type Condition struct {
+	incident.Condition
+
+	Account     account
+	instruction incident.Instruction
+}
+
+// StepConditions opens, continues and ends the incidents of conditions. ofRing has the incidents of paths and hosts. It
+// also returns the findings about the conditions, which are made here because each names its incident.
+func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.State, alarms policy.Alarms) (incident.Conditions, []checker.Finding) {
+	open := ofRing.Open
+
+	present, findings := deviceConditions(f, prev, open)
+	present = append(present, unstableConditions(f, alarms, ofRing)...)
+	present = append(present, spareConditions(f)...)
+	present = append(present, forcedConditions(f, open)...)
+
+	present = append(present, protectionConditions(f)...)
+	findings = append(findings, disarmedFindings(f)...)
+
+	ofHA, aboutHA := haConditions(f)
+	present = append(present, ofHA...)
+	findings = append(findings, aboutHA...)
+
+	ofHosts, aboutHosts := hostConditions(f, prev)
+	present = append(present, ofHosts...)
+	findings = append(findings, aboutHosts...)
+
+	holding := make([]incident.Condition, len(present))
+	for k := range present {
+		holding[k] = present[k].Condition
+	}
+
+	next := prev.Step(f.Now, holding)
+	for k := range next.Open {
+		i := &next.Open[k]
+		mute(f, i)
+		past := pastFault(f, i)
+
+		if n := slices.IndexFunc(present, func(c Condition) bool { return c.Key == i.Key }); n >= 0 {
+			c := &present[n]
+			c.Account.Fault.Past = past
+			describe(i, c.Account)
+			instruct(i, Cautious(f, c.instruction))
+			continue
+		}
+
+		instruct(i, incident.Instruction{Action: incident.ActionNone})
+		if !past.IsZero() {
+			describe(i, account{Fault: incident.Fault{Where: i.Fault.Where, Text: past, Past: past}})
+		}
+	}
+
+	return next, findings
+}
+
+// pastFault says what was wrong in the incident of a condition. It is empty if that cannot be said.
+func pastFault(f *facts.Facts, i *checker.Incident) format.Text {
+	if len(f.Nodes) == 0 { // corosync.conf has not been read yet, so nothing shows that it has ended.
+		return format.Text{}
+	}
+
+	if slices.ContainsFunc(i.Place.Side, func(node uint32) bool { return f.Node(node) == nil }) { // Only the last words have its name.
+		return i.Fault.Past
+	}
+
+	lasted, nodes := format.Rough(i.Warned.Sub(i.Since)), checker.ListNodes(f.Refs(i.Place.Side))
+
+	switch i.Kind {
+	case policy.Unstable:
+		return format.Textf("the cluster was unstable for %s", lasted)
+	case incident.KindForcedQuorum:
+		return format.Textf("quorum was forced for %s", lasted)
+	case incident.KindNoSpareVote:
+		return format.Textf("the cluster had no spare vote for %s", lasted)
+	case incident.KindPort, incident.KindDisk, incident.KindStorage:
+		return hostPastFault(i, nodes, lasted)
+	case incident.KindHADisarmed:
+		return format.Textf("HA was disarmed for %s", lasted)
+	case incident.KindAgentAway:
+		return format.Textf("%s ran without an agent for %s", nodes, lasted)
+	case incident.KindHAManager:
+		return format.Textf("no HA manager worked for %s", lasted)
+	case incident.KindHALRM:
+		return format.Textf("pve-ha-lrm on %s did not work for %s", nodes, lasted)
+	case incident.KindHAFence, incident.KindHARecovery, incident.KindHAError:
+		return format.Textf("guests of %s were in the HA state %s for %s", nodes, string(i.HAFault), lasted)
+	}
+
+	return devicePastFault(f, i)
+}

@@ -1,0 +1,207 @@
+package describe
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file has the figures of a line, their words, and the cure.
+
+const (
+	// From enoughLost lost packets on, their share is right within a factor of 1.5.
+	enoughLost = 25
+
+	// helpedFor is how long an incident says that a setting has helped.
+	helpedFor = 10 * time.Minute
+)
+
+// hasFigure reports whether the incident's Line says what its paths do.
+func hasFigure(i *checker.Incident) bool {
+	if i.Line == nil || i.Queue.Full() {
+		return false
+	}
+
+	return i.Steady || i.Tolerated || i.Line.Cause == i.Cause && i.Queue.Longest == 0 && !besideLine(i)
+}
+
+// besideLine reports whether none of the bad paths of an incident belongs to its Line. A second fault at one end of a line
+// begins like that.
+func besideLine(i *checker.Incident) bool {
+	bad := func(p incident.Path) bool { return facts.JoinsEnds(i, p) }
+	known := len(i.Ends) > 0 && len(i.Line.Paths) > 0
+
+	return known && !slices.ContainsFunc(i.Line.Paths, bad)
+}
+
+// standsBy reports whether the incident is a slow fault that has cost no member, and does not explain a split. Either its line
+// does what it always does, or the split runs elsewhere.
+func standsBy(f *facts.Facts, i *checker.Incident) bool {
+	return len(i.Lost) == 0 && !i.NoQuorum && (i.Usual(f.Now) || splitsElsewhere(f, i))
+}
+
+// splitsElsewhere reports whether one side of the present split has nodes at both ends of a slow fault. Its paths still hold that
+// side together.
+func splitsElsewhere(f *facts.Facts, i *checker.Incident) bool {
+	slow := i.Cause.Random() || i.Verdict.Kind == policy.Gap
+	if f.Split == nil || !f.Split.Transitive || !slow || i.Place.Inside {
+		return false
+	}
+
+	return slices.ContainsFunc(f.Split.Partitions, func(side checker.Partition) bool {
+		return slices.ContainsFunc(side.Nodes, func(n checker.NodeRef) bool { return i.Place.Separates(n.ID, side.Nodes[0].ID) })
+	})
+}
+
+// lineFault describes paths by their Line. It returns false if that does not say what they do.
+func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (incident.Fault, bool) {
+	if !hasFigure(i) {
+		return incident.Fault{}, false
+	}
+
+	line := i.Line
+	if tooNewForSurvey(f, i) && i.Probes.Lost >= onset.FewLost {
+		line = new(*line)
+		line.Loss = i.Probes
+	}
+
+	name, habit := checker.PathsText(where), lineHabit{line: line}
+	fault := incident.Fault{
+		Where: where,
+		Text:  format.Textf("%s %s", name, habit),
+		Past:  format.Textf("%s %s", name, lineHabit{line: line, past: true}),
+	}
+
+	switch tuned := i.Verdict.Tuned.After(i.Opened); {
+	case i.Tolerated && tuned:
+		fault.Text = format.Textf("the new setting works, but %s still %s", name, habit)
+	case i.Tolerated:
+		fault.Text = format.Textf("%s %s, which Corosync tolerates", name, habit)
+	case f.Within(i.Helped, helpedFor):
+		fault.Text = format.Textf("the new setting has helped, but %s still %s", name, habit)
+	}
+
+	return fault, true
+}
+
+// counted words a Count.
+type counted incident.Count
+
+func (c counted) String() string {
+	return fmt.Sprintf("%d of %d in %s", c.Lost, c.Sent, format.Rough(c.Over.Duration()))
+}
+
+// lineHabit words what a line does, as the rest of a clause about its paths.
+type lineHabit struct {
+	line *incident.Line
+	past bool
+}
+
+func (h lineHabit) String() string {
+	verb := func(present, past string) string {
+		if h.past {
+			return past
+		}
+		return present
+	}
+
+	var parts []string
+	switch loss := h.line.Loss; {
+	case loss.Lost >= enoughLost:
+		parts = append(parts, fmt.Sprintf("%s %s of its packets (%s)", verb("loses", "lost"), format.Loss(loss.Ratio()), counted(loss)))
+	case loss.Lost > 0:
+		parts = append(parts, fmt.Sprintf("%s packets (%s)", verb("loses", "lost"), counted(loss)))
+	}
+
+	if h.line.Uneven() && len(parts) > 0 {
+		parts[0] += fmt.Sprintf(", with %d peaks", h.line.Peaks.Count)
+	}
+
+	if s := h.line.Spells; s.Count > 0 {
+		what := verb("has", "had") + " gaps of up to " + format.Round(s.LongestGap.Duration())
+		if s.LongestDelay > s.LongestGap {
+			what = verb("delays", "delayed") + " packets by up to " + format.Round(s.LongestDelay.Duration())
+		}
+		parts = append(parts, fmt.Sprintf("%s (%s in %s)", what, rules.Times(s.Count), format.Rough(s.Over.Duration())))
+	}
+	return strings.Join(parts, " and ")
+}
+
+// addOutlook adds how often the fault costs the token, if that is known well enough, and how often knet has noticed it.
+func (tell Describer) addOutlook(a *account, i *checker.Incident) {
+	ofLine := hasFigure(i) && i.Line.Judged()
+
+	switch {
+	case ofLine && i.Line.TokenLoss.Telling():
+		a.add(incident.EffectOutlook, format.Textf("that costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
+	case !ofLine && i.Outlook != nil && i.Outlook.TokenLoss.Telling():
+		a.add(incident.EffectOutlook, format.Textf("if this continues, Corosync loses its token %s", howOften(i.Outlook.TokenLoss)))
+	}
+
+	if ofLine && i.Line.Flaps > 0 {
+		a.add(incident.EffectFlaps, format.Textf("Corosync on %s took a link down %s", tell.Local.Name, rules.Times(i.Line.Flaps)))
+	}
+}
+
+// TokenRisk says what follows from an incident that threatens the token.
+func TokenRisk(f *facts.Facts, i *checker.Incident) format.Text {
+	switch risk := i.Verdict.Risk; {
+	case risk.PerHour > 0 && risk.High < 10*risk.Low: // A wider interval is not worth reading.
+		return format.Textf("that costs Corosync its token %s", format.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
+	case i.Steady:
+		return format.TextOf("that costs Corosync its token now and then")
+	case i.TokenLosses > 0:
+		return format.Textf("that has cost Corosync its token %s", rules.Times(i.TokenLosses))
+	case !facts.Lasts(f, i):
+		return format.TextOf("it is likely to come again")
+	}
+
+	return format.TextOf("that can cost Corosync its token")
+}
+
+// howOften words a rate.
+type howOften checker.Rate
+
+func (r howOften) String() string { return format.HowOften(r.Every.Duration()) }
+
+// cureOf returns the setting with which Corosync tolerates the fault of an incident, or nil. It is nil, too, if the level
+// needs none.
+func cureOf(f *facts.Facts, i *checker.Incident) *incident.Cure {
+	switch {
+	case f.Survey == nil, i.Verdict.Stands < policy.Costly, i.Queue.Full():
+		return nil
+	case passingGaps(i) && i.Line == nil:
+		return f.Survey.GapCure
+	case i.Silent, cutAcross(f, i) && !standsBy(f, i):
+		return nil
+	case incident.HeldUp(i) && i.Line == nil:
+		return f.Survey.GapCure
+	case hasFigure(i), incident.LosesPackets(i) && !onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent):
+		return f.Survey.Cure
+	}
+
+	return nil
+}
+
+// awaitsMeasurement reports whether a costly slow fault has no cure only because corosync.conf has just changed.
+func awaitsMeasurement(f *facts.Facts, i *checker.Incident) bool {
+	if f.Survey == nil || !f.Survey.Measuring {
+		return false
+	}
+
+	return i.Verdict.Stands >= policy.Costly && (i.Cause.Random() || passingGaps(i))
+}
+
+// passingGaps reports whether an incident has gaps, none of which has become a cut or has cost a member.
+func passingGaps(i *checker.Incident) bool {
+	return i.Verdict.Kind == policy.Gap && len(i.Lost) == 0 && !i.NoQuorum
+}

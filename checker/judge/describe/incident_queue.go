@@ -1,0 +1,225 @@
+package describe
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
+)
+
+// This file gives an incident the queue on its paths, and has the words for that.
+
+// followQueue updates the queue of an incident.
+func followQueue(f *facts.Facts, i *checker.Incident) {
+	old := i.Queue
+	i.Queue.Wait = 0
+	if i.Cause != incident.Delay {
+		return
+	}
+
+	q := explainingQueue(queuesOn(f, i), i)
+	if !q.Full() || q.Node != old.Node && portDrained(f, i) {
+		return
+	}
+
+	// A full port drops bulletins, too. And it is seen to be empty a moment before the round trips are short again.
+	if old.AtPort() && !q.AtPort() && !seesQueueElsewhere(f, old.Node.ID, i) {
+		q.Node, q.Port, q.Task, q.TaskFor = old.Node, old.Port, old.Task, old.TaskFor
+	}
+
+	if !q.AtPort() && silentAcross(f, i) {
+		return
+	}
+
+	q.Longest = old.Longest
+	if facts.Lasts(f, i) || old.Longest == 0 { // Otherwise it may be the queue of another incident.
+		q.Longest = max(old.Longest, q.Wait)
+	}
+	q.InUse = preferred(f, i.Place.Link)
+	i.Queue = q
+}
+
+// portDrained reports whether the port of an incident is empty, and any queue on its paths belongs to another fault.
+func portDrained(f *facts.Facts, i *checker.Incident) bool {
+	return nextPortFull(f, i) || i.Queue.AtPort() && f.Ago(i.Warned) > 0
+}
+
+// nextPortFull reports whether the port of an incident is empty, and that of a node outside its place is full.
+func nextPortFull(f *facts.Facts, i *checker.Incident) bool {
+	if !i.Queue.AtPort() || len(f.Nodes) < 3 { // Two nodes have only one path, and so one incident.
+		return false
+	}
+
+	full := fullPorts(f, i.Place.Link)
+
+	return len(full) > 0 && !slices.Contains(full, i.Queue.Node.ID) && !slices.ContainsFunc(full, i.Place.Has)
+}
+
+// silentAcross reports whether a cut has silenced all paths from this node across an incident. A queue on a line lets late
+// answers through, and one that overflows drops single probes first.
+func silentAcross(f *facts.Facts, i *checker.Incident) bool {
+	mayBeQueue := func(p *facts.Path) bool {
+		dropped := p.Ten != nil && slices.ContainsFunc(p.Ten.Bursts, func(runs uint64) bool { return runs > 0 })
+
+		return i.Place.Concerns(f.Edge(p)) && (dropped || f.Within(p.Obs.Summary.LastReply, time.Second))
+	}
+
+	return cutAcross(f, i) && !slices.ContainsFunc(f.Paths, mayBeQueue)
+}
+
+// fullPorts returns the nodes whose own ports are full, on one link or on any.
+func fullPorts(f *facts.Facts, link int) (nodes []uint32) {
+	counts := func(number int) bool { return link == incident.AllLinks || number == link }
+
+	if slices.ContainsFunc(f.Paths, func(p *facts.Path) bool { return p.Queue.AtPort() && counts(p.Obs.Link) }) {
+		nodes = append(nodes, f.Local.ID)
+	}
+	for _, v := range f.Views {
+		if f.Current(v) && slices.ContainsFunc(v.Queues, func(q mesh.Queue) bool { return q.Own && counts(q.Link) }) {
+			nodes = append(nodes, v.Node)
+		}
+	}
+	return nodes
+}
+
+// preferred reports whether knet, in passive mode, uses a link while all work. It does not leave a link for being slow.
+func preferred(f *facts.Facts, number int) bool {
+	link, ok := f.In.Cluster.Link(number)
+	if !ok {
+		return true
+	}
+
+	return !slices.ContainsFunc(f.In.Cluster.Links, func(o topology.Link) bool {
+		return o.Priority > link.Priority || o.Priority == link.Priority && o.Number < link.Number
+	})
+}
+
+// A seenQueue is a full queue according to the agent of one node.
+type seenQueue struct {
+	incident.Queue
+	by uint32
+}
+
+// queuesOn returns the full queues on the paths of an incident, as seen here and by the peers.
+func queuesOn(f *facts.Facts, i *checker.Incident) []seenQueue {
+	var all []seenQueue
+	for _, p := range f.Paths {
+		if p.Queue.Full() && i.Place.Concerns(f.Edge(p)) {
+			all = append(all, seenQueue{p.Queue, f.Local.ID})
+		}
+	}
+
+	for _, v := range f.Views {
+		for _, q := range v.Queues {
+			delayed := func(t mesh.Trouble) bool {
+				onPath := t.Link == q.Link && i.Place.Concerns(incident.PathOf(v.Node, t.Node, t.Link))
+				return onPath && incident.CauseOf(t.Cause) == incident.Delay
+			}
+			behindPort := func(p *facts.Path) bool { // A peer lists its troubles some seconds later than its queue.
+				toPort := q.Own && p.Obs.Node == v.Node && p.Obs.Link == q.Link
+				return toPort && (p.Queue.Full() || p.LostLately()) && i.Place.Concerns(f.Edge(p))
+			}
+			if f.Current(v) && (slices.ContainsFunc(v.Troubles, delayed) || slices.ContainsFunc(f.Paths, behindPort)) {
+				all = append(all, seenQueue{peerQueue(f, v, q), v.Node})
+			}
+		}
+	}
+	return all
+}
+
+func peerQueue(f *facts.Facts, v *checker.PeerView, q mesh.Queue) incident.Queue {
+	out := incident.Queue{Wait: checker.Seconds(q.Wait), Task: q.Task, TaskFor: checker.Seconds(q.TaskFor)}
+	if q.Own {
+		out.Node, out.Port = f.Ref(v.Node), q.Port
+	}
+	return out
+}
+
+// seesQueueElsewhere reports whether the agent of a node sees a queue on the paths of an incident, but not at its port.
+func seesQueueElsewhere(f *facts.Facts, node uint32, i *checker.Incident) bool {
+	return slices.ContainsFunc(queuesOn(f, i), func(q seenQueue) bool { return q.by == node && !q.AtPort() })
+}
+
+// explainingQueue returns the port through which all bad paths of an incident lead, or else the longest wait with the
+// newest task. It is zero if no queue is full.
+func explainingQueue(all []seenQueue, i *checker.Incident) incident.Queue {
+	var port, line incident.Queue
+	for _, q := range all {
+		alone := []uint32{q.by}
+		onAllPaths := slices.Equal(i.Ends, alone) || slices.Equal(i.Across, alone) || i.Place.Inside
+		if q.AtPort() && onAllPaths && q.Wait > port.Wait {
+			port = q.Queue
+		}
+
+		line.Wait = max(line.Wait, q.Wait)
+		if q.Task != "" && (line.Task == "" || q.TaskFor < line.TaskFor) {
+			line.Task, line.TaskFor = q.Task, q.TaskFor
+		}
+	}
+	return cmp.Or(port, line)
+}
+
+// queueFault describes paths that delay packets, with the queue if that is known.
+func queueFault(f *facts.Facts, q incident.Queue, where incident.Target) incident.Fault {
+	if q.Longest == 0 {
+		return faultOf(where, "%s delays packets", "%s delayed packets", checker.PathsText(where))
+	}
+
+	name, packets := checker.QueuePlace(q, where), "packets"
+	if f.Clustered {
+		packets = "Corosync's packets"
+	}
+
+	// Only a port tells in which direction they wait.
+	perTrip := " per round trip"
+	if q.AtPort() {
+		perTrip = ""
+	}
+
+	fault := incident.Fault{Where: where}
+	fault.Past = format.Textf("%s was full: %s waited up to %s%s", name, packets, format.RoundWait(q.Longest), perTrip)
+
+	fault.Text = fault.Past
+	if q.Full() {
+		fault.Text = format.Textf("%s is full: %s wait %s%s", name, packets, format.RoundWait(q.Wait), perTrip)
+	}
+	return fault
+}
+
+// detourFault describes a wait that has not ended, but counts as distance.
+func detourFault(where incident.Target, longer time.Duration) incident.Fault {
+	const words = "%s seems to have a longer route: each round trip still takes %s more"
+
+	return faultOf(where, words, words, checker.PathsText(where), format.RoundWait(checker.Seconds(longer)))
+}
+
+const outOfSight = "%s was full, and may still be: no agent answers at its other end"
+
+// QueueOutOfSight reports whether the queue of an incident has only seemed to end, because its far agents have stopped.
+func QueueOutOfSight(f *facts.Facts, i *checker.Incident) (found bool) {
+	for _, p := range f.Paths {
+		if !i.Place.Concerns(f.Edge(p)) {
+			continue
+		}
+		if !p.Unprobed() {
+			return false
+		}
+		found = found || p.State.FaultyAt.After(p.Since)
+	}
+	return found && !i.Queue.Full()
+}
+
+// BlameQueue returns the first clause of the summary of a split that a full queue causes. Before the split, that clause
+// would speak of lost contact.
+func BlameQueue(f *facts.Facts, i *checker.Incident, clause format.Text) format.Text {
+	if !f.Split.Happened || f.Split.Partitions[0].Basis != checker.BasisObserved {
+		return i.Fault.Text
+	}
+	return format.Textf("%s, because %s is full", clause, checker.QueuePlace(i.Queue, i.Fault.Where))
+}

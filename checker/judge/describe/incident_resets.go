@@ -1,0 +1,204 @@
+package describe
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// This file adds countdowns and resets to the texts of incidents.
+
+// countingNode returns the node of a countdown that runs, or nil.
+func countingNode(f *facts.Facts, r *incident.Reset) *checker.HANode {
+	if f.HA == nil || !r.Running() {
+		return nil
+	}
+	if i := slices.IndexFunc(f.HA.Nodes, func(n checker.HANode) bool { return n.Name == r.Name && n.Counting == checker.Yes }); i >= 0 {
+		return &f.HA.Nodes[i]
+	}
+	return nil
+}
+
+// OwnCountdown returns the node of an incident that a fault of its own is about to reset. It returns nil if the repair
+// of the network prevents all resets.
+func OwnCountdown(f *facts.Facts, i *checker.Incident) *checker.HANode {
+	for k := range i.Resets {
+		n := countingNode(f, &i.Resets[k])
+		if n != nil && (checker.CauseWords(n.Cause).Fault != incident.Unknown || i.Cause.Own()) {
+			return n
+		}
+	}
+	return nil
+}
+
+// ResetInstruction returns what prevents the reset of a node whose countdown runs.
+func ResetInstruction(f *facts.Facts, n *checker.HANode) incident.Instruction {
+	node := checker.NodeRef{ID: f.NodeID(n.Name), Name: n.Name}
+
+	in := rules.WithQdevice(f, n.Remedy(node))
+	hasQuorum := in.Action == incident.ActionRestoreQuorum && justRejoined(f, node.ID)
+	hasRing := in.Action == incident.ActionRestoreRing && justFormed(f)
+	if hasQuorum || hasRing {
+		repaired := *n
+		repaired.Cause = proxmox.FenceRepaired
+		return repaired.Remedy(node)
+	}
+	if in.Action == incident.ActionStartCorosync || in.Action == incident.ActionRestartCorosync {
+		in.Reconnect = cutOffToo(f, in.Target.Nodes)
+	}
+
+	// Of a silent node, HA shows only that it has no quorum. Its last bulletin may say why.
+	if p := f.Peer(node.ID); in.Action == incident.ActionRestoreQuorum && p != nil && p.View != nil && !p.View.Corosync {
+		in.Action, in.Reconnect, in.Avoid = incident.ActionBringBack, true, ""
+	}
+
+	return in
+}
+
+// justRejoined reports whether a peer has joined this quorate ring too recently for its bulletin to show that.
+func justRejoined(f *facts.Facts, node uint32) bool {
+	p := f.Peer(node)
+
+	return p != nil && p.Member == checker.Yes && f.Daemon.Quorate() && f.Within(p.State.JoinedAt, 2*facts.BulletinLag)
+}
+
+// justFormed reports whether the whole cluster has formed its ring too recently for the countdowns to show that.
+func justFormed(f *facts.Facts) bool {
+	return f.Ring.Young && !f.Ring.Forming && f.Split == nil && f.Daemon.Quorate()
+}
+
+// avoidableResets returns the nodes whose resets the repair of an incident may still prevent, and the earliest of their
+// deadlines. If this side of a cut counts down, these are its own nodes, whichever incident has their countdowns.
+func avoidableResets(f *facts.Facts, i *checker.Incident) (nodes []checker.NodeRef, deadline *checker.Seconds) {
+	if f.HA == nil {
+		return nil, nil
+	}
+
+	var threatened []checker.NodeRef
+	if Divides(f, i) {
+		threatened, _ = facts.CountingAmong(f, f.Split.Partitions[0].Nodes)
+	}
+	if len(threatened) == 0 {
+		for k := range i.Resets {
+			if r := &i.Resets[k]; r.Running() {
+				threatened = append(threatened, checker.NodeRef{ID: r.Node, Name: r.Name})
+			}
+		}
+	}
+
+	for _, n := range f.HA.Nodes {
+		k := slices.IndexFunc(threatened, func(r checker.NodeRef) bool { return r.Name == n.Name })
+		if k < 0 || n.Counting != checker.Yes || n.Cause == proxmox.FenceRepaired || n.Doomed() || n.Overdue() {
+			continue
+		}
+
+		nodes = append(nodes, threatened[k])
+		if n.Deadline != nil && (deadline == nil || *n.Deadline < *deadline) {
+			deadline = n.Deadline
+		}
+	}
+	return nodes, deadline
+}
+
+// mostResetClauses is the number of nodes that a title names one by one.
+const mostResetClauses = 3
+
+// withResets adds the countdowns and resets of an incident to its account. The first of them stands for the fault if
+// nothing in the network explains them.
+func (tell Describer) withResets(i *checker.Incident, a account) account {
+	ofNode := i.Cause == incident.Watchdog || i.Cause == incident.Corosync
+	effects := tell.resetEffects(i, ofNode)
+
+	switch {
+	case len(effects) == 0:
+		return a
+	case ofNode:
+		a.Effects, a.reason = effects[1:], ""
+	case i.Cause == incident.Unknown && effects[0].Kind == incident.EffectCountdown:
+		unexplained := incident.Effect{Kind: incident.EffectSecondFault, Text: a.Fault.Text}
+		a.Effects = slices.Concat(effects[1:], []incident.Effect{unexplained}, a.Effects)
+	default:
+		a.Effects, a.afterReason = append(a.Effects, effects...), len(effects)
+		return a
+	}
+
+	a.Fault.Text, a.Fault.Past = effects[0].Text, effects[0].Text
+	return a
+}
+
+// resetEffects describes the countdowns of an incident, then what came of those that have ended.
+func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.Effect {
+	var running, ended account
+	var counting int
+	var down []incident.Reset
+
+	// A countdown that has ended well does not describe a Corosync that has stopped again.
+	stoppedAgain := i.Cause == incident.Corosync && facts.Lasts(tell.Facts, i) && !Revived(tell.Facts, i)
+
+	for k, r := range slices.Backward(i.Resets) {
+		n := countingNode(tell.Facts, &r)
+		newest := !slices.ContainsFunc(i.Resets[k+1:], func(x incident.Reset) bool { return x.Node == r.Node })
+
+		switch {
+		case n != nil && (ofNode || !tell.outcomeAnnounces(i, n)):
+			if counting++; counting <= mostResetClauses {
+				running.add(incident.EffectCountdown, format.TextOf(n.Countdown()))
+				running.add(incident.EffectGuests, checker.GuestsGoDown(r.Guests))
+			}
+		case r.Since.Before(i.Returned) && facts.Lasts(tell.Facts, i): // It belongs to the last time.
+		case r.WentDown():
+			ended.add(incident.EffectReset, format.TextOf(r.Outcome()))
+			down = append(down, r)
+		case r.State == incident.ResetPrevented && ofNode && newest && !stoppedAgain:
+			if mayBeFenced(tell.Facts, r.Node, r.Since) {
+				ended.add(incident.EffectReset, format.TextOf(r.Counted()))
+			} else {
+				ended.add(incident.EffectReset, format.TextOf(r.Outcome()))
+			}
+		}
+	}
+	running.add(incident.EffectCountdown, moreNodes(counting, "counting down"))
+
+	over := len(ended.Effects)
+	ended.Effects = ended.Effects[:min(over, mostResetClauses)]
+	ended.add(incident.EffectReset, moreNodes(over, "down"))
+	ended.add(incident.EffectGuests, guestsWent(down))
+
+	return append(running.Effects, ended.Effects...)
+}
+
+// outcomeAnnounces reports whether the outcome in an incident's title names the reset of a node.
+func (tell Describer) outcomeAnnounces(i *checker.Incident, n *checker.HANode) bool {
+	return !tell.Foreseen[n.Name].IsZero() && n.Cause == proxmox.FenceNoQuorum && !tell.outcomeAcross(i).IsZero()
+}
+
+// moreNodes returns the clause about those of n nodes that a title does not name, if there are any.
+func moreNodes(n int, state string) format.Text {
+	rest := n - mostResetClauses
+	if rest <= 0 {
+		return format.Text{}
+	}
+	return format.Textf("%d more %s %s", rest, format.Plural(rest, "node is", "nodes are"), state)
+}
+
+// guestsWent returns the clause about the guests of nodes that went down, if they had any.
+func guestsWent(down []incident.Reset) format.Text {
+	guests, restarted := 0, 0
+	for _, r := range down {
+		guests += r.Guests
+		restarted += len(r.Restarted)
+	}
+
+	switch {
+	case guests == 0:
+		return format.Text{}
+	case restarted == 0:
+		return format.Textf("%s went down", format.Count(guests, "guest"))
+	}
+	return format.Textf("%s went down, and HA started %d of them elsewhere", format.Count(guests, "guest"), restarted)
+}

@@ -1,0 +1,294 @@
+package describe
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// A Describer words the incidents of paths and hosts. What it says about one can depend on the others.
+type Describer struct {
+	*facts.Facts
+	Open []checker.Incident
+}
+
+// account describes an incident on these paths, or on its nodes: what is broken, its effects, and what explains it.
+func (tell Describer) account(i *checker.Incident, paths incident.Target) account {
+	outcome := tell.outcomeAcross(i)
+	a := account{reason: i.Reason}
+
+	if i.Cause.Own() || i.Cause == incident.Unknown {
+		a.Fault = nodeFault(tell.Facts, i)
+	} else {
+		cut := !outcome.IsZero() && tell.Split.Transitive && cutAcross(tell.Facts, i)
+		a.Fault = pathFault(tell.Facts, i, paths, i.Silent || cut)
+	}
+
+	over := isOver(tell.Facts, i)
+	if over && !i.Tolerated {
+		a.Fault.Text = a.Fault.Past
+	}
+	if outcome.IsZero() {
+		a.Fault = withCourse(tell.Facts, i, a.Fault)
+	}
+
+	if !over && !i.Cause.Own() && i.Cause != incident.Unknown {
+		a.add(incident.EffectSecondFault, portsBehind(tell.Facts, paths))
+	}
+	if i.TokenLosses > 0 {
+		a.add(incident.EffectTokenLost, format.Textf("Corosync lost the token %s", rules.Times(i.TokenLosses)))
+	}
+	if !outcome.IsZero() {
+		a.add(incident.EffectOutcome, outcome)
+	} else if !over || facts.ExpectedBack(tell.Facts, i) {
+		tell.addProspects(&a, i)
+	}
+
+	return a
+}
+
+// withCourse adds to a fault how often it has come. The figures of a line say that themselves.
+func withCourse(f *facts.Facts, i *checker.Incident, fault incident.Fault) incident.Fault {
+	v := &i.Verdict
+
+	course := v.Bouts()
+	if v.Kind == policy.Gap || v.Kind == policy.Stall {
+		course = v.Seen
+	}
+
+	if flaps := v.Kind == policy.Cut && i.Place.Link != incident.AllLinks && v.Expected(f.Now); flaps && !i.Cause.Own() {
+		return faultOf(fault.Where, "%s is flapping: it went down %s in %s", "%s went down %s in %s",
+			checker.PathsText(fault.Where), rules.Times(course.Count), format.Rough(course.Began.Sub(course.First)))
+	}
+	if course.Count < 2 || hasFigure(i) || v.Kind == policy.Cut || v.Kind == policy.Flap {
+		return fault
+	}
+
+	const layout = "%s, %s in %s"
+	count, within := rules.Times(course.Count), format.Rough(course.Last.Sub(course.First))
+	fault.Text, fault.Past = format.Textf(layout, fault.Text, count, within), format.Textf(layout, fault.Past, count, within)
+
+	return fault
+}
+
+// isOver reports whether the fault of an incident has ended, although its effects may last.
+func isOver(f *facts.Facts, i *checker.Incident) bool {
+	endedWithCut := i.Cause.Random() && !i.Silent && facts.AwaitsRing(f)
+
+	return !facts.Lasts(f, i) || repaired(f, i) || facts.CutEnded(f, i) || endedWithCut
+}
+
+// addProspects adds what may follow from a fault that lasts, and has not divided the cluster.
+func (tell Describer) addProspects(a *account, i *checker.Incident) {
+	if tell.Ring.Unsettled {
+		a.add(incident.EffectUnsettled, format.Textf("the ring forms again and again"))
+	}
+	if len(i.Place.Side) == 0 {
+		return
+	}
+
+	lastLink := onLastLink(tell.Facts, i, tell.Open)
+	if lastLink {
+		a.add(incident.EffectLastLink, format.Textf("it is the last working link there"))
+	}
+	tell.addOutlook(a, i)
+	if i.Cause == incident.Flows && i.Verdict.Seen.Recurs(tell.Now) {
+		a.add(incident.EffectFlaps, format.Textf("Corosync's packets use it: the link went down %s", rules.Times(i.Verdict.Seen.Count)))
+	}
+	if (lastLink || i.Place.Link == incident.AllLinks) && i.Severity >= checker.Warning && !i.Cause.Own() {
+		a.add(incident.EffectAtStake, atStake(tell.Facts, i))
+	}
+}
+
+// faultOf returns a fault whose clause has one format for the present and one for the past, with the same arguments.
+func faultOf(where incident.Target, present, past string, args ...any) incident.Fault {
+	return incident.Fault{Where: where, Text: format.Textf(present, args...), Past: format.Textf(past, args...)}
+}
+
+// pathFault describes a fault of paths. silent says that nothing passes on them at present.
+func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silent bool) incident.Fault {
+	const flows = " the packets of some flows: a member of a bond, or one of several equal-cost paths, is faulty"
+
+	if fault, ok := silenceFault(f, i, where); ok {
+		return fault
+	}
+
+	if fault, ok := lineFault(f, i, where); ok && !silent {
+		return fault
+	}
+
+	name := checker.PathsText(where)
+	switch cause := i.Cause; {
+	case i.Verdict.Kind == policy.Gap && i.Verdict.Seen.Count > 1:
+		return faultOf(where, "%s stopped for up to %s", "%s stopped for up to %s", name, i.Verdict.Largest)
+	case i.Verdict.Kind == policy.Gap && i.Verdict.Largest > 0:
+		return faultOf(where, "%s stopped for %s", "%s stopped for %s", name, i.Verdict.Largest)
+	case cause == incident.Cut && !facts.Lasts(f, i):
+		return faultOf(where, "%s was down", "%s was down", name)
+	case cause == incident.Cut && i.Place.Inside: // A part of it may work again.
+		return faultOf(where, "%s has failed", "%s failed", name)
+	case cause == incident.Cut:
+		return faultOf(where, "%s is down", "%s was down", name)
+	case cause == incident.Knet && i.Verdict.Stands != policy.Urgent && i.Verdict.Kind == policy.Flap:
+		return faultOf(where, "%s loses some of Corosync's packets", "%s lost some of Corosync's packets", name)
+	case cause == incident.Knet:
+		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
+	case cause == incident.Delay && i.Probes.Lost > 0:
+		return lossFault(i, where)
+	case cause == incident.Delay && !i.Queue.Full() && facts.Detour(f, i) > 0:
+		return detourFault(where, facts.Detour(f, i))
+	case cause == incident.Delay && QueueOutOfSight(f, i):
+		return faultOf(where, outOfSight, outOfSight, name)
+	case incident.HeldUp(i):
+		return faultOf(where, "%s delays packets by up to %s", "%s delayed packets by up to %s", name, i.Verdict.Largest)
+	case cause == incident.Delay:
+		return queueFault(f, i.Queue, where)
+	case cause == incident.MTU:
+		return faultOf(where, "%s drops large packets", "%s dropped large packets", name)
+	case cause == incident.Flows:
+		return faultOf(where, "%s loses"+flows, "%s lost"+flows, name)
+	case silent:
+		return faultOf(where, "%s lost packets, and now nothing passes", "%s lost packets, and then nothing passed", name)
+	}
+
+	return lossFault(i, where)
+}
+
+// silenceFault describes a silence on all links that has cost members or is about to, if nodes without power would look
+// the same. It blames neither them nor the network.
+func silenceFault(f *facts.Facts, i *checker.Incident, where incident.Target) (fault incident.Fault, ok bool) {
+	divided := Divides(f, i) && f.Split.Transitive || !facts.Lasts(f, i) && i.Result.Fate != "" && i.Result.Fate != incident.FateUnsettled
+	divided = divided || f.Split == nil && allUnseen(f, where.Nodes)
+	if !divided || i.Cause != incident.Cut || where.Link != incident.AllLinks || len(where.Across) == 0 {
+		return fault, false
+	}
+
+	lost := where.Nodes
+	if slices.Contains(checker.IDsOf(lost), f.Local.ID) {
+		if where.Kind == incident.TargetSwitch || where.Kind == incident.TargetCluster || len(lost) == 1 && len(where.Across) > 1 {
+			return fault, false
+		}
+		lost = nil
+	}
+
+	a, b := facts.GroupOf(f, where.Nodes), facts.GroupOf(f, where.Across)
+	if lost != nil && len(a.Nodes) < len(b.Nodes) {
+		fault.Text = format.Textf("%s %s %s", a, a.Verb("is", "are"), Absence(f, a))
+		fault.Past = format.Textf("%s %s down or cut off", a, a.Verb("was", "were"))
+	} else {
+		fault = faultOf(where, "%s lost contact with %s", "%s had no contact with %s", a, b)
+	}
+
+	if fault.Where = where; !facts.Lasts(f, i) {
+		fault.Text = fault.Past
+	}
+
+	return fault, true
+}
+
+// allUnseen reports whether none of these nodes has been a member since this one started: they may still be off.
+func allUnseen(f *facts.Facts, nodes []checker.NodeRef) bool {
+	return !slices.ContainsFunc(nodes, func(n checker.NodeRef) bool {
+		p := f.Peer(n.ID)
+		return p == nil || p.State.SeenMember
+	})
+}
+
+// nodeFault describes a fault of a node itself, or one that nothing explains.
+func nodeFault(f *facts.Facts, i *checker.Incident) incident.Fault {
+	const unexplained = ", and no path or host fault explains it"
+
+	where := checker.NodesTarget(f.Refs(i.Place.Side)...)
+	where.Link = i.Place.Link
+
+	name := checker.ListAllNodes(where.Nodes)
+	switch cause := i.Cause; {
+	case cause == incident.Stall && i.LongestStall == 0:
+		return faultOf(where, "%s stalled", "%s stalled", name)
+	case cause == incident.Stall && i.OnlyCorosync:
+		return faultOf(where, "Corosync on %s stalled for up to %s", "Corosync on %s stalled for up to %s", checker.ListNodes(where.Nodes), i.LongestStall)
+	case cause == incident.Stall:
+		return faultOf(where, "%s stalled for up to %s", "%s stalled for up to %s", checker.ListNodes(where.Nodes), i.LongestStall)
+	case cause == incident.Interface:
+		return faultOf(where, "%s cannot send%s", "%s could not send%s", name, checker.OnLink(where.Link))
+	case cause == incident.Corosync && facts.Lasts(f, i) && facts.CorosyncHangs(f, where.Nodes):
+		return faultOf(where, "Corosync does not answer on %s", "Corosync did not answer on %s", name)
+	case cause == incident.Corosync && facts.Lasts(f, i) && !Revived(f, i):
+		return faultOf(where, "Corosync is not running on %s", "Corosync was not running on %s", name)
+	case cause == incident.Corosync:
+		return faultOf(where, "Corosync was not running on %s", "Corosync was not running on %s", name)
+	case cause == incident.Watchdog:
+		return faultOf(where, "%s did not renew its watchdog", "%s did not renew its watchdog", name)
+	case name == "" && i.Result.Fate != "": // Nodes have left cleanly.
+		return faultOf(incident.Target{}, "too few votes are left", "too few votes were left")
+	case name == "":
+		return faultOf(incident.Target{}, "the ring had a problem"+unexplained, "the ring had a problem"+unexplained)
+	}
+
+	return faultOf(where, "the ring has lost %s"+unexplained, "the ring lost %s"+unexplained, name)
+}
+
+// outcomeAcross returns the outcome of the present cut across the incident's place. It is empty if there is none, or if a newer incident has cut the
+// last link.
+func (tell Describer) outcomeAcross(i *checker.Incident) format.Text {
+	newer := slices.ContainsFunc(tell.Open, func(o checker.Incident) bool {
+		return o.Began().After(i.Began()) && (i.Place.Inside || slices.Equal(o.Place.Side, i.Place.Side))
+	})
+	if newer || len(i.Place.Side) == 0 {
+		return format.Text{}
+	}
+	if Divides(tell.Facts, i) {
+		return tell.Split.Text
+	}
+	return format.Text{}
+}
+
+// Divides reports whether the incident lies between this node and another side, or between members that cannot agree on a ring.
+func Divides(f *facts.Facts, i *checker.Incident) bool {
+	if f.Split == nil || i.Resting() || standsBy(f, i) {
+		return false
+	}
+
+	across := func(n checker.NodeRef) bool {
+		return i.Place.Separates(n.ID, f.Local.ID) || slices.Contains(i.Lost, n.ID)
+	}
+	far := slices.ContainsFunc(f.Split.Partitions[1:], func(p checker.Partition) bool { return slices.ContainsFunc(p.Nodes, across) })
+	return far || slices.ContainsFunc(f.DeadPairs, func(p facts.Pair) bool { return i.Place.Separates(p[0], p[1]) })
+}
+
+// cutAcross reports whether probes show a cut between this node and the other side of an incident.
+func cutAcross(f *facts.Facts, i *checker.Incident) bool {
+	return slices.ContainsFunc(f.Peers, func(p *facts.Peer) bool { return p.Out && f.CutOff(p) && i.Place.Separates(p.Node.ID, f.Local.ID) })
+}
+
+// noteStall notes whether the newest stall of an incident was that of Corosync alone.
+func noteStall(f *facts.Facts, i *checker.Incident) {
+	long := f.Share(policy.Stalled)
+
+	if h := f.In.Host; h.Pause >= long && i.Place.Has(f.Local.ID) {
+		i.OnlyCorosync = h.OnlyCorosync
+	}
+	for _, v := range f.Views {
+		if v.Pause >= long && f.Current(v) && i.Place.Has(v.Node) {
+			i.OnlyCorosync = facts.OnlyCorosyncStalled(v)
+		}
+	}
+}
+
+// Absence says what is known of lost nodes. One that answers this node's probes is neither down nor cut off from it.
+func Absence(f *facts.Facts, lost checker.NodeGroup) string {
+	answers := func(n checker.NodeRef) bool {
+		p := f.Peer(n.ID)
+		return p != nil && p.Heard && !p.Out
+	}
+	if slices.ContainsFunc(lost.Nodes, answers) {
+		return "outside the ring"
+	}
+
+	return "down or cut off"
+}

@@ -1,0 +1,97 @@
+package describe
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
+)
+
+// These actions send somebody to the cables, ports or switches of their target's link.
+var (
+	endsCut     = []incident.Action{incident.ActionRepair, incident.ActionRepairOrDevice, incident.ActionStartOrRepair}
+	touchesLink = slices.Concat(endsCut, []incident.Action{
+		incident.ActionStopLoss, incident.ActionRemoveFilter, incident.ActionAlignMTU, incident.ActionRemoveBondMember,
+	})
+)
+
+// spareLastLink replaces an instruction to work on the only link that carries packets at its target. An incident keeps
+// its link for a while after that has returned, and may have all links although one is dead. The dead one comes first.
+func spareLastLink(f *facts.Facts, in incident.Instruction) incident.Instruction {
+	if len(f.In.Cluster.Links) < 2 || !slices.Contains(touchesLink, in.Action) {
+		return in
+	}
+
+	at := linksAt(f, in.Target)
+	if at.last == incident.AllLinks || at.dead[in.Target.Link] > 0 || at.cut && slices.Contains(endsCut, in.Action) {
+		return in
+	}
+
+	safe := incident.Instruction{Action: incident.ActionRepairOtherLinks, Target: in.Target, Saves: in.Saves, Deadline: in.Deadline}
+	safe.Target.Link = at.last
+
+	deadForAll := slices.IndexFunc(f.In.Cluster.Links, func(l topology.Link) bool { return at.dead[l.Number] == at.pairs })
+	if slices.Contains(endsCut, in.Action) && deadForAll >= 0 {
+		safe.Action, safe.Target.Link, safe.Avoid = incident.ActionRepair, f.In.Cluster.Links[deadForAll].Number, incident.AvoidOtherLinks
+	}
+
+	return safe
+}
+
+// targetLinks is the present state of all links between the nodes of a target.
+type targetLinks struct {
+	cut   bool // Some pair has no link left. The other fields leave such pairs out.
+	pairs int
+	dead  map[int]int // For each link, the number of pairs between which it is dead.
+	last  int         // It is the only link left for some pair. AllLinks: there is no such pair.
+}
+
+func linksAt(f *facts.Facts, t incident.Target) targetLinks {
+	at := targetLinks{dead: map[int]int{}, last: incident.AllLinks}
+	t.Link = incident.AllLinks
+
+	graded, down := map[facts.Pair]bool{}, map[incident.Path]bool{}
+	for _, g := range f.Grades {
+		if p := g.Path; covers(t, p) && !f.Departed(p.A) && !f.Departed(p.B) {
+			graded[facts.PairOf(p.A, p.B)] = true
+			down[p] = down[p] || g.Health == facts.LinkDown
+		}
+	}
+
+	for p := range graded {
+		// Knet and the bulletins show a repair late. If they leave no link, only fresh silence counts.
+		dead, left := splitLinks(f, p, func(x incident.Path) bool { return down[x] || f.Damage[x] == facts.CarriesNothing })
+		if len(left) == 0 {
+			dead, left = splitLinks(f, p, func(x incident.Path) bool { return f.Damage[x] == facts.CarriesNothing })
+		}
+
+		switch len(left) {
+		case 0:
+			at.cut = true
+			continue
+		case 1:
+			at.last = max(at.last, left[0])
+		}
+
+		at.pairs++
+		for _, link := range dead {
+			at.dead[link]++
+		}
+	}
+
+	return at
+}
+
+// splitLinks divides the links between two nodes.
+func splitLinks(f *facts.Facts, p facts.Pair, isDead func(incident.Path) bool) (dead, left []int) {
+	for _, link := range f.In.Cluster.Links {
+		if isDead(incident.PathOf(p[0], p[1], link.Number)) {
+			dead = append(dead, link.Number)
+		} else {
+			left = append(left, link.Number)
+		}
+	}
+
+	return dead, left
+}

@@ -1,0 +1,159 @@
+package describe
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+)
+
+// A deadline promises that an instruction prevents a reset. This file tries the instruction on the present damage, and
+// looks at the ring that would follow.
+
+// triedDeadline returns the deadline that an instruction can keep. It is zero if the nodes may be reset anyway.
+func triedDeadline(f *facts.Facts, in incident.Instruction) *checker.Seconds {
+	if len(in.Saves) == 0 {
+		return in.Deadline
+	}
+
+	left := harmAfter(f, in)
+	if left >= facts.LosesMuch || rivalMayGetVote(f, in) {
+		return new(checker.Seconds(0))
+	}
+	if in.Deadline == nil {
+		return nil
+	}
+
+	deadline := min(*in.Deadline, deadlineOfVotes(f, in.Saves))
+	if left != facts.LosesSome || f.HA == nil {
+		return &deadline
+	}
+
+	// The ring may have to form twice. Start from the nodes' own deadlines, because the headline tries the instruction again.
+	for _, n := range f.HA.Nodes {
+		saved := slices.ContainsFunc(in.Saves, func(r checker.NodeRef) bool { return r.Name == n.Name })
+		if saved && n.Deadline != nil {
+			deadline = min(deadline, max(0, *n.Deadline-checker.Seconds(f.Timers.Membership())))
+		}
+	}
+
+	return &deadline
+}
+
+// harmAfter returns the worst harm between two nodes of the ring that the saved nodes have after an instruction. It is
+// CarriesNothing, too, if that ring has too few votes.
+func harmAfter(f *facts.Facts, in incident.Instruction) (worst facts.Harm) {
+	left := f.Damage.Where(func(p incident.Path) bool { return !mends(f, in, p) })
+	if len(left) == 0 {
+		return facts.NoKnownHarm
+	}
+
+	between := func(a, b uint32) facts.Harm {
+		unseen := allSilent(f, f.Refs([]uint32{a, b})) && !mends(f, in, incident.PathOf(a, b, incident.AllLinks))
+		if unseen && !facts.LastConnected(f, a, b) {
+			return facts.CarriesNothing
+		}
+		return left.Between(f, a, b)
+	}
+
+	ring := facts.Connected(in.Saves[0].ID, candidates(f, in), func(a, b uint32) bool { return between(a, b) != facts.CarriesNothing })
+	if f.Daemon.Quorate() && f.Split == nil && slices.Equal(ring, f.Daemon.Members) { // This ring works around its dead paths.
+		left = left.Where(func(p incident.Path) bool { return left.Between(f, p.A, p.B) != facts.CarriesNothing })
+	}
+
+	for k, a := range ring {
+		for _, b := range ring[:k] {
+			worst = max(worst, between(a, b))
+		}
+	}
+	if !f.Voting.Outcome(facts.VotingHistory(f, facts.Division{Here: ring}), ring, f.Device != nil).Quorate {
+		return facts.CarriesNothing
+	}
+
+	return worst
+}
+
+// candidates returns the nodes that may take part in a ring after an instruction. One that has only just fallen silent may
+// hang on the same broken network, and so come back in part.
+func candidates(f *facts.Facts, in incident.Instruction) []uint32 {
+	const longGone = 2 * time.Minute
+
+	return slices.DeleteFunc(checker.IDsOf(facts.AllNodes(f)), func(node uint32) bool {
+		p := f.Peer(node)
+		if p == nil || slices.Contains(in.Target.Nodes, f.Ref(node)) {
+			return false
+		}
+
+		gone := (f.Departed(node) || p.Gap >= longGone) && !facts.CorosyncRuns(f, node)
+
+		return gone || facts.CorosyncStopped(f, p)
+	})
+}
+
+// deadlineOfVotes returns the earliest deadline of the nodes that reset before some others, if those have no quorum without
+// them. A later repair would give them quorum only for a moment. It is infinite if they need no such node.
+func deadlineOfVotes(f *facts.Facts, saved []checker.NodeRef) checker.Seconds {
+	deadline := checker.Seconds(math.MaxInt64)
+
+	_, theirs := facts.CountingAmong(f, saved)
+	if theirs == nil {
+		return deadline
+	}
+
+	left, earliest := checker.IDsOf(facts.AllNodes(f)), deadline
+	for _, n := range f.HA.Nodes {
+		if n.Counting != checker.Yes || n.Reset == nil || n.Reset.Latest >= theirs.Earliest {
+			continue
+		}
+
+		left = slices.DeleteFunc(left, func(node uint32) bool { return node == f.NodeID(n.Name) })
+		earliest = min(earliest, *cmp.Or(n.Deadline, new(checker.Seconds(0))))
+	}
+
+	if hasDevice := f.Device != nil && f.ReachesDevice(saved[0].ID) != checker.No; facts.QuorateAsConfigured(f, left, hasDevice) {
+		return deadline
+	}
+
+	return earliest
+}
+
+// mends reports whether somebody who follows an instruction repairs a path.
+func mends(f *facts.Facts, in incident.Instruction, p incident.Path) bool {
+	switch in.Action {
+	case incident.ActionRestoreQuorum:
+		return true
+	case incident.ActionRepairLostLinks:
+		return p.A == f.Local.ID || p.B == f.Local.ID
+	case incident.ActionRepair, incident.ActionRepairOrDevice, incident.ActionStartOrRepair, incident.ActionRestoreRing:
+		return covers(in.Target, p)
+	case incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRemoveBondMember:
+		return covers(in.Target, p) && f.Damage[p] != facts.CarriesNothing
+	}
+
+	return in.Reconnect && covers(in.Target, p)
+}
+
+// covers reports whether the name of a target includes a path.
+func covers(t incident.Target, p incident.Path) bool {
+	has := func(nodes []checker.NodeRef, node uint32) bool {
+		return slices.ContainsFunc(nodes, func(n checker.NodeRef) bool { return n.ID == node })
+	}
+	leads := func(from, to uint32) bool {
+		return has(t.Nodes, from) && (!checker.NamesBothEnds(t) || has(t.Across, to))
+	}
+
+	onLink := t.Link == incident.AllLinks || t.Link == p.Link
+
+	return onLink && (t.Kind == incident.TargetCluster || leads(p.A, p.B) || leads(p.B, p.A))
+}
+
+// rivalMayGetVote reports whether an instruction offers the repair of the quorum device, and another side could use its
+// vote. The device gives that to the side that reaches it first.
+func rivalMayGetVote(f *facts.Facts, in incident.Instruction) bool {
+	return in.Action == incident.ActionRepairOrDevice && f.Split != nil &&
+		slices.ContainsFunc(f.Split.Partitions[1:], func(p checker.Partition) bool { return p.Votes+f.Device.Votes >= p.Needed })
+}

@@ -1,0 +1,34 @@
+package facts
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+)
+
+// No probe reaches a member without an agent. Only knet shows a cut of its paths, later and at a different moment on each node.
+
+// UnprobedFor returns how long the place of a cut stays in doubt because of such a member, or zero.
+func UnprobedFor(f *Facts) (wait time.Duration) {
+	for _, p := range f.Peers {
+		agentless := !p.Heard || p.Verdict.agentGone() || p.knetOnly
+		if agentless && p.Member == checker.Yes && sideInDoubt(f, p) {
+			wait = max(wait, p.confirmedWithin(f))
+		}
+	}
+
+	return wait
+}
+
+// sideInDoubt reports whether knet may yet change the side that a member without an agent seems to be on. If this node has
+// lost it, the others may follow. If this node hears no other agent, it may be cut off from that member, too.
+func sideInDoubt(f *Facts, p *Peer) bool {
+	if p.Knet == checker.KnetDisconnected {
+		return slices.ContainsFunc(f.Peers, func(o *Peer) bool {
+			return o != p && !o.Out && f.Current(o.View) && !Toward(o.View, p.Node.ID).mute
+		})
+	}
+
+	return p.Knet == checker.KnetConnected && !slices.ContainsFunc(f.Peers, func(o *Peer) bool { return o.Heard && !o.Out })
+}

@@ -1,0 +1,173 @@
+package facts
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+)
+
+// This file follows what becomes of this node's side. That belongs to no single incident: with two faults, the repair of
+// one can give the side its quorum back while the other still divides the cluster.
+
+const (
+	// settledAfter is how long a ring that formed again and again must keep its token until it has a new fate.
+	settledAfter = 30 * time.Second
+
+	// MergeWithin is how long two rings may take to become one once they reach each other.
+	MergeWithin = 30 * time.Second
+
+	// toldWithin is how long a member may take to tell that its quorum has changed.
+	toldWithin = 1200 * time.Millisecond
+
+	// FateOutside is the fate of a node whose Corosync does not run. No Result has it.
+	FateOutside incident.Fate = "outside"
+)
+
+// fateState is what became of this node's side when it last settled.
+type fateState struct {
+	Fate incident.Fate
+	Side []uint32
+
+	// NewsAt is when the fate last changed, or the side lost a node. It is zero until the agent has seen that.
+	NewsAt time.Time
+
+	// NewsTo are the nodes for which that was news, too: those that were on this side before and after.
+	NewsTo []uint32
+
+	// mixed says that some nodes still reached the other side when this one got its fate. The words for that tell no result.
+	mixed bool
+
+	// differ is since when the members of the settled ring seem to have different fates, or zero.
+	differ time.Time
+}
+
+// readFate returns the fate of this side. It stays as it is while the ring changes.
+func readFate(f *Facts, prev fateState) fateState {
+	fate, side := settledFate(f)
+
+	restless := prev.Fate == incident.FateUnsettled && fate != incident.FateForced &&
+		(fate == prev.Fate || f.Ago(f.Daemon.LostAt) < settledAfter && f.Split != nil && !cleanCut(f))
+
+	// A node that has just started is alone, and a repair brings nodes back one by one.
+	started := fate == incident.FateStopped && (prev.Fate == FateOutside || prev.Side == nil)
+	regained := fate == incident.FateRuns && prev.Fate == incident.FateStopped
+	if fate == "" || restless || (started || regained) && merging(f) || votesReturn(f) {
+		prev.differ = time.Time{}
+		return prev
+	}
+
+	// The members may all have lost or kept the vote in the same moment, and their bulletins have yet to arrive.
+	if !membersDiffer(f) {
+		prev.differ = time.Time{}
+	} else if prev.differ = cmp.Or(prev.differ, f.Now); f.Within(prev.differ, toldWithin) {
+		return prev
+	}
+
+	next := prev
+	next.Fate, next.Side = fate, side
+
+	// Nodes that return without changing the fate need no message: what was said of this side is still true.
+	left := func(node uint32) bool { return !slices.Contains(side, node) }
+	cleared := prev.mixed && f.Split != nil && cleanCut(f)
+	if prev.Fate != "" && (fate != prev.Fate || slices.ContainsFunc(prev.Side, left) || cleared) {
+		next.NewsAt, next.NewsTo = f.Now, slices.DeleteFunc(slices.Clone(prev.Side), left)
+		if membersDiffer(f) { // Each notices the loss of the QDevice at its own heartbeat, and the first must speak.
+			next.NewsTo = slices.DeleteFunc(next.NewsTo, func(node uint32) bool { return hasOtherQuorum(f, node) })
+		}
+		next.mixed = f.Split != nil && !f.Split.Transitive
+	}
+	next.mixed = next.mixed && f.Split != nil
+
+	return next
+}
+
+// settledFate returns the present fate and the nodes that share it. The fate is empty until the ring has settled.
+func settledFate(f *Facts) (incident.Fate, []uint32) {
+	d := &f.Daemon
+
+	switch {
+	case f.In.Status.Daemon == corosync.DaemonStopped && !d.RunningAt.IsZero(): // When a node boots, its agent may start first.
+		return FateOutside, []uint32{f.Local.ID}
+	case f.Split != nil:
+		return FateHere(f), checker.IDsOf(f.Split.Partitions[0].Nodes)
+	case d.Members == nil || f.Ring.Forming || !d.Decided(d.Members):
+		return "", nil
+	case ForcedQuorum(f):
+		return incident.FateForced, d.Members
+	case d.Quorate():
+		return incident.FateRuns, d.Members
+	}
+
+	return incident.FateStopped, checker.IDsOf(ObservedHere(f, Division{Here: d.Members})[0].Nodes)
+}
+
+// FateHere returns what has become of this side of the present cut. It is empty until that has settled.
+func FateHere(f *Facts) incident.Fate {
+	o := f.Split
+
+	switch here := o.Partitions[0]; {
+	case f.Ring.Unsettled && !o.Transitive:
+		return incident.FateUnsettled
+	case !o.Happened || here.Basis != checker.BasisObserved:
+		return ""
+	case ForcedQuorum(f):
+		return incident.FateForced
+	case here.Quorate:
+		return incident.FateRuns
+	}
+
+	return incident.FateStopped
+}
+
+// cleanCut reports whether the cluster is divided into sides between which nothing passes, so that they will stay as they are.
+func cleanCut(f *Facts) bool {
+	heardOutside := func(p *Peer) bool { return p.Member == checker.No && !p.Out && !CorosyncStopped(f, p) }
+	justHeard := func(p *Peer) bool { return p.Member == checker.No && p.Out && p.Gap < 2*f.Token }
+
+	// A ring that was unsettled comes to rest when the nodes that disturbed it have fallen silent.
+	silenced := slices.ContainsFunc(f.Peers, func(p *Peer) bool { return p.Member == checker.No && p.Out && p.Since.After(f.Ring.at) })
+	disturbed := f.Ring.Unsettled && (!silenced || slices.ContainsFunc(f.Peers, justHeard))
+
+	return f.Split.Transitive && !disturbed && !slices.ContainsFunc(f.Peers, heardOutside)
+}
+
+// merging reports whether this ring is about to become one with that of a node that it has only just got to reach.
+func merging(f *Facts) bool {
+	return slices.ContainsFunc(f.Peers, func(p *Peer) bool {
+		runs := f.Current(p.View) && p.View.Corosync
+		met := instants.Later(p.Recovered(), instants.Later(f.Daemon.RunningAt, f.Daemon.Restarted))
+
+		return p.Member == checker.No && !p.Out && runs && f.Within(met, MergeWithin)
+	})
+}
+
+// votesReturn reports whether this node has only just got its quorum back, and another member has not said the same yet.
+// The QDevice gives each node its vote by itself.
+func votesReturn(f *Facts) bool {
+	const votesApart = 2400 * time.Millisecond
+
+	justBack := f.Daemon.Quorate() && f.Within(f.Daemon.lackedAt, votesApart)
+
+	return justBack && len(PeersWith(f, MemberWithoutQuorum)) > 0
+}
+
+// membersDiffer reports whether another member of this ring seems to have another fate than this node, by the vote of the QDevice.
+func membersDiffer(f *Facts) bool {
+	if f.Split == nil {
+		return f.Device != nil && len(NonMembers(f)) > 0 && len(ObservedHere(f, Division{Here: f.Daemon.Members})) > 1
+	}
+
+	return f.Split.Happened && slices.ContainsFunc(f.Split.Partitions[1:], func(p checker.Partition) bool { return !p.Apart })
+}
+
+// hasOtherQuorum reports whether only one of this node and a peer has quorum, according to the peer's bulletin.
+func hasOtherQuorum(f *Facts, node uint32) bool {
+	p := f.Peer(node)
+
+	return p != nil && f.Current(p.View) && p.View.Quorate != f.Daemon.Quorate()
+}

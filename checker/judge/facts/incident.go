@@ -1,0 +1,103 @@
+package facts
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+)
+
+// This file reads the course of an incident. Readers ask it about the incidents of the last Step.
+
+// Recent is how long a sign counts as evidence after its end.
+const Recent = 3 * time.Second
+
+// Lasts reports whether there is present evidence of an incident's fault. If not, it is in its calm period.
+func Lasts(f *Facts, i *checker.Incident) bool {
+	// Light loss gives a sign only now and then.
+	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || i.Verdict.Stands > policy.Noted && !i.Verdict.Expected(f.Now))
+
+	return f.Now.Sub(i.Warned) < Recent || lossGoesOn || queueUnmeasured(f, i)
+}
+
+// ExpectedBack reports whether the fault of an incident is likely to return: it recurs, or it is over in a moment and has
+// lately cost the token.
+func ExpectedBack(f *Facts, i *checker.Incident) bool {
+	v := &i.Verdict
+
+	return v.Expected(f.Now) || v.Stands >= policy.Costly && v.Kind != policy.Cut
+}
+
+// FailsItsLink reports whether the level of an incident keeps its paths from counting as a link that works.
+func FailsItsLink(f *Facts, i *checker.Incident) bool {
+	v := &i.Verdict
+
+	switch {
+	case v.Stands == policy.Noted, i.Cause.Own(), i.Cause == incident.MTU:
+		return false
+	case v.Kind == policy.Cut, i.Cause == incident.Cut && i.Place.Link != incident.AllLinks: // A link that is down now is more than failing.
+		return i.Place.Link != incident.AllLinks && v.Expected(f.Now)
+	case i.Cause == incident.Flows:
+		return v.Stands >= policy.Costly && i.Place.Link != incident.AllLinks
+	case i.Place.Link == incident.AllLinks: // A line that only costs tokens has its own diagnosis.
+		return v.TooLossy || v.Stands == policy.Urgent || i.Queue.Full()
+	}
+
+	return true
+}
+
+// queueUnmeasured reports whether the agent has restarted during the queue of an incident, and has yet to measure it.
+func queueUnmeasured(f *Facts, i *checker.Incident) bool {
+	return i.Queue.Longest > 0 && slices.ContainsFunc(f.Paths, func(p *Path) bool {
+		return p.fullBeforeStart(f) && i.Place.Concerns(f.Edge(p))
+	})
+}
+
+// SplitNoted returns the incidents that are more than noted, and the others.
+func SplitNoted(all []checker.Incident) (open, noted []checker.Incident) {
+	for _, i := range all {
+		if i.Severity >= checker.Warning {
+			open = append(open, i)
+		} else {
+			noted = append(noted, i)
+		}
+	}
+
+	return open, noted
+}
+
+// PeerIncidents returns the incidents in the peers' current bulletins.
+func PeerIncidents(f *Facts) []incident.PeerIncident {
+	var out []incident.PeerIncident
+	for _, v := range f.Views {
+		if !f.Current(v) {
+			continue
+		}
+		for _, i := range v.Incidents {
+			ago := func(d time.Duration) time.Time { return v.At.Add(-d) }
+			t := incident.PeerIncident{
+				By: v.Node, Named: incident.Place{Side: i.Side, Link: i.Link, Host: i.Host, Inside: i.Inside},
+				Cause: incident.CauseOf(i.Cause), Since: ago(i.Age), Warned: ago(i.Warned), Calm: i.Calm, Hurts: i.Hurts,
+			}
+			if i.Critical {
+				t.Paged = ago(i.Paged)
+			}
+			out = append(out, t)
+		}
+	}
+	return out
+}
+
+// JoinsEnds reports whether a path runs between the nodes at which an incident has had its signs.
+func JoinsEnds(i *checker.Incident, p incident.Path) bool {
+	joins := func(near, far uint32) bool { return slices.Contains(i.Ends, near) && slices.Contains(i.Across, far) }
+
+	return joins(p.A, p.B) || joins(p.B, p.A)
+}
+
+// showsOn reports whether a path belongs to the place of an incident, and is not known to be spared.
+func showsOn(i *checker.Incident, p incident.Path) bool {
+	return i.Place.Concerns(p) && (len(i.Ends) == 0 || i.Place.Inside || JoinsEnds(i, p))
+}

@@ -1,0 +1,71 @@
+package facts
+
+import "time"
+
+// The server of the quorum device seems to be at a site if that site reaches it within nearRTT, every other site needs
+// farFactor times as long and at least nearRTT, and this has held for nearAfter.
+const (
+	nearRTT   = time.Millisecond
+	farFactor = 4
+	nearAfter = 30 * time.Second
+)
+
+// nearState follows the site at which the server of the quorum device seems to be.
+type nearState struct {
+	site      string // "": none
+	candidate string
+	since     time.Time // When that became the candidate.
+}
+
+// step returns the next state. trips has each site's shortest round trip to the server, or 0 if it is unknown.
+func (m nearState) step(now time.Time, trips map[string]time.Duration) nearState {
+	nearest := ""
+	for site, trip := range trips {
+		if trip == 0 {
+			return m // A path that is down says nothing about the place.
+		}
+		if nearest == "" || trip < trips[nearest] {
+			nearest = site
+		}
+	}
+
+	candidate := nearest
+	for site, trip := range trips {
+		far := trip >= max(nearRTT, farFactor*trips[nearest])
+		if site != nearest && !far {
+			candidate = ""
+		}
+	}
+	if len(trips) < 2 || trips[nearest] >= nearRTT {
+		candidate = ""
+	}
+
+	if candidate != m.candidate {
+		m.candidate = candidate
+		m.since = now
+	}
+	if now.Sub(m.since) >= nearAfter {
+		m.site = candidate
+	}
+
+	return m
+}
+
+// deviceTrips returns each site's shortest round trip to the server of the quorum device, or 0 if it is unknown.
+func deviceTrips(f *Facts) map[string]time.Duration {
+	if f.Device == nil {
+		return nil
+	}
+
+	trips := map[string]time.Duration{}
+	for i := range f.Nodes {
+		n := &f.Nodes[i]
+		trip := f.Device.Node(n.ID).RTT.Duration()
+
+		if shortest := trips[n.Site]; n.Site != "" && (shortest == 0 || trip != 0 && trip < shortest) {
+			trips[n.Site] = trip
+		}
+	}
+
+	return trips
+}

@@ -1,0 +1,178 @@
+package facts
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// A nextVerdict is what the costs of the next failures alone say.
+type nextVerdict struct {
+	State  checker.Safety
+	Ground checker.Ground
+	Headline
+}
+
+// prospectVerdict judges the costs of the next failures.
+func prospectVerdict(p *whatif.Prospect, oneLinkAccepted bool) nextVerdict {
+	verdict := func(state checker.Safety, ground checker.Ground, reason, detail string) nextVerdict {
+		return nextVerdict{state, ground, Headline{Reason: format.TextOf(reason), Detail: format.TextOf(detail)}}
+	}
+
+	// ifFirst words the worst failure that meets one of the conditions, the first condition first.
+	ifFirst := func(conditions ...func(checker.NextFailure) bool) string {
+		for _, condition := range conditions {
+			if i := slices.IndexFunc(p.Next, condition); i >= 0 {
+				return ifFails(&p.Next[i])
+			}
+		}
+		return ""
+	}
+
+	if losers := p.Unchanged.Loses; len(losers) > 0 {
+		reason := NamesAnd(losers, "is", "are") + " about to lose quorum"
+
+		return verdict(checker.NotSafe, checker.GroundNoQuorum, reason, strings.Join(p.Faults, "; "))
+	}
+
+	switch p.Unchanged.Doubt {
+	case whatif.DoubtRing:
+		return verdict(checker.AtRisk, checker.GroundDeadPair, p.Danger, "the next change of the membership may expel a node")
+	case whatif.DoubtFailing:
+		costly := func(f checker.NextFailure) bool {
+			return f.Failing && f.Now.MayFail != checker.Yes && f.Now.Doubt != whatif.DoubtFailing
+		}
+		costlyLine := func(f checker.NextFailure) bool {
+			return costly(f) && f.Kind == whatif.ElementLine && f.Now.MayFail == checker.No
+		}
+
+		return verdict(checker.AtRisk, checker.GroundFailingLink, p.Danger, ifFirst(costlyLine, costly))
+	}
+
+	if p.Unchanged.Ceph.AtStake() && len(p.Faults) > 0 {
+		return verdict(checker.AtRisk, checker.GroundCeph, strings.Join(p.Faults, ", and "), p.Unchanged.Text)
+	}
+
+	// A worse cost needs a fault, so Faults is not empty. The best example is a failure that used to be harmless.
+	newlyHarmful := func(f checker.NextFailure) bool { return f.Worse && f.Healthy.Harmless() }
+	if detail := ifFirst(newlyHarmful, func(f checker.NextFailure) bool { return f.Worse }); detail != "" {
+		return verdict(checker.AtRisk, checker.GroundNextFailure, firstFaults(p.Faults), detail)
+	}
+
+	undecided := func(f checker.NextFailure) bool {
+		return f.Now.MayFail == checker.Unknown && (f.Now.Doubt == whatif.DoubtUnobserved || f.Now.Doubt == whatif.DoubtDevice)
+	}
+	if detail := ifFirst(undecided); detail != "" && len(p.Missing) > 0 {
+		return verdict(checker.SafetyUnknown, checker.GroundUnobserved, strings.Join(p.Missing, ", and "), detail)
+	}
+
+	remarks := p.Faults
+	if p.Unexamined != "" {
+		remarks = append(slices.Clip(remarks), p.Unexamined)
+	}
+
+	return verdict(checker.Safe, checker.GroundNone, Survival(p, oneLinkAccepted, "the cluster"), strings.Join(remarks, ", and "))
+}
+
+// firstFaults joins as many faults as a headline can have, and counts the others.
+func firstFaults(faults []string) string {
+	const most = 2
+
+	if len(faults) <= most {
+		return strings.Join(faults, ", and ")
+	}
+
+	more := len(faults) - most
+
+	return fmt.Sprintf("%s, and %s (and %d more %s)", faults[0], faults[1], more, format.Plural(more, "fault", "faults"))
+}
+
+// ifFails words a failure and its cost.
+func ifFails(f *checker.NextFailure) string {
+	text := fmt.Sprintf("if %s fails, %s", format.Element(f.Name), f.Now.Text)
+	if f.Now.Guests > 0 {
+		text += fmt.Sprintf("; %d %s down", f.Now.Guests, format.Plural(f.Now.Guests, "guest goes", "guests go"))
+	}
+
+	return text
+}
+
+// Survival words what a safe cluster survives, and the part of the network that would stop it. who is the subject.
+func Survival(p *whatif.Prospect, oneLinkAccepted bool, who string) string {
+	hosts, limited := survivesHosts(p, who)
+	if oneLinkAccepted {
+		return hosts
+	}
+
+	var fatal []string
+	for _, kind := range []whatif.Element{whatif.ElementLink, whatif.ElementLine, whatif.ElementSwitch, whatif.ElementPort} {
+		for i := range p.Next {
+			f := &p.Next[i]
+			if f.Kind == kind && f.Now.MayFail == checker.No && len(f.Now.Keeps)+len(f.Now.Undecided) == 0 {
+				fatal = append(fatal, format.Element(f.Name))
+			}
+		}
+		if len(fatal) > 0 { // The smaller parts belong to these.
+			break
+		}
+	}
+	if len(fatal) == 0 {
+		return hosts
+	}
+
+	joint := ", but "
+	if limited {
+		joint = ", and "
+	}
+
+	return hosts + joint + format.Few(fatal) + format.Plural(len(fatal), " is a single point", " are single points") + " of failure"
+}
+
+// survivesHosts words which nodes and sites may fail, and reports whether some must not.
+func survivesHosts(p *whatif.Prospect, who string) (text string, limited bool) {
+	loss := who + " survives the loss of "
+
+	var nodes, sites int
+	var neededNodes, neededSites []string // those that must not fail
+	for i := range p.Next {
+		f := &p.Next[i]
+		switch f.Kind {
+		case whatif.ElementNode:
+			nodes++
+			if !f.Now.Harmless() {
+				neededNodes = append(neededNodes, f.Nodes[0].Name)
+			}
+		case whatif.ElementSite:
+			sites++
+			if !f.Now.Harmless() {
+				neededSites = append(neededSites, f.Name)
+			}
+		}
+	}
+
+	anyNode := "any one node"
+	if p.SpareNodes > 1 {
+		anyNode = fmt.Sprintf("any %d nodes", p.SpareNodes)
+	}
+
+	switch {
+	case nodes == 1:
+		return "this is the only member", true
+	case len(neededNodes) == nodes:
+		return "every node is a single point of failure", true
+	case len(neededNodes) > 0:
+		return loss + "one node, but not of " + strings.Join(neededNodes, " or "), true
+	case sites == 0:
+		return loss + anyNode, false
+	case len(neededSites) == sites:
+		return loss + anyNode + ", but not of a site", true
+	case len(neededSites) > 0:
+		return loss + anyNode + ", but not of " + strings.Join(neededSites, " or "), true
+	}
+
+	return loss + "any one site", false
+}

@@ -1,0 +1,136 @@
+package facts
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// Planned work disarms HA and stops agents, and a later step has to undo that. This file measures for how long that
+// step has been missing. Only the time that this agent has watched counts, so a cluster that was off does not start with an alert.
+
+// protection is what one Step passes to the next about that. It is stored, so that a restart does not begin the waits anew.
+type protection struct {
+	Disarmed Lapse `json:",omitzero"`
+
+	// Agents has the peers whose agent has ever answered.
+	Agents []peerAgent `json:",omitempty"`
+
+	// at is the time of the last Step.
+	at time.Time
+}
+
+// A Lapse is a time without some protection. The zero value is none.
+type Lapse struct {
+	Since  time.Time
+	Lasted time.Duration
+}
+
+func (l Lapse) Active() bool { return !l.Since.IsZero() }
+
+// Forgotten reports whether it has lasted longer than planned work does.
+func (l Lapse) Forgotten() bool { return l.Lasted >= policy.ForgottenAfter }
+
+// continued returns the lapse after some more time. It begins now if there was none.
+func (l Lapse) continued(now time.Time, passed time.Duration) Lapse {
+	if !l.Active() {
+		return Lapse{Since: now}
+	}
+
+	return Lapse{l.Since, l.Lasted + passed}
+}
+
+// peerAgent is the agent of another node.
+type peerAgent struct {
+	Node uint32
+	Away Lapse `json:",omitzero"`
+
+	// Excused says that somebody has acknowledged its absence. That holds until it answers again.
+	Excused bool `json:",omitempty"`
+}
+
+// readProtection continues the lapses. One stays as it is while nothing shows whether it goes on.
+func readProtection(f *Facts, prev protection) protection {
+	if !f.Clustered || f.Standalone {
+		return protection{}
+	}
+	if len(f.Nodes) == 0 { // corosync.conf has not been read yet.
+		return prev
+	}
+
+	next := protection{Disarmed: prev.Disarmed, at: f.Now}
+	passed := f.Ago(prev.at)
+
+	switch pve := &f.In.Proxmox; {
+	case !pve.Known(proxmox.PartHA) && f.In.FollowsProxmox:
+	case !pve.Known(proxmox.PartHA), !checker.DisarmRequested(pve.HA.State):
+		next.Disarmed = Lapse{}
+	case LacksQuorum(f): // Nobody can arm HA now, so this time does not count.
+		next.Disarmed = prev.Disarmed.continued(f.Now, 0)
+	default:
+		next.Disarmed = prev.Disarmed.continued(f.Now, passed)
+	}
+
+	for _, p := range f.Peers {
+		k := slices.IndexFunc(prev.Agents, func(a peerAgent) bool { return a.Node == p.Node.ID })
+
+		switch {
+		case agentAnswers(f, p):
+			next.Agents = append(next.Agents, peerAgent{Node: p.Node.ID})
+		case k >= 0:
+			next.Agents = append(next.Agents, prev.Agents[k].missed(f, p, passed))
+		}
+	}
+
+	return next
+}
+
+// agentAnswers reports whether a peer's agent answers the probes of this node, or those of another one.
+func agentAnswers(f *Facts, p *Peer) bool {
+	if p.Heard && !p.Out {
+		return true
+	}
+
+	answered := func(x mesh.Path) bool { return x.Node == p.Node.ID && x.State == mesh.Up && x.Gap == 0 }
+
+	return !p.Leaving() && slices.ContainsFunc(f.Views, func(v *checker.PeerView) bool { return f.Current(v) && slices.ContainsFunc(v.Paths, answered) })
+}
+
+// missed returns the state of an agent that does not answer.
+func (a peerAgent) missed(f *Facts, p *Peer, passed time.Duration) peerAgent {
+	for _, code := range []string{checker.CodeAgentStopped, checker.CodeAgentSilent} {
+		a.Excused = a.Excused || f.In.Acknowledged.Active().Has(code+":"+p.Node.Name)
+	}
+
+	switch {
+	case a.Excused, p.Member == checker.No && !p.State.InCut:
+		a.Away = Lapse{}
+	case p.Member != checker.Yes, p.Verdict == Silent, p.Verdict == CutOff: // The network may be the reason.
+	case !p.Heard && f.Ago(f.Started) < HelloTime:
+	default:
+		a.Away = a.Away.continued(f.Now, passed)
+	}
+
+	return a
+}
+
+// AgentsAway returns the peers whose agent is away in the given sense, and the longest of their lapses.
+func AgentsAway(f *Facts, counts func(Lapse) bool) (nodes []uint32, longest Lapse) {
+	for _, a := range f.Protection.Agents {
+		if !counts(a.Away) {
+			continue
+		}
+
+		nodes = append(nodes, a.Node)
+		if longest = cmp.Or(longest, a.Away); a.Away.Lasted > longest.Lasted {
+			longest = a.Away
+		}
+	}
+
+	return nodes, longest
+}

@@ -1,0 +1,324 @@
+package facts
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// This file follows each countdown to its end: a renewal, or the reset and what HA does about it.
+
+// ResetState is a countdown that an open incident has. It is stored, so that a node records its own reset after its
+// boot.
+type ResetState struct {
+	incident.Reset
+	Latest   time.Time // the latest time of the reset
+	Written  time.Time // the LRM's last write before the countdown
+	Observed bool      // the node itself has reported the countdown
+	Services []service // The HA services that ran on the node, and have not been seen elsewhere yet.
+}
+
+// service is an HA service with the name of its guest.
+type service struct{ SID, Name string }
+
+const (
+	// recoveredWithin is how long after a reset HA is expected to start the node's services: its lock must expire
+	// first.
+	recoveredWithin = proxmox.LockLifetime + proxmox.WatchdogTimeout
+
+	// startingUp is how long a new agent needs to read files and log, and bootingUp how long a node needs to start
+	// watchdog-mux.
+	startingUp = 3 * time.Second
+	bootingUp  = time.Minute
+
+	// clockSlack allows for times in whole seconds, and for those from bulletins.
+	clockSlack = 2 * time.Second
+)
+
+// readResets advances the known countdowns, and adds new ones.
+func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState {
+	var all []ResetState
+	for _, r := range prev.Resets {
+		removed := len(f.Nodes) > 0 && f.Node(r.Node) == nil
+		if !removed && (r.Running() || incidents.Holds(&r.Reset)) {
+			followReset(f, &r)
+			all = append(all, r)
+		}
+	}
+
+	for k := range f.fences {
+		n := &f.fences[k]
+		id := f.NodeID(n.in.Node)
+		known := slices.ContainsFunc(all, func(r ResetState) bool {
+			// The last bulletins of a node differ a little.
+			same := r.WentDown() && n.out.Reset.Likely.Sub(r.At).Abs() < proxmox.LRMRound
+			return r.Node == id && (r.Running() || same)
+		})
+		if n.out.Counting != checker.Yes || id == 0 || known || n.over(f.Now) {
+			continue
+		}
+
+		all = slices.DeleteFunc(all, func(r ResetState) bool { return r.Node == id && !prev.changed(&r) })
+		all = append(all, beginReset(f, id, n, prev.foreseen[n.in.Node]))
+	}
+	return all
+}
+
+// changed reports whether a countdown has ended since this state, so that its incident has yet to learn how.
+func (m *haState) changed(r *ResetState) bool {
+	return slices.ContainsFunc(m.Resets, func(old ResetState) bool {
+		return old.Since.Equal(r.Since) && old.State != r.State
+	})
+}
+
+// beginReset returns the record of a new countdown. predicted is when an Outcome first announced it, or zero.
+func beginReset(f *Facts, id uint32, n *nodeFence, predicted time.Time) ResetState {
+	r := ResetState{Written: lastWrite(&n.in)}
+	r.Node = id
+	r.Name = n.in.Node
+	r.Since = f.Now
+	r.Foreseen = f.Now
+
+	switch cause := n.out.Cause; {
+	case cause != proxmox.FenceNoQuorum && cause != proxmox.FenceRepaired:
+	case f.Ago(predicted) >= bulletinAge:
+		r.Foreseen = predicted
+	case id != f.Local.ID && n.out.Reset.Known():
+		// It has been counting out of sight, and its own side has announced that.
+		r.Foreseen = n.out.Reset.Earliest.Add(-proxmox.ResetLatest)
+	}
+
+	countOn(f, &r, n)
+	return r
+}
+
+// countOn updates the record of a countdown that runs.
+func countOn(f *Facts, r *ResetState, n *nodeFence) {
+	fence := &n.out
+
+	// A daemon that has been started again has no quorum for a moment.
+	wasOwnFault := checker.CauseWords(proxmox.FenceCause(r.Cause)).Fault != incident.Unknown
+	passing := wasOwnFault && checker.CauseWords(fence.Cause).Fault == incident.Unknown
+	passing = passing || partOfRepair(proxmox.FenceCause(r.Cause), fence.Cause)
+	vague := fence.Cause == proxmox.FenceRepaired || fence.Cause == proxmox.FenceUnrenewed || passing
+	if r.Cause == "" || (!vague && r.State != incident.ResetCertain) {
+		r.Cause = string(fence.Cause)
+		r.Why = checker.CauseWords(fence.Cause).Past
+	}
+
+	r.State = incident.ResetExpected
+	if fence.Expired {
+		r.State = incident.ResetCertain
+	}
+	r.Observed = r.Observed || r.Node == f.Local.ID || fence.From == fromBulletin
+
+	if fence.Reset.Known() {
+		if r.At.Sub(fence.Reset.Latest) > proxmox.LRMRound { // much sooner than was announced
+			r.Foreseen = f.Now
+		}
+		r.At = fence.Reset.Likely
+		r.Latest = fence.Reset.Latest
+	}
+
+	if r.Guests == 0 {
+		listGuests(f, r)
+	}
+}
+
+// partOfRepair reports whether the present cause of a countdown is a passing state of the repair of the recorded one.
+// The repair stops a daemon, which pmxcfs may need 10 s for, and at its end the LRM has yet to renew.
+func partOfRepair(recorded, present proxmox.FenceCause) bool {
+	switch recorded {
+	case proxmox.FenceCorosyncHung, proxmox.FenceCorosyncStopped:
+		return present == proxmox.FenceCorosyncStopped || present == proxmox.FenceLRMBlocked
+	case proxmox.FencePmxcfsHung, proxmox.FencePmxcfsStopped:
+		return present == proxmox.FencePmxcfsStopped || present == proxmox.FenceLRMBlocked
+	case proxmox.FenceLRMBlocked, proxmox.FenceCRMBlocked:
+		return present.OfPmxcfs() && present != proxmox.FenceDiskFrozen
+	case proxmox.FenceDiskFull, proxmox.FenceDiskFailed:
+		return present.OfPmxcfs() || present == proxmox.FenceLRMBlocked || present == proxmox.FenceDiskFailed
+	}
+
+	return false
+}
+
+// listGuests records the guests and the HA services that run on the node.
+func listGuests(f *Facts, r *ResetState) {
+	s := &f.In.Proxmox
+	names := f.guests[r.Name]
+	r.Guests = len(names)
+	r.Names = names[:min(len(names), mostNames)]
+	r.Services = nil
+	if len(names) == 0 {
+		return
+	}
+
+	for k := range s.Guests {
+		g := &s.Guests[k]
+		if g.Node != r.Name || !g.MayRun() {
+			continue
+		}
+		if v := serviceOf(f, g.SID()); v != nil && v.Node == r.Name && v.Countable() {
+			r.Services = append(r.Services, service{v.SID, guestName(g)})
+		}
+	}
+}
+
+// serviceOf returns the HA service with that id, or nil.
+func serviceOf(f *Facts, sid string) *proxmox.Service {
+	all := f.In.Proxmox.Services
+	if i := slices.IndexFunc(all, func(v proxmox.Service) bool { return v.SID == sid }); i >= 0 {
+		return &all[i]
+	}
+	return nil
+}
+
+// witness is what a node itself says at present: this node, or a peer in a current bulletin.
+type witness struct {
+	Speaks  bool
+	listens bool      // its watchdog-mux runs
+	Booted  time.Time // It is zero if unknown.
+	reset   time.Time // The time of the reset that it has recorded, or zero.
+	certain bool      // That reset is certain.
+}
+
+func WitnessOf(f *Facts, r *ResetState) witness {
+	if r.Node == f.Local.ID {
+		return witness{Speaks: true, listens: f.HA != nil && f.HA.Mux != checker.No, Booted: f.Booted}
+	}
+
+	v, current := watchdogStatement(f, r.Name)
+	if !current {
+		return witness{}
+	}
+
+	w := witness{Speaks: true, listens: v.Watchdog.Listens, certain: v.Watchdog.WasReset}
+	if up := v.Watchdog.Up; up > 0 {
+		w.Booted = v.At.Add(-up)
+	}
+	if ago := v.Watchdog.ResetAgo; ago > 0 {
+		w.reset = v.At.Add(-ago)
+	}
+	return w
+}
+
+// followReset advances one countdown.
+func followReset(f *Facts, r *ResetState) {
+	w := WitnessOf(f, r)
+	var n *nodeFence
+	if i := slices.IndexFunc(f.fences, func(n nodeFence) bool { return n.in.Node == r.Name }); i >= 0 {
+		n = &f.fences[i]
+	}
+
+	switch open := r.Running() || r.State == incident.ResetPresumed; {
+	case !open:
+	case w.reset.After(r.Since):
+		r.At = w.reset
+		r.State = incident.ResetPresumed
+		if w.certain {
+			r.State = incident.ResetHappened
+		}
+	case w.Booted.After(r.Since):
+		r.State = r.afterBoot(w.Booted)
+	case r.Running():
+		followCountdown(f, r, n, w)
+	case !w.Booted.IsZero(): // it was presumed, but the node has been up all the time
+		r.State = incident.ResetPrevented
+	}
+
+	if r.WentDown() {
+		followServices(f, r, n)
+	}
+}
+
+// afterBoot returns what came of a countdown, given that the node has started again since it began.
+func (r *ResetState) afterBoot(booted time.Time) incident.ResetState {
+	switch {
+	case r.State == incident.ResetCertain:
+		return incident.ResetHappened
+	case r.Observed && !booted.Before(r.At):
+		return incident.ResetPresumed
+	}
+	return incident.ResetOff
+}
+
+// followCountdown advances a countdown of a node that is not known to have started again.
+func followCountdown(f *Facts, r *ResetState, n *nodeFence, w witness) {
+	renewed := n != nil && n.out.Counting == checker.No
+	due := !r.Latest.IsZero() && f.Now.After(r.Latest)
+	missed := r.Node == f.Local.ID && f.Started.After(r.At.Add(-clockSlack)) && f.Started.After(r.Since)
+
+	// An agent that has just started has heard nobody yet, and Resume has moved the times of the reset to its start.
+	silent := f.Ago(f.Started) >= startingUp && (!w.Speaks || (r.Node != f.Local.ID && due && w.Booted.IsZero()))
+
+	switch {
+	case missed && r.State == incident.ResetCertain && w.Booted.IsZero() && due:
+		r.State = incident.ResetHappened
+	case missed && w.Booted.IsZero() && due:
+		if f.Ago(f.Started) >= bootingUp || (w.listens && f.Ago(f.Started) >= startingUp) {
+			r.State = incident.ResetPresumed
+		}
+	case due && silent && r.State == incident.ResetCertain:
+		r.State = incident.ResetHappened
+	case due && silent:
+		r.State = incident.ResetPresumed
+	case n != nil && n.out.Counting == checker.Yes:
+		countOn(f, r, n)
+	case f.Ago(f.Started) < startingUp:
+	case renewed && (w.listens || (!w.Speaks && !n.over(f.Now))):
+		r.State = incident.ResetPrevented
+	case f.Ago(instants.Later(r.Latest, r.Since)) > bootingUp: // the node has outlived it, or nothing is known any more
+		r.State = incident.ResetPrevented
+	}
+}
+
+// over reports whether the time of the reset has passed.
+func (n *nodeFence) over(now time.Time) bool {
+	return n.out.Reset.Known() && now.After(n.out.Reset.Latest)
+}
+
+// followServices records the services of a node that went down as HA starts them on other nodes.
+func followServices(f *Facts, r *ResetState, n *nodeFence) {
+	back := n != nil && n.in.LRM.State == proxmox.LRMActive && n.in.LRM.Stamp.After(instants.Later(r.At, r.Since).Add(clockSlack))
+
+	var rest []service
+	for _, s := range r.Services {
+		switch v := serviceOf(f, s.SID); {
+		case v != nil && v.Node != r.Name && v.Countable() && !v.Fenced():
+			r.Restarted = append(slices.Clip(r.Restarted), incident.Restart{Guest: s.Name, Node: v.Node})
+		case v != nil && back && !v.Fenced(): // the node has started it itself
+		default:
+			rest = append(rest, s)
+		}
+	}
+	r.Services = rest
+}
+
+// Countdowns returns the evidence for the incidents.
+func Countdowns(f *Facts) []incident.Countdown {
+	var out []incident.Countdown
+	for _, r := range f.Resets {
+		out = append(out, incident.Countdown{
+			Reset: r.Reset, Fault: faultBehind(f, &r.Reset),
+			Waiting: r.WentDown() && len(r.Services) > 0 && f.Ago(instants.Later(r.At, r.Since)) < recoveredWithin,
+		})
+	}
+	return out
+}
+
+// faultBehind returns the fault of the node itself that explains a countdown, if there is one. A ring that loses its token
+// holds up every renewal, so it explains a countdown that has no known reason.
+func faultBehind(f *Facts, r *incident.Reset) checker.Cause {
+	const heldUpFor = 30 * time.Second
+
+	cause := proxmox.FenceCause(r.Cause)
+	if cause == proxmox.FenceUnrenewed && f.Within(f.Daemon.LostAt, heldUpFor) {
+		return incident.Unknown
+	}
+
+	return checker.CauseWords(cause).Fault
+}

@@ -1,0 +1,105 @@
+package facts
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// When the whole cluster is shut down, the last nodes lose their quorum, and at its start the first ones have none.
+// This file tells that from a fault. If no node has failed, the loss of quorum may last for a while: the less this node
+// has to lose, the longer.
+
+// How long a node may be without quorum, while the others have left cleanly or have yet to start.
+const (
+	// restartWithin is for any node: a Corosync that is restarted is back by then.
+	restartWithin = 5 * time.Second
+
+	// shutdownWithin is for a node that cannot be fenced. It is far longer than the status of guests lags behind.
+	shutdownWithin = time.Minute
+
+	// idleShutdownWithin is for a node of Proxmox VE that cannot be fenced, and runs no guest.
+	idleShutdownWithin = 5 * time.Minute
+)
+
+// shutdownState follows a loss of quorum until it counts as a fault.
+type shutdownState struct {
+	// LostAt is when this node lost its quorum, or the time for planned work ran out. It is zero while it has quorum.
+	LostAt time.Time
+
+	// patience is how long the loss may last. It never shrinks, because a node without quorum starts no guest and opens
+	// no watchdog, whereas the sources that show this end in a shutdown.
+	patience time.Duration
+
+	// FaultAt is when the loss began to count as a fault. It is zero while planned work may explain it.
+	FaultAt time.Time
+}
+
+// readShutdown decides whether a loss of quorum is a fault. open are the incidents of the last Step.
+func readShutdown(f *Facts, s shutdownState, open []checker.Incident) shutdownState {
+	switch {
+	case !f.Daemon.NoQuorum, f.In.Status.Daemon == corosync.DaemonStopped:
+		return shutdownState{}
+	case f.Daemon.quorumLost:
+		s = shutdownState{LostAt: f.Now}
+	case s.LostAt.IsZero(), !s.FaultAt.IsZero():
+		return s
+	case !f.Daemon.Fresh: // A Corosync that is being stopped does not answer. One that hangs is a fault of its own.
+		return s
+	}
+
+	s.patience = max(s.patience, patience(f))
+
+	costly := slices.ContainsFunc(open, func(i checker.Incident) bool { return i.NoQuorum || len(i.Lost) > 0 })
+	if costly || !s.mayBePlanned(f) || f.Ago(s.LostAt) >= s.patience {
+		s.FaultAt = f.Now
+		if f.Ago(s.LostAt) >= shutdownWithin { // The fault begins now, so that its cause has the time to show.
+			s.LostAt = f.Now
+		}
+	}
+
+	return s
+}
+
+// mayBePlanned reports whether the quorum has gone with nodes of which none has failed.
+func (s *shutdownState) mayBePlanned(f *Facts) bool {
+	missing := slices.DeleteFunc(slices.Clone(f.Peers), (*Peer).InRing)
+
+	// Only an idle node waits for a peer of which it does not know how that has left.
+	failed := func(p *Peer) bool {
+		unseen := p.State.Left == NotLeft && (!p.State.SeenMember || p.State.LeftAt.IsZero())
+
+		return p.State.InCut || Expelled(f, p) || unseen && s.patience < idleShutdownWithin
+	}
+
+	// Quorum that goes long after the last node has left goes for another reason, such as the QDevice.
+	followsMembers := s.LostAt.Sub(f.Daemon.membersAt) <= FormTime+restartWithin
+
+	return len(missing) > 0 && followsMembers && !slices.ContainsFunc(missing, failed)
+}
+
+// patience returns for how long this node can do without quorum, by what is known of it now.
+func patience(f *Facts) time.Duration {
+	var own checker.HANode
+	if f.HA != nil {
+		if k := slices.IndexFunc(f.HA.Nodes, func(n checker.HANode) bool { return n.Name == f.OwnName }); k >= 0 {
+			own = f.HA.Nodes[k]
+		}
+	}
+
+	// No guest starts before the first quorum.
+	justBooted := !f.Daemon.wasQuorate && f.Within(f.Booted, FirstStart+FormTime)
+	noGuests := justBooted || f.In.Proxmox.Known(proxmox.PartGuests) && own.Guests == 0
+
+	switch {
+	case own.Armed == checker.No && noGuests:
+		return idleShutdownWithin
+	case own.Armed == checker.No, f.In.NoWatchdog:
+		return shutdownWithin
+	}
+
+	return restartWithin
+}

@@ -1,0 +1,178 @@
+package judge
+
+import (
+	"cmp"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+)
+
+// buildStanding returns the Standing of a Report that is otherwise complete, or nil for hosts without Corosync. Its
+// diagnosis is made anew in each Step. Only the costs of failures are kept, for as long as their inputs stay the same.
+func buildStanding(f *facts.Facts, r *checker.Report) *checker.Standing {
+	if !f.Clustered {
+		return nil
+	}
+
+	found := symptomsOf(f, r)
+	diagnosis := found.diagnose()
+
+	state, ground := found.grade(diagnosis)
+	words := found.headline(diagnosis)
+	first := found.subject(diagnosis)
+	instruction := describe.Cautious(f, found.instruction(diagnosis, first))
+
+	next := &f.Standing
+	s := &checker.Standing{
+		Diagnosis:   diagnosis,
+		State:       state,
+		Ground:      ground,
+		Reason:      words.Reason,
+		Headline:    words.Shown(),
+		Detail:      words.Detail,
+		Summary:     words.Summary,
+		Lapses:      found.lapses,
+		Instruction: instruction,
+		Next:        []checker.NextFailure{},
+		Present:     next.Present,
+		Ports:       f.In.Ports,
+		Ceph:        next.Ceph,
+		Cabling:     f.In.Cabling,
+		Machines:    f.Machines,
+		Disks:       f.Disks,
+		NoWatchdog:  f.In.NoWatchdog,
+	}
+	if first != nil {
+		s.Incident = first.Key
+	}
+	if instruction.Action != "" {
+		s.Advice = checker.InstructionText(instruction)
+	}
+	if next.Prospect != nil {
+		s.Next, s.SinglePoints, s.SpareNodes = next.Prospect.Next, next.SinglePoints, next.Prospect.SpareNodes
+	}
+
+	return s
+}
+
+// grade returns the state of a diagnosis, and its ground.
+func (s *symptoms) grade(d checker.Diagnosis) (checker.Safety, checker.Ground) {
+	switch d {
+	case checker.DiagnosisLosingQuorum, checker.DiagnosisExposed, checker.DiagnosisUnobserved, checker.DiagnosisSafe:
+		return s.Standing.Verdict.State, s.Standing.Verdict.Ground
+
+	case checker.DiagnosisStandalone, checker.DiagnosisNoCorosync, checker.DiagnosisChanging:
+		return checker.SafetyUnknown, checker.GroundNoCorosync
+	case checker.DiagnosisLimit:
+		return checker.SafetyUnknown, checker.GroundLimit
+
+	case checker.DiagnosisTokenAtRisk, checker.DiagnosisForecast, checker.DiagnosisReturning:
+		return checker.AtRisk, checker.GroundTokenLoss
+	case checker.DiagnosisDevice:
+		return checker.AtRisk, checker.GroundDevice
+	case checker.DiagnosisHAStuck, checker.DiagnosisDisarmed, checker.DiagnosisDisk, checker.DiagnosisStorage:
+		return checker.AtRisk, checker.GroundHA
+	case checker.DiagnosisLastPort:
+		return checker.AtRisk, checker.GroundNextFailure
+
+	case checker.DiagnosisEnded, checker.DiagnosisEased:
+		return checker.Recovering, checker.GroundCalm
+	}
+
+	return checker.NotSafe, cmp.Or(s.unsafe, checker.GroundLost)
+}
+
+// subject returns the incident that the headline of a diagnosis is about, or else the most urgent one. It may be nil.
+func (s *symptoms) subject(d checker.Diagnosis) *checker.Incident {
+	var named *checker.Incident
+
+	switch d {
+	case checker.DiagnosisForced:
+		named = cmp.Or(s.dividing, s.ofKind(incident.KindForcedQuorum), s.incidentWith(func(i checker.Incident) bool { return i.Forced() }))
+	case checker.DiagnosisOwnCountdown, checker.DiagnosisCountdown:
+		named = s.withCountdown(s.counting)
+	case checker.DiagnosisExposed, checker.DiagnosisDevice:
+		named = s.pending
+	case checker.DiagnosisTokenAtRisk:
+		named = s.threat
+	case checker.DiagnosisReturning:
+		named = s.unstable
+	case checker.DiagnosisHAStuck:
+		named = s.ofKind(describe.StuckDaemon(s.Facts).Kind())
+	case checker.DiagnosisDisarmed:
+		named = s.ofKind(incident.KindHADisarmed)
+	case checker.DiagnosisSafe, checker.DiagnosisUnobserved:
+		named = cmp.Or(s.first, s.ofKind(incident.KindAgentAway))
+	case checker.DiagnosisDisk:
+		named = s.ofKind(incident.KindDisk)
+	case checker.DiagnosisStorage:
+		named = s.ofKind(incident.KindStorage)
+	case checker.DiagnosisLastPort:
+		named = s.ofKind(incident.KindPort)
+	}
+
+	return cmp.Or(named, s.dividing, s.outage, s.first)
+}
+
+// instruction returns the one thing to do for a diagnosis and its incident, which may be nil. It is zero if nothing is known.
+func (s *symptoms) instruction(d checker.Diagnosis, i *checker.Incident) incident.Instruction {
+	var asked incident.Instruction
+	if i != nil {
+		asked = i.Instruction
+	}
+
+	switch d {
+	case checker.DiagnosisForced:
+		return describe.ForcedInstruction(s.Facts)
+	case checker.DiagnosisOwnCountdown, checker.DiagnosisCountdown:
+		return s.forCountdown()
+	case checker.DiagnosisRepaired:
+		return incident.Instruction{Action: incident.ActionAwaitRing}
+	case checker.DiagnosisOutage, checker.DiagnosisSplit, checker.DiagnosisCutComing:
+		return s.forMissingNodes(asked)
+
+	case checker.DiagnosisEnded, checker.DiagnosisEased:
+		if i != nil && s.hasEnded(i) && !i.Tolerated && !i.Traits().Condition { // The headline says that its fault has ended.
+			return incident.Instruction{Action: incident.ActionFindCause}
+		}
+		return asked
+	case checker.DiagnosisSafe:
+		return asked
+	}
+
+	return s.forPresentFault(asked)
+}
+
+// forCountdown returns what prevents the first reset. If a cut causes it, its incident knows which paths to repair.
+func (s *symptoms) forCountdown() incident.Instruction {
+	if facts.CutExplains(s.counting) && s.dividing != nil && incident.Pressing(s.dividing.Instruction) {
+		return s.dividing.Instruction
+	}
+
+	return describe.ResetInstruction(s.Facts, s.counting)
+}
+
+// forMissingNodes returns what the incident that has cost members asks for. Without one, a countdown comes first.
+func (s *symptoms) forMissingNodes(asked incident.Instruction) incident.Instruction {
+	explained := cmp.Or(s.dividing, s.outage) != nil && incident.Pressing(asked)
+	if s.unsafe == checker.GroundReset && !explained {
+		return describe.ResetInstruction(s.Facts, s.counting)
+	}
+
+	return s.forPresentFault(asked)
+}
+
+// forPresentFault returns what an incident asks for, if its fault lasts. That a past fault needs no repair says nothing
+// about the present one, which has no incident yet.
+func (s *symptoms) forPresentFault(asked incident.Instruction) incident.Instruction {
+	switch {
+	case incident.Pressing(asked):
+		return asked
+	case facts.LacksQuorum(s.Facts) && !s.joins():
+		return incident.Instruction{Action: incident.ActionRestoreQuorum, Target: checker.NodesTarget(s.Ref(s.Local.ID))}
+	}
+
+	return incident.Instruction{}
+}

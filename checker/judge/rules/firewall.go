@@ -1,0 +1,72 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/probe/counters"
+)
+
+// ruleFirewall reports once for all paths that a firewall drops probes, with the rules that let them pass.
+func ruleFirewall(f *facts.Facts) []checker.Finding {
+	var filtered, blocked int
+	for _, path := range f.PeerPaths {
+		switch {
+		case blockedHere(f, path):
+			blocked++
+		case path.Obs.Flows.Filtered && !path.Out && !path.HostStalled:
+			filtered++
+		}
+	}
+	if filtered+blocked == 0 {
+		return nil
+	}
+
+	// Probes from the probe port pass a firewall that tracks connections, because each end takes them for replies.
+	needed := f.In.Firewall.In
+	found := checker.Finding{
+		Code:     checker.CodeFirewall,
+		Severity: checker.Info,
+		Subject:  "probes",
+		Title: format.Textf("a firewall drops probes from other source ports on %d of %d paths: "+
+			"faulty members of bonds are not found, and `mtu` and `check --own` get no answer", filtered, len(f.Paths)),
+		Evidence: format.Values{"paths": filtered + blocked},
+	}
+	if blocked > 0 {
+		needed = slices.Concat(needed, f.In.Firewall.Out)
+		found.Severity = checker.Warning
+		found.Title = format.Textf("the firewall of this node lets Corosync pass, but no probes: %d of %d paths are not monitored",
+			blocked, len(f.Paths))
+	}
+
+	if len(needed) > 0 {
+		found.Advice = "on Proxmox VE, add to [RULES] in " + f.In.Firewall.File + ": `" + strings.Join(needed, "` and `") + "`"
+		found.Evidence["rules"] = strings.Join(needed, "; ")
+	}
+	return []checker.Finding{found}
+}
+
+// knetWithin is the time after the start of an agent in which it learns the state of knet's links.
+const knetWithin = 3 * time.Second
+
+// mayBeBlocked is blockedHere, and is also true while an agent that has just started waits for the state of knet.
+func mayBeBlocked(f *facts.Facts, path *facts.Path) bool {
+	waits := path.Knet == checker.KnetUnknown && f.Ago(path.Obs.Since) < knetWithin
+
+	return blockedHere(f, path) || (waits && notPermitted(path))
+}
+
+// blockedHere reports whether this host's own firewall refuses the probes of a path on which Corosync's packets pass.
+// The kernel gives the same error if the table of tracked connections is full.
+func blockedHere(f *facts.Facts, path *facts.Path) bool {
+	tableFull := func(c counters.Counter) bool { return strings.Contains(c.Name, "conntrack") }
+
+	return notPermitted(path) && path.Knet == checker.KnetConnected && !slices.ContainsFunc(f.In.Counters, tableFull)
+}
+
+// notPermitted reports whether the kernel refuses to send the probes.
+func notPermitted(p *facts.Path) bool { return strings.Contains(p.Obs.Err, "not permitted") }

@@ -1,0 +1,122 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+)
+
+// diagnose names the situation. The first case that applies counts, so each may assume that the earlier ones do not.
+func (s *symptoms) diagnose() checker.Diagnosis {
+	f, next := s.Facts, &s.Standing
+
+	switch {
+	case facts.ForcedQuorum(f):
+		return checker.DiagnosisForced
+	case s.own != nil && !facts.CutExplains(s.own):
+		return checker.DiagnosisOwnCountdown
+	case s.unsafe != "" && s.onlyWaits():
+		return checker.DiagnosisRepaired
+	case s.outage != nil:
+		return checker.DiagnosisOutage
+	case s.own != nil && !hasSides(f):
+		return checker.DiagnosisOwnCountdown
+	case hasSides(f) && sideDecided(f):
+		return checker.DiagnosisSplit
+	case hasSides(f):
+		return checker.DiagnosisCutComing
+	case f.Split != nil:
+		return checker.DiagnosisUnsettled
+	case s.unsafe == checker.GroundReset:
+		return checker.DiagnosisCountdown
+	case s.joins():
+		return checker.DiagnosisChanging
+	case s.inquorate():
+		return checker.DiagnosisNoQuorum
+	case s.unsafe == checker.GroundForming:
+		return checker.DiagnosisForming
+	case s.unsafe == checker.GroundLost:
+		return checker.DiagnosisLost
+	case s.unsafe == checker.GroundNoQuorum:
+		return checker.DiagnosisPeerNoQuorum
+
+	case f.Standalone:
+		return checker.DiagnosisStandalone
+	case !s.report.Corosync.Fresh || !s.report.Quorum.Known || next.Present == nil:
+		return checker.DiagnosisNoCorosync
+	case next.Err != nil:
+		return checker.DiagnosisLimit
+	case next.Prospect == nil && s.formsAsUsual():
+		return checker.DiagnosisTokenAtRisk
+	case next.Prospect == nil:
+		return checker.DiagnosisChanging
+
+	// From here on the ring is settled, and has quorum.
+	case next.Verdict.State == checker.NotSafe:
+		return checker.DiagnosisLosingQuorum
+	case describe.DiskStopsPmxcfs(f):
+		return checker.DiagnosisDisk
+	case s.unstable != nil:
+		return checker.DiagnosisReturning
+	case next.Verdict.State == checker.AtRisk:
+		return checker.DiagnosisExposed
+	case s.threat != nil:
+		return checker.DiagnosisTokenAtRisk
+	case len(next.Present.NoDevice)+len(lossyToDevice(f)) > 0:
+		return checker.DiagnosisDevice
+	case describe.StuckDaemon(f) != "":
+		return checker.DiagnosisHAStuck
+	case f.Protection.Disarmed.Forgotten():
+		return checker.DiagnosisDisarmed
+	case len(facts.StaleStatuses(f)) > 0:
+		return checker.DiagnosisStorage
+	case describe.OnLastPort(f):
+		return checker.DiagnosisLastPort
+	case next.Verdict.State == checker.SafetyUnknown:
+		return checker.DiagnosisUnobserved
+	case s.eased != nil:
+		return checker.DiagnosisEased
+	case s.ended != nil:
+		return checker.DiagnosisEnded
+	case s.forecast() != nil:
+		return checker.DiagnosisForecast
+	}
+
+	return checker.DiagnosisSafe
+}
+
+// hasSides reports whether a cut divides the cluster into sides whose nodes reach each other.
+func hasSides(f *facts.Facts) bool {
+	return f.Split != nil && f.Split.Transitive && len(f.Split.Partitions) > 1
+}
+
+// sideDecided reports whether Corosync has decided about this node's side of a cut.
+func sideDecided(f *facts.Facts) bool {
+	return f.Split.Happened && f.Split.Partitions[0].Basis == checker.BasisObserved
+}
+
+// onlyWaits reports whether the network is repaired, and nothing else needs to be done to make the ring whole.
+func (s *symptoms) onlyWaits() bool {
+	if n := cmp.Or(s.own, s.counting); n != nil && !facts.RepairSaves(n) {
+		return false
+	}
+	if facts.AwaitsRing(s.Facts) {
+		return true
+	}
+
+	// This node may have seen the cut only in the bulletins of others.
+	i := cmp.Or(s.dividing, s.outage, s.first)
+
+	return i != nil && i.Instruction.Action == incident.ActionAwaitRing && !slices.ContainsFunc(s.report.Incidents, s.stillDivides)
+}
+
+// stillDivides reports whether an incident keeps nodes apart, or keeps them from voting, and asks for a repair.
+func (s *symptoms) stillDivides(i checker.Incident) bool {
+	costly := describe.Divides(s.Facts, &i) || len(i.Lost) > 0 || i.NoQuorum
+
+	return costly && !i.Traits().Condition && incident.AsksForWork(i.Instruction)
+}

@@ -1,0 +1,226 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file words who runs and who does not, for the headline of every view and the subject of every message.
+
+// sidesClauses says who has lost whom in a cut, and what becomes of this side. Its incident may be nil.
+func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
+	var clauses []format.Text
+	if sideDecided(f) {
+		clauses = settledClauses(f)
+	} else {
+		clauses = warningClauses(f)
+	}
+
+	first := clauses[0]
+	switch {
+	case i != nil && i.Queue.Full():
+		first = describe.BlameQueue(f, i, first)
+	case liesInLostNode(f, i): // That says more than "down or cut off".
+		first = i.Fault.Text
+	}
+
+	return append([]format.Text{first}, clauses[1:]...)
+}
+
+// liesInLostNode reports whether this side keeps quorum, and knows that the fault lies in a node that it has lost.
+func liesInLostNode(f *facts.Facts, i *checker.Incident) bool {
+	if i == nil || !f.Split.Partitions[0].Quorate {
+		return false
+	}
+
+	return i.Cause.Own() && !describe.Revived(f, i) && !i.Place.Has(f.Local.ID)
+}
+
+// farPartitions returns the partitions that are not in this node's ring, or will leave it.
+func farPartitions(o *checker.Outcome) []checker.Partition {
+	return slices.DeleteFunc(slices.Clone(o.Partitions[1:]), func(p checker.Partition) bool { return o.Happened && !p.Apart })
+}
+
+// nodesOf returns the nodes of the partitions that meet a condition.
+func nodesOf(partitions []checker.Partition, condition func(checker.Partition) bool) (nodes []checker.NodeRef) {
+	for _, p := range partitions {
+		if condition(p) {
+			nodes = append(nodes, p.Nodes...)
+		}
+	}
+
+	return nodes
+}
+
+func anyPartition(checker.Partition) bool { return true }
+func isQuorate(p checker.Partition) bool  { return p.Quorate }
+func isObserved(p checker.Partition) bool { return p.Basis == checker.BasisObserved }
+
+// warningClauses says who has lost whom, and what will become of this side.
+func warningClauses(f *facts.Facts) []format.Text {
+	o := f.Split
+	own := o.Partitions[0]
+	here, far := facts.GroupOf(f, own.Nodes), facts.GroupOf(f, nodesOf(o.Partitions[1:], anyPartition))
+
+	contact := format.Textf("%s lost contact with %s", here, facts.NameAfter(far, f, here))
+	if len(far.Nodes) == 1 && len(here.Nodes) > 1 || own.Quorate && !here.Single() && len(far.Nodes) < len(here.Nodes) {
+		contact = format.Textf("%s %s %s", far, far.Verb("is", "are"), describe.Absence(f, far))
+	}
+
+	when := ""
+	if left := o.MembershipIn.Duration(); left >= time.Second && !hasDeadline(f, own.Nodes) {
+		when = " in " + format.Whole(left)
+	}
+
+	will := "will" + checker.HedgeWord(!own.Certain)
+	switch {
+	case own.Basis == checker.BasisUnknown:
+		return []format.Text{contact, format.Textf("the QDevice decides%s who keeps quorum", when)}
+	case own.Quorate:
+		return []format.Text{contact, format.Textf("%s %s keep quorum", facts.NameAfter(here, f, far), will)}
+	case len(o.Keeps)+len(o.Undecided) == 0:
+		return []format.Text{contact, format.Textf("both sides will probably lose quorum%s", when)}
+	}
+
+	return []format.Text{contact, format.Textf("%s %s lose quorum%s", here, will, when)}
+}
+
+// settledClauses says what has become of this side, and what is known of the others.
+func settledClauses(f *facts.Facts) []format.Text {
+	o := f.Split
+	here, far := facts.GroupOf(f, o.Partitions[0].Nodes), farPartitions(o)
+
+	var clauses []format.Text
+	if o.Partitions[0].Quorate {
+		clauses = []format.Text{lostSideClause(f, far), runsClause(f, here, facts.GroupOf(f, nodesOf(far, anyPartition)))}
+	} else {
+		clauses = []format.Text{stoppedClause(f, here), otherSideClause(f, here, far)}
+	}
+
+	// The quorum device votes for each node by itself, so it can leave out a member of this ring.
+	for _, p := range o.Partitions[1:] {
+		if !p.Apart {
+			clauses = append(clauses, format.Textf("%s %s", checker.ListNodes(p.Nodes), o.Verb(p)))
+		}
+	}
+
+	return slices.DeleteFunc(clauses, format.Text.IsZero)
+}
+
+// runsClause says that this side has quorum, after a clause that names the nodes that it has lost. If none does, lost is empty.
+func runsClause(f *facts.Facts, here, lost checker.NodeGroup) format.Text {
+	if here.Counted() && len(lost.Nodes) == 0 {
+		return format.Textf("the %s on this side keep running", here)
+	}
+
+	return format.Textf("%s %s running", facts.NameAfter(here, f, lost), here.Verb("keeps", "keep"))
+}
+
+// outageClauses says what has become of this ring since Corosync has stopped on other nodes.
+func outageClauses(f *facts.Facts, i *checker.Incident) []format.Text {
+	parts := facts.ObservedHere(f, facts.Division{Here: f.Daemon.Members})
+	here, gone := facts.GroupOf(f, parts[0].Nodes), facts.GroupOf(f, facts.NonMembers(f))
+
+	fault := format.Textf("Corosync is not running on %s", gone)
+	if facts.CorosyncHangs(f, gone.Nodes) {
+		fault = format.Textf("Corosync does not answer on %s", gone)
+	}
+	if slices.ContainsFunc(f.Peers, func(p *facts.Peer) bool { return describe.NeverSeen(f, p) }) {
+		fault = format.Textf("%s %s down or cut off", gone, gone.Verb("is", "are"))
+	}
+
+	clauses := []format.Text{stoppedClause(f, here), fault}
+	if f.Daemon.Quorate() {
+		clauses = []format.Text{fault, runsClause(f, here, gone)}
+		if describe.OwnCountdown(f, i) != nil {
+			clauses = []format.Text{i.Fault.Text, runsClause(f, here, checker.NodeGroup{})}
+		}
+	}
+
+	for _, p := range parts[1:] {
+		clauses = append(clauses, format.Textf("%s %s", checker.ListNodes(p.Nodes), (&checker.Outcome{Happened: true}).Verb(p)))
+	}
+
+	return clauses
+}
+
+// lostSideClause says what a side with quorum knows of the others.
+func lostSideClause(f *facts.Facts, far []checker.Partition) format.Text {
+	lost := facts.GroupOf(f, nodesOf(far, anyPartition))
+	rivals := facts.GroupOf(f, nodesOf(far, isQuorate))
+	heard := len(nodesOf(far, isObserved)) == len(lost.Nodes)
+
+	switch {
+	case len(far) == 0:
+		return format.Text{}
+	case len(rivals.Nodes) > 0 && heard:
+		return format.Textf("split brain: %s %s quorum, too", rivals, rivals.Verb("has", "have"))
+	case len(rivals.Nodes) > 0:
+		return format.Textf("%s %s down, or cut off with a quorum of %s own", rivals, rivals.Verb("is", "are"), rivals.Verb("its", "their"))
+	}
+
+	return format.Textf("%s %s %s", lost, lost.Verb("is", "are"), describe.Absence(f, lost))
+}
+
+// stoppedClause says that this side has no quorum, and when its armed nodes reset.
+func stoppedClause(f *facts.Facts, here checker.NodeGroup) format.Text {
+	has := here.Verb("has", "have")
+	armed, in := facts.CountingAmong(f, here.Nodes)
+
+	fenced := "will be fenced within about a minute"
+	switch {
+	case hasDeadline(f, here.Nodes):
+		fenced = "will soon be fenced"
+	case in == nil:
+	case in.Imminent():
+		fenced = "will be fenced any moment"
+	default:
+		fenced = "will be fenced in " + in.String()
+	}
+
+	who := here.String()
+	if here.Counted() {
+		who = "the " + who + " on this side"
+	}
+
+	switch len(armed) {
+	case 0:
+		return format.Textf("%s %s no quorum", who, has)
+	case len(here.Nodes):
+		return format.Textf("%s %s no quorum and %s", who, has, fenced)
+	}
+
+	return format.Textf("%s %s no quorum, and %s %s", who, has, checker.ListNodes(armed), fenced)
+}
+
+// hasDeadline reports whether the instruction has a deadline for one of these nodes. The headline then has no other time.
+func hasDeadline(f *facts.Facts, nodes []checker.NodeRef) bool {
+	return f.HA != nil && slices.ContainsFunc(f.HA.Nodes, func(n checker.HANode) bool {
+		named := slices.ContainsFunc(nodes, func(r checker.NodeRef) bool { return r.Name == n.Name })
+		return named && n.Counting == checker.Yes && n.Repairable()
+	})
+}
+
+// otherSideClause says what a side without quorum knows of the others.
+func otherSideClause(f *facts.Facts, here checker.NodeGroup, far []checker.Partition) format.Text {
+	running := facts.GroupOf(f, nodesOf(far, isQuorate))
+	undecided := facts.GroupOf(f, nodesOf(far, func(p checker.Partition) bool { return p.Basis == checker.BasisUnknown }))
+	others := facts.GroupOf(f, nodesOf(far, anyPartition))
+	hedge := checker.HedgeWord(len(nodesOf(far, isObserved)) < len(others.Nodes))
+
+	switch {
+	case len(far) == 0:
+		return format.Text{}
+	case len(running.Nodes) > 0:
+		return format.Textf("%s%s %s running", facts.NameAfter(running, f, here), hedge, running.Verb("keeps", "keep"))
+	case len(undecided.Nodes) > 0:
+		return format.Textf("%s may keep running", facts.NameAfter(undecided, f, here))
+	}
+
+	return format.Textf("%s%s %s no quorum either", facts.NameAfter(others, f, here), hedge, others.Verb("has", "have"))
+}

@@ -1,0 +1,198 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// symptoms are what a diagnosis rests on. Each is found by itself, and is nil or empty if it is absent.
+type symptoms struct {
+	*facts.Facts
+	report *checker.Report
+
+	// unsafe is the most important sign that a node has lost quorum, or is about to lose it or to reset.
+	unsafe checker.Ground
+
+	// counting is the node that resets first, and own is this node if its watchdog counts down.
+	counting, own *checker.HANode
+
+	// lapses names the protection that is missing.
+	lapses []format.Text
+
+	first    *checker.Incident // the most urgent one
+	pending  *checker.Incident // the most urgent one that still asks for work
+	dividing *checker.Incident // it tells about the present cut
+	outage   *checker.Incident // it has cost members or quorum without a cut
+	threat   *checker.Incident // its place is costly or urgent, and its fault lasts or is expected back
+	unstable *checker.Incident // the cluster has had one alarm after another
+	eased    *checker.Incident // it is still urgent, but what is left of its fault costs only a spare
+	ended    *checker.Incident // the newest whose level has yet to fall
+}
+
+// symptomsOf examines a Report that lacks only its Standing.
+func symptomsOf(f *facts.Facts, r *checker.Report) *symptoms {
+	s := &symptoms{
+		Facts:    f,
+		report:   r,
+		lapses:   describe.Lapses(f),
+		counting: facts.FirstToReset(f),
+		dividing: describe.DividingIncident(f, r.Incidents),
+		outage:   describe.OutageIncident(f, r.Incidents),
+	}
+
+	if s.counting != nil && s.counting.Name == f.OwnName {
+		s.own = s.counting
+	}
+
+	moment := incident.Moment{Now: f.Now, Divided: f.Split != nil, Resetting: s.counting != nil}
+	for _, i := range slices.Backward(moment.Order(r.Incidents)) {
+		if i.Kind == incident.KindHADisarmed || i.Kind == incident.KindAgentAway { // Their steps repair no other fault.
+			continue
+		}
+		if s.first = i; incident.AsksForWork(i.Instruction) {
+			s.pending = i
+		}
+	}
+	for k := range r.Incidents {
+		s.noteCourse(&r.Incidents[k])
+	}
+	s.unsafe = s.unsafeGround()
+
+	return s
+}
+
+// noteCourse notes an incident that threatens the token, or whose fault has ended.
+func (s *symptoms) noteCourse(i *checker.Incident) {
+	v := &i.Verdict
+
+	switch condition := i.Traits().Condition; {
+	case i.Kind == policy.Unstable && !s.hasEnded(i):
+		s.unstable = i
+	case v.Stands >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.Now) || !s.hasEnded(i)):
+		s.threat = cmp.Or(s.threat, i)
+	case v.Level == policy.Urgent && v.Stands == policy.NoSpare && !s.hasEnded(i):
+		s.eased = i
+	case condition && !s.hasEnded(i), v.Stands > policy.Noted && (v.Expected(s.Now) || !s.hasEnded(i)): // The costs of the next failures have it.
+	case s.ended == nil || i.Warned.After(s.ended.Warned):
+		s.ended = i
+	}
+}
+
+// forecast returns the warning of a token loss for which no survey has found a line, or nil. A wide interval may rest on one gap.
+func (s *symptoms) forecast() *checker.Finding {
+	warns := func(x checker.Finding) bool {
+		return x.Code == checker.CodeLossForecast && x.Severity >= checker.Warning
+	}
+
+	k := slices.IndexFunc(s.report.Findings, warns)
+	if k < 0 || s.Line() != nil || !s.In.Forecast.TokenLoss.Telling() {
+		return nil
+	}
+
+	return &s.report.Findings[k]
+}
+
+// hasEnded reports whether an incident's fault is absent in this Step, which renews the evidence of any that lasts.
+func (s *symptoms) hasEnded(i *checker.Incident) bool {
+	if i.Cause.Random() {
+		return !facts.Lasts(s.Facts, i)
+	}
+
+	return s.Ago(i.Warned) > 0 || facts.CutEnded(s.Facts, i)
+}
+
+// unsafeGround returns the most important sign that the cluster is not safe, or "".
+func (s *symptoms) unsafeGround() checker.Ground {
+	f := s.Facts
+	resetting := resettingNodes(f)
+
+	switch {
+	case slices.Contains(resetting, checker.NodeRef{Name: f.OwnName}):
+		return checker.GroundReset
+	case f.Split != nil: // It includes the resets of other nodes.
+		return checker.GroundSplit
+	case len(resetting) > 0:
+		return checker.GroundReset
+	case s.inquorate():
+		return checker.GroundNoQuorum
+	case !f.Ring.LostSince.IsZero() && !s.formsAsUsual():
+		return checker.GroundForming
+	case len(facts.PeersWith(f, facts.Expelled)) > 0:
+		return checker.GroundLost
+	case len(facts.PeersWith(f, facts.MemberWithoutQuorum)) > 0:
+		return checker.GroundNoQuorum
+	}
+
+	return ""
+}
+
+// formsAsUsual reports whether a known fault has cost the token, and the ring has time left to form again with all its members.
+func (s *symptoms) formsAsUsual() bool { return s.threat != nil && s.Ring.Forming && !s.Ring.Stuck }
+
+// inquorate reports whether the Report says that this node has no quorum.
+func (s *symptoms) inquorate() bool { return s.report.Quorum.Known && !s.report.Quorum.Quorate }
+
+// incidentWith returns the first open incident that meets a condition, or nil.
+func (s *symptoms) incidentWith(condition func(checker.Incident) bool) *checker.Incident {
+	if k := slices.IndexFunc(s.report.Incidents, condition); k >= 0 {
+		return &s.report.Incidents[k]
+	}
+
+	return nil
+}
+
+// ofKind returns the open incident of a kind, or nil.
+func (s *symptoms) ofKind(kind incident.Kind) *checker.Incident {
+	return s.incidentWith(func(i checker.Incident) bool { return i.Kind == kind })
+}
+
+// withCountdown returns the open incident that has the running countdown of a node, or nil.
+func (s *symptoms) withCountdown(n *checker.HANode) *checker.Incident {
+	runs := func(r incident.Reset) bool { return r.Name == n.Name && r.Running() }
+
+	return s.incidentWith(func(i checker.Incident) bool { return slices.ContainsFunc(i.Resets, runs) })
+}
+
+// resettingNodes returns the nodes whose watchdogs count down. Another node whose time is over has been reset already.
+func resettingNodes(f *facts.Facts) (nodes []checker.NodeRef) {
+	if f.HA == nil {
+		return nil
+	}
+
+	for i := range f.HA.Nodes {
+		n := &f.HA.Nodes[i]
+		if n.Counting == checker.Yes && (n.Reset == nil || n.Reset.Latest > 0 || n.Name == f.OwnName) {
+			nodes = append(nodes, checker.NodeRef{Name: n.Name})
+		}
+	}
+
+	return nodes
+}
+
+// joins reports whether this node lacks quorum only because its Corosync has just started, and has yet to join a ring that has it.
+func (s *symptoms) joins() bool {
+	f := s.Facts
+	starting := s.unsafe == checker.GroundNoQuorum && s.inquorate() && !f.Daemon.NoQuorum && f.Within(f.Daemon.RunningAt, facts.JoinWithin)
+
+	unheard := f.Ago(f.Started) < 2*facts.BulletinLag
+	othersRun := slices.ContainsFunc(f.Views, func(v *checker.PeerView) bool { return f.Current(v) && v.Corosync && v.Quorate })
+
+	return starting && (othersRun || unheard && f.Daemon.SeenStart)
+}
+
+// lossyToDevice returns the members whose paths to the quorum device are failing. The device is there for a split, and
+// without sites no split is among the next failures.
+func lossyToDevice(f *facts.Facts) []uint32 {
+	if f.Device == nil {
+		return nil
+	}
+
+	return slices.DeleteFunc(slices.Clone(f.Daemon.Members), func(id uint32) bool { return f.Device.Node(id).Path != checker.PathDegraded })
+}

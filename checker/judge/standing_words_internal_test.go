@@ -1,0 +1,40 @@
+package judge
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+)
+
+// TestRepairedFaultUnderRisk checks that "nothing needs repair" does not stand under a headline that names a risk.
+func TestRepairedFaultUnderRisk(t *testing.T) {
+	repaired := checker.Incident{Key: "3", Severity: checker.Warning, Instruction: incident.Instruction{Action: incident.ActionFindCause}}
+
+	for diagnosis, want := range map[checker.Diagnosis]incident.Action{checker.DiagnosisEnded: incident.ActionFindCause, checker.DiagnosisExposed: "", checker.DiagnosisForming: ""} {
+		found := symptoms{Facts: &facts.Facts{}}
+
+		if got := found.instruction(diagnosis, &repaired).Action; got != want {
+			t.Errorf("%s: the instruction is %q, want %q", diagnosis, got, want)
+		}
+	}
+}
+
+// TestLastSeconds checks that a countdown never says "in 0 s".
+func TestLastSeconds(t *testing.T) {
+	for left, want := range map[time.Duration]string{
+		5 * time.Second:        "pve2 will be fenced in 5 s,",
+		300 * time.Millisecond: "pve2 will be fenced any moment,",
+		-time.Second:           "pve2 has probably been fenced by now,",
+	} {
+		n := checker.HANode{Reset: &checker.Until{Earliest: checker.Seconds(left), Likely: checker.Seconds(left), Latest: checker.Seconds(left)}}
+		n.Name = "pve2"
+
+		if got := n.Countdown(); !strings.HasPrefix(got, want) {
+			t.Errorf("%v before the reset: %q, want %q", left, got, want)
+		}
+	}
+}

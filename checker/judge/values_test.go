@@ -1,0 +1,106 @@
+package judge_test
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/legacy"
+	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// TestInstructionIsCarriedOut repairs what the value of an instruction names, without a look at its words.
+func TestInstructionIsCarriedOut(t *testing.T) {
+	for _, fault := range []struct {
+		nodes string
+		links []int
+	}{{"b1 b2", []int{0}}, {"b1 b2", []int{1}}, {"a3", []int{1}}, {"b1 b2", nil}} {
+		s := newScene(t, 3375*time.Millisecond, 2, "a1", "a2", "a3", "b1", "b2")
+		s.run(20 * time.Second)
+		s.cut(fault.nodes, fault.links...)
+		s.run(4 * time.Second)
+
+		in := s.last.Standing.Instruction
+		if in.Action != incident.ActionRepair || checker.Names(in.Target.Nodes) != fault.nodes {
+			t.Fatalf("%v: the instruction is %+v", fault, in)
+		}
+
+		var links []int
+		if in.Target.Link != incident.AllLinks {
+			links = []int{in.Target.Link}
+		}
+		s.heal(checker.Names(in.Target.Nodes), links...)
+		s.run(20 * time.Second)
+
+		if after := s.last.Standing.Instruction; after.Action != incident.ActionFindCause {
+			t.Errorf("%v: after the repair the instruction is %+v", fault, after)
+		}
+	}
+}
+
+// TestViewsReadParts checks that the views show the same if all titles of incidents are replaced, and that the parts of
+// a title are those that an older agent's title yields.
+func TestViewsReadParts(t *testing.T) {
+	for _, name := range []string{"cut", "split", "fence", "link-down"} {
+		r := scenes[name](t)
+		want := view.New(&r)
+
+		i := &r.Incidents[0]
+		older := checker.Incident{Title: i.Title, Reason: i.Reason}
+		for _, e := range i.Timeline {
+			older.Timeline = append(older.Timeline, incident.Event{At: e.At, What: e.What})
+		}
+
+		got := legacy.Incident(older, r.Outcome)
+		if !got.Fault.Text.Equal(i.Fault.Text) || !got.Fault.Past.Equal(i.Fault.Past) || !reflect.DeepEqual(got.Timeline, i.Timeline) {
+			t.Errorf("%s: recovered %v and %v, want %v and %v", name, got.Fault, got.Timeline, i.Fault, i.Timeline)
+		}
+
+		i.Title = format.TextOf("other; words")
+		if got := view.New(&r); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: the view depends on the title: %+v", name, got.Troubles)
+		}
+	}
+}
+
+// TestOutcomeWithoutPartitions checks that a damaged report still has a view.
+func TestOutcomeWithoutPartitions(t *testing.T) {
+	r := scenes["split"](t)
+	r.Outcome.Partitions = nil
+
+	if got := view.New(&r).Answer; got.Mark != view.Critical {
+		t.Errorf("the answer is %+v", got)
+	}
+}
+
+// TestWordsOfRemedies checks the words for each kind of instruction about a countdown.
+func TestWordsOfRemedies(t *testing.T) {
+	deadline := new(checker.Seconds(40500 * time.Millisecond))
+
+	for cause, want := range map[proxmox.FenceCause]string{
+		proxmox.FenceNoQuorum:        "2. Start any nodes that are off. Do this within 40 s, to prevent the fence. Do not run `pvecm expected`",
+		proxmox.FenceRing:            "between a1 and the other nodes within 40 s, to prevent the fence. Do not kill",
+		proxmox.FenceCorosyncStopped: "run `systemctl start corosync` on a1 within 40 s",
+		proxmox.FenceCorosyncHung:    "run `systemctl kill -s KILL corosync; systemctl restart corosync` on a1 within 40 s",
+		proxmox.FencePmxcfsStopped:   "run `systemctl start pve-cluster` on a1 within 40 s",
+		proxmox.FencePmxcfsHung:      "run `systemctl restart pve-cluster` on a1 within 40 s",
+		proxmox.FenceLRMBlocked:      "run `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-lrm` on a1 within 40 s, to prevent the fence. Do not kill",
+		proxmox.FenceCRMBlocked:      "run `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-crm` on a1 within 40 s, to prevent the fence. Do not kill",
+		proxmox.FenceUnrenewed:       "pve-ha-lrm` on a1. 2. Repair the service that has failed. Do this within 40 s",
+		proxmox.FenceRepaired:        "tries again every 5 s. Do not kill",
+		proxmox.FenceKilled:          "the fence can no longer be prevented",
+	} {
+		if got := (checker.HANode{Name: "a1", Cause: cause, Deadline: deadline}).Instruction(); !strings.Contains(got, want) {
+			t.Errorf("%s: %q lacks %q", cause, got, want)
+		}
+	}
+
+	if got := (incident.Command{"ping", "a b; c"}).String(); got != "ping 'a b; c'" {
+		t.Errorf("a command for a shell: %s", got)
+	}
+}
