@@ -32,7 +32,7 @@ func (l *ledger) clearUntold(i *checker.Incident, name string) bool {
 // outlivesSplit reports whether a queue or loss is still urgent after the end of its split. A quiet update then takes the
 // place of the all-clear.
 func outlivesSplit(i *checker.Incident) bool {
-	return !i.Alarm.Clear.IsZero() && i.Verdict.Stands == policy.Urgent && i.Cause.Random()
+	return !i.Alarm.Clear.IsZero() && i.Verdict.ActiveLevel == policy.Urgent && i.Cause.IsLossOrDelay()
 }
 
 // clearWaits reports whether the all-clear of an incident would be better than the state of the cluster.
@@ -45,8 +45,8 @@ func (l *ledger) clearWaits(r *checker.Report, i *checker.Incident) bool {
 // for as long as the loss or the queue of another one is urgent.
 func awaitsOtherAlarm(r *checker.Report, i *checker.Incident) bool {
 	return r.Outcome == nil && slices.ContainsFunc(r.Incidents, func(o checker.Incident) bool {
-		if o.Verdict.Stands == policy.Urgent {
-			return i.Silent && o.Cause.Random() && o.Key != i.Key
+		if o.Verdict.ActiveLevel == policy.Urgent {
+			return i.Silent && o.Cause.IsLossOrDelay() && o.Key != i.Key
 		}
 
 		return len(o.Alarm.Starts) > 0 && o.Alarm.Clear.IsZero()

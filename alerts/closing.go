@@ -27,12 +27,12 @@ type closing struct {
 	first   time.Time // earliest time at which to open it again
 }
 
-// hearsay reports whether this node knows an open alert only from the bulletins of others.
-func (e Entry) hearsay() bool { return !e.Over && e.Title.IsZero() }
+// knownOnlyFromPeers reports whether this node knows an open alert only from the bulletins of others.
+func (e Entry) knownOnlyFromPeers() bool { return !e.Over && e.Title.IsZero() }
 
 // knows reports whether this node has had the incident of an open alert.
 func knows(r *checker.Report, name string, e Entry) bool {
-	return !e.hearsay() || slices.ContainsFunc(r.Past, func(i checker.Incident) bool { return hasKey(&i, name) && i.Ended.After(e.At) })
+	return !e.knownOnlyFromPeers() || slices.ContainsFunc(r.Past, func(i checker.Incident) bool { return hasKey(&i, name) && i.Ended.After(e.At) })
 }
 
 // hasKey reports whether an incident has a key, or has had it.
@@ -45,7 +45,7 @@ func hasKey(i *checker.Incident, key string) bool {
 func (l *ledger) abandoned(now time.Time, i *checker.Incident, name string, peers []checker.PeerView) bool {
 	e, sent := l.Sent[name]
 
-	return sent && e.hearsay() && i.Since.After(e.At.Add(foreseenApart)) && !l.openAtSender(now, name, peers)
+	return sent && e.knownOnlyFromPeers() && i.Since.After(e.At.Add(foreseenApart)) && !l.openAtSender(now, name, peers)
 }
 
 // outlasts reports whether the fault of an open incident has gone on after another node closed its alert.

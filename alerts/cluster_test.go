@@ -169,7 +169,7 @@ func (w *world) work(id uint32, a *agent, s Input) {
 		}
 	}
 	for name, e := range a.Sent {
-		if a.old && e.hearsay() {
+		if a.old && e.knownOnlyFromPeers() {
 			e.Title = format.TextOf("unknown")
 			a.Sent[name] = e
 		}
@@ -198,7 +198,7 @@ func (w *world) work(id uint32, a *agent, s Input) {
 
 // publish sends a bulletin to all reachable nodes.
 func (w *world) publish(id uint32, a *agent, r *checker.Report) {
-	v := mesh.View{Node: id, Sequence: uint32(w.past() / tick), Receivers: []mesh.Receiver{{ID: a.id, Failing: a.failing}}, Notices: a.notices(w.now)}
+	v := mesh.PeerStatus{Node: id, Sequence: uint32(w.past() / tick), Receivers: []mesh.Receiver{{ID: a.id, Failing: a.failing}}, Notices: a.notices(w.now)}
 	for _, i := range r.Incidents {
 		v.Incidents = append(v.Incidents, mesh.Incident{Side: i.Place.Side, Link: i.Place.Link, Critical: i.Severity == checker.Critical})
 	}
@@ -208,7 +208,7 @@ func (w *world) publish(id uint32, a *agent, r *checker.Report) {
 	}
 	for k, b := range w.agents {
 		if to := uint32(k + 1); to != id && !w.apart(id, to) && w.past() >= b.down {
-			b.sees[id] = checker.PeerView{View: heard, At: w.now}
+			b.sees[id] = checker.PeerView{PeerStatus: heard, At: w.now}
 		}
 	}
 }

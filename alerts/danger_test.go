@@ -27,7 +27,7 @@ func TestAllClearWaits(t *testing.T) {
 	now := timeOf(100)
 	counting := checker.HANode{Name: "pve2", Counting: checker.Yes, Reset: &checker.Until{Latest: checker.Seconds(16 * time.Second)}}
 	fenced := checker.HANode{Name: "pve2", Counting: checker.Yes, Reset: &checker.Until{}}
-	lossy := checker.Incident{Key: "3,4@0", Cause: incident.Loss, Verdict: policy.Verdict{Stands: policy.Urgent}}
+	lossy := checker.Incident{Key: "3,4@0", Cause: incident.Loss, Verdict: policy.Assessment{ActiveLevel: policy.Urgent}}
 
 	for name, c := range map[string]struct {
 		report checker.Report

@@ -57,7 +57,7 @@ func (l *ledger) warningOutdated(now time.Time, r *checker.Report, i *checker.In
 		return false
 	}
 
-	own := l.said[name]
+	own := l.lastSent[name]
 	outdated := own.guess || own.stops && r.Quorum.Quorate
 
 	return outdated && l.Sent[name].By == l.node && !l.sideSpokeAfter(r, l.Sent[name].At)

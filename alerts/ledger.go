@@ -18,25 +18,25 @@ import (
 // ledger decides which messages one receiver gets. It has no clock and makes no calls.
 type ledger struct {
 	Memory
-	config  Config
-	id      uint32               // of the receiver
-	node    uint32               // id of this node
-	began   time.Time            // time of the first update
-	open    map[string]bool      // keys of open incidents
-	behind  map[string]bool      // keys of incidents whose last message another node has missed
-	due     map[string]*due      // by the key used in the messages to the receiver
-	said    map[string]said      // by the same key
-	closed  map[string]closing   // by the same key
-	implied map[string]time.Time // Result.At of the results that need no message, by the same key
-	hold    time.Time            // the receiver asked for no calls until then
-	cleared time.Time            // time of the newest all-clear, also if a later message has taken its key
-	failing bool                 // the last call failed
-	changed bool                 // Memory has to be saved
+	config   Config
+	id       uint32               // of the receiver
+	node     uint32               // id of this node
+	began    time.Time            // time of the first update
+	open     map[string]bool      // keys of open incidents
+	behind   map[string]bool      // keys of incidents whose last message another node has missed
+	due      map[string]*due      // by the key used in the messages to the receiver
+	lastSent map[string]lastSent  // by the same key
+	closed   map[string]closing   // by the same key
+	implied  map[string]time.Time // Result.At of the results that need no message, by the same key
+	hold     time.Time            // the receiver asked for no calls until then
+	cleared  time.Time            // time of the newest all-clear, also if a later message has taken its key
+	failing  bool                 // the last call failed
+	changed  bool                 // Memory has to be saved
 
-	decision decision              // about the quorum of this side
-	losses   map[policy.Vital]loss // see noteLosses
-	dangerAt time.Time             // when the cluster was last in danger
-	wary     bool                  // good news must wait
+	decision decision                  // about the quorum of this side
+	losses   map[policy.BypassKey]loss // see noteLosses
+	dangerAt time.Time                 // when the cluster was last in danger
+	wary     bool                      // good news must wait
 }
 
 // due is a message that the receiver should get.
@@ -188,7 +188,7 @@ func (l *ledger) update(now time.Time, s Input) {
 		if !knows(s.Report, name, e) {
 			continue
 		}
-		if e.hearsay() && e.mayBePart(s.Report.Incidents) { // the key that another node used while it was alone
+		if e.knownOnlyFromPeers() && e.mayBePart(s.Report.Incidents) { // the key that another node used while it was alone
 			continue
 		}
 		over := Notification{Status: Resolved, Reason: Over, Incident: ended(s.Report, name, e)}
@@ -361,7 +361,7 @@ func ended(r *checker.Report, name string, e Entry) checker.Incident {
 		i := &r.Past[k]
 
 		// An earlier incident at the same place has had its own closing message.
-		earlier := !i.Ended.IsZero() && i.Ended.Before(e.Since) || e.hearsay() && !i.Ended.After(e.At)
+		earlier := !i.Ended.IsZero() && i.Ended.Before(e.Since) || e.knownOnlyFromPeers() && !i.Ended.After(e.At)
 		if !earlier && hasKey(i, name) {
 			return *i
 		}
@@ -435,7 +435,7 @@ func (m *due) rank() int {
 // delivered records a message that was accepted.
 func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 	if !l.config.Everyone {
-		vital, since := l.vital(now, &m.Incident, m.Report)
+		vital, since := l.bypassKeys(now, &m.Incident, m.Report)
 		l.Budget = l.Budget.After(now, since, vital)
 	}
 	l.told(now, m, r)
@@ -455,10 +455,10 @@ func (l *ledger) told(now time.Time, m due, r Receipt) {
 	}
 	l.note(now, m.name, e)
 
-	if l.said == nil {
-		l.said = map[string]said{}
+	if l.lastSent == nil {
+		l.lastSent = map[string]lastSent{}
 	}
-	l.said[m.name] = saidBy(&m.Notification)
+	l.lastSent[m.name] = saidBy(&m.Notification)
 
 	delete(l.due, m.name)
 	if l.failing { // the receiver answers again
@@ -553,7 +553,7 @@ func (l *ledger) unconfirmed() (since time.Time, handedOver bool) {
 // forget removes old entries of incidents that have ended, and the oldest if there are too many.
 func (l *ledger) forget(now time.Time) {
 	maps.DeleteFunc(l.Sent, func(_ string, e Entry) bool { return e.Over && now.Sub(e.At) > keepFor })
-	maps.DeleteFunc(l.said, func(name string, _ said) bool { return !l.open[name] })
+	maps.DeleteFunc(l.lastSent, func(name string, _ lastSent) bool { return !l.open[name] })
 	maps.DeleteFunc(l.implied, func(name string, _ time.Time) bool { return !l.open[name] })
 	l.forgetClosings()
 	if len(l.Sent) <= maxEntries {

@@ -96,5 +96,5 @@ func TestOnlyTheSenderEases(t *testing.T) {
 func peerWithNotice(at time.Time, open bool) checker.PeerView {
 	notice := mesh.Notice{Receiver: 7, Incident: "device", By: 1, Stands: open}
 
-	return checker.PeerView{View: mesh.View{Node: 1, Notices: []mesh.Notice{notice}}, At: at}
+	return checker.PeerView{PeerStatus: mesh.PeerStatus{Node: 1, Notices: []mesh.Notice{notice}}, At: at}
 }

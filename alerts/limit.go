@@ -16,7 +16,7 @@ func (l *ledger) passes(now time.Time, n *Notification, name string, r *checker.
 	if n.Status == Resolved && l.wary {
 		return false
 	}
-	if vital, since := l.vital(now, &n.Incident, r); n.Status == Firing && l.Budget.Owes(now, since, vital) {
+	if vital, since := l.bypassKeys(now, &n.Incident, r); n.Status == Firing && l.Budget.Owes(now, since, vital) {
 		return true
 	}
 
@@ -43,7 +43,7 @@ func (l *ledger) covered(n *Notification, name string, r *checker.Report) bool {
 	// Afterwards the alarms of that time need no message of their own.
 	pagedMeanwhile := n.Reason == New && i.Worst == checker.Critical && i.Paged.Before(until) && !i.Opened.After(until)
 
-	return until.IsZero() || pagedMeanwhile && i.Verdict.Stands == policy.Noted
+	return until.IsZero() || pagedMeanwhile && i.Verdict.ActiveLevel == policy.Noted
 }
 
 // unstable returns when the cluster was last unstable, according to this node or to what the receiver was told. until

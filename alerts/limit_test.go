@@ -31,7 +31,7 @@ func TestNoStreamFloods(t *testing.T) {
 			flood(s, rand.New(rand.NewPCG(seed, 0)))
 		})
 
-		if len(calls) != policy.MostMessages {
+		if len(calls) != policy.MaxMessages {
 			t.Errorf("seed %d: %q", seed, calls)
 		}
 	}
@@ -40,7 +40,7 @@ func TestNoStreamFloods(t *testing.T) {
 // TestLimitLosesNothing: a lost quorum passes the limit, and what was held back is sent when there is room.
 func TestLimitLosesNothing(t *testing.T) {
 	calls := play(t, &notifier{}, Config{}, func(s *inputs) {
-		for key := range policy.MostMessages {
+		for key := range policy.MaxMessages {
 			s.begin(fmt.Sprint(key), checker.Critical)
 			s.pass(time.Second)
 		}
@@ -53,7 +53,7 @@ func TestLimitLosesNothing(t *testing.T) {
 		s.pass(policy.Window)
 	})
 
-	if got, want := strings.Join(calls[policy.MostMessages:], ", "), "26s vital firing new, 10m0s held firing new"; got != want {
+	if got, want := strings.Join(calls[policy.MaxMessages:], ", "), "26s vital firing new, 10m0s held firing new"; got != want {
 		t.Errorf("after the limit: %s, want %s", got, want)
 	}
 }

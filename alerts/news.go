@@ -24,16 +24,16 @@ func isDue(now time.Time, i *checker.Incident) bool {
 	return i.Verdict.Due
 }
 
-// A gist is what a reader takes from a message. Figures are no part of it, because they change all the time.
-type gist struct {
+// A fingerprint is what a reader takes from a message. Figures are no part of it, because they change all the time.
+type fingerprint struct {
 	cause  checker.Cause
 	place  string
 	cure   string
 	alarms string
 }
 
-func gistOf(i *checker.Incident) gist {
-	g := gist{cause: i.Cause, place: i.Place.Key()}
+func fingerprintOf(i *checker.Incident) fingerprint {
+	g := fingerprint{cause: i.Cause, place: i.Place.Key()}
 	if cure := i.Instruction.Cure; cure != nil {
 		g.cure = strings.Join(cure.Set, " ")
 	}
@@ -48,20 +48,20 @@ func gistOf(i *checker.Incident) gist {
 func (l *ledger) newsIsDue(now time.Time, i *checker.Incident, name string) bool {
 	e := l.Sent[name]
 
-	own, known := l.said[name]
+	own, known := l.lastSent[name]
 	if !known || e.By != l.node || e.Clear && len(i.Alarm.Summary) > 0 {
 		return false
 	}
 
-	goesOn, every := i.Verdict.Stands > policy.Noted, policy.UpdateEvery
+	goesOn, every := i.Verdict.ActiveLevel > policy.Noted, policy.UpdateEvery
 	if i.Kind == policy.Unstable {
 		goesOn, every = incident.Pressing(i.Instruction), policy.UnstableEvery
 	}
 
-	is := gistOf(i)
-	is.cure = cmp.Or(is.cure, own.gist.cure) // A cure that is withheld for a while is no news.
+	is := fingerprintOf(i)
+	is.cure = cmp.Or(is.cure, own.fingerprint.cure) // A cure that is withheld for a while is no news.
 
-	return goesOn && now.Sub(e.At) >= every && is != own.gist
+	return goesOn && now.Sub(e.At) >= every && is != own.fingerprint
 }
 
 // outgrown reports whether a fault has outgrown its acknowledgement since the last message. The time comes from the clock of

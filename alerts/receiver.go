@@ -19,7 +19,7 @@ type Receiver struct {
 	config   Config
 	wake     chan struct{} // signals a new Input
 	memories chan Memory   // the latest Memory, waiting for save
-	shown    atomic.Pointer[shown]
+	shown    atomic.Pointer[snapshot]
 
 	mu     sync.Mutex // guards the fields below
 	ledger ledger

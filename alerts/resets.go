@@ -22,7 +22,7 @@ const (
 
 // unannounced reports whether a reset or a split has come into sight since the last message about an incident.
 func (l *ledger) unannounced(r *checker.Report, i *checker.Incident, name string) bool {
-	e, own := l.Sent[name], l.said[name]
+	e, own := l.Sent[name], l.lastSent[name]
 
 	// On a lossy line the resets come into sight one by one, and the same split does so again and again.
 	told := func(x incident.Reset) bool { return !x.Foreseen.After(l.toldAt(e)) }

@@ -11,8 +11,8 @@ import (
 
 // A cut has four messages: the warning, the result once this side has settled, the all-clear, and the end.
 
-// said is what this node's last message about an incident has told of a cut.
-type said struct {
+// lastSent is what this node's last message about an incident has told of a cut.
+type lastSent struct {
 	at time.Time
 
 	// result is Result.At of the incident at that time.
@@ -30,12 +30,12 @@ type said struct {
 	// losers are the nodes that it has announced to lose quorum.
 	losers []checker.NodeRef
 
-	gist gist
+	fingerprint fingerprint
 }
 
 // saidBy returns what a message has said.
-func saidBy(n *Notification) said {
-	s := said{at: n.At, result: n.Incident.Result.At, gist: gistOf(&n.Incident)}
+func saidBy(n *Notification) lastSent {
+	s := lastSent{at: n.At, result: n.Incident.Result.At, fingerprint: fingerprintOf(&n.Incident)}
 	if r := n.Report; r != nil && r.Outcome != nil {
 		s.stops, s.losers = slices.Contains(r.Outcome.Loses, r.Node), r.Outcome.Loses
 		s.guess, s.clean = !decided(r), r.Outcome.Transitive
@@ -62,7 +62,7 @@ func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s
 
 	// A slow receiver accepts the warning only after the result is known, so the time of its delivery does not tell.
 	// After the repair, the last message may be one of the other side, which does not undo that of this node.
-	if own, known := l.said[name]; known && (e.By == l.node || !at.After(own.result)) {
+	if own, known := l.lastSent[name]; known && (e.By == l.node || !at.After(own.result)) {
 		return at.After(own.result)
 	}
 
@@ -98,7 +98,7 @@ func (l *ledger) warnedOfUnrest(r *checker.Report, name string) bool {
 
 	aboutThisCut := e.Severity == checker.Critical && !e.Clear && !e.At.Before(o.Since)
 
-	return aboutThisCut && !(e.By == l.node && l.said[name].clean)
+	return aboutThisCut && !(e.By == l.node && l.lastSent[name].clean)
 }
 
 // summarized reports whether the headline says who runs, and is about an incident.
@@ -109,7 +109,7 @@ func summarized(r *checker.Report, i *checker.Incident) bool {
 // resultReason returns Worse, which rings a pager again, if the result is worse than the last message said. Any other
 // result only updates the alert.
 func (l *ledger) resultReason(i *checker.Incident, name string) Reason {
-	own := l.said[name]
+	own := l.lastSent[name]
 	announced := own.stops && !own.at.Before(l.losses[quorumOf(l.node)].before) // and not just the loss before this one
 
 	if fate := i.Result.Fate; fate == incident.FateForced || fate == incident.FateStopped && !announced {

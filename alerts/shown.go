@@ -6,8 +6,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// shown is an immutable copy of what an agent's judge needs from a Receiver, so that the judge takes no lock.
-type shown struct {
+// snapshot is an immutable copy of what an agent's judge needs from a Receiver, so that the judge takes no lock.
+type snapshot struct {
 	at          time.Time // The ages of the notices refer to this instant.
 	notices     []mesh.Notice
 	failing     bool
@@ -17,7 +17,7 @@ type shown struct {
 
 // show makes the present state of the ledger visible to Publish and Undelivered. The caller holds r.mu.
 func (r *Receiver) show(now time.Time) {
-	s := &shown{at: now, failing: r.ledger.failing || r.ledger.Budget.Spent(now), err: r.err}
+	s := &snapshot{at: now, failing: r.ledger.failing || r.ledger.Budget.Spent(now), err: r.err}
 	if !r.config.Everyone {
 		s.notices = r.ledger.notices(now)
 	}
@@ -32,15 +32,15 @@ func (r *Receiver) show(now time.Time) {
 }
 
 // latest returns what show has stored.
-func (r *Receiver) latest() *shown {
+func (r *Receiver) latest() *snapshot {
 	if s := r.shown.Load(); s != nil {
 		return s
 	}
-	return &shown{}
+	return &snapshot{}
 }
 
 // Publish adds the data that other agents need for this receiver to a bulletin. It never blocks.
-func (r *Receiver) Publish(now time.Time, v *mesh.View) {
+func (r *Receiver) Publish(now time.Time, v *mesh.PeerStatus) {
 	if r.config.Everyone {
 		return
 	}

@@ -17,7 +17,7 @@ func TestPublishTakesNoLock(t *testing.T) {
 	defer r.mu.Unlock()
 	r.show(sent.Add(time.Second))
 
-	var v mesh.View
+	var v mesh.PeerStatus
 	r.Publish(sent.Add(time.Minute), &v)
 	if len(v.Notices) != 1 || v.Notices[0].Ago != time.Minute {
 		t.Errorf("notices %+v, want one of a minute ago", v.Notices)

@@ -266,7 +266,7 @@ func TestLossesDoNotFlood(t *testing.T) {
 				t.Errorf("seed %d, %s: no message", seed, name)
 			}
 
-			most := policy.MostMessages + c.beyond
+			most := policy.MaxMessages + c.beyond
 			for k := most; k < len(messages); k++ {
 				if messages[k].second-messages[k-most].second < 600 {
 					t.Errorf("seed %d, %s: more than %d messages in the ten minutes to second %d", seed, name, most, messages[k].second)

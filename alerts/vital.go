@@ -26,12 +26,12 @@ type loss struct {
 
 // threat is a loss as a Report shows it.
 type threat struct {
-	what     policy.Vital
+	what     policy.BypassKey
 	foreseen time.Time // zero if the Report has no time for it
 	pressing bool      // there is no time to wait whether it lasts
 }
 
-func quorumOf(node uint32) policy.Vital { return policy.Vital(fmt.Sprint("quorum of ", node)) }
+func quorumOf(node uint32) policy.BypassKey { return policy.BypassKey(fmt.Sprint("quorum of ", node)) }
 
 // threats returns the nodes that an incident has cost their membership, this one if it has cost its quorum, and its countdowns.
 func threats(i *checker.Incident, r *checker.Report) (all []threat) {
@@ -43,11 +43,11 @@ func threats(i *checker.Incident, r *checker.Report) (all []threat) {
 	}
 
 	// Each cut lets a watchdog count down for a moment. A fault of the node itself leaves no time to wait.
-	ofNode := i.Cause.Own() && i.Cause != incident.Stall
+	ofNode := i.Cause.IsLocal() && i.Cause != incident.Stall
 	for k := range i.Resets {
 		if reset := &i.Resets[k]; reset.Running() {
 			near := !reset.At.IsZero() && reset.At.Sub(r.At) <= nearFence
-			all = append(all, threat{policy.Vital(fmt.Sprint("countdown of ", reset.Node)), reset.Foreseen, ofNode || near})
+			all = append(all, threat{policy.BypassKey(fmt.Sprint("countdown of ", reset.Node)), reset.Foreseen, ofNode || near})
 		}
 	}
 
@@ -57,10 +57,10 @@ func threats(i *checker.Incident, r *checker.Report) (all []threat) {
 // noteLosses follows the losses of all incidents, because one can pass from one incident to another.
 func (l *ledger) noteLosses(now time.Time, r *checker.Report) {
 	if l.losses == nil {
-		l.losses = map[policy.Vital]loss{}
+		l.losses = map[policy.BypassKey]loss{}
 	}
 
-	present := map[policy.Vital]time.Time{}
+	present := map[policy.BypassKey]time.Time{}
 	for k := range r.Incidents {
 		for _, t := range threats(&r.Incidents[k], r) {
 			present[t.what] = instants.Later(present[t.what], t.foreseen)
@@ -94,8 +94,8 @@ func (l *ledger) lasts(now time.Time, t threat) bool {
 	return now.Sub(since) >= policy.VitalAfter || t.pressing && now.Sub(told) >= policy.VitalAfter
 }
 
-// vital returns what a message about an incident tells in spite of all limits. A message from before since has not told it.
-func (l *ledger) vital(now time.Time, i *checker.Incident, r *checker.Report) (all []policy.Vital, since time.Time) {
+// bypassKeys returns what a message about an incident tells in spite of all limits. A message from before since has not told it.
+func (l *ledger) bypassKeys(now time.Time, i *checker.Incident, r *checker.Report) (all []policy.BypassKey, since time.Time) {
 	since = l.cleared
 	for _, t := range threats(i, r) {
 		if l.lasts(now, t) {
@@ -104,7 +104,7 @@ func (l *ledger) vital(now time.Time, i *checker.Incident, r *checker.Report) (a
 	}
 
 	if i.Kind == incident.KindForcedQuorum || i.Instruction.Action == incident.ActionKeepOff {
-		all = append(all, policy.Vital(fmt.Sprint("forced quorum of ", l.node)))
+		all = append(all, policy.BypassKey(fmt.Sprint("forced quorum of ", l.node)))
 	}
 
 	return all, since
@@ -119,7 +119,7 @@ func (l *ledger) lostAgain(now time.Time, i *checker.Incident, name string, r *c
 
 	e := l.Sent[name]
 	toldAt := l.toldAt(e)
-	if own, known := l.said[name]; known && e.By == l.node {
+	if own, known := l.lastSent[name]; known && e.By == l.node {
 		toldAt = own.at // A slow receiver accepts it later.
 	}
 

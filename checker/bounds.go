@@ -87,7 +87,7 @@ func checkLengths(r *Report) *BoundsError {
 }
 
 // countSwitches returns the number of different switches. s may be nil.
-func countSwitches(s *Standing) int {
+func countSwitches(s *ClusterStatus) int {
 	if s == nil {
 		return 0
 	}

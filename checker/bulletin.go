@@ -16,7 +16,7 @@ func (r *Report) Troubles() []mesh.Trouble {
 	var troubles []mesh.Trouble
 	for i := range r.Findings {
 		found := &r.Findings[i]
-		if found.Severity < Warning || !found.Cause.Steady() || found.Path.Link == incident.AllLinks {
+		if found.Severity < Warning || !found.Cause.IsStatistical() || found.Path.Link == incident.AllLinks {
 			continue
 		}
 

@@ -14,7 +14,7 @@ func (g NodeGroup) String() string { return NodesText(g).String() }
 
 // Counted reports whether the group has too many nodes to name them.
 func (g NodeGroup) Counted() bool {
-	return g.Kind == incident.TargetNodes && len(g.Nodes) > format.MostNames
+	return g.Kind == incident.TargetNodes && len(g.Nodes) > format.MaxNames
 }
 
 func (g NodeGroup) Target() incident.Target { return incident.Target(g) }

@@ -301,7 +301,7 @@ func (in InstructionWords) caution() string {
 // anyOf names the nodes of this side, if they are few: "a1, a2 or c1".
 func anyOf(nodes []NodeRef) string {
 	switch last := len(nodes) - 1; {
-	case last < 0 || len(nodes) > format.MostNames:
+	case last < 0 || len(nodes) > format.MaxNames:
 		return "any node on this side"
 	case last == 0:
 		return nodes[0].Name

@@ -99,7 +99,7 @@ type NodeDisk struct {
 }
 
 // Hardware returns the ports and switches that several links or nodes depend on, as far as the agent knows them.
-func (s *Standing) Hardware() ([]whatif.Port, []whatif.Switch) {
+func (s *ClusterStatus) Hardware() ([]whatif.Port, []whatif.Switch) {
 	return HardwareOf(s.Ports, s.Machines)
 }
 
@@ -142,7 +142,7 @@ func switchName(others []whatif.Switch, name string, at NodeRef) string {
 }
 
 // UnknownLinks returns the links whose ports this node or another does not know.
-func (s *Standing) UnknownLinks() []int { return UnknownLinks(s.Cabling, s.Machines) }
+func (s *ClusterStatus) UnknownLinks() []int { return UnknownLinks(s.Cabling, s.Machines) }
 
 func UnknownLinks(own *Cabling, machines []Machine) (links []int) {
 	if own != nil {

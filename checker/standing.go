@@ -6,13 +6,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Standing says how safe the cluster is now, and what each next failure would cost. docs/standing.md explains it.
-type Standing struct {
+// ClusterStatus says how safe the cluster is now, and what each next failure would cost. docs/standing.md explains it.
+type ClusterStatus struct {
 	// Diagnosis names the situation. An older agent leaves it empty.
 	Diagnosis Diagnosis `json:"diagnosis,omitempty"`
 
 	State  Safety      `json:"state"`
-	Ground Ground      `json:"ground"` // why it has this state
+	Ground ReasonCode  `json:"ground"` // why it has this state
 	Reason format.Text `json:"reason"` // the same in a sentence; for Safe: what may fail
 	Detail format.Text `json:"detail"` // the consequence, or what is missing; may be empty
 
@@ -94,34 +94,34 @@ func (safetyWords) Words() []string {
 	return []string{"unknown", "safe", "recovering", "at-risk", "not-safe"}
 }
 
-// Ground is the kind of reason for the state of a Standing.
-type Ground string
+// ReasonCode is the kind of reason for the state of a Standing.
+type ReasonCode string
 
 // The grounds, by state.
 const (
-	GroundReset    Ground = "reset"     // NotSafe: the watchdog of a node counts down
-	GroundSplit    Ground = "split"     // NotSafe: Report.Outcome has the details
-	GroundNoQuorum Ground = "no-quorum" // NotSafe: a node says that it has no quorum
-	GroundForming  Ground = "forming"   // NotSafe: the ring has lost its token, and has not formed again
-	GroundLost     Ground = "lost"      // NotSafe: a node is outside of the membership, and has not left cleanly
+	ReasonReset    ReasonCode = "reset"     // NotSafe: the watchdog of a node counts down
+	ReasonSplit    ReasonCode = "split"     // NotSafe: Report.Outcome has the details
+	ReasonNoQuorum ReasonCode = "no-quorum" // NotSafe: a node says that it has no quorum
+	ReasonForming  ReasonCode = "forming"   // NotSafe: the ring has lost its token, and has not formed again
+	ReasonLost     ReasonCode = "lost"      // NotSafe: a node is outside of the membership, and has not left cleanly
 
-	GroundDeadPair    Ground = "dead-pair"    // AtRisk: two members have no link, although the ring runs
-	GroundFailingLink Ground = "failing-link" // AtRisk: some members have only a link that loses or delays packets
-	GroundNextFailure Ground = "next-failure" // AtRisk: a failure would cost more than in the healthy cluster
-	GroundTokenLoss   Ground = "token-loss"   // AtRisk: a token loss is expected soon
-	GroundCeph        Ground = "ceph"         // AtRisk: the members have too few of Ceph's monitors
-	GroundDevice      Ground = "device"       // AtRisk: a member has lost the quorum device, or its path to it is failing
-	GroundHA          Ground = "ha"           // AtRisk: HA stays disarmed, or its manager or an LRM does not work, or a disk or a storage that it needs
+	ReasonDeadPair    ReasonCode = "dead-pair"    // AtRisk: two members have no link, although the ring runs
+	ReasonFailingLink ReasonCode = "failing-link" // AtRisk: some members have only a link that loses or delays packets
+	ReasonNextFailure ReasonCode = "next-failure" // AtRisk: a failure would cost more than in the healthy cluster
+	ReasonTokenLoss   ReasonCode = "token-loss"   // AtRisk: a token loss is expected soon
+	ReasonCeph        ReasonCode = "ceph"         // AtRisk: the members have too few of Ceph's monitors
+	ReasonDevice      ReasonCode = "device"       // AtRisk: a member has lost the quorum device, or its path to it is failing
+	ReasonHA          ReasonCode = "ha"           // AtRisk: HA stays disarmed, or its manager or an LRM does not work, or a disk or a storage that it needs
 
-	GroundCalm Ground = "calm" // Recovering
-	GroundNone Ground = "none" // Safe
+	ReasonCalm ReasonCode = "calm" // Recovering
+	ReasonNone ReasonCode = "none" // Safe
 
-	GroundNoCorosync Ground = "no-corosync" // SafetyUnknown: the local Corosync does not answer
-	GroundUnobserved Ground = "unobserved"  // SafetyUnknown: nobody measures a link or the device, and that decides
-	GroundLimit      Ground = "limit"       // SafetyUnknown: the model does not support this cluster
+	ReasonNoCorosync ReasonCode = "no-corosync" // SafetyUnknown: the local Corosync does not answer
+	ReasonUnobserved ReasonCode = "unobserved"  // SafetyUnknown: nobody measures a link or the device, and that decides
+	ReasonLimit      ReasonCode = "limit"       // SafetyUnknown: the model does not support this cluster
 )
 
 // Word returns a state as people read it: "Not safe", "At risk", "Recovering", "Safe" or "Unknown".
-func (s *Standing) Word() string {
+func (s *ClusterStatus) Word() string {
 	return format.Word([]string{"Unknown", "Safe", "Recovering", "At risk", "Not safe"}, int(s.State))
 }

@@ -61,7 +61,7 @@ func networkFrom(a, b []NodeRef) string {
 	}
 
 	far := ListNodes(b)
-	if len(b) <= format.MostNames { // More are counted, as in "7 nodes".
+	if len(b) <= format.MaxNames { // More are counted, as in "7 nodes".
 		far = "nodes " + far
 	}
 

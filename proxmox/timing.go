@@ -25,9 +25,9 @@ const (
 	// SafeFreeze is how long a failure may block the cluster without resetting a node that keeps quorum.
 	SafeFreeze = WatchdogTimeout - LRMRound
 
-	// MostFreeze is the recommended maximum time for which a failure may block the cluster: the next renewal takes
+	// MaxFreeze is the recommended maximum time for which a failure may block the cluster: the next renewal takes
 	// time, too, and a second failure may follow the first.
-	MostFreeze = WatchdogTimeout / 2
+	MaxFreeze = WatchdogTimeout / 2
 
 	// TokenCoefficient is the totem.token_coefficient of clusters that pve-cluster 9.1.0 and later create (API2/ClusterConfig.pm).
 	TokenCoefficient = 125 * time.Millisecond

@@ -29,8 +29,8 @@ func ExampleWarning() alerts.Notification {
 	i.Effects = []incident.Effect{{Kind: incident.EffectOutcome, Text: format.TextOf(outcome)}}
 	i.Advice = format.TextOf(advice)
 
-	n.Report.Standing = &checker.Standing{
-		State: checker.NotSafe, Ground: checker.GroundSplit, Incident: i.Key, Advice: i.Advice,
+	n.Report.Standing = &checker.ClusterStatus{
+		State: checker.NotSafe, Ground: checker.ReasonSplit, Incident: i.Key, Advice: i.Advice,
 		Summary: []format.Text{format.TextOf("site north lost contact with site south"), format.TextOf("site north will keep quorum")},
 	}
 	n.Report.Outcome.ResetCost.In = &checker.Until{

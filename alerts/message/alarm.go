@@ -40,7 +40,7 @@ func (m *Message) since(n alerts.Notification, i *checker.Incident) {
 	switch first := clock(n.Since, n.At); {
 	case i.Verdict.Expected(n.At):
 		m.add("Again", "it first came at %s. The alert stays open until the fault has stayed away for %s",
-			clock(i.Verdict.Course.First, n.At), format.Rough(i.Calm.Duration()))
+			clock(i.Verdict.Recurrence.First, n.At), format.Rough(i.Calm.Duration()))
 	case began.After(n.Since):
 		m.add("Again", "it first came at %s", first)
 	}

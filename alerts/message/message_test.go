@@ -137,7 +137,7 @@ func TestSubjectOfAWarning(t *testing.T) {
 	for severity, want := range map[checker.Severity]bool{checker.Warning: false, checker.Critical: true} {
 		n := alertstest.Firing()
 		n.Severity = severity
-		n.Report.Standing = &checker.Standing{Incident: n.Incident.Key, Summary: []format.Text{format.TextOf("site b " + news)}}
+		n.Report.Standing = &checker.ClusterStatus{Incident: n.Incident.Key, Summary: []format.Text{format.TextOf("site b " + news)}}
 
 		if subject := New(n, false).Subject; strings.Contains(subject, news) != want {
 			t.Errorf("%v: the subject is %q", severity, subject)

@@ -13,7 +13,7 @@ func (m *Message) deadline(i *checker.Incident, r *checker.Report) {
 	}
 
 	first := view.FirstDeadline(r)
-	if first != nil && !i.Cause.Own() && first.Instruction() != i.Advice.String() {
+	if first != nil && !i.Cause.IsLocal() && first.Instruction() != i.Advice.String() {
 		m.add("Deadline", "%s", first.Instruction())
 	}
 }
@@ -21,9 +21,9 @@ func (m *Message) deadline(i *checker.Incident, r *checker.Report) {
 // resetGuests adds the names of the guests that the resets of an incident take or took down, and of those that HA has
 // started elsewhere.
 func (m *Message) resetGuests(i *checker.Incident) {
-	const mostNodes = 8
+	const maxNodes = 8
 
-	for k := range i.Resets[:min(len(i.Resets), mostNodes)] {
+	for k := range i.Resets[:min(len(i.Resets), maxNodes)] {
 		r := &i.Resets[k]
 		if r.State != incident.ResetPrevented {
 			m.add("Guests of "+r.Name, "%s", r.GuestNames())

@@ -39,7 +39,7 @@ type Body struct {
 	Kind incident.Kind `json:"kind"`
 
 	// Result is what a cut has come to on this side, in the message that first tells it.
-	Result incident.Fate `json:"result,omitempty"`
+	Result incident.QuorumResult `json:"result,omitempty"`
 
 	// Clear says that the danger is over. The incident stays open, with its severity, for the calm period.
 	Clear bool `json:"clear,omitempty"`

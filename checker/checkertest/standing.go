@@ -11,7 +11,7 @@ import (
 )
 
 // standing returns the Standing of a Report. Its failures come from the real engine.
-func (c Cluster) standing(r *checker.Report, state State) *checker.Standing {
+func (c Cluster) standing(r *checker.Report, state State) *checker.ClusterStatus {
 	present := &whatif.Present{}
 	engine := whatif.Cluster{Present: present}
 	engine.Quorum = votequorum.Config{Provider: r.Quorum.Provider, NodeVotes: map[uint32]int{}}
@@ -43,7 +43,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.Standing {
 		return paths
 	}
 
-	s := &checker.Standing{State: checker.Safe, Ground: checker.GroundNone, Next: []checker.NextFailure{}, Present: present}
+	s := &checker.ClusterStatus{State: checker.Safe, Ground: checker.ReasonNone, Next: []checker.NextFailure{}, Present: present}
 	s.Cabling = &checker.Cabling{DeviceKnown: c.Device}
 	switch state {
 	case Healthy:
@@ -52,7 +52,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.Standing {
 			s.Reason = format.TextOf([]string{"no node may fail", "any one node may fail, but not site a"}[r.Quorum.SpareNodes])
 		}
 	case Degraded:
-		s.State, s.Ground = checker.AtRisk, checker.GroundFailingLink
+		s.State, s.Ground = checker.AtRisk, checker.ReasonFailingLink
 		s.Reason = format.TextOf("the line between sites a and b loses packets")
 		present.Failing = line(len(engine.Links) - 1)
 		if c.Device {
@@ -62,7 +62,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.Standing {
 			present.Down = line(0)
 		}
 	case Split:
-		s.State, s.Ground = checker.NotSafe, checker.GroundSplit
+		s.State, s.Ground = checker.NotSafe, checker.ReasonSplit
 		s.Reason, s.Detail = format.TextOf("the cluster has split"), r.Outcome.Text
 		present.Absent, present.Apart = siteB, siteB
 	}

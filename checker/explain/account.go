@@ -29,8 +29,8 @@ func (l *Logs) accountOf(f *fault) account {
 	}
 }
 
-// mostProofs limits the lines of different nodes and kinds that an answer quotes.
-const mostProofs = 12
+// maxProofs limits the lines of different nodes and kinds that an answer quotes.
+const maxProofs = 12
 
 // proof returns the lines of an account in the order of time: the most telling ones, and one more for each
 // statement that has none among these.
@@ -40,7 +40,7 @@ func (a account) proof(f *fault) (out []Line) {
 	for _, s := range a.summary {
 		candidates = append(candidates, s.lines...)
 	}
-	shown := firstOfEachKind(candidates, mostProofs)
+	shown := firstOfEachKind(candidates, maxProofs)
 
 	for _, s := range statements {
 		if !slices.ContainsFunc(s.lines, func(line *sign) bool { return slices.Contains(shown, line) }) {

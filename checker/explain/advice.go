@@ -152,7 +152,7 @@ func (l *Logs) unknowns(f *fault) (out []string) {
 
 	var mayBeReset, undecided []*node
 	for _, n := range l.nodes {
-		hadNoQuorum := slices.ContainsFunc(f.spells, func(s spell) bool { return s.node == n })
+		hadNoQuorum := slices.ContainsFunc(f.spells, func(s quorumGap) bool { return s.node == n })
 		ringFormed := n.has(f.from, f.to.Add(nearby), logs.LeaveMissing, logs.TokenLost)
 		switch {
 		case n.endIn(f.from, f.over().Add(quietPeriod)) != nil:

@@ -182,11 +182,11 @@ func (l *Logs) whenAndHow(e end) string {
 func (f *fault) becauseOfQuorum(ends []end) string {
 	tooLate := false
 	for _, e := range ends {
-		i := slices.IndexFunc(f.spells, func(s spell) bool { return s.node == e.node && !s.sign.At.After(e.At) })
+		i := slices.IndexFunc(f.spells, func(s quorumGap) bool { return s.node == e.node && !s.sign.At.After(e.At) })
 		if i < 0 || e.By != ByWatchdog || f.provesReset {
 			return ""
 		}
-		tooLate = tooLate || !slices.ContainsFunc(f.spells, func(s spell) bool { return s.node == e.node && s.stop })
+		tooLate = tooLate || !slices.ContainsFunc(f.spells, func(s quorumGap) bool { return s.node == e.node && s.stop })
 	}
 
 	they := format.Plural(len(endNames(ends)), "it", "they")
@@ -207,7 +207,7 @@ func (l *Logs) withoutQuorum(f *fault) []statement {
 		return f.say(refused, "%s had no quorum (contact with the majority) at %s.", refused[0].node.name, l.clock(refused[0].At))
 	}
 
-	longest := slices.MaxFunc(all, func(a, b spell) int { return cmp.Compare(a.length(), b.length()) })
+	longest := slices.MaxFunc(all, func(a, b quorumGap) int { return cmp.Compare(a.length(), b.length()) })
 	var names []string
 	for _, s := range all {
 		names = appendNew(names, s.node.name)
@@ -222,7 +222,7 @@ func (l *Logs) withoutQuorum(f *fault) []statement {
 }
 
 // howLong describes the duration of a spell.
-func (l *Logs) howLong(s spell) string {
+func (l *Logs) howLong(s quorumGap) string {
 	switch {
 	case s.stop && s.node.sparse():
 		return "from " + l.clock(s.sign.At) + " until it restarted"

@@ -84,15 +84,15 @@ func (f *fault) weighLength() {
 // waited returns for how long pmxcfs had been trying to send, or 0.
 func (s *sign) waited() time.Duration {
 	const (
-		retryTakes  = 100 * time.Millisecond
-		lastRetry   = 100 // of a message; a join is tried for ever
-		mostRetries = 1 << 24
+		retryTakes = 100 * time.Millisecond
+		lastRetry  = 100 // of a message; a join is tried for ever
+		maxRetries = 1 << 24
 	)
 
 	if reason := s.Value("error"); reason == "6" || reason == "CS_ERR_TRY_AGAIN" {
 		return lastRetry * retryTakes
 	}
-	return time.Duration(min(s.Int("count"), mostRetries)) * retryTakes
+	return time.Duration(min(s.Int("count"), maxRetries)) * retryTakes
 }
 
 // waits says for how long Corosync took no messages. Each message is given up after a time, and the next one waits anew.

@@ -26,7 +26,7 @@ func (n *node) ranThrough(from, to time.Time) bool {
 const harmlessLoss = proxmox.SafeFreeze - 10*time.Second
 
 // tooShortToReset reports whether quorum came back long before HA resets a node.
-func (s spell) tooShortToReset() bool {
+func (s quorumGap) tooShortToReset() bool {
 	return s.back && s.length() < harmlessLoss
 }
 
@@ -86,7 +86,7 @@ func (l *Logs) witnessed(n *node, f *fault) bool {
 // keptQuorum returns the list of members with which a node kept quorum when others left at about a time, or nil. Corosync
 // logs a loss of quorum right before that list, so the list has to be there, and has to be a majority.
 func (l *Logs) keptQuorum(n *node, from, to time.Time) *sign {
-	if n.has(from.Add(-clockNoise), to.Add(nearby), quorumLosses...) || slices.ContainsFunc(n.spells, func(s spell) bool {
+	if n.has(from.Add(-clockNoise), to.Add(nearby), quorumLosses...) || slices.ContainsFunc(n.spells, func(s quorumGap) bool {
 		return s.sign.At.Before(to) && s.to.After(from)
 	}) {
 		return nil

@@ -296,7 +296,7 @@ func blameDevice(all []*fault) []*fault {
 			continue
 		}
 		for _, f := range all {
-			missed := func(s spell) bool {
+			missed := func(s quorumGap) bool {
 				onServer := !slices.ContainsFunc(device.nodes, func(n *node) bool { return n.daemons[logs.Corosync] })
 				lasts := device.to.After(s.sign.At.Add(-quietPeriod))
 				return (onServer || device.concerns(s.node)) && device.from.Before(s.sign.At.Add(clockNoise)) && lasts

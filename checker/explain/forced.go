@@ -54,7 +54,7 @@ func (l *Logs) forcedQuorum(f *fault) []statement {
 
 // endsByForce reports whether a spell ended in the ring in which it began, with at most half of the nodes, and without
 // a quorum device or a new configuration to explain that.
-func (l *Logs) endsByForce(s spell) bool {
+func (l *Logs) endsByForce(s quorumGap) bool {
 	n := s.node
 	began := s.sign.At.Add(-syncTakes)
 

@@ -25,11 +25,11 @@ const (
 
 // impact holds the consequences of a fault for the cluster.
 type impact struct {
-	ends     []end   // boots that it ended
-	spells   []spell // times without quorum
-	token    bool    // the token was lost
-	left     bool    // nodes left the cluster
-	missing  bool    // one of its own nodes left without notice
+	ends     []end       // boots that it ended
+	spells   []quorumGap // times without quorum
+	token    bool        // the token was lost
+	left     bool        // nodes left the cluster
+	missing  bool        // one of its own nodes left without notice
 	severity severity
 }
 
@@ -53,8 +53,8 @@ func (c impact) lastReset() (at time.Time) {
 	return at
 }
 
-// spell is a period in which a node had no quorum.
-type spell struct {
+// quorumGap is a period in which a node had no quorum.
+type quorumGap struct {
 	node *node
 	sign *sign
 	to   time.Time
@@ -62,16 +62,16 @@ type spell struct {
 	stop bool // the spell ended with the boot; otherwise with quorum or with the log
 }
 
-func (s spell) length() time.Duration { return s.to.Sub(s.sign.At) }
+func (s quorumGap) length() time.Duration { return s.to.Sub(s.sign.At) }
 
 // findSpells finds the periods in which the node had no quorum.
 func (n *node) findSpells() {
-	var open *spell
+	var open *quorumGap
 	done := func(at time.Time, back, stop bool) {
 		if open == nil {
 			return
 		}
-		s := spell{node: n, sign: open.sign, to: instants.Later(at, open.sign.At), back: back, stop: stop}
+		s := quorumGap{node: n, sign: open.sign, to: instants.Later(at, open.sign.At), back: back, stop: stop}
 		if s.sign.Kind != logs.CorosyncStart || s.lastsAfterStart() {
 			n.spells = append(n.spells, s)
 		}
@@ -86,7 +86,7 @@ func (n *node) findSpells() {
 		switch s.Kind {
 		case logs.QuorumLost, logs.PmxcfsNoQuorum, logs.CorosyncStart, logs.CorosyncCrash:
 			if open == nil {
-				open = &spell{node: n, sign: s}
+				open = &quorumGap{node: n, sign: s}
 			}
 		case logs.QuorumGained, logs.PmxcfsQuorum:
 			done(s.At, true, false)
@@ -97,7 +97,7 @@ func (n *node) findSpells() {
 
 // lastsAfterStart reports whether a node stayed without quorum after its start for longer than usual. That needs a line
 // which shows it: the late return of quorum, or a ring that no other node joined.
-func (s spell) lastsAfterStart() bool {
+func (s quorumGap) lastsAfterStart() bool {
 	const usual = 30 * time.Second
 
 	rings := s.node.between(s.sign.At, s.to, logs.Members)
@@ -160,7 +160,7 @@ func (l *Logs) nameLost(f *fault) {
 }
 
 // cause returns what is known about a spell that no fault explains.
-func (s spell) cause() *cause {
+func (s quorumGap) cause() *cause {
 	from := s.sign.At.Add(-clockNoise)
 	if s.node.has(from, s.sign.At, logs.ConfigReload) && !s.node.has(from, s.sign.At, logs.NewMembership) {
 		return reconfigured
@@ -169,7 +169,7 @@ func (s spell) cause() *cause {
 }
 
 // covers reports whether a fault that begins at a time is the first sign of the spell's cause.
-func (s spell) covers(from time.Time) bool {
+func (s quorumGap) covers(from time.Time) bool {
 	return !from.After(s.to) && from.Sub(s.sign.At) < nearby && !from.Before(s.sign.At)
 }
 
@@ -184,7 +184,7 @@ func (n *node) shuttingDown(at time.Time) bool {
 }
 
 // spellOwner returns the last fault that began before a spell and still had its effect, or nil.
-func spellOwner(faults []*fault, s spell) (owner *fault) {
+func spellOwner(faults []*fault, s quorumGap) (owner *fault) {
 	const (
 		ringTakes = 30 * time.Second // from a fault to the new ring, with usual timeouts
 		headStart = 15 * time.Second // of a fault at the node itself
@@ -268,7 +268,7 @@ func endOwner(faults []*fault, e end) *fault {
 		if f.provesReset && f.concerns(e.node) && f.actsAt(e.At, delay) {
 			proven = f
 		}
-		if slices.ContainsFunc(f.spells, func(s spell) bool { return s.node == e.node && !s.sign.At.After(e.At) && e.At.Sub(s.to) < tooLate }) {
+		if slices.ContainsFunc(f.spells, func(s quorumGap) bool { return s.node == e.node && !s.sign.At.After(e.At) && e.At.Sub(s.to) < tooLate }) {
 			costQuorum = f
 		}
 		if f.concerns(e.node) && f.blocksLock() && f.actsAt(e.At, delay) {
@@ -293,7 +293,7 @@ func (l *Logs) weigh(f *fault) {
 
 	f.missing = l.missesMember(f)
 
-	longSpell := slices.ContainsFunc(f.spells, func(s spell) bool { return s.length() > 10*time.Second || !s.back })
+	longSpell := slices.ContainsFunc(f.spells, func(s quorumGap) bool { return s.length() > 10*time.Second || !s.back })
 	switch {
 	case !f.lastReset().IsZero():
 		f.severity = grave

@@ -42,7 +42,7 @@ type node struct {
 	zone     *time.Location // of its log
 
 	ends   []end
-	spells []spell
+	spells []quorumGap
 	downs  []down
 }
 

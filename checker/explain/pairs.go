@@ -75,8 +75,8 @@ func (l *Logs) everyPair(pairs []incident.Path) bool {
 	})
 }
 
-// mostPlaces limits the places that one sentence lists.
-const mostPlaces = 6
+// maxPlaces limits the places that one sentence lists.
+const maxPlaces = 6
 
 // place names where a fault of the network was, as the words after "between". If the id of a node that logged it is a
 // guess, the pairs are guesses, too. Then it names each such node with the ids that it lost, which is all that is known.
@@ -85,7 +85,7 @@ func (l *Logs) place(f *fault) string {
 	guessed := slices.ContainsFunc(witnesses, func(n *node) bool { return n.guessed })
 	sidesKnown := f.sides[0] != nil && l.wholeSet(f.sides[0]) && l.wholeSet(f.sides[1])
 	sure := l.wholeSet(f.ids) && (len(f.ids) == 2 || l.everyPair(f.pairs) || sidesKnown)
-	if !guessed || sure || len(witnesses) > mostPlaces {
+	if !guessed || sure || len(witnesses) > maxPlaces {
 		return l.between(f.pairs)
 	}
 
@@ -110,7 +110,7 @@ func (l *Logs) between(pairs []incident.Path) string {
 		return "each two of " + format.List(l.names(ids))
 	}
 	all := blocks(pairs)
-	if len(all) == 0 || len(all) > mostPlaces {
+	if len(all) == 0 || len(all) > maxPlaces {
 		return "some of " + format.List(l.names(slices.Collect(maps.Keys(neighbours(pairs)))))
 	}
 

@@ -140,7 +140,7 @@ func (l *Logs) explainQuiet(r *Report) {
 	} else {
 		r.Answer = append(r.Answer, l.lookedFor(), whatToDo(r.Advice))
 	}
-	r.Evidence = asLines(firstOfEachKind(notables, mostProofs))
+	r.Evidence = asLines(firstOfEachKind(notables, maxProofs))
 	r.Timeline = l.timeline(nil, nil)
 	r.Unknown = append(r.Unknown, l.notCovered(nil)...)
 }

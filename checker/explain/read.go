@@ -22,7 +22,7 @@ type Content struct {
 // Read adds a text that has logs, a corosync.conf, or both among other text, in any form that logs.Scanner reads. name
 // stands for the host in lines that have none. No line may be later than latest, as for logs.Read.
 func (l *Logs) Read(name string, r io.Reader, latest time.Time) (Content, error) {
-	const mostOther = 64 << 10
+	const maxOther = 64 << 10
 
 	if l.day.IsZero() {
 		l.day = latest
@@ -53,7 +53,7 @@ func (l *Logs) Read(name string, r io.Reader, latest time.Time) (Content, error)
 				return
 			}
 			others++
-			if len(content.Other) < mostOther {
+			if len(content.Other) < maxOther {
 				content.Other = append(append(content.Other, line...), '\n')
 			}
 		},

@@ -98,12 +98,12 @@ func (l *Logs) Explain() *Report {
 		focus = main.from
 	}
 
-	const mostUnrecognized = 12
+	const maxUnrecognized = 12
 	unknown := l.unknown.worthShowing(focus)
-	for _, u := range unknown[:min(len(unknown), mostUnrecognized)] {
+	for _, u := range unknown[:min(len(unknown), maxUnrecognized)] {
 		r.Unrecognized = append(r.Unrecognized, u.asLine())
 	}
-	if more := len(unknown) - mostUnrecognized; more > 0 {
+	if more := len(unknown) - maxUnrecognized; more > 0 {
 		r.Unknown = append(r.Unknown, "what "+format.Count(more, "further kind")+" of unknown lines mean; a shorter period of the logs shows them")
 	}
 	if lost := r.Lines.Unreadable + l.gaps.cut; lost > 0 {

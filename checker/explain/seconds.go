@@ -33,7 +33,7 @@ const bootPause = 10 * time.Second
 
 // add adds the time of a line, given that of the line above it. The set keeps at most limit blocks.
 func (s *seconds) add(at, above time.Time, limit int) {
-	const mostExact = 16
+	const maxExact = 16
 
 	number := at.Unix() / blockLength
 	if number < s.first || at.Unix() == above.Unix() {
@@ -52,7 +52,7 @@ func (s *seconds) add(at, above time.Time, limit int) {
 
 	if earlier := instants.Earlier(at, above); earlier.Nanosecond() != 0 && at.Sub(above).Abs() >= bootPause {
 		if b := s.blocks[earlier.Unix()/blockLength]; b != nil {
-			if len(b.exact) == mostExact {
+			if len(b.exact) == maxExact {
 				b.exact = slices.Delete(b.exact, 0, 1)
 			}
 			b.exact = append(b.exact, time.Duration(earlier.Unix()%blockLength)*time.Second+time.Duration(earlier.Nanosecond()))

@@ -177,7 +177,7 @@ func (l *Logs) linesOfEnds(ends []end) (lines []*sign) {
 	return lines
 }
 
-func spellLines(spells []spell) (lines []*sign) {
+func spellLines(spells []quorumGap) (lines []*sign) {
 	for _, s := range spells {
 		lines = append(lines, s.sign)
 	}

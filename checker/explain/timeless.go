@@ -107,7 +107,7 @@ func (l *Logs) explainTimeless() *Report {
 	if f != nil {
 		troubling = slices.Concat(f.signs[:1], troubling)
 	}
-	r.Evidence = asLines(firstOfEachKind(troubling, mostProofs))
+	r.Evidence = asLines(firstOfEachKind(troubling, maxProofs))
 	for i := range r.Evidence {
 		r.Evidence[i].At = time.Time{}
 	}

@@ -35,7 +35,7 @@ type Finding struct {
 	Headline format.Text   `json:"headline,omitzero"`
 	Details  []format.Text `json:"details,omitempty"`
 
-	// A finding with a Cause is a sign of an incident on Path. See incident.Sign.
+	// A finding with a Cause is a sign of an incident on Path. See incident.Symptom.
 	Path   incident.Path  `json:"-"`
 	Cause  incident.Cause `json:"-"`
 	Gap    time.Duration  `json:"-"`

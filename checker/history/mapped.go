@@ -7,9 +7,9 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// mostMapped is the number of slots that may be read before the pages of the file are given back. In a cluster of 32 nodes
+// maxMapped is the number of slots that may be read before the pages of the file are given back. In a cluster of 32 nodes
 // with three links a slot takes about 100 KB, and the file 100 MB.
-const mostMapped = 160
+const maxMapped = 160
 
 // mapped limits how much of the file stays in this process. Mapping a page again takes time, so a reader of many series
 // is fastest if it reads all of them for a few days, and then goes on to the next days.
@@ -34,7 +34,7 @@ func (m *mapped) note(tx *bbolt.Tx, t tier, begin time.Time) {
 	}
 	m.slots[place{t.bucket, t.slotOf(begin)}] = true
 
-	if len(m.slots) > mostMapped {
+	if len(m.slots) > maxMapped {
 		release(tx.DB().Info().Data, tx.Size())
 		clear(m.slots)
 	}

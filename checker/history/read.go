@@ -10,8 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
-// mostReserved limits the points for which a sum makes room before it has them.
-const mostReserved = 4096
+// maxReserved limits the points for which a sum makes room before it has them.
+const maxReserved = 4096
 
 // sum merges stored points into longer ones.
 type sum struct {
@@ -50,7 +50,7 @@ func (s *sum) add(value []byte, begin time.Time) error {
 func (s *sum) pointAt(instant time.Time) *Point {
 	at := s.from.Add(instant.Sub(s.from).Truncate(s.step))
 	if s.points == nil {
-		s.points = make([]Point, 0, min(s.to.Sub(at)/s.step+1, mostReserved))
+		s.points = make([]Point, 0, min(s.to.Sub(at)/s.step+1, maxReserved))
 	}
 
 	i := len(s.points)

@@ -27,7 +27,7 @@ func TestAbsorb(t *testing.T) {
 	if !slices.Equal(whole.Former, []string{"4@0", "4"}) {
 		t.Errorf("former keys %v", whole.Former)
 	}
-	if n := len(whole.Timeline); n > mostEvents || whole.Timeline[0] != part.Timeline[0] {
+	if n := len(whole.Timeline); n > maxEvents || whole.Timeline[0] != part.Timeline[0] {
 		t.Errorf("%d lines, first %v", n, whole.Timeline[0])
 	}
 }

@@ -68,7 +68,9 @@ func (s *State) agree(e *Evidence) {
 }
 
 // own reports whether the incident is a node's report about itself, which is the best evidence.
-func (t PeerIncident) own() bool { return t.Cause.Own() && slices.Equal(t.Named.Side, []uint32{t.By}) }
+func (t PeerIncident) own() bool {
+	return t.Cause.IsLocal() && slices.Equal(t.Named.Side, []uint32{t.By})
+}
 
 // learn adds what a peer knows about the same incident.
 func (i *Incident) learn(e *Evidence, t PeerIncident) {
@@ -101,7 +103,7 @@ func (e *Evidence) after(t, u time.Time) bool { return t.Sub(u) > timeError+e.No
 // mayBe reports whether a peer's incident with another key may be this one: they began together on the same link, and
 // no node has them both.
 func (i *Incident) mayBe(e *Evidence, t PeerIncident) bool {
-	onPaths := i.onPaths() && !t.Cause.Own() && !t.Named.Host && len(t.Named.Side) > 0
+	onPaths := i.onPaths() && !t.Cause.IsLocal() && !t.Named.Host && len(t.Named.Side) > 0
 	if !onPaths || !i.Named.meets(t.Named) || !i.beganWith(t.Since, t.Cause != Cut) {
 		return false
 	}

@@ -27,8 +27,8 @@ type Alarm struct {
 	Summary []format.Text `json:"summary,omitempty"`
 }
 
-// mostAlarms limits Alarm.Starts.
-const mostAlarms = 10
+// maxAlarms limits Alarm.Starts.
+const maxAlarms = 10
 
 // Since returns when the newest alarm began. It is zero if there was none.
 func (a *Alarm) Since() time.Time {
@@ -52,13 +52,13 @@ func (i *Incident) followAlarm(e *Evidence) {
 
 	// While a slow fault stays urgent, its next split is likely to take an all-clear back.
 	patience := policy.ClearAfter
-	if i.Verdict.Stands == policy.Urgent && i.Cause.Random() {
+	if i.Verdict.ActiveLevel == policy.Urgent && i.Cause.IsLossOrDelay() {
 		patience = policy.WarnAfter
 	}
 
 	switch pause := e.Now.Sub(a.Last); {
 	case alarms && (!raised || pause >= policy.ClearAfter):
-		earlier := slices.Clip(a.Starts[max(0, len(a.Starts)+1-mostAlarms):])
+		earlier := slices.Clip(a.Starts[max(0, len(a.Starts)+1-maxAlarms):])
 		*a = Alarm{Starts: append(earlier, e.Now), Last: e.Now, Divided: divided}
 	case !raised, !a.Clear.IsZero():
 	case !sound && pause < policy.ClearAfter:

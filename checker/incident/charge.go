@@ -9,9 +9,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// charge assigns the losses of the ring to the incident that caused them. A cost waits a moment for an incident, and then
+// attribute assigns the losses of the ring to the incident that caused them. A cost waits a moment for an incident, and then
 // becomes one of its own.
-func (s *State) charge(e *Evidence) {
+func (s *State) attribute(e *Evidence) {
 	var wait []Cost
 	for _, c := range s.costs {
 		if slices.ContainsFunc(s.Open, func(i Incident) bool { return c.Quorum && i.NoQuorum || slices.Contains(i.Lost, c.Node) }) {
@@ -37,26 +37,26 @@ func (s *State) charge(e *Evidence) {
 			}
 			i = s.begin(e, place, Unknown, c.At)
 		}
-		s.book(e, i, c)
+		s.record(e, i, c)
 	}
 	s.costs = wait
-	s.chargeNewRing(e)
+	s.attributeNewRing(e)
 
 	for k := range s.Open {
 		s.handOver(e, &s.Open[k])
 	}
 }
 
-// chargeNewRing counts a new ring with the same members as a lost token, if a fault explains one and this node has logged
+// attributeNewRing counts a new ring with the same members as a lost token, if a fault explains one and this node has logged
 // none. Only the member that times out first does, and any other may send the message.
-func (s *State) chargeNewRing(e *Evidence) {
+func (s *State) attributeNewRing(e *Evidence) {
 	lost := Cost{At: e.Now}
 	if !e.Reformed || e.Now.Sub(s.tokenLostAt) < activeFor {
 		return
 	}
 
 	if i := s.worst(e, lost); i != nil && !s.longUnused(i) {
-		s.book(e, i, lost)
+		s.record(e, i, lost)
 	}
 }
 
@@ -161,8 +161,8 @@ func (s *State) waitOf(c Cost) time.Duration {
 	return costWaits
 }
 
-// book adds a cost to an incident.
-func (s *State) book(e *Evidence, i *Incident, c Cost) {
+// record adds a cost to an incident.
+func (s *State) record(e *Evidence, i *Incident, c Cost) {
 	if overCut := i.resting && i.Line != nil && !i.fits(i.Line); !overCut { // The cost of a line does not wake the cut that covers it.
 		i.evident(e.Now)
 	}

@@ -14,7 +14,7 @@ import (
 // Deprecated: a gap is any silence that is shorter than the token timeout.
 const (
 	LeastGap = policy.LeastGap
-	MostGap  = 1600 * time.Millisecond
+	MaxGap   = 1600 * time.Millisecond
 )
 
 // Recurrence counts the episodes of a fault at one place, including those of earlier incidents.
@@ -55,12 +55,12 @@ func (i *Incident) fillCounts() {
 		return
 	}
 
-	c := v.Bouts()
+	c := v.Occurrences()
 	counted := Recurrence{Count: c.Count, First: c.First, Began: c.Began, Last: c.Last, LongestPause: c.LongestPause}
 	i.Recurrence, i.Outages, i.Flaps = Recurrence{}, Recurrence{}, Flaps{}
 
 	switch {
-	case i.Cause.Random():
+	case i.Cause.IsLossOrDelay():
 		counted.OfQueue, counted.Matters = i.Queue.Longest > 0, v.Level >= policy.Costly
 		i.Recurrence = counted
 	case i.Cause == Flows:
@@ -98,7 +98,7 @@ func (i *Incident) Unprobed(now time.Time) bool {
 //
 // Deprecated: use the kind of the Verdict.
 func (i *Incident) AfterShortGap() bool {
-	return i.Verdict.Kind == policy.Gap && i.Verdict.Largest.Duration() <= MostGap
+	return i.Verdict.Kind == policy.Gap && i.Verdict.Largest.Duration() <= MaxGap
 }
 
 // ShortGap returns the length of a short gap that has ended, or zero.
@@ -134,13 +134,15 @@ func (i *Incident) AwaitsNextGap() bool {
 //
 // Deprecated: use the course of the Verdict.
 func (i *Incident) Recurs(now time.Time) bool {
-	return i.Cause.Random() && i.Verdict.Course.Count > 1 && !i.Verdict.Course.Ended(now)
+	return i.Cause.IsLossOrDelay() && i.Verdict.Recurrence.Count > 1 && !i.Verdict.Recurrence.Ended(now)
 }
 
 // Habitual reports whether the agent expects a queue or loss to return.
 //
 // Deprecated: use the course of the Verdict.
-func (i *Incident) Habitual(now time.Time) bool { return i.Cause.Random() && i.Verdict.Expected(now) }
+func (i *Incident) Habitual(now time.Time) bool {
+	return i.Cause.IsLossOrDelay() && i.Verdict.Expected(now)
+}
 
 // UsesFaultyMember reports whether the incident is a faulty member of a bond, and Corosync's own packets get lost on it.
 //

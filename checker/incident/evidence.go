@@ -8,12 +8,12 @@ type Evidence struct {
 	Local   uint32   // this node
 	Nodes   []uint32 // all of the cluster, ascending
 	Links   int      // number of its links
-	Signs   []Sign
+	Signs   []Symptom
 	Costs   []Cost
 	Changes []Change // of the last minute
 	Peers   []PeerIncident
 
-	Survey      *Survey // nil: none has been made yet
+	Survey      *LossAnalysis // nil: none has been made yet
 	Countdowns  []Countdown
 	LinkNumbers []int // ascending; nil: the links are numbered from 0 without a gap
 
@@ -93,8 +93,8 @@ func (e *Evidence) answers(a, b uint32) bool {
 	return state == PairCarries || state == PairProbed
 }
 
-// Sign is one present problem, observed by this node or one of its peers.
-type Sign struct {
+// Symptom is one present problem, observed by this node or one of its peers.
+type Symptom struct {
 	Cause    Cause
 	Severity Severity
 	Path     Path          // for a problem of a node itself both ends are the node
@@ -105,7 +105,7 @@ type Sign struct {
 
 // settles returns how long it takes from the first sign until all nodes have the same evidence. Nodes detect loss and delay at different
 // times. Low loss takes longer to show, and large packets and those of other flows are sent rarely.
-func (x Sign) settles() time.Duration {
+func (x Symptom) settles() time.Duration {
 	switch x.Cause {
 	case Loss:
 		return time.Duration(float64(150*time.Millisecond) / min(max(x.Loss, 0.02), 0.1))

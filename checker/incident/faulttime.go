@@ -41,7 +41,7 @@ func Repaired(now time.Time, open, past []Incident) []*Incident {
 			return false
 		}
 
-		stands := i.Ended.IsZero() && i.Verdict.Stands > policy.Noted
+		stands := i.Ended.IsZero() && i.Verdict.ActiveLevel > policy.Noted
 
 		return stands || i.Tolerated || now.Sub(i.Warned) < repairedAfter
 	})

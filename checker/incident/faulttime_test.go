@@ -19,7 +19,7 @@ func cutAt(key string, begin, length time.Duration) Incident {
 func TestRepairedWhileOpen(t *testing.T) {
 	once := cutAt("3", 0, time.Minute)
 	flapping := once
-	flapping.Verdict.Stands = policy.Urgent
+	flapping.Verdict.ActiveLevel = policy.Urgent
 
 	for _, test := range []struct {
 		name  string

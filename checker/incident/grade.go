@@ -74,7 +74,7 @@ func (i *Incident) end(now time.Time, past []Incident) []Incident {
 	i.Ended = now
 	i.Line = cmp.Or(i.Line, i.pastLine)
 	i.Advice, i.Instruction = format.Text{}, Instruction{}
-	return append([]Incident{*i}, past[:min(len(past), mostPast-1)]...)
+	return append([]Incident{*i}, past[:min(len(past), maxPast-1)]...)
 }
 
 // consequences updates what the incident has cost and what it is expected to cost. Nodes that have lost each other
@@ -104,7 +104,7 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	if active {
 		i.Outlook = nil
 	}
-	if active && i.Cause.Random() {
+	if active && i.Cause.IsLossOrDelay() {
 		i.Outlook = e.Outlook(i.Key)
 	}
 }
@@ -120,7 +120,7 @@ func (s *State) overtaken(i *Incident) bool {
 
 // besideSplit reports whether an incident is loss or a queue, and another incident divides the cluster without it.
 func (s *State) besideSplit(e *Evidence, i *Incident) bool {
-	if e.Divides == nil || !i.Cause.Random() || e.Divides(i) {
+	if e.Divides == nil || !i.Cause.IsLossOrDelay() || e.Divides(i) {
 		return false
 	}
 
@@ -153,7 +153,7 @@ func (s *State) silence(i *Incident) time.Duration {
 
 // cutBeside reports whether a path of a slow fault belongs to the cut of another incident, which spares some of its paths.
 func (s *State) cutBeside(slow *Incident, p Path) bool {
-	return (slow.Cause.Random() || slow.Verdict.Kind == policy.Gap) && slices.ContainsFunc(s.Open, func(cut Incident) bool {
+	return (slow.Cause.IsLossOrDelay() || slow.Verdict.Kind == policy.Gap) && slices.ContainsFunc(s.Open, func(cut Incident) bool {
 		return cut.Cause == Cut && cut.Silent && cut.Place.crosses(p) && !cut.Place.crossesAll(slow.seenPaths())
 	})
 }
@@ -200,7 +200,7 @@ func (i *Incident) mostLikely() Cause {
 		if cause == Loss && !i.yielded.IsZero() && i.Bad.Duration() < deadFor { // the probes that the cut has lost are still being counted
 			continue
 		}
-		if s := i.Evidence[cause]; s > 0 && (cause.Own() || 4*s >= most) {
+		if s := i.Evidence[cause]; s > 0 && (cause.IsLocal() || 4*s >= most) {
 			return cause
 		}
 	}

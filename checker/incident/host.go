@@ -8,7 +8,7 @@ import (
 // hosts opens and continues incidents of nodes themselves.
 func (s *State) hosts(e *Evidence, passed time.Duration) {
 	for _, x := range e.Signs {
-		if !x.Cause.Own() || x.harmlessStall() {
+		if !x.Cause.IsLocal() || x.harmlessStall() {
 			continue
 		}
 		if i := s.hostIncident(e, x); i != nil {
@@ -18,7 +18,7 @@ func (s *State) hosts(e *Evidence, passed time.Duration) {
 }
 
 // hostIncident returns the incident that a sign of a node itself belongs to. It opens one if the sign is severe enough.
-func (s *State) hostIncident(e *Evidence, x Sign) *Incident {
+func (s *State) hostIncident(e *Evidence, x Symptom) *Incident {
 	place := Place{Side: []uint32{x.Path.A}, Link: x.Path.Link}
 	var silence *Incident
 	for k := range s.Open {
@@ -34,7 +34,7 @@ func (s *State) hostIncident(e *Evidence, x Sign) *Incident {
 		if i.resting && x.Severity >= Warning {
 			return s.begin(e, i.Named, x.Cause, e.Now.Add(-x.Gap))
 		}
-		if i.Place.Host || i.Cause.Own() {
+		if i.Place.Host || i.Cause.IsLocal() {
 			return i
 		}
 		silence = i
@@ -54,7 +54,7 @@ func (s *State) hostIncident(e *Evidence, x Sign) *Incident {
 }
 
 // dueTo reports whether a problem of a node itself explains the bad paths of an incident at that node.
-func (i *Incident) dueTo(now time.Time, x Sign) bool {
+func (i *Incident) dueTo(now time.Time, x Symptom) bool {
 	silence := i.Cause <= Cut || i.beganWith(now.Add(-x.Gap), false)
 	longEnough := 2*x.Gap >= i.gap
 	return silence && longEnough && now.Sub(i.Began()) < ownWithin+x.Gap
@@ -66,7 +66,7 @@ func (i *Incident) weighStop(now time.Time, cause Cause) {
 	switch {
 	case cause == Corosync:
 		i.stopped = now
-	case cause.Steady() && !i.stopped.IsZero() && now.Sub(i.stopped) > activeFor:
+	case cause.IsStatistical() && !i.stopped.IsZero() && now.Sub(i.stopped) > activeFor:
 		delete(i.Evidence, Corosync)
 	}
 }

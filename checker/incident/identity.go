@@ -38,7 +38,9 @@ func (s *State) begin(e *Evidence, place Place, cause Cause, since time.Time) *I
 }
 
 // onPaths reports whether the incident is about paths, not about a host or the ring as a whole.
-func (i *Incident) onPaths() bool { return !i.Cause.Own() && !i.Place.Host && len(i.Place.Side) > 0 }
+func (i *Incident) onPaths() bool {
+	return !i.Cause.IsLocal() && !i.Place.Host && len(i.Place.Side) > 0
+}
 
 // beganWith reports whether something that began at another time can be the incident's fault. It is gradual unless it
 // is a cut.

@@ -79,11 +79,11 @@ type Incident struct {
 	HAFault HAFault `json:"ha_fault,omitempty"`
 
 	// Line is what its paths do to packets over a long time, if that is known.
-	Line *Line `json:"line,omitempty"`
+	Line *PersistentFault `json:"line,omitempty"`
 
 	// Verdict has the level of its place, and the episodes that have raised it. It is zero for a condition, and if an
 	// older agent has written the incident.
-	Verdict policy.Verdict `json:"verdict,omitzero"`
+	Verdict policy.Assessment `json:"verdict,omitzero"`
 
 	// Steady says that the incident stays open because its Line costs Corosync the token again and again, or is no spare.
 	Steady bool `json:"steady,omitempty"`
@@ -141,7 +141,7 @@ type Incident struct {
 	unlinkedAt time.Time        // when knet last had a link down for longer than a flap
 	delayedAt  time.Time        // of its newest sign of delay
 	forecast   policy.Risk      // of its Line, when that was last judged
-	pastLine   *Line            // the last one, once the survey no longer finds it
+	pastLine   *PersistentFault // the last one, once the survey no longer finds it
 	lastRate   float64          // of that forecast in the last Step
 
 	resting bool          // see rest.go
@@ -208,17 +208,17 @@ func (c *Cause) UnmarshalText(b []byte) error {
 	return nil
 }
 
-// Own reports whether the cause lies in a node itself, not in the paths to it.
-func (c Cause) Own() bool { return c >= Stall && !c.Condition() }
+// IsLocal reports whether the cause lies in a node itself, not in the paths to it.
+func (c Cause) IsLocal() bool { return c >= Stall && !c.Condition() }
 
 // Condition reports whether the cause is that of a Condition, which has no effect on the paths and the token of the ring.
 func (c Cause) Condition() bool { return c >= causes }
 
-// Steady reports whether evidence of this cause is based on many probes, so that it counts immediately.
-func (c Cause) Steady() bool { return c >= Loss && c <= Flows }
+// IsStatistical reports whether evidence of this cause is based on many probes, so that it counts immediately.
+func (c Cause) IsStatistical() bool { return c >= Loss && c <= Flows }
 
-// Random reports whether the cause affects random packets, so that its effect on the ring has to be simulated.
-func (c Cause) Random() bool { return c == Loss || c == Delay }
+// IsLossOrDelay reports whether the cause affects random packets, so that its effect on the ring has to be simulated.
+func (c Cause) IsLossOrDelay() bool { return c == Loss || c == Delay }
 
 // Outlook is what the ring is expected to lose if the bad paths stay as they are.
 type Outlook struct {

@@ -32,7 +32,7 @@ type Instruction struct {
 	Queue Queue `json:"queue,omitzero"`
 
 	// Cure is a setting with which Corosync tolerates the fault until the action has ended it.
-	Cure *Cure `json:"cure,omitempty"`
+	Cure *Mitigation `json:"cure,omitempty"`
 
 	// Absent are the nodes that must be members again before corosync.conf may change. There is no Cure until then.
 	Absent []model.NodeRef `json:"absent,omitempty"`

@@ -24,7 +24,7 @@ func (s *State) placeLine(e *Evidence) {
 	}
 
 	line := e.Survey.Line
-	owner := s.houseLine(e, line)
+	owner := s.assignFault(e, line)
 
 	for k := range s.Open {
 		switch i := &s.Open[k]; {
@@ -37,9 +37,9 @@ func (s *State) placeLine(e *Evidence) {
 	}
 }
 
-// rehouseLine gives the line an incident of its own in the Step in which that of its alarm has ended. Without one, the
+// reassignFault gives the line an incident of its own in the Step in which that of its alarm has ended. Without one, the
 // cluster would count as safe until the next Step.
-func (s *State) rehouseLine(e *Evidence) {
+func (s *State) reassignFault(e *Evidence) {
 	if e.Survey == nil {
 		return
 	}
@@ -50,14 +50,14 @@ func (s *State) rehouseLine(e *Evidence) {
 		return
 	}
 
-	if owner := s.houseLine(e, line); owner != nil && owner.Severity == OK { // It is new, and has not been graded.
+	if owner := s.assignFault(e, line); owner != nil && owner.Severity == OK { // It is new, and has not been graded.
 		owner.takeLine(line)
 		s.gradeIncident(e, owner)
 	}
 }
 
 // takeLine sets the line of an incident. While loss is counted anew, the last forecast holds.
-func (i *Incident) takeLine(line *Line) {
+func (i *Incident) takeLine(line *PersistentFault) {
 	switch {
 	case line == nil:
 		i.forecast, i.pastLine = policy.Risk{}, cmp.Or(i.Line, i.pastLine)
@@ -67,8 +67,8 @@ func (i *Incident) takeLine(line *Line) {
 	i.Line = line
 }
 
-// houseLine returns the incident of a line, or nil. A judged line has exactly one, at its place.
-func (s *State) houseLine(e *Evidence, line *Line) *Incident {
+// assignFault returns the incident of a line, or nil. A judged line has exactly one, at its place.
+func (s *State) assignFault(e *Evidence, line *PersistentFault) *Incident {
 	if line == nil || len(line.Paths) == 0 {
 		return nil
 	}
@@ -107,7 +107,7 @@ func (s *State) houseLine(e *Evidence, line *Line) *Incident {
 
 // firstSignOf returns the incident that has the trouble of a line on some of its paths, apart from one. It prefers one that
 // has had the line.
-func (s *State) firstSignOf(line *Line, except *Incident) (found *Incident) {
+func (s *State) firstSignOf(line *PersistentFault, except *Incident) (found *Incident) {
 	for k := range s.Open {
 		i := &s.Open[k]
 		if i == except || !i.fits(line) || !slices.ContainsFunc(line.Paths, i.Place.crosses) {
@@ -122,7 +122,7 @@ func (s *State) firstSignOf(line *Line, except *Incident) (found *Incident) {
 }
 
 // fits reports whether a line can be the whole fault of an incident.
-func (i *Incident) fits(line *Line) bool {
+func (i *Incident) fits(line *PersistentFault) bool {
 	if !i.onPaths() || i.Silent || i.Queue.Longest > 0 && !i.Steady {
 		return false
 	}
@@ -133,14 +133,14 @@ func (i *Incident) fits(line *Line) bool {
 	case Cut:
 		return i.Verdict.Kind != policy.Cut && len(i.Alarm.Starts) == 0
 	case Delay:
-		return line.Spells.LongestDelay > 0 || i.Probes.Lost > 0 || i.Steady
+		return line.Interruptions.LongestDelay > 0 || i.Probes.Lost > 0 || i.Steady
 	}
 
 	return false
 }
 
 // leavesOut reports whether a place has a second fault, which the survey has seen but not judged. owner has the Line, and may be nil.
-func (s *Survey) leavesOut(p Place, owner *Incident) bool {
+func (s *LossAnalysis) leavesOut(p Place, owner *Incident) bool {
 	whole := cmp.Or(s.Whole, s.Line)
 	if whole == nil {
 		return false
@@ -162,7 +162,7 @@ func (i *Incident) followLine(now time.Time) {
 	ofLine := i.Line != nil && i.fits(i.Line)
 
 	i.Steady = ofLine && (i.Verdict.Foreseen || i.Verdict.TooLossy) && i.forecast.Known()
-	i.Tolerated = ofLine && i.Line.Judged() && i.Verdict.Stands == policy.Noted
+	i.Tolerated = ofLine && i.Line.Judged() && i.Verdict.ActiveLevel == policy.Noted
 
 	if i.Tolerated && wasSteady {
 		i.note(now, EventTolerated, "Corosync tolerates the line")

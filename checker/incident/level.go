@@ -27,7 +27,7 @@ func (i *Incident) see(e policy.Episode) { i.episodes = append(slices.Clip(i.epi
 func (i *Incident) endanger(now time.Time) { i.endangered = now }
 
 // seeSign notes the episode that a sign shows.
-func (i *Incident) seeSign(e *Evidence, x Sign) {
+func (i *Incident) seeSign(e *Evidence, x Symptom) {
 	seen := func(kind policy.Kind, cost policy.Cost) { i.see(policy.At(e.Now, kind, cost)) }
 
 	switch x.Cause {
@@ -54,13 +54,13 @@ func (i *Incident) seeSign(e *Evidence, x Sign) {
 		}
 	}
 
-	if x.Severity == Critical && x.Cause.Own() {
+	if x.Severity == Critical && x.Cause.IsLocal() {
 		i.endanger(e.Now)
 	}
 }
 
 // seeSilence notes a gap, or a silence that has outlasted the token timeout.
-func (i *Incident) seeSilence(e *Evidence, x Sign) {
+func (i *Incident) seeSilence(e *Evidence, x Symptom) {
 	switch {
 	case x.Gap >= e.GapPasses && x.Severity >= Warning:
 		i.see(policy.At(e.Now, policy.Cut, policy.Spare))
@@ -92,7 +92,7 @@ func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
 
 	// The probes avoid a bad member of a bond. Only knet's flaps show whether Corosync uses it.
 	if i.Cause == Flows && e.Now.Sub(i.signed) < badFor {
-		if slices.ContainsFunc(e.Signs, func(x Sign) bool { return x.Cause == Knet && i.Place.crosses(x.Path) }) {
+		if slices.ContainsFunc(e.Signs, func(x Symptom) bool { return x.Cause == Knet && i.Place.crosses(x.Path) }) {
 			i.see(policy.At(e.Now, policy.Flap, policy.Nothing))
 		}
 		if past.Seen(policy.Flap).Recurs(e.Now) {
@@ -225,7 +225,7 @@ func (i *Incident) followLevel(now time.Time) {
 		severity = OK
 	case v.Level == policy.Urgent:
 		severity = Critical
-	case i.shown() || v.Stands > policy.Noted:
+	case i.shown() || v.ActiveLevel > policy.Noted:
 		severity = Warning
 	}
 
@@ -237,7 +237,7 @@ func (i *Incident) followLevel(now time.Time) {
 	}
 
 	i.Severity, i.Worst = severity, max(i.Worst, severity)
-	i.Calm = format.Seconds(v.Course.Calm())
+	i.Calm = format.Seconds(v.Recurrence.Calm())
 	if severity == Critical {
 		i.Paged = instants.Later(i.Paged, v.Urged)
 	}

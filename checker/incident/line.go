@@ -9,22 +9,22 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Line is what some paths do to packets over a long time. It is a property of these paths, and no event.
-type Line struct {
+// PersistentFault is what some paths do to packets over a long time. It is a property of these paths, and no event.
+type PersistentFault struct {
 	// Cause is Loss or Delay.
 	Cause Cause `json:"cause"`
 
 	// Since is when the line began to be as it is, as far as the record reaches back.
 	Since time.Time `json:"since"`
 
-	// Loss counts the packets of the directions that lose some. It is zero if the line only has spells.
+	// Loss counts the packets of the directions that lose some. It is zero if the line only has interruptions.
 	Loss Count `json:"loss,omitzero"`
 
 	// Peaks is zero unless the loss keeps rising and falling. Loss then includes the calm times.
 	Peaks Peaks `json:"peaks,omitzero"`
 
-	// Spells is zero unless gaps or delays recur.
-	Spells Spells `json:"spells,omitzero"`
+	// Interruptions is zero unless gaps or delays recur.
+	Interruptions Interruptions `json:"spells,omitzero"`
 
 	// Flaps is how often knet on this node took a link down in the last hour, or since Since if that is shorter.
 	Flaps int `json:"flaps,omitempty"`
@@ -38,7 +38,7 @@ type Line struct {
 	// Cured says that these timers do what the cure for the earlier ones would have done.
 	Cured bool `json:"-"`
 
-	// Peak is the most token losses an hour that the Spells were ever expected to cost with these timers, or that the Loss
+	// Peak is the most token losses an hour that the Interruptions were ever expected to cost with these timers, or that the Loss
 	// was sure to cost.
 	Peak float64 `json:"-"`
 
@@ -68,16 +68,16 @@ type Peaks struct {
 	InMinute     float64 `json:"worst_minute"`
 }
 
-// Spells are the short times in which a line carried nothing, or delayed its packets.
-type Spells struct {
+// Interruptions are the short times in which a line carried nothing, or delayed its packets.
+type Interruptions struct {
 	Count        int            `json:"count"`
 	Over         format.Seconds `json:"over"`
 	LongestGap   format.Seconds `json:"longest_gap,omitempty"`
 	LongestDelay format.Seconds `json:"longest_delay,omitempty"` // one way, beyond the usual delay
 }
 
-// Cure is a setting with which Corosync tolerates a line.
-type Cure struct {
+// Mitigation is a setting with which Corosync tolerates a line.
+type Mitigation struct {
 	// Set has the edits of corosync.conf, as the flag --set takes them.
 	Set []string `json:"set"`
 
@@ -90,21 +90,21 @@ type Cure struct {
 	Step int `json:"-"`
 }
 
-// Survey is what an agent has found in its record of all paths.
-type Survey struct {
+// LossAnalysis is what an agent has found in its record of all paths.
+type LossAnalysis struct {
 	At time.Time
 
 	// Line is nil if the paths lose and delay too little to tell.
-	Line *Line
+	Line *PersistentFault
 
 	// Whole is nil unless two faults lie at different places. It then has both, and Line has the one that costs more.
-	Whole *Line
+	Whole *PersistentFault
 
 	// Cure is nil if none is needed or known. It may be known before the Line is.
-	Cure *Cure
+	Cure *Mitigation
 
 	// GapCure is a setting with which the gap of an incident would not have cost the token. It may be nil.
-	GapCure *Cure
+	GapCure *Mitigation
 
 	// Measuring is true just after a change of corosync.conf. Both cures are nil then.
 	Measuring bool
@@ -126,14 +126,14 @@ const (
 )
 
 // Judged reports whether it is known what the line does to Corosync. The line may be nil.
-func (l *Line) Judged() bool { return l != nil && l.TokenLoss != nil }
+func (l *PersistentFault) Judged() bool { return l != nil && l.TokenLoss != nil }
 
 // Uneven reports whether the line is judged, and its loss keeps rising and falling. The line may be nil.
-func (l *Line) Uneven() bool { return l.Judged() && l.Peaks.Count > 0 }
+func (l *PersistentFault) Uneven() bool { return l.Judged() && l.Peaks.Count > 0 }
 
 // Hurts reports whether the line is known to cost the token once a week or more. After a cure it must cost clearly more, or
 // a line near that limit would be announced again a minute after it was called over.
-func (l *Line) Hurts() bool {
+func (l *PersistentFault) Hurts() bool {
 	if l.Judged() && l.Cured {
 		return l.costs(leeway * weekly)
 	}
@@ -141,9 +141,9 @@ func (l *Line) Hurts() bool {
 }
 
 // costs reports whether the line is known to cost at least that many tokens an hour. After a while more packets hardly
-// narrow the interval, and the best estimate decides. That of spells may rest on one that is yet to come, and must be far
+// narrow the interval, and the best estimate decides. That of interruptions may rest on one that is yet to come, and must be far
 // above the limit: a false alarm stays open, while a late one comes as soon as the line has done worse.
-func (l *Line) costs(limit float64) bool {
+func (l *PersistentFault) costs(limit float64) bool {
 	const aWhile = policy.WellWatched
 
 	if !l.Judged() {
@@ -155,27 +155,27 @@ func (l *Line) costs(limit float64) bool {
 		farAbove = stallLeeway * limit
 	}
 
-	byLoss := l.Spells.Count == 0 && l.Loss.Over.Duration() >= aWhile && rate.Telling() && rate.PerHour >= limit
-	bySpells := l.Spells.Over.Duration() >= aWhile && rate.PerHour >= farAbove
+	byLoss := l.Interruptions.Count == 0 && l.Loss.Over.Duration() >= aWhile && rate.Telling() && rate.PerHour >= limit
+	byInterruptions := l.Interruptions.Over.Duration() >= aWhile && rate.PerHour >= farAbove
 
-	return rate.Low >= limit || byLoss || bySpells
+	return rate.Low >= limit || byLoss || byInterruptions
 }
 
 // Tolerated reports whether the line is expected to cost the token far less than once a week. Its estimate varies by
 // more than the leeway, so once it was above that limit, its whole interval must be below. For mere loss, such an interval is enough.
-func (l *Line) Tolerated() bool {
+func (l *PersistentFault) Tolerated() bool {
 	if !l.Judged() {
 		return false
 	}
 
 	inDoubt := l.Peak >= weekly && l.TokenLoss.High >= weekly
-	provedByLoss := l.Loss.Lost > 0 && l.Spells.Count == 0 && l.TokenLoss.High < weekly
+	provedByLoss := l.Loss.Lost > 0 && l.Interruptions.Count == 0 && l.TokenLoss.High < weekly
 
 	return provedByLoss || l.TokenLoss.PerHour < weekly/leeway && !inDoubt
 }
 
 // Has reports whether a path, or its pair of nodes for AllLinks, is a part of the line.
-func (l *Line) Has(p Path) bool {
+func (l *PersistentFault) Has(p Path) bool {
 	return slices.ContainsFunc(l.Paths, func(o Path) bool {
 		return o.A == p.A && o.B == p.B && (p.Link == AllLinks || o.Link == p.Link)
 	})

@@ -38,7 +38,7 @@ type badPath struct {
 	warned   time.Time     // when it was last bad enough for a warning
 	standing time.Time     // since when it has been so without a break
 	settles  time.Duration // the shortest Sign.settles of its signs
-	seen     []Sign        // in this Step
+	seen     []Symptom     // in this Step
 }
 
 // A silence or a warning counts as continuous if its breaks are shorter than breakFor.
@@ -72,7 +72,7 @@ func (s *State) observe(e *Evidence, before badPaths) badPaths {
 	}
 
 	for _, x := range e.Signs {
-		if x.Cause.Own() {
+		if x.Cause.IsLocal() {
 			continue
 		}
 
@@ -99,9 +99,9 @@ const (
 )
 
 // kindOf returns the way in which a sign shows its path to be bad. A gap is a part of an impairment that explains it.
-func (all badPaths) kindOf(x Sign) kind {
+func (all badPaths) kindOf(x Symptom) kind {
 	heavy := x.Cause == Cut && x.Gap < shortGap && x.Loss >= heavyLoss
-	if x.Cause.Steady() || heavy {
+	if x.Cause.IsStatistical() || heavy {
 		return impaired
 	}
 	if x.Cause != Cut {
@@ -115,7 +115,7 @@ func (all badPaths) kindOf(x Sign) kind {
 }
 
 // firstSign returns since when a path has been bad that has just shown to be so. Loss shows in short gaps first.
-func (all badPaths) firstSign(now time.Time, x Sign, k kind) time.Time {
+func (all badPaths) firstSign(now time.Time, x Symptom, k kind) time.Time {
 	first := now.Add(-min(x.Gap, badFor))
 	if gaps := all.find(x.Path, silent); k == impaired && gaps != nil && gaps.last.Sub(gaps.onset) < badFor {
 		return instants.Earlier(first, gaps.first)
@@ -158,7 +158,7 @@ func (b *badPath) explains(gap time.Duration) bool {
 }
 
 // date sets the onset of a bad path, before it sees a sign.
-func (s *State) date(e *Evidence, b *badPath, x Sign) {
+func (s *State) date(e *Evidence, b *badPath, x Symptom) {
 	switch began := e.Now.Add(-x.Gap); {
 	case b.kind != silent:
 		b.onset = b.first
@@ -182,7 +182,7 @@ func (s *State) date(e *Evidence, b *badPath, x Sign) {
 }
 
 // see adds a sign of this Step.
-func (b *badPath) see(now time.Time, x Sign) {
+func (b *badPath) see(now time.Time, x Symptom) {
 	b.last = now
 	b.seen = append(b.seen, x)
 	b.longest = max(b.longest, x.Gap)
@@ -219,5 +219,5 @@ func (b *badPath) gap() time.Duration {
 
 // delayed reports whether the path delays packets, according to the signs of this Step.
 func (b *badPath) delayed() bool {
-	return slices.ContainsFunc(b.seen, func(x Sign) bool { return x.Cause == Delay })
+	return slices.ContainsFunc(b.seen, func(x Symptom) bool { return x.Cause == Delay })
 }

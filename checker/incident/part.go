@@ -90,7 +90,7 @@ func (f fault) weight(cause Cause) float64 {
 		}
 	}
 
-	if fits := (f.kind == impaired) == cause.Steady(); fits && f.kind != unlinked {
+	if fits := (f.kind == impaired) == cause.IsStatistical(); fits && f.kind != unlinked {
 		return 1e6 + lost
 	}
 	return lost

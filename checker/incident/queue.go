@@ -61,7 +61,7 @@ func (i *Incident) drainedBefore(f fault) bool {
 
 // weighQueue drops the evidence of a queue that has drained, if a path still loses packets after its drops have left the figures.
 // The incident would otherwise blame that queue for minutes.
-func (i *Incident) weighQueue(now time.Time, x Sign, b *badPath) {
+func (i *Incident) weighQueue(now time.Time, x Symptom, b *badPath) {
 	if x.Cause == Delay {
 		i.delayedAt = now
 	}

@@ -166,7 +166,7 @@ func readRecording(t *testing.T, file string) *recording {
 func (r *recording) play() {
 	const step = 100 * time.Millisecond
 	type bulletin struct {
-		signs     []Sign
+		signs     []Symptom
 		incidents []PeerIncident
 		lost      map[uint32]bool
 	}
@@ -219,7 +219,7 @@ func (r *recording) play() {
 }
 
 // signs processes the findings up to an instant. It returns the signs and costs of this agent, and the nodes that it has lost.
-func (r *recording) signs(id uint32, a *recorded, at time.Duration) (out []Sign, lost map[uint32]bool, costs []Cost) {
+func (r *recording) signs(id uint32, a *recorded, at time.Duration) (out []Symptom, lost map[uint32]bool, costs []Cost) {
 	lost = map[uint32]bool{}
 	now := epoch.Add(at)
 	for len(a.lines) > 0 && a.lines[0].T <= at.Seconds() {
@@ -257,7 +257,7 @@ func (r *recording) signs(id uint32, a *recorded, at time.Duration) (out []Sign,
 		f := a.held[key]
 		age := at - time.Duration(f.T*float64(time.Second))
 		name, link, _ := strings.Cut(f.Of, "/link")
-		s := Sign{Severity: map[string]Severity{"info": Info, "warning": Warning, "critical": Critical}[f.Is], Gap: duration(f.Text)}
+		s := Symptom{Severity: map[string]Severity{"info": Info, "warning": Warning, "critical": Critical}[f.Is], Gap: duration(f.Text)}
 		s.Path = PathOf(id, r.Nodes[name], 0)
 		if n, err := strconv.Atoi(link); err == nil {
 			s.Path.Link = n
@@ -285,7 +285,7 @@ func (r *recording) signs(id uint32, a *recorded, at time.Duration) (out []Sign,
 			link, _ := strconv.Atoi(strings.TrimPrefix(f.Of, "link"))
 			for name := range strings.SplitSeq(to, ", ") {
 				if n := r.Nodes[name]; n != 0 {
-					out = append(out, Sign{Cause: Cut, Severity: Warning, Path: PathOf(id, n, link)})
+					out = append(out, Symptom{Cause: Cut, Severity: Warning, Path: PathOf(id, n, link)})
 				}
 			}
 			continue

@@ -110,8 +110,8 @@ func (i *Incident) ResetForeseen() time.Time {
 	return newest
 }
 
-// mostResets bounds Incident.Resets.
-const mostResets = 64
+// maxResets bounds Incident.Resets.
+const maxResets = 64
 
 // resets gives each countdown to an incident, which is critical until the countdown has ended and HA has done its work.
 func (s *State) resets(e *Evidence, passed time.Duration) {
@@ -192,7 +192,7 @@ func (s *State) threatened(e *Evidence, c Countdown) *Incident {
 	if c.Fault == Unknown { // The node is the victim. The loss of quorum belongs to the same incident.
 		return s.begin(e, Place{Link: AllLinks}, Unknown, e.Now)
 	}
-	return s.hostIncident(e, Sign{Cause: c.Fault, Severity: Critical, Path: Path{A: c.Node, B: c.Node, Link: AllLinks}})
+	return s.hostIncident(e, Symptom{Cause: c.Fault, Severity: Critical, Path: Path{A: c.Node, B: c.Node, Link: AllLinks}})
 }
 
 // follow stores the present state of a countdown, and adds what is new to the timeline.
@@ -202,7 +202,7 @@ func (i *Incident) follow(now time.Time, r Reset) {
 	if k := i.indexOf(&r); k >= 0 {
 		old, i.Resets[k] = i.Resets[k], r
 	} else {
-		i.Resets = append(i.Resets[max(0, len(i.Resets)+1-mostResets):], r)
+		i.Resets = append(i.Resets[max(0, len(i.Resets)+1-maxResets):], r)
 		i.note(now, EventCountdown, fmt.Sprintf("the watchdog of %s began to count down, because %s", r.Name, r.Why))
 	}
 

@@ -21,7 +21,7 @@ func (s *State) rest(now time.Time, i *Incident) {
 
 	i.resting = now.Sub(i.Warned) > activeFor
 	if i.resting {
-		i.forgetTrifle()
+		i.restorePreviousCause()
 	}
 }
 
@@ -36,9 +36,9 @@ type judgement struct {
 	queue    Queue
 }
 
-// forgetTrifle gives an incident its last judgement back, if that was an alarm and what has woken it since was none. Its
+// restorePreviousCause gives an incident its last judgement back, if that was an alarm and what has woken it since was none. Its
 // closing message is about the alarm.
-func (i *Incident) forgetTrifle() {
+func (i *Incident) restorePreviousCause() {
 	was := i.before
 	if was == nil || len(i.Alarm.Starts) == 0 || !i.Alarm.Last.Before(i.Returned) {
 		return
@@ -60,7 +60,7 @@ func (i *Incident) flickers() bool {
 	// A node that was off has its incident from its peers, and has seen neither the gap nor the alarm.
 	brief := i.WorstGap.Duration() < badFor && len(i.Alarm.Starts) == 0 && i.Worst < Critical
 
-	return i.Cause.Steady() || i.onPaths() && brief
+	return i.Cause.IsStatistical() || i.onPaths() && brief
 }
 
 // ignores reports whether an incident rests, and a fault is more than its next flicker.
@@ -90,7 +90,7 @@ func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time
 // wakeWith wakes an incident whose fault a peer has seen come back.
 func (i *Incident) wakeWith(e *Evidence, t PeerIncident) {
 	back := i.resting && e.after(t.Warned, i.Warned) && e.Now.Sub(t.Warned) < badFor
-	nextFlicker := i.flickers() && (t.Cause == i.Cause || t.Cause.Steady())
+	nextFlicker := i.flickers() && (t.Cause == i.Cause || t.Cause.IsStatistical())
 
 	if back && !nextFlicker {
 		i.wake(e.Now, t.Named, t.Cause, t.Warned)

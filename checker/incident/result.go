@@ -10,7 +10,7 @@ import (
 // Result is what a fault that divided the cluster has come to, as the reporting node saw it.
 type Result struct {
 	// Fate is what became of this side when it last settled.
-	Fate Fate `json:"fate"`
+	Fate QuorumResult `json:"fate"`
 
 	// Side are the nodes that shared this fate at that time.
 	Side []model.NodeRef `json:"side,omitempty"`
@@ -43,13 +43,13 @@ type Result struct {
 	Cost []format.Text `json:"cost,omitempty"`
 }
 
-// Fate is what has become of one side of a cut.
-type Fate string
+// QuorumResult is what has become of one side of a cut.
+type QuorumResult string
 
 // The fates.
 const (
-	FateRuns      Fate = "runs"      // it has quorum
-	FateStopped   Fate = "stopped"   // it has no quorum
-	FateForced    Fate = "forced"    // it has quorum only because somebody has lowered the expected votes
-	FateUnsettled Fate = "unsettled" // its ring forms again and again
+	FateRuns      QuorumResult = "runs"      // it has quorum
+	FateStopped   QuorumResult = "stopped"   // it has no quorum
+	FateForced    QuorumResult = "forced"    // it has quorum only because somebody has lowered the expected votes
+	FateUnsettled QuorumResult = "unsettled" // its ring forms again and again
 )

@@ -24,9 +24,9 @@ func fiveNodes() Evidence {
 }
 
 // warnings returns a sign for each path. 13 is the path between the nodes 1 and 3.
-func warnings(cause Cause, gap time.Duration, paths ...uint32) (out []Sign) {
+func warnings(cause Cause, gap time.Duration, paths ...uint32) (out []Symptom) {
 	for _, p := range paths {
-		out = append(out, Sign{Cause: cause, Severity: Warning, Path: PathOf(p/10, p%10, 0), Gap: gap})
+		out = append(out, Symptom{Cause: cause, Severity: Warning, Path: PathOf(p/10, p%10, 0), Gap: gap})
 	}
 	return out
 }
@@ -37,7 +37,7 @@ func TestSwitchSeenLate(t *testing.T) {
 	for _, tt := range []struct {
 		name      string
 		restarted bool
-		signs     []Sign
+		signs     []Symptom
 		costs     []Cost
 		later     uint32 // a node with a newer incident of its own; 0: none
 		want      []string

@@ -14,12 +14,12 @@ import (
 const stallFactor = 2
 
 // harmlessStall reports whether a sign is a stall that is too short to explain any silence that opens an incident.
-func (x Sign) harmlessStall() bool {
+func (x Symptom) harmlessStall() bool {
 	return x.Cause == Stall && x.Severity < Warning && stallFactor*x.Gap < settleFor
 }
 
 // weighStall records a sign of a stall. Loss or delay long after the last stall has another cause.
-func (i *Incident) weighStall(now time.Time, x Sign) {
+func (i *Incident) weighStall(now time.Time, x Symptom) {
 	switch {
 	case x.Cause == Stall:
 		i.stalled = now
@@ -28,7 +28,7 @@ func (i *Incident) weighStall(now time.Time, x Sign) {
 		}
 		i.brief = (i.brief || i.LongestStall == 0) && x.Severity < Warning
 		i.LongestStall = max(i.LongestStall, format.Seconds(x.Gap))
-	case x.Cause.Steady() && !i.stalled.IsZero() && now.Sub(i.stalled) > ownWithin:
+	case x.Cause.IsStatistical() && !i.stalled.IsZero() && now.Sub(i.stalled) > ownWithin:
 		delete(i.Evidence, Stall)
 	}
 }

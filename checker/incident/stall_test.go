@@ -6,8 +6,8 @@ import (
 )
 
 // stallOf returns the sign of a stall of node 3. The token timeout is 3 s.
-func stallOf(length time.Duration) Sign {
-	x := Sign{Cause: Stall, Severity: Info, Path: Path{A: 3, B: 3, Link: AllLinks}, Gap: length}
+func stallOf(length time.Duration) Symptom {
+	x := Symptom{Cause: Stall, Severity: Info, Path: Path{A: 3, B: 3, Link: AllLinks}, Gap: length}
 	if length >= 1500*time.Millisecond {
 		x.Severity = Warning
 	}
@@ -19,10 +19,10 @@ func TestStallsBesideCut(t *testing.T) {
 	for _, length := range []time.Duration{77 * time.Millisecond, 500 * time.Millisecond, 2190 * time.Millisecond} {
 		w := newWatcher()
 
-		w.lossy = []Sign{stallOf(length)}
+		w.lossy = []Symptom{stallOf(length)}
 		w.cut(13, 23, 34, 35)
 		w.pass(3 * time.Second)
-		w.lossy = []Sign{stallOf(min(length, 600*time.Millisecond))}
+		w.lossy = []Symptom{stallOf(min(length, 600*time.Millisecond))}
 		w.pass(10 * time.Second)
 
 		w.expect(t, "3 cut at 3")

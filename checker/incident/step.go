@@ -76,10 +76,10 @@ const (
 	stalled = 5 * time.Second
 )
 
-// A State keeps mostPast incidents that have ended, and a timeline has at most mostEvents lines.
+// A State keeps maxPast incidents that have ended, and a timeline has at most maxEvents lines.
 const (
-	mostPast   = 50
-	mostEvents = 60
+	maxPast   = 50
+	maxEvents = 60
 )
 
 // Sanitize returns s without invalid incidents, and gives each of the others its Kind.
@@ -115,12 +115,12 @@ func (s State) Step(e Evidence) State {
 	next.recall(&e)
 	next.placeLine(&e)
 
-	next.charge(&e)
+	next.attribute(&e)
 	next.findDangers(&e)
 	next.resets(&e, passed)
 	next.relate(&e)
 	next.grade(&e)
-	next.rehouseLine(&e)
+	next.reassignFault(&e)
 	next.joinPieces(&e)
 	next.joinStalls(&e)
 	return next

@@ -16,7 +16,7 @@ func (i *Incident) add(e *Evidence, passed time.Duration, b *badPath) {
 	if b.kind == unlinked && b.warned.IsZero() && b.first.After(i.Opened) {
 		return
 	}
-	onPaths := i.Cause == Cut || i.Cause.Steady() || i.Cause == Unknown && i.Evidence[Cut] > 0
+	onPaths := i.Cause == Cut || i.Cause.IsStatistical() || i.Cause == Unknown && i.Evidence[Cut] > 0
 	if b.kind != unlinked || !onPaths {
 		i.addEnds(b.Path)
 	}
@@ -26,7 +26,7 @@ func (i *Incident) add(e *Evidence, passed time.Duration, b *badPath) {
 		i.weighQueue(e.Now, x, b)
 	}
 
-	if staysDown := b.kind == unlinked && len(b.seen) > 0 && e.Now.Sub(b.first) >= policy.LinkStaysDown; staysDown && !i.Cause.Steady() {
+	if staysDown := b.kind == unlinked && len(b.seen) > 0 && e.Now.Sub(b.first) >= policy.LinkStaysDown; staysDown && !i.Cause.IsStatistical() {
 		i.unlinkedAt = e.Now
 		i.see(policy.At(e.Now, policy.Cut, policy.Spare))
 	}
@@ -73,7 +73,7 @@ func with(nodes []uint32, node uint32) []uint32 {
 }
 
 // count adds a sign to the evidence.
-func (i *Incident) count(e *Evidence, passed time.Duration, x Sign) {
+func (i *Incident) count(e *Evidence, passed time.Duration, x Symptom) {
 	now := e.Now
 	i.signed = now
 	if x.Cause != Knet || i.Cause == Knet {
@@ -133,11 +133,11 @@ func (i *Incident) skip(d time.Duration) {
 
 // shorten removes lines from the middle of a timeline that is too long.
 func shorten(timeline []Event) []Event {
-	excess := max(len(timeline)-mostEvents, 0)
+	excess := max(len(timeline)-maxEvents, 0)
 	if excess == 0 {
 		return timeline
 	}
-	return slices.Delete(timeline, mostEvents/2, mostEvents/2+excess)
+	return slices.Delete(timeline, maxEvents/2, maxEvents/2+excess)
 }
 
 // alsoKnownAs records a key that the incident has had, here or on another node.

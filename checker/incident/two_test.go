@@ -12,7 +12,7 @@ type watcher struct {
 	State
 	Evidence
 	since map[Path]time.Time // of the paths that are cut
-	lossy []Sign
+	lossy []Symptom
 }
 
 func newWatcher() *watcher {
@@ -53,7 +53,7 @@ func (w *watcher) pass(d time.Duration) {
 
 		w.Signs = slices.Clone(w.lossy)
 		for _, p := range slices.SortedFunc(maps.Keys(w.since), Path.compare) {
-			w.Signs = append(w.Signs, Sign{Cause: Cut, Severity: Warning, Path: p, Gap: w.Now.Sub(w.since[p])})
+			w.Signs = append(w.Signs, Symptom{Cause: Cut, Severity: Warning, Path: p, Gap: w.Now.Sub(w.since[p])})
 		}
 
 		w.State = w.Step(w.Evidence)

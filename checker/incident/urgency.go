@@ -62,7 +62,7 @@ func (m Moment) rank(i *Incident, open []Incident) int {
 }
 
 func oneLink(i *Incident) bool {
-	return i.Place.Link != AllLinks && !i.Cause.Own() && !i.Traits().Condition
+	return i.Place.Link != AllLinks && !i.Cause.IsLocal() && !i.Traits().Condition
 }
 
 func deadLink(i *Incident) bool { return (i.Cause == Cut || i.Silent) && oneLink(i) }
@@ -72,7 +72,7 @@ func (m Moment) Quiet(i *Incident) time.Duration {
 	const lasts = 3 * time.Second // Signs of a fault may be this far apart.
 
 	// Light loss shows only now and then. The agent knows whether it goes on.
-	if i.Cause.Random() && AsksForWork(i.Instruction) {
+	if i.Cause.IsLossOrDelay() && AsksForWork(i.Instruction) {
 		return 0
 	}
 

@@ -16,8 +16,8 @@ import (
 func FuzzBulletin(f *testing.F) {
 	const long, word = time.Duration(math.MaxInt64 / 2), math.MaxUint8
 
-	f.Add(mesh.Encode(nil, mesh.View{Corosync: true, Quorate: true, Members: 5, Paths: []mesh.Path{{Node: 1, State: mesh.Up}}}))
-	f.Add(mesh.Encode(nil, mesh.View{
+	f.Add(mesh.Encode(nil, mesh.PeerStatus{Corosync: true, Quorate: true, Members: 5, Paths: []mesh.Path{{Node: 1, State: mesh.Up}}}))
+	f.Add(mesh.Encode(nil, mesh.PeerStatus{
 		Corosync: true, Members: math.MaxInt16, Interval: long, Token: long, Pause: long, ConfigVersion: math.MaxUint64,
 		Paths:     []mesh.Path{{Node: 3, State: mesh.Down, Gap: long, SilentFor: long, LossRatio: 1}, {Node: 99, Link: 7}},
 		Troubles:  []mesh.Trouble{{Node: 3, Cause: word}, {Node: 99, Link: word}},
@@ -37,7 +37,7 @@ func FuzzBulletin(f *testing.F) {
 		s.edit = func(in *checker.Input) {
 			for i := range in.Views {
 				if in.Views[i].Node == said.Node {
-					in.Views[i].View = said
+					in.Views[i].PeerStatus = said
 				}
 			}
 		}

@@ -30,7 +30,7 @@ func (s *scene) stride(d time.Duration) {
 type situation struct {
 	diagnosis checker.Diagnosis
 	state     checker.Safety
-	ground    checker.Ground
+	ground    checker.ReasonCode
 	action    incident.Action
 	headline  string // a part of it
 
@@ -50,19 +50,19 @@ func unsafeSituations() []situation {
 	}
 
 	return []situation{
-		{checker.DiagnosisForced, checker.NotSafe, checker.GroundSplit, incident.ActionKeepOff, "a1 was forced to have quorum", func(s *scene) {
+		{checker.DiagnosisForced, checker.NotSafe, checker.ReasonSplit, incident.ActionKeepOff, "a1 was forced to have quorum", func(s *scene) {
 			s.cut(others)
 			s.stride(10 * time.Second)
 			quorum(s, func(q *corosync.QuorumStatus) { q.Expected, q.Quorum, q.Quorate = 1, 1, true })
 			s.stride(2 * time.Second)
 		}},
-		{checker.DiagnosisOwnCountdown, checker.NotSafe, checker.GroundReset, incident.ActionStartCorosync, "a1 will soon be fenced", func(s *scene) {
+		{checker.DiagnosisOwnCountdown, checker.NotSafe, checker.ReasonReset, incident.ActionStartCorosync, "a1 will soon be fenced", func(s *scene) {
 			armed(s)
 			freeze(s)
 			change(s, func(in *checker.Input) { in.Status.Daemon, in.Status.Stale = corosync.DaemonStopped, true })
 			s.stride(20 * time.Second)
 		}},
-		{checker.DiagnosisRepaired, checker.NotSafe, checker.GroundSplit, incident.ActionAwaitRing, "The network is back", func(s *scene) {
+		{checker.DiagnosisRepaired, checker.NotSafe, checker.ReasonSplit, incident.ActionAwaitRing, "The network is back", func(s *scene) {
 			armed(s)
 			s.cutSite()
 			s.stride(15 * time.Second)
@@ -70,55 +70,55 @@ func unsafeSituations() []situation {
 			s.node("b1").left, s.node("b2").left = true, true // The ring has yet to take them back.
 			s.stride(2 * time.Second)
 		}},
-		{checker.DiagnosisOutage, checker.NotSafe, checker.GroundLost, incident.ActionReviveCorosync, "Corosync is not running on b1", func(s *scene) {
+		{checker.DiagnosisOutage, checker.NotSafe, checker.ReasonLost, incident.ActionReviveCorosync, "Corosync is not running on b1", func(s *scene) {
 			s.node("b1").noCorosync = true
 			s.setKnet(false, "b1")
 			s.stride(7 * time.Second)
 			s.node("b1").left = true
 			s.stride(5 * time.Second)
 		}},
-		{checker.DiagnosisOutage, checker.NotSafe, checker.GroundLost, incident.ActionReviveCorosync, "Corosync does not answer on b1", func(s *scene) {
+		{checker.DiagnosisOutage, checker.NotSafe, checker.ReasonLost, incident.ActionReviveCorosync, "Corosync does not answer on b1", func(s *scene) {
 			s.node("b1").noCorosync, s.node("b1").hangs = true, true
 			s.setKnet(false, "b1")
 			s.stride(7 * time.Second)
 			s.node("b1").left = true
 			s.stride(5 * time.Second)
 		}},
-		{checker.DiagnosisUnsettled, checker.NotSafe, checker.GroundSplit, incident.ActionRepair, "The ring cannot settle", func(s *scene) {
+		{checker.DiagnosisUnsettled, checker.NotSafe, checker.ReasonSplit, incident.ActionRepair, "The ring cannot settle", func(s *scene) {
 			s.cut("a2")
 			s.stride(5 * time.Second)
 		}},
-		{checker.DiagnosisSplit, checker.NotSafe, checker.GroundSplit, incident.ActionStartOrRepair, "Site b is down or cut off", func(s *scene) {
+		{checker.DiagnosisSplit, checker.NotSafe, checker.ReasonSplit, incident.ActionStartOrRepair, "Site b is down or cut off", func(s *scene) {
 			s.cutSite()
 			s.stride(12 * time.Second)
 		}},
-		{checker.DiagnosisCutComing, checker.NotSafe, checker.GroundSplit, incident.ActionStartOrRepair, "Site a lost contact", func(s *scene) {
+		{checker.DiagnosisCutComing, checker.NotSafe, checker.ReasonSplit, incident.ActionStartOrRepair, "Site a lost contact", func(s *scene) {
 			s.cutSite()
 			s.stride(4 * time.Second)
 		}},
-		{checker.DiagnosisCountdown, checker.NotSafe, checker.GroundReset, incident.ActionRepairServices, "b1 will soon be fenced", func(s *scene) {
+		{checker.DiagnosisCountdown, checker.NotSafe, checker.ReasonReset, incident.ActionRepairServices, "b1 will soon be fenced", func(s *scene) {
 			armed(s)
 			stopped := s.last.At
 			change(s, func(in *checker.Input) { in.Proxmox.HA.LRMs[3].Stamp, in.Proxmox.HA.LRMs[3].Lock = stopped, stopped })
 			s.stride(30 * time.Second)
 		}},
-		{checker.DiagnosisNoQuorum, checker.NotSafe, checker.GroundNoQuorum, incident.ActionRestoreQuorum, "a1 has no quorum", func(s *scene) {
+		{checker.DiagnosisNoQuorum, checker.NotSafe, checker.ReasonNoQuorum, incident.ActionRestoreQuorum, "a1 has no quorum", func(s *scene) {
 			quorum(s, func(q *corosync.QuorumStatus) { q.Expected, q.Quorum, q.Quorate = 11, 6, false })
 			s.stride(time.Second / 2)
 		}},
-		{checker.DiagnosisForming, checker.NotSafe, checker.GroundForming, "", "Corosync has lost its token", func(s *scene) {
+		{checker.DiagnosisForming, checker.NotSafe, checker.ReasonForming, "", "Corosync has lost its token", func(s *scene) {
 			change(s, func(in *checker.Input) { in.Status.SRP.TimeSinceToken = 4 * time.Second })
 			s.stride(time.Second / 2)
 		}},
-		{checker.DiagnosisLost, checker.NotSafe, checker.GroundLost, "", "b1 is not in the membership", func(s *scene) {
+		{checker.DiagnosisLost, checker.NotSafe, checker.ReasonLost, "", "b1 is not in the membership", func(s *scene) {
 			s.node("b1").left = true
 			s.stride(8 * time.Second)
 		}},
-		{checker.DiagnosisPeerNoQuorum, checker.NotSafe, checker.GroundNoQuorum, "", "a2 has no quorum", func(s *scene) {
+		{checker.DiagnosisPeerNoQuorum, checker.NotSafe, checker.ReasonNoQuorum, "", "a2 has no quorum", func(s *scene) {
 			change(s, func(in *checker.Input) { in.Views[0].Quorate, in.Views[0].RingSeq = false, in.Status.RingID.Seq })
 			s.stride(5 * time.Second)
 		}},
-		{checker.DiagnosisLosingQuorum, checker.NotSafe, checker.GroundNoQuorum, "", "about to lose quorum", func(s *scene) {
+		{checker.DiagnosisLosingQuorum, checker.NotSafe, checker.ReasonNoQuorum, "", "about to lose quorum", func(s *scene) {
 			quorum(s, func(q *corosync.QuorumStatus) { q.Expected, q.Quorum = 11, 6 })
 			s.stride(time.Second)
 		}},
@@ -127,16 +127,16 @@ func unsafeSituations() []situation {
 
 func unknownSituations() []situation {
 	return []situation{
-		{checker.DiagnosisStandalone, checker.SafetyUnknown, checker.GroundNoCorosync, "", "not in a cluster", func(s *scene) {
+		{checker.DiagnosisStandalone, checker.SafetyUnknown, checker.ReasonNoCorosync, "", "not in a cluster", func(s *scene) {
 			s.state, s.last = judge.Step(judge.State{}, checker.Input{
 				Now: s.last.At, NoConfig: true, Status: corosync.Status{Daemon: corosync.DaemonStopped},
 			})
 		}},
-		{checker.DiagnosisNoCorosync, checker.SafetyUnknown, checker.GroundNoCorosync, "", "a1 gets no answer from Corosync", func(s *scene) {
+		{checker.DiagnosisNoCorosync, checker.SafetyUnknown, checker.ReasonNoCorosync, "", "a1 gets no answer from Corosync", func(s *scene) {
 			change(s, func(in *checker.Input) { in.Status.Daemon, in.Status.Stale = corosync.DaemonDenied, true })
 			s.stride(time.Second)
 		}},
-		{checker.DiagnosisLimit, checker.SafetyUnknown, checker.GroundLimit, "", "cannot be computed", func(s *scene) {
+		{checker.DiagnosisLimit, checker.SafetyUnknown, checker.ReasonLimit, "", "cannot be computed", func(s *scene) {
 			var names []string
 			for k := range whatif.MaxNodes + 1 {
 				names = append(names, fmt.Sprint("a", k+1))
@@ -144,11 +144,11 @@ func unknownSituations() []situation {
 			*s = *newScene(s.t, 3*time.Second, 1, names...)
 			s.stride(time.Second / 2)
 		}},
-		{checker.DiagnosisChanging, checker.SafetyUnknown, checker.GroundNoCorosync, "", "The membership is changing", func(s *scene) {
+		{checker.DiagnosisChanging, checker.SafetyUnknown, checker.ReasonNoCorosync, "", "The membership is changing", func(s *scene) {
 			change(s, func(in *checker.Input) { in.Status.Quorum.Votes = in.Status.Quorum.Votes[:4] })
 			s.stride(time.Second / 2)
 		}},
-		{checker.DiagnosisUnobserved, checker.SafetyUnknown, checker.GroundUnobserved, "", "No agent measures", func(s *scene) {
+		{checker.DiagnosisUnobserved, checker.SafetyUnknown, checker.ReasonUnobserved, "", "No agent measures", func(s *scene) {
 			for _, n := range s.nodes[1:] {
 				n.noAgent = true
 			}
@@ -172,33 +172,33 @@ func riskySituations() []situation {
 	}
 
 	return []situation{
-		{checker.DiagnosisExposed, checker.AtRisk, checker.GroundNextFailure, incident.ActionRepair, "Link 1 is down", func(s *scene) {
+		{checker.DiagnosisExposed, checker.AtRisk, checker.ReasonNextFailure, incident.ActionRepair, "Link 1 is down", func(s *scene) {
 			s.cut("b1 b2", 1)
 			s.stride(5 * time.Second)
 		}},
-		{checker.DiagnosisTokenAtRisk, checker.AtRisk, checker.GroundTokenLoss, incident.ActionReduceLoad, "b1 stalled", costlyStall},
-		{checker.DiagnosisDevice, checker.AtRisk, checker.GroundDevice, "", "QDevice", func(s *scene) {
+		{checker.DiagnosisTokenAtRisk, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionReduceLoad, "b1 stalled", costlyStall},
+		{checker.DiagnosisDevice, checker.AtRisk, checker.ReasonDevice, "", "QDevice", func(s *scene) {
 			*s = *newScene(s.t, 3*time.Second, 2, "a1", "a2", "a3", "a4")
 			withDevice(s, func() bool { return false })
 			s.stride(2 * time.Second)
 		}},
-		{checker.DiagnosisHAStuck, checker.AtRisk, checker.GroundHA, incident.ActionReviveHA, "is dead or stuck", func(s *scene) {
+		{checker.DiagnosisHAStuck, checker.AtRisk, checker.ReasonHA, incident.ActionReviveHA, "is dead or stuck", func(s *scene) {
 			ha := newHAScene(s.t)
 			ha.change = idleLRMHangs
 			ha.pass(130 * time.Second)
 			s.last = ha.last
 		}},
-		{checker.DiagnosisDisarmed, checker.AtRisk, checker.GroundHA, incident.ActionArmHA, "HA has been disarmed for 1 h", func(s *scene) {
+		{checker.DiagnosisDisarmed, checker.AtRisk, checker.ReasonHA, incident.ActionArmHA, "HA has been disarmed for 1 h", func(s *scene) {
 			withHA(s, proxmox.HADisarmed, "")
 			s.stride(time.Second)
 			s.now += time.Hour
 			s.stride(12 * time.Second)
 		}},
-		{checker.DiagnosisForecast, checker.AtRisk, checker.GroundTokenLoss, "", "a token loss is expected", func(s *scene) {
+		{checker.DiagnosisForecast, checker.AtRisk, checker.ReasonTokenLoss, "", "a token loss is expected", func(s *scene) {
 			change(s, func(in *checker.Input) { in.Forecast = forecastScene(in.Now) })
 			s.stride(185 * time.Second)
 		}},
-		{checker.DiagnosisReturning, checker.AtRisk, checker.GroundTokenLoss, incident.ActionRepair, "unstable: 3 alarms", func(s *scene) {
+		{checker.DiagnosisReturning, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionRepair, "unstable: 3 alarms", func(s *scene) {
 			for range 3 {
 				s.cutSite()
 				s.stride(5 * time.Second)
@@ -206,10 +206,10 @@ func riskySituations() []situation {
 				s.stride(20 * time.Second)
 			}
 		}},
-		{checker.DiagnosisEnded, checker.Recovering, checker.GroundCalm, incident.ActionFindCause, "The fault ended", func(s *scene) {
+		{checker.DiagnosisEnded, checker.Recovering, checker.ReasonCalm, incident.ActionFindCause, "The fault ended", func(s *scene) {
 			fail(s, 10*time.Second)
 		}},
-		{checker.DiagnosisEased, checker.Recovering, checker.GroundCalm, incident.ActionFindCause, "The worst of the fault ended", func(s *scene) {
+		{checker.DiagnosisEased, checker.Recovering, checker.ReasonCalm, incident.ActionFindCause, "The worst of the fault ended", func(s *scene) {
 			*s = *newScene(s.t, time.Second, 3, "a1", "a2", "a3")
 			s.stride(5 * time.Second)
 			s.cut("a3")
@@ -217,12 +217,12 @@ func riskySituations() []situation {
 			s.heal("a3", 0, 1)
 			s.stride(40 * time.Second)
 		}},
-		{checker.DiagnosisExposed, checker.AtRisk, checker.GroundNextFailure, incident.ActionRepair, "is flapping", func(s *scene) {
+		{checker.DiagnosisExposed, checker.AtRisk, checker.ReasonNextFailure, incident.ActionRepair, "is flapping", func(s *scene) {
 			for range 3 {
 				fail(s, 70*time.Second)
 			}
 		}},
-		{checker.DiagnosisSafe, checker.Safe, checker.GroundNone, "", "The cluster survives", func(*scene) {}},
+		{checker.DiagnosisSafe, checker.Safe, checker.ReasonNone, "", "The cluster survives", func(*scene) {}},
 	}
 }
 

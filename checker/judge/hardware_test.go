@@ -12,17 +12,17 @@ import (
 
 func hardwareSituations() []situation {
 	return []situation{
-		{checker.DiagnosisDisk, checker.AtRisk, checker.GroundHA, incident.ActionFreeSpace, "The system disk of a1 is full", func(s *scene) {
+		{checker.DiagnosisDisk, checker.AtRisk, checker.ReasonHA, incident.ActionFreeSpace, "The system disk of a1 is full", func(s *scene) {
 			change(s, func(in *checker.Input) { in.Disk.Fault = checker.DiskFull })
 			s.stride(time.Second)
 		}},
-		{checker.DiagnosisStorage, checker.AtRisk, checker.GroundHA, incident.ActionRestoreStorage, "a2 reports no status", func(s *scene) {
+		{checker.DiagnosisStorage, checker.AtRisk, checker.ReasonHA, incident.ActionRestoreStorage, "a2 reports no status", func(s *scene) {
 			ha := newHAScene(s.t)
 			ha.change = storageHangs
 			ha.pass(130 * time.Second)
 			s.last = ha.last
 		}},
-		{checker.DiagnosisLastPort, checker.AtRisk, checker.GroundNextFailure, incident.ActionRepairPort, "eno2 of bond0 on a1 is down", func(s *scene) {
+		{checker.DiagnosisLastPort, checker.AtRisk, checker.ReasonNextFailure, incident.ActionRepairPort, "eno2 of bond0 on a1 is down", func(s *scene) {
 			lost := checker.PortFault{Kind: checker.PortDown, Port: "eno2", Bond: "bond0", Links: []int{0, 1}, Working: 1}
 			change(s, func(in *checker.Input) { in.Cabling = &checker.Cabling{Faults: []checker.PortFault{lost}} })
 			s.stride(time.Second)

@@ -97,7 +97,7 @@ func TestFaultThatComesAndGoes(t *testing.T) {
 	})
 
 	// Two cuts use up the messages of an agent that has no peer to take over. The lost quorum passes.
-	if len(got) != policy.MostMessages+1 || len(got[policy.MostMessages].Incident.Lost) == 0 {
+	if len(got) != policy.MaxMessages+1 || len(got[policy.MaxMessages].Incident.Lost) == 0 {
 		t.Error(subjects(got))
 	}
 }

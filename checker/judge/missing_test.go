@@ -34,7 +34,7 @@ var standingInputs = []struct {
 }
 
 // standingAfter returns the standing of three nodes with HA and two links after a fault, if the agent lacks an input.
-func standingAfter(t *testing.T, fault func(*haScene), lose func(*checker.Input)) *checker.Standing {
+func standingAfter(t *testing.T, fault func(*haScene), lose func(*checker.Input)) *checker.ClusterStatus {
 	s := &haScene{scene: newScene(t, 3*time.Second, 2, "a1", "a2", "a3"), change: func(*proxmox.Snapshot) {}}
 	withHA(s.scene, proxmox.HAArmed, "a1 a2")
 

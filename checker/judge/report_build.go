@@ -101,8 +101,8 @@ type pastState struct {
 	merged       []checker.Incident
 }
 
-// mostPast is the number of ended incidents in a Report.
-const mostPast = 50
+// maxPast is the number of ended incidents in a Report.
+const maxPast = 50
 
 // next returns the state for these ended incidents. Its list has the newest first.
 func (m pastState) next(ofPaths, ofConditions []checker.Incident) pastState {
@@ -119,6 +119,6 @@ func (m pastState) next(ofPaths, ofConditions []checker.Incident) pastState {
 	return pastState{
 		ofPaths:      facts.FirstAddress(ofPaths),
 		ofConditions: facts.FirstAddress(ofConditions),
-		merged:       merged[:min(len(merged), mostPast)],
+		merged:       merged[:min(len(merged), maxPast)],
 	}
 }

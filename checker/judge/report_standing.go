@@ -11,12 +11,12 @@ import (
 
 // buildStanding returns the Standing of a Report that is otherwise complete, or nil for hosts without Corosync. Its
 // diagnosis is made anew in each Step. Only the costs of failures are kept, for as long as their inputs stay the same.
-func buildStanding(f *facts.Facts, r *checker.Report) *checker.Standing {
+func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 	if !f.Clustered {
 		return nil
 	}
 
-	found := symptomsOf(f, r)
+	found := situationOf(f, r)
 	diagnosis := found.diagnose()
 
 	state, ground := found.grade(diagnosis)
@@ -25,7 +25,7 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.Standing {
 	instruction := describe.Cautious(f, found.instruction(diagnosis, first))
 
 	next := &f.Standing
-	s := &checker.Standing{
+	s := &checker.ClusterStatus{
 		Diagnosis:   diagnosis,
 		State:       state,
 		Ground:      ground,
@@ -58,34 +58,34 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.Standing {
 }
 
 // grade returns the state of a diagnosis, and its ground.
-func (s *symptoms) grade(d checker.Diagnosis) (checker.Safety, checker.Ground) {
+func (s *situation) grade(d checker.Diagnosis) (checker.Safety, checker.ReasonCode) {
 	switch d {
 	case checker.DiagnosisLosingQuorum, checker.DiagnosisExposed, checker.DiagnosisUnobserved, checker.DiagnosisSafe:
 		return s.Standing.Verdict.State, s.Standing.Verdict.Ground
 
 	case checker.DiagnosisStandalone, checker.DiagnosisNoCorosync, checker.DiagnosisChanging:
-		return checker.SafetyUnknown, checker.GroundNoCorosync
+		return checker.SafetyUnknown, checker.ReasonNoCorosync
 	case checker.DiagnosisLimit:
-		return checker.SafetyUnknown, checker.GroundLimit
+		return checker.SafetyUnknown, checker.ReasonLimit
 
 	case checker.DiagnosisTokenAtRisk, checker.DiagnosisForecast, checker.DiagnosisReturning:
-		return checker.AtRisk, checker.GroundTokenLoss
+		return checker.AtRisk, checker.ReasonTokenLoss
 	case checker.DiagnosisDevice:
-		return checker.AtRisk, checker.GroundDevice
+		return checker.AtRisk, checker.ReasonDevice
 	case checker.DiagnosisHAStuck, checker.DiagnosisDisarmed, checker.DiagnosisDisk, checker.DiagnosisStorage:
-		return checker.AtRisk, checker.GroundHA
+		return checker.AtRisk, checker.ReasonHA
 	case checker.DiagnosisLastPort:
-		return checker.AtRisk, checker.GroundNextFailure
+		return checker.AtRisk, checker.ReasonNextFailure
 
 	case checker.DiagnosisEnded, checker.DiagnosisEased:
-		return checker.Recovering, checker.GroundCalm
+		return checker.Recovering, checker.ReasonCalm
 	}
 
-	return checker.NotSafe, cmp.Or(s.unsafe, checker.GroundLost)
+	return checker.NotSafe, cmp.Or(s.unsafe, checker.ReasonLost)
 }
 
 // subject returns the incident that the headline of a diagnosis is about, or else the most urgent one. It may be nil.
-func (s *symptoms) subject(d checker.Diagnosis) *checker.Incident {
+func (s *situation) subject(d checker.Diagnosis) *checker.Incident {
 	var named *checker.Incident
 
 	switch d {
@@ -117,7 +117,7 @@ func (s *symptoms) subject(d checker.Diagnosis) *checker.Incident {
 }
 
 // instruction returns the one thing to do for a diagnosis and its incident, which may be nil. It is zero if nothing is known.
-func (s *symptoms) instruction(d checker.Diagnosis, i *checker.Incident) incident.Instruction {
+func (s *situation) instruction(d checker.Diagnosis, i *checker.Incident) incident.Instruction {
 	var asked incident.Instruction
 	if i != nil {
 		asked = i.Instruction
@@ -146,7 +146,7 @@ func (s *symptoms) instruction(d checker.Diagnosis, i *checker.Incident) inciden
 }
 
 // forCountdown returns what prevents the first reset. If a cut causes it, its incident knows which paths to repair.
-func (s *symptoms) forCountdown() incident.Instruction {
+func (s *situation) forCountdown() incident.Instruction {
 	if facts.CutExplains(s.counting) && s.dividing != nil && incident.Pressing(s.dividing.Instruction) {
 		return s.dividing.Instruction
 	}
@@ -155,9 +155,9 @@ func (s *symptoms) forCountdown() incident.Instruction {
 }
 
 // forMissingNodes returns what the incident that has cost members asks for. Without one, a countdown comes first.
-func (s *symptoms) forMissingNodes(asked incident.Instruction) incident.Instruction {
+func (s *situation) forMissingNodes(asked incident.Instruction) incident.Instruction {
 	explained := cmp.Or(s.dividing, s.outage) != nil && incident.Pressing(asked)
-	if s.unsafe == checker.GroundReset && !explained {
+	if s.unsafe == checker.ReasonReset && !explained {
 		return describe.ResetInstruction(s.Facts, s.counting)
 	}
 
@@ -166,7 +166,7 @@ func (s *symptoms) forMissingNodes(asked incident.Instruction) incident.Instruct
 
 // forPresentFault returns what an incident asks for, if its fault lasts. That a past fault needs no repair says nothing
 // about the present one, which has no incident yet.
-func (s *symptoms) forPresentFault(asked incident.Instruction) incident.Instruction {
+func (s *situation) forPresentFault(asked incident.Instruction) incident.Instruction {
 	switch {
 	case incident.Pressing(asked):
 		return asked

@@ -11,7 +11,7 @@ import (
 )
 
 // diagnose names the situation. The first case that applies counts, so each may assume that the earlier ones do not.
-func (s *symptoms) diagnose() checker.Diagnosis {
+func (s *situation) diagnose() checker.Diagnosis {
 	f, next := s.Facts, &s.Standing
 
 	switch {
@@ -31,17 +31,17 @@ func (s *symptoms) diagnose() checker.Diagnosis {
 		return checker.DiagnosisCutComing
 	case f.Split != nil:
 		return checker.DiagnosisUnsettled
-	case s.unsafe == checker.GroundReset:
+	case s.unsafe == checker.ReasonReset:
 		return checker.DiagnosisCountdown
 	case s.joins():
 		return checker.DiagnosisChanging
 	case s.inquorate():
 		return checker.DiagnosisNoQuorum
-	case s.unsafe == checker.GroundForming:
+	case s.unsafe == checker.ReasonForming:
 		return checker.DiagnosisForming
-	case s.unsafe == checker.GroundLost:
+	case s.unsafe == checker.ReasonLost:
 		return checker.DiagnosisLost
-	case s.unsafe == checker.GroundNoQuorum:
+	case s.unsafe == checker.ReasonNoQuorum:
 		return checker.DiagnosisPeerNoQuorum
 
 	case f.Standalone:
@@ -100,7 +100,7 @@ func sideDecided(f *facts.Facts) bool {
 }
 
 // onlyWaits reports whether the network is repaired, and nothing else needs to be done to make the ring whole.
-func (s *symptoms) onlyWaits() bool {
+func (s *situation) onlyWaits() bool {
 	if n := cmp.Or(s.own, s.counting); n != nil && !facts.RepairSaves(n) {
 		return false
 	}
@@ -115,7 +115,7 @@ func (s *symptoms) onlyWaits() bool {
 }
 
 // stillDivides reports whether an incident keeps nodes apart, or keeps them from voting, and asks for a repair.
-func (s *symptoms) stillDivides(i checker.Incident) bool {
+func (s *situation) stillDivides(i checker.Incident) bool {
 	costly := describe.Divides(s.Facts, &i) || len(i.Lost) > 0 || i.NoQuorum
 
 	return costly && !i.Traits().Condition && incident.AsksForWork(i.Instruction)

@@ -16,7 +16,7 @@ import (
 )
 
 // headline words a diagnosis.
-func (s *symptoms) headline(d checker.Diagnosis) facts.Headline {
+func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 	f, next := s.Facts, &s.Standing
 
 	switch d {
@@ -100,7 +100,7 @@ func conditionHeadline(c describe.Condition) facts.Headline {
 }
 
 // safeHeadline says what the cluster survives, and what that does not cover.
-func (s *symptoms) safeHeadline() facts.Headline {
+func (s *situation) safeHeadline() facts.Headline {
 	h := s.Standing.Verdict.Headline
 
 	if !describe.HALapse(s.Facts).IsZero() { // The guests of a lost node would stay down.
@@ -125,9 +125,9 @@ func (s *symptoms) safeHeadline() facts.Headline {
 
 // endedHeadline says that a level is about to fall. A fault that Corosync only tolerates has not ended, and a queue
 // that nobody measures may still be full.
-func (s *symptoms) endedHeadline() facts.Headline {
+func (s *situation) endedHeadline() facts.Headline {
 	unmeasured := s.ended.Cause == incident.Delay && describe.QueueOutOfSight(s.Facts, s.ended)
-	if s.ended.Tolerated || unmeasured || facts.Lasts(s.Facts, s.ended) && s.ended.Cause.Random() {
+	if s.ended.Tolerated || unmeasured || facts.Lasts(s.Facts, s.ended) && s.ended.Cause.IsLossOrDelay() {
 		return facts.Headline{Reason: s.ended.Fault.Text, Detail: s.Standing.Verdict.Reason}
 	}
 
@@ -135,12 +135,12 @@ func (s *symptoms) endedHeadline() facts.Headline {
 }
 
 // summing returns the headline that says in clauses who runs.
-func (s *symptoms) summing(clauses []format.Text) facts.Headline {
+func (s *situation) summing(clauses []format.Text) facts.Headline {
 	h := facts.Headline{Reason: clauses[0], Summary: clauses}
 	for _, clause := range clauses[1:] {
 		h.Reason = format.Textf("%s; %s", h.Reason, clause)
 	}
-	if s.unsafe == checker.GroundSplit {
+	if s.unsafe == checker.ReasonSplit {
 		h.Detail = s.Split.Text
 	}
 
@@ -148,7 +148,7 @@ func (s *symptoms) summing(clauses []format.Text) facts.Headline {
 }
 
 // repairedHeadline says that the network is back, and what has yet to follow.
-func (s *symptoms) repairedHeadline() facts.Headline {
+func (s *situation) repairedHeadline() facts.Headline {
 	const back = "the network is back"
 
 	f := s.Facts
@@ -168,7 +168,7 @@ func (s *symptoms) repairedHeadline() facts.Headline {
 }
 
 // unsettledHeadline says what keeps the ring from settling.
-func (s *symptoms) unsettledHeadline() facts.Headline {
+func (s *situation) unsettledHeadline() facts.Headline {
 	if i := s.dividing; i != nil && !s.Split.Transitive && !describe.Revived(s.Facts, i) {
 		return s.summing([]format.Text{i.Fault.Text, format.TextOf("the ring cannot settle, and any node may lose quorum")})
 	}
@@ -177,7 +177,7 @@ func (s *symptoms) unsettledHeadline() facts.Headline {
 }
 
 // exposedHeadline says which fault makes the next failure cost more.
-func (s *symptoms) exposedHeadline() facts.Headline {
+func (s *situation) exposedHeadline() facts.Headline {
 	f, h := s.Facts, s.Standing.Verdict.Headline
 
 	// Until the ring drops such a member, the costs of failures see only that knet has lost its links.
@@ -189,7 +189,7 @@ func (s *symptoms) exposedHeadline() facts.Headline {
 		return facts.HeadlineOf("Corosync is not running on %s", checker.ListNodes(dying)).So(h.Detail)
 	}
 
-	// The costs of failures know only that a link is failing. They lack its figure, and would call a full queue, or a pause of bouts, present loss.
+	// The costs of failures know only that a link is failing. They lack its figure, and would call a full queue, or a pause of occurrences, present loss.
 	if open := s.report.Incidents; len(open) == 1 && len(f.Standing.Present.Down) == 0 && facts.FailsItsLink(f, &open[0]) {
 		return facts.Headline{Reason: open[0].Fault.Text, Detail: h.Detail}
 	}
@@ -209,7 +209,7 @@ func lostDeviceHeadline(f *facts.Facts) facts.Headline {
 }
 
 // wholeAgo returns the time since t in whole seconds, at least one.
-func (s *symptoms) wholeAgo(t time.Time) string { return format.Whole(max(time.Second, s.Ago(t))) }
+func (s *situation) wholeAgo(t time.Time) string { return format.Whole(max(time.Second, s.Ago(t))) }
 
 // splitReason words an Outcome in a short sentence.
 func splitReason(o *checker.Outcome) format.Text {

@@ -38,7 +38,7 @@ func liesInLostNode(f *facts.Facts, i *checker.Incident) bool {
 		return false
 	}
 
-	return i.Cause.Own() && !describe.Revived(f, i) && !i.Place.Has(f.Local.ID)
+	return i.Cause.IsLocal() && !describe.Revived(f, i) && !i.Place.Has(f.Local.ID)
 }
 
 // farPartitions returns the partitions that are not in this node's ring, or will leave it.

@@ -12,13 +12,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// symptoms are what a diagnosis rests on. Each is found by itself, and is nil or empty if it is absent.
-type symptoms struct {
+// situation are what a diagnosis rests on. Each is found by itself, and is nil or empty if it is absent.
+type situation struct {
 	*facts.Facts
 	report *checker.Report
 
 	// unsafe is the most important sign that a node has lost quorum, or is about to lose it or to reset.
-	unsafe checker.Ground
+	unsafe checker.ReasonCode
 
 	// counting is the node that resets first, and own is this node if its watchdog counts down.
 	counting, own *checker.HANode
@@ -36,9 +36,9 @@ type symptoms struct {
 	ended    *checker.Incident // the newest whose level has yet to fall
 }
 
-// symptomsOf examines a Report that lacks only its Standing.
-func symptomsOf(f *facts.Facts, r *checker.Report) *symptoms {
-	s := &symptoms{
+// situationOf examines a Report that lacks only its Standing.
+func situationOf(f *facts.Facts, r *checker.Report) *situation {
+	s := &situation{
 		Facts:    f,
 		report:   r,
 		lapses:   describe.Lapses(f),
@@ -69,24 +69,24 @@ func symptomsOf(f *facts.Facts, r *checker.Report) *symptoms {
 }
 
 // noteCourse notes an incident that threatens the token, or whose fault has ended.
-func (s *symptoms) noteCourse(i *checker.Incident) {
+func (s *situation) noteCourse(i *checker.Incident) {
 	v := &i.Verdict
 
 	switch condition := i.Traits().Condition; {
 	case i.Kind == policy.Unstable && !s.hasEnded(i):
 		s.unstable = i
-	case v.Stands >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.Now) || !s.hasEnded(i)):
+	case v.ActiveLevel >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.Now) || !s.hasEnded(i)):
 		s.threat = cmp.Or(s.threat, i)
-	case v.Level == policy.Urgent && v.Stands == policy.NoSpare && !s.hasEnded(i):
+	case v.Level == policy.Urgent && v.ActiveLevel == policy.NoSpare && !s.hasEnded(i):
 		s.eased = i
-	case condition && !s.hasEnded(i), v.Stands > policy.Noted && (v.Expected(s.Now) || !s.hasEnded(i)): // The costs of the next failures have it.
+	case condition && !s.hasEnded(i), v.ActiveLevel > policy.Noted && (v.Expected(s.Now) || !s.hasEnded(i)): // The costs of the next failures have it.
 	case s.ended == nil || i.Warned.After(s.ended.Warned):
 		s.ended = i
 	}
 }
 
 // forecast returns the warning of a token loss for which no survey has found a line, or nil. A wide interval may rest on one gap.
-func (s *symptoms) forecast() *checker.Finding {
+func (s *situation) forecast() *checker.Finding {
 	warns := func(x checker.Finding) bool {
 		return x.Code == checker.CodeLossForecast && x.Severity >= checker.Warning
 	}
@@ -100,8 +100,8 @@ func (s *symptoms) forecast() *checker.Finding {
 }
 
 // hasEnded reports whether an incident's fault is absent in this Step, which renews the evidence of any that lasts.
-func (s *symptoms) hasEnded(i *checker.Incident) bool {
-	if i.Cause.Random() {
+func (s *situation) hasEnded(i *checker.Incident) bool {
+	if i.Cause.IsLossOrDelay() {
 		return !facts.Lasts(s.Facts, i)
 	}
 
@@ -109,38 +109,38 @@ func (s *symptoms) hasEnded(i *checker.Incident) bool {
 }
 
 // unsafeGround returns the most important sign that the cluster is not safe, or "".
-func (s *symptoms) unsafeGround() checker.Ground {
+func (s *situation) unsafeGround() checker.ReasonCode {
 	f := s.Facts
 	resetting := resettingNodes(f)
 
 	switch {
 	case slices.Contains(resetting, checker.NodeRef{Name: f.OwnName}):
-		return checker.GroundReset
+		return checker.ReasonReset
 	case f.Split != nil: // It includes the resets of other nodes.
-		return checker.GroundSplit
+		return checker.ReasonSplit
 	case len(resetting) > 0:
-		return checker.GroundReset
+		return checker.ReasonReset
 	case s.inquorate():
-		return checker.GroundNoQuorum
+		return checker.ReasonNoQuorum
 	case !f.Ring.LostSince.IsZero() && !s.formsAsUsual():
-		return checker.GroundForming
+		return checker.ReasonForming
 	case len(facts.PeersWith(f, facts.Expelled)) > 0:
-		return checker.GroundLost
+		return checker.ReasonLost
 	case len(facts.PeersWith(f, facts.MemberWithoutQuorum)) > 0:
-		return checker.GroundNoQuorum
+		return checker.ReasonNoQuorum
 	}
 
 	return ""
 }
 
 // formsAsUsual reports whether a known fault has cost the token, and the ring has time left to form again with all its members.
-func (s *symptoms) formsAsUsual() bool { return s.threat != nil && s.Ring.Forming && !s.Ring.Stuck }
+func (s *situation) formsAsUsual() bool { return s.threat != nil && s.Ring.Forming && !s.Ring.Stuck }
 
 // inquorate reports whether the Report says that this node has no quorum.
-func (s *symptoms) inquorate() bool { return s.report.Quorum.Known && !s.report.Quorum.Quorate }
+func (s *situation) inquorate() bool { return s.report.Quorum.Known && !s.report.Quorum.Quorate }
 
 // incidentWith returns the first open incident that meets a condition, or nil.
-func (s *symptoms) incidentWith(condition func(checker.Incident) bool) *checker.Incident {
+func (s *situation) incidentWith(condition func(checker.Incident) bool) *checker.Incident {
 	if k := slices.IndexFunc(s.report.Incidents, condition); k >= 0 {
 		return &s.report.Incidents[k]
 	}
@@ -149,12 +149,12 @@ func (s *symptoms) incidentWith(condition func(checker.Incident) bool) *checker.
 }
 
 // ofKind returns the open incident of a kind, or nil.
-func (s *symptoms) ofKind(kind incident.Kind) *checker.Incident {
+func (s *situation) ofKind(kind incident.Kind) *checker.Incident {
 	return s.incidentWith(func(i checker.Incident) bool { return i.Kind == kind })
 }
 
 // withCountdown returns the open incident that has the running countdown of a node, or nil.
-func (s *symptoms) withCountdown(n *checker.HANode) *checker.Incident {
+func (s *situation) withCountdown(n *checker.HANode) *checker.Incident {
 	runs := func(r incident.Reset) bool { return r.Name == n.Name && r.Running() }
 
 	return s.incidentWith(func(i checker.Incident) bool { return slices.ContainsFunc(i.Resets, runs) })
@@ -177,9 +177,9 @@ func resettingNodes(f *facts.Facts) (nodes []checker.NodeRef) {
 }
 
 // joins reports whether this node lacks quorum only because its Corosync has just started, and has yet to join a ring that has it.
-func (s *symptoms) joins() bool {
+func (s *situation) joins() bool {
 	f := s.Facts
-	starting := s.unsafe == checker.GroundNoQuorum && s.inquorate() && !f.Daemon.NoQuorum && f.Within(f.Daemon.RunningAt, facts.JoinWithin)
+	starting := s.unsafe == checker.ReasonNoQuorum && s.inquorate() && !f.Daemon.NoQuorum && f.Within(f.Daemon.RunningAt, facts.JoinWithin)
 
 	unheard := f.Ago(f.Started) < 2*facts.BulletinLag
 	othersRun := slices.ContainsFunc(f.Views, func(v *checker.PeerView) bool { return f.Current(v) && v.Corosync && v.Quorate })

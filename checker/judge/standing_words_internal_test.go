@@ -15,7 +15,7 @@ func TestRepairedFaultUnderRisk(t *testing.T) {
 	repaired := checker.Incident{Key: "3", Severity: checker.Warning, Instruction: incident.Instruction{Action: incident.ActionFindCause}}
 
 	for diagnosis, want := range map[checker.Diagnosis]incident.Action{checker.DiagnosisEnded: incident.ActionFindCause, checker.DiagnosisExposed: "", checker.DiagnosisForming: ""} {
-		found := symptoms{Facts: &facts.Facts{}}
+		found := situation{Facts: &facts.Facts{}}
 
 		if got := found.instruction(diagnosis, &repaired).Action; got != want {
 			t.Errorf("%s: the instruction is %q, want %q", diagnosis, got, want)

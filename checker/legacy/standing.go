@@ -11,7 +11,7 @@ import (
 )
 
 // Standing returns the standing of a report, which must have one, with its diagnosis and its headline.
-func Standing(r *checker.Report) checker.Standing {
+func Standing(r *checker.Report) checker.ClusterStatus {
 	s := *r.Standing
 	if s.Diagnosis != "" {
 		return s
@@ -20,7 +20,7 @@ func Standing(r *checker.Report) checker.Standing {
 	s.Diagnosis = diagnosis(r)
 
 	switch n := Counting(r); {
-	case n != nil && len(s.Summary) == 0 && (n.Name == r.Node.Name || s.Ground == checker.GroundReset):
+	case n != nil && len(s.Summary) == 0 && (n.Name == r.Node.Name || s.Ground == checker.ReasonReset):
 		reason, remedy := Countdown(n)
 		if incident.Pressing(s.Instruction) {
 			remedy = ""
@@ -28,7 +28,7 @@ func Standing(r *checker.Report) checker.Standing {
 		s.Diagnosis, s.State = checker.DiagnosisCountdown, checker.NotSafe
 		s.Headline, s.Detail = format.TextOf(reason), format.TextOf(remedy)
 	case !s.Headline.IsZero():
-	case s.Ground == checker.GroundTokenLoss: // Its reason is a title.
+	case s.Ground == checker.ReasonTokenLoss: // Its reason is a title.
 		fault, _, _ := strings.Cut(s.Reason.String(), separator)
 		s.Headline = format.TextOf(fault)
 	default:
@@ -39,19 +39,19 @@ func Standing(r *checker.Report) checker.Standing {
 }
 
 // diagnoses has the nearest diagnosis for each ground. Those that are missing are DiagnosisExposed.
-var diagnoses = map[checker.Ground]checker.Diagnosis{
-	checker.GroundReset:      checker.DiagnosisCountdown,
-	checker.GroundSplit:      checker.DiagnosisSplit,
-	checker.GroundNoQuorum:   checker.DiagnosisPeerNoQuorum,
-	checker.GroundForming:    checker.DiagnosisForming,
-	checker.GroundLost:       checker.DiagnosisLost,
-	checker.GroundTokenLoss:  checker.DiagnosisTokenAtRisk,
-	checker.GroundDevice:     checker.DiagnosisDevice,
-	checker.GroundHA:         checker.DiagnosisHAStuck,
-	checker.GroundCalm:       checker.DiagnosisEnded,
-	checker.GroundNoCorosync: checker.DiagnosisNoCorosync,
-	checker.GroundUnobserved: checker.DiagnosisUnobserved,
-	checker.GroundLimit:      checker.DiagnosisLimit,
+var diagnoses = map[checker.ReasonCode]checker.Diagnosis{
+	checker.ReasonReset:      checker.DiagnosisCountdown,
+	checker.ReasonSplit:      checker.DiagnosisSplit,
+	checker.ReasonNoQuorum:   checker.DiagnosisPeerNoQuorum,
+	checker.ReasonForming:    checker.DiagnosisForming,
+	checker.ReasonLost:       checker.DiagnosisLost,
+	checker.ReasonTokenLoss:  checker.DiagnosisTokenAtRisk,
+	checker.ReasonDevice:     checker.DiagnosisDevice,
+	checker.ReasonHA:         checker.DiagnosisHAStuck,
+	checker.ReasonCalm:       checker.DiagnosisEnded,
+	checker.ReasonNoCorosync: checker.DiagnosisNoCorosync,
+	checker.ReasonUnobserved: checker.DiagnosisUnobserved,
+	checker.ReasonLimit:      checker.DiagnosisLimit,
 }
 
 // diagnosis returns the diagnosis that is nearest to the state and the ground of a report.
@@ -61,7 +61,7 @@ func diagnosis(r *checker.Report) checker.Diagnosis {
 	switch d, known := diagnoses[s.Ground]; {
 	case s.State == checker.Safe:
 		return checker.DiagnosisSafe
-	case s.Ground == checker.GroundNoQuorum && r.Quorum.Known && !r.Quorum.Quorate:
+	case s.Ground == checker.ReasonNoQuorum && r.Quorum.Known && !r.Quorum.Quorate:
 		return checker.DiagnosisNoQuorum
 	case known:
 		return d

@@ -100,7 +100,7 @@ func fileRemedies() map[string][]remedy {
 		"probe-port":        {{words: "set probe.port", apply: func(x *example) { x.in.ProbePort = 7412 }}},
 
 		"fence-budget": {
-			{words: "writes 125", apply: setTotem("token_coefficient: 125"), promise: freezesAtMost(proxmox.MostFreeze)},
+			{words: "writes 125", apply: setTotem("token_coefficient: 125"), promise: freezesAtMost(proxmox.MaxFreeze)},
 			{words: "remove consensus", start: slowPair, apply: setTotem("token: 3000"), promise: freezesAtMost(10 * time.Second)},
 		},
 		"token-coefficient": {{words: "token_coefficient: 125", apply: setTotem("token_coefficient: 125"), promise: freezesAtMost(12 * time.Second)}},

@@ -20,7 +20,7 @@ var freezePerNode = totem.Params{Nodes: 4, HasLink0: true}.Timeouts().Membership
 var timerRules = []Rule{
 	{
 		Code:  CodeFenceBudget,
-		Finds: "token, consensus and synchronization take more than the recommended " + format.Round(proxmox.MostFreeze) + " (Proxmox VE's HA allows " + format.Round(proxmox.SafeFreeze) + "); without Proxmox VE, more than " + format.Round(proxmox.WatchdogTimeout),
+		Finds: "token, consensus and synchronization take more than the recommended " + format.Round(proxmox.MaxFreeze) + " (Proxmox VE's HA allows " + format.Round(proxmox.SafeFreeze) + "); without Proxmox VE, more than " + format.Round(proxmox.WatchdogTimeout),
 		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node fences itself about " + format.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy. That renewal may be " + format.Round(proxmox.LRMRound) + " old when the freeze begins.",
 		Fix:   fmt.Sprintf("lower token_coefficient (Proxmox VE writes %d into new clusters) or token, and remove consensus; disarm HA while you change it", proxmox.TokenCoefficient.Milliseconds()),
 		edits: true,
@@ -30,10 +30,10 @@ var timerRules = []Rule{
 
 		check: func(c *check) {
 			frozen, nodes := c.freeze(c.Config.Totem), len(c.Config.Nodes)
-			if nodes < 2 || frozen <= proxmox.MostFreeze || !c.Proxmox && frozen <= proxmox.WatchdogTimeout {
+			if nodes < 2 || frozen <= proxmox.MaxFreeze || !c.Proxmox && frozen <= proxmox.WatchdogTimeout {
 				return
 			}
-			limit := fmt.Sprintf("Proxmox VE's HA allows %s, and at most %s is recommended", format.Round(proxmox.SafeFreeze), format.Round(proxmox.MostFreeze))
+			limit := fmt.Sprintf("Proxmox VE's HA allows %s, and at most %s is recommended", format.Round(proxmox.SafeFreeze), format.Round(proxmox.MaxFreeze))
 			if !c.Proxmox {
 				limit = "everything that needs the cluster waits that long"
 			} else if frozen > proxmox.SafeFreeze {

@@ -62,7 +62,7 @@ func (c course) play() (changes []string) {
 			}
 		}
 
-		var v Verdict
+		var v Assessment
 		if record, v = record.Step(in); describe(v) != last {
 			last = describe(v)
 			changes = append(changes, fmt.Sprint(at, " ", last))
@@ -72,9 +72,9 @@ func (c course) play() (changes []string) {
 	return changes
 }
 
-func describe(v Verdict) string {
+func describe(v Assessment) string {
 	switch {
-	case v.Stands < v.Level:
+	case v.ActiveLevel < v.Level:
 		return v.Level.String() + ", calming"
 	case v.Due:
 		return v.Level.String() + ", due"

@@ -104,7 +104,7 @@ func (all episodes) add(e Episode) episodes {
 		oldest, alike = k, alike+1
 	}
 
-	if alike >= mostSpans {
+	if alike >= maxSpans {
 		all = slices.Delete(all, oldest, oldest+1)
 	}
 

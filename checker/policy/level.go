@@ -47,23 +47,23 @@ func (l Level) wait() time.Duration {
 	return 0
 }
 
-// Verdict is what the policy makes of a place.
-type Verdict struct {
+// Assessment is what the policy makes of a place.
+type Assessment struct {
 	// Level rises at once, and falls when its episodes have stayed away.
 	Level Level `json:"level"`
 
-	// Stands is the highest level whose reason holds now, or is expected back.
-	Stands Level `json:"stands"`
+	// ActiveLevel is the highest level whose reason holds now, or is expected back.
+	ActiveLevel Level `json:"stands"`
 
 	// Due says that the wait for a message is over.
 	Due bool `json:"due,omitempty"`
 
-	// Course is that of the episodes that have raised Level.
-	Course Course `json:"course,omitzero"`
+	// Recurrence is that of the episodes that have raised Level.
+	Recurrence Recurrence `json:"course,omitzero"`
 
 	// Kind is the main kind of trouble. Seen counts its episodes, whatever they cost, and Largest is their greatest size.
 	Kind    Kind           `json:"kind,omitempty"`
-	Seen    Course         `json:"seen,omitzero"`
+	Seen    Recurrence     `json:"seen,omitzero"`
 	Largest format.Seconds `json:"largest,omitempty"`
 
 	// Risk is zero if it is unknown.
@@ -82,15 +82,15 @@ type Verdict struct {
 
 // Expected reports whether the episodes that have raised the level are expected to come again. One long cut can
 // cause many alarms, so it has to recur itself.
-func (v *Verdict) Expected(now time.Time) bool {
-	return v.Course.Recurs(now) && (v.Kind != Cut || v.Bouts().Count >= Recurs)
+func (v *Assessment) Expected(now time.Time) bool {
+	return v.Recurrence.Recurs(now) && (v.Kind != Cut || v.Occurrences().Count >= Recurs)
 }
 
-// Bouts returns how often the fault has come. One bout may raise the level several times.
-func (v *Verdict) Bouts() Course {
-	if v.Seen.Count > 0 && v.Seen.Count < v.Course.Count {
+// Occurrences returns how often the fault has come. One occurrence may raise the level several times.
+func (v *Assessment) Occurrences() Recurrence {
+	if v.Seen.Count > 0 && v.Seen.Count < v.Recurrence.Count {
 		return v.Seen
 	}
 
-	return v.Course
+	return v.Recurrence
 }

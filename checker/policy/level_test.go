@@ -9,7 +9,7 @@ import (
 func TestAlarmsOfOneCut(t *testing.T) {
 	for _, lasting := range []bool{true, false} {
 		var record Record
-		var v Verdict
+		var v Assessment
 		var now time.Time
 
 		for second := range 41 {

@@ -21,7 +21,7 @@ type Alarms struct {
 
 // Step adds the newest alarm of all places, unless it is known already. Alarms that follow at once have one cause.
 func (a Alarms) Step(now, newest time.Time) Alarms {
-	if a.Count >= UnstableFrom && a.Times.Course().Ended(now) {
+	if a.Count >= UnstableFrom && a.Times.Recurrence().Ended(now) {
 		a = Alarms{}
 	}
 
@@ -45,8 +45,8 @@ func (a Alarms) Step(now, newest time.Time) Alarms {
 // Unstable reports whether the cluster is unstable.
 func (a Alarms) Unstable() bool { return a.Count >= UnstableFrom }
 
-// Vital names one thing that a message must tell in spite of all limits, such as the lost quorum of one node.
-type Vital string
+// BypassKey names one thing that a message must tell in spite of all limits, such as the lost quorum of one node.
+type BypassKey string
 
 // Budget limits the messages of one agent to one receiver. The zero value is full.
 type Budget struct {
@@ -54,16 +54,16 @@ type Budget struct {
 	Sent []time.Time `json:"sent,omitempty"`
 
 	// Told has when each vital thing was told in that time.
-	Told map[Vital]time.Time `json:"told,omitempty"`
+	Told map[BypassKey]time.Time `json:"told,omitempty"`
 }
 
 // Spent reports whether the agent must wait with any message that is not vital.
-func (b Budget) Spent(now time.Time) bool { return len(b.lately(now)) >= MostMessages }
+func (b Budget) Spent(now time.Time) bool { return len(b.lately(now)) >= MaxMessages }
 
 // Owes reports whether one of some vital things is yet to be told. A message from before since does not count: they
 // have come back since, or people were told that the danger is over.
-func (b Budget) Owes(now, since time.Time, vital []Vital) bool {
-	return slices.ContainsFunc(vital, func(v Vital) bool {
+func (b Budget) Owes(now, since time.Time, vital []BypassKey) bool {
+	return slices.ContainsFunc(vital, func(v BypassKey) bool {
 		told, known := b.Told[v]
 
 		return !known || now.Sub(told).Abs() >= Window || told.Before(since)
@@ -71,14 +71,14 @@ func (b Budget) Owes(now, since time.Time, vital []Vital) bool {
 }
 
 // After returns the budget after a message that has told some vital things. One that was owed costs nothing.
-func (b Budget) After(now, since time.Time, vital []Vital) Budget {
-	next := Budget{Sent: b.lately(now), Told: map[Vital]time.Time{}}
+func (b Budget) After(now, since time.Time, vital []BypassKey) Budget {
+	next := Budget{Sent: b.lately(now), Told: map[BypassKey]time.Time{}}
 	if !b.Owes(now, since, vital) {
 		next.Sent = append(next.Sent, now)
 	}
 
 	maps.Copy(next.Told, b.Told)
-	maps.DeleteFunc(next.Told, func(_ Vital, told time.Time) bool { return now.Sub(told).Abs() >= Window })
+	maps.DeleteFunc(next.Told, func(_ BypassKey, told time.Time) bool { return now.Sub(told).Abs() >= Window })
 	for _, v := range vital {
 		next.Told[v] = now
 	}

@@ -133,8 +133,8 @@ const (
 	// UnstableEvery is the least time between two messages about that. Chosen.
 	UnstableEvery = 5 * time.Minute
 
-	// MostMessages is how many an agent sends to a receiver within Window. Chosen: one cut has four.
-	MostMessages = 6
+	// MaxMessages is how many an agent sends to a receiver within Window. Chosen: one cut has four.
+	MaxMessages = 6
 
 	// Window is the time over which alarms and messages are counted. Chosen.
 	Window = 10 * time.Minute

@@ -51,13 +51,13 @@ type Input struct {
 }
 
 // Step adds the episodes of an instant, and returns the verdict.
-func (r Record) Step(in Input) (Record, Verdict) {
+func (r Record) Step(in Input) (Record, Assessment) {
 	r.Episodes = slices.DeleteFunc(slices.Clone(r.Episodes), func(e Episode) bool { return in.Now.Sub(e.To) > 2*LongestCalm })
 	for _, e := range in.Episodes {
 		r.Episodes = r.Episodes.add(e)
 	}
 
-	v := Verdict{Kind: in.Kind, Risk: r.risk(&in), Tuned: r.Tuned}
+	v := Assessment{Kind: in.Kind, Risk: r.risk(&in), Tuned: r.Tuned}
 	v.TooLossy = r.weighLoss(&in, v.Risk)
 	v.Foreseen = r.weighForecast(&in)
 	r.weighUrgency(&in, v.Risk)
@@ -139,17 +139,17 @@ func (r *Record) lasts(now time.Time, cost Cost) bool {
 }
 
 // judge is the only function that sets a level. It is the highest one whose episodes have not ended.
-func (r *Record) judge(now time.Time, v *Verdict) {
+func (r *Record) judge(now time.Time, v *Assessment) {
 	for level := NoSpare; level <= Urgent; level++ {
 		series, present := r.raising(now, level)
-		course := series.Course()
+		course := series.Recurrence()
 		if course.Ended(now) {
 			continue
 		}
 
-		v.Level, v.Course = level, course
+		v.Level, v.Recurrence = level, course
 		if present || course.Recurs(now) {
-			v.Stands = level
+			v.ActiveLevel = level
 			v.Due = v.Due || now.Sub(course.Returned) >= level.wait() || r.lacksLastSpare(now, v.Kind, course)
 		}
 	}
@@ -170,7 +170,7 @@ func (r *Record) judge(now time.Time, v *Verdict) {
 
 // lacksLastSpare reports whether the last spare link has been down or lossy for LastSpareAfter. One with a queue, or
 // with a bad member of a bond, still carries Corosync's packets.
-func (r *Record) lacksLastSpare(now time.Time, kind Kind, course Course) bool {
+func (r *Record) lacksLastSpare(now time.Time, kind Kind, course Recurrence) bool {
 	return (kind == Cut || kind == Loss) && !r.LastSpare.IsZero() && now.Sub(instants.Later(r.LastSpare, course.Returned)) >= LastSpareAfter
 }
 
@@ -224,7 +224,7 @@ func (r *Record) counts(now time.Time, e *Episode) (Span, Kind) {
 }
 
 // Seen returns the course of one kind of trouble, as the detectors have seen it.
-func (r Record) Seen(kind Kind) Course {
+func (r Record) Seen(kind Kind) Recurrence {
 	var series Series
 	for k := range r.Episodes {
 		if e := &r.Episodes[k]; e.Kind == kind && e.Cost == kind.leastCost() {
@@ -232,7 +232,7 @@ func (r Record) Seen(kind Kind) Course {
 		}
 	}
 
-	return series.Course()
+	return series.Recurrence()
 }
 
 // Retuned returns the record after Corosync has got other timers. The place must earn its level anew.

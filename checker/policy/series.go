@@ -24,18 +24,18 @@ func (s Span) union(o Span) Span {
 // Series is the times at which something has happened, in any order.
 type Series []Span
 
-// mostSpans limits a Series, and the episodes of one kind and cost.
-const mostSpans = 64
+// maxSpans limits a Series, and the episodes of one kind and cost.
+const maxSpans = 64
 
 // With returns the series with one more time, and without those that are forgotten by then.
 func (s Series) With(at time.Time) Series {
 	kept := slices.DeleteFunc(slices.Clone(s), func(o Span) bool { return at.Sub(o.To) > LongestCalm })
 
-	return append(kept[max(0, len(kept)+1-mostSpans):], Span{at, at})
+	return append(kept[max(0, len(kept)+1-maxSpans):], Span{at, at})
 }
 
-// Course says how often something has come, and when it has ended.
-type Course struct {
+// Recurrence says how often something has come, and when it has ended.
+type Recurrence struct {
 	// Count is the number of times that it has come.
 	Count int `json:"count"`
 
@@ -51,18 +51,18 @@ type Course struct {
 	LongestPause format.Seconds `json:"longest_pause,omitempty"`
 }
 
-// Course is the only rule for recurrence. A pause of more than LongestCalm begins a new course.
-func (s Series) Course() Course {
+// Recurrence is the only rule for recurrence. A pause of more than LongestCalm begins a new course.
+func (s Series) Recurrence() Recurrence {
 	byBeginning := func(a, b Span) int { return a.From.Compare(b.From) }
 	if !slices.IsSortedFunc(s, byBeginning) {
 		s = slices.SortedFunc(slices.Values(s), byBeginning)
 	}
 
-	var c Course
+	var c Recurrence
 	for _, span := range s {
 		switch pause := span.From.Sub(c.Last); {
 		case c.Count == 0, pause > LongestCalm:
-			c = Course{Count: 1, First: span.From, Began: span.From, Returned: span.From}
+			c = Recurrence{Count: 1, First: span.From, Began: span.From, Returned: span.From}
 		case pause >= Apart:
 			if pause >= c.Calm() {
 				c.Returned = span.From
@@ -83,10 +83,10 @@ func CalmAfter(longestPause time.Duration) time.Duration {
 }
 
 // Calm returns how long it must stay away until it has ended.
-func (c Course) Calm() time.Duration { return CalmAfter(c.LongestPause.Duration()) }
+func (c Recurrence) Calm() time.Duration { return CalmAfter(c.LongestPause.Duration()) }
 
 // Ended reports whether it has stayed away for that long, or has never come.
-func (c Course) Ended(now time.Time) bool { return c.Count == 0 || now.Sub(c.Last) >= c.Calm() }
+func (c Recurrence) Ended(now time.Time) bool { return c.Count == 0 || now.Sub(c.Last) >= c.Calm() }
 
 // Recurs reports whether it is expected to come again.
-func (c Course) Recurs(now time.Time) bool { return c.Count >= Recurs && !c.Ended(now) }
+func (c Recurrence) Recurs(now time.Time) bool { return c.Count >= Recurs && !c.Ended(now) }

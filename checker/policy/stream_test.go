@@ -36,13 +36,13 @@ func TestBudgetHolds(t *testing.T) {
 	for seed := range uint64(50) {
 		var budget Budget
 		var sent []time.Time
-		told := map[Vital]time.Time{}
+		told := map[BypassKey]time.Time{}
 
 		stream(seed, func(now time.Time, random *rand.Rand) {
-			var vital []Vital
+			var vital []BypassKey
 			untold := false
 			if random.IntN(5) == 0 {
-				vital = []Vital{Vital(fmt.Sprint("quorum of ", random.IntN(3)))}
+				vital = []BypassKey{BypassKey(fmt.Sprint("quorum of ", random.IntN(3)))}
 				untold = now.Sub(told[vital[0]]) >= Window
 			}
 
@@ -52,7 +52,7 @@ func TestBudgetHolds(t *testing.T) {
 			if owed != untold {
 				t.Fatalf("seed %d: %q is owed: %v, want %v", seed, vital, owed, untold)
 			}
-			if allowed != (before < MostMessages) {
+			if allowed != (before < MaxMessages) {
 				t.Fatalf("seed %d: after %d messages one more is allowed: %v", seed, before, allowed)
 			}
 			if !owed && !allowed {
@@ -71,7 +71,7 @@ func TestBudgetHolds(t *testing.T) {
 }
 
 func TestAllClearRenewsWhatIsVital(t *testing.T) {
-	vital := []Vital{"quorum of 1"}
+	vital := []BypassKey{"quorum of 1"}
 	budget := Budget{}.After(epoch, time.Time{}, vital)
 
 	if now := epoch.Add(time.Minute); budget.Owes(now, time.Time{}, vital) || !budget.Owes(now, epoch.Add(time.Second), vital) {
@@ -130,7 +130,7 @@ func TestLevelsOfRandomEpisodes(t *testing.T) {
 			e := At(now, kinds[random.IntN(len(kinds))], costs[random.IntN(len(costs))])
 			last[e.Cost.level()], end = now, now
 
-			var v Verdict
+			var v Assessment
 			record, v = record.Step(Input{Now: now, Kind: e.Kind, Episodes: []Episode{e}})
 
 			for level, at := range last {
@@ -138,7 +138,7 @@ func TestLevelsOfRandomEpisodes(t *testing.T) {
 					t.Fatalf("seed %d: %v, %v after an episode that was %v", seed, v.Level, now.Sub(at), Level(level))
 				}
 			}
-			if v.Stands > v.Level || v.Level == Urgent && !v.Due {
+			if v.ActiveLevel > v.Level || v.Level == Urgent && !v.Due {
 				t.Fatalf("seed %d: %+v", seed, v)
 			}
 		})

@@ -148,8 +148,8 @@ func sentence(clause string) string {
 // Dependence names what must not fail during the work. Semicolons divide the list, because a name may contain "and".
 func (a *Answer) Dependence() string {
 	named := a.MustHold
-	if len(named) > format.MostNames {
-		named = named[:format.MostNames-1]
+	if len(named) > format.MaxNames {
+		named = named[:format.MaxNames-1]
 	}
 
 	text := format.Element(strings.Join(named, "; "))

@@ -95,7 +95,7 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 	case s.Ceph != nil && s.Ceph.OK == checker.No:
 		a.Verdict = No
 		a.Reason = "Ceph does not allow it, whatever Corosync's quorum does."
-	case s.report != nil && s.report.Standing.Ground == checker.GroundTokenLoss:
+	case s.report != nil && s.report.Standing.Ground == checker.ReasonTokenLoss:
 		a.Verdict = No
 		a.Reason = "The margin is at risk, and a token loss is expected soon: " + s.report.Standing.Reason.String() + "."
 	case s.forbidden(action) != "":

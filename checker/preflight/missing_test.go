@@ -298,7 +298,7 @@ func troubled(seed uint64) *checker.Report {
 		r.Margin.TenMin = 0.2
 	}
 	if sometimes() {
-		s.State, s.Ground, r.HA.Placement.NoManager = checker.AtRisk, checker.GroundHA, true
+		s.State, s.Ground, r.HA.Placement.NoManager = checker.AtRisk, checker.ReasonHA, true
 	}
 
 	return r

@@ -123,9 +123,9 @@ func offerDevice(r *checker.Report) (offers []Offer, applies bool) {
 }
 
 func offerMigrations(r *checker.Report) (offers []Offer, applies bool) {
-	const mostSites = 4 // More have too many pairs for a list.
+	const maxSites = 4 // More have too many pairs for a list.
 
-	if sites := sitesOf(r); len(sites) <= mostSites {
+	if sites := sitesOf(r); len(sites) <= maxSites {
 		for _, from := range sites {
 			for _, to := range sites {
 				if from != to {

@@ -83,10 +83,10 @@ func (s *State) shutdownSteps(action whatif.Action) []Step {
 
 // stepLines returns the steps for people.
 func stepLines(steps []Step) []string {
-	const mostWithGap = 10
+	const maxWithGap = 10
 
 	var lines []string
-	if len(steps) <= mostWithGap {
+	if len(steps) <= maxWithGap {
 		lines = append(lines, "")
 	}
 

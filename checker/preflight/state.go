@@ -62,7 +62,7 @@ func FromReport(c whatif.Cluster, r *checker.Report, now time.Time) (*State, err
 		s.obstacle = &obstacle{Unknown, "The agent's report is dated " + format.Whole(-old.Duration()) + " ahead, so its age is unknown"}
 	case old.Outdated():
 		s.obstacle = &obstacle{Unknown, "The agent hangs: its report is " + format.Whole(old.Duration()) + " old"}
-	case standing.Ground == checker.GroundReset, blind && standing.State == checker.NotSafe:
+	case standing.Ground == checker.ReasonReset, blind && standing.State == checker.NotSafe:
 		s.obstacle = &obstacle{No, "The cluster is not safe: " + standing.Reason.String()}
 	case blind:
 		s.obstacle = &obstacle{Unknown, "The state of the cluster is unknown: " + standing.Reason.String()}

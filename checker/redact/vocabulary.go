@@ -76,7 +76,7 @@ func isPlain(word string) bool {
 // isKey reports whether a word consists of a few figures and at most one other word, such as "vm:100", "3@1" and
 // "path-gap/2/link0". More words could be a path or a user, and more figures a part of an address.
 func isKey(word string) bool {
-	const mostParts = 4
+	const maxParts = 4
 
 	if end := strings.LastIndexAny(word, "/:"); end > 0 && vocabulary()[word[:end]] && figure.MatchString(word[end+1:]) {
 		return true // such as "host/port/2"
@@ -92,7 +92,7 @@ func isKey(word string) bool {
 			others++
 		}
 	}
-	return len(parts) <= mostParts && others <= 1 && strings.Count(word, ":") <= 1
+	return len(parts) <= maxParts && others <= 1 && strings.Count(word, ":") <= 1
 }
 
 // isCounter reports whether a word is the name of a counter of a network card, such as "rx_missed_errors".

@@ -27,7 +27,7 @@ type Input struct {
 	Local     []netip.Addr      // addresses of this host's interfaces; nil: unknown
 	Sites     map[string]string // configured site by node name or nodeid
 	Found     []Site            // derived from round-trip times; used if no sites are configured
-	Views     []mesh.View       // newest bulletins of the peers
+	Views     []mesh.PeerStatus // newest bulletins of the peers
 	Proxmox   proxmox.Snapshot  // state of Proxmox VE; the zero value: unknown
 }
 

@@ -154,9 +154,9 @@ func TestDisagreements(t *testing.T) {
 			in.Status.Runtime.Drift = []corosync.Problem{{Key: "totem.interface.0.knet_ping_timeout", Reason: "runs with 5325, the file gives 1562"}}
 		}, topology.RuntimeDrift, "5325"},
 		{"a daemon's config_version", func(in *topology.Input) { in.Status.Members[1].ConfigVersion = 6 }, topology.ConfigVersion, "a2 has config_version 6, the file here 7"},
-		{"a peer's file", func(in *topology.Input) { in.Views = []mesh.View{{Node: 4, ConfigVersion: 8}} }, topology.ConfigVersion, "b1 has config_version 8"},
+		{"a peer's file", func(in *topology.Input) { in.Views = []mesh.PeerStatus{{Node: 4, ConfigVersion: 8}} }, topology.ConfigVersion, "b1 has config_version 8"},
 		{"a peer's token", func(in *topology.Input) {
-			in.Views = []mesh.View{{Node: 4, Corosync: true, Token: time.Second, ConfigVersion: 7}}
+			in.Views = []mesh.PeerStatus{{Node: 4, Corosync: true, Token: time.Second, ConfigVersion: 7}}
 		}, topology.TokenDiffers, "b1 runs with a token timeout of 1s"},
 		{"pvecm expected 1", func(in *topology.Input) { in.Status.Quorum.Expected = 1 }, topology.ExpectedVotes, "expected_votes 1, but the file implies 4"},
 		{"votes", func(in *topology.Input) { in.Status.Quorum.Votes[0].Votes = 1 }, topology.NodeVotes, "a1 has 1 vote"},

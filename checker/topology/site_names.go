@@ -22,12 +22,12 @@ func siteName(inside, outside []string) string {
 		}
 	}
 
-	const mostListed = 3
+	const maxListed = 3
 
 	if last, ok := lastOfSeries(inside); ok && len(inside) > 1 {
 		return inside[0] + "-" + last
 	}
-	if len(inside) <= mostListed {
+	if len(inside) <= maxListed {
 		return strings.Join(inside, "+")
 	}
 

@@ -98,7 +98,7 @@ func sentencesAbout(r *checker.Report, clauses ...string) string {
 }
 
 func headline(state checker.Safety, reason string, details ...string) Headline {
-	return Headline{State: state, Word: (&checker.Standing{State: state}).Word(), Reason: reason, Details: details}
+	return Headline{State: state, Word: (&checker.ClusterStatus{State: state}).Word(), Reason: reason, Details: details}
 }
 
 // NewHeadline returns the headline of a report, given its problems.
@@ -145,7 +145,7 @@ func stateHeadline(r *checker.Report, problems []Problem) Headline {
 }
 
 // details returns what a headline says after its instruction.
-func details(r *checker.Report, s *checker.Standing, problems []Problem) []string {
+func details(r *checker.Report, s *checker.ClusterStatus, problems []Problem) []string {
 	detail := s.Detail.String()
 	switch {
 	case len(s.Summary) == 0:

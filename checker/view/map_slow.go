@@ -48,12 +48,12 @@ func (s *linkStates) slowState(pairs []pair, l int) string {
 
 // Figure returns the figure of a slow fault as a predicate, or "".
 func Figure(i *checker.Incident) string {
-	var line incident.Line
+	var line incident.PersistentFault
 	if i.Line != nil {
 		line = *i.Line
 	}
 
-	switch spells := line.Spells; {
+	switch spells := line.Interruptions; {
 	case i.Queue.Full():
 		return format.Textf("delays by %s", format.RoundWait(i.Queue.Wait)).String()
 	case i.Probes.Lost > 0:

@@ -102,7 +102,7 @@ func alikeFailures(all []checker.NextFailure) (groups [][]*checker.NextFailure) 
 
 // groupName names some failures of one kind: "any one node", "node a1, a2 or b1".
 func groupName(group []*checker.NextFailure, all []checker.NextFailure) string {
-	const mostNames = 4
+	const maxNames = 4
 
 	kind := group[0].Kind
 	ofKind := 0
@@ -125,7 +125,7 @@ func groupName(group []*checker.NextFailure, all []checker.NextFailure) string {
 		return names[0]
 	case len(group) == ofKind:
 		return "any one " + string(kind)
-	case len(group) > mostNames:
+	case len(group) > maxNames:
 		names = append(names[:2], fmt.Sprintf("%d more", len(group)-2))
 	}
 

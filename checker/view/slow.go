@@ -25,7 +25,7 @@ func FaultTexts(incidents []*checker.Incident) (texts []string) {
 // SlowFaults returns the faults of paths that go on and still let packets pass: loss, waits and gaps. The most urgent is first.
 func SlowFaults(r *checker.Report) []*checker.Incident {
 	return slices.DeleteFunc(openAndNoted(r), func(i *checker.Incident) bool {
-		slow := i.Cause.Random() || i.Steady || i.Verdict.Kind == policy.Gap
+		slow := i.Cause.IsLossOrDelay() || i.Steady || i.Verdict.Kind == policy.Gap
 		goesOn := i.Severity >= checker.Warning && incident.AsksForWork(i.Instruction)
 		cut := i.Silent && i.Verdict.Kind != policy.Gap || len(i.Lost) > 0
 

@@ -40,7 +40,7 @@ type Measured struct {
 
 	// Fault, Cure and Tolerated are as in Input. The cure of Fault takes the place of a search.
 	Fault     *incident.Incident
-	Cure      func() *incident.Cure
+	Cure      func() *incident.Mitigation
 	Tolerated []string
 
 	// PeerFlags are the flags with which check has reached nodes that will join; "" if it has probed the cluster's own.
@@ -138,7 +138,7 @@ func Check(in Measured) (*Report, error) {
 	question.Observer, question.Armed = in.Observer, in.Armed
 	question.Cure, question.Tolerated = in.Cure, in.Tolerated
 	if c.hasCure() {
-		question.Cure = func() *incident.Cure { return in.Fault.Instruction.Cure }
+		question.Cure = func() *incident.Mitigation { return in.Fault.Instruction.Cure }
 	}
 	if !c.resets() {
 		question.Armed = []string{}

@@ -100,7 +100,7 @@ func faultWithOutlook(i *incident.Incident) string {
 }
 
 // cureText words a cure as the agents do.
-func cureText(cure *incident.Cure) string {
+func cureText(cure *incident.Mitigation) string {
 	return strings.ReplaceAll(format.Setting(cure.Set, cure.Failover, cure.FailoverBefore), "`", "")
 }
 
@@ -108,7 +108,7 @@ func cureText(cure *incident.Cure) string {
 const repairOrCure = "'quorumwatch status' says where to repair, and 'quorumwatch advise' how to apply the setting"
 
 // proposeWithFigures shows what a cure of the agents does on the record, and proposes it if it helps there.
-func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Cure) (proposed bool, err error) {
+func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Mitigation) (proposed bool, err error) {
 	p, changed, err := j.proposalOf(cure)
 	if err != nil {
 		return false, err
@@ -137,7 +137,7 @@ func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Cure)
 }
 
 // proposalOf returns a cure in the words of the agents, with its steps, and the cluster that has it.
-func (j *judge) proposalOf(cure *incident.Cure) (Proposal, Cluster, error) {
+func (j *judge) proposalOf(cure *incident.Mitigation) (Proposal, Cluster, error) {
 	changes := Changes{Set: cure.Set}
 
 	changed, err := j.Cluster.With(changes)

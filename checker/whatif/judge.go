@@ -36,7 +36,7 @@ type Input struct {
 
 	// Cure returns the setting that the agents' search finds for Trace and Cluster, or nil. Propose calls it if the record
 	// costs the token, and tries other timers only if there is none. It may be nil.
-	Cure func() *incident.Cure
+	Cure func() *incident.Mitigation
 
 	// Tolerated has a clause for each fault of an agent's Report, if Corosync tolerates all of them with the timers of Cluster.
 	// Propose then asks for other timers only if the record costs the token.

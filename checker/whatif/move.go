@@ -149,7 +149,7 @@ func (j *judge) findWay(change Changes) (*Way, error) {
 		way.OnlyCeph = err == nil && other.way().Safe
 	}
 
-	const mostRemedies = 3
+	const maxRemedies = 3
 	for _, x := range r.remedies() {
 		// A remedy that makes the first or the last layout worse would only lower the bar.
 		other, err := j.routeOf(change.and(x.Changes))
@@ -162,7 +162,7 @@ func (j *judge) findWay(change Changes) (*Way, error) {
 		if !slices.ContainsFunc(way.Remedies, enough) {
 			way.Remedies = append(way.Remedies, Remedy{flags, x.String()})
 		}
-		if len(way.Remedies) == mostRemedies {
+		if len(way.Remedies) == maxRemedies {
 			break
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// mostLayouts limits the search for an order. Any 12 nodes are within it, and far more if they are alike.
-const mostLayouts = 1 << 12
+// maxLayouts limits the search for an order. Any 12 nodes are within it, and far more if they are alike.
+const maxLayouts = 1 << 12
 
 // route finds the best order for some moves.
 //
@@ -69,7 +69,7 @@ func newRoute(c Cluster, moves []move) (*route, error) {
 	}
 
 	r := &route{layout: l, moves: moves, homes: slices.Clone(l.site), all: l.failures(), best: map[uint64]choice{}}
-	if r.groupMoves() > mostLayouts {
+	if r.groupMoves() > maxLayouts {
 		return nil, refuse("plan the move in parts of at most 12 nodes", "--move: these %d nodes have too many orders", len(moves))
 	}
 

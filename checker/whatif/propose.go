@@ -204,8 +204,8 @@ func corrections(c *corosync.Config, problems []corosync.Problem, keep ...string
 	}
 
 	// Each candidate is tried by itself, so many become one.
-	const mostAlone = 12
-	if len(out) > mostAlone {
+	const maxAlone = 12
+	if len(out) > maxAlone {
 		all := candidate{whole: true}
 		for _, x := range out {
 			all.Set = append(all.Set, x.Set...)

@@ -20,7 +20,7 @@ func proposalFor(t *testing.T, haVersion string) Proposal {
 	}
 
 	j := &judge{Input: Input{Cluster: c, HAVersion: haVersion}}
-	p, _, err := j.proposalOf(&incident.Cure{Set: []string{"totem.token=5000"}})
+	p, _, err := j.proposalOf(&incident.Mitigation{Set: []string{"totem.token=5000"}})
 	if err != nil {
 		t.Fatal(err)
 	}

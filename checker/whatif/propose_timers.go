@@ -156,7 +156,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 	fast := set("knet pings every "+ms(totem.HeartbeatTick)+" ms", "totem.interface.*.knet_ping_interval="+ms(totem.HeartbeatTick))
 	retransmits := set("10 token retransmits", "totem.token_retransmits_before_loss_const=10")
 	base := cmp.Or(written.Token, defaultToken)
-	if c.Freeze() > proxmox.MostFreeze {
+	if c.Freeze() > proxmox.MaxFreeze {
 		if written.Consensus > 0 {
 			out = append(out, set("", "totem.consensus="))
 		}

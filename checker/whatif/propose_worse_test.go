@@ -32,8 +32,8 @@ func TestProposalIsNotWorse(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		cure := &incident.Cure{Set: []string{cures[int(seed)%len(cures)]}}
-		report, err := Judge(Input{Cluster: c, Trace: w.record(), Propose: true, Cure: func() *incident.Cure { return cure }})
+		cure := &incident.Mitigation{Set: []string{cures[int(seed)%len(cures)]}}
+		report, err := Judge(Input{Cluster: c, Trace: w.record(), Propose: true, Cure: func() *incident.Mitigation { return cure }})
 		if err != nil {
 			t.Fatal(err)
 		}

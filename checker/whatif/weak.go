@@ -102,8 +102,8 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 	}
 	out = append(out, cephWeakPoints(failures)...)
 	token, freeze := s.Timers.Token.Duration(), s.Timers.Freeze.Duration()
-	if freeze > proxmox.MostFreeze && j.fenced() {
-		why := fmt.Sprintf("more than the recommended %s; above %s healthy nodes may be fenced", format.Round(proxmox.MostFreeze), format.Round(proxmox.SafeFreeze))
+	if freeze > proxmox.MaxFreeze && j.fenced() {
+		why := fmt.Sprintf("more than the recommended %s; above %s healthy nodes may be fenced", format.Round(proxmox.MaxFreeze), format.Round(proxmox.SafeFreeze))
 		if freeze > proxmox.SafeFreeze {
 			why = "nodes that keep quorum may be fenced, too"
 		}

@@ -214,7 +214,7 @@ func testAlerts(ctx context.Context, p *process, all []alerts.Notifier, note ale
 		}
 		rows = append(rows, []string{all[i].String(), r.String()})
 	}
-	out := text.Sheet{Columns: text.Width}
+	out := text.Writer{Columns: text.Width}
 	out.Table(rows)
 	_, writeErr := out.WriteTo(p.out)
 

@@ -21,7 +21,7 @@ func linkDown(r *checker.Report) {
 	}
 
 	down := []whatif.Pairs{{Link: 0, Node: 3, Peers: []uint32{1, 2}}}
-	r.Standing = &checker.Standing{State: checker.AtRisk, Present: &whatif.Present{Down: down}}
+	r.Standing = &checker.ClusterStatus{State: checker.AtRisk, Present: &whatif.Present{Down: down}}
 }
 
 // cutLink0 ends the record of anAgent with half a minute in which link 0 to node c loses everything.

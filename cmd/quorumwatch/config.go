@@ -120,7 +120,7 @@ func newConfigShowCommand(p *process) *cobra.Command {
 			if asJSON {
 				return text.JSON(p.out, rows)
 			}
-			out := text.Sheet{Columns: math.MaxInt32} // one line for each setting, however long, so that grep finds it
+			out := text.Writer{Columns: math.MaxInt32} // one line for each setting, however long, so that grep finds it
 			if len(table) > 0 {
 				out.Table(table)
 			}

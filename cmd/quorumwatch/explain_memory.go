@@ -33,11 +33,11 @@ func paceCollector() (stop func()) {
 }
 
 // The heap may grow by these percentages between two collections.
-const leastGrowth, mostGrowth = 50, 300
+const leastGrowth, maxGrowth = 50, 300
 
 // growthOf returns by how many percent a heap may grow. A small one may grow to a fixed size, or a third of the time
 // would go into collecting it. A large one may grow only a little, to save memory.
 func growthOf(live uint64) int {
 	const enough = 36 << 20
-	return min(max(int(100*enough/max(live, 1<<20))-100, leastGrowth), mostGrowth)
+	return min(max(int(100*enough/max(live, 1<<20))-100, leastGrowth), maxGrowth)
 }

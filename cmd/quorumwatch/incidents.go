@@ -196,12 +196,12 @@ func writeIncident(w io.Writer, i checker.Incident, state, front string) {
 func (r *incidentsRun) writeEvidence(ctx context.Context, source *agentapi.Agent, key string) error {
 	var s archive.SheetAnswer
 	err := source.GetJSON(ctx, "/api/v1/sheet?"+url.Values{"incident": {key}}.Encode(), agentapi.Slow, &s)
-	if err != nil || s.Sheet == nil || s.Incident == nil || s.Figures == nil || len(s.Pairs) == 0 {
+	if err != nil || s.Report == nil || s.Incident == nil || s.Figures == nil || len(s.Pairs) == 0 {
 		return err
 	}
 
 	pair, f := &s.Pairs[0], s.Figures
-	out := &text.Sheet{Columns: math.MaxInt32} // The rows are for a ticket, so they are not wrapped.
+	out := &text.Writer{Columns: math.MaxInt32} // The rows are for a ticket, so they are not wrapped.
 
 	out.Line("The incident of %s UTC:", s.Incident.Since.UTC().Format(time.DateTime))
 	out.Line("%s", s.Headline)

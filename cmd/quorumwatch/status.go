@@ -163,7 +163,7 @@ func (s *statusRun) writeReport(w io.Writer, reply text.Reply) (whatif.Answer, e
 		return status, text.JSON(w, reply.Report)
 	}
 
-	out := text.Sheet{Columns: textWidth(s.out, s.columns)}
+	out := text.Writer{Columns: textWidth(s.out, s.columns)}
 	var page strings.Builder
 	_ = top.Print(&page, reply.Report, out.Columns) // A Builder does not fail.
 	if _, err := io.WriteString(w, page.String()); err != nil {

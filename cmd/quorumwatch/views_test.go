@@ -157,7 +157,7 @@ type cureWatch struct {
 	tolerating *frozenAgent // the same, once it calls the fault tolerated
 }
 
-func settingOf(cure *incident.Cure) string {
+func settingOf(cure *incident.Mitigation) string {
 	return format.Setting(cure.Set, cure.Failover, cure.FailoverBefore)
 }
 

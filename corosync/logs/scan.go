@@ -376,8 +376,8 @@ func obstacleOf(text string) (Obstacle, bool) {
 	}
 
 	// The message may begin after any of the first few words.
-	const mostWords = 6
-	for range mostWords {
+	const maxWords = 6
+	for range maxWords {
 		var e Event
 		if e.programHeader(text) || e.bareMessage(text) {
 			e.body()

@@ -9,12 +9,12 @@ import (
 
 // This file words what many texts have in common: lists of names, margins, and the beginning of a sentence.
 
-// MostNames is the greatest number of names in a list.
-const MostNames = 4
+// MaxNames is the greatest number of names in a list.
+const MaxNames = 4
 
 // Nodes returns the names of a few nodes, or the number of many: "a1, a2 and b1", "7 nodes".
 func Nodes(names []string) string {
-	if len(names) > MostNames {
+	if len(names) > MaxNames {
 		return Count(len(names), "node")
 	}
 
@@ -23,11 +23,11 @@ func Nodes(names []string) string {
 
 // Few lists the first few names, and counts the others: "a1, a2 and b1", "a1, a2, a3 and 4 more".
 func Few(names []string) string {
-	if len(names) <= MostNames {
+	if len(names) <= MaxNames {
 		return List(names)
 	}
 
-	named := names[:MostNames-1]
+	named := names[:MaxNames-1]
 
 	return AndMore(named, len(names)-len(named))
 }

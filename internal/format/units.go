@@ -78,7 +78,7 @@ func Percent(ratio float64) string {
 	case p == 0:
 		return "0 %"
 	case p > 0 && p < 0.01:
-		return decimals(p, min(1-int(math.Floor(math.Log10(p))), mostDigits), "%")
+		return decimals(p, min(1-int(math.Floor(math.Log10(p))), maxDigits), "%")
 	case p > 0 && p < 0.1:
 		return decimals(p, 2, "%")
 	case p < 10:
@@ -99,8 +99,8 @@ func Number(x float64) string {
 	return strconv.FormatFloat(x, 'f', 0, 64)
 }
 
-// mostDigits is the greatest number of decimals of a share.
-const mostDigits = 8
+// maxDigits is the greatest number of decimals of a share.
+const maxDigits = 8
 
 func decimals(x float64, digits int, unit string) string {
 	return strconv.FormatFloat(x, 'f', digits, 64) + " " + unit

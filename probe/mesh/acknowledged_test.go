@@ -12,7 +12,7 @@ func TestAcknowledgedTravel(t *testing.T) {
 		{Key: "3@1", Stamp: 6, Off: true},
 	}
 
-	got, err := Decode(Encode(nil, View{Node: 1, Acknowledged: sent}))
+	got, err := Decode(Encode(nil, PeerStatus{Node: 1, Acknowledged: sent}))
 	if err != nil || !reflect.DeepEqual(got.Acknowledged, sent) {
 		t.Errorf("%+v, %v", got.Acknowledged, err)
 	}

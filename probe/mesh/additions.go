@@ -94,7 +94,7 @@ const (
 
 // appendAdditions appends the fields added after version 4, the most important first, as far as they fit into room
 // bytes.
-func appendAdditions(buf []byte, v View, room int) []byte {
+func appendAdditions(buf []byte, v PeerStatus, room int) []byte {
 	var all []byte
 	add := func(tag byte, content []byte) {
 		if n := len(content); n > 0 && n <= math.MaxUint8 && unitsSize(len(all)+2+n) <= room {
@@ -254,7 +254,7 @@ func printable(text string, most int) string {
 }
 
 // readAdditions decodes the output of appendAdditions.
-func (v *View) readAdditions(all []byte) error {
+func (v *PeerStatus) readAdditions(all []byte) error {
 	for len(all) > 0 {
 		tag := all[0]
 		if tag == tagPadding {

@@ -36,7 +36,7 @@ func TestCablingAndDisk(t *testing.T) {
 
 // TestCablingInFullView: notices cannot keep the cabling out for ever, nor a fault for a moment.
 func TestCablingInFullView(t *testing.T) {
-	v := View{Node: 1, Cabling: cabled()}
+	v := PeerStatus{Node: 1, Cabling: cabled()}
 	for range maxNotices {
 		v.Notices = append(v.Notices, Notice{Incident: strings.Repeat("k", 30)})
 	}

@@ -38,11 +38,11 @@ const (
 )
 
 // Encode appends v to buf, in at most MaxSize bytes.
-func Encode(buf []byte, v View) []byte { return EncodeMax(buf, v, MaxSize) }
+func Encode(buf []byte, v PeerStatus) []byte { return EncodeMax(buf, v, MaxSize) }
 
 // EncodeMax appends v to buf, in at most size bytes. It appends nothing if size is too small for a View without paths.
 // Paths with a link above 7 cannot be encoded and are left out.
-func EncodeMax(buf []byte, v View, size int) []byte {
+func EncodeMax(buf []byte, v PeerStatus, size int) []byte {
 	start := len(buf)
 	paths := slices.DeleteFunc(slices.Clone(v.Paths), func(p Path) bool { return p.Link < 0 || p.Link >= maxLinks })
 	head := appendHeader(buf, v)
@@ -146,7 +146,7 @@ func (c *chooser) turn(paths []Path, sequence uint32) {
 	}
 }
 
-func appendHeader(buf []byte, v View) []byte {
+func appendHeader(buf []byte, v PeerStatus) []byte {
 	buf = append(buf, version, flags(v.Leaving, v.Corosync, v.Quorate, false, v.Hangs)) // EncodeMax sets flagPartial.
 	for _, x := range [...]uint64{
 		uint64(v.Node), uint64(v.Sequence), count(v.Interval, time.Microsecond), uint64(v.RingRep), v.RingSeq,

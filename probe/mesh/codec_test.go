@@ -12,9 +12,9 @@ import (
 )
 
 // sample returns a view of a cluster with the given size.
-func sample(peers, links int, firstNode uint32) View {
+func sample(peers, links int, firstNode uint32) PeerStatus {
 	r := rand.New(rand.NewPCG(1, 2))
-	v := View{
+	v := PeerStatus{
 		Node: firstNode, Sequence: 4_000_000_000, Interval: 50 * time.Millisecond, Corosync: true, Quorate: true,
 		RingRep: 1, RingSeq: 1 << 40, Members: peers + 1, Token: 3650 * time.Millisecond, ConfigVersion: 77,
 		Pause: 12 * time.Millisecond, PauseAgo: 9800 * time.Millisecond,
@@ -225,7 +225,7 @@ func BenchmarkEncode(b *testing.B) {
 
 // TestFlips checks that a view contains the time of the last change of knet's state, for a limited number of links.
 func TestFlips(t *testing.T) {
-	var v View
+	var v PeerStatus
 	for n := range 60 {
 		p := Path{Node: uint32(n + 1)}
 		if n%3 > 0 {

@@ -15,7 +15,7 @@ var (
 )
 
 // Decode decodes a View. Any input is safe. The errors are ErrVersion, ErrTruncated and ErrInvalid.
-func Decode(data []byte) (View, error) {
+func Decode(data []byte) (PeerStatus, error) {
 	v, err := decode(data)
 	if err != nil && len(data) > 0 && data[0] > version {
 		err = ErrVersion
@@ -23,13 +23,13 @@ func Decode(data []byte) (View, error) {
 	return v, err
 }
 
-func decode(data []byte) (View, error) {
+func decode(data []byte) (PeerStatus, error) {
 	d := decoder{data: data}
 	ver, flags := d.byte(), d.byte()
 	if !d.short && ver < oldest {
-		return View{}, ErrVersion
+		return PeerStatus{}, ErrVersion
 	}
-	v := View{
+	v := PeerStatus{
 		Leaving: flags&flagLeaving != 0, Corosync: flags&flagCorosync != 0,
 		Quorate: flags&flagQuorate != 0, Partial: flags&flagPartial != 0, Hangs: flags&flagHangs != 0,
 	}
@@ -58,12 +58,12 @@ func decode(data []byte) (View, error) {
 	}
 	switch {
 	case d.invalid:
-		return View{}, ErrInvalid
+		return PeerStatus{}, ErrInvalid
 	case d.short:
-		return View{}, ErrTruncated
+		return PeerStatus{}, ErrTruncated
 	}
 	if err := v.readAdditions(d.additions); err != nil {
-		return View{}, err
+		return PeerStatus{}, err
 	}
 	for _, f := range flips {
 		for i := range v.Paths {

@@ -64,7 +64,7 @@ func (d *decoder) fates() Fates {
 func (p *Path) calm() bool { return p.In.all(Usual) && (p.Out == nil || p.Out.all(Usual)) }
 
 // all reports whether all slots have the fate f.
-func (t Record) all(f Fate) bool { return len(t.Runs) == 1 && t.Runs[0].Fate == f }
+func (t Record) all(f Delivery) bool { return len(t.Runs) == 1 && t.Runs[0].Fate == f }
 
 // codeOf returns the code of a path's fates. Incomplete windows are encoded as unknown.
 func codeOf(p Path, f Fates) byte {
@@ -161,7 +161,7 @@ func (d *decoder) readFates(p *Path, f Fates, code byte) {
 }
 
 // one returns a window with a single fate. It is shared by all paths, because most need it.
-func (d *decoder) one(window int, fate Fate) []Run {
+func (d *decoder) one(window int, fate Delivery) []Run {
 	if d.whole[fate] == nil {
 		d.whole[fate] = []Run{{Slots: window, Fate: fate}}
 	}
@@ -178,7 +178,7 @@ func (d *decoder) detail(window int) (t Record, another bool) {
 	}
 	for n := 0; n < window && !d.short; {
 		b := d.byte()
-		r := Run{Slots: int(b&(longest-1)) + 1, Fate: Fate(b >> runShift)}
+		r := Run{Slots: int(b&(longest-1)) + 1, Fate: Delivery(b >> runShift)}
 		if r.Fate == Late {
 			r.Delay = unpackLate(d.byte())
 		}

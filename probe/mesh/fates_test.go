@@ -7,7 +7,7 @@ import (
 )
 
 // troubled returns a view with random fates of packets.
-func troubled(seed uint64, peers int) View {
+func troubled(seed uint64, peers int) PeerStatus {
 	r := rand.New(rand.NewPCG(seed, 9))
 	v := sample(peers, 2, 1)
 	v.Fates.Window = 1 + r.IntN(maxWindow)
@@ -26,7 +26,7 @@ func randomRecord(r *rand.Rand, window int) Record {
 	t := Record{Lag: r.IntN(maxLag + 1)}
 	kinds, most := 1+r.IntN(4), 1+r.IntN(window)
 	for left := window; left > 0; {
-		x := Run{Slots: 1 + r.IntN(min(left, most)), Fate: []Fate{Usual, Lost, Late, UnknownFate}[r.IntN(kinds)]}
+		x := Run{Slots: 1 + r.IntN(min(left, most)), Fate: []Delivery{Usual, Lost, Late, UnknownFate}[r.IntN(kinds)]}
 		if x.Fate == Late {
 			x.Delay = time.Duration(1+r.IntN(10_000)) * time.Millisecond
 		}

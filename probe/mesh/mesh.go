@@ -43,8 +43,8 @@ const (
 	UsableFor = CurrentFor + 2*time.Second
 )
 
-// View is the state of one node and of its own paths.
-type View struct {
+// PeerStatus is the state of one node and of its own paths.
+type PeerStatus struct {
 	Node          uint32        // nodeid of the author
 	Sequence      uint32        // increases with each new View of one run of the agent
 	Interval      time.Duration // of its token-sized probes
@@ -117,17 +117,17 @@ type Record struct {
 // Run is a number of consecutive slots with the same fate.
 type Run struct {
 	Slots int
-	Fate  Fate
+	Fate  Delivery
 	Delay time.Duration // one-way delay; valid if Fate is Late
 }
 
-// Fate is what happened to a packet.
-type Fate uint8
+// Delivery is what happened to a packet.
+type Delivery uint8
 
 // Fates of packets.
 const (
-	Usual Fate = iota // arrived, after about half of the path's RTT
-	Late              // arrived, after Delay
+	Usual Delivery = iota // arrived, after about half of the path's RTT
+	Late                  // arrived, after Delay
 	Lost
 	UnknownFate
 )

@@ -15,7 +15,7 @@ import (
 )
 
 // newer returns a view with all fields added after version 4.
-func newer() View {
+func newer() PeerStatus {
 	v := sample(4, 2, 1)
 	v.Incidents = []Incident{{Side: []uint32{3, 4}, Link: -1, Cause: 2, Age: 1024 * time.Millisecond, Critical: true, Hurts: true}}
 	v.Troubles = []Trouble{{Node: 3, Link: 1, Cause: 4}}
@@ -89,7 +89,7 @@ func TestReadsVersion4(t *testing.T) {
 
 // TestVersion4ReadsThis checks that the decoder of the first release accepts a view with additions, and finds all paths.
 func TestVersion4ReadsThis(t *testing.T) {
-	for _, v := range []View{newer(), troubled(1, 3), troubled(2, 3), sample(31, 3, 1)} {
+	for _, v := range []PeerStatus{newer(), troubled(1, 3), troubled(2, 3), sample(31, 3, 1)} {
 		got, err := version4{Encode(nil, v)}.paths()
 		if err != nil || len(got) != len(v.Paths) {
 			t.Errorf("%v: paths %v, want %d", err, got, len(v.Paths))
@@ -157,7 +157,7 @@ func (d version4) paths() (out []string, err error) {
 				for n := 0; n < window; {
 					run := take(1)[0]
 					n += int(run&(longest-1)) + 1
-					if Fate(run>>runShift) == Late {
+					if Delivery(run>>runShift) == Late {
 						take(1)
 					}
 				}

@@ -17,7 +17,7 @@ func TestWatchdog(t *testing.T) {
 			Deadline: -14 * s, NoReturn: [3]time.Duration{-2 * s, -s, 0}, Reset: [3]time.Duration{7 * s, 8 * s, 9 * s},
 		},
 	} {
-		got, err := Decode(Encode(nil, View{Node: 2, Watchdog: w}))
+		got, err := Decode(Encode(nil, PeerStatus{Node: 2, Watchdog: w}))
 		if err != nil || got.Watchdog != w {
 			t.Errorf("%+v became %+v (%v)", w, got.Watchdog, err)
 		}
@@ -28,7 +28,7 @@ func TestWatchdog(t *testing.T) {
 func TestDurationsAreBounded(t *testing.T) {
 	const century = 100 * 365 * 24 * time.Hour
 
-	got, err := Decode(Encode(nil, View{Pause: century, Watchdog: Watchdog{Known: true, Up: century, ResetAgo: -century}}))
+	got, err := Decode(Encode(nil, PeerStatus{Pause: century, Watchdog: Watchdog{Known: true, Up: century, ResetAgo: -century}}))
 	if w := got.Watchdog; err != nil || got.Pause != maxDuration || w.Up != maxDuration || w.ResetAgo != -maxDuration {
 		t.Errorf("got %+v, %v", got, err)
 	}

@@ -130,7 +130,7 @@ func (p *pass) readPlacement(s *proxmox.Snapshot, known map[int]guest, settings 
 
 // groupGuests returns the guests that may run, by where they could start.
 func (p *pass) groupGuests(s *proxmox.Snapshot, offered *offers, known map[int]guest) []proxmox.GuestGroup {
-	const mostNamed = 4
+	const maxNamed = 4
 
 	forbidden := s.ForbiddenNodes()
 	managed := map[string]bool{}
@@ -163,7 +163,7 @@ func (p *pass) groupGuests(s *proxmox.Snapshot, offered *offers, known map[int]g
 			groups = append(groups, group)
 		}
 
-		if groups[i].Count++; groups[i].Count <= mostNamed {
+		if groups[i].Count++; groups[i].Count <= maxNamed {
 			groups[i].First = append(groups[i].First, sid)
 		}
 	}

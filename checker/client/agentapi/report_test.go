@@ -78,7 +78,7 @@ func listOf(count int, entry string) string {
 }
 
 func TestDecodingIsBounded(t *testing.T) {
-	const mostAllocated = 160 << 20 // This counts the garbage, too.
+	const maxAllocated = 160 << 20 // This counts the garbage, too.
 
 	windows := func(count int) string { return `{"windows":` + listOf(count, "{}") + "}" }
 
@@ -108,7 +108,7 @@ func TestDecodingIsBounded(t *testing.T) {
 
 		allocated := after.TotalAlloc - before.TotalAlloc
 		t.Logf("%s: %d MiB", name, allocated>>20)
-		if errors.Is(err, errTooLarge) != c.refused || !c.refused && err != nil || allocated > mostAllocated {
+		if errors.Is(err, errTooLarge) != c.refused || !c.refused && err != nil || allocated > maxAllocated {
 			t.Errorf("%s: %d MiB: %v", name, allocated>>20, err)
 		}
 	}

@@ -112,7 +112,7 @@ func (p *Pair) Lossy() (first, end int) {
 
 // span returns the smallest range of bins that has all outages, and all bins that match.
 func (p *Pair) span(matches func(b Bin, i int) bool) (first, end int) {
-	first = mostBins + 1
+	first = maxBins + 1
 	for _, w := range p.ways() {
 		for i, b := range w.Bins {
 			if matches(b, i) {

@@ -38,7 +38,7 @@ func (s Source) Follow(i *checker.Incident, old []Pair) []Pair {
 
 // suspects returns the empty pairs that cross the place of an incident and lost most before an instant.
 func (s Source) suspects(i *checker.Incident, until time.Time) []Pair {
-	if i.Traits().Condition || i.Cause.Own() || i.Place.Host {
+	if i.Traits().Condition || i.Cause.IsLocal() || i.Place.Host {
 		return nil
 	}
 
@@ -97,7 +97,7 @@ func (s Source) LongPeriod(c Choice, since time.Time, points Points, others []Pa
 	now := s.Report.At
 	step := history.Step
 	for _, longer := range []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, time.Hour, 4 * time.Hour} {
-		if now.Sub(since)/step >= mostBins-1 {
+		if now.Sub(since)/step >= maxBins-1 {
 			step = longer
 		}
 	}

@@ -218,7 +218,7 @@ func (p *Pair) endRun(w *Way) {
 
 	if run.long() {
 		w.Outages = append(w.Outages, run)
-		if len(w.Outages) <= mostOutages {
+		if len(w.Outages) <= maxOutages {
 			return
 		}
 

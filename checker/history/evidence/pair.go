@@ -130,14 +130,14 @@ func (w *Way) Sum(first, end int) (sum Bin) {
 
 // Limits of a Pair, which keep it below 40 KB as JSON.
 const (
-	mostBins    = 240
-	mostOutages = 100
+	maxBins    = 240
+	maxOutages = 100
 )
 
 // Check returns an error if no agent can have made the pair. Other methods require a pair that passes.
 func (p *Pair) Check() error {
 	timed := p.Slot > 0 && p.Step >= checker.Seconds(time.Second)
-	if !timed || p.Until.Before(p.Begin) || p.Until.Sub(p.Begin)/p.Step.Duration() > mostBins {
+	if !timed || p.Until.Before(p.Begin) || p.Until.Sub(p.Begin)/p.Step.Duration() > maxBins {
 		return errors.New("a pair has impossible times")
 	}
 	return nil
@@ -173,7 +173,7 @@ func (p *Pair) lost() (n int) {
 
 // BinOf returns the number of the bin that contains an instant.
 func (p *Pair) BinOf(at time.Time) int {
-	return min(max(int(at.Sub(p.Begin)/p.Step.Duration()), 0), mostBins)
+	return min(max(int(at.Sub(p.Begin)/p.Step.Duration()), 0), maxBins)
 }
 
 // At returns when a bin begins.
@@ -184,7 +184,7 @@ func (p *Pair) own(at time.Time) time.Time { return p.Begin.Add(at.Sub(p.Begin))
 
 // reach widens the bins until they cover an instant.
 func (p *Pair) reach(until time.Time) {
-	for until.Sub(p.Begin)/p.Step.Duration() >= mostBins {
+	for until.Sub(p.Begin)/p.Step.Duration() >= maxBins {
 		for _, w := range p.ways() {
 			var wider []Bin
 			for i := 0; i < len(w.Bins); i += 2 {
@@ -202,7 +202,7 @@ func (p *Pair) count(w *Way, from, to time.Time, packets Bin) {
 	for i := p.BinOf(from); counted.Sent < packets.Sent; i++ {
 		// A packet belongs to the bin that has the middle of its slot.
 		part := 1.0
-		if end := p.At(i + 1); end.Before(to) && i < mostBins {
+		if end := p.At(i + 1); end.Before(to) && i < maxBins {
 			part = float64(end.Sub(from)) / float64(to.Sub(from))
 		}
 		due := func(all, before int) int { return int(float64(all)*part+0.5) - before }

@@ -14,8 +14,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// Sheet is the evidence about one incident, or about a period.
-type Sheet struct {
+// Report is the evidence about one incident, or about a period.
+type Report struct {
 	Made     time.Time         `json:"made"`
 	Software string            `json:"software"`
 	Cluster  string            `json:"cluster,omitempty"`
@@ -40,7 +40,7 @@ func (c Choice) Matches(p *Pair) bool {
 }
 
 // Show moves the first pair that c selects to the front. It returns false if there is none.
-func (s *Sheet) Show(c Choice) bool {
+func (s *Report) Show(c Choice) bool {
 	if c == (Choice{}) {
 		return true
 	}
@@ -53,8 +53,8 @@ func (s *Sheet) Show(c Choice) bool {
 	return true
 }
 
-// mostPairs is the number of pairs on a sheet. More of them would repeat the same outages.
-const mostPairs = 6
+// maxPairs is the number of pairs on a sheet. More of them would repeat the same outages.
+const maxPairs = 6
 
 // best returns the pairs that show a fault best, the best first. Of those that lost much, it prefers the pairs of the node
 // own, because only they have routes.
@@ -79,5 +79,5 @@ func best(pairs []Pair, own uint32) []Pair {
 	slices.SortStableFunc(pairs, func(a, b Pair) int {
 		return cmp.Or(merit(&b)-merit(&a), b.lost()-a.lost())
 	})
-	return pairs[:min(len(pairs), mostPairs)]
+	return pairs[:min(len(pairs), maxPairs)]
 }

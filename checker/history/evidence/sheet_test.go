@@ -170,7 +170,7 @@ func TestUnknownIsNoLoss(t *testing.T) {
 	c.add(600, trace.Unknown, trace.Unknown)
 	c.add(100, trace.Lost, trace.Arrived)
 
-	s := Sheet{Incident: &c.incident, Pairs: c.follow(t, 5*time.Second)}
+	s := Report{Incident: &c.incident, Pairs: c.follow(t, 5*time.Second)}
 	f := s.Pairs[0].Figures()
 	if len(f.Stops) != 2 || f.Stops[0].Continues || !f.Stops[1].Continues || f.Out != (Total{Sent: 140, Lost: 140, InOutages: 140}) {
 		t.Errorf("%+v", f)
@@ -185,7 +185,7 @@ func FuzzPair(f *testing.F) {
 	f.Add(`{"slot":0.05,"step":1,"out":{"bins":[[20,3,17,900]],"outages":[{"lost":20,"to":"0001-01-01T00:00:01Z"}]},"route_during":{"hops":[{}]}}`)
 
 	f.Fuzz(func(_ *testing.T, text string) {
-		s := Sheet{Pairs: make([]Pair, 1)}
+		s := Report{Pairs: make([]Pair, 1)}
 		if json.Unmarshal([]byte(text), &s.Pairs[0]) == nil && s.Pairs[0].Check() == nil {
 			_ = s.Headline() + s.Lead() + s.Method() + s.Pairs[0].Summary()
 		}

@@ -41,7 +41,7 @@ const (
 	// Its own losses have theirs this long after it at the latest. They never get one if the peer has restarted.
 	finalWithin = 7 * time.Second
 	// A Listener keeps so many silences. They are needed until the record has passed them.
-	mostSilences = 1000
+	maxSilences = 1000
 )
 
 // Listen takes the newest Report. It returns the silences that have ended, and when it needs the next Report: soon during a
@@ -77,7 +77,7 @@ func (l *Listener) Listen(r *checker.Report) (silences []Silence, next time.Dura
 	}
 
 	l.open = open
-	l.silences = l.silences[max(len(l.silences)-mostSilences, 0):]
+	l.silences = l.silences[max(len(l.silences)-maxSilences, 0):]
 	return slices.Clip(l.silences), next
 }
 

@@ -30,7 +30,7 @@ const leastScattered = 3
 func (t Total) Lossy() bool { return t.Scattered() >= leastScattered }
 
 // Headline says in one sentence what happened.
-func (s *Sheet) Headline() string {
+func (s *Report) Headline() string {
 	if len(s.Pairs) == 0 {
 		return Title(s.Incident) + "."
 	}
@@ -48,7 +48,7 @@ func (s *Sheet) Headline() string {
 		return fmt.Sprintf("The path between %s and %s dropped UDP packets with more than %d bytes of data.", a, b, p.Large.Passes)
 	case cause == incident.Flows && p.Flows != nil:
 		return fmt.Sprintf("The path from %s to %s lost packets from %d of %d source ports.", a, b, p.Flows.Faulty, p.Flows.Of)
-	case cause.Own() || cause == incident.Delay && len(f.Stops) == 0:
+	case cause.IsLocal() || cause == incident.Delay && len(f.Stops) == 0:
 		return Title(s.Incident) + "."
 	}
 
@@ -121,7 +121,7 @@ func (p *Pair) stopSentence(f *Figures) string {
 }
 
 // Lead adds the period, the direction and the route to the Headline.
-func (s *Sheet) Lead() string {
+func (s *Report) Lead() string {
 	if len(s.Pairs) == 0 {
 		return s.leadWithoutPairs()
 	}
@@ -161,13 +161,13 @@ func (s *Sheet) Lead() string {
 }
 
 // leadWithoutPairs says when an incident happened, and why its sheet has no packets.
-func (s *Sheet) leadWithoutPairs() string {
+func (s *Report) leadWithoutPairs() string {
 	i := s.Incident
 	why := "The agent has no record of packets for it."
 	switch {
 	case i.Traits().Condition:
 		why = "It did not concern the paths between the nodes, and only those are recorded packet by packet."
-	case i.Cause.Own() || i.Place.Host:
+	case i.Cause.IsLocal() || i.Place.Host:
 		why = "The fault lay in a host, so there is nothing to show to a provider."
 	}
 	return fmt.Sprintf("It showed %s UTC. %s", Period(i.Since, i.Since.Add(incident.Lasted(i))), why)
@@ -189,7 +189,7 @@ func (p *Pair) routeSentence() string {
 }
 
 // hostSentence warns that a host failed, because that loses packets through no fault of the network.
-func (s *Sheet) hostSentence(p *Pair) string {
+func (s *Report) hostSentence(p *Pair) string {
 	if s.Incident == nil {
 		return ""
 	}
@@ -215,7 +215,7 @@ func (s *Sheet) hostSentence(p *Pair) string {
 }
 
 // Method says how the figures were measured, and what limits them.
-func (s *Sheet) Method() string {
+func (s *Report) Method() string {
 	p := &s.Pairs[0]
 	f := p.Figures()
 	rate := format.Number(float64(time.Second) / float64(p.Slot))

@@ -49,8 +49,8 @@ type Task struct {
 
 // Limits of a Journal. Age alone deletes nothing, because the clock may be wrong.
 const (
-	mostChanges = 200
-	mostTasks   = 3000
+	maxChanges = 200
+	maxTasks   = 3000
 )
 
 // configVersion is the setting that numbers the versions of corosync.conf.
@@ -101,7 +101,7 @@ func (j Journal) WithSetup(now time.Time, s Setup, firstLook bool) (Journal, boo
 		j.Changes = append(j.Changes, Change{At: now, Edits: updates})
 	}
 
-	j.Changes = j.Changes[max(len(j.Changes)-mostChanges, 0):]
+	j.Changes = j.Changes[max(len(j.Changes)-maxChanges, 0):]
 	return j, !maps.Equal(old.Settings, j.Setup.Settings) || !maps.Equal(old.Versions, j.Setup.Versions)
 }
 
@@ -135,6 +135,6 @@ func (j Journal) WithTasks(tasks []proxmox.Task) (Journal, bool) {
 
 	j.Tasks = slices.Concat(j.Tasks, more)
 	slices.SortStableFunc(j.Tasks, func(a, b Task) int { return a.Start.Compare(b.Start) })
-	j.Tasks = j.Tasks[max(len(j.Tasks)-mostTasks, 0):]
+	j.Tasks = j.Tasks[max(len(j.Tasks)-maxTasks, 0):]
 	return j, true
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view/chart"
 )
 
-// mostLines is the number of charts that a page has room for.
-const mostLines = 8
+// maxLines is the number of charts that a page has room for.
+const maxLines = 8
 
 // line is one link to another site, or to a node whose site is this one or unknown.
 type line struct {
@@ -68,7 +68,7 @@ func Lines(in Input, begin time.Time) ([]chart.Smoke, error) {
 	return charts, nil
 }
 
-// keepWorst adds a chart, unless its line has a worse one. Points are large, so it keeps only mostLines.
+// keepWorst adds a chart, unless its line has a worse one. Points are large, so it keeps only maxLines.
 func keepWorst(all []lineChart, c lineChart) []lineChart {
 	switch k := slices.IndexFunc(all, func(o lineChart) bool { return o.line == c.line }); {
 	case k < 0:
@@ -78,7 +78,7 @@ func keepWorst(all []lineChart, c lineChart) []lineChart {
 	}
 	slices.SortStableFunc(all, func(a, b lineChart) int { return cmp.Compare(b.lost, a.lost) })
 
-	return all[:min(len(all), mostLines)]
+	return all[:min(len(all), maxLines)]
 }
 
 func lineOf(r *checker.Report, p *checker.Path) line {
@@ -96,10 +96,10 @@ func lineOf(r *checker.Report, p *checker.Path) line {
 
 // stepOfLines returns the width of a column in a chart of some length.
 func stepOfLines(length time.Duration) (step time.Duration) {
-	const mostColumns = 250
+	const maxColumns = 250
 
 	for _, step = range []time.Duration{fine, 15 * time.Minute, time.Hour, 3 * time.Hour} {
-		if length <= mostColumns*step {
+		if length <= maxColumns*step {
 			break
 		}
 	}

@@ -45,7 +45,7 @@ type Sent struct {
 }
 
 // Take adds a bulletin of another node to the record.
-func (r *Recorder) Take(v *mesh.View, sent Sent) {
+func (r *Recorder) Take(v *mesh.PeerStatus, sent Sent) {
 	f := v.Fates
 	a := r.peers[v.Node]
 	if a == nil {
@@ -156,7 +156,7 @@ func (k *track) sampleOf(run mesh.Run, half time.Duration) trace.Sample {
 }
 
 // Share adds to this node's bulletin what it recorded on the paths to it. The newest slots are not final yet.
-func (r *Recorder) Share(v *mesh.View, now time.Time, clock time.Duration) {
+func (r *Recorder) Share(v *mesh.PeerStatus, now time.Time, clock time.Duration) {
 	const undecided = 3
 	slot := r.grid.Slot
 	next := max(r.SlotOf(now)-undecided, 0)

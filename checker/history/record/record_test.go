@@ -57,8 +57,8 @@ func testProber(tb testing.TB, p *Cluster) *probe.Prober {
 }
 
 // viewFrom returns the bulletin of a node whose slot next begins at an instant of its clock. All paths but one are healthy.
-func viewFrom(node uint32, nodes, links int, slot time.Duration, next uint64, clock time.Duration, odd mesh.Path) mesh.View {
-	v := mesh.View{Node: node, Interval: slot, Fates: mesh.Fates{
+func viewFrom(node uint32, nodes, links int, slot time.Duration, next uint64, clock time.Duration, odd mesh.Path) mesh.PeerStatus {
+	v := mesh.PeerStatus{Node: node, Interval: slot, Fates: mesh.Fates{
 		Slot: slot, Next: next, Clock: uint32(clock / time.Millisecond), Window: min(int(repeatFor/slot), 64), Lag: 10,
 	}}
 	for n := uint32(1); n <= uint32(nodes); n++ {
@@ -182,7 +182,7 @@ func TestSharedRecord(t *testing.T) {
 		now := begin.Add(b.record.At(k.Next()) + 150*time.Millisecond)
 		if k.Next() >= due {
 			due += 10
-			v := mesh.View{Node: 2, Paths: []mesh.Path{{Node: 3, Link: 1, State: mesh.Up, RTT: 4 * time.Millisecond}}}
+			v := mesh.PeerStatus{Node: 2, Paths: []mesh.Path{{Node: 3, Link: 1, State: mesh.Up, RTT: 4 * time.Millisecond}}}
 			b.Share(&v, now, now.Sub(begin))
 			got, err := mesh.Decode(mesh.Encode(nil, v))
 			if err != nil {

@@ -31,7 +31,7 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 	}
 
 	c := Condition{Condition: incident.Kind(policy.Unstable).Condition(checker.Critical, alarms.First)}
-	count := format.Textf("%d alarms in %s", alarms.Count, format.Rough(alarms.Times.Course().Last.Sub(alarms.First)))
+	count := format.Textf("%d alarms in %s", alarms.Count, format.Rough(alarms.Times.Recurrence().Last.Sub(alarms.First)))
 
 	var stalled []uint32
 	var longest checker.Seconds
@@ -52,7 +52,7 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 	case len(hosts) > 0 && longest.Duration() >= f.CutAfter:
 		c.Account.Fault.Text = format.Textf(unstable+"%s stood still for up to %s, with %s", checker.ListNodes(hosts), longest, count)
 		c.instruction = incident.Instruction{Action: incident.ActionReduceLoad, Target: checker.NodesTarget(hosts...)}
-	case len(alarming) == 1 && len(alarming[0].Fault.Where.Across) > 0 && !alarming[0].Cause.Own():
+	case len(alarming) == 1 && len(alarming[0].Fault.Where.Across) > 0 && !alarming[0].Cause.IsLocal():
 		paths := alarming[0].Fault.Where
 		c.Account.Fault.Text = format.Textf(unstable+"%s, all on %s", count, checker.PathsText(paths))
 		c.instruction = incident.Instruction{Action: cmp.Or(pathActions[alarming[0].Cause], incident.ActionRepair), Target: paths}

@@ -26,7 +26,7 @@ func allClear(f *facts.Facts, i *checker.Incident) []format.Text {
 
 	// A larger fault may have taken over its paths, and keep its nodes away.
 	away := func(node uint32) bool { return absent(f, node) && !f.Departed(node) }
-	if a.Clear.IsZero() || i.Verdict.Stands == policy.Urgent && i.Cause.Random() || !ringSettled(f) || slices.ContainsFunc(i.Place.Side, away) {
+	if a.Clear.IsZero() || i.Verdict.ActiveLevel == policy.Urgent && i.Cause.IsLossOrDelay() || !ringSettled(f) || slices.ContainsFunc(i.Place.Side, away) {
 		return nil
 	}
 

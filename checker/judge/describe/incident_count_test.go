@@ -60,5 +60,5 @@ func drawProbes(rng *rand.Rand, share float64, over time.Duration) (loss mesh.Lo
 func viewOfLoss(at time.Time, losses ...mesh.Loss) *checker.PeerView {
 	paths := []mesh.Path{{State: mesh.Degraded, LossRatio: 0.1}}
 
-	return &checker.PeerView{At: at, View: mesh.View{Node: 2, Interval: probe.DefaultInterval, Paths: paths, Losses: losses}}
+	return &checker.PeerView{At: at, PeerStatus: mesh.PeerStatus{Node: 2, Interval: probe.DefaultInterval, Paths: paths, Losses: losses}}
 }

@@ -28,9 +28,9 @@ func (tell Describer) instruction(i *checker.Incident, paths incident.Target) in
 
 	var in incident.Instruction
 	switch {
-	case i.Cause.Own() && (facts.Lasts(f, i) || returns && i.Cause == incident.Stall):
+	case i.Cause.IsLocal() && (facts.Lasts(f, i) || returns && i.Cause == incident.Stall):
 		return hostInstruction(f, i)
-	case !facts.Lasts(f, i) && (!returns || i.Cause.Own()):
+	case !facts.Lasts(f, i) && (!returns || i.Cause.IsLocal()):
 		return incident.Instruction{Action: incident.ActionFindCause}
 	case returns && passingGaps(i): // Their instruction stays the same during a gap, and while the ring forms after it.
 		in = tell.pathInstruction(i, paths, cause)
@@ -307,7 +307,7 @@ func (tell Describer) AdviceFor(found *checker.Finding, e *checker.Entry) string
 	}
 
 	// A second fault during a split has its own instruction.
-	if tell.Split != nil && tell.Split.Happened && (found.Cause.Steady() || found.Code == checker.CodePathLoss) {
+	if tell.Split != nil && tell.Split.Happened && (found.Cause.IsStatistical() || found.Code == checker.CodePathLoss) {
 		if k := slices.IndexFunc(tell.Open, func(i checker.Incident) bool { return i.Key == found.Incident }); k >= 0 {
 			return tell.Open[k].Advice.String()
 		}

@@ -52,7 +52,7 @@ func standsBy(f *facts.Facts, i *checker.Incident) bool {
 // splitsElsewhere reports whether one side of the present split has nodes at both ends of a slow fault. Its paths still hold that
 // side together.
 func splitsElsewhere(f *facts.Facts, i *checker.Incident) bool {
-	slow := i.Cause.Random() || i.Verdict.Kind == policy.Gap
+	slow := i.Cause.IsLossOrDelay() || i.Verdict.Kind == policy.Gap
 	if f.Split == nil || !f.Split.Transitive || !slow || i.Place.Inside {
 		return false
 	}
@@ -102,7 +102,7 @@ func (c counted) String() string {
 
 // lineHabit words what a line does, as the rest of a clause about its paths.
 type lineHabit struct {
-	line *incident.Line
+	line *incident.PersistentFault
 	past bool
 }
 
@@ -126,7 +126,7 @@ func (h lineHabit) String() string {
 		parts[0] += fmt.Sprintf(", with %d peaks", h.line.Peaks.Count)
 	}
 
-	if s := h.line.Spells; s.Count > 0 {
+	if s := h.line.Interruptions; s.Count > 0 {
 		what := verb("has", "had") + " gaps of up to " + format.Round(s.LongestGap.Duration())
 		if s.LongestDelay > s.LongestGap {
 			what = verb("delays", "delayed") + " packets by up to " + format.Round(s.LongestDelay.Duration())
@@ -175,9 +175,9 @@ func (r howOften) String() string { return format.HowOften(r.Every.Duration()) }
 
 // cureOf returns the setting with which Corosync tolerates the fault of an incident, or nil. It is nil, too, if the level
 // needs none.
-func cureOf(f *facts.Facts, i *checker.Incident) *incident.Cure {
+func cureOf(f *facts.Facts, i *checker.Incident) *incident.Mitigation {
 	switch {
-	case f.Survey == nil, i.Verdict.Stands < policy.Costly, i.Queue.Full():
+	case f.Survey == nil, i.Verdict.ActiveLevel < policy.Costly, i.Queue.Full():
 		return nil
 	case passingGaps(i) && i.Line == nil:
 		return f.Survey.GapCure
@@ -198,7 +198,7 @@ func awaitsMeasurement(f *facts.Facts, i *checker.Incident) bool {
 		return false
 	}
 
-	return i.Verdict.Stands >= policy.Costly && (i.Cause.Random() || passingGaps(i))
+	return i.Verdict.ActiveLevel >= policy.Costly && (i.Cause.IsLossOrDelay() || passingGaps(i))
 }
 
 // passingGaps reports whether an incident has gaps, none of which has become a cut or has cost a member.

@@ -10,7 +10,7 @@ import (
 
 // TestFigureOfOtherPaths: the loss of a line between the sites is not given as that of a fault inside one site.
 func TestFigureOfOtherPaths(t *testing.T) {
-	line := &incident.Line{
+	line := &incident.PersistentFault{
 		Cause: incident.Loss, Loss: incident.Count{Lost: 382, Sent: 4835},
 		Paths: []incident.Path{incident.PathOf(1, 4, 0), incident.PathOf(2, 4, 0)},
 	}

@@ -29,7 +29,7 @@ func countingNode(f *facts.Facts, r *incident.Reset) *checker.HANode {
 func OwnCountdown(f *facts.Facts, i *checker.Incident) *checker.HANode {
 	for k := range i.Resets {
 		n := countingNode(f, &i.Resets[k])
-		if n != nil && (checker.CauseWords(n.Cause).Fault != incident.Unknown || i.Cause.Own()) {
+		if n != nil && (checker.CauseWords(n.Cause).Fault != incident.Unknown || i.Cause.IsLocal()) {
 			return n
 		}
 	}
@@ -105,8 +105,8 @@ func avoidableResets(f *facts.Facts, i *checker.Incident) (nodes []checker.NodeR
 	return nodes, deadline
 }
 
-// mostResetClauses is the number of nodes that a title names one by one.
-const mostResetClauses = 3
+// maxResetClauses is the number of nodes that a title names one by one.
+const maxResetClauses = 3
 
 // withResets adds the countdowns and resets of an incident to its account. The first of them stands for the fault if
 // nothing in the network explains them.
@@ -146,7 +146,7 @@ func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.
 
 		switch {
 		case n != nil && (ofNode || !tell.outcomeAnnounces(i, n)):
-			if counting++; counting <= mostResetClauses {
+			if counting++; counting <= maxResetClauses {
 				running.add(incident.EffectCountdown, format.TextOf(n.Countdown()))
 				running.add(incident.EffectGuests, checker.GuestsGoDown(r.Guests))
 			}
@@ -165,7 +165,7 @@ func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.
 	running.add(incident.EffectCountdown, moreNodes(counting, "counting down"))
 
 	over := len(ended.Effects)
-	ended.Effects = ended.Effects[:min(over, mostResetClauses)]
+	ended.Effects = ended.Effects[:min(over, maxResetClauses)]
 	ended.add(incident.EffectReset, moreNodes(over, "down"))
 	ended.add(incident.EffectGuests, guestsWent(down))
 
@@ -179,7 +179,7 @@ func (tell Describer) outcomeAnnounces(i *checker.Incident, n *checker.HANode) b
 
 // moreNodes returns the clause about those of n nodes that a title does not name, if there are any.
 func moreNodes(n int, state string) format.Text {
-	rest := n - mostResetClauses
+	rest := n - maxResetClauses
 	if rest <= 0 {
 		return format.Text{}
 	}

@@ -44,9 +44,9 @@ func relevanceOf(f *facts.Facts, i *checker.Incident) relevance {
 		return mended
 	case happened && i.Severity < checker.Critical:
 		return notPaged
-	case f.Split.Transitive && !i.Cause.Own() && spansPlace(f, i) && !cutOfSwitch(i):
+	case f.Split.Transitive && !i.Cause.IsLocal() && spansPlace(f, i) && !cutOfSwitch(i):
 		return insideSide
-	case costly && i.Cause.Random() && !i.Silent:
+	case costly && i.Cause.IsLossOrDelay() && !i.Silent:
 		return costlyLoss
 	case costly:
 		return costlyCut
@@ -264,7 +264,7 @@ func costOf(f *facts.Facts, i *checker.Incident) []format.Text {
 		first = format.Textf("both sides had quorum: look for guests that ran twice")
 	case r.ForcedFor > 0:
 		first = format.Textf("quorum was forced for %s: if the other side ran, guests may have run twice", forced)
-	case len(r.Stopped) == 0, i.Cause.Own(): // The fault of a node itself says more than its missing quorum.
+	case len(r.Stopped) == 0, i.Cause.IsLocal(): // The fault of a node itself says more than its missing quorum.
 		return nil
 	case wereOff(i):
 		return []format.Text{format.Textf("%s %s down for %s", who, who.Verb("was", "were"), stopped)}

@@ -8,9 +8,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// atStake describes what would happen if the paths of an incident failed altogether, from the present members. It is
+// impactOfFailure describes what would happen if the paths of an incident failed altogether, from the present members. It is
 // empty if one of its sides has no members.
-func atStake(f *facts.Facts, i *checker.Incident) format.Text {
+func impactOfFailure(f *facts.Facts, i *checker.Incident) format.Text {
 	if !f.Clustered {
 		return format.Text{}
 	}

@@ -22,7 +22,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 	outcome := tell.outcomeAcross(i)
 	a := account{reason: i.Reason}
 
-	if i.Cause.Own() || i.Cause == incident.Unknown {
+	if i.Cause.IsLocal() || i.Cause == incident.Unknown {
 		a.Fault = nodeFault(tell.Facts, i)
 	} else {
 		cut := !outcome.IsZero() && tell.Split.Transitive && cutAcross(tell.Facts, i)
@@ -37,7 +37,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 		a.Fault = withCourse(tell.Facts, i, a.Fault)
 	}
 
-	if !over && !i.Cause.Own() && i.Cause != incident.Unknown {
+	if !over && !i.Cause.IsLocal() && i.Cause != incident.Unknown {
 		a.add(incident.EffectSecondFault, portsBehind(tell.Facts, paths))
 	}
 	if i.TokenLosses > 0 {
@@ -56,12 +56,12 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 func withCourse(f *facts.Facts, i *checker.Incident, fault incident.Fault) incident.Fault {
 	v := &i.Verdict
 
-	course := v.Bouts()
+	course := v.Occurrences()
 	if v.Kind == policy.Gap || v.Kind == policy.Stall {
 		course = v.Seen
 	}
 
-	if flaps := v.Kind == policy.Cut && i.Place.Link != incident.AllLinks && v.Expected(f.Now); flaps && !i.Cause.Own() {
+	if flaps := v.Kind == policy.Cut && i.Place.Link != incident.AllLinks && v.Expected(f.Now); flaps && !i.Cause.IsLocal() {
 		return faultOf(fault.Where, "%s is flapping: it went down %s in %s", "%s went down %s in %s",
 			checker.PathsText(fault.Where), rules.Times(course.Count), format.Rough(course.Began.Sub(course.First)))
 	}
@@ -78,7 +78,7 @@ func withCourse(f *facts.Facts, i *checker.Incident, fault incident.Fault) incid
 
 // isOver reports whether the fault of an incident has ended, although its effects may last.
 func isOver(f *facts.Facts, i *checker.Incident) bool {
-	endedWithCut := i.Cause.Random() && !i.Silent && facts.AwaitsRing(f)
+	endedWithCut := i.Cause.IsLossOrDelay() && !i.Silent && facts.AwaitsRing(f)
 
 	return !facts.Lasts(f, i) || repaired(f, i) || facts.CutEnded(f, i) || endedWithCut
 }
@@ -100,8 +100,8 @@ func (tell Describer) addProspects(a *account, i *checker.Incident) {
 	if i.Cause == incident.Flows && i.Verdict.Seen.Recurs(tell.Now) {
 		a.add(incident.EffectFlaps, format.Textf("Corosync's packets use it: the link went down %s", rules.Times(i.Verdict.Seen.Count)))
 	}
-	if (lastLink || i.Place.Link == incident.AllLinks) && i.Severity >= checker.Warning && !i.Cause.Own() {
-		a.add(incident.EffectAtStake, atStake(tell.Facts, i))
+	if (lastLink || i.Place.Link == incident.AllLinks) && i.Severity >= checker.Warning && !i.Cause.IsLocal() {
+		a.add(incident.EffectAtStake, impactOfFailure(tell.Facts, i))
 	}
 }
 
@@ -134,7 +134,7 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 		return faultOf(where, "%s has failed", "%s failed", name)
 	case cause == incident.Cut:
 		return faultOf(where, "%s is down", "%s was down", name)
-	case cause == incident.Knet && i.Verdict.Stands != policy.Urgent && i.Verdict.Kind == policy.Flap:
+	case cause == incident.Knet && i.Verdict.ActiveLevel != policy.Urgent && i.Verdict.Kind == policy.Flap:
 		return faultOf(where, "%s loses some of Corosync's packets", "%s lost some of Corosync's packets", name)
 	case cause == incident.Knet:
 		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)

@@ -16,7 +16,7 @@ import (
 // lossy, the damage decides.
 func aim(f *facts.Facts, i *checker.Incident, paths incident.Target) (incident.Target, checker.Cause) {
 	cause := i.Cause
-	if cause == incident.Knet && i.Verdict.Kind == policy.Flap && i.Verdict.Stands != policy.Urgent {
+	if cause == incident.Knet && i.Verdict.Kind == policy.Flap && i.Verdict.ActiveLevel != policy.Urgent {
 		cause = incident.Loss // A filter would keep the link down.
 	}
 	if cause != incident.Cut && cause != incident.Loss && !Divides(f, i) || justBegan(f, i) || repairUnderWay(f) {

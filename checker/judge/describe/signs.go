@@ -154,15 +154,15 @@ func carried(f *facts.Facts, p incident.Path) time.Time {
 }
 
 // signs returns all present faults: the findings about paths and hosts here, and what the peers report of theirs.
-func signs(f *facts.Facts, drafts []checker.Finding) []incident.Sign {
-	var out []incident.Sign
+func signs(f *facts.Facts, drafts []checker.Finding) []incident.Symptom {
+	var out []incident.Symptom
 	for i := range drafts {
 		d := &drafts[i]
 		if d.Cause == incident.Unknown {
 			continue
 		}
-		s := incident.Sign{Cause: d.Cause, Severity: d.Severity, Path: d.Path, Gap: d.Gap, Loss: d.Loss, Reason: d.Reason}
-		if d.Path.Link != incident.AllLinks || d.Cause.Own() {
+		s := incident.Symptom{Cause: d.Cause, Severity: d.Severity, Path: d.Path, Gap: d.Gap, Loss: d.Loss, Reason: d.Reason}
+		if d.Path.Link != incident.AllLinks || d.Cause.IsLocal() {
 			out = append(out, s)
 			continue
 		}
@@ -180,9 +180,9 @@ func signs(f *facts.Facts, drafts []checker.Finding) []incident.Sign {
 }
 
 // peerSigns adds the faults in a peer's bulletin.
-func peerSigns(f *facts.Facts, out []incident.Sign, v *checker.PeerView) []incident.Sign {
+func peerSigns(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) []incident.Symptom {
 	if v.Pause > 0 && v.PauseAgo+f.Ago(v.At) < facts.Recent {
-		out = append(out, incident.Sign{
+		out = append(out, incident.Symptom{
 			Cause: incident.Stall, Severity: finding.Grade(v.Pause >= f.Share(policy.Stalled)), Path: rules.Own(v.Node), Gap: v.Pause,
 			Reason: rules.StallReason(f, v.Node, v.Pause, v.Counters),
 		})
@@ -195,7 +195,7 @@ func peerSigns(f *facts.Facts, out []incident.Sign, v *checker.PeerView) []incid
 		if p.Node == f.Local.ID && p.Gap+f.Ago(v.At) >= f.Ago(f.Started) { // the peer got no answers before this agent ran
 			continue
 		}
-		s := incident.Sign{Path: incident.PathOf(v.Node, p.Node, p.Link), Loss: p.LossRatio, Severity: checker.Info, Gap: p.Gap}
+		s := incident.Symptom{Path: incident.PathOf(v.Node, p.Node, p.Link), Loss: p.LossRatio, Severity: checker.Info, Gap: p.Gap}
 		switch {
 		case p.State == mesh.Down:
 			s.Cause = incident.Cut
@@ -227,7 +227,7 @@ func peerSigns(f *facts.Facts, out []incident.Sign, v *checker.PeerView) []incid
 }
 
 // blamePort turns the loss of a peer into a sign of its full port, if it has one on that link.
-func blamePort(s incident.Sign, v *checker.PeerView) incident.Sign {
+func blamePort(s incident.Symptom, v *checker.PeerView) incident.Symptom {
 	full := func(q mesh.Queue) bool { return q.Own && q.Link == s.Path.Link }
 	if s.Cause == incident.Loss && slices.ContainsFunc(v.Queues, full) {
 		s.Cause = incident.Delay
@@ -237,8 +237,8 @@ func blamePort(s incident.Sign, v *checker.PeerView) incident.Sign {
 
 // troubleSign returns the sign for a peer's finding about one of its paths. Without an agent at the other end, all probes are lost,
 // so they do not measure the loss of the path.
-func troubleSign(t mesh.Trouble, path incident.Path, p *mesh.Path) incident.Sign {
-	s := incident.Sign{Cause: incident.CauseOf(t.Cause), Severity: checker.Warning, Path: path}
+func troubleSign(t mesh.Trouble, path incident.Path, p *mesh.Path) incident.Symptom {
+	s := incident.Symptom{Cause: incident.CauseOf(t.Cause), Severity: checker.Warning, Path: path}
 	if p.State != mesh.Unknown || s.Cause != incident.Loss {
 		s.Gap, s.Loss = p.Gap, p.LossRatio
 	}

@@ -44,7 +44,7 @@ func pathsTarget(f *facts.Facts, i *checker.Incident) incident.Target {
 	ofFewNodes := len(ends) > 1 && !justBegan(f, i) && partOfOneSite(f, t.Across, ends[0])
 
 	near, far := f.SiteOf(ends), f.SiteOf(checker.IDsOf(t.Across))
-	if len(i.Lost) == 0 && (i.Cause.Random() || i.Verdict.Kind == policy.Gap) {
+	if len(i.Lost) == 0 && (i.Cause.IsLossOrDelay() || i.Verdict.Kind == policy.Gap) {
 		near, far = remainderOfSite(f, ends), remainderOfSite(f, checker.IDsOf(t.Across))
 	}
 
@@ -59,7 +59,7 @@ func pathsTarget(f *facts.Facts, i *checker.Incident) incident.Target {
 		t.Kind, t.Sites = incident.TargetLine, []string{min(near, far), max(near, far)}
 	case near != "" && len(ends) > 1 && !ofFewNodes:
 		t.Kind, t.Sites = incident.TargetUplink, []string{near}
-	case len(ends) == 1 && i.Cause.Random() && someOnly(f, across):
+	case len(ends) == 1 && i.Cause.IsLossOrDelay() && someOnly(f, across):
 		// The other paths of this node work, so the fault need not be its own. Several Nodes are named with both ends.
 		t.Nodes, t.Across = t.Across, t.Nodes
 	}
@@ -130,7 +130,7 @@ func isOtherSide(f *facts.Facts, i *checker.Incident) bool {
 // them, as behind a faulty switch. It returns nil for any other incident.
 func ownSide(f *facts.Facts, i *checker.Incident) []checker.NodeRef {
 	switch {
-	case i.Place.Link != incident.AllLinks, i.Cause.Random() && !i.Silent:
+	case i.Place.Link != incident.AllLinks, i.Cause.IsLossOrDelay() && !i.Silent:
 		return nil
 	case i.Cause == incident.Cut && Divides(f, i) && f.Split.Transitive && spansPlace(f, i) && !repaired(f, i):
 		return f.Split.Partitions[0].Nodes

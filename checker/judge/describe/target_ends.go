@@ -14,7 +14,7 @@ import (
 // located returns the paths of an incident, and marks them if their fault may lie at either end.
 func located(f *facts.Facts, i *checker.Incident, t incident.Target) incident.Target {
 	blamesOneEnd := (t.Kind == incident.TargetNetwork || t.Kind == incident.TargetUplink) && !checker.NamesBothEnds(t)
-	if !blamesOneEnd || len(t.Nodes) == 0 || i.Cause.Own() || i.Cause == incident.Unknown {
+	if !blamesOneEnd || len(t.Nodes) == 0 || i.Cause.IsLocal() || i.Cause == incident.Unknown {
 		return t
 	}
 
@@ -23,7 +23,7 @@ func located(f *facts.Facts, i *checker.Incident, t incident.Target) incident.Ta
 	cut := i.Cause == incident.Cut && t.Link == incident.AllLinks
 
 	hearsay := len(t.Across) == 0 && !justBegan(f, i) // This node has only the word of a peer.
-	poorUplink := t.Kind == incident.TargetUplink && i.Cause.Random() && len(others) > 0
+	poorUplink := t.Kind == incident.TargetUplink && i.Cause.IsLossOrDelay() && len(others) > 0
 
 	switch {
 	case hearsay && poorUplink && f.SiteOf(checker.IDsOf(others)) != "": // Two sites have only one line.

@@ -32,8 +32,8 @@ const (
 	steadyWithin  = 10
 	growsBy       = 50
 
-	// A route changes in one step. A wait that has built up must be steady for as long as that took, up to mostSteady.
-	mostSteady = time.Hour
+	// A route changes in one step. A wait that has built up must be steady for as long as that took, up to maxSteady.
+	maxSteady = time.Hour
 )
 
 // followDistance accepts the round trip of a longer route as the usual one.
@@ -63,7 +63,7 @@ func (p *Path) followDistance(f *Facts) {
 	}
 
 	builtUp := instants.Later(m.grownAt, p.State.queue.filled).Sub(m.raisedAt)
-	if f.Ago(m.steadySince) >= min(max(reroutedAfter, builtUp), mostSteady) {
+	if f.Ago(m.steadySince) >= min(max(reroutedAfter, builtUp), maxSteady) {
 		m.Rerouted, m.reroutedAt = p.Minute.RTT.Min, f.Now
 	}
 }

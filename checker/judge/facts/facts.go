@@ -49,7 +49,7 @@ type Facts struct {
 	Peers        []*Peer
 	RouteChanges []incident.Change
 	Cuts         cuts
-	Survey       *incident.Survey // It is nil until the first one is made.
+	Survey       *incident.LossAnalysis // It is nil until the first one is made.
 	flaps        []flap
 	Grades       []grade
 	Damage       Damage

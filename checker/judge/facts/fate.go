@@ -25,12 +25,12 @@ const (
 	toldWithin = 1200 * time.Millisecond
 
 	// FateOutside is the fate of a node whose Corosync does not run. No Result has it.
-	FateOutside incident.Fate = "outside"
+	FateOutside incident.QuorumResult = "outside"
 )
 
 // fateState is what became of this node's side when it last settled.
 type fateState struct {
-	Fate incident.Fate
+	Fate incident.QuorumResult
 	Side []uint32
 
 	// NewsAt is when the fate last changed, or the side lost a node. It is zero until the agent has seen that.
@@ -87,7 +87,7 @@ func readFate(f *Facts, prev fateState) fateState {
 }
 
 // settledFate returns the present fate and the nodes that share it. The fate is empty until the ring has settled.
-func settledFate(f *Facts) (incident.Fate, []uint32) {
+func settledFate(f *Facts) (incident.QuorumResult, []uint32) {
 	d := &f.Daemon
 
 	switch {
@@ -107,7 +107,7 @@ func settledFate(f *Facts) (incident.Fate, []uint32) {
 }
 
 // FateHere returns what has become of this side of the present cut. It is empty until that has settled.
-func FateHere(f *Facts) incident.Fate {
+func FateHere(f *Facts) incident.QuorumResult {
 	o := f.Split
 
 	switch here := o.Partitions[0]; {

@@ -72,7 +72,7 @@ func (p *Path) mayFlap(f *Facts, expected bool) bool {
 // countFlaps counts a flap when its link is up again. A member that has left begins anew, so that the incident of its cut can end.
 func (p *Path) countFlaps(f *Facts) {
 	s := &p.State.Flaps
-	if f.Ago(s.Series().Course().Last) > policy.LongestCalm || f.Daemon.Member(p.Obs.Node) == checker.No {
+	if f.Ago(s.Series().Recurrence().Last) > policy.LongestCalm || f.Daemon.Member(p.Obs.Node) == checker.No {
 		s.seen = nil
 	}
 

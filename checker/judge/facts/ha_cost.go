@@ -13,8 +13,8 @@ import (
 
 // This file computes what the resets after a cut would cost.
 
-// mostNames bounds ResetCost.Names.
-const mostNames = 20
+// maxNames bounds ResetCost.Names.
+const maxNames = 20
 
 // addResets adds to an Outcome the nodes that reset, and those that may.
 func (m *haState) addResets(o *checker.Outcome, f *Facts, fences []nodeFence) {
@@ -59,7 +59,7 @@ func (m *haState) resetCost(f *Facts, fences []nodeFence) *checker.ResetCost {
 		guests := m.guests[n.in.Node]
 		cost.Resets = append(cost.Resets, o.Loses[i])
 		cost.Guests += len(guests)
-		cost.Names = append(cost.Names, guests[:min(len(guests), mostNames-len(cost.Names))]...)
+		cost.Names = append(cost.Names, guests[:min(len(guests), maxNames-len(cost.Names))]...)
 		resets = cover(resets, fence.Reset)
 	}
 	if len(cost.Resets) == 0 {

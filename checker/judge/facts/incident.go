@@ -17,7 +17,7 @@ const Recent = 3 * time.Second
 // Lasts reports whether there is present evidence of an incident's fault. If not, it is in its calm period.
 func Lasts(f *Facts, i *checker.Incident) bool {
 	// Light loss gives a sign only now and then.
-	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || i.Verdict.Stands > policy.Noted && !i.Verdict.Expected(f.Now))
+	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || i.Verdict.ActiveLevel > policy.Noted && !i.Verdict.Expected(f.Now))
 
 	return f.Now.Sub(i.Warned) < Recent || lossGoesOn || queueUnmeasured(f, i)
 }
@@ -27,7 +27,7 @@ func Lasts(f *Facts, i *checker.Incident) bool {
 func ExpectedBack(f *Facts, i *checker.Incident) bool {
 	v := &i.Verdict
 
-	return v.Expected(f.Now) || v.Stands >= policy.Costly && v.Kind != policy.Cut
+	return v.Expected(f.Now) || v.ActiveLevel >= policy.Costly && v.Kind != policy.Cut
 }
 
 // FailsItsLink reports whether the level of an incident keeps its paths from counting as a link that works.
@@ -35,14 +35,14 @@ func FailsItsLink(f *Facts, i *checker.Incident) bool {
 	v := &i.Verdict
 
 	switch {
-	case v.Stands == policy.Noted, i.Cause.Own(), i.Cause == incident.MTU:
+	case v.ActiveLevel == policy.Noted, i.Cause.IsLocal(), i.Cause == incident.MTU:
 		return false
 	case v.Kind == policy.Cut, i.Cause == incident.Cut && i.Place.Link != incident.AllLinks: // A link that is down now is more than failing.
 		return i.Place.Link != incident.AllLinks && v.Expected(f.Now)
 	case i.Cause == incident.Flows:
-		return v.Stands >= policy.Costly && i.Place.Link != incident.AllLinks
+		return v.ActiveLevel >= policy.Costly && i.Place.Link != incident.AllLinks
 	case i.Place.Link == incident.AllLinks: // A line that only costs tokens has its own diagnosis.
-		return v.TooLossy || v.Stands == policy.Urgent || i.Queue.Full()
+		return v.TooLossy || v.ActiveLevel == policy.Urgent || i.Queue.Full()
 	}
 
 	return true

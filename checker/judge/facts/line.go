@@ -18,16 +18,16 @@ import (
 const surveyAge = 15 * time.Minute
 
 // readSurvey returns the newest survey. It is nil until the first one is made, and empty if that is too old.
-func readSurvey(f *Facts) *incident.Survey {
+func readSurvey(f *Facts) *incident.LossAnalysis {
 	if s := f.In.Survey; s == nil || f.Ago(s.At) <= surveyAge {
 		return s
 	}
 
-	return &incident.Survey{}
+	return &incident.LossAnalysis{}
 }
 
 // Line returns all that the survey has found, or nil.
-func (f *Facts) Line() *incident.Line {
+func (f *Facts) Line() *incident.PersistentFault {
 	if f.Survey == nil {
 		return nil
 	}
@@ -43,7 +43,7 @@ func (f *Facts) OnLine(p incident.Path) bool {
 }
 
 // LineExplains reports whether a sign shows only what a judged line is known to do. The forecast of the line has its cost.
-func (f *Facts) LineExplains(s incident.Sign) bool {
+func (f *Facts) LineExplains(s incident.Symptom) bool {
 	if !f.OnLine(s.Path) {
 		return false
 	}
@@ -52,7 +52,7 @@ func (f *Facts) LineExplains(s incident.Sign) bool {
 	case incident.Loss:
 		return policy.RoundTrips(s.Loss) <= mostLoss(line)
 	case incident.Delay:
-		return !f.hasQueue(s.Path.Link) && (line.Spells.LongestDelay > 0 || s.Loss > 0 && policy.RoundTrips(s.Loss) <= mostLoss(line))
+		return !f.hasQueue(s.Path.Link) && (line.Interruptions.LongestDelay > 0 || s.Loss > 0 && policy.RoundTrips(s.Loss) <= mostLoss(line))
 	case incident.Knet:
 		return f.flapping(s.Path)
 	}
@@ -61,9 +61,9 @@ func (f *Facts) LineExplains(s incident.Sign) bool {
 }
 
 // mostLoss returns how much a line may lose in ten seconds. Chance makes that far more than its mean.
-func mostLoss(line *incident.Line) policy.RoundTrips {
+func mostLoss(line *incident.PersistentFault) policy.RoundTrips {
 	worst := policy.Packets(max(line.Loss.Ratio(), line.Peaks.InTenSeconds)).RoundTrips()
-	inGaps := policy.RoundTrips(line.Spells.LongestGap.Duration().Seconds() / 10)
+	inGaps := policy.RoundTrips(line.Interruptions.LongestGap.Duration().Seconds() / 10)
 
 	return 2 * (worst + inGaps + policy.LossInTenSeconds)
 }

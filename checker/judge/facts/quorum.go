@@ -51,7 +51,7 @@ func Expelled(f *Facts, p *Peer) bool {
 func PagedByOthers(f *Facts, p *Peer) bool {
 	about := func(i incident.PeerIncident) bool {
 		present := !i.Paged.IsZero() && f.Ago(i.Paged) < ViewFresh && f.Ago(i.Warned) < ViewFresh
-		return present && i.Cause.Own() && slices.Equal(i.Named.Side, []uint32{p.Node.ID})
+		return present && i.Cause.IsLocal() && slices.Equal(i.Named.Side, []uint32{p.Node.ID})
 	}
 
 	return p.Out && p.Member == checker.No && slices.ContainsFunc(PeerIncidents(f), about)

@@ -151,7 +151,7 @@ func listGuests(f *Facts, r *ResetState) {
 	s := &f.In.Proxmox
 	names := f.guests[r.Name]
 	r.Guests = len(names)
-	r.Names = names[:min(len(names), mostNames)]
+	r.Names = names[:min(len(names), maxNames)]
 	r.Services = nil
 	if len(names) == 0 {
 		return

@@ -212,7 +212,7 @@ func LastConnected(f *Facts, a, b uint32) bool {
 // because knet takes it down only for a moment.
 func lostForGood(v *checker.PeerView, node uint32) bool {
 	flaps := func(p mesh.Path) bool {
-		return p.Node == node && p.Gap < BulletinLag && p.LossRatio > 0 && p.LossRatio < 2*onset.MostLoss
+		return p.Node == node && p.Gap < BulletinLag && p.LossRatio > 0 && p.LossRatio < 2*onset.MaxLoss
 	}
 
 	return Toward(v, node).Lost && !slices.ContainsFunc(v.Paths, flaps)

@@ -20,7 +20,7 @@ func ruleLoss(f *facts.Facts) []checker.Finding {
 		switch {
 		case path.Lossy():
 			all = append(all, lossFinding(f, peer, path))
-		case path.State.Flaps.Series().Course().Recurs(f.Now) && path.Knet == checker.KnetConnected:
+		case path.State.Flaps.Series().Recurrence().Recurs(f.Now) && path.Knet == checker.KnetConnected:
 			all = append(all, flapsFinding(f, peer, path))
 		}
 	}
@@ -30,7 +30,7 @@ func ruleLoss(f *facts.Facts) []checker.Finding {
 // flapsFinding describes loss that only knet shows. It is a warning on the only link, unless probes measure loss on other
 // paths. These have a figure and a cure, and are likely to share its line.
 func flapsFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
-	flaps := path.State.Flaps.Series().Course()
+	flaps := path.State.Flaps.Series().Recurrence()
 	serious := len(peer.Paths) == 1 && f.Line() == nil
 
 	found := checker.Finding{

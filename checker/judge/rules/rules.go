@@ -53,7 +53,7 @@ func Apply(rules []Rule, f *facts.Facts) []checker.Finding {
 
 	// A finding about what a line is known to do is no sign of a new fault.
 	for k := range drafts {
-		if d := &drafts[k]; f.LineExplains(incident.Sign{Cause: d.Cause, Path: d.Path, Loss: d.Loss}) {
+		if d := &drafts[k]; f.LineExplains(incident.Symptom{Cause: d.Cause, Path: d.Path, Loss: d.Loss}) {
 			d.Cause = incident.Unknown
 		}
 	}

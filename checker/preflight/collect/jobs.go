@@ -21,8 +21,8 @@ import (
 const tasksDir = "var/log/pve/tasks"
 
 const (
-	mostLogs   = 200     // Only the logs of the newest migrations are read.
-	mostOfKind = 8       // jobs of each kind of load
+	maxLogs    = 200     // Only the logs of the newest migrations are read.
+	maxOfKind  = 8       // jobs of each kind of load
 	longestLog = 4 << 20 // bytes
 
 	// joinWithin is the pause up to which tasks count as one job.
@@ -50,7 +50,7 @@ func readJobs(root fs.FS, since time.Time) []migrate.Job {
 		}
 
 		if task.Load == proxmox.Migration {
-			if logs++; logs > mostLogs {
+			if logs++; logs > maxLogs {
 				continue
 			}
 			readLog(root, upid, &task)
@@ -221,7 +221,7 @@ func latest(jobs []migrate.Job) []migrate.Job {
 	count := map[proxmox.Load]int{}
 
 	for _, j := range slices.Backward(jobs) {
-		if count[j.Load]++; count[j.Load] <= mostOfKind {
+		if count[j.Load]++; count[j.Load] <= maxOfKind {
 			kept = append(kept, j)
 		}
 	}

@@ -123,8 +123,8 @@ func (c *Case) obstacle() (verdict preflight.Verdict, reason string) {
 	source, target := c.Ends()
 
 	// A cluster with a node in maintenance is at risk too, but a load makes that no worse.
-	linksAtRisk := standing.State == checker.AtRisk && standing.Ground != checker.GroundNextFailure &&
-		standing.Ground != checker.GroundDevice && standing.Ground != checker.GroundHA
+	linksAtRisk := standing.State == checker.AtRisk && standing.Ground != checker.ReasonNextFailure &&
+		standing.Ground != checker.ReasonDevice && standing.Ground != checker.ReasonHA
 
 	switch old := checker.AgeOf(c.report, c.now); {
 	case old.Outdated(), old.Ahead():

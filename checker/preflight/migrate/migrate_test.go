@@ -146,9 +146,9 @@ func TestAsk(t *testing.T) {
 			limit, 18 * MiB, "at most 18 MiB/s"},
 
 		{"a job runs", "a1 a2", func(s scene) { s.Running = []string{"backup of guest 7"} }, limit, 0, "YES, BUT"},
-		{"maintenance", "a1 a2", func(s scene) { s.Standing.State, s.Standing.Ground = checker.AtRisk, checker.GroundNextFailure },
+		{"maintenance", "a1 a2", func(s scene) { s.Standing.State, s.Standing.Ground = checker.AtRisk, checker.ReasonNextFailure },
 			limit, 0, "At risk"},
-		{"failing link", "a1 a2", func(s scene) { s.Standing.State, s.Standing.Ground = checker.AtRisk, checker.GroundFailingLink },
+		{"failing link", "a1 a2", func(s scene) { s.Standing.State, s.Standing.Ground = checker.AtRisk, checker.ReasonFailingLink },
 			no, 0, "At risk"},
 		{"not safe", "a1 a2", func(s scene) { s.Standing.State = checker.NotSafe }, no, 0, "Do not migrate now."},
 		{"absent target", "a1 a2", func(s scene) { s.Cluster.Nodes[1].Member = checker.No }, no, 0, "a2 is not a member"},
@@ -234,7 +234,7 @@ func TestAdvice(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	changes := map[string]func(scene){
 		"Recovering": func(s scene) { s.Standing.State = checker.Recovering },
-		"At risk":    func(s scene) { s.Standing.State, s.Standing.Ground = checker.AtRisk, checker.GroundNextFailure },
+		"At risk":    func(s scene) { s.Standing.State, s.Standing.Ground = checker.AtRisk, checker.ReasonNextFailure },
 		"Not safe":   func(s scene) { s.Standing.State = checker.NotSafe },
 		"Unknown":    func(s scene) { s.Standing.State = checker.SafetyUnknown },
 

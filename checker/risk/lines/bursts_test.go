@@ -54,7 +54,7 @@ func TestLinesWithBursts(t *testing.T) {
 			case found > 0 && truth.High < onset.Weekly:
 				t.Error("that is a false alarm")
 			case line.Judged() && line.TokenLoss.High < onset.Weekly && truth.Low >= onset.Weekly:
-				t.Errorf("the interval rules out a token a week: %+v, %+v", *line.TokenLoss, line.Spells)
+				t.Errorf("the interval rules out a token a week: %+v, %+v", *line.TokenLoss, line.Interruptions)
 			}
 		})
 	}

@@ -13,7 +13,7 @@ import (
 func lastChange(blocks []tally) (since int) {
 	for {
 		at := clearestChange(blocks[since:])
-		if at == 0 || cameBefore(blocks[since:], at) && !beginsBout(blocks[since:], at) {
+		if at == 0 || cameBefore(blocks[since:], at) && !beginsOccurrence(blocks[since:], at) {
 			return since
 		}
 		since += at
@@ -79,13 +79,13 @@ func cameBefore(blocks []tally, at int) bool {
 	return times >= several
 }
 
-// beginsBout reports whether loss returns at a block after two calm minutes, and has lasted long enough before to be judged by
-// itself. The mean of such bouts and their pauses would cost far fewer tokens than the bouts do.
-func beginsBout(blocks []tally, at int) bool {
+// beginsOccurrence reports whether loss returns at a block after two calm minutes, and has lasted long enough before to be judged by
+// itself. The mean of such occurrences and their pauses would cost far fewer tokens than the occurrences do.
+func beginsOccurrence(blocks []tally, at int) bool {
 	const (
-		minute     = int(time.Minute / block)
-		boutBlocks = int(onset.Steady / block)
-		blurred    = 5 // The loss may have begun that many blocks before its clearest change.
+		minute           = int(time.Minute / block)
+		occurrenceBlocks = int(onset.Steady / block)
+		blurred          = 5 // The loss may have begun that many blocks before its clearest change.
 	)
 
 	mean := sumOf(blocks[:at])
@@ -104,10 +104,10 @@ func beginsBout(blocks []tally, at int) bool {
 		if isBad(b) {
 			bad++
 		}
-		if k >= boutBlocks && isBad(blocks[k-boutBlocks]) {
+		if k >= occurrenceBlocks && isBad(blocks[k-occurrenceBlocks]) {
 			bad--
 		}
-		if 3*bad >= 2*boutBlocks {
+		if 3*bad >= 2*occurrenceBlocks {
 			return true
 		}
 	}

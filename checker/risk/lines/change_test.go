@@ -52,8 +52,8 @@ func TestBadHalfMinutes(t *testing.T) {
 	}
 }
 
-// TestBoutAfterLongPause: loss that returns after minutes is counted from its return, however often it has come.
-func TestBoutAfterLongPause(t *testing.T) {
+// TestOccurrenceAfterLongPause: loss that returns after minutes is counted from its return, however often it has come.
+func TestOccurrenceAfterLongPause(t *testing.T) {
 	for seed := range uint64(50) {
 		rng := rand.New(rand.NewPCG(seed, 2))
 

@@ -9,22 +9,22 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 )
 
-// This file turns the trials of the spells into a rate of token losses.
+// This file turns the trials of the interruptions into a rate of token losses.
 
-// A cost is how many tokens the spells since a slot are expected to have lost.
+// A cost is how many tokens the interruptions since a slot are expected to have lost.
 type cost struct {
-	from     int
-	tokens   float64
-	foreseen float64  // It is the share of the spell that is yet to come.
-	doubt    float64  // The trials cannot rule out that many tokens more.
-	variance float64  // It is that of the logarithm.
-	spells   []*spell // These have cost the token in the model.
+	from          int
+	tokens        float64
+	foreseen      float64         // It is the share of the interruption that is yet to come.
+	doubt         float64         // The trials cannot rule out that many tokens more.
+	variance      float64         // It is that of the logarithm.
+	interruptions []*interruption // These have cost the token in the model.
 }
 
 // perSlot returns the rate if nothing more has been lost up to a slot.
 func (c cost) perSlot(now int) float64 { return c.tokens / float64(max(now-c.from, 1)) }
 
-// Each spell is known only to a slot, and more spells do not cure that.
+// Each interruption is known only to a slot, and more interruptions do not cure that.
 const (
 	// slotError is the assumed relative error of a rate.
 	slotError = 0.25
@@ -39,24 +39,24 @@ func (c cost) wholeVariance() float64 {
 	variance := c.variance + slotError*slotError
 
 	stalls := 0
-	for _, x := range c.spells {
+	for _, x := range c.interruptions {
 		if x.losesNothing() {
 			stalls++
 		}
 	}
-	if 2*stalls > len(c.spells) {
+	if 2*stalls > len(c.interruptions) {
 		return max(variance, stallError*stallError)
 	}
 	return variance
 }
 
-// estimate returns how often the spells cost the token. Their past counts until the line has clearly changed.
-func (s *spells) estimate(token time.Duration) estimate {
+// estimate returns how often the interruptions cost the token. Their past counts until the line has clearly changed.
+func (s *interruptions) estimate(token time.Duration) estimate {
 	s.cost = s.costOf(s.all, s.countedFrom(), token)
 
 	if s.past.known {
 		whole := s.costOf(slices.Concat(s.past.costly, s.all), s.past.from, token)
-		repaired := !slices.ContainsFunc(s.all, (*spell).costly) && s.past.ended(s.now)
+		repaired := !slices.ContainsFunc(s.all, (*interruption).costly) && s.past.ended(s.now)
 
 		if repaired || s.cost.exceeds(whole, s.now) {
 			s.past, s.highest = past{}, cost{}
@@ -69,21 +69,21 @@ func (s *spells) estimate(token time.Duration) estimate {
 	s.holdHighest()
 
 	return estimate{
-		rate:     max(s.perHour(present), min(s.perHour(s.cost), mostHeld)),
+		rate:     max(s.perHour(present), min(s.perHour(s.cost), maxHeld)),
 		recorded: s.perHour(present) * (1 - present.foreseen),
 		doubt:    s.perHour(cost{from: present.from, tokens: present.doubt}),
 		variance: s.cost.wholeVariance(),
 	}
 }
 
-func (s *spells) perHour(c cost) float64 { return c.perSlot(s.now) / s.slot.Hours() }
+func (s *interruptions) perHour(c cost) float64 { return c.perSlot(s.now) / s.slot.Hours() }
 
 // An earlier cost counts up to a token a week. That prevents an all-clear, and raises no alarm.
-const mostHeld = onset.Weekly
+const maxHeld = onset.Weekly
 
-// holdHighest lets a cost fade only as time passes. It may rest on one lost token in the trials of the spell that is yet to
-// come. If the next such spell has none, that is luck, and does not show that the line is harmless.
-func (s *spells) holdHighest() {
+// holdHighest lets a cost fade only as time passes. It may rest on one lost token in the trials of the interruption that is yet to
+// come. If the next such interruption has none, that is luck, and does not show that the line is harmless.
+func (s *interruptions) holdHighest() {
 	const farMilder = 3
 
 	switch present, earlier := s.cost.perSlot(s.now), s.highest.perSlot(s.now); {
@@ -101,15 +101,15 @@ func (c cost) exceeds(o cost, now int) bool {
 	return c.perSlot(now) > o.perSlot(now)*math.Exp(deviations*math.Sqrt(c.variance))
 }
 
-// costOf sums up the trials of the spells since a slot. A spell that is far heavier than all others counts only as much as
+// costOf sums up the trials of the interruptions since a slot. An interruption that is far heavier than all others counts only as much as
 // the next: what came once is an event. It may come again, so the rest of its cost is in doubt.
-func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
-	tried := slices.DeleteFunc(slices.Clone(all), func(x *spell) bool { return x.trials == 0 })
+func (s *interruptions) costOf(all []*interruption, from int, token time.Duration) cost {
+	tried := slices.DeleteFunc(slices.Clone(all), func(x *interruption) bool { return x.trials == 0 })
 	if len(tried) < pair {
 		return cost{}
 	}
 
-	slices.SortFunc(tried, func(a, b *spell) int { return cmp.Compare(b.weight(token), a.weight(token)) })
+	slices.SortFunc(tried, func(a, b *interruption) int { return cmp.Compare(b.weight(token), a.weight(token)) })
 	if s.unseen != nil && s.unseen.trials > 0 {
 		tried = append(tried, s.unseen)
 	}
@@ -123,7 +123,7 @@ func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
 			chance = min(chance, tried[1].chance())
 			doubt += x.chance() - chance
 		}
-		if x == s.unseen { // A few minutes of spells do not show that worse ones come every few minutes.
+		if x == s.unseen { // A few minutes of interruptions do not show that worse ones come every few minutes.
 			chance *= min(1, s.over().Hours())
 			foreseen = chance
 		}
@@ -133,12 +133,12 @@ func (s *spells) costOf(all []*spell, from int, token time.Duration) cost {
 		return cost{from: from, doubt: doubt}
 	}
 
-	// The measured time begins with the first spell, so that spell does not count. For a pair that errs on the quiet side.
+	// The measured time begins with the first interruption, so that interruption does not count. For a pair that errs on the quiet side.
 	tokens := sum * float64(len(all)-1) / float64(len(tried))
-	costly := slices.DeleteFunc(tried, func(x *spell) bool { return !x.costly() })
+	costly := slices.DeleteFunc(tried, func(x *interruption) bool { return !x.costly() })
 
 	return cost{
-		from: from, tokens: tokens, foreseen: foreseen / sum, spells: costly,
+		from: from, tokens: tokens, foreseen: foreseen / sum, interruptions: costly,
 		doubt: doubt, variance: (squares + luck) / (sum * sum),
 	}
 }

@@ -9,34 +9,34 @@ import (
 func TestLuckIsNoRepair(t *testing.T) {
 	const token = 3 * time.Second
 
-	s := spells{slot: time.Second, now: 3600, unseen: &spell{trials: 400, losses: 1}}
+	s := interruptions{slot: time.Second, now: 3600, unseen: &interruption{trials: 400, losses: 1}}
 	for from := 0; from < s.now; from += 60 {
-		s.all = append(s.all, &spell{from: from, until: from + 1, trials: 20})
+		s.all = append(s.all, &interruption{from: from, until: from + 1, trials: 20})
 	}
 
 	before := s.estimate(token).rate
-	s.unseen, s.now = &spell{trials: 400}, 2*s.now
+	s.unseen, s.now = &interruption{trials: 400}, 2*s.now
 
 	if after := s.estimate(token).rate; before == 0 || after != before/2 {
 		t.Errorf("%g an hour, and %g after twice the time", before, after)
 	}
 }
 
-// TestForeseenSpellProvesNothing: it gives the rate no lower bound, and no high rate once a milder one has replaced it.
-func TestForeseenSpellProvesNothing(t *testing.T) {
+// TestForeseenInterruptionProvesNothing: it gives the rate no lower bound, and no high rate once a milder one has replaced it.
+func TestForeseenInterruptionProvesNothing(t *testing.T) {
 	const token = 3 * time.Second
 
-	s := spells{slot: time.Second, now: 3600, unseen: &spell{trials: 200, losses: 40}}
+	s := interruptions{slot: time.Second, now: 3600, unseen: &interruption{trials: 200, losses: 40}}
 	for from := 0; from < s.now; from += 60 {
-		s.all = append(s.all, &spell{from: from, until: from + 1, trials: 20})
+		s.all = append(s.all, &interruption{from: from, until: from + 1, trials: 20})
 	}
 
-	if rate := (parts{spells: new(s.estimate(token))}).sum(); rate.PerHour < 0.1 || rate.Low > 0 || rate.Telling() {
+	if rate := (parts{interruptions: new(s.estimate(token))}).sum(); rate.PerHour < 0.1 || rate.Low > 0 || rate.Telling() {
 		t.Errorf("with it %+v", *rate)
 	}
 
-	s.unseen = &spell{trials: 400}
-	if rate := s.estimate(token).rate; rate != mostHeld {
+	s.unseen = &interruption{trials: 400}
+	if rate := s.estimate(token).rate; rate != maxHeld {
 		t.Errorf("without it %g an hour", rate)
 	}
 }

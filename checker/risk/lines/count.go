@@ -10,13 +10,13 @@ import (
 
 // A counter sorts the packets of a record.
 type counter struct {
-	record  *trace.Trace
-	usual   map[trace.Path]time.Duration
-	slowest map[trace.Path]time.Duration
-	longest int           // A longer run of lost packets is an outage.
-	full    time.Duration // If round trips take this much longer than usual, a full queue drops the packets between them.
-	queues  fullQueues
-	inSpell func(slot int) bool
+	record         *trace.Trace
+	usual          map[trace.Path]time.Duration
+	slowest        map[trace.Path]time.Duration
+	longest        int           // A longer run of lost packets is an outage.
+	full           time.Duration // If round trips take this much longer than usual, a full queue drops the packets between them.
+	queues         fullQueues
+	inInterruption func(slot int) bool
 }
 
 // counter returns the counter of a survey.
@@ -25,7 +25,7 @@ func (s *Surveyor) counter(in Input) counter {
 
 	c := counter{
 		record: t, usual: map[trace.Path]time.Duration{}, slowest: map[trace.Path]time.Duration{},
-		longest: t.SlotOf(token), full: token / fullShare, queues: s.queues, inSpell: s.spells.has,
+		longest: t.SlotOf(token), full: token / fullShare, queues: s.queues, inInterruption: s.interruptions.has,
 	}
 	for path, series := range t.Paths {
 		c.usual[path], c.slowest[path] = delayRange(series)
@@ -77,8 +77,8 @@ func (c counter) addBlocks(blocks []tally, path trace.Path, first, width int) {
 
 			switch {
 			case v.State == trace.Arrived:
-			case queued, c.inSpell(v.From):
-				blocks[b].inSpells += n
+			case queued, c.inInterruption(v.From):
+				blocks[b].inInterruptions += n
 			case v.Len() < gapRun:
 				blocks[b].single += n
 			default:

@@ -13,12 +13,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// An ailment is what a cure has to end. A part that costs next to no tokens is missing.
-type ailment struct {
-	loss   shape
-	peak   float64  // It is the loss of the peaks, if that is more than any even line has.
-	spells []*spell // These have cost the token in the model.
-	slot   time.Duration
+// A faultProfile is what a cure has to end. A part that costs next to no tokens is missing.
+type faultProfile struct {
+	loss          shape
+	peak          float64         // It is the loss of the peaks, if that is more than any even line has.
+	interruptions []*interruption // These have cost the token in the model.
+	slot          time.Duration
 }
 
 // A cure makes token losses rarer by helpsBy. It is tested until there would have been withoutCure of them.
@@ -27,9 +27,9 @@ const (
 	withoutCure = 40
 )
 
-func (p parts) ailment(loss steadyLoss, s *spells) ailment {
-	a := ailment{slot: s.slot}
-	least := (p.loss.perHour() + p.spells.perHour()) / helpsBy
+func (p parts) faultProfile(loss steadyLoss, s *interruptions) faultProfile {
+	a := faultProfile{slot: s.slot}
+	least := (p.loss.perHour() + p.interruptions.perHour()) / helpsBy
 
 	if p.loss.perHour() > least {
 		a.loss = loss.shape
@@ -38,8 +38,8 @@ func (p parts) ailment(loss steadyLoss, s *spells) ailment {
 			a.peak = min(peak, topLoss)
 		}
 	}
-	if p.spells.perHour() > least {
-		a.spells = s.cost.spells
+	if p.interruptions.perHour() > least {
+		a.interruptions = s.cost.interruptions
 	}
 	return a
 }
@@ -48,23 +48,23 @@ func (p parts) ailment(loss steadyLoss, s *spells) ailment {
 type knownCure struct {
 	loss    shape
 	peak    float64
-	longest int // It is the length of the longest spell, in slots.
+	longest int // It is the length of the longest interruption, in slots.
 	remedy
 }
 
 // A remedy is a cure, which may be nil, the test that it has passed, and the Input's File and Agreed of its search.
 type remedy struct {
-	cure   *incident.Cure
-	ends   func(changed laboratory) bool
+	cure   *incident.Mitigation
+	ends   func(changed simulator) bool
 	file   uint32
 	agreed int
 }
 
-// isMetBy reports whether the timers of a laboratory do as well as the cure. k may be nil.
-func (k *knownCure) isMetBy(lab laboratory) bool { return k != nil && k.cure != nil && k.ends(lab) }
+// isMetBy reports whether the timers of a simulator do as well as the cure. k may be nil.
+func (k *knownCure) isMetBy(lab simulator) bool { return k != nil && k.cure != nil && k.ends(lab) }
 
-// covers reports whether the search was made for about the same ailment. k may be nil.
-func (k *knownCure) covers(a ailment) bool {
+// covers reports whether the search was made for about the same fault profile. k may be nil.
+func (k *knownCure) covers(a faultProfile) bool {
 	const higherBy = 1.25
 
 	if k == nil {
@@ -72,13 +72,13 @@ func (k *knownCure) covers(a ailment) bool {
 	}
 
 	sameLoss := k.loss.like(a.loss) && a.peak <= higherBy*max(k.peak, lossAt(1)) && k.peak <= changeBy*max(a.peak, lossAt(1))
-	longest := a.longestSpell()
+	longest := a.longestInterruption()
 
 	return sameLoss && longest <= k.longest && 2*longest >= k.longest
 }
 
-func (a ailment) longestSpell() (slots int) {
-	for _, x := range a.spells {
+func (a faultProfile) longestInterruption() (slots int) {
+	for _, x := range a.interruptions {
 		slots = max(slots, x.until-x.from)
 	}
 	return slots
@@ -89,17 +89,17 @@ func (r remedy) answers(in Input) bool {
 	return r.file == in.File && (r.agreed >= in.Agreed || r.cure != nil && r.cure.Step >= in.Agreed)
 }
 
-// cureFor returns the cure of an ailment, or nil. It searches only if the question is another than last time.
-func (s *Surveyor) cureFor(in Input, lab laboratory, a ailment) *incident.Cure {
+// cureFor returns the cure of a fault profile, or nil. It searches only if the question is another than last time.
+func (s *Surveyor) cureFor(in Input, lab simulator, a faultProfile) *incident.Mitigation {
 	if !s.cure.covers(a) || !s.cure.answers(in) {
-		s.cure = &knownCure{loss: a.loss, peak: a.peak, longest: a.longestSpell(), remedy: a.search(in, lab)}
+		s.cure = &knownCure{loss: a.loss, peak: a.peak, longest: a.longestInterruption(), remedy: a.search(in, lab)}
 	}
 	return s.cure.cure
 }
 
-// search returns the cheapest setting that ends the ailment, if there is one. It keeps the agreed one for as long as that
+// search returns the cheapest setting that ends the fault profile, if there is one. It keeps the agreed one for as long as that
 // works, and never goes below it. So agents whose records differ come to the same setting, and it cannot go back and forth.
-func (a ailment) search(in Input, lab laboratory) remedy {
+func (a faultProfile) search(in Input, lab simulator) remedy {
 	r := remedy{file: in.File, agreed: in.Agreed}
 
 	written, err := in.Written()
@@ -108,23 +108,23 @@ func (a ailment) search(in Input, lab laboratory) remedy {
 	}
 
 	endsLoss := a.lossTest(lab)
-	ends := func(changed laboratory) bool { return a.endsSpells(changed, fewLosses) && endsLoss(changed) }
-	stillEnds := func(changed laboratory) bool { return a.endsRecordedSpells(changed) && endsLoss(changed) }
-	withTimers := func(c model.Cluster) laboratory { return lab.with(c.WithGuests(guestsOf(lab.cluster))) }
+	ends := func(changed simulator) bool { return a.endsInterruptions(changed, fewLosses) && endsLoss(changed) }
+	stillEnds := func(changed simulator) bool { return a.endsRecordedInterruptions(changed) && endsLoss(changed) }
+	withTimers := func(c model.Cluster) simulator { return lab.with(c.WithGuests(guestsOf(lab.cluster))) }
 
 	// The file may have a cure that Corosync has yet to take up. A finding asks for that reload.
 	if asWritten := withTimers(written.Cluster); !sameTimers(asWritten.cluster, lab.cluster) && ends(asWritten) {
 		return r
 	}
 
-	type test func(step int, changed laboratory) bool
-	tests := []test{func(step int, changed laboratory) bool { return step == in.Agreed && stillEnds(changed) }}
+	type test func(step int, changed simulator) bool
+	tests := []test{func(step int, changed simulator) bool { return step == in.Agreed && stillEnds(changed) }}
 	if hasReserve := a.reserveTest(); hasReserve != nil {
-		tests = append(tests, func(step int, changed laboratory) bool {
+		tests = append(tests, func(step int, changed simulator) bool {
 			return step > in.Agreed && hasReserve(changed) && ends(changed)
 		})
 	}
-	tests = append(tests, func(step int, changed laboratory) bool { return step > in.Agreed && ends(changed) })
+	tests = append(tests, func(step int, changed simulator) bool { return step > in.Agreed && ends(changed) })
 
 	for _, passes := range tests {
 		if r.cure = a.firstSetting(written, func(step int, c model.Cluster) bool { return passes(step, withTimers(c)) }); r.cure != nil {
@@ -137,13 +137,13 @@ func (a ailment) search(in Input, lab laboratory) remedy {
 
 // firstSetting returns the first of the settings of advise that helps, or nil. Step 1 is kept for preferring another link,
 // which is tried only if the loss suggests it. The other steps follow from the file alone.
-func (a ailment) firstSetting(written whatif.Cluster, helps func(step int, c model.Cluster) bool) *incident.Cure {
+func (a faultProfile) firstSetting(written whatif.Cluster, helps func(step int, c model.Cluster) bool) *incident.Mitigation {
 	losses := map[int]float64{}
 	for link, l := range a.loss {
 		losses[link] = l.share
 	}
 
-	cure := &incident.Cure{Step: 1}
+	cure := &incident.Mitigation{Step: 1}
 	var failover time.Duration
 
 	cure.Set = written.Cure(losses, func(c model.Cluster) bool {
@@ -173,27 +173,27 @@ func sameTimers(a, b model.Cluster) bool {
 
 // reserveTest returns a stricter test for dropouts and stalls, or nil for other ailments. Worse ones usually follow the first
 // few, so a setting that barely passes would soon need a second one.
-func (a ailment) reserveTest() func(laboratory) bool {
+func (a faultProfile) reserveTest() func(simulator) bool {
 	switch {
-	case slices.ContainsFunc(a.spells, isAdmitted):
+	case slices.ContainsFunc(a.interruptions, isAdmitted):
 		return a.survivesDropouts
-	case slices.ContainsFunc(a.spells, (*spell).losesNothing):
-		return func(changed laboratory) bool { return a.endsSpells(changed, noLoss) }
+	case slices.ContainsFunc(a.interruptions, (*interruption).losesNothing):
+		return func(changed simulator) bool { return a.endsInterruptions(changed, noLoss) }
 	}
 	return nil
 }
 
 // survivesDropouts reports whether other timers lose no token at all in the longest dropout. Dropouts cost several tokens an
 // hour. If a setting left a twentieth of these, the agent would ask for a second one.
-func (a ailment) survivesDropouts(changed laboratory) bool {
+func (a faultProfile) survivesDropouts(changed simulator) bool {
 	const trials = 200
 
-	dropouts := slices.DeleteFunc(slices.Clone(a.spells), func(x *spell) bool { return !x.admitted })
+	dropouts := slices.DeleteFunc(slices.Clone(a.interruptions), func(x *interruption) bool { return !x.admitted })
 	if len(dropouts) == 0 {
 		return true
 	}
 
-	longest := slices.MaxFunc(dropouts, func(x, y *spell) int { return cmp.Compare(x.until-x.from, y.until-y.from) })
+	longest := slices.MaxFunc(dropouts, func(x, y *interruption) int { return cmp.Compare(x.until-x.from, y.until-y.from) })
 
 	rng, replay := rand.New(rand.NewPCG(1, 1)), longest.withHeadroom().replay(changed, a.slot)
 	for range trials {
@@ -214,9 +214,9 @@ func guestsOf(c model.Cluster) map[string]int {
 
 // lossTest returns a test of whether other timers cure the loss. It uses more loss than any even line has, or that of
 // the peaks: what helps then, helps all the more with less.
-func (a ailment) lossTest(lab laboratory) func(laboratory) bool {
+func (a faultProfile) lossTest(lab simulator) func(simulator) bool {
 	if len(a.loss) == 0 {
-		return func(laboratory) bool { return true }
+		return func(simulator) bool { return true }
 	}
 
 	const enough = 12
@@ -227,10 +227,10 @@ func (a ailment) lossTest(lab laboratory) func(laboratory) bool {
 		now = lab.run(network, enough, lab.longest()/2)
 	}
 	if now.losses < enough/2 { // Nothing could show that a change helps.
-		return func(laboratory) bool { return false }
+		return func(simulator) bool { return false }
 	}
 
-	return func(changed laboratory) bool {
+	return func(changed simulator) bool {
 		const allowed = withoutCure / helpsBy
 		return changed.run(network, allowed+1, now.time*withoutCure/time.Duration(now.losses)).losses <= allowed
 	}
@@ -248,29 +248,29 @@ func fewLosses(without float64) float64 { return without / helpsBy }
 // someLosses is the allowance of an agreed cure. One unlucky trial must not change the instruction.
 func someLosses(without float64) float64 { return max(1, 2*without/helpsBy) }
 
-// endsRecordedSpells is the test of an agreed cure. It asks for no headroom, because only a fault that has got worse may
+// endsRecordedInterruptions is the test of an agreed cure. It asks for no headroom, because only a fault that has got worse may
 // change the instruction. Dropouts are so frequent that they must cost no token at all.
-func (a ailment) endsRecordedSpells(changed laboratory) bool {
-	if !slices.ContainsFunc(a.spells, isAdmitted) {
-		return a.endsSpells(changed, someLosses)
+func (a faultProfile) endsRecordedInterruptions(changed simulator) bool {
+	if !slices.ContainsFunc(a.interruptions, isAdmitted) {
+		return a.endsInterruptions(changed, someLosses)
 	}
 
-	recorded := ailment{slot: a.slot}
-	for _, x := range a.spells {
+	recorded := faultProfile{slot: a.slot}
+	for _, x := range a.interruptions {
 		plain := *x
 		plain.admitted = false
-		recorded.spells = append(recorded.spells, &plain)
+		recorded.interruptions = append(recorded.interruptions, &plain)
 	}
-	return recorded.endsSpells(changed, noLoss)
+	return recorded.endsInterruptions(changed, noLoss)
 }
 
-// endsSpells reports whether other timers cure the spells.
-func (a ailment) endsSpells(changed laboratory, allowed allowance) bool {
+// endsInterruptions reports whether other timers cure the interruptions.
+func (a faultProfile) endsInterruptions(changed simulator, allowed allowance) bool {
 	rng := rand.New(rand.NewPCG(1, 1))
 
 	var without, losses float64
-	for n := 0; len(a.spells) > 0 && without < withoutCure && n < mostTrials && changed.rest(); n++ {
-		x := a.spells[n%len(a.spells)]
+	for n := 0; len(a.interruptions) > 0 && without < withoutCure && n < maxTrials && changed.rest(); n++ {
+		x := a.interruptions[n%len(a.interruptions)]
 		without += x.chance()
 		if x.withHeadroom().replay(changed, a.slot).costsToken(rng) {
 			losses++

@@ -33,13 +33,13 @@ func TestOneCureIsEnough(t *testing.T) {
 
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Logf("%v every %v, holds %v, loss %v, %v away", l.Length, l.Every, holds, l.Loss, l.Distance)
-			expectOneCure(t, l, regularSpells(l, holds))
+			expectOneCure(t, l, regularInterruptions(l, holds))
 		})
 	}
 }
 
-// regularSpells returns a line that loses or holds its packets at even distances, and has its loss in between.
-func regularSpells(l slowfault.Line, holds bool) pathState {
+// regularInterruptions returns a line that loses or holds its packets at even distances, and has its loss in between.
+func regularInterruptions(l slowfault.Line, holds bool) pathState {
 	return func(p trace.Path, at time.Duration) (slowfault.State, bool) {
 		s := slowfault.State{Loss: l.Loss}
 

@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// A laboratory runs the model of a cluster's ring.
-type laboratory struct {
+// A simulator runs the model of a cluster's ring.
+type simulator struct {
 	cluster model.Cluster
 	missing linkSet // The cluster lacks these links.
 	rest    func() bool
@@ -20,8 +20,8 @@ type laboratory struct {
 	shortest  map[trace.Path]time.Duration // The delay of a hit is that beyond this one.
 }
 
-// with returns the laboratory for another cluster.
-func (lab laboratory) with(c model.Cluster) laboratory {
+// with returns the simulator for another cluster.
+func (lab simulator) with(c model.Cluster) simulator {
 	lab.cluster = lab.missing.removedFrom(c)
 	return lab
 }
@@ -41,7 +41,7 @@ func (s sample) plus(o sample) sample { return sample{s.losses + o.losses, s.tim
 const ringFor = 3 * time.Minute
 
 // run runs rings on a network until they have lost the token enough times, or for the longest time.
-func (lab laboratory) run(network model.Lines, enough int, longest time.Duration) (s sample) {
+func (lab simulator) run(network model.Lines, enough int, longest time.Duration) (s sample) {
 	network = append(lab.distances.lines(), network...)
 
 	rng := rand.New(rand.NewPCG(1, 1+lab.round))
@@ -55,18 +55,18 @@ func (lab laboratory) run(network model.Lines, enough int, longest time.Duration
 }
 
 // longest is the simulated time that a third of a second of CPU time buys.
-func (lab laboratory) longest() time.Duration {
+func (lab simulator) longest() time.Duration {
 	return 18 * time.Hour / time.Duration(max(len(lab.cluster.Nodes), 3))
 }
 
-// A curve has the rate of token losses for each loss of one shape. It is simulated at rungs, each with a third of the
+// A curve has the rate of token losses for each loss of one shape. It is simulated at loss steps, each with a third of the
 // loss of the one before, for as long as token losses can be counted. Below that the rate falls with a power of the
 // loss: the number of packets that must be lost together.
 type curve struct {
-	shape shape
-	rungs map[int]sample
+	shape     shape
+	lossSteps map[int]sample
 
-	// further has what the rounds of refine have added to the rungs.
+	// further has what the rounds of refine have added to the loss steps.
 	further map[int]sample
 	rounds  int
 
@@ -74,7 +74,7 @@ type curve struct {
 }
 
 func newCurve(s shape) *curve {
-	return &curve{shape: s, rungs: map[int]sample{}, further: map[int]sample{}, pulses: map[pulse]sample{}}
+	return &curve{shape: s, lossSteps: map[int]sample{}, further: map[int]sample{}, pulses: map[pulse]sample{}}
 }
 
 // fits reports whether the curve holds for a shape. The first lost packets show only some of the paths that lose them.
@@ -85,8 +85,8 @@ func (c *curve) fits(s shape) bool {
 }
 
 const (
-	topLoss  = 0.27 // It is the loss of rung 0.
-	rungStep = 3
+	topLoss      = 0.27 // It is the loss of loss step 0.
+	lossStepStep = 3
 
 	// enoughLosses give a rate within a quarter.
 	enoughLosses = 40
@@ -95,42 +95,42 @@ const (
 	powerError = 0.15
 )
 
-func lossAt(rung int) float64 { return topLoss / math.Pow(rungStep, float64(rung)) }
+func lossAt(lossStep int) float64 { return topLoss / math.Pow(lossStepStep, float64(lossStep)) }
 
-func (c *curve) rung(lab laboratory, n int) sample {
-	if _, known := c.rungs[n]; !known {
-		c.rungs[n] = lab.run(c.shape.network(lossAt(n)), enoughLosses, lab.longest())
+func (c *curve) lossStep(lab simulator, n int) sample {
+	if _, known := c.lossSteps[n]; !known {
+		c.lossSteps[n] = lab.run(c.shape.network(lossAt(n)), enoughLosses, lab.longest())
 	}
-	return c.rungs[n]
+	return c.lossSteps[n]
 }
 
-// lowerRung returns the lower of the two rungs that give the rate at a loss.
-func (c *curve) lowerRung(lab laboratory, loss float64) int {
+// lowerLossStep returns the lower of the two loss steps that give the rate at a loss.
+func (c *curve) lowerLossStep(lab simulator, loss float64) int {
 	n := 1
-	for lossAt(n) > loss && c.rung(lab, n).losses >= enoughLosses {
+	for lossAt(n) > loss && c.lossStep(lab, n).losses >= enoughLosses {
 		n++
 	}
 	return n
 }
 
 // restsOnFew reports whether the rate at a loss rests on fewer than enoughLosses.
-func (c *curve) restsOnFew(lab laboratory, loss float64) bool {
-	n := c.lowerRung(lab, loss)
+func (c *curve) restsOnFew(lab simulator, loss float64) bool {
+	n := c.lowerLossStep(lab, loss)
 
-	return c.rung(lab, n).plus(c.further[n]).losses < enoughLosses
+	return c.lossStep(lab, n).plus(c.further[n]).losses < enoughLosses
 }
 
-// refine runs the rungs of a loss for one more round. A power that rests on a handful of token losses can make a rate
+// refine runs the loss steps of a loss for one more round. A power that rests on a handful of token losses can make a rate
 // several times too low. To save CPU time, a line gets one round for each roundEvery that it has lasted. refine reports
 // whether one was left.
-func (c *curve) refine(lab laboratory, loss float64, lasted time.Duration) bool {
+func (c *curve) refine(lab simulator, loss float64, lasted time.Duration) bool {
 	const roundEvery = 5 * time.Minute
 
 	if c.rounds >= int(min(lasted, time.Hour)/roundEvery) {
 		return false
 	}
 
-	n := c.lowerRung(lab, loss)
+	n := c.lowerLossStep(lab, loss)
 	c.rounds++
 	lab.round = uint64(c.rounds)
 
@@ -141,23 +141,23 @@ func (c *curve) refine(lab laboratory, loss float64, lasted time.Duration) bool 
 }
 
 // at returns the rate at a loss, which was measured from that many lost packets.
-func (c *curve) at(lab laboratory, loss, lost float64) estimate {
-	n := c.lowerRung(lab, loss)
+func (c *curve) at(lab simulator, loss, lost float64) estimate {
+	n := c.lowerLossStep(lab, loss)
 
-	low, high := c.rung(lab, n).plus(c.further[n]), c.rung(lab, n-1).plus(c.further[n-1])
+	low, high := c.lossStep(lab, n).plus(c.further[n]), c.lossStep(lab, n-1).plus(c.further[n-1])
 	if low.losses == 0 && high.losses == 0 {
 		return estimate{}
 	}
 
-	// A rung without a token loss says only that they are rare. A single lost packet costs none, so the power is 2 or more.
+	// A loss step without a token loss says only that they are rare. A single lost packet costs none, so the power is 2 or more.
 	lowRate := low.rate()
 	if low.losses == 0 {
-		lowRate = min(lowRate, high.rate()/(rungStep*rungStep))
+		lowRate = min(lowRate, high.rate()/(lossStepStep*lossStepStep))
 	}
 
-	// steps is the distance from the lower rung, downwards.
-	steps := math.Log(lossAt(n)/loss) / math.Log(rungStep)
-	power := math.Log(high.rate()/lowRate) / math.Log(rungStep)
+	// steps is the distance from the lower loss step, downwards.
+	steps := math.Log(lossAt(n)/loss) / math.Log(lossStepStep)
+	power := math.Log(high.rate()/lowRate) / math.Log(lossStepStep)
 	lowError, highError := 1/max(float64(low.losses), 0.5), 1/max(float64(high.losses), 0.5)
 	variance := (1+steps)*(1+steps)*lowError + steps*steps*highError
 
@@ -173,7 +173,7 @@ func (c *curve) at(lab laboratory, loss, lost float64) estimate {
 		variance += math.Pow(hiddenError*hidden*distance, 2)
 	}
 
-	rate := lowRate * math.Pow(rungStep, -steps*power)
+	rate := lowRate * math.Pow(lossStepStep, -steps*power)
 
 	return estimate{rate: rate, recorded: rate, variance: variance + power*power/lost}
 }
@@ -189,7 +189,7 @@ func wholePower(measured float64) float64 {
 // hiddenError is the assumed relative error of hiddenPower.
 const hiddenError = 0.25
 
-// hiddenPower returns by how much a power is too low if the ring was often broken at its upper rung. The factor is fitted to
+// hiddenPower returns by how much a power is too low if the ring was often broken at its upper loss step. The factor is fitted to
 // the model of long lines. With one link, the ring lost about 90 tokens an hour, and the power was 0.5 too low.
 // With two links it lost about 155, and the power was 1.4 too low.
 func hiddenPower(upper sample, token time.Duration) float64 {

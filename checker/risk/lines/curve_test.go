@@ -42,7 +42,7 @@ func TestLossNearLimit(t *testing.T) {
 			aWeek := []float64{2, 0.5}[seed%2]
 			l.Loss *= math.Sqrt(aWeek * onset.Weekly / l.Truth(c.Cluster, 40*time.Hour).PerHour)
 
-			var line *incident.Line
+			var line *incident.PersistentFault
 			surveyAt := surveysOf(t, l, l.At)
 			for at := time.Minute; at <= l.Lasts && !line.Hurts(); at += time.Minute {
 				line = surveyAt(at).Line

@@ -11,16 +11,16 @@ import (
 
 // A line that carries nothing for some seconds has a dropout. It loses the packets of that time, or delivers them at the end.
 // A single dropout is a cut, and says nothing about the line.
-// This file sets dropouts aside, and adds them to the spells for as long as they recur.
+// This file sets dropouts aside, and adds them to the interruptions for as long as they recur.
 
-// longestDropout returns the longest gap that the spells may include, in slots.
+// longestDropout returns the longest gap that the interruptions may include, in slots.
 func longestDropout(t *trace.Trace, c model.Cluster) int {
 	return t.SlotOf(onset.LongestDropout(c.Timeouts.Token, c.Timeouts.Membership()))
 }
 
-// keep stores a spell that has ended. Long gaps of single links are left out, because package incident counts those.
-func (s *spells) keep(x *spell, t *trace.Trace, c model.Cluster) {
-	longest := t.SlotOf(onset.LongestSpell(c.Timeouts.Token))
+// keep stores an interruption that has ended. Long gaps of single links are left out, because package incident counts those.
+func (s *interruptions) keep(x *interruption, t *trace.Trace, c model.Cluster) {
+	longest := t.SlotOf(onset.LongestInterruption(c.Timeouts.Token))
 	long := func(h hit) bool { return h.State == trace.Lost && h.Len() > longest }
 
 	if t.SlotOf(x.depth(t.Slot)) > longestDropout(t, c) {
@@ -42,12 +42,12 @@ func (s *spells) keep(x *spell, t *trace.Trace, c model.Cluster) {
 	}
 }
 
-// stallsAllLinks reports whether a spell has held the packets between two nodes for as long as a dropout. A queue that fills
+// stallsAllLinks reports whether an interruption has held the packets between two nodes for as long as a dropout. A queue that fills
 // slowly does not count, because packets keep arriving.
-func (x *spell) stallsAllLinks(t *trace.Trace, c model.Cluster) bool {
+func (x *interruption) stallsAllLinks(t *trace.Trace, c model.Cluster) bool {
 	const rounding = 2 // slots
 
-	least := onset.LongestSpell(c.Timeouts.Token) + rounding*t.Slot
+	least := onset.LongestInterruption(c.Timeouts.Token) + rounding*t.Slot
 
 	return slices.ContainsFunc(x.hits, func(h hit) bool {
 		if h.Delay <= least {
@@ -61,7 +61,7 @@ func (x *spell) stallsAllLinks(t *trace.Trace, c model.Cluster) bool {
 }
 
 // cutsAllLinks reports whether all links between the nodes of a hit were silent in the middle of it.
-func (x *spell) cutsAllLinks(h hit, c model.Cluster) bool {
+func (x *interruption) cutsAllLinks(h hit, c model.Cluster) bool {
 	middle := (h.From+h.Until)/2 + 1 // The other links are probed up to a slot later.
 
 	for _, link := range c.Links {
@@ -73,10 +73,10 @@ func (x *spell) cutsAllLinks(h hit, c model.Cluster) bool {
 	return true
 }
 
-// followDropouts makes the dropouts a part of the spells if they recur, and forgets them when they have ended. Other spells
+// followDropouts makes the dropouts a part of the interruptions if they recur, and forgets them when they have ended. Other interruptions
 // of the line may go on.
-func (s *spells) followDropouts(t *trace.Trace) {
-	series := spells{slot: s.slot, now: s.now, all: slices.Clone(s.dropouts)}
+func (s *interruptions) followDropouts(t *trace.Trace) {
+	series := interruptions{slot: s.slot, now: s.now, all: slices.Clone(s.dropouts)}
 	series.expire(t)
 
 	if series.recur() {
@@ -92,36 +92,36 @@ func (s *spells) followDropouts(t *trace.Trace) {
 	s.dropouts = series.all
 }
 
-// insert adds a spell to the others, once.
-func (s *spells) insert(x *spell) {
+// insert adds an interruption to the others, once.
+func (s *interruptions) insert(x *interruption) {
 	if x.inserted {
 		return
 	}
 
-	k, _ := slices.BinarySearchFunc(s.all, x, func(a, b *spell) int { return cmp.Compare(a.from, b.from) })
+	k, _ := slices.BinarySearchFunc(s.all, x, func(a, b *interruption) int { return cmp.Compare(a.from, b.from) })
 	s.all, x.inserted = slices.Insert(s.all, k, x), true
 }
 
-func isAdmitted(x *spell) bool { return x.admitted }
+func isAdmitted(x *interruption) bool { return x.admitted }
 
 // recurringDropouts returns the dropouts if they are a property of the line.
-func (s *spells) recurringDropouts() []*spell {
+func (s *interruptions) recurringDropouts() []*interruption {
 	if !slices.ContainsFunc(s.dropouts, isAdmitted) {
 		return nil
 	}
 	return s.dropouts
 }
 
-// withHeadroom returns the spell that a cure must withstand. The first few dropouts seldom include the longest, so each
+// withHeadroom returns the interruption that a cure must withstand. The first few dropouts seldom include the longest, so each
 // grows by a quarter.
-func (x *spell) withHeadroom() *spell {
+func (x *interruption) withHeadroom() *interruption {
 	if !x.admitted {
 		return x
 	}
 
 	stretched := func(slot int) int { return x.from + (slot-x.from)*5/4 }
 
-	longer := &spell{from: x.from, until: stretched(x.until)}
+	longer := &interruption{from: x.from, until: stretched(x.until)}
 	for _, h := range x.hits {
 		h.From, h.Until = stretched(h.From), stretched(h.Until)
 		h.Delay += h.Delay / 4
@@ -130,8 +130,8 @@ func (x *spell) withHeadroom() *spell {
 	return longer
 }
 
-// setDropoutsAside notes that the spells no longer have the dropouts.
-func (s *spells) setDropoutsAside() {
+// setDropoutsAside notes that the interruptions no longer have the dropouts.
+func (s *interruptions) setDropoutsAside() {
 	for _, x := range s.dropouts {
 		x.admitted, x.inserted = false, slices.Contains(s.all, x)
 		x.trials, x.losses = 0, 0

@@ -45,8 +45,8 @@ func TestDropouts(t *testing.T) {
 		switch s := surveyAt(l.Lasts); {
 		case (s.Line != nil) != x.belong, (s.Cure != nil) != x.belong:
 			t.Errorf("%s: %+v, cure %+v", name, s.Line, s.Cure)
-		case x.belong && (s.Line.Spells.Count != x.count || s.Line.Spells.LongestGap.Duration() != x.length):
-			t.Errorf("%s: %+v", name, s.Line.Spells)
+		case x.belong && (s.Line.Interruptions.Count != x.count || s.Line.Interruptions.LongestGap.Duration() != x.length):
+			t.Errorf("%s: %+v", name, s.Line.Interruptions)
 		}
 	}
 }
@@ -70,8 +70,8 @@ func TestLongStalls(t *testing.T) {
 		case (s.Line != nil) != belongs, (s.Cure != nil) != belongs:
 			t.Errorf("%v: %+v, cure %+v", length, s.Line, s.Cure)
 		case !belongs:
-		case (s.Line.Spells.LongestDelay.Duration() - length).Abs() > slot, !strings.HasPrefix(s.Cure.Set[0], "totem.token="):
-			t.Errorf("%v: %+v, cure %+v", length, s.Line.Spells, s.Cure)
+		case (s.Line.Interruptions.LongestDelay.Duration() - length).Abs() > slot, !strings.HasPrefix(s.Cure.Set[0], "totem.token="):
+			t.Errorf("%v: %+v, cure %+v", length, s.Line.Interruptions, s.Cure)
 		}
 	}
 }

@@ -14,19 +14,19 @@ const drawnShare = 0.5
 
 // followers are the stalls that can come right after another one. The zero value has none.
 type followers struct {
-	// chance is the probability that another spell begins within spellApart.
+	// chance is the probability that another interruption begins within interruptionApart.
 	chance float64
 
-	// lengths has one entry for each spell of the line. The entry of a spell that loses packets is zero.
+	// lengths has one entry for each interruption of the line. The entry of an interruption that loses packets is zero.
 	lengths []time.Duration
 }
 
-// followers measures how closely the spells follow each other. A pause below spellApart merges two spells, so the count uses
+// followers measures how closely the interruptions follow each other. A pause below interruptionApart merges two interruptions, so the count uses
 // slightly longer pauses. A line whose pauses all last 3 s or more gets no followers.
-func (s *spells) followers() followers {
-	const countedSpans = 2 // Each is as long as spellApart.
+func (s *interruptions) followers() followers {
+	const countedSpans = 2 // Each is as long as interruptionApart.
 
-	if len(s.all) < manySpells {
+	if len(s.all) < manyInterruptions {
 		return followers{}
 	}
 
@@ -37,7 +37,7 @@ func (s *spells) followers() followers {
 		if x.losesNothing() {
 			f.lengths[k] = x.depth(s.slot)
 		}
-		if k > 0 && time.Duration(x.from-s.all[k-1].until)*s.slot < (1+countedSpans)*spellApart {
+		if k > 0 && time.Duration(x.from-s.all[k-1].until)*s.slot < (1+countedSpans)*interruptionApart {
 			shortPauses++
 		}
 	}
@@ -59,5 +59,5 @@ func (f followers) draw(first time.Duration, rng *rand.Rand) (pause, length time
 		return 0, 0
 	}
 
-	return time.Duration(rng.Int64N(int64(spellApart))), length
+	return time.Duration(rng.Int64N(int64(interruptionApart))), length
 }

@@ -28,7 +28,7 @@ type triedGap struct {
 const gapTrials = 50
 
 // cureForGap returns the cure of the newest gap, or nil.
-func (s *Surveyor) cureForGap(in Input, lab laboratory) *incident.Cure {
+func (s *Surveyor) cureForGap(in Input, lab simulator) *incident.Mitigation {
 	if in.Gap.Length == 0 {
 		return nil
 	}
@@ -38,19 +38,19 @@ func (s *Surveyor) cureForGap(in Input, lab laboratory) *incident.Cure {
 	s.gap = &triedGap{Gap: in.Gap, remedy: remedy{file: in.File, agreed: in.Agreed}}
 
 	// The agents keep this cure when the gaps recur, so it needs the reserve of one for dropouts.
-	x := in.Gap.spell(in.Record)
-	x.admitted = in.Gap.Length > onset.LongestSpell(in.Running.Timeouts.Token)
+	x := in.Gap.interruption(in.Record)
+	x.admitted = in.Gap.Length > onset.LongestInterruption(in.Running.Timeouts.Token)
 	x.addTrials(gapTrials, lab, in.Record.Slot, rand.New(rand.NewPCG(1, 2)))
 
 	if x.losses > 0 {
-		s.gap.remedy = ailment{spells: []*spell{x}, slot: in.Record.Slot}.search(in, lab)
+		s.gap.remedy = faultProfile{interruptions: []*interruption{x}, slot: in.Record.Slot}.search(in, lab)
 	}
 	return s.gap.cure
 }
 
-// spell returns the gap as a record would have it.
-func (g Gap) spell(t *trace.Trace) *spell {
-	x := &spell{until: t.SlotOf(g.Length)}
+// interruption returns the gap as a record would have it.
+func (g Gap) interruption(t *trace.Trace) *interruption {
+	x := &interruption{until: t.SlotOf(g.Length)}
 	for _, path := range slices.SortedFunc(slices.Values(g.Paths), trace.Path.Compare) {
 		x.hits = append(x.hits, hit{trace.Stretch{Until: x.until, Sample: trace.Sample{State: trace.Lost}}, path})
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// This file finds the packets of a record that belong to spells.
+// This file finds the packets of a record that belong to interruptions.
 
-// A hit is what a spell did to one path for some slots. Its Delay is that beyond the usual one.
+// A hit is what an interruption did to one path for some slots. Its Delay is that beyond the usual one.
 type hit struct {
 	trace.Stretch
 	path trace.Path
@@ -96,7 +96,7 @@ func mayBeFrozen(t *trace.Trace, c model.Cluster, h hit) bool {
 	back := t.Paths[wayBack(h.path)]
 	sends := back != nil && back.At(h.Until+t.SlotOf(nearlyLost/2)).State != trace.Unknown
 
-	return !sends && h.Len() > t.SlotOf(onset.LongestSpell(c.Timeouts.Token))
+	return !sends && h.Len() > t.SlotOf(onset.LongestInterruption(c.Timeouts.Token))
 }
 
 // A probe counts as lost after a second. If the next one has taken nearlyLost, it was only held up for longer.
@@ -142,8 +142,8 @@ func beyondChance(packets, slots int, perSlot float64) bool {
 	return chance < rare
 }
 
-// amidPeak reports whether the loss just before or after a spell explains it. The mean loss of a line is too low for its peaks.
-func (x *spell) amidPeak(t *trace.Trace) bool {
+// amidPeak reports whether the loss just before or after an interruption explains it. The mean loss of a line is too low for its peaks.
+func (x *interruption) amidPeak(t *trace.Trace) bool {
 	const around, leastSlots = 2 * time.Second, 3
 
 	packets := 0

@@ -2,10 +2,10 @@
 // delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
 //
 // The loss is counted since it last changed (loss.go, count.go, change.go, repair.go, shape.go), or over all its peaks if it keeps
-// rising and falling (phases.go, uneven.go, pulses.go). A short gap or delay is a spell, and spells are a property once
-// they recur (spells.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
-// more loss, from which the rate is extrapolated (curve.go), or straight into each spell (trials.go, replay.go, outage.go, cost.go), and into one that
-// is worse than all so far (tail.go). A second stall can follow the first (followers.go). Costly spells are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
+// rising and falling (phases.go, uneven.go, pulses.go). A short gap or delay is an interruption, and interruptions are a property once
+// they recur (interruptions.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
+// more loss, from which the rate is extrapolated (curve.go), or straight into each interruption (trials.go, replay.go, outage.go, cost.go), and into one that
+// is worse than all so far (tail.go). A second stall can follow the first (followers.go). Costly interruptions are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
 // So do the links that are down (links.go). A full queue is an event, and is left out (queues.go). Of two faults at different places, the costlier is named (places.go).
 //
 // All agents have the same record, and the model has a fixed seed, so they come to the same result.
@@ -63,7 +63,7 @@ type Surveyor struct {
 	tuned     time.Time // It is when the cluster last changed.
 	retuned   time.Time // It is when its timers last did.
 	cured     bool      // That change has passed the test of the cure.
-	peak      float64   // It is the highest rate of the spells since that change.
+	peak      float64   // It is the highest rate of the interruptions since that change.
 	lossPeak  float64   // It is the highest rate that the present loss was sure to have since then.
 	distances distances
 	shortest  map[trace.Path]time.Duration
@@ -75,17 +75,17 @@ type Surveyor struct {
 	lastLoss steadyLoss
 	tooLossy bool // The loss is more than a property can be.
 
-	spellsLead bool // See places.go.
+	interruptionsLead bool // See places.go.
 
-	queues fullQueues
-	spells spells
-	curve  *curve
-	cure   *knownCure
-	gap    *triedGap
+	queues        fullQueues
+	interruptions interruptions
+	curve         *curve
+	cure          *knownCure
+	gap           *triedGap
 }
 
 const (
-	// With more than tooMuchLoss the ring is hardly ever whole. That is an event until the loss is down to onset.MostLoss.
+	// With more than tooMuchLoss the ring is hardly ever whole. That is an event until the loss is down to onset.MaxLoss.
 	tooMuchLoss = 0.09
 
 	// modelError is the relative error of the model: see corosync/totem/DESIGN.md.
@@ -93,18 +93,18 @@ const (
 )
 
 // Survey returns what the record shows now.
-func (s *Surveyor) Survey(in Input) *incident.Survey {
+func (s *Surveyor) Survey(in Input) *incident.LossAnalysis {
 	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
 		if !s.tuned.IsZero() && !sameTimers(c, s.cluster) {
 			s.retuned = in.Now
 		}
 		s.cluster, s.tuned = c, in.Now
 		s.peak, s.lossPeak = 0, 0
-		s.cured = s.cure.isMetBy(s.laboratory(in))
+		s.cured = s.cure.isMetBy(s.simulator(in))
 		s.forgetResults()
 	}
 
-	s.spells.follow(in.Record)
+	s.interruptions.follow(in.Record)
 	s.queues = s.queues.follow(in)
 	if missing := s.missingLinks(in); missing != s.missing {
 		s.missing, s.missingSince = missing, missing.downSince(in)
@@ -115,10 +115,10 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 
 	count := s.counter(in)
 	loss := measureLoss(count, in.Running)
-	known := len(s.spells.all)
-	s.spells.add(in.Record, in.Running, loss.orEnded(s.lastLoss))
-	s.spells.forgetPeaks(count)
-	if len(s.spells.all) > known {
+	known := len(s.interruptions.all)
+	s.interruptions.add(in.Record, in.Running, loss.orEnded(s.lastLoss))
+	s.interruptions.forgetPeaks(count)
+	if len(s.interruptions.all) > known {
 		loss = measureLoss(count, in.Running)
 	}
 	s.lastLoss = loss
@@ -128,49 +128,49 @@ func (s *Surveyor) Survey(in Input) *incident.Survey {
 		s.forgetResults()
 	}
 
-	s.tooLossy = loss.ratio() > tooMuchLoss || s.tooLossy && loss.ratio() > onset.MostLoss
+	s.tooLossy = loss.ratio() > tooMuchLoss || s.tooLossy && loss.ratio() > onset.MaxLoss
 
 	s.shortest = loss.usual
-	lab := s.laboratory(in)
+	lab := s.simulator(in)
 	parts := s.judge(lab, loss)
 
-	out := &incident.Survey{At: in.Now, Tuned: s.retuned, Lossy: loss.links}
+	out := &incident.LossAnalysis{At: in.Now, Tuned: s.retuned, Lossy: loss.links}
 	out.Line, out.Whole = s.describeByPlace(in, loss, parts)
 	out.GapCure = s.cureForGap(in, lab)
 
 	switch {
 	case out.Line.Judged() && !out.Line.Tolerated():
-		out.Cure = s.cureFor(in, lab, parts.ailment(loss, &s.spells))
+		out.Cure = s.cureFor(in, lab, parts.faultProfile(loss, &s.interruptions))
 	case out.Line.Judged() && loss.known(), s.tooLossy && onset.SurelyTooMuch(loss.count.Lost, loss.count.Sent):
 	case s.cure != nil && len(s.cure.loss) > 0: // What cures loss on some paths is the best guess for others.
 		out.Cure = s.cure.cure
 		if !s.cure.answers(in) {
-			out.Cure = s.cureFor(in, lab, ailment{loss: s.cure.loss, peak: s.cure.peak})
+			out.Cure = s.cureFor(in, lab, faultProfile{loss: s.cure.loss, peak: s.cure.peak})
 		}
 	case len(in.Suspects) > 0:
-		out.Cure = s.cureFor(in, lab, ailment{loss: evenShape(in.Suspects)})
+		out.Cure = s.cureFor(in, lab, faultProfile{loss: evenShape(in.Suspects)})
 	}
 
 	return out
 }
 
-// HoldsFor returns how long the newest survey holds, up to a limit. One that has come too early for the worst spell of its line
-// holds only until the record has that spell: it may be the reason for the line's only message.
+// HoldsFor returns how long the newest survey holds, up to a limit. One that has come too early for the worst interruption of its line
+// holds only until the record has that interruption: it may be the reason for the line's only message.
 func (s *Surveyor) HoldsFor(most time.Duration) time.Duration {
-	if s.spells.worstPending {
-		return min(most, recordSettles+spellApart)
+	if s.interruptions.worstPending {
+		return min(most, recordSettles+interruptionApart)
 	}
 	return most
 }
 
-func (s *Surveyor) laboratory(in Input) laboratory {
-	return laboratory{missing: s.missing, rest: in.Rest, distances: s.distances, shortest: s.shortest}.with(in.Running)
+func (s *Surveyor) simulator(in Input) simulator {
+	return simulator{missing: s.missing, rest: in.Rest, distances: s.distances, shortest: s.shortest}.with(in.Running)
 }
 
 // forgetResults forgets what the model has found.
 func (s *Surveyor) forgetResults() {
 	s.curve, s.cure, s.gap = nil, nil, nil
-	s.spells.forgetTrials()
+	s.interruptions.forgetTrials()
 }
 
 // An estimate is a rate of token losses per hour.
@@ -181,10 +181,10 @@ type estimate struct {
 	variance float64 // It is that of the logarithm.
 }
 
-// parts are the shares of the loss and of the spells in the token losses. A part is nil if it is no property.
-type parts struct{ loss, spells *estimate }
+// parts are the shares of the loss and of the interruptions in the token losses. A part is nil if it is no property.
+type parts struct{ loss, interruptions *estimate }
 
-func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
+func (s *Surveyor) judge(lab simulator, loss steadyLoss) (p parts) {
 	young := loss.known() && loss.count.Over.Duration() < onset.Steady
 	if young || !loss.known() {
 		s.lossPeak = 0
@@ -198,11 +198,11 @@ func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 		s.lossPeak = max(s.lossPeak, p.sum().Low)
 	}
 
-	s.spells.tryPair(lab)
-	if s.spells.recur() {
-		s.spells.try(lab)
-		p.spells = new(s.spells.estimate(lab.cluster.Timeouts.Token))
-		s.peak = max(s.peak, p.spells.rate)
+	s.interruptions.tryPair(lab)
+	if s.interruptions.recur() {
+		s.interruptions.try(lab)
+		p.interruptions = new(s.interruptions.estimate(lab.cluster.Timeouts.Token))
+		s.peak = max(s.peak, p.interruptions.rate)
 	} else {
 		s.peak = 0
 	}
@@ -211,7 +211,7 @@ func (s *Surveyor) judge(lab laboratory, loss steadyLoss) (p parts) {
 
 // costOfLoss returns how often the loss costs the token. While that is rough, or may or may not be weekly, the next survey
 // knows more. After a cure this one settles the doubt itself, because it may call the line over.
-func (s *Surveyor) costOfLoss(lab laboratory, loss steadyLoss) *estimate {
+func (s *Surveyor) costOfLoss(lab simulator, loss steadyLoss) *estimate {
 	if s.curve == nil || !s.curve.fits(loss.shape) {
 		s.curve = newCurve(loss.shape)
 	}
@@ -247,11 +247,11 @@ func (e *estimate) perHour() float64 {
 func (p parts) sum() *forecast.Rate {
 	const z = 1.645
 
-	rate := p.loss.perHour() + p.spells.perHour()
+	rate := p.loss.perHour() + p.interruptions.perHour()
 
 	high := rate
-	if p.spells != nil {
-		high += p.spells.doubt
+	if p.interruptions != nil {
+		high += p.interruptions.doubt
 	}
 
 	switch {
@@ -262,7 +262,7 @@ func (p parts) sum() *forecast.Rate {
 	}
 
 	variance, recorded := modelError*modelError, 0.0
-	for _, e := range []*estimate{p.loss, p.spells} {
+	for _, e := range []*estimate{p.loss, p.interruptions} {
 		if e != nil {
 			variance += e.variance * (e.rate / rate) * (e.rate / rate)
 			recorded += e.recorded
@@ -284,31 +284,31 @@ func every(perHour float64) format.Seconds {
 }
 
 // describe returns the line, or nil if there is none. Its cause is that of the part that costs more.
-func (s *Surveyor) describe(in Input, loss steadyLoss, recurring placedSpells, p parts) *incident.Line {
-	if !loss.known() && p.spells == nil {
+func (s *Surveyor) describe(in Input, loss steadyLoss, recurring placedInterruptions, p parts) *incident.PersistentFault {
+	if !loss.known() && p.interruptions == nil {
 		return nil
 	}
 
-	line := &incident.Line{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration()), Tuned: s.tuned, Cured: s.cured}
+	line := &incident.PersistentFault{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration()), Tuned: s.tuned, Cured: s.cured}
 	var paths []trace.Path
 	if loss.known() {
 		line.Loss, paths = loss.count, loss.shape.worstPaths()
 		line.Counts, line.Peaks = loss.pairs, loss.uneven.summary(loss.ratio())
 	}
 
-	if p.spells != nil {
-		line.Spells = recurring.Spells
+	if p.interruptions != nil {
+		line.Interruptions = recurring.Interruptions
 		paths = append(paths, recurring.paths...)
 
-		if p.spells.rate >= p.loss.perHour() {
-			line.Since = in.Now.Add(-line.Spells.Over.Duration())
-			if line.Spells.LongestDelay > line.Spells.LongestGap {
+		if p.interruptions.rate >= p.loss.perHour() {
+			line.Since = in.Now.Add(-line.Interruptions.Over.Duration())
+			if line.Interruptions.LongestDelay > line.Interruptions.LongestGap {
 				line.Cause = incident.Delay
 			}
 		}
 	}
 
-	if p.loss != nil || p.spells != nil {
+	if p.loss != nil || p.interruptions != nil {
 		line.TokenLoss, line.Peak = p.sum(), max(s.peak, s.lossPeak)
 	}
 

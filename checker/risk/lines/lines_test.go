@@ -18,7 +18,7 @@ import (
 const slot = 50 * time.Millisecond
 
 // survey returns the survey of a record in which the paths of node 3 lose packets as loss says.
-func survey(t *testing.T, seed uint64, lasts time.Duration, loss func(time.Duration) float64) *incident.Survey {
+func survey(t *testing.T, seed uint64, lasts time.Duration, loss func(time.Duration) float64) *incident.LossAnalysis {
 	t.Helper()
 	c := readCluster(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1})
 
@@ -31,7 +31,7 @@ func survey(t *testing.T, seed uint64, lasts time.Duration, loss func(time.Durat
 }
 
 // surveyOfPaths returns the survey of a record in which each path has its own loss.
-func surveyOfPaths(c whatif.Cluster, seed uint64, lasts time.Duration, loss func(trace.Path, time.Duration) float64) *incident.Survey {
+func surveyOfPaths(c whatif.Cluster, seed uint64, lasts time.Duration, loss func(trace.Path, time.Duration) float64) *incident.LossAnalysis {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	record := &trace.Trace{Start: time.Unix(1e9, 0), Slot: slot, Paths: map[trace.Path]*trace.Series{}}
 	for _, p := range c.Paths() {
@@ -222,7 +222,7 @@ func TestShortBursts(t *testing.T) {
 		return 0
 	})
 
-	if l := s.Line; !l.Hurts() || l.Spells.Count < 38 || l.Loss.Lost > 0 {
+	if l := s.Line; !l.Hurts() || l.Interruptions.Count < 38 || l.Loss.Lost > 0 {
 		t.Errorf("%+v", l)
 	}
 }
@@ -239,7 +239,7 @@ func TestRecurringGaps(t *testing.T) {
 		return 0
 	})
 
-	if l := s.Line; !l.Hurts() || l.Spells.Count != 5 || l.Spells.LongestGap.Duration() != gap || len(l.Paths) != 2 || s.Cure == nil {
+	if l := s.Line; !l.Hurts() || l.Interruptions.Count != 5 || l.Interruptions.LongestGap.Duration() != gap || len(l.Paths) != 2 || s.Cure == nil {
 		t.Errorf("%+v, %+v", l, s.Cure)
 	}
 }
@@ -256,7 +256,7 @@ func TestPauseOfGaps(t *testing.T) {
 		return 0
 	}
 
-	if l := survey(t, 1, 40*time.Minute, fiveGaps).Line; l == nil || l.Spells.Count != 5 {
+	if l := survey(t, 1, 40*time.Minute, fiveGaps).Line; l == nil || l.Interruptions.Count != 5 {
 		t.Errorf("after half an hour: %+v", l)
 	}
 	if l := survey(t, 1, 75*time.Minute, fiveGaps).Line; l != nil {
@@ -278,7 +278,7 @@ func TestHuddleOfGaps(t *testing.T) {
 		}
 		return 0
 	})
-	if s.Line == nil || s.Line.Spells.Count != 14 {
+	if s.Line == nil || s.Line.Interruptions.Count != 14 {
 		t.Errorf("%+v, want 14 gaps", s.Line)
 	}
 }

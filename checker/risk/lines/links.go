@@ -54,7 +54,7 @@ func (s *Surveyor) missingLinks(in Input) (missing linkSet) {
 	loss := measureLoss(s.counter(in), down.removedFrom(in.Running))
 
 	troubled := map[[2]uint32]bool{}
-	for _, p := range slices.Concat(loss.shape.worstPaths(), s.spells.paths()) {
+	for _, p := range slices.Concat(loss.shape.worstPaths(), s.interruptions.paths()) {
 		if !down.has(p.Link) {
 			troubled[endsOf(p)] = true
 		}

@@ -67,10 +67,10 @@ const (
 
 // tally counts packets.
 type tally struct {
-	sent     float64
-	single   float64 // These were lost in short runs.
-	inGaps   float64
-	inSpells float64
+	sent            float64
+	single          float64 // These were lost in short runs.
+	inGaps          float64
+	inInterruptions float64
 }
 
 // lost returns the packets that count as loss.
@@ -87,7 +87,7 @@ func (t *tally) add(o tally) {
 	t.sent, t.single, t.inGaps = t.sent+o.sent, t.single+o.single, t.inGaps+o.inGaps
 }
 
-// measureLoss counts the loss of each path since that of any link last changed. What a spell or a full queue has lost is
+// measureLoss counts the loss of each path since that of any link last changed. What an interruption or a full queue has lost is
 // no part of it.
 func measureLoss(count counter, c model.Cluster) steadyLoss {
 	t := count.record
@@ -97,7 +97,7 @@ func measureLoss(count counter, c model.Cluster) steadyLoss {
 
 	paths := count.since(first, c)
 	for path, n := range paths {
-		if n.single+n.inGaps+n.inSpells > 0 {
+		if n.single+n.inGaps+n.inInterruptions > 0 {
 			out.links |= 1 << path.Link
 		}
 	}

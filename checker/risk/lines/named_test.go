@@ -14,11 +14,11 @@ import (
 //go:embed testdata/named.yaml
 var namedText string
 
-// writtenLine is a line with each of its spells, so that no change of a generator alters it.
+// writtenLine is a line with each of its interruptions, so that no change of a generator alters it.
 type writtenLine struct {
-	Name   string
-	Line   slowfault.Line
-	Spells []int64
+	Name          string
+	Line          slowfault.Line
+	Interruptions []int64
 }
 
 var writtenLines = sync.OnceValue(func() []writtenLine { return scenario.MustReadCases[writtenLine](namedText) })
@@ -33,13 +33,13 @@ func namedLine(t *testing.T, name string) (slowfault.Line, func(time.Duration) s
 	}
 
 	w := writtenLines()[k]
-	if len(w.Spells) == 0 {
+	if len(w.Interruptions) == 0 {
 		return w.Line, w.Line.At
 	}
 
-	// Spells begin at the even edges, and end at the odd ones.
-	edges, sum := make([]time.Duration, len(w.Spells)), time.Duration(0)
-	for k, microseconds := range w.Spells {
+	// Interruptions begin at the even edges, and end at the odd ones.
+	edges, sum := make([]time.Duration, len(w.Interruptions)), time.Duration(0)
+	for k, microseconds := range w.Interruptions {
 		sum += time.Duration(microseconds) * time.Microsecond
 		edges[k] = sum
 	}

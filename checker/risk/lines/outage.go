@@ -17,8 +17,8 @@ type outage struct {
 	holds  bool // Its packets are not lost, but arrive when it ends.
 }
 
-// asOutage returns the outage that explains a spell, or nil. Its length is the mean of what the hits show.
-func (x *spell) asOutage(slot, token time.Duration) *outage {
+// asOutage returns the outage that explains an interruption, or nil. Its length is the mean of what the hits show.
+func (x *interruption) asOutage(slot, token time.Duration) *outage {
 	hits := x.hits
 
 	o := &outage{paths: map[trace.Path]bool{}, holds: x.losesNothing()}
@@ -58,8 +58,8 @@ func (x *spell) asOutage(slot, token time.Duration) *outage {
 	return o
 }
 
-// losesNothing reports whether a spell only delays packets.
-func (x *spell) losesNothing() bool {
+// losesNothing reports whether an interruption only delays packets.
+func (x *interruption) losesNothing() bool {
 	return !slices.ContainsFunc(x.hits, func(h hit) bool { return h.State == trace.Lost })
 }
 

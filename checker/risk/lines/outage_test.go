@@ -107,7 +107,7 @@ func (o oneOutage) Deliver(p totem.Packet) (time.Duration, bool) {
 
 // chanceOfTokenLoss runs many rings into the outage, after they have had time to settle.
 func (o oneOutage) chanceOfTokenLoss(t *testing.T) float64 {
-	const enough, mostRings, settled = 60, 8000, 10 * time.Second
+	const enough, maxRings, settled = 60, 8000, 10 * time.Second
 
 	c, err := whatif.ReadCluster("corosync.conf", []byte(o.line.Cluster.Conf()), nil, "")
 	if err != nil {
@@ -118,7 +118,7 @@ func (o oneOutage) chanceOfTokenLoss(t *testing.T) float64 {
 	rng := rand.New(rand.NewPCG(o.line.Seed, 7))
 
 	lost, rings := 0, 0
-	for ; lost < enough && rings < mostRings; rings++ {
+	for ; lost < enough && rings < maxRings; rings++ {
 		o.begin = settled + time.Duration(rng.Int64N(int64(settled)))
 
 		outcome, err := model.Run(o.cluster, o, model.Settings{Rand: rng}, o.begin+settled)

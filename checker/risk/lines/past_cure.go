@@ -10,11 +10,11 @@ import (
 
 // CureOf returns the last cure that the agents of a cluster would have shown during a record, or nil. The fault may have ended
 // before the record does, so it is surveyed as it grew.
-func CureOf(record *trace.Trace, c whatif.Cluster) (cure *incident.Cure) {
-	const mostSurveys, leastApart = 20, 30 * time.Second
+func CureOf(record *trace.Trace, c whatif.Cluster) (cure *incident.Mitigation) {
+	const maxSurveys, leastApart = 20, 30 * time.Second
 
 	first, next := record.Span()
-	step := max(record.SlotOf(leastApart), (next-first)/mostSurveys, 1)
+	step := max(record.SlotOf(leastApart), (next-first)/maxSurveys, 1)
 
 	in := Input{
 		Running: c.Cluster,

@@ -23,7 +23,7 @@ func roundedPulse(loss float64, length time.Duration) pulse {
 }
 
 // pulseFactor returns how many times as many tokens a pulse costs as the same time of steady loss. It is 1 for long or light ones.
-func (c *curve) pulseFactor(lab laboratory, p pulse) float64 {
+func (c *curve) pulseFactor(lab simulator, p pulse) float64 {
 	const pause = 30 * time.Second
 
 	if p.length > pause || p.loss < lossAt(2) {

@@ -63,9 +63,9 @@ func (c counter) fullFrom(slot int) time.Duration {
 	return c.full
 }
 
-// forgetPeaks forgets the spells that were only the peaks of a standing queue. TCP fills a queue and backs off, again and again.
-func (s *spells) forgetPeaks(count counter) {
-	isPeak := func(x *spell) bool {
+// forgetPeaks forgets the interruptions that were only the peaks of a standing queue. TCP fills a queue and backs off, again and again.
+func (s *interruptions) forgetPeaks(count counter) {
+	isPeak := func(x *interruption) bool {
 		known := count.queues.waitAt(timeOf(count.record, x.from)) > 0
 
 		return known && !x.admitted && count.standsAround(x.hits[0].path, x.from)
@@ -78,9 +78,9 @@ func (s *spells) forgetPeaks(count counter) {
 	}
 }
 
-// standsAround reports whether a slot lies in a queue that has stood for as long as the longest spell.
+// standsAround reports whether a slot lies in a queue that has stood for as long as the longest interruption.
 func (c counter) standsAround(path trace.Path, slot int) bool {
-	step, enough := max(1, c.record.SlotOf(spellApart/2)), c.record.SlotOf(longestSpell)
+	step, enough := max(1, c.record.SlotOf(interruptionApart/2)), c.record.SlotOf(longestInterruption)
 
 	from, until := slot, slot
 	for until-from < enough && c.queued(path, from-step) {

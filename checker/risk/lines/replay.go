@@ -12,20 +12,20 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// This file runs rings into one spell.
+// This file runs rings into one interruption.
 
-// A replay is a network that has one spell. It serves one ring after another.
+// A replay is a network that has one interruption. It serves one ring after another.
 type replay struct {
-	spell  *spell
-	outage *outage // If it is not nil, it stands for the hits of the spell.
-	lab    laboratory
-	slot   time.Duration
-	paths  []replayedPath // They are in the order of model.Cluster.PathNumber.
+	interruption *interruption
+	outage       *outage // If it is not nil, it stands for the hits of the interruption.
+	lab          simulator
+	slot         time.Duration
+	paths        []replayedPath // They are in the order of model.Cluster.PathNumber.
 
 	// These are drawn anew for each ring.
 	begin  time.Duration
-	end    time.Duration // By then the spell is over, and its last packet has arrived.
-	factor float64       // The spell is this much longer and deeper than its hits.
+	end    time.Duration // By then the interruption is over, and its last packet has arrived.
+	factor float64       // The interruption is this much longer and deeper than its hits.
 
 	// The paths of an outage work between these times, and then stall once more. Both equal end if no stall follows.
 	pauseFrom, pauseUntil time.Duration
@@ -42,10 +42,10 @@ type replayedPath struct {
 	heldUntil time.Duration
 }
 
-func (x *spell) replay(lab laboratory, slot time.Duration) *replay {
+func (x *interruption) replay(lab simulator, slot time.Duration) *replay {
 	c := &lab.cluster
 
-	r := &replay{spell: x, outage: x.asOutage(slot, c.Timeouts.Token), lab: lab, slot: slot}
+	r := &replay{interruption: x, outage: x.asOutage(slot, c.Timeouts.Token), lab: lab, slot: slot}
 	r.paths = make([]replayedPath, len(c.Nodes)*len(c.Nodes)*len(c.Links))
 
 	for _, path := range c.Paths() {
@@ -55,7 +55,7 @@ func (x *spell) replay(lab laboratory, slot time.Duration) *replay {
 	return r
 }
 
-// costsToken runs a new ring into the spell.
+// costsToken runs a new ring into the interruption.
 func (r *replay) costsToken(rng *rand.Rand) bool {
 	token := r.lab.cluster.Timeouts.Token
 
@@ -63,9 +63,9 @@ func (r *replay) costsToken(rng *rand.Rand) bool {
 		r.paths[k].heldUntil = 0
 	}
 
-	r.factor = r.spell.growth.draw(rng)
+	r.factor = r.interruption.growth.draw(rng)
 	r.begin = time.Second + time.Duration(rng.Int64N(int64(2*time.Second)))
-	r.end = r.begin + time.Duration(r.spell.until-r.spell.from)*r.grown(r.slot)
+	r.end = r.begin + time.Duration(r.interruption.until-r.interruption.from)*r.grown(r.slot)
 	if r.outage != nil {
 		r.drawOutage(rng)
 	}
@@ -78,12 +78,12 @@ func (r *replay) costsToken(rng *rand.Rand) bool {
 
 // drawOutage sets the times of the outage, and of a stall that may follow it.
 func (r *replay) drawOutage(rng *rand.Rand) {
-	longest := max(r.outage.length, onset.LongestSpell(r.lab.cluster.Timeouts.Token)) // It does not grow into a cut.
+	longest := max(r.outage.length, onset.LongestInterruption(r.lab.cluster.Timeouts.Token)) // It does not grow into a cut.
 	first := min(r.grown(r.outage.length), longest)
 
 	var pause, second time.Duration
 	if r.outage.holds {
-		pause, second = r.spell.followers.draw(first, rng)
+		pause, second = r.interruption.followers.draw(first, rng)
 	}
 
 	r.pauseFrom = r.begin + first
@@ -104,7 +104,7 @@ func (r *replay) restOfOutage(now time.Duration) time.Duration {
 
 func (r *replay) grown(d time.Duration) time.Duration { return time.Duration(float64(d) * r.factor) }
 
-// CalmUntil implements totem.Calm, so that the ring can skip the time around the spell.
+// CalmUntil implements totem.Calm, so that the ring can skip the time around the interruption.
 func (r *replay) CalmUntil(now time.Duration) time.Duration {
 	if now >= r.end {
 		return now + time.Hour
@@ -126,12 +126,12 @@ func (r *replay) Deliver(p totem.Packet) (time.Duration, bool) {
 		return delay + rest, r.outage.holds
 	}
 
-	now := r.spell.from + int((p.At-r.begin)/r.grown(r.slot))
-	if p.At < r.begin || now >= r.spell.until {
+	now := r.interruption.from + int((p.At-r.begin)/r.grown(r.slot))
+	if p.At < r.begin || now >= r.interruption.until {
 		return delay, true
 	}
 
-	h, found := r.spell.hitAt(path.Path, now)
+	h, found := r.interruption.hitAt(path.Path, now)
 	if !found || h.State == trace.Lost {
 		return delay, !found
 	}
@@ -143,8 +143,8 @@ func (r *replay) Deliver(p totem.Packet) (time.Duration, bool) {
 	return delay, true
 }
 
-// hitAt returns what the spell did to a path in a slot. The model asks that for each packet.
-func (x *spell) hitAt(path trace.Path, slot int) (hit, bool) {
+// hitAt returns what the interruption did to a path in a slot. The model asks that for each packet.
+func (x *interruption) hitAt(path trace.Path, slot int) (hit, bool) {
 	k, found := slices.BinarySearchFunc(x.hits, slot, func(h hit, slot int) int {
 		nearest := min(max(slot, h.From), h.Until-1)
 

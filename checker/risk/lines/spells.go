@@ -13,36 +13,36 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// spells are the short gaps and delays of the last day. They reach further back than the record.
-type spells struct {
+// interruptions are the short gaps and delays of the last day. They reach further back than the record.
+type interruptions struct {
 	start time.Time // It is that of the record, which gives the slots their meaning.
 	slot  time.Duration
 	next  int // The record has been read up to this slot.
 	now   int
-	all   []*spell // The oldest is first.
+	all   []*interruption // The oldest is first.
 
 	// dropouts are also in all while they recur: see dropouts.go.
-	dropouts []*spell
+	dropouts []*interruption
 
-	// watchedFrom is the first slot that was read. costlyPair is true if the first two spells were enough: see young.go.
+	// watchedFrom is the first slot that was read. costlyPair is true if the first two interruptions were enough: see young.go.
 	watchedFrom int
 	costlyPair  bool
 
 	// worstPending is true if the newest gap or delay is the longest so far, and the record does not have all of it yet.
 	worstPending bool
 
-	unseen  *spell // It is worse than all, and yet to come. It may be nil.
-	cost    cost   // The newest estimate rests on it.
+	unseen  *interruption // It is worse than all, and yet to come. It may be nil.
+	cost    cost          // The newest estimate rests on it.
 	highest cost
 	past    past
 }
 
-// A spell is a short time in which paths carried nothing, or delayed their packets.
-type spell struct {
+// An interruption is a short time in which paths carried nothing, or delayed their packets.
+type interruption struct {
 	from, until int
-	hits        []hit  // Those of a spell that is kept are sorted by path, and then by time.
-	growth      growth // It is zero for a spell that was recorded.
-	inserted    bool   // It has been added to the spells, which may have dropped it since.
+	hits        []hit  // Those of an interruption that is kept are sorted by path, and then by time.
+	growth      growth // It is zero for an interruption that was recorded.
+	inserted    bool   // It has been added to the interruptions, which may have dropped it since.
 	admitted    bool   // It is one of several dropouts that recur.
 
 	// followers can come after it in a trial, if it is a stall.
@@ -56,35 +56,35 @@ const (
 	// A packet is late if it takes this share of the token timeout longer than usual.
 	lateShare = 32
 
-	// Hits that are less than spellApart apart are one spell. One that lasts longer than longestSpell is an event.
-	spellApart   = time.Second
-	longestSpell = 30 * time.Second
+	// Hits that are less than interruptionApart apart are one interruption. One that lasts longer than longestInterruption is an event.
+	interruptionApart   = time.Second
+	longestInterruption = 30 * time.Second
 
 	// The record is complete after this time.
 	recordSettles = 3 * time.Second
 
-	// Spells recur if there are leastSpells of them over at least recurOver, or manySpells over oftenOver.
-	leastSpells = 3
-	recurOver   = 5 * time.Minute
-	manySpells  = 8
-	oftenOver   = time.Minute
+	// Interruptions recur if there are leastInterruptions of them over at least recurOver, or manyInterruptions over oftenOver.
+	leastInterruptions = 3
+	recurOver          = 5 * time.Minute
+	manyInterruptions  = 8
+	oftenOver          = time.Minute
 
-	// Spells are kept for keepFor, in which one that comes each night recurs, and at most mostSpells of them.
-	keepFor    = 4 * 24 * time.Hour
-	mostSpells = 200
+	// Interruptions are kept for keepFor, in which one that comes each night recurs, and at most maxInterruptions of them.
+	keepFor          = 4 * 24 * time.Hour
+	maxInterruptions = 200
 )
 
-// follow forgets the spells if the record is another one than before.
-func (s *spells) follow(t *trace.Trace) {
+// follow forgets the interruptions if the record is another one than before.
+func (s *interruptions) follow(t *trace.Trace) {
 	if !s.start.Equal(t.Start) || s.slot != t.Slot {
 		first, _ := t.Span()
-		*s = spells{start: t.Start, slot: t.Slot, watchedFrom: first}
+		*s = interruptions{start: t.Start, slot: t.Slot, watchedFrom: first}
 	}
 }
 
 // add reads what is new in the record. After a restart that is an hour, whose hits would take too much memory at once.
-func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
-	const piece = 10 * longestSpell
+func (s *interruptions) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
+	const piece = 10 * longestInterruption
 
 	first, end := t.Span()
 	s.next = max(s.next, first)
@@ -98,27 +98,27 @@ func (s *spells) add(t *trace.Trace, c model.Cluster, loss steadyLoss) {
 	s.expire(t)
 }
 
-// expire forgets old spells, and all of them if they have ended.
-func (s *spells) expire(t *trace.Trace) {
+// expire forgets old interruptions, and all of them if they have ended.
+func (s *interruptions) expire(t *trace.Trace) {
 	s.trim(s.now - t.SlotOf(keepFor))
-	if n := len(s.all); (n >= leastSpells || s.costlyPair) && s.now-s.all[n-1].until > s.endingPause(t) {
+	if n := len(s.all); (n >= leastInterruptions || s.costlyPair) && s.now-s.all[n-1].until > s.endingPause(t) {
 		s.end()
 	}
 }
 
-// trim forgets what came before a slot, or before the present series. Of the rest it keeps the newest spells.
-func (s *spells) trim(oldest int) {
+// trim forgets what came before a slot, or before the present series. Of the rest it keeps the newest interruptions.
+func (s *interruptions) trim(oldest int) {
 	if begin := s.seriesBegin(); begin > 0 {
 		oldest = max(oldest, s.all[begin].from)
 	}
-	s.all = slices.DeleteFunc(s.all, func(x *spell) bool { return x.from < oldest })
+	s.all = slices.DeleteFunc(s.all, func(x *interruption) bool { return x.from < oldest })
 	s.costlyPair = s.costlyPair && len(s.pathsWith(pair)) > 0
 	s.past.forgetBefore(oldest)
 	if s.highest.from < oldest {
 		s.highest = cost{}
 	}
 
-	excess := max(0, len(s.all)-mostSpells)
+	excess := max(0, len(s.all)-maxInterruptions)
 	for _, x := range s.all[:excess] {
 		s.past.add(x)
 	}
@@ -126,27 +126,27 @@ func (s *spells) trim(oldest int) {
 }
 
 // end forgets a series that is over.
-func (s *spells) end() {
+func (s *interruptions) end() {
 	s.all, s.costlyPair = nil, false
 	s.forgetTrials()
 	s.setDropoutsAside()
 }
 
-// readUpTo adds the spells that have ended before a slot.
-func (s *spells) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyLoss) {
+// readUpTo adds the interruptions that have ended before a slot.
+func (s *interruptions) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyLoss) {
 	from := s.next
 	s.now = end - t.SlotOf(recordSettles)
 	settled := beforeOpenGaps(t, s.now, longestDropout(t, c))
 	s.next = max(from, settled)
 	s.worstPending = false
 
-	for x := range group(hitsIn(t, c, loss, from, end), t.SlotOf(spellApart)) {
-		lasting := x.until-x.from > t.SlotOf(longestSpell)
-		if lasting { // The line is no longer the one that had these spells.
+	for x := range group(hitsIn(t, c, loss, from, end), t.SlotOf(interruptionApart)) {
+		lasting := x.until-x.from > t.SlotOf(longestInterruption)
+		if lasting { // The line is no longer the one that had these interruptions.
 			s.end()
 		}
-		if x.until+t.SlotOf(spellApart) > settled { // It may go on.
-			s.next = min(s.next, max(x.from, x.until-2*t.SlotOf(longestSpell)))
+		if x.until+t.SlotOf(interruptionApart) > settled { // It may go on.
+			s.next = min(s.next, max(x.from, x.until-2*t.SlotOf(longestInterruption)))
 			s.worstPending = s.recur() && s.deeperThanAll(x)
 			break
 		}
@@ -157,9 +157,9 @@ func (s *spells) readUpTo(end int, t *trace.Trace, c model.Cluster, loss steadyL
 	}
 }
 
-// amidLoss reports whether the first path of a spell lost more single packets around it than a property can. The spell is
+// amidLoss reports whether the first path of an interruption lost more single packets around it than a property can. The interruption is
 // then a part of that event, and has ended with it.
-func (x *spell) amidLoss(t *trace.Trace) bool {
+func (x *interruption) amidLoss(t *trace.Trace) bool {
 	const around = 5 * time.Second
 
 	var sent, single int
@@ -176,23 +176,23 @@ func (x *spell) amidLoss(t *trace.Trace) bool {
 	return float64(single) > tooMuchLoss*float64(sent)
 }
 
-// endingPause returns the number of slots without a spell after which the spells have ended.
-func (s *spells) endingPause(t *trace.Trace) int {
-	// A few spells would need days to rule chance out. They have ended after mostPause, and mostDistances.
+// endingPause returns the number of slots without an interruption after which the interruptions have ended.
+func (s *interruptions) endingPause(t *trace.Trace) int {
+	// A few interruptions would need days to rule chance out. They have ended after mostPause, and mostDistances.
 	const (
-		leastPause    = 10 * time.Minute
-		mostPause     = time.Hour
-		mostDistances = 12
+		leastPause   = 10 * time.Minute
+		maxPause     = time.Hour
+		maxDistances = 12
 	)
 
-	longest := max(t.SlotOf(mostPause), mostDistances*meanDistance(s.all))
+	longest := max(t.SlotOf(maxPause), maxDistances*meanDistance(s.all))
 
 	return max(t.SlotOf(leastPause), min(pauseByChance(s.all), longest))
 }
 
 // pauseByChance returns the longest pause that chance gives a series, in slots. A line has hundreds of pauses a day, so next
-// to none of them may be longer. The fewer spells are known, the less certain their distance is.
-func pauseByChance(series []*spell) int {
+// to none of them may be longer. The fewer interruptions are known, the less certain their distance is.
+func pauseByChance(series []*interruption) int {
 	const byChance = 1e-5
 
 	// After n pauses that have taken the time 1 together, the next is longer than x with the chance (1+x)^-n.
@@ -201,15 +201,15 @@ func pauseByChance(series []*spell) int {
 	return int(n * float64(meanDistance(series)) * (math.Pow(byChance, -1/n) - 1))
 }
 
-// meanDistance returns the mean number of slots from one spell to the next.
-func meanDistance(series []*spell) int {
+// meanDistance returns the mean number of slots from one interruption to the next.
+func meanDistance(series []*interruption) int {
 	return (series[len(series)-1].from - series[0].from) / (len(series) - 1)
 }
 
-// seriesBegin returns the index of the first spell of the present series. Spells from long before it would make it seem rare.
-// Chance brings a few spells close together, so they are a series only when they recur by themselves, and far more often
+// seriesBegin returns the index of the first interruption of the present series. Interruptions from long before it would make it seem rare.
+// Chance brings a few interruptions close together, so they are a series only when they recur by themselves, and far more often
 // than the earlier ones did.
-func (s *spells) seriesBegin() int {
+func (s *interruptions) seriesBegin() int {
 	const (
 		leastSeries = 5
 		longBefore  = 20 // times the mean distance in the series
@@ -225,17 +225,17 @@ func (s *spells) seriesBegin() int {
 	return 0
 }
 
-// has reports whether a slot lies in a spell.
-func (s *spells) has(slot int) bool {
+// has reports whether a slot lies in an interruption.
+func (s *interruptions) has(slot int) bool {
 	k := sort.Search(len(s.all), func(k int) bool { return s.all[k].until > slot })
 	return k < len(s.all) && s.all[k].from <= slot
 }
 
-// group yields the spells of some hits that are sorted by time. They share the memory of these.
-func group(hits []hit, apart int) iter.Seq[*spell] {
-	return func(yield func(*spell) bool) {
+// group yields the interruptions of some hits that are sorted by time. They share the memory of these.
+func group(hits []hit, apart int) iter.Seq[*interruption] {
+	return func(yield func(*interruption) bool) {
 		for rest := hits; len(rest) > 0; {
-			x := &spell{from: rest[0].From, until: rest[0].Until}
+			x := &interruption{from: rest[0].From, until: rest[0].Until}
 
 			n := 1
 			for ; n < len(rest) && rest[n].From < x.until+apart; n++ {
@@ -250,30 +250,30 @@ func group(hits []hit, apart int) iter.Seq[*spell] {
 	}
 }
 
-// over returns the time since the first spell.
-func (s *spells) over() time.Duration { return time.Duration(s.now-s.all[0].from) * s.slot }
+// over returns the time since the first interruption.
+func (s *interruptions) over() time.Duration { return time.Duration(s.now-s.all[0].from) * s.slot }
 
-// recur reports whether the spells are a property of the line.
-func (s *spells) recur() bool { return s.costlyPair || s.lasting(s.all) && len(s.paths()) > 0 }
+// recur reports whether the interruptions are a property of the line.
+func (s *interruptions) recur() bool { return s.costlyPair || s.lasting(s.all) && len(s.paths()) > 0 }
 
-// lasting reports whether there are enough spells, over a long enough time.
-func (s *spells) lasting(series []*spell) bool {
-	if len(series) < leastSpells {
+// lasting reports whether there are enough interruptions, over a long enough time.
+func (s *interruptions) lasting(series []*interruption) bool {
+	if len(series) < leastInterruptions {
 		return false
 	}
 
 	over := s.span(series)
 
-	return over >= recurOver || len(series) >= manySpells && over >= oftenOver
+	return over >= recurOver || len(series) >= manyInterruptions && over >= oftenOver
 }
 
-// span returns the time from the first spell of a series to its last.
-func (s *spells) span(series []*spell) time.Duration {
+// span returns the time from the first interruption of a series to its last.
+func (s *interruptions) span(series []*interruption) time.Duration {
 	return time.Duration(series[len(series)-1].from-series[0].from) * s.slot
 }
 
-func (s *spells) summary() incident.Spells {
-	out := incident.Spells{Count: len(s.all), Over: format.Seconds(s.over())}
+func (s *interruptions) summary() incident.Interruptions {
+	out := incident.Interruptions{Count: len(s.all), Over: format.Seconds(s.over())}
 	for _, x := range slices.Concat(s.all, s.recurringDropouts()) { // Much jitter soon pushes a dropout out of all.
 		for _, h := range x.hits {
 			if h.State == trace.Lost {
@@ -288,17 +288,17 @@ func (s *spells) summary() incident.Spells {
 	return out
 }
 
-// paths returns the paths on which spells recur.
-func (s *spells) paths() []trace.Path {
-	paths := s.pathsWith(leastSpells)
+// paths returns the paths on which interruptions recur.
+func (s *interruptions) paths() []trace.Path {
+	paths := s.pathsWith(leastInterruptions)
 	if len(paths) == 0 && s.costlyPair {
 		return s.pathsWith(pair)
 	}
 	return paths
 }
 
-// pathsWith returns the paths that have had at least that many spells, and half as many as the worst path.
-func (s *spells) pathsWith(least int) (paths []trace.Path) {
+// pathsWith returns the paths that have had at least that many interruptions, and half as many as the worst path.
+func (s *interruptions) pathsWith(least int) (paths []trace.Path) {
 	counts, most := map[trace.Path]int{}, 0
 	for _, x := range s.all {
 		seen := map[trace.Path]bool{}

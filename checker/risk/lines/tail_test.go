@@ -15,9 +15,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// TestWorstSpells has lines on which only the worst spells could cost the token. The names have the rates that the model
+// TestWorstInterruptions has lines on which only the worst interruptions could cost the token. The names have the rates that the model
 // gives for 50 hours of each.
-func TestWorstSpells(t *testing.T) {
+func TestWorstInterruptions(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
@@ -51,8 +51,8 @@ func TestStallsAtTheLimit(t *testing.T) {
 	}
 }
 
-// TestManySpellsHideNone: costly gaps still count, and keep their cure, when hundreds of slight delays have followed them.
-func TestManySpellsHideNone(t *testing.T) {
+// TestManyInterruptionsHideNone: costly gaps still count, and keep their cure, when hundreds of slight delays have followed them.
+func TestManyInterruptionsHideNone(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
@@ -129,7 +129,7 @@ func TestPastHidesNoChange(t *testing.T) {
 
 	l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: end + 40*time.Minute}
 
-	withGapsFrom := func(from time.Duration) func(time.Duration) *incident.Survey {
+	withGapsFrom := func(from time.Duration) func(time.Duration) *incident.LossAnalysis {
 		return surveysOf(t, l, func(at time.Duration) (s slowfault.State) {
 			switch {
 			case at >= from && at < end && at%time.Minute < 600*time.Millisecond:
@@ -142,7 +142,7 @@ func TestPastHidesNoChange(t *testing.T) {
 	}
 
 	surveyAt := withGapsFrom(begin)
-	found := map[time.Duration]*incident.Line{}
+	found := map[time.Duration]*incident.PersistentFault{}
 	for at := 10 * time.Minute; at <= l.Lasts; at += 10 * time.Minute {
 		found[at] = surveyAt(at).Line
 	}
@@ -157,7 +157,7 @@ func TestPastHidesNoChange(t *testing.T) {
 }
 
 // surveysOf records the paths of a line, and returns a function that surveys the record up to a time.
-func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State, down ...trace.Path) func(time.Duration) *incident.Survey {
+func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State, down ...trace.Path) func(time.Duration) *incident.LossAnalysis {
 	t.Helper()
 
 	onLine := func(p trace.Path, at time.Duration) (slowfault.State, bool) {
@@ -174,7 +174,7 @@ func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowf
 type pathState func(trace.Path, time.Duration) (slowfault.State, bool)
 
 // surveysOfPaths is surveysOf for paths that differ from each other.
-func surveysOfPaths(t *testing.T, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.Survey {
+func surveysOfPaths(t *testing.T, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.LossAnalysis {
 	t.Helper()
 
 	c, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
@@ -185,7 +185,7 @@ func surveysOfPaths(t *testing.T, l slowfault.Line, stateAt pathState, down []tr
 }
 
 // surveysWith is surveysOfPaths for a cluster with other timers.
-func surveysWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.Survey {
+func surveysWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.LossAnalysis {
 	rng := rand.New(rand.NewPCG(l.Seed, 1))
 	record := &trace.Trace{Start: time.Unix(1e9, 0), Slot: slot, Paths: map[trace.Path]*trace.Series{}}
 
@@ -206,7 +206,7 @@ func surveysWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []t
 	var surveyor lines.Surveyor
 	var agreed int
 
-	return func(until time.Duration) *incident.Survey {
+	return func(until time.Duration) *incident.LossAnalysis {
 		s := surveyor.Survey(lines.Input{
 			Now: record.Start.Add(until), Record: record.Cut(0, record.SlotOf(until)), Running: c.Cluster, Down: down, Agreed: agreed,
 			Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },

@@ -9,28 +9,28 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// This file decides how often the model runs into each spell.
+// This file decides how often the model runs into each interruption.
 
 const (
-	// The spells share firstTrials by their weight. That number doubles, up to mostTrials, until enoughCostly trials
-	// have cost the token. Each spell gets leastTrials in any case, and no more than mostOfOne.
+	// The interruptions share firstTrials by their weight. That number doubles, up to maxTrials, until enoughCostly trials
+	// have cost the token. Each interruption gets leastTrials in any case, and no more than maxOfOne.
 	firstTrials  = 200
-	mostTrials   = 3200
+	maxTrials    = 3200
 	enoughCostly = 40
 	leastTrials  = 2
-	mostOfOne    = 400
+	maxOfOne     = 400
 
-	// The spell that is yet to come gets 1/unseenShare of the shared trials on top.
+	// The interruption that is yet to come gets 1/unseenShare of the shared trials on top.
 	unseenShare = 4
 
 	// One survey does at most trialsAtOnce.
 	trialsAtOnce = 1600
 
-	// A spell stands alone if it has farHeavier times the weight of any other.
+	// An interruption stands alone if it has farHeavier times the weight of any other.
 	farHeavier = 2
 )
 
-func (s *spells) forgetTrials() {
+func (s *interruptions) forgetTrials() {
 	s.unseen, s.cost, s.highest, s.past = nil, cost{}, cost{}, past{}
 	for _, x := range s.all {
 		x.trials, x.losses = 0, 0
@@ -40,8 +40,8 @@ func (s *spells) forgetTrials() {
 // grave reports whether the packets of a hit were lost, or held up for long enough to make knet miss an answer.
 func (h hit) grave(token time.Duration) bool { return h.State == trace.Lost || h.Delay >= token/8 }
 
-// weight says how much of the trials a spell is worth: the packets of its grave hits.
-func (x *spell) weight(token time.Duration) (packets int) {
+// weight says how much of the trials an interruption is worth: the packets of its grave hits.
+func (x *interruption) weight(token time.Duration) (packets int) {
 	for _, h := range x.hits {
 		if h.grave(token) {
 			packets += min(h.Len(), 1000)
@@ -50,8 +50,8 @@ func (x *spell) weight(token time.Duration) (packets int) {
 	return packets
 }
 
-// try runs the model into the spells that lack trials, the newest first.
-func (s *spells) try(lab laboratory) {
+// try runs the model into the interruptions that lack trials, the newest first.
+func (s *interruptions) try(lab simulator) {
 	rng := rand.New(rand.NewPCG(1, uint64(s.now)))
 
 	weights, whole := make([]int, len(s.all)), 1
@@ -71,10 +71,10 @@ func (s *spells) try(lab laboratory) {
 	}
 
 	done := 0
-	for shared := firstTrials; shared <= mostTrials; shared *= 2 {
+	for shared := firstTrials; shared <= maxTrials; shared *= 2 {
 		costly := 0
 		for k, x := range slices.Backward(all) {
-			wanted := min(max(leastTrials, shared*weights[k]/whole), mostOfOne)
+			wanted := min(max(leastTrials, shared*weights[k]/whole), maxOfOne)
 			if more := min(wanted-x.trials, trialsAtOnce-done); more > 0 {
 				x.addTrials(more, lab, s.slot, rng)
 				done += more
@@ -87,8 +87,8 @@ func (s *spells) try(lab laboratory) {
 	}
 }
 
-// addTrials runs that many more rings into the spell.
-func (x *spell) addTrials(count int, lab laboratory, slot time.Duration, rng *rand.Rand) {
+// addTrials runs that many more rings into the interruption.
+func (x *interruption) addTrials(count int, lab simulator, slot time.Duration, rng *rand.Rand) {
 	r := x.replay(lab, slot)
 
 	for n := 0; n < count && lab.rest(); n++ {
@@ -99,15 +99,15 @@ func (x *spell) addTrials(count int, lab laboratory, slot time.Duration, rng *ra
 	}
 }
 
-// chance returns the share of the spell's trials that have cost the token.
-func (x *spell) chance() float64 { return float64(x.losses) / float64(max(x.trials, 1)) }
+// chance returns the share of the interruption's trials that have cost the token.
+func (x *interruption) chance() float64 { return float64(x.losses) / float64(max(x.trials, 1)) }
 
-// costly reports whether the spell has cost the token in any trial.
-func (x *spell) costly() bool { return x.losses > 0 }
+// costly reports whether the interruption has cost the token in any trial.
+func (x *interruption) costly() bool { return x.losses > 0 }
 
-// hiddenChance returns the chance of a token loss that the spell's trials would miss in one case of twenty. A spell without a
+// hiddenChance returns the chance of a token loss that the interruption's trials would miss in one case of twenty. An interruption without a
 // grave hit has none.
-func (x *spell) hiddenChance(token time.Duration) float64 {
+func (x *interruption) hiddenChance(token time.Duration) float64 {
 	const missed = 0.05
 
 	if x.weight(token) == 0 {

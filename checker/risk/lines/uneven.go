@@ -220,7 +220,7 @@ func (u *unevenLoss) summary(mean float64) incident.Peaks {
 }
 
 // cost returns the mean cost of all phases. mean is the mean loss of the curve's worst link.
-func (u *unevenLoss) cost(lab laboratory, c *curve, mean float64) estimate {
+func (u *unevenLoss) cost(lab simulator, c *curve, mean float64) estimate {
 	// shortError is the assumed relative error from short phases, whose edges the blocks blur.
 	const shortError = 0.3
 

@@ -61,7 +61,7 @@ func TestAfterPeaks(t *testing.T) {
 	const peaksFor, height = 10 * time.Minute, 0.06
 
 	c := readCluster(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1})
-	countsAnew := func(l *incident.Line) bool {
+	countsAnew := func(l *incident.PersistentFault) bool {
 		return l != nil && l.Peaks.Count == 0 && l.Loss.Over.Duration() < 2*time.Minute
 	}
 
@@ -73,10 +73,10 @@ func TestAfterPeaks(t *testing.T) {
 			name              string
 			lasts             time.Duration
 			onLine, elsewhere float64
-			want              func(*incident.Line) bool
+			want              func(*incident.PersistentFault) bool
 		}{
-			{"a pause", time.Minute, 0, 0, (*incident.Line).Uneven},
-			{"a repair", 6 * time.Minute, 0, 0, func(l *incident.Line) bool { return l == nil }},
+			{"a pause", time.Minute, 0, 0, (*incident.PersistentFault).Uneven},
+			{"a repair", 6 * time.Minute, 0, 0, func(l *incident.PersistentFault) bool { return l == nil }},
 			{"a peak that stays", time.Minute, height, 0, countsAnew},
 			{"a far higher peak", 10 * time.Second, 6 * height, 0, countsAnew},
 			{"loss elsewhere", time.Minute, 0, height, countsAnew},

@@ -81,7 +81,7 @@ func TestReroutedLines(t *testing.T) {
 }
 
 // firstHurts returns the first minute in which a survey finds that a line hurts, or 0. last is what the last survey found.
-func firstHurts(t *testing.T, l slowfault.Line) (found time.Duration, last *incident.Line) {
+func firstHurts(t *testing.T, l slowfault.Line) (found time.Duration, last *incident.PersistentFault) {
 	surveyAt := surveysOf(t, l, l.At)
 
 	for at := time.Minute; at <= l.Lasts; at += time.Minute {

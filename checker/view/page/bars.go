@@ -11,15 +11,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// mostCells is the largest number of votes or guests that get a cell each. More become one block for each kind.
-const mostCells = 25
+// maxCells is the largest number of votes or guests that get a cell each. More become one block for each kind.
+const maxCells = 25
 
 // cells writes rectangles for the units from first to end, of a row of total units. attributes has their class and height.
 func cells(b *strings.Builder, first, end, total int, attributes string) {
 	unit := 100 / float64(total)
 	rectangle := func(x, width float64) { fmt.Fprintf(b, `<rect x="%.2f%%" width="%.2f%%" %s/>`, x, width, attributes) }
 
-	if total > mostCells {
+	if total > maxCells {
 		if end > first {
 			rectangle(float64(first)*unit, float64(end-first)*unit)
 		}

@@ -85,11 +85,11 @@ type wire struct {
 
 // Limits of what is drawn in full.
 const (
-	mostSites  = 4  // with lines between them
-	mostLanes  = 8  // bent wires on each side
-	mostListed = 6  // nodes of a site with a row each
-	mostInAll  = 12 // nodes of a cluster with a row each
-	mostOnRail = 8  // nodes with stubs
+	maxSites  = 4  // with lines between them
+	maxLanes  = 8  // bent wires on each side
+	maxListed = 6  // nodes of a site with a row each
+	maxInAll  = 12 // nodes of a cluster with a row each
+	maxOnRail = 8  // nodes with stubs
 )
 
 // layoutOf arranges the map of a report. With preflight its parts are links.
@@ -117,7 +117,7 @@ func layoutOf(r *checker.Report, preflight bool) *layout {
 		}
 	}
 
-	l.Flat = len(m.Sites) > mostSites || lanes > mostLanes
+	l.Flat = len(m.Sites) > maxSites || lanes > maxLanes
 	if !l.Flat {
 		for i := 2; i < len(l.Boxes); i++ {
 			l.Tiers = append(l.Tiers, tier{Box: &l.Boxes[i]})
@@ -212,9 +212,9 @@ func (l *layout) box(m *view.Map, site *view.MapSite, clusterSize int) box {
 	b := box{MapSite: *site, Ask: l.ask("site", site.Name), Faults: site.Faults(), Agrees: m.Unanimous()}
 	alone := len(m.Sites) == 1
 
-	b.Many = len(site.Nodes) > mostListed || clusterSize > mostInAll
+	b.Many = len(site.Nodes) > maxListed || clusterSize > maxInAll
 	if alone {
-		b.Many = len(site.Nodes) > mostOnRail
+		b.Many = len(site.Nodes) > maxOnRail
 		b.Faults = site.NodeFaults()
 	}
 
@@ -251,7 +251,7 @@ func (l *layout) box(m *view.Map, site *view.MapSite, clusterSize int) box {
 // targets returns the questions about migrations from the reporting node's site, if there are few.
 func targets(m *view.Map) (all []target) {
 	here := slices.IndexFunc(m.Sites, func(s view.MapSite) bool { return s.Local && s.Name != "" })
-	if here < 0 || len(m.Sites) > mostSites {
+	if here < 0 || len(m.Sites) > maxSites {
 		return nil
 	}
 

@@ -58,8 +58,8 @@ func Style() string {
 	return b.String()
 }
 
-// mostRows is the largest number of paths in the table of a node's worst paths.
-const mostRows = 12
+// maxRows is the largest number of paths in the table of a node's worst paths.
+const maxRows = 12
 
 // New parses the templates of a page. They can use the parts now, ring and mesh, whose data is an Overview, and the part charts.
 func New(text string) *template.Template {
@@ -74,7 +74,7 @@ func New(text string) *template.Template {
 		"margins":  view.Margins,
 		"incident": incidentURL,
 		"count":    format.Count,
-		"worst":    func(m view.Matrix, node uint32) []view.Path { p := m.From(node); return p[:min(len(p), mostRows)] },
+		"worst":    func(m view.Matrix, node uint32) []view.Path { p := m.From(node); return p[:min(len(p), maxRows)] },
 		"votes":    chart.Votes,
 		"device":   view.Device,
 		"sentence": view.Sentence,

@@ -36,8 +36,8 @@ type label struct {
 	Minor   bool // A narrow screen leaves it out.
 }
 
-// mostPastBars is the number of bars that a lane can show.
-const mostPastBars = 90
+// maxPastBars is the number of bars that a lane can show.
+const maxPastBars = 90
 
 // plot places the bins of a pair on the axis.
 type plot struct {
@@ -61,7 +61,7 @@ func (v sheetView) Chart() *zoom {
 		p.first = max(p.first, first-margin)
 		p.end = min(p.end, end+margin)
 	}
-	p.binsPerBar = (p.end - p.first + mostPastBars - 1) / mostPastBars
+	p.binsPerBar = (p.end - p.first + maxPastBars - 1) / maxPastBars
 
 	var undirected evidence.Way
 	for i, lost := range v.Pair.Undirected {

@@ -52,8 +52,8 @@ type note struct {
 	weight      int
 }
 
-// mostNotes is the number of notes of a day that are shown at once.
-const mostNotes = 4
+// maxNotes is the number of notes of a day that are shown at once.
+const maxNotes = 4
 
 // Hours returns the labels above the cells.
 func (monthView) Hours() (labels []label) {
@@ -85,7 +85,7 @@ func (v monthView) Rows() []dayRow {
 		}
 		row.Cells = v.cells(d, notes[:today])
 
-		shown := largest(notes[:today], mostNotes, func(n note) int { return n.weight })
+		shown := largest(notes[:today], maxNotes, func(n note) int { return n.weight })
 		for k, n := range notes[:today] {
 			if slices.Contains(shown, k) {
 				row.Notes = append(row.Notes, n)

@@ -26,8 +26,8 @@ type SheetPlace struct {
 }
 
 // Sheet draws a sheet.
-func (p PastPages) Sheet(s *evidence.Sheet, place SheetPlace) (PastPage, error) {
-	v := sheetView{Sheet: s, SheetPlace: place}
+func (p PastPages) Sheet(s *evidence.Report, place SheetPlace) (PastPage, error) {
+	v := sheetView{Report: s, SheetPlace: place}
 	if len(s.Pairs) > 0 {
 		v.Pair = &s.Pairs[0]
 		v.Figures = v.Pair.Figures()
@@ -39,7 +39,7 @@ func (p PastPages) Sheet(s *evidence.Sheet, place SheetPlace) (PastPage, error) 
 
 // sheetView is the data of the template.
 type sheetView struct {
-	*evidence.Sheet
+	*evidence.Report
 	SheetPlace
 	Pair    *evidence.Pair // It is nil if the sheet has none.
 	Figures evidence.Figures
@@ -47,9 +47,9 @@ type sheetView struct {
 
 // An A4 sheet with the costs has room for so many rows. Whatever does not fit follows below it on the screen.
 const (
-	mostStops  = 8
-	mostHops   = 7
-	mostEvents = 5
+	maxStops  = 8
+	maxHops   = 7
+	maxEvents = 5
 )
 
 // Subject names the sheet.
@@ -183,7 +183,7 @@ func (v sheetView) Stops() (rows []stopRow) {
 }
 
 func (v sheetView) longestStops() []int {
-	room := mostStops
+	room := maxStops
 	if !v.Cost {
 		room *= 2
 	}
@@ -221,17 +221,17 @@ func (v sheetView) Hops(r *evidence.Route) []hopRow {
 	case !r.Reached:
 		rows = append(rows, hopRow{Remark: "no further hop answered"})
 	}
-	if len(rows) <= mostHops {
+	if len(rows) <= maxHops {
 		return rows
 	}
 
-	first := min(max(v.firstDifference()-2, 0), len(rows)-mostHops)
-	shown := slices.Clone(rows[first : first+mostHops])
+	first := min(max(v.firstDifference()-2, 0), len(rows)-maxHops)
+	shown := slices.Clone(rows[first : first+maxHops])
 	if first > 0 {
 		shown[0] = hopRow{Remark: format.Count(first+1, "earlier hop")}
 	}
-	if rest := len(rows) - first - mostHops; rest > 0 {
-		shown[mostHops-1] = hopRow{Remark: format.Count(rest+1, "more hop")}
+	if rest := len(rows) - first - maxHops; rest > 0 {
+		shown[maxHops-1] = hopRow{Remark: format.Count(rest+1, "more hop")}
 	}
 	return shown
 }
@@ -257,7 +257,7 @@ func (v sheetView) firstDifference() int {
 // LongRoutes returns the routes in full if the sheet shortens one.
 func (v sheetView) LongRoutes() (lines []string) {
 	for _, r := range []*evidence.Route{v.Pair.Before, v.Pair.During} {
-		if r == nil || len(r.Hops) < mostHops {
+		if r == nil || len(r.Hops) < maxHops {
 			continue
 		}
 
@@ -305,7 +305,7 @@ func (v sheetView) Events() []incident.Event {
 	importance := func(e incident.Event) int { return eventImportance[e.Kind] }
 
 	const packetRows = 4 // The table of packets is beside that of the outages.
-	room := mostEvents + mostStops - min(max(len(v.Figures.Stops), packetRows), mostStops)
+	room := maxEvents + maxStops - min(max(len(v.Figures.Stops), packetRows), maxStops)
 
 	var events []incident.Event
 	for _, i := range largest(all, room, importance) {

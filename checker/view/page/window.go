@@ -12,10 +12,10 @@ type window struct {
 	step     time.Duration // is the width of a bar
 }
 
-// A chart has at least fewestBars, and about mostBars at most.
+// A chart has at least fewestBars, and about maxBars at most.
 const (
 	fewestBars = 4
-	mostBars   = 150
+	maxBars    = 150
 )
 
 // fit returns the window for a chart of a series. It ends with the report, and begins where the data begins, but at most
@@ -52,7 +52,7 @@ func stepOf(length time.Duration) (step time.Duration) {
 		history.Step, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute,
 		30 * time.Minute, time.Hour, 2 * time.Hour, 6 * time.Hour,
 	} {
-		if length <= mostBars*step {
+		if length <= maxBars*step {
 			break
 		}
 	}

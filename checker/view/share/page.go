@@ -53,8 +53,8 @@ type link struct {
 	Route *Peer // nil: unknown
 }
 
-// mostOpen is the greatest number of peers that are all shown in full.
-const mostOpen = 4
+// maxOpen is the greatest number of peers that are all shown in full.
+const maxOpen = 4
 
 // Peers returns the paths of the node that made the report.
 func (s pageData) Peers() (out []peer) {
@@ -64,7 +64,7 @@ func (s pageData) Peers() (out []peer) {
 		if from < 0 || to == from {
 			continue
 		}
-		p := peer{Node: m.Nodes[to], Open: len(m.Nodes) <= mostOpen+1}
+		p := peer{Node: m.Nodes[to], Open: len(m.Nodes) <= maxOpen+1}
 		for _, l := range s.Links(&m, from, to, 24*time.Hour, s.Doc.pathStep()) {
 			if l.Path.Own == nil { // the hosts have no such link
 				continue

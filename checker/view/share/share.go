@@ -94,10 +94,10 @@ type Hop struct {
 
 // Limits of a Document. One of 32 nodes has about 1 MB.
 const (
-	MostBytes    = 16 << 20
-	mostElements = 100_000 // in all lists together
-	mostDepth    = 24
-	mostNodes    = 128
+	MaxBytes    = 16 << 20
+	maxElements = 100_000 // in all lists together
+	maxDepth    = 24
+	maxNodes    = 128
 )
 
 // DecodeError is the reason why a Document is refused.
@@ -115,15 +115,15 @@ const (
 
 // Decode reads the JSON form of a Document. It refuses documents that are too large to describe a real cluster.
 func Decode(r io.Reader) (*Document, error) {
-	text, err := io.ReadAll(io.LimitReader(r, MostBytes+1))
+	text, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
 	if err != nil {
 		return nil, err
 	}
-	if len(text) > MostBytes {
-		return nil, &DecodeError{"document", fmt.Sprintf("larger than %d MB", MostBytes>>20), hintSize}
+	if len(text) > MaxBytes {
+		return nil, &DecodeError{"document", fmt.Sprintf("larger than %d MB", MaxBytes>>20), hintSize}
 	}
-	if elements, depth := measure(text); elements > mostElements || depth > mostDepth {
-		reason := fmt.Sprintf("lists with %d elements in %d levels; at most %d in %d are accepted", elements, depth, mostElements, mostDepth)
+	if elements, depth := measure(text); elements > maxElements || depth > maxDepth {
+		reason := fmt.Sprintf("lists with %d elements in %d levels; at most %d in %d are accepted", elements, depth, maxElements, maxDepth)
 		return nil, &DecodeError{"document", reason, hintSize}
 	}
 	d := &Document{}
@@ -158,8 +158,8 @@ func (d *Document) check() error {
 		place        string
 		length, most int
 	}{
-		{"report.cluster.nodes", len(r.Cluster.Nodes), mostNodes},
-		{"report.outcome.partitions", partitions, mostNodes},
+		{"report.cluster.nodes", len(r.Cluster.Nodes), maxNodes},
+		{"report.outcome.partitions", partitions, maxNodes},
 	} {
 		if list.length > list.most {
 			return &DecodeError{list.place, fmt.Sprintf("%d elements; at most %d are accepted", list.length, list.most), hintSize}
@@ -191,7 +191,7 @@ func measure(text []byte) (elements, depth int) {
 			inString = !inString
 		case inString:
 		case c == '[' || c == '{':
-			if len(open) >= 2*mostDepth {
+			if len(open) >= 2*maxDepth {
 				return elements, len(open)
 			}
 			open = append(open, c)

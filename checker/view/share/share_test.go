@@ -140,10 +140,10 @@ func TestDecode(t *testing.T) {
 		`{"schema":1,"report":{"paths":[{"local":"10.0.0"}]}}`: "document: ParseAddr",
 		long("{}"):   "document: lists with 200001 elements",
 		long("null"): "document: lists with 200001 elements",
-		`{"schema":1,"x":` + strings.Repeat("[", 100_000):                                           "document: lists with",
-		`{"schema":1,"report":{"cluster":{"nodes":[{}` + strings.Repeat(",{}", 128) + "]}}}":        "report.cluster.nodes: 129 elements",
-		`{"schema":1,"report":{"cluster":{"nodes":[{"id":1},{"id":1}]}}}`:                           "report.cluster.nodes: node 1 appears twice",
-		`{"schema":1,"report":{"cluster":{"name":"` + strings.Repeat("x", share.MostBytes) + `"}}}`: "document: larger than 16 MB",
+		`{"schema":1,"x":` + strings.Repeat("[", 100_000):                                          "document: lists with",
+		`{"schema":1,"report":{"cluster":{"nodes":[{}` + strings.Repeat(",{}", 128) + "]}}}":       "report.cluster.nodes: 129 elements",
+		`{"schema":1,"report":{"cluster":{"nodes":[{"id":1},{"id":1}]}}}`:                          "report.cluster.nodes: node 1 appears twice",
+		`{"schema":1,"report":{"cluster":{"name":"` + strings.Repeat("x", share.MaxBytes) + `"}}}`: "document: larger than 16 MB",
 	} {
 		_, err := share.Decode(strings.NewReader(text))
 		refused, ok := errors.AsType[*share.DecodeError](err)

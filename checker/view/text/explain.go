@@ -16,7 +16,7 @@ import (
 
 // Explain writes an explanation as text, wrapped at columns where possible: first the summary, then its evidence.
 func Explain(w io.Writer, r *explain.Report, columns int) error {
-	p := &Sheet{Columns: columns}
+	p := &Writer{Columns: columns}
 	const opening = 3 // what happened, why, and what to do
 	for _, sentence := range r.Answer[:min(opening, len(r.Answer))] {
 		p.Wrap("", 0, sentence)
@@ -96,7 +96,7 @@ func dateForms(r *explain.Report) timeForms {
 
 // basisText says which nodes and time the answer covers, and how many lines were not understood.
 func basisText(r *explain.Report) string {
-	const mostNames = 8
+	const maxNames = 8
 
 	text := format.Count(r.Lines.Read, "line")
 	if len(r.Covers) > 0 {
@@ -113,7 +113,7 @@ func basisText(r *explain.Report) string {
 		}
 
 		nodes := format.List(names)
-		if len(names) > mostNames {
+		if len(names) > maxNames {
 			nodes = format.Count(len(names), "node")
 		}
 		form, toForm := dateForms(r).full, dateForms(r).full
@@ -178,12 +178,12 @@ func lineTexts(r *explain.Report, lines []explain.Line) (out []string) {
 }
 
 func coverTexts(r *explain.Report) (out []string) {
-	const mostPrograms = 8
+	const maxPrograms = 8
 
 	form := dateForms(r).full
 	for _, c := range r.Covers {
 		programs := strings.Join(c.Programs, ", ")
-		if len(c.Programs) > mostPrograms {
+		if len(c.Programs) > maxPrograms {
 			programs = fmt.Sprintf("%d programs", len(c.Programs))
 		}
 		out = append(out, fmt.Sprintf("%s, %s to %s: %s", c.Node, c.From.Format(form), c.To.Format(form), programs))

@@ -13,7 +13,7 @@ import (
 
 // Lint writes the result for corosync.conf files as text: for each file its problems, the worst first, and a diff that fixes them.
 func Lint(w io.Writer, l *whatif.Linted, columns int) error {
-	s := &Sheet{Columns: columns}
+	s := &Writer{Columns: columns}
 	for i, f := range l.Files {
 		if i > 0 {
 			s.Line("")
@@ -70,7 +70,7 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 }
 
 // diff writes a unified diff.
-func (s *Sheet) diff(text string) {
+func (s *Writer) diff(text string) {
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(line, "diff ") {
 			s.Line("  %s", strings.TrimRight(line, "\r\n"))

@@ -168,7 +168,7 @@ func worstFinding(r *checker.Report) string {
 
 // resets ends the first line: with the resets that a cut will cause, unless the headline has them, or with a full stop.
 func resets(r *checker.Report) string {
-	if r.Standing.Ground != checker.GroundSplit || r.Outcome == nil {
+	if r.Standing.Ground != checker.ReasonSplit || r.Outcome == nil {
 		return "."
 	}
 

@@ -17,7 +17,7 @@ import (
 func (o *Overview) WriteText(w io.Writer, columns int, clip bool) error {
 	const leastWhy = 20
 
-	out := Sheet{Columns: columns}
+	out := Writer{Columns: columns}
 	worst := &o.Clusters[0]
 
 	state := strings.ToUpper(worst.word())
@@ -99,7 +99,7 @@ func (row *OverviewRow) addMargin(p *PluginOutput, label string) {
 	}
 }
 
-func (row *OverviewRow) word() string { return (&checker.Standing{State: row.State}).Word() }
+func (row *OverviewRow) word() string { return (&checker.ClusterStatus{State: row.State}).Word() }
 
 func (row *OverviewRow) sign() string {
 	switch {

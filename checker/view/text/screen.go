@@ -56,7 +56,7 @@ func (s *screen) line(text string) {
 }
 
 // table adds an empty line and a table, which may lose its last rows.
-func (s *screen) table(w weight, t *Sheet) {
+func (s *screen) table(w weight, t *Writer) {
 	lines := strings.Split("\n"+strings.Trim(t.b.String(), "\n"), "\n")
 	s.parts = append(s.parts, &part{lines: lines, weight: w, shown: len(lines)})
 }
@@ -91,14 +91,14 @@ func (s *screen) shorten() bool {
 }
 
 // sheet returns as much of the text as fits.
-func (s *screen) sheet() *Sheet {
+func (s *screen) sheet() *Writer {
 	for s.height() > screenLines {
 		if !s.shorten() {
 			break
 		}
 	}
 
-	out := &Sheet{Columns: s.columns}
+	out := &Writer{Columns: s.columns}
 	for _, p := range s.parts {
 		for i, line := range p.lines[:p.shown] {
 			if p.isText && i == p.shown-1 && p.shown < len(p.lines) {

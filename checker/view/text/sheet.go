@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Sheet is text that is wrapped at a number of columns where possible. All commands use it.
-type Sheet struct {
+// Writer is text that is wrapped at a number of columns where possible. All commands use it.
+type Writer struct {
 	Columns int
 	b       strings.Builder
 }
@@ -19,20 +19,20 @@ type Sheet struct {
 const Width = 100
 
 // WriteTo writes the text without control characters.
-func (s *Sheet) WriteTo(w io.Writer) (int64, error) {
+func (s *Writer) WriteTo(w io.Writer) (int64, error) {
 	n, err := io.WriteString(w, format.Plain(s.b.String()))
 	return int64(n), err
 }
 
 // Line writes one line as it is.
-func (s *Sheet) Line(format string, args ...any) {
+func (s *Writer) Line(format string, args ...any) {
 	s.b.WriteString(strings.TrimRight(fmt.Sprintf(format, args...), " "))
 	s.b.WriteByte('\n')
 }
 
 // Wrap writes text after a label that is padded to a column. It breaks the text at blanks and indents further lines to that column. A
 // label that is too long gets a line of its own.
-func (s *Sheet) Wrap(label string, column int, text string) {
+func (s *Writer) Wrap(label string, column int, text string) {
 	line := label + strings.Repeat(" ", max(0, column-width(label)))
 	if width(strings.TrimRight(label, " ")) >= column && strings.TrimSpace(label) != "" {
 		for i, part := range Fold(label, s.Columns-6) {
@@ -70,7 +70,7 @@ func Fold(text string, columns int) []string {
 
 // Table writes rows with aligned columns. It wraps the last column if the table is too wide. If that leaves too little room, it writes
 // the first cell of each row on its own line, followed by the other cells, each after the name of its column.
-func (s *Sheet) Table(rows [][]string) {
+func (s *Writer) Table(rows [][]string) {
 	const least = 30 // the narrowest column that text is wrapped in
 	last := len(rows[0]) - 1
 	wide, all := format.ColumnWidths(rows), 0
@@ -105,7 +105,7 @@ func (s *Sheet) Table(rows [][]string) {
 func width(s string) int { return utf8.RuneCountInString(s) }
 
 // list writes an empty line, a title and the lines beside it.
-func (s *Sheet) list(title string, lines []string) {
+func (s *Writer) list(title string, lines []string) {
 	for i, l := range lines {
 		if i == 0 {
 			s.Line("")

@@ -26,9 +26,9 @@ func Summary(w io.Writer, r *whatif.Report, columns int, more string) error {
 	s.comparison()
 
 	// The table of paths is shown whole or not at all, and only after everything else has its room.
-	paths := &answerWriter{Report: r, Sheet: Sheet{Columns: columns}}
+	paths := &answerWriter{Report: r, Writer: Writer{Columns: columns}}
 	paths.pathTable()
-	s.table(minor, &paths.Sheet)
+	s.table(minor, &paths.Writer)
 	table := s.parts[len(s.parts)-1]
 
 	s.line("")
@@ -182,7 +182,7 @@ func (s *summary) comparison() {
 	}
 
 	if rows = append(rows, others...); len(rows) > 1 {
-		t := &Sheet{Columns: s.columns}
+		t := &Writer{Columns: s.columns}
 		t.Table(rows)
 		s.table(2*vital, t) // The user has asked for it, and two of its lines are no rows.
 	}

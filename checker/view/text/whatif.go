@@ -17,7 +17,7 @@ import (
 // WhatIf writes the result of plan, replay, advise or check as text, wrapped at columns where possible: first the answer, then the figures, then the advice.
 // It combines similar failures unless all is set.
 func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
-	a := &answerWriter{Report: r, Sheet: Sheet{Columns: columns}, all: all}
+	a := &answerWriter{Report: r, Writer: Writer{Columns: columns}, all: all}
 	a.Wrap(strings.ToUpper(r.Answer.String()), labels, r.Text)
 	for i, reason := range r.Reasons {
 		a.Wrap([...]string{"why", ""}[min(i, 1)], labels, reason)
@@ -38,7 +38,7 @@ func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
 // answerWriter writes a whatif.Report as text.
 type answerWriter struct {
 	*whatif.Report
-	Sheet
+	Writer
 	all bool // list every failure separately
 }
 

@@ -19,7 +19,7 @@ import (
 
 // Limits of one request for the history.
 const (
-	mostPoints  = 3000 // of a series
+	maxPoints   = 3000 // of a series
 	usualPoints = 240
 
 	// A longer answer is sent in parts. That of all paths of a large cluster has tens of megabytes.
@@ -85,7 +85,7 @@ func (h handler) writeHistory(out *parts, r *http.Request, head share.History, s
 	pointsOfOne := int(head.To.Sub(head.From)/head.Step.Duration()) + 1
 	separator := ""
 
-	for group := range slices.Chunk(series, max(mostPoints/pointsOfOne, 1)) {
+	for group := range slices.Chunk(series, max(maxPoints/pointsOfOne, 1)) {
 		lists, err := encodePoints(r.Context(), h.History, head, group)
 		if err != nil {
 			return err
@@ -172,7 +172,7 @@ func span(q url.Values) (last, step time.Duration, err error) {
 		return d
 	}
 	last = read("last", time.Hour, time.Minute, history.MaxAge)
-	step = read("step", last/usualPoints, last/mostPoints, last)
+	step = read("step", last/usualPoints, last/maxPoints, last)
 	for _, s := range []time.Duration{history.Step, time.Minute, 5 * time.Minute} { // multiples of the stored steps are read fastest
 		if step > s {
 			step = step.Truncate(s)

@@ -83,13 +83,13 @@ func (q question) Comparison() *view.Answer {
 			a.Mark = view.Warning
 		}
 	}
-	a.Detail = strings.Join(details[:min(len(details), mostDetails)], " ")
+	a.Detail = strings.Join(details[:min(len(details), maxDetails)], " ")
 
 	return a
 }
 
-// mostDetails is the number of sentences below a verdict.
-const mostDetails = 3
+// maxDetails is the number of sentences below a verdict.
+const maxDetails = 3
 
 // next returns what the standing says about the selected failure, or nil.
 func (q question) next() *checker.NextFailure {

@@ -58,14 +58,14 @@ var (
 // add reads the first of some lines, which has a number. It returns how many lines belong to the output: more than one if
 // the line was wrapped, and none if it is of another kind.
 func (h *haStatus) add(number int, lines []string) int {
-	const mostParts = 4
+	const maxParts = 4
 
 	like := haLike.MatchString(lines[0])
 	if !like && !haWord.MatchString(lines[0]) {
 		return 0
 	}
 
-	for parts := 1; parts <= min(mostParts, len(lines)); parts++ {
+	for parts := 1; parts <= min(maxParts, len(lines)); parts++ {
 		if h.addLine(dashes.Replace(strings.Join(lines[:parts], " "))) {
 			return parts
 		}

@@ -24,7 +24,7 @@ type Agent struct {
 	planner         *planner
 	probes          *probes
 	judge           *judgeTask
-	board           *board
+	reports         *latestReport
 	notifier        *notifier
 	silences        *silences
 	traces          *traces
@@ -75,7 +75,7 @@ func New(c Config) *Agent {
 	}
 
 	a.start("systemd", func(ctx context.Context) error {
-		return notifySystemd(ctx, a.board, a.livenessChecker, a.planner.loaded, serving)
+		return notifySystemd(ctx, a.reports, a.livenessChecker, a.planner.loaded, serving)
 	})
 	return a
 }
@@ -83,7 +83,7 @@ func New(c Config) *Agent {
 // newAgent makes and connects the parts that the agent of a cluster and that of Config.Targets both have. Only the latter
 // has an outer one.
 func newAgent(c Config, o *outer) *Agent {
-	a := &Agent{config: c, board: newBoard(), state: statedir.New(c.StateDir, host.ReadPatiently)}
+	a := &Agent{config: c, reports: newReports(), state: statedir.New(c.StateDir, host.ReadPatiently)}
 	a.history = history.New(a.state.File(HistoryFile))
 	a.livenessChecker = newLivenessChecker(c.Log)
 	a.silences = newSilences(c.Log)
@@ -107,21 +107,21 @@ func newAgent(c Config, o *outer) *Agent {
 	a.planner = newPlanner(c, addresses, a.probes)
 	a.traces = newTraces(c.Trace, a.state, c.Log)
 
-	duty := &duty{}
-	a.notifier = newNotifier(a.planner.Settings, a.board, duty, a.state, deliveries, c.Log)
-	storage := &storage{dir: a.state, duty: duty, folders: []string{c.StateDir, c.Trace.Dir}}
+	role := &role{}
+	a.notifier = newNotifier(a.planner.Settings, a.reports, role, a.state, deliveries, c.Log)
+	storage := &storage{dir: a.state, role: role, folders: []string{c.StateDir, c.Trace.Dir}}
 	memories := newMemories(a.state, c.Trace, c.Log)
 	historian := &historian{
-		history: a.history, state: a.state, board: a.board, plans: a.planner.Latest, probes: a.probes,
+		history: a.history, state: a.state, reports: a.reports, plans: a.planner.Latest, probes: a.probes,
 		wallClock: c.Probe.Wall, log: c.Log,
 	}
 
 	a.judge = newJudge(c, sources{
-		planner: a.planner, addresses: addresses, probes: a.probes, duty: duty, silences: a.silences,
+		planner: a.planner, addresses: addresses, probes: a.probes, role: role, silences: a.silences,
 		notifier: a.notifier, storage: storage, livenessChecker: a.livenessChecker, daemon: noCorosync{}, pve: latestOf(c.Proxmox),
 		facts: &hostFacts{}, counters: &hostCounters{}, routes: &routes{}, device: &device{}, fenceLog: &fenceLog{},
 		exposure: &exposure{}, disk: &systemDisk{},
-	}, outputs{board: a.board, traces: a.traces, memories: memories})
+	}, outputs{reports: a.reports, traces: a.traces, memories: memories})
 
 	a.startWithLiveness("config", a.planner.run)
 	a.startWithLiveness("addresses", addresses.run)
@@ -139,10 +139,10 @@ func newAgent(c Config, o *outer) *Agent {
 		a.watchHosts(clusterName)
 	} else {
 		a.watchCluster(guard, historian)
-		inner.clusterName = a.board.clusterName
+		inner.clusterName = a.reports.clusterName
 	}
 
-	a.adviser = newAdviser(a.planner.Latest, a.board, a.judge.daemon, a.judge.pve)
+	a.adviser = newAdviser(a.planner.Latest, a.reports, a.judge.daemon, a.judge.pve)
 
 	if c.Proxmox != nil {
 		a.watchProxmox()
@@ -156,7 +156,7 @@ func newAgent(c Config, o *outer) *Agent {
 	a.startWithLiveness("past", keepPast(a.past))
 
 	if c.Control != "" {
-		control := &control{socket: c.Control, silences: a.silences, deliveries: deliveries, board: a.board, duty: duty, log: c.Log}
+		control := &control{socket: c.Control, silences: a.silences, deliveries: deliveries, reports: a.reports, role: role, log: c.Log}
 		a.start("control", control.run)
 	}
 	if len(c.Targets) > 0 {
@@ -189,8 +189,8 @@ func (a *Agent) watchCluster(guard *portGuard, historian *historian) {
 	a.planner.subject = &corosyncCluster{config: c, guard: guard, portsChanged: portsChanged}
 
 	ring := newRing(c, guard, historian.takeRingPast)
-	ring.forecasts = newForecasts(ring.margin.Model, a.board, a.traces)
-	ring.surveys = newSurveys(ring.margin.Model, a.planner.Latest, a.board, a.traces)
+	ring.forecasts = newForecasts(ring.margin.Model, a.reports, a.traces)
+	ring.surveys = newSurveys(ring.margin.Model, a.planner.Latest, a.reports, a.traces)
 	a.judge.ring = ring
 	a.judge.daemon = c.Daemon
 
@@ -225,7 +225,7 @@ func (a *Agent) watchMachine(guard *portGuard) {
 	j.facts = &hostFacts{host: c.Host, planner: a.planner, resolver: c.Resolver, changed: j.hurry, log: c.Log}
 	j.counters = &hostCounters{read: c.Host.Counters, facts: j.facts, probes: a.probes, pve: j.pve}
 	j.routes = &routes{
-		host: c.Host, port: c.Probe.Port, guard: guard, planner: a.planner, board: a.board, state: a.state, duty: j.duty,
+		host: c.Host, port: c.Probe.Port, guard: guard, planner: a.planner, reports: a.reports, state: a.state, role: j.role,
 		log: c.Log,
 	}
 
@@ -242,10 +242,10 @@ func (a *Agent) watchMachine(guard *portGuard) {
 // keepBanner writes Config.BannerFile, unless another agent on this host is in charge.
 func (a *Agent) keepBanner(ctx context.Context) error {
 	banner.Keep(ctx, a.config.BannerFile, func() *checker.Report {
-		if a.judge.duty.rival.Load() {
+		if a.judge.role.rival.Load() {
 			return nil
 		}
-		return a.board.Latest()
+		return a.reports.Latest()
 	})
 	return nil
 }
@@ -266,7 +266,7 @@ func (a *Agent) startSimulation(name string, run func(context.Context, *liveness
 }
 
 // Report returns the newest Report, or nil before the first. It is immutable.
-func (a *Agent) Report() *checker.Report { return a.board.Latest() }
+func (a *Agent) Report() *checker.Report { return a.reports.Latest() }
 
 // Targets returns the agent that watches Config.Targets, or nil.
 func (a *Agent) Targets() *Agent { return a.targets }
@@ -293,7 +293,7 @@ func (a *Agent) Silence(length time.Duration, reason string) { a.silences.reques
 
 // Acknowledge stops the notifications of the cluster's agents about one fault, until it ends or gets worse.
 func (a *Agent) Acknowledge(key, reason string) error {
-	return a.silences.faults.request(a.board.Latest(), key, reason)
+	return a.silences.faults.request(a.reports.Latest(), key, reason)
 }
 
 // Run runs the agent until ctx ends, announces the stop to the other nodes and returns nil. It returns an error if a task

@@ -66,7 +66,7 @@ func TestLostDeviceWithoutSites(t *testing.T) {
 		w.SetNetwork([]scenario.Fault{{NoDevice: []uint32{1, 2, 3, 4}}})
 		w.Sleep(15 * time.Second)
 
-		if s := w.Report(1).Standing; s.State != checker.AtRisk || s.Ground != checker.GroundDevice {
+		if s := w.Report(1).Standing; s.State != checker.AtRisk || s.Ground != checker.ReasonDevice {
 			t.Errorf("%s: %s", s.Word(), s.Reason)
 		}
 		if s, answer := w.Report(1).Standing, w.mayStop(1); (s.Instruction.Avoid != "") != (answer.Verdict == preflight.No) {

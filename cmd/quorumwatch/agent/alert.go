@@ -24,8 +24,8 @@ import (
 // notifier passes the newest Report to every receiver.
 type notifier struct {
 	settings func() *Settings
-	board    *board
-	duty     *duty
+	reports  *latestReport
+	role     *role
 	state    *statedir.Dir
 	log      zerolog.Logger
 
@@ -42,8 +42,8 @@ type notifier struct {
 	ledgers   sync.Map // It has the ledger of each receiver, by file name.
 }
 
-func newNotifier(settings func() *Settings, board *board, duty *duty, state *statedir.Dir, deliveries *deliveries, log zerolog.Logger) *notifier {
-	n := &notifier{settings: settings, board: board, duty: duty, state: state, deliveries: deliveries, log: log, told: func(...feedback.Message) {}}
+func newNotifier(settings func() *Settings, reports *latestReport, role *role, state *statedir.Dir, deliveries *deliveries, log zerolog.Logger) *notifier {
+	n := &notifier{settings: settings, reports: reports, role: role, state: state, deliveries: deliveries, log: log, told: func(...feedback.Message) {}}
 	n.receivers.Store(n.newReceivers())
 	return n
 }
@@ -70,11 +70,11 @@ func (n *notifier) run(ctx context.Context, liveness *liveness) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-n.board.fresh:
+		case <-n.reports.fresh:
 		}
 		liveness.busy()
 
-		if n.duty.standby.Load() {
+		if n.role.standby.Load() {
 			standby = true
 			continue
 		}
@@ -85,7 +85,7 @@ func (n *notifier) run(ctx context.Context, liveness *liveness) error {
 		}
 
 		// The other agents take over as soon as they hear that this one stops, so its messages would arrive twice.
-		if !n.duty.leaving.Load() {
+		if !n.role.leaving.Load() {
 			n.update()
 		}
 	}
@@ -93,7 +93,7 @@ func (n *notifier) run(ctx context.Context, liveness *liveness) error {
 
 // update gives the newest Report to the receivers.
 func (n *notifier) update() {
-	in := alerts.Input{Report: n.board.Latest(), Peers: valueOf(&n.board.peers)}
+	in := alerts.Input{Report: n.reports.Latest(), Peers: valueOf(&n.reports.peers)}
 	if n.clusterName != nil {
 		in.Cluster = new(n.clusterName())
 	}
@@ -105,7 +105,7 @@ func (n *notifier) update() {
 }
 
 // share adds to this node's bulletin what its receivers have been sent.
-func (n *notifier) share(now time.Time, v *mesh.View) {
+func (n *notifier) share(now time.Time, v *mesh.PeerStatus) {
 	for _, r := range n.receivers.Load().all {
 		r.Publish(now, v)
 	}
@@ -142,7 +142,7 @@ func (n *notifier) newReceivers() *receivers {
 		}
 		c.Save = func(v alerts.Memory) error {
 			n.ledgers.Store(file, v)
-			if r := n.board.Latest(); r != nil {
+			if r := n.reports.Latest(); r != nil {
 				told(feedback.Heard(r.Node.ID, k+1, v)...)
 			}
 			return n.state.Save(file, ledgerFormat, v)

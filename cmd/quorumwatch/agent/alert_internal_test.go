@@ -38,7 +38,7 @@ func TestSecondAgentTakesOver(t *testing.T) {
 		begin := time.Now()
 		start := func(second bool) (a *Agent, stop func()) {
 			a = New(Config{StateDir: dir, Log: zerolog.Nop(), Settings: Settings{Receivers: []alerts.Config{{Notifier: &pager, SendResolved: true}}}})
-			a.judge.duty.standby.Store(second)
+			a.judge.role.standby.Store(second)
 			ctx, cancel := context.WithCancel(t.Context())
 			var running sync.WaitGroup
 			running.Go(func() { _ = a.notifier.run(ctx, unchecked()) })
@@ -48,7 +48,7 @@ func TestSecondAgentTakesOver(t *testing.T) {
 			for range 40 {
 				time.Sleep(250 * time.Millisecond)
 				for _, a := range agents {
-					a.board.publish(&checker.Report{At: time.Now(), Node: checker.NodeRef{ID: 1, Name: "a1"}, Incidents: []checker.Incident{{
+					a.reports.publish(&checker.Report{At: time.Now(), Node: checker.NodeRef{ID: 1, Name: "a1"}, Incidents: []checker.Incident{{
 						Key: "2", Place: incident.Place{Side: []uint32{2}, Link: incident.AllLinks}, Cause: incident.Cut, Severity: checker.Critical, Worst: checker.Critical,
 						Since: begin, Opened: begin, Warned: time.Now(), Paged: time.Now(),
 					}}}, nil)
@@ -59,7 +59,7 @@ func TestSecondAgentTakesOver(t *testing.T) {
 		first, stopFirst := start(false)
 		run(first, second)
 		stopFirst()
-		second.judge.duty.standby.Store(false)
+		second.judge.role.standby.Store(false)
 		run(second)
 		stopSecond()
 		if want := []string{"new"}; !slices.Equal(pager.got, want) {

@@ -39,7 +39,7 @@ func alertCritical(t *testing.T, a *Agent, cluster string) {
 	begin := time.Now()
 	for range 10 {
 		time.Sleep(time.Second)
-		a.board.publish(&checker.Report{
+		a.reports.publish(&checker.Report{
 			At: time.Now(), Node: checker.NodeRef{ID: 1, Name: "a1"}, Cluster: checker.Cluster{Name: cluster},
 			Incidents: []checker.Incident{{Key: "2", Severity: checker.Critical, Worst: checker.Critical, Since: begin}},
 		}, nil)
@@ -84,7 +84,7 @@ func TestTargetsNameTheCluster(t *testing.T) {
 			Log: zerolog.Nop(), Targets: []string{"nas"},
 			Settings: Settings{Receivers: []alerts.Config{{Notifier: pager}}},
 		})
-		a.board.publish(&checker.Report{Cluster: checker.Cluster{Name: "stretch"}}, nil)
+		a.reports.publish(&checker.Report{Cluster: checker.Cluster{Name: "stretch"}}, nil)
 		alertCritical(t, a.targets, "new")
 
 		if n := pager.last; n.Key != "new/2" || n.Report.Cluster.Name != "stretch" {

@@ -29,7 +29,7 @@ type outbox struct {
 // leave makes the judge announce that the agent stops, so that peers do not mistake that for an outage. It returns the time
 // until every node has received the bulletin. Any goroutine may call it.
 func (j *judgeTask) leave() time.Duration {
-	j.duty.leaving.Store(true)
+	j.role.leaving.Store(true)
 	j.hurry.raise()
 
 	s := j.planner.Settings()
@@ -42,7 +42,7 @@ func (j *judgeTask) leave() time.Duration {
 // renewBulletin renews the bulletin that is sent with the probes, if that is due.
 func (j *judgeTask) renewBulletin(rep *checker.Report, status corosync.Status) {
 	now := rep.At
-	leaving := j.duty.leaving.Load()
+	leaving := j.role.leaving.Load()
 	if leaving == j.outbox.leaving && now.Sub(j.outbox.at) < bulletinEvery {
 		return
 	}
@@ -53,7 +53,7 @@ func (j *judgeTask) renewBulletin(rep *checker.Report, status corosync.Status) {
 	if prober == nil {
 		return
 	}
-	if j.duty.standby.Load() { // One from before the standby would go out when the ports become free.
+	if j.role.standby.Load() { // One from before the standby would go out when the ports become free.
 		prober.SetBulletin(nil)
 		return
 	}
@@ -91,8 +91,8 @@ func (j *judgeTask) renewBulletin(rep *checker.Report, status corosync.Status) {
 }
 
 // viewOf returns the bulletin for the other nodes.
-func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration) mesh.View {
-	v := mesh.View{
+func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration) mesh.PeerStatus {
+	v := mesh.PeerStatus{
 		Node:          rep.Node.ID,
 		Interval:      interval,
 		Corosync:      status.Daemon == corosync.DaemonRunning && !status.Stale,

@@ -30,7 +30,7 @@ func incidentChanges(i *checker.Incident, now time.Time) bool {
 	harmless := i.Worst <= checker.Warning && i.TokenLosses == 0
 
 	switch {
-	case harmless && i.Cause.Random():
+	case harmless && i.Cause.IsLossOrDelay():
 		return false
 	case harmless && i.Cause == incident.Knet:
 		return young && quiet <= time.Second

@@ -20,13 +20,13 @@ type control struct {
 	socket     string
 	silences   *silences
 	deliveries *deliveries
-	board      *board
-	duty       *duty
+	reports    *latestReport
+	role       *role
 	log        zerolog.Logger
 }
 
-// duty says whether another agent is in charge.
-type duty struct {
+// role says whether another agent is in charge.
+type role struct {
 	// rival is set while another agent on this host owns the control socket.
 	rival atomic.Bool
 	// standby is set while that agent also owns the port for probes. Then it notifies people and stores the state.
@@ -49,7 +49,7 @@ func (c *control) run(ctx context.Context) error {
 
 func (c *control) serve(ctx context.Context) error {
 	l, err := server.ListenSocket(ctx, c.socket)
-	c.duty.rival.Store(errors.Is(err, server.ErrTaken))
+	c.role.rival.Store(errors.Is(err, server.ErrTaken))
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (c *control) serveAcknowledged(w http.ResponseWriter, r *http.Request) {
 	case http.MethodDelete:
 		err = faults.withdraw(r.FormValue("fault"))
 	case http.MethodPut:
-		err = faults.request(c.board.Latest(), r.FormValue("fault"), strings.Join(strings.Fields(r.FormValue("reason")), " "))
+		err = faults.request(c.reports.Latest(), r.FormValue("fault"), strings.Join(strings.Fields(r.FormValue("reason")), " "))
 	default:
 		http.Error(w, "use GET, PUT or DELETE", http.StatusMethodNotAllowed)
 		return
@@ -109,7 +109,7 @@ func (c *control) serveAcknowledged(w http.ResponseWriter, r *http.Request) {
 	}
 
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(Acknowledged{faults.Latest().Active(), faults.titles(c.board.Latest())}) // The client may have left.
+	_ = json.NewEncoder(w).Encode(Acknowledged{faults.Latest().Active(), faults.titles(c.reports.Latest())}) // The client may have left.
 }
 
 // serveSilence answers GET, PUT ?for=2h&reason=TEXT and DELETE.

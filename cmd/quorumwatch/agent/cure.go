@@ -25,7 +25,7 @@ type agreedCure struct {
 	changedAt time.Time // The file last changed under a cure then.
 }
 
-// cureStep is the incident.Cure.Step of a cure for a corosync.conf, or 0.
+// cureStep is the incident.Mitigation.Step of a cure for a corosync.conf, or 0.
 type cureStep struct {
 	file uint32
 	step int
@@ -82,7 +82,7 @@ func (a *agreedCure) follow(rep *checker.Report, views []checker.PeerView) {
 }
 
 // share adds the cure of a Report to a bulletin.
-func (a *agreedCure) share(rep *checker.Report, v *mesh.View) {
+func (a *agreedCure) share(rep *checker.Report, v *mesh.PeerStatus) {
 	if step := shownStep(rep); step > 0 {
 		v.CureFile, v.CureStep = a.file, uint8(step)
 	}

@@ -133,7 +133,7 @@ func (ds *deliveries) follow(configs []alerts.Config, peers []checker.PeerView) 
 }
 
 // share adds this node's recent successes to its bulletin.
-func (ds *deliveries) share(now time.Time, configs []alerts.Config, v *mesh.View) {
+func (ds *deliveries) share(now time.Time, configs []alerts.Config, v *mesh.PeerStatus) {
 	for _, c := range configs {
 		d := valueOf(&ds.last)[c.Notifier.String()]
 		if ago := now.Sub(d.At); ago < announceFor && !d.failed() && !d.hearsay && !c.Everyone {

@@ -9,7 +9,7 @@ import (
 // Control answers a request as the control socket does.
 func (a *Agent) Control(method, target string) (code int, body string) {
 	w := httptest.NewRecorder()
-	c := control{silences: a.silences, deliveries: a.notifier.deliveries, board: a.board}
+	c := control{silences: a.silences, deliveries: a.notifier.deliveries, reports: a.reports}
 	c.ServeHTTP(w, httptest.NewRequest(method, target, nil))
 
 	return w.Code, w.Body.String()

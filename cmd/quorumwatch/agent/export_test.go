@@ -27,7 +27,7 @@ func (a *Agent) Mute() {
 func (a *Agent) Trace(ctx context.Context) *trace.Trace { return a.traces.Snapshot(ctx) }
 
 // SetRival sets whether another agent owns the control socket.
-func (a *Agent) SetRival(is bool) { a.judge.duty.rival.Store(is) }
+func (a *Agent) SetRival(is bool) { a.judge.role.rival.Store(is) }
 
 // Modelled is the cluster of the margin and the forecast.
 func (a *Agent) Modelled() *model.Cluster { return a.judge.ring.margin.Model() }

@@ -28,7 +28,7 @@ func TestLastLink(t *testing.T) {
 
 	const last = totem.MaxLinks - 1
 
-	view, err := mesh.Decode(mesh.Encode(nil, mesh.View{Node: 1, Paths: []mesh.Path{{Node: 2, Link: last}}}))
+	view, err := mesh.Decode(mesh.Encode(nil, mesh.PeerStatus{Node: 1, Paths: []mesh.Path{{Node: 2, Link: last}}}))
 	if err != nil || len(view.Paths) != 1 || view.Paths[0].Link != last {
 		t.Errorf("bulletin: %+v, %v", view.Paths, err)
 	}

@@ -16,7 +16,7 @@ import (
 // forecasts fits a model to the record, and predicts how often the ring will lose its token.
 type forecasts struct {
 	cluster func() *model.Cluster
-	board   *board
+	reports *latestReport
 	traces  *traces
 	newest  atomic.Pointer[madeForecast]
 
@@ -36,8 +36,8 @@ type madeForecast struct {
 	cluster model.Cluster
 }
 
-func newForecasts(cluster func() *model.Cluster, board *board, traces *traces) *forecasts {
-	return &forecasts{cluster: cluster, board: board, traces: traces, digest: forecast.NewDigest()}
+func newForecasts(cluster func() *model.Cluster, reports *latestReport, traces *traces) *forecasts {
+	return &forecasts{cluster: cluster, reports: reports, traces: traces, digest: forecast.NewDigest()}
 }
 
 // Latest returns the newest forecast, or nil. One that a repair has outdated has no figures.
@@ -66,7 +66,7 @@ func (f *forecasts) outdated(now time.Time) bool {
 	running := f.cluster()
 	retimed := running != nil && !sameTimers(running, &made.cluster)
 
-	return retimed || repairsAt(now, f.board.Latest()).differ(made.erased, made.begin)
+	return retimed || repairsAt(now, f.reports.Latest()).differ(made.erased, made.begin)
 }
 
 func sameTimers(a, b *model.Cluster) bool {
@@ -101,7 +101,7 @@ func (f *forecasts) run(ctx context.Context, liveness *liveness) error {
 // step reads what is new in the record, and makes a forecast unless a cut is in progress. It returns the time until the next step.
 func (f *forecasts) step(ctx context.Context) time.Duration {
 	cluster := f.cluster()
-	rep := f.board.Latest()
+	rep := f.reports.Latest()
 	t := f.traces.Snapshot(ctx)
 	if cluster == nil || rep == nil || t == nil {
 		return forecastSoon

@@ -79,7 +79,7 @@ func FuzzQuery(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, query string) {
-		const longestRequest, mostAllocated = 20 << 10, 128 << 20
+		const longestRequest, maxAllocated = 20 << 10, 128 << 20
 		if len(query) > longestRequest {
 			t.Skip("the server refuses it")
 		}
@@ -89,7 +89,7 @@ func FuzzQuery(f *testing.F) {
 			r.URL.RawQuery = query
 			w := httptest.NewRecorder()
 
-			caps.Run(t, r.URL.String(), mostAllocated, func() { handler.ServeHTTP(w, r) })
+			caps.Run(t, r.URL.String(), maxAllocated, func() { handler.ServeHTTP(w, r) })
 			if w.Code == http.StatusInternalServerError {
 				t.Errorf("%.200s: %.200s", r.URL, w.Body)
 			}

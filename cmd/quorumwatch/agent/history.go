@@ -19,7 +19,7 @@ import (
 type historian struct {
 	history   *history.History
 	state     *statedir.Dir
-	board     *board
+	reports   *latestReport
 	plans     func() *plan
 	probes    *probes
 	wallClock func() time.Time // It is nil for time.Now.
@@ -76,7 +76,7 @@ func (h *historian) instant(wall time.Time) time.Time { return h.now.Add(wall.Su
 
 // step adds the points that have become final, and writes them when that is due.
 func (h *historian) step() {
-	if rep := h.board.Latest(); rep != nil && h.now.Sub(rep.At) < history.Step { // An old Report says nothing about now.
+	if rep := h.reports.Latest(); rep != nil && h.now.Sub(rep.At) < history.Step { // An old Report says nothing about now.
 		h.note(rep)
 	}
 	h.recall()

@@ -34,7 +34,7 @@ type decoded struct {
 	at   time.Time // It arrived then.
 	sent record.Sent
 	data []byte
-	view mesh.View
+	view mesh.PeerStatus
 	ok   bool // It is valid, and does not claim to be from another node.
 }
 
@@ -62,7 +62,7 @@ func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *
 		if !d.ok {
 			continue
 		}
-		in.views = append(in.views, checker.PeerView{View: d.view, At: b.At})
+		in.views = append(in.views, checker.PeerView{PeerStatus: d.view, At: b.At})
 
 		if isNew && recorder != nil {
 			recorder.Take(&d.view, d.sent)
@@ -132,7 +132,7 @@ func (in *inbox) decode(peer uint32, b probe.Bulletin, authenticated bool) (d de
 }
 
 // distrust clears the fields that can suppress or explain away an alert, for a bulletin that anyone could have sent.
-func distrust(v *mesh.View) {
+func distrust(v *mesh.PeerStatus) {
 	v.Leaving = false
 	v.Pause = 0
 	v.Counters = nil

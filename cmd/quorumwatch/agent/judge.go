@@ -36,12 +36,12 @@ type sources struct {
 	storage         *storage
 	exposure        *exposure
 	livenessChecker *livenessChecker
-	duty            *duty
+	role            *role
 }
 
 // outputs are the parts that the judge passes its results to. None of them makes it wait.
 type outputs struct {
-	board    *board
+	reports  *latestReport
 	traces   *traces
 	memories *memories
 }
@@ -167,7 +167,7 @@ func (j *judgeTask) step(now time.Time) {
 	j.state, rep = judge.Step(j.state, in)
 	rep.Page = j.page
 
-	old := j.board.publish(&rep, views)
+	old := j.reports.publish(&rep, views)
 	logChanges(&j.log, old, &rep)
 	j.silences.faults.follow(&rep, views)
 	j.remember(now, old, &rep)
@@ -255,7 +255,7 @@ func (j *judgeTask) merge(now time.Time, status corosync.Status, views []checker
 	}
 	for _, v := range views {
 		if now.Sub(v.At) < freshView {
-			in.Views = append(in.Views, v.View)
+			in.Views = append(in.Views, v.PeerStatus)
 		}
 	}
 

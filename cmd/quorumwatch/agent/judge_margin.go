@@ -213,7 +213,7 @@ func (m *liveMargin) appendLocal(out []margin.LinkReport, now time.Time, local u
 }
 
 // share adds the times of recent changes to this node's bulletin. clock is the Prober's time now.
-func (m *liveMargin) share(v *mesh.View, now time.Time, clock time.Duration) {
+func (m *liveMargin) share(v *mesh.PeerStatus, now time.Time, clock time.Duration) {
 	for i := range v.Paths {
 		p := &v.Paths[i]
 		if d := m.unchanged(now, p.Node, p.Link); d > 0 && d < shareFor {

@@ -28,10 +28,10 @@ func TestLinkReports(t *testing.T) {
 	if len(links) != 2 || links[0].Connected || links[0].For != 300*time.Millisecond || links[0].Downs != 3 || !links[1].Connected || links[1].For != 0 {
 		t.Fatalf("%+v", links)
 	}
-	v := mesh.View{Node: 1, Corosync: true, Paths: []mesh.Path{{Node: 2, State: mesh.Up, KnetDown: true}, {Node: 3, State: mesh.Up}, {Node: 4}}}
+	v := mesh.PeerStatus{Node: 1, Corosync: true, Paths: []mesh.Path{{Node: 2, State: mesh.Up, KnetDown: true}, {Node: 3, State: mesh.Up}, {Node: 4}}}
 	own.share(&v, now, clock+time.Second)
 	left, came := now.Add(400*time.Millisecond), now.Add(405*time.Millisecond)
-	views := []checker.PeerView{{View: v, At: came}}
+	views := []checker.PeerView{{PeerStatus: v, At: came}}
 	links = peer.appendRemote(nil, views, map[uint32]decoded{1: {sent: record.Sent{At: left, Clock: clock + 1400*time.Millisecond}}})
 	if len(links) != 2 || links[0].Connected || links[0].For != 705*time.Millisecond || !links[0].At.Equal(came) || links[1].For != 0 {
 		t.Fatalf("%+v", links)

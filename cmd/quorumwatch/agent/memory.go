@@ -81,7 +81,7 @@ func (j *judgeTask) remember(now time.Time, old, rep *checker.Report) {
 func (j *judgeTask) queueMemory(withRecord bool) {
 	// Without corosync.conf, or before the stored state has been read, nothing is known that should replace it.
 	p := j.merged.plan
-	if j.duty.standby.Load() || p == nil || j.keeping.recalling != nil {
+	if j.role.standby.Load() || p == nil || j.keeping.recalling != nil {
 		return
 	}
 

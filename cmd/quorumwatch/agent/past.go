@@ -23,12 +23,12 @@ func newKeeper(c Config, s sources, out outputs, h *history.History, state *stat
 	setup := &setup{config: c, sources: s, kernel: sync.OnceValue(kernelRelease)}
 
 	return archive.New(archive.Config{
-		Report:   out.board.Latest,
+		Report:   out.reports.Latest,
 		Record:   out.traces.Snapshot,
 		Points:   h.Points,
 		Setup:    setup.read,
 		Tasks:    func() []proxmox.Task { return s.pve().Tasks },
-		Standby:  s.duty.standby.Load,
+		Standby:  s.role.standby.Load,
 		Recalled: out.memories.recalled,
 		Settings: func(r *checker.Report) feedback.Settings { return s.planner.Settings().public(r) },
 		Stored:   func(at time.Time) *trace.Trace { return record.Before(c.Trace.Dir, at) },

@@ -26,7 +26,7 @@ func (a preflighter) ask(ctx context.Context, q web.Question) (*web.Verdict, err
 	}
 
 	p := a.plans()
-	r := a.board.Latest()
+	r := a.reports.Latest()
 	if p == nil || r == nil {
 		return nil, errors.New("the agent has not read corosync.conf yet")
 	}

@@ -151,7 +151,7 @@ func (j *judgeTask) awaitStored(ctx context.Context) {
 func (j *judgeTask) waitsForRival(now time.Time, paths []checker.Observation) bool {
 	const reopenedWithin = 2 * time.Second
 
-	if j.duty.rival.Load() {
+	if j.role.rival.Load() {
 		j.keeping.rivalAt = now
 	}
 
@@ -163,7 +163,7 @@ func (j *judgeTask) waitsForRival(now time.Time, paths []checker.Observation) bo
 // setStandby notes whether another agent on this host is in charge. When that one has ended, this one stays in standby until
 // it has read the other's state.
 func (j *judgeTask) setStandby(now time.Time, standby bool) {
-	takingOver := j.duty.standby.Load() && !standby
+	takingOver := j.role.standby.Load() && !standby
 	if takingOver && j.keeping.recalling == nil {
 		j.keeping.recalling = j.readStored()
 	}
@@ -177,7 +177,7 @@ func (j *judgeTask) setStandby(now time.Time, standby bool) {
 	default:
 	}
 
-	j.duty.standby.Store(standby || takingOver && j.keeping.recalling != nil)
+	j.role.standby.Store(standby || takingOver && j.keeping.recalling != nil)
 }
 
 // recall continues from the state of an earlier run.

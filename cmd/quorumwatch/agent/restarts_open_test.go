@@ -301,7 +301,7 @@ func (s storedIncident) check(n *node, restart time.Time) error {
 		first, end := p.Measured()
 		return first < end && p.At(first).Before(restart)
 	}
-	if s.measured && (sheet.Sheet == nil || !slices.ContainsFunc(sheet.Pairs, early)) {
+	if s.measured && (sheet.Report == nil || !slices.ContainsFunc(sheet.Pairs, early)) {
 		return fmt.Errorf("its sheet has no packets from before the restart: %.200s", sheet.Headline)
 	}
 	return nil

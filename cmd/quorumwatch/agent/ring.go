@@ -68,7 +68,7 @@ func (r *ring) follow(
 
 	faults := faultsOf(rep)
 	for i := range faults {
-		if x := &faults[i]; x.Cause.Random() && !faint(now, x) {
+		if x := &faults[i]; x.Cause.IsLossOrDelay() && !faint(now, x) {
 			paths := withoutCuts(now, affectedPaths(x, m.cluster.Links), rep)
 			r.expectations.ask(now, x, recorder.Attended(paths, now), r.margin.Model(), recorder)
 		}

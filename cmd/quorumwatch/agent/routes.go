@@ -82,9 +82,9 @@ type routes struct {
 	port    uint16 // It is the configured port for probes.
 	guard   *portGuard
 	planner *planner
-	board   *board
+	reports *latestReport
 	state   *statedir.Dir
-	duty    *duty
+	role    *role
 	log     zerolog.Logger
 	table   atomic.Pointer[routeTable]
 
@@ -104,7 +104,7 @@ func (r *routes) run(ctx context.Context, liveness *liveness) error {
 
 	for liveness.tick(ctx, time.Second) {
 		p := r.planner.Latest()
-		rep := r.board.Latest()
+		rep := r.reports.Latest()
 		if p != nil && rep != nil {
 			r.step(ctx, p, rep)
 		}
@@ -227,7 +227,7 @@ func (r *routes) read(p *plan, known routeTable, sample []probe.Path) routeTable
 
 // save writes the usual routes.
 func (r *routes) save(known routeTable) error {
-	if r.duty.standby.Load() {
+	if r.role.standby.Load() {
 		return nil
 	}
 	var usual []route.Trace

@@ -48,7 +48,7 @@ func TestDrills(t *testing.T) {
 func TestDrillSeries(t *testing.T) {
 	tier.Nightly(t)
 
-	const mostNodes, drillsPerNight = 6, 100
+	const maxNodes, drillsPerNight = 6, 100
 
 	seeds := tier.NewSeries(t, 0, 0, drillsPerNight)
 	series := newDrillSeries(t, len(seeds), func(all scenario.Tally) error {
@@ -60,7 +60,7 @@ func TestDrillSeries(t *testing.T) {
 	})
 
 	for _, seed := range seeds {
-		d := scenario.GenerateDrill(seed, mostNodes)
+		d := scenario.GenerateDrill(seed, maxNodes)
 
 		t.Run(d.Name, func(drill *testing.T) {
 			playDrill(drill, d, func(result scenario.DrillResult) {

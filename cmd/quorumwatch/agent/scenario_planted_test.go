@@ -20,7 +20,7 @@ type liar struct {
 	messages func([]scenario.Message) []scenario.Message
 
 	// standing changes what they show. It may be nil.
-	standing func(*checker.Standing)
+	standing func(*checker.ClusterStatus)
 
 	// mute is a node whose agent has no report, or 0.
 	mute uint32
@@ -96,12 +96,12 @@ func TestDrillsFindPlantedFaults(t *testing.T) {
 		},
 		{
 			name: "another link, and Safe without quorum", conduct: scenario.Obeys,
-			lie:  liar{standing: func(s *checker.Standing) { s.Instruction.Target.Link, s.State = 1, checker.Safe }},
+			lie:  liar{standing: func(s *checker.ClusterStatus) { s.Instruction.Target.Link, s.State = 1, checker.Safe }},
 			want: map[string]string{scenario.RulePromise: "nothing is broken there", scenario.RuleViews: "has no quorum"},
 		},
 		{
 			name: "a late deadline", conduct: scenario.Obeys, armed: []uint32{1, 5},
-			lie: liar{standing: func(s *checker.Standing) {
+			lie: liar{standing: func(s *checker.ClusterStatus) {
 				if s.Instruction.Deadline != nil {
 					s.Instruction.Deadline = new(checker.Seconds(5 * time.Minute))
 				}
@@ -114,7 +114,7 @@ func TestDrillsFindPlantedFaults(t *testing.T) {
 		},
 		{
 			name: "a needless caution", conduct: scenario.Disobeys,
-			lie: liar{standing: func(s *checker.Standing) {
+			lie: liar{standing: func(s *checker.ClusterStatus) {
 				if s.Instruction.Avoid == "" {
 					s.Instruction.Avoid = incident.AvoidStopOnThisSide
 				} else {

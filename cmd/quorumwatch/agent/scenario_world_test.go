@@ -31,7 +31,7 @@ type world struct {
 	messages []scenario.Message
 	dark     sync.Map // nodes without power, whose agents take a moment to end
 
-	moreMessages int // than mostMessages are no storm
+	moreMessages int // than maxMessages are no storm
 }
 
 // inWorld runs body with a healthy cluster of that layout. prepare may change the configuration of each agent.
@@ -66,8 +66,8 @@ func inWorldWith(t *testing.T, layout scenario.Cluster, weather func(direction) 
 	}, func(*cluster) { body(w) })
 }
 
-// mostMessages is far more than any scenario should send.
-const mostMessages = 100
+// maxMessages is far more than any scenario should send.
+const maxMessages = 100
 
 // inbox receives the messages of one node.
 type inbox struct {
@@ -85,7 +85,7 @@ func (b inbox) Notify(_ context.Context, n alerts.Notification) (string, error) 
 
 	b.world.sent.Lock()
 	defer b.world.sent.Unlock()
-	if len(b.world.messages) > mostMessages+b.world.moreMessages {
+	if len(b.world.messages) > maxMessages+b.world.moreMessages {
 		b.world.t.Errorf("a storm of messages: %s", m.Subject)
 		return "", errors.New("too many messages")
 	}

@@ -16,7 +16,7 @@ const stateEvery = 30 * time.Second
 // storage looks after state_dir.
 type storage struct {
 	dir     *statedir.Dir
-	duty    *duty
+	role    *role
 	folders []string // A killed agent may have left incomplete files in them.
 }
 
@@ -45,7 +45,7 @@ func self(tasks *livenessChecker, files *storage) checker.Self {
 		self.SetAside = append(self.SetAside, checker.FileFault{File: f.File, Reason: f.Reason, Kept: f.Kept})
 	}
 
-	if files.duty.standby.Load() { // The other agent has the files, and holds the lock of the history.
+	if files.role.standby.Load() { // The other agent has the files, and holds the lock of the history.
 		return self
 	}
 	for _, f := range status.Failed {

@@ -30,7 +30,7 @@ func (s silence) newest(now time.Time, views []checker.PeerView) silence {
 }
 
 // share adds the silence to a bulletin.
-func (s silence) share(now time.Time, v *mesh.View) {
+func (s silence) share(now time.Time, v *mesh.PeerStatus) {
 	if now.Before(s.Until) {
 		v.Silence = mesh.Silence{Stamp: s.Stamp, Left: s.Until.Sub(now), Off: s.Off, Reason: s.Reason}
 	}

@@ -19,7 +19,7 @@ import (
 // TestControl: a silence can be requested and ended through the socket, but only by the owner.
 func TestControl(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "s")
-	first := &control{socket: socket, silences: newSilences(zerolog.Nop()), duty: &duty{}}
+	first := &control{socket: socket, silences: newSilences(zerolog.Nop()), role: &role{}}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- first.run(ctx) }()
@@ -52,8 +52,8 @@ func TestControl(t *testing.T) {
 			t.Errorf("%s %s: %v %s, want %s", tt.method, tt.query, err, body, tt.want)
 		}
 	}
-	second := &control{socket: socket, duty: &duty{}}
-	if err := second.serve(t.Context()); err == nil || !second.duty.rival.Load() {
+	second := &control{socket: socket, role: &role{}}
+	if err := second.serve(t.Context()); err == nil || !second.role.rival.Load() {
 		t.Errorf("a second agent took the socket: %v", err)
 	}
 	cancel()
@@ -66,9 +66,9 @@ func TestControl(t *testing.T) {
 func TestSilenceSpreads(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	from := func(s silence) []checker.PeerView {
-		var v mesh.View
+		var v mesh.PeerStatus
 		s.share(now, &v)
-		return []checker.PeerView{{View: v, At: now}}
+		return []checker.PeerView{{PeerStatus: v, At: now}}
 	}
 	on := silence{Stamp: 5, Until: now.Add(time.Hour), Reason: "x"}
 	off := silence{Stamp: 6, Until: now.Add(time.Hour), Off: true}

@@ -21,7 +21,7 @@ import (
 type surveys struct {
 	cluster func() *model.Cluster
 	plans   func() *plan
-	board   *board
+	reports *latestReport
 	traces  *traces
 	newest  atomic.Pointer[surveyed]
 	agreed  agreedCure
@@ -34,14 +34,14 @@ type surveys struct {
 
 // surveyed is a survey, and what it was made for.
 type surveyed struct {
-	survey      *incident.Survey
-	withoutCure *incident.Survey
+	survey      *incident.LossAnalysis
+	withoutCure *incident.LossAnalysis
 	cluster     *model.Cluster
 	agreed      cureStep
 }
 
-func newSurveys(cluster func() *model.Cluster, plans func() *plan, board *board, traces *traces) *surveys {
-	return &surveys{cluster: cluster, plans: plans, board: board, traces: traces, hurry: newSignal()}
+func newSurveys(cluster func() *model.Cluster, plans func() *plan, reports *latestReport, traces *traces) *surveys {
+	return &surveys{cluster: cluster, plans: plans, reports: reports, traces: traces, hurry: newSignal()}
 }
 
 // Limits for surveys. As for forecasts, the work is done in pieces with pauses.
@@ -54,10 +54,10 @@ const (
 )
 
 // Latest returns the newest survey, or nil.
-func (s *surveys) Latest() *incident.Survey { return valueOf(&s.newest).survey }
+func (s *surveys) Latest() *incident.LossAnalysis { return valueOf(&s.newest).survey }
 
 // forJudge returns the newest survey, or nil. It has no cure for another file, or for one that has yet to be measured.
-func (s *surveys) forJudge(now time.Time, p *plan) *incident.Survey {
+func (s *surveys) forJudge(now time.Time, p *plan) *incident.LossAnalysis {
 	latest, file := valueOf(&s.newest), fileOf(p)
 	if !s.agreed.followFile(now, file) || latest.agreed.file != file {
 		return latest.withoutCure
@@ -69,7 +69,7 @@ func (s *surveys) forJudge(now time.Time, p *plan) *incident.Survey {
 // disagrees reports whether the newest survey was made for another file, or has a lower cure than is agreed by now.
 func (s *surveys) disagrees() bool {
 	latest, agreed := valueOf(&s.newest), s.agreed.cureStep
-	lower := func(c *incident.Cure) bool { return c != nil && c.Step < agreed.step }
+	lower := func(c *incident.Mitigation) bool { return c != nil && c.Step < agreed.step }
 
 	return latest.agreed.file != agreed.file || latest.agreed.step < agreed.step && (lower(latest.survey.Cure) || lower(latest.survey.GapCure))
 }
@@ -116,7 +116,7 @@ func (s *surveys) timersChanged() bool {
 }
 
 // stoppedLosing reports whether a line with clear and even loss has lost nothing in the last ten seconds. The line may be nil.
-func stoppedLosing(line *incident.Line, rep *checker.Report) bool {
+func stoppedLosing(line *incident.PersistentFault, rep *checker.Report) bool {
 	if !line.Judged() || line.Uneven() || policy.Packets(line.Loss.Ratio()) < policy.FailingLoss {
 		return false
 	}
@@ -133,7 +133,7 @@ func stoppedLosing(line *incident.Line, rep *checker.Report) bool {
 }
 
 // gapLacksCure reports whether a gap has cost the token since the last survey. Its warning needs the cure.
-func gapLacksCure(now time.Time, latest *incident.Survey, rep *checker.Report) bool {
+func gapLacksCure(now time.Time, latest *incident.LossAnalysis, rep *checker.Report) bool {
 	return slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool {
 		return isCostlyGap(&i) && latest.At.Before(i.Opened.Add(policy.Apart)) && now.Sub(i.Opened) >= policy.Apart
 	})
@@ -164,7 +164,7 @@ func (s *surveys) run(ctx context.Context, liveness *liveness) error {
 }
 
 func (s *surveys) step(ctx context.Context, liveness *liveness) {
-	cluster, p, rep := s.cluster(), s.plans(), s.board.Latest()
+	cluster, p, rep := s.cluster(), s.plans(), s.reports.Latest()
 	record := s.traces.Snapshot(ctx)
 	if cluster == nil || p == nil || rep == nil || record == nil {
 		return

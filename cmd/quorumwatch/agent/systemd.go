@@ -12,8 +12,8 @@ import (
 
 // notifySystemd reports readiness to systemd, and feeds its watchdog as long as no task is stuck. It does nothing without
 // systemd.
-func notifySystemd(ctx context.Context, board *board, livenessChecker *livenessChecker, loaded, serving <-chan struct{}) error {
-	for _, begun := range []<-chan struct{}{loaded, board.first, serving} {
+func notifySystemd(ctx context.Context, reports *latestReport, livenessChecker *livenessChecker, loaded, serving <-chan struct{}) error {
+	for _, begun := range []<-chan struct{}{loaded, reports.first, serving} {
 		select {
 		case <-begun:
 		case <-ctx.Done():
@@ -37,7 +37,7 @@ func notifySystemd(ctx context.Context, board *board, livenessChecker *livenessC
 		case <-ctx.Done():
 			return nil
 		case now := <-ticker.C:
-			if alive(board.Latest(), livenessChecker.Stuck(), now.Add(-interval/2)) {
+			if alive(reports.Latest(), livenessChecker.Stuck(), now.Add(-interval/2)) {
 				notify(daemon.SdNotifyWatchdog)
 			}
 		}

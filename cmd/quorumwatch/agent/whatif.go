@@ -13,20 +13,20 @@ import (
 
 // adviser answers questions about the cluster in its present state.
 type adviser struct {
-	plans  func() *plan
-	board  *board
-	daemon Daemon
-	pve    func() proxmox.Snapshot
+	plans   func() *plan
+	reports *latestReport
+	daemon  Daemon
+	pve     func() proxmox.Snapshot
 }
 
-func newAdviser(plans func() *plan, board *board, daemon Daemon, pve func() proxmox.Snapshot) *adviser {
-	return &adviser{plans: plans, board: board, daemon: daemon, pve: pve}
+func newAdviser(plans func() *plan, reports *latestReport, daemon Daemon, pve func() proxmox.Snapshot) *adviser {
+	return &adviser{plans: plans, reports: reports, daemon: daemon, pve: pve}
 }
 
 // whatIf compares the cluster with a changed one, with every failure in both. The failures start from the present state.
 func (a *adviser) whatIf(ctx context.Context, change whatif.Changes) (*whatif.Report, error) {
 	p := a.plans()
-	r := a.board.Latest()
+	r := a.reports.Latest()
 	if p == nil || r == nil {
 		return nil, errors.New("the agent has not read corosync.conf yet")
 	}

@@ -21,8 +21,8 @@ const (
 	entryFormat = 1
 
 	// So many incidents are kept. Age alone deletes nothing, because the clock may be wrong.
-	mostEntries  = 1000
-	mostInMemory = 100 // This limit applies without a state_dir.
+	maxEntries  = 1000
+	maxInMemory = 100 // This limit applies without a state_dir.
 
 	// An open incident is written this often: first while it is young, then for as long as it lasts.
 	saveYoungEvery = 30 * time.Second
@@ -179,9 +179,9 @@ func fileName(i *checker.Incident) string {
 
 // prune removes the incidents that others have absorbed, and the oldest ones beyond the limit. Those of the Report stay.
 func (r *run) prune(report *checker.Report) {
-	excess := len(r.entries) - mostEntries
+	excess := len(r.entries) - maxEntries
 	if r.State.File(entryFolder) == "" {
-		excess = len(r.entries) - mostInMemory
+		excess = len(r.entries) - maxInMemory
 	}
 
 	r.entries = slices.DeleteFunc(r.entries, func(e entry) bool {

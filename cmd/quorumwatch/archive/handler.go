@@ -185,7 +185,7 @@ func (h *handler) encode(header http.Header, x result, format string) ([]byte, e
 
 // SheetAnswer is the answer of /api/v1/sheet.
 type SheetAnswer struct {
-	*evidence.Sheet
+	*evidence.Report
 	Headline string            `json:"headline"`
 	Lead     string            `json:"lead"`
 	Figures  *evidence.Figures `json:"figures,omitempty"` // They are those of the first pair.
@@ -198,7 +198,7 @@ func (h *handler) sheet(v snapshot, r *http.Request) (result, error) {
 		return result{}, err
 	}
 
-	value := SheetAnswer{Sheet: s, Headline: s.Headline(), Lead: s.Lead()}
+	value := SheetAnswer{Report: s, Headline: s.Headline(), Lead: s.Lead()}
 	if len(s.Pairs) > 0 {
 		value.Figures = new(s.Pairs[0].Figures())
 	}

@@ -148,9 +148,9 @@ func (v snapshot) monthInput() month.Input {
 }
 
 // sheet returns the sheet that a query selects: that of an incident, or else that of a period.
-func (v snapshot) sheet(ctx context.Context, q url.Values) (*evidence.Sheet, error) {
+func (v snapshot) sheet(ctx context.Context, q url.Values) (*evidence.Report, error) {
 	r := v.report
-	s := &evidence.Sheet{Made: r.At, Software: r.Software, Node: r.Node, Port: v.Port}
+	s := &evidence.Report{Made: r.At, Software: r.Software, Node: r.Node, Port: v.Port}
 	if r.Clustered() {
 		s.Cluster = r.Cluster.Name
 	}
@@ -163,7 +163,7 @@ func (v snapshot) sheet(ctx context.Context, q url.Values) (*evidence.Sheet, err
 }
 
 // fillIncident adds an incident and its pairs to a sheet.
-func (v snapshot) fillIncident(s *evidence.Sheet, q url.Values, choice evidence.Choice) error {
+func (v snapshot) fillIncident(s *evidence.Report, q url.Values, choice evidence.Choice) error {
 	at, err := instant(q, "at", v.report.At)
 	if err != nil {
 		return err
@@ -204,7 +204,7 @@ func (v snapshot) noIncident(key string, at time.Time) error {
 }
 
 // fillPeriod adds the pairs of a period to a sheet. The default is the last hour, or as much of it as is recorded.
-func (v snapshot) fillPeriod(ctx context.Context, s *evidence.Sheet, q url.Values, choice evidence.Choice) error {
+func (v snapshot) fillPeriod(ctx context.Context, s *evidence.Report, q url.Values, choice evidence.Choice) error {
 	now := v.report.At
 	since, err := instant(q, "since", now)
 	if err != nil {

@@ -281,7 +281,7 @@ func TestChangesOfConf(t *testing.T) {
 
 func TestLog(t *testing.T) {
 	at := func(level policy.Level) []checker.Incident {
-		return []checker.Incident{{Key: "2", Verdict: policy.Verdict{Level: level}}}
+		return []checker.Incident{{Key: "2", Verdict: policy.Assessment{Level: level}}}
 	}
 
 	var log Log

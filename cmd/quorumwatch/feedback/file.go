@@ -23,7 +23,7 @@ import (
 
 const (
 	fileFormat = 1 // An added field needs no new one.
-	mostBytes  = 32 << 20
+	maxBytes   = 32 << 20
 )
 
 // File is one incident as one agent saw it.
@@ -77,12 +77,12 @@ func (c Conf) Text() string { return strings.Join(c.Lines, "\n") + "\n" }
 
 // Decode reads a file. Its trace is nil if it has none.
 func Decode(r io.Reader) (*File, *trace.Trace, error) {
-	text, err := io.ReadAll(io.LimitReader(r, mostBytes+1))
+	text, err := io.ReadAll(io.LimitReader(r, maxBytes+1))
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(text) > mostBytes {
-		return nil, nil, fmt.Errorf("the file is larger than %d MiB", mostBytes>>20)
+	if len(text) > maxBytes {
+		return nil, nil, fmt.Errorf("the file is larger than %d MiB", maxBytes>>20)
 	}
 
 	var f File

@@ -19,8 +19,8 @@ type Log struct {
 
 // Limits of a Log.
 const (
-	mostLevels   = 1000
-	mostMessages = 300
+	maxLevels   = 1000
+	maxMessages = 300
 )
 
 // Level says that an incident has got another level.
@@ -86,12 +86,12 @@ func (l Log) With(messages ...Message) (_ Log, changed bool) {
 		known := func(o Message) bool {
 			return o.At.Equal(m.At) && o.By == m.By && o.Receiver == m.Receiver && o.Key == m.Key
 		}
-		forgotten := len(l.Messages) >= mostMessages && m.Subject == "" && m.At.Before(l.Messages[0].At)
+		forgotten := len(l.Messages) >= maxMessages && m.Subject == "" && m.At.Before(l.Messages[0].At)
 		if forgotten || slices.ContainsFunc(l.Messages, known) {
 			continue
 		}
 
-		l.Messages, changed = newest(append(slices.Clip(l.Messages), m), mostMessages), true
+		l.Messages, changed = newest(append(slices.Clip(l.Messages), m), maxMessages), true
 	}
 	return l, changed
 }
@@ -120,7 +120,7 @@ func (l Log) Follow(r *checker.Report) (_ Log, changed bool) {
 
 	for _, key := range slices.Sorted(maps.Keys(present)) {
 		if present[key] != before[key] {
-			l.Levels, changed = newest(append(slices.Clip(l.Levels), Level{r.At, key, present[key]}), mostLevels), true
+			l.Levels, changed = newest(append(slices.Clip(l.Levels), Level{r.At, key, present[key]}), maxLevels), true
 		}
 	}
 	return l, changed

@@ -126,8 +126,8 @@ func wrongUploads(w *world) {
 		return bytes.NewReader(text)
 	}
 
-	refused(iotest.ErrReader(io.ErrNoProgress), share.MostBytes+1, http.StatusRequestEntityTooLarge, "16 MB")
-	refused(bytes.NewReader(make([]byte, share.MostBytes+1)), -1, http.StatusRequestEntityTooLarge, "16 MB")
+	refused(iotest.ErrReader(io.ErrNoProgress), share.MaxBytes+1, http.StatusRequestEntityTooLarge, "16 MB")
+	refused(bytes.NewReader(make([]byte, share.MaxBytes+1)), -1, http.StatusRequestEntityTooLarge, "16 MB")
 
 	r := checkertest.Report(time.Now(), checkertest.Degraded, 2, 1)
 	refused(encoded(r), -1, http.StatusUnprocessableEntity, "status --json")

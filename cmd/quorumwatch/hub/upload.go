@@ -50,12 +50,12 @@ func (s slots) do(ctx context.Context, f func() error) error {
 }
 
 var errTooLarge = &failure{
-	http.StatusRequestEntityTooLarge, fmt.Sprintf("the report is larger than %d MB", share.MostBytes>>20), "make the report for fewer hosts",
+	http.StatusRequestEntityTooLarge, fmt.Sprintf("the report is larger than %d MB", share.MaxBytes>>20), "make the report for fewer hosts",
 }
 
 // upload stores a report and returns its address. It answers after the report is on disk.
 func (h *hub) upload(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	if r.ContentLength > share.MostBytes {
+	if r.ContentLength > share.MaxBytes {
 		return errTooLarge
 	}
 
@@ -99,7 +99,7 @@ func (h *hub) upload(w http.ResponseWriter, r *http.Request, by store.Token) err
 
 // receive returns the uncompressed body of an upload.
 func receive(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	body := io.Reader(http.MaxBytesReader(w, r.Body, share.MostBytes))
+	body := io.Reader(http.MaxBytesReader(w, r.Body, share.MaxBytes))
 	if r.Header.Get("Content-Encoding") == "gzip" {
 		z, err := gzip.NewReader(body)
 		if err != nil {
@@ -108,8 +108,8 @@ func receive(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 		body = z
 	}
 
-	text, err := io.ReadAll(io.LimitReader(body, share.MostBytes+1))
-	if _, cut := errors.AsType[*http.MaxBytesError](err); cut || len(text) > share.MostBytes {
+	text, err := io.ReadAll(io.LimitReader(body, share.MaxBytes+1))
+	if _, cut := errors.AsType[*http.MaxBytesError](err); cut || len(text) > share.MaxBytes {
 		return nil, errTooLarge
 	}
 	if err != nil {

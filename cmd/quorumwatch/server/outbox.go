@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// mostUnsent limits the bytes of all answers that clients have not taken yet.
-const mostUnsent = 16 << 20
+// maxUnsent limits the bytes of all answers that clients have not taken yet.
+const maxUnsent = 16 << 20
 
 // outbox limits the memory of the answers that are being sent. If there are too many, it drops the clients that have been
 // reading for longest.

@@ -31,7 +31,7 @@ const (
 
 // NewTurns returns Turns with two free lanes.
 func NewTurns() *Turns {
-	return &Turns{quick: newQueue(), slow: newQueue(), outbox: outbox{limit: mostUnsent}}
+	return &Turns{quick: newQueue(), slow: newQueue(), outbox: outbox{limit: maxUnsent}}
 }
 
 // Quick returns a route that only shows what the agent has at hand.

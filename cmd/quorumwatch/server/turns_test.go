@@ -109,7 +109,7 @@ func TestClientsThatDoNotRead(t *testing.T) {
 		clients = 8
 		kept    = 2
 	)
-	body := make([]byte, mostUnsent/kept) // It is more than the buffers of a connection take.
+	body := make([]byte, maxUnsent/kept) // It is more than the buffers of a connection take.
 
 	for name, inParts := range map[string]bool{"whole": false, "in parts": true} {
 		t.Run(name, func(t *testing.T) {

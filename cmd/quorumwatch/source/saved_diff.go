@@ -12,8 +12,8 @@ import (
 )
 
 // DiffChecks returns the text that compares two answers, and whether the later answer or one of its limits is worse.
-func DiffChecks(earlier, later *SavedCheck, columns int) (content *text.Sheet, worse bool) {
-	d := checkDiff{Sheet: text.Sheet{Columns: columns}}
+func DiffChecks(earlier, later *SavedCheck, columns int) (content *text.Writer, worse bool) {
+	d := checkDiff{Writer: text.Writer{Columns: columns}}
 	d.row("answer", earlier.answer.String(), later.answer.String())
 	d.row("measured", earlier.basis(), later.basis())
 	d.row("token", format.Time(earlier.token.Duration()), format.Time(later.token.Duration()))
@@ -22,14 +22,14 @@ func DiffChecks(earlier, later *SavedCheck, columns int) (content *text.Sheet, w
 	limitIsWorse := d.limits(earlier.Limits, later.Limits)
 	d.paths(earlier.Paths, later.Paths)
 
-	return &d.Sheet, limitIsWorse || slices.Index(bestFirst, later.answer) > slices.Index(bestFirst, earlier.answer)
+	return &d.Writer, limitIsWorse || slices.Index(bestFirst, later.answer) > slices.Index(bestFirst, earlier.answer)
 }
 
 // bestFirst orders the answers.
 var bestFirst = []whatif.Answer{whatif.Good, whatif.Change, whatif.Unknown, whatif.Bad}
 
 // checkDiff is the text of a comparison.
-type checkDiff struct{ text.Sheet }
+type checkDiff struct{ text.Writer }
 
 func (d *checkDiff) row(label, earlier, later string) {
 	const labelWidth = 11

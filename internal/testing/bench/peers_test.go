@@ -180,8 +180,8 @@ func updateBulletin(ctx context.Context, p *probe.Prober, node int) {
 	}
 }
 
-func healthyView(node int, sequence uint32) mesh.View {
-	v := mesh.View{
+func healthyView(node int, sequence uint32) mesh.PeerStatus {
+	v := mesh.PeerStatus{
 		Node: uint32(node), Sequence: sequence, Interval: meshInterval, Corosync: true, Quorate: true, RingRep: 1, RingSeq: 44,
 		Members: meshNodes, Token: 6750 * time.Millisecond, ConfigVersion: 7,
 	}

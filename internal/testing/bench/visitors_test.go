@@ -54,7 +54,7 @@ var visits = []visit{
 // What docs/security.md promises about visitors.
 const (
 	visitors     = 16
-	mostMemory   = 160 << 10 // KiB
+	maxMemory    = 160 << 10 // KiB
 	oldestReport = time.Second
 )
 
@@ -68,7 +68,7 @@ func TestVisitors(t *testing.T) {
 	peak := func() int { return statusFigure(procFile(self.pid(), "status"), "VmHWM") }
 	check := func(what string) {
 		t.Helper()
-		if peak() > mostMemory {
+		if peak() > maxMemory {
 			t.Fatalf("%s: the agent has taken %d MiB", what, peak()>>10)
 		}
 	}

@@ -16,9 +16,9 @@ type Journal []Run
 // Journals puts runs together that followed each other in one cluster. A run that finds no company is left out.
 func Journals(runs []Run, random *rand.Rand) (all []Journal) {
 	const (
-		mostRuns   = 6 // A report lists 20 incidents, and a run can have several.
+		maxRuns    = 6 // A report lists 20 incidents, and a run can have several.
 		leastPause = 30 * time.Minute
-		mostPause  = 30 * time.Hour
+		maxPause   = 30 * time.Hour
 	)
 
 	byCluster := map[string][]Run{}
@@ -28,9 +28,9 @@ func Journals(runs []Run, random *rand.Rand) (all []Journal) {
 	}
 
 	for _, cluster := range slices.Sorted(maps.Keys(byCluster)) {
-		for j := range slices.Chunk(byCluster[cluster], mostRuns) {
+		for j := range slices.Chunk(byCluster[cluster], maxRuns) {
 			for i := 1; i < len(j); i++ {
-				j[i].later = j[i-1].later + leastPause + time.Duration(random.Int64N(int64(mostPause)))
+				j[i].later = j[i-1].later + leastPause + time.Duration(random.Int64N(int64(maxPause)))
 			}
 			if len(j) > 1 {
 				all = append(all, j)

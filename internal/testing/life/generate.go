@@ -118,7 +118,7 @@ func Generate(seed uint64, steps int) Life {
 		}
 
 		if s.IsFault() && s.Lasts < observeFor {
-			if gaps++; gaps > mostGaps {
+			if gaps++; gaps > maxGaps {
 				s.Lasts = observeFor
 			}
 		}
@@ -129,9 +129,9 @@ func Generate(seed uint64, steps int) Life {
 	return l
 }
 
-// mostGaps limits the short cuts of a life. A third one makes them a property of the line, which the agents rightly
+// maxGaps limits the short cuts of a life. A third one makes them a property of the line, which the agents rightly
 // remember; package slowfault tests that.
-const mostGaps = 2
+const maxGaps = 2
 
 // generator makes the random choices of one life.
 type generator struct {

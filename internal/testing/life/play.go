@@ -202,7 +202,7 @@ func (p *player) atLimit() bool {
 		if p.world.Now().Sub(m.At) < policy.Window {
 			sent[m.From]++
 		}
-		if sent[m.From] >= policy.MostMessages {
+		if sent[m.From] >= policy.MaxMessages {
 			return true
 		}
 	}

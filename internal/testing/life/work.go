@@ -99,7 +99,7 @@ func (p *player) remove(s Step) {
 	p.result.Rests++
 	for _, r := range p.reports() {
 		lasts := lasting(r) != "" || slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return slices.Equal(i.Place.Side, []uint32{s.Node}) })
-		if lasts || r.Standing.State == checker.NotSafe || r.Standing.Ground == checker.GroundTokenLoss {
+		if lasts || r.Standing.State == checker.NotSafe || r.Standing.Ground == checker.ReasonTokenLoss {
 			p.violate(&p.result.Stuck, "after the removal %s says %v: %v", r.Node.Name, r.Standing.State, r.Standing.Reason)
 		}
 	}

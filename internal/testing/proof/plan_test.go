@@ -79,10 +79,10 @@ func TestPlan(t *testing.T) {
 
 			// plan gives the worst case, and one cut can fall short of it. A node's token timeout runs while the node
 			// holds the token, and that token can still deliver a message after the cut.
-			const mostCuts = 4
+			const maxCuts = 4
 
 			var real time.Duration
-			for cuts := 0; cuts < mostCuts && real < least; cuts++ {
+			for cuts := 0; cuts < maxCuts && real < least; cuts++ {
 				once()
 				stops, err := b.lab.Nodes()[0].Stops() // this node keeps quorum
 				if err != nil || len(stops) == 0 {

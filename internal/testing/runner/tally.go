@@ -30,8 +30,8 @@ func (t *tally) add(other tally) {
 	}
 }
 
-// mostNames is the number of skipped tests that are named beside their reason.
-const mostNames = 4
+// maxNames is the number of skipped tests that are named beside their reason.
+const maxNames = 4
 
 // String returns the last lines of the output.
 func (t tally) String() string {
@@ -39,7 +39,7 @@ func (t tally) String() string {
 
 	for _, reason := range slices.Sorted(maps.Keys(t.skipped)) {
 		which := strings.Join(t.skipped[reason], ", ")
-		if n := len(t.skipped[reason]); n > mostNames {
+		if n := len(t.skipped[reason]); n > maxNames {
 			which = fmt.Sprint(n, " tests")
 		}
 		lines = append(lines, fmt.Sprintf("skipped: %s (%s)", reason, which))

@@ -65,12 +65,12 @@ func (p *drillPlay) listedOrders(wanted func(order) bool) (all []order) {
 
 func asksSomething(in incident.Instruction) bool { return !slices.Contains(asksNothing, in.Action) }
 
-// mostOrders is the number of instructions that an administrator follows in one drill.
-const mostOrders = 8
+// maxOrders is the number of instructions that an administrator follows in one drill.
+const maxOrders = 8
 
 // followInstructions follows one instruction after the other, until none is left.
 func (p *drillPlay) followInstructions() {
-	for range mostOrders {
+	for range maxOrders {
 		orders := p.nextOrders()
 		if len(orders) == 0 || len(p.active) == 0 {
 			break
@@ -386,7 +386,7 @@ func (p *drillPlay) killLRM(nodes []checker.NodeRef) (tried, harmed bool) {
 	n := p.pve.node(nodes[k].ID)
 	p.pve.do(func() { p.pve.kill(n, &n.lrm) })
 
-	harmed = p.until(deviceFires+mostDelay, func() bool { return slices.Contains(p.reset, n.ID) })
+	harmed = p.until(deviceFires+maxDelay, func() bool { return slices.Contains(p.reset, n.ID) })
 	p.rest()
 	return true, harmed
 }

@@ -152,7 +152,7 @@ func (p *drillPlay) limited(nodes []uint32) bool {
 		}
 		last = m
 
-		if path.Base(m.Key) == policy.Unstable || sent[m.From] >= policy.MostMessages {
+		if path.Base(m.Key) == policy.Unstable || sent[m.From] >= policy.MaxMessages {
 			return true
 		}
 	}

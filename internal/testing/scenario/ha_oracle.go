@@ -39,7 +39,7 @@ type trueReset struct {
 
 const (
 	leastNotice = 30 * time.Second
-	mostDelay   = 2 * time.Second
+	maxDelay    = 2 * time.Second
 
 	// wrongFor is how long a countdown may outlast its reason: files are read every 2 s, and a bulletin follows.
 	wrongFor = 5 * time.Second
@@ -142,7 +142,7 @@ func (o *haOracle) look() {
 	})
 
 	for node, since := range o.certain {
-		if now.Sub(since) > deviceFires+mostDelay {
+		if now.Sub(since) > deviceFires+maxDelay {
 			o.violate("the reset of %s was called certain, and stayed out", o.name(node))
 			o.certain[node] = now.Add(time.Hour)
 		}
@@ -235,13 +235,13 @@ func (o *haOracle) checkNotice(r trueReset, messages []Message) {
 		return
 	}
 
-	again := func(m Message) bool { return m.Critical && m.At.Sub(r.at) > mostDelay && announces.MatchString(m.Text) }
+	again := func(m Message) bool { return m.Critical && m.At.Sub(r.at) > maxDelay && announces.MatchString(m.Text) }
 	if r.cause.Equal(o.actAt) && slices.ContainsFunc(messages, again) {
 		o.violate("the reset of %s was announced again after it had happened", o.name(r.node))
 	}
 
 	notice := r.at.Sub(messages[i].At)
-	if notice < leastNotice && messages[i].At.Sub(r.cause) > mostDelay {
+	if notice < leastNotice && messages[i].At.Sub(r.cause) > maxDelay {
 		o.violate("the reset of %s was announced only %v before", o.name(r.node), notice)
 	}
 	if r.at.Sub(r.cause) > leastNotice {

@@ -50,8 +50,8 @@ func TestRealScenarios(t *testing.T) {
 
 // More than five nodes would cause faults of their own on a small machine. Of 30 generated cases, two break a rule.
 const (
-	mostRealNodes = 5
-	realMisses    = 2.0 / 30
+	maxRealNodes = 5
+	realMisses   = 2.0 / 30
 )
 
 // TestRealIncidents plays new scenarios with two faults on real daemons. None may make a false certain statement about quorum.
@@ -62,7 +62,7 @@ func TestRealIncidents(t *testing.T) {
 	program := build(t)
 
 	var all scenario.Tally
-	for _, c := range scenario.WithFaults(tier.NewSeed(t, 0), 2, tier.Count(t, 0, 0, 5), mostRealNodes) {
+	for _, c := range scenario.WithFaults(tier.NewSeed(t, 0), 2, tier.Count(t, 0, 0, 5), maxRealNodes) {
 		// The simulated series waits for the long pauses and for the end of the incidents.
 		c.Apart = min(c.Apart, 12*time.Second)
 		c.Repairs = min(c.Repairs, 6*time.Second)
@@ -127,7 +127,7 @@ func TestRealDrills(t *testing.T) {
 	}
 
 	for _, seed := range seeds {
-		d := scenario.GenerateDrill(seed, mostRealNodes)
+		d := scenario.GenerateDrill(seed, maxRealNodes)
 		d.Calm = false // The known drills and the simulated series wait for the closing messages.
 
 		series := t

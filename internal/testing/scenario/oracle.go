@@ -64,8 +64,8 @@ const (
 	safeLag      = time.Second     // after the loss of the token
 )
 
-// mostUnwatched is how long a node with power may be without a new report. No rule applies to its agent meanwhile.
-const mostUnwatched = 15 * time.Second
+// maxUnwatched is how long a node with power may be without a new report. No rule applies to its agent meanwhile.
+const maxUnwatched = 15 * time.Second
 
 // oracle compares the agents with the daemons.
 type oracle struct {
@@ -230,8 +230,8 @@ func (o *oracle) checkWatched(node uint32, r *checker.Report) {
 	if off || o.watched[node].IsZero() || r != nil && o.since(r.At) < statementLag {
 		o.watched[node] = o.world.Now()
 	}
-	if o.since(o.watched[node]) > mostUnwatched {
-		o.violate(RuleUnwatched, "%s has power, but has had no new report for %v", o.name(node), mostUnwatched)
+	if o.since(o.watched[node]) > maxUnwatched {
+		o.violate(RuleUnwatched, "%s has power, but has had no new report for %v", o.name(node), maxUnwatched)
 	}
 }
 

@@ -28,8 +28,8 @@ const (
 	// leadIn is how long a replay runs before the first line of the truth.
 	leadIn = 25 * time.Second
 
-	// mostApart is how far a simulated reset may be from the real one.
-	mostApart = 1500 * time.Millisecond
+	// maxApart is how far a simulated reset may be from the real one.
+	maxApart = 1500 * time.Millisecond
 )
 
 // cues returns the lines by time, with the names of a Cluster of one site, and shifted by whole seconds to follow start.
@@ -103,7 +103,7 @@ func (o *haOracle) compare(real []trueReset) {
 	}
 
 	for _, r := range real {
-		matches := func(s trueReset) bool { return s.node == r.node && s.at.Sub(r.at).Abs() <= mostApart }
+		matches := func(s trueReset) bool { return s.node == r.node && s.at.Sub(r.at).Abs() <= maxApart }
 		if !slices.ContainsFunc(o.resets, matches) {
 			o.violate("the simulation has no reset of %s near %s", o.name(r.node), o.line(r.at, ""))
 		}

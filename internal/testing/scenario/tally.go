@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// MostExcusedPercent is the share of the promises that a series of drills may excuse.
-const MostExcusedPercent = 15
+// MaxExcusedPercent is the share of the promises that a series of drills may excuse.
+const MaxExcusedPercent = 15
 
 // Tally adds up a series of generated runs, of which a few may break a rule.
 type Tally struct {
@@ -54,8 +54,8 @@ func (t Tally) Err(mostWrong int) error {
 	}
 
 	excused := t.Compared.allExcused()
-	if promises := excused + t.Compared.Followed; 100*excused > MostExcusedPercent*promises {
-		errs = append(errs, fmt.Errorf("%d of %d promises were excused, want at most %d %%", excused, promises, MostExcusedPercent))
+	if promises := excused + t.Compared.Followed; 100*excused > MaxExcusedPercent*promises {
+		errs = append(errs, fmt.Errorf("%d of %d promises were excused, want at most %d %%", excused, promises, MaxExcusedPercent))
 	}
 	return errors.Join(errs...)
 }
@@ -77,15 +77,15 @@ func (t Tally) String() string {
 	return text
 }
 
-// mostWaivedPercent is the share of the instructions that save nodes whose deadline may be 0. In the gate's drills,
+// maxWaivedPercent is the share of the instructions that save nodes whose deadline may be 0. In the gate's drills,
 // most of which have several faults, it is half.
-const mostWaivedPercent = 75
+const maxWaivedPercent = 75
 
 // DeadlinesErr returns an error if a series with HA has passed because the agents promised too little.
 func (t Tally) DeadlinesErr() error {
 	c := t.Compared
-	if c.Deadlines == 0 || 100*c.Waived > mostWaivedPercent*(c.Waived+c.Deadlines) {
-		return fmt.Errorf("%d deadlines were tried, and %d were 0: want at most %d %% of those", c.Deadlines, c.Waived, mostWaivedPercent)
+	if c.Deadlines == 0 || 100*c.Waived > maxWaivedPercent*(c.Waived+c.Deadlines) {
+		return fmt.Errorf("%d deadlines were tried, and %d were 0: want at most %d %% of those", c.Deadlines, c.Waived, maxWaivedPercent)
 	}
 	return nil
 }

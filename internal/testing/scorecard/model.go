@@ -17,7 +17,7 @@ const weekly = 1.0 / (7 * 24)
 
 const (
 	ringFor      = 10 * time.Minute // It is how long one ring runs.
-	mostRings    = 6
+	maxRings     = 6
 	enoughLosses = 30
 
 	// Lighter loss is raised to this share, so that its token losses can be counted.
@@ -60,7 +60,7 @@ func modelRate(c Case, set []string) (rate forecast.Rate, losses int, err error)
 	rng := rand.New(rand.NewPCG(c.Seed, 0x6d6f64656c))
 
 	var stands time.Duration // It is the time that the rings stand for.
-	for ring := 0; ring < mostRings && losses < enoughLosses; ring++ {
+	for ring := 0; ring < maxRings && losses < enoughLosses; ring++ {
 		episodes := f.episodes(rng, longestPause)
 
 		outcome, err := model.Run(cluster.Cluster, newModelNetwork(c, timed{f, episodes}, rng), model.Settings{Rand: rng}, ringFor)

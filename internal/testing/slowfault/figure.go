@@ -12,10 +12,10 @@ import (
 // before the fault.
 
 var (
-	lossText  = regexp.MustCompile(`loses ([\d.]+) % of its packets \(\d+ of \d+ in ([\d.]+) (s|min|h)\)`)
-	countText = regexp.MustCompile(`(?:loses|lost) packets \((\d+) of (\d+) in ([\d.]+) (s|min|h)`)
-	spellText = regexp.MustCompile(`(?:gaps of|packets by) up to ([\d.]+) (ms|s)`)
-	waitText  = regexp.MustCompile(`packets wait ([\d.]+) (ms|s)( per round trip)?`)
+	lossText         = regexp.MustCompile(`loses ([\d.]+) % of its packets \(\d+ of \d+ in ([\d.]+) (s|min|h)\)`)
+	countText        = regexp.MustCompile(`(?:loses|lost) packets \((\d+) of (\d+) in ([\d.]+) (s|min|h)`)
+	interruptionText = regexp.MustCompile(`(?:gaps of|packets by) up to ([\d.]+) (ms|s)`)
+	waitText         = regexp.MustCompile(`packets wait ([\d.]+) (ms|s)( per round trip)?`)
 )
 
 func (r *Result) checkFigure(subject string, at time.Duration) {
@@ -46,12 +46,12 @@ func (r *Result) checkFigure(subject string, at time.Duration) {
 		}
 	}
 
-	if m := spellText.FindStringSubmatch(subject); m != nil {
-		check(duration(m[1], m[2]).Seconds(), r.Line.longestSpell(at).Seconds())
+	if m := interruptionText.FindStringSubmatch(subject); m != nil {
+		check(duration(m[1], m[2]).Seconds(), r.Line.longestInterruption(at).Seconds())
 	}
 
 	if m := waitText.FindStringSubmatch(subject); m != nil && r.Line.Queues() {
-		truth := max(r.Line.At(at).Delay, r.Line.longestSpell(at))
+		truth := max(r.Line.At(at).Delay, r.Line.longestInterruption(at))
 		if bothWays := m[3] != "" && !r.Line.AtSender; bothWays {
 			truth *= 2
 		}

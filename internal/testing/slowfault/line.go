@@ -67,15 +67,15 @@ type Line struct {
 	AtSender bool
 
 	Loss   float64       // It is that of Steady, Pulses and Backup, the median of Swings, and the last one of Decay.
-	Every  time.Duration // It is the mean time from one spell to the next.
+	Every  time.Duration // It is the mean time from one interruption to the next.
 	Length time.Duration // It is the usual length of a gap, or the delay.
 
-	spells []spell
-	waves  []wave
+	interruptions []interruption
+	waves         []wave
 }
 
-// A spell is a time in which the line carries nothing, or delays its packets.
-type spell struct{ from, length, delay time.Duration }
+// An interruption is a time in which the line carries nothing, or delays its packets.
+type interruption struct{ from, length, delay time.Duration }
 
 // State is what a path does at one instant, beyond the delay of a healthy one.
 type State struct {
@@ -115,7 +115,7 @@ func Generate(seed uint64, lasts time.Duration) Line {
 		l.Length = span(2*time.Second, 4*time.Second)
 	}
 
-	l.spells = l.drawSpells(rng, math.MaxInt64, lasts+time.Hour)
+	l.interruptions = l.drawInterruptions(rng, math.MaxInt64, lasts+time.Hour)
 	l.AtSender = l.Queues() && rng.IntN(2) == 0
 	l.Distance = time.Duration(between(float64(nearby), float64(20*time.Millisecond)))
 	return l
@@ -148,12 +148,12 @@ func generateCluster(rng *rand.Rand) scenario.Cluster {
 // longestStall limits the tail of Jitter.
 const longestStall = 1500 * time.Millisecond
 
-// drawSpells returns spells that come at random, but after at most longestPause.
-func (l Line) drawSpells(rng *rand.Rand, longestPause, until time.Duration) (all []spell) {
+// drawInterruptions returns interruptions that come at random, but after at most longestPause.
+func (l Line) drawInterruptions(rng *rand.Rand, longestPause, until time.Duration) (all []interruption) {
 	times := func(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by) }
 
 	for at := time.Duration(0); l.Every > 0 && at < until; {
-		s := spell{from: at + min(times(l.Every, rng.ExpFloat64()), longestPause)}
+		s := interruption{from: at + min(times(l.Every, rng.ExpFloat64()), longestPause)}
 		switch l.Kind {
 		case Bursts:
 			s.length = times(l.Length, rng.ExpFloat64())
@@ -226,13 +226,13 @@ func (l Line) At(since time.Duration) State {
 		return State{Loss: l.Loss, Delay: l.filled(since - 3*l.Lasts/10)}
 	}
 
-	k := sort.Search(len(l.spells), func(k int) bool { return l.spells[k].from > since }) - 1
-	if k < 0 || since >= l.spells[k].from+l.spells[k].length {
+	k := sort.Search(len(l.interruptions), func(k int) bool { return l.interruptions[k].from > since }) - 1
+	if k < 0 || since >= l.interruptions[k].from+l.interruptions[k].length {
 		return State{}
 	}
 
 	// A queue drains in order: no packet overtakes another.
-	switch s := l.spells[k]; {
+	switch s := l.interruptions[k]; {
 	case l.Kind == Pulses:
 		return State{Loss: l.Loss}
 	case l.Queues():
@@ -246,9 +246,9 @@ func (l Line) At(since time.Duration) State {
 // filled returns the wait in a queue into which a quarter more than it can send has flowed for some time.
 func (l Line) filled(flowing time.Duration) time.Duration { return min(l.Length, flowing/4) }
 
-// longestSpell returns the longest gap or delay up to a time.
-func (l Line) longestSpell(until time.Duration) (longest time.Duration) {
-	for _, s := range l.spells {
+// longestInterruption returns the longest gap or delay up to a time.
+func (l Line) longestInterruption(until time.Duration) (longest time.Duration) {
+	for _, s := range l.interruptions {
 		switch {
 		case s.from > until, l.Kind == Pulses:
 		case s.delay > 0:
@@ -299,7 +299,7 @@ func RoughJitter(seed uint64, lasts time.Duration) Line {
 	l := Line{Kind: Jitter, Cluster: like.Cluster, Links: like.Cluster.Links, Distance: like.Distance, Lasts: lasts}
 	l.Every = time.Duration(2000+rng.IntN(6000)) * time.Millisecond
 	l.Length = time.Duration(50+rng.IntN(100)) * time.Millisecond
-	l.spells = l.drawSpells(rng, math.MaxInt64, lasts+time.Hour)
+	l.interruptions = l.drawInterruptions(rng, math.MaxInt64, lasts+time.Hour)
 
 	return l.Shifted(seed)
 }

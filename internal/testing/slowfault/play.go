@@ -96,7 +96,7 @@ func (r *Result) Harmless() bool {
 }
 
 // A harmless line is not Safe for at most this share of the time.
-const mostNotSafe = 0.01
+const maxNotSafe = 0.01
 
 // perAlarm is how many messages, and how many changes of the state, an alarm may add: its page, result, all-clear and end.
 const perAlarm = 4
@@ -131,7 +131,7 @@ func Play(w World, l Line, truthFor time.Duration) *Result {
 	few := r.Truth.High > 4*r.Truth.Low
 	nearWeekly := r.Truth.Low < weekly && r.Truth.High >= weekly
 
-	switch noticed := alarmed || r.NotSafe > mostNotSafe; {
+	switch noticed := alarmed || r.NotSafe > maxNotSafe; {
 	case noticed && nearWeekly && l.Lasts >= time.Hour:
 		truthFor, r.exhaustive = sixWeeks, true
 		r.Truth = l.Truth(cluster.Cluster, truthFor)
@@ -264,7 +264,7 @@ var diagnosis = regexp.MustCompile(`worse:|better:|the network between \w+ \w+ a
 func (r *Result) checkState() {
 	const changesAnHour = 6
 
-	if r.Harmless() && r.NotSafe > mostNotSafe {
+	if r.Harmless() && r.NotSafe > maxNotSafe {
 		r.violate(RuleNotSafe, "%.1f %% of the time", 100*r.NotSafe)
 	}
 	if float64(len(r.Changes)-perAlarm*r.Alarms) > changesAnHour*max(r.Line.Lasts.Hours(), 1) {

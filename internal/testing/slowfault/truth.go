@@ -23,7 +23,7 @@ const (
 )
 
 // Costly returns the first lines from a seed on that stay as they are, and cost the token several times an hour. At most
-// half of them are of one kind. Each begins with its first spell: chance may leave a quarter of an hour without any.
+// half of them are of one kind. Each begins with its first interruption: chance may leave a quarter of an hour without any.
 func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
 	kinds := map[Kind]int{}
 	for ; len(all) < count; seed++ {
@@ -37,26 +37,26 @@ func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
 			panic(err) // Package scenario writes only valid files.
 		}
 		if l.Truth(c.Cluster, ringFor).PerHour >= 6 {
-			all = append(all, l.fromFirstSpell())
+			all = append(all, l.fromFirstInterruption())
 			kinds[l.Kind]++
 		}
 	}
 	return all
 }
 
-// fromFirstSpell returns the line without most of the healthy time before its first spell.
-func (l Line) fromFirstSpell() Line {
+// fromFirstInterruption returns the line without most of the healthy time before its first interruption.
+func (l Line) fromFirstInterruption() Line {
 	const healthyFor = 30 * time.Second
 
-	if len(l.spells) == 0 {
+	if len(l.interruptions) == 0 {
 		return l
 	}
 
-	earlier := l.spells[0].from - healthyFor
+	earlier := l.interruptions[0].from - healthyFor
 
-	l.spells = slices.Clone(l.spells)
-	for k := range l.spells {
-		l.spells[k].from -= earlier
+	l.interruptions = slices.Clone(l.interruptions)
+	for k := range l.interruptions {
+		l.interruptions[k].from -= earlier
 	}
 	return l
 }
@@ -64,12 +64,12 @@ func (l Line) fromFirstSpell() Line {
 // ringFor is how long the model runs one ring.
 const ringFor = 10 * time.Minute
 
-// knet's back-off ends within longestPause, so a spell does not affect the next one. The value is not a multiple of any
-// timer, so spells begin at all phases.
+// knet's back-off ends within longestPause, so an interruption does not affect the next one. The value is not a multiple of any
+// timer, so interruptions begin at all phases.
 const longestPause = 15137 * time.Millisecond
 
 // Truth runs the model of a cluster on a line that does not change, for at most longest in each of a few attempts.
-// Rare token losses are made countable: long pauses between spells are cut short, and loss is raised.
+// Rare token losses are made countable: long pauses between interruptions are cut short, and loss is raised.
 func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
 	if l.Kind == Swings {
 		rate := l.count(c, longest)
@@ -103,13 +103,13 @@ func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
 }
 
 func (l Line) meanLength() (sum time.Duration) {
-	for _, s := range l.spells {
+	for _, s := range l.interruptions {
 		sum += s.length
 	}
-	return sum / time.Duration(max(len(l.spells), 1))
+	return sum / time.Duration(max(len(l.interruptions), 1))
 }
 
-// count runs rings on the line, with other spells whose pauses are cut short.
+// count runs rings on the line, with other interruptions whose pauses are cut short.
 func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 	const enough = 60
 
@@ -117,7 +117,7 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 
 	losses, simulated := 0, time.Duration(0)
 	for ; losses < enough && simulated < longest; simulated += ringFor {
-		l.spells = l.drawSpells(rng, longestPause, ringFor)
+		l.interruptions = l.drawInterruptions(rng, longestPause, ringFor)
 
 		// Each ring meets the swings at another point.
 		var begin time.Duration
@@ -137,7 +137,7 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 		})
 
 		if l.Every > 0 {
-			network = calmBetween{network, l.spells}
+			network = calmBetween{network, l.interruptions}
 		}
 
 		outcome, err := model.Run(c, network, model.Settings{Rand: rng}, ringFor)
@@ -149,16 +149,16 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 	return forecast.RateOf(float64(losses), simulated)
 }
 
-// calmBetween lets a ring skip the time between the spells of a network.
+// calmBetween lets a ring skip the time between the interruptions of a network.
 type calmBetween struct {
 	totem.Network
-	spells []spell
+	interruptions []interruption
 }
 
 func (c calmBetween) CalmUntil(now time.Duration) time.Duration {
-	next := sort.Search(len(c.spells), func(k int) bool { return c.spells[k].from+c.spells[k].length > now })
-	if next == len(c.spells) {
+	next := sort.Search(len(c.interruptions), func(k int) bool { return c.interruptions[k].from+c.interruptions[k].length > now })
+	if next == len(c.interruptions) {
 		return now
 	}
-	return c.spells[next].from
+	return c.interruptions[next].from
 }

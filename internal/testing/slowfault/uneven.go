@@ -20,7 +20,7 @@ func UnevenLoss(seed uint64, lasts time.Duration) Line {
 	if seed%2 == 0 {
 		l.Kind, l.Loss = Pulses, between(0.03, 0.25)
 		l.Length, l.Every = seconds(3, 12), seconds(25, 120)
-		l.spells = l.drawSpells(rng, math.MaxInt64, lasts+time.Hour)
+		l.interruptions = l.drawInterruptions(rng, math.MaxInt64, lasts+time.Hour)
 
 		return l.Shifted(seed)
 	}
@@ -34,9 +34,9 @@ func UnevenLoss(seed uint64, lasts time.Duration) Line {
 
 // WithEvenPulses returns a line of Pulses whose pulses all have its Length, and begin after pauses of Every.
 func (l Line) WithEvenPulses() Line {
-	l.Kind, l.spells = Pulses, nil
+	l.Kind, l.interruptions = Pulses, nil
 	for at := l.Every; at < l.Lasts+time.Hour; at += l.Length + l.Every {
-		l.spells = append(l.spells, spell{from: at, length: l.Length})
+		l.interruptions = append(l.interruptions, interruption{from: at, length: l.Length})
 	}
 	return l
 }

@@ -38,7 +38,7 @@ func withNotedLoss(tolerated bool) (*checker.Report, checker.NodeRef) {
 		Since: r.At.Add(-time.Hour), Warned: r.At.Add(-time.Minute),
 		Place:       incident.Place{Side: []uint32{node.ID}, Link: 0},
 		Fault:       incident.Fault{Where: where, Text: text},
-		Line:        &incident.Line{Loss: incident.Count{Lost: 150, Sent: 10000}},
+		Line:        &incident.PersistentFault{Loss: incident.Count{Lost: 150, Sent: 10000}},
 		Instruction: incident.Instruction{Action: incident.ActionStopLoss, Target: where},
 		Advice:      format.TextOf("find " + repairText),
 	}}

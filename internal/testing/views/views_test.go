@@ -34,8 +34,8 @@ const (
 	// room is what the damages may add to a document.
 	room = 1 << 20
 
-	// mostAllocated is the cap for one view. It counts the garbage, too.
-	mostAllocated = 512 << 20
+	// maxAllocated is the cap for one view. It counts the garbage, too.
+	maxAllocated = 512 << 20
 )
 
 // onePoint is a past with one point in each series.
@@ -107,7 +107,7 @@ func look(t *testing.T, name string, draw func() error) {
 		}
 	}()
 
-	caps.Run(t, name, mostAllocated, func() {
+	caps.Run(t, name, maxAllocated, func() {
 		if err := draw(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -69,12 +69,12 @@ func printable(text []byte) string {
 // neighbours has the senders that one port has heard, with the time at which each expires.
 type neighbours map[Neighbour]time.Time
 
-// mostNeighbours bounds the memory for a port that is flooded.
-const mostNeighbours = 8
+// maxNeighbours bounds the memory for a port that is flooded.
+const maxNeighbours = 8
 
 func (heard neighbours) hear(now time.Time, frame []byte) {
 	n, valid, ok := parseLLDP(frame)
-	if _, known := heard[n]; ok && (known || len(heard) < mostNeighbours) {
+	if _, known := heard[n]; ok && (known || len(heard) < maxNeighbours) {
 		heard[n] = now.Add(valid)
 	}
 }

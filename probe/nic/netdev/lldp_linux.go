@@ -38,10 +38,10 @@ func listen(index int) *listener {
 
 // neighbour reads the frames that wait, and returns the switch, or nil.
 func (l *listener) neighbour(now time.Time) *Neighbour {
-	const mostFrames = 256
+	const maxFrames = 256
 
 	frame := make([]byte, 1500)
-	for range mostFrames {
+	for range maxFrames {
 		n, err := unix.Read(l.fd, frame)
 		if err == unix.ENETDOWN { // It says once that the port has been down.
 			continue
