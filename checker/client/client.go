@@ -2,7 +2,7 @@
 // same implementation.
 //
 // This package and the types of its answers, which package checker names, are meant for other programs. The other
-// packages of this module are parts of the agent. They stay compatible, but a program should not need them.
+// packages of this module are parts of the agent, and may change with each release.
 package client
 
 import (

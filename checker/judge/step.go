@@ -1,19 +1,14 @@
 // Package judge turns observations of a cluster into one immutable Report. It is pure: time is an argument, and there
 // are no goroutines, loggers or I/O.
 //
-// A Step has four stages, and the name of a file shows its stage:
+// A Step has four stages. Each is a package, which imports only the earlier ones:
 //
-//  1. The readers (read_*.go) turn the Input and the last State into facts. Each has a state, its own part of the State.
-//  2. The rules (rule_*.go) turn facts into findings. They remember nothing and write nothing.
-//  3. Package incident groups the findings, and package policy gives each place its level. signs.go has their evidence.
-//     incident_*.go add the figures and the words, target*.go the paths, and instruction_*.go what to do. An incident
-//     without a place in the network comes from a condition (condition_*.go).
-//  4. The builders (report_*.go, standing_*.go) put facts, findings and incidents into the Report.
+//  1. facts reads the Input and the last State.
+//  2. rules turns facts into findings.
+//  3. describe hands the findings to package incident, and gives each incident its figures, words and instruction.
+//  4. This package makes the diagnosis, and puts facts, findings and incidents into the Report.
 //
-// Only the first stage changes the facts, and no stage calls a later one.
-//
-// Other programs need two packages of this module: checker/client asks a running agent, and this one has the Report and
-// names the types in it. The other packages are parts of the agent. They stay compatible, but are not meant for import.
+// Only the first stage changes the facts.
 package judge
 
 import (

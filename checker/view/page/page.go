@@ -50,7 +50,7 @@ func Style() string {
 	b.WriteString(BaseStyle)
 
 	names, _ := fs.Glob(files, "*.css") // The pattern is valid, and embedded files can be read.
-	for _, name := range names {
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "base.css" }) {
 		text, _ := files.ReadFile(name)
 		b.Write(text)
 	}

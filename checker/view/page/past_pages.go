@@ -18,7 +18,7 @@ import (
 // This file draws a sheet and a month as HTML, for the agent's frame or as a file of its own. It is pure. The style sheet
 // is checker/view/page/past.css.
 
-//go:embed *.html
+//go:embed past/*.html
 var pastFiles embed.FS
 
 // PastPages has the parsed templates. It is safe for concurrent use.
@@ -33,7 +33,7 @@ func NewPast() PastPages {
 		"plain":   format.Plain,
 		"runbook": view.Runbook,
 	})
-	return PastPages{template.Must(t.ParseFS(pastFiles, "*.html"))}
+	return PastPages{template.Must(t.ParseFS(pastFiles, "past/*.html"))}
 }
 
 // PastPage is the content of a page.

@@ -60,66 +60,49 @@ func goList(t *testing.T, args ...string) []pkg {
 
 // matches reports whether one of the patterns of the tables matches a package.
 func matches(patterns []string, name string) bool {
-	for _, p := range patterns {
-		below, siblings := strings.CutSuffix(p, "/*")
-		switch {
-		case p == "*", p == name, siblings && path.Dir(name) == below:
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(patterns, func(p string) bool {
+		parent, children := strings.CutSuffix(p, "/*")
+		top, tree := strings.CutSuffix(p, "/...")
+
+		return p == name || children && path.Dir(name) == parent || tree && strings.HasPrefix(name+"/", top+"/")
+	})
 }
 
-// entry returns the table's entry for a package: its own, else that of its siblings.
-func entry(table map[string][]string, name string) ([]string, bool) {
-	if e, ok := table[name]; ok {
-		return e, true
-	}
-	e, ok := table[path.Dir(name)+"/*"]
-	return e, ok
-}
+// layerOf returns the top folder of a package, and the position of its layer, or -1.
+func layerOf(name string) (folder string, layer int) {
+	folder, _, _ = strings.Cut(name, "/")
 
-// groupOf returns the group of a package below internal, or "" for a public package or a program.
-func groupOf(name string) string {
-	below, ok := strings.CutPrefix(name, "internal/")
-	if !ok {
-		return ""
-	}
-	group, _, _ := strings.Cut(below, "/")
-	return group
+	return folder, slices.IndexFunc(layers(), func(l []string) bool { return slices.Contains(l, folder) })
 }
 
 // mayImport reports whether one package of this module may import another.
 func mayImport(from, to string) bool {
-	if matches(never()[from], to) {
-		return false
+	if matches(testSupport(), from) || matches(testSupport(), to) {
+		return matches(testSupport(), from)
 	}
 
-	if groupOf(from) == "base" && groupOf(to) == "" {
-		return matches(belowBase(), to)
-	}
+	fromFolder, fromLayer := layerOf(from)
+	toFolder, toLayer := layerOf(to)
 
-	if group := groupOf(from); group != "" {
-		if groupOf(to) == "" {
-			return group == "testing" || !matches(testSupport(), to)
+	for pattern, forbidden := range never() {
+		if matches([]string{pattern}, from) && matches(forbidden, to) {
+			return false
 		}
-		return groupOf(to) == group || slices.Contains(groups()[group], groupOf(to))
+	}
+	for pattern, allowed := range only() {
+		if matches([]string{pattern}, from) && !matches(allowed, to) && toFolder != "internal" {
+			return false
+		}
 	}
 
-	if from == "cmd/quorumwatch" {
-		return groupOf(to) != "testing" && !matches(testSupport(), to)
-	}
-	may, _ := entry(allowed(), from)
-	return groupOf(to) == "base" || groupOf(to) == "reports" || matches(may, to)
+	return toFolder == fromFolder || toLayer > fromLayer
 }
 
 // directions returns the forbidden imports inside the module.
 func directions(pkgs []pkg) (faults []string) {
 	for _, p := range pkgs {
-		_, listed := entry(allowed(), p.name())
-		_, grouped := groups()[groupOf(p.name())]
-		if !listed && !grouped {
-			faults = append(faults, p.name()+": not in the table of allowed imports: add an entry to allowed or groups")
+		if _, layer := layerOf(p.name()); layer < 0 {
+			faults = append(faults, p.name()+": in no layer; see table_test.go")
 			continue
 		}
 
@@ -182,11 +165,11 @@ func TestPlanted(t *testing.T) {
 		"checker imports cmd/quorumwatch/config;":               plant("checker", module+"/cmd/quorumwatch/config"),
 		"alerts/pager imports alerts/webhook;":                  plant("alerts/pager", module+"/alerts/webhook"),
 		"cmd/quorumwatch/agent imports corosync/lab;":           plant("cmd/quorumwatch/agent", module+"/corosync/lab"),
-		"cmd/quorumwatch/host imports cmd/quorumwatch/agent;":   plant("cmd/quorumwatch/host", module+"/cmd/quorumwatch/agent"),
 		"cmd/quorumwatch imports internal/testing/tier;":        plant("cmd/quorumwatch", module+"/internal/testing/tier"),
 		"internal/format imports checker;":                      plant("internal/format", module+"/checker"),
-		"internal/util: not in the table":                       plant("internal/util"),
-		"util: not in the table":                                plant("util"),
+		"checker/view/page imports checker/judge/facts;":        plant("checker/view/page", module+"/checker/judge/facts"),
+		"probe/udp imports corosync/totem;":                     plant("probe/udp", module+"/corosync/totem"),
+		"util: in no layer":                                     plant("util"),
 		"checker imports github.com/rs/zerolog/log;":            plant("checker", "github.com/rs/zerolog/log"),
 		"corosync imports os/exec;":                             plant("corosync", "os/exec"),
 		"cmd/quorumwatch imports github.com/spf13/viper;":       plant("cmd/quorumwatch", "github.com/spf13/viper"),
@@ -209,7 +192,7 @@ func TestPlanted(t *testing.T) {
 
 // TestJudgementStandsAlone: all of the judgement needs only the standard library and this module.
 func TestJudgementStandsAlone(t *testing.T) {
-	for _, p := range goList(t, "-deps", "./checker", "./checker/topology") {
+	for _, p := range goList(t, "-deps", "./checker/judge") {
 		if !p.Standard && !strings.HasPrefix(p.ImportPath, module) {
 			t.Errorf("checker depends on %s", p.ImportPath)
 		}

@@ -5,26 +5,30 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
-// TestArchitecture checks that the files, folders and tests that ARCHITECTURE.md names exist.
+// TestArchitecture checks that the files, folders and tests that the pages for developers name exist.
 func TestArchitecture(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(root, "ARCHITECTURE.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for _, m := range regexp.MustCompile("`([a-z]+/[\\w/.*]+)`").FindAllSubmatch(page, -1) {
-		if found, _ := filepath.Glob(filepath.Join(root, string(m[1]))); len(found) == 0 {
-			t.Errorf("ARCHITECTURE.md names %s, which does not exist", m[1])
-		}
-	}
-
 	tests := testNames(t)
-	for _, m := range regexp.MustCompile("`(Test\\w+)`").FindAllSubmatch(page, -1) {
-		if !tests[string(m[1])] {
-			t.Errorf("ARCHITECTURE.md names %s, but there is no such test", m[1])
+
+	for _, name := range []string{"ARCHITECTURE.md", "CONTRIBUTING.md"} {
+		page, err := os.ReadFile(filepath.Join(root, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for _, m := range regexp.MustCompile("`([a-z]+/[\\w/.*]+)`").FindAllSubmatch(page, -1) {
+			found, _ := filepath.Glob(filepath.Join(root, string(m[1])))
+			if len(found) == 0 && !strings.HasPrefix(string(m[1]), "testdata/") {
+				t.Errorf("%s names %s, which does not exist", name, m[1])
+			}
+		}
+		for _, m := range regexp.MustCompile("`(Test\\w+)`").FindAllSubmatch(page, -1) {
+			if !tests[string(m[1])] {
+				t.Errorf("%s names %s, but there is no such test", name, m[1])
+			}
 		}
 	}
 }

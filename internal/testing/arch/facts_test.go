@@ -215,7 +215,7 @@ func TestOneHome(t *testing.T) {
 		known[home] = all[home]
 	}
 	for name, own := range all {
-		if slices.Contains(homes(), name) || strings.HasPrefix(name, "corosync/lab") || name == "cmd/quorumlab" || strings.HasSuffix(name, "test") || name == "internal/testing/browser" {
+		if slices.Contains(homes(), name) || matches([]string{"corosync/lab/...", "cmd/quorumlab/...", "internal/testing/proof"}, name) || strings.HasSuffix(name, "test") || name == "internal/testing/browser" {
 			continue
 		}
 		for _, fault := range copies(own, known) {

@@ -28,22 +28,19 @@ var dissectors = []string{
 // backquote before a command.
 var marks = []string{`"."`, `" "`, "\" `\""}
 
-// agentSide has the packages that make or show a Report, and those that have folders of such packages. The others read
-// the texts of other programs into fields of the same names.
-var (
-	agentSide = []string{
-		"checker", "checker/incident", "checker/view", "checker/view/share", "checker/view/page", "checker/view/metrics", "checker/history",
-		"checker/view", "checker/view", "checker/incident", "cmd/quorumwatch",
-	}
-	agentSideTrees = []string{"alerts", "internal/ui", "cmd/quorumwatch/archive"}
-)
+// agentSide has the packages that make or show a Report. The others read the texts
+// of other programs into fields of the same names.
+var agentSide = []string{
+	"checker", "checker/judge/...", "checker/incident", "checker/view", "checker/view/share", "checker/view/page",
+	"checker/view/metrics", "checker/history", "checker/history/evidence", "checker/history/month", "alerts/...",
+	"cmd/quorumwatch", "cmd/quorumwatch/top", "cmd/quorumwatch/archive", "cmd/quorumwatch/feedback",
+}
 
 // TestNoSentenceIsTakenApart checks that nothing splits or searches a title or a similar text. A rewording would still
 // compile there, and silently change what the code does. Only checker/legacy may, for older agents and stored files.
 func TestNoSentenceIsTakenApart(t *testing.T) {
 	for _, p := range goList(t, "./...") {
-		inTree := func(tree string) bool { return strings.HasPrefix(p.name()+"/", tree+"/") }
-		if !slices.Contains(agentSide, p.name()) && !slices.ContainsFunc(agentSideTrees, inTree) {
+		if !matches(agentSide, p.name()) {
 			continue
 		}
 

@@ -178,15 +178,15 @@ func TestNoMachinePaths(t *testing.T) {
 	}
 }
 
-// TestMentioned: PACKAGES.md mentions every package.
+// TestMentioned: ARCHITECTURE.md mentions every package.
 func TestMentioned(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, "PACKAGES.md"))
+	text, err := os.ReadFile(filepath.Join(root, "ARCHITECTURE.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range goList(t, "./...") {
 		if len(p.GoFiles) > 0 && !bytes.Contains(text, []byte("`"+p.name()+"`")) {
-			t.Errorf("PACKAGES.md does not mention %s", p.name())
+			t.Errorf("ARCHITECTURE.md does not mention %s", p.name())
 		}
 	}
 }
