@@ -21,6 +21,7 @@ const nearFence = 30 * time.Second
 type loss struct {
 	since, seen time.Time // when it began, and when it was last seen
 	before      time.Time // when the one before was last seen; zero if there was none
+	afterLong   bool      // the one before lasted policy.VitalAfter
 	ended       bool
 }
 
@@ -76,7 +77,7 @@ func (l *ledger) noteLosses(now time.Time, r *checker.Report) {
 	for what, foreseen := range present {
 		is, known := l.losses[what]
 		if !known || is.ended || foreseen.After(is.seen) {
-			is = loss{since: now, before: is.seen}
+			is = loss{since: now, before: is.seen, afterLong: is.seen.Sub(is.since) >= policy.VitalAfter}
 			if foreseen.After(is.before) {
 				is.since = foreseen
 			}
@@ -86,12 +87,12 @@ func (l *ledger) noteLosses(now time.Time, r *checker.Report) {
 	}
 }
 
-// lasts reports whether a loss has lasted long enough to pass the limits. One that cannot wait still keeps that distance
-// from the message about the one before, so that a fault that comes and goes cannot flood.
+// lasts reports whether a loss has lasted long enough to pass the limits. One that cannot wait, or that follows a long
+// one, only keeps that distance from the message about the one before, so that a fault that comes and goes cannot flood.
 func (l *ledger) lasts(now time.Time, t threat) bool {
-	since, told := l.losses[t.what].since, l.Budget.Told[t.what]
+	is, told := l.losses[t.what], l.Budget.Told[t.what]
 
-	return now.Sub(since) >= policy.VitalAfter || t.pressing && now.Sub(told) >= policy.VitalAfter
+	return now.Sub(is.since) >= policy.VitalAfter || (t.pressing || is.afterLong) && now.Sub(told) >= policy.VitalAfter
 }
 
 // bypassKeys returns what a message about an incident tells in spite of all limits. A message from before since has not told it.

@@ -30,7 +30,7 @@ func TestQuorumLostAgain(t *testing.T) {
 	c := Case{Name: "lost again", Seed: 1, Kind: Cut, Cluster: threeNodes(1), Distance: time.Millisecond, Faults: slices.Concat(short, killed, long)}
 
 	direct(t, c, func(p *player, until func(time.Duration)) {
-		for _, cut := range long {
+		for k, cut := range long {
 			until(cut.Until)
 
 			for _, node := range []uint32{1, 3} {
@@ -38,6 +38,9 @@ func TestQuorumLostAgain(t *testing.T) {
 				for _, m := range p.sent() {
 					if m.From == node && m.At > cut.From && m.pages() && m.Reason != "update" && strings.Contains(m.Subject, "no quorum") {
 						told++
+						if late := m.At - cut.From; k > 0 && late > 10*s {
+							p.t.Errorf("the cut at %v follows a long one, but node %d has paged after %v", cut.From, node, late)
+						}
 					}
 				}
 				if told != 1 {
