@@ -20,7 +20,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// scenes are the Reports whose JSON is kept in testdata. The tests of the views use them too.
+// scenes are the Reports whose JSON is kept in checker/testdata. The tests of the views use them too.
 var scenes = map[string]func(*testing.T) checker.Report{
 	"healthy": func(t *testing.T) checker.Report {
 		s := newScene(t, 3375*time.Millisecond, 2, "a1", "a2", "a3", "b1", "b2")
@@ -115,7 +115,7 @@ func TestGolden(t *testing.T) {
 			if err := enc.Encode(r); err != nil {
 				t.Fatal(err)
 			}
-			golden.Check(t, filepath.Join("testdata", name+".json"), got.String())
+			golden.Check(t, filepath.Join("../testdata", name+".json"), got.String())
 			var back checker.Report
 			if err := json.Unmarshal(got.Bytes(), &back); err != nil {
 				t.Fatal(err)
@@ -142,11 +142,14 @@ func TestSchemaDocumented(t *testing.T) {
 		title, body, _ := strings.Cut(text, "\n")
 		sections[title] = body
 	}
+	// These sections have the name of a JSON key.
+	keys := map[string]string{"ClusterStatus": "Standing", "PersistentFault": "Line", "Assessment": "Verdict"}
+
 	// sectionOf returns the section of a type (MarginWindow for margin.Window), or that of the type that contains it.
 	sectionOf := func(ty reflect.Type, of string) string {
 		pkg := path.Base(ty.PkgPath())
-		for _, title := range []string{strings.ToUpper(pkg[:1]) + pkg[1:] + ty.Name(), ty.Name(), strings.TrimSuffix(ty.Name(), "Row")} {
-			if _, ok := sections[title]; ok {
+		for _, title := range []string{strings.ToUpper(pkg[:1]) + pkg[1:] + ty.Name(), ty.Name(), strings.TrimSuffix(ty.Name(), "Row"), keys[ty.Name()]} {
+			if _, ok := sections[title]; ok && title != "" {
 				return title
 			}
 		}

@@ -298,7 +298,7 @@ func TestTraceFiles(t *testing.T) {
 		s := &trace.Series{}
 		s.Append(10, trace.Sample{State: trace.Lost})
 		return Job{record: &trace.Trace{
-			Start: time.Unix(int64(1e9+k), 0), Slot: minSlot, Author: 7, Nodes: []trace.Node{{ID: 7, Name: "../../../cmd/quorumwatch/agent/x y"}},
+			Start: time.Unix(int64(1e9+k), 0), Slot: minSlot, Author: 7, Nodes: []trace.Node{{ID: 7, Name: "../x y"}},
 			Paths: map[trace.Path]*trace.Series{{From: 7, To: 8}: s},
 		}, to: 10}
 	}

@@ -178,7 +178,7 @@ func (x *interruption) amidLoss(t *trace.Trace) bool {
 
 // endingPause returns the number of slots without an interruption after which the interruptions have ended.
 func (s *interruptions) endingPause(t *trace.Trace) int {
-	// A few interruptions would need days to rule chance out. They have ended after mostPause, and mostDistances.
+	// A few interruptions would need days to rule chance out. They have ended after maxPause, and maxDistances.
 	const (
 		leastPause   = 10 * time.Minute
 		maxPause     = time.Hour

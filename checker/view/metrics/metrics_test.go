@@ -76,7 +76,7 @@ func write(t *testing.T, reg *prometheus.Registry, file string) {
 
 // TestUnknownIsAbsent checks that unknown values have no series.
 func TestUnknownIsAbsent(t *testing.T) {
-	reg := registry(load(t, "../../judge/testdata/unknown.json"))
+	reg := registry(load(t, "../../testdata/unknown.json"))
 	families, err := reg.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ ha_cluster_corosync_ring_errors 1
 ha_cluster_corosync_rings{address="10.0.0.1",node_id="1",number="0",ring_id="1.9"} 0
 ha_cluster_corosync_rings{address="10.1.0.1",node_id="1",number="1",ring_id="1.9"} 1
 `
-	err := testutil.GatherAndCompare(registry(load(t, "../../judge/testdata/link-down.json")), strings.NewReader(want),
+	err := testutil.GatherAndCompare(registry(load(t, "../../testdata/link-down.json")), strings.NewReader(want),
 		"ha_cluster_corosync_quorate", "ha_cluster_corosync_quorum_votes", "ha_cluster_corosync_rings", "ha_cluster_corosync_ring_errors")
 	if err != nil {
 		t.Error(err)
@@ -126,7 +126,7 @@ func TestNone(t *testing.T) {
 
 // TestOddNames checks that duplicate names and invalid UTF-8 do not make the scrape fail.
 func TestOddNames(t *testing.T) {
-	r := load(t, "../../judge/testdata/cut.json")
+	r := load(t, "../../testdata/cut.json")
 	for i := range r.Cluster.Nodes {
 		r.Cluster.Nodes[i].Name = "same"
 	}
@@ -141,7 +141,7 @@ func TestOddNames(t *testing.T) {
 
 // TestCutWithoutOutcome checks that a cut is reported even if it does not change the membership.
 func TestCutWithoutOutcome(t *testing.T) {
-	r := load(t, "../../judge/testdata/cut.json")
+	r := load(t, "../../testdata/cut.json")
 	r.Outcome = nil
 	for _, want := range []string{"1", "0"} {
 		text := "# HELP quorumwatch_cut Whether a peer is out of reach on every link; the other cut_* metrics are absent if " +

@@ -55,10 +55,10 @@ func TestText(t *testing.T) {
 // TestJSON checks that a Report survives decoding and encoding unchanged.
 func TestJSON(t *testing.T) {
 	var got bytes.Buffer
-	if err := text.JSON(&got, load(t, "../../judge/testdata/cut.json")); err != nil {
+	if err := text.JSON(&got, load(t, "../../testdata/cut.json")); err != nil {
 		t.Fatal(err)
 	}
-	want, err := os.ReadFile("../../judge/testdata/cut.json")
+	want, err := os.ReadFile("../../testdata/cut.json")
 	if err != nil || !bytes.Equal(got.Bytes(), want) {
 		t.Errorf("not the same: %v", err)
 	}

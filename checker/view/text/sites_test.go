@@ -13,7 +13,7 @@ import (
 // TestTextSites checks that detected sites are shown with the round trips they are based on, and configured sites are not.
 func TestTextSites(t *testing.T) {
 	ms := func(n float64) checker.Seconds { return checker.Seconds(n * float64(time.Millisecond)) }
-	r := load(t, "../../judge/testdata/healthy.json")
+	r := load(t, "../../testdata/healthy.json")
 	r.Cluster.Sites = []topology.Site{
 		{Name: "near a1", Nodes: []uint32{1, 2}, Found: true, Within: ms(0.2), Between: ms(5)},
 		{Name: "near c1", Nodes: []uint32{3}, Found: true, Between: ms(5)},

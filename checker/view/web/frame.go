@@ -31,7 +31,7 @@ type frame struct {
 	page.Overview
 
 	Title   string  // names the page in its tab, after the state of the cluster; may be empty
-	Root    string  // leads from the page to the front page: "./", "../../"
+	Root    string  // leads from the page to the front page: "./", "../"
 	Section string  // is the first element of the page's path
 	Others  []place // are the pages of the other nodes
 	Story   *Story  // is nil unless the cluster is simulated
@@ -60,9 +60,9 @@ func (h handler) frame(rep *checker.Report, r *http.Request) frame {
 	// The links of a part are relative to the page that shows it.
 	depth := len(elements) - 1
 	if f.Section == "part" {
-		depth = min(strings.Count(r.URL.Query().Get("root"), "../../"), 3)
+		depth = min(strings.Count(r.URL.Query().Get("root"), "../"), 3)
 	}
-	f.Root = cmp.Or(strings.Repeat("../../", depth), "./")
+	f.Root = cmp.Or(strings.Repeat("../", depth), "./")
 
 	return f
 }

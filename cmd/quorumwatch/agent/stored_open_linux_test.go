@@ -15,7 +15,7 @@ import (
 func TestOpenIncidentsOfReleases(t *testing.T) {
 	tier.Long(t)
 
-	states, _ := filepath.Glob("../testing/compat/testdata/*/stored/state")
+	states, _ := filepath.Glob("../../../internal/testing/compat/testdata/*/stored/state")
 	compared := 0
 
 	for _, state := range states {
@@ -29,7 +29,7 @@ func TestOpenIncidentsOfReleases(t *testing.T) {
 		}
 
 		var written time.Time
-		text, _ := os.ReadFile(filepath.Join(state, "../../../internal/written"))
+		text, _ := os.ReadFile(filepath.Join(state, "../written"))
 		if err := written.UnmarshalText(bytes.TrimSpace(text)); err != nil {
 			t.Fatal(err)
 		}

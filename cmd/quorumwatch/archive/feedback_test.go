@@ -27,7 +27,7 @@ func TestFeedback(t *testing.T) {
 	w.pass(10 * time.Second)
 
 	_, page, _ := strings.Cut(w.get(http.StatusOK, "incident/3,4"), "Was this wrong?")
-	_, link, _ := strings.Cut(page, `href="../../../internal/`)
+	_, link, _ := strings.Cut(page, `href="../`)
 	link, _, _ = strings.Cut(strings.ReplaceAll(link, "&amp;", "&"), `"`)
 
 	f, packets, err := feedback.Decode(strings.NewReader(w.get(http.StatusOK, link)))

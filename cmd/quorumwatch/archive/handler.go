@@ -71,7 +71,7 @@ func answer[T any](h *handler, r *http.Request, work func(snapshot) (T, error)) 
 // page returns a handler for a page in the agent's frame.
 func (h *handler) page(draw func(v snapshot, r *http.Request, root string) (page.PastPage, error)) http.Handler {
 	serve := func(w http.ResponseWriter, r *http.Request) {
-		root := cmp.Or(strings.Repeat("../../../internal/", strings.Count(r.URL.EscapedPath(), "/")-1), "./")
+		root := cmp.Or(strings.Repeat("../", strings.Count(r.URL.EscapedPath(), "/")-1), "./")
 		content, refusal := answer(h, r, func(v snapshot) (page.PastPage, error) { return draw(v, r, root) })
 
 		report := h.keeper.config.Report().WithoutGuestNames() // It is only for the frame.

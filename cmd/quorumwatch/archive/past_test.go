@@ -98,7 +98,7 @@ func TestKeyChanges(t *testing.T) {
 	for _, link := range links {
 		wantIn(t, w.get(http.StatusOK, link), "stopped for 40 s.", "Timeline of incident 3,4")
 	}
-	wantIn(t, w.get(http.StatusOK, links[0]), `href="../../../internal/style.css"`, `href="../api/v1/sheet?`)
+	wantIn(t, w.get(http.StatusOK, links[0]), `href="../style.css"`, `href="../api/v1/sheet?`)
 	wantIn(t, w.get(http.StatusOK, links[2]), `href="../../style.css"`, `href="../../api/v1/sheet?`)
 
 	if files, _ := filepath.Glob(filepath.Join(dir, "incidents", "*")); len(files) != 1 {

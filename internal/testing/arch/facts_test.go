@@ -50,7 +50,7 @@ var excused = regexp.MustCompile(strings.Join([]string{
 	`(probe/socket|ctl/loop)\.go.* of BackOff `,
 	`probe/\S+ DefaultPort = 5412 `,
 	`quorumwatch/agent\.go\S+ maxProcessors `,
-	`LACP frames every 30 s.* of MostFreeze `,
+	`LACP frames every 30 s.* of MaxFreeze `,
 	`for example to 10000 ms.* of deviceTimeout `,
 }, "|"))
 

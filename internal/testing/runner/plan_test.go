@@ -20,7 +20,7 @@ var smallTree = tree{hasCompiler: true, packages: []pkg{
 	{path: compat},
 	{path: machine},
 	{path: courses, imports: []string{labPackage}},
-	{path: proof},
+	{path: proof, imports: []string{labPackage}},
 }}
 
 // TestPlans: each kind of run tests every package once without the race detector, and has the laboratory in one lane.
