@@ -85,7 +85,7 @@ func store(t *testing.T, dir string) {
 }
 
 // storeIncident runs agents until a cut has been reported and its incident has ended. They stop in a second cut, which
-// is acknowledged.
+// is acknowledged, after a message has failed.
 func (c *cluster) storeIncident(program string) {
 	c.start(program, program, program)
 	defer c.stop()
@@ -101,6 +101,12 @@ func (c *cluster) storeIncident(program string) {
 
 	c.cutOffThird()
 	pve1.must(program, "silence", "--state-dir", pve1.stateDir, "--fault", "3", "--reason", "ticket-4711")
+
+	c.hooksFail.Store(true)
+	test := pve1.command(program, "alerts", "test", "--config", "quorumwatch.yaml")
+	test.Env = append(test.Env, "QUORUMWATCH_STATE_DIR="+pve1.stateDir)
+	pve1.finish(test)
+	awaitReports(c.nodes[:1], "knows of the failed message", func(r *checker.Report) bool { return len(failedReceivers(r)) > 0 })
 }
 
 func (h *host) storeSoak(program string) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/vishvananda/netlink"
@@ -29,6 +30,8 @@ type cluster struct {
 
 	mu    sync.Mutex
 	hooks []string // the bodies of the notifications of all nodes
+
+	hooksFail atomic.Bool
 }
 
 type node struct {
@@ -106,7 +109,11 @@ func thirdIsCutOff(incidents []checker.Incident) bool {
 }
 
 func (c *cluster) receiveHooks(n *node) {
-	n.listen(hookAddress, func(_ http.ResponseWriter, r *http.Request) {
+	n.listen(hookAddress, func(w http.ResponseWriter, r *http.Request) {
+		if c.hooksFail.Load() {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
 		body, _ := io.ReadAll(r.Body)
 
 		c.mu.Lock()

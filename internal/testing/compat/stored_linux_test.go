@@ -17,6 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
@@ -210,6 +211,10 @@ func (r *reading) agent(name string) {
 	}
 	r.stop()
 
+	for _, receiver := range failedReceivers(report) {
+		r.note("state/deliveries.json", "the last message to %s has failed", receiver)
+	}
+
 	// An incident that was open may have ended by now, or go on, so only its beginning is compared.
 	var incidents []string
 	for _, i := range slices.Concat(report.Incidents, report.Past) {
@@ -242,6 +247,15 @@ func (r *reading) agent(name string) {
 			r.note(stored, "was set aside as %s", aside)
 		}
 	}
+}
+
+func failedReceivers(r *checker.Report) (names []string) {
+	for _, f := range r.Findings {
+		if f.Code == checker.CodeDeliveryFailed {
+			names = append(names, f.Subject)
+		}
+	}
+	return names
 }
 
 const (
