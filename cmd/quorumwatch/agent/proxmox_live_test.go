@@ -70,7 +70,7 @@ func leakFree(t *testing.T) {
 	if until(func() bool {
 		left = ""
 		for g := range strings.SplitSeq(stacks(), "\n\n") {
-			for _, of := range []string{"quorumwatch/internal/agent.", "quorumwatch/proxmox.", "quorumwatch/proxmox/api."} {
+			for _, of := range []string{"cmd/quorumwatch/agent.", "quorumwatch/proxmox.", "quorumwatch/proxmox/api."} {
 				if strings.Contains(g, of) && !strings.Contains(g, "testing.tRunner") {
 					left = g
 				}
