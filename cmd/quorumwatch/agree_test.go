@@ -126,7 +126,7 @@ func TestCheckFindings(t *testing.T) {
 func TestGuestsOfTrace(t *testing.T) {
 	record := lossyTrace(time.Second, 0)
 	record.Config, record.Nodes[1].Guests = []byte(threeNodes), 7
-	c, _, err := source.ClusterOf(record, "", nil, "")
+	c, _, err := source.Loader{}.FromTrace(record)
 	if got := c.Traffic().Burst; err != nil || !slices.Equal(got, []int{0, 7, 0}) {
 		t.Errorf("bursts %v, %v", got, err)
 	}

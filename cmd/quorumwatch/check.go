@@ -215,18 +215,19 @@ func (f *checkFlags) ofAgent(ctx context.Context, q *question, agent *agentapi.A
 		return in, status, err
 	}
 
-	return source.Record{Agent: agent, Reading: reading, Trace: t}.Measured(cmp.Or(f.plan, f.config), sites, f.healthy)
+	loader := source.Loader{File: cmp.Or(f.plan, f.config), Sites: sites}
+	return source.Record{Agent: agent, Reading: reading, Trace: t}.Measured(loader, f.healthy)
 }
 
 // ofTrace returns the measurements in a trace file.
 func (f *checkFlags) ofTrace(sites map[string]string) (in whatif.Measured, err error) {
-	t, err := traceFile(f.trace)
+	t, err := source.ReadTrace(f.trace)
 	if err != nil {
 		return in, err
 	}
 	_, end := t.Span()
 	in = whatif.Measured{At: t.Start.Add(t.At(end)), Source: f.trace, NoHost: true}
-	if in.Cluster, in.Trace, err = source.ClusterOf(t, cmp.Or(f.plan, f.config), sites, ""); err == nil {
+	if in.Cluster, in.Trace, err = (source.Loader{File: cmp.Or(f.plan, f.config), Sites: sites}).FromTrace(t); err == nil {
 		in.Local = in.Trace.Author
 	}
 	return in, err
@@ -280,7 +281,7 @@ func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host, 
 	}
 	in.Cluster = cluster
 	if f.plan == "" && len(f.peers) == 0 {
-		source.Start(&in, present.Evidence{Healthy: f.healthy, Daemon: &status})
+		source.StartFrom(&in, present.Evidence{Healthy: f.healthy, Daemon: &status})
 	}
 	h.Describe(context.WithoutCancel(ctx), &in, status, targets)
 	if len(f.peers) > 0 && f.plan == "" && h.Conf == nil {
@@ -325,10 +326,6 @@ func (f *checkFlags) cluster(ctx context.Context, h *measure.Host) (c whatif.Clu
 	if targets = h.Targets(); len(targets) == 0 {
 		return c, nil, &hinted{fmt.Errorf("%s: no other node shares a link with this one", h.File), "a cluster of one node has no paths to check"}
 	}
-	if f.plan != "" {
-		c, err = source.ReadCluster(host.ReadFile, f.plan, h.Sites, "")
-	} else {
-		c, err = whatif.ReadCluster(h.File, h.Text, h.Sites, "")
-	}
+	c, err = source.Loader{File: f.plan}.FromHost(h)
 	return c, targets, err
 }

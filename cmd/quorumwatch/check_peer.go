@@ -81,9 +81,9 @@ func (f *checkFlags) joined(ctx context.Context, h *measure.Host) (c whatif.Clus
 	}
 	switch {
 	case f.plan != "":
-		c, err = source.ReadCluster(host.ReadFile, f.plan, sites, "")
+		c, err = source.Loader{File: f.plan}.FromHost(h)
 	case h.Conf != nil:
-		if c, err = whatif.ReadCluster(h.File, h.Text, sites, ""); err == nil {
+		if c, err = (source.Loader{}).FromHost(h); err == nil {
 			changes.Add = slices.DeleteFunc(changes.Add, func(text string) bool {
 				return slices.ContainsFunc(h.Conf.Nodes, func(n corosync.Node) bool { return strings.HasPrefix(text, n.Name+":") })
 			})

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/explain"
 	"github.com/quorumwatch/quorumwatch/checker/explain/logfiles"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 )
 
 func newExplainCommand(p *process) *cobra.Command {
@@ -47,11 +48,11 @@ Clocks and time zones of the nodes may differ. Lines without a time zone are rea
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		var l explain.Logs
 		if from.named() {
-			source, err := p.openAgent(cmd.Context(), from)
+			agent, err := p.openAgent(cmd.Context(), from)
 			if err != nil {
 				return err
 			}
-			t, err := p.download(cmd.Context(), source)
+			t, err := p.download(cmd.Context(), agent)
 			if err != nil {
 				return err
 			}
@@ -92,7 +93,7 @@ func readLogs(ctx context.Context, p *process, l *explain.Logs, files []string) 
 		}
 	}
 
-	r := logfiles.Reader{Logs: l, OpenTrace: traceFile}
+	r := logfiles.Reader{Logs: l, OpenTrace: source.ReadTrace}
 	for i, name := range files {
 		if name == "-" { // The user may be typing, or ssh may be asking for a password.
 			r.Read(name, p.in)

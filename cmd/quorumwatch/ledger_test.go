@@ -46,10 +46,10 @@ func judgeTrace(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
 		ts.Fatalf("usage: judge format record conf")
 	}
-	t, err := traceFile(ts.MkAbs(args[1]))
+	t, err := source.ReadTrace(ts.MkAbs(args[1]))
 	ts.Check(err)
 	t.Config = []byte(ts.ReadFile(args[2]))
-	c, _, err := source.ClusterOf(t, "", nil, "")
+	c, _, err := source.Loader{}.FromTrace(t)
 	ts.Check(err)
 	in := whatif.Measured{At: t.Start, Cluster: c, Source: "own probes", Local: 1, HA: "armed", Trace: t}
 	v, err := whatif.Check(in)

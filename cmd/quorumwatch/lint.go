@@ -12,7 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif/pasted"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
-	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 )
 
 func newLintCommand(p *process) *cobra.Command {
@@ -44,15 +43,9 @@ agent or from quorumwatch's configuration, and says so if they are unknown.`,
 		machine := q.machine()
 		var files []whatif.LintedFile
 		for _, name := range args {
-			text, err := []byte(nil), error(nil)
-			if name == "-" {
-				name = source.Stdin
-				text, err = source.ReadAtMost(q.in, name, source.MaxText)
-			} else {
-				name, text, err = machine.ReadCorosync(name)
-			}
+			name, text, err := machine.ReadCorosyncOrStdin(name, q.in)
 			if err != nil {
-				return 0, source.NotAConf(err)
+				return 0, err
 			}
 			host := measure.Here(name, text)
 			if host.Config != nil {

@@ -141,7 +141,7 @@ func (f *planFlags) complete(p *process, wordOf func(model.Node) string, more ..
 	return func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		words := slices.Clone(more)
 		f.Sites = slices.Compact(slices.Sorted(slices.Values(f.Sites))) // cobra parses the flags twice for a completion
-		f.Machine = p.machine()
+		f.Machine, f.Status = p.machine(), ""                           // a completion must not read standard input
 		if c, err := f.Cluster(cmd.Context()); err == nil {
 			for _, n := range c.Nodes {
 				if word := wordOf(n); word != "" && !slices.Contains(words, word) {

@@ -166,10 +166,11 @@ func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
 	}
 
 	var c whatif.Cluster
+	loader := source.Loader{File: r.config}
 	if r.agent.named() && r.config == "" {
-		c, err = source.ClusterAt(ctx, asked)
+		c, err = loader.FromAgent(ctx, asked)
 	} else {
-		c, err = r.localCluster()
+		c, err = loader.FromMachine(r.machine())
 	}
 	if err != nil {
 		return nil, err
@@ -205,16 +206,6 @@ func localNode(c *whatif.Cluster, id uint32) string {
 	node, _ := corosync.LocalNode(c.Conf, hostname, nil, nil) // After an error it may be empty.
 
 	return node.Name
-}
-
-// localCluster reads the corosync.conf of this machine, or that of the command line.
-func (r *preflightRun) localCluster() (whatif.Cluster, error) {
-	name, text, err := r.machine().ReadCorosync(r.config)
-	if err != nil {
-		return whatif.Cluster{}, err
-	}
-
-	return whatif.ReadCluster(name, text, nil, "")
 }
 
 const cephConfigUsage = "the cluster's ceph.conf `file` (default: " + source.CephConfig + ", if it exists)"

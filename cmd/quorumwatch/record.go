@@ -3,9 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -15,7 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // record holds the flags that select a trace and a configuration.
@@ -64,14 +60,14 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 		err = usage("choose one of them", "--agent and a trace file cannot be combined")
 	default:
 		in.Source = args[0]
-		in.Trace, err = traceFile(args[0])
+		in.Trace, err = source.ReadTrace(args[0])
 	}
 	if err != nil {
 		return in, err
 	}
 
 	agentsFile := in.Trace.Config
-	in.Cluster, in.Trace, err = source.ClusterOf(in.Trace, r.config, nil, r.libknet)
+	in.Cluster, in.Trace, err = source.Loader{File: r.config, Libknet: r.libknet}.FromTrace(in.Trace)
 	if err != nil {
 		return in, err
 	}
@@ -91,23 +87,4 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 		}
 	}
 	return in, nil
-}
-
-func traceFile(name string) (*trace.Trace, error) {
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, source.FileError(name, err)
-	}
-	defer func() { _ = file.Close() }() // read-only
-	t, err := trace.Decode(file)
-	hint := "download a trace from an agent: curl -o FILE http://127.0.0.1:8412/api/v1/trace"
-	switch {
-	case err == nil:
-		return t, nil
-	case errors.Is(err, trace.ErrVersion):
-		hint = "use the version of quorumwatch that wrote it"
-	case errors.Is(err, trace.ErrTruncated), errors.Is(err, trace.ErrMore):
-		hint = "the file is incomplete, or has additional data: copy or download it again"
-	}
-	return nil, &hinted{fmt.Errorf("%s: %w", name, err), hint}
 }

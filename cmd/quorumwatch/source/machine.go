@@ -57,9 +57,9 @@ func (m Machine) ReadCorosync(name string) (string, []byte, error) {
 	}
 
 	for _, n := range names {
-		text, err := ReadConf(n)
+		text, err := readConf(n)
 		switch {
-		case err == nil, errors.Is(err, ErrTooLarge):
+		case err == nil, errors.Is(err, errTooLarge):
 			return n, text, err
 		case name != "", !errors.Is(err, os.ErrNotExist):
 			return n, nil, input.WithHint(err, advice)
@@ -69,6 +69,16 @@ func (m Machine) ReadCorosync(name string) (string, []byte, error) {
 	return "", nil, input.WithHint(missing, advice)
 }
 
+// ReadCorosyncOrStdin is ReadCorosync, but reads standard input if the name is "-".
+func (m Machine) ReadCorosyncOrStdin(name string, stdin io.Reader) (string, []byte, error) {
+	if name != "-" {
+		return m.ReadCorosync(name)
+	}
+
+	text, err := readAtMost(stdin, stdinName, MaxText)
+	return stdinName, text, notAConf(err)
+}
+
 // AskCorosync returns the status of this machine's Corosync.
 func (m Machine) AskCorosync(ctx context.Context) corosync.Status {
 	return measure.Ask(ctx, m.Settings.Corosync.ToolsDir)
@@ -76,8 +86,8 @@ func (m Machine) AskCorosync(ctx context.Context) corosync.Status {
 
 // OwnReading returns the report of this node's agent if it is about the cluster of a corosync.conf, and else none.
 func (m Machine) OwnReading(ctx context.Context, conf *corosync.Config) agentapi.Reading {
-	for _, source := range m.Agents {
-		if r, err := source.Read(ctx, agentapi.Quick); err == nil && present.Describes(r.Report, conf) {
+	for _, agent := range m.Agents {
+		if r, err := agent.Read(ctx, agentapi.Quick); err == nil && present.Describes(r.Report, conf) {
 			return r
 		}
 	}

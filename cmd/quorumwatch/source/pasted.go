@@ -12,7 +12,7 @@ import (
 
 // readStatus reads the output of Corosync's tools from the file of --status.
 func (p *Plan) readStatus() (*pasted.Status, error) {
-	text, err := ReadFileOrStdin(p.Status, p.Stdin, MaxText)
+	text, err := readFileOrStdin(p.Status, p.Stdin, MaxText)
 	if err != nil {
 		return nil, err
 	}
@@ -26,43 +26,31 @@ func (p *Plan) readStatus() (*pasted.Status, error) {
 
 func (p *Plan) statusName() string {
 	if p.Status == "-" {
-		return Stdin
+		return stdinName
 	}
 	return p.Status
 }
 
 // clusterOfStatus returns the cluster that a status is about. Flags may name it. Otherwise it is that of a corosync.conf
 // in the same text, or that of this machine if the status fits it, or what the status itself shows.
-func (p *Plan) clusterOfStatus(ctx context.Context, status *pasted.Status) (c whatif.Cluster, err error) {
-	sites, planned, err := whatif.ReadSites(p.Sites)
-	if err = errors.Join(err, CheckLibknet(p.Libknet)); err != nil {
-		return c, err
-	}
-
-	read := func(name string, text []byte) (whatif.Cluster, error) {
-		c, err := whatif.ReadCluster(name, text, sites, p.Libknet)
-		if err != nil {
-			return c, err
-		}
-		return c, c.CheckSites(sites)
-	}
+func (p *Plan) clusterOfStatus(ctx context.Context, l Loader, planned []string) (c whatif.Cluster, err error) {
+	status := p.pasted
 
 	switch {
 	case p.Config != "" || len(planned) > 0:
-		c, err = p.Cluster(ctx)
+		c, err = p.clusterOfFlags(ctx, l, planned)
 	case status.Conf != nil:
-		c, err = read("the corosync.conf in "+p.statusName(), status.Conf)
+		c, err = l.fromText("the corosync.conf in "+p.statusName(), status.Conf, nil)
 	default:
 		// The sites may have names that only the status has.
-		own := Plan{Libknet: p.Libknet, Machine: p.Machine}
-		if c, err = own.Cluster(ctx); err == nil {
+		if c, err = p.clusterOfFlags(ctx, Loader{Libknet: l.Libknet}, nil); err == nil {
 			reason := status.Mismatch(c.Conf)
 			switch {
 			case reason != "":
 				status.Note("%s is not used, because the status does not fit it: %s", c.Conf.File, reason)
 			case status.Names(c.Conf):
 				status.Note("the status is of this machine's cluster, so %s and what this machine knows are used, too", c.Conf.File)
-				return p.Cluster(ctx)
+				return p.clusterOfFlags(ctx, l, planned)
 			default:
 				status.Note("%s is not used, because the status names neither its cluster nor one of its nodes; --corosync-config uses it", c.Conf.File)
 			}
@@ -72,7 +60,7 @@ func (p *Plan) clusterOfStatus(ctx context.Context, status *pasted.Status) (c wh
 
 		var text []byte
 		if text, err = status.DeriveConf(); err == nil {
-			c, err = read(pasted.Derived, text)
+			c, err = l.fromText(pasted.Derived, text, nil)
 		}
 	}
 	if err != nil {

@@ -1,5 +1,3 @@
-// Package source asks agents and Corosync, and reads files, to make the input of the what-if commands. Its errors name the
-// flags of these commands. Package present interprets what it finds.
 package source
 
 import (
@@ -58,7 +56,7 @@ type Plan struct {
 
 // Input returns the question, with the cluster and the present state that an agent, Corosync or pasted text shows.
 func (p *Plan) Input(ctx context.Context) (whatif.Input, error) {
-	cluster, err := p.findCluster(ctx)
+	cluster, err := p.Cluster(ctx)
 	if err != nil {
 		return whatif.Input{}, err
 	}
@@ -144,20 +142,74 @@ func (p *Plan) addGuests(c *whatif.Cluster, pve proxmox.Snapshot) {
 	c.Cluster = c.WithGuests(pve.GuestCounts())
 }
 
-// findCluster returns the cluster that the question is about.
-func (p *Plan) findCluster(ctx context.Context) (c whatif.Cluster, err error) {
-	switch {
-	case p.Agent != nil:
-		return p.clusterOfAgent(ctx)
-	case p.Status == "":
-		return p.Cluster(ctx)
+// Cluster returns the cluster that the question is about.
+func (p *Plan) Cluster(ctx context.Context) (c whatif.Cluster, err error) {
+	if p.Status != "" && p.Agent == nil {
+		if p.pasted, err = p.readStatus(); err != nil {
+			return c, err
+		}
 	}
 
-	if p.pasted, err = p.readStatus(); err != nil {
+	sites, planned, err := whatif.ReadSites(p.Sites)
+	l := Loader{File: p.Config, Sites: sites, Libknet: p.Libknet}
+
+	switch err := cmp.Or(CheckLibknet(p.Libknet), err); {
+	case err != nil:
+		return c, err
+	case p.Agent != nil:
+		return p.clusterOfAgent(ctx, l, planned)
+	case p.pasted != nil:
+		return p.clusterOfStatus(ctx, l, planned)
+	}
+	return p.clusterOfFlags(ctx, l, planned)
+}
+
+// clusterOfFlags returns a new cluster if --site plans nodes, and otherwise that of a corosync.conf.
+func (p *Plan) clusterOfFlags(ctx context.Context, l Loader, planned []string) (whatif.Cluster, error) {
+	switch {
+	case len(planned) > 0 && l.File != "":
+		return whatif.Cluster{}, input.Errorf("use --site a=NODE,NODE for the nodes of the configuration", "--config cannot be combined with node counts in --site")
+	case len(planned) > 0:
+		return whatif.NewCluster(planned, l.Sites, cmp.Or(p.Changes.Links, 1), l.Libknet)
+	case l.File == "" && l.Libknet == "":
+		l.Libknet = ctl.Libknet(ctx, ctl.Exec{})
+	}
+	return l.FromMachine(p.Machine)
+}
+
+// clusterOfAgent returns the cluster of the agent of --agent: with its corosync.conf, or with that of --config.
+func (p *Plan) clusterOfAgent(ctx context.Context, l Loader, planned []string) (c whatif.Cluster, err error) {
+	if len(planned) > 0 {
+		return c, input.Errorf("use --site a=NODE,NODE for the nodes of the agent's cluster", "--agent cannot be combined with node counts in --site")
+	}
+
+	if p.reading, err = p.Agent.Read(ctx, agentapi.Quick); err != nil {
+		return c, err
+	}
+	if !p.reading.Report.Clustered() {
+		return c, fmt.Errorf("%s: this agent watches hosts without Corosync", p.Agent)
+	}
+
+	// The shortest record has the corosync.conf, the guests and the version of libknet.
+	t, err := p.Agent.Trace(ctx, time.Second)
+	if err != nil {
 		return c, err
 	}
 
-	return p.clusterOfStatus(ctx, p.pasted)
+	// The sites come from the report, where they are newer.
+	for i := range t.Nodes {
+		t.Nodes[i].Site = ""
+	}
+	if c, _, err = l.FromTrace(t); err != nil {
+		return c, err
+	}
+
+	if p.Config != "" && !present.Describes(p.reading.Report, c.Conf) {
+		return c, input.WithHint(fmt.Errorf("%s is not the corosync.conf of the cluster at %s", p.Config, p.Agent),
+			"leave out --config to use the agent's; --add-node and --remove-node change its nodes")
+	}
+
+	return c, nil
 }
 
 // describe adds what a corosync.conf does not say: the sites, and what the links have in common.
@@ -184,6 +236,20 @@ func (p *Plan) describe(ctx context.Context, c *whatif.Cluster) error {
 	}
 
 	return nil
+}
+
+// addKnownSites places the nodes of a cluster that exists, unless --site does.
+func (p *Plan) addKnownSites(c *whatif.Cluster) (err error) {
+	if len(p.Sites) > 0 {
+		return nil
+	}
+
+	if sites := p.Machine.KnownSites(c.Conf, p.reading.Report); sites != nil {
+		guests := c.Guests()
+		*c, err = Loader{Libknet: c.Libknet}.fromText(c.Conf.File, c.Text, sites)
+		c.Cluster = c.WithGuests(guests)
+	}
+	return err
 }
 
 // start returns the question about a cluster in its present state.
@@ -228,34 +294,6 @@ func (p *Plan) allChanges(c *whatif.Cluster) whatif.Changes {
 
 // aboutThisNode reports whether no flag names another source of the cluster than this machine.
 func (p *Plan) aboutThisNode() bool { return p.Config == "" && p.Agent == nil && p.Status == "" }
-
-// Cluster returns a new cluster if --site has numbers of nodes, and otherwise that of a corosync.conf.
-func (p *Plan) Cluster(ctx context.Context) (c whatif.Cluster, err error) {
-	if err := CheckLibknet(p.Libknet); err != nil {
-		return c, err
-	}
-	sites, nodes, err := whatif.ReadSites(p.Sites)
-	switch {
-	case err != nil:
-		return c, err
-	case len(nodes) > 0 && p.Config != "":
-		return c, input.Errorf("use --site a=NODE,NODE for the nodes of the configuration", "--config cannot be combined with node counts in --site")
-	case len(nodes) > 0:
-		return whatif.NewCluster(nodes, sites, cmp.Or(p.Changes.Links, 1), p.Libknet)
-	}
-	name, text, err := p.Machine.ReadCorosync(p.Config)
-	if err != nil {
-		return c, err
-	}
-	libknet := p.Libknet
-	if libknet == "" && p.Config == "" {
-		libknet = ctl.Libknet(ctx, ctl.Exec{})
-	}
-	if c, err = whatif.ReadCluster(name, text, sites, libknet); err != nil {
-		return c, err
-	}
-	return c, c.CheckSites(sites)
-}
 
 // Amend adds to an answer what Input has assumed about the cluster.
 func (p *Plan) Amend(r *whatif.Report, c *whatif.Cluster) {

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/quorumwatch/quorumwatch/internal/input"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // This file reads the files that a user names, within a limit, and words their errors.
@@ -15,16 +16,16 @@ import (
 // file.
 const MaxText = 1 << 20
 
-// Stdin stands for standard input in messages.
-const Stdin = "standard input"
+// stdinName stands for standard input in messages.
+const stdinName = "standard input"
 
-// ErrTooLarge means that an input is past its limit.
-var ErrTooLarge = errors.New("too large")
+// errTooLarge means that an input is past its limit.
+var errTooLarge = errors.New("too large")
 
-// ReadFileOrStdin reads a file of at most limit bytes, or standard input if the name is "-".
-func ReadFileOrStdin(name string, stdin io.Reader, limit int) ([]byte, error) {
+// readFileOrStdin reads a file of at most limit bytes, or standard input if the name is "-".
+func readFileOrStdin(name string, stdin io.Reader, limit int) ([]byte, error) {
 	if name == "-" {
-		return ReadAtMost(stdin, Stdin, limit)
+		return readAtMost(stdin, stdinName, limit)
 	}
 	return ReadFile(name, limit)
 }
@@ -37,12 +38,12 @@ func ReadFile(name string, limit int) ([]byte, error) {
 	}
 	defer f.Close()
 
-	return ReadAtMost(f, name, limit)
+	return readAtMost(f, name, limit)
 }
 
-// ReadAtMost reads r to its end. It refuses a file past the limit without reading it, and a stream at the limit.
-func ReadAtMost(r io.Reader, name string, limit int) ([]byte, error) {
-	tooLarge := fmt.Errorf("%s: %w: the limit is %d MiB", name, ErrTooLarge, limit>>20)
+// readAtMost reads r to its end. It refuses a file past the limit without reading it, and a stream at the limit.
+func readAtMost(r io.Reader, name string, limit int) ([]byte, error) {
+	tooLarge := fmt.Errorf("%s: %w: the limit is %d MiB", name, errTooLarge, limit>>20)
 
 	if f, ok := r.(*os.File); ok {
 		info, err := f.Stat()
@@ -62,15 +63,15 @@ func ReadAtMost(r io.Reader, name string, limit int) ([]byte, error) {
 	return data, nil
 }
 
-// ReadConf reads a file that should be a corosync.conf.
-func ReadConf(name string) ([]byte, error) {
+// readConf reads a file that should be a corosync.conf.
+func readConf(name string) ([]byte, error) {
 	text, err := ReadFile(name, MaxText)
-	return text, NotAConf(err)
+	return text, notAConf(err)
 }
 
-// NotAConf adds a hint to the error about a corosync.conf that is too large.
-func NotAConf(err error) error {
-	if errors.Is(err, ErrTooLarge) {
+// notAConf adds a hint to the error about a corosync.conf that is too large.
+func notAConf(err error) error {
+	if errors.Is(err, errTooLarge) {
 		return input.WithHint(err, "a corosync.conf has a few kB; 'quorumwatch explain' reads logs")
 	}
 	return err
@@ -82,4 +83,24 @@ func FileError(name string, err error) error {
 		return fmt.Errorf("%s: %w", name, e.Err)
 	}
 	return err
+}
+
+// ReadTrace reads a trace file.
+func ReadTrace(name string) (*trace.Trace, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, FileError(name, err)
+	}
+	defer func() { _ = file.Close() }() // read-only
+	t, err := trace.Decode(file)
+	hint := "download a trace from an agent: curl -o FILE http://127.0.0.1:8412/api/v1/trace"
+	switch {
+	case err == nil:
+		return t, nil
+	case errors.Is(err, trace.ErrVersion):
+		hint = "use the version of quorumwatch that wrote it"
+	case errors.Is(err, trace.ErrTruncated), errors.Is(err, trace.ErrMore):
+		hint = "the file is incomplete, or has additional data: copy or download it again"
+	}
+	return nil, input.Errorf(hint, "%s: %w", name, err)
 }
