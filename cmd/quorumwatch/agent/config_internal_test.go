@@ -81,7 +81,8 @@ func TestWarningsOfProxmox(t *testing.T) {
 	text := corosynctest.StretchedConf(1) + "\nlogging {\n  logger_subsys {\n    subsys: TOTEM\n  }\n  logger_subsys {\n    subsys: KNET\n  }\n}\n"
 	for want, pve := range map[int]Proxmox{0: nil, 1: pveHere{}} {
 		a := New(Config{Hostname: "a1", Proxmox: pve, LocalAddrs: func() ([]netip.Addr, error) { return nil, nil }})
-		p, err := a.planner.makePlan(t.Context(), "corosync.conf", []byte(text))
+		config, _ := parseConf("corosync.conf", []byte(text), nil)
+		p, err := a.planner.makePlan(t.Context(), config, []byte(text))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,12 +21,17 @@ type corosyncCluster struct {
 	portsChanged func()
 }
 
-func (c *corosyncCluster) read(ctx context.Context, inForce *plan) (file string, text []byte, err error) {
-	file, text, err = c.config.ReadConf()
-	if err == nil && c.guard.yield(ctx, file, text, inForce) {
+func (c *corosyncCluster) read(ctx context.Context, inForce *plan) (*corosync.Config, []byte, error) {
+	file, text, err := c.config.ReadConf()
+	if err != nil {
+		return nil, nil, err
+	}
+
+	config, err := parseConf(file, text, inForce) // After an error Corosync refuses the file too, and keeps its ports.
+	if err == nil && c.guard.yield(ctx, config, inForce) {
 		c.portsChanged()
 	}
-	return file, text, err
+	return config, text, err
 }
 
 func (c *corosyncCluster) events(ctx context.Context) (<-chan struct{}, error) {

@@ -92,13 +92,13 @@ func (h *hostList) tune(c *probe.Config) {
 
 // read returns a corosync.conf with this host and the others, so that their traces can be evaluated like those
 // of a cluster. A missing address is written as a name that does not resolve.
-func (h *hostList) read(ctx context.Context, _ *plan) (file string, text []byte, err error) {
+func (h *hostList) read(ctx context.Context, inForce *plan) (config *corosync.Config, text []byte, err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), resolveTimeout)
 	defer cancel()
 
 	here, err := h.localAddrs()
 	if err != nil {
-		return "", nil, fmt.Errorf("addresses of this host: %w", err)
+		return nil, nil, fmt.Errorf("addresses of this host: %w", err)
 	}
 
 	found := make([][families]netip.Addr, len(h.names))
@@ -142,7 +142,8 @@ func (h *hostList) read(ctx context.Context, _ *plan) (file string, text []byte,
 		}
 		text = addHost(text, other, found[i])
 	}
-	return "the list of hosts", text, nil
+	config, err = parseConf("the list of hosts", text, inForce)
+	return config, text, err
 }
 
 // lookup returns a host's first address of each family to which there is a route.

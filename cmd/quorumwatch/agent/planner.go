@@ -31,8 +31,8 @@ const (
 
 // subject is what an agent watches: a corosyncCluster or a hostList. Both describe themselves as a corosync.conf.
 type subject interface {
-	// read returns the corosync.conf. inForce is the present plan, or nil.
-	read(ctx context.Context, inForce *plan) (file string, text []byte, err error)
+	// read returns the text of the corosync.conf and its content. inForce is the present plan, or nil.
+	read(ctx context.Context, inForce *plan) (config *corosync.Config, text []byte, err error)
 	// events returns a channel that sends when the corosync.conf may have changed. It may be nil.
 	events(ctx context.Context) (<-chan struct{}, error)
 	// unsettled reports whether read should be called again soon.
@@ -165,7 +165,7 @@ func (pl *planner) load(ctx context.Context, force bool) {
 
 func (pl *planner) try(ctx context.Context, force bool) error {
 	old := pl.Latest()
-	file, text, err := pl.subject.read(ctx, old)
+	config, text, err := pl.subject.read(ctx, old)
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (pl *planner) try(ctx context.Context, force bool) error {
 		return nil
 	}
 
-	p, err := pl.makePlan(ctx, file, text)
+	p, err := pl.makePlan(ctx, config, text)
 	if err != nil {
 		return err
 	}
@@ -195,16 +195,18 @@ func (pl *planner) try(ctx context.Context, force bool) error {
 	return nil
 }
 
-// makePlan reads text as the corosync.conf of this host. It fails if the text is invalid or this host is not one of its
-// nodes.
-func (pl *planner) makePlan(ctx context.Context, file string, text []byte) (*plan, error) {
-	config, err := corosync.Parse(file, bytes.NewReader(text))
-	if err != nil {
-		return nil, err
+// parseConf parses a corosync.conf, unless it is that of the plan in force, which may be nil.
+func parseConf(file string, text []byte, inForce *plan) (*corosync.Config, error) {
+	if inForce != nil && bytes.Equal(inForce.text, text) {
+		return inForce.config, nil
 	}
+	return corosync.Parse(file, bytes.NewReader(text))
+}
 
+// makePlan applies a corosync.conf to this host. It fails if this host is not one of its nodes.
+func (pl *planner) makePlan(ctx context.Context, config *corosync.Config, text []byte) (p *plan, err error) {
 	sum := sha1.Sum(text)
-	p := &plan{
+	p = &plan{
 		config:   config,
 		text:     text,
 		sha1:     hex.EncodeToString(sum[:]),

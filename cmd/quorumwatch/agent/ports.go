@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"net/netip"
@@ -46,12 +45,7 @@ func newCorosyncPorts(table corosync.PortTable, lingering bool) *corosyncPorts {
 // yield takes note of the ports that a corosync.conf names, and reports whether they have changed. It comes before
 // everything that can wait or fail, such as name servers and the key: Corosync may load the file at any moment, whether
 // this agent can use it or not.
-func (g *portGuard) yield(ctx context.Context, file string, text []byte, inForce *plan) (changed bool) {
-	config, err := corosync.Parse(file, bytes.NewReader(text))
-	if err != nil {
-		return false // Corosync refuses the file too, and keeps its ports.
-	}
-
+func (g *portGuard) yield(ctx context.Context, config *corosync.Config, inForce *plan) (changed bool) {
 	old := g.Latest()
 	table := corosync.PortsOf(config)
 	lingering := g.lingeringPorts(ctx, inForce, old.PortTable, table)
