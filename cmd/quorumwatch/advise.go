@@ -72,7 +72,7 @@ func (r *record) awaitCure(ctx context.Context) *checker.Incident {
 		}
 
 		time.Sleep(pause)
-		if reading, err := r.source.Read(ctx, agentapi.Quick); err == nil {
+		if reading, err := r.asked.Read(ctx, agentapi.Quick); err == nil {
 			r.report = reading.Report
 		}
 	}

@@ -119,10 +119,10 @@ func (q *question) unanswered(err error) error {
 const modelling = "running the model of Corosync"
 
 // download returns the whole record of an agent, and shows progress.
-func (p *process) download(ctx context.Context, source *agentapi.Agent) (*trace.Trace, error) {
-	defer p.startProgress("downloading the record of " + source.String()).end()
+func (p *process) download(ctx context.Context, agent *agentapi.Agent) (*trace.Trace, error) {
+	defer p.startProgress("downloading the record of " + agent.String()).end()
 
-	return source.Trace(ctx, 0)
+	return agent.Trace(ctx, 0)
 }
 
 // judge answers a question, or returns when ctx ends.

@@ -168,11 +168,11 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 	case f.config != "" && f.plan != "" && (f.agent.named() || f.trace != ""):
 		return whatif.Measured{}, usage("either one replaces the corosync.conf of the record", "--corosync-config and --plan cannot be combined with a record")
 	case f.agent.named():
-		source, err := q.openAgent(ctx, f.agent)
+		agent, err := q.openAgent(ctx, f.agent)
 		if err != nil {
 			return whatif.Measured{}, err
 		}
-		in, _, err := f.ofAgent(ctx, q, source, sites)
+		in, _, err := f.ofAgent(ctx, q, agent, sites)
 		return in, err
 	case f.trace != "":
 		return f.ofTrace(sites)
@@ -191,8 +191,8 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 		if err != nil {
 			return whatif.Measured{}, err
 		}
-		for _, source := range agents {
-			if in, status, err := f.ofAgent(ctx, q, source, sites); err == nil {
+		for _, agent := range agents {
+			if in, status, err := f.ofAgent(ctx, q, agent, sites); err == nil {
 				h.Describe(ctx, &in, status, h.Targets())
 				return in, nil
 			}

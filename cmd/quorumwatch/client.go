@@ -87,9 +87,9 @@ func (p *process) machine() source.Machine {
 }
 
 // warnIfHung says that an answer is about the past if the agent hangs.
-func (p *process) warnIfHung(source *agentapi.Agent, reading agentapi.Reading) {
+func (p *process) warnIfHung(agent *agentapi.Agent, reading agentapi.Reading) {
 	if err := present.CheckAge(reading.Age()); err != nil {
-		printError(p.err, &hinted{fmt.Errorf("%s: %w", source, err), "the newest events may be missing; restart the agent"})
+		printError(p.err, &hinted{fmt.Errorf("%s: %w", agent, err), "the newest events may be missing; restart the agent"})
 	}
 }
 

@@ -21,14 +21,14 @@ import (
 
 // writeFeedback downloads the file about the incident that a query selects, and says how to send it.
 func (p *process) writeFeedback(ctx context.Context, from agentFlag, query url.Values) error {
-	source, err := p.openAgent(ctx, from)
+	agent, err := p.openAgent(ctx, from)
 	if err != nil {
 		return err
 	}
 
 	var file *feedback.File
 	var packets *trace.Trace
-	err = source.Get(ctx, "/api/v1/feedback?"+query.Encode(), agentapi.Slow, func(body io.Reader) (err error) {
+	err = agent.Get(ctx, "/api/v1/feedback?"+query.Encode(), agentapi.Slow, func(body io.Reader) (err error) {
 		file, packets, err = feedback.Decode(body)
 		return err
 	})
@@ -39,18 +39,18 @@ func (p *process) writeFeedback(ctx context.Context, from agentFlag, query url.V
 		return err
 	}
 
-	var content bytes.Buffer
-	if err := text.JSON(&content, file); err != nil {
+	var out bytes.Buffer
+	if err := text.JSON(&out, file); err != nil {
 		return err
 	}
 	if isTerminal(p.out) {
 		name := "quorumwatch-feedback-" + time.Now().Format("20060102-150405") + ".json"
-		if err := os.WriteFile(name, content.Bytes(), 0o600); err != nil {
+		if err := os.WriteFile(name, out.Bytes(), 0o600); err != nil {
 			return err
 		}
-		content = *bytes.NewBufferString(name + "\n")
+		out = *bytes.NewBufferString(name + "\n")
 	}
-	if _, err := content.WriteTo(p.out); err != nil {
+	if _, err := out.WriteTo(p.out); err != nil {
 		return err
 	}
 

@@ -97,18 +97,18 @@ func (r *incidentsRun) run(ctx context.Context, key string) error {
 		query.Set("since", since)
 	}
 
-	source, err := r.openAgent(ctx, r.from)
+	agent, err := r.openAgent(ctx, r.from)
 	if err != nil {
 		return err
 	}
-	reading, err := source.Read(ctx, agentapi.Quick)
+	reading, err := agent.Read(ctx, agentapi.Quick)
 	if err != nil {
 		return err
 	}
-	r.warnIfHung(source, reading)
+	r.warnIfHung(agent, reading)
 	present := reading.Report
 
-	list, hasPages, err := r.search(ctx, source, present, query)
+	list, hasPages, err := r.search(ctx, agent, present, query)
 	if err != nil {
 		return err
 	}
@@ -121,12 +121,12 @@ func (r *incidentsRun) run(ctx context.Context, key string) error {
 
 	front := ""
 	if hasPages {
-		front = cmp.Or(present.Page, source.String())
+		front = cmp.Or(present.Page, agent.String())
 	}
 	writeIncidents(r.out, list, present.At, front)
 
 	if key != "" && hasPages {
-		return r.writeEvidence(ctx, source, key)
+		return r.writeEvidence(ctx, agent, key)
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (r *incidentsRun) run(ctx context.Context, key string) error {
 // search returns the incidents that a query selects, and whether the agent has pages for them. An agent of an earlier
 // version has only the incidents of its Report.
 func (r *incidentsRun) search(
-	ctx context.Context, source *agentapi.Agent, present *checker.Report, query url.Values,
+	ctx context.Context, agent *agentapi.Agent, present *checker.Report, query url.Values,
 ) (list archive.Incidents, hasPages bool, err error) {
 	reported := archive.Incidents{Open: present.Incidents, Past: present.Past}
 
@@ -142,7 +142,7 @@ func (r *incidentsRun) search(
 	if len(query) == 0 { // The Report has the answer, so this only finds out about the pages.
 		asked = url.Values{"key": {archive.Newest}}
 	}
-	list.Open, list.Past, err = source.Incidents(ctx, asked)
+	list.Open, list.Past, err = agent.Incidents(ctx, asked)
 	if len(query) == 0 {
 		return reported, err == nil, nil
 	}
@@ -193,9 +193,9 @@ func writeIncident(w io.Writer, i checker.Incident, state, front string) {
 }
 
 // writeEvidence prints the outages and packets of the newest incident with a key, if it has any.
-func (r *incidentsRun) writeEvidence(ctx context.Context, source *agentapi.Agent, key string) error {
+func (r *incidentsRun) writeEvidence(ctx context.Context, agent *agentapi.Agent, key string) error {
 	var s archive.SheetAnswer
-	err := source.GetJSON(ctx, "/api/v1/sheet?"+url.Values{"incident": {key}}.Encode(), agentapi.Slow, &s)
+	err := agent.GetJSON(ctx, "/api/v1/sheet?"+url.Values{"incident": {key}}.Encode(), agentapi.Slow, &s)
 	if err != nil || s.Report == nil || s.Incident == nil || s.Figures == nil || len(s.Pairs) == 0 {
 		return err
 	}

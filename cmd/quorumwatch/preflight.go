@@ -151,9 +151,9 @@ func (r *preflightRun) await(ctx context.Context, ask preflightAsk, args []strin
 // state returns what the agent knows. If this node's agent does not answer, it returns what Corosync knows.
 func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
 	var reading agentapi.Reading
-	asked, err := r.openAgent(ctx, r.agent)
+	agent, err := r.openAgent(ctx, r.agent)
 	if err == nil {
-		reading, err = asked.Read(ctx, agentapi.Quick)
+		reading, err = agent.Read(ctx, agentapi.Quick)
 	}
 
 	// The local Corosync and its file may belong to another cluster than the agent that the user named.
@@ -168,7 +168,7 @@ func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
 	var c whatif.Cluster
 	loader := source.Loader{File: r.config}
 	if r.agent.named() && r.config == "" {
-		c, err = loader.FromAgent(ctx, asked)
+		c, err = loader.FromAgent(ctx, agent)
 	} else {
 		c, err = loader.FromMachine(r.machine())
 	}
@@ -180,12 +180,12 @@ func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
 		r.ownNode = reading.Report.Node.Name
 		state, err := preflight.FromReport(c, reading.Report, reading.At)
 		if err != nil && reading.Report.Cluster.Name != c.Conf.ClusterName {
-			return nil, &hinted{err, "to ask about the agent's cluster, such as the demo, use --agent " + asked.String() + " without --config"}
+			return nil, &hinted{err, "to ask about the agent's cluster, such as the demo, use --agent " + agent.String() + " without --config"}
 		}
 		if err != nil {
 			return nil, err
 		}
-		state.Agent = asked.String()
+		state.Agent = agent.String()
 
 		return state, nil
 	}

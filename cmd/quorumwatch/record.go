@@ -22,8 +22,8 @@ type record struct {
 	seed            uint64
 	set             []string
 
-	// report is that of the agent, if the question is about its record and its corosync.conf. input sets both.
-	source *agentapi.Agent
+	// asked is the agent and report its report, if the question is about its record and its corosync.conf. input sets both.
+	asked  *agentapi.Agent
 	report *checker.Report
 }
 
@@ -47,14 +47,14 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 		args = append([]string{r.trace}, args...)
 	}
 
-	var asked *agentapi.Agent
+	var agent *agentapi.Agent
 	switch {
 	case len(args) > 1:
 		err = usage("choose one of them", "--trace and an argument cannot be combined")
 	case len(args) == 0:
-		if asked, err = p.openAgent(ctx, r.agent); err == nil {
-			in.Trace, err = p.download(ctx, asked)
-			in.Source = asked.String()
+		if agent, err = p.openAgent(ctx, r.agent); err == nil {
+			in.Trace, err = p.download(ctx, agent)
+			in.Source = agent.String()
 		}
 	case r.agent.named():
 		err = usage("choose one of them", "--agent and a trace file cannot be combined")
@@ -74,16 +74,16 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 
 	// A record does not say who is a member now. Without an answer, the steps begin with that check.
 	machine := p.machine()
-	if asked != nil {
-		machine.Agents = []*agentapi.Agent{asked}
+	if agent != nil {
+		machine.Agents = []*agentapi.Agent{agent}
 	}
 	if now := machine.OwnReading(ctx, in.Cluster.Conf).Report; now != nil {
 		in.Cluster.Down = corosync.AbsentNodes(in.Cluster.Conf, present.Members(now))
 		if now.Proxmox != nil && present.Describes(now, in.Cluster.Conf) {
 			in.HAVersion = now.Proxmox.HAVersion
 		}
-		if asked != nil && len(r.set) == 0 && bytes.Equal(in.Cluster.Text, agentsFile) {
-			r.source, r.report = asked, now
+		if agent != nil && len(r.set) == 0 && bytes.Equal(in.Cluster.Text, agentsFile) {
+			r.asked, r.report = agent, now
 		}
 	}
 	return in, nil

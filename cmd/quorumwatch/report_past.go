@@ -78,7 +78,7 @@ func (f *pastFlags) request() (path string, query url.Values, err error) {
 
 // writePast downloads a sheet or the month, and writes it as html, json or yaml.
 func (p *process) writePast(ctx context.Context, from agentFlag, path string, query url.Values, format string) error {
-	source, err := p.openAgent(ctx, from)
+	agent, err := p.openAgent(ctx, from)
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (p *process) writePast(ctx context.Context, from agentFlag, path string, qu
 		query.Set("format", format)
 	}
 	var answer bytes.Buffer
-	err = source.Get(ctx, path+"?"+query.Encode(), agentapi.Slow, func(body io.Reader) error {
+	err = agent.Get(ctx, path+"?"+query.Encode(), agentapi.Slow, func(body io.Reader) error {
 		_, err := answer.ReadFrom(body)
 		return err
 	})

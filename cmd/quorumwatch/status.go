@@ -132,10 +132,10 @@ func (s *statusRun) writeOne(reply text.Reply) (whatif.Answer, error) {
 		return whatif.Bad, nil
 	}
 
-	var content bytes.Buffer
+	var out bytes.Buffer
 	var status whatif.Answer
 	err := text.Guard(func() (err error) {
-		status, err = s.writeReport(&content, reply)
+		status, err = s.writeReport(&out, reply)
 		return err
 	})
 
@@ -148,7 +148,7 @@ func (s *statusRun) writeOne(reply text.Reply) (whatif.Answer, error) {
 		return whatif.Unknown, nil
 	}
 
-	_, err = content.WriteTo(s.out)
+	_, err = out.WriteTo(s.out)
 	return status, err
 }
 

@@ -76,12 +76,12 @@ func (s *statusRun) meansOwnAgent() bool {
 
 // askLine asks the named agent, or else this node's: a login is not about the other configured clusters.
 func (s *statusRun) askLine(ctx context.Context, wait time.Duration) (banner.Line, error) {
-	source, mayBeAlone, err := s.lineAgent(ctx)
+	agent, mayBeAlone, err := s.lineAgent(ctx)
 	if err != nil {
 		return banner.Line{}, err
 	}
 
-	reading, err := source.Read(ctx, wait)
+	reading, err := agent.Read(ctx, wait)
 	failure, failed := errors.AsType[*agentapi.Error](err)
 
 	switch {
@@ -109,10 +109,10 @@ func (s *statusRun) askLine(ctx context.Context, wait time.Duration) (banner.Lin
 
 // lineAgent returns the agent to ask, and whether it is that of a host without a corosync.conf. Such a host may still
 // reach a cluster through a tunnel.
-func (s *statusRun) lineAgent(ctx context.Context) (source *agentapi.Agent, mayBeAlone bool, err error) {
+func (s *statusRun) lineAgent(ctx context.Context) (agent *agentapi.Agent, mayBeAlone bool, err error) {
 	if s.agents.named() {
-		source, err = s.openAgent(ctx, s.agents)
-		return source, false, err
+		agent, err = s.openAgent(ctx, s.agents)
+		return agent, false, err
 	}
 
 	c, err := s.clientConfig()
@@ -120,9 +120,9 @@ func (s *statusRun) lineAgent(ctx context.Context) (source *agentapi.Agent, mayB
 		return nil, false, err
 	}
 
-	source, err = s.ownAgentOf(c)
+	agent, err = s.ownAgentOf(c)
 
-	return source, inNoCluster(c), err
+	return agent, inNoCluster(c), err
 }
 
 // inNoCluster reports whether this host has no corosync.conf. It does not look into /etc/pve, which may hang.

@@ -28,19 +28,19 @@ r write a report for other people, ? help (docs/top.md).`,
 	var from agentFlag
 	from.register(p, cmd, agentUsage)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		source, err := p.openAgent(cmd.Context(), from)
+		agent, err := p.openAgent(cmd.Context(), from)
 		if err != nil {
 			return err
 		}
 		var newest atomic.Pointer[agentapi.Reading]
-		r, err := source.Read(cmd.Context(), agentapi.Quick)
+		r, err := agent.Read(cmd.Context(), agentapi.Quick)
 		if err != nil {
 			return err
 		}
 		newest.Store(&r)
 		follow := func(ctx context.Context) error {
 			for ctx.Err() == nil {
-				if r, err := source.Read(ctx, agentapi.Quick); err == nil {
+				if r, err := agent.Read(ctx, agentapi.Quick); err == nil {
 					newest.Store(&r)
 				}
 				select {
@@ -56,11 +56,11 @@ r write a report for other people, ? help (docs/top.md).`,
 			Caption: func(now time.Time) string {
 				switch r := newest.Load(); {
 				case r.Age().Outdated():
-					return "The agent at " + source.String() + " hangs. The data below is outdated."
+					return "The agent at " + agent.String() + " hangs. The data below is outdated."
 				case r.Age().Ahead():
-					return "The report of " + source.String() + " is dated in the future. The data below may be outdated."
+					return "The report of " + agent.String() + " is dated in the future. The data below may be outdated."
 				case checker.AgeOf(r.Report, now).Outdated():
-					return "No answer from " + source.String() + ". The data below is outdated."
+					return "No answer from " + agent.String() + ". The data below is outdated."
 				}
 				return ""
 			},
@@ -69,7 +69,7 @@ r write a report for other people, ? help (docs/top.md).`,
 				if err != nil {
 					return "", err
 				}
-				d, err := documentOf(ctx, source)
+				d, err := documentOf(ctx, agent)
 				if err != nil {
 					return "", err
 				}

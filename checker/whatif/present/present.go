@@ -1,5 +1,5 @@
 // Package present turns what an agent, Corosync or pasted text shows of a cluster into the input of package whatif.
-// It is pure; package gather does the asking.
+// It is pure; package source does the asking.
 package present
 
 import (

@@ -6,8 +6,10 @@
 // QUORUMWATCH_PROBE_FULL_SIZE; an empty variable counts as unset. The flag is the path with dashes: --probe-full-size. In variables and
 // flags, lists are separated by commas, and lists of objects are YAML.
 //
-// On Proxmox VE, the file SharedPath has some keys for the whole cluster, and lies between the node's file and the defaults. This package
-// does not read it, because /etc/pve can hang: Local.With takes its content from package sharedconfig.
+// On Proxmox VE, the file SharedPath has some keys for the whole cluster, and lies between the node's file and the defaults. /etc/pve hangs or
+// vanishes when the cluster is in trouble, which is when the receivers are needed. So only ReadShared and SharedFollower read that file and the
+// secrets and templates that it names, and Local.With takes their last good content. The agent keeps a copy of it in state_dir, for its next
+// start and for the commands.
 //
 // Unknown keys and variables, numbers without a unit, values out of range and duplicate keys are errors. Each names its place (file and line,
 // variable or flag) and a remedy where there is one. All errors are reported at once.

@@ -45,7 +45,7 @@ func (s Source) Read() (Local, error) {
 }
 
 // NamedFiles returns the files in SharedDir that the node's own receivers name.
-func (l Local) NamedFiles() []string { return NamedFiles(l.text) }
+func (l Local) NamedFiles() []string { return namedFiles(l.text) }
 
 // With merges and checks the node's settings and the shared ones, which may be nil. Its error is that of Load.
 func (l Local) With(shared Shared) (Config, error) {

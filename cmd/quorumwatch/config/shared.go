@@ -70,8 +70,8 @@ func (k key) shareable() bool {
 	return ofCluster || strings.HasPrefix(k.path, "alerts.")
 }
 
-// NamedFiles returns the files in SharedDir that the receivers and the heartbeat of a configuration file name.
-func NamedFiles(text []byte) []string {
+// namedFiles returns the files in SharedDir that the receivers and the heartbeat of a configuration file name.
+func namedFiles(text []byte) []string {
 	t, _ := readTree(input.Decode(text), "", "", reflect.TypeFor[section]()) // Loading the file reports its mistakes.
 
 	var names []string

@@ -123,7 +123,7 @@ func TestSharedSecrets(t *testing.T) {
     - {type: teams, url: "file:/etc/pvex/url"}
 `
 	names := []string{"/etc/pve/priv/key", "/etc/pve/priv/url", "/etc/pve/template"}
-	if got := NamedFiles([]byte(text)); !slices.Equal(got, names) {
+	if got := namedFiles([]byte(text)); !slices.Equal(got, names) {
 		t.Errorf("named files: %q", got)
 	}
 
@@ -156,7 +156,7 @@ func FuzzShared(f *testing.F) {
 	f.Add("corosync: {tools_dir: /tmp}")
 
 	f.Fuzz(func(t *testing.T, text string) {
-		NamedFiles([]byte(text))
+		namedFiles([]byte(text))
 		if strings.Contains(text, "template_file") {
 			return // It would read a file of this machine.
 		}

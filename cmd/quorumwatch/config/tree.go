@@ -52,8 +52,8 @@ func parseTree(data []byte, name, key string, want reflect.Type) (tree, []error)
 func readTree(data []byte, name, key string, want reflect.Type) (tree, []error) {
 	t := tree{lines: map[string]int{}}
 	var doc, second yaml.Node
-	from := yaml.NewDecoder(bytes.NewReader(data))
-	switch err := from.Decode(&doc); {
+	decoder := yaml.NewDecoder(bytes.NewReader(data))
+	switch err := decoder.Decode(&doc); {
 	case err == io.EOF:
 		return t, nil // empty, or comments only
 	case err != nil:
@@ -61,7 +61,7 @@ func readTree(data []byte, name, key string, want reflect.Type) (tree, []error) 
 	}
 	w := walker{name: name, key: key, lines: t.lines}
 	t.root = w.walk(doc.Content[0], want, "")
-	switch err := from.Decode(&second); {
+	switch err := decoder.Decode(&second); {
 	case err == io.EOF:
 	case err != nil:
 		w.problems = append(w.problems, yamlProblem(data, name, err))

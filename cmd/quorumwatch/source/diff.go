@@ -12,7 +12,7 @@ import (
 )
 
 // DiffChecks returns the text that compares two answers, and whether the later answer or one of its limits is worse.
-func DiffChecks(earlier, later *SavedCheck, columns int) (content *text.Writer, worse bool) {
+func DiffChecks(earlier, later *SavedCheck, columns int) (diff *text.Writer, worse bool) {
 	d := checkDiff{Writer: text.Writer{Columns: columns}}
 	d.row("answer", earlier.answer.String(), later.answer.String())
 	d.row("measured", earlier.basis(), later.basis())
@@ -34,11 +34,11 @@ type checkDiff struct{ text.Writer }
 func (d *checkDiff) row(label, earlier, later string) {
 	const labelWidth = 11
 
-	text := earlier
+	value := earlier
 	if later != earlier {
-		text += " -> " + later
+		value += " -> " + later
 	}
-	d.Wrap(label, labelWidth, format.Plain(text))
+	d.Wrap(label, labelWidth, format.Plain(value))
 }
 
 // limits adds the limits whose status has changed, and reports whether one is worse.

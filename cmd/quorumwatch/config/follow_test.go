@@ -292,7 +292,7 @@ func TestCopyIsPrivate(t *testing.T) {
 	}
 
 	for name, change := range changes {
-		if err := saveCopy(stateDir, Shared{SharedPath: []byte("sites: []")}); err != nil {
+		if err := saveSharedCopy(stateDir, Shared{SharedPath: []byte("sites: []")}); err != nil {
 			t.Fatal(err)
 		}
 		if info, err := os.Stat(file); err != nil || info.Mode() != 0o600 || !SharedFromCopy(stateDir).Files.Exists() {

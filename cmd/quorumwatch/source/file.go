@@ -10,8 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// This file reads the files that a user names, within a limit, and words their errors.
-
 // MaxText is the size limit of a corosync.conf and of the output of Corosync's tools. Proxmox VE cannot store a larger
 // file.
 const MaxText = 1 << 20

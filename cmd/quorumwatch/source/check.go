@@ -12,9 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
-// This file reads and compares the answers that users have saved with check --json.
-
-// SavedCheck is what Diff compares of an answer.
+// SavedCheck is an answer that a user has saved with check --json, as far as DiffChecks compares it.
 type SavedCheck struct {
 	whatif.Checked
 	answer       whatif.Answer
