@@ -110,8 +110,8 @@ func newAgent(c Config, o *outer) *Agent {
 	role := &role{}
 	a.notifier = newNotifier(a.planner.Settings, a.reports, role, a.state, deliveries, c.Log)
 	storage := &storage{dir: a.state, role: role, folders: []string{c.StateDir, c.Trace.Dir}}
-	memories := newMemories(a.state, c.Trace, c.Log)
-	historian := &historian{
+	memoryStore := newMemoryStore(a.state, c.Trace, c.Log)
+	historyTask := &historian{
 		history: a.history, state: a.state, reports: a.reports, plans: a.planner.Latest, probes: a.probes,
 		wallClock: c.Probe.Wall, log: c.Log,
 	}
@@ -121,14 +121,14 @@ func newAgent(c Config, o *outer) *Agent {
 		notifier: a.notifier, storage: storage, livenessChecker: a.livenessChecker, daemon: noCorosync{}, pve: latestOf(c.Proxmox),
 		facts: &hostFacts{}, counters: &hostCounters{}, routes: &routes{}, device: &device{}, fenceLog: &fenceLog{},
 		exposure: &exposure{}, disk: &systemDisk{},
-	}, outputs{reports: a.reports, traces: a.traces, memories: memories})
+	}, outputs{reports: a.reports, traces: a.traces, memoryStore: memoryStore})
 
 	a.startWithLiveness("config", a.planner.run)
 	a.startWithLiveness("addresses", addresses.run)
 	a.startWithLiveness("judge", a.judge.run)
 	a.startWithLiveness("traces", a.traces.run)
-	a.startWithLiveness("memory", memories.run)
-	a.startWithLiveness("history", historian.run)
+	a.startWithLiveness("memory", memoryStore.run)
+	a.startWithLiveness("history", historyTask.run)
 	a.startWithLiveness("alerts", a.notifier.run)
 	a.startWithLiveness("state", storage.run)
 	a.start("probes", a.probes.run)
@@ -138,7 +138,7 @@ func newAgent(c Config, o *outer) *Agent {
 	if len(c.Hosts) > 0 {
 		a.watchHosts(clusterName)
 	} else {
-		a.watchCluster(guard, historian)
+		a.watchCluster(guard, historyTask)
 		inner.clusterName = a.reports.clusterName
 	}
 
@@ -177,7 +177,7 @@ func (a *Agent) watchHosts(clusterName func() string) {
 }
 
 // watchCluster makes the cluster of corosync.conf the subject of the agent, and adds the parts that need a Corosync.
-func (a *Agent) watchCluster(guard *portGuard, historian *historian) {
+func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 	c := a.config
 
 	portsChanged := func() {
@@ -188,16 +188,16 @@ func (a *Agent) watchCluster(guard *portGuard, historian *historian) {
 	}
 	a.planner.subject = &corosyncCluster{config: c, guard: guard, portsChanged: portsChanged}
 
-	ring := newRing(c, guard, historian.takeRingPast)
+	ring := newRing(c, guard, historyTask.takeRingPast)
 	ring.forecasts = newForecasts(ring.margin.Model, a.reports, a.traces)
-	ring.surveys = newSurveys(ring.margin.Model, a.planner.Latest, a.reports, a.traces)
+	ring.lossAnalyzer = newLossAnalyzer(ring.margin.Model, a.planner.Latest, a.reports, a.traces)
 	a.judge.ring = ring
 	a.judge.daemon = c.Daemon
 
 	a.start("daemon", func(ctx context.Context) error { return c.Daemon.Run(ctx) })
 	a.livenessChecker.followRounds("daemon", c.Daemon)
 	a.startSimulation("forecast", ring.forecasts.run)
-	a.startSimulation("lines", ring.surveys.run)
+	a.startSimulation("lines", ring.lossAnalyzer.run)
 	a.startSimulation("expectations", ring.expectations.run)
 
 	if c.Probe.Knock != nil {

@@ -128,7 +128,7 @@ func (n *notifier) newReceivers() *receivers {
 
 	for k, c := range out.settings.Receivers {
 		file := fmt.Sprintf("told-%08x.json", alerts.ID(c.Notifier))
-		c.Notifier = witness{Notifier: c.Notifier, number: k + 1, told: told, deliveries: n.deliveries, refreshed: c.Everyone}
+		c.Notifier = recordingNotifier{Notifier: c.Notifier, number: k + 1, told: told, deliveries: n.deliveries, refreshed: c.Everyone}
 		c.Log = n.log
 		c.Load = func(v *alerts.Memory) error {
 			if ledger, ok := n.ledgers.Load(file); ok {

@@ -78,7 +78,7 @@ func (j *judgeTask) renewBulletin(rep *checker.Report, status corosync.Status) {
 	}
 	if j.ring != nil {
 		j.ring.margin.share(&v, now, prober.Clock())
-		j.ring.surveys.agreed.share(rep, &v)
+		j.ring.lossAnalyzer.agreed.share(rep, &v)
 	}
 	j.notifier.share(now, &v)
 	j.silences.Latest().share(now, &v)

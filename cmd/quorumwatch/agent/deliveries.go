@@ -39,8 +39,8 @@ type delivery struct {
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	Error        string    `json:"error,omitempty"`
 
-	// hearsay says that another node has delivered it.
-	hearsay bool
+	// byPeer says that another node has delivered it.
+	byPeer bool
 }
 
 func (d delivery) failed() bool { return !d.FailingSince.IsZero() }
@@ -125,7 +125,7 @@ func (ds *deliveries) follow(configs []alerts.Config, peers []checker.PeerView) 
 		for k := range peers {
 			for _, n := range peers[k].Notices {
 				if n.Incident == deliveredKey && n.Receiver == alerts.ID(c.Notifier) {
-					ds.merge(name, delivery{At: peers[k].At.Add(-n.Ago), hearsay: true})
+					ds.merge(name, delivery{At: peers[k].At.Add(-n.Ago), byPeer: true})
 				}
 			}
 		}
@@ -136,7 +136,7 @@ func (ds *deliveries) follow(configs []alerts.Config, peers []checker.PeerView) 
 func (ds *deliveries) share(now time.Time, configs []alerts.Config, v *mesh.PeerStatus) {
 	for _, c := range configs {
 		d := valueOf(&ds.last)[c.Notifier.String()]
-		if ago := now.Sub(d.At); ago < announceFor && !d.failed() && !d.hearsay && !c.Everyone {
+		if ago := now.Sub(d.At); ago < announceFor && !d.failed() && !d.byPeer && !c.Everyone {
 			v.Notices = append(v.Notices, mesh.Notice{Receiver: alerts.ID(c.Notifier), Incident: deliveredKey, Ago: ago})
 		}
 	}

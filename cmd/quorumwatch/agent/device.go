@@ -93,7 +93,7 @@ func (d *device) serverAddrs(ctx context.Context, c *corosync.Config) ([]netip.A
 	return addrs, err
 }
 
-// knockAt starts the probes of a server, and returns the function that ends them.
+// startProbes starts the probes of a server, and returns the function that ends them.
 func (d *device) knockAt(ctx context.Context, addrs []netip.AddrPort) (stop func()) {
 	if len(addrs) == 0 {
 		return func() {}
@@ -102,8 +102,8 @@ func (d *device) knockAt(ctx context.Context, addrs []netip.AddrPort) (stop func
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan struct{})
 
-	// A knock that cannot be sent says nothing about the path, which stays unknown.
-	knockOrGiveUp := func(limited context.Context, to netip.AddrPort) (time.Duration, int, error) {
+	// A probe that cannot be sent says nothing about the path, which stays unknown.
+	probeOrGiveUp := func(limited context.Context, to netip.AddrPort) (time.Duration, int, error) {
 		rtt, repeated, err := d.knock(limited, to)
 		if errors.Is(err, errors.ErrUnsupported) {
 			d.log.Warn().Err(err).Msg("the server of the QDevice is not probed; only corosync-qdevice tells whether it answers")
@@ -114,7 +114,7 @@ func (d *device) knockAt(ctx context.Context, addrs []netip.AddrPort) (stop func
 
 	go func() {
 		defer close(ended)
-		tcpprobe.Watch(ctx, knockOrGiveUp, addrs, func(path tcpprobe.Path) {
+		tcpprobe.Watch(ctx, probeOrGiveUp, addrs, func(path tcpprobe.Path) {
 			if old := d.path.Swap(&path); old == nil || old.State != path.State {
 				d.changed.raise()
 			}

@@ -12,8 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 )
 
-// witness is a Notifier that notes what its receiver has accepted.
-type witness struct {
+// recordingNotifier is a Notifier that notes what its receiver has accepted.
+type recordingNotifier struct {
 	alerts.Notifier
 	number int // It counts the receivers from 1.
 	told   func(...feedback.Message)
@@ -25,7 +25,7 @@ type witness struct {
 }
 
 // Deliver implements alerts.Deliverer.
-func (w witness) Deliver(ctx context.Context, n alerts.Notification) (alerts.Receipt, error) {
+func (w recordingNotifier) Deliver(ctx context.Context, n alerts.Notification) (alerts.Receipt, error) {
 	receipt, err := alerts.Deliver(ctx, w.Notifier, n)
 	if !errors.Is(ctx.Err(), context.Canceled) { // The outcome of an interrupted call is unknown.
 		w.deliveries.note(time.Now(), w.String(), DeliveryError(receipt, err))
@@ -39,7 +39,7 @@ func (w witness) Deliver(ctx context.Context, n alerts.Notification) (alerts.Rec
 }
 
 // Declines reports whether the receiver does not want a message.
-func (w witness) Declines(n alerts.Notification) bool {
+func (w recordingNotifier) Declines(n alerts.Notification) bool {
 	to, ok := w.Notifier.(interface {
 		Declines(alerts.Notification) bool
 	})

@@ -15,7 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// historian adds points to the history once they are final.
+// historyWriter adds points to the history once they are final.
 type historian struct {
 	history   *history.History
 	state     *statedir.Dir

@@ -41,9 +41,9 @@ type sources struct {
 
 // outputs are the parts that the judge passes its results to. None of them makes it wait.
 type outputs struct {
-	reports  *latestReport
-	traces   *traces
-	memories *memories
+	reports     *latestReport
+	traces      *traces
+	memoryStore *memoryStore
 }
 
 // judgeTask makes a Report of everything that is known, several times a second.
@@ -62,14 +62,14 @@ type judgeTask struct {
 	hurry signal // It makes the judge run at once.
 
 	// Only the judge's goroutine uses the rest.
-	state     judge.State
-	merged    merged
-	ring      *ring // It is nil for a list of hosts.
-	inbox     inbox
-	outbox    outbox
-	sites     sites
-	recording recording
-	keeping   keeping
+	state       judge.State
+	merged      merged
+	ring        *ring // It is nil for a list of hosts.
+	inbox       inbox
+	outbox      outbox
+	sites       sites
+	recording   recording
+	persistence persistence
 
 	// These buffers are used again in each step.
 	seen  []probe.Observation
@@ -148,7 +148,7 @@ func (j *judgeTask) end() {
 	close(j.traces.jobs)
 
 	j.queueMemory(true)
-	close(j.memories.queue)
+	close(j.memoryStore.queue)
 }
 
 // step makes one Report, and passes it on.

@@ -46,8 +46,8 @@ const (
 	recordFileEvery = 30 * time.Minute
 )
 
-// keeping is what the judge knows about the stored memory.
-type keeping struct {
+// persistence is what the judge knows about the stored memory.
+type persistence struct {
 	at        time.Time     // The memory was last saved then.
 	silence   uint32        // It is the stamp of the silence at that time.
 	faults    mesh.Acks     // These were acknowledged then.
@@ -67,12 +67,12 @@ func (j *judgeTask) remember(now time.Time, old, rep *checker.Report) {
 
 	stamp := j.silences.Latest().Stamp
 	faults := j.silences.faults.Latest()
-	newSilence := old != nil && (stamp != j.keeping.silence || !faults.Same(j.keeping.faults))
-	if now.Sub(j.keeping.at) < every && !incidentsChanged(old, rep) && !newSilence {
+	newSilence := old != nil && (stamp != j.persistence.silence || !faults.Same(j.persistence.faults))
+	if now.Sub(j.persistence.at) < every && !incidentsChanged(old, rep) && !newSilence {
 		return
 	}
-	j.keeping.at = now
-	j.keeping.silence, j.keeping.faults = stamp, faults
+	j.persistence.at = now
+	j.persistence.silence, j.persistence.faults = stamp, faults
 
 	j.queueMemory(now.Sub(j.recording.saved) >= recordFileEvery || j.recording.config.File != "")
 }
@@ -81,7 +81,7 @@ func (j *judgeTask) remember(now time.Time, old, rep *checker.Report) {
 func (j *judgeTask) queueMemory(withRecord bool) {
 	// Without corosync.conf, or before the stored state has been read, nothing is known that should replace it.
 	p := j.merged.plan
-	if j.role.standby.Load() || p == nil || j.keeping.recalling != nil {
+	if j.role.standby.Load() || p == nil || j.persistence.recalling != nil {
 		return
 	}
 
@@ -100,7 +100,7 @@ func (j *judgeTask) queueMemory(withRecord bool) {
 		m.record = r.Snapshot()
 	}
 
-	j.memories.replace(m)
+	j.memoryStore.replace(m)
 }
 
 // incidentsChanged reports whether an incident began, ended, or has a new line in its timeline.
@@ -117,8 +117,8 @@ func incidentsChanged(old, rep *checker.Report) bool {
 	return false
 }
 
-// memories reads and writes the files of the memory and of the record.
-type memories struct {
+// memoryStore reads and writes the files of the memory and of the record.
+type memoryStore struct {
 	state      *statedir.Dir
 	recordPath string // It is "" if the record is not stored.
 	log        zerolog.Logger
@@ -128,16 +128,16 @@ type memories struct {
 	recalled chan []checker.Incident
 }
 
-func newMemories(state *statedir.Dir, c record.Config, log zerolog.Logger) *memories {
+func newMemoryStore(state *statedir.Dir, c record.Config, log zerolog.Logger) *memoryStore {
 	path := cmp.Or(c.File, state.File(recordFile))
-	return &memories{
+	return &memoryStore{
 		state: state, recordPath: path, log: log,
 		queue: make(chan *memory, 1), recalled: make(chan []checker.Incident, 1),
 	}
 }
 
 // replace queues a memory in place of one that has not been written yet. Only the judge calls it.
-func (ms *memories) replace(m *memory) {
+func (ms *memoryStore) replace(m *memory) {
 	select {
 	case old := <-ms.queue:
 		m.record = cmp.Or(m.record, old.record)
@@ -148,7 +148,7 @@ func (ms *memories) replace(m *memory) {
 }
 
 // run writes the memory until the judge has ended. It repeats a write that has failed.
-func (ms *memories) run(_ context.Context, liveness *liveness) error {
+func (ms *memoryStore) run(_ context.Context, liveness *liveness) error {
 	var unsaved *memory
 	for {
 		var again <-chan time.Time
@@ -183,7 +183,7 @@ func (ms *memories) run(_ context.Context, liveness *liveness) error {
 }
 
 // write writes the memory, and its record if it has one.
-func (ms *memories) write(m *memory) error {
+func (ms *memoryStore) write(m *memory) error {
 	err := ms.state.Save(memoryFile, memoryFormat, m)
 
 	if m.record != nil && ms.recordPath != "" {

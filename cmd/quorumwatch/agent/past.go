@@ -29,7 +29,7 @@ func newKeeper(c Config, s sources, out outputs, h *history.History, state *stat
 		Setup:    setup.read,
 		Tasks:    func() []proxmox.Task { return s.pve().Tasks },
 		Standby:  s.role.standby.Load,
-		Recalled: out.memories.recalled,
+		Recalled: out.memoryStore.recalled,
 		Settings: func(r *checker.Report) feedback.Settings { return s.planner.Settings().public(r) },
 		Stored:   func(at time.Time) *trace.Trace { return record.Before(c.Trace.Dir, at) },
 		State:    state,

@@ -31,12 +31,12 @@ func (j *judgeTask) readStored() <-chan stored {
 
 	go func() {
 		defer j.livenessChecker.add("recall", stuckAfter).idle()
-		done <- stored{memory: j.memories.readMemory(j.planner.Latest), record: j.memories.readRecord()}
+		done <- stored{memory: j.memoryStore.readMemory(j.planner.Latest), record: j.memoryStore.readRecord()}
 	}()
 	return done
 }
 
-func (ms *memories) readRecord() (record *trace.Trace) {
+func (ms *memoryStore) readRecord() (record *trace.Trace) {
 	err := ms.state.ReadFile(ms.recordPath, func(text []byte) (err error) {
 		record, err = trace.Decode(bytes.NewReader(text))
 		return err
@@ -52,7 +52,7 @@ func (ms *memories) readRecord() (record *trace.Trace) {
 }
 
 // readMemory returns the memory of an earlier run on the same node of the same cluster.
-func (ms *memories) readMemory(plans func() *plan) *memory {
+func (ms *memoryStore) readMemory(plans func() *plan) *memory {
 	var m *memory
 
 	err := ms.state.ReadFile(ms.state.File(memoryFile), func(text []byte) error {
@@ -136,10 +136,10 @@ func (m *memory) dropIncomplete() error {
 
 // awaitStored lets the first Report continue the incidents of the earlier run, unless the disk is too slow.
 func (j *judgeTask) awaitStored(ctx context.Context) {
-	j.keeping.recalling = j.readStored()
+	j.persistence.recalling = j.readStored()
 
 	select {
-	case s := <-j.keeping.recalling:
+	case s := <-j.persistence.recalling:
 		j.recall(time.Now(), s)
 	case <-time.After(host.ReadWait):
 	case <-ctx.Done():
@@ -152,24 +152,24 @@ func (j *judgeTask) waitsForRival(now time.Time, paths []checker.Observation) bo
 	const reopenedWithin = 2 * time.Second
 
 	if j.role.rival.Load() {
-		j.keeping.rivalAt = now
+		j.persistence.rivalAt = now
 	}
 
 	blind := func(o checker.Observation) bool { return o.Blind }
 
-	return now.Sub(j.keeping.rivalAt) < reopenedWithin && slices.ContainsFunc(paths, blind)
+	return now.Sub(j.persistence.rivalAt) < reopenedWithin && slices.ContainsFunc(paths, blind)
 }
 
 // setStandby notes whether another agent on this host is in charge. When that one has ended, this one stays in standby until
 // it has read the other's state.
 func (j *judgeTask) setStandby(now time.Time, standby bool) {
 	takingOver := j.role.standby.Load() && !standby
-	if takingOver && j.keeping.recalling == nil {
-		j.keeping.recalling = j.readStored()
+	if takingOver && j.persistence.recalling == nil {
+		j.persistence.recalling = j.readStored()
 	}
 
 	select {
-	case s := <-j.keeping.recalling:
+	case s := <-j.persistence.recalling:
 		if takingOver {
 			j.state = judge.State{}
 		}
@@ -177,14 +177,14 @@ func (j *judgeTask) setStandby(now time.Time, standby bool) {
 	default:
 	}
 
-	j.role.standby.Store(standby || takingOver && j.keeping.recalling != nil)
+	j.role.standby.Store(standby || takingOver && j.persistence.recalling != nil)
 }
 
 // recall continues from the state of an earlier run.
 func (j *judgeTask) recall(now time.Time, s stored) {
-	j.keeping.recalling = nil
+	j.persistence.recalling = nil
 	j.recording.recalled = s.record
-	j.keeping.at = now.Add(10*time.Second - memoryEvery) // The results of the first seconds are worth keeping.
+	j.persistence.at = now.Add(10*time.Second - memoryEvery) // The results of the first seconds are worth keeping.
 
 	m := s.memory
 	if m == nil {
@@ -203,7 +203,7 @@ func (j *judgeTask) recall(now time.Time, s stored) {
 	j.sites.recall(now, m.Sites, m.Trips)
 
 	select {
-	case j.memories.recalled <- slices.Concat(j.state.Incidents.Open, j.state.Conditions.Open):
+	case j.memoryStore.recalled <- slices.Concat(j.state.Incidents.Open, j.state.Conditions.Open):
 	default: // The judge never waits.
 	}
 }

@@ -17,7 +17,7 @@ type ring struct {
 	margin       liveMargin
 	forecasts    *forecasts
 	expectations *expectations
-	surveys      *surveys
+	lossAnalyzer *lossAnalyzer
 	weak         weakPoints
 	firewall     firewall
 	onProxmox    bool
@@ -46,7 +46,7 @@ func (r *ring) complete(in *checker.Input, m *merged, facts *machineFacts, route
 	in.Margin = r.margin.margin
 	in.Forecast = r.forecasts.Latest(in.Now)
 	in.Expected = r.expectations.Latest(in.Now)
-	in.Survey = r.surveys.forJudge(in.Now, m.plan)
+	in.Survey = r.lossAnalyzer.forJudge(in.Now, m.plan)
 	in.Lint = r.weak.found
 	in.Ports = r.weak.ports
 	in.OnProxmox, in.FollowsProxmox = r.onProxmox, r.weak.proxmox
@@ -73,7 +73,7 @@ func (r *ring) follow(
 			r.expectations.ask(now, x, recorder.Attended(paths, now), r.margin.Model(), recorder)
 		}
 	}
-	r.surveys.agreed.follow(rep, in.views)
-	r.surveys.follow(now, rep)
+	r.lossAnalyzer.agreed.follow(rep, in.views)
+	r.lossAnalyzer.follow(now, rep)
 	r.margin.step(now, m, status, rep, recorder, in)
 }

@@ -1,5 +1,5 @@
-// Package archive keeps what an agent needs to look back, and serves it: the sheet of each incident, the sheet of any period,
-// and the month. Its pure parts are the packages sheet, month and pages.
+// Package archive keeps what an agent needs to look back, and serves it: the evidence of each incident or of any period,
+// and the summary of the month. The packages evidence and month compute these, and package page shows them.
 //
 // # Files
 //

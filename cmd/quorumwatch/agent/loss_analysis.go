@@ -17,14 +17,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// surveys find the lasting properties of the lines in the record, what they cost, and their cure.
-type surveys struct {
+// lossAnalyzer finds the persistent loss, gaps and delays in the record, what they cost, and their mitigation.
+type lossAnalyzer struct {
 	cluster func() *model.Cluster
 	plans   func() *plan
 	reports *latestReport
 	traces  *traces
-	newest  atomic.Pointer[surveyed]
-	agreed  agreedCure
+	newest  atomic.Pointer[analysisResult]
+	agreed  agreedMitigation
 	hurry   signal
 	down    downWatch
 
@@ -32,68 +32,68 @@ type surveys struct {
 	hurried  time.Time // Only the judge uses it.
 }
 
-// surveyed is a survey, and what it was made for.
-type surveyed struct {
-	survey      *incident.LossAnalysis
-	withoutCure *incident.LossAnalysis
-	cluster     *model.Cluster
-	agreed      cureStep
+// analysisResult is an analysis, and what it was made for.
+type analysisResult struct {
+	analysis          *incident.LossAnalysis
+	withoutMitigation *incident.LossAnalysis
+	cluster           *model.Cluster
+	agreed            mitigationStep
 }
 
-func newSurveys(cluster func() *model.Cluster, plans func() *plan, reports *latestReport, traces *traces) *surveys {
-	return &surveys{cluster: cluster, plans: plans, reports: reports, traces: traces, hurry: newSignal()}
+func newLossAnalyzer(cluster func() *model.Cluster, plans func() *plan, reports *latestReport, traces *traces) *lossAnalyzer {
+	return &lossAnalyzer{cluster: cluster, plans: plans, reports: reports, traces: traces, hurry: newSignal()}
 }
 
-// Limits for surveys. As for forecasts, the work is done in pieces with pauses.
+// Limits for analyses. As for forecasts, the work is done in pieces with pauses.
 const (
-	surveyEvery = 30 * time.Second
-	surveySoon  = 2 * time.Second // while trouble is new
-	surveyNew   = time.Minute     // how long it is
-	surveyPiece = 10 * time.Millisecond
-	surveyRest  = 2 // pause after each piece of work, as a multiple of its duration
+	analysisEvery = 30 * time.Second
+	analysisSoon  = 2 * time.Second // while trouble is new
+	troubleNewFor = time.Minute     // how long trouble counts as new
+	analysisPiece = 10 * time.Millisecond
+	analysisRest  = 2 // pause after each piece of work, as a multiple of its duration
 )
 
-// Latest returns the newest survey, or nil.
-func (s *surveys) Latest() *incident.LossAnalysis { return valueOf(&s.newest).survey }
+// Latest returns the newest analysis, or nil.
+func (s *lossAnalyzer) Latest() *incident.LossAnalysis { return valueOf(&s.newest).analysis }
 
-// forJudge returns the newest survey, or nil. It has no cure for another file, or for one that has yet to be measured.
-func (s *surveys) forJudge(now time.Time, p *plan) *incident.LossAnalysis {
+// forJudge returns the newest analysis, or nil. It has no mitigation for another file, or for one that has yet to be measured.
+func (s *lossAnalyzer) forJudge(now time.Time, p *plan) *incident.LossAnalysis {
 	latest, file := valueOf(&s.newest), fileOf(p)
 	if !s.agreed.followFile(now, file) || latest.agreed.file != file {
-		return latest.withoutCure
+		return latest.withoutMitigation
 	}
 
-	return latest.survey
+	return latest.analysis
 }
 
-// disagrees reports whether the newest survey was made for another file, or has a lower cure than is agreed by now.
-func (s *surveys) disagrees() bool {
-	latest, agreed := valueOf(&s.newest), s.agreed.cureStep
+// disagrees reports whether the newest analysis was made for another file, or has a lower mitigation than is agreed by now.
+func (s *lossAnalyzer) disagrees() bool {
+	latest, agreed := valueOf(&s.newest), s.agreed.mitigationStep
 	lower := func(c *incident.Mitigation) bool { return c != nil && c.Step < agreed.step }
 
-	return latest.agreed.file != agreed.file || latest.agreed.step < agreed.step && (lower(latest.survey.Cure) || lower(latest.survey.GapCure))
+	return latest.agreed.file != agreed.file || latest.agreed.step < agreed.step && (lower(latest.analysis.Cure) || lower(latest.analysis.GapCure))
 }
 
-// follow asks for a survey if loss has just begun, grown or ended, the timers have changed, or a link beside a line has failed
+// follow asks for an analysis if loss has just begun, grown or ended, the timers have changed, or a link beside a persistent fault has failed
 // or returned. The judge calls it in each step.
-func (s *surveys) follow(now time.Time, rep *checker.Report) {
-	if now.Sub(s.hurried) < surveySoon {
+func (s *lossAnalyzer) follow(now time.Time, rep *checker.Report) {
+	if now.Sub(s.hurried) < analysisSoon {
 		return
 	}
 
 	latest := s.Latest()
-	wantsCure := (latest == nil || latest.Cure == nil) && now.Sub(s.hurried) >= surveyEvery && beginsToLose(rep)
+	wantsMitigation := (latest == nil || latest.Cure == nil) && now.Sub(s.hurried) >= analysisEvery && beginsToLose(rep)
 
 	unsure := func(i checker.Incident) bool {
-		young := now.Sub(i.Since) < surveyNew && !i.Line.Judged()
+		young := now.Sub(i.Since) < troubleNewFor && !i.Line.Judged()
 		grown := i.Outgrown(now) && i.Verdict.Kind == policy.Loss && i.Probes.Lost > 0
 
 		return incident.LosesPackets(&i) && young || grown || i.Steady && latest == nil
 	}
 	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
-	outdated := latest != nil && (stoppedLosing(latest.Line, rep) || s.timersChanged() || s.disagrees() || gapLacksCure(now, latest, rep))
+	outdated := latest != nil && (stoppedLosing(latest.Line, rep) || s.timersChanged() || s.disagrees() || gapLacksMitigation(now, latest, rep))
 
-	if wantsCure || linksChanged || outdated || slices.ContainsFunc(faultsOf(rep), unsure) {
+	if wantsMitigation || linksChanged || outdated || slices.ContainsFunc(faultsOf(rep), unsure) {
 		s.hurried = now
 		s.hurry.raise()
 	}
@@ -108,14 +108,14 @@ func faultsOf(rep *checker.Report) []checker.Incident {
 	return slices.Concat(rep.Incidents, rep.Noted)
 }
 
-// timersChanged reports whether Corosync runs with other timers than in the last survey.
-func (s *surveys) timersChanged() bool {
+// timersChanged reports whether Corosync runs with other timers than in the last analysis.
+func (s *lossAnalyzer) timersChanged() bool {
 	was, is := valueOf(&s.newest).cluster, s.cluster()
 
 	return was != nil && is != nil && (was.Timeouts != is.Timeouts || !reflect.DeepEqual(was.Links, is.Links))
 }
 
-// stoppedLosing reports whether a line with clear and even loss has lost nothing in the last ten seconds. The line may be nil.
+// stoppedLosing reports whether a persistent fault with clear and even loss has lost nothing in the last ten seconds. It may be nil.
 func stoppedLosing(line *incident.PersistentFault, rep *checker.Report) bool {
 	if !line.Judged() || line.Uneven() || policy.Packets(line.Loss.Ratio()) < policy.FailingLoss {
 		return false
@@ -132,20 +132,20 @@ func stoppedLosing(line *incident.PersistentFault, rep *checker.Report) bool {
 	})
 }
 
-// gapLacksCure reports whether a gap has cost the token since the last survey. Its warning needs the cure.
-func gapLacksCure(now time.Time, latest *incident.LossAnalysis, rep *checker.Report) bool {
+// gapLacksMitigation reports whether a gap has cost the token since the last analysis. Its warning needs the mitigation.
+func gapLacksMitigation(now time.Time, latest *incident.LossAnalysis, rep *checker.Report) bool {
 	return slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool {
 		return isCostlyGap(&i) && latest.At.Before(i.Opened.Add(policy.Apart)) && now.Sub(i.Opened) >= policy.Apart
 	})
 }
 
-// isCostlyGap reports whether an incident is gaps or holds that have cost the token, and that no survey has found to be a line.
+// isCostlyGap reports whether an incident is gaps or holds that have cost the token, and that no analysis has found to be persistent.
 func isCostlyGap(i *checker.Incident) bool {
 	return (i.Verdict.Kind == policy.Gap || incident.HeldUp(i)) && i.Verdict.Level >= policy.Costly && i.Line == nil
 }
 
-func (s *surveys) run(ctx context.Context, liveness *liveness) error {
-	timer := time.NewTimer(surveyEvery)
+func (s *lossAnalyzer) run(ctx context.Context, liveness *liveness) error {
+	timer := time.NewTimer(analysisEvery)
 	defer timer.Stop()
 
 	for {
@@ -159,11 +159,11 @@ func (s *surveys) run(ctx context.Context, liveness *liveness) error {
 
 		liveness.busy()
 		s.step(ctx, liveness)
-		timer.Reset(s.surveyor.HoldsFor(surveyEvery))
+		timer.Reset(s.surveyor.HoldsFor(analysisEvery))
 	}
 }
 
-func (s *surveys) step(ctx context.Context, liveness *liveness) {
+func (s *lossAnalyzer) step(ctx context.Context, liveness *liveness) {
 	cluster, p, rep := s.cluster(), s.plans(), s.reports.Latest()
 	record := s.traces.Snapshot(ctx)
 	if cluster == nil || p == nil || rep == nil || record == nil {
@@ -172,15 +172,15 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 
 	began := time.Now()
 	rest := func() bool {
-		if piece := time.Since(began); piece >= surveyPiece {
-			liveness.pause(ctx, min(surveyRest*piece, surveySoon))
+		if piece := time.Since(began); piece >= analysisPiece {
+			liveness.pause(ctx, min(analysisRest*piece, analysisSoon))
 			began = time.Now()
 		}
 		return ctx.Err() == nil
 	}
 
-	agreed := cureStep{file: fileOf(p), step: s.agreed.stepFor(fileOf(p))}
-	survey := s.surveyor.Survey(lines.Input{
+	agreed := mitigationStep{file: fileOf(p), step: s.agreed.stepFor(fileOf(p))}
+	analysis := s.surveyor.Survey(lines.Input{
 		Now: began, Record: record, Running: *cluster, Rest: rest, File: agreed.file, Agreed: agreed.step,
 		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Queue: shortestQueue(rep),
 		Written: func() (whatif.Cluster, error) {
@@ -188,14 +188,14 @@ func (s *surveys) step(ctx context.Context, liveness *liveness) {
 		},
 	})
 	if rest() {
-		withoutCure := *survey
-		withoutCure.Cure, withoutCure.GapCure, withoutCure.Measuring = nil, nil, true
-		s.newest.Store(&surveyed{survey: survey, withoutCure: &withoutCure, cluster: cluster, agreed: agreed})
+		withoutMitigation := *analysis
+		withoutMitigation.Cure, withoutMitigation.GapCure, withoutMitigation.Measuring = nil, nil, true
+		s.newest.Store(&analysisResult{analysis: analysis, withoutMitigation: &withoutMitigation, cluster: cluster, agreed: agreed})
 	}
 }
 
 // beginsToLose reports whether all links lose packets, or the only one loses enough to open an incident within seconds.
-// While another link works, loss takes long enough to cost a token that its cure can wait for its figure.
+// While another link works, loss takes long enough to cost a token that its mitigation can wait for its figure.
 func beginsToLose(rep *checker.Report) bool {
 	lossy := func(p checker.MeshRow) bool { return p.State == checker.PathDegraded && p.Gap == 0 && p.LossRatio > 0 }
 	here := func(f checker.Finding) bool { return f.Cause == incident.Loss }

@@ -23,7 +23,7 @@ type downWatch struct {
 
 // follow reports whether the paths have changed. The cluster may be nil.
 func (w *downWatch) follow(now time.Time, rep *checker.Report, cluster *model.Cluster) bool {
-	if cluster == nil || now.Sub(w.seenAt) < surveySoon {
+	if cluster == nil || now.Sub(w.seenAt) < analysisSoon {
 		return false
 	}
 

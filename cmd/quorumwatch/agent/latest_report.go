@@ -20,24 +20,24 @@ func newReports() *latestReport {
 }
 
 // Latest returns the newest Report, or nil before the first.
-func (b *latestReport) Latest() *checker.Report { return b.report.Load() }
+func (l *latestReport) Latest() *checker.Report { return l.report.Load() }
 
 // publish makes a Report the newest one, and returns the one before.
-func (b *latestReport) publish(rep *checker.Report, peers []checker.PeerView) (old *checker.Report) {
-	b.peers.Store(&peers)
+func (l *latestReport) publish(rep *checker.Report, peers []checker.PeerView) (old *checker.Report) {
+	l.peers.Store(&peers)
 
-	old = b.report.Swap(rep)
+	old = l.report.Swap(rep)
 	if old == nil {
-		close(b.first)
+		close(l.first)
 	}
 
-	b.fresh.raise()
+	l.fresh.raise()
 	return old
 }
 
 // clusterName returns the name of the cluster, or "" before the first Report.
-func (b *latestReport) clusterName() string {
-	if rep := b.Latest(); rep != nil {
+func (l *latestReport) clusterName() string {
+	if rep := l.Latest(); rep != nil {
 		return rep.Cluster.Name
 	}
 	return ""
