@@ -9,14 +9,15 @@ import (
 )
 
 // Only an agent that knows an incident closes its alert. Bulletins tell every agent which alerts are open, also one that
-// cannot see the fault. Agents up to release 0.4 close those, so an agent that still sees the fault opens the alert again.
+// cannot see the fault. An agent that saw it only for a while closes the alert too early if the others are away. So an
+// agent that still sees the fault opens the alert again.
 
 const (
 	// outlastsAfter is for how long a fault must be seen after another node has closed its alert. An agent that was
 	// paused needs up to 10 s to read everything anew.
 	outlastsAfter = 12 * time.Second
 
-	// reopenEvery limits the messages if an old agent never hears this one, and closes the alert again and again.
+	// reopenEvery limits the messages if another agent closes the alert again and again.
 	reopenEvery = 5 * time.Minute
 )
 

@@ -13,15 +13,12 @@ import (
 var onlyFirst = map[uint32]bool{2: true, 3: true, 4: true, 5: true}
 
 // TestAwayWhileAlertIsOpen: the only agent that can see a fault is away for a while. The receiver has the alert open soon
-// after its return, and closed in the end. Blind agents of this release send nothing.
+// after its return, and closed in the end. Blind agents send nothing.
 func TestAwayWhileAlertIsOpen(t *testing.T) {
 	first := tier.Seed(t, 0)
 	for seed := first; seed < first+tier.Pick[uint64](6, 20, 200); seed++ {
 		w := newWorld(t, seed)
 		w.faults = []fault{{node: 4, start: 10 * time.Second, end: 4 * time.Minute, page: true, hidden: onlyFirst}}
-
-		withOld := seed%2 == 1
-		w.agents[1+w.random.IntN(4)].old = withOld
 
 		w.run(30*time.Second, nil)
 		w.kill(w.agents[0], time.Duration(20+w.random.IntN(100))*time.Second)
@@ -32,27 +29,34 @@ func TestAwayWhileAlertIsOpen(t *testing.T) {
 
 		w.run(6*time.Minute, nil)
 		want := []string{"4 firing new by 1", "4 resolved over by 1"}
-		if withOld {
-			want = []string{want[0], w.got[1], want[0], want[1]}
-		}
 		if !slices.Equal(w.got, want) {
 			t.Errorf("seed %d: %q at %v, want %q", seed, w.got, w.at, want)
 		}
 	}
 }
 
-// TestEndedFaultIsNotReopened: an agent returns during the calm period of a fault whose alert an old agent has closed.
-func TestEndedFaultIsNotReopened(t *testing.T) {
-	w := newWorld(t, 1)
-	w.faults = []fault{{node: 4, start: 10 * time.Second, end: time.Minute, page: true, hidden: onlyFirst}}
-	w.agents[1].old = true
+// TestReopening: a second agent sees a fault only for a while, and closes its alert while the first is away. The first
+// opens it again if the fault goes on.
+func TestReopening(t *testing.T) {
+	closed := []string{"4 firing new by 1", "4 resolved over by 2"}
 
-	w.run(30*time.Second, nil)
-	w.kill(w.agents[0], 35*time.Second)
-	w.run(4*time.Minute, nil)
+	for end, want := range map[time.Duration][]string{
+		100 * time.Second: closed,
+		4 * time.Minute:   append(closed, "4 firing new by 1", "4 resolved over by 1"),
+	} {
+		w := newWorld(t, 1)
+		w.faults = []fault{
+			{node: 4, start: 10 * time.Second, end: end, page: true, hidden: onlyFirst},
+			{node: 4, start: 10 * time.Second, end: 30 * time.Second, page: true, hidden: map[uint32]bool{1: true, 3: true, 4: true, 5: true}},
+		}
 
-	if want := []string{"4 firing new by 1", "4 resolved over by 2"}; !slices.Equal(w.got, want) {
-		t.Errorf("%q, want %q", w.got, want)
+		w.run(30*time.Second, nil)
+		w.kill(w.agents[0], 90*time.Second)
+		w.run(6*time.Minute, nil)
+
+		if !slices.Equal(w.got, want) {
+			t.Errorf("a fault until %v: %q at %v, want %q", end, w.got, w.at, want)
+		}
 	}
 }
 

@@ -59,7 +59,6 @@ type agent struct {
 	sent    time.Duration // time of its last message
 	sentOf  string        // incident of its last message
 	report  checker.Report
-	old     bool // it closes alerts whose incident it has never had, as release 0.4 does
 }
 
 func newWorld(t *testing.T, seed uint64) *world {
@@ -115,7 +114,7 @@ func (w *world) report(id uint32, a *agent) *checker.Report {
 		i := checker.Incident{
 			Key: f.key(), Place: incident.Place{Side: []uint32{f.node}, Link: incident.AllLinks}, Named: incident.Place{Side: []uint32{f.node}, Link: incident.AllLinks},
 			Since: w.start.Add(f.start), Opened: w.start.Add(opened), Calm: checker.Seconds(calm), Severity: checker.Warning, Worst: checker.Warning,
-			Title: format.TextOf("a fault"), Warned: w.start.Add(min(w.past(), f.end)),
+			Title: format.TextOf("a fault"), Fault: incident.Fault{Text: format.TextOf("a fault")}, Warned: w.start.Add(min(w.past(), f.end)),
 		}
 		if f.page {
 			i.Severity, i.Worst, i.Paged = checker.Critical, checker.Critical, w.start.Add(min(w.past(), f.end))
@@ -166,12 +165,6 @@ func (w *world) work(id uint32, a *agent, s Input) {
 		} else {
 			a.delivered(w.now, m, Receipt{Thread: fmt.Sprint("thread of ", id)})
 			a.sent, a.sentOf = w.past(), m.name
-		}
-	}
-	for name, e := range a.Sent {
-		if a.old && e.knownOnlyFromPeers() {
-			e.Title = format.TextOf("unknown")
-			a.Sent[name] = e
 		}
 	}
 	a.update(w.now, s)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -78,9 +77,10 @@ type Entry struct {
 	Severity checker.Severity `json:"severity"`
 	Over     bool             `json:"over,omitempty"` // the message was about the end. The incident may still be open here, up to Severity, without a new message
 	Cause    checker.Cause    `json:"cause"`
-	Title    format.Text      `json:"title"` // of the incident, as far as it names the fault
-	Since    time.Time        `json:"since"` // of the incident
-	At       time.Time        `json:"at"`    // of the message
+	Title    format.Text      `json:"title"`         // of the incident, as far as it names the fault
+	Past     format.Text      `json:"past,omitzero"` // the same in the past tense
+	Since    time.Time        `json:"since"`         // of the incident
+	At       time.Time        `json:"at"`            // of the message
 	Thread   string           `json:"thread,omitempty"`
 	By       uint32           `json:"by"`    // the node that sent it
 	Stamp    uint32           `json:"stamp"` // see mesh.Notice
@@ -170,7 +170,7 @@ func (l *ledger) update(now time.Time, s Input) {
 		i := &s.Report.Incidents[k]
 		name := l.keyOf(i, s.Report.Incidents)
 		if e, ok := l.Sent[name]; ok && e.Title.IsZero() && !l.abandoned(now, i, name, s.Peers) { // another node sent it
-			e.Title, e.Cause, e.Since = faultOf(*i).Text, i.Cause, i.Since
+			e.Title, e.Past, e.Cause, e.Since = i.Fault.Text, i.Fault.Past, i.Cause, i.Since
 			l.Sent[name] = e
 		}
 		l.noteImplied(s.Report, i, name)
@@ -367,14 +367,8 @@ func ended(r *checker.Report, name string, e Entry) checker.Incident {
 		}
 	}
 
-	// An older agent has stored the whole title. The effects that it names are over.
-	fault := faultOf(checker.Incident{Title: e.Title})
+	fault := incident.Fault{Text: e.Title, Past: e.Past}
 	return checker.Incident{Key: name, Title: fault.Text, Fault: fault, Cause: e.Cause, Worst: e.Severity, Since: e.Since, Ended: r.At}
-}
-
-// faultOf returns the fault of an incident, also of one that an older agent has stored.
-func faultOf(i checker.Incident) incident.Fault {
-	return legacy.Incident(i, nil).Fault
 }
 
 // complete fills in the fields that are the same for all reasons.
@@ -444,7 +438,7 @@ func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 // told records a message that the receiver has, or does not want.
 func (l *ledger) told(now time.Time, m due, r Receipt) {
 	e := Entry{
-		Severity: m.Severity, Over: m.Status == Resolved, Cause: m.Incident.Cause, Title: faultOf(m.Incident).Text,
+		Severity: m.Severity, Over: m.Status == Resolved, Cause: m.Incident.Cause, Title: m.Incident.Fault.Text, Past: m.Incident.Fault.Past,
 		Since: m.Since, By: l.node, Thread: cmp.Or(m.Thread, r.Thread), HandedOver: r.HandedOver,
 		Clear: m.Status == Firing && !m.Incident.Alarm.Clear.IsZero(),
 	}

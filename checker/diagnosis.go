@@ -50,6 +50,3 @@ const (
 	DiagnosisEased Diagnosis = "eased" // the critical part of a fault has ended, and its incident is still critical
 	DiagnosisSafe  Diagnosis = "safe"
 )
-
-// DiagnosisBetween is given only by older agents: a fault comes and goes, and is away now.
-const DiagnosisBetween Diagnosis = "between"

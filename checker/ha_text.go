@@ -117,10 +117,7 @@ func (n HANode) Countdown() string {
 		when += " unless it is off"
 	}
 
-	cause := n.Cause
-	if cause == "" { // a Report of an earlier version
-		cause = proxmox.FenceNoQuorum
-	}
+	cause := cmp.Or(n.Cause, proxmox.FenceNoQuorum)
 	return fmt.Sprintf("%s %s, because %s", n.Name, when, CauseWords(cause).present)
 }
 
@@ -140,7 +137,7 @@ func (n HANode) Remedy(node NodeRef) incident.Instruction {
 		return incident.Instruction{Action: incident.ActionExpectReset, Target: target}
 	}
 
-	in := CauseWords(cmp.Or(n.Cause, proxmox.FenceNoQuorum)).remedy // A Report of an earlier version has no cause.
+	in := CauseWords(cmp.Or(n.Cause, proxmox.FenceNoQuorum)).remedy
 	in.Target, in.Saves, in.Deadline = target, target.Nodes, n.Deadline
 
 	return in

@@ -103,7 +103,7 @@ func (s *ClusterStatus) Hardware() ([]whatif.Port, []whatif.Switch) {
 	return HardwareOf(s.Ports, s.Machines)
 }
 
-// HardwareOf joins the cabling of all nodes. own are this node's ports, which an older agent has without any machines.
+// HardwareOf joins the cabling of all nodes. own are this node's ports, which count if no machine is known.
 func HardwareOf(own []whatif.Port, machines []Machine) (ports []whatif.Port, switches []whatif.Switch) {
 	if len(machines) == 0 {
 		return own, nil

@@ -26,7 +26,7 @@ type Outcome struct {
 	ResetCost    *ResetCost  `json:"reset_cost,omitempty"` // cost of the resets; absent: Proxmox VE's HA is unknown
 	Text         format.Text `json:"text"`
 
-	// Effect is Text without the opening that says whether it has happened. An older agent leaves it empty.
+	// Effect is Text without the opening that says whether it has happened.
 	Effect format.Text `json:"effect,omitzero"`
 }
 

@@ -38,7 +38,7 @@ type Report struct {
 	Mesh      []MeshRow      `json:"mesh,omitempty"`    // the peers' paths, from their bulletins
 	Outcome   *Outcome       `json:"outcome,omitempty"` // effect of the present cut, if there is one
 	HA        *HA            `json:"ha,omitempty"`      // Proxmox VE's HA; absent: unknown
-	Proxmox   *ProxmoxView   `json:"proxmox,omitempty"` // absent: the host has no Proxmox VE, or the agent is older
+	Proxmox   *ProxmoxView   `json:"proxmox,omitempty"` // absent: the host has no Proxmox VE
 	Margin    Margin         `json:"margin"`
 	Forecast  *Forecast      `json:"forecast,omitempty"` // expected losses on this network; absent until the first forecast
 	Probes    Probes         `json:"probes"`

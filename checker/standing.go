@@ -8,7 +8,7 @@ import (
 
 // ClusterStatus says how safe the cluster is now, and what each next failure would cost. docs/standing.md explains it.
 type ClusterStatus struct {
-	// Diagnosis names the situation. An older agent leaves it empty.
+	// Diagnosis names the situation.
 	Diagnosis Diagnosis `json:"diagnosis,omitempty"`
 
 	State  Safety      `json:"state"`
@@ -17,7 +17,7 @@ type ClusterStatus struct {
 	Detail format.Text `json:"detail"` // the consequence, or what is missing; may be empty
 
 	// Headline is Reason as the views show it: without the effects that follow a fault, and with the time left in a
-	// countdown. An older agent leaves it empty.
+	// countdown.
 	Headline format.Text `json:"headline,omitzero"`
 
 	// Summary says who runs and who does not, in clauses, while a cut divides the cluster or quorum is forced. Reason

@@ -20,17 +20,8 @@ type GuestGroup struct {
 	First     []string `json:"first"` // the SIDs of the first few
 }
 
-// Tie is what limits the nodes on which a guest can start.
+// Tie is what limits the nodes on which a guest can start: device, disk, storage, rule or unread.
 type Tie string
-
-// The ties.
-const (
-	TieDevice  Tie = "device"  // a device or directory of the host is passed through
-	TieDisk    Tie = "disk"    // a disk or CD image is on local storage; the targets of its replication have a copy
-	TieStorage Tie = "storage" // a shared storage is available only on some nodes
-	TieRule    Tie = "rule"    // a restricted HA group, or a strict or negative HA rule
-	TieUnread  Tie = "unread"  // its configuration has not been read yet
-)
 
 // ForbiddenNodes returns, by SID, the nodes that HA's rules forbid for a service while the other services stay where they are.
 func (s *Snapshot) ForbiddenNodes() map[string][]string {

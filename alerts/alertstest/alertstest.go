@@ -115,12 +115,19 @@ func noSecret(t *testing.T, n alerts.Notifier, err error) {
 // membership has not split yet.
 func Firing() alerts.Notification {
 	since := time.Date(2026, 3, 1, 2, 10, 0, 0, time.UTC)
+	const (
+		fault   = "the line between sites north and south is down"
+		outcome = "if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed)"
+	)
+
 	return alerts.Notification{
 		Key: "stretch/4,5", Status: alerts.Firing, Reason: alerts.New,
 		Severity: checker.Critical, Worst: checker.Critical, Since: since, At: since.Add(1400 * time.Millisecond),
 		Incident: checker.Incident{
 			Key: "4,5", Cause: incident.Cut, Severity: checker.Critical, Worst: checker.Critical, Since: since,
-			Title:    format.TextOf("the line between sites north and south is down; if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed)"),
+			Title:    format.TextOf(fault + "; " + outcome),
+			Fault:    incident.Fault{Text: format.TextOf(fault), Past: format.TextOf("the line between sites north and south was down")},
+			Effects:  []incident.Effect{{Kind: incident.EffectOther, Text: format.TextOf(outcome)}},
 			Advice:   format.TextOf("repair the line between sites north and south, and do not stop any node on this side until then"),
 			Timeline: []incident.Event{{At: since, What: "first sign"}, {At: since.Add(1400 * time.Millisecond), What: "critical"}},
 		},
@@ -135,11 +142,14 @@ func Resolved() alerts.Notification {
 	n.Report.Outcome = nil
 	over := n.Incident
 	over.Title, over.Ended = format.TextOf("the line between sites north and south was down; Corosync lost the token once"), n.At
+	over.Fault.Text, over.Effects = over.Fault.Past, []incident.Effect{{Kind: incident.EffectTokenLost, Text: format.TextOf("Corosync lost the token once")}}
 	n.Incident, n.Report.Past = over, []checker.Incident{over}
 	return n
 }
 
 func report() *checker.Report {
+	const effect = "n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed); s1, s2 will be fenced in 61 to 67 s: 3 guests go down"
+
 	nodes := func(names ...string) (out []checker.NodeRef) {
 		for i, name := range names {
 			out = append(out, checker.NodeRef{ID: uint32(i + 1), Name: name})
@@ -155,7 +165,7 @@ func report() *checker.Report {
 			Code: checker.CodePathGap, Severity: checker.Warning, Subject: "s1/link0", Key: "path-gap:s1/link0", Incident: "4,5", Title: format.TextOf(`no answer from "s1"`),
 		}},
 		Outcome: &checker.Outcome{
-			Text:  format.TextOf("if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed); s1, s2 will be fenced in 61 to 67 s: 3 guests go down"),
+			Text: format.TextOf("if this lasts: " + effect), Effect: format.TextOf(effect),
 			Keeps: nodes("n1", "n2", "n3"), Loses: nodes("s1", "s2"),
 			ResetCost:   &checker.ResetCost{Resets: nodes("s1", "s2"), Guests: 3, Names: []string{"db", "mail"}},
 			TokenLossIn: checker.Seconds(1975 * time.Millisecond), MembershipIn: checker.Seconds(6025 * time.Millisecond),

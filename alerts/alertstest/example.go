@@ -11,8 +11,7 @@ import (
 
 // This file has the values behind examples in the manual, so that tests can compare the two.
 
-// ExampleWarning returns the first notification about a cut between two sites. It is alertstest.Firing, which has only the
-// sentences of an older agent, with today's fields.
+// ExampleWarning returns the first notification about a cut between two sites. It is Firing with a standing.
 func ExampleWarning() alerts.Notification {
 	const (
 		fault   = "site south is down or cut off"

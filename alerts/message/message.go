@@ -14,7 +14,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -33,11 +32,7 @@ type Fact struct{ Name, Text string }
 // New formats a notification. Without full details it leaves out addresses and names of guests, for services outside
 // the cluster.
 func New(n alerts.Notification, full bool) Message {
-	var outcome *checker.Outcome
-	if n.Report != nil {
-		outcome = n.Report.Outcome
-	}
-	i := legacy.Incident(n.Incident, outcome)
+	i := n.Incident
 	m := Message{Subject: subject(n, &i), Runbook: runbook(n), Page: page(n, full)}
 
 	switch {
@@ -249,7 +244,7 @@ func (m *Message) outcome(o *checker.Outcome) {
 	if o.Happened {
 		m.add("Now", "%s", o.Text)
 	} else {
-		m.add("If it lasts", "%s", legacy.Outcome(*o).Effect)
+		m.add("If it lasts", "%s", o.Effect)
 		m.add("Time left", "%s until the token is lost, %s until the cluster splits",
 			format.Round(o.TokenLossIn.Duration()), format.Round(o.MembershipIn.Duration()))
 	}

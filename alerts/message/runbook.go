@@ -3,7 +3,6 @@ package message
 import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 )
 
@@ -14,9 +13,6 @@ func runbook(n alerts.Notification) string {
 	}
 	return view.Runbook(&n.Incident)
 }
-
-// UsualFinding returns the kind of finding that usually shows a cause. For an incident, use UsualFindingOf.
-func UsualFinding(c incident.Cause) checker.Entry { return UsualFindingOf(&checker.Incident{Cause: c}) }
 
 // UsualFindingOf returns the kind of finding that usually shows an incident.
 func UsualFindingOf(i *checker.Incident) checker.Entry {

@@ -28,6 +28,7 @@ import (
 // Notifier hands notifications to Proxmox VE. It implements alerts.Deliverer.
 type Notifier struct {
 	socket string
+	full   bool
 	route  atomic.Pointer[string]
 	mailed *sync.Map // for each message that is still retried, the time.Time of its mail to root@pam
 
@@ -43,10 +44,11 @@ const (
 	mailEvery  = 4 * time.Hour    // retries of one message cause no more mail to root@pam than this
 )
 
-// New returns a Notifier that uses the socket.
-func New(socket string) *Notifier {
+// New returns a Notifier that uses the socket. Unless full is set, it leaves out addresses and names of guests, because the
+// targets of Proxmox VE usually lead out of the cluster.
+func New(socket string, full bool) *Notifier {
 	// Proxmox VE calls one target after the other, and waits up to 10 s for each. The unit ends the program after 120 s.
-	return &Notifier{socket: socket, readTimeout: 15 * time.Second, sendTimeout: 85 * time.Second}
+	return &Notifier{socket: socket, full: full, readTimeout: 15 * time.Second, sendTimeout: 85 * time.Second}
 }
 
 // String names the receiver.
@@ -81,7 +83,7 @@ func (n *Notifier) Notify(ctx context.Context, note alerts.Notification) (thread
 	return "", err
 }
 
-// Deliver sends one notification, with addresses and names of guests. The agent leaves those out by default.
+// Deliver sends one notification.
 func (n *Notifier) Deliver(ctx context.Context, note alerts.Notification) (alerts.Receipt, error) {
 	if n.mailed == nil {
 		n.mailed = new(sync.Map)
@@ -94,7 +96,7 @@ func (n *Notifier) Deliver(ctx context.Context, note alerts.Notification) (alert
 	calms := note.Clear() || note.Reunited
 	ends := note.Status == alerts.Resolved && !note.Late()
 
-	m := message.New(note, !alerts.BriefAsked(ctx))
+	m := message.New(note, n.full)
 	body, err := json.Marshal(request{
 		Severity: severity(note), Fields: map[string]string{"type": "quorumwatch"},
 		Data: map[string]string{"subject": m.Subject, "text": m.Text(), "html": m.HTML(), "runbook": m.Runbook},

@@ -77,7 +77,7 @@ func newNode(t *testing.T, scene string, mailWorks bool) node {
 			})
 		}
 	})
-	n := node{pve.New(filepath.Join(dir, "s")), dir, func() { l.Close(); programs.Wait() }}
+	n := node{pve.New(filepath.Join(dir, "s"), true), dir, func() { l.Close(); programs.Wait() }}
 	t.Cleanup(n.end)
 	return n
 }
@@ -375,7 +375,7 @@ func TestFails(t *testing.T) {
 		}
 	}
 
-	_, err = pve.New("/nonexistent").Notify(t.Context(), note)
+	_, err = pve.New("/nonexistent", true).Notify(t.Context(), note)
 	if err == nil || !strings.Contains(err.Error(), "systemctl start") {
 		t.Errorf("error %v", err)
 	}

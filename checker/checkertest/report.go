@@ -120,17 +120,20 @@ func (c Cluster) Report(at time.Time, state State) *checker.Report {
 		}
 	}
 	r.Margin = checker.Margin{Known: true, Basis: "virtual-token", Now: 0.75, Minute: 0.75, TenMin: 0.75, WorstGap: seconds(token / 4), Coverage: 1, Rings: 8, At: at}
-	over := trouble(at.Add(-3*time.Hour), incident.Cut, checker.Warning, "3@0", "the path between a1 and b1 on link 0 was down")
+	over := trouble(at.Add(-3*time.Hour), incident.Cut, checker.Warning, "3@0", "the path between a1 and b1 on link 0 was down", "the path between a1 and b1 on link 0 was down")
 	over.Ended, over.Severity = at.Add(-3*time.Hour+4*time.Minute), checker.OK
 	r.Past = []checker.Incident{over}
 	switch state {
 	case Degraded:
 		r.Severity, r.Margin.TenMin, r.Margin.WorstGap = checker.Warning, 0.3, seconds(token*7/10)
 		if links > 1 {
-			r.Incidents = append(r.Incidents, trouble(at.Add(-72*time.Minute), incident.Cut, checker.Warning, "b@0", "the line between sites a and b on link 0 is down"))
+			r.Incidents = append(r.Incidents, trouble(at.Add(-72*time.Minute), incident.Cut, checker.Warning, "b@0",
+				"the line between sites a and b on link 0 is down", "the line between sites a and b on link 0 was down"))
 		}
+		const loss = "the line between sites a and b on link %d %s up to 2.4 %% of its packets"
 		r.Incidents = append(r.Incidents, trouble(at.Add(-90*time.Second), incident.Loss, checker.Warning, "b@1",
-			fmt.Sprintf("the line between sites a and b on link %d loses up to 2.4 %% of its packets; if this continues, the token is lost every 4 h (2 h to 9 h)", links-1)))
+			fmt.Sprintf(loss, links-1, "loses"), fmt.Sprintf(loss, links-1, "lost"),
+			incident.Effect{Kind: incident.EffectOutlook, Text: format.TextOf("if this continues, the token is lost every 4 h (2 h to 9 h)")}))
 		r.Findings = append(r.Findings, checker.Finding{
 			Code: checker.CodePathLoss, Severity: checker.Warning, Subject: "b1", Title: format.TextOf("b1 loses 2.4 % of packets (over 60.0 s)"), Since: at.Add(-90 * time.Second),
 			Key: "path-loss:b1", Incident: "b@1", Advice: "look for errors and drops with `ip -s link` and `ethtool -S`",
@@ -174,7 +177,7 @@ func (c Cluster) split(r *checker.Report) {
 	if here.Quorate {
 		o.ResetCost.Restarts = 3 * len(o.Loses)
 	}
-	o.Text = format.TextOf(fmt.Sprintf("the cluster has split: %d nodes have no quorum", len(o.Loses)))
+	o.SetEffect(format.Textf("%d nodes have no quorum", len(o.Loses)))
 	r.Outcome, r.Quorum.Quorate, r.Quorum.Total = o, here.Quorate, here.Votes
 	r.Quorum.SpareNodes, r.Quorum.SpareVotes = max(0, here.Votes-here.Needed), max(0, here.Votes-here.Needed)
 	for i := range r.HA.Nodes {
@@ -183,7 +186,8 @@ func (c Cluster) split(r *checker.Report) {
 			n.NoReturn = &checker.Until{Earliest: seconds(41 * time.Second), Likely: seconds(45 * time.Second), Latest: seconds(51 * time.Second)}
 		}
 	}
-	r.Incidents = append(r.Incidents, trouble(r.At.Add(-10*time.Second), incident.Cut, checker.Critical, "b", "the line between sites a and b is down; "+o.Text.String()))
+	r.Incidents = append(r.Incidents, trouble(r.At.Add(-10*time.Second), incident.Cut, checker.Critical, "b",
+		"the line between sites a and b is down", "the line between sites a and b was down", incident.Effect{Kind: incident.EffectOutcome, Text: o.Text}))
 	for _, n := range there.Nodes {
 		r.Findings = append(r.Findings, checker.Finding{
 			Code: checker.CodePeerCut, Severity: checker.Critical, Subject: n.Name, Title: format.TextOf(n.Name + " has been unreachable on all links for 10.0 s"), Since: r.At.Add(-10 * time.Second),
@@ -248,10 +252,18 @@ func (c Cluster) addDevice(r *checker.Report, state State) {
 }
 
 // trouble returns an open incident.
-func trouble(since time.Time, cause checker.Cause, severity checker.Severity, key, title string) checker.Incident {
+func trouble(since time.Time, cause checker.Cause, severity checker.Severity, key, fault, past string, effects ...incident.Effect) checker.Incident {
+	title := fault
+	for _, e := range effects {
+		title += "; " + e.Text.String()
+	}
+
 	return checker.Incident{
 		Key: key, Title: format.TextOf(title), Cause: cause, Severity: severity, Worst: severity, Since: since, Opened: since.Add(time.Second), Warned: since.Add(time.Second),
-		Timeline: []incident.Event{{At: since, What: "first sign"}, {At: since.Add(time.Second), What: severity.String()}},
+		Kind: incident.Kind(cause.String()), Fault: incident.Fault{Text: format.TextOf(fault), Past: format.TextOf(past)}, Effects: effects,
+		Timeline: []incident.Event{
+			{At: since, Kind: incident.EventFirstSign, What: "first sign"}, {At: since.Add(time.Second), Kind: incident.EventSeverity, What: severity.String()},
+		},
 	}
 }
 

@@ -43,7 +43,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.ClusterStatus
 		return paths
 	}
 
-	s := &checker.ClusterStatus{State: checker.Safe, Ground: checker.ReasonNone, Next: []checker.NextFailure{}, Present: present}
+	s := &checker.ClusterStatus{Diagnosis: checker.DiagnosisSafe, State: checker.Safe, Ground: checker.ReasonNone, Next: []checker.NextFailure{}, Present: present}
 	s.Cabling = &checker.Cabling{DeviceKnown: c.Device}
 	switch state {
 	case Healthy:
@@ -52,7 +52,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.ClusterStatus
 			s.Reason = format.TextOf([]string{"no node may fail", "any one node may fail, but not site a"}[r.Quorum.SpareNodes])
 		}
 	case Degraded:
-		s.State, s.Ground = checker.AtRisk, checker.ReasonFailingLink
+		s.Diagnosis, s.State, s.Ground = checker.DiagnosisExposed, checker.AtRisk, checker.ReasonFailingLink
 		s.Reason = format.TextOf("the line between sites a and b loses packets")
 		present.Failing = line(len(engine.Links) - 1)
 		if c.Device {
@@ -62,10 +62,11 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.ClusterStatus
 			present.Down = line(0)
 		}
 	case Split:
-		s.State, s.Ground = checker.NotSafe, checker.ReasonSplit
+		s.Diagnosis, s.State, s.Ground = checker.DiagnosisSplit, checker.NotSafe, checker.ReasonSplit
 		s.Reason, s.Detail = format.TextOf("the cluster has split"), r.Outcome.Text
 		present.Absent, present.Apart = siteB, siteB
 	}
+	s.Headline = s.Reason
 
 	if prospect, err := whatif.Stand(engine, stakes); err == nil && r.Quorum.Quorate {
 		s.Next, s.SpareNodes = prospect.Next, prospect.SpareNodes

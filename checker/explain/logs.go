@@ -262,7 +262,7 @@ func (n *node) add(s sign, limit int) {
 		key = s.Text
 	}
 	if s.Kind == logs.NotReady { // Each line names another client.
-		key = logs.NotReady
+		key = string(logs.NotReady)
 	}
 	if s.Kind == logs.Retransmit { // the first number shows whether it is always the same message
 		key, _, _ = strings.Cut(s.Value("messages"), " ")

@@ -30,8 +30,7 @@ type Finding struct {
 	// Acknowledged is the reason for which somebody has accepted a finding that belongs to no incident.
 	Acknowledged string `json:"acknowledged,omitempty"`
 
-	// Headline and Details are the parts of Title in an agent's Report. They are empty if there are no details, if
-	// package lint has made the finding, or if an older agent has.
+	// Headline and Details are the parts of Title. They are empty if there are no details.
 	Headline format.Text   `json:"headline,omitzero"`
 	Details  []format.Text `json:"details,omitempty"`
 
@@ -56,14 +55,6 @@ func Grade(serious bool) incident.Severity {
 
 // Serious reports whether f needs action.
 func (f Finding) Serious() bool { return f.Severity >= incident.Warning }
-
-// Explain adds a reason that counters, tasks or routes show. An empty reason adds nothing.
-func (f *Finding) Explain(reason string) {
-	if reason != "" {
-		f.Title.Addf("; %s", reason)
-		f.Evidence["reason"], f.Reason = reason, reason
-	}
-}
 
 // Sentence returns subject, title and advice in one line.
 func (f *Finding) Sentence() string {

@@ -10,7 +10,7 @@ type Event struct {
 	At   time.Time `json:"at"`
 	What string    `json:"what"`
 
-	// Kind is empty if an older agent has written the event.
+	// Kind is empty in an event that release 0.3 or an earlier one has stored.
 	Kind EventKind `json:"kind,omitempty"`
 
 	// Anonymous is What without the names of guests. It is empty if What has none.
@@ -55,10 +55,7 @@ const (
 func WithoutGuests(timeline []Event) []Event {
 	out := slices.Clone(timeline)
 	for k := range out {
-		switch e := &out[k]; {
-		case e.Kind == "":
-			e.What = legacyWithoutGuests(e.What)
-		case e.Anonymous != "":
+		if e := &out[k]; e.Anonymous != "" {
 			e.What, e.Anonymous = e.Anonymous, ""
 		}
 	}

@@ -98,5 +98,5 @@ const (
 	EffectVotes       EffectKind = "votes"        // votes are missing, or uncertain
 	EffectLastKnown   EffectKind = "last-known"   // the present state is unknown
 	EffectSecondFault EffectKind = "second-fault" // the incident has another fault
-	EffectOther       EffectKind = "other"        // an older agent does not say which kind it is
+	EffectOther       EffectKind = "other"        // none of these
 )

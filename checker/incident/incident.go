@@ -43,7 +43,7 @@ type Incident struct {
 	Resets      []Reset        `json:"resets,omitempty"`     // countdowns of watchdogs, and what came of them; oldest first
 	Timeline    []Event        `json:"timeline"`             // oldest first
 
-	// Fault, Effects and Reason are the parts of Title. Fault is zero if an older agent has written the incident.
+	// Fault, Effects and Reason are the parts of Title.
 	Fault   Fault    `json:"fault,omitzero"`
 	Effects []Effect `json:"effects,omitempty"`
 
@@ -71,8 +71,7 @@ type Incident struct {
 	// Result is what a fault that divided the cluster has come to. It is zero for any other.
 	Result Result `json:"result,omitzero"`
 
-	// Kind is what the incident is about, and Cause the nearest released word for that. An older agent leaves Kind
-	// empty: use Traits, which knows the kind of every incident.
+	// Kind is what the incident is about, and Cause the nearest released word for that.
 	Kind Kind `json:"kind,omitempty"`
 
 	// HAFault is set if HA itself does not work.
@@ -81,8 +80,7 @@ type Incident struct {
 	// Line is what its paths do to packets over a long time, if that is known.
 	Line *PersistentFault `json:"line,omitempty"`
 
-	// Verdict has the level of its place, and the episodes that have raised it. It is zero for a condition, and if an
-	// older agent has written the incident.
+	// Verdict has the level of its place, and the episodes that have raised it. It is zero for a condition.
 	Verdict policy.Assessment `json:"verdict,omitzero"`
 
 	// Steady says that the incident stays open because its Line costs Corosync the token again and again, or is no spare.

@@ -160,8 +160,7 @@ func (k Kind) Condition(severity Severity, since time.Time) Condition {
 	return Condition{Key: t.Key, Cause: t.Cause, Severity: severity, Since: since}
 }
 
-// Traits returns the traits of an incident's kind. It reads only what every release has written, so it is also right
-// for the incidents that older agents have sent or stored. For a kind of a later version it returns the nearest one.
+// Traits returns the traits of an incident's kind. For a kind of a later version it returns the nearest one.
 func (i *Incident) Traits() Traits {
 	for k := range allKinds {
 		if t := &allKinds[k]; t.Key != "" && t.Key == i.Key {

@@ -178,7 +178,7 @@ func (s *State) takeRecord(i *Incident) (record policy.Record) {
 		}
 	}
 
-	if len(record.Episodes) == 0 && i.shown() { // An older agent has stored the incident.
+	if len(record.Episodes) == 0 && i.shown() { // The state file had the incident, but no record of its place.
 		i.see(policy.At(i.Warned, policy.Cut, policy.Spare))
 		if i.Severity == Critical {
 			i.see(policy.At(i.Paged, policy.Cut, policy.Paged))

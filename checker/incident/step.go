@@ -25,9 +25,6 @@ type State struct {
 
 	tokenLostAt time.Time // when a lost token was last charged to an incident
 	tuned       time.Time // Survey.Tuned of the last Step
-
-	// Deprecated: Places has the lost tokens.
-	Tokens []time.Time
 }
 
 // openIncidents are sorted by key.

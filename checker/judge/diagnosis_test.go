@@ -259,7 +259,7 @@ func TestDiagnoses(t *testing.T) {
 }
 
 func declaredDiagnoses(t *testing.T) (names []string) {
-	given, _, _ := strings.Cut(readText(t, "../diagnosis.go"), "// DiagnosisBetween is given only by older agents")
+	given := readText(t, "../diagnosis.go")
 	for _, m := range regexp.MustCompile(`Diagnosis = "(.*?)"`).FindAllStringSubmatch(given, -1) {
 		names = append(names, m[1])
 	}

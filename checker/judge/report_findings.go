@@ -38,11 +38,11 @@ func settleFindings(
 	for _, found := range drafts {
 		entry := checker.LookupEntry(found.Code)
 		found.Key = found.Code + ":" + found.Subject
-		if len(found.Details) > 0 {
+		if len(found.Details) > 0 && found.Headline.IsZero() { // Package lint has joined its own.
 			found.Headline = found.Title
-		}
-		for _, detail := range found.Details {
-			found.Title = format.Textf("%s; %s", found.Title, detail)
+			for _, detail := range found.Details {
+				found.Title = format.Textf("%s; %s", found.Title, detail)
+			}
 		}
 		found.Runbook = entry.Runbook()
 		found.Incident = cmp.Or(found.Incident, tell.IncidentOf(&found, entry))

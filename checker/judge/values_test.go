@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -43,25 +42,13 @@ func TestInstructionIsCarriedOut(t *testing.T) {
 	}
 }
 
-// TestViewsReadParts checks that the views show the same if all titles of incidents are replaced, and that the parts of
-// a title are those that an older agent's title yields.
+// TestViewsReadParts checks that the views show the same if all titles of incidents are replaced.
 func TestViewsReadParts(t *testing.T) {
 	for _, name := range []string{"cut", "split", "fence", "link-down"} {
 		r := scenes[name](t)
 		want := view.New(&r)
 
-		i := &r.Incidents[0]
-		older := checker.Incident{Title: i.Title, Reason: i.Reason}
-		for _, e := range i.Timeline {
-			older.Timeline = append(older.Timeline, incident.Event{At: e.At, What: e.What})
-		}
-
-		got := legacy.Incident(older, r.Outcome)
-		if !got.Fault.Text.Equal(i.Fault.Text) || !got.Fault.Past.Equal(i.Fault.Past) || !reflect.DeepEqual(got.Timeline, i.Timeline) {
-			t.Errorf("%s: recovered %v and %v, want %v and %v", name, got.Fault, got.Timeline, i.Fault, i.Timeline)
-		}
-
-		i.Title = format.TextOf("other; words")
+		r.Incidents[0].Title = format.TextOf("other; words")
 		if got := view.New(&r); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: the view depends on the title: %+v", name, got.Troubles)
 		}

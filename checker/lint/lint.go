@@ -151,6 +151,13 @@ func (c *check) add(serious bool, subject string, e evidence, title string, args
 	})
 }
 
+// detail adds a clause to the title of the last finding. A view may show it apart from the headline.
+func (c *check) detail(clause string, args ...any) {
+	f := &c.found[len(c.found)-1]
+	f.Headline, f.Details = f.Title, []format.Text{format.Textf(clause, args...)}
+	f.Title = format.Textf("%s; %s", f.Headline, f.Details[0])
+}
+
 // namesOf returns the names of nodes.
 func (c *check) namesOf(ids []uint32) (names []string) {
 	for _, n := range c.Config.Nodes {

@@ -311,12 +311,6 @@ A node cannot detect every weak point. Check these manually, once and after chan
 - **Other nodes.** Each agent checks only its own interfaces, so check the report of every node. The agents do compare their corosync.conf and timers:
   [config-version](findings.md#config-version), [token-differs](findings.md#token-differs).
 - **Energy-saving Ethernet, flow control and offloads** of network cards: ethtool shows them.
-
-# Codes of release 0.1
-
-### two-node-split
-
-This rule is now [start-apart](#start-apart).
 `
 
 func upper(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

@@ -13,8 +13,8 @@ var portRules = []Rule{
 	{
 		Code:  "probe-port",
 		Finds: "a link uses one of the agents' UDP ports: probe.port and the seven after it, by default 5412 to 5419. Link 7 uses 5412 unless it has an mcastport",
-		Why:   "The agents give way, so probes may need another rule in the firewall. Older agents do not: if one starts first, Corosync cannot open the link, and from 3.1.8 on it exits.",
-		Fix:   "set probe.port on all nodes so that the ports do not overlap; otherwise upgrade quorumwatch on all nodes and let the named port pass the firewall",
+		Why:   "The agents give way, so probes may need another rule in the firewall.",
+		Fix:   "set probe.port on all nodes so that the ports do not overlap; otherwise let the named port pass the firewall",
 		check: checkProbePort,
 	},
 }

@@ -29,14 +29,14 @@ var linkRules = []Rule{
 			if len(c.Config.Links) != 1 || len(c.Config.Nodes) < 2 {
 				return
 			}
-			link, token, armed := c.Config.Links[0].Number, c.Config.Timeouts().Token, ""
-			if c.Armed {
-				armed = "; HA is armed: nodes without quorum will be fenced"
-			}
+			link, token := c.Config.Links[0].Number, c.Config.Timeouts().Token
 			const unit = 10 * time.Millisecond
 			t := totem.Timeouts{Token: token}
-			c.add(c.Armed, finding.LinkSubject(link), nil, "link %d is the only link: an outage of %s may lose the token, one of %s will%s",
-				link, t.SafeOutage().Round(unit), t.FatalOutage().Round(unit), armed)
+			c.add(c.Armed, finding.LinkSubject(link), nil, "link %d is the only link: an outage of %s may lose the token, one of %s will",
+				link, t.SafeOutage().Round(unit), t.FatalOutage().Round(unit))
+			if c.Armed {
+				c.detail("HA is armed: nodes without quorum will be fenced")
+			}
 		},
 	},
 	{

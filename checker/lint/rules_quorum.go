@@ -193,8 +193,8 @@ var quorumRules = []Rule{
 			if !c.Proxmox || d == nil || freeze > proxmox.SafeFreeze || freeze+d.SyncTimeout <= proxmox.SafeFreeze { // fence-budget reports the third case
 				return
 			}
-			c.add(true, "quorum.device", nil, "a failure may freeze the cluster for %s, including %s of waiting for the QDevice; nodes may be fenced after %s",
-				freeze+d.SyncTimeout, d.SyncTimeout, proxmox.SafeFreeze)
+			c.add(true, "quorum.device", nil, "a failure may freeze the cluster for %s, including %s of waiting for the QDevice", freeze+d.SyncTimeout, d.SyncTimeout)
+			c.detail("nodes may be fenced after %s", proxmox.SafeFreeze)
 		},
 	},
 	{

@@ -39,7 +39,8 @@ var timerRules = []Rule{
 			} else if frozen > proxmox.SafeFreeze {
 				limit = fmt.Sprintf("with Proxmox VE's HA, which allows %s, healthy nodes may be fenced too", format.Round(proxmox.SafeFreeze))
 			}
-			c.add(true, "totem.token", nil, "a dead node or path freezes the cluster of %d nodes for %s; %s", nodes, frozen, limit)
+			c.add(true, "totem.token", nil, "a dead node or path freezes the cluster of %d nodes for %s", nodes, frozen)
+			c.detail("%s", limit)
 		},
 	},
 	{
@@ -56,8 +57,8 @@ var timerRules = []Rule{
 			better := now
 			better.TokenCoefficient = &less
 			c.add(false, "totem.token_coefficient", nil,
-				"%d nodes with Corosync's default token_coefficient freeze for %s after a failure; with %d ms it would be %s",
-				len(c.Config.Nodes), c.freeze(now), less.Milliseconds(), c.freeze(better))
+				"%d nodes with Corosync's default token_coefficient freeze for %s after a failure", len(c.Config.Nodes), c.freeze(now))
+			c.detail("with %d ms it would be %s", less.Milliseconds(), c.freeze(better))
 		},
 	},
 	{
@@ -180,9 +181,11 @@ func (c *check) staleMember() {
 
 	switch revision, known := pveRevision(cmp.Or(c.Package, version)); {
 	case older(version, staleMemberRelease) || known && revision < staleMemberRevision:
-		c.add(false, "corosync package", nil, "Corosync %s: %s; %s has the fix", cmp.Or(c.Package, version), fault, fix)
+		c.add(false, "corosync package", nil, "Corosync %s: %s", cmp.Or(c.Package, version), fault)
+		c.detail("%s has the fix", fix)
 	case !known:
-		c.add(false, "corosync package", nil, "Corosync before %s: %s; `dpkg-query -W corosync` shows the version here", fix, fault)
+		c.add(false, "corosync package", nil, "Corosync before %s: %s", fix, fault)
+		c.detail("`dpkg-query -W corosync` shows the version here")
 	}
 }
 

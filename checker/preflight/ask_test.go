@@ -11,7 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/testing/conftext"
-	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -81,15 +80,6 @@ func TestAsk(t *testing.T) {
 		r.Standing.Ceph = &whatif.Ceph{Monitors: []whatif.Monitor{{Node: "a1"}, {Node: "a2"}, {Node: "b1"}}}
 	}
 
-	// An agent of release 0.3 has only groups of guests.
-	guests := func(groups ...proxmox.GuestGroup) func(*report) {
-		return func(r *report) { r.HA.GuestGroups, r.HA.Placement, r.Proxmox = groups, nil, nil }
-	}
-	replicated := guests(
-		proxmox.GuestGroup{Node: "a1", Managed: true, Tie: proxmox.TieDisk, Elsewhere: []string{"a2"}, Count: 1, First: []string{"vm:100"}},
-		proxmox.GuestGroup{Node: "a1", Count: 2, First: []string{"vm:204", "ct:207"}},
-	)
-
 	for _, test := range []struct {
 		name     string
 		change   func(*report)
@@ -131,16 +121,6 @@ func TestAsk(t *testing.T) {
 		{
 			"the port of a link is unknown", func(r *report) { r.Standing.Cabling.UnknownLinks = []int{1} },
 			Question{Link: "0", At: "a1"}, Conditional, "The port of link 1 is unknown on a1.",
-		},
-		{"guests that may move", replicated, stop("a1"), Conditional, "3 guests on a1. HA manages 1, but this agent does not see whether it can move them. Migrate vm:204 and ct:207 yourself."},
-		{"a guest and its replica", replicated, Question{Site: "a"}, Conditional, "1 cannot start elsewhere: vm:100 (local storage)."},
-		{
-			"a replica that is off", both(replicated, func(r *report) { r.Standing.Present.Absent = []uint32{2} }),
-			stop("a1"), Conditional, "1 cannot start elsewhere",
-		},
-		{
-			"many devices", guests(proxmox.GuestGroup{Node: "b1", Tie: proxmox.TieDevice, Count: 9, First: []string{"vm:1", "vm:2", "vm:3"}}),
-			stop("b1"), Conditional, "vm:1, vm:2 and 7 more (passed-through device)",
 		},
 		{"one monitor of three", ceph, stop("b1"), Conditional, "node a1 (for Ceph)"},
 		{"two monitors of three", ceph, Question{Site: "a"}, No, "Ceph loses its quorum"},

@@ -126,12 +126,10 @@ func (s *State) checkUnplacedGuests(action whatif.Action) Check {
 	nodes := s.names(stopping)
 	doubt := cmp.Or(s.guestDoubt(), "the agent does not report where guests can go")
 
-	switch ha := s.report.HA; {
+	switch {
 	case !s.knowsGuests():
 		mark := unseenIf(s.acceptsUnseen() && s.leavesProxmoxAlone())
 		return Check{"guests", mark, fmt.Sprintf("The guests of %s are unknown: %s. Check that none is left there before it stops.", nodes, doubt)}
-	case s.report.Proxmox == nil && ha.GuestGroups != nil:
-		return s.checkGuestGroups(action)
 	case count == 0 && !mayBeManaged:
 		return Check{}
 	case count == 0:
@@ -153,18 +151,9 @@ func (s *State) runsProxmox() bool {
 	return s.report.Proxmox != nil || s.report.HA != nil && s.report.HA.Known
 }
 
-// knowsGuests reports whether a node without guests in the report has none. An older agent shows that only by a guest.
+// knowsGuests reports whether a node without guests in the report has none.
 func (s *State) knowsGuests() bool {
-	ha := s.report.HA
-
-	switch {
-	case ha == nil:
-		return false
-	case s.report.Proxmox != nil:
-		return s.missing(proxmox.TopicHA, proxmox.TopicGuests) == ""
-	}
-
-	return slices.ContainsFunc(ha.Nodes, func(n checker.HANode) bool { return n.Guests > 0 })
+	return s.report.HA != nil && s.report.Proxmox != nil && s.missing(proxmox.TopicHA, proxmox.TopicGuests) == ""
 }
 
 // isDisarmed reports whether HA is known to be disarmed, or on its way there.

@@ -236,7 +236,6 @@ var reportInputs = []struct {
 	{"the port of the device", func(r *checker.Report) { r.Standing.Cabling = &checker.Cabling{} }, "path to the QDevice uses"},
 	{"Ceph's monitors", loseCeph, "concerns Ceph"},
 	{"HA's health", loseHA, "HA's status was not read"},
-	{"all that an older agent lacks", func(r *checker.Report) { r.Proxmox, r.HA.Placement = nil, nil }, "does not report where guests can go"},
 }
 
 func losePaths(r *checker.Report) {
@@ -371,7 +370,6 @@ func TestIgnoreGuestsWithoutFiles(t *testing.T) {
 		want Verdict
 	}{
 		"proxmox.files: never": {func(r *checker.Report) { r.HA, r.Proxmox = nil, lacks(proxmox.TopicHA, proxmox.TopicCeph) }, Yes},
-		"an older agent":       {func(r *checker.Report) { onlyCounts(r, 0); r.Proxmox = nil }, Yes},
 		"only the API": {func(r *checker.Report) {
 			onlyCounts(r, 0)
 			r.Proxmox = lacks(proxmox.TopicPlacement, proxmox.TopicCeph)

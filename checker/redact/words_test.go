@@ -22,7 +22,7 @@ const speakers = `alerts alerts/message checker checker/explain checker/finding 
 	checker/risk/margin checker/risk/model checker/topology internal/format checker/whatif corosync corosync/ctl corosync/logs corosync/totem
 	corosync/votequorum proxmox proxmox/api proxmox/pmxcfs probe probe/counters probe/echo probe/nic probe/nic/kernel probe/route
 	probe/size probe/stamp probe/trace probe/udp cmd/quorumwatch/agent checker/risk/lines checker/history/record checker/judge checker/judge/* checker/policy
-	internal/statedir cmd/quorumwatch/measure checker/legacy checker/view internal/input internal/manual probe/mesh
+	internal/statedir cmd/quorumwatch/measure checker/view internal/input internal/manual probe/mesh
 	probe/nic/netdev proxmox/placement`
 
 // TestOwnWords keeps words.txt equal to the sources; -update rewrites it. A word that it lacks would spoil a sentence.

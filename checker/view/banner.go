@@ -39,9 +39,6 @@ func NewBanner(r *checker.Report, agentNow time.Time) Banner {
 
 	problems, _ := Problems(r)
 	h := NewHeadline(r, problems)
-	if h.State == checker.Safe && r.Standing == nil {
-		return UnknownBanner("The cluster has quorum, but the agent is too old to judge more")
-	}
 
 	return Banner{Safe: h.State == checker.Safe, Text: oneLine(h.Title(r) + " " + h.Detail(r))}
 }

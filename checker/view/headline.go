@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -118,7 +117,7 @@ func stateHeadline(r *checker.Report, problems []Problem) Headline {
 		return headlineWithoutStanding(r, problems)
 	}
 
-	s := legacy.Standing(r)
+	s := *r.Standing
 	h := headline(s.State, s.Headline.String(), details(r, &s, problems)...)
 	if len(s.Summary) > 0 {
 		h.Summary = texts(s.Summary)
@@ -204,42 +203,13 @@ func unreached(r *checker.Report) (down, unknown int) {
 	return down, unknown
 }
 
-// headlineWithoutStanding returns the headline for a report of an older agent, or one that it has stored.
+// headlineWithoutStanding returns the headline for a report that release 0.2 has stored. It never says Safe.
 func headlineWithoutStanding(r *checker.Report, problems []Problem) Headline {
-	if own := legacy.Counting(r); own != nil && own.Name == r.Node.Name {
-		reason, remedy := legacy.Countdown(own)
-
-		return headline(checker.NotSafe, reason, remedy)
+	if r.Severity >= checker.Critical && len(problems) > 0 {
+		return headline(checker.NotSafe, problems[0].Fault)
 	}
 
-	consequence := NewCut(r).consequence()
-
-	switch o := r.Outcome; {
-	case o != nil && o.Happened:
-		return headline(checker.NotSafe, "the cluster has split", consequence)
-	case o != nil && len(o.Loses) == 0:
-		return headline(checker.NotSafe, "the cluster is about to split", consequence)
-	case o != nil:
-		return headline(checker.NotSafe, Names(o.Loses)+format.Plural(len(o.Loses), " is", " are")+" about to lose quorum", consequence)
-	case !r.Corosync.Fresh || !r.Quorum.Known:
-		reason := cmp.Or(r.Corosync.Reason, "Corosync there: "+r.Corosync.State)
-
-		return headline(checker.SafetyUnknown, r.Node.Name+" gets no answer from Corosync", reason)
-	case !r.Quorum.Quorate:
-		return headline(checker.NotSafe, r.Node.Name+" has no quorum", Votes(&r.Quorum))
-	case r.Severity >= checker.Critical && len(problems) > 0:
-		return headline(checker.NotSafe, problems[0].Fault, problems[0].Advice)
-	}
-
-	details := append(safeDetails(r, problems, ""), "this version of the agent counts only votes, not links or the QDevice")
-	switch {
-	case len(problems) > 0:
-		return headline(checker.SafetyUnknown, r.Node.Name+" has quorum, but something is wrong", details...)
-	case r.Quorum.SpareKnown:
-		return headline(checker.Safe, Spare(r.Quorum.SpareNodes), details...)
-	}
-
-	return headline(checker.Safe, "", details...)
+	return headline(checker.SafetyUnknown, "this report is too old to say what the cluster survives")
 }
 
 // hostsHeadline returns the headline for hosts without Corosync.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/legacy"
 )
 
 // This file derives from a Report what all views tell: the headline, the problems in the order of repair, and the
@@ -122,17 +121,15 @@ func addCountdown(list []Problem, f *checker.Finding) bool {
 
 // ProblemOf returns an incident, open or past, without its findings and its advice.
 func ProblemOf(i *checker.Incident) Problem {
-	whole := legacy.Incident(*i, nil)
-
-	p := Problem{Incident: i, Severity: i.Severity, Fault: whole.Fault.Text.String()}
+	p := Problem{Incident: i, Severity: i.Severity, Fault: i.Fault.Text.String()}
 	if !i.Ended.IsZero() {
-		p.Severity, p.Fault = i.Worst, cmp.Or(whole.Fault.Past.String(), p.Fault)
+		p.Severity, p.Fault = i.Worst, cmp.Or(i.Fault.Past.String(), p.Fault)
 	}
-	for _, e := range whole.Effects {
+	for _, e := range i.Effects {
 		p.Details = append(p.Details, e.Text.String())
 	}
-	if whole.Reason != "" {
-		p.Details = append(p.Details, whole.Reason)
+	if i.Reason != "" {
+		p.Details = append(p.Details, i.Reason)
 	}
 
 	return p
@@ -141,14 +138,14 @@ func ProblemOf(i *checker.Incident) Problem {
 // openProblem returns an open incident with its findings. It leaves out the outcome of a cut, which has its own place
 // in every view.
 func openProblem(r *checker.Report, open *checker.Incident) Problem {
-	i := legacy.Incident(*open, r.Outcome)
+	i := *open
 	i.Effects = slices.DeleteFunc(slices.Clone(i.Effects), func(e incident.Effect) bool { return e.Kind == incident.EffectOutcome })
 
 	p := ProblemOf(&i)
 	p.Incident, p.Instruction, p.Advice = open, i.Instruction, i.Advice.String()
 	if i.Traits().Condition && r.At.After(i.Warned) { // It is in its calm period.
 		p.Details = nil
-		if p.Fault != i.Fault.Past.String() || i.Instruction.Action == "" { // An older agent keeps the present tense.
+		if p.Fault != i.Fault.Past.String() {
 			p.Fault = "no longer true: " + p.Fault
 		}
 	}
@@ -156,7 +153,7 @@ func openProblem(r *checker.Report, open *checker.Incident) Problem {
 	for k := range r.Findings {
 		if f := &r.Findings[k]; f.Incident == i.Key {
 			p.Findings = append(p.Findings, f)
-			p.Advice = cmp.Or(p.Advice, f.Advice) // An older agent gives no instruction.
+			p.Advice = cmp.Or(p.Advice, f.Advice)
 		}
 	}
 
@@ -164,10 +161,8 @@ func openProblem(r *checker.Report, open *checker.Incident) Problem {
 }
 
 func findingProblem(f *checker.Finding) Problem {
-	whole := legacy.Finding(*f)
-
-	p := Problem{Findings: []*checker.Finding{f}, Severity: f.Severity, Fault: whole.Headline.String(), Advice: f.Advice}
-	for _, detail := range whole.Details {
+	p := Problem{Findings: []*checker.Finding{f}, Severity: f.Severity, Fault: cmp.Or(f.Headline.String(), f.Title.String()), Advice: f.Advice}
+	for _, detail := range f.Details {
 		p.Details = append(p.Details, detail.String())
 	}
 

@@ -59,15 +59,8 @@ func TestAnswer(t *testing.T) {
 			o.Undecided, o.Loses, o.ResetCost = o.Loses, nil, nil
 			o.Partitions[1].Basis = checker.BasisUnknown
 		}), view.Critical, "Not safe. The cluster has split. b1 and b2 may have lost quorum; the QDevice decides."},
-		{"an older agent: both parts will keep quorum", report(checkertest.Split, 5, func(r *checker.Report) {
-			r.Standing, r.Outcome.Happened, r.Outcome.Loses = nil, false, nil
-		}), view.Critical, "Not safe. The cluster is about to split. Every side keeps quorum"},
-		{"an older agent: healthy", report(checkertest.Healthy, 5, older), view.Fine,
-			"Safe. Any 2 nodes may fail. All 5 nodes reach each other. This version of the agent counts only votes"},
-		{"an older agent: degraded", report(checkertest.Degraded, 5, older), view.Unknown, "Unknown. a1 has quorum, but something is wrong."},
-		{"an older agent: Corosync stopped", report(checkertest.Healthy, 5, func(r *checker.Report) {
-			r.Standing, r.Corosync, r.Quorum = nil, checker.Corosync{State: "stopped"}, checker.Quorum{}
-		}), view.Unknown, "Unknown. a1 gets no answer from Corosync. Corosync there: stopped."},
+		{"no standing: split", report(checkertest.Split, 5, older), view.Critical, "Not safe. The line between sites a and b is down"},
+		{"no standing: healthy", report(checkertest.Healthy, 5, older), view.Unknown, "Unknown. This report is too old"},
 		{"nothing", &checker.Report{}, view.Unknown, "Unknown."},
 	} {
 		a := view.New(test.report).Answer

@@ -17,6 +17,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/heartbeat"
 	"github.com/quorumwatch/quorumwatch/alerts/pve"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
@@ -94,27 +95,8 @@ func allReceivers(c config.Alerts) []alerts.Config {
 	if !c.Proxmox || !measure.OnProxmox() {
 		return c.Receivers
 	}
-	proxmox := alerts.Config{Notifier: proxmoxNotifier(pve.Socket, c.ProxmoxFull), MinSeverity: checker.Warning, SendResolved: true, Repeat: c.Repeat}
+	proxmox := alerts.Config{Notifier: pve.New(pve.Socket, c.ProxmoxFull), MinSeverity: checker.Warning, SendResolved: true, Repeat: c.Repeat}
 	return append([]alerts.Config{proxmox}, c.Receivers...)
-}
-
-// proxmoxNotifier returns Proxmox VE's notifications, with full details or without.
-func proxmoxNotifier(socket string, full bool) alerts.Notifier {
-	if full {
-		return pve.New(socket)
-	}
-	return brief{pve.New(socket)}
-}
-
-// brief leaves out addresses and names of guests. The targets of Proxmox VE usually lead out of the cluster.
-type brief struct{ alerts.Deliverer }
-
-func (b brief) Notify(ctx context.Context, n alerts.Notification) (string, error) {
-	return b.Deliverer.Notify(alerts.AskBrief(ctx), n)
-}
-
-func (b brief) Deliver(ctx context.Context, n alerts.Notification) (alerts.Receipt, error) {
-	return b.Deliverer.Deliver(alerts.AskBrief(ctx), n)
 }
 
 // beat adapts the dead man's switch to alerts.Deliverer.
@@ -263,10 +245,12 @@ func testNotification(now time.Time, h *measure.Host) alerts.Notification {
 		}
 	}
 
+	title := format.TextOf("this is a test, nothing is wrong")
+
 	return alerts.Notification{
 		Key: host + "/test", Severity: checker.Critical, Worst: checker.Critical, Since: now, At: now, Report: r,
 		Incident: checker.Incident{
-			Title: format.TextOf("this is a test, nothing is wrong"), Severity: checker.Critical, Worst: checker.Critical,
+			Title: title, Fault: incident.Fault{Text: title, Past: title}, Severity: checker.Critical, Worst: checker.Critical,
 		},
 		Previous: checker.Critical, // an earlier test may have left its alert open, and then this one would page nobody
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
+	"github.com/quorumwatch/quorumwatch/alerts/pve"
 )
 
 // TestProxmoxDetails: Proxmox VE gets addresses and names of guests only if the configuration says so.
@@ -43,7 +44,7 @@ func TestProxmoxDetails(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		receipt, err := alerts.Deliver(t.Context(), proxmoxNotifier(socket, c.Alerts.ProxmoxFull), note)
+		receipt, err := alerts.Deliver(t.Context(), pve.New(socket, c.Alerts.ProxmoxFull), note)
 		if err != nil || receipt.Detail != "delivered to chat" {
 			t.Fatalf("%+v, %v", receipt, err)
 		}

@@ -115,7 +115,7 @@ func preflightAgents() http.Handler {
 		report.Standing.Cabling = &checker.Cabling{}
 		report.HA.GuestGroups = []proxmox.GuestGroup{
 			{Node: "a1", Managed: true, Count: 4, First: []string{"vm:100", "vm:101", "vm:102", "vm:103"}},
-			{Node: "a1", Tie: proxmox.TieDevice, Count: 1, First: []string{"vm:104"}},
+			{Node: "a1", Tie: "device", Count: 1, First: []string{"vm:104"}},
 			{Node: "a2", Managed: true, Count: 4, First: []string{"vm:200", "vm:201", "vm:202", "vm:203"}},
 			{Node: "a2", Count: 2, First: []string{"vm:204", "ct:207"}},
 		}

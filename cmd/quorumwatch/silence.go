@@ -92,7 +92,7 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 		}
 
 		var answer agent.Acknowledged
-		if askControl(cmd.Context(), controlSocket(c), http.MethodGet, "/acknowledged", &answer) == nil { // An older agent has none.
+		if askControl(cmd.Context(), controlSocket(c), http.MethodGet, "/acknowledged", &answer) == nil {
 			p.listAcknowledged(answer.Faults)
 		}
 		if len(args) == 0 && len(answer.Others) > 0 {

@@ -8,6 +8,8 @@ const (
 	CorosyncSignal  Kind = "corosync-signal"
 	CorosyncRefuses Kind = "corosync-refuses"
 	CorosyncFailed  Kind = "corosync-failed"
+	CorosyncKilled  Kind = "corosync-killed"
+	NotReady        Kind = "not-ready"
 	LinkAddress     Kind = "link-address"
 	RestartNeeded   Kind = "restart-needed"
 	ClientWaits     Kind = "client-waits"
@@ -41,9 +43,11 @@ const (
 	FenceResult     Kind = "fence-result"
 	FenceReceived   Kind = "fence-received"
 	FenceImpossible Kind = "fence-impossible"
+	StopFailed      Kind = "stop-failed"
 	PeerState       Kind = "peer-state"
 	SBDWarning      Kind = "sbd-warning"
 	SBDReset        Kind = "sbd-reset"
+	SBDNoDisk       Kind = "sbd-no-disk"
 )
 
 // Further kinds of messages of Proxmox VE. The catalogue has their meanings.
@@ -71,7 +75,9 @@ const (
 	PmxcfsCrash        Kind = "pmxcfs-crash"
 	PmxcfsAbsent       Kind = "pmxcfs-absent"
 	PmxcfsFailed       Kind = "pmxcfs-failed"
+	PmxcfsUnstopped    Kind = "pmxcfs-unstopped"
 	WatchdogNotFed     Kind = "watchdog-not-fed"
+	NoWatchdog         Kind = "no-watchdog"
 	Guest              Kind = "guest"
 	Slow               Kind = "slow"
 	StorageUnreachable Kind = "storage-unreachable"
@@ -106,4 +112,7 @@ const (
 	WatchdogOther      Kind = "watchdog-other"
 	WatchdogOtherFired Kind = "watchdog-other-fired"
 	WatchdogBusy       Kind = "watchdog-busy"
+	Oops               Kind = "oops"
+	KernelWarning      Kind = "kernel-warning"
+	DiskError          Kind = "disk-error"
 )

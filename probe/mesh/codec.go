@@ -14,7 +14,6 @@ const MaxSize = 1250
 
 const (
 	version   = 4
-	oldest    = 1   // oldest version that Decode accepts
 	pathBytes = 11  // for each link
 	maxLinks  = 8   // KNET_MAX_LINK
 	maxPaths  = 512 // accepted by Decode: 64 nodes with 8 links

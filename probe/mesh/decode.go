@@ -26,7 +26,7 @@ func Decode(data []byte) (PeerStatus, error) {
 func decode(data []byte) (PeerStatus, error) {
 	d := decoder{data: data}
 	ver, flags := d.byte(), d.byte()
-	if !d.short && ver < oldest {
+	if !d.short && ver < version {
 		return PeerStatus{}, ErrVersion
 	}
 	v := PeerStatus{
@@ -40,16 +40,9 @@ func decode(data []byte) (PeerStatus, error) {
 	v.Token = d.duration(time.Millisecond)
 	v.ConfigVersion = d.uvarint(math.MaxUint64)
 	v.Pause = d.duration(time.Millisecond)
-	if ver >= 2 {
-		v.PauseAgo = d.duration(time.Millisecond)
-	}
-	if ver >= 3 {
-		v.Fates = d.fates()
-	}
-	var flips []Path
-	if ver >= 4 {
-		flips = d.flips()
-	}
+	v.PauseAgo = d.duration(time.Millisecond)
+	v.Fates = d.fates()
+	flips := d.flips()
 	if n := len(d.data) / pathBytes; n > 0 {
 		v.Paths = make([]Path, 0, min(n, maxPaths))
 	}

@@ -6,11 +6,10 @@
 // A View starts with a version byte, a byte of flags and its fields as unsigned varints. Its durations are in
 // milliseconds, Interval in microseconds. Each peer follows with its nodeid, its number of links and 11 bytes per link.
 // 31 peers with three links and nodeids below 128 take about 1,130 bytes. Durations of paths are rounded to 1/2048 of
-// their value, at least a microsecond, and the loss ratio to 1/65535. Version 2 added PauseAgo, version 3 Fates, and
-// version 4 the list of links with a KnetTurn.
+// their value, at least a microsecond, and the loss ratio to 1/65535.
 //
-// Decoders of the first releases reject versions above 4. So the layout remains that of version 4, and later fields
-// (Troubles, Queues, Losses, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk) are stored in additions, which these decoders skip: see
+// Agents of the last release must read it during an upgrade. So the layout remains that of version 4, and later fields
+// (Troubles, Queues, Losses, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk) are stored in additions, which a decoder may skip: see
 // appendAdditions. Later versions may only add fields. Decode ignores those that it does not support.
 //
 // # Fates
@@ -79,7 +78,7 @@ type PeerStatus struct {
 	CureStep uint8
 	CureFile uint32
 
-	// Hangs says that its Corosync has not ended, but does not respond. Agents up to 0.5 never set it.
+	// Hangs says that its Corosync has not ended, but does not respond.
 	Hangs bool
 }
 

@@ -22,8 +22,8 @@ type held struct {
 	next int
 }
 
-// queued records how late a reply left, and returns how much of that it waited in a queue. Reflectors up to release 0.4,
-// and others, tell when a reply left their port. A busy host sends some replies on time, and a full port none.
+// queued records how late a reply left, and returns how much of that it waited in a queue. Some reflectors
+// tell when a reply left their port. A busy host sends some replies on time, and a full port none.
 func (h *held) queued(late time.Duration) time.Duration {
 	h.late[h.next] = late
 	h.next = (h.next + 1) % len(h.late)

@@ -9,14 +9,13 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Title returns what was wrong in an incident, without its consequences.
 func Title(i *checker.Incident) string {
-	told := legacy.Incident(*i, nil)
+	told := *i
 	if !i.Ended.IsZero() && !told.Fault.Past.IsZero() {
 		told.Fault.Text = told.Fault.Past
 	}
@@ -293,7 +292,7 @@ func Cost(i *checker.Incident) string {
 }
 
 // Reason returns what counters, tasks and routes said about an incident.
-func Reason(i *checker.Incident) string { return view.Sentence(legacy.Incident(*i, nil).Reason) }
+func Reason(i *checker.Incident) string { return view.Sentence(i.Reason) }
 
 // Times returns "once", "2 times" and so on.
 func Times(n int) string {

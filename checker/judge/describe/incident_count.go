@@ -57,7 +57,7 @@ func withoutSoundPaths(all []facts.Stream) []facts.Stream {
 	return slices.DeleteFunc(all, func(s facts.Stream) bool { return worseBy*lost[s.Path] <= most })
 }
 
-// streams returns the streams of a peer. It returns nil if the bulletin lacks some lost probes, as that of an older agent does.
+// streams returns the streams of a peer. It returns nil if the bulletin lacks some lost probes.
 func streams(v *checker.PeerView) []facts.Stream {
 	var all []facts.Stream
 	for k := range v.Paths {

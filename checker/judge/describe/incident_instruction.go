@@ -115,8 +115,7 @@ func reviveInstruction(f *facts.Facts, nodes []uint32) incident.Instruction {
 	return in
 }
 
-// corosyncEnded reports whether these nodes are this one, and its Corosync has ended. The bulletin of an older agent
-// does not tell a Corosync that has ended from one that hangs.
+// corosyncEnded reports whether these nodes are this one, and its Corosync has ended.
 func corosyncEnded(f *facts.Facts, nodes []uint32) bool {
 	return slices.Equal(nodes, []uint32{f.Local.ID}) && f.In.Status.Daemon == corosync.DaemonStopped
 }

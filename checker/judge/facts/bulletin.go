@@ -194,7 +194,7 @@ func (f *Facts) reportedPaths(yield func(uint32, *mesh.Path) bool) {
 }
 
 // OnlyCorosyncStalled reports whether the stall in a bulletin is that of Corosync alone. A trouble of the author with
-// itself says so, which older agents ignore.
+// itself says so.
 func OnlyCorosyncStalled(v *checker.PeerView) bool {
 	return slices.ContainsFunc(v.Troubles, func(t mesh.Trouble) bool { return t.Node == v.Node })
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -298,7 +297,7 @@ var eventImportance = map[incident.EventKind]int{
 
 // Events returns what happened to the cluster. If the sheet has no room for all of it, it returns the most important.
 func (v sheetView) Events() []incident.Event {
-	timeline := slices.Clone(legacy.Incident(*v.Incident, nil).Timeline)
+	timeline := slices.Clone(v.Incident.Timeline)
 	all := slices.DeleteFunc(timeline, func(e incident.Event) bool {
 		return slices.Contains(eventsLeftOut, e.Kind) || e.What == v.Incident.Reason
 	})

@@ -5,7 +5,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/legacy"
 	"github.com/quorumwatch/quorumwatch/checker/redact"
 )
 
@@ -59,7 +58,7 @@ func (d *Document) removeFreeText() {
 	for _, incidents := range [][]checker.Incident{d.Report.Incidents, d.Report.Noted, d.Report.Past} {
 		for k := range incidents {
 			i := &incidents[k]
-			i.Muted = legacy.Incident(*i, nil).MutedBy
+			i.Muted = i.MutedBy
 			i.Timeline = incident.WithoutGuests(i.Timeline)
 		}
 	}

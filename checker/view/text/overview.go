@@ -215,11 +215,10 @@ func (row *OverviewRow) read(r *checker.Report, now time.Time) {
 	}
 }
 
-// Instruction returns what to do about the worst problem of a report, or "". An older agent has none for a cut, and
-// its advice about the paths would mislead.
+// Instruction returns what to do about the worst problem of a report, or "".
 func Instruction(r *checker.Report) string {
 	troubles := view.New(r).Troubles
-	if len(troubles) == 0 || r.Standing == nil && r.Outcome != nil {
+	if len(troubles) == 0 {
 		return ""
 	}
 

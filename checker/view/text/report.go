@@ -112,7 +112,7 @@ func (p *printer) incidents() {
 // maxEvidence is the largest number of findings that are listed for an incident.
 const maxEvidence = 6
 
-// evidence writes the findings of an incident, and its instruction. If an older agent gave none, it takes the advice of the worst finding.
+// evidence writes the findings of an incident, and its instruction. If it has none, it takes the advice of the worst finding.
 func (p *printer) evidence(incident *checker.Incident) {
 	n, advice := 0, incident.Advice.String()
 	for _, f := range p.r.Findings {

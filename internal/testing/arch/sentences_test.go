@@ -37,23 +37,25 @@ var agentSide = []string{
 }
 
 // TestNoSentenceIsTakenApart checks that nothing splits or searches a title or a similar text. A rewording would still
-// compile there, and silently change what the code does. Only checker/legacy may, for older agents and stored files.
+// compile there, and silently change what the code does. Only the migration of stored incidents may.
 func TestNoSentenceIsTakenApart(t *testing.T) {
+	const migration = "checker/incident/migrate.go"
+
 	for _, p := range goList(t, "./...") {
 		if !matches(agentSide, p.name()) {
 			continue
 		}
 
 		for _, name := range productFiles(t, p.Dir) {
-			for _, fault := range dissections(t, name, nil) {
-				t.Error(fault)
+			if faults := dissections(t, name, nil); len(faults) > 0 && !strings.HasSuffix(name, migration) {
+				t.Error(strings.Join(faults, "\n"))
 			}
 		}
 	}
 
 	// The search finds what it should in the one place where that is allowed.
-	if len(dissections(t, filepath.Join(root, "checker/legacy/legacy.go"), nil)) == 0 {
-		t.Error("found nothing in package legacy")
+	if len(dissections(t, filepath.Join(root, migration), nil)) == 0 {
+		t.Error("found nothing in the migration")
 	}
 }
 
