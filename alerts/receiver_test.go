@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -65,7 +66,7 @@ type inputs struct {
 func (s *inputs) begin(key string, severity checker.Severity) {
 	i, known := s.open[key]
 	if !known {
-		i = checker.Incident{Key: key, Title: format.TextOf("a fault"), Since: time.Now(), Opened: time.Now(), Calm: checker.Seconds(time.Minute)}
+		i = checker.Incident{Key: key, Fault: incident.Fault{Text: format.TextOf("a fault")}, Since: time.Now(), Opened: time.Now(), Calm: checker.Seconds(time.Minute)}
 	}
 	i.Severity, i.Worst, i.Warned = severity, max(severity, i.Worst), time.Now()
 	if severity == checker.Critical {

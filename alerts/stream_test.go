@@ -116,7 +116,7 @@ func (s *stream) newestAlarm() (newest time.Time) {
 func (s *stream) renew(now time.Time, key string) checker.Incident {
 	i, known := s.open[key]
 	if !known {
-		i = checker.Incident{Key: key, Title: format.TextOf("a fault"), Cause: incident.Cut, Since: now, Opened: now}
+		i = checker.Incident{Key: key, Fault: incident.Fault{Text: format.TextOf("a fault")}, Cause: incident.Cut, Since: now, Opened: now}
 	}
 	i.Severity, i.Worst, i.Warned, i.Paged = checker.Critical, checker.Critical, now, now
 

@@ -24,7 +24,8 @@ func TestMessage(t *testing.T) {
 	loss := alertstest.Firing()
 	loss.Severity, loss.Reason, loss.Report.Outcome = checker.Warning, alerts.NewCause, nil
 	loss.Incident.Cause = incident.Loss
-	loss.Incident.Title = format.TextOf(`the path between 192.0.2.1 and <b>2001:db8::1</b> loses up to 4.5 % of its packets; if this continues, the token is lost every 40 s (20 s to 1.5 min); eno1 on n1 received 7 damaged frames`)
+	loss.Incident.Fault.Text = format.TextOf(`the path between 192.0.2.1 and <b>2001:db8::1</b> loses up to 4.5 % of its packets`)
+	loss.Incident.Effects = []incident.Effect{{Kind: incident.EffectOutlook, Text: format.TextOf("if this continues, the token is lost every 40 s (20 s to 1.5 min)")}}
 	loss.Incident.Reason = "eno1 on n1 received 7 damaged frames"
 	loss.Incident.Advice = format.TextOf("find the port that drops packets: `ip -s link` at both ends")
 	late := alertstest.Resolved()
@@ -85,7 +86,7 @@ func TestTarget(t *testing.T) {
 	n := alertstest.Firing()
 	n.Severity = checker.Warning
 	n.Incident.Place = incident.Place{Side: []uint32{7}}
-	n.Incident.Title = format.TextOf("the path between 198.51.100.7 and pve-a loses packets")
+	n.Incident.Fault.Text, n.Incident.Effects = format.TextOf("the path between 198.51.100.7 and pve-a loses packets"), nil
 	n.Report = &checker.Report{Node: checker.NodeRef{Name: "pve-a"}, Cluster: hosts("pve-a", "198.51.100.7")}
 
 	m := New(n, false)

@@ -350,7 +350,7 @@ func TestFails(t *testing.T) {
 	const scene = `{"fails": "ipcc_send_rec failed: Connection refused"}`
 	n := newNode(t, scene, true)
 	note := alertstest.Firing()
-	note.Severity, note.Incident.Title = checker.Warning, format.TextOf("a path is slow: 300 µs")
+	note.Severity, note.Incident.Fault.Text = checker.Warning, format.TextOf("a path is slow: 300 µs")
 	if _, err := n.Notify(t.Context(), note); err != nil || !strings.HasSuffix(n.Route(), "ipcc_send_rec failed: Connection refused") {
 		t.Errorf("route %q, error %v", n.Route(), err)
 	}

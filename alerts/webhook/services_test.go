@@ -207,7 +207,7 @@ func TestNtfyTopic(t *testing.T) {
 // TestDiscord checks that a message that Discord does not save is an error, and that names stay text.
 func TestDiscord(t *testing.T) {
 	note := alertstest.Firing()
-	note.Incident.Title = format.TextOf("_a_ and [b](c) are down")
+	note.Incident.Fault.Text = format.TextOf("_a_ and [b](c) are down")
 
 	_, err := serve(t, "discord", "/hook?thread_id=7", func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)

@@ -26,7 +26,8 @@ func servePast(t *testing.T, mux *http.ServeMux) {
 	ended := func(key, title string, cause incident.Cause, ago time.Duration) checker.Incident {
 		since := now.Add(-ago)
 		return checker.Incident{
-			Key: key, Title: format.TextOf(title), Cause: cause, Place: incident.Place{Side: []uint32{2}}, Worst: checker.Warning,
+			Key: key, Title: format.TextOf(title), Fault: incident.Fault{Text: format.TextOf(title)},
+			Cause: cause, Place: incident.Place{Side: []uint32{2}}, Worst: checker.Warning,
 			Since: since, Opened: since, Warned: since.Add(12 * time.Second), Ended: since.Add(2 * time.Minute), TokenLosses: 1,
 		}
 	}

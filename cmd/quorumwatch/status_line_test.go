@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
@@ -32,7 +33,7 @@ func TestStatusLine(t *testing.T) {
 	stale := func(r *checker.Report) { r.At = r.At.Add(-time.Minute) }
 	noNodes := func(r *checker.Report) { *r = checker.Report{At: r.At} }
 	controls := func(r *checker.Report) {
-		r.Standing, r.Corosync.Fresh, r.Node.Name = nil, false, "a\n\x1b[2Jb"
+		r.Standing.Headline = format.TextOf("a\n\x1b[2Jb")
 	}
 
 	for name, c := range map[string]struct {

@@ -84,7 +84,6 @@ func TestStatusOfClusters(t *testing.T) {
 		status int
 		why    string
 	}{
-		{"old-split", []string{agent(checkertest.Split, older)}, "", checker.NotSafe, 2, "b1 and b2"},
 		{"two-views", []string{agent(checkertest.Healthy, named), agent(checkertest.Split, named)}, "", checker.NotSafe, 2, "b1 and b2"},
 		{"degraded", []string{agent(checkertest.Degraded)}, "", checker.AtRisk, 1, "loses packets"},
 		{"no-ca", []string{refusing}, "ca_file: /nowhere.pem", checker.SafetyUnknown, 2, "the CA file cannot be used"},

@@ -170,19 +170,11 @@ func TestDecodeErrors(t *testing.T) {
 	}
 }
 
-// TestOldVersions decodes views of versions 1 to 3. Version 1 has no time for the end of the stall, version 2 no fates, and version 3 no time for the last
-// change of knet's state.
 func TestOldVersions(t *testing.T) {
-	v := sample(2, 2, 1)
-	v.PauseAgo, v.Fates = 0, Fates{}
-	b := Encode(nil, v)
-	head := appendHeader(nil, v)
-	for ver := byte(1); ver <= 3; ver++ {
-		cut := len(head) - 4 + int(ver) // without an empty list of flips, an empty Fates, and a PauseAgo of zero
-		old := append(append([]byte{ver}, head[1:cut]...), b[len(head):]...)
-		got, err := Decode(old)
-		if err != nil || len(got.Paths) != len(v.Paths) || got.Pause != v.Pause || got.PauseAgo != 0 || got.Paths[0].In.Runs != nil {
-			t.Errorf("version %d: %v: %+v", ver, err, got)
+	b := Encode(nil, sample(2, 2, 1))
+	for b[0] = 0; b[0] < version; b[0]++ {
+		if _, err := Decode(b); !errors.Is(err, ErrVersion) {
+			t.Errorf("version %d: %v", b[0], err)
 		}
 	}
 }

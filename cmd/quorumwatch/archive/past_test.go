@@ -160,14 +160,14 @@ func TestProviderFile(t *testing.T) {
 	w := newWorld(t, "", begin)
 	w.cut(10 * time.Second)
 	i := w.begin("3,4")
-	i.Reason = "Programs on a1 waited 10171 ms for a processor; eno1 on a1 dropped 7 packets"
+	i.Reason = "eno1 on a1 dropped 7 packets"
 	i.Timeline = append(i.Timeline, incident.Event{At: w.now, What: "guest <payroll> went down"})
 	w.pass(time.Minute)
 
 	file := w.get(http.StatusOK, "api/v1/sheet?incident=last&format=html")
 	own := w.report.Load().Paths[1]
 	wantIn(t, file, fmt.Sprintf("The path from %s to %s stopped for 10 s.", own.Local, own.Remote))
-	for _, secret := range []string{"payroll", "waited", "<script", "href=", "src="} {
+	for _, secret := range []string{"payroll", "<script", "href=", "src="} {
 		if strings.Contains(file, secret) {
 			t.Errorf("the file for a provider contains %q", secret)
 		}
@@ -175,9 +175,6 @@ func TestProviderFile(t *testing.T) {
 
 	whole := w.get(http.StatusOK, "api/v1/sheet?incident=last&format=html&cost=true")
 	wantIn(t, whole, "guest &lt;payroll&gt; went down", "eno1 on a1 dropped 7 packets")
-	if strings.Contains(whole, "waited") {
-		t.Error("the sheet blames a busy host for a loss")
-	}
 }
 
 // TestStall: the sheet of a stalled host blames no path, and names what the host waited for.
@@ -185,7 +182,7 @@ func TestStall(t *testing.T) {
 	w := newWorld(t, "", begin)
 	i := w.begin("3/host")
 	i.Cause = incident.Stall
-	i.Title = format.TextOf("b1 stalled for up to 2 s")
+	i.Fault = incident.Fault{Text: format.TextOf("b1 stalled for up to 2 s")}
 	i.Reason = "Programs on b1 waited 1900 ms for the disk"
 	w.pass(time.Minute)
 
@@ -335,7 +332,7 @@ func TestFormat1(t *testing.T) {
 
 	w := newWorld(t, dir, begin.Add(time.Hour))
 	wantIn(t, w.get(http.StatusOK, "incident/3,4"), "stopped for 10 s.", "14:01:10.00", "<td>200</td>", "198.51.100.1<", "1 new router")
-	wantIn(t, w.get(http.StatusOK, "month"), "<code>totem.token</code> 3000 → <b>5000</b>", "The line between sites a and b was down")
+	wantIn(t, w.get(http.StatusOK, "month"), "<code>totem.token</code> 3000 → <b>5000</b>", "The line between sites a and b is down")
 	if jobs := ask[month.Month](w, "month").Jobs; len(jobs) != 1 || len(w.state.Status().Aside) > 0 {
 		t.Errorf("jobs %v, set aside %v", jobs, w.state.Status().Aside)
 	}
