@@ -25,7 +25,7 @@ func TestAnswer(t *testing.T) {
 	older := func(r *checker.Report) { r.Standing = nil }
 	stand := func(state checker.Safety, ground checker.ReasonCode, reason string) func(*checker.Report) {
 		return func(r *checker.Report) {
-			r.Standing = &checker.ClusterStatus{State: state, Ground: ground, Reason: format.TextOf(reason)}
+			r.Standing = &checker.ClusterStatus{State: state, Ground: ground, Reason: format.TextOf(reason), Headline: format.TextOf(reason)}
 		}
 	}
 	for _, test := range []struct {
@@ -48,7 +48,7 @@ func TestAnswer(t *testing.T) {
 		{"split, seen by the larger part", report(checkertest.Split, 5, none), view.Critical,
 			"Not safe. The cluster has split. b1 and b2 probably have no quorum and will be fenced in 51 to 61 s."},
 		{"split in halves", report(checkertest.Split, 4, none), view.Critical,
-			"Not safe. a1 has no quorum and will be fenced in 51 to 61 s. To prevent that, restore its network within 41 s."},
+			"Not safe. The cluster has split. a1 and a2 have no quorum; b1 and b2 probably have no quorum; a1, a2, b1 and b2 will be fenced in 51 to 61 s."},
 		{"about to split", report(checkertest.Split, 5, func(r *checker.Report) {
 			stand(checker.NotSafe, checker.ReasonSplit, "b1 and b2 are about to lose quorum")(r)
 			r.Outcome.Happened, r.Outcome.MembershipIn = false, checker.Seconds(5200*time.Millisecond)

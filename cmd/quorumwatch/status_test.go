@@ -122,8 +122,8 @@ func TestStatusOfClusters(t *testing.T) {
 	}
 
 	for flag, want := range map[string][]string{
-		"--columns=80":      {"NOT SAFE  Look at old-split first: ", "\n! degraded     At risk       5/5    30 %  ", "\nDetails: quorumwatch status --agent 127."},
-		"--nagios":          {"CRITICAL - Look at old-split first", "\n[at-risk] degraded: ", " | 'not_safe'=2;;;0;13 ", " 'margin_degraded'=30.0%"},
+		"--columns=80":      {"NOT SAFE  Look at two-views first: ", "\n! degraded     At risk       5/5    30 %  ", "\nDetails: quorumwatch status --agent 127."},
+		"--nagios":          {"CRITICAL - Look at two-views first", "\n[at-risk] degraded: ", " | 'not_safe'=1;;;0;12 ", " 'margin_degraded'=30.0%"},
 		"--checkmk":         {"\n1 quorumwatch_degraded standing=3;;;0;4|margin=30.0;;;0;100 At risk: ", "\n2 quorumwatch_silent "},
 		"--agent=two-views": {"Not safe", " Next: Check whether the node is off"},
 	} {
