@@ -130,7 +130,7 @@ func Generate(seed uint64, steps int) Life {
 }
 
 // maxGaps limits the short cuts of a life. A third one makes them a property of the line, which the agents rightly
-// remember; package slowfault tests that.
+// remember; package scorecard tests that.
 const maxGaps = 2
 
 // generator makes the random choices of one life.

@@ -9,7 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
-	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
@@ -53,7 +52,7 @@ func playDropouts(t *testing.T, w *silentLine) {
 		t.Fatal("the dropouts have cost no token")
 	}
 
-	w.must(slowfault.FollowInstruction(w))
+	w.followInstruction()
 	w.Sleep(5 * time.Second)
 
 	if sent, rings := w.dropOut(4, length, 25*time.Second); !strings.Contains(sent, "[over]") || rings > 0 || w.Report(1).Standing.State != checker.Safe {
@@ -124,7 +123,7 @@ func TestRealPairsOfStalls(t *testing.T) {
 
 	paired := stallInPairs()
 
-	w.must(slowfault.FollowInstruction(w))
+	w.followInstruction()
 	w.Sleep(pause)
 	cured := stallInPairs()
 

@@ -5,12 +5,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
@@ -49,16 +52,78 @@ func TestRealPulses(t *testing.T) {
 	playRealLine(t, build(t), line.WithEvenPulses())
 }
 
+// playRealLine checks what only real daemons can show: people are told about the line, the cure makes new rings ten times
+// as rare, and the agents see that. The scorecard judges the number and the figures of the messages.
 func playRealLine(t *testing.T, program string, line slowfault.Line) {
 	w := &labLine{labWorld: newLabWorld(t, line.Cluster, program, lineRules(line, slowfault.State{})...)}
 
-	r := slowfault.Play(w, line, time.Hour)
-	r.Linger(w, line.Lasts)
+	start := time.Now()
+	defer func() {
+		for _, m := range w.Messages() {
+			t.Logf("%.0f s: %s", m.At.Sub(start).Seconds(), m.Text)
+		}
+		t.Log(w.lab.Quality())
+	}()
 
-	t.Logf("%v\n%d new rings after the cure; %v", r, r.CuredRings, w.lab.Quality())
-	for _, v := range r.Violations {
-		t.Errorf("%s: %s", v.Rule, v.Detail)
+	w.SetLine(line)
+	rings, told := w.ringsIn(line.Lasts), len(w.Messages())
+	t.Logf("%d new rings in %v", rings, line.Lasts)
+	if told == 0 {
+		t.Errorf("no message in %v", line.Lasts)
 	}
+
+	incidents := w.Report(1).Incidents
+	k := slices.IndexFunc(incidents, func(i checker.Incident) bool { return i.Steady })
+	if k < 0 || incidents[k].Instruction.Cure == nil {
+		t.Log("the agents propose no setting")
+		return
+	}
+
+	set := incidents[k].Instruction.Cure.Set
+	w.apply(set)
+	if !w.confirmsCure(told) {
+		t.Errorf("%v after %v the state is: %s", confirmWithin, set, w.Report(1).Standing.Reason)
+	}
+
+	cured := w.ringsIn(line.Lasts)
+	t.Logf("%d new rings with %v", cured, set)
+	if 10*cured > rings {
+		t.Error("the cure has not made new rings ten times as rare")
+	}
+}
+
+// ringsIn lets time pass while all agents must give reports, and counts the new rings of the first node.
+// Several within a second count as one.
+func (w *labLine) ringsIn(d time.Duration) (count int) {
+	ring := w.Ring()
+	for end := time.Now().Add(d); time.Now().Before(end); w.Sleep(time.Second) {
+		for id := range uint32(len(w.lab.Nodes())) {
+			w.Report(id + 1)
+		}
+		if now := w.Ring(); now != ring {
+			ring = now
+			count++
+		}
+	}
+	return count
+}
+
+// The agents must confirm a cure within this time.
+const confirmWithin = 3 * time.Minute
+
+var helped = regexp.MustCompile(`^\[over\].*the new setting works|the new setting has helped`)
+
+// confirmsCure reports whether a message after the earlier ones says in time that the cure has helped. A line that still
+// costs a token a week keeps its alert, and then only the state may say so.
+func (w *labLine) confirmsCure(earlier int) bool {
+	confirms := func(m scenario.Message) bool { return helped.MatchString(m.Text) }
+
+	for end := time.Now().Add(confirmWithin); time.Now().Before(end); w.Sleep(time.Second) {
+		if slices.ContainsFunc(w.Messages()[earlier:], confirms) {
+			return true
+		}
+	}
+	return helped.MatchString(w.Report(1).Standing.Headline.String())
 }
 
 // labLine is a cluster of real daemons in which a line is played.
@@ -118,17 +183,27 @@ func (w *labLine) Report(node uint32) *checker.Report {
 	return r
 }
 
-func (w *labLine) Conf() string { return w.lab.Conf() }
+// followInstruction applies the cure in the first node's instruction.
+func (w *labLine) followInstruction() {
+	cure := w.Report(1).Standing.Instruction.Cure
+	if cure == nil {
+		w.t.Fatal("the instruction has no cure")
+	}
+	w.apply(cure.Set)
+}
 
-func (w *labLine) Libknet() string { return ctl.Libknet(w.t.Context(), ctl.Exec{}) }
+// apply edits corosync.conf, and does what pmxcfs does with the new one.
+func (w *labLine) apply(set []string) {
+	cluster, err := whatif.ReadCluster("corosync.conf", []byte(w.lab.Conf()), nil, ctl.Libknet(w.t.Context(), ctl.Exec{}))
+	w.must(err)
+	cluster, err = cluster.With(whatif.Changes{Set: set})
+	w.must(err)
 
-// Reload does what pmxcfs does with a new corosync.conf.
-func (w *labLine) Reload(conf string) {
 	for _, n := range w.lab.Nodes() {
-		w.must(os.WriteFile(filepath.Join(n.Dir(), "etc/corosync.conf"), []byte(conf), 0o644))
+		w.must(os.WriteFile(filepath.Join(n.Dir(), "etc/corosync.conf"), cluster.Text, 0o644))
 	}
 
-	_, err := w.node(1).Run(w.t.Context(), "corosync-cfgtool", "-R")
+	_, err = w.node(1).Run(w.t.Context(), "corosync-cfgtool", "-R")
 	w.must(err)
 }
 

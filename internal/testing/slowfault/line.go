@@ -1,17 +1,7 @@
 // Package slowfault generates lines that lose or delay packets for hours, for the tests of the estimator and of real daemons.
 // Package scorecard measures what whole agents say about such lines.
 //
-// Generate makes a Line from a seed. The model of the ring alone gives its Truth: how often it costs the token. Play runs
-// it in a World, and returns each Violation of these rules:
-//
-//   - A line that costs the token less than once a week sends no message, and is Safe 99 % of the time.
-//   - Any other sends at most one message, and one more for each worsening and end. One that costs a token a day sends one.
-//   - The state changes at most 6 times an hour.
-//   - A figure is within a factor of 1.5 of the line's loss, gap or delay. A count of a few packets may differ by what chance explains.
-//   - No subject has the words of a diagnosis.
-//   - A message names the setting of the instruction. It makes token losses ten times as rare, and the agents then say that it has helped.
-//   - After it nobody is paged. People may get an all-clear, the end, and updates that have news and wait for their turn.
-//   - Without that setting, no message calls a backup, a decaying cable or a growing queue tolerated.
+// Generate makes a Line from a seed. The model of the ring alone gives its Truth: how often it costs the token.
 package slowfault
 
 import (
@@ -56,9 +46,6 @@ type Line struct {
 	Cluster scenario.Cluster
 	Links   int // The first Links links of the cluster are on the line.
 	Lasts   time.Duration
-
-	// Begins is how long the paths stay healthy first.
-	Begins time.Duration
 
 	// Distance is the delay of a healthy path between the last site and the others, on all links.
 	Distance time.Duration
@@ -118,15 +105,6 @@ func Generate(seed uint64, lasts time.Duration) Line {
 	l.interruptions = l.drawInterruptions(rng, math.MaxInt64, lasts+time.Hour)
 	l.AtSender = l.Queues() && rng.IntN(2) == 0
 	l.Distance = time.Duration(between(float64(nearby), float64(20*time.Millisecond)))
-	return l
-}
-
-// Shifted returns the line with a seed's own beginning. The simulated network always draws the same random numbers, so lines
-// that begin at the same moment would all lose the same packets first.
-func (l Line) Shifted(seed uint64) Line {
-	l.Seed = seed
-	l.Begins = time.Duration(rand.New(rand.NewPCG(seed, 0x7368696674)).Int64N(int64(time.Minute)))
-
 	return l
 }
 
@@ -246,31 +224,6 @@ func (l Line) At(since time.Duration) State {
 // filled returns the wait in a queue into which a quarter more than it can send has flowed for some time.
 func (l Line) filled(flowing time.Duration) time.Duration { return min(l.Length, flowing/4) }
 
-// longestInterruption returns the longest gap or delay up to a time.
-func (l Line) longestInterruption(until time.Duration) (longest time.Duration) {
-	for _, s := range l.interruptions {
-		switch {
-		case s.from > until, l.Kind == Pulses:
-		case s.delay > 0:
-			longest = max(longest, s.delay)
-		default:
-			longest = max(longest, s.length)
-		}
-	}
-	return longest
-}
-
-// meanLoss returns the share of the packets that the line loses between two times.
-func (l Line) meanLoss(from, until time.Duration) float64 {
-	const step = 10 * time.Millisecond
-
-	sum := 0.0
-	for at := max(from, 0); at < until; at += step {
-		sum += l.At(at).Loss
-	}
-	return sum * float64(step) / float64(until-from)
-}
-
 func (l Line) String() string {
 	parts := []string{string(l.Kind)}
 	if l.Loss > 0 {
@@ -288,18 +241,4 @@ func (l Line) String() string {
 	distance := l.Distance.Round(100 * time.Microsecond)
 
 	return fmt.Sprintf("seed %d: %s, %v away, on %d links of %s", l.Seed, strings.Join(parts, " "), distance, l.Links, l.Cluster)
-}
-
-// RoughJitter returns a line that stalls on all its links every few seconds, so that a few minutes have several long stalls.
-func RoughJitter(seed uint64, lasts time.Duration) Line {
-	rng := rand.New(rand.NewPCG(seed, 0x726f756768))
-
-	like := Generate(seed, 8*time.Minute) // The length of a line affects its distance.
-
-	l := Line{Kind: Jitter, Cluster: like.Cluster, Links: like.Cluster.Links, Distance: like.Distance, Lasts: lasts}
-	l.Every = time.Duration(2000+rng.IntN(6000)) * time.Millisecond
-	l.Length = time.Duration(50+rng.IntN(100)) * time.Millisecond
-	l.interruptions = l.drawInterruptions(rng, math.MaxInt64, lasts+time.Hour)
-
-	return l.Shifted(seed)
 }

@@ -16,11 +16,8 @@ import (
 // Truth is how often a line costs the token, per hour. The true rate lies between Low and High.
 type Truth struct{ Low, PerHour, High float64 }
 
-// Rates per hour.
-const (
-	daily  = 1.0 / 24
-	weekly = daily / 7
-)
+// weekly is one token loss a week, per hour.
+const weekly = 1.0 / 24 / 7
 
 // Costly returns the first lines from a seed on that stay as they are, and cost the token several times an hour. At most
 // half of them are of one kind. Each begins with its first interruption: chance may leave a quarter of an hour without any.

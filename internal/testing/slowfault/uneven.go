@@ -15,21 +15,21 @@ func UnevenLoss(seed uint64, lasts time.Duration) Line {
 	}
 
 	like := Generate(seed, 8*time.Minute) // The length of a line affects its distance.
-	l := Line{Cluster: like.Cluster, Links: like.Links, Distance: like.Distance, Lasts: lasts}
+	l := Line{Seed: seed, Cluster: like.Cluster, Links: like.Links, Distance: like.Distance, Lasts: lasts}
 
 	if seed%2 == 0 {
 		l.Kind, l.Loss = Pulses, between(0.03, 0.25)
 		l.Length, l.Every = seconds(3, 12), seconds(25, 120)
 		l.interruptions = l.drawInterruptions(rng, math.MaxInt64, lasts+time.Hour)
 
-		return l.Shifted(seed)
+		return l
 	}
 
 	l.Kind, l.Loss = Swings, between(0.0007, 0.005)
 	for range 3 {
 		l.waves = append(l.waves, wave{period: seconds(90, 600), phase: rng.Float64(), height: between(0.5, 1.1)})
 	}
-	return l.Shifted(seed)
+	return l
 }
 
 // WithEvenPulses returns a line of Pulses whose pulses all have its Length, and begin after pauses of Every.
