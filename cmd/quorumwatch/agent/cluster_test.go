@@ -16,10 +16,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
-	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
@@ -123,58 +123,44 @@ func newCluster(t *testing.T, links int) *cluster {
 
 // newClusterOf returns the cluster of a corosync.conf.
 func newClusterOf(t *testing.T, text string) *cluster {
-	conf, err := corosync.Parse("corosync.conf", strings.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &cluster{
-		t: t, net: simnet.New(1), conf: conf,
-		nodes: map[string]*node{}, dead: map[direction]bool{}, dir: t.TempDir(), random: rand.New(rand.NewPCG(5, 6)),
-	}
-	c.net.Polled = true // as real sockets are
-	random := rand.New(rand.NewPCG(3, 4))
-	simulated, err := sim.New(sim.Config{
-		Software: "3.1.10-pve3",
+	c := &cluster{t: t, nodes: map[string]*node{}, dead: map[direction]bool{}, dir: t.TempDir(), random: rand.New(rand.NewPCG(5, 6))}
 
-		Corosync: c.conf, Start: time.Now(), Traffic: time.Second, Seed: random.Uint64(),
-		Path: func(from, to uint32, link int, _ time.Time) (time.Duration, bool) {
-			l := c.link(direction{from, to, link})
-			if l.Flow != nil && !l.Flow(corosyncPort, corosyncPort) {
-				l.Loss, l.Down = 0, false
-			}
-			loss := l.Loss + l.Overflow
-			jitter := l.Jitter + time.Duration(c.daemonJitter.Load())
-			return l.Queue + l.Delay + time.Duration(random.Float64()*float64(jitter)), !l.Down && (loss == 0 || random.Float64() >= loss)
-		},
+	random := rand.New(rand.NewPCG(3, 4))
+	simulated, err := simulation.New(simulation.Config{
+		Conf: text, ConfFile: "corosync.conf", Seed: 1,
+		Path:    func(from, to uint32, link int, _ time.Duration) simnet.Link { return c.link(direction{from, to, link}) },
+		Daemons: sim.Config{Software: "3.1.10-pve3", Traffic: time.Second, Seed: random.Uint64(), Path: c.daemonPath(random)},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.driver = sim.NewDriver(simulated, 0)
-	for _, n := range c.conf.Nodes {
+
+	c.net, c.driver, c.conf = simulated.Net, simulated.Driver, simulated.Conf()
+	for _, n := range simulated.Nodes {
 		c.add(n, text)
 	}
-	c.wire()
 	return c
 }
 
-func (c *cluster) add(n corosync.Node, text string) {
-	out := &node{id: n.ID, text: text, key: strings.Repeat("k", 128)}
-	for link := range len(c.conf.Links) {
-		out.addrs = append(out.addrs, netip.MustParseAddr(n.Addrs[link]))
+// daemonPath returns the network of the daemons. It draws its numbers in the order with which the named cases were found.
+func (c *cluster) daemonPath(random *rand.Rand) sim.Path {
+	return func(from, to uint32, link int, _ time.Time) (time.Duration, bool) {
+		l := simulation.ForCorosync(c.link(direction{from, to, link}))
+		jitter := l.Jitter + time.Duration(c.daemonJitter.Load())
+		return l.Delay + time.Duration(random.Float64()*float64(jitter)), !l.Down && (l.Loss == 0 || random.Float64() >= l.Loss)
 	}
-	out.host = c.net.Host(n.Name, out.addrs...)
-	c.nodes[n.Name] = out
-	out.config = agent.Config{
-		Software: "test", Hostname: n.Name, LocalAddrs: out.localAddrs, ReadConf: out.readConf,
-		Daemon: c.driver.Daemon(n.ID),
-		Probe:  agent.Probe{Network: out.host, NewPacer: out.host.NewPacer, Port: probe.DefaultPort, Wall: out.host.Wall, Knock: c.driver.Daemon(n.ID).Knock},
-		Settings: agent.Settings{
-			Interval: interval, FullSize: 1472, FullSizeInterval: 500 * time.Millisecond, Key: out.readKey,
-		},
-		Trace: agent.Trace{Dir: filepath.Join(c.dir, n.Name)},
-	}
-	out.rebuild()
+}
+
+// add adds a node whose corosync.conf, key and addresses a test can change.
+func (c *cluster) add(of *simulation.Node, text string) {
+	n := &node{id: of.ID, host: of.Host, config: of.Config, text: text, key: strings.Repeat("k", 128)}
+	n.addrs, _ = of.Config.LocalAddrs()
+	c.nodes[of.Name] = n
+
+	n.config.Software, n.config.LocalAddrs, n.config.ReadConf = "test", n.localAddrs, n.readConf
+	n.config.Settings = agent.Settings{Interval: interval, FullSize: 1472, FullSizeInterval: 500 * time.Millisecond, Key: n.readKey}
+	n.config.Trace.Dir = filepath.Join(c.dir, of.Name)
+	n.rebuild()
 }
 
 // rebuild creates the node's agent again from its present configuration.
@@ -185,21 +171,6 @@ func (c *cluster) start(n *node) {
 	ctx, stop := context.WithCancel(c.t.Context())
 	n.stop, n.ended = stop, make(chan error, 1)
 	go func() { n.ended <- n.Run(ctx) }()
-}
-
-// wire connects the probes to the same network as the daemons.
-func (c *cluster) wire() {
-	for _, a := range c.conf.Nodes {
-		for _, b := range c.conf.Nodes {
-			for link := range a.Addrs {
-				d := direction{a.ID, b.ID, link}
-				from, to := netip.MustParseAddr(a.Addrs[link]), netip.MustParseAddr(b.Addrs[link])
-				c.net.Script(from, to, func(time.Duration) simnet.Link {
-					return c.link(d)
-				})
-			}
-		}
-	}
 }
 
 // link returns the current state of a path, for probes and for the daemons' packets.

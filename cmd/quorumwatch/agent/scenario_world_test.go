@@ -14,7 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -45,20 +45,13 @@ func inWorldWith(t *testing.T, layout scenario.Cluster, weather func(direction) 
 	t.Helper()
 	w := &world{layout: layout, off: map[uint32]bool{}, stored: map[uint32][]byte{}}
 
-	sites := map[string]string{}
-	for _, n := range layout.Nodes() {
-		if !layout.Unnamed {
-			sites[n.Name] = n.Site
-		}
-	}
-
 	inBubbleOf(t, layout.Conf(), func(c *cluster) {
 		w.cluster = c
 		c.setWeather(weather)
 		for _, n := range c.nodes {
 			n.config.Trace.Dir = ""
 			n.config.StateDir = filepath.Join(c.dir, fmt.Sprint("state", n.id))
-			n.config.Settings.Sites = sites
+			n.config.Settings.Sites = layout.SitesByNode()
 			n.config.Settings.Receivers = []alerts.Config{{Notifier: inbox{w, n.id}, SendResolved: true}}
 			prepare(n)
 			n.rebuild()
@@ -109,8 +102,7 @@ func (w *world) Sleep(d time.Duration) { w.pass(d) }
 func (w *world) node(id uint32) *node { return w.nodes[w.layout.Names([]uint32{id})[0]] }
 
 func (w *world) SetNetwork(faults []scenario.Fault) {
-	// Without any jitter, two rings can fail to merge in lockstep for ever.
-	w.daemonJitter.Store(int64(100 * time.Microsecond))
+	w.daemonJitter.Store(int64(simulation.MinJitter))
 
 	links := map[direction]simnet.Link{}
 	for _, a := range w.conf.Nodes {
@@ -230,24 +222,7 @@ func (w *world) SetExpected(node uint32, votes int) (err error) {
 }
 
 func (w *world) Daemon(node uint32) scenario.Daemon {
-	s := w.driver.Daemon(node).Status()
-	d := scenario.Daemon{Running: s.Daemon == corosync.DaemonRunning, Quorate: s.Quorum.Quorate}
-
-	for _, m := range s.Members {
-		d.Joins += int(m.JoinCount)
-		if m.Joined {
-			d.Members = append(d.Members, m.ID)
-		}
-	}
-	for _, left := range s.Departures {
-		if left.Failed && left.At.After(d.Lost) {
-			d.Lost = left.At
-		}
-	}
-	voters := slices.DeleteFunc(slices.Clone(s.Quorum.Votes), func(v corosync.MemberVotes) bool { return v.ID == 0 })
-	d.Deciding = !slices.EqualFunc(voters, d.Members, func(v corosync.MemberVotes, id uint32) bool { return v.ID == id })
-	d.Forming = s.SRP.TimeSinceToken > w.conf.Timeouts().Token
-	return d
+	return scenario.DaemonOf(w.driver.Daemon(node).Status(), w.conf.Timeouts().Token)
 }
 
 func (w *world) Report(node uint32) *checker.Report {

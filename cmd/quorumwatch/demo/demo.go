@@ -1,21 +1,17 @@
 package demo
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
 	"maps"
-	mathrand "math/rand/v2"
 	"net"
 	"net/http"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -27,11 +23,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
-	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
-	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
 
 // Config configures a Demo.
@@ -52,13 +47,9 @@ type Config struct {
 type Demo struct {
 	config  Config
 	stage   stage
-	conf    atomic.Pointer[[]byte] // the present corosync.conf
-	token   time.Duration          // the effective timeout at the beginning
-	begin   time.Time
-	driver  *sim.Driver
-	nodes   []corosync.Node
+	cluster *simulation.Cluster
+	token   time.Duration // the effective timeout at the beginning
 	agents  map[string]*agent.Agent
-	network *simnet.Net
 	pve     *pve
 
 	// Only a tour uses these.
@@ -72,32 +63,39 @@ const confFile = "demo:corosync.conf"
 // New builds the cluster.
 func New(c Config) (*Demo, error) {
 	stage := newStage(c)
-	parsed, err := corosync.Parse(confFile, bytes.NewReader(stage.conf))
+
+	rules := map[direction]func(time.Duration) simnet.Link{}
+	cluster, err := simulation.New(simulation.Config{
+		Conf: string(stage.conf), ConfFile: confFile, Seed: 1, Step: 50 * time.Millisecond,
+		Daemons: sim.Config{Software: "simulated", Traffic: model.Cluster{}.Traffic().Every, Seed: 1},
+		Path: func(from, to uint32, link int, since time.Duration) simnet.Link {
+			return rules[direction{from, to, link}](since)
+		},
+	})
 	if err != nil {
 		return nil, err
 	}
-	c.Node = cmp.Or(c.Node, parsed.Nodes[0].Name)
 
-	d := &Demo{
-		config: c, stage: stage, token: parsed.Timeouts().Token, begin: time.Now(), nodes: parsed.Nodes,
-		agents: map[string]*agent.Agent{}, network: simnet.New(1), pve: newPVE(parsed.Nodes, stage),
+	nodes := cluster.Conf().Nodes
+	for _, from := range nodes {
+		for _, to := range nodes {
+			for link := range from.Addrs {
+				rules[direction{from.ID, to.ID, link}] = stage.course.path(from, to, link)
+			}
+		}
 	}
-	d.conf.Store(&stage.conf)
+
+	c.Node = cmp.Or(c.Node, nodes[0].Name)
+	d := &Demo{
+		config: c, stage: stage, cluster: cluster, token: cluster.Conf().Timeouts().Token,
+		agents: map[string]*agent.Agent{}, pve: newPVE(nodes, stage),
+	}
 	if d.tour() != nil {
 		d.dir = filepath.Join(os.TempDir(), "quorumwatch-demo-"+rand.Text())
 	}
 
-	cluster, err := d.newDaemons(parsed, d.begin)
-	if err != nil {
-		return nil, err
-	}
-	d.network.Polled = true // as on the real network; takes a quarter less CPU
-	d.driver = sim.NewDriver(cluster, 50*time.Millisecond)
-	d.wire()
-	for _, n := range parsed.Nodes {
-		if err := d.addAgent(n); err != nil {
-			return nil, err
-		}
+	for _, n := range cluster.Nodes {
+		d.addAgent(n)
 	}
 	if d.agents[c.Node] == nil {
 		return nil, fmt.Errorf("node %q: want one of %s", c.Node, strings.Join(slices.Sorted(maps.Keys(d.agents)), ", "))
@@ -119,90 +117,24 @@ func (d *Demo) stateDir(n corosync.Node) string {
 	return filepath.Join(d.dir, n.Name)
 }
 
-// newDaemons returns the simulated daemons for a corosync.conf.
-func (d *Demo) newDaemons(c *corosync.Config, start time.Time) (*sim.Cluster, error) {
-	return sim.New(sim.Config{
-		Corosync: c, Start: start, Path: d.path(), Software: "simulated", Traffic: model.Cluster{}.Traffic().Every, Seed: 1,
-	})
-}
-
 // direction is one direction of a link.
 type direction struct {
 	from, to uint32
 	link     int
 }
 
-// path returns the network of the simulated daemons, which has the same rules as that of the probes.
-func (d *Demo) path() sim.Path {
-	rules := map[direction]func(time.Duration) simnet.Link{}
-	d.eachDirection(func(from, to corosync.Node, link int) {
-		rules[direction{from.ID, to.ID, link}] = d.stage.course.path(from, to, link)
-	})
-
-	random := mathrand.New(mathrand.NewPCG(1, 2))
-	return func(from, to uint32, link int, at time.Time) (time.Duration, bool) {
-		l := rules[direction{from, to, link}](at.Sub(d.begin))
-		if l.Down || random.Float64() < l.Loss {
-			return 0, false
-		}
-		return l.Delay + time.Duration(random.Float64()*float64(l.Jitter)), true
-	}
-}
-
-// wire sets the rules of the probes' network between all addresses.
-func (d *Demo) wire() {
-	offset := d.network.Since(d.begin) // the network was started slightly later
-	d.eachDirection(func(from, to corosync.Node, link int) {
-		rules := d.stage.course.path(from, to, link)
-		d.network.Script(addrOf(from, link), addrOf(to, link), func(since time.Duration) simnet.Link { return rules(since - offset) })
-	})
-}
-
-// eachDirection visits both directions of each link between any two nodes.
-func (d *Demo) eachDirection(visit func(from, to corosync.Node, link int)) {
-	for _, from := range d.nodes {
-		for _, to := range d.nodes {
-			for link := range from.Addrs {
-				if from.ID != to.ID {
-					visit(from, to, link)
-				}
-			}
-		}
-	}
-}
-
-func (d *Demo) addAgent(n corosync.Node) error {
-	var addrs []netip.Addr
-	for link := range len(n.Addrs) {
-		addrs = append(addrs, addrOf(n, link))
-	}
-	host := d.network.Host(n.Name, addrs...)
-	key, err := stamp.DeriveKey([]byte("the demo's nodes live in one process and keep no secret"))
-	if err != nil {
-		return err
-	}
-	var receivers []alerts.Config
+func (d *Demo) addAgent(n *simulation.Node) {
+	c := &n.Config
+	c.Software, c.StateDir, c.Settings.Sites = d.config.Software, d.stateDir(n.Node), d.stage.sites
+	c.Proxmox = d.pve.node(n.Node, d.cluster.Driver.Daemon(n.ID))
+	c.Cabling = &checker.Cabling{DeviceKnown: d.config.Device} // Each link and the device's path have a port of their own.
+	c.Log = d.config.Log.With().Str("node", n.Name).Logger()
 	if d.tour() != nil {
-		receivers = append(receivers, d.inbox.receiver())
+		c.Settings.Receivers = []alerts.Config{d.inbox.receiver()}
 	}
-	daemon := d.driver.Daemon(n.ID)
-	d.agents[n.Name] = agent.New(agent.Config{
-		Software: d.config.Software, Hostname: n.Name,
-		LocalAddrs: func() ([]netip.Addr, error) { return addrs, nil },
-		ReadConf:   func() (string, []byte, error) { return confFile, *d.conf.Load(), nil },
-		Daemon:     daemon,
-		StateDir:   d.stateDir(n),
-		Proxmox:    d.pve.node(n, daemon),
-		Cabling:    &checker.Cabling{DeviceKnown: d.config.Device}, // Each link and the device's path have a port of their own.
-		Probe:      agent.Probe{Network: host, NewPacer: host.NewPacer, Port: probe.DefaultPort, Knock: daemon.Knock},
-		Settings: agent.Settings{
-			Sites: d.stage.sites, Receivers: receivers,
-			Interval: probe.DefaultInterval, FullSize: probe.DefaultFullSize, FullSizeInterval: probe.DefaultFullInterval,
-			Key: func(*corosync.Config) (stamp.Master, error) { return key, nil },
-		},
-		Log: d.config.Log.With().Str("node", n.Name).Logger(),
-	})
-	return nil
+
+	n.Agent = agent.New(*c)
+	d.agents[n.Name] = n.Agent
 }
 
 // Report returns the newest report of the node that is shown.
@@ -210,7 +142,7 @@ func (d *Demo) Report() *checker.Report { return d.agents[d.config.Node].Report(
 
 // Caption describes what the script does at a time.
 func (d *Demo) Caption(now time.Time) string {
-	text, _ := d.stage.course.tell(now.Sub(d.begin))
+	text, _ := d.stage.course.tell(now.Sub(d.cluster.Start))
 	return text
 }
 
@@ -226,7 +158,7 @@ func (d *Demo) Run(ctx context.Context) error {
 		}
 		defer os.RemoveAll(d.dir)
 
-		for _, n := range d.nodes {
+		for _, n := range d.cluster.Conf().Nodes {
 			if err := d.inventMonth(n); err != nil {
 				return fmt.Errorf("filling the month: %w", err)
 			}
@@ -234,7 +166,6 @@ func (d *Demo) Run(ctx context.Context) error {
 	}
 
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return d.driver.Run(ctx) })
 	if d.config.Device {
 		d.setDevicePaths() // The first probe of an agent must not come before that.
 		group.Go(func() error { return d.playDevice(ctx) })
@@ -242,9 +173,7 @@ func (d *Demo) Run(ctx context.Context) error {
 	if t := d.tour(); t != nil {
 		group.Go(func() error { return t.play(ctx, d) })
 	}
-	for _, a := range d.agents {
-		group.Go(func() error { return a.Run(ctx) })
-	}
+	group.Go(func() error { return d.cluster.Run(ctx) })
 	for _, address := range d.config.Listen {
 		l, err := net.Listen("tcp", address)
 		if err != nil {
@@ -282,7 +211,7 @@ func (d *Demo) Handler() http.Handler {
 // story tells what the script does at a time, and what it does next.
 func (d *Demo) story(now time.Time) web.Story {
 	s := web.Story{Nodes: "/nodes/"}
-	s.Now, s.Next = d.stage.course.tell(now.Sub(d.begin))
+	s.Now, s.Next = d.stage.course.tell(now.Sub(d.cluster.Start))
 
 	if all := d.Messages(); len(all) > 0 {
 		s.Message, _, _ = strings.Cut(all[len(all)-1], "\n")

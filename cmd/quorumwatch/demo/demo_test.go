@@ -41,7 +41,7 @@ func TestStory(t *testing.T) {
 			{125 * time.Second, checker.Critical, "3,4"},
 			{135 * time.Second, checker.Critical, "3,4"},
 		} {
-			time.Sleep(step.at - time.Since(d.begin))
+			time.Sleep(step.at - time.Since(d.cluster.Start))
 			r := d.Report()
 			if max(r.Severity, checker.Info) != max(step.want, checker.Info) || step.code != "" && !strings.Contains(codes(r), step.code) {
 				t.Errorf("at %v: %s (%s), want %s with %s", step.at, r.Severity, codes(r), step.want, step.code)

@@ -46,11 +46,11 @@ func (d *Demo) playDevice(ctx context.Context) error {
 
 // setDevicePaths sets the paths of the present scene, and returns how long that still lasts.
 func (d *Demo) setDevicePaths() time.Duration {
-	since := time.Since(d.begin)
+	since := time.Since(d.cluster.Start)
 	scene, next := deviceScenes().at(since)
 
-	d.driver.Do(func(c *sim.Cluster) {
-		for _, n := range d.nodes {
+	d.cluster.Driver.Do(func(c *sim.Cluster) {
+		for _, n := range d.cluster.Conf().Nodes {
 			site := siteOf(n)
 			c.SetDevicePath(n.ID, sim.DevicePath{Down: site == scene.deviceLost, Delay: delays(site, siteC)})
 		}

@@ -35,7 +35,7 @@ func TestDeviceStory(t *testing.T) {
 			{110 * time.Second, checker.Recovering, checker.Yes, true},
 		}
 		for _, step := range steps {
-			time.Sleep(step.at - time.Since(d.begin))
+			time.Sleep(step.at - time.Since(d.cluster.Start))
 
 			r := d.Report()
 			if own := r.Device.Node(r.Node.ID); r.Standing.State != step.standing || own.Reaches != step.reaches || r.Quorum.Quorate != step.quorate {

@@ -45,7 +45,7 @@ func TestStandingFollowsHeuristics(t *testing.T) {
 
 	withDevice(t, func(t *testing.T, d *Demo) {
 		time.Sleep(5 * time.Second)
-		d.driver.Do(func(c *sim.Cluster) { c.FailHeuristics(1, true) })
+		d.cluster.Driver.Do(func(c *sim.Cluster) { c.FailHeuristics(1, true) })
 		time.Sleep(9 * time.Second)
 
 		for name, a := range d.agents {
@@ -72,7 +72,7 @@ func TestDeviceLines(t *testing.T) {
 			{40 * time.Second, lost + "✓ QDevice 10.20.3.1 for b1 and b2: connected, with its vote\n"},
 			{65 * time.Second, lost + "? QDevice 10.20.3.1 for b1 and b2: unknown\n"},
 		} {
-			time.Sleep(step.at - time.Since(d.begin))
+			time.Sleep(step.at - time.Since(d.cluster.Start))
 
 			var got strings.Builder
 			for _, line := range view.Device(d.Report()) {
@@ -91,7 +91,7 @@ func TestRepairedDeviceIsNotShownAsLost(t *testing.T) {
 
 	withDevice(t, func(t *testing.T, d *Demo) {
 		for _, at := range []time.Duration{40 * time.Second, 110 * time.Second} {
-			time.Sleep(at - time.Since(d.begin))
+			time.Sleep(at - time.Since(d.cluster.Start))
 
 			troubles := view.New(d.Report()).Troubles
 			i := slices.IndexFunc(troubles, func(t view.Trouble) bool { return t.Key == "device" })

@@ -1,6 +1,6 @@
 // Package demo runs a complete stretched cluster in one process: five agents, the same as on real nodes, on a simulated
-// network (probe/simnet) with simulated Corosync daemons (corosync/sim). A script makes the links between the sites
-// degrade, fail and recover. It needs neither root nor Corosync.
+// network with simulated Corosync daemons (package simulation). A script makes the links between the sites degrade,
+// fail and recover. It needs neither root nor Corosync.
 //
 // A tour is longer, and waits for the agents: it follows the advice in their messages, and ends when they say Safe. Its
 // cluster has three sites, or three nodes in one room. Only the month before a tour is invented.

@@ -62,7 +62,7 @@ func backupsBefore(now time.Time) (all []backup) {
 // inventMonth fills the state_dir of a node.
 func (d *Demo) inventMonth(n corosync.Node) error {
 	dir := statedir.New(d.stateDir(n), nil)
-	backups := backupsBefore(d.begin)
+	backups := backupsBefore(d.cluster.Start)
 
 	var journal month.Journal
 	for _, b := range backups {
@@ -75,8 +75,8 @@ func (d *Demo) inventMonth(n corosync.Node) error {
 	h := history.New(dir.File(agent.HistoryFile))
 	random := rand.New(rand.NewPCG(3, 4)) // The month is the same on all nodes.
 
-	end := d.begin.Truncate(history.Step)
-	for at, step := d.begin.Add(-history.MaxAge).Truncate(time.Hour), time.Duration(0); at.Before(end); at = at.Add(step) {
+	end := d.cluster.Start.Truncate(history.Step)
+	for at, step := d.cluster.Start.Add(-history.MaxAge).Truncate(time.Hour), time.Duration(0); at.Before(end); at = at.Add(step) {
 		step = stepAt(end.Sub(at))
 
 		for len(backups) > 0 && !at.Before(backups[0].End) {
@@ -97,7 +97,7 @@ func (d *Demo) inventMonth(n corosync.Node) error {
 		}
 	}
 
-	return errors.Join(h.Write(d.begin), h.Close())
+	return errors.Join(h.Write(d.cluster.Start), h.Close())
 }
 
 // noise is the longest delay at other times.
@@ -120,7 +120,7 @@ func (d *Demo) addPoints(h *history.History, n corosync.Node, at time.Time, leng
 		At: at, Length: checker.Seconds(length), Token: checker.Seconds(d.token), WorstGap: gap, HighestGap: gap, Quorum: checker.Yes,
 	})
 
-	for _, peer := range d.nodes {
+	for _, peer := range d.cluster.Conf().Nodes {
 		if peer.ID == n.ID {
 			continue
 		}

@@ -29,7 +29,7 @@ func TestPage(t *testing.T) {
 			{65, "/", []string{">✕ Not safe – demo<", `class="site lost"`, `class="site unheard"`, "From the cut to the fence"}},
 			{65, "/nodes/b1/", []string{"seen by <b>b1</b>", `href="/nodes/a1/"`, "<b>Has quorum:</b> <span>3 of 5 votes"}},
 		} {
-			time.Sleep(step.at*time.Second - time.Since(d.begin))
+			time.Sleep(step.at*time.Second - time.Since(d.cluster.Start))
 
 			w := httptest.NewRecorder()
 			h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, step.path, nil))

@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -167,27 +166,12 @@ func (d *Demo) applyCure() error {
 		return nil
 	}
 
-	cluster, err := whatif.ReadCluster(confFile, *d.conf.Load(), nil, "")
+	cluster, err := whatif.ReadCluster(confFile, []byte(d.cluster.Text()), nil, "")
 	if err == nil {
 		cluster, err = cluster.With(whatif.Changes{Set: set})
 	}
 	if err != nil {
 		return fmt.Errorf("setting %s: %w", strings.Join(set, ", "), err)
 	}
-
-	parsed, err := corosync.Parse(confFile, bytes.NewReader(cluster.Text))
-	if err != nil {
-		return err
-	}
-	daemons, err := d.newDaemons(parsed, time.Now())
-	if err != nil {
-		return err
-	}
-
-	d.driver.Replace(daemons)
-	d.conf.Store(&cluster.Text)
-	for _, a := range d.agents {
-		a.Reload(a.Settings())
-	}
-	return nil
+	return d.cluster.Reload(string(cluster.Text))
 }

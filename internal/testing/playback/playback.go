@@ -6,17 +6,12 @@
 package playback
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"math/rand/v2"
-	"net/netip"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,11 +20,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
-	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
-	"github.com/quorumwatch/quorumwatch/probe/stamp"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -63,14 +57,13 @@ func Play(t *testing.T, c Case) (Result, error) { return play(t, c, func(*world)
 
 // play calls atEnd when the agents have stopped.
 func play(t *testing.T, c Case, atEnd func(*world)) (result Result, err error) {
-	confs, err := c.check()
-	if err != nil {
+	if err := c.check(); err != nil {
 		return result, err
 	}
 
 	synctest.Test(t, func(*testing.T) {
 		w := &world{Case: c, start: time.Now()}
-		if err = w.run(confs); err == nil {
+		if err = w.run(); err == nil {
 			atEnd(w)
 		}
 		result = w.result
@@ -78,31 +71,29 @@ func play(t *testing.T, c Case, atEnd func(*world)) (result Result, err error) {
 	return result, err
 }
 
-// check returns each corosync.conf of a case that can be played.
-func (c Case) check() (confs []*corosync.Config, err error) {
+// check returns why a case cannot be played, or nil.
+func (c Case) check() error {
 	s := c.File.Settings
 
 	switch {
 	case c.Trace == nil:
-		return nil, errors.New("the file has no trace: the agent no longer had the packets")
+		return errors.New("the file has no trace: the agent no longer had the packets")
 	case len(c.File.Corosync) == 0:
-		return nil, errors.New("the file has no corosync.conf")
+		return errors.New("the file has no corosync.conf")
 	case c.Receiver < 1 || c.Receiver > max(len(s.Receivers), 1):
-		return nil, fmt.Errorf("there is no receiver %d: the file has %d", c.Receiver, len(s.Receivers))
+		return fmt.Errorf("there is no receiver %d: the file has %d", c.Receiver, len(s.Receivers))
 	case s.Interval.Duration() < 10*time.Millisecond || s.FullSizeInterval.Duration() < 200*time.Millisecond:
-		return nil, errors.New("settings: an interval of the probes is shorter than any agent accepts")
+		return errors.New("settings: an interval of the probes is shorter than any agent accepts")
 	case c.length() <= 0 || c.length() > longestTrace:
-		return nil, fmt.Errorf("the trace lasts %v; want up to %v", c.length(), longestTrace)
+		return fmt.Errorf("the trace lasts %v; want up to %v", c.length(), longestTrace)
 	}
 
 	for _, conf := range c.File.Corosync {
-		parsed, err := corosync.Parse("corosync.conf in the file", strings.NewReader(conf.Text()))
-		if err != nil {
-			return nil, err
+		if _, err := corosync.Parse("corosync.conf in the file", strings.NewReader(conf.Text())); err != nil {
+			return err
 		}
-		confs = append(confs, parsed)
 	}
-	return confs, nil
+	return nil
 }
 
 func (c Case) length() time.Duration {
@@ -113,11 +104,8 @@ func (c Case) length() time.Duration {
 // world is the simulated cluster. It lives in a synctest bubble.
 type world struct {
 	Case
-	start time.Time
-
-	conf   atomic.Pointer[string]
-	driver *sim.Driver
-	agents map[uint32]*agent.Agent
+	start   time.Time
+	cluster *simulation.Cluster
 
 	mu     sync.Mutex
 	result Result
@@ -134,27 +122,19 @@ func (w *world) due() (k int) {
 	return k
 }
 
-func (w *world) run(confs []*corosync.Config) error {
+func (w *world) run() error {
 	inForce := w.due()
-	daemons, err := w.newCorosync(inForce, confs[inForce])
-	if err != nil {
-		return err
-	}
-	w.driver = sim.NewDriver(daemons, 0)
-	if err := w.addAgents(confs[inForce]); err != nil {
+	if err := w.build(w.File.Corosync[inForce].Text()); err != nil {
 		return err
 	}
 
 	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan error, len(w.agents))
+	ended := make(chan error, 1)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer stop()
 
-	running.Go(func() { _ = w.driver.Run(ctx) })
-	for _, a := range w.agents {
-		running.Go(func() { ended <- a.Run(ctx) })
-	}
+	running.Go(func() { ended <- w.cluster.Run(ctx) })
 
 	for time.Since(w.start) < warmUp+w.length() {
 		time.Sleep(tick)
@@ -166,56 +146,44 @@ func (w *world) run(confs []*corosync.Config) error {
 
 		if k := w.due(); k != inForce {
 			inForce = k
-			if err := w.reload(k, confs[k]); err != nil {
-				return err
+			if err := w.cluster.Reload(w.File.Corosync[k].Text()); err != nil {
+				return fmt.Errorf("during the trace: %w", err)
 			}
 		}
 	}
 	return nil
 }
 
-// newCorosync puts a corosync.conf in force, and returns daemons that run with it.
-func (w *world) newCorosync(k int, conf *corosync.Config) (*sim.Cluster, error) {
-	w.conf.Store(new(w.File.Corosync[k].Text()))
-	random := rand.New(rand.NewPCG(w.Seed, 1))
-
-	return sim.New(sim.Config{
-		Software: w.File.Versions["Corosync"], Corosync: conf, Start: time.Now(), Traffic: time.Second, Seed: w.Seed,
-		Path: func(from, to uint32, link int, at time.Time) (time.Duration, bool) {
-			l := w.link(trace.Path{From: from, To: to, Link: link}, at.Sub(w.start))
-
-			// Without any jitter, two rings can fail to merge in lockstep for ever.
-			return l.Delay + time.Duration(random.Int64N(int64(100*time.Microsecond))), !l.Down
-		},
+// build makes the cluster of a corosync.conf, with its agents.
+func (w *world) build(conf string) (err error) {
+	w.cluster, err = simulation.New(simulation.Config{
+		Conf: conf, ConfFile: "/etc/corosync/corosync.conf", Path: w.link, Seed: w.Seed,
+		Daemons: sim.Config{Software: w.File.Versions["Corosync"], Traffic: time.Second, Seed: w.Seed},
 	})
-}
-
-func (w *world) reload(k int, conf *corosync.Config) error {
-	sameNodes := len(conf.Nodes) == len(w.agents) &&
-		!slices.ContainsFunc(conf.Nodes, func(n corosync.Node) bool { return w.agents[n.ID] == nil })
-	if !sameNodes {
-		return errors.New("a node was added or removed during the trace, and that cannot be played")
-	}
-
-	daemons, err := w.newCorosync(k, conf)
 	if err != nil {
-		return err
+		return fmt.Errorf("corosync.conf in the file: %w", err)
 	}
-	w.driver.Replace(daemons)
-	for _, a := range w.agents {
-		a.Reload(a.Settings())
+	if w.cluster.Node(w.File.Node) == nil {
+		return fmt.Errorf("node %d has made the file, but is not in its corosync.conf", w.File.Node)
+	}
+
+	for _, n := range w.cluster.Nodes {
+		key := n.Config.Settings.Key
+		n.Config.Software, n.Config.Settings = "playback", w.settings()
+		n.Config.Settings.Key = key
+		n.Agent = agent.New(n.Config)
 	}
 	return nil
 }
 
 // link returns what a path does to a packet. A node behind a cut cannot tell what it receives, so the way back stands in
 // for a slot without data. If that has none either, the packet arrives.
-func (w *world) link(p trace.Path, since time.Duration) simnet.Link {
-	slot := w.Trace.SlotOf(since - warmUp)
+func (w *world) link(from, to uint32, link int, since time.Duration) simnet.Link {
+	p, slot := trace.Path{From: from, To: to, Link: link}, w.Trace.SlotOf(since-warmUp)
 
 	sample := w.sample(p, slot)
 	if sample.State == trace.Unknown {
-		sample = w.sample(trace.Path{From: p.To, To: p.From, Link: p.Link}, slot)
+		sample = w.sample(trace.Path{From: to, To: from, Link: link}, slot)
 	}
 	if sample.State == trace.Unknown {
 		sample.Delay = w.usual(p)
@@ -242,49 +210,6 @@ func (w *world) usual(p trace.Path) time.Duration {
 	return time.Millisecond
 }
 
-func (w *world) addAgents(conf *corosync.Config) error {
-	addresses := map[uint32]map[int]netip.Addr{}
-	for _, n := range conf.Nodes {
-		addresses[n.ID] = map[int]netip.Addr{}
-		for link, text := range n.Addrs {
-			address, err := netip.ParseAddr(text)
-			if err != nil {
-				return fmt.Errorf("corosync.conf in the file: %w", err)
-			}
-			addresses[n.ID][link] = address
-		}
-	}
-	if addresses[w.File.Node] == nil {
-		return fmt.Errorf("node %d has made the file, but is not in its corosync.conf", w.File.Node)
-	}
-
-	network := simnet.New(w.Seed)
-	network.Polled = true // as real sockets are
-
-	w.agents = map[uint32]*agent.Agent{}
-	for _, n := range conf.Nodes {
-		own := slices.SortedFunc(maps.Values(addresses[n.ID]), netip.Addr.Compare)
-		host, daemon := network.Host(n.Name, own...), w.driver.Daemon(n.ID)
-
-		w.agents[n.ID] = agent.New(agent.Config{
-			Software: "playback", Hostname: n.Name, Daemon: daemon, Settings: w.settings(),
-			LocalAddrs: func() ([]netip.Addr, error) { return slices.Clone(own), nil },
-			ReadConf:   func() (string, []byte, error) { return "/etc/corosync/corosync.conf", []byte(*w.conf.Load()), nil },
-			Probe:      agent.Probe{Network: host, NewPacer: host.NewPacer, Port: probe.DefaultPort, Wall: host.Wall, Knock: daemon.Knock},
-		})
-	}
-
-	for from, links := range addresses {
-		for to, others := range addresses {
-			for link, address := range links {
-				p := trace.Path{From: from, To: to, Link: link}
-				network.Script(address, others[link], func(since time.Duration) simnet.Link { return w.link(p, since) })
-			}
-		}
-	}
-	return nil
-}
-
 // settings returns those of the file, for every node.
 func (w *world) settings() agent.Settings {
 	s := w.File.Settings
@@ -297,7 +222,6 @@ func (w *world) settings() agent.Settings {
 	out := agent.Settings{
 		Interval: s.Interval.Duration(), FullSize: s.FullSize, FullSizeInterval: s.FullSizeInterval.Duration(),
 		CutAfter: s.CutAfter.Duration(), FailingLoss: s.FailingLoss, Sites: map[string]string{},
-		Key: func(*corosync.Config) (stamp.Master, error) { return stamp.DeriveKey(bytes.Repeat([]byte("k"), 128)) },
 		Receivers: []alerts.Config{{
 			Notifier: w, MinSeverity: receiver.MinSeverity, SendResolved: receiver.SendResolved,
 			Repeat: receiver.Repeat.Duration(), Everyone: receiver.Everyone,
@@ -316,7 +240,7 @@ func (w *world) settings() agent.Settings {
 
 // look notes the levels and the token losses of the node that has made the file.
 func (w *world) look() {
-	report, status := w.agents[w.File.Node].Report(), w.driver.Daemon(w.File.Node).Status()
+	report, status := w.cluster.Node(w.File.Node).Agent.Report(), w.cluster.Driver.Daemon(w.File.Node).Status()
 
 	w.mu.Lock()
 	defer w.mu.Unlock()

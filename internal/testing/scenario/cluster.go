@@ -51,6 +51,17 @@ func (c Cluster) Nodes() []Node {
 // SiteName returns the name of the site with that index.
 func SiteName(index int) string { return string(rune('a' + index)) }
 
+// SitesByNode returns what the agents are told about the sites.
+func (c Cluster) SitesByNode() map[string]string {
+	sites := map[string]string{}
+	if !c.Unnamed {
+		for _, n := range c.Nodes() {
+			sites[n.Name] = n.Site
+		}
+	}
+	return sites
+}
+
 // all returns the ids of all nodes.
 func (c Cluster) all() []uint32 {
 	var ids []uint32

@@ -1,9 +1,11 @@
 package scenario
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
 // World is a running, healthy cluster with an agent on each node.
@@ -44,6 +46,27 @@ type Daemon struct {
 
 	// Joins counts how often nodes have joined its ring. It is zero in the laboratory.
 	Joins int
+}
+
+// DaemonOf returns the state of a simulated Corosync that has this token timeout.
+func DaemonOf(s corosync.Status, token time.Duration) Daemon {
+	d := Daemon{Running: s.Daemon == corosync.DaemonRunning, Quorate: s.Quorum.Quorate, Forming: s.SRP.TimeSinceToken > token}
+
+	for _, m := range s.Members {
+		d.Joins += int(m.JoinCount)
+		if m.Joined {
+			d.Members = append(d.Members, m.ID)
+		}
+	}
+	for _, left := range s.Departures {
+		if left.Failed && left.At.After(d.Lost) {
+			d.Lost = left.At
+		}
+	}
+
+	voters := slices.DeleteFunc(slices.Clone(s.Quorum.Votes), func(v corosync.MemberVotes) bool { return v.ID == 0 })
+	d.Deciding = !slices.EqualFunc(voters, d.Members, func(v corosync.MemberVotes, id uint32) bool { return v.ID == id })
+	return d
 }
 
 // Message is a notification.

@@ -70,7 +70,7 @@ func TestAcknowledgedLoss(t *testing.T) {
 			}
 		}
 		for _, n := range p.nodes {
-			n.config.Settings.Receivers[0].Repeat = 40 * s
+			n.Config.Settings.Receivers[0].Repeat = 40 * s
 		}
 		restart()
 
@@ -80,16 +80,16 @@ func TestAcknowledgedLoss(t *testing.T) {
 			p.t.Fatalf("no reminder has the command: %+v", told)
 		}
 
-		if err := p.node(2).agent.Acknowledge("4", "x"); err == nil {
+		if err := p.node(2).Agent.Acknowledge("4", "x"); err == nil {
 			p.t.Error("a fault that does not exist was acknowledged")
 		}
-		if err := p.node(2).agent.Acknowledge("3", "new cable on Friday"); err != nil {
+		if err := p.node(2).Agent.Acknowledge("3", "new cable on Friday"); err != nil {
 			p.t.Fatal(err)
 		}
 
 		expectShown := func() {
 			for _, n := range p.nodes {
-				if status := statusOf(p.t, n.agent.Report()); !strings.Contains(status, "acknowledged: new cable on Friday") {
+				if status := statusOf(p.t, n.Agent.Report()); !strings.Contains(status, "acknowledged: new cable on Friday") {
 					p.t.Errorf("%v, %s: %s", p.now(), n.Name, status)
 				}
 			}
@@ -123,21 +123,21 @@ func TestAcknowledgedSingleLink(t *testing.T) {
 
 	direct(t, c, func(p *player, until func(time.Duration)) {
 		namesLink := func() bool {
-			return strings.Contains(p.node(3).agent.Report().Standing.Headline.String(), "single point")
+			return strings.Contains(p.node(3).Agent.Report().Standing.Headline.String(), "single point")
 		}
 
 		until(15 * time.Second)
-		findings := p.node(1).agent.Report().Findings
+		findings := p.node(1).Agent.Report().Findings
 		k := slices.IndexFunc(findings, func(f checker.Finding) bool { return f.Code == "single-link" })
 		if k < 0 || !namesLink() {
-			p.t.Fatal(statusOf(p.t, p.node(1).agent.Report()))
+			p.t.Fatal(statusOf(p.t, p.node(1).Agent.Report()))
 		}
-		if err := p.node(1).agent.Acknowledge(findings[k].Key, "home lab"); err != nil {
+		if err := p.node(1).Agent.Acknowledge(findings[k].Key, "home lab"); err != nil {
 			p.t.Fatal(err)
 		}
 
 		until(17 * time.Second)
-		if status := statusOf(p.t, p.node(3).agent.Report()); namesLink() || !strings.Contains(status, "acknowledged: home lab") {
+		if status := statusOf(p.t, p.node(3).Agent.Report()); namesLink() || !strings.Contains(status, "acknowledged: home lab") {
 			p.t.Error(status)
 		}
 	})

@@ -52,7 +52,7 @@ func (a *agenda) planEpisode(w *world, f Fault, n *node, e span) {
 	}
 	if f.What == CorosyncStalls || f.What == HostStalls {
 		a.add(e.from, func() { w.stallCorosync(n, e.length()) })
-		a.add(e.until, func() { w.driver.Do(func(*sim.Cluster) {}) })
+		a.add(e.until, func() { w.Driver.Do(func(*sim.Cluster) {}) })
 	}
 
 	switch f.What {
@@ -63,7 +63,7 @@ func (a *agenda) planEpisode(w *world, f Fault, n *node, e span) {
 		a.add(e.from, func() { w.stopAgent(n) })
 		a.add(e.until, func() { w.startAgent(n) })
 	case Reboots:
-		a.add(e.from, func() { w.driver.Do(func(c *sim.Cluster) { c.StopDaemon(n.ID) }) })
+		a.add(e.from, func() { w.Driver.Do(func(c *sim.Cluster) { c.StopDaemon(n.ID) }) })
 		a.add(e.from+agentEnds, func() { w.stopAgent(n) })
 		a.add(e.from+networkEnds, func() { n.dark.Store(true) })
 		a.add(e.until, func() { w.boot(n) })
@@ -71,41 +71,41 @@ func (a *agenda) planEpisode(w *world, f Fault, n *node, e span) {
 		a.add(e.from, func() { w.powerOff(n) })
 		a.add(e.until, func() { w.boot(n) })
 	case CorosyncKilled:
-		a.add(e.from, func() { w.driver.Do(func(c *sim.Cluster) { c.KillDaemon(n.ID) }) })
-		a.add(e.until, func() { w.driver.Do(func(c *sim.Cluster) { c.StartDaemon(n.ID) }) })
+		a.add(e.from, func() { w.Driver.Do(func(c *sim.Cluster) { c.KillDaemon(n.ID) }) })
+		a.add(e.until, func() { w.Driver.Do(func(c *sim.Cluster) { c.StartDaemon(n.ID) }) })
 	case CorosyncStopped:
-		a.add(e.from, func() { w.driver.Do(func(c *sim.Cluster) { c.StopDaemon(n.ID) }) })
-		a.add(e.until, func() { w.driver.Do(func(c *sim.Cluster) { c.StartDaemon(n.ID) }) })
+		a.add(e.from, func() { w.Driver.Do(func(c *sim.Cluster) { c.StopDaemon(n.ID) }) })
+		a.add(e.until, func() { w.Driver.Do(func(c *sim.Cluster) { c.StartDaemon(n.ID) }) })
 	}
 }
 
 func (w *world) reachDevice(n *node, reaches bool) {
-	w.driver.Do(func(c *sim.Cluster) {
+	w.Driver.Do(func(c *sim.Cluster) {
 		c.SetDevicePath(n.ID, sim.DevicePath{Delay: 5 * time.Millisecond, Down: !reaches})
 	})
 }
 
 func (w *world) stallCorosync(n *node, length time.Duration) {
-	n.daemon.stall(length, w.parsed.Timeouts().SchedulingPause())
-	w.driver.Do(func(c *sim.Cluster) { c.Pause(n.ID, length) })
+	n.daemon.stall(length, w.Conf().Timeouts().SchedulingPause())
+	w.Driver.Do(func(c *sim.Cluster) { c.Pause(n.ID, length) })
 }
 
 // holdAgent stops an agent as SIGSTOP does. The kernel goes on receiving for it.
 func (w *world) holdAgent(n *node) {
 	n.gate.close()
-	n.host.Stop()
+	n.Host.Stop()
 }
 
 func (w *world) continueAgent(n *node) {
 	if n.gate.release() {
-		n.host.Cont()
+		n.Host.Cont()
 		n.awake = w.now()
 	}
 }
 
 func (w *world) powerOff(n *node) {
 	n.dark.Store(true)
-	w.driver.Do(func(c *sim.Cluster) { c.PowerOff(n.ID) })
+	w.Driver.Do(func(c *sim.Cluster) { c.PowerOff(n.ID) })
 	w.reachDevice(n, false)
 	w.stopAgent(n)
 }
@@ -113,6 +113,6 @@ func (w *world) powerOff(n *node) {
 func (w *world) boot(n *node) {
 	n.dark.Store(false)
 	w.reachDevice(n, true)
-	w.driver.Do(func(c *sim.Cluster) { c.StartDaemon(n.ID) })
+	w.Driver.Do(func(c *sim.Cluster) { c.StartDaemon(n.ID) })
 	w.startAgent(n)
 }

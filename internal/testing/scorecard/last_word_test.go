@@ -79,7 +79,7 @@ func TestFaultBesideAcknowledgedLink(t *testing.T) {
 
 				direct(t, c, func(p *player, until func(time.Duration)) {
 					until(35 * s)
-					if err := p.node(1).agent.Acknowledge("3@1", "ticket-1"); err != nil {
+					if err := p.node(1).Agent.Acknowledge("3@1", "ticket-1"); err != nil {
 						p.t.Fatal(err)
 					}
 
@@ -91,7 +91,7 @@ func TestFaultBesideAcknowledgedLink(t *testing.T) {
 						p.t.Error("the other fault has no message")
 					}
 					for _, n := range p.nodes {
-						if status := statusOf(p.t, n.agent.Report()); !strings.Contains(status, "acknowledged: ticket-1") {
+						if status := statusOf(p.t, n.Agent.Report()); !strings.Contains(status, "acknowledged: ticket-1") {
 							p.t.Errorf("%s: %s", n.Name, status)
 						}
 					}
@@ -113,14 +113,14 @@ func TestFurtherNodeOnAcknowledgedLink(t *testing.T) {
 
 		direct(t, c, func(p *player, until func(time.Duration)) {
 			until(35 * s)
-			if err := p.node(1).agent.Acknowledge("4@1", "ticket-1"); err != nil {
+			if err := p.node(1).Agent.Acknowledge("4@1", "ticket-1"); err != nil {
 				p.t.Fatal(err)
 			}
 
 			until(70 * s)
 			for _, n := range p.nodes {
 				reported := func(i checker.Incident) bool { return i.Muted == "" && i.Place.Separates(node, 2) }
-				if r := n.agent.Report(); !slices.ContainsFunc(r.Incidents, reported) {
+				if r := n.Agent.Report(); !slices.ContainsFunc(r.Incidents, reported) {
 					p.t.Errorf("the link of node %d: %s", node, statusOf(p.t, r))
 				}
 			}
@@ -155,7 +155,7 @@ func TestNoGoodNewsDuringCountdown(t *testing.T) {
 					}
 					good++
 
-					r := p.node(m.From).agent.Report()
+					r := p.node(m.From).Agent.Report()
 					counts := func(i checker.Incident) bool { return !i.ResetForeseen().IsZero() }
 					if slices.ContainsFunc(r.Incidents, counts) || r.Corosync.Unsettled {
 						p.t.Errorf("%v: %q, while its sender says: %s", m.At, m.Subject, r.Standing.Headline)

@@ -17,10 +17,10 @@ func expectState(p *player, until func(time.Duration), want checker.Safety, end 
 		until(p.now() + time.Second)
 
 		for _, n := range p.nodes {
-			if n.agent == nil {
+			if n.Agent == nil {
 				continue
 			}
-			if s := n.agent.Report().Standing; s.State != want {
+			if s := n.Agent.Report().Standing; s.State != want {
 				p.t.Errorf("after %v %s is %v, want %v: %v", p.now(), n.Name, s.State, want, s.Headline)
 				return
 			}
@@ -90,7 +90,7 @@ func TestQueueOutOfSight(t *testing.T) {
 
 	direct(t, c, func(p *player, until func(time.Duration)) {
 		until(2 * time.Minute)
-		if headline := p.nodes[0].agent.Report().Standing.Headline.String(); !strings.Contains(headline, "may still be") {
+		if headline := p.nodes[0].Agent.Report().Standing.Headline.String(); !strings.Contains(headline, "may still be") {
 			p.t.Errorf("a1 says %q, want that the queue may still be full", headline)
 		}
 
@@ -143,9 +143,9 @@ func TestAcceptedLoss(t *testing.T) {
 		expectState(p, until, checker.AtRisk, 120*s)
 
 		for _, n := range p.nodes {
-			settings := n.agent.Settings()
+			settings := n.Agent.Settings()
 			settings.FailingLoss = 0.06
-			n.agent.Reload(settings)
+			n.Agent.Reload(settings)
 		}
 		until(5 * time.Minute)
 
@@ -178,7 +178,7 @@ func TestLossAfterAlarm(t *testing.T) {
 	direct(t, c, func(p *player, until func(time.Duration)) {
 		for until(time.Minute); p.now() < end; until(p.now() + 50*time.Millisecond) {
 			for _, n := range p.nodes {
-				if n.agent.Report().Standing.State == checker.Safe {
+				if n.Agent.Report().Standing.State == checker.Safe {
 					p.t.Errorf("after %v %s is Safe", p.now(), n.Name)
 					return
 				}
@@ -186,7 +186,7 @@ func TestLossAfterAlarm(t *testing.T) {
 		}
 
 		hadAlarm := func(i checker.Incident) bool { return len(i.Alarm.Starts) > 0 }
-		if !slices.ContainsFunc(p.nodes[0].agent.Report().Past, hadAlarm) {
+		if !slices.ContainsFunc(p.nodes[0].Agent.Report().Past, hadAlarm) {
 			p.t.Error("no incident with an alarm has ended")
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -125,10 +126,8 @@ func (f *Fault) size(now time.Duration) float64 {
 
 // forCorosync returns the delay of one of Corosync's packets, and whether it arrives. draw is uniform in [0,1).
 func forCorosync(link simnet.Link, draw float64) (time.Duration, bool) {
-	if link.Flow != nil && !link.Flow(corosyncPort, corosyncPort) {
-		link.Loss, link.Down = 0, false
-	}
-	return link.Queue + link.Delay, !link.Down && draw >= link.Loss+link.Overflow
+	link = simulation.ForCorosync(link)
+	return link.Delay, !link.Down && draw >= link.Loss
 }
 
 func allNodes(c scenario.Cluster) (ids []uint32) {

@@ -130,12 +130,12 @@ func (p *player) readDaemon(n *node) (split bool) {
 
 	if lost := s.SRP.OperationalTokenLost; lost > seen.counter {
 		seen.tokenLosses += int(lost - seen.counter)
-		r.TokenLosses, r.FirstLoss = max(r.TokenLosses, seen.tokenLosses), cmp.Or(r.FirstLoss, s.TokenAt.Lost.Sub(p.start))
-		r.tell(s.TokenAt.Lost.Sub(p.start), "corosync %s loses the token", n.Name)
+		r.TokenLosses, r.FirstLoss = max(r.TokenLosses, seen.tokenLosses), cmp.Or(r.FirstLoss, s.TokenAt.Lost.Sub(p.Start))
+		r.tell(s.TokenAt.Lost.Sub(p.Start), "corosync %s loses the token", n.Name)
 	}
 	seen.counter = s.SRP.OperationalTokenLost
 
-	d := truthOf(s, p.parsed.Timeouts().Token)
+	d := truthOf(s, p.Conf().Timeouts().Token)
 	if old := seen.daemon; p.now() > tick && (d.Running != old.Running || d.Quorate != old.Quorate || !slices.Equal(d.Members, old.Members)) {
 		r.tell(p.now(), "corosync %s: running %v, members %v, quorate %v", n.Name, d.Running, d.Members, d.Quorate)
 	}
@@ -144,41 +144,28 @@ func (p *player) readDaemon(n *node) (split bool) {
 
 	for _, left := range s.Departures {
 		if left.Failed && d.Running {
-			r.Split, split = cmp.Or(r.Split, left.At.Sub(p.start)), true
+			r.Split, split = cmp.Or(r.Split, left.At.Sub(p.Start)), true
 		}
 	}
 	return split
 }
 
+// truthOf returns the state of a daemon. One that hangs still runs, and keeps its quorum.
 func truthOf(s corosync.Status, token time.Duration) scenario.Daemon {
-	d := scenario.Daemon{Running: s.Daemon == corosync.DaemonRunning || s.Daemon == corosync.DaemonHanging}
-	d.Quorate = d.Running && s.Quorum.Quorate
-	d.Forming = s.SRP.TimeSinceToken > token
-
-	var voters []uint32
-	for _, v := range s.Quorum.Votes {
-		if v.ID != 0 {
-			voters = append(voters, v.ID)
-		}
-	}
-	for _, m := range s.Members {
-		if m.Joined {
-			d.Members = append(d.Members, m.ID)
-		}
-	}
-
-	d.Deciding = !slices.Equal(voters, d.Members)
+	d := scenario.DaemonOf(s, token)
+	d.Running = d.Running || s.Daemon == corosync.DaemonHanging
+	d.Quorate = d.Running && d.Quorate
 	return d
 }
 
 // readReport notes what somebody sees who looks at a node.
 func (p *player) readReport(n *node) {
 	r, seen, now := p.record, &p.seen[n.ID-1], p.now()
-	if n.agent == nil || n.gate.closed() {
+	if n.Agent == nil || n.gate.closed() {
 		return
 	}
 
-	report := n.agent.Report()
+	report := n.Agent.Report()
 	if report == nil || report.Standing == nil || time.Since(report.At) > freshWithin {
 		if now-n.awake > freshWithin {
 			r.Unwatched += tick
@@ -201,7 +188,7 @@ func (p *player) readReport(n *node) {
 	}
 
 	if report != seen.report {
-		r.quorum.hear(report.At.Sub(p.start), report)
+		r.quorum.hear(report.At.Sub(p.Start), report)
 	}
 	seen.report, seen.state = report, state
 
@@ -238,9 +225,8 @@ func (p *player) applyCure() {
 	}
 
 	p.record.tell(p.now(), "admin    applies %v", p.record.Cure)
-	p.driver.Replace(p.newCorosync(string(cured.Text)))
-	for _, n := range p.nodes {
-		n.agent.Reload(n.agent.Settings())
+	if err := p.Reload(string(cured.Text)); err != nil {
+		p.t.Fatal(err)
 	}
 }
 
@@ -252,7 +238,7 @@ func (p *player) readDeadline() {
 	for _, s := range p.seen {
 		if i := s.report.Standing.Instruction; i.Deadline != nil && len(i.Saves) > 0 {
 			p.record.Deadline = NoTimeLeft
-			latest = max(latest, s.report.At.Sub(p.start)+i.Deadline.Duration())
+			latest = max(latest, s.report.At.Sub(p.Start)+i.Deadline.Duration())
 		}
 	}
 

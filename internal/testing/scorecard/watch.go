@@ -19,8 +19,8 @@ func Watch(t *testing.T, c Case, look func(Scene)) *Record {
 	return play(t, c, func(p *player) {
 		scene := Scene{At: p.now(), Messages: p.sent()}
 		for _, n := range p.nodes {
-			if n.agent != nil {
-				scene.Agents = append(scene.Agents, n.agent)
+			if n.Agent != nil {
+				scene.Agents = append(scene.Agents, n.Agent)
 			}
 		}
 		look(scene)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"math/rand/v2"
-	"net/netip"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,30 +17,25 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
-	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
-	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
-	"github.com/quorumwatch/quorumwatch/probe/stamp"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/pmxcfs"
 )
 
 // world is a simulated cluster with a whole agent on each node. It lives in a synctest bubble.
 type world struct {
-	t     *testing.T
-	c     Case
-	start time.Time
+	*simulation.Cluster
+	t *testing.T
+	c Case
 
 	network  network
 	repaired atomic.Bool // An administrator has ended all faults of the network.
 
-	conf   atomic.Pointer[string]
-	parsed *corosync.Config
-	driver *sim.Driver
-	pve    *scenario.PVE // It is nil unless the nodes are armed.
-	nodes  []*node       // by id, from 1
+	pve   *scenario.PVE // It is nil unless the nodes are armed.
+	nodes []*node       // by id, from 1
 
 	stopDriver context.CancelFunc
 	running    sync.WaitGroup
@@ -52,110 +46,55 @@ type world struct {
 
 // node is one host of a world.
 type node struct {
-	scenario.Node
-	host   *simnet.Host
+	*simulation.Node
 	daemon *daemon
 	gate   gate
 	dark   atomic.Bool // It has no power.
 
-	config agent.Config
-	agent  *agent.Agent // It is nil while the agent is stopped.
-	stop   func()
-	awake  time.Duration // It is when the agent last started or continued.
+	stop  func()
+	awake time.Duration // It is when the agent last started or continued.
 }
 
 func newWorld(t *testing.T, c Case, faults []timed) *world {
-	w := &world{t: t, c: c, start: time.Now(), network: newNetwork(c, faults)}
-	w.driver = sim.NewDriver(w.newCorosync(c.Cluster.Conf()), 0)
-	if c.Armed {
-		w.pve = scenario.NewPVE(c.Cluster, allNodes(c.Cluster), 1, w.start, rand.New(rand.NewPCG(c.Seed, 0x707665)))
-	}
+	w := &world{t: t, c: c, network: newNetwork(c, faults)}
 
-	net := simnet.New(c.Seed)
-	net.Polled = true // as real sockets are
+	var err error
+	w.Cluster, err = simulation.New(simulation.Config{
+		Conf: c.Cluster.Conf(), ConfFile: "/etc/corosync/corosync.conf", Path: w.link, Seed: c.Seed,
+		Daemons: sim.Config{Software: "3.1.10-pve3", Traffic: time.Second, Seed: c.Seed},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.Armed {
+		w.pve = scenario.NewPVE(c.Cluster, allNodes(c.Cluster), 1, w.Start, rand.New(rand.NewPCG(c.Seed, 0x707665)))
+	}
 
 	dir := t.TempDir()
-	for _, n := range c.Cluster.Nodes() {
-		w.addNode(net, n, dir)
-	}
-	for _, from := range w.nodes {
-		for _, to := range w.nodes {
-			for link := range c.Cluster.Links {
-				script := func(now time.Duration) simnet.Link { return w.link(from.ID, to.ID, link, now) }
-				net.Script(w.addresses(from.ID)[link], w.addresses(to.ID)[link], script)
-			}
-		}
+	for _, n := range w.Nodes {
+		w.addNode(n, dir)
 	}
 
 	var ctx context.Context
 	ctx, w.stopDriver = context.WithCancel(context.Background())
-	w.running.Go(func() { _ = w.driver.Run(ctx) })
+	w.running.Go(func() { _ = w.Driver.Run(ctx) })
 	for _, n := range w.nodes {
 		w.startAgent(n)
 	}
 	return w
 }
 
-// newCorosync makes a text the corosync.conf of all nodes, and returns daemons that run with it.
-func (w *world) newCorosync(text string) *sim.Cluster {
-	conf, err := corosync.Parse("corosync.conf", strings.NewReader(text))
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.conf.Store(&text)
-	w.parsed = conf
-
-	rng := rand.New(rand.NewPCG(w.c.Seed, 0x72696e67))
-	cluster, err := sim.New(sim.Config{
-		Software: "3.1.10-pve3", Corosync: conf, Start: time.Now(), Traffic: time.Second, Seed: w.c.Seed,
-		Path: func(from, to uint32, link int, at time.Time) (time.Duration, bool) {
-			delay, arrives := forCorosync(w.link(from, to, link, at.Sub(w.start)), rng.Float64())
-
-			// Without any jitter, two rings can fail to merge in lockstep for ever.
-			return delay + scaled(100*time.Microsecond, rng.Float64()), arrives
-		},
-	})
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	return cluster
-}
-
-func (w *world) addresses(id uint32) (all []netip.Addr) {
-	for link := range w.c.Cluster.Links {
-		all = append(all, netip.MustParseAddr(w.parsed.Nodes[id-1].Addrs[link]))
-	}
-	return all
-}
-
-func (w *world) addNode(net *simnet.Net, of scenario.Node, dir string) {
-	addresses := w.addresses(of.ID)
-
-	n := &node{Node: of, host: net.Host(of.Name, addresses...)}
-	n.daemon = &daemon{Daemon: w.driver.Daemon(n.ID), gate: &n.gate}
+func (w *world) addNode(of *simulation.Node, dir string) {
+	n := &node{Node: of}
+	n.daemon = &daemon{Daemon: w.Driver.Daemon(n.ID), gate: &n.gate}
 	w.nodes = append(w.nodes, n)
 
-	sites := map[string]string{}
-	for _, other := range w.c.Cluster.Nodes() {
-		if !w.c.Cluster.Unnamed {
-			sites[other.Name] = other.Site
-		}
-	}
-
-	n.config = agent.Config{
-		Software: "scorecard", Hostname: n.Name, Daemon: n.daemon, StateDir: filepath.Join(dir, n.Name),
-		LocalAddrs: func() ([]netip.Addr, error) { return slices.Clone(addresses), nil },
-		ReadConf:   func() (string, []byte, error) { return "/etc/corosync/corosync.conf", []byte(*w.conf.Load()), nil },
-		Probe:      agent.Probe{Network: n.host, NewPacer: n.host.NewPacer, Port: probe.DefaultPort, Wall: n.host.Wall, Knock: n.daemon.Knock},
-		Settings: agent.Settings{
-			Sites: sites, Interval: probe.DefaultInterval, FullSize: probe.DefaultFullSize, FullSizeInterval: probe.DefaultFullInterval,
-			Key:       func(*corosync.Config) (stamp.Master, error) { return stamp.DeriveKey([]byte(strings.Repeat("k", 128))) },
-			Receivers: []alerts.Config{{Notifier: inbox{w, n}, MinSeverity: checker.Warning, SendResolved: true, Repeat: 4 * time.Hour}},
-		},
-	}
+	n.Config.Software, n.Config.Daemon, n.Config.StateDir = "scorecard", n.daemon, filepath.Join(dir, n.Name)
+	n.Config.Settings.Sites = w.c.Cluster.SitesByNode()
+	n.Config.Settings.Receivers = []alerts.Config{{Notifier: inbox{w, n}, MinSeverity: checker.Warning, SendResolved: true, Repeat: 4 * time.Hour}}
 }
 
-func (w *world) now() time.Duration { return time.Since(w.start) }
+func (w *world) now() time.Duration { return time.Since(w.Start) }
 
 func (w *world) node(id uint32) *node { return w.nodes[id-1] }
 
@@ -180,12 +119,12 @@ func (w *world) link(from, to uint32, link int, now time.Duration) simnet.Link {
 func (w *world) startAgent(n *node) {
 	if w.pve != nil {
 		host := w.pve.Host(n.ID)
-		n.config.Proxmox, n.config.Journal = proxmox.NewFollower(proxmox.Feed{Reader: pmxcfs.New(host)}), host
+		n.Config.Proxmox, n.Config.Journal = proxmox.NewFollower(proxmox.Feed{Reader: pmxcfs.New(host)}), host
 	}
 
-	a := agent.New(n.config)
+	a := agent.New(n.Config)
 	ctx, stop := context.WithCancel(context.Background())
-	n.agent, n.stop, n.awake = a, stop, w.now()
+	n.Agent, n.stop, n.awake = a, stop, w.now()
 
 	w.running.Go(func() {
 		if err := a.Run(ctx); err != nil {
@@ -196,7 +135,7 @@ func (w *world) startAgent(n *node) {
 
 func (w *world) stopAgent(n *node) {
 	n.stop()
-	n.agent = nil
+	n.Agent = nil
 }
 
 // close ends all that runs. A bubble does not end before that.
@@ -205,7 +144,7 @@ func (w *world) close() {
 		for n.gate.closed() {
 			n.gate.release()
 		}
-		n.host.Cont()
+		n.Host.Cont()
 		n.stop()
 	}
 	if w.pve != nil {
