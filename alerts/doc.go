@@ -10,7 +10,7 @@
 //   - a warning, when the wait of its level is over
 //   - an incident that gets worse, at once
 //   - the result of a cut; the end of a split, of a countdown or of the danger of these; and a fault that comes back after that
-//   - another place, cause or cure, or a lower severity, in one update at most every ten minutes
+//   - another place, cause or mitigation, or a lower severity, in one update at most every ten minutes
 //   - an incident that is still open after the repeat interval
 //   - the end of an incident whose beginning was sent, by an agent that has had the incident
 //   - an incident whose fault goes on after another agent has sent its end

@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
-// A side whose fate stays the same has no new result. But a message may have guessed about it in between, as when a
+// A side whose quorum stays as it was has no new result. But a message may have guessed about it in between, as when a
 // node joined. The last word about a side must not be that guess.
 
 // resultFirst is how long a guess waits for a result that replaces it.
@@ -27,7 +27,7 @@ func decided(r *checker.Report) bool {
 
 // decision follows a change of the membership on this side. At most one of its times is set.
 type decision struct {
-	// awaited is since when the ring has had its new members, and not yet the verdict on its quorum.
+	// awaited is since when the ring has had its new members, and not yet the decision on its quorum.
 	awaited time.Time
 
 	// made is since when it has had both.
@@ -53,7 +53,7 @@ func (d decision) imminent(now time.Time) bool {
 // warningOutdated reports whether the last word about this side is this node's message about an incident, and Corosync
 // has decided what that guessed, or has given back the quorum that it called lost.
 func (l *ledger) warningOutdated(now time.Time, r *checker.Report, i *checker.Incident, name string) bool {
-	if l.decision.made.IsZero() || now.Sub(l.decision.made) < resultFirst || i.Result.Fate == incident.FateUnsettled {
+	if l.decision.made.IsZero() || now.Sub(l.decision.made) < resultFirst || i.Result.Fate == incident.ResultUnsettled {
 		return false
 	}
 

@@ -429,8 +429,8 @@ func (m *due) rank() int {
 // delivered records a message that was accepted.
 func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 	if !l.config.Everyone {
-		vital, since := l.bypassKeys(now, &m.Incident, m.Report)
-		l.Budget = l.Budget.After(now, since, vital)
+		bypass, since := l.bypassKeys(now, &m.Incident, m.Report)
+		l.Budget = l.Budget.After(now, since, bypass)
 	}
 	l.told(now, m, r)
 }

@@ -16,7 +16,7 @@ func (l *ledger) passes(now time.Time, n *Notification, name string, r *checker.
 	if n.Status == Resolved && l.wary {
 		return false
 	}
-	if vital, since := l.bypassKeys(now, &n.Incident, r); n.Status == Firing && l.Budget.Owes(now, since, vital) {
+	if bypass, since := l.bypassKeys(now, &n.Incident, r); n.Status == Firing && l.Budget.Owes(now, since, bypass) {
 		return true
 	}
 

@@ -47,9 +47,9 @@ func TestLimitLosesNothing(t *testing.T) {
 
 		s.begin("held", checker.Critical)
 		s.begin("vital", checker.Critical)
-		vital := s.open["vital"]
-		vital.NoQuorum = true
-		s.open["vital"] = vital
+		bypass := s.open["vital"]
+		bypass.NoQuorum = true
+		s.open["vital"] = bypass
 		s.pass(policy.Window)
 	})
 

@@ -26,16 +26,16 @@ func isDue(now time.Time, i *checker.Incident) bool {
 
 // A fingerprint is what a reader takes from a message. Figures are no part of it, because they change all the time.
 type fingerprint struct {
-	cause  checker.Cause
-	place  string
-	cure   string
-	alarms string
+	cause      checker.Cause
+	place      string
+	mitigation string
+	alarms     string
 }
 
 func fingerprintOf(i *checker.Incident) fingerprint {
 	g := fingerprint{cause: i.Cause, place: i.Place.Key()}
-	if cure := i.Instruction.Cure; cure != nil {
-		g.cure = strings.Join(cure.Set, " ")
+	if mitigation := i.Instruction.Cure; mitigation != nil {
+		g.mitigation = strings.Join(mitigation.Set, " ")
 	}
 	if i.Kind == policy.Unstable {
 		g.alarms = i.Fault.Text.String()
@@ -59,7 +59,7 @@ func (l *ledger) newsIsDue(now time.Time, i *checker.Incident, name string) bool
 	}
 
 	is := fingerprintOf(i)
-	is.cure = cmp.Or(is.cure, own.fingerprint.cure) // A cure that is withheld for a while is no news.
+	is.mitigation = cmp.Or(is.mitigation, own.fingerprint.mitigation) // A mitigation that is withheld for a while is no news.
 
 	return goesOn && now.Sub(e.At) >= every && is != own.fingerprint
 }

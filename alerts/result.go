@@ -69,7 +69,7 @@ func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s
 	// A sender on this side settles at about the same time, and knows itself whether it has told that.
 	nearby := slices.ContainsFunc(s.Peers, func(p checker.PeerView) bool { return p.Node == e.By && present(now, s.Report, &p) })
 	brieflySilent := now.Sub(at) > policy.ResultWithin && isMember(s.Report, e.By)
-	if (nearby || brieflySilent) && isNewsTo(i, e.By) && i.Result.Fate != incident.FateForced {
+	if (nearby || brieflySilent) && isNewsTo(i, e.By) && i.Result.Fate != incident.ResultForced {
 		return at.After(e.At.Add(foreseenApart))
 	}
 
@@ -78,7 +78,7 @@ func (l *ledger) resultUntold(now time.Time, i *checker.Incident, name string, s
 
 // noteImplied notes a result whose message would repeat the last one word for word.
 func (l *ledger) noteImplied(r *checker.Report, i *checker.Incident, name string) {
-	if i.Result.Fate == incident.FateForced || !l.warnedOfUnrest(r, name) {
+	if i.Result.Fate == incident.ResultForced || !l.warnedOfUnrest(r, name) {
 		return
 	}
 
@@ -112,7 +112,7 @@ func (l *ledger) resultReason(i *checker.Incident, name string) Reason {
 	own := l.lastSent[name]
 	announced := own.stops && !own.at.Before(l.losses[quorumOf(l.node)].before) // and not just the loss before this one
 
-	if fate := i.Result.Fate; fate == incident.FateForced || fate == incident.FateStopped && !announced {
+	if result := i.Result.Fate; result == incident.ResultForced || result == incident.ResultStopped && !announced {
 		return Worse
 	}
 

@@ -36,7 +36,7 @@ type Input struct {
 	Margin        *Margin                // from the virtual token, a moment old; nil: no simulation runs
 	Forecast      *Forecast              // the newest; nil: none yet
 	Expected      map[string]*Forecast   // by key of an incident: the forecast if it stays as it is
-	Survey        *incident.LossAnalysis // of the lines in the record; nil: none yet
+	LossAnalysis  *incident.LossAnalysis // of the lines in the record; nil: none yet
 	Proxmox       proxmox.Snapshot       // state of Proxmox VE; the zero value: unknown
 	FenceLog      proxmox.FenceLog       // events in this node's log about its fencing
 	Lint          []Finding              // weak points of file, daemon and this node's interfaces

@@ -24,7 +24,7 @@ func (in InstructionWords) String() string { return in.wording().String() }
 // wording returns the words for any action. It has no steps if the action is not known here.
 func (in InstructionWords) wording() wording {
 	if w := in.onPaths(); w.steps != nil {
-		return in.withCure(in.orFenced(w)).note("%s", in.orPower()).note("%s", in.caution())
+		return in.withMitigation(in.orFenced(w)).note("%s", in.orPower()).note("%s", in.caution())
 	}
 	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onHardware, in.onProtection} {
 		if w := words(); w.steps != nil {
@@ -35,8 +35,8 @@ func (in InstructionWords) wording() wording {
 	return wording{}
 }
 
-// withCure adds the setting after the repair, which is the harmless step.
-func (in InstructionWords) withCure(w wording) wording {
+// withMitigation adds the setting after the repair, which is the harmless step.
+func (in InstructionWords) withMitigation(w wording) wording {
 	if in.Measuring {
 		return w.note("Change nothing more in corosync.conf for now: the agent is measuring the new setting")
 	}
@@ -44,7 +44,7 @@ func (in InstructionWords) withCure(w wording) wording {
 		return w
 	}
 
-	return w.closed().then("%s", in.cureStep())
+	return w.closed().then("%s", in.mitigationStep())
 }
 
 // onPaths words an action on paths.
@@ -318,8 +318,8 @@ func anyOf(nodes []NodeRef) string {
 // for its answer until the node resets.
 var KillCorosync = Systemctl("kill", "-s", "KILL", "corosync")
 
-// cureStep words a cure. A node that is off would return with the old file, and its Corosync would refuse to run.
-func (in InstructionWords) cureStep() string {
+// mitigationStep words a mitigation. A node that is off would return with the old file, and its Corosync would refuse to run.
+func (in InstructionWords) mitigationStep() string {
 	if len(in.Absent) > 0 {
 		return "a setting can tolerate this, but corosync.conf must not change while a node is missing: first bring " +
 			ListNodes(in.Absent) + " back"

@@ -6,7 +6,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// ClusterStatus says how safe the cluster is now, and what each next failure would cost. docs/standing.md explains it.
+// ClusterStatus says how safe the cluster is now, and what each next failure would cost. Users and the JSON call it the
+// standing, and docs/standing.md explains it.
 type ClusterStatus struct {
 	// Diagnosis names the situation.
 	Diagnosis Diagnosis `json:"diagnosis,omitempty"`
@@ -94,10 +95,10 @@ func (safetyWords) Words() []string {
 	return []string{"unknown", "safe", "recovering", "at-risk", "not-safe"}
 }
 
-// ReasonCode is the kind of reason for the state of a Standing.
+// ReasonCode is the kind of reason for the state of a ClusterStatus. The JSON calls it the ground.
 type ReasonCode string
 
-// The grounds, by state.
+// The reason codes, by state.
 const (
 	ReasonReset    ReasonCode = "reset"     // NotSafe: the watchdog of a node counts down
 	ReasonSplit    ReasonCode = "split"     // NotSafe: Report.Outcome has the details

@@ -9,19 +9,20 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Condition is a present fault that is not one of the ring's paths or hosts, such as a lost quorum device. Every node derives
-// it from the same facts, so nodes need not agree on its place, and it costs the ring nothing.
+// Condition is a present fault that is neither on a network path nor a stall or stop of a node, such as a lost quorum device.
+// Its incident is simpler than theirs: every node derives the same Key from the same facts, so there is no place to find
+// or agree on, and no lost token, member or quorum is attributed to it.
 type Condition struct {
 	Key      string // the same on every node, and never one that Place.Key returns
-	Cause    Cause  // that of a Kind whose Traits say that it is a condition
+	Cause    Cause  // its Kind must have Traits.Condition
 	Severity Severity
 	Since    time.Time
-	Nodes    []uint32 // that have it, ascending
+	Nodes    []uint32 // the affected nodes, ascending
 	Title    format.Text
 	Advice   format.Text
 }
 
-// Conditions are the incidents of conditions. The zero value has none.
+// Conditions holds the open and the ended incidents of all conditions. The zero value has none.
 type Conditions struct {
 	Open []Incident
 	Past []Incident // ended, newest first
@@ -38,8 +39,9 @@ func (s Conditions) Sanitize() Conditions {
 	return Conditions{Open: valid.Open, Past: valid.Past, At: s.At}
 }
 
-// Step returns the next Conditions, given those that hold now, at most one for each key. An incident opens at once, and ends
-// after the same calm period as that of a path. Until then it keeps the title that it had last, and has no advice.
+// Step returns the next Conditions, given those that hold now, at most one for each key. An incident opens at once. It ends
+// when its condition has stayed away for the calm period (policy.CalmAfter). During that wait it keeps its last title, and
+// has no advice.
 func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 	next := Conditions{Past: s.Past, At: now}
 	passed := max(now.Sub(s.At), 0)
@@ -75,6 +77,7 @@ func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 	return next
 }
 
+// open returns a new incident for the condition. renew fills in its texts.
 func (c Condition) open(now time.Time) Incident {
 	place := Place{Side: c.Nodes, Link: AllLinks}
 
@@ -94,7 +97,7 @@ func (c Condition) open(now time.Time) Incident {
 	return i
 }
 
-// renew adds the present state of its condition to an incident.
+// renew updates an incident from its condition, which still holds. passed is the time since the last Step.
 func (i *Incident) renew(now time.Time, passed time.Duration, c Condition) {
 	if c.Cause != i.Cause {
 		i.note(now, EventCause, "the cause is now "+c.Cause.String())
@@ -114,7 +117,7 @@ func (i *Incident) renew(now time.Time, passed time.Duration, c Condition) {
 	}
 }
 
-// gradeCondition sets the severity to the worst of the calm period.
+// gradeCondition sets the severity to the worst that the condition had within the calm period, or to OK if it has stayed away.
 func (i *Incident) gradeCondition(now time.Time) {
 	calm := policy.CalmAfter(i.Quiet.Duration())
 

@@ -3,8 +3,8 @@
 //
 // # Evidence
 //
-// A Sign is one problem: a path that carries nothing, or loses or delays packets, or a problem of a node itself, such as a stalled host.
-// Signs come from this node and, in bulletins, from all others, so that all nodes have the same evidence. A Cost is a loss of the ring: its
+// A Symptom is one problem: a path that carries nothing, or loses or delays packets, or a problem of a node itself, such as a stalled host.
+// Symptoms come from this node and, in bulletins, from all others, so that all nodes have the same evidence. A Cost is a loss of the ring: its
 // token, a member or quorum. A cost is never a fault. It belongs to the worst incident at that time, and becomes an incident of its own
 // only if nothing else explains it.
 //
@@ -15,7 +15,7 @@
 //
 // # Severity
 //
-// Signs and costs are the episodes of a place, and package policy gives each place its level (level.go). An incident whose
+// Symptoms and costs are the episodes of a place, and package policy gives each place its level (level.go). An incident whose
 // place is only noted has the severity Info, and ends without a trace. Any other is a warning, or critical while its place
 // is urgent, and ends when the level has fallen.
 package incident

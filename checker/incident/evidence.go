@@ -4,18 +4,18 @@ import "time"
 
 // Evidence is the input of a Step: all observations at one instant.
 type Evidence struct {
-	Now     time.Time
-	Local   uint32   // this node
-	Nodes   []uint32 // all of the cluster, ascending
-	Links   int      // number of its links
-	Signs   []Symptom
-	Costs   []Cost
-	Changes []Change // of the last minute
-	Peers   []PeerIncident
+	Now      time.Time
+	Local    uint32   // this node
+	Nodes    []uint32 // all of the cluster, ascending
+	Links    int      // number of its links
+	Symptoms []Symptom
+	Costs    []Cost
+	Changes  []Change // of the last minute
+	Peers    []PeerIncident
 
-	Survey      *LossAnalysis // nil: none has been made yet
-	Countdowns  []Countdown
-	LinkNumbers []int // ascending; nil: the links are numbered from 0 without a gap
+	LossAnalysis *LossAnalysis // nil: none has been made yet
+	Countdowns   []Countdown
+	LinkNumbers  []int // ascending; nil: the links are numbered from 0 without a gap
 
 	Quorate bool // this node is known to have quorum
 	Settled bool // all members of its ring have, and none is about to leave it
@@ -37,7 +37,7 @@ type Evidence struct {
 	Outlook func(key string) *Outlook   // of an open incident; nil: unknown
 
 	// Carried returns when a path was last known to carry packets both ways, or zero if it never was. If Carried is
-	// nil, a path without a Sign carries them when its Pair does.
+	// nil, a path without a Symptom carries them when its Pair does.
 	Carried func(Path) time.Time
 
 	// Divides reports whether an incident divides the cluster, or is about to. If it is nil, no incident has an Alarm.
@@ -103,7 +103,7 @@ type Symptom struct {
 	Reason   string        // what explains it; "": unknown
 }
 
-// settles returns how long it takes from the first sign until all nodes have the same evidence. Nodes detect loss and delay at different
+// settles returns how long it takes from the first symptom until all nodes have the same evidence. Nodes detect loss and delay at different
 // times. Low loss takes longer to show, and large packets and those of other flows are sent rarely.
 func (x Symptom) settles() time.Duration {
 	switch x.Cause {
@@ -142,7 +142,7 @@ type PeerIncident struct {
 	Warned time.Time
 	Paged  time.Time
 	Calm   time.Duration
-	Hurts  bool // The peer's own survey has found that its line costs tokens.
+	Hurts  bool // The peer's own loss analysis has found that its line costs tokens.
 }
 
 // PairState describes whether two nodes reach each other on any link.

@@ -32,7 +32,7 @@ func (s *State) gradeIncident(e *Evidence, i *Incident) {
 	i.judgeSilence(e.Now, s.silence(i))
 
 	s.judge(e, i)
-	i.followLine(e.Now)
+	i.followFault(e.Now)
 	i.judgeCause(e.Now)
 	i.followAlarm(e)
 	i.followLevel(e.Now)
@@ -134,7 +134,7 @@ func (s *State) besideSplit(e *Evidence, i *Incident) bool {
 
 // silence returns for how long nothing has passed on any of the incident's bad paths; zero if something passes on one of them.
 func (s *State) silence(i *Incident) time.Duration {
-	if i.Usual(s.At) { // A silent path of its line is the sign of another incident.
+	if i.Usual(s.At) { // A silent path of its line is the symptom of another incident.
 		return 0
 	}
 

@@ -7,7 +7,7 @@ import (
 
 // hosts opens and continues incidents of nodes themselves.
 func (s *State) hosts(e *Evidence, passed time.Duration) {
-	for _, x := range e.Signs {
+	for _, x := range e.Symptoms {
 		if !x.Cause.IsLocal() || x.harmlessStall() {
 			continue
 		}
@@ -17,7 +17,7 @@ func (s *State) hosts(e *Evidence, passed time.Duration) {
 	}
 }
 
-// hostIncident returns the incident that a sign of a node itself belongs to. It opens one if the sign is severe enough.
+// hostIncident returns the incident that a symptom of a node itself belongs to. It opens one if the symptom is severe enough.
 func (s *State) hostIncident(e *Evidence, x Symptom) *Incident {
 	place := Place{Side: []uint32{x.Path.A}, Link: x.Path.Link}
 	var silence *Incident

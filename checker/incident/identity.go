@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Signs of loss and delay that begin within gradualWithin can be those of one fault that grows.
+// Symptoms of loss and delay that begin within gradualWithin can be those of one fault that grows.
 const gradualWithin = time.Minute
 
 // begin opens an incident at a place, or returns the open one with its key, which it wakes.

@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Incident is one fault, from its first sign to the end of a calm period: what is broken, why, how severe it is, and what it has cost. It
+// Incident is one fault, from its first symptom to the end of a calm period: what is broken, why, how severe it is, and what it has cost. It
 // has the same Key on every node. A Step does not change Incidents that were returned before.
 type Incident struct {
 	Key      string      `json:"key"` // describes Named
@@ -21,7 +21,7 @@ type Incident struct {
 	Severity Severity    `json:"severity"` // follows the level of its place; Info: the fault is only noted
 	Worst    Severity    `json:"worst"`    // since it opened
 
-	Since  time.Time      `json:"since"`          // first sign
+	Since  time.Time      `json:"since"`          // first symptom
 	Opened time.Time      `json:"opened"`         // when it was first shown here
 	Ended  time.Time      `json:"ended,omitzero"` // zero: open
 	Calm   format.Seconds `json:"calm"`           // calm period after which it ends
@@ -116,30 +116,30 @@ type Incident struct {
 	// Unacknowledged is when its acknowledgement ended because the fault got worse. It is zero if that has not happened.
 	Unacknowledged time.Time `json:"-"`
 
-	Evidence map[Cause]format.Seconds `json:"evidence"`              // how long there were signs of each cause, summed over paths
+	Evidence map[Cause]format.Seconds `json:"evidence"`              // how long there were symptoms of each cause, summed over paths
 	Named    Place                    `json:"named"`                 // the place that Key describes
 	Former   []string                 `json:"former_keys,omitempty"` // other keys that it has had, here or on another node
 	Wide     time.Time                `json:"-"`                     // when no smaller place last explained its bad paths
 
-	seen     []Path    // its bad paths since the agent started, sorted
-	part     *Part     // what is broken, if that is less than its Place
-	signed   time.Time // of its newest sign; unlike Warned, losses of the ring and peers do not renew it
-	caused   time.Time // of its newest sign, apart from links that knet has down because of another cause
-	stalled  time.Time // of its newest sign of a stall
-	stopped  time.Time // of the newest evidence that its Corosync does not run
-	brief    bool      // none of its stalls was long enough for a warning
-	renewed  time.Time // when the newest cut of its place began; zero: at Since
-	heldAt   time.Time // when a peer last found that its line costs tokens
-	yielded  time.Time // when the cut began that has taken the incident over from its Line
-	disputed time.Time // since when a peer has had another place for it; zero: none has
+	seen      []Path    // its bad paths since the agent started, sorted
+	part      *Part     // what is broken, if that is less than its Place
+	symptomAt time.Time // of its newest symptom; unlike Warned, losses of the ring and peers do not renew it
+	caused    time.Time // of its newest symptom, apart from links that knet has down because of another cause
+	stalled   time.Time // of its newest symptom of a stall
+	stopped   time.Time // of the newest evidence that its Corosync does not run
+	brief     bool      // none of its stalls was long enough for a warning
+	renewed   time.Time // when the newest cut of its place began; zero: at Since
+	heldAt    time.Time // when a peer last found that its line costs tokens
+	yielded   time.Time // when the cut began that has taken the incident over from its Line
+	disputed  time.Time // since when a peer has had another place for it; zero: none has
 
 	episodes   []policy.Episode // of this Step
 	endangered time.Time        // when it last divided the cluster, was about to, or let a watchdog count down
 	nearsSplit time.Time        // when it last kept the ring from forming, or from passing the token on
 	unlinkedAt time.Time        // when knet last had a link down for longer than a flap
-	delayedAt  time.Time        // of its newest sign of delay
+	delayedAt  time.Time        // of its newest symptom of delay
 	forecast   policy.Risk      // of its Line, when that was last judged
-	pastLine   *PersistentFault // the last one, once the survey no longer finds it
+	pastLine   *PersistentFault // the last one, once the loss analysis no longer finds it
 	lastRate   float64          // of that forecast in the last Step
 
 	resting bool          // see rest.go

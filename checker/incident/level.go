@@ -11,7 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file connects the incidents with package policy. Signs and costs become episodes of a place, and the level of that
+// This file connects the incidents with package policy. Symptoms and costs become episodes of a place, and the level of that
 // place decides how severe its incident is, and when it ends.
 
 // placeRecord is the record of the place with a key.
@@ -26,8 +26,8 @@ func (i *Incident) see(e policy.Episode) { i.episodes = append(slices.Clip(i.epi
 // endanger notes that the incident divides the cluster, is about to, or lets a watchdog count down.
 func (i *Incident) endanger(now time.Time) { i.endangered = now }
 
-// seeSign notes the episode that a sign shows.
-func (i *Incident) seeSign(e *Evidence, x Symptom) {
+// seeSymptom notes the episode that a symptom shows.
+func (i *Incident) seeSymptom(e *Evidence, x Symptom) {
 	seen := func(kind policy.Kind, cost policy.Cost) { i.see(policy.At(e.Now, kind, cost)) }
 
 	switch x.Cause {
@@ -73,7 +73,7 @@ func (i *Incident) seeGap(end time.Time, length time.Duration) {
 	i.see(policy.Episode{Kind: policy.Gap, Span: policy.Span{From: end.Add(-length), To: end}, Size: format.Seconds(length)})
 }
 
-// seeLastingFaults notes the episodes that no single sign shows.
+// seeLastingFaults notes the episodes that no single symptom shows.
 func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
 	if i.endangered.Equal(e.Now) {
 		i.see(policy.At(e.Now, policy.Cut, policy.Member))
@@ -91,8 +91,8 @@ func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
 	}
 
 	// The probes avoid a bad member of a bond. Only knet's flaps show whether Corosync uses it.
-	if i.Cause == Flows && e.Now.Sub(i.signed) < badFor {
-		if slices.ContainsFunc(e.Signs, func(x Symptom) bool { return x.Cause == Knet && i.Place.crosses(x.Path) }) {
+	if i.Cause == Flows && e.Now.Sub(i.symptomAt) < badFor {
+		if slices.ContainsFunc(e.Symptoms, func(x Symptom) bool { return x.Cause == Knet && i.Place.crosses(x.Path) }) {
 			i.see(policy.At(e.Now, policy.Flap, policy.Nothing))
 		}
 		if past.Seen(policy.Flap).Recurs(e.Now) {
@@ -148,7 +148,7 @@ func (s *State) judge(e *Evidence, i *Incident) {
 	}
 
 	// An outlook expects the last seconds to repeat, so it fits only a fault that goes on.
-	losesNow := i.Cause == Loss && e.Now.Sub(i.signed) < badFor && !i.Silent
+	losesNow := i.Cause == Loss && e.Now.Sub(i.symptomAt) < badFor && !i.Silent
 	if i.Outlook != nil && (losesNow || i.queueStands(e.Now)) {
 		in.Outlook = riskOf(i.Outlook.TokenLoss, time.Time{})
 	}
@@ -190,7 +190,7 @@ func (s *State) takeRecord(i *Incident) (record policy.Record) {
 
 // keepRecords returns the records for the next Step. passed is the time since the last one.
 func (s *State) keepRecords(e *Evidence, passed time.Duration) []placeRecord {
-	retuned := e.Survey != nil && e.Survey.Tuned.After(s.tuned)
+	retuned := e.LossAnalysis != nil && e.LossAnalysis.Tuned.After(s.tuned)
 
 	var kept []placeRecord
 	for _, p := range s.Places {
@@ -211,7 +211,7 @@ func (s *State) keepRecords(e *Evidence, passed time.Duration) []placeRecord {
 // shown reports whether the incident is, or has been, more than noted.
 func (i *Incident) shown() bool { return i.Worst >= Warning }
 
-// followLevel sets the severity and the times that follow from the verdict. The severity is OK if the incident has ended.
+// followLevel sets the severity and the times that follow from the assessment. The severity is OK if the incident has ended.
 func (i *Incident) followLevel(now time.Time) {
 	v := &i.Verdict
 

@@ -9,7 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// PersistentFault is what some paths do to packets over a long time. It is a property of these paths, and no event.
+// PersistentFault is loss, or recurring gaps and delays, that some paths have over a long time. It is a property of these
+// paths, and no event. Users, the JSON and many names in the code call it a line.
 type PersistentFault struct {
 	// Cause is Loss or Delay.
 	Cause Cause `json:"cause"`
@@ -35,7 +36,7 @@ type PersistentFault struct {
 	// Tuned is when the agent first saw the timers for which TokenLoss holds.
 	Tuned time.Time `json:"-"`
 
-	// Cured says that these timers do what the cure for the earlier ones would have done.
+	// Cured says that these timers do what the mitigation for the earlier ones would have done.
 	Cured bool `json:"-"`
 
 	// Peak is the most token losses an hour that the Interruptions were ever expected to cost with these timers, or that the Loss
@@ -68,7 +69,7 @@ type Peaks struct {
 	InMinute     float64 `json:"worst_minute"`
 }
 
-// Interruptions are the short times in which a line carried nothing, or delayed its packets.
+// Interruptions are the short times in which a line carried nothing, or delayed its packets. The JSON calls them spells.
 type Interruptions struct {
 	Count        int            `json:"count"`
 	Over         format.Seconds `json:"over"`
@@ -76,17 +77,17 @@ type Interruptions struct {
 	LongestDelay format.Seconds `json:"longest_delay,omitempty"` // one way, beyond the usual delay
 }
 
-// Mitigation is a setting with which Corosync tolerates a line.
+// Mitigation is a setting with which Corosync tolerates a persistent fault. Users and the JSON call it a cure.
 type Mitigation struct {
 	// Set has the edits of corosync.conf, as the flag --set takes them.
 	Set []string `json:"set"`
 
 	// Failover is how long the cluster then takes to go on without a failed node, and FailoverBefore how long it takes now.
-	// Both are zero unless the cure delays that.
+	// Both are zero unless the mitigation delays that.
 	Failover       format.Seconds `json:"failover,omitempty"`
 	FailoverBefore format.Seconds `json:"failover_before,omitempty"`
 
-	// Step numbers the settings for one corosync.conf from 1, the cheapest first. Agents agree on a cure by it.
+	// Step numbers the settings for one corosync.conf from 1, the cheapest first. Agents agree on a mitigation by it.
 	Step int `json:"-"`
 }
 
@@ -100,23 +101,23 @@ type LossAnalysis struct {
 	// Whole is nil unless two faults lie at different places. It then has both, and Line has the one that costs more.
 	Whole *PersistentFault
 
-	// Cure is nil if none is needed or known. It may be known before the Line is.
-	Cure *Mitigation
+	// Mitigation is nil if none is needed or known. It may be known before the Line is.
+	Mitigation *Mitigation
 
-	// GapCure is a setting with which the gap of an incident would not have cost the token. It may be nil.
-	GapCure *Mitigation
+	// GapMitigation is a setting with which the gap of an incident would not have cost the token. It may be nil.
+	GapMitigation *Mitigation
 
-	// Measuring is true just after a change of corosync.conf. Both cures are nil then.
+	// Measuring is true just after a change of corosync.conf. Both mitigations are nil then.
 	Measuring bool
 
-	// Tuned is when a survey first saw Corosync's present timers. It is zero if they have not changed since the agent started.
+	// Tuned is when a loss analysis first saw Corosync's present timers. It is zero if they have not changed since the agent started.
 	Tuned time.Time
 
 	// Lossy has a bit for each link that loses a packet now and then.
 	Lossy uint16
 }
 
-// A survey seeks a cure from these rates of token losses. Package policy decides the level.
+// A loss analysis seeks a mitigation from these rates of token losses. Package policy decides the level.
 const (
 	weekly = policy.Weekly
 	leeway = policy.Leeway
@@ -125,13 +126,13 @@ const (
 	stallLeeway = 4.5
 )
 
-// Judged reports whether it is known what the line does to Corosync. The line may be nil.
+// Judged reports whether the fault has a forecast of token losses. l may be nil.
 func (l *PersistentFault) Judged() bool { return l != nil && l.TokenLoss != nil }
 
 // Uneven reports whether the line is judged, and its loss keeps rising and falling. The line may be nil.
 func (l *PersistentFault) Uneven() bool { return l.Judged() && l.Peaks.Count > 0 }
 
-// Hurts reports whether the line is known to cost the token once a week or more. After a cure it must cost clearly more, or
+// Hurts reports whether the line is known to cost the token once a week or more. After a mitigation it must cost clearly more, or
 // a line near that limit would be announced again a minute after it was called over.
 func (l *PersistentFault) Hurts() bool {
 	if l.Judged() && l.Cured {

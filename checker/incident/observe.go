@@ -31,13 +31,13 @@ type badPath struct {
 	ailing    bool      // a silent path is impaired, too
 	loss      float64   // the highest share of lost packets
 
-	longest time.Duration // of the gaps in its signs
+	longest time.Duration // of the gaps in its symptoms
 
 	first    time.Time     // since when it has been bad, with breaks of less than badFor
-	last     time.Time     // of its newest sign
+	last     time.Time     // of its newest symptom
 	warned   time.Time     // when it was last bad enough for a warning
 	standing time.Time     // since when it has been so without a break
-	settles  time.Duration // the shortest Sign.settles of its signs
+	settles  time.Duration // the shortest Symptom.settles of its symptoms
 	seen     []Symptom     // in this Step
 }
 
@@ -61,7 +61,7 @@ func (all badPaths) find(p Path, k kind) *badPath {
 	return nil
 }
 
-// observe merges the signs of paths with the bad paths of the last seconds.
+// observe merges the symptoms of paths with the bad paths of the last seconds.
 func (s *State) observe(e *Evidence, before badPaths) badPaths {
 	var bad badPaths
 	for _, b := range before {
@@ -71,7 +71,7 @@ func (s *State) observe(e *Evidence, before badPaths) badPaths {
 		}
 	}
 
-	for _, x := range e.Signs {
+	for _, x := range e.Symptoms {
 		if x.Cause.IsLocal() {
 			continue
 		}
@@ -79,7 +79,7 @@ func (s *State) observe(e *Evidence, before badPaths) badPaths {
 		k := bad.kindOf(x)
 		n, found := bad.search(x.Path, k)
 		if !found {
-			bad = slices.Insert(bad, n, badPath{Path: x.Path, kind: k, first: bad.firstSign(e.Now, x, k)})
+			bad = slices.Insert(bad, n, badPath{Path: x.Path, kind: k, first: bad.firstSymptom(e.Now, x, k)})
 		}
 		s.date(e, &bad[n], x)
 		bad[n].see(e.Now, x)
@@ -98,7 +98,7 @@ const (
 	shortGap = time.Second
 )
 
-// kindOf returns the way in which a sign shows its path to be bad. A gap is a part of an impairment that explains it.
+// kindOf returns the way in which a symptom shows its path to be bad. A gap is a part of an impairment that explains it.
 func (all badPaths) kindOf(x Symptom) kind {
 	heavy := x.Cause == Cut && x.Gap < shortGap && x.Loss >= heavyLoss
 	if x.Cause.IsStatistical() || heavy {
@@ -114,8 +114,8 @@ func (all badPaths) kindOf(x Symptom) kind {
 	return silent
 }
 
-// firstSign returns since when a path has been bad that has just shown to be so. Loss shows in short gaps first.
-func (all badPaths) firstSign(now time.Time, x Symptom, k kind) time.Time {
+// firstSymptom returns since when a path has been bad that has just shown to be so. Loss shows in short gaps first.
+func (all badPaths) firstSymptom(now time.Time, x Symptom, k kind) time.Time {
 	first := now.Add(-min(x.Gap, badFor))
 	if gaps := all.find(x.Path, silent); k == impaired && gaps != nil && gaps.last.Sub(gaps.onset) < badFor {
 		return instants.Earlier(first, gaps.first)
@@ -157,7 +157,7 @@ func (b *badPath) explains(gap time.Duration) bool {
 	return gap < badFor || (gap < longestGap && likely)
 }
 
-// date sets the onset of a bad path, before it sees a sign.
+// date sets the onset of a bad path, before it sees a symptom.
 func (s *State) date(e *Evidence, b *badPath, x Symptom) {
 	switch began := e.Now.Add(-x.Gap); {
 	case b.kind != silent:
@@ -181,7 +181,7 @@ func (s *State) date(e *Evidence, b *badPath, x Symptom) {
 	}
 }
 
-// see adds a sign of this Step.
+// see adds a symptom of this Step.
 func (b *badPath) see(now time.Time, x Symptom) {
 	b.last = now
 	b.seen = append(b.seen, x)
@@ -206,7 +206,7 @@ func (b *badPath) fresh() bool {
 	return b.witnessed && b.onset.Sub(b.first) < breakFor && !b.ailing
 }
 
-// gap returns for how long the path has carried nothing, according to the signs of this Step.
+// gap returns for how long the path has carried nothing, according to the symptoms of this Step.
 func (b *badPath) gap() time.Duration {
 	var gap time.Duration
 	for _, x := range b.seen {
@@ -217,7 +217,7 @@ func (b *badPath) gap() time.Duration {
 	return gap
 }
 
-// delayed reports whether the path delays packets, according to the signs of this Step.
+// delayed reports whether the path delays packets, according to the symptoms of this Step.
 func (b *badPath) delayed() bool {
 	return slices.ContainsFunc(b.seen, func(x Symptom) bool { return x.Cause == Delay })
 }

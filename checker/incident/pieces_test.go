@@ -34,7 +34,7 @@ func TestPiecesOfLoss(t *testing.T) {
 func (w *watcher) openLoss(side []uint32, paths ...uint32) {
 	i := w.begin(&w.Evidence, Place{Side: side, Link: AllLinks}, Loss, w.Now)
 
-	for _, sign := range warnings(Loss, 0, paths...) {
-		i.addEnds(sign.Path)
+	for _, symptom := range warnings(Loss, 0, paths...) {
+		i.addEnds(symptom.Path)
 	}
 }

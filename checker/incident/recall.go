@@ -9,7 +9,7 @@ import (
 )
 
 // A gap of a second is over before knet takes its link down, and long before the token is lost. The incident that these
-// effects open has no sign of the gap any more, and would blame a filter, or nothing.
+// effects open has no symptom of the gap any more, and would blame a filter, or nothing.
 
 // recall gives gaps that were too short to open an incident to the new incidents that they explain.
 func (s *State) recall(e *Evidence) {

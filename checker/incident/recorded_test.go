@@ -90,7 +90,7 @@ func TestRecordedFaults(t *testing.T) {
 	}
 }
 
-// TestFirstSigns checks that all nodes agree on the key of an incident, although they see its first signs in a different order.
+// TestFirstSigns checks that all nodes agree on the key of an incident, although they see its first symptoms in a different order.
 func TestFirstSigns(t *testing.T) {
 	nodes := map[string]uint32{"a1": 1, "a2": 2, "a3": 3, "b1": 4, "b2": 5}
 	sites := map[string][]string{"a": {"a1", "a2", "a3"}, "b": {"b1", "b2"}}
@@ -166,7 +166,7 @@ func readRecording(t *testing.T, file string) *recording {
 func (r *recording) play() {
 	const step = 100 * time.Millisecond
 	type bulletin struct {
-		signs     []Symptom
+		symptoms  []Symptom
 		incidents []PeerIncident
 		lost      map[uint32]bool
 	}
@@ -176,17 +176,17 @@ func (r *recording) play() {
 		now := epoch.Add(at)
 		bulletins, costs := map[uint32]bulletin{}, map[uint32][]Cost{}
 		for id, a := range r.agents {
-			signs, lost, new := r.signs(id, a, at)
-			bulletins[id], costs[id] = bulletin{signs, nil, lost}, new
+			symptoms, lost, new := r.symptoms(id, a, at)
+			bulletins[id], costs[id] = bulletin{symptoms, nil, lost}, new
 		}
 		for id, a := range r.agents {
-			e := Evidence{Now: now, Links: r.Links, Signs: bulletins[id].signs, Costs: costs[id], Name: r.name, Site: r.site, Members: r.members}
+			e := Evidence{Now: now, Links: r.Links, Symptoms: bulletins[id].symptoms, Costs: costs[id], Name: r.name, Site: r.site, Members: r.members}
 			received := map[uint32]bulletin{id: bulletins[id]}
 			for _, other := range slices.Sorted(maps.Keys(r.agents)) {
 				e.Nodes = append(e.Nodes, other)
 				if other != id && len(past[other]) >= late && !r.silent(id, a, other) {
 					received[other] = past[other][len(past[other])-late]
-					e.Signs = append(slices.Clip(e.Signs), received[other].signs...)
+					e.Symptoms = append(slices.Clip(e.Symptoms), received[other].symptoms...)
 					e.Peers = append(e.Peers, received[other].incidents...)
 				}
 			}
@@ -218,8 +218,8 @@ func (r *recording) play() {
 	}
 }
 
-// signs processes the findings up to an instant. It returns the signs and costs of this agent, and the nodes that it has lost.
-func (r *recording) signs(id uint32, a *recorded, at time.Duration) (out []Symptom, lost map[uint32]bool, costs []Cost) {
+// symptoms processes the findings up to an instant. It returns the symptoms and costs of this agent, and the nodes that it has lost.
+func (r *recording) symptoms(id uint32, a *recorded, at time.Duration) (out []Symptom, lost map[uint32]bool, costs []Cost) {
 	lost = map[uint32]bool{}
 	now := epoch.Add(at)
 	for len(a.lines) > 0 && a.lines[0].T <= at.Seconds() {

@@ -9,11 +9,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// An incident stays open for a calm period, so that a fault that comes back is the same alert. That must not change how
-// the next fault is judged. So an incident rests once its evidence has faded: it claims no path, explains no cost and
-// divides nobody. A fault with its key wakes it, and is judged as if it had opened it.
+// An incident stays open for a calm period after its fault, so that a fault that comes back causes no second alert. But an
+// incident that merely waits must not affect the diagnosis of the next fault. So it becomes inactive ("rests") activeFor
+// after its last evidence: no bad path, lost token or partition is attributed to it. A new fault with the same key
+// reactivates ("wakes") it, and is then diagnosed from scratch.
 
-// rest notes whether an incident rests in this Step. An agent that has just started has yet to see what lasts.
+// rest decides whether an incident is inactive in this Step. Just after the agent's start it measures the age of the evidence
+// up to that start, because the agent has not yet seen which faults go on.
 func (s *State) rest(now time.Time, i *Incident) {
 	if s.atStart(now) {
 		now = s.began
@@ -25,7 +27,7 @@ func (s *State) rest(now time.Time, i *Incident) {
 	}
 }
 
-// judgement is what an incident has made of its fault.
+// judgement is the diagnosis of an incident, saved when it is reactivated.
 type judgement struct {
 	place    Place
 	paths    []Path
@@ -36,8 +38,8 @@ type judgement struct {
 	queue    Queue
 }
 
-// restorePreviousCause gives an incident its last judgement back, if that was an alarm and what has woken it since was none. Its
-// closing message is about the alarm.
+// restorePreviousCause restores the diagnosis from before the incident was reactivated, if the earlier fault raised an Alarm
+// and the later one did not. The closing message then describes the serious fault, and not the minor one that followed.
 func (i *Incident) restorePreviousCause() {
 	was := i.before
 	if was == nil || len(i.Alarm.Starts) == 0 || !i.Alarm.Last.Before(i.Returned) {
@@ -55,7 +57,7 @@ func (i *Incident) Resting() bool { return i.resting }
 // Began returns when the fault last began: at Since, or when it came back.
 func (i *Incident) Began() time.Time { return instants.Later(i.Since, i.Returned) }
 
-// flickers reports whether the fault of an incident shows only now and then, and not always on the same paths.
+// flickers reports whether the fault of an incident is intermittent: it shows only now and then, and not always on the same paths.
 func (i *Incident) flickers() bool {
 	// A node that was off has its incident from its peers, and has seen neither the gap nor the alarm.
 	brief := i.WorstGap.Duration() < badFor && len(i.Alarm.Starts) == 0 && i.Worst < Critical
@@ -63,21 +65,22 @@ func (i *Incident) flickers() bool {
 	return i.Cause.IsStatistical() || i.onPaths() && brief
 }
 
-// ignores reports whether an incident rests, and a fault is more than its next flicker.
+// ignores reports whether an inactive incident must not take a fault as its own. It takes only what may be the next
+// occurrence of its intermittent fault, and a fresh cut of a whole place is not that.
 func (i *Incident) ignores(f fault) bool {
 	cleanCut := f.kind == silent && f.whole && f.fresh()
 
 	return i.resting && (cleanCut || !i.flickers())
 }
 
-// wake begins an incident anew. It keeps what the fault has cost, and forgets all that a judgement rests on.
+// wake reactivates an incident for a new fault. It keeps the costs so far, saves the diagnosis, and clears the evidence.
 func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time) {
 	i.before = &judgement{i.Place, i.seenPaths(), i.Cause, i.Evidence, i.Reason, i.Returned, i.Queue}
 	i.Returned = instants.Later(since, i.Warned)
 	i.renewed = i.Returned
 	i.evident(now)
 
-	// One line is enough for a fault that comes and goes.
+	// The timeline keeps only the newest return.
 	i.Timeline = slices.DeleteFunc(slices.Clone(i.Timeline), func(x Event) bool { return x.Kind == EventReturned })
 	i.note(i.Returned, EventReturned, "it has come back")
 
@@ -87,7 +90,7 @@ func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time
 	i.gap, i.stalled, i.brief = 0, time.Time{}, false
 }
 
-// wakeWith wakes an incident whose fault a peer has seen come back.
+// wakeWith reactivates an incident if a peer reports that its fault has come back.
 func (i *Incident) wakeWith(e *Evidence, t PeerIncident) {
 	back := i.resting && e.after(t.Warned, i.Warned) && e.Now.Sub(t.Warned) < badFor
 	nextFlicker := i.flickers() && (t.Cause == i.Cause || t.Cause.IsStatistical())

@@ -12,15 +12,15 @@ type Result struct {
 	// Fate is what became of this side when it last settled.
 	Fate QuorumResult `json:"fate"`
 
-	// Side are the nodes that shared this fate at that time.
+	// Side are the nodes that had the same result at that time.
 	Side []model.NodeRef `json:"side,omitempty"`
 
-	// At is when the fate last changed, or the side lost a node. A message from before that time does not tell it.
+	// At is when Fate last changed, or the side lost a node. A message from before that time does not tell it.
 	// It is zero if the messages of another incident tell it.
 	At time.Time `json:"at,omitzero"`
 
 	// NewsTo are the ids of those nodes of Side that have this result, too. The others have joined the side from one that had
-	// this fate before. It is empty if that is unknown.
+	// the same Fate before. It is empty if that is unknown.
 	NewsTo []uint32 `json:"-"`
 
 	// Stopped are the nodes that were without quorum at some time, and StoppedFor is for how long any of them was.
@@ -43,13 +43,13 @@ type Result struct {
 	Cost []format.Text `json:"cost,omitempty"`
 }
 
-// QuorumResult is what has become of one side of a cut.
+// QuorumResult is what has become of the quorum of one side of a cut. The JSON calls it the fate.
 type QuorumResult string
 
-// The fates.
+// The results.
 const (
-	FateRuns      QuorumResult = "runs"      // it has quorum
-	FateStopped   QuorumResult = "stopped"   // it has no quorum
-	FateForced    QuorumResult = "forced"    // it has quorum only because somebody has lowered the expected votes
-	FateUnsettled QuorumResult = "unsettled" // its ring forms again and again
+	ResultRuns      QuorumResult = "runs"      // it has quorum
+	ResultStopped   QuorumResult = "stopped"   // it has no quorum
+	ResultForced    QuorumResult = "forced"    // it has quorum only because somebody has lowered the expected votes
+	ResultUnsettled QuorumResult = "unsettled" // its ring forms again and again
 )

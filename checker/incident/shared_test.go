@@ -23,7 +23,7 @@ func fiveNodes() Evidence {
 	}
 }
 
-// warnings returns a sign for each path. 13 is the path between the nodes 1 and 3.
+// warnings returns a symptom for each path. 13 is the path between the nodes 1 and 3.
 func warnings(cause Cause, gap time.Duration, paths ...uint32) (out []Symptom) {
 	for _, p := range paths {
 		out = append(out, Symptom{Cause: cause, Severity: Warning, Path: PathOf(p/10, p%10, 0), Gap: gap})
@@ -37,7 +37,7 @@ func TestSwitchSeenLate(t *testing.T) {
 	for _, tt := range []struct {
 		name      string
 		restarted bool
-		signs     []Symptom
+		symptoms  []Symptom
 		costs     []Cost
 		later     uint32 // a node with a newer incident of its own; 0: none
 		want      []string
@@ -57,14 +57,14 @@ func TestSwitchSeenLate(t *testing.T) {
 			if tt.restarted {
 				s = State{At: faultBegan}
 			}
-			e.Signs, e.Costs = tt.signs, tt.costs
-			e.Peers = []PeerIncident{{By: 3, Named: siteSwitch, Cause: tt.signs[0].Cause, Since: faultBegan, Warned: e.Now}}
+			e.Symptoms, e.Costs = tt.symptoms, tt.costs
+			e.Peers = []PeerIncident{{By: 3, Named: siteSwitch, Cause: tt.symptoms[0].Cause, Since: faultBegan, Warned: e.Now}}
 			if tt.later != 0 {
 				later := e.Peers[0]
 				later.Named, later.Since = Place{Side: []uint32{tt.later}, Link: AllLinks}, e.Now.Add(-12*time.Second)
 				e.Peers = append(e.Peers, later)
 			}
-			for range 80 { // until the signs have settled
+			for range 80 { // until the symptoms have settled
 				s = s.Step(e)
 				e.Now, e.Costs = e.Now.Add(50*time.Millisecond), nil
 			}

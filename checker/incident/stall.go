@@ -13,12 +13,12 @@ import (
 // stallFactor is how many times longer than a stall the silence may be that it causes.
 const stallFactor = 2
 
-// harmlessStall reports whether a sign is a stall that is too short to explain any silence that opens an incident.
+// harmlessStall reports whether a symptom is a stall that is too short to explain any silence that opens an incident.
 func (x Symptom) harmlessStall() bool {
 	return x.Cause == Stall && x.Severity < Warning && stallFactor*x.Gap < settleFor
 }
 
-// weighStall records a sign of a stall. Loss or delay long after the last stall has another cause.
+// weighStall records a symptom of a stall. Loss or delay long after the last stall has another cause.
 func (i *Incident) weighStall(now time.Time, x Symptom) {
 	switch {
 	case x.Cause == Stall:
@@ -36,7 +36,7 @@ func (i *Incident) weighStall(now time.Time, x Symptom) {
 // exceedsStall reports whether the incident has done more than its stalls can explain. silence is the time for which
 // none of its paths has carried anything.
 func (i *Incident) exceedsStall(now time.Time, silence time.Duration) bool {
-	ago := now.Sub(i.stalled) // The signs of a stall outlast it by badFor.
+	ago := now.Sub(i.stalled) // The symptoms of a stall outlast it by badFor.
 	endedBefore := ago >= badFor && ago+badFor > silence
 	tooShort := silence > stallFactor*i.LongestStall.Duration()
 	split := len(i.Lost) > 0 || i.NoQuorum

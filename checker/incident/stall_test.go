@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// stallOf returns the sign of a stall of node 3. The token timeout is 3 s.
+// stallOf returns the symptom of a stall of node 3. The token timeout is 3 s.
 func stallOf(length time.Duration) Symptom {
 	x := Symptom{Cause: Stall, Severity: Info, Path: Path{A: 3, B: 3, Link: AllLinks}, Gap: length}
 	if length >= 1500*time.Millisecond {

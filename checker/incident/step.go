@@ -23,8 +23,8 @@ type State struct {
 	bad   badPaths  // by path and kind
 	costs []Cost    // waiting for an incident
 
-	tokenLostAt time.Time // when a lost token was last charged to an incident
-	tuned       time.Time // Survey.Tuned of the last Step
+	tokenLostAt time.Time // when a lost token was last attributed to an incident
+	tuned       time.Time // LossAnalysis.Tuned of the last Step
 }
 
 // openIncidents are sorted by key.
@@ -45,13 +45,13 @@ func (o openIncidents) find(key string) *Incident {
 
 // Times that several stages use. The others stand beside their stage.
 const (
-	// badFor is how long a path counts as bad after its last sign, and a fault as lasting after its last evidence.
+	// badFor is how long a path counts as bad after its last symptom, and a fault as lasting after its last evidence.
 	badFor = 3 * time.Second
 
-	// activeFor is how long after its last evidence an incident takes signs that would not open one.
+	// activeFor is how long after its last evidence an incident takes symptoms that would not open one.
 	activeFor = 10 * time.Second
 
-	// settleFor is the time from the first sign of a cut to its incident. By then every node has a bulletin of the others.
+	// settleFor is the time from the first symptom of a cut to its incident. By then every node has a bulletin of the others.
 	settleFor = 750 * time.Millisecond
 
 	// startFor is how long an agent takes after its start to see all faults that began before it.
@@ -110,7 +110,7 @@ func (s State) Step(e Evidence) State {
 	next.hosts(&e, passed)
 	next.track(&e, next.joinUnprobed(&e, explain(&e, next.bad)), passed)
 	next.recall(&e)
-	next.placeLine(&e)
+	next.placeFault(&e)
 
 	next.attribute(&e)
 	next.findDangers(&e)
@@ -135,8 +135,8 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 		tokenLostAt: s.tokenLostAt,
 		tuned:       s.tuned,
 	}
-	if e.Survey != nil {
-		next.tuned = instants.Later(s.tuned, e.Survey.Tuned)
+	if e.LossAnalysis != nil {
+		next.tuned = instants.Later(s.tuned, e.LossAnalysis.Tuned)
 	}
 
 	for _, i := range s.Open {

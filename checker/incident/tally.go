@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// add adds a bad path to an incident, and its signs to the evidence.
+// add adds a bad path to an incident, and its symptoms to the evidence.
 func (i *Incident) add(e *Evidence, passed time.Duration, b *badPath) {
 	// Knet takes a moment to use the link of a node that returns. That explains no older incident, and makes no cut or
 	// loss wider.
@@ -32,10 +32,10 @@ func (i *Incident) add(e *Evidence, passed time.Duration, b *badPath) {
 	}
 }
 
-// firstStep is the least time for which the signs count with which an incident opens, so that it has a cause at once.
+// firstStep is the least time for which the symptoms count with which an incident opens, so that it has a cause at once.
 const firstStep = 50 * time.Millisecond
 
-// measured returns the time for which the signs of a Step count, if that much has passed since the last one.
+// measured returns the time for which the symptoms of a Step count, if that much has passed since the last one.
 func (i *Incident) measured(now time.Time, passed time.Duration) time.Duration {
 	if i.Opened.Equal(now) {
 		return max(passed, firstStep)
@@ -72,10 +72,10 @@ func with(nodes []uint32, node uint32) []uint32 {
 	return slices.Insert(slices.Clone(nodes), i, node)
 }
 
-// count adds a sign to the evidence.
+// count adds a symptom to the evidence.
 func (i *Incident) count(e *Evidence, passed time.Duration, x Symptom) {
 	now := e.Now
-	i.signed = now
+	i.symptomAt = now
 	if x.Cause != Knet || i.Cause == Knet {
 		i.caused = now
 	}
@@ -96,7 +96,7 @@ func (i *Incident) count(e *Evidence, passed time.Duration, x Symptom) {
 	if x.Severity >= Warning {
 		i.evident(now)
 	}
-	i.seeSign(e, x)
+	i.seeSymptom(e, x)
 }
 
 // reasonKind returns the kind of the event that explains a fault.
@@ -195,7 +195,7 @@ func (i *Incident) absorb(part Incident) {
 	i.Since = instants.Earlier(i.Since, part.Since)
 
 	i.Timeline = slices.Concat(i.Timeline, more)
-	i.Timeline[0].At = i.Since // the first sign
+	i.Timeline[0].At = i.Since // the first symptom
 	slices.SortStableFunc(i.Timeline, func(a, b Event) int { return a.At.Compare(b.At) })
 	i.Timeline = shorten(i.Timeline)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// Times that a fault must last before it opens or moves an incident. Sign.settles has the others.
+// Times that a fault must last before it opens or moves an incident. Symptom.settles has the others.
 const (
 	// A path without answers must have been a warning for standFor.
 	standFor = 300 * time.Millisecond
@@ -28,7 +28,7 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 	for _, f := range faults {
 		confirmed := s.confirmed(e, f)
 		if len(confirmed) > 0 {
-			s.house(e, f, confirmed, faults)
+			s.ensureIncidents(e, f, confirmed, faults)
 		}
 
 		for _, b := range f.paths {
@@ -105,8 +105,8 @@ func (f fault) mayBeCards(e *Evidence) bool {
 	return oneEnd || twoSites
 }
 
-// house makes sure that there is an incident for each confirmed path of a fault, and a single one for a whole fault.
-func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
+// ensureIncidents makes sure that there is an incident for each confirmed path of a fault, and a single one for a whole fault.
+func (s *State) ensureIncidents(e *Evidence, f fault, confirmed []Path, all []fault) {
 	paths := pathsOn(AllLinks, f.paths)
 	homeless := slices.ContainsFunc(confirmed, func(p Path) bool { return s.owner(e, f, p) == nil })
 	if !homeless && (!f.whole || f.kind == unlinked) {
@@ -146,7 +146,7 @@ func (s *State) house(e *Evidence, f fault, confirmed []Path, all []fault) {
 	}
 }
 
-// pauses reports whether the fault is loss or delay without a sign in this Step. A new incident would have no cause.
+// pauses reports whether the fault is loss or delay without a symptom in this Step. A new incident would have no cause.
 func (f fault) pauses() bool {
 	return f.kind == impaired && !slices.ContainsFunc(f.paths, func(b *badPath) bool { return len(b.seen) > 0 })
 }
@@ -180,7 +180,7 @@ func (s *State) at(p Place) *Incident {
 	return &s.Open[k]
 }
 
-// forerunner returns the incident that was opened for the first signs of a fault, at another place. That incident
+// forerunner returns the incident that was opened for the first symptoms of a fault, at another place. That incident
 // began with the fault, and no other fault is at its place.
 func (s *State) forerunner(e *Evidence, f fault, all []fault) *Incident {
 	var best *Incident

@@ -51,9 +51,9 @@ func (w *watcher) pass(d time.Duration) {
 	for end := w.Now.Add(d); w.Now.Before(end); {
 		w.Now = w.Now.Add(100 * time.Millisecond)
 
-		w.Signs = slices.Clone(w.lossy)
+		w.Symptoms = slices.Clone(w.lossy)
 		for _, p := range slices.SortedFunc(maps.Keys(w.since), Path.compare) {
-			w.Signs = append(w.Signs, Symptom{Cause: Cut, Severity: Warning, Path: p, Gap: w.Now.Sub(w.since[p])})
+			w.Symptoms = append(w.Symptoms, Symptom{Cause: Cut, Severity: Warning, Path: p, Gap: w.Now.Sub(w.since[p])})
 		}
 
 		w.State = w.Step(w.Evidence)

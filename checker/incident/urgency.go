@@ -67,9 +67,9 @@ func oneLink(i *Incident) bool {
 
 func deadLink(i *Incident) bool { return (i.Cause == Cut || i.Silent) && oneLink(i) }
 
-// Quiet returns for how long there has been no sign of an incident's fault, in whole seconds; 0 while it lasts.
+// Quiet returns for how long there has been no symptom of an incident's fault, in whole seconds; 0 while it lasts.
 func (m Moment) Quiet(i *Incident) time.Duration {
-	const lasts = 3 * time.Second // Signs of a fault may be this far apart.
+	const lasts = 3 * time.Second // Symptoms of a fault may be this far apart.
 
 	// Light loss shows only now and then. The agent knows whether it goes on.
 	if i.Cause.IsLossOrDelay() && AsksForWork(i.Instruction) {

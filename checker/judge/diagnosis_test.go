@@ -30,7 +30,7 @@ func (s *scene) stride(d time.Duration) {
 type situation struct {
 	diagnosis checker.Diagnosis
 	state     checker.Safety
-	ground    checker.ReasonCode
+	code      checker.ReasonCode
 	action    incident.Action
 	headline  string // a part of it
 
@@ -236,7 +236,7 @@ func TestDiagnoses(t *testing.T) {
 			want.play(s)
 
 			got, shown := s.last.Standing, view.New(&s.last)
-			if got.Diagnosis != want.diagnosis || got.State != want.state || got.Ground != want.ground || got.Instruction.Action != want.action {
+			if got.Diagnosis != want.diagnosis || got.State != want.state || got.Ground != want.code || got.Instruction.Action != want.action {
 				t.Fatalf("%s, %s, %s, %q: %s", got.Diagnosis, got.State, got.Ground, got.Instruction.Action, shown.Answer.Title)
 			}
 			if !strings.Contains(shown.Answer.Title, want.headline) {

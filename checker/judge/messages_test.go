@@ -26,12 +26,12 @@ func (b *inbox) Notify(_ context.Context, n alerts.Notification) (string, error)
 }
 
 // messagesOf plays a course in virtual time, and returns what a receiver was sent.
-func messagesOf(t *testing.T, course func(s *scene, pass func(time.Duration))) []alerts.Notification {
-	return repeatedMessagesOf(t, 0, course)
+func messagesOf(t *testing.T, recurrence func(s *scene, pass func(time.Duration))) []alerts.Notification {
+	return repeatedMessagesOf(t, 0, recurrence)
 }
 
 // repeatedMessagesOf is messagesOf for a receiver with a repeat interval.
-func repeatedMessagesOf(t *testing.T, repeat time.Duration, course func(s *scene, pass func(time.Duration))) []alerts.Notification {
+func repeatedMessagesOf(t *testing.T, repeat time.Duration, recurrence func(s *scene, pass func(time.Duration))) []alerts.Notification {
 	var box inbox
 
 	synctest.Test(t, func(t *testing.T) {
@@ -54,7 +54,7 @@ func repeatedMessagesOf(t *testing.T, repeat time.Duration, course func(s *scene
 			}
 		}
 		pass(10 * time.Second)
-		course(s, pass)
+		recurrence(s, pass)
 
 		cancel()
 		running.Wait()

@@ -109,7 +109,7 @@ func (m pastState) next(ofPaths, ofConditions []checker.Incident) pastState {
 	switch {
 	case len(ofConditions) == 0:
 		return pastState{merged: ofPaths}
-	case m.ofPaths == facts.FirstAddress(ofPaths) && m.ofConditions == facts.FirstAddress(ofConditions):
+	case m.ofPaths == facts.SliceIdentity(ofPaths) && m.ofConditions == facts.SliceIdentity(ofConditions):
 		return m
 	}
 
@@ -117,8 +117,8 @@ func (m pastState) next(ofPaths, ofConditions []checker.Incident) pastState {
 	slices.SortStableFunc(merged, func(a, b checker.Incident) int { return b.Ended.Compare(a.Ended) })
 
 	return pastState{
-		ofPaths:      facts.FirstAddress(ofPaths),
-		ofConditions: facts.FirstAddress(ofConditions),
+		ofPaths:      facts.SliceIdentity(ofPaths),
+		ofConditions: facts.SliceIdentity(ofConditions),
 		merged:       merged[:min(len(merged), maxPast)],
 	}
 }

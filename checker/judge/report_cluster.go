@@ -21,12 +21,12 @@ type clusterState struct {
 // next returns the state for the present configuration.
 func (m *clusterState) next(f *facts.Facts) clusterState {
 	in := &f.In.Cluster
-	sameNodes := m.nodes == facts.FirstAddress(in.Nodes) && len(m.report.Nodes) == len(in.Nodes)
-	if sameNodes && m.links == facts.FirstAddress(in.Links) && m.token == f.Token {
+	sameNodes := m.nodes == facts.SliceIdentity(in.Nodes) && len(m.report.Nodes) == len(in.Nodes)
+	if sameNodes && m.links == facts.SliceIdentity(in.Links) && m.token == f.Token {
 		return *m
 	}
 
-	return clusterState{nodes: facts.FirstAddress(in.Nodes), links: facts.FirstAddress(in.Links), token: f.Token, report: configuredCluster(f)}
+	return clusterState{nodes: facts.SliceIdentity(in.Nodes), links: facts.SliceIdentity(in.Links), token: f.Token, report: configuredCluster(f)}
 }
 
 // configuredCluster returns the Cluster without the state of its nodes.
@@ -105,13 +105,13 @@ func reach(p *facts.Peer, t *facts.Timing) checker.Reach {
 		}
 	}
 
-	longSilent := p.Verdict == facts.Silent && p.Gap >= t.WarnAfter(p.Interval)
+	longSilent := p.Reachability == facts.Silent && p.Gap >= t.WarnAfter(p.Interval)
 	switch {
-	case p.Verdict == facts.CutOff, longSilent, p.Verdict == facts.Departed && p.Out:
+	case p.Reachability == facts.CutOff, longSilent, p.Reachability == facts.Departed && p.Out:
 		return checker.ReachDown
 	case up == 0 && faulty == 0:
 		return checker.ReachUnknown
-	case faulty > 0, p.Verdict == facts.Muted:
+	case faulty > 0, p.Reachability == facts.Muted:
 		return checker.ReachDegraded
 	}
 	return checker.ReachUp

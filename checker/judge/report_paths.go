@@ -135,7 +135,9 @@ type windowsState struct {
 
 // nextWindows returns the windows of all paths.
 func nextWindows(f *facts.Facts, prev []windowsState) []windowsState {
-	unchanged := func(m windowsState, p *facts.Path) bool { return m.source == facts.FirstAddress(p.Obs.Summary.Windows) }
+	unchanged := func(m windowsState, p *facts.Path) bool {
+		return m.source == facts.SliceIdentity(p.Obs.Summary.Windows)
+	}
 	if slices.EqualFunc(prev, f.Paths, unchanged) {
 		return prev
 	}
@@ -148,7 +150,7 @@ func nextWindows(f *facts.Facts, prev []windowsState) []windowsState {
 		}
 
 		source := p.Obs.Summary.Windows
-		states[i] = windowsState{source: facts.FirstAddress(source), windows: make([]checker.Window, len(source))}
+		states[i] = windowsState{source: facts.SliceIdentity(source), windows: make([]checker.Window, len(source))}
 		for k := range source {
 			states[i].windows[k] = buildWindow(&source[k], f.Token)
 		}

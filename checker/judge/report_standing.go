@@ -19,7 +19,7 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 	found := situationOf(f, r)
 	diagnosis := found.diagnose()
 
-	state, ground := found.grade(diagnosis)
+	state, code := found.grade(diagnosis)
 	words := found.headline(diagnosis)
 	first := found.subject(diagnosis)
 	instruction := describe.Cautious(f, found.instruction(diagnosis, first))
@@ -28,7 +28,7 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 	s := &checker.ClusterStatus{
 		Diagnosis:   diagnosis,
 		State:       state,
-		Ground:      ground,
+		Ground:      code,
 		Reason:      words.Reason,
 		Headline:    words.Shown(),
 		Detail:      words.Detail,
@@ -57,11 +57,11 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 	return s
 }
 
-// grade returns the state of a diagnosis, and its ground.
+// grade returns the state of a diagnosis, and the code of its reason.
 func (s *situation) grade(d checker.Diagnosis) (checker.Safety, checker.ReasonCode) {
 	switch d {
 	case checker.DiagnosisLosingQuorum, checker.DiagnosisExposed, checker.DiagnosisUnobserved, checker.DiagnosisSafe:
-		return s.Standing.Verdict.State, s.Standing.Verdict.Ground
+		return s.Standing.Status.State, s.Standing.Status.Code
 
 	case checker.DiagnosisStandalone, checker.DiagnosisNoCorosync, checker.DiagnosisChanging:
 		return checker.SafetyUnknown, checker.ReasonNoCorosync

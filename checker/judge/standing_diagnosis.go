@@ -56,13 +56,13 @@ func (s *situation) diagnose() checker.Diagnosis {
 		return checker.DiagnosisChanging
 
 	// From here on the ring is settled, and has quorum.
-	case next.Verdict.State == checker.NotSafe:
+	case next.Status.State == checker.NotSafe:
 		return checker.DiagnosisLosingQuorum
 	case describe.DiskStopsPmxcfs(f):
 		return checker.DiagnosisDisk
 	case s.unstable != nil:
 		return checker.DiagnosisReturning
-	case next.Verdict.State == checker.AtRisk:
+	case next.Status.State == checker.AtRisk:
 		return checker.DiagnosisExposed
 	case s.threat != nil:
 		return checker.DiagnosisTokenAtRisk
@@ -76,7 +76,7 @@ func (s *situation) diagnose() checker.Diagnosis {
 		return checker.DiagnosisStorage
 	case describe.OnLastPort(f):
 		return checker.DiagnosisLastPort
-	case next.Verdict.State == checker.SafetyUnknown:
+	case next.Status.State == checker.SafetyUnknown:
 		return checker.DiagnosisUnobserved
 	case s.eased != nil:
 		return checker.DiagnosisEased

@@ -23,7 +23,7 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 	case checker.DiagnosisForced:
 		return s.summing(describe.ForcedClauses(f))
 	case checker.DiagnosisOwnCountdown, checker.DiagnosisCountdown:
-		h := facts.HeadlineOf("%s about to be fenced", facts.NamesAnd(resettingNodes(f), "is", "are"))
+		h := facts.HeadlineOf("%s about to be fenced", facts.NamesWithVerb(resettingNodes(f), "is", "are"))
 		h.Short = format.TextOf(s.counting.Countdown())
 
 		return h
@@ -41,12 +41,12 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 		return facts.HeadlineOf("Corosync has lost its token, and the ring is forming again")
 	case checker.DiagnosisLost:
 		if told := facts.PeersWith(f, facts.PagedByOthers); len(told) > 0 {
-			return facts.HeadlineOf("%s not in the membership, and in danger according to other nodes", facts.NamesAnd(told, "is", "are"))
+			return facts.HeadlineOf("%s not in the membership, and in danger according to other nodes", facts.NamesWithVerb(told, "is", "are"))
 		}
 
-		return facts.HeadlineOf("%s not in the membership, and did not leave cleanly", facts.NamesAnd(facts.PeersWith(f, facts.Expelled), "is", "are"))
+		return facts.HeadlineOf("%s not in the membership, and did not leave cleanly", facts.NamesWithVerb(facts.PeersWith(f, facts.Expelled), "is", "are"))
 	case checker.DiagnosisPeerNoQuorum:
-		return facts.HeadlineOf("%s no quorum", facts.NamesAnd(facts.PeersWith(f, facts.MemberWithoutQuorum), "has", "have"))
+		return facts.HeadlineOf("%s no quorum", facts.NamesWithVerb(facts.PeersWith(f, facts.MemberWithoutQuorum), "has", "have"))
 
 	case checker.DiagnosisStandalone:
 		return facts.HeadlineOf("this node is not in a cluster").So(standaloneDetail(f))
@@ -91,7 +91,7 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 		return s.safeHeadline()
 	}
 
-	return next.Verdict.Headline
+	return next.Status.Headline
 }
 
 // conditionHeadline names the fault of a condition, and its first effect.
@@ -101,10 +101,10 @@ func conditionHeadline(c describe.Condition) facts.Headline {
 
 // safeHeadline says what the cluster survives, and what that does not cover.
 func (s *situation) safeHeadline() facts.Headline {
-	h := s.Standing.Verdict.Headline
+	h := s.Standing.Status.Headline
 
 	if !describe.HALapse(s.Facts).IsZero() { // The guests of a lost node would stay down.
-		h.Reason = format.TextOf(facts.Survival(s.Standing.Prospect, s.Standing.OneLinkAccepted, "quorum"))
+		h.Reason = format.TextOf(facts.SurvivalText(s.Standing.Prospect, s.Standing.OneLinkAccepted, "quorum"))
 	}
 	for _, text := range slices.Backward(s.lapses) {
 		h.Reason = format.Textf("%s; %s", text, h.Reason)
@@ -127,8 +127,8 @@ func (s *situation) safeHeadline() facts.Headline {
 // that nobody measures may still be full.
 func (s *situation) endedHeadline() facts.Headline {
 	unmeasured := s.ended.Cause == incident.Delay && describe.QueueOutOfSight(s.Facts, s.ended)
-	if s.ended.Tolerated || unmeasured || facts.Lasts(s.Facts, s.ended) && s.ended.Cause.IsLossOrDelay() {
-		return facts.Headline{Reason: s.ended.Fault.Text, Detail: s.Standing.Verdict.Reason}
+	if s.ended.Tolerated || unmeasured || facts.FaultLasts(s.Facts, s.ended) && s.ended.Cause.IsLossOrDelay() {
+		return facts.Headline{Reason: s.ended.Fault.Text, Detail: s.Standing.Status.Reason}
 	}
 
 	return facts.HeadlineOf("the fault ended %s ago", s.wholeAgo(s.ended.Warned)).So(remainingFaults(&s.Standing))
@@ -178,7 +178,7 @@ func (s *situation) unsettledHeadline() facts.Headline {
 
 // exposedHeadline says which fault makes the next failure cost more.
 func (s *situation) exposedHeadline() facts.Headline {
-	f, h := s.Facts, s.Standing.Verdict.Headline
+	f, h := s.Facts, s.Standing.Status.Headline
 
 	// Until the ring drops such a member, the costs of failures see only that knet has lost its links.
 	dying := facts.PeersWith(f, func(f *facts.Facts, p *facts.Peer) bool { return p.InRing() && facts.CorosyncStopped(f, p) })
@@ -204,7 +204,7 @@ func lostDeviceHeadline(f *facts.Facts) facts.Headline {
 			So(format.TextOf("in a split, a side without its vote may lose quorum"))
 	}
 
-	return facts.HeadlineOf("%s packets on the way to the QDevice", facts.NamesAnd(f.Refs(lossyToDevice(f)), "loses", "lose")).
+	return facts.HeadlineOf("%s packets on the way to the QDevice", facts.NamesWithVerb(f.Refs(lossyToDevice(f)), "loses", "lose")).
 		So(format.TextOf("in a split, its vote may come too late or not at all"))
 }
 
@@ -233,10 +233,10 @@ func splitReason(o *checker.Outcome) format.Text {
 	case len(losers) == 0:
 		return format.TextOf("the cluster is about to split")
 	case !certain:
-		return format.Textf("%s about to lose quorum", facts.NamesAnd(losers, "may be", "may be"))
+		return format.Textf("%s about to lose quorum", facts.NamesWithVerb(losers, "may be", "may be"))
 	}
 
-	return format.Textf("%s about to lose quorum", facts.NamesAnd(losers, "is", "are"))
+	return format.Textf("%s about to lose quorum", facts.NamesWithVerb(losers, "is", "are"))
 }
 
 // standaloneDetail says what the agent does without a cluster. On a host beside one, that is what the API shows of it.
@@ -275,8 +275,8 @@ func standaloneDetail(f *facts.Facts) format.Text {
 // remainingFaults names the faults that make no failure cost more, and what may fail in spite of them.
 func remainingFaults(state *facts.StandingState) format.Text {
 	if len(state.Prospect.Faults) == 0 {
-		return state.Verdict.Reason
+		return state.Status.Reason
 	}
 
-	return format.Textf("%s; %s", strings.Join(state.Prospect.Faults, ", and "), state.Verdict.Reason)
+	return format.Textf("%s; %s", strings.Join(state.Prospect.Faults, ", and "), state.Status.Reason)
 }

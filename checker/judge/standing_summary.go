@@ -67,7 +67,7 @@ func warningClauses(f *facts.Facts) []format.Text {
 	own := o.Partitions[0]
 	here, far := facts.GroupOf(f, own.Nodes), facts.GroupOf(f, nodesOf(o.Partitions[1:], anyPartition))
 
-	contact := format.Textf("%s lost contact with %s", here, facts.NameAfter(far, f, here))
+	contact := format.Textf("%s lost contact with %s", here, facts.GroupNameAfter(far, f, here))
 	if len(far.Nodes) == 1 && len(here.Nodes) > 1 || own.Quorate && !here.Single() && len(far.Nodes) < len(here.Nodes) {
 		contact = format.Textf("%s %s %s", far, far.Verb("is", "are"), describe.Absence(f, far))
 	}
@@ -82,7 +82,7 @@ func warningClauses(f *facts.Facts) []format.Text {
 	case own.Basis == checker.BasisUnknown:
 		return []format.Text{contact, format.Textf("the QDevice decides%s who keeps quorum", when)}
 	case own.Quorate:
-		return []format.Text{contact, format.Textf("%s %s keep quorum", facts.NameAfter(here, f, far), will)}
+		return []format.Text{contact, format.Textf("%s %s keep quorum", facts.GroupNameAfter(here, f, far), will)}
 	case len(o.Keeps)+len(o.Undecided) == 0:
 		return []format.Text{contact, format.Textf("both sides will probably lose quorum%s", when)}
 	}
@@ -118,12 +118,12 @@ func runsClause(f *facts.Facts, here, lost checker.NodeGroup) format.Text {
 		return format.Textf("the %s on this side keep running", here)
 	}
 
-	return format.Textf("%s %s running", facts.NameAfter(here, f, lost), here.Verb("keeps", "keep"))
+	return format.Textf("%s %s running", facts.GroupNameAfter(here, f, lost), here.Verb("keeps", "keep"))
 }
 
 // outageClauses says what has become of this ring since Corosync has stopped on other nodes.
 func outageClauses(f *facts.Facts, i *checker.Incident) []format.Text {
-	parts := facts.ObservedHere(f, facts.Division{Here: f.Daemon.Members})
+	parts := facts.LocalPartitions(f, facts.Division{Here: f.Daemon.Members})
 	here, gone := facts.GroupOf(f, parts[0].Nodes), facts.GroupOf(f, facts.NonMembers(f))
 
 	fault := format.Textf("Corosync is not running on %s", gone)
@@ -170,7 +170,7 @@ func lostSideClause(f *facts.Facts, far []checker.Partition) format.Text {
 // stoppedClause says that this side has no quorum, and when its armed nodes reset.
 func stoppedClause(f *facts.Facts, here checker.NodeGroup) format.Text {
 	has := here.Verb("has", "have")
-	armed, in := facts.CountingAmong(f, here.Nodes)
+	armed, in := facts.CountdownsAmong(f, here.Nodes)
 
 	fenced := "will be fenced within about a minute"
 	switch {
@@ -217,10 +217,10 @@ func otherSideClause(f *facts.Facts, here checker.NodeGroup, far []checker.Parti
 	case len(far) == 0:
 		return format.Text{}
 	case len(running.Nodes) > 0:
-		return format.Textf("%s%s %s running", facts.NameAfter(running, f, here), hedge, running.Verb("keeps", "keep"))
+		return format.Textf("%s%s %s running", facts.GroupNameAfter(running, f, here), hedge, running.Verb("keeps", "keep"))
 	case len(undecided.Nodes) > 0:
-		return format.Textf("%s may keep running", facts.NameAfter(undecided, f, here))
+		return format.Textf("%s may keep running", facts.GroupNameAfter(undecided, f, here))
 	}
 
-	return format.Textf("%s%s %s no quorum either", facts.NameAfter(others, f, here), hedge, others.Verb("has", "have"))
+	return format.Textf("%s%s %s no quorum either", facts.GroupNameAfter(others, f, here), hedge, others.Verb("has", "have"))
 }

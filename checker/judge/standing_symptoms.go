@@ -63,7 +63,7 @@ func situationOf(f *facts.Facts, r *checker.Report) *situation {
 	for k := range r.Incidents {
 		s.noteCourse(&r.Incidents[k])
 	}
-	s.unsafe = s.unsafeGround()
+	s.unsafe = s.unsafeReason()
 
 	return s
 }
@@ -85,7 +85,7 @@ func (s *situation) noteCourse(i *checker.Incident) {
 	}
 }
 
-// forecast returns the warning of a token loss for which no survey has found a line, or nil. A wide interval may rest on one gap.
+// forecast returns the warning of a token loss for which no loss analysis has found a line, or nil. A wide interval may rest on one gap.
 func (s *situation) forecast() *checker.Finding {
 	warns := func(x checker.Finding) bool {
 		return x.Code == checker.CodeLossForecast && x.Severity >= checker.Warning
@@ -102,14 +102,14 @@ func (s *situation) forecast() *checker.Finding {
 // hasEnded reports whether an incident's fault is absent in this Step, which renews the evidence of any that lasts.
 func (s *situation) hasEnded(i *checker.Incident) bool {
 	if i.Cause.IsLossOrDelay() {
-		return !facts.Lasts(s.Facts, i)
+		return !facts.FaultLasts(s.Facts, i)
 	}
 
 	return s.Ago(i.Warned) > 0 || facts.CutEnded(s.Facts, i)
 }
 
 // unsafeGround returns the most important sign that the cluster is not safe, or "".
-func (s *situation) unsafeGround() checker.ReasonCode {
+func (s *situation) unsafeReason() checker.ReasonCode {
 	f := s.Facts
 	resetting := resettingNodes(f)
 

@@ -47,7 +47,7 @@ func (l Level) wait() time.Duration {
 	return 0
 }
 
-// Assessment is what the policy makes of a place.
+// Assessment is the level that the policy gives a place, and the episodes behind it. The JSON calls it the verdict.
 type Assessment struct {
 	// Level rises at once, and falls when its episodes have stayed away.
 	Level Level `json:"level"`

@@ -53,33 +53,33 @@ type Budget struct {
 	// Sent has the times of the messages in the last Window.
 	Sent []time.Time `json:"sent,omitempty"`
 
-	// Told has when each vital thing was told in that time.
+	// Told has when each BypassKey was last told in that time.
 	Told map[BypassKey]time.Time `json:"told,omitempty"`
 }
 
-// Spent reports whether the agent must wait with any message that is not vital.
+// Spent reports whether the agent must wait with any message that has no BypassKey to tell.
 func (b Budget) Spent(now time.Time) bool { return len(b.lately(now)) >= MaxMessages }
 
-// Owes reports whether one of some vital things is yet to be told. A message from before since does not count: they
+// Owes reports whether one of some keys is yet to be told. A message from before since does not count: the dangers
 // have come back since, or people were told that the danger is over.
-func (b Budget) Owes(now, since time.Time, vital []BypassKey) bool {
-	return slices.ContainsFunc(vital, func(v BypassKey) bool {
+func (b Budget) Owes(now, since time.Time, keys []BypassKey) bool {
+	return slices.ContainsFunc(keys, func(v BypassKey) bool {
 		told, known := b.Told[v]
 
 		return !known || now.Sub(told).Abs() >= Window || told.Before(since)
 	})
 }
 
-// After returns the budget after a message that has told some vital things. One that was owed costs nothing.
-func (b Budget) After(now, since time.Time, vital []BypassKey) Budget {
+// After returns the budget after a message that has told some keys. A message that was owed uses up no budget.
+func (b Budget) After(now, since time.Time, keys []BypassKey) Budget {
 	next := Budget{Sent: b.lately(now), Told: map[BypassKey]time.Time{}}
-	if !b.Owes(now, since, vital) {
+	if !b.Owes(now, since, keys) {
 		next.Sent = append(next.Sent, now)
 	}
 
 	maps.Copy(next.Told, b.Told)
 	maps.DeleteFunc(next.Told, func(_ BypassKey, told time.Time) bool { return now.Sub(told).Abs() >= Window })
-	for _, v := range vital {
+	for _, v := range keys {
 		next.Told[v] = now
 	}
 

@@ -23,7 +23,7 @@ type Count struct {
 // Share returns the share of the packets that were lost.
 func (c Count) Share() Packets { return Packets(float64(c.Lost) / float64(max(c.Sent, 1))) }
 
-// reaches reports whether a count has reached a limit. A young count must be beyond chance, and keeps its last verdict
+// reaches reports whether a count has reached a limit. A young count must be beyond chance, and keeps its last result
 // until it is. An old one must fall LossLeeway below the limit.
 func (c Count) reaches(limit Packets, before bool) bool {
 	expected := float64(limit) * float64(max(c.Sent, 1))

@@ -50,7 +50,7 @@ type Input struct {
 	LastSpare bool
 }
 
-// Step adds the episodes of an instant, and returns the verdict.
+// Step adds the episodes of an instant, and returns the assessment.
 func (r Record) Step(in Input) (Record, Assessment) {
 	r.Episodes = slices.DeleteFunc(slices.Clone(r.Episodes), func(e Episode) bool { return in.Now.Sub(e.To) > 2*LongestCalm })
 	for _, e := range in.Episodes {
@@ -142,15 +142,15 @@ func (r *Record) lasts(now time.Time, cost Cost) bool {
 func (r *Record) judge(now time.Time, v *Assessment) {
 	for level := NoSpare; level <= Urgent; level++ {
 		series, present := r.raising(now, level)
-		course := series.Recurrence()
-		if course.Ended(now) {
+		recurrence := series.Recurrence()
+		if recurrence.Ended(now) {
 			continue
 		}
 
-		v.Level, v.Recurrence = level, course
-		if present || course.Recurs(now) {
+		v.Level, v.Recurrence = level, recurrence
+		if present || recurrence.Recurs(now) {
 			v.ActiveLevel = level
-			v.Due = v.Due || now.Sub(course.Returned) >= level.wait() || r.lacksLastSpare(now, v.Kind, course)
+			v.Due = v.Due || now.Sub(recurrence.Returned) >= level.wait() || r.lacksLastSpare(now, v.Kind, recurrence)
 		}
 	}
 	v.Due = v.Due || v.Level == Urgent
@@ -170,13 +170,13 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 
 // lacksLastSpare reports whether the last spare link has been down or lossy for LastSpareAfter. One with a queue, or
 // with a bad member of a bond, still carries Corosync's packets.
-func (r *Record) lacksLastSpare(now time.Time, kind Kind, course Recurrence) bool {
-	return (kind == Cut || kind == Loss) && !r.LastSpare.IsZero() && now.Sub(instants.Later(r.LastSpare, course.Returned)) >= LastSpareAfter
+func (r *Record) lacksLastSpare(now time.Time, kind Kind, recurrence Recurrence) bool {
+	return (kind == Cut || kind == Loss) && !r.LastSpare.IsZero() && now.Sub(instants.Later(r.LastSpare, recurrence.Returned)) >= LastSpareAfter
 }
 
 // raising returns the times in which the place had a reason for a level or a higher one, and whether it has one now.
 func (r *Record) raising(now time.Time, level Level) (series Series, present bool) {
-	var cured Span // Other timers wipe the slate. Only the calm period is left of what came before them.
+	var beforeTuning Span // New timers reset the history. Only the calm period is left of what came before them.
 	for k := range r.Episodes {
 		e := &r.Episodes[k]
 		if e.Cost.level() < level {
@@ -185,8 +185,8 @@ func (r *Record) raising(now time.Time, level Level) (series Series, present boo
 
 		span, kind := r.counts(now, e)
 		if e.Cost.curable() && e.To.Before(r.Tuned) {
-			if end := instants.Earlier(span.To, r.Tuned); end.After(cured.To) {
-				cured = Span{span.From, end}
+			if end := instants.Earlier(span.To, r.Tuned); end.After(beforeTuning.To) {
+				beforeTuning = Span{span.From, end}
 			}
 			continue
 		}
@@ -195,8 +195,8 @@ func (r *Record) raising(now time.Time, level Level) (series Series, present boo
 		present = present || span.To.Equal(now) || kind != Cut && now.Sub(span.To) < Apart
 	}
 
-	if now.Sub(cured.To) < Calm {
-		series = append(series, cured)
+	if now.Sub(beforeTuning.To) < Calm {
+		series = append(series, beforeTuning)
 	}
 
 	return series, present
@@ -223,7 +223,7 @@ func (r *Record) counts(now time.Time, e *Episode) (Span, Kind) {
 	return Span{e.From, until}, kind
 }
 
-// Seen returns the course of one kind of trouble, as the detectors have seen it.
+// Seen returns the recurrence of one kind of trouble, as the detectors have seen it.
 func (r Record) Seen(kind Kind) Recurrence {
 	var series Series
 	for k := range r.Episodes {

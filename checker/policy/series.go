@@ -51,7 +51,7 @@ type Recurrence struct {
 	LongestPause format.Seconds `json:"longest_pause,omitempty"`
 }
 
-// Recurrence is the only rule for recurrence. A pause of more than LongestCalm begins a new course.
+// Recurrence is the only rule for recurrence. A pause of more than LongestCalm starts the count again.
 func (s Series) Recurrence() Recurrence {
 	byBeginning := func(a, b Span) int { return a.From.Compare(b.From) }
 	if !slices.IsSortedFunc(s, byBeginning) {

@@ -56,7 +56,7 @@ advise makes the same search as the agents. If they propose a setting now, it sh
 
 // searchCure returns the agents' search for a record.
 func searchCure(record *trace.Trace, c whatif.Cluster) func() *incident.Mitigation {
-	return func() *incident.Mitigation { return lines.CureOf(record, c) }
+	return func() *incident.Mitigation { return lines.MitigationOf(record, c) }
 }
 
 // awaitCure returns the incident for which the agent proposes a setting, or nil. The agent may be searching for one, so it

@@ -4,7 +4,7 @@ import "encoding/binary"
 
 const (
 	tagAcknowledged = 40
-	maxAcknowledged = 2 // per View; the others take turns
+	maxAcknowledged = 2 // per PeerStatus; the others take turns
 )
 
 func encodeAcknowledged(e Ack) []byte {

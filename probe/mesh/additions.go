@@ -26,12 +26,12 @@ type Incident struct {
 	Host     bool
 	Inside   bool // the paths between the nodes of Side are bad, too
 	Cause    uint8
-	Age      time.Duration // since its first sign
+	Age      time.Duration // since its first symptom
 	Warned   time.Duration // since the newest evidence
 	Critical bool          // there was critical evidence,
 	Paged    time.Duration // this long ago
 	Calm     time.Duration // how long it must stay quiet before it is closed
-	Hurts    bool          // it is about a line that costs tokens, by the author's own survey
+	Hurts    bool          // it is about a line that costs tokens, by the author's own loss analysis
 }
 
 // Receiver is a destination for the notifications of the author's agent.
@@ -65,7 +65,7 @@ type Silence struct {
 	Reason string        // at most maxReason bytes
 }
 
-// Additions to a View are stored in units of four bytes, each encoded as a peer without links, which older readers
+// Additions to a PeerStatus are stored in units of four bytes, each encoded as a peer without links, which older readers
 // skip. Together they form a list of records: a tag, a length and the content. Readers skip records with an unknown
 // tag.
 const (
@@ -78,15 +78,15 @@ const (
 	tagSilence  = 5
 	tagCounter  = 6
 
-	tagThread = 16
-	tagCure   = 41
+	tagThread     = 16
+	tagMitigation = 41
 
 	maxThread    = 120
 	maxTroubles  = 32
 	maxIncidents = 8
 	maxSide      = 64
 	maxReceivers = 16
-	maxNotices   = 6 // per View; the others take turns
+	maxNotices   = 6 // per PeerStatus; the others take turns
 	maxKey       = 100
 	maxReason    = 80
 	maxCounter   = 80 // owner and name
@@ -117,8 +117,8 @@ func appendAdditions(buf []byte, v PeerStatus, room int) []byte {
 	for _, n := range inTurn(v.Notices, v.Sequence) {
 		add(tagNotice, n.encode())
 	}
-	if v.CureStep > 0 {
-		add(tagCure, binary.BigEndian.AppendUint32([]byte{v.CureStep}, v.CureFile))
+	if v.MitigationStep > 0 {
+		add(tagMitigation, binary.BigEndian.AppendUint32([]byte{v.MitigationStep}, v.MitigationFile))
 	}
 	for _, t := range v.Troubles[:min(len(v.Troubles), maxTroubles)] {
 		add(tagTrouble, append(binary.AppendUvarint(nil, uint64(t.Node)), byte(t.Link), t.Cause))
@@ -218,7 +218,7 @@ func (n Notice) encodeThread() []byte {
 	return append(append(r, n.Incident...), n.Thread...)
 }
 
-// thread reads the record of a thread into its notice, if the View has that.
+// thread reads the record of a thread into its notice, if the PeerStatus has that.
 func (d *decoder) thread(notices []Notice) {
 	receiver := d.uint32()
 	length := int(d.byte())
@@ -293,9 +293,9 @@ func (v *PeerStatus) readAdditions(all []byte) error {
 		case tagSilence:
 			v.Silence = Silence{Off: d.byte()&1 != 0, Stamp: d.uint32(), Left: d.duration(time.Second)}
 			v.Silence.Reason = d.text(maxReason)
-		case tagCure:
+		case tagMitigation:
 			if step, file := d.byte(), d.uint32(); step > 0 {
-				v.CureStep, v.CureFile = step, file
+				v.MitigationStep, v.MitigationFile = step, file
 			}
 		case tagAcknowledged:
 			v.Acknowledged = append(v.Acknowledged, d.acknowledged())

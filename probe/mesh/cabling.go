@@ -9,7 +9,7 @@ import (
 
 // Cabling is what the author knows about its ports. Each set of links has a bit for each link.
 type Cabling struct {
-	Known bool // false: this View says nothing, and the other fields are zero
+	Known bool // false: this PeerStatus says nothing, and the other fields are zero
 
 	UnknownLinks uint8 // Their ports are unknown.
 	DeviceKnown  bool  // The port of the path to the QDevice is known,
@@ -50,7 +50,7 @@ const (
 	maxName       = 40
 )
 
-// urgent reports whether the cabling goes before the records that could fill a View. Readers keep the last one, so a
+// urgent reports whether the cabling goes before the records that could fill a PeerStatus. Readers keep the last one, so a
 // sound one needs that only now and then.
 func (c *Cabling) urgent(sequence uint32) bool { return len(c.Faults) > 0 || sequence%5 == 0 }
 
@@ -101,7 +101,7 @@ func (d *decoder) parts() (parts []Part) {
 	return parts
 }
 
-// appendName appends a name with its length. It leaves out what would make a reader refuse the View.
+// appendName appends a name with its length. It leaves out what would make a reader refuse the PeerStatus.
 func appendName(r []byte, name string) []byte {
 	name = strings.ToValidUTF8(name[:min(len(name), maxName)], "")
 	name = strings.Join(strings.FieldsFunc(name, unicode.IsControl), "")

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// MaxSize is the maximum size of an encoded View in bytes. It fits a full-size probe at an MTU of 1500 and well below.
+// MaxSize is the maximum size of an encoded PeerStatus in bytes. It fits a full-size probe at an MTU of 1500 and well below.
 const MaxSize = 1250
 
 const (
@@ -20,7 +20,7 @@ const (
 	maxFlips  = 32  // links with a KnetTurn
 )
 
-// Flags of a View.
+// Flags of a PeerStatus.
 const (
 	flagLeaving = 1 << iota
 	flagCorosync
@@ -29,17 +29,17 @@ const (
 	flagHangs
 )
 
-// Layout of a path's first byte: 3 bits of link, 2 of state, 1 of knet, 2 of fates.
+// Layout of a path's first byte: 3 bits of link, 2 of state, 1 of knet, 2 of deliveries.
 const (
-	stateShift = 3
-	knetBit    = 1 << 5
-	fateShift  = 6
+	stateShift    = 3
+	knetBit       = 1 << 5
+	deliveryShift = 6
 )
 
 // Encode appends v to buf, in at most MaxSize bytes.
 func Encode(buf []byte, v PeerStatus) []byte { return EncodeMax(buf, v, MaxSize) }
 
-// EncodeMax appends v to buf, in at most size bytes. It appends nothing if size is too small for a View without paths.
+// EncodeMax appends v to buf, in at most size bytes. It appends nothing if size is too small for a PeerStatus without paths.
 // Paths with a link above 7 cannot be encoded and are left out.
 func EncodeMax(buf []byte, v PeerStatus, size int) []byte {
 	start := len(buf)
@@ -50,7 +50,7 @@ func EncodeMax(buf []byte, v PeerStatus, size int) []byte {
 		return buf
 	}
 	buf = appendAdditions(head, v, room/3)
-	chosen := choose(paths, v.Fates, v.Sequence, room-(len(buf)-len(head)))
+	chosen := choose(paths, v.DeliveryWindow, v.Sequence, room-(len(buf)-len(head)))
 	if len(chosen) < len(paths) {
 		buf[start+1] |= flagPartial
 	}
@@ -63,7 +63,7 @@ func EncodeMax(buf []byte, v PeerStatus, size int) []byte {
 		buf = binary.AppendUvarint(buf, uint64(chosen[0].Node))
 		buf = append(buf, byte(n))
 		for _, p := range chosen[:n] {
-			buf = appendPath(buf, p, v.Fates)
+			buf = appendPath(buf, p, v.DeliveryWindow)
 		}
 		chosen = chosen[n:]
 	}
@@ -71,8 +71,8 @@ func EncodeMax(buf []byte, v PeerStatus, size int) []byte {
 }
 
 // choose returns the paths that fit into room bytes: troubled ones first, then the others in turn.
-func choose(paths []Path, f Fates, sequence uint32, room int) []Path {
-	c := chooser{room: room, fates: f, nodes: make(map[uint32]int, len(paths))}
+func choose(paths []Path, f DeliveryWindow, sequence uint32, room int) []Path {
+	c := chooser{room: room, deliveries: f, nodes: make(map[uint32]int, len(paths))}
 	for _, p := range paths {
 		if !c.add(p) {
 			break
@@ -89,7 +89,7 @@ func choose(paths []Path, f Fates, sequence uint32, room int) []Path {
 			healthy = append(healthy, p)
 		}
 	}
-	c = chooser{room: room, fates: f, nodes: map[uint32]int{}}
+	c = chooser{room: room, deliveries: f, nodes: map[uint32]int{}}
 	c.turn(troubled, sequence)
 	c.turn(healthy, sequence)
 	return c.chosen
@@ -97,17 +97,17 @@ func choose(paths []Path, f Fates, sequence uint32, room int) []Path {
 
 // chooser selects paths until its room is full.
 type chooser struct {
-	room    int // remaining bytes
-	fates   Fates
-	nodes   map[uint32]int // links chosen for each peer
-	chosen  []Path
-	scratch []byte
+	room       int // remaining bytes
+	deliveries DeliveryWindow
+	nodes      map[uint32]int // links chosen for each peer
+	chosen     []Path
+	scratch    []byte
 }
 
 // cost returns the size of a path in bytes. If it is the first of its peer, or of another group of maxLinks, first is
 // true.
 func (c *chooser) cost(p Path, first bool) int {
-	c.scratch = appendPath(c.scratch[:0], p, c.fates)
+	c.scratch = appendPath(c.scratch[:0], p, c.deliveries)
 	if first {
 		c.scratch = append(binary.AppendUvarint(c.scratch, uint64(p.Node)), 0)
 	}
@@ -154,7 +154,7 @@ func appendHeader(buf []byte, v PeerStatus) []byte {
 	} {
 		buf = binary.AppendUvarint(buf, x)
 	}
-	return appendFlips(appendFates(buf, v.Fates), v.Paths)
+	return appendFlips(appendDeliveryWindow(buf, v.DeliveryWindow), v.Paths)
 }
 
 // appendFlips appends the links whose knet state changed recently: their number, then the peer, the link and the time
@@ -173,9 +173,9 @@ func appendFlips(buf []byte, paths []Path) []byte {
 // count rounds a duration to a number of units; negative durations give 0.
 func count(d, unit time.Duration) uint64 { return uint64(max(d, 0).Round(unit) / unit) }
 
-func appendPath(buf []byte, p Path, f Fates) []byte {
+func appendPath(buf []byte, p Path, f DeliveryWindow) []byte {
 	code := codeOf(p, f)
-	b := byte(p.Link) | byte(p.State&3)<<stateShift | code<<fateShift
+	b := byte(p.Link) | byte(p.State&3)<<stateShift | code<<deliveryShift
 	if p.KnetDown {
 		b |= knetBit
 	}

@@ -18,7 +18,7 @@ func sample(peers, links int, firstNode uint32) PeerStatus {
 		Node: firstNode, Sequence: 4_000_000_000, Interval: 50 * time.Millisecond, Corosync: true, Quorate: true,
 		RingRep: 1, RingSeq: 1 << 40, Members: peers + 1, Token: 3650 * time.Millisecond, ConfigVersion: 77,
 		Pause: 12 * time.Millisecond, PauseAgo: 9800 * time.Millisecond,
-		Fates: Fates{Slot: 50 * time.Millisecond, Next: 1 << 30, Clock: 1 << 31, Window: 40, Lag: 20},
+		DeliveryWindow: DeliveryWindow{Slot: 50 * time.Millisecond, Next: 1 << 30, Clock: 1 << 31, Window: 40, Lag: 20},
 	}
 	for n := range peers {
 		for l := range links {
@@ -160,7 +160,7 @@ func TestDecodeErrors(t *testing.T) {
 	}
 	for _, next := range []uint64{maxNext, maxNext + 1, 1<<62 + 511, math.MaxUint64} {
 		v := sample(1, 1, 1)
-		v.Fates.Next = next
+		v.DeliveryWindow.Next = next
 		if _, err := Decode(Encode(nil, v)); (next <= maxNext) != (err == nil) || err != nil && !errors.Is(err, ErrInvalid) {
 			t.Errorf("fates up to slot %d: %v", next, err)
 		}
@@ -201,7 +201,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		slices.SortStableFunc(v.Paths, func(a, b Path) int { return cmp.Or(cmp.Compare(a.Node, b.Node), a.Link-b.Link) })
 		for i, p := range v.Paths {
-			checkFates(t, i, again.Paths[i], p, v.Fates)
+			checkDeliveries(t, i, again.Paths[i], p, v.DeliveryWindow)
 		}
 	})
 }

@@ -14,7 +14,7 @@ var (
 	ErrInvalid   = errors.New("mesh: view: value out of range")
 )
 
-// Decode decodes a View. Any input is safe. The errors are ErrVersion, ErrTruncated and ErrInvalid.
+// Decode decodes a PeerStatus. Any input is safe. The errors are ErrVersion, ErrTruncated and ErrInvalid.
 func Decode(data []byte) (PeerStatus, error) {
 	v, err := decode(data)
 	if err != nil && len(data) > 0 && data[0] > version {
@@ -41,13 +41,13 @@ func decode(data []byte) (PeerStatus, error) {
 	v.ConfigVersion = d.uvarint(math.MaxUint64)
 	v.Pause = d.duration(time.Millisecond)
 	v.PauseAgo = d.duration(time.Millisecond)
-	v.Fates = d.fates()
+	v.DeliveryWindow = d.deliveryWindow()
 	flips := d.flips()
 	if n := len(d.data) / pathBytes; n > 0 {
 		v.Paths = make([]Path, 0, min(n, maxPaths))
 	}
 	for len(d.data) > 0 && !d.short && !d.invalid {
-		v.Paths = d.peer(v.Paths, v.Fates)
+		v.Paths = d.peer(v.Paths, v.DeliveryWindow)
 	}
 	switch {
 	case d.invalid:
@@ -78,12 +78,12 @@ func (d *decoder) flips() []Path {
 	return list
 }
 
-// decoder reads the fields of a View. After an error it returns zeros.
+// decoder reads the fields of a PeerStatus. After an error it returns zeros.
 type decoder struct {
 	data      []byte
 	short     bool
 	invalid   bool
-	whole     [UnknownFate][]Run // shared windows of a single fate
+	whole     [UnknownDelivery][]Run // shared windows of a single delivery
 	additions []byte
 }
 
@@ -117,16 +117,16 @@ func (d *decoder) uvarint(most uint64) uint64 {
 	return x
 }
 
-// maxDuration bounds each duration of a View, so that readers can add and subtract them.
+// maxDuration bounds each duration of a PeerStatus, so that readers can add and subtract them.
 const maxDuration = 20 * 365 * 24 * time.Hour
 
-// duration reads a number of units. It shortens one that is too long, because the rest of the View is still of use.
+// duration reads a number of units. It shortens one that is too long, because the rest of the PeerStatus is still of use.
 func (d *decoder) duration(unit time.Duration) time.Duration {
 	return min(time.Duration(d.uvarint(uint64(math.MaxInt64/unit)))*unit, maxDuration)
 }
 
 // peer reads the paths of one peer.
-func (d *decoder) peer(paths []Path, f Fates) []Path {
+func (d *decoder) peer(paths []Path, f DeliveryWindow) []Path {
 	node, n := uint32(d.uvarint(math.MaxUint32)), int(d.byte())
 	if n == 0 {
 		d.additions = binary.BigEndian.AppendUint32(d.additions, node)
@@ -143,7 +143,7 @@ func (d *decoder) peer(paths []Path, f Fates) []Path {
 			LossRatio: float64(d.uint16()) / math.MaxUint16,
 		}
 		if f.Slot > 0 {
-			d.readFates(&p, f, b>>fateShift)
+			d.readDeliveries(&p, f, b>>deliveryShift)
 		}
 		if d.short || d.invalid {
 			return paths

@@ -24,7 +24,7 @@ type Loss struct {
 const (
 	tagLoss = 21
 
-	// A View leaves out what exceeds these limits. So much loss gives each node enough lost probes of its own.
+	// A PeerStatus leaves out what exceeds these limits. So much loss gives each node enough lost probes of its own.
 	maxLosses = 8
 	maxAges   = 48
 

@@ -33,7 +33,7 @@ func (q Queue) encode() []byte {
 	r = binary.BigEndian.AppendUint16(r, pack(q.TaskFor))
 
 	text := decoder{data: []byte(q.Port + queueSeparator + q.Task)}
-	if names := text.text(maxQueueText); !text.invalid { // Readers would refuse the whole View.
+	if names := text.text(maxQueueText); !text.invalid { // Readers would refuse the whole PeerStatus.
 		r = append(r, names...)
 	}
 	return r

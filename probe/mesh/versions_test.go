@@ -135,7 +135,7 @@ func (d version4) paths() (out []string, err error) {
 		number()
 	}
 	window := 0
-	if number() > 0 { // fates
+	if number() > 0 { // deliveries
 		number()
 		window = int(take(6)[4])
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Watchdog is what a node of Proxmox VE knows of its own watchdog. Times are from the making of the View, to a tenth of
+// Watchdog is what a node of Proxmox VE knows of its own watchdog. Times are from the making of the PeerStatus, to a tenth of
 // a second.
 type Watchdog struct {
 	Known    bool  // false: the author says nothing, and the other fields are zero

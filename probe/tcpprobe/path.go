@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// Path is what knocks show about the path to a server.
+// Path is what probes show about the path to a server.
 type Path struct {
 	State    State
-	Since    time.Time     // when State began; for Silent, when the first knock without an answer was sent
-	Answered time.Time     // when the newest knock that the server accepted was sent; zero: none was
+	Since    time.Time     // when State began; for Silent, when the first probe without an answer was sent
+	Answered time.Time     // when the newest probe that the server accepted was sent; zero: none was
 	RTT      time.Duration // smoothed; 0: unknown
-	Loss     float64       // share of the last minute's knocks whose first SYN had no answer, without those of a cut
+	Loss     float64       // share of the last minute's probes whose first SYN had no answer, without those of a cut
 	Lossy    bool          // that share is a tenth or more, and the loss continues
 }
 
@@ -32,20 +32,20 @@ const (
 
 const (
 	every    = time.Second
-	lifetime = 4 * time.Second // of a knock; TCP repeats its SYN meanwhile
+	lifetime = 4 * time.Second // of a probe; TCP repeats its SYN meanwhile
 	synEvery = time.Second     // the shortest time between those repetitions
 
-	// A path is silent after a burst of knocks without an answer, and not before shortestCut.
+	// A path is silent after a burst of probes without an answer, and not before shortestCut.
 	burst       = 8
 	burstEvery  = 100 * time.Millisecond
 	shortestCut = 1500 * time.Millisecond
 
-	// A path is lossy if it has lost lossyFrom of the last window knocks, and one in the last half of them.
+	// A path is lossy if it has lost lossyFrom of the last window probes, and one in the last half of them.
 	window    = 60
 	lossyFrom = 6
 )
 
-// attempt is one knock.
+// attempt is one probe.
 type attempt struct {
 	sent   time.Time
 	sample bool // it counts for the loss: it is not part of a burst
@@ -60,13 +60,13 @@ type result struct {
 	err      error
 }
 
-// tracker decides when to knock, and what the answers mean. It has no clock.
+// tracker decides when to probe, and what the answers mean. It has no clock.
 type tracker struct {
 	path       Path
 	latest     time.Duration // round trip
-	regular    time.Time     // when the last knock outside of a burst was sent
-	heard      time.Time     // when the newest knock with any answer was sent
-	unanswered []time.Time   // when the first knocks after that one were sent
+	regular    time.Time     // when the last probe outside of a burst was sent
+	heard      time.Time     // when the newest probe with any answer was sent
+	unanswered []time.Time   // when the first probes after that one were sent
 	lost       uint64        // one bit for each sample, the newest lowest
 	samples    int
 }
@@ -80,7 +80,7 @@ func (t *tracker) patience() time.Duration {
 	return max(t.path.RTT, t.latest)*5/4 + burstEvery
 }
 
-// regularDue returns when the next knock outside of a burst is due.
+// regularDue returns when the next probe outside of a burst is due.
 func (t *tracker) regularDue() time.Time {
 	if t.path.State == Silent {
 		return t.regular.Add(lifetime)
@@ -89,8 +89,8 @@ func (t *tracker) regularDue() time.Time {
 	return t.regular.Add(every)
 }
 
-// knockDue returns when the next knock is due.
-func (t *tracker) knockDue() time.Time {
+// probeDue returns when the next probe is due.
+func (t *tracker) probeDue() time.Time {
 	n := len(t.unanswered)
 	if t.path.State == Silent || n == 0 || n >= burst {
 		return t.regularDue()
@@ -115,19 +115,19 @@ func (t *tracker) silentDue() (time.Time, bool) {
 
 // wake returns when step has something to do.
 func (t *tracker) wake() time.Time {
-	if silent, ok := t.silentDue(); ok && silent.Before(t.knockDue()) {
+	if silent, ok := t.silentDue(); ok && silent.Before(t.probeDue()) {
 		return silent
 	}
 
-	return t.knockDue()
+	return t.probeDue()
 }
 
-// step judges the silence so far, and returns a knock if one is due.
+// step judges the silence so far, and returns a probe if one is due.
 func (t *tracker) step(now time.Time) (attempt, bool) {
 	if silent, ok := t.silentDue(); ok && !now.Before(silent) {
 		t.enter(Silent, t.unanswered[0])
 	}
-	if now.Before(t.knockDue()) {
+	if now.Before(t.probeDue()) {
 		return attempt{}, false
 	}
 
@@ -142,7 +142,7 @@ func (t *tracker) step(now time.Time) (attempt, bool) {
 	return a, true
 }
 
-// end takes the result of a knock.
+// end takes the result of a probe.
 func (t *tracker) end(r result) {
 	refused := errors.Is(r.err, syscall.ECONNREFUSED)
 	if r.sample && !refused && t.path.State == Open && !r.sent.Before(t.path.Since) {

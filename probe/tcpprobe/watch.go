@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// Func knocks once, as TCP does. It returns the round trip, or 0 if that is unknown, and how often the SYN was repeated.
+// Func probes once, as TCP does. It returns the round trip, or 0 if that is unknown, and how often the SYN was repeated.
 // Its error wraps syscall.ECONNREFUSED if the port is closed. It returns when ctx ends.
 type Func func(ctx context.Context, to netip.AddrPort) (rtt time.Duration, repeated int, err error)
 
-// Watch knocks at a server until ctx ends, and calls publish after each change of its Path. Of several addresses it tries
+// Watch probes a server until ctx ends, and calls publish after each change of its Path. Of several addresses it tries
 // one after the other until one answers, as a client does. There must be at least one.
-func Watch(ctx context.Context, knock Func, addrs []netip.AddrPort, publish func(Path)) {
-	var knocks sync.WaitGroup
-	defer knocks.Wait()
+func Watch(ctx context.Context, probe Func, addrs []netip.AddrPort, publish func(Path)) {
+	var probes sync.WaitGroup
+	defer probes.Wait()
 
 	var t tracker
 	var published Path
@@ -41,7 +41,7 @@ func Watch(ctx context.Context, knock Func, addrs []netip.AddrPort, publish func
 
 		if a, due := t.step(time.Now()); due {
 			r := result{attempt: a, address: current}
-			knocks.Go(func() { r.run(ctx, knock, addrs[r.address], results) })
+			probes.Go(func() { r.run(ctx, probe, addrs[r.address], results) })
 
 			if t.path.State != Open {
 				current = (current + 1) % len(addrs)
@@ -56,12 +56,12 @@ func Watch(ctx context.Context, knock Func, addrs []netip.AddrPort, publish func
 	}
 }
 
-// run knocks, and sends the completed result.
-func (r result) run(ctx context.Context, knock Func, to netip.AddrPort, results chan<- result) {
+// run probes, and sends the completed result.
+func (r result) run(ctx context.Context, probe Func, to netip.AddrPort, results chan<- result) {
 	limited, cancel := context.WithTimeout(ctx, lifetime)
 	defer cancel()
 
-	r.rtt, r.repeated, r.err = knock(limited, to)
+	r.rtt, r.repeated, r.err = probe(limited, to)
 
 	select {
 	case results <- r:

@@ -24,7 +24,7 @@ type line struct {
 	mu     sync.Mutex
 	rtt    time.Duration
 	loss   float64 // of round trips
-	knocks int
+	probes int
 	cuts   int
 	path   tcpprobe.Path
 }
@@ -35,13 +35,13 @@ func (l *line) with(f func()) {
 	f()
 }
 
-func (l *line) knock(ctx context.Context, to netip.AddrPort) (time.Duration, int, error) {
-	l.with(func() { l.knocks++ })
+func (l *line) probe(ctx context.Context, to netip.AddrPort) (time.Duration, int, error) {
+	l.with(func() { l.probes++ })
 	if to == closed {
 		return 0, 0, syscall.ECONNREFUSED
 	}
 
-	// Knocks overlap, so a shared source would give them its numbers in a different order in each run.
+	// Probes overlap, so a shared source would give them its numbers in a different order in each run.
 	random := rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 2))
 
 	for repeated := 0; ; repeated++ {
@@ -76,7 +76,7 @@ func (l *line) lose(loss float64, d time.Duration) (path tcpprobe.Path) {
 func watched(t *testing.T, rtt time.Duration, addrs []netip.AddrPort, body func(t *testing.T, l *line)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &line{rtt: rtt}
-		go tcpprobe.Watch(t.Context(), l.knock, addrs, func(p tcpprobe.Path) {
+		go tcpprobe.Watch(t.Context(), l.probe, addrs, func(p tcpprobe.Path) {
 			l.with(func() {
 				if p.State == tcpprobe.Silent && l.path.State != tcpprobe.Silent {
 					l.cuts++
@@ -135,13 +135,13 @@ func TestShortOutageIsNothing(t *testing.T) {
 	})
 }
 
-func TestFewKnocks(t *testing.T) {
+func TestFewProbes(t *testing.T) {
 	watched(t, time.Millisecond, []netip.AddrPort{server}, func(t *testing.T, l *line) {
 		l.lose(0, time.Minute)
-		healthy := l.knocks
+		healthy := l.probes
 		l.lose(1, time.Minute)
 
-		if cut := l.knocks - healthy; healthy > 61 || cut > 25 {
+		if cut := l.probes - healthy; healthy > 61 || cut > 25 {
 			t.Errorf("%d knocks in a healthy minute, %d in the first of a cut", healthy, cut)
 		}
 	})

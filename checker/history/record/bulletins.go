@@ -46,7 +46,7 @@ type Sent struct {
 
 // Take adds a bulletin of another node to the record.
 func (r *Recorder) Take(v *mesh.PeerStatus, sent Sent) {
-	f := v.Fates
+	f := v.DeliveryWindow
 	a := r.peers[v.Node]
 	if a == nil {
 		a = &author{}
@@ -100,7 +100,7 @@ func (r *Recorder) sendsBulletins(node uint32, at time.Time) bool {
 
 // anchor determines the offset between the author's slots and ours. The clocks drift, and a slot that begins when ours
 // does must not jump back and forth. So the offset stays as long as its error is below three quarters of a slot.
-func (r *Recorder) anchor(a *author, f mesh.Fates, next time.Time) {
+func (r *Recorder) anchor(a *author, f mesh.DeliveryWindow, next time.Time) {
 	at := float64(next.Sub(r.grid.Begin)) / float64(r.grid.Slot)
 	x := at - float64(f.Next)
 	if a.anchored && math.Abs(x-float64(a.shift)) < 0.75 {
@@ -112,7 +112,7 @@ func (r *Recorder) anchor(a *author, f mesh.Fates, next time.Time) {
 }
 
 // merge appends the new part of a window of slots. It returns false if the window has no data.
-func (r *Recorder) merge(k *track, a *author, f mesh.Fates, t mesh.Record, half time.Duration) bool {
+func (r *Recorder) merge(k *track, a *author, f mesh.DeliveryWindow, t mesh.Record, half time.Duration) bool {
 	if len(t.Runs) == 0 {
 		return false
 	}
@@ -135,7 +135,7 @@ func (r *Recorder) merge(k *track, a *author, f mesh.Fates, t mesh.Record, half 
 }
 
 // toOwn converts a slot of the author to ours.
-func (r *Recorder) toOwn(a *author, f mesh.Fates, slot int) int {
+func (r *Recorder) toOwn(a *author, f mesh.DeliveryWindow, slot int) int {
 	if f.Slot == r.grid.Slot {
 		return slot + a.shift
 	}
@@ -144,7 +144,7 @@ func (r *Recorder) toOwn(a *author, f mesh.Fates, slot int) int {
 }
 
 func (k *track) sampleOf(run mesh.Run, half time.Duration) trace.Sample {
-	switch run.Fate {
+	switch run.Delivery {
 	case mesh.Usual:
 		return k.arrived(half, half)
 	case mesh.Late:
@@ -163,7 +163,7 @@ func (r *Recorder) Share(v *mesh.PeerStatus, now time.Time, clock time.Duration)
 	begins := r.grid.Begin.Add(r.record.At(next))
 	window := min(max(int((repeatFor+slot-1)/slot), 8), 64)
 
-	v.Fates = mesh.Fates{
+	v.DeliveryWindow = mesh.DeliveryWindow{
 		Slot: slot, Next: uint64(next), Clock: uint32((clock - now.Sub(begins)) / time.Millisecond), Window: window,
 	}
 
@@ -176,8 +176,8 @@ func (r *Recorder) Share(v *mesh.PeerStatus, now time.Time, clock time.Duration)
 		if t := r.windowOf(out, next, window); len(t.Runs) > 0 && !r.sendsBulletins(p.Node, now) {
 			p.Out = &t
 		}
-		if len(p.In.Runs) == 1 && p.In.Runs[0].Fate == mesh.Lost {
-			v.Fates.Lag = max(v.Fates.Lag, p.In.Lag)
+		if len(p.In.Runs) == 1 && p.In.Runs[0].Delivery == mesh.Lost {
+			v.DeliveryWindow.Lag = max(v.DeliveryWindow.Lag, p.In.Lag)
 		}
 	}
 }
@@ -195,15 +195,15 @@ func (r *Recorder) windowOf(p trace.Path, next, window int) mesh.Record {
 		run := mesh.Run{Slots: v.Until - v.From}
 		switch {
 		case v.State == trace.Unknown:
-			run.Fate = mesh.UnknownFate
+			run.Delivery = mesh.UnknownDelivery
 		case v.State == trace.Lost:
-			run.Fate = mesh.Lost
+			run.Delivery = mesh.Lost
 		case isLate(v.Delay, k.usual):
-			run.Fate = mesh.Late
+			run.Delivery = mesh.Late
 			run.Delay = v.Delay
 		}
 
-		if n := len(t.Runs); n > 0 && t.Runs[n-1].Fate == run.Fate && t.Runs[n-1].Delay == run.Delay {
+		if n := len(t.Runs); n > 0 && t.Runs[n-1].Delivery == run.Delivery && t.Runs[n-1].Delay == run.Delay {
 			t.Runs[n-1].Slots += run.Slots
 		} else {
 			t.Runs = append(t.Runs, run)

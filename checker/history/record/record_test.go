@@ -58,12 +58,12 @@ func testProber(tb testing.TB, p *Cluster) *probe.Prober {
 
 // viewFrom returns the bulletin of a node whose slot next begins at an instant of its clock. All paths but one are healthy.
 func viewFrom(node uint32, nodes, links int, slot time.Duration, next uint64, clock time.Duration, odd mesh.Path) mesh.PeerStatus {
-	v := mesh.PeerStatus{Node: node, Interval: slot, Fates: mesh.Fates{
+	v := mesh.PeerStatus{Node: node, Interval: slot, DeliveryWindow: mesh.DeliveryWindow{
 		Slot: slot, Next: next, Clock: uint32(clock / time.Millisecond), Window: min(int(repeatFor/slot), 64), Lag: 10,
 	}}
 	for n := uint32(1); n <= uint32(nodes); n++ {
 		for l := range links {
-			p := mesh.Path{Node: n, Link: l, State: mesh.Up, RTT: 4 * time.Millisecond, In: mesh.Record{Runs: []mesh.Run{{Slots: v.Fates.Window}}}}
+			p := mesh.Path{Node: n, Link: l, State: mesh.Up, RTT: 4 * time.Millisecond, In: mesh.Record{Runs: []mesh.Run{{Slots: v.DeliveryWindow.Window}}}}
 			if n == odd.Node && l == odd.Link {
 				p = odd
 			}
@@ -107,16 +107,16 @@ func TestPeersSlots(t *testing.T) {
 				if time.Duration(s)*c.slot/time.Second%4 == 0 {
 					f = mesh.Lost
 				}
-				if m := len(odd.In.Runs); m > 0 && odd.In.Runs[m-1].Fate == f {
+				if m := len(odd.In.Runs); m > 0 && odd.In.Runs[m-1].Delivery == f {
 					odd.In.Runs[m-1].Slots++
 				} else {
-					odd.In.Runs = append(odd.In.Runs, mesh.Run{Slots: 1, Fate: f})
+					odd.In.Runs = append(odd.In.Runs, mesh.Run{Slots: 1, Delivery: f})
 				}
 			}
 			v := viewFrom(2, 3, 1, c.slot, next, clock, odd)
-			v.Fates.Window = 2 * n
-			if v.Paths[0].In.Runs[0].Slots > v.Fates.Window {
-				v.Paths[0].In.Runs[0].Slots = v.Fates.Window
+			v.DeliveryWindow.Window = 2 * n
+			if v.Paths[0].In.Runs[0].Slots > v.DeliveryWindow.Window {
+				v.Paths[0].In.Runs[0].Slots = v.DeliveryWindow.Window
 			}
 			r.Take(&v, Sent{At: begin.Add(begins + 300*time.Millisecond), Clock: clock + 300*time.Millisecond})
 		}
@@ -159,7 +159,7 @@ func TestHugeSlots(t *testing.T) {
 			}
 			r.Take(&sent, Sent{At: now, Clock: clock})
 			if _, end := r.record.Span(); end != r.SlotOf(now) {
-				t.Errorf("slots up to %d: the record ends at %d, and it is slot %d", sent.Fates.Next, end, r.SlotOf(now))
+				t.Errorf("slots up to %d: the record ends at %d, and it is slot %d", sent.DeliveryWindow.Next, end, r.SlotOf(now))
 			}
 		}
 	}
@@ -368,7 +368,7 @@ func BenchmarkRecord(b *testing.B) {
 					for node := uint32(2); node <= 32; node++ {
 						odd := mesh.Path{Node: 1, In: mesh.Record{Runs: []mesh.Run{{Slots: 40}}}}
 						if lossy {
-							odd.In.Runs = []mesh.Run{{Slots: 11}, {Slots: 1, Fate: mesh.Lost}, {Slots: 17}, {Slots: 1, Fate: mesh.Lost}, {Slots: 10}}
+							odd.In.Runs = []mesh.Run{{Slots: 11}, {Slots: 1, Delivery: mesh.Lost}, {Slots: 17}, {Slots: 1, Delivery: mesh.Lost}, {Slots: 10}}
 						}
 						b.StopTimer()
 						v := viewFrom(node, 32, 3, minSlot, uint64(at/minSlot), at, odd)

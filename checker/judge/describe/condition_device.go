@@ -102,7 +102,7 @@ func deviceConditions(f *facts.Facts, prev *incident.Conditions, ofPaths []check
 
 		var key string
 		before := prev.Find(fault.key)
-		open := before != nil && facts.Lasts(f, before) // One in its calm period does not take a new fault from its cut.
+		open := before != nil && facts.FaultLasts(f, before) // One in its calm period does not take a new fault from its cut.
 		same := slices.IndexFunc(conditions, func(other Condition) bool { return other.Key == fault.key })
 
 		switch cut := cutWithDevice(f, fault, ofPaths); {

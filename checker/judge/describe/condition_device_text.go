@@ -24,9 +24,9 @@ func deviceAccount(f *facts.Facts, fault deviceFault, where incident.Target) acc
 	case fault.problem == checker.DeviceHeuristics:
 		a.add(incident.EffectAtStake, format.Textf("in an even split the QDevice prefers a side whose heuristics pass"))
 	default:
-		votes, stake := withoutDevice(f, fault)
+		votes, impact := withoutDevice(f, fault)
 		a.add(incident.EffectVotes, votes)
-		a.add(incident.EffectAtStake, stake)
+		a.add(incident.EffectAtStake, impact)
 	}
 
 	return a
@@ -114,7 +114,7 @@ func someNodeReachesPort(f *facts.Facts) bool {
 }
 
 // withoutDevice says what the missing vote of the device costs some nodes, and what a cut between the sites would cost.
-func withoutDevice(f *facts.Facts, fault deviceFault) (votes, stake format.Text) {
+func withoutDevice(f *facts.Facts, fault deviceFault) (votes, impact format.Text) {
 	q, config, members := f.In.Status.Quorum, f.Voting, f.Daemon.Members
 	who := checker.ListNodes(f.Refs(fault.nodes))
 	if everyNode(f, fault.nodes) {
@@ -123,7 +123,7 @@ func withoutDevice(f *facts.Facts, fault deviceFault) (votes, stake format.Text)
 
 	present := !slices.ContainsFunc(fault.nodes, func(n uint32) bool { return !slices.Contains(members, n) })
 	if !f.Daemon.Fresh || !q.Known || !present {
-		return format.Textf("the QDevice's vote is missing there"), stake
+		return format.Textf("the QDevice's vote is missing there"), impact
 	}
 
 	h := votequorum.History{Quorum: q.Quorum, Expected: q.Expected, Members: members}
@@ -138,10 +138,10 @@ func withoutDevice(f *facts.Facts, fault deviceFault) (votes, stake format.Text)
 	case config.Spare(h, members, false).Nodes == 0:
 		votes.Addf(": no quorum after the loss of one node")
 	case len(sites) == 2:
-		stake = format.Textf("if the line between the sites fails, %s", wouldSplit(f, sites[0], sites[1]))
+		impact = format.Textf("if the line between the sites fails, %s", wouldSplit(f, sites[0], sites[1]))
 	}
 
-	return votes, stake
+	return votes, impact
 }
 
 // membersBySite returns the members of each site, this node's site first. It returns nil if a member has no site.

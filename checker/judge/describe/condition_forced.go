@@ -39,7 +39,7 @@ func forcedConditions(f *facts.Facts, open []checker.Incident) []Condition {
 	}
 
 	// While the nodes return one by one, the incident of the cut has told it already.
-	if slices.ContainsFunc(open, func(i checker.Incident) bool { return i.Result.ForcedFor > 0 && facts.Lasts(f, &i) }) {
+	if slices.ContainsFunc(open, func(i checker.Incident) bool { return i.Result.ForcedFor > 0 && facts.FaultLasts(f, &i) }) {
 		return nil
 	}
 

@@ -136,7 +136,7 @@ func nextManager(f *facts.Facts, last string) checker.NodeRef {
 	suits := func(name string) bool {
 		fenced := func(v proxmox.Service) bool { return v.Node == name && v.State == string(incident.HAFence) }
 
-		return facts.CanWrite(f, name) && !slices.ContainsFunc(pve.Services, fenced)
+		return facts.CanWriteClusterFS(f, name) && !slices.ContainsFunc(pve.Services, fenced)
 	}
 
 	name := last

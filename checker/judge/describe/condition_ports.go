@@ -69,12 +69,12 @@ func portConditions(f *facts.Facts, prev *incident.Conditions) []Condition {
 }
 
 func PortCondition(f *facts.Facts, ports []nodePort) Condition {
-	var nodes, atStake []checker.NodeRef
+	var nodes, endangered []checker.NodeRef
 	var links []int
 	for _, p := range ports {
 		nodes = append(nodes, p.node)
 		if p.isLastPort(f) {
-			atStake = append(atStake, p.node)
+			endangered = append(endangered, p.node)
 		} else if p.Bond != "" && p.Working == 1 {
 			links = append(links, p.Links...)
 		}
@@ -85,8 +85,8 @@ func PortCondition(f *facts.Facts, ports []nodePort) Condition {
 	c.Account.Fault = incident.Fault{Where: c.instruction.Target, Text: format.TextOf(portClauses(ports))}
 
 	switch {
-	case len(atStake) > 0:
-		c.Account.add(incident.EffectAtStake, format.Textf("one more cable cuts %s off", eitherOf(slices.Compact(atStake))))
+	case len(endangered) > 0:
+		c.Account.add(incident.EffectAtStake, format.Textf("one more cable cuts %s off", eitherOf(slices.Compact(endangered))))
 	case len(links) > 0:
 		c.Account.add(incident.EffectAtStake, format.Textf("one more cable takes %s down there", linkWords(links)))
 	}

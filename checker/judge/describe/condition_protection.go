@@ -75,7 +75,7 @@ func awayAccount(f *facts.Facts, ids []uint32, l facts.Lapse) (a account) {
 		a.Fault.Text = format.Textf("%s has not answered for %s", agents, format.Rough(l.Lasted))
 	}
 	a.add(incident.EffectAtStake, format.Textf("%s in the cluster, but no probe measures %s paths",
-		facts.NamesAnd(nodes, "is", "are"), format.Plural(len(nodes), "its", "their")))
+		facts.NamesWithVerb(nodes, "is", "are"), format.Plural(len(nodes), "its", "their")))
 
 	return a
 }
@@ -89,7 +89,7 @@ func HALapse(f *facts.Facts) format.Text {
 		return DisarmedAccount(f).Fault.Text
 	case f.Protection.Disarmed.Active():
 		return format.Textf("%s and restarts no guest", DisarmedAccount(f).Fault.Text)
-	case len(lrms) > 1 && allStopped(lrms): // Older versions have no other way. That becomes a fault of HA's daemons.
+	case len(lrms) > 1 && allStopped(lrms): // Older versions of Proxmox VE have no other way. That becomes a fault of HA's daemons.
 		return format.TextOf("HA is stopped and restarts no guest")
 	}
 

@@ -25,7 +25,7 @@ func spareConditions(f *facts.Facts) []Condition {
 	c.Account.Fault.Text = format.Textf("the cluster has had no spare vote for %s", format.Rough(f.Ago(since)))
 
 	if missing := f.Refs(facts.ForgottenNodes(f)); len(missing) > 0 {
-		c.Account.add(incident.EffectVotes, format.Textf("%s missing", facts.NamesAnd(missing, "is", "are")))
+		c.Account.add(incident.EffectVotes, format.Textf("%s missing", facts.NamesWithVerb(missing, "is", "are")))
 		c.instruction = incident.Instruction{Action: incident.ActionBringBack, Target: checker.NodesTarget(missing...)}
 	} else {
 		c.Account.add(incident.EffectVotes, format.Textf("the QDevice does not vote"))

@@ -45,7 +45,7 @@ func allClear(f *facts.Facts, i *checker.Incident) []format.Text {
 		over = format.TextOf("the cluster did not split")
 	}
 
-	return []format.Text{over, format.Textf("%s %s quorum", facts.NameAfter(members, f, missing), members.Verb("has", "have"))}
+	return []format.Text{over, format.Textf("%s %s quorum", facts.GroupNameAfter(members, f, missing), members.Verb("has", "have"))}
 }
 
 // removedAccount describes an incident whose place has left corosync.conf. It keeps the last words for the fault, which
@@ -58,7 +58,7 @@ func removedAccount(f *facts.Facts, i *checker.Incident) account {
 	gone := slices.DeleteFunc(slices.Concat(where.Nodes, where.Across), func(n checker.NodeRef) bool { return f.Node(n.ID) != nil })
 
 	if len(gone) > 0 {
-		a.add(incident.EffectOther, format.Textf("%s removed from the cluster", facts.NamesAnd(gone, "was", "were")))
+		a.add(incident.EffectOther, format.Textf("%s removed from the cluster", facts.NamesWithVerb(gone, "was", "were")))
 	} else if i.Place.Link != incident.AllLinks {
 		a.add(incident.EffectOther, format.Textf("link %d was removed from the cluster", i.Place.Link))
 	}

@@ -21,7 +21,7 @@ const countedFor = 10 * time.Second
 func streamsOf(f *facts.Facts, i *checker.Incident) []facts.Stream {
 	var all []facts.Stream
 	for _, p := range f.Paths {
-		if countable(p) && (i.Cause != incident.Delay || facts.Queueing(p) != 0) {
+		if countable(p) && (i.Cause != incident.Delay || facts.QueueWait(p) != 0) {
 			all = append(all, facts.Stream{
 				Path: f.Edge(p), Sender: f.Local.ID, Interval: p.Interval, Until: f.Now,
 				LosingSince: p.State.LosingSince, Losses: p.State.Lost.Recent, Forward: p.Ten.LostForward, Backward: p.Ten.LostBackward,

@@ -69,7 +69,7 @@ func onLastLink(f *facts.Facts, i *checker.Incident, open []checker.Incident) bo
 func otherLinksDown(f *facts.Facts, path incident.Path, open []checker.Incident) bool {
 	for _, l := range f.In.Cluster.Links {
 		down := func(o checker.Incident) bool {
-			return o.Verdict.Kind == policy.Cut && facts.Lasts(f, &o) && o.Place.Link == l.Number && o.Place.Separates(path.A, path.B)
+			return o.Verdict.Kind == policy.Cut && facts.FaultLasts(f, &o) && o.Place.Link == l.Number && o.Place.Separates(path.A, path.B)
 		}
 		if l.Number != path.Link && !slices.ContainsFunc(open, down) {
 			return false

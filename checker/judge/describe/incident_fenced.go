@@ -16,7 +16,7 @@ import (
 func mayBeFenced(f *facts.Facts, node uint32, since time.Time) bool {
 	against := func(r facts.ResetState) bool { return r.Running() || r.Node == node && r.Fenced() && r.At.After(since) }
 
-	w := facts.WitnessOf(f, &facts.ResetState{Reset: incident.Reset{Node: node, Name: f.NodeName(node)}})
+	w := facts.ResetWitness(f, &facts.ResetState{Reset: incident.Reset{Node: node, Name: f.NodeName(node)}})
 	away := !w.Speaks && f.Peer(node) != nil && absent(f, node) && !f.Departed(node)
 
 	return slices.ContainsFunc(f.Resets, against) || w.Booted.After(since) || away && !NeverSeen(f, f.Peer(node))

@@ -28,9 +28,9 @@ func (tell Describer) instruction(i *checker.Incident, paths incident.Target) in
 
 	var in incident.Instruction
 	switch {
-	case i.Cause.IsLocal() && (facts.Lasts(f, i) || returns && i.Cause == incident.Stall):
+	case i.Cause.IsLocal() && (facts.FaultLasts(f, i) || returns && i.Cause == incident.Stall):
 		return hostInstruction(f, i)
-	case !facts.Lasts(f, i) && (!returns || i.Cause.IsLocal()):
+	case !facts.FaultLasts(f, i) && (!returns || i.Cause.IsLocal()):
 		return incident.Instruction{Action: incident.ActionFindCause}
 	case returns && passingGaps(i): // Their instruction stays the same during a gap, and while the ring forms after it.
 		in = tell.pathInstruction(i, paths, cause)
@@ -39,7 +39,7 @@ func (tell Describer) instruction(i *checker.Incident, paths incident.Target) in
 	case i == OutageIncident(f, tell.Open):
 		in = incident.Instruction{Action: incident.ActionBringBack, Target: checker.NodesTarget(facts.NonMembers(f)...)}
 		in.Reconnect = cutOffToo(f, in.Target.Nodes)
-	case facts.Lasts(f, i) && repaired(f, i), Divides(f, i) && facts.CutEnded(f, i):
+	case facts.FaultLasts(f, i) && repaired(f, i), Divides(f, i) && facts.CutEnded(f, i):
 		return afterRepair(f)
 	case Divides(f, i):
 		in = splitInstruction(f, i, paths)
@@ -56,7 +56,7 @@ func (tell Describer) instruction(i *checker.Incident, paths incident.Target) in
 // keepsOff reports whether quorum is forced, and the repair of an incident would bring the other nodes back.
 func (tell Describer) keepsOff(i *checker.Incident) bool {
 	f := tell.Facts
-	if !facts.ForcedQuorum(f) || !facts.Lasts(f, i) {
+	if !facts.ForcedQuorum(f) || !facts.FaultLasts(f, i) {
 		return false
 	}
 
@@ -126,7 +126,7 @@ func splitInstruction(f *facts.Facts, i *checker.Incident, paths incident.Target
 	here := f.Split.Partitions[0]
 	in := incident.Instruction{Action: incident.ActionRepair, Target: paths}
 
-	// The cure for a full queue or a filter does not change because the effect is worse.
+	// The mitigation for a full queue or a filter does not change because the effect is worse.
 	carriesProbes := i.Queue.Full() || i.Cause == incident.Knet && i.Evidence[incident.Cut] == 0
 	if carriesProbes {
 		in.Action, in.Queue = pathActions[i.Cause], i.Queue
@@ -244,9 +244,9 @@ func (tell Describer) pathInstruction(i *checker.Incident, paths incident.Target
 		in.Queue = i.Queue
 	}
 
-	if cure := cureOf(f, i); cure != nil {
+	if mitigation := mitigationOf(f, i); mitigation != nil {
 		if in.Absent = facts.NonMembers(f); len(in.Absent) == 0 {
-			in.Cure = cure
+			in.Cure = mitigation
 		}
 	}
 	in.Measuring = awaitsMeasurement(f, i)
@@ -267,7 +267,7 @@ func readLogs(f *facts.Facts) incident.Instruction {
 func otherLinks(f *facts.Facts, i *checker.Incident, open []checker.Incident) (working int) {
 	for _, l := range f.In.Cluster.Links {
 		faulty := slices.ContainsFunc(open, func(o checker.Incident) bool {
-			return o.Place.Link == l.Number && facts.Lasts(f, &o) && slices.Equal(o.Place.Side, i.Place.Side)
+			return o.Place.Link == l.Number && facts.FaultLasts(f, &o) && slices.Equal(o.Place.Side, i.Place.Side)
 		})
 		if !faulty {
 			working++

@@ -15,7 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file has the figures of a line, their words, and the cure.
+// This file words the figures of a persistent fault, and chooses the mitigation for its incident.
 
 const (
 	// From enoughLost lost packets on, their share is right within a factor of 1.5.
@@ -69,7 +69,7 @@ func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (inci
 	}
 
 	line := i.Line
-	if tooNewForSurvey(f, i) && i.Probes.Lost >= onset.FewLost {
+	if tooNewForAnalysis(f, i) && i.Probes.Lost >= onset.FewLost {
 		line = new(*line)
 		line.Loss = i.Probes
 	}
@@ -131,7 +131,7 @@ func (h lineHabit) String() string {
 		if s.LongestDelay > s.LongestGap {
 			what = verb("delays", "delayed") + " packets by up to " + format.Round(s.LongestDelay.Duration())
 		}
-		parts = append(parts, fmt.Sprintf("%s (%s in %s)", what, rules.Times(s.Count), format.Rough(s.Over.Duration())))
+		parts = append(parts, fmt.Sprintf("%s (%s in %s)", what, rules.TimesText(s.Count), format.Rough(s.Over.Duration())))
 	}
 	return strings.Join(parts, " and ")
 }
@@ -148,7 +148,7 @@ func (tell Describer) addOutlook(a *account, i *checker.Incident) {
 	}
 
 	if ofLine && i.Line.Flaps > 0 {
-		a.add(incident.EffectFlaps, format.Textf("Corosync on %s took a link down %s", tell.Local.Name, rules.Times(i.Line.Flaps)))
+		a.add(incident.EffectFlaps, format.Textf("Corosync on %s took a link down %s", tell.Local.Name, rules.TimesText(i.Line.Flaps)))
 	}
 }
 
@@ -160,8 +160,8 @@ func TokenRisk(f *facts.Facts, i *checker.Incident) format.Text {
 	case i.Steady:
 		return format.TextOf("that costs Corosync its token now and then")
 	case i.TokenLosses > 0:
-		return format.Textf("that has cost Corosync its token %s", rules.Times(i.TokenLosses))
-	case !facts.Lasts(f, i):
+		return format.Textf("that has cost Corosync its token %s", rules.TimesText(i.TokenLosses))
+	case !facts.FaultLasts(f, i):
 		return format.TextOf("it is likely to come again")
 	}
 
@@ -173,28 +173,28 @@ type howOften checker.Rate
 
 func (r howOften) String() string { return format.HowOften(r.Every.Duration()) }
 
-// cureOf returns the setting with which Corosync tolerates the fault of an incident, or nil. It is nil, too, if the level
+// mitigationOf returns the setting with which Corosync tolerates the fault of an incident, or nil. It is nil, too, if the level
 // needs none.
-func cureOf(f *facts.Facts, i *checker.Incident) *incident.Mitigation {
+func mitigationOf(f *facts.Facts, i *checker.Incident) *incident.Mitigation {
 	switch {
-	case f.Survey == nil, i.Verdict.ActiveLevel < policy.Costly, i.Queue.Full():
+	case f.LossAnalysis == nil, i.Verdict.ActiveLevel < policy.Costly, i.Queue.Full():
 		return nil
 	case passingGaps(i) && i.Line == nil:
-		return f.Survey.GapCure
+		return f.LossAnalysis.GapMitigation
 	case i.Silent, cutAcross(f, i) && !standsBy(f, i):
 		return nil
 	case incident.HeldUp(i) && i.Line == nil:
-		return f.Survey.GapCure
+		return f.LossAnalysis.GapMitigation
 	case hasFigure(i), incident.LosesPackets(i) && !onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent):
-		return f.Survey.Cure
+		return f.LossAnalysis.Mitigation
 	}
 
 	return nil
 }
 
-// awaitsMeasurement reports whether a costly slow fault has no cure only because corosync.conf has just changed.
+// awaitsMeasurement reports whether a costly slow fault has no mitigation only because corosync.conf has just changed.
 func awaitsMeasurement(f *facts.Facts, i *checker.Incident) bool {
-	if f.Survey == nil || !f.Survey.Measuring {
+	if f.LossAnalysis == nil || !f.LossAnalysis.Measuring {
 		return false
 	}
 

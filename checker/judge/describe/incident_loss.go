@@ -11,20 +11,20 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
-// This file counts loss that no survey has measured yet.
+// This file counts packet loss until the loss analysis has measured it.
 
 // countProbes keeps the worst ten seconds of an incident's paths. If the loss is younger, it counts from its beginning.
 func countProbes(f *facts.Facts, i *checker.Incident) {
 	delayed := i.Cause == incident.Delay && i.Queue.Longest == 0
-	surveyed := hasFigure(i) && !tooNewForSurvey(f, i)
-	if i.Cause != incident.Loss && !delayed || surveyed {
+	analyzed := hasFigure(i) && !tooNewForAnalysis(f, i)
+	if i.Cause != incident.Loss && !delayed || analyzed {
 		i.Probes, i.InBursts = incident.Count{}, false
 		return
 	}
 
 	streams := streamsOf(f, i)
 	count := countSinceOnset(f.Now, streams)
-	if losesOneWay(i.Place, streams) { // Like a survey, it then leaves the sound direction out.
+	if losesOneWay(i.Place, streams) { // Like a loss analysis, it then leaves the sound direction out.
 		count.Sent = max(count.Sent/2, count.Lost)
 	}
 
@@ -36,18 +36,18 @@ func countProbes(f *facts.Facts, i *checker.Incident) {
 	}
 }
 
-// shortWait describes the wait on the paths of an incident, or returns "". Chance may have given all its signs to the peers.
+// shortWait describes the wait on the paths of an incident, or returns "". Chance may have given all its symptoms to the peers.
 func shortWait(f *facts.Facts, i *checker.Incident) string {
 	for _, p := range f.Paths {
-		if wait := facts.Queueing(p); wait > 0 && i.Place.Concerns(f.Edge(p)) {
-			return rules.FullQueue(f, p, wait)
+		if wait := facts.QueueWait(p); wait > 0 && i.Place.Concerns(f.Edge(p)) {
+			return rules.FullQueueReason(f, p, wait)
 		}
 	}
 	return ""
 }
 
-// tooNewForSurvey reports whether a loss is in its first seconds. The count of a survey may then include the time before it.
-func tooNewForSurvey(f *facts.Facts, i *checker.Incident) bool {
+// tooNewForAnalysis reports whether a loss is in its first seconds. The count of a loss analysis may then include the time before it.
+func tooNewForAnalysis(f *facts.Facts, i *checker.Incident) bool {
 	return i.Cause == incident.Loss && !i.Line.Judged() && f.Ago(i.Since) < countedFor
 }
 
@@ -61,7 +61,7 @@ func inFewBursts(f *facts.Facts, i *checker.Incident) bool {
 			lost, runs, most = lost+p.Ten.Lost, runs+n, max(most, n)
 		}
 	}
-	return most <= facts.FewRuns && 2*lost >= 3*runs && lost < facts.OutageRun*runs
+	return most <= facts.FewLossRuns && 2*lost >= 3*runs && lost < facts.OutageRun*runs
 }
 
 // lostRuns returns the number of runs of lost probes in a window, whatever their length.
@@ -77,7 +77,7 @@ func lostRuns(w *stats.Window) (runs uint64) {
 }
 
 // belongsTo reports whether the loss of a path is that of an incident. A path that was losing long before, and has given the
-// incident no sign, has another fault.
+// incident no symptom, has another fault.
 func belongsTo(i *checker.Incident, p incident.Path, losingSince time.Time) bool {
 	const longBefore = 5 * time.Second
 

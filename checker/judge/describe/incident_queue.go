@@ -38,7 +38,7 @@ func followQueue(f *facts.Facts, i *checker.Incident) {
 	}
 
 	q.Longest = old.Longest
-	if facts.Lasts(f, i) || old.Longest == 0 { // Otherwise it may be the queue of another incident.
+	if facts.FaultLasts(f, i) || old.Longest == 0 { // Otherwise it may be the queue of another incident.
 		q.Longest = max(old.Longest, q.Wait)
 	}
 	q.InUse = preferred(f, i.Place.Link)

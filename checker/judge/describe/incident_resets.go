@@ -81,7 +81,7 @@ func avoidableResets(f *facts.Facts, i *checker.Incident) (nodes []checker.NodeR
 
 	var threatened []checker.NodeRef
 	if Divides(f, i) {
-		threatened, _ = facts.CountingAmong(f, f.Split.Partitions[0].Nodes)
+		threatened, _ = facts.CountdownsAmong(f, f.Split.Partitions[0].Nodes)
 	}
 	if len(threatened) == 0 {
 		for k := range i.Resets {
@@ -138,7 +138,7 @@ func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.
 	var down []incident.Reset
 
 	// A countdown that has ended well does not describe a Corosync that has stopped again.
-	stoppedAgain := i.Cause == incident.Corosync && facts.Lasts(tell.Facts, i) && !Revived(tell.Facts, i)
+	stoppedAgain := i.Cause == incident.Corosync && facts.FaultLasts(tell.Facts, i) && !Revived(tell.Facts, i)
 
 	for k, r := range slices.Backward(i.Resets) {
 		n := countingNode(tell.Facts, &r)
@@ -150,7 +150,7 @@ func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.
 				running.add(incident.EffectCountdown, format.TextOf(n.Countdown()))
 				running.add(incident.EffectGuests, checker.GuestsGoDown(r.Guests))
 			}
-		case r.Since.Before(i.Returned) && facts.Lasts(tell.Facts, i): // It belongs to the last time.
+		case r.Since.Before(i.Returned) && facts.FaultLasts(tell.Facts, i): // It belongs to the last time.
 		case r.WentDown():
 			ended.add(incident.EffectReset, format.TextOf(r.Outcome()))
 			down = append(down, r)

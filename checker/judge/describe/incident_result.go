@@ -63,7 +63,7 @@ func cutOfSwitch(i *checker.Incident) bool { return i.Cause == incident.Cut && i
 func DividingIncident(f *facts.Facts, open []checker.Incident) (found *checker.Incident) {
 	for k := range open {
 		i := &open[k]
-		if i.Traits().Condition || !facts.Lasts(f, i) || !Divides(f, i) {
+		if i.Traits().Condition || !facts.FaultLasts(f, i) || !Divides(f, i) {
 			continue
 		}
 		if found == nil || explainsCutBetter(f, i, found) {
@@ -80,7 +80,7 @@ func explainsCutBetter(f *facts.Facts, i, other *checker.Incident) bool {
 	return cmp.Or(byRelevance, i.Began().Compare(other.Began()), cmp.Compare(other.Key, i.Key)) > 0
 }
 
-// Revived reports whether an incident is about a Corosync that runs again. Its signs and its costs outlast the stop.
+// Revived reports whether an incident is about a Corosync that runs again. Its symptoms and its costs outlast the stop.
 func Revived(f *facts.Facts, i *checker.Incident) bool {
 	return i.Cause == incident.Corosync && !slices.ContainsFunc(i.Place.Side, func(node uint32) bool { return !facts.CorosyncRuns(f, node) })
 }
@@ -89,7 +89,7 @@ func Revived(f *facts.Facts, i *checker.Incident) bool {
 // Corosync has stopped on all nodes that are missing, or this node has never seen them. It returns nil until the ring has decided.
 func OutageIncident(f *facts.Facts, open []checker.Incident) *checker.Incident {
 	d := &f.Daemon
-	undecided := f.Ring.Forming && !slices.Equal(f.Fate.Side, d.Members) || !d.Decided(d.Members)
+	undecided := f.Ring.Forming && !slices.Equal(f.OwnSide.Side, d.Members) || !d.Decided(d.Members)
 	if f.Split != nil || d.Members == nil || undecided {
 		return nil
 	}
@@ -105,8 +105,8 @@ func OutageIncident(f *facts.Facts, open []checker.Incident) *checker.Incident {
 	for k := range open {
 		i := &open[k]
 		countsDown := !i.ResetForeseen().IsZero() && !d.Quorate()
-		booked := len(i.Lost) > 0 || i.NoQuorum || lostBeforeRestart(f, i)
-		costly := booked || countsDown || keepsOut(f, i) || costsMemberQuorum(f, i)
+		recorded := len(i.Lost) > 0 || i.NoQuorum || lostBeforeRestart(f, i)
+		costly := recorded || countsDown || keepsOut(f, i) || costsMemberQuorum(f, i)
 		if !i.Traits().Condition && costly && (found == nil || explainsOutageBetter(i, found)) {
 			found = i
 		}
@@ -128,12 +128,12 @@ func explainsOutageBetter(i, other *checker.Incident) bool {
 // lostBeforeRestart reports whether an incident is about a Corosync that has been down since before the local one restarted.
 // The new daemon has not lost that member.
 func lostBeforeRestart(f *facts.Facts, i *checker.Incident) bool {
-	return i.Cause == incident.Corosync && facts.Lasts(f, i) && !Revived(f, i) && f.Daemon.Restarted.After(i.Since)
+	return i.Cause == incident.Corosync && facts.FaultLasts(f, i) && !Revived(f, i) && f.Daemon.Restarted.After(i.Since)
 }
 
 // costsMemberQuorum reports whether an incident without a place is that of another member, which has lost its quorum.
 func costsMemberQuorum(f *facts.Facts, i *checker.Incident) bool {
-	return len(i.Place.Side) == 0 && facts.Lasts(f, i) && len(facts.PeersWith(f, facts.MemberWithoutQuorum)) > 0
+	return len(i.Place.Side) == 0 && facts.FaultLasts(f, i) && len(facts.PeersWith(f, facts.MemberWithoutQuorum)) > 0
 }
 
 // NeverSeen reports whether a peer is silent, and has not been a member since this node started.
@@ -145,55 +145,55 @@ func NeverSeen(f *facts.Facts, p *facts.Peer) bool {
 func keepsOut(f *facts.Facts, i *checker.Incident) bool {
 	behind := func(p *facts.Peer) bool { return NeverSeen(f, p) && i.Place.Separates(p.Node.ID, f.Local.ID) }
 
-	return i.Cause == incident.Cut && i.Severity == checker.Critical && facts.Lasts(f, i) && slices.ContainsFunc(f.Peers, behind)
+	return i.Cause == incident.Cut && i.Severity == checker.Critical && facts.FaultLasts(f, i) && slices.ContainsFunc(f.Peers, behind)
 }
 
-// noteFate makes the fate of this side the result of an incident, unless an open one has it already.
-func noteFate(f *facts.Facts, i *checker.Incident, open []checker.Incident) {
-	s := &f.Fate
-	has := func(o checker.Incident) bool { return o.Result.Fate == s.Fate && !o.Result.At.Before(s.NewsAt) }
+// noteSideResult copies the quorum result of this node's side to an incident, unless an open one has it already.
+func noteSideResult(f *facts.Facts, i *checker.Incident, open []checker.Incident) {
+	s := &f.OwnSide
+	has := func(o checker.Incident) bool { return o.Result.Fate == s.Result && !o.Result.At.Before(s.NewsAt) }
 
-	if s.Fate != "" && s.Fate != facts.FateOutside && !slices.ContainsFunc(open, has) {
+	if s.Result != "" && s.Result != facts.ResultOutside && !slices.ContainsFunc(open, has) {
 		r := &i.Result
-		r.Fate, r.Side, r.At, r.NewsTo = s.Fate, f.Refs(s.Side), f.Now, s.NewsTo
+		r.Fate, r.Side, r.At, r.NewsTo = s.Result, f.Refs(s.Side), f.Now, s.NewsTo
 	}
 }
 
-// shareFate gives the fate of this side to another incident that divides the cluster. Its texts need it; no message is sent for it.
-func shareFate(f *facts.Facts, i *checker.Incident) {
-	r, s := &i.Result, &f.Fate
-	if !Divides(f, i) || s.Fate == "" || facts.FateHere(f) != s.Fate {
+// shareSideResult gives the result of this side to another incident that divides the cluster. Its texts need it; no message is sent for it.
+func shareSideResult(f *facts.Facts, i *checker.Incident) {
+	r, s := &i.Result, &f.OwnSide
+	if !Divides(f, i) || s.Result == "" || facts.ResultOfCut(f) != s.Result {
 		return
 	}
 
 	if r.Fate == "" || len(s.Side) < len(r.Side) {
-		r.Fate, r.Side = s.Fate, f.Refs(s.Side)
+		r.Fate, r.Side = s.Result, f.Refs(s.Side)
 	}
 }
 
 // followResult adds this Step to the result of the incident that divides the cluster.
 func followResult(f *facts.Facts, i *checker.Incident, open []checker.Incident, passed time.Duration) {
-	fate, r := facts.FateHere(f), &i.Result
-	if fate == "" {
+	result, r := facts.ResultOfCut(f), &i.Result
+	if result == "" {
 		return
 	}
-	if fate == f.Fate.Fate {
-		noteFate(f, i, open)
+	if result == f.OwnSide.Result {
+		noteSideResult(f, i, open)
 	}
 
 	if passed < 0 || passed > longestStep {
 		passed = 0
 	}
 
-	switch fate {
-	case incident.FateUnsettled:
-	case incident.FateForced:
+	switch result {
+	case incident.ResultUnsettled:
+	case incident.ResultForced:
 		r.ForcedFor += checker.Seconds(passed)
 	default:
 		countStopped(f.Split, r, passed)
 	}
 
-	if fate == incident.FateRuns || fate == incident.FateForced {
+	if result == incident.ResultRuns || result == incident.ResultForced {
 		seen := func(p checker.Partition) bool { return p.Apart && p.Quorate && p.Basis == checker.BasisObserved }
 		r.BothSeen = r.BothSeen || slices.ContainsFunc(f.Split.Partitions[1:], seen)
 		r.BothSides = r.BothSides || r.BothSeen
@@ -308,7 +308,7 @@ func resetCostOf(f *facts.Facts, i *checker.Incident) format.Text {
 
 	switch {
 	case len(reset) > 0:
-		return format.Textf("%s%s fenced", facts.NamesAnd(reset, "was", "were"), checker.HedgeWord(presumed))
+		return format.Textf("%s%s fenced", facts.NamesWithVerb(reset, "was", "were"), checker.HedgeWord(presumed))
 	case f.HA != nil && f.HA.Known && !slices.ContainsFunc(f.Nodes, doubted):
 		return format.TextOf(checker.NoneFenced)
 	}

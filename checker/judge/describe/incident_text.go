@@ -41,7 +41,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 		a.add(incident.EffectSecondFault, portsBehind(tell.Facts, paths))
 	}
 	if i.TokenLosses > 0 {
-		a.add(incident.EffectTokenLost, format.Textf("Corosync lost the token %s", rules.Times(i.TokenLosses)))
+		a.add(incident.EffectTokenLost, format.Textf("Corosync lost the token %s", rules.TimesText(i.TokenLosses)))
 	}
 	if !outcome.IsZero() {
 		a.add(incident.EffectOutcome, outcome)
@@ -56,21 +56,21 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 func withCourse(f *facts.Facts, i *checker.Incident, fault incident.Fault) incident.Fault {
 	v := &i.Verdict
 
-	course := v.Occurrences()
+	recurrence := v.Occurrences()
 	if v.Kind == policy.Gap || v.Kind == policy.Stall {
-		course = v.Seen
+		recurrence = v.Seen
 	}
 
 	if flaps := v.Kind == policy.Cut && i.Place.Link != incident.AllLinks && v.Expected(f.Now); flaps && !i.Cause.IsLocal() {
 		return faultOf(fault.Where, "%s is flapping: it went down %s in %s", "%s went down %s in %s",
-			checker.PathsText(fault.Where), rules.Times(course.Count), format.Rough(course.Began.Sub(course.First)))
+			checker.PathsText(fault.Where), rules.TimesText(recurrence.Count), format.Rough(recurrence.Began.Sub(recurrence.First)))
 	}
-	if course.Count < 2 || hasFigure(i) || v.Kind == policy.Cut || v.Kind == policy.Flap {
+	if recurrence.Count < 2 || hasFigure(i) || v.Kind == policy.Cut || v.Kind == policy.Flap {
 		return fault
 	}
 
 	const layout = "%s, %s in %s"
-	count, within := rules.Times(course.Count), format.Rough(course.Last.Sub(course.First))
+	count, within := rules.TimesText(recurrence.Count), format.Rough(recurrence.Last.Sub(recurrence.First))
 	fault.Text, fault.Past = format.Textf(layout, fault.Text, count, within), format.Textf(layout, fault.Past, count, within)
 
 	return fault
@@ -80,7 +80,7 @@ func withCourse(f *facts.Facts, i *checker.Incident, fault incident.Fault) incid
 func isOver(f *facts.Facts, i *checker.Incident) bool {
 	endedWithCut := i.Cause.IsLossOrDelay() && !i.Silent && facts.AwaitsRing(f)
 
-	return !facts.Lasts(f, i) || repaired(f, i) || facts.CutEnded(f, i) || endedWithCut
+	return !facts.FaultLasts(f, i) || repaired(f, i) || facts.CutEnded(f, i) || endedWithCut
 }
 
 // addProspects adds what may follow from a fault that lasts, and has not divided the cluster.
@@ -98,7 +98,7 @@ func (tell Describer) addProspects(a *account, i *checker.Incident) {
 	}
 	tell.addOutlook(a, i)
 	if i.Cause == incident.Flows && i.Verdict.Seen.Recurs(tell.Now) {
-		a.add(incident.EffectFlaps, format.Textf("Corosync's packets use it: the link went down %s", rules.Times(i.Verdict.Seen.Count)))
+		a.add(incident.EffectFlaps, format.Textf("Corosync's packets use it: the link went down %s", rules.TimesText(i.Verdict.Seen.Count)))
 	}
 	if (lastLink || i.Place.Link == incident.AllLinks) && i.Severity >= checker.Warning && !i.Cause.IsLocal() {
 		a.add(incident.EffectAtStake, impactOfFailure(tell.Facts, i))
@@ -128,7 +128,7 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 		return faultOf(where, "%s stopped for up to %s", "%s stopped for up to %s", name, i.Verdict.Largest)
 	case i.Verdict.Kind == policy.Gap && i.Verdict.Largest > 0:
 		return faultOf(where, "%s stopped for %s", "%s stopped for %s", name, i.Verdict.Largest)
-	case cause == incident.Cut && !facts.Lasts(f, i):
+	case cause == incident.Cut && !facts.FaultLasts(f, i):
 		return faultOf(where, "%s was down", "%s was down", name)
 	case cause == incident.Cut && i.Place.Inside: // A part of it may work again.
 		return faultOf(where, "%s has failed", "%s failed", name)
@@ -140,8 +140,8 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
 	case cause == incident.Delay && i.Probes.Lost > 0:
 		return lossFault(i, where)
-	case cause == incident.Delay && !i.Queue.Full() && facts.Detour(f, i) > 0:
-		return detourFault(where, facts.Detour(f, i))
+	case cause == incident.Delay && !i.Queue.Full() && facts.AddedDistance(f, i) > 0:
+		return detourFault(where, facts.AddedDistance(f, i))
 	case cause == incident.Delay && QueueOutOfSight(f, i):
 		return faultOf(where, outOfSight, outOfSight, name)
 	case incident.HeldUp(i):
@@ -162,7 +162,7 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 // silenceFault describes a silence on all links that has cost members or is about to, if nodes without power would look
 // the same. It blames neither them nor the network.
 func silenceFault(f *facts.Facts, i *checker.Incident, where incident.Target) (fault incident.Fault, ok bool) {
-	divided := Divides(f, i) && f.Split.Transitive || !facts.Lasts(f, i) && i.Result.Fate != "" && i.Result.Fate != incident.FateUnsettled
+	divided := Divides(f, i) && f.Split.Transitive || !facts.FaultLasts(f, i) && i.Result.Fate != "" && i.Result.Fate != incident.ResultUnsettled
 	divided = divided || f.Split == nil && allUnseen(f, where.Nodes)
 	if !divided || i.Cause != incident.Cut || where.Link != incident.AllLinks || len(where.Across) == 0 {
 		return fault, false
@@ -184,7 +184,7 @@ func silenceFault(f *facts.Facts, i *checker.Incident, where incident.Target) (f
 		fault = faultOf(where, "%s lost contact with %s", "%s had no contact with %s", a, b)
 	}
 
-	if fault.Where = where; !facts.Lasts(f, i) {
+	if fault.Where = where; !facts.FaultLasts(f, i) {
 		fault.Text = fault.Past
 	}
 
@@ -216,9 +216,9 @@ func nodeFault(f *facts.Facts, i *checker.Incident) incident.Fault {
 		return faultOf(where, "%s stalled for up to %s", "%s stalled for up to %s", checker.ListNodes(where.Nodes), i.LongestStall)
 	case cause == incident.Interface:
 		return faultOf(where, "%s cannot send%s", "%s could not send%s", name, checker.OnLink(where.Link))
-	case cause == incident.Corosync && facts.Lasts(f, i) && facts.CorosyncHangs(f, where.Nodes):
+	case cause == incident.Corosync && facts.FaultLasts(f, i) && facts.CorosyncHangs(f, where.Nodes):
 		return faultOf(where, "Corosync does not answer on %s", "Corosync did not answer on %s", name)
-	case cause == incident.Corosync && facts.Lasts(f, i) && !Revived(f, i):
+	case cause == incident.Corosync && facts.FaultLasts(f, i) && !Revived(f, i):
 		return faultOf(where, "Corosync is not running on %s", "Corosync was not running on %s", name)
 	case cause == incident.Corosync:
 		return faultOf(where, "Corosync was not running on %s", "Corosync was not running on %s", name)

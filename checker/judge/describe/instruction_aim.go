@@ -44,7 +44,7 @@ func aim(f *facts.Facts, i *checker.Incident, paths incident.Target) (incident.T
 
 // repairUnderWay reports whether a path has recovered so recently that others may still seem broken.
 func repairUnderWay(f *facts.Facts) bool {
-	return slices.ContainsFunc(f.Peers, func(p *facts.Peer) bool { return facts.JustBack(f, p.Node.ID) })
+	return slices.ContainsFunc(f.Peers, func(p *facts.Peer) bool { return facts.JustRecovered(f, p.Node.ID) })
 }
 
 // mostDamaged returns the damaged paths of the node that has most of them.

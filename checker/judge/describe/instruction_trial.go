@@ -60,7 +60,7 @@ func harmAfter(f *facts.Facts, in incident.Instruction) (worst facts.Harm) {
 		return left.Between(f, a, b)
 	}
 
-	ring := facts.Connected(in.Saves[0].ID, candidates(f, in), func(a, b uint32) bool { return between(a, b) != facts.CarriesNothing })
+	ring := facts.ConnectedNodes(in.Saves[0].ID, candidates(f, in), func(a, b uint32) bool { return between(a, b) != facts.CarriesNothing })
 	if f.Daemon.Quorate() && f.Split == nil && slices.Equal(ring, f.Daemon.Members) { // This ring works around its dead paths.
 		left = left.Where(func(p incident.Path) bool { return left.Between(f, p.A, p.B) != facts.CarriesNothing })
 	}
@@ -99,7 +99,7 @@ func candidates(f *facts.Facts, in incident.Instruction) []uint32 {
 func deadlineOfVotes(f *facts.Facts, saved []checker.NodeRef) checker.Seconds {
 	deadline := checker.Seconds(math.MaxInt64)
 
-	_, theirs := facts.CountingAmong(f, saved)
+	_, theirs := facts.CountdownsAmong(f, saved)
 	if theirs == nil {
 		return deadline
 	}

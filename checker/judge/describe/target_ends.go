@@ -22,14 +22,14 @@ func located(f *facts.Facts, i *checker.Incident, t incident.Target) incident.Ta
 	others := slices.DeleteFunc(facts.AllNodes(f), func(n checker.NodeRef) bool { return slices.Contains(t.Nodes, n) })
 	cut := i.Cause == incident.Cut && t.Link == incident.AllLinks
 
-	hearsay := len(t.Across) == 0 && !justBegan(f, i) // This node has only the word of a peer.
+	onlyFromPeer := len(t.Across) == 0 && !justBegan(f, i) // This node has only the word of a peer.
 	poorUplink := t.Kind == incident.TargetUplink && i.Cause.IsLossOrDelay() && len(others) > 0
 
 	switch {
-	case hearsay && poorUplink && f.SiteOf(checker.IDsOf(others)) != "": // Two sites have only one line.
+	case onlyFromPeer && poorUplink && f.SiteOf(checker.IDsOf(others)) != "": // Two sites have only one line.
 		near, far := t.Sites[0], f.SiteOf(checker.IDsOf(others))
 		t.Kind, t.Sites, t.Across = incident.TargetLine, []string{min(near, far), max(near, far)}, others
-	case hearsay:
+	case onlyFromPeer:
 		t.EitherEnd, t.Across = true, others
 	case !cut || len(t.Across) == 0:
 	case !Divides(f, i), repairUnderWay(f): // There is nothing new to learn.

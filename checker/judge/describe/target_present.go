@@ -60,9 +60,9 @@ func pairNow(f *facts.Facts, a, b uint32) incident.PairState {
 		case node == f.Local.ID:
 		case p == nil || p.Out:
 			return state
-		case ownPath && p.Verdict == facts.Muted:
+		case ownPath && p.Reachability == facts.Muted:
 			back = true
-		case facts.JustBack(f, node), state == incident.PairUnknown && f.Within(instants.Later(p.Recovered(), f.Started), facts.MergeWithin):
+		case facts.JustRecovered(f, node), state == incident.PairUnknown && f.Within(instants.Later(p.Recovered(), f.Started), facts.MergeWithin):
 			back = true
 		}
 	}
@@ -106,7 +106,7 @@ func lastDeadPairs(f *facts.Facts, i *checker.Incident) (incident.Target, bool) 
 
 // justBegan reports whether bulletins from before a fault may still show that its paths work.
 func justBegan(f *facts.Facts, i *checker.Incident) bool {
-	return f.Ago(i.Began()) < facts.ViewFresh+facts.BulletinLag
+	return f.Ago(i.Began()) < facts.MaxBulletinAge+facts.BulletinLag
 }
 
 // sharedEnd returns the node that is in every pair, and the nodes at the other ends. It returns nil if no node is in every pair.

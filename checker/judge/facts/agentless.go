@@ -12,7 +12,7 @@ import (
 // UnprobedFor returns how long the place of a cut stays in doubt because of such a member, or zero.
 func UnprobedFor(f *Facts) (wait time.Duration) {
 	for _, p := range f.Peers {
-		agentless := !p.Heard || p.Verdict.agentGone() || p.knetOnly
+		agentless := !p.Heard || p.Reachability.agentGone() || p.knetOnly
 		if agentless && p.Member == checker.Yes && sideInDoubt(f, p) {
 			wait = max(wait, p.confirmedWithin(f))
 		}
@@ -26,7 +26,7 @@ func UnprobedFor(f *Facts) (wait time.Duration) {
 func sideInDoubt(f *Facts, p *Peer) bool {
 	if p.Knet == checker.KnetDisconnected {
 		return slices.ContainsFunc(f.Peers, func(o *Peer) bool {
-			return o != p && !o.Out && f.Current(o.View) && !Toward(o.View, p.Node.ID).mute
+			return o != p && !o.Out && f.Current(o.View) && !PathsToward(o.View, p.Node.ID).mute
 		})
 	}
 

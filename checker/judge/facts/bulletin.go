@@ -11,8 +11,8 @@ import (
 
 // This file asks the bulletins of the peers about paths that this node does not see.
 
-// ViewFresh is the greatest age of a current bulletin.
-const ViewFresh = mesh.CurrentFor
+// MaxBulletinAge is the greatest age of a current bulletin.
+const MaxBulletinAge = mesh.CurrentFor
 
 // BulletinLag is the time after which a peer's bulletin shows what began here. Bulletins are renewed every 250 ms and
 // sent every 500 ms.
@@ -36,7 +36,8 @@ type toward struct {
 	gap     time.Duration // The shortest time since a packet passed on any link. It is 0 unless lost.
 }
 
-func Toward(v *checker.PeerView, node uint32) toward {
+// PathsToward sums up what a peer's bulletin says of its paths to a node.
+func PathsToward(v *checker.PeerView, node uint32) toward {
 	t := toward{mute: true, gap: time.Hour}
 	known, mayCarry := false, false
 
@@ -95,7 +96,7 @@ func (f *Facts) pairGap(p Pair) time.Duration {
 	var gap time.Duration
 	for _, v := range f.Views {
 		if i := slices.Index(p[:], v.Node); i >= 0 && f.Current(v) {
-			gap = max(gap, Toward(v, p[1-i]).gap+f.Ago(v.At))
+			gap = max(gap, PathsToward(v, p[1-i]).gap+f.Ago(v.At))
 		}
 	}
 	return gap
@@ -125,7 +126,7 @@ func (f *Facts) Pair(a, b uint32) incident.PairState {
 	if newest.Node == a {
 		other = b
 	}
-	t := Toward(newest, other)
+	t := PathsToward(newest, other)
 
 	// Probes must have failed, too, and for longer than a gap: a link that only knet has lost may soon be back. During a cut
 	// of this node, bulletins that lag behind must not make it seem smaller.
@@ -149,9 +150,9 @@ func (p *Peer) pairState(f *Facts) incident.PairState {
 		return incident.PairUnknown
 	case p.CutOffNow() && p.Severity == checker.Critical && f.CutOff(p):
 		return incident.PairLost
-	case p.Verdict == Reachable && p.Knet != checker.KnetDisconnected:
+	case p.Reachability == Reachable && p.Knet != checker.KnetDisconnected:
 		return incident.PairCarries
-	case p.Verdict == Reachable, p.Verdict == Muted:
+	case p.Reachability == Reachable, p.Reachability == Muted:
 		return incident.PairProbed
 	}
 	return incident.PairUnknown

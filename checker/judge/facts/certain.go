@@ -36,7 +36,7 @@ func lossConfirmed(f *Facts, here []uint32, node uint32) bool {
 		return p != nil && (p.View == nil || !p.View.At.After(lost.Since) || !misses(p.View, node))
 	}
 
-	return lost.Verdict == CutOff && !slices.ContainsFunc(here, disagrees)
+	return lost.Reachability == CutOff && !slices.ContainsFunc(here, disagrees)
 }
 
 // mayReturn reports whether a lost peer may be back at any moment without a repair: it answers, or a path to it has

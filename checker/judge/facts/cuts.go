@@ -118,7 +118,7 @@ func (p *Peer) belongsToCut(f *Facts, joins *cut) bool {
 		settling = max(settling, f.Token/4)
 	}
 
-	switch p.Verdict {
+	switch p.Reachability {
 	case CutOff, Muted:
 		return true
 	case Silent:
@@ -137,10 +137,10 @@ func (p *Peer) outlasts(f *Facts) bool {
 }
 
 // CutOffNow reports whether the peer is part of a cut, and has not come back.
-func (p *Peer) CutOffNow() bool { return p.State.InCut && p.Verdict != Reachable }
+func (p *Peer) CutOffNow() bool { return p.State.InCut && p.Reachability != Reachable }
 
 // beginsCut reports whether an unreachable peer has been so for long enough to begin a cut.
-func (p *Peer) beginsCut() bool { return p.Verdict != Silent || p.Gap >= cutAfter*p.Interval }
+func (p *Peer) beginsCut() bool { return p.Reachability != Silent || p.Gap >= cutAfter*p.Interval }
 
 // joinable returns the cut that a newly silent peer joins: the newest, unless that is over and began at another time.
 // It returns nil if there is none.
@@ -217,19 +217,19 @@ func (c *cut) severityOf(f *Facts, p *Peer) checker.Severity {
 	switch {
 	case !p.Heard && !f.Daemon.Fresh:
 		return finding.Grade(long)
-	case (p.Verdict == Muted || p.Verdict == CutOff) && p.Lost():
+	case (p.Reachability == Muted || p.Reachability == CutOff) && p.Lost():
 		return checker.Critical
-	case p.Verdict == Muted && c.state.Critical:
+	case p.Reachability == Muted && c.state.Critical:
 		return checker.Critical // The paths work again, but knet does not use them yet, so the token continues to age.
-	case p.Verdict == Muted:
+	case p.Reachability == Muted:
 		return checker.Warning
 	case p.knetOnly && (p.Member == checker.No || KnetCritical(f, p.Since, p.Gap)):
 		return checker.Critical
 	case p.knetOnly:
 		return finding.Grade(p.Gap >= f.Share(0.6))
-	case p.Verdict == CutOff && (p.Member == checker.No || p.Gap >= max(f.Token/4, 10*p.Interval)):
+	case p.Reachability == CutOff && (p.Member == checker.No || p.Gap >= max(f.Token/4, 10*p.Interval)):
 		return checker.Critical
-	case p.Verdict == Silent && c.silenceSuffices(f, p):
+	case p.Reachability == Silent && c.silenceSuffices(f, p):
 		return checker.Critical
 	}
 	return finding.Grade(long)

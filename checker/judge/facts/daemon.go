@@ -53,13 +53,13 @@ type daemonState struct {
 	lackedAt time.Time // When it was last seen without quorum.
 
 	wasQuorate bool // It has had quorum since it started.
-	NoQuorum   bool // It has lost quorum, or has not found it within FormTime.
+	NoQuorum   bool // It has lost quorum, or has not found it within QuorumAfterStart.
 	spareState
 	shortfall shortfall
 }
 
-// FormTime is how long a Corosync that has just started may be without quorum before that is critical.
-const FormTime = 30 * time.Second
+// QuorumAfterStart is how long a Corosync that has just started may be without quorum before that is critical.
+const QuorumAfterStart = 30 * time.Second
 
 // readDaemon evaluates the status of the local daemon and records its changes.
 func readDaemon(f *Facts, prev *daemonState) localDaemon {
@@ -217,7 +217,7 @@ func (d *localDaemon) followQuorum(f *Facts) {
 
 	d.wasQuorate = d.wasQuorate || d.Quorum.Quorate
 	nodeFailed := slices.ContainsFunc(f.In.Status.Departures, func(x corosync.Departure) bool { return x.Failed })
-	shouldHave := d.wasQuorate || nodeFailed || d.startedInVain(f) || f.Ago(d.RunningAt) >= FormTime
+	shouldHave := d.wasQuorate || nodeFailed || d.startedInVain(f) || f.Ago(d.RunningAt) >= QuorumAfterStart
 
 	switch {
 	case len(d.Members) > 1 && d.Quorum.Quorate: // The members change first, and the votes a moment later.
@@ -227,7 +227,7 @@ func (d *localDaemon) followQuorum(f *Facts) {
 	}
 
 	// The first node has no quorum from the moment at which the second is added until that one's Corosync has started.
-	awaitsSecond := f.Within(d.singleAt, FormTime)
+	awaitsSecond := f.Within(d.singleAt, QuorumAfterStart)
 	d.NoQuorum = !d.Quorum.Quorate && shouldHave && !awaitsSecond
 }
 

@@ -47,7 +47,7 @@ func deviceNode(f *Facts, m *deviceState) checker.DeviceNode {
 	case p.Member == checker.No && p.State.Left == LeftCleanly:
 		*m = deviceState{Node: m.Node}
 		return checker.DeviceNode{}
-	case p.Member != checker.Yes || p.Verdict == CutOff || p.Verdict == Silent:
+	case p.Member != checker.Yes || p.Reachability == CutOff || p.Reachability == Silent:
 		return checker.DeviceNode{}
 	}
 

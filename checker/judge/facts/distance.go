@@ -43,7 +43,7 @@ func (p *Path) followDistance(f *Facts) {
 		m.Shortest, m.Rerouted = p.shortestTrip(), min(m.Rerouted, s.RTT.Latest)
 	}
 
-	if !p.Queue.Full() && p.ExtraDelay(f) < FullFrom(f)/2 {
+	if !p.Queue.Full() && p.ExtraDelay(f) < FullQueueWait(f)/2 {
 		m.raisedAt = time.Time{}
 	} else if m.raisedAt.IsZero() {
 		m.raisedAt = f.Now
@@ -89,7 +89,7 @@ func (p *Path) mayBeDistance(f *Facts) bool {
 // ExtraDelay returns how much longer than the shortest one the newest round trip took, or 0 if that is not recent.
 func (p *Path) ExtraDelay(f *Facts) time.Duration {
 	s := &p.Obs.Summary
-	if !f.Within(s.LastReply, Recent) {
+	if !f.Within(s.LastReply, EvidenceFor) {
 		return 0
 	}
 	return s.RTT.Latest - max(p.shortestTrip(), p.State.Distance.Rerouted)
@@ -106,14 +106,14 @@ func (p *Path) shortestTrip() time.Duration {
 	return least
 }
 
-// Detour returns by how much the paths of an incident have become longer since it began. It is 0 unless their wait counts
+// AddedDistance returns by how much the paths of an incident have become longer since it began. It is 0 unless their wait counts
 // as distance.
-func Detour(f *Facts, i *checker.Incident) (longest time.Duration) {
+func AddedDistance(f *Facts, i *checker.Incident) (longest time.Duration) {
 	for _, p := range f.Paths {
 		m := &p.State.Distance
 		longer := m.Rerouted - m.Shortest
 
-		if m.reroutedAt.After(i.Began()) && longer >= FullFrom(f)/2 && i.Place.Concerns(f.Edge(p)) {
+		if m.reroutedAt.After(i.Began()) && longer >= FullQueueWait(f)/2 && i.Place.Concerns(f.Edge(p)) {
 			longest = max(longest, longer)
 		}
 	}

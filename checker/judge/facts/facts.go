@@ -49,7 +49,7 @@ type Facts struct {
 	Peers        []*Peer
 	RouteChanges []incident.Change
 	Cuts         cuts
-	Survey       *incident.LossAnalysis // It is nil until the first one is made.
+	LossAnalysis *incident.LossAnalysis // It is nil until the first one is made.
 	flaps        []flap
 	Grades       []grade
 	Damage       Damage
@@ -73,8 +73,8 @@ type Facts struct {
 	// Shutdown says whether a loss of quorum counts as a fault. Until readShutdown has run, it is that of the last Step.
 	Shutdown shutdownState
 
-	// Fate is what became of this node's side when it last settled.
-	Fate fateState
+	// OwnSide is what became of this node's side when it last settled.
+	OwnSide sideState
 
 	// The hardware of the nodes.
 	Machines []checker.Machine
@@ -182,9 +182,9 @@ func (f *Facts) ReachedDeviceSince(node uint32, t time.Time) bool {
 	return n.Reaches == checker.Yes && n.Heard.After(t)
 }
 
-// FirstAddress returns the address of a slice's first element. The same address means the same content, because Inputs are
+// SliceIdentity returns the address of a slice's first element. The same address means the same content, because Inputs are
 // not changed.
-func FirstAddress[T any](s []T) *T {
+func SliceIdentity[T any](s []T) *T {
 	if len(s) == 0 {
 		return nil
 	}

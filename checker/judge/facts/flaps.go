@@ -115,7 +115,7 @@ func peerMayFlap(f *Facts, theirs *mesh.Path, since time.Time) bool {
 	upHere := func(p *Path) bool {
 		return p.compare(theirs.Node, theirs.Link) == 0 && p.Unprobed() && p.Knet == checker.KnetConnected
 	}
-	justDown := since.Sub(f.Started) > ViewFresh && f.Ago(since) < f.Share(flapsLast)
+	justDown := since.Sub(f.Started) > MaxBulletinAge && f.Ago(since) < f.Share(flapsLast)
 
 	return justDown && slices.ContainsFunc(f.Paths, upHere) && !newOutage(f, f.Paths)
 }

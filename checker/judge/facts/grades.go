@@ -33,7 +33,7 @@ type reading struct {
 	outdated bool // It is from before a repair that this node has seen.
 }
 
-// A grade is the verdict on a reading.
+// A grade classifies the measurements of a path (a reading).
 type grade struct {
 	Path   incident.Path
 	Health linkHealth
@@ -81,7 +81,7 @@ func ownReading(f *Facts, p *Path) reading {
 	case p.losesHeavily(f):
 		r.loss = muchLoss
 	case gradeLoss(nil, p.Ten, &f.Timing) == LossMatters:
-		_, r.loss = Scattered(p.Ten, &f.Timing)
+		_, r.loss = ScatteredLoss(p.Ten, &f.Timing)
 	}
 
 	return r
@@ -100,7 +100,7 @@ func reportedReading(f *Facts, v *checker.PeerView, p *mesh.Path) reading {
 		r.knet = checker.KnetConnected
 	}
 
-	r.outdated = p.Node == f.Local.ID || JustBack(f, v.Node) || JustBack(f, p.Node)
+	r.outdated = p.Node == f.Local.ID || JustRecovered(f, v.Node) || JustRecovered(f, p.Node)
 
 	return r
 }

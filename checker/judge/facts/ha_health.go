@@ -163,7 +163,7 @@ func daemonWaits(f *Facts) (waits []HAWait) {
 
 	for _, l := range pve.HA.LRMs {
 		emptied := l.Mode == proxmox.LRMMaintenance && l.Active == 0
-		if l.Stamp.IsZero() || emptied || !CanWrite(f, l.Node) {
+		if l.Stamp.IsZero() || emptied || !CanWriteClusterFS(f, l.Node) {
 			continue
 		}
 
@@ -174,8 +174,8 @@ func daemonWaits(f *Facts) (waits []HAWait) {
 	return waits
 }
 
-// CanWrite reports whether a node is online in /etc/pve, and has quorum.
-func CanWrite(f *Facts, name string) bool {
+// CanWriteClusterFS reports whether a node is online in /etc/pve, and has quorum.
+func CanWriteClusterFS(f *Facts, name string) bool {
 	n, _ := f.In.Proxmox.Node(name)
 
 	return n.Online == checker.Yes && f.Daemon.Member(f.NodeID(name)) != checker.No && quorateNow(f, name) != checker.No
@@ -215,7 +215,7 @@ func withStalls(f *Facts, c *proxmox.Placement) *proxmox.Placement {
 			stalled = append(stalled, w.Node)
 		case w.Fault == incident.HAManager:
 			// A manager that was lost with its node gets a successor in time to restart that node's guests.
-			noManager = w.Stuck || CanWrite(f, w.Node)
+			noManager = w.Stuck || CanWriteClusterFS(f, w.Node)
 		}
 	}
 	if len(stalled) == 0 && !noManager {

@@ -9,17 +9,18 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
-// This file reads the course of an incident. Readers ask it about the incidents of the last Step.
+// This file answers questions about an incident, such as whether its fault lasts. Within this package, the incidents are those
+// of the last Step.
 
-// Recent is how long a sign counts as evidence after its end.
-const Recent = 3 * time.Second
+// EvidenceFor is how long an observation still counts as present evidence.
+const EvidenceFor = 3 * time.Second
 
-// Lasts reports whether there is present evidence of an incident's fault. If not, it is in its calm period.
-func Lasts(f *Facts, i *checker.Incident) bool {
-	// Light loss gives a sign only now and then.
+// FaultLasts reports whether there is present evidence of an incident's fault. If not, it is in its calm period.
+func FaultLasts(f *Facts, i *checker.Incident) bool {
+	// Light loss gives a symptom only now and then.
 	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || i.Verdict.ActiveLevel > policy.Noted && !i.Verdict.Expected(f.Now))
 
-	return f.Now.Sub(i.Warned) < Recent || lossGoesOn || queueUnmeasured(f, i)
+	return f.Now.Sub(i.Warned) < EvidenceFor || lossGoesOn || queueUnmeasured(f, i)
 }
 
 // ExpectedBack reports whether the fault of an incident is likely to return: it recurs, or it is over in a moment and has
@@ -90,7 +91,7 @@ func PeerIncidents(f *Facts) []incident.PeerIncident {
 	return out
 }
 
-// JoinsEnds reports whether a path runs between the nodes at which an incident has had its signs.
+// JoinsEnds reports whether a path runs between the nodes at which an incident has had its symptoms.
 func JoinsEnds(i *checker.Incident, p incident.Path) bool {
 	joins := func(near, far uint32) bool { return slices.Contains(i.Ends, near) && slices.Contains(i.Across, far) }
 

@@ -48,7 +48,7 @@ func (m joinState) next(s *corosync.Status, fresh bool, timers totem.Timeouts) j
 	m.At = s.At
 
 	switch {
-	case m.Rate <= UsualJoins(timers)*stormFactor:
+	case m.Rate <= UsualJoinRate(timers)*stormFactor:
 		m.Since = time.Time{}
 	case m.Since.IsZero():
 		m.Since = s.At // The joins since the last reading may have been a single burst.
@@ -56,5 +56,5 @@ func (m joinState) next(s *corosync.Status, fresh bool, timers totem.Timeouts) j
 	return m
 }
 
-// UsualJoins returns the joins per second of a processor that forms a ring.
-func UsualJoins(timers totem.Timeouts) float64 { return 1 / timers.Join.Seconds() }
+// UsualJoinRate returns the joins per second of a processor that forms a ring.
+func UsualJoinRate(timers totem.Timeouts) float64 { return 1 / timers.Join.Seconds() }

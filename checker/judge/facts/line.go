@@ -14,25 +14,25 @@ import (
 
 // This file reads what a line is known to do. Package checker/risk/lines finds the line.
 
-// surveyAge is the greatest age of a usable survey.
-const surveyAge = 15 * time.Minute
+// maxAnalysisAge is the greatest age of a usable loss analysis.
+const maxAnalysisAge = 15 * time.Minute
 
-// readSurvey returns the newest survey. It is nil until the first one is made, and empty if that is too old.
-func readSurvey(f *Facts) *incident.LossAnalysis {
-	if s := f.In.Survey; s == nil || f.Ago(s.At) <= surveyAge {
+// readLossAnalysis returns the newest loss analysis. It is nil until the first one is made, and empty if that is too old.
+func readLossAnalysis(f *Facts) *incident.LossAnalysis {
+	if s := f.In.LossAnalysis; s == nil || f.Ago(s.At) <= maxAnalysisAge {
 		return s
 	}
 
 	return &incident.LossAnalysis{}
 }
 
-// Line returns all that the survey has found, or nil.
+// Line returns all that the loss analysis has found, or nil.
 func (f *Facts) Line() *incident.PersistentFault {
-	if f.Survey == nil {
+	if f.LossAnalysis == nil {
 		return nil
 	}
 
-	return cmp.Or(f.Survey.Whole, f.Survey.Line)
+	return cmp.Or(f.LossAnalysis.Whole, f.LossAnalysis.Line)
 }
 
 // OnLine reports whether a path belongs to a line that has been judged.
@@ -42,7 +42,7 @@ func (f *Facts) OnLine(p incident.Path) bool {
 	return line.Judged() && (line.Has(p) || line.Counts[p].Lost >= onset.FewLost)
 }
 
-// LineExplains reports whether a sign shows only what a judged line is known to do. The forecast of the line has its cost.
+// LineExplains reports whether a symptom shows only what a judged line is known to do. The forecast of the line has its cost.
 func (f *Facts) LineExplains(s incident.Symptom) bool {
 	if !f.OnLine(s.Path) {
 		return false

@@ -131,12 +131,12 @@ func (p *Peer) followDeparture(f *Facts) departure {
 // to it, or pages its Corosync. All members must tell the same of one departure.
 func (p *Peer) lostByOthers(f *Facts) bool {
 	left := p.State.LeftAt
-	if !p.State.SeenMember || !f.Within(left, Recent) { // A stored membership may be from before a shutdown.
+	if !p.State.SeenMember || !f.Within(left, EvidenceFor) { // A stored membership may be from before a shutdown.
 		return false
 	}
 
 	hadNoPath := func(v *checker.PeerView) bool {
-		t := Toward(v, p.Node.ID)
+		t := PathsToward(v, p.Node.ID)
 		fromMember := f.Current(v) && f.Daemon.Member(v.Node) == checker.Yes
 		silentBefore := t.gap > 0 && left.Sub(v.At.Add(-t.gap)) >= BulletinLag
 
@@ -169,7 +169,7 @@ func (p *Peer) lostOutside(f *Facts) bool {
 // message takes 0.3 s, but a loss takes T + consensus, and knet or the probes detect it long before. A node whose
 // paths still work has left cleanly.
 func (p *Peer) inferDeparture(f *Facts) departure {
-	last := p.State.verdict
+	last := p.State.reachability
 	unexplained := p.Out && !last.agentGone() && last != Departed
 	tokenLate := f.Within(f.Daemon.Evidence, 3*f.Token)
 
@@ -184,8 +184,8 @@ func (p *Peer) inferDeparture(f *Facts) departure {
 // wasLostEarlier reports whether the peer was cut off before this agent started. Corosync's log must show that it was
 // lost, or this node must lack quorum: otherwise the peer may have been switched off on purpose.
 func (p *Peer) wasLostEarlier(f *Facts) bool {
-	// The verdict is departed if an earlier run had answers.
-	unheard := p.Verdict == NeverHeard || p.Verdict == Departed
+	// The peer counts as Departed if an earlier run had answers.
+	unheard := p.Reachability == NeverHeard || p.Reachability == Departed
 	unreached := unheard && p.Member == checker.No && p.Knet == checker.KnetDisconnected
 	costsQuorum := p.State.Left == NotLeft && f.Daemon.NoQuorum && !f.Shutdown.FaultAt.IsZero()
 

@@ -115,7 +115,7 @@ func partitions(f *Facts, d Division) []checker.Partition {
 		near[0].Basis = checker.BasisUnknown
 		near[0].Reason = "the ring cannot agree on its members"
 	case !d.leaving && f.Daemon.Decided(d.Here) && !stale && !losingVote(f):
-		near = ObservedHere(f, d)
+		near = LocalPartitions(f, d)
 		if contradicted(f, near[0]) {
 			near = []checker.Partition{predictedHere(f, d, false)}
 		}
@@ -225,9 +225,9 @@ func partitionOf(f *Facts, nodes []uint32, h votequorum.History, device bool) ch
 	return p
 }
 
-// ObservedHere returns the decision of the local votequorum. If the vote of the quorum device decides, and only some
+// LocalPartitions returns the decision of the local votequorum. If the vote of the quorum device decides, and only some
 // members have it, the others are a second partition. So are those that may have it.
-func ObservedHere(f *Facts, d Division) []checker.Partition {
+func LocalPartitions(f *Facts, d Division) []checker.Partition {
 	q := &f.In.Status.Quorum
 	h := VotingHistory(f, d)
 	device := deviceVotes(q.Votes)
@@ -283,7 +283,7 @@ func onlyHereLost(f *Facts, node uint32) bool {
 	return f.Device.Node(f.Local.ID).Lost() && !f.Device.Node(node).Lost()
 }
 
-// mayDiffer reports whether a member can have another fate than this node: just one of the two has lost the device, and the
+// mayDiffer reports whether a member can have another result than this node: just one of the two has lost the device, and the
 // member has spoken since the ring got these members. Any other difference is that of a bulletin from before the vote came or went.
 func mayDiffer(f *Facts, node uint32) bool {
 	p := f.Peer(node)

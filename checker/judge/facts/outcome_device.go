@@ -83,7 +83,7 @@ func voteThere(f *Facts, d Division, s Side, near []checker.Partition) checker.T
 	}
 
 	// If the server refuses a side that reaches it and that the vote would make quorate, another side has the vote.
-	refused := near[0].Basis == checker.BasisObserved && f.ReachedDeviceSince(f.Local.ID, f.Now.Add(-ViewFresh))
+	refused := near[0].Basis == checker.BasisObserved && f.ReachedDeviceSince(f.Local.ID, f.Now.Add(-MaxBulletinAge))
 	if refused && len(d.Far) == 1 && config.Outcome(VotingHistory(f, d), d.Here, true).Quorate {
 		return checker.Yes
 	}

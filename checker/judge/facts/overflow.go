@@ -40,7 +40,7 @@ func (p *Path) followOverflow(f *Facts, wait time.Duration) {
 	}
 
 	atPort := p.State.port.follow(f.Now, p.Obs.Summary.PortWait)
-	if explained := atPort || wait >= LeastQueue && runsTask(f); !explained || !p.Measured() {
+	if explained := atPort || wait >= MinQueueWait && runsTask(f); !explained || !p.Measured() {
 		return
 	}
 
@@ -50,7 +50,7 @@ func (p *Path) followOverflow(f *Facts, wait time.Duration) {
 	m.waitedAt, m.longest = f.Now, max(m.longest, min(wait, p.Obs.Summary.RTT.Smoothed))
 
 	goesOn := p.overflows(f) && (p.LostLately() || p.lossAtPeer(f) > 0)
-	standing := atPort || Queueing(p) > 0
+	standing := atPort || QueueWait(p) > 0
 
 	if goesOn || p.fullBeforeStart(f) || standing && p.losesMoreThanBefore(f) {
 		m.droppedAt = f.Now
@@ -88,13 +88,13 @@ func (p *Path) overflows(f *Facts) bool { return f.Within(p.State.overflow.dropp
 // fullFrom returns the wait from which the queue of a path is full. A small buffer lowers that.
 func (p *Path) fullFrom(f *Facts, wait time.Duration) time.Duration {
 	if wait < leastPortWait/2 { // Most paths have no wait, and need no search.
-		return FullFrom(f)
+		return FullQueueWait(f)
 	}
 
 	if depth := p.overflowsAt(f); depth > 0 {
-		return min(FullFrom(f), max(leastPortWait, depth/2))
+		return min(FullQueueWait(f), max(leastPortWait, depth/2))
 	}
-	return FullFrom(f)
+	return FullQueueWait(f)
 }
 
 // overflowsAt returns the wait of a small buffer that overflows on the link of a path, or 0. Chance decides which path drops
@@ -115,7 +115,7 @@ func (p *Path) overflowsAt(f *Facts) (wait time.Duration) {
 			filledByTask := !q.Own && q.Task != ""
 
 			explains := q.Link == p.Obs.Link && (atFarPort || filledByTask)
-			if explains && f.Current(v) && q.Wait < FullFrom(f) {
+			if explains && f.Current(v) && q.Wait < FullQueueWait(f) {
 				wait = max(wait, q.Wait)
 			}
 		}
@@ -132,7 +132,7 @@ func (p *Path) losesMoreThanBefore(f *Facts) bool {
 		return false
 	}
 
-	_, ours := Scattered(p.Ten, &f.Timing)
+	_, ours := ScatteredLoss(p.Ten, &f.Timing)
 	theirs := p.lossAtPeer(f)
 	if share := max(ours, policy.RoundTrips(theirs)); share == 0 || len(f.In.Cluster.Links) > 1 && share < 2*policy.LossInTenSeconds {
 		return false
@@ -204,5 +204,5 @@ type Stream struct {
 	Forward, Backward uint64 // So many probes are known to be lost in each direction.
 }
 
-// A lossy path has a full queue if its round trips have at least doubled, and by LeastQueue.
-const LeastQueue = 15 * time.Millisecond
+// A lossy path has a full queue if its round trips have at least doubled, and by MinQueueWait.
+const MinQueueWait = 15 * time.Millisecond

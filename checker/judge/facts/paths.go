@@ -31,11 +31,11 @@ type Path struct {
 
 	// From the local knet.
 	Knet     checker.KnetState
-	Flapping bool // It counts as connected, although it is down for a moment: see read_flaps.go.
+	Flapping bool // It counts as connected, although it is down for a moment: see flaps.go.
 	Downs    uint64
 	detect   time.Duration // The longest time from the start of an outage until knet takes the link down.
 
-	// These need the verdict about the peer, so readPeers sets them.
+	// These need the reachability of the peer, so readPeers sets them.
 	Excused excuse
 	Outage  bool // It is out, and nothing but the path explains that.
 	Status  checker.PathState

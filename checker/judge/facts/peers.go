@@ -35,11 +35,11 @@ type Peer struct {
 	JustLost  bool // This Step has learnt that it left the membership without notice.
 
 	// From all of that.
-	Verdict     verdict
-	Basis       string // What confirmed a cut.
-	knetOnly    bool   // No agent answers, so only the state of knet's links is known.
-	LostEarlier bool   // It was cut off before this agent started, so that no probe saw it happen.
-	MayBeAgent  bool   // Only this peer is silent, and knet has not had the time to tell a dead path from a dead agent.
+	Reachability reachability
+	Basis        string // What confirmed a cut.
+	knetOnly     bool   // No agent answers, so only the state of knet's links is known.
+	LostEarlier  bool   // It was cut off before this agent started, so that no probe saw it happen.
+	MayBeAgent   bool   // Only this peer is silent, and knet has not had the time to tell a dead path from a dead agent.
 
 	// Severity grades the loss of the peer while it is part of a cut. readCuts sets it.
 	Severity checker.Severity
@@ -85,9 +85,9 @@ type peerState struct {
 	// AgentRestarted is when its agent was last seen to have started again.
 	AgentRestarted time.Time `json:"-"`
 
-	verdict verdict  // The verdict of the last Step.
-	Agent   verdict  // It is SilentAgent or StoppedAgent from that verdict until a probe is answered, or else reachable.
-	Gaps    gapState `json:"-"`
+	reachability reachability // The reachability of the last Step.
+	Agent        reachability // Once SilentAgent or StoppedAgent, it stays so until a probe is answered. Otherwise it is Reachable.
+	Gaps         gapState     `json:"-"`
 
 	InCut bool // It is part of a present cut.
 	CutID int  // The number of that cut.
@@ -131,7 +131,7 @@ func readPeers(f *Facts, prev []peerState) ([]*Peer, []peerState) {
 	}
 
 	for _, p := range peers {
-		p.MayBeAgent = p.Verdict == Silent && p.Gap < p.confirmedWithin(f) && p.silentWith(peers) < 2
+		p.MayBeAgent = p.Reachability == Silent && p.Gap < p.confirmedWithin(f) && p.silentWith(peers) < 2
 	}
 
 	return peers, states
@@ -166,7 +166,7 @@ func (p *Peer) read(f *Facts) {
 	p.combineKnet()
 	p.followMembership(f)
 	p.followAgent(f.Now)
-	p.Verdict = p.judge(f)
+	p.Reachability = p.judge(f)
 	p.LostEarlier = p.wasLostEarlier(f)
 
 	for _, path := range p.Paths {
@@ -176,7 +176,7 @@ func (p *Peer) read(f *Facts) {
 	}
 
 	p.followGaps(f)
-	p.recordVerdict()
+	p.recordReachability()
 }
 
 // combineProbes finds the outage that all paths to the peer share.
@@ -252,7 +252,7 @@ func (p *Peer) followGaps(f *Facts) {
 	g := &p.State.Gaps
 
 	switch {
-	case p.Verdict.agentGone(), p.Verdict == Departed, p.Verdict == NeverHeard:
+	case p.Reachability.agentGone(), p.Reachability == Departed, p.Reachability == NeverHeard:
 		g.Open = 0
 	case p.Out:
 		g.Open = p.Gap
@@ -266,17 +266,17 @@ func (p *Peer) followGaps(f *Facts) {
 	}
 }
 
-// recordVerdict keeps the verdict for the next Step.
-func (p *Peer) recordVerdict() {
+// recordReachability keeps the reachability for the next Step.
+func (p *Peer) recordReachability() {
 	switch {
 	case !p.Out:
 		p.State.Agent = Reachable
-	case p.Verdict.agentGone():
-		p.State.Agent = p.Verdict
+	case p.Reachability.agentGone():
+		p.State.Agent = p.Reachability
 	}
 
 	p.State.Out = p.Out
-	p.State.verdict = p.Verdict
+	p.State.reachability = p.Reachability
 }
 
 // Recovered returns when the last of the peer's links recovered.

@@ -35,7 +35,7 @@ type StandingState struct {
 
 	Prospect *whatif.Prospect // It is nil if there is no settled ring with quorum, or err says why.
 	Err      error
-	Verdict  nextVerdict // This follows from prospect and OneLinkAccepted.
+	Status   prospectStatus // This follows from prospect and OneLinkAccepted.
 
 	// SinglePoints follow from prospect, too.
 	SinglePoints []string
@@ -81,7 +81,7 @@ func readPresent(f *Facts, prev *StandingState, open []checker.Incident) Standin
 		m.Present = prev.Present
 		m.Prospect = prev.Prospect
 		m.Err = prev.Err
-		m.Verdict = prev.Verdict
+		m.Status = prev.Status
 		m.SinglePoints = prev.SinglePoints
 	default:
 		computeProspect(f, &m)
@@ -131,7 +131,7 @@ func computeProspect(f *Facts, m *StandingState) {
 	}
 
 	m.Prospect = &prospect
-	m.Verdict = prospectVerdict(&prospect, m.OneLinkAccepted)
+	m.Status = statusOfProspect(&prospect, m.OneLinkAccepted)
 	m.SinglePoints = singlePoints(prospect.Next)
 }
 

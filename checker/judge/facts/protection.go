@@ -110,7 +110,7 @@ func (a peerAgent) missed(f *Facts, p *Peer, passed time.Duration) peerAgent {
 	switch {
 	case a.Excused, p.Member == checker.No && !p.State.InCut:
 		a.Away = Lapse{}
-	case p.Member != checker.Yes, p.Verdict == Silent, p.Verdict == CutOff: // The network may be the reason.
+	case p.Member != checker.Yes, p.Reachability == Silent, p.Reachability == CutOff: // The network may be the reason.
 	case !p.Heard && f.Ago(f.Started) < HelloTime:
 	default:
 		a.Away = a.Away.continued(f.Now, passed)

@@ -147,7 +147,7 @@ func SummaryWindow(s *stats.Summary, length time.Duration) *stats.Window {
 // gradeLoss grades the loss in a minute and in ten seconds. A single run of lost probes is an outage, not loss.
 func gradeLoss(minute, ten *stats.Window, t *Timing) lossKind {
 	if ten != nil {
-		if runs, share := Scattered(ten, t); runs >= 3 && share >= policy.LossInTenSeconds {
+		if runs, share := ScatteredLoss(ten, t); runs >= 3 && share >= policy.LossInTenSeconds {
 			return LossMatters
 		}
 	}
@@ -155,7 +155,7 @@ func gradeLoss(minute, ten *stats.Window, t *Timing) lossKind {
 		return lossNone
 	}
 
-	switch runs, share := Scattered(minute, t); {
+	switch runs, share := ScatteredLoss(minute, t); {
 	case runs >= 3 && share >= policy.LossInMinute:
 		return LossMatters
 	case runs >= 2 && share >= lossSome:
@@ -174,9 +174,9 @@ const (
 	outagesShare   = 0.08
 )
 
-// Scattered returns the number of runs of lost probes and their share of all probes, without the long runs that are
+// ScatteredLoss returns the number of runs of lost probes and their share of all probes, without the long runs that are
 // outages, and without a few short bursts.
-func Scattered(w *stats.Window, t *Timing) (runs uint64, share policy.RoundTrips) {
+func ScatteredLoss(w *stats.Window, t *Timing) (runs uint64, share policy.RoundTrips) {
 	if len(w.Bursts) == 0 {
 		return w.Lost, policy.RoundTrips(LossRatio(w.Counters))
 	}
@@ -215,11 +215,11 @@ func shortRuns(w *stats.Window) (runs uint64) {
 	return runs
 }
 
-// Up to FewRuns runs of lost probes are single events, however many probes they take.
-const FewRuns = 4
+// Up to FewLossRuns runs of lost probes are single events, however many probes they take.
+const FewLossRuns = 4
 
 // fewBursts reports whether some runs of lost probes are few, and longer than chance makes them.
-func fewBursts(runs, lost uint64) bool { return runs <= FewRuns && 2*lost >= 3*runs }
+func fewBursts(runs, lost uint64) bool { return runs <= FewLossRuns && 2*lost >= 3*runs }
 
 func LossRatio(c stats.Counters) float64 { return float64(c.Lost) / float64(max(c.Received+c.Lost, 1)) }
 

@@ -46,8 +46,8 @@ const (
 	waitOver = time.Second
 )
 
-// FullFrom returns the wait from which a queue is full.
-func FullFrom(f *Facts) time.Duration { return max(leastFull, f.Share(policy.FullQueue)) }
+// FullQueueWait returns the wait from which a queue is full.
+func FullQueueWait(f *Facts) time.Duration { return max(leastFull, f.Share(policy.FullQueue)) }
 
 // readQueue finds out whether packets wait on the path, and where.
 func (p *Path) readQueue(f *Facts) {
@@ -140,7 +140,7 @@ func (p *Path) mayPass(f *Facts) bool {
 // time. Two links may share one port or line.
 func (p *Path) sharesFaultyQueue(f *Facts) bool {
 	filledWithIt := func(o *Path) bool {
-		return o.State.queue.fault && o.State.queue.filled.Sub(p.State.queue.filled).Abs() < Recent
+		return o.State.queue.fault && o.State.queue.filled.Sub(p.State.queue.filled).Abs() < EvidenceFor
 	}
 
 	return slices.ContainsFunc(f.Paths, filledWithIt) || peerHasFullQueue(f, p.Obs.Link)
@@ -170,12 +170,12 @@ func (p *Path) queueFills(f *Facts) bool {
 
 	newest := p.Obs.Summary.RTT.Latest
 
-	return newest >= p.Ten.RTT.Max-LeastQueue && newest < f.Timers.TokenRetransmit
+	return newest >= p.Ten.RTT.Max-MinQueueWait && newest < f.Timers.TokenRetransmit
 }
 
 // QueueDrained reports whether that delay is from a queue that is empty again. Only answers show that; silence does not.
 func (p *Path) QueueDrained(f *Facts) bool {
-	return f.Within(p.State.fullAt, showsFor) && f.Within(p.Obs.Summary.LastReply, Recent)
+	return f.Within(p.State.fullAt, showsFor) && f.Within(p.Obs.Summary.LastReply, EvidenceFor)
 }
 
 // smooth updates the waits. They rise at once, because a queue can fill within a second.
@@ -214,15 +214,15 @@ func newestTask(pve *proxmox.Snapshot) (newest proxmox.Task, ok bool) {
 	return newest, ok
 }
 
-// Queueing returns how long the packets of a lossy path wait in a queue, or 0. A queue drops packets only when it is
+// QueueWait returns how long the packets of a lossy path wait in a queue, or 0. A queue drops packets only when it is
 // full, so most round trips are then near the longest. Jitter spreads them evenly, and a faulty cable leaves them as they were.
-func Queueing(path *Path) time.Duration {
+func QueueWait(path *Path) time.Duration {
 	usual := SummaryWindow(&path.Obs.Summary, 10*time.Minute)
 	if path.Ten == nil || usual == nil {
 		return 0
 	}
 
-	least := max(LeastQueue, usual.RTT.Min)
+	least := max(MinQueueWait, usual.RTT.Min)
 
 	typical, long := path.Ten.RTT.P50, path.Ten.RTT.P90
 	if newest := &path.Obs.Summary.RTT; typical-usual.RTT.Min < least { // It may have filled only a moment ago.

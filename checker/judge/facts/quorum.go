@@ -40,7 +40,7 @@ func MemberWithoutQuorum(f *Facts, p *Peer) bool {
 func Expelled(f *Facts, p *Peer) bool {
 	wait := JoinWithin
 	if p.State.ranOn {
-		wait = ViewFresh
+		wait = MaxBulletinAge
 	}
 
 	return p.Member == checker.No && (p.Lost() || f.Ago(p.State.outsideSince) > wait || PagedByOthers(f, p))
@@ -50,7 +50,7 @@ func Expelled(f *Facts, p *Peer) bool {
 // that peer itself, such as its countdown.
 func PagedByOthers(f *Facts, p *Peer) bool {
 	about := func(i incident.PeerIncident) bool {
-		present := !i.Paged.IsZero() && f.Ago(i.Paged) < ViewFresh && f.Ago(i.Warned) < ViewFresh
+		present := !i.Paged.IsZero() && f.Ago(i.Paged) < MaxBulletinAge && f.Ago(i.Warned) < MaxBulletinAge
 		return present && i.Cause.IsLocal() && slices.Equal(i.Named.Side, []uint32{p.Node.ID})
 	}
 
@@ -138,8 +138,8 @@ func CutExplains(n *checker.HANode) bool {
 	return n.Cause == proxmox.FenceNoQuorum || n.Cause == proxmox.FenceRing || n.Cause == proxmox.FenceRepaired
 }
 
-// CountingAmong returns those of some nodes whose watchdogs count down, and the time from the first reset to the last.
-func CountingAmong(f *Facts, nodes []checker.NodeRef) (counting []checker.NodeRef, in *checker.Until) {
+// CountdownsAmong returns those of some nodes whose watchdogs count down, and the time from the first reset to the last.
+func CountdownsAmong(f *Facts, nodes []checker.NodeRef) (counting []checker.NodeRef, in *checker.Until) {
 	if f.HA == nil {
 		return nil, nil
 	}

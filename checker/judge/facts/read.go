@@ -40,7 +40,7 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	next.Changes = readRoutes(f, prev.Changes)
 	f.RouteChanges = next.Changes
 
-	f.Survey = readSurvey(f)
+	f.LossAnalysis = readLossAnalysis(f)
 	next.flaps = readFlaps(f, prev.flaps)
 	f.flaps = next.flaps
 
@@ -57,9 +57,9 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	next.repair = readRepair(f, prev.repair)
 	f.repair = next.repair
 
-	next.fate = readFate(f, prev.fate)
-	f.Fate = next.fate
-	next.Forced = f.Fate.Fate == incident.FateForced
+	next.ownSide = readOwnSide(f, prev.ownSide)
+	f.OwnSide = next.ownSide
+	next.Forced = f.OwnSide.Result == incident.ResultForced
 	f.Grades = readGrades(f)
 	f.Damage = damageOf(f.Grades)
 

@@ -92,7 +92,7 @@ func networkBack(f *Facts) bool {
 	return QuorateAsConfigured(f, running, f.Device != nil && f.ReachesDevice(f.Local.ID) == checker.Yes)
 }
 
-// CutEnded reports whether the paths of a cut carry packets again. Its incident has signs for some seconds more.
+// CutEnded reports whether the paths of a cut carry packets again. Its incident has symptoms for some seconds more.
 func CutEnded(f *Facts, i *checker.Incident) bool {
 	if i.Cause != incident.Cut {
 		return false

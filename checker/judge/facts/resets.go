@@ -186,7 +186,8 @@ type witness struct {
 	certain bool      // That reset is certain.
 }
 
-func WitnessOf(f *Facts, r *ResetState) witness {
+// ResetWitness returns what the agent of a node with a countdown says about its own watchdog and its last boot.
+func ResetWitness(f *Facts, r *ResetState) witness {
 	if r.Node == f.Local.ID {
 		return witness{Speaks: true, listens: f.HA != nil && f.HA.Mux != checker.No, Booted: f.Booted}
 	}
@@ -208,7 +209,7 @@ func WitnessOf(f *Facts, r *ResetState) witness {
 
 // followReset advances one countdown.
 func followReset(f *Facts, r *ResetState) {
-	w := WitnessOf(f, r)
+	w := ResetWitness(f, r)
 	var n *nodeFence
 	if i := slices.IndexFunc(f.fences, func(n nodeFence) bool { return n.in.Node == r.Name }); i >= 0 {
 		n = &f.fences[i]

@@ -8,7 +8,7 @@ import (
 
 // TestRepairKeepsTheCause has the causes that real daemons went through while they were repaired as advised.
 func TestRepairKeepsTheCause(t *testing.T) {
-	for _, course := range [][]proxmox.FenceCause{
+	for _, recurrence := range [][]proxmox.FenceCause{
 		{proxmox.FenceCorosyncHung, proxmox.FenceCorosyncStopped, proxmox.FenceNoQuorum, proxmox.FenceRepaired, proxmox.FenceLRMBlocked},
 		{proxmox.FenceLRMBlocked, proxmox.FencePmxcfsHung, proxmox.FenceRepaired},
 		{proxmox.FenceCRMBlocked, proxmox.FencePmxcfsHung},
@@ -16,11 +16,11 @@ func TestRepairKeepsTheCause(t *testing.T) {
 		var r ResetState
 		r.Guests = 1
 
-		for _, cause := range course {
+		for _, cause := range recurrence {
 			countOn(&Facts{}, &r, &nodeFence{out: proxmox.Fence{Cause: cause, From: fromBulletin}})
 		}
-		if r.Cause != string(course[0]) {
-			t.Errorf("%v is recorded as %s", course, r.Cause)
+		if r.Cause != string(recurrence[0]) {
+			t.Errorf("%v is recorded as %s", recurrence, r.Cause)
 		}
 	}
 }

@@ -69,7 +69,7 @@ func readRing(f *Facts, prev *ringState) localRing {
 	r.Unsettled = again || endless
 	r.Stuck = f.Daemon.Fresh && !r.LostSince.IsZero() && f.Ago(r.LostSince).Seconds() >= policy.RingStuck*f.Timers.Consensus.Seconds()
 	r.leftBehind = f.Ago(r.behind) >= BulletinLag
-	r.Young = f.Ago(f.Daemon.membersAt) < ViewFresh
+	r.Young = f.Ago(f.Daemon.membersAt) < MaxBulletinAge
 
 	return r
 }
@@ -132,7 +132,7 @@ func (m *ringState) followPeers(f *Facts) {
 func countsThisNode(f *Facts, v *checker.PeerView) bool {
 	others := 0
 	for _, p := range f.Nodes {
-		if p.ID != f.Local.ID && !Toward(v, p.ID).Lost {
+		if p.ID != f.Local.ID && !PathsToward(v, p.ID).Lost {
 			others++
 		}
 	}

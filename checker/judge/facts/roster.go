@@ -88,8 +88,8 @@ func (r *roster) AllLinksTo(p *Peer) incident.Path {
 	return incident.PathOf(r.Local.ID, p.Node.ID, incident.AllLinks)
 }
 
-// NamesAnd lists nodes, with the form of a verb that fits: "n1 is", "n1 and n2 are".
-func NamesAnd(nodes []checker.NodeRef, singular, plural string) string {
+// NamesWithVerb lists nodes, with the form of a verb that fits: "n1 is", "n1 and n2 are".
+func NamesWithVerb(nodes []checker.NodeRef, singular, plural string) string {
 	return checker.ListNodes(nodes) + " " + format.Plural(len(nodes), singular, plural)
 }
 
@@ -108,8 +108,8 @@ func GroupOf(f *Facts, nodes []checker.NodeRef) checker.NodeGroup {
 	return g
 }
 
-// NameAfter names a group in a text that has just named another. Many nodes are "the other" ones if the two are the cluster.
-func NameAfter(g checker.NodeGroup, f *Facts, named checker.NodeGroup) string {
+// GroupNameAfter names a group in a text that has just named another. Many nodes are "the other" ones if the two are the cluster.
+func GroupNameAfter(g checker.NodeGroup, f *Facts, named checker.NodeGroup) string {
 	if g.Counted() && len(g.Nodes)+len(named.Nodes) == len(f.Nodes) {
 		return "the other " + g.String()
 	}

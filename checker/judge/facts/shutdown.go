@@ -76,7 +76,7 @@ func (s *shutdownState) mayBePlanned(f *Facts) bool {
 	}
 
 	// Quorum that goes long after the last node has left goes for another reason, such as the QDevice.
-	followsMembers := s.LostAt.Sub(f.Daemon.membersAt) <= FormTime+restartWithin
+	followsMembers := s.LostAt.Sub(f.Daemon.membersAt) <= QuorumAfterStart+restartWithin
 
 	return len(missing) > 0 && followsMembers && !slices.ContainsFunc(missing, failed)
 }
@@ -91,7 +91,7 @@ func patience(f *Facts) time.Duration {
 	}
 
 	// No guest starts before the first quorum.
-	justBooted := !f.Daemon.wasQuorate && f.Within(f.Booted, FirstStart+FormTime)
+	justBooted := !f.Daemon.wasQuorate && f.Within(f.Booted, FirstStart+QuorumAfterStart)
 	noGuests := justBooted || f.In.Proxmox.Known(proxmox.PartGuests) && own.Guests == 0
 
 	switch {

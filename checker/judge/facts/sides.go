@@ -48,13 +48,13 @@ func divide(f *Facts) Division {
 	var unreached, apart []uint32
 	for _, p := range f.Peers {
 		silent := divided && f.cutOf(p.Node.ID) != nil && p.Gap >= BulletinLag
-		cutOff := (f.CutOff(p) || silent) && p.Verdict != Reachable
+		cutOff := (f.CutOff(p) || silent) && p.Reachability != Reachable
 		switch {
 		case CorosyncStopped(f, p):
 			d.leaving = d.leaving || p.InRing()
 		case ahead(f, p), !p.InRing() && (cutOff || p.Lost()):
 			apart = append(apart, p.Node.ID)
-		case cutOff && p.Verdict != Muted:
+		case cutOff && p.Reachability != Muted:
 			unreached = append(unreached, p.Node.ID)
 		case p.InRing():
 			d.Here = append(d.Here, p.Node.ID)
@@ -105,7 +105,7 @@ func CorosyncStopped(f *Facts, p *Peer) bool {
 
 // startedAnew reports whether a member says that it is alone in another ring, as after a restart of its Corosync.
 func startedAnew(f *Facts, p *Peer) bool {
-	return f.Current(p.View) && p.View.Corosync && p.View.Members == 1 && p.View.At.After(f.Ring.at.Add(ViewFresh))
+	return f.Current(p.View) && p.View.Corosync && p.View.Members == 1 && p.View.At.After(f.Ring.at.Add(MaxBulletinAge))
 }
 
 // neighbours reports whether the token passes directly between two members. It visits them in the order of their ids.
@@ -133,7 +133,7 @@ func deadPairsAmong(f *Facts, nodes []uint32) []Pair {
 			}
 
 			// After an outage that this node shared, the bulletins need a moment to show its end.
-			outdated := JustBack(f, p[0]) || JustBack(f, p[1])
+			outdated := JustRecovered(f, p[0]) || JustRecovered(f, p[1])
 			if !outdated && f.Pair(p[0], p[1]) == incident.PairLost {
 				dead = append(dead, p)
 			}
@@ -144,8 +144,8 @@ func deadPairsAmong(f *Facts, nodes []uint32) []Pair {
 	return dead
 }
 
-// JustBack reports whether a path from this node to a peer has recovered too recently for bulletins to show it.
-func JustBack(f *Facts, node uint32) bool {
+// JustRecovered reports whether a path from this node to a peer has recovered too recently for bulletins to show it.
+func JustRecovered(f *Facts, node uint32) bool {
 	p := f.Peer(node)
 	return p != nil && !p.Recovered().IsZero() && f.Ago(p.Recovered()) < 2*BulletinLag
 }
@@ -171,22 +171,22 @@ func missedFrom(f *Facts, nodes []uint32, far uint32) bool {
 	}
 
 	misses := func(n uint32) bool { return n != f.Local.ID && f.Pair(n, far) == incident.PairLost }
-	return !JustBack(f, far) && slices.ContainsFunc(nodes, misses)
+	return !JustRecovered(f, far) && slices.ContainsFunc(nodes, misses)
 }
 
 // groupFar divides far nodes by their last known connections with each other.
 func groupFar(f *Facts, nodes []uint32, apart bool) []Side {
 	var sides []Side
 	for rest := slices.Clone(nodes); len(rest) > 0; {
-		group := Connected(rest[0], rest, func(a, b uint32) bool { return LastConnected(f, a, b) })
+		group := ConnectedNodes(rest[0], rest, func(a, b uint32) bool { return LastConnected(f, a, b) })
 		rest = slices.DeleteFunc(rest, func(n uint32) bool { return slices.Contains(group, n) })
 		sides = append(sides, Side{Nodes: group, apart: apart})
 	}
 	return sides
 }
 
-// Connected returns a node, and those of some others that it reaches directly or through them, sorted.
-func Connected(node uint32, others []uint32, reach func(a, b uint32) bool) []uint32 {
+// ConnectedNodes returns a node, and those of some others that it reaches directly or through them, sorted.
+func ConnectedNodes(node uint32, others []uint32, reach func(a, b uint32) bool) []uint32 {
 	group := []uint32{node}
 	for k := 0; k < len(group); k++ {
 		for _, other := range others {
@@ -215,7 +215,7 @@ func lostForGood(v *checker.PeerView, node uint32) bool {
 		return p.Node == node && p.Gap < BulletinLag && p.LossRatio > 0 && p.LossRatio < 2*onset.MaxLoss
 	}
 
-	return Toward(v, node).Lost && !slices.ContainsFunc(v.Paths, flaps)
+	return PathsToward(v, node).Lost && !slices.ContainsFunc(v.Paths, flaps)
 }
 
 // ahead reports whether a peer is in a ring that has left this node behind.

@@ -12,11 +12,11 @@ import (
 // must be confirmed by something else: knet here or at another node, the token, or the membership. Conversely, a link
 // that knet has up proves that the peer is up only after knet had the time to detect an outage.
 
-// verdict explains why a peer is silent, or that it is not. The State stores its number.
-type verdict int
+// reachability says whether a peer answers, and if not, why. The State stores its number.
+type reachability int
 
 const (
-	Reachable verdict = iota
+	Reachable reachability = iota
 	NeverHeard
 	Silent       // It is out, for a reason that is not known yet.
 	CutOff       // It is out, and something besides the probes confirms that.
@@ -27,13 +27,13 @@ const (
 )
 
 // agentGone reports whether only the agent is missing.
-func (v verdict) agentGone() bool { return v == SilentAgent || v == StoppedAgent }
+func (v reachability) agentGone() bool { return v == SilentAgent || v == StoppedAgent }
 
 // basisMembership is the basis of a cut that has cost the peer its membership.
 const basisMembership = "it is no longer in Corosync's membership"
 
-// judge returns the verdict. Where something besides the probes shows an outage, it corrects the times of that.
-func (p *Peer) judge(f *Facts) verdict {
+// judge returns the reachability. Where something besides the probes shows an outage, it corrects the times of that.
+func (p *Peer) judge(f *Facts) reachability {
 	if !p.Out && !p.Hidden.IsZero() && p.beyondStalls(f) {
 		p.Out = true
 		p.Since = p.Hidden
@@ -65,15 +65,15 @@ func (p *Peer) judge(f *Facts) verdict {
 	return Silent
 }
 
-// confirmed returns the verdict for a cut, and records what confirms it.
-func (p *Peer) confirmed(basis string) verdict {
+// confirmed records what confirms a cut, and returns the reachability that follows.
+func (p *Peer) confirmed(basis string) reachability {
 	p.Basis = basis
 
 	return CutOff
 }
 
 // confirmedSinceKnet is confirmed for a cut that no probe saw, so that it began when knet lost the peer.
-func (p *Peer) confirmedSinceKnet(f *Facts, basis string) verdict {
+func (p *Peer) confirmedSinceKnet(f *Facts, basis string) reachability {
 	p.Since = p.KnetSince
 	p.Gap = f.Ago(p.KnetSince)
 
@@ -92,7 +92,7 @@ func (p *Peer) beyondStalls(f *Facts) bool {
 
 // judgeAgentless judges a peer whose agent went away while its node was up. Its silence has meant nothing since, so
 // only knet can reveal a cut.
-func (p *Peer) judgeAgentless(f *Facts) verdict {
+func (p *Peer) judgeAgentless(f *Facts) reachability {
 	switch {
 	case p.Knet == checker.KnetDisconnected && p.Running:
 		p.knetOnly = true
@@ -104,7 +104,7 @@ func (p *Peer) judgeAgentless(f *Facts) verdict {
 }
 
 // judgeUnprobed judges a peer that answers, or that never did. In the second case only knet can reveal a cut.
-func (p *Peer) judgeUnprobed(f *Facts) verdict {
+func (p *Peer) judgeUnprobed(f *Facts) reachability {
 	if p.Heard {
 		if p.State.InCut && p.Running && p.awaitsKnet(f) {
 			return Muted
@@ -133,7 +133,7 @@ func (p *Peer) awaitsKnet(f *Facts) bool {
 // unlinked reports whether knet has no link to the peer, at either end: there according to a bulletin received since
 // the path recovered. If the state of knet is unknown, the virtual knet decides.
 func (p *Peer) unlinked(f *Facts) bool {
-	saysSo := f.Current(p.View) && p.View.At.After(p.Recovered()) && Toward(p.View, f.Local.ID).mute
+	saysSo := f.Current(p.View) && p.View.At.After(p.Recovered()) && PathsToward(p.View, f.Local.ID).mute
 
 	switch {
 	case p.Knet == checker.KnetDisconnected, saysSo:
@@ -173,7 +173,7 @@ func (p *Peer) knetConfirms(f *Facts, since time.Time) bool {
 // just begun has not made it late: that is a short stall of the peer during another fault.
 func (p *Peer) tokenConfirms(f *Facts) bool {
 	after := f.Daemon.Evidence.Sub(p.Since)
-	confirmed := p.State.verdict == CutOff
+	confirmed := p.State.reachability == CutOff
 
 	return after > 0 && (confirmed || after < 3*f.Token && p.Gap >= f.Token/4)
 }
@@ -182,7 +182,7 @@ func (p *Peer) tokenConfirms(f *Facts) bool {
 // arrived after since. That says nothing about a silence as short as a stall: the link may only just have come up.
 func (p *Peer) othersConfirm(f *Facts, since time.Time) bool {
 	return f.Ago(since) >= BulletinLag/2 && slices.ContainsFunc(f.Views, func(v *checker.PeerView) bool {
-		return v.Node != p.Node.ID && !v.At.Before(since) && Toward(v, p.Node.ID).mute
+		return v.Node != p.Node.ID && !v.At.Before(since) && PathsToward(v, p.Node.ID).mute
 	})
 }
 
@@ -209,7 +209,7 @@ const sameMoment = 6
 func (p *Peer) silentWith(peers []*Peer) int {
 	n := 0
 	for _, other := range peers {
-		unannounced := other.Verdict == Silent || other.Verdict == CutOff
+		unannounced := other.Reachability == Silent || other.Reachability == CutOff
 		if unannounced && other.Since.Sub(p.Since).Abs() <= sameMoment*p.Interval {
 			n++
 		}
@@ -235,11 +235,11 @@ func (p *Peer) excuse(f *Facts, path *Path) {
 	}
 
 	switch {
-	case p.Verdict == StoppedAgent:
+	case p.Reachability == StoppedAgent:
 		path.Excused = AgentStopped
 	case path.Knet != checker.KnetDisconnected && path.refused():
 		path.Excused = PortClosed
-	case p.Verdict == SilentAgent, path.knetOutlasts(path.Since, f.Daemon.LinksAt):
+	case p.Reachability == SilentAgent, path.knetOutlasts(path.Since, f.Daemon.LinksAt):
 		path.Excused = KnetContradict
 	case path.Since.Before(path.State.silentUntil) && f.Ago(path.State.silentUntil) < time.Second:
 		path.Excused = agentBack
@@ -252,7 +252,7 @@ func (p *Peer) excuse(f *Facts, path *Path) {
 
 // Accuses reports whether silence on a path to the peer would be the fault of that path.
 func (p *Peer) Accuses(path *Path) bool {
-	return p.Verdict != Departed && !p.knetOnly && path.Excused == NotExcused
+	return p.Reachability != Departed && !p.knetOnly && path.Excused == NotExcused
 }
 
 // HelloTime is how long a path is probed before it is reported that no answer ever came.

@@ -17,7 +17,7 @@ type State struct {
 	Incidents incident.State
 	daemon    daemonState
 	ring      ringState
-	fate      fateState
+	ownSide   sideState
 	flaps     []flap // Those of all nodes, on paths that carry probes.
 	unprobed  []flap // Those of the peers, towards members without an agent.
 	repair    repairState
@@ -44,7 +44,7 @@ type State struct {
 func (s State) Sanitize() State {
 	s.Cuts = slices.DeleteFunc(s.Cuts, func(c *cutState) bool { return c == nil })
 	if s.Forced {
-		s.fate.Fate = incident.FateForced
+		s.ownSide.Result = incident.ResultForced
 	}
 	s.Incidents = s.Incidents.Sanitize()
 	return s

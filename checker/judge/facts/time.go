@@ -27,7 +27,7 @@ func (i *Instant) Ago(t time.Time) time.Duration {
 func (i *Instant) Within(t time.Time, d time.Duration) bool { return !t.IsZero() && i.Ago(t) < d }
 
 // Current reports whether a bulletin describes the present.
-func (i *Instant) Current(v *checker.PeerView) bool { return v != nil && i.Ago(v.At) <= ViewFresh }
+func (i *Instant) Current(v *checker.PeerView) bool { return v != nil && i.Ago(v.At) <= MaxBulletinAge }
 
 // minute returns the number of the present minute since the agent started, from 1.
 func (i *Instant) minute() int64 { return int64(i.Ago(i.Started)/time.Minute) + 1 }

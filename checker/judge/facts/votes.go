@@ -44,8 +44,8 @@ func (d *localDaemon) countSpare(c *topology.Cluster) {
 		quorum:   q.Quorum,
 		expected: q.Expected,
 		quorate:  q.Quorate,
-		votes:    FirstAddress(q.Votes),
-		nodes:    FirstAddress(c.Nodes),
+		votes:    SliceIdentity(q.Votes),
+		nodes:    SliceIdentity(c.Nodes),
 		members:  len(d.Members),
 	}
 	if d.SpareKnown && key == d.spareOf {

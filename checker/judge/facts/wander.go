@@ -31,7 +31,7 @@ type wanderState struct {
 
 // follow adds the present wait.
 func (m *wanderState) follow(f *Facts, wait time.Duration) {
-	if wait >= FullFrom(f)/emptyBelow {
+	if wait >= FullQueueWait(f)/emptyBelow {
 		m.waitedAt = f.Now
 	}
 	if m.empty(f) || m.emptyAt.IsZero() {

@@ -14,7 +14,7 @@ import (
 func ruleAgent(f *facts.Facts) []checker.Finding {
 	var all []checker.Finding
 	for _, peer := range f.Peers {
-		switch peer.Verdict {
+		switch peer.Reachability {
 		case facts.StoppedAgent:
 			all = append(all, stoppedAgentFinding(peer))
 		case facts.SilentAgent:

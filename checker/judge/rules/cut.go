@@ -47,7 +47,7 @@ func cutFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 	}
 
 	switch {
-	case peer.Verdict == facts.Muted:
+	case peer.Reachability == facts.Muted:
 		found.Cause = incident.Knet
 		found.Title = format.Textf("the paths to %s work again, but knet does not use them yet", peer.Node.Name)
 	case direction == checker.DirectionForward:
@@ -74,7 +74,7 @@ func seenByOthers(f *facts.Facts, peer *facts.Peer) string {
 			continue
 		}
 
-		switch t := facts.Toward(v, peer.Node.ID); {
+		switch t := facts.PathsToward(v, peer.Node.ID); {
 		case t.Carries:
 			reach = append(reach, f.NodeName(v.Node))
 		case t.Lost:

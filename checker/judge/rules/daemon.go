@@ -21,7 +21,7 @@ func ruleDaemon(f *facts.Facts) []checker.Finding {
 
 	s := &f.In.Status
 	lasted := f.Ago(f.Daemon.Since)
-	found := checker.Finding{Severity: checker.Warning, Subject: f.Local.Name, Since: f.Daemon.Since, Path: Own(f.Local.ID), Gap: lasted}
+	found := checker.Finding{Severity: checker.Warning, Subject: f.Local.Name, Since: f.Daemon.Since, Path: PathOfNode(f.Local.ID), Gap: lasted}
 	critical := false
 
 	switch s.Daemon {
@@ -118,7 +118,7 @@ func rulePeerDaemons(f *facts.Facts) []checker.Finding {
 	var all []checker.Finding
 	for _, peer := range f.Peers {
 		saysSo := f.Current(peer.View) && !peer.View.Corosync && !peer.View.Leaving
-		if !saysSo || peer.Verdict != facts.Reachable {
+		if !saysSo || peer.Reachability != facts.Reachable {
 			continue
 		}
 
@@ -128,7 +128,7 @@ func rulePeerDaemons(f *facts.Facts) []checker.Finding {
 			Severity: checker.Warning,
 			Subject:  name,
 			Since:    peer.KnetSince,
-			Path:     Own(peer.Node.ID),
+			Path:     PathOfNode(peer.Node.ID),
 			Title:    format.Textf("Corosync is not running or not answering on %s", name),
 			Details:  []format.Text{format.TextOf("the network to it is fine")},
 			Evidence: format.Values{"knet": peer.Knet, "member": peer.Member},
@@ -144,7 +144,7 @@ func rulePeerDaemons(f *facts.Facts) []checker.Finding {
 // corosyncCostsRing reports whether the ring is losing a peer because of its Corosync, given that the agent there gets no
 // answer from it. That is not so if its whole host has stalled, or if it has left earlier and is starting.
 func corosyncCostsRing(p *facts.Peer, f *facts.Facts) bool {
-	beingLost := p.Member == checker.Yes && f.Within(f.Daemon.Evidence, f.Token) || p.Lost() && f.Within(p.State.LeftAt, facts.Recent)
+	beingLost := p.Member == checker.Yes && f.Within(f.Daemon.Evidence, f.Token) || p.Lost() && f.Within(p.State.LeftAt, facts.EvidenceFor)
 
 	return beingLost && p.Knet == checker.KnetDisconnected && p.View.Pause < f.Share(policy.Stalled)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// ruleFence reports the countdown to the reset of each node whose watchdog is not renewed. These findings are no signs:
+// ruleFence reports the countdown to the reset of each node whose watchdog is not renewed. These findings are no symptoms:
 // package incident gets the countdowns themselves.
 func ruleFence(f *facts.Facts) []checker.Finding {
 	if f.HA == nil {
@@ -37,7 +37,7 @@ func ruleFence(f *facts.Facts) []checker.Finding {
 			addDetail(&found, "that can no longer be prevented")
 		}
 		if id := f.NodeID(n.Name); id != 0 {
-			found.Path = Own(id)
+			found.Path = PathOfNode(id)
 		}
 		if n.Reset != nil {
 			found.Evidence["reset_in"] = *n.Reset

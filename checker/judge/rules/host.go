@@ -43,11 +43,11 @@ func ownStallFinding(f *facts.Facts) checker.Finding {
 		Subject:  f.Local.Name,
 		Since:    h.At,
 		Title:    format.Textf("this host stalled for %s%s", h.Pause, ofToken(f, h.Pause)),
-		Path:     Own(f.Local.ID),
+		Path:     PathOfNode(f.Local.ID),
 		Evidence: format.Values{"stall": h.Pause, "share_of_token": f.TokenShare(h.Pause), "worst_10_min": f.WorstPause},
 	}
 
-	if f.Within(h.At, facts.Recent) {
+	if f.Within(h.At, facts.EvidenceFor) {
 		found.Cause = incident.Stall
 		found.Gap = h.Pause
 	}
@@ -66,7 +66,7 @@ func peerStallFinding(f *facts.Facts, v *checker.PeerView) checker.Finding {
 		Severity: checker.Info,
 		Subject:  name,
 		Title:    format.Textf("the host of %s stalled for %s%s", name, v.Pause, ofToken(f, v.Pause)),
-		Path:     Own(v.Node),
+		Path:     PathOfNode(v.Node),
 		Evidence: format.Values{"stall": v.Pause, "share_of_token": f.TokenShare(v.Pause)},
 	}
 	if facts.OnlyCorosyncStalled(v) {

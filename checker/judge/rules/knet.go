@@ -20,7 +20,7 @@ func ruleKnet(f *facts.Facts) []checker.Finding {
 
 	var all []checker.Finding
 	for _, peer := range f.Peers {
-		answers := peer.Verdict == facts.Reachable && peer.Hidden.IsZero()
+		answers := peer.Reachability == facts.Reachable && peer.Hidden.IsZero()
 		shouldBeLinked := answers && peer.Member != checker.No && peer.Running
 		outdated := f.Daemon.LinksAt.Before(peer.Recovered()) || f.Daemon.LinksAt.Before(peer.State.JoinedAt)
 		if !shouldBeLinked || outdated {

@@ -27,8 +27,9 @@ func ruleLoss(f *facts.Facts) []checker.Finding {
 	return all
 }
 
-// flapsFinding describes loss that only knet shows. It is a warning on the only link, unless probes measure loss on other
-// paths. These have a figure and a cure, and are likely to share its line.
+// flapsFinding describes loss on a path without probes, which shows only because knet takes the link down again and again.
+// It is a warning if this is the peer's only link, unless the loss analysis has found a persistent fault. The same cable
+// then probably causes both, and the incident of that fault has a measured loss and a mitigation.
 func flapsFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
 	flaps := path.State.Flaps.Series().Recurrence()
 	serious := len(peer.Paths) == 1 && f.Line() == nil
@@ -38,7 +39,7 @@ func flapsFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fi
 		Severity: finding.Grade(serious),
 		Subject:  subject(peer, path),
 		Title: format.Textf("%s link %d loses packets: knet took it down %s in %s",
-			peer.Node.Name, path.Obs.Link, Times(flaps.Count), format.Rough(f.Ago(flaps.First))),
+			peer.Node.Name, path.Obs.Link, TimesText(flaps.Count), format.Rough(f.Ago(flaps.First))),
 		Path:     f.Edge(path),
 		Evidence: format.Values{"flaps": flaps.Count},
 	}
@@ -50,10 +51,13 @@ func flapsFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fi
 	return found
 }
 
+// lossFinding describes the loss that probes measure on a path. It is a warning if the last ten seconds had heavy loss, or
+// if no other link to the peer works and the loss is enough to disturb knet. Only a warning whose loss goes on gets a
+// Cause, which makes it a symptom of an incident. That Cause is Delay if a full queue drops the packets.
 func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
 	heavy := false
 	if path.Ten != nil {
-		_, share := facts.Scattered(path.Ten, &f.Timing)
+		_, share := facts.ScatteredLoss(path.Ten, &f.Timing)
 		heavy = share >= policy.LossInTenSeconds
 	}
 
@@ -61,9 +65,9 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 	if heavy || w == nil {
 		w = path.Ten
 	}
-	runs, share := facts.Scattered(w, &f.Timing)
+	runs, share := facts.ScatteredLoss(w, &f.Timing)
 
-	// An outage takes the link down by itself. A few stray packets must not turn its incident into one of loss.
+	// An outage takes the link down without any scattered loss. So it must not make a few other lost packets look serious.
 	hadOutage := path.LongOut || w.WorstGap >= f.Timers.FatalOutage()
 	flaps := !hadOutage && lossFlaps(f, runs, share)
 
@@ -88,7 +92,7 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 		},
 	}
 
-	if serious && onlyLink && f.Clustered && !f.OnLine(found.Path) { // The forecast of a line knows what it costs.
+	if serious && onlyLink && f.Clustered && !f.OnLine(found.Path) { // A persistent fault has a forecast instead.
 		addOnlyLink(&found, peer)
 	}
 	if serious && path.LostLately() {
@@ -101,16 +105,16 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 	}
 	addReason(&found, cmp.Or(path.Counted, path.LastHop(&f.Instant)))
 
-	if wait := cmp.Or(facts.Queueing(path), path.Queue.Wait.Duration()); wait > 0 && found.Cause == incident.Loss {
+	if wait := cmp.Or(facts.QueueWait(path), path.Queue.Wait.Duration()); wait > 0 && found.Cause == incident.Loss {
 		found.Cause = incident.Delay
-		if queue := FullQueue(f, path, wait); found.Reason == "" {
+		if queue := FullQueueReason(f, path, wait); found.Reason == "" {
 			found.Reason = queue
 		} else {
 			found.Reason = queue + "; " + found.Reason
 		}
 		addDetail(&found, "a queue is full, in which packets wait %s", wait)
 
-		if !path.Queue.Full() && path.QueueDrained(f) && path.ExtraDelay(f) < facts.LeastQueue { // These packets were lost before it drained.
+		if !path.Queue.Full() && path.QueueDrained(f) && path.ExtraDelay(f) < facts.MinQueueWait { // These packets were lost before it drained.
 			found.Cause = incident.Unknown
 		}
 	}
@@ -118,9 +122,9 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 	return found
 }
 
-// FullQueue is the reason of an incident whose packets wait that long in a queue that drops some.
-func FullQueue(f *facts.Facts, path *facts.Path, wait time.Duration) string {
-	if wait >= facts.FullFrom(f) || path.Queue.Full() { // The incident has the present wait.
+// FullQueueReason words the Reason of an incident whose packets wait that long in a queue that also drops some.
+func FullQueueReason(f *facts.Facts, path *facts.Path, wait time.Duration) string {
+	if wait >= facts.FullQueueWait(f) || path.Queue.Full() { // The incident's title already gives the wait.
 		return "the queue also drops packets"
 	}
 	return format.Textf("a queue is full: packets wait %s in it, and it drops some of them", wait).String()
@@ -138,8 +142,8 @@ func addOnlyLink(found *checker.Finding, peer *facts.Peer) {
 		"`quorumwatch advise` shows settings that tolerate some loss; " + remedy
 }
 
-// lossFlaps reports whether the virtual knet takes links down because of such loss. Then even low loss matters on the
-// only link.
+// lossFlaps reports whether this loss is likely to make knet take the link down: the model of knet that runs on the probes
+// has done so in the last ten minutes, and the loss is frequent enough to be the cause.
 func lossFlaps(f *facts.Facts, runs uint64, share policy.RoundTrips) bool {
 	flaps := f.Virtual != nil && f.Virtual.Windows[margin.TenMinutes].LinkDowns >= 1
 

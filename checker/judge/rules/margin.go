@@ -92,7 +92,7 @@ func lowMarginFinding(f *facts.Facts, w *margin.Window) checker.Finding {
 
 	switch rings := f.Virtual.Rings; {
 	case w.TokenLosses > 0:
-		found.Title = format.Textf("Corosync lost the token %s in the last 10 min", Times(w.TokenLosses))
+		found.Title = format.Textf("Corosync lost the token %s in the last 10 min", TimesText(w.TokenLosses))
 	case w.LossShare > 0 && w.Threatened():
 		found.Title = format.Textf("the paths were bad enough to lose the token: %.0f of %d virtual rings lost it in the last 10 min",
 			w.LossShare*float64(rings), rings)

@@ -98,7 +98,7 @@ func missingMemberFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 		Subject:  name,
 		Since:    peer.State.LeftAt,
 		Title:    format.Textf("%s is not in the membership", name),
-		Path:     Own(peer.Node.ID),
+		Path:     PathOfNode(peer.Node.ID),
 		Evidence: format.Values{"agent": AgentState(peer), "votes": peer.Node.Votes},
 	}
 
@@ -110,7 +110,7 @@ func missingMemberFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 	case facts.LeftCleanly:
 		found.Title = format.Textf("%s left the membership cleanly", name)
 	case facts.NotLeft:
-		found.Severity = finding.Grade(f.Ago(f.Daemon.RunningAt) >= facts.FormTime)
+		found.Severity = finding.Grade(f.Ago(f.Daemon.RunningAt) >= facts.QuorumAfterStart)
 		if !f.Daemon.Quorum.Quorate {
 			found.Advice = AdviceLostNode
 		}
@@ -127,9 +127,9 @@ func missingMemberFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 // AgentState returns the state of the peer's agent.
 func AgentState(p *facts.Peer) checker.Agent {
 	switch {
-	case p.Verdict == facts.StoppedAgent, p.Verdict == facts.Departed && p.Leaving():
+	case p.Reachability == facts.StoppedAgent, p.Reachability == facts.Departed && p.Leaving():
 		return checker.AgentStopped
-	case p.Verdict == facts.SilentAgent:
+	case p.Reachability == facts.SilentAgent:
 		return checker.AgentSilent
 	case p.Heard:
 		return checker.AgentHeard

@@ -85,7 +85,7 @@ func ruleJoins(f *facts.Facts) []checker.Finding {
 			m.Rate, f.Ago(m.Since)),
 		Evidence: format.Values{
 			"joins_per_second": format.Textf("%.0f", m.Rate),
-			"usual_at_most":    format.Textf("%.0f", facts.UsualJoins(f.Timers)),
+			"usual_at_most":    format.Textf("%.0f", facts.UsualJoinRate(f.Timers)),
 		},
 	}}
 }

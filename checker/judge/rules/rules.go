@@ -51,7 +51,7 @@ func Apply(rules []Rule, f *facts.Facts) []checker.Finding {
 		drafts = append(drafts, r(f)...)
 	}
 
-	// A finding about what a line is known to do is no sign of a new fault.
+	// A finding about what a line is known to do is no symptom of a new fault.
 	for k := range drafts {
 		if d := &drafts[k]; f.LineExplains(incident.Symptom{Cause: d.Cause, Path: d.Path, Loss: d.Loss}) {
 			d.Cause = incident.Unknown
@@ -98,7 +98,8 @@ func ofToken(f *facts.Facts, d time.Duration) format.Text {
 	return format.Textf(", which leaves a margin of %s", format.Margin(1-float64(f.TokenShare(d))))
 }
 
-func Times(n int) string {
+// TimesText words a count: "once", "twice", "3 times".
+func TimesText(n int) string {
 	switch n {
 	case 1:
 		return "once"
@@ -108,5 +109,7 @@ func Times(n int) string {
 	return strconv.Itoa(n) + " times"
 }
 
-// Own returns the Path that stands for a node itself.
-func Own(node uint32) incident.Path { return incident.Path{A: node, B: node, Link: incident.AllLinks} }
+// PathOfNode returns the Path that stands for a node itself.
+func PathOfNode(node uint32) incident.Path {
+	return incident.Path{A: node, B: node, Link: incident.AllLinks}
+}

@@ -94,7 +94,7 @@ func logit(p float64) float64 {
 	return math.Log(p / (1 - p))
 }
 
-// series is the fate of a path's packets.
+// series records which of a path's packets arrived.
 type series []trace.Stretch
 
 // seriesOf returns the stretches in [from, to). If more than most/2 of them are lost or unknown, it drops the oldest.

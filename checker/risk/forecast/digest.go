@@ -20,8 +20,8 @@ type Digest struct {
 
 // pathDigest is the digest of one path.
 type pathDigest struct {
-	fates  trace.Series // without delays
-	delays delays
+	deliveries trace.Series // without delays
+	delays     delays
 }
 
 // Limits of a Digest. The oldest stretches are dropped. That loses little, because trouble shows its pattern within minutes.
@@ -52,25 +52,25 @@ func (d *Digest) Add(t *trace.Trace, until int) {
 			p = &pathDigest{}
 			d.paths[path] = p
 		}
-		p.fates.AppendTo(d.next, trace.Sample{}) // it may have been missing for a while
+		p.deliveries.AppendTo(d.next, trace.Sample{}) // it may have been missing for a while
 		if !known {
-			p.fates.Forget(d.next)
+			p.deliveries.Forget(d.next)
 		}
 		for v := range s.Between(d.next, until) {
 			if v.State == trace.Arrived {
 				p.delays.add(v.Delay, v.Until-v.From)
 			}
-			p.fates.AppendTo(v.Until, trace.Sample{State: v.State})
+			p.deliveries.AppendTo(v.Until, trace.Sample{State: v.State})
 		}
-		for most := max(digestMin, min(digestMax, digestAll/len(d.paths))); p.fates.Runs() > most; {
-			first := p.fates.First()
-			p.fates.Forget(first + 1 + (until-first)/8)
+		for most := max(digestMin, min(digestMax, digestAll/len(d.paths))); p.deliveries.Runs() > most; {
+			first := p.deliveries.First()
+			p.deliveries.Forget(first + 1 + (until-first)/8)
 		}
 	}
 	d.next = until
 	d.first = max(d.first, until-int(digestAge/d.slot))
 	for path, p := range d.paths {
-		if p.fates.Forget(d.first); p.fates.First() == p.fates.Next() {
+		if p.deliveries.Forget(d.first); p.deliveries.First() == p.deliveries.Next() {
 			delete(d.paths, path)
 		}
 	}

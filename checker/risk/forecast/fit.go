@@ -12,7 +12,7 @@ import (
 type Fitted struct {
 	Lines   model.Lines   // each path that is not blind is on at least one
 	Window  time.Duration // length of the record that was used
-	Known   float64       // share of the packets in the window whose fate is known, on probed and blind paths
+	Known   float64       // share of the packets in the window whose outcome is known, on probed and blind paths
 	Probed  int           // number of paths with measurements
 	Lost    int           // number of lost packets
 	Guessed []trace.Path  // paths without measurements that are assumed to be like others between the same sites, or like the opposite direction
@@ -35,7 +35,7 @@ func (d *Digest) Fit(c model.Cluster) Fitted {
 		out := Fitted{Window: time.Duration(to-from) * d.slot, Probed: len(w.paths), Steady: steady}
 		known := 0
 		for i := range w.paths {
-			k, lost := w.paths[i].fates.Count(from, to)
+			k, lost := w.paths[i].deliveries.Count(from, to)
 			known, out.Lost = known+k, out.Lost+lost
 		}
 		m := lineMaker{window: w, c: &c, d: d, out: &out}
@@ -51,7 +51,7 @@ func (d *Digest) Fit(c model.Cluster) Fitted {
 func (d *Digest) oldestSlot() int {
 	var begins []int
 	for _, p := range d.paths {
-		begins = append(begins, p.fates.First())
+		begins = append(begins, p.deliveries.First())
 	}
 	if len(begins) == 0 {
 		return d.first
@@ -67,7 +67,7 @@ func (w *window) steady() bool {
 	var events, lost, known [2]float64
 	anyLost := make([]bool, max(0, w.to-w.from))
 	for i := range w.paths {
-		s := w.paths[i].fates
+		s := w.paths[i].deliveries
 		for half, part := range [2][2]int{{w.from, middle}, {middle, w.to}} {
 			k, l := s.Count(part[0], part[1])
 			known[half], lost[half] = known[half]+float64(k), lost[half]+float64(l)

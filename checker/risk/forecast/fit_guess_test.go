@@ -46,7 +46,7 @@ func TestForecastWithFewAgents(t *testing.T) {
 		ls := append(model.Lines{{Paths: in(c, all), Process: model.Process{Delay: model.Delay{Usual: 150 * time.Microsecond}}}}, wan(c, model.Process{Delay: model.Delay{Usual: 5 * time.Millisecond}})...)
 		r := record(c, ls, 10*time.Minute, tt.probed, 0, rand.New(rand.NewPCG(3, 7)))
 		for _, p := range in(c, all) {
-			if r.Paths[p] == nil { // the path is known, but not the fate of its packets
+			if r.Paths[p] == nil { // the path is known, but not the outcome of its packets
 				r.Paths[p] = &trace.Series{}
 				r.Paths[p].Append(10*60*20, trace.Sample{})
 			}

@@ -61,8 +61,8 @@ func TestDigestInPieces(t *testing.T) {
 	pieces.Add(r, next)
 	for p, want := range whole.paths {
 		got := pieces.paths[p]
-		if !slices.Equal(slices.Collect(got.fates.Between(0, next)), slices.Collect(want.fates.Between(0, next))) || got.delays.total != want.delays.total {
-			t.Errorf("%v: %d stretches, want %d", p, got.fates.Runs(), want.fates.Runs())
+		if !slices.Equal(slices.Collect(got.deliveries.Between(0, next)), slices.Collect(want.deliveries.Between(0, next))) || got.delays.total != want.delays.total {
+			t.Errorf("%v: %d stretches, want %d", p, got.deliveries.Runs(), want.deliveries.Runs())
 		}
 	}
 	if time.Duration(pieces.next-pieces.first)*pieces.slot != 5*time.Minute {
@@ -86,11 +86,11 @@ func TestDigestForgets(t *testing.T) {
 	d := NewDigest()
 	d.Add(r, s.Next())
 	p := d.paths[trace.Path{From: 1, To: 2}]
-	if n := p.fates.Runs(); n > digestMax || n < digestMax/2 {
+	if n := p.deliveries.Runs(); n > digestMax || n < digestMax/2 {
 		t.Errorf("%d stretches", n)
 	}
-	if known, _ := p.fates.Count(0, p.fates.First()); known > 0 || p.fates.First() == 0 {
-		t.Errorf("%d slots are known before slot %d", known, p.fates.First())
+	if known, _ := p.deliveries.Count(0, p.deliveries.First()); known > 0 || p.deliveries.First() == 0 {
+		t.Errorf("%d slots are known before slot %d", known, p.deliveries.First())
 	}
 }
 

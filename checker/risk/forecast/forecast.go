@@ -84,7 +84,7 @@ func (f *Forecast) Assumed() string {
 	return text + fmt.Sprintf(": %d are assumed to be like others, %d to lose nothing", f.Guessed, f.Blind)
 }
 
-// A forecast needs ten minutes of probes, or two minutes with many losses, and the fate of half of the packets.
+// A forecast needs ten minutes of probes, or two minutes with many losses, and the outcome of half of the packets.
 const (
 	enoughTime  = 10 * time.Minute
 	enoughSoon  = 2 * time.Minute

@@ -219,22 +219,22 @@ func (m *lineMaker) like(p trace.Path) *pathFit {
 }
 
 // fit measures the path alone. If a stretch is too long for the bursts found, it is an outage: fit removes it, and starts again.
-func (f *pathFit) fit(fates *trace.Series, from, to, most int, slot time.Duration) {
+func (f *pathFit) fit(deliveries *trace.Series, from, to, most int, slot time.Duration) {
 	var outages []failure
 	for {
-		s := seriesOf(fates, from, to, most)
+		s := seriesOf(deliveries, from, to, most)
 		known, lost := s.count()
 		f.packets, f.lost = float64(known), float64(lost)
 		g, bursty := fitBursts(s)
 		var longest trace.Stretch
-		for v := range fates.Between(from, to) {
+		for v := range deliveries.Between(from, to) {
 			if v.State == trace.Lost && v.Len() > longest.Len() {
 				longest = v
 			}
 		}
 		if bursty && len(outages) < 8 && g.outage(longest.Len(), known) {
 			outages = append(outages, failure{longest.From, longest.Until, longest.Len(), longest.Len(), 1, 1})
-			fates = fates.With([]trace.Stretch{{From: longest.From, Until: longest.Until}})
+			deliveries = deliveries.With([]trace.Stretch{{From: longest.From, Until: longest.Until}})
 			continue
 		}
 		f.kinds = kindsOf(outages, known, slot)
@@ -309,7 +309,7 @@ func kindOf(bursts []failure, known int, slot time.Duration) model.Burst {
 	}
 }
 
-// own returns the fates of a path's packets without the failures of its scopes, which count as unknown. If a scope is known to fail, slots in which none
+// own returns the outcomes of a path's packets without the failures of its scopes, which count as unknown. If a scope is known to fail, slots in which none
 // of its other paths is known count as unknown as well, because the cause of a loss cannot be determined there.
 func (w *window) own(p *probedPath) *trace.Series {
 	var masks []trace.Stretch
@@ -324,11 +324,11 @@ func (w *window) own(p *probedPath) *trace.Series {
 		alone := []trace.Stretch{{From: w.from, Until: w.to}}
 		for _, m := range w.scopes[i].members {
 			if other := &w.paths[m]; other.path != p.path {
-				alone = other.fates.Where(trace.Unknown, alone)
+				alone = other.deliveries.Where(trace.Unknown, alone)
 			}
 		}
 		masks = append(masks, alone...)
 	}
 	slices.SortFunc(masks, func(a, b trace.Stretch) int { return a.From - b.From })
-	return p.fates.With(masks)
+	return p.deliveries.With(masks)
 }

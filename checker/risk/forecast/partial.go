@@ -67,7 +67,7 @@ func (s *scopeState) lostWhole(f failure) int {
 func (w *window) count(s *scopeState, from, until int) packets {
 	var c packets
 	for _, m := range s.members {
-		known, lost := w.paths[m].fates.Count(from, until)
+		known, lost := w.paths[m].deliveries.Count(from, until)
 		c.add(w.paths[m].chance, known, lost)
 	}
 	return c
@@ -135,7 +135,7 @@ func (w *window) explainBlocks(losses []blockLoss) []blockLoss {
 func (w *window) appendBlockLosses(out []blockLoss, begin, end int) []blockLoss {
 	for i := range w.paths {
 		mine := len(out)
-		for v := range w.paths[i].fates.Between(begin, end) {
+		for v := range w.paths[i].deliveries.Between(begin, end) {
 			if v.State != trace.Lost {
 				continue
 			}

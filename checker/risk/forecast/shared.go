@@ -25,13 +25,13 @@ type window struct {
 
 // probedPath is a path with measurements.
 type probedPath struct {
-	path   trace.Path
-	fates  *trace.Series // without delays
-	scopes []int         // in order of preference
-	known  int           // number of slots with known packets
-	loss   float64       // estimated share of independent losses
-	chance chance        // computed from loss
-	now    trace.State   // at this point of the sweep
+	path       trace.Path
+	deliveries *trace.Series // without delays
+	scopes     []int         // in order of preference
+	known      int           // number of slots with known packets
+	loss       float64       // estimated share of independent losses
+	chance     chance        // computed from loss
+	now        trace.State   // at this point of the sweep
 }
 
 // scopeState is the state of a scope during a sweep.
@@ -64,7 +64,7 @@ func newWindow(c *model.Cluster, d *Digest, from, to int) *window {
 		if digest == nil {
 			continue
 		}
-		p := probedPath{path: path, fates: &digest.fates}
+		p := probedPath{path: path, deliveries: &digest.deliveries}
 		if p.count(from, to); p.known == 0 {
 			continue
 		}
@@ -87,10 +87,10 @@ func newWindow(c *model.Cluster, d *Digest, from, to int) *window {
 // p(1-p)² of the packets is lost between two that arrive. Above a loss of 25 % that does not work, and all losses count.
 func (p *probedPath) count(from, to int) {
 	lost, alone := 0, 0
-	if p.known, lost = p.fates.Count(from, to); p.known == 0 {
+	if p.known, lost = p.deliveries.Count(from, to); p.known == 0 {
 		return
 	}
-	for v := range p.fates.Between(from, to) {
+	for v := range p.deliveries.Between(from, to) {
 		alone += btoi(v.State == trace.Lost && v.Len() == 1)
 	}
 	all, share := float64(lost)/float64(p.known), float64(alone)/float64(p.known)
@@ -143,7 +143,7 @@ func (w *window) findFailures() {
 	}
 }
 
-// transition is a point at which the fate of a path's packets changes. It is small, because there can be a million.
+// transition is a point at which the outcome of a path's packets changes. It is small, because there can be a million.
 type transition struct {
 	offset int32 // slots since the beginning of the window
 	path   int32
@@ -153,7 +153,7 @@ type transition struct {
 func (w *window) transitions() []transition {
 	out := make([]transition, 0, w.stretches())
 	for i := range w.paths {
-		for v := range w.paths[i].fates.Between(w.from, w.to) {
+		for v := range w.paths[i].deliveries.Between(w.from, w.to) {
 			out = append(out, transition{int32(v.From - w.from), int32(i), v.State})
 		}
 	}
@@ -164,7 +164,7 @@ func (w *window) transitions() []transition {
 // stretches returns the number of stretches on all paths. The list of transitions is allocated once with it, which saves memory.
 func (w *window) stretches() (count int) {
 	for i := range w.paths {
-		for range w.paths[i].fates.Between(w.from, w.to) {
+		for range w.paths[i].deliveries.Between(w.from, w.to) {
 			count++
 		}
 	}
@@ -263,7 +263,7 @@ func (s *scopeState) bursts() []failure {
 	return out
 }
 
-// packets counts packets of a scope, with the probability of their fates if all losses are independent.
+// packets counts packets of a scope, with the probability of their outcomes if all losses are independent.
 type packets struct {
 	known, lost int
 	byChance    float64 // logarithm of the probability that all lost packets were lost

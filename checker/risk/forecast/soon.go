@@ -122,7 +122,7 @@ type recentNetwork struct {
 	share        []float64 // by slot of the window: its loss divided by the mean loss
 	impaired     []impairedPath
 	paths        []*impairedPath // [(from*nodes+to)*links+link]; nil: loses nothing
-	known        float64         // packets whose fate is known
+	known        float64         // packets whose outcome is known
 	lossVariance float64         // relative variance of the loss
 
 	rng      *rand.Rand
@@ -214,7 +214,7 @@ func newRecentNetwork(c *model.Cluster, t *trace.Trace, impaired []trace.Path) *
 	return l
 }
 
-// lossCount counts packets whose fate is known.
+// lossCount counts packets whose outcome is known.
 type lossCount struct{ known, lost float64 }
 
 func (n *lossCount) add(packets int, lost bool) {

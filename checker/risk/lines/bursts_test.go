@@ -18,10 +18,10 @@ func TestBurstsThatSeemHarmless(t *testing.T) {
 
 	for _, name := range []string{"no trial costs the token", "the only costly gap seems an event"} {
 		l, stateAt := namedLine(t, name)
-		surveyAt := surveysOf(t, l, stateAt)
-		surveyAt(l.Lasts - time.Minute)
+		analysisAt := analysesOf(t, l, stateAt)
+		analysisAt(l.Lasts - time.Minute)
 
-		if rate := surveyAt(l.Lasts).Line.TokenLoss; rate.High < onset.Weekly {
+		if rate := analysisAt(l.Lasts).Line.TokenLoss; rate.High < onset.Weekly {
 			t.Errorf("%s: the interval rules out a token a week: %+v", name, *rate)
 		}
 	}

@@ -24,7 +24,7 @@ type cost struct {
 // perSlot returns the rate if nothing more has been lost up to a slot.
 func (c cost) perSlot(now int) float64 { return c.tokens / float64(max(now-c.from, 1)) }
 
-// Each interruption is known only to a slot, and more interruptions do not cure that.
+// Each interruption is known only to a slot, and more interruptions do not change that.
 const (
 	// slotError is the assumed relative error of a rate.
 	slotError = 0.25

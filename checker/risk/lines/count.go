@@ -19,8 +19,8 @@ type counter struct {
 	inInterruption func(slot int) bool
 }
 
-// counter returns the counter of a survey.
-func (s *Surveyor) counter(in Input) counter {
+// counter returns the counter of an analysis.
+func (s *Analyzer) counter(in Input) counter {
 	t, token := in.Record, in.Running.Timeouts.Token
 
 	c := counter{

@@ -43,9 +43,9 @@ func TestLossNearLimit(t *testing.T) {
 			l.Loss *= math.Sqrt(aWeek * onset.Weekly / l.Truth(c.Cluster, 40*time.Hour).PerHour)
 
 			var line *incident.PersistentFault
-			surveyAt := surveysOf(t, l, l.At)
+			analysisAt := analysesOf(t, l, l.At)
 			for at := time.Minute; at <= l.Lasts && !line.Hurts(); at += time.Minute {
-				line = surveyAt(at).Line
+				line = analysisAt(at).Line
 			}
 
 			if line.Hurts() != (aWeek > 1) {
@@ -70,9 +70,9 @@ func TestLossOnLongLinks(t *testing.T) {
 			Distance: time.Duration(10+rand.New(rand.NewPCG(seed, 4)).IntN(10)) * time.Millisecond, Lasts: time.Hour,
 		}
 
-		surveyAt := surveysOf(t, l, l.At)
+		analysisAt := analysesOf(t, l, l.At)
 		for at := time.Minute; at <= l.Lasts; at += 5 * time.Minute {
-			if line := surveyAt(at).Line; line.Hurts() {
+			if line := analysisAt(at).Line; line.Hurts() {
 				t.Errorf("%v, after %v: %v", l, at, line.TokenLoss)
 			}
 		}
@@ -83,7 +83,7 @@ func TestLossOnLongLinks(t *testing.T) {
 		}
 
 		l.Loss = loss
-		said, truth := surveysOf(t, l, l.At)(l.Lasts).Line.TokenLoss, l.Truth(c.Cluster, 150*time.Hour)
+		said, truth := analysesOf(t, l, l.At)(l.Lasts).Line.TokenLoss, l.Truth(c.Cluster, 150*time.Hour)
 
 		t.Logf("%v: %.2g; forecast %.2g to %.2g", l, truth, said.Low, said.High)
 		if said.High < truth.Low || truth.High < said.Low {
@@ -104,7 +104,7 @@ func TestHeavyLossAtAnyDistance(t *testing.T) {
 			Loss: 0.03 + 0.04*rng.Float64(), Distance: time.Duration(rng.IntN(20000)) * time.Microsecond, Lasts: 15 * time.Minute,
 		}
 
-		said, truth := surveysOf(t, l, l.At)(l.Lasts).Line.TokenLoss, meanTruth(t, l)
+		said, truth := analysesOf(t, l, l.At)(l.Lasts).Line.TokenLoss, meanTruth(t, l)
 
 		held := said.Low <= truth && truth <= said.High
 		if !held {
@@ -164,7 +164,7 @@ func TestUnevenLoss(t *testing.T) {
 			return losses[1]
 		}
 
-		said := surveyOfPaths(c, seed, 5*time.Minute, loss).Line.TokenLoss
+		said := analysisOfPaths(c, seed, 5*time.Minute, loss).Line.TokenLoss
 		truth := tokenLossesAnHour(t, c.Cluster, loss, rng)
 
 		held := said.Low <= truth && truth <= said.High

@@ -112,7 +112,7 @@ func (s *interruptions) recurringDropouts() []*interruption {
 	return s.dropouts
 }
 
-// withHeadroom returns the interruption that a cure must withstand. The first few dropouts seldom include the longest, so each
+// withHeadroom returns the interruption that a mitigation must withstand. The first few dropouts seldom include the longest, so each
 // grows by a quarter.
 func (x *interruption) withHeadroom() *interruption {
 	if !x.admitted {

@@ -31,27 +31,27 @@ func TestDropouts(t *testing.T) {
 		end := first + time.Duration(x.count)*apart
 		l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: x.links}, Links: 1, Lasts: end + x.after}
 
-		surveyAt := surveysOf(t, l, func(at time.Duration) (s slowfault.State) {
+		analysisAt := analysesOf(t, l, func(at time.Duration) (s slowfault.State) {
 			if at >= first && at < end && (at-first)%apart < x.length {
 				s.Loss = 1
 			}
 			return s
 		})
 		for began := first; began < end; began += apart {
-			surveyAt(began + x.length - 200*time.Millisecond)
-			surveyAt(began + time.Minute)
+			analysisAt(began + x.length - 200*time.Millisecond)
+			analysisAt(began + time.Minute)
 		}
 
-		switch s := surveyAt(l.Lasts); {
-		case (s.Line != nil) != x.belong, (s.Cure != nil) != x.belong:
-			t.Errorf("%s: %+v, cure %+v", name, s.Line, s.Cure)
+		switch s := analysisAt(l.Lasts); {
+		case (s.Line != nil) != x.belong, (s.Mitigation != nil) != x.belong:
+			t.Errorf("%s: %+v, cure %+v", name, s.Line, s.Mitigation)
 		case x.belong && (s.Line.Interruptions.Count != x.count || s.Line.Interruptions.LongestGap.Duration() != x.length):
 			t.Errorf("%s: %+v", name, s.Line.Interruptions)
 		}
 	}
 }
 
-// TestLongStalls: a line that holds its packets for some seconds has their true delay, and a cure with a longer token timeout.
+// TestLongStalls: a line that holds its packets for some seconds has their true delay, and a mitigation with a longer token timeout.
 // The late packets at the end of a still longer stall give no figure.
 func TestLongStalls(t *testing.T) {
 	tier.Long(t)
@@ -62,16 +62,16 @@ func TestLongStalls(t *testing.T) {
 	for length, belongs := range map[time.Duration]bool{4 * time.Second: true, 5500 * time.Millisecond: false, 8 * time.Second: false} {
 		l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: 3 * apart}
 
-		s := surveysOf(t, l, func(at time.Duration) slowfault.State {
+		s := analysesOf(t, l, func(at time.Duration) slowfault.State {
 			return slowfault.State{Delay: max(0, length-(at+apart/2)%apart)}
 		})(l.Lasts)
 
 		switch {
-		case (s.Line != nil) != belongs, (s.Cure != nil) != belongs:
-			t.Errorf("%v: %+v, cure %+v", length, s.Line, s.Cure)
+		case (s.Line != nil) != belongs, (s.Mitigation != nil) != belongs:
+			t.Errorf("%v: %+v, cure %+v", length, s.Line, s.Mitigation)
 		case !belongs:
-		case (s.Line.Interruptions.LongestDelay.Duration() - length).Abs() > slot, !strings.HasPrefix(s.Cure.Set[0], "totem.token="):
-			t.Errorf("%v: %+v, cure %+v", length, s.Line.Interruptions, s.Cure)
+		case (s.Line.Interruptions.LongestDelay.Duration() - length).Abs() > slot, !strings.HasPrefix(s.Mitigation.Set[0], "totem.token="):
+			t.Errorf("%v: %+v, cure %+v", length, s.Line.Interruptions, s.Mitigation)
 		}
 	}
 }

@@ -19,30 +19,30 @@ func TestPairsOfStalls(t *testing.T) {
 	} {
 		l, stateAt := namedLine(t, name)
 
-		line := surveysOf(t, l, stateAt)(l.Lasts).Line
+		line := analysesOf(t, l, stateAt)(l.Lasts).Line
 		if !line.Hurts() || line.TokenLoss.High < truth.low || line.TokenLoss.Low > truth.high {
 			t.Errorf("%s cost %.2g tokens an hour, but the survey has %+v", name, truth, line.TokenLoss)
 		}
 	}
 }
 
-// TestCureStaysTheSame: longer stalls start new searches. Each must keep the setting that the only message has named.
-func TestCureStaysTheSame(t *testing.T) {
+// TestMitigationStaysTheSame: longer stalls start new searches. Each must keep the setting that the only message has named.
+func TestMitigationStaysTheSame(t *testing.T) {
 	tier.Nightly(t)
 
 	for _, name := range tier.Sample(1, []string{"growing stalls on three links", "growing stalls between three sites"}) {
 		l, stateAt := namedLine(t, name)
-		surveyAt := surveysOf(t, l, stateAt)
+		analysisAt := analysesOf(t, l, stateAt)
 
-		var cures [][]string
+		var mitigations [][]string
 		for at := time.Minute; at <= l.Lasts; at += time.Minute {
-			if s := surveyAt(at); s.Line.Hurts() && s.Cure != nil {
-				cures = append(cures, s.Cure.Set)
+			if s := analysisAt(at); s.Line.Hurts() && s.Mitigation != nil {
+				mitigations = append(mitigations, s.Mitigation.Set)
 			}
 		}
 
-		if cures = slices.CompactFunc(cures, slices.Equal); len(cures) != 1 {
-			t.Errorf("%s have the cures %q", name, cures)
+		if mitigations = slices.CompactFunc(mitigations, slices.Equal); len(mitigations) != 1 {
+			t.Errorf("%s have the cures %q", name, mitigations)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// The first gap of a line can cost the token, long before gaps are known to recur. This file finds its cure.
+// The first gap of a line can cost the token, long before gaps are known to recur. This file finds its mitigation.
 
 // Gap is a time in which some paths carried nothing.
 type Gap struct {
@@ -24,28 +24,28 @@ type triedGap struct {
 	remedy
 }
 
-// A gap that costs the token in none of gapTrials is not understood, and gets no cure.
+// A gap that costs the token in none of gapTrials is not understood, and gets no mitigation.
 const gapTrials = 50
 
-// cureForGap returns the cure of the newest gap, or nil.
-func (s *Surveyor) cureForGap(in Input, lab simulator) *incident.Mitigation {
+// mitigationForGap returns the mitigation of the newest gap, or nil.
+func (s *Analyzer) mitigationForGap(in Input, sim simulator) *incident.Mitigation {
 	if in.Gap.Length == 0 {
 		return nil
 	}
 	if s.gap != nil && s.gap.Length == in.Gap.Length && slices.Equal(s.gap.Paths, in.Gap.Paths) && s.gap.answers(in) {
-		return s.gap.cure
+		return s.gap.mitigation
 	}
 	s.gap = &triedGap{Gap: in.Gap, remedy: remedy{file: in.File, agreed: in.Agreed}}
 
-	// The agents keep this cure when the gaps recur, so it needs the reserve of one for dropouts.
+	// The agents keep this mitigation when the gaps recur, so it needs the reserve of one for dropouts.
 	x := in.Gap.interruption(in.Record)
 	x.admitted = in.Gap.Length > onset.LongestInterruption(in.Running.Timeouts.Token)
-	x.addTrials(gapTrials, lab, in.Record.Slot, rand.New(rand.NewPCG(1, 2)))
+	x.addTrials(gapTrials, sim, in.Record.Slot, rand.New(rand.NewPCG(1, 2)))
 
 	if x.losses > 0 {
-		s.gap.remedy = faultProfile{interruptions: []*interruption{x}, slot: in.Record.Slot}.search(in, lab)
+		s.gap.remedy = faultProfile{interruptions: []*interruption{x}, slot: in.Record.Slot}.search(in, sim)
 	}
-	return s.gap.cure
+	return s.gap.mitigation
 }
 
 // interruption returns the gap as a record would have it.

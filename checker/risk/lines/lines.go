@@ -26,7 +26,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// Input is what a survey is made of.
+// Input is what an analysis is made of.
 type Input struct {
 	Now    time.Time
 	Record *trace.Trace
@@ -34,17 +34,17 @@ type Input struct {
 	// Running is the cluster with the timers of the running daemon.
 	Running model.Cluster
 
-	// Written returns the cluster of corosync.conf, from which a cure starts.
+	// Written returns the cluster of corosync.conf, from which a mitigation starts.
 	Written func() (whatif.Cluster, error)
 
-	// File identifies that corosync.conf, and Agreed is the Step of the cure that the agents show for it, or 0.
+	// File identifies that corosync.conf, and Agreed is the Step of the mitigation that the agents show for it, or 0.
 	File   uint32
 	Agreed int
 
 	// Down are the paths that carry nothing, while another link between their nodes works.
 	Down []trace.Path
 
-	// Suspects are paths that have just begun to lose packets. Their cure is sought before their loss is known.
+	// Suspects are paths that have just begun to lose packets. Their mitigation is sought before their loss is known.
 	Suspects []trace.Path
 
 	// Gap is a short gap that has just cost the token, or zero.
@@ -53,16 +53,16 @@ type Input struct {
 	// Queue is the present wait in a full queue, or zero.
 	Queue time.Duration
 
-	// Rest is called after each piece of work. If it returns false, the survey ends soon, and its result is useless.
+	// Rest is called after each piece of work. If it returns false, the analysis ends soon, and its result is useless.
 	Rest func() bool
 }
 
-// Surveyor makes one survey after another. The zero value is ready to use. It is not safe for concurrent use.
-type Surveyor struct {
+// Analyzer makes one analysis after another. The zero value is ready to use. It is not safe for concurrent use.
+type Analyzer struct {
 	cluster   model.Cluster
 	tuned     time.Time // It is when the cluster last changed.
 	retuned   time.Time // It is when its timers last did.
-	cured     bool      // That change has passed the test of the cure.
+	mitigated bool      // That change has passed the test of the mitigation.
 	peak      float64   // It is the highest rate of the interruptions since that change.
 	lossPeak  float64   // It is the highest rate that the present loss was sure to have since then.
 	distances distances
@@ -80,7 +80,7 @@ type Surveyor struct {
 	queues        fullQueues
 	interruptions interruptions
 	curve         *curve
-	cure          *knownCure
+	mitigation    *knownMitigation
 	gap           *triedGap
 }
 
@@ -92,15 +92,15 @@ const (
 	modelError = 0.2
 )
 
-// Survey returns what the record shows now.
-func (s *Surveyor) Survey(in Input) *incident.LossAnalysis {
+// Analyze returns what the record shows now.
+func (s *Analyzer) Analyze(in Input) *incident.LossAnalysis {
 	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
 		if !s.tuned.IsZero() && !sameTimers(c, s.cluster) {
 			s.retuned = in.Now
 		}
 		s.cluster, s.tuned = c, in.Now
 		s.peak, s.lossPeak = 0, 0
-		s.cured = s.cure.isMetBy(s.simulator(in))
+		s.mitigated = s.mitigation.isMetBy(s.simulator(in))
 		s.forgetResults()
 	}
 
@@ -131,45 +131,45 @@ func (s *Surveyor) Survey(in Input) *incident.LossAnalysis {
 	s.tooLossy = loss.ratio() > tooMuchLoss || s.tooLossy && loss.ratio() > onset.MaxLoss
 
 	s.shortest = loss.usual
-	lab := s.simulator(in)
-	parts := s.judge(lab, loss)
+	sim := s.simulator(in)
+	parts := s.judge(sim, loss)
 
 	out := &incident.LossAnalysis{At: in.Now, Tuned: s.retuned, Lossy: loss.links}
 	out.Line, out.Whole = s.describeByPlace(in, loss, parts)
-	out.GapCure = s.cureForGap(in, lab)
+	out.GapMitigation = s.mitigationForGap(in, sim)
 
 	switch {
 	case out.Line.Judged() && !out.Line.Tolerated():
-		out.Cure = s.cureFor(in, lab, parts.faultProfile(loss, &s.interruptions))
+		out.Mitigation = s.mitigationFor(in, sim, parts.faultProfile(loss, &s.interruptions))
 	case out.Line.Judged() && loss.known(), s.tooLossy && onset.SurelyTooMuch(loss.count.Lost, loss.count.Sent):
-	case s.cure != nil && len(s.cure.loss) > 0: // What cures loss on some paths is the best guess for others.
-		out.Cure = s.cure.cure
-		if !s.cure.answers(in) {
-			out.Cure = s.cureFor(in, lab, faultProfile{loss: s.cure.loss, peak: s.cure.peak})
+	case s.mitigation != nil && len(s.mitigation.loss) > 0: // What mitigates loss on some paths is the best guess for others.
+		out.Mitigation = s.mitigation.mitigation
+		if !s.mitigation.answers(in) {
+			out.Mitigation = s.mitigationFor(in, sim, faultProfile{loss: s.mitigation.loss, peak: s.mitigation.peak})
 		}
 	case len(in.Suspects) > 0:
-		out.Cure = s.cureFor(in, lab, faultProfile{loss: evenShape(in.Suspects)})
+		out.Mitigation = s.mitigationFor(in, sim, faultProfile{loss: evenShape(in.Suspects)})
 	}
 
 	return out
 }
 
-// HoldsFor returns how long the newest survey holds, up to a limit. One that has come too early for the worst interruption of its line
+// HoldsFor returns how long the newest analysis holds, up to a limit. One that has come too early for the worst interruption of its line
 // holds only until the record has that interruption: it may be the reason for the line's only message.
-func (s *Surveyor) HoldsFor(most time.Duration) time.Duration {
+func (s *Analyzer) HoldsFor(most time.Duration) time.Duration {
 	if s.interruptions.worstPending {
 		return min(most, recordSettles+interruptionApart)
 	}
 	return most
 }
 
-func (s *Surveyor) simulator(in Input) simulator {
+func (s *Analyzer) simulator(in Input) simulator {
 	return simulator{missing: s.missing, rest: in.Rest, distances: s.distances, shortest: s.shortest}.with(in.Running)
 }
 
 // forgetResults forgets what the model has found.
-func (s *Surveyor) forgetResults() {
-	s.curve, s.cure, s.gap = nil, nil, nil
+func (s *Analyzer) forgetResults() {
+	s.curve, s.mitigation, s.gap = nil, nil, nil
 	s.interruptions.forgetTrials()
 }
 
@@ -184,7 +184,7 @@ type estimate struct {
 // parts are the shares of the loss and of the interruptions in the token losses. A part is nil if it is no property.
 type parts struct{ loss, interruptions *estimate }
 
-func (s *Surveyor) judge(lab simulator, loss steadyLoss) (p parts) {
+func (s *Analyzer) judge(sim simulator, loss steadyLoss) (p parts) {
 	young := loss.known() && loss.count.Over.Duration() < onset.Steady
 	if young || !loss.known() {
 		s.lossPeak = 0
@@ -194,14 +194,14 @@ func (s *Surveyor) judge(lab simulator, loss steadyLoss) (p parts) {
 	}
 
 	if loss.known() {
-		p.loss = s.costOfLoss(lab, loss)
+		p.loss = s.costOfLoss(sim, loss)
 		s.lossPeak = max(s.lossPeak, p.sum().Low)
 	}
 
-	s.interruptions.tryPair(lab)
+	s.interruptions.tryPair(sim)
 	if s.interruptions.recur() {
-		s.interruptions.try(lab)
-		p.interruptions = new(s.interruptions.estimate(lab.cluster.Timeouts.Token))
+		s.interruptions.try(sim)
+		p.interruptions = new(s.interruptions.estimate(sim.cluster.Timeouts.Token))
 		s.peak = max(s.peak, p.interruptions.rate)
 	} else {
 		s.peak = 0
@@ -209,9 +209,9 @@ func (s *Surveyor) judge(lab simulator, loss steadyLoss) (p parts) {
 	return p
 }
 
-// costOfLoss returns how often the loss costs the token. While that is rough, or may or may not be weekly, the next survey
-// knows more. After a cure this one settles the doubt itself, because it may call the line over.
-func (s *Surveyor) costOfLoss(lab simulator, loss steadyLoss) *estimate {
+// costOfLoss returns how often the loss costs the token. While that is rough, or may or may not be weekly, the next analysis
+// knows more. After a mitigation this one settles the doubt itself, because it may declare the fault ended.
+func (s *Analyzer) costOfLoss(sim simulator, loss steadyLoss) *estimate {
 	if s.curve == nil || !s.curve.fits(loss.shape) {
 		s.curve = newCurve(loss.shape)
 	}
@@ -220,17 +220,17 @@ func (s *Surveyor) costOfLoss(lab simulator, loss steadyLoss) *estimate {
 	worst := mean * loss.height()
 
 	for {
-		e := new(s.curve.at(lab, mean, float64(loss.count.Lost)))
+		e := new(s.curve.at(sim, mean, float64(loss.count.Lost)))
 		if loss.uneven != nil {
-			*e = loss.uneven.cost(lab, s.curve, mean)
+			*e = loss.uneven.cost(sim, s.curve, mean)
 		}
 
 		rate := parts{loss: e}.sum()
 		inDoubt := rate.Low < onset.Weekly && rate.High >= onset.Weekly
-		rough := rate.High >= onset.Weekly && s.curve.restsOnFew(lab, worst)
-		refined := (inDoubt || rough) && s.curve.refine(lab, worst, loss.count.Over.Duration())
+		rough := rate.High >= onset.Weekly && s.curve.restsOnFew(sim, worst)
+		refined := (inDoubt || rough) && s.curve.refine(sim, worst, loss.count.Over.Duration())
 
-		if waits := refined && inDoubt && s.cured; !waits {
+		if waits := refined && inDoubt && s.mitigated; !waits {
 			return e
 		}
 	}
@@ -284,12 +284,12 @@ func every(perHour float64) format.Seconds {
 }
 
 // describe returns the line, or nil if there is none. Its cause is that of the part that costs more.
-func (s *Surveyor) describe(in Input, loss steadyLoss, recurring placedInterruptions, p parts) *incident.PersistentFault {
+func (s *Analyzer) describe(in Input, loss steadyLoss, recurring placedInterruptions, p parts) *incident.PersistentFault {
 	if !loss.known() && p.interruptions == nil {
 		return nil
 	}
 
-	line := &incident.PersistentFault{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration()), Tuned: s.tuned, Cured: s.cured}
+	line := &incident.PersistentFault{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration()), Tuned: s.tuned, Cured: s.mitigated}
 	var paths []trace.Path
 	if loss.known() {
 		line.Loss, paths = loss.count, loss.shape.worstPaths()

@@ -17,12 +17,12 @@ import (
 
 const slot = 50 * time.Millisecond
 
-// survey returns the survey of a record in which the paths of node 3 lose packets as loss says.
-func survey(t *testing.T, seed uint64, lasts time.Duration, loss func(time.Duration) float64) *incident.LossAnalysis {
+// analyze returns the analysis of a record in which the paths of node 3 lose packets as loss says.
+func analyze(t *testing.T, seed uint64, lasts time.Duration, loss func(time.Duration) float64) *incident.LossAnalysis {
 	t.Helper()
 	c := readCluster(t, scenario.Cluster{Sites: []int{2, 1}, Links: 1})
 
-	return surveyOfPaths(c, seed, lasts, func(p trace.Path, at time.Duration) float64 {
+	return analysisOfPaths(c, seed, lasts, func(p trace.Path, at time.Duration) float64 {
 		if p.From != 3 && p.To != 3 {
 			return 0
 		}
@@ -30,8 +30,8 @@ func survey(t *testing.T, seed uint64, lasts time.Duration, loss func(time.Durat
 	})
 }
 
-// surveyOfPaths returns the survey of a record in which each path has its own loss.
-func surveyOfPaths(c whatif.Cluster, seed uint64, lasts time.Duration, loss func(trace.Path, time.Duration) float64) *incident.LossAnalysis {
+// analysisOfPaths returns the analysis of a record in which each path has its own loss.
+func analysisOfPaths(c whatif.Cluster, seed uint64, lasts time.Duration, loss func(trace.Path, time.Duration) float64) *incident.LossAnalysis {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	record := &trace.Trace{Start: time.Unix(1e9, 0), Slot: slot, Paths: map[trace.Path]*trace.Series{}}
 	for _, p := range c.Paths() {
@@ -46,7 +46,7 @@ func surveyOfPaths(c whatif.Cluster, seed uint64, lasts time.Duration, loss func
 		record.Paths[p] = s
 	}
 
-	return new(lines.Surveyor).Survey(lines.Input{
+	return new(lines.Analyzer).Analyze(lines.Input{
 		Now: record.Start.Add(lasts), Record: record, Running: c.Cluster,
 		Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
 	})
@@ -57,7 +57,7 @@ func TestFigureFollowsChange(t *testing.T) {
 	first := tier.Seed(t, 1)
 	for seed := first; seed < first+tier.Pick[uint64](3, 10, 200); seed++ {
 		const change = 10 * time.Minute
-		line := survey(t, seed, change+20*time.Second, func(at time.Duration) float64 {
+		line := analyze(t, seed, change+20*time.Second, func(at time.Duration) float64 {
 			if at < change {
 				return 0.002
 			}
@@ -76,14 +76,14 @@ func TestEventsAreNoLine(t *testing.T) {
 		lasts time.Duration
 		loss  float64
 	}{"outage": {time.Minute, 1}, "gap": {2 * time.Second, 1}, "loss": {time.Minute, 0.05}} {
-		s := survey(t, 1, 10*time.Minute, func(at time.Duration) float64 {
+		s := analyze(t, 1, 10*time.Minute, func(at time.Duration) float64 {
 			if at >= 5*time.Minute && at < 5*time.Minute+x.lasts {
 				return x.loss
 			}
 			return 0
 		})
-		if s.Line != nil || s.Cure != nil {
-			t.Errorf("%s: %+v, %+v", name, s.Line, s.Cure)
+		if s.Line != nil || s.Mitigation != nil {
+			t.Errorf("%s: %+v, %+v", name, s.Line, s.Mitigation)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestEventsAreNoLine(t *testing.T) {
 // its record only afterwards.
 func TestHeavyLossLeavesNoGaps(t *testing.T) {
 	for _, seed := range tier.Series(t, 3, 10, 100) {
-		s := survey(t, seed, 6*time.Minute, func(at time.Duration) float64 {
+		s := analyze(t, seed, 6*time.Minute, func(at time.Duration) float64 {
 			if at < 4*time.Minute && at%(25*time.Second) < 20*time.Second {
 				return 0.2
 			}
@@ -107,7 +107,7 @@ func TestHeavyLossLeavesNoGaps(t *testing.T) {
 // TestBurstIsNoLine: packets that were lost within a second are no steady loss, also in a record that is too young to
 // show that as a change.
 func TestBurstIsNoLine(t *testing.T) {
-	s := survey(t, 1, 90*time.Second, func(at time.Duration) float64 {
+	s := analyze(t, 1, 90*time.Second, func(at time.Duration) float64 {
 		if at >= 20*time.Second && at < 22*time.Second {
 			return 0.35
 		}
@@ -124,21 +124,21 @@ func TestRareTokenLosses(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	lossy := survey(t, 1, time.Hour, func(time.Duration) float64 { return 0.002 })
+	lossy := analyze(t, 1, time.Hour, func(time.Duration) float64 { return 0.002 })
 	if rate := lossy.Line.TokenLoss; !lossy.Line.Hurts() || !rate.Telling() || rate.Low > 0.1 || rate.High < 0.1 {
 		t.Errorf("0.2 %%: %+v", rate)
 	}
-	if want := []string{"totem.interface.*.knet_ping_interval=200"}; lossy.Cure == nil || !slices.Equal(lossy.Cure.Set, want) {
-		t.Errorf("0.2 %%: the cure is %+v, want %q", lossy.Cure, want)
+	if want := []string{"totem.interface.*.knet_ping_interval=200"}; lossy.Mitigation == nil || !slices.Equal(lossy.Mitigation.Set, want) {
+		t.Errorf("0.2 %%: the cure is %+v, want %q", lossy.Mitigation, want)
 	}
 
-	if faint := survey(t, 1, time.Hour, func(time.Duration) float64 { return 0.00015 }); !faint.Line.Tolerated() || faint.Cure != nil {
+	if faint := analyze(t, 1, time.Hour, func(time.Duration) float64 { return 0.00015 }); !faint.Line.Tolerated() || faint.Mitigation != nil {
 		t.Errorf("0.015 %%: %+v", faint.Line)
 	}
 }
 
 // TestRecordedLine has 40 minutes beside real Corosync on a busy host. Its lines lost 0.05 and 0.1 %, and had a gap of
-// 120 ms every 5 minutes. That cost two tokens, and none with the cure.
+// 120 ms every 5 minutes. That cost two tokens, and none with the mitigation.
 func TestRecordedLine(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
@@ -146,17 +146,17 @@ func TestRecordedLine(t *testing.T) {
 	record, c := recordedLine(t)
 
 	_, end := record.Span()
-	s := new(lines.Surveyor).Survey(lines.Input{
+	s := new(lines.Analyzer).Analyze(lines.Input{
 		Now: record.Start.Add(record.At(end)), Record: record, Running: c.Cluster,
 		Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
 	})
 
-	t.Logf("%+v, %+v, %+v", s.Line, s.Line.TokenLoss, s.Cure)
+	t.Logf("%+v, %+v, %+v", s.Line, s.Line.TokenLoss, s.Mitigation)
 	if loss := s.Line.Loss.Ratio(); !s.Line.Hurts() || loss < 0.0005 || loss > 0.001 {
 		t.Errorf("%+v", s.Line)
 	}
-	if want := []string{"totem.interface.*.knet_ping_interval=200"}; s.Cure == nil || !slices.Equal(s.Cure.Set, want) {
-		t.Errorf("the cure is %+v, want %q", s.Cure, want)
+	if want := []string{"totem.interface.*.knet_ping_interval=200"}; s.Mitigation == nil || !slices.Equal(s.Mitigation.Set, want) {
+		t.Errorf("the cure is %+v, want %q", s.Mitigation, want)
 	}
 }
 
@@ -174,9 +174,9 @@ func TestResultsAreKept(t *testing.T) {
 		return c, nil
 	}
 
-	var surveyor lines.Surveyor
+	var analyzer lines.Analyzer
 	for until := end / 3; until < end; until += record.SlotOf(time.Minute) {
-		surveyor.Survey(lines.Input{
+		analyzer.Analyze(lines.Input{
 			Now: record.Start.Add(record.At(until)), Record: record.Cut(first, until), Running: c.Cluster,
 			Written: written, Rest: func() bool { return true },
 		})
@@ -215,7 +215,7 @@ func TestShortBursts(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	s := survey(t, 1, 20*time.Minute, func(at time.Duration) float64 {
+	s := analyze(t, 1, 20*time.Minute, func(at time.Duration) float64 {
 		if (at+time.Second)%(30*time.Second) < 2*slot {
 			return 1
 		}
@@ -227,20 +227,20 @@ func TestShortBursts(t *testing.T) {
 	}
 }
 
-// TestRecurringGaps: gaps that recur are counted, cost the token, and have a cure.
+// TestRecurringGaps: gaps that recur are counted, cost the token, and have a mitigation.
 func TestRecurringGaps(t *testing.T) {
 	tier.NoRace(t)
 
 	const gap = 600 * time.Millisecond
-	s := survey(t, 1, 20*time.Minute, func(at time.Duration) float64 {
+	s := analyze(t, 1, 20*time.Minute, func(at time.Duration) float64 {
 		if (at+time.Minute)%(4*time.Minute) < gap {
 			return 1
 		}
 		return 0
 	})
 
-	if l := s.Line; !l.Hurts() || l.Interruptions.Count != 5 || l.Interruptions.LongestGap.Duration() != gap || len(l.Paths) != 2 || s.Cure == nil {
-		t.Errorf("%+v, %+v", l, s.Cure)
+	if l := s.Line; !l.Hurts() || l.Interruptions.Count != 5 || l.Interruptions.LongestGap.Duration() != gap || len(l.Paths) != 2 || s.Mitigation == nil {
+		t.Errorf("%+v, %+v", l, s.Mitigation)
 	}
 }
 
@@ -256,10 +256,10 @@ func TestPauseOfGaps(t *testing.T) {
 		return 0
 	}
 
-	if l := survey(t, 1, 40*time.Minute, fiveGaps).Line; l == nil || l.Interruptions.Count != 5 {
+	if l := analyze(t, 1, 40*time.Minute, fiveGaps).Line; l == nil || l.Interruptions.Count != 5 {
 		t.Errorf("after half an hour: %+v", l)
 	}
-	if l := survey(t, 1, 75*time.Minute, fiveGaps).Line; l != nil {
+	if l := analyze(t, 1, 75*time.Minute, fiveGaps).Line; l != nil {
 		t.Errorf("after an hour: %+v", l)
 	}
 }
@@ -271,7 +271,7 @@ func TestHuddleOfGaps(t *testing.T) {
 		huddle = 25 * time.Minute
 	)
 
-	s := survey(t, 1, huddle+time.Minute, func(at time.Duration) float64 {
+	s := analyze(t, 1, huddle+time.Minute, func(at time.Duration) float64 {
 		usual := at > time.Minute && at < 20*time.Minute && at%(2*time.Minute) < gap
 		if usual || at >= huddle && at < huddle+45*time.Second && at%(10*time.Second) < gap {
 			return 1

@@ -42,7 +42,7 @@ func (s linkSet) downSince(in Input) (since time.Time) {
 
 // missingLinks returns the links that are down between two nodes whose other links lose or delay packets. These are never all
 // links. One that is down only between other nodes still helps the line.
-func (s *Surveyor) missingLinks(in Input) (missing linkSet) {
+func (s *Analyzer) missingLinks(in Input) (missing linkSet) {
 	var down linkSet
 	for _, p := range in.Down {
 		down |= 1 << p.Link

@@ -33,7 +33,7 @@ func TestLineWithDeadLink(t *testing.T) {
 		l, dead := twoLossyLinks(seed, 0.01+0.02*rng.Float64()), int(seed%2)
 		l.Distance = time.Duration(rng.IntN(3000)) * time.Microsecond
 
-		got := surveysOf(t, l, l.At, trace.Path{From: 1, To: 3, Link: dead})(l.Lasts).Line.TokenLoss
+		got := analysesOf(t, l, l.At, trace.Path{From: 1, To: 3, Link: dead})(l.Lasts).Line.TokenLoss
 		if want := rateWithDeadLink(t, l, dead, rng); want < got.Low || want > got.High {
 			t.Logf("%v: %.3g an hour, but the forecast is %+v", l, want, *got)
 			missed++
@@ -78,7 +78,7 @@ func TestLinkDownElsewhere(t *testing.T) {
 	l := twoLossyLinks(1, 0.002)
 
 	for down, want := range map[trace.Path]bool{{From: 1, To: 2}: false, {From: 3, To: 2}: true} {
-		if line := surveysOf(t, l, l.At, down)(l.Lasts).Line; line.Hurts() != want {
+		if line := analysesOf(t, l, l.At, down)(l.Lasts).Line; line.Hurts() != want {
 			t.Errorf("with %v down: %+v", down, line.TokenLoss)
 		}
 	}

@@ -44,7 +44,7 @@ func (l steadyLoss) height() float64 {
 	return l.uneven.height()
 }
 
-// orEnded returns the loss, or that of the survey before if it has ended since. The gaps of its last seconds belong to it.
+// orEnded returns the loss, or that of the analysis before if it has ended since. The gaps of its last seconds belong to it.
 func (l steadyLoss) orEnded(before steadyLoss) steadyLoss {
 	if !l.known() && before.known() && before.ratio() <= tooMuchLoss {
 		l.count, l.perSlot = before.count, before.perSlot

@@ -14,7 +14,7 @@ func TestLossOutlastsBackup(t *testing.T) {
 	tier.NoRace(t)
 
 	l := twoLossyLinks(1, 0.002)
-	surveyAt := surveysOf(t, l, func(at time.Duration) slowfault.State {
+	analysisAt := analysesOf(t, l, func(at time.Duration) slowfault.State {
 		if at > 4*time.Minute && at < 9*time.Minute {
 			return slowfault.State{Loss: 0.01, Delay: 150 * time.Millisecond}
 		}
@@ -22,7 +22,7 @@ func TestLossOutlastsBackup(t *testing.T) {
 	})
 
 	for at := 4 * time.Minute; at <= l.Lasts; at += time.Minute {
-		if line := surveyAt(at).Line; !line.Judged() || line.Loss.Ratio() < l.Loss/1.5 || line.Loss.Ratio() > 1.5*l.Loss {
+		if line := analysisAt(at).Line; !line.Judged() || line.Loss.Ratio() < l.Loss/1.5 || line.Loss.Ratio() > 1.5*l.Loss {
 			t.Errorf("after %v: %+v", at, line)
 		}
 	}

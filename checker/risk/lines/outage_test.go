@@ -25,7 +25,7 @@ func TestOutagesAtAnyPhase(t *testing.T) {
 		o := generateOutage(seed)
 
 		recurring := func(at time.Duration) slowfault.State { return o.stateAt((at + time.Minute) % every) }
-		said := surveysOf(t, o.line, recurring)(o.line.Lasts).Line.TokenLoss
+		said := analysesOf(t, o.line, recurring)(o.line.Lasts).Line.TokenLoss
 		truth := o.chanceOfTokenLoss(t) / every.Hours()
 
 		held := said.Low <= truth && truth <= said.High
@@ -49,14 +49,14 @@ func TestJitterIsNoDistance(t *testing.T) {
 	}}
 
 	rateWith := func(slight time.Duration) float64 {
-		surveyAt := surveysOf(t, o.line, func(at time.Duration) slowfault.State {
+		analysisAt := analysesOf(t, o.line, func(at time.Duration) slowfault.State {
 			s := o.stateAt((at + time.Minute) % (3 * time.Minute))
 			if at%(3*time.Second) > 2500*time.Millisecond {
 				s.Delay += slight
 			}
 			return s
 		})
-		return surveyAt(o.line.Lasts).Line.TokenLoss.PerHour
+		return analysisAt(o.line.Lasts).Line.TokenLoss.PerHour
 	}
 
 	if with, without := rateWith(60*time.Millisecond), rateWith(0); with <= without/2 {

@@ -2,7 +2,7 @@ package lines
 
 import "slices"
 
-// On a line with much jitter, the interruptions that are kept cover only minutes, and few of them cost a token. A verdict on these
+// On a line with much jitter, the interruptions that are kept cover only minutes, and few of them cost a token. An estimate from these
 // alone would come and go. This file remembers the costly ones from before.
 
 // past is the part of a series before the interruptions that are kept. The zero value is empty.

@@ -44,21 +44,21 @@ func phaseOf(blocks []tally, from, until int) phase {
 
 // newestPhaseStarts returns for each block where the newest phase would start if the record ended there (Viterbi's algorithm).
 func newestPhaseStarts(blocks []tally) []int {
-	// A course is the best explanation so far that ends at one level.
-	type course struct {
+	// A segmentation is the best explanation so far that ends at one level.
+	type segmentation struct {
 		likelihood float64
 		start      int
 	}
 
-	var courses [levels]course
-	var best course
+	var segmentations [levels]segmentation
+	var best segmentation
 
 	starts := make([]int, len(blocks))
 	for k, b := range blocks {
-		changed := course{best.likelihood - phaseEvidence, k}
+		changed := segmentation{best.likelihood - phaseEvidence, k}
 		level, logarithm := topLevel, math.Log(topLevel)
 
-		for n, c := range courses {
+		for n, c := range segmentations {
 			if changed.likelihood > c.likelihood {
 				c = changed
 			}
@@ -67,7 +67,7 @@ func newestPhaseStarts(blocks []tally) []int {
 			if n == 0 || c.likelihood > best.likelihood {
 				best = c
 			}
-			courses[n] = c
+			segmentations[n] = c
 			level, logarithm = level/2, logarithm-math.Ln2
 		}
 		starts[k] = best.start

@@ -19,7 +19,7 @@ type placedInterruptions struct {
 }
 
 // describeByPlace returns the line that matters most. If that leaves another place out, it also returns the line of both.
-func (s *Surveyor) describeByPlace(in Input, loss steadyLoss, p parts) (leading, whole *incident.PersistentFault) {
+func (s *Analyzer) describeByPlace(in Input, loss steadyLoss, p parts) (leading, whole *incident.PersistentFault) {
 	if p.interruptions == nil {
 		return s.describe(in, loss, placedInterruptions{}, p), nil
 	}

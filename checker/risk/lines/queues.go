@@ -14,14 +14,14 @@ type fullQueues []fullQueue
 
 type fullQueue struct {
 	from, until time.Time
-	wait        time.Duration // It is the shortest one that a survey has seen.
+	wait        time.Duration // It is the shortest one that an analysis has seen.
 }
 
 const (
 	// Any queue is full if a round trip waits for this share of the token timeout.
 	fullShare = 20
 
-	// A queue may have filled that long before a survey sees it, and may last that long after.
+	// A queue may have filled that long before an analysis sees it, and may last that long after.
 	filledWithin = 90 * time.Second
 	lastsUpTo    = 30 * time.Second
 )

@@ -18,7 +18,7 @@ import (
 type replay struct {
 	interruption *interruption
 	outage       *outage // If it is not nil, it stands for the hits of the interruption.
-	lab          simulator
+	sim          simulator
 	slot         time.Duration
 	paths        []replayedPath // They are in the order of model.Cluster.PathNumber.
 
@@ -42,22 +42,22 @@ type replayedPath struct {
 	heldUntil time.Duration
 }
 
-func (x *interruption) replay(lab simulator, slot time.Duration) *replay {
-	c := &lab.cluster
+func (x *interruption) replay(sim simulator, slot time.Duration) *replay {
+	c := &sim.cluster
 
-	r := &replay{interruption: x, outage: x.asOutage(slot, c.Timeouts.Token), lab: lab, slot: slot}
+	r := &replay{interruption: x, outage: x.asOutage(slot, c.Timeouts.Token), sim: sim, slot: slot}
 	r.paths = make([]replayedPath, len(c.Nodes)*len(c.Nodes)*len(c.Links))
 
 	for _, path := range c.Paths() {
 		inOutage := r.outage != nil && r.outage.paths[path]
-		r.paths[c.PathNumber(path)] = replayedPath{Path: path, distance: lab.distances[path], inOutage: inOutage}
+		r.paths[c.PathNumber(path)] = replayedPath{Path: path, distance: sim.distances[path], inOutage: inOutage}
 	}
 	return r
 }
 
 // costsToken runs a new ring into the interruption.
 func (r *replay) costsToken(rng *rand.Rand) bool {
-	token := r.lab.cluster.Timeouts.Token
+	token := r.sim.cluster.Timeouts.Token
 
 	for k := range r.paths {
 		r.paths[k].heldUntil = 0
@@ -71,14 +71,14 @@ func (r *replay) costsToken(rng *rand.Rand) bool {
 	}
 
 	until := r.end + 2*token
-	outcome, _ := model.Run(r.lab.cluster, r, model.Settings{Rand: rng}, until) // A cluster that cannot be simulated loses nothing.
+	outcome, _ := model.Run(r.sim.cluster, r, model.Settings{Rand: rng}, until) // A cluster that cannot be simulated loses nothing.
 
 	return outcome.Disruptions > 0
 }
 
 // drawOutage sets the times of the outage, and of a stall that may follow it.
 func (r *replay) drawOutage(rng *rand.Rand) {
-	longest := max(r.outage.length, onset.LongestInterruption(r.lab.cluster.Timeouts.Token)) // It does not grow into a cut.
+	longest := max(r.outage.length, onset.LongestInterruption(r.sim.cluster.Timeouts.Token)) // It does not grow into a cut.
 	first := min(r.grown(r.outage.length), longest)
 
 	var pause, second time.Duration
@@ -114,7 +114,7 @@ func (r *replay) CalmUntil(now time.Duration) time.Duration {
 
 // Deliver implements totem.Network.
 func (r *replay) Deliver(p totem.Packet) (time.Duration, bool) {
-	c := &r.lab.cluster
+	c := &r.sim.cluster
 	path := &r.paths[(p.From*len(c.Nodes)+p.To)*len(c.Links)+p.Link]
 	delay := max(totem.DefaultHandling, path.distance, path.heldUntil-p.At)
 
@@ -136,7 +136,7 @@ func (r *replay) Deliver(p totem.Packet) (time.Duration, bool) {
 		return delay, !found
 	}
 
-	delay = max(delay, r.lab.shortest[path.Path]+r.grown(h.Delay))
+	delay = max(delay, r.sim.shortest[path.Path]+r.grown(h.Delay))
 	path.heldUntil = p.At + delay
 	r.end = max(r.end, path.heldUntil)
 

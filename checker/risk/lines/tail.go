@@ -37,7 +37,7 @@ func (s *interruptions) deeperThanAll(x *interruption) bool {
 }
 
 // A growth says how much deeper than its hits an interruption is in a trial, as a share of their depth. It grows until it would be
-// a cut, which no setting cures.
+// a cut, which no setting mitigates.
 type growth struct{ mean, most float64 }
 
 // draw returns the factor of one trial. An interruption beyond the limit would be a cut, so it is drawn again instead of counting as

@@ -29,9 +29,9 @@ func TestWorstInterruptions(t *testing.T) {
 	} {
 		l, stateAt := namedLine(t, name)
 
-		s := surveysOf(t, l, stateAt)(l.Lasts)
-		if s.Line.Hurts() != hurts || (s.Cure != nil) != hurts {
-			t.Errorf("%s: %+v, cure %+v", name, s.Line.TokenLoss, s.Cure)
+		s := analysesOf(t, l, stateAt)(l.Lasts)
+		if s.Line.Hurts() != hurts || (s.Mitigation != nil) != hurts {
+			t.Errorf("%s: %+v, cure %+v", name, s.Line.TokenLoss, s.Mitigation)
 		}
 	}
 }
@@ -45,20 +45,20 @@ func TestStallsAtTheLimit(t *testing.T) {
 	for _, name := range []string{"frequent stalls at the limit", "rare stalls at the limit"} {
 		l, stateAt := namedLine(t, name)
 
-		if line := surveysOf(t, l, stateAt)(l.Lasts).Line; line.TokenLoss.PerHour >= onset.Weekly {
+		if line := analysesOf(t, l, stateAt)(l.Lasts).Line; line.TokenLoss.PerHour >= onset.Weekly {
 			t.Errorf("%s: %+v", name, line.TokenLoss)
 		}
 	}
 }
 
-// TestManyInterruptionsHideNone: costly gaps still count, and keep their cure, when hundreds of slight delays have followed them.
+// TestManyInterruptionsHideNone: costly gaps still count, and keep their mitigation, when hundreds of slight delays have followed them.
 func TestManyInterruptionsHideNone(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
 	l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: 30 * time.Minute}
 
-	surveyAt := surveysOf(t, l, func(at time.Duration) (s slowfault.State) {
+	analysisAt := analysesOf(t, l, func(at time.Duration) (s slowfault.State) {
 		switch {
 		case at < 10*time.Minute && at%(2*time.Minute) < 600*time.Millisecond:
 			s.Loss = 1
@@ -68,24 +68,24 @@ func TestManyInterruptionsHideNone(t *testing.T) {
 		return s
 	})
 
-	early, late := surveyAt(10*time.Minute), surveyAt(l.Lasts)
-	if !late.Line.Hurts() || late.Cure == nil || late.Line.TokenLoss.PerHour >= early.Line.TokenLoss.PerHour/2 {
-		t.Errorf("first %+v, then %+v with the cure %+v", early.Line.TokenLoss, late.Line.TokenLoss, late.Cure)
+	early, late := analysisAt(10*time.Minute), analysisAt(l.Lasts)
+	if !late.Line.Hurts() || late.Mitigation == nil || late.Line.TokenLoss.PerHour >= early.Line.TokenLoss.PerHour/2 {
+		t.Errorf("first %+v, then %+v with the cure %+v", early.Line.TokenLoss, late.Line.TokenLoss, late.Mitigation)
 	}
 }
 
-// TestVerdictStays: jitter that costs about two tokens a week is never called tolerated once it was found to cost one.
-func TestVerdictStays(t *testing.T) {
+// TestEstimateStays: jitter that costs about two tokens a week is never called tolerated once it was found to cost one.
+func TestEstimateStays(t *testing.T) {
 	tier.Nightly(t)
 
 	const weekly = 1.0 / (7 * 24)
 
 	l, stateAt := namedLine(t, "jitter costs two tokens a week")
-	surveyAt := surveysOf(t, l, stateAt)
+	analysisAt := analysesOf(t, l, stateAt)
 
 	found := false
 	for at := 30 * time.Minute; at <= l.Lasts; at += 30 * time.Minute {
-		line := surveyAt(at).Line
+		line := analysisAt(at).Line
 		if found && line.Tolerated() {
 			t.Errorf("after %v: %v", at, line.TokenLoss)
 		}
@@ -96,19 +96,19 @@ func TestVerdictStays(t *testing.T) {
 	}
 }
 
-// TestVerdictOnLossStays: a queue makes a lossy line longer, so the model starts anew several times. Its first rough
+// TestEstimateOfLossStays: a queue makes a lossy line longer, so the model starts anew several times. Its first rough
 // estimates take no verdict back.
-func TestVerdictOnLossStays(t *testing.T) {
+func TestEstimateOfLossStays(t *testing.T) {
 	tier.Nightly(t)
 
 	l, stateAt := namedLine(t, "a backup that loses packets")
 
 	for _, l.Seed = range tier.Series(t, 0, 0, 6) {
-		surveyAt := surveysOf(t, l, stateAt)
+		analysisAt := analysesOf(t, l, stateAt)
 
 		found := false
 		for at := 20 * time.Minute; at <= 36*time.Minute; at += time.Minute {
-			line := surveyAt(at).Line
+			line := analysisAt(at).Line
 			if found && line.Tolerated() && line.TokenLoss.High >= onset.Weekly {
 				t.Errorf("seed %d after %v: %+v", l.Seed, at, line.TokenLoss)
 			}
@@ -130,7 +130,7 @@ func TestPastHidesNoChange(t *testing.T) {
 	l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: end + 40*time.Minute}
 
 	withGapsFrom := func(from time.Duration) func(time.Duration) *incident.LossAnalysis {
-		return surveysOf(t, l, func(at time.Duration) (s slowfault.State) {
+		return analysesOf(t, l, func(at time.Duration) (s slowfault.State) {
 			switch {
 			case at >= from && at < end && at%time.Minute < 600*time.Millisecond:
 				s.Loss = 1
@@ -141,10 +141,10 @@ func TestPastHidesNoChange(t *testing.T) {
 		})
 	}
 
-	surveyAt := withGapsFrom(begin)
+	analysisAt := withGapsFrom(begin)
 	found := map[time.Duration]*incident.PersistentFault{}
 	for at := 10 * time.Minute; at <= l.Lasts; at += 10 * time.Minute {
-		found[at] = surveyAt(at).Line
+		found[at] = analysisAt(at).Line
 	}
 
 	withoutPast := withGapsFrom(0)(10 * time.Minute).Line.TokenLoss
@@ -156,8 +156,8 @@ func TestPastHidesNoChange(t *testing.T) {
 	}
 }
 
-// surveysOf records the paths of a line, and returns a function that surveys the record up to a time.
-func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State, down ...trace.Path) func(time.Duration) *incident.LossAnalysis {
+// analysesOf records the paths of a line, and returns a function that analyzes the record up to a time.
+func analysesOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State, down ...trace.Path) func(time.Duration) *incident.LossAnalysis {
 	t.Helper()
 
 	onLine := func(p trace.Path, at time.Duration) (slowfault.State, bool) {
@@ -167,25 +167,25 @@ func surveysOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowf
 		return stateAt(at), true
 	}
 
-	return surveysOfPaths(t, l, onLine, down)
+	return analysesOfPaths(t, l, onLine, down)
 }
 
 // A pathState returns the loss and the delay of a path at a given time. It returns false for a sound path.
 type pathState func(trace.Path, time.Duration) (slowfault.State, bool)
 
-// surveysOfPaths is surveysOf for paths that differ from each other.
-func surveysOfPaths(t *testing.T, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.LossAnalysis {
+// analysesOfPaths is analysesOf for paths that differ from each other.
+func analysesOfPaths(t *testing.T, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.LossAnalysis {
 	t.Helper()
 
 	c, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return surveysWith(c, l, stateAt, down)
+	return analysesWith(c, l, stateAt, down)
 }
 
-// surveysWith is surveysOfPaths for a cluster with other timers.
-func surveysWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.LossAnalysis {
+// analysesWith is analysesOfPaths for a cluster with other timers.
+func analysesWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.LossAnalysis {
 	rng := rand.New(rand.NewPCG(l.Seed, 1))
 	record := &trace.Trace{Start: time.Unix(1e9, 0), Slot: slot, Paths: map[trace.Path]*trace.Series{}}
 
@@ -203,16 +203,16 @@ func surveysWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []t
 		}
 	}
 
-	var surveyor lines.Surveyor
+	var analyzer lines.Analyzer
 	var agreed int
 
 	return func(until time.Duration) *incident.LossAnalysis {
-		s := surveyor.Survey(lines.Input{
+		s := analyzer.Analyze(lines.Input{
 			Now: record.Start.Add(until), Record: record.Cut(0, record.SlotOf(until)), Running: c.Cluster, Down: down, Agreed: agreed,
 			Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
 		})
-		if s.Line.Hurts() && s.Cure != nil {
-			agreed = s.Cure.Step
+		if s.Line.Hurts() && s.Mitigation != nil {
+			agreed = s.Mitigation.Step
 		}
 		return s
 	}

@@ -23,7 +23,7 @@ const (
 	// The interruption that is yet to come gets 1/unseenShare of the shared trials on top.
 	unseenShare = 4
 
-	// One survey does at most trialsAtOnce.
+	// One analysis does at most trialsAtOnce.
 	trialsAtOnce = 1600
 
 	// An interruption stands alone if it has farHeavier times the weight of any other.
@@ -51,17 +51,17 @@ func (x *interruption) weight(token time.Duration) (packets int) {
 }
 
 // try runs the model into the interruptions that lack trials, the newest first.
-func (s *interruptions) try(lab simulator) {
+func (s *interruptions) try(sim simulator) {
 	rng := rand.New(rand.NewPCG(1, uint64(s.now)))
 
 	weights, whole := make([]int, len(s.all)), 1
 	for k, x := range s.all {
-		weights[k] = x.weight(lab.cluster.Timeouts.Token)
+		weights[k] = x.weight(sim.cluster.Timeouts.Token)
 		whole += weights[k]
 	}
 
 	all := s.all
-	if s.foresee(lab.cluster.Timeouts.Token); s.unseen != nil {
+	if s.foresee(sim.cluster.Timeouts.Token); s.unseen != nil {
 		all, weights = append(slices.Clip(all), s.unseen), append(weights, whole/unseenShare+1)
 	}
 
@@ -76,7 +76,7 @@ func (s *interruptions) try(lab simulator) {
 		for k, x := range slices.Backward(all) {
 			wanted := min(max(leastTrials, shared*weights[k]/whole), maxOfOne)
 			if more := min(wanted-x.trials, trialsAtOnce-done); more > 0 {
-				x.addTrials(more, lab, s.slot, rng)
+				x.addTrials(more, sim, s.slot, rng)
 				done += more
 			}
 			costly += x.losses
@@ -88,10 +88,10 @@ func (s *interruptions) try(lab simulator) {
 }
 
 // addTrials runs that many more rings into the interruption.
-func (x *interruption) addTrials(count int, lab simulator, slot time.Duration, rng *rand.Rand) {
-	r := x.replay(lab, slot)
+func (x *interruption) addTrials(count int, sim simulator, slot time.Duration, rng *rand.Rand) {
+	r := x.replay(sim, slot)
 
-	for n := 0; n < count && lab.rest(); n++ {
+	for n := 0; n < count && sim.rest(); n++ {
 		x.trials++
 		if r.costsToken(rng) {
 			x.losses++

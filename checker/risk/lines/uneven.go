@@ -220,7 +220,7 @@ func (u *unevenLoss) summary(mean float64) incident.Peaks {
 }
 
 // cost returns the mean cost of all phases. mean is the mean loss of the curve's worst link.
-func (u *unevenLoss) cost(lab simulator, c *curve, mean float64) estimate {
+func (u *unevenLoss) cost(sim simulator, c *curve, mean float64) estimate {
 	// shortError is the assumed relative error from short phases, whose edges the blocks blur.
 	const shortError = 0.3
 
@@ -232,7 +232,7 @@ func (u *unevenLoss) cost(lab simulator, c *curve, mean float64) estimate {
 			continue
 		}
 
-		e := c.at(lab, min(mean*p.ratio()/whole.ratio(), topLoss), whole.single)
+		e := c.at(sim, min(mean*p.ratio()/whole.ratio(), topLoss), whole.single)
 		part := e.rate * p.sent / whole.sent
 
 		rate += part
@@ -245,7 +245,7 @@ func (u *unevenLoss) cost(lab simulator, c *curve, mean float64) estimate {
 
 	// The fewer phases the cost rests on, the more the next hour can differ.
 	variance := (deviation*deviation+squares)/(rate*rate) + shortError*shortError
-	rate *= c.pulseFactor(lab, roundedPulse(mean*u.height(), u.length()))
+	rate *= c.pulseFactor(sim, roundedPulse(mean*u.height(), u.length()))
 
 	return estimate{rate: rate, recorded: rate, variance: variance}
 }

@@ -33,7 +33,7 @@ func TestCostOfPeaks(t *testing.T) {
 		l.Cluster, l.Links, l.Distance = scenario.Cluster{Sites: []int{2, 1}, Links: 1}, 1, time.Millisecond
 
 		truth := l.Truth(readCluster(t, l.Cluster).Cluster, tier.Pick(0, 20*time.Hour, 100*time.Hour)).PerHour
-		line := survey(t, seed, l.Lasts, func(at time.Duration) float64 { return l.At(at).Loss }).Line
+		line := analyze(t, seed, l.Lasts, func(at time.Duration) float64 { return l.At(at).Loss }).Line
 
 		lines++
 		if !line.Judged() {
@@ -54,7 +54,7 @@ func TestCostOfPeaks(t *testing.T) {
 }
 
 // TestAfterPeaks: known peaks hide neither their end, nor worse loss, nor loss at another place. The packets are lost at
-// random, so 1 survey in 100 may take longer to see the change.
+// random, so 1 analysis in 100 may take longer to see the change.
 func TestAfterPeaks(t *testing.T) {
 	tier.Long(t)
 
@@ -65,7 +65,7 @@ func TestAfterPeaks(t *testing.T) {
 		return l != nil && l.Peaks.Count == 0 && l.Loss.Over.Duration() < 2*time.Minute
 	}
 
-	surveys, misses := 0, 0
+	analyses, misses := 0, 0
 	for _, seed := range tier.Series(t, 0, 1, 20) {
 		every := time.Duration(30+rand.New(rand.NewPCG(seed, 3)).IntN(60)) * time.Second
 
@@ -81,7 +81,7 @@ func TestAfterPeaks(t *testing.T) {
 			{"a far higher peak", 10 * time.Second, 6 * height, 0, countsAnew},
 			{"loss elsewhere", time.Minute, 0, height, countsAnew},
 		} {
-			line := surveyOfPaths(c, seed, peaksFor+then.lasts, func(p trace.Path, at time.Duration) float64 {
+			line := analysisOfPaths(c, seed, peaksFor+then.lasts, func(p trace.Path, at time.Duration) float64 {
 				switch onLine := p.From == 3 || p.To == 3; {
 				case at >= peaksFor && onLine:
 					return then.onLine
@@ -93,7 +93,7 @@ func TestAfterPeaks(t *testing.T) {
 				return 0
 			}).Line
 
-			surveys++
+			analyses++
 			if !then.want(line) {
 				misses++
 				t.Logf("seed %d, after %s: %+v", seed, then.name, line)
@@ -101,7 +101,7 @@ func TestAfterPeaks(t *testing.T) {
 		}
 	}
 
-	if misses > tier.Pick(0, 0, tier.MostMisses(surveys, 0.01)) {
-		t.Errorf("%d of %d surveys have missed the change", misses, surveys)
+	if misses > tier.Pick(0, 0, tier.MostMisses(analyses, 0.01)) {
+		t.Errorf("%d of %d surveys have missed the change", misses, analyses)
 	}
 }

@@ -14,13 +14,13 @@ func (s *interruptions) isPair() bool {
 }
 
 // tryPair lets two interruptions count as a property if they are sure to cost a token a week.
-func (s *interruptions) tryPair(lab simulator) {
+func (s *interruptions) tryPair(sim simulator) {
 	if s.costlyPair || !s.isPair() {
 		return
 	}
 
-	s.try(lab)
-	rate := parts{interruptions: new(s.estimate(lab.cluster.Timeouts.Token))}.sum()
+	s.try(sim)
+	rate := parts{interruptions: new(s.estimate(sim.cluster.Timeouts.Token))}.sum()
 	s.costlyPair = rate.Low >= onset.Weekly
 }
 

@@ -33,16 +33,16 @@ func TestTwoGaps(t *testing.T) {
 		second := x.before + x.apart
 		l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Distance: x.distance, Lasts: second + x.after}
 
-		surveyAt := surveysOf(t, l, func(at time.Duration) (s slowfault.State) {
+		analysisAt := analysesOf(t, l, func(at time.Duration) (s slowfault.State) {
 			if min((at-x.before).Abs(), (at-second).Abs()) < 300*time.Millisecond {
 				s.Loss = 1
 			}
 			return s
 		})
 
-		surveyAt(second + time.Minute)
-		if s := surveyAt(l.Lasts); s.Line.Hurts() != x.hurts || (s.Line != nil) != x.hurts || (s.Cure != nil) != x.hurts {
-			t.Errorf("%s: %+v, cure %+v", name, s.Line, s.Cure)
+		analysisAt(second + time.Minute)
+		if s := analysisAt(l.Lasts); s.Line.Hurts() != x.hurts || (s.Line != nil) != x.hurts || (s.Mitigation != nil) != x.hurts {
+			t.Errorf("%s: %+v, cure %+v", name, s.Line, s.Mitigation)
 		}
 	}
 }
@@ -80,12 +80,12 @@ func TestReroutedLines(t *testing.T) {
 	}
 }
 
-// firstHurts returns the first minute in which a survey finds that a line hurts, or 0. last is what the last survey found.
+// firstHurts returns the first minute in which an analysis finds that a line hurts, or 0. last is what the last analysis found.
 func firstHurts(t *testing.T, l slowfault.Line) (found time.Duration, last *incident.PersistentFault) {
-	surveyAt := surveysOf(t, l, l.At)
+	analysisAt := analysesOf(t, l, l.At)
 
 	for at := time.Minute; at <= l.Lasts; at += time.Minute {
-		if last = surveyAt(at).Line; last.Hurts() {
+		if last = analysisAt(at).Line; last.Hurts() {
 			return at, last
 		}
 	}

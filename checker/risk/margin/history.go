@@ -34,7 +34,7 @@ type bucket struct {
 	tight    [maxFree]uint32        // number of gaps close to the token timeout
 	held     [maxHeld]time.Duration // longest gap of each held ring
 	heldSeen int                    // number of held rings
-	spells   int                    // separate periods in which free rings came close to the token timeout or exceeded it
+	periods  int                    // separate periods in which free rings came close to the token timeout or exceeded it
 	worst    worst
 	reported reported
 }
@@ -98,7 +98,7 @@ func (b *bucket) merge(o *bucket) {
 		b.held[i] = max(b.held[i], o.held[i])
 	}
 	b.heldSeen = max(b.heldSeen, o.heldSeen)
-	b.spells += o.spells
+	b.periods += o.periods
 	if o.worst.gap > b.worst.gap {
 		b.worst = o.worst
 	}
@@ -152,10 +152,10 @@ func (b *bucket) note(r *ring, g totem.Gap, offset time.Duration) {
 	}
 }
 
-// spell counts a new period of trouble if the last one has been over for long enough.
-func (h *history) spell(b *bucket, now, apart time.Duration) {
+// countPeriod counts a new period of trouble if the last one has been over for long enough.
+func (h *history) countPeriod(b *bucket, now, apart time.Duration) {
 	if h.tightAt == 0 || now-h.tightAt > apart {
-		b.spells++
+		b.periods++
 	}
 	h.tightAt = now
 }

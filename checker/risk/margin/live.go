@@ -276,7 +276,7 @@ func (l *Live) step() {
 			b.gaps[i] = max(b.gaps[i], g.Length)
 			b.note(r, g, l.when(0))
 			if begin := g.End - g.Length; g.Length >= time.Duration(tight*float64(token)) && r.begin+begin > l.cutUntil {
-				l.history.spell(b, l.when(at), settleFor+l.cluster.Timeouts.Membership())
+				l.history.countPeriod(b, l.when(at), settleFor+l.cluster.Timeouts.Membership())
 				if begin > r.counted {
 					r.counted = g.End
 					b.tight[i]++
@@ -344,7 +344,7 @@ func (l *Live) window(length time.Duration) Window {
 	w := Window{
 		Length: format.Seconds(length), Covered: format.Seconds(min(length, b.covered)),
 		Gap: format.Seconds(gap), WorstGap: format.Seconds(worst), Cause: cmp.Or(b.worst.cause, none),
-		Link: b.worst.path.Link, Spells: b.spells, TokenLosses: b.reported.losses, TokenWarnings: b.reported.warnings,
+		Link: b.worst.path.Link, Spells: b.periods, TokenLosses: b.reported.losses, TokenWarnings: b.reported.warnings,
 	}
 	if b.reported.losses == 0 {
 		w.Margin, w.Low = left(gap, token), left(worst, token)

@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// Recorded is a totem.Network that replays a trace: a packet has the fate of the probes in its slot. Where the trace has no data packets arrive,
+// Recorded is a totem.Network that replays a trace: a packet is delivered, delayed or lost like the probes in its slot. Where the trace has no data packets arrive,
 // with the last known delay of the path. Several rings can share a Recorded, but not concurrently.
 type Recorded struct {
 	Trace   *trace.Trace

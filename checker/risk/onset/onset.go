@@ -1,4 +1,4 @@
-// Package onset has what the survey of lines and its readers must agree on: when new loss becomes a property of its line.
+// Package onset has what the loss analysis and its readers must agree on: when new loss becomes a property of its line.
 package onset
 
 import (

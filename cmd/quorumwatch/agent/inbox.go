@@ -140,5 +140,5 @@ func distrust(v *mesh.PeerStatus) {
 	v.Notices = nil
 	v.Silence = mesh.Silence{}
 	v.Acknowledged = nil
-	v.CureStep = 0
+	v.MitigationStep = 0
 }

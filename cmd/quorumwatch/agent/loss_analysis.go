@@ -28,7 +28,7 @@ type lossAnalyzer struct {
 	hurry   signal
 	down    downWatch
 
-	surveyor lines.Surveyor
+	analyzer lines.Analyzer
 	hurried  time.Time // Only the judge uses it.
 }
 
@@ -71,7 +71,7 @@ func (s *lossAnalyzer) disagrees() bool {
 	latest, agreed := valueOf(&s.newest), s.agreed.mitigationStep
 	lower := func(c *incident.Mitigation) bool { return c != nil && c.Step < agreed.step }
 
-	return latest.agreed.file != agreed.file || latest.agreed.step < agreed.step && (lower(latest.analysis.Cure) || lower(latest.analysis.GapCure))
+	return latest.agreed.file != agreed.file || latest.agreed.step < agreed.step && (lower(latest.analysis.Mitigation) || lower(latest.analysis.GapMitigation))
 }
 
 // follow asks for an analysis if loss has just begun, grown or ended, the timers have changed, or a link beside a persistent fault has failed
@@ -82,7 +82,7 @@ func (s *lossAnalyzer) follow(now time.Time, rep *checker.Report) {
 	}
 
 	latest := s.Latest()
-	wantsMitigation := (latest == nil || latest.Cure == nil) && now.Sub(s.hurried) >= analysisEvery && beginsToLose(rep)
+	wantsMitigation := (latest == nil || latest.Mitigation == nil) && now.Sub(s.hurried) >= analysisEvery && beginsToLose(rep)
 
 	unsure := func(i checker.Incident) bool {
 		young := now.Sub(i.Since) < troubleNewFor && !i.Line.Judged()
@@ -159,7 +159,7 @@ func (s *lossAnalyzer) run(ctx context.Context, liveness *liveness) error {
 
 		liveness.busy()
 		s.step(ctx, liveness)
-		timer.Reset(s.surveyor.HoldsFor(analysisEvery))
+		timer.Reset(s.analyzer.HoldsFor(analysisEvery))
 	}
 }
 
@@ -180,7 +180,7 @@ func (s *lossAnalyzer) step(ctx context.Context, liveness *liveness) {
 	}
 
 	agreed := mitigationStep{file: fileOf(p), step: s.agreed.stepFor(fileOf(p))}
-	analysis := s.surveyor.Survey(lines.Input{
+	analysis := s.analyzer.Analyze(lines.Input{
 		Now: began, Record: record, Running: *cluster, Rest: rest, File: agreed.file, Agreed: agreed.step,
 		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Queue: shortestQueue(rep),
 		Written: func() (whatif.Cluster, error) {
@@ -189,7 +189,7 @@ func (s *lossAnalyzer) step(ctx context.Context, liveness *liveness) {
 	})
 	if rest() {
 		withoutMitigation := *analysis
-		withoutMitigation.Cure, withoutMitigation.GapCure, withoutMitigation.Measuring = nil, nil, true
+		withoutMitigation.Mitigation, withoutMitigation.GapMitigation, withoutMitigation.Measuring = nil, nil, true
 		s.newest.Store(&analysisResult{analysis: analysis, withoutMitigation: &withoutMitigation, cluster: cluster, agreed: agreed})
 	}
 }

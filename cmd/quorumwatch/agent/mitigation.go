@@ -65,8 +65,8 @@ func (a *agreedMitigation) followFile(now time.Time, file uint32) bool {
 func (a *agreedMitigation) follow(rep *checker.Report, views []checker.PeerView) {
 	shown := shownStep(rep)
 	for k := range views {
-		if v := &views[k]; v.CureFile == a.file && rep.At.Sub(v.At) < freshView {
-			shown = max(shown, int(v.CureStep))
+		if v := &views[k]; v.MitigationFile == a.file && rep.At.Sub(v.At) < freshView {
+			shown = max(shown, int(v.MitigationStep))
 		}
 	}
 
@@ -84,7 +84,7 @@ func (a *agreedMitigation) follow(rep *checker.Report, views []checker.PeerView)
 // share adds the mitigation of a Report to a bulletin.
 func (a *agreedMitigation) share(rep *checker.Report, v *mesh.PeerStatus) {
 	if step := shownStep(rep); step > 0 {
-		v.CureFile, v.CureStep = a.file, uint8(step)
+		v.MitigationFile, v.MitigationStep = a.file, uint8(step)
 	}
 }
 

@@ -46,7 +46,7 @@ func (r *ring) complete(in *checker.Input, m *merged, facts *machineFacts, route
 	in.Margin = r.margin.margin
 	in.Forecast = r.forecasts.Latest(in.Now)
 	in.Expected = r.expectations.Latest(in.Now)
-	in.Survey = r.lossAnalyzer.forJudge(in.Now, m.plan)
+	in.LossAnalysis = r.lossAnalyzer.forJudge(in.Now, m.plan)
 	in.Lint = r.weak.found
 	in.Ports = r.weak.ports
 	in.OnProxmox, in.FollowsProxmox = r.onProxmox, r.weak.proxmox

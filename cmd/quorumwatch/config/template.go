@@ -67,7 +67,7 @@ func sampleMessages() []sampleMessage {
 	cut.Outcome = &webhook.Outcome{Text: text, Keeps: []string{"n2", "n3"}, Loses: []string{"n1"}}
 
 	result := cut
-	result.Reason, result.Result = alerts.Worse, incident.FateStopped
+	result.Reason, result.Result = alerts.Worse, incident.ResultStopped
 	result.Outcome = &webhook.Outcome{Happened: true, Text: text, Keeps: cut.Outcome.Keeps, Loses: cut.Outcome.Loses}
 	result.Votes = webhook.Votes{Quorate: new(false), Total: new(1), Needed: new(2)}
 

@@ -168,7 +168,7 @@ func updateBulletin(ctx context.Context, p *probe.Prober, node int) {
 	began := time.Now()
 	for sequence := uint32(1); ; sequence++ {
 		v := healthyView(node, sequence)
-		v.Fates = mesh.Fates{
+		v.DeliveryWindow = mesh.DeliveryWindow{
 			Slot: meshInterval, Next: uint64(time.Since(began) / meshInterval), Clock: uint32(p.Clock() / time.Millisecond), Window: sentSlots,
 		}
 		p.SetBulletin(mesh.EncodeMax(nil, v, probe.BulletinRoom(fullSize-20)))

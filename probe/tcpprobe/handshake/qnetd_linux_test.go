@@ -30,14 +30,14 @@ var qnetd = netip.MustParseAddrPort("127.0.0.1:5403")
 
 func TestMain(m *testing.M) {
 	if os.Getenv(roleVariable) == roleProber {
-		knockForever()
+		probeForever()
 	}
 	os.Exit(m.Run())
 }
 
-// knockForever prints a dot for each answer to a first SYN, and a line for any other result. It never pauses, so that a
-// stop is likely to fall into a knock.
-func knockForever() {
+// probeForever prints a dot for each answer to a first SYN, and a line for any other result. It never pauses, so that a
+// stop is likely to fall into a probe.
+func probeForever() {
 	for {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		_, repeated, err := handshake.TCP(ctx, qnetd)
@@ -51,7 +51,7 @@ func knockForever() {
 	}
 }
 
-// TestStoppedProbers lets processes knock at a real corosync-qnetd while they are stopped and continued. Its kernel must
+// TestStoppedProbers lets processes probe at a real corosync-qnetd while they are stopped and continued. Its kernel must
 // complete no handshake. The probers must not take their own pause for a loss.
 func TestStoppedProbers(t *testing.T) {
 	tier.RealTime(t)

@@ -59,7 +59,7 @@ func newSocket(to netip.AddrPort) (*socket, error) {
 		return nil, os.NewSyscallError("setsockopt", err)
 	}
 
-	// Without these options a knock is still safe. The second lets withdraw take over the port.
+	// Without these options a probe is still safe. The second lets withdraw take over the port.
 	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(giveUpAfter.Milliseconds()))
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
 	return s, nil

@@ -27,7 +27,7 @@ func halfOpen(t *testing.T, port uint16) (count int) {
 	return count
 }
 
-// TestNoHalfStays checks that a knock leaves nothing in the server's kernel. Sequence numbers follow the clock, so the
+// TestNoHalfStays checks that a probe leaves nothing in the server's kernel. Sequence numbers follow the clock, so the
 // second SYN lies inside of the server's window after a short round trip, and outside after a long one.
 func TestNoHalfStays(t *testing.T) {
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")

@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/udp"
 )
 
-// The kernel wakes nobody for a dropped packet, so a knock looks for it: often at first, and then ever more seldom.
+// The kernel wakes nobody for a dropped packet, so a probe looks for it: often at first, and then ever more seldom.
 const (
 	shortestPause = 100 * time.Microsecond
 	longestPause  = 25 * time.Millisecond
@@ -22,7 +22,7 @@ const (
 const repeatAfter = time.Second
 
 // TCP is the tcpprobe.Func of a real network. The round trip is 0 if this process was too late to measure it. The error
-// is errors.ErrUnsupported if this process may not knock safely.
+// is errors.ErrUnsupported if this process may not probe safely.
 func TCP(ctx context.Context, to netip.AddrPort) (rtt time.Duration, repeated int, err error) {
 	pacer, err := udp.NewPacer()
 	if err != nil {
@@ -67,7 +67,7 @@ func TCP(ctx context.Context, to netip.AddrPort) (rtt time.Duration, repeated in
 	}
 }
 
-// estimate returns the result of a knock whose answer came between two looks, given as times since the first SYN. The
+// estimate returns the result of a probe whose answer came between two looks, given as times since the first SYN. The
 // kernel does not see the answer, so it also repeats a SYN that was answered while this process did not run. A repetition
 // therefore counts only if a look found no answer shortly before it.
 func estimate(silent, pause, seen time.Duration, sentAgain int) (rtt time.Duration, repeated int) {

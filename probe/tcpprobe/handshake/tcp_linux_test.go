@@ -96,7 +96,7 @@ func TestServerGetsNoConnection(t *testing.T) {
 	}
 }
 
-// TestLostSYN checks that a knock counts its repetition, and that one without an answer ends with its context.
+// TestLostSYN checks that a probe counts its repetition, and that one without an answer ends with its context.
 func TestLostSYN(t *testing.T) {
 	tier.RealTime(t)
 	listener, addr := listen(t, "127.0.0.1:0")

@@ -24,7 +24,7 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 
 	// A forced quorum has an incident of its own, and nodes that boot one after the other need no message.
 	if i := OutageIncident(f, next.Open); i != nil && !facts.ForcedQuorum(f) && len(facts.PeersWith(f, NeverSeen)) == 0 {
-		noteFate(f, i, next.Open)
+		noteSideResult(f, i, next.Open)
 	}
 
 	tell := Describer{f, next.Open}
@@ -36,13 +36,13 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 			continue
 		}
 
-		shareFate(f, i)
+		shareSideResult(f, i)
 		followQueue(f, i)
 
 		countProbes(f, i)
 		noteStall(f, i)
 		where := located(f, i, pathsTarget(f, i))
-		if ofOtherFault := f.Split != nil && !facts.Lasts(f, i); ofOtherFault && i.Fault.Where.Kind != "" {
+		if ofOtherFault := f.Split != nil && !facts.FaultLasts(f, i); ofOtherFault && i.Fault.Where.Kind != "" {
 			where = i.Fault.Where // The present cut says nothing about where this fault was.
 		}
 		describe(i, tell.withResets(i, tell.account(i, where)))
@@ -73,15 +73,15 @@ func evidence(f *facts.Facts, drafts []checker.Finding) incident.Evidence {
 		Unjoined:    f.Daemon.NotRunning(),
 		UnprobedFor: facts.UnprobedFor(f),
 
-		Signs:       signs(f, drafts),
-		Costs:       costs(f),
-		Changes:     f.RouteChanges,
-		Peers:       facts.PeerIncidents(f),
-		Countdowns:  facts.Countdowns(f),
-		Survey:      f.Survey,
-		FailingLoss: f.In.FailingLoss,
-		LastSpare:   func(i *checker.Incident) bool { return facts.OnLastSpare(f, i) },
-		FullPorts:   func(link int) []uint32 { return fullPorts(f, link) },
+		Symptoms:     symptoms(f, drafts),
+		Costs:        costs(f),
+		Changes:      f.RouteChanges,
+		Peers:        facts.PeerIncidents(f),
+		Countdowns:   facts.Countdowns(f),
+		LossAnalysis: f.LossAnalysis,
+		FailingLoss:  f.In.FailingLoss,
+		LastSpare:    func(i *checker.Incident) bool { return facts.OnLastSpare(f, i) },
+		FullPorts:    func(link int) []uint32 { return fullPorts(f, link) },
 
 		Name:    f.NodeName,
 		Pair:    f.Pair,
@@ -153,8 +153,8 @@ func carried(f *facts.Facts, p incident.Path) time.Time {
 	return newest
 }
 
-// signs returns all present faults: the findings about paths and hosts here, and what the peers report of theirs.
-func signs(f *facts.Facts, drafts []checker.Finding) []incident.Symptom {
+// symptoms returns all present faults: the findings about paths and hosts here, and what the peers report of theirs.
+func symptoms(f *facts.Facts, drafts []checker.Finding) []incident.Symptom {
 	var out []incident.Symptom
 	for i := range drafts {
 		d := &drafts[i]
@@ -173,17 +173,17 @@ func signs(f *facts.Facts, drafts []checker.Finding) []incident.Symptom {
 	}
 	for _, v := range f.Views {
 		if f.Current(v) && !v.Leaving && !f.Departed(v.Node) {
-			out = peerSigns(f, out, v)
+			out = peerSymptoms(f, out, v)
 		}
 	}
 	return out
 }
 
-// peerSigns adds the faults in a peer's bulletin.
-func peerSigns(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) []incident.Symptom {
-	if v.Pause > 0 && v.PauseAgo+f.Ago(v.At) < facts.Recent {
+// peerSymptoms adds the faults in a peer's bulletin.
+func peerSymptoms(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) []incident.Symptom {
+	if v.Pause > 0 && v.PauseAgo+f.Ago(v.At) < facts.EvidenceFor {
 		out = append(out, incident.Symptom{
-			Cause: incident.Stall, Severity: finding.Grade(v.Pause >= f.Share(policy.Stalled)), Path: rules.Own(v.Node), Gap: v.Pause,
+			Cause: incident.Stall, Severity: finding.Grade(v.Pause >= f.Share(policy.Stalled)), Path: rules.PathOfNode(v.Node), Gap: v.Pause,
 			Reason: rules.StallReason(f, v.Node, v.Pause, v.Counters),
 		})
 	}
@@ -218,7 +218,7 @@ func peerSigns(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) []in
 			out = append(out, blamePort(s, v))
 		}
 		for _, t := range v.Troubles {
-			if trouble := troubleSign(t, s.Path, p); t.Node == p.Node && t.Link == p.Link && !f.LineExplains(trouble) {
+			if trouble := troubleSymptom(t, s.Path, p); t.Node == p.Node && t.Link == p.Link && !f.LineExplains(trouble) {
 				out = append(out, trouble)
 			}
 		}
@@ -226,7 +226,7 @@ func peerSigns(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) []in
 	return out
 }
 
-// blamePort turns the loss of a peer into a sign of its full port, if it has one on that link.
+// blamePort turns the loss of a peer into a symptom of its full port, if it has one on that link.
 func blamePort(s incident.Symptom, v *checker.PeerView) incident.Symptom {
 	full := func(q mesh.Queue) bool { return q.Own && q.Link == s.Path.Link }
 	if s.Cause == incident.Loss && slices.ContainsFunc(v.Queues, full) {
@@ -235,9 +235,9 @@ func blamePort(s incident.Symptom, v *checker.PeerView) incident.Symptom {
 	return s
 }
 
-// troubleSign returns the sign for a peer's finding about one of its paths. Without an agent at the other end, all probes are lost,
+// troubleSymptom returns the symptom for a peer's finding about one of its paths. Without an agent at the other end, all probes are lost,
 // so they do not measure the loss of the path.
-func troubleSign(t mesh.Trouble, path incident.Path, p *mesh.Path) incident.Symptom {
+func troubleSymptom(t mesh.Trouble, path incident.Path, p *mesh.Path) incident.Symptom {
 	s := incident.Symptom{Cause: incident.CauseOf(t.Cause), Severity: checker.Warning, Path: path}
 	if p.State != mesh.Unknown || s.Cause != incident.Loss {
 		s.Gap, s.Loss = p.Gap, p.LossRatio

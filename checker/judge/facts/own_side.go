@@ -15,7 +15,7 @@ import (
 // one can give the side its quorum back while the other still divides the cluster.
 
 const (
-	// settledAfter is how long a ring that formed again and again must keep its token until it has a new fate.
+	// settledAfter is how long a ring that formed again and again must keep its token until it has a new result.
 	settledAfter = 30 * time.Second
 
 	// MergeWithin is how long two rings may take to become one once they reach each other.
@@ -24,39 +24,39 @@ const (
 	// toldWithin is how long a member may take to tell that its quorum has changed.
 	toldWithin = 1200 * time.Millisecond
 
-	// FateOutside is the fate of a node whose Corosync does not run. No Result has it.
-	FateOutside incident.QuorumResult = "outside"
+	// ResultOutside is the result of a node whose Corosync does not run. No incident.Result has it.
+	ResultOutside incident.QuorumResult = "outside"
 )
 
-// fateState is what became of this node's side when it last settled.
-type fateState struct {
-	Fate incident.QuorumResult
-	Side []uint32
+// sideState is what became of this node's side when it last settled.
+type sideState struct {
+	Result incident.QuorumResult
+	Side   []uint32
 
-	// NewsAt is when the fate last changed, or the side lost a node. It is zero until the agent has seen that.
+	// NewsAt is when the result last changed, or the side lost a node. It is zero until the agent has seen that.
 	NewsAt time.Time
 
 	// NewsTo are the nodes for which that was news, too: those that were on this side before and after.
 	NewsTo []uint32
 
-	// mixed says that some nodes still reached the other side when this one got its fate. The words for that tell no result.
+	// mixed says that some nodes still reached the other side when this one got its result. The message then states none.
 	mixed bool
 
-	// differ is since when the members of the settled ring seem to have different fates, or zero.
+	// differ is since when the members of the settled ring seem to have different results, or zero.
 	differ time.Time
 }
 
-// readFate returns the fate of this side. It stays as it is while the ring changes.
-func readFate(f *Facts, prev fateState) fateState {
-	fate, side := settledFate(f)
+// readOwnSide returns the result of this side. It stays as it is while the ring changes.
+func readOwnSide(f *Facts, prev sideState) sideState {
+	result, side := settledResult(f)
 
-	restless := prev.Fate == incident.FateUnsettled && fate != incident.FateForced &&
-		(fate == prev.Fate || f.Ago(f.Daemon.LostAt) < settledAfter && f.Split != nil && !cleanCut(f))
+	restless := prev.Result == incident.ResultUnsettled && result != incident.ResultForced &&
+		(result == prev.Result || f.Ago(f.Daemon.LostAt) < settledAfter && f.Split != nil && !cleanCut(f))
 
 	// A node that has just started is alone, and a repair brings nodes back one by one.
-	started := fate == incident.FateStopped && (prev.Fate == FateOutside || prev.Side == nil)
-	regained := fate == incident.FateRuns && prev.Fate == incident.FateStopped
-	if fate == "" || restless || (started || regained) && merging(f) || votesReturn(f) {
+	started := result == incident.ResultStopped && (prev.Result == ResultOutside || prev.Side == nil)
+	regained := result == incident.ResultRuns && prev.Result == incident.ResultStopped
+	if result == "" || restless || (started || regained) && merging(f) || votesReturn(f) {
 		prev.differ = time.Time{}
 		return prev
 	}
@@ -69,12 +69,12 @@ func readFate(f *Facts, prev fateState) fateState {
 	}
 
 	next := prev
-	next.Fate, next.Side = fate, side
+	next.Result, next.Side = result, side
 
-	// Nodes that return without changing the fate need no message: what was said of this side is still true.
+	// Nodes that return without changing the result need no message: what was said of this side is still true.
 	left := func(node uint32) bool { return !slices.Contains(side, node) }
 	cleared := prev.mixed && f.Split != nil && cleanCut(f)
-	if prev.Fate != "" && (fate != prev.Fate || slices.ContainsFunc(prev.Side, left) || cleared) {
+	if prev.Result != "" && (result != prev.Result || slices.ContainsFunc(prev.Side, left) || cleared) {
 		next.NewsAt, next.NewsTo = f.Now, slices.DeleteFunc(slices.Clone(prev.Side), left)
 		if membersDiffer(f) { // Each notices the loss of the QDevice at its own heartbeat, and the first must speak.
 			next.NewsTo = slices.DeleteFunc(next.NewsTo, func(node uint32) bool { return hasOtherQuorum(f, node) })
@@ -86,42 +86,42 @@ func readFate(f *Facts, prev fateState) fateState {
 	return next
 }
 
-// settledFate returns the present fate and the nodes that share it. The fate is empty until the ring has settled.
-func settledFate(f *Facts) (incident.QuorumResult, []uint32) {
+// settledResult returns the present result and the nodes that share it. The result is empty until the ring has settled.
+func settledResult(f *Facts) (incident.QuorumResult, []uint32) {
 	d := &f.Daemon
 
 	switch {
 	case f.In.Status.Daemon == corosync.DaemonStopped && !d.RunningAt.IsZero(): // When a node boots, its agent may start first.
-		return FateOutside, []uint32{f.Local.ID}
+		return ResultOutside, []uint32{f.Local.ID}
 	case f.Split != nil:
-		return FateHere(f), checker.IDsOf(f.Split.Partitions[0].Nodes)
+		return ResultOfCut(f), checker.IDsOf(f.Split.Partitions[0].Nodes)
 	case d.Members == nil || f.Ring.Forming || !d.Decided(d.Members):
 		return "", nil
 	case ForcedQuorum(f):
-		return incident.FateForced, d.Members
+		return incident.ResultForced, d.Members
 	case d.Quorate():
-		return incident.FateRuns, d.Members
+		return incident.ResultRuns, d.Members
 	}
 
-	return incident.FateStopped, checker.IDsOf(ObservedHere(f, Division{Here: d.Members})[0].Nodes)
+	return incident.ResultStopped, checker.IDsOf(LocalPartitions(f, Division{Here: d.Members})[0].Nodes)
 }
 
-// FateHere returns what has become of this side of the present cut. It is empty until that has settled.
-func FateHere(f *Facts) incident.QuorumResult {
+// ResultOfCut returns what has become of this side of the present cut. It is empty until that has settled.
+func ResultOfCut(f *Facts) incident.QuorumResult {
 	o := f.Split
 
 	switch here := o.Partitions[0]; {
 	case f.Ring.Unsettled && !o.Transitive:
-		return incident.FateUnsettled
+		return incident.ResultUnsettled
 	case !o.Happened || here.Basis != checker.BasisObserved:
 		return ""
 	case ForcedQuorum(f):
-		return incident.FateForced
+		return incident.ResultForced
 	case here.Quorate:
-		return incident.FateRuns
+		return incident.ResultRuns
 	}
 
-	return incident.FateStopped
+	return incident.ResultStopped
 }
 
 // cleanCut reports whether the cluster is divided into sides between which nothing passes, so that they will stay as they are.
@@ -156,10 +156,10 @@ func votesReturn(f *Facts) bool {
 	return justBack && len(PeersWith(f, MemberWithoutQuorum)) > 0
 }
 
-// membersDiffer reports whether another member of this ring seems to have another fate than this node, by the vote of the QDevice.
+// membersDiffer reports whether another member of this ring seems to have another result than this node, by the vote of the QDevice.
 func membersDiffer(f *Facts) bool {
 	if f.Split == nil {
-		return f.Device != nil && len(NonMembers(f)) > 0 && len(ObservedHere(f, Division{Here: f.Daemon.Members})) > 1
+		return f.Device != nil && len(NonMembers(f)) > 0 && len(LocalPartitions(f, Division{Here: f.Daemon.Members})) > 1
 	}
 
 	return f.Split.Happened && slices.ContainsFunc(f.Split.Partitions[1:], func(p checker.Partition) bool { return !p.Apart })

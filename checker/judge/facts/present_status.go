@@ -10,17 +10,17 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// A nextVerdict is what the costs of the next failures alone say.
-type nextVerdict struct {
-	State  checker.Safety
-	Ground checker.ReasonCode
+// A prospectStatus is what the costs of the next failures alone say.
+type prospectStatus struct {
+	State checker.Safety
+	Code  checker.ReasonCode
 	Headline
 }
 
-// prospectVerdict judges the costs of the next failures.
-func prospectVerdict(p *whatif.Prospect, oneLinkAccepted bool) nextVerdict {
-	verdict := func(state checker.Safety, ground checker.ReasonCode, reason, detail string) nextVerdict {
-		return nextVerdict{state, ground, Headline{Reason: format.TextOf(reason), Detail: format.TextOf(detail)}}
+// statusOfProspect judges the costs of the next failures.
+func statusOfProspect(p *whatif.Prospect, oneLinkAccepted bool) prospectStatus {
+	status := func(state checker.Safety, code checker.ReasonCode, reason, detail string) prospectStatus {
+		return prospectStatus{state, code, Headline{Reason: format.TextOf(reason), Detail: format.TextOf(detail)}}
 	}
 
 	// ifFirst words the worst failure that meets one of the conditions, the first condition first.
@@ -34,14 +34,14 @@ func prospectVerdict(p *whatif.Prospect, oneLinkAccepted bool) nextVerdict {
 	}
 
 	if losers := p.Unchanged.Loses; len(losers) > 0 {
-		reason := NamesAnd(losers, "is", "are") + " about to lose quorum"
+		reason := NamesWithVerb(losers, "is", "are") + " about to lose quorum"
 
-		return verdict(checker.NotSafe, checker.ReasonNoQuorum, reason, strings.Join(p.Faults, "; "))
+		return status(checker.NotSafe, checker.ReasonNoQuorum, reason, strings.Join(p.Faults, "; "))
 	}
 
 	switch p.Unchanged.Doubt {
 	case whatif.DoubtRing:
-		return verdict(checker.AtRisk, checker.ReasonDeadPair, p.Danger, "the next change of the membership may expel a node")
+		return status(checker.AtRisk, checker.ReasonDeadPair, p.Danger, "the next change of the membership may expel a node")
 	case whatif.DoubtFailing:
 		costly := func(f checker.NextFailure) bool {
 			return f.Failing && f.Now.MayFail != checker.Yes && f.Now.Doubt != whatif.DoubtFailing
@@ -50,24 +50,24 @@ func prospectVerdict(p *whatif.Prospect, oneLinkAccepted bool) nextVerdict {
 			return costly(f) && f.Kind == whatif.ElementLine && f.Now.MayFail == checker.No
 		}
 
-		return verdict(checker.AtRisk, checker.ReasonFailingLink, p.Danger, ifFirst(costlyLine, costly))
+		return status(checker.AtRisk, checker.ReasonFailingLink, p.Danger, ifFirst(costlyLine, costly))
 	}
 
 	if p.Unchanged.Ceph.AtStake() && len(p.Faults) > 0 {
-		return verdict(checker.AtRisk, checker.ReasonCeph, strings.Join(p.Faults, ", and "), p.Unchanged.Text)
+		return status(checker.AtRisk, checker.ReasonCeph, strings.Join(p.Faults, ", and "), p.Unchanged.Text)
 	}
 
 	// A worse cost needs a fault, so Faults is not empty. The best example is a failure that used to be harmless.
 	newlyHarmful := func(f checker.NextFailure) bool { return f.Worse && f.Healthy.Harmless() }
 	if detail := ifFirst(newlyHarmful, func(f checker.NextFailure) bool { return f.Worse }); detail != "" {
-		return verdict(checker.AtRisk, checker.ReasonNextFailure, firstFaults(p.Faults), detail)
+		return status(checker.AtRisk, checker.ReasonNextFailure, firstFaults(p.Faults), detail)
 	}
 
 	undecided := func(f checker.NextFailure) bool {
 		return f.Now.MayFail == checker.Unknown && (f.Now.Doubt == whatif.DoubtUnobserved || f.Now.Doubt == whatif.DoubtDevice)
 	}
 	if detail := ifFirst(undecided); detail != "" && len(p.Missing) > 0 {
-		return verdict(checker.SafetyUnknown, checker.ReasonUnobserved, strings.Join(p.Missing, ", and "), detail)
+		return status(checker.SafetyUnknown, checker.ReasonUnobserved, strings.Join(p.Missing, ", and "), detail)
 	}
 
 	remarks := p.Faults
@@ -75,7 +75,7 @@ func prospectVerdict(p *whatif.Prospect, oneLinkAccepted bool) nextVerdict {
 		remarks = append(slices.Clip(remarks), p.Unexamined)
 	}
 
-	return verdict(checker.Safe, checker.ReasonNone, Survival(p, oneLinkAccepted, "the cluster"), strings.Join(remarks, ", and "))
+	return status(checker.Safe, checker.ReasonNone, SurvivalText(p, oneLinkAccepted, "the cluster"), strings.Join(remarks, ", and "))
 }
 
 // firstFaults joins as many faults as a headline can have, and counts the others.
@@ -101,8 +101,8 @@ func ifFails(f *checker.NextFailure) string {
 	return text
 }
 
-// Survival words what a safe cluster survives, and the part of the network that would stop it. who is the subject.
-func Survival(p *whatif.Prospect, oneLinkAccepted bool, who string) string {
+// SurvivalText words what a safe cluster survives, and the part of the network that would stop it. who is the subject.
+func SurvivalText(p *whatif.Prospect, oneLinkAccepted bool, who string) string {
 	hosts, limited := survivesHosts(p, who)
 	if oneLinkAccepted {
 		return hosts

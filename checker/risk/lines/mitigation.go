@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// A faultProfile is what a cure has to end. A part that costs next to no tokens is missing.
+// A faultProfile is what a mitigation has to end. A part that costs next to no tokens is missing.
 type faultProfile struct {
 	loss          shape
 	peak          float64         // It is the loss of the peaks, if that is more than any even line has.
@@ -21,10 +21,10 @@ type faultProfile struct {
 	slot          time.Duration
 }
 
-// A cure makes token losses rarer by helpsBy. It is tested until there would have been withoutCure of them.
+// A mitigation makes token losses rarer by helpsBy. It is tested until there would have been unmitigatedLosses of them.
 const (
-	helpsBy     = 20
-	withoutCure = 40
+	helpsBy           = 20
+	unmitigatedLosses = 40
 )
 
 func (p parts) faultProfile(loss steadyLoss, s *interruptions) faultProfile {
@@ -44,27 +44,29 @@ func (p parts) faultProfile(loss steadyLoss, s *interruptions) faultProfile {
 	return a
 }
 
-// knownCure is the result of a search.
-type knownCure struct {
+// knownMitigation is the result of a search.
+type knownMitigation struct {
 	loss    shape
 	peak    float64
 	longest int // It is the length of the longest interruption, in slots.
 	remedy
 }
 
-// A remedy is a cure, which may be nil, the test that it has passed, and the Input's File and Agreed of its search.
+// A remedy is a mitigation, which may be nil, the test that it has passed, and the Input's File and Agreed of its search.
 type remedy struct {
-	cure   *incident.Mitigation
-	ends   func(changed simulator) bool
-	file   uint32
-	agreed int
+	mitigation *incident.Mitigation
+	ends       func(changed simulator) bool
+	file       uint32
+	agreed     int
 }
 
-// isMetBy reports whether the timers of a simulator do as well as the cure. k may be nil.
-func (k *knownCure) isMetBy(lab simulator) bool { return k != nil && k.cure != nil && k.ends(lab) }
+// isMetBy reports whether the timers of a simulator do as well as the mitigation. k may be nil.
+func (k *knownMitigation) isMetBy(sim simulator) bool {
+	return k != nil && k.mitigation != nil && k.ends(sim)
+}
 
 // covers reports whether the search was made for about the same fault profile. k may be nil.
-func (k *knownCure) covers(a faultProfile) bool {
+func (k *knownMitigation) covers(a faultProfile) bool {
 	const higherBy = 1.25
 
 	if k == nil {
@@ -84,22 +86,22 @@ func (a faultProfile) longestInterruption() (slots int) {
 	return slots
 }
 
-// answers reports whether the search still fits corosync.conf and the cure that the agents show.
+// answers reports whether the search still fits corosync.conf and the mitigation that the agents show.
 func (r remedy) answers(in Input) bool {
-	return r.file == in.File && (r.agreed >= in.Agreed || r.cure != nil && r.cure.Step >= in.Agreed)
+	return r.file == in.File && (r.agreed >= in.Agreed || r.mitigation != nil && r.mitigation.Step >= in.Agreed)
 }
 
-// cureFor returns the cure of a fault profile, or nil. It searches only if the question is another than last time.
-func (s *Surveyor) cureFor(in Input, lab simulator, a faultProfile) *incident.Mitigation {
-	if !s.cure.covers(a) || !s.cure.answers(in) {
-		s.cure = &knownCure{loss: a.loss, peak: a.peak, longest: a.longestInterruption(), remedy: a.search(in, lab)}
+// mitigationFor returns the mitigation of a fault profile, or nil. It searches only if the question is another than last time.
+func (s *Analyzer) mitigationFor(in Input, sim simulator, a faultProfile) *incident.Mitigation {
+	if !s.mitigation.covers(a) || !s.mitigation.answers(in) {
+		s.mitigation = &knownMitigation{loss: a.loss, peak: a.peak, longest: a.longestInterruption(), remedy: a.search(in, sim)}
 	}
-	return s.cure.cure
+	return s.mitigation.mitigation
 }
 
 // search returns the cheapest setting that ends the fault profile, if there is one. It keeps the agreed one for as long as that
 // works, and never goes below it. So agents whose records differ come to the same setting, and it cannot go back and forth.
-func (a faultProfile) search(in Input, lab simulator) remedy {
+func (a faultProfile) search(in Input, sim simulator) remedy {
 	r := remedy{file: in.File, agreed: in.Agreed}
 
 	written, err := in.Written()
@@ -107,13 +109,13 @@ func (a faultProfile) search(in Input, lab simulator) remedy {
 		return r
 	}
 
-	endsLoss := a.lossTest(lab)
+	endsLoss := a.lossTest(sim)
 	ends := func(changed simulator) bool { return a.endsInterruptions(changed, fewLosses) && endsLoss(changed) }
 	stillEnds := func(changed simulator) bool { return a.endsRecordedInterruptions(changed) && endsLoss(changed) }
-	withTimers := func(c model.Cluster) simulator { return lab.with(c.WithGuests(guestsOf(lab.cluster))) }
+	withTimers := func(c model.Cluster) simulator { return sim.with(c.WithGuests(guestsOf(sim.cluster))) }
 
-	// The file may have a cure that Corosync has yet to take up. A finding asks for that reload.
-	if asWritten := withTimers(written.Cluster); !sameTimers(asWritten.cluster, lab.cluster) && ends(asWritten) {
+	// The file may have a mitigation that Corosync has yet to take up. A finding asks for that reload.
+	if asWritten := withTimers(written.Cluster); !sameTimers(asWritten.cluster, sim.cluster) && ends(asWritten) {
 		return r
 	}
 
@@ -127,7 +129,7 @@ func (a faultProfile) search(in Input, lab simulator) remedy {
 	tests = append(tests, func(step int, changed simulator) bool { return step > in.Agreed && ends(changed) })
 
 	for _, passes := range tests {
-		if r.cure = a.firstSetting(written, func(step int, c model.Cluster) bool { return passes(step, withTimers(c)) }); r.cure != nil {
+		if r.mitigation = a.firstSetting(written, func(step int, c model.Cluster) bool { return passes(step, withTimers(c)) }); r.mitigation != nil {
 			r.ends = ends
 			break
 		}
@@ -143,25 +145,25 @@ func (a faultProfile) firstSetting(written whatif.Cluster, helps func(step int, 
 		losses[link] = l.share
 	}
 
-	cure := &incident.Mitigation{Step: 1}
+	mitigation := &incident.Mitigation{Step: 1}
 	var failover time.Duration
 
-	cure.Set = written.Cure(losses, func(c model.Cluster) bool {
+	mitigation.Set = written.Cure(losses, func(c model.Cluster) bool {
 		if c.Preferred().Number == written.Preferred().Number {
-			cure.Step++
+			mitigation.Step++
 		}
 		failover = failoverOf(c)
 
-		return helps(cure.Step, c)
+		return helps(mitigation.Step, c)
 	})
-	if cure.Set == nil {
+	if mitigation.Set == nil {
 		return nil
 	}
 
 	if before := failoverOf(written.Cluster); failover > before {
-		cure.Failover, cure.FailoverBefore = format.Seconds(failover), format.Seconds(before)
+		mitigation.Failover, mitigation.FailoverBefore = format.Seconds(failover), format.Seconds(before)
 	}
-	return cure
+	return mitigation
 }
 
 // failoverOf returns the time from the failure of a node to the ring without it.
@@ -171,7 +173,7 @@ func sameTimers(a, b model.Cluster) bool {
 	return a.Timeouts == b.Timeouts && reflect.DeepEqual(a.Links, b.Links)
 }
 
-// reserveTest returns a stricter test for dropouts and stalls, or nil for other ailments. Worse ones usually follow the first
+// reserveTest returns a stricter test for dropouts and stalls, or nil for other faults. Worse ones usually follow the first
 // few, so a setting that barely passes would soon need a second one.
 func (a faultProfile) reserveTest() func(simulator) bool {
 	switch {
@@ -212,43 +214,43 @@ func guestsOf(c model.Cluster) map[string]int {
 	return guests
 }
 
-// lossTest returns a test of whether other timers cure the loss. It uses more loss than any even line has, or that of
+// lossTest returns a test of whether other timers mitigate the loss. It uses more loss than any even line has, or that of
 // the peaks: what helps then, helps all the more with less.
-func (a faultProfile) lossTest(lab simulator) func(simulator) bool {
+func (a faultProfile) lossTest(sim simulator) func(simulator) bool {
 	if len(a.loss) == 0 {
 		return func(simulator) bool { return true }
 	}
 
 	const enough = 12
 	network := a.loss.network(max(a.peak, lossAt(1)))
-	now := lab.run(network, enough, lab.longest()/8)
+	now := sim.run(network, enough, sim.longest()/8)
 	if now.losses < enough {
 		network = a.loss.network(max(a.peak, 2*lossAt(1)))
-		now = lab.run(network, enough, lab.longest()/2)
+		now = sim.run(network, enough, sim.longest()/2)
 	}
 	if now.losses < enough/2 { // Nothing could show that a change helps.
 		return func(simulator) bool { return false }
 	}
 
 	return func(changed simulator) bool {
-		const allowed = withoutCure / helpsBy
-		return changed.run(network, allowed+1, now.time*withoutCure/time.Duration(now.losses)).losses <= allowed
+		const allowed = unmitigatedLosses / helpsBy
+		return changed.run(network, allowed+1, now.time*unmitigatedLosses/time.Duration(now.losses)).losses <= allowed
 	}
 }
 
-// An allowance returns how many tokens a cure may lose in trials that would have cost some number of tokens without it.
+// An allowance returns how many tokens a mitigation may lose in trials that would have cost some number of tokens without it.
 type allowance func(without float64) float64
 
-// noLoss is the allowance of a cure with a reserve.
+// noLoss is the allowance of a mitigation with a reserve.
 func noLoss(float64) float64 { return 0 }
 
-// fewLosses is the allowance of a new cure.
+// fewLosses is the allowance of a new mitigation.
 func fewLosses(without float64) float64 { return without / helpsBy }
 
-// someLosses is the allowance of an agreed cure. One unlucky trial must not change the instruction.
+// someLosses is the allowance of an agreed mitigation. One unlucky trial must not change the instruction.
 func someLosses(without float64) float64 { return max(1, 2*without/helpsBy) }
 
-// endsRecordedInterruptions is the test of an agreed cure. It asks for no headroom, because only a fault that has got worse may
+// endsRecordedInterruptions is the test of an agreed mitigation. It asks for no headroom, because only a fault that has got worse may
 // change the instruction. Dropouts are so frequent that they must cost no token at all.
 func (a faultProfile) endsRecordedInterruptions(changed simulator) bool {
 	if !slices.ContainsFunc(a.interruptions, isAdmitted) {
@@ -264,18 +266,18 @@ func (a faultProfile) endsRecordedInterruptions(changed simulator) bool {
 	return recorded.endsInterruptions(changed, noLoss)
 }
 
-// endsInterruptions reports whether other timers cure the interruptions.
+// endsInterruptions reports whether other timers mitigate the interruptions.
 func (a faultProfile) endsInterruptions(changed simulator, allowed allowance) bool {
 	rng := rand.New(rand.NewPCG(1, 1))
 
 	var without, losses float64
-	for n := 0; len(a.interruptions) > 0 && without < withoutCure && n < maxTrials && changed.rest(); n++ {
+	for n := 0; len(a.interruptions) > 0 && without < unmitigatedLosses && n < maxTrials && changed.rest(); n++ {
 		x := a.interruptions[n%len(a.interruptions)]
 		without += x.chance()
 		if x.withHeadroom().replay(changed, a.slot).costsToken(rng) {
 			losses++
 		}
-		if losses > allowed(withoutCure) {
+		if losses > allowed(unmitigatedLosses) {
 			return false
 		}
 	}

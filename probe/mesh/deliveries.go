@@ -14,17 +14,17 @@ const (
 	maxNext   = 1 << 40 // slots since the author's record began: 35 years of milliseconds
 )
 
-// Codes of a path's fates, in its first byte.
+// Codes of a path's deliveries, in its first byte.
 const (
-	codeUsual   = iota // all arrived as usual, up to Fates.Next
-	codeLost           // all lost, up to Fates.Lag before that
+	codeUsual   = iota // all arrived as usual, up to DeliveryWindow.Next
+	codeLost           // all lost, up to DeliveryWindow.Lag before that
 	codeUnknown        // unknown
-	codeDetail         // followed by one or two encoded fates
+	codeDetail         // followed by one or two encoded Records
 )
 
 // First byte of an encoded Record: one bit for the form, one that is set if another Record follows, and the lag. The slots
 // follow either as a bitmap of lost slots (the others arrived as usual; the highest bit of the first byte is the
-// oldest) or as runs of 2 bits of fate and 6 of length less one, with a byte of delay after late slots. Runs end when
+// oldest) or as runs of 2 bits of delivery and 6 of length less one, with a byte of delay after late slots. Runs end when
 // the window is full.
 const (
 	bitmapBit = 1 << 0
@@ -34,7 +34,7 @@ const (
 	longest   = 1 << runShift
 )
 
-func appendFates(buf []byte, f Fates) []byte {
+func appendDeliveryWindow(buf []byte, f DeliveryWindow) []byte {
 	if f.Slot <= 0 {
 		return binary.AppendUvarint(buf, 0)
 	}
@@ -44,10 +44,10 @@ func appendFates(buf []byte, f Fates) []byte {
 	return append(buf, byte(f.window()), byte(min(max(f.Lag, 0), maxLag)))
 }
 
-func (f Fates) window() int { return min(max(f.Window, 0), maxWindow) }
+func (f DeliveryWindow) window() int { return min(max(f.Window, 0), maxWindow) }
 
-func (d *decoder) fates() Fates {
-	f := Fates{Slot: d.duration(time.Microsecond)}
+func (d *decoder) deliveryWindow() DeliveryWindow {
+	f := DeliveryWindow{Slot: d.duration(time.Microsecond)}
 	if f.Slot == 0 {
 		return f
 	}
@@ -63,11 +63,11 @@ func (d *decoder) fates() Fates {
 // calm reports whether all packets of the path arrived as usual.
 func (p *Path) calm() bool { return p.In.all(Usual) && (p.Out == nil || p.Out.all(Usual)) }
 
-// all reports whether all slots have the fate f.
-func (t Record) all(f Delivery) bool { return len(t.Runs) == 1 && t.Runs[0].Fate == f }
+// all reports whether all slots have the delivery f.
+func (t Record) all(f Delivery) bool { return len(t.Runs) == 1 && t.Runs[0].Delivery == f }
 
-// codeOf returns the code of a path's fates. Incomplete windows are encoded as unknown.
-func codeOf(p Path, f Fates) byte {
+// codeOf returns the code of a path's deliveries. Incomplete windows are encoded as unknown.
+func codeOf(p Path, f DeliveryWindow) byte {
 	known := f.Slot > 0 && f.Window > 0 && p.In.whole(f.window())
 	switch {
 	case !known || p.Out != nil && !p.Out.whole(f.window()):
@@ -78,7 +78,7 @@ func codeOf(p Path, f Fates) byte {
 		return codeUsual
 	case p.In.all(Lost) && p.In.Lag <= f.Lag:
 		return codeLost
-	case p.In.all(UnknownFate):
+	case p.In.all(UnknownDelivery):
 		return codeUnknown
 	}
 	return codeDetail
@@ -101,10 +101,10 @@ func (t Record) form() (runs int, plain bool) {
 	plain = true
 	for _, r := range t.Runs {
 		runs += (r.Slots + longest - 1) / longest
-		if r.Fate == Late {
+		if r.Delivery == Late {
 			runs += (r.Slots + longest - 1) / longest
 		}
-		plain = plain && (r.Fate == Usual || r.Fate == Lost)
+		plain = plain && (r.Delivery == Usual || r.Delivery == Lost)
 	}
 	return runs, plain
 }
@@ -120,7 +120,7 @@ func appendRecord(buf []byte, t Record, another bool, window int) []byte {
 		for _, r := range t.Runs {
 			for range r.Slots {
 				x <<= 1
-				if r.Fate == Lost {
+				if r.Delivery == Lost {
 					x |= 1
 				}
 			}
@@ -131,8 +131,8 @@ func appendRecord(buf []byte, t Record, another bool, window int) []byte {
 	buf = append(buf, head)
 	for _, r := range t.Runs {
 		for n := r.Slots; n > 0; n -= longest {
-			buf = append(buf, byte(r.Fate)<<runShift|byte(min(n, longest)-1))
-			if r.Fate == Late {
+			buf = append(buf, byte(r.Delivery)<<runShift|byte(min(n, longest)-1))
+			if r.Delivery == Late {
 				buf = append(buf, packLate(r.Delay))
 			}
 		}
@@ -140,8 +140,8 @@ func appendRecord(buf []byte, t Record, another bool, window int) []byte {
 	return buf
 }
 
-// readFates reads the fates of a path.
-func (d *decoder) readFates(p *Path, f Fates, code byte) {
+// readDeliveries reads the deliveries of a path.
+func (d *decoder) readDeliveries(p *Path, f DeliveryWindow, code byte) {
 	switch {
 	case code == codeDetail && f.Window == 0:
 		d.invalid = true
@@ -160,12 +160,12 @@ func (d *decoder) readFates(p *Path, f Fates, code byte) {
 	}
 }
 
-// one returns a window with a single fate. It is shared by all paths, because most need it.
-func (d *decoder) one(window int, fate Delivery) []Run {
-	if d.whole[fate] == nil {
-		d.whole[fate] = []Run{{Slots: window, Fate: fate}}
+// one returns a window with a single delivery. It is shared by all paths, because most need it.
+func (d *decoder) one(window int, delivery Delivery) []Run {
+	if d.whole[delivery] == nil {
+		d.whole[delivery] = []Run{{Slots: window, Delivery: delivery}}
 	}
-	return d.whole[fate]
+	return d.whole[delivery]
 }
 
 // detail reads an encoded Record, and whether another follows.
@@ -178,8 +178,8 @@ func (d *decoder) detail(window int) (t Record, another bool) {
 	}
 	for n := 0; n < window && !d.short; {
 		b := d.byte()
-		r := Run{Slots: int(b&(longest-1)) + 1, Fate: Delivery(b >> runShift)}
-		if r.Fate == Late {
+		r := Run{Slots: int(b&(longest-1)) + 1, Delivery: Delivery(b >> runShift)}
+		if r.Delivery == Late {
 			r.Delay = unpackLate(d.byte())
 		}
 		if n += r.Slots; n > window {
@@ -197,9 +197,9 @@ func (d *decoder) bitmap(window int) []Run {
 	}
 	var runs []Run
 	for n := 0; n < window; {
-		r := Run{Fate: Usual, Slots: bits.LeadingZeros64(x)}
+		r := Run{Delivery: Usual, Slots: bits.LeadingZeros64(x)}
 		if x>>63 != 0 {
-			r = Run{Fate: Lost, Slots: bits.LeadingZeros64(^x)}
+			r = Run{Delivery: Lost, Slots: bits.LeadingZeros64(^x)}
 		}
 		r.Slots = min(r.Slots, window-n)
 		runs = append(runs, r)

@@ -14,8 +14,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// TestOneCureIsEnough: with the first setting for a line that has gaps or stalls, and perhaps some loss, the survey asks for no second one.
-func TestOneCureIsEnough(t *testing.T) {
+// TestOneMitigationIsEnough: with the first setting for a line that has gaps or stalls, and perhaps some loss, the analysis asks for no second one.
+func TestOneMitigationIsEnough(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
@@ -33,7 +33,7 @@ func TestOneCureIsEnough(t *testing.T) {
 
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Logf("%v every %v, holds %v, loss %v, %v away", l.Length, l.Every, holds, l.Loss, l.Distance)
-			expectOneCure(t, l, regularInterruptions(l, holds))
+			expectOneMitigation(t, l, regularInterruptions(l, holds))
 		})
 	}
 }
@@ -53,23 +53,23 @@ func regularInterruptions(l slowfault.Line, holds bool) pathState {
 	}
 }
 
-func expectOneCure(t *testing.T, l slowfault.Line, stateAt pathState) {
+func expectOneMitigation(t *testing.T, l slowfault.Line, stateAt pathState) {
 	cluster, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	before := surveysWith(cluster, l, stateAt, nil)(l.Lasts)
-	if before.Cure == nil {
+	before := analysesWith(cluster, l, stateAt, nil)(l.Lasts)
+	if before.Mitigation == nil {
 		t.Fatalf("no cure for %+v", before.Line)
 	}
-	t.Logf("%v, cure %q", before.Line.TokenLoss, before.Cure.Set)
+	t.Logf("%v, cure %q", before.Line.TokenLoss, before.Mitigation.Set)
 
-	cured, err := cluster.With(whatif.Changes{Set: before.Cure.Set})
+	mitigated, err := cluster.With(whatif.Changes{Set: before.Mitigation.Set})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if after := surveysWith(cured, l, stateAt, nil)(l.Lasts); after.Line.Hurts() {
-		t.Errorf("the line still costs the token %v; the next cure is %v", after.Line.TokenLoss, after.Cure)
+	if after := analysesWith(mitigated, l, stateAt, nil)(l.Lasts); after.Line.Hurts() {
+		t.Errorf("the line still costs the token %v; the next cure is %v", after.Line.TokenLoss, after.Mitigation)
 	}
 }

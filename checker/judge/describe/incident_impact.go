@@ -8,8 +8,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// impactOfFailure describes what would happen if the paths of an incident failed altogether, from the present members. It is
-// empty if one of its sides has no members.
+// impactOfFailure says what would happen to the present members if the degraded paths of an incident stopped carrying
+// packets: usually, which side would keep quorum. It is empty if all members are on one side of these paths.
 func impactOfFailure(f *facts.Facts, i *checker.Incident) format.Text {
 	if !f.Clustered {
 		return format.Text{}
@@ -18,6 +18,7 @@ func impactOfFailure(f *facts.Facts, i *checker.Incident) format.Text {
 		return format.Textf("the token does not take this path now, but the next change of the ring would expel a node")
 	}
 
+	// Divide the members into those on this side of the fault and those beyond it. Bystanders are at neither end of a bad path.
 	var here, there []uint32
 	bystanders := false
 	for k := range f.Nodes {
@@ -42,12 +43,13 @@ func impactOfFailure(f *facts.Facts, i *checker.Incident) format.Text {
 	return format.Textf("if it fails, %s", wouldSplit(f, here, there))
 }
 
-// wouldSplit describes two sides that lose each other while each keeps the path to the quorum device that it has now.
+// wouldSplit predicts the votes and the quorum of two groups of nodes after a partition between them. It assumes that each
+// node keeps the connection to the quorum device that it has now.
 func wouldSplit(f *facts.Facts, here, there []uint32) checker.SidesText {
 	h := facts.VotingHistory(f, facts.Division{Here: here, Far: []facts.Side{{Nodes: there}}})
 	both := [][]uint32{here, there}
 
-	// The vote of the device is known if it goes to the same side whether or not the nodes without evidence reach it.
+	// For some nodes it is unknown whether they reach the device. Try both extremes: the vote is known if they agree.
 	config := f.Voting
 	atLeast := config.SplitReach(h, both, func(n uint32) bool { return f.ReachesDevice(n) == checker.Yes })
 	atMost := config.SplitReach(h, both, func(n uint32) bool { return f.ReachesDevice(n) != checker.No })

@@ -15,7 +15,7 @@ func (s *State) attribute(e *Evidence) {
 	var wait []Cost
 	for _, c := range s.costs {
 		if slices.ContainsFunc(s.Open, func(i Incident) bool { return c.Quorum && i.NoQuorum || slices.Contains(i.Lost, c.Node) }) {
-			continue // already charged
+			continue // already attributed
 		}
 
 		if c.token() && c.At.Sub(s.tokenLostAt) < policy.Apart { // The log, the counter and the new ring all show one loss.
@@ -75,7 +75,7 @@ func (c Cost) token() bool { return c.Node == 0 && !c.Quorum && !c.Unsettled }
 // handOver passes the lasting losses of an incident whose fault is repaired to another whose fault keeps them up.
 // Otherwise the repaired fault would seem to last.
 func (s *State) handOver(e *Evidence, from *Incident) {
-	repaired := !from.signed.IsZero() && e.Now.Sub(from.signed) >= badFor
+	repaired := !from.symptomAt.IsZero() && e.Now.Sub(from.symptomAt) >= badFor
 
 	// Nodes that answer again get some time to join by themselves.
 	waited := from.onPaths() && e.Now.Sub(instants.Later(from.caused, from.Opened)) >= activeFor
@@ -118,7 +118,7 @@ func (i *Incident) shows(e *Evidence) bool {
 		return t.own() && t.Cause == i.Cause && i.Place.Has(t.By) && e.Now.Sub(t.Warned) < breakFor
 	}
 
-	return e.Now.Sub(i.signed) < breakFor || slices.ContainsFunc(e.Peers, admits)
+	return e.Now.Sub(i.symptomAt) < breakFor || slices.ContainsFunc(e.Peers, admits)
 }
 
 // keepsAway reports whether the incident's fault alone would keep a node out of this node's ring.
@@ -187,7 +187,7 @@ func (s *State) record(e *Evidence, i *Incident, c Cost) {
 }
 
 // tokenKind returns the kind of trouble that has cost a token. While the ring takes in a cut or its repair, that is the cut.
-func (s *State) tokenKind(e *Evidence, charged *Incident) policy.Kind {
+func (s *State) tokenKind(e *Evidence, owner *Incident) policy.Kind {
 	changesRing := func(i Incident) bool {
 		alarms := i.Verdict.Kind == policy.Cut && len(i.Alarm.Starts) > 0 && i.Alarm.Clear.IsZero()
 
@@ -197,7 +197,7 @@ func (s *State) tokenKind(e *Evidence, charged *Incident) policy.Kind {
 		return policy.Cut
 	}
 
-	return charged.trouble(e)
+	return owner.trouble(e)
 }
 
 // worst returns the active incident that a cost belongs to: the one about a lost node, else one whose fault lasts, else the
@@ -206,7 +206,7 @@ func (s *State) tokenKind(e *Evidence, charged *Incident) policy.Kind {
 func (s *State) worst(e *Evidence, c Cost) *Incident {
 	rank := func(i *Incident) int {
 		points := int(max(i.Severity, Warning))
-		pastStall := i.Cause == Stall && e.Now.Sub(i.signed) >= badFor
+		pastStall := i.Cause == Stall && e.Now.Sub(i.symptomAt) >= badFor
 		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall && !i.cannotExplain(e, c.Node) && !s.overtaken(i) {
 			points += 20
 		}

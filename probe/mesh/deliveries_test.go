@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// troubled returns a view with random fates of packets.
+// troubled returns a view with random deliveries of packets.
 func troubled(seed uint64, peers int) PeerStatus {
 	r := rand.New(rand.NewPCG(seed, 9))
 	v := sample(peers, 2, 1)
-	v.Fates.Window = 1 + r.IntN(maxWindow)
+	v.DeliveryWindow.Window = 1 + r.IntN(maxWindow)
 	for i := range v.Paths {
 		p := &v.Paths[i]
-		p.In = randomRecord(r, v.Fates.Window)
+		p.In = randomRecord(r, v.DeliveryWindow.Window)
 		if r.IntN(3) == 0 {
-			out := randomRecord(r, v.Fates.Window)
+			out := randomRecord(r, v.DeliveryWindow.Window)
 			p.Out = &out
 		}
 	}
@@ -26,8 +26,8 @@ func randomRecord(r *rand.Rand, window int) Record {
 	t := Record{Lag: r.IntN(maxLag + 1)}
 	kinds, most := 1+r.IntN(4), 1+r.IntN(window)
 	for left := window; left > 0; {
-		x := Run{Slots: 1 + r.IntN(min(left, most)), Fate: []Delivery{Usual, Lost, Late, UnknownFate}[r.IntN(kinds)]}
-		if x.Fate == Late {
+		x := Run{Slots: 1 + r.IntN(min(left, most)), Delivery: []Delivery{Usual, Lost, Late, UnknownDelivery}[r.IntN(kinds)]}
+		if x.Delivery == Late {
 			x.Delay = time.Duration(1+r.IntN(10_000)) * time.Millisecond
 		}
 		t.Runs = append(t.Runs, x)
@@ -40,14 +40,14 @@ func randomRecord(r *rand.Rand, window int) Record {
 func (t Record) spread() (out []Run) {
 	for _, r := range t.Runs {
 		for range r.Slots {
-			out = append(out, Run{1, r.Fate, r.Delay})
+			out = append(out, Run{1, r.Delivery, r.Delay})
 		}
 	}
 	return out
 }
 
-// checkFates compares decoded fates with the encoded ones, slot by slot.
-func checkFates(t *testing.T, i int, got, want Path, f Fates) {
+// checkDeliveries compares decoded deliveries with the encoded ones, slot by slot.
+func checkDeliveries(t *testing.T, i int, got, want Path, f DeliveryWindow) {
 	t.Helper()
 	if (got.Out == nil) != (want.Out == nil) {
 		t.Fatalf("path %d: out %v, want %v", i, got.Out, want.Out)
@@ -58,41 +58,41 @@ func checkFates(t *testing.T, i int, got, want Path, f Fates) {
 	}
 }
 
-func checkSlots(t *testing.T, i int, got, want Record, f Fates) {
+func checkSlots(t *testing.T, i int, got, want Record, f DeliveryWindow) {
 	t.Helper()
 	a, b := got.spread(), want.spread()
-	if want.all(UnknownFate) && len(a) == 0 {
-		return // unknown fates take no runs
+	if want.all(UnknownDelivery) && len(a) == 0 {
+		return // unknown deliveries take no runs
 	}
 	if len(a) != len(b) || got.Lag != want.Lag && !(want.all(Lost) && got.Lag == f.Lag && want.Lag < f.Lag) {
 		t.Fatalf("path %d: %+v, want %+v", i, got, want)
 	}
 	for k := range a {
-		if a[k].Fate != b[k].Fate || (a[k].Delay-b[k].Delay).Abs() > b[k].Delay/32 {
+		if a[k].Delivery != b[k].Delivery || (a[k].Delay-b[k].Delay).Abs() > b[k].Delay/32 {
 			t.Fatalf("path %d slot %d: %+v, want %+v", i, k, a[k], b[k])
 		}
 	}
 }
 
-func TestFates(t *testing.T) {
+func TestDeliveries(t *testing.T) {
 	for seed := range uint64(300) {
 		v := troubled(seed, 3)
 		got, err := Decode(EncodeMax(nil, v, 1<<16))
-		if err != nil || got.Fates != v.Fates || len(got.Paths) != len(v.Paths) {
-			t.Fatalf("%v: %+v, want %+v", err, got.Fates, v.Fates)
+		if err != nil || got.DeliveryWindow != v.DeliveryWindow || len(got.Paths) != len(v.Paths) {
+			t.Fatalf("%v: %+v, want %+v", err, got.DeliveryWindow, v.DeliveryWindow)
 		}
 		for i, p := range v.Paths {
-			checkFates(t, i, got.Paths[i], p, v.Fates)
+			checkDeliveries(t, i, got.Paths[i], p, v.DeliveryWindow)
 		}
 	}
 }
 
-// TestCost checks how many additional bytes the fates of healthy, dead and lossy paths take.
+// TestCost checks how many additional bytes the deliveries of healthy, dead and lossy paths take.
 func TestCost(t *testing.T) {
 	const window = 40
 	none := sample(4, 2, 1)
-	none.Fates = Fates{}
-	plain := len(Encode(nil, none)) + 13 // the size of Fates
+	none.DeliveryWindow = DeliveryWindow{}
+	plain := len(Encode(nil, none)) + 13 // the size of DeliveryWindow
 	r := rand.New(rand.NewPCG(1, 1))
 	lossy := func(ratio float64) Record {
 		var t Record
@@ -101,10 +101,10 @@ func TestCost(t *testing.T) {
 			if r.Float64() < ratio {
 				f = Lost
 			}
-			if n := len(t.Runs); n > 0 && t.Runs[n-1].Fate == f {
+			if n := len(t.Runs); n > 0 && t.Runs[n-1].Delivery == f {
 				t.Runs[n-1].Slots++
 			} else {
-				t.Runs = append(t.Runs, Run{Slots: 1, Fate: f})
+				t.Runs = append(t.Runs, Run{Slots: 1, Delivery: f})
 			}
 		}
 		return t
@@ -115,9 +115,9 @@ func TestCost(t *testing.T) {
 		most int // bytes for one path
 	}{
 		{"healthy", Record{Runs: []Run{{Slots: window}}}, 0},
-		{"all lost", Record{Lag: 19, Runs: []Run{{Slots: window, Fate: Lost}}}, 0},
+		{"all lost", Record{Lag: 19, Runs: []Run{{Slots: window, Delivery: Lost}}}, 0},
 		{"unknown", Record{}, 0},
-		{"one lost", Record{Runs: []Run{{Slots: 10}, {Slots: 1, Fate: Lost}, {Slots: 29}}}, 4},
+		{"one lost", Record{Runs: []Run{{Slots: 10}, {Slots: 1, Delivery: Lost}, {Slots: 29}}}, 4},
 		{"one late", Record{Runs: []Run{{Slots: 10}, {1, Late, time.Second}, {Slots: 29}}}, 5},
 		{"half lost", lossy(0.5), 6},
 		{"a tenth lost", lossy(0.1), 6},
@@ -137,7 +137,7 @@ func TestLargeClusterInTrouble(t *testing.T) {
 	v := sample(31, 3, 1)
 	for i := range v.Paths {
 		if i%6 == 0 {
-			v.Paths[i].In = Record{Runs: []Run{{Slots: 10}, {Slots: 2, Fate: Lost}, {Slots: 28}}}
+			v.Paths[i].In = Record{Runs: []Run{{Slots: 10}, {Slots: 2, Delivery: Lost}, {Slots: 28}}}
 		}
 	}
 	b := Encode(nil, v)
@@ -153,7 +153,7 @@ func TestLossyFirst(t *testing.T) {
 	for i := range v.Paths {
 		v.Paths[i].State, v.Paths[i].KnetDown = Up, false
 	}
-	v.Paths[123].In = Record{Runs: []Run{{Slots: 39}, {Slots: 1, Fate: Lost}}}
+	v.Paths[123].In = Record{Runs: []Run{{Slots: 39}, {Slots: 1, Delivery: Lost}}}
 	for range 7 {
 		v.Sequence++
 		got, err := Decode(Encode(nil, v))

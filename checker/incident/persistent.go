@@ -10,54 +10,56 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// A survey finds the lasting property of a line: steady loss, or gaps and waits that recur. What that explains is no
-// Sign. This file gives the line to one incident, whose level then follows its forecast.
+// The loss analysis (checker/risk/lines) finds persistent faults: steady loss, or gaps and delays that recur. The code calls
+// such a fault a line, as users do. Packets that it explains make no Symptom, so the usual tracking opens no incident for it.
+// This file assigns it to exactly one incident, whose level then follows the forecast of token losses.
 
-// placeLine gives the line of the survey to its incident. It opens one if there is none, which lasts for only this Step
-// unless its level rises.
-func (s *State) placeLine(e *Evidence) {
-	if e.Survey == nil { // The agent has restarted, and has yet to read its record.
+// placeFault assigns the persistent fault to its incident, and takes it from the others. It opens an incident if there is
+// none. That one ends in the same Step unless the policy raises its level.
+func (s *State) placeFault(e *Evidence) {
+	if e.LossAnalysis == nil { // The agent has restarted, and has yet to read its record.
 		for k := range s.Open {
-			s.Open[k].takeLine(s.Open[k].Line)
+			s.Open[k].takeFault(s.Open[k].Line)
 		}
 		return
 	}
 
-	line := e.Survey.Line
+	line := e.LossAnalysis.Line
 	owner := s.assignFault(e, line)
 
 	for k := range s.Open {
 		switch i := &s.Open[k]; {
 		case i == owner:
-			i.takeLine(line)
-		case i.Steady && e.Survey.leavesOut(i.Place, owner): // Its last estimate holds.
+			i.takeFault(line)
+		case i.Steady && e.LossAnalysis.leavesOut(i.Place, owner): // Its last estimate holds.
 		default:
-			i.takeLine(nil)
+			i.takeFault(nil)
 		}
 	}
 }
 
-// reassignFault gives the line an incident of its own in the Step in which that of its alarm has ended. Without one, the
-// cluster would count as safe until the next Step.
+// reassignFault opens a new incident for the persistent fault if the one that had it has ended in this Step, after an alarm.
+// Otherwise the cluster would count as safe until the next Step.
 func (s *State) reassignFault(e *Evidence) {
-	if e.Survey == nil {
+	if e.LossAnalysis == nil {
 		return
 	}
 
-	line := e.Survey.Line
+	line := e.LossAnalysis.Line
 	hadIt := func(i Incident) bool { return i.Ended.Equal(e.Now) && i.Line == line && len(i.Alarm.Starts) > 0 }
 	if !line.Judged() || !slices.ContainsFunc(s.Past, hadIt) {
 		return
 	}
 
 	if owner := s.assignFault(e, line); owner != nil && owner.Severity == OK { // It is new, and has not been graded.
-		owner.takeLine(line)
+		owner.takeFault(line)
 		s.gradeIncident(e, owner)
 	}
 }
 
-// takeLine sets the line of an incident. While loss is counted anew, the last forecast holds.
-func (i *Incident) takeLine(line *PersistentFault) {
+// takeFault sets the persistent fault of an incident, or clears it for nil. A fault that has no forecast yet, because its
+// loss is being measured again, leaves the last forecast in place.
+func (i *Incident) takeFault(line *PersistentFault) {
 	switch {
 	case line == nil:
 		i.forecast, i.pastLine = policy.Risk{}, cmp.Or(i.Line, i.pastLine)
@@ -67,17 +69,18 @@ func (i *Incident) takeLine(line *PersistentFault) {
 	i.Line = line
 }
 
-// assignFault returns the incident of a line, or nil. A judged line has exactly one, at its place.
+// assignFault returns the incident that a persistent fault belongs to, or nil. If the fault has a forecast, it opens, moves
+// or merges incidents, so that exactly one covers its paths.
 func (s *State) assignFault(e *Evidence, line *PersistentFault) *Incident {
 	if line == nil || len(line.Paths) == 0 {
 		return nil
 	}
 	if !line.Judged() {
-		return s.firstSignOf(line, nil)
+		return s.earlyIncidentOf(line, nil)
 	}
 
 	place := e.placeOf(line.Paths)
-	owner := cmp.Or(s.at(place), s.firstSignOf(line, nil))
+	owner := cmp.Or(s.at(place), s.earlyIncidentOf(line, nil))
 	if owner == nil {
 		owner = s.begin(e, place, line.Cause, line.Since)
 		owner.Warned, owner.resting = line.Since, true
@@ -87,8 +90,8 @@ func (s *State) assignFault(e *Evidence, line *PersistentFault) *Incident {
 		return owner
 	}
 
-	// The first signs of a line show only a part of it, and may have opened several incidents.
-	if piece := s.firstSignOf(line, owner); piece != nil && !piece.Steady && piece.partOf(place) {
+	// The first symptoms appear on only some of the paths, and may have opened several incidents. Merge them.
+	if piece := s.earlyIncidentOf(line, owner); piece != nil && !piece.Steady && piece.partOf(place) {
 		key := owner.Key
 		s.move(e, piece, owner.Named)
 		owner = s.Open.find(key)
@@ -105,9 +108,9 @@ func (s *State) assignFault(e *Evidence, line *PersistentFault) *Incident {
 	return owner
 }
 
-// firstSignOf returns the incident that has the trouble of a line on some of its paths, apart from one. It prefers one that
-// has had the line.
-func (s *State) firstSignOf(line *PersistentFault, except *Incident) (found *Incident) {
+// earlyIncidentOf returns an open incident, other than except, that a persistent fault explains and that covers some of its
+// paths, or nil. It prefers one that already has a persistent fault.
+func (s *State) earlyIncidentOf(line *PersistentFault, except *Incident) (found *Incident) {
 	for k := range s.Open {
 		i := &s.Open[k]
 		if i == except || !i.fits(line) || !slices.ContainsFunc(line.Paths, i.Place.crosses) {
@@ -121,7 +124,7 @@ func (s *State) firstSignOf(line *PersistentFault, except *Incident) (found *Inc
 	return found
 }
 
-// fits reports whether a line can be the whole fault of an incident.
+// fits reports whether a persistent fault can explain all that an incident has seen.
 func (i *Incident) fits(line *PersistentFault) bool {
 	if !i.onPaths() || i.Silent || i.Queue.Longest > 0 && !i.Steady {
 		return false
@@ -139,7 +142,8 @@ func (i *Incident) fits(line *PersistentFault) bool {
 	return false
 }
 
-// leavesOut reports whether a place has a second fault, which the survey has seen but not judged. owner has the Line, and may be nil.
+// leavesOut reports whether the analysis has seen a second fault at a place, for which it has no forecast. owner is the
+// incident of the first fault, and may be nil.
 func (s *LossAnalysis) leavesOut(p Place, owner *Incident) bool {
 	whole := cmp.Or(s.Whole, s.Line)
 	if whole == nil {
@@ -156,8 +160,9 @@ func (s *LossAnalysis) leavesOut(p Place, owner *Incident) bool {
 	return slices.ContainsFunc(whole.Paths, besideOwner)
 }
 
-// followLine makes the line the fault of an incident, if it fits. One that has raised the level keeps the incident awake.
-func (i *Incident) followLine(now time.Time) {
+// followFault updates Steady, Tolerated and the evidence of an incident from its persistent fault. While that fault keeps
+// the level raised, here or on a peer, it counts as fresh evidence, so the incident does not rest.
+func (i *Incident) followFault(now time.Time) {
 	wasSteady := i.Steady
 	ofLine := i.Line != nil && i.fits(i.Line)
 
@@ -205,19 +210,21 @@ func (e *Evidence) placeOf(paths []Path) Place {
 	return place.usual(e.Nodes)
 }
 
-// Usual reports whether the incident is about a line that does only what it is known to do.
+// Usual reports whether the incident is about a persistent fault, and its paths are no worse than that fault explains.
 func (i *Incident) Usual(now time.Time) bool {
 	return i.Steady && i.Line.Judged() && !i.Outgrown(now)
 }
 
-// Outgrown reports whether the paths of the incident do more than its Line explains.
-func (i *Incident) Outgrown(now time.Time) bool { return i.Line.Judged() && now.Sub(i.signed) < badFor }
+// Outgrown reports whether the paths of the incident have a recent symptom that its persistent fault does not explain.
+func (i *Incident) Outgrown(now time.Time) bool {
+	return i.Line.Judged() && now.Sub(i.symptomAt) < badFor
+}
 
-// HeldByPeer reports whether the line of the incident costs tokens according to a peer, although not to this node.
+// HeldByPeer reports whether a peer's analysis says that the fault costs tokens, while that of this node does not.
 func (i *Incident) HeldByPeer(now time.Time) bool { return !i.Steady && now.Sub(i.heldAt) < badFor }
 
-// yieldToCut makes the incident of a line that of a cut of its place, as if it had opened with that cut. The record of the
-// place stays, so the line gets an incident again when this one has ended.
+// yieldToCut turns the incident of a persistent fault into that of a cut at the same place, as if the cut had opened it.
+// The policy keeps its record of the place, so the persistent fault gets a new incident when this one has ended.
 func (i *Incident) yieldToCut(since time.Time) {
 	if !i.Steady && !i.Tolerated {
 		return

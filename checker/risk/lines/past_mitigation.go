@@ -1,0 +1,36 @@
+package lines
+
+import (
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// MitigationOf returns the last mitigation that the agents of a cluster would have shown during a record, or nil. The fault may have ended
+// before the record does, so it is analyzed as it grew.
+func MitigationOf(record *trace.Trace, c whatif.Cluster) (mitigation *incident.Mitigation) {
+	const maxAnalyses, leastApart = 20, 30 * time.Second
+
+	first, next := record.Span()
+	step := max(record.SlotOf(leastApart), (next-first)/maxAnalyses, 1)
+
+	in := Input{
+		Running: c.Cluster,
+		Written: func() (whatif.Cluster, error) { return c, nil },
+		Rest:    func() bool { return true },
+	}
+
+	var s Analyzer
+	for until := next - (next-first-1)/step*step; until <= next; until += step {
+		in.Record = record.Cut(0, until)
+		in.Now = record.Start.Add(record.At(until))
+
+		if found := s.Analyze(in); found.Line.Hurts() && found.Mitigation != nil {
+			mitigation, in.Agreed = found.Mitigation, found.Mitigation.Step
+		}
+	}
+
+	return mitigation
+}
