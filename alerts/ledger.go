@@ -577,7 +577,7 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 				e.Thread = n.Thread
 				l.keep(n.Incident, e)
 			}
-			if sameMessage && n.Clear && !e.Clear { // An older agent has passed it on first.
+			if sameMessage && n.Clear && !e.Clear { // Only an agent before 0.6 passes a notice on without this flag.
 				e.Clear = true
 				l.keep(n.Incident, e)
 			}

@@ -15,7 +15,7 @@ type Notification struct {
 	Reason   Reason
 	Severity checker.Severity // now; OK if Resolved
 	Worst    checker.Severity // so far; Config.MinSeverity refers to it, so that a receiver that got the beginning also gets the end
-	Since    time.Time        // when the first sign of the incident was seen
+	Since    time.Time        // when the first symptom of the incident was seen
 	At       time.Time        // of the Report
 	Incident checker.Incident
 	Report   *checker.Report

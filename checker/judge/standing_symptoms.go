@@ -17,7 +17,7 @@ type situation struct {
 	*facts.Facts
 	report *checker.Report
 
-	// unsafe is the most important sign that a node has lost quorum, or is about to lose it or to reset.
+	// unsafe is the most important symptom that a node has lost quorum, or is about to lose it or to reset.
 	unsafe checker.ReasonCode
 
 	// counting is the node that resets first, and own is this node if its watchdog counts down.
@@ -108,7 +108,7 @@ func (s *situation) hasEnded(i *checker.Incident) bool {
 	return s.Ago(i.Warned) > 0 || facts.CutEnded(s.Facts, i)
 }
 
-// unsafeGround returns the most important sign that the cluster is not safe, or "".
+// unsafeReason returns the most important symptom that the cluster is not safe, or "".
 func (s *situation) unsafeReason() checker.ReasonCode {
 	f := s.Facts
 	resetting := resettingNodes(f)

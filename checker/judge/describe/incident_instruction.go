@@ -13,7 +13,7 @@ import (
 )
 
 // instruction returns the one thing to do about an incident on these paths, at this moment and on this node's side of it.
-// instruction_text.go has its words.
+// checker/instruction_text.go has its words.
 func (tell Describer) instruction(i *checker.Incident, paths incident.Target) incident.Instruction {
 	if tell.keepsOff(i) {
 		return ForcedInstruction(tell.Facts)

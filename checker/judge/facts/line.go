@@ -12,7 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// This file reads what a line is known to do. Package checker/risk/lines finds the line.
+// This file reads the loss analysis of package checker/risk/lines, and says which symptoms its persistent fault (a line)
+// explains. It also finds the links that knet takes down although probes pass.
 
 // maxAnalysisAge is the greatest age of a usable loss analysis.
 const maxAnalysisAge = 15 * time.Minute
@@ -35,14 +36,14 @@ func (f *Facts) Line() *incident.PersistentFault {
 	return cmp.Or(f.LossAnalysis.Whole, f.LossAnalysis.Line)
 }
 
-// OnLine reports whether a path belongs to a line that has been judged.
+// OnLine reports whether a path belongs to a persistent fault that has a forecast.
 func (f *Facts) OnLine(p incident.Path) bool {
 	line := f.Line()
 
 	return line.Judged() && (line.Has(p) || line.Counts[p].Lost >= onset.FewLost)
 }
 
-// LineExplains reports whether a symptom shows only what a judged line is known to do. The forecast of the line has its cost.
+// LineExplains reports whether a symptom is no worse than the persistent fault, whose forecast already includes its cost.
 func (f *Facts) LineExplains(s incident.Symptom) bool {
 	if !f.OnLine(s.Path) {
 		return false
@@ -50,9 +51,9 @@ func (f *Facts) LineExplains(s incident.Symptom) bool {
 
 	switch line := f.Line(); s.Cause {
 	case incident.Loss:
-		return policy.RoundTrips(s.Loss) <= mostLoss(line)
+		return policy.RoundTrips(s.Loss) <= maxLoss(line)
 	case incident.Delay:
-		return !f.hasQueue(s.Path.Link) && (line.Interruptions.LongestDelay > 0 || s.Loss > 0 && policy.RoundTrips(s.Loss) <= mostLoss(line))
+		return !f.hasQueue(s.Path.Link) && (line.Interruptions.LongestDelay > 0 || s.Loss > 0 && policy.RoundTrips(s.Loss) <= maxLoss(line))
 	case incident.Knet:
 		return f.flapping(s.Path)
 	}
@@ -60,8 +61,8 @@ func (f *Facts) LineExplains(s incident.Symptom) bool {
 	return false
 }
 
-// mostLoss returns how much a line may lose in ten seconds. Chance makes that far more than its mean.
-func mostLoss(line *incident.PersistentFault) policy.RoundTrips {
+// maxLoss returns how much a line may lose in ten seconds. Chance makes that far more than its mean.
+func maxLoss(line *incident.PersistentFault) policy.RoundTrips {
 	worst := policy.Packets(max(line.Loss.Ratio(), line.Peaks.InTenSeconds)).RoundTrips()
 	inGaps := policy.RoundTrips(line.Interruptions.LongestGap.Duration().Seconds() / 10)
 

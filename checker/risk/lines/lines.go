@@ -1,8 +1,8 @@
-// Package lines finds the lasting properties of a cluster's network in the record of its paths: steady loss, and gaps or
+// Package lines is the loss analysis. It finds the persistent faults of a network in the record of its paths: steady loss, and gaps or
 // delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
 //
 // The loss is counted since it last changed (loss.go, count.go, change.go, repair.go, shape.go), or over all its peaks if it keeps
-// rising and falling (phases.go, uneven.go, pulses.go). A short gap or delay is an interruption, and interruptions are a property once
+// rising and falling (phases.go, uneven.go, pulses.go). A short gap or delay is an interruption, and interruptions are a fault once
 // they recur (interruptions.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each interruption (trials.go, replay.go, outage.go, cost.go), and into one that
 // is worse than all so far (tail.go). A second stall can follow the first (followers.go). Costly interruptions are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
