@@ -19,8 +19,8 @@ var benefits = slices.Concat(lacks, []string{
 })
 
 // ByBenefit sorts findings. Weak points of the cluster come first, by how much their fixes help.
-func ByBenefit(hints []Problem) []Problem {
-	rank := func(p Problem) int {
+func ByBenefit(hints []problem) []problem {
+	rank := func(p problem) int {
 		if p.Incident != nil { // A noted fault is news, so it comes first.
 			return -1
 		}
@@ -35,30 +35,30 @@ func ByBenefit(hints []Problem) []Problem {
 		return len(benefits) + 1
 	}
 
-	return slices.SortedStableFunc(slices.Values(hints), func(a, b Problem) int { return cmp.Compare(rank(a), rank(b)) })
+	return slices.SortedStableFunc(slices.Values(hints), func(a, b problem) int { return cmp.Compare(rank(a), rank(b)) })
 }
 
 // BestImprovement returns the weak point whose fix helps most, or nil. After what the cluster lacks, serious ones come first.
-func BestImprovement(now, later []Problem) *Problem {
-	weak := slices.DeleteFunc(slices.Concat(ByBenefit(findingsOf(now)), ByBenefit(later)), func(p Problem) bool {
+func BestImprovement(now, later []problem) *problem {
+	weak := slices.DeleteFunc(slices.Concat(ByBenefit(findingsOf(now)), ByBenefit(later)), func(p problem) bool {
 		return !isWeakPoint(p) || p.Findings[0].Acknowledged != ""
 	})
 	if len(weak) == 0 {
 		return nil
 	}
 
-	lacking := slices.IndexFunc(weak, func(p Problem) bool { return slices.Contains(lacks, p.Findings[0].Code) })
+	lacking := slices.IndexFunc(weak, func(p problem) bool { return slices.Contains(lacks, p.Findings[0].Code) })
 
 	return &weak[max(lacking, 0)]
 }
 
 // findingsOf returns the problems that are no incidents.
-func findingsOf(problems []Problem) []Problem {
-	return slices.DeleteFunc(slices.Clone(problems), func(p Problem) bool { return p.Incident != nil })
+func findingsOf(problems []problem) []problem {
+	return slices.DeleteFunc(slices.Clone(problems), func(p problem) bool { return p.Incident != nil })
 }
 
 // isWeakPoint reports whether a problem is about the cluster's setup, and no event.
-func isWeakPoint(p Problem) bool { return p.Incident == nil && lintCodes[p.Findings[0].Code] }
+func isWeakPoint(p problem) bool { return p.Incident == nil && lintCodes[p.Findings[0].Code] }
 
 var lintCodes = func() map[string]bool {
 	codes := map[string]bool{}

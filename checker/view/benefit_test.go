@@ -20,7 +20,7 @@ func TestBenefitsAreRules(t *testing.T) {
 func TestByBenefit(t *testing.T) {
 	want := []string{lint.CodeSingleLink, "shared-with-migration", "address-leased", checker.CodePeerPause}
 
-	var hints []Problem
+	var hints []problem
 	for _, code := range slices.Backward(want) {
 		hints = append(hints, findingProblem(&checker.Finding{Code: code}))
 	}

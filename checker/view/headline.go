@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,223 +10,122 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Headline is the answer to "is my cluster safe?".
+// Headline is the answer to "is my cluster safe?". The pages, the terminal, the login banner, the monitoring plug-in and
+// the table of clusters each lay out some of its forms.
 type Headline struct {
 	State checker.Safety
 
 	// Word is the state as people read it. It is empty for hosts without Corosync.
 	Word string
 
-	// Reason is why the cluster has this state.
-	Reason string
+	// These are clauses.
+	reason      string   // is why the cluster has this state
+	summary     []string // is the reason in several sentences; it is empty if one is enough
+	instruction string   // is the one thing to do; it is empty if no fault lasts
+	details     []string // are the time left to act, or what needs attention
 
-	// Summary is Reason in clauses that are sentences of their own. It is empty if Reason is one.
-	Summary []string
+	action   incident.Instruction // is the value behind instruction
+	lapses   []lapse
+	problems []problem
+	report   *checker.Report
+}
 
-	// Instruction is the one thing to do. It is empty if no fault lasts.
-	Instruction string
+// Mark grades the state.
+func (h Headline) Mark() Mark {
+	marks := map[checker.Safety]Mark{checker.NotSafe: Critical, checker.AtRisk: Warning, checker.Recovering: Recovering, checker.Safe: Fine}
 
-	// Action is the value behind Instruction.
-	Action incident.Instruction
-
-	// Details are the time left to act, or what needs attention.
-	Details []string
-
-	// Lapses are the missing protection that Reason does not name.
-	Lapses []Lapse
+	return cmp.Or(marks[h.State], Unknown)
 }
 
 // Title returns the word and the reason as sentences.
-func (h Headline) Title(r *checker.Report) string { return strings.Join(h.TitleLines(r), " ") }
+func (h Headline) Title() string { return strings.Join(h.TitleLines(), " ") }
 
 // TitleLines returns Title in the parts between which a line may best be broken.
-func (h Headline) TitleLines(r *checker.Report) []string {
-	if len(h.Summary) == 0 {
-		return []string{sentencesAbout(r, h.Word, h.Reason)}
+func (h Headline) TitleLines() []string {
+	if len(h.summary) == 0 {
+		return []string{sentencesAbout(h.report, h.Word, h.reason)}
 	}
 
-	lines := []string{sentencesAbout(r, h.Word, h.Summary[0])}
-	for _, clause := range h.Summary[1:] {
-		lines = append(lines, SentenceAbout(r, clause))
+	lines := []string{sentencesAbout(h.report, h.Word, h.summary[0])}
+	for _, clause := range h.summary[1:] {
+		lines = append(lines, sentenceAbout(h.report, clause))
+	}
+
+	return withoutEmpty(lines)
+}
+
+// Detail returns the instruction, the details and the missing protection as sentences. Steps, Notes and Lapses have them as lines.
+func (h Headline) Detail() string {
+	clauses := append([]string{h.instruction}, h.details...)
+	for _, l := range h.lapses {
+		clauses = append(clauses, l.text)
+	}
+
+	return sentencesAbout(h.report, clauses...)
+}
+
+// Steps returns a line for each action of the instruction. Several have numbers.
+func (h Headline) Steps() []string {
+	steps, _ := checker.InstructionLines(h.action, h.instruction)
+
+	return withoutEmpty(sentences(steps))
+}
+
+// Notes returns a line for each note on the steps, and one for the details.
+func (h Headline) Notes() []string {
+	_, notes := checker.InstructionLines(h.action, h.instruction)
+
+	return withoutEmpty(append(sentences(notes), sentencesAbout(h.report, h.details...)))
+}
+
+// Lapses returns a line for each missing protection that Title does not name, with what to do about it.
+func (h Headline) Lapses() (lines []string) {
+	for _, l := range h.lapses {
+		lines = append(lines, strings.TrimSpace(sentenceAbout(h.report, l.text)+" "+Sentence(l.advice)))
 	}
 
 	return lines
 }
 
-// Detail returns the instruction, the details and the lapses as sentences.
-func (h Headline) Detail(r *checker.Report) string {
-	clauses := append([]string{h.Instruction}, h.Details...)
-	for _, l := range h.Lapses {
-		clauses = append(clauses, l.Text)
+// Line returns Title and Detail as one line. It begins with the word for the state, which monitors may match. It has no
+// control characters, which names may contain.
+func (h Headline) Line() string {
+	return strings.Join(strings.Fields(format.Plain(h.Title()+" "+h.Detail())), " ")
+}
+
+// Brief returns the state of the cluster and its reason for a row of a table. Hosts without Corosync have no such state.
+func (h Headline) Brief() (state checker.Safety, why string) {
+	fault := ""
+	if len(h.problems) > 0 {
+		fault = h.problems[0].Fault
 	}
 
-	return sentencesAbout(r, clauses...)
-}
-
-// Says reports whether the headline has a piece of advice, which a view then need not repeat.
-func (h Headline) Says(advice string) bool {
-	ofLapse := slices.ContainsFunc(h.Lapses, func(l Lapse) bool { return l.Advice == advice })
-
-	return advice != "" && (advice == h.Instruction || slices.Contains(h.Details, advice) || ofLapse)
-}
-
-// Subject returns clauses as the subject of a message: as sentences, without the last full stop.
-func Subject(r *checker.Report, clauses []format.Text) string {
-	return strings.TrimSuffix(sentencesAbout(r, texts(clauses)...), ".")
-}
-
-func texts(clauses []format.Text) []string {
-	all := make([]string, len(clauses))
-	for k, clause := range clauses {
-		all[k] = clause.String()
-	}
-
-	return all
-}
-
-func sentencesAbout(r *checker.Report, clauses ...string) string {
-	var all []string
-	for _, clause := range clauses {
-		if clause != "" {
-			all = append(all, SentenceAbout(r, clause))
-		}
-	}
-
-	return strings.Join(all, " ")
-}
-
-func headline(state checker.Safety, reason string, details ...string) Headline {
-	return Headline{State: state, Word: (&checker.ClusterStatus{State: state}).Word(), Reason: reason, Details: details}
-}
-
-// NewHeadline returns the headline of a report, given its problems.
-func NewHeadline(r *checker.Report, problems []Problem) Headline {
-	h := stateHeadline(r, slices.DeleteFunc(slices.Clone(problems), Problem.isLapse))
-	h.Lapses = lapses(r)
-
-	return h
-}
-
-// stateHeadline returns the headline without its lapses.
-func stateHeadline(r *checker.Report, problems []Problem) Headline {
-	switch {
+	switch r := h.report; {
 	case !r.Clustered():
-		return hostsHeadline(r, problems)
-	case r.Standing == nil:
-		return headlineWithoutStanding(r, problems)
+		return checker.SafetyUnknown, "hosts without Corosync: " + joinClauses(h.reason)
+	case h.State == checker.NotSafe:
+		return h.State, joinClauses(append([]string{h.reason}, h.details...)...)
+	case r.Standing == nil && r.Quorum.Known && r.Corosync.Fresh:
+		return h.State, joinClauses("it has quorum; its agent is too old to judge more", fault)
+	case h.State == checker.Safe:
+		return h.State, joinClauses(h.reason, fault)
 	}
 
-	s := *r.Standing
-	h := headline(s.State, s.Headline.String(), details(r, &s, problems)...)
-	if len(s.Summary) > 0 {
-		h.Summary = texts(s.Summary)
-	}
-	if incident.Pressing(s.Instruction) {
-		h.Action, h.Instruction = s.Instruction, s.Advice.String()
-	}
-
-	if len(problems) == 0 || problems[0].Incident == nil {
-		return h
-	}
-
-	// Under Safe, a step needs its subject. What the cluster survives then comes last.
-	first := problems[0]
-	if s.Diagnosis == checker.DiagnosisSafe && incident.Pressing(first.Instruction) {
-		h.Reason, h.Action, h.Instruction = first.Fault, first.Instruction, first.Advice
-		h.Details = []string{s.Headline.String(), s.Detail.String()}
-	}
-	if first.Incident.Tolerated && (s.State == checker.Safe || s.State == checker.Recovering) {
-		h.Details = slices.Insert(h.Details, 0, "the fault has not ended: repair it this week")
-	}
-
-	return h
+	return h.State, joinClauses(h.reason)
 }
 
-// details returns what a headline says after its instruction.
-func details(r *checker.Report, s *checker.ClusterStatus, problems []Problem) []string {
-	detail := s.Detail.String()
-	switch {
-	case len(s.Summary) == 0:
-	case s.Instruction.Deadline != nil: // The summary has said who runs, and the instruction who will be fenced.
-		return nil
-	default:
-		return []string{ComingResets(r.Outcome)}
+// Advice returns what to do about the worst problem, or "".
+func (h Headline) Advice() string {
+	if len(h.problems) == 0 {
+		return ""
 	}
 
-	switch s.Diagnosis {
-	case checker.DiagnosisUnsettled, checker.DiagnosisSplit, checker.DiagnosisCutComing:
-		return []string{cmp.Or(NewCut(r).consequence(), detail)}
-	case checker.DiagnosisNoQuorum:
-		return []string{Votes(&r.Quorum)}
-	case checker.DiagnosisSafe:
-		return safeDetails(r, problems, detail)
-	case checker.DiagnosisForming, checker.DiagnosisLost, checker.DiagnosisPeerNoQuorum, checker.DiagnosisChanging:
-		if len(problems) > 0 && problems[0].Quiet == 0 && !incident.Pressing(s.Instruction) {
-			return []string{problems[0].Advice}
-		}
-	}
-
-	return []string{detail}
+	return Sentence(h.problems[0].Advice)
 }
 
-// safeDetails returns what needs attention in a safe cluster. faults describes those that the standing has allowed for.
-func safeDetails(r *checker.Report, problems []Problem, faults string) []string {
-	nodes := len(r.Cluster.Nodes)
-	down, unknown := unreached(r)
+// says reports whether the headline has a piece of advice, which a view then need not repeat.
+func (h Headline) says(advice string) bool {
+	ofLapse := slices.ContainsFunc(h.lapses, func(l lapse) bool { return l.advice == advice })
 
-	switch n := len(problems); {
-	case n > 1:
-		return []string{faults, fmt.Sprintf("%d problems need attention", n)}
-	case n == 1:
-		return []string{problems[0].Fault}
-	case faults != "":
-		return []string{faults}
-	case down+unknown > 0:
-		return []string{fmt.Sprintf("%d of %d nodes answer no probes", down+unknown, nodes)}
-	}
-
-	return []string{format.Plural(nodes, "this is the only node", fmt.Sprintf("all %d nodes reach each other", nodes))}
-}
-
-// unreached counts the nodes that are unreachable, and those whose state is unknown.
-func unreached(r *checker.Report) (down, unknown int) {
-	for _, n := range r.Cluster.Nodes {
-		switch n.Reach {
-		case checker.ReachDown:
-			down++
-		case checker.ReachUnknown:
-			unknown++
-		}
-	}
-
-	return down, unknown
-}
-
-// headlineWithoutStanding returns the headline for a report that release 0.2 has stored. It never says Safe.
-func headlineWithoutStanding(r *checker.Report, problems []Problem) Headline {
-	if r.Severity >= checker.Critical && len(problems) > 0 {
-		return headline(checker.NotSafe, problems[0].Fault)
-	}
-
-	return headline(checker.SafetyUnknown, "this report is too old to say what the cluster survives")
-}
-
-// hostsHeadline returns the headline for hosts without Corosync.
-func hostsHeadline(r *checker.Report, problems []Problem) Headline {
-	down, unknown := unreached(r)
-	all := max(len(r.Cluster.Nodes)-1, 0)
-	answering := fmt.Sprintf("%d of %d %s", all-down-unknown, all, format.Plural(all, "host answers", "hosts answer"))
-
-	switch {
-	case down > 0:
-		return Headline{State: checker.NotSafe, Reason: answering}
-	case unknown > 0:
-		return Headline{State: checker.SafetyUnknown, Reason: answering}
-	case len(problems) == 0:
-		return Headline{State: checker.Safe, Reason: "nothing is wrong", Details: []string{answering}}
-	case problems[0].Severity >= checker.Critical:
-		return Headline{State: checker.NotSafe, Reason: problems[0].Fault, Details: []string{answering}}
-	}
-
-	return Headline{State: checker.AtRisk, Reason: problems[0].Fault, Details: []string{answering}}
+	return advice == h.instruction || slices.Contains(h.details, advice) || ofLapse
 }

@@ -5,27 +5,27 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
-// A Lapse is protection that is missing. It belongs to the headline in every state.
-type Lapse struct {
-	Text   string
-	Advice string // may be empty
+// A lapse is protection that is missing. It belongs to the headline in every state.
+type lapse struct {
+	text   string
+	advice string // may be empty
 }
 
 // lapses returns what the reason of a headline does not say: that HA or an agent is off, or that messages reach nobody.
-func lapses(r *checker.Report) (all []Lapse) {
+func lapses(r *checker.Report) (all []lapse) {
 	if s := r.Standing; s != nil && s.Diagnosis != checker.DiagnosisSafe {
 		told := s.Lapses
 		if s.Diagnosis == checker.DiagnosisDisarmed && len(told) > 0 { // The first one is its reason.
 			told = told[1:]
 		}
 		for _, text := range texts(told) {
-			all = append(all, Lapse{Text: text})
+			all = append(all, lapse{text: text})
 		}
 	}
 
 	for k := range r.Findings {
 		if f := &r.Findings[k]; aboutReceivers(f) && f.Acknowledged == "" {
-			all = append(all, Lapse{f.Title.String(), f.Advice})
+			all = append(all, lapse{f.Title.String(), f.Advice})
 		}
 	}
 
@@ -37,7 +37,7 @@ func aboutReceivers(f *checker.Finding) bool {
 }
 
 // isLapse reports whether the headline names a problem as a lapse.
-func (p Problem) isLapse() bool {
+func (p problem) isLapse() bool {
 	if p.Incident != nil {
 		return p.Incident.Kind == incident.KindAgentAway && incident.Pressing(p.Instruction)
 	}

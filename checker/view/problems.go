@@ -12,8 +12,8 @@ import (
 // This file derives from a Report what all views tell: the headline, the problems in the order of repair, and the
 // course of a cut. Its texts are clauses. A view makes sentences of them, or joins them, and never takes them apart.
 
-// Problem is an incident, a noted fault, or a finding that belongs to none.
-type Problem struct {
+// problem is an incident, a noted fault, or a finding that belongs to none.
+type problem struct {
 	// Incident is nil for a finding.
 	Incident *checker.Incident
 
@@ -34,9 +34,9 @@ type Problem struct {
 	Quiet time.Duration
 }
 
-// Problems returns the problems in the order of repair, and those that can wait. A tolerated fault has not ended, so it is
+// problemsOf returns the problems in the order of repair, and those that can wait. A tolerated fault has not ended, so it is
 // among the first. Any other noted fault can wait.
-func Problems(r *checker.Report) (now, later []Problem) {
+func problemsOf(r *checker.Report) (now, later []problem) {
 	moment := incident.Moment{Now: r.At, Divided: r.Outcome != nil, Resetting: Resetting(r)}
 	for _, i := range moment.Order(r.Incidents) {
 		p := openProblem(r, i)
@@ -75,7 +75,7 @@ func Problems(r *checker.Report) (now, later []Problem) {
 
 // followHeadline makes the list of incidents begin with that of the headline, and with its instruction. The others keep
 // their own if it asks for a further repair.
-func followHeadline(r *checker.Report, list []Problem) []Problem {
+func followHeadline(r *checker.Report, list []problem) []problem {
 	s := r.Standing
 	pressing := incident.Pressing(s.Instruction)
 
@@ -97,7 +97,7 @@ func followHeadline(r *checker.Report, list []Problem) []Problem {
 		}
 	}
 
-	if k := slices.IndexFunc(list, func(p Problem) bool { return p.Incident.Key == s.Incident }); k > 0 {
+	if k := slices.IndexFunc(list, func(p problem) bool { return p.Incident.Key == s.Incident }); k > 0 {
 		return slices.Concat(list[k:k+1], list[:k], list[k+1:])
 	}
 
@@ -105,13 +105,13 @@ func followHeadline(r *checker.Report, list []Problem) []Problem {
 }
 
 // addCountdown adds the finding about a countdown to the incident that has this countdown, and reports whether one has.
-func addCountdown(list []Problem, f *checker.Finding) bool {
+func addCountdown(list []problem, f *checker.Finding) bool {
 	if f.Code != checker.CodeFence {
 		return false
 	}
 
 	runs := func(r incident.Reset) bool { return r.Name == f.Subject && r.Running() }
-	k := slices.IndexFunc(list, func(p Problem) bool { return p.Incident != nil && slices.ContainsFunc(p.Incident.Resets, runs) })
+	k := slices.IndexFunc(list, func(p problem) bool { return p.Incident != nil && slices.ContainsFunc(p.Incident.Resets, runs) })
 	if k >= 0 {
 		list[k].Findings = append(list[k].Findings, f)
 	}
@@ -119,9 +119,9 @@ func addCountdown(list []Problem, f *checker.Finding) bool {
 	return k >= 0
 }
 
-// ProblemOf returns an incident, open or past, without its findings and its advice.
-func ProblemOf(i *checker.Incident) Problem {
-	p := Problem{Incident: i, Severity: i.Severity, Fault: i.Fault.Text.String()}
+// incidentProblem returns an incident, open or past, without its findings and its advice.
+func incidentProblem(i *checker.Incident) problem {
+	p := problem{Incident: i, Severity: i.Severity, Fault: i.Fault.Text.String()}
 	if !i.Ended.IsZero() {
 		p.Severity, p.Fault = i.Worst, cmp.Or(i.Fault.Past.String(), p.Fault)
 	}
@@ -135,13 +135,16 @@ func ProblemOf(i *checker.Incident) Problem {
 	return p
 }
 
+// Fault returns the fault of an incident, open or past, as a clause.
+func Fault(i *checker.Incident) string { return incidentProblem(i).Fault }
+
 // openProblem returns an open incident with its findings. It leaves out the outcome of a cut, which has its own place
 // in every view.
-func openProblem(r *checker.Report, open *checker.Incident) Problem {
+func openProblem(r *checker.Report, open *checker.Incident) problem {
 	i := *open
 	i.Effects = slices.DeleteFunc(slices.Clone(i.Effects), func(e incident.Effect) bool { return e.Kind == incident.EffectOutcome })
 
-	p := ProblemOf(&i)
+	p := incidentProblem(&i)
 	p.Incident, p.Instruction, p.Advice = open, i.Instruction, i.Advice.String()
 	if i.Traits().Condition && r.At.After(i.Warned) { // It is in its calm period.
 		p.Details = nil
@@ -160,8 +163,8 @@ func openProblem(r *checker.Report, open *checker.Incident) Problem {
 	return p
 }
 
-func findingProblem(f *checker.Finding) Problem {
-	p := Problem{Findings: []*checker.Finding{f}, Severity: f.Severity, Fault: cmp.Or(f.Headline.String(), f.Title.String()), Advice: f.Advice}
+func findingProblem(f *checker.Finding) problem {
+	p := problem{Findings: []*checker.Finding{f}, Severity: f.Severity, Fault: cmp.Or(f.Headline.String(), f.Title.String()), Advice: f.Advice}
 	for _, detail := range f.Details {
 		p.Details = append(p.Details, detail.String())
 	}

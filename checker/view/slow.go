@@ -40,7 +40,7 @@ func SlowSubject(r *checker.Report) *checker.Incident {
 		return nil
 	}
 
-	problems, _ := Problems(r)
+	problems, _ := problemsOf(r)
 	first := problems[0].Incident
 	if !slices.Contains(slow, first) || first.Key != r.Standing.Incident && r.Standing.State != checker.Safe {
 		return nil

@@ -10,12 +10,11 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // View is a Report prepared for people.
 type View struct {
-	Answer   Answer
+	Headline Headline
 	Next     []Next    // the cost of each next failure, the worst first
 	Steps    []Step    // from silence to reset
 	Cut      bool      // the steps are happening; false: they would
@@ -35,7 +34,7 @@ const (
 	Critical Mark = "critical"
 	Unknown  Mark = "unknown"
 
-	Recovering Mark = "recovering" // only of an Answer
+	Recovering Mark = "recovering" // only of a Headline
 )
 
 // Sign returns the mark as a character.
@@ -56,13 +55,13 @@ func markOf(s checker.Severity) Mark {
 
 // New returns the view of a report.
 func New(r *checker.Report) View {
-	problems, hints := Problems(r)
-	headline := NewHeadline(r, problems)
+	problems, hints := problemsOf(r)
+	headline := headlineOf(r, problems)
 
-	v := View{Answer: answer(r, headline), Troubles: troubles(problems), Hints: troubles(ByBenefit(hints))}
+	v := View{Headline: headline, Troubles: troubles(problems), Hints: troubles(ByBenefit(hints))}
 	for k, p := range problems {
-		sameAdvice := func(other Problem) bool { return other.Advice == p.Advice }
-		if p.Advice != "" && !headline.Says(p.Advice) && !slices.ContainsFunc(problems[:k], sameAdvice) {
+		sameAdvice := func(other problem) bool { return other.Advice == p.Advice }
+		if p.Advice != "" && !headline.says(p.Advice) && !slices.ContainsFunc(problems[:k], sameAdvice) {
 			v.Troubles[k].Steps = sentences(slices.Concat(checker.InstructionLines(p.Instruction, p.Advice)))
 		}
 	}
@@ -95,7 +94,7 @@ type Trouble struct {
 	Quiet time.Duration // is the time since the last sign of an open incident whose fault has ended; 0 while it lasts
 }
 
-func troubles(problems []Problem) (all []Trouble) {
+func troubles(problems []problem) (all []Trouble) {
 	for _, p := range problems {
 		all = append(all, trouble(p))
 	}
@@ -103,7 +102,7 @@ func troubles(problems []Problem) (all []Trouble) {
 }
 
 // trouble puts a problem into sentences.
-func trouble(p Problem) Trouble {
+func trouble(p problem) Trouble {
 	t := Trouble{
 		Mark:   markOf(p.Severity),
 		Title:  strings.TrimSuffix(Sentence(p.Fault), "."),
@@ -133,25 +132,7 @@ func trouble(p Problem) Trouble {
 }
 
 // Incident returns an incident, open or past, without its findings.
-func Incident(i *checker.Incident) Trouble { return trouble(ProblemOf(i)) }
-
-// sentences makes a sentence of each clause.
-func sentences(clauses []string) []string {
-	all := []string{}
-	for _, clause := range clauses {
-		all = append(all, Sentence(clause))
-	}
-	return all
-}
-
-// Sentence formats a clause as a sentence, with a capital letter and a full stop. A name at the beginning, such as that of a node, does not
-// change.
-func Sentence(clause string) string {
-	if clause == "" {
-		return ""
-	}
-	return strings.TrimSuffix(format.Capital(clause), ".") + "."
-}
+func Incident(i *checker.Incident) Trouble { return trouble(incidentProblem(i)) }
 
 // Side is a set of nodes that reach each other, and their votes.
 type Side struct {
@@ -169,13 +150,7 @@ func sides(r *checker.Report) []Side {
 	if cut := NewCut(r); cut != nil {
 		var out []Side
 		for _, p := range cut.Partitions {
-			s := Side{Votes: p.Votes, Needed: p.Needed, Expected: max(q.Expected, p.Votes), Mark: Fine}
-			switch {
-			case p.Basis == checker.BasisUnknown:
-				s.Mark = Unknown
-			case !p.Quorate:
-				s.Mark = Critical
-			}
+			s := Side{Votes: p.Votes, Needed: p.Needed, Expected: max(q.Expected, p.Votes), Mark: markOfPartition(&p)}
 			s.Predicted = p.Basis == checker.BasisPredicted
 			s.Text = fmt.Sprintf("%s: %s.", cut.Fate(p), p.Reason)
 			out = append(out, s)
@@ -198,6 +173,9 @@ func sides(r *checker.Report) []Side {
 	}
 	return []Side{s}
 }
+
+// NoWatchdog reports whether it is known that nothing resets the nodes of a cluster. Its Report has no HA then.
+func NoWatchdog(r *checker.Report) bool { return r.Standing != nil && r.Standing.NoWatchdog }
 
 // armed returns the nodes that reset themselves when they lose quorum.
 func armed(r *checker.Report) []checker.NodeRef {

@@ -63,9 +63,9 @@ func TestAnswer(t *testing.T) {
 		{"no standing: healthy", report(checkertest.Healthy, 5, older), view.Unknown, "Unknown. This report is too old"},
 		{"nothing", &checker.Report{}, view.Unknown, "Unknown."},
 	} {
-		a := view.New(test.report).Answer
-		if got := a.Title + " " + a.Detail; a.Mark != test.mark || !strings.HasPrefix(got, test.want) {
-			t.Errorf("%s: %s %q, want %s %q", test.name, a.Mark, got, test.mark, test.want)
+		a := view.NewHeadline(test.report)
+		if got := a.Title() + " " + a.Detail(); a.Mark() != test.mark || !strings.HasPrefix(got, test.want) {
+			t.Errorf("%s: %s %q, want %s %q", test.name, a.Mark(), got, test.mark, test.want)
 		}
 	}
 }

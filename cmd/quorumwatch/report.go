@@ -270,7 +270,7 @@ func (m *reportRules) due(r *checker.Report) (reason string) {
 	}
 	if m.rules.Incidents {
 		if i := slices.IndexFunc(r.Past, func(i checker.Incident) bool { return i.Ended.After(before) }); i >= 0 {
-			reason = "An incident ended: " + view.ProblemOf(&r.Past[i]).Fault
+			reason = "An incident ended: " + view.Fault(&r.Past[i])
 		}
 	}
 	for i := range r.Paths {

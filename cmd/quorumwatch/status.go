@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
@@ -174,7 +175,7 @@ func (s *statusRun) writeReport(w io.Writer, reply text.Reply) (whatif.Answer, e
 	_, height := terminalSize(s.out)
 	scrolled := isTerminal(s.out) && strings.Count(page.String(), "\n") > height
 	old := checker.AgeOf(reply.Report, reply.At)
-	switch next := text.Instruction(reply.Report); {
+	switch next := view.NewHeadline(reply.Report).Advice(); {
 	case old.Outdated():
 		out.Line("")
 		out.Wrap("Unknown:", len("Unknown: "), "The agent hangs. All of the above is "+format.Round(old.Duration())+" old.")

@@ -26,7 +26,7 @@ const lineWait = 200 * time.Millisecond
 
 // unknownLine returns the answer for a cluster whose state is unknown.
 func unknownLine(status whatif.Answer, reason string) banner.Line {
-	return banner.Line{Text: view.UnknownBanner(reason).Text, Status: status}
+	return banner.Line{Text: view.UnknownHeadline(reason).Line(), Status: status}
 }
 
 // runLine prints one line unless the cluster is Safe.

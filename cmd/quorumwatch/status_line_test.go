@@ -27,7 +27,7 @@ func TestStatusLine(t *testing.T) {
 		return serving(t, reporting(state, 0, changes...))
 	}
 	headline := func(state checkertest.State) string {
-		return view.New(checkertest.Report(time.Now(), state, 5, 2)).Answer.Title
+		return view.New(checkertest.Report(time.Now(), state, 5, 2)).Headline.Title()
 	}
 
 	stale := func(r *checker.Report) { r.At = r.At.Add(-time.Minute) }

@@ -38,7 +38,7 @@ type pageData struct {
 
 // Head returns the beginning of the page.
 func (s pageData) Head() template.HTML {
-	return page.Head(s.View().Answer.Title+" – "+s.Doc.Subject(), template.CSS(page.Style()))
+	return page.Head(s.View().Headline.Title()+" – "+s.Doc.Subject(), template.CSS(page.Style()))
 }
 
 // peer is the part about the paths to a peer.

@@ -45,9 +45,6 @@ func WhatIfNagios(w io.Writer, r *whatif.Report) error {
 	return p.Write(w)
 }
 
-// MaxAge is the age after which a Report is outdated. An agent publishes several per second, so an older one means that it hangs.
-const MaxAge = checker.MaxAge
-
 // Status writes the report of a running agent as a monitoring plug-in and returns the exit status. It depends on the worst finding and
 // on the standing, and is Unknown if the report is outdated or dated in the future, or the state of quorum is unknown.
 func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif.Answer, error) {
@@ -119,8 +116,8 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 // still begins with the votes.
 func addHeadline(p *PluginOutput, r *checker.Report) {
 	s := r.Standing
-	answer := view.New(r).Answer
-	p.Details = slices.Insert(p.Details, 0, answer.Title+" "+answer.Detail)
+	h := view.NewHeadline(r)
+	p.Details = slices.Insert(p.Details, 0, h.Line())
 
 	var lapses []string
 	for _, text := range s.Lapses {
@@ -129,11 +126,11 @@ func addHeadline(p *PluginOutput, r *checker.Report) {
 
 	switch tolerated := len(view.Tolerated(r)) > 0; {
 	case p.Status == whatif.Good && len(lapses) > 0: // The line has no room for the margin.
-		p.First = fmt.Sprintf("%s; %s, but %s", spareVotes(r), s.Word(), strings.Join(lapses, "; "))
+		p.First = fmt.Sprintf("%s; %s, but %s", spareVotes(r), h.Word, strings.Join(lapses, "; "))
 	case p.Status == whatif.Good && tolerated:
-		p.First += "; " + answer.Title
+		p.First += "; " + h.Title()
 	case p.Status == whatif.Good:
-		p.First += "; " + s.Word()
+		p.First += "; " + h.Word
 	case p.Status == whatif.Unknown:
 	case s.State == checker.Safe && len(lapses) > 0:
 		if worst := worstFinding(r); worst != "" {
@@ -145,11 +142,11 @@ func addHeadline(p *PluginOutput, r *checker.Report) {
 	case s.State == checker.SafetyUnknown:
 		p.First = "Unknown; " + p.First
 	case s.State == checker.Recovering && tolerated:
-		p.First = answer.Title + " This status clears when Corosync stays calm."
+		p.First = h.Title() + " This status clears when Corosync stays calm."
 	case s.State == checker.Recovering:
-		p.First = answer.Title + " This status is that of the past fault, and clears when it stays calm."
+		p.First = h.Title() + " This status is that of the past fault, and clears when it stays calm."
 	default:
-		p.First = strings.TrimSuffix(answer.Title, ".") + resets(r)
+		p.First = strings.TrimSuffix(h.Title(), ".") + resets(r)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -155,15 +154,11 @@ func rowOf(reply Reply) OverviewRow {
 	r := reply.Report
 	row.Name = r.Cluster.Name
 
-	switch old := checker.AgeOf(r, reply.At); {
-	case r.At.IsZero():
-		row.Why = "the answer is not a report"
-	case r.Schema > checker.SchemaVersion:
+	switch why := view.Unusable(r, reply.At); {
+	case r.Schema > checker.SchemaVersion && !r.At.IsZero():
 		row.Why = fmt.Sprintf("its agent is too new for this command: the report has schema %d", r.Schema)
-	case old.Outdated():
-		row.Why = "the agent hangs: its report is " + format.Round(old.Duration()) + " old"
-	case old.Ahead():
-		row.Why = "the agent's report is dated in the future, so its age is unknown"
+	case why != "":
+		row.Why = why
 	default:
 		row = guarded(row, func(row *OverviewRow) { row.read(r, reply.At) })
 	}
@@ -173,12 +168,13 @@ func rowOf(reply Reply) OverviewRow {
 
 // read fills the row from a current report.
 func (row *OverviewRow) read(r *checker.Report, now time.Time) {
-	problems, _ := view.Problems(r)
-	h := view.NewHeadline(r, problems)
+	h := view.NewHeadline(r)
+	row.State, row.Why = h.Brief()
+	row.Next = h.Advice()
+
 	status, _ := Status(io.Discard, r, now, false) // Writing cannot fail.
 	row.Status = int(status)
 
-	row.Next = Instruction(r)
 	if q := r.Quorum; q.Known {
 		row.Votes = &OverviewVotes{Total: q.Total, Expected: q.Expected, Needed: q.Needed}
 	}
@@ -186,43 +182,12 @@ func (row *OverviewRow) read(r *checker.Report, now time.Time) {
 		row.Margin = new(r.Margin.TenMin)
 	}
 
-	switch {
-	case !r.Clustered():
-		row.Why = "hosts without Corosync: " + clauses(h.Reason)
-
-	case h.State == checker.NotSafe:
-		row.State = checker.NotSafe
+	switch row.State {
+	case checker.NotSafe:
 		row.Status = int(whatif.Bad)
-		row.Why = clauses(append([]string{h.Reason}, h.Details...)...)
-
-	case r.Standing == nil && r.Quorum.Known && r.Corosync.Fresh:
-		row.Why = clauses("it has quorum; its agent is too old to judge more", firstFault(problems))
-
-	case r.Standing != nil && r.Standing.State == checker.Safe:
-		row.State = checker.Safe
-		row.Why = clauses(h.Reason, firstFault(problems))
-
-	case r.Standing != nil:
-		row.State = r.Standing.State
-		row.Why = clauses(h.Reason)
-
-	default:
-		row.Why = clauses(h.Reason)
-	}
-
-	if row.State == checker.SafetyUnknown {
+	case checker.SafetyUnknown:
 		row.atLeastUnknown()
 	}
-}
-
-// Instruction returns what to do about the worst problem of a report, or "".
-func Instruction(r *checker.Report) string {
-	troubles := view.New(r).Troubles
-	if len(troubles) == 0 {
-		return ""
-	}
-
-	return troubles[0].Advice
 }
 
 // atLeastUnknown takes back whatever would reassure.
@@ -233,25 +198,6 @@ func (row *OverviewRow) atLeastUnknown() {
 	if row.Status == int(whatif.Good) {
 		row.Status = int(whatif.Unknown)
 	}
-}
-
-func firstFault(problems []view.Problem) string {
-	if len(problems) == 0 {
-		return ""
-	}
-	return problems[0].Fault
-}
-
-// clauses joins clauses, some of which may be empty, to a line of a table.
-func clauses(all ...string) string {
-	var parts []string
-	for _, clause := range all {
-		if clause != "" {
-			parts = append(parts, strings.TrimSuffix(clause, "."))
-		}
-	}
-
-	return strings.Join(parts, "; ")
 }
 
 // distinguish adds the agent's address to the names that several rows have.

@@ -12,9 +12,8 @@ func (p *printer) headline() {
 		return
 	}
 
-	answer := view.New(p.r).Answer
 	p.line("")
-	p.wrap("STANDING  ", strings.TrimSpace(answer.Title+" "+answer.Detail))
+	p.wrap("STANDING  ", view.NewHeadline(p.r).Line())
 }
 
 // nextFailures writes what each next failure would cost.

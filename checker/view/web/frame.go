@@ -80,9 +80,8 @@ type tab struct {
 
 // Tab returns the state of the cluster in a word, with an icon in its colour.
 func (f frame) Tab() tab {
-	answer := f.View().Answer
-	problems, _ := view.Problems(f.Report)
-	word := cmp.Or(view.NewHeadline(f.Report, problems).Word, format.Clip(strings.TrimSuffix(answer.Title, "."), 40))
+	h := view.NewHeadline(f.Report)
+	word := cmp.Or(h.Word, format.Clip(strings.TrimSuffix(h.Title(), "."), 40))
 
 	name := f.Report.Node.Name
 	if f.Report.Clustered() {
@@ -90,10 +89,10 @@ func (f frame) Tab() tab {
 	}
 
 	return tab{
-		Mark: answer.Mark,
+		Mark: h.Mark(),
 		Word: word,
-		Text: fmt.Sprintf("%s %s – %s", answer.Mark.Sign(), word, name),
-		Icon: icon(answer.Mark),
+		Text: fmt.Sprintf("%s %s – %s", h.Mark().Sign(), word, name),
+		Icon: icon(h.Mark()),
 	}
 }
 

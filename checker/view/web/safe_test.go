@@ -34,7 +34,7 @@ func TestSafeFollowsTheStanding(t *testing.T) {
 		if w.Code != want || askSafe(http.MethodHead, r).Code != want {
 			t.Errorf("%v: status %d, want %d", state, w.Code, want)
 		}
-		if !strings.HasPrefix(text, view.New(r).Answer.Title) || strings.Count(text, "\n") != 1 {
+		if !strings.HasPrefix(text, view.NewHeadline(r).Title()) || strings.Count(text, "\n") != 1 {
 			t.Errorf("%v: %q is not the headline in one line", state, text)
 		}
 

@@ -10,12 +10,11 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
-	"github.com/quorumwatch/quorumwatch/checker/view/text"
 )
 
 func TestAnswers(t *testing.T) {
 	fresh := &checker.Report{Schema: checker.SchemaVersion, At: time.Now(), Node: checker.NodeRef{ID: 1, Name: "a1"}, Severity: checker.Warning}
-	old := &checker.Report{At: time.Now().Add(-text.MaxAge - time.Second)}
+	old := &checker.Report{At: time.Now().Add(-checker.MaxAge - time.Second)}
 	metrics := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("quorumwatch_up 1\n")) })
 	for _, test := range []struct {
 		name, path string

@@ -41,8 +41,14 @@ func changeOf(before, after *whatif.Failure) string {
 	return ""
 }
 
+// comparison says whether changed settings are better or worse.
+type comparison struct {
+	Mark          view.Mark // is empty if they are neither
+	Title, Detail string
+}
+
 // Comparison returns the verdict on the changed settings, or nil if there are none.
-func (q question) Comparison() *view.Answer {
+func (q question) Comparison() *comparison {
 	if q.answer == nil || len(q.answer.Settings) < 2 {
 		return nil
 	}
@@ -54,7 +60,7 @@ func (q question) Comparison() *view.Answer {
 	}
 
 	gains, losses := len(names[better]), len(names[worse])
-	a := &view.Answer{Title: "The same nodes keep quorum after each failure."}
+	a := &comparison{Title: "The same nodes keep quorum after each failure."}
 	switch {
 	case losses > 0 && gains > 0:
 		a.Mark = view.Warning

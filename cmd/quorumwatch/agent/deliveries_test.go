@@ -48,9 +48,9 @@ func (w *world) expectLapse(text string, want bool, nodes ...uint32) {
 	w.t.Helper()
 
 	for _, node := range nodes {
-		a := view.New(w.Report(node)).Answer
+		a := view.NewHeadline(w.Report(node))
 		if got := strings.Join(a.Lapses(), "\n"); strings.Contains(got, text) != want {
-			w.t.Errorf("node %d has %q below %q; want %q: %v", node, got, a.Title, text, want)
+			w.t.Errorf("node %d has %q below %q; want %q: %v", node, got, a.Title(), text, want)
 		}
 	}
 }

@@ -48,10 +48,10 @@ func (w *world) expectHeadline(node uint32, part string, status whatif.Answer) {
 	got, _ := text.Status(&plugin, r, r.At, false)
 	first, _, _ := strings.Cut(plugin.String(), "\n")
 
-	answer := view.New(r).Answer
-	w.t.Logf("%s | %s\n%s", answer.Title, answer.Detail, first)
-	if !strings.Contains(strings.ToLower(answer.Title), strings.ToLower(part)) {
-		w.t.Errorf("the headline on %s is %q, want %q in it", r.Node.Name, answer.Title, part)
+	answer := view.NewHeadline(r)
+	w.t.Logf("%s | %s\n%s", answer.Title(), answer.Detail(), first)
+	if !strings.Contains(strings.ToLower(answer.Title()), strings.ToLower(part)) {
+		w.t.Errorf("the headline on %s is %q, want %q in it", r.Node.Name, answer.Title(), part)
 	}
 	if status == whatif.Good && strings.HasPrefix(part, "Safe.") {
 		part = "; Safe"
@@ -136,7 +136,7 @@ func TestAgentAwayWithItsNode(t *testing.T) {
 		w.Sleep(5 * time.Second)
 		w.Stop(corosync)
 		w.Sleep(62 * time.Minute)
-		if title := view.New(w.Report(1)).Answer.Title; strings.Contains(title, "agent") {
+		if title := view.NewHeadline(w.Report(1)).Title(); strings.Contains(title, "agent") {
 			t.Errorf("while a3 is off, the headline is %q", title)
 		}
 

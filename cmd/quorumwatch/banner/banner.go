@@ -34,8 +34,8 @@ type Line struct {
 
 // Of returns the line for a report. The time must come from the clock of its agent.
 func Of(r *checker.Report, agentNow time.Time) (l Line, err error) {
-	if line := view.NewBanner(r, agentNow); !line.Safe {
-		l.Text = line.Text
+	if h := view.CurrentHeadline(r, agentNow); h.State != checker.Safe {
+		l.Text = h.Line()
 	}
 
 	l.Status, err = text.Status(io.Discard, r, agentNow, false)

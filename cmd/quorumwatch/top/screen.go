@@ -250,7 +250,7 @@ func (x *screen) head(r *checker.Report, v *view.View, old checker.Age) {
 	left, right := fmt.Sprintf("quorumwatch  %sseen by %s", name, cmp.Or(r.Node.Name, "this node")), r.At.Local().Format("15:04:05 MST")
 	x.add("", "%s", left+strings.Repeat(" ", max(1, x.columns-width(left)-width(right)))+right)
 
-	mark, title := v.Answer.Mark, v.Answer.Title
+	mark, title := v.Headline.Mark(), v.Headline.Title()
 	switch {
 	case old.Outdated():
 		mark, title = view.Unknown, format.Whole(old.Duration())+" ago: "+title
@@ -258,10 +258,10 @@ func (x *screen) head(r *checker.Report, v *view.View, old checker.Age) {
 		mark, title = view.Unknown, "At an unknown time: "+title
 	}
 	x.hang(mark, mark.Sign()+" ", title)
-	for _, line := range slices.Concat(v.Answer.Steps(), v.Answer.Notes()) {
+	for _, line := range slices.Concat(v.Headline.Steps(), v.Headline.Notes()) {
 		x.wrap("", "  ", line)
 	}
-	for _, line := range v.Answer.Lapses() {
+	for _, line := range v.Headline.Lapses() {
 		x.hang(view.Warning, view.Warning.Sign()+" ", line)
 	}
 	if x.note != "" {

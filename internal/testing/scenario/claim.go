@@ -31,7 +31,7 @@ var supposition = regexp.MustCompile(`if [A-Za-z ]+ fails,`)
 // claimsOf returns the claims in everything that an agent shows about the present.
 func claimsOf(r *checker.Report, ids map[string]uint32) []claim {
 	v := view.New(r)
-	texts := []string{v.Answer.Title, v.Answer.Detail}
+	texts := []string{v.Headline.Title(), v.Headline.Detail()}
 	for _, s := range v.Sides {
 		texts = append(texts, s.Text)
 	}

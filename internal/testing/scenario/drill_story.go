@@ -25,7 +25,7 @@ func (p *drillPlay) checkStory(r *checker.Report) {
 
 	p.checkOneOrder(r, v.Troubles)
 	p.checkRepaired(r)
-	p.checkTense(r, v.Answer.Title, v.Troubles, v.Next)
+	p.checkTense(r, v.Headline.Title(), v.Troubles, v.Next)
 	p.checkGoingDown(r, v.Next)
 }
 

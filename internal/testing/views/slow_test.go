@@ -67,7 +67,7 @@ func TestToleratedFault(t *testing.T) {
 	}
 
 	for name, shown := range map[string]string{
-		"page": frontPage(r), "banner": view.NewBanner(r, r.At).Text, "plug-in": nagios.String(), "text": content.String(),
+		"page": frontPage(r), "banner": view.CurrentHeadline(r, r.At).Line(), "plug-in": nagios.String(), "text": content.String(),
 	} {
 		shown = strings.Join(strings.Fields(shown), " ")
 		for _, want := range []string{"Safe. The network of " + node.Name + " " + lossText, repairText, "has not ended"} {
@@ -95,7 +95,7 @@ func TestFaultTooNewToTell(t *testing.T) {
 	if page := frontPage(r); !strings.Contains(page, lossText) || strings.Contains(page, repairText) {
 		t.Error("the page must name the fault, and ask for nothing")
 	}
-	if line := view.NewBanner(r, r.At); !line.Safe || strings.Contains(line.Text, lossText) {
-		t.Errorf("the banner is %+v", line)
+	if h := view.CurrentHeadline(r, r.At); h.State != checker.Safe || strings.Contains(h.Line(), lossText) {
+		t.Errorf("the banner is %q", h.Line())
 	}
 }

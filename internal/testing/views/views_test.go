@@ -120,8 +120,8 @@ func showInTerminal(t *testing.T, name string, r *checker.Report) {
 	look(t, name+": text", func() error { return text.Text(io.Discard, r) })
 
 	look(t, name+": one line", func() error {
-		view.NewBanner(r, r.At)
-		text.Instruction(r)
+		view.CurrentHeadline(r, r.At).Line()
+		view.NewHeadline(r).Advice()
 		if _, err := text.Status(io.Discard, r, r.At, false); err != nil {
 			return err
 		}
