@@ -60,7 +60,8 @@ func TestMatrix(t *testing.T) {
 
 func TestTimeline(t *testing.T) {
 	line := chart.Timeline{
-		Title: "Gap", From: at, To: at.Add(10 * time.Minute), Step: 15 * time.Second, Top: "lost at 3 s", Limit: true, End: "now",
+		Axis:  chart.Axis{From: at, To: at.Add(10 * time.Minute), Step: 15 * time.Second, End: "now"},
+		Title: "Gap", Top: "lost at 3 s", Limit: true,
 		Bars: []chart.Bar{
 			{At: at.Add(-time.Minute), Height: 1, Text: "before the chart"},
 			{At: at.Add(time.Minute), Height: 0.5, Mark: view.Fine, Text: `<script>"1.5 s"`},

@@ -2,7 +2,6 @@ package chart
 
 import (
 	"fmt"
-	"html"
 	"html/template"
 	"slices"
 	"strings"
@@ -12,22 +11,18 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file draws the history of a path in the manner of SmokePing: the median round trip, coloured by loss, in the grey
-// smoke of its spread. It is pure. The style sheet is checker/view/page/smoke.css, and the template "smoke" shows a Chart.
-
-// Smoke is the history of one path.
+// Smoke is the history of one path in the manner of SmokePing: the median round trip, coloured by loss, within a grey band
+// for its spread. Package page has its style sheet and its template.
 type Smoke struct {
-	Title    string
-	From, To time.Time
-	End      string // is the label of To
-	Step     time.Duration
-	Points   []history.Point // Each covers a Step. The oldest is first.
+	Axis
+	Title  string
+	Points []history.Point // Each covers a Step. The oldest is first.
 
 	TokenLosses []time.Time
 	Changes     []time.Time // of corosync.conf
 }
 
-// Geometry: a label and the marks, the round trips, a label, the loss, and the times.
+// Geometry: a label and the marks, the round trips, a label, and the loss.
 const (
 	marksBase   = 34
 	tripsTop    = 40
@@ -37,13 +32,13 @@ const (
 	bottom      = lossTop + lossHeight
 )
 
-// A SmokeGrade is a range of loss with one colour.
-type SmokeGrade struct {
+// A LossGrade is a range of loss with one colour.
+type LossGrade struct {
 	Class, Text string
 	upTo        float64
 }
 
-var grades = []SmokeGrade{
+var grades = []LossGrade{
 	{"none", "no loss", 0},
 	{"light", "up to 0.3 %", 0.003},
 	{"some", "up to 3 %", 0.03},
@@ -51,10 +46,10 @@ var grades = []SmokeGrade{
 }
 
 // Grades returns the legend.
-func (Smoke) Grades() []SmokeGrade { return grades }
+func (Smoke) Grades() []LossGrade { return grades }
 
 func classOf(loss float64) string {
-	return grades[slices.IndexFunc(grades, func(g SmokeGrade) bool { return loss <= g.upTo })].Class
+	return grades[slices.IndexFunc(grades, func(g LossGrade) bool { return loss <= g.upTo })].Class
 }
 
 // packetsPerProbe returns 2, because a probe and its answer are two packets. If only one direction loses some, it returns 1:
@@ -105,30 +100,17 @@ func (c Smoke) SVG() template.HTML {
 		loss = "Loss: none"
 	}
 
-	var b strings.Builder
-	fmt.Fprintf(&b, `<svg class="timeline" width="100%%" height="%d" role="img" aria-label="%s">`,
-		bottom+22, html.EscapeString(c.Title+". "+trips+". "+loss))
-	fmt.Fprintf(&b, `<text y="14">%s</text><text y="%d">%s</text>`, trips, lossTop-6, loss)
+	f := newFrame(c.Axis, bottom, c.Title+". "+trips+". "+loss)
+	f.label(0, 14, trips)
+	f.label(0, lossTop-6, loss)
+	f.panel("bars", tripsTop, tripsHeight, c.trips(slowest, losses))
+	f.panel("bars", lossTop, lossHeight, c.bars(mostLost, losses))
+	c.marks(f)
 
-	c.panel(&b, tripsTop, tripsHeight, c.trips(slowest, losses))
-	c.panel(&b, lossTop, lossHeight, c.bars(mostLost, losses))
-	c.marks(&b)
-	c.times(&b)
-	b.WriteString(`</svg>`)
-
-	return template.HTML(b.String())
+	return f.finish()
 }
 
-// panel writes shapes whose units are steps from left to right, and percent from top to bottom.
-func (c Smoke) panel(b *strings.Builder, top, height int, shapes string) {
-	columns := c.column(c.To)
-	fmt.Fprintf(b, `<svg y="%d" width="100%%" height="%d" viewBox="0 0 %d 100" preserveAspectRatio="none">`, top, height, columns)
-	fmt.Fprintf(b, `<rect class="well" width="%d" height="100"/>%s</svg>`, columns, shapes)
-}
-
-func (c Smoke) column(at time.Time) int { return int(at.Sub(c.From) / c.Step) }
-
-// slowTrip returns the top of a point's smoke. Answers that were held up and arrive at once are missing in its quantiles,
+// slowTrip returns the top of a point's spread. Answers that were held up and arrive at once are missing in its quantiles,
 // but their wait is a gap without loss.
 func slowTrip(p *history.Point) format.Seconds {
 	if p.Lost > 0 {
@@ -138,19 +120,19 @@ func slowTrip(p *history.Point) format.Seconds {
 	return max(p.P99, p.WorstGap)
 }
 
-// trips returns the smoke and the medians.
+// trips returns the spread and the medians.
 func (c Smoke) trips(slowest format.Seconds, losses []float64) string {
 	y := func(trip format.Seconds) float64 { return 96 - 76*float64(min(trip, slowest))/float64(max(slowest, 1)) }
 
-	var smoke, medians strings.Builder
+	var spread, medians strings.Builder
 	for k := range c.Points {
 		if p := &c.Points[k]; p.Median > 0 {
-			fmt.Fprintf(&smoke, "M%d %.1fh1V%.1fh-1z", c.column(p.At), y(slowTrip(p)), y(p.Least))
+			fmt.Fprintf(&spread, "M%d %.1fh1V%.1fh-1z", c.column(p.At), y(slowTrip(p)), y(p.Least))
 			fmt.Fprintf(&medians, `<path class="median %s" d="M%d %.1fh1"/>`, classOf(losses[k]), c.column(p.At), y(p.Median))
 		}
 	}
 
-	return `<path class="spread" d="` + smoke.String() + `"/>` + medians.String()
+	return `<path class="spread" d="` + spread.String() + `"/>` + medians.String()
 }
 
 // bars returns a bar for each loss.
@@ -168,32 +150,17 @@ func (c Smoke) bars(mostLost float64, losses []float64) string {
 	return b.String()
 }
 
-// x returns the position of an instant in percent.
-func (c Smoke) x(at time.Time) float64 { return 100 * format.Ratio(at.Sub(c.From), c.To.Sub(c.From)) }
-
 // marks writes the lost tokens and the changes.
-func (c Smoke) marks(b *strings.Builder) {
+func (c Smoke) marks(f *frame) {
 	const sign = `<text class="%s" x="%.1f%%" y="%d" text-anchor="middle">%s</text>`
 
 	for _, at := range c.TokenLosses {
-		fmt.Fprintf(b, sign, "lost", c.x(at), marksBase, "✕")
+		fmt.Fprintf(f, sign, "lost", c.x(at), marksBase, "✕")
 	}
 	for _, at := range c.Changes {
-		fmt.Fprintf(b, `<line class="limit" x1="%.1f%%" x2="%.1f%%" y1="%d" y2="%d"/>`, c.x(at), c.x(at), tripsTop, bottom)
-		fmt.Fprintf(b, sign, "changed", c.x(at), marksBase, "◆")
+		fmt.Fprintf(f, `<line class="limit" x1="%.1f%%" x2="%.1f%%" y1="%d" y2="%d"/>`, c.x(at), c.x(at), tripsTop, bottom)
+		fmt.Fprintf(f, sign, "changed", c.x(at), marksBase, "◆")
 	}
-}
-
-// times writes the axis.
-func (c Smoke) times(b *strings.Builder) {
-	const most, label = 5, `<text x="%.1f%%" y="%d" text-anchor="%s">%s</text>`
-
-	for _, tick := range Ticks(c.From, c.To, most) {
-		if tick.Share > 1.0/15 && tick.Share < 5.0/6 { // The label of the end needs the last sixth.
-			fmt.Fprintf(b, label, c.x(tick.At), bottom+16, "middle", tick.Text)
-		}
-	}
-	fmt.Fprintf(b, label, 100.0, bottom+16, "end", html.EscapeString(c.End))
 }
 
 // MarkTokens adds the lost tokens from the points of the ring, which have the Step of the chart.

@@ -14,7 +14,7 @@ var begin = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // measured returns the chart of a path that loses packets at random. The shares are those of each direction at a point.
 func measured(random *rand.Rand, points int, loss func(point int) (forward, backward float64)) Smoke {
-	c := Smoke{From: begin, To: begin.Add(time.Duration(points) * history.Step), Step: history.Step}
+	c := Smoke{Axis: Axis{From: begin, To: begin.Add(time.Duration(points) * history.Step), Step: history.Step}}
 
 	for k := range points {
 		trip := format.Seconds(time.Millisecond)
@@ -95,7 +95,7 @@ func TestLossIsThatOfPackets(t *testing.T) {
 }
 
 func TestUnknownIsNotNone(t *testing.T) {
-	c := Smoke{Title: "<a1>", From: begin, To: begin.Add(time.Minute), Step: history.Step}
+	c := Smoke{Title: "<a1>", Axis: Axis{From: begin, To: begin.Add(time.Minute), Step: history.Step}}
 	if svg := string(c.SVG()); !strings.Contains(svg, "Loss: not recorded") || strings.Contains(svg, "<a1>") {
 		t.Error(svg)
 	}

@@ -23,26 +23,26 @@ func (o Overview) Charts() []Titled {
 	)
 
 	whole := o.fit(history.Series{}, 24*time.Hour, fileStep)
-	charts := []Titled{{"From " + whole.from.Format("2 January, 15:04"), o.ring(whole)}}
-	if whole.step > history.Step {
+	charts := []Titled{{"From " + whole.From.Format("2 January, 15:04"), o.ring(whole)}}
+	if whole.Step > history.Step {
 		charts = append(charts, Titled{"Last 10 minutes", o.ring(o.fit(history.Series{}, recent, history.Step))})
 	}
 
 	return charts
 }
 
-// ring draws the margins, and the incidents that began in the window.
-func (o Overview) ring(w window) template.HTML {
+// ring draws the margins, and the incidents that began on the axis.
+func (o Overview) ring(axis chart.Axis) template.HTML {
 	r := o.Report
 	token := r.Timeouts.Token.Duration()
 	t := chart.Timeline{
-		Title: "Longest time without the token", From: w.from, To: w.to, Step: w.step, Rest: true,
-		Top: "Token timeout: " + format.Time(token), Empty: "not recorded", End: o.end(),
+		Axis: axis, Title: "Longest time without the token", Rest: true,
+		Top: "Token timeout: " + format.Time(token), Empty: "not recorded",
 	}
 
-	for _, p := range o.points(history.Series{}, w.from, w.to, w.step) {
+	for _, p := range o.points(history.Series{}, axis) {
 		bar := marginBar(&p, token)
-		bar.At = p.At.In(w.to.Location())
+		bar.At = p.At.In(axis.To.Location())
 		t.Bars = append(t.Bars, bar)
 	}
 

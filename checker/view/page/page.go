@@ -202,22 +202,14 @@ type Titled struct {
 }
 
 // points returns the history of a series for a chart, or nothing if it cannot be read.
-func (o Overview) points(s history.Series, from, to time.Time, step time.Duration) []history.Point {
+func (o Overview) points(s history.Series, a chart.Axis) []history.Point {
 	if o.Past == nil {
 		return nil
 	}
 
-	p, err := o.Past.Points(s, from, to, step)
+	p, err := o.Past.Points(s, a.From, a.To, a.Step)
 	if err != nil {
 		return nil
 	}
 	return p
-}
-
-// end returns the label of the end of charts.
-func (o Overview) end() string {
-	if o.File {
-		return o.Report.At.Format("15:04")
-	}
-	return "now"
 }

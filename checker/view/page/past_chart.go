@@ -41,6 +41,7 @@ const maxPastBars = 90
 
 // plot places the bins of a pair on the axis.
 type plot struct {
+	chart.Axis
 	pair       *evidence.Pair
 	first, end int // These bins are shown.
 	binsPerBar int
@@ -61,6 +62,7 @@ func (v sheetView) Chart() *zoom {
 		p.first = max(p.first, first-margin)
 		p.end = min(p.end, end+margin)
 	}
+	p.From, p.To = v.Pair.At(p.first).UTC(), v.Pair.At(p.end).UTC()
 	p.binsPerBar = (p.end - p.first + maxPastBars - 1) / maxPastBars
 
 	var undirected evidence.Way
@@ -92,17 +94,11 @@ func (v sheetView) Chart() *zoom {
 	return &zoom{Lanes: append(lanes, p.trips()), Pins: p.pins(v.Figures.Stops, v.longestStops()), Ticks: p.ticks()}
 }
 
-// x returns the position of an instant, from 0 to 1.
-func (p plot) x(at time.Time) float64 {
-	from, to := p.pair.At(p.first), p.pair.At(p.end)
-	return float64(at.Sub(from)) / float64(to.Sub(from))
-}
-
 // bar returns the bar that begins with a bin.
 func (p plot) bar(bin int, class string, height float64, text string) chartBox {
 	from, to := p.pair.At(bin), p.pair.At(min(bin+p.binsPerBar, p.end))
 	return chartBox{
-		Class: class, X: percent(p.x(from)), Width: percent(p.x(to) - p.x(from)), Y: percent(1 - height),
+		Class: class, X: percent(p.Share(from)), Width: percent(p.Share(to) - p.Share(from)), Y: percent(1 - height),
 		Text: from.UTC().Format(time.TimeOnly) + ": " + text,
 	}
 }
@@ -143,7 +139,7 @@ func (p plot) losses(w *evidence.Way, title string, top float64) lane {
 // outage returns the box of an outage in the lane of a direction.
 func (p plot) outage(i int, s evidence.Stop, lane checker.Direction) chartBox {
 	b := chartBox{
-		Class: "stopped", X: percent(p.x(s.From)), Width: percent(max(p.x(s.To)-p.x(s.From), 0.002)), Y: "0",
+		Class: "stopped", X: percent(p.Share(s.From)), Width: percent(max(p.Share(s.To)-p.Share(s.From), 0.002)), Y: "0",
 		Text: fmt.Sprintf("outage %d: 100 %% lost for %s", i+1, evidence.Length(s.Length())),
 	}
 	if s.Direction != lane && s.Direction != checker.DirectionBoth {
@@ -196,7 +192,7 @@ func (p plot) pins(stops []evidence.Stop, listed []int) (pins []label) {
 
 	last := -room
 	for _, i := range listed {
-		if x := p.x(stops[i].From.Add(stops[i].Length() / 2)); x-last >= room {
+		if x := p.Share(stops[i].From.Add(stops[i].Length() / 2)); x-last >= room {
 			last = x
 			pins = append(pins, label{X: percent(x), Text: fmt.Sprint(i + 1)})
 		}
@@ -208,9 +204,9 @@ func (p plot) pins(stops []evidence.Stop, listed []int) (pins []label) {
 func (p plot) ticks() (ticks []label) {
 	const most = 6
 
-	for _, tick := range chart.Ticks(p.pair.At(p.first).UTC(), p.pair.At(p.end).UTC(), most) {
-		if x := p.x(tick.At); x > 0.04 && x < 0.92 {
-			ticks = append(ticks, label{X: percent(x), Text: tick.Text, Minor: len(ticks)%2 == 1})
+	for _, tick := range p.Ticks(most) {
+		if tick.Share > 0.04 && tick.Share < 0.92 {
+			ticks = append(ticks, label{X: percent(tick.Share), Text: tick.Text, Minor: len(ticks)%2 == 1})
 		}
 	}
 	return ticks

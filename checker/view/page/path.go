@@ -45,9 +45,8 @@ func (o Overview) Links(m *view.Matrix, from, to int, last, step time.Duration) 
 // pathCharts draws the history of a path: gaps, losses and round trips.
 func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Titled {
 	r := o.Report
-	w := o.fit(s, last, stored)
-	to := w.to
-	points := o.points(s, w.from, to, w.step)
+	axis := o.fit(s, last, stored)
+	points := o.points(s, axis)
 	token, slowest, mostLost := r.Timeouts.Token.Duration(), time.Duration(0), 0.01
 	lost := func(p *history.Point) float64 { return float64(p.Lost) / float64(max(p.Sent, 1)) }
 	for i := range points {
@@ -62,10 +61,10 @@ func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Tit
 		limit = format.Time(token)
 	}
 	draw := func(title, top string, limit bool, bar func(p *history.Point) chart.Bar) Titled {
-		t := chart.Timeline{Title: title, From: w.from, To: to, Step: w.step, Top: top, Limit: limit, Empty: "not recorded", End: o.end()}
+		t := chart.Timeline{Axis: axis, Title: title, Top: top, Limit: limit, Empty: "not recorded"}
 		for i := range points {
 			b := bar(&points[i])
-			b.At = points[i].At.In(to.Location())
+			b.At = points[i].At.In(axis.To.Location())
 			t.Bars = append(t.Bars, b)
 		}
 		return Titled{title, t.SVG()}

@@ -63,21 +63,21 @@ func (o Overview) smoke(i *checker.Incident, path *checker.Path) *chart.Smoke {
 	r := o.Report
 	lasted := r.At.Sub(i.Since)
 	length := min(lasted+max(lasted/5, before), longest)
-	w := windowOf(r.At, length, stepOf(length))
+	axis := o.axis(length, stepOf(length))
 
 	c := &chart.Smoke{
-		Title: fmt.Sprintf("%s to %s, link %d", r.Node.Name, path.Peer.Name, path.Link),
-		From:  w.from, To: w.to, End: "now", Step: w.step,
-		Points: o.points(history.Series{Peer: path.Peer.ID, Link: path.Link}, w.from, w.to, w.step),
+		Title:  fmt.Sprintf("%s to %s, link %d", r.Node.Name, path.Peer.Name, path.Link),
+		Axis:   axis,
+		Points: o.points(history.Series{Peer: path.Peer.ID, Link: path.Link}, axis),
 	}
 
 	// The newest seconds are not in the history yet. An empty end would look like the end of the fault.
-	if n := len(c.Points); n > 0 && w.step == history.Step {
-		c.To = c.Points[n-1].At.Add(w.step).In(r.At.Location())
+	if n := len(c.Points); n > 0 && c.Step == history.Step {
+		c.To = c.Points[n-1].At.Add(c.Step).In(r.At.Location())
 		c.End = c.To.Format("15:04:05")
 	}
 
-	c.MarkTokens(o.points(history.Series{}, c.From, c.To, c.Step))
+	c.MarkTokens(o.points(history.Series{}, c.Axis))
 	c.MarkChange(i.Verdict.Tuned)
 
 	return c

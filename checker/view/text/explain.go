@@ -261,8 +261,8 @@ func draw(lanes []explain.Lane) (out []drawnLane, ticks []drawnSpan, when string
 		when = from.Format("2 January 2006, 15:04") + " to " + to.Format("2 January 2006, 15:04 (UTC-07:00)")
 	}
 	room := max(to.Sub(from)/16, time.Second)
-	from, to = from.Add(-room), to.Add(room)
-	at := func(t time.Time) float64 { return 100 * float64(t.Sub(from)) / float64(to.Sub(from)) }
+	axis := chart.Axis{From: from.Add(-room), To: to.Add(room)}
+	at := func(t time.Time) float64 { return 100 * axis.Share(t) }
 	for _, l := range lanes {
 		d := drawnLane{Name: l.Name, Who: strings.Join(l.Nodes, ", ")}
 		for _, s := range l.Spans {
@@ -271,8 +271,8 @@ func draw(lanes []explain.Lane) (out []drawnLane, ticks []drawnSpan, when string
 		out = append(out, d)
 	}
 	const most = 8
-	for _, tick := range chart.Ticks(from, to, most) {
-		if left := at(tick.At); left > 4 && left < 97 { // room for the text
+	for _, tick := range axis.Ticks(most) {
+		if left := 100 * tick.Share; left > 4 && left < 97 { // room for the text
 			ticks = append(ticks, drawnSpan{Text: tick.Text, Left: left})
 		}
 	}

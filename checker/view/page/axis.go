@@ -4,13 +4,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/view/chart"
 )
-
-// window is the time that a chart shows.
-type window struct {
-	from, to time.Time
-	step     time.Duration // is the width of a bar
-}
 
 // A chart has at least fewestBars, and about maxBars at most.
 const (
@@ -18,9 +13,9 @@ const (
 	maxBars    = 150
 )
 
-// fit returns the window for a chart of a series. It ends with the report, and begins where the data begins, but at most
+// fit returns the axis for a chart of a series. It ends with the report, and begins where the data begins, but at most
 // longest before its end. A file has its points in one step only, which is stored.
-func (o Overview) fit(s history.Series, longest, stored time.Duration) window {
+func (o Overview) fit(s history.Series, longest, stored time.Duration) chart.Axis {
 	now := o.Report.At
 	stepFor := func(length time.Duration) time.Duration {
 		if o.File {
@@ -30,16 +25,16 @@ func (o Overview) fit(s history.Series, longest, stored time.Duration) window {
 		return stepOf(length)
 	}
 
-	// Coarse points begin earlier than their data, so each narrower window is searched again.
-	w := windowOf(now, longest, stepFor(longest))
+	// Coarse points begin earlier than their data, so each shorter axis is searched again.
+	w := o.axis(longest, stepFor(longest))
 	for {
 		length := time.Duration(0)
-		if points := o.points(s, w.from, w.to, w.step); len(points) > 0 {
+		if points := o.points(s, w); len(points) > 0 {
 			length = min(now.Sub(points[0].At), longest)
 		}
 
-		narrower := windowOf(now, length, stepFor(length))
-		if narrower.step >= w.step {
+		narrower := o.axis(length, stepFor(length))
+		if narrower.Step >= w.Step {
 			return narrower
 		}
 		w = narrower
@@ -60,11 +55,14 @@ func stepOf(length time.Duration) (step time.Duration) {
 	return step
 }
 
-// windowOf returns the window that covers a length of time before now.
-func windowOf(now time.Time, length, step time.Duration) window {
-	return window{
-		from: now.Add(-max(length, (fewestBars-1)*step)).Truncate(step),
-		to:   now.Truncate(step).Add(step),
-		step: step,
+// axis returns the axis that covers a length of time before the report.
+func (o Overview) axis(length, step time.Duration) chart.Axis {
+	now, end := o.Report.At, "now"
+	if o.File {
+		end = now.Format("15:04")
 	}
+
+	from := now.Add(-max(length, (fewestBars-1)*step)).Truncate(step)
+
+	return chart.Axis{From: from, To: now.Truncate(step).Add(step), Step: step, End: end}
 }

@@ -1,8 +1,26 @@
 package chart
 
-import "time"
+import (
+	"time"
 
-// This file chooses the labels of a time axis.
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// Axis is the time that a chart shows.
+type Axis struct {
+	From, To time.Time
+	Step     time.Duration // is the width of a bar
+	End      string        // is the label of To
+}
+
+// Share returns the place of an instant on the axis, from 0 to 1.
+func (a Axis) Share(at time.Time) float64 { return format.Ratio(at.Sub(a.From), a.To.Sub(a.From)) }
+
+// x returns the place of an instant in percent.
+func (a Axis) x(at time.Time) float64 { return 100 * a.Share(at) }
+
+// column returns the number of whole steps before an instant.
+func (a Axis) column(at time.Time) int { return int(at.Sub(a.From) / a.Step) }
 
 const day = 24 * time.Hour
 
@@ -14,28 +32,27 @@ var steps = []time.Duration{
 	day, 2 * day, 7 * day,
 }
 
-// Tick is a labelled instant.
+// Tick is the label of an instant.
 type Tick struct {
-	At   time.Time
 	Text string
 
 	// Share is the place on the axis, from 0 to 1.
 	Share float64
 }
 
-// Ticks returns the round times between two instants, in the time zone of the first. There are at most most + 1 of them;
+// Ticks returns the round times on the axis, in the time zone of From. There are at most most + 1 of them;
 // most must be positive.
-func Ticks(from, to time.Time, most int) (ticks []Tick) {
-	span := to.Sub(from)
+func (a Axis) Ticks(most int) (ticks []Tick) {
+	span := a.To.Sub(a.From)
 	step := stepFor(span, most)
 	layout := layoutFor(span, step)
 
 	// Truncate rounds in UTC, but the labels must be round in the zone.
-	_, offset := from.Zone()
+	_, offset := a.From.Zone()
 	shift := time.Duration(offset) * time.Second
 
-	for at := from.Add(shift).Truncate(step).Add(step - shift); at.Before(to) && len(ticks) <= most; at = at.Add(step) {
-		ticks = append(ticks, Tick{At: at, Text: at.Format(layout), Share: float64(at.Sub(from)) / float64(span)})
+	for at := a.From.Add(shift).Truncate(step).Add(step - shift); at.Before(a.To) && len(ticks) <= most; at = at.Add(step) {
+		ticks = append(ticks, Tick{Text: at.Format(layout), Share: a.Share(at)})
 	}
 
 	return ticks

@@ -19,7 +19,7 @@ func TestTicks(t *testing.T) {
 		4 * day:          "2 Mar, 3 Mar, 4 Mar, 5 Mar",
 	} {
 		var texts []string
-		for _, tick := range Ticks(from, from.Add(span), 5) {
+		for _, tick := range (Axis{From: from, To: from.Add(span)}).Ticks(5) {
 			texts = append(texts, tick.Text)
 		}
 		if got := strings.Join(texts, ", "); got != want {
@@ -37,7 +37,7 @@ func TestAnySpan(t *testing.T) {
 		span := time.Duration(3+random.Int64N(2<<random.IntN(24))) * time.Second
 		most := 5 + random.IntN(4)
 
-		ticks := Ticks(from, from.Add(span), most)
+		ticks := Axis{From: from, To: from.Add(span)}.Ticks(most)
 		if len(ticks) == 0 || len(ticks) > most+1 {
 			t.Fatalf("%v from %v: %d ticks", span, from, len(ticks))
 		}
