@@ -18,8 +18,8 @@ var benefits = slices.Concat(lacks, []string{
 	lint.CodeSharedWithMigration, lint.CodeSharedWithGuests,
 })
 
-// ByBenefit sorts findings. Weak points of the cluster come first, by how much their fixes help.
-func ByBenefit(hints []problem) []problem {
+// byBenefit sorts findings. Weak points of the cluster come first, by how much their fixes help.
+func byBenefit(hints []problem) []problem {
 	rank := func(p problem) int {
 		if p.Incident != nil { // A noted fault is news, so it comes first.
 			return -1
@@ -38,9 +38,9 @@ func ByBenefit(hints []problem) []problem {
 	return slices.SortedStableFunc(slices.Values(hints), func(a, b problem) int { return cmp.Compare(rank(a), rank(b)) })
 }
 
-// BestImprovement returns the weak point whose fix helps most, or nil. After what the cluster lacks, serious ones come first.
-func BestImprovement(now, later []problem) *problem {
-	weak := slices.DeleteFunc(slices.Concat(ByBenefit(findingsOf(now)), ByBenefit(later)), func(p problem) bool {
+// bestImprovement returns the weak point whose fix helps most, or nil. After what the cluster lacks, serious ones come first.
+func bestImprovement(now, later []problem) *problem {
+	weak := slices.DeleteFunc(slices.Concat(byBenefit(findingsOf(now)), byBenefit(later)), func(p problem) bool {
 		return !isWeakPoint(p) || p.Findings[0].Acknowledged != ""
 	})
 	if len(weak) == 0 {

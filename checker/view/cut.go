@@ -8,8 +8,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// Cut is the course of the present cut. Headline, steps, timeline, messages and `status` put this one value into words.
-type Cut struct {
+// presentCut is the course of the present cut. Headline, steps, timeline, messages and `status` put this one value into words.
+type presentCut struct {
 	*checker.Outcome
 
 	// Here is the side of the reporting node, and Others are the nodes of all other partitions.
@@ -33,14 +33,14 @@ const (
 	ResetsExpected                // ResetCost names the nodes
 )
 
-// NewCut returns the course of the present cut. It returns nil if there is none, or if its outcome has no partitions.
-func NewCut(r *checker.Report) *Cut {
+// newCut returns the course of the present cut. It returns nil if there is none, or if its outcome has no partitions.
+func newCut(r *checker.Report) *presentCut {
 	o := r.Outcome
 	if o == nil || len(o.Partitions) == 0 {
 		return nil
 	}
 
-	c := &Cut{Outcome: o, Here: o.Partitions[0].Nodes, Resets: ResetsOf(o)}
+	c := &presentCut{Outcome: o, Here: o.Partitions[0].Nodes, Resets: ResetsOf(o)}
 	for _, p := range o.Partitions[1:] {
 		c.Others = append(c.Others, p.Nodes...)
 	}
@@ -65,15 +65,17 @@ func ResetsOf(o *checker.Outcome) Resets {
 	return ResetsNone
 }
 
-// Fates returns all partitions. Those of other sides are joined if the same is known of them, for the same reason.
-func (c *Cut) Fates() []checker.Partition {
+// groups returns all partitions. Those of other sides are joined if the same is known of them, for the same reason.
+func (c *presentCut) groups() []checker.Partition {
 	return join(c.Partitions, func(a, b checker.Partition) bool {
 		return equallyKnown(a, b) && a.Reason == b.Reason && a.Local == b.Local
 	})
 }
 
-// Fate says what happens to the quorum of a partition.
-func (c *Cut) Fate(p checker.Partition) string { return Names(p.Nodes) + " " + c.Verb(p) }
+// quorumResult says what happens to the quorum of a partition.
+func (c *presentCut) quorumResult(p checker.Partition) string {
+	return Names(p.Nodes) + " " + c.Verb(p)
+}
 
 func equallyKnown(a, b checker.Partition) bool {
 	return a.Basis == b.Basis && a.Apart == b.Apart && a.Certain == b.Certain
@@ -108,9 +110,9 @@ func FirstDeadline(r *checker.Report) (first *checker.HANode) {
 	return first
 }
 
-// ComingResets warns of the resets that a cut will cause. It is empty once the membership has changed: the headline and
+// comingResets warns of the resets that a cut will cause. It is empty once the membership has changed: the headline and
 // the instruction then have the countdown. The outcome may be nil.
-func ComingResets(o *checker.Outcome) string {
+func comingResets(o *checker.Outcome) string {
 	if ResetsOf(o) != ResetsExpected || o.Happened || o.ResetCost.In == nil || o.ResetCost.In.Latest <= 0 {
 		return ""
 	}
@@ -120,7 +122,7 @@ func ComingResets(o *checker.Outcome) string {
 
 // consequence describes what the cut does to which nodes, and when. Its verbs show what is observed, predicted and
 // unknown. It is empty if there is no cut.
-func (c *Cut) consequence() string {
+func (c *presentCut) consequence() string {
 	switch {
 	case c == nil:
 		return ""
@@ -132,7 +134,7 @@ func (c *Cut) consequence() string {
 
 	var clauses []string
 	for _, p := range c.Losers {
-		clauses = append(clauses, c.Fate(p))
+		clauses = append(clauses, c.quorumResult(p))
 	}
 	if len(c.Undecided) > 0 {
 		clauses = append(clauses, "the QDevice decides")
@@ -149,8 +151,8 @@ func (c *Cut) consequence() string {
 	return "if this lasts, " + text
 }
 
-// resetClause continues the fates of the losers with their resets.
-func (c *Cut) resetClause() string {
+// resetClause continues the results of the losers with their resets.
+func (c *presentCut) resetClause() string {
 	cost := c.ResetCost
 	switch {
 	case c.Resets == ResetsNone:
@@ -160,7 +162,7 @@ func (c *Cut) resetClause() string {
 	}
 
 	if len(c.Losers) != 1 || len(c.Undecided) > 0 || len(cost.Resets) != len(c.Loses) {
-		return fmt.Sprintf("; %s will be fenced in %s", Names(cost.Resets), Countdown(cost.In))
+		return fmt.Sprintf("; %s will be fenced in %s", Names(cost.Resets), untilText(cost.In))
 	}
 
 	verb := "will be fenced"
@@ -170,5 +172,5 @@ func (c *Cut) resetClause() string {
 		verb = "be fenced"
 	}
 
-	return fmt.Sprintf(" and %s in %s", verb, Countdown(cost.In))
+	return fmt.Sprintf(" and %s in %s", verb, untilText(cost.In))
 }

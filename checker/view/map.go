@@ -9,9 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file prepares what the front page and top show besides a view.View: the map of the cluster, the timeline of a
-// cut, and the margin. It counts, sorts and words, and leaves the drawing to them. It is pure.
-
 // Map is the places of a cluster and the lines between them. The state of the cluster never changes their order.
 type Map struct {
 	Sites  []MapSite
@@ -27,7 +24,7 @@ type MapSite struct {
 	Votes   int
 	Local   bool   // the reporting node is here
 	Unheard string // says since when none of its nodes answers; "" if one does
-	Ballot  Ballot
+	Quorum  SiteQuorum
 	Rails   []Wire // are the paths within the site, by link; a site of one node has none
 
 	first, end int // The site's nodes have these indices in the linkStates.
@@ -145,7 +142,7 @@ func (s *linkStates) describe(site *MapSite) {
 		}
 	}
 
-	site.Ballot = ballotOf(s.r, site)
+	site.Quorum = quorumOf(s.r, site)
 }
 
 // node returns the state of a node. If its whole site is unheard, the site says so.

@@ -40,9 +40,9 @@ func deviceWire(r *checker.Report, site *MapSite) Wire {
 		return Wire{Link: NoLink, Mark: Unknown, State: "unknown"}
 	}
 
-	worst := slices.MaxFunc(known, func(a, b checker.DeviceNode) int { return troubleOf(a) - troubleOf(b) })
+	worst := slices.MaxFunc(known, func(a, b checker.DeviceNode) int { return deviceRank(a) - deviceRank(b) })
 	w := Wire{Link: NoLink, Mark: Warning, State: deviceLabel(worst), Trip: medianTrip(trips)}
-	if troubleOf(worst) == 0 {
+	if deviceRank(worst) == 0 {
 		w.Mark = Fine
 
 		return w
@@ -52,7 +52,7 @@ func deviceWire(r *checker.Report, site *MapSite) Wire {
 		w.Mark, w.Trip = Critical, ""
 	}
 
-	switch alike := count(known, func(n checker.DeviceNode) bool { return troubleOf(n) == troubleOf(worst) }); {
+	switch alike := count(known, func(n checker.DeviceNode) bool { return deviceRank(n) == deviceRank(worst) }); {
 	case alike == 1 && len(known) > 1:
 		w.Extent = "at " + worst.Name
 	case alike < len(known):
@@ -64,8 +64,8 @@ func deviceWire(r *checker.Report, site *MapSite) Wire {
 	return w
 }
 
-// troubleOf ranks what is wrong between a node and the device; 0 is nothing.
-func troubleOf(n checker.DeviceNode) int {
+// deviceRank ranks what is wrong between a node and the device; 0 is nothing.
+func deviceRank(n checker.DeviceNode) int {
 	rank := 2 * int(n.Problem)
 	if n.Vote == checker.No && n.Problem == checker.DeviceFine {
 		rank = 1

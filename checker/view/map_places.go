@@ -7,7 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
-// This file decides whether a fault is drawn at a node or on a line. Package incident says where the fault is.
+// These methods decide whether a fault is drawn at a node or on a line. Package incident says where the fault is.
 
 // markGone marks the silent nodes that have a neighbour which answers. Incidents cannot tell this: a node that was shut
 // down has none, and their places do not say which side is the silent one. A node that hears nobody marks none.

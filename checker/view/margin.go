@@ -5,8 +5,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// LowMargin is the margin that gets a warning mark.
-const LowMargin = 0.5
+// lowMargin is the margin that gets a warning mark.
+const lowMargin = 0.5
 
 // Margins returns the lowest margin of the last ten seconds, minute and ten minutes, or nothing if they are unknown.
 func Margins(r *checker.Report) []Statement {
@@ -27,7 +27,7 @@ func MarkOfMargin(margin float64) Mark {
 	switch {
 	case margin <= 0:
 		return Critical
-	case margin <= LowMargin:
+	case margin <= lowMargin:
 		return Warning
 	}
 

@@ -9,10 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
-// This file derives from a Report what all views tell: the headline, the problems in the order of repair, and the
-// course of a cut. Its texts are clauses. A view makes sentences of them, or joins them, and never takes them apart.
-
-// problem is an incident, a noted fault, or a finding that belongs to none.
+// problem is an incident, a noted fault, or a finding that belongs to none. Its texts are clauses: a view makes
+// sentences of them, or joins them, and never takes them apart.
 type problem struct {
 	// Incident is nil for a finding.
 	Incident *checker.Incident

@@ -25,7 +25,7 @@ func steps(r *checker.Report) []Step {
 	if r.Timeouts.Token == 0 {
 		return nil
 	}
-	if cut := NewCut(r); cut != nil {
+	if cut := newCut(r); cut != nil {
 		return happening(r, cut)
 	}
 	t := &r.Timeouts
@@ -59,7 +59,7 @@ func steps(r *checker.Report) []Step {
 }
 
 // happening returns the steps of a cut.
-func happening(r *checker.Report, o *Cut) []Step {
+func happening(r *checker.Report, o *presentCut) []Step {
 	elapsed := r.At.Sub(o.Since)
 	token, members := o.TokenLossIn.Duration(), o.MembershipIn.Duration()
 	unreachable := Names(o.Partitions[len(o.Partitions)-1].Nodes)
@@ -100,7 +100,7 @@ func happening(r *checker.Report, o *Cut) []Step {
 	default:
 		last.When, last.Text = "expected", Names(t.Resets)
 		if t.In != nil {
-			last.When = "in " + Countdown(t.In)
+			last.When = "in " + untilText(t.In)
 		}
 		if t.Complete {
 			last.Text += fmt.Sprintf(": %d %s down, HA restarts %d", t.Guests, format.Plural(t.Guests, "guest goes", "guests go"), t.Restarts)
@@ -122,7 +122,7 @@ func happening(r *checker.Report, o *Cut) []Step {
 }
 
 // quorumText words who keeps quorum.
-func quorumText(o *Cut) string {
+func quorumText(o *presentCut) string {
 	switch {
 	case !o.Transitive:
 		return "Any node may lose it: the ring cannot agree on its members."
@@ -135,11 +135,11 @@ func quorumText(o *Cut) string {
 	var clauses []string
 	for _, p := range o.Partitions {
 		if p.Quorate {
-			clauses = append(clauses, o.Fate(p))
+			clauses = append(clauses, o.quorumResult(p))
 		}
 	}
 	for _, p := range o.Losers {
-		clauses = append(clauses, o.Fate(p))
+		clauses = append(clauses, o.quorumResult(p))
 	}
 
 	return strings.Join(clauses, "; ") + "."

@@ -23,7 +23,7 @@ type Timeline struct {
 
 // NewTimeline returns the timeline of the present cut, or nil if there is none.
 func NewTimeline(r *checker.Report) *Timeline {
-	o := NewCut(r)
+	o := newCut(r)
 	if o == nil {
 		return nil
 	}
@@ -37,7 +37,7 @@ func NewTimeline(r *checker.Report) *Timeline {
 }
 
 // addContact adds the beginning of the cut, and the loss of the token.
-func (c *Timeline) addContact(r *checker.Report, o *Cut) {
+func (c *Timeline) addContact(r *checker.Report, o *presentCut) {
 	var unheard []checker.NodeRef
 	for _, n := range r.Cluster.Nodes {
 		if n.Reach == checker.ReachDown {
@@ -67,9 +67,9 @@ func (c *Timeline) addContact(r *checker.Report, o *Cut) {
 }
 
 // addQuorum adds who has quorum. Partitions of which the same is true share a sentence.
-func (c *Timeline) addQuorum(r *checker.Report, o *Cut) {
-	for _, p := range o.Fates() {
-		s := Statement{Mark: markOfPartition(&p), When: "now", Text: fmt.Sprintf("%s: %s.", o.Fate(p), p.Reason)}
+func (c *Timeline) addQuorum(r *checker.Report, o *presentCut) {
+	for _, p := range o.groups() {
+		s := Statement{Mark: markOfPartition(&p), When: "now", Text: fmt.Sprintf("%s: %s.", o.quorumResult(p), p.Reason)}
 		switch p.Basis {
 		case checker.BasisObserved:
 			if !p.Quorate && r.HA != nil {
@@ -92,7 +92,7 @@ func (c *Timeline) addQuorum(r *checker.Report, o *Cut) {
 }
 
 // addResets adds which nodes reset, until when that can be prevented, and what becomes of their guests.
-func (c *Timeline) addResets(r *checker.Report, o *Cut) {
+func (c *Timeline) addResets(r *checker.Report, o *presentCut) {
 	cost := o.ResetCost
 
 	resets := o.Resets

@@ -1,5 +1,8 @@
-// Package view prepares a Report for people, the most important first: whether the cluster is safe, what happens next, which nodes keep quorum,
-// what is wrong, and the state of every path. The web page, the terminal and the report file show the same View.
+// Package view is the display model of a Report. It decides and words what people see, and the pages, the terminal and
+// the report file only lay that out.
+//
+// A Headline says whether the cluster is safe. A View adds what happens next, which nodes keep quorum, and what is wrong.
+// A Map has the sites and their lines, a Timeline the course of a cut, and a Matrix the state of every path.
 package view
 
 import (
@@ -58,14 +61,14 @@ func New(r *checker.Report) View {
 	problems, hints := problemsOf(r)
 	headline := headlineOf(r, problems)
 
-	v := View{Headline: headline, Troubles: troubles(problems), Hints: troubles(ByBenefit(hints))}
+	v := View{Headline: headline, Troubles: troubles(problems), Hints: troubles(byBenefit(hints))}
 	for k, p := range problems {
 		sameAdvice := func(other problem) bool { return other.Advice == p.Advice }
 		if p.Advice != "" && !headline.says(p.Advice) && !slices.ContainsFunc(problems[:k], sameAdvice) {
 			v.Troubles[k].Steps = sentences(slices.Concat(checker.InstructionLines(p.Instruction, p.Advice)))
 		}
 	}
-	if best := BestImprovement(problems, hints); best != nil {
+	if best := bestImprovement(problems, hints); best != nil {
 		v.Best = new(trouble(*best))
 	}
 	if r.Clustered() {
@@ -147,12 +150,12 @@ type Side struct {
 
 func sides(r *checker.Report) []Side {
 	q := &r.Quorum
-	if cut := NewCut(r); cut != nil {
+	if cut := newCut(r); cut != nil {
 		var out []Side
 		for _, p := range cut.Partitions {
 			s := Side{Votes: p.Votes, Needed: p.Needed, Expected: max(q.Expected, p.Votes), Mark: markOfPartition(&p)}
 			s.Predicted = p.Basis == checker.BasisPredicted
-			s.Text = fmt.Sprintf("%s: %s.", cut.Fate(p), p.Reason)
+			s.Text = fmt.Sprintf("%s: %s.", cut.quorumResult(p), p.Reason)
 			out = append(out, s)
 		}
 		return out
@@ -161,12 +164,12 @@ func sides(r *checker.Report) []Side {
 		return nil
 	}
 	s := Side{Votes: q.Total, Needed: q.Needed, Expected: max(q.Expected, q.Total), Mark: Fine}
-	s.Text = Votes(q)
+	s.Text = votesText(q)
 	switch {
 	case !q.Quorate:
 		s.Mark = Critical
 	case r.Standing == nil && q.SpareKnown: // else the standing says what may fail
-		s.Text += " " + Sentence(Spare(q.SpareNodes))
+		s.Text += " " + Sentence(spareText(q.SpareNodes))
 	}
 	if q.SpareKnown && q.SpareNodes == 0 && s.Mark == Fine {
 		s.Mark = Warning

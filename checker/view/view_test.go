@@ -15,7 +15,7 @@ import (
 
 var at = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-func TestAnswer(t *testing.T) {
+func TestHeadline(t *testing.T) {
 	report := func(state checkertest.State, nodes int, edit func(*checker.Report)) *checker.Report {
 		r := checkertest.Report(at, state, nodes, 2)
 		edit(r)

@@ -94,8 +94,8 @@ func Names(nodes []checker.NodeRef) string {
 	return format.Nodes(names)
 }
 
-// Votes says how many votes this node counts, and whether it lacks quorum.
-func Votes(q *checker.Quorum) string {
+// votesText says how many votes this node counts, and whether it lacks quorum.
+func votesText(q *checker.Quorum) string {
 	text := fmt.Sprintf("%d of %d votes are present, %d are needed.", q.Total, q.Expected, q.Needed)
 	if !q.Quorate {
 		text += " This node has no quorum."
@@ -104,8 +104,8 @@ func Votes(q *checker.Quorum) string {
 	return text
 }
 
-// Spare says how many nodes may fail.
-func Spare(nodes int) string {
+// spareText says how many nodes may fail.
+func spareText(nodes int) string {
 	switch nodes {
 	case 0:
 		return "no node may fail"
@@ -116,8 +116,8 @@ func Spare(nodes int) string {
 	return fmt.Sprintf("any %d nodes may fail", nodes)
 }
 
-// Countdown formats u, or returns "a moment" if the event is overdue.
-func Countdown(u *checker.Until) string {
+// untilText formats u, or returns "a moment" if the event is overdue.
+func untilText(u *checker.Until) string {
 	if u.Latest <= 0 {
 		return "a moment"
 	}

@@ -67,7 +67,7 @@ func (r *record) awaitCure(ctx context.Context) *checker.Incident {
 	costly := func(i checker.Incident) bool { return i.Verdict.Level >= policy.Costly }
 
 	for range tries {
-		if r.report == nil || view.Curable(r.report) != nil || !slices.ContainsFunc(r.report.Incidents, costly) || ctx.Err() != nil {
+		if r.report == nil || view.Mitigable(r.report) != nil || !slices.ContainsFunc(r.report.Incidents, costly) || ctx.Err() != nil {
 			break
 		}
 
@@ -77,5 +77,5 @@ func (r *record) awaitCure(ctx context.Context) *checker.Incident {
 		}
 	}
 
-	return view.Curable(r.report)
+	return view.Mitigable(r.report)
 }

@@ -66,7 +66,7 @@ func TestViewsAgree(t *testing.T) {
 
 			w.compareNodes(t)
 			for _, n := range w.nodes {
-				n.compareViews(t, view.Curable(n.report))
+				n.compareViews(t, view.Mitigable(n.report))
 			}
 
 			if w.beforeCure == nil || w.tolerating == nil {
@@ -174,7 +174,7 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 
 	showing := 0
 	for _, a := range scene.Agents {
-		if i := view.Curable(a.Report()); i != nil {
+		if i := view.Mitigable(a.Report()); i != nil {
 			showing++
 			if setting := settingOf(i.Instruction.Cure); !slices.Contains(*seen, setting) {
 				*seen = append(*seen, setting)
@@ -186,7 +186,7 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 	}
 
 	switch first := scene.Agents[0]; {
-	case w.beforeCure == nil && before && scene.At > w.cureAt-10*time.Second && view.Curable(first.Report()) != nil:
+	case w.beforeCure == nil && before && scene.At > w.cureAt-10*time.Second && view.Mitigable(first.Report()) != nil:
 		w.beforeCure = new(freeze(first))
 	case w.justCured == nil && scene.At > w.cureAt+3*time.Second:
 		w.justCured = new(freeze(first))
@@ -210,10 +210,10 @@ func (w *cureWatch) compareNodes(t *testing.T) {
 
 	first := w.nodes[0].report
 	for _, n := range w.nodes {
-		i := view.Curable(n.report)
+		i := view.Mitigable(n.report)
 		fault := i.Fault.Text.String()
 
-		samePlace := i.Key == w.message.Key && i.Fault.Where.Kind == view.Curable(first).Fault.Where.Kind
+		samePlace := i.Key == w.message.Key && i.Fault.Where.Kind == view.Mitigable(first).Fault.Where.Kind
 		if !samePlace || !scorecard.SameFigure(fault, w.message.Subject) || n.report.Standing.State != first.Standing.State {
 			t.Errorf("%s is %v, and has %s: %s\nthe message has %s: %s", n.report.Node.Name, n.report.Standing.State, i.Key, fault, w.message.Key, w.message.Subject)
 		}
@@ -311,7 +311,7 @@ func (f frozenAgent) compareViews(t *testing.T, i *checker.Incident) {
 
 // compareRecord checks that the commands which judge the record find the setting of the agents, also in a file.
 func (f frozenAgent) compareRecord(t *testing.T, setting string) {
-	f.expectOf(t, "check", alarmed, setting, view.Curable(f.report).Fault.Text.String())
+	f.expectOf(t, "check", alarmed, setting, view.Mitigable(f.report).Fault.Text.String())
 
 	file := filepath.Join(t.TempDir(), "agent.trace")
 	if err := os.WriteFile(file, f.answers["/api/v1/trace"], 0o600); err != nil {

@@ -1,5 +1,7 @@
 // Package chart draws values over time, votes and the state of every path as SVG. The pictures need no script, fit any width, and take their colours
 // from Style. Their values are titles: a browser shows them under the mouse, and a screen reader reads them.
+//
+// The charts over time, Timeline and Smoke, have the same Axis and the same frame.
 package chart
 
 import (

@@ -40,11 +40,11 @@ func TestLossTrend(t *testing.T) {
 		first, last float64 // The last third has the second loss.
 		want        Trend
 	}{
-		"steady":    {60, 0.01, 0.01, Steady},
-		"triples":   {60, 0.01, 0.03, Grows},
-		"ends":      {60, 0.01, 0, Falls},
-		"too short": {4, 0.05, 0.05, Unknown},
-		"too rare":  {12, 0.0005, 0.0005, Unknown},
+		"steady":    {60, 0.01, 0.01, trendSteady},
+		"triples":   {60, 0.01, 0.03, trendGrows},
+		"ends":      {60, 0.01, 0, trendFalls},
+		"too short": {4, 0.05, 0.05, trendUnknown},
+		"too rare":  {12, 0.0005, 0.0005, trendUnknown},
 	} {
 		const runs = 100
 
@@ -70,11 +70,11 @@ func TestDelayTrend(t *testing.T) {
 	c := measured(rand.New(rand.NewPCG(1, 2)), 9, func(int) (float64, float64) { return 0, 0 })
 
 	c.Points[8].P99 *= 50
-	if got := c.DelayTrend(begin); got != Steady {
+	if got := c.DelayTrend(begin); got != trendSteady {
 		t.Errorf("one slow point: %q", got)
 	}
 	c.Points[7].P99 *= 50
-	if got := c.DelayTrend(begin); got != Grows {
+	if got := c.DelayTrend(begin); got != trendGrows {
 		t.Errorf("two slow points of the last three: %q", got)
 	}
 }

@@ -14,10 +14,10 @@ type Trend string
 
 // The trends, as the end of a sentence.
 const (
-	Unknown Trend = "too early to tell whether it grows"
-	Steady  Trend = "steady"
-	Grows   Trend = "growing"
-	Falls   Trend = "falling"
+	trendUnknown Trend = "too early to tell whether it grows"
+	trendSteady  Trend = "steady"
+	trendGrows   Trend = "growing"
+	trendFalls   Trend = "falling"
 )
 
 const (
@@ -47,7 +47,7 @@ func (c Smoke) LossTrend(since time.Time) Trend {
 	lostBefore, sentBefore := count(earlier)
 	lostNow, sentNow := count(later)
 	if sentBefore == 0 || sentNow == 0 {
-		return Unknown
+		return trendUnknown
 	}
 
 	// Under steady loss, each lost probe falls into the last third with the same probability.
@@ -56,10 +56,10 @@ func (c Smoke) LossTrend(since time.Time) Trend {
 		return compare(lostBefore/sentBefore, lostNow/sentNow)
 	}
 	if lost < fewestLost {
-		return Unknown
+		return trendUnknown
 	}
 
-	return Steady
+	return trendSteady
 }
 
 // DelayTrend returns the trend of the slow round trips since an instant.
@@ -67,7 +67,7 @@ func (c Smoke) DelayTrend(since time.Time) Trend {
 	earlier, later := c.parts(since)
 	before, now := usualP99(earlier), usualP99(later)
 	if before == 0 || now == 0 {
-		return Unknown
+		return trendUnknown
 	}
 
 	return compare(float64(before), float64(now))
@@ -76,12 +76,12 @@ func (c Smoke) DelayTrend(since time.Time) Trend {
 func compare(before, now float64) Trend {
 	switch {
 	case now >= clearFactor*before:
-		return Grows
+		return trendGrows
 	case before >= clearFactor*now:
-		return Falls
+		return trendFalls
 	}
 
-	return Steady
+	return trendSteady
 }
 
 func count(points []history.Point) (lost, sent float64) {

@@ -33,18 +33,18 @@ func cells(b *strings.Builder, first, end, total int, attributes string) {
 	}
 }
 
-// ballotBar draws the votes that a site counts, and a line after those that quorum needs.
-func ballotBar(ballot view.Ballot) template.HTML {
-	if ballot.Expected == 0 {
+// quorumBar draws the votes that a site counts, and a line after those that quorum needs.
+func quorumBar(quorum view.SiteQuorum) template.HTML {
+	if quorum.Expected == 0 {
 		return ""
 	}
 
 	var b strings.Builder
 	b.WriteString(`<svg width="100%" height="20" aria-hidden="true">`)
-	cells(&b, 0, ballot.Votes, ballot.Expected, `class="cast" y="4" height="12"`)
-	cells(&b, ballot.Votes, ballot.Expected, ballot.Expected, `class="missing" y="4.5" height="11"`)
+	cells(&b, 0, quorum.Votes, quorum.Expected, `class="cast" y="4" height="12"`)
+	cells(&b, quorum.Votes, quorum.Expected, quorum.Expected, `class="missing" y="4.5" height="11"`)
 
-	at := 100 * float64(min(ballot.Needed, ballot.Expected)) / float64(ballot.Expected)
+	at := 100 * float64(min(quorum.Needed, quorum.Expected)) / float64(quorum.Expected)
 	fmt.Fprintf(&b, `<line x1="%.2f%%" x2="%.2f%%" y2="20"/></svg>`, at, at)
 
 	return template.HTML(b.String())

@@ -23,7 +23,7 @@ type layout struct {
 	Tiers   []tier
 	Flat    bool // There are too many places to draw lines between them.
 
-	Ballot *view.Ballot // stands for those of all sites; nil if they differ
+	Quorum *view.SiteQuorum // stands for those of all sites; nil if they differ
 
 	Notes     []view.Statement // describe the wires that have no room for their words
 	Doubtful  bool             // Something on the map is predicted or unknown.
@@ -102,11 +102,11 @@ func layoutOf(r *checker.Report, preflight bool) *layout {
 	l := &layout{Preflight: preflight, Naming: naming(r), Doubtful: r.Outcome != nil}
 	for i := range m.Sites {
 		l.Boxes = append(l.Boxes, l.box(m, &m.Sites[i], len(r.Cluster.Nodes)))
-		l.Doubtful = l.Doubtful || m.Sites[i].Ballot.Basis != checker.BasisObserved
+		l.Doubtful = l.Doubtful || m.Sites[i].Quorum.Basis != checker.BasisObserved
 	}
 
 	if m.Unanimous() {
-		l.Ballot = &m.Sites[0].Ballot
+		l.Quorum = &m.Sites[0].Quorum
 	}
 	l.Targets = targets(m)
 

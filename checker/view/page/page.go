@@ -1,5 +1,5 @@
-// Package page has the parts that all pages about a Report consist of. The agent serves them (package web), and a document for other people contains them
-// (package share).
+// Package page draws HTML: the parts of the pages about a Report, the pages about the past, and the head and style that
+// all pages share. The agent serves them (package web), and a document for other people contains them (package share).
 package page
 
 import (
@@ -47,7 +47,7 @@ var files embed.FS
 func Style() string {
 	var b strings.Builder
 	b.WriteString(chart.Style)
-	b.WriteString(BaseStyle)
+	b.WriteString(baseStyle)
 
 	names, _ := fs.Glob(files, "*.css") // The pattern is valid, and embedded files can be read.
 	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "base.css" }) {
@@ -66,7 +66,7 @@ func New(text string) *template.Template {
 	t := template.New("").Funcs(template.FuncMap{
 		"mark":     func(m view.Mark, size float64) template.HTML { return chart.Mark(m, size, 0) },
 		"layout":   layoutOf,
-		"ballot":   ballotBar,
+		"quorum":   quorumBar,
 		"guests":   guestsBar,
 		"total":    totalGuests,
 		"timeline": timelineBar,

@@ -13,10 +13,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file condenses the reports of several clusters to one line each, the worst first.
-
-// OverviewSchema is the version of the JSON form of an Overview.
-const OverviewSchema = 1
+// overviewSchema is the version of the JSON form of an Overview.
+const overviewSchema = 1
 
 // ClusterReplies has the replies of a cluster's agents. It has at least one.
 type ClusterReplies struct {
@@ -35,7 +33,7 @@ type Reply struct {
 	Reason string // This is Err in a few words.
 }
 
-// Overview is the state of several clusters.
+// Overview is the state of several clusters, one row for each.
 type Overview struct {
 	Schema   int           `json:"schema"`
 	At       time.Time     `json:"at"`
@@ -76,7 +74,7 @@ type OverviewAgent struct {
 
 // NewOverview returns the overview of at least one cluster.
 func NewOverview(clusters []ClusterReplies, now time.Time) *Overview {
-	o := &Overview{Schema: OverviewSchema, At: now}
+	o := &Overview{Schema: overviewSchema, At: now}
 	for _, c := range clusters {
 		o.Clusters = append(o.Clusters, rowOfCluster(c))
 	}

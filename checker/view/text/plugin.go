@@ -11,9 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file writes the output of a monitoring plug-in for Nagios, or of a local check for Checkmk.
-
-// PluginOutput is one short line, then details, then performance data.
+// PluginOutput is the output of a monitoring plug-in for Nagios, or of a local check for Checkmk: one short line, then
+// details, then performance data.
 type PluginOutput struct {
 	Checkmk bool          // Write makes a local check of Checkmk instead of the output of a Nagios plug-in.
 	Item    string        // It distinguishes several services of Checkmk, and may be empty.

@@ -1,5 +1,5 @@
-// Package text writes the reports of checker, whatif and explain as text, JSON, HTML or for monitoring systems. It makes no judgements:
-// it shows their contents, the worst first, and shows unknown values as unknown.
+// Package text writes the reports of checker, whatif, lint and explain as text, JSON, HTML or for monitoring systems, and
+// the table of several clusters. It shows their contents, the worst first, and shows unknown values as unknown.
 //
 // The page that 'quorumwatch report' writes is not here: package share builds it from the parts in package page.
 package text

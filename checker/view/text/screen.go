@@ -90,8 +90,8 @@ func (s *screen) shorten() bool {
 	return true
 }
 
-// sheet returns as much of the text as fits.
-func (s *screen) sheet() *Writer {
+// writer returns as much of the text as fits.
+func (s *screen) writer() *Writer {
 	for s.height() > screenLines {
 		if !s.shorten() {
 			break

@@ -43,7 +43,7 @@ func (rec Record) Measured(l Loader, healthy bool) (in whatif.Measured, status c
 		StartFrom(&in, present.Evidence{Healthy: healthy, Report: r, AgentNow: rec.Reading.At})
 	}
 	if bytes.Equal(in.Cluster.Text, t.Config) {
-		in.Fault = view.Curable(r)
+		in.Fault = view.Mitigable(r)
 		if view.Tolerates(r) {
 			in.Tolerated = view.FaultTexts(view.Tolerated(r))
 		}

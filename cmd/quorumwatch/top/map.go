@@ -30,7 +30,7 @@ func (x *screen) drawMap(m *view.Map, e extent) {
 
 	for i := range m.Sites {
 		site := &m.Sites[i]
-		fine := site.Ballot.Mark == view.Fine && site.Unheard == "" && len(site.Faults()) == 0
+		fine := site.Quorum.Mark == view.Fine && site.Unheard == "" && len(site.Faults()) == 0
 		if !fine || site.Local || e.fineSites {
 			x.site(site, pad(site.Title, titleWidth)+"  "+pad(x.nodeList(site), nodesWidth), e)
 		}
@@ -77,7 +77,7 @@ func (x *screen) nodeList(site *view.MapSite) string {
 
 // site writes the votes of a site after a label, and the faults within it.
 func (x *screen) site(site *view.MapSite, label string, e extent) {
-	b := site.Ballot
+	b := site.Quorum
 	mark := alarming(b.Mark)
 
 	sign := pad(mark.Sign(), 1)
@@ -102,8 +102,8 @@ func (x *screen) site(site *view.MapSite, label string, e extent) {
 	}
 }
 
-// votes draws a ballot of a few votes.
-func votes(b view.Ballot) string {
+// votes draws the votes of a site, if they are few.
+func votes(b view.SiteQuorum) string {
 	const most = 9
 
 	possible := 0 <= b.Votes && b.Votes <= b.Expected

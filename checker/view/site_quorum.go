@@ -7,8 +7,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// Ballot is the votes that the nodes of a site count.
-type Ballot struct {
+// SiteQuorum is the votes that the nodes of a site count.
+type SiteQuorum struct {
 	Votes, Needed, Expected int // are zero if nothing is known
 
 	Basis   checker.Basis
@@ -17,7 +17,7 @@ type Ballot struct {
 }
 
 // Count returns the votes in words, or "" if they are unknown.
-func (b Ballot) Count() string {
+func (b SiteQuorum) Count() string {
 	if b.Expected == 0 {
 		return ""
 	}
@@ -28,29 +28,29 @@ func (b Ballot) Count() string {
 // Unanimous reports whether there are several sites, and all are known to have quorum with the same votes.
 func (m *Map) Unanimous() bool {
 	differs := func(s MapSite) bool {
-		return s.Ballot != m.Sites[0].Ballot || s.Ballot.Mark != Fine || s.Ballot.Basis != checker.BasisObserved || s.Unheard != ""
+		return s.Quorum != m.Sites[0].Quorum || s.Quorum.Mark != Fine || s.Quorum.Basis != checker.BasisObserved || s.Unheard != ""
 	}
 
 	return len(m.Sites) > 1 && !slices.ContainsFunc(m.Sites, differs)
 }
 
-// ballotOf returns the votes of a site. If a cut runs through the site, they are those of the reporting node, or else of
+// quorumOf returns the votes of a site. If a cut runs through the site, they are those of the reporting node, or else of
 // the site's largest part.
-func ballotOf(r *checker.Report, site *MapSite) Ballot {
+func quorumOf(r *checker.Report, site *MapSite) SiteQuorum {
 	if o := r.Outcome; o != nil {
 		if p := partitionOf(o, site); p != nil {
-			return ballotInCut(r, p)
+			return quorumInCut(r, p)
 		}
 	}
 
 	q := &r.Quorum
-	unknown := Ballot{Basis: checker.BasisUnknown, Mark: Unknown, Verdict: "Quorum unknown"}
+	unknown := SiteQuorum{Basis: checker.BasisUnknown, Mark: Unknown, Verdict: "Quorum unknown"}
 	members := slices.DeleteFunc(slices.Clone(site.Nodes), func(n MapNode) bool { return n.Member != checker.Yes })
 	if !q.Known || len(members) == 0 || r.Corosync.Forming {
 		return unknown
 	}
 
-	b := Ballot{Votes: q.Total, Needed: q.Needed, Expected: max(q.Expected, q.Total), Basis: checker.BasisObserved}
+	b := SiteQuorum{Votes: q.Total, Needed: q.Needed, Expected: max(q.Expected, q.Total), Basis: checker.BasisObserved}
 	quorate := q.Quorate
 
 	// Members count the same nodes, but each has the vote of the device or not.
@@ -107,8 +107,8 @@ func partitionOf(o *checker.Outcome, site *MapSite) (found *checker.Partition) {
 	return found
 }
 
-func ballotInCut(r *checker.Report, p *checker.Partition) Ballot {
-	b := Ballot{Votes: p.Votes, Needed: p.Needed, Expected: max(r.Quorum.Expected, p.Votes), Basis: p.Basis, Mark: markOfPartition(p)}
+func quorumInCut(r *checker.Report, p *checker.Partition) SiteQuorum {
+	b := SiteQuorum{Votes: p.Votes, Needed: p.Needed, Expected: max(r.Quorum.Expected, p.Votes), Basis: p.Basis, Mark: markOfPartition(p)}
 
 	// The subject is the site, however many nodes it has.
 	one := *p

@@ -6,12 +6,10 @@ import (
 	_ "embed"
 )
 
-// This file has the frame of an HTML page that needs no other file, and the style that all pages have in common.
-
-// BaseStyle is the style sheet with the colours, fonts and common elements of all pages.
+// baseStyle is the style sheet with the colours, fonts and common elements of all pages.
 //
 //go:embed base.css
-var BaseStyle string
+var baseStyle string
 
 // Head returns the beginning of a page with its title and its style sheet. The page can load nothing, and run no script.
 func Head(title string, style template.CSS) template.HTML {
@@ -27,7 +25,7 @@ func Head(title string, style template.CSS) template.HTML {
 // NewTemplate returns an empty template for a page with the base style and some rules of its own. The page begins with
 // {{head TITLE}}.
 func NewTemplate(rules string) *template.Template {
-	head := func(title string) template.HTML { return Head(title, template.CSS(BaseStyle+rules)) }
+	head := func(title string) template.HTML { return Head(title, template.CSS(baseStyle+rules)) }
 
 	return template.New("").Funcs(template.FuncMap{"head": head})
 }

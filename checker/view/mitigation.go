@@ -6,8 +6,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// Curable returns the incident for which the agents propose a setting, or nil. The Report may be nil.
-func Curable(r *checker.Report) *checker.Incident {
+// Mitigable returns the incident for which the agents propose a setting, or nil. The Report may be nil.
+func Mitigable(r *checker.Report) *checker.Incident {
 	if r == nil {
 		return nil
 	}

@@ -13,7 +13,7 @@ func TestPage(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, want := range []string{"<title>&lt;/title&gt;&lt;i&gt;</title>", BaseStyle + "p { top: 0 }</style><p>&lt;/title&gt;"} {
+	for _, want := range []string{"<title>&lt;/title&gt;&lt;i&gt;</title>", baseStyle + "p { top: 0 }</style><p>&lt;/title&gt;"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing:\n%s", want, &out)
 		}

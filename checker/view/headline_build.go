@@ -108,14 +108,14 @@ func details(r *checker.Report, s *checker.ClusterStatus, problems []problem) []
 	case s.Instruction.Deadline != nil: // The summary has said who runs, and the instruction who will be fenced.
 		return nil
 	default:
-		return []string{ComingResets(r.Outcome)}
+		return []string{comingResets(r.Outcome)}
 	}
 
 	switch s.Diagnosis {
 	case checker.DiagnosisUnsettled, checker.DiagnosisSplit, checker.DiagnosisCutComing:
-		return []string{cmp.Or(NewCut(r).consequence(), detail)}
+		return []string{cmp.Or(newCut(r).consequence(), detail)}
 	case checker.DiagnosisNoQuorum:
-		return []string{Votes(&r.Quorum)}
+		return []string{votesText(&r.Quorum)}
 	case checker.DiagnosisSafe:
 		return safeDetails(r, problems, detail)
 	case checker.DiagnosisForming, checker.DiagnosisLost, checker.DiagnosisPeerNoQuorum, checker.DiagnosisChanging:

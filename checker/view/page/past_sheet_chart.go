@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// zoom is the chart of a sheet: lanes above one axis of time. Positions are percentages.
-type zoom struct {
+// sheetChart is the chart of a sheet: lanes above one axis of time. Positions are percentages.
+type sheetChart struct {
 	Lanes []lane
 	Pins  []label // They number the outages.
 	Ticks []label
@@ -48,7 +48,7 @@ type plot struct {
 }
 
 // Chart draws the time of the losses, with a little of the calm before and after.
-func (v sheetView) Chart() *zoom {
+func (v sheetView) Chart() *sheetChart {
 	p := plot{pair: v.Pair}
 	p.first, p.end = v.Pair.Measured()
 	if p.first == p.end {
@@ -91,7 +91,7 @@ func (v sheetView) Chart() *zoom {
 	if v.Figures.Undirected > 0 {
 		lanes = append(lanes, p.losses(&undirected, "Lost in an unknown direction", top))
 	}
-	return &zoom{Lanes: append(lanes, p.trips()), Pins: p.pins(v.Figures.Stops, v.longestStops()), Ticks: p.ticks()}
+	return &sheetChart{Lanes: append(lanes, p.trips()), Pins: p.pins(v.Figures.Stops, v.longestStops()), Ticks: p.ticks()}
 }
 
 // bar returns the bar that begins with a bin.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// This file makes the addresses of an agent's pages about the past. They are relative to its front page.
+// The addresses of pages are relative to an agent's front page.
 
 // IncidentLink returns the address of an incident's page. A key is used again when the same place fails again, so the address
 // also has an instant of the incident.
@@ -28,5 +28,5 @@ func LinkBelow(front, page string) string {
 	return strings.TrimSuffix(front, "/") + "/" + page
 }
 
-// IssueURL is where users send the file.
+// IssueURL is where users report a wrong message.
 const IssueURL = "https://github.com/quorumwatch/quorumwatch/issues/new?template=wrong-message.md"

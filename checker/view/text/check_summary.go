@@ -39,7 +39,7 @@ func Summary(w io.Writer, r *whatif.Report, columns int, more string) error {
 		table.shown = 0
 	}
 
-	_, err := s.sheet().WriteTo(w)
+	_, err := s.writer().WriteTo(w)
 	return err
 }
 
@@ -49,8 +49,8 @@ type summary struct {
 	screen
 }
 
-// complaints say in plain words what it means that a limit does not pass.
-var complaints = map[string]string{
+// limitTexts say in plain words what it means that a limit does not pass.
+var limitTexts = map[string]string{
 	whatif.LimitPause:  "this host stalls",
 	whatif.LimitMTU:    "full-size packets do not pass",
 	whatif.LimitOneWay: "one direction loses packets",
@@ -80,15 +80,15 @@ func (s *summary) needsRepair() bool {
 
 // verdict returns the answer without the figures that the limits repeat.
 func (s *summary) verdict() string {
-	switch complaint := complaints[s.Check.Decisive]; {
+	switch text := limitTexts[s.Check.Decisive]; {
 	case s.needsRepair():
 		return s.firstStep().Text
-	case complaint == "":
+	case text == "":
 		return s.Text
 	case s.Answer == whatif.Bad:
-		return complaint + ", and that needs a repair"
+		return text + ", and that needs a repair"
 	default:
-		return complaint
+		return text
 	}
 }
 

@@ -15,13 +15,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file draws a sheet and a month as HTML, for the agent's frame or as a file of its own. It is pure. The style sheet
-// is checker/view/page/past.css.
-
 //go:embed past/*.html
 var pastFiles embed.FS
 
-// PastPages has the parsed templates. It is safe for concurrent use.
+// PastPages draws a sheet and a month as HTML, for the agent's frame or as a file of its own. It is safe for concurrent use.
 type PastPages struct{ templates *template.Template }
 
 // NewPast parses the templates.
