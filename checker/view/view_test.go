@@ -23,9 +23,9 @@ func TestHeadline(t *testing.T) {
 	}
 	none := func(*checker.Report) {}
 	older := func(r *checker.Report) { r.Standing = nil }
-	stand := func(state checker.Safety, ground checker.ReasonCode, reason string) func(*checker.Report) {
+	stand := func(state checker.Safety, diagnosis checker.Diagnosis, reason string) func(*checker.Report) {
 		return func(r *checker.Report) {
-			r.Standing = &checker.ClusterStatus{State: state, Ground: ground, Reason: format.TextOf(reason), Headline: format.TextOf(reason)}
+			r.Standing = &checker.ClusterStatus{State: state, Diagnosis: diagnosis, Headline: format.TextOf(reason)}
 		}
 	}
 	for _, test := range []struct {
@@ -37,20 +37,21 @@ func TestHeadline(t *testing.T) {
 		{"healthy", report(checkertest.Healthy, 5, none), view.Fine, "Safe. Any 2 nodes may fail, but not site a. All 5 nodes reach each other."},
 		{"two nodes", report(checkertest.Healthy, 2, none), view.Fine, "Safe. No node may fail. All 2 nodes reach each other."},
 		{"degraded", report(checkertest.Degraded, 5, none), view.Warning, "At risk. The line between sites a and b loses packets."},
-		{"recovering", report(checkertest.Degraded, 5, stand(checker.Recovering, checker.ReasonCalm, "the fault ended 19 s ago")),
+		{"recovering", report(checkertest.Degraded, 5, stand(checker.Recovering, checker.DiagnosisEnded, "the fault ended 19 s ago")),
 			view.Recovering, "Recovering. The fault ended 19 s ago."},
-		{"a harmless problem", report(checkertest.Degraded, 5, stand(checker.Safe, checker.ReasonNone, "any one site may fail")),
+		{"a harmless problem", report(checkertest.Degraded, 5, stand(checker.Safe, checker.DiagnosisSafe, "any one site may fail")),
 			view.Fine, "Safe. Any one site may fail. 2 problems need attention."},
 		{"a node whose name is a word", report(checkertest.Healthy, 5, func(r *checker.Report) {
 			r.Cluster.Nodes[1].Name = "atlas"
-			stand(checker.NotSafe, checker.ReasonNoQuorum, "atlas has no quorum")(r)
+			stand(checker.NotSafe, checker.DiagnosisNoQuorum, "atlas has no quorum")(r)
 		}), view.Critical, "Not safe. atlas has no quorum."},
 		{"split, seen by the larger part", report(checkertest.Split, 5, none), view.Critical,
 			"Not safe. The cluster has split. b1 and b2 probably have no quorum and will be fenced in 51 to 61 s."},
 		{"split in halves", report(checkertest.Split, 4, none), view.Critical,
-			"Not safe. The cluster has split. a1 and a2 have no quorum; b1 and b2 probably have no quorum; a1, a2, b1 and b2 will be fenced in 51 to 61 s."},
+			"Not safe. The cluster has split. a1 and a2 have no quorum; b1 and b2 probably have no quorum; " +
+				"a1, a2, b1 and b2 will be fenced in 51 to 61 s."},
 		{"about to split", report(checkertest.Split, 5, func(r *checker.Report) {
-			stand(checker.NotSafe, checker.ReasonSplit, "b1 and b2 are about to lose quorum")(r)
+			stand(checker.NotSafe, checker.DiagnosisCutComing, "b1 and b2 are about to lose quorum")(r)
 			r.Outcome.Happened, r.Outcome.MembershipIn = false, checker.Seconds(5200*time.Millisecond)
 			r.Outcome.Partitions[1].Certain = true
 		}), view.Critical, "Not safe. b1 and b2 are about to lose quorum. If this lasts another 5.2 s, b1 and b2 lose quorum and will be fenced in 51 to 61 s."},
