@@ -236,11 +236,11 @@ func TestDiagnoses(t *testing.T) {
 			want.play(s)
 
 			got, shown := s.last.Standing, view.New(&s.last)
-			if got.Diagnosis != want.diagnosis || got.State != want.state || got.Ground != want.code || got.Instruction.Action != want.action {
-				t.Fatalf("%s, %s, %s, %q: %s", got.Diagnosis, got.State, got.Ground, got.Instruction.Action, shown.Answer.Title)
+			if got.Diagnosis != want.diagnosis || got.State != want.state || got.Ground != want.ground || got.Instruction.Action != want.action {
+				t.Fatalf("%s, %s, %s, %q: %s", got.Diagnosis, got.State, got.Ground, got.Instruction.Action, shown.Headline.Title())
 			}
-			if !strings.Contains(shown.Answer.Title, want.headline) {
-				t.Errorf("the headline is %q", shown.Answer.Title)
+			if !strings.Contains(shown.Headline.Title(), want.headline) {
+				t.Errorf("the headline is %q", shown.Headline.Title())
 			}
 			if got.Incident != "" && shown.Troubles[0].Key != got.Incident {
 				t.Errorf("the headline is about %s, and the list begins with %s", got.Incident, shown.Troubles[0].Key)

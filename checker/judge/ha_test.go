@@ -159,8 +159,8 @@ func TestOneDeadline(t *testing.T) {
 
 			i := r.Incidents[0]
 			m := message.New(alerts.Notification{Severity: checker.Critical, Incident: i, Report: r, At: r.At, Since: i.Since}, true)
-			answer := view.New(r).Answer
-			for _, text := range []string{m.Subject + "\n" + m.Text(), answer.Title + " " + answer.Detail} {
+			answer := view.New(r).Headline
+			for _, text := range []string{m.Subject + "\n" + m.Text(), answer.Title() + " " + answer.Detail()} {
 				if times := secondsLeft.FindAllString(text, -1); len(times) != 1 {
 					t.Errorf("without %s, this has the times %q:\n%s", lost, times, text)
 				}

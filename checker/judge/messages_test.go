@@ -81,12 +81,12 @@ func wantMessages(t *testing.T, got []alerts.Notification, want ...string) {
 			continue
 		}
 
-		answer := view.New(n.Report).Answer
-		if subject+"." != "[critical] lab: "+strings.TrimPrefix(answer.Title, "Not safe. ") {
-			t.Errorf("the subject is %q, but the headline %q", subject, answer.Title)
+		answer := view.New(n.Report).Headline
+		if subject+"." != "[critical] lab: "+strings.TrimPrefix(answer.Title(), "Not safe. ") {
+			t.Errorf("the subject is %q, but the headline %q", subject, answer.Title())
 		}
-		if !strings.HasPrefix(answer.Detail, view.Sentence(n.Incident.Advice.String())) {
-			t.Errorf("the instruction is %q, but below the headline stands %q", n.Incident.Advice, answer.Detail)
+		if !strings.HasPrefix(answer.Detail(), view.Sentence(n.Incident.Advice.String())) {
+			t.Errorf("the instruction is %q, but below the headline stands %q", n.Incident.Advice, answer.Detail())
 		}
 	}
 }

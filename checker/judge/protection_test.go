@@ -23,7 +23,7 @@ func TestHAStopped(t *testing.T) {
 		}
 		s.pass(5 * time.Second)
 
-		if title := view.New(&s.last).Answer.Title; strings.Contains(title, "HA is stopped") != want {
+		if title := view.New(&s.last).Headline.Title(); strings.Contains(title, "HA is stopped") != want {
 			t.Errorf("with %d stopped LRMs the headline is %q", stopped, title)
 		}
 	}
@@ -49,11 +49,11 @@ func TestDisarmedBesideFaults(t *testing.T) {
 			for range 80 {
 				s.stride(250 * time.Millisecond)
 
-				a, got := view.New(&s.last).Answer, s.last.Standing
+				a, got := view.New(&s.last).Headline, s.last.Standing
 				if got.Diagnosis != checker.DiagnosisDisarmed && got.Instruction.Action == incident.ActionArmHA {
-					t.Fatalf("%s %s", a.Title, a.Detail)
+					t.Fatalf("%s %s", a.Title(), a.Detail())
 				}
-				if whole := a.Title + strings.Join(a.Lapses(), " "); strings.Count(whole, "HA has been disarmed") != 1 {
+				if whole := a.Title() + strings.Join(a.Lapses(), " "); strings.Count(whole, "HA has been disarmed") != 1 {
 					t.Fatal(whole)
 				}
 			}

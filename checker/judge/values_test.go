@@ -60,7 +60,7 @@ func TestOutcomeWithoutPartitions(t *testing.T) {
 	r := scenes["split"](t)
 	r.Outcome.Partitions = nil
 
-	if got := view.New(&r).Answer; got.Mark != view.Critical {
+	if got := view.New(&r).Headline; got.Mark() != view.Critical {
 		t.Errorf("the answer is %+v", got)
 	}
 }
