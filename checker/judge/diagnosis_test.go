@@ -236,7 +236,7 @@ func TestDiagnoses(t *testing.T) {
 			want.play(s)
 
 			got, shown := s.last.Standing, view.New(&s.last)
-			if got.Diagnosis != want.diagnosis || got.State != want.state || got.Ground != want.ground || got.Instruction.Action != want.action {
+			if got.Diagnosis != want.diagnosis || got.State != want.state || got.Ground != want.code || got.Instruction.Action != want.action {
 				t.Fatalf("%s, %s, %s, %q: %s", got.Diagnosis, got.State, got.Ground, got.Instruction.Action, shown.Headline.Title())
 			}
 			if !strings.Contains(shown.Headline.Title(), want.headline) {

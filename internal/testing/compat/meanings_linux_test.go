@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -139,7 +140,16 @@ func meaningOf(t *testing.T, args []string, r result) map[string]any {
 func metricResults(t *testing.T, sources string) results {
 	// The overlay adds a command to the sources without changing them.
 	tree, _ := filepath.Abs(sources)
-	main, _ := filepath.Abs("testdata/scrape/main.go")
+	text, err := os.ReadFile("testdata/scrape/main.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(filepath.Join(tree, "checker/metrics")); err == nil { // Release 0.6 has the package there.
+		text = bytes.ReplaceAll(text, []byte("checker/view/metrics"), []byte("checker/metrics"))
+	}
+
+	main := filepath.Join(t.TempDir(), "main.go")
+	writeFile(t, main, string(text))
 	overlay := filepath.Join(t.TempDir(), "overlay.json")
 	writeFile(t, overlay, encode(t, map[string]any{"Replace": map[string]string{filepath.Join(tree, "cmd/scrape/main.go"): main}}))
 
