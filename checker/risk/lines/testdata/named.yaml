@@ -1,5 +1,5 @@
 # Lines on which the survey was wrong once. "line" has the fields of slowfault.Line; its seed only guides the probes.
-# "spells" has pairs of microseconds: a pause, and then a gap or, for jitter, a stall.
+# "interruptions" has pairs of microseconds: a pause, and then a gap or, for jitter, a stall.
 
 - name: no trial costs the token
   line: {seed: 1181380, kind: bursts, cluster: {sites: [2, 1], links: 1}, links: 1, lasts: 1h0m0s, distance: 7.761174ms}
