@@ -126,6 +126,9 @@ func (c *Cluster) Step(now time.Time) []NodeEvent {
 	c.now = now
 	c.resumePaused()
 	c.endWindows()
+	for _, n := range c.nodes {
+		n.followDelivery()
+	}
 	return c.out
 }
 

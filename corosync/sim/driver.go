@@ -57,6 +57,13 @@ func (d *Driver) Run(ctx context.Context) error {
 // Do advances the cluster to the current time and calls f to change it, for example to stop a daemon or pause a node.
 func (d *Driver) Do(f func(c *Cluster)) { d.advance(f) }
 
+// Look calls f with the cluster as of its last step. f must not change it.
+func (d *Driver) Look(f func(c *Cluster)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	f(d.cluster)
+}
+
 // Replace continues with another cluster of the same nodes, whose Start should be the current time. That stands for a
 // reload of corosync.conf: a Cluster cannot change its timers. As in a reload, running daemons keep their counters.
 func (d *Driver) Replace(c *Cluster) {

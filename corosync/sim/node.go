@@ -43,6 +43,9 @@ type node struct {
 	deviceFlags []deviceFlags // of each node, as known here
 	held        bool          // the synchronization only waits for the quorum device
 
+	servesSince time.Time // when the services were last synchronized
+	delivery    delivery
+
 	srp       corosync.SRPStats
 	lastToken time.Time
 	tokenAt   corosync.TokenEvents

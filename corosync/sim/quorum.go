@@ -13,6 +13,7 @@ func (n *node) synchronized() {
 		return
 	}
 
+	n.servesSince = n.c.now
 	n.startWindow()
 	n.adoptExpected()
 	n.recount()

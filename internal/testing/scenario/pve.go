@@ -80,6 +80,8 @@ type pveNode struct {
 	db        database  // its copy
 	apart     bool      // it is on the second side with quorum
 
+	writes writes
+
 	lrm, crm haDaemon
 	mux      mux
 	log      []logs.Event // of this boot
@@ -95,6 +97,7 @@ type haDaemon struct {
 	trying  time.Time // since when it tries to renew; zero: it does not
 	locked  time.Time // when it last had its lock
 	hasLock bool
+	status  messages // that write its status at the end of a round
 
 	// masterSince is when a CRM became the manager. It does not know since when a node was offline before that.
 	masterSince time.Time

@@ -23,13 +23,13 @@ func (p *PVE) start(d *haDaemon, state string) {
 
 // due reports whether a daemon begins a round, or continues one. It cannot while /etc/pve makes it wait.
 func (p *PVE) due(n *pveNode, d *haDaemon) bool {
-	if d.run != running || p.now.Before(d.next) {
+	if d.run != running || n.awaits(&d.status, p.now) || p.now.Before(d.next) {
 		return false
 	}
 	if d.trying.IsZero() {
 		d.trying = p.now
 	}
-	return n.write() != waits
+	return n.write() != waits && !n.awaits(&messages{1, d.trying}, p.now)
 }
 
 // sleep ends a round.
@@ -115,6 +115,7 @@ func (p *PVE) stepLRM(n *pveNode) {
 
 	if d.state != lrmLost {
 		p.writeStatus(n)
+		d.status = messages{fileMessages, p.now}
 	}
 
 	done := d.mode == "shutdown" || d.mode == "restart" && (d.state == lrmIdle || !n.db.has(n.ID, "started"))
@@ -157,6 +158,7 @@ func (p *PVE) stepCRM(n *pveNode) {
 			d.state, d.masterSince = crmMaster, p.now
 		}
 		p.manage(n)
+		d.status = messages{fileMessages, p.now}
 		p.sleep(d, haRound)
 	case d.state == crmMaster && p.retries(d):
 	default: // a manager that has lost its lock closes its watchdog

@@ -15,8 +15,12 @@ type Case struct {
 	Name string // It is a seed, or the name of a course.
 	Seed uint64 // It decides which packets are lost, and when uneven episodes come.
 	Kind Kind
+	Line Line // It is empty outside the WorseningSet.
 
 	Cluster scenario.Cluster
+
+	// Token is totem.token. Zero means Corosync's default.
+	Token time.Duration
 
 	// Distance is the delay of a healthy path between two sites.
 	Distance time.Duration
@@ -43,6 +47,8 @@ type Case struct {
 
 	// Tail is how long the agents get after the last fault to end their alerts. The case ends as soon as they have.
 	Tail time.Duration
+
+	withoutAgents bool // Only Corosync and HA are played.
 }
 
 // Kind is the family of a case.
@@ -87,7 +93,7 @@ func (k Kind) isCut() bool { return k == Cut || k == Fence }
 
 // isSlow reports whether the kind has exactly one slow fault.
 func (k Kind) isSlow() bool {
-	return !k.isCut() && !slices.Contains([]Kind{Harmless, PlannedWork, TwoFaults, Overloaded, Open}, k)
+	return !k.isCut() && !k.IsWorsening() && !slices.Contains([]Kind{Harmless, PlannedWork, TwoFaults, Overloaded, Open}, k)
 }
 
 // Fault is one thing that goes wrong, or one piece of planned work.
@@ -111,6 +117,14 @@ type Fault struct {
 	Wait  time.Duration // It is the wait in a full queue, in one direction.
 	Shape Shape
 
+	// A fault that Worsens or Levels has its size after Rise. It grows with this Power of the time.
+	Rise  time.Duration
+	Power float64
+
+	// A fault that Jitters draws a new delay after each Step.
+	Spread Spread
+	Step   time.Duration
+
 	OneWay bool // Only the packets that Nodes send are affected.
 	AtPort bool // The queue is in the ports of Nodes. That implies OneWay.
 	Device bool // Nodes also lose the quorum device.
@@ -130,6 +144,8 @@ const (
 	Silent What = "silence" // Nothing arrives.
 	Holds  What = "hold"    // The packets of an episode arrive at its end.
 	Queues What = "queue"   // Packets wait, and a share of them may be dropped.
+
+	Jitters What = "jitter" // Packets wait for a time that changes at random, and keep their order.
 )
 
 // What happens to nodes.
@@ -145,7 +161,9 @@ const (
 	CorosyncStopped What = "Corosync stopped"
 )
 
-func (w What) onPaths() bool { return w == Loses || w == Silent || w == Holds || w == Queues }
+func (w What) onPaths() bool {
+	return w == Loses || w == Silent || w == Holds || w == Queues || w == Jitters
+}
 
 func (w What) stalls() bool { return w == CorosyncStalls || w == HostStalls || w == AgentStalls }
 
@@ -157,6 +175,10 @@ const (
 	Grows    Shape = "growing"  // It reaches its size at the end.
 	Swings   Shape = "swinging" // It moves between a third of its size and three times that, within minutes.
 	Sawtooth Shape = "sawtooth" // The wait rises from half of its size, again and again.
+
+	// These two also change the length of episodes.
+	Worsens Shape = "worsening" // It has its size after Rise, and goes on growing.
+	Levels  Shape = "levelling" // It has its size after Rise, and keeps it.
 )
 
 // Member says that a fault lies in one member of a bond, which has half of the flows of the probes.
@@ -177,9 +199,20 @@ func (c Case) end() time.Duration {
 	return last
 }
 
+// conf returns the corosync.conf of the cluster.
+func (c Case) conf() string {
+	if c.Token == 0 {
+		return c.Cluster.Conf()
+	}
+	return strings.Replace(c.Cluster.Conf(), "totem {\n", fmt.Sprintf("totem {\n  token: %d\n", c.Token.Milliseconds()), 1)
+}
+
 // String describes the case in one line.
 func (c Case) String() string {
 	parts := []string{fmt.Sprintf("%s %s: %v, %v away", c.Name, c.Kind, c.Cluster, c.Distance)}
+	if c.Token > 0 {
+		parts = append(parts, fmt.Sprint("token ", c.Token))
+	}
 	if c.Busy {
 		parts = append(parts, "busy")
 	}
@@ -216,6 +249,8 @@ func (f Fault) describe(c scenario.Cluster) string {
 	add(f.Wait > 0, "%v", f.Wait)
 	add(f.Loss > 0, "%.3g %%", 100*f.Loss)
 	add(f.Every > 0, "for %v every %v", f.For, f.Every)
+	add(f.Step > 0, "%s, drawn every %v", f.Spread, f.Step)
+	add(f.Rise > 0, "after %.0f s, with the power %g", f.Rise.Seconds(), f.Power)
 	add(f.Random, "at random")
 	add(true, "at %s", strings.Join(c.Names(f.Nodes), " "))
 	add(f.Peers != nil, "towards %s", strings.Join(c.Names(f.Peers), " "))

@@ -26,6 +26,9 @@ func (f Fault) episodes(rng *rand.Rand, longestPause time.Duration) (all []span)
 		if f.Random {
 			length, pause = scaled(length, f.drawLength(rng)), scaled(pause, 0.1+0.9*rng.ExpFloat64())
 		}
+		if f.Rise > 0 {
+			length = max(scaled(length, f.size(at)), time.Millisecond)
+		}
 
 		all = append(all, span{at, min(at+length, f.Until)})
 		at += length + min(pause, longestPause)
@@ -55,6 +58,9 @@ func firstNotOver(episodes []span, at time.Duration) int {
 type timed struct {
 	Fault
 	episodes []span
+
+	// A fault that Jitters has these delays for the packets that its Nodes send and receive.
+	sent, received jitter
 }
 
 // noLimit is a time that no case reaches.
@@ -66,7 +72,11 @@ func (c Case) timeline() (all []timed) {
 
 	for _, f := range c.Faults {
 		if !f.What.stalls() || !f.Random {
-			all = append(all, timed{f, f.episodes(rng, noLimit)})
+			t := timed{Fault: f, episodes: f.episodes(rng, noLimit)}
+			if f.What == Jitters {
+				t.sent, t.received = f.drawJitter(rng), f.drawJitter(rng)
+			}
+			all = append(all, t)
 			continue
 		}
 
@@ -76,7 +86,7 @@ func (c Case) timeline() (all []timed) {
 			if k > 0 {
 				own.From += scaled(f.Every, rng.Float64())
 			}
-			all = append(all, timed{own, own.episodes(rng, noLimit)})
+			all = append(all, timed{Fault: own, episodes: own.episodes(rng, noLimit)})
 		}
 	}
 	return all

@@ -30,7 +30,7 @@ const (
 
 // withCure returns the cluster of a case after these edits of its corosync.conf.
 func withCure(c Case, set []string) (whatif.Cluster, error) {
-	cluster, err := whatif.ReadCluster("corosync.conf", []byte(c.Cluster.Conf()), nil, "")
+	cluster, err := whatif.ReadCluster("corosync.conf", []byte(c.conf()), nil, "")
 	if err != nil || len(set) == 0 {
 		return cluster, err
 	}
@@ -63,7 +63,7 @@ func modelRate(c Case, set []string) (rate forecast.Rate, losses int, err error)
 	for ring := 0; ring < maxRings && losses < enoughLosses; ring++ {
 		episodes := f.episodes(rng, longestPause)
 
-		outcome, err := model.Run(cluster.Cluster, newModelNetwork(c, timed{f, episodes}, rng), model.Settings{Rand: rng}, ringFor)
+		outcome, err := model.Run(cluster.Cluster, newModelNetwork(c, timed{Fault: f, episodes: episodes}, rng), model.Settings{Rand: rng}, ringFor)
 		if err != nil {
 			return rate, 0, err
 		}

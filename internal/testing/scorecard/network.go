@@ -19,7 +19,7 @@ const (
 // path is one direction between two nodes on one link, with the faults that lie on it.
 type path struct {
 	usual  time.Duration
-	faults []timed
+	faults []timed // Their jitter in this direction is in sent.
 }
 
 // network has all paths of a cluster. Probes, the simulated daemons and the model of the truth read the same one.
@@ -40,6 +40,9 @@ func newNetwork(c Case, faults []timed) network {
 					p.usual = max(c.Distance, nearby)
 				}
 				for _, f := range faults {
+					if !slices.Contains(f.Nodes, from.ID) {
+						f.sent = f.received
+					}
 					if f.liesOn(from.ID, to.ID, link) {
 						p.faults = append(p.faults, f)
 					}
@@ -79,7 +82,7 @@ func (p *path) at(now time.Duration) simnet.Link {
 	return link
 }
 
-func (f *Fault) impair(link *simnet.Link, episode span, now time.Duration) {
+func (f *timed) impair(link *simnet.Link, episode span, now time.Duration) {
 	lose := func(share float64) { link.Loss = 1 - (1-link.Loss)*(1-share) }
 
 	switch f.What {
@@ -87,8 +90,10 @@ func (f *Fault) impair(link *simnet.Link, episode span, now time.Duration) {
 		link.Down = true
 	case Holds:
 		link.Delay += episode.until - now
+	case Jitters:
+		link.Delay += f.sent.delay(&f.Fault, now)
 	case Loses:
-		lose(f.Loss * f.size(now))
+		lose(min(f.Loss*f.size(now), 1))
 	case Queues:
 		// A quarter more flows in than the queue can send, and at the end it drains in order.
 		wait := min(scaled(f.Wait, f.size(now)), (now-episode.from)/4, episode.until-now)
@@ -116,6 +121,10 @@ func (f *Fault) size(now time.Duration) float64 {
 	switch f.Shape {
 	case Grows:
 		return float64(since) / float64(f.Until-f.From)
+	case Worsens:
+		return math.Pow(float64(since)/float64(f.Rise), f.Power)
+	case Levels:
+		return math.Pow(min(float64(since)/float64(f.Rise), 1), f.Power)
 	case Swings:
 		return math.Pow(3, math.Sin(2*math.Pi*float64(since)/float64(swing)))
 	case Sawtooth:

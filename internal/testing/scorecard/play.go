@@ -65,6 +65,7 @@ type sighting struct {
 	daemon      scenario.Daemon
 	counter     uint64 // of token losses, which a new daemon begins again
 	tokenLosses int
+	unrenewed   time.Duration // It is how long its watchdog has waited.
 
 	report *checker.Report
 	state  checker.Safety
@@ -98,7 +99,7 @@ func (p *player) prepare(faults []timed) {
 // done reports whether the case has shown all that it can.
 func (p *player) done() bool {
 	after := p.now() - p.c.end()
-	if after >= p.c.Tail {
+	if after >= p.c.Tail || p.c.Kind.falls() && p.fallen() {
 		return true
 	}
 
@@ -121,6 +122,9 @@ func (p *player) look() {
 	}
 	for _, n := range p.nodes {
 		p.readReport(n)
+	}
+	if p.c.Kind.falls() {
+		p.noteMoment(split)
 	}
 }
 
@@ -192,7 +196,7 @@ func (p *player) readReport(n *node) {
 	}
 	seen.report, seen.state = report, state
 
-	if r.Cure == nil && len(p.sent()) > 0 {
+	if r.Cure == nil && !p.c.Kind.IsWorsening() && len(p.sent()) > 0 {
 		if r.Cure = cureIn(report); r.Cure != nil {
 			r.tell(now, "cure     %s proposes %v", n.Name, r.Cure)
 		}
@@ -261,9 +265,15 @@ func (p *player) repair() {
 
 // stepPVE advances Proxmox VE. A node that is fenced stays off.
 func (p *player) stepPVE() {
+	if p.c.Kind.IsWorsening() {
+		p.followWrites()
+	}
+
 	for _, id := range p.pve.Step(time.Now(), p.ring) {
 		p.record.tell(p.now(), "fence    %s is reset", p.node(id).Name)
-		p.record.Fenced = cmp.Or(p.record.Fenced, p.now())
+		if p.record.Fenced == 0 {
+			p.record.Fenced, p.record.Countdown = p.now(), p.now()-p.seen[id-1].unrenewed
+		}
 		p.record.quorum.changeAt(p.now())
 		if p.record.Deadline == Held {
 			p.record.Deadline = Missed
@@ -275,7 +285,10 @@ func (p *player) stepPVE() {
 
 // ring returns the state of a node's Corosync, and whether the token cannot go around its ring.
 func (p *player) ring(id uint32) (d scenario.Daemon, stalled bool) {
-	d = p.seen[id-1].daemon
+	if d = p.seen[id-1].daemon; p.c.Kind.IsWorsening() {
+		return d, false // Each write waits for the ring itself: see followWrites.
+	}
+
 	silent := func(member uint32) bool { return member != id && p.link(id, member, 0, p.now()).Down }
 
 	return d, d.Forming || d.Deciding || slices.ContainsFunc(d.Members, silent)

@@ -62,7 +62,7 @@ func newQuorumLog(c Case, faults []timed) quorumLog {
 	for _, f := range faults {
 		for _, e := range f.episodes {
 			q.changes = append(q.changes, e.from, e.until)
-			if f.What == Loses || f.What == Queues {
+			if f.What == Loses || f.What == Queues || f.What == Jitters {
 				q.chance = append(q.chance, e)
 			}
 		}

@@ -46,6 +46,11 @@ type Record struct {
 	SplitFor    time.Duration // It is how long some ring lacked such a member.
 	Fenced      time.Duration // It is when the first node was reset.
 
+	// These are kept in the WorseningSet.
+	Countdown time.Duration // It is when that node last renewed its watchdog.
+	Unrenewed time.Duration // It is the longest that any watchdog waited for a renewal.
+	moments   []moment      // by tick, from 1
+
 	Messages []Message
 	Reports  []*checker.Report // They are the last that each node has shown, by id from 1.
 

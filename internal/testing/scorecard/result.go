@@ -53,6 +53,8 @@ type Result struct {
 	Unchecked  int      `json:"unchecked,omitempty"`
 	False      []string `json:"false,omitempty"`
 
+	Worsening *Worsening `json:"worsening,omitempty"`
+
 	Cost *Cost `json:"cost,omitempty"`
 }
 
@@ -95,6 +97,10 @@ func Judge(r *Record) (Result, error) {
 	}
 
 	res.readMessages(r)
+	if c.Kind.IsWorsening() {
+		res.Worsening = judgeWorsening(r)
+		return res, nil
+	}
 	if c.Kind.isCut() {
 		res.readResults(r)
 		return res, nil

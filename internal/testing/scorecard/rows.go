@@ -66,6 +66,11 @@ func (r Result) withEnd() int { return r.Messages + r.Open }
 // messageLimit is the most messages of one agent in ten minutes, besides those that always pass.
 const messageLimit = 6
 
+var statementsSection = section{"Certain statements about quorum", []row{
+	{"false", total, 0, func(r Result) sample { return value(r.played(), len(r.False)) }},
+	{"checked", total, 0, func(r Result) sample { return value(r.played(), r.Statements) }},
+}}
+
 var sections = []section{
 	{"Harmless lines (by the model) and planned work", []row{
 		{"messages a day", perUnit, lower, func(r Result) sample { return per(r.harmless(), float64(r.Messages), r.Lasts/86400) }},
@@ -123,10 +128,7 @@ var sections = []section{
 		{"with a deadline that held", share, higher, func(r Result) sample { return whether(r.Deadline != "", r.Deadline == Held) }},
 	}},
 
-	{"Certain statements about quorum", []row{
-		{"false", total, 0, func(r Result) sample { return value(r.played(), len(r.False)) }},
-		{"checked", total, 0, func(r Result) sample { return value(r.played(), r.Statements) }},
-	}},
+	statementsSection,
 
 	{"Not checked", []row{
 		{"predictions whose fault did not last", total, 0, func(r Result) sample { return value(r.played(), r.Unchecked) }},

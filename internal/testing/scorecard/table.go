@@ -36,7 +36,7 @@ func Report(w io.Writer, results, stored []Result) (failures []string) {
 	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
 	fmt.Fprintf(table, "\n%s\t\n", titles)
 
-	for _, s := range sections {
+	for _, s := range sectionsFor(results) {
 		fmt.Fprintf(table, "%s%s\t\n", s.title, strings.Repeat("\t", len(columns)))
 
 		for _, r := range s.rows {
@@ -64,6 +64,14 @@ func Report(w io.Writer, results, stored []Result) (failures []string) {
 		failures = append(failures, "nothing was compared: none of these cases is among the stored ones")
 	}
 	return failures
+}
+
+// sectionsFor returns the rows for the set that some results belong to.
+func sectionsFor(results []Result) []section {
+	if slices.ContainsFunc(results, func(r Result) bool { return r.Worsening == nil }) {
+		return sections
+	}
+	return worseningSections
 }
 
 // name returns the Name of the case.
@@ -200,7 +208,7 @@ func number(x float64) string {
 func writeKinds(w io.Writer, columns [][]Result) {
 	fmt.Fprintf(w, "By kind: told; messages with the end, mean and most%s\t\n", strings.Repeat("\t", len(columns)))
 
-	for _, kind := range append(Kinds(), Open) {
+	for _, kind := range slices.Concat(Kinds(), []Kind{Open}, WorseningKinds()) {
 		if !slices.ContainsFunc(columns[len(columns)-1], func(r Result) bool { return r.Kind == kind }) {
 			continue
 		}

@@ -2,18 +2,27 @@ package scorecard
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// This file has all that the scorecard reads of a message's words: the size of a fault, which no field has.
+// This file has all that the scorecard reads of a message's words: the size of a fault, and whether it may end in a
+// fence. No field has these.
 
 var (
 	shareText = regexp.MustCompile(`([\d.]+) %`)
 	countText = regexp.MustCompile(`\b(\d+) of (\d{2,})\b`)
 	timeText  = regexp.MustCompile(`\b(?:to|for|of|by|waits?) (?:about )?([\d.]+) (ms|s)\b`)
+	fenceText = regexp.MustCompile(`(?i)(no (?:further )?node )?\b(?:may|will|would)(?: soon| probably| also)? be fenced`)
 )
+
+// callsFencePossible reports whether a message is about a countdown, or says that nodes may or will be fenced.
+func (m Message) callsFencePossible() bool {
+	affirms := func(match []string) bool { return match[1] == "" }
+	return m.firing() && !m.Clear && (m.Kind == "watchdog" || slices.ContainsFunc(fenceText.FindAllStringSubmatch(m.Subject+"\n"+m.Text, -1), affirms))
+}
 
 // figureIn returns the size that a subject gives a fault: a share of the packets, or seconds.
 func figureIn(subject string, what What) (size float64, found bool) {

@@ -60,7 +60,7 @@ func newWorld(t *testing.T, c Case, faults []timed) *world {
 
 	var err error
 	w.Cluster, err = simulation.New(simulation.Config{
-		Conf: c.Cluster.Conf(), ConfFile: "/etc/corosync/corosync.conf", Path: w.link, Seed: c.Seed,
+		Conf: c.conf(), ConfFile: "/etc/corosync/corosync.conf", Path: w.link, Seed: c.Seed,
 		Daemons: sim.Config{Software: "3.1.10-pve3", Traffic: time.Second, Seed: c.Seed},
 	})
 	if err != nil {
@@ -79,13 +79,15 @@ func newWorld(t *testing.T, c Case, faults []timed) *world {
 	ctx, w.stopDriver = context.WithCancel(context.Background())
 	w.running.Go(func() { _ = w.Driver.Run(ctx) })
 	for _, n := range w.nodes {
-		w.startAgent(n)
+		if !c.withoutAgents {
+			w.startAgent(n)
+		}
 	}
 	return w
 }
 
 func (w *world) addNode(of *simulation.Node, dir string) {
-	n := &node{Node: of}
+	n := &node{Node: of, stop: func() {}}
 	n.daemon = &daemon{Daemon: w.Driver.Daemon(n.ID), gate: &n.gate}
 	w.nodes = append(w.nodes, n)
 

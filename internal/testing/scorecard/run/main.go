@@ -2,6 +2,7 @@
 //
 //	run -cases 60 -out new.jsonl -against stored.jsonl   # plays what new.jsonl lacks, and compares
 //	run -out new.jsonl -against stored.jsonl             # only compares
+//	run -kind worsening -cases 90 -out new.jsonl         # plays lines that get worse; their cases are w1, w2 and so on
 //	run -case 17                                         # tells the story of one seed or named course
 package main
 
@@ -27,7 +28,7 @@ import (
 var (
 	cases   = flag.Int("cases", 0, "how many generated cases the run has")
 	first   = flag.Uint64("seed", 1, "the first seed")
-	kinds   = flag.String("kind", "", "only these kinds, with commas: "+fmt.Sprint(scorecard.Kinds()))
+	kinds   = flag.String("kind", "", "only these kinds, with commas: "+fmt.Sprint(scorecard.Kinds())+"; or "+scorecard.WorseningSet+", or some of "+fmt.Sprint(scorecard.WorseningKinds()))
 	out     = flag.String("out", "", "the `file` with this build's results; its cases are not played again")
 	against = flag.String("against", "", "the `file` with the results to compare with")
 	workers = flag.Int("j", 1, "how many cases are played at once")
@@ -81,19 +82,30 @@ func check(err error) {
 
 // wanted reports whether -kind includes a kind.
 func wanted(kind scorecard.Kind) bool {
-	return *kinds == "" || slices.Contains(strings.Split(*kinds, ","), string(kind))
+	switch *kinds {
+	case "":
+		return !kind.IsWorsening()
+	case scorecard.WorseningSet:
+		return kind.IsWorsening()
+	}
+	return slices.Contains(strings.Split(*kinds, ","), string(kind))
 }
 
 // chosen returns the cases that the flags ask for.
 func chosen() (all []scorecard.Case) {
+	generate, known := scorecard.Generate, scorecard.Kinds()
+	if strings.HasPrefix(*kinds, scorecard.WorseningSet) {
+		generate, known = scorecard.GenerateWorsening, scorecard.WorseningKinds()
+	}
+
 	for kind := range strings.SplitSeq(*kinds, ",") {
-		if *kinds != "" && !slices.Contains(scorecard.Kinds(), scorecard.Kind(kind)) {
-			check(fmt.Errorf("-kind: %q is none of %v", kind, scorecard.Kinds()))
+		if *kinds != "" && *kinds != scorecard.WorseningSet && !slices.Contains(known, scorecard.Kind(kind)) {
+			check(fmt.Errorf("-kind: %q is none of %v", kind, known))
 		}
 	}
 
 	for seed := *first; len(all) < *cases; seed++ {
-		if c := scorecard.Generate(seed); wanted(c.Kind) {
+		if c := generate(seed); wanted(c.Kind) {
 			all = append(all, c)
 		}
 	}
@@ -107,6 +119,9 @@ func chosen() (all []scorecard.Case) {
 func named(name string) (scorecard.Case, error) {
 	if seed, err := strconv.ParseUint(name, 10, 64); err == nil {
 		return scorecard.Generate(seed), nil
+	}
+	if seed, err := strconv.ParseUint(strings.TrimPrefix(name, "w"), 10, 64); err == nil {
+		return scorecard.GenerateWorsening(seed), nil
 	}
 
 	known := slices.Concat(scorecard.CostCases(), scorecard.OpenCases())
@@ -139,6 +154,9 @@ func tellStory(t *testing.T) {
 
 	result.Case = c.Name
 	fmt.Printf("%s%+v\n", record.Story(*texts), result)
+	if result.Worsening != nil {
+		fmt.Printf("%+v\n", *result.Worsening)
+	}
 	if len(result.False) > 0 {
 		t.Fail()
 	}
