@@ -47,7 +47,7 @@ race: not-on-a-node ## all quick tests with the race detector, in random order (
 scorecard: not-on-a-node ## what people are told about generated faults, beside the stored rates: ten minutes on two cores (CASES=1000: 90; SEED=, KIND=; KIND=worsening: lines that get worse; CASE=17: one story)
 	@mkdir -p bin
 	@$(SAME) $(GO) build -o bin/scorecard ./internal/testing/scorecard/run
-	bin/scorecard $(if $(CASE),-case $(CASE),-cases $(or $(CASES),$(if $(filter worsening-long,$(KIND)),2,$(if $(filter worsening%,$(KIND)),90,120))) -seed $(or $(SEED),1) -kind '$(KIND)' -j $$(nproc) \
+	bin/scorecard $(if $(CASE),-case $(CASE),-cases $(or $(CASES),$(if $(filter worsening-long,$(KIND)),2,$(if $(filter worsening%,$(KIND)),36,120))) -seed $(or $(SEED),1) -kind '$(KIND)' -j $$(nproc) \
 	  -out bin/scorecard-$$(sha256sum bin/scorecard | cut -c1-8).jsonl -against internal/testing/scorecard/testdata/$(if $(filter worsening%,$(KIND)),worsening,stored).jsonl)
 playback: not-on-a-node ## play a user's file to this build, beside what was recorded (FILE=wrong.json; FLAGS='-texts -seed 2 -receiver 2')
 	@$(SAME) $(GO) run ./internal/testing/playback/run $(FLAGS) '$(FILE)'

@@ -15,7 +15,8 @@
 // # What is read
 //
 // The scorecard reads the JSON of each agent's webhook, and its report every 100 ms, so the same cases can be played to
-// any two commits. It reads no words, except the first figure in a subject. A message in which it finds none is counted.
+// any two commits. It reads no words, except the first figure in a subject, and whether nodes may be fenced. A message in
+// which it finds no figure is counted.
 //
 // # The truth
 //
@@ -31,6 +32,22 @@
 // quorum device, if the faults have stayed as they were. Package scenario checks the sentences.
 //
 // A deadline has held if no node is fenced after a repair at the latest deadline that any agent gave.
+//
+// # Lines that get worse
+//
+// GenerateWorsening makes a set of its own, with its own rows and testdata/worsening.jsonl. Jitter, loss, gaps or a mix of
+// them grow on link 0 between two sites, and in a third of the cases a spare link dies near the end. Such a case ends soon
+// after the first fence or split. The time to that fall, not the kind, decides whether it counts as slow. A twin that costs a
+// token is left out. On the others every page is a false alarm, and so is every warning after the first; on a line that
+// has always jittered, the first is one too. A reference rule on one ping a second is played beside the agents.
+//
+// The simulated HA of this set renews a watchdog when the simulated ring has delivered its write, so it can fence nodes that
+// have quorum. TestSimulatedHA compares it with real daemons. A fence was called possible if any earlier message was about
+// a countdown, or had the words that nodes may, will or would be fenced. Its countdown began with the last renewal.
+//
+// The truth deserves a warning from the first lost token on. It deserves a page while the cluster is split, a node lacks quorum
+// or is fenced, or a watchdog has waited for 30 s. The last message of any agent is compared with that. The first sign of a
+// fault is its first lost token, message, or state of At risk. Safe and Recovering count on any node, until the first fence.
 //
 // # The table
 //

@@ -86,6 +86,8 @@ func (p *player) followWrites() {
 
 	for _, n := range p.nodes {
 		unrenewed := p.pve.Unrenewed(n.ID)
-		p.seen[n.ID-1].unrenewed, p.record.Unrenewed = unrenewed, max(p.record.Unrenewed, unrenewed)
+		if p.seen[n.ID-1].unrenewed = unrenewed; p.now() > p.c.Faults[0].From { // The very first round comes late.
+			p.record.Unrenewed = max(p.record.Unrenewed, unrenewed)
+		}
 	}
 }

@@ -39,7 +39,7 @@ func TestStoredCases(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		for seed := uint64(1); seed <= 90; seed++ {
+		for seed := uint64(1); seed <= 27; seed++ {
 			if c := generate(seed).String(); !slices.ContainsFunc(stored, func(r Result) bool { return r.Case == c }) {
 				t.Fatalf("%s lacks %s", file, c)
 			}

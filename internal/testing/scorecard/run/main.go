@@ -2,7 +2,7 @@
 //
 //	run -cases 60 -out new.jsonl -against stored.jsonl   # plays what new.jsonl lacks, and compares
 //	run -out new.jsonl -against stored.jsonl             # only compares
-//	run -kind worsening -cases 90 -out new.jsonl         # plays lines that get worse; their cases are w1, w2 and so on
+//	run -kind worsening -cases 36 -out new.jsonl         # plays lines that get worse; their cases are w1, w2 and so on
 //	run -case 17                                         # tells the story of one seed or named course
 package main
 
