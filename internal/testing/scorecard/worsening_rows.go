@@ -10,8 +10,8 @@ var worseningSections = []section{
 	fallSection("Lines that fall faster", func(r Result) bool { return r.fell() && r.Worsening.Fell-r.Begin < halfHour }),
 
 	{"Harmless twins", []row{
-		{"false alarms in 100 cases", perUnit, lower, func(r Result) sample { return value(r.twin(), 100*r.Worsening.FalseAlarms) }},
-		{"  reference", perUnit, 0, func(r Result) sample { return value(r.twin(), 100*r.Worsening.ReferenceFalseAlarms) }},
+		{"false alarms a case", perUnit, lower, func(r Result) sample { return value(r.twin(), r.Worsening.FalseAlarms) }},
+		{"  reference", perUnit, 0, func(r Result) sample { return value(r.twin(), r.Worsening.ReferenceFalseAlarms) }},
 		twinRow("a line that always jitters", AlwaysJitters),
 		twinRow("recurring backups", Backups),
 		twinRow("a new route", NewRoute),

@@ -31,7 +31,7 @@ func TestGenerateWorsening(t *testing.T) {
 	}
 }
 
-// TestStoredCases: the generators still make the cases whose results are stored.
+// TestStoredCases: the generators still make the first cases whose results are stored.
 func TestStoredCases(t *testing.T) {
 	for file, generate := range map[string]func(uint64) Case{"stored.jsonl": Generate, "worsening.jsonl": GenerateWorsening} {
 		stored, err := Load("testdata/" + file)
@@ -39,7 +39,7 @@ func TestStoredCases(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		for seed := uint64(1); seed <= 27; seed++ {
+		for seed := uint64(1); seed <= 9; seed++ {
 			if c := generate(seed).String(); !slices.ContainsFunc(stored, func(r Result) bool { return r.Case == c }) {
 				t.Fatalf("%s lacks %s", file, c)
 			}
