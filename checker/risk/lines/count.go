@@ -16,7 +16,7 @@ type counter struct {
 	longest        int           // A longer run of lost packets is an outage.
 	full           time.Duration // If round trips take this much longer than usual, a full queue drops the packets between them.
 	queues         fullQueues
-	inInterruption func(slot int) bool
+	inInterruption func(path trace.Path, slot int) bool
 }
 
 // counter returns the counter of an analysis.
@@ -28,7 +28,7 @@ func (s *Analyzer) counter(in Input) counter {
 		longest: t.SlotOf(token), full: token / fullShare, queues: s.queues, inInterruption: s.interruptions.has,
 	}
 	for path, series := range t.Paths {
-		c.usual[path], c.slowest[path] = delayRange(series)
+		c.usual[path], c.slowest[path] = delayRange(series, series.First(), series.Next())
 	}
 	return c
 }
@@ -77,7 +77,7 @@ func (c counter) addBlocks(blocks []tally, path trace.Path, first, width int) {
 
 			switch {
 			case v.State == trace.Arrived:
-			case queued, c.inInterruption(v.From):
+			case queued, c.inInterruption(path, v.From):
 				blocks[b].inInterruptions += n
 			case v.Len() < gapRun:
 				blocks[b].single += n
@@ -88,9 +88,31 @@ func (c counter) addBlocks(blocks []tally, path trace.Path, first, width int) {
 	}
 }
 
-// queued reports whether a path and its way back had a full queue before a slot.
+// queued reports whether a path and its way back had a full queue before a slot. Jitter makes packets as late, but lets
+// some pass in time. So unless an incident had that queue, it must have stood for a second before the slot, or after it.
 func (c counter) queued(path trace.Path, slot int) bool {
-	return c.waitBefore(path, slot)+c.waitBefore(wayBack(path), slot) >= c.fullFrom(slot)
+	if c.waitBefore(path, slot)+c.waitBefore(wayBack(path), slot) < c.fullFrom(slot) {
+		return false
+	}
+
+	second := c.record.SlotOf(time.Second)
+	stands := func(from int) bool {
+		return c.leastWait(path, from, from+second)+c.leastWait(wayBack(path), from, from+second) >= c.full
+	}
+
+	return c.queues.waitAt(timeOf(c.record, slot)) > 0 || stands(slot-second) || stands(slot)
+}
+
+// leastWait returns how much longer than usual the fastest packet of a path took between two slots, or 0 if none arrived.
+func (c counter) leastWait(path trace.Path, from, until int) time.Duration {
+	s := c.record.Paths[path]
+	if s == nil {
+		return 0
+	}
+
+	shortest, _ := delayRange(s, from, until)
+
+	return max(0, shortest-c.usual[path])
 }
 
 func wayBack(p trace.Path) trace.Path { return trace.Path{From: p.To, To: p.From, Link: p.Link} }
@@ -109,9 +131,9 @@ func (c counter) waitBefore(path trace.Path, slot int) time.Duration {
 	return 0
 }
 
-// delayRange returns the shortest and the longest known delay of a path, or 0.
-func delayRange(s *trace.Series) (shortest, longest time.Duration) {
-	for v := range s.Between(s.First(), s.Next()) {
+// delayRange returns the shortest and the longest known delay of a path between two slots, or 0.
+func delayRange(s *trace.Series, from, until int) (shortest, longest time.Duration) {
+	for v := range s.Between(from, until) {
 		if v.State == trace.Arrived && v.Delay > 0 {
 			shortest, longest = min(cmp.Or(shortest, v.Delay), v.Delay), max(longest, v.Delay)
 		}

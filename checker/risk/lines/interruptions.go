@@ -225,10 +225,17 @@ func (s *interruptions) seriesBegin() int {
 	return 0
 }
 
-// has reports whether a slot lies in an interruption.
-func (s *interruptions) has(slot int) bool {
+// has reports whether the packet of a path in a slot belongs to an interruption. Jitter keeps a line in interruptions most of
+// the time, and the single packets that it loses meanwhile are no part of them.
+func (s *interruptions) has(path trace.Path, slot int) bool {
 	k := sort.Search(len(s.all), func(k int) bool { return s.all[k].until > slot })
-	return k < len(s.all) && s.all[k].from <= slot
+	if k == len(s.all) {
+		return false
+	}
+
+	_, found := s.all[k].hitAt(path, slot)
+
+	return found
 }
 
 // group yields the interruptions of some hits that are sorted by time. They share the memory of these.

@@ -143,7 +143,7 @@ func TestRecordedLine(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	record, c := recordedLine(t)
+	record, c := recordedLine(t, "lossy-line")
 
 	_, end := record.Span()
 	s := new(lines.Analyzer).Analyze(lines.Input{
@@ -165,7 +165,7 @@ func TestResultsAreKept(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	record, c := recordedLine(t)
+	record, c := recordedLine(t, "lossy-line")
 	first, end := record.Span()
 
 	searches := 0
@@ -188,10 +188,10 @@ func TestResultsAreKept(t *testing.T) {
 }
 
 // recordedLine returns a real agent's record of a lossy line, and its cluster.
-func recordedLine(t *testing.T) (*trace.Trace, whatif.Cluster) {
+func recordedLine(t *testing.T, name string) (*trace.Trace, whatif.Cluster) {
 	t.Helper()
 
-	file, err := os.Open("testdata/lossy-line.trace")
+	file, err := os.Open("testdata/" + name + ".trace")
 	if err != nil {
 		t.Fatal(err)
 	}
