@@ -191,7 +191,7 @@ type Window struct {
 	WorstGapBackward Seconds   `json:"worst_gap_backward"`
 	WorstGapShare    float64   `json:"worst_gap_share"` // of the effective token
 	RTT              Quantiles `json:"rtt"`
-	Jitter           Seconds   `json:"jitter"`           // RFC 3550 section 6.4.1, from RTT differences
+	Jitter           Seconds   `json:"jitter"`           // mean difference between successive round trips
 	Bursts           []uint64  `json:"bursts,omitempty"` // [i]: runs of i+1 lost probes in a row; the tenth: ten or more
 }
 

@@ -38,7 +38,6 @@ type Path struct {
 	response estimator // total time until a reply arrives, which determines when a probe is overdue
 	latest   time.Duration
 	least    time.Duration
-	jitter   time.Duration
 
 	held      held
 	holds     bool // replies have follow-ups
@@ -304,17 +303,17 @@ func (p *Path) respond(t, left int64, rtt time.Duration) {
 func (p *Path) sample(t int64, rtt time.Duration) {
 	p.rtt.add(rtt)
 	p.sampled.add(rtt)
+
+	var change time.Duration
 	if p.hasLatest {
-		// RFC 3550 section 6.4.1: J += (|D| - J)/16. D is the difference between round trips, which needs no common
-		// clock.
-		p.jitter += ((rtt - p.latest).Abs() - p.jitter) / 16
+		change = (rtt - p.latest).Abs()
 	}
 	if !p.hasLatest || rtt < p.least {
 		p.least = rtt
 	}
 	p.latest, p.hasLatest = rtt, true
 	for i := range p.levels {
-		p.levels[i].sample(t, rtt)
+		p.levels[i].sample(t, rtt, change)
 	}
 }
 

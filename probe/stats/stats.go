@@ -109,7 +109,7 @@ type Window struct {
 	WorstGapForward  time.Duration
 	WorstGapBackward time.Duration
 	RTT              Quantiles
-	Jitter           time.Duration // RFC 3550 section 6.4.1 interarrival jitter at the end of the window, from RTT differences
+	Jitter           time.Duration // mean difference between successive round trips
 	Bursts           []uint64      // Bursts[i] counts runs of i+1 lost probes between answered ones; the last element also counts longer ones
 }
 
@@ -125,6 +125,12 @@ type Counters struct {
 	Duplicated   uint64 `json:"duplicated"`
 	Corrupt      uint64 `json:"corrupt"`
 	HostPaused   uint64 `json:"host_paused"` // excluded because this host stalled, or the peer according to its own report
+}
+
+// OneWay reports whether the probes that were lost in each direction show that the other one is sound. A few can fall on one side
+// by chance, and a few may be booked on the wrong side.
+func OneWay(forward, backward uint64) bool {
+	return max(forward, backward) > 10*max(min(forward, backward), 1)
 }
 
 // Quantiles of the RTT in a window.

@@ -126,7 +126,6 @@ func (p *Path) windows(now int64, s *Summary) []Window {
 		l.sum((now-int64(w.Length))/l.width, now/l.width, w, &scratch)
 		p.addRecalled(now, w, &scratch)
 		w.RTT = scratch.Quantiles()
-		w.Jitter = p.jitter
 		for _, g := range p.gaps {
 			if time.Duration(now-g.end) <= w.Length {
 				w.WorstGap = max(w.WorstGap, time.Duration(g.round))

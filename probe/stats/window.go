@@ -30,6 +30,7 @@ type slot struct {
 
 	samples uint32
 	sum     time.Duration
+	changes time.Duration // sum of the differences between successive round trips
 	min     time.Duration
 	max     time.Duration
 	bins    []bin // of a closed slot
@@ -96,8 +97,8 @@ func (l *level) at(t int64) *slot {
 	return s
 }
 
-// sample adds an RTT that arrived at t.
-func (l *level) sample(t int64, rtt time.Duration) {
+// sample adds an RTT that arrived at t, and its difference from the one before.
+func (l *level) sample(t int64, rtt, change time.Duration) {
 	if t = max(t, 0); t >= (l.open+1)*l.width {
 		l.close()
 		l.open = t / l.width
@@ -111,6 +112,7 @@ func (l *level) sample(t int64, rtt time.Duration) {
 	}
 	s.max = max(s.max, rtt)
 	s.sum += rtt
+	s.changes += change
 	s.samples++
 	i := binOf(rtt)
 	l.first, l.last = min(l.first, i), max(l.last, i)
@@ -136,18 +138,21 @@ func (l *level) close() {
 
 // sum adds the slots from oldest to newest to a window, and their round trips to h.
 func (l *level) sum(oldest, newest int64, w *Window, h *Histogram) {
+	var changes, samples time.Duration
 	for i := range l.slots {
 		s := &l.slots[i]
 		if s.number < 0 || s.number < oldest || s.number > newest {
 			continue
 		}
 		s.addTo(w, h)
+		changes, samples = changes+s.changes, samples+time.Duration(s.samples)
 		if s.number == l.open {
 			for k := l.first; k <= l.last; k++ {
 				h.bins[k] += uint32(l.dense[k])
 			}
 		}
 	}
+	w.Jitter = changes / max(samples, 1)
 }
 
 // addTo adds what a slot holds to a window, and its closed histogram to h.

@@ -47,26 +47,27 @@ func TestWindowQuantiles(t *testing.T) {
 	}
 }
 
+// TestJitter: each window has the mean of its own time. Round trips alternate by 4 ms for 20 s, and then by 1 ms.
 func TestJitter(t *testing.T) {
 	d := newDriver(1)
-	want := time.Duration(0)
-	last := time.Duration(-1)
-	for i := range 200 {
-		rtt := trip + time.Duration(i%2)*time.Millisecond
+	for i := range int(40 * time.Second / every) {
+		by := time.Millisecond
+		if time.Duration(i)*every < 20*time.Second {
+			by *= 4
+		}
+
+		rtt := trip + time.Duration(i%2)*by
 		d.p.Sent(d.seq, d.at())
 		d.p.Reply(Reply{Seq: d.seq, Reflector: d.reflector, At: d.at().Add(rtt), RTT: rtt})
-		if i > 0 {
-			if last >= 0 {
-				want += (time.Millisecond - want) / 16
-			}
-			last = rtt
-		}
 		d.seq++
 		d.reflector++
 		d.now += every
 	}
-	if got := d.summary().Windows[0].Jitter; got != want || got < 990*time.Microsecond {
-		t.Errorf("jitter %v, want %v", got, want)
+
+	for k, want := range []time.Duration{time.Millisecond, time.Millisecond, 2500 * time.Microsecond} {
+		if w := d.summary().Windows[k]; (w.Jitter - want).Abs() > want/100 {
+			t.Errorf("%v: jitter %v, want %v", w.Length, w.Jitter, want)
+		}
 	}
 }
 

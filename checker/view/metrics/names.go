@@ -91,7 +91,7 @@ var (
 	pathDirectionGap      = pathDesc("direction_gap_seconds", "Present delivery gap of one direction in an outage; absent if unknown.", "direction")
 	pathWorstGap          = pathDesc("worst_gap_seconds", "Longest time without a round trip in a window.", "window")
 	pathDirectionWorstGap = pathDesc("direction_worst_gap_seconds", "Longest delivery gap of one direction in a window.", "direction", "window")
-	pathLossRatio         = pathDesc("loss_ratio", "Share of probes lost in a window.", "window")
+	pathLossRatio         = pathDesc("loss_ratio", "Share of probes lost in a window. A probe is a round trip, so loss in both directions counts twice.", "window")
 	pathSent              = pathDesc("probes_sent_total", "Probes sent.")
 	pathReceived          = pathDesc("probes_received_total", "Probes answered in time.")
 	pathLost              = pathDesc("probes_lost_total", "Probes lost, by direction where it is known.", "direction")
@@ -102,7 +102,7 @@ var (
 	pathHostPaused        = pathDesc("probes_host_paused_total", "Probes that do not count because a host stalled.")
 	pathRTT               = pathDesc("rtt_seconds", "Round trips, without the time in the reflector.")
 	pathRTTSmoothed       = pathDesc("rtt_smoothed_seconds", "Smoothed round trip (RFC 6298), without the time in the reflector.")
-	pathJitter            = pathDesc("jitter_seconds", "Interarrival jitter (RFC 3550 section 6.4.1) from round trips.")
+	pathJitter            = pathDesc("jitter_seconds", "Jitter of the round trips in the last minute.")
 	pathFullSize          = pathDesc("full_size_received_ratio", "Share of full-size probes of the last 10 s that were answered.")
 )
 
