@@ -71,7 +71,11 @@ func (c *check) presentLimits() {
 				l.Status = Warn
 			}
 		case l.Name == LimitLoss && l.Cure != "" && len(present.Down) > 0:
-			l.Cure = "repair the link that is down, and check again"
+			var links []int
+			for _, p := range present.Down {
+				links = append(links, p.Link)
+			}
+			l.Cure = "repair " + format.DownLinks(links) + ", and check again"
 		case l.Name == LimitLinks && l.Status == Pass && len(present.Unobserved) > 0 && len(last.Layout.Missing) > 0:
 			l.Text += "; " + last.Layout.Missing[0]
 		}

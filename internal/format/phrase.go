@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -76,4 +77,20 @@ func CapitalIf(clause string, words ...string) string {
 	}
 
 	return clause
+}
+
+// DownLinks names the links that are down, as the object of "repair". Their numbers may be unknown, in any order, or repeated.
+func DownLinks(numbers []int) string {
+	var names []string
+	for _, n := range slices.Compact(slices.Sorted(slices.Values(numbers))) {
+		names = append(names, strconv.Itoa(n))
+	}
+
+	switch len(names) {
+	case 0:
+		return "the link that is down"
+	case 1:
+		return "link " + names[0] + ", which is down"
+	}
+	return "links " + List(names) + ", which are down"
 }
