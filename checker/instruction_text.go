@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -60,7 +59,7 @@ func (in InstructionWords) onPaths() wording {
 	case incident.ActionRepairLostLinks:
 		return step("repair the links that Corosync has lost").note("`corosync-cfgtool -n` shows them")
 	case incident.ActionRepairOtherLinks:
-		return step("repair the link that is down").note("Do not work on link %d until then: it is the last one", paths.Link)
+		return step("repair %s", format.DownLinks(in.Down)).note("Do not work on link %d until then: it is the last one", paths.Link)
 	case incident.ActionRemoveFilter:
 		return step("look for a firewall or a filter that drops Corosync's packets on %s", paths).
 			note("`corosync-cfgtool -n` shows Corosync's links")
@@ -68,7 +67,7 @@ func (in InstructionWords) onPaths() wording {
 		return step("find the port that drops packets on %s", paths).
 			note("Check `ip -s link` at both ends, then the switches or the provider")
 	case incident.ActionLimitTraffic:
-		return step("%s", in.limitTraffic())
+		return in.limitTraffic()
 	case incident.ActionAlignMTU:
 		return step("set the same MTU on all hops of %s", paths).note("`quorumwatch mtu` shows which sizes pass")
 	case incident.ActionRemoveBondMember:
@@ -341,18 +340,22 @@ func QueuePlace(q incident.Queue, paths incident.Target) string {
 	return q.Node.Name + "'s port " + q.Port
 }
 
-// limitTraffic words the action on a full queue.
-func (in InstructionWords) limitTraffic() string {
+// limitTraffic words the action on paths that delay packets. Without a sign of a load, the line itself may be at fault.
+func (in InstructionWords) limitTraffic() wording {
+	const loads = "such as a backup, a replication or a migration"
+
 	q := in.Queue
 	place := QueuePlace(q, in.Target)
-	if q.Task == "" {
-		return fmt.Sprintf("stop or limit what fills %s, such as a backup, a replication or a migration", place)
-	}
 
-	if !q.Full() {
-		return fmt.Sprintf("limit the %s, or what else fills %s", q.Task, place)
+	switch {
+	case !q.Loaded():
+		return step("look for a load on %s, %s, and stop or limit it", place, loads).note("If there is none, check the switches or ask the provider")
+	case q.Task == "":
+		return step("stop or limit what fills %s, %s", place, loads)
+	case !q.Full():
+		return step("limit the %s, or what else fills %s", q.Task, place)
 	}
 
 	began := format.Rough(max(q.TaskFor.Duration(), time.Second))
-	return fmt.Sprintf("stop or limit the %s, which began %s ago, or what else fills %s", q.Task, began, place)
+	return step("stop or limit the %s, which began %s ago, or what else fills %s", q.Task, began, place)
 }

@@ -104,6 +104,9 @@ type Incident struct {
 	// Probes counts the worst ten seconds of its paths, or the time since the loss began. A Line later replaces it.
 	Probes Count `json:"probes,omitzero"`
 
+	// Figure has the numbers in its words.
+	Figure Figure `json:"figure,omitzero"`
+
 	// InBursts says that the paths of this node have lost their probes in a few short runs so far.
 	InBursts bool `json:"-"`
 

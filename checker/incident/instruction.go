@@ -28,6 +28,9 @@ type Instruction struct {
 	// MayBeOff are silent nodes that have lost their power or their line if ActionRepair finds nothing to repair.
 	MayBeOff []model.NodeRef `json:"may_be_off,omitempty"`
 
+	// Down are the links that ActionRepairOtherLinks repairs.
+	Down []int `json:"down,omitempty"`
+
 	// Queue is the queue that ActionLimitTraffic empties, if it is known.
 	Queue Queue `json:"queue,omitzero"`
 

@@ -31,7 +31,19 @@ type Queue struct {
 
 	// TaskFor is how long Task has run.
 	TaskFor format.Seconds `json:"task_for,omitempty"`
+
+	// HadLoad says that the queue of an incident has been at a port, or has had a Task.
+	HadLoad bool `json:"had_load,omitempty"`
+
+	// Jitters says that the wait differs much from one packet to the next.
+	Jitters bool `json:"jitters,omitempty"`
 }
+
+// Loaded reports whether there is a sign that traffic fills the queue. Without one, only the wait is known.
+func (q Queue) Loaded() bool { return q.HadLoad || q.AtPort() || q.Task != "" }
+
+// OnlyJitters reports whether the wait is jitter, and shows no sign of a load.
+func (q Queue) OnlyJitters() bool { return q.Jitters && !q.Loaded() }
 
 // Full reports whether packets wait in the queue now.
 func (q Queue) Full() bool { return q.Wait > 0 }

@@ -110,7 +110,7 @@ func reason(p *facts.Path) string {
 func flaws(p *facts.Path) string {
 	var notes []string
 	if p.Queue.Full() {
-		notes = append(notes, "a queue is full")
+		notes = append(notes, "packets wait")
 	}
 	if p.Loss == facts.LossMatters {
 		notes = append(notes, "loss")

@@ -237,6 +237,7 @@ func (tell Describer) pathInstruction(i *checker.Incident, paths incident.Target
 	switch oneLink := i.Place.Link != incident.AllLinks; {
 	case onLastLink(f, i, tell.Open):
 		in.Action = incident.ActionRepairOtherLinks
+		in.Down = linksWhere(f, func(link int) bool { return link != i.Place.Link })
 		return in
 	case oneLink && i.Cause == incident.Cut && otherLinks(f, i, tell.Open) <= 1:
 		in.Avoid = incident.AvoidOtherLinks

@@ -68,11 +68,8 @@ func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (inci
 		return incident.Fault{}, false
 	}
 
-	line := i.Line
-	if tooNewForAnalysis(f, i) && i.Probes.Lost >= onset.FewLost {
-		line = new(*line)
-		line.Loss = i.Probes
-	}
+	line := new(*i.Line)
+	line.Loss, line.Interruptions = i.Figure.Loss, i.Figure.Interruptions
 
 	name, habit := checker.PathsText(where), lineHabit{line: line}
 	fault := incident.Fault{

@@ -94,8 +94,8 @@ func lossFault(i *checker.Incident, where incident.Target) incident.Fault {
 		present, past = "%s delays and loses packets", "%s delayed and lost packets"
 	}
 
-	if i.Probes.Lost < onset.FewLost {
+	if i.Figure.Loss.Lost < onset.FewLost {
 		return faultOf(where, present, past, checker.PathsText(where))
 	}
-	return faultOf(where, present+" (%s)", past+" (%s)", checker.PathsText(where), counted(i.Probes))
+	return faultOf(where, present+" (%s)", past+" (%s)", checker.PathsText(where), counted(i.Figure.Loss))
 }

@@ -42,7 +42,25 @@ func followQueue(f *facts.Facts, i *checker.Incident) {
 		q.Longest = max(old.Longest, q.Wait)
 	}
 	q.InUse = preferred(f, i.Place.Link)
+	q.HadLoad, q.Jitters = old.Loaded() || q.Loaded(), jittersAcross(f, i)
 	i.Queue = q
+}
+
+// jittersAcross reports whether the round trips of this node across an incident jitter by a good part of their wait. In a queue that
+// stands, fills or drains, each packet waits about as long as the one before. Once found, jitter may fall by half.
+func jittersAcross(f *facts.Facts, i *checker.Incident) bool {
+	const waitsPerJitter = 20
+
+	return slices.ContainsFunc(f.Paths, func(p *facts.Path) bool {
+		ten := facts.SummaryWindow(&p.Obs.Summary, 10*time.Second)
+		if ten == nil || !i.Place.Concerns(f.Edge(p)) {
+			return false
+		}
+
+		least := max(facts.MinQueueWait, (ten.RTT.P50-p.Obs.Summary.RTT.Min)/waitsPerJitter)
+
+		return ten.Jitter >= least || i.Queue.Jitters && ten.Jitter >= least/2
+	})
 }
 
 // portDrained reports whether the port of an incident is empty, and any queue on its paths belongs to another fault.
@@ -165,8 +183,9 @@ func explainingQueue(all []seenQueue, i *checker.Incident) incident.Queue {
 	return cmp.Or(port, line)
 }
 
-// queueFault describes paths that delay packets, with the queue if that is known.
-func queueFault(f *facts.Facts, q incident.Queue, where incident.Target) incident.Fault {
+// queueFault describes the paths of an incident that delay packets. It calls them full only with a sign of a load.
+func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) incident.Fault {
+	q := i.Queue
 	if q.Longest == 0 {
 		return faultOf(where, "%s delays packets", "%s delayed packets", checker.PathsText(where))
 	}
@@ -182,12 +201,23 @@ func queueFault(f *facts.Facts, q incident.Queue, where incident.Target) inciden
 		perTrip = ""
 	}
 
-	fault := incident.Fault{Where: where}
-	fault.Past = format.Textf("%s was full: %s waited up to %s%s", name, packets, format.RoundWait(q.Longest), perTrip)
+	present, past := "%s delays %s: they wait %s%s", "%s delayed %s: they waited up to %s%s"
+	switch {
+	case q.Loaded():
+		present, past = "%s is full: %s wait %s%s", "%s was full: %s waited up to %s%s"
+	case q.Jitters:
+		present, past = "%s jitters: %s wait up to %s%s", "%s jittered: %s waited up to %s%s"
+	}
 
-	fault.Text = fault.Past
-	if q.Full() {
-		fault.Text = format.Textf("%s is full: %s wait %s%s", name, packets, format.RoundWait(q.Wait), perTrip)
+	fault := incident.Fault{Where: where, Past: format.Textf(past, name, packets, format.RoundWait(q.Longest), perTrip)}
+
+	switch wait, loss := format.RoundWait(i.Figure.Wait), i.Figure.Loss; {
+	case q.OnlyJitters() && loss.Lost >= enoughLost:
+		fault.Text = format.Textf("%s jitters, and loses %s of its packets: the others wait up to %s%s", name, format.Loss(loss.Ratio()), wait, perTrip)
+	case q.Full(), q.OnlyJitters(): // Jitter lets some packets pass in time.
+		fault.Text = format.Textf(present, name, packets, wait, perTrip)
+	default:
+		fault.Text = fault.Past
 	}
 	return fault
 }
@@ -199,7 +229,16 @@ func detourFault(where incident.Target, longer time.Duration) incident.Fault {
 	return faultOf(where, words, words, checker.PathsText(where), format.RoundWait(checker.Seconds(longer)))
 }
 
-const outOfSight = "%s was full, and may still be: no agent answers at its other end"
+// outOfSightFault describes a queue that no agent measures any more.
+func outOfSightFault(q incident.Queue, where incident.Target) incident.Fault {
+	const words = "%s was %s, and may still be: no agent answers at its other end"
+
+	state := "slow"
+	if q.Loaded() {
+		state = "full"
+	}
+	return faultOf(where, words, words, checker.PathsText(where), state)
+}
 
 // QueueOutOfSight reports whether the queue of an incident has only seemed to end, because its far agents have stopped.
 func QueueOutOfSight(f *facts.Facts, i *checker.Incident) (found bool) {
@@ -221,5 +260,13 @@ func BlameQueue(f *facts.Facts, i *checker.Incident, clause format.Text) format.
 	if !f.Split.Happened || f.Split.Partitions[0].Basis != checker.BasisObserved {
 		return i.Fault.Text
 	}
-	return format.Textf("%s, because %s is full", clause, checker.QueuePlace(i.Queue, i.Fault.Where))
+
+	does := "delays packets"
+	switch {
+	case i.Queue.Loaded():
+		does = "is full"
+	case i.Queue.Jitters:
+		does = "jitters"
+	}
+	return format.Textf("%s, because %s %s", clause, checker.QueuePlace(i.Queue, i.Fault.Where), does)
 }

@@ -143,11 +143,11 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 	case cause == incident.Delay && !i.Queue.Full() && facts.AddedDistance(f, i) > 0:
 		return detourFault(where, facts.AddedDistance(f, i))
 	case cause == incident.Delay && QueueOutOfSight(f, i):
-		return faultOf(where, outOfSight, outOfSight, name)
+		return outOfSightFault(i.Queue, where)
 	case incident.HeldUp(i):
 		return faultOf(where, "%s delays packets by up to %s", "%s delayed packets by up to %s", name, i.Verdict.Largest)
 	case cause == incident.Delay:
-		return queueFault(f, i.Queue, where)
+		return queueFault(f, i, where)
 	case cause == incident.MTU:
 		return faultOf(where, "%s drops large packets", "%s dropped large packets", name)
 	case cause == incident.Flows:

@@ -35,7 +35,10 @@ func aim(f *facts.Facts, i *checker.Incident, paths incident.Target) (incident.T
 		return paths, cause
 	}
 
-	if paths = mostDamaged(f, left); !curable(paths) {
+	if stillNamed := left.Where(func(p incident.Path) bool { return covers(paths, p) }); len(stillNamed) == 0 {
+		paths = mostDamaged(f, left)
+	}
+	if !curable(paths) {
 		cause = incident.Cut
 	}
 

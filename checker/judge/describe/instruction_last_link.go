@@ -34,9 +34,22 @@ func spareLastLink(f *facts.Facts, in incident.Instruction) incident.Instruction
 	deadForAll := slices.IndexFunc(f.In.Cluster.Links, func(l topology.Link) bool { return at.dead[l.Number] == at.pairs })
 	if slices.Contains(endsCut, in.Action) && deadForAll >= 0 {
 		safe.Action, safe.Target.Link, safe.Avoid = incident.ActionRepair, f.In.Cluster.Links[deadForAll].Number, incident.AvoidOtherLinks
+	} else {
+		safe.Down = linksWhere(f, func(link int) bool { return link != at.last && at.dead[link] > 0 })
 	}
 
 	return safe
+}
+
+// linksWhere returns the numbers of the links that meet a condition.
+func linksWhere(f *facts.Facts, condition func(link int) bool) (numbers []int) {
+	for _, l := range f.In.Cluster.Links {
+		if condition(l.Number) {
+			numbers = append(numbers, l.Number)
+		}
+	}
+
+	return numbers
 }
 
 // targetLinks is the present state of all links between the nodes of a target.

@@ -40,6 +40,7 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 		followQueue(f, i)
 
 		countProbes(f, i)
+		followFigure(f, i)
 		noteStall(f, i)
 		where := located(f, i, pathsTarget(f, i))
 		if ofOtherFault := f.Split != nil && !facts.FaultLasts(f, i); ofOtherFault && i.Fault.Where.Kind != "" {

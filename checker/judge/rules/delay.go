@@ -73,16 +73,19 @@ func ruleDelay(f *facts.Facts) []checker.Finding {
 func queueFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
 	q := path.Queue
 
-	where := "a queue"
-	if q.AtPort() {
-		where = strings.TrimSpace("this node's port " + q.Port)
+	var full string
+	switch {
+	case q.AtPort():
+		full = strings.TrimSpace("this node's port "+q.Port) + " is full, and "
+	case q.Loaded():
+		full = "a queue is full, and "
 	}
 
 	found := checker.Finding{
 		Code:     checker.CodePathDelay,
 		Severity: checker.Warning,
 		Subject:  subject(peer, path),
-		Title:    format.Textf("%s link %d: %s is full, and packets wait %s", peer.Node.Name, path.Obs.Link, where, format.RoundWait(q.Wait)),
+		Title:    format.Textf("%s link %d: %spackets wait %s", peer.Node.Name, path.Obs.Link, full, format.RoundWait(q.Wait)),
 		Path:     f.Edge(path),
 		Cause:    incident.Delay,
 		Evidence: format.Values{},

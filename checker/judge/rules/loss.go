@@ -112,7 +112,7 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 		} else {
 			found.Reason = queue + "; " + found.Reason
 		}
-		addDetail(&found, "a queue is full, in which packets wait %s", wait)
+		addDetail(&found, "the other packets wait %s, as in a full queue", wait)
 
 		if !path.Queue.Full() && path.QueueDrained(f) && path.ExtraDelay(f) < facts.MinQueueWait { // These packets were lost before it drained.
 			found.Cause = incident.Unknown
@@ -125,9 +125,9 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 // FullQueueReason words the Reason of an incident whose packets wait that long in a queue that also drops some.
 func FullQueueReason(f *facts.Facts, path *facts.Path, wait time.Duration) string {
 	if wait >= facts.FullQueueWait(f) || path.Queue.Full() { // The incident's title already gives the wait.
-		return "the queue also drops packets"
+		return "it also drops packets"
 	}
-	return format.Textf("a queue is full: packets wait %s in it, and it drops some of them", wait).String()
+	return format.Textf("packets wait %s and some are dropped, as in a full queue", wait).String()
 }
 
 // addOnlyLink says that no other link to the peer works, and what to do about that.

@@ -2,6 +2,7 @@ package lines
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
@@ -26,6 +27,9 @@ func (s *Analyzer) counter(in Input) counter {
 	c := counter{
 		record: t, usual: map[trace.Path]time.Duration{}, slowest: map[trace.Path]time.Duration{},
 		longest: t.SlotOf(token), full: token / fullShare, queues: s.queues, inInterruption: s.interruptions.has,
+	}
+	if in.Jitters {
+		c.full = math.MaxInt64
 	}
 	for path, series := range t.Paths {
 		c.usual[path], c.slowest[path] = delayRange(series, series.First(), series.Next())

@@ -53,6 +53,9 @@ type Input struct {
 	// Queue is the present wait in a full queue, or zero.
 	Queue time.Duration
 
+	// Jitters says that an incident has found the present waits to be jitter. However long they are, they then hide no loss.
+	Jitters bool
+
 	// Rest is called after each piece of work. If it returns false, the analysis ends soon, and its result is useless.
 	Rest func() bool
 }

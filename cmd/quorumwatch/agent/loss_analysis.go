@@ -183,6 +183,7 @@ func (s *lossAnalyzer) step(ctx context.Context, liveness *liveness) {
 	analysis := s.analyzer.Analyze(lines.Input{
 		Now: began, Record: record, Running: *cluster, Rest: rest, File: agreed.file, Agreed: agreed.step,
 		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Queue: shortestQueue(rep),
+		Jitters: slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool { return i.Queue.OnlyJitters() }),
 		Written: func() (whatif.Cluster, error) {
 			return whatif.ReadCluster("corosync.conf", p.text, nil, record.Libknet)
 		},
@@ -237,10 +238,10 @@ func costlyGap(rep *checker.Report, cluster *model.Cluster) lines.Gap {
 	return lines.Gap{}
 }
 
-// shortestQueue returns the shortest wait in the full queue of an incident, or zero.
+// shortestQueue returns the shortest wait in the full queue of an incident, or zero. Jitter is none: its line's loss counts.
 func shortestQueue(rep *checker.Report) (shortest time.Duration) {
 	for k := range rep.Incidents {
-		if wait := rep.Incidents[k].Queue.Wait.Duration(); wait > 0 {
+		if wait := rep.Incidents[k].Queue.Wait.Duration(); wait > 0 && !rep.Incidents[k].Queue.OnlyJitters() {
 			shortest = min(cmp.Or(shortest, wait), wait)
 		}
 	}

@@ -155,12 +155,12 @@ func TestLongerRoute(t *testing.T) {
 
 		between("a1", "b1", simnet.Link{Delay: 250 * time.Millisecond})(c)
 		c.pass(10 * time.Second)
-		if r := c.nodes["a1"].Report(); len(r.Incidents) > 0 || !strings.Contains(describe(r), "a queue is full") {
+		if r := c.nodes["a1"].Report(); len(r.Incidents) > 0 || !strings.Contains(describe(r), "packets wait") {
 			t.Errorf("a young queue is a finding, and no incident:%s\n%s", describe(r), timelines(r))
 		}
 
 		c.pass(10 * time.Second)
-		if r := c.nodes["a1"].Report(); !strings.Contains(timelines(r), "is full: Corosync's packets wait 300 ms") {
+		if r := c.nodes["a1"].Report(); !strings.Contains(timelines(r), "delays Corosync's packets: they wait 300 ms") {
 			t.Errorf("no queue:\n%s", timelines(r))
 		}
 	})

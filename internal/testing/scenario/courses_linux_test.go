@@ -52,7 +52,7 @@ func slowCourses() []course {
 				wait := min(since/15, 2*time.Second)
 				return []impair.Rule{between("queue", impair.Rule{Both: true, Delay: wait, Loss: 0.015 * wait.Seconds()})}
 			},
-			says: `is full.*\n.*[Ss]top or limit`, never: `[Rr]epair|cut off`,
+			says: `delays Corosync's packets.*\n.*[Ss]top or limit`, never: `[Rr]epair|cut off`,
 		},
 		{
 			name: "three bursts", sites: []int{3}, lasts: 90 * time.Second,
@@ -62,7 +62,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{atA1(impair.Rule{Delay: 400 * time.Millisecond, Loss: 0.02})}
 			},
-			says: `a1.* is full.*\n.*[Ss]top or limit`, never: `[Rr]epair|drops packets`, most: 2,
+			says: `a1.* delays Corosync's packets.*\n.*[Ss]top or limit`, never: `[Rr]epair|drops packets`, most: 2,
 		},
 		{
 			name: "a replication", sites: []int{2, 1}, lasts: 7 * time.Minute,
@@ -72,7 +72,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("queue", impair.Rule{Delay: 300 * time.Millisecond})}
 			},
-			says: `is full.*(twice|\d times).*\n.*[Ss]top or limit`, never: `[Rr]epair|cut off`, most: 3,
+			says: `delays Corosync's packets.*(twice|\d times).*\n.*[Ss]top or limit`, never: `[Rr]epair|cut off`, most: 3,
 		},
 		{
 			name: "an update during a backup", sites: []int{2, 1}, lasts: 2 * time.Minute,
@@ -84,7 +84,7 @@ func slowCourses() []course {
 				{35 * time.Second, 2, labscenario.Restart},
 				{40 * time.Second, 3, labscenario.Restart},
 			},
-			says: `is full.*\n.*[Ss]top or limit`, never: `was full`, most: 1,
+			says: `delays Corosync's packets.*\n.*[Ss]top or limit`, never: `delayed Corosync's packets`, most: 1,
 		},
 		{
 			name: "loss without an agent", sites: []int{2, 1}, lasts: 5 * time.Minute,
@@ -114,7 +114,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{spare, between("cut", impair.Rule{Both: true, Links: []int{0}, Blackout: true})}
 			},
-			says: `link 1 loses .* % of its packets.*\n.*repair the link that is down`, never: `nothing passes`, most: 1,
+			says: `link 1 loses .* % of its packets.*\n.*repair link 0, which is down`, never: `nothing passes`, most: 1,
 		},
 		{
 			name: "a link flaps", sites: []int{2, 1}, links: 2, lasts: 12 * time.Minute,
@@ -138,7 +138,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("queue", queue)}
 			},
-			says: `(whole again|split is over).*\n.*[Ss]top or limit`, never: `had a problem`, lasting: `is full`,
+			says: `(whole again|split is over).*\n.*[Ss]top or limit`, never: `had a problem`, lasting: `delays .*packets`,
 		},
 		{
 			name: "loss after a backup", sites: []int{2, 1}, lasts: 2 * time.Minute,
@@ -202,7 +202,7 @@ func slowCourses() []course {
 				node := []string{"a1", "a2", "a3"}[since/(65*time.Second)]
 				return []impair.Rule{{Name: node, From: []string{node}, Inside: true, Delay: 250 * time.Millisecond}}
 			},
-			says: `a3 is full`, never: `critical|whole cluster`, most: 4,
+			says: `a3 delays Corosync's packets`, never: `critical|whole cluster`, most: 4,
 		},
 		{ // The message about the queue is an update, and waits for ten minutes.
 			name: "a backlog after a cut", sites: []int{2, 1}, lasts: 2 * time.Minute,
@@ -212,7 +212,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("queue", impair.Rule{Delay: min((since-15*time.Second)/30, 300*time.Millisecond)})}
 			},
-			says: `whole again`, never: `critical.* full`, most: 6, lasting: `is full`,
+			says: `whole again`, never: `critical.* delay(s|ed) `, most: 6, lasting: `delays .*packets`,
 		},
 		{
 			name: "loss in one direction", sites: []int{2, 2}, lasts: 50 * time.Second,

@@ -96,7 +96,7 @@ func TestQueueOutOfSight(t *testing.T) {
 
 		until(end)
 		sent := p.sent()
-		if len(sent) != 2 || !strings.Contains(sent[0].Subject, "is full") || !strings.Contains(sent[1].Subject, "may still be") {
+		if len(sent) != 2 || !strings.Contains(sent[0].Subject, "they wait") || !strings.Contains(sent[1].Subject, "may still be") {
 			p.t.Errorf("the messages are %+v, want one about a full queue, and one that it may still be full", sent)
 		}
 	})
@@ -156,7 +156,7 @@ func TestAcceptedLoss(t *testing.T) {
 		}
 
 		until(needed + time.Minute)
-		asksForRepair := regexp.MustCompile(`Next: repair (the link that is down|.* on link 0)`)
+		asksForRepair := regexp.MustCompile(`Next: repair (link 0, which is down|.* on link 0)`)
 		if !slices.ContainsFunc(p.sent()[told:], func(m Message) bool { return m.firing() && asksForRepair.MatchString(m.Text) }) {
 			p.t.Error("nobody was told to repair the good link")
 		}

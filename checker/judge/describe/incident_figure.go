@@ -1,0 +1,36 @@
+package describe
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
+)
+
+// followFigure updates the numbers that are shown for an incident. In its first seconds each probe makes its loss more certain,
+// so they follow the count.
+func followFigure(f *facts.Facts, i *checker.Incident) {
+	present := incident.Figure{At: f.Now, Wait: i.Queue.Wait, Loss: i.Probes}
+	jitters := i.Cause == incident.Delay && i.Queue.OnlyJitters()
+
+	switch line := f.Line(); {
+	case hasFigure(i):
+		present.Interruptions = i.Line.Interruptions
+		if !tooNewForAnalysis(f, i) || i.Probes.Lost < onset.FewLost {
+			present.Loss = i.Line.Loss
+		}
+	case jitters && line != nil && slices.ContainsFunc(line.Paths, i.Place.Concerns):
+		present.Loss = line.Loss
+	}
+
+	switch {
+	case !jitters && present == incident.Figure{At: f.Now}:
+		i.Figure = incident.Figure{}
+	case present.Loss.Lost > 0 && f.Ago(i.Since) < countedFor:
+		i.Figure = present
+	default:
+		i.Figure = i.Figure.Next(present, jitters)
+	}
+}
