@@ -48,18 +48,17 @@ func (s *linkStates) slowState(pairs []pair, l int) string {
 
 // Figure returns the figure of a slow fault as a predicate, or "".
 func Figure(i *checker.Incident) string {
-	var line incident.PersistentFault
-	if i.Line != nil {
-		line = *i.Line
-	}
+	figure := figureOf(i)
 
-	switch spells := line.Interruptions; {
+	switch spells := figure.Interruptions; {
+	case i.Queue.OnlyJitters() && figure.Loss.Lost > 0:
+		return "jitters and loses " + format.Loss(figure.Loss.Ratio())
+	case i.Queue.OnlyJitters() && figure.Wait > 0:
+		return format.Textf("jitters by up to %s", format.RoundWait(figure.Wait)).String()
 	case i.Queue.Full():
-		return format.Textf("delays by %s", format.RoundWait(i.Queue.Wait)).String()
-	case i.Probes.Lost > 0:
-		return "loses " + format.Loss(i.Probes.Ratio())
-	case line.Loss.Lost > 0:
-		return "loses " + format.Loss(line.Loss.Ratio())
+		return format.Textf("delays by %s", format.RoundWait(figure.Wait)).String()
+	case figure.Loss.Lost > 0:
+		return "loses " + format.Loss(figure.Loss.Ratio())
 	case spells.LongestDelay > spells.LongestGap:
 		return "delays by up to " + format.Round(spells.LongestDelay.Duration())
 	case spells.LongestGap > 0:

@@ -26,7 +26,7 @@ type Wire struct {
 	State     string // "up", "is down", "loses 7 %"
 	Direction string // "from north to south", "both ways"; is empty if unknown
 	Extent    string // says which paths have a fault, or else for how long; may be empty
-	Trip      string // is the median round trip; may be empty
+	Trip      string // is the median round trip, with its jitter if that is large; may be empty
 
 	// bare is State without its verb, if that is "is".
 	bare string
@@ -200,11 +200,17 @@ func (s *linkStates) each(pairs []pair, l int, visit func(p *Path, reversed bool
 	}
 }
 
-// roundTrip returns the median round trip, or "" if none is known.
+// roundTrip returns the median round trip, or "" if none is known. It adds the worst jitter, if a healthy line has far less.
 func (s *linkStates) roundTrip(pairs []pair, l int) string {
-	var trips []time.Duration
-	s.each(pairs, l, func(p *Path, _ bool) { trips = append(trips, p.RTT) })
+	const largeJitter = 10 * time.Millisecond
 
+	var trips []time.Duration
+	var jitter time.Duration
+	s.each(pairs, l, func(p *Path, _ bool) { trips, jitter = append(trips, p.RTT), max(jitter, p.Jitter) })
+
+	if jitter >= largeJitter {
+		return medianTrip(trips) + ", jitter " + format.Time(jitter)
+	}
 	return medianTrip(trips)
 }
 
@@ -264,19 +270,19 @@ func (s *linkStates) describeLoss(w *Wire, pairs []pair, l int) {
 	// A few packets can fall on one side by chance, and a few may be booked on the wrong side.
 	const fewest = 8
 
-	var lost, decided uint64
+	var lost uint64
 	var directed [2]uint64
-	var recent, paths float64
+	var recent, minute, paths, own float64
 
 	s.each(pairs, l, func(p *Path, reversed bool) {
 		switch {
 		case p.Own != nil:
 			c := lossWindow(p.Own, time.Minute)
 			lost += c.Lost
-			decided += c.Lost + c.Received
+			minute, own = minute+PacketLoss(c), own+1
 			directed[index(reversed)] += c.LostForward
 			directed[index(!reversed)] += c.LostBackward
-			recent += lossWindow(p.Own, 10*time.Second).LossRatio
+			recent += PacketLoss(lossWindow(p.Own, 10*time.Second))
 			paths++
 		case p.State != checker.PathUnknown:
 			recent += p.Loss
@@ -289,9 +295,9 @@ func (s *linkStates) describeLoss(w *Wire, pairs []pair, l int) {
 	case slow != "":
 		w.State = slow
 	case recent > 0:
-		w.State = "loses " + format.Percent(recent/paths)
+		w.State = "loses " + format.Loss(recent/paths)
 	case lost > 0:
-		w.State = "loses " + format.Percent(float64(lost)/float64(decided))
+		w.State = "loses " + format.Loss(minute/own)
 	default:
 		w.is(w.Mark, "unsteady")
 	}

@@ -28,7 +28,9 @@ type Path struct {
 	State    checker.PathState
 	Silent   time.Duration // time since the last answer
 	Share    float64       // Silent, or the longest gap of the last minute, as a fraction of the token timeout
-	Loss     float64
+	Loss     float64       // share of the packets
+	LossOver time.Duration // the recent time that Loss covers; 0: it is the figure of the path's fault
+	Jitter   time.Duration // of the last minute; 0: unknown
 	RTT      time.Duration // 0: unknown
 	Reason   string
 	Own      *checker.Path // everything that the reporting node measured; nil: another node probes this path
@@ -62,13 +64,15 @@ func NewMatrix(r *checker.Report) Matrix {
 		m.measured[[2]int{i, k}] = paths
 		return &paths[l]
 	}
+	slow := SlowFaults(r)
 	for i := range r.Mesh {
 		row := &r.Mesh[i]
 		if row.From.ID == r.Node.ID || r.At.Sub(row.At) > mesh.UsableFor {
 			continue
 		}
 		p := at(row.From.ID, row.To.ID, row.Link)
-		p.State, p.Silent, p.Share, p.Loss, p.RTT = row.State, row.Gap.Duration(), share(row.Gap, row.WorstGap), row.LossRatio, row.RTT.Duration()
+		p.State, p.Silent, p.Share, p.RTT = row.State, row.Gap.Duration(), share(row.Gap, row.WorstGap), row.RTT.Duration()
+		p.setLoss(slow, reportedLoss(row), reportedProbes, reportedOver)
 		if row.KnetDown {
 			p.State, p.Reason = checker.PathDown, "knet does not use it"
 		}
@@ -85,7 +89,8 @@ func NewMatrix(r *checker.Report) Matrix {
 		}
 		for _, w := range own.Windows {
 			if w.Length.Duration() == time.Minute {
-				p.Share, p.Loss = share(own.Gap, w.WorstGap), w.LossRatio
+				p.Share, p.Jitter = share(own.Gap, w.WorstGap), w.Jitter.Duration()
+				p.setLoss(slow, PacketLoss(w), w.Received+w.Lost, time.Minute)
 			}
 		}
 	}
@@ -148,7 +153,7 @@ func (p *Path) Short() string {
 	case p.State == checker.PathDown:
 		return "✕"
 	case p.State == checker.PathDegraded && p.Loss > 0:
-		return format.Percent(p.Loss) + " lost"
+		return format.Loss(p.Loss) + " lost"
 	case p.State == checker.PathDegraded && p.Silent > 0:
 		return "! " + format.Round(p.Silent)
 	case p.State == checker.PathDegraded:
@@ -174,11 +179,26 @@ func (p *Path) Text() string {
 	default:
 		text = "up"
 	}
-	if p.Loss > 0 && p.Silent == 0 && p.State != checker.PathUnknown {
-		text += ", lost " + format.Percent(p.Loss) + " in the last minute"
+	if p.Silent == 0 && p.State != checker.PathUnknown {
+		text += p.jitterAndLoss()
 	}
 	if p.Reason != "" {
 		text += " (" + p.Reason + ")"
 	}
 	return fmt.Sprintf("link %d: %s", p.Link, text)
+}
+
+// jitterAndLoss returns the end of Text for a path that answers.
+func (p *Path) jitterAndLoss() (text string) {
+	if p.Jitter > 0 {
+		text = ", jitter " + format.Time(p.Jitter)
+	}
+
+	switch {
+	case p.Loss == 0:
+		return text
+	case p.LossOver == 0:
+		return text + ", loses " + format.Loss(p.Loss) + " of its packets"
+	}
+	return text + ", lost " + format.Loss(p.Loss) + " of its packets in the last " + format.Round(p.LossOver)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
 // Smoke is the history of one path in the manner of SmokePing: the median round trip, coloured by loss, within a grey band
@@ -61,15 +62,15 @@ func (c Smoke) packetsPerProbe() float64 {
 		backward += c.Points[k].LostBackward
 	}
 
-	if max(forward, backward) > 10*max(min(forward, backward), 1) {
+	if stats.OneWay(forward, backward) {
 		return 1
 	}
 
 	return 2
 }
 
-// losses returns the share of the packets that each point has lost.
-func (c Smoke) losses() []float64 {
+// Losses returns the share of the packets that each point has lost.
+func (c Smoke) Losses() []float64 {
 	perProbe := c.packetsPerProbe()
 
 	all := make([]float64, len(c.Points))
@@ -85,7 +86,7 @@ func (c Smoke) losses() []float64 {
 
 // SVG draws the chart.
 func (c Smoke) SVG() template.HTML {
-	losses := c.losses()
+	losses := c.Losses()
 	mostLost := slices.Max(append([]float64{0}, losses...))
 
 	var slowest format.Seconds

@@ -85,7 +85,7 @@ func TestLossIsThatOfPackets(t *testing.T) {
 		c := measured(rand.New(rand.NewPCG(1, 2)), 100, func(int) (float64, float64) { return 0.02, backward })
 
 		mean := 0.0
-		for _, loss := range c.losses() {
+		for _, loss := range c.Losses() {
 			mean += loss / 100
 		}
 		if mean < 0.017 || mean > 0.023 {

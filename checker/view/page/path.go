@@ -48,9 +48,10 @@ func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Tit
 	axis := o.fit(s, last, stored)
 	points := o.points(s, axis)
 	token, slowest, mostLost := r.Timeouts.Token.Duration(), time.Duration(0), 0.01
-	lost := func(p *history.Point) float64 { return float64(p.Lost) / float64(max(p.Sent, 1)) }
-	for i := range points {
-		slowest, mostLost = max(slowest, points[i].P99.Duration()), max(mostLost, lost(&points[i]))
+	lost := map[*history.Point]float64{}
+	for i, loss := range (chart.Smoke{Points: points}).Losses() {
+		lost[&points[i]] = loss
+		slowest, mostLost = max(slowest, points[i].P99.Duration()), max(mostLost, loss)
 	}
 	clustered := token > 0
 	limit := "token lost at " + format.Time(token)
@@ -80,9 +81,9 @@ func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Tit
 		}),
 		draw("Packets lost", format.Percent(mostLost), false, func(p *history.Point) chart.Bar {
 			return chart.Bar{
-				Height: lost(p) / mostLost, Mark: view.Warning,
-				Text: fmt.Sprintf("%s, %d of %d; %d on the way to the peer, %d on the way back",
-					format.Percent(lost(p)), p.Lost, p.Sent, p.LostForward, p.LostBackward),
+				Height: lost[p] / mostLost, Mark: view.Warning,
+				Text: fmt.Sprintf("%s; %d of %d probes had no answer: %d were lost on the way to the peer, %d on the way back",
+					format.Loss(lost[p]), p.Lost, p.Sent, p.LostForward, p.LostBackward),
 			}
 		}),
 		draw("Round trips: median and 99th percentile", format.Time(slowest), false, func(p *history.Point) chart.Bar {

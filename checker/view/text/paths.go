@@ -29,7 +29,7 @@ func (p *printer) paths() {
 		if w := lastMinute(path); w.Covered > 0 && path.State != checker.PathUnknown {
 			worst, share = format.Time(w.WorstGap.Duration()), format.Margin(1-w.WorstGapShare)
 			if decided := w.Received + w.Lost; decided > 0 {
-				forward, backward = format.Percent(float64(w.LostForward)/float64(decided)), format.Percent(float64(w.LostBackward)/float64(decided))
+				forward, backward = format.Loss(float64(w.LostForward)/float64(decided)), format.Loss(float64(w.LostBackward)/float64(decided))
 			}
 			if w.RTT.Count > 0 {
 				p50, p99, jitter = format.Time(w.RTT.P50.Duration()), format.Time(w.RTT.P99.Duration()), format.Time(w.Jitter.Duration())

@@ -10,7 +10,10 @@ import (
 )
 
 // barWidth is the width of the bar that shows a path's silence as a share of the token timeout.
-const barWidth = 16
+const barWidth = 10
+
+// addressWidth is the width of the column that takes its place among hosts without Corosync.
+const addressWidth = 15
 
 // ownPaths returns the paths of the reporting node that match the filter, the worst first.
 func (x *screen) ownPaths(r *checker.Report) []view.Path {
@@ -29,15 +32,18 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 		return
 	}
 
-	name := 4
-	for _, p := range rows {
-		name = min(max(name, width(p.To.Name)), max(12, x.columns-68))
-	}
 	middle := pad("margin", barWidth)
 	if !r.Clustered() {
-		middle = pad("address", barWidth)
+		middle = pad("address", addressWidth)
 	}
-	x.add("", "  %s  link  state     %s  silent for    lost  round trip", pad("Path", name), middle)
+
+	const otherColumns = 56
+
+	name := 4
+	for _, p := range rows {
+		name = min(max(name, width(p.To.Name)), max(9, x.columns-otherColumns-width(middle)))
+	}
+	x.add("", "  %s link  state     %s  silent    lost  round trip   jitter", pad("Path", name), middle)
 
 	for i := range rows[:min(len(rows), limit)] {
 		p := &rows[i]
@@ -47,10 +53,10 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 			middle = pad("-", barWidth)
 		}
 		if !r.Clustered() {
-			middle = pad(own.Remote.String(), barWidth)
+			middle = pad(own.Remote.String(), addressWidth)
 		}
 		state := map[view.Mark]string{view.Fine: "fine", view.Unknown: "? unknown", view.Warning: "! lossy", view.Critical: "✕ silent"}[p.Mark()]
-		silent, loss, trip := "-", "-", "-"
+		silent, loss, trip, jitter := "-", "-", "-", "-"
 		if p.Silent > 0 {
 			silent = format.Round(p.Silent)
 		} else if p.Mark() == view.Critical { // knet does not use the path
@@ -59,13 +65,16 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 			state = "! slow"
 		}
 		if p.State != checker.PathUnknown {
-			loss = format.Percent(p.Loss)
+			loss = format.Loss(p.Loss)
 		}
 		if p.RTT > 0 {
 			trip = format.Time(p.RTT)
 		}
-		if x.selectable(p.Mark(), "%s  %4d  %s %s  %s  %s  %s",
-			pad(p.To.Name, name), p.Link, pad(state, 9), middle, pad(silent, -10), pad(loss, -6), pad(trip, -10)) {
+		if p.Jitter > 0 {
+			jitter = format.Time(p.Jitter)
+		}
+		if x.selectable(p.Mark(), "%s %4d  %s %s %s  %s  %s %s",
+			pad(p.To.Name, name), p.Link, pad(state, 9), middle, pad(silent, -7), pad(loss, -6), pad(trip, -10), pad(jitter, -8)) {
 			x.path = own
 			x.details(own)
 		}
@@ -79,15 +88,16 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 // details writes the figures of the selected path.
 func (x *screen) details(p *checker.Path) {
 	x.add("", "      %s to %s  %s", p.Local, p.Remote, p.Reason)
-	x.add("", "      last    lost there    back  longest gap   median      p99")
+	x.add("", "      last    lost there    back  longest gap   median      p99   jitter")
 	for _, w := range p.Windows {
 		n := w.Received + w.Lost
 		if n == 0 {
 			continue
 		}
-		share := func(lost uint64) string { return format.Percent(float64(lost) / float64(n)) }
-		x.add("", "      %s %s %s %s %s %s", pad(format.Round(w.Length.Duration()), 7), pad(share(w.LostForward), -10), pad(share(w.LostBackward), -7),
-			pad(format.Time(w.WorstGap.Duration()), -12), pad(format.Time(w.RTT.P50.Duration()), -8), pad(format.Time(w.RTT.P99.Duration()), -8))
+		share := func(lost uint64) string { return format.Loss(float64(lost) / float64(n)) }
+		x.add("", "      %s %s %s %s %s %s %s", pad(format.Round(w.Length.Duration()), 7), pad(share(w.LostForward), -10), pad(share(w.LostBackward), -7),
+			pad(format.Time(w.WorstGap.Duration()), -12), pad(format.Time(w.RTT.P50.Duration()), -8), pad(format.Time(w.RTT.P99.Duration()), -8),
+			pad(format.Time(w.Jitter.Duration()), -8))
 	}
 	if f := p.Full; f.Bytes > 0 {
 		text := fmt.Sprintf("%d of %d probes of %d bytes answered", f.Received, f.Sent, f.Bytes)
