@@ -84,7 +84,7 @@ func TestCheckMTUOfDeadPath(t *testing.T) {
 	if l := limitNamed(r, whatif.LimitMTU); l.Status != whatif.NotKnown || !strings.Contains(l.Text, "link 0 to c") {
 		t.Errorf("%+v", l)
 	}
-	if l := limitNamed(r, whatif.LimitLoss); !strings.HasPrefix(l.Cure, "repair the link") {
+	if l := limitNamed(r, whatif.LimitLoss); !strings.HasPrefix(l.Cure, "repair link 0, which is down") {
 		t.Errorf("%+v", l)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -88,7 +89,7 @@ func (s *lossAnalyzer) follow(now time.Time, rep *checker.Report) {
 		young := now.Sub(i.Since) < troubleNewFor && !i.Line.Judged()
 		grown := i.Outgrown(now) && i.Verdict.Kind == policy.Loss && i.Probes.Lost > 0
 
-		return incident.LosesPackets(&i) && young || grown || i.Steady && latest == nil
+		return incident.LosesPackets(&i) && young || grown || i.Steady && latest == nil || losesBesideJitter(&i, rep)
 	}
 	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
 	outdated := latest != nil && (stoppedLosing(latest.Line, rep) || s.timersChanged() || s.disagrees() || gapLacksMitigation(now, latest, rep))
@@ -97,6 +98,13 @@ func (s *lossAnalyzer) follow(now time.Time, rep *checker.Report) {
 		s.hurried = now
 		s.hurry.raise()
 	}
+}
+
+// losesBesideJitter reports whether the paths of an incident of jitter lose packets, for which it has no figure yet.
+func losesBesideJitter(i *checker.Incident, rep *checker.Report) bool {
+	return i.Queue.OnlyJitters() && i.Figure.Loss.Lost == 0 && slices.ContainsFunc(rep.Paths, func(p checker.Path) bool {
+		return p.LostProbes != nil && len(p.LostProbes.Ages) >= onset.FewLost && i.Place.Concerns(incident.PathOf(rep.Node.ID, p.Peer.ID, p.Link))
+	})
 }
 
 // faultsOf returns the open incidents, and the faults that are only noted.
