@@ -126,6 +126,9 @@ func (s *State) earlyIncidentOf(line *PersistentFault, except *Incident) (found 
 
 // fits reports whether a persistent fault can explain all that an incident has seen.
 func (i *Incident) fits(line *PersistentFault) bool {
+	if i.lossOutlastsJitter(line) {
+		return true
+	}
 	if !i.onPaths() || i.Silent || i.Queue.Longest > 0 && !i.Steady {
 		return false
 	}

@@ -51,6 +51,11 @@ func (q Queue) Full() bool { return q.Wait > 0 }
 // AtPort reports whether the queue is that of a node's own port.
 func (q Queue) AtPort() bool { return q.Node.ID != 0 }
 
+// lossOutlastsJitter reports whether the waits of an incident were jitter, and have left a persistent loss behind. A queue's drops end with it.
+func (i *Incident) lossOutlastsJitter(line *PersistentFault) bool {
+	return i.Cause.IsLossOrDelay() && !i.Silent && i.Queue.OnlyJitters() && !i.Queue.Full() && line.Loss.Lost > 0
+}
+
 // atOnePort reports whether the incident is the queue of a single node's port. That node has measured it, so the place is certain.
 func (i *Incident) atOnePort() bool {
 	return i.Cause == Delay && i.Queue.AtPort() && !i.Place.Inside

@@ -6,6 +6,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 )
 
@@ -21,7 +22,7 @@ func followFigure(f *facts.Facts, i *checker.Incident) {
 		if !tooNewForAnalysis(f, i) || i.Probes.Lost < onset.FewLost {
 			present.Loss = i.Line.Loss
 		}
-	case jitters && line != nil && slices.ContainsFunc(line.Paths, i.Place.Concerns):
+	case jitters && line != nil && slices.ContainsFunc(line.Paths, i.Place.Concerns) && !lossHasEnded(f, i, line.Loss):
 		present.Loss = line.Loss
 	}
 
@@ -33,4 +34,12 @@ func followFigure(f *facts.Facts, i *checker.Incident) {
 	default:
 		i.Figure = i.Figure.Next(present, jitters)
 	}
+}
+
+// lossHasEnded reports whether this node's paths across an incident have stopped losing packets since the loss analysis. Ten seconds
+// can show that only for a clear loss.
+func lossHasEnded(f *facts.Facts, i *checker.Incident, loss incident.Count) bool {
+	loses := func(p *facts.Path) bool { return i.Place.Concerns(f.Edge(p)) && p.Ten != nil && p.Ten.Lost > 0 }
+
+	return policy.Packets(loss.Ratio()) >= policy.FailingLoss && !slices.ContainsFunc(f.Paths, loses)
 }

@@ -69,6 +69,10 @@ func withCourse(f *facts.Facts, i *checker.Incident, fault incident.Fault) incid
 		return fault
 	}
 
+	if i.Figure.Wait > 0 && i.Figure.At.After(recurrence.First) { // The time stays as long as the figure.
+		recurrence.Last = i.Figure.At
+	}
+
 	const layout = "%s, %s in %s"
 	count, within := rules.TimesText(recurrence.Count), format.Rough(recurrence.Last.Sub(recurrence.First))
 	fault.Text, fault.Past = format.Textf(layout, fault.Text, count, within), format.Textf(layout, fault.Past, count, within)
