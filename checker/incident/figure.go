@@ -19,6 +19,9 @@ type Figure struct {
 	Loss          Count         `json:"loss,omitzero"`
 	Interruptions Interruptions `json:"spells,omitzero"`
 
+	// Preliminary says that Loss is the count of the probes, from before a loss analysis had one.
+	Preliminary bool `json:"-"`
+
 	// longest is the longest wait since At.
 	longest format.Seconds
 }

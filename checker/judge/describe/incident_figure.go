@@ -26,6 +26,8 @@ func followFigure(f *facts.Facts, i *checker.Incident) {
 		present.Loss = line.Loss
 	}
 
+	present.Preliminary = !hasFigure(i) && i.Probes.Lost > 0
+
 	switch {
 	case !jitters && present == incident.Figure{At: f.Now}:
 		i.Figure = incident.Figure{}

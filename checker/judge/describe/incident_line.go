@@ -68,6 +68,10 @@ func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (inci
 		return incident.Fault{}, false
 	}
 
+	if i.Figure.Preliminary && !i.Tolerated { // Its words stay with it.
+		return lossFault(i, where), true
+	}
+
 	line := new(*i.Line)
 	line.Loss, line.Interruptions = i.Figure.Loss, i.Figure.Interruptions
 
