@@ -30,10 +30,11 @@ type fingerprint struct {
 	place      string
 	mitigation string
 	alarms     string
+	mayFence   bool
 }
 
 func fingerprintOf(i *checker.Incident) fingerprint {
-	g := fingerprint{cause: i.Cause, place: i.Place.Key()}
+	g := fingerprint{cause: i.Cause, place: i.Place.Key(), mayFence: !i.Effect(incident.EffectMayFence).IsZero()}
 	if mitigation := i.Instruction.Cure; mitigation != nil {
 		g.mitigation = strings.Join(mitigation.Set, " ")
 	}
@@ -60,6 +61,10 @@ func (l *ledger) newsIsDue(now time.Time, i *checker.Incident, name string) bool
 
 	is := fingerprintOf(i)
 	is.mitigation = cmp.Or(is.mitigation, own.fingerprint.mitigation) // A mitigation that is withheld for a while is no news.
+	is.mayFence = is.mayFence || own.fingerprint.mayFence
+	if is.mayFence != own.fingerprint.mayFence { // The reader may be about to work on the other link.
+		every = policy.WarnAfter
+	}
 
 	return goesOn && now.Sub(e.At) >= every && is != own.fingerprint
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -36,6 +37,7 @@ type Input struct {
 	Margin        *Margin                // from the virtual token, a moment old; nil: no simulation runs
 	Forecast      *Forecast              // the newest; nil: none yet
 	Expected      map[string]*Forecast   // by key of an incident: the forecast if it stays as it is
+	Writes        *writes.Answer         // whether HA bears each link alone; nil: not known
 	LossAnalysis  *incident.LossAnalysis // of the lines in the record; nil: none yet
 	Proxmox       proxmox.Snapshot       // state of Proxmox VE; the zero value: unknown
 	FenceLog      proxmox.FenceLog       // events in this node's log about its fencing

@@ -23,9 +23,9 @@ func (in InstructionWords) String() string { return in.wording().String() }
 // wording returns the words for any action. It has no steps if the action is not known here.
 func (in InstructionWords) wording() wording {
 	if w := in.onPaths(); w.steps != nil {
-		return in.withMitigation(in.orFenced(w)).note("%s", in.orPower()).note("%s", in.caution())
+		return in.withDisarm(in.withMitigation(in.orFenced(w))).note("%s", in.orPower()).note("%s", in.caution())
 	}
-	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onHardware, in.onProtection} {
+	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onLastLink, in.onHardware, in.onProtection} {
 		if w := words(); w.steps != nil {
 			return w.note("%s", in.caution())
 		}

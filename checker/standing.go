@@ -104,6 +104,7 @@ const (
 	ReasonSplit    ReasonCode = "split"     // NotSafe: Report.Outcome has the details
 	ReasonNoQuorum ReasonCode = "no-quorum" // NotSafe: a node says that it has no quorum
 	ReasonForming  ReasonCode = "forming"   // NotSafe: the ring has lost its token, and has not formed again
+	ReasonHALink   ReasonCode = "ha-link"   // NotSafe: the last link is too bad for HA
 	ReasonLost     ReasonCode = "lost"      // NotSafe: a node is outside of the membership, and has not left cleanly
 
 	ReasonDeadPair    ReasonCode = "dead-pair"    // AtRisk: two members have no link, although the ring runs

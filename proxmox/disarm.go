@@ -13,6 +13,7 @@ import (
 const (
 	StopLRM = "systemctl stop pve-ha-lrm"
 	StopCRM = "systemctl stop pve-ha-crm"
+	StartHA = "systemctl start pve-ha-crm pve-ha-lrm"
 	ArmHA   = "ha-manager crm-command arm-ha"
 )
 
@@ -63,5 +64,5 @@ func DisarmSteps(version string) (disarm []manual.Step, arm manual.Step) {
 		manual.Do("then, on every node, stop the CRM. A node that boots starts both again", StopCRM),
 	}
 
-	return disarm, manual.Do("arm HA again: on every node, start both services", "systemctl start pve-ha-crm pve-ha-lrm")
+	return disarm, manual.Do("arm HA again: on every node, start both services", StartHA)
 }

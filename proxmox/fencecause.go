@@ -29,6 +29,11 @@ func (c FenceCause) OfPmxcfs() bool {
 	return c == FencePmxcfsStopped || c == FencePmxcfsHung || c == FenceDiskFrozen
 }
 
+// WaitsForRing reports whether a ring that lets no write finish looks like this cause.
+func (c FenceCause) WaitsForRing() bool {
+	return c == FenceRing || c == FenceRepaired || c == FenceUnrenewed || c == FencePmxcfsHung || c == FenceLRMBlocked || c == FenceCRMBlocked
+}
+
 // cause returns why the LRM does not renew, given that it does not.
 func (in *FenceInput) cause() FenceCause {
 	switch {

@@ -46,6 +46,9 @@ type Evidence struct {
 	// LastSpare reports whether an incident is on the last spare link of a cluster whose HA is armed. It may be nil.
 	LastSpare func(i *Incident) bool
 
+	// TooBadForHA reports whether an armed HA would not bear the paths of an incident alone. It may be nil.
+	TooBadForHA func(i *Incident) bool
+
 	// FullPorts returns the nodes whose own ports on a link have a full queue. It may be nil.
 	FullPorts func(link int) []uint32
 

@@ -91,6 +91,7 @@ const (
 	EffectOutlook     EffectKind = "outlook"      // Incident.Outlook has the figures
 	EffectFlaps       EffectKind = "flaps"        // Line.Flaps or Incident.Flaps has the number
 	EffectAtStake     EffectKind = "at-stake"     // what a further failure would cost
+	EffectMayFence    EffectKind = "may-fence"    // the link is too bad for HA, and must not become the last one
 	EffectOutcome     EffectKind = "outcome"      // the Outcome of the Report has the figures
 	EffectCountdown   EffectKind = "countdown"    // a watchdog counts down; see Incident.Resets
 	EffectReset       EffectKind = "reset"        // what came of a countdown
@@ -100,3 +101,14 @@ const (
 	EffectSecondFault EffectKind = "second-fault" // the incident has another fault
 	EffectOther       EffectKind = "other"        // none of these
 )
+
+// Effect returns the text of an incident's first effect of a kind. It is empty if there is none.
+func (i *Incident) Effect(kind EffectKind) format.Text {
+	for _, e := range i.Effects {
+		if e.Kind == kind {
+			return e.Text
+		}
+	}
+
+	return format.Text{}
+}

@@ -43,6 +43,11 @@ type Instruction struct {
 	// Measuring is true just after a change of corosync.conf. Cure is nil until the agent has measured the new setting.
 	Measuring bool `json:"measuring,omitempty"`
 
+	// Disarm says that the paths are too bad for HA, so that it is safer disarmed. HAVersion is then that of
+	// pve-ha-manager, if it is known.
+	Disarm    bool   `json:"disarm,omitempty"`
+	HAVersion string `json:"ha_version,omitempty"`
+
 	// Avoid is what must not be done meanwhile.
 	Avoid Caution `json:"avoid,omitempty"`
 
@@ -138,8 +143,9 @@ const (
 	ActionStartLRM       Action = "start-lrm"
 	ActionReviveHA       Action = "revive-ha" // free a daemon that waits for /etc/pve, or start it
 	ActionReadManagerLog Action = "read-manager-log"
-	ActionOfferNode      Action = "offer-node"  // bring the nodes back, or let the rules allow another one
-	ActionClearError     Action = "clear-error" // disable the guest, repair it, and start it
+	ActionOfferNode      Action = "offer-node"   // bring the nodes back, or let the rules allow another one
+	ActionRelieveRing    Action = "relieve-ring" // run Corosync with timers that bear the paths of the target, and then disarm HA
+	ActionClearError     Action = "clear-error"  // disable the guest, repair it, and start it
 )
 
 // The actions that restore protection after planned work.

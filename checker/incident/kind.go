@@ -20,6 +20,8 @@ const (
 	KindHARecovery   Kind = "ha-recovery"
 	KindHAError      Kind = "ha-error"
 
+	KindHALink Kind = "ha-link" // the last link is too bad for HA
+
 	KindHADisarmed Kind = "ha-disarmed" // HA has stayed disarmed
 	KindAgentAway  Kind = "agent-away"  // the agent of a member has stayed away
 
@@ -130,6 +132,9 @@ var allKinds = []Traits{
 		Kind: KindHAError, Cause: Watchdog, HAFault: HAError, Key: "ha/error", Condition: true,
 		Runbook: haRunbook, Finding: "ha-guest-stuck", Muting: MutedBySilence,
 	},
+
+	// Planned work on a spare link is a likely way into this one.
+	{Kind: KindHALink, Cause: Watchdog, Key: "ha/link", Condition: true, Runbook: "ha-link", Finding: "path-loss", Muting: MutedNever},
 
 	// Protection that planned work has not restored.
 	{

@@ -90,6 +90,10 @@ func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
 		i.see(policy.Episode{Kind: policy.Wait, Span: policy.Span{From: e.Now, To: e.Now}, Size: i.Queue.Wait, Cost: cost})
 	}
 
+	if e.TooBadForHA != nil && e.TooBadForHA(i) {
+		i.see(policy.At(e.Now, i.trouble(e), policy.Hinders))
+	}
+
 	// The probes avoid a bad member of a bond. Only knet's flaps show whether Corosync uses it.
 	if i.Cause == Flows && e.Now.Sub(i.symptomAt) < badFor {
 		if slices.ContainsFunc(e.Symptoms, func(x Symptom) bool { return x.Cause == Knet && i.Place.crosses(x.Path) }) {

@@ -12,9 +12,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge"
+	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -104,6 +106,16 @@ func unsafeSituations() []situation {
 		}},
 		{checker.DiagnosisNoQuorum, checker.NotSafe, checker.ReasonNoQuorum, incident.ActionRestoreQuorum, "a1 has no quorum", func(s *scene) {
 			quorum(s, func(q *corosync.QuorumStatus) { q.Expected, q.Quorum, q.Quorate = 11, 6, false })
+			s.stride(time.Second / 2)
+		}},
+		{checker.DiagnosisHALink, checker.NotSafe, checker.ReasonHALink, incident.ActionRelieveRing, "may be fenced", func(s *scene) {
+			armed(s)
+			change(s, func(in *checker.Input) {
+				in.Writes = &writes.Answer{At: in.Now}
+				for link := range 2 {
+					in.Writes.Links = append(in.Writes.Links, writes.Link{Number: link, TooBad: []trace.Path{{From: 1, To: 4, Link: link}}})
+				}
+			})
 			s.stride(time.Second / 2)
 		}},
 		{checker.DiagnosisForming, checker.NotSafe, checker.ReasonForming, "", "Corosync has lost its token", func(s *scene) {

@@ -63,6 +63,9 @@ func (s *situation) grade(d checker.Diagnosis) (checker.Safety, checker.ReasonCo
 	case checker.DiagnosisLosingQuorum, checker.DiagnosisExposed, checker.DiagnosisUnobserved, checker.DiagnosisSafe:
 		return s.Standing.Status.State, s.Standing.Status.Code
 
+	case checker.DiagnosisHALink:
+		return checker.NotSafe, checker.ReasonHALink
+
 	case checker.DiagnosisStandalone, checker.DiagnosisNoCorosync, checker.DiagnosisChanging:
 		return checker.SafetyUnknown, checker.ReasonNoCorosync
 	case checker.DiagnosisLimit:
@@ -99,6 +102,8 @@ func (s *situation) subject(d checker.Diagnosis) *checker.Incident {
 		named = s.threat
 	case checker.DiagnosisReturning:
 		named = s.unstable
+	case checker.DiagnosisHALink:
+		named = s.ofKind(incident.KindHALink)
 	case checker.DiagnosisHAStuck:
 		named = s.ofKind(describe.StuckDaemon(s.Facts).Kind())
 	case checker.DiagnosisDisarmed:
@@ -147,6 +152,9 @@ func (s *situation) instruction(d checker.Diagnosis, i *checker.Incident) incide
 
 // forCountdown returns what prevents the first reset. If a cut causes it, its incident knows which paths to repair.
 func (s *situation) forCountdown() incident.Instruction {
+	if i := s.ofKind(incident.KindHALink); i != nil && len(s.Writes.Last) > 0 && s.counting.Cause.WaitsForRing() {
+		return i.Instruction
+	}
 	if facts.CutExplains(s.counting) && s.dividing != nil && incident.Pressing(s.dividing.Instruction) {
 		return s.dividing.Instruction
 	}

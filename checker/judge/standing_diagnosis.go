@@ -19,6 +19,8 @@ func (s *situation) diagnose() checker.Diagnosis {
 		return checker.DiagnosisForced
 	case s.own != nil && !facts.CutExplains(s.own):
 		return checker.DiagnosisOwnCountdown
+	case len(f.Writes.Last) > 0 && s.counting == nil && !hasSides(f) && !s.inquorate():
+		return checker.DiagnosisHALink
 	case s.unsafe != "" && s.onlyWaits():
 		return checker.DiagnosisRepaired
 	case s.outage != nil:
@@ -102,6 +104,9 @@ func sideDecided(f *facts.Facts) bool {
 // onlyWaits reports whether the network is repaired, and nothing else needs to be done to make the ring whole.
 func (s *situation) onlyWaits() bool {
 	if n := cmp.Or(s.own, s.counting); n != nil && !facts.RepairSaves(n) {
+		return false
+	}
+	if len(s.Writes.Last) > 0 {
 		return false
 	}
 	if facts.AwaitsRing(s.Facts) {

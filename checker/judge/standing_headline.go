@@ -27,6 +27,8 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 		h.Short = format.TextOf(s.counting.Countdown())
 
 		return h
+	case checker.DiagnosisHALink:
+		return conditionHeadline(describe.LastLinkCondition(f, s.report.Incidents))
 	case checker.DiagnosisRepaired:
 		return s.repairedHeadline()
 	case checker.DiagnosisOutage:

@@ -192,6 +192,7 @@ func (s *State) faults(action whatif.Action) (faults []fault) {
 				onLink := func(pairs whatif.Pairs) bool { return pairs.Link == l.Number }
 				p.Down = slices.DeleteFunc(slices.Clone(p.Down), onLink)
 				p.Failing = slices.DeleteFunc(slices.Clone(p.Failing), onLink)
+				p.TooBad = slices.DeleteFunc(slices.Clone(p.TooBad), onLink)
 			}})
 		}
 	}

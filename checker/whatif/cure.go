@@ -78,7 +78,7 @@ func (j *judge) proposeCure(r *Report, cure *incident.Mitigation, fault string) 
 	}
 	r.awaitAbsent(&j.Input)
 
-	return nil
+	return j.addFences(r)
 }
 
 // cureBeyondReplay returns the agents' cure for a record whose replay has no weak point, or nil. Minutes of a fault cannot show

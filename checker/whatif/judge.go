@@ -161,6 +161,10 @@ func Judge(in Input) (*Report, error) {
 		}
 	}
 
+	if err := j.addFences(r); err != nil {
+		return nil, err
+	}
+
 	why := r.decide(&in)
 	r.Answer = why.answer()
 	r.word(why, &in)

@@ -13,6 +13,7 @@ type prediction struct {
 	keeps, loses, undecided uint64
 	certain                 bool // some member loses quorum, whichever way the doubts are resolved
 	doubt                   Doubt
+	writes                  proxmox.Tri // HA can renew its watchdogs over the links that are left
 	spare                   int
 	parts                   []part // if all that is unknown works
 	ceph                    cephResult
@@ -84,6 +85,7 @@ func (l *layout) predict(w connectivity) prediction {
 		p.doubt = DoubtUnobserved
 	}
 
+	p.writes = l.letsHAWrite(w, p.keeps|p.undecided)
 	p.ceph = l.cephAfter(&w, p.keeps|p.undecided)
 	if p.keeps != 0 && p.doubt == "" {
 		p.spare = l.certainSpare(w)

@@ -23,6 +23,11 @@ type Present struct {
 	Failing    []Pairs `json:"failing,omitempty"`    // packets are lost
 	Unobserved []Pairs `json:"unobserved,omitempty"` // nobody measures them
 
+	// TooBad are those of Failing over which alone HA may not renew its watchdogs. Pauses has the figure of each failing
+	// link that package writes has judged.
+	TooBad []Pairs      `json:"too_bad_for_ha,omitempty"`
+	Pauses []WritePause `json:"write_pauses,omitempty"`
+
 	NoDevice      []uint32 `json:"no_device,omitempty"`      // nodes that cannot get the vote of the quorum device
 	DeviceUnknown []uint32 `json:"device_unknown,omitempty"` // nodes of which that is unknown
 
@@ -52,6 +57,7 @@ func (p *Present) Equal(q *Present) bool {
 		slices.Equal(p.Absent, q.Absent) && slices.Equal(p.Apart, q.Apart) && slices.Equal(p.Answering, q.Answering) &&
 		slices.EqualFunc(p.Down, q.Down, samePairs) &&
 		slices.EqualFunc(p.Failing, q.Failing, samePairs) &&
+		slices.EqualFunc(p.TooBad, q.TooBad, samePairs) && slices.Equal(p.Pauses, q.Pauses) &&
 		slices.EqualFunc(p.Unobserved, q.Unobserved, samePairs) &&
 		slices.Equal(p.NoDevice, q.NoDevice) && slices.Equal(p.DeviceUnknown, q.DeviceUnknown) &&
 		slices.Equal(p.HeuristicsFail, q.HeuristicsFail)
@@ -60,6 +66,7 @@ func (p *Present) Equal(q *Present) bool {
 // faults is a Present in the terms of a layout, in which nodes are bits.
 type faults struct {
 	down, failing, unobserved pairSet
+	tooBad, unjudged          pairSet // parts of failing
 	apart, answering          uint64
 	deviceUnknown             uint64
 	heuristicsFail            uint64
@@ -87,6 +94,7 @@ func (l *layout) start(p *Present) {
 	}
 	l.mark(&l.faults.down, p.Down)
 	l.mark(&l.faults.failing, p.Failing)
+	l.markForHA(p)
 	l.mark(&l.faults.unobserved, p.Unobserved)
 	l.failHeuristics(l.bits(p.HeuristicsFail))
 }

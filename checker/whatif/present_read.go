@@ -152,6 +152,8 @@ func (c *Cluster) presentAfter(changed *Cluster) *Present {
 		Apart:      kept(old.Apart),
 		Down:       keptPairs(old.Down),
 		Failing:    keptPairs(old.Failing),
+		TooBad:     keptPairs(old.TooBad),
+		Pauses:     old.Pauses,
 		Unobserved: keptPairs(old.Unobserved),
 	}
 

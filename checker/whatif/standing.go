@@ -72,6 +72,9 @@ type Cost struct {
 	Undecided []model.NodeRef `json:"undecided,omitempty"`
 	Resets    []model.NodeRef `json:"resets,omitempty"` // those of Loses that are armed
 
+	// MayReset are the armed ones of Keeps and Undecided, if these depend on a link that is too bad for HA.
+	MayReset []model.NodeRef `json:"may_reset,omitempty"`
+
 	Guests     int    `json:"guests"`      // that go down, on the nodes that fail or reset
 	Managed    int    `json:"managed"`     // those of Guests that HA manages
 	SpareNodes int    `json:"spare_nodes"` // how many arbitrary nodes may fail at once afterwards
@@ -202,6 +205,7 @@ func worstFirst(a, b NextFailure) int {
 		cmp.Compare(usual(&a), usual(&b)),
 		cmp.Compare(rank(&a), rank(&b)),
 		cmp.Compare(alwaysBad(&a), alwaysBad(&b)),
+		cmp.Compare(len(b.Now.MayReset), len(a.Now.MayReset)),
 		cmp.Compare(b.Now.Ceph.harm(), a.Now.Ceph.harm()),
 		cmp.Compare(len(a.Now.Keeps), len(b.Now.Keeps)),
 		cmp.Compare(b.Now.Guests, a.Now.Guests),
@@ -329,6 +333,7 @@ func (l *layout) cost(p prediction, stakes map[uint32]Stake) Cost {
 		Loses:      l.refs(p.loses),
 		Undecided:  l.refs(p.undecided),
 		Resets:     l.refs(p.loses & armed),
+		MayReset:   l.refs(p.mayReset(armed)),
 		SpareNodes: p.spare,
 		Text:       l.sentences(&p, armed, unknown) + p.ceph.words,
 		Ceph:       p.ceph.quorum,

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // sentences words a prediction. Failures with the same result have the same text, so that a view can group them. The
@@ -38,7 +39,12 @@ func (l *layout) sentences(p *prediction, armed, armedUnknown uint64) string {
 		add("the QDevice decides whether %s quorum", l.subject(p.undecided, "keeps", "keep"))
 	}
 
-	if p.keeps != 0 {
+	switch {
+	case p.mayReset(armed) != 0:
+		add("%s: the link that is left is too bad for HA", MayBeFenced(l.names(p.mayReset(armed)), len(l.Nodes)))
+	case p.keeps&armed != 0 && p.writes == proxmox.Unknown:
+		add("%s; it is not known whether HA bears that, or fences nodes", l.keepers(p))
+	case p.keeps != 0:
 		add("%s", l.keepers(p))
 	}
 

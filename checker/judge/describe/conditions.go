@@ -26,6 +26,7 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 
 	present, findings := deviceConditions(f, prev, open)
 	present = append(present, unstableConditions(f, alarms, ofRing)...)
+	present = append(present, lastLinkConditions(f, open)...)
 	present = append(present, spareConditions(f)...)
 	present = append(present, forcedConditions(f, open)...)
 
@@ -89,6 +90,8 @@ func pastFault(f *facts.Facts, i *checker.Incident) format.Text {
 		return format.Textf("the cluster had no spare vote for %s", lasted)
 	case incident.KindPort, incident.KindDisk, incident.KindStorage:
 		return hostPastFault(i, nodes, lasted)
+	case incident.KindHALink:
+		return format.Textf("HA depended on a link that was too bad for it for %s", lasted)
 	case incident.KindHADisarmed:
 		return format.Textf("HA was disarmed for %s", lasted)
 	case incident.KindAgentAway:

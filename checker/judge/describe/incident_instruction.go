@@ -251,6 +251,7 @@ func (tell Describer) pathInstruction(i *checker.Incident, paths incident.Target
 		}
 	}
 	in.Measuring = awaitsMeasurement(f, i)
+	offerDisarm(f, i, &in)
 
 	return in
 }

@@ -100,6 +100,7 @@ func (tell Describer) addProspects(a *account, i *checker.Incident) {
 	if lastLink {
 		a.add(incident.EffectLastLink, format.Textf("it is the last working link there"))
 	}
+	a.add(incident.EffectMayFence, mayFence(tell.Facts, i))
 	tell.addOutlook(a, i)
 	if i.Cause == incident.Flows && i.Verdict.Seen.Recurs(tell.Now) {
 		a.add(incident.EffectFlaps, format.Textf("Corosync's packets use it: the link went down %s", rules.TimesText(i.Verdict.Seen.Count)))

@@ -82,6 +82,7 @@ func evidence(f *facts.Facts, drafts []checker.Finding) incident.Evidence {
 		LossAnalysis: f.LossAnalysis,
 		FailingLoss:  f.In.FailingLoss,
 		LastSpare:    func(i *checker.Incident) bool { return facts.OnLastSpare(f, i) },
+		TooBadForHA:  func(i *checker.Incident) bool { return len(tooBadOf(f, i)) > 0 },
 		FullPorts:    func(link int) []uint32 { return fullPorts(f, link) },
 
 		Name:    f.NodeName,

@@ -92,6 +92,9 @@ type Facts struct {
 	// Protection says for how long HA has been disarmed, and agents have been away.
 	Protection protection
 
+	// Writes says which paths are too bad for an armed HA.
+	Writes haWrites
+
 	// Standing has the costs of the next failures.
 	Standing StandingState
 }

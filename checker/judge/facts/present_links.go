@@ -37,6 +37,13 @@ func presentLinks(f *Facts, present *whatif.Present, open []checker.Incident) {
 		note(f.index(g.Path.A), f.index(g.Path.B), g.Path.Link, g.Health)
 	}
 
+	var tooBad [totem.MaxLinks][whatif.MaxNodes]uint64
+	for _, p := range f.Writes.TooBad {
+		a, b := f.index(p.A), f.index(p.B)
+		note(a, b, p.Link, linkFailing)
+		tooBad[p.Link][min(a, b)] |= 1 << max(a, b)
+	}
+
 	var members uint64
 	for _, id := range f.Daemon.Members {
 		if i := f.index(id); i >= 0 {
@@ -68,7 +75,9 @@ func presentLinks(f *Facts, present *whatif.Present, open []checker.Incident) {
 
 			add(&present.Down, l.Number, node, down)
 			add(&present.Failing, l.Number, node, failing)
+			add(&present.TooBad, l.Number, node, failing&tooBad[l.Number][node])
 			add(&present.Unobserved, l.Number, node, rest&^(down|failing|table[linkWorks][l.Number][node]))
 		}
 	}
+	present.Pauses = f.Writes.pausesOf(present.Failing)
 }

@@ -74,6 +74,8 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	next.HA.Resets = readResets(f, &prev.HA, &prev.Incidents)
 	f.Resets = next.HA.Resets
 
+	f.Writes = readWrites(f)
+
 	next.shutdown = readShutdown(f, prev.shutdown, prev.Incidents.Open)
 	f.Shutdown = next.shutdown
 

@@ -11,8 +11,7 @@ import (
 // OnLastSpare reports whether a node is armed, and an incident on one link leaves two members with at most one other.
 func OnLastSpare(f *Facts, i *checker.Incident) bool {
 	present := f.Standing.Present
-	armed := f.HA != nil && slices.ContainsFunc(f.HA.Nodes, func(n checker.HANode) bool { return n.Armed == checker.Yes })
-	if !armed || present == nil || i.Place.Link == incident.AllLinks || len(f.In.Cluster.Links) < 2 {
+	if len(armedNodes(f)) == 0 || present == nil || i.Place.Link == incident.AllLinks || len(f.In.Cluster.Links) < 2 {
 		return false
 	}
 

@@ -191,6 +191,7 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 	ring := newRing(c, guard, historyTask.takeRingPast)
 	ring.forecasts = newForecasts(ring.margin.Model, a.reports, a.traces)
 	ring.lossAnalyzer = newLossAnalyzer(ring.margin.Model, a.planner.Latest, a.reports, a.traces)
+	ring.writes = &writeWatch{cluster: ring.margin.Model, traces: a.traces, hurry: newSignal()}
 	a.judge.ring = ring
 	a.judge.daemon = c.Daemon
 
@@ -198,6 +199,7 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 	a.livenessChecker.followRounds("daemon", c.Daemon)
 	a.startSimulation("forecast", ring.forecasts.run)
 	a.startSimulation("lines", ring.lossAnalyzer.run)
+	a.startSimulation("writes", ring.writes.run)
 	a.startSimulation("expectations", ring.expectations.run)
 
 	if c.Probe.Knock != nil {

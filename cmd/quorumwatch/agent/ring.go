@@ -18,6 +18,7 @@ type ring struct {
 	forecasts    *forecasts
 	expectations *expectations
 	lossAnalyzer *lossAnalyzer
+	writes       *writeWatch
 	weak         weakPoints
 	firewall     firewall
 	onProxmox    bool
@@ -47,6 +48,7 @@ func (r *ring) complete(in *checker.Input, m *merged, facts *machineFacts, route
 	in.Forecast = r.forecasts.Latest(in.Now)
 	in.Expected = r.expectations.Latest(in.Now)
 	in.LossAnalysis = r.lossAnalyzer.forJudge(in.Now, m.plan)
+	in.Writes = r.writes.newest.Load()
 	in.Lint = r.weak.found
 	in.Ports = r.weak.ports
 	in.OnProxmox, in.FollowsProxmox = r.onProxmox, r.weak.proxmox
@@ -75,5 +77,6 @@ func (r *ring) follow(
 	}
 	r.lossAnalyzer.agreed.follow(rep, in.views)
 	r.lossAnalyzer.follow(now, rep)
+	r.writes.follow(now, rep)
 	r.margin.step(now, m, status, rep, recorder, in)
 }

@@ -1,0 +1,108 @@
+package describe
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file words a link that is too bad for HA. Beside a spare that is an effect of its incident. On the last link it is
+// a condition, whose page does not depend on what that incident has sent or who has acknowledged it.
+
+// tooBadOf returns the paths of an incident that are too bad for HA.
+func tooBadOf(f *facts.Facts, i *checker.Incident) (paths []incident.Path) {
+	if i.Cause.IsLocal() || i.Silent || i.Traits().Condition {
+		return nil
+	}
+
+	for _, p := range f.Writes.TooBad {
+		if i.Place.Concerns(p) {
+			paths = append(paths, p)
+		}
+	}
+
+	return paths
+}
+
+// mayFence says when the paths of an incident fence nodes. It is empty if they are not too bad for HA.
+func mayFence(f *facts.Facts, i *checker.Incident) format.Text {
+	paths := tooBadOf(f, i)
+	if len(paths) == 0 {
+		return format.Text{}
+	}
+
+	fenced := whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes))
+	fewest := slices.MinFunc(paths, func(a, b incident.Path) int { return len(f.Writes.Spares(f, a)) - len(f.Writes.Spares(f, b)) })
+
+	spares := f.Writes.Spares(f, fewest)
+	if len(spares) == 0 {
+		return format.TextOf(fenced)
+	}
+
+	return format.Textf("if %s, %s", linksWithVerb(spares, "fails", "fail"), fenced)
+}
+
+// offerDisarm adds to the instruction for such paths what protects the nodes while a spare still carries the ring.
+func offerDisarm(f *facts.Facts, i *checker.Incident, in *incident.Instruction) {
+	if len(tooBadOf(f, i)) > 0 && len(f.Writes.Last) == 0 {
+		in.Disarm, in.HAVersion, in.Avoid = true, f.In.Proxmox.HAVersion, incident.AvoidOtherLinks
+	}
+}
+
+// lastLinkConditions reports nodes that depend on a link that is too bad for HA.
+func lastLinkConditions(f *facts.Facts, open []checker.Incident) []Condition {
+	if len(f.Writes.Last) == 0 {
+		return nil
+	}
+
+	return []Condition{LastLinkCondition(f, open)}
+}
+
+// LastLinkCondition needs such a link. The open incident of its paths, if there is one, has their name and their figures.
+func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
+	path := f.Writes.Last[0]
+	c := Condition{Condition: incident.KindHALink.Condition(checker.Critical, f.Now)}
+	c.Account.add(incident.EffectUnsettled, format.TextOf("Corosync stalls for so long that HA may not renew its watchdogs, even with quorum"))
+
+	where := incident.Target{Kind: incident.TargetPath, Nodes: f.Refs([]uint32{path.A}), Across: f.Refs([]uint32{path.B}), Link: path.Link}
+	for k := range open {
+		if i := &open[k]; slices.Contains(tooBadOf(f, i), path) && len(i.Fault.Where.Nodes) > 0 {
+			where = i.Fault.Where
+			c.Account.add(incident.EffectSecondFault, i.Fault.Text)
+			break
+		}
+	}
+
+	var down []int
+	for _, l := range f.In.Cluster.Links {
+		if other := incident.PathOf(path.A, path.B, l.Number); f.IsDown(other) && !slices.Contains(f.Writes.TooBad, other) {
+			down = append(down, l.Number)
+		}
+	}
+
+	cause := format.Textf("%s is too bad for HA", checker.PathsText(where))
+	if len(down) > 0 {
+		where.Link = path.Link
+		cause = format.Textf("%s, and %s is too bad for HA", linksWithVerb(down, "is down", "are down"), checker.PathsText(where))
+	}
+
+	c.Account.Fault = incident.Fault{Where: where, Text: format.Textf("%s: %s", whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes)), cause)}
+	c.instruction = incident.Instruction{Action: incident.ActionRelieveRing, Target: where, Disarm: true, HAVersion: f.In.Proxmox.HAVersion}
+
+	return c
+}
+
+// linksWithVerb names some links, with the form of a verb that fits: "link 1 fails", "links 1 and 2 fail".
+func linksWithVerb(links []int, singular, plural string) string {
+	numbers := make([]string, len(links))
+	for k, link := range links {
+		numbers[k] = fmt.Sprint(link)
+	}
+
+	return format.Plural(len(links), "link ", "links ") + format.List(numbers) + " " + format.Plural(len(links), singular, plural)
+}

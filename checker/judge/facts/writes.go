@@ -1,0 +1,96 @@
+package facts
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+)
+
+// haWrites is the answer of package writes for the present paths. It is zero unless a node is armed.
+type haWrites struct {
+	links []writes.Link
+
+	// Armed are the names of the nodes that may be fenced.
+	Armed []string
+
+	// TooBad are the paths that HA would not bear alone. Last are those of them whose nodes have no better one.
+	TooBad, Last []incident.Path
+}
+
+// readWrites needs no settled ring: on a link that is too bad there is none.
+func readWrites(f *Facts) haWrites {
+	answer := f.In.Writes
+	if answer == nil || f.Ago(answer.At) > writes.Window {
+		return haWrites{}
+	}
+
+	w := haWrites{links: answer.Links, Armed: armedNodes(f)}
+	if len(w.Armed) == 0 {
+		return haWrites{}
+	}
+
+	takesPart := func(node uint32) bool { return f.Node(node) != nil && !f.Departed(node) && !f.corosyncStoppedOn(node) }
+	for _, link := range answer.Links {
+		for _, x := range link.TooBad {
+			if p := incident.PathOf(x.From, x.To, x.Link); takesPart(p.A) && takesPart(p.B) && !f.isCut(p) {
+				w.TooBad = append(w.TooBad, p)
+			}
+		}
+	}
+
+	for _, p := range w.TooBad {
+		if len(w.Spares(f, p)) == 0 {
+			w.Last = append(w.Last, p)
+		}
+	}
+
+	return w
+}
+
+// Spares returns the links between the ends of a path that are neither down nor too bad.
+func (w *haWrites) Spares(f *Facts, p incident.Path) (links []int) {
+	for _, l := range f.In.Cluster.Links {
+		if other := incident.PathOf(p.A, p.B, l.Number); !slices.Contains(w.TooBad, other) && !f.IsDown(other) {
+			links = append(links, l.Number)
+		}
+	}
+
+	return links
+}
+
+// IsDown reports whether one end of a path finds it down.
+func (f *Facts) IsDown(p incident.Path) bool {
+	return slices.ContainsFunc(f.Grades, func(g grade) bool { return g.Path == p && g.Health == LinkDown })
+}
+
+// isCut reports whether a path is down, and passes no probes either. knet also takes a path down that only loses some.
+func (f *Facts) isCut(p incident.Path) bool { return f.Damage[p] == CarriesNothing && f.IsDown(p) }
+
+// pausesOf returns the figures of the links that have failing paths.
+func (w *haWrites) pausesOf(failing []whatif.Pairs) (pauses []whatif.WritePause) {
+	for _, l := range w.links {
+		if slices.ContainsFunc(failing, func(p whatif.Pairs) bool { return p.Link == l.Number }) {
+			pauses = append(pauses, whatif.WritePause{Link: l.Number, Pause: checker.Seconds(l.Pause)})
+		}
+	}
+
+	return pauses
+}
+
+// armedNodes returns the names of the nodes that are known to be armed.
+func armedNodes(f *Facts) (names []string) {
+	if f.HA == nil {
+		return nil
+	}
+
+	for k := range f.HA.Nodes {
+		if n := &f.HA.Nodes[k]; n.Armed == checker.Yes {
+			names = append(names, n.Name)
+		}
+	}
+
+	return names
+}

@@ -1,0 +1,68 @@
+package writes
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// Answer has the links of a cluster at one time.
+type Answer struct {
+	At    time.Time
+	Links []Link
+}
+
+// Follower answers again and again for a growing record. It runs the model only if a link has changed. The zero value is
+// ready to use.
+type Follower struct {
+	cluster model.Cluster
+	known   map[int]known
+}
+
+// known is the last result of the model for a link.
+type known struct {
+	Link
+	at      time.Time
+	trouble float64
+}
+
+const (
+	// A result holds for holdsFor, unless the trouble of its link changes by more than the share changeBy and by more
+	// than leastChange for each node. Smaller changes are chance.
+	holdsFor    = 30 * time.Second
+	changeBy    = 0.2
+	leastChange = 0.01
+
+	// A link that was too bad stays so down to this pause. Otherwise one near the border would come and go.
+	borderBack = Border * 2 / 3
+)
+
+// Step returns the answer for the end of a record.
+func (f *Follower) Step(now time.Time, c model.Cluster, t *trace.Trace) *Answer {
+	if c.Timeouts != f.cluster.Timeouts || !slices.Equal(c.Links, f.cluster.Links) || len(c.Nodes) != len(f.cluster.Nodes) || f.known == nil {
+		f.cluster, f.known = c, map[int]known{}
+	}
+
+	answer := &Answer{At: now}
+	for _, link := range c.Links {
+		s, last := sampleOf(c, link.Number, t), f.known[link.Number]
+
+		changed := math.Abs(s.trouble-last.trouble) > max(changeBy*last.trouble, leastChange*float64(len(c.Nodes)))
+		if changed || now.Sub(last.at) >= holdsFor || s.worst < leastTrouble {
+			border := Border
+			if len(last.TooBad) > 0 {
+				border = borderBack
+			}
+
+			last = known{s.answer(border), now, s.trouble}
+			f.known[link.Number] = last
+		}
+
+		answer.Links = append(answer.Links, last.Link)
+	}
+
+	return answer
+}

@@ -1,0 +1,168 @@
+package writes
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// This file takes the last seconds of a link from the record, and repeats them as a network for the model.
+
+const (
+	// Window is how much of the record counts. Loss that fills half of it is taken to go on.
+	Window = 20 * time.Second
+	blocks = 10
+
+	// A run of gapRun lost probes is a gap, which takes every packet. Shorter runs show how likely each packet is lost.
+	gapRun = 4
+
+	// A link needs no model while no path is troubled for more than leastTrouble of the time. Beside the worst path, one
+	// with less than a share soundBelow of its trouble is sound.
+	leastTrouble = 0.01
+	soundBelow   = 0.25
+
+	// A packet is late if it takes more than 1/lateShare of the token timeout.
+	lateShare = 8
+)
+
+// A sample is the last Window of one link.
+type sample struct {
+	cluster model.Cluster // It has only that link.
+	slot    time.Duration
+	slots   int
+	paths   []samplePath // by Cluster.PathNumber
+
+	// height has the loss of each block, as a multiple of the mean.
+	height [blocks]float64
+
+	// trouble is the sum of that of the paths, and worst the greatest.
+	trouble, worst float64
+}
+
+type samplePath struct {
+	delays  []time.Duration // by slot; negative in a gap
+	loss    float64         // outside the gaps
+	trouble float64         // the share of the packets that were lost or late
+}
+
+// sampleOf returns the end of a record. It leaves out outages, which are no property of a line, and what is unknown.
+func sampleOf(c model.Cluster, link int, t *trace.Trace) *sample {
+	c = alone(c, link)
+	_, end := t.Span()
+	s := &sample{cluster: c, slot: t.Slot, slots: max(t.SlotOf(Window), blocks), paths: make([]samplePath, len(c.Nodes)*len(c.Nodes))}
+
+	var lost, sent [blocks]float64
+	for _, path := range c.Paths() {
+		if series := t.Paths[path]; series != nil {
+			p := s.read(series, min(end, max(series.Next(), end-s.slots/2)), &lost, &sent)
+			s.paths[c.PathNumber(path)] = p
+			s.trouble, s.worst = s.trouble+p.trouble, max(s.worst, p.trouble)
+		}
+	}
+
+	var mean float64
+	for b := range blocks {
+		s.height[b] = lost[b] / max(sent[b], 1)
+		mean += s.height[b] / blocks
+	}
+
+	median := slices.Sorted(slices.Values(s.height[:]))[blocks/2]
+	for b := range blocks {
+		s.height[b] = max(s.height[b], median) / cmp.Or(mean, 1)
+	}
+
+	return s
+}
+
+// read returns a path up to a slot, and adds its packets to the blocks.
+func (s *sample) read(series *trace.Series, end int, lost, sent *[blocks]float64) samplePath {
+	p := samplePath{delays: make([]time.Duration, s.slots)}
+	first, token := end-s.slots, s.cluster.Timeouts.Token
+
+	var single, counted, troubled float64
+	delay := totem.DefaultHandling
+	for v := range series.Between(first, end) {
+		isLost := v.State == trace.Lost
+		outage := isLost && (v.Until >= series.Next() || v.From == first || time.Duration(v.Len())*s.slot > token)
+		if v.State == trace.Arrived && v.Delay <= token {
+			delay = v.Delay
+		}
+
+		for slot := v.From - first; slot < v.Until-first; slot++ {
+			p.delays[slot] = delay
+
+			switch b := slot * blocks / s.slots; {
+			case v.State == trace.Unknown, outage:
+			case isLost && v.Len() >= gapRun:
+				p.delays[slot] = -1
+				troubled++
+			case isLost:
+				lost[b], sent[b] = lost[b]+1, sent[b]+1
+				single, counted, troubled = single+1, counted+1, troubled+1
+			default:
+				sent[b], counted = sent[b]+1, counted+1
+				if delay > token/lateShare {
+					troubled++
+				}
+			}
+		}
+	}
+
+	p.loss, p.trouble = single/max(counted, float64(s.slots)/2), troubled/float64(s.slots)
+
+	return p
+}
+
+// network repeats the sample.
+func (s *sample) network(rng *rand.Rand) totem.Network {
+	return totem.NetworkFunc(func(packet totem.Packet) (time.Duration, bool) {
+		p := &s.paths[packet.From*len(s.cluster.Nodes)+packet.To]
+		if p.delays == nil {
+			return totem.DefaultHandling, true
+		}
+
+		slot := int(packet.At/s.slot) % s.slots
+		lost := p.delays[slot] < 0 || p.loss > 0 && rng.Float64() < p.loss*s.height[slot*blocks/s.slots]
+
+		return p.delays[slot], !lost
+	})
+}
+
+// answer runs the model. The link is too bad from a pause of border on.
+func (s *sample) answer(border time.Duration) Link {
+	answer := Link{Number: s.cluster.Links[0].Number}
+	if s.worst < leastTrouble {
+		return answer
+	}
+
+	if answer.Pause = pause(s.cluster, s.network); answer.Pause < border {
+		return answer
+	}
+
+	for _, path := range s.cluster.Paths() {
+		if s.paths[s.cluster.PathNumber(path)].trouble >= soundBelow*s.worst {
+			answer.TooBad = withPair(answer.TooBad, path)
+		}
+	}
+
+	return answer
+}
+
+// withPair adds a path from its lower node, unless it is there.
+func withPair(pairs []trace.Path, p trace.Path) []trace.Path {
+	if p.From, p.To = min(p.From, p.To), max(p.From, p.To); slices.Contains(pairs, p) {
+		return pairs
+	}
+
+	return append(pairs, p)
+}
+
+// Recorded returns the answer for a link at the end of a record.
+func Recorded(c model.Cluster, link int, t *trace.Trace) Link {
+	return sampleOf(c, link, t).answer(Border)
+}
