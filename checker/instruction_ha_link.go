@@ -21,11 +21,16 @@ func (in InstructionWords) onLastLink() wording {
 
 	disarm, arm := in.disarming()
 
+	repair := PathsText(in.Target).String()
+	if in.Target.Link != incident.AllLinks {
+		repair = "the other link, and only then " + repair
+	}
+
 	return step("at once, on every node, run `%s`", corosync.RelieveRing).
 		then("then disarm HA: %s", disarm).
-		then("repair a link that is down, and then %s", PathsText(in.Target)).
+		then("repair %s", repair).
 		note("%s, and Corosync takes longer to notice a failed node", priceOfDisarming).
-		note("After the repair, run `%s` on every node, and %s", corosync.EndRelief, arm)
+		note("After the repair, run `%s` on every node. To arm HA, %s", corosync.EndRelief, arm)
 }
 
 // withDisarm adds the step that protects the nodes while another link carries the ring.
@@ -36,7 +41,7 @@ func (in InstructionWords) withDisarm(w wording) wording {
 
 	disarm, arm := in.disarming()
 
-	return w.closed().then("if neither link can be relied on, disarm HA now: %s. %s. After the repair, %s", disarm, priceOfDisarming, arm)
+	return w.closed().then("if that takes long, disarm HA while the other link works: %s. %s. After the repair, %s", disarm, priceOfDisarming, arm)
 }
 
 // disarming words proxmox.DisarmSteps in two clauses.

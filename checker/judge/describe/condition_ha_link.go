@@ -47,11 +47,22 @@ func mayFence(f *facts.Facts, i *checker.Incident) format.Text {
 	return format.Textf("if %s, %s", linksWithVerb(spares, "fails", "fail"), fenced)
 }
 
-// offerDisarm adds to the instruction for such paths what protects the nodes while a spare still carries the ring.
-func offerDisarm(f *facts.Facts, i *checker.Incident, in *incident.Instruction) {
-	if len(tooBadOf(f, i)) > 0 && len(f.Writes.Last) == 0 {
+// protectingHA returns the instruction of an incident with what keeps such paths from fencing nodes.
+func protectingHA(f *facts.Facts, i *checker.Incident, in incident.Instruction) incident.Instruction {
+	switch {
+	case len(tooBadOf(f, i)) == 0:
+	case len(f.Writes.Last) > 0:
+		return relief(f, in.Target)
+	default:
 		in.Disarm, in.HAVersion, in.Avoid = true, f.In.Proxmox.HAVersion, incident.AvoidOtherLinks
 	}
+
+	return in
+}
+
+// relief returns the emergency step.
+func relief(f *facts.Facts, paths incident.Target) incident.Instruction {
+	return incident.Instruction{Action: incident.ActionRelieveRing, Target: paths, Disarm: true, HAVersion: f.In.Proxmox.HAVersion}
 }
 
 // lastLinkConditions reports nodes that depend on a link that is too bad for HA.
@@ -92,7 +103,7 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	}
 
 	c.Account.Fault = incident.Fault{Where: where, Text: format.Textf("%s: %s", whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes)), cause)}
-	c.instruction = incident.Instruction{Action: incident.ActionRelieveRing, Target: where, Disarm: true, HAVersion: f.In.Proxmox.HAVersion}
+	c.instruction = relief(f, where)
 
 	return c
 }

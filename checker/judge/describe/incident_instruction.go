@@ -238,7 +238,7 @@ func (tell Describer) pathInstruction(i *checker.Incident, paths incident.Target
 	case onLastLink(f, i, tell.Open):
 		in.Action = incident.ActionRepairOtherLinks
 		in.Down = linksWhere(f, func(link int) bool { return link != i.Place.Link })
-		return in
+		return protectingHA(f, i, in)
 	case oneLink && i.Cause == incident.Cut && otherLinks(f, i, tell.Open) <= 1:
 		in.Avoid = incident.AvoidOtherLinks
 	case action == incident.ActionLimitTraffic:
@@ -251,9 +251,8 @@ func (tell Describer) pathInstruction(i *checker.Incident, paths incident.Target
 		}
 	}
 	in.Measuring = awaitsMeasurement(f, i)
-	offerDisarm(f, i, &in)
 
-	return in
+	return protectingHA(f, i, in)
 }
 
 // readLogs is the instruction if nothing explains what the ring has lost.

@@ -8,6 +8,7 @@ package writes
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
@@ -28,13 +29,13 @@ type Link struct {
 }
 
 // Border is the pause from which a node may be fenced. Only proxmox.SafeFreeze does that, but a line with such a pause
-// every ten minutes has far longer ones now and then. On real daemons the ring formed again every 30 s there.
+// every ten minutes has far longer ones now and then. The measurements put the border near 6 % of loss.
 const Border = 18 * time.Second
 
-// The pause is the mean of the longest ones of several runs. Large clusters get fewer, which cost about as much.
+// The pause is the median of the longest ones of several runs. Large clusters get fewer, which cost about as much.
 const (
-	mostRuns  = 6
-	leastRuns = 2
+	mostRuns  = 9
+	leastRuns = 3
 	runFor    = 10 * time.Minute
 	tick      = 250 * time.Millisecond
 )
@@ -71,14 +72,16 @@ func pause(c model.Cluster, network func(*rand.Rand) totem.Network) time.Duratio
 
 	runs := min(mostRuns, max(leastRuns, mostRuns*25/(len(c.Nodes)*len(c.Nodes))))
 
-	var sum time.Duration
-	for range runs {
+	pauses := make([]time.Duration, runs)
+	for k := range pauses {
 		if ring, err := c.Ring(network(rng), model.Settings{Rand: rng}); err == nil {
-			sum += longestPause(ring, c)
+			pauses[k] = longestPause(ring, c)
 		}
 	}
 
-	return (sum / time.Duration(runs)).Round(time.Second)
+	slices.Sort(pauses)
+
+	return pauses[runs/2].Round(time.Second)
 }
 
 // longestPause follows one write after the other. A write needs all nodes in service, and a rotation of the token

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -106,9 +107,9 @@ func TestCalibration(t *testing.T) {
 		c := twoSites(int(row["nodes"]), ms("token_ms"), totem.LinkParams{PingInterval: ms("ping_interval_ms"), PingTimeout: ms("ping_timeout_ms")})
 		name := fmt.Sprintf("%v %%, jitter %v, token %v, ping timeout %v", row["loss_percent"], ms("jitter_ms"), ms("token_ms"), ms("ping_timeout_ms"))
 
-		// A short run in which the ring forms again and again has survived by luck.
-		formed := row["blocked_percent"] >= 20 && ms("ping_timeout_ms") < 2*time.Second
-		mustWarn, mustNot := row["warning_at_s"] > 0 || formed, row["max_write_gap_s"] < 6
+		// A short run in which an LRM has missed a whole round may have survived by luck. Between that and an easy run, the
+		// model must not be sure that the line is harmless.
+		mustWarn, mustNot := row["warning_at_s"] > 0 || row["max_lrm_gap_s"] >= 19, row["max_write_gap_s"] < 6
 
 		var pauses []time.Duration
 		for seed := range uint64(4) {
@@ -121,6 +122,9 @@ func TestCalibration(t *testing.T) {
 		}
 		t.Logf("%s: measured %v s in %v s, model %v", name, row["max_write_gap_s"], row["duration_s"], pauses)
 
+		if !mustNot && slices.Max(pauses) < writes.Border {
+			t.Errorf("%s is never too bad", name)
+		}
 		if mustWarn {
 			dangerous++
 		}

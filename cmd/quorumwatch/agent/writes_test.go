@@ -95,7 +95,7 @@ func TestSpareDiesBesideBadLine(t *testing.T) {
 
 		const foreseen = "if link 1 fails, all four nodes may be fenced"
 		w.everyNodeHas(checker.AtRisk, foreseen)
-		if m := w.sent(foreseen); m == nil || m.Critical || !strings.Contains(m.Text, "disarm HA") || w.sent("none yet") != nil {
+		if m := w.sent(foreseen); m == nil || m.Critical || !strings.Contains(m.Text, "disarm HA") || strings.Contains(m.Text, "none yet") {
 			t.Errorf("the warning is %+v", m)
 		}
 		if a, text := w.ask(1, preflight.Question{Link: "1"}); a.Verdict != preflight.No || !strings.Contains(text, "may be fenced") {
