@@ -55,6 +55,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.ClusterStatus
 		s.Diagnosis, s.State, s.Ground = checker.DiagnosisExposed, checker.AtRisk, checker.ReasonFailingLink
 		s.Reason = format.TextOf("the line between sites a and b loses packets")
 		present.Failing = line(len(engine.Links) - 1)
+		present.Pauses = []whatif.WritePause{{Link: len(engine.Links) - 1}}
 		if c.Device {
 			present.NoDevice = siteB
 		}
