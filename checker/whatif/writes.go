@@ -99,7 +99,7 @@ func (j *judge) tooBad(c *Cluster) (links []int) {
 
 	for _, l := range c.Links {
 		told := c.Present != nil && slices.ContainsFunc(c.Present.TooBad, func(p Pairs) bool { return p.Link == l.Number })
-		if told && (sameTimers || !measured) || !j.bears(c, c.Cluster, l.Number) {
+		if told && (sameTimers || !measured) || len(j.writesOn(c, c.Cluster, l.Number).TooBad) > 0 {
 			links = append(links, l.Number)
 		}
 	}
@@ -107,16 +107,16 @@ func (j *judge) tooBad(c *Cluster) (links []int) {
 	return links
 }
 
-// bears reports whether HA bears a link of a cluster with the timers of a ring, on the recorded or assumed network.
-func (j *judge) bears(c *Cluster, ring model.Cluster, link int) bool {
+// writesOn runs the model for a link of a cluster with the timers of a ring, on the recorded or assumed network.
+func (j *judge) writesOn(c *Cluster, ring model.Cluster, link int) writes.Link {
 	switch network, err := j.Network.of(c); {
 	case j.Network.impaired() && err == nil:
-		return len(writes.Assume(ring, link, network.lines()).TooBad) == 0
+		return writes.Assume(ring, link, network.lines())
 	case j.Trace != nil:
-		return len(writes.Recorded(ring, link, j.Trace).TooBad) == 0
+		return writes.Recorded(ring, link, j.Trace)
 	}
 
-	return true
+	return writes.Link{Number: link}
 }
 
 // proposeForHA tries the proposals on some links. If none helps, it adds the first timers that do.
@@ -128,7 +128,7 @@ func (j *judge) proposeForHA(r *Report, links []int) error {
 		}
 
 		return !slices.ContainsFunc(links, func(link int) bool {
-			return ring.LinkIndex(link) >= 0 && (!newTimers(link) || !j.bears(c, ring, link))
+			return ring.LinkIndex(link) >= 0 && (!newTimers(link) || j.writesOn(c, ring, link).Pause >= writes.Cleared)
 		})
 	}
 

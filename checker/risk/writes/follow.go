@@ -35,9 +35,6 @@ const (
 	holdsFor    = 30 * time.Second
 	changeBy    = 0.2
 	leastChange = 0.01
-
-	// A link that was too bad stays so down to this pause. Otherwise one near the border would come and go.
-	borderBack = Border * 2 / 3
 )
 
 // Step returns the answer for the end of a record.
@@ -54,7 +51,7 @@ func (f *Follower) Step(now time.Time, c model.Cluster, t *trace.Trace) *Answer 
 		if changed || now.Sub(last.at) >= holdsFor || s.worst < leastTrouble {
 			border := Border
 			if len(last.TooBad) > 0 {
-				border = borderBack
+				border = Cleared
 			}
 
 			last = known{s.answer(border), now, s.trouble}

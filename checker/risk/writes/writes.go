@@ -32,6 +32,10 @@ type Link struct {
 // every ten minutes has far longer ones now and then. The measurements put the border near 6 % of loss.
 const Border = 18 * time.Second
 
+// Cleared is the pause below which a link that was too bad counts as sound, after a repair or with other timers. Chance
+// would take one that is nearer to the Border across it again.
+const Cleared = Border * 2 / 3
+
 // The pause is the median of the longest ones of several runs. Large clusters get fewer, which cost about as much.
 const (
 	mostRuns  = 9
