@@ -5,18 +5,21 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // People take good news about one incident for good news about the cluster. So it waits while the cluster is in danger.
 // It stays a difference between the present and what was told, and is due again afterwards.
 
-// inDanger reports whether a watchdog counts down, or this node has no quorum or no settled ring.
+// inDanger reports whether a watchdog counts down or may at any moment, or this node has no quorum or no settled ring.
 func inDanger(r *checker.Report) bool {
 	counts := func(n checker.HANode) bool {
 		return n.Counting == checker.Yes && (n.Reset == nil || n.Reset.Latest > 0)
 	}
-	foreseen := func(i checker.Incident) bool { return !i.ResetForeseen().IsZero() }
+	foreseen := func(i checker.Incident) bool {
+		return !i.ResetForeseen().IsZero() || i.Kind == incident.KindHALink && i.Severity == checker.Critical
+	}
 	countdown := r.HA != nil && slices.ContainsFunc(r.HA.Nodes, counts) || slices.ContainsFunc(r.Incidents, foreseen)
 
 	o := r.Outcome

@@ -28,6 +28,7 @@ func TestAllClearWaits(t *testing.T) {
 	counting := checker.HANode{Name: "pve2", Counting: checker.Yes, Reset: &checker.Until{Latest: checker.Seconds(16 * time.Second)}}
 	fenced := checker.HANode{Name: "pve2", Counting: checker.Yes, Reset: &checker.Until{}}
 	lossy := checker.Incident{Key: "3,4@0", Cause: incident.Loss, Verdict: policy.Assessment{ActiveLevel: policy.Urgent}}
+	lastLink := checker.Incident{Key: "ha/link", Kind: incident.KindHALink, Severity: checker.Critical}
 
 	for name, c := range map[string]struct {
 		report checker.Report
@@ -38,6 +39,7 @@ func TestAllClearWaits(t *testing.T) {
 		"a countdown without incident": {checker.Report{HA: &checker.HA{Nodes: []checker.HANode{counting}}}, false},
 		"a cut is coming":              {checker.Report{Outcome: &checker.Outcome{Transitive: true}}, false},
 		"the sides cannot agree":       {checker.Report{Outcome: &checker.Outcome{Happened: true}}, false},
+		"the last link is too bad":     {checker.Report{Incidents: []checker.Incident{lastLink}}, false},
 		"the other link is urgent":     {checker.Report{Incidents: []checker.Incident{lossy}}, false},
 	} {
 		link := checker.Incident{Key: "3,4@1", Cause: incident.Cut, Silent: true, Severity: checker.Critical, Worst: checker.Critical}
