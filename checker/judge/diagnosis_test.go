@@ -290,3 +290,25 @@ func readText(t *testing.T, file string) string {
 
 	return string(text)
 }
+
+// TestQuorumOverABadLink loses a site while the nodes of the other depend on a link that is too bad for HA.
+func TestQuorumOverABadLink(t *testing.T) {
+	s := newScene(t, 3*time.Second, 2, stretched...)
+	s.stride(12 * time.Second)
+	withHA(s, proxmox.HAArmed, "a1 a2")
+	s.stride(12 * time.Second)
+	change(s, func(in *checker.Input) {
+		in.Writes = &writes.Answer{At: in.Now}
+		for link := range 2 {
+			in.Writes.Links = append(in.Writes.Links, writes.Link{Number: link, TooBad: []trace.Path{{From: 1, To: 2, Link: link}}})
+		}
+	})
+	s.cutSite()
+
+	for _, quorum := range []string{"keep quorum", "keeps running"} {
+		s.stride(5 * time.Second)
+		if title := view.New(&s.last).Headline.Title(); !strings.Contains(title, quorum) || !strings.Contains(title, "a1 and a2 may be fenced even so") {
+			t.Errorf("want %q and a possible fence: %s", quorum, title)
+		}
+	}
+}

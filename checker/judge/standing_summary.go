@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -29,7 +31,30 @@ func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 		first = i.Fault.Text
 	}
 
-	return append([]format.Text{first}, clauses[1:]...)
+	clauses[0] = first
+	if own := f.Split.Partitions[0]; own.Quorate {
+		return withPossibleFence(f, own.Nodes, clauses)
+	}
+
+	return clauses
+}
+
+// withPossibleFence adds a clause if the nodes of a ring with quorum depend on a link that is too bad for HA.
+func withPossibleFence(f *facts.Facts, ring []checker.NodeRef, clauses []format.Text) []format.Text {
+	var ids []uint32
+	var armed []string
+	for _, n := range ring {
+		if ids = append(ids, n.ID); slices.Contains(f.Writes.Armed, n.Name) {
+			armed = append(armed, n.Name)
+		}
+	}
+
+	inRing := func(p incident.Path) bool { return slices.Contains(ids, p.A) && slices.Contains(ids, p.B) }
+	if len(armed) == 0 || !slices.ContainsFunc(f.Writes.Last, inRing) {
+		return clauses
+	}
+
+	return append(clauses, format.Textf("%s even so: their link is too bad for HA", whatif.MayBeFenced(armed, len(f.Nodes))))
 }
 
 // liesInLostNode reports whether this side keeps quorum, and knows that the fault lies in a node that it has lost.
@@ -140,6 +165,7 @@ func outageClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 		if describe.OwnCountdown(f, i) != nil {
 			clauses = []format.Text{i.Fault.Text, runsClause(f, here, checker.NodeGroup{})}
 		}
+		clauses = withPossibleFence(f, parts[0].Nodes, clauses)
 	}
 
 	for _, p := range parts[1:] {
