@@ -3,10 +3,13 @@ package text
 import (
 	"fmt"
 	"io"
+	"iter"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 // Writer is text that is wrapped at a number of columns where possible. All commands use it.
@@ -48,6 +51,29 @@ func (s *Writer) Wrap(label string, column int, text string) {
 	}
 }
 
+// wordOrList matches a list of commands between backticks, with the punctuation after it, or else a word.
+var wordOrList = lazyregexp.New("`[^` ][^`]*; [^`]*`\\S*|\\S+")
+
+// unbreakable yields the words of a text. Each command of a list stays whole if it fits a line, so that the lines can be pasted.
+func unbreakable(text string, columns int) iter.Seq[string] {
+	if !strings.Contains(text, "`") || !strings.Contains(text, "; ") {
+		return strings.FieldsSeq(text)
+	}
+
+	var parts []string
+	for _, match := range wordOrList.FindAllString(text, -1) {
+		for command := range strings.SplitAfterSeq(match, "; ") {
+			words := strings.Fields(command)
+			if whole := strings.Join(words, " "); width(whole) <= columns {
+				words = []string{whole}
+			}
+			parts = append(parts, words...)
+		}
+	}
+
+	return slices.Values(parts)
+}
+
 // Fold breaks text at blanks.
 func Fold(text string, columns int) []string {
 	var (
@@ -56,7 +82,7 @@ func Fold(text string, columns int) []string {
 		used  int      // their width, with a blank after each
 	)
 
-	for word := range strings.FieldsSeq(text) {
+	for word := range unbreakable(text, columns) {
 		if len(words) > 0 && used+width(word) > columns {
 			lines = append(lines, strings.Join(words, " "))
 			words, used = words[:0], 0

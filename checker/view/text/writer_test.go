@@ -26,3 +26,10 @@ func TestFoldCopiesTextOnce(t *testing.T) {
 	content := strings.Repeat("a ", 1<<19)
 	caps.Run(t, "Fold", 4*uint64(len(content)), func() { text.Fold(content, 100) })
 }
+
+func TestFoldKeepsCommandsOfAList(t *testing.T) {
+	got := text.Fold("run `set a 1; set b 2; set the long one 3`. Then `look at it`; wait", 12)
+	if want := []string{"run", "`set a 1;", "set b 2; set", "the long one", "3`. Then", "`look at", "it`; wait"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
