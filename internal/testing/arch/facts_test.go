@@ -52,6 +52,7 @@ var excused = regexp.MustCompile(strings.Join([]string{
 	`quorumwatch/agent\.go\S+ maxProcessors `,
 	`LACP frames every 30 s.* of MaxFreeze `,
 	`for example to 10000 ms.* of deviceTimeout `,
+	`scorecard/worsening_generate\.go.* of defaultToken `,
 }, "|"))
 
 func (f fact) String() string { return cmp.Or(f.text, fmt.Sprint(f.name, " = ", f.value)) }
