@@ -325,7 +325,7 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 		return Eased, true
 	case l.newsIsDue(now, i, name):
 		return Update, true
-	case i.Traits().Once && !l.config.Everyone:
+	case (i.Traits().Once || i.Verdict.Level == policy.Unusual && !i.Worsens()) && !l.config.Everyone:
 	case repeat:
 		if i.Cause != e.Cause {
 			return NewCause, true

@@ -43,7 +43,7 @@ func (l *ledger) covered(n *Notification, name string, r *checker.Report) bool {
 	// Afterwards the alarms of that time need no message of their own.
 	pagedMeanwhile := n.Reason == New && i.Worst == checker.Critical && i.Paged.Before(until) && !i.Opened.After(until)
 
-	return until.IsZero() || pagedMeanwhile && i.Verdict.ActiveLevel == policy.Noted
+	return until.IsZero() || pagedMeanwhile && i.Verdict.ActiveLevel <= policy.Unusual
 }
 
 // unstable returns when the cluster was last unstable, according to this node or to what the receiver was told. until

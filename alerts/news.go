@@ -31,10 +31,12 @@ type fingerprint struct {
 	mitigation string
 	alarms     string
 	mayFence   bool
+	unusual    bool // Its round trips cost nothing yet.
 }
 
 func fingerprintOf(i *checker.Incident) fingerprint {
 	g := fingerprint{cause: i.Cause, place: i.Place.Key(), mayFence: !i.Effect(incident.EffectMayFence).IsZero()}
+	g.unusual = i.Verdict.ActiveLevel == policy.Unusual
 	if mitigation := i.Instruction.Cure; mitigation != nil {
 		g.mitigation = strings.Join(mitigation.Set, " ")
 	}
@@ -54,7 +56,7 @@ func (l *ledger) newsIsDue(now time.Time, i *checker.Incident, name string) bool
 		return false
 	}
 
-	goesOn, every := i.Verdict.ActiveLevel > policy.Noted, policy.UpdateEvery
+	goesOn, every := i.Verdict.ActiveLevel > policy.Unusual, policy.UpdateEvery
 	if i.Kind == policy.Unstable {
 		goesOn, every = incident.Pressing(i.Instruction), policy.UnstableEvery
 	}

@@ -42,6 +42,7 @@ const (
 	CodePathFlows         = "path-flows"
 	CodeFirewall          = "probe-firewall"
 	CodePathDelay         = "path-delay"
+	CodePathUnusual       = "path-unusual"
 	CodeMTU               = "mtu-black-hole"
 	CodeLowMargin         = "low-margin"
 	CodeMarginFalling     = "margin-falling"
@@ -97,6 +98,7 @@ var catalogue = append([]Entry{
 	{Code: CodePathFlows, Severity: Warning, Advice: "check each member of the bonds on the route (`cat /proc/net/bonding/*`, the switches' port counters), and ask the provider about equal-cost paths: their load is spread by addresses and ports, so most pings pass"},
 	{Code: CodeFirewall, Severity: Warning, Delay: 2 * time.Second, Advice: "let UDP pass from all source ports of the other hosts to the probe port"},
 	{Code: CodePathDelay, Severity: Warning, Delay: 2 * time.Second, Advice: "check what else uses the line (backup, replication, migration), and give Corosync a link of its own"},
+	{Code: CodePathUnusual, Severity: Warning, Advice: "look for a load on the line (backup, replication, migration); if there is none, ask whoever runs it"},
 	{Code: CodeMTU, Severity: Warning, Advice: "some hop has a smaller MTU and does not report it: correct that, or, while every node is a member, set knet_mtu (Corosync 3.1.7 and later) or netmtu"},
 	{Code: CodeLowMargin, Severity: Warning, Ring: true, Advice: "repair the named path before the gaps get longer: check errors and drops with `ip -s link`, and what else uses the line; `quorumwatch advise` shows whether other settings help; another, independent link helps most"},
 	{Code: CodeMarginFalling, Severity: Info, Ring: true, Advice: "check what has changed on the named path: load, route, equipment"},

@@ -35,6 +35,7 @@ const (
 const (
 	DiagnosisExposed     Diagnosis = "exposed"       // a fault makes the next failure cost more
 	DiagnosisTokenAtRisk Diagnosis = "token-at-risk" // a fault that lasts is expected to cost the token
+	DiagnosisWorsening   Diagnosis = "worsening"     // the round trips of a line are unusual for it, and not yet steady
 	DiagnosisDevice      Diagnosis = "device"        // the quorum device is lost or failing
 	DiagnosisHAStuck     Diagnosis = "ha-stuck"      // the HA manager or an LRM does not work
 	DiagnosisDisarmed    Diagnosis = "ha-disarmed"   // HA has been disarmed for longer than planned work takes

@@ -55,6 +55,9 @@ type Input struct {
 	// A link that steadily loses the share FailingLoss or more cannot replace another one. Zero means 1 %.
 	FailingLoss float64
 
+	// UnusualDelay is how far round trips must lie above their usual ones to be a warning. Zero means 20 ms.
+	UnusualDelay time.Duration
+
 	// A silence on all links is a cut after CutAfter, if that is shorter than the token timeout. Zero means no such limit.
 	CutAfter time.Duration
 

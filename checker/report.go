@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
@@ -161,6 +162,7 @@ type Path struct {
 	Full          FullSize       `json:"full_size"`
 	Flows         stats.FlowLoss `json:"flows"`
 	Queue         incident.Queue `json:"queue,omitzero"` // in which every packet waits now
+	Rise          policy.Rise    `json:"rise,omitzero"`  // of its round trips above the usual ones
 	Routing       route.Routing  `json:"routing,omitzero"`
 	Authenticated bool           `json:"authenticated"`
 

@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -74,6 +75,8 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 		m.add("Effect", "%s", effects(i))
 	case divides:
 		m.outcome(r.Outcome)
+	case len(i.Effects) == 0 && i.Verdict.Level == policy.Unusual:
+		m.add("Effect", "none yet")
 	case len(i.Effects) == 0 && oneLink && n.Severity == checker.Warning && r.Quorum.Known && r.Outcome == nil:
 		m.add("Effect", "none yet: Corosync has other links")
 	default:

@@ -18,11 +18,14 @@ func CanWait(i *Incident) bool {
 // Extent returns how bad an incident is.
 func Extent(i *Incident) mesh.AckExtent {
 	return mesh.AckExtent{
-		Level: max(ExtentOf(i.Severity).Level, uint8(i.Verdict.Level)),
+		Level: max(ExtentOf(i.Severity).Level, ackLevel(i.Verdict.Level)),
 		Harm:  uint8(min(len(i.Alarm.Starts)+len(i.Lost)+len(i.Resets), 255)),
 		Scope: scope(i),
 	}
 }
+
+// ackLevel returns the number of a level in bulletins and stored acknowledgements, where NoSpare is 1.
+func ackLevel(l policy.Level) uint8 { return uint8(max(l-policy.NoSpare+1, 0)) }
 
 // scope names the nodes, ports and guests that have the fault of an incident. It is never nil.
 func scope(i *Incident) []string {
@@ -45,9 +48,9 @@ func scope(i *Incident) []string {
 func ExtentOf(s Severity) mesh.AckExtent {
 	switch s {
 	case Critical:
-		return mesh.AckExtent{Level: uint8(policy.Urgent)}
+		return mesh.AckExtent{Level: ackLevel(policy.Urgent)}
 	case Warning:
-		return mesh.AckExtent{Level: uint8(policy.NoSpare)}
+		return mesh.AckExtent{Level: ackLevel(policy.NoSpare)}
 	}
 
 	return mesh.AckExtent{}

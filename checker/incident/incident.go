@@ -80,6 +80,9 @@ type Incident struct {
 	// Line is what its paths do to packets over a long time, if that is known.
 	Line *PersistentFault `json:"line,omitempty"`
 
+	// Unusual is nil unless the round trips of its paths are unusual for them. It has the figures of the worst path.
+	Unusual *policy.Rise `json:"unusual,omitempty"`
+
 	// Verdict has the level of its place, and the episodes that have raised it. It is zero for a condition.
 	Verdict policy.Assessment `json:"verdict,omitzero"`
 
@@ -144,6 +147,9 @@ type Incident struct {
 	forecast   policy.Risk      // of its Line, when that was last judged
 	pastLine   *PersistentFault // the last one, once the loss analysis no longer finds it
 	lastRate   float64          // of that forecast in the last Step
+
+	unusualAt   time.Time    // when it was last given Unusual
+	pastUnusual *policy.Rise // the last one, once its paths are as usual again
 
 	resting bool          // see rest.go
 	before  *judgement    // from before it last came back

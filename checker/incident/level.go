@@ -82,6 +82,10 @@ func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
 		i.see(policy.At(e.Now, policy.Loss, policy.Nothing))
 	}
 
+	if i.Unusual != nil {
+		i.see(policy.At(e.Now, policy.Wait, policy.Slower))
+	}
+
 	if i.queueStands(e.Now) {
 		cost := policy.Spare
 		if i.Queue.InUse {
@@ -219,8 +223,8 @@ func (i *Incident) shown() bool { return i.Worst >= Warning }
 func (i *Incident) followLevel(now time.Time) {
 	v := &i.Verdict
 
-	// After an alarm, a slow fault that goes on at the same place gets an incident of its own.
-	alarmIsOver := len(i.Alarm.Starts) > 0 && v.Level < policy.Urgent
+	// After an alarm, a slow fault that goes on at the same place gets an incident of its own, unless it has caused the alarm.
+	alarmIsOver := len(i.Alarm.Starts) > 0 && v.Level < policy.Urgent && !i.StaysUnusual()
 	removed := !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor // By now its words tell the removal.
 
 	severity := Info

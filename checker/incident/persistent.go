@@ -139,7 +139,7 @@ func (i *Incident) fits(line *PersistentFault) bool {
 	case Cut:
 		return i.Verdict.Kind != policy.Cut && len(i.Alarm.Starts) == 0
 	case Delay:
-		return line.Interruptions.LongestDelay > 0 || i.Probes.Lost > 0 || i.Steady
+		return line.Interruptions.LongestDelay > 0 || i.Probes.Lost > 0 || i.Steady || i.Unusual != nil
 	}
 
 	return false

@@ -110,6 +110,7 @@ func (s State) Step(e Evidence) State {
 	next.hosts(&e, passed)
 	next.track(&e, next.joinUnprobed(&e, explain(&e, next.bad)), passed)
 	next.recall(&e)
+	next.placeUnusual(&e)
 	next.placeFault(&e)
 
 	next.attribute(&e)
@@ -118,6 +119,7 @@ func (s State) Step(e Evidence) State {
 	next.relate(&e)
 	next.grade(&e)
 	next.reassignFault(&e)
+	next.reopenUnusual(&e)
 	next.joinPieces(&e)
 	next.joinStalls(&e)
 	return next
@@ -147,7 +149,7 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 			i.note(e.Now, EventUnmeasured, "nothing was measured for "+format.Rough(passed))
 		}
 		next.rest(e.Now, &i)
-		if i.shown() || !i.resting {
+		if i.shown() || !i.resting || i.Unusual != nil {
 			next.Open = append(next.Open, i)
 		}
 	}

@@ -172,6 +172,9 @@ func (i *Incident) absorb(part Incident) {
 	if part.Verdict.Level > i.Verdict.Level {
 		i.Verdict = part.Verdict
 	}
+	if i.Unusual == nil {
+		i.Unusual, i.unusualAt = part.Unusual, part.unusualAt
+	}
 	i.episodes = slices.Concat(i.episodes, part.episodes)
 	i.endangered = instants.Later(i.endangered, part.endangered)
 	i.NoQuorum = i.NoQuorum || part.NoQuorum

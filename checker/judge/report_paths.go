@@ -62,6 +62,7 @@ func buildPath(out *checker.Path, f *facts.Facts, p *facts.Path) {
 	out.Total = s.Total
 	out.Flows = obs.Flows
 	out.Queue = p.Queue
+	out.Rise = p.Rise
 	out.LostProbes = describe.LossBulletin(p, f)
 	out.RTT = checker.RTT{
 		Known:    s.RTT.Known,

@@ -71,7 +71,7 @@ func (s *situation) grade(d checker.Diagnosis) (checker.Safety, checker.ReasonCo
 	case checker.DiagnosisLimit:
 		return checker.SafetyUnknown, checker.ReasonLimit
 
-	case checker.DiagnosisTokenAtRisk, checker.DiagnosisForecast, checker.DiagnosisReturning:
+	case checker.DiagnosisTokenAtRisk, checker.DiagnosisWorsening, checker.DiagnosisForecast, checker.DiagnosisReturning:
 		return checker.AtRisk, checker.ReasonTokenLoss
 	case checker.DiagnosisDevice:
 		return checker.AtRisk, checker.ReasonDevice
@@ -100,6 +100,8 @@ func (s *situation) subject(d checker.Diagnosis) *checker.Incident {
 		named = s.pending
 	case checker.DiagnosisTokenAtRisk:
 		named = s.threat
+	case checker.DiagnosisWorsening:
+		named = s.worsening
 	case checker.DiagnosisReturning:
 		named = s.unstable
 	case checker.DiagnosisHALink:

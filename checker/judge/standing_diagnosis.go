@@ -53,7 +53,7 @@ func (s *situation) diagnose() checker.Diagnosis {
 	case next.Err != nil:
 		return checker.DiagnosisLimit
 	case next.Prospect == nil && s.formsAsUsual():
-		return checker.DiagnosisTokenAtRisk
+		return s.tokenAtRisk()
 	case next.Prospect == nil:
 		return checker.DiagnosisChanging
 
@@ -66,8 +66,8 @@ func (s *situation) diagnose() checker.Diagnosis {
 		return checker.DiagnosisReturning
 	case next.Status.State == checker.AtRisk:
 		return checker.DiagnosisExposed
-	case s.threat != nil:
-		return checker.DiagnosisTokenAtRisk
+	case s.threat != nil, s.worsening != nil:
+		return s.tokenAtRisk()
 	case len(next.Present.NoDevice)+len(lossyToDevice(f)) > 0:
 		return checker.DiagnosisDevice
 	case describe.StuckDaemon(f) != "":
@@ -89,6 +89,15 @@ func (s *situation) diagnose() checker.Diagnosis {
 	}
 
 	return checker.DiagnosisSafe
+}
+
+// tokenAtRisk names the situation in which a place is costly, or else on its way there.
+func (s *situation) tokenAtRisk() checker.Diagnosis {
+	if s.threat == nil {
+		return checker.DiagnosisWorsening
+	}
+
+	return checker.DiagnosisTokenAtRisk
 }
 
 // hasSides reports whether a cut divides the cluster into sides whose nodes reach each other.

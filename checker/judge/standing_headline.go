@@ -66,6 +66,8 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 		return s.exposedHeadline()
 	case checker.DiagnosisTokenAtRisk:
 		return facts.Headline{Reason: s.threat.Title, Short: s.threat.Fault.Text, Detail: describe.TokenRisk(f, s.threat)}
+	case checker.DiagnosisWorsening:
+		return facts.Headline{Reason: s.worsening.Title, Short: s.worsening.Fault.Text, Detail: describe.RiseRisk(s.worsening)}
 	case checker.DiagnosisDevice:
 		return lostDeviceHeadline(f)
 	case checker.DiagnosisHAStuck:

@@ -26,14 +26,15 @@ type situation struct {
 	// lapses names the protection that is missing.
 	lapses []format.Text
 
-	first    *checker.Incident // the most urgent one
-	pending  *checker.Incident // the most urgent one that still asks for work
-	dividing *checker.Incident // it tells about the present cut
-	outage   *checker.Incident // it has cost members or quorum without a cut
-	threat   *checker.Incident // its place is costly or urgent, and its fault lasts or is expected back
-	unstable *checker.Incident // the cluster has had one alarm after another
-	eased    *checker.Incident // it is still urgent, but what is left of its fault costs only a spare
-	ended    *checker.Incident // the newest whose level has yet to fall
+	first     *checker.Incident // the most urgent one
+	pending   *checker.Incident // the most urgent one that still asks for work
+	dividing  *checker.Incident // it tells about the present cut
+	outage    *checker.Incident // it has cost members or quorum without a cut
+	threat    *checker.Incident // its place is costly or urgent, and its fault lasts or is expected back
+	worsening *checker.Incident // its round trips grow, or have yet to return to the usual
+	unstable  *checker.Incident // the cluster has had one alarm after another
+	eased     *checker.Incident // it is still urgent, but what is left of its fault costs only a spare
+	ended     *checker.Incident // the newest whose level has yet to fall
 }
 
 // situationOf examines a Report that lacks only its Standing.
@@ -71,6 +72,9 @@ func situationOf(f *facts.Facts, r *checker.Report) *situation {
 // noteCourse notes an incident that threatens the token, or whose fault has ended.
 func (s *situation) noteCourse(i *checker.Incident) {
 	v := &i.Verdict
+	if i.Worsens() {
+		s.worsening = cmp.Or(s.worsening, i)
+	}
 
 	switch condition := i.Traits().Condition; {
 	case i.Kind == policy.Unstable && !s.hasEnded(i):
@@ -79,7 +83,8 @@ func (s *situation) noteCourse(i *checker.Incident) {
 		s.threat = cmp.Or(s.threat, i)
 	case v.Level == policy.Urgent && v.ActiveLevel == policy.NoSpare && !s.hasEnded(i):
 		s.eased = i
-	case condition && !s.hasEnded(i), v.ActiveLevel > policy.Noted && (v.Expected(s.Now) || !s.hasEnded(i)): // The costs of the next failures have it.
+	case v.Level == policy.Unusual && i.Unusual != nil: // It costs nothing.
+	case condition && !s.hasEnded(i), v.ActiveLevel > policy.Unusual && (v.Expected(s.Now) || !s.hasEnded(i)): // The costs of the next failures have it.
 	case s.ended == nil || i.Warned.After(s.ended.Warned):
 		s.ended = i
 	}
@@ -134,7 +139,9 @@ func (s *situation) unsafeReason() checker.ReasonCode {
 }
 
 // formsAsUsual reports whether a known fault has cost the token, and the ring has time left to form again with all its members.
-func (s *situation) formsAsUsual() bool { return s.threat != nil && s.Ring.Forming && !s.Ring.Stuck }
+func (s *situation) formsAsUsual() bool {
+	return cmp.Or(s.threat, s.worsening) != nil && s.Ring.Forming && !s.Ring.Stuck
+}
 
 // inquorate reports whether the Report says that this node has no quorum.
 func (s *situation) inquorate() bool { return s.report.Quorum.Known && !s.report.Quorum.Quorate }

@@ -4,7 +4,7 @@
 //
 // It has four rules, and docs/incidents.md explains them to users:
 //
-//  1. Detectors append episodes to the Record of a place (episode.go).
+//  1. Detectors append episodes to the Record of a place (episode.go). A Baseline says which round trips are one (baseline.go).
 //  2. One function gives the risk of a place, and one its level (risk.go, record.go).
 //  3. A level rises at once, and falls when its episodes have stayed away (series.go).
 //  4. The third alarm makes the cluster unstable, and a budget limits the messages (limit.go).

@@ -39,6 +39,7 @@ type Cost string
 // The costs that detectors see.
 const (
 	Nothing Cost = ""
+	Slower  Cost = "slower"  // round trips are unusual for their path
 	Spare   Cost = "spare"   // a link or a part of one cannot replace another
 	Hinders Cost = "hinders" // the token waits in a queue, or meets loss that no model can weigh; or a peer expects its loss
 	Token   Cost = "token"   // Corosync has lost its token
@@ -61,6 +62,8 @@ func (c Cost) level() Level {
 		return Costly
 	case Spare:
 		return NoSpare
+	case Slower:
+		return Unusual
 	}
 
 	return Noted

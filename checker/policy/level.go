@@ -13,12 +13,13 @@ type Level int
 // The levels.
 const (
 	Noted   Level = iota // Safe, and no message
+	Unusual              // a warning; At risk while the round trips grow
 	NoSpare              // At risk, and a warning after NoSpareAfter or LastSpareAfter
 	Costly               // At risk, and a warning after WarnAfter
 	Urgent               // a page
 )
 
-var levelNames = []string{"noted", "no-spare", "costly", "urgent"}
+var levelNames = []string{"noted", "unusual", "no-spare", "costly", "urgent"}
 
 func (l Level) String() string { return format.Word(levelNames, int(l)) }
 
@@ -38,6 +39,8 @@ func (l *Level) UnmarshalText(text []byte) error {
 // wait returns how long a level must have stood until its message is due.
 func (l Level) wait() time.Duration {
 	switch l {
+	case Unusual: // The Baseline has waited, and only the bulletins have yet to agree.
+		return Apart
 	case NoSpare:
 		return NoSpareAfter
 	case Costly:

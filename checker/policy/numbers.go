@@ -36,6 +36,34 @@ const (
 	Apart = 5 * time.Second
 )
 
+// What is unusual for a path.
+const (
+	// UnusualDelay is the default for how far the mean round trip or its spread must lie above the usual, besides being
+	// twice that. Chosen: the limit of a common rule on a ping.
+	UnusualDelay = 20 * time.Millisecond
+
+	// UnusualFor is the time over which round trips are judged, and for which they must then stay that high. Chosen: most
+	// transfers have ended by then.
+	UnusualFor = time.Minute
+
+	// UsualDays is the number of days whose worst minutes give the usual. Chosen: a week has each kind of day.
+	UsualDays = 7
+
+	// GrowsBy is the factor by which the distance from the usual must rise to count as growth. Chosen: the figures of a
+	// steady line vary less.
+	GrowsBy = 1.25
+
+	// SteadyAfter is how long round trips must not grow to be steady, at least, or else for as long as they have grown.
+	// Chosen: a line may get worse in steps.
+	SteadyAfter = 10 * time.Minute
+
+	// LatestSteady limits that time. Chosen: a line that falls within half a day grows faster.
+	LatestSteady = 3 * time.Hour
+
+	// BecomesUsual is when steady round trips become the usual. Chosen: everybody has seen the warning by then.
+	BecomesUsual = 24 * time.Hour
+)
+
 // What is a cut.
 const (
 	// LatestCut limits the wait for a cut, which is the token timeout. Chosen: a fence is about 60 s away.

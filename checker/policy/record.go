@@ -140,7 +140,7 @@ func (r *Record) lasts(now time.Time, cost Cost) bool {
 
 // judge is the only function that sets a level. It is the highest one whose episodes have not ended.
 func (r *Record) judge(now time.Time, v *Assessment) {
-	for level := NoSpare; level <= Urgent; level++ {
+	for level := Unusual; level <= Urgent; level++ {
 		series, present := r.raising(now, level)
 		recurrence := series.Recurrence()
 		if recurrence.Ended(now) {
@@ -150,7 +150,7 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 		v.Level, v.Recurrence = level, recurrence
 		if present || recurrence.Recurs(now) {
 			v.ActiveLevel = level
-			v.Due = v.Due || now.Sub(recurrence.Returned) >= level.wait() || r.lacksLastSpare(now, v.Kind, recurrence)
+			v.Due = v.Due || now.Sub(recurrence.Returned) >= level.wait() || level > Unusual && r.lacksLastSpare(now, v.Kind, recurrence)
 		}
 	}
 	v.Due = v.Due || v.Level == Urgent
@@ -179,7 +179,7 @@ func (r *Record) raising(now time.Time, level Level) (series Series, present boo
 	var beforeTuning Span // New timers reset the history. Only the calm period is left of what came before them.
 	for k := range r.Episodes {
 		e := &r.Episodes[k]
-		if e.Cost.level() < level {
+		if e.Cost.level() < level || level == Unusual && e.Cost != Slower { // Its short wait is not for the higher levels.
 			continue
 		}
 

@@ -18,7 +18,7 @@ import (
 const tableIntroduction = `# The numbers of the policy
 
 [Incidents](incidents.md) explains the rules that use these numbers. Each was measured, is derived from Corosync's timers, or was chosen.
-Two can be set: ` + "`alerts.cut_after` lowers LatestCut, and `failing_loss_percent`" + ` replaces FailingLoss.
+Three can be set: ` + "`alerts.cut_after` lowers LatestCut, `failing_loss_percent` replaces FailingLoss, and `unusual_delay`" + ` replaces UnusualDelay.
 
 <!-- Made from checker/policy/numbers.go by: go test ./checker/policy -run TestTableOfNumbers -update -->
 

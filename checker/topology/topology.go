@@ -86,3 +86,8 @@ const (
 	ProxmoxStatus     = "proxmox-status"     // GET /cluster/status reports a wrong state of quorum
 	AddressNotLocal   = "address-not-local"  // the local node's ring address is on none of this host's interfaces
 )
+
+// Outranks reports whether knet, in passive mode, prefers a link to another one.
+func (l Link) Outranks(o Link) bool {
+	return l.Priority > o.Priority || l.Priority == o.Priority && l.Number < o.Number
+}

@@ -181,7 +181,8 @@ func follower(c config.Proxmox) agent.Proxmox {
 func settings(c config.Config) agent.Settings {
 	s := agent.Settings{
 		NodeName: c.Corosync.Node, Sites: c.Sites, UsuallyOff: c.UsuallyOff, FailingLoss: c.FailingLoss, CutAfter: c.Alerts.CutAfter,
-		Interval: c.Probe.Interval, FullSize: c.Probe.FullSize, FullSizeInterval: c.Probe.FullSizeInterval,
+		UnusualDelay: c.UnusualDelay,
+		Interval:     c.Probe.Interval, FullSize: c.Probe.FullSize, FullSizeInterval: c.Probe.FullSizeInterval,
 		Receivers: allReceivers(c.Alerts), WantsReceiver: true,
 	}
 	switch c.Probe.Auth {

@@ -126,6 +126,9 @@ func appendAdditions(buf []byte, v PeerStatus, room int) []byte {
 	for _, q := range v.Queues[:min(len(v.Queues), maxQueues)] {
 		add(tagQueue, q.encode())
 	}
+	for _, r := range v.Rises[:min(len(v.Rises), maxRises)] {
+		add(tagRise, r.encode())
+	}
 	for _, e := range v.Acknowledged[:min(len(v.Acknowledged), maxAcknowledged)] {
 		add(tagAcknowledged, encodeAcknowledged(e))
 	}
@@ -272,6 +275,8 @@ func (v *PeerStatus) readAdditions(all []byte) error {
 			v.Troubles = append(v.Troubles, t)
 		case tagQueue:
 			v.Queues = append(v.Queues, d.queue())
+		case tagRise:
+			v.Rises = append(v.Rises, d.rise())
 		case tagLoss:
 			v.Losses = append(v.Losses, d.loss())
 		case tagIncident:
@@ -305,7 +310,7 @@ func (v *PeerStatus) readAdditions(all []byte) error {
 			v.Counters = append(v.Counters, c)
 		}
 		switch {
-		case d.invalid, len(v.Troubles) > maxTroubles, len(v.Queues) > maxQueues, len(v.Losses) > maxLosses,
+		case d.invalid, len(v.Troubles) > maxTroubles, len(v.Queues) > maxQueues, len(v.Losses) > maxLosses, len(v.Rises) > maxRises,
 			len(v.Incidents) > maxIncidents, len(v.Receivers) > maxReceivers, len(v.Notices) > maxNotices,
 			len(v.Counters) > counters.Most, len(v.Acknowledged) > maxAcknowledged:
 			return ErrInvalid

@@ -9,7 +9,7 @@
 // their value, at least a microsecond, and the loss ratio to 1/65535.
 //
 // Agents of the last release must read it during an upgrade. So the layout remains that of version 4, and later fields
-// (Troubles, Queues, Losses, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk) are stored in additions, which a decoder may skip: see
+// (Troubles, Queues, Rises, Losses, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk) are stored in additions, which a decoder may skip: see
 // appendAdditions. Later versions may only add fields. Decode ignores those that it does not support.
 //
 // # Deliveries
@@ -62,6 +62,7 @@ type PeerStatus struct {
 	Paths          []Path
 	Troubles       []Trouble          // of Paths, at most 32
 	Queues         []Queue            // that explain Troubles, at most 8
+	Rises          []Rise             // of Paths, at most 16
 	Losses         []Loss             // of Paths; none if there are more than 8
 	Counters       []counters.Counter // of the author that rose in the last 10 s, at most counters.Most
 	Incidents      []Incident         // open at the author, at most 8

@@ -113,9 +113,7 @@ func preferred(f *facts.Facts, number int) bool {
 		return true
 	}
 
-	return !slices.ContainsFunc(f.In.Cluster.Links, func(o topology.Link) bool {
-		return o.Priority > link.Priority || o.Priority == link.Priority && o.Number < link.Number
-	})
+	return !slices.ContainsFunc(f.In.Cluster.Links, func(o topology.Link) bool { return o.Outranks(link) })
 }
 
 // A seenQueue is a full queue according to the agent of one node.

@@ -22,20 +22,27 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 	outcome := tell.outcomeAcross(i)
 	a := account{reason: i.Reason}
 
-	if i.Cause.IsLocal() || i.Cause == incident.Unknown {
+	switch {
+	case i.Cause.IsLocal() || i.Cause == incident.Unknown:
 		a.Fault = nodeFault(tell.Facts, i)
-	} else {
+	case aboutRise(i):
+		a.Fault = riseFault(i.LastRise(), paths)
+	default:
 		cut := !outcome.IsZero() && tell.Split.Transitive && cutAcross(tell.Facts, i)
 		a.Fault = pathFault(tell.Facts, i, paths, i.Silent || cut)
 	}
 
 	over := isOver(tell.Facts, i)
+	if aboutRise(i) {
+		over = i.Unusual == nil
+	}
 	if over && !i.Tolerated {
 		a.Fault.Text = a.Fault.Past
 	}
-	if outcome.IsZero() {
+	if outcome.IsZero() && !aboutRise(i) {
 		a.Fault = withCourse(tell.Facts, i, a.Fault)
 	}
+	addRise(&a, i)
 
 	if !over && !i.Cause.IsLocal() && i.Cause != incident.Unknown {
 		a.add(incident.EffectSecondFault, portsBehind(tell.Facts, paths))

@@ -80,6 +80,7 @@ func evidence(f *facts.Facts, drafts []checker.Finding) incident.Evidence {
 		Peers:        facts.PeerIncidents(f),
 		Countdowns:   facts.Countdowns(f),
 		LossAnalysis: f.LossAnalysis,
+		Raised:       f.Raised,
 		FailingLoss:  f.In.FailingLoss,
 		LastSpare:    func(i *checker.Incident) bool { return facts.OnLastSpare(f, i) },
 		TooBadForHA:  func(i *checker.Incident) bool { return len(tooBadOf(f, i)) > 0 },

@@ -50,6 +50,7 @@ type Facts struct {
 	RouteChanges []incident.Change
 	Cuts         cuts
 	LossAnalysis *incident.LossAnalysis // It is nil until the first one is made.
+	Raised       []incident.RaisedPath  // It has those of the peers, too.
 	flaps        []flap
 	Grades       []grade
 	Damage       Damage

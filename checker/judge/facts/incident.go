@@ -18,9 +18,9 @@ const EvidenceFor = 3 * time.Second
 // FaultLasts reports whether there is present evidence of an incident's fault. If not, it is in its calm period.
 func FaultLasts(f *Facts, i *checker.Incident) bool {
 	// Light loss gives a symptom only now and then.
-	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || i.Verdict.ActiveLevel > policy.Noted && !i.Verdict.Expected(f.Now))
+	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || i.Verdict.ActiveLevel > policy.Unusual && !i.Verdict.Expected(f.Now))
 
-	return f.Now.Sub(i.Warned) < EvidenceFor || lossGoesOn || queueUnmeasured(f, i)
+	return f.Now.Sub(i.Warned) < EvidenceFor || lossGoesOn || i.StaysUnusual() || queueUnmeasured(f, i)
 }
 
 // ExpectedBack reports whether the fault of an incident is likely to return: it recurs, or it is over in a moment and has
@@ -36,7 +36,7 @@ func FailsItsLink(f *Facts, i *checker.Incident) bool {
 	v := &i.Verdict
 
 	switch {
-	case v.ActiveLevel == policy.Noted, i.Cause.IsLocal(), i.Cause == incident.MTU:
+	case v.ActiveLevel <= policy.Unusual, i.Cause.IsLocal(), i.Cause == incident.MTU:
 		return false
 	case v.Kind == policy.Cut, i.Cause == incident.Cut && i.Place.Link != incident.AllLinks: // A link that is down now is more than failing.
 		return i.Place.Link != incident.AllLinks && v.Expected(f.Now)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/route"
@@ -40,6 +41,9 @@ type Path struct {
 	Outage  bool // It is out, and nothing but the path explains that.
 	Status  checker.PathState
 	pathQuality
+
+	// Rise is zero unless its round trips are raised.
+	Rise policy.Rise
 }
 
 // pathReaderState is the history of one path.
@@ -71,8 +75,9 @@ type pathReaderState struct {
 	wander         wanderState
 	port           portLoad
 
-	Distance distanceState `json:",omitzero"`
-	FaultyAt time.Time     `json:",omitzero"` // When its queue was last a fault.
+	Distance distanceState    `json:",omitzero"`
+	Baseline *policy.Baseline `json:",omitempty"`
+	FaultyAt time.Time        `json:",omitzero"` // When its queue was last a fault.
 
 	Heard  bool // An answer was ever received, also before a reload that replaced the path.
 	Remote netip.Addr
@@ -153,7 +158,7 @@ func (p *Path) readProbes(f *Facts) {
 		m.Heard = false
 		m.Route = route.Route{}
 		m.TTL = 0
-		m.Distance = distanceState{}
+		m.Distance, m.Baseline = distanceState{}, nil
 	}
 	m.Heard = m.Heard || s.EverHeard
 	p.Heard = m.Heard

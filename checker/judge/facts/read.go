@@ -14,8 +14,8 @@ import (
 
 // Read returns the facts of this instant, and a State with the next state of each reader.
 //
-// A reader gets its last state and the facts so far, so the order matters. Four readers complete what an earlier one
-// has made: readReportedFlaps the bulletins, readPeers the paths, readCuts the peers, and readWatchdogs the Outcome.
+// A reader gets its last state and the facts so far, so the order matters. Five readers complete what an earlier one
+// has made: readReportedFlaps the bulletins, readPeers and readRises the paths, readCuts the peers, and readWatchdogs the Outcome.
 func Read(prev *State, in *checker.Input) (*Facts, State) {
 	var next State
 	next.started = cmp.Or(prev.started, in.Now)
@@ -40,6 +40,7 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	next.Changes = readRoutes(f, prev.Changes)
 	f.RouteChanges = next.Changes
 
+	f.Raised = readRises(f)
 	f.LossAnalysis = readLossAnalysis(f)
 	next.flaps = readFlaps(f, prev.flaps)
 	f.flaps = next.flaps

@@ -160,6 +160,30 @@ func slownessBySize(f *facts.Facts, path *facts.Path) (checker.Severity, format.
 	return finding.Grade(more >= f.Share(spreadMatters)), text
 }
 
+// ruleUnusual reports round trips that are unusual for their path. They are no symptom: package incident reads the rise itself.
+func ruleUnusual(f *facts.Facts) (all []checker.Finding) {
+	for peer, path := range f.PeerPaths {
+		r := path.Rise
+		if !r.Unusual {
+			continue
+		}
+
+		all = append(all, checker.Finding{
+			Code:     checker.CodePathUnusual,
+			Severity: checker.Warning,
+			Subject:  subject(peer, path),
+			Title:    format.Textf("%s link %d: round trips take %s", peer.Node.Name, path.Obs.Link, checker.RiseText(r)),
+			Path:     f.Edge(path),
+			Since:    r.Since,
+			Evidence: format.Values{
+				"mean": r.Trips.Mean.Duration(), "spread": r.Trips.Spread.Duration(),
+				"usual_mean": r.Usual.Mean.Duration(), "usual_spread": r.Usual.Spread.Duration(),
+			},
+		})
+	}
+	return all
+}
+
 // ruleDistance reports links whose round trip exceeds what Proxmox documents, in one finding for all peers on a link.
 func ruleDistance(f *facts.Facts) []checker.Finding {
 	if len(f.Nodes) <= proxmox.SmallCluster {

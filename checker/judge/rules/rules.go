@@ -23,7 +23,7 @@ var All = []Rule{
 	ruleConfig, ruleKey, ruleProbing, ruleReceivers, ruleUndelivered, ruleSelf, ruleFirewall,
 
 	// Hosts and paths.
-	ruleHost, ruleLocalLink, ruleGap, ruleCut, ruleAgent, ruleLoss, ruleFlows, ruleDelay, ruleMTU,
+	ruleHost, ruleLocalLink, ruleGap, ruleCut, ruleAgent, ruleLoss, ruleFlows, ruleDelay, ruleUnusual, ruleMTU,
 
 	// Corosync.
 	inCluster(ruleDisagreements), inCluster(ruleStandalone), inCluster(ruleDaemon), inCluster(rulePeerDaemons),

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -135,6 +136,7 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 	}
 	v.Troubles = rep.Troubles()
 	v.Queues = rep.Queues()
+	v.Rises = rep.Rises()
 	v.Device = rep.DeviceBulletin()
 	v.Watchdog = rep.Watchdog()
 	v.Cabling = rep.CablingBulletin()
@@ -144,7 +146,8 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 		x := &faults[i]
 
 		// Peers derive these themselves. A new silence needs its key before it is a cut.
-		if x.Traits().Condition || x.Severity < checker.Warning && x.Cause != incident.Cut {
+		onlyUnusual := x.Verdict.Level == policy.Unusual && x.Cause == incident.Delay && !x.Queue.Full()
+		if x.Traits().Condition || onlyUnusual || x.Severity < checker.Warning && x.Cause != incident.Cut {
 			continue
 		}
 		told := mesh.Incident{

@@ -50,7 +50,8 @@ func (w recordingNotifier) Declines(n alerts.Notification) bool {
 func (s *Settings) public(r *checker.Report) feedback.Settings {
 	out := feedback.Settings{
 		Interval: checker.Seconds(s.Interval), FullSize: s.FullSize, FullSizeInterval: checker.Seconds(s.FullSizeInterval),
-		CutAfter: checker.Seconds(s.CutAfter), FailingLoss: s.FailingLoss, Receivers: []feedback.Receiver{},
+		CutAfter: checker.Seconds(s.CutAfter), FailingLoss: s.FailingLoss, UnusualDelay: checker.Seconds(s.UnusualDelay),
+		Receivers: []feedback.Receiver{},
 	}
 
 	for _, n := range r.Cluster.Nodes {

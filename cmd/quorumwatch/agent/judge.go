@@ -207,6 +207,7 @@ func (j *judgeTask) input(now time.Time, status corosync.Status, views []checker
 		FenceLog:      j.fenceLog.Latest(),
 		UsuallyOff:    j.planner.Settings().UsuallyOff,
 		FailingLoss:   j.planner.Settings().FailingLoss,
+		UnusualDelay:  j.planner.Settings().UnusualDelay,
 		CutAfter:      j.planner.Settings().CutAfter,
 		Silence:       j.silences.inForce(now),
 		Acknowledged:  j.silences.faults.Latest(),

@@ -84,6 +84,7 @@ type Settings struct {
 	NodeName         string            // this node's name or nodeid; "": it is detected
 	UsuallyOff       []string          // names or nodeids of nodes whose absence is no fault
 	CutAfter         time.Duration     // a silence is a cut after this time, if the token timeout is longer; 0: no such limit
+	UnusualDelay     time.Duration     // round trips that far above the usual ones are a warning; 0: 20 ms
 	FailingLoss      float64           // a link that loses this share or more cannot replace another one; 0: 1 %
 	Sites            map[string]string // site by node name or nodeid
 	Interval         time.Duration     // of token-sized probes

@@ -15,25 +15,26 @@ import (
 
 // Config is a complete, checked configuration.
 type Config struct {
-	File        string // the file that was read, "" if there was none
-	Corosync    Corosync
-	Proxmox     Proxmox
-	Probe       Probe
-	UsuallyOff  []string          // names or nodeids
-	FailingLoss float64           // a link that loses this share or more cannot replace another one
-	Sites       map[string]string // site of each node, by name or nodeid
-	Targets     []string          // hosts that are watched without Corosync
-	Web         Web
-	Log         Log
-	StateDir    string // directory for data that is kept across restarts
-	Trace       Trace
-	Alerts      Alerts
-	Reports     Reports
-	Login       agentapi.Login // how commands log in to agents
-	Clusters    []Cluster
-	Overrides   []string  // a sentence for each key of the shared file that this node sets itself
-	Flaws       []error   // Problems that make only some messages fail, so that an agent starts despite them
-	Settings    []Setting // every key with its effective value and origin, in the order of the example
+	File         string // the file that was read, "" if there was none
+	Corosync     Corosync
+	Proxmox      Proxmox
+	Probe        Probe
+	UsuallyOff   []string          // names or nodeids
+	UnusualDelay time.Duration     // round trips that far above the usual ones are a warning
+	FailingLoss  float64           // a link that loses this share or more cannot replace another one
+	Sites        map[string]string // site of each node, by name or nodeid
+	Targets      []string          // hosts that are watched without Corosync
+	Web          Web
+	Log          Log
+	StateDir     string // directory for data that is kept across restarts
+	Trace        Trace
+	Alerts       Alerts
+	Reports      Reports
+	Login        agentapi.Login // how commands log in to agents
+	Clusters     []Cluster
+	Overrides    []string  // a sentence for each key of the shared file that this node sets itself
+	Flaws        []error   // Problems that make only some messages fail, so that an agent starts despite them
+	Settings     []Setting // every key with its effective value and origin, in the order of the example
 }
 
 // DefaultPath is the file that is read by default. It need not exist.

@@ -107,6 +107,9 @@ func keys() []key {
 		{path: "failing_loss_percent", kind: integer(1, 8, ""), fallback: "1", doc: []string{
 			"Steady loss from which one of several links counts as failing, even if Corosync tolerates it",
 			"Below it, the state and preflight count the link as a spare. Loss that costs a token a week is announced in any case."}},
+		{path: "unusual_delay", kind: timeSpan(time.Millisecond, 10*time.Second, ""), fallback: "20ms", doc: []string{
+			"How far the mean round trip of a line, or its spread, must lie above its usual value for a warning",
+			"It must also be twice the usual value, for a minute. A delay that costs tokens is announced in any case."}},
 		{path: "targets", kind: hosts(), doc: []string{
 			"Hosts to monitor in addition to the cluster, or without one: names or addresses (docs/mesh.md)",
 			"They run 'quorumwatch mesh' or 'quorumwatch reflect', and share probe.key_file; without one probes are not authenticated, and they run 'reflect --open'."}},

@@ -54,6 +54,7 @@ type Settings struct {
 	FullSizeInterval checker.Seconds `json:"full_size_interval"`
 	CutAfter         checker.Seconds `json:"cut_after"`
 	FailingLoss      float64         `json:"failing_loss_ratio"`
+	UnusualDelay     checker.Seconds `json:"unusual_delay,omitempty"`
 	UsuallyOff       []uint32        `json:"usually_off,omitempty"`
 	Receivers        []Receiver      `json:"receivers"`
 }

@@ -221,7 +221,7 @@ func (w *world) settings() agent.Settings {
 
 	out := agent.Settings{
 		Interval: s.Interval.Duration(), FullSize: s.FullSize, FullSizeInterval: s.FullSizeInterval.Duration(),
-		CutAfter: s.CutAfter.Duration(), FailingLoss: s.FailingLoss, Sites: map[string]string{},
+		CutAfter: s.CutAfter.Duration(), FailingLoss: s.FailingLoss, UnusualDelay: s.UnusualDelay.Duration(), Sites: map[string]string{},
 		Receivers: []alerts.Config{{
 			Notifier: w, MinSeverity: receiver.MinSeverity, SendResolved: receiver.SendResolved,
 			Repeat: receiver.Repeat.Duration(), Everyone: receiver.Everyone,

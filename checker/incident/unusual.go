@@ -1,0 +1,174 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// Round trips that are unusual for their paths are a property of a place, and no Symptom. This file gives them to the
+// incident at that place, and opens one if there is none. That incident rests, so the next fault there is judged as on a
+// fresh agent, and is told under the same key.
+
+// RaisedPath is a path whose round trips lie above its usual ones, according to the agent at one of its ends.
+type RaisedPath struct {
+	Path
+	policy.Rise
+}
+
+// unusualPlace is a place with at least one unusual path.
+type unusualPlace struct {
+	place Place
+	paths []Path
+	rise  policy.Rise
+}
+
+// unusualPlaces returns the places of the unusual paths. Paths cross the limit one after the other, so those that are only
+// raised count for the place, too. All nodes have the same paths from the bulletins, and so find the same places.
+func (e *Evidence) unusualPlaces() (found []unusualPlace) {
+	if !slices.ContainsFunc(e.Raised, func(r RaisedPath) bool { return r.Unusual }) {
+		return nil
+	}
+
+	var paths []Path
+	for _, r := range e.Raised {
+		paths = append(paths, r.Path)
+	}
+	slices.SortFunc(paths, Path.compare)
+	paths = slices.Compact(paths)
+
+	var places []Place
+	for _, link := range e.links(AllLinks) {
+		for _, p := range e.places(slices.DeleteFunc(slices.Clone(paths), func(p Path) bool { return p.Link != link })) {
+			if e.Links < 2 {
+				p.Link = AllLinks
+			}
+			if k := slices.IndexFunc(places, func(o Place) bool { return slices.Equal(o.Side, p.Side) }); k >= 0 {
+				places[k] = places[k].union(p)
+			} else {
+				places = append(places, p)
+			}
+		}
+	}
+
+	for _, p := range places {
+		if rise, ok := worstRise(e.Raised, p); ok {
+			there := slices.DeleteFunc(slices.Clone(paths), func(x Path) bool { return !p.crosses(x) })
+			found = append(found, unusualPlace{p.usual(e.Nodes), there, rise})
+		}
+	}
+
+	return found
+}
+
+// worstRise returns the figures of the worst unusual path of a place. The place grows while any of them does.
+func worstRise(all []RaisedPath, p Place) (worst policy.Rise, ok bool) {
+	var growing bool
+	var grownFor format.Seconds
+
+	for _, r := range all {
+		if !r.Unusual || !p.crosses(r.Path) {
+			continue
+		}
+		growing, grownFor = growing || r.Growing, max(grownFor, r.GrownFor)
+		if !ok || r.Trips.Mean+r.Trips.Spread > worst.Trips.Mean+worst.Trips.Spread {
+			worst, ok = r.Rise, true
+		}
+	}
+	worst.Growing, worst.GrownFor = growing, grownFor
+
+	return worst, ok
+}
+
+// placeUnusual gives each unusual place to its incident, and takes it from the others.
+func (s *State) placeUnusual(e *Evidence) {
+	for _, u := range e.unusualPlaces() {
+		s.ownerOf(e, u).takeRise(e.Now, u)
+	}
+
+	for k := range s.Open {
+		i := &s.Open[k]
+		if i.Unusual == nil || i.unusualAt.Equal(e.Now) || s.atStart(e.Now) { // After a start, the bulletins have yet to arrive.
+			continue
+		}
+
+		i.Unusual, i.pastUnusual = nil, i.Unusual
+		if i.Cause.IsLossOrDelay() {
+			i.Warned = e.Now
+		}
+	}
+}
+
+// reopenUnusual opens a new incident for an unusual place whose incident has ended in this Step, after an alarm. Otherwise the
+// cluster would count as safe until the next Step.
+func (s *State) reopenUnusual(e *Evidence) {
+	if len(s.Past) == 0 || !s.Past[0].Ended.Equal(e.Now) {
+		return
+	}
+
+	for _, u := range e.unusualPlaces() {
+		if owner := s.ownerOf(e, u); owner.Severity == OK { // It is new, and has not been graded.
+			owner.takeRise(e.Now, u)
+			s.gradeIncident(e, owner)
+		}
+	}
+}
+
+// ownerOf returns the incident of an unusual place. It opens one, or widens the one that had a part of that place.
+func (s *State) ownerOf(e *Evidence, u unusualPlace) *Incident {
+	var part *Incident
+	for k := range s.Open {
+		i := &s.Open[k]
+
+		switch covers := i.Place.crossesAll(u.paths); {
+		case covers && i.Unusual != nil:
+			return i
+		case i.Unusual != nil && i.onPaths() && !i.unusualAt.Equal(e.Now) && slices.ContainsFunc(u.paths, i.Place.crosses):
+			part = i
+		case covers && i.onPaths() && i.Cause.IsLossOrDelay():
+			part = cmp.Or(part, i)
+		}
+	}
+
+	switch there := s.at(u.place); {
+	case part != nil && !part.Place.crossesAll(u.paths):
+		s.move(e, part, u.place)
+		return s.at(u.place)
+	case there != nil || part != nil:
+		return cmp.Or(there, part)
+	}
+
+	i := s.begin(e, u.place, Delay, u.rise.Since)
+	i.Warned, i.resting = u.rise.Since, true
+
+	return i
+}
+
+// takeRise gives an incident the rise at its place. Once a minor fault there is over, the incident is about that rise again.
+func (i *Incident) takeRise(now time.Time, u unusualPlace) {
+	i.Unusual, i.unusualAt = &u.rise, now
+
+	if i.resting && i.Line == nil && len(i.Alarm.Starts) == 0 && i.Verdict.ActiveLevel <= policy.Unusual {
+		i.Cause, i.Evidence = Delay, map[Cause]format.Seconds{Delay: format.Seconds(firstStep)}
+		i.Probes, i.Reason = Count{}, ""
+	}
+	if i.Cause.IsLossOrDelay() {
+		for _, p := range u.paths {
+			i.addEnds(p)
+		}
+	}
+}
+
+// StaysUnusual reports whether the incident is loss or delay, and its paths have not returned to their usual round trips.
+func (i *Incident) StaysUnusual() bool { return i.Unusual != nil && i.Cause.IsLossOrDelay() }
+
+// Worsens reports whether the round trips of an incident's paths grow, or have not returned to the usual since they were costly.
+func (i *Incident) Worsens() bool {
+	return i.Unusual != nil && (i.Unusual.Growing || i.Verdict.Level >= policy.Costly)
+}
+
+// LastRise returns the unusual round trips that the incident has, or had last. It is nil if it never had any.
+func (i *Incident) LastRise() *policy.Rise { return cmp.Or(i.Unusual, i.pastUnusual) }

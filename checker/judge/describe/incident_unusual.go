@@ -1,0 +1,74 @@
+package describe
+
+import (
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file has the words for round trips that are unusual for their paths.
+
+// aboutRise reports whether unusual round trips are what an incident has to tell. That holds while they cost nothing, and
+// for a delay that has built up without a sign of a load. Its words then stay the same whether or not a queue stands.
+func aboutRise(i *checker.Incident) bool {
+	rise := i.LastRise()
+	if rise == nil || i.Silent && i.Verdict.Kind == policy.Cut {
+		return false
+	}
+
+	loaded := i.Queue.AtPort() || i.Queue.Task != ""
+	builtUp := i.Cause == incident.Delay && i.Probes.Lost == 0 && rise.Gradual() && !loaded
+	costsNothing := i.Verdict.Level <= policy.Unusual && i.TokenLosses == 0 && len(i.Alarm.Starts) == 0
+
+	return builtUp || costsNothing && (i.Unusual != nil || i.Queue.Longest == 0 && i.Line == nil)
+}
+
+// riseFault describes paths by their unusual round trips.
+func riseFault(rise *policy.Rise, where incident.Target) incident.Fault {
+	name, figures := checker.PathsText(where), checker.RiseText(*rise)
+
+	present, past := "is slow", "was slow"
+	if rise.Jitters {
+		present, past = "jitters", "jittered"
+	}
+
+	fault := incident.Fault{
+		Where: where,
+		Text:  format.Textf("%s %s: round trips take %s, and %s", name, present, figures, courseOf(rise)),
+		Past:  format.Textf("%s %s, and round trips take %s again", name, past, checker.UsualText(*rise)),
+	}
+	if rise.Lasting { // It does not end, but becomes the usual.
+		fault.Past = format.Textf("%s still %s, which now counts as usual: round trips take %s", name, present, figures)
+	}
+
+	return fault
+}
+
+// courseOf says whether round trips grow.
+func courseOf(rise *policy.Rise) string {
+	switch {
+	case !rise.Growing:
+		return "are steady"
+	case rise.Gradual():
+		return "have grown for " + format.Rough(rise.GrownFor.Duration())
+	}
+
+	return "rose in one step"
+}
+
+// RiseRisk says what follows from an incident whose round trips grow.
+func RiseRisk(i *checker.Incident) format.Text {
+	if i.TokenLosses > 0 {
+		return format.TextOf("that has cost Corosync its token")
+	}
+
+	return format.TextOf("if that gets worse, it can cost Corosync its token")
+}
+
+// addRise adds unusual round trips to an incident that is about something else.
+func addRise(a *account, i *checker.Incident) {
+	if i.StaysUnusual() && !aboutRise(i) && i.Queue.Longest == 0 {
+		a.add(incident.EffectSecondFault, format.Textf("its round trips take %s, and %s", checker.RiseText(*i.Unusual), courseOf(i.Unusual)))
+	}
+}
