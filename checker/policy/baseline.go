@@ -104,8 +104,8 @@ type Rise struct {
 	Lasting bool `json:"lasting,omitempty"`
 }
 
-// Gradual reports whether the rise took longer than the figures of a minute need to show one step.
-func (r Rise) Gradual() bool { return r.GrownFor.Duration() > UnusualFor+2*SampleEvery }
+// Gradual reports whether the rise took longer than the median of a minute needs to show one step.
+func (r Rise) Gradual() bool { return r.GrownFor.Duration() > UnusualFor/2+SampleEvery }
 
 // SampleEvery is how often a Baseline takes a sample, and how much time that covers.
 const SampleEvery = 10 * time.Second

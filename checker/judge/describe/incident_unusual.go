@@ -54,7 +54,7 @@ func courseOf(rise *policy.Rise) string {
 		return "have grown for " + format.Rough(rise.GrownFor.Duration())
 	}
 
-	return "rose in one step"
+	return "may still grow"
 }
 
 // RiseRisk says what follows from an incident whose round trips grow.
