@@ -85,7 +85,7 @@ func (l *ledger) alarmUntold(i *checker.Incident, e Entry) bool {
 	case len(a.Starts) == 0, !a.Clear.IsZero(), i.Resting():
 		return false
 	case e.Clear:
-		return a.Since().After(e.At.Add(-crossedWithin)) || a.Last.Sub(cmp.Or(e.learned, e.At)) >= outlastsAfter
+		return a.Since().After(e.At.Add(-crossedWithin)) || a.Last.Sub(cmp.Or(e.learned, e.At)) >= policy.OutlastsAfter
 	}
 
 	returned := i.Returned.After(l.toldAt(e)) && !a.Since().Before(i.Returned)

@@ -6,20 +6,12 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // Only an agent that knows an incident closes its alert. Bulletins tell every agent which alerts are open, also one that
 // cannot see the fault. An agent that saw it only for a while closes the alert too early if the others are away. So an
 // agent that still sees the fault opens the alert again.
-
-const (
-	// outlastsAfter is for how long a fault must be seen after another node has closed its alert. An agent that was
-	// paused needs up to 10 s to read everything anew.
-	outlastsAfter = 12 * time.Second
-
-	// reopenEvery limits the messages if another agent closes the alert again and again.
-	reopenEvery = 5 * time.Minute
-)
 
 // closing is an alert that another node has closed while its incident is open here.
 type closing struct {
@@ -59,12 +51,12 @@ func (l *ledger) outlasts(now time.Time, i *checker.Incident, name string) bool 
 	if stamp := l.Sent[name].Stamp; !before || c.stamp != stamp {
 		next := closing{stamp: stamp, learned: now}
 		if before {
-			next.first = c.learned.Add(reopenEvery)
+			next.first = c.learned.Add(policy.ReopenEvery)
 		}
 		c, l.closed[name] = next, next
 	}
 
-	return i.Warned.Sub(c.learned) >= outlastsAfter && !now.Before(c.first)
+	return i.Warned.Sub(c.learned) >= policy.OutlastsAfter && !now.Before(c.first)
 }
 
 // forgetClosings removes what was noted for incidents that have ended.

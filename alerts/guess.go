@@ -7,13 +7,11 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // A side whose quorum stays as it was has no new result. But a message may have guessed about it in between, as when a
 // node joined. The last word about a side must not be that guess.
-
-// resultFirst is how long a guess waits for a result that replaces it.
-const resultFirst = 1500 * time.Millisecond
 
 // decided reports whether nodes are missing, and Corosync has decided about the quorum of this side.
 func decided(r *checker.Report) bool {
@@ -47,13 +45,13 @@ func (d decision) next(now time.Time, r *checker.Report) decision {
 
 // imminent reports whether a result is so close that a second warning would arrive together with it.
 func (d decision) imminent(now time.Time) bool {
-	return !d.awaited.IsZero() && now.Sub(d.awaited) < resultFirst
+	return !d.awaited.IsZero() && now.Sub(d.awaited) < policy.ResultFirst
 }
 
 // warningOutdated reports whether the last word about this side is this node's message about an incident, and Corosync
 // has decided what that guessed, or has given back the quorum that it called lost.
 func (l *ledger) warningOutdated(now time.Time, r *checker.Report, i *checker.Incident, name string) bool {
-	if l.decision.made.IsZero() || now.Sub(l.decision.made) < resultFirst || i.Result.Fate == incident.ResultUnsettled {
+	if l.decision.made.IsZero() || now.Sub(l.decision.made) < policy.ResultFirst || i.Result.Fate == incident.ResultUnsettled {
 		return false
 	}
 

@@ -577,10 +577,6 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 				e.Thread = n.Thread
 				l.keep(n.Incident, e)
 			}
-			if sameMessage && n.Clear && !e.Clear { // Only an agent before 0.6 passes a notice on without this flag.
-				e.Clear = true
-				l.keep(n.Incident, e)
-			}
 			if n.Receiver != l.id || n.By == 0 || n.Stamp < e.Stamp || n.Stamp == e.Stamp && n.By >= e.By || n.Stamp > uint32(now.Add(missedFor).Unix()) {
 				continue
 			}

@@ -2,7 +2,7 @@ package policy
 
 import "time"
 
-// This file has every number that decides a level, a wait or a message. Each says whether it was measured, is derived
+// This file has the numbers that decide a level, a wait or a message, apart from allowances for late bulletins. Each says whether it was measured, is derived
 // from Corosync's timers, or was chosen. The table in docs/policy.md is made from these comments.
 
 // What counts as an episode.
@@ -98,6 +98,9 @@ const (
 	// CountedOver is the time over which that rate is counted. Chosen: five losses are no chance.
 	CountedOver = 5 * time.Minute
 
+	// LossSoon is the time within which a forecast without a place must expect a lost token to give At risk. Chosen.
+	LossSoon = 4 * time.Hour
+
 	// WorseBy is how many times worse than was told a place must be to be urgent. Chosen: estimates vary sixfold.
 	WorseBy = 10
 )
@@ -148,6 +151,17 @@ const (
 
 	// ClearAfter is how long a ring must be sound for an all-clear. Chosen: the bulletins have confirmed it by then.
 	ClearAfter = 4 * time.Second
+
+	// ResultFirst is how long a guess about quorum waits for the result that replaces it. Chosen: both would otherwise
+	// arrive together.
+	ResultFirst = 1500 * time.Millisecond
+
+	// OutlastsAfter is how long a fault must be seen after another node has closed its alert, to open it again. Derived: an
+	// agent that was paused needs up to 10 s to read everything anew.
+	OutlastsAfter = 12 * time.Second
+
+	// ReopenEvery is the least time between two such messages. Chosen.
+	ReopenEvery = 5 * time.Minute
 
 	// UpdateEvery is the least time between a message and other news about its alert. Chosen.
 	UpdateEvery = 10 * time.Minute

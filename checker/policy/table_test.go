@@ -19,6 +19,7 @@ const tableIntroduction = `# The numbers of the policy
 
 [Incidents](incidents.md) explains the rules that use these numbers. Each was measured, is derived from Corosync's timers, or was chosen.
 Three can be set: ` + "`alerts.cut_after` lowers LatestCut, `failing_loss_percent` replaces FailingLoss, and `unusual_delay`" + ` replaces UnusualDelay.
+Not listed are the allowances, of 2 to 30 s, for bulletins and messages that are still on their way.
 
 <!-- Made from checker/policy/numbers.go by: go test ./checker/policy -run TestTableOfNumbers -update -->
 

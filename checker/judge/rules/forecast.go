@@ -6,13 +6,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 const (
-	// An expected token loss is a warning if even the longest estimate of its interval is below lossSoon, and
+	// An expected token loss is a warning if even the longest estimate of its interval is below policy.LossSoon, and
 	// information if the interval is below lossSomeTime.
-	lossSoon     = 4 * time.Hour
 	lossSomeTime = 7 * 24 * time.Hour
 
 	// forecastAge is the greatest age of a usable forecast. In a large cluster with much loss, one takes half of that.
@@ -60,5 +60,5 @@ func usableForecast(f *facts.Facts) *checker.Forecast {
 	return expected
 }
 
-// comesSoon reports whether even the longest estimate of the time between token losses is below lossSoon.
-func comesSoon(loss checker.Rate) bool { return loss.Most > 0 && loss.Most.Duration() < lossSoon }
+// comesSoon reports whether even the longest estimate of the time between token losses is below policy.LossSoon.
+func comesSoon(loss checker.Rate) bool { return loss.Most > 0 && loss.Most.Duration() < policy.LossSoon }
