@@ -33,16 +33,6 @@ type PersistentFault struct {
 	// TokenLoss is how often the line costs the token. It is nil while the line is too young, or too bad, to be a property.
 	TokenLoss *forecast.Rate `json:"token_loss,omitempty"`
 
-	// Tuned is when the agent first saw the timers for which TokenLoss holds.
-	Tuned time.Time `json:"-"`
-
-	// Cured says that these timers do what the mitigation for the earlier ones would have done.
-	Cured bool `json:"-"`
-
-	// Peak is the most token losses an hour that the Interruptions were ever expected to cost with these timers, or that the Loss
-	// was sure to cost.
-	Peak float64 `json:"-"`
-
 	// Paths are the paths that have the property, sorted.
 	Paths []Path `json:"-"`
 
@@ -117,62 +107,23 @@ type LossAnalysis struct {
 	Lossy uint16
 }
 
-// A loss analysis seeks a mitigation from these rates of token losses. Package policy decides the level.
-const (
-	weekly = policy.Weekly
-	leeway = policy.Leeway
-
-	// The estimate for stalls needs more leeway: a stall that is one probe longer costs several times as many tokens.
-	stallLeeway = 4.5
-)
-
 // Judged reports whether the fault has a forecast of token losses. l may be nil.
 func (l *PersistentFault) Judged() bool { return l != nil && l.TokenLoss != nil }
 
 // Uneven reports whether the line is judged, and its loss keeps rising and falling. The line may be nil.
 func (l *PersistentFault) Uneven() bool { return l.Judged() && l.Peaks.Count > 0 }
 
-// Hurts reports whether the line is known to cost the token once a week or more. After a mitigation it must cost clearly more, or
-// a line near that limit would be announced again a minute after it was called over.
-func (l *PersistentFault) Hurts() bool {
-	if l.Judged() && l.Cured {
-		return l.costs(leeway * weekly)
-	}
-	return l.costs(weekly)
-}
+// Hurts reports whether the policy would make a place with this line costly. The line may be nil.
+func (l *PersistentFault) Hurts() bool { return l.Judged() && l.isCostly(false) }
 
-// costs reports whether the line is known to cost at least that many tokens an hour. After a while more packets hardly
-// narrow the interval, and the best estimate decides. That of interruptions may rest on one that is yet to come, and must be far
-// above the limit: a false alarm stays open, while a late one comes as soon as the line has done worse.
-func (l *PersistentFault) costs(limit float64) bool {
-	const aWhile = policy.WellWatched
+// Tolerated reports whether the policy would let a place with this line become noted again. The line may be nil.
+func (l *PersistentFault) Tolerated() bool { return l.Judged() && !l.isCostly(true) }
 
-	if !l.Judged() {
-		return false
-	}
+// isCostly asks the policy about the forecast, at the end of the time that the line was counted over.
+func (l *PersistentFault) isCostly(before bool) bool {
+	counted := max(l.Loss.Over, l.Interruptions.Over).Duration()
 
-	rate, farAbove := l.TokenLoss, leeway*limit
-	if l.Cause == Delay {
-		farAbove = stallLeeway * limit
-	}
-
-	byLoss := l.Interruptions.Count == 0 && l.Loss.Over.Duration() >= aWhile && rate.Telling() && rate.PerHour >= limit
-	byInterruptions := l.Interruptions.Over.Duration() >= aWhile && rate.PerHour >= farAbove
-
-	return rate.Low >= limit || byLoss || byInterruptions
-}
-
-// Tolerated reports whether the line is expected to cost the token far less than once a week. Its estimate varies by
-// more than the leeway, so once it was above that limit, its whole interval must be below. For mere loss, such an interval is enough.
-func (l *PersistentFault) Tolerated() bool {
-	if !l.Judged() {
-		return false
-	}
-
-	inDoubt := l.Peak >= weekly && l.TokenLoss.High >= weekly
-	provedByLoss := l.Loss.Lost > 0 && l.Interruptions.Count == 0 && l.TokenLoss.High < weekly
-
-	return provedByLoss || l.TokenLoss.PerHour < weekly/leeway && !inDoubt
+	return riskOf(*l.TokenLoss, l.Since).Reaches(l.Since.Add(counted), policy.Weekly, before)
 }
 
 // Has reports whether a path, or its pair of nodes for AllLinks, is a part of the line.

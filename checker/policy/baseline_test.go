@@ -71,7 +71,7 @@ func TestBaseline(t *testing.T) {
 		"a rise of 4 ms a day does not drag the usual along": {
 			lasts: 5*day + h,
 			trips: func(at time.Duration) Trips { return millis(4*at.Hours()/24, 0) },
-			want:  []change{{"growing", 5 * day, 5*day + 5*m}},
+			want:  []change{{"steady", 5 * day, 5*day + 5*m}},
 		},
 		"a new route is told once, and becomes the usual": {
 			lasts: 12 * day,

@@ -61,4 +61,6 @@ func usableForecast(f *facts.Facts) *checker.Forecast {
 }
 
 // comesSoon reports whether even the longest estimate of the time between token losses is below policy.LossSoon.
-func comesSoon(loss checker.Rate) bool { return loss.Most > 0 && loss.Most.Duration() < policy.LossSoon }
+func comesSoon(loss checker.Rate) bool {
+	return loss.Most > 0 && loss.Most.Duration() < policy.LossSoon
+}

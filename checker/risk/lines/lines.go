@@ -66,8 +66,6 @@ type Analyzer struct {
 	tuned     time.Time // It is when the cluster last changed.
 	retuned   time.Time // It is when its timers last did.
 	mitigated bool      // That change has passed the test of the mitigation.
-	peak      float64   // It is the highest rate of the interruptions since that change.
-	lossPeak  float64   // It is the highest rate that the present loss was sure to have since then.
 	distances distances
 	shortest  map[trace.Path]time.Duration
 
@@ -102,7 +100,6 @@ func (s *Analyzer) Analyze(in Input) *incident.LossAnalysis {
 			s.retuned = in.Now
 		}
 		s.cluster, s.tuned = c, in.Now
-		s.peak, s.lossPeak = 0, 0
 		s.mitigated = s.mitigation.isMetBy(s.simulator(in))
 		s.forgetResults()
 	}
@@ -111,7 +108,6 @@ func (s *Analyzer) Analyze(in Input) *incident.LossAnalysis {
 	s.queues = s.queues.follow(in)
 	if missing := s.missingLinks(in); missing != s.missing {
 		s.missing, s.missingSince = missing, missing.downSince(in)
-		s.peak, s.lossPeak = 0, 0
 		s.forgetResults()
 	}
 	in.Running = s.missing.removedFrom(in.Running)
@@ -189,25 +185,18 @@ type parts struct{ loss, interruptions *estimate }
 
 func (s *Analyzer) judge(sim simulator, loss steadyLoss) (p parts) {
 	young := loss.known() && loss.count.Over.Duration() < onset.Steady
-	if young || !loss.known() {
-		s.lossPeak = 0
-	}
 	if young || s.tooLossy {
 		return p
 	}
 
 	if loss.known() {
 		p.loss = s.costOfLoss(sim, loss)
-		s.lossPeak = max(s.lossPeak, p.sum().Low)
 	}
 
 	s.interruptions.tryPair(sim)
 	if s.interruptions.recur() {
 		s.interruptions.try(sim)
 		p.interruptions = new(s.interruptions.estimate(sim.cluster.Timeouts.Token))
-		s.peak = max(s.peak, p.interruptions.rate)
-	} else {
-		s.peak = 0
 	}
 	return p
 }
@@ -292,7 +281,7 @@ func (s *Analyzer) describe(in Input, loss steadyLoss, recurring placedInterrupt
 		return nil
 	}
 
-	line := &incident.PersistentFault{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration()), Tuned: s.tuned, Cured: s.mitigated}
+	line := &incident.PersistentFault{Cause: incident.Loss, Since: in.Now.Add(-loss.count.Over.Duration())}
 	var paths []trace.Path
 	if loss.known() {
 		line.Loss, paths = loss.count, loss.shape.worstPaths()
@@ -312,7 +301,7 @@ func (s *Analyzer) describe(in Input, loss steadyLoss, recurring placedInterrupt
 	}
 
 	if p.loss != nil || p.interruptions != nil {
-		line.TokenLoss, line.Peak = p.sum(), max(s.peak, s.lossPeak)
+		line.TokenLoss = p.sum()
 	}
 
 	paths = slices.DeleteFunc(paths, func(p trace.Path) bool { return s.missing.has(p.Link) })
