@@ -224,7 +224,7 @@ func (i *Incident) followLevel(now time.Time) {
 	v := &i.Verdict
 
 	// After an alarm, a slow fault that goes on at the same place gets an incident of its own, unless it has caused the alarm.
-	alarmIsOver := len(i.Alarm.Starts) > 0 && v.Level < policy.Urgent && !i.StaysUnusual()
+	alarmIsOver := len(i.Alarm.Starts) > 0 && v.Level < policy.Urgent && !i.StaysUnusual() && !v.CostlyGaps
 	removed := !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor // By now its words tell the removal.
 
 	severity := Info

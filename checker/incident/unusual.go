@@ -28,8 +28,8 @@ type unusualPlace struct {
 
 // unusualPlaces returns the places of the unusual paths. Paths cross the limit one after the other, so those that are only
 // raised count for the place, too. All nodes have the same paths from the bulletins, and so find the same places.
-func (e *Evidence) unusualPlaces() (found []unusualPlace) {
-	if !slices.ContainsFunc(e.Raised, func(r RaisedPath) bool { return r.Unusual }) {
+func (s *State) unusualPlaces(e *Evidence) (found []unusualPlace) {
+	if !slices.ContainsFunc(e.Raised, s.isUnusual) {
 		return nil
 	}
 
@@ -55,7 +55,7 @@ func (e *Evidence) unusualPlaces() (found []unusualPlace) {
 	}
 
 	for _, p := range places {
-		if rise, ok := worstRise(e.Raised, p); ok {
+		if rise, ok := s.worstRise(e.Raised, p); ok {
 			there := slices.DeleteFunc(slices.Clone(paths), func(x Path) bool { return !p.crosses(x) })
 			found = append(found, unusualPlace{p.usual(e.Nodes), there, rise})
 		}
@@ -64,13 +64,21 @@ func (e *Evidence) unusualPlaces() (found []unusualPlace) {
 	return found
 }
 
+// isUnusual reports whether a raised path counts as unusual. One that jitters need not wait its minute if its delay is an
+// incident already: that would read as ended in each pause.
+func (s *State) isUnusual(r RaisedPath) bool {
+	delays := func(i Incident) bool { return i.shown() && i.Cause == Delay && i.Place.crosses(r.Path) }
+
+	return r.Unusual || r.Growing && r.Jitters && slices.ContainsFunc(s.Open, delays)
+}
+
 // worstRise returns the figures of the worst unusual path of a place. The place grows while any of them does.
-func worstRise(all []RaisedPath, p Place) (worst policy.Rise, ok bool) {
+func (s *State) worstRise(all []RaisedPath, p Place) (worst policy.Rise, ok bool) {
 	var growing bool
 	var grownFor format.Seconds
 
 	for _, r := range all {
-		if !r.Unusual || !p.crosses(r.Path) {
+		if !p.crosses(r.Path) || !s.isUnusual(r) {
 			continue
 		}
 		growing, grownFor = growing || r.Growing, max(grownFor, r.GrownFor)
@@ -85,7 +93,7 @@ func worstRise(all []RaisedPath, p Place) (worst policy.Rise, ok bool) {
 
 // placeUnusual gives each unusual place to its incident, and takes it from the others.
 func (s *State) placeUnusual(e *Evidence) {
-	for _, u := range e.unusualPlaces() {
+	for _, u := range s.unusualPlaces(e) {
 		s.ownerOf(e, u).takeRise(e.Now, u)
 	}
 
@@ -109,7 +117,7 @@ func (s *State) reopenUnusual(e *Evidence) {
 		return
 	}
 
-	for _, u := range e.unusualPlaces() {
+	for _, u := range s.unusualPlaces(e) {
 		if owner := s.ownerOf(e, u); owner.Severity == OK { // It is new, and has not been graded.
 			owner.takeRise(e.Now, u)
 			s.gradeIncident(e, owner)

@@ -16,6 +16,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -189,6 +190,12 @@ func riskySituations() []situation {
 			s.stride(5 * time.Second)
 		}},
 		{checker.DiagnosisTokenAtRisk, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionReduceLoad, "b1 stalled", costlyStall},
+		{checker.DiagnosisWorsening, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionLimitTraffic, "is slow: round trips take 50", func(s *scene) {
+			change(s, func(in *checker.Input) {
+				in.Views[0].Rises = []mesh.Rise{{Nodes: []uint32{s.node("b1").id}, Unusual: true, Growing: true, Mean: 50 * time.Millisecond, UsualMean: rtt}}
+			})
+			s.stride(2 * time.Second)
+		}},
 		{checker.DiagnosisDevice, checker.AtRisk, checker.ReasonDevice, "", "QDevice", func(s *scene) {
 			*s = *newScene(s.t, 3*time.Second, 2, "a1", "a2", "a3", "a4")
 			withDevice(s, func() bool { return false })

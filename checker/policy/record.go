@@ -155,7 +155,7 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 	}
 	v.Due = v.Due || v.Level == Urgent
 
-	v.Seen = r.Seen(v.Kind)
+	v.Seen, v.CostlyGaps = r.Seen(v.Kind), r.hasCostlyGaps(now)
 	for k := range r.Episodes {
 		e := &r.Episodes[k]
 		held := v.Kind == Wait && e.Kind == Gap // Packets that are held back look like a gap until they arrive.
@@ -166,6 +166,13 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 			v.Urged = instants.Later(v.Urged, e.To)
 		}
 	}
+}
+
+// hasCostlyGaps reports whether gaps recur, and one that was no cut has lately cost a token with the present timers.
+func (r *Record) hasCostlyGaps(now time.Time) bool {
+	lost := r.Episodes.last(func(e *Episode) bool { return e.Kind == Gap && e.Cost == Token && !r.Episodes.duringCut(e) })
+
+	return now.Sub(lost) < TokenCounts && !lost.Before(r.Tuned) && r.Seen(Gap).Count >= Recurs
 }
 
 // lacksLastSpare reports whether the last spare link has been down or lossy for LastSpareAfter. One with a queue, or

@@ -72,7 +72,7 @@ func (p *Path) followBaseline(f *Facts, peer *Peer) {
 		p.State.Baseline = new(b.Accepted())
 	case f.Ago(b.Sampled) >= policy.SampleEvery && !stallExplains(f, peer, trips):
 		p.State.Baseline = new(b.Add(f.Now, sample, limit, p.inUse(f, peer)))
-	case b.Rise.Raised && !b.Rise.Gradual() && p.QueueDrained(f):
+	case b.Rise.Raised && p.QueueDrained(f):
 		if next, ok := b.Returned(sample, limit); ok {
 			p.State.Baseline = &next
 		}

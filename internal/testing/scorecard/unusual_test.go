@@ -71,6 +71,13 @@ func TestLinesThatGetWorse(t *testing.T) {
 		}
 	}
 
+	// Gaps grow until they split the cluster.
+	gaps := Case{Name: "gaps", Seed: 1, Kind: Gaps, Cluster: threeNodes(1), Distance: 4 * ms, ScriptEnds: 400 * s}
+	for k, length := range []time.Duration{500 * ms, 900 * ms, 2600 * ms, 2700 * ms, 2800 * ms, 5 * s} {
+		from := time.Duration(k+1) * 30 * s
+		gaps.Faults = append(gaps.Faults, Fault{What: Silent, Nodes: []uint32{3}, Link: AllLinks, From: from, Until: from + length})
+	}
+
 	for name, c := range map[string]struct {
 		Case
 		toldBy time.Duration
@@ -78,6 +85,7 @@ func TestLinesThatGetWorse(t *testing.T) {
 	}{
 		"jitter grows slowly": {jitter(60*s, 1, 900*s), 259 * s, `jitters: round trips take .* to .*, usually 8.* ms, and have grown for`},
 		"jitter grows":        {jitter(60*s, 6, 260*s), 180 * s, `jitters|delays|is full`},
+		"gaps grow":           {gaps, 160 * s, `stopped for|has gaps`},
 		"loss grows":          {loss, 150 * s, `loses`},
 	} {
 		t.Run(name, func(t *testing.T) {
