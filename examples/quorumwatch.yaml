@@ -96,6 +96,11 @@ probe:
 # Values: 1 to 8.
 #failing_loss_percent: 1
 
+# How far the mean round trip of a line, or its spread, must lie above its usual value for a warning.
+# It must also be twice the usual value, for a minute. A delay that costs tokens is announced in any case.
+# Values: 1ms to 10s.
+#unusual_delay: 20ms
+
 # Hosts to monitor in addition to the cluster, or without one: names or addresses (docs/mesh.md).
 # They run 'quorumwatch mesh' or 'quorumwatch reflect', and share probe.key_file; without one probes are not authenticated, and they run 'reflect --open'.
 #targets: []

@@ -170,7 +170,7 @@ func (i *Incident) followFault(now time.Time) {
 	ofLine := i.Line != nil && i.fits(i.Line)
 
 	i.Steady = ofLine && (i.Verdict.Foreseen || i.Verdict.TooLossy) && i.forecast.Known()
-	i.Tolerated = ofLine && i.Line.Judged() && i.Verdict.ActiveLevel == policy.Noted
+	i.Tolerated = ofLine && i.Line.Judged() && i.Verdict.ActiveLevel == policy.Noted && !i.LineWasRise()
 
 	if i.Tolerated && wasSteady {
 		i.note(now, EventTolerated, "Corosync tolerates the line")

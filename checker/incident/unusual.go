@@ -178,5 +178,10 @@ func (i *Incident) Worsens() bool {
 	return i.Unusual != nil && (i.Unusual.Growing || i.Verdict.Level >= policy.Costly)
 }
 
+// LineWasRise reports whether the persistent fault of an incident is only the record of unusual round trips that have ended.
+func (i *Incident) LineWasRise() bool {
+	return i.Unusual == nil && i.pastUnusual != nil && i.Line != nil && i.Line.Cause == Delay && i.Line.Loss.Lost == 0
+}
+
 // LastRise returns the unusual round trips that the incident has, or had last. It is nil if it never had any.
 func (i *Incident) LastRise() *policy.Rise { return cmp.Or(i.Unusual, i.pastUnusual) }

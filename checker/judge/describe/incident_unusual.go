@@ -21,7 +21,7 @@ func aboutRise(i *checker.Incident) bool {
 	builtUp := i.Cause == incident.Delay && i.Probes.Lost == 0 && rise.Gradual() && !loaded
 	costsNothing := i.Verdict.Level <= policy.Unusual && i.TokenLosses == 0 && len(i.Alarm.Starts) == 0
 
-	return builtUp || costsNothing && (i.Unusual != nil || i.Queue.Longest == 0 && i.Line == nil)
+	return builtUp || costsNothing && (i.Unusual != nil || i.Queue.Longest == 0 && (i.Line == nil || i.LineWasRise()))
 }
 
 // riseFault describes paths by their unusual round trips.
