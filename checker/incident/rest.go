@@ -87,7 +87,7 @@ func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time
 	i.setPlace(place, nil)
 	i.Cause, i.Evidence = cause, map[Cause]format.Seconds{}
 	i.Reason, i.Outlook, i.Queue = "", nil, Queue{}
-	i.gap, i.stalled, i.brief = 0, time.Time{}, false
+	i.gap, i.stalled, i.yielded, i.brief = 0, time.Time{}, time.Time{}, false
 }
 
 // wakeWith reactivates an incident if a peer reports that its fault has come back.

@@ -79,8 +79,8 @@ type Assessment struct {
 	Foreseen bool `json:"-"`
 	TooLossy bool `json:"-"`
 
-	// CostlyGaps says that gaps recur at the place, and that a token which one of them has cost still counts. A cut there
-	// is then only the longest of them, and its end is not theirs.
+	// CostlyGaps says that gaps recur at the place of a cut, and that a token which one of them has cost still counts.
+	// The cut is then only the longest of them, and its end is not theirs.
 	CostlyGaps bool `json:"-"`
 
 	// Urged is when the place last had a reason to be urgent.
@@ -90,7 +90,7 @@ type Assessment struct {
 // Expected reports whether the episodes that have raised the level are expected to come again. One long cut can
 // cause many alarms, so it has to recur itself.
 func (v *Assessment) Expected(now time.Time) bool {
-	return v.CostlyGaps && v.Kind == Cut || v.Recurrence.Recurs(now) && (v.Kind != Cut || v.Occurrences().Count >= Recurs)
+	return v.CostlyGaps || v.Recurrence.Recurs(now) && (v.Kind != Cut || v.Occurrences().Count >= Recurs)
 }
 
 // Occurrences returns how often the fault has come. One occurrence may raise the level several times.

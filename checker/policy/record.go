@@ -155,7 +155,7 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 	}
 	v.Due = v.Due || v.Level == Urgent
 
-	v.Seen, v.CostlyGaps = r.Seen(v.Kind), r.hasCostlyGaps(now)
+	v.Seen, v.CostlyGaps = r.Seen(v.Kind), v.Kind == Cut && r.hasCostlyGaps(now)
 	for k := range r.Episodes {
 		e := &r.Episodes[k]
 		held := v.Kind == Wait && e.Kind == Gap // Packets that are held back look like a gap until they arrive.
@@ -170,7 +170,10 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 
 // hasCostlyGaps reports whether gaps recur, and one that was no cut has lately cost a token with the present timers.
 func (r *Record) hasCostlyGaps(now time.Time) bool {
-	lost := r.Episodes.last(func(e *Episode) bool { return e.Kind == Gap && e.Cost == Token && !r.Episodes.duringCut(e) })
+	inGap := func(e *Episode) bool { // The incident of a line calls its gaps loss.
+		return e.Kind == Gap || slices.ContainsFunc(r.Episodes, func(o Episode) bool { return o.Kind == Gap && o.Cost == Nothing && o.touches(e.Span) })
+	}
+	lost := r.Episodes.last(func(e *Episode) bool { return e.Cost == Token && inGap(e) && !r.Episodes.duringCut(e) })
 
 	return now.Sub(lost) < TokenCounts && !lost.Before(r.Tuned) && r.Seen(Gap).Count >= Recurs
 }
