@@ -110,7 +110,15 @@ func TestLinesThatGetWorse(t *testing.T) {
 
 // TestUnusualLine: the line between two of three sites begins to jitter, and stays so. All nodes have one incident, also
 // the one whose paths do not cross it, and also after a restart of all agents.
-func TestUnusualLine(t *testing.T) {
+func TestUnusualLine(t *testing.T) { playUnusualLine(t, false) }
+
+// TestUnusualLineBecomesSteady: that line then leaves the cluster Safe and yellow, and sends only its end.
+func TestUnusualLineBecomesSteady(t *testing.T) {
+	tier.Long(t)
+	playUnusualLine(t, true)
+}
+
+func playUnusualLine(t *testing.T, toItsEnd bool) {
 	const begin, restart, steady, end = 70 * time.Second, 4 * time.Minute, 14 * time.Minute, 15 * time.Minute
 
 	c := jitterCase(scenario.Cluster{Sites: []int{1, 1, 1}, Links: 1}, []uint32{2}, end, func(at time.Duration) time.Duration {
@@ -138,7 +146,7 @@ func TestUnusualLine(t *testing.T) {
 			return
 		}
 		expectIncident(checker.AtRisk, "usually 8")
-		if testing.Short() {
+		if !toItsEnd {
 			return
 		}
 
