@@ -79,7 +79,7 @@ func (s *situation) noteCourse(i *checker.Incident) {
 	switch condition := i.Traits().Condition; {
 	case i.Kind == policy.Unstable && !s.hasEnded(i):
 		s.unstable = i
-	case v.ActiveLevel >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.Now) || !s.hasEnded(i)):
+	case v.ActiveLevel >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.Now) || !s.hasEnded(i)), s.stillLoses(i):
 		s.threat = cmp.Or(s.threat, i)
 	case v.Level == policy.Urgent && v.ActiveLevel == policy.NoSpare && !s.hasEnded(i):
 		s.eased = i
@@ -88,6 +88,15 @@ func (s *situation) noteCourse(i *checker.Incident) {
 	case s.ended == nil || i.Warned.After(s.ended.Warned):
 		s.ended = i
 	}
+}
+
+// stillLoses reports whether a costly place goes on losing packets while no estimate of its cost is at hand. Only new timers,
+// a forecast or the end of the loss are good news.
+func (s *situation) stillLoses(i *checker.Incident) bool {
+	v := &i.Verdict
+	unjudged := !i.Line.Judged() && v.Tuned.Before(v.Recurrence.First)
+
+	return v.Level == policy.Costly && i.Cause == incident.Loss && unjudged && s.Within(i.Warned, facts.EvidenceFor)
 }
 
 // forecast returns the warning of a token loss for which no loss analysis has found a line, or nil. A wide interval may rest on one gap.

@@ -108,6 +108,22 @@ func TestLinesThatGetWorse(t *testing.T) {
 	}
 }
 
+// TestYoungLossIsNotRecovering: the first estimates of a loss that grows come and go. No node takes that for its end.
+func TestYoungLossIsNotRecovering(t *testing.T) {
+	c := Case{Name: "young loss", Seed: 8, Kind: UnevenLoss, Cluster: scenario.Cluster{Sites: []int{1, 1, 1}, Links: 1}, Distance: 700 * time.Microsecond}
+	c.Faults = []Fault{{What: Loses, Nodes: []uint32{3}, Link: AllLinks, From: 17 * time.Second, Until: 257 * time.Second, Loss: 0.0466, Shape: Grows}}
+
+	direct(t, c, func(p *player, until func(time.Duration)) {
+		for until(10 * time.Second); p.now() < 100*time.Second; until(p.now() + tick) {
+			for _, n := range p.nodes {
+				if s := n.Agent.Report().Standing; s.State == checker.Recovering {
+					p.t.Fatalf("after %v %s is recovering: %v", p.now(), n.Name, s.Headline)
+				}
+			}
+		}
+	})
+}
+
 // TestUnusualLine: the line between two of three sites begins to jitter, and stays so. All nodes have one incident, also
 // the one whose paths do not cross it, and also after a restart of all agents.
 func TestUnusualLine(t *testing.T) { playUnusualLine(t, false) }
