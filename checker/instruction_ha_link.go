@@ -29,6 +29,7 @@ func (in InstructionWords) onLastLink() wording {
 	return step("at once, on every node, run `%s`", corosync.RelieveRing).
 		then("then disarm HA: %s", disarm).
 		then("repair %s", repair).
+		note("This can come too late").
 		note("%s, and Corosync takes longer to notice a failed node", priceOfDisarming).
 		note("After the repair, run `%s` on every node. To arm HA, %s", corosync.EndRelief, arm)
 }

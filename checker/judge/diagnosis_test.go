@@ -111,12 +111,7 @@ func unsafeSituations() []situation {
 		}},
 		{checker.DiagnosisHALink, checker.NotSafe, checker.ReasonHALink, incident.ActionRelieveRing, "may be fenced", func(s *scene) {
 			armed(s)
-			change(s, func(in *checker.Input) {
-				in.Writes = &writes.Answer{At: in.Now}
-				for link := range 2 {
-					in.Writes.Links = append(in.Writes.Links, writes.Link{Number: link, TooBad: []trace.Path{{From: 1, To: 4, Link: link}}})
-				}
-			})
+			tooBadForHA(s, 4)
 			s.stride(time.Second / 2)
 		}},
 		{checker.DiagnosisForming, checker.NotSafe, checker.ReasonForming, "", "Corosync has lost its token", func(s *scene) {
@@ -304,18 +299,43 @@ func TestQuorumOverABadLink(t *testing.T) {
 	s.stride(12 * time.Second)
 	withHA(s, proxmox.HAArmed, "a1 a2")
 	s.stride(12 * time.Second)
-	change(s, func(in *checker.Input) {
-		in.Writes = &writes.Answer{At: in.Now}
-		for link := range 2 {
-			in.Writes.Links = append(in.Writes.Links, writes.Link{Number: link, TooBad: []trace.Path{{From: 1, To: 2, Link: link}}})
-		}
-	})
+	tooBadForHA(s, 2)
 	s.cutSite()
 
 	for _, quorum := range []string{"keep quorum", "keeps running"} {
 		s.stride(5 * time.Second)
 		if title := view.New(&s.last).Headline.Title(); !strings.Contains(title, quorum) || !strings.Contains(title, "a1 and a2 may be fenced even so") {
 			t.Errorf("want %q and a possible fence: %s", quorum, title)
+		}
+	}
+}
+
+// tooBadForHA makes both links between node 1 and another one too bad for HA.
+func tooBadForHA(s *scene, node uint32) {
+	change(s, func(in *checker.Input) {
+		in.Writes = &writes.Answer{At: in.Now}
+		for link := range 2 {
+			in.Writes.Links = append(in.Writes.Links, writes.Link{Number: link, TooBad: []trace.Path{{From: 1, To: node, Link: link}}})
+		}
+	})
+}
+
+// TestCountdownOnABadLink: an LRM that waits for such a ring needs no repair.
+func TestCountdownOnABadLink(t *testing.T) {
+	s := newScene(t, 3*time.Second, 2, stretched...)
+	withHA(s, proxmox.HAArmed, "a1 b1")
+	s.stride(24 * time.Second)
+	tooBadForHA(s, 4)
+	stalled := s.last.At
+	change(s, func(in *checker.Input) { in.Proxmox.HA.LRMs[0].Stamp, in.Proxmox.HA.LRMs[0].Lock = stalled, stalled })
+	s.stride(40 * time.Second)
+
+	if got := s.last.Standing; got.Diagnosis != checker.DiagnosisOwnCountdown || got.Instruction.Action != incident.ActionRelieveRing {
+		t.Errorf("%s: %s", got.Diagnosis, got.Advice)
+	}
+	for _, i := range s.last.Incidents {
+		if i.Instruction.Action != incident.ActionRelieveRing {
+			t.Errorf("%s: %s", i.Title, i.Advice)
 		}
 	}
 }

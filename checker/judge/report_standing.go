@@ -154,21 +154,19 @@ func (s *situation) instruction(d checker.Diagnosis, i *checker.Incident) incide
 
 // forCountdown returns what prevents the first reset. If a cut causes it, its incident knows which paths to repair.
 func (s *situation) forCountdown() incident.Instruction {
-	if i := s.ofKind(incident.KindHALink); i != nil && len(s.Writes.Last) > 0 && s.counting.Cause.WaitsForRing() {
-		return i.Instruction
-	}
-	if facts.CutExplains(s.counting) && s.dividing != nil && incident.Pressing(s.dividing.Instruction) {
+	ofCut := facts.CutExplains(s.counting) && !describe.LastLinkExplains(s.Facts, s.counting)
+	if ofCut && s.dividing != nil && incident.Pressing(s.dividing.Instruction) {
 		return s.dividing.Instruction
 	}
 
-	return describe.ResetInstruction(s.Facts, s.counting)
+	return describe.ResetInstruction(s.Facts, s.counting, s.report.Incidents)
 }
 
 // forMissingNodes returns what the incident that has cost members asks for. Without one, a countdown comes first.
 func (s *situation) forMissingNodes(asked incident.Instruction) incident.Instruction {
 	explained := cmp.Or(s.dividing, s.outage) != nil && incident.Pressing(asked)
 	if s.unsafe == checker.ReasonReset && !explained {
-		return describe.ResetInstruction(s.Facts, s.counting)
+		return describe.ResetInstruction(s.Facts, s.counting, s.report.Incidents)
 	}
 
 	return s.forPresentFault(asked)

@@ -65,6 +65,11 @@ func relief(f *facts.Facts, paths incident.Target) incident.Instruction {
 	return incident.Instruction{Action: incident.ActionRelieveRing, Target: paths, Disarm: true, HAVersion: f.In.Proxmox.HAVersion}
 }
 
+// LastLinkExplains reports whether such a link explains the countdown of a node. Its services then only wait for the ring.
+func LastLinkExplains(f *facts.Facts, n *checker.HANode) bool {
+	return len(f.Writes.Last) > 0 && n.Cause.WaitsForRing()
+}
+
 // lastLinkConditions reports nodes that depend on a link that is too bad for HA.
 func lastLinkConditions(f *facts.Facts, open []checker.Incident) []Condition {
 	if len(f.Writes.Last) == 0 {

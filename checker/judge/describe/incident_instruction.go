@@ -19,7 +19,7 @@ func (tell Describer) instruction(i *checker.Incident, paths incident.Target) in
 		return ForcedInstruction(tell.Facts)
 	}
 	if n := OwnCountdown(tell.Facts, i); n != nil {
-		return ResetInstruction(tell.Facts, n)
+		return ResetInstruction(tell.Facts, n, tell.Open)
 	}
 
 	f := tell.Facts

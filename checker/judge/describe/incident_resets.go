@@ -37,7 +37,11 @@ func OwnCountdown(f *facts.Facts, i *checker.Incident) *checker.HANode {
 }
 
 // ResetInstruction returns what prevents the reset of a node whose countdown runs.
-func ResetInstruction(f *facts.Facts, n *checker.HANode) incident.Instruction {
+func ResetInstruction(f *facts.Facts, n *checker.HANode, open []checker.Incident) incident.Instruction {
+	if LastLinkExplains(f, n) {
+		return LastLinkCondition(f, open).instruction
+	}
+
 	node := checker.NodeRef{ID: f.NodeID(n.Name), Name: n.Name}
 
 	in := rules.WithQdevice(f, n.Remedy(node))
