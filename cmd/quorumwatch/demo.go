@@ -30,31 +30,36 @@ the same as in 'quorumwatch top'. The web page is at http://127.0.0.1:8412, and 
 at /nodes/b1/.
 
 --tour and --room show more of the product, once, in about five minutes: a filled month, a cut,
-a slow fault with its cure, the return to Safe, and each message as it is sent.`,
+a slow fault with its cure, the return to Safe, and each message as it is sent.
+
+--worsening is a tour of a line that gets worse: it jitters, loses packets, and becomes the last link.
+The agents warn, say that nodes may be fenced, and page with the emergency step.`,
 		Example: `  quorumwatch demo
   quorumwatch demo --room                       # the tour, with three nodes in one room
+  quorumwatch demo --worsening                  # a line that gets worse
   quorumwatch demo --node b1                    # the view of the site that is cut off
   quorumwatch demo --device                     # two sites and a QDevice
   quorumwatch demo --for 30s --plain            # lines instead of a screen, for half a minute`,
 		Args: arguments(cobra.NoArgs),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&c.Node, "node", "a1", "`name` of the node whose view is shown: a1, a2, b1, b2 or c1; in a tour pve1, pve2 and so on")
+	flags.StringVar(&c.Node, "node", "a1", "`name` of the node whose view is shown: a1, a2, b1, b2 or c1; with --tour or --room, pve1, pve2 and so on")
 	flags.StringSliceVar(&c.Listen, "listen", []string{"127.0.0.1:8412"}, "`addresses` to serve reports and metrics on; empty: none")
 	flags.DurationVar(&length, "for", 0, "stop after this `time` (default: run until Ctrl-C)")
 	flags.BoolVar(&c.Device, "device", false, "show sites a and b with a QDevice in place of site c")
 	flags.BoolVar(&c.Tour, "tour", false, "show a tour with three sites: a month, messages, a cut, and a slow fault with its cure")
 	flags.BoolVar(&c.Room, "room", false, "show that tour with three nodes in one room")
+	flags.BoolVar(&c.Worsening, "worsening", false, "show a tour in which a line gets worse, until nodes may be fenced")
 	flags.BoolVar(&plain, "plain", false, "print changes line by line, as without a terminal")
-	cmd.MarkFlagsMutuallyExclusive("device", "tour")
-	cmd.MarkFlagsMutuallyExclusive("device", "room")
+	cmd.MarkFlagsMutuallyExclusive("device", "tour", "worsening")
+	cmd.MarkFlagsMutuallyExclusive("device", "room", "worsening")
 
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, cancel := withTimeout(cmd, length)
 		defer cancel()
 		c.Software, c.Log = readVersion().Version, zerolog.Nop()
 		if !flags.Changed("node") {
-			c.Node = "" // A tour has no node a1.
+			c.Node = "" // Not every cluster has a node a1.
 		}
 
 		if plain || !isTerminal(p.out) {

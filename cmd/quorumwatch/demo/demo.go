@@ -31,13 +31,14 @@ import (
 
 // Config configures a Demo.
 type Config struct {
-	Software string
-	Node     string // the node whose view is shown; "": the first
-	Device   bool   // two sites and a quorum device, in place of three sites
-	Tour     bool   // three sites with a filled month, messages, a cure and an end
-	Room     bool   // that tour with three nodes in one room
-	Listen   []string
-	Log      zerolog.Logger // of all agents
+	Software  string
+	Node      string // the node whose view is shown; "": the first
+	Device    bool   // two sites and a quorum device, in place of three sites
+	Tour      bool   // three sites with a filled month, messages, a cure and an end
+	Room      bool   // that tour with three nodes in one room
+	Worsening bool   // a tour in which a line gets worse, until it is too bad for HA
+	Listen    []string
+	Log       zerolog.Logger // of all agents
 
 	// Listening, if set, is called with each address at which the web page has become available.
 	Listening func(net.Addr)
@@ -157,7 +158,8 @@ func (d *Demo) Run(ctx context.Context) error {
 			return err
 		}
 		defer os.RemoveAll(d.dir)
-
+	}
+	if d.stage.month {
 		for _, n := range d.cluster.Conf().Nodes {
 			if err := d.inventMonth(n); err != nil {
 				return fmt.Errorf("filling the month: %w", err)

@@ -18,8 +18,13 @@ import (
 
 // withDevice runs the demo with a quorum device in virtual time.
 func withDevice(t *testing.T, test func(*testing.T, *Demo)) {
+	withDemo(t, Config{Software: "test", Device: true}, test)
+}
+
+// withDemo runs a demo beside a test, in the time of a bubble.
+func withDemo(t *testing.T, c Config, test func(*testing.T, *Demo)) {
 	synctest.Test(t, func(t *testing.T) {
-		d, err := New(Config{Software: "test", Device: true})
+		d, err := New(c)
 		if err != nil {
 			t.Fatal(err)
 		}

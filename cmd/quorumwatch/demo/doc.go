@@ -3,7 +3,8 @@
 // fail and recover. It needs neither root nor Corosync.
 //
 // A tour is longer, and waits for the agents: it follows the advice in their messages, and ends when they say Safe. Its
-// cluster has three sites, or three nodes in one room. Only the month before a tour is invented.
+// cluster has three sites, or three nodes in one room. Only the month before a tour is invented. Another tour shows a
+// line that gets worse, on the cluster of the script.
 //
 // The reports are not scripted: the agents measure the simulated network as they would a real one, and the daemons lose
 // their token by the rules of Totem.

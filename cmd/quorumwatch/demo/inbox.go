@@ -16,8 +16,9 @@ import (
 // inbox is the administrator's phone: a receiver that all agents of a tour send to.
 type inbox struct {
 	mu       sync.Mutex
-	messages []string // The oldest is first. Each begins with a line for its time and subject.
-	set      []string // the newest setting that a message has named
+	messages []string         // The oldest is first. Each begins with a line for its time and subject.
+	set      []string         // the newest setting that a message has named
+	worst    checker.Severity // of all messages
 }
 
 // receiver returns the inbox with the settings that Proxmox VE's notifications have.
@@ -36,6 +37,7 @@ func (in *inbox) Notify(_ context.Context, n alerts.Notification) (thread string
 	defer in.mu.Unlock()
 
 	in.messages = append(in.messages, fmt.Sprintf("%s  %s\n%s", time.Now().Format(time.TimeOnly), m.Subject, m.Text()))
+	in.worst = max(in.worst, n.Severity)
 	if cure := n.Incident.Instruction.Cure; cure != nil {
 		in.set = cure.Set
 	}
@@ -52,6 +54,13 @@ func (in *inbox) cure() []string {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.set
+}
+
+// has reports whether a message had a severity, or a higher one.
+func (in *inbox) has(s checker.Severity) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.worst >= s
 }
 
 // ServeHTTP lists the messages as text, the newest first.

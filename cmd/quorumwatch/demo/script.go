@@ -74,19 +74,24 @@ const (
 
 // rules returns the settings of a link between two sites at a time since the beginning.
 func (all script) rules(from, to, link int, since time.Duration) simnet.Link {
-	if from == to {
-		return simnet.Link{Delay: delays(from, to)}
-	}
 	scene, next := all.at(since)
 	var l simnet.Link
-	if from == siteB || to == siteB {
+	if (from == siteB) != (to == siteB) {
 		l = scene.links[link]
 		if whole := next - since + since%lap - scene.after; link == 1 && scene.finalLoss > 0 {
 			l.Loss = scene.finalLoss * float64(since%lap-scene.after) / float64(whole)
 		}
 	}
-	l.Delay = delays(from, to) + time.Duration(link)*time.Millisecond // the second link has a longer path
+	l.Delay = linkDelay(from, to, link)
 	return l
+}
+
+// linkDelay returns the one-way delay of a link. Between two sites, the second link has a longer path.
+func linkDelay(from, to, link int) time.Duration {
+	if from == to {
+		return delays(from, to)
+	}
+	return delays(from, to) + time.Duration(link)*time.Millisecond
 }
 
 // delays returns the one-way delay between two sites: a and b are metropolitan data centers, c is a small site further

@@ -16,6 +16,7 @@ type stage struct {
 	sites  map[string]string // by node
 	guests map[string]int    // by node; a node without guests only votes
 	course course
+	month  bool // The month before it is invented.
 
 	// migration is the network for migrations. Without one they take the default way, which is the network of link 0.
 	migration netip.Prefix
@@ -50,7 +51,8 @@ func newStage(c Config) stage {
 		return stage{
 			conf:      roomConf,
 			guests:    map[string]int{"pve1": 7, "pve2": 6, "pve3": 5},
-			course:    newTour(roomPlot()),
+			course:    &tour{steps: roomPlot().steps()},
+			month:     true,
 			migration: migration,
 		}
 	case c.Tour:
@@ -58,7 +60,8 @@ func newStage(c Config) stage {
 			conf:      sitesConf,
 			sites:     map[string]string{"pve1": "north", "pve2": "north", "pve3": "south", "pve4": "south", "pve5": "witness"},
 			guests:    map[string]int{"pve1": 5, "pve2": 4, "pve3": 8, "pve4": 6},
-			course:    newTour(sitesPlot()),
+			course:    &tour{steps: sitesPlot().steps()},
+			month:     true,
 			migration: migration,
 		}
 	}
@@ -69,7 +72,10 @@ func newStage(c Config) stage {
 		guests: map[string]int{"a1": 5, "a2": 4, "b1": 8, "b2": 6},
 		course: scenes(),
 	}
-	if c.Device {
+	switch {
+	case c.Worsening:
+		s.course = &tour{steps: worseningSteps()}
+	case c.Device:
 		s.conf, s.course = deviceConf, deviceScenes()
 		delete(s.sites, "c1")
 	}

@@ -50,7 +50,12 @@ func sitesPlot() plot {
 // fault is what happens to the packets between some nodes and all others, in addition to their delay.
 type fault struct {
 	nodes []string
-	rules simnet.Link
+	rules func(link int, since time.Duration) simnet.Link
+}
+
+// steady returns a fault that is the same on all links, and does not change.
+func steady(nodes []string, l simnet.Link) fault {
+	return fault{nodes, func(int, time.Duration) simnet.Link { return l }}
 }
 
 // step is one part of a tour. Unlike a scene, it waits for the agents.
@@ -66,10 +71,10 @@ type step struct {
 // patience is how long a step waits for the agents. The losses are random, so no result is certain.
 const patience = 5 * time.Minute
 
-// steps returns the steps of a tour. The last one never ends.
+// steps returns a cut, a slow fault with its cure, and after each the return to Safe.
 func (p plot) steps() []step {
-	dead := fault{p.cutOff, simnet.Link{Down: true}}
-	lossy := fault{p.lossy, simnet.Link{Loss: 0.01}}
+	dead := steady(p.cutOff, simnet.Link{Down: true})
+	lossy := steady(p.lossy, simnet.Link{Loss: 0.01})
 
 	return []step{
 		{text: "all is well. The last 30 days are invented; the agents measure everything from now on", stays: 20 * time.Second},
@@ -82,20 +87,18 @@ func (p plot) steps() []step {
 	}
 }
 
-// tour is a course that shows the product once: a cut, a slow fault with its cure, and after each the return to Safe.
+// tour is a course that goes through its steps once. The last one never ends.
 type tour struct {
 	steps   []step
 	present atomic.Int32 // index of the step
 }
 
-func newTour(p plot) *tour { return &tour{steps: p.steps()} }
-
 func (t *tour) path(from, to corosync.Node, link int) func(time.Duration) simnet.Link {
-	delay := delays(siteOf(from), siteOf(to))
+	delay := linkDelay(siteOf(from), siteOf(to), link)
 
-	return func(time.Duration) (l simnet.Link) {
+	return func(since time.Duration) (l simnet.Link) {
 		if f := &t.steps[t.present.Load()].fault; slices.Contains(f.nodes, from.Name) != slices.Contains(f.nodes, to.Name) {
-			l = f.rules
+			l = f.rules(link, since)
 		}
 		l.Delay = delay
 		return l
