@@ -72,21 +72,22 @@ func (s *State) isUnusual(r RaisedPath) bool {
 	return r.Unusual || r.Growing && r.Jitters && slices.ContainsFunc(s.Open, delays)
 }
 
-// worstRise returns the figures of the worst unusual path of a place. The place grows while any of them does.
+// worstRise returns the figures of the worst unusual path of a place. The place grows while any of them does. Its usual
+// is the highest of theirs, so that it stays when another path becomes the worst.
 func (s *State) worstRise(all []RaisedPath, p Place) (worst policy.Rise, ok bool) {
 	var growing bool
-	var grownFor format.Seconds
+	var grownFor, usual format.Seconds
 
 	for _, r := range all {
 		if !p.crosses(r.Path) || !s.isUnusual(r) {
 			continue
 		}
-		growing, grownFor = growing || r.Growing, max(grownFor, r.GrownFor)
+		growing, grownFor, usual = growing || r.Growing, max(grownFor, r.GrownFor), max(usual, r.Usual.Mean)
 		if !ok || r.Trips.Mean+r.Trips.Spread > worst.Trips.Mean+worst.Trips.Spread {
 			worst, ok = r.Rise, true
 		}
 	}
-	worst.Growing, worst.GrownFor = growing, grownFor
+	worst.Growing, worst.GrownFor, worst.Usual.Mean = growing, grownFor, usual
 
 	return worst, ok
 }

@@ -26,7 +26,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 	case i.Cause.IsLocal() || i.Cause == incident.Unknown:
 		a.Fault = nodeFault(tell.Facts, i)
 	case aboutRise(i):
-		a.Fault = riseFault(i.LastRise(), paths)
+		a.Fault = riseFault(i.LastRise(), i.Figure.Loss, paths)
 	default:
 		cut := !outcome.IsZero() && tell.Split.Transitive && cutAcross(tell.Facts, i)
 		a.Fault = pathFault(tell.Facts, i, paths, i.Silent || cut)

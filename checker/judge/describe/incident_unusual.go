@@ -24,13 +24,16 @@ func aboutRise(i *checker.Incident) bool {
 	return builtUp || costsNothing && (i.Unusual != nil || i.Queue.Longest == 0 && (i.Line == nil || i.LineWasRise()))
 }
 
-// riseFault describes paths by their unusual round trips.
-func riseFault(rise *policy.Rise, where incident.Target) incident.Fault {
+// riseFault describes paths by their unusual round trips, and by their loss if that is well counted.
+func riseFault(rise *policy.Rise, loss incident.Count, where incident.Target) incident.Fault {
 	name, figures := checker.PathsText(where), checker.RiseText(*rise)
 
 	present, past := "is slow", "was slow"
 	if rise.Jitters {
 		present, past = "jitters", "jittered"
+	}
+	if loss.Lost >= enoughLost {
+		present += " and loses " + format.Loss(loss.Ratio())
 	}
 
 	fault := incident.Fault{

@@ -125,7 +125,7 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 // FullQueueReason words the Reason of an incident whose packets wait that long in a queue that also drops some.
 func FullQueueReason(f *facts.Facts, path *facts.Path, wait time.Duration) string {
 	if wait >= facts.FullQueueWait(f) || path.Queue.Full() { // The incident's title already gives the wait.
-		return "it also drops packets"
+		return "it has also dropped packets"
 	}
 	return format.Textf("packets wait %s and some are dropped, as in a full queue", wait).String()
 }
