@@ -32,8 +32,8 @@ at /nodes/b1/.
 --tour and --room show more of the product, once, in about five minutes: a filled month, a cut,
 a slow fault with its cure, the return to Safe, and each message as it is sent.
 
---worsening is a tour of a line that gets worse: it jitters, loses packets, and becomes the last link.
-The agents warn, say that nodes may be fenced, and page with the emergency step.`,
+--worsening shows in six minutes a line that gets worse: it jitters, loses packets, and becomes the
+last link. The agents warn, say that nodes may be fenced, and page with the emergency step.`,
 		Example: `  quorumwatch demo
   quorumwatch demo --room                       # the tour, with three nodes in one room
   quorumwatch demo --worsening                  # a line that gets worse

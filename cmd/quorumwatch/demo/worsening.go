@@ -18,7 +18,7 @@ const (
 	growsFor   = 2 * time.Minute
 
 	worstJitter = 140 * time.Millisecond
-	worstLoss   = 0.12
+	worstLoss   = 0.09
 )
 
 // badLine returns jitter that grows on link 0 to site b, with a loss there, and with a state of link 1.
@@ -41,22 +41,22 @@ func worseningSteps() []step {
 	return []step{
 		{text: "all is well. In their first minute the agents learn the usual round trips", stays: healthyFor},
 		{
-			text:  "link 0 to site b begins to jitter, more and more; the agents watch that for a minute or two",
+			text:  "link 0 to site b jitters more and more; the agents warn after about two minutes",
 			fault: badLine(0, healthy), until: (*Demo).hasWarned, stays: 20 * time.Second,
 		},
 		{
-			text:  "link 0 to site b now also loses 12 % of the packets",
+			text:  "link 0 to site b now also loses 9 % of the packets",
 			fault: badLine(worstLoss, healthy), until: (*Demo).foreseesFence, stays: 30 * time.Second,
 		},
 		{
 			text:  "link 1 to site b fails, and only the bad link is left",
-			fault: badLine(worstLoss, dead), until: (*Demo).hasPaged, stays: 20 * time.Second,
+			fault: badLine(worstLoss, dead), until: (*Demo).hasPaged, stays: 15 * time.Second,
 		},
 		{
 			text:  "link 1 is back in time, by luck: nobody has taken the emergency step",
 			fault: badLine(worstLoss, healthy), stays: 30 * time.Second,
 		},
-		{text: "the provider repairs link 0; the agents wait to see whether that lasts", until: (*Demo).isSafe},
+		{text: "the provider repairs link 0; the agents wait to see whether that lasts", until: (*Demo).isSafe, stays: 10 * time.Second},
 		{text: "the tour is over, and the Month has its incidents"},
 	}
 }
