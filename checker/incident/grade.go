@@ -26,13 +26,33 @@ func (s *State) grade(e *Evidence) {
 	s.Open = open
 }
 
+// reopen opens a new incident for a persistent fault or an unusual place whose incident has ended in this Step. Otherwise the
+// cluster would count as safe until the next Step.
+func (s *State) reopen(e *Evidence) {
+	if len(s.Past) == 0 || !s.Past[0].Ended.Equal(e.Now) {
+		return
+	}
+
+	if a := e.LossAnalysis; a != nil {
+		if owner := s.assignFault(e, a.Line); owner != nil {
+			owner.Line = a.Line
+		}
+	}
+	s.placeUnusual(e)
+
+	for k := range s.Open {
+		if i := &s.Open[k]; i.Severity == OK { // It is new, and has not been graded.
+			s.gradeIncident(e, i)
+		}
+	}
+}
+
 func (s *State) gradeIncident(e *Evidence, i *Incident) {
 	i.consequences(e, s.overtaken(i) || s.besideSplit(e, i))
 	i.noteRemoval(e)
 	i.judgeSilence(e.Now, s.silence(i))
 
 	s.judge(e, i)
-	i.followFault(e.Now)
 	i.judgeCause(e.Now)
 	i.followAlarm(e)
 	i.followLevel(e.Now)

@@ -144,9 +144,7 @@ type Incident struct {
 	nearsSplit time.Time        // when it last kept the ring from forming, or from passing the token on
 	unlinkedAt time.Time        // when knet last had a link down for longer than a flap
 	delayedAt  time.Time        // of its newest symptom of delay
-	forecast   policy.Risk      // of its Line, when that was last judged
 	pastLine   *PersistentFault // the last one, once the loss analysis no longer finds it
-	lastRate   float64          // of that forecast in the last Step
 
 	unusualAt   time.Time    // when it was last given Unusual
 	pastUnusual *policy.Rise // the last one, once its paths are as usual again

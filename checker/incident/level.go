@@ -18,6 +18,8 @@ import (
 type placeRecord struct {
 	Key string `json:"key"`
 	policy.Record
+
+	forecast policy.Risk // of its persistent fault, when that was last judged
 }
 
 // see notes an episode of this Step.
@@ -141,14 +143,22 @@ func (i *Incident) trouble(e *Evidence) policy.Kind {
 
 // judge lets the policy judge the place of an incident.
 func (s *State) judge(e *Evidence, i *Incident) {
-	record := s.takeRecord(i)
-	i.seeLastingFaults(e, record)
+	place := s.takeRecord(i)
+	i.seeLastingFaults(e, place.Record)
+
+	before := place.forecast
+	switch { // While the loss is being measured again, the last forecast holds.
+	case i.Line == nil:
+		place.forecast = policy.Risk{}
+	case i.Line.Judged():
+		place.forecast = riskOf(*i.Line.TokenLoss, i.Line.Since)
+	}
 
 	in := policy.Input{
 		Now:         e.Now,
 		Kind:        i.trouble(e),
 		Episodes:    i.episodes,
-		Forecast:    i.forecast,
+		Forecast:    place.forecast,
 		FailingLoss: policy.Packets(e.FailingLoss),
 		AllLinks:    i.Place.Link == AllLinks,
 		OnlyLink:    e.Links < 2,
@@ -168,21 +178,24 @@ func (s *State) judge(e *Evidence, i *Incident) {
 		in.Loss = i.Probes.forPolicy()
 	}
 
-	record, i.Verdict = record.Step(in)
+	place.Record, i.Verdict = place.Step(in)
 	i.episodes = nil
-	s.Places = append(s.Places, placeRecord{i.Key, record})
+	s.Places = append(s.Places, place)
+	i.followFault(e.Now, before, place.forecast)
 }
 
 // takeRecord removes the record of an incident's place from the State. It adds what the incident has left at its former places.
-func (s *State) takeRecord(i *Incident) (record policy.Record) {
+func (s *State) takeRecord(i *Incident) placeRecord {
+	record := placeRecord{Key: i.Key}
 	if k := slices.IndexFunc(s.Places, func(p placeRecord) bool { return p.Key == i.Key }); k >= 0 {
-		record = s.Places[k].Record
+		record = s.Places[k]
 		s.Places = slices.Delete(s.Places, k, k+1)
 	}
 
 	for k := range s.Places {
 		if p := &s.Places[k]; slices.Contains(i.Former, p.Key) && s.Open.find(p.Key) == nil {
-			record, p.Record = record.TakeSince(i.Since, p.Record)
+			record.Record, p.Record = record.TakeSince(i.Since, p.Record)
+			record.forecast = cmp.Or(record.forecast, p.forecast)
 		}
 	}
 
@@ -197,7 +210,7 @@ func (s *State) takeRecord(i *Incident) (record policy.Record) {
 }
 
 // keepRecords returns the records for the next Step. passed is the time since the last one.
-func (s *State) keepRecords(e *Evidence, passed time.Duration) []placeRecord {
+func (s *State) keepRecords(e *Evidence, passed time.Duration, open openIncidents) []placeRecord {
 	retuned := e.LossAnalysis != nil && e.LossAnalysis.Tuned.After(s.tuned)
 
 	var kept []placeRecord
@@ -207,6 +220,9 @@ func (s *State) keepRecords(e *Evidence, passed time.Duration) []placeRecord {
 		}
 		if retuned {
 			p.Record = p.Retuned(e.Now)
+		}
+		if open.find(p.Key) == nil { // The next fault there must not be judged by an old forecast.
+			p.forecast = policy.Risk{}
 		}
 		if !p.Forgotten(e.Now) {
 			kept = append(kept, p)

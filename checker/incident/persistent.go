@@ -12,61 +12,26 @@ import (
 
 // The loss analysis (checker/risk/lines) finds persistent faults: steady loss, or gaps and delays that recur. The code calls
 // such a fault a line, as users do. Packets that it explains make no Symptom, so the usual tracking opens no incident for it.
-// This file assigns it to exactly one incident, whose level then follows the forecast of token losses.
+// This file assigns it to exactly one incident. The record of that place keeps it, and the level follows its forecast.
 
 // placeFault assigns the persistent fault to its incident, and takes it from the others. It opens an incident if there is
 // none. That one ends in the same Step unless the policy raises its level.
 func (s *State) placeFault(e *Evidence) {
 	if e.LossAnalysis == nil { // The agent has restarted, and has yet to read its record.
-		for k := range s.Open {
-			s.Open[k].takeFault(s.Open[k].Line)
-		}
 		return
 	}
 
-	line := e.LossAnalysis.Line
-	owner := s.assignFault(e, line)
+	owner := s.assignFault(e, e.LossAnalysis.Line)
 
 	for k := range s.Open {
 		switch i := &s.Open[k]; {
 		case i == owner:
-			i.takeFault(line)
+			i.Line = e.LossAnalysis.Line
 		case i.Steady && e.LossAnalysis.leavesOut(i.Place, owner): // Its last estimate holds.
 		default:
-			i.takeFault(nil)
+			i.Line, i.pastLine = nil, cmp.Or(i.Line, i.pastLine)
 		}
 	}
-}
-
-// reassignFault opens a new incident for the persistent fault if the one that had it has ended in this Step, after an alarm.
-// Otherwise the cluster would count as safe until the next Step.
-func (s *State) reassignFault(e *Evidence) {
-	if e.LossAnalysis == nil {
-		return
-	}
-
-	line := e.LossAnalysis.Line
-	hadIt := func(i Incident) bool { return i.Ended.Equal(e.Now) && i.Line == line && len(i.Alarm.Starts) > 0 }
-	if !line.Judged() || !slices.ContainsFunc(s.Past, hadIt) {
-		return
-	}
-
-	if owner := s.assignFault(e, line); owner != nil && owner.Severity == OK { // It is new, and has not been graded.
-		owner.takeFault(line)
-		s.gradeIncident(e, owner)
-	}
-}
-
-// takeFault sets the persistent fault of an incident, or clears it for nil. A fault that has no forecast yet, because its
-// loss is being measured again, leaves the last forecast in place.
-func (i *Incident) takeFault(line *PersistentFault) {
-	switch {
-	case line == nil:
-		i.forecast, i.pastLine = policy.Risk{}, cmp.Or(i.Line, i.pastLine)
-	case line.Judged():
-		i.forecast = riskOf(*line.TokenLoss, line.Since)
-	}
-	i.Line = line
 }
 
 // assignFault returns the incident that a persistent fault belongs to, or nil. If the fault has a forecast, it opens, moves
@@ -163,23 +128,22 @@ func (s *LossAnalysis) leavesOut(p Place, owner *Incident) bool {
 	return slices.ContainsFunc(whole.Paths, besideOwner)
 }
 
-// followFault updates Steady, Tolerated and the evidence of an incident from its persistent fault. While that fault keeps
-// the level raised, here or on a peer, it counts as fresh evidence, so the incident does not rest.
-func (i *Incident) followFault(now time.Time) {
+// followFault derives Steady and Tolerated; nothing else sets them. The forecasts are those of the place, in the last Step
+// and in this one. While its persistent fault keeps the level raised, here or on a peer, the incident does not rest.
+func (i *Incident) followFault(now time.Time, before, forecast policy.Risk) {
 	wasSteady := i.Steady
 	ofLine := i.Line != nil && i.fits(i.Line)
 
-	i.Steady = ofLine && (i.Verdict.Foreseen || i.Verdict.TooLossy) && i.forecast.Known()
+	i.Steady = ofLine && (i.Verdict.Foreseen || i.Verdict.TooLossy) && forecast.Known()
 	i.Tolerated = ofLine && i.Line.Judged() && i.Verdict.ActiveLevel == policy.Noted && !i.LineWasRise()
 
 	if i.Tolerated && wasSteady {
 		i.note(now, EventTolerated, "Corosync tolerates the line")
 	}
-	if i.Steady && i.Verdict.Tuned.Equal(now) && policy.WorseBy*i.forecast.PerHour <= i.lastRate {
+	if i.Steady && i.Verdict.Tuned.Equal(now) && policy.WorseBy*forecast.PerHour <= before.PerHour {
 		i.note(now, EventTolerated, "Corosync tolerates the line better")
 		i.Helped = now
 	}
-	i.lastRate = i.forecast.PerHour
 
 	if i.Steady || i.HeldByPeer(now) && i.onPaths() && len(i.Alarm.Starts) == 0 {
 		i.Warned, i.resting = now, false
@@ -226,18 +190,19 @@ func (i *Incident) Outgrown(now time.Time) bool {
 // HeldByPeer reports whether a peer's analysis says that the fault costs tokens, while that of this node does not.
 func (i *Incident) HeldByPeer(now time.Time) bool { return !i.Steady && now.Sub(i.heldAt) < badFor }
 
-// yieldToCut turns the incident of a persistent fault into that of a cut at the same place, as if the cut had opened it.
-// The policy keeps its record of the place, so the persistent fault gets a new incident when this one has ended.
-func (i *Incident) yieldToCut(since time.Time) {
-	if !i.Steady && !i.Tolerated {
-		return
-	}
+// beginCut replaces the incident of a persistent fault with a new one for a cut at its place, under the same key. The fault
+// gets an incident again when that one has ended. Pointers into s.Open are invalid afterwards.
+func (s *State) beginCut(e *Evidence, old Incident, since time.Time) *Incident {
+	s.Open = slices.DeleteFunc(s.Open, func(i Incident) bool { return i.Key == old.Key })
 
-	i.Steady, i.Tolerated, i.Probes = false, false, Count{}
-	i.Cause, i.Evidence = Cut, map[Cause]format.Seconds{}
-	i.Since, i.yielded = since, since
-	i.Bad, i.Quiet = 0, 0
-	i.TokenLosses, i.Loss, i.WorstGap, i.Reason = 0, 0, 0, ""
-	i.Outlook, i.Verdict.Kind = nil, policy.Cut
-	i.note(since, EventCause, "the cause is now "+Cut.String())
+	cut := s.begin(e, old.Named, Cut, since)
+	cut.inherit(old)
+	cut.setPlace(old.Place, old.seenPaths())
+	cut.Timeline, cut.Returned, cut.Split, cut.Helped = old.Timeline, old.Returned, old.Split, old.Helped
+	cut.Line, cut.gap = old.Line, old.gap
+
+	cut.yielded, cut.Verdict.Kind = since, policy.Cut
+	cut.note(since, EventCause, "the cause is now "+Cut.String())
+
+	return cut
 }

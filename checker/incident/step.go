@@ -118,8 +118,7 @@ func (s State) Step(e Evidence) State {
 	next.resets(&e, passed)
 	next.relate(&e)
 	next.grade(&e)
-	next.reassignFault(&e)
-	next.reopenUnusual(&e)
+	next.reopen(&e)
 	next.joinPieces(&e)
 	next.joinStalls(&e)
 	return next
@@ -128,11 +127,10 @@ func (s State) Step(e Evidence) State {
 // advance returns a copy of the State for the next Step to change.
 func (s *State) advance(e *Evidence, passed time.Duration) State {
 	next := State{
-		At:     e.Now,
-		Past:   s.Past,
-		Places: s.keepRecords(e, passed),
-		began:  cmp.Or(s.began, e.Now),
-		costs:  slices.Concat(s.costs, e.Costs),
+		At:    e.Now,
+		Past:  s.Past,
+		began: cmp.Or(s.began, e.Now),
+		costs: slices.Concat(s.costs, e.Costs),
 
 		tokenLostAt: s.tokenLostAt,
 		tuned:       s.tuned,
@@ -153,6 +151,7 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 			next.Open = append(next.Open, i)
 		}
 	}
+	next.Places = s.keepRecords(e, passed, next.Open)
 	return next
 }
 

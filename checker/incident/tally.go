@@ -147,8 +147,8 @@ func (i *Incident) alsoKnownAs(key string) {
 	}
 }
 
-// absorb adds what another incident about the same fault has cost, and how severe it is.
-func (i *Incident) absorb(part Incident) {
+// inherit takes over what must outlast an incident that this one replaces: its keys, its severity, and its open costs.
+func (i *Incident) inherit(part Incident) {
 	for _, key := range part.Former {
 		i.alsoKnownAs(key)
 	}
@@ -178,14 +178,19 @@ func (i *Incident) absorb(part Incident) {
 	i.episodes = slices.Concat(i.episodes, part.episodes)
 	i.endangered = instants.Later(i.endangered, part.endangered)
 	i.NoQuorum = i.NoQuorum || part.NoQuorum
-	i.TokenLosses += part.TokenLosses
-
-	repeated := func(x Event) bool { return x.What == Warning.String() || x.What == i.Severity.String() }
-	more := slices.DeleteFunc(slices.Clone(part.Timeline[1:]), repeated)
-
 	i.Severity = max(i.Severity, part.Severity)
 	i.Worst = max(i.Worst, part.Worst)
 	i.Calm = max(i.Calm, part.Calm)
+	i.Paged = instants.Later(i.Paged, part.Paged)
+}
+
+// absorb merges another incident about the same fault into this one, with its figures and its timeline.
+func (i *Incident) absorb(part Incident) {
+	repeated := func(x Event) bool { return x.What == Warning.String() || x.What == i.Severity.String() }
+	more := slices.DeleteFunc(slices.Clone(part.Timeline[1:]), repeated)
+
+	i.inherit(part)
+	i.TokenLosses += part.TokenLosses
 	i.WorstGap = max(i.WorstGap, part.WorstGap)
 	if !part.resting {
 		i.gap = max(i.gap, part.gap)
@@ -194,7 +199,6 @@ func (i *Incident) absorb(part Incident) {
 	i.Loss = max(i.Loss, part.Loss)
 	i.Bad = max(i.Bad, part.Bad)
 	i.Warned = instants.Later(i.Warned, part.Warned)
-	i.Paged = instants.Later(i.Paged, part.Paged)
 	i.Since = instants.Earlier(i.Since, part.Since)
 
 	i.Timeline = slices.Concat(i.Timeline, more)

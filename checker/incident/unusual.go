@@ -111,21 +111,6 @@ func (s *State) placeUnusual(e *Evidence) {
 	}
 }
 
-// reopenUnusual opens a new incident for an unusual place whose incident has ended in this Step, after an alarm. Otherwise the
-// cluster would count as safe until the next Step.
-func (s *State) reopenUnusual(e *Evidence) {
-	if len(s.Past) == 0 || !s.Past[0].Ended.Equal(e.Now) {
-		return
-	}
-
-	for _, u := range s.unusualPlaces(e) {
-		if owner := s.ownerOf(e, u); owner.Severity == OK { // It is new, and has not been graded.
-			owner.takeRise(e.Now, u)
-			s.gradeIncident(e, owner)
-		}
-	}
-}
-
 // ownerOf returns the incident of an unusual place. It opens one, or widens the one that had a part of that place.
 func (s *State) ownerOf(e *Evidence, u unusualPlace) *Incident {
 	var part *Incident
