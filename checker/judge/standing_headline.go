@@ -65,6 +65,10 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 	case checker.DiagnosisLosingQuorum, checker.DiagnosisExposed:
 		return s.exposedHeadline()
 	case checker.DiagnosisTokenAtRisk:
+		if describe.LossOutlastsCut(f, s.threat) {
+			return facts.Headline{Reason: describe.LossAfterCut(f, s.threat)}
+		}
+
 		return facts.Headline{Reason: s.threat.Title, Short: s.threat.Fault.Text, Detail: describe.TokenRisk(f, s.threat)}
 	case checker.DiagnosisWorsening:
 		return facts.Headline{Reason: s.worsening.Title, Short: s.worsening.Fault.Text, Detail: describe.RiseRisk(s.worsening)}

@@ -79,7 +79,7 @@ func (s *situation) noteCourse(i *checker.Incident) {
 	switch condition := i.Traits().Condition; {
 	case i.Kind == policy.Unstable && !s.hasEnded(i):
 		s.unstable = i
-	case v.ActiveLevel >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.Now) || !s.hasEnded(i)), s.stillLoses(i):
+	case v.ActiveLevel >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.Now) || !s.hasEnded(i)), s.stillLoses(i), describe.LossOutlastsCut(s.Facts, i):
 		s.threat = cmp.Or(s.threat, i)
 	case v.Level == policy.Urgent && v.ActiveLevel == policy.NoSpare && !s.hasEnded(i):
 		s.eased = i

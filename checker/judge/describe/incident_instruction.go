@@ -30,6 +30,8 @@ func (tell Describer) instruction(i *checker.Incident, paths incident.Target) in
 	switch {
 	case i.Cause.IsLocal() && (facts.FaultLasts(f, i) || returns && i.Cause == incident.Stall):
 		return hostInstruction(f, i)
+	case LossOutlastsCut(f, i):
+		return tell.pathInstruction(i, paths, incident.Loss)
 	case !facts.FaultLasts(f, i) && (!returns || i.Cause.IsLocal()):
 		return incident.Instruction{Action: incident.ActionFindCause}
 	case returns && passingGaps(i): // Their instruction stays the same during a gap, and while the ring forms after it.

@@ -1,6 +1,7 @@
 package describe
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -92,6 +93,26 @@ func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (inci
 	}
 
 	return fault, true
+}
+
+// LossOutlastsCut reports whether a cut is repaired, and its paths go on with a loss that is costly or leaves no spare.
+// The incident of the cut keeps that line during its calm period.
+func LossOutlastsCut(f *facts.Facts, i *checker.Incident) bool {
+	line := f.Line()
+	if i.Cause != incident.Cut || line == nil || line.Loss.Lost < enoughLost || !slices.ContainsFunc(line.Paths, i.Place.Concerns) {
+		return false
+	}
+
+	matters := line.Hurts() || policy.Packets(line.Loss.Ratio()) >= cmp.Or(policy.Packets(f.In.FailingLoss), policy.FailingLoss)
+	whole := f.Split == nil && !facts.AwaitsRing(f) && len(facts.NonMembers(f)) == 0
+	repaired := f.Ago(i.Warned) > 0 || facts.CutEnded(f, i)
+
+	return matters && whole && repaired && !lossHasEnded(f, i, line.Loss)
+}
+
+// LossAfterCut words that loss.
+func LossAfterCut(f *facts.Facts, i *checker.Incident) format.Text {
+	return format.Textf("%s is back, but loses %s of its packets", checker.PathsText(i.Fault.Where), format.Loss(f.Line().Loss.Ratio()))
 }
 
 // counted words a Count.

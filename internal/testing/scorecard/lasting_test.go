@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
@@ -190,4 +191,37 @@ func TestLossAfterAlarm(t *testing.T) {
 			p.t.Error("no incident with an alarm has ended")
 		}
 	})
+}
+
+// TestLossOutlastsCut: the repair of a cut is not the end of the loss that came before it.
+func TestLossOutlastsCut(t *testing.T) {
+	tier.Long(t)
+
+	const s, cut, repair, end = time.Second, 100 * time.Second, 130 * time.Second, 200 * time.Second
+	b1 := []uint32{3}
+
+	for links, link := range map[int]int{1: AllLinks, 2: 1} {
+		c := Case{Name: "loss around a cut", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(links), Distance: 2 * time.Millisecond, Faults: []Fault{
+			{What: Loses, Nodes: b1, Link: link, From: 15 * s, Until: end + s, Loss: 0.03},
+			{What: Silent, Nodes: b1, Link: link, From: cut, Until: repair},
+		}}
+
+		direct(t, c, func(p *player, until func(time.Duration)) {
+			for until(repair); p.now() < end; until(p.now() + s) {
+				for _, n := range p.nodes {
+					status := n.Agent.Report().Standing
+					if status.State == checker.Safe || status.State == checker.Recovering {
+						p.t.Errorf("%d links, after %v: %s is %v: %s", links, p.now(), n.Name, status.State, status.Headline)
+						return
+					}
+				}
+			}
+
+			if status := p.nodes[0].Agent.Report().Standing; !incident.AsksForWork(status.Instruction) {
+				p.t.Errorf("%d links: %s; %s", links, status.Headline, status.Advice)
+			} else {
+				p.t.Logf("%s; %s", status.Headline, status.Advice)
+			}
+		})
+	}
 }
