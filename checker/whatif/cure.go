@@ -60,8 +60,8 @@ func (c Cluster) needed(set []string) (needed []string) {
 }
 
 // proposeCure answers with the cure that the agents have tested for a fault. It needs no search, and no long record.
-func (j *judge) proposeCure(r *Report, cure *incident.Mitigation, fault string) error {
-	p, _, err := j.proposalOf(cure)
+func (j *judge) proposeCure(r *Report) error {
+	p, _, err := j.proposalOf(j.Fault.Instruction.Cure)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (j *judge) proposeCure(r *Report, cure *incident.Mitigation, fault string) 
 	const repair = "if you can repair that today, do so instead: 'quorumwatch status' says where to look"
 
 	r.Answer, r.Text = Change, p.Text
-	r.Reasons = []string{fault, repair}
+	r.Reasons = []string{faultWithOutlook(j.Fault), repair}
 	r.Proposals = []Proposal{p}
 	r.Next = []string{"the setting does not end the fault: 'quorumwatch status' shows it until it is repaired"}
 	if ring := r.Last().Ring; ring != nil && ring.Lost == 0 {
@@ -79,16 +79,6 @@ func (j *judge) proposeCure(r *Report, cure *incident.Mitigation, fault string) 
 	r.awaitAbsent(&j.Input)
 
 	return j.addFences(r)
-}
-
-// cureBeyondReplay returns the agents' cure for a record whose replay has no weak point, or nil. Minutes of a fault cannot show
-// a token that it costs once a day.
-func (j *judge) cureBeyondReplay(last *Setting) *incident.Mitigation {
-	asked := j.Propose && !j.Failures && j.Cure != nil && j.record != nil && len(j.Changes) == 0
-	if !asked || len(last.Weak) > 0 || j.tolerates(last) {
-		return nil
-	}
-	return j.Cure()
 }
 
 // awaitMeasurement answers that it is too early for another change.

@@ -35,7 +35,7 @@ type Input struct {
 	Fault *incident.Incident
 
 	// Cure returns the setting that the agents' search finds for Trace and Cluster, or nil. Propose calls it if the record
-	// costs the token or has no weak point, and tries other timers only if there is none. It may be nil.
+	// costs the token, and tries other timers only if there is none. It may be nil.
 	Cure func() *incident.Mitigation
 
 	// Tolerated has a clause for each fault of an agent's Report, if Corosync tolerates all of them with the timers of Cluster.
@@ -131,16 +131,13 @@ func Judge(in Input) (*Report, error) {
 		r.State = l.stateWords(in.Observer)
 	}
 	if in.Propose && in.Fault != nil {
-		return r, j.proposeCure(r, in.Fault.Instruction.Cure, faultWithOutlook(in.Fault))
+		return r, j.proposeCure(r)
 	}
 	if in.Propose && in.Measuring && !in.tolerates(last) {
 		r.awaitMeasurement()
 	}
 	if r.Answer == Unknown { // the record has too little data
 		return r, nil
-	}
-	if cure := j.cureBeyondReplay(last); cure != nil {
-		return r, j.proposeCure(r, cure, "if the fault in this record lasts or returns, it costs the token once a week or more")
 	}
 	if in.Propose && len(last.Weak) > 0 {
 		switch {

@@ -195,7 +195,7 @@ func (r *record) withoutOutages() *record {
 			for _, l := range r.cluster.Links {
 				p := trace.Path{From: a.ID, To: b.ID, Link: l.Number}
 				if s := r.trace.Paths[p]; s != nil {
-					copied.Paths[p] = s.With(r.withEnds(s, outages))
+					copied.Paths[p] = s.With(outages)
 				}
 			}
 		}
@@ -204,31 +204,6 @@ func (r *record) withoutOutages() *record {
 	out.busy = out.disturbances()
 	return &out
 }
-
-// withEnds adds to the outages of a path what they leave behind. The paths return one after the other, and deliver their backlog late.
-// Without its outage, that would be a fault of its own, and speak against the link that happened to return last.
-func (r *record) withEnds(s *trace.Series, outages []trace.Stretch) []trace.Stretch {
-	token := r.cluster.Timeouts.Token
-
-	whole := slices.Clone(outages)
-	for k, outage := range outages {
-		limit := outage.Until + r.trace.SlotOf(token)
-		if k+1 < len(outages) {
-			limit = min(limit, outages[k+1].From)
-		}
-
-		for v := range s.Between(outage.Until, limit) {
-			if v.State == trace.Arrived && v.Delay <= token/latePacketShare {
-				whole[k].Until = v.From
-				break
-			}
-		}
-	}
-	return whole
-}
-
-// A packet is late if it takes this share of the token timeout.
-const latePacketShare = 20
 
 // stalls returns the stretches in which all links lost what one node sent to another.
 func (r *record) stalls(from, to uint32) []trace.Stretch {
@@ -251,7 +226,7 @@ func (r *record) disturbances() (out []trace.Stretch) {
 	var found []trace.Stretch
 	for _, s := range r.trace.Paths {
 		for v := range s.Between(s.First(), s.Next()) {
-			if v.State == trace.Lost || v.Delay > token/latePacketShare {
+			if v.State == trace.Lost || v.Delay > token/20 {
 				found = append(found, trace.Stretch{From: max(r.slots.From, v.From-before), Until: min(r.slots.Until, v.Until+after)})
 			}
 		}

@@ -49,24 +49,6 @@ func TestRecordedJitter(t *testing.T) {
 	}
 }
 
-// TestAdviseAgrees: on that record, advise proposes the agents' setting. The ragged end of a cut, which it leaves out, once made the
-// sound link seem worse.
-func TestAdviseAgrees(t *testing.T) {
-	tier.Long(t)
-	tier.NoRace(t)
-
-	record, c := recordedLine(t, "jitter-and-loss")
-	agents := lines.MitigationOf(record, c)
-
-	r, err := whatif.Judge(whatif.Input{Cluster: c, Trace: record, Propose: true, Cure: func() *incident.Mitigation { return agents }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if agents == nil || len(r.Proposals) == 0 || r.Proposals[0].Change != (whatif.Changes{Set: agents.Set}).String() {
-		t.Errorf("the agents propose %+v, and advise has tried %+v", agents, r.Tried)
-	}
-}
-
 // near reports whether a count differs from a loss by no more than a tenth, and chance.
 func near(got incident.Count, want float64) bool { return got.Sent > 0 && excess(got, want) <= 0 }
 
