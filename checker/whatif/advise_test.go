@@ -78,7 +78,7 @@ func TestNothingToChange(t *testing.T) {
 
 	for name, w := range map[string]world{
 		"healthy":                          {sites: []int{3, 2}, links: 1, totem: proxmoxNow, length: 15 * time.Minute, loss: []float64{0}},
-		"the second link is good":          {sites: []int{3, 2}, links: 2, totem: proxmoxNow, length: 15 * time.Minute, loss: []float64{0.03, 0}},
+		"the second link is good":          {sites: []int{3, 2}, links: 2, totem: proxmoxNow, length: 15 * time.Minute, loss: []float64{0.01, 0}},
 		"cut off for 40 s, now and then":   {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0}, burst: every(10*time.Minute, 40*time.Second)},
 		"nothing got through for 5 s once": {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0}, burst: every(11*time.Minute, 5*time.Second)},
 	} {

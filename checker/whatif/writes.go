@@ -119,7 +119,7 @@ func (j *judge) writesOn(c *Cluster, ring model.Cluster, link int) writes.Link {
 	return writes.Link{Number: link}
 }
 
-// proposeForHA tries the proposals on some links. If none helps, it adds the first timers that do.
+// proposeForHA tries the proposals on some links. If none helps, it adds the first timers that do, unless they are worse for the token.
 func (j *judge) proposeForHA(r *Report, links []int) error {
 	c := r.Last().cluster
 	helps := func(ring model.Cluster) bool {
@@ -155,12 +155,19 @@ func (j *judge) proposeForHA(r *Report, links []int) error {
 		return err
 	}
 
-	s := Setting{cluster: &changed}
+	s := Setting{Name: p.Text, cluster: &changed}
 	if err := j.runRing(&s); err != nil {
 		return err
 	}
-	p.add(weakOf(r.Last().Weak, false), weakOf(j.weakPoints(&s), false))
-	r.Proposals = append(r.Proposals, p)
+	s.Weak, s.Refused = j.weakPoints(&s), s.worseThan(r.Last())
+	p.add(weakOf(r.Last().Weak, false), weakOf(s.Weak, false))
+
+	if j.record != nil && !slices.ContainsFunc(r.Tried, func(t Setting) bool { return t.Name == s.Name }) {
+		r.Tried = append(r.Tried, s)
+	}
+	if s.Refused == "" {
+		r.Proposals = append(r.Proposals, p)
+	}
 
 	return nil
 }
