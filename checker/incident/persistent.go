@@ -104,7 +104,7 @@ func (i *Incident) fits(line *PersistentFault) bool {
 	case Cut:
 		return i.Verdict.Kind != policy.Cut && len(i.Alarm.Starts) == 0
 	case Delay:
-		return line.Interruptions.LongestDelay > 0 || i.Probes.Lost > 0 || i.Steady || i.Unusual != nil
+		return line.Interruptions.LongestDelay > 0 || line.Loss.Lost > 0 || i.Probes.Lost > 0 || i.Steady || i.Unusual != nil
 	}
 
 	return false

@@ -32,7 +32,9 @@ func hasFigure(i *checker.Incident) bool {
 		return false
 	}
 
-	return i.Steady || i.Tolerated || i.Line.Cause == i.Cause && i.Queue.Longest == 0 && !besideLine(i)
+	lossBesideJitter := i.Cause == incident.Delay && i.Line.Loss.Lost >= enoughLost
+
+	return i.Steady || i.Tolerated || (i.Line.Cause == i.Cause || lossBesideJitter) && i.Queue.Longest == 0 && !besideLine(i)
 }
 
 // besideLine reports whether none of the bad paths of an incident belongs to its Line. A second fault at one end of a line
