@@ -142,6 +142,14 @@ var troubles = []func(*scene){
 		}
 	},
 	func(s *scene) {
+		s.stride(70 * time.Second) // The path gets its usual round trips.
+		s.lines[0].windows = windows(1200, 0)
+		for i := range s.lines[0].windows {
+			s.lines[0].windows[i].RTT.Mean = 40 * time.Millisecond
+		}
+		s.stride(100 * time.Second)
+	},
+	func(s *scene) {
 		for _, l := range s.linesTo("a2 a3 b1 b2", []int{0}) {
 			l.err = "network is unreachable"
 		}

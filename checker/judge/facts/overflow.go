@@ -204,5 +204,5 @@ type Stream struct {
 	Forward, Backward uint64 // So many probes are known to be lost in each direction.
 }
 
-// A lossy path has a full queue if its round trips have at least doubled, and by MinQueueWait.
+// MinQueueWait is the least growth of round trips, which must also double, that shows a full queue on a lossy path.
 const MinQueueWait = 15 * time.Millisecond

@@ -215,7 +215,7 @@ func shortRuns(w *stats.Window) (runs uint64) {
 	return runs
 }
 
-// Up to FewLossRuns runs of lost probes are single events, however many probes they take.
+// FewLossRuns is how many runs of lost probes are still single events, however many probes they take.
 const FewLossRuns = 4
 
 // fewBursts reports whether some runs of lost probes are few, and longer than chance makes them.

@@ -230,7 +230,7 @@ func TestLastSpareLink(t *testing.T) {
 	}{
 		"the last spare":      {2, []uint32{1, 2}, []int{1}, 1, 2 * time.Minute},
 		"the link in use":     {2, []uint32{1}, []int{0}, 1, 2 * time.Minute},
-		"a lossy last spare":  {2, []uint32{1, 2}, []int{1}, 0.2, 2 * time.Minute},
+		"a lossy last spare":  {2, []uint32{1, 2}, []int{1}, 0.025, 2 * time.Minute},
 		"no node is armed":    {2, nil, []int{1}, 1, 10 * time.Minute},
 		"another spare works": {3, []uint32{1, 2}, []int{1}, 1, 10 * time.Minute},
 		"both spares":         {3, []uint32{1, 2}, []int{1, 2}, 1, 2 * time.Minute},
