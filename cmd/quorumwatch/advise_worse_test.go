@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,7 +28,7 @@ func TestAdviseOnTwoLossyLinks(t *testing.T) {
 	}
 
 	p := r.Proposals[0]
-	if strings.Contains(p.Change, "priority") || len(p.Leaves) > 0 {
+	if strings.Contains(p.Change, "priority") || !slices.Equal(p.Leaves, []string{"too bad for HA"}) {
 		t.Errorf("%s leaves %v", p.Change, p.Leaves)
 	}
 
