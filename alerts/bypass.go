@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -11,13 +12,18 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file finds what passes all limits: a quorum that stays lost, a countdown to a fence, and a forced quorum. Each passes
-// once, and again when it has ended and come back.
+// This file finds the losses that page in any phase, in spite of all limits: a quorum or a member that stays lost, and a
+// countdown to a fence. Each pages once, and again when it has ended and come back.
 
-// nearFence is the time left from which a countdown no longer waits. A short cut ends before that.
-const nearFence = 30 * time.Second
+const (
+	// nearFence is the time left from which a countdown no longer waits. A short cut ends before that.
+	nearFence = 30 * time.Second
 
-// loss is the newest time in which a node had no quorum, or its watchdog counted down.
+	// startsWithin is how long an agent takes after its start to learn of all losses.
+	startsWithin = 10 * time.Second
+)
+
+// loss is the newest time in which a node had no quorum, or the watchdogs of an incident counted down.
 type loss struct {
 	since, seen time.Time // when it began, and when it was last seen
 	before      time.Time // when the one before was last seen; zero if there was none
@@ -27,29 +33,36 @@ type loss struct {
 
 // threat is a loss as a Report shows it.
 type threat struct {
-	what     policy.BypassKey
+	what     string
 	foreseen time.Time // zero if the Report has no time for it
 	pressing bool      // there is no time to wait whether it lasts
 }
 
-func quorumOf(node uint32) policy.BypassKey { return policy.BypassKey(fmt.Sprint("quorum of ", node)) }
+func quorumOf(node uint32) string { return fmt.Sprint("quorum of ", node) }
 
-// threats returns the nodes that an incident has cost their membership, this one if it has cost its quorum, and its countdowns.
+// threats returns the nodes that an incident has cost their membership, this one if it has cost its quorum, and its
+// countdowns. Those are one threat, because one message tells them all.
 func threats(i *checker.Incident, r *checker.Report) (all []threat) {
 	for _, node := range i.Lost {
-		all = append(all, threat{what: quorumOf(node)})
+		fenced := func(x incident.Reset) bool { return x.Node == node && (x.Fenced() || x.State == incident.ResetCertain) }
+		if !slices.ContainsFunc(i.Resets, fenced) { // The message about the fence tells that.
+			all = append(all, threat{what: quorumOf(node)})
+		}
 	}
 	if i.NoQuorum {
 		all = append(all, threat{what: quorumOf(r.Node.ID)})
 	}
 
 	// Each cut lets a watchdog count down for a moment. A fault of the node itself leaves no time to wait.
-	ofNode := i.Cause.IsLocal() && i.Cause != incident.Stall
+	countdowns := threat{what: "countdowns of " + cmp.Or(i.PartOf, i.Key), pressing: i.Cause.IsLocal() && i.Cause != incident.Stall}
 	for k := range i.Resets {
 		if reset := &i.Resets[k]; reset.Running() {
-			near := !reset.At.IsZero() && reset.At.Sub(r.At) <= nearFence
-			all = append(all, threat{policy.BypassKey(fmt.Sprint("countdown of ", reset.Node)), reset.Foreseen, ofNode || near})
+			countdowns.foreseen = instants.Earlier(cmp.Or(countdowns.foreseen, reset.Foreseen), reset.Foreseen)
+			countdowns.pressing = countdowns.pressing || !reset.At.IsZero() && reset.At.Sub(r.At) <= nearFence
 		}
+	}
+	if !countdowns.foreseen.IsZero() {
+		all = append(all, countdowns)
 	}
 
 	return all
@@ -58,12 +71,16 @@ func threats(i *checker.Incident, r *checker.Report) (all []threat) {
 // noteLosses follows the losses of all incidents, because one can pass from one incident to another.
 func (l *ledger) noteLosses(now time.Time, r *checker.Report) {
 	if l.losses == nil {
-		l.losses = map[policy.BypassKey]loss{}
+		l.losses = map[string]loss{}
 	}
 
-	present := map[policy.BypassKey]time.Time{}
+	present := map[string]time.Time{}
 	for k := range r.Incidents {
-		for _, t := range threats(&r.Incidents[k], r) {
+		i := &r.Incidents[k]
+		for _, t := range threats(i, r) {
+			if now.Sub(l.began) < startsWithin { // Others may have told it long ago.
+				t.foreseen = i.Began()
+			}
 			present[t.what] = instants.Later(present[t.what], t.foreseen)
 		}
 	}
@@ -87,48 +104,49 @@ func (l *ledger) noteLosses(now time.Time, r *checker.Report) {
 	}
 }
 
-// lasts reports whether a loss has lasted long enough to pass the limits. One that cannot wait, or that follows a long
-// one, only keeps that distance from the message about the one before, so that a fault that comes and goes cannot flood.
-func (l *ledger) lasts(now time.Time, t threat) bool {
-	is, told := l.losses[t.what], l.Budget.Told[t.what]
+// untoldLoss returns an incident with a loss that has begun since the last message, and that has lasted long enough to
+// pass the limits. No acknowledgement covers it.
+func (l *ledger) untoldLoss(now time.Time, r *checker.Report, e Entry) (*checker.Incident, bool) {
+	if repairedOrUndecided(r, e) {
+		return nil, false
+	}
 
-	return now.Sub(is.since) >= policy.VitalAfter || (t.pressing || is.afterLong) && now.Sub(told) >= policy.VitalAfter
-}
+	for k := range r.Incidents {
+		i := &r.Incidents[k]
+		if i.Muted != "" && i.MutedBy != checker.MutedByAcknowledgement {
+			continue
+		}
 
-// bypassKeys returns what a message about an incident tells in spite of all limits. A message from before since has not told it.
-func (l *ledger) bypassKeys(now time.Time, i *checker.Incident, r *checker.Report) (all []policy.BypassKey, since time.Time) {
-	since = l.cleared
-	for _, t := range threats(i, r) {
-		if l.lasts(now, t) {
-			all, since = append(all, t.what), instants.Later(since, l.losses[t.what].since)
+		untold := func(t threat) bool {
+			is := l.losses[t.what]
+
+			return is.since.After(l.lossesToldAt(e, is)) && l.lasts(now, t) && (i.Muted == "" || !is.before.IsZero())
+		}
+		if slices.ContainsFunc(threats(i, r), untold) {
+			return i, true
 		}
 	}
 
-	if i.Kind == incident.KindForcedQuorum || i.Instruction.Action == incident.ActionKeepOff {
-		all = append(all, policy.BypassKey(fmt.Sprint("forced quorum of ", l.node)))
-	}
-
-	return all, since
+	return nil, false
 }
 
-// lostAgain reports whether an incident has a loss that has come back since its last message, and whether that lasts. No
-// acknowledgement covers it.
-func (l *ledger) lostAgain(now time.Time, i *checker.Incident, name string, r *checker.Report) (untold, lasts bool) {
-	if i.Muted != "" && i.MutedBy != checker.MutedByAcknowledgement {
-		return false, false
+// lossesToldAt returns the time up to which the last message has told a loss.
+func (l *ledger) lossesToldAt(e Entry, is loss) time.Time {
+	switch {
+	case e.Phase.Standing(): // It tells none of them.
+		return e.At.Add(-nearFence)
+	case e.Phase == incident.PhaseSplit && is.before.IsZero(): // The incident may get the loss a moment after its result.
+		return e.At.Add(seenApart)
 	}
 
-	e := l.Sent[name]
-	toldAt := l.toldAt(e)
-	if own, known := l.lastSent[name]; known && e.By == l.node {
-		toldAt = own.at // A slow receiver accepts it later.
-	}
+	return l.toldAt(e)
+}
 
-	again := slices.DeleteFunc(threats(i, r), func(t threat) bool {
-		is := l.losses[t.what]
+// lasts reports whether a loss has lasted long enough. One that cannot wait, or that follows a long one, only keeps that
+// distance from the last message about a loss, so that a fault that comes and goes cannot flood.
+func (l *ledger) lasts(now time.Time, t threat) bool {
+	is := l.losses[t.what]
+	apart := now.Sub(l.lossToldAt) >= policy.VitalAfter
 
-		return is.before.IsZero() || !is.since.After(toldAt)
-	})
-
-	return len(again) > 0, slices.ContainsFunc(again, func(t threat) bool { return l.lasts(now, t) })
+	return now.Sub(is.since) >= policy.VitalAfter || (t.pressing || is.afterLong) && apart
 }

@@ -20,17 +20,25 @@ type closing struct {
 	first   time.Time // earliest time at which to open it again
 }
 
+// overWithin is how long after the end of an incident the message about that is sent at the latest.
+const overWithin = 30 * time.Second
+
+// aboutEarlier reports whether the message is about an incident that has ended, and not about the open one that has its key.
+func (e Entry) aboutEarlier(i *checker.Incident, name string, past []checker.Incident) bool {
+	return slices.ContainsFunc(past, func(p checker.Incident) bool {
+		if !p.HasKey(name) || p.Ended.After(i.Since.Add(seenApart)) {
+			return false
+		}
+		return e.At.Before(i.Since) || e.Over && e.At.Sub(p.Ended) < overWithin
+	})
+}
+
 // knownOnlyFromPeers reports whether this node knows an open alert only from the bulletins of others.
 func (e Entry) knownOnlyFromPeers() bool { return !e.Over && e.Title.IsZero() }
 
 // knows reports whether this node has had the incident of an open alert.
 func knows(r *checker.Report, name string, e Entry) bool {
-	return !e.knownOnlyFromPeers() || slices.ContainsFunc(r.Past, func(i checker.Incident) bool { return hasKey(&i, name) && i.Ended.After(e.At) })
-}
-
-// hasKey reports whether an incident has a key, or has had it.
-func hasKey(i *checker.Incident, key string) bool {
-	return i.Key == key || slices.Contains(i.Former, key)
+	return !e.knownOnlyFromPeers() || slices.ContainsFunc(r.Past, func(i checker.Incident) bool { return i.HasKey(name) && i.Ended.After(e.At) })
 }
 
 // abandoned reports whether an alert is older than the incident that has its key here, and its sender is not known to
@@ -38,7 +46,7 @@ func hasKey(i *checker.Incident, key string) bool {
 func (l *ledger) abandoned(now time.Time, i *checker.Incident, name string, peers []checker.PeerView) bool {
 	e, sent := l.Sent[name]
 
-	return sent && e.knownOnlyFromPeers() && i.Since.After(e.At.Add(foreseenApart)) && !l.openAtSender(now, name, peers)
+	return sent && e.knownOnlyFromPeers() && i.Since.After(e.At.Add(seenApart)) && !l.openAtSender(now, name, peers)
 }
 
 // outlasts reports whether the fault of an open incident has gone on after another node closed its alert.

@@ -11,31 +11,32 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
 // ledger decides which messages one receiver gets. It has no clock and makes no calls.
 type ledger struct {
 	Memory
-	config   Config
-	id       uint32               // of the receiver
-	node     uint32               // id of this node
-	began    time.Time            // time of the first update
-	open     map[string]bool      // keys of open incidents
-	behind   map[string]bool      // keys of incidents whose last message another node has missed
-	due      map[string]*due      // by the key used in the messages to the receiver
-	lastSent map[string]lastSent  // by the same key
-	closed   map[string]closing   // by the same key
-	implied  map[string]time.Time // Result.At of the results that need no message, by the same key
-	hold     time.Time            // the receiver asked for no calls until then
-	cleared  time.Time            // time of the newest all-clear, also if a later message has taken its key
-	failing  bool                 // the last call failed
-	changed  bool                 // Memory has to be saved
+	config  Config
+	id      uint32                 // of the receiver
+	node    uint32                 // id of this node
+	began   time.Time              // time of the first update
+	open    map[string]bool        // keys of open incidents
+	behind  map[string]bool        // keys of incidents whose last message another node has missed
+	due     map[string]*due        // by the key used in the messages to the receiver
+	said    map[string]fingerprint // of this node's last message, by the same key
+	closed  map[string]closing     // by the same key
+	hold    time.Time              // the receiver asked for no calls until then
+	cleared time.Time              // time of the newest good news about an outage
+	failing bool                   // the last call failed
+	changed bool                   // Memory has to be saved
 
-	decision decision                  // about the quorum of this side
-	losses   map[policy.BypassKey]loss // see noteLosses
-	dangerAt time.Time                 // when the cluster was last in danger
-	wary     bool                      // good news must wait
+	losses     map[string]loss // see noteLosses
+	unstableAt time.Time       // when a message has last called the cluster unstable
+	lossToldAt time.Time       // when a message has last told one
+	dangerAt   time.Time       // when the cluster was last in danger
+	wary       bool            // good news must wait
 }
 
 // due is a message that the receiver should get.
@@ -68,8 +69,14 @@ type Memory struct {
 	Begun time.Time        `json:"begun"` // when the receiver was first used; incidents that ended earlier are not sent
 	Sent  map[string]Entry `json:"told"`  // by the key that the incident had in the first message
 
-	// Budget has this node's messages of the last minutes, so that a restart does not renew it.
+	// Budget has the messages of all agents in the last minutes, so that a restart does not renew it.
 	Budget policy.Budget `json:"budget,omitzero"`
+
+	// Outages are the times of the outages that the receiver knows of.
+	Outages []policy.Span `json:"outages,omitempty"`
+
+	// Fences is the time of the last message that has named the fences of its outage.
+	Fences time.Time `json:"fences,omitzero"`
 }
 
 // Entry is the last message about an incident, from any node.
@@ -87,7 +94,12 @@ type Entry struct {
 
 	HandedOver bool `json:"handed_over,omitempty"` // nobody has confirmed its delivery; see Receipt
 	Lingers    bool `json:"lingers,omitempty"`     // it opened an alert about an incident that had already ended
-	Clear      bool `json:"clear,omitempty"`       // the danger of the incident was over at that time
+
+	// Phase is that of the outage that the message was about. After its end it is PhaseRecovered.
+	Phase incident.Phase `json:"phase,omitzero"`
+
+	// Clear is how release 0.6 has stored PhaseRecovered.
+	Clear bool `json:"clear,omitempty"`
 
 	// learned is when this node heard of another one's message. After a split that is when its own fault is just ending.
 	learned time.Time
@@ -120,15 +132,25 @@ func (m *Memory) notAfter(now time.Time) {
 // restore takes over the memory of an earlier run.
 func (l *ledger) restore(m Memory) {
 	l.Memory = m
-	for _, e := range m.Sent {
-		l.noteClear(e)
+	for name, e := range m.Sent {
+		if e.Clear {
+			e.Phase, e.Clear = incident.PhaseRecovered, false
+			m.Sent[name] = e
+		}
+		l.notePhase(e)
 	}
 }
 
-// noteClear remembers the time of the newest all-clear.
-func (l *ledger) noteClear(e Entry) {
-	if e.Clear && e.At.After(l.cleared) {
-		l.cleared = e.At
+// notePhase remembers the times of the messages that outlast their entry.
+func (l *ledger) notePhase(e Entry) {
+	if e.Phase == incident.PhaseRecovered {
+		l.cleared = instants.Later(l.cleared, e.At)
+	}
+	if e.Phase == incident.PhaseUnstable {
+		l.unstableAt = instants.Later(l.unstableAt, e.At)
+	}
+	if e.Phase >= incident.PhaseFenced {
+		l.Fences = instants.Later(l.Fences, e.At)
 	}
 }
 
@@ -142,18 +164,14 @@ func (l *ledger) update(now time.Time, s Input) {
 	}
 	l.node = s.Report.Node.ID
 	l.learn(now, s.Peers)
-	l.decision = l.decision.next(now, s.Report)
 	l.noteLosses(now, s.Report)
 	l.noteDanger(now, s.Report)
 	l.open = map[string]bool{}
 	old := l.due
 	l.due = map[string]*due{}
 	add := func(n Notification, name string) {
-		if !l.passes(now, &n, name, s.Report) {
+		if !l.passes(now, &n) {
 			return
-		}
-		if n.Status == Resolved {
-			n.Incident = s.Report.WithLaterFences(n.Incident)
 		}
 
 		m := old[name]
@@ -161,11 +179,10 @@ func (l *ledger) update(now time.Time, s Input) {
 			m = &due{since: now}
 		}
 		m.Notification, m.name, m.by = l.complete(n, name, s), name, l.Sent[name].By
-		if m.Clear() { // The nodes may have it under different keys.
-			m.by = l.lastSender()
-		}
 		l.due[name] = m
 	}
+
+	ofOutage := l.followOutage(now, s, add)
 	for k := range s.Report.Incidents {
 		i := &s.Report.Incidents[k]
 		name := l.keyOf(i, s.Report.Incidents)
@@ -173,7 +190,9 @@ func (l *ledger) update(now time.Time, s Input) {
 			e.Title, e.Past, e.Cause, e.Since = i.Fault.Text, i.Fault.Past, i.Cause, i.Since
 			l.Sent[name] = e
 		}
-		l.noteImplied(s.Report, i, name)
+		if l.leftToOutage(s.Report, i, name, ofOutage) {
+			continue
+		}
 		if n, ok := l.aboutOpen(now, i, name, s); ok {
 			add(n, name)
 		}
@@ -185,18 +204,14 @@ func (l *ledger) update(now time.Time, s Input) {
 		if e.Over || l.open[name] || l.openElsewhere(now, name, s.Peers) {
 			continue
 		}
-		if !knows(s.Report, name, e) {
-			continue
-		}
-		if e.knownOnlyFromPeers() && e.mayBePart(s.Report.Incidents) { // the key that another node used while it was alone
-			continue
-		}
-		over := Notification{Status: Resolved, Reason: Over, Incident: ended(s.Report, name, e)}
-		over.Unheard = e.unheard(&over.Incident)
-		if l.config.SendResolved || over.Unheard {
+
+		over, known := l.aboutEnded(s.Report, name, e)
+		switch {
+		case !known:
+		case l.config.SendResolved || over.Unheard:
 			add(over, name)
-		} else {
-			l.note(now, name, Entry{Over: true, Cause: e.Cause, Title: e.Title, Since: e.Since, By: l.node})
+		default:
+			l.note(now, name, Entry{Over: true, Cause: e.Cause, Title: e.Title, Since: e.Since, By: l.node, Phase: over.Phase})
 		}
 	}
 	for k := range s.Report.Past {
@@ -207,33 +222,69 @@ func (l *ledger) update(now time.Time, s Input) {
 	l.forget(now)
 }
 
+// leftToOutage reports whether the alert of the outage speaks for an open incident. A receiver that combines the
+// messages of all nodes has an alert for each fault, and needs each one refreshed.
+func (l *ledger) leftToOutage(r *checker.Report, i *checker.Incident, name, ofOutage string) bool {
+	e, told := l.Sent[name]
+	told = told && !e.Over
+
+	// A line that has become urgent beside an alarm is no second one.
+	o := r.Outage
+	beside := o != nil && !i.Paged.After(o.Last.Add(seenApart)) && (!o.Phase.Bad() || r.At.Sub(o.At) < policy.Window)
+	pagedBeside := beside && i.Severity == checker.Critical && !i.Traits().Condition && l.inToldOutage(i)
+
+	switch {
+	case name == ofOutage:
+		return i.Muted == "" || told && e.Phase != incident.NoPhase
+	case l.config.Everyone:
+		return !told && (i.PartOf != "" || i.Kind == policy.Unstable)
+	case told && e.Phase != incident.NoPhase:
+		return ofOutage != ""
+	case i.PartOf != "" && !told && ofOutage != "", !i.Traits().Condition && l.unstable(r.At):
+		return true
+	}
+
+	return pagedBeside || i.Alarming() && (ofOutage != "" || l.inToldOutage(i))
+}
+
 // aboutOpen returns the message that is due about an open incident, if one is.
 func (l *ledger) aboutOpen(now time.Time, i *checker.Incident, name string, s Input) (Notification, bool) {
-	e := l.Sent[name]
 	reason, ok := l.reason(now, i, name, s)
-
-	// A loss that has come back must ring. An update does not, and some receivers take none.
-	untold, lasts := l.lostAgain(now, i, name, s.Report)
-	rings := untold && (lasts || ok && reason == Update)
-	if !ok && !rings {
+	if !ok {
 		return Notification{}, false
 	}
 
-	n := Notification{Reason: reason, Severity: i.Severity, Incident: *i, Result: l.resultUntold(now, i, name, s)}
-	switch {
-	case rings && (e.Over || e.At.IsZero()):
-		n.Reason = New
-	case rings && (!ok || reason != New):
-		n.Reason = Worse
-	case i.Muted != "": // the message only keeps the alert as it is
-		n.Severity = e.Severity
+	n := Notification{Reason: reason, Severity: i.Severity, Incident: *i}
+	if i.Muted != "" { // the message only keeps the alert as it is
+		n.Severity = l.Sent[name].Severity
 	}
-	if l.clearWaits(s.Report, i) { // A reminder must not become an all-clear.
-		n.Incident.Alarm.Clear, n.Incident.Alarm.Summary = time.Time{}, nil
-	}
-	n.Reunited = n.Reason == Update && outlivesSplit(&n.Incident) && !e.Clear
 
 	return n, true
+}
+
+// aboutEnded returns the end of an alert that has no open incident. It returns false if this node has not had its incident.
+func (l *ledger) aboutEnded(r *checker.Report, name string, e Entry) (Notification, bool) {
+	over := Notification{Status: Resolved, Reason: Over}
+
+	if e.Phase != incident.NoPhase {
+		over.Phase = incident.PhaseEnded
+	}
+	if o := r.Outage; over.Phase == incident.PhaseEnded && o != nil && !e.At.Before(o.Since.Add(-policy.Calm)) {
+		if i := endOfOutage(r); i != nil {
+			over.Incident, over.Outage = *i, o
+			return over, true
+		}
+	}
+
+	// The second is the key that another node used while it was alone.
+	if !knows(r, name, e) || e.knownOnlyFromPeers() && e.mayBePart(r.Incidents) {
+		return over, false
+	}
+
+	over.Incident = ended(r, name, e)
+	over.Unheard = e.unheard(&over.Incident) && !l.inToldOutage(&over.Incident)
+
+	return over, true
 }
 
 // keyOf returns the key of an open incident in the messages to the receiver, which can be a former key. It marks all its
@@ -268,11 +319,9 @@ func (l *ledger) earlierKey(i *checker.Incident, open []checker.Incident) string
 
 	for _, key := range slices.Sorted(maps.Keys(l.Sent)) {
 		e := l.Sent[key]
-		itsAllClear := e.Clear && e.Since.Sub(i.Since).Abs() <= foreseenApart
-		announced := e.At.After(i.Since) && e.At.Before(i.Opened)
-		meanwhile := e.By != l.node && !e.Over && (announced || itsAllClear)
+		meanwhile := e.By != l.node && !e.Over && e.At.After(i.Since) && e.At.Before(i.Opened)
 
-		hasIt := func(o checker.Incident) bool { return hasKey(&o, key) }
+		hasIt := func(o checker.Incident) bool { return o.HasKey(key) }
 		if meanwhile && !l.open[key] && !slices.ContainsFunc(open, hasIt) {
 			return key
 		}
@@ -300,26 +349,14 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 	repeat := l.config.Repeat > 0 && now.Sub(e.At) >= l.config.Repeat
 
 	switch {
-	case told && l.clearUntold(i, name) && !l.clearWaits(r, i):
-		return Update, true
-	case told && l.clearUntold(i, name):
-		return Repeat, l.config.Everyone && repeat
 	case i.Muted != "":
 		// A receiver that combines the messages of all nodes takes an alert for resolved when they stop.
 		return Repeat, l.config.Everyone && told && repeat
 	case i.Worst < l.config.MinSeverity:
-	case !told && l.toldUnderOtherKey(i):
+	case !told && i.Severity < i.Worst && i.Resting() && l.inToldOutage(i):
 	case !told:
 		return New, isDue(now, i)
-	case i.Severity > e.Severity, l.alarmUntold(i, e), outgrown(now, i, e):
-		return Worse, true
-	case l.resultUntold(now, i, name, s) && l.splitUnannounced(i, e):
-		return Worse, true
-	case l.resultUntold(now, i, name, s):
-		return l.resultReason(i, name), true
-	case l.warningOutdated(now, r, i, name):
-		return Update, true
-	case l.unannounced(r, i, name) && !awaitsResult(r, e) && !l.decision.imminent(now):
+	case i.Severity > e.Severity, outgrown(now, i, e):
 		return Worse, true
 	case i.Severity < e.Severity && now.Sub(e.At) >= policy.UpdateEvery && !l.wary && l.mayEase(now, name, s.Peers):
 		return Eased, true
@@ -338,6 +375,9 @@ func (l *ledger) reason(now time.Time, i *checker.Incident, name string, s Input
 // missed reports whether an incident was critical and has ended while the receiver was unreachable.
 func (l *ledger) missed(now time.Time, i *checker.Incident) bool {
 	if i.Worst < checker.Critical || i.Muted != "" || !i.Ended.After(l.Begun) || now.Sub(i.Ended) > missedFor || l.open[i.Key] {
+		return false
+	}
+	if i.PartOf != "" || l.inToldOutage(i) {
 		return false
 	}
 	for _, name := range append([]string{i.Key}, i.Former...) {
@@ -362,7 +402,7 @@ func ended(r *checker.Report, name string, e Entry) checker.Incident {
 
 		// An earlier incident at the same place has had its own closing message.
 		earlier := !i.Ended.IsZero() && i.Ended.Before(e.Since) || e.knownOnlyFromPeers() && !i.Ended.After(e.At)
-		if !earlier && hasKey(i, name) {
+		if !earlier && i.HasKey(name) {
 			return *i
 		}
 	}
@@ -380,7 +420,7 @@ func (l *ledger) complete(n Notification, name string, s Input) Notification {
 		n.Report.Cluster.Name = *s.Cluster
 	}
 
-	n.Worst, n.Since, n.Thread = n.Incident.Worst, n.Incident.Since, l.Sent[name].Thread
+	n.Worst, n.Since, n.Thread = max(n.Incident.Worst, n.Severity), n.Incident.Since, l.Sent[name].Thread
 	if e := l.Sent[name]; !e.Over {
 		n.Previous = e.Severity
 	} else {
@@ -429,8 +469,10 @@ func (m *due) rank() int {
 // delivered records a message that was accepted.
 func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 	if !l.config.Everyone {
-		bypass, since := l.bypassKeys(now, &m.Incident, m.Report)
-		l.Budget = l.Budget.After(now, since, bypass)
+		l.Budget = l.Budget.After(now, l.cleared, bypassKeys(m.Phase, &m.Incident))
+	}
+	if m.vital {
+		l.lossToldAt = now
 	}
 	l.told(now, m, r)
 }
@@ -440,7 +482,7 @@ func (l *ledger) told(now time.Time, m due, r Receipt) {
 	e := Entry{
 		Severity: m.Severity, Over: m.Status == Resolved, Cause: m.Incident.Cause, Title: m.Incident.Fault.Text, Past: m.Incident.Fault.Past,
 		Since: m.Since, By: l.node, Thread: cmp.Or(m.Thread, r.Thread), HandedOver: r.HandedOver,
-		Clear: m.Status == Firing && !m.Incident.Alarm.Clear.IsZero(),
+		Phase: m.Phase,
 	}
 	if m.Late() && r.Open {
 		e.Severity = checker.Critical
@@ -449,10 +491,10 @@ func (l *ledger) told(now time.Time, m due, r Receipt) {
 	}
 	l.note(now, m.name, e)
 
-	if l.lastSent == nil {
-		l.lastSent = map[string]lastSent{}
+	if l.said == nil {
+		l.said = map[string]fingerprint{}
 	}
-	l.lastSent[m.name] = saidBy(&m.Notification)
+	l.said[m.name] = fingerprintOf(&m.Incident)
 
 	delete(l.due, m.name)
 	if l.failing { // the receiver answers again
@@ -467,7 +509,7 @@ func (l *ledger) told(now time.Time, m due, r Receipt) {
 func (l *ledger) note(now time.Time, name string, e Entry) {
 	e.At, e.Stamp = now, max(l.Sent[name].Stamp+1, uint32(now.Unix()))
 	if e.Over {
-		e.Severity = checker.Critical
+		e.Severity, e.Phase = checker.Critical, min(e.Phase, incident.PhaseRecovered)
 	}
 	l.keep(name, e)
 }
@@ -477,7 +519,7 @@ func (l *ledger) keep(name string, e Entry) {
 		l.Sent = map[string]Entry{}
 	}
 	l.Sent[name], l.changed = e, true
-	l.noteClear(e)
+	l.notePhase(e)
 }
 
 // failed records a failed call.
@@ -547,8 +589,7 @@ func (l *ledger) unconfirmed() (since time.Time, handedOver bool) {
 // forget removes old entries of incidents that have ended, and the oldest if there are too many.
 func (l *ledger) forget(now time.Time) {
 	maps.DeleteFunc(l.Sent, func(_ string, e Entry) bool { return e.Over && now.Sub(e.At) > keepFor })
-	maps.DeleteFunc(l.lastSent, func(name string, _ lastSent) bool { return !l.open[name] })
-	maps.DeleteFunc(l.implied, func(name string, _ time.Time) bool { return !l.open[name] })
+	maps.DeleteFunc(l.said, func(name string, _ fingerprint) bool { return !l.open[name] })
 	l.forgetClosings()
 	if len(l.Sent) <= maxEntries {
 		return
@@ -588,12 +629,20 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 			}
 			e.Thread = cmp.Or(n.Thread, e.Thread)
 			e.HandedOver = n.HandedOver
-			e.Clear = n.Clear
+			if e.Phase = incident.Phase(n.Phase); n.Clear { // Release 0.6 has only that.
+				e.Phase = incident.PhaseRecovered
+			}
 			e.Lingers = false
 			e.learned = now
 			e.Severity, e.Over, e.By, e.Stamp, e.At = min(checker.Severity(n.Severity), checker.Critical), n.Over, n.By, n.Stamp, p.At.Add(-n.Ago)
 			if e.Over {
 				e.Severity = checker.Critical
+			}
+			if e.Phase.Bad() && now.Sub(e.At) < policy.ClearAfter { // This node may have stood still meanwhile.
+				l.dangerAt = now
+			}
+			if now.Sub(e.At) < policy.Window {
+				l.Budget = l.Budget.After(e.At, l.cleared, bypassKeys(e.Phase, nil))
 			}
 			l.keep(n.Incident, e)
 		}
@@ -609,7 +658,8 @@ func (l *ledger) notices(now time.Time) []mesh.Notice {
 		}
 		n := mesh.Notice{
 			Receiver: l.id, Incident: name, Severity: uint8(e.Severity), Over: e.Over, Stands: l.open[name],
-			By: e.By, Stamp: e.Stamp, Ago: now.Sub(e.At), HandedOver: e.HandedOver, Clear: e.Clear,
+			By: e.By, Stamp: e.Stamp, Ago: now.Sub(e.At), HandedOver: e.HandedOver,
+			Phase: uint8(e.Phase), Clear: e.Phase == incident.PhaseRecovered && !e.Over,
 		}
 		if !e.Over {
 			n.Thread = e.Thread

@@ -29,7 +29,6 @@ type fingerprint struct {
 	cause      checker.Cause
 	place      string
 	mitigation string
-	alarms     string
 	mayFence   bool
 	unusual    bool // Its round trips cost nothing yet.
 }
@@ -40,9 +39,6 @@ func fingerprintOf(i *checker.Incident) fingerprint {
 	if mitigation := i.Instruction.Cure; mitigation != nil {
 		g.mitigation = strings.Join(mitigation.Set, " ")
 	}
-	if i.Kind == policy.Unstable {
-		g.alarms = i.Fault.Text.String()
-	}
 
 	return g
 }
@@ -51,28 +47,25 @@ func fingerprintOf(i *checker.Incident) fingerprint {
 func (l *ledger) newsIsDue(now time.Time, i *checker.Incident, name string) bool {
 	e := l.Sent[name]
 
-	own, known := l.lastSent[name]
-	if !known || e.By != l.node || e.Clear && len(i.Alarm.Summary) > 0 {
+	said, known := l.said[name]
+	if !known || e.By != l.node || e.Phase == incident.PhaseRecovered && len(i.Alarm.Summary) > 0 {
 		return false
 	}
 
 	goesOn, every := i.Verdict.ActiveLevel > policy.Unusual, policy.UpdateEvery
-	if i.Kind == policy.Unstable {
-		goesOn, every = incident.Pressing(i.Instruction), policy.UnstableEvery
-	}
 
 	is := fingerprintOf(i)
-	is.mitigation = cmp.Or(is.mitigation, own.fingerprint.mitigation) // A mitigation that is withheld for a while is no news.
-	is.mayFence = is.mayFence || own.fingerprint.mayFence
-	if is.mayFence != own.fingerprint.mayFence { // The reader may be about to work on the other link.
+	is.mitigation = cmp.Or(is.mitigation, said.mitigation) // A mitigation that is withheld for a while is no news.
+	is.mayFence = is.mayFence || said.mayFence
+	if is.mayFence != said.mayFence { // The reader may be about to work on the other link.
 		every = policy.WarnAfter
 	}
 
-	return goesOn && now.Sub(e.At) >= every && is != own.fingerprint
+	return goesOn && now.Sub(e.At) >= every && is != said
 }
 
 // outgrown reports whether a fault has outgrown its acknowledgement since the last message. The time comes from the clock of
 // any node, and each node finds that by itself.
 func outgrown(now time.Time, i *checker.Incident, e Entry) bool {
-	return i.Unacknowledged.After(e.At.Add(foreseenApart)) && !i.Unacknowledged.After(now)
+	return i.Unacknowledged.After(e.At.Add(seenApart)) && !i.Unacknowledged.After(now)
 }

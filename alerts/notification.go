@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -34,7 +36,28 @@ type Notification struct {
 
 	// Reunited is true if the message reports the end of a split, or of the danger of one, whose fault goes on.
 	Reunited bool
+
+	// Phase is the news of a message about an outage, and Outage that outage. Incident is then the one that shows the news.
+	Phase  incident.Phase
+	Outage *incident.Outage
+
+	vital bool // It passes all limits.
 }
+
+// Clear reports whether the message says that the danger is over, while its incident stays open for the calm period.
+func (n Notification) Clear() bool {
+	return n.Status == Firing && n.Phase == incident.PhaseRecovered && len(n.Incident.Alarm.Summary) > 0
+}
+
+// Quiet reports whether the message is no worse than the page before it, so that it need not ring.
+func (n Notification) Quiet() bool {
+	confirms := n.Result && n.Reason == Repeat || n.Phase == incident.PhaseRestarted && n.Reason == Update
+
+	return confirms || n.Clear() || n.Reunited
+}
+
+// Flaps reports whether the message says that faults come and go. Their next returns are told only if they last.
+func (n Notification) Flaps() bool { return n.Status == Firing && n.Incident.Kind == policy.Unstable }
 
 // Late reports whether the incident has ended, and the receiver never heard that it was critical. A receiver that
 // only notifies people of open alerts has to open one for it.

@@ -17,7 +17,7 @@ type snapshot struct {
 
 // show makes the present state of the ledger visible to Publish and Undelivered. The caller holds r.mu.
 func (r *Receiver) show(now time.Time) {
-	s := &snapshot{at: now, failing: r.ledger.failing || r.ledger.Budget.Spent(now), err: r.err}
+	s := &snapshot{at: now, failing: r.ledger.failing, err: r.err}
 	if !r.config.Everyone {
 		s.notices = r.ledger.notices(now)
 	}

@@ -35,7 +35,7 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 		waited -= endAfter
 	}
 
-	ownFailing := l.failing || l.Budget.Spent(now) || withoutPmxcfs(s.Report, l.node) || s.Report.Clustered() && !s.Report.Corosync.Fresh
+	ownFailing := l.failing || withoutPmxcfs(s.Report, l.node) || s.Report.Clustered() && !s.Report.Corosync.Fresh
 	ahead, aheadAndDue, trying := 0, 0, false
 	for k := range s.Peers {
 		p := &s.Peers[k]
@@ -47,7 +47,7 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 		first := cmp.Or(compare(failing, ownFailing), compare(p.Node != m.by, l.node != m.by), cmp.Compare(p.Node, l.node)) < 0
 		if first {
 			ahead++
-			if m.Status == Resolved || openAt(p, m.Incident.Key) { // the same message is due there
+			if m.Status == Resolved || openAt(p, m.Incident.Key) || m.Outage != nil && slices.ContainsFunc(p.Incidents, critical) { // the same message is due there
 				aheadAndDue++
 			}
 		}
@@ -74,6 +74,26 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 		return false
 	}
 	return now.Sub(m.claimed) >= claimFor
+}
+
+func critical(i mesh.Incident) bool { return i.Critical }
+
+// isNewsTo reports whether another node on this side has the result of an incident, too.
+func isNewsTo(i *checker.Incident, node uint32) bool {
+	return len(i.Result.NewsTo) == 0 || slices.Contains(i.Result.NewsTo, node)
+}
+
+// withoutPmxcfs reports whether a node is about to reset because its /etc/pve does not answer. Proxmox VE's notifications
+// need that, so such a node should leave the sending to others.
+func withoutPmxcfs(r *checker.Report, node uint32) bool {
+	i := slices.IndexFunc(r.Cluster.Nodes, func(n checker.Node) bool { return n.ID == node })
+	if i < 0 || r.HA == nil {
+		return false
+	}
+
+	return slices.ContainsFunc(r.HA.Nodes, func(n checker.HANode) bool {
+		return n.Name == r.Cluster.Nodes[i].Name && n.Cause.OfPmxcfs()
+	})
 }
 
 // withoutCorosync reports whether a peer's Corosync does not answer, so that its agent cannot say who has quorum.

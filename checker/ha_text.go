@@ -29,7 +29,7 @@ var fenceCauses = map[proxmox.FenceCause]fenceWords{
 		remedy: incident.Instruction{Action: incident.ActionRestoreQuorum, Avoid: incident.AvoidForcedQuorum},
 	},
 	proxmox.FenceRing: {
-		present: "the ring does not form", Past: "the ring did not form",
+		present: "the ring does not settle, which blocks its writes to /etc/pve", Past: "the ring did not settle, which blocked its writes to /etc/pve",
 		remedy: incident.Instruction{Action: incident.ActionRestoreRing, Avoid: incident.AvoidKillingHA},
 	},
 	proxmox.FenceCorosyncStopped: {

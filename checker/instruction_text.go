@@ -82,6 +82,9 @@ func (in InstructionWords) onPaths() wording {
 // off takes minutes to start.
 func (in InstructionWords) startOrRepair() wording {
 	paths := PathsText(in.Target)
+	if in.Fenced {
+		return step("repair %s", paths).then("if that does not bring %s back, start what is off", ListNodes(paths.Nodes))
+	}
 	if len(paths.Nodes) > 1 {
 		return step("check the power of %s, and start them if they are off", ListNodes(paths.Nodes)).then("if they are on, repair %s", paths)
 	}

@@ -23,32 +23,33 @@ import (
 // Report is one immutable judgement of the cluster from the view of one node. Durations are seconds in JSON, ratios are in [0,1].
 // docs/report-schema.md describes every field.
 type Report struct {
-	Schema    int            `json:"schema"`
-	At        time.Time      `json:"at"`
-	Software  string         `json:"software"`       // quorumwatch version
-	Node      NodeRef        `json:"node"`           // the reporting node
-	Page      string         `json:"page,omitempty"` // URL of its agent's front page; absent: other hosts cannot reach it
-	Cluster   Cluster        `json:"cluster"`
-	Corosync  Corosync       `json:"corosync"`
-	Timeouts  Timeouts       `json:"timeouts"`
-	Quorum    Quorum         `json:"quorum"`
-	Device    *Device        `json:"device,omitempty"`   // the quorum device; absent: there is none
-	Standing  *ClusterStatus `json:"standing,omitempty"` // how safe it is, and what may fail; absent without Corosync
-	Host      Host           `json:"host"`
-	Paths     []Path         `json:"paths"`             // this node's own, by peer and link
-	Mesh      []MeshRow      `json:"mesh,omitempty"`    // the peers' paths, from their bulletins
-	Outcome   *Outcome       `json:"outcome,omitempty"` // effect of the present cut, if there is one
-	HA        *HA            `json:"ha,omitempty"`      // Proxmox VE's HA; absent: unknown
-	Proxmox   *ProxmoxView   `json:"proxmox,omitempty"` // absent: the host has no Proxmox VE
-	Margin    Margin         `json:"margin"`
-	Forecast  *Forecast      `json:"forecast,omitempty"` // expected losses on this network; absent until the first forecast
-	Probes    Probes         `json:"probes"`
-	Incidents []Incident     `json:"incidents"`       // open ones, worst first, then newest first
-	Noted     []Incident     `json:"noted,omitempty"` // faults that cost too little to be incidents, or are too new to tell
-	Past      []Incident     `json:"past"`            // ended ones, newest first
-	Silence   *Silence       `json:"silence,omitempty"`
-	Findings  []Finding      `json:"findings"` // worst first
-	Severity  Severity       `json:"severity"` // of the worst incident, or finding that belongs to none
+	Schema    int              `json:"schema"`
+	At        time.Time        `json:"at"`
+	Software  string           `json:"software"`       // quorumwatch version
+	Node      NodeRef          `json:"node"`           // the reporting node
+	Page      string           `json:"page,omitempty"` // URL of its agent's front page; absent: other hosts cannot reach it
+	Cluster   Cluster          `json:"cluster"`
+	Corosync  Corosync         `json:"corosync"`
+	Timeouts  Timeouts         `json:"timeouts"`
+	Quorum    Quorum           `json:"quorum"`
+	Device    *Device          `json:"device,omitempty"`   // the quorum device; absent: there is none
+	Standing  *ClusterStatus   `json:"standing,omitempty"` // how safe it is, and what may fail; absent without Corosync
+	Host      Host             `json:"host"`
+	Paths     []Path           `json:"paths"`             // this node's own, by peer and link
+	Mesh      []MeshRow        `json:"mesh,omitempty"`    // the peers' paths, from their bulletins
+	Outcome   *Outcome         `json:"outcome,omitempty"` // effect of the present cut, if there is one
+	HA        *HA              `json:"ha,omitempty"`      // Proxmox VE's HA; absent: unknown
+	Proxmox   *ProxmoxView     `json:"proxmox,omitempty"` // absent: the host has no Proxmox VE
+	Margin    Margin           `json:"margin"`
+	Forecast  *Forecast        `json:"forecast,omitempty"` // expected losses on this network; absent until the first forecast
+	Probes    Probes           `json:"probes"`
+	Incidents []Incident       `json:"incidents"`        // open ones, worst first, then newest first
+	Outage    *incident.Outage `json:"outage,omitempty"` // the present one, or else the last
+	Noted     []Incident       `json:"noted,omitempty"`  // faults that cost too little to be incidents, or are too new to tell
+	Past      []Incident       `json:"past"`             // ended ones, newest first
+	Silence   *Silence         `json:"silence,omitempty"`
+	Findings  []Finding        `json:"findings"` // worst first
+	Severity  Severity         `json:"severity"` // of the worst incident, or finding that belongs to none
 }
 
 // SchemaVersion is the version of the JSON form of a Report. It increases when a field is removed or changes its meaning, not for new

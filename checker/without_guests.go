@@ -20,6 +20,13 @@ func (r *Report) WithoutGuestNames() *Report {
 		}
 	}
 
+	if r.Outage != nil {
+		out.Outage = new(*r.Outage)
+		out.Outage.Fences = slices.Clone(r.Outage.Fences)
+		for k, fence := range out.Outage.Fences {
+			out.Outage.Fences[k] = resetWithoutGuestNames(fence)
+		}
+	}
 	if o := r.Outcome; o != nil && o.ResetCost != nil {
 		out.Outcome = new(*o)
 		out.Outcome.ResetCost = new(*o.ResetCost)
@@ -34,11 +41,18 @@ func WithoutGuestNames(i Incident) Incident {
 	i.Resets = slices.Clone(i.Resets)
 
 	for k := range i.Resets {
-		reset := &i.Resets[k]
-		reset.Names, reset.Restarted = nil, slices.Clone(reset.Restarted)
-		for n := range reset.Restarted {
-			reset.Restarted[n].Guest = "a guest"
-		}
+		i.Resets[k] = resetWithoutGuestNames(i.Resets[k])
 	}
 	return i
+}
+
+func resetWithoutGuestNames(r incident.Reset) incident.Reset {
+	r.Names = nil
+	for _, list := range []*[]incident.Restart{&r.Restarted, &r.Again} {
+		*list = slices.Clone(*list)
+		for k := range *list {
+			(*list)[k].Guest = "a guest"
+		}
+	}
+	return r
 }

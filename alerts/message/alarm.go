@@ -8,7 +8,7 @@ import (
 )
 
 // cleared adds the facts of an all-clear: what the fault was, what is left to do, and what it has cost.
-func (m *Message) cleared(n alerts.Notification, i *checker.Incident) {
+func (m *Message) cleared(n alerts.Notification, i *checker.Incident, full bool) {
 	// A queue, or the fault of one link, may outlast its alarm.
 	work := incident.AsksForWork(i.Instruction)
 	fault, goesOn := i.Fault.Past, i.Queue.Full() || work && i.Place.Link != incident.AllLinks
@@ -21,8 +21,10 @@ func (m *Message) cleared(n alerts.Notification, i *checker.Incident) {
 		m.add("Next", "%s", i.Advice)
 	}
 
+	m.cause(n, i)
+	m.fences(n, full)
 	for k := range i.Resets {
-		if r := &i.Resets[k]; r.WentDown() && !r.Since.Before(i.Returned) {
+		if r := &i.Resets[k]; r.State == incident.ResetOff && !r.Since.Before(i.Returned) {
 			m.add("Result", "%s", r.Outcome())
 		}
 	}

@@ -38,12 +38,11 @@ func New(n alerts.Notification, full bool) Message {
 
 	switch {
 	case n.Status == alerts.Resolved:
-		m.ended(n, &i)
-		if full {
-			m.resetGuests(&i)
-		}
+		m.ended(n, &i, full)
 	case n.Clear():
-		m.cleared(n, &i)
+		m.cleared(n, &i, full)
+	case leadsWithFences(n):
+		m.fenced(n, &i, full)
 	default:
 		m.open(n, &i, full)
 	}
@@ -94,8 +93,12 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 		m.deadline(i, r)
 	}
 
+	m.cause(n, i)
+	m.fences(n, full)
+
 	switch {
 	case !full:
+	case len(fenceSummary(n)) > 0:
 	case divides && r.Outcome.ResetCost != nil && len(r.Outcome.ResetCost.Names) > 0:
 		m.guests(r.Outcome.ResetCost)
 	default:
@@ -147,14 +150,14 @@ func effects(i *checker.Incident) string {
 }
 
 // ended adds the facts about an incident that has ended.
-func (m *Message) ended(n alerts.Notification, i *checker.Incident) {
+func (m *Message) ended(n alerts.Notification, i *checker.Incident, full bool) {
 	// An incident ends a calm period after its last sign, and the message may be later still.
 	end := cmp.Or(i.Ended, n.At)
 	if i.Warned.After(n.Since) {
 		end = n.Since.Add(incident.Lasted(i))
 	}
 
-	if len(i.Result.Cost) > 0 { // The subject has the cost.
+	if len(i.Result.Cost) > 0 || leadsWithFences(n) { // The subject has the cost.
 		m.add("Fault", "%s", i.Fault.Past)
 	}
 	if i.Tolerated {
@@ -164,7 +167,12 @@ func (m *Message) ended(n alerts.Notification, i *checker.Incident) {
 	if !i.Returned.IsZero() {
 		m.add("Again", "it went and came back in that time, last at %s", clock(i.Returned, n.At))
 	}
-	m.add("Result", "%s", effects(i))
+	if m.fences(n, full); len(fenceSummary(n)) == 0 {
+		m.add("Result", "%s", effects(i))
+	}
+	if full && len(fenceSummary(n)) == 0 {
+		m.resetGuests(i)
+	}
 	m.add("Evidence", "%s", i.Reason)
 	if n.Late() {
 		m.add("Late", "it was critical, and no message about that was delivered at the time")
@@ -179,7 +187,7 @@ func summaryOf(n alerts.Notification, i *checker.Incident) []format.Text {
 	}
 
 	// Only a critical message or a result has the headline as its subject.
-	about := r.Standing.Incident == i.Key || hasOutcome(i)
+	about := r.Standing.Incident == i.Key || hasOutcome(i) || n.Phase == incident.PhaseSplit
 	if about && n.Severity == checker.Critical || n.Result {
 		return r.Standing.Summary
 	}
@@ -192,6 +200,9 @@ func hasOutcome(i *checker.Incident) bool {
 
 // headline says who runs, what a cut has cost, or else what is broken.
 func headline(n alerts.Notification, i *checker.Incident) string {
+	if leadsWithFences(n) {
+		return view.Subject(n.Report, n.Outage.Summary)
+	}
 	if n.Status == alerts.Resolved {
 		if len(i.Result.Cost) > 0 && n.Report != nil {
 			return view.Subject(n.Report, i.Result.Cost)
@@ -212,6 +223,10 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 	}
 	if summary := summaryOf(n, i); summary != nil {
 		return view.Subject(n.Report, summary)
+	}
+
+	if countdown := countdownSubject(n, i); countdown != "" {
+		return countdown
 	}
 
 	why := map[alerts.Reason]string{alerts.NewCause: "other cause: ", alerts.Repeat: "still: "}

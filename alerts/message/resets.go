@@ -21,9 +21,7 @@ func (m *Message) deadline(i *checker.Incident, r *checker.Report) {
 // resetGuests adds the names of the guests that the resets of an incident take or took down, and of those that HA has
 // started elsewhere.
 func (m *Message) resetGuests(i *checker.Incident) {
-	const maxNodes = 8
-
-	for k := range i.Resets[:min(len(i.Resets), maxNodes)] {
+	for k := range i.Resets[:min(len(i.Resets), maxFences)] {
 		r := &i.Resets[k]
 		if r.State != incident.ResetPrevented {
 			m.add("Guests of "+r.Name, "%s", r.GuestNames())

@@ -44,11 +44,25 @@ type Body struct {
 	// Clear says that the danger is over. The incident stays open, with its severity, for the calm period.
 	Clear bool `json:"clear,omitempty"`
 
+	// Phase is the news of a message about an outage, and Fenced are the nodes that this has fenced so far.
+	Phase  incident.Phase `json:"phase,omitzero"`
+	Fenced []Fence        `json:"fenced,omitempty"`
+
 	Code       string            `json:"code"`        // of the finding that explains the incident
 	Advice     string            `json:"advice"`      // what to do about that finding
 	Evidence   map[string]string `json:"evidence"`    // the figures behind that finding
 	Symptoms   []checker.Finding `json:"symptoms"`    // Findings without that finding
 	MergedInto string            `json:"merged_into"` // always empty: merged incidents end together
+}
+
+// Fence is the reset of a node by its watchdog.
+type Fence struct {
+	Node    string    `json:"node"`
+	At      time.Time `json:"at"`
+	Certain bool      `json:"certain"` // otherwise its time has passed, and the node is silent or has started again
+
+	Guests       int `json:"guests"`        // that went down
+	RunningAgain int `json:"running_again"` // of those, as far as the sender has seen
 }
 
 // BodyVersion is the version of Body.
@@ -85,25 +99,30 @@ func NewBody(n alerts.Notification, full bool) Body {
 	b := Body{
 		Version: BodyVersion, Key: n.Key, Status: n.Status, Reason: n.Reason, Severity: n.Severity, Worst: n.Worst,
 		Cause: n.Incident.Cause, Title: n.Incident.Title.String(), Subject: m.Subject, Text: m.Text(), Runbook: m.Runbook,
-		Page: m.Page, Kind: n.Incident.Traits().Kind, Clear: n.Clear(),
+		Page: m.Page, Kind: n.Incident.Traits().Kind, Clear: n.Clear(), Phase: n.Phase,
 		Since: n.Since.UTC(), At: n.At.UTC(), Timeline: n.Incident.Timeline, Findings: []checker.Finding{},
 	}
 	if n.Result {
 		b.Result = n.Incident.Result.Fate
 	}
+	if n.Outage != nil {
+		for _, r := range n.Outage.Fences {
+			b.Fenced = append(b.Fenced, Fence{r.Name, r.At.UTC(), r.State == incident.ResetHappened, r.Guests, len(r.Again)})
+		}
+	}
 	if !full {
 		b.Timeline = incident.WithoutGuests(b.Timeline)
 	}
 	if n.Report != nil {
-		b.addReport(n.Report)
+		b.addReport(n.Report, n.Incident.Key)
 	}
 	b.addExplanation(n)
 	return b
 }
 
-func (b *Body) addReport(r *checker.Report) {
+func (b *Body) addReport(r *checker.Report, incident string) {
 	b.Cluster, b.Reporter = r.Cluster.Name, r.Node
-	for _, f := range findingsOf(r, b.Key) {
+	for _, f := range findingsOf(r, incident) {
 		b.Findings = append(b.Findings, checker.Finding{Code: f.Code, Severity: f.Severity, Subject: f.Subject, Title: f.Title})
 	}
 	if r.Timeouts.Token > 0 {

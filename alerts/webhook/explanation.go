@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
@@ -10,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
-// findingsOf returns the findings of the incident with the key of a notification, worst first.
+// findingsOf returns the findings of the incident of a notification, worst first.
 func findingsOf(r *checker.Report, key string) []checker.Finding {
 	if r == nil {
 		return nil
@@ -18,7 +17,7 @@ func findingsOf(r *checker.Report, key string) []checker.Finding {
 
 	var found []checker.Finding
 	for _, f := range r.Findings {
-		if f.Incident != "" && strings.HasSuffix(key, "/"+f.Incident) {
+		if f.Incident != "" && f.Incident == key {
 			found = append(found, f)
 		}
 	}
@@ -37,7 +36,7 @@ func (b *Body) addExplanation(n alerts.Notification) {
 	b.Evidence = map[string]string{}
 	b.Symptoms = []checker.Finding{}
 
-	findings := findingsOf(n.Report, n.Key)
+	findings := findingsOf(n.Report, n.Incident.Key)
 	if len(findings) == 0 {
 		return
 	}

@@ -75,15 +75,9 @@ func level[T any](n alerts.Notification, critical, other, over T) T {
 	return other
 }
 
-// confirms reports whether a message is the result of a cut, and no worse than its warning, or reports the end of a
-// danger or a split. The warning has rung already.
-func confirms(n alerts.Notification) bool {
-	return n.Result && n.Reason == alerts.Repeat || n.Clear() || n.Reunited
-}
-
 // priority is like level, but gives a result that confirms its warning the value of an incident that has ended.
 func priority(n alerts.Notification, critical, other, over int) int {
-	if confirms(n) {
+	if n.Quiet() {
 		return over
 	}
 	return level(n, critical, other, over)
@@ -129,7 +123,7 @@ func telegram(r *request) {
 		"chat_id": r.channel, "text": format.Clip(r.message.Subject+"\n\n"+r.message.Text(), 4096),
 		"link_preview_options": object{"is_disabled": true},
 	}
-	if confirms(r.Notification) {
+	if r.Quiet() {
 		body["disable_notification"] = true
 	}
 	if id, err := strconv.Atoi(r.Thread); err == nil {
@@ -200,7 +194,7 @@ func discord(r *request) {
 			"color":       level(r.Notification, 0xd5351d, 0xc88600, 0x1d7457),
 		}},
 	}
-	if confirms(r.Notification) {
+	if r.Quiet() {
 		const suppressNotifications = 1 << 12
 		body["flags"] = suppressNotifications
 	}

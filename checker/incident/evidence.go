@@ -53,6 +53,9 @@ type Evidence struct {
 	// FullPorts returns the nodes whose own ports on a link have a full queue. It may be nil.
 	FullPorts func(link int) []uint32
 
+	// BadLine is the key of the incident whose loss or delay keeps the ring from settling, or "". It explains the countdowns.
+	BadLine string
+
 	// Unjoined says that this node's Corosync does not run, so that no node is a member.
 	Unjoined bool
 

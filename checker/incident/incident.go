@@ -53,6 +53,9 @@ type Incident struct {
 	// Removed is when its nodes or its link left corosync.conf, which ends it. It is zero if they have not.
 	Removed time.Time `json:"removed,omitzero"`
 
+	// PartOf is the key of the incident of a bad line, if this one belongs to the outage of that line.
+	PartOf string `json:"part_of,omitempty"`
+
 	// Alarm is zero unless the fault has divided the cluster, was about to, or has let a watchdog count down.
 	Alarm Alarm `json:"alarm,omitzero"`
 

@@ -28,6 +28,9 @@ type Instruction struct {
 	// MayBeOff are silent nodes that have lost their power or their line if ActionRepair finds nothing to repair.
 	MayBeOff []model.NodeRef `json:"may_be_off,omitempty"`
 
+	// Fenced says that the nodes of ActionStartOrRepair have been fenced, so that they boot by themselves unless they are off.
+	Fenced bool `json:"fenced,omitempty"`
+
 	// Down are the links that ActionRepairOtherLinks repairs.
 	Down []int `json:"down,omitempty"`
 

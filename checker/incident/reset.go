@@ -24,9 +24,18 @@ type Reset struct {
 	Guests    int       `json:"guests"`              // that run or may run on the node
 	Names     []string  `json:"names,omitempty"`     // of up to 20 of them
 	Restarted []Restart `json:"restarted,omitempty"` // guests that HA has started on other nodes since
+
+	// Observed says that the node itself has reported the countdown. Otherwise it may have been off.
+	Observed bool `json:"observed,omitempty"`
+
+	// Again are the guests that have been seen running since the node went down, on any node.
+	Again []Restart `json:"running_again,omitempty"`
+
+	// Awaited is the number of guests that HA has yet to start. It is 0 once HA has had the time for that.
+	Awaited int `json:"awaited,omitempty"`
 }
 
-// Restart is a guest that HA started on another node.
+// Restart is a guest, and the node on which it was started.
 type Restart struct {
 	Guest string `json:"guest"`
 	Node  string `json:"node"`
@@ -82,6 +91,24 @@ func (r *Reset) GuestNames() string {
 	return format.AndMore(r.Names, r.Guests-len(r.Names))
 }
 
+// StillDown lists the guests that have not been seen running since the node went down, as far as their names are kept.
+func (r *Reset) StillDown() string {
+	names := slices.Clone(r.Names)
+	for _, again := range r.Again {
+		if k := slices.Index(names, again.Guest); k >= 0 {
+			names = slices.Delete(names, k, k+1)
+		}
+	}
+	if len(names) == 0 && r.Guests > len(r.Again) {
+		return format.Count(r.Guests-len(r.Again), "guest")
+	}
+
+	return format.AndMore(names, r.Guests-len(r.Again)-len(names))
+}
+
+// sameAs reports whether two values describe one countdown.
+func (r *Reset) sameAs(other Reset) bool { return r.Node == other.Node && r.Since.Equal(other.Since) }
+
 // Restarts lists guests with the nodes on which HA started them.
 func Restarts(all []Restart) string {
 	parts := make([]string, len(all))
@@ -122,6 +149,9 @@ func (s *State) resets(e *Evidence, passed time.Duration) {
 			i.Evidence[c.Fault] = max(i.Evidence[c.Fault], format.Seconds(passed), 1)
 			delete(i.Evidence, Unknown)
 		}
+		if i == nil && c.Fenced() { // Only the node itself has told of it.
+			i = s.Open.Alarmed(c.At)
+		}
 		if i == nil {
 			continue
 		}
@@ -137,22 +167,37 @@ func (s *State) resets(e *Evidence, passed time.Duration) {
 	}
 }
 
-// Holds reports whether an open incident has a countdown.
-func (s *State) Holds(r *Reset) bool { return s.Open.holder(r) != nil }
+// Holder returns the open incident that has a countdown, or nil.
+func (s *State) Holder(r *Reset) *Incident { return s.Open.holder(r) }
+
+// Has reports whether a countdown belongs to the incident.
+func (i *Incident) Has(r *Reset) bool { return i.indexOf(r) >= 0 }
 
 // holder returns the incident that has a countdown, or nil.
 func (o openIncidents) holder(r *Reset) *Incident {
 	for k := range o {
-		if o[k].indexOf(r) >= 0 {
+		if o[k].Has(r) {
 			return &o[k]
 		}
 	}
 	return nil
 }
 
+// Alarmed returns the oldest incident whose alarm lasted at a time, or nil.
+func (o openIncidents) Alarmed(at time.Time) (found *Incident) {
+	for k := range o {
+		i := &o[k]
+		lasted := len(i.Alarm.Starts) > 0 && i.Alarm.Starts[0].Before(at) && !i.Alarm.Last.Before(at)
+		if lasted && (found == nil || i.Since.Before(found.Since)) {
+			found = i
+		}
+	}
+	return found
+}
+
 // indexOf returns the place of a countdown in Resets, or -1.
 func (i *Incident) indexOf(r *Reset) int {
-	return slices.IndexFunc(i.Resets, func(x Reset) bool { return x.Node == r.Node && x.Since.Equal(r.Since) })
+	return slices.IndexFunc(i.Resets, r.sameAs)
 }
 
 // awaitsCut reports whether a countdown is foreseen because of a cut that is about to get its incident.
@@ -164,6 +209,10 @@ func (s *State) awaitsCut(e *Evidence, c Countdown) bool {
 
 // threatened returns the incident that a new countdown belongs to. It opens one if none explains the countdown.
 func (s *State) threatened(e *Evidence, c Countdown) *Incident {
+	if line := s.Open.find(e.BadLine); line != nil && c.Fault == Unknown {
+		return line
+	}
+
 	place := Place{Side: []uint32{c.Node}, Link: AllLinks}
 
 	var best *Incident

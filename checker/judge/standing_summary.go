@@ -32,6 +32,10 @@ func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	}
 
 	clauses[0] = first
+	if fences := describe.FencesOf(f, nodesOf(farPartitions(f.Split), anyPartition)); fences != nil && sideDecided(f) && f.Split.Partitions[0].Quorate {
+		fenced := describe.FenceClauses(f, fences)
+		clauses = slices.Concat(fenced[:1], clauses[1:], fenced[1:])
+	}
 	if own := f.Split.Partitions[0]; own.Quorate {
 		return withPossibleFence(f, own.Nodes, clauses)
 	}

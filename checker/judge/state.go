@@ -19,6 +19,7 @@ type State struct {
 	findings   map[string]tracked // Indexed by key.
 	Alarms     policy.Alarms      `json:",omitzero"`
 	Conditions incident.Conditions
+	Outage     incident.Outage `json:",omitzero"`
 	shared     sharedParts
 }
 

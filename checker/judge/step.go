@@ -45,5 +45,9 @@ func conclude(f *facts.Facts, applied []rules.Rule, prev, next *State) checker.R
 	report, shared := buildReport(f, &prev.shared, findings, &next.Incidents, &next.Conditions)
 	next.shared = shared
 
+	if next.Outage = describe.StepOutage(f, prev.Outage, &report); !next.Outage.Since.IsZero() {
+		report.Outage = new(next.Outage)
+	}
+
 	return report
 }

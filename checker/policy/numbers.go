@@ -156,6 +156,10 @@ const (
 	// arrive together.
 	ResultFirst = 1500 * time.Millisecond
 
+	// FencesTogether is how long the message about a fence waits for the next one. Derived: the LRMs of a site renew their
+	// watchdogs within 10 s of each other.
+	FencesTogether = 15 * time.Second
+
 	// OutlastsAfter is how long a fault must be seen after another node has closed its alert, to open it again. Derived: an
 	// agent that was paused needs up to 10 s to read everything anew.
 	OutlastsAfter = 12 * time.Second
@@ -175,7 +179,8 @@ const (
 	// UnstableEvery is the least time between two messages about that. Chosen.
 	UnstableEvery = 5 * time.Minute
 
-	// MaxMessages is how many an agent sends to a receiver within Window. Chosen: one cut has four.
+	// MaxMessages is how many the agents that hear each other send to a receiver within Window, besides those that always
+	// pass. Chosen: a person reads no more.
 	MaxMessages = 6
 
 	// Window is the time over which alarms and messages are counted. Chosen.

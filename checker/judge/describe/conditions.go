@@ -50,6 +50,7 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 	for k := range next.Open {
 		i := &next.Open[k]
 		mute(f, i)
+		notePart(f, i, open)
 		past := pastFault(f, i)
 
 		if n := slices.IndexFunc(present, func(c Condition) bool { return c.Key == i.Key }); n >= 0 {

@@ -151,7 +151,7 @@ func splitInstruction(f *facts.Facts, i *checker.Incident, paths incident.Target
 	case lacksDecidingVote(f):
 		in.Action, in.Target.Address = incident.ActionRepairOrDevice, f.Device.Host
 	case mayBeOff:
-		in.Action, in.Target = incident.ActionStartOrRepair, lost
+		in.Action, in.Target, in.Fenced = incident.ActionStartOrRepair, lost, FencesOf(f, lost.Nodes) != nil
 	case aloneWithoutSites(f, i, paths):
 		in.MayBeOff = paths.Across
 	}

@@ -44,6 +44,11 @@ func ResetInstruction(f *facts.Facts, n *checker.HANode, open []checker.Incident
 
 	node := checker.NodeRef{ID: f.NodeID(n.Name), Name: n.Name}
 
+	ofLine := func(i checker.Incident) bool { return i.Key == f.Unrest.Line && incident.AsksForWork(i.Instruction) }
+	if k := slices.IndexFunc(open, ofLine); k >= 0 && n.Cause == proxmox.FenceRing && n.Repairable() {
+		return open[k].Instruction
+	}
+
 	in := rules.WithQdevice(f, n.Remedy(node))
 	hasQuorum := in.Action == incident.ActionRestoreQuorum && justRejoined(f, node.ID)
 	hasRing := in.Action == incident.ActionRestoreRing && justFormed(f)

@@ -310,7 +310,7 @@ func resetCostOf(f *facts.Facts, i *checker.Incident) format.Text {
 	case len(reset) > 0:
 		return format.Textf("%s%s fenced", facts.NamesWithVerb(reset, "was", "were"), checker.HedgeWord(presumed))
 	case f.HA != nil && f.HA.Known && !slices.ContainsFunc(f.Nodes, doubted):
-		return format.TextOf(checker.NoneFenced)
+		return format.TextOf("no node was fenced")
 	}
 
 	return format.Text{}

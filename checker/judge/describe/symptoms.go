@@ -16,7 +16,9 @@ import (
 
 // StepIncidents turns the findings of this instant and the peers' bulletins into incidents.
 func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Finding) incident.State {
-	next := prev.Step(evidence(f, drafts))
+	e := evidence(f, drafts)
+	e.Symptoms = withoutFenced(f, prev, e.Symptoms)
+	next := prev.Step(e)
 
 	if i := DividingIncident(f, next.Open); i != nil {
 		followResult(f, i, next.Open, f.Now.Sub(prev.At))
@@ -52,6 +54,7 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 		i.Result.Cost = costOf(f, i)
 		i.Alarm.Summary = allClear(f, i)
 		mute(f, i)
+		notePart(f, i, next.Open)
 		if i.Split.IsZero() && len(i.Lost) > 0 && Divides(f, i) && f.Split.Happened {
 			i.Split = f.Split.Since
 		}
@@ -71,6 +74,7 @@ func evidence(f *facts.Facts, drafts []checker.Finding) incident.Evidence {
 
 		GapPasses:   f.CutAfter,
 		Reformed:    f.Ring.Repeats[0].Equal(f.Now),
+		BadLine:     f.Unrest.Line,
 		Unjoined:    f.Daemon.NotRunning(),
 		UnprobedFor: facts.UnprobedFor(f),
 

@@ -43,6 +43,7 @@ type Facts struct {
 	Drops      []dropState
 	Daemon     localDaemon
 	Ring       localRing
+	Unrest     unrest
 
 	// The network. Paths are sorted by node and link, and peers by node.
 	Paths        []*Path

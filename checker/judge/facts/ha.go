@@ -147,6 +147,9 @@ func (m *haState) followNodes(f *Facts, ha *checker.HA) []nodeFence {
 		n := &fences[k]
 		n.in = m.fenceInput(f, node)
 		n.out = m.fence(f, &n.in)
+		if f.Unrest.Explains && n.out.Cause.WaitsForRing() {
+			n.out.Cause = proxmox.FenceRing
+		}
 
 		ha.Nodes = append(ha.Nodes, haNode(f, &n.out, len(m.guests[n.out.Node])))
 		if name == f.OwnName {

@@ -65,6 +65,8 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	f.Damage = damageOf(f.Grades)
 
 	f.Machines, f.Disks = readMachines(f), readDisks(f)
+	f.Unrest = readUnrest(f, prev.unrest, prev.Incidents.Open)
+
 	next.Statuses = readStatuses(f, prev.Statuses)
 	f.statuses = next.Statuses
 
@@ -76,6 +78,8 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	f.Resets = next.HA.Resets
 
 	f.Writes = readWrites(f)
+	f.Unrest = f.Unrest.withLastLink(f, prev.Incidents.Open)
+	next.unrest = f.Unrest
 
 	next.shutdown = readShutdown(f, prev.shutdown, prev.Incidents.Open)
 	f.Shutdown = next.shutdown

@@ -18,8 +18,18 @@ type ResetState struct {
 	incident.Reset
 	Latest   time.Time // the latest time of the reset
 	Written  time.Time // the LRM's last write before the countdown
-	Observed bool      // the node itself has reported the countdown
 	Services []service // The HA services that ran on the node, and have not been seen elsewhere yet.
+
+	// Down are the guests that ran on the node, and have not been seen running since it went down.
+	Down []downGuest `json:",omitempty"`
+
+	// Back says that the node has been heard since it went down.
+	Back bool `json:",omitempty"`
+}
+
+type downGuest struct {
+	ID      int
+	Managed bool `json:",omitempty"` // by HA
 }
 
 // service is an HA service with the name of its guest.
@@ -44,7 +54,7 @@ func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState
 	var all []ResetState
 	for _, r := range prev.Resets {
 		removed := len(f.Nodes) > 0 && f.Node(r.Node) == nil
-		if !removed && (r.Running() || incidents.Holds(&r.Reset)) {
+		if !removed && (r.Running() || incidents.Holder(&r.Reset) != nil) {
 			followReset(f, &r)
 			all = append(all, r)
 		}
@@ -65,7 +75,34 @@ func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState
 		all = slices.DeleteFunc(all, func(r ResetState) bool { return r.Node == id && !prev.changed(&r) })
 		all = append(all, beginReset(f, id, n, prev.foreseen[n.in.Node]))
 	}
-	return all
+	return append(all, reportedFences(f, incidents, all)...)
+}
+
+// reportedFences returns the fences during an open alarm of which this node learns only from the bulletins of the
+// nodes that return. It may have been down itself at that time.
+func reportedFences(f *Facts, incidents *incident.State, known []ResetState) (fences []ResetState) {
+	for _, p := range f.Peers {
+		r := ResetState{Reset: incident.Reset{Node: p.Node.ID, Name: p.Node.Name, Observed: true}}
+		w := ResetWitness(f, &r)
+		if w.reset.IsZero() || incidents.Open.Alarmed(w.reset) == nil {
+			continue
+		}
+
+		same := func(x incident.Reset) bool {
+			return x.Node == r.Node && (x.Running() || x.WentDown() && x.At.Sub(w.reset).Abs() < proxmox.WatchdogTimeout)
+		}
+		recorded := slices.ContainsFunc(incidents.Open, func(i checker.Incident) bool { return slices.ContainsFunc(i.Resets, same) })
+		if recorded || slices.ContainsFunc(known, func(x ResetState) bool { return same(x.Reset) }) {
+			continue
+		}
+
+		r.Since = w.reset.Add(-proxmox.WatchdogTimeout)
+		r.Foreseen, r.State = r.Since, incident.ResetPresumed
+		r.Cause, r.Why = string(proxmox.FenceUnrenewed), checker.CauseWords(proxmox.FenceUnrenewed).Past
+		followReset(f, &r)
+		fences = append(fences, r)
+	}
+	return fences
 }
 
 // changed reports whether a countdown has ended since this state, so that its incident has yet to learn how.
@@ -103,6 +140,7 @@ func countOn(f *Facts, r *ResetState, n *nodeFence) {
 	// A daemon that has been started again has no quorum for a moment.
 	wasOwnFault := checker.CauseWords(proxmox.FenceCause(r.Cause)).Fault != incident.Unknown
 	passing := wasOwnFault && checker.CauseWords(fence.Cause).Fault == incident.Unknown
+	passing = passing && !(f.Unrest.Explains && proxmox.FenceCause(r.Cause).WaitsForRing())
 	passing = passing || partOfRepair(proxmox.FenceCause(r.Cause), fence.Cause)
 	vague := fence.Cause == proxmox.FenceRepaired || fence.Cause == proxmox.FenceUnrenewed || passing
 	if r.Cause == "" || (!vague && r.State != incident.ResetCertain) {
@@ -152,7 +190,7 @@ func listGuests(f *Facts, r *ResetState) {
 	names := f.guests[r.Name]
 	r.Guests = len(names)
 	r.Names = names[:min(len(names), maxNames)]
-	r.Services = nil
+	r.Services, r.Down = nil, nil
 	if len(names) == 0 {
 		return
 	}
@@ -162,8 +200,13 @@ func listGuests(f *Facts, r *ResetState) {
 		if g.Node != r.Name || !g.MayRun() {
 			continue
 		}
-		if v := serviceOf(f, g.SID()); v != nil && v.Node == r.Name && v.Countable() {
+		v := serviceOf(f, g.SID())
+		managed := v != nil && v.Node == r.Name && v.Countable()
+		if managed {
 			r.Services = append(r.Services, service{v.SID, guestName(g)})
+		}
+		if slices.Contains(names, guestName(g)) {
+			r.Down = append(r.Down, downGuest{g.ID, managed})
 		}
 	}
 }
@@ -219,7 +262,7 @@ func followReset(f *Facts, r *ResetState) {
 	case !open:
 	case w.reset.After(r.Since):
 		r.At = w.reset
-		r.State = incident.ResetPresumed
+		r.State, r.Observed = incident.ResetPresumed, true
 		if w.certain {
 			r.State = incident.ResetHappened
 		}
@@ -232,8 +275,48 @@ func followReset(f *Facts, r *ResetState) {
 	}
 
 	if r.WentDown() {
+		wrote := n != nil && lastWrite(&n.in).After(instants.Later(r.At, r.Since).Add(proxmox.LRMRound))
+		r.Back = r.Back || wrote || w.Booted.After(r.Since) || r.Node == f.Local.ID
 		followServices(f, r, n)
+		followGuests(f, r)
 	}
+}
+
+// followGuests records the guests of a node that went down as they are seen running again. A node that has not returned
+// has only its last report.
+func followGuests(f *Facts, r *ResetState) {
+	if len(r.Down) == 0 {
+		return
+	}
+
+	down := make(map[int]bool, len(r.Down))
+	for _, g := range r.Down {
+		down[g.ID] = true
+	}
+	for k := range f.In.Proxmox.Guests {
+		g := &f.In.Proxmox.Guests[k]
+		if down[g.ID] && g.Running == checker.Yes && CanWriteClusterFS(f, g.Node) && (g.Node != r.Name || r.Back) {
+			r.Again = append(slices.Clip(r.Again), incident.Restart{Guest: guestName(g), Node: g.Node})
+			down[g.ID] = false
+		}
+	}
+	r.Down = slices.DeleteFunc(slices.Clone(r.Down), func(g downGuest) bool { return !down[g.ID] })
+
+	r.Awaited = 0
+	for _, g := range r.Down {
+		if g.Managed && f.Ago(instants.Later(r.At, r.Since)) < recoveredWithin {
+			r.Awaited++
+		}
+	}
+}
+
+// Silenced reports whether a fence explains why the node is silent: it is due, or has happened and the node is not back.
+func (r *ResetState) Silenced(now time.Time) bool {
+	if r.Running() {
+		return !r.At.IsZero() && r.At.Sub(now) < proxmox.LRMRound/2
+	}
+
+	return r.Fenced() && !r.Back
 }
 
 // afterBoot returns what came of a countdown, given that the node has started again since it began.

@@ -21,6 +21,7 @@ type State struct {
 	flaps     []flap // Those of all nodes, on paths that carry probes.
 	unprobed  []flap // Those of the peers, towards members without an agent.
 	repair    repairState
+	unrest    unrest
 	shutdown  shutdownState
 	Cuts      []*cutState       // The present cuts, oldest first.
 	NoSpare   time.Time         // Since when the cluster has lacked a spare vote that it should have.

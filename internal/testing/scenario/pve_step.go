@@ -15,3 +15,21 @@ func (p *PVE) Step(now time.Time, ring func(node uint32) (d Daemon, stalled bool
 	}
 	return reset
 }
+
+// Boot starts a node that is off, with watchdog-mux and pmxcfs.
+func (p *PVE) Boot(node uint32) {
+	p.do(func() {
+		p.boot(p.node(node))
+		p.startPmxcfs(p.node(node))
+	})
+}
+
+// StartHA starts the CRM and the LRM of a node that has booted.
+func (p *PVE) StartHA(node uint32) {
+	p.do(func() {
+		if n := p.node(node); n.on {
+			p.start(&n.crm, crmSlave)
+			p.start(&n.lrm, lrmIdle)
+		}
+	})
+}

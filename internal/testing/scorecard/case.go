@@ -45,6 +45,9 @@ type Case struct {
 	// DeadlineAt is when an administrator reads the deadline. The faults are repaired at that deadline. Zero means never.
 	DeadlineAt time.Duration
 
+	// BootAfter is how long a node that is fenced takes to boot. Zero means that it stays off.
+	BootAfter time.Duration
+
 	// Tail is how long the agents get after the last fault to end their alerts. The case ends as soon as they have.
 	Tail time.Duration
 
@@ -91,9 +94,12 @@ const Open Kind = "open"
 
 func (k Kind) isCut() bool { return k == Cut || k == Fence }
 
+// followsWrites reports whether HA renews a watchdog only when the ring has delivered its write.
+func (k Kind) followsWrites() bool { return k.IsWorsening() || k.IsOutage() }
+
 // isSlow reports whether the kind has exactly one slow fault.
 func (k Kind) isSlow() bool {
-	return !k.isCut() && !k.IsWorsening() && !slices.Contains([]Kind{Harmless, PlannedWork, TwoFaults, Overloaded, Open}, k)
+	return !k.isCut() && !k.IsWorsening() && !k.IsOutage() && !slices.Contains([]Kind{Harmless, PlannedWork, TwoFaults, Overloaded, Open}, k)
 }
 
 // Fault is one thing that goes wrong, or one piece of planned work.
@@ -229,6 +235,9 @@ func (c Case) String() string {
 	}
 	if c.DeadlineAt > 0 {
 		parts = append(parts, fmt.Sprintf("repair at the deadline given at %.0f s", c.DeadlineAt.Seconds()))
+	}
+	if c.BootAfter > 0 {
+		parts = append(parts, fmt.Sprintf("boots in %.0f s", c.BootAfter.Seconds()))
 	}
 	if c.Tail > 0 {
 		parts = append(parts, fmt.Sprintf("tail %.0f s", c.Tail.Seconds()))

@@ -2,6 +2,7 @@ package scorecard
 
 import (
 	"cmp"
+	"os"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -43,7 +44,7 @@ func play(t *testing.T, c Case, atTick func(*player), atEnd func()) *Record {
 			atTick(&p)
 		}
 
-		r.Lasts, r.Messages = p.now(), p.sent()
+		r.start, r.Lasts, r.Messages = p.Start, p.now(), p.sent()
 		for _, s := range p.seen {
 			r.Reports = append(r.Reports, s.report)
 		}
@@ -196,7 +197,7 @@ func (p *player) readReport(n *node) {
 	}
 	seen.report, seen.state = report, state
 
-	if r.Cure == nil && !p.c.Kind.IsWorsening() && len(p.sent()) > 0 {
+	if r.Cure == nil && !p.c.Kind.followsWrites() && len(p.sent()) > 0 {
 		if r.Cure = cureIn(report); r.Cure != nil {
 			r.tell(now, "cure     %s proposes %v", n.Name, r.Cure)
 		}
@@ -263,9 +264,9 @@ func (p *player) repair() {
 	}
 }
 
-// stepPVE advances Proxmox VE. A node that is fenced stays off.
+// stepPVE advances Proxmox VE. A node that is fenced stays off, unless the case has a BootAfter.
 func (p *player) stepPVE() {
-	if p.c.Kind.IsWorsening() {
+	if p.c.Kind.followsWrites() {
 		p.followWrites()
 	}
 
@@ -279,13 +280,41 @@ func (p *player) stepPVE() {
 			p.record.Deadline = Missed
 		}
 
-		p.powerOff(p.node(id))
+		p.record.fences = append(p.record.fences, fence{p.node(id).Name, time.Now()})
+		p.reset(p.node(id))
 	}
+}
+
+// reset switches a node off, and boots it later with the files that its agent had written until then.
+func (p *player) reset(n *node) {
+	if p.c.BootAfter == 0 {
+		p.powerOff(n)
+		return
+	}
+
+	written := p.t.TempDir()
+	if err := os.CopyFS(written, os.DirFS(n.Config.StateDir)); err != nil {
+		p.t.Fatal(err)
+	}
+	p.powerOff(n)
+
+	p.agenda.add(p.now()+p.c.BootAfter, func() {
+		p.record.tell(p.now(), "fence    %s boots", n.Name)
+		p.record.quorum.changeAt(p.now())
+
+		n.Config.StateDir = written
+		p.pve.Boot(n.ID)
+		p.boot(n)
+		p.reachDevice(n, !slices.ContainsFunc(p.c.Faults, func(f Fault) bool {
+			return f.Device && slices.Contains(f.Nodes, n.ID) && p.now() < f.Until
+		}))
+	})
+	p.agenda.add(p.now()+p.c.BootAfter+5*time.Second, func() { p.pve.StartHA(n.ID) })
 }
 
 // ring returns the state of a node's Corosync, and whether the token cannot go around its ring.
 func (p *player) ring(id uint32) (d scenario.Daemon, stalled bool) {
-	if d = p.seen[id-1].daemon; p.c.Kind.IsWorsening() {
+	if d = p.seen[id-1].daemon; p.c.Kind.followsWrites() {
 		return d, false // Each write waits for the ring itself: see followWrites.
 	}
 

@@ -25,6 +25,12 @@ type Message struct {
 	Subject  string `json:"subject"`
 	Text     string `json:"text"`
 
+	Phase  string `json:"phase"`
+	Fenced []struct {
+		Node string    `json:"node"`
+		At   time.Time `json:"at"`
+	} `json:"fenced"`
+
 	Votes struct {
 		Quorate *bool `json:"quorate"`
 	} `json:"votes"`
@@ -61,6 +67,8 @@ type Record struct {
 	Cure     []string // It is the first setting that an agent proposed after a message.
 	Deadline Deadline
 
+	start  time.Time
+	fences []fence
 	quorum quorumLog
 	story  []event
 }
@@ -93,7 +101,7 @@ func (r *Record) Story(texts bool) string {
 
 	for _, m := range r.Messages {
 		line := fmt.Sprintf("MESSAGE  %s %s", r.Case.Cluster.Names([]uint32{m.From})[0], m.Subject)
-		line += " {" + strings.TrimSpace(strings.Join([]string{m.Key, m.Reason, m.Kind, m.Result}, " ")) + "}"
+		line += " {" + strings.TrimSpace(strings.Join([]string{m.Key, m.Reason, m.Kind, m.Phase, m.Result}, " ")) + "}"
 		if texts {
 			line += strings.ReplaceAll("\n"+strings.TrimSpace(m.Text), "\n", "\n                    ")
 		}

@@ -54,6 +54,7 @@ type Result struct {
 	False      []string `json:"false,omitempty"`
 
 	Worsening *Worsening `json:"worsening,omitempty"`
+	Outage    *Outage    `json:"outage,omitempty"`
 
 	Cost *Cost `json:"cost,omitempty"`
 }
@@ -97,6 +98,12 @@ func Judge(r *Record) (Result, error) {
 	}
 
 	res.readMessages(r)
+	if res.Outage = judgeOutage(r); res.Outage != nil {
+		res.False = append(res.False, res.Outage.False...)
+	}
+	if c.Kind.IsOutage() {
+		return res, nil
+	}
 	if c.Kind.IsWorsening() {
 		res.Worsening = judgeWorsening(r)
 		return res, nil
@@ -262,30 +269,9 @@ func mostInTenMinutes(messages []Message) (most int) {
 	return most
 }
 
-// withoutFreePasses leaves out each agent's first message about a lost quorum, a countdown and a forced quorum.
-func withoutFreePasses(messages []Message) (rest []Message) {
-	type pass struct {
-		from uint32
-		what string
-	}
-	used := map[pass]bool{}
-
-	for _, m := range messages {
-		p := pass{from: m.From}
-		switch {
-		case !m.firing():
-		case m.Kind == "watchdog":
-			p.what = "countdown"
-		case m.Kind == "forced-quorum" || m.Result == "forced":
-			p.what = "forced"
-		case m.Votes.Quorate != nil && !*m.Votes.Quorate:
-			p.what = "lost"
-		}
-
-		if p.what == "" || used[p] {
-			rest = append(rest, m)
-		}
-		used[p] = true
-	}
-	return rest
+// withoutFreePasses leaves out the bad news of an outage, and a forced quorum.
+func withoutFreePasses(messages []Message) []Message {
+	return slices.DeleteFunc(slices.Clone(messages), func(m Message) bool {
+		return m.firing() && (m.Phase != "" && m.Phase != "recovered" || m.Kind == "forced-quorum")
+	})
 }

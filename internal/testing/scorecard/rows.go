@@ -128,6 +128,8 @@ var sections = []section{
 		{"with a deadline that held", share, higher, func(r Result) sample { return whether(r.Deadline != "", r.Deadline == Held) }},
 	}},
 
+	outageSection("Cases that have paged", Result.played),
+
 	statementsSection,
 
 	{"Not checked", []row{

@@ -68,6 +68,9 @@ func Report(w io.Writer, results, stored []Result) (failures []string) {
 
 // sectionsFor returns the rows for the set that some results belong to.
 func sectionsFor(results []Result) []section {
+	if !slices.ContainsFunc(results, func(r Result) bool { return !r.Kind.IsOutage() }) {
+		return outageSections
+	}
 	if slices.ContainsFunc(results, func(r Result) bool { return r.Worsening == nil }) {
 		return sections
 	}

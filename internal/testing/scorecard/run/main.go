@@ -28,7 +28,7 @@ import (
 var (
 	cases   = flag.Int("cases", 0, "how many generated cases the run has")
 	first   = flag.Uint64("seed", 1, "the first seed")
-	kinds   = flag.String("kind", "", "only these kinds, with commas: "+fmt.Sprint(scorecard.Kinds())+"; or "+scorecard.WorseningSet+", or some of "+fmt.Sprint(scorecard.WorseningKinds()))
+	kinds   = flag.String("kind", "", "only these kinds, with commas: "+fmt.Sprint(scorecard.Kinds())+"; or "+scorecard.WorseningSet+", or some of "+fmt.Sprint(scorecard.WorseningKinds())+"; or "+scorecard.OutageSet+", or some of "+fmt.Sprint(scorecard.OutageKinds()))
 	out     = flag.String("out", "", "the `file` with this build's results; its cases are not played again")
 	against = flag.String("against", "", "the `file` with the results to compare with")
 	workers = flag.Int("j", 1, "how many cases are played at once")
@@ -84,7 +84,9 @@ func check(err error) {
 func wanted(kind scorecard.Kind) bool {
 	switch *kinds {
 	case "":
-		return !kind.IsWorsening()
+		return !kind.IsWorsening() && !kind.IsOutage()
+	case scorecard.OutageSet:
+		return kind.IsOutage()
 	case scorecard.WorseningSet:
 		return kind.IsWorsening()
 	}
@@ -97,9 +99,12 @@ func chosen() (all []scorecard.Case) {
 	if strings.HasPrefix(*kinds, scorecard.WorseningSet) {
 		generate, known = scorecard.GenerateWorsening, scorecard.WorseningKinds()
 	}
+	if strings.HasPrefix(*kinds, scorecard.OutageSet) {
+		generate, known = scorecard.GenerateOutage, scorecard.OutageKinds()
+	}
 
 	for kind := range strings.SplitSeq(*kinds, ",") {
-		if *kinds != "" && *kinds != scorecard.WorseningSet && !slices.Contains(known, scorecard.Kind(kind)) {
+		if !slices.Contains([]string{"", scorecard.WorseningSet, scorecard.OutageSet}, *kinds) && !slices.Contains(known, scorecard.Kind(kind)) {
 			check(fmt.Errorf("-kind: %q is none of %v", kind, known))
 		}
 	}
@@ -122,6 +127,9 @@ func named(name string) (scorecard.Case, error) {
 	}
 	if seed, err := strconv.ParseUint(strings.TrimPrefix(name, "w"), 10, 64); err == nil {
 		return scorecard.GenerateWorsening(seed), nil
+	}
+	if seed, err := strconv.ParseUint(strings.TrimPrefix(name, "o"), 10, 64); err == nil {
+		return scorecard.GenerateOutage(seed), nil
 	}
 
 	known := slices.Concat(scorecard.CostCases(), scorecard.OpenCases())
@@ -156,6 +164,9 @@ func tellStory(t *testing.T) {
 	fmt.Printf("%s%+v\n", record.Story(*texts), result)
 	if result.Worsening != nil {
 		fmt.Printf("%+v\n", *result.Worsening)
+	}
+	if result.Outage != nil {
+		fmt.Printf("%+v\n", *result.Outage)
 	}
 	if len(result.False) > 0 {
 		t.Fail()

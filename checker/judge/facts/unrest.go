@@ -1,0 +1,83 @@
+package facts
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// After each new ring pmxcfs synchronizes, and until then every write to /etc/pve waits. So on a ring that forms again
+// and again, pmxcfs, the LRM and the manager all seem to hang, and a restart helps none of them.
+
+// unrest follows a ring that does not settle.
+type unrest struct {
+	// Explains says that the ring is unsettled, or was within the time of a watchdog. It then explains services that hang.
+	Explains bool
+
+	// Line is the key of the incident whose loss or delay unsettles the ring, or has led to an alarm that lasts. It may be "".
+	Line string
+
+	until    time.Time       // when Explains ends
+	lastLink []incident.Path // Writes.Last of the last Step
+}
+
+// readUnrest gets the incidents of the last Step.
+func readUnrest(f *Facts, prev unrest, open []checker.Incident) unrest {
+	u := unrest{until: prev.until}
+
+	line := worstLine(f, prev, open)
+	onLastLink := len(prev.lastLink) > 0
+	lostToken := f.Ring.Forming || f.Ring.Repeats[0].Equal(f.Now)
+
+	switch {
+	case onLastLink, lostToken && f.Ring.Unsettled:
+		u.until = f.Now.Add(proxmox.WatchdogTimeout)
+	case lostToken && line != nil && f.Split == nil: // One new ring holds up a renewal only for a moment.
+		u.until = instants.Later(u.until, f.Now.Add(resuming))
+	}
+	u.Explains = f.Now.Before(u.until)
+
+	// A clean cut beside a bad line is a fault of its own.
+	unsettles := u.Explains && (onLastLink || f.Ring.Unsettled || f.Split == nil)
+	if line != nil && (unsettles || alarmLasts(line)) {
+		u.Line = line.Key
+	}
+
+	return u
+}
+
+// withLastLink returns the unrest with the paths that are too bad for HA in this Step, and their incident.
+func (u unrest) withLastLink(f *Facts, open []checker.Incident) unrest {
+	if u.lastLink = f.Writes.Last; len(u.lastLink) == 0 {
+		return u
+	}
+	if line := worstLine(f, u, open); line != nil {
+		u.Line = line.Key
+	}
+
+	return u
+}
+
+// worstLine returns the incident of a line that costs tokens, or nil. One on the last link comes first, and then the oldest.
+func worstLine(f *Facts, prev unrest, open []checker.Incident) (found *checker.Incident) {
+	for k := range open {
+		i := &open[k]
+		if i.Key == prev.Line && alarmLasts(i) || i.Slow() && slices.ContainsFunc(prev.lastLink, i.Place.Concerns) {
+			return i
+		}
+
+		costly := i.Slow() && i.Verdict.ActiveLevel >= policy.Costly && i.TokenLosses > 0 && FaultLasts(f, i)
+		if costly && (found == nil || i.Since.Before(found.Since)) {
+			found = i
+		}
+	}
+
+	return found
+}
+
+func alarmLasts(i *checker.Incident) bool { return len(i.Alarm.Starts) > 0 && i.Alarm.Clear.IsZero() }
