@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 
 // dueAbout returns the message that is due about an incident whose page was sent a minute ago, or nil.
 func dueAbout(key string, r *checker.Report) *due {
-	page := Entry{Severity: checker.Critical, Title: format.TextOf("a fault"), By: 1, At: r.At.Add(-time.Minute)}
+	page := Entry{Severity: checker.Critical, Title: format.TextOf("a fault"), By: 1, At: r.At.Add(-time.Minute), Phase: incident.PhaseDanger}
 	l := ledger{Memory: Memory{Sent: map[string]Entry{key: page}}, config: Config{SendResolved: true}}
 
 	r.Node.ID = 1
@@ -47,31 +46,26 @@ func TestAllClearWaits(t *testing.T) {
 
 		r := c.report
 		r.At, r.Incidents = now, append(r.Incidents, link)
+		r.Outage = &incident.Outage{Key: link.Key, About: link.Key, Since: timeOf(40), Phase: incident.PhaseRecovered, At: now}
 		if m := dueAbout(link.Key, &r); (m != nil && m.Clear()) != c.clear {
 			t.Errorf("%s: an all-clear is due: %v", name, !c.clear)
 		}
 	}
 }
 
-// TestEndAfterLaterFence: a node survived one countdown, and was fenced in another incident before the end of the first was sent.
+// TestEndAfterLaterFence: a node survived one countdown, and was fenced in another incident of the same outage.
 func TestEndAfterLaterFence(t *testing.T) {
 	survived := incident.Reset{Node: 1, Name: "pve1", State: incident.ResetPrevented, Why: "it had no quorum", Since: timeOf(10)}
-	words := format.TextOf(survived.Outcome())
-
-	first := checker.Incident{Key: "2", Since: timeOf(10), Ended: timeOf(80), Resets: []incident.Reset{survived}, Title: words}
-	first.Fault, first.Effects = incident.Fault{Text: words, Past: words}, []incident.Effect{{Text: words}}
+	first := checker.Incident{Key: "2", Since: timeOf(10), Ended: timeOf(80), Resets: []incident.Reset{survived}}
 	first.Result.Cost = []format.Text{format.TextOf("pve1 had no quorum for 9 s"), format.TextOf("no node was fenced")}
 
-	for at, denials := range map[int]int{5: 5, 90: 0} {
-		other := checker.Incident{Key: "1", Resets: []incident.Reset{{Node: 1, State: incident.ResetHappened, At: timeOf(at)}}}
-		i := dueAbout("2", &checker.Report{At: timeOf(100), Past: []checker.Incident{other, first}}).Incident
+	fenced := incident.Reset{Node: 1, State: incident.ResetHappened, At: timeOf(90)}
+	other := checker.Incident{Key: "1", Since: timeOf(30), Ended: timeOf(99), Resets: []incident.Reset{fenced}}
 
-		var all string
-		for _, text := range append([]format.Text{i.Title, i.Fault.Text, i.Fault.Past, i.Effects[0].Text}, i.Result.Cost...) {
-			all += text.String() + "\n"
-		}
-		if strings.Count(all, "fenced") != denials || !strings.Contains(all, "it had no quorum") {
-			t.Errorf("after a fence in second %d:\n%s", at, all)
-		}
+	o := &incident.Outage{Keys: []string{"2", "1"}, Since: timeOf(10), Phase: incident.PhaseEnded, Fences: other.Resets}
+	m := dueAbout("2", &checker.Report{At: timeOf(100), Past: []checker.Incident{other, first}, Outage: o})
+
+	if m == nil || m.Status != Resolved || m.Incident.Key != "1" || m.Outage != o {
+		t.Errorf("the end is %+v", m)
 	}
 }

@@ -174,6 +174,10 @@ func (l *ledger) update(now time.Time, s Input) {
 			return
 		}
 
+		if n.Status == Firing && (n.Phase.Bad() || l.wary) { // The end of this one alarm is no all-clear.
+			n.Incident.Alarm.Clear, n.Incident.Alarm.Summary = time.Time{}, nil
+		}
+
 		m := old[name]
 		if m == nil || n.Severity > m.Severity || n.Status != m.Status || n.Clear() != m.Clear() {
 			m = &due{since: now}

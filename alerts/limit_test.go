@@ -37,7 +37,7 @@ func TestNoStreamFloods(t *testing.T) {
 	}
 }
 
-// TestLimitLosesNothing: a lost quorum passes the limit, and what was held back is sent when there is room.
+// TestLimitLosesNothing: an alarm passes the limit, and what was held back is sent when there is room.
 func TestLimitLosesNothing(t *testing.T) {
 	calls := play(t, &notifier{}, Config{}, func(s *inputs) {
 		for key := range policy.MaxMessages {
@@ -48,12 +48,12 @@ func TestLimitLosesNothing(t *testing.T) {
 		s.begin("held", checker.Critical)
 		s.begin("vital", checker.Critical)
 		bypass := s.open["vital"]
-		bypass.NoQuorum = true
+		bypass.NoQuorum, bypass.Alarm.Starts = true, []time.Time{time.Now()}
 		s.open["vital"] = bypass
 		s.pass(policy.Window)
 	})
 
-	if got, want := strings.Join(calls[policy.MaxMessages:], ", "), "26s vital firing new, 10m0s held firing new"; got != want {
+	if got, want := strings.Join(calls[policy.MaxMessages:], ", "), "6s vital firing new, 10m0s held firing new"; got != want {
 		t.Errorf("after the limit: %s, want %s", got, want)
 	}
 }

@@ -46,7 +46,9 @@ type Notification struct {
 
 // Clear reports whether the message says that the danger is over, while its incident stays open for the calm period.
 func (n Notification) Clear() bool {
-	return n.Status == Firing && n.Phase == incident.PhaseRecovered && len(n.Incident.Alarm.Summary) > 0
+	calms := n.Reason == Update || n.Reason == Repeat
+
+	return n.Status == Firing && calms && len(n.Incident.Alarm.Summary) > 0 && n.Severity == checker.Critical
 }
 
 // Quiet reports whether the message is no worse than the page before it, so that it need not ring.

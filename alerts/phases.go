@@ -122,11 +122,7 @@ func (l *ledger) aboutOutage(now time.Time, r *checker.Report, e Entry) (Notific
 	n.Result = n.Phase == incident.PhaseSplit && about.Result.Fate != "" && (lasts || untold)
 	n.Incident = *about
 
-	if n.Phase == incident.PhaseRecovered {
-		n.Reunited = n.Reason == Update && len(about.Alarm.Summary) == 0
-	} else { // Its own alarm may be over.
-		n.Incident.Alarm.Clear, n.Incident.Alarm.Summary = time.Time{}, nil
-	}
+	n.Reunited = n.Phase == incident.PhaseRecovered && n.Reason == Update && len(about.Alarm.Summary) == 0
 
 	return n, true
 }

@@ -61,6 +61,7 @@ type inputs struct {
 	receiver *Receiver
 	open     map[string]checker.Incident
 	past     []checker.Incident
+	outage   incident.Outage
 }
 
 func (s *inputs) begin(key string, severity checker.Severity) {
@@ -88,6 +89,9 @@ func (s *inputs) pass(d time.Duration) {
 		for _, i := range s.open {
 			r.Incidents = append(r.Incidents, i)
 		}
+		s.outage = s.outage.Step(incident.OutageInput{Now: r.At, Open: r.Incidents})
+		r.Outage = new(s.outage)
+
 		s.receiver.Update(Input{Report: r})
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()

@@ -55,6 +55,7 @@ type stream struct {
 	open   map[string]checker.Incident
 	past   []checker.Incident
 	alarms policy.Alarms
+	outage incident.Outage
 }
 
 func timeOf(second int) time.Time { return time.Unix(1_800_000_000+int64(second), 0) }
@@ -98,6 +99,9 @@ func (s *stream) report(second int) *checker.Report {
 		r.Incidents = append(r.Incidents, i)
 	}
 	r.Past = slices.Clone(s.past)
+
+	s.outage = s.outage.Step(incident.OutageInput{Now: now, Open: r.Incidents, Loses: !r.Quorum.Quorate})
+	r.Outage = new(s.outage)
 
 	return r
 }
@@ -156,8 +160,9 @@ func (s *stream) show(r *checker.Report, x trouble) {
 // heard is a message that has reached a receiver.
 type heard struct {
 	second int
-	key    string
-	good   bool // It says that something is over, or better.
+	key    string // of the alert
+	about  string // key of the incident that it shows
+	good   bool   // It says that something is over, or better.
 	rings  bool
 	closes bool
 }
@@ -185,7 +190,7 @@ func hear(kind string, s stream) (all []heard) {
 			}
 			to.record(now, d, Receipt{}, nil)
 
-			m := heard{second: second, key: d.Incident.Key, closes: d.Status == Resolved}
+			m := heard{second: second, key: d.name, about: d.Incident.Key, closes: d.Status == Resolved}
 			m.good = m.closes || d.Clear() || d.Reunited || d.Reason == Eased
 			m.rings = !m.good && d.Severity == checker.Critical && (d.Reason == New || d.Reason == Worse || c.Everyone)
 			if all = append(all, m); len(all) > 1000 {
@@ -230,7 +235,7 @@ func TestLastMessageIsNoBetterThanTruth(t *testing.T) {
 					continue
 				}
 				repeated++
-				tells := func(m heard) bool { return m.rings && m.key == x.key && m.second >= x.from && m.second <= x.from+20 }
+				tells := func(m heard) bool { return m.rings && m.second >= x.from && m.second <= x.from+20 }
 				if !slices.ContainsFunc(messages, tells) {
 					fail("no page within 20 s of %+v", x)
 				}
@@ -243,7 +248,7 @@ func TestLastMessageIsNoBetterThanTruth(t *testing.T) {
 	}
 }
 
-// TestLossesDoNotFlood: beyond the budget, only a loss that lasts 20 s, or a countdown of a node's own, costs a message.
+// TestLossesDoNotFlood: beyond the budget, only a new phase, a loss that lasts 20 s, or a countdown of a node's own costs a message.
 func TestLossesDoNotFlood(t *testing.T) {
 	for seed := range tier.Pick[uint64](1, 5, 100) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -257,7 +262,7 @@ func TestLossesDoNotFlood(t *testing.T) {
 			troubles []trouble
 			beyond   int
 		}{
-			"short losses":           {randomTroubles(random, 19, "quorum", "member", "countdown", "ring", "noise"), 0},
+			"short losses":           {randomTroubles(random, 19, "quorum", "member", "countdown", "ring", "noise"), policy.UnstableFrom},
 			"one loss that lasts":    {append(randomTroubles(random, 19, "noise"), trouble{what: "quorum", key: "1", from: 5, until: 1800}), 1},
 			"a countdown that flaps": {flapping, int(policy.Window / policy.VitalAfter)},
 		} {
@@ -287,7 +292,7 @@ func TestGoodNewsFollows(t *testing.T) {
 			closes bool
 		}{
 			"all-clear": {trouble{what: "ring", from: 15, until: 50}, false},
-			"end":       {trouble{what: "countdown", key: "2", from: 70, until: 120}, true},
+			"end":       {trouble{what: "ring", from: 70, until: 120}, true},
 		} {
 			messages := hear(kind, stream{troubles: []trouble{cut, c.danger}})
 

@@ -42,7 +42,8 @@ type Outage struct {
 	// Summary says in clauses who was fenced, and what has become of their guests.
 	Summary []format.Text `json:"summary,omitempty"`
 
-	// Seen has the times of the alarms, results and all-clears of its incidents that were there in the last Step.
+	// Seen has the times of the alarms, results and all-clears of its incidents that were there in the last Step. A Report
+	// leaves them out.
 	Seen []time.Time `json:"seen,omitempty"`
 
 	decided time.Time // since when Corosync has decided about this side
@@ -219,8 +220,11 @@ func (o *Outage) followDanger(in OutageInput, heard []*Incident) {
 	seen := o.Seen
 	o.Seen = nil
 	isNew := func(t time.Time) bool {
+		if t.IsZero() {
+			return false
+		}
 		o.Seen = append(o.Seen, t)
-		return !t.IsZero() && !slices.ContainsFunc(seen, t.Equal)
+		return !slices.ContainsFunc(seen, t.Equal)
 	}
 
 	standing, about := standingPhase(heard)

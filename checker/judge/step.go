@@ -47,6 +47,7 @@ func conclude(f *facts.Facts, applied []rules.Rule, prev, next *State) checker.R
 
 	if next.Outage = describe.StepOutage(f, prev.Outage, &report); !next.Outage.Since.IsZero() {
 		report.Outage = new(next.Outage)
+		report.Outage.Seen = nil
 	}
 
 	return report
