@@ -20,6 +20,8 @@ type Condition struct {
 	Nodes    []uint32 // the affected nodes, ascending
 	Title    format.Text
 	Advice   format.Text
+
+	Everywhere bool // all running nodes have it
 }
 
 // Conditions holds the open and the ended incidents of all conditions. The zero value has none.
@@ -41,7 +43,7 @@ func (s Conditions) Sanitize() Conditions {
 
 // Step returns the next Conditions, given those that hold now, at most one for each key. An incident opens at once. It ends
 // when its condition has stayed away for the calm period (policy.CalmAfter). During that wait it keeps its last title, and
-// has no advice.
+// has no advice. When it ends, it takes the cause and the nodes of its Peak.
 func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 	next := Conditions{Past: s.Past, At: now}
 	passed := max(now.Sub(s.At), 0)
@@ -60,6 +62,7 @@ func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 		}
 
 		i.Advice = format.Text{}
+		i.Peak = i.Peak.with(Peak{Cause: i.Cause, Nodes: i.Place.Side}) // A release without a Peak may have stored it.
 		if k := slices.IndexFunc(present, func(c Condition) bool { return c.Key == i.Key }); k >= 0 {
 			i.renew(now, passed, present[k])
 		}
@@ -71,6 +74,8 @@ func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 			continue
 		}
 
+		i.Cause, i.Place.Side = i.Peak.Cause, i.Peak.Nodes
+		i.classify()
 		next.Past = i.end(now, next.Past)
 	}
 
@@ -105,6 +110,7 @@ func (i *Incident) renew(now time.Time, passed time.Duration, c Condition) {
 
 	i.Cause = c.Cause
 	i.Place.Side = c.Nodes
+	i.Peak = i.Peak.with(Peak{Cause: c.Cause, Nodes: c.Nodes, Everywhere: c.Everywhere})
 	i.Title = c.Title
 	i.Advice = c.Advice
 

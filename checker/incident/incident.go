@@ -77,6 +77,9 @@ type Incident struct {
 	// Kind is what the incident is about, and Cause the nearest released word for that.
 	Kind Kind `json:"kind,omitempty"`
 
+	// Peak is zero unless the incident is that of a Condition.
+	Peak Peak `json:"peak,omitzero"`
+
 	// HAFault is set if HA itself does not work.
 	HAFault HAFault `json:"ha_fault,omitempty"`
 

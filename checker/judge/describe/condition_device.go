@@ -68,7 +68,7 @@ func deviceFaults(f *facts.Facts) []deviceFault {
 		fault := deviceFault{deviceKind: kind, since: f.Now, seen: f.Now}
 
 		for i, n := range f.Device.Nodes {
-			if n.Problem == kind.problem {
+			if n.Problem == kind.problem && !facts.StoppedForShutdown(f, f.DeviceStates[i]) {
 				fault.nodes = append(fault.nodes, n.ID)
 				fault.since = instants.Earlier(fault.since, n.Since)
 				fault.seen = instants.Earlier(fault.seen, cmp.Or(f.DeviceStates[i].Seen, f.Started))
@@ -96,6 +96,7 @@ func deviceConditions(f *facts.Facts, prev *incident.Conditions, ofPaths []check
 			Account:     deviceAccount(f, fault, where),
 			instruction: deviceInstruction(f, fault.problem, where),
 		}
+		c.Everywhere = everyNode(f, fault.nodes) || fault.cause == incident.DeviceUnreachable && everyPathDown(f, fault.problem)
 		if fault.problem >= checker.DeviceUnreachable && f.Ago(fault.since) >= devicePagedAfter {
 			c.Severity = checker.Critical
 		}

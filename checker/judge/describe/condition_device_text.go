@@ -65,11 +65,11 @@ func devicePastFault(f *facts.Facts, i *checker.Incident) format.Text {
 	if f.Device != nil {
 		device += " " + f.Device.Host
 	}
-	place := checker.NodesText(deviceTarget(f, i.Place.Side))
+	place := checker.NodesText(pastDeviceTarget(f, i.Peak))
 
-	switch i.Cause {
+	switch i.Peak.Cause {
 	case incident.DeviceUnreachable:
-		if everyNode(f, i.Place.Side) {
+		if i.Peak.Everywhere {
 			return format.Textf("no node reached %s", device)
 		}
 		return format.Textf("%s could not reach %s", place, device)
@@ -84,6 +84,16 @@ func devicePastFault(f *facts.Facts, i *checker.Incident) format.Text {
 	}
 
 	return format.Text{} // A later version has stored it.
+}
+
+// pastDeviceTarget returns the nodes that have had a problem. It calls them all nodes only if they had it at once.
+func pastDeviceTarget(f *facts.Facts, peak incident.Peak) incident.Target {
+	t := deviceTarget(f, peak.Nodes)
+	if t.Kind == incident.TargetAllNodes && !peak.Everywhere {
+		t.Kind = incident.TargetNodes
+	}
+
+	return t
 }
 
 // everyNode reports whether no other node is left that runs Corosync, or may run it.

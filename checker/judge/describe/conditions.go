@@ -63,11 +63,27 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 
 		instruct(i, incident.Instruction{Action: incident.ActionNone})
 		if !past.IsZero() {
-			describe(i, account{Fault: incident.Fault{Where: i.Fault.Where, Text: past, Past: past}})
+			describe(i, account{Fault: incident.Fault{Where: pastTarget(f, i), Text: past, Past: past}})
 		}
 	}
 
 	return next, findings
+}
+
+// pastTarget returns where a condition was. That is its last place, unless some nodes had recovered by then.
+func pastTarget(f *facts.Facts, i *checker.Incident) incident.Target {
+	switch {
+	case slices.Equal(i.Peak.Nodes, i.Place.Side), namesRemovedNode(f, i):
+		return i.Fault.Where
+	case i.Fault.Where.Address != "":
+		return pastDeviceTarget(f, i.Peak)
+	}
+
+	return checker.NodesTarget(f.Refs(i.Peak.Nodes)...)
+}
+
+func namesRemovedNode(f *facts.Facts, i *checker.Incident) bool {
+	return slices.ContainsFunc(i.Peak.Nodes, func(node uint32) bool { return f.Node(node) == nil })
 }
 
 // pastFault says what was wrong in the incident of a condition. It is empty if that cannot be said.
@@ -76,11 +92,11 @@ func pastFault(f *facts.Facts, i *checker.Incident) format.Text {
 		return format.Text{}
 	}
 
-	if slices.ContainsFunc(i.Place.Side, func(node uint32) bool { return f.Node(node) == nil }) { // Only the last words have its name.
+	if namesRemovedNode(f, i) { // Only the last words have its name.
 		return i.Fault.Past
 	}
 
-	lasted, nodes := format.Rough(i.Warned.Sub(i.Since)), checker.ListNodes(f.Refs(i.Place.Side))
+	lasted, nodes := format.Rough(i.Warned.Sub(i.Since)), checker.ListNodes(f.Refs(i.Peak.Nodes))
 
 	switch i.Kind {
 	case policy.Unstable:

@@ -103,3 +103,16 @@ func patience(f *Facts) time.Duration {
 
 	return restartWithin
 }
+
+// StoppedForShutdown reports whether the corosync-qdevice of a node has ended because the node shuts down. systemd stops
+// it and the agent in the same moment, whereas Corosync runs on until the guests and HA have stopped.
+func StoppedForShutdown(f *Facts, n deviceState) bool {
+	const together = 5 * time.Second // Votequorum is read only every few seconds.
+
+	p := f.Peer(n.Node)
+	if n.Problem != checker.DeviceStopped || p == nil || !p.Leaving() {
+		return false
+	}
+
+	return n.Seen.Sub(p.View.At).Abs() <= together && f.Ago(p.View.At) < lrmStoppedAfter
+}
