@@ -52,6 +52,9 @@ type Input struct {
 	Firewall      Firewall // the zero value: no rules are known
 	Self          Self
 
+	// Management has the paths to the management addresses of nodes that are silent on all links, by node.
+	Management map[uint32]tcpprobe.Path
+
 	// A link that steadily loses the share FailingLoss or more cannot replace another one. Zero means 1 %.
 	FailingLoss float64
 

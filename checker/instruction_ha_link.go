@@ -22,7 +22,10 @@ func (in InstructionWords) onLastLink() wording {
 	disarm, arm := in.disarming()
 
 	repair := PathsText(in.Target).String()
-	if in.Target.Link != incident.AllLinks {
+	switch {
+	case len(in.Down) > 0:
+		repair = in.deadLinks() + ", and only then " + repair
+	case in.Target.Link != incident.AllLinks:
 		repair = "the other link, and only then " + repair
 	}
 

@@ -23,7 +23,7 @@ func (in InstructionWords) String() string { return in.wording().String() }
 // wording returns the words for any action. It has no steps if the action is not known here.
 func (in InstructionWords) wording() wording {
 	if w := in.onPaths(); w.steps != nil {
-		return in.withDisarm(in.withMitigation(in.orFenced(w))).note("%s", in.orPower()).note("%s", in.caution())
+		return in.withDisarm(in.withMitigation(in.withDeadLinks(in.orFenced(w)))).note("%s", in.running()).note("%s", in.orPower()).note("%s", in.caution())
 	}
 	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onLastLink, in.onHardware, in.onProtection} {
 		if w := words(); w.steps != nil {
@@ -59,7 +59,7 @@ func (in InstructionWords) onPaths() wording {
 	case incident.ActionRepairLostLinks:
 		return step("repair the links that Corosync has lost").note("`corosync-cfgtool -n` shows them")
 	case incident.ActionRepairOtherLinks:
-		return step("repair %s", format.DownLinks(in.Down)).note("Do not work on link %d until then: it is the last one", paths.Link)
+		return step("repair %s", in.deadLinks()).note("Do not work on link %d until then: it is the last one", paths.Link)
 	case incident.ActionRemoveFilter:
 		return step("look for a firewall or a filter that drops Corosync's packets on %s", paths).
 			note("`corosync-cfgtool -n` shows Corosync's links")
@@ -92,10 +92,22 @@ func (in InstructionWords) startOrRepair() wording {
 	return step("look at the console of %s, and start it if it is off", Names(paths.Nodes)).then("if it is on, repair %s", paths)
 }
 
+// running says why no step is about the power of some silent nodes, or returns "".
+func (in InstructionWords) running() string {
+	if len(in.Running) == 0 {
+		return ""
+	}
+
+	return "The management network shows that " + ListNodes(in.Running) + " still " + format.Plural(len(in.Running), "runs", "run")
+}
+
 // orPower words what else may have silenced the other nodes, or returns "".
 func (in InstructionWords) orPower() string {
 	if len(in.MayBeOff) == 0 {
 		return ""
+	}
+	if len(in.Running) > 0 {
+		return "After the repair, check the power of " + ListNodes(in.MayBeOff)
 	}
 
 	return "If " + ListNodes(in.Target.Nodes) + " is connected, check the power and the line of " + ListNodes(in.MayBeOff)
@@ -191,6 +203,8 @@ func (in InstructionWords) bringBack() wording {
 	nodes := ListAllNodes(in.Target.Nodes)
 
 	switch {
+	case len(in.Running) > 0:
+		return in.orFenced(step("repair the network of %s", nodes).then("start Corosync there, unless it runs")).note("%s", in.running())
 	case in.Reconnect:
 		return in.orFenced(step("bring %s back: start the node and its Corosync", nodes).then("if it still does not answer, repair its network"))
 	case len(in.Saves) == 0 && in.Avoid != incident.AvoidForcedQuorum:

@@ -70,7 +70,10 @@ const (
 )
 
 // APIPort is the TCP port of the API and the web interface (PVE/Service/pveproxy.pm).
-const APIPort = "8006"
+const (
+	APIPort       = "8006"
+	APIPortNumber = 8006
+)
 
 // A timestamp older than staleStamp means that its writer is dead, and one further than futureStamp in the future that a clock is wrong
 // (API2/HA/Status.pm, timestamp_to_status).

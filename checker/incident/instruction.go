@@ -2,6 +2,7 @@ package incident
 
 import (
 	"strings"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -26,13 +27,20 @@ type Instruction struct {
 	Reconnect bool `json:"reconnect,omitempty"`
 
 	// MayBeOff are silent nodes that have lost their power or their line if ActionRepair finds nothing to repair.
+	// Beside Running, they are those that do not answer.
 	MayBeOff []model.NodeRef `json:"may_be_off,omitempty"`
 
 	// Fenced says that the nodes of ActionStartOrRepair have been fenced, so that they boot by themselves unless they are off.
 	Fenced bool `json:"fenced,omitempty"`
 
-	// Down are the links that ActionRepairOtherLinks repairs.
+	// Running are silent nodes that answer at their management addresses, so that nobody needs to check their power.
+	Running []model.NodeRef `json:"running,omitempty"`
+
+	// Down are the other links that are down at Target. ActionRepairOtherLinks repairs them.
 	Down []int `json:"down,omitempty"`
+
+	// DownSince is since when all of them are down. It is zero if that is unknown.
+	DownSince time.Time `json:"down_since,omitzero"`
 
 	// Queue is the queue that ActionLimitTraffic empties, if it is known.
 	Queue Queue `json:"queue,omitzero"`

@@ -96,9 +96,9 @@ func warningClauses(f *facts.Facts) []format.Text {
 	own := o.Partitions[0]
 	here, far := facts.GroupOf(f, own.Nodes), facts.GroupOf(f, nodesOf(o.Partitions[1:], anyPartition))
 
-	contact := format.Textf("%s lost contact with %s", here, facts.GroupNameAfter(far, f, here))
+	contact := format.Textf("%s lost contact with %s%s", here, facts.GroupNameAfter(far, f, here), describe.WhichRuns(f, far))
 	if len(far.Nodes) == 1 && len(here.Nodes) > 1 || own.Quorate && !here.Single() && len(far.Nodes) < len(here.Nodes) {
-		contact = format.Textf("%s %s %s", far, far.Verb("is", "are"), describe.Absence(f, far))
+		contact = describe.Absence(f, far)
 	}
 
 	when := ""
@@ -160,7 +160,7 @@ func outageClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 		fault = format.Textf("Corosync does not answer on %s", gone)
 	}
 	if slices.ContainsFunc(f.Peers, func(p *facts.Peer) bool { return describe.NeverSeen(f, p) }) {
-		fault = format.Textf("%s %s down or cut off", gone, gone.Verb("is", "are"))
+		fault = describe.Silence(f, gone)
 	}
 
 	clauses := []format.Text{stoppedClause(f, here), fault}
@@ -190,11 +190,13 @@ func lostSideClause(f *facts.Facts, far []checker.Partition) format.Text {
 		return format.Text{}
 	case len(rivals.Nodes) > 0 && heard:
 		return format.Textf("split brain: %s %s quorum, too", rivals, rivals.Verb("has", "have"))
+	case describe.AllRun(f, rivals.Nodes):
+		return format.Textf("%s, probably with a quorum of %s own", describe.Silence(f, rivals), rivals.Verb("its", "their"))
 	case len(rivals.Nodes) > 0:
 		return format.Textf("%s %s down, or cut off with a quorum of %s own", rivals, rivals.Verb("is", "are"), rivals.Verb("its", "their"))
 	}
 
-	return format.Textf("%s %s %s", lost, lost.Verb("is", "are"), describe.Absence(f, lost))
+	return describe.Absence(f, lost)
 }
 
 // stoppedClause says that this side has no quorum, and when its armed nodes reset.

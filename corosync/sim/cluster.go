@@ -169,6 +169,13 @@ func (c *Cluster) PowerOff(node uint32) {
 	})
 }
 
+// HasPower reports whether a node exists, and is not powered off.
+func (c *Cluster) HasPower(node uint32) (on bool) {
+	c.with(node, func(i int) { on = !c.nodes[i].poweredOff })
+
+	return on
+}
+
 // Pause stops a node for d, like a stalled virtual machine.
 func (c *Cluster) Pause(node uint32, d time.Duration) {
 	c.with(node, func(i int) {

@@ -81,16 +81,18 @@ func CapitalIf(clause string, words ...string) string {
 
 // DownLinks names the links that are down, as the object of "repair". Their numbers may be unknown, in any order, or repeated.
 func DownLinks(numbers []int) string {
-	var names []string
-	for _, n := range slices.Compact(slices.Sorted(slices.Values(numbers))) {
-		names = append(names, strconv.Itoa(n))
-	}
-
-	switch len(names) {
-	case 0:
+	numbers = slices.Compact(slices.Sorted(slices.Values(numbers)))
+	if len(numbers) == 0 {
 		return "the link that is down"
-	case 1:
-		return "link " + names[0] + ", which is down"
 	}
-	return "links " + List(names) + ", which are down"
+	return Links(numbers) + ", which " + Plural(len(numbers), "is", "are") + " down"
+}
+
+// Links names some links: "link 0", "links 0 and 2".
+func Links(numbers []int) string {
+	names := make([]string, len(numbers))
+	for k, n := range numbers {
+		names[k] = strconv.Itoa(n)
+	}
+	return Plural(len(numbers), "link ", "links ") + List(names)
 }

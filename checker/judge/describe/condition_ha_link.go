@@ -1,7 +1,6 @@
 package describe
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -108,17 +107,16 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	}
 
 	c.Account.Fault = incident.Fault{Where: where, Text: format.Textf("%s: %s", whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes)), cause)}
+	c.Account.add(incident.EffectSecondFault, deadLinksText(f, where, open))
+
 	c.instruction = relief(f, where)
+	c.instruction.Down = down
+	c.instruction = withDeadLinks(f, c.instruction, open)
 
 	return c
 }
 
 // linksWithVerb names some links, with the form of a verb that fits: "link 1 fails", "links 1 and 2 fail".
 func linksWithVerb(links []int, singular, plural string) string {
-	numbers := make([]string, len(links))
-	for k, link := range links {
-		numbers[k] = fmt.Sprint(link)
-	}
-
-	return format.Plural(len(links), "link ", "links ") + format.List(numbers) + " " + format.Plural(len(links), singular, plural)
+	return format.Links(links) + " " + format.Plural(len(links), singular, plural)
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
-	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // The ways in which a split can be near although not all paths are dead. They are lines of an incident's timeline.
@@ -69,7 +68,7 @@ func onLastLink(f *facts.Facts, i *checker.Incident, open []checker.Incident) bo
 func otherLinksDown(f *facts.Facts, path incident.Path, open []checker.Incident) bool {
 	for _, l := range f.In.Cluster.Links {
 		down := func(o checker.Incident) bool {
-			return o.Verdict.Kind == policy.Cut && facts.FaultLasts(f, &o) && o.Place.Link == l.Number && o.Place.Separates(path.A, path.B)
+			return takesLinkDown(f, &o) && o.Place.Link == l.Number && o.Place.Separates(path.A, path.B)
 		}
 		if l.Number != path.Link && !slices.ContainsFunc(open, down) {
 			return false

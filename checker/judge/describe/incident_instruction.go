@@ -71,9 +71,9 @@ func (tell Describer) keepsOff(i *checker.Incident) bool {
 
 // Cautious adds the warning against `pvecm expected` to any instruction on a node without quorum. That command is what
 // administrators know, and it can make guests run twice. It also puts the repair of a faulty disk or a dead link first,
-// and takes the deadline from a repair that is not enough.
+// leaves out the power of nodes that run, and takes the deadline from a repair that is not enough.
 func Cautious(f *facts.Facts, in incident.Instruction) incident.Instruction {
-	in = diskFirst(f, spareLastLink(f, in))
+	in = diskFirst(f, withoutPowerCheck(f, spareLastLink(f, in)))
 	if facts.LacksQuorum(f) && incident.Pressing(in) {
 		in.Avoid = incident.AvoidForcedQuorum
 	}
@@ -318,6 +318,10 @@ func (tell Describer) AdviceFor(found *checker.Finding, e *checker.Entry) string
 
 	if tell.Split != nil && found.Code == checker.CodeLossForecast {
 		return "look at this after the split"
+	}
+
+	if found.Code == checker.CodeMemberMissing && facts.RunsCutOff(tell.Facts, tell.NodeID(found.Subject)) {
+		return "repair its network: it is cut off, and may still run guests"
 	}
 
 	if p := tell.PeerNamed(found.Subject); tell.Split != nil && found.Code == checker.CodeMemberMissing && p != nil {

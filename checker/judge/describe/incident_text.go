@@ -44,7 +44,8 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 	}
 	addRise(&a, i)
 
-	if !over && !i.Cause.IsLocal() && i.Cause != incident.Unknown {
+	onPaths := !over && !i.Cause.IsLocal() && i.Cause != incident.Unknown
+	if onPaths {
 		a.add(incident.EffectSecondFault, portsBehind(tell.Facts, paths))
 	}
 	if i.TokenLosses > 0 {
@@ -54,6 +55,9 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 		a.add(incident.EffectOutcome, outcome)
 	} else if !over || facts.ExpectedBack(tell.Facts, i) {
 		tell.addProspects(&a, i)
+	}
+	if onPaths {
+		a.add(incident.EffectSecondFault, deadLinksText(tell.Facts, paths, tell.Open))
 	}
 
 	return a
@@ -189,11 +193,12 @@ func silenceFault(f *facts.Facts, i *checker.Incident, where incident.Target) (f
 	}
 
 	a, b := facts.GroupOf(f, where.Nodes), facts.GroupOf(f, where.Across)
-	if lost != nil && len(a.Nodes) < len(b.Nodes) {
-		fault.Text = format.Textf("%s %s %s", a, a.Verb("is", "are"), Absence(f, a))
+	if lost != nil && (len(a.Nodes) < len(b.Nodes) || AllRun(f, lost)) {
+		fault.Text = Absence(f, a)
 		fault.Past = format.Textf("%s %s down or cut off", a, a.Verb("was", "were"))
 	} else {
 		fault = faultOf(where, "%s lost contact with %s", "%s had no contact with %s", a, b)
+		fault.Text = format.Textf("%s%s", fault.Text, WhichRuns(f, b))
 	}
 
 	if fault.Where = where; !facts.FaultLasts(f, i) {
@@ -290,17 +295,4 @@ func noteStall(f *facts.Facts, i *checker.Incident) {
 			i.OnlyCorosync = facts.OnlyCorosyncStalled(v)
 		}
 	}
-}
-
-// Absence says what is known of lost nodes. One that answers this node's probes is neither down nor cut off from it.
-func Absence(f *facts.Facts, lost checker.NodeGroup) string {
-	answers := func(n checker.NodeRef) bool {
-		p := f.Peer(n.ID)
-		return p != nil && p.Heard && !p.Out
-	}
-	if slices.ContainsFunc(lost.Nodes, answers) {
-		return "outside the ring"
-	}
-
-	return "down or cut off"
 }

@@ -49,7 +49,7 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 			where = i.Fault.Where // The present cut says nothing about where this fault was.
 		}
 		describe(i, tell.withResets(i, tell.account(i, where)))
-		instruct(i, Cautious(f, tell.instruction(i, where)))
+		instruct(i, withDeadLinks(f, Cautious(f, tell.instruction(i, where)), next.Open))
 		noteOtherSide(f, i, next.Open)
 		i.Result.Cost = costOf(f, i)
 		i.Alarm.Summary = allClear(f, i)

@@ -120,7 +120,7 @@ func newAgent(c Config, o *outer) *Agent {
 		planner: a.planner, addresses: addresses, probes: a.probes, role: role, silences: a.silences,
 		notifier: a.notifier, storage: storage, livenessChecker: a.livenessChecker, daemon: noCorosync{}, pve: latestOf(c.Proxmox),
 		facts: &hostFacts{}, counters: &hostCounters{}, routes: &routes{}, device: &device{}, fenceLog: &fenceLog{},
-		exposure: &exposure{}, disk: &systemDisk{},
+		exposure: &exposure{}, disk: &systemDisk{}, management: &management{},
 	}, outputs{reports: a.reports, traces: a.traces, memoryStore: memoryStore})
 
 	a.startWithLiveness("config", a.planner.run)
@@ -205,6 +205,9 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 	if c.Probe.Knock != nil {
 		a.judge.device = &device{planner: a.planner, knock: c.Probe.Knock, resolver: c.Resolver, changed: a.judge.hurry, log: c.Log}
 		a.startWithLiveness("device", a.judge.device.run)
+
+		a.judge.management = &management{knock: c.Probe.Knock, changed: a.judge.hurry, wake: newSignal()}
+		a.start("management", a.judge.management.run)
 	}
 }
 

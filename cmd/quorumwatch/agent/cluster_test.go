@@ -48,6 +48,9 @@ type cluster struct {
 
 	weather func(d direction) simnet.Link // additional behaviour of the paths; nil: none
 
+	// management is the network of Proxmox VE's own addresses. With nil, nothing answers there.
+	management func(from uint32, to netip.Addr) simulation.ManagementPath
+
 	// daemonJitter is by how many nanoseconds the time varies that Corosync needs for a packet.
 	daemonJitter atomic.Int64
 }
@@ -127,7 +130,7 @@ func newClusterOf(t *testing.T, text string) *cluster {
 
 	random := rand.New(rand.NewPCG(3, 4))
 	simulated, err := simulation.New(simulation.Config{
-		Conf: text, ConfFile: "corosync.conf", Seed: 1,
+		Conf: text, ConfFile: "corosync.conf", Seed: 1, Management: c.managementPath,
 		Path:    func(from, to uint32, link int, _ time.Duration) simnet.Link { return c.link(direction{from, to, link}) },
 		Daemons: sim.Config{Software: "3.1.10-pve3", Traffic: time.Second, Seed: random.Uint64(), Path: c.daemonPath(random)},
 	})
@@ -189,6 +192,15 @@ func (c *cluster) setWeather(weather func(d direction) simnet.Link) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.weather = weather
+}
+
+func (c *cluster) managementPath(from uint32, to netip.Addr) simulation.ManagementPath {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.management == nil {
+		return simulation.ManagementPath{}
+	}
+	return c.management(from, to)
 }
 
 func (c *cluster) isDead(d direction) bool {

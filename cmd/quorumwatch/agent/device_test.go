@@ -325,3 +325,87 @@ func TestDeviceIncidentSurvivesRestartOfAgents(t *testing.T) {
 		wantMessages(t, p, "device firing new")
 	})
 }
+
+// The nodes find the server again one after the other. The incident does not end as the fault of the last one.
+func TestDeadDeviceClosesAsThat(t *testing.T) {
+	tier.Long(t)
+
+	withTwoSites(t, "ffsplit", nil, func(c *cluster, p *pager) {
+		c.cutDevice("a1 a2 b1 b2", true)
+		c.pass(125 * time.Second)
+		c.cutDevice("a1 a2 b1", false)
+		c.pass(12 * time.Second)
+		c.repairDevice()
+		c.pass(110 * time.Second)
+
+		wantMessages(t, p, "device firing new", "device resolved over")
+		for name, n := range c.nodes {
+			past := n.Report().Past
+			if len(past) != 1 || len(past[0].Place.Side) != 4 || len(past[0].Fault.Where.Nodes) != 4 {
+				t.Fatalf("%s had %+v", name, past)
+			}
+			wantWords(t, past[0].Title.String(), "no node reached the QDevice")
+			wantWords(t, past[0].Fault.Past.String(), "no node reached the QDevice")
+		}
+	})
+}
+
+// In a poweroff, systemd stops the agent and corosync-qdevice at once, and Corosync after the guests.
+func TestPoweroffIsNoDeviceFault(t *testing.T) {
+	tier.NoRace(t)
+
+	withTwoSites(t, "ffsplit", nil, func(c *cluster, _ *pager) {
+		look := func(name string, r *checker.Report) {
+			if _, found := has(r, checker.CodeDeviceStopped); name != "b2" && (found || len(r.Incidents)+len(r.Past) > 0) {
+				t.Fatalf("%s has %v, and had %v: %s", name, r.Incidents, r.Past, describe(r))
+			}
+		}
+
+		c.nodes["b2"].stop()
+		c.onDevice("b2", (*sim.Cluster).StopQdevice)
+		c.watch(30*time.Second, look)
+		if got := lacking(c.nodes["a1"].Report()); got != "b2" {
+			t.Errorf("%q lack the device", got)
+		}
+
+		c.onDevice("b2", (*sim.Cluster).StopDaemon)
+		c.watch(15*time.Second, look)
+	})
+}
+
+// A corosync-qdevice that ends is told, also on a node whose agent was stopped for another reason.
+func TestStoppedQdeviceBesideStoppedAgent(t *testing.T) {
+	for name, tt := range map[string]struct {
+		before, wait time.Duration // from the stop of the agent to that of the daemon; from then to the incident
+		restarts     bool
+	}{
+		"the agent went earlier": {before: 10 * time.Second, wait: 15 * time.Second},
+		"the agent restarts":     {restarts: true, wait: 15 * time.Second},
+		"no shutdown follows":    {wait: 10*time.Minute + 5*time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if tt.wait > time.Minute {
+				tier.Long(t)
+			}
+
+			withTwoSites(t, "ffsplit", nil, func(c *cluster, _ *pager) {
+				n := c.nodes["b2"]
+				n.stop()
+				c.pass(tt.before)
+				c.onDevice("b2", (*sim.Cluster).StopQdevice)
+				if tt.restarts {
+					<-n.ended
+					n.rebuild()
+					c.start(n)
+				}
+				c.pass(tt.wait)
+
+				open := c.nodes["a1"].Report().Incidents
+				if len(open) != 1 {
+					t.Fatalf("a1 has %v", open)
+				}
+				wantWords(t, open[0].Advice.String(), "enable --now corosync-qdevice` on b2")
+			})
+		})
+	}
+}

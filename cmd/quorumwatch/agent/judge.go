@@ -27,6 +27,7 @@ type sources struct {
 	pve             func() proxmox.Snapshot
 	fenceLog        *fenceLog
 	device          *device
+	management      *management
 	facts           *hostFacts
 	counters        *hostCounters
 	disk            *systemDisk
@@ -172,6 +173,9 @@ func (j *judgeTask) step(now time.Time) {
 	j.silences.faults.follow(&rep, views)
 	j.remember(now, old, &rep)
 
+	if p := j.merged.plan; p != nil {
+		j.management.ask(managementAddrs(j.state.Unheard(), in.Proxmox.Nodes, p.addresses, j.addresses.Latest()))
+	}
 	j.sites.step(now, j.planner.Settings().Sites, j.merged.cluster.Nodes, &rep, &j.log)
 	j.recording.step(now, &j.merged, prober, status, &rep)
 	if j.ring != nil {
@@ -198,6 +202,7 @@ func (j *judgeTask) input(now time.Time, status corosync.Status, views []checker
 		Status:        status,
 		Paths:         j.observations(now),
 		Views:         views,
+		Management:    j.management.Latest(),
 		DevicePath:    j.device.Latest(),
 		Host:          checker.HostPauses{Pause: pauses.Longest, At: pauses.Last, OnlyCorosync: onlyCorosync},
 		Counters:      j.counters.Latest(now),

@@ -69,7 +69,7 @@ type Probe struct {
 	Port     uint16
 	From     uint16                                  // source port of probes; 0: Port
 	Route    func(to netip.Addr) (netip.Addr, error) // this host's address for one of Config.Hosts; nil: host.Route
-	Knock    tcpprobe.Func                           // probes the server of the quorum device; nil: it is not probed
+	Knock    tcpprobe.Func                           // probes the quorum device, and the API of silent nodes; nil: neither
 	Allow    []netip.Prefix                          // clients that are answered, besides the nodes of corosync.conf
 
 	// Wall is the clock for the timestamps in probes and in the history, and never measures time. With nil it is time.Now.

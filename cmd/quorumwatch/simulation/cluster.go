@@ -34,6 +34,9 @@ type Config struct {
 	// Path returns the state of one direction of a link, at a time since New. It must be fast and safe for concurrent use.
 	Path func(from, to uint32, link int, since time.Duration) simnet.Link
 
+	// Management returns the state of a path outside of Corosync's links. With nil, nothing answers there.
+	Management func(from uint32, to netip.Addr) ManagementPath
+
 	Seed uint64 // It decides which packets are lost.
 
 	// Daemons needs no Corosync and no Start. Without a Path of its own, it follows the one above.
@@ -156,7 +159,7 @@ func (c *Cluster) addNode(of corosync.Node) error {
 		Hostname: n.Name, Daemon: daemon,
 		LocalAddrs: func() ([]netip.Addr, error) { return slices.Clone(own), nil },
 		ReadConf:   func() (string, []byte, error) { return c.config.ConfFile, []byte(c.Text()), nil },
-		Probe:      agent.Probe{Network: n.Host, NewPacer: n.Host.NewPacer, Port: probe.DefaultPort, Wall: n.Host.Wall, Knock: daemon.Knock},
+		Probe:      agent.Probe{Network: n.Host, NewPacer: n.Host.NewPacer, Port: probe.DefaultPort, Wall: n.Host.Wall, Knock: c.knock(n.ID, daemon.Knock)},
 		Settings: agent.Settings{
 			Interval: probe.DefaultInterval, FullSize: probe.DefaultFullSize, FullSizeInterval: probe.DefaultFullInterval,
 

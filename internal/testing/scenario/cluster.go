@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -35,6 +36,9 @@ type Node struct {
 	ID         uint32
 	Name, Site string
 }
+
+// ManagementAddr returns the address that Proxmox VE has for a node. Corosync does not use it.
+func ManagementAddr(node uint32) netip.Addr { return netip.AddrFrom4([4]byte{10, 40, 0, byte(node)}) }
 
 // Nodes returns the nodes, ascending by id.
 func (c Cluster) Nodes() []Node {

@@ -112,7 +112,7 @@ func (p *PVE) files(n *pveNode) fstest.MapFS {
 	nodes := object{}
 	for _, o := range p.nodes {
 		if !o.removed {
-			nodes[o.Name] = object{"id": o.ID, "online": bit(slices.Contains(n.online, o.ID))}
+			nodes[o.Name] = object{"id": o.ID, "online": bit(slices.Contains(n.online, o.ID)), "ip": ManagementAddr(o.ID).String()}
 		}
 	}
 	m["etc/pve/.members"] = jsonFile(object{"nodename": n.Name, "cluster": object{"name": "scenario", "quorate": bit(n.quorate)}, "nodelist": nodes})

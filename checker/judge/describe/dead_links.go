@@ -1,0 +1,71 @@
+package describe
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+)
+
+// A link that dies beside a working one costs nothing, and its message can wait. So the message about the next fault there
+// may be the first that anybody reads, and must name it.
+
+// takesLinkDown reports whether an incident is about one of several links, which is down now.
+func takesLinkDown(f *facts.Facts, i *checker.Incident) bool {
+	return i.Place.Link != incident.AllLinks && i.Verdict.Kind == policy.Cut && facts.FaultLasts(f, i)
+}
+
+// deadLinksAt returns the other links that are down between the ends of some paths, and since when all of them are.
+func deadLinksAt(f *facts.Facts, paths incident.Target, open []checker.Incident) (links []int, since time.Time) {
+	onAnyLink := paths
+	onAnyLink.Link = incident.AllLinks
+
+	for k := range open {
+		i := &open[k]
+		if !takesLinkDown(f, i) || i.Place.Link == paths.Link {
+			continue
+		}
+
+		for p, harm := range f.Damage {
+			if harm == facts.CarriesNothing && covers(onAnyLink, p) && i.Place.Concerns(p) && facts.JoinsEnds(i, p) {
+				links, since = append(links, i.Place.Link), instants.Later(since, i.Began())
+			}
+		}
+	}
+	slices.Sort(links)
+
+	return slices.Compact(links), since
+}
+
+// deadLinksText names those links. It is empty if there are none.
+func deadLinksText(f *facts.Facts, paths incident.Target, open []checker.Incident) format.Text {
+	links, since := deadLinksAt(f, paths, open)
+	if len(links) == 0 {
+		return format.Text{}
+	}
+
+	return format.TextOf(checker.DownSince(links, since))
+}
+
+// withDeadLinks adds them to an instruction on paths.
+func withDeadLinks(f *facts.Facts, in incident.Instruction, open []checker.Incident) incident.Instruction {
+	if !slices.Contains(namesDeadLinks, in.Action) {
+		return in
+	}
+
+	// A link without an incident has no time yet.
+	if links, since := deadLinksAt(f, in.Target, open); len(links) > 0 && len(links) >= len(in.Down) {
+		in.Down, in.DownSince = links, since
+	}
+
+	return in
+}
+
+var namesDeadLinks = slices.Concat(touchesLink, []incident.Action{
+	incident.ActionRepairOtherLinks, incident.ActionLimitTraffic, incident.ActionRelieveRing,
+})

@@ -1,0 +1,100 @@
+package describe
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// On Corosync's links, a node without power looks like one that is cut off. This file words silent nodes, of which some
+// may have shown on another network that they run.
+
+// byRunning divides nodes into those that are silent and known to run, and the others.
+func byRunning(f *facts.Facts, nodes []checker.NodeRef) (running, others []checker.NodeRef) {
+	for _, n := range nodes {
+		if facts.RunsCutOff(f, n.ID) {
+			running = append(running, n)
+		} else {
+			others = append(others, n)
+		}
+	}
+
+	return running, others
+}
+
+// AllRun reports whether there are nodes, and all of them are silent and known to run.
+func AllRun(f *facts.Facts, nodes []checker.NodeRef) bool {
+	running, others := byRunning(f, nodes)
+
+	return len(running) > 0 && len(others) == 0
+}
+
+// Absence says what is known of lost nodes. One that answers this node's probes is neither down nor cut off from it.
+func Absence(f *facts.Facts, lost checker.NodeGroup) format.Text {
+	answers := func(n checker.NodeRef) bool {
+		p := f.Peer(n.ID)
+		return p != nil && p.Heard && !p.Out
+	}
+	if slices.ContainsFunc(lost.Nodes, answers) {
+		return format.Textf("%s %s outside the ring", lost, lost.Verb("is", "are"))
+	}
+
+	return Silence(f, lost)
+}
+
+// Silence says whether silent nodes run.
+func Silence(f *facts.Facts, lost checker.NodeGroup) format.Text {
+	runs := func(g checker.NodeGroup) format.Text {
+		return format.Textf("%s %s cut off", g, g.Verb("runs, but is", "run, but are"))
+	}
+	unknown := func(g checker.NodeGroup) format.Text {
+		return format.Textf("%s %s down or cut off", g, g.Verb("is", "are"))
+	}
+
+	running, others := byRunning(f, lost.Nodes)
+	switch {
+	case len(running) == 0:
+		return unknown(lost)
+	case len(others) == 0:
+		return runs(lost)
+	}
+
+	return format.Textf("%s, and %s", runs(facts.GroupOf(f, running)), unknown(facts.GroupOf(f, others)))
+}
+
+// WhichRuns returns the end of a clause that has just named lost nodes. It is empty unless all of them run.
+func WhichRuns(f *facts.Facts, lost checker.NodeGroup) string {
+	if !AllRun(f, lost.Nodes) {
+		return ""
+	}
+
+	return ", which still " + lost.Verb("runs", "run")
+}
+
+// withoutPowerCheck says in an instruction which of its silent nodes run, and takes out the steps that would start them.
+func withoutPowerCheck(f *facts.Facts, in incident.Instruction) incident.Instruction {
+	running, _ := byRunning(f, slices.Concat(in.Target.Nodes, in.Target.Across))
+	if len(running) == 0 {
+		return in
+	}
+
+	switch in.Action {
+	case incident.ActionStartOrRepair: // One node that runs shows that the paths need repair.
+		in.Action, in.MayBeOff = incident.ActionRepair, in.Target.Nodes
+	case incident.ActionRepair, incident.ActionRepairOrDevice:
+	case incident.ActionBringBack:
+		if !AllRun(f, in.Target.Nodes) {
+			return in
+		}
+	default:
+		return in
+	}
+
+	in.Running = running
+	_, in.MayBeOff = byRunning(f, in.MayBeOff)
+
+	return in
+}
