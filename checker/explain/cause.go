@@ -89,6 +89,7 @@ type cause struct {
 
 	symptom     bool // other faults cause it, too; then it is no fault of its own
 	momentary   bool // each of its messages is an event of its own, with a working node in between
+	retries     bool // the daemon logs each failed attempt, and nothing when one succeeds
 	local       bool // it takes no node out of the ring
 	everywhere  bool // it takes down links between any nodes
 	stopsHost   bool // it ends the node's boot

@@ -176,6 +176,7 @@ var deviceCauses = []*cause{
 	{
 		name: CauseQuorumDevice, confidence: Likely, kinds: []logs.Kind{logs.DeviceUnreachable}, symptom: true, local: true, ofDevice: true,
 		when:    deviceInUse,
+		retries: true,
 		what:    "The QDevice gives no vote to {nodes}: its server, corosync-qnetd, cannot be reached or does not answer.",
 		why:     append([]string{"corosync-qdevice reported: {line}"}, deviceWhy...),
 		unknown: []string{"whether corosync-qnetd is not running, a firewall blocks it, or the path to it is down: the log of the server shows it"},

@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"regexp"
@@ -19,18 +20,23 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// longLife returns the journals of testdata/long-life, a year earlier so that they lie before latest.
+// longLife returns the journals of testdata/long-life.
 func longLife(t testing.TB) logCase {
-	c := logCase{name: "long-life", files: map[string][]byte{}}
-	for _, name := range []string{"pve1.log.gz", "pve2.log.gz", "pve3.log.gz", "corosync.conf"} {
-		text, err := os.ReadFile("testdata/long-life/" + name)
+	return wholeJournals(t, "long-life", "pve1.log.gz", "pve2.log.gz", "pve3.log.gz", "corosync.conf")
+}
+
+// wholeJournals returns files of a folder in testdata, a year earlier so that they lie before latest.
+func wholeJournals(t testing.TB, dir string, names ...string) logCase {
+	c := logCase{name: dir, files: map[string][]byte{}}
+	for _, name := range names {
+		text, err := os.ReadFile("testdata/" + dir + "/" + name)
 		if z, zipErr := gzip.NewReader(bytes.NewReader(text)); zipErr == nil {
 			text, err = io.ReadAll(z)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.files[strings.TrimSuffix(name, ".gz")] = bytes.ReplaceAll(text, []byte("2027-01-03T"), []byte("2026-01-03T"))
+		c.files[strings.TrimSuffix(name, ".gz")] = bytes.ReplaceAll(text, []byte("2027-01-0"), []byte("2026-01-0"))
 	}
 	return c
 }
@@ -55,6 +61,43 @@ func TestLongLife(t *testing.T) {
 	alone := read(t, map[string][]byte{"pve1.log": c.files["pve1.log"]}).Explain()
 	if !strings.HasPrefix(alone.Answer[0], "Node 3 disappeared from the cluster at 12:39:11") || !strings.Contains(words(alone), "at 12:14:34 without notice") {
 		t.Error(words(alone))
+	}
+}
+
+// TestOutagesMinutesApart has cuts and losses that follow each other, with the faults that were injected.
+func TestOutagesMinutesApart(t *testing.T) {
+	c := wholeJournals(t, "two-sites", "pve1.log.gz", "pve2.log.gz", "pve3.log.gz", "pve4.log.gz")
+	r := read(t, c.files).Explain()
+
+	var got []string
+	for _, i := range r.Incidents {
+		line := i.From.UTC().Format("15:04 ") + string(i.Cause)
+		for _, node := range slices.Sorted(maps.Keys(i.Resets)) {
+			if reset := i.Resets[node]; reset.By == explain.ByWatchdog {
+				line += ", " + node + reset.At.UTC().Format(" 15:04")
+			}
+		}
+		got = append(got, line)
+	}
+	slices.Sort(got)
+
+	want := []string{
+		"21:00 admin-shutdown",
+		"21:04 network-cut",
+		"21:04 quorum-device",
+		"21:09 packet-loss, pve1 21:15, pve2 21:14, pve3 21:15, pve4 21:15",
+		"21:16 network-cut",
+		"21:20 admin-shutdown",
+		"21:21 admin-shutdown",
+		"21:23 quorum-device",
+		"21:26 network-cut, pve1 21:27, pve2 21:27",
+		"21:31 packet-loss, pve1 21:34, pve2 21:34, pve3 21:35, pve4 21:34",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("incidents:\n%s", strings.Join(got, "\n"))
+	}
+	if r.Cause != explain.CausePacketLoss || r.EarlierCause != explain.CauseNetworkCut || r.Lines.Unreadable > 0 {
+		t.Errorf("%s after %s, %+v: %v", r.Cause, r.EarlierCause, r.Lines, r.Answer)
 	}
 }
 

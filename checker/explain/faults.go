@@ -230,12 +230,21 @@ func (f *fault) continuesWith(s *sign) bool {
 		return false
 	}
 	if !slices.Contains(f.nodes, s.node) {
-		return pause <= quietPeriod
+		return pause <= min(quietPeriod, f.lingers())
 	}
 	if e := s.node.endIn(f.to, s.At); f.provesReset && e != nil && !e.Back.IsZero() && !e.Back.After(s.At) {
 		return false
 	}
-	return pause <= max(quietPeriod, f.recurs)
+	return pause <= f.lingers()
+}
+
+// lingers returns how long a fault may go on after its last message. An extract may have only some of a daemon's
+// attempts, so their end counts only if they came often.
+func (f *fault) lingers() time.Duration {
+	if f.retries && slices.ContainsFunc(f.signs, func(s *sign) bool { return s.count >= 3 && f.to.Sub(s.last) < nearby }) {
+		return nearby
+	}
+	return max(quietPeriod, f.recurs)
 }
 
 // cameBack reports whether a node that the fault had shut down ran again before a sign.
@@ -285,7 +294,7 @@ func (f *fault) followsFrom(o *fault, higher bool) bool {
 	if !o.healed {
 		begins = f.from.After(o.from.Add(-lead)) && f.from.Before(o.to.Add(quietPeriod))
 	}
-	return begins && !outlasts && o.link == incident.AllLinks
+	return begins && !outlasts && o.link == incident.AllLinks && !o.backBefore(f.from)
 }
 
 // blameDevice finds the losses of quorum that a missing vote of the quorum device made possible. If their own cause is
@@ -298,7 +307,7 @@ func blameDevice(all []*fault) []*fault {
 		for _, f := range all {
 			missed := func(s quorumGap) bool {
 				onServer := !slices.ContainsFunc(device.nodes, func(n *node) bool { return n.daemons[logs.Corosync] })
-				lasts := device.to.After(s.sign.At.Add(-quietPeriod))
+				lasts := device.to.After(s.sign.At.Add(-device.lingers()))
 				return (onServer || device.concerns(s.node)) && device.from.Before(s.sign.At.Add(clockNoise)) && lasts
 			}
 			switch {

@@ -68,7 +68,7 @@ func episodes(all []down) (out []episode) {
 }
 
 // continuesWith reports whether the next episode is more of the same fault. Short outages that follow each other are one
-// fault. A long one stands alone, unless links were flapping before.
+// fault. A long one stands alone, unless links were flapping just before or after it.
 func (e episode) continuesWith(next episode) bool {
 	if next.downs[0].At.Sub(e.end) >= quietPeriod {
 		return false
@@ -76,10 +76,22 @@ func (e episode) continuesWith(next episode) bool {
 	if next.downs[0].At.Sub(e.end) > proxmox.ResetLatest && slices.ContainsFunc(next.downs, down.outlastsWatchdog) {
 		return false // What came before was over too long ago to have caused a reset.
 	}
+	if next.downs[0].At.Sub(e.end) > 2*briefOutage && (e.cleanCut() || next.cleanCut()) {
+		return false
+	}
 	if !e.lasted && !next.lasted {
 		return true
 	}
 	return e.episodes > 1 || mostDowns(e.downs) > 1 || mostDowns(next.downs) > 1
+}
+
+// cleanCut reports whether nodes lost all their links to each other once, at one moment, and for long. Losses take the links
+// down one by one.
+func (e episode) cleanCut() bool {
+	together := e.downs[len(e.downs)-1].At.Sub(e.downs[0].At) <= longerThanAMoment
+	long := slices.ContainsFunc(e.downs, func(d down) bool { return d.reached.IsZero() || d.reached.Sub(d.At) >= briefOutage })
+	partial := slices.ContainsFunc(e.downs, func(d down) bool { return !d.whole })
+	return together && long && !partial && mostDowns(e.downs) == 1
 }
 
 // outlastsWatchdog reports whether contact was lost for so long that HA reset the node, or would have.

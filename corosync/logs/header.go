@@ -35,6 +35,11 @@ func (e *Event) anyHeader(s string) bool {
 		e.namedHeader(second, afterSecond)
 		return true
 	}
+	if isHost(host) && second == "task" && strings.HasPrefix(afterSecond, "UPID:") { // A worker of Proxmox VE has this name.
+		e.Host, e.Program = host, second
+		_, e.Text = cutWord(afterSecond)
+		return true
+	}
 	if e.programHeader(s) {
 		return true
 	}
