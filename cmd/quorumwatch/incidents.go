@@ -27,20 +27,21 @@ import (
 // incidentsRun is one run of the command incidents.
 type incidentsRun struct {
 	*process
-	from   agentFlag
-	since  string
-	json   bool
-	redact bool
+	from     agentFlag
+	since    string
+	json     bool
+	redact   bool
+	timeline bool
 }
 
 func newIncidentsCommand(p *process) *cobra.Command {
 	r := &incidentsRun{process: p}
 	cmd := &cobra.Command{
 		Use:   "incidents [KEY]",
-		Short: "List open and past incidents with their timelines",
-		Long: `incidents prints the incidents of this node's agent, or of the one at --agent: open ones, worst
-first, and the last 50 that ended, newest first. Each has a timeline with its first sign, its
-development and its consequences, and the URL of its page.
+		Short: "List open and past incidents, or show the timeline of one",
+		Long: `incidents lists the incidents of this node's agent, or of the one at --agent: open ones, worst
+first, and the last 50 that ended, newest first. With a KEY or --timeline, each has the URL of its
+page, and a timeline with its first sign, its development and its consequences.
 
 With --since or a KEY it searches all that the agent keeps, up to 1000. A key names a place, so
 several incidents can have it; 'last' stands for the newest incident. With a KEY the command also
@@ -60,6 +61,7 @@ addresses or guests, and nothing is sent.`,
 
 	r.from.register(p, cmd, agentUsage)
 	cmd.Flags().StringVar(&r.since, "since", "", "list those that ended after this `time`: "+sinceExamples)
+	cmd.Flags().BoolVar(&r.timeline, "timeline", false, "print the timeline and the page of each incident, as a KEY does")
 	cmd.Flags().BoolVar(&r.json, "json", false, "print JSON: the lists \"open\" and \"past\", as in the report (docs/report-schema.md)")
 	cmd.Flags().BoolVar(&r.redact, "redact", false, "write one incident as a file for a bug report, without names, addresses and guests")
 	return cmd
@@ -123,7 +125,7 @@ func (r *incidentsRun) run(ctx context.Context, key string) error {
 	if hasPages {
 		front = cmp.Or(present.Page, agent.String())
 	}
-	writeIncidents(r.out, list, present.At, front)
+	incidentWriter{w: r.out, front: front, timelines: r.timeline || key != ""}.list(list, present.At)
 
 	if key != "" && hasPages {
 		return r.writeEvidence(ctx, agent, key)
@@ -155,21 +157,33 @@ func (r *incidentsRun) search(
 	return list, true, err
 }
 
-// writeIncidents prints incidents, with links below the URL of the agent's front page unless that is empty.
-func writeIncidents(w io.Writer, list archive.Incidents, now time.Time, front string) {
+// incidentWriter prints incidents.
+type incidentWriter struct {
+	w         io.Writer
+	front     string // It is the URL of the agent's front page, or "" if incidents have no pages.
+	timelines bool
+}
+
+func (out incidentWriter) list(list archive.Incidents, now time.Time) {
 	if len(list.Open)+len(list.Past) == 0 {
-		fmt.Fprintln(w, "no incidents")
+		fmt.Fprintln(out.w, "no incidents")
+		return
 	}
 
 	for _, i := range list.Open {
-		writeIncident(w, i, fmt.Sprintf("%s for %s", i.Severity, format.Time(now.Sub(i.Since))), front)
+		out.incident(i, fmt.Sprintf("%s for %s", i.Severity, format.Time(now.Sub(i.Since))))
 	}
 	for _, i := range list.Past {
-		writeIncident(w, i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, format.Time(incident.Lasted(&i))), front)
+		out.incident(i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, format.Time(incident.Lasted(&i))))
+	}
+
+	if !out.timelines {
+		fmt.Fprintln(out.w, "\nFor the timeline of an incident: quorumwatch incidents KEY")
 	}
 }
 
-func writeIncident(w io.Writer, i checker.Incident, state, front string) {
+func (out incidentWriter) incident(i checker.Incident, state string) {
+	w := out.w
 	fmt.Fprintf(w, "%s  incident %s  %s\n", i.Since.Local().Format(time.DateTime), format.Plain(i.Key), state)
 	fmt.Fprintf(w, "  %s\n", format.Plain(i.Title.String()))
 
@@ -182,7 +196,11 @@ func writeIncident(w io.Writer, i checker.Incident, state, front string) {
 	if i.Muted != "" {
 		fmt.Fprintf(w, "  not notified: %s\n", format.Plain(i.Muted))
 	}
-	if page := view.LinkBelow(front, view.IncidentLink(i.Key, i.Since)); page != "" {
+	if !out.timelines {
+		return
+	}
+
+	if page := view.LinkBelow(out.front, view.IncidentLink(i.Key, i.Since)); page != "" {
 		fmt.Fprintf(w, "  page: %s\n", format.Plain(page))
 	}
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,7 +24,7 @@ func TestWriteIncidents(t *testing.T) {
 		Past: []checker.Incident{{Key: "2", Title: format.TextOf("a2 stood still"), Worst: checker.Warning, Since: at.Add(-time.Hour), Ended: at.Add(-58 * time.Minute)}},
 	}
 	var b bytes.Buffer
-	writeIncidents(&b, archive.Incidents{Open: r.Incidents, Past: r.Past}, r.At, "")
+	incidentWriter{w: &b, timelines: true}.list(archive.Incidents{Open: r.Incidents, Past: r.Past}, r.At)
 	want := `2026-03-01 02:10:00  incident 3,4  critical for 60.0 s
   the line to site b is down�[2J
   next: repair the line
@@ -37,5 +38,11 @@ func TestWriteIncidents(t *testing.T) {
 `
 	if b.String() != want {
 		t.Errorf("got:\n%s\nwant:\n%s", b.String(), want)
+	}
+
+	b.Reset()
+	incidentWriter{w: &b}.list(archive.Incidents{Open: r.Incidents, Past: r.Past}, r.At)
+	if list := b.String(); strings.Contains(list, "first sign") || !strings.Contains(list, "next: repair the line") {
+		t.Errorf("without timelines:\n%s", list)
 	}
 }

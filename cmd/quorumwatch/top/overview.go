@@ -143,7 +143,8 @@ func (x *screen) drawFirstPage(p *firstPage, e extent) {
 	}
 	part(func() { x.paths(p.report, p.paths, e.paths) })
 
-	if hints := p.view.Hints; len(hints) > 0 && (e.details || x.selected > 0) {
+	alarm := p.report.Standing != nil && p.report.Standing.State == checker.NotSafe
+	if hints := p.view.Hints; len(hints) > 0 && !alarm && (e.details || x.selected > 0) {
 		part(func() {
 			x.add("", "To improve")
 			for i := range hints {

@@ -53,3 +53,16 @@ func TestPrintNamesANodeWithoutCluster(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestPrintLeavesOutHintsInAnAlarm(t *testing.T) {
+	for name, want := range map[string]bool{"healthy": true, "link-down": true, "fence": false} {
+		r := readReport(t, name)
+		r.Findings = append(r.Findings, checker.Finding{
+			Code: checker.CodeFirewall, Key: "firewall", Severity: checker.Info, Since: r.At, Title: format.TextOf("a firewall drops probes"),
+		})
+
+		if text := printed(t, r); strings.Contains(text, "To improve") != want {
+			t.Errorf("%s:\n%s", name, text)
+		}
+	}
+}
