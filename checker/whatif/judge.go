@@ -261,6 +261,14 @@ func (j *judge) read(r *Report) (err error) {
 	j.fitted = d.Fit(j.Cluster.Cluster)
 	const known = 0.5
 	short := r.Record.Length < format.Seconds(shortRecord)
+
+	// A reboot leaves a gap, which does not devalue what was measured before and after it.
+	measured := r.Record.Length.Duration()
+	if j.record.measured >= shortRecord {
+		measured = j.record.measured
+	}
+	blind := (1-r.Record.Unknown)*r.Record.Length.Duration().Seconds() < known*measured.Seconds()
+
 	if short && j.repeat {
 		j.record.trace = repeated(j.record.trace, 10*time.Minute+10*time.Second)
 		j.record.slots.From, j.record.slots.Until = j.record.trace.Span()
@@ -270,7 +278,7 @@ func (j *judge) read(r *Report) (err error) {
 	case short && !j.repeat:
 		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: the record is %s long, and at least %s are needed",
 			format.Time(r.Record.Length.Duration()), format.Round(shortRecord))
-	case 1-r.Record.Unknown < known:
+	case blind:
 		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: no measurements for %s of the packets. Does an agent run on every node?",
 			format.Percent(r.Record.Unknown))
 	}

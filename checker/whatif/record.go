@@ -69,12 +69,13 @@ var (
 // host does not repair a link.
 type record struct {
 	Record
-	cluster *Cluster
-	trace   *trace.Trace // of the cluster's paths; longer than Length if it is repeated
-	slots   trace.Stretch
-	seed    uint64          // of the timers' phases
-	busy    []trace.Stretch // in which packets were lost or late: only these are simulated
-	usual   paths           // median delay of each path, without loss
+	cluster  *Cluster
+	trace    *trace.Trace // of the cluster's paths; longer than Length if it is repeated
+	slots    trace.Stretch
+	seed     uint64          // of the timers' phases
+	busy     []trace.Stretch // in which packets were lost or late: only these are simulated
+	measured time.Duration   // the part of Length in which the author's agent ran
+	usual    paths           // median delay of each path, without loss
 }
 
 func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
@@ -111,11 +112,24 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 		return nil, ErrOtherPaths
 	}
 	r.Lost, r.Unknown = float64(lost)/float64(max(known, 1)), 1-float64(known)/float64(len(all)*r.slots.Len())
+	r.measured = t.At(r.slots.Len() - unattended(&copied, r.slots))
 	for _, l := range c.Links {
 		r.Links = append(r.Links, worst[l.Number])
 	}
 	r.busy = r.disturbances()
 	return r, nil
+}
+
+// unattended counts the slots in which no path is known, as while the author of the trace reboots.
+func unattended(t *trace.Trace, slots trace.Stretch) (n int) {
+	blank := []trace.Stretch{slots}
+	for _, s := range t.Paths {
+		blank = s.Where(trace.Unknown, blank)
+	}
+	for _, b := range blank {
+		n += b.Len()
+	}
+	return n
 }
 
 // unmeasured returns the links and nodes of a cluster that have no path in a trace: "link 1", "node pve4".

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"bytes"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -29,7 +31,9 @@ it. It changes nothing itself. While a node is not a member, that node comes fir
 join again after the change.
 
 The record is a trace file, or comes from this node's agent. For a fault that costs the token,
-advise makes the same search as the agents. If they propose a setting now, it shows that one.`,
+advise makes the same search as the agents. If they propose a setting now, it shows that one. If a node
+was fenced in the last three days, and no newer fault needs a change, advise uses the record from
+before that fence.`,
 		Example: `  quorumwatch advise                                   # with the record of this node's agent
   quorumwatch advise incident.trace --corosync-config /etc/pve/corosync.conf`,
 		Args: arguments(cobra.MaximumNArgs(1)),
@@ -47,11 +51,64 @@ advise makes the same search as the agents. If they propose a setting now, it sh
 			in.Tolerated = view.FaultTexts(view.Tolerated(from.report))
 		}
 
-		return q.judge(ctx, in)
+		now, err := q.judge(ctx, in)
+		if err != nil || in.Fault != nil {
+			return now, err
+		}
+		return from.beforeFence(ctx, q, in, now)
 	})
 	cmd.Flags().BoolVar(&q.diff, "diff", false, "print only the diff, for patch(1)")
 	cmd.MarkFlagsMutuallyExclusive("json", "diff")
 	return cmd
+}
+
+// beforeFence returns the answer for the record that led to the last fence, if that asks for a change of the settings that are
+// still in force. Otherwise it returns now, the answer for the agent's last hour.
+func (r *record) beforeFence(ctx context.Context, q *question, in whatif.Input, now *whatif.Report) (*whatif.Report, error) {
+	fence := lastFence(r.report)
+	if fence == nil || needsChange(now) && in.Trace.Start.After(fence.At) { // That need is newer than the fence.
+		return now, nil
+	}
+	when := fmt.Sprintf("%s was fenced at %s UTC", fence.Name, fence.At.UTC().Format(time.DateTime))
+
+	stored, err := r.asked.StoredTrace(ctx, fence.At)
+	if err != nil || stored.Start.After(fence.At) { // An earlier release answers with its last hour.
+		now.Notes = append(now.Notes, when+", but this agent has no record from before that; try another node")
+		return now, nil
+	}
+	if !bytes.Equal(stored.Config, in.Trace.Config) {
+		return now, nil
+	}
+
+	in.Trace, in.Tolerated, in.Cure = stored, nil, searchCure(stored, in.Cluster)
+	then, err := q.judge(ctx, in)
+	if err != nil || !needsChange(then) {
+		return now, err
+	}
+
+	then.Reasons = append(then.Reasons, "this is the record from before "+when)
+	return then, nil
+}
+
+func needsChange(r *whatif.Report) bool { return r.Answer == whatif.Change || r.Answer == whatif.Bad }
+
+// lastFence returns the newest fence of the last days, or nil. r may be nil.
+func lastFence(r *checker.Report) (last *incident.Reset) {
+	const recent = 72 * time.Hour // a weekend
+
+	if r == nil {
+		return nil
+	}
+
+	since := r.At.Add(-recent)
+	for _, i := range slices.Concat(r.Incidents, r.Past) {
+		for _, reset := range i.Resets {
+			if reset.Fenced() && reset.At.After(since) {
+				last, since = &reset, reset.At
+			}
+		}
+	}
+	return last
 }
 
 // searchCure returns the agents' search for a record.

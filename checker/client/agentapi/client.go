@@ -114,6 +114,15 @@ func (a *Agent) Trace(ctx context.Context, last time.Duration) (*trace.Trace, er
 		path += "?last=" + url.QueryEscape(last.String())
 	}
 
+	return a.trace(ctx, path)
+}
+
+// StoredTrace returns the trace of an incident that leads up to an instant.
+func (a *Agent) StoredTrace(ctx context.Context, at time.Time) (*trace.Trace, error) {
+	return a.trace(ctx, "/api/v1/trace?at="+at.UTC().Format(time.RFC3339))
+}
+
+func (a *Agent) trace(ctx context.Context, path string) (*trace.Trace, error) {
 	var t *trace.Trace
 	err := a.get(ctx, path, Slow, func(response *http.Response) (err error) {
 		t, err = trace.Decode(io.LimitReader(response.Body, maxRecord))

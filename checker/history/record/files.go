@@ -17,54 +17,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// troubleSpan is a period that is written to disk when it is over.
-type troubleSpan struct {
-	dir      string    // "": nothing is written
-	from, to time.Time // zero: there is no trouble
-	why      string
-}
-
-// The trace of an incident includes some time before its first sign and after its last one. Its total length is limited.
-const (
-	incidentBefore = 5 * time.Minute
-	incidentAfter  = 2 * time.Minute
-	incidentMax    = 30 * time.Minute
-)
-
-// extend adds a sign of trouble: it starts a period or prolongs the current one.
-func (i *troubleSpan) extend(now time.Time, why string) {
-	if i.dir == "" {
-		return
-	}
-	if i.from.IsZero() {
-		i.from = now.Add(-incidentBefore)
-		i.why = why
-	}
-	i.to = now.Add(incidentAfter)
-}
-
-// Job is the trace of an incident that has yet to be written.
-type Job struct {
-	Why string // It names the first sign of trouble.
-
-	record   *trace.Trace // It is a snapshot.
-	from, to int          // These slots of it are written.
-}
-
-// Due returns the period of trouble that should be written: one that is over or too long, or any if end is set.
-func (r *Recorder) Due(now time.Time, end bool) (job Job, ok bool) {
-	span := r.open
-	goesOn := !end && now.Before(span.to) && now.Sub(span.from) < incidentMax
-	if span.from.IsZero() || goesOn {
-		return Job{}, false
-	}
-	r.open = troubleSpan{dir: span.dir}
-
-	first, next := r.record.Span()
-	job = Job{Why: span.why, record: r.record.Snapshot(), from: max(r.SlotOf(span.from), first), to: next}
-	return job, job.from < job.to
-}
-
 // Trace files: quorumwatch-20260301T120000Z-a1.trace.
 const (
 	tracePrefix  = "quorumwatch-"
@@ -79,18 +31,19 @@ func Write(c Config, job Job) (name string, err error) {
 	if err := os.MkdirAll(c.Dir, 0o750); err != nil {
 		return "", err
 	}
-	if err := pruneTraces(c); err != nil {
+
+	t := job.record.Cut(job.from, job.to)
+	if err := pruneTraces(c, traceName(t)); err != nil {
 		return "", err
 	}
 
-	t := job.record.Cut(job.from, job.to)
 	name = filepath.Join(c.Dir, traceName(t))
 	return name, statedir.Replace(name, func(w io.Writer) error { return trace.Encode(w, t) })
 }
 
-// Before returns the newest trace in a folder that begins before an instant. It returns nil if there is none, or if that
-// one cannot be read.
-func Before(dir string, at time.Time) *trace.Trace {
+// Around returns the trace in a folder that shows best what led to an instant: the one that begins first, of those that reach
+// it or end less than a minute before it. It returns nil if there is none that can be read.
+func Around(dir string, at time.Time) (found *trace.Trace) {
 	entries, _ := os.ReadDir(dir) // They are sorted by name, and so by time.
 
 	for _, e := range slices.Backward(entries) {
@@ -100,15 +53,28 @@ func Before(dir string, at time.Time) *trace.Trace {
 			continue
 		}
 
-		file, err := os.Open(filepath.Join(dir, e.Name()))
-		if err != nil {
-			return nil
+		t := readTrace(filepath.Join(dir, e.Name()))
+		if t == nil {
+			continue
 		}
-		t, _ := trace.Decode(file)
-		file.Close()
-		return t
+		if _, next := t.Span(); at.Sub(t.Start.Add(t.At(next))) > time.Minute {
+			break
+		}
+		found = t
 	}
-	return nil
+	return found
+}
+
+// readTrace returns the trace in a file, or nil.
+func readTrace(name string) *trace.Trace {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil
+	}
+	defer file.Close()
+
+	t, _ := trace.Decode(file)
+	return t
 }
 
 // traceName returns the file name: the start of the trace and the name of the node, which may come from a foreign
@@ -130,8 +96,9 @@ func traceName(t *trace.Trace) string {
 	return tracePrefix + t.Start.UTC().Format(traceTime) + "-" + node + traceSuffix
 }
 
-// pruneTraces removes the oldest files until there is room for one more, and incomplete files of an earlier run.
-func pruneTraces(c Config) error {
+// pruneTraces removes the oldest files until there is room for the one with this name, and incomplete files of an
+// earlier run.
+func pruneTraces(c Config, coming string) error {
 	statedir.Sweep(c.Dir)
 
 	entries, err := os.ReadDir(c.Dir)
@@ -147,7 +114,7 @@ func pruneTraces(c Config) error {
 		if err != nil || !info.Mode().IsRegular() || !strings.HasSuffix(name, traceSuffix) {
 			continue
 		}
-		if strings.HasPrefix(name, tracePrefix) {
+		if strings.HasPrefix(name, tracePrefix) && name != coming {
 			files = append(files, info)
 			total += info.Size()
 		}

@@ -12,14 +12,21 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// Handler serves the record of the paths, or with ?last=10m its end, as a file for 'quorumwatch replay'.
+// Handler serves the record of the paths, or with ?last=10m its end, as a file for 'quorumwatch replay'. With ?at=TIME it
+// serves the stored trace that leads up to that time.
 type Handler struct {
 	Snapshot func(ctx context.Context) *trace.Trace // It returns nil if there is no record.
+	Dir      string                                 // It has the traces of incidents.
 	Log      zerolog.Logger
 }
 
 // ServeHTTP implements http.Handler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Query().Has("at") {
+		h.serveStored(w, r.URL.Query().Get("at"))
+		return
+	}
+
 	var last time.Duration
 	if text := r.URL.Query().Get("last"); text != "" {
 		var err error
@@ -40,8 +47,25 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if last > 0 {
 		first = max(first, next-int(last/t.Slot))
 	}
-	t = t.Cut(first, next)
+	h.send(w, t.Cut(first, next))
+}
 
+func (h *Handler) serveStored(w http.ResponseWriter, when string) {
+	at, err := time.Parse(time.RFC3339, when)
+	if err != nil {
+		http.Error(w, fmt.Sprintf("at: invalid time %q (want e.g. 2026-11-18T02:10:00Z)", when), http.StatusBadRequest)
+		return
+	}
+
+	t := Around(h.Dir, at)
+	if t == nil {
+		http.Error(w, "the agent has stored no trace of that time", http.StatusNotFound)
+		return
+	}
+	h.send(w, t)
+}
+
+func (h *Handler) send(w http.ResponseWriter, t *trace.Trace) {
 	header := w.Header()
 	header.Set("Content-Type", "application/octet-stream")
 	header.Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", traceName(t)))

@@ -25,7 +25,9 @@ type Recorder struct {
 	tracks  map[trace.Path]*track
 	own     []ownPath
 	peers   map[uint32]*author
-	open    troubleSpan
+
+	open        troubleSpan
+	checkpoints checkpoints
 
 	// The marks have been made up to this state.
 	status     corosync.Status
@@ -128,7 +130,6 @@ func New(begin time.Time, c Config, software string, interval time.Duration) *Re
 		record:     &trace.Trace{Start: begin, Slot: slot, Software: software, Paths: map[trace.Path]*trace.Series{}},
 		tracks:     map[trace.Path]*track{},
 		peers:      map[uint32]*author{},
-		open:       troubleSpan{dir: c.Dir},
 		severities: map[string]checker.Severity{},
 		links:      map[linkKey]linkMark{},
 		paths:      map[linkKey]*checker.Path{},

@@ -267,11 +267,11 @@ func TestIncidents(t *testing.T) {
 	r.track(trace.Path{From: 1, To: 2}).AppendTo(r.SlotOf(at(time.Hour)), trace.Sample{})
 	r.open.extend(at(10*time.Minute), "one")
 	r.open.extend(at(11*time.Minute), "two")
-	if _, ok := r.Due(at(13*time.Minute-1), false); ok {
-		t.Error("an incident is written before it is over")
+	if job, _ := r.Due(at(13*time.Minute-1), false); !job.Open {
+		t.Error("an incident is not written as an open one before it is over")
 	}
 	job, ok := r.Due(at(13*time.Minute), false)
-	if !ok || job.Why != "one" || job.from != r.SlotOf(at(5*time.Minute)) || job.to <= job.from {
+	if !ok || job.Open || job.Why != "one" || job.from != r.SlotOf(at(5*time.Minute)) || job.to <= job.from {
 		t.Errorf("%v %+v", ok, job)
 	}
 	if _, ok := r.Due(at(14*time.Minute), true); ok {
@@ -279,15 +279,51 @@ func TestIncidents(t *testing.T) {
 	}
 	for m := range 40 { // an incident that does not end
 		r.open.extend(at(time.Duration(20+m)*time.Minute), "long")
-		if job, ok := r.Due(at(time.Duration(20+m)*time.Minute), false); ok != (m == 25) {
+		if job, ok := r.Due(at(time.Duration(20+m)*time.Minute), false); !ok || job.Open != (m < 25) {
 			t.Fatalf("after %d min: %v %+v", m, ok, job)
-		} else if ok {
+		} else if !job.Open {
 			break
 		}
 	}
 	r.open.extend(at(50*time.Minute), "the end")
 	if _, ok := r.Due(at(50*time.Minute), true); !ok {
 		t.Error("an open incident is not written when the agent ends")
+	}
+}
+
+// TestWritesInADay counts how often the record is written while there is trouble for a part of a day.
+func TestWritesInADay(t *testing.T) {
+	for name, test := range map[string]struct {
+		trouble     time.Duration
+		countdown   bool // in the last minute
+		least, most int
+	}{
+		"calm":                 {},
+		"one lost token":       {time.Second, false, 12, 13},
+		"all day":              {24 * time.Hour, false, 288, 320},
+		"all day, and a fence": {24 * time.Hour, true, 294, 326},
+	} {
+		begin := time.Now()
+		r := New(begin, Config{}, "", minSlot)
+		r.follow(testCluster(t, 2, 1), begin)
+		r.track(trace.Path{From: 1, To: 2}).AppendTo(r.SlotOf(begin.Add(24*time.Hour)), trace.Sample{})
+
+		writes, age := 0, time.Duration(0)
+		for d := time.Duration(0); d < 24*time.Hour; d += time.Second {
+			if d < test.trouble {
+				r.open.extend(begin.Add(d), "trouble")
+			}
+			r.checkpoints.countdown = test.countdown && d >= 24*time.Hour-time.Minute
+
+			age += time.Second
+			if job, ok := r.Due(begin.Add(d), false); ok && job.Open {
+				writes, age = writes+1, 0
+			}
+		}
+
+		if writes < test.least || writes > test.most || test.countdown && age > checkpointEvery {
+			t.Errorf("%s: %d writes, the last %v before the end", name, writes, age)
+		}
 	}
 }
 

@@ -43,7 +43,7 @@ const (
 	memoryEveryForced = 3 * time.Second
 
 	recordFile      = "record.trace"
-	recordFileEvery = 30 * time.Minute
+	recordFileEvery = 30 * time.Minute // Package record decides how often it is written in trouble.
 )
 
 // persistence is what the judge knows about the stored memory.
@@ -68,13 +68,15 @@ func (j *judgeTask) remember(now time.Time, old, rep *checker.Report) {
 	stamp := j.silences.Latest().Stamp
 	faults := j.silences.faults.Latest()
 	newSilence := old != nil && (stamp != j.persistence.silence || !faults.Same(j.persistence.faults))
-	if now.Sub(j.persistence.at) < every && !incidentsChanged(old, rep) && !newSilence {
+	changed := incidentsChanged(old, rep) || newSilence || j.recording.urgent
+	if now.Sub(j.persistence.at) < every && !changed {
 		return
 	}
 	j.persistence.at = now
 	j.persistence.silence, j.persistence.faults = stamp, faults
 
-	j.queueMemory(now.Sub(j.recording.saved) >= recordFileEvery || j.recording.config.File != "")
+	j.queueMemory(j.recording.urgent || now.Sub(j.recording.saved) >= recordFileEvery || j.recording.config.File != "")
+	j.recording.urgent = false
 }
 
 // queueMemory passes the memory to the task that writes it, optionally with the record of the last hour.

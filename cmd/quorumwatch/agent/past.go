@@ -31,7 +31,7 @@ func newKeeper(c Config, s sources, out outputs, h *history.History, state *stat
 		Standby:  s.role.standby.Load,
 		Recalled: out.memoryStore.recalled,
 		Settings: func(r *checker.Report) feedback.Settings { return s.planner.Settings().public(r) },
-		Stored:   func(at time.Time) *trace.Trace { return record.Before(c.Trace.Dir, at) },
+		Stored:   func(at time.Time) *trace.Trace { return record.Around(c.Trace.Dir, at) },
 		State:    state,
 		Port:     c.Probe.Port,
 		Log:      c.Log,

@@ -69,11 +69,13 @@ func (t *traces) run(_ context.Context, liveness *liveness) error {
 		t.state.Wrote(t.config.Dir, err)
 		liveness.idle()
 
-		if err != nil {
+		switch {
+		case job.Open: // The last write of this trace is logged.
+		case err != nil:
 			t.log.Error().Err(err).Str("incident", job.Why).Msg("the trace of an incident was not saved")
-			continue
+		default:
+			t.log.Info().Str("file", name).Str("incident", job.Why).Msg("trace written; 'quorumwatch replay' reads it")
 		}
-		t.log.Info().Str("file", name).Str("incident", job.Why).Msg("trace written; 'quorumwatch replay' reads it")
 	}
 	return nil
 }
@@ -87,9 +89,10 @@ type recording struct {
 	recorder *record.Recorder // It is nil until there is a plan.
 	recalled *trace.Trace     // It is the record of an earlier run, until that is continued.
 	saved    time.Time        // The record was begun or last written then.
+	urgent   bool             // There is trouble, and the record has to be written now.
 }
 
-// step updates the record, passes incidents that are over to the writer, and answers a request for a snapshot.
+// step updates the record, passes the traces of incidents to the writer, and answers a request for a snapshot.
 func (r *recording) step(now time.Time, m *merged, prober *keyedProber, status corosync.Status, rep *checker.Report) {
 	if m.plan == nil || prober == nil {
 		return
@@ -117,13 +120,18 @@ func (r *recording) step(now time.Time, m *merged, prober *keyedProber, status c
 	}
 }
 
-// flush passes the trace of an incident to the writer if the incident is over, or if end is set. It never waits.
+// flush passes the trace of an incident to the writer if that is due, or if end is set. It never waits.
 func (r *recording) flush(now time.Time, end bool) {
 	if r.recorder == nil {
 		return
 	}
 	job, ok := r.recorder.Due(now, end)
 	if !ok {
+		return
+	}
+
+	r.urgent = r.urgent || job.Open
+	if r.config.Dir == "" || job.Open && len(r.traces.jobs) > 0 { // The queue is for whole traces.
 		return
 	}
 

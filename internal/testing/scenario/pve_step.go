@@ -16,11 +16,13 @@ func (p *PVE) Step(now time.Time, ring func(node uint32) (d Daemon, stalled bool
 	return reset
 }
 
-// Boot starts a node that is off, with watchdog-mux and pmxcfs.
-func (p *PVE) Boot(node uint32) {
+// Restart switches a node off and on again, with its watchdog-mux and pmxcfs. HA's daemons stay off.
+func (p *PVE) Restart(node uint32) {
 	p.do(func() {
-		p.boot(p.node(node))
-		p.startPmxcfs(p.node(node))
+		n := p.node(node)
+		p.powerOff(n)
+		p.boot(n)
+		p.startPmxcfs(n)
 	})
 }
 

@@ -303,7 +303,7 @@ func (p *player) reset(n *node) {
 		p.record.quorum.changeAt(p.now())
 
 		n.Config.StateDir = written
-		p.pve.Boot(n.ID)
+		p.pve.Restart(n.ID)
 		p.boot(n)
 		p.reachDevice(n, !slices.ContainsFunc(p.c.Faults, func(f Fault) bool {
 			return f.Device && slices.Contains(f.Nodes, n.ID) && p.now() < f.Until
