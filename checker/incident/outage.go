@@ -297,5 +297,12 @@ func (o *Outage) followRecovery(in OutageInput, members []*Incident) {
 // HasKey reports whether an incident has a key, or has had it.
 func (i *Incident) HasKey(key string) bool { return i.Key == key || slices.Contains(i.Former, key) }
 
+// IsPartOf reports whether an incident belongs to the outage of another one. Several may have had its key.
+func (i *Incident) IsPartOf(line Incident) bool {
+	overlap := (line.Ended.IsZero() || i.Opened.Before(line.Ended)) && (i.Ended.IsZero() || line.Since.Before(i.Ended))
+
+	return i.PartOf != "" && line.PartOf == "" && line.HasKey(i.PartOf) && overlap
+}
+
 // Slow reports whether the fault lets packets pass, but loses or delays them.
 func (i *Incident) Slow() bool { return i.Cause.IsLossOrDelay() || i.Verdict.CostlyGaps }

@@ -25,7 +25,7 @@ type Reset struct {
 	Names     []string  `json:"names,omitempty"`     // of up to 20 of them
 	Restarted []Restart `json:"restarted,omitempty"` // guests that HA has started on other nodes since
 
-	// Observed says that the node itself has reported the countdown. Otherwise it may have been off.
+	// Observed says that the node has reported the countdown itself, or has answered during it. Otherwise it may have been off.
 	Observed bool `json:"observed,omitempty"`
 
 	// Again are the guests that have been seen running since the node went down, on any node.

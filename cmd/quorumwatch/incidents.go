@@ -9,6 +9,7 @@ import (
 	"math"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -170,11 +171,23 @@ func (out incidentWriter) list(list archive.Incidents, now time.Time) {
 		return
 	}
 
-	for _, i := range list.Open {
-		out.incident(i, fmt.Sprintf("%s for %s", i.Severity, format.Time(now.Sub(i.Since))))
-	}
-	for _, i := range list.Past {
-		out.incident(i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, format.Time(incident.Lasted(&i))))
+	all := slices.Concat(list.Open, list.Past)
+	for _, i := range all {
+		if !out.timelines && slices.ContainsFunc(all, i.IsPartOf) {
+			continue
+		}
+
+		if i.Ended.IsZero() {
+			out.incident(i, fmt.Sprintf("%s for %s", i.Severity, format.Time(now.Sub(i.Since))))
+		} else {
+			out.incident(i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, format.Time(incident.Lasted(&i))))
+		}
+
+		for _, part := range all {
+			if !out.timelines && part.IsPartOf(i) {
+				fmt.Fprintf(out.w, "  part of it, %s: %s\n", format.Plain(part.Key), format.Plain(part.Fault.Text.String()))
+			}
+		}
 	}
 
 	if !out.timelines {

@@ -231,7 +231,11 @@ func (tell Describer) pathInstruction(i *checker.Incident, paths incident.Target
 	f := tell.Facts
 
 	action, known := pathActions[cause]
-	if !known {
+	switch {
+	case known:
+	case len(f.Writes.Last) > 0:
+		return LastLinkCondition(f, tell.Open).instruction
+	default:
 		return readLogs(f)
 	}
 

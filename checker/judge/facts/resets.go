@@ -152,7 +152,7 @@ func countOn(f *Facts, r *ResetState, n *nodeFence) {
 	if fence.Expired {
 		r.State = incident.ResetCertain
 	}
-	r.Observed = r.Observed || r.Node == f.Local.ID || fence.From == fromBulletin
+	r.Observed = r.Observed || r.Node == f.Local.ID || fence.From == fromBulletin || RunsCutOff(f, r.Node)
 
 	if fence.Reset.Known() {
 		if r.At.Sub(fence.Reset.Latest) > proxmox.LRMRound { // much sooner than was announced
