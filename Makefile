@@ -44,11 +44,11 @@ nightly: deps ## all tests, the whole machine and fuzzing: hours (PART=packages,
 	@NIGHTLY=$${NIGHTLY:-on} $(TEST) nightly $(PART)
 race: not-on-a-node ## all quick tests with the race detector, in random order (part of nightly; needs gcc)
 	@$(TEST) race
-scorecard: not-on-a-node ## what people are told about generated faults, beside the stored rates: ten minutes on two cores (CASES=1000: 90; SEED=, KIND=; KIND=worsening: lines that get worse; CASE=17: one story)
+scorecard: not-on-a-node ## what people are told about generated faults, beside the stored rates: ten minutes on two cores (CASES=1000: 90; SEED=, KIND=; KIND=worsening: lines that get worse; KIND=outage; CASE=17: one story)
 	@mkdir -p bin
 	@$(SAME) $(GO) build -o bin/scorecard ./internal/testing/scorecard/run
-	bin/scorecard $(if $(CASE),-case $(CASE),-cases $(or $(CASES),$(if $(filter worsening-long,$(KIND)),2,$(if $(filter worsening%,$(KIND)),36,120))) -seed $(or $(SEED),1) -kind '$(KIND)' -j $$(nproc) \
-	  -out bin/scorecard-$$(sha256sum bin/scorecard | cut -c1-8).jsonl -against internal/testing/scorecard/testdata/$(if $(filter worsening%,$(KIND)),worsening,stored).jsonl)
+	bin/scorecard $(if $(CASE),-case $(CASE),-cases $(or $(CASES),$(if $(filter worsening-long,$(KIND)),2,$(if $(filter worsening% outage%,$(KIND)),36,120))) -seed $(or $(SEED),1) -kind '$(KIND)' -j $$(nproc) \
+	  -out bin/scorecard-$$(sha256sum bin/scorecard | cut -c1-8).jsonl -against internal/testing/scorecard/testdata/$(or $(findstring worsening,$(KIND)),$(findstring outage,$(KIND)),stored).jsonl)
 playback: not-on-a-node ## play a user's file to this build, beside what was recorded (FILE=wrong.json; FLAGS='-texts -seed 2 -receiver 2')
 	@$(SAME) $(GO) run ./internal/testing/playback/run $(FLAGS) '$(FILE)'
 deps: ## install what the tests need (root, apt), or print what will be skipped

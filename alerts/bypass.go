@@ -133,8 +133,8 @@ func (l *ledger) untoldLoss(now time.Time, r *checker.Report, e Entry) (*checker
 // lossesToldAt returns the time up to which the last message has told a loss.
 func (l *ledger) lossesToldAt(e Entry, is loss) time.Time {
 	switch {
-	case e.Phase.Standing(), e.Phase == incident.PhaseRecovered && l.config.Everyone: // It tells none of them.
-		return e.At.Add(-nearFence)
+	case e.Phase.Standing(), e.Phase == incident.PhaseRecovered: // It tells none of them.
+		return instants.Later(e.At.Add(-nearFence), l.lossesToldAt(l.lastAlarm, is))
 	case e.Phase == incident.PhaseSplit && is.before.IsZero(): // The incident may get the loss a moment after its result.
 		return e.At.Add(seenApart)
 	}

@@ -1,4 +1,4 @@
-// Package alerts notifies people of incidents: one message for each incident, from one agent of the cluster.
+// Package alerts notifies people of incidents: one alert for each incident or outage, from one agent of the cluster.
 //
 // A Receiver has no queue of messages. It compares the current incidents with what was sent to its Notifier, and sends the most urgent difference. So a message always
 // describes the present, and a receiver that was unreachable for an hour gets one message for each incident. What was sent is saved after each
@@ -9,15 +9,15 @@
 //   - a critical incident, at once
 //   - a warning, when the wait of its level is over
 //   - an incident that gets worse, at once
-//   - the result of a cut; the end of a split, of a countdown or of the danger of these; and a fault that comes back after that
+//   - each new phase of an outage, under one key for all its incidents (phases.go)
 //   - another place, cause or mitigation, or a lower severity, in one update at most every ten minutes
 //   - an incident that is still open after the repeat interval
 //   - the end of an incident whose beginning was sent, by an agent that has had the incident
 //   - an incident whose fault goes on after another agent has sent its end
 //   - an incident that was critical while the receiver was unreachable, afterwards
 //
-// While the cluster is unstable, one alert stands for all. And an agent sends at most six messages in ten minutes. Only a
-// quorum that stays lost, a countdown and a forced quorum pass both limits (limit.go).
+// Agents that hear each other send at most six messages in ten minutes (limit.go). The bad phases of an outage and a forced
+// quorum pass that limit, and so do a quorum that stays lost and a countdown (bypass.go).
 //
 // For a muted incident (checker.Incident.Muted) only the end is sent. A receiver with Config.Everyone also gets the
 // repeats of an alert that it already has, because it would otherwise take the alert for resolved.

@@ -33,6 +33,7 @@ type ledger struct {
 	changed bool                   // Memory has to be saved
 
 	losses     map[string]loss // see noteLosses
+	lastAlarm  Entry           // the last message about a danger or a split
 	unstableAt time.Time       // when a message has last called the cluster unstable
 	lossToldAt time.Time       // when a message has last told one
 	dangerAt   time.Time       // when the cluster was last in danger
@@ -145,6 +146,9 @@ func (l *ledger) restore(m Memory) {
 func (l *ledger) notePhase(e Entry) {
 	if e.Phase == incident.PhaseRecovered {
 		l.cleared = instants.Later(l.cleared, e.At)
+	}
+	if (e.Phase == incident.PhaseDanger || e.Phase == incident.PhaseSplit) && !e.At.Before(l.lastAlarm.At) {
+		l.lastAlarm = e
 	}
 	if e.Phase == incident.PhaseUnstable {
 		l.unstableAt = instants.Later(l.unstableAt, e.At)

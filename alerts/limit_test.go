@@ -45,7 +45,7 @@ func TestLimitLosesNothing(t *testing.T) {
 			s.pass(time.Second)
 		}
 
-		s.begin("held", checker.Critical)
+		s.begin("host/disk", checker.Critical) // It is no part of the outage.
 		s.begin("vital", checker.Critical)
 		bypass := s.open["vital"]
 		bypass.NoQuorum, bypass.Alarm.Starts = true, []time.Time{time.Now()}
@@ -53,7 +53,7 @@ func TestLimitLosesNothing(t *testing.T) {
 		s.pass(policy.Window)
 	})
 
-	if got, want := strings.Join(calls[policy.MaxMessages:], ", "), "6s vital firing new, 10m0s held firing new"; got != want {
+	if got, want := strings.Join(calls[policy.MaxMessages:], ", "), "6s vital firing new, 10m0s host/disk firing new"; got != want {
 		t.Errorf("after the limit: %s, want %s", got, want)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -96,13 +95,14 @@ func TestFaultThatComesAndGoes(t *testing.T) {
 		pass(35 * time.Second)
 	})
 
-	// Two cuts use up the messages of an agent that has no peer to take over. The lost quorum passes.
-	if len(got) != policy.MaxMessages+1 || len(got[policy.MaxMessages].Incident.Lost) == 0 {
+	// Two cuts have three messages each.
+	if len(got) != 8 || got[6].Phase != incident.PhaseUnstable || len(got[7].Incident.Lost) == 0 {
 		t.Error(subjects(got))
 	}
 }
 
-func TestClosingTellsItsOwnFault(t *testing.T) {
+// TestSecondFaultContinuesOutage: the alert of a cut stays open for another one that begins in its calm period.
+func TestSecondFaultContinuesOutage(t *testing.T) {
 	got := messagesOf(t, func(s *scene, pass func(time.Duration)) {
 		const others = "a2 a3 b1 b2"
 
@@ -113,11 +113,18 @@ func TestClosingTellsItsOwnFault(t *testing.T) {
 
 		s.isolate("a3", true)
 		pass(50 * time.Second)
+		s.isolate("a3", false)
+		pass(100 * time.Second)
 	})
 
-	last := got[len(got)-1]
-	if text := message.New(last, true).Text(); last.Status != alerts.Resolved || last.Key != "lab/1" || strings.Contains(text, "a3") {
-		t.Errorf("%s\n%s", subjects(got), text)
+	var phases []string
+	for _, n := range got {
+		if phases = append(phases, n.Phase.String()); n.Key != "lab/1" {
+			t.Errorf("%s has the key %s", n.Phase, n.Key)
+		}
+	}
+	if strings.Join(phases, " ") != "danger split recovered danger split recovered ended" {
+		t.Errorf("%v\n%s", phases, subjects(got))
 	}
 }
 

@@ -176,9 +176,6 @@ const (
 	// UnstableFrom is the number of alarms within Window that make a cluster unstable. Chosen.
 	UnstableFrom = 3
 
-	// UnstableEvery is the least time between two messages about that. Chosen.
-	UnstableEvery = 5 * time.Minute
-
 	// MaxMessages is how many the agents that hear each other send to a receiver within Window, besides those that always
 	// pass. Chosen: a person reads no more.
 	MaxMessages = 6

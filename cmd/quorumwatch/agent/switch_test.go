@@ -19,13 +19,13 @@ func TestFaultsAfterSwitch(t *testing.T) {
 		back  string // nodes that work again
 		after time.Duration
 		fault func(c *cluster)
-		want  string // a new message
+		want  string // a page, which continues the alert of the outage
 		most  int    // messages, without results and all-clears
 	}{
-		{"it dies again", everyNode, 30 * time.Second, cutLink(everyNode, everyNode, true, 0), " 5 firing new", 5},
-		{"a node is cut off", everyNode, 30 * time.Second, cutLink(everyNode, "b1", true, 0), " 3 firing new", 2},
-		{"Corosync is killed", everyNode, 30 * time.Second, func(c *cluster) { c.driver.Do(func(s *sim.Cluster) { s.KillDaemon(1) }) }, " 1 firing new", 2},
-		{"a node stays away", "a1 a2 b1 b2", 80 * time.Second, cutLink(everyNode, "a2", true, 0), " 2 firing new", 2},
+		{"it dies again", everyNode, 30 * time.Second, cutLink(everyNode, everyNode, true, 0), "w1 1 firing worse", 5},
+		{"a node is cut off", everyNode, 30 * time.Second, cutLink(everyNode, "b1", true, 0), "b1 1 firing worse", 2},
+		{"Corosync is killed", everyNode, 30 * time.Second, func(c *cluster) { c.driver.Do(func(s *sim.Cluster) { s.KillDaemon(1) }) }, "a2 1 firing worse", 2},
+		{"a node stays away", "a1 a2 b1 b2", 80 * time.Second, cutLink(everyNode, "a2", true, 0), "a2 1 firing worse", 2},
 	}) {
 		t.Run(tt.name, func(t *testing.T) {
 			pagedCluster(t, 1, func(c *cluster, p *pager) {

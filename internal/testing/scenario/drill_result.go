@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -152,7 +151,7 @@ func (p *drillPlay) limited(nodes []uint32) bool {
 		}
 		last = m
 
-		if path.Base(m.Key) == policy.Unstable || sent[m.From] >= policy.MaxMessages {
+		if strings.Contains(m.Text, "the cluster is unstable") || sent[m.From] >= policy.MaxMessages {
 			return true
 		}
 	}

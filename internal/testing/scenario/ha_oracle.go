@@ -251,7 +251,7 @@ func (o *haOracle) checkNotice(r trueReset, messages []Message) {
 
 // checkClosing checks that a closing message tells of a reset.
 func (o *haOracle) checkClosing(r trueReset, messages []Message) {
-	tells := regexp.MustCompile(o.name(r.node) + ` was (most likely )?fenced by its watchdog at \d\d:\d\d:\d\d \w+, because`)
+	tells := regexp.MustCompile(o.name(r.node) + `[\w, ]* (was|were) (most likely )?fenced (at|between) \d\d:\d\d:\d\d(?s:.*)Why: the watchdog of \w+ counted down, because`)
 	if !slices.ContainsFunc(messages, func(m Message) bool { return m.Resolved && m.At.After(r.at) && tells.MatchString(m.Text) }) {
 		o.violate("no closing message tells of the reset of %s", o.name(r.node))
 	}

@@ -49,6 +49,12 @@
 // or is fenced, or a watchdog has waited for 30 s. The last message of any agent is compared with that. The first sign of a
 // fault is its first lost token, message, or state of At risk. Safe and Recovering count on any node, until the first fence.
 //
+// # Outages
+//
+// GenerateOutage makes a third set, with testdata/outage.jsonl: a cut with fences, a line that is too bad for HA, and
+// overloaded hosts. Each is played to its end. A statement about a fence is false unless that node was reset within 15 s of
+// the stated time; a denial is false if it was reset before.
+//
 // # The table
 //
 // Report prints each figure with its interval of 95 %: Wilson's for a share of cases, and otherwise a bootstrap over the

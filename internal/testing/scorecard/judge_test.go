@@ -76,8 +76,9 @@ func TestMostInTenMinutes(t *testing.T) {
 	var sent []Message
 	for minute := range 12 {
 		at := time.Duration(minute) * time.Minute
-		sent = append(sent, Message{At: at, From: 1, Status: "firing", Kind: "watchdog"}, Message{At: at, From: uint32(2 + minute%2)})
+		sent = append(sent, Message{At: at, From: 1, Status: "firing", Phase: "recovered"}, Message{At: at, From: uint32(2 + minute%2)})
 	}
+	sent[0].Phase = "danger"
 
 	if all, limited := mostInTenMinutes(sent), mostInTenMinutes(withoutFreePasses(sent[:10])); all != 10 || limited != 4 {
 		t.Errorf("%d in all, and %d of the first five are limited; want 10 and 4", all, limited)
