@@ -22,6 +22,8 @@ type ledger struct {
 	id      uint32                 // of the receiver
 	node    uint32                 // id of this node
 	began   time.Time              // time of the first update
+	updated time.Time              // time of the last one, or of the end of the last call
+	woke    time.Time              // when this agent last went on after it had stood still
 	open    map[string]bool        // keys of open incidents
 	behind  map[string]bool        // keys of incidents whose last message another node has missed
 	due     map[string]*due        // by the key used in the messages to the receiver
@@ -166,7 +168,10 @@ func (l *ledger) update(now time.Time, s Input) {
 	if l.Begun.IsZero() {
 		l.Begun, l.changed = now, true
 	}
-	l.node = s.Report.Node.ID
+	if !l.updated.IsZero() && now.Sub(l.updated) > stoodStill {
+		l.woke = now
+	}
+	l.updated, l.node = now, s.Report.Node.ID
 	l.learn(now, s.Peers)
 	l.noteLosses(now, s.Report)
 	l.noteDanger(now, s.Report)
@@ -249,6 +254,8 @@ func (l *ledger) leftToOutage(r *checker.Report, i *checker.Incident, name, ofOu
 	case told && e.Phase != incident.NoPhase:
 		return ofOutage != ""
 	case i.PartOf != "" && !told && ofOutage != "", !i.Traits().Condition && l.unstable(r.At):
+		return true
+	case !i.Traits().Condition && !told && !i.Alarming() && l.waitsForOutage(r, i):
 		return true
 	}
 
@@ -510,7 +517,7 @@ func (l *ledger) told(now time.Time, m due, r Receipt) {
 			other.after = time.Time{}
 		}
 	}
-	l.failing, l.hold = false, time.Time{}
+	l.failing, l.hold, l.updated = false, time.Time{}, now
 }
 
 // note records a message, with a stamp newer than that of all others about the incident.
@@ -533,7 +540,7 @@ func (l *ledger) keep(name string, e Entry) {
 // failed records a failed call.
 func (l *ledger) failed(now time.Time, m due, err error) {
 	asked := retryAfter(err)
-	l.failing = true
+	l.failing, l.updated = true, now
 	l.hold = now.Add(min(asked, maxPause))
 	current := l.due[m.name]
 	if current == nil || current.since != m.since { // another message is due by now

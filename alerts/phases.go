@@ -99,7 +99,7 @@ func (l *ledger) aboutOutage(now time.Time, r *checker.Report, e Entry) (Notific
 
 	n := Notification{Reason: Worse, Severity: checker.Critical, Phase: o.Phase, Outage: o}
 	lost, lasts := l.untoldLoss(now, r, e)
-	untold := about.Muted == "" && o.Phase.Bad() && l.phaseUntold(now, o, e, about.Forced())
+	untold := about.Muted == "" && o.Phase.Bad() && l.phaseUntold(now, o, e, about.Forced()) && !repeatsStall(r, e, about)
 
 	switch {
 	case lasts:
@@ -149,6 +149,17 @@ func (l *ledger) phaseUntold(now time.Time, o *incident.Outage, e Entry, forced 
 	return o.At.After(l.toldAt(e))
 }
 
+// hostsStall reports whether a host or its Corosync has lately stood still.
+func hostsStall(r *checker.Report) bool {
+	return slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Cause == incident.Stall })
+}
+
+// repeatsStall reports whether hosts stall, and the phase is no worse than the last message. Each stall looks like a new
+// cut. A loss that lasts still passes.
+func repeatsStall(r *checker.Report, e Entry, about *checker.Incident) bool {
+	return hostsStall(r) && !e.Over && e.Phase.Bad() && r.Outage.Phase <= min(e.Phase, incident.PhaseSplit) && !about.Forced()
+}
+
 // reasonOfPhase returns Worse, which rings a pager again, unless the phase only confirms the warning or is better.
 func reasonOfPhase(o *incident.Outage, about *checker.Incident, e Entry) Reason {
 	fate := about.Result.Fate
@@ -191,6 +202,10 @@ func (l *ledger) clearUntold(r *checker.Report, e Entry) bool {
 		return false
 	}
 	if e.Phase == incident.PhaseRecovered || e.Phase == incident.PhaseUnstable {
+		return false
+	}
+
+	if hostsStall(r) && (r.At.Sub(o.At) < policy.StallClearAfter || l.cleared.After(o.Since)) { // A stall is seldom the last.
 		return false
 	}
 
@@ -281,6 +296,24 @@ func (l *ledger) unstable(now time.Time) bool {
 
 	for _, e := range l.Sent {
 		if e.Phase != incident.NoPhase && !e.Over {
+			return true
+		}
+	}
+
+	return false
+}
+
+// waitsForOutage reports whether the first message about another fault of the ring has to wait, because the receiver has
+// just heard of an outage. Each node sees other effects of that. After the all-clear only warnings wait.
+func (l *ledger) waitsForOutage(r *checker.Report, i *checker.Incident) bool {
+	wait := policy.Calm
+	if hostsStall(r) {
+		wait = policy.Window
+	}
+
+	for _, e := range l.Sent {
+		recent := e.Phase != incident.NoPhase && !e.Over && r.At.Sub(e.At) < wait
+		if recent && (e.Phase.Bad() || i.Severity < checker.Critical) {
 			return true
 		}
 	}

@@ -13,11 +13,12 @@ import (
 
 // Times for the agreement on which agent sends. A bulletin usually reaches the others within 0.8 s.
 const (
-	listenFor = 3 * time.Second         // after its start an agent first receives what others have sent
-	stepIn    = 3 * time.Second         // additional wait for each agent that precedes this one
-	claimFor  = 1500 * time.Millisecond // an agent that steps in announces its message this long before it sends it
-	yieldFor  = 30 * time.Second        // wait for another agent that has announced the message
-	endAfter  = 5 * time.Second         // delay before the end of an incident is sent, so that all nodes agree on it
+	stoodStill = 1500 * time.Millisecond // a longer pause between two updates means that the agent did not run
+	listenFor  = 3 * time.Second         // after its start or such a pause an agent first receives what others have sent
+	stepIn     = 3 * time.Second         // additional wait for each agent that precedes this one
+	claimFor   = 1500 * time.Millisecond // an agent that steps in announces its message this long before it sends it
+	yieldFor   = 30 * time.Second        // wait for another agent that has announced the message
+	endAfter   = 5 * time.Second         // delay before the end of an incident is sent, so that all nodes agree on it
 )
 
 // turn reports whether this node has to send a message. Agents that reach each other are ordered: first the one that sent the last message about the
@@ -28,6 +29,9 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 		return true
 	}
 	if now.Sub(l.began) < listenFor || m.Status == Resolved && now.Sub(m.since) < endAfter {
+		return false
+	}
+	if m.Phase == incident.NoPhase && now.Sub(l.woke) < listenFor && now.Sub(m.since) < listenFor {
 		return false
 	}
 	waited := now.Sub(m.since)

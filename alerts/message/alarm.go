@@ -21,6 +21,7 @@ func (m *Message) cleared(n alerts.Notification, i *checker.Incident, full bool)
 		m.add("Next", "%s", i.Advice)
 	}
 
+	m.stillBroken(n, i)
 	m.cause(n, i)
 	m.fences(n, full)
 	for k := range i.Resets {

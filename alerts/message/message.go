@@ -74,6 +74,10 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 		m.add("Effect", "%s", effects(i))
 	case divides:
 		m.outcome(r.Outcome)
+	case countdownSubject(n, i) != "" && onlyRingBlocks(i):
+		m.add("Effect", "%s", ringEffects(i))
+	case len(fenceSummary(n)) > 0: // The fences have their own line.
+		m.add("Effect", "%s", effects(i, incident.EffectReset, incident.EffectGuests))
 	case len(i.Effects) == 0 && i.Verdict.Level == policy.Unusual:
 		m.add("Effect", "none yet")
 	case len(i.Effects) == 0 && oneLink && n.Severity == checker.Warning && r.Quorum.Known && r.Outcome == nil:
@@ -140,11 +144,13 @@ func (m *Message) sides(i *checker.Incident, o *checker.Outcome, deadline *check
 	}
 }
 
-// effects joins the effects of an incident.
-func effects(i *checker.Incident) string {
-	clauses := make([]string, len(i.Effects))
-	for k, e := range i.Effects {
-		clauses[k] = e.Text.String()
+// effects joins the effects of an incident, apart from some kinds.
+func effects(i *checker.Incident, without ...incident.EffectKind) string {
+	var clauses []string
+	for _, e := range i.Effects {
+		if !slices.Contains(without, e.Kind) {
+			clauses = append(clauses, e.Text.String())
+		}
 	}
 	return strings.Join(clauses, "; ")
 }
@@ -214,6 +220,9 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 	}
 	if n.Clear() && n.Report != nil {
 		return view.Subject(n.Report, i.Alarm.Summary)
+	}
+	if n.Reunited && len(fenceSummary(n)) > 0 {
+		return "the fenced nodes are back, but " + i.Fault.Text.String()
 	}
 	if n.Reunited && i.Alarm.Divided {
 		return "the split is over, but " + i.Fault.Text.String()

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // This file words what the messages of an outage say beyond their incident: its cause, its fences and its guests.
@@ -117,5 +118,47 @@ func countdownSubject(n alerts.Notification, i *checker.Incident) string {
 
 	slices.SortFunc(nodes, func(a, b checker.NodeRef) int { return cmp.Compare(a.ID, b.ID) })
 
+	if onlyRingBlocks(i) {
+		return checker.ListNodes(nodes) + " may soon be fenced: " + i.Fault.Text.String()
+	}
+
 	return checker.ListNodes(nodes) + " will soon be fenced: " + i.Fault.Text.String()
+}
+
+// onlyRingBlocks reports whether a ring that does not settle causes all countdowns. One write that gets through ends them.
+func onlyRingBlocks(i *checker.Incident) bool {
+	return !slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return r.Running() && r.Cause != string(proxmox.FenceRing) })
+}
+
+// ringEffects tells such countdowns in one clause, and leaves out the forecasts.
+func ringEffects(i *checker.Incident) string {
+	guests := 0
+	for k := range i.Resets {
+		if r := &i.Resets[k]; r.Running() {
+			guests += r.Guests
+		}
+	}
+
+	clauses := []string{"the ring does not settle, so HA cannot renew the watchdogs"}
+	if guests > 0 {
+		clauses = append(clauses, format.Count(guests, "guest")+" would go down")
+	}
+	if rest := effects(i, incident.EffectCountdown, incident.EffectGuests, incident.EffectOutlook, incident.EffectAtStake, incident.EffectMayFence); rest != "" {
+		clauses = append(clauses, rest)
+	}
+
+	return strings.Join(clauses, "; ")
+}
+
+// stillBroken adds the dead links that outlast the alarm of another incident.
+func (m *Message) stillBroken(n alerts.Notification, i *checker.Incident) {
+	if n.Report == nil {
+		return
+	}
+
+	for k := range n.Report.Incidents {
+		if other := &n.Report.Incidents[k]; other.Key != i.Key && other.Silent && !other.Resting() && other.Place.Link != incident.AllLinks {
+			m.add("Still broken", "%s", other.Fault.Text)
+		}
+	}
 }

@@ -290,6 +290,12 @@ func (o *Outage) followRecovery(in OutageInput, members []*Incident) {
 		return
 	}
 
+	// The all-clear of an alarm without a split would deny the split of another one.
+	split := slices.DeleteFunc(slices.Clone(members), func(i *Incident) bool { return !i.Alarm.Divided || i.Alarm.Last.Before(o.Alarm) })
+	if len(split) > 0 {
+		members = split
+	}
+
 	newest := slices.MaxFunc(members, func(a, b *Incident) int { return a.Alarm.Last.Compare(b.Alarm.Last) })
 	o.enter(PhaseRecovered, in.Now, newest.Key)
 }

@@ -152,6 +152,9 @@ const (
 	// ClearAfter is how long a ring must be sound for an all-clear. Chosen: the bulletins have confirmed it by then.
 	ClearAfter = 4 * time.Second
 
+	// StallClearAfter is how much longer it waits after a stall. Chosen: an overloaded host stalls again within that time.
+	StallClearAfter = 30 * time.Second
+
 	// ResultFirst is how long a guess about quorum waits for the result that replaces it. Chosen: both would otherwise
 	// arrive together.
 	ResultFirst = 1500 * time.Millisecond

@@ -74,7 +74,7 @@ func (o *haOracle) fault(a Act) {
 
 // announces matches a text that announces the reset of a node.
 func (o *haOracle) announces(node uint32) *regexp.Regexp {
-	return regexp.MustCompile(`\b` + o.name(node) + `((,| and) [a-c]\d+)* ((will|would) be fenced (in|within|about)|will soon be fenced)`)
+	return regexp.MustCompile(`\b` + o.name(node) + `((,| and) [a-c]\d+)* ((will|would) be fenced (in|within|about)|(will|may) soon be fenced)`)
 }
 
 // reporters returns the nodes whose agents must run at the end.
