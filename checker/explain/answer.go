@@ -47,8 +47,8 @@ func (l *Logs) outcome(f *fault) (out []statement) {
 	return slices.Concat(out, l.fencing(f), late, f.say(failed, "%s did not start on another node.", guestsOf(failed)))
 }
 
-// besides names an earlier fault, which may be nil, and counts the other incidents.
-func (l *Logs) besides(earlier *fault, others int) (out []string) {
+// besides names an earlier fault, which may be nil.
+func (l *Logs) besides(earlier *fault) (out []string) {
 	if earlier != nil {
 		when := "on " + earlier.from.Format("2 January at 15:04")
 		if l.gaps.undated > 0 {
@@ -56,9 +56,6 @@ func (l *Logs) besides(earlier *fault, others int) (out []string) {
 		}
 		out = texts(l.summary(earlier))
 		out[0] = "Before that, " + when + ": " + out[0]
-	}
-	if others > 0 {
-		out = append(out, fmt.Sprintf("These logs have %s.", format.Count(others, "other incident")))
 	}
 	return out
 }

@@ -47,6 +47,8 @@ const (
 	CausePmxcfsCrash   Cause = "pmxcfs-crash"
 	CauseHADaemonDied  Cause = "ha-daemon-died"
 
+	CauseMigrationFailed Cause = "migration-failed"
+
 	CauseFencing Cause = "fencing"
 	CauseSBD     Cause = "sbd"
 

@@ -113,6 +113,16 @@ var corosyncCauses = []*cause{
 		why:     []string{"It did not crash; if it hung before, this was the repair: the logs of the other nodes show that."},
 		unknown: []string{"who killed it, and why"},
 	},
+	{
+		name: CauseCorosyncStopped, confidence: Likely, kinds: []logs.Kind{corosyncUnloads},
+		until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second,
+		when: func(l *Logs, s *sign) bool {
+			return !s.around(nearby, logs.CorosyncStop, logs.CorosyncStops, logs.CorosyncSignal, logs.ConfigVersion) && stoppedAlone(l, s)
+		},
+		what:    "Corosync, the program that holds the cluster together, ended on {nodes} at {clock}, in an orderly way.",
+		unknown: []string{"who or what ended it: its lines just before show that"},
+		advice:  []string{"get the full log of {nodes} from some minutes before {at}, and run this again"},
+	},
 	leftCleanly,
 }
 

@@ -30,6 +30,10 @@ type Logs struct {
 	// timeless are lines without a time of day. Once the logs are settled, it is empty unless there are no others.
 	timeless []timelessLine
 
+	// tasks are from the logs of tasks, which have taskLines lines.
+	tasks     []*migration
+	taskLines int
+
 	settled bool
 	span    stretch // of all logs, set by align
 	fenced  []end   // of nodes whose log was not given
@@ -47,7 +51,7 @@ const nearby = time.Minute
 
 // Lines returns the number of lines that could be parsed, known messages or not. Lines without a time of day count only
 // if there are no others.
-func (l *Logs) Lines() int { return cmp.Or(l.lines, len(l.timeless)) }
+func (l *Logs) Lines() int { return cmp.Or(l.lines+l.taskLines, len(l.timeless)) }
 
 // sign is a message, or several with the same text within a minute.
 type sign struct {

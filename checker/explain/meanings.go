@@ -33,24 +33,27 @@ const (
 
 // The kinds that only this table gives.
 const (
-	bestLink       logs.Kind = "best-link"
-	syncBegins     logs.Kind = "sync-begins"
-	deviceStops    logs.Kind = "device-stops"
-	noDevice       logs.Kind = "no-device"
-	guestRuns      logs.Kind = "guest-runs"
-	guestWaits     logs.Kind = "guest-waits"
-	journalStarts  logs.Kind = "journal-starts"
-	memoryPressure logs.Kind = "memory-pressure"
-	guestMemory    logs.Kind = "guest-memory"
-	diskUnwritable logs.Kind = "disk-unwritable"
-	pmxcfsRefuses  logs.Kind = "pmxcfs-refuses"
-	pmxcfsGivesUp  logs.Kind = "pmxcfs-gives-up"
-	muxFails       logs.Kind = "mux-fails"
-	configIgnored  logs.Kind = "config-ignored"
+	bestLink        logs.Kind = "best-link"
+	corosyncUnloads logs.Kind = "corosync-unloads"
+	syncBegins      logs.Kind = "sync-begins"
+	deviceStops     logs.Kind = "device-stops"
+	noDevice        logs.Kind = "no-device"
+	guestRuns       logs.Kind = "guest-runs"
+	guestMoves      logs.Kind = "guest-moves"
+	guestWaits      logs.Kind = "guest-waits"
+	journalStarts   logs.Kind = "journal-starts"
+	memoryPressure  logs.Kind = "memory-pressure"
+	guestMemory     logs.Kind = "guest-memory"
+	diskUnwritable  logs.Kind = "disk-unwritable"
+	pmxcfsRefuses   logs.Kind = "pmxcfs-refuses"
+	pmxcfsGivesUp   logs.Kind = "pmxcfs-gives-up"
+	muxFails        logs.Kind = "mux-fails"
+	configIgnored   logs.Kind = "config-ignored"
 )
 
 // meanings are the rows for lines that the catalogue does not know. The first row that matches counts.
-var meanings = slices.Concat(pmxcfsMeanings, haMeanings, corosyncMeanings, knetMeanings, deviceMeanings, hostMeanings, pacemakerMeanings)
+var meanings = slices.Concat(pmxcfsMeanings, haMeanings, corosyncMeanings, knetMeanings, deviceMeanings, hostMeanings, pacemakerMeanings,
+	migrationMeanings)
 
 // refinements single out some lines of a message that the catalogue knows.
 var refinements = []meaning{
@@ -66,10 +69,12 @@ var refinements = []meaning{
 	{"corosync", logs.NotReady, "Corosync runs, but takes no clients, because its first ring has not synchronized; for a few seconds after its start that is normal",
 		"if it lasts, the ring does not form: see on {nodes} which links work (corosync-cfgtool -s), and get the logs of all nodes",
 		"Denied connection, is not ready"},
+	{"corosync", corosyncUnloads, "Corosync shuts down", "", "Service engine unloaded"},
 	{"corosync", remark, noPriority, allowPriority, "Could not set SCHED_RR\nCould not increase RLIMIT_MEMLOCK"},
 	{systemd, logs.DeviceFailed, serverEnds, readServer, "corosync-qnetd.service: Main process exited, code=exited"},
 	{"pmxcfs", pmxcfsRefuses, "the node's name does not resolve to one of its addresses", hostsRemedy, "Unable to resolve node name"},
 	{"pve-ha-lrm", guestRuns, "the guest runs", "", "service status * started"},
+	{"pve-ha-crm", guestMoves, "HA moves a guest", "", "migrate service\nrelocate service"},
 	{"pve-ha-lrm", guestWaits, "HA waits for the start of a guest", "", "Task '*:qmstart:\nTask '*:vzstart:"},
 	{systemd, logs.Shutdown, "the node begins to shut down", "", "Stopped target multi-user.target\nStopped target Multi-User System"},
 	{systemd, deviceStops, "systemd stops corosync-qdevice", "", "Stopping corosync-qdevice."},

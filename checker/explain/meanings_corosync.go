@@ -91,6 +91,10 @@ var corosyncMeanings = []meaning{
 		A new qdevice with different name
 		Registration request already
 		Unable to determine origin`},
+	{"corosync", effect, "its search for members ended without agreement; as long as that repeats, the node forms no ring",
+		"check the ring addresses of {nodes} (ip address, corosync-cfgtool -s), and that its firewall lets Corosync's packets pass",
+		"The consensus timeout expired"},
+	{"corosync", logs.Routine, "Corosync searches for members again", "", "entering GATHER state from 3("},
 	{"corosync", effect, "somebody runs a test that disturbs or ends Corosync", "", `
 		Forcing into GATHER
 		pload size

@@ -196,14 +196,13 @@ var haMeanings = []meaning{
 		could not start fence job
 		tried all fence devices
 		* ignore line`},
-	{haDaemons, remark, "a guest did not start, stop or migrate as HA wanted; its task log says why", "look at the guest's state (ha-manager status) and at its last task", `
+	{haDaemons, remark, haCannotMove, findTaskLog, "service * not moved\nservice * migration failed"},
+	{haDaemons, remark, "a guest did not start or stop as HA wanted; its task log says why", "look at the guest's state (ha-manager status) and at its last task", `
 		resource agent
 		restart policy
 		service * is in an error state
-		service * not moved
 		service * not on this node
 		service * stop failed
-		service * migration failed
 		service * got unrecoverable error
 		starting service * failed
 		Start Error Recovery
@@ -233,6 +232,8 @@ var haMeanings = []meaning{
 	{haDaemons, logs.Routine, "HA disarms when this guest is done", "", "deferring disarm"},
 	{haDaemons, leftOut, "any error can follow these words", "", "got unexpected error\nimplement me"},
 }
+
+const haCannotMove = "HA could not move a guest"
 
 // hostMeanings are what systemd and the kernel say about the cluster's units, memory, disks and ports.
 var hostMeanings = []meaning{
@@ -272,4 +273,9 @@ var pacemakerMeanings = []meaning{
 	{pacemakerDaemons, effect, "a node left, and Pacemaker had not planned that", "", `
 		No match for shutdown action
 		Stonith/shutdown of`},
+	{pacemakerDaemons + " pacemakerd pacemaker-based pacemaker-attrd cib attrd", effect, "Pacemaker has lost its connection to Corosync, and ends",
+		"see on {nodes} why Corosync ended: journalctl -u corosync", `
+		Connection to the CPG API failed
+		Lost connection to cluster layer
+		* exited with status 102`},
 }

@@ -47,6 +47,8 @@ func TestEachRowHasItsResult(t *testing.T) {
 			switch {
 			case kind == logs.Routine || is(kind, harmless):
 				right = r.Cause == CauseNone && !strings.Contains(answer, "worth a look")
+			case f.row.text == haCannotMove:
+				right = r.Cause == CauseMigrationFailed
 			case kind == remark:
 				right = r.Cause == CauseNone && strings.Contains(answer, f.row.text)
 			case kind == leftOut:

@@ -15,14 +15,15 @@ type node struct {
 	name     string
 	nameless bool // its lines have no host, and name comes from its file
 
-	id       uint32 // 0: unknown
-	traced   bool   // the id comes from a trace
-	guessed  bool   // the id is one of several possible ones
-	presumed bool   // the log says nothing about the id, and only this one is left
-	ownIDs   map[uint32]int
-	peers    map[uint32]bool
-	members  []uint32     // of all rings of this node
-	links    map[int]bool // that its log mentions
+	id        uint32 // 0: unknown
+	traced    bool   // the id comes from a trace
+	guessed   bool   // the id is one of several possible ones
+	presumed  bool   // the log says nothing about the id, and only this one is left
+	ownIDs    map[uint32]int
+	peers     map[uint32]bool
+	members   []uint32     // of all rings of this node
+	ringSizes map[int]bool // of its lists of members
+	links     map[int]bool // that its log mentions
 
 	programs  map[string]bool
 	daemons   map[logs.Daemon]bool
@@ -64,7 +65,7 @@ const maxLearned = 1000
 
 func newNode(name string) *node {
 	return &node{
-		name: name, ownIDs: map[uint32]int{}, peers: map[uint32]bool{}, links: map[int]bool{},
+		name: name, ownIDs: map[uint32]int{}, peers: map[uint32]bool{}, links: map[int]bool{}, ringSizes: map[int]bool{},
 		programs: map[string]bool{}, daemons: map[logs.Daemon]bool{}, processes: map[process]*stretch{},
 		seconds: seconds{blocks: map[int64]*block{}}, newest: map[string]*sign{},
 	}
@@ -102,6 +103,7 @@ func (n *node) learn(e logs.Event) {
 		n.addMembers(e.IDs("left"))
 	case logs.Members:
 		ids := e.IDs("nodes")
+		n.ringSizes[min(e.Int("count"), maxLearned)] = true
 		if len(ids) == 1 && e.Int("count") == 1 { // alone
 			n.addOwnID(ids[0])
 		}

@@ -4,10 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -68,7 +66,7 @@ func eachOther(pairs []incident.Path) []uint32 {
 // members shows the cluster without it.
 func (l *Logs) everyPair(pairs []incident.Path) bool {
 	ids := eachOther(pairs)
-	listed := slices.ContainsFunc(l.signs(time.Time{}, l.span.last, logs.Members), func(s *sign) bool { return s.Int("count") == len(ids) })
+	listed := slices.ContainsFunc(l.nodes, func(n *node) bool { return n.ringSizes[len(ids)] })
 	return ids != nil && !slices.ContainsFunc(l.allIDs(), func(id uint32) bool {
 		logged := slices.ContainsFunc(l.nodes, func(n *node) bool { return n.id == id || n.peers[id] || slices.Contains(n.members, id) })
 		return !slices.Contains(ids, id) && (logged || !listed)

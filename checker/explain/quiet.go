@@ -114,7 +114,11 @@ func (l *Logs) explainQuiet(r *Report) {
 	case dropped:
 		r.Answer = []string{"The newest part of these logs shows no fault. They are too large for the rest to be examined."}
 	case len(l.unknown.worthShowing(l.span.last)) > 0:
+		r.Cause = CauseUnknown
 		r.Answer = []string{"These logs show no known fault, but they have lines of the cluster's daemons that quorumwatch does not know."}
+	case len(healthy)+len(notables) == 0 && (l.unknown.count > 0 || !slices.ContainsFunc(l.nodes, (*node).relevant)):
+		r.Cause = CauseUnknown
+		r.Answer = []string{"These logs do not show how the cluster was doing: the lines that quorumwatch understands say nothing about it."}
 	case len(notables) > 0 && !slices.ContainsFunc(notables, func(s *sign) bool { return !s.opensLog() }):
 		r.Answer = []string{"These logs begin as the nodes come together, as after a boot or an outage, and show no trouble after that."}
 		r.Unknown = []string{fmt.Sprintf("why the nodes were apart before %s, where the logs begin", l.moment(notables[0].At))}
@@ -203,7 +207,12 @@ func (l *Logs) lookedFor() string {
 		return "quorumwatch knows none of these lines: it needs those of " + format.List(absent) + "."
 	}
 
-	text := "quorumwatch looked for " + strings.Join(append(examined, "restarts and crashes"), "; for ") + ", and found no fault"
+	text := "quorumwatch looked for " + strings.Join(append(examined, "restarts and crashes"), "; for ")
+	if n := l.unknown.count; n > 0 {
+		return fmt.Sprintf("%s, but does not understand %s of the cluster's daemons, which may show a fault.", text, format.Count(n, "line"))
+	}
+
+	text += ", and found no fault"
 	if len(absent) > 0 {
 		text += ", but it had no lines of " + format.List(absent) + " to examine"
 	}

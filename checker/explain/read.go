@@ -35,7 +35,7 @@ func (l *Logs) Read(name string, r io.Reader, latest time.Time) (Content, error)
 		conf    confText
 		lost    *loss
 		others  int
-		before  = l.lines
+		before  = l.lines + l.taskLines
 	)
 	err := logs.Scanner{
 		Latest: latest,
@@ -57,10 +57,10 @@ func (l *Logs) Read(name string, r io.Reader, latest time.Time) (Content, error)
 				content.Other = append(append(content.Other, line...), '\n')
 			}
 		},
-	}.Scan(r)
+	}.Scan(l.withoutTasks(r, latest.Location()))
 	l.releaseAll()
 
-	content.Lines = l.lines - before
+	content.Lines = l.lines + l.taskLines - before
 	if content.Lines > 0 {
 		l.gaps.otherLines += others
 	}

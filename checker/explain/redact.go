@@ -31,6 +31,11 @@ func (l *Logs) Redact() {
 		}
 		l.Config = &conf
 	}
+	for _, m := range l.tasks {
+		if m.target != "" {
+			m.target = r.Name(redact.Node, m.target)
+		}
+	}
 	for _, s := range signs {
 		s.teach(r)
 	}
@@ -57,6 +62,9 @@ func (l *Logs) Redact() {
 func (l *Logs) allSigns() (all []*sign) {
 	for _, n := range l.nodes {
 		all = append(all, n.signs...)
+	}
+	for _, m := range l.tasks {
+		all = append(all, m.lines...)
 	}
 	for _, u := range l.unknown.lines {
 		all = append(append(all, &u.sign), u.bursts...)

@@ -85,17 +85,22 @@ func (l *Logs) Explain() *Report {
 
 	r := &Report{Cause: CauseNone, Confidence: None, Resets: l.resets(), Covers: l.coverage(), Obstacles: l.obstacles()}
 	r.Lines = LineCount{
-		Read: l.lines, Unknown: l.unknown.count, Undated: l.gaps.undated, Unreadable: l.gaps.unreadable(), Other: l.gaps.otherLines,
+		Read: l.lines + l.taskLines, Unknown: l.unknown.count, Undated: l.gaps.undated, Unreadable: l.gaps.unreadable(), Other: l.gaps.otherLines,
 	}
 
 	r.Series = l.describeSeries(findSeries(faults))
 
 	focus := l.span.last
-	if main, earlier := choose(faults); main == nil {
+	main, earlier := choose(faults)
+	if main == nil {
 		l.explainQuiet(r)
 	} else {
 		l.explainFault(r, main, earlier, faults)
 		focus = main.from
+	}
+	l.explainMigrations(r, main)
+	if others := len(r.Incidents) - 1; others > 0 {
+		r.Answer = append(r.Answer, "These logs have "+format.Count(others, "other incident")+".")
 	}
 
 	const maxUnrecognized = 12
@@ -140,7 +145,7 @@ func (l *Logs) explainFault(r *Report, main, earlier *fault, all []*fault) {
 		r.Evidence = append(r.Evidence, own.proof(f)...)
 	}
 
-	r.Answer = slices.Concat(l.opening(main, own.summary, r.Advice), texts(own.outcome), l.besides(earlier, len(all)-1))
+	r.Answer = slices.Concat(l.opening(main, own.summary, r.Advice), texts(own.outcome), l.besides(earlier))
 	r.Why = slices.DeleteFunc(r.Why, func(text string) bool { return slices.Contains(r.Answer, asSentence(text)) })
 	r.Why = append(r.Why, l.clockNotes()...)
 	r.Unknown = appendNew(r.Unknown, l.notCovered(main)...)

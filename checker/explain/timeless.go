@@ -38,7 +38,7 @@ var sinceBoot = lazyregexp.New(`^.*?\[ *[0-9]+\.[0-9]{6}[^]]*\] +`)
 
 // adoptTimeless adds the lines without a time as if all had come at one moment, unless there are lines with a time.
 func (l *Logs) adoptTimeless() {
-	if l.lines > 0 {
+	if l.lines+l.taskLines > 0 {
 		l.timeless = nil
 		return
 	}

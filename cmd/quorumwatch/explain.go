@@ -29,12 +29,13 @@ Use the logs of as many nodes as possible, for the time in question and with all
 output of journalctl, syslog files, or a text that has such lines among others. They may be in any
 order, compressed, or in a directory, tar or zip. A corosync.conf adds the names of the nodes, and
 a trace (*.trace) the measurements of agents. "-" is standard input. Without files explain reads
-the journal of this node's last boots.
+the journal of this node's last boots. For the task log of a migration, it says why that failed.
 
 Clocks and time zones of the nodes may differ. Lines without a time zone are read as local time.`,
 		Example: `  quorumwatch explain                                             # the last boots of this node
   ssh pve2 journalctl --since 04:00 --until 05:00 | quorumwatch explain -
   quorumwatch explain pve1.log pve2.log.gz /etc/pve/corosync.conf
+  pvenode task log UPID | quorumwatch explain -
   quorumwatch explain --redact --html *.log > incident.html`,
 		Args: arguments(cobra.ArbitraryArgs),
 	}

@@ -143,3 +143,6 @@ qnetd-exits-in-a-container: {is: quorum-device likely, says: 'corosync-qnetd end
 ring-forms-again-and-again: {is: ring-unsettled possible, says: '^The ring does not settle.*24 times.*every 5 s.*one direction'}
 stop-timeout-not-linked: {is: fencing likely, says: '^Pacemaker fences db1 because the resource app-main did not stop there within 5 min', never: does not know}
 unknown-line-leads-the-advice: {is: unknown none, says: '^dunlin lost plover.*do: get the full log of plover', never: does not know}
+consensus-expires-without-end: {is: unknown none, says: 'web3.*5 times.*forms no ring.*ring addresses.*firewall', never: no fault}
+corosync-ends-under-pacemaker: {is: corosync-stopped likely, says: '^Corosync.*ended on kvm2 at 16:02:31, in an orderly way.*who or what', never: 'does not know|Somebody'}
+no-address-in-the-migration-network: {is: migration-failed certain, says: '^HA could not move ct:231 to larch.*no address.*198.51.100.0/24.*datacenter.cfg', never: forums}

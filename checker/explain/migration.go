@@ -1,0 +1,292 @@
+package explain
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
+)
+
+// This file finds failed migrations: in the logs of their tasks, which name no host and no program, and in HA's lines.
+
+// migration is one attempt to move a guest.
+type migration struct {
+	guest, target string // "": unknown
+	byHA          bool   // only HA's lines show it
+	named         bool   // a line shows that the task is a migration
+
+	// lines are those that tell its course, or may tell why it failed.
+	lines []*sign
+
+	failed, succeeded, arrived, closed bool
+}
+
+// taskProgram is the program of the lines of a task.
+const taskProgram = "task"
+
+// The forms of these lines are from AbstractMigrate.pm and RESTEnvironment.pm.
+var (
+	taskMark   = lazyregexp.New(`(?m)^[ \t>]*(TASK ERROR: |Requesting HA migration|[-\d]{10} [:\d]{8} (ERROR: )?(starting migration of|migration (aborted|finished)|online migrate fail))`)
+	taskStamp  = lazyregexp.New(`^[-\d]{10} [:\d]{8} `)
+	daemonLine = lazyregexp.New(`\w\[\d+\]: | kernel: |\[[A-Z ]{4,6}\] `)
+	taskGuest  = lazyregexp.New(`(?:migration of|migration for|starting) ((?:VM|CT) \d+)`)
+	taskTarget = lazyregexp.New(`(?:(?:to|remote) node '?|HostKeyAlias=|Host key for )([\w-]+)`)
+	haGuest    = lazyregexp.New(`^service '?([^' ]+)`)
+)
+
+// withoutTasks takes the lines of tasks out of a text, and returns the rest.
+func (l *Logs) withoutTasks(r io.Reader, zone *time.Location) io.Reader {
+	const sample, largest = 64 << 10, 16 << 20
+
+	var text bytes.Buffer
+	_, err := io.CopyN(&text, r, sample)
+	hasTask := taskMark.MatchString(text.String())
+	if hasTask && err == nil {
+		_, err = io.CopyN(&text, r, largest)
+	}
+	if err != nil { // A terminal ends only once.
+		r = failing{err}
+	}
+	if !hasTask {
+		return io.MultiReader(&text, r)
+	}
+
+	var rest strings.Builder
+	m := &migration{closed: true}
+	source := newNode("source") // The log does not name the node that ran the task.
+	source.zone = zone
+	for line := range strings.Lines(text.String()) {
+		s := taskLine(line, source)
+		if s == nil {
+			rest.WriteString(line)
+			continue
+		}
+
+		l.taskLines++
+		if m.closed || m.guest != "" && strings.HasPrefix(s.Text, "starting migration of") {
+			m = &migration{}
+			l.tasks = append(l.tasks[max(0, len(l.tasks)-maxLearned):], m)
+		}
+		m.add(s)
+	}
+	return io.MultiReader(strings.NewReader(rest.String()), r)
+}
+
+// failing is a reader that has only an error, which may be io.EOF.
+type failing struct{ err error }
+
+func (f failing) Read([]byte) (int, error) { return 0, f.err }
+
+// taskLine returns a line of a task, or nil for any other text.
+func taskLine(line string, source *node) *sign {
+	const longest = 4096
+
+	line = format.Plain(strings.Trim(line[:min(len(line), longest)], " \t\r\n>"))
+	if daemonLine.MatchString(line) {
+		return nil
+	}
+
+	stamp := taskStamp.FindString(line)
+	e := logs.Event{Program: taskProgram, Text: strings.TrimSpace(line[len(stamp):])}
+	if at, err := time.ParseInLocation(time.DateTime+" ", stamp, source.zone); err == nil {
+		e.At = at
+	}
+
+	row := meaningOf(e)
+	if stamp == "" && row == nil && !strings.HasPrefix(line, "TASK ") && !taskMark.MatchString(line) {
+		return nil
+	}
+	return &sign{Event: e, row: row, node: source, last: e.At, count: 1}
+}
+
+// add takes the next line of the task.
+func (m *migration) add(s *sign) {
+	const most = 100
+
+	has := func(words ...string) bool {
+		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(s.Text, w) })
+	}
+	fails := has("TASK ERROR: ", "migration aborted", "finished with problems", "online migrate failure")
+
+	m.named = m.named || has("migrat", "mtunnel")
+	m.failed = m.failed || fails
+	m.succeeded = m.succeeded || has("migration finished successfully")
+	m.arrived = m.arrived || has("migration status: completed")
+	m.closed = strings.HasPrefix(s.Text, "TASK ")
+
+	if found := taskGuest.FindStringSubmatch(s.Text); found != nil {
+		m.guest = cmp.Or(m.guest, found[1])
+	}
+	if found := taskTarget.FindStringSubmatch(s.Text); found != nil {
+		m.target = cmp.Or(m.target, found[1])
+	}
+
+	tells := s.row != nil || fails || has("ERROR: ", "starting migration of", "migration finished") || strings.HasPrefix(s.Text, "[")
+	if tells && len(m.lines) < most {
+		m.lines = append(m.lines, s)
+	}
+}
+
+// failedMoves returns the migrations that HA has logged as failed, the oldest first.
+func (l *Logs) failedMoves() (out []*migration) {
+	newest := map[string]time.Time{}
+	for _, s := range l.signs(time.Time{}, l.span.last, remark) {
+		found := haGuest.FindStringSubmatch(s.Text)
+		if s.row.text != haCannotMove || found == nil {
+			continue
+		}
+
+		// The LRM and the manager both log it.
+		guest := found[1]
+		again := s.At.Sub(newest[guest]) < nearby/2
+		if newest[guest] = s.At; again {
+			continue
+		}
+
+		m := &migration{guest: guest, byHA: true, named: true, failed: true}
+		for _, order := range l.signs(s.At.Add(-time.Hour), s.At, guestMoves) {
+			if order.Value("service") == guest {
+				m.target, m.lines = order.Value("node"), one(order)
+			}
+		}
+		for _, o := range s.node.between(s.At.Add(-briefOutage), s.At, remark) {
+			if o.row.programs == migrators {
+				m.lines = append(m.lines, o)
+			}
+		}
+		m.lines = append(m.lines, s)
+		out = append(out, m)
+	}
+	return out
+}
+
+// reason returns the line that says best why a migration failed, or nil.
+func (m *migration) reason() *sign {
+	for _, row := range migrationMeanings {
+		if i := slices.IndexFunc(m.lines, func(s *sign) bool { return s.row != nil && s.row.text == row.text }); i >= 0 {
+			return m.lines[i]
+		}
+	}
+	if m.byHA {
+		return nil
+	}
+
+	// The target's own last words come before the error of the source.
+	i := slices.IndexFunc(m.lines, func(s *sign) bool { return strings.Contains(s.Text, "ERROR: ") })
+	if i < 0 {
+		return nil
+	}
+	for k := i - 1; k >= 0 && strings.HasPrefix(m.lines[k].Text, "["); k-- {
+		if !strings.Contains(m.lines[k].Text, "start failed: QEMU exited") {
+			return m.lines[k]
+		}
+	}
+	return m.lines[i]
+}
+
+// span returns the times of the migration's lines. It is zero if they have none.
+func (m *migration) span() (span stretch) {
+	for _, s := range m.lines {
+		if !s.At.IsZero() {
+			span.include(s.At)
+		}
+	}
+	return span
+}
+
+// story returns what came of a migration, why, and what to do.
+func (m *migration) story() (what, why, advice string) {
+	subject, to, at := "The task", "", ""
+	if m.target != "" {
+		to = " to " + m.target
+	}
+	if end := m.span().last; !end.IsZero() {
+		at = " at " + end.Format(time.TimeOnly)
+	}
+	if m.named {
+		subject = strings.TrimSuffix("The migration of "+m.guest, " of ") + to
+	}
+
+	switch {
+	case m.succeeded && !m.failed:
+		return subject + " succeeded.", "Its log ends without an error.", "if another migration failed, run this with its log"
+	case !m.failed:
+		return subject + " has no end in this log.", "It may still run, or this is only HA's request for it.", findTaskLog
+	case m.byHA:
+		what = "HA could not move " + m.guest + to + at + "."
+	case m.arrived:
+		what = subject + " moved the guest, but ended with an error" + at + "."
+	default:
+		what = subject + " failed" + at + "."
+	}
+
+	switch s := m.reason(); {
+	case s == nil:
+		return what, "These lines do not show why.", findTaskLog
+	case s.row == nil:
+		return what, fmt.Sprintf("quorumwatch does not know the reason that it gives: %q.", s.Text), "read the journals of both nodes for that time"
+	default:
+		return what, fmt.Sprintf("The reason is that %s: %q.", s.row.text, s.Text), s.row.remedy
+	}
+}
+
+const findTaskLog = "on the guest's node, find the migration with 'pvenode task list', and run 'pvenode task log UPID | quorumwatch explain -'"
+
+// explainMigrations adds the migrations to a report about a fault, which may be nil. The last one that failed leads,
+// unless the fault has cost the cluster something.
+func (l *Logs) explainMigrations(r *Report, main *fault) {
+	all := slices.Concat(l.failedMoves(), l.tasks)
+	failed := slices.DeleteFunc(slices.Clone(all), func(m *migration) bool { return !m.failed })
+	if len(failed) == 0 && (len(all) == 0 || len(l.nodes) > 0) {
+		return
+	}
+
+	m := all[len(all)-1]
+	var incidents []Incident
+	for _, m = range failed {
+		what, why, _ := m.story()
+		incidents = append(incidents, Incident{Cause: m.cause(), Confidence: m.confidence(), From: m.span().first, To: m.span().last, Text: what + " " + why})
+	}
+	slices.Reverse(incidents)
+	what, why, advice := m.story()
+
+	if main != nil && (main.rank() > minor || m.byHA && main.name != CauseUnknown) {
+		if !m.byHA { // Somebody has given this log for a reason.
+			r.Answer = append(r.Answer, what)
+		}
+		r.Incidents = append(r.Incidents, incidents...)
+		return
+	}
+
+	r.Cause, r.Confidence, r.Detail, r.EarlierCause = m.cause(), m.confidence(), "", ""
+	r.Advice, r.Why, r.Unknown, r.Evidence = []string{advice}, nil, nil, nil
+	r.Answer = []string{what, why, whatToDo(r.Advice)}
+	r.Incidents = slices.Concat(incidents, r.Incidents)
+	for _, s := range m.lines[:min(len(m.lines), maxProofs)] {
+		r.Evidence = append(r.Evidence, s.asLine())
+	}
+}
+
+func (m *migration) cause() Cause {
+	switch {
+	case m.failed && m.named:
+		return CauseMigrationFailed
+	case m.succeeded && !m.failed:
+		return CauseNone
+	}
+	return CauseUnknown
+}
+
+func (m *migration) confidence() Confidence {
+	if m.cause() == CauseMigrationFailed {
+		return Certain
+	}
+	return None
+}

@@ -1,0 +1,148 @@
+package explain_test
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/explain"
+)
+
+// taskLog returns the log of a migration of VM 100 to rowan, with some lines and then its status.
+func taskLog(status string, lines ...string) string {
+	text := "2026-10-12 19:22:40 starting migration of VM 100 to node 'rowan' (192.0.2.32)\n"
+	for _, line := range lines {
+		text += "2026-10-12 19:22:41 " + line + "\n"
+	}
+	return text + status
+}
+
+func storedTask(t testing.TB, name string) string {
+	text, err := os.ReadFile("testdata/tasks/" + name + ".log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestTaskLogs(t *testing.T) {
+	const (
+		problems = "TASK ERROR: migration problems\n"
+		remote   = "ERROR: online migrate failure - remote command failed with exit code 255"
+		failed   = explain.CauseMigrationFailed
+	)
+	older := storedTask(t, "target-has-an-older-qemu")
+	succeeded := taskLog("TASK OK\n", "migration status: completed", "migration finished successfully (duration 00:00:09)")
+
+	for _, test := range []struct {
+		log   string
+		cause explain.Cause
+		says  string
+	}{
+		{older, failed, "^The migration of VM 214 to rowan failed at 19:22:42.*older QEMU.*'9.2.0'.*upgrade the target"},
+		{"> " + strings.ReplaceAll(older, "\n", "\r\n> "), failed, "VM 214.*older QEMU"},
+		{storedTask(t, "stale-host-key"), failed, "^The migration to alder failed.*host key.*pvecm updatecerts"},
+		{storedTask(t, "two-addresses-in-the-migration-network"), failed, "^The migration to hazel failed.*more than one address.*198.51.100.0/24"},
+		{taskLog(problems, "[rowan] bridge 'vmbr7' does not exist", "[rowan] start failed: QEMU exited with code 1", remote), failed, "lacks a bridge.*vmbr7"},
+		{taskLog(problems, "[rowan] kvm: odd thing", "[rowan] start failed: QEMU exited with code 1", remote), failed, "does not know the reason.*odd thing"},
+		{taskLog("", "ERROR: storage migration for 'a:vm-100-disk-0' to storage 'a' failed - x", "cannot receive: out of space", remote), failed, "storage is full"},
+		{taskLog(problems, "migration status: completed", "ERROR: fstrim failed - x"), failed, "moved the guest, but.*fstrim"},
+		{succeeded, explain.CauseNone, "^The migration of VM 100 to rowan succeeded"},
+		{older + succeeded + older, failed, "VM 214.*1 other incident"},
+		{taskLog("", "migration active, transferred 1.0 GiB of 8.0 GiB VM-state"), explain.CauseUnknown, "has no end"},
+		{"Requesting HA migration for VM 100 to node rowan\nTASK OK\n", explain.CauseUnknown, "VM 100 to rowan has no end.*pvenode task log"},
+		{"TASK ERROR: CT is locked (backup)\n", explain.CauseUnknown, "^The task failed.*has locked the guest"},
+	} {
+		r := read(t, map[string][]byte{"task.log": []byte(test.log)}).Explain()
+		if answer := strings.Join(r.Answer, " "); r.Cause != test.cause || !regexp.MustCompile(test.says).MatchString(answer) || len(r.Covers) > 0 {
+			t.Errorf("%s\n%s: %s\n%v", test.log, r.Cause, answer, r.Covers)
+		}
+
+		l := read(t, map[string][]byte{"quokka.log": []byte(test.log)})
+		l.Redact()
+		hidden := l.Explain()
+		if leak := regexp.MustCompile(`rowan|alder|hazel|quokka|192\.0\.2|198\.51`).FindString(fmt.Sprint(*hidden)); leak != "" || hidden.Cause != r.Cause {
+			t.Errorf("redacted, it has %q: %+v", leak, hidden)
+		}
+	}
+}
+
+// TestTaskBesideFence: a task in the same text changes nothing about a fence, and is told after it.
+func TestTaskBesideFence(t *testing.T) {
+	files := pastedFolders(t)["host-fence"]
+	want := read(t, files).Explain()
+
+	for name, text := range files {
+		files[name] = append([]byte(storedTask(t, "stale-host-key")), text...)
+		break
+	}
+	got := read(t, files).Explain()
+
+	if got.Cause != want.Cause || got.Answer[0] != want.Answer[0] || !strings.Contains(words(got), "The migration to alder failed") {
+		t.Errorf("%s: %v", got.Cause, got.Answer)
+	}
+}
+
+func TestNoAllClearFromUnknownLines(t *testing.T) {
+	for _, line := range []string{"corosync[7]: debug   [TOTEM ] Something new", "pmxcfs[7]: [dcdb] notice: something new", "nginx[7]: something new"} {
+		r := read(t, map[string][]byte{"elm.log": []byte("2026-05-03T11:00:00Z elm " + line)}).Explain()
+		if r.Cause != explain.CauseUnknown || regexp.MustCompile(`no fault|no trouble|none about`).MatchString(words(r)) {
+			t.Errorf("%s: %s: %v", line, r.Cause, r.Answer)
+		}
+	}
+}
+
+func FuzzTask(f *testing.F) {
+	f.Add(storedTask(f, "stale-host-key"))
+	f.Add(storedTask(f, "target-has-an-older-qemu"))
+
+	f.Fuzz(func(t *testing.T, text string) {
+		l := &explain.Logs{}
+		if _, err := l.Read("task.log", strings.NewReader(text+"\nTASK ERROR: migration aborted\n"), latest); err != nil {
+			return
+		}
+		l.Redact()
+		if r := l.Explain(); len(r.Answer) == 0 {
+			t.Error("no answer")
+		}
+	})
+}
+
+// BenchmarkIncidents explains the logs of three nodes with a short cut every 20 minutes. The time for one incident must not
+// grow with their number.
+func BenchmarkIncidents(b *testing.B) {
+	for _, count := range []int{125, 500, 1500} {
+		files := map[string][]byte{}
+		for node, peer := range map[string]int{"n1": 3, "n2": 3, "n3": 1} {
+			alone := "[QUORUM] Members[2]: 1 2"
+			if node == "n3" {
+				alone = "[QUORUM] This node is within the non-primary component and will NOT provide any services."
+			}
+
+			for k := range count {
+				add := func(second int, text string) {
+					at := time.Date(2026, 1, 1, 0, 20*k, second, 0, time.UTC)
+					files[node] = fmt.Appendf(files[node], "%s %s corosync[1]:   %s\n", at.Format(time.RFC3339), node, text)
+				}
+				add(0, fmt.Sprintf("[KNET  ] link: host: %d link: 0 is down", peer))
+				add(3, "[TOTEM ] A processor failed, forming new configuration.")
+				add(8, alone)
+				add(20, fmt.Sprintf("[KNET  ] rx: host: %d link: 0 is up", peer))
+				add(40, "[QUORUM] This node is within the primary component and will provide service.")
+				add(40, "[QUORUM] Members[3]: 1 2 3")
+			}
+		}
+
+		b.Run(fmt.Sprint(count), func(b *testing.B) {
+			for b.Loop() {
+				if r := read(b, files).Explain(); len(r.Incidents) < count {
+					b.Fatalf("%d incidents", len(r.Incidents))
+				}
+			}
+			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N*count), "µs/incident")
+		})
+	}
+}
