@@ -55,6 +55,9 @@ func Merge(sources ...Snapshot) Snapshot {
 		if m.CephMonitors == nil {
 			m.CephMonitors = s.CephMonitors
 		}
+		if m.Locations == nil {
+			m.Locations = s.Locations
+		}
 		m.completeNodes(s)
 		m.completeGuests(s)
 	}

@@ -43,6 +43,9 @@ type Snapshot struct {
 	HAVersion    string        // of the package pve-ha-manager; "": unknown
 	CephMonitors []CephMonitor // in /etc/pve/ceph.conf
 
+	// Locations is nil if the settings of the nodes were not read.
+	Locations Locations
+
 	// Reported has the time of pvestatd's last report on each node, in seconds of that node's clock. It is nil if no node
 	// has reported a storage.
 	Reported map[string]int64

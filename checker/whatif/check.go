@@ -30,6 +30,7 @@ type Measured struct {
 	Load     []string          // backups, migrations and replications during the measurement
 	Findings []finding.Finding // of lint.Check
 	Linted   *corosync.Config  // the file that Findings are about; nil: none was examined
+	OfAgent  bool              // an agent has measured, and Cluster has the sites that it knows
 	NoHost   bool              // there is only a trace: stalls and interfaces of the host are unknown
 	Routes   []string          // routes of the probes, as far as they are known
 	Missing  []string          // what could not be examined, in sentences
@@ -180,6 +181,8 @@ func Check(in Measured) (*Report, error) {
 
 // check is the working state of Check.
 type check struct {
+	distant bool // The round trips suggest several sites.
+
 	Measured
 	*Report
 	paths []Path
@@ -259,7 +262,9 @@ func (c *check) findSites() (err error) {
 			found[c.Cluster.Name(id)] = s.Name
 		}
 	}
+	c.distant = away || len(found) == len(nodes)
 	switch {
+	case c.OfAgent: // The other commands know only the agent's sites, too.
 	case len(found) == len(nodes):
 		c.Cluster.Sites = found
 	case away:
@@ -272,7 +277,7 @@ func (c *check) findSites() (err error) {
 // need returns the length of measurement that a good answer requires. Ten quiet minutes of an idle night do not show the effect of the next
 // backup.
 func (c *check) need() time.Duration {
-	stretched := len(c.Cluster.sites()) > 1
+	stretched := len(c.Cluster.sites()) > 1 || c.distant
 	switch {
 	case stretched && c.resets():
 		return 24 * time.Hour
@@ -298,8 +303,10 @@ func (c *check) lacks() string {
 		return fmt.Sprintf("%d of %d paths gave no answer", len(c.paths)-answered, len(c.paths))
 	case probes < 100:
 		return fmt.Sprintf("only %d probes", probes)
-	case stalled > 0.1:
+	case stalled > 0.1 && c.pause().Status != Pass && !c.NoHost:
 		return "this host stalled too often to measure"
+	case stalled > 0.1:
+		return "a path was not measured for " + format.Percent(stalled) + " of the time, as when a node or its agent is off, or is too busy"
 	case length < need-need/50:
 		return fmt.Sprintf("%s of probes, but a good answer requires %s", format.Round(length), format.Round(need))
 	case need >= 24*time.Hour && len(c.Load) == 0 && !c.NoHost:

@@ -16,7 +16,7 @@ type Path struct {
 	Peer    string  `json:"peer"`
 	Node    uint32  `json:"nodeid"`
 	Link    int     `json:"link"`
-	Unknown float64 `json:"unknown"` // share of the probes whose fate is unknown because a host stalled
+	Unknown float64 `json:"unknown"` // share of the probes whose fate is unknown because a host stalled or was off
 	Probes
 	Full      *Probes `json:"full_size,omitempty"`
 	FullBytes int     `json:"full_size_bytes,omitempty"`

@@ -59,6 +59,9 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 		if slices.ContainsFunc(f.Findings, func(x finding.Finding) bool { return x.Code == lint.CodeSingleLink }) {
 			f.Text = "nothing serious in the file. It has only one link: 'quorumwatch plan' shows what its failure costs"
 		}
+		if slices.ContainsFunc(f.Findings, func(x finding.Finding) bool { return x.Code == lint.CodeCorosyncVersion }) {
+			f.Text = "nothing serious in the file, but the running Corosync lacks a fix that affects quorum: see the notes"
+		}
 		if f.config != nil && len(f.config.Nodes) > 1 && len(host.Sites) == 0 {
 			f.Unknown = []string{SitesUnknown + "; 'quorumwatch plan --site a=NODE,NODE' does that"}
 		}

@@ -198,6 +198,12 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 			}
 		}
 	}
+	if len(sites)+len(f.peers) == 0 && h.Conf != nil && f.plan == "" {
+		machine := q.machine()
+		if known := machine.KnownSites(ctx, h.Conf, machine.OwnReading(ctx, h.Conf).Report); known != nil {
+			h.Sites = known
+		}
+	}
 	return f.measure(ctx, q, h, sites)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 )
@@ -82,6 +83,9 @@ func (p *process) machine() source.Machine {
 		return m
 	}
 	m.Agents, _ = p.ownAgents(m.Settings) // After an error there are none.
+	if m.Settings.Proxmox.Files && measure.OnProxmox() {
+		m.Proxmox = measure.Proxmox
+	}
 
 	return m
 }

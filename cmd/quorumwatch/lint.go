@@ -24,8 +24,8 @@ as a diff, and changes nothing itself. Without a FILE it checks this machine's c
 standard input.
 
 With several files, one from each node, it also shows the differences between them. On a node of the
-cluster it also checks the interfaces and routes of the links. It takes the sites from this node's
-agent or from quorumwatch's configuration, and says so if they are unknown.`,
+cluster it also checks the interfaces and routes of the links, and the version of Corosync. It knows
+the same sites as this node's agent, and says so if they are unknown.`,
 		Example: `  quorumwatch lint
   quorumwatch lint /etc/pve/corosync.conf.new
   ssh pve2 cat /etc/corosync/corosync.conf | quorumwatch lint /etc/corosync/corosync.conf -`,
@@ -53,9 +53,11 @@ agent or from quorumwatch's configuration, and says so if they are unknown.`,
 				if host.Local != 0 {
 					r = machine.OwnReading(ctx, host.Config).Report
 				}
-				host.Sites = machine.KnownSites(host.Config, r)
+				host.Sites = machine.KnownSites(ctx, host.Config, r)
 				if r != nil {
-					host.Status.Members = present.Members(r)
+					host.Status.Members, host.Status.Software = present.Members(r), r.Corosync.Version
+				} else if host.Local != 0 {
+					host.Status.Software = machine.AskCorosync(ctx).Software
 				}
 			}
 			f := whatif.Lint(name, text, host)

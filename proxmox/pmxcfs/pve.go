@@ -41,6 +41,7 @@ func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
 
 		var settings *proxmox.Placement
 		if text, ok := r.lists.file(proxmox.PartConf, pveDir+"/datacenter.cfg"); ok {
+			r.lists.Locations = r.lists.readLocations(p.Nodes, string(text))
 			r.lists.Migration = parseMigration(string(text))
 			settings = parseHASettings(string(text))
 		}
@@ -52,7 +53,7 @@ func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
 		p.Placement = r.manager.requests.applyTo(r.lists.Placement)
 		p.PlacedAt = r.lists.At
 	}
-	p.CephMonitors = r.lists.CephMonitors
+	p.CephMonitors, p.Locations = r.lists.CephMonitors, r.lists.Locations
 	p.Faults = append(p.Faults, r.lists.Faults...)
 	p.Unclear = append(p.Unclear, r.lists.Unclear...)
 	for _, part := range []proxmox.Part{proxmox.PartGuests, proxmox.PartRunning} {

@@ -256,9 +256,10 @@ func (j *judgeTask) merge(now time.Time, status corosync.Status, views []checker
 		Status:   status,
 		Hostname: j.hostname,
 		Proxmox:  j.pve(),
-		Sites:    j.planner.Settings().Sites,
 		Found:    j.sites.found,
 	}
+	in.Sites = j.sites.named(j.planner.Settings().Sites, in.Proxmox.Locations)
+
 	for _, v := range views {
 		if now.Sub(v.At) < freshView {
 			in.Views = append(in.Views, v.PeerStatus)

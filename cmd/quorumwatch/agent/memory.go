@@ -27,7 +27,8 @@ type memory struct {
 	Trips   []topology.RoundTrip `json:"trips,omitempty"` // usual round trips
 	Silence silence              `json:"silence,omitzero"`
 
-	Acknowledged mesh.Acks `json:"acknowledged,omitempty"`
+	Acknowledged mesh.Acks         `json:"acknowledged,omitempty"`
+	Located      map[string]string `json:"located,omitempty"` // sites from the locations in Proxmox VE
 
 	record *trace.Trace // of the last hour, in a file of its own; nil: not to be written now
 }
@@ -96,6 +97,7 @@ func (j *judgeTask) queueMemory(withRecord bool) {
 		Silence: j.silences.Latest(),
 
 		Acknowledged: j.silences.faults.Latest(),
+		Located:      j.sites.located,
 	}
 	if r := j.recording.recorder; withRecord && r != nil {
 		j.recording.saved = time.Now()

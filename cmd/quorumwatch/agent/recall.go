@@ -200,6 +200,7 @@ func (j *judgeTask) recall(now time.Time, s stored) {
 	j.silences.faults.list.Store(new(m.Acknowledged.Resume(now)))
 
 	j.state = m.State.Resume(now)
+	j.sites.located = m.Located
 	j.sites.recall(now, m.Sites, m.Trips)
 
 	select {

@@ -10,13 +10,28 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// sites finds sites from round trips if none are configured.
+// sites has the sites that count if none are configured: those of Proxmox VE's locations, or else those found from round trips.
 type sites struct {
+	located map[string]string // by node name
+
 	places topology.Places
 	at     time.Time
 	found  []topology.Site
+}
+
+// named returns the sites that an administrator has named, by node. The locations stay while /etc/pve cannot be read.
+func (s *sites) named(configured map[string]string, locations proxmox.Locations) map[string]string {
+	if locations != nil {
+		s.located = locations.Sites(whatif.MaxSites)
+	}
+	if len(configured) > 0 {
+		return configured
+	}
+	return s.located
 }
 
 // sitesEvery is how often round trips are recorded.
@@ -31,8 +46,8 @@ func (s *sites) step(
 	}
 	s.at = now
 
-	if len(configured) > 0 {
-		*s = sites{at: now}
+	if len(configured)+len(s.located) > 0 {
+		*s = sites{at: now, located: s.located}
 		return
 	}
 

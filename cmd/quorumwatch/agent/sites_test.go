@@ -2,13 +2,16 @@ package agent_test
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // stretch sets the delays of the sites a, b and w: short within a site, long between sites. With late, packets from a1 to b1 take longer.
@@ -127,5 +130,45 @@ func TestNoSitesToFind(t *testing.T) {
 				t.Errorf("%s: %+v", name, r.Cluster.Sites)
 			}
 		}
+	})
+}
+
+// locatedProxmox is a Proxmox VE whose nodes have locations until it is told to hang.
+type locatedProxmox struct {
+	fixedProxmox
+	hangs atomic.Bool
+}
+
+func (p *locatedProxmox) Latest() proxmox.Snapshot {
+	if p.hangs.Load() {
+		return proxmox.Snapshot{}
+	}
+	return proxmox.Snapshot{Locations: proxmox.Locations{"a1": "Graz", "a2": "Graz", "b1": "Linz", "b2": "Linz", "w1": "Wels"}}
+}
+
+// TestSitesFromLocations: the locations count unless sites are configured, also while /etc/pve cannot be read.
+func TestSitesFromLocations(t *testing.T) {
+	pve := &locatedProxmox{}
+	inPreparedBubble(t, 1, func(c *cluster) {
+		c.nodes["a2"].config.Settings.Sites = siteOf
+		for _, name := range []string{"a1", "a2"} {
+			c.nodes[name].config.Proxmox, c.nodes[name].config.StateDir = pve, filepath.Join(c.dir, name)
+			c.nodes[name].rebuild()
+		}
+	}, func(c *cluster) {
+		expect := func(when string) {
+			for name, want := range map[string]string{"a1": "Graz", "a2": siteOf["a1"]} {
+				if sites := c.nodes[name].Report().Cluster.Sites; len(sites) != 3 || sites[0].Name != want || sites[0].Found {
+					t.Errorf("%s, %s: %+v", name, when, sites)
+				}
+			}
+		}
+
+		expect("at first")
+		pve.hangs.Store(true)
+		c.halt("a1")
+		c.revive("a1")
+		c.pass(2 * time.Second)
+		expect("after a restart without /etc/pve")
 	})
 }

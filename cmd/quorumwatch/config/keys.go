@@ -95,7 +95,7 @@ func keys() []key {
 
 		{path: "sites", kind: objects[rawSite](), doc: []string{
 			"Nodes that share a site and can fail together: names or nodeids.",
-			"By default, sites are detected from round-trip times (docs/findings.md#sites).",
+			"By default, sites come from the locations in Proxmox VE, or are detected from round-trip times (docs/findings.md#sites).",
 		}, sample: []string{
 			"- name: north",
 			"  nodes: [n1, n2]",

@@ -245,6 +245,7 @@ func (h *Host) lint(targets []Target) lint.Input {
 	}
 	in.Interfaces, _ = netdev.Read(ends) // without them there are fewer findings
 	in.Unsynced, _ = kernel.ClockUnsynchronized()
+	in.Package = (&proxmox.InstalledPackage{Name: "corosync"}).Version(os.DirFS("/"))
 	if h.Conf != nil {
 		in.Key = host.LintKey(cmp.Or(h.Config.Corosync.AuthKey, h.Conf.KeyFile))
 	}

@@ -10,11 +10,13 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/input"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Machine is the host on which a command runs.
@@ -27,6 +29,9 @@ type Machine struct {
 
 	// Agents has this node's agent at each of its addresses.
 	Agents []*agentapi.Agent
+
+	// Proxmox reads /etc/pve. It is nil unless this is a node of Proxmox VE.
+	Proxmox func(context.Context) proxmox.Snapshot
 
 	// Warnings gets a line for what is left out.
 	Warnings io.Writer
@@ -95,9 +100,9 @@ func (m Machine) OwnReading(ctx context.Context, conf *corosync.Config) agentapi
 	return agentapi.Reading{}
 }
 
-// KnownSites returns the sites of a cluster's nodes: those in an agent's report, which may be nil, or else those in
-// quorumwatch's configuration. It returns nil unless every node has one.
-func (m Machine) KnownSites(conf *corosync.Config, r *checker.Report) map[string]string {
+// KnownSites returns the sites of a cluster's nodes: those in an agent's report, which may be nil, or else those that an agent
+// would take from quorumwatch's configuration or from the locations in Proxmox VE. It returns nil unless every node has one.
+func (m Machine) KnownSites(ctx context.Context, conf *corosync.Config, r *checker.Report) map[string]string {
 	if r != nil {
 		if sites := present.Sites(r); sites != nil {
 			return sites
@@ -109,12 +114,15 @@ func (m Machine) KnownSites(conf *corosync.Config, r *checker.Report) map[string
 		return nil
 	}
 
+	named := m.Settings.Sites
+	if len(named) == 0 && m.Proxmox != nil {
+		named = m.Proxmox(ctx).Locations.Sites(whatif.MaxSites)
+	}
+
 	sites := map[string]string{}
 	for _, n := range conf.Nodes {
 		id := fmt.Sprint(n.ID)
-		if sites[id] = m.Settings.Sites[n.Name]; sites[id] == "" {
-			sites[id] = m.Settings.Sites[id]
-		}
+		sites[id] = cmp.Or(named[n.Name], named[id])
 		if sites[id] == "" {
 			return nil
 		}

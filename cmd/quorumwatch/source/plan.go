@@ -218,7 +218,7 @@ func (p *Plan) describe(ctx context.Context, c *whatif.Cluster) error {
 		if p.aboutThisNode() {
 			p.reading = p.Machine.OwnReading(ctx, c.Conf)
 		}
-		if err := p.addKnownSites(c); err != nil {
+		if err := p.addKnownSites(ctx, c); err != nil {
 			return err
 		}
 	}
@@ -239,12 +239,12 @@ func (p *Plan) describe(ctx context.Context, c *whatif.Cluster) error {
 }
 
 // addKnownSites places the nodes of a cluster that exists, unless --site does.
-func (p *Plan) addKnownSites(c *whatif.Cluster) (err error) {
+func (p *Plan) addKnownSites(ctx context.Context, c *whatif.Cluster) (err error) {
 	if len(p.Sites) > 0 {
 		return nil
 	}
 
-	if sites := p.Machine.KnownSites(c.Conf, p.reading.Report); sites != nil {
+	if sites := p.Machine.KnownSites(ctx, c.Conf, p.reading.Report); sites != nil {
 		guests := c.Guests()
 		*c, err = Loader{Libknet: c.Libknet}.fromText(c.Conf.File, c.Text, sites)
 		c.Cluster = c.WithGuests(guests)

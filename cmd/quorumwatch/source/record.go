@@ -2,6 +2,7 @@ package source
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"time"
 
@@ -30,6 +31,14 @@ func (rec Record) Measured(l Loader, healthy bool) (in whatif.Measured, status c
 		return in, status, input.WithHint(fmt.Errorf("%s: the agent has no valid corosync.conf", agent), "the agent's log has the reason")
 	}
 	in = whatif.Measured{At: time.Now(), Source: "the agent at " + agent.String(), Local: r.Node.ID, Pause: max(r.Host.Pause, r.Host.WorstPause).Duration()}
+
+	// Only the report has the sites that the agent has detected, or has from Proxmox VE.
+	sites := present.Sites(r)
+	for i, n := range t.Nodes {
+		t.Nodes[i].Site = cmp.Or(sites[fmt.Sprint(n.ID)], n.Site)
+	}
+	in.OfAgent = true
+
 	if in.Cluster, in.Trace, err = l.FromTrace(t); err != nil {
 		return in, status, err
 	}
