@@ -189,6 +189,17 @@ func parseCNumber(s string) (uint64, bool) {
 	return n, err == nil
 }
 
+// BadHost returns why a text is neither an IP address nor a host name, and a hint. Both are "" if it is one.
+func BadHost(s string) (reason, hint string) {
+	if _, err := netip.ParseAddr(s); err == nil {
+		return "", ""
+	}
+	if reason, _ = badName(s); reason == "" {
+		return "", ""
+	}
+	return fmt.Sprintf("%q is not a host", s), "use one name or address for each host, without port, brackets or prefix length: pve2.example.org, 198.51.100.7, fd00::3"
+}
+
 // badName returns why a ringN_addr is neither an address nor a host name.
 func badName(s string) (reason, hint string) {
 	switch {

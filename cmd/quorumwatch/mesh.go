@@ -73,6 +73,11 @@ packet that passes, r writes a report for other people, ? lists the others.`,
 		if interval < 10*time.Millisecond || interval > time.Second {
 			return usage("the default is 50ms", "--interval %v is out of range: 10ms to 1s", interval)
 		}
+		for _, name := range hosts {
+			if reason, hint := corosync.BadHost(name); reason != "" {
+				return usage(hint, "%s", reason)
+			}
+		}
 		key, err := sharedKey(code, keyFile)
 		if err != nil {
 			return err

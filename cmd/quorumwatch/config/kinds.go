@@ -17,6 +17,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/internal/remote"
+
+	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
 // kind is the type of a value.
@@ -178,8 +180,8 @@ func endpoints() kind {
 // hosts is a list of names and addresses.
 func hosts() kind {
 	return kind{name: "hosts", list: true, check: func(s string) *Problem {
-		if s == "" || strings.ContainsAny(s, " /{}@") {
-			return problem("use names or addresses, such as pve2.example.org or 198.51.100.7", "%q is not a host", s)
+		if reason, hint := corosync.BadHost(s); reason != "" {
+			return problem(hint, "%s", reason)
 		}
 		return nil
 	}}
