@@ -26,6 +26,9 @@ func Brief(text string, r *checker.Report) string {
 				hosts = append(hosts, a)
 			}
 		}
+		if r.Device != nil {
+			text = nameDevice(text, r.Device.Host)
+		}
 	}
 
 	return addressLike.ReplaceAllStringFunc(text, func(s string) string {
@@ -37,6 +40,22 @@ func Brief(text string, r *checker.Report) string {
 			return s
 		}
 		return "(address)"
+	})
+}
+
+// deviceLike matches where a text may name the QDevice by its address.
+var deviceLike = regexp.MustCompile(`(QDevice| on) (` + addressLike.String() + `)`)
+
+// nameDevice puts "the QDevice" in the place of its address, so that an instruction still says where to act.
+func nameDevice(text, host string) string {
+	return deviceLike.ReplaceAllStringFunc(text, func(s string) string {
+		switch s {
+		case "QDevice " + host:
+			return "QDevice"
+		case " on " + host:
+			return " on the QDevice"
+		}
+		return s
 	})
 }
 

@@ -85,16 +85,19 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 		if err := askControl(cmd.Context(), controlSocket(c), method, "/silence?"+query.Encode(), &s); err != nil {
 			return err
 		}
-		if s == nil {
-			fmt.Fprintln(p.out, "no silence: notifications are sent")
-		} else {
-			fmt.Fprintf(p.out, "no notifications until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), format.Time(s.Left.Duration()), format.Plain(s.Reason))
-		}
-
 		var answer agent.Acknowledged
-		if askControl(cmd.Context(), controlSocket(c), http.MethodGet, "/acknowledged", &answer) == nil {
-			p.listAcknowledged(answer.Faults)
+		_ = askControl(cmd.Context(), controlSocket(c), http.MethodGet, "/acknowledged", &answer) // An older agent has none.
+
+		switch {
+		case s != nil:
+			fmt.Fprintf(p.out, "no notifications until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), format.Time(s.Left.Duration()), format.Plain(s.Reason))
+		case len(answer.Faults) > 0:
+			fmt.Fprintf(p.out, "notifications are sent, except about %s:\n", format.Count(len(answer.Faults), "acknowledged fault"))
+		default:
+			fmt.Fprintln(p.out, "no silence: notifications are sent")
 		}
+		p.listAcknowledged(answer.Faults)
+
 		if len(args) == 0 && len(answer.Others) > 0 {
 			fmt.Fprintln(p.out, "\nfaults that --fault can acknowledge:")
 			for _, key := range slices.Sorted(maps.Keys(answer.Others)) {

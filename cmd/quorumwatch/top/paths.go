@@ -12,6 +12,9 @@ import (
 // barWidth is the width of the bar that shows a path's silence as a share of the token timeout.
 const barWidth = 10
 
+// longGap is the share of the token timeout from which a gap in the last minute counts as an outage.
+const longGap = 0.5
+
 // addressWidth is the width of the column that takes its place among hosts without Corosync.
 const addressWidth = 15
 
@@ -63,6 +66,8 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 			state = "✕ down"
 		} else if own.Queue.Full() {
 			state = "! slow"
+		} else if p.Mark() == view.Fine && p.Share >= longGap { // The figures beside it are those of that gap.
+			state = "is back"
 		}
 		if p.State != checker.PathUnknown {
 			loss = format.Loss(p.Loss)

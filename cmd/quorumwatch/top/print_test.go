@@ -3,6 +3,7 @@ package top
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/judge"
@@ -64,5 +65,17 @@ func TestPrintLeavesOutHintsInAnAlarm(t *testing.T) {
 		if text := printed(t, r); strings.Contains(text, "To improve") != want {
 			t.Errorf("%s:\n%s", name, text)
 		}
+	}
+}
+
+// TestPrintPathAfterOutage has a path that works, and had a long gap in the last minute.
+func TestPrintPathAfterOutage(t *testing.T) {
+	r := readReport(t, "healthy")
+	for i := range r.Paths[0].Windows {
+		r.Paths[0].Windows[i].WorstGap = format.Seconds(7 * time.Second)
+	}
+
+	if text := printed(t, r); strings.Count(text, "is back") != 1 {
+		t.Error(text)
 	}
 }
