@@ -240,7 +240,7 @@ func (c Cluster) withDevice(text string) (Cluster, error) {
 	edits := []corosync.Edit{{Key: "quorum.device"}}
 	if text == NoDevice {
 		if c.Quorum.Device == nil {
-			return c, refuse("", "--no-qdevice: the cluster has no QDevice")
+			return c, refuse("", "the cluster has no QDevice to remove")
 		}
 		c.DeviceSite = ""
 	} else {
@@ -253,20 +253,20 @@ func (c Cluster) withDevice(text string) (Cluster, error) {
 				host, algorithm = h, a
 			}
 		}
-		if err := checkName("--qdevice", host); err != nil {
+		if err := checkName("QDevice", host); err != nil {
 			return c, err
 		}
 		if host == "" || strings.ContainsAny(host, " ,") {
-			return c, refuse("--qdevice 192.0.2.9, or --qdevice witness:ffsplit", "--qdevice %q names no host", text)
+			return c, refuse("give one address or name, such as 192.0.2.9 or witness:ffsplit", "QDevice %q names no host", text)
 		}
 		if _, err := netip.ParseAddr(strings.Trim(host, "[]")); err != nil && strings.Contains(host, ":") {
-			return c, refuse("the algorithms are ffsplit and lms", "--qdevice %q: unknown algorithm", text)
+			return c, refuse("the algorithms are ffsplit and lms", "QDevice %q: unknown algorithm", text)
 		}
 		votes := 0
 		for _, n := range c.Nodes {
 			v := c.Quorum.NodeVotes[n.ID]
 			if votes += v; v != 1 && algorithm == votequorum.FFSplit {
-				return c, refuse("use lms, or give every node one vote", "--qdevice: ffsplit needs one vote for every node, node %s has %d", n.Name, v)
+				return c, refuse("use lms, or give every node one vote", "QDevice: ffsplit needs one vote for every node, node %s has %d", n.Name, v)
 			}
 		}
 		if votes--; algorithm == votequorum.FFSplit {

@@ -34,7 +34,8 @@ type Cluster struct {
 	Present       *Present          // the state that failures start from; nil: healthy, except for Down
 	Ceph          *Ceph             // nil: the cluster has none
 
-	someSites bool // nodes may lack a site although others have one
+	someSites bool     // nodes may lack a site although others have one
+	leaving   []string // those of Down that TakeDown has added, in its order
 }
 
 // Shared is a switch, port or provider that several links depend on: they fail together.
@@ -264,7 +265,7 @@ func (c *Cluster) check() error {
 	case errors.Is(err, votequorum.ErrTieBreakerLMS):
 		return refuse("add wait_for_all, or remove one of the two", "%v: votequorum refuses to start", err)
 	case errors.Is(err, votequorum.ErrDeviceVotesUnknown), errors.Is(err, votequorum.ErrDeviceVotesHigh):
-		return refuse("set quorum.device.votes, and remove quorum.expected_votes; --qdevice sets up the QDevice again, with votes",
+		return refuse("set quorum.device.votes, and remove quorum.expected_votes; a new setup of the QDevice writes its votes",
 			"%v: votequorum refuses to start", err)
 	case err != nil:
 		return refuse("remove one of the two", "%v: votequorum refuses to start", err)

@@ -124,7 +124,11 @@ func Judge(in Input) (*Report, error) {
 		r.Assumed = j.Network.describe(last.cluster) + j.resets(last.cluster)
 	}
 	if in.Failures {
-		l, err := newLayout(last.cluster)
+		start := last.cluster
+		if in.Observer != "" { // A change may remove a faulty part, but not what was observed.
+			start = &in.Cluster
+		}
+		l, err := newLayout(start)
 		if err != nil {
 			return nil, err
 		}
@@ -146,7 +150,9 @@ func Judge(in Input) (*Report, error) {
 				return nil, err
 			}
 		case in.Failures:
-			j.proposeLayout(r, last)
+			if err := j.proposeLayout(r, last); err != nil {
+				return nil, err
+			}
 		}
 		if j.record == nil { // a record has no data about new nodes and links
 			if err := j.addSideEffects(r.Proposals, last); err != nil {

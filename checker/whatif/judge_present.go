@@ -81,9 +81,8 @@ func (j *judge) proposeRepaired(r *Report, now *Setting) error {
 		return err
 	}
 	s.Weak = repaired.weakPoints(&s)
-	repaired.proposeLayout(r, &s)
 
-	return nil
+	return repaired.proposeLayout(r, &s)
 }
 
 // qualify makes the answer say what it does not cover, and what to repair first.

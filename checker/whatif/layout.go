@@ -53,6 +53,9 @@ type layout struct {
 
 	history votequorum.History // before the next failure
 	faults  faults             // of the present state
+
+	departed        []uint32 // see depart
+	beforeDeparture votequorum.History
 }
 
 func newLayout(c *Cluster) (*layout, error) { return layoutOf(c, c.sites()) }
@@ -91,6 +94,7 @@ func layoutOf(c *Cluster, places []string) (*layout, error) {
 	var err error
 	l.quorum, _, err = c.Quorum.Effective()
 	l.start(c.Present)
+	l.depart()
 
 	return l, err
 }
@@ -153,9 +157,7 @@ func (l *layout) notes() []string {
 	if l.quorum.Provider == "" {
 		add("corosync.conf names no quorum provider: every partition continues, and no node ever stops")
 	}
-	if l.quorum.LastManStanding {
-		add("last_man_standing: %s after a failure one more may follow; the failures shown here are simultaneous", format.Round(l.quorum.LastManStandingWindow))
-	}
+	out = append(out, l.departureNotes()...)
 	d := l.quorum.Device
 	if d == nil {
 		return out

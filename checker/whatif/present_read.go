@@ -23,7 +23,9 @@ func (c *Cluster) TakeDown(text string) error {
 	isLink = (isLink || placed) && err == nil // A number alone is the id of a node.
 	isDevice := what == "qdevice" || what == "device"
 	if c.node(text) != nil || !isLink && !isDevice {
-		c.Down = append(slices.Clip(c.Down), text)
+		if n := c.node(text); n == nil || !slices.Contains(c.named(c.Down), n.Name) {
+			c.Down, c.leaving = append(slices.Clip(c.Down), text), append(slices.Clip(c.leaving), text)
+		}
 		return nil
 	}
 
@@ -129,6 +131,7 @@ func (c *Cluster) PresentOf(s corosync.Status) *Present {
 }
 
 // presentAfter returns what remains of the present state in a changed cluster. What the change adds is assumed to work.
+// Another address does not repair a QDevice: the fault may be in the nodes, or on the way to both servers.
 func (c *Cluster) presentAfter(changed *Cluster) *Present {
 	if c.Present == nil {
 		return nil
@@ -150,6 +153,8 @@ func (c *Cluster) presentAfter(changed *Cluster) *Present {
 	p := &Present{
 		Absent:     kept(old.Absent),
 		Apart:      kept(old.Apart),
+		Answering:  kept(old.Answering),
+		Slow:       old.Slow,
 		Down:       keptPairs(old.Down),
 		Failing:    keptPairs(old.Failing),
 		TooBad:     keptPairs(old.TooBad),
@@ -160,10 +165,12 @@ func (c *Cluster) presentAfter(changed *Cluster) *Present {
 	if reflect.DeepEqual(c.Quorum, changed.Quorum) {
 		p.Expected, p.Needed = old.Expected, old.Needed
 	}
-	if a, b := c.Quorum.Device, changed.Quorum.Device; a != nil && b != nil && a.Host == b.Host {
+	if a, b := c.Quorum.Device, changed.Quorum.Device; a != nil && b != nil {
 		p.NoDevice, p.DeviceUnknown = kept(old.NoDevice), kept(old.DeviceUnknown)
 		p.HeuristicsFail = kept(old.HeuristicsFail)
-		p.DeviceNear = old.DeviceNear
+		if a.Host == b.Host {
+			p.DeviceNear = old.DeviceNear
+		}
 	}
 
 	return p

@@ -38,6 +38,9 @@ func (c candidate) and(d candidate) candidate {
 	return candidate{c.Changes.and(d.Changes), strings.Trim(c.text+", "+d.text, ", "), c.whole || d.whole}
 }
 
+// shiftsVotes reports whether a change adds or moves votes. Two such changes are alternatives.
+func (c candidate) shiftsVotes() bool { return c.Device != "" || len(c.Add)+len(c.Move) > 0 }
+
 func set(text string, edits ...string) candidate {
 	return candidate{Changes: Changes{Set: edits}, text: text}
 }
@@ -109,7 +112,7 @@ func search(candidates []candidate, before []WeakPoint, try func(candidate) ([]W
 			continue
 		}
 		most = max(most, out[len(out)-1].gains())
-		if together.Device == "" || x.Device == "" {
+		if !together.shiftsVotes() || !x.shiftsVotes() {
 			together = together.and(x)
 		}
 	}
@@ -128,22 +131,31 @@ func followsToken(edit string, others []string) bool {
 	return edit == "totem.consensus=" && slices.Contains(others, defaultToken)
 }
 
-// with returns the cluster that results if a proposal is appended to the flags of the last change.
-func (j *judge) with(proposal Changes) (Cluster, error) {
-	if len(j.Changes) > 0 {
-		proposal = j.Changes[len(j.Changes)-1].and(proposal)
+// appended returns the last change with the flags of a proposal after its own.
+func (j *judge) appended(proposal Changes) Changes {
+	if len(j.Changes) == 0 {
+		return proposal
 	}
-	return j.Cluster.With(proposal)
+	return j.Changes[len(j.Changes)-1].and(proposal)
 }
 
+// with returns the cluster that results from a proposal.
+func (j *judge) with(proposal Changes) (Cluster, error) { return j.Cluster.With(j.appended(proposal)) }
+
 // proposeLayout tries other nodes, links, quorum devices and options, judged by single failures.
-func (j *judge) proposeLayout(r *Report, now *Setting) {
-	candidates := now.cluster.layouts()
+func (j *judge) proposeLayout(r *Report, now *Setting) error {
+	candidates := now.cluster.layouts(now.cluster.balances(j.movedNodes(now.cluster))...)
 	if now.Layout != nil && now.Layout.Stopped != "" { // without quorum nothing can be added
-		candidates = slices.DeleteFunc(candidates, func(x candidate) bool { return x.Device != "" || x.Links > 0 || len(x.Add) > 0 })
+		candidates = slices.DeleteFunc(candidates, func(x candidate) bool { return x.shiftsVotes() || x.Links > 0 })
 	}
 	r.Proposals = search(candidates, weakOf(now.Weak, true), func(x candidate) ([]WeakPoint, error) {
+		if err := j.checkpoint(); err != nil {
+			return nil, err
+		}
 		changed, err := j.with(x.Changes)
+		if err == nil {
+			err = j.checkWay(x.Changes)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -156,6 +168,8 @@ func (j *judge) proposeLayout(r *Report, now *Setting) {
 		}
 		return weakOf(weak, true), err
 	})
+
+	return j.checkpoint() // The search takes its error for a change that is not possible.
 }
 
 // addSideEffects adds to each proposal its effect on the token. A second link is a gain, for
@@ -245,8 +259,8 @@ func quorumOptions(c *corosync.Config) (out []string) {
 	return out
 }
 
-// layouts returns changes that may help against failures, the smallest first.
-func (c *Cluster) layouts() []candidate {
+// layouts returns changes that may help against failures, the smallest first. It puts balances before the other changes of votes.
+func (c *Cluster) layouts(balances ...candidate) []candidate {
 	out := corrections(c.Conf, c.Conf.Warnings)
 	down := c.named(c.Down)
 	for _, name := range down {
@@ -258,21 +272,17 @@ func (c *Cluster) layouts() []candidate {
 	if d := c.Quorum.Device; d != nil && c.Watchdog > 0 {
 		out = append(out, set("a sync_timeout that SBD trusts", fmt.Sprintf("quorum.device.sync_timeout=%d", c.Watchdog.Milliseconds())))
 	}
-	// votequorum refuses most options in combination with it
-	device := candidate{Changes: Changes{Device: "HOST", Set: quorumOptions(c.Conf)}, text: "a QDevice at a separate site"}
+	out = append(out, balances...)
 	if c.Quorum.Device == nil {
-		if sites := c.sites(); len(c.Nodes)%2 != 0 && len(sites) > 1 { // pvecm sets up a device only for an even number of nodes
-			count := map[string]int{}
-			for _, n := range c.Nodes {
-				count[n.Site]++
-			}
-			site := slices.MinFunc(sites, func(a, b string) int { return count[a] - count[b] })
-			out = append(out, candidate{Changes: Changes{Add: []string{"NODE:" + site}}, text: "one more node in site " + site}.and(device))
+		device := c.newDevice()
+		if len(c.Nodes)%2 != 0 && len(c.sites()) > 1 { // pvecm sets up a device only for an even number of nodes
+			smallest, _ := c.extremeSites(c.siteSizes())
+			out = append(out, newNodes(1, smallest).and(device))
 		}
 		out = append(out, device)
 	}
 	if c.Quorum.Device != nil && c.DeviceSite != "" {
-		out = append(out, candidate{Changes: Changes{DeviceApart: true}, text: "the QDevice's server at a separate site"})
+		out = append(out, deviceApart)
 	}
 	if len(c.Links) == 1 {
 		second := candidate{Changes: Changes{Links: 2}, text: "a second link, over other switches and another route, without migrations and guests on it"}

@@ -25,6 +25,11 @@ type Setting struct {
 	cluster   *Cluster
 }
 
+// Prospect returns the cost of each next failure with the setting, as Stand does.
+func (s *Setting) Prospect(stakes map[uint32]Stake) (Prospect, error) {
+	return Stand(*s.cluster, stakes)
+}
+
 // losses returns how often the token is lost in an hour.
 func (s *Setting) losses() (n float64) {
 	if s.Ring != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
@@ -30,11 +31,38 @@ const longFreeze = "long freeze"
 // tokenLoss is the name of the weak point that the network costs the token, or nearly does.
 const tokenLoss = "token loss"
 
+// slowRing is the name of the weak point that the token does not get around the ring in time.
+const slowRing = "slow ring"
+
+// linkDeathName returns the name of the weak point that the failure of a link costs the token.
+func linkDeathName(link int) string { return fmt.Sprintf("link %d dies", link) }
+
 // failingLink is the name of the weak point that quorum depends on a link that loses or delays packets.
 const failingLink = "failing link"
 
 func hasWeak(all []WeakPoint, name string) bool {
 	return slices.ContainsFunc(all, func(w WeakPoint) bool { return w.Name == name })
+}
+
+// TimerRisk returns the weak point of the timers that a failure runs into although nodes keep quorum, or nil.
+// It reports whether these nodes may be fenced.
+func (s *Setting) TimerRisk(f *Failure) (weak *WeakPoint, fences bool) {
+	if len(f.Keep) == 0 {
+		return nil, false
+	}
+
+	for i := range s.Weak {
+		switch w := &s.Weak[i]; {
+		case w.Name == slowRing:
+			return w, true
+		case w.Name == longFreeze && f.Impact >= Freeze:
+			return w, s.Timers.Freeze.Duration() > proxmox.SafeFreeze
+		case f.Impact == Failover && s.LinkDeath != nil && w.Name == linkDeathName(s.LinkDeath.Link):
+			return w, false
+		}
+	}
+
+	return nil, false
 }
 
 // weakOf returns the weak points that concern the layout, or the others.
@@ -110,11 +138,11 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 		add(LimitFence, longFreeze, freeze.Seconds(), "a failure stops the cluster for %s: %s", format.Time(freeze), why)
 	}
 	if !s.Timers.circulates() {
-		add(LimitDelay, "slow ring", 0, "the token takes %s around the ring, and its timeout is %s: no ring is stable",
+		add(LimitDelay, slowRing, 0, "the token takes %s around the ring, and its timeout is %s: no ring is stable",
 			format.Time(s.Timers.Round.Duration()), format.Time(token))
 	}
 	if d := s.LinkDeath; d != nil && d.Weak() {
-		add(LimitLinks, fmt.Sprintf("link %d dies", d.Link), float64(d.Lost),
+		add(LimitLinks, linkDeathName(d.Link), float64(d.Lost),
 			"the token is lost in %d of %d trials, though another link could carry it", d.Lost, d.Trials)
 	}
 	if j.tolerates(s) {
@@ -178,6 +206,23 @@ type Effect struct {
 	Cures  []string `json:"cures"`           // it removes these
 	Eases  []string `json:"eases,omitempty"` // these remain, but no longer cause a split brain
 	Leaves []string `json:"leaves"`          // these remain, eased or not, or are new
+}
+
+// Words returns the effect in words.
+func (e Effect) Words() string {
+	var parts []string
+	add := func(verb string, names []string) {
+		if len(names) > 0 {
+			parts = append(parts, verb+" "+strings.Join(names, ", "))
+		}
+	}
+	add("fixes", e.Cures)
+	add("prevents a split brain after the failure of", e.Eases)
+	if len(parts) == 0 {
+		parts = append(parts, "helps in part")
+	}
+	add("leaves", slices.DeleteFunc(slices.Clone(e.Leaves), func(name string) bool { return slices.Contains(e.Eases, name) }))
+	return strings.Join(parts, "; ")
 }
 
 // gains ranks changes by the weak points that they improve. One that is eased counts half.

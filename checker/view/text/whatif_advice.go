@@ -2,7 +2,6 @@ package text
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -61,7 +60,7 @@ func (a *answerWriter) proposals() {
 	}
 	for _, p := range a.Proposals {
 		a.Wrap("  ", 2, strings.TrimPrefix(p.Change+": "+p.Text, ": "))
-		a.Wrap("    ", 4, effectOf(p.Effect))
+		a.Wrap("    ", 4, p.Effect.Words())
 		if p.Caution != "" {
 			a.Wrap("    ", 4, p.Caution)
 		}
@@ -82,21 +81,4 @@ func (a *answerWriter) proposals() {
 			}
 		}
 	}
-}
-
-// effectOf returns the effect of a proposal in words.
-func effectOf(e whatif.Effect) string {
-	var parts []string
-	add := func(verb string, names []string) {
-		if len(names) > 0 {
-			parts = append(parts, verb+" "+strings.Join(names, ", "))
-		}
-	}
-	add("fixes", e.Cures)
-	add("prevents a split brain after the failure of", e.Eases)
-	if len(parts) == 0 {
-		parts = append(parts, "helps in part")
-	}
-	add("leaves", slices.DeleteFunc(slices.Clone(e.Leaves), func(name string) bool { return slices.Contains(e.Eases, name) }))
-	return strings.Join(parts, "; ")
 }
