@@ -44,7 +44,7 @@ It needs neither root nor Corosync. docs/hub.md describes its setup.`,
 	cmd.PersistentFlags().StringVar(&database, "database", database, "SQLite `file`, or URL of a PostgreSQL database: postgres://user@host/name")
 	f := cmd.Flags()
 	f.StringVar(&s.Listen, "listen", "127.0.0.1:8413", "`address` of the web server")
-	f.StringVar(&s.URL, "url", "", "`URL` at which browsers reach the hub; https except on this machine (default: http://127.0.0.1 with the port of --listen)")
+	f.StringVar(&s.URL, "url", "", "`URL` at which browsers reach the hub; https except on this machine (default: 127.0.0.1 with the port of --listen)")
 	f.StringVar(&files.cert, "tls-cert", "", "`file` with the certificate; not needed behind a proxy")
 	f.StringVar(&files.key, "tls-key", "", "`file` with the key of the certificate")
 	f.DurationVar(&s.Keep, "keep", 365*24*time.Hour, "`age` at which reports and lines of the audit log are deleted")

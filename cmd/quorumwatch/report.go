@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"compress/gzip"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -239,12 +240,33 @@ func upload(ctx context.Context, hub string, key remote.Secret, d *share.Documen
 	_ = json.Unmarshal(text, &answer) // a server that is not a hub may answer anything
 	switch {
 	case err != nil:
-		return "", &hinted{fmt.Errorf("%s: %s", hub, strings.TrimSuffix(err.Error()+": "+answer.Error, ": ")),
-			cmp.Or(answer.Hint, "check the URL of the hub, and --key")}
+		return "", &hinted{fmt.Errorf("%s: %s", hub, strings.TrimSuffix(err.Error()+": "+answer.Error, ": ")), uploadHint(err, answer.Hint, secret != "")}
 	case answer.URL == "":
 		return "", &hinted{fmt.Errorf("%s: the answer has no URL", hub), "check that this is a quorumwatch hub"}
 	}
 	return answer.URL, nil
+}
+
+// uploadHint says what to do after a failed upload. ofHub is the hint in the answer of a hub, or "".
+func uploadHint(err error, ofHub string, hasKey bool) string {
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
+		return "use a name that the hub's certificate has; if your own CA has signed it, name the CA's file in the variable SSL_CERT_FILE"
+	}
+
+	refused, answered := errors.AsType[interface {
+		error
+		Status() int
+	}](err)
+
+	switch {
+	case !answered:
+		return "check the URL of the hub, and that it runs"
+	case !hasKey && refused.Status() == http.StatusForbidden:
+		return "make a key for uploads on your account page of the hub, save it in a file, and add --key file:PATH"
+	case ofHub == "" && refused.Status() == http.StatusRequestEntityTooLarge:
+		return "raise the limit of the proxy in front of the hub, such as client_max_body_size of nginx"
+	}
+	return cmp.Or(ofHub, "check the URL of the hub, and --key")
 }
 
 const (

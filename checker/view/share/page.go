@@ -21,19 +21,23 @@ import (
 var pageHTML string
 
 // Page writes the document as one HTML file, which needs neither a server nor scripts.
-func Page(w io.Writer, d *Document) error {
+func Page(w io.Writer, d *Document) error { return PageBelow(w, "", d) }
+
+// PageBelow is Page with something above its header, such as the links of a hub.
+func PageBelow(w io.Writer, top template.HTML, d *Document) error {
 	t := page.New("")
 	t.Funcs(template.FuncMap{"seconds": func(s checker.Seconds) string { return format.Time(s.Duration()) }, "interface": describe})
 	if _, err := t.Parse(pageHTML); err != nil {
 		return err
 	}
-	return t.Execute(w, pageData{page.Overview{Report: d.Report, Past: d, File: true}, d})
+	return t.Execute(w, pageData{page.Overview{Report: d.Report, Past: d, File: true}, d, top})
 }
 
 // pageData is the data of the page.
 type pageData struct {
 	page.Overview
 	Doc *Document
+	Top template.HTML
 }
 
 // Head returns the beginning of the page.

@@ -228,6 +228,10 @@ func (d *Document) Addresses() (out []netip.Addr) {
 			add(a)
 		}
 	}
+	if device := d.Report.Device; device != nil {
+		a, _ := netip.ParseAddr(strings.Trim(device.Host, "[]")) // it may be a name
+		add(a)
+	}
 	for _, h := range d.Hosts {
 		for _, p := range h.Peers {
 			add(p.Local, p.Remote, p.Gateway)

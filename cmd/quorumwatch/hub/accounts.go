@@ -1,6 +1,7 @@
 package hub
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -35,7 +36,8 @@ func (h *hub) start(w http.ResponseWriter, r *http.Request, account, report stri
 		return err
 	}
 	h.setCookie(w, h.cookie(), secret, sessionLifetime)
-	r.SetPathValue("name", account) // for the audit log
+	r.SetPathValue("id", "") // The subject in the audit log is the account.
+	r.SetPathValue("name", account)
 	next := "/"
 	if id := store.ParseID(report); id > 0 {
 		next = "/reports/" + id.String()
@@ -44,7 +46,20 @@ func (h *hub) start(w http.ResponseWriter, r *http.Request, account, report stri
 }
 
 func (h *hub) loginPage(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	return h.show(w, r, http.StatusOK, "login", view{By: by, Title: "Sign in", Next: r.FormValue("report"), Data: h.OIDC != nil})
+	return h.show(w, r, http.StatusOK, "login", h.loginView(r, by, nil))
+}
+
+// loginView returns the form for signing in, with the reason why the last attempt has failed, or nil.
+func (h *hub) loginView(r *http.Request, by store.Token, failed *failure) view {
+	form := struct {
+		Name, Problem string
+		Provider      bool
+	}{Name: r.PostForm.Get("name"), Provider: h.OIDC != nil}
+	if failed != nil {
+		form.Problem = failed.reason + ": " + failed.hint
+	}
+
+	return view{By: by, Title: "Sign in", Next: r.FormValue("report"), Data: form}
 }
 
 // An address may try maxRefused wrong passwords for an account in refusedPeriod. They are counted in the audit log,
@@ -108,17 +123,6 @@ func (h *hub) logout(w http.ResponseWriter, r *http.Request, by store.Token) err
 }
 
 func (h *hub) account(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	return h.showAccount(w, r, by, nil)
-}
-
-// newKey is a key that was just made. It is shown once.
-type newKey struct {
-	Secret  string
-	Scope   store.Scope
-	Expires time.Time
-}
-
-func (h *hub) showAccount(w http.ResponseWriter, r *http.Request, by store.Token, key *newKey) error {
 	tokens, err := h.Store.Tokens(r.Context(), by.Owner)
 	if err != nil {
 		return err
@@ -127,10 +131,14 @@ func (h *hub) showAccount(w http.ResponseWriter, r *http.Request, by store.Token
 	if err != nil {
 		return err
 	}
+	key, err := h.takeIssued(w, r, by, 0)
+	if err != nil {
+		return err
+	}
 	return h.show(w, r, http.StatusOK, "account", view{By: by, Title: "Account " + by.Owner, Data: struct {
 		Tokens []store.Token
 		Groups []string
-		New    *newKey
+		New    *issued
 	}{tokens, groups, key}})
 }
 
@@ -145,28 +153,6 @@ func (h *hub) replacePassword(w http.ResponseWriter, r *http.Request, by store.T
 		return err
 	}
 	return redirect(w, r, "/login", h.Store.SetPassword(r.Context(), by.Owner, r.PostForm.Get("password"))) // all sessions have ended
-}
-
-func (h *hub) addKey(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	scope := store.Scope(r.PostForm.Get("scope"))
-	if scope != store.Uploads && scope != store.Reads {
-		return &failure{http.StatusUnprocessableEntity, "invalid scope", "use upload or read"}
-	}
-	expires, err := expiry(r)
-	if err != nil {
-		return err
-	}
-	key, err := h.Store.Issue(r.Context(), store.Token{
-		Owner: by.Owner, Scope: scope, Name: r.PostForm.Get("name"), Audience: r.PostForm.Get("audience"), Expires: expires,
-	})
-	if err != nil {
-		return err
-	}
-	return h.showAccount(w, r, by, &newKey{Secret: key, Scope: scope, Expires: expires})
-}
-
-func (h *hub) revoke(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	return redirect(w, r, "/account", h.Store.Revoke(r.Context(), by.Owner, r.PathValue("id")))
 }
 
 func (h *hub) admin(w http.ResponseWriter, r *http.Request, by store.Token) error {
@@ -201,5 +187,6 @@ func (h *hub) addAccount(w http.ResponseWriter, r *http.Request, by store.Token)
 
 func (h *hub) setGroups(w http.ResponseWriter, r *http.Request, _ store.Token) error {
 	groups := strings.FieldsFunc(r.PostForm.Get("groups"), func(c rune) bool { return c == ',' || c == ' ' })
+	r.SetPathValue(logDetail, cmp.Or(strings.Join(groups, ", "), "no group"))
 	return redirect(w, r, "/admin", h.Store.SetGroups(r.Context(), r.PathValue("name"), groups))
 }

@@ -17,7 +17,7 @@ func TestGuidance(t *testing.T) {
 		{"owner", "POST", "/tokens", "scope=upload&name=a&audience=private&days=1", "also automatic ones, stop on "},
 		{"owner", "POST", "/tokens", "scope=read&name=b&audience=private&days=1", "curl -H @FILE http"},
 	} {
-		if page := w.request(c.who, c.method, c.path, []byte(c.form)).Body.String(); !strings.Contains(page, c.want) {
+		if page := w.follow(c.who, w.request(c.who, c.method, c.path, []byte(c.form))); !strings.Contains(page, c.want) {
 			t.Errorf("%s %s for %s lacks %q:\n%s", c.method, c.path, c.who, c.want, page)
 		}
 	}

@@ -89,6 +89,7 @@ func (h *hub) routes() []route {
 		{"GET /reports/{id}/sharing", account, h.sharing, ""},
 		{"POST /reports/{id}/audience", account, h.setAudience, "change who sees a report"},
 		{"POST /reports/{id}/links", account, h.addLink, "make a link to a report"},
+		{"POST /reports/{id}/unshare", account, h.unshare, "stop sharing a report"},
 		{"GET /reports/{id}/delete", account, h.askDeleteReport, ""},
 		{"POST /reports/{id}/delete", account, h.deleteReport, "delete a report"},
 		{"GET /account", account, h.account, ""},
@@ -189,6 +190,9 @@ func (h *hub) serve(route route) http.Handler {
 // It reports whether the line was stored.
 func (h *hub) log(r *http.Request, who, action string) bool {
 	subject := cmp.Or(r.PathValue("id"), r.PathValue("name"), r.PostForm.Get("name"))
+	if detail := r.PathValue(logDetail); detail != "" {
+		subject += ": " + detail
+	}
 	event := store.Event{At: time.Now(), Who: who, Address: client(r), Action: action, Subject: subject}
 	err := h.Store.Log(context.WithoutCancel(r.Context()), event)
 	if err != nil {
@@ -196,6 +200,9 @@ func (h *hub) log(r *http.Request, who, action string) bool {
 	}
 	return err == nil
 }
+
+// logDetail is the path value in which a handler tells the audit log what it has made of its subject.
+const logDetail = "detail"
 
 // client returns the IP address that a request comes from.
 func client(r *http.Request) string {
@@ -230,7 +237,12 @@ func (h *hub) fail(w http.ResponseWriter, r *http.Request, by store.Token, err e
 		reply(w, f.status, map[string]string{"error": f.reason, "hint": f.hint})
 		return
 	}
-	if err := h.show(w, r, f.status, "error", view{By: by, Title: f.reason, Data: f.hint, Next: r.PathValue("id")}); err != nil {
+
+	name, v := "error", view{By: by, Title: f.reason, Data: f.hint, Next: r.PathValue("id")}
+	if r.Pattern == "POST /login" { // The visitor tries again at once, for the same report.
+		name, v = "login", h.loginView(r, by, f)
+	}
+	if err := h.show(w, r, f.status, name, v); err != nil {
 		http.Error(w, f.reason, f.status)
 	}
 }
@@ -276,14 +288,19 @@ func (h *hub) noticeCookie() string { return h.cookie() + "-notice" }
 
 // takeNotice returns the notice of the previous request, once.
 func (h *hub) takeNotice(w http.ResponseWriter, r *http.Request) string {
-	c, err := r.Cookie(h.noticeCookie())
+	notice, _ := base64.RawURLEncoding.DecodeString(h.takeCookie(w, r, h.noticeCookie())) // Only a client can have changed it.
+	return string(notice)
+}
+
+// takeCookie returns the value of a cookie, and deletes it.
+func (h *hub) takeCookie(w http.ResponseWriter, r *http.Request, name string) string {
+	c, err := r.Cookie(name)
 	if err != nil {
 		return ""
 	}
-	h.setCookie(w, c.Name, "", -time.Second)
+	h.setCookie(w, name, "", -time.Second)
 
-	notice, _ := base64.RawURLEncoding.DecodeString(c.Value) // Only a client can have changed it.
-	return string(notice)
+	return c.Value
 }
 
 // view is the data of a page.

@@ -103,6 +103,7 @@ func (h *hub) oidcEnd(w http.ResponseWriter, r *http.Request, _ store.Token) err
 		return refused("it was not started in this browser, or took too long")
 	}
 	h.setCookie(w, flow, "", -time.Second)
+	r.SetPathValue("id", parts[2]) // The page of an error leads to another attempt for the same report.
 	p, err := h.OIDC.discover(r.Context(), h.Log)
 	if err != nil {
 		return err

@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"html/template"
 	"net/http"
-	"strconv"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
@@ -80,11 +81,11 @@ func (h *hub) report(w http.ResponseWriter, r *http.Request, by store.Token) err
 	if err != nil {
 		return err
 	}
-	return h.draw(w, r, by.Owner, found)
+	return h.draw(w, r, by, by.Owner, found)
 }
 
 // shared shows the report of a link.
-func (h *hub) shared(w http.ResponseWriter, r *http.Request, _ store.Token) error {
+func (h *hub) shared(w http.ResponseWriter, r *http.Request, by store.Token) error {
 	link, err := h.Store.Token(r.Context(), r.PathValue("secret"))
 	if err != nil {
 		return err
@@ -96,7 +97,7 @@ func (h *hub) shared(w http.ResponseWriter, r *http.Request, _ store.Token) erro
 	if err != nil {
 		return err
 	}
-	return h.draw(w, r, "", found)
+	return h.draw(w, r, by, "", found)
 }
 
 // read returns the document of a report. Reads of non-public reports are added to the audit log, once a day for each reader.
@@ -117,10 +118,16 @@ func (h *hub) read(r *http.Request, who string, found store.Report) ([]byte, err
 }
 
 // draw writes the page of a report. The browser gives it no rights: no scripts, no forms, no access to the hub.
-func (h *hub) draw(w http.ResponseWriter, r *http.Request, who string, found store.Report) error {
+// reader is the account that may read the report, or "" if a link has opened it.
+func (h *hub) draw(w http.ResponseWriter, r *http.Request, by store.Token, reader string, found store.Report) error {
+	var bar strings.Builder
+	if err := h.pages.ExecuteTemplate(&bar, "bar of a report", view{By: by, Data: found}); err != nil {
+		return err
+	}
+
 	b := pageBuffer{request: r.Context()}
 	err := h.decoding.do(r.Context(), func() error {
-		text, err := h.read(r, who, found)
+		text, err := h.read(r, reader, found)
 		if err != nil {
 			return err
 		}
@@ -128,7 +135,7 @@ func (h *hub) draw(w http.ResponseWriter, r *http.Request, who string, found sto
 		if err != nil {
 			return err
 		}
-		return share.Page(&b, d)
+		return share.PageBelow(&b, template.HTML(bar.String()), d)
 	})
 	if err != nil {
 		return err
@@ -169,73 +176,4 @@ func (h *hub) owned(r *http.Request, by store.Token) (store.Report, error) {
 		err = store.ErrNotFound
 	}
 	return found, err
-}
-
-// sharing shows who can see a report.
-func (h *hub) sharing(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	found, err := h.owned(r, by)
-	if err != nil {
-		return err
-	}
-	return h.showSharing(w, r, by, found, "")
-}
-
-func (h *hub) showSharing(w http.ResponseWriter, r *http.Request, by store.Token, found store.Report, link string) error {
-	groups, err := h.Store.Groups(r.Context(), by.Owner)
-	if err != nil {
-		return err
-	}
-	tokens, err := h.Store.Tokens(r.Context(), by.Owner)
-	if err != nil {
-		return err
-	}
-	data := struct {
-		Report store.Report
-		Groups []string
-		Links  []store.Token
-		New    string // address of a link that was just made; it is shown once
-	}{Report: found, Groups: groups, New: link}
-	for _, t := range tokens {
-		if t.Scope == store.Link && t.Report == found.ID {
-			data.Links = append(data.Links, t)
-		}
-	}
-	return h.show(w, r, http.StatusOK, "sharing", view{By: by, Title: "Who can see this report", Data: data})
-}
-
-func (h *hub) setAudience(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	found, err := h.owned(r, by)
-
-	// The present audience may be a group that the owner has left, which Share refuses.
-	if audience := r.PostForm.Get("audience"); err == nil && audience != found.Audience {
-		err = h.Store.Share(r.Context(), by.Owner, found.ID, audience)
-	}
-	return redirect(w, r, "/reports/"+found.ID.String()+"/sharing", err)
-}
-
-// addLink makes a link that opens one report without an account.
-func (h *hub) addLink(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	found, err := h.owned(r, by)
-	if err != nil {
-		return err
-	}
-	expires, err := expiry(r)
-	if err != nil {
-		return err
-	}
-	secret, err := h.Store.Issue(r.Context(), store.Token{Owner: by.Owner, Scope: store.Link, Report: found.ID, Expires: expires})
-	if err != nil {
-		return err
-	}
-	found.Linked = true
-	return h.showSharing(w, r, by, found, h.URL+"/s/"+secret)
-}
-
-// expiry returns the expiry time for the form's field "days".
-func expiry(r *http.Request) (time.Time, error) {
-	days, err := strconv.Atoi(r.PostForm.Get("days"))
-	if err != nil || days < 1 || days > 3650 {
-		return time.Time{}, &failure{http.StatusUnprocessableEntity, "invalid number of days", "use 1 to 3650"}
-	}
-	return time.Now().AddDate(0, 0, days), nil
 }

@@ -35,6 +35,9 @@ func (s *Server) Run(ctx context.Context) error {
 			return &failure{reason: fmt.Sprintf("invalid address %q", s.Listen), hint: "use HOST:PORT or :PORT"}
 		}
 		s.URL = "http://127.0.0.1:" + port
+		if s.TLS != nil {
+			s.URL = "https://127.0.0.1:" + port
+		}
 	}
 	s.URL = strings.TrimSuffix(s.URL, "/")
 	if u, err := url.Parse(s.URL); err != nil || u.Host == "" || u.Path != "" || u.Scheme != "https" && (u.Scheme != "http" || !local(u.Hostname())) {

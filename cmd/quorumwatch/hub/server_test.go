@@ -1,12 +1,41 @@
 package hub
 
 import (
+	"crypto/tls"
 	"encoding/binary"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/oschwald/maxminddb-golang/v2"
+
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/hub/store"
 )
+
+// TestURLWithTLS: a hub with a certificate announces an address that works.
+func TestURLWithTLS(t *testing.T) {
+	lender := httptest.NewTLSServer(nil) // of a certificate, and of a client that trusts it
+	defer lender.Close()
+
+	w := newWorld(t, filepath.Join(t.TempDir(), "hub.db"))
+	address := freeAddress(t)
+	runServer(t, &Server{Config: Config{Store: w.db}, Listen: address, TLS: &tls.Config{Certificates: lender.TLS.Certificates}, Keep: time.Hour})
+
+	r, err := http.NewRequest("GET", "https://"+address, nil)
+	check(t, err)
+	r.Header.Set("Authorization", "Bearer "+w.issue("owner", store.Reads, "", 0))
+	answer, err := lender.Client().Do(r)
+	check(t, err)
+	defer answer.Body.Close()
+
+	page, err := io.ReadAll(answer.Body)
+	check(t, err)
+	w.wantIn(string(page), "--publish https://"+address)
+}
 
 // TestLookup finds AS numbers in a database with one record, for half of all addresses.
 func TestLookup(t *testing.T) {

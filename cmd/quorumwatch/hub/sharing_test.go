@@ -1,6 +1,7 @@
 package hub
 
 import (
+	"encoding/json"
 	"html"
 	"net/http"
 	"net/http/httptest"
@@ -10,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/hub/store"
 	"github.com/quorumwatch/quorumwatch/internal/testing/storetest"
 )
@@ -26,6 +29,9 @@ func TestSharing(t *testing.T) {
 			}{
 				{"selector", selector},
 				{"lists", lists},
+				{"bar", barOfReport},
+				{"name of a link", nameOfLink},
+				{"address of the QDevice", findsDevice},
 				{"delete", deleteAsks},
 				{"withdraw", withdraw},
 				{"administrator reads nothing", administratorReadsNothing},
@@ -33,7 +39,7 @@ func TestSharing(t *testing.T) {
 			} {
 				t.Run(test.name, func(t *testing.T) {
 					w := &world{TB: t, db: hub.db, handler: hub.handler}
-					w.must(w.db.Expire(t.Context(), time.Now().Add(time.Hour), time.Now().Add(2*time.Hour)))
+					w.must(w.db.Expire(t.Context(), time.Now().Add(time.Hour), time.Now().Add(48*time.Hour)))
 					test.run(w)
 				})
 			}
@@ -61,20 +67,24 @@ func (w *world) press(who, page, label string) string {
 			continue
 		}
 
-		out := w.request(who, strings.ToUpper(f[1]), f[2], nil)
-		if next := out.Header().Get("Location"); next != "" {
-			r := httptest.NewRequest("GET", next, nil)
-			r.AddCookie(&http.Cookie{Name: "__Host-session", Value: w.issue(who, store.Session, "", 0)})
-			for _, c := range out.Result().Cookies() {
-				r.AddCookie(c)
-			}
-			out = httptest.NewRecorder()
-			w.handler.ServeHTTP(out, r)
-		}
-		return html.UnescapeString(out.Body.String())
+		return w.follow(who, w.request(who, strings.ToUpper(f[1]), f[2], nil))
 	}
 	w.Fatalf("no button %q in:\n%s", label, page)
 	return ""
+}
+
+// follow returns the page of an answer, or the one that it redirects to.
+func (w *world) follow(who string, out *httptest.ResponseRecorder) string {
+	if next := out.Header().Get("Location"); next != "" {
+		r := httptest.NewRequest("GET", next, nil)
+		r.AddCookie(&http.Cookie{Name: "__Host-session", Value: w.issue(who, store.Session, "", 0)})
+		for _, c := range out.Result().Cookies() {
+			r.AddCookie(c)
+		}
+		out = httptest.NewRecorder()
+		w.handler.ServeHTTP(out, r)
+	}
+	return html.UnescapeString(out.Body.String())
 }
 
 // row returns the row of a table that contains a text, or "".
@@ -149,6 +159,49 @@ func lists(w *world) {
 
 	if answer := w.page("read key", "/api/v1/reports"); strings.Count(answer, `"linked":true`) != 2 || strings.Count(answer, `"audience":"private"`) != 2 {
 		w.Errorf("API: %s", answer)
+	}
+}
+
+// barOfReport: only the owner learns from the page of a report who else sees it.
+func barOfReport(w *world) {
+	id := w.upload("ops", document(w, "prod", "192.0.2.1"))
+	link := "/s/" + w.issue("owner", store.Link, "", id)
+
+	w.wantIn(w.page("owner", link), "group ops, and anyone with a link", id.String()+"/sharing")
+	w.wantIn(w.page("anybody", link), "/login?report="+id.String())
+	for _, who := range []string{"anybody", "group", "administrator"} {
+		if page := w.page(who, link); strings.Contains(page, "group ops") || strings.Contains(page, "/sharing") {
+			w.Errorf("%s sees the sharing", who)
+		}
+	}
+}
+
+// nameOfLink: the name stays text, and the cookie with a new secret shows it to no other account.
+func nameOfLink(w *world) {
+	path := "/reports/" + w.upload(store.Private, document(w, "prod", "192.0.2.1")).String()
+	made := w.request("owner", "POST", path+"/links", []byte("days=1&name=%3Cb%3E%00%FF"))
+
+	if page := w.request("owner", "GET", path+"/sharing", nil).Body.String(); !strings.Contains(page, "<td>&lt;b&gt;") {
+		w.Errorf("the name is missing:\n%s", page)
+	}
+	w.wantIn(w.follow("owner", made), "https://hub.example.org/s/")
+
+	key := w.request("owner", "POST", "/tokens", []byte("days=1&scope=read&name=a"))
+	if strings.Contains(w.follow("group", key), "only once") {
+		w.Error("another account sees the key")
+	}
+}
+
+func findsDevice(w *world) {
+	for host, query := range map[string]string{"203.0.113.250": "203.0.113.0/24", "[2001:db8::9]": "2001:db8::9", "witness.example.org": "witness"} {
+		var d share.Document
+		w.must(json.Unmarshal(document(w, "prod", "192.0.2.1"), &d))
+		d.Report.Device = &checker.Device{Host: host}
+		text, err := json.Marshal(d)
+		w.must(err)
+
+		id := w.upload(store.Private, text)
+		w.wantIn(w.page("owner", "/?q="+url.QueryEscape(query)), id.String())
 	}
 }
 

@@ -84,7 +84,7 @@ func (h *hub) upload(w http.ResponseWriter, r *http.Request, by store.Token) err
 	id := report.ID.String()
 	url := h.URL + "/reports/" + id
 	if by.Audience == store.ByLink {
-		link := store.Token{Owner: by.Owner, Scope: store.Link, Report: report.ID, Expires: time.Now().Add(linkLifetime)}
+		link := store.Token{Owner: by.Owner, Scope: store.Link, Name: "upload with key " + by.Name, Report: report.ID, Expires: time.Now().Add(linkLifetime)}
 		secret, err := h.Store.Issue(r.Context(), link)
 		if err != nil {
 			return err
@@ -93,6 +93,7 @@ func (h *hub) upload(w http.ResponseWriter, r *http.Request, by store.Token) err
 	}
 
 	r.SetPathValue("id", id) // The audit log takes its subject from here.
+	r.SetPathValue(logDetail, "visible to "+describeAudience(by.Audience, false))
 	reply(w, http.StatusCreated, map[string]string{"id": id, "url": url})
 	return nil
 }

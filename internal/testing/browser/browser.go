@@ -162,6 +162,18 @@ func (b *Browser) Open(t *testing.T, url string) {
 	b.Load(t, func() { b.call(t, "Page.navigate", object{"url": url}, nil) })
 }
 
+// Reload loads the page again, and sends its form again if it is the answer to one.
+func (b *Browser) Reload(t *testing.T) {
+	t.Helper()
+	b.Load(t, func() { b.call(t, "Page.reload", nil, nil) })
+}
+
+// AcceptCertificates lets the browser open the test's own servers, whose certificates no CA has signed.
+func (b *Browser) AcceptCertificates(t *testing.T) {
+	t.Helper()
+	b.call(t, "Security.setIgnoreCertificateErrors", object{"ignore": true}, nil)
+}
+
 // Load waits for the page that an action loads.
 func (b *Browser) Load(t *testing.T, action func()) {
 	t.Helper()
@@ -219,6 +231,14 @@ func (b *Browser) Click(t *testing.T, selector string) {
 			b.call(t, "Input.dispatchMouseEvent", object{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1}, nil)
 		}
 	})
+}
+
+// Type replaces the text of a field.
+func (b *Browser) Type(t *testing.T, selector, text string) {
+	t.Helper()
+
+	b.Eval(t, fmt.Sprintf(`(e => (e.focus(), e.select(), true))(document.querySelector(%q))`, selector), new(bool))
+	b.call(t, "Input.insertText", object{"text": text}, nil)
 }
 
 // Display is the size and the colours of a screen.

@@ -18,16 +18,21 @@ var inspectScript string
 // Inspect checks the layout and the console of the open page on each display.
 func (b *Browser) Inspect(t *testing.T) {
 	for _, d := range []Display{{1200, "light"}, {800, "dark"}, {390, "light"}} {
-		b.Use(t, d)
-
-		var faults []string
-		b.Eval(t, inspectScript, &faults)
-		for _, fault := range faults {
-			t.Errorf("%d px, %s: %s", d.Width, d.Scheme, fault)
-		}
-
-		b.Picture(t, fmt.Sprintf("%s-%d", filepath.Base(t.Name()), d.Width))
+		b.InspectOn(t, d, filepath.Base(t.Name()))
 	}
+}
+
+// InspectOn is Inspect for one display, which stays in use. name is that of the page and its picture.
+func (b *Browser) InspectOn(t *testing.T, d Display, name string) {
+	b.Use(t, d)
+
+	var faults []string
+	b.Eval(t, inspectScript, &faults)
+	for _, fault := range faults {
+		t.Errorf("%s, %d px, %s: %s", name, d.Width, d.Scheme, fault)
+	}
+
+	b.Picture(t, fmt.Sprintf("%s-%d", name, d.Width))
 
 	for _, line := range b.Complaints() {
 		t.Error("console: ", line)

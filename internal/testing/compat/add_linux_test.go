@@ -129,7 +129,9 @@ func (h *host) storeHub(program string) {
 
 	session, _, _ := strings.Cut(h.signIn().header.Get("Set-Cookie"), ";")
 	for _, scope := range []string{"read", "upload"} {
-		page := h.postForm("/tokens", "name=test&audience=private&days=3650&scope="+scope, "Cookie", session)
+		made := h.postForm("/tokens", "name=test&audience=private&days=3650&scope="+scope, "Cookie", session)
+		issued, _, _ := strings.Cut(made.header.Get("Set-Cookie"), ";")
+		page := h.get(hubURL+"/account", "Cookie", session+"; "+issued)
 
 		key := regexp.MustCompile(`only once: <code>(\w+)`).FindStringSubmatch(page.body)
 		if key == nil {

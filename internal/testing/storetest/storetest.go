@@ -11,11 +11,14 @@ import (
 	"testing"
 )
 
+// Postgres is the pattern for the directories with the programs of PostgreSQL.
+const Postgres = "/usr/lib/postgresql/*/bin"
+
 // Databases returns an SQLite database, and one on a PostgreSQL server of the test's own.
 func Databases(t testing.TB) map[string]string {
 	t.Helper()
 	all := map[string]string{"SQLite": filepath.Join(t.TempDir(), "hub.db")}
-	programs, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
+	programs, _ := filepath.Glob(Postgres)
 	if len(programs) == 0 {
 		t.Log("PostgreSQL is not tested: install Debian's package postgresql")
 		return all

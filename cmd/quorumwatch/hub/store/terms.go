@@ -59,6 +59,9 @@ func terms(d *share.Document, asn func(netip.Addr) uint32) [][]byte {
 		add(termNode, strings.ToLower(n.Name))
 		text = append(text, n.Name, n.Site)
 	}
+	if r.Device != nil {
+		text = append(text, r.Device.Host)
+	}
 	for _, i := range slices.Concat(r.Incidents, r.Past) {
 		text = append(text, i.Title.String())
 	}
