@@ -68,6 +68,7 @@ func TestBrowser(t *testing.T) {
 	})
 
 	t.Run("clicks", func(t *testing.T) { testClicks(t, b, s) })
+	t.Run("what if", func(t *testing.T) { testWhatIf(t, b, s) })
 	t.Run("live", func(t *testing.T) { testLive(t, b, s) })
 }
 
@@ -118,6 +119,28 @@ func testClicks(t *testing.T, b *browser.Browser, s *site) {
 			t.Errorf("%s does not ask %q:\n%s", selector, want, text)
 		}
 	}
+}
+
+// testWhatIf tries a token on a phone, and checks that the answer follows the cluster while somebody types.
+func testWhatIf(t *testing.T, b *browser.Browser, s *site) {
+	const body = `document.querySelector("main").innerText`
+
+	s.serve(fixtureOf(checkertest.Cluster{Nodes: 3, Sites: 3, Links: 2}, checkertest.Healthy))
+	b.Use(t, browser.Display{Width: 390, Scheme: "light"})
+	b.Open(t, s.URL+"/whatif")
+	b.Await(t, body+`.startsWith("GOOD. The cluster")`)
+
+	b.Type(t, "[name=token]", "30000")
+	b.Click(t, ".ask button")
+	b.Await(t, body+`.startsWith("CHANGE. The changed cluster")`)
+	b.Click(t, `a[href*="fail=node+a1"]`)
+	b.Await(t, `document.querySelector(".answer > .critical")`)
+	t.Run("long-token", b.Inspect)
+
+	b.Type(t, "[name=device]", "192.0")
+	s.serve(fixtureOf(checkertest.Cluster{Nodes: 2, Sites: 2, Links: 2}, checkertest.Healthy))
+	b.Await(t, body+`.includes("current: NO QUORUM")`)
+	b.Await(t, `document.activeElement.value == "192.0"`)
 }
 
 // testLive checks that the page and its tab follow the cluster, and show their age when the agent is gone.

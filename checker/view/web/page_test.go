@@ -110,7 +110,12 @@ func whatIf(rep *checker.Report, links int) func(context.Context, whatif.Changes
 		if err != nil {
 			return nil, err
 		}
-		return whatif.Judge(whatif.Input{Cluster: cluster, Failures: true, Changes: []whatif.Changes{c}})
+
+		in := whatif.Input{Cluster: cluster, Failures: true, Propose: true}
+		if c.String() != "" {
+			in.Changes = []whatif.Changes{c}
+		}
+		return whatif.Judge(in)
 	}
 }
 

@@ -30,7 +30,7 @@ type Config struct {
 	History *history.History
 	Metrics http.Handler // serves /metrics; nil: none
 
-	// WhatIf compares the failures of the cluster with those after a change; nil: what-if questions are not available.
+	// WhatIf returns the answer of plan for the cluster and a change; nil: what-if questions are not available.
 	WhatIf func(context.Context, whatif.Changes) (*whatif.Report, error)
 
 	// Token returns totem.token as corosync.conf has it, for the form of the what-if page. It may be nil, or return 0.
@@ -65,7 +65,8 @@ func New(c Config) http.Handler {
 		mux.HandleFunc("GET /part/month", h.month)
 	}
 	if c.WhatIf != nil {
-		mux.HandleFunc("GET /whatif", h.whatIf)
+		mux.HandleFunc("GET /whatif", h.whatIf("whatif"))
+		mux.HandleFunc("GET /part/whatif", h.whatIf("whatifbody"))
 	}
 	if c.Preflight != nil {
 		mux.HandleFunc("GET /preflight", h.preflight("preflight"))

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -26,12 +27,17 @@ type question struct {
 	answer *whatif.Report
 }
 
-// whatIf handles /whatif?fail=site+b&token=5000&device=192.0.2.9.
-func (h handler) whatIf(w http.ResponseWriter, r *http.Request) {
-	rep := h.current(w)
-	if rep == nil {
-		return
+// whatIf handles /whatif?fail=site+b&token=5000&device=192.0.2.9, with the template of the page or of its part.
+func (h handler) whatIf(name string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if rep := h.current(w); rep != nil {
+			h.execute(w, name, h.askWhatIf(rep, r))
+		}
 	}
+}
+
+// askWhatIf returns the question of a request with its answer.
+func (h handler) askWhatIf(rep *checker.Report, r *http.Request) question {
 	form := r.URL.Query()
 	q := question{frame: h.frame(rep, r), Fail: form.Get("fail"), Token: strings.TrimSpace(form.Get("token")), Device: strings.TrimSpace(form.Get("device"))}
 	change, err := q.change()
@@ -49,7 +55,19 @@ func (h handler) whatIf(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 
-	h.execute(w, "whatif", q)
+	return q
+}
+
+// Query returns the query for the same changes, with a selected failure or "".
+func (q question) Query(fail string) template.URL {
+	query := url.Values{}
+	for name, value := range map[string]string{"fail": fail, "token": q.Token, "device": q.Device} {
+		if value != "" {
+			query.Set(name, value)
+		}
+	}
+
+	return template.URL(query.Encode())
 }
 
 // explain returns the message of an error with its hints.
@@ -104,6 +122,34 @@ type cell struct {
 	Text    string
 	Same    bool   // It repeats the cell of the current setting.
 	Change  string // is better, worse or "", compared with the current setting
+
+	failure *whatif.Failure // nil in the row of a figure, and if the setting lacks what fails
+}
+
+// cellOf returns the result of a failure with a setting.
+func (q question) cellOf(setting int, name string) cell {
+	s := &q.answer.Settings[setting]
+	i := slices.IndexFunc(s.Failures, func(f whatif.Failure) bool { return f.Name == name })
+	if i < 0 { // It cannot fail in this setting, such as a missing quorum device.
+		return cell{Setting: q.head(setting), Text: "–"}
+	}
+
+	f := &s.Failures[i]
+	c := cell{Setting: q.head(setting), Mark: markOf(f), Text: f.Text, failure: f}
+	if f.Impact == whatif.Unstable {
+		c.Text += "; " + q.mayReset(f.Unsettled)
+	}
+
+	switch weak, fences := s.TimerRisk(f); {
+	case fences:
+		c.Mark = view.Critical
+		c.Text += "; BUT " + weak.Text
+	case weak != nil:
+		c.Mark = slices.MaxFunc([]view.Mark{c.Mark, view.Warning}, compareMarks)
+		c.Text += "; but " + weak.Text
+	}
+
+	return c
 }
 
 // Rows returns the table: all failures except those of single paths, then figures of the settings.
@@ -125,31 +171,13 @@ func (q question) Rows() []row {
 		if f.Kind == whatif.PathOnLink {
 			continue
 		}
-		query := url.Values{"fail": {f.Name}}
-		for name, value := range map[string]string{"token": q.Token, "device": q.Device} {
-			if value != "" {
-				query.Set(name, value)
-			}
-		}
-		r := row{Name: f.Name, Query: template.URL(query.Encode()), Current: f.Name == q.Fail, Mark: markOf(&f), Healthy: f.Healthy}
-		var current *whatif.Failure
+		r := row{Name: f.Name, Query: q.Query(f.Name), Current: f.Name == q.Fail, Healthy: f.Healthy}
 		for i := range settings {
-			c := cell{Setting: q.head(i), Text: "–"} // it cannot fail in this setting, such as a missing quorum device
-			if k := slices.IndexFunc(settings[i].Failures, func(x whatif.Failure) bool { return x.Name == f.Name }); k >= 0 {
-				x := &settings[i].Failures[k]
-				c.Mark, c.Text = markOf(x), x.Text
-				if x.Impact == whatif.Unstable {
-					c.Text += "; " + q.mayReset(x.Unsettled)
-				}
-
-				if i == 0 {
-					current = x
-				} else if current != nil {
-					c.Change = changeOf(current, x)
-					c.Same = x.Text == current.Text
-				}
+			c := q.cellOf(i, f.Name)
+			if i > 0 {
+				c.Change, c.Same = changeOf(r.Cells[0], c), c.Text == r.Cells[0].Text
 			}
-			r.Cells = append(r.Cells, c)
+			r.Mark, r.Cells = c.Mark, append(r.Cells, c)
 		}
 		if settings[len(settings)-1].TakesTwo(&f) {
 			r.Name = "double failure: all links of " + r.Name
@@ -196,7 +224,7 @@ func (q question) Faulty() bool {
 	return q.answer != nil && slices.ContainsFunc(q.answer.Last().Failures, func(f whatif.Failure) bool { return f.Healthy != "" })
 }
 
-// markOf grades the effect of a failure on the remaining nodes. A result that is not certain is never fine.
+// markOf grades the quorum of the nodes that a failure leaves. A result that is not certain is never fine.
 func markOf(f *whatif.Failure) view.Mark {
 	switch {
 	case f.Ceph.AtStake() && f.Impact <= whatif.Freeze:

@@ -27,7 +27,7 @@ var (
 	slowRoutes  = []string{
 		"/path", "/part/path", "/api/v1/history", "/api/v1/document", "/api/v1/trace",
 		"/month", "/part/month", "/api/v1/month", "/incident/", "/sheet", "/api/v1/sheet", "/api/v1/feedback",
-		"/whatif", "/preflight", "/part/preflight", "/api/v1/migration",
+		"/whatif", "/part/whatif", "/preflight", "/part/preflight", "/api/v1/migration",
 	}
 )
 

@@ -23,7 +23,7 @@ func newAdviser(plans func() *plan, reports *latestReport, daemon Daemon, pve fu
 	return &adviser{plans: plans, reports: reports, daemon: daemon, pve: pve}
 }
 
-// whatIf compares the cluster with a changed one, with every failure in both. The failures start from the present state.
+// whatIf answers as plan does on this node: it compares the cluster with a changed one, from the present state.
 func (a *adviser) whatIf(ctx context.Context, change whatif.Changes) (*whatif.Report, error) {
 	p := a.plans()
 	r := a.reports.Latest()
@@ -43,7 +43,9 @@ func (a *adviser) whatIf(ctx context.Context, change whatif.Changes) (*whatif.Re
 		return nil, err
 	}
 
-	in.Failures = true
+	in.Failures, in.Propose = true, true
+	in.Findings = r.Findings
+	in.Network.RTT = present.RoundTrips(&in.Cluster, r)
 	in.Checkpoint = func() error { return server.Yield(ctx) }
 	if change.String() != "" {
 		in.Changes = []whatif.Changes{change}

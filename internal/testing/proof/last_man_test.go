@@ -3,6 +3,8 @@
 package proof
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -50,24 +52,30 @@ func TestPlanWithLastManStanding(t *testing.T) {
 				}
 			}
 
-			l, err := lab.New(t.Context(), lab.Spec{
+			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			defer cancel()
+
+			l, err := lab.New(ctx, lab.Spec{
 				Sites: []lab.Site{{Name: "n", Nodes: c.nodes}}, Quorum: c.quorum,
 				Totem: []lab.Option{{Key: "token", Value: "1000"}, {Key: "token_coefficient", Value: "0"}},
 			})
 			must(err)
 			defer l.Close()
-			must(l.Start(t.Context()))
-			must(l.WaitFormed(t.Context()))
+			must(l.Start(ctx))
+			must(l.WaitFormed(ctx))
 
 			// kill returns what the rest shows once the window has passed.
 			running := slices.Clone(l.Nodes())
 			kill := func(name string) corosync.QuorumStatus {
 				must(l.Node(name).Corosync().Kill())
 				running = slices.DeleteFunc(running, func(n *lab.Node) bool { return n.Name() == name })
-				must(l.WaitMembers(t.Context(), running...))
+				for m := (lab.Membership{}); len(m.Members) != len(running); time.Sleep(100 * time.Millisecond) {
+					m, err = running[0].Membership(ctx)
+					must(cmp.Or(ctx.Err(), err))
+				}
 				time.Sleep(lastManWindow * 3 / 2)
 
-				out, _ := running[0].Run(t.Context(), "corosync-quorumtool", "-s") // Its status is 2 without quorum.
+				out, _ := running[0].Run(ctx, "corosync-quorumtool", "-s") // Its status is 2 without quorum.
 				shown, err := corosync.ParseQuorumTool(out)
 				must(err)
 				return shown.Quorum
