@@ -120,8 +120,8 @@ var corosyncCauses = []*cause{
 			return !s.around(nearby, logs.CorosyncStop, logs.CorosyncStops, logs.CorosyncSignal, logs.ConfigVersion) && stoppedAlone(l, s)
 		},
 		what:    "Corosync, the program that holds the cluster together, ended on {nodes} at {clock}, in an orderly way.",
-		unknown: []string{"who or what ended it: its lines just before show that"},
-		advice:  []string{"get the full log of {nodes} from some minutes before {at}, and run this again"},
+		unknown: []string{"who or what ended it"},
+		advice:  []string{"get the full log of {nodes} from some minutes before {at}, and run this again: Corosync's lines just before show what ended it"},
 	},
 	leftCleanly,
 }

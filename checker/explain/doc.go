@@ -13,7 +13,7 @@
 //   - Count equal faults (series.go), and choose the one with the worst consequences (choose.go).
 //   - Write the Report from the account of that fault, in which each statement has its lines (account.go), and list the
 //     others (report.go). What it says did not happen needs lines that show it (claims.go, quiet.go).
-//   - Add the migrations that failed, from the logs of their tasks and from HA's lines (migration.go).
+//   - Add the migrations that failed, from the logs of their tasks and from the journal (migration.go).
 //
 // The confidence in a cause depends on the given lines. Loss of power, a freeze and the reset button look alike in a log. A missing line
 // proves nothing, because the extract may be incomplete.

@@ -1,11 +1,15 @@
 package explain
 
+import "github.com/quorumwatch/quorumwatch/corosync/logs"
+
 // migrators are the programs that log why a migration fails: its task, and HA's worker before that task begins.
 const migrators = taskProgram + " pve-ha-lrm"
 
 // migrationMeanings are from qemu-server, pve-container, pve-guest-common, pve-storage, pvecm, QEMU and ssh. One failure
 // brings others, so a row stands above those that follow from it.
 var migrationMeanings = []meaning{
+	{taskProgram, logs.Routine, "a volume gets another name on the target", "", "*already exists - importing with a different name"},
+
 	{migrators, remark, "a node has no address in the network for migrations",
 		"restore its interface in that network (ip address), or change 'migration' in /etc/pve/datacenter.cfg; until then no guest can move there",
 		"*could not get migration ip: no IP address"},
@@ -47,7 +51,10 @@ var migrationMeanings = []meaning{
 		*could not activate storage
 		*unable to activate storage
 		*no such volume group`},
-	{migrators, remark, "a storage is full", "free space on the target (pvesm status), or name another storage for it", "*No space left on device\n*out of space"},
+	{migrators, remark, "a storage is full", "free space on the target (pvesm status), or name another storage for it", `
+		*No space left on device
+		*out of space
+		*has insufficient free space`},
 	{migrators, remark, "the target already has a volume with the name of one of the guest",
 		"see whether an earlier migration has left it (pvesm list STORAGE), and remove it only if no guest uses it", "*volume * already exists\n*file '*' already exists"},
 	{migrators, remark, "a volume of the guest is missing", "check that the storage has it (pvesm list STORAGE), and that a storage marked as shared really is",
@@ -64,9 +71,14 @@ var migrationMeanings = []meaning{
 		*cannot migrate local * mount point`},
 	{migrators, remark, "a disk cannot be copied between these types of storage", "move the disk to another storage first", `
 		*cannot migrate from storage type
+		*no matching import/export format
 		*storage type '*' not supported`},
+	{migrators, remark, "the VM has local disks, and the command did not allow to copy them", "add --with-local-disks", "*without with-local-disks option"},
+	{migrators, remark, "a local disk cannot move", "see in that line why, and detach the disk or move it to a shared storage", "*can't migrate local disk '\n*can't migrate local volume '"},
 	{migrators, remark, "the VM is replicated, but not to the target", "migrate to a node that has its replica, or add a replication job for the target",
 		"*Cannot live-migrate replicated VM"},
+	{taskProgram, remark, "a rule of HA keeps the guest from the target", "choose another target, or change the rule (ha-manager rules config)",
+		"*in negative affinity with\ncannot * resource '*' to node"},
 
 	{migrators, remark, "another task has locked the guest", "wait for that task; if none runs, use qm unlock or pct unlock", "*is locked (\n*can't lock file"},
 	{migrators, remark, "the guest runs, and the command was for a stopped one", "add --online for a VM, or --restart for a container", `
@@ -83,6 +95,8 @@ var migrationMeanings = []meaning{
 		*storage migration for * failed
 		*block job (*) error
 		*mirroring error`},
+	{taskProgram, remark, "the VM did not go on running on the target, and may be stopped now",
+		"see on the target whether it runs (qm status), and start it if not; the journal there shows why QEMU ended", "*ERR: resume failed"},
 	{taskProgram, remark, "the transfer of the VM's memory broke off",
 		"read the journal of the target for that time: it shows whether QEMU ended there. If not, run 'quorumwatch preflight migrate'", `
 		*migration status error

@@ -14,18 +14,20 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
-// This file finds failed migrations: in the logs of their tasks, which name no host and no program, and in HA's lines.
+// This file finds failed migrations: in the logs of their tasks, which name no host and no program, and in the journal.
 
 // migration is one attempt to move a guest.
 type migration struct {
 	guest, target string // "": unknown
-	byHA          bool   // only HA's lines show it
-	named         bool   // a line shows that the task is a migration
+	task          string // its UPID; "": unknown
+	inJournal     bool   // The log of its task was not given.
+	byHA          bool
+	named         bool // a line shows that the task is a migration
 
 	// lines are those that tell its course, or may tell why it failed.
 	lines []*sign
 
-	failed, succeeded, arrived, closed bool
+	failed, succeeded, arrived, cleansUp, closed bool
 }
 
 // taskProgram is the program of the lines of a task.
@@ -33,12 +35,13 @@ const taskProgram = "task"
 
 // The forms of these lines are from AbstractMigrate.pm and RESTEnvironment.pm.
 var (
-	taskMark   = lazyregexp.New(`(?m)^[ \t>]*(TASK ERROR: |Requesting HA migration|[-\d]{10} [:\d]{8} (ERROR: )?(starting migration of|migration (aborted|finished)|online migrate fail))`)
+	taskMark   = lazyregexp.New(`(?m)^[ \t>]*(TASK ERROR: |Requesting HA migration|[-\d]{10} [:\d]{8} (ERROR: )?(starting migration of|migration (aborted|finished)|online migrate fail|\[[\w-]+\] start failed))`)
 	taskStamp  = lazyregexp.New(`^[-\d]{10} [:\d]{8} `)
 	daemonLine = lazyregexp.New(`\w\[\d+\]: | kernel: |\[[A-Z ]{4,6}\] `)
 	taskGuest  = lazyregexp.New(`(?:migration of|migration for|starting) ((?:VM|CT) \d+)`)
 	taskTarget = lazyregexp.New(`(?:(?:to|remote) node '?|HostKeyAlias=|Host key for )([\w-]+)`)
 	haGuest    = lazyregexp.New(`^service '?([^' ]+)`)
+	failedTask = lazyregexp.New(` end task (UPID:[\w.:-]+:(q|vz)migrate:(\d+):[\w.@!-]+:) (.*)`)
 )
 
 // withoutTasks takes the lines of tasks out of a text, and returns the rest.
@@ -100,6 +103,9 @@ func taskLine(line string, source *node) *sign {
 	}
 
 	row := meaningOf(e)
+	if row != nil {
+		e.Kind = row.kind
+	}
 	if stamp == "" && row == nil && !strings.HasPrefix(line, "TASK ") && !taskMark.MatchString(line) {
 		return nil
 	}
@@ -113,9 +119,9 @@ func (m *migration) add(s *sign) {
 	has := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(s.Text, w) })
 	}
-	fails := has("TASK ERROR: ", "migration aborted", "finished with problems", "online migrate failure")
+	fails := has("TASK ERROR: ", "migration aborted", "finished with problems", "online migrate failure", "] start failed")
 
-	m.named = m.named || has("migrat", "mtunnel")
+	m.named = m.named || has("migrat", "mtunnel", "] start failed")
 	m.failed = m.failed || fails
 	m.succeeded = m.succeeded || has("migration finished successfully")
 	m.arrived = m.arrived || has("migration status: completed")
@@ -128,43 +134,59 @@ func (m *migration) add(s *sign) {
 		m.target = cmp.Or(m.target, found[1])
 	}
 
-	tells := s.row != nil || fails || has("ERROR: ", "starting migration of", "migration finished") || strings.HasPrefix(s.Text, "[")
-	if tells && len(m.lines) < most {
+	// Errors of the cleanup are no reason for the failure.
+	tells := s.Kind == remark || has("ERROR: ", "starting migration of", "migration finished") || strings.HasPrefix(s.Text, "[")
+	if (fails || tells && !m.cleansUp) && len(m.lines) < most {
 		m.lines = append(m.lines, s)
 	}
+	m.cleansUp = m.cleansUp || has("aborting phase")
 }
 
-// failedMoves returns the migrations that HA has logged as failed, the oldest first.
+// failedMoves returns the migrations that the journal shows as failed, the oldest first.
 func (l *Logs) failedMoves() (out []*migration) {
-	newest := map[string]time.Time{}
-	for _, s := range l.signs(time.Time{}, l.span.last, remark) {
-		found := haGuest.FindStringSubmatch(s.Text)
-		if s.row.text != haCannotMove || found == nil {
+	newest := map[string]*migration{}
+	for _, s := range l.signs(time.Time{}, l.span.last, remark, logs.TaskFailed) {
+		guest, task := movedBy(s)
+		if guest == "" {
 			continue
 		}
 
-		// The LRM and the manager both log it.
-		guest := found[1]
-		again := s.At.Sub(newest[guest]) < nearby/2
-		if newest[guest] = s.At; again {
-			continue
+		// The task, the LRM and the manager all log it.
+		m := newest[guest]
+		if m == nil || s.At.Sub(m.span().last) >= nearby/2 || task != "" && m.task != "" {
+			m = &migration{guest: guest, inJournal: true, named: true, failed: true}
+			newest[guest], out = m, append(out, m)
+			l.addPrelude(m, s)
+			m.lines = append(m.lines, s)
 		}
-
-		m := &migration{guest: guest, byHA: true, named: true, failed: true}
-		for _, order := range l.signs(s.At.Add(-time.Hour), s.At, guestMoves) {
-			if order.Value("service") == guest {
-				m.target, m.lines = order.Value("node"), one(order)
-			}
-		}
-		for _, o := range s.node.between(s.At.Add(-briefOutage), s.At, remark) {
-			if o.row.programs == migrators {
-				m.lines = append(m.lines, o)
-			}
-		}
-		m.lines = append(m.lines, s)
-		out = append(out, m)
+		m.task, m.byHA = cmp.Or(m.task, task), m.byHA || task == ""
 	}
 	return out
+}
+
+// movedBy returns the guest whose migration a line of the journal calls failed, or "". Only the task's own line has its UPID.
+func movedBy(s *sign) (guest, task string) {
+	if found := failedTask.FindStringSubmatch(s.Text); found != nil && !strings.HasPrefix(found[4], "WARNINGS") {
+		return map[string]string{"q": "vm:", "vz": "ct:"}[found[2]] + found[3], found[1]
+	}
+	if found := haGuest.FindStringSubmatch(s.Text); found != nil && s.row != nil && s.row.text == haCannotMove {
+		return found[1], ""
+	}
+	return "", ""
+}
+
+// addPrelude adds HA's order for a migration, and the errors just before the line that ends it.
+func (l *Logs) addPrelude(m *migration, end *sign) {
+	for _, order := range l.signs(end.At.Add(-time.Hour), end.At, guestMoves) {
+		if order.Value("service") == m.guest {
+			m.target, m.lines = order.Value("node"), one(order)
+		}
+	}
+	for _, s := range end.node.between(end.At.Add(-briefOutage), end.At, remark) {
+		if s.row.programs == migrators {
+			m.lines = append(m.lines, s)
+		}
+	}
 }
 
 // reason returns the line that says best why a migration failed, or nil.
@@ -174,7 +196,7 @@ func (m *migration) reason() *sign {
 			return m.lines[i]
 		}
 	}
-	if m.byHA {
+	if m.inJournal {
 		return nil
 	}
 
@@ -228,6 +250,8 @@ func (m *migration) story() (what, why, advice string) {
 	}
 
 	switch s := m.reason(); {
+	case s == nil && m.task != "":
+		return what, "These lines do not show why.", "on " + m.lines[len(m.lines)-1].node.name + ", run: pvenode task log '" + m.task + "' | quorumwatch explain -"
 	case s == nil:
 		return what, "These lines do not show why.", findTaskLog
 	case s.row == nil:
@@ -257,8 +281,8 @@ func (l *Logs) explainMigrations(r *Report, main *fault) {
 	slices.Reverse(incidents)
 	what, why, advice := m.story()
 
-	if main != nil && (main.rank() > minor || m.byHA && main.name != CauseUnknown) {
-		if !m.byHA { // Somebody has given this log for a reason.
+	if main != nil && (main.rank() > minor || m.inJournal && (!m.byHA || main.name != CauseUnknown)) {
+		if !m.inJournal { // Somebody has given this log for a reason.
 			r.Answer = append(r.Answer, what)
 		}
 		r.Incidents = append(r.Incidents, incidents...)
@@ -268,6 +292,10 @@ func (l *Logs) explainMigrations(r *Report, main *fault) {
 	r.Cause, r.Confidence, r.Detail, r.EarlierCause = m.cause(), m.confidence(), "", ""
 	r.Advice, r.Why, r.Unknown, r.Evidence = []string{advice}, nil, nil, nil
 	r.Answer = []string{what, why, whatToDo(r.Advice)}
+	ofMigration := func(s *sign) bool { return s.row != nil && (s.row.programs == migrators || s.row.text == haCannotMove) }
+	if s := finding(slices.DeleteFunc(l.notables(), ofMigration)); s != nil {
+		r.Answer = append(r.Answer, l.describeFinding(s))
+	}
 	r.Incidents = slices.Concat(incidents, r.Incidents)
 	for _, s := range m.lines[:min(len(m.lines), maxProofs)] {
 		r.Evidence = append(r.Evidence, s.asLine())

@@ -50,6 +50,13 @@ func TestTaskLogs(t *testing.T) {
 		{taskLog(problems, "[rowan] kvm: odd thing", "[rowan] start failed: QEMU exited with code 1", remote), failed, "does not know the reason.*odd thing"},
 		{taskLog("", "ERROR: storage migration for 'a:vm-100-disk-0' to storage 'a' failed - x", "cannot receive: out of space", remote), failed, "storage is full"},
 		{taskLog(problems, "migration status: completed", "ERROR: fstrim failed - x"), failed, "moved the guest, but.*fstrim"},
+		{taskLog(problems, "migration status: completed", "ERROR: tunnel replied 'ERR: resume failed - VM 100 not running' to command 'resume 100'"), failed, "may be stopped now.*qm status"},
+		{taskLog(problems, "[rowan] kvm: odd thing", remote, "aborting phase 2 - cleanup resources", "can't lock file 'x' - got timeout"), failed, "odd thing"},
+		{taskLog(problems, "volume pve/vm-100-disk-0 already exists - importing with a different name", "ERROR: odd thing"), failed, "does not know the reason.*odd thing"},
+		{taskLog(problems, "can't migrate local disk 'a:vm-101-disk-0': owned by other VM (owner = VM 101)", "ERROR: can't migrate VM - check log"), failed, "owned by other VM"},
+		{taskLog(problems, "can't migrate local disk 'a:b': can't live migrate attached local disks without with-local-disks option"), failed, "add --with-local-disks"},
+		{"2026-10-12 19:22:41 [rowan] bridge 'vmbr7' does not exist\n2026-10-12 19:22:41 [rowan] start failed: QEMU exited with code 1\n", failed, "lacks a bridge"},
+		{"Requesting HA migration for VM 100 to node rowan\ncannot migrate resource 'vm:100' to node 'rowan':\nTASK ERROR: exit code 2\n", failed, "rule of HA"},
 		{succeeded, explain.CauseNone, "^The migration of VM 100 to rowan succeeded"},
 		{older + succeeded + older, failed, "VM 214.*1 other incident"},
 		{taskLog("", "migration active, transferred 1.0 GiB of 8.0 GiB VM-state"), explain.CauseUnknown, "has no end"},
@@ -86,7 +93,45 @@ func TestTaskBesideFence(t *testing.T) {
 	}
 }
 
+// TestMigrationInJournal: the answer leads to the log of the task, and keeps another finding.
+func TestMigrationInJournal(t *testing.T) {
+	const upid = "UPID:elm:0000A1B2:00C3D4E5:68EBFFE0:qmigrate:100:root@pam:"
+	line := func(second int, text string) string {
+		return fmt.Sprintf("2026-05-03T11:00:%02dZ elm %s\n", second, text)
+	}
+	ended := func(program, status string) string {
+		return line(5, program+"[7]: <root@pam> end task "+upid+" "+status)
+	}
+
+	for text, says := range map[string]string{
+		ended("pvedaemon", "migration problems"): "^The migration of vm:100 failed.*on elm, run: pvenode task log '" + upid + "' \\| quorumwatch explain -",
+		ended("pvedaemon", "WARNINGS: 1"):        "^These logs",
+
+		ended("pvedaemon", "migration aborted") + line(9, "kernel: perl[7]: segfault at 0 ip 1 sp 2 error 4 in perl"): "^The migration.*segfault",
+
+		ended("pve-ha-lrm", "migration aborted") + line(5, "pve-ha-lrm[7]: service vm:100 not moved (migration error)") +
+			line(15, "pve-ha-crm[8]: service 'vm:100' - migration failed (exit code 1)"): "^HA could not move vm:100.*" + upid + "' . quorumwatch explain -.$",
+	} {
+		l := read(t, map[string][]byte{"elm.log": []byte(text)})
+		if answer := strings.Join(l.Explain().Answer, " "); !regexp.MustCompile(says).MatchString(answer) {
+			t.Errorf("%s%s", text, answer)
+		}
+
+		hidden := read(t, map[string][]byte{"elm.log": []byte(text)})
+		hidden.Redact()
+		if r := hidden.Explain(); strings.Contains(fmt.Sprint(*r), "elm") || r.Cause != l.Explain().Cause {
+			t.Errorf("redacted: %+v", r)
+		}
+	}
+}
+
 func TestNoAllClearFromUnknownLines(t *testing.T) {
+	const healthy = "2026-05-03T10:00:00Z elm pmxcfs[7]: [dcdb] notice: data verification successful\n"
+	r := read(t, map[string][]byte{"elm.log": []byte(healthy + "2026-05-03T11:00:00Z elm pmxcfs[7]: [dcdb] notice: something new")}).Explain()
+	if !strings.HasSuffix(r.Answer[0], "as far as quorumwatch understands them.") {
+		t.Error(r.Answer)
+	}
+
 	for _, line := range []string{"corosync[7]: debug   [TOTEM ] Something new", "pmxcfs[7]: [dcdb] notice: something new", "nginx[7]: something new"} {
 		r := read(t, map[string][]byte{"elm.log": []byte("2026-05-03T11:00:00Z elm " + line)}).Explain()
 		if r.Cause != explain.CauseUnknown || regexp.MustCompile(`no fault|no trouble|none about`).MatchString(words(r)) {

@@ -156,7 +156,10 @@ var (
 	}
 
 	asJSON = eachEntry(func(e logs.Event, rest string) string {
-		_, message, _ := strings.Cut(rest, ": ")
+		_, message, found := strings.Cut(rest, ": ")
+		if !found && e.Tag != "" { // Corosync's own file has no colon after the program.
+			message = rest[strings.Index(rest, "["+e.Tag):]
+		}
 		entry, _ := json.Marshal(map[string]string{
 			"__REALTIME_TIMESTAMP": fmt.Sprint(e.At.UnixMicro()), "_HOSTNAME": e.Host, "SYSLOG_IDENTIFIER": e.Program,
 			"_PID": fmt.Sprint(e.PID), "MESSAGE": message,

@@ -90,7 +90,7 @@ func (l *Logs) weight(s *sign) weight {
 var signsOfHealth = []logs.Kind{logs.QuorumGained, logs.PmxcfsQuorum, logs.PmxcfsSynced, logs.ConfigReload}
 
 // explainQuiet completes the report for logs without a fault. It says "no trouble" only if lines show a working cluster,
-// and every line of the cluster's daemons is known to be harmless.
+// and qualifies that unless every line of the cluster's daemons is known to be harmless.
 func (l *Logs) explainQuiet(r *Report) {
 	var healthy []*node
 	for _, n := range l.nodes {
@@ -98,12 +98,7 @@ func (l *Logs) explainQuiet(r *Report) {
 			healthy = append(healthy, n)
 		}
 	}
-	var notables []*sign
-	for _, s := range l.signs(time.Time{}, l.span.last) {
-		if s.weight == notable {
-			notables = append(notables, s)
-		}
-	}
+	notables := l.notables()
 
 	unread := l.gaps.unreadable() + l.gaps.cut
 	dropped := slices.ContainsFunc(l.nodes, func(n *node) bool { return !n.keptFrom.IsZero() })
@@ -135,6 +130,9 @@ func (l *Logs) explainQuiet(r *Report) {
 		r.Answer = []string{"These logs show no trouble."}
 		r.Why = []string{workedNormally(healthy)}
 	}
+	if r.Cause == CauseNone && l.unknown.count > 0 {
+		r.Answer[0] = strings.TrimSuffix(r.Answer[0], ".") + ", as far as quorumwatch understands them."
+	}
 
 	r.Advice = []string{"if something did happen, collect the full logs of all nodes for that time: journalctl --since TIME --until TIME"}
 	if s := finding(notables); s != nil {
@@ -147,6 +145,11 @@ func (l *Logs) explainQuiet(r *Report) {
 	r.Evidence = asLines(firstOfEachKind(notables, maxProofs))
 	r.Timeline = l.timeline(nil, nil)
 	r.Unknown = append(r.Unknown, l.notCovered(nil)...)
+}
+
+// notables returns the lines that are worth a look, but show no fault.
+func (l *Logs) notables() []*sign {
+	return slices.DeleteFunc(slices.Clone(l.signs(time.Time{}, l.span.last)), func(s *sign) bool { return s.weight != notable })
 }
 
 // cures say what to do about the notable messages of the catalogue.
