@@ -3,12 +3,13 @@ package pmxcfs
 import (
 	"cmp"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// readLocations returns the locations of the nodes that have one. A node's own file overrides datacenter.cfg
+// readLocations returns the location of each node. A node's own file overrides datacenter.cfg
 // (PVE/NodeConfig.pm). It returns nil if the nodes are unknown, or a file cannot be read.
 func (p *pass) readLocations(nodes []proxmox.Node, datacenter string) proxmox.Locations {
 	if len(nodes) == 0 {
@@ -36,5 +37,18 @@ func parseLocation(text string) string {
 		return ""
 	}
 
-	return format.Plain(cmp.Or(strings.TrimSpace(location["name"]), location["latitude"]+"/"+location["longitude"]))
+	return format.Plain(cmp.Or(strings.TrimSpace(fromPerl(location["name"])), location["latitude"]+"/"+location["longitude"]))
+}
+
+// fromPerl decodes a text that Perl has printed without an encoding: in Latin-1 if it can, and otherwise in UTF-8.
+func fromPerl(text string) string {
+	if utf8.ValidString(text) {
+		return text
+	}
+
+	letters := make([]rune, len(text))
+	for i := range len(text) {
+		letters[i] = rune(text[i])
+	}
+	return string(letters)
 }

@@ -12,6 +12,7 @@ func TestLocations(t *testing.T) {
 		members = `{"nodename": "a", "cluster": {"name": "c", "quorate": 1}, "nodelist": {"a": {"id": 1}, "b": {"id": 2}, "c": {"id": 3}}}`
 		graz    = "location: latitude=47.07,longitude=15.44,name=Graz Ost\n"
 		linz    = "#a note\nwakeonlan: 02:00:00:00:00:01\nlocation: name=Linz,latitude=48.3,longitude=14.29\n"
+		zurich  = "location: latitude=47.4,longitude=8.5,name=Z"
 		unnamed = "location: latitude=48.3,longitude=-14.29\n"
 	)
 
@@ -24,6 +25,7 @@ func TestLocations(t *testing.T) {
 		"one has none":       {a: graz, b: linz},
 		"each has its own":   {"", graz, graz, linz, map[string]string{"a": "Graz Ost", "b": "Graz Ost", "c": "Linz"}},
 		"one overrides":      {graz, "", "", unnamed, map[string]string{"a": "Graz Ost", "b": "Graz Ost", "c": "48.3/-14.29"}},
+		"two encodings":      {"", zurich + "\xfcrich\n", zurich + "ürich\n", linz, map[string]string{"a": "Zürich", "b": "Zürich", "c": "Linz"}},
 		"more than the most": {a: graz, b: linz, c: unnamed},
 	} {
 		files := fstest.MapFS{}
