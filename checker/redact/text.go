@@ -120,7 +120,7 @@ var (
 	guestIDs = lazyregexp.New(`^(?i)((?:guest|vm|ct)s?[ :])(\d+((, | and )\d+)*)\b`)
 
 	// task matches the id of a task of Proxmox VE. Its groups are the node, three numbers, the type, the object and the user.
-	task = lazyregexp.New(`^((?:UPID:)?)([^:\s]+)((?::[0-9A-F]{8,9}){3}:)([^:\s]+):([^:\s]*):([^:\s]+):`)
+	task = lazyregexp.New(`^((?:UPID:)?)([^:\s]+)((?::[0-9A-F]{8,9}){3}:)([^:\s]+):([^:\s]*):([^:\s]+)(:|$)`)
 )
 
 // special returns the length and the stand-in of the name, address, URL or task with which a text begins, or 0.
@@ -128,9 +128,9 @@ func (r *Redactor) special(text string, ordinaryNames bool) (length int, standIn
 	const enough = 300 // It bounds the work for each word.
 	near, _, _ := strings.Cut(text[:min(len(text), enough)], " ")
 
-	if strings.Count(near, ":") >= 7 {
+	if strings.Count(near, ":") >= 6 {
 		if m := task.FindStringSubmatch(near); m != nil {
-			return len(m[0]), m[1] + r.Text(m[2]) + m[3] + r.Fixed(m[4]) + ":" + r.Text(m[5]) + ":" + r.Text(m[6]) + ":"
+			return len(m[0]), m[1] + r.Text(m[2]) + m[3] + r.Fixed(m[4]) + ":" + r.Text(m[5]) + ":" + r.Text(m[6]) + m[7]
 		}
 	}
 	if strings.Contains(near, "://") {
@@ -239,7 +239,7 @@ func (r *Redactor) LearnFrom(text string) {
 		}
 
 		for _, phrase := range m.pattern.FindAllString(text, -1) {
-			if found := m.pattern.FindStringSubmatch(phrase); found != nil && !slices.Contains(usualUsers, found[1]) {
+			if found := m.pattern.FindStringSubmatch(phrase); found != nil && found[1] != "*" && !slices.Contains(usualUsers, found[1]) {
 				r.Name(m.kind, found[1])
 			}
 		}
