@@ -73,7 +73,7 @@ var migrationMeanings = []meaning{
 		*cannot migrate from storage type
 		*no matching import/export format
 		*storage type '*' not supported`},
-	{migrators, remark, "the VM has local disks, and the command did not allow to copy them", "add --with-local-disks", "*without with-local-disks option"},
+	{migrators, remark, "the VM has local disks, and the command did not ask to copy them", "add --with-local-disks", "*without with-local-disks option"},
 	{migrators, remark, "a local disk cannot move", "see in that line why, and detach the disk or move it to a shared storage", "*can't migrate local disk '\n*can't migrate local volume '"},
 	{migrators, remark, "the VM is replicated, but not to the target", "migrate to a node that has its replica, or add a replication job for the target",
 		"*Cannot live-migrate replicated VM"},
@@ -95,7 +95,7 @@ var migrationMeanings = []meaning{
 		*storage migration for * failed
 		*block job (*) error
 		*mirroring error`},
-	{taskProgram, remark, "the VM did not go on running on the target, and may be stopped now",
+	{taskProgram, remark, "the VM did not resume on the target, and may be stopped now",
 		"see on the target whether it runs (qm status), and start it if not; the journal there shows why QEMU ended", "*ERR: resume failed"},
 	{taskProgram, remark, "the transfer of the VM's memory broke off",
 		"read the journal of the target for that time: it shows whether QEMU ended there. If not, run 'quorumwatch preflight migrate'", `

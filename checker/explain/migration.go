@@ -251,7 +251,7 @@ func (m *migration) story() (what, why, advice string) {
 
 	switch s := m.reason(); {
 	case s == nil && m.task != "":
-		return what, "These lines do not show why.", "on " + m.lines[len(m.lines)-1].node.name + ", run: pvenode task log '" + m.task + "' | quorumwatch explain -"
+		return what, "These lines do not show why.", fmt.Sprintf("run `pvenode task log '%s' | quorumwatch explain -` on %s", m.task, m.lines[len(m.lines)-1].node.name)
 	case s == nil:
 		return what, "These lines do not show why.", findTaskLog
 	case s.row == nil:

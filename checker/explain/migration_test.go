@@ -95,7 +95,7 @@ func TestTaskBesideFence(t *testing.T) {
 
 // TestMigrationInJournal: the answer leads to the log of the task, and keeps another finding.
 func TestMigrationInJournal(t *testing.T) {
-	const upid = "UPID:elm:0000A1B2:00C3D4E5:68EBFFE0:qmigrate:100:root@pam:"
+	const upid = "UPID:elm:0000A1B2:00C3D4E5:68EBFFE0:qmigrate:100:quokka@pve!token:"
 	line := func(second int, text string) string {
 		return fmt.Sprintf("2026-05-03T11:00:%02dZ elm %s\n", second, text)
 	}
@@ -104,13 +104,13 @@ func TestMigrationInJournal(t *testing.T) {
 	}
 
 	for text, says := range map[string]string{
-		ended("pvedaemon", "migration problems"): "^The migration of vm:100 failed.*on elm, run: pvenode task log '" + upid + "' \\| quorumwatch explain -",
+		ended("pvedaemon", "migration problems"): "^The migration of vm:100 failed.*pvenode task log '" + upid + "' \\| quorumwatch explain -` on elm",
 		ended("pvedaemon", "WARNINGS: 1"):        "^These logs",
 
 		ended("pvedaemon", "migration aborted") + line(9, "kernel: perl[7]: segfault at 0 ip 1 sp 2 error 4 in perl"): "^The migration.*segfault",
 
 		ended("pve-ha-lrm", "migration aborted") + line(5, "pve-ha-lrm[7]: service vm:100 not moved (migration error)") +
-			line(15, "pve-ha-crm[8]: service 'vm:100' - migration failed (exit code 1)"): "^HA could not move vm:100.*" + upid + "' . quorumwatch explain -.$",
+			line(15, "pve-ha-crm[8]: service 'vm:100' - migration failed (exit code 1)"): "^HA could not move vm:100.*" + upid + ".*on elm.$",
 	} {
 		l := read(t, map[string][]byte{"elm.log": []byte(text)})
 		if answer := strings.Join(l.Explain().Answer, " "); !regexp.MustCompile(says).MatchString(answer) {
@@ -119,7 +119,7 @@ func TestMigrationInJournal(t *testing.T) {
 
 		hidden := read(t, map[string][]byte{"elm.log": []byte(text)})
 		hidden.Redact()
-		if r := hidden.Explain(); strings.Contains(fmt.Sprint(*r), "elm") || r.Cause != l.Explain().Cause {
+		if r := hidden.Explain(); regexp.MustCompile("elm|quokka").MatchString(fmt.Sprint(*r)) || r.Cause != l.Explain().Cause {
 			t.Errorf("redacted: %+v", r)
 		}
 	}
