@@ -81,7 +81,7 @@ probe:
   #allow: []
 
 # Nodes that share a site and can fail together: names or nodeids.
-# By default, sites are detected from round-trip times (docs/findings.md#sites).
+# By default, sites come from the locations in Proxmox VE, or are detected from round-trip times (docs/findings.md#sites).
 #sites:
 #  - name: north
 #    nodes: [n1, n2]

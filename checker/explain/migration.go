@@ -35,8 +35,8 @@ const taskProgram = "task"
 
 // The forms of these lines are from AbstractMigrate.pm and RESTEnvironment.pm.
 var (
-	taskMark   = lazyregexp.New(`(?m)^[ \t>]*(TASK ERROR: |Requesting HA migration|[-\d]{10} [:\d]{8} (ERROR: )?(starting migration of|migration (aborted|finished)|online migrate fail|\[[\w-]+\] start failed))`)
-	taskStamp  = lazyregexp.New(`^[-\d]{10} [:\d]{8} `)
+	taskMark   = lazyregexp.New(`(?m)^[ \t>]*(TASK ERROR: |Requesting HA migration|\d{4}-\d\d-\d\d [:\d]{8} (ERROR: )?(starting migration of|migration (aborted|finished)|online migrate fail|\[[\w-]+\] start failed))`)
+	taskStamp  = lazyregexp.New(`^\d{4}-\d\d-\d\d [:\d]{8} `)
 	daemonLine = lazyregexp.New(`\w\[\d+\]: | kernel: |\[[A-Z ]{4,6}\] `)
 	taskGuest  = lazyregexp.New(`(?:migration of|migration for|starting) ((?:VM|CT) \d+)`)
 	taskTarget = lazyregexp.New(`(?:(?:to|remote) node '?|HostKeyAlias=|Host key for )([\w-]+)`)
