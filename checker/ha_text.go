@@ -166,3 +166,15 @@ func GuestsGoDown(n int) format.Text {
 	}
 	return format.Textf("%d %s down with it", n, format.Plural(n, "guest goes", "guests go"))
 }
+
+// OnlyRingBlocks reports whether a ring that does not settle causes all countdowns of an incident. One write that gets
+// through ends them.
+func OnlyRingBlocks(i *Incident) bool {
+	for k := range i.Resets {
+		if r := &i.Resets[k]; r.Running() && r.Cause != string(proxmox.FenceRing) {
+			return false
+		}
+	}
+
+	return true
+}

@@ -74,7 +74,7 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 		m.add("Effect", "%s", effects(i))
 	case divides:
 		m.outcome(r.Outcome)
-	case countdownSubject(n, i) != "" && onlyRingBlocks(i):
+	case countdownSubject(n, i) != "" && checker.OnlyRingBlocks(i):
 		m.add("Effect", "%s", ringEffects(i))
 	case len(fenceSummary(n)) > 0: // The fences have their own line.
 		m.add("Effect", "%s", effects(i, incident.EffectReset, incident.EffectGuests))

@@ -10,7 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // This file words what the messages of an outage say beyond their incident: its cause, its fences and its guests.
@@ -118,19 +117,14 @@ func countdownSubject(n alerts.Notification, i *checker.Incident) string {
 
 	slices.SortFunc(nodes, func(a, b checker.NodeRef) int { return cmp.Compare(a.ID, b.ID) })
 
-	if onlyRingBlocks(i) {
+	if checker.OnlyRingBlocks(i) {
 		return checker.ListNodes(nodes) + " may soon be fenced: " + i.Fault.Text.String()
 	}
 
 	return checker.ListNodes(nodes) + " will soon be fenced: " + i.Fault.Text.String()
 }
 
-// onlyRingBlocks reports whether a ring that does not settle causes all countdowns. One write that gets through ends them.
-func onlyRingBlocks(i *checker.Incident) bool {
-	return !slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return r.Running() && r.Cause != string(proxmox.FenceRing) })
-}
-
-// ringEffects tells such countdowns in one clause, and leaves out the forecasts.
+// ringEffects tells the countdowns of a ring that does not settle in one clause, and leaves out the forecasts.
 func ringEffects(i *checker.Incident) string {
 	guests := 0
 	for k := range i.Resets {

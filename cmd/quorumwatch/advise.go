@@ -31,9 +31,9 @@ it. It changes nothing itself. While a node is not a member, that node comes fir
 join again after the change.
 
 The record is a trace file, or comes from this node's agent. For a fault that costs the token,
-advise makes the same search as the agents. If they propose a setting now, it shows that one. If a node
-was fenced in the last three days, and no newer fault needs a change, advise uses the record from
-before that fence.`,
+advise makes the same search as the agents. If they propose a setting now, it shows that one. If
+a node was fenced in the last three days, and no newer fault needs a change, advise uses the record
+from before that fence.`,
 		Example: `  quorumwatch advise                                   # with the record of this node's agent
   quorumwatch advise incident.trace --corosync-config /etc/pve/corosync.conf`,
 		Args: arguments(cobra.MaximumNArgs(1)),

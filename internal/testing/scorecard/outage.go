@@ -181,7 +181,7 @@ func outageSection(title string, in func(Result) bool) section {
 	}
 
 	return section{title, []row{
-		{"at most 8 messages, or 10 with a fence", share, higher, of(func(r Result, _ *Outage) sample { return whether(true, r.withinLimit()) })},
+		{fmt.Sprintf("at most %d messages, or %d with a fence", outageLimit, outageLimit+fenceExtra), share, higher, of(func(r Result, _ *Outage) sample { return whether(true, r.withinLimit()) })},
 		{"messages with the end, median", median, 0, of(func(r Result, _ *Outage) sample { return value(true, r.withEnd()) })},
 		{"messages with the end, most", most, 0, of(func(r Result, _ *Outage) sample { return value(true, r.withEnd()) })},
 		{"one alert has paged", share, higher, of(func(_ Result, o *Outage) sample { return whether(true, o.Alerts == 1) })},
