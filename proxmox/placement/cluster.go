@@ -32,6 +32,10 @@ type Cluster struct {
 	Nodes  []Node  `json:"nodes"`
 	Guests []Group `json:"guests"`
 
+	// Demands has the guests that may run and whose configuration was read, ascending by number. Offers has the nodes.
+	Demands []Demand `json:"demands,omitempty"`
+	Offers  []Offer  `json:"offers,omitempty"`
+
 	// Affinities, Together and Apart are the rules that the manager applies. Each guest is in at most one of the
 	// Affinities, and in at most one list of Together.
 	Affinities []Affinity `json:"affinities,omitempty"`

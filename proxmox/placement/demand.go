@@ -1,0 +1,106 @@
+package placement
+
+import "time"
+
+// Demand is the size of one guest, and what it takes from the node that runs it. Sizes are in bytes.
+type Demand struct {
+	// ID is that of HA, such as "vm:100".
+	ID string `json:"id"`
+
+	// Memory is the configured maximum. It is 0 if that is unknown.
+	Memory int64 `json:"memory,omitempty"`
+
+	// Used is the memory that the guest occupies on its node now. It is 0 if that is unknown.
+	Used int64 `json:"used,omitempty"`
+
+	// CPUs is sockets times cores. It is 0 for a container, which starts on a node with fewer CPUs, too.
+	CPUs int `json:"cpus,omitempty"`
+
+	// Arch is x86_64 or aarch64, as in Host. It is empty for a VM that has the architecture of its node.
+	Arch string `json:"arch,omitempty"`
+
+	// CPU is zero for a container, and for a VM without KVM. Any processor runs these.
+	CPU CPU `json:"cpu,omitzero"`
+
+	// Machine is the version to which the machine type is pinned, such as "9.2". It is empty for the newest that QEMU has.
+	Machine string `json:"machine,omitempty"`
+
+	// QEMU is the version that runs the VM, such as "10.0.2". It is empty if that is unknown.
+	QEMU string `json:"qemu,omitempty"`
+
+	// Started is when the process of the guest began, by the clock of its node. It is zero if that is unknown.
+	Started time.Time `json:"-"`
+
+	Volumes []Volume `json:"volumes,omitempty"`
+
+	// Bridges has the bridges and virtual networks of its network devices.
+	Bridges []string `json:"bridges,omitempty"`
+
+	// MACs has the addresses of these devices, in lower case.
+	MACs []string `json:"macs,omitempty"`
+
+	// OnBoot says that its node starts it after a reboot.
+	OnBoot bool `json:"onboot,omitempty"`
+
+	// Replicas has its replication jobs that are enabled.
+	Replicas []Replica `json:"replicas,omitempty"`
+}
+
+// CPU is the processor that a VM is configured to see.
+type CPU struct {
+	// Type is the name in the configuration, such as "host" or "x86-64-v2-AES".
+	Type string   `json:"type"`
+	Base BaseKind `json:"base"`
+
+	// Flags has the flags that the VM needs besides those of Base, in ascending order. They are spelled as in Host.
+	Flags []string `json:"flags,omitempty"`
+}
+
+// BaseKind says where a virtual processor gets its flags from.
+type BaseKind string
+
+// The kinds.
+const (
+	// GenericCPU has only flags that every processor with KVM has.
+	GenericCPU BaseKind = "generic"
+
+	// HostCPU has the flags of the node on which the VM was started. It starts anywhere, and QEMU does not check the target
+	// of a migration.
+	HostCPU BaseKind = "host"
+
+	// NamedCPU is a model such as Skylake-Server, whose flags only QEMU knows. They are among those of the node that runs
+	// the VM, and QEMU refuses to start without one.
+	NamedCPU BaseKind = "named"
+)
+
+// Volume is what a guest has on one storage, as far as it is of one kind.
+type Volume struct {
+	Storage string `json:"storage"`
+
+	// Size is the sum of the configured sizes. Unsized says that a volume states none, such as an unused disk.
+	Size    int64 `json:"size,omitempty"`
+	Unsized bool  `json:"unsized,omitempty"`
+
+	// Local says that a migration copies it. Otherwise the storage only has to be active on the target.
+	Local bool `json:"local,omitempty"`
+
+	// Replicated says that it is local, and that the guest's replication jobs copy it.
+	Replicated bool `json:"replicated,omitempty"`
+
+	// Idle says that only a migration needs it, and a start does not: it is unused, or belongs to a snapshot.
+	Idle bool `json:"idle,omitempty"`
+}
+
+// Replica is the copy that a replication job keeps on another node.
+type Replica struct {
+	Node string `json:"node"`
+
+	// Known says that the guest's node has told the state of the job. Otherwise the fields below are zero.
+	Known bool `json:"known"`
+
+	// Synced is when the last successful run began. It is zero if there was none, so that there is no copy.
+	Synced time.Time `json:"synced,omitzero"`
+
+	// Failures is the number of runs that have failed since.
+	Failures int `json:"failures,omitempty"`
+}
