@@ -16,6 +16,9 @@ type Rule struct {
 	Together bool           // resource affinity: on the same node; otherwise on different ones
 	Disabled bool
 	Avoid    bool // node affinity: Nodes are those to avoid
+
+	// NoFailback has the services of a node affinity that stay on a node of a lower priority.
+	NoFailback []string
 }
 
 // RuleKind is the kind of a rule.
@@ -42,7 +45,11 @@ func RuleFrom(kind, id string, keys map[string]string) (Rule, bool) {
 
 // GroupRule creates a Rule from an HA group, a section of groups.cfg or an entry of /cluster/ha/groups. services are the SIDs of its members.
 func GroupRule(id string, keys map[string]string, services []string) Rule {
-	return Rule{ID: id, Kind: NodeAffinity, Services: services, Nodes: nodePriorities(keys["nodes"]), Strict: isTrue(keys["restricted"])}
+	r := Rule{ID: id, Kind: NodeAffinity, Services: services, Nodes: nodePriorities(keys["nodes"]), Strict: isTrue(keys["restricted"])}
+	if isTrue(keys["nofailback"]) {
+		r.NoFailback = services
+	}
+	return r
 }
 
 // splitList splits a list at commas, semicolons and white space (PVE::Tools::split_list).

@@ -14,9 +14,22 @@ type guest struct {
 	// needs is never nil, unlike Needs.
 	needs *Needs
 
+	// demand is nil if its configuration was not read.
+	demand *Demand
+
 	affinity *Affinity
 	together []*guest
 	apart    []*guest
+
+	// tiedToStopped says that a rule ties it to a guest that does not run, whose node is unknown.
+	tiedToStopped bool
+
+	// narrowed has, for each way, the obstacle behind the Limit of its Reach, if that lies in what the nodes offer.
+	narrowed [2]Obstacle
+	bundle   *bundle
+
+	// crowds is NoMemory or NoSpace if HA may choose a node that has no room left for it.
+	crowds Reason
 
 	// gone says that a Remedy has stopped it.
 	gone bool
@@ -32,22 +45,33 @@ type choice struct {
 	*Cluster
 	guests []*guest
 
-	// open has the nodes that take guests.
-	open []string
+	// open has the nodes that take guests, and closed those that the question takes away.
+	open, closed []string
+
+	hosts map[string]*host
 }
 
 func (c *Cluster) without(closed []string) *choice {
-	ch := &choice{Cluster: c}
+	ch := &choice{Cluster: c, closed: closed, hosts: map[string]*host{}}
 	for _, n := range c.Nodes {
 		if !n.Away && !n.Maintenance && !slices.Contains(closed, n.Name) {
 			ch.open = append(ch.open, n.Name)
 		}
 	}
 
+	demands := make(map[string]*Demand, len(c.Demands))
+	for i := range c.Demands {
+		demands[c.Demands[i].ID] = &c.Demands[i]
+	}
+
 	nothing := &Needs{}
 	for _, group := range c.Guests {
 		for _, id := range group.IDs {
-			ch.guests = append(ch.guests, &guest{Situation: group.Situation, id: id, needs: cmp.Or(group.Needs, nothing)})
+			g := &guest{Situation: group.Situation, id: id, needs: cmp.Or(group.Needs, nothing), demand: demands[id]}
+			ch.guests = append(ch.guests, g)
+			if g.demand != nil && g.Target == "" && g.State != Recovering {
+				ch.host(g.Node).cpuTypes[g.demand.CPU.Type] = true
+			}
 		}
 	}
 
@@ -86,6 +110,13 @@ func (ch *choice) applyRules() {
 	for i := range ch.Affinities {
 		for _, g := range find(ch.Affinities[i].Guests...) {
 			g.affinity = &ch.Affinities[i]
+		}
+	}
+
+	for _, ids := range slices.Concat(ch.Together, ch.Apart) {
+		members := find(ids...)
+		for _, g := range members {
+			g.tiedToStopped = g.tiedToStopped || len(members) < len(ids)
 		}
 	}
 
@@ -230,6 +261,8 @@ func (ch *choice) reaches(c candidates, r Reach) (certainty, Reason) {
 	switch {
 	case len(ch.open) == 0:
 		return never, NoNode
+	case r.Limit == NoMemory && len(c.allowed) > 0 && len(r.among(c.allowed)) == 0:
+		return perhaps, NoMemory // Proxmox VE does not check it, so the guest may arrive and take the memory of others.
 	case r.Limit != "" && len(r.Nodes) == 0:
 		return never, r.Limit
 	case len(c.allowed) == 0:

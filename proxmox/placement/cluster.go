@@ -1,4 +1,6 @@
-// Package placement predicts what Proxmox VE's HA does with the guests of nodes that stop or are lost.
+// Package placement predicts where the guests of Proxmox VE go, and whether they arrive: when the administrator migrates
+// them (Migrate), when their nodes stop (Stop), and when these are lost (Reserve). All three compare a guest's Demand with
+// a node's Offer in the same way, and share out the room in the same way.
 //
 // HA chooses a node by its rules and by the load alone. It does not look at storages or devices, and it does not remember
 // a failed migration (HA/Manager.pm select_service_node). This package has no model of the load. It promises a move or
@@ -77,6 +79,9 @@ type Affinity struct {
 	Guests []string `json:"guests"`
 	Nodes  []Rank   `json:"nodes"`
 	Strict bool     `json:"strict,omitempty"`
+
+	// NoFailback has those of the Guests that HA leaves on a node of a lower priority.
+	NoFailback []string `json:"no_failback,omitempty"`
 }
 
 // Rank is a node of an Affinity. The highest priority is preferred.

@@ -57,6 +57,18 @@ type Prospect struct {
 	// Risky says that HA may choose a node that could not start it after a power-off.
 	Risky  bool   `json:"-"`
 	Remedy Remedy `json:"-"`
+
+	// Obstacle has the details of Reason, if maintenance does not surely move it.
+	Obstacle Obstacle `json:"-"`
+
+	// Gaps has what could not be checked about the nodes to which it may go.
+	Gaps []Gap `json:"-"`
+
+	// ByHand is its migration if HA does not manage it, and otherwise nil.
+	ByHand *Move `json:"-"`
+
+	// Unthrottled is that of its Needs.
+	Unthrottled bool `json:"-"`
 }
 
 // Remedy keeps a guest from blocking a node in maintenance. The zero value means that none is needed.
@@ -81,7 +93,7 @@ const (
 	// Send migrates the guest to a node that suits it.
 	Send
 
-	// Visit migrates a VM that would not block to the node of its replica, and later back.
+	// Visit migrates a guest that would not block to the node of its replica, or to one with room, and later back.
 	Visit
 
 	// Relocate stops it, and starts it on such a node.
@@ -95,6 +107,7 @@ const (
 // Stop returns what happens to the guests of some nodes, and to those that are on their way there, when these nodes stop.
 func (c *Cluster) Stop(nodes []string) []Prospect {
 	ch := c.without(nodes)
+	ch.makeRoom(nodes)
 
 	var all []Prospect
 	var guests []*guest
@@ -102,7 +115,7 @@ func (c *Cluster) Stop(nodes []string) []Prospect {
 		switch {
 		case g.State == Down:
 		case slices.Contains(nodes, g.Node):
-			all = append(all, ch.prospect(g, nodes))
+			all = append(all, ch.prospect(g))
 			guests = append(guests, g)
 
 		case slices.Contains(nodes, g.Target) && c.Policy != Migrate && !c.Node(g.Target).Maintenance:
@@ -130,6 +143,12 @@ func (c *Cluster) Stop(nodes []string) []Prospect {
 		}
 	}
 
+	for i, g := range guests {
+		if to := all[i].Remedy.To; to != "" {
+			all[i].Targets, all[i].Gaps = []string{to}, ch.gapsOn(g, []string{to}, byMigration)
+		}
+	}
+
 	leaves := func(g *guest) bool { return g.active() && !g.gone }
 	for i, g := range guests {
 		if g == nil || !g.gone {
@@ -143,8 +162,8 @@ func (c *Cluster) Stop(nodes []string) []Prospect {
 	return all
 }
 
-func (ch *choice) prospect(g *guest, stopping []string) Prospect {
-	p := Prospect{ID: g.id, Node: g.Node, Reboot: Stopped}
+func (ch *choice) prospect(g *guest) Prospect {
+	p := Prospect{ID: g.id, Node: g.Node, Reboot: Stopped, Unthrottled: g.needs.Unthrottled}
 	p.Unread = g.needs.Move.Doubt == Unread && g.State != Failed
 	p.Foreign = g.needs.Foreign && g.State != Failed
 
@@ -153,10 +172,12 @@ func (ch *choice) prospect(g *guest, stopping []string) Prospect {
 		// At a reboot even a disarmed LRM waits until the manager has frozen the guest, which a disarmed one never does.
 		p.Reboot = Unknown
 		p.Reason = Disarmed
-	case g.State == Unmanaged, ch.Disarm == Ignore:
-		p.Tie = ch.tieOfOwn(g, stopping)
-		if g.needs.Lock != "" {
-			p.Reason = Locked
+	case g.State == Unmanaged:
+		p.ByHand = new(ch.moveByHand(g, ch.open))
+		p.Obstacle, p.Gaps = p.ByHand.Obstacle, p.ByHand.Gaps
+		p.Reason = p.Obstacle.Reason
+		if p.ByHand.To != "" {
+			p.Targets = []string{p.ByHand.To}
 		}
 	case ch.Disarm != "":
 		p.Reason = Disarmed
@@ -179,22 +200,13 @@ func (ch *choice) prospect(g *guest, stopping []string) Prospect {
 	return p
 }
 
-// tieOfOwn returns why no remaining node could start a guest that the administrator has to move; "" if one could.
-func (ch *choice) tieOfOwn(g *guest, stopping []string) Reason {
-	start := g.needs.Start
-	suits := func(n Node) bool { return !n.Away && !slices.Contains(stopping, n.Name) && start.Has(n.Name) }
-	if slices.ContainsFunc(ch.Nodes, suits) {
-		return start.Doubt
-	}
-
-	return start.Limit
-}
-
 // fillManaged completes the Prospect of a guest that an armed HA runs.
 func (ch *choice) fillManaged(p *Prospect, g *guest) {
 	c := ch.candidates(g)
 	p.Maintenance, p.Reason = ch.move(g, c)
 	p.Targets = c.likely
+	p.Obstacle = g.obstacle(byMigration, p.Reason)
+	p.Gaps = ch.gapsOn(g, g.needs.Move.among(c.likely), byMigration)
 
 	if p.Maintenance.Moves() {
 		sure, reason := ch.reaches(c, g.needs.Start)
@@ -239,6 +251,8 @@ func (ch *choice) move(g *guest, c candidates) (Fate, Reason) {
 		return Unknown, Locked
 	case sure == perhaps:
 		return Unknown, reason
+	case g.crowds != "":
+		return Unknown, g.crowds
 	case g.container():
 		return Restart, ""
 	}
@@ -261,7 +275,13 @@ func (ch *choice) remedy(g *guest, stopping []string) Remedy {
 		return Remedy{}
 	}
 
-	if to := ch.destination(g, c, stopping); to != "" {
+	to := ch.destination(g, c, stopping)
+	switch {
+	case to != "" && (g.crowds != "" || !g.needs.Cold && g.needs.Move.Limit == NoMemory):
+		return Remedy{Action: Visit, To: to}
+	case g.crowds != "":
+		return Remedy{} // It may well arrive, which is no reason to stop it.
+	case to != "":
 		if g.needs.Cold || g.container() {
 			return Remedy{Action: Relocate, To: to}
 		}
@@ -279,13 +299,22 @@ func (ch *choice) remedy(g *guest, stopping []string) Remedy {
 
 // destination returns a node to which the administrator can have HA move a guest; "" if there is none.
 func (ch *choice) destination(g *guest, c candidates, stopping []string) string {
+	if slices.Contains(ch.destinations(g, c, stopping), g.planned()) {
+		return g.planned()
+	}
+
+	return ""
+}
+
+// destinations returns the nodes to which the administrator can have HA move a guest, if they have room.
+func (ch *choice) destinations(g *guest, c candidates, stopping []string) []string {
 	// The manager forgets a request while it repeats a migration of its own. It takes a guest's bundle along, and
 	// refuses a node even for a stopped guest from which this one must stay apart.
 	busy := g.State != Started || g.Target != "" || ch.Node(g.Node).Maintenance || ch.Disarm != ""
 	names := func(ids []string) bool { return slices.Contains(ids, g.id) }
 	bound := slices.ContainsFunc(ch.Together, names) || slices.ContainsFunc(ch.Apart, names)
 	if busy || bound || g.needs.Lock != "" || g.needs.Move.Doubt != "" || g.needs.Cold && g.needs.Start.Doubt != "" {
-		return ""
+		return nil
 	}
 
 	suitable := slices.DeleteFunc(g.needs.Move.among(c.allowed), ch.stalled)
@@ -296,7 +325,11 @@ func (ch *choice) destination(g *guest, c candidates, stopping []string) string 
 	}
 
 	// A node with a replica saves the copy of the disks.
-	return cmp.Or(append(g.needs.Start.among(suitable), suitable...)...)
+	if ready := g.needs.Start.among(suitable); len(ready) > 0 {
+		return ready
+	}
+
+	return suitable
 }
 
 // InState returns the guests of some nodes that are in a state.

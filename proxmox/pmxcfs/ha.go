@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -122,6 +123,11 @@ func (p *pass) readRules() {
 	}
 	grouped := map[string][]string{}
 	for _, s := range parseSections(string(resources)) {
+		for i, rule := range p.Rules {
+			if failback, set := s.Keys["failback"]; set && !isOn(failback) && slices.Contains(rule.Services, s.Kind+":"+s.ID) {
+				p.Rules[i].NoFailback = append(rule.NoFailback, s.Kind+":"+s.ID)
+			}
+		}
 		grouped[s.Keys["group"]] = append(grouped[s.Keys["group"]], s.Kind+":"+s.ID)
 		if len(p.Services) == 0 && p.HA.Master == "" && s.Keys["state"] != "ignored" {
 			p.unclear(proxmox.TopicHA, "HA has guests, but its manager has left no status")
