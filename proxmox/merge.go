@@ -50,7 +50,7 @@ func Merge(sources ...Snapshot) Snapshot {
 		if m.Starting == nil {
 			m.Starting = s.Starting
 		}
-		m.HAVersion = cmp.Or(m.HAVersion, s.HAVersion)
+		m.HAVersion, m.Inventory = cmp.Or(m.HAVersion, s.HAVersion), cmp.Or(m.Inventory, s.Inventory)
 		m.addUnclear(s.Unclear...)
 		if m.CephMonitors == nil {
 			m.CephMonitors = s.CephMonitors

@@ -40,6 +40,7 @@ type Snapshot struct {
 	GuestGroups  []GuestGroup  // the guests that may run, by where they could start; nil: unknown
 	Placement    *Placement    // what decides where HA takes them; nil: unknown
 	PlacedAt     time.Time     // when Placement was read
+	Inventory    *Inventory    // of View; nil: unknown
 	HAVersion    string        // of the package pve-ha-manager; "": unknown
 	CephMonitors []CephMonitor // in /etc/pve/ceph.conf
 

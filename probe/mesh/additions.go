@@ -149,6 +149,11 @@ func appendAdditions(buf []byte, v PeerStatus, room int) []byte {
 			add(tagLoss, l.encode())
 		}
 	}
+	return appendUnits(buf, all)
+}
+
+// appendUnits appends records in units.
+func appendUnits(buf, all []byte) []byte {
 	for len(all)%unitBytes != 0 {
 		all = append(all, tagPadding)
 	}
@@ -296,6 +301,10 @@ func (v *PeerStatus) readAdditions(all []byte) error {
 			v.Cabling = d.cabling()
 		case tagDisk:
 			v.Disk = d.disk()
+		case tagInventory:
+			v.Inventory = d.inventory()
+		case tagPiece:
+			d.piece(&v.Inventory)
 		case tagSilence:
 			v.Silence = Silence{Off: d.byte()&1 != 0, Stamp: d.uint32(), Left: d.duration(time.Second)}
 			v.Silence.Reason = d.text(maxReason)

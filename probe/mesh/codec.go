@@ -50,7 +50,12 @@ func EncodeMax(buf []byte, v PeerStatus, size int) []byte {
 		return buf
 	}
 	buf = appendAdditions(head, v, room/3)
-	chosen := choose(paths, v.DeliveryWindow, v.Sequence, room-(len(buf)-len(head)))
+	room -= len(buf) - len(head)
+	claim := v.Inventory.claim(v.Sequence)
+	chosen := choose(paths, v.DeliveryWindow, v.Sequence, room-claim)
+	if claim > 0 && countTroubled(chosen, v.DeliveryWindow) < countTroubled(paths, v.DeliveryWindow) {
+		chosen = choose(paths, v.DeliveryWindow, v.Sequence, room)
+	}
 	if len(chosen) < len(paths) {
 		buf[start+1] |= flagPartial
 	}
@@ -67,7 +72,21 @@ func EncodeMax(buf []byte, v PeerStatus, size int) []byte {
 		}
 		chosen = chosen[n:]
 	}
-	return buf
+	return appendUnits(buf, v.Inventory.records(size-(len(buf)-start)))
+}
+
+// troubled reports whether a path goes before the others.
+func (p *Path) troubled(f DeliveryWindow) bool {
+	return p.State != Up || p.KnetDown || f.Slot > 0 && !p.calm()
+}
+
+func countTroubled(paths []Path, f DeliveryWindow) (n int) {
+	for i := range paths {
+		if paths[i].troubled(f) {
+			n++
+		}
+	}
+	return n
 }
 
 // choose returns the paths that fit into room bytes: troubled ones first, then the others in turn.
@@ -83,7 +102,7 @@ func choose(paths []Path, f DeliveryWindow, sequence uint32, room int) []Path {
 	}
 	var troubled, healthy []Path
 	for _, p := range paths {
-		if p.State != Up || p.KnetDown || f.Slot > 0 && !p.calm() {
+		if p.troubled(f) {
 			troubled = append(troubled, p)
 		} else {
 			healthy = append(healthy, p)

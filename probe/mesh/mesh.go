@@ -9,7 +9,7 @@
 // their value, at least a microsecond, and the loss ratio to 1/65535.
 //
 // Agents of the last release must read it during an upgrade. So the layout remains that of version 4, and later fields
-// (Troubles, Queues, Rises, Losses, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk) are stored in additions, which a decoder may skip: see
+// (Troubles, Queues, Rises, Losses, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk, Inventory) are stored in additions, which a decoder may skip: see
 // appendAdditions. Later versions may only add fields. Decode ignores those that it does not support.
 //
 // # Deliveries
@@ -74,6 +74,7 @@ type PeerStatus struct {
 	Watchdog       Watchdog // of the author's node
 	Cabling        Cabling  // A PeerStatus may leave it out for lack of room.
 	Disk           Disk
+	Inventory      Inventory // It has the room that all else leaves.
 
 	// MitigationStep numbers the setting that the author proposes for the corosync.conf with the checksum MitigationFile; 0: none.
 	MitigationStep uint8

@@ -42,7 +42,7 @@ func FuzzLists(f *testing.F) {
 	f.Add(`{"100":{"local/pve2":{"pid":77,"last_try":1795178860}}}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		_, _ = parseVMList([]byte(text))
-		for id, g := range parseRRD(text) {
+		for id, g := range parseRRD(text).guests {
 			if g.running == proxmox.Unknown {
 				t.Errorf("%d: %+v", id, g)
 			}
@@ -52,7 +52,9 @@ func FuzzLists(f *testing.F) {
 				t.Errorf("%+v", task)
 			}
 		}
-		_, _ = parseReplication([]byte(text))
+		runs, _ := proxmox.ParseReplication([]byte(text))
+		replicationTasks(runs)
+		proxmox.ReplicaStates(runs)
 		configVersion(text)
 		if name, _ := parseGuest(text, "name"); strings.Contains(name, "\n") {
 			t.Errorf("%q", name)

@@ -18,35 +18,31 @@ type guest struct {
 	needs   *needs // nil: its configuration has not been read
 }
 
-const (
-	statusFor = time.Minute // how long a guest's status is valid; pvestatd reports it every 10 s
-
-	// configsFor is how long one pass reads configurations of guests. The next pass reads on.
-	configsFor = deadline / 3
-)
+// configsFor is how long one pass reads configurations of guests. The next pass reads on.
+const configsFor = deadline / 3
 
 // readGuests reads the list of guests, whether they run, and their configurations. known contains the guests of earlier
 // passes by id; their configurations are read again only if they have changed.
-func (p *pass) readGuests(known map[int]guest) {
+func (p *pass) readGuests(known map[int]guest) (reported reports) {
 	const name = pveDir + "/.vmlist"
 	data, ok := p.file(proxmox.PartGuests, name)
 	if !ok || len(data) == 0 { // pmxcfs writes a version into it even without guests.
-		return
+		return reported
 	}
 	guests, err := parseVMList(data)
 	if err != nil {
 		p.Faults = append(p.Faults, faultOf(proxmox.PartGuests, name, err))
-		return
+		return reported
 	}
 	p.markRead(proxmox.PartGuests)
-	reported := p.readStatuses()
+	reported = p.readReports()
 
 	var due []*guest
 	for i := range guests {
 		g := &guests[i]
 		old := known[g.ID]
 		g.Name, g.Template = old.Name, old.Template
-		if status, ok := reported[g.ID]; ok {
+		if status, ok := reported.guests[g.ID]; ok {
 			status.applyTo(&g.Guest, p.At)
 		}
 
@@ -61,23 +57,25 @@ func (p *pass) readGuests(known map[int]guest) {
 	clear(known)
 	for _, g := range guests {
 		known[g.ID] = g
-		g.Name = cmp.Or(g.Name, reported[g.ID].name)
+		g.Name = cmp.Or(g.Name, reported.guests[g.ID].name)
 		p.Guests = append(p.Guests, g.Guest)
 	}
+
+	return reported
 }
 
-// readStatuses returns what pvestatd has reported, by the id of the guest.
-func (p *pass) readStatuses() map[int]guestStatus {
+// readReports returns what pvestatd has reported.
+func (p *pass) readReports() reports {
 	text, ok := p.file(proxmox.PartRunning, pveDir+"/.rrd")
 	if !ok || text == nil {
-		return nil
+		return reports{}
 	}
 	p.markRead(proxmox.PartRunning)
 
-	lines := string(text)
-	p.Reported = parseReported(lines)
+	reported := parseRRD(string(text))
+	p.Reported = reported.times()
 
-	return parseRRD(lines)
+	return reported
 }
 
 // readConfigs reads as many configurations as the time allows. A question about a node needs those of its running guests,
@@ -160,75 +158,4 @@ func parseVMList(data []byte) ([]guest, error) {
 	}
 	slices.SortFunc(all, func(a, b guest) int { return cmp.Compare(a.ID, b.ID) })
 	return all, nil
-}
-
-// guestStatus is the latest status of a guest from pvestatd.
-type guestStatus struct {
-	name    string
-	running proxmox.Tri
-	at      time.Time
-}
-
-// applyTo sets whether a guest runs at a time.
-func (s guestStatus) applyTo(g *proxmox.Guest, now time.Time) {
-	if now.Sub(s.at) <= statusFor {
-		g.Running = s.running
-	} else {
-		g.WasStopped = s.running == proxmox.No
-	}
-}
-
-// parseRRD parses the guests of .rrd: "pve-vm-9.0/ID:uptime:name:status:template:ctime:...", "pve2.3-vm/ID" before Proxmox VE 9
-// (pve-manager Service/pvestatd.pm). The status of a VM is QEMU's, such as "paused": every status except "stopped" means that it runs.
-func parseRRD(text string) map[int]guestStatus {
-	all := map[int]guestStatus{}
-	for line := range strings.Lines(text) {
-		f := strings.Split(strings.TrimRight(line, "\n\x00"), ":")
-		kind, number, ok := strings.Cut(f[0], "/")
-		if !ok || len(f) < 6 || !strings.HasPrefix(kind, "pve-vm-") && kind != "pve2.3-vm" {
-			continue
-		}
-		id, err := strconv.Atoi(number)
-		at, err2 := strconv.ParseInt(f[5], 10, 40)
-		if err != nil || err2 != nil || f[3] == "" {
-			continue
-		}
-		t := guestStatus{name: f[2], running: proxmox.TriOf(f[3] != "stopped"), at: time.Unix(at, 0)}
-		if old, ok := all[id]; !ok || t.at.After(old.at) {
-			all[id] = t
-		}
-	}
-	return all
-}
-
-// parseReported returns the time of each node's newest entry in .rrd: "pve-storage-9.0/NODE/ID:ctime:..." or
-// "pve-node-9.0/NODE:uptime:level:ctime:...", and "pve2-storage" and "pve2-node" before Proxmox VE 9. It returns nil
-// without any entry. That of the node is enough: pvestatd still sends it when a dead metric server aborts its other reports.
-func parseReported(text string) map[string]int64 {
-	newest := map[string]int64{}
-
-	for line := range strings.Lines(text) {
-		kind, rest, _ := strings.Cut(line, "/")
-
-		var timeField int
-		switch {
-		case kind == "pve2-storage" || strings.HasPrefix(kind, "pve-storage-"):
-			timeField = 1
-		case kind == "pve2-node" || strings.HasPrefix(kind, "pve-node-"):
-			timeField = 3
-		default:
-			continue
-		}
-
-		if fields := strings.Split(rest, ":"); timeField < len(fields) {
-			node, _, _ := strings.Cut(fields[0], "/")
-			at, _ := strconv.ParseInt(fields[timeField], 10, 40) // 0 stands for none.
-			newest[strings.Clone(node)] = max(newest[node], at)
-		}
-	}
-	if len(newest) == 0 {
-		return nil
-	}
-
-	return newest
 }

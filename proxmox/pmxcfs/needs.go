@@ -10,6 +10,8 @@ import (
 // needs is what a guest's configuration asks of the node that runs it. It follows check_local_resources and
 // scan_local_volumes in PVE/QemuMigrate.pm and its helpers, and the migration of containers in PVE/LXC/Migrate.pm.
 type needs struct {
+	shape shape
+
 	hardware bool     // something of the host itself, by its path or address
 	mappings []string // devices and directories by the names of their mappings: "pci/gpu"
 	volumes  []volume
@@ -35,11 +37,13 @@ type needs struct {
 // volume is a disk, mount point or CD image.
 type volume struct {
 	storage    string
-	replicated bool // a replication job would copy it
-	generated  bool // any node with that storage makes it anew, as for cloud-init
-	image      bool // a CD image, which no migration copies
-	linked     bool // a linked clone of a template's disk
-	snapshot   bool // a snapshot refers to it
+	name       string
+	size       int64 // 0: none is stated
+	replicated bool  // a replication job would copy it
+	generated  bool  // any node with that storage makes it anew, as for cloud-init
+	image      bool  // a CD image, which no migration copies
+	linked     bool  // a linked clone of a template's disk
+	snapshot   bool  // a snapshot refers to it
 }
 
 // numberedKey matches a key such as scsi0 or rootfs, and captures it without its number.
@@ -75,6 +79,7 @@ var volumeKeys = []string{"ide", "sata", "scsi", "virtio", "efidisk", "tpmstate"
 
 // add notes one line of a configuration.
 func (n *needs) add(key, value string) {
+	n.shape.add(key, value)
 	if slices.Contains(volumeKeys, key) {
 		n.addVolume(parseOptions(value))
 	}
@@ -166,6 +171,8 @@ func (n *needs) addVolume(options map[string]string) {
 	default:
 		n.volumes = append(n.volumes, volume{
 			storage:    storage,
+			name:       name,
+			size:       parseSize(options["size"]),
 			replicated: options["media"] != "cdrom" && isOn(cmp.Or(options["replicate"], "1")),
 			generated:  strings.Contains(name, "-cloudinit"),
 			image:      options["media"] == "cdrom",

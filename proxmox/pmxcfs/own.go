@@ -11,8 +11,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// readOwn reads the node's own files, which do not hang together with /etc/pve: the state of its watchdog, and its tasks.
-func readOwn(host fs.FS, now time.Time) proxmox.Snapshot {
+// readOwn reads the node's own files, which do not hang together with /etc/pve: the state of its watchdog, its tasks
+// and its inventory.
+func (r *Reader) readOwn(now time.Time) proxmox.Snapshot {
+	host := r.host
 	s := proxmox.Snapshot{At: now}
 	if !exists(host, "usr/share/perl5/PVE/pvecfg.pm") {
 		return s // not a Proxmox VE node
@@ -29,11 +31,12 @@ func readOwn(host fs.FS, now time.Time) proxmox.Snapshot {
 		s.Tasks = parseActive(string(text))
 		s.Origins[proxmox.PartTasks] = origin
 	}
+	var runs []proxmox.ReplicationRun
 	if data, err := readFile(host, proxmox.ReplicationStateFile); err == nil {
-		if jobs, err := parseReplication(data); err == nil {
-			s.Tasks = append(s.Tasks, jobs...)
-		}
+		runs, _ = proxmox.ParseReplication(data) // A damaged file has no runs.
 	}
+	s.Tasks = append(s.Tasks, replicationTasks(runs)...)
+	s.Inventory = r.inventory.read(host, now, runs)
 	if text, err := readFile(host, "etc/hostname"); err == nil {
 		s.View, _, _ = strings.Cut(strings.TrimSpace(string(text)), ".") // like PVE::INotify nodename
 	}
@@ -43,7 +46,7 @@ func readOwn(host fs.FS, now time.Time) proxmox.Snapshot {
 // addOwn adds the result of readOwn to the data from /etc/pve.
 func addOwn(s *proxmox.Snapshot, own proxmox.Snapshot) {
 	s.View = cmp.Or(s.View, own.View)
-	s.Watchdog, s.Tasks = own.Watchdog, own.Tasks
+	s.Watchdog, s.Tasks, s.Inventory = own.Watchdog, own.Tasks, own.Inventory
 	for _, part := range []proxmox.Part{proxmox.PartWatchdog, proxmox.PartTasks} {
 		if own.Known(part) {
 			s.Origins[part] = proxmox.Origin{Source: proxmox.FromFiles, At: own.At, View: s.View}

@@ -20,12 +20,17 @@ type offers struct {
 
 	// unthrottled has the ids of the guests with a replication job that has no rate.
 	unthrottled map[string]bool
+
+	cpus cpuTypes
 }
 
 type storage struct {
 	kind   string
 	shared bool
 	nodes  []string // nil: all
+
+	// content is nil if storage.cfg leaves it to the plug-in.
+	content []string
 }
 
 // sharedKinds are shared without saying so (PVE/Storage/Plugin.pm SHARED_STORAGE).
@@ -43,7 +48,24 @@ func (s storage) foreign() bool {
 	return !s.shared && !slices.Contains(copiedKinds, s.kind)
 }
 
-// readOffers reads the storages, replication jobs and mappings. It returns false if a file cannot be read.
+// refuses reports whether storage.cfg forbids a guest's volume on the storage.
+func (s storage) refuses(kind proxmox.GuestKind, v volume) bool {
+	content := "images"
+	switch {
+	case kind == proxmox.Container:
+		content = "rootdir"
+	case strings.HasPrefix(v.name, "iso/"):
+		content = "iso"
+	}
+
+	return s.content != nil && !slices.Contains(s.content, content)
+}
+
+func splitList(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' || r == ';' })
+}
+
+// readOffers reads the storages, replication jobs, mappings and CPU types. It returns false if a file cannot be read.
 func (p *pass) readOffers() (o offers, ok bool) {
 	ok = true
 	read := func(name string) string {
@@ -60,7 +82,10 @@ func (p *pass) readOffers() (o offers, ok bool) {
 	for _, s := range parseSections(read("storage.cfg")) {
 		found := storage{kind: s.Kind, shared: isOn(s.Keys["shared"]) || slices.Contains(sharedKinds, s.Kind)}
 		if nodes := s.Keys["nodes"]; nodes != "" {
-			found.nodes = strings.FieldsFunc(nodes, func(r rune) bool { return r == ',' || r == ' ' || r == ';' })
+			found.nodes = splitList(nodes)
+		}
+		if content := s.Keys["content"]; content != "" {
+			found.content = splitList(content)
 		}
 		if isOn(s.Keys["disable"]) {
 			found.nodes = []string{}
@@ -78,6 +103,7 @@ func (p *pass) readOffers() (o offers, ok bool) {
 	for _, kind := range []string{"pci", "usb", "directory"} {
 		o.addMappings(kind, read("mapping/"+kind+".cfg"))
 	}
+	o.cpus = cpuTypes{custom: parseSections(read("virtual-guest/cpu-models.conf")), resolved: map[string]placement.CPU{}}
 
 	return o, ok
 }
@@ -102,7 +128,7 @@ func (o *offers) addMappings(kind, text string) {
 
 // readPlacement reads where the guests could go, unless the cluster's state in s is incomplete. settings has those of
 // datacenter.cfg, and is nil if they are unknown.
-func (p *pass) readPlacement(s *proxmox.Snapshot, known map[int]guest, settings *proxmox.Placement) {
+func (p *pass) readPlacement(s *proxmox.Snapshot, known map[int]guest, reported *reports, settings *proxmox.Placement) {
 	offered, ok := p.readOffers()
 	if !ok || len(s.Nodes) == 0 || !p.Known(proxmox.PartGuests) || !s.Known(proxmox.PartRules) {
 		return
@@ -123,8 +149,25 @@ func (p *pass) readPlacement(s *proxmox.Snapshot, known map[int]guest, settings 
 	}
 
 	p.GuestGroups = p.groupGuests(s, &offered, known)
-	if p.Placement = settings; settings != nil {
-		p.Placement.Guests = offered.groupByNeeds(p.Guests, known)
+	if p.Placement = settings; settings == nil {
+		return
+	}
+
+	p.Placement.Guests = offered.groupByNeeds(p.Guests, known)
+	for _, node := range offered.nodes {
+		p.Placement.Offers = append(p.Placement.Offers, reported.offer(node, p.At))
+	}
+
+	// A guest that HA is about to start has no report yet that says so.
+	wanted := map[string]bool{}
+	for _, v := range s.Services {
+		wanted[v.SID] = v.Countable()
+	}
+	for i := range p.Guests {
+		g := &p.Guests[i]
+		if n := known[g.ID].needs; n != nil && (g.MayRun() || wanted[g.SID()]) {
+			p.Placement.Demands = append(p.Placement.Demands, offered.demandOf(g, n, reported.guests[g.ID]))
+		}
 	}
 }
 

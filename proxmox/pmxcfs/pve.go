@@ -36,7 +36,7 @@ func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
 	if now.Sub(r.lists.At) >= listsEvery || r.lists.View != p.View || r.lists.behind {
 		monitors := r.lists.CephMonitors
 		r.lists = pass{dir: r.host, Snapshot: proxmox.Snapshot{At: now, View: p.View}}
-		r.lists.readGuests(r.guests)
+		reported := r.lists.readGuests(r.guests)
 		r.lists.readCeph(monitors)
 
 		var settings *proxmox.Placement
@@ -45,7 +45,7 @@ func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
 			r.lists.Migration = parseMigration(string(text))
 			settings = parseHASettings(string(text))
 		}
-		r.lists.readPlacement(&p.Snapshot, r.guests, settings)
+		r.lists.readPlacement(&p.Snapshot, r.guests, &reported, settings)
 	}
 	p.Guests, p.Migration = slices.Clone(r.lists.Guests), r.lists.Migration
 	p.GuestGroups, p.Reported = r.lists.GuestGroups, r.lists.Reported

@@ -124,6 +124,12 @@ func (o *offers) narrowMove(c *choice, g *proxmox.Guest, n *needs) {
 	}
 	o.narrowCommon(c, n)
 
+	// A guest runs on when its storage no longer allows its content, but no migration begins (QemuServer.pm
+	// check_storage_availability, LXC/Migrate.pm prepare).
+	if slices.ContainsFunc(n.volumes, func(v volume) bool { return o.storages[v.storage].refuses(g.Kind, v) }) {
+		c.keep(placement.Storage, nil)
+	}
+
 	for _, v := range slices.Concat(n.volumes, n.idle) {
 		s := o.storages[v.storage]
 		c.keepStorage(s)

@@ -16,6 +16,7 @@ type Reader struct {
 	host      fs.FS
 	running   chan proxmox.Snapshot // result of the goroutine that reads /etc/pve; nil: none is running
 	haPackage proxmox.InstalledPackage
+	inventory inventoryReader
 
 	// Only that goroutine uses these fields.
 	guests  map[int]guest
@@ -31,7 +32,11 @@ const (
 
 // New returns a Reader. host is the machine's root directory, os.DirFS("/").
 func New(host fs.FS) *Reader {
-	return &Reader{host: host, haPackage: proxmox.InstalledPackage{Name: "pve-ha-manager"}, guests: map[int]guest{}}
+	return &Reader{
+		host: host, guests: map[int]guest{},
+		haPackage: proxmox.InstalledPackage{Name: "pve-ha-manager"},
+		inventory: inventoryReader{qemu: proxmox.InstalledPackage{Name: qemuPackage}},
+	}
 }
 
 // Source returns FromFiles.
@@ -56,7 +61,7 @@ func (r *Reader) Read(ctx context.Context) proxmox.Snapshot {
 		r.running = running
 		go func() { running <- r.readPVE(now) }()
 	}
-	own := readOwn(r.host, now)
+	own := r.readOwn(now)
 	s := proxmox.Snapshot{At: now, Faults: []proxmox.Fault{{
 		Source: proxmox.FromFiles, Part: proxmox.PartMembers, Kind: proxmox.Hanging, Where: "/etc/pve",
 		Reason: "a read is blocked", Hint: "pmxcfs is hung; see journalctl -u pve-cluster -u corosync",

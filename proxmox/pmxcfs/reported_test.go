@@ -34,20 +34,20 @@ func TestHangingStorage(t *testing.T) {
 
 // TestReportedWithoutStorages: a dead metric server aborts all reports of pvestatd but that of the node.
 func TestReportedWithoutStorages(t *testing.T) {
-	if got := parseReported("pve2-node/a:2601::17:2\n"); !maps.Equal(got, map[string]int64{"a": 17}) {
+	if got := new(parseRRD("pve2-node/a:2601::17:2\n")).times(); !maps.Equal(got, map[string]int64{"a": 17}) {
 		t.Errorf("the nodes have reported at %v", got)
 	}
 }
 
 func FuzzReported(f *testing.F) {
 	const version8 = "pve2-node/a:2601::17:2\npve2-storage/a/local:16:1:1\npve2-node/b:5:c:19:2\n\x00"
-	if got := parseReported(version8); !maps.Equal(got, map[string]int64{"a": 17, "b": 19}) {
+	if got := new(parseRRD(version8)).times(); !maps.Equal(got, map[string]int64{"a": 17, "b": 19}) {
 		f.Errorf("Proxmox VE 8 gives %v", got)
 	}
 
 	f.Add(version8)
 	f.Fuzz(func(t *testing.T, text string) {
-		for node, at := range parseReported(text) {
+		for node, at := range new(parseRRD(text)).times() {
 			if at < 0 {
 				t.Errorf("%q has reported at %d", node, at)
 			}

@@ -27,10 +27,8 @@ func parseActive(text string) []proxmox.Task {
 	return tasks
 }
 
-// parseReplication returns the replication jobs that are running, according to their state file.
-func parseReplication(data []byte) ([]proxmox.Task, error) {
-	runs, err := proxmox.ParseReplication(data)
-
+// replicationTasks returns the replication jobs that are running.
+func replicationTasks(runs []proxmox.ReplicationRun) []proxmox.Task {
 	var tasks []proxmox.Task
 	for _, run := range runs {
 		if run.Running {
@@ -39,5 +37,5 @@ func parseReplication(data []byte) ([]proxmox.Task, error) {
 			})
 		}
 	}
-	return tasks, err
+	return tasks
 }
