@@ -122,6 +122,20 @@ func Rough(d time.Duration) string {
 	return fmt.Sprintf("%.0f s", d.Seconds())
 }
 
+// Bytes formats a size with a binary unit, such as "512 MiB", "1.5 GiB" or "96 GiB".
+func Bytes(n int64) string {
+	units := []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"}
+
+	size := float64(n)
+	for math.Abs(size) >= 1024 {
+		size, units = size/1024, units[1:]
+	}
+	if math.Abs(size) < 10 {
+		return strings.TrimSuffix(fmt.Sprintf("%.1f", size), ".0") + " " + units[0]
+	}
+	return fmt.Sprintf("%.0f %s", size, units[0])
+}
+
 // Count returns a number with its noun: "no votes", "1 vote", "2 votes".
 func Count(n int, word string) string {
 	switch n {

@@ -1,6 +1,9 @@
 package placement
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Demand is the size of one guest, and what it takes from the node that runs it. Sizes are in bytes.
 type Demand struct {
@@ -37,7 +40,7 @@ type Demand struct {
 	Bridges []string `json:"bridges,omitempty"`
 
 	// MACs has the addresses of these devices, in lower case.
-	MACs []string `json:"macs,omitempty"`
+	MACs []string `json:"-"`
 
 	// OnBoot says that its node starts it after a reboot.
 	OnBoot bool `json:"onboot,omitempty"`
@@ -53,7 +56,19 @@ type CPU struct {
 	Base BaseKind `json:"base"`
 
 	// Flags has the flags that the VM needs besides those of Base, in ascending order. They are spelled as in Host.
-	Flags []string `json:"flags,omitempty"`
+	Flags Flags `json:"flags,omitempty"`
+}
+
+// Flags are the features of a processor. They are one text in JSON, because a Report may have those of thousands of VMs.
+type Flags []string
+
+// MarshalText separates the flags with spaces.
+func (f Flags) MarshalText() ([]byte, error) { return []byte(strings.Join(f, " ")), nil }
+
+// UnmarshalText reads what MarshalText wrote.
+func (f *Flags) UnmarshalText(text []byte) error {
+	*f = strings.Fields(string(text))
+	return nil
 }
 
 // BaseKind says where a virtual processor gets its flags from.

@@ -46,9 +46,9 @@ type Host struct {
 	Arch string `json:"arch,omitempty"`
 
 	// Vendor, Model and Flags describe the processor, as /proc/cpuinfo does. Flags are in ascending order.
-	Vendor string   `json:"vendor,omitempty"`
-	Model  string   `json:"model,omitempty"`
-	Flags  []string `json:"flags,omitempty"`
+	Vendor string `json:"vendor,omitempty"`
+	Model  string `json:"model,omitempty"`
+	Flags  Flags  `json:"flags,omitempty"`
 
 	// QEMU is the installed version, such as "10.0.2".
 	QEMU string `json:"qemu,omitempty"`

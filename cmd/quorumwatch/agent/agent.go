@@ -120,7 +120,7 @@ func newAgent(c Config, o *outer) *Agent {
 		planner: a.planner, addresses: addresses, probes: a.probes, role: role, silences: a.silences,
 		notifier: a.notifier, storage: storage, livenessChecker: a.livenessChecker, daemon: noCorosync{}, pve: latestOf(c.Proxmox),
 		facts: &hostFacts{}, counters: &hostCounters{}, routes: &routes{}, device: &device{}, fenceLog: &fenceLog{},
-		exposure: &exposure{}, disk: &systemDisk{}, management: &management{},
+		exposure: &exposure{}, disk: &systemDisk{}, management: &management{}, capacity: &capacity{},
 	}, outputs{reports: a.reports, traces: a.traces, memoryStore: memoryStore})
 
 	a.startWithLiveness("config", a.planner.run)
@@ -215,6 +215,9 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 func (a *Agent) watchProxmox() {
 	a.start("proxmox", a.config.Proxmox.Run)
 	a.livenessChecker.followRounds("proxmox", a.config.Proxmox)
+
+	a.judge.capacity = &capacity{log: a.config.Log, wake: newSignal(), parsed: map[uint32]parsedInventory{}}
+	a.startWithLiveness("capacity", a.judge.capacity.run)
 
 	if a.config.Journal != nil {
 		a.judge.fenceLog = &fenceLog{journal: a.config.Journal, log: a.config.Log}

@@ -88,6 +88,7 @@ func (j *judgeTask) renewBulletin(rep *checker.Report, status corosync.Status) {
 	j.outbox.sequence++
 	v.Sequence = j.outbox.sequence
 	v.Leaving = leaving
+	j.capacity.exchange.Share(now, valueOf(&j.capacity.document), &v)
 	prober.SetBulletin(mesh.EncodeMax(nil, v, probe.BulletinRoom(s.FullSize-size.IPv6Extra)))
 }
 

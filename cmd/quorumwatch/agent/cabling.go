@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -32,16 +33,25 @@ func linkEnds(p *plan) (ends []netdev.End) {
 	return ends
 }
 
+// deviceServers returns the addresses of the quorum device's server.
+func (h *hostFacts) deviceServers(ctx context.Context, p *plan) (addrs []netip.Addr) {
+	servers, _ := (&device{resolver: h.resolver}).serverAddrs(ctx, p.config) // The task of the device reports a bad name.
+	for _, server := range servers {
+		addrs = append(addrs, server.Addr())
+	}
+
+	return addrs
+}
+
 // deviceEnds returns this node's ends of the path to the QDevice; none if that is unknown.
-func (h *hostFacts) deviceEnds(ctx context.Context, p *plan) (ends []netdev.End) {
+func (h *hostFacts) deviceEnds(servers []netip.Addr) (ends []netdev.End) {
 	if h.host.Source == nil {
 		return nil
 	}
 
-	servers, _ := (&device{resolver: h.resolver}).serverAddrs(ctx, p.config) // The task of the device reports a bad name.
 	for _, server := range servers {
-		if source, err := h.host.Source(server.Addr()); err == nil {
-			ends = netdev.AddPath(ends, devicePath, source, server.Addr())
+		if source, err := h.host.Source(server); err == nil {
+			ends = netdev.AddPath(ends, devicePath, source, server)
 		}
 	}
 

@@ -32,6 +32,7 @@ type Host struct {
 	ClockUnsynchronized func() (bool, error)
 	Counters            func(interfaces map[string]uint8) []counters.Counter // as kernel.Meter.Read
 	Source              func(to netip.Addr) (netip.Addr, error)              // of packets to another host; may be nil
+	Neighbours          func(of []netip.Addr) []string                       // as kernel.Neighbours; may be nil
 	SocketTOS           func(at netip.AddrPort) (uint8, bool)                // as host.SocketTOS; may be nil
 
 	// These concern the disk below pmxcfs, and may be nil.
@@ -51,6 +52,7 @@ func Machine() *Host {
 		ClockUnsynchronized: kernel.ClockUnsynchronized,
 		Counters:            new(kernel.Meter).Read,
 		Source:              host.Route,
+		Neighbours:          kernel.Neighbours,
 		SocketTOS:           host.SocketTOS,
 		Space:               func() (host.Space, error) { return host.SpaceOf(host.SystemDisk) },
 		Touch:               func(stateDir string, flush bool) { host.Touch(host.SystemDisk, stateDir, flush) },
@@ -87,6 +89,9 @@ type machineFacts struct {
 	unsynced   bool
 	key        lint.KeyFile
 	corosync   string // It is the version of the package.
+
+	// deviceMACs has the hardware addresses of the quorum device's server, if it is in a network of this host.
+	deviceMACs []string
 }
 
 // Latest returns the last reading, or nil before the first.
@@ -109,7 +114,11 @@ func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 
 		if p != nil && due {
 			at, last = time.Now(), p
-			ends = append(linkEnds(p), h.deviceEnds(ctx, p)...)
+			servers := h.deviceServers(ctx, p)
+			ends = append(linkEnds(p), h.deviceEnds(servers)...)
+			if h.host.Neighbours != nil {
+				facts.deviceMACs = h.host.Neighbours(servers)
+			}
 			facts.unsynced = h.clockUnsynchronized()
 			facts.key = host.LintKey(cmp.Or(p.settings.KeyFile, p.config.KeyFile))
 			facts.corosync = installed.Version(os.DirFS("/"))

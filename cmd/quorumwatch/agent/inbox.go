@@ -38,8 +38,8 @@ type decoded struct {
 	ok   bool // It is valid, and does not claim to be from another node.
 }
 
-// collect returns the newest bulletins. It passes new ones to the recorder, which may be nil.
-func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *record.Recorder) []checker.PeerView {
+// collect returns the newest bulletins. It passes new ones to the recorder, which may be nil, and to the exchange.
+func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *record.Recorder, exchange *mesh.Exchange) []checker.PeerView {
 	if prober == nil || p == nil {
 		return nil
 	}
@@ -64,6 +64,9 @@ func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *
 		}
 		in.views = append(in.views, checker.PeerView{PeerStatus: d.view, At: b.At})
 
+		if isNew {
+			exchange.Take(now, p.local, &d.view)
+		}
 		if isNew && recorder != nil {
 			recorder.Take(&d.view, d.sent)
 		}

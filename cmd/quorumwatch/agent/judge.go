@@ -31,6 +31,7 @@ type sources struct {
 	facts           *hostFacts
 	counters        *hostCounters
 	disk            *systemDisk
+	capacity        *capacity
 	routes          *routes
 	silences        *silences
 	notifier        *notifier
@@ -156,12 +157,14 @@ func (j *judgeTask) end() {
 func (j *judgeTask) step(now time.Time) {
 	status := j.daemon.Status()
 	prober := j.probes.Latest()
-	views := j.inbox.collect(now, prober, j.merged.plan, j.recording.recorder)
+	views := j.inbox.collect(now, prober, j.merged.plan, j.recording.recorder, &j.capacity.exchange)
 
 	j.merge(now, status, views)
 	j.silences.follow(now, views)
 
 	in := j.input(now, status, views)
+	pve := in.Proxmox
+	j.capacity.complete(&in)
 	j.setStandby(now, j.waitsForRival(now, in.Paths))
 
 	var rep checker.Report
@@ -172,6 +175,7 @@ func (j *judgeTask) step(now time.Time) {
 	logChanges(&j.log, old, &rep)
 	j.silences.faults.follow(&rep, views)
 	j.remember(now, old, &rep)
+	j.feedCapacity(&rep, &pve)
 
 	if p := j.merged.plan; p != nil {
 		j.management.ask(managementAddrs(j.state.Unheard(), in.Proxmox.Nodes, p.addresses, j.addresses.Latest()))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/vishvananda/netlink"
 
@@ -41,4 +42,21 @@ func Route(from, to netip.Addr) (route.Route, error) {
 	out.Gateway, _ = netip.AddrFromSlice(routes[0].Gw) // invalid without a gateway
 	out.Gateway = out.Gateway.Unmap()
 	return out, nil
+}
+
+// Neighbours returns the hardware addresses that the kernel has learned for some hosts. It has none for a host behind a
+// router.
+func Neighbours(of []netip.Addr) (macs []string) {
+	if len(of) == 0 {
+		return nil
+	}
+
+	all, _ := netlink.NeighList(0, netlink.FAMILY_ALL) // After an error, what was read is still true.
+	for _, n := range all {
+		if addr, _ := netip.AddrFromSlice(n.IP); len(n.HardwareAddr) > 0 && slices.Contains(of, addr.Unmap()) {
+			macs = append(macs, n.HardwareAddr.String())
+		}
+	}
+
+	return macs
 }

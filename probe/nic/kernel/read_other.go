@@ -22,3 +22,6 @@ func Read(map[netip.Addr]int) ([]nic.Interface, error) { return nil, nil }
 
 // Route is only implemented on Linux.
 func Route(_, _ netip.Addr) (route.Route, error) { return route.Route{}, errors.ErrUnsupported }
+
+// Neighbours is only implemented on Linux.
+func Neighbours([]netip.Addr) []string { return nil }

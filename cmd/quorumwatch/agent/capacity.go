@@ -1,0 +1,179 @@
+package agent
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
+)
+
+// inventoryFor is how long the inventory of a running node counts after its agent has last confirmed it.
+const inventoryFor = time.Minute
+
+// capacity joins what /etc/pve says about guests and nodes with the inventories of all nodes. That is a task of its own,
+// because it takes long with many guests. It works only when the judge has news for it.
+type capacity struct {
+	log  zerolog.Logger
+	wake signal
+
+	job      atomic.Pointer[capacityJob]
+	newest   atomic.Pointer[capacityResult]
+	document atomic.Pointer[[]byte] // It is this node's inventory for the others.
+
+	// Only the judge's goroutine uses these.
+	exchange mesh.Exchange
+	sent     capacityNews
+
+	// Only the task uses this. The key is the node.
+	parsed map[uint32]parsedInventory
+}
+
+// capacityNews has what must change for a new capacityJob.
+type capacityNews struct {
+	placedAt  time.Time
+	inventory *proxmox.Inventory
+	documents int
+}
+
+// capacityJob is the input of the task.
+type capacityJob struct {
+	report     *checker.Report
+	pve        proxmox.Snapshot // as it was read
+	own        *proxmox.Inventory
+	documents  map[uint32]mesh.Document
+	deviceMACs []string
+}
+
+// capacityResult is its output.
+type capacityResult struct {
+	demands     []placement.Demand
+	offers      []placement.Offer
+	deviceGuest string
+}
+
+// applyTo returns a copy of c that has the result.
+func (r *capacityResult) applyTo(c *proxmox.Placement) *proxmox.Placement {
+	out := *c
+	out.Demands, out.Offers, out.DeviceGuest = r.demands, r.offers, r.deviceGuest
+
+	return &out
+}
+
+// parsedInventory is a peer's document with its content, which is nil if it is invalid.
+type parsedInventory struct {
+	data      []byte
+	inventory *proxmox.Inventory
+}
+
+// complete adds the newest result to the input of the judge.
+func (c *capacity) complete(in *checker.Input) {
+	if result := c.newest.Load(); result != nil && in.Proxmox.Placement != nil {
+		in.Proxmox.Placement = result.applyTo(in.Proxmox.Placement)
+	}
+}
+
+// feedCapacity gives the task a job if a source has changed. pve is the Snapshot that the Report was made from.
+func (j *judgeTask) feedCapacity(rep *checker.Report, pve *proxmox.Snapshot) {
+	c := j.capacity
+
+	news := capacityNews{placedAt: pve.PlacedAt, inventory: pve.Inventory, documents: c.exchange.Changes}
+	if news == c.sent {
+		return
+	}
+	c.sent = news
+
+	job := &capacityJob{report: rep, pve: *pve, documents: c.exchange.Documents()}
+	if pve.Inventory != nil {
+		job.own = pve.Inventory.WithAddresses(j.addresses.Latest(), pve.Migration.Network)
+	}
+	if facts := j.facts.Latest(); facts != nil {
+		job.deviceMACs = facts.deviceMACs
+	}
+
+	c.job.Store(job)
+	c.wake.raise()
+}
+
+func (c *capacity) run(ctx context.Context, liveness *liveness) error {
+	for {
+		liveness.idle()
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-c.wake:
+		}
+
+		liveness.busy()
+		c.work(c.job.Load())
+	}
+}
+
+func (c *capacity) work(job *capacityJob) {
+	c.document.Store(new(documentOf(job.own)))
+	if job.pve.Placement == nil {
+		c.newest.Store(nil)
+		return
+	}
+
+	joined := proxmox.WithInventories(job.pve.Placement, c.inventories(job))
+	result := &capacityResult{demands: joined.Demands, offers: joined.Offers}
+	for i := range joined.Demands {
+		if d := &joined.Demands[i]; slices.ContainsFunc(job.deviceMACs, func(mac string) bool { return slices.Contains(d.MACs, mac) }) {
+			result.deviceGuest = d.ID
+		}
+	}
+
+	c.newest.Store(result)
+}
+
+// documentOf returns an inventory as the other nodes get it, or nil. The states of the replicas are left out if there are
+// too many.
+func documentOf(inv *proxmox.Inventory) []byte {
+	if inv == nil {
+		return nil
+	}
+
+	shorter := *inv
+	shorter.Replicas = nil
+
+	for _, v := range []*proxmox.Inventory{inv, &shorter} {
+		if data, err := json.Marshal(v); err == nil && len(data) <= mesh.MaxDocument {
+			return data
+		}
+	}
+
+	return nil
+}
+
+// inventories returns those that still hold, by the name of their node. That of a node that has gone stays, because the
+// guests that it had start from its replicas.
+func (c *capacity) inventories(job *capacityJob) map[string]*proxmox.Inventory {
+	all := map[string]*proxmox.Inventory{job.pve.View: job.own}
+
+	for _, n := range job.pve.Nodes {
+		document, told := job.documents[n.ID]
+		if !told || n.Online == proxmox.Yes && job.report.At.Sub(document.Confirmed) > inventoryFor {
+			continue
+		}
+
+		if !bytes.Equal(c.parsed[n.ID].data, document.Data) {
+			inv, err := proxmox.ParseInventory(document.Data)
+			if err != nil {
+				c.log.Debug().Err(err).Str("node", n.Name).Msg("inventory dropped")
+			}
+			c.parsed[n.ID] = parsedInventory{document.Data, inv}
+		}
+		all[n.Name] = c.parsed[n.ID].inventory
+	}
+
+	return all
+}
