@@ -125,7 +125,7 @@ func (inv *Inventory) completeDemand(d *placement.Demand) {
 		}
 
 		state := inv.Replicas[k]
-		d.Replicas[i] = placement.Replica{Node: r.Node, Known: true, Failures: int(state.Failures)}
+		d.Replicas[i].Known, d.Replicas[i].Failures = true, int(state.Failures)
 		if state.Synced > 0 {
 			d.Replicas[i].Synced = time.Unix(int64(state.Synced), 0)
 		}

@@ -45,7 +45,7 @@ type Demand struct {
 	// OnBoot says that its node starts it after a reboot.
 	OnBoot bool `json:"onboot,omitempty"`
 
-	// Replicas has its replication jobs that are enabled.
+	// Replicas has its replication jobs.
 	Replicas []Replica `json:"replicas,omitempty"`
 }
 
@@ -109,6 +109,9 @@ type Volume struct {
 // Replica is the copy that a replication job keeps on another node.
 type Replica struct {
 	Node string `json:"node"`
+
+	// Disabled says that the job no longer runs, so that its copy only gets older.
+	Disabled bool `json:"disabled,omitempty"`
 
 	// Known says that the guest's node has told the state of the job. Otherwise the fields below are zero.
 	Known bool `json:"known"`

@@ -102,9 +102,9 @@ func (o *offers) demandOf(g *proxmox.Guest, n *needs, status guestStatus) placem
 		}
 	}
 
-	for _, target := range o.replicas[strconv.Itoa(g.ID)] {
-		if target != g.Node { // After a fence the job still names the node on which HA has started the guest.
-			d.Replicas = append(d.Replicas, placement.Replica{Node: target})
+	for _, job := range o.jobs[strconv.Itoa(g.ID)] {
+		if job.Node != g.Node { // After a fence the job still names the node on which HA has started the guest.
+			d.Replicas = append(d.Replicas, job)
 		}
 	}
 

@@ -15,6 +15,9 @@ type offers struct {
 	mappings map[string][]string // the nodes that have a mapping, by its name as in needs
 	replicas map[string][]string // the targets of replication, by the id of the guest
 
+	// jobs has the replication jobs, by the id of the guest. Unlike replicas, it has the disabled ones.
+	jobs map[string][]placement.Replica
+
 	// liveMappings has the mappings whose devices can migrate live.
 	liveMappings map[string]bool
 
@@ -76,7 +79,7 @@ func (p *pass) readOffers() (o offers, ok bool) {
 
 	o = offers{
 		storages: map[string]storage{}, mappings: map[string][]string{}, replicas: map[string][]string{},
-		liveMappings: map[string]bool{}, unthrottled: map[string]bool{},
+		liveMappings: map[string]bool{}, unthrottled: map[string]bool{}, jobs: map[string][]placement.Replica{},
 	}
 
 	for _, s := range parseSections(read("storage.cfg")) {
@@ -94,7 +97,14 @@ func (p *pass) readOffers() (o offers, ok bool) {
 	}
 
 	for _, job := range parseSections(read("replication.cfg")) {
-		if guest, _, _ := strings.Cut(job.ID, "-"); !isOn(job.Keys["disable"]) && job.Keys["remove_job"] == "" {
+		if job.Keys["remove_job"] != "" {
+			continue
+		}
+
+		guest, _, _ := strings.Cut(job.ID, "-")
+		disabled := isOn(job.Keys["disable"])
+		o.jobs[guest] = append(o.jobs[guest], placement.Replica{Node: job.Keys["target"], Disabled: disabled})
+		if !disabled {
 			o.replicas[guest] = append(o.replicas[guest], job.Keys["target"])
 			o.unthrottled[guest] = o.unthrottled[guest] || job.Keys["rate"] == ""
 		}
