@@ -31,7 +31,7 @@ func read(state proxmoxtest.State, change func(fstest.MapFS)) proxmox.Snapshot {
 // readAt is like Read, but for another time than the present one.
 func readAt(r *Reader, now time.Time) proxmox.Snapshot {
 	s := r.readPVE(now)
-	addOwn(&s, readOwn(r.host, now))
+	addOwn(&s, r.readOwn(now))
 	return s
 }
 
