@@ -7,6 +7,7 @@ package preflight
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -43,6 +44,15 @@ type Answer struct {
 	Incident string   `json:"incident,omitempty"`  // the key of the worst open incident, after a no or an unknown
 	Page     string   `json:"page,omitempty"`      // the URL of that incident
 
+	// First is what to do before any guest migrates.
+	First string `json:"first,omitempty"`
+
+	// Commands migrate the guests that Next does not.
+	Commands []NodeCommand `json:"commands,omitempty"`
+
+	// Stays has the guests of the stopping nodes that no command is known to move.
+	Stays []string `json:"stays,omitempty"`
+
 	// Afterwards is the command that undoes Next when the nodes are back.
 	Afterwards string `json:"afterwards,omitempty"`
 
@@ -78,6 +88,11 @@ const (
 	Refusal   Mark = "refusal"   // it makes the answer a no
 )
 
+// Symbol returns the mark in a text.
+func (m Mark) Symbol() string {
+	return map[Mark]string{Fine: "ok", Note: "-", Unseen: "?", Condition: "!", Refusal: "X"}[m]
+}
+
 // Obstacle returns in one sentence why the answer is not a plain yes.
 func (a *Answer) Obstacle() string {
 	for _, c := range a.Checks {
@@ -85,11 +100,14 @@ func (a *Answer) Obstacle() string {
 			return c.Text
 		}
 	}
+	if i := slices.IndexFunc(a.Checks, func(c Check) bool { return c.Topic == topicUnknown }); i >= 0 && a.Verdict == Conditional {
+		return a.Checks[i].Text
+	}
 
 	return a.Reason
 }
 
-// Write prints the answer for people, in at most 15 lines.
+// Write prints the answer for people, in at most 20 lines besides its Commands.
 func (a *Answer) Write(w io.Writer) error {
 	var b strings.Builder
 	line := func(layout string, args ...any) {
@@ -111,33 +129,47 @@ func (a *Answer) Write(w io.Writer) error {
 	if len(checks) > 0 {
 		line("")
 	}
-	symbols := map[Mark]string{Fine: "ok", Note: "-", Unseen: "?", Condition: "!", Refusal: "X"}
 	for _, c := range checks {
-		line("  %-2s  %-7s  %s", symbols[c.Mark], c.Topic, c.Text)
+		line("  %-2s  %-7s  %s", c.Mark.Symbol(), c.Topic, c.Text)
 	}
 
-	if len(a.MustHold) > 0 || a.Repair != "" || a.Next != "" || a.Afterwards != "" || a.Page != "" {
+	advice := a.advice()
+	if len(advice) > 0 {
 		line("")
 	}
-	if len(a.MustHold) > 0 {
-		line("%s", a.Dependence())
-	}
-	if a.Repair != "" {
-		line("Repair first: %s. Then ask again.", a.Repair)
-	}
-	if a.Next != "" {
-		line("Next: %s", a.Next)
-	}
-	if a.Afterwards != "" {
-		line("Afterwards: %s", a.Afterwards)
-	}
-	if a.Page != "" {
-		line("Incident: %s", a.Page)
+	for _, text := range advice {
+		line("%s", text)
 	}
 
 	_, err := io.WriteString(w, b.String())
 
 	return err
+}
+
+// advice returns the lines below the checks, in the order in which to follow them.
+func (a *Answer) advice() (lines []string) {
+	add := func(layout, value string) {
+		if value != "" {
+			lines = append(lines, fmt.Sprintf(layout, value))
+		}
+	}
+
+	if len(a.MustHold) > 0 {
+		add("%s", a.Dependence())
+	}
+	add("Repair first: %s. Then ask again.", a.Repair)
+	if len(a.Stays) > 0 {
+		add("Stays: %s", format.Few(a.Stays))
+	}
+	add("First: %s", a.First)
+	for _, c := range a.Commands {
+		lines = append(lines, c.Label()+": "+c.Command)
+	}
+	add("Next: %s", a.Next)
+	add("Afterwards: %s", a.Afterwards)
+	add("Incident: %s", a.Page)
+
+	return lines
 }
 
 // sentence ends a clause with a period, and begins it with a capital if it begins with an article.

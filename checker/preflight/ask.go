@@ -31,9 +31,14 @@ func (s *State) Ask(q Question) (*Answer, error) {
 		a.Page = view.LinkBelow(cmp.Or(s.report.Page, s.Agent), view.IncidentLink(i.Key, i.Since))
 	}
 
+	marks := `"!"`
+	if slices.ContainsFunc(a.Checks, func(c Check) bool { return c.Mark == Unseen && s.isCondition(c) }) {
+		marks = `"!" or "?"`
+	}
+
 	a.Headline = []string{
 		"You can " + words + ".",
-		"You can " + words + ", if you accept what is marked with \"!\".",
+		"You can " + words + ", if you accept what is marked with " + marks + ".",
 		"Do not " + words + ".",
 		"It is unknown whether you can " + words + ".",
 	}[a.Verdict]
@@ -78,11 +83,11 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 
 	a.Cost = &cost
 	a.Reason = "Then " + cost.Text + "."
-	if a.Checks, err = s.checks(action); err != nil {
+	a.Guests = s.prospects(action)
+	if a.Checks, err = s.checks(action, a.Guests); err != nil {
 		return err
 	}
 
-	a.Guests = s.prospects(action)
 	if a.Steps = s.shutdownSteps(action); len(a.Steps) > 0 {
 		a.Reason = "Afterwards " + cost.Text + ", so the order matters."
 	}
@@ -106,14 +111,17 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 		a.Verdict, a.Reason = Unknown, sentence(awaited)+" Ask again, or use --wait."
 
 		return nil
-	case slices.ContainsFunc(a.Checks, func(c Check) bool { return c.Mark == Condition }):
-		a.Verdict = Conditional
 	}
 
 	if a.Verdict >= No {
 		a.Repair, err = s.repair(action)
 
 		return err
+	}
+
+	departure := s.departure(a.Guests)
+	if a.Checks = append(a.Checks, departure.checks...); slices.ContainsFunc(a.Checks, s.isCondition) {
+		a.Verdict = Conditional
 	}
 
 	for _, f := range meanwhile {
@@ -124,7 +132,7 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 			a.MustHold = append(a.MustHold, f.Name+" (for Ceph)")
 		}
 	}
-	a.Next, a.Afterwards = s.withNoout(s.commands(action, a.Guests))
+	s.propose(a, action, departure)
 
 	return nil
 }

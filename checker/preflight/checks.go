@@ -1,8 +1,10 @@
 package preflight
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -15,9 +17,14 @@ import (
 const lowMargin = 0.5
 
 // checks returns the evidence, with at most one line for each topic.
-func (s *State) checks(action whatif.Action) ([]Check, error) {
+func (s *State) checks(action whatif.Action, guests prospects) ([]Check, error) {
 	nodes, err := s.checkNodes(action)
-	all := []Check{nodes, s.checkLinks(), s.checkDevice(action)}
+	if err != nil {
+		return nil, err
+	}
+
+	device, err := s.checkDeviceGuest(action)
+	all := []Check{nodes, s.checkLinks(), cmp.Or(device, s.checkDevice(action))}
 
 	if s.report == nil {
 		text := "No agent answers. Packet loss, the margin, ports, watchdogs and guests were not seen."
@@ -25,28 +32,47 @@ func (s *State) checks(action whatif.Action) ([]Check, error) {
 	} else {
 		all = append(all, s.checkPorts(action), s.checkCables(action), s.checkMargin(), s.checkStanding())
 		all = append(all, s.checkHA(action))
-		all = append(all, s.checkGuests(action)...)
+		all = append(all, s.checkGuests(action, guests)...)
 	}
 	all = append(all, s.checkCeph(action))
 
 	return slices.DeleteFunc(all, func(c Check) bool { return c.Text == "" }), err
 }
 
-// checkNodes looks for nodes that are missing or may be leaving. An agent stops before its node's Corosync does.
-func (s *State) checkNodes(action whatif.Action) (Check, error) {
-	var leaving []uint32
-	if s.report != nil {
-		for _, n := range s.report.Cluster.Nodes {
-			if n.Member == checker.Yes && n.Agent == checker.AgentStopped && !slices.Contains(action.Stop, n.ID) {
-				leaving = append(leaving, n.ID)
-			}
+// leaving returns the other members that may be about to stop, and a clause for each sign of that. An agent stops before
+// its node's Corosync does.
+func (s *State) leaving(action whatif.Action) (ids []uint32, signs []string) {
+	if s.report == nil {
+		return nil, nil
+	}
+
+	var stopped, maintained []uint32
+	for _, n := range s.report.Cluster.Nodes {
+		switch ha := s.report.HA; {
+		case n.Member != checker.Yes, slices.Contains(action.Stop, n.ID):
+		case n.Agent == checker.AgentStopped:
+			stopped = append(stopped, n.ID)
+		case ha != nil && ha.Placement != nil && ha.Placement.Node(n.Name).Maintenance:
+			maintained = append(maintained, n.ID)
 		}
 	}
 
-	if len(leaving) > 0 {
+	if len(stopped) > 0 {
+		signs = append(signs, s.names(stopped)+" may be shutting down, since the agent there was stopped.")
+	}
+	if len(maintained) > 0 {
+		signs = append(signs, s.names(maintained)+format.Plural(len(maintained), " is", " are")+" in maintenance, and may reboot.")
+	}
+
+	return slices.Concat(stopped, maintained), signs
+}
+
+// checkNodes looks for nodes that are missing or may be leaving.
+func (s *State) checkNodes(action whatif.Action) (Check, error) {
+	if leaving, signs := s.leaving(action); len(leaving) > 0 {
 		action.Stop = slices.Concat(action.Stop, leaving)
 		cost, _, err := whatif.Try(s.cluster, s.stakes, action)
-		text := fmt.Sprintf("%s may be shutting down, since the agent there was stopped. If so, %s.", s.names(leaving), cost.Text)
+		text := fmt.Sprintf("%s If so, %s.", strings.Join(signs, " "), cost.Text)
 
 		return Check{"nodes", Condition, text}, err
 	}
@@ -138,6 +164,25 @@ func (s *State) checkDevice(action whatif.Action) Check {
 	}
 
 	return Check{"device", Fine, "All members reach the QDevice."}
+}
+
+// checkDeviceGuest says what an action costs if the server of the quorum device is a guest of a node that stops.
+func (s *State) checkDeviceGuest(action whatif.Action) (Check, error) {
+	c := s.placement()
+	if c == nil || c.DeviceGuest == "" || s.cluster.Quorum.Device == nil {
+		return Check{}, nil
+	}
+
+	id, node := c.Find(c.DeviceGuest)
+	if !slices.Contains(s.stoppingMembers(action), node) {
+		return Check{}, nil
+	}
+
+	action.Device = true
+	cost, _, err := whatif.Try(s.cluster, s.stakes, action)
+	text := fmt.Sprintf("The server of the QDevice is %s on %s. Move it first: if it stops too, %s.", id, node, cost.Text)
+
+	return Check{"device", Condition, text}, err
 }
 
 func (s *State) checkMargin() Check {

@@ -55,10 +55,6 @@ func (s *State) commands(action whatif.Action, all prospects) (next, afterwards 
 		return "", ""
 	}
 
-	if len(s.onForeignStorage(all)) > 0 {
-		return "", ""
-	}
-
 	mayBlock := slices.ContainsFunc(all, func(p placement.Prospect) bool { return p.Reboot.MayBlock() })
 	managed := slices.ContainsFunc(all, func(p placement.Prospect) bool { return p.Maintenance != "" })
 

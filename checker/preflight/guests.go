@@ -8,57 +8,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
-// reasons has the words for each reason why a guest cannot go elsewhere, in the order of the answer.
-var reasons = []struct {
-	reason placement.Reason
-	words  string
-}{
-	{placement.Device, "passed-through device"},
-	{placement.NotLive, "no live migration"},
-	{placement.Disk, "local storage"},
-	{placement.Image, "local CD image"},
-	{placement.Snapshot, "snapshot on local storage"},
-	{placement.Clone, "linked clone on local storage"},
-	{placement.Snippet, "local snippet, which other nodes may lack"},
-	{placement.Storage, "storage that other nodes lack"},
-	{placement.Rule, "HA rule"},
-	{placement.NoNode, "no other node takes guests"},
-	{placement.Stalled, "the HA manager or an LRM does not work"},
-	{placement.Locked, "locked, as by a backup"},
-	{placement.Unread, "not read yet"},
-}
-
-// byReason returns "vm:100 (passed-through device); ct:101 and ct:102 (local storage)".
-func byReason(all map[placement.Reason]guests) string {
-	var parts []string
-	for _, r := range reasons {
-		if g := all[r.reason]; g.count > 0 {
-			parts = append(parts, fmt.Sprintf("%v (%s)", g, r.words))
-		}
-	}
-
-	return strings.Join(parts, "; ")
-}
-
 // placement returns what decides where guests go, as far as Corosync's membership agrees. It is nil if that is unknown.
 func (s *State) placement() *placement.Cluster {
-	if s.report == nil || s.report.HA == nil || s.report.HA.Placement == nil || s.guestDoubt() != "" {
-		return nil
-	}
+	c, _ := PlacementOf(s.report, s.nameList(s.cluster.Present.Absent))
 
-	c := *s.report.HA.Placement
-	c.Nodes = slices.Clone(c.Nodes)
-	absent := s.nameList(s.cluster.Present.Absent)
-	for i := range c.Nodes {
-		c.Nodes[i].Away = c.Nodes[i].Away || slices.Contains(absent, c.Nodes[i].Name)
-	}
-
-	return &c
+	return c
 }
 
 func (s *State) nameList(ids []uint32) (names []string) {
@@ -110,24 +68,22 @@ func (all prospects) String() string {
 	return named.String()
 }
 
-// explained lists the guests with a reason of each.
-func (all prospects) explained(reasonOf func(placement.Prospect) placement.Reason) string {
-	sorted := map[placement.Reason]guests{}
+// explained lists the guests with their obstacles.
+func (all prospects) explained() string {
+	var moves []placement.Move
 	for _, p := range all {
-		same := sorted[reasonOf(p)]
-		sorted[reasonOf(p)] = guests{same.count + 1, append(same.names, p.ID)}
+		moves = append(moves, placement.Move{ID: p.ID, Obstacle: p.Obstacle})
 	}
 
-	return byReason(sorted)
+	return Obstacles(moves)
 }
 
 // checkGuests says where the guests of the stopping nodes can go, and what a reboot would do to them now.
-func (s *State) checkGuests(action whatif.Action) []Check {
+func (s *State) checkGuests(action whatif.Action, all prospects) []Check {
 	if s.placement() == nil {
 		return []Check{s.checkUnplacedGuests(action)}
 	}
 
-	all := s.prospects(action)
 	if unread := s.awaited(action, all); unread != "" {
 		return []Check{{"guests", Condition, sentence(unread)}}
 	}
@@ -162,8 +118,7 @@ func (s *State) checkMoves(all prospects, stopping []string) Check {
 		sentences = append(sentences, "In maintenance HA moves "+format.List(moves)+".")
 	}
 
-	alone := all.inMaintenance("")
-	if free := alone.because("").where(func(p placement.Prospect) bool { return p.Tie == "" }); len(free) > 0 {
+	if free := all.where(func(p placement.Prospect) bool { return p.ByHand != nil && p.ByHand.To != "" }); len(free) > 0 {
 		sentences = append(sentences, fmt.Sprintf("Migrate %v yourself.", free))
 	}
 
@@ -189,8 +144,6 @@ func (s *State) checkMoves(all prospects, stopping []string) Check {
 
 // troublesOf returns a sentence for each kind of guest that cannot simply leave its node.
 func troublesOf(all prospects) (sentences []string) {
-	reason := func(p placement.Prospect) placement.Reason { return p.Reason }
-	tie := func(p placement.Prospect) placement.Reason { return p.Tie }
 	say := func(some prospects, format string, args ...any) {
 		if len(some) > 0 {
 			sentences = append(sentences, fmt.Sprintf(format, args...))
@@ -198,10 +151,10 @@ func troublesOf(all prospects) (sentences []string) {
 	}
 
 	blocking := all.inMaintenance(placement.Blocks)
-	say(blocking, "HA cannot move %s.", blocking.explained(reason))
+	say(blocking, "HA cannot move %s.", blocking.explained())
 
 	unsure := all.inMaintenance(placement.Unknown)
-	say(unsure, "HA may fail to move %s.", unsure.explained(reason))
+	say(unsure, "HA may fail to move %s.", unsure.explained())
 
 	copied := all.where(func(p placement.Prospect) bool { return p.Maintenance.Moves() && p.Tie != "" })
 	say(copied, "HA must copy the local disks of %v.", copied)
@@ -209,13 +162,10 @@ func troublesOf(all prospects) (sentences []string) {
 	straying := all.where(func(p placement.Prospect) bool { return p.Strays })
 	say(straying, "HA may move %v to a node without a replica, which breaks the replication.", straying)
 
+	tied := all.where(func(p placement.Prospect) bool { return p.ByHand != nil && p.ByHand.To == "" })
+	say(tied, "%d cannot migrate: %s.", len(tied), tied.explained())
+
 	alone := all.inMaintenance("")
-	tied := alone.where(func(p placement.Prospect) bool { return p.Tie != "" })
-	say(tied, "%d cannot start elsewhere: %s.", len(tied), tied.explained(tie))
-
-	locked := alone.because(placement.Locked)
-	say(locked, "A job, such as a backup, has locked %v.", locked)
-
 	frozen := alone.because(placement.Restarting)
 	say(frozen, "HA has frozen %v, as it does while it restarts after an update. Ask again.", frozen)
 
@@ -228,7 +178,7 @@ func troublesOf(all prospects) (sentences []string) {
 	return sentences
 }
 
-// checkReboot says what a reboot would do now to the guests of HA. One that may hang is a condition in any case.
+// checkReboot says what a reboot would do now to the guests. One that may hang is a condition in any case.
 func (s *State) checkReboot(all prospects, stopping []string) Check {
 	c := s.placement()
 	cause := "shutdown_policy=" + string(c.Policy)
@@ -242,7 +192,7 @@ func (s *State) checkReboot(all prospects, stopping []string) Check {
 	blocking := all.where(func(p placement.Prospect) bool { return p.Reboot == placement.Blocks })
 	unsure := all.where(func(p placement.Prospect) bool { return p.Reboot == placement.Unknown })
 	moving := unsure.because(placement.Moving, placement.Arriving)
-	managed := all.where(func(p placement.Prospect) bool { return p.Maintenance != "" })
+	stopped := all.where(func(p placement.Prospect) bool { return p.Reboot == placement.Stopped })
 
 	switch stalled := unsure.because(placement.Stalled); {
 	case len(stalled) > 0:
@@ -253,35 +203,21 @@ func (s *State) checkReboot(all prospects, stopping []string) Check {
 		return Check{"reboot", Condition, fmt.Sprintf("A shutdown may wait for ever for %v (%s). Run the next command first.", unsure, cause)}
 	case len(moving) > 0:
 		return Check{"reboot", Condition, fmt.Sprintf("HA is moving %v. Wait for that, or the shutdown may hang.", moving)}
-	case len(managed) == 0:
+	case len(stopped) > 0:
+		text := fmt.Sprintf("A reboot now would stop %v.", stopped)
+		if len(stopped.inMaintenance("")) < len(stopped) {
+			text = fmt.Sprintf("A reboot now would stop %v. Without maintenance it stops the guests of HA too (%s).", stopped, cause)
+		}
+		if s.IgnoreGuests {
+			return Check{"reboot", Note, text}
+		}
+
+		return Check{"reboot", Condition, text}
+	case len(all) == 0:
 		return Check{}
 	}
 
-	text := fmt.Sprintf("Without maintenance a reboot stops the guests of HA too (%s).", cause)
-	if c.Policy == placement.Migrate {
-		text = fmt.Sprintf("A shutdown first waits until HA has moved its guests (%s).", cause)
-	}
-
-	return Check{"reboot", Note, text + s.acrossSites(managed, c.Workers)}
-}
-
-// acrossSites returns a warning if HA may migrate guests to another site, and otherwise "".
-func (s *State) acrossSites(all prospects, workers int) string {
-	sites := map[string]string{}
-	for _, n := range s.cluster.Nodes {
-		sites[n.Name] = n.Site
-	}
-
-	for _, p := range all {
-		for _, target := range p.Targets {
-			if site := sites[target]; site != "" && site != sites[p.Node] && p.Maintenance != placement.Blocks {
-				return fmt.Sprintf(" HA migrates up to %d at once, also to site %s: ask 'preflight migrate %s %s' first.",
-					workers, site, input.ShellWord(p.Node), input.ShellWord(site))
-			}
-		}
-	}
-
-	return ""
+	return Check{"reboot", Note, fmt.Sprintf("A shutdown first waits until HA has moved its guests (%s).", cause)}
 }
 
 // isArmed reports whether one of some nodes is armed.

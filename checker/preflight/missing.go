@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -57,9 +56,7 @@ func (s *State) awaited(action whatif.Action, guests prospects) string {
 // only those of HA, which may hold up a shutdown.
 func (s *State) onForeignStorage(all prospects) prospects {
 	return all.where(func(p placement.Prospect) bool {
-		withoutHA := p.Maintenance == "" && (p.Reason == "" || p.Reason == placement.Locked)
-
-		return p.Foreign && (!s.IgnoreGuests || !withoutHA)
+		return p.Foreign && (!s.IgnoreGuests || p.ByHand == nil)
 	})
 }
 
@@ -124,7 +121,7 @@ func (s *State) checkUnplacedGuests(action whatif.Action) Check {
 	}
 
 	nodes := s.names(stopping)
-	doubt := cmp.Or(s.guestDoubt(), "the agent does not report where guests can go")
+	_, doubt := PlacementOf(s.report, nil)
 
 	switch {
 	case !s.knowsGuests():

@@ -31,6 +31,9 @@ type Question struct {
 
 	// From and To are the nodes or sites between which guests migrate.
 	From, To string
+
+	// Guests has those that migrate, or none for all.
+	Guests []string
 }
 
 // Kinds returns all kinds of questions, in the order of the page.
@@ -75,7 +78,7 @@ func Kinds() []Kind {
 		},
 		{
 			Name:       "migrate",
-			Summary:    "Ask whether guests may migrate between two nodes or sites, and how fast",
+			Summary:    "Ask whether guests can migrate between two nodes or sites: where to, and how fast",
 			Example:    "north south",
 			Heading:    "Migrate guests",
 			Migration:  true,
@@ -84,6 +87,7 @@ func Kinds() []Kind {
 			parts: []part{
 				{key: "from", word: "FROM", text: func(q *Question) *string { return &q.From }},
 				{key: "to", word: "TO", text: func(q *Question) *string { return &q.To }},
+				{key: "guest", word: "GUEST", optional: true, list: func(q *Question) *[]string { return &q.Guests }},
 			},
 		},
 	}

@@ -85,9 +85,10 @@ func (p part) set(q *Question, values []string) (rest []string) {
 	switch {
 	case p.flag != nil:
 		*p.flag(q) = true
+	case len(values) == 0:
 	case p.list != nil:
 		*p.list(q) = values
-	case len(values) > 0:
+	default:
 		*p.text(q) = values[0]
 		if p.isLink {
 			*p.text(q) = input.LinkNumber(values[0])
@@ -104,6 +105,8 @@ func (k Kind) Usage() string {
 	for _, p := range k.parts {
 		switch {
 		case p.flag != nil:
+		case p.list != nil && p.optional:
+			usage += " [" + p.word + "...]"
 		case p.list != nil:
 			usage += " " + p.word + "..."
 		case p.optional:
@@ -121,6 +124,8 @@ func (k Kind) Arity() (least, most int) {
 	for _, p := range k.parts {
 		switch {
 		case p.flag != nil:
+		case p.list != nil && p.optional:
+			return least, math.MaxInt
 		case p.list != nil:
 			return least + 1, math.MaxInt
 		case p.optional:

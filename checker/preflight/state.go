@@ -19,8 +19,11 @@ type State struct {
 	HasCeph bool  // the cluster has Ceph, even if no agent says so
 	NoCeph  bool  // this node has no ceph.conf, so the agent need not have read one
 
-	IgnoreGuests bool   // guests that cannot start elsewhere are no condition
+	IgnoreGuests bool   // guests that go down, or are not known to arrive, are no condition
 	Agent        string // the URL at which the report was read, for links; may be empty
+
+	// Judge says whether the way and the ring stand some migrations. Without it, they are not examined.
+	Judge func(Traffic) Passage
 
 	name    string
 	cluster whatif.Cluster // with its present state

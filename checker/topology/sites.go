@@ -29,8 +29,11 @@ type nearness struct {
 	times float64       // least ratio between the round trip to another site and the longest one before it
 }
 
+// SiteDistance is the shortest round trip between two sites that FindSites tells apart.
+const SiteDistance = time.Millisecond
+
 // strict is the criterion for new sites.
-func strict() nearness { return nearness{far: time.Millisecond, times: 3} }
+func strict() nearness { return nearness{far: SiteDistance, times: 3} }
 
 // loose is the criterion for sites that are in effect.
 func loose() nearness { return nearness{far: 700 * time.Microsecond, times: 2} }

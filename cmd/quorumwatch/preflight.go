@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"reflect"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
@@ -81,6 +83,15 @@ type preflightRun struct {
 
 	// ownNode is the node whose agent or Corosync gave the last state, or "" if that is unknown.
 	ownNode string
+
+	judged judged
+}
+
+// judged is the last answer about migrations.
+type judged struct {
+	at      time.Time
+	traffic preflight.Traffic
+	passage preflight.Passage
 }
 
 // preflightAsk answers a question once.
@@ -186,6 +197,7 @@ func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
 			return nil, err
 		}
 		state.Agent = agent.String()
+		state.Judge = r.judge(ctx, agent, reading)
 
 		return state, nil
 	}
@@ -194,6 +206,26 @@ func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
 	r.ownNode = localNode(&c, status.LocalID)
 
 	return preflight.FromCorosync(c, &status), nil
+}
+
+// judge returns the function that asks about migrations. Its answer is kept for a while, because --wait asks every second,
+// and each answer has the agent read its logs, and logs in on the targets.
+func (r *preflightRun) judge(ctx context.Context, agent *agentapi.Agent, reading agentapi.Reading) func(preflight.Traffic) preflight.Passage {
+	const keepFor = 10 * time.Second
+
+	return func(t preflight.Traffic) preflight.Passage {
+		if last := r.judged; time.Since(last.at) < keepFor && reflect.DeepEqual(last.traffic, t) {
+			return last.passage
+		}
+
+		passage := preflight.Unexamined
+		if facts, err := migrationFacts(ctx, agent); err == nil {
+			passage = migrate.Judge(reading.Report, facts, loginFrom(ctx, r.agent, reading.Report.Node.Name), reading.At)(t)
+		}
+		r.judged = judged{time.Now(), t, passage}
+
+		return passage
+	}
 }
 
 // localNode returns the name of this machine in a cluster, or "". The id is that of the running Corosync, or 0.

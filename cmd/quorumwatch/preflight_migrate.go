@@ -2,10 +2,12 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"time"
 
@@ -25,6 +27,7 @@ type migrateRun struct {
 	question
 	agent    agentFlag
 	rehearse bool
+	all      bool
 	upTo     uint64
 	stepTime time.Duration
 }
@@ -33,36 +36,43 @@ func newMigrateCommand(p *process, kind preflight.Kind) *cobra.Command {
 	r := &migrateRun{question: question{process: p}}
 
 	cmd := commandOfKind(kind)
-	cmd.Long = kind.Summary + `. Ask on the source node.
+	cmd.Long = kind.Summary + `.
+Ask as root on the source node. Without a GUEST, such as 100, it asks about all that run there.
+It logs in on the targets as a migration does, and sends no load.
 
 --rehearse measures it: the source sends a rising load to the target over ssh, until Corosync's
-paths show the first sign. No guest moves. It needs a cluster that is Safe.` + preflightStatuses
-	cmd.Example += "\n  quorumwatch preflight migrate pve1 pve3 --rehearse"
+paths show the first sign. No guest moves. It needs a cluster that is Safe. The agent
+remembers the result.` + preflightStatuses
+	cmd.Example += "\n  quorumwatch preflight migrate pve1 pve3 100 101\n  quorumwatch preflight migrate pve1 pve3 --rehearse"
 
 	flags := cmd.Flags()
 	r.agent.register(p, cmd, agentUsage)
 	flags.BoolVar(&r.json, "json", false, "print JSON (docs/migrate.md)")
+	flags.BoolVar(&r.all, "all", false, "list every guest")
 	flags.BoolVar(&r.rehearse, "rehearse", false, "find the highest safe rate with a rising load")
 	flags.Uint64Var(&r.upTo, "up-to", 0, "highest rate to rehearse, in `KiB/s` like bwlimit (default: what the network carries)")
 	flags.DurationVar(&r.stepTime, "step-time", rehearse.DefaultStepTime, "`duration` of each rate of the rehearsal")
 
 	check := arguments(cmd.Args)
 	cmd.Args = func(cmd *cobra.Command, args []string) error { return r.unanswered(check(cmd, args)) }
-	cmd.RunE = func(cmd *cobra.Command, args []string) error { return r.unanswered(r.run(cmd, args[0], args[1])) }
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return r.unanswered(r.run(cmd, kind.FromArguments(args)))
+	}
 
 	return cmd
 }
 
 // run prints the answer. Its error is the verdict unless that is yes.
-func (r *migrateRun) run(cmd *cobra.Command, from, to string) error {
+func (r *migrateRun) run(cmd *cobra.Command, q preflight.Question) error {
 	if err := r.checkFlags(cmd); err != nil {
 		return err
 	}
 
-	a, err := r.ask(cmd.Context(), from, to)
+	a, err := r.ask(cmd.Context(), q)
 	if err != nil {
 		return err
 	}
+	a.All = r.all
 
 	if r.json {
 		err = text.JSON(r.out, a)
@@ -93,7 +103,7 @@ func (r *migrateRun) checkFlags(cmd *cobra.Command) error {
 	return nil
 }
 
-func (r *migrateRun) ask(ctx context.Context, from, to string) (*migrate.Answer, error) {
+func (r *migrateRun) ask(ctx context.Context, q preflight.Question) (*migrate.Answer, error) {
 	agent, err := r.openAgent(ctx, r.agent)
 	if err != nil {
 		return nil, err
@@ -109,15 +119,30 @@ func (r *migrateRun) ask(ctx context.Context, from, to string) (*migrate.Answer,
 		return nil, err
 	}
 
-	c, err := migrate.New(reading.Report, facts, from, to, reading.At)
+	c, err := migrate.New(reading.Report, facts, q.From, q.To, reading.At)
+	if err == nil {
+		err = c.Select(q.Guests)
+	}
 	if err != nil {
 		return nil, err
 	}
+
+	c.TryLogins(loginFrom(ctx, r.agent, reading.Report.Node.Name))
 	if !r.rehearse {
 		return c.Ask(), nil
 	}
 
 	return r.runRehearsal(ctx, agent, c)
+}
+
+// loginFrom returns the function that tries ssh, or nil unless this is root on the node of the agent that answers.
+func loginFrom(ctx context.Context, agent agentFlag, node string) migrate.Login {
+	hostname, _ := os.Hostname() // Without it, no node matches.
+	if agent.named() || os.Geteuid() != 0 || !rehearse.IsHost(hostname, node) {
+		return nil
+	}
+
+	return func(plans []migrate.Plan) []error { return rehearse.Login(ctx, plans) }
 }
 
 // migrationFacts downloads what an agent knows about migrations.
@@ -166,7 +191,28 @@ func (r *migrateRun) runRehearsal(ctx context.Context, agent *agentapi.Agent, c 
 	rehearsal := rehearse.Run(ctx, config, load)
 	fmt.Fprintln(r.err)
 
+	if result, shown := c.Result(rehearsal); shown {
+		if err := r.remember(ctx, result); err != nil {
+			printError(r.err, fmt.Errorf("the agent will not remember this result: %w", err))
+		}
+	}
+
 	return c.Conclude(rehearsal), nil
+}
+
+// remember hands a result to this node's agent.
+func (r *migrateRun) remember(ctx context.Context, result migrate.Result) error {
+	if r.agent.named() {
+		return &hinted{errors.New("an agent accepts no changes over the network"), "rehearse on the source node, without --agent"}
+	}
+
+	text, err := json.Marshal(result)
+	if err != nil {
+		return err
+	}
+	query := url.Values{"result": {string(text)}}
+
+	return askControl(ctx, controlSocket(r.machine().Settings), http.MethodPut, "/rehearsed?"+query.Encode(), new(struct{}))
 }
 
 // showSteps returns a function that prints a row for each step. On a terminal it redraws the row of the running step.

@@ -29,7 +29,7 @@ func newOutageCommand(p *process, kind preflight.Kind, unnamed nodeChoice) *cobr
 
 	var ignoreGuests bool
 	if kind.StopsNodes {
-		cmd.Flags().BoolVar(&ignoreGuests, "ignore-guests", false, "accept that guests go down which cannot start elsewhere, and that an agent does not read /etc/pve")
+		cmd.Flags().BoolVar(&ignoreGuests, "ignore-guests", false, "accept that guests go down, and that an agent does not read /etc/pve")
 	}
 
 	return newPreflight(p, cmd, func(ctx context.Context, r *preflightRun, args []string) (*preflight.Answer, error) {

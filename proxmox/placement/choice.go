@@ -261,8 +261,6 @@ func (ch *choice) reaches(c candidates, r Reach) (certainty, Reason) {
 	switch {
 	case len(ch.open) == 0:
 		return never, NoNode
-	case r.Limit == NoMemory && len(c.allowed) > 0 && len(r.among(c.allowed)) == 0:
-		return perhaps, NoMemory // Proxmox VE does not check it, so the guest may arrive and take the memory of others.
 	case r.Limit != "" && len(r.Nodes) == 0:
 		return never, r.Limit
 	case len(c.allowed) == 0:

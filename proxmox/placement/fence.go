@@ -9,7 +9,7 @@ import (
 type Recovery struct {
 	ID, Node string
 
-	// Fate is Restart, Stopped or Unknown. A guest without enough memory is Unknown, because HA starts it all the same.
+	// Fate is Restart, Stopped or Unknown. Stopped for lack of memory means that no node has room: HA tries all the same.
 	Fate Fate
 
 	// Obstacle says why the Fate is not Restart.

@@ -3,6 +3,7 @@ package placement
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // Offline is the Reason for a guest whose node is no member.
@@ -55,6 +56,19 @@ type Plan struct {
 
 	// Left has the memory that stays available on each target that takes guests, if that is known.
 	Left map[string]int64
+}
+
+// Find returns the id and the node of the guest with an id or a number, if it may run.
+func (c *Cluster) Find(name string) (id, node string) {
+	for _, group := range c.Guests {
+		for _, id := range group.IDs {
+			if group.State != Down && (id == name || strings.HasSuffix(id, ":"+name)) {
+				return id, group.Node
+			}
+		}
+	}
+
+	return "", ""
 }
 
 // Migrate chooses a target for each guest of a Request. It places at least as many as a first fit does.

@@ -243,6 +243,8 @@ func (ch *choice) move(g *guest, c candidates) (Fate, Reason) {
 	sure, reason := ch.reaches(c, g.needs.Move)
 
 	switch {
+	case sure == never && reason == NoMemory:
+		return Unknown, reason // Proxmox VE does not check it, so the guest may arrive and take the memory of others.
 	case sure == never:
 		return Blocks, reason
 	case g.needs.Cold:

@@ -33,7 +33,8 @@ func (n Node) Facts(ctx context.Context) *migrate.Facts {
 		return f
 	}
 
-	f.Jobs = readJobs(n.Root, n.Report.At.Add(-history.MaxAge))
+	index, since := readIndex(n.Root), n.Report.At.Add(-history.MaxAge)
+	f.Jobs, f.Failures = readJobs(n.Root, index, since), readFailures(n.Root, index, since)
 	for i := range f.Jobs {
 		f.Jobs[i].Effect = n.effect(f.Jobs[i])
 	}

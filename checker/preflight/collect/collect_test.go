@@ -157,7 +157,7 @@ func FuzzJobs(f *testing.F) {
 			proxmox.ReplicationStateFile: {Data: []byte(replications)},
 		}
 
-		for _, j := range readJobs(root, time.Unix(0, 0)) {
+		for _, j := range readJobs(root, readIndex(root), time.Unix(0, 0)) {
 			if j.End.Before(j.Start) || j.Rate < 0 || j.Limit < 0 || j.Tasks < 1 {
 				t.Errorf("%+v", j)
 			}

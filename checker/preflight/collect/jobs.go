@@ -32,18 +32,27 @@ const (
 	shortestRate = 10 * time.Second
 )
 
-// readJobs returns the latest jobs that began after a time, the newest first. It returns nil if there is no list of tasks.
-func readJobs(root fs.FS, since time.Time) []migrate.Job {
+// readIndex returns the lines of the list of tasks, the oldest first. It returns nil if there is no such list.
+func readIndex(root fs.FS) []string {
 	newer, errNewer := fs.ReadFile(root, tasksDir+"/index")
 	older, errOlder := fs.ReadFile(root, tasksDir+"/index.1")
 	if errNewer != nil && errOlder != nil {
 		return nil
 	}
 
+	return strings.Split(string(older)+string(newer), "\n")
+}
+
+// readJobs returns the latest jobs that began after a time, the newest first. It returns nil without an index.
+func readJobs(root fs.FS, index []string, since time.Time) []migrate.Job {
+	if index == nil {
+		return nil
+	}
+
 	tasks := readReplications(root)
 	logs := 0
 
-	for _, line := range slices.Backward(strings.Split(string(older)+string(newer), "\n")) {
+	for _, line := range slices.Backward(index) {
 		upid, task, ok := parseTask(line)
 		if !ok || task.Start.Before(since) {
 			continue
@@ -53,7 +62,7 @@ func readJobs(root fs.FS, since time.Time) []migrate.Job {
 			if logs++; logs > maxLogs {
 				continue
 			}
-			readLog(root, upid, &task)
+			withLog(root, upid, func(log io.Reader) { parseLog(log, &task) })
 		}
 
 		tasks = append(tasks, task)
@@ -86,8 +95,8 @@ func parseTask(line string) (upid string, job migrate.Job, ok bool) {
 	return fields[0], migrate.Job{Load: task.Load, Tasks: 1, Start: task.Start, End: time.Unix(int64(end), 0)}, true
 }
 
-// readLog adds what the log of a migration says. The log lies in the folder of the last digit of its start time.
-func readLog(root fs.FS, upid string, job *migrate.Job) {
+// withLog passes the log of a task to parse, if there is one. The log lies in the folder of the last digit of its start time.
+func withLog(root fs.FS, upid string, parse func(io.Reader)) {
 	start := strings.Split(upid, ":")[4]
 
 	f, err := root.Open(tasksDir + "/" + start[len(start)-1:] + "/" + upid)
@@ -96,7 +105,7 @@ func readLog(root fs.FS, upid string, job *migrate.Job) {
 	}
 	defer f.Close()
 
-	parseLog(io.LimitReader(f, longestLog), job)
+	parse(io.LimitReader(f, longestLog))
 }
 
 // Lines of a migration's log. Its "average migration speed" is of no use: it counts empty pages, which are not sent.

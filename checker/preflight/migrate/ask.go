@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/input"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // Answer says whether guests may migrate now. docs/migrate.md describes its JSON.
@@ -27,7 +28,23 @@ type Answer struct {
 	// Instead says what to do if a rehearsal could fence nodes. Next is then empty.
 	Instead string `json:"instead,omitempty"`
 
-	guests sourceGuests
+	// Moves has the guests. Time is what all their migrations take, or 0 if that is unknown.
+	Moves []Move         `json:"moves,omitempty"`
+	Time  format.Seconds `json:"time,omitempty"`
+
+	// AtLeast says that Time rests on the speed of the port alone.
+	AtLeast bool `json:"at_least,omitempty"`
+
+	// All has Write print every guest.
+	All bool `json:"-"`
+
+	traffic traffic
+
+	// refused says that the state of the cluster or of the targets has decided.
+	refused bool
+
+	// limited says that a yes rests on the limit in datacenter.cfg.
+	limited bool
 
 	Source    string     `json:"source"`
 	Target    string     `json:"target"`
@@ -35,6 +52,7 @@ type Answer struct {
 	Network   Network    `json:"network"`
 	Links     []Link     `json:"links"`
 	Earlier   []Job      `json:"earlier"` // the newest first
+	Failures  []Failure  `json:"failures,omitempty"`
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
 }
 
@@ -46,41 +64,97 @@ type Network struct {
 	Text      string `json:"text"`
 }
 
-// Ask answers from the configuration, the present state and earlier jobs.
+// Ask answers from the configuration, the present state, earlier jobs and rehearsals.
 func (c *Case) Ask() *Answer {
-	a := c.evidence()
+	plan := c.plan()
+	going, _ := split(plan.Moves)
 
-	if verdict, reason := c.obstacle(); verdict != preflight.Yes {
-		headlines := map[preflight.Verdict]string{
-			preflight.No:      "Do not migrate now.",
-			preflight.Unknown: "It is unknown whether you can migrate now.",
-		}
-		a.decide(verdict, headlines[verdict], reason)
-
+	a := c.askRing(going)
+	if a.refused {
 		return a
 	}
 
-	c.weigh(a)
-
-	switch risk, instead := c.riskOfFence(a.Links); {
-	case a.Verdict == preflight.Yes:
-	case risk != "":
-		a.Instead = instead
-		a.Checks = append(a.Checks, preflight.Check{Topic: "rehearsal", Mark: preflight.Condition, Text: risk})
-	default:
-		a.Next = fmt.Sprintf("quorumwatch preflight migrate %s %s --rehearse", input.ShellWord(c.fromName), input.ShellWord(c.toName))
-	}
-	a.mindGuests(c.sourceGuests())
+	c.addGuests(a, plan)
 	a.applyConditions()
 
 	return a
+}
+
+// askRing answers whether the way is open and the ring stands some migrations. It leaves the conditions to its caller.
+func (c *Case) askRing(going []placement.Move) *Answer {
+	a := c.evidence()
+	a.setTraffic(c.trafficOf(going))
+
+	if verdict, reason := c.obstacle(); verdict != preflight.Yes {
+		a.refuse(verdict, reason)
+		return a
+	}
+	if open, closed := c.targets(); len(open) == 0 {
+		a.refuse(preflight.No, clauses(closed))
+		return a
+	}
+
+	c.checkWay(a)
+	c.weigh(a)
+
+	switch risk, instead := c.riskOfFence(a.Links); {
+	case a.Verdict == preflight.Yes, a.Limit > 0 && c.rehearsed() != nil:
+	case risk != "":
+		a.Instead = instead
+		a.add("rehearsal", preflight.Condition, "%s", risk)
+	default:
+		a.Next = fmt.Sprintf("quorumwatch preflight migrate %s %s --rehearse", input.ShellWord(c.fromName), input.ShellWord(c.toName))
+	}
+	a.mindGuests()
+
+	return a
+}
+
+func (a *Answer) setTraffic(t traffic) { a.traffic, a.Workers = t, t.workers }
+
+// refuse decides for a state in which no guest may migrate, or in which that is unknown.
+func (a *Answer) refuse(verdict preflight.Verdict, reason string) {
+	headlines := map[preflight.Verdict]string{
+		preflight.No:      "Do not migrate now.",
+		preflight.Unknown: "It is unknown whether you can migrate now.",
+	}
+	a.decide(verdict, headlines[verdict], reason)
+	a.refused, a.Next, a.Instead, a.Limit, a.DatacenterLimit = true, "", "", 0, 0
+}
+
+// add appends a check, unless its text is empty.
+func (a *Answer) add(topic string, mark preflight.Mark, layout string, args ...any) {
+	if text := fmt.Sprintf(layout, args...); text != "" {
+		a.Checks = append(a.Checks, preflight.Check{Topic: topic, Mark: mark, Text: text})
+	}
+}
+
+// limitHolds reports whether the limit in datacenter.cfg keeps all migrations that run at once to a rate that did no harm.
+func (c *Case) limitHolds(t traffic) bool {
+	configured := c.facts.Settings.Limit
+
+	return configured > 0 && c.limitProven(configured*Rate(max(t.atOnce, 1)))
+}
+
+// decideByLimit gives the yes for which limitHolds.
+func (a *Answer) decideByLimit(c *Case) {
+	a.limited = true
+	a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("datacenter.cfg limits each migration to %v, which did no harm %s.", c.facts.Settings.Limit, c.proof()))
+}
+
+// proof says when the proven rate did no harm.
+func (c *Case) proof() string {
+	if r := c.rehearsed(); r != nil && r.Rate == c.provenRate() {
+		return "in " + r.when()
+	}
+
+	return "before"
 }
 
 // weigh decides for a cluster whose state allows a migration.
 func (c *Case) weigh(a *Answer) {
 	shared := sharedLinks(a.Links)
 	proven := c.provenRate()
-	configured := c.facts.Settings.Limit
 	harmed := slices.ContainsFunc(c.sameWay(), Job.Harmed)
 	separate := !slices.ContainsFunc(a.Links, func(l Link) bool { return l.Shares != SharesNothing })
 	portsSeen := !slices.ContainsFunc(a.Links, func(l Link) bool { return l.Shares == MayShareAny })
@@ -91,18 +165,21 @@ func (c *Case) weigh(a *Answer) {
 	}
 
 	switch {
+	case danger == "" && c.rehearsedFreely():
+		a.decide(preflight.Yes, c.youCan(), "No link noticed "+c.rehearsed().when()+", which was as fast as one connection gets.")
+
 	case danger == "" && separate:
 		a.decide(preflight.Yes, c.youCan(), "At "+a.SeenFrom+" no link shares a port with the migration, and it stays within one site.")
 
 	case danger == "" && portsSeen && c.ranFreely():
 		a.decide(preflight.Yes, c.youCan(), "An earlier migration without a limit used this network, and delayed no link.")
 
-	case configured > 0 && c.limitProven(configured):
-		a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("datacenter.cfg limits each migration to %v, which did no harm before.", configured))
+	case c.limitHolds(a.traffic):
+		a.decideByLimit(c)
 
 	case proven > 0:
 		a.Limit = proven.withReserve()
-		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v: %v did no harm before.", a.Limit, proven), danger)
+		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v: %v did no harm %s.", a.Limit, proven, c.proof()), danger)
 		if danger == "" {
 			a.Reason = "Whether a link shares a line with the migration is unknown."
 		}
@@ -126,9 +203,9 @@ func (a *Answer) decide(verdict preflight.Verdict, headline, reason string) {
 	a.Reason = reason
 }
 
-// applyConditions makes a yes conditional if a check says so.
+// applyConditions makes a yes conditional if a check has a condition, or something that was not examined.
 func (a *Answer) applyConditions() {
-	isCondition := func(c preflight.Check) bool { return c.Mark == preflight.Condition }
+	isCondition := func(c preflight.Check) bool { return c.Mark == preflight.Condition || c.Mark == preflight.Unseen }
 	if a.Verdict == preflight.Yes && slices.ContainsFunc(a.Checks, isCondition) {
 		a.Verdict = preflight.Conditional
 	}
@@ -221,7 +298,7 @@ func (c *Case) checks(a *Answer) []preflight.Check {
 	case c.facts.Jobs == nil:
 		add("seen", preflight.Condition, "Only the ports of %s were seen. Its earlier jobs cannot be read.", a.SeenFrom)
 	default:
-		add("seen", preflight.Unseen, "Only the ports and jobs of %s were seen.", a.SeenFrom)
+		add("seen", preflight.Note, "Only the ports and jobs of %s were seen.", a.SeenFrom)
 	}
 
 	return checks

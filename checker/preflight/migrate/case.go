@@ -7,7 +7,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // Case is a migration in a cluster, as one node sees it at one moment.
@@ -18,6 +20,25 @@ type Case struct {
 
 	fromName, toName string // as the user gave them
 	from, to         []checker.Node
+
+	// guests has the ids of those that were named.
+	guests []string
+
+	// placement is nil if the guests are unknown. unplaced then says why.
+	placement *placement.Cluster
+	unplaced  string
+
+	// logins has the outcome for each target that was tried.
+	logins map[string]error
+}
+
+func newCase(r *checker.Report, f *Facts, now time.Time) *Case {
+	absent := slices.DeleteFunc(slices.Clone(r.Cluster.Nodes), func(n checker.Node) bool { return n.Member == checker.Yes })
+
+	c := &Case{report: r, facts: f, now: now}
+	c.placement, c.unplaced = preflight.PlacementOf(r, namesOf(absent))
+
+	return c
 }
 
 // New returns the case of a migration between nodes or sites. The report and the facts are of the same node,
@@ -27,7 +48,8 @@ func New(r *checker.Report, f *Facts, from, to string, now time.Time) (*Case, er
 		return nil, fmt.Errorf("the agent of %s reports no standing: it is older, or watches no cluster", r.Node.Name)
 	}
 
-	c := &Case{report: r, facts: f, now: now, fromName: from, toName: to}
+	c := newCase(r, f, now)
+	c.fromName, c.toName = from, to
 
 	var err error
 	if c.from, err = nodesNamed(r, from); err != nil {
@@ -78,16 +100,18 @@ func nodesNamed(r *checker.Report, name string) ([]checker.Node, error) {
 	return nil, fmt.Errorf("no node or site is named %q; the cluster has %s", name, format.List(names))
 }
 
-// Ends returns the nodes that stand for the source and the target: this node if it is among them, else the first member.
+// Ends returns the nodes that stand for the source and the target: this node if it is among them, else the first that
+// takes guests, else the first member.
 func (c *Case) Ends() (source, target checker.Node) {
 	choose := func(nodes []checker.Node) checker.Node {
 		local := slices.IndexFunc(nodes, func(n checker.Node) bool { return n.ID == c.report.Node.ID })
 		member := slices.IndexFunc(nodes, func(n checker.Node) bool { return n.Member == checker.Yes })
+		open := slices.IndexFunc(nodes, func(n checker.Node) bool { return c.closed(n) == "" })
 		if local >= 0 {
 			return nodes[local]
 		}
 
-		return nodes[max(member, 0)]
+		return nodes[max(open, member, 0)]
 	}
 
 	return choose(c.from), choose(c.to)
@@ -110,11 +134,24 @@ func has(nodes []checker.Node, id uint32) bool {
 }
 
 // withinSite reports whether both ends are known to be at one site, so that no line lies between them.
-func (c *Case) withinSite() bool {
-	site := c.from[0].Site
-	elsewhere := func(n checker.Node) bool { return n.Site != site }
+func (c *Case) withinSite() bool { return c.atOnePlace(slices.Concat(c.from, c.to)) }
 
-	return site != "" && !slices.ContainsFunc(slices.Concat(c.from, c.to), elsewhere)
+// atOnePlace reports whether some nodes are at one site. A cluster in one room has no sites, and its round trips tell.
+func (c *Case) atOnePlace(nodes []checker.Node) bool {
+	if slices.ContainsFunc(c.report.Cluster.Nodes, func(n checker.Node) bool { return n.Site != "" }) {
+		site := nodes[0].Site
+
+		return site != "" && !slices.ContainsFunc(nodes, func(n checker.Node) bool { return n.Site != site })
+	}
+
+	near := map[[2]uint32]bool{}
+	for _, p := range Paths(c.report) {
+		if p.State == checker.PathUp && p.RTT > 0 && p.RTT.Duration() < topology.SiteDistance {
+			near[[2]uint32{p.From.ID, p.To.ID}], near[[2]uint32{p.To.ID, p.From.ID}] = true, true
+		}
+	}
+
+	return !slices.ContainsFunc(nodes, func(n checker.Node) bool { return n.ID != nodes[0].ID && !near[[2]uint32{nodes[0].ID, n.ID}] })
 }
 
 // obstacle returns the verdict and its reason if the state of the cluster decides, whatever the networks are.
@@ -123,8 +160,12 @@ func (c *Case) obstacle() (verdict preflight.Verdict, reason string) {
 	source, target := c.Ends()
 
 	// A cluster with a node in maintenance is at risk too, but a load makes that no worse.
-	linksAtRisk := standing.State == checker.AtRisk && standing.Ground != checker.ReasonNextFailure &&
-		standing.Ground != checker.ReasonDevice && standing.Ground != checker.ReasonHA
+	elsewhere := []checker.ReasonCode{checker.ReasonNextFailure, checker.ReasonDevice, checker.ReasonHA}
+	atRisk := standing.State == checker.AtRisk
+	linksAtRisk := atRisk && !slices.Contains(elsewhere, standing.Ground)
+
+	links := c.links()
+	faulty := slices.IndexFunc(links, func(l Link) bool { return l.Healthy == checker.No && (atRisk || l.Shared()) })
 
 	switch old := checker.AgeOf(c.report, c.now); {
 	case old.Outdated(), old.Ahead():
@@ -137,6 +178,9 @@ func (c *Case) obstacle() (verdict preflight.Verdict, reason string) {
 		return preflight.No, source.Name + " is not a member of the cluster."
 	case target.Member != checker.Yes:
 		return preflight.No, target.Name + " is not a member of the cluster."
+	case faulty >= 0:
+		return preflight.No, fmt.Sprintf("Link %d is faulty between %s and %s, and a load could cost the token. Repair it first.",
+			links[faulty].Number, c.fromName, c.toName)
 	case c.facts.Settings.Origin == Unread:
 		return preflight.Unknown, "The agent of " + c.facts.Node + " cannot read the network for migrations from /etc/pve/datacenter.cfg."
 	}

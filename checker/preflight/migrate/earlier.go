@@ -48,9 +48,15 @@ func (j Job) harmless() bool {
 func (l LinkEffect) noticed() bool { return l.Lossy || l.Delay.Duration() > Noticeable }
 
 // sameWay returns the earlier migrations from this node to the target over the present network, if this node is a source.
+// A rehearsal takes the place of those before it.
 func (c *Case) sameWay() []Job {
 	if !has(c.from, c.report.Node.ID) {
 		return nil
+	}
+
+	var since time.Time
+	if r := c.rehearsed(); r != nil {
+		since = r.At
 	}
 
 	return slices.DeleteFunc(slices.Clone(c.facts.Jobs), func(j Job) bool {
@@ -61,13 +67,16 @@ func (c *Case) sameWay() []Job {
 			sameNetwork = network.Contains(j.Address)
 		}
 
-		return j.Load != proxmox.Migration || !toTarget || !sameNetwork
+		return j.Load != proxmox.Migration || !toTarget || !sameNetwork || j.End.Before(since)
 	})
 }
 
-// delayedBefore reports whether an earlier migration on the same way delayed a link.
+// delayedBefore reports whether an earlier migration or a rehearsal on the same way delayed a link.
 func (c *Case) delayedBefore(link int) bool {
 	delayed := func(l LinkEffect) bool { return l.Link == link && l.noticed() }
+	if r := c.rehearsed(); r != nil && slices.Contains(r.Delayed, link) {
+		return true
+	}
 
 	return slices.ContainsFunc(c.sameWay(), func(j Job) bool {
 		return j.Effect != nil && slices.ContainsFunc(j.Effect.Links, delayed)
@@ -79,8 +88,13 @@ func (c *Case) delayedBefore(link int) bool {
 func (c *Case) provenRate() Rate {
 	jobs := c.sameWay()
 
+	harmless := slices.DeleteFunc(slices.Clone(jobs), func(j Job) bool { return !j.harmless() })
+	if r := c.rehearsed(); r != nil {
+		harmless = append(harmless, Job{Start: r.At, Rate: r.Rate})
+	}
+
 	var proven Rate
-	for _, good := range jobs {
+	for _, good := range harmless {
 		disproves := func(bad Job) bool {
 			if bad.Rate == 0 {
 				return bad.Harmed() && bad.End.After(good.Start)
@@ -89,7 +103,7 @@ func (c *Case) provenRate() Rate {
 			return bad.Harmed() && bad.Rate <= good.Rate
 		}
 
-		if good.harmless() && !slices.ContainsFunc(jobs, disproves) {
+		if !slices.ContainsFunc(jobs, disproves) {
 			proven = max(proven, good.Rate)
 		}
 	}
@@ -97,8 +111,8 @@ func (c *Case) provenRate() Rate {
 	return proven
 }
 
-// limitProven reports whether a harmless migration on the same way used up a limit that was at least as high, and none
-// did harm within that limit.
+// limitProven reports whether a rate as high as a limit did no harm on the same way, or a harmless migration used up a
+// limit that was at least as high, and none did harm within that limit.
 func (c *Case) limitProven(limit Rate) bool {
 	proven := c.provenRate()
 
@@ -110,7 +124,7 @@ func (c *Case) limitProven(limit Rate) bool {
 	}
 	disproves := func(j Job) bool { return j.Harmed() && j.Rate > 0 && j.Rate <= limit }
 
-	return slices.ContainsFunc(c.sameWay(), proves) && !slices.ContainsFunc(c.sameWay(), disproves)
+	return (limit <= proven || slices.ContainsFunc(c.sameWay(), proves)) && !slices.ContainsFunc(c.sameWay(), disproves)
 }
 
 // ranFreely reports whether a migration without a limit took the same way, and none there did harm.

@@ -1,4 +1,4 @@
-// Package migrate answers whether guests may migrate now, and at which rate.
+// Package migrate answers whether guests can migrate now: where to, at which rate, and with which commands.
 //
 // Facts are what one node knows about the way that migrations take; package collect collects them. New joins them with
 // that node's Report to a Case. Case.Ask answers from what is known, and Case.Conclude from a Rehearsal, which package
@@ -28,6 +28,12 @@ type Facts struct {
 	// Jobs has this node's latest jobs, the newest first. It is nil if they cannot be read.
 	Jobs    []Job    `json:"jobs"`
 	Running []string `json:"running,omitempty"` // such as "backup of guest 104"
+
+	// Failures has this node's migrations that failed after the last success to their target, the newest first.
+	Failures []Failure `json:"failures,omitempty"`
+
+	// Rehearsals has the results that the agent remembers, the newest first.
+	Rehearsals []Result `json:"rehearsals,omitempty"`
 
 	// RunningUnknown says that the list of running jobs was not read.
 	RunningUnknown bool `json:"running_unknown,omitempty"`
@@ -78,6 +84,15 @@ type Job struct {
 	Limit Rate `json:"bwlimit,omitempty"` // the limit of the task with that rate; 0: none
 
 	Effect *Effect `json:"effect,omitempty"` // nil: the history does not cover the job
+}
+
+// Failure is the migrations to one target that failed in a row. Guest, At and Reason are those of the last.
+type Failure struct {
+	Target string    `json:"target,omitempty"` // "": the log does not name it
+	Count  int       `json:"count"`
+	Guest  string    `json:"guest"`
+	At     time.Time `json:"at"`
+	Reason string    `json:"reason,omitempty"`
 }
 
 // Effect is what the history shows for the time of a Job.

@@ -58,7 +58,10 @@ func (c *Case) links() []Link {
 			l.Shares = max(l.Shares, SharesLine)
 		}
 
-		l.Text = l.words()
+		if l.Text = l.words(); !l.Shared() && c.rehearsedFreely() {
+			l.Shares = SharesNothing
+			l.Text = l.health() + "; the load did not delay it"
+		}
 		links = append(links, l)
 	}
 
@@ -179,9 +182,12 @@ func (l Link) words() string {
 		SharesPort:    "shares the port",
 		SharesBond:    "shares the bond",
 	}
-	health := map[checker.Tri]string{checker.Yes: "up", checker.No: "faulty", checker.Unknown: "not measured"}
 
-	return health[l.Healthy] + "; " + sharing[l.Shares]
+	return l.health() + "; " + sharing[l.Shares]
+}
+
+func (l Link) health() string {
+	return map[checker.Tri]string{checker.Yes: "up", checker.No: "faulty", checker.Unknown: "not measured"}[l.Healthy]
 }
 
 // sharedLinks words which links compete with the migration, and whether another one could take over. It returns "" if

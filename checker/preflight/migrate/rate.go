@@ -23,6 +23,15 @@ func RateOf(bytes int64, d time.Duration) Rate {
 // Bytes returns how many bytes pass in a time.
 func (r Rate) Bytes(d time.Duration) int64 { return int64(float64(r) * 1024 * d.Seconds()) }
 
+// timeFor returns how long some bytes take, or 0 if the rate is 0.
+func (r Rate) timeFor(bytes int64) time.Duration {
+	if r <= 0 {
+		return 0
+	}
+
+	return time.Duration(float64(bytes) / 1024 / float64(r) * float64(time.Second))
+}
+
 // String formats the rate, and never rounds up: "640 KiB/s", "1.2 MiB/s", "80 MiB/s".
 func (r Rate) String() string {
 	tenths := r % MiB * 10 / MiB

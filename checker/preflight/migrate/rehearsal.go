@@ -87,15 +87,11 @@ func (r *Rehearsal) strayLosses() []preflight.Check {
 
 // Plan returns the plan of a rehearsal, or else the answer that refuses it.
 func (c *Case) Plan() (Plan, *Answer) {
-	source, target := c.Ends()
+	_, target := c.Ends()
 	a := c.evidence()
 
-	p := Plan{
-		Source:  Host{NodeRef: source.NodeRef, Address: c.facts.Hosts[source.Name]},
-		Target:  Host{NodeRef: target.NodeRef, Address: c.facts.Hosts[target.Name]},
-		Network: c.facts.Settings.Network,
-		Shared:  slices.ContainsFunc(a.Links, Link.Shared),
-	}
+	p := c.planTo(target)
+	p.Shared = slices.ContainsFunc(a.Links, Link.Shared)
 
 	verdict, reason := c.refusal(p, a.Links)
 	if verdict == preflight.Yes {
@@ -210,58 +206,60 @@ func (c *Case) onOnePort(links []Link) bool {
 
 // Conclude answers from a rehearsal.
 func (c *Case) Conclude(r *Rehearsal) *Answer {
+	result, shown := c.Result(r)
+	if shown {
+		c = new(*c)
+		c.facts = new(*c.facts)
+		c.facts.Rehearsals = Remember(c.facts.Rehearsals, result)
+	}
+
+	plan := c.plan()
+	going, _ := split(plan.Moves)
+
 	a := c.evidence()
 	a.Rehearsal = r
+	a.setTraffic(c.trafficOf(going))
 	a.Checks = slices.DeleteFunc(a.Checks, func(c preflight.Check) bool { return c.Topic == "seen" })
 	if len(c.from) > 1 || len(c.to) > 1 {
-		text := fmt.Sprintf("Only %s to %s was tested.", a.Source, a.Target)
-		a.Checks = append(a.Checks, preflight.Check{Topic: "seen", Mark: preflight.Unseen, Text: text})
+		a.add("seen", preflight.Note, "Only %s to %s was tested.", a.Source, a.Target)
 	}
 
-	for i := range a.Links {
-		l := &a.Links[i]
-		switch {
-		case slices.Contains(r.Delayed, l.Number):
-			l.Shares = max(l.Shares, SharesLine)
-			l.Text = l.words()
-		case r.End == EndUnnoticed:
-			l.Shares = SharesNothing
-			l.Text = "up; the load did not delay it"
-		}
-	}
-
-	best := r.best()
 	ended := "The load stopped because " + r.Why + "."
 
-	switch {
+	switch open, closed := c.targets(); {
 	case r.End == EndAborted:
 		a.decide(preflight.Unknown, "The rehearsal did not finish, and proves no rate.", ended)
 
-	// Without ssh a migration can be faster than the load was, and reach a line that the load did not fill.
-	case r.End == EndUnnoticed && !a.Network.Insecure:
+	case !shown:
+		a.decide(preflight.Unknown, "The rehearsal proves no rate.", "Not even its first step arrived in time. A node or the network is busy or very slow.")
+
+	case result.Rate == 0:
+		a.decide(preflight.No, "Do not migrate over this network: no rate was found safe.", ended)
+
+	case len(open) == 0:
+		a.refuse(preflight.No, clauses(closed))
+
+	case result.Free:
 		full := r.Steps[len(r.Steps)-1]
 		a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("One connection carries %v at most. %s of that delayed no link.",
 			full.Delivered, format.Whole(time.Duration(full.Length))))
 
-	case best < 0 && r.End == EndFull:
-		a.decide(preflight.Unknown, "The rehearsal proves no rate.", "Not even its first step arrived in time. A node or the network is busy or very slow.")
-
-	case best < 0:
-		a.decide(preflight.No, "Do not migrate over this network: no rate was found safe.", ended)
+	case c.limitHolds(a.traffic):
+		a.decideByLimit(c)
 
 	default:
-		step := r.Steps[best]
-		a.Limit = min(step.Load, step.Delivered).withReserve()
+		step := r.Steps[r.best()]
+		a.Limit = result.Rate.withReserve()
 		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v. %v left a margin of %s.",
 			a.Limit, step.Delivered, format.Margin(step.Margin)), ended)
 		a.Checks = append(a.Checks, r.strayLosses()...)
 	}
 
-	// A load without a limit that no link noticed leaves nothing that could escape one.
-	if a.Verdict == preflight.Yes {
-		a.Workers = c.sourceGuests().workers
-	} else {
-		a.mindGuests(c.sourceGuests())
+	if a.Verdict <= preflight.Conditional {
+		c.checkWay(a)
+		a.mindGuests()
+		c.addGuests(a, plan)
+		a.applyConditions()
 	}
 
 	return a

@@ -6,16 +6,20 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/input"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // The most rows of the tables in the text. JSON has all.
 const (
 	shownJobs  = 4
 	shownSteps = 6
+
+	// shownGuests counts for those that move, and again for those that stay.
+	shownGuests = 8
 )
 
 // columnGap is the number of blanks between the columns of a table.
@@ -39,7 +43,7 @@ func (a *Answer) Write(w io.Writer) error {
 	}
 
 	var paragraphs []string
-	for _, lines := range [][]string{{a.Word() + "  " + a.Headline, a.Reason}, a.wayLines(), middle, a.checkLines(), a.adviceLines()} {
+	for _, lines := range [][]string{{a.Word() + "  " + a.Headline, a.Reason}, a.guestLines(), a.wayLines(), middle, a.checkLines(), a.adviceLines()} {
 		for i, line := range lines {
 			lines[i] = strings.TrimRight(strings.ReplaceAll(format.Plain(line), "\n", " "), " ")
 		}
@@ -51,6 +55,84 @@ func (a *Answer) Write(w io.Writer) error {
 	_, err := io.WriteString(w, strings.Join(paragraphs, "\n"))
 
 	return err
+}
+
+// shown returns the guests that a table has room for: first some that move, and then some that stay.
+func (a *Answer) shown() (moves []Move) {
+	for _, stays := range []bool{false, true} {
+		same := slices.DeleteFunc(slices.Clone(a.Moves), func(m Move) bool { return (m.To == "") != stays })
+		if !a.All {
+			same = same[:min(len(same), shownGuests)]
+		}
+		moves = append(moves, same...)
+	}
+
+	return moves
+}
+
+// GuestTable returns a heading and a row for each of the first guests, and how many it has left out.
+func (a *Answer) GuestTable() (rows [][]string, more int) {
+	if len(a.Moves) == 0 {
+		return nil, 0
+	}
+
+	size := func(bytes int64, none string) string {
+		if bytes == 0 {
+			return none
+		}
+
+		return format.Bytes(bytes)
+	}
+
+	rows = [][]string{{"guest", "from", "to", "memory", "disks to copy", "time", ""}}
+	for _, m := range a.shown() {
+		if m.To == "" {
+			rows = append(rows, []string{m.ID, m.Node, "-", size(m.Memory, "?"), "", "", "X  " + m.Obstacle.String()})
+			continue
+		}
+
+		took := "?"
+		if m.Time > 0 {
+			took = format.Whole(m.Time.Duration())
+		}
+		if m.Time.Duration() >= time.Minute {
+			took = format.Round(m.Time.Duration())
+		}
+		rows = append(rows, []string{m.ID, m.Node, m.To, size(m.Memory, "?"), size(m.Copy, "-"), took, m.how()})
+	}
+
+	return rows, len(a.Moves) - len(rows) + 1
+}
+
+// how words the way in which a guest moves.
+func (m Move) how() string {
+	words := "live"
+	if m.Fate == placement.Restart {
+		words = "restarts"
+	}
+	if m.Managed {
+		words += ", by HA"
+	}
+	if len(m.Gaps) > 0 {
+		words = "?  " + words
+	}
+
+	return words
+}
+
+// guestLines returns the table of guests.
+func (a *Answer) guestLines() []string {
+	rows, more := a.GuestTable()
+	for _, row := range rows {
+		row[0] = "  " + row[0]
+	}
+
+	lines := format.Table(rows, columnGap)
+	if more > 0 {
+		lines = append(lines, fmt.Sprintf("  and %d more (--all)", more))
+	}
+
+	return lines
 }
 
 // wayLines returns the table of the migration's network and the links.
@@ -178,44 +260,37 @@ func (s Step) Row() string {
 	return fmt.Sprintf("  %10v   %10s   %6s   %6s", s.Load, format.Time(s.RTT.Duration()), format.Percent(s.LossRatio), format.Margin(s.Margin))
 }
 
-func (a *Answer) checkLines() (lines []string) {
-	symbols := map[preflight.Mark]string{preflight.Unseen: "?", preflight.Condition: "!"}
+func (a *Answer) checkLines() []string {
+	var rows [][]string
 	for _, c := range a.Checks {
-		lines = append(lines, "  "+symbols[c.Mark]+"  "+c.Text)
+		rows = append(rows, []string{fmt.Sprintf("  %-2s", c.Mark.Symbol()), c.Topic, c.Text})
 	}
 
-	return lines
+	return format.Table(rows, 2)
 }
 
 // tip is a sentence, or the label of a command or setting that can be copied.
 type tip struct{ text, command string }
 
-// tips returns how to use the limit, and how to find a better one.
+// tips returns how to set the limit, the commands, and how to find a better limit.
 func (a *Answer) tips() (tips []tip) {
 	if a.Limit > 0 {
-		online := "--online"
-		if a.guests.localDisks {
-			online += " --with-local-disks"
-		}
-
-		tips = append(tips,
-			tip{text: "The limit applies to each migration, so migrate one guest at a time."},
-			tip{"For one guest", fmt.Sprintf("qm migrate VMID %s %s --bwlimit %d", input.ShellWord(a.Target), online, int64(a.Limit))})
-		switch {
-		case a.Workers > 0:
-			tips = append(tips, tip{text: fmt.Sprintf("For its guests HA drops --bwlimit, and it migrates up to %d at once (max_workers).", a.Workers)})
-		case a.guests.managed:
-			tips = append(tips, tip{text: "For its guests HA drops --bwlimit. Divide the next value by max_workers, which this agent does not see."})
+		switch t := a.traffic; {
+		case t.unknown:
+			tips = append(tips, tip{text: "The limit applies to each migration. Divide the next value by the number that HA runs at once (max_workers)."})
+		case t.most > 1:
+			tips = append(tips, tip{text: fmt.Sprintf("HA migrates up to %d at once (max_workers), which share the limit. Set it, and ask again.", t.most)})
 		}
 		tips = append(tips, tip{"In datacenter.cfg", fmt.Sprintf("bwlimit: migration=%d", int64(cmp.Or(a.DatacenterLimit, a.Limit)))})
 	}
-	if a.Limit == 0 && a.Verdict <= preflight.Conditional && a.Next == "" && a.Instead == "" {
-		text := "This holds for one migration at a time."
-		if a.Workers > 1 {
-			text += fmt.Sprintf(" HA runs up to %d at once, as for maintenance (max_workers).", a.Workers)
-		}
-		tips = append(tips, tip{text: text})
+
+	if len(a.Commands) > 1 {
+		tips = append(tips, tip{text: "Run one line after the other."})
 	}
+	for _, c := range a.Commands {
+		tips = append(tips, tip{c.Label(), c.Command})
+	}
+
 	if a.Next != "" {
 		tips = append(tips, tip{"To measure it", a.Next})
 	}
@@ -232,7 +307,7 @@ func (a *Answer) adviceLines() (lines []string) {
 		if t.command == "" {
 			lines = append(lines, t.text)
 		} else {
-			lines = append(lines, fmt.Sprintf("%-20s%s", t.text+":", t.command))
+			lines = append(lines, fmt.Sprintf("%-19s %s", t.text+":", t.command))
 		}
 	}
 

@@ -73,26 +73,12 @@ func Connect(ctx context.Context, p migrate.Plan, hostname string) (Load, error)
 	ctx, cancel := context.WithTimeout(ctx, 2*connectTime)
 	defer cancel()
 
-	onSource := func(script string) []string {
-		if short, _, _ := strings.Cut(hostname, "."); short == p.Source.Name || hostname == p.Source.Name {
-			return []string{"sh", "-c", script}
-		}
-
-		return sshCommand(p.Source.Name, p.Source.Address, "sh", "-c", script)
+	address, err := targetAddress(ctx, p, hostname)
+	if err != nil {
+		return nil, err
 	}
 
-	address := p.Target.Address
-	if p.Network.IsValid() {
-		list := sshCommand(p.Target.Name, address, "ip", "-o", "address", "show", "to", p.Network.String(), "up")
-
-		var err error
-		address, err = addressIn(ctx, p.Network, onSource(shellLine(list...)))
-		if err != nil {
-			return nil, fmt.Errorf("cannot find the address of %s in %s: %w", p.Target.Name, p.Network, err)
-		}
-	}
-
-	load, err := start(ctx, onSource(pipe(p.Target.Name, address)))
+	load, err := start(ctx, onSource(p, hostname, pipe(p.Target.Name, address)))
 	if err != nil {
 		return nil, fmt.Errorf("cannot send from %s to %s at %s: %w", p.Source.Name, p.Target.Name, address, err)
 	}
@@ -100,8 +86,44 @@ func Connect(ctx context.Context, p migrate.Plan, hostname string) (Load, error)
 	return load, nil
 }
 
-// addressIn runs a command that lists addresses as ip does, and returns the one in a network.
-func addressIn(ctx context.Context, network netip.Prefix, args []string) (netip.Addr, error) {
+// IsHost reports whether a host name is that of a node.
+func IsHost(hostname, node string) bool {
+	short, _, _ := strings.Cut(hostname, ".")
+
+	return short == node || hostname == node
+}
+
+// onSource returns the command that runs a script on the source.
+func onSource(p migrate.Plan, hostname, script string) []string {
+	if IsHost(hostname, p.Source.Name) {
+		return []string{"sh", "-c", script}
+	}
+
+	return sshCommand(p.Source.Name, p.Source.Address, "sh", "-c", script)
+}
+
+// targetAddress returns the address to which guests go. As Proxmox VE does, it asks the target for the one in a network.
+func targetAddress(ctx context.Context, p migrate.Plan, hostname string) (netip.Addr, error) {
+	if !p.Network.IsValid() {
+		return p.Target.Address, nil
+	}
+
+	list := sshCommand(p.Target.Name, p.Target.Address, "ip", "-o", "address", "show", "to", p.Network.String(), "up")
+
+	var address netip.Addr
+	listing, err := output(ctx, onSource(p, hostname, "exec "+shellLine(list...)))
+	if err == nil {
+		address, err = onlyAddress(listing, p.Network)
+	}
+	if err != nil {
+		return address, fmt.Errorf("cannot find the address of %s in %s: %w", p.Target.Name, p.Network, err)
+	}
+
+	return address, nil
+}
+
+// output runs a command, and returns what it prints.
+func output(ctx context.Context, args []string) (string, error) {
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Stderr = &stderr
@@ -109,10 +131,10 @@ func addressIn(ctx context.Context, network netip.Prefix, args []string) (netip.
 
 	out, err := cmd.Output()
 	if err != nil {
-		return netip.Addr{}, failure(err, &stderr)
+		return "", failure(cmp.Or(context.Cause(ctx), err), &stderr)
 	}
 
-	return onlyAddress(string(out), network)
+	return string(out), nil
 }
 
 // onlyAddress returns the address in a network from the output of "ip -o address". Proxmox VE wants exactly one, too.

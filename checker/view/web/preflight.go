@@ -11,7 +11,7 @@ import (
 
 // Question names what an operator wants to do now. Exactly one of these is set: Nodes, which stop at once; Site; Link, the
 // number of a link that goes down everywhere or At one node; Device, whose server stops; From and To, the nodes or sites
-// between which guests migrate.
+// between which all guests migrate, or some Guests.
 type Question preflight.Question
 
 // Verdict is the answer to a Question.
@@ -22,6 +22,10 @@ type Verdict struct {
 	Checks   []Check
 	Advice   []string // has sentences; commands are between backquotes
 	Incident string   // is the key of the open incident that stands in the way; may be empty
+
+	// Guests is a table with a heading, or nil. It leaves out MoreGuests.
+	Guests     [][]string
+	MoreGuests int
 }
 
 // Check is a piece of evidence for a Verdict.
@@ -42,7 +46,7 @@ type preflightPage struct {
 }
 
 // preflight returns a handler for /preflight?stop=n1&stop=n2, ?site=north, ?link=1&at=n1, ?device=stop and
-// ?from=north&to=south.
+// ?from=north&to=south&guest=100.
 func (h handler) preflight(name string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		rep := h.current(w)

@@ -18,6 +18,7 @@ import (
 
 // Agent monitors the cluster from one node. It only connects its parts: none of them knows the Agent.
 type Agent struct {
+	rehearsals      *rehearsals
 	config          Config
 	state           *statedir.Dir
 	livenessChecker *livenessChecker
@@ -87,6 +88,7 @@ func newAgent(c Config, o *outer) *Agent {
 	a.history = history.New(a.state.File(HistoryFile))
 	a.livenessChecker = newLivenessChecker(c.Log)
 	a.silences = newSilences(c.Log)
+	a.rehearsals = &rehearsals{state: a.state}
 
 	guard := newPortGuard(c.Probe.Network)
 	a.probes = newProbes(c.Probe, guard.avoid)
@@ -156,7 +158,7 @@ func newAgent(c Config, o *outer) *Agent {
 	a.startWithLiveness("past", keepPast(a.past))
 
 	if c.Control != "" {
-		control := &control{socket: c.Control, silences: a.silences, deliveries: deliveries, reports: a.reports, role: role, log: c.Log}
+		control := &control{socket: c.Control, silences: a.silences, deliveries: deliveries, rehearsals: a.rehearsals, reports: a.reports, role: role, log: c.Log}
 		a.start("control", control.run)
 	}
 	if len(c.Targets) > 0 {

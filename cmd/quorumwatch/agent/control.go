@@ -20,6 +20,7 @@ type control struct {
 	socket     string
 	silences   *silences
 	deliveries *deliveries
+	rehearsals *rehearsals
 	reports    *latestReport
 	role       *role
 	log        zerolog.Logger
@@ -65,6 +66,8 @@ func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.serveAcknowledged(w, r)
 	case "/tested":
 		c.serveTested(w, r)
+	case "/rehearsed":
+		c.rehearsals.ServeHTTP(w, r)
 	default:
 		http.NotFound(w, r)
 	}

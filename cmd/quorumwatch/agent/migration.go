@@ -11,13 +11,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/collect"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/internal/anonymous"
 )
 
 // migrationCollector collects what this node knows about migrations, when somebody asks.
 type migrationCollector struct {
-	report  func() *checker.Report
-	history *history.History
-	proxmox Proxmox // nil: this is no node of Proxmox VE
+	report     func() *checker.Report
+	history    *history.History
+	rehearsals *rehearsals
+	proxmox    Proxmox // nil: this is no node of Proxmox VE
 }
 
 // facts returns the facts, and the Report that they belong to.
@@ -30,7 +32,17 @@ func (s migrationCollector) facts(ctx context.Context) (*migrate.Facts, *checker
 		node.Proxmox = new(s.proxmox.Latest())
 	}
 
-	return node.Facts(ctx), node.Report, nil
+	facts := node.Facts(ctx)
+	facts.Rehearsals = s.rehearsals.all()
+
+	// Proxmox VE keeps the logs of tasks from ordinary users.
+	for i := range facts.Failures {
+		if anonymous.Is(ctx) {
+			facts.Failures[i].Reason = ""
+		}
+	}
+
+	return facts, node.Report, nil
 }
 
 // ServeHTTP answers with the facts.

@@ -11,10 +11,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// preflighter answers the questions of the page as the command preflight does. It runs no tool, so it neither asks Ceph
-// nor rehearses a migration.
+// preflighter answers the questions of the page as the command preflight does. It runs no tool, so it does not ask Ceph,
+// try ssh, or rehearse a migration.
 type preflighter struct {
 	*adviser
 	migrationCollector migrationCollector
@@ -22,7 +23,7 @@ type preflighter struct {
 
 func (a preflighter) ask(ctx context.Context, q web.Question) (*web.Verdict, error) {
 	if preflight.KindOf(preflight.Question(q)).Migration {
-		return a.askMigration(ctx, q.From, q.To)
+		return a.askMigration(ctx, q)
 	}
 
 	p := a.plans()
@@ -41,6 +42,15 @@ func (a preflighter) ask(ctx context.Context, q web.Question) (*web.Verdict, err
 		return nil, err
 	}
 
+	state.Judge = func(t preflight.Traffic) preflight.Passage {
+		facts, _, err := a.migrationCollector.facts(ctx)
+		if err != nil {
+			return preflight.Unexamined
+		}
+
+		return migrate.Judge(r, facts, nil, time.Now())(t)
+	}
+
 	answer, err := state.Ask(preflight.Question(q))
 	if err != nil {
 		return nil, err
@@ -49,13 +59,16 @@ func (a preflighter) ask(ctx context.Context, q web.Question) (*web.Verdict, err
 	return verdictOf(answer), nil
 }
 
-func (a preflighter) askMigration(ctx context.Context, from, to string) (*web.Verdict, error) {
+func (a preflighter) askMigration(ctx context.Context, q web.Question) (*web.Verdict, error) {
 	facts, r, err := a.migrationCollector.facts(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	c, err := migrate.New(r, facts, from, to, time.Now())
+	c, err := migrate.New(r, facts, q.From, q.To, time.Now())
+	if err == nil {
+		err = c.Select(q.Guests)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -65,6 +78,7 @@ func (a preflighter) askMigration(ctx context.Context, from, to string) (*web.Ve
 
 	v := verdictOf(&answer.Answer)
 	v.Advice = answer.Advice()
+	v.Guests, v.MoreGuests = answer.GuestTable()
 
 	return v, nil
 }
@@ -107,6 +121,15 @@ func verdictOf(a *preflight.Answer) *web.Verdict {
 	}
 	if a.Repair != "" {
 		v.Advice = append(v.Advice, "Repair first: "+a.Repair+".")
+	}
+	if len(a.Stays) > 0 {
+		v.Advice = append(v.Advice, "Stays: "+format.Few(a.Stays)+".")
+	}
+	if a.First != "" {
+		v.Advice = append(v.Advice, "First: "+a.First)
+	}
+	for _, c := range a.Commands {
+		v.Advice = append(v.Advice, c.Label()+": `"+c.Command+"`")
 	}
 	if a.Next != "" {
 		v.Advice = append(v.Advice, "Next: `"+a.Next+"`")

@@ -1,0 +1,104 @@
+package placement
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// reasonWords has a few words for each Reason.
+var reasonWords = map[Reason]string{
+	Device:     "passed-through device",
+	NotLive:    "no live migration",
+	Disk:       "local storage",
+	Image:      "local CD image",
+	Snapshot:   "snapshot on local storage",
+	Clone:      "linked clone on local storage",
+	Snippet:    "local snippet, which other nodes may lack",
+	Storage:    "storage that other nodes lack",
+	Rule:       "HA rule",
+	NoNode:     "no other node takes guests",
+	Stalled:    "the HA manager or an LRM does not work",
+	Locked:     "locked, as by a backup",
+	Unread:     "not read yet",
+	Offline:    "its node is no member",
+	Moving:     "HA is moving it",
+	Restarting: "HA has frozen it",
+	InError:    "HA has it in the state error",
+	Disarmed:   "HA is disarmed",
+	NoReplica:  "no target has its replica",
+	NoMemory:   "HA may choose a node with too little memory",
+	NoSpace:    "HA may choose a node with too little space",
+}
+
+// String returns a clause or a few words, such as "pve4 has no bridge vmbr2" or "passed-through device".
+func (o Obstacle) String() string {
+	if o.Node == "" {
+		return cmp.Or(reasonWords[o.Reason], string(o.Reason))
+	}
+
+	switch o.Reason {
+	case OtherCPU:
+		return fmt.Sprintf("the CPU of %s does not match: it needs %s", o.Node, o.Name)
+	case FewCPUs:
+		return fmt.Sprintf("it has %d cores, and %s has %s", o.Need, o.Node, format.Count(int(o.Have), "CPU"))
+	case OldQEMU:
+		return fmt.Sprintf("the QEMU of %s is older than %s", o.Node, o.Name)
+	case Inactive:
+		return fmt.Sprintf("storage %s is not active on %s", o.Name, o.Node)
+	case NoBridge:
+		return fmt.Sprintf("%s has no bridge %s", o.Node, o.Name)
+	case NoReplica:
+		return o.Node + " has no replica of it"
+	case NoSpace:
+		return fmt.Sprintf("it needs %s of storage %s, and %s are left on %s", format.Bytes(o.Need), o.Name, format.Bytes(o.Have), o.Node)
+	}
+
+	return fmt.Sprintf("it needs %s of memory, and %s are left on %s", format.Bytes(o.Need), format.Bytes(o.Have), o.Node)
+}
+
+// factWords has the words for each fact of a target that can be unknown, in the order of an answer.
+var factWords = []struct {
+	fact  Reason
+	words string
+}{
+	{NoMemory, "memory"},
+	{FewCPUs, "number of CPUs"},
+	{OtherCPU, "CPU type"},
+	{OldQEMU, "QEMU version"},
+	{Inactive, "storages"},
+	{NoSpace, "disk space"},
+	{NoBridge, "bridges"},
+	{NoReplica, "replicas"},
+}
+
+// GapWords lists what some gaps leave open: "memory and bridges on pve3 and pve4; the configuration".
+func GapWords(gaps []Gap) string {
+	var facts, nodes, own []string
+	for _, f := range factWords {
+		if slices.ContainsFunc(gaps, func(g Gap) bool { return g.Node != "" && g.Fact == f.fact }) {
+			facts = append(facts, f.words)
+		}
+	}
+
+	ownWords := map[Reason]string{Unread: "the configuration", Rule: "an HA rule that names a stopped guest", Storage: "a storage of an unknown kind"}
+	for _, g := range gaps {
+		if g.Node != "" {
+			nodes = append(nodes, g.Node)
+		} else {
+			own = append(own, cmp.Or(ownWords[g.Fact], Obstacle{Reason: g.Fact}.String()))
+		}
+	}
+	slices.Sort(nodes)
+	slices.Sort(own)
+
+	parts := slices.Compact(own)
+	if len(nodes) > 0 {
+		parts = slices.Insert(parts, 0, format.List(facts)+" on "+format.Few(slices.Compact(nodes)))
+	}
+
+	return strings.Join(parts, "; ")
+}
