@@ -18,7 +18,6 @@ import (
 
 // Agent monitors the cluster from one node. It only connects its parts: none of them knows the Agent.
 type Agent struct {
-	rehearsals      *rehearsals
 	config          Config
 	state           *statedir.Dir
 	livenessChecker *livenessChecker
@@ -28,6 +27,7 @@ type Agent struct {
 	reports         *latestReport
 	notifier        *notifier
 	silences        *silences
+	rehearsals      *rehearsals
 	traces          *traces
 	history         *history.History
 	past            *archive.Keeper
