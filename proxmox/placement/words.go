@@ -75,6 +75,20 @@ var factWords = []struct {
 	{NoReplica, "replicas"},
 }
 
+// Fact names what a Gap with the reason leaves unchecked, such as "bridges".
+func (r Reason) Fact() string {
+	for _, f := range factWords {
+		if f.fact == r {
+			return f.words
+		}
+	}
+
+	return cmp.Or(ownFactWords[r], Obstacle{Reason: r}.String())
+}
+
+// ownFactWords has the words for what can be unknown about a guest itself.
+var ownFactWords = map[Reason]string{Unread: "the configuration", Rule: "an HA rule that names a stopped guest", Storage: "a storage of an unknown kind"}
+
 // GapWords lists what some gaps leave open: "memory and bridges on pve3 and pve4; the configuration".
 func GapWords(gaps []Gap) string {
 	var facts, nodes, own []string
@@ -84,12 +98,11 @@ func GapWords(gaps []Gap) string {
 		}
 	}
 
-	ownWords := map[Reason]string{Unread: "the configuration", Rule: "an HA rule that names a stopped guest", Storage: "a storage of an unknown kind"}
 	for _, g := range gaps {
 		if g.Node != "" {
 			nodes = append(nodes, g.Node)
 		} else {
-			own = append(own, cmp.Or(ownWords[g.Fact], Obstacle{Reason: g.Fact}.String()))
+			own = append(own, g.Fact.Fact())
 		}
 	}
 	slices.Sort(nodes)
