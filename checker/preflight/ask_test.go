@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/testing/conftext"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -38,7 +39,7 @@ func confOf(t testing.TB, r *checker.Report, device bool) whatif.Cluster {
 	return c
 }
 
-// answer asks a question, and returns the answer with its text. That must have at most 15 lines.
+// answer asks a question, and returns the answer with its text. That must have at most 20 lines besides the migrations.
 func answer(t testing.TB, s *State, q Question) (*Answer, string) {
 	t.Helper()
 
@@ -51,12 +52,27 @@ func answer(t testing.TB, s *State, q Question) (*Answer, string) {
 	if err := a.Write(&text); err != nil {
 		t.Fatal(err)
 	}
-	if lines := strings.Count(text.String(), "\n"); lines > 15 {
+	if lines := strings.Count(text.String(), "\n") - len(a.Commands); lines > 20 {
 		t.Errorf("%d lines:\n%s", lines, &text)
 	}
 
 	return a, text.String()
 }
+
+// movable lets a shutdown move all guests: HA manages them, and they fit anywhere.
+func movable(r *checker.Report) *checker.Report {
+	c := r.HA.Placement
+	c.Policy = placement.Migrate
+	for i := range c.Guests {
+		c.Guests[i].State = placement.Started
+	}
+	checkertest.Equip(c)
+
+	return r
+}
+
+// calm is the Judge of a ring that stands any migration.
+func calm(Traffic) Passage { return Passage{Text: "No link shares a port."} }
 
 func stop(nodes ...string) Question { return Question{Nodes: nodes} }
 
@@ -108,6 +124,15 @@ func TestAsk(t *testing.T) {
 			"a node is leaving", func(r *report) { r.Cluster.Nodes[3].Agent = checker.AgentStopped },
 			stop("a1"), Conditional, "b2 may be shutting down",
 		},
+		{
+			"a node is in maintenance", func(r *report) { r.HA.Placement.Nodes[3].Maintenance = true },
+			stop("a1", "a2"), Conditional, "b2 is in maintenance, and may reboot. If so, no node keeps quorum",
+		},
+		{
+			"the device is a guest", func(r *report) { r.HA.Placement.DeviceGuest = "vm:100" },
+			Question{Site: "a"}, Conditional, "The server of the QDevice is vm:100 on a1. Move it first: if it stops too, no node keeps quorum",
+		},
+		{"a guest of another node", func(r *report) { r.HA.Placement.DeviceGuest = "vm:100" }, stop("a2"), Yes, "All members reach"},
 		{"a link on the port of the other", onePort, Question{Link: "1"}, No, "link 0 and link 1 share a port"},
 		{"the same at another node", onePort, Question{Link: "1", At: "b2"}, No, "b2 loses quorum"},
 		{"the port of the device", devicePort, Question{Link: "0"}, Yes, "link 0 and the path to the QDevice share"},
@@ -139,7 +164,7 @@ func TestAsk(t *testing.T) {
 		{"a report from the future", func(r *report) { r.At = now.Add(time.Minute) }, stop("a1"), Unknown, "ahead"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			r := checkertest.Report(now, checkertest.Healthy, 4, 2)
+			r := movable(checkertest.Report(now, checkertest.Healthy, 4, 2))
 			r.Standing.Cabling.DeviceKnown = true
 			test.change(r)
 
@@ -147,6 +172,7 @@ func TestAsk(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			s.Judge = calm
 
 			if a, text := answer(t, s, test.question); a.Verdict != test.want || !strings.Contains(text, test.text) {
 				t.Errorf("want %v and %q, got:\n%s", test.want, test.text, text)
@@ -155,7 +181,7 @@ func TestAsk(t *testing.T) {
 	}
 }
 
-// TestLongestAnswer: an answer with every topic keeps to its 15 lines, whatever Ceph prints.
+// TestLongestAnswer: an answer with every topic keeps to its 20 lines, whatever Ceph prints.
 func TestLongestAnswer(t *testing.T) {
 	r := checkertest.Report(now, checkertest.Degraded, 32, 3)
 
@@ -164,8 +190,11 @@ func TestLongestAnswer(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Ceph = &Ceph{Text: strings.Repeat("a line\n", 20)}
+	s.Judge = func(Traffic) Passage {
+		return Passage{Verdict: Conditional, Text: "A link shares the port.", First: "rehearse"}
+	}
 
-	if a, text := answer(t, s, stop("a1")); len(a.Checks) != 8 || len(a.MustHold) == 0 || a.Next == "" {
+	if a, text := answer(t, s, stop("a1")); len(a.Checks) != 10 || len(a.MustHold) == 0 || a.Next == "" {
 		t.Errorf("the answer is not the longest:\n%s", text)
 	}
 }
@@ -178,7 +207,7 @@ func BenchmarkAsk(b *testing.B) {
 		question Question
 		want     Verdict
 	}{
-		{checkertest.Healthy, stop("a1"), Yes},
+		{checkertest.Healthy, stop("a1"), Conditional},
 		{checkertest.Degraded, Question{Link: "1"}, No},
 	} {
 		b.Run(test.want.String(), func(b *testing.B) {

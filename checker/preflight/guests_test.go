@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"strings"
@@ -41,8 +42,21 @@ func TestGuestWords(t *testing.T) {
 		want, ignoring Verdict
 		text           string
 	}{
-		{"the default policy", nil, Yes, Yes, "a reboot stops the guests of HA too (shutdown_policy=conditional)"},
-		{"two sites", nil, Yes, Yes, "up to 4 at once, also to site b: ask 'preflight migrate a1 b' first"},
+		{"the default policy", nil, Conditional, Yes, "would stop vm:100. Without maintenance it stops the guests of HA too (shutdown_policy=conditional)"},
+		{"no guest", []change{func(c *cluster) { c.Guests = nil }}, Yes, Yes, "YES  You can stop a1."},
+		{"outside of HA", []change{migrates, in(placement.Unmanaged)}, Conditional, Yes, "On a1: qm migrate 100 a2 --online\n"},
+		{
+			"too large", []change{migrates, func(c *cluster) { c.Demands[0].Memory = 200 * checkertest.GiB }}, Conditional, Conditional,
+			"HA may fail to move vm:100 (it needs 200 GiB of memory, and 64 GiB are left on a2)",
+		},
+		{
+			"room on one node", []change{func(c *cluster) {
+				c.Demands[0].Memory, c.Offers[2].Memory.Available = 70*checkertest.GiB, 80*checkertest.GiB
+			}},
+			Conditional, Yes, "Next: ha-manager migrate vm:100 b1 && " + enable,
+		},
+		{"no bridge", []change{func(c *cluster) { c.Demands[0].Bridges = []string{"vmbr2"} }}, Conditional, Yes, "HA cannot move vm:100 (a2 has no bridge vmbr2)"},
+		{"a node without an agent", []change{migrates, func(c *cluster) { c.Offers[3].Host = nil }}, Conditional, Yes, "QEMU version and bridges on b2"},
 		{"the policy migrate", []change{migrates}, Yes, Yes, "first waits until HA has moved its guests"},
 		{"a device", []change{pinned}, Conditional, Yes, "Next: ha-manager set vm:100 --state stopped && " + enable},
 		{"a device, and rebalancing", []change{pinned, func(c *cluster) { c.RebalanceOnStart = true }}, Conditional, Yes, "add a strict rule first"},
@@ -54,15 +68,15 @@ func TestGuestWords(t *testing.T) {
 			"the storage of some", []change{with(needs{Start: only(placement.Storage, "b2"), Move: only(placement.Storage, "b2")})},
 			Conditional, Yes, "Next: ha-manager migrate vm:100 b2 && " + enable,
 		},
-		{"one replica", []change{with(needs{Start: only(placement.Disk, "a2")})}, Yes, Yes, "a node on which vm:100 cannot start"},
+		{"one replica", []change{migrates, with(needs{Start: only(placement.Disk, "a2")})}, Yes, Yes, "a node on which vm:100 cannot start"},
 		{
 			"a replicated VM", []change{with(needs{Start: only(placement.Disk, "b1"), LocalDisks: true})}, Conditional, Yes,
 			"Next: ha-manager migrate vm:100 b1 && " + enable + "\nAfterwards: ha-manager crm-command node-maintenance disable a1 && sleep 60 && ha-manager migrate vm:100 a1",
 		},
-		{"replicas on all nodes", []change{with(needs{LocalDisks: true})}, Yes, Yes, "Next: " + enable},
+		{"replicas on all nodes", []change{migrates, with(needs{LocalDisks: true})}, Yes, Yes, "Next: " + enable},
 		{"no replica", []change{with(needs{Start: only(placement.Disk)})}, Conditional, Yes, "must copy the local disks of vm:100"},
 		{"a backup", []change{with(needs{Lock: "backup"})}, Conditional, Yes, "may fail to move vm:100 (locked, as by a backup)"},
-		{"one outside of HA", []change{with(needs{Lock: "backup"}), in(placement.Unmanaged)}, Conditional, Yes, "has locked vm:100"},
+		{"one outside of HA", []change{with(needs{Lock: "backup"}), in(placement.Unmanaged)}, Conditional, Yes, "1 cannot migrate: vm:100 (locked, as by a backup)"},
 		{"after an update", []change{in(placement.Frozen)}, Conditional, Yes, "1 guest on a1. HA has frozen vm:100"},
 		{"a device, about to thaw", []change{in(placement.Frozen), pinned, migrates}, Conditional, Conditional, "may wait for ever"},
 		{"a target's LRM is stuck", []change{func(c *cluster) { c.Stalled = []string{"b1"} }}, Conditional, Yes, "may fail to move vm:100 (the HA manager or an LRM"},
@@ -80,6 +94,7 @@ func TestGuestWords(t *testing.T) {
 				Nodes:  []placement.Node{{Name: "a1"}, {Name: "a2"}, {Name: "b1"}, {Name: "b2"}},
 				Guests: []placement.Group{{Situation: placement.Situation{Node: "a1", State: placement.Started}, IDs: []string{"vm:100"}}},
 			}
+			checkertest.Equip(r.HA.Placement)
 			for _, change := range test.changes {
 				change(r.HA.Placement)
 			}
@@ -88,6 +103,7 @@ func TestGuestWords(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			s.Judge = calm
 
 			if a, text := answer(t, s, stop("a1")); a.Verdict != test.want || !strings.Contains(text, test.text) {
 				t.Errorf("want %v and %q, got:\n%s", test.want, test.text, text)
@@ -98,6 +114,45 @@ func TestGuestWords(t *testing.T) {
 				t.Errorf("want %v if guests are ignored, got:\n%s", test.ignoring, text)
 			}
 		})
+	}
+}
+
+// TestOneVerdict: the commands that empty a node obey what preflight migrate says.
+func TestOneVerdict(t *testing.T) {
+	for _, test := range []struct {
+		ring             Verdict
+		policy           placement.Policy
+		ignore           bool
+		want             Verdict
+		next, firstAsked bool
+	}{
+		{Yes, placement.Migrate, false, Yes, true, false},
+		{Conditional, placement.Migrate, false, Conditional, true, true},
+		{Unknown, placement.Migrate, true, Conditional, true, true},
+		{No, placement.Migrate, true, Conditional, false, false},
+		{Conditional, placement.Conditional, false, Conditional, true, true},
+		{Conditional, placement.Conditional, true, Yes, false, false},
+	} {
+		r := movable(checkertest.Report(now, checkertest.Healthy, 4, 2))
+		r.HA.Placement.Policy = test.policy
+
+		s, err := FromReport(confOf(t, r, true), r, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.IgnoreGuests = test.ignore
+		s.Judge = func(traffic Traffic) Passage {
+			if got := fmt.Sprint(traffic.From, traffic.To, len(traffic.Moves)); got != "[a1] [a2 b1 b2] 4" {
+				t.Errorf("the traffic is %s", got)
+			}
+
+			return Passage{Verdict: test.ring, Text: "So it is.", First: "rehearse"}
+		}
+
+		a, text := answer(t, s, stop("a1"))
+		if a.Verdict != test.want || (a.Next != "") != test.next || (a.First != "") != test.firstAsked || (len(a.Stays) == 0) != test.next {
+			t.Errorf("%+v:\n%s", test, text)
+		}
 	}
 }
 
@@ -155,7 +210,7 @@ func TestNoout(t *testing.T) {
 	}
 }
 
-// TestStepsWithCeph: the longest list of steps keeps to the 15 lines, and minds Ceph on both ways.
+// TestStepsWithCeph: the longest list of steps keeps to its lines, and minds Ceph on both ways.
 func TestStepsWithCeph(t *testing.T) {
 	r := checkertest.Report(now, checkertest.Healthy, 4, 2)
 	r.HA.Placement = &placement.Cluster{

@@ -50,7 +50,7 @@ func holdTo(t *testing.T, whole, partial *Answer, names string) (differs bool) {
 
 	said := partial.Reason
 	for _, c := range partial.Checks {
-		if accepted := c.Mark == Unseen && c.Topic == "ceph"; c.Mark == Condition || accepted {
+		if accepted := c.Mark == Unseen && (c.Topic == "ceph" || c.Topic == topicUnknown); c.Mark == Condition || accepted {
 			said += "\n" + c.Text
 		}
 	}
@@ -144,7 +144,7 @@ var proxmoxInputs = []struct {
 
 	{name: "the list of guests", files: unreadable(".vmlist"), names: "list of guests was not read"},
 	{name: "an empty list", files: emptied(".vmlist"), names: "list of guests was not read"},
-	{name: "which guests run", files: unreadable(".rrd"), names: "pvestatd|cannot start elsewhere|has locked"},
+	{name: "which guests run", files: unreadable(".rrd"), names: "pvestatd|cannot migrate|would stop"},
 	{name: "all configurations", files: unreadable("nodes/*/*/*.conf"), names: "not read the configuration of"},
 	{name: "some of them", files: unreadable("nodes/*/*/*[036].conf"), names: "not read the configuration of"},
 
@@ -235,6 +235,8 @@ var reportInputs = []struct {
 	{"the port of link 1", losePort, "port of link 1 is unknown"},
 	{"the port of the device", func(r *checker.Report) { r.Standing.Cabling = &checker.Cabling{} }, "path to the QDevice uses"},
 	{"Ceph's monitors", loseCeph, "concerns Ceph"},
+	{"the sizes of guests", func(r *checker.Report) { r.HA.Placement.Demands = nil }, "Not checked: the configuration"},
+	{"what nodes offer", func(r *checker.Report) { r.HA.Placement.Offers = nil }, "Not checked: memory"},
 	{"HA's health", loseHA, "HA's status was not read"},
 }
 
@@ -273,7 +275,7 @@ func troubled(seed uint64) *checker.Report {
 	sometimes := func() bool { return random.IntN(5) == 0 }
 
 	r := checkertest.Cluster{Nodes: 4, Sites: 2, Links: 2, Device: random.IntN(2) == 0}.Report(now, checkertest.Healthy)
-	s := r.Standing
+	s := movable(r).Standing
 
 	pair := []whatif.Pairs{{Link: random.IntN(2), Node: uint32(2 + random.IntN(2)), Peers: []uint32{4}}}
 	if sometimes() {
@@ -312,6 +314,7 @@ func TestWithoutReportInput(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		s.Judge = calm
 
 		for _, q := range questions {
 			if !q.Device || r.Device != nil {

@@ -47,7 +47,7 @@ func (ch *choice) spread(guests []*guest, stopping []string, free room) {
 	for _, g := range guests {
 		c := ch.candidates(g)
 		fate, _ := ch.move(g, c)
-		sent := g.mayLeaveReplica(c) && len(ch.destinations(g, c, stopping)) > 0
+		sent := ch.strays(g, c) && len(ch.destinations(g, c, stopping)) > 0
 		if g.active() && fate.Moves() && !sent {
 			chosen[g], order = c.likely, append(order, g)
 		}

@@ -179,6 +179,7 @@ func (ch *choice) prospect(g *guest) Prospect {
 		if p.ByHand.To != "" {
 			p.Targets = []string{p.ByHand.To}
 		}
+	case ch.Disarm == Ignore: // Its node shuts it down like any other guest.
 	case ch.Disarm != "":
 		p.Reason = Disarmed
 	case g.active() && (ch.NoManager || ch.stalled(g.Node)):
@@ -214,7 +215,7 @@ func (ch *choice) fillManaged(p *Prospect, g *guest) {
 		if sure == never {
 			p.Tie = reason
 		}
-		p.Strays = sure != never && g.mayLeaveReplica(c)
+		p.Strays = ch.strays(g, c)
 	}
 
 	inMaintenance := ch.Node(g.Node).Maintenance
@@ -229,13 +230,14 @@ func (ch *choice) fillManaged(p *Prospect, g *guest) {
 	}
 }
 
-// mayLeaveReplica reports whether a replicated VM has a candidate without a replica. HA forces such a migration
+// strays reports whether a replicated VM has candidates with a replica and without. HA forces such a migration
 // (HA/Resources/PVEVM.pm migrate, QemuMigrate.pm prepare).
-func (g *guest) mayLeaveReplica(c candidates) bool {
+func (ch *choice) strays(g *guest, c candidates) bool {
 	start := g.needs.Start
 	replicated := g.needs.LocalDisks && len(start.Nodes) > 0
+	sure, _ := ch.reaches(c, start)
 
-	return replicated && !g.container() && len(start.among(c.likely)) < len(c.likely)
+	return replicated && sure != never && !g.container() && len(start.among(c.likely)) < len(c.likely)
 }
 
 // move returns what maintenance does to a guest. HA migrates a VM live or not at all, and always restarts a container.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
@@ -23,12 +24,12 @@ func TestGuestsAndLimit(t *testing.T) {
 		verdict    preflight.Verdict
 		text       string
 	}{
-		{"outside of HA", situation{Node: "a1"}, false, 0, preflight.Conditional, "--online --bwlimit 55296\nIn datacenter.cfg:  bwlimit: migration=55296"},
+		{"outside of HA", situation{Node: "a1"}, false, 0, preflight.Conditional, "In datacenter.cfg:  bwlimit: migration=55296\nOn a1:              qm migrate 100 b1 --online --bwlimit 55296"},
 		{"HA's guest on the target", situation{Node: "b1", State: placement.Started}, false, 0, preflight.Conditional, "migration=55296"},
-		{"in HA", managed, false, 0, preflight.Conditional, "up to 3 at once (max_workers).\nIn datacenter.cfg:  bwlimit: migration=18432"},
+		{"in HA", managed, false, 0, preflight.Conditional, "up to 3 at once (max_workers), which share the limit. Set it, and ask again.\nIn datacenter.cfg:  bwlimit: migration=18432"},
 		{"local disks", replicated, false, 0, preflight.Conditional, "--online --with-local-disks --bwlimit 55296"},
 		{"replicated", replicated, false, 0, preflight.Conditional, "pvesr update JOB --rate 56"},
-		{"a proven limit", managed, false, 50 * MiB, preflight.Yes, "one migration at a time. HA runs up to 3 at once"},
+		{"a proven limit", managed, false, 50 * MiB, preflight.Yes, "On any node:        ha-manager migrate vm:100 b1"},
 		{"one that replication ignores", replicated, false, 50 * MiB, preflight.Conditional, "vm:100 first runs a replication job"},
 		{"rebalancing", managed, true, 50 * MiB, preflight.Conditional, "ha-auto-rebalance"},
 	} {
@@ -37,8 +38,10 @@ func TestGuestsAndLimit(t *testing.T) {
 		s.migrated(60*MiB, 60*MiB, 0.9, 0)
 		s.Settings.Limit = test.configured
 		s.HA.Placement = &placement.Cluster{
-			Workers: 3, Rebalance: test.rebalance, Guests: []placement.Group{{Situation: test.guest, IDs: []string{"vm:100"}}},
+			Workers: 3, Rebalance: test.rebalance, Nodes: s.HA.Placement.Nodes,
+			Guests: []placement.Group{{Situation: test.guest, IDs: []string{"vm:100"}}},
 		}
+		checkertest.Equip(s.HA.Placement)
 
 		if a := s.between(t, "a", "b").Ask(); a.Verdict != test.verdict || !strings.Contains(textOf(t, a), test.text) {
 			t.Errorf("%s: want %v and %q, got:\n%s", test.name, test.verdict, test.text, textOf(t, a))

@@ -19,10 +19,14 @@ import (
 
 var now = time.Date(2026, 12, 17, 16, 30, 0, 0, time.UTC)
 
-// scene is what a1 knows about a1, a2 and b1. At first the two links and migrations each have a port of their own.
+// scene is what a1 knows about a1, a2 and b1. At first the two links and migrations each have a port of their own, ssh
+// works, and each node has four guests that fit anywhere. HA manages three of them.
 type scene struct {
 	*checker.Report
 	*Facts
+
+	// refusals has the outcome of a login, by the target.
+	refusals map[string]error
 }
 
 func newScene() scene {
@@ -37,7 +41,9 @@ func newScene() scene {
 		f.Hosts[n.Name] = address(9)
 	}
 
-	s := scene{Report: r, Facts: f}
+	checkertest.Equip(r.HA.Placement)
+
+	s := scene{Report: r, Facts: f, refusals: map[string]error{}}
 	s.wire(on("eno9"), on("eno0"), on("eno1"))
 
 	return s
@@ -56,6 +62,12 @@ func on(names ...string) Carrier {
 func (s scene) wire(migration, link0, link1 Carrier) {
 	for _, peer := range []string{"a2", "b1"} {
 		s.Ways[peer] = Way{Migration: migration, Links: map[int]Carrier{0: link0, 1: link1}}
+	}
+}
+
+func (s scene) withoutSites() {
+	for i := range s.Cluster.Nodes {
+		s.Cluster.Nodes[i].Site = ""
 	}
 }
 
@@ -80,8 +92,17 @@ func (s scene) between(t *testing.T, from, to string) *Case {
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.TryLogins(s.login)
 
 	return c
+}
+
+func (s scene) login(plans []Plan) (errs []error) {
+	for _, p := range plans {
+		errs = append(errs, s.refusals[p.Target.Name])
+	}
+
+	return errs
 }
 
 func textOf(t *testing.T, a *Answer) string {
@@ -103,10 +124,12 @@ func TestAsk(t *testing.T) {
 		limit         Rate
 		text          string
 	}{
-		{"own ports within a site", "a1 a2", func(scene) {}, yes, 0, "YES  You can migrate from a1 to a2."},
+		{"own ports within a site", "a1 a2", func(scene) {}, yes, 0, "YES  You can migrate 4 guests from a1 to a2, in at least 98 s."},
 		{"a node and its site", "a1 a", func(scene) {}, yes, 0, "to a2 at 10.9.0.2"},
 		{"own ports between sites", "a b", func(scene) {}, unknown, 0, "has its own port; a shared line is unknown"},
 		{"no sites", "a1 a2", func(s scene) { s.Cluster.Nodes[0].Site, s.Cluster.Nodes[1].Site = "", "" }, unknown, 0, "--rehearse"},
+		{"one room", "a1 a2", scene.withoutSites, yes, 0, "stays within one site"},
+		{"no sites yet, and a long round trip", "a1 b1", scene.withoutSites, unknown, 0, "a shared line is unknown"},
 		{"ports that the kernel hides", "a1 a2", func(s scene) { s.wire(Carrier{Name: "ovs0"}, on("eno0"), on("eno1")) },
 			unknown, 0, "a shared port or line is unknown"},
 		{"asked on a third node", "a2 b1", func(scene) {}, unknown, 0, "Ask on a2"},
@@ -140,8 +163,10 @@ func TestAsk(t *testing.T) {
 			limit, 0, "No safe value"},
 		{"later harm at an unknown rate", "a b", func(s scene) { s.migrated(0, 0, 0.3, 0); s.migrated(60*MiB, 0, 0.9, 0) },
 			limit, 0, "No safe value"},
-		{"a proven limit", "a b", func(s scene) { s.sharePort(); s.Settings.Limit = 60 * MiB; s.migrated(58*MiB, 60*MiB, 0.9, 0) },
-			yes, 0, "limits each migration to 60 MiB/s"},
+		{"a proven limit", "a b", func(s scene) { s.sharePort(); s.Settings.Limit = 10 * MiB; s.migrated(58*MiB, 60*MiB, 0.9, 0) },
+			yes, 0, "limits each migration to 10 MiB/s"},
+		{"one that six migrations exceed", "a b", func(s scene) { s.sharePort(); s.Settings.Limit = 60 * MiB; s.migrated(58*MiB, 60*MiB, 0.9, 0) },
+			limit, 52 * MiB, "migration=6656"},
 		{"a limit that was never used up", "a b", func(s scene) { s.sharePort(); s.Settings.Limit = 60 * MiB; s.migrated(20*MiB, 60*MiB, 0.9, 0) },
 			limit, 18 * MiB, "at most 18 MiB/s"},
 
@@ -150,6 +175,11 @@ func TestAsk(t *testing.T) {
 			limit, 0, "At risk"},
 		{"failing link", "a1 a2", func(s scene) { s.Standing.State, s.Standing.Ground = checker.AtRisk, checker.ReasonFailingLink },
 			no, 0, "At risk"},
+		{"a lossy link puts it at risk", "a b", func(s scene) {
+			s.Standing.State, s.Standing.Ground, s.Paths[3].State = checker.AtRisk, checker.ReasonNextFailure, checker.PathDegraded
+		},
+			no, 0, "Link 1 is faulty between a and b"},
+		{"the shared link is lossy", "a b", func(s scene) { s.sharePort(); s.Paths[2].State = checker.PathDegraded }, no, 0, "Link 0 is faulty"},
 		{"not safe", "a1 a2", func(s scene) { s.Standing.State = checker.NotSafe }, no, 0, "Do not migrate now."},
 		{"absent target", "a1 a2", func(s scene) { s.Cluster.Nodes[1].Member = checker.No }, no, 0, "a2 is not a member"},
 		{"old report", "a1 a2", func(s scene) { s.At = now.Add(-time.Minute) }, unknown, 0, "it is old"},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -28,9 +29,11 @@ var inputs = []struct {
 	{"the ports", func(s scene) { s.wire(Carrier{Name: "ovs9"}, Carrier{Name: "ovs0"}, on("eno1")) }, "shared port or line is unknown"},
 	{"earlier jobs", func(s scene) { s.Jobs = nil }, "earlier jobs cannot be read"},
 	{"running jobs", func(s scene) { s.Running, s.RunningUnknown = nil, true }, "unknown whether a1 already runs"},
-	{"a guest's configuration", loseConfiguration, "not read all about the guests"},
-	{"the placement", func(s scene) { s.HA.Placement = nil }, "not read all about the guests"},
-	{"all of Proxmox VE", loseProxmox, "not read all about the guests"},
+	{"a guest's configuration", loseConfiguration, "Not checked: the configuration"},
+	{"what nodes offer", func(s scene) { s.HA.Placement.Offers = nil }, "Not checked: memory"},
+	{"the targets' addresses, for ssh", func(s scene) { clear(s.Hosts) }, "login on .* was not tried"},
+	{"the placement", func(s scene) { s.HA.Placement = nil }, "guests were not examined"},
+	{"all of Proxmox VE", loseProxmox, "guests were not examined"},
 }
 
 func loseConfiguration(s scene) {
@@ -38,7 +41,7 @@ func loseConfiguration(s scene) {
 }
 
 func loseProxmox(s scene) {
-	s.HA, s.Proxmox.Missing = nil, []proxmox.Missing{{Topic: proxmox.TopicHA}}
+	s.HA, s.Proxmox.Missing = nil, []proxmox.Missing{{Topic: proxmox.TopicHA, Text: "HA's status was not read"}}
 }
 
 // troubled returns a scene with some faults that only one input shows.
@@ -48,13 +51,14 @@ func troubled(seed uint64) scene {
 
 	for _, change := range []func(){
 		s.sharePort,
-		func() { s.migrated(60*MiB, 60*MiB, 0.9, 0); s.Settings.Limit = 50 * MiB },
+		func() { s.migrated(60*MiB, 60*MiB, 0.9, 0); s.Settings.Limit = 15 * MiB },
 		func() { s.migrated(112*MiB, 0, 0.2, time.Second) },
 		func() { s.migrated(112*MiB, 0, 0.9, 0) },
 		func() { s.Paths[random.IntN(len(s.Paths))].State = checker.PathDegraded },
 		func() { s.Running = []string{"backup of guest 104"} },
 		func() { s.HA.Placement.Guests[0].Needs = &placement.Needs{Unthrottled: true} },
 		func() { s.HA.Placement.Rebalance = true },
+		func() { s.HA.Placement.Demands[0].Memory = 100 * checkertest.GiB },
 	} {
 		if random.IntN(3) == 0 {
 			change()

@@ -139,8 +139,8 @@ func (p *player) tryWork(asked uint32, work Work, tried *Tried) (a *preflight.An
 
 	var text bytes.Buffer
 	_ = a.Write(&text) // A Buffer does not fail.
-	if bytes.Count(text.Bytes(), []byte("\n")) > 15 {
-		p.oracle.violate(rulePreflight, "the answer has more than 15 lines:\n%s", &text)
+	if bytes.Count(text.Bytes(), []byte("\n"))-len(a.Commands) > 20 {
+		p.oracle.violate(rulePreflight, "the answer has more than 20 lines:\n%s", &text)
 	}
 	p.oracle.tell("%s answers:\n%s", p.oracle.name(asked), &text)
 
